@@ -126,11 +126,7 @@ func (d *Daemon) Reload() error {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	if len(findings) > 0 {
-		refused := []error{ErrRefused}
-		for _, f := range findings {
-			refused = append(refused, errors.New(f.String()))
-		}
-		return errors.Join(refused...)
+		return errors.Join(ErrRefused, joined(findings))
 	}
 	d.findings = nil
 	return d.apply(blocks)

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -17,34 +18,35 @@ type block struct {
 	settings any // nil: it can't be used
 }
 
+func statementsOf(file string, o config.Options) ([]config.Statement, []config.Finding, error) {
+	statements, findings, err := config.Read(file, o)
+	return statements, slices.DeleteFunc(findings, func(f config.Finding) bool { return f.Severity == config.Note }), err
+}
+
+// blockOf reads the part's own statements.
+func (k Kind) blockOf(statements []config.Statement) (block, []config.Finding) {
+	own := slices.DeleteFunc(slices.Clone(statements), func(s config.Statement) bool { return s.Keyword() != k.Name })
+	if len(own) == 0 {
+		return block{}, nil
+	}
+	settings, findings := k.read(own)
+	if len(findings) > 0 {
+		settings = nil
+	}
+	return block{true, settings}, findings
+}
+
 // read gives a block for each part, and what is wrong in the file.
 func read(kinds []Kind, file string, o config.Options) (map[string]block, []config.Finding, error) {
-	statements, findings, err := config.Read(file, o)
+	statements, findings, err := statementsOf(file, o)
 	if err != nil {
 		return nil, nil, err
 	}
-	findings = slices.DeleteFunc(findings, func(f config.Finding) bool { return f.Severity == config.Note })
 	blocks := map[string]block{}
-	for _, k := range kinds {
-		var own []config.Statement
-		for _, s := range statements {
-			if s.Keyword() == k.Name {
-				own = append(own, s)
-			}
-		}
-		if own == nil {
-			continue
-		}
-		settings, found := k.read(own)
-		if len(found) > 0 {
-			settings = nil
-		}
-		blocks[k.Name] = block{true, settings}
-		findings = append(findings, found...)
-	}
 	var names []string
 	for _, k := range kinds {
-		names = append(names, k.Name)
+		b, found := k.blockOf(statements)
+		blocks[k.Name], findings, names = b, append(findings, found...), append(names, k.Name)
 	}
 	for _, s := range statements {
 		if !slices.Contains(names, s.Keyword()) {
@@ -66,6 +68,32 @@ func Check(kinds []Kind, file string, o config.Options) (parts []string, finding
 		}
 	}
 	return parts, findings, err
+}
+
+// Settings reads the block of one part, for commands that work without a daemon. Mistakes in other blocks do not count.
+func Settings[C any](k Kind, file string, o config.Options) (C, error) {
+	var none C
+	statements, findings, err := statementsOf(file, o)
+	if err != nil {
+		return none, err
+	}
+	b, found := k.blockOf(statements)
+	if findings = append(findings, found...); len(findings) > 0 {
+		return none, joined(findings)
+	}
+	if !b.there {
+		return none, fmt.Errorf("%s: expected a block %s { ... }: drover agent keywords lists what goes in it", file, k.Name)
+	}
+	return b.settings.(C), nil
+}
+
+// joined makes one error of findings, with a line for each.
+func joined(findings []config.Finding) error {
+	var all []error
+	for _, f := range findings {
+		all = append(all, errors.New(f.String()))
+	}
+	return errors.Join(all...)
 }
 
 // WriteKeywords writes the keywords of every part, in Markdown.
