@@ -59,12 +59,19 @@ func Texts[T any](name, values, help string, at func(*T) *[]string) Row[T] {
 // Block makes a keyword that opens a block of other keywords. begin makes what the block fills, from the words before the
 // brace; end, which may be nil, settles and checks it.
 func Block[T, U any](name, values, help string, table Table[U], begin func(*T, *Line) (*U, error), end func(*T, *U) error) Row[T] {
+	return OptionalBlock(name, values, help, table, func(t *T, l *Line) (*U, error) {
+		if !l.statement.HasBlock {
+			return nil, errors.New("expected a block { ... } after it")
+		}
+		return begin(t, l)
+	}, end)
+}
+
+// OptionalBlock is Block for a keyword that may also stand without one.
+func OptionalBlock[T, U any](name, values, help string, table Table[U], begin func(*T, *Line) (*U, error), end func(*T, *U) error) Row[T] {
 	return Row[T]{
 		Name: name, Values: values, Help: help, Inner: table.Entries,
 		Read: func(t *T, l *Line) error {
-			if !l.statement.HasBlock {
-				return errors.New("expected a block { ... } after it")
-			}
 			u, err := begin(t, l)
 			if err != nil {
 				return err

@@ -44,3 +44,11 @@ func checkName(name string) error {
 	}
 	return nil
 }
+
+// checkFolder is checkName for List, which also takes the top, and a slash at the end.
+func checkFolder(folder string) (string, error) {
+	if folder = strings.TrimSuffix(folder, "/"); folder == "" {
+		return "", nil
+	}
+	return folder, checkName(folder)
+}
