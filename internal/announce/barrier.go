@@ -36,8 +36,11 @@ func (b *Barrier) rules() string {
 		{name: "vips", kind: "ipv4_addr"},
 		{name: "vips6", kind: "ipv6_addr"},
 		{name: "link_local", kind: "ipv6_addr . ifname"},
-		{name: "served", kind: "ipv4_addr . inet_proto . inet_service", flags: "interval"},
-		{name: "served6", kind: "ipv6_addr . inet_proto . inet_service", flags: "interval"},
+		// No ranges of ports: they may not overlap, and for them nft 1.0.6 writes rules that new kernels refuse.
+		{name: "served", kind: "ipv4_addr . inet_proto . inet_service"},
+		{name: "served6", kind: "ipv6_addr . inet_proto . inet_service"},
+		{name: "all_ports", kind: "ipv4_addr . inet_proto"},
+		{name: "all_ports6", kind: "ipv6_addr . inet_proto"},
 	}
 	for _, a := range b.Addresses {
 		switch addr := a.Prefix.Addr(); {
@@ -50,15 +53,15 @@ func (b *Barrier) rules() string {
 		}
 	}
 	for _, s := range b.Served {
-		port := fmt.Sprint(s.Addr.Port())
-		if s.Addr.Port() == 0 {
-			port = "0-65535"
-		}
-		set := sets[3]
+		onePort, allPorts := sets[3], sets[5]
 		if s.Addr.Addr().Is6() {
-			set = sets[4]
+			onePort, allPorts = sets[4], sets[6]
 		}
-		set.add(fmt.Sprintf("%s . %s . %s", s.Addr.Addr(), s.Protocol, port))
+		if s.Addr.Port() == 0 {
+			allPorts.add(fmt.Sprintf("%s . %s", s.Addr.Addr(), s.Protocol))
+		} else {
+			onePort.add(fmt.Sprintf("%s . %s . %d", s.Addr.Addr(), s.Protocol, s.Addr.Port()))
+		}
 	}
 	fmt.Fprintf(&out, "table inet %s {\n", barrierTable)
 	for _, s := range sets {
@@ -70,8 +73,8 @@ func (b *Barrier) rules() string {
 
 // An nftSet is a set of nftables.
 type nftSet struct {
-	name, kind, flags string
-	elements          []string
+	name, kind string
+	elements   []string
 }
 
 func (s *nftSet) add(element string) {
@@ -82,9 +85,6 @@ func (s *nftSet) add(element string) {
 
 func (s *nftSet) text() string {
 	text := "\tset " + s.name + " { type " + s.kind + ";"
-	if s.flags != "" {
-		text += " flags " + s.flags + ";"
-	}
 	if len(s.elements) > 0 {
 		text += " elements = { " + strings.Join(s.elements, ", ") + " };"
 	}
@@ -96,9 +96,13 @@ const barrierChains = `	chain in {
 		type filter hook input priority filter - 1; policy accept;
 		icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
 		ip daddr . meta l4proto . th dport @served accept
+		ip daddr . meta l4proto @all_ports accept
 		ip6 daddr . meta l4proto . th dport @served6 accept
+		ip6 daddr . meta l4proto @all_ports6 accept
 		iifname "lo" ip saddr . meta l4proto . th sport @served accept
+		iifname "lo" ip saddr . meta l4proto @all_ports accept
 		iifname "lo" ip6 saddr . meta l4proto . th sport @served6 accept
+		iifname "lo" ip6 saddr . meta l4proto @all_ports6 accept
 		ip daddr @vips drop
 		ip6 daddr @vips6 drop
 		ip6 daddr . iifname @link_local drop
@@ -107,9 +111,13 @@ const barrierChains = `	chain in {
 		type filter hook output priority filter - 1; policy accept;
 		icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
 		ip saddr . meta l4proto . th sport @served accept
+		ip saddr . meta l4proto @all_ports accept
 		ip6 saddr . meta l4proto . th sport @served6 accept
+		ip6 saddr . meta l4proto @all_ports6 accept
 		ip daddr . meta l4proto . th dport @served accept
+		ip daddr . meta l4proto @all_ports accept
 		ip6 daddr . meta l4proto . th dport @served6 accept
+		ip6 daddr . meta l4proto @all_ports6 accept
 		ip saddr @vips drop
 		ip6 saddr @vips6 drop
 		ip6 saddr . oifname @link_local drop

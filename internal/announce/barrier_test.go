@@ -14,8 +14,9 @@ func TestBarrierRules(t *testing.T) {
 		Addresses: []Address{{Prefix: netip.MustParsePrefix("192.0.2.100/24"), Device: "eth0"}, {Prefix: netip.MustParsePrefix("2001:db8::100/64")}, {Prefix: netip.MustParsePrefix("fe80::100/64"), Device: "eth0"}},
 		Served:    []Served{{netip.MustParseAddrPort("192.0.2.100:80"), "tcp"}, {netip.MustParseAddrPort("192.0.2.100:0"), "udp"}, {netip.MustParseAddrPort("[2001:db8::100]:53"), "udp"}},
 	}
+	full.Served = append(full.Served, Served{netip.MustParseAddrPort("192.0.2.100:53"), "udp"}) // one port beside all ports
 	text := full.rules()
-	for _, want := range []string{"192.0.2.100 . tcp . 80", "192.0.2.100 . udp . 0-65535", `fe80::100 . "eth0"`, "2001:db8::100 . udp . 53", "elements = { 2001:db8::100 }"} {
+	for _, want := range []string{"192.0.2.100 . tcp . 80", "192.0.2.100 . udp }", `fe80::100 . "eth0"`, "2001:db8::100 . udp . 53", "elements = { 2001:db8::100 }"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}
