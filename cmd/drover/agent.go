@@ -138,10 +138,13 @@ func runAgent(ctx context.Context, env *environment, f *agentFlags) error {
 			}
 		}
 	}()
-	return d.Run(ctx)
+	if err := d.Run(ctx); err != nil {
+		return &exitError{2, err}
+	}
+	return nil
 }
 
-// listenAgent opens the socket for commands: everybody may ask, and root may change.
+// listenAgent opens the socket for commands: root's group may ask, and root may change.
 func listenAgent() (net.Listener, error) {
 	socket, err := agentSocket()
 	if err != nil {

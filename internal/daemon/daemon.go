@@ -69,6 +69,7 @@ func New(o Options) (*Daemon, error) {
 }
 
 // Run reads the configuration and runs the parts until ctx ends. A part whose block can't be used is left out, and is told.
+// The error wraps ErrRefused: the file can't be read.
 func (d *Daemon) Run(ctx context.Context) error {
 	d.mu.Lock()
 	d.ctx = ctx
@@ -76,13 +77,15 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if err == nil {
 		d.findings = findings
 		for _, f := range findings {
-			d.options.Log.Error(f.String())
+			d.tell("agent", Event{State: "WRONG", Level: slog.LevelError, Message: f.String()})
 		}
-		err = d.apply(blocks)
+		if err := d.apply(blocks); err != nil { // a full disk, say: the parts run all the same
+			d.tell("agent", Event{State: "FAILED", Level: slog.LevelError, Message: err.Error()})
+		}
 	}
 	d.mu.Unlock()
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	d.options.Supervisor.Ready()
 	d.beat(ctx)
@@ -146,6 +149,8 @@ func (d *Daemon) apply(blocks map[string]block) error {
 			r.set(d.ctx, b.settings)
 		case b.there:
 			r.become("failed", errors.New("its block in "+d.options.File+" can't be used"))
+		case marked && len(d.findings) > 0: // its block may be the one that is misspelt, or in the file that is missing
+			r.become("failed", errors.New("its block is missing and "+d.options.File+" has mistakes: what it has set up stays"))
 		case marked || r.stop != nil:
 			err := r.remove()
 			if err == nil {

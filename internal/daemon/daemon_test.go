@@ -157,25 +157,47 @@ func TestStart(t *testing.T) {
 	})
 }
 
-// TestRemovedWhileStopped: a block that is taken out while no daemon runs is taken back at the next start.
+// TestRemovedWhileStopped: a block that is taken out while no daemon runs is taken back at the next start. A mistake that
+// hides the block takes nothing back: that would be a server without its VIP.
 func TestRemovedWhileStopped(t *testing.T) {
 	t.Parallel()
+	for _, row := range []struct{ name, config, want string }{
+		{"taken out", "", "set 1, run, end, remove"},
+		{"misspelt", "oen {\n}\n", "set 1, run, end"},
+		{"in a file that is missing", "include one.conf\n", "set 1, run, end"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var notes []string
+			k := kind("one", &notes, nil)
+			r := newTrial(t, "one {\n}\n", k)
+			r.run(func() {})
+			r.write(row.config)
+			r.options.Kinds = []Kind{k}
+			again, err := New(r.options)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Daemon = again
+			r.run(func() {})
+			if got := strings.Join(notes, ", "); got != row.want {
+				t.Errorf("%s: got %q, want %q", row.name, got, row.want)
+			}
+		})
+	}
+}
+
+// TestAskedTwice: a part is not stuck just because somebody else is asking it.
+func TestAskedTwice(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var notes []string
-		k := kind("one", &notes, nil)
-		r := newTrial(t, "one {\n}\n", k)
-		r.run(func() {})
-		r.write("")
-		r.options.Kinds = []Kind{k}
-		again, err := New(r.options)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Daemon = again
-		r.run(func() {})
-		if diff := cmp.Diff([]string{"set 1", "run", "end", "remove"}, notes); diff != "" {
-			t.Errorf("(-want +got):\n%s", diff)
-		}
+		hang := make(chan struct{})
+		r := newTrial(t, "one {\n}\n", kind("one", new([]string), hang))
+		r.run(func() { // the watchdog asks already
+			time.AfterFunc(time.Millisecond, func() { close(hang) })
+			if got := r.Snapshot().Parts[1].State; got != "running" {
+				t.Errorf("the part is %s", got)
+			}
+		})
 	})
 }
 
@@ -216,7 +238,7 @@ func TestStuckPart(t *testing.T) {
 	})
 }
 
-// TestNotify: the program hears of what is worth a warning, and of nothing else.
+// TestNotify: the program hears of what is worth a warning, also from the first moment, and of nothing else.
 func TestNotify(t *testing.T) {
 	t.Parallel()
 	heard := filepath.Join(t.TempDir(), "heard")
@@ -224,6 +246,8 @@ func TestNotify(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := newTrial(t, "agent {\n notify /bin/sh -c 'echo \"$0\" >> "+heard+"'\n script_user root\n}\n")
+	r.tell("one", Event{State: "DONE", Message: "nothing special"})
+	r.tell("one", Event{State: "WRONG", Message: "fire; rm", Level: slog.LevelError})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- r.Run(ctx) }()
@@ -234,8 +258,6 @@ func TestNotify(t *testing.T) {
 		}
 	}()
 	for text, deadline := "", time.Now().Add(time.Minute); !strings.Contains(text, `"message":"fire; rm"`); {
-		r.tell("one", Event{State: "DONE", Message: "nothing special"})
-		r.tell("one", Event{State: "WRONG", Message: "fire; rm", Level: slog.LevelError})
 		time.Sleep(100 * time.Millisecond)
 		read, err := os.ReadFile(heard)
 		if text = string(read); err != nil || strings.Contains(text, "special") || time.Now().After(deadline) {

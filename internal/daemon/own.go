@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
 	"strings"
 	"sync"
@@ -59,6 +60,7 @@ func ownKind(d *Daemon) Kind {
 type ownPart struct {
 	daemon *Daemon
 	host   Host
+	told   uint64 // the last event that was handled; Run alone uses it
 
 	mu       sync.Mutex // protects what follows
 	settings own
@@ -97,38 +99,39 @@ func (p *ownPart) run(ctx context.Context, o own) error {
 	if o.Metrics != "" {
 		l, err := net.Listen("tcp", o.Metrics)
 		if err != nil {
+			p.notifyPending(ctx, o, false) // a port that is taken must not silence the alarms
 			return fmt.Errorf("serve metrics: %w", err)
 		}
-		ended := make(chan error, 1)
-		go func() { ended <- control.Serve(ctx, l, p.daemon.MetricsHandler()) }()
-		defer func() { <-ended }()
+		var serving sync.WaitGroup
+		defer serving.Wait()
+		serving.Go(func() {
+			if err := control.Serve(ctx, l, http.HandlerFunc(p.daemon.serveMetrics)); err != nil {
+				p.host.Log.Error("can't serve metrics any more: restart the agent", "error", err)
+			}
+		})
 	}
-	if o.Notify == nil {
-		<-ctx.Done()
-		return nil
+	for ctx.Err() == nil {
+		p.notifyPending(ctx, o, true)
 	}
-	p.notify(ctx, o)
 	return nil
 }
 
 // scriptPatience is how long the program may take; the next event waits for it.
 const scriptPatience = time.Minute
 
-func (p *ownPart) notify(ctx context.Context, o own) {
-	var seq uint64
-	for _, e := range p.daemon.Events(ctx, 0, false) {
-		seq = e.Seq // those from before were told, or are old
-	}
-	for ctx.Err() == nil {
-		for _, e := range p.daemon.Events(ctx, seq, true) {
-			seq = e.Seq
-			if e.Level < levelTold {
-				continue
+// notifyPending runs the program for the events that it has not heard of, also those from before this part began.
+func (p *ownPart) notifyPending(ctx context.Context, o own, wait bool) {
+	for _, e := range p.daemon.Events(ctx, p.told, wait) {
+		if o.Notify != nil && e.Level >= levelTold {
+			err := runFor(ctx, o, e)
+			if ctx.Err() != nil {
+				return
 			}
-			if err := runFor(ctx, o, e); err != nil && ctx.Err() == nil {
+			if err != nil {
 				p.host.Log.Error("can't tell the notify program", "error", err)
 			}
 		}
+		p.told = e.Seq
 	}
 }
 

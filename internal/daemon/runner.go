@@ -40,8 +40,8 @@ type runner struct {
 	state  string
 	err    string
 	since  time.Time
-	asking bool // for the status: it has not answered yet
-	last   any  // that it answered
+	asking chan struct{} // closed when the part has told its status; nil: nobody asks
+	last   any           // that it answered
 }
 
 func (r *runner) become(state string, err error) {
@@ -127,30 +127,30 @@ const patience = 2 * time.Second
 func (r *runner) status() PartStatus {
 	r.mu.Lock()
 	s := PartStatus{Name: r.kind.Name, State: r.state, Error: r.err, Since: r.since}
-	ask := !r.asking && r.state != "off"
-	r.asking = r.asking || ask
+	if r.asking == nil && r.state != "off" {
+		r.asking = make(chan struct{})
+		go r.ask()
+	}
+	answered := r.asking // everybody who asks meanwhile waits for the same answer
 	r.mu.Unlock()
-	if ask {
-		answered := make(chan struct{})
-		go func() {
-			answer := r.part.Status()
-			r.mu.Lock()
-			r.last, r.asking = answer, false
-			r.mu.Unlock()
-			close(answered)
-		}()
-		select {
-		case <-answered:
-		case <-time.After(patience):
-		}
+	if s.State == "off" {
+		return s
+	}
+	select {
+	case <-answered:
+	case <-time.After(patience):
+		s.State = "stuck"
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.asking {
-		s.State = "stuck"
-	}
-	if s.State != "off" {
-		s.Status = r.last
-	}
+	s.Status = r.last
 	return s
+}
+
+func (r *runner) ask() {
+	answer := r.part.Status()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	close(r.asking)
+	r.last, r.asking = answer, nil
 }

@@ -31,7 +31,7 @@ func (d *Daemon) Handler() http.Handler {
 			return nil
 		}},
 		{Pattern: "GET /metrics", Handle: func(w http.ResponseWriter, r *http.Request) error {
-			d.MetricsHandler().ServeHTTP(w, r)
+			d.serveMetrics(w, r)
 			return nil
 		}},
 	}
@@ -57,8 +57,8 @@ func (d *Daemon) getEvents(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// MetricsHandler answers a request for metrics alone.
-func (d *Daemon) MetricsHandler() http.Handler {
+// serveMetrics answers with the metrics of the parts that run at this moment. A bad metric takes no other with it.
+func (d *Daemon) serveMetrics(w http.ResponseWriter, request *http.Request) {
 	registry := prometheus.NewRegistry()
 	up := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "drover_agent_part_up", Help: "1 while the part runs."}, []string{"part"})
 	registry.MustRegister(up)
@@ -72,9 +72,9 @@ func (d *Daemon) MetricsHandler() http.Handler {
 			value = 1
 		}
 		up.WithLabelValues(s.Name).Set(value)
-		if collector, ok := r.part.self().(prometheus.Collector); ok {
+		if collector, ok := r.part.self().(prometheus.Collector); ok && s.State != "stuck" {
 			registry.MustRegister(collector)
 		}
 	}
-	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
+	promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, request)
 }
