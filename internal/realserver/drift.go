@@ -1,9 +1,7 @@
 package realserver
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -11,8 +9,6 @@ import (
 	"strconv"
 
 	"github.com/vishvananda/netlink"
-
-	"github.com/drover-lvs/drover/internal/datapath"
 )
 
 // drift names what of a Config is not true any more, a sentence each. It looks at little, as it is asked twice a second.
@@ -38,38 +34,6 @@ func drift(h host, cfg Config) ([]string, error) {
 		if !slices.Contains(held, vip) {
 			found = append(found, fmt.Sprintf("%v was gone from lo, and is back", vip))
 		}
-	}
-	return found, nil
-}
-
-// tunnelDrift does so for what takes packets out of tunnels: devices that somebody removed or took down, and programs that
-// somebody detached.
-func tunnelDrift(cfg Config) ([]string, error) {
-	rec, err := readRecord(cfg.Record)
-	if err != nil {
-		return nil, err
-	}
-	var found []string
-	for _, name := range append(slices.Clone(rec.Devices.Made), rec.Devices.Raised...) {
-		device, err := netlink.LinkByName(name)
-		if err != nil || device.Attrs().Flags&net.FlagUp == 0 {
-			found = append(found, fmt.Sprintf("the tunnel device %s was gone or down, and is back", name))
-		}
-	}
-	if cfg.Tunnel != XDP && !cfg.ClampMSS {
-		return found, nil
-	}
-	attached := 0
-	err = datapath.WithPins(pinKind, false, func(folder string) error {
-		all, err := datapath.Attached(folder)
-		attached = len(all)
-		return err
-	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return found, err
-	}
-	if attached == 0 {
-		found = append(found, "the programs for tunnels were detached, and are back")
 	}
 	return found, nil
 }

@@ -19,13 +19,14 @@ import (
 // often; tunnels and other interfaces are not as urgent, and cost more to look at.
 const (
 	glance = 500 * time.Millisecond
-	round  = 10 * time.Second
+	round  = 5 * time.Second
 )
 
 // A part keeps the server's side in order: it makes the Config true, and again whenever something else has changed it.
 type part struct {
-	host daemon.Host
-	news chan struct{} // the Config is another
+	host  daemon.Host
+	news  chan struct{} // the Config is another
+	facts facts         // as they were after the last Up; Run alone uses them
 
 	mu     sync.Mutex // protects what follows
 	config Config
@@ -48,6 +49,10 @@ func (p *part) Set(c Config) {
 	p.mu.Lock()
 	p.config = c
 	p.mu.Unlock()
+	p.wake()
+}
+
+func (p *part) wake() {
 	select {
 	case p.news <- struct{}{}:
 	default: // it is told already
@@ -97,8 +102,11 @@ func (p *part) up() error {
 	for _, w := range warnings {
 		p.host.Log.Warn(w)
 	}
+	if err == nil {
+		p.facts, err = readFacts(c)
+	}
 	if err != nil {
-		p.Set(c) // the next Run begins with it
+		p.wake() // the next Run begins with it
 		return err
 	}
 	p.mu.Lock()
@@ -118,9 +126,9 @@ func (p *part) look(all bool) error {
 	}
 	found, err := drift(kernel{}, c)
 	if err == nil && all {
-		var more []string
-		more, err = tunnelDrift(c)
-		found = append(found, more...)
+		var now facts
+		now, err = readFacts(c)
+		found = append(found, p.facts.changed(now)...)
 	}
 	if err != nil {
 		return err

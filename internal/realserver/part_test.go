@@ -24,6 +24,7 @@ func TestPartHeals(t *testing.T) {
 	if err := p.up(); err != nil {
 		t.Fatal(err)
 	}
+	eth0 := func() netlink.Link { return &netlink.Device{LinkAttrs: named("eth0")} }
 	for _, c := range []struct {
 		name string
 		undo func() error
@@ -37,7 +38,16 @@ func TestPartHeals(t *testing.T) {
 			return kernel{}.setSysctl("net/ipv4/conf/all/arp_ignore", "2")
 		}, ""},
 		{"a network manager takes a VIP", func() error { return kernel{}.deleteVIP(vip4) }, "HEALED " + vip4.String() + " was gone from lo, and is back"},
-		{"the programs are detached", Detach, "HEALED the programs for tunnels were detached, and are back"},
+		{"the programs are detached", Detach, "HEALED the attached programs had changed, and tunnels are set up again"},
+		{"a network manager makes the interface anew", func() error {
+			defer addLink(t, "eth0", "198.51.100.11/24", "2001:db8:3::11/64")
+			return netlink.LinkDel(eth0())
+		}, "HEALED an interface or its MTU had changed, and tunnels are set up again; the attached programs had changed, and tunnels are set up again"},
+		{"segment sizes alone are no drift", func() error {
+			p.Set(Config{VIPs: cfg.VIPs, Interfaces: cfg.Interfaces, ClampMSS: true})
+			return p.up()
+		}, ""},
+		{"the MTU is lowered", func() error { return netlink.LinkSetMTU(eth0(), 1400) }, "HEALED an interface or its MTU had changed, and tunnels are set up again"},
 	} {
 		told = nil // no t.Run: a goroutine of its own would be in another network namespace
 		if err := c.undo(); err != nil {
@@ -53,8 +63,11 @@ func TestPartHeals(t *testing.T) {
 			t.Errorf("%s: afterwards: %q, %v", c.name, found, err)
 		}
 	}
-	if healed := p.Status().(PartState).Healed; healed != 3 {
-		t.Errorf("healed %d times, want 3", healed)
+	if healed := p.Status().(PartState).Healed; healed != 5 {
+		t.Errorf("healed %d times, want 5", healed)
+	}
+	if s, err := ReadStatus(cfg.Record); err != nil || s.MSS4 != 1400-header6-headersGRE-header4-headerTCP {
+		t.Errorf("segment sizes have not followed the MTU: %+v, %v", s, err)
 	}
 	if err := p.Remove(); err != nil {
 		t.Fatal(err)
