@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -275,6 +276,7 @@ func TestReloadUnderLoad(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.run(lab.Director, "drover reload")
+		awaitSent(t, sent, 500*(i+1))
 	}
 	stop()
 	c.serves("11=1 12=1 13=1")
@@ -285,6 +287,17 @@ func TestReloadUnderLoad(t *testing.T) {
 		t.Errorf("%d packets were forwarded of %d", n, sent.Load())
 	}
 	t.Logf("%d SYNs over 20 reloads", sent.Load())
+}
+
+// awaitSent gives each change its share of the load, also on a machine that is done with the changes at once.
+func awaitSent(t *testing.T, sent *atomic.Int64, want int) {
+	t.Helper()
+	eventually(t, time.Minute, func() string {
+		if n := sent.Load(); n < int64(want) {
+			return fmt.Sprintf("%d SYNs were sent, want %d", n, want)
+		}
+		return ""
+	})
 }
 
 // flips is how often the quorum is lost and won in TestSorryServer.
@@ -304,6 +317,7 @@ func TestSorryServer(t *testing.T) {
 			check(t, "without quorum", "13=1", c.serving(lab.V4))
 		}
 		c.run(lab.Director, "drover server enable 192.0.2.11")
+		awaitSent(t, sent, 200*(i+1))
 	}
 	stop()
 	t.Logf("%d SYNs in %v while the quorum changed %d times", sent.Load(), time.Since(begin).Round(time.Second), flips)
