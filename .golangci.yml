@@ -6,6 +6,7 @@ run:
     - kernel61
     - bench
     - packages
+    - s3
 
 linters:
   default: none

@@ -14,8 +14,10 @@ llvm := 19
 
 # PROGRAM=PACKAGE, or a PACKAGE alone
 needs_demo := ip=iproute2 curl=curl
-needs_test := ip=iproute2 nginx=nginx curl=curl tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
-	mariadbd=mariadb-server
+needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd=openssh-server mariadbd=mariadb-server \
+	mariadb-backup=mariadb-backup
+needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
+	zstd=zstd age=age
 needs_bench := ip=iproute2
 needs_bench-kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \
 	ipvsadm=ipvsadm ip=iproute2
@@ -73,6 +75,11 @@ test-failover: root
 soak: root setup-test ## run for hours what the tests do at random for seconds (root)
 	go test -v -count=1 -timeout=2h -run "UnderChurn|Modelled|States|Mutated" ./internal/datapath -churn=10m -rapid.checks=2000
 	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood" ./test/system -soak=10
+
+.PHONY: test-s3
+test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds first (root)
+	GOBIN=$(CURDIR)/bin/tools go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+	PATH="$(CURDIR)/bin/tools:$$PATH" $(gotest) -tags s3 -run S3 ./internal/backup/store
 
 .PHONY: test-kernel
 test-kernel: setup-kernel ## hold the data path against ip_vs on Linux 6.1, in a virtual machine
