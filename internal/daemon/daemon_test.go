@@ -162,7 +162,8 @@ func TestStart(t *testing.T) {
 func TestRemovedWhileStopped(t *testing.T) {
 	t.Parallel()
 	for _, row := range []struct{ name, config, want string }{
-		{"taken out", "", "set 1, run, end, remove"},
+		{"taken out", "agent { }", "set 1, run, end, remove"},
+		{"an empty file", "", "set 1, run, end"},
 		{"misspelt", "oen {\n}\n", "set 1, run, end"},
 		{"in a file that is missing", "include one.conf\n", "set 1, run, end"},
 	} {

@@ -42,6 +42,11 @@ func read(kinds []Kind, file string, o config.Options) (map[string]block, []conf
 	if err != nil {
 		return nil, nil, err
 	}
+	if len(statements) == 0 && len(findings) == 0 { // as an editor leaves it on a full disk
+		findings = append(findings, config.Finding{
+			At: config.Position{File: file, Line: 1}, Severity: config.Error, Reason: "expected a block; for an agent without a job, write agent { }",
+		})
+	}
 	blocks := map[string]block{}
 	var names []string
 	for _, k := range kinds {
