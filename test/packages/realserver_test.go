@@ -20,6 +20,7 @@ func TestRealServer(t *testing.T) {
 	m.steps([]step{
 		{"a reboot brings all back", rebootsServer},
 		{"an upgrade keeps the VIP", upgradesServer},
+		{"the agent keeps it in order", agentKeepsServer},
 		{"a kernel without BPF is named", lacksBPF},
 		{"removing leaves nothing", func(t *testing.T, m *machine) {
 			m.run("apt-get purge -y drover drover-ipvsadm")

@@ -1,0 +1,47 @@
+//go:build packages
+
+package packages
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// agentKeepsServer follows the guide: the agent takes the place of what was saved by hand.
+func agentKeepsServer(t *testing.T, m *machine) {
+	const file, block = "/etc/drover/drover.conf", "realserver {\n vip 192.0.2.100\n tunnel xdp\n clamp_mss\n}\n"
+	inOrder := func() error {
+		out, err := m.try(`sysctl -n net.ipv4.conf.all.arp_ignore; ip -o address show dev lo scope global | cut -d' ' -f7
+ip link show eth0 | grep -c prog/xdp`)
+		if out != "1\n192.0.2.100/32\n1\n" {
+			return fmt.Errorf("arp_ignore, VIPs and programs are %q (%v)", out, err)
+		}
+		return nil
+	}
+	m.write(file, block)
+	m.run("rm /etc/drover/realserver.saved && drover agent check && systemctl enable --now drover-agent")
+	l := m.net.begin(vip)
+	m.reboot()
+	m.booted()
+	m.wait("after the boot", inOrder)
+	if seen := l.end(); l.asked != len(l.failed) || l.refused > 0 {
+		t.Errorf("the real server has answered for the VIP by itself: %s", seen)
+	}
+
+	m.run("ip address delete 192.0.2.100/32 dev lo; sysctl -w net.ipv4.conf.all.arp_ignore=0")
+	m.wait("drift is put right", inOrder)
+	m.wait("drift is told", func() error { _, err := m.try("drover agent logs | grep 'was gone from lo'"); return err })
+
+	for _, wrong := range []string{strings.Replace(block, "realserver", "realsever", 1), ""} {
+		m.write(file, wrong)
+		if out, err := m.try("systemctl reload drover-agent"); err == nil {
+			t.Errorf("a reload took %q: %s", wrong, out)
+		}
+		m.run("systemctl restart drover-agent")
+		if err := inOrder(); err != nil {
+			t.Errorf("after a start with %q: %v", wrong, err)
+		}
+	}
+	m.run("rm " + file) // the administrator's own, which a purge would leave
+}
