@@ -74,7 +74,7 @@ test-failover: root
 .PHONY: soak
 soak: root setup-test ## run for hours what the tests do at random for seconds (root)
 	go test -v -count=1 -timeout=2h -run "UnderChurn|Modelled|States|Mutated" ./internal/datapath -churn=10m -rapid.checks=2000
-	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood" ./test/system -soak=10
+	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood|Rush" ./test/system -soak=10
 
 .PHONY: test-s3
 test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds first (root)

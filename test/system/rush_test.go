@@ -13,11 +13,9 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// rush is how many commands are started at once.
-const rush = 200
-
 // TestRush starts many commands at once while clients ask: each gets its turn, and the table has what all of them asked for.
 func TestRush(t *testing.T) {
+	rush := min(*soak*200, 1000)
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	c.balance(lab.V4, lab.Servers...)
 	want := c.saved()
@@ -27,7 +25,7 @@ func TestRush(t *testing.T) {
 	var commands []string
 	for i := range rush {
 		// Half of them share a service, and half make one of their own.
-		command := fmt.Sprintf("-a %s -r 203.0.113.%d:81 -g -w %d", service, 1+i/2, i)
+		command := fmt.Sprintf("-a %s -r %s.%d:81 -g -w %d", service, []string{"203.0.113", "198.51.100"}[i/500], 1+i%500/2, i)
 		if i%2 == 1 {
 			command = fmt.Sprintf("-A -f %d -s wlc", i)
 		}
