@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/backup"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/daemon"
@@ -28,6 +29,7 @@ const defaultAgentConfig = "/etc/drover/drover.conf"
 func agentKinds() []daemon.Kind {
 	return []daemon.Kind{
 		realserver.Kind(),
+		backup.Kind(),
 	}
 }
 

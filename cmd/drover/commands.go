@@ -8,6 +8,7 @@ func commands(env *environment) []*cobra.Command {
 		newACLCommand(env),
 		newAgentCommand(env),
 		newAuditCommand(env),
+		newBackupCommand(env),
 		newBFDCommand(env),
 		newCaptureCommand(env),
 		newChecksCommand(env),

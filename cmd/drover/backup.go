@@ -1,0 +1,157 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"os/signal"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/backup"
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/progress"
+)
+
+// backupFlags are those that the backup commands share.
+type backupFlags struct {
+	env                       *environment
+	file, id, state, identity string
+	json                      bool
+
+	agent *backup.PartState // of an agent that runs with the same configuration
+}
+
+// newBackupCommand is `drover backup`.
+func newBackupCommand(env *environment) *cobra.Command {
+	f := &backupFlags{env: env}
+	cmd := &cobra.Command{
+		Use:   "backup",
+		Short: "Back up the site's files and MariaDB, verify, and restore",
+		Long: `Back up the site's files and MariaDB, verify the backups, and restore them.
+
+These commands read the block backup of drover.conf and need no running agent.
+The agent adds the schedule, and keeps copying the binary logs.
+
+Exit status: 0 if all went well, 1 on an error or a failed check, 2 for wrong
+usage or a wrong configuration.`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return usageError("unknown command %q for backup", args[0])
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.PersistentFlags().StringVarP(&f.file, "file", "f", "", "configuration `FILE` (default: the running agent's, or "+defaultAgentConfig+")")
+	cmd.PersistentFlags().StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @`ID`")
+	for _, sub := range []*cobra.Command{newBackupRun(f), newBackupList(f), newBackupStatus(f), newBackupVerify(f), newBackupRestore(f), newBackupPrune(f)} {
+		sub.Flags().StringVar(&f.state, "state", "", "the agent's state `FOLDER` (default: the running agent's, or "+unitAgentFolder+")")
+		sub.Flags().BoolVar(&f.json, "json", false, "print JSON")
+		cmd.AddCommand(sub)
+	}
+	return cmd
+}
+
+func (f *backupFlags) addIdentity(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.identity, "identity", "", "the `FILE` with the secret age key")
+}
+
+// settings reads the block backup.
+func (f *backupFlags) settings(ctx context.Context) (backup.Config, error) {
+	f.askAgent(ctx)
+	c, err := daemon.Settings[backup.Config](backup.Kind(), cmp.Or(f.file, defaultAgentConfig), config.Options{ID: f.id})
+	if err != nil {
+		return c, &exitError{2, err}
+	}
+	c.Identity = cmp.Or(f.identity, c.Identity)
+	return c, nil
+}
+
+// askAgent takes the file and the state of the running agent, if there is one and no other file was named.
+func (f *backupFlags) askAgent(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	var s struct {
+		Config string
+		Parts  []struct {
+			Name   string
+			Status json.RawMessage
+		}
+	}
+	client, err := agentClient()
+	if err != nil || client.Do(ctx, "GET", "/v1/status", nil, &s) != nil || f.file != "" && backupPath(f.file) != backupPath(s.Config) {
+		return
+	}
+	f.file = s.Config
+	for _, part := range s.Parts {
+		if state := new(backup.PartState); part.Name == "backup" && json.Unmarshal(part.Status, state) == nil {
+			f.agent = state
+		}
+	}
+}
+
+// backupPath makes a path absolute; "" stays "".
+func backupPath(path string) string {
+	if absolute, err := filepath.Abs(path); err == nil && path != "" {
+		return absolute
+	}
+	return path
+}
+
+func (f *backupFlags) stateFolder() string {
+	if f.state == "" && f.agent != nil {
+		return f.agent.State
+	}
+	return filepath.Join(cmp.Or(f.state, f.env.getenv("STATE_DIRECTORY"), unitAgentFolder), "backup")
+}
+
+// backupJob runs a job with a progress line, and prints its result.
+func backupJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Context, *backup.Site) (R, error), draw func(*backupReport, R)) error {
+	ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
+	defer stop()
+	context.AfterFunc(ctx, stop) // a second Ctrl-C does not wait for the clean-up
+	c, err := f.settings(ctx)
+	if err != nil {
+		return err
+	}
+	site, err := backup.Open(ctx, c, f.stateFolder())
+	if err != nil {
+		return err
+	}
+	defer site.Close()
+	line := newProgressLine(f.env)
+	site.Meter = progress.NewMeter(line.show)
+	result, err := job(ctx, site)
+	if line.clear(); err != nil {
+		return errors.New(backupText(err.Error()))
+	}
+	report := newBackupReport(f.env)
+	if draw(report, result); f.json {
+		err = writeJSON(f.env.stdout, result)
+	} else {
+		_, err = report.text.WriteTo(f.env.stdout)
+	}
+	if err == nil && report.failed {
+		return &exitError{status: 1}
+	}
+	return err
+}
+
+// backupArgument accepts at most one argument, and stores it.
+func backupArgument(what string, into *string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) > 1 || len(args) == 1 && args[0] == "" {
+			return usageError("%q: expected at most one %s", args, what)
+		}
+		if len(args) == 1 {
+			*into = args[0]
+		}
+		return nil
+	}
+}

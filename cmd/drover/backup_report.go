@@ -1,0 +1,82 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/drover-lvs/drover/internal/backup"
+	"github.com/drover-lvs/drover/internal/daemon"
+)
+
+// A backupReport collects the output of a backup command.
+type backupReport struct {
+	printer *printer
+	text    bytes.Buffer
+	failed  bool // the exit status is 1
+}
+
+func newBackupReport(env *environment) *backupReport {
+	r := &backupReport{printer: newPrinter(env)}
+	r.printer.w = &r.text
+	return r
+}
+
+// backupText makes one line of a text, without what a terminal would obey.
+func backupText(text string) string {
+	return daemon.Event{Message: strings.ReplaceAll(text, "\n", "; ")}.Text()
+}
+
+// line writes a line, and wraps it between words.
+func (r *backupReport) line(s style, format string, values ...any) {
+	words := strings.Split(backupText(fmt.Sprintf(format, values...)), " ")
+	line := words[0]
+	for _, word := range words[1:] {
+		if utf8.RuneCountInString(line+word) >= helpWidth {
+			fmt.Fprintln(&r.text, r.printer.in(s, line))
+			line = "   "
+		}
+		line += " " + word
+	}
+	fmt.Fprintln(&r.text, r.printer.in(s, line))
+}
+
+func (r *backupReport) table(rows [][]cell) { _ = r.printer.table(rows) } // a buffer takes everything
+
+func (r *backupReport) remarks(notes, problems []string) {
+	for _, note := range notes {
+		r.line(yellow, "note: %s", note)
+	}
+	for _, problem := range problems {
+		r.failed = true
+		r.line(red, "error: %s", problem)
+	}
+}
+
+func (r *backupReport) compared(c backup.Compared) {
+	if c.Files > 0 {
+		r.line(plain, "  compared: %s, %s", plural(c.Files, "file"), bytesText(uint64(c.Bytes)))
+	}
+	if c.Tables > 0 {
+		r.line(plain, "  compared: %s, %s", plural(c.Tables, "table"), plural(int(c.Rows), "row"))
+	}
+}
+
+func backupTook(seconds float64) string {
+	return tookText(time.Duration(seconds * float64(time.Second)))
+}
+
+func backupTime(t time.Time) string { return t.Local().Format(time.DateTime) }
+
+// backupDay is "today", a day of the week if that is unambiguous, or a date.
+func backupDay(t, now time.Time) string {
+	switch t = t.In(now.Location()); {
+	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
+		return "today"
+	case now.Sub(t).Abs() < 7*24*time.Hour && t.Weekday() != now.Weekday():
+		return t.Weekday().String()
+	}
+	return t.Format(time.DateOnly)
+}

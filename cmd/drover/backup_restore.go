@@ -1,0 +1,111 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/backup"
+)
+
+// newBackupRestore is `drover backup restore`.
+func newBackupRestore(f *backupFlags) *cobra.Command {
+	var q backup.Request
+	var to string
+	var all bool
+	cmd := &cobra.Command{
+		Use:   "restore [ID]",
+		Short: "Bring back everything, a database, a table or a folder",
+		Long: `Restore from the newest backup, from the one with an ID, or to a time.
+
+Drover unpacks into an empty place and compares the result with what it noted
+during the backup. Only then does it replace anything, and it keeps what it
+replaces. A running MariaDB gets its tables through SQL, so replicas follow. If
+MariaDB is stopped, --all replaces its data directory.
+
+With --to, the database comes back as it was at the end of that second. Files
+come from the last backup before it.`,
+		Example: `  drover backup restore --table shop.orders --to 14:03
+  drover backup restore --folder /var/www/uploads
+  drover backup restore --all --to end
+  drover backup restore 20261220 --into /srv/look`,
+		Args: backupArgument("ID", &q.ID),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := settleBackupRequest(&q, to, all); err != nil {
+				return err
+			}
+			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (backup.Restored, error) {
+				result, err := s.Restore(ctx, q)
+				if err != nil && len(result.Items) > 0 {
+					result.Problems, err = append(result.Problems, "the rest was not restored: "+err.Error()), nil
+				}
+				return result, err
+			}, func(r *backupReport, result backup.Restored) { drawBackupRestored(r, result, q.DryRun) })
+		},
+	}
+	flags := cmd.Flags()
+	flags.BoolVar(&all, "all", false, "restore all folders and databases")
+	flags.Var((*backupOnce)(&q.Folder), "folder", "restore the folder or file at this `PATH`")
+	flags.Var((*backupOnce)(&q.Database), "database", "restore the database with this `NAME`")
+	flags.Var((*backupOnce)(&q.Table), "table", "restore one table, named as `DB.TABLE`")
+	flags.Var((*backupOnce)(&to), "to", "the local `TIME` to go back to: 14:03, 14:03:59, \"2026-12-24 14:03\", or end for all binary logs")
+	flags.Var((*backupOnce)(&q.Into), "into", "leave the result in this empty `FOLDER`, and replace nothing")
+	flags.BoolVarP(&q.DryRun, "dry-run", "n", false, "only show what would be restored")
+	f.addIdentity(cmd)
+	return cmd
+}
+
+// A backupOnce is a flag that takes one value, and no empty one: --into "$UNSET" must not replace the live site.
+type backupOnce string
+
+func (o *backupOnce) String() string { return string(*o) }
+func (o *backupOnce) Type() string   { return "string" }
+
+func (o *backupOnce) Set(text string) error {
+	if text == "" || *o != "" {
+		return errors.New("expected one value that is not empty")
+	}
+	*o = backupOnce(text)
+	return nil
+}
+
+func settleBackupRequest(q *backup.Request, to string, all bool) (err error) {
+	if name := q.Table; name != "" && q.Database == "" {
+		if q.Database, q.Table, _ = strings.Cut(name, "."); q.Database == "" || q.Table == "" {
+			return usageError("--table %q: expected DB.TABLE, such as shop.orders", name)
+		}
+	}
+	switch some := q.Folder != "" || q.Database != ""; {
+	case all && some:
+		return usageError("--all does not go with --folder, --database or --table")
+	case !all && !some && q.Into == "":
+		return usageError("say what to restore: --all, --folder, --database or --table")
+	}
+	q.Folder, q.Into, q.End = backupPath(q.Folder), backupPath(q.Into), to == "end"
+	if to != "" && !q.End {
+		if q.To, err = backup.ParseTime(to, time.Now()); err != nil {
+			return usageError("--to %v", err)
+		}
+	}
+	return nil
+}
+
+func drawBackupRestored(r *backupReport, result backup.Restored, dry bool) {
+	if dry {
+		r.line(bold, "Would restore from %s", result.ID)
+	} else {
+		r.line(bold, "Restored from %s in %s", result.ID, backupTook(result.Seconds))
+	}
+	if r.compared(result.Compared); result.Transactions > 0 {
+		r.line(plain, "  replayed: %s", plural(result.Transactions, "transaction"))
+	}
+	for _, item := range result.Items {
+		if r.line(green, "%s %s, as of %s", item.Kind, item.Name, backupTime(item.Time)); item.Aside != "" {
+			r.line(plain, "  the old one is kept in %s", item.Aside)
+		}
+	}
+	r.remarks(result.Notes, result.Problems)
+}

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/backup"
+	"github.com/drover-lvs/drover/internal/backup/catalog"
+)
+
+// newBackupRun is `drover backup run`.
+func newBackupRun(f *backupFlags) *cobra.Command {
+	kind := string(catalog.Incremental)
+	return &cobra.Command{
+		Use:   "run [full|differential|incremental]",
+		Short: "Take a backup now, on this server",
+		Long: `Take a backup now, on this server, and then remove the expired ones.
+
+  full          everything
+  differential  the changes since the newest full backup
+  incremental   the changes since the newest backup (the default)
+
+If the base is missing or broken, Drover takes a full backup and says why. If a
+folder or MariaDB can't be reached, it backs up the rest and exits with 1.`,
+		Args:      backupArgument("kind", &kind),
+		ValidArgs: []string{"full", "differential", "incremental"},
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !slices.Contains(catalog.Kinds, catalog.Kind(kind)) {
+				return usageError("%q: expected full, differential or incremental", kind)
+			}
+			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Made, error) { return s.Run(ctx, catalog.Kind(kind)) }, drawBackupMade)
+		},
+	}
+}
+
+func drawBackupMade(r *backupReport, m *backup.Made) {
+	r.line(bold, "%s: %s backup, %s in %s", m.ID, m.Kind, bytesText(uint64(m.Size())), backupTook(m.Seconds))
+	if m.Parent != "" {
+		r.line(plain, "  base:    %s", m.Parent)
+	}
+	if m.Files != nil {
+		r.line(plain, "  folders: %s, %s", plural(m.Files.Count, "file"), bytesText(uint64(m.Files.Bytes)))
+	}
+	if m.Database != nil {
+		r.line(plain, "  MariaDB: %s", plural(m.Database.Tables, "table"))
+	}
+	if len(m.Removed) > 0 {
+		r.line(plain, "  removed: %s", plural(len(m.Removed), "expired backup"))
+	}
+	if m.WhyFull != "" {
+		r.line(yellow, "note: this is a full backup, because %s", m.WhyFull)
+	}
+	r.remarks(m.Notes, m.Problems)
+}
+
+// newBackupPrune is `drover backup prune`.
+func newBackupPrune(f *backupFlags) *cobra.Command {
+	var dry bool
+	cmd := &cobra.Command{
+		Use:   "prune",
+		Short: "Remove the backups and binary logs that have expired",
+		Long: `Remove what keep_full and keep_for no longer keep. A base stays as long as a
+backup stands on it. Every backup run ends with this.`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (*backup.Pruned, error) { return s.Prune(ctx, dry) },
+				func(r *backupReport, p *backup.Pruned) { drawBackupPruned(r, p, dry) })
+		},
+	}
+	cmd.Flags().BoolVarP(&dry, "dry-run", "n", false, "only show what would be removed")
+	return cmd
+}
+
+func drawBackupPruned(r *backupReport, p *backup.Pruned, dry bool) {
+	verb, gone := "removed", len(p.Unfinished)
+	if dry {
+		verb = "would remove"
+	}
+	var rows [][]cell
+	for _, v := range p.Backups {
+		verdict := cell{text: "kept: " + v.Keep}
+		if v.Keep == "" {
+			verdict, gone = cell{text: verb, style: yellow}, gone+1
+		}
+		rows = append(rows, []cell{{text: v.ID}, {text: bytesText(uint64(v.Size)), right: true}, verdict})
+	}
+	for _, id := range p.Unfinished {
+		rows = append(rows, []cell{{text: id}, {}, {text: verb + " (unfinished)", style: yellow}})
+	}
+	r.table(rows)
+	r.line(plain, "%s %s and %s", verb, plural(gone, "backup"), plural(len(p.Logs), "binary log"))
+}

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/backup"
+)
+
+var backupDepths = map[backup.Depth]string{backup.Hashes: "hashes checked", backup.Unpack: "unpacked and prepared", backup.Restore: "restore proven"}
+
+// newBackupVerify is `drover backup verify`.
+func newBackupVerify(f *backupFlags) *cobra.Command {
+	var id, depth string
+	cmd := &cobra.Command{
+		Use:   "verify [ID|all]",
+		Short: "Prove that a backup restores",
+		Long: `Check a backup with its bases and the binary logs after it. Without an ID, check
+the newest. The site is not touched. There are three depths:
+
+  hashes   read every stored byte; needs no key
+  unpack   also unpack the files and prepare the database
+  restore  also start a throw-away MariaDB, and compare every table and file
+           with what was noted during the backup`,
+		Args: backupArgument("ID", &id),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if backupDepths[backup.Depth(depth)] == "" {
+				return usageError("--depth %q: expected hashes, unpack or restore", depth)
+			}
+			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) ([]backup.Verified, error) {
+				return s.Verify(ctx, id, backup.Depth(depth))
+			}, drawBackupVerified)
+		},
+	}
+	cmd.Flags().StringVar(&depth, "depth", string(backup.Restore), "the `DEPTH`: hashes, unpack or restore")
+	f.addIdentity(cmd)
+	return cmd
+}
+
+func drawBackupVerified(r *backupReport, all []backup.Verified) {
+	for _, v := range all {
+		if v.Problem != "" {
+			r.line(red, "%s: FAILED", v.ID)
+			r.remarks(v.Notes, []string{v.Problem})
+			continue
+		}
+		r.line(green, "%s: %s in %s", v.ID, backupDepths[v.Depth], backupTook(v.Seconds))
+		if v.Bases+v.Logs > 0 && len(all) == 1 {
+			r.line(plain, "  read too: %s, %s", plural(v.Bases, "base"), plural(v.Logs, "binary log"))
+		}
+		r.compared(v.Compared)
+		r.remarks(v.Notes, nil)
+	}
+}

@@ -1,0 +1,120 @@
+package archive
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+)
+
+// version is the format of all records, and of the files that they list.
+const version = 1
+
+// ErrNewer says that a record has a format that this version does not know.
+var ErrNewer = errors.New("a newer Drover wrote it: upgrade Drover on this machine")
+
+const checksumKey = `  "checksum": `
+
+// encode makes a record of a struct: indented JSON with a version first and a checksum of the lines before it last.
+func encode(v any) ([]byte, error) {
+	fields, err := json.MarshalIndent(v, "", "  ")
+	if err != nil {
+		return nil, err
+	}
+	return withChecksum(fmt.Appendf(nil, "{\n  \"version\": %d,%s,\n", version, fields[1:len(fields)-2])), nil
+}
+
+func withChecksum(body []byte) []byte {
+	return fmt.Appendf(nil, "%s%s\"%x\"\n}\n", body, checksumKey, sha256.Sum256(body))
+}
+
+func decode(name string, text []byte, v any) error {
+	var head struct{ Version int }
+	if json.Unmarshal(text, &head) == nil && head.Version > version {
+		return fmt.Errorf("%s has format %d; %w", name, head.Version, ErrNewer)
+	}
+	end := bytes.LastIndex(text, []byte(checksumKey))
+	if end < 0 || !bytes.Equal(withChecksum(text[:end]), text) {
+		return &DamageError{name, "it does not match its checksum"}
+	}
+	if err := json.Unmarshal(text, v); err != nil {
+		return &DamageError{name, err.Error()}
+	}
+	return nil
+}
+
+// PutRecord stores a struct as plain JSON.
+func (r *Repository) PutRecord(ctx context.Context, name string, v any) error {
+	text, err := encode(v)
+	if err != nil {
+		return err
+	}
+	return r.Put(ctx, name, bytes.NewReader(text))
+}
+
+// GetRecord reads what PutRecord stored. The error may be fs.ErrNotExist, ErrNewer or a *DamageError.
+func (r *Repository) GetRecord(ctx context.Context, name string, v any) error {
+	text, err := r.GetSmall(ctx, name)
+	if err != nil {
+		return err
+	}
+	return decode(name, text, v)
+}
+
+// GetSmall reads a plain file into memory.
+func (r *Repository) GetSmall(ctx context.Context, name string) ([]byte, error) {
+	in, err := r.Get(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	return io.ReadAll(io.LimitReader(in, 64<<20))
+}
+
+// Damaged tells whether an error is a *DamageError.
+func Damaged(err error) bool {
+	_, is := errors.AsType[*DamageError](err)
+	return is
+}
+
+// SaveRecord writes a record to a local file. A crash leaves the old file or the new one.
+func SaveRecord(path string, v any) error {
+	text, err := encode(v)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(path+".new", text, 0o600); err != nil {
+		return err
+	}
+	if err := Sync(path + ".new"); err != nil {
+		return err
+	}
+	if err := os.Rename(path+".new", path); err != nil {
+		return err
+	}
+	return Sync(filepath.Dir(path))
+}
+
+// LoadRecord reads what SaveRecord wrote.
+func LoadRecord(path string, v any) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return decode(path, text, v)
+}
+
+// Sync writes a local file or folder to the disk.
+func Sync(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return f.Sync()
+}

@@ -1,0 +1,102 @@
+package mariadb
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Info describes a running server.
+type Info struct {
+	Version  string
+	ServerID uint32
+	Data     string // the data directory
+	Timeline string // changes when the data directory is replaced
+	Layout   Layout
+	Logs     string // the folder of the binary logs; "" if they don't hold every change
+	LogIndex string // the file that lists them
+	System   string // the first file of the system tablespace
+	Replicas int    // how many are connected
+
+	Replica   bool
+	Following bool          // both threads of the replica run
+	Lag       time.Duration // while Following
+	PrimaryID uint32
+}
+
+// Layout holds the settings without which a server can't open a data directory.
+type Layout struct {
+	PageSize  int64  `json:"innodb_page_size"`
+	DataFiles string `json:"innodb_data_file_path"`
+	Undo      int64  `json:"innodb_undo_tablespaces"`
+	LowerCase int64  `json:"lower_case_table_names"`
+}
+
+func status(name string) string {
+	return "(SELECT variable_value FROM information_schema.global_status WHERE variable_name='" + name + "')"
+}
+
+// Info asks the server about itself.
+func (c *Conn) Info(ctx context.Context) (Info, error) {
+	v, err := c.row(ctx, `SELECT @@version version, @@server_id id, @@datadir data, @@innodb_data_home_dir home, @@innodb_page_size page,
+		@@innodb_data_file_path files, @@innodb_undo_tablespaces spaces, @@lower_case_table_names lower, @@log_bin_basename base, @@log_bin_index list,
+		@@log_bin AND NOT @@encrypt_binlog logs, @@log_slave_updates updates, `+status("SLAVES_CONNECTED")+" replicas")
+	if err != nil {
+		return Info{}, err
+	}
+	source, err := c.row(ctx, "SHOW ALL SLAVES STATUS")
+	if err != nil {
+		return Info{}, err
+	}
+	i := Info{
+		Version: v["version"], ServerID: uint32(v.number("id")), Data: filepath.Clean(v["data"]), Replicas: int(v.number("replicas")),
+		Layout:  Layout{v.number("page"), v["files"], v.number("spaces"), v.number("lower")},
+		Replica: source != nil, Following: source["slave_io_running"] == "Yes" && source["slave_sql_running"] == "Yes",
+		Lag: time.Duration(source.number("seconds_behind_master")) * time.Second, PrimaryID: uint32(source.number("master_server_id")),
+	}
+	if v["logs"] == "1" && (!i.Replica || v["updates"] == "1") {
+		i.Logs, i.LogIndex = filepath.Dir(from(i.Data, v["base"])), from(i.Data, v["list"])
+	}
+	first, _, _ := strings.Cut(v["files"], ":")
+	i.System = from(from(i.Data, v["home"]), first)
+	i.Timeline, err = Timeline(i.System, i.ServerID)
+	return i, err
+}
+
+func from(folder, path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(folder, path)
+}
+
+// Timeline names a data directory by the inode and birth time of its system tablespace. Any restore or clone makes a new file,
+// whether Drover did it or not.
+func Timeline(tablespace string, server uint32) (string, error) {
+	var stat unix.Statx_t
+	if err := unix.Statx(unix.AT_FDCWD, tablespace, 0, unix.STATX_INO|unix.STATX_BTIME, &stat); err != nil {
+		return "", fmt.Errorf("%s: %w: a backup must be able to read the server's files", tablespace, err)
+	}
+	sum := sha256.Sum256(fmt.Append(nil, stat.Ino, stat.Btime.Sec, stat.Btime.Nsec))
+	return fmt.Sprintf("%d-%x", server, sum[:4]), nil
+}
+
+// A Log is a binary log of a running server. Its size ends at a whole transaction.
+type Log struct {
+	Name string
+	Size int64
+}
+
+// Logs lists the binary logs, oldest first. The last one is open.
+func (c *Conn) Logs(ctx context.Context) (all []Log, err error) {
+	rows, err := c.rows(ctx, "SHOW BINARY LOGS")
+	for _, r := range rows {
+		all = append(all, Log{r["log_name"], r.number("file_size")})
+	}
+	return all, err
+}

@@ -1,0 +1,171 @@
+// Package mariadb backs up a MariaDB server with mariadb-backup, notes checksums of its tables at the backup's moment, starts a
+// throw-away server from a backup, and copies tables from that one into a running server.
+package mariadb
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+	"golang.org/x/sys/unix"
+)
+
+// Account says how to log in to the server on this machine.
+type Account struct{ Socket, User, PasswordFile string }
+
+// ErrDown says that no server listens on the socket.
+var ErrDown = errors.New("MariaDB is not running")
+
+// A Conn is one session.
+type Conn struct {
+	db   *sql.DB
+	conn *sql.Conn
+}
+
+func (a Account) password() (string, error) {
+	if a.PasswordFile == "" {
+		return "", nil
+	}
+	text, err := os.ReadFile(a.PasswordFile)
+	if err != nil {
+		return "", fmt.Errorf("read password_file: %w", err)
+	}
+	return strings.TrimRight(string(text), "\r\n"), nil
+}
+
+// Connect logs in. The error may be ErrDown.
+func (a Account) Connect(ctx context.Context) (*Conn, error) {
+	password, err := a.password()
+	if err != nil {
+		return nil, err
+	}
+	c, err := connect(ctx, a.Socket, a.User, password)
+	switch {
+	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ECONNREFUSED):
+		return nil, fmt.Errorf("%w at %s", ErrDown, a.Socket)
+	case refused(err):
+		return nil, fmt.Errorf("log in to MariaDB: %w: check user and password_file", err)
+	case err != nil:
+		return nil, fmt.Errorf("log in to MariaDB at %s: %w", a.Socket, err)
+	}
+	return c, nil
+}
+
+// session makes every server print and take values alike, whatever its defaults are.
+const session = `SET NAMES utf8mb4, time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES,NO_ENGINE_SUBSTITUTION',
+	autocommit=1, max_statement_time=0, wait_timeout=604800, net_write_timeout=3600, sql_quote_show_create=1, lock_wait_timeout=10`
+
+func connect(ctx context.Context, socket, user, password string) (*Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	config := mysql.NewConfig()
+	config.Net, config.Addr, config.User, config.Passwd = "unix", socket, user, password
+	config.Logger, config.MaxAllowedPacket = &mysql.NopLogger{}, 0 // 0 asks the server
+	connector, err := mysql.NewConnector(config)
+	if err != nil {
+		return nil, err
+	}
+	c := &Conn{db: sql.OpenDB(connector)}
+	if c.conn, err = c.db.Conn(ctx); err != nil {
+		c.db.Close()
+		return nil, err
+	}
+	if err := c.exec(ctx, session); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// Close ends the session.
+func (c *Conn) Close() error { return errors.Join(c.conn.Close(), c.db.Close()) }
+
+// refused tells whether an error is the server's answer, and the session goes on.
+func refused(err error) bool {
+	_, is := errors.AsType[*mysql.MySQLError](err)
+	return is
+}
+
+func (c *Conn) exec(ctx context.Context, statements ...string) error {
+	for _, s := range statements {
+		if _, err := c.conn.ExecContext(ctx, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// each calls use for each row. NULL is nil.
+func (c *Conn) each(ctx context.Context, query string, use func(columns []string, values []sql.RawBytes) error) error {
+	rows, err := c.conn.QueryContext(ctx, query)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	columns, err := rows.Columns()
+	if err != nil {
+		return err
+	}
+	values, pointers := make([]sql.RawBytes, len(columns)), make([]any, len(columns))
+	for i := range values {
+		pointers[i] = &values[i]
+	}
+	for rows.Next() {
+		if err := rows.Scan(pointers...); err != nil {
+			return err
+		}
+		if err := use(columns, values); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+// A row has values by the lower-case name of their column. NULL is "".
+type row map[string]string
+
+func (r row) number(column string) int64 {
+	n, _ := strconv.ParseInt(r[column], 10, 64) // NULL is 0
+	return n
+}
+
+func (c *Conn) rows(ctx context.Context, query string) (all []row, err error) {
+	err = c.each(ctx, query, func(columns []string, values []sql.RawBytes) error {
+		r := row{}
+		for i, name := range columns {
+			r[strings.ToLower(name)] = string(values[i])
+		}
+		all = append(all, r)
+		return nil
+	})
+	return all, err
+}
+
+// row returns the first row, or nil.
+func (c *Conn) row(ctx context.Context, query string) (row, error) {
+	all, err := c.rows(ctx, query)
+	if len(all) == 0 {
+		return nil, err
+	}
+	return all[0], err
+}
+
+// quote makes an identifier of its parts.
+func quote(parts ...string) string {
+	var quoted []string
+	for _, p := range parts {
+		quoted = append(quoted, "`"+strings.ReplaceAll(p, "`", "``")+"`")
+	}
+	return strings.Join(quoted, ".")
+}
+
+var escapes = strings.NewReplacer(`\`, `\\`, `'`, `\'`)
+
+// literal makes a string constant.
+func literal(s string) string { return "'" + escapes.Replace(s) + "'" }

@@ -1,0 +1,117 @@
+// Package tool runs the programs that backups are made with. None of them outlives the process that started it.
+package tool
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"runtime"
+	"strings"
+	"syscall"
+)
+
+// packages names the Debian package of each program.
+var packages = map[string]string{
+	"tar": "tar", "mariadb-backup": "mariadb-backup", "mbstream": "mariadb-backup",
+	"mariadbd": "mariadb-server", "mariadb-binlog": "mariadb-server", "mariadb": "mariadb-client",
+}
+
+// A Cmd is a program whose error says what the program complained about.
+type Cmd struct {
+	*exec.Cmd
+	ctx context.Context
+	log tail
+}
+
+// Command prepares a program. It writes its messages in English.
+func Command(ctx context.Context, name string, arguments ...string) *Cmd {
+	c := &Cmd{Cmd: exec.CommandContext(ctx, name, arguments...), ctx: ctx}
+	// With NOTIFY_SOCKET, a throw-away server would report to systemd in the agent's name.
+	c.Env = append(os.Environ(), "LC_ALL=C", "TAR_OPTIONS=", "NOTIFY_SOCKET=")
+	c.Stderr = &c.log
+	c.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true}
+	return c
+}
+
+// Run runs the program to its end.
+func (c *Cmd) Run() error {
+	runtime.LockOSThread() // Pdeathsig fires when the thread that started the child ends
+	defer runtime.UnlockOSThread()
+	err, name := c.Cmd.Run(), c.Args[0]
+	switch {
+	case err == nil:
+		return nil
+	case c.ctx.Err() != nil:
+		return context.Cause(c.ctx)
+	case errors.Is(err, exec.ErrNotFound):
+		return fmt.Errorf("%s is not in PATH: install the package %s", name, packages[name])
+	}
+	return fmt.Errorf("%s: %s (%w)", name, strings.TrimPrefix(c.complaint(), name+": "), err)
+}
+
+// Log returns the end of what the program wrote to stderr. Call it after Run.
+func (c *Cmd) Log() string { return string(c.log) }
+
+var (
+	trouble = regexp.MustCompile(`(?i)\berror\b|failed|cannot|can't|denied`)
+	stamp   = regexp.MustCompile(`^(\[\d+\] )?\d{4}-\d\d-\d\d +[\d:]+ (\d+ )?`)
+)
+
+// complaint picks the line that says what went wrong.
+func (c *Cmd) complaint() string {
+	line := ""
+	for line = range strings.Lines(strings.TrimSpace(c.Log())) {
+		if trouble.MatchString(line) && !strings.Contains(line, "[Warning]") && !strings.Contains(line, "[Note]") {
+			break
+		}
+	}
+	return fmt.Sprintf("%.300s", stamp.ReplaceAllString(strings.TrimSpace(line), ""))
+}
+
+// A tail keeps at least the last tailSize bytes.
+type tail []byte
+
+const tailSize = 256 << 10
+
+func (t *tail) Write(p []byte) (int, error) {
+	if *t = append(*t, p...); len(*t) > 2*tailSize {
+		*t = append((*t)[:0], (*t)[len(*t)-tailSize:]...)
+	}
+	return len(p), nil
+}
+
+// Pipe runs write and read side by side, and returns the error of the one that failed first.
+func Pipe(write func(io.Writer) error, read func(io.Reader) error) error {
+	r, w := io.Pipe()
+	results := make(chan error, 2)
+	go func() {
+		err := write(w)
+		results <- err
+		w.CloseWithError(err)
+	}()
+	err := read(r)
+	if err == nil {
+		_, err = io.Copy(io.Discard, r)
+	}
+	results <- err
+	r.CloseWithError(err)
+	first, second := <-results, <-results
+	if first != nil {
+		return first
+	}
+	return second
+}
+
+// A Counter is told how many more bytes or rows are done. As a Writer it counts bytes. It may be nil.
+type Counter func(n int64)
+
+func (c Counter) Write(p []byte) (int, error) {
+	if c != nil {
+		c(int64(len(p)))
+	}
+	return len(p), nil
+}
