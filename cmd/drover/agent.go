@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/filesync"
 	"github.com/drover-lvs/drover/internal/namespace"
 	"github.com/drover-lvs/drover/internal/realserver"
 )
@@ -29,6 +30,7 @@ const defaultAgentConfig = "/etc/drover/drover.conf"
 func agentKinds() []daemon.Kind {
 	return []daemon.Kind{
 		realserver.Kind(),
+		filesync.Kind(),
 		backup.Kind(),
 	}
 }

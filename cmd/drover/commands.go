@@ -19,6 +19,7 @@ func commands(env *environment) []*cobra.Command {
 		newDrainCommand(env),
 		newExplainCommand(env),
 		newFailoverCommand(env),
+		newFilesCommand(env),
 		newGenhashCommand(env),
 		newIncidentCommand(env),
 		newIpvsadmCommand(env),

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/filesync"
+)
+
+// filesCommand is what the commands below `drover files` share.
+type filesCommand struct {
+	env    *environment
+	asJSON bool
+}
+
+// newFilesCommand is `drover files`: the same files on every server.
+func newFilesCommand(env *environment) *cobra.Command {
+	f := &filesCommand{env: env}
+	cmd := &cobra.Command{
+		Use:   "files",
+		Short: "Keep folders the same on several servers",
+		Long: `Keep folders the same on several servers. Name the servers and the folders
+("trees") in the block files of drover.conf, start drover agent on each server,
+and run drover files setup on one of them.`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return usageError("unknown command %q for files", args[0])
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.PersistentFlags().BoolVar(&f.asJSON, "json", false, "print JSON")
+	cmd.AddCommand(f.setup(), f.key(), f.trust(), f.serve(), f.status(), f.sync(), f.diff(), f.heal(), f.confirm(), f.trash(),
+		f.moveOrigin(), f.release(), f.rollback())
+	return cmd
+}
+
+func (f *filesCommand) ask(ctx context.Context, method, path string, body, result any) error {
+	client, err := agentClient()
+	if err != nil {
+		return err
+	}
+	return client.Do(ctx, method, "/v1/files"+path, body, result)
+}
+
+// order has the agent do something with a tree, and shows its progress.
+func (f *filesCommand) order(ctx context.Context, what string, o filesync.Order, result any) error {
+	client, err := agentClient()
+	if err != nil {
+		return err
+	}
+	line := newProgressLine(f.env)
+	defer line.clear()
+	return client.Follow(ctx, "POST", "/v1/files/"+what, o, result, line.show)
+}
+
+// trees returns the status with the named trees, or with all.
+func (f *filesCommand) trees(ctx context.Context, names []string) (s filesync.Status, err error) {
+	if err := f.ask(ctx, "GET", "", nil, &s); err != nil {
+		return s, err
+	}
+	var known []string
+	for _, t := range s.Trees {
+		known = append(known, t.Name)
+	}
+	if known == nil {
+		return s, fmt.Errorf("%s is neither origin nor receiver of any tree", s.Name)
+	}
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return s, fmt.Errorf("%s has no tree %q: expected %s", s.Name, name, strings.Join(known, " or "))
+		}
+	}
+	s.Trees = slices.DeleteFunc(s.Trees, func(t filesync.TreeStatus) bool { return len(names) > 0 && !slices.Contains(names, t.Name) })
+	return s, nil
+}
+
+// show prints a result as JSON or with draw. Unless ok, the exit status is 1.
+func (f *filesCommand) show(result any, ok bool, draw func(filesPage)) (err error) {
+	if f.asJSON {
+		err = writeJSON(f.env.stdout, result)
+	} else {
+		var text strings.Builder
+		out := newPrinter(f.env)
+		draw(filesPage{&printer{w: &text, color: out.color}})
+		err = out.printf("%s", text.String())
+	}
+	if err == nil && !ok {
+		return &exitError{status: 1}
+	}
+	return err
+}
+
+// A filesPage collects output in memory, where writing can't fail.
+type filesPage struct{ *printer }
+
+func (p filesPage) line(format string, args ...any) { _ = p.printf(format+"\n", args...) }
+
+func (p filesPage) rows(rows [][]cell) { _ = p.table(rows) }
+
+// say writes a message that may come from another server: wrapped, and without what a terminal would obey.
+func (p filesPage) say(s style, indent, format string, args ...any) {
+	words := strings.FieldsFunc(fmt.Sprintf(format, args...), func(c rune) bool { return c == ' ' || unicode.IsControl(c) })
+	line := indent + words[0]
+	for _, word := range words[1:] {
+		if utf8.RuneCountInString(line+word) >= helpWidth {
+			p.line("%s", p.in(s, line))
+			line = indent + " "
+		}
+		line += " " + word
+	}
+	p.line("%s", p.in(s, line))
+}

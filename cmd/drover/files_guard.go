@@ -1,0 +1,95 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/filesync"
+	"github.com/drover-lvs/drover/internal/filesync/disk"
+	"github.com/drover-lvs/drover/internal/filesync/replica"
+)
+
+func (f *filesCommand) heal() *cobra.Command {
+	return &cobra.Command{
+		Use:   "heal TREE",
+		Short: "Undo the changes that only this server has",
+		Long: `Undo the changes that only this server has. A receiver gets the origin's files,
+and its own go to the trash. An origin whose deletions are paused gets the
+deleted files back from the other servers.`,
+		Args: exactArgs("TREE", 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var h filesync.Healed
+			if err := f.order(cmd.Context(), "heal", filesync.Order{Tree: args[0]}, &h); err != nil {
+				return err
+			}
+			return f.show(h, h.Left == 0, func(p filesPage) {
+				if h == (filesync.Healed{}) {
+					p.line("%s: this server has no local changes", args[0])
+					return
+				}
+				if p.line("%s: healed %s", args[0], plural(h.Healed, "local change")); h.Left > 0 {
+					p.say(red, "", "Still waiting for %s. The agent keeps asking: see drover files status.", plural(h.Left, "file"))
+				}
+			})
+		},
+	}
+}
+
+func (f *filesCommand) confirm() *cobra.Command {
+	return &cobra.Command{
+		Use:   "confirm TREE",
+		Short: "Let paused deletions go ahead",
+		Long: `Let paused deletions go ahead: the other servers move the files to their trash.
+If the tree has stopped because a mount is missing, go on without that mount.`,
+		Args: exactArgs("TREE", 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var c replica.Confirmed
+			if err := f.order(cmd.Context(), "confirm", filesync.Order{Tree: args[0]}, &c); err != nil {
+				return err
+			}
+			return f.show(c, true, func(p filesPage) {
+				for _, mount := range c.Mounts {
+					p.say(plain, "", "%s: going on without the mount %s", args[0], mount)
+				}
+				if c.Deleted > 0 {
+					p.say(plain, "", "%s: the other servers move %s to their trash", args[0], plural(c.Deleted, "file"))
+				} else if len(c.Mounts) == 0 {
+					p.line("%s: no deletions are paused", args[0])
+				}
+			})
+		},
+	}
+}
+
+func (f *filesCommand) trash() *cobra.Command {
+	return &cobra.Command{
+		Use:   "trash TREE [PATH]",
+		Short: "List the files that sync has deleted or overwritten here",
+		Long: `List the files that sync has deleted or overwritten on this server, the oldest
+first. They are plain files: to get one back, copy it into the origin's tree.
+What you delete on the origin is in the trash of the other servers.`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			return exactArgs("TREE [PATH]", min(max(len(args), 1), 2))(cmd, args)
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o := filesync.Order{Tree: args[0]}
+			if len(args) > 1 {
+				o.Path = disk.Text(args[1])
+			}
+			var all []replica.Trashed
+			if err := f.order(cmd.Context(), "trash", o, &all); err != nil {
+				return err
+			}
+			return f.show(all, true, func(p filesPage) {
+				for i, t := range all {
+					if i == 0 || t.Folder != all[i-1].Folder {
+						p.line("%s", p.in(bold, t.Folder.String()+"/"))
+					}
+					p.line("  %10s  %s", bytesText(uint64(t.Size)), t.Path)
+				}
+				if len(all) == 0 {
+					p.line("%s: nothing found in this server's trash", args[0])
+				}
+			})
+		},
+	}
+}

@@ -1,0 +1,121 @@
+package main
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/filesync"
+	"github.com/drover-lvs/drover/internal/filesync/replica"
+)
+
+func (f *filesCommand) status() *cobra.Command {
+	return &cobra.Command{
+		Use:   "status [TREE...]",
+		Short: "Show how far behind each server is",
+		Long: `Show how far behind each server is. Every second a canary takes the same way as
+a change: through inotify, the queue and SSH. BEHIND is the time it took, or how
+long it is overdue. A receiver shows itself, as the origin last saw it.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := f.trees(cmd.Context(), args)
+			if err != nil {
+				return err
+			}
+			return f.show(s, true, func(p filesPage) {
+				for i, t := range s.Trees {
+					if i > 0 {
+						p.line("")
+					}
+					p.tree(s.Name, t)
+				}
+			})
+		},
+	}
+}
+
+var filesStyles = map[filesync.State]style{filesync.InStep: green, filesync.Changed: yellow, filesync.Failing: red, filesync.Away: red}
+
+func (p filesPage) tree(self string, t filesync.TreeStatus) {
+	p.line("%s: %s", p.in(bold, t.Name), t.Path)
+	facts := fmt.Sprintf("origin %s, epoch %d, %s, %s", t.Origin, t.Epoch, plural(t.Files, "file"), bytesText(uint64(t.Bytes)))
+	if t.Merge {
+		facts += ", merging"
+	}
+	if t.Release != "" {
+		facts += ", release " + t.Release.String()
+	}
+	rows := [][]cell{header("server", "state", "behind", "queue", "sent")}
+	for i := range rows[0][2:] {
+		rows[0][2+i].right = true
+	}
+	for _, s := range t.Servers {
+		rows = append(rows, []cell{
+			{text: s.Name},
+			{text: string(s.State), style: filesStyles[s.State]},
+			{text: tookText(max(time.Duration(s.Behind*float64(time.Second)), time.Millisecond)), right: true},
+			{text: countText(uint64(s.Queue)), right: true},
+			{text: bytesText(uint64(s.Sent)), right: true},
+		})
+	}
+	if len(t.Servers) > 0 {
+		p.say(plain, "  ", "%s", facts)
+		p.rows(rows)
+	}
+	p.copyNotes(self, t.Status)
+	for _, s := range t.Servers {
+		if s.LastError == t.Problem || s.LastError == s.Copy.Problem { // say it once
+			s.LastError = ""
+		}
+		p.serverNotes(s)
+	}
+}
+
+func (p filesPage) serverNotes(s filesync.ServerStatus) {
+	if s.Progress.Step != "" {
+		p.say(plain, "  ", "%s: %s", s.Name, progressText(s.Progress))
+	}
+	switch {
+	case s.LastError == "":
+	case s.State == filesync.Away || s.State == filesync.Failing:
+		p.say(red, "  ", "%s: %s", s.Name, s.LastError)
+	default:
+		p.say(faint, "  ", "%s: last error, %s ago: %s", s.Name, shortDuration(time.Since(s.LastErrorAt)), s.LastError)
+	}
+	if s.State != filesync.Away {
+		p.copyNotes(s.Name, s.Copy)
+	}
+}
+
+func (p filesPage) copyNotes(server string, s replica.Status) {
+	if s.Scan.Step != "" {
+		p.say(plain, "  ", "%s: %s", server, progressText(s.Scan))
+	}
+	for _, w := range s.Warnings {
+		p.say(yellow, "  ", "%s: %s", server, w)
+	}
+	if s.Healed > 0 {
+		p.say(faint, "  ", "%s: healed %s", server, plural(s.Healed, "local change"))
+	}
+	switch {
+	case s.Problem != "":
+		p.say(red, "  ", "Stopped: %s", s.Problem)
+		return
+	case s.Paused != "":
+		p.say(red, "  ", "Paused: %s", s.Paused)
+	case len(s.Examples) > 0:
+		p.say(yellow, "  ", "%s has %s:", server, plural(s.Drift, "local change"))
+	default:
+		return
+	}
+	p.differences("    ", s.Examples)
+	if more := s.Drift - len(s.Examples); more > 0 {
+		p.line("    and %s more: see drover files diff", countText(uint64(more)))
+	}
+}
+
+func (p filesPage) differences(indent string, all []replica.Difference) {
+	for _, d := range all {
+		p.line("%s%-10s  %s", indent, d.What, d.Path)
+	}
+}

@@ -1,0 +1,112 @@
+package disk
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+
+	"golang.org/x/sys/unix"
+)
+
+// A Root is an open tree. Close it soon: it keeps its file system from being unmounted.
+type Root struct {
+	fd    int
+	Inode Inode
+}
+
+// Open opens a tree. The path itself may go through symbolic links.
+func Open(folder string) (*Root, error) {
+	fd, err := unix.Open(folder, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, &fs.PathError{Op: "open", Path: folder, Err: err}
+	}
+	var s unix.Stat_t
+	if err := unix.Fstat(fd, &s); err != nil {
+		unix.Close(fd)
+		return nil, err
+	}
+	return &Root{fd, stampOf(&s).Inode}, nil
+}
+
+// Close closes the tree.
+func (r *Root) Close() error { return unix.Close(r.fd) }
+
+// Sync writes the file system's cache to the disk.
+func (r *Root) Sync() error { return unix.Syncfs(r.fd) }
+
+// Free returns the bytes that can still be written.
+func (r *Root) Free() (int64, error) {
+	var s unix.Statfs_t
+	err := unix.Fstatfs(r.fd, &s)
+	return int64(s.Bavail) * s.Bsize, err
+}
+
+// open refuses every symbolic link on the way. os.Root would follow those that stay inside.
+func (r *Root) open(name string, flags uint64) (int, error) {
+	for {
+		fd, err := unix.Openat2(r.fd, name, &unix.OpenHow{
+			Flags: flags | unix.O_CLOEXEC | unix.O_NOFOLLOW, Resolve: unix.RESOLVE_BENEATH | unix.RESOLVE_NO_SYMLINKS,
+		})
+		if err != unix.EINTR {
+			return fd, err
+		}
+	}
+}
+
+// pinned is a path that leads to an open file, whatever happens to its name.
+func pinned(fd int) string { return "/proc/self/fd/" + strconv.Itoa(fd) }
+
+// in calls do with a pinned path of name's folder, which ends with a slash, and with name's last element.
+func (r *Root) in(name string, do func(folder, base string) error) error {
+	fd, err := r.open(path.Dir(name), unix.O_PATH|unix.O_DIRECTORY)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(fd)
+	return bare(do(pinned(fd)+"/", path.Base(name)))
+}
+
+// bare drops the paths from an error: a pinned one tells the reader nothing.
+func bare(err error) error {
+	if errno, ok := errors.AsType[unix.Errno](err); ok {
+		return errno
+	}
+	return err
+}
+
+// isGone reports whether an error means that the name, or a folder on its way, is not there.
+func isGone(err error) bool {
+	return errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ENOTDIR) || errors.Is(err, unix.ELOOP)
+}
+
+// List returns the names in a folder. It first calls opened with a path of the folder, so that a watch misses nothing.
+func (r *Root) List(folder string, opened func(path string)) ([]string, error) {
+	fd, err := r.open(folder, unix.O_RDONLY|unix.O_DIRECTORY)
+	if isGone(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	f := os.NewFile(uintptr(fd), folder)
+	defer f.Close()
+	opened(pinned(fd))
+	names, err := f.Readdirnames(0)
+	if err != nil && !isGone(err) {
+		return nil, bare(err)
+	}
+	if i := slices.Index(names, spareName); i >= 0 { // left by a crash
+		_ = os.Remove(pinned(fd) + "/" + spareName)
+		names = slices.Delete(names, i, i+1)
+	}
+	return names, nil
+}
+
+// IsMount reports whether a file system is mounted at a path.
+func IsMount(path string) bool {
+	var s unix.Statx_t
+	return unix.Statx(unix.AT_FDCWD, path, 0, 0, &s) == nil && s.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+}

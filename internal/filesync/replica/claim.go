@@ -1,0 +1,112 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+)
+
+// A Claim says which server is the origin. The claim with the higher epoch wins.
+type Claim struct {
+	Epoch  uint64 `json:"epoch"`
+	Origin string `json:"origin"`
+}
+
+// A Sender is another server, and the claim under which it acts.
+type Sender struct {
+	Name  string
+	Claim Claim
+}
+
+func (s Sender) isOrigin() bool { return s.Name == s.Claim.Origin }
+
+// claim is the configuration's until two servers have agreed on one.
+func (r *Replica) claim() Claim {
+	if r.state.Claim.Epoch == 0 {
+		return Claim{1, r.rules.Origin}
+	}
+	return r.state.Claim
+}
+
+func (r *Replica) isOrigin() bool { return r.claim().Origin == r.self }
+
+// sends reports whether changes made here go to the other servers.
+func (r *Replica) sends() bool { return r.rules.Merge || r.isOrigin() }
+
+// NotOrigin is the error for a command that only the origin can run.
+func (r *Replica) NotOrigin() error {
+	return fmt.Errorf("%s is not the origin of %s: run this on %s", r.self, r.rules.Name, r.Status().Origin)
+}
+
+// Meet compares another server's claim with ours, and adopts a newer one.
+func (r *Replica) Meet(other Sender) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch ours := r.claim(); {
+	case other.Claim == r.state.Claim || other.Claim.Epoch < ours.Epoch:
+		return nil
+	case other.Claim.Epoch == ours.Epoch && other.Claim != ours:
+		return fmt.Errorf("two origins in epoch %d: %s follows %s, and %s follows %s. On the right one, run drover files move-origin --force",
+			ours.Epoch, r.self, ours.Origin, other.Name, other.Claim.Origin)
+	}
+	return r.setClaim(other.Claim)
+}
+
+// admit is the check before every change. It runs under the same lock as the change.
+func (r *Replica) admit(from Sender) error {
+	if ours := r.claim(); from.Claim != ours {
+		return fmt.Errorf("%s sent epoch %d, but the origin is %s in epoch %d", from.Name, from.Claim.Epoch, ours.Origin, ours.Epoch)
+	}
+	return nil
+}
+
+func (r *Replica) setClaim(c Claim) error {
+	if err := r.ctx.Err(); err != nil {
+		return err
+	}
+	if c == r.claim() {
+		return r.store(func(s *state) { s.Claim = c })
+	}
+	defer r.publish()
+	if err := r.store(func(s *state) { s.Claim, s.Paused = c, s.Paused && c.Origin == r.self }); err != nil {
+		return err
+	}
+	r.caughtUp = false
+	v := &visit{Replica: r} // judge does not touch the disk
+	for _, n := range r.drift {
+		n.heal = false
+		v.judge(n)
+	}
+	v.finish()
+	r.tell("ORIGIN", slog.LevelWarn, "the origin is now %s, in epoch %d", c.Origin, c.Epoch)
+	return nil
+}
+
+// ErrBusy says that the tree changed after it was compared.
+var ErrBusy = errors.New("the tree keeps changing: stop what writes to it, and try again")
+
+// Generation is a number that changes with the records.
+func (r *Replica) Generation() uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.generation
+}
+
+// HandOver makes another server the origin, unless the tree has changed since generation (ErrBusy). This one write is the
+// whole move: the others learn of it when they next talk to us.
+func (r *Replica) HandOver(to string, generation uint64) error {
+	return r.visit(func(v *visit) error {
+		if !v.isOrigin() {
+			return v.NotOrigin()
+		}
+		if v.scan(); len(v.drift) > 0 || !v.rules.Merge && (len(v.changed) > 0 || v.generation != generation) {
+			return ErrBusy
+		}
+		return v.setClaim(Claim{v.claim().Epoch + 1, to})
+	})
+}
+
+// Seize makes this server the origin, with its files as they are.
+func (r *Replica) Seize() error {
+	return r.visit(func(v *visit) error { return v.setClaim(Claim{v.claim().Epoch + 1, v.self}) })
+}

@@ -1,0 +1,145 @@
+// Package watch collects the names that change in the folders of a tree (inotify(7)). It reads inotify itself, because
+// fsnotify does not report that a writer has closed a file.
+package watch
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A Change says what happened to a name. Changes combine with |.
+type Change uint8
+
+// The changes. A name whose mode, owner or time has changed is only Touched.
+const (
+	Touched Change = 1 << iota
+	Written        // read the file, whatever its stamp says
+	Named          // created, deleted or renamed: look at all that is below it
+)
+
+// writeTime is how long we wait for a writer to close a file. After that, the file is reported as it is.
+const writeTime = 5 * time.Second
+
+// A Batch is what has happened since the last one.
+type Batch struct {
+	Changes  map[string]Change // by path in the tree
+	Overflow bool              // the kernel dropped events
+	Canary   time.Time         // when the canary in this batch was sent; zero if there is none
+}
+
+// A Watcher watches the folders of one tree.
+type Watcher struct {
+	Ready chan struct{} // gets a value when there is something to Take
+
+	fd          int
+	file        *os.File
+	root        string
+	canary      string
+	canaryWatch int
+
+	mu      sync.Mutex // protects what follows
+	folders map[int]string
+	watches map[string]int
+	writing map[string]time.Time // open files, and their first write
+	batch   Batch
+	sent    time.Time // of the canary that is on its way
+}
+
+// New makes a watcher without folders for the tree at root. canary is the path of a file outside the tree.
+func New(root, canary string) (*Watcher, error) {
+	if err := os.WriteFile(canary, nil, 0o600); err != nil {
+		return nil, err
+	}
+	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
+	if err != nil {
+		return nil, fmt.Errorf("start inotify: %w: raise the sysctl fs.inotify.max_user_instances", err)
+	}
+	w := &Watcher{
+		Ready: make(chan struct{}, 1), fd: fd, file: os.NewFile(uintptr(fd), "inotify"), root: root, canary: canary,
+		folders: map[int]string{}, watches: map[string]int{}, writing: map[string]time.Time{}, batch: Batch{Changes: map[string]Change{}},
+	}
+	if w.canaryWatch, err = w.watch(canary); err != nil {
+		w.Close()
+		return nil, err
+	}
+	go w.read()
+	return w, nil
+}
+
+// Close ends all watches.
+func (w *Watcher) Close() error { return w.file.Close() }
+
+func (w *Watcher) watch(path string) (int, error) {
+	wd, err := unix.InotifyAddWatch(w.fd, path, naming|unix.IN_ATTRIB|unix.IN_MODIFY|unix.IN_CLOSE_WRITE|unix.IN_MOVE_SELF|unix.IN_EXCL_UNLINK)
+	if errors.Is(err, unix.ENOSPC) {
+		err = errors.New("too many folders to watch: raise the sysctl fs.inotify.max_user_watches")
+	}
+	return wd, err
+}
+
+// Add watches the folder at path, and reports its names below folder. Add a renamed folder again.
+func (w *Watcher) Add(folder, path string) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	wd, err := w.watch(path)
+	if err != nil {
+		return err
+	}
+	if w.watches[folder] != wd {
+		w.remove(folder)
+	}
+	delete(w.watches, w.folders[wd])
+	w.folders[wd], w.watches[folder] = folder, wd
+	return nil
+}
+
+// Remove stops watching a folder that has left the tree.
+func (w *Watcher) Remove(folder string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.remove(folder)
+}
+
+func (w *Watcher) remove(folder string) {
+	if wd, ok := w.watches[folder]; ok {
+		_, _ = unix.InotifyRmWatch(w.fd, uint32(wd)) // a deleted folder has lost its watch already
+		delete(w.watches, folder)
+		delete(w.folders, wd)
+	}
+}
+
+// SendCanary touches the canary, unless one is on its way. Its event queues behind those of all earlier changes.
+func (w *Watcher) SendCanary() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if now := time.Now(); w.sent.IsZero() && os.Chtimes(w.canary, now, now) == nil {
+		w.sent = now
+	}
+}
+
+// Writing reports whether we are waiting for a writer to close a file. A later batch will have it.
+func (w *Watcher) Writing(name string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	_, ok := w.writing[name]
+	return ok
+}
+
+// Take returns what has happened. Call it now and then without Ready too, for files that stay open.
+func (w *Watcher) Take() Batch {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for name, since := range w.writing {
+		if time.Since(since) > writeTime {
+			w.report(name, Written)
+		}
+	}
+	b := w.batch
+	w.batch = Batch{Changes: map[string]Change{}}
+	return b
+}

@@ -1,0 +1,48 @@
+// Package remote reaches other machines over SSH, with a key that may run one command there and nothing else (sshd(8),
+// "AUTHORIZED_KEYS FILE FORMAT").
+package remote
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// An Address says where to log in, and as whom.
+type Address struct {
+	User string `json:"user"`
+	Host string `json:"host"`
+	Port uint16 `json:"port"`
+}
+
+// word matches names of users and hosts. None begins with a dash, so ssh never takes one for an option.
+var word = regexp.MustCompile(`^\w[\w.-]*$`)
+
+// ParseAddress reads [USER@]HOST[:PORT]. The defaults are root and 22. An IPv6 address needs brackets before a port.
+func ParseAddress(text string) (Address, error) {
+	a := Address{User: "root", Host: text, Port: 22}
+	if user, host, ok := strings.Cut(text, "@"); ok {
+		a.User, a.Host = user, host
+	}
+	if host, port, err := net.SplitHostPort(a.Host); err == nil {
+		n, err := strconv.ParseUint(port, 10, 16)
+		if err != nil || n == 0 {
+			return Address{}, fmt.Errorf("%q: expected a port from 1 to 65535", text)
+		}
+		a.Host, a.Port = host, uint16(n)
+	} else if strings.HasPrefix(a.Host, "[") && strings.HasSuffix(a.Host, "]") {
+		a.Host = a.Host[1 : len(a.Host)-1]
+	}
+	if _, err := netip.ParseAddr(a.Host); (err != nil && !word.MatchString(a.Host)) || !word.MatchString(a.User) {
+		return Address{}, fmt.Errorf("%q: expected [USER@]HOST[:PORT]", text)
+	}
+	return a, nil
+}
+
+// HostPort is the address as net.Dial takes it.
+func (a Address) HostPort() string { return net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port))) }
+
+func (a Address) String() string { return a.User + "@" + a.HostPort() }

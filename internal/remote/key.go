@@ -1,0 +1,103 @@
+package remote
+
+import (
+	"bytes"
+	"crypto/ed25519"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/google/renameio/v2"
+	"golang.org/x/crypto/ssh"
+)
+
+// A PublicKey is a user's or a host's key. As text it is "TYPE BASE64".
+type PublicKey struct{ key ssh.PublicKey }
+
+// MarshalText writes the key as OpenSSH does.
+func (k PublicKey) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
+
+// UnmarshalText reads a key, and drops its options and its comment.
+func (k *PublicKey) UnmarshalText(text []byte) (err error) {
+	k.key, _, _, _, err = ssh.ParseAuthorizedKey(text)
+	return err
+}
+
+// IsZero reports whether there is no key.
+func (k PublicKey) IsZero() bool { return k.key == nil }
+
+func (k PublicKey) String() string {
+	if k.IsZero() {
+		return ""
+	}
+	return string(bytes.TrimSpace(ssh.MarshalAuthorizedKey(k.key)))
+}
+
+// Fingerprint is what ssh-keygen -l prints.
+func (k PublicKey) Fingerprint() string { return ssh.FingerprintSHA256(k.key) }
+
+// A Key is a private key.
+type Key struct{ signer ssh.Signer }
+
+// Public returns the public half.
+func (k Key) Public() PublicKey { return PublicKey{k.signer.PublicKey()} }
+
+// ReadKey reads a key in OpenSSH's format. Its error wraps fs.ErrNotExist if there is none.
+func ReadKey(path string) (Key, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return Key{}, err
+	}
+	signer, err := ssh.ParsePrivateKey(text)
+	if err != nil {
+		return Key{}, fmt.Errorf("read %s: %w", path, err)
+	}
+	return Key{signer}, nil
+}
+
+// EnsureKey reads the key at path. If there is none, it makes an Ed25519 key.
+func EnsureKey(path string) (key Key, made bool, err error) {
+	if key, err = ReadKey(path); !errors.Is(err, fs.ErrNotExist) {
+		return key, false, err
+	}
+	_, private, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return key, false, err
+	}
+	block, err := ssh.MarshalPrivateKey(private, "drover")
+	if err != nil {
+		return key, false, err
+	}
+	if err := replace(path, pem.EncodeToMemory(block)); err != nil {
+		return key, false, err
+	}
+	key, err = ReadKey(path)
+	return key, true, err
+}
+
+// replace writes a file in one step. A new file is private; an old one keeps its mode.
+func replace(path string, text []byte) error {
+	return renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(filepath.Dir(path)))
+}
+
+// ReadHostKeys reads the public keys in the files that match a pattern. There is at least one.
+func ReadHostKeys(pattern string) ([]PublicKey, error) {
+	paths, err := filepath.Glob(pattern)
+	if err != nil || len(paths) == 0 {
+		return nil, fmt.Errorf("no host key matches %s", pattern)
+	}
+	keys := make([]PublicKey, len(paths))
+	for i, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		if keys[i].UnmarshalText(text) != nil {
+			return nil, fmt.Errorf("%s: expected a public key", path)
+		}
+	}
+	return keys, nil
+}

@@ -1,0 +1,147 @@
+package files
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/filesync"
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/sshd"
+)
+
+// A Server is one machine of a Cluster.
+type Server struct {
+	Name string
+	Addr netip.Addr
+	Home string // holds the folders site and state; scripts run in it
+	Site string
+
+	c     *Cluster
+	sshd  *sshd.Server
+	agent *exec.Cmd
+}
+
+func (c *Cluster) newServer(name string) *Server {
+	home := filepath.Join(c.Folder, name)
+	s := &Server{Name: name, Addr: c.Lab.Topology.Addr(name, lab.V4), Home: home, Site: filepath.Join(home, "site"), c: c}
+	c.Must(os.MkdirAll(s.Site, 0o755))
+	s.startSSH()
+	c.t.Cleanup(func() {
+		if c.t.Failed() {
+			status, _ := s.Try("drover files status")
+			log, _ := os.ReadFile(home + ".log")
+			c.t.Logf("%s:\n%s%s", name, status, log[max(0, len(log)-3000):])
+		}
+		s.StopAgent(syscall.SIGKILL)
+		s.sshd.Stop()
+	})
+	return s
+}
+
+// Start starts a command on the server. Unlike with Lab.Start, it sees what the test mounts later.
+func (s *Server) Start(cmd *exec.Cmd) error { return s.c.Lab.Do(s.Name, cmd.Start) }
+
+func (s *Server) startSSH() {
+	var err error
+	s.sshd, err = sshd.Start(s.c.t.Context(), sshd.Options{
+		Folder: s.Home + "-ssh", Listen: netip.AddrPortFrom(s.Addr, 22), Start: s.Start,
+		Env: []string{"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH")},
+	})
+	s.c.Must(err)
+}
+
+// StartAgent starts the agent, and waits until file sync runs.
+func (s *Server) StartAgent() {
+	s.c.t.Helper()
+	log, err := os.OpenFile(s.Home+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	s.c.Must(err)
+	defer log.Close()
+	agent := exec.Command(program, "agent", "-lD", "-f", filepath.Join(s.c.Folder, "drover.conf"), "-i", s.Name, "--state", s.Home+"/state")
+	agent.Stdout, agent.Stderr = log, log
+	s.c.Must(s.Start(agent))
+	s.agent = agent
+	s.Await("drover files status", "site")
+}
+
+// StopAgent sends the agent a signal, and waits until it has ended.
+func (s *Server) StopAgent(signal syscall.Signal) {
+	if s.agent != nil {
+		_, _ = s.agent.Process.Signal(signal), s.agent.Wait()
+		s.agent = nil
+	}
+}
+
+// Try runs a bash script on the server, and returns all that it printed.
+func (s *Server) Try(script string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	var out bytes.Buffer
+	cmd := s.c.Lab.Command(ctx, "bash", "-ec", script)
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = s.Home, &out, &out, 10*time.Second
+	err := s.Start(cmd)
+	if err == nil {
+		err = cmd.Wait()
+	}
+	if err != nil {
+		err = fmt.Errorf("on %s: %s: %w\n%s", s.Name, script, err, &out)
+	}
+	return out.String(), err
+}
+
+// Run is Try for a script that must succeed, and print each of want.
+func (s *Server) Run(script string, want ...string) string {
+	s.c.t.Helper()
+	out, err := s.Try(script)
+	s.c.Must(err)
+	s.c.Must(s.prints(script, out, want))
+	return out
+}
+
+// Fails is Run for a script that must fail.
+func (s *Server) Fails(script string, want ...string) {
+	s.c.t.Helper()
+	out, err := s.Try(script)
+	if err == nil {
+		s.c.t.Fatalf("on %s: %s: succeeded, want an error\n%s", s.Name, script, out)
+	}
+	s.c.Must(s.prints(script, out, want))
+}
+
+// Await repeats a script until it succeeds and prints each of want.
+func (s *Server) Await(script string, want ...string) {
+	s.c.t.Helper()
+	s.c.Eventually(func() error {
+		out, err := s.Try(script)
+		if err != nil {
+			return err
+		}
+		return s.prints(script, out, want)
+	})
+}
+
+// prints ignores how the output is aligned and wrapped.
+func (s *Server) prints(script, out string, want []string) error {
+	for _, text := range want {
+		if !strings.Contains(strings.Join(strings.Fields(out), " "), text) {
+			return fmt.Errorf("on %s: %s: want %q in:\n%s", s.Name, script, text, out)
+		}
+	}
+	return nil
+}
+
+// Status returns the status of the tree.
+func (s *Server) Status() filesync.TreeStatus {
+	s.c.t.Helper()
+	var status filesync.Status
+	s.c.Must(json.Unmarshal([]byte(s.Run("drover files status --json")), &status))
+	return status.Trees[0]
+}
