@@ -55,6 +55,7 @@ usage or a wrong configuration.`,
 		sub.Flags().BoolVar(&f.json, "json", false, "print JSON")
 		cmd.AddCommand(sub)
 	}
+	cmd.AddCommand(newBackupScript(f))
 	return cmd
 }
 

@@ -88,7 +88,8 @@ func (e Excludes) Match(path string) bool {
 	})
 }
 
-func (e Excludes) arguments() []string {
+// Arguments are the same patterns as options of tar.
+func (e Excludes) Arguments() []string {
 	all := []string{"--no-wildcards-match-slash"}
 	for _, pattern := range e {
 		if rest, absolute := strings.CutPrefix(pattern, "/"); absolute {

@@ -79,7 +79,7 @@ func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 	arguments := slices.Concat([]string{
 		"--create", "--format=posix", "--sparse", "--no-check-device", "--listed-incremental=" + snar,
 		"--warning=no-file-ignored", "--warning=no-file-removed", "--directory=/",
-	}, common, j.Exclude.arguments(), []string{"--no-wildcards", "--"})
+	}, common, j.Exclude.Arguments(), []string{"--no-wildcards", "--"})
 	for _, folder := range j.Folders {
 		arguments = append(arguments, folder[1:])
 	}
