@@ -49,6 +49,10 @@ demo: root setup-demo build ## show a cluster forwarding HTTP by DR, by NAT and 
 demo-ha: root setup-demo build ## show a server die under load, then the active director (root)
 	bin/drover demo ha
 
+.PHONY: demo-data
+demo-data: root setup-demo-data build ## show files kept in step, and a lost table and folder brought back (root)
+	bin/drover demo data
+
 # The system tests wait more than they work, so they run beside the others. Who takes over is decided in milliseconds: those
 # tests come last, alone. One that fails stops none of the others. The limit is for a slow machine that has other work too.
 gotest := go test -vet=off -count=1 -timeout=40m

@@ -30,7 +30,7 @@ kills the web server of one real server and starts it again later. Then it kills
 the active director while downloads and uploads are open. The lab is removed at
 the end.`,
 		Args: noArgs,
-		RunE: func(*cobra.Command, []string) error { return runDemoHA(env, options) },
+		RunE: func(*cobra.Command, []string) error { return runPlay(env, options, demo.RunHA) },
 	}
 	cmd.Flags().StringVar(&options.name, "name", "demo-ha", "name of the lab")
 	cmd.Flags().BoolVar(&options.keep, "keep", false, "keep the lab at the end")
@@ -38,7 +38,8 @@ the end.`,
 	return cmd
 }
 
-func runDemoHA(env *environment, options demoOptions) error {
+// runPlay shows a demo that has one lab.
+func runPlay(env *environment, options demoOptions, play func(context.Context, demo.Config, func(demo.Event)) (demo.Result, error)) error {
 	if err := lab.CheckName(options.name); err != nil {
 		return labError(err)
 	}
@@ -50,7 +51,7 @@ func runDemoHA(env *environment, options demoOptions) error {
 	}
 	began := time.Now()
 	cfg := demo.Config{Name: options.name, Mode: lab.DR, Family: lab.V4, Keep: options.keep}
-	result, err := demo.RunHA(ctx, cfg, show)
+	result, err := play(ctx, cfg, show)
 	screen.clear()
 	if err != nil {
 		return demoError(cfg, err)

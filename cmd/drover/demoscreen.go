@@ -40,6 +40,9 @@ func (s *demoScreen) show(event demo.Event) {
 	switch e := event.(type) {
 	case demo.Scene:
 		s.scene(e.Lab)
+	case demo.Heading:
+		s.node = ""
+		s.title(string(e) + "\n" + strings.Repeat("─", len(e)))
 	case demo.Command:
 		s.command(e)
 	case demo.Answers:

@@ -6,12 +6,15 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// An Event is something that happened, in the order in which a person wants to read it: Scene, Command,
+// An Event is something that happened, in the order in which a person wants to read it: Scene, Heading, Command,
 // Waiting, Answers, Crossing, Sightings, Outage or Check.
 type Event interface{ event() }
 
 // Scene is the lab, when it is up.
 type Scene struct{ Lab lab.Status }
+
+// A Heading begins a part of a play.
+type Heading string
 
 // Command is a line that was typed at a node, and all that it wrote.
 type Command struct{ Node, Line, Output string }
@@ -74,6 +77,7 @@ type Check struct {
 }
 
 func (Scene) event()     {}
+func (Heading) event()   {}
 func (Command) event()   {}
 func (Waiting) event()   {}
 func (Answers) event()   {}

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/lab/demo"
+)
+
+// newDemoData is `drover demo data`: files in step, and a way back.
+func newDemoData(env *environment) *cobra.Command {
+	var options demoOptions
+	cmd := &cobra.Command{
+		Use:   "data",
+		Short: "Watch files stay in step, and a lost table come back",
+		Long: `Watch a page that is edited on one server appear on the others. Then the demo
+destroys a folder and a table, and brings both back from its backups.
+
+It builds a lab with nginx, sshd, rsync and MariaDB, and removes it at the end.`,
+		Args: noArgs,
+		RunE: func(*cobra.Command, []string) error { return runPlay(env, options, demo.RunData) },
+	}
+	cmd.Flags().StringVar(&options.name, "name", "demo-data", "name of the lab")
+	cmd.Flags().BoolVar(&options.json, "json", false, "print only the result of the checks, as JSON")
+	return cmd
+}
