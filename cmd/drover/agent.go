@@ -19,6 +19,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/filesync"
+	"github.com/drover-lvs/drover/internal/mariadb"
 	"github.com/drover-lvs/drover/internal/namespace"
 	"github.com/drover-lvs/drover/internal/realserver"
 )
@@ -31,6 +32,7 @@ func agentKinds() []daemon.Kind {
 	return []daemon.Kind{
 		realserver.Kind(),
 		filesync.Kind(),
+		mariadb.Kind(),
 		backup.Kind(),
 	}
 }

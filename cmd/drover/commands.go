@@ -25,6 +25,7 @@ func commands(env *environment) []*cobra.Command {
 		newIpvsadmCommand(env),
 		newLabCommand(env),
 		newLogsCommand(env),
+		newMariadbCommand(env),
 		newMarkCommand(env),
 		newPagesCommand(env),
 		newPlanCommand(env),

@@ -190,6 +190,7 @@ func serveDirector(ctx context.Context, env *environment, f *directorFlags, logg
 		Load:   loader.load,
 		Open:   func() (director.Table, error) { return path.openOrLoad(env, f, first) },
 		Look:   lookForService,
+		Reset:  resetInBackground(ctx, logger),
 		Keep:   state,
 		Router: routers, Sync: inStep, Neighbours: neighbours,
 		Tell: teller,

@@ -172,6 +172,9 @@ type Dialog struct {
 	Database string `json:",omitempty"`
 	Request  string `json:",omitempty"`
 	Receive  string `json:",omitempty"` // a regular expression that the answer must match
+	// Of MySQL only:
+	PasswordFile string `json:",omitempty"` // in place of Password
+	Role         *Role  `json:",omitempty"` // in place of Request
 }
 
 // Key tells checks apart: what the same key names is asked once.
@@ -196,6 +199,7 @@ type Result struct {
 	// SetsWeight is set by a MISC_CHECK with misc_dynamic whose program has named a weight (exit status 2 to 255).
 	SetsWeight bool
 	Note       string // what is odd about an answer that is OK
+	Final      bool   // the server has the wrong Role: no retry is needed
 }
 
 // A State is what is known of a check. The zero value is that of one that was never asked and is down.

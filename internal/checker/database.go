@@ -22,8 +22,29 @@ func askMySQL(ctx context.Context, c *Check) (string, error) {
 	if d.User == "" {
 		return "", greetMySQL(ctx, c)
 	}
+	db, err := openMySQL(c)
+	if err != nil {
+		return "", err
+	}
+	defer db.Close()
+	ctx, cancel := context.WithTimeout(ctx, 3*c.Timing.Timeout)
+	defer cancel()
+	if d.Request == "" {
+		return "", db.PingContext(ctx)
+	}
+	var answer sql.NullString
+	err = db.QueryRowContext(ctx, d.Request).Scan(&answer)
+	return answer.String, err
+}
+
+func openMySQL(c *Check) (*sql.DB, error) {
+	d := c.Dialog
+	password, err := d.password()
+	if err != nil {
+		return nil, err
+	}
 	config := mysql.NewConfig()
-	config.User, config.Passwd, config.DBName = d.User, d.Password, d.Database
+	config.User, config.Passwd, config.DBName = d.User, password, d.Database
 	config.Net, config.Addr = "tcp", c.Addr.String()
 	config.Timeout, config.ReadTimeout, config.WriteTimeout = c.Timing.Timeout, c.Timing.Timeout, c.Timing.Timeout
 	config.Logger = &mysql.NopLogger{}
@@ -39,18 +60,9 @@ func askMySQL(ctx context.Context, c *Check) (string, error) {
 	}
 	connector, err := mysql.NewConnector(config)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	db := sql.OpenDB(connector)
-	defer db.Close()
-	ctx, cancel := context.WithTimeout(ctx, 3*c.Timing.Timeout)
-	defer cancel()
-	if d.Request == "" {
-		return "", db.PingContext(ctx)
-	}
-	var answer sql.NullString
-	err = db.QueryRowContext(ctx, d.Request).Scan(&answer)
-	return answer.String, err
+	return sql.OpenDB(connector), nil
 }
 
 func askPostgreSQL(ctx context.Context, c *Check) (string, error) {

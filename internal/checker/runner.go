@@ -2,6 +2,7 @@ package checker
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"time"
@@ -15,6 +16,7 @@ type Runner struct {
 	tell   chan Report
 	told   sync.WaitGroup // the goroutine that reports
 	asked  sync.WaitGroup // those that ask
+	roles  roleGroups
 
 	mu      sync.Mutex // protects running
 	running map[Key]*run
@@ -54,6 +56,8 @@ func New(report func(Report)) *Runner {
 func (r *Runner) Set(checks []Check, known map[Key]State) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	begin := make(chan struct{}) // checks with a role must know all their peers first
+	defer close(begin)
 	wanted := make(map[Key]bool, len(checks))
 	for i := range checks {
 		key := checks[i].Key()
@@ -66,7 +70,7 @@ func (r *Runner) Set(checks []Check, known map[Key]State) {
 			if !ok {
 				state = State{Up: !checks[i].StartDown}
 			}
-			r.start(checks[i], key, state)
+			r.start(checks[i], key, state, begin)
 		}
 	}
 	for key, run := range r.running {
@@ -97,20 +101,27 @@ func (r *Runner) Close() {
 	r.told.Wait()
 }
 
-func (r *Runner) start(c Check, key Key, state State) {
+func (r *Runner) start(c Check, key Key, state State, begin <-chan struct{}) {
 	ctx, stop := context.WithCancel(r.ctx)
 	run := &run{check: c, key: key, stop: stop, state: state}
 	r.running[key] = run
+	asker := newAsker(&run.check)
+	if role := c.Role(); role != nil {
+		asker = &roleAsker{check: &run.check, groups: &r.roles, member: r.roles.join(role, state.Up)}
+	}
 	r.asked.Go(func() {
 		defer stop()
-		r.ask(ctx, run)
+		<-begin
+		r.ask(ctx, run, asker)
 	})
 }
 
 // ask asks a check over and over. The first question comes at a random moment within the warmup: so checks of one file do
 // not run in step, neither at the start nor after a reload.
-func (r *Runner) ask(ctx context.Context, run *run) {
-	asker := newAsker(&run.check)
+func (r *Runner) ask(ctx context.Context, run *run, asker asker) {
+	if role, ok := asker.(*roleAsker); ok {
+		defer role.close()
+	}
 	if waits, ok := asker.(interface{ interrupt() }); ok {
 		defer context.AfterFunc(ctx, waits.interrupt)()
 	}
@@ -185,6 +196,7 @@ func question(ctx context.Context, a asker) Result {
 	}
 	if err != nil {
 		r.Reason = reason(err)
+		_, r.Final = errors.AsType[wrongRole](err)
 	}
 	return r
 }

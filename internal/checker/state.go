@@ -22,7 +22,7 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 		next.Weight = s.Weight
 		switch {
 		case !s.Up: // it stays down
-		case !s.HasRun || next.Failures > t.Retry:
+		case !s.HasRun || r.Final || next.Failures > t.Retry:
 			next.Up = false
 		default:
 			retry = true

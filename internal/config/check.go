@@ -16,6 +16,7 @@ import (
 // A checkBuild is a check while it is read.
 type checkBuild struct {
 	checker.Check
+	maxLag *time.Duration
 	settings
 	at     Position
 	ip     netip.Addr
@@ -191,6 +192,9 @@ func (b *builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 		check.Bind = netip.AddrPortFrom(bind, uint16(c.from))
 	}
 	check.Mark = uint32(c.mark)
+	if check.Role() != nil {
+		finishRole(c, &check, r, v)
+	}
 	if *orElse(s.via, ptr(false)) {
 		b.viaVIP(c, &check, r, v)
 	}

@@ -153,6 +153,10 @@ var dialogBlock = &blockKind{name: "the check", rows: slices.Concat([]row{
 func dialogReader(protocol string) reader1 {
 	return func(b *builder, s *Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}}, at: s.At}
-		b.readCheck(s, c, dialogBlock)
+		block := dialogBlock
+		if protocol == "mysql" {
+			block = mysqlBlock
+		}
+		b.readCheck(s, c, block)
 	}
 }

@@ -15,7 +15,9 @@ func blockKinds() []*blockKind {
 		globalBlock, vrrpGlobals, virtualBlock, realBlock,
 		{name: "each check that connects", rows: connectRows},
 		httpBlock, urlBlock, smtpBlock, dnsBlock, udpBlock, miscBlock, fileBlock, bfdCheckBlock,
-		dialogBlock, trackFileBlock, sslBlock, droverBlock, connectionSyncBlock,
+		dialogBlock,
+		{name: "MYSQL_CHECK", rows: roleRows},
+		trackFileBlock, sslBlock, droverBlock, connectionSyncBlock,
 		instanceBlock, authenticationBlock, syncGroupBlock, vrrpScriptBlock, trackProcessBlock, trackGroupBlock, garpBlock, bfdBlock,
 	}
 	return kinds

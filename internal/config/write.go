@@ -283,6 +283,13 @@ func (p *shower) kind(c *checker.Check) {
 		p.always("weight", c.File.Weight)
 	case c.Dialog != nil:
 		p.value("login", c.Dialog.User)
+		p.value("password file", c.Dialog.PasswordFile)
+		if role := c.Role(); role != nil && role.Writer {
+			p.value("role", "writer")
+		} else if role != nil {
+			p.value("role", "reader")
+			p.value("max lag", role.MaxLag)
+		}
 		p.value("database", c.Dialog.Database)
 		p.value("request", c.Dialog.Request)
 		p.value("receive", c.Dialog.Receive)

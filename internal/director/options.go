@@ -22,6 +22,8 @@ type Options struct {
 	// Look tells whether a service is in the data path: lvs.ErrNoService if it is not, as when the data path was unloaded
 	// behind the director's back; nil: nobody looks.
 	Look func(lvs.ServiceKey) error
+	// Reset ends the connections of a server with weight 0, and must not wait; nil: they stay.
+	Reset func(lvs.ServiceKey, netip.AddrPort)
 	// Keep is where what must outlive the director is kept.
 	Keep Store
 	// Router keeps the virtual routers; nil: there are none. Its changes come to Changed.

@@ -37,6 +37,7 @@ func (d *Director) settle() {
 	d.tellUnserved()
 	for i, p := range touched {
 		for _, change := range changes[i] {
+			d.resetClients(p, change)
 			d.tellChange(p, change)
 		}
 	}
@@ -53,7 +54,9 @@ func (d *Director) guard(now time.Time) (turned bool) {
 	var seen []pool.Seen
 	for _, p := range d.pools {
 		for i := range p.verdicts {
-			seen = append(seen, pool.Seen{Alive: d.alive(p, i), Since: p.since[i]})
+			if !p.vs.RealServers[i].HasRole() { // the guard must never keep an old primary in
+				seen = append(seen, pool.Seen{Alive: d.alive(p, i), Since: p.since[i]})
+			}
 		}
 	}
 	was := d.holding
@@ -61,8 +64,10 @@ func (d *Director) guard(now time.Time) (turned bool) {
 	n := 0
 	for _, p := range d.pools {
 		for i := range p.verdicts {
-			p.verdicts[i].Alive = seen[n].Alive
-			n++
+			if !p.vs.RealServers[i].HasRole() {
+				p.verdicts[i].Alive = seen[n].Alive
+				n++
+			}
 		}
 	}
 	if turned = was.Held() != d.holding.Held(); turned {

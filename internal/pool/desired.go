@@ -50,6 +50,11 @@ func withoutLone(d lvs.Destination) lvs.Destination {
 	return d
 }
 
+// Address is that of a real server in one of its services.
+func Address(rs *config.RealServer, key lvs.ServiceKey) netip.AddrPort {
+	return forKey(rs.Destination, key).Addr
+}
+
 // forKey gives a server the port of the service where its own cannot be another: by DR and TUN packets arrive as they
 // were sent.
 func forKey(d lvs.Destination, key lvs.ServiceKey) lvs.Destination {

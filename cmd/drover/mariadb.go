@@ -1,0 +1,118 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os/signal"
+	"strings"
+	"unicode"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/mariadb"
+	"github.com/drover-lvs/drover/internal/progress"
+)
+
+// mariadbCommands has what all commands of `drover mariadb` share.
+type mariadbCommands struct {
+	env      *environment
+	file, id string
+	asJSON   bool
+	config   mariadb.Config
+	line     *progressLine
+}
+
+// newMariadbCommand is `drover mariadb`: the database's primary and replicas.
+func newMariadbCommand(env *environment) *cobra.Command {
+	m := &mariadbCommands{env: env}
+	cmd := &cobra.Command{
+		Use:   "mariadb",
+		Short: "Set up MariaDB replication, watch it, and move the primary",
+		Long: `Manage the servers in the mariadb block of drover.conf. Run these commands as
+root on one of them. They need no agent. If one is interrupted, run it again.`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return usageError("unknown command %q for mariadb", args[0])
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	flags := cmd.PersistentFlags()
+	flags.StringVarP(&m.file, "file", "f", defaultAgentConfig, "configuration file")
+	flags.StringVarP(&m.id, "config-id", "i", "", "also read the lines that begin with @ID")
+	flags.BoolVar(&m.asJSON, "json", false, "print JSON")
+	cmd.AddCommand(m.initCommand(), m.statusCommand(), m.switchoverCommand(), m.failoverCommand(), m.rejoinCommand(), m.aloneCommand())
+	return cmd
+}
+
+// run reads the configuration, and runs a job that Ctrl-C ends.
+func (m *mariadbCommands) run(job func(context.Context, *progress.Meter) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, _ []string) (err error) {
+		if m.config, err = daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, config.Options{ID: m.id}); err != nil {
+			return &exitError{2, err}
+		}
+		ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
+		defer stop()
+		m.line = newProgressLine(m.env)
+		defer m.line.clear()
+		if err = job(ctx, progress.NewMeter(m.line.show)); err != nil && ctx.Err() != nil {
+			return fmt.Errorf("interrupted: run %s again to finish", cmd.CommandPath())
+		}
+		return err
+	}
+}
+
+// onCluster is run for a job on a cluster that is set up.
+func (m *mariadbCommands) onCluster(job func(context.Context, *mariadb.Cluster) error) func(*cobra.Command, []string) error {
+	return m.run(func(ctx context.Context, meter *progress.Meter) error {
+		c, err := mariadb.Open(m.config, meter)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		return job(ctx, c)
+	})
+}
+
+// print writes a result as JSON, or what draw makes of it.
+func (m *mariadbCommands) print(result any, draw func(*mariadbPage)) error {
+	m.line.clear()
+	if m.asJSON {
+		return writeJSON(m.env.stdout, result)
+	}
+	page := &mariadbPage{p: newPrinter(m.env)}
+	draw(page)
+	return page.err
+}
+
+// A mariadbPage prints paragraphs and tables, and stops at the first error.
+type mariadbPage struct {
+	p   *printer
+	err error
+}
+
+// say wraps a paragraph at 80 columns, and keeps its indent. The text may quote a server, so control characters become blanks.
+func (g *mariadbPage) say(s style, format string, args ...any) {
+	indent := format[:len(format)-len(strings.TrimLeft(format, " "))]
+	var lines []string
+	for _, word := range strings.FieldsFunc(fmt.Sprintf(format, args...), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }) {
+		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(word) < 80 {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, indent+word)
+		}
+	}
+	if g.err == nil {
+		g.err = g.p.printf("%s\n", g.p.in(s, strings.ToValidUTF8(strings.Join(lines, "\n"), "?")))
+	}
+}
+
+func (g *mariadbPage) table(rows [][]cell) {
+	if g.say(plain, ""); g.err == nil {
+		g.err = g.p.table(rows)
+	}
+}

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/mariadb"
+	"github.com/drover-lvs/drover/internal/progress"
+)
+
+func (m *mariadbCommands) initCommand() *cobra.Command {
+	var o mariadb.InitOptions
+	cmd := &cobra.Command{
+		Use:   "init",
+		Short: "Set this server up as the primary or as a replica",
+		Long: `Write MariaDB's settings, restart it, and create Drover's accounts. Begin with
+init --primary on one server, copy its secret file to the others, then run init
+on each. An empty server gets a copy of the primary. A running replica keeps its
+data.
+
+On a server with data, init only shows what it would change until you add --yes.`,
+		Args: noArgs,
+		RunE: m.run(func(ctx context.Context, meter *progress.Meter) error {
+			plan, err := mariadb.Init(ctx, m.config, o, meter)
+			if err != nil {
+				return err
+			}
+			if err := m.print(plan, func(g *mariadbPage) { g.plan(&plan, &m.config) }); err != nil || plan.Done || o.DryRun {
+				return err
+			}
+			return errors.New("this server has data, so nothing was changed: add --yes to go ahead")
+		}),
+	}
+	cmd.Flags().BoolVar(&o.Primary, "primary", false, "make this server the first primary")
+	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "go ahead on a server that has data")
+	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only show what would change")
+	return cmd
+}
+
+func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
+	role := "a replica of " + plan.Primary
+	if plan.Primary == plan.Server {
+		role = "the primary"
+	}
+	for _, w := range plan.Warnings {
+		g.say(yellow, "%s", w)
+	}
+	if !plan.Done {
+		g.say(plain, "init would create Drover's accounts and make %s %s.", plan.Server, role)
+		if plan.Clone {
+			g.say(plain, "It would copy all data and accounts from %s.", plan.Primary)
+		}
+		if len(plan.Changes) > 0 {
+			g.say(plain, "It would write %s and restart MariaDB:", c.SettingsFile)
+			rows := [][]cell{header("setting", "now", "then")}
+			for _, change := range plan.Changes {
+				rows = append(rows, []cell{{text: change.Name}, {text: cmp.Or(change.From, "-")}, {text: change.To}})
+			}
+			g.table(rows)
+		}
+		return
+	}
+	if len(plan.Changes) > 0 {
+		g.say(plain, "Wrote %s and restarted MariaDB.", c.SettingsFile)
+	}
+	g.say(green, "%s is %s.", plan.Server, role)
+	if plan.Primary == plan.Server {
+		g.say(plain, "Copy %s to each new server, and run init there.", c.SecretFile)
+		g.say(plain, "Copy %s to the directors.", c.CheckFile())
+	}
+}
+
+func (m *mariadbCommands) rejoinCommand() *cobra.Command {
+	var clone bool
+	cmd := &cobra.Command{
+		Use:   "rejoin",
+		Short: "Make this server a replica again",
+		Long: `Make this server a replica of the primary, after a failover or when replication
+has stopped. If it has transactions that the primary lacks, rejoin saves them in
+a file, then replaces all its data with a copy of the primary's.
+
+An old primary whose commits still wait for a replica is killed and restarted,
+so that no client is told that they succeeded.`,
+		Args: noArgs,
+		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) error {
+			j, err := c.Rejoin(ctx, clone)
+			if err != nil && j.Rescued != "" {
+				return fmt.Errorf("%w (this server's own rows are in %s)", err, j.Rescued)
+			}
+			if err != nil {
+				return err
+			}
+			return m.print(j, func(g *mariadbPage) {
+				if j.Transactions > 0 {
+					g.say(yellow, "Saved %s that only %s had in %s", plural(j.Transactions, "transaction"), j.Server, j.Rescued)
+				} else if j.Rescued != "" {
+					g.say(yellow, "Saved the old data of %s in %s", j.Server, j.Rescued)
+				}
+				if j.Cloned {
+					g.say(plain, "Copied all data from %s.", j.Primary)
+				}
+				g.say(green, "%s is a replica of %s.", j.Server, j.Primary)
+			})
+		}),
+	}
+	cmd.Flags().BoolVar(&clone, "clone", false, "dump this server's data to a file, then copy the primary's")
+	return cmd
+}

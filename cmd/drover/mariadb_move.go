@@ -1,0 +1,109 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/mariadb"
+)
+
+func (m *mariadbCommands) switchoverCommand() *cobra.Command {
+	var to string
+	var wait time.Duration
+	cmd := &cobra.Command{
+		Use:   "switchover",
+		Short: "Move the primary to a replica, under load",
+		Long: `Wait until a replica is close behind, stop writes on the primary, and swap their
+roles. Clients lose their connections and have to retry. If the replica does not
+catch up, or a long write is in the way, the primary stays where it is.`,
+		Args: noArgs,
+		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) error {
+			move, err := c.Switchover(ctx, to, wait)
+			if err != nil {
+				return err
+			}
+			return m.print(move, func(g *mariadbPage) { g.move(&move) })
+		}),
+	}
+	cmd.Flags().StringVar(&to, "to", "", "`NAME` of the new primary (default: the farthest replica)")
+	cmd.Flags().DurationVar(&wait, "wait", 30*time.Second, "how long the replica may take to catch up")
+	return cmd
+}
+
+func (m *mariadbCommands) failoverCommand() *cobra.Command {
+	var o mariadb.Operator
+	cmd := &cobra.Command{
+		Use:   "failover",
+		Short: "Replace a dead primary",
+		Long: `Stop all replicas from listening to the old primary, so that it can't commit,
+and promote the one that has received the most.
+
+If an acknowledged commit could be lost, failover says why and promotes nobody.
+Before you add --accept-loss, make sure that the old primary is really down.`,
+		Args: noArgs,
+		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) error {
+			move, err := c.Failover(ctx, o)
+			if err != nil {
+				return err
+			}
+			if o.To != "" && o.To != move.To {
+				return fmt.Errorf("the primary %s works: move it with drover mariadb switchover", move.To)
+			}
+			return m.print(move, func(g *mariadbPage) { g.move(&move) })
+		}),
+	}
+	cmd.Flags().StringVar(&o.To, "to", "", "`NAME` of the new primary (default: the farthest server)")
+	cmd.Flags().BoolVar(&o.AcceptLoss, "accept-loss", false, "go ahead even if acknowledged commits could be lost")
+	return cmd
+}
+
+func (g *mariadbPage) move(move *mariadb.Move) {
+	if !move.Changed {
+		g.say(plain, "%s is the primary and takes writes. Nothing was changed.", move.To)
+		return
+	}
+	g.say(green, "%s is the primary now, after %s.", move.To, tookText(time.Duration(move.Seconds*float64(time.Second))))
+	for _, risk := range move.Risks {
+		g.say(red, "Commits may be lost: %s.", risk)
+	}
+	if len(move.Replicas) > 0 {
+		g.say(plain, "Replicas: %s.", strings.Join(move.Replicas, ", "))
+	} else {
+		g.say(yellow, "It commits alone until a replica has caught up.")
+	}
+	for _, name := range move.Left {
+		g.say(plain, "When %s is back, run there: drover mariadb rejoin", name)
+	}
+}
+
+func (m *mariadbCommands) aloneCommand() *cobra.Command {
+	var force, end bool
+	cmd := &cobra.Command{
+		Use:   "alone",
+		Short: "Let the primary commit without a replica",
+		Long: `Commits wait until a replica has them. Run this before you stop the last
+replica, or after it has died. It ends when a replica is back and has caught up.
+Until then, failover refuses because commits could be lost.`,
+		Args: noArgs,
+		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) (err error) {
+			name, text := "", "commits alone until a replica is back and has caught up"
+			if end {
+				text = "waits for a replica at each commit"
+				name, err = c.EndAlone(ctx)
+			} else {
+				name, err = c.Alone(ctx, force)
+			}
+			if err != nil {
+				return err
+			}
+			return m.print(map[string]any{"primary": name, "alone": !end}, func(g *mariadbPage) { g.say(plain, "%s %s.", name, text) })
+		}),
+	}
+	cmd.Flags().BoolVar(&force, "force", false, "promise that silent servers are down and were not promoted")
+	cmd.Flags().BoolVar(&end, "end", false, "wait for a replica again")
+	return cmd
+}

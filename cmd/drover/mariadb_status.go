@@ -1,0 +1,69 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/mariadb"
+)
+
+func (m *mariadbCommands) statusCommand() *cobra.Command {
+	var check bool
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show roles, lag, and problems with their cure",
+		Args:  noArgs,
+		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) error {
+			s := c.Status(ctx)
+			err := m.print(s, func(g *mariadbPage) { g.status(&s) })
+			if err == nil && check && len(s.Problems) > 0 {
+				return &exitError{status: 1}
+			}
+			return err
+		}),
+	}
+	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a problem")
+	return cmd
+}
+
+func (g *mariadbPage) status(s *mariadb.Status) {
+	switch s.Writes {
+	case mariadb.WritesProtected:
+		g.say(green, "%s takes writes. Each commit is on a replica too.", s.Primary)
+	case mariadb.WritesAlone:
+		g.say(yellow, "%s takes writes alone.", s.Primary)
+	case mariadb.WritesWaiting:
+		g.say(red, "Writes on %s wait for a replica.", s.Primary)
+	case mariadb.WritesStopped:
+		g.say(red, "No server takes writes.")
+	}
+	rows := [][]cell{header("server", "address", "role", "semi-sync", "behind", "lag", "position")}
+	for _, server := range s.Servers {
+		role, semiSync, behind, lag := cell{text: string(server.Role)}, "off", "-", "-"
+		if server.Role != mariadb.RolePrimary && !server.Replicating {
+			role.style = red
+		}
+		if server.SemiSync {
+			semiSync = "on"
+		} else if server.Role == mariadb.RoleDown {
+			semiSync = "-"
+		}
+		if server.Behind != nil {
+			behind = countText(*server.Behind)
+		}
+		if server.Lag != nil {
+			lag = fmt.Sprintf("%.1f s", *server.Lag)
+		}
+		rows = append(rows, []cell{
+			{text: server.Name}, {text: server.Address.String()}, role, {text: semiSync}, {text: behind}, {text: lag}, {text: server.Position},
+		})
+	}
+	g.table(rows)
+	for _, p := range s.Problems {
+		g.say(plain, "")
+		g.say(red, "%s", p.Text)
+		g.say(plain, "  %s", p.Cure)
+	}
+}

@@ -1,0 +1,183 @@
+package checker
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A wrongRole is the verdict on a server that works, but is not the one to use. Asking again would not change it.
+type wrongRole string
+
+func (w wrongRole) Error() string { return string(w) }
+
+// roleGroups has what the role checks of a Runner know. One server's word is not enough: an old primary still says that it is one.
+type roleGroups struct {
+	mu      sync.Mutex // protects members, and all that they hold
+	members []*roleMember
+}
+
+type roleMember struct {
+	Role
+	roleSample               // the last good one: an epoch is not forgotten when its server dies
+	err        error         // of the last question
+	still      bool          // the heartbeat has stopped
+	beatAt     time.Time     // when it last moved
+	fresh      bool          // it is a replica that is good to read from
+	serving    bool          // its last verdict
+	heard      chan struct{} // closed after the first question
+	cancel     func()        // ends the question in progress
+}
+
+// stillAfter is how long a heartbeat may stand still before lag is taken from the replica's own estimate.
+const stillAfter = 2 * time.Second
+
+func (g *roleGroups) join(r *Role, serving bool) *roleMember {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	m := &roleMember{Role: *r, serving: serving, heard: make(chan struct{}), cancel: func() {}}
+	g.members = append(g.members, m)
+	return m
+}
+
+func (g *roleGroups) leave(m *roleMember) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	m.markHeard()
+	g.members = slices.DeleteFunc(g.members, func(other *roleMember) bool { return other == m })
+}
+
+func (m *roleMember) markHeard() {
+	select {
+	case <-m.heard:
+	default:
+		close(m.heard)
+	}
+}
+
+// peers returns the group of m, with m.
+func (g *roleGroups) peers(m *roleMember) []*roleMember {
+	return slices.DeleteFunc(slices.Clone(g.members), func(other *roleMember) bool { return other.Group != m.Group })
+}
+
+func (g *roleGroups) begin(m *roleMember, cancel func()) (serving bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	m.cancel = cancel
+	return m.serving
+}
+
+// hear takes an answer. News of a promotion ends the wait for the old primary, which may never answer.
+func (g *roleGroups) hear(m *roleMember, s roleSample, err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	defer m.markHeard()
+	if m.err = err; err != nil {
+		return
+	}
+	if s.heartbeat != m.heartbeat {
+		m.beatAt = time.Now()
+	}
+	m.roleSample, m.still = s, time.Since(m.beatAt) > stillAfter
+	for _, peer := range g.peers(m) {
+		if peer.Writer && peer.serving && peer.epoch > 0 && peer.epoch < s.epoch && peer.id != s.primaryID {
+			peer.cancel()
+		}
+	}
+}
+
+// awaitPeers holds the first verdict back until every server has had its say.
+func (g *roleGroups) awaitPeers(ctx context.Context, m *roleMember) {
+	g.mu.Lock()
+	peers := g.peers(m)
+	g.mu.Unlock()
+	for _, peer := range peers {
+		select {
+		case <-peer.heard:
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (g *roleGroups) judge(m *roleMember) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	judge := m.asReader
+	if m.Writer {
+		judge = m.asWriter
+	}
+	err := judge(g.peers(m))
+	if _, final := err.(wrongRole); final || err == nil { //nolint:errorlint // never wrapped
+		m.serving = err == nil // a server that does not answer may still have retries left
+	}
+	return err
+}
+
+func (m *roleMember) claims() bool { return m.epoch > 0 && m.id == m.primaryID }
+
+func (m *roleMember) outdated(peers []*roleMember) bool {
+	return slices.ContainsFunc(peers, func(p *roleMember) bool { return p.epoch > m.epoch })
+}
+
+func (m *roleMember) asWriter(peers []*roleMember) error {
+	switch {
+	case m.claims() && m.outdated(peers):
+		return wrongRole("another server has replaced it as the primary")
+	case m.err != nil:
+		return m.err
+	case !m.claims():
+		return wrongRole("it is a replica")
+	case !m.writable:
+		return wrongRole("it is read-only")
+	case !m.serving && !m.canCommit:
+		return wrongRole("no replica acknowledges its commits")
+	}
+	return nil
+}
+
+func (m *roleMember) asReader(peers []*roleMember) error {
+	if m.err != nil {
+		m.fresh = false
+		return m.err
+	}
+	var primary *roleMember
+	for _, p := range peers {
+		if p.err == nil && p.claims() && !p.outdated(peers) {
+			primary = p
+		}
+	}
+	if m == primary {
+		if m.fresh = false; slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh }) {
+			return wrongRole("it is the primary, and a replica takes the reads")
+		}
+		return nil
+	}
+	err := m.asReplica(primary, peers)
+	m.fresh = err == nil
+	relieved := slices.ContainsFunc(peers, func(p *roleMember) bool { return p != m && p.err == nil && p.serving })
+	if m.serving && primary != nil && !relieved {
+		return nil // until the primary's next check lets it in, or the VIP would have no server
+	}
+	return err
+}
+
+// asReplica compares heartbeats, which are counters, so no clocks need to agree. Without a primary, the farthest replicas serve.
+func (m *roleMember) asReplica(primary *roleMember, peers []*roleMember) error {
+	if !m.isReplica || primary != nil && primary.writable && m.sourceID != primary.id {
+		return wrongRole("it is not replicating from the primary")
+	}
+	var lag time.Duration
+	for _, p := range peers {
+		if !p.outdated(peers) {
+			lag = max(lag, p.heartbeat-m.heartbeat)
+		}
+	}
+	if primary != nil && primary.still {
+		lag = max(lag, m.behind)
+	}
+	if lag > m.MaxLag || !m.fresh && lag > m.MaxLag/2 {
+		return wrongRole("it is " + short(lag) + " behind")
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+package config
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/checker"
+)
+
+// What a MYSQL_CHECK with a role uses unless it says otherwise: the account and the file that `drover mariadb init` makes.
+const (
+	roleLogin        = "drover_director"
+	rolePasswordFile = "/etc/drover/mariadb-check.secret"
+	roleMaxLag       = 5 * time.Second
+)
+
+var mysqlBlock = &blockKind{name: "MYSQL_CHECK", rows: slices.Concat(roleRows, dialogBlock.rows)}
+
+var roleRows = []row{
+	{"role", Acted, "Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary", readRole},
+	{"max_lag", Acted, "Drover's own: seconds that a reader may be behind; default 5", duration(time.Second, longest, func(b *builder) **time.Duration { return &check(b).maxLag })},
+	{"passwd_file", Acted, "Drover's own: a file with the password; with a role, " + rolePasswordFile + " by default", word1(func(b *builder) *string { return &check(b).Dialog.PasswordFile })},
+}
+
+func readRole(b *builder, s *Statement) {
+	role := b.text(s)
+	if role != "writer" && role != "reader" {
+		b.wrong(s, "%q: expected writer or reader; using writer", role)
+	}
+	check(b).Dialog.Role = &checker.Role{Writer: role != "reader"}
+}
+
+// finishRole settles a check with a role. Its server gets no clients before it was asked. It stays in the pool with weight 0,
+// so that its connections can finish or be reset.
+func finishRole(c *checkBuild, check *checker.Check, r *realBuild, v *virtualBuild) {
+	d := check.Dialog
+	d.Role.Group, d.Role.MaxLag = v.Name, *orElse(c.maxLag, ptr(roleMaxLag))
+	d.User = cmp.Or(d.User, roleLogin)
+	if d.Password == "" {
+		d.PasswordFile = cmp.Or(d.PasswordFile, rolePasswordFile)
+	}
+	check.StartDown, r.Inhibit = true, true
+}
+
+// HasRole reports whether a check picks this server by its role in a database cluster.
+func (r *RealServer) HasRole() bool {
+	for i := range r.Checks {
+		if r.Checks[i].Role() != nil {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,37 @@
+package drain
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// probeAgain is a little more than Linux leaves between two answers to a probe (tcp_invalid_ratelimit).
+const probeAgain = 550 * time.Millisecond
+
+// Reset ends the connections of a server with weight 0 at once. It stops if the server gets a weight again.
+func Reset(ctx context.Context, service lvs.ServiceKey, addr netip.AddrPort) error {
+	for range patience {
+		var left []lvs.Connection
+		err := change(func(t *datapath.Table) error {
+			d, _, err := server(t, service, addr)
+			if err == nil && d.Weight == 0 {
+				left, err = t.Reset(service, addr)
+			}
+			return err
+		})
+		if err := errors.Join(err, probe(left)); err != nil || len(left) == 0 {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(probeAgain):
+		}
+	}
+	return nil
+}

@@ -1,0 +1,47 @@
+package mariadb
+
+import (
+	"context"
+	"crypto/sha1"
+	"fmt"
+)
+
+// Drover's accounts. Each server creates its own, outside the binary log.
+const (
+	adminAccount     = "drover_admin"
+	replicaAccount   = "drover_replica"
+	heartbeatAccount = "drover_heartbeat" // read_only binds it, so it can't write on a replica
+	directorAccount  = "drover_director"
+)
+
+type account struct {
+	user, host string
+	grants     []string
+}
+
+func (c *Config) accounts() []account {
+	list := []account{
+		{heartbeatAccount, "localhost", []string{"SELECT, UPDATE ON drover.*"}},
+		{directorAccount, "%", []string{"SELECT ON drover.*", "SLAVE MONITOR ON *.*"}},
+	}
+	for _, m := range c.Members {
+		list = append(list,
+			account{adminAccount, m.Address.String(), []string{"ALL ON *.*"}},
+			account{replicaAccount, m.Address.String(), []string{"REPLICATION SLAVE ON *.*"}})
+	}
+	return list
+}
+
+func (c *Cluster) createAccounts(ctx context.Context) error {
+	for _, a := range c.config.accounts() {
+		// The hash of mysql_native_password keeps the password out of the server's logs.
+		inner := sha1.Sum([]byte(c.secret.password(a.user)))
+		hash := fmt.Sprintf("*%X", sha1.Sum(inner[:]))
+		for _, grant := range a.grants {
+			if err := c.self.do(ctx, "create the account "+a.user, "GRANT "+grant+" TO ?@? IDENTIFIED BY PASSWORD ?", a.user, a.host, hash); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

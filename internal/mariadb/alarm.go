@@ -1,0 +1,53 @@
+package mariadb
+
+import (
+	"log/slog"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon"
+)
+
+// alarmAfter keeps a switchover or a quick restart from raising alarms.
+const alarmAfter = 3 * time.Second
+
+// alarms tells of each problem once, and of its end.
+type alarms struct {
+	tell    func(daemon.Event)
+	open    map[alarmKey]alarm
+	primary string
+}
+
+type alarmKey struct{ server, kind string }
+
+type alarm struct {
+	since time.Time
+	told  string
+}
+
+func (a *alarms) update(now time.Time, s *Status) {
+	open := map[alarmKey]alarm{}
+	for _, p := range s.Problems {
+		key := alarmKey{p.Server, p.Kind}
+		state, known := a.open[key]
+		if !known {
+			state.since = now
+		}
+		if state.told == "" && now.Sub(state.since) >= alarmAfter {
+			state.told = p.Text
+			a.tell(daemon.Event{State: p.Kind, Subject: p.Server, Level: slog.LevelError, Message: p.Text + "; " + p.Cure})
+		}
+		open[key] = state
+	}
+	for key, state := range a.open {
+		if _, still := open[key]; !still && state.told != "" {
+			a.tell(daemon.Event{State: "RESOLVED", Subject: key.server, Level: slog.LevelWarn, Message: "resolved: " + state.told})
+		}
+	}
+	a.open = open
+	if s.Writes != WritesStopped && s.Primary != a.primary {
+		if a.primary != "" {
+			a.tell(daemon.Event{State: "PRIMARY", Subject: s.Primary, Level: slog.LevelWarn, Message: s.Primary + " has replaced " + a.primary + " as the primary"})
+		}
+		a.primary = s.Primary
+	}
+}

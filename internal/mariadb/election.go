@@ -1,0 +1,46 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// An Election decides whether a failover goes ahead, and who wins. Failover asks before it changes anything, and again
+// whenever it has learned more. An error ends the failover.
+type Election interface {
+	Elect(ctx context.Context, candidates []Candidate) (winner string, err error)
+}
+
+// A Candidate is a server that could become the primary. There is at least one, and the best comes first.
+type Candidate struct {
+	Name  string
+	Risks []string // why acknowledged commits could be lost if it wins
+}
+
+// Operator is the election in which a person has decided.
+type Operator struct {
+	To         string // empty: the best
+	AcceptLoss bool
+}
+
+// Elect returns the operator's choice, or a *LossError.
+func (o Operator) Elect(_ context.Context, candidates []Candidate) (string, error) {
+	i := slices.IndexFunc(candidates, func(c Candidate) bool { return o.To == "" || c.Name == o.To })
+	if i < 0 {
+		return "", fmt.Errorf("%q is not a server that can take over: the best one is %s", o.To, candidates[0].Name)
+	}
+	if len(candidates[i].Risks) > 0 && !o.AcceptLoss {
+		return "", &LossError{candidates[i]}
+	}
+	return candidates[i].Name, nil
+}
+
+// A LossError refuses a promotion that could lose acknowledged commits.
+type LossError struct{ Candidate }
+
+func (e *LossError) Error() string {
+	return fmt.Sprintf("promoting %s could lose acknowledged commits:\n  %s\nBring back what is missing, or run: drover mariadb failover --to %[1]s --accept-loss",
+		e.Name, strings.Join(e.Risks, "\n  "))
+}

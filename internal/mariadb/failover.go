@@ -1,0 +1,109 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	lastWord    = 300 * time.Millisecond // for the primary to answer, after all its witnesses have
+	commitLimit = 2 * time.Second        // for a primary that answers to show that it can commit
+)
+
+// Failover replaces a primary that is dead or can't commit. It leaves one that works alone, and returns a Move without Changed.
+func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
+	begin := time.Now()
+	c.surveyWitnesses(ctx)
+	if err := c.lockAll(ctx); err != nil {
+		return Move{}, err
+	}
+	if p := c.servers.writer(); p != nil {
+		probe, cancel := context.WithTimeout(ctx, commitLimit)
+		defer cancel()
+		if p.replicate(probe, "commit", advanceHeartbeat, 1) == nil {
+			return Move{From: p.Name, To: p.Name}, nil
+		}
+		p.drop(errors.New("it can't commit"))
+	}
+	move, err := c.replace(ctx, e)
+	move.Seconds = time.Since(begin).Seconds()
+	return move, err
+}
+
+// surveyWitnesses is a survey that does not wait long for a dead primary. Safety does not depend on its answer.
+func (c *Cluster) surveyWitnesses(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var witnesses atomic.Int32
+	c.servers.atOnce(func(s *server) {
+		c.visit(ctx, s)
+		if s.witness && int(witnesses.Add(1)) == len(c.servers)-1 {
+			time.AfterFunc(lastWord, cancel)
+		}
+	})
+}
+
+// replace fences the old primary and promotes the winner. If there is none, the replicas listen to the old primary again.
+func (c *Cluster) replace(ctx context.Context, e Election) (Move, error) {
+	if _, _, err := c.elect(ctx, e); err != nil {
+		return Move{}, err
+	}
+	listening := c.servers.usable().where(func(s *server) bool { return s.source.host != "" && s.source.io != "No" })
+	listening.atOnce(func(s *server) { s.fence(ctx) })
+	next, risks, err := c.prepare(ctx, e)
+	if err != nil {
+		listening.where(func(s *server) bool { return s.source.applying }).atOnce(func(s *server) {
+			_ = s.exec(context.WithoutCancel(ctx), "START SLAVE IO_THREAD") // status shows one that stays stopped
+		})
+		return Move{}, err
+	}
+	move, err := c.promote(ctx, next)
+	move.Risks = risks
+	return move, err
+}
+
+// fence stops s from acknowledging. Once all replicas are fenced, the old primary can't finish a commit.
+// A server that can't be fenced counts as down.
+func (s *server) fence(ctx context.Context) {
+	if !s.source.applying && !s.errant() {
+		_ = s.exec(ctx, "START SLAVE SQL_THREAD") // applyRelayLog reports it, if this server wins
+	}
+	if err := s.exec(ctx, "STOP SLAVE IO_THREAD"); err != nil {
+		s.drop(err)
+	}
+	_ = s.look(ctx) // s.err has it
+}
+
+// prepare returns a winner that has applied its relay log. The log may say that the primary went on alone, so it elects again.
+func (c *Cluster) prepare(ctx context.Context, e Election) (*server, []string, error) {
+	for {
+		next, risks, err := c.elect(ctx, e)
+		if err != nil || next.errant() || next.applied.behind(next.reach()) == 0 {
+			return next, risks, err
+		}
+		if err := c.applyRelayLog(ctx, next); err != nil {
+			return nil, nil, fmt.Errorf("%w; fix that without restarting MariaDB and try again, or choose another server with --to", err)
+		}
+	}
+}
+
+func (c *Cluster) elect(ctx context.Context, e Election) (*server, []string, error) {
+	candidates := c.servers.candidates()
+	if len(candidates) == 0 {
+		return nil, nil, errors.New("no replica can take over: see drover mariadb status")
+	}
+	name, err := e.Elect(ctx, candidates)
+	if err != nil {
+		return nil, nil, err
+	}
+	i := slices.IndexFunc(candidates, func(c Candidate) bool { return c.Name == name })
+	if i < 0 {
+		return nil, nil, fmt.Errorf("the winner %q is no candidate", name)
+	}
+	next, err := c.servers.named(name)
+	return next, candidates[i].Risks, err
+}

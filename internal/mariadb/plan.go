@@ -1,0 +1,141 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"strings"
+)
+
+// A Plan is what Init does to the local server.
+type Plan struct {
+	Server   string   `json:"server"`
+	Primary  string   `json:"primary"`
+	Changes  []Change `json:"changes,omitempty"` // they need a restart
+	Clone    bool     `json:"clone"`             // the server is empty, and gets a copy of the primary
+	Warnings []string `json:"warnings,omitempty"`
+	Done     bool     `json:"done"` // false: nothing was changed
+
+	settings     []setting
+	needsConsent bool
+}
+
+func (c *Cluster) plan(ctx context.Context, first bool) (Plan, error) {
+	s := c.self
+	now, err := s.variables(ctx, "SHOW GLOBAL VARIABLES")
+	if err != nil {
+		return Plan{}, err
+	}
+	if err := c.checkVariables(now); err != nil {
+		return Plan{}, err
+	}
+	databases, err := s.databases(ctx)
+	if err != nil {
+		return Plan{}, err
+	}
+	empty := len(databases) == 0 || s.cloning
+	p, skipNames := Plan{Server: s.Name, Primary: s.Name}, empty
+	if first || c.servers.primary() == s {
+		err = c.checkFirst()
+	} else {
+		p.Primary, p.Clone = c.servers.latest().name, empty
+		skipNames, err = c.checkReplica(ctx, empty)
+	}
+	if err != nil {
+		return Plan{}, err
+	}
+	p.settings = c.settings(now, skipNames || now["skip_name_resolve"] == "ON")
+	for _, other := range c.servers.usable().without(s) {
+		if fmt.Sprint(other.id) == p.settings[0].value {
+			return Plan{}, fmt.Errorf("%s has server_id %d too: give this server another one", other.Name, other.id)
+		}
+	}
+	p.Changes = changes(now, p.settings)
+	p.needsConsent = !empty && len(p.Changes) > 0
+	p.Warnings, err = s.warnings(ctx)
+	return p, err
+}
+
+func (c *Cluster) checkVariables(now row) error {
+	for name, value := range now {
+		filter := strings.HasPrefix(name, "replicate_") && (strings.HasSuffix(name, "_db") || strings.HasSuffix(name, "_table"))
+		if filter && value != "" {
+			return fmt.Errorf("%s is set: remove it, a replica needs all data to take over", name)
+		}
+	}
+	if now["wsrep_on"] == "ON" {
+		return fmt.Errorf("%s is a Galera node: expected a server with ordinary replication, or none", c.self.Name)
+	}
+	if int(now.number("port")) == c.config.AdminPort {
+		return fmt.Errorf("admin_port %d is the port for clients: expected another one", c.config.AdminPort)
+	}
+	return nil
+}
+
+// checkFirst keeps init from making a second primary.
+func (c *Cluster) checkFirst() error {
+	if last := c.servers.latest(); last.epoch > 0 && c.servers.primary() != c.self {
+		return fmt.Errorf("%s is the primary already: run init without --primary", last.name)
+	}
+	if host := c.self.source.host; host != "" {
+		return fmt.Errorf("this server replicates from %q: run init --primary there", host)
+	}
+	for _, s := range c.servers {
+		if isDenied(s.err) {
+			return fmt.Errorf("%s is set up with another secret: copy %s from there, and run init without --primary", s.Name, c.config.SecretFile)
+		}
+	}
+	return nil
+}
+
+// checkReplica makes sure that the local server loses nothing as a replica. It returns the primary's skip_name_resolve.
+func (c *Cluster) checkReplica(ctx context.Context, empty bool) (skipNames bool, err error) {
+	s := c.self
+	p, err := c.needWriter(ctx)
+	if err != nil {
+		return false, err
+	}
+	if !empty && !s.usable() {
+		return false, fmt.Errorf("%s has databases, and is not an up-to-date replica of %s: let it catch up, or dump and drop them", s.Name, p.Name)
+	}
+	if own := s.own(s.shared(p)); !empty && len(own) > 0 {
+		return false, fmt.Errorf("%s has transactions that %s lacks (%s): drover mariadb rejoin saves them and clones %[2]s", s.Name, p.Name, own)
+	}
+	r, err := p.one(ctx, "SELECT @@skip_name_resolve skip")
+	return r["skip"] == "1", err
+}
+
+const userSchemas = "NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys', '#mysql50#lost+found', '" + cloningMark + "')"
+
+func (s *server) databases(ctx context.Context) ([]string, error) {
+	return s.column(ctx, "name", "SELECT schema_name name FROM information_schema.schemata WHERE schema_name "+userSchemas)
+}
+
+// hazards are what init can't fix for the user.
+var hazards = []struct{ text, query string }{
+	{"These accounts can write on replicas; revoke READ_ONLY ADMIN", `SELECT grantee name FROM information_schema.user_privileges
+		WHERE privilege_type='READ_ONLY ADMIN' AND grantee NOT RLIKE '^.(root|mysql|drover_admin|debian-sys-maint).@'`},
+	{"These tables are not safe in a crash or a clone; convert them to InnoDB", `SELECT CONCAT(table_schema, '.', table_name) name
+		FROM information_schema.tables WHERE engine<>'InnoDB' AND table_schema ` + userSchemas},
+	{"These events do not move with the primary; run them from cron", `SELECT CONCAT(event_schema, '.', event_name) name
+		FROM information_schema.events WHERE status='ENABLED'`},
+}
+
+func (s *server) warnings(ctx context.Context) (list []string, err error) {
+	logged, err := s.one(ctx, "SHOW MASTER STATUS")
+	if err != nil {
+		return nil, err
+	}
+	if logged["Binlog_Do_DB"]+logged["Binlog_Ignore_DB"] != "" {
+		return nil, fmt.Errorf("%s has binlog_do_db or binlog_ignore_db: remove it, a replica needs all data to take over", s.Name)
+	}
+	for _, h := range hazards {
+		names, err := s.column(ctx, "name", h.query+" LIMIT 10")
+		if err != nil {
+			return nil, err
+		}
+		if len(names) > 0 {
+			list = append(list, h.text+": "+strings.Join(names, ", "))
+		}
+	}
+	return list, nil
+}

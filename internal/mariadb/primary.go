@@ -1,0 +1,117 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// open lets clients write.
+func (s *server) open(ctx context.Context, mode aloneMode) error {
+	return s.do(ctx, "allow writes", "SET GLOBAL rpl_semi_sync_slave_enabled=0, GLOBAL rpl_semi_sync_master_enabled=?, GLOBAL read_only=0", mode == notAlone)
+}
+
+// shut refuses further writes, and waits for the commits in progress. It fails with errLockWait if they don't end.
+func (s *server) shut(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second+answerTimeout)
+	defer cancel()
+	return s.do(ctx, "stop writes", "SET lock_wait_timeout=2; SET GLOBAL read_only=1; SET lock_wait_timeout=30")
+}
+
+// dropClients ends the applications' sessions, whose open transactions would block replication. The server must be shut:
+// killing a session that waits for a replica lets its commit through.
+func (s *server) dropClients(ctx context.Context) {
+	ids, _ := s.column(ctx, "id", `SELECT id FROM information_schema.processlist
+		WHERE host LIKE '%:%' AND user NOT LIKE 'drover\_%' AND command NOT LIKE 'Binlog%'`) // TCP keepalive ends those that we miss
+	for _, id := range ids {
+		_ = s.exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
+	}
+}
+
+// protect makes commits wait for a replica again. The record changes last, so a replica that has it has all unprotected commits.
+func (s *server) protect(ctx context.Context) error {
+	if err := s.do(ctx, "turn semi-sync on", "SET GLOBAL rpl_semi_sync_master_enabled=1"); err != nil {
+		return err
+	}
+	return s.markAlone(ctx, notAlone)
+}
+
+// witnesses returns the replicas that acknowledge the commits of primary.
+func (l servers) witnesses(primary *server) servers {
+	return l.where(func(s *server) bool { return s.follows(primary) && s.witness && s.acking && s.source.io == "Yes" })
+}
+
+// superseded says why a primary may have been replaced, or may lack commits. It trusts silent servers to have done nothing.
+func (l servers) superseded(primary *server) error {
+	for _, s := range l.usable().without(primary) {
+		switch {
+		case s.record.epoch < primary.record.epoch && !s.follows(primary): // it has yet to rejoin
+		case !s.follows(primary):
+			return fmt.Errorf("%s no longer replicates from it", s.Name)
+		case !primary.writable && len(primary.history.lacks(s.reach())) > 0:
+			return fmt.Errorf("%s has transactions that it lacks, up to %s", s.Name, s.reach())
+		}
+	}
+	return nil
+}
+
+// mayReopen says why a primary that has restarted must stay read-only.
+func (l servers) mayReopen(primary *server) error {
+	if silent := l.silent(); len(silent) > 0 {
+		return fmt.Errorf("%s can't be reached and may have replaced it", silent)
+	}
+	return l.superseded(primary)
+}
+
+var errNoWriter = errors.New("no primary is taking writes: see drover mariadb status")
+
+// Alone lets the primary commit without a replica, until one has come back and caught up. It returns the primary's name.
+// force is the operator's promise that the servers which don't answer are down, and were not promoted.
+func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
+	c.survey(ctx)
+	if err := c.lockAll(ctx); err != nil {
+		return "", err
+	}
+	p := c.servers.primary()
+	if p == nil {
+		return "", errNoWriter
+	}
+	if err := c.servers.superseded(p); err != nil {
+		return "", fmt.Errorf("%s can't go on alone: %w; see drover mariadb status", p.Name, err)
+	}
+	if silent := c.servers.silent(); len(silent) > 0 && !force {
+		return "", fmt.Errorf("can't reach %s: make sure that MariaDB is down there and was not promoted, then add --force", silent)
+	}
+	mode := alone
+	if len(c.servers.witnesses(p)) > 0 {
+		mode = alonePlanned
+	}
+	for _, s := range c.servers.usable().without(p) { // they vouch for nothing until they have the new record
+		if err := s.setWitness(ctx, false); err != nil {
+			return "", err
+		}
+	}
+	if err := p.open(ctx, mode); err != nil {
+		return "", err
+	}
+	return p.Name, p.markAlone(ctx, mode)
+}
+
+// EndAlone makes the primary wait for a replica again, and returns its name.
+func (c *Cluster) EndAlone(ctx context.Context) (string, error) {
+	c.survey(ctx)
+	if err := c.lockAll(ctx); err != nil {
+		return "", err
+	}
+	p := c.servers.writer()
+	if p == nil {
+		return "", errNoWriter
+	}
+	for _, s := range c.servers.usable() {
+		if s.follows(p) && s.source.running() && s.enlist(ctx, p.applied, connectLimit) == nil {
+			return p.Name, p.protect(ctx)
+		}
+	}
+	return "", fmt.Errorf("%s has no replica that is up to date, so writes would wait: see drover mariadb status", p.Name)
+}

@@ -1,0 +1,117 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// A Problem is something wrong, and what to do about it.
+type Problem struct {
+	Server string `json:"server"`
+	Kind   string `json:"kind"` // one word in capitals, as in the agent's events
+	Text   string `json:"text"`
+	Cure   string `json:"cure"`
+}
+
+func problem(server, kind, cure, format string, args ...any) []Problem {
+	return []Problem{{Server: server, Kind: kind, Text: server + " " + fmt.Sprintf(format, args...), Cure: cure}}
+}
+
+func (c *Cluster) loginCure(s *server) string {
+	return fmt.Sprintf("give all servers the same %s and server lines, then run drover mariadb init on %s", c.config.SecretFile, s.Name)
+}
+
+func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
+	p, name := c.servers.primary(), c.servers.latest().name
+	switch {
+	case name == "":
+	case p == nil:
+		return problem(name, "NO_PRIMARY", "unless it is about to return, run: drover mariadb failover", "was the primary, and no server takes writes now")
+	case writes == WritesStopped:
+		err, cure := c.servers.mayReopen(p), "run: drover mariadb failover"
+		if err == nil {
+			return problem(name, "READ_ONLY", "start its agent, or run: drover mariadb failover --to "+name, "is the primary, but still read-only")
+		}
+		if !c.servers.majority() {
+			cure = "start the other servers; if they are down and were not promoted, run: drover mariadb alone --force"
+		}
+		return problem(name, "READ_ONLY", cure, "stays read-only: %v", err)
+	case writes == WritesWaiting:
+		return problem(name, "WAITING", "bring a replica back, or run: drover mariadb alone", "has no replica that acknowledges, so writes wait")
+	case writes == WritesAlone:
+		cure := "bring a replica back; this ends when it has caught up"
+		if p.record.alone != alone {
+			cure = "run: drover mariadb alone --end"
+		}
+		return problem(name, "ALONE", cure, "commits without a replica, so a failover could lose commits")
+	case !beating:
+		return problem(name, "NO_HEARTBEAT", "start its agent; if that runs, look for a full disk", "writes no heartbeat, so the lag is unknown")
+	}
+	return nil
+}
+
+func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
+	rejoin := "on " + s.Name + ", run: drover mariadb rejoin"
+	_, unsupported := errors.AsType[unsupportedError](s.err)
+	switch {
+	case unsupported:
+		return problem(s.Name, "UNSUPPORTED", "install a version that fits", "can't be managed: %v", s.err)
+	case isDenied(s.err):
+		return problem(s.Name, "DOWN", c.loginCure(s), "refuses the login")
+	case line.Role == RoleDown:
+		cure := fmt.Sprintf("start MariaDB there and check port %d; a new server needs: drover mariadb init", c.config.AdminPort)
+		return problem(s.Name, "DOWN", cure, "can't be reached: %s", brief(s.err))
+	case line.Role == RoleNew:
+		return problem(s.Name, "NEW", "on "+s.Name+", run: drover mariadb init", "is not set up")
+	case line.Role == RoleCloning:
+		return problem(s.Name, "CLONING", "wait; if the copy was interrupted, then "+rejoin, "has an incomplete copy of the data")
+	case line.Role == RolePrimary || c.servers.primary() == nil:
+		return nil
+	case line.Role == RoleDetached:
+		return problem(s.Name, "DETACHED", rejoin, "is neither the primary nor a replica")
+	}
+	return c.replicaProblems(s, line, rejoin)
+}
+
+func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) []Problem {
+	switch p := c.servers.primary(); {
+	case s.errant():
+		return problem(s.Name, "DIVERGED", rejoin, "has transactions of its own, up to %s", s.applied)
+	case s.writable:
+		return problem(s.Name, "WRITABLE", rejoin, "is a replica, but not read-only")
+	case !s.follows(p):
+		return problem(s.Name, "BROKEN", rejoin, "replicates from %s, not from %s", s.source.host, p.Name)
+	case s.source.sqlError != "" && !s.source.applying:
+		return problem(s.Name, "BROKEN", "fix the cause; then "+rejoin+" (with --clone if its data differs)", "can't apply a transaction: %s", s.source.sqlError)
+	case s.source.ioErrno == errBinlogGone:
+		return problem(s.Name, "BROKEN", rejoin+" --clone", "can't continue from the binary logs of %s: %s", p.Name, s.source.ioError)
+	case s.source.io != "Yes" && s.source.ioError != "":
+		return problem(s.Name, "BROKEN", "check its network and disk; then "+rejoin, "receives nothing from %s: %s", p.Name, s.source.ioError)
+	case !line.Replicating:
+		return problem(s.Name, "STOPPED", rejoin, "is not replicating")
+	case line.Lag != nil && *line.Lag > c.config.MaxLag.Seconds():
+		return problem(s.Name, "LAGGING", "look for a long transaction, a lock or a slow disk there: SHOW PROCESSLIST", "is %.0f s behind", *line.Lag)
+	case !line.SemiSync && p.writable:
+		return problem(s.Name, "ASYNC", "its agent fixes this once it has caught up; or "+rejoin, "does not acknowledge commits")
+	}
+	return nil
+}
+
+// unsafeSettings finds settings that somebody has changed since init.
+func (c *Cluster) unsafeSettings(ctx context.Context) (list []Problem) {
+	query := "SELECT 1"
+	for _, s := range safety {
+		query += fmt.Sprintf(", CONCAT(@@global.%s) %[1]s", s.name)
+	}
+	for _, s := range c.servers.usable() {
+		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		now, err := s.one(ctx, query)
+		cancel()
+		if wrong := changes(now, safety); err == nil && len(wrong) > 0 {
+			w := wrong[0]
+			list = append(list, problem(s.Name, "UNSAFE", fmt.Sprintf("set it back to %s", w.To), "has %s=%s, which can lose commits", w.Name, w.From)...)
+		}
+	}
+	return list
+}

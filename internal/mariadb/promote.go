@@ -1,0 +1,89 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"sync"
+)
+
+// A Move is the result of a switchover or a failover.
+type Move struct {
+	From     string   `json:"from"`
+	To       string   `json:"to"`
+	Changed  bool     `json:"changed"`            // false: To was taking writes already
+	Seconds  float64  `json:"seconds"`            // that the move took
+	Replicas []string `json:"replicas,omitempty"` // none: To commits alone
+	Left     []string `json:"left,omitempty"`     // the servers that have to rejoin
+	Risks    []string `json:"risks,omitempty"`    // of lost commits, which the operator has accepted
+}
+
+// promote makes next the primary. All usable servers are locked, nobody can commit, and next has applied all that it will get.
+//
+// The others turn to next before it claims the role. They remember that across a restart, so the old primary stays without
+// acknowledgements. If promote is interrupted, no server is writable, and either command can start over.
+func (c *Cluster) promote(ctx context.Context, next *server) (Move, error) {
+	c.meter.Begin("promoting "+next.Name, 0, "")
+	last, others := c.servers.latest(), c.servers.usable().without(next)
+	followers := others.where(func(s *server) bool { return !s.writable && len(s.own(next.history)) == 0 })
+	for _, s := range others.without(followers...) {
+		if err := s.detach(ctx); err != nil {
+			return Move{}, err
+		}
+	}
+	if len(followers) == len(c.servers)-1 { // if all were witnesses, both sides of a partition could fail over
+		if err := next.setWitness(ctx, false); err != nil {
+			return Move{}, err
+		}
+	}
+	if err := next.do(ctx, "end replication", "STOP SLAVE; RESET SLAVE ALL; SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
+		return Move{}, err
+	}
+	if err := next.look(ctx); err != nil {
+		return Move{}, err
+	}
+	mode, wait, err := c.gather(ctx, followers, next)
+	if err == nil {
+		err = next.claim(ctx, last.epoch, mode)
+	}
+	if err == nil {
+		err = next.open(ctx, mode)
+	}
+	wait()
+	if err != nil {
+		return Move{}, fmt.Errorf("%w; run the command again", err)
+	}
+	replicas := followers.witnesses(next)
+	return Move{From: last.name, To: next.Name, Changed: true, Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names()}, nil
+}
+
+// gather turns followers to next. It returns as soon as one can acknowledge, or when none can; wait waits for the rest.
+func (c *Cluster) gather(ctx context.Context, followers servers, next *server) (mode aloneMode, wait func(), err error) {
+	var all sync.WaitGroup
+	results := make(chan error, len(followers))
+	for _, s := range followers {
+		all.Go(func() { results <- c.turn(ctx, s, next) })
+	}
+	for range followers {
+		if <-results == nil {
+			return notAlone, all.Wait, nil
+		}
+	}
+	for _, s := range followers { // none may vouch for a primary that commits alone
+		if err := s.setWitness(ctx, false); err != nil {
+			return alone, all.Wait, err
+		}
+	}
+	return alone, all.Wait, nil
+}
+
+func (c *Cluster) turn(ctx context.Context, s, next *server) error {
+	if !s.witness && s.source.host == "" && s.applied.behind(next.applied) == 0 { // the old primary need not connect twice
+		if err := s.setWitness(ctx, true); err != nil {
+			return err
+		}
+	}
+	if err := c.point(ctx, s, next); err != nil {
+		return err
+	}
+	return s.enlist(ctx, next.applied, statementTimeout)
+}

@@ -1,0 +1,74 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// recordFormat is the version of the tables in the database drover. The director's checks read them too.
+const recordFormat = 1
+
+const createTables = `CREATE DATABASE IF NOT EXISTS drover;
+CREATE TABLE IF NOT EXISTS drover.state (
+	id TINYINT PRIMARY KEY, format INT NOT NULL, epoch BIGINT UNSIGNED NOT NULL, name VARCHAR(64) NOT NULL,
+	server_id INT UNSIGNED NOT NULL, alone TINYINT NOT NULL, fork TEXT NOT NULL) ENGINE=InnoDB CHARSET=ascii;
+CREATE TABLE IF NOT EXISTS drover.heartbeat (id TINYINT PRIMARY KEY, ms BIGINT UNSIGNED NOT NULL) ENGINE=InnoDB;
+INSERT IGNORE INTO drover.heartbeat VALUES (1, 0)`
+
+// A record says who is the primary. The primary writes it, and it replicates in order with all other commits.
+type record struct {
+	epoch     uint64 // grows with each promotion; 0: there is no record
+	name      string
+	serverID  uint32
+	alone     aloneMode
+	fork      gtids         // the primary's history when it was promoted
+	heartbeat time.Duration // a counter that the primary's agent advances; no clock is compared with another
+}
+
+// An aloneMode says whether the primary commits without a replica.
+type aloneMode int
+
+const (
+	notAlone     aloneMode = iota
+	alone                  // until a replica has caught up
+	alonePlanned           // as alone, but the replicas have yet to leave
+)
+
+func readRecord(ctx context.Context, s *session) (record, error) {
+	r, err := s.one(ctx, "SELECT * FROM drover.state LEFT JOIN drover.heartbeat USING (id)")
+	if isError(err, errNoTable) {
+		return record{}, nil
+	}
+	if err != nil {
+		return record{}, err
+	}
+	if r.number("format") > recordFormat {
+		return record{}, unsupportedError{fmt.Errorf("a newer Drover manages this server (format %s): upgrade Drover here", r["format"])}
+	}
+	fork, err := parseGTIDs(r["fork"])
+	return record{
+		epoch: r.number("epoch"), name: r["name"], serverID: uint32(r.number("server_id")), alone: aloneMode(r.number("alone")),
+		fork: fork, heartbeat: time.Duration(r.number("ms")) * time.Millisecond,
+	}, err
+}
+
+// replicate is do for statements that go into the binary log.
+func (s *server) replicate(ctx context.Context, step, statements string, args ...any) error {
+	err := s.do(ctx, step, "SET sql_log_bin=1; "+statements+"; SET sql_log_bin=0", args...)
+	if err != nil {
+		s.close() // nothing else may run with the log on
+		s.err = err
+	}
+	return err
+}
+
+// claim makes s the primary of a new epoch. The clock only ranks forced promotions that know nothing of each other.
+func (s *server) claim(ctx context.Context, after uint64, mode aloneMode) error {
+	return s.replicate(ctx, "record the new primary", "REPLACE INTO drover.state (id, format, epoch, name, server_id, alone, fork) VALUES (1, ?, ?, ?, ?, ?, ?)",
+		recordFormat, max(after+1, uint64(time.Now().UnixMilli())), s.Name, s.id, mode, s.history.String())
+}
+
+func (s *server) markAlone(ctx context.Context, mode aloneMode) error {
+	return s.replicate(ctx, "record whether it is alone", "UPDATE drover.state SET alone=?", mode)
+}

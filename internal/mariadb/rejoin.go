@@ -1,0 +1,153 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// Joined is the result of Rejoin.
+type Joined struct {
+	Server       string `json:"server"`
+	Primary      string `json:"primary"`
+	Cloned       bool   `json:"cloned"`
+	Rescued      string `json:"rescued,omitempty"`      // the file with what only this server had
+	Transactions int    `json:"transactions,omitempty"` // in that file; 0: it is a dump of all data
+}
+
+// Rejoin makes the local server a replica of the primary. If it has transactions of its own, Rejoin saves them in a file and
+// clones the primary. With clone, it saves all data and clones in any case.
+func (c *Cluster) Rejoin(ctx context.Context, clone bool) (Joined, error) {
+	c.survey(ctx)
+	if err := c.lockSelf(ctx); err != nil {
+		return Joined{}, err
+	}
+	if _, err := c.needWriter(ctx); err != nil {
+		return Joined{}, err
+	}
+	s := c.self
+	if !s.usable() && !s.cloning && !clone {
+		return Joined{}, fmt.Errorf("%s is not set up: run drover mariadb init", s.Name)
+	}
+	return c.join(ctx, clone)
+}
+
+// needWriter returns the primary that the local server may follow, with its position as of now.
+func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
+	s, p := c.self, c.servers.writer()
+	if p == nil {
+		for _, other := range c.servers {
+			if isDenied(other.err) {
+				return nil, fmt.Errorf("%s refuses the login: %s", other.Name, c.loginCure(other))
+			}
+		}
+		return nil, errNoWriter
+	}
+	if p == s {
+		return nil, fmt.Errorf("%s is the primary, according to all servers that answer: see drover mariadb status", s.Name)
+	}
+	if slices.ContainsFunc(c.servers.silent(), s.follows) && p.record.epoch <= s.record.epoch && len(c.servers.witnesses(p)) == 0 && p.semiSync {
+		return nil, fmt.Errorf("%s replicates from %s, which does not answer and may have replaced %s: see drover mariadb status", s.Name, s.source.host, p.Name)
+	}
+	if err := p.look(ctx); err != nil {
+		return nil, err
+	}
+	if !p.writable || !p.claims() {
+		return nil, errNoWriter
+	}
+	return p, nil
+}
+
+// join does the work of Rejoin. It holds only the local lock, so a long clone does not hold up a failover.
+func (c *Cluster) join(ctx context.Context, clone bool) (Joined, error) {
+	s := c.self
+	if err := c.stepDown(ctx); err != nil {
+		return Joined{}, err
+	}
+	p, err := c.needWriter(ctx)
+	if err != nil {
+		return Joined{}, err
+	}
+	j := Joined{Server: s.Name, Primary: p.Name, Cloned: clone || s.cloning}
+	if !s.cloning && (clone || len(s.own(s.shared(p))) > 0) {
+		if err := c.rescue(ctx, p, &j); err != nil {
+			return j, err
+		}
+	}
+	if j.Cloned {
+		if err := c.clone(ctx, p); err != nil {
+			return j, fmt.Errorf("clone %s: %w; run the command again", p.Name, err)
+		}
+	}
+	err = c.follow(ctx, p)
+	if errors.Is(err, errNeedsClone) || errors.Is(err, errNotApplying) {
+		err = fmt.Errorf("%w; drover mariadb rejoin --clone starts from a new copy", err)
+	}
+	return j, err
+}
+
+// stepDown makes the local server read-only. An old primary whose commits wait for a replica has to be killed for that.
+func (c *Cluster) stepDown(ctx context.Context) error {
+	s := c.self
+	if !s.writable && !s.semiSync {
+		return nil
+	}
+	status, err := s.variables(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_wait_sessions'")
+	if err != nil {
+		return err
+	}
+	if status.number("Rpl_semi_sync_master_wait_sessions") == 0 {
+		if err = s.shut(ctx); err == nil {
+			s.dropClients(ctx)
+			return s.look(ctx)
+		}
+		if !s.semiSync || ctx.Err() != nil {
+			return err
+		}
+	}
+	if err := c.kill(ctx); err != nil {
+		return err
+	}
+	return c.restart(ctx)
+}
+
+// follow makes the local server a witness of p, and waits until it has caught up.
+func (c *Cluster) follow(ctx context.Context, p *server) error {
+	s := c.self
+	if err := s.look(ctx); err != nil {
+		return err
+	}
+	if !s.follows(p) || !s.source.running() || !s.source.byGTID || s.source.port != c.config.AdminPort {
+		if err := c.repoint(ctx, p); err != nil {
+			return err
+		}
+	}
+	if err := c.enlistSelf(ctx, p, forever); err != nil {
+		return err
+	}
+	// Catching up can take long, and needs no lock.
+	if err := s.do(ctx, "unlock", "DO RELEASE_ALL_LOCKS()"); err != nil {
+		return err
+	}
+	if p.record.alone == alone {
+		if err := (servers{p}).lock(ctx, lockWait); err != nil {
+			return err
+		}
+		if p.writable && p.claims() && p.record.alone == alone {
+			if err := p.protect(ctx); err != nil {
+				return err
+			}
+		}
+		p.close()
+	}
+	return c.apply(ctx, s, p.applied, forever)
+}
+
+// repoint turns the local server to p. It loses its relay log, and so is no witness until it has caught up.
+func (c *Cluster) repoint(ctx context.Context, p *server) error {
+	if err := c.self.do(ctx, "stop replication", "STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=0"); err != nil {
+		return err
+	}
+	return c.point(ctx, c.self, p)
+}

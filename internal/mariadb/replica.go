@@ -1,0 +1,111 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// connectLimit is how long a replica may take to log in to its primary.
+const connectLimit = 15 * time.Second
+
+var errNeedsClone = errors.New("the primary's binary logs do not continue where this server stopped")
+
+// point makes s replicate from primary. This discards its relay log.
+func (c *Cluster) point(ctx context.Context, s, primary *server) error {
+	if err := s.do(ctx, "stop replication", "STOP SLAVE; SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
+		return err
+	}
+	if err := s.look(ctx); err != nil {
+		return err
+	}
+	if s.slavePos.behind(s.applied) > 0 { // it was a primary
+		if err := s.do(ctx, "set its position", "SET GLOBAL gtid_slave_pos=?", s.applied.String()); err != nil {
+			return err
+		}
+	}
+	return s.do(ctx, "replicate from "+primary.Name, `CHANGE MASTER TO master_host=?, master_port=?, master_user=?, master_password=?,
+		master_use_gtid=slave_pos, master_connect_retry=1, master_heartbeat_period=1; START SLAVE`,
+		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount))
+}
+
+func (s *server) setWitness(ctx context.Context, on bool) error {
+	return s.do(ctx, "switch semi-sync", "SET GLOBAL rpl_semi_sync_slave_enabled=?", on)
+}
+
+// detach makes s forget its source.
+func (s *server) detach(ctx context.Context) error {
+	return s.do(ctx, "end replication", "STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=0; RESET SLAVE ALL")
+}
+
+// receive waits until s is connected and has a position in its relay log.
+func (s *server) receive(ctx context.Context, position gtids, limit time.Duration) error {
+	connected := time.Now()
+	return poll(ctx, limit, func() (bool, error) {
+		switch err := s.look(ctx); {
+		case err != nil:
+			return false, err
+		case s.source.io == "Yes":
+			connected = time.Now()
+			return s.reach().behind(position) == 0, nil
+		case s.source.ioErrno == errBinlogGone:
+			return false, fmt.Errorf("%s: %w", s.Name, errNeedsClone)
+		case s.source.io == "No" || time.Since(connected) > connectLimit:
+			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.source.host, s.source.ioError)
+		}
+		return false, nil
+	})
+}
+
+// enlist makes s a witness, once it has received the position that its primary has now.
+func (s *server) enlist(ctx context.Context, position gtids, limit time.Duration) error {
+	if err := s.receive(ctx, position, limit); err != nil || s.witness && s.acking {
+		return err
+	}
+	if !s.source.applying { // restarting the other thread would discard the relay log
+		return s.applyError()
+	}
+	err := s.do(context.WithoutCancel(ctx), "turn semi-sync on", "STOP SLAVE IO_THREAD; SET GLOBAL rpl_semi_sync_slave_enabled=1; START SLAVE IO_THREAD")
+	if err != nil {
+		return err
+	}
+	return s.receive(ctx, position, limit)
+}
+
+var errNotApplying = errors.New("has stopped applying transactions")
+
+func (s *server) applyError() error {
+	return fmt.Errorf("%s %w: %q", s.Name, errNotApplying, s.source.sqlError)
+}
+
+// apply waits until s has applied a position.
+func (c *Cluster) apply(ctx context.Context, s *server, position gtids, limit time.Duration) error {
+	total := int64(s.applied.behind(position))
+	c.meter.Begin(s.Name+" is catching up", total, "transactions")
+	return poll(ctx, limit, func() (bool, error) {
+		if err := s.look(ctx); err != nil {
+			return false, err
+		}
+		left := int64(s.applied.behind(position))
+		c.meter.Set(total-left, total)
+		if left > 0 && !s.source.applying {
+			return false, s.applyError()
+		}
+		return left == 0, nil
+	})
+}
+
+// applyRelayLog applies all that a fenced replica has received.
+func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
+	position := s.reach()
+	if !s.source.applying && s.applied.behind(position) > 0 {
+		// With GTIDs and both threads stopped, START SLAVE would delete the relay log, the only copy of these commits.
+		err := s.do(ctx, "apply its relay log", "CHANGE MASTER TO master_use_gtid=no, relay_log_file=?, relay_log_pos=?; START SLAVE SQL_THREAD",
+			s.source.relayFile, s.source.relayPos)
+		if err != nil {
+			return err
+		}
+	}
+	return c.apply(ctx, s, position, forever)
+}

@@ -1,0 +1,126 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A tail is the end of a server's binary log, from the first transaction that the primary lacks.
+type tail struct {
+	files        []string // none: the logs no longer hold all of it
+	offset       uint64   // in the first file
+	transactions int      // not counting heartbeats
+}
+
+// rescue saves what only the local server has, and decides whether it needs a clone. Heartbeats alone need neither.
+func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) {
+	s := c.self
+	if databases, err := s.databases(ctx); err != nil || len(databases) == 0 {
+		return err
+	}
+	c.meter.Begin("saving what only "+s.Name+" has", 0, "")
+	var t tail
+	if !j.Cloned {
+		if t, err = s.findTail(ctx, s.shared(p)); err != nil {
+			return fmt.Errorf("%s: read the binary log: %w", s.Name, err)
+		}
+	}
+	if len(t.files) > 0 && t.transactions == 0 {
+		return s.rewind(ctx, t, p.history)
+	}
+	cmd := exec.CommandContext(ctx, "mariadb-dump", slices.Concat(c.asRoot(), dumpAll)...)
+	if len(t.files) > 0 {
+		cmd = exec.CommandContext(ctx, "mariadb-binlog", slices.Concat(c.asRoot(), []string{
+			"--read-from-remote-server", "--to-last-log", "--verbose", "--skip-gtid-strict-mode", fmt.Sprint("--start-position=", t.offset), t.files[0],
+		})...)
+	}
+	path := filepath.Join(c.config.RescueFolder, s.Name+time.Now().UTC().Format("-20060102-150405.000")+".sql")
+	if err = os.MkdirAll(c.config.RescueFolder, 0o700); err == nil {
+		err = writeFile(path, 0o600, func(w io.Writer) error {
+			cmd.Stdout = w
+			return run(cmd)
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("save the rows of %s: %w; its data is unchanged", s.Name, err)
+	}
+	j.Cloned, j.Rescued, j.Transactions = true, path, t.transactions
+	return nil
+}
+
+var gtidPattern = regexp.MustCompile(`\d+-\d+-\d+`)
+
+// eventGTIDs returns the GTIDs that an event of SHOW BINLOG EVENTS names.
+func eventGTIDs(event row) gtids {
+	list, _ := parseGTIDs(strings.Join(gtidPattern.FindAllString(event["Info"], -1), ",")) // the pattern has checked them
+	return list
+}
+
+// findTail looks for the newest file that begins within the shared history, and reads from there.
+func (s *server) findTail(ctx context.Context, shared gtids) (tail, error) {
+	files, err := s.column(ctx, "Log_name", "SHOW BINARY LOGS")
+	if err != nil {
+		return tail{}, err
+	}
+	for i, file := range slices.Backward(files) {
+		within := false
+		err := s.each(ctx, func(event row) {
+			within = within || event["Event_type"] == "Gtid_list" && len(shared.lacks(eventGTIDs(event))) == 0
+		}, "SHOW BINLOG EVENTS IN ? LIMIT 3", file)
+		if err != nil {
+			return tail{}, err
+		}
+		if within {
+			return s.readTail(ctx, files[i:], shared), ctx.Err()
+		}
+	}
+	return tail{}, nil
+}
+
+// readTail returns no files if one is damaged, as after a full disk.
+func (s *server) readTail(ctx context.Context, files []string, shared gtids) (t tail) {
+	for i, file := range files {
+		counted := true
+		err := s.each(ctx, func(event row) {
+			switch kind := event["Event_type"]; {
+			case kind == "Gtid":
+				if t.files == nil && len(shared.lacks(eventGTIDs(event))) > 0 {
+					t.files, t.offset = files[i:], event.number("Pos")
+				}
+				counted = t.files == nil
+			case counted:
+			case strings.Contains(strings.ToLower(kind), "query"), kind == "Table_map" && !strings.HasSuffix(event["Info"], " (drover.heartbeat)"):
+				t.transactions++
+				counted = true
+			}
+		}, "SHOW BINLOG EVENTS IN ?", file)
+		if err != nil {
+			return tail{}
+		}
+	}
+	return t
+}
+
+// rewind forgets a tail of heartbeats. The primary's next heartbeat overwrites the row.
+func (s *server) rewind(ctx context.Context, t tail, history gtids) error {
+	r, err := s.one(ctx, "SELECT BINLOG_GTID_POS(?, ?) position", t.files[0], t.offset)
+	if err != nil {
+		return err
+	}
+	position, err := parseGTIDs(r["position"])
+	if err != nil {
+		return err
+	}
+	if err := s.forgetHistory(ctx); err != nil {
+		return err
+	}
+	return s.setHistory(ctx, history, position)
+}

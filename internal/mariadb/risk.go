@@ -1,0 +1,101 @@
+package mariadb
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// candidates ranks the servers that could be promoted: the safe ones, then the farthest, then the quickest.
+func (l servers) candidates() []Candidate {
+	var none gtids
+	fit := l.usable().where(func(s *server) bool { return !s.writable })
+	slices.SortStableFunc(fit, func(a, b *server) int {
+		return cmp.Or(
+			cmp.Compare(len(l.risks(a)), len(l.risks(b))),
+			cmp.Compare(none.behind(b.reach()), none.behind(a.reach())),
+			cmp.Compare(len(a.source.sqlError), len(b.source.sqlError)),
+			cmp.Compare(none.behind(b.applied), none.behind(a.applied)),
+		)
+	})
+	list := make([]Candidate, len(fit))
+	for i, s := range fit {
+		list[i] = Candidate{s.Name, l.risks(s)}
+	}
+	return list
+}
+
+func (l servers) majority() bool { return 2*len(l.usable()) > len(l) }
+
+// risks says why promoting next could lose acknowledged commits. There are two ways to rule that out: the last primary answers
+// and next has all that it has, or all other servers are witnesses and next has all that they have.
+func (l servers) risks(next *server) (risks []string) {
+	last := l.latest()
+	if next.errant() {
+		risks = append(risks, fmt.Sprintf("%s has transactions of its own, up to %s", next.Name, next.applied))
+	}
+	var old *server
+	for _, s := range l.usable() {
+		switch {
+		case s.id == last.serverID && s.record.epoch == last.epoch:
+			old = s
+		case s.record.epoch < last.epoch && !s.witness: // an earlier failover has dealt with what it has
+		default:
+			risks = append(risks, next.lacking(s)...)
+		}
+	}
+	switch {
+	case old != nil && !old.writable && next.lacking(old) == nil && l.majority() && !l.followSilent():
+		return risks
+	case old == nil || l.unvouched() == nil && !old.witness:
+		return append(risks, l.unvouched()...)
+	}
+	return slices.Concat(risks, next.lacking(old), l.unvouched())
+}
+
+// lacking names what other has and s has not.
+func (s *server) lacking(other *server) []string {
+	missing := s.holds().lacks(other.reach())
+	if len(missing) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s lacks %s that %s has, up to %s", s.Name, transactions(max(1, s.reach().behind(missing))), other.Name, missing)}
+}
+
+// followSilent reports whether a server replicates from one that does not answer, and which may therefore be a newer primary.
+func (l servers) followSilent() bool {
+	return slices.ContainsFunc(l, func(s *server) bool { return slices.ContainsFunc(l.silent(), s.follows) })
+}
+
+// unvouched says why the witnesses may not have every acknowledged commit.
+func (l servers) unvouched() (risks []string) {
+	last := l.latest()
+	if p := l.primary(); l.wasAlone() && (p == nil || !p.witness) { // a primary that is still a witness has never opened
+		risks = append(risks, last.name+" was committing alone, without waiting for a replica")
+	}
+	others := l.where(func(s *server) bool { return !s.usable() || !s.witness })
+	if len(others) <= 1 { // a primary that takes writes is no witness, so it is this one
+		return risks
+	}
+	for _, s := range others {
+		switch {
+		case s.Name == last.name:
+		case s.err != nil:
+			risks = append(risks, fmt.Sprintf("%s may have commits that no other server has (%s)", s.Name, brief(s.err)))
+		default:
+			risks = append(risks, fmt.Sprintf("%s has restarted or left semi-sync, and may lack commits after %s", s.Name, cmp.Or(s.reach().String(), "the start")))
+		}
+	}
+	return risks
+}
+
+// wasAlone asks the server that has applied the most. While it has more in its relay log, the answer is open, and so no.
+func (l servers) wasAlone() bool {
+	var best *server
+	for _, s := range l.usable() {
+		if s.record.epoch == l.latest().epoch && (best == nil || best.applied.behind(s.applied) > 0) {
+			best = s
+		}
+	}
+	return best != nil && best.record.alone != notAlone && best.applied.behind(best.reach()) == 0
+}

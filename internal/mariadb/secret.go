@@ -1,0 +1,81 @@
+package mariadb
+
+import (
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// A secret is what all servers share. Each account's password is derived from it, so one that leaks gives away no other.
+type secret string
+
+const secretVersion = "v1:"
+
+var errNoSecret = errors.New("copy it from the primary with scp -p, or begin with: drover mariadb init --primary")
+
+func newSecret() secret { return secret(secretVersion + rand.Text()) }
+
+func readSecret(path string) (secret, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("%s is missing: %w", path, errNoSecret)
+	}
+	if err != nil {
+		return "", fmt.Errorf("read the secret, which needs root: %w", err)
+	}
+	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o077 != 0 {
+		return "", fmt.Errorf("other users can access the secret: run chmod 600 %s", path)
+	}
+	s := strings.TrimSpace(string(text))
+	if !strings.HasPrefix(s, secretVersion) || len(s) < len(secretVersion)+26 {
+		return "", fmt.Errorf("%s is damaged or from a newer Drover: copy it from the primary again", path)
+	}
+	return secret(s), nil
+}
+
+func (s secret) password(account string) string {
+	mac := hmac.New(sha256.New, []byte(s))
+	mac.Write([]byte(account))
+	return hex.EncodeToString(mac.Sum(nil)[:16])
+}
+
+// CheckFile is where init writes the password of the directors' checks.
+func (c *Config) CheckFile() string {
+	return filepath.Join(filepath.Dir(c.SecretFile), "mariadb-check.secret")
+}
+
+func writeText(path string, mode fs.FileMode, text string) error {
+	return writeFile(path, mode, func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
+		return err
+	})
+}
+
+// writeFile replaces a file in one step, and returns once it is on the disk.
+func writeFile(path string, mode fs.FileMode, fill func(io.Writer) error) error {
+	folder, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	defer folder.Close()
+	f, err := os.CreateTemp(folder.Name(), ".drover-*")
+	if err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	defer os.Remove(f.Name()) //nolint:errcheck // gone after the rename
+	if err := errors.Join(fill(f), f.Chmod(mode), f.Sync(), f.Close()); err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	if err := os.Rename(f.Name(), path); err != nil {
+		return err
+	}
+	return folder.Sync()
+}

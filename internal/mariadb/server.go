@@ -1,0 +1,173 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// A server is a member, our session with it, and what it said at the last look.
+type server struct {
+	Member
+	*session
+	facts
+	err error // why it can't be used; nil: it answers
+}
+
+type facts struct {
+	id       uint32
+	writable bool
+	semiSync bool // its commits wait for a replica
+	ackers   int  // replicas that are connected to acknowledge them
+	// witness is rpl_semi_sync_slave_enabled. Drover sets it only on a replica that has caught up, and a restart clears it.
+	// So a witness still has every commit that it ever acknowledged.
+	witness  bool
+	acking   bool // its IO thread has started since
+	cloning  bool // its data is incomplete
+	history  gtids
+	applied  gtids
+	slavePos gtids
+	record   record
+	source   source
+}
+
+// A source is the server that a replica reads from. Without one, host is empty.
+type source struct {
+	host      string
+	port      int
+	id        uint32
+	io        string // Yes, No, Connecting or Preparing
+	applying  bool
+	byGTID    bool
+	received  gtids
+	ioErrno   uint64
+	ioError   string
+	sqlError  string
+	relayFile string
+	relayPos  uint64
+}
+
+func (s *source) running() bool { return s.io == "Yes" && s.applying }
+
+// An unsupportedError is about a server that answers, but that Drover must leave alone.
+type unsupportedError struct{ error }
+
+// checkVersion refuses MySQL, whose GTIDs and semi-sync differ, and old versions of MariaDB.
+func checkVersion(version string) error {
+	if !strings.Contains(version, "MariaDB") {
+		return unsupportedError{fmt.Errorf("this is MySQL %s: drover mariadb needs MariaDB 10.11 or later", version)}
+	}
+	var major, minor int
+	if _, err := fmt.Sscanf(version, "%d.%d", &major, &minor); err != nil || major*100+minor < 1011 {
+		return unsupportedError{fmt.Errorf("this is version %s: drover mariadb needs MariaDB 10.11 or later", version)}
+	}
+	return nil
+}
+
+// look reads the server's facts again. If that fails, the server counts as down from now on.
+func (s *server) look(ctx context.Context) error {
+	if s.err == nil {
+		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		defer cancel()
+		s.facts, s.err = readFacts(ctx, s.session)
+	}
+	if s.err != nil {
+		return fmt.Errorf("%s: %s", s.Name, brief(s.err))
+	}
+	return nil
+}
+
+func readFacts(ctx context.Context, s *session) (f facts, err error) {
+	if f.source, err = readSource(ctx, s); err != nil {
+		return facts{}, err
+	}
+	v, err := s.one(ctx, `SELECT @@global.server_id id, @@read_only IN ('0', 'OFF') writable, @@rpl_semi_sync_master_enabled semi,
+		@@rpl_semi_sync_slave_enabled witness, @@gtid_binlog_pos binlog, @@gtid_slave_pos slave, @@gtid_binlog_state state,
+		(SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name=?) cloning`, cloningMark)
+	if err != nil {
+		return facts{}, err
+	}
+	status, err := s.variables(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync%'")
+	if err != nil {
+		return facts{}, err
+	}
+	f.id, f.writable, f.witness, f.cloning = uint32(v.number("id")), v["writable"] == "1", v["witness"] == "1", v["cloning"] == "1"
+	f.semiSync = v["semi"] == "1" && status["Rpl_semi_sync_master_status"] == "ON"
+	f.ackers, f.acking = int(status.number("Rpl_semi_sync_master_clients")), status["Rpl_semi_sync_slave_status"] == "ON"
+	binlog, err1 := parseGTIDs(v["binlog"])
+	slave, err2 := parseGTIDs(v["slave"])
+	state, err3 := parseGTIDs(v["state"])
+	f.slavePos, f.applied, f.history = slave, farthest(binlog, slave), append(state, state.lacks(slave)...)
+	if !f.cloning {
+		f.record, err = readRecord(ctx, s)
+	}
+	if err := errors.Join(err, err1, err2, err3); err != nil {
+		return facts{}, err
+	}
+	return f, nil
+}
+
+func readSource(ctx context.Context, s *session) (source, error) {
+	r, err := s.one(ctx, "SHOW SLAVE STATUS")
+	if err != nil {
+		return source{}, err
+	}
+	received, err := parseGTIDs(r["Gtid_IO_Pos"])
+	return source{
+		host: r["Master_Host"], port: int(r.number("Master_Port")), id: uint32(r.number("Master_Server_Id")),
+		io: r["Slave_IO_Running"], applying: r["Slave_SQL_Running"] == "Yes", byGTID: r["Using_Gtid"] == "Slave_Pos", received: received,
+		ioErrno: r.number("Last_IO_Errno"), ioError: r["Last_IO_Error"], sqlError: r["Last_SQL_Error"],
+		relayFile: r["Relay_Log_File"], relayPos: r.number("Relay_Log_Pos"),
+	}, err
+}
+
+// do runs statements. Its error names the step and not the statements, which may hold a password.
+func (s *server) do(ctx context.Context, step, statements string, args ...any) error {
+	if err := s.exec(ctx, statements, args...); err != nil {
+		return fmt.Errorf("%s: %s: %w", s.Name, step, err)
+	}
+	return nil
+}
+
+// usable reports whether the server answers and has the cluster's data.
+func (s *server) usable() bool { return s.err == nil && s.record.epoch > 0 }
+
+// claims reports whether the server takes itself for the primary.
+func (s *server) claims() bool { return s.usable() && s.record.serverID == s.id }
+
+func (s *server) follows(other *server) bool {
+	a, err := netip.ParseAddr(s.source.host)
+	return err == nil && a == other.Address
+}
+
+// errant reports whether somebody has written on a replica.
+func (s *server) errant() bool {
+	return s.source.host != "" && !s.claims() && slices.ContainsFunc(s.applied, func(g gtid) bool { return g.server == s.id && !s.slavePos.has(g) })
+}
+
+// reach is how far the server has got in the primary's transactions, its relay log included.
+func (s *server) reach() gtids {
+	if s.errant() {
+		return farthest(s.source.received, s.slavePos)
+	}
+	return farthest(s.applied, s.source.received)
+}
+
+// holds is the server's history, its relay log included.
+func (s *server) holds() gtids { return slices.Concat(s.history, s.source.received) }
+
+// shared is the part of the primary's history that s may have. A server that missed a promotion can have nothing from after it.
+func (s *server) shared(primary *server) gtids {
+	if s.usable() && s.record.epoch < primary.record.epoch && !s.follows(primary) {
+		return primary.record.fork
+	}
+	return primary.history
+}
+
+// own returns the last transactions of s that a history lacks.
+func (s *server) own(history gtids) gtids {
+	return slices.DeleteFunc(history.lacks(s.history), func(g gtid) bool { return g.server != s.id && !slices.Contains(s.applied, g) })
+}

@@ -1,0 +1,215 @@
+package mariadb
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+)
+
+const (
+	answerTimeout    = 3 * time.Second  // a server that takes longer to describe itself counts as down
+	statementTimeout = 60 * time.Second // STOP SLAVE waits for the transaction that it is applying
+	idleTimeout      = 15 * time.Second // the server drops a silent session, and with it the lock of a machine that vanished
+)
+
+// MariaDB's error numbers.
+const (
+	errAccessDenied     = 1045
+	errHostNotAllowed   = 1130
+	errNoTable          = 1146
+	errLockWait         = 1205
+	errBinlogGone       = 1236
+	errNoPasswordDenied = 1698
+)
+
+// A session is one connection. It never reconnects: a lock ends with its connection, and so must the work done under it.
+// Its statements stay out of the binary log, unless they ask otherwise.
+type session struct {
+	db   *sql.DB
+	stop context.CancelFunc
+
+	mu   sync.Mutex // serializes the use of conn
+	conn *sql.Conn
+}
+
+func openDB(network, address, user, password string) (*sql.DB, error) {
+	c := mysql.NewConfig()
+	c.Net, c.Addr, c.User, c.Passwd = network, address, user, password
+	c.MultiStatements, c.InterpolateParams, c.Logger = true, true, &mysql.NopLogger{}
+	if network == "tcp" {
+		c.TLSConfig = "preferred"
+	}
+	connector, err := mysql.NewConnector(c)
+	if err != nil {
+		return nil, err
+	}
+	return sql.OpenDB(connector), nil
+}
+
+func dial(ctx context.Context, network, address, user, password string) (*session, error) {
+	db, err := openDB(network, address, user, password)
+	if err != nil {
+		return nil, err
+	}
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		db.Close()
+		return nil, err
+	}
+	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+	s := &session{db: db, conn: conn, stop: stop}
+	if err := s.exec(ctx, "SET sql_log_bin=0, autocommit=1, sql_mode='', lock_wait_timeout=30, wait_timeout=?", int(idleTimeout.Seconds())); err != nil {
+		s.close()
+		return nil, err
+	}
+	go func() {
+		for sleep(life, idleTimeout/5) == nil && s.ping(life) == nil {
+			continue
+		}
+	}()
+	return s, nil
+}
+
+func (s *session) ping(ctx context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	return s.conn.PingContext(ctx)
+}
+
+func (s *session) close() {
+	s.stop()
+	s.conn.Close()
+	s.db.Close()
+}
+
+func (s *session) exec(ctx context.Context, statements string, args ...any) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
+	defer cancel()
+	_, err := s.conn.ExecContext(ctx, statements, args...)
+	return err
+}
+
+// A row has values by column name. NULL is the empty string.
+type row map[string]string
+
+func (r row) number(column string) uint64 {
+	n, _ := strconv.ParseUint(r[column], 10, 64) // NULL is 0
+	return n
+}
+
+// each calls visit with each row of an answer.
+func (s *session) each(ctx context.Context, visit func(row), query string, args ...any) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	rows, err := s.conn.QueryContext(ctx, query, args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil {
+		return err
+	}
+	values := make([]any, len(names))
+	for i := range values {
+		values[i] = new(sql.NullString)
+	}
+	for rows.Next() {
+		if err := rows.Scan(values...); err != nil {
+			return err
+		}
+		r := make(row, len(names))
+		for i, name := range names {
+			r[name] = values[i].(*sql.NullString).String
+		}
+		visit(r)
+	}
+	return rows.Err()
+}
+
+// one returns the only row of an answer, or nil.
+func (s *session) one(ctx context.Context, query string, args ...any) (only row, err error) {
+	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
+	defer cancel()
+	err = s.each(ctx, func(r row) { only = r }, query, args...)
+	return only, err
+}
+
+// column returns one column of an answer.
+func (s *session) column(ctx context.Context, name, query string) (values []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
+	defer cancel()
+	err = s.each(ctx, func(r row) { values = append(values, r[name]) }, query)
+	return values, err
+}
+
+// variables turns the answer of SHOW VARIABLES or SHOW STATUS into one row.
+func (s *session) variables(ctx context.Context, query string) (row, error) {
+	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
+	defer cancel()
+	all := row{}
+	return all, s.each(ctx, func(r row) { all[r["Variable_name"]] = r["Value"] }, query)
+}
+
+func isError(err error, numbers ...uint16) bool {
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	return ok && slices.Contains(numbers, e.Number)
+}
+
+func isDenied(err error) bool {
+	return isError(err, errAccessDenied, errHostNotAllowed, errNoPasswordDenied)
+}
+
+// brief says in a few words why a server can't be used.
+func brief(err error) string {
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+		return "no answer"
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		return strings.TrimPrefix(op.Err.Error(), "connect: ")
+	}
+	return err.Error()
+}
+
+func quoteName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+var errTooSlow = errors.New("it takes too long")
+
+// forever is a limit for poll that leaves it to the operator to give up.
+const forever = time.Duration(1<<63 - 1)
+
+// poll asks until done says yes or fails: quickly at first, then ten times a second. After limit it returns errTooSlow.
+func poll(ctx context.Context, limit time.Duration, done func() (bool, error)) error {
+	for begin := time.Now(); ; {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		if time.Since(begin) > limit {
+			return errTooSlow
+		}
+		if err := sleep(ctx, min(time.Millisecond+time.Since(begin)/10, 100*time.Millisecond)); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,106 @@
+package mariadb
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A setting is a line of MariaDB's option file. Its value is spelled as SHOW VARIABLES prints it.
+type setting struct{ name, value, why string }
+
+// atStart are the settings that a server's role changes while it runs.
+var atStart = []setting{
+	{"read_only", "ON", "Every server starts read-only. Drover opens the primary when that is safe."},
+	{"rpl_semi_sync_master_enabled", "OFF", "Drover turns this on for the primary only."},
+	{"rpl_semi_sync_slave_enabled", "OFF", "Drover turns this on once a replica has caught up. Failover relies on that."},
+}
+
+// safety are the settings without which a commit can be lost.
+var safety = []setting{
+	{"binlog_format", "ROW", "Replicate rows, so that every server gets the same result."},
+	{"log_slave_updates", "ON", "Replicas keep a binary log too, so that any of them can take over."},
+	{"gtid_strict_mode", "ON", "Stop replication when histories differ, instead of mixing them."},
+	{"sync_binlog", "1", "Flush the binary log to disk at each commit."},
+	{"innodb_flush_log_at_trx_commit", "1", "Flush InnoDB's log to disk at each commit."},
+	{"rpl_semi_sync_master_wait_point", "AFTER_SYNC", "Nobody sees a commit before a replica has it."},
+	{"rpl_semi_sync_master_timeout", "1000000000000", "Wait for a replica for ever (31 years). A primary that gives up loses commits."},
+	{"rpl_semi_sync_master_wait_no_slave", "ON", "Wait even when no replica is connected."},
+}
+
+// settings returns what a server with these variables needs. It keeps the ID and log names of one that replicates already.
+func (c *Cluster) settings(now row, skipNames bool) []setting {
+	id := now["server_id"]
+	if id == "1" && c.self.source.host == "" && len(c.self.history) == 0 {
+		id = fmt.Sprint(c.freeID())
+	}
+	list := append([]setting{
+		{"server_id", id, "Differs on every server."},
+		{"bind_address", "*", "Listen on this server's address and on the VIPs."},
+		{"extra_port", strconv.Itoa(c.config.AdminPort), "Replicas and Drover connect here, even when clients use up max_connections."},
+		{"extra_max_connections", "64", "Room for all of them."},
+		{"log_bin", cmp.Or(current(now, "log_bin"), "mariadb-bin"), "The binary log, under a name that does not change with the host's."},
+		{"relay_log", cmp.Or(current(now, "relay_log"), "mariadb-relay"), "The same for the relay log."},
+		{"relay_log_recovery", "ON", "After a crash, fetch the relay log again."},
+		{"slave_parallel_threads", fmt.Sprint(max(8, now.number("slave_parallel_threads"))), "Apply transactions in parallel. Lag makes a failover slow."},
+		{"slave_net_timeout", "5", "Reconnect to a primary that is silent for this many seconds."},
+		{"rpl_semi_sync_slave_kill_conn_timeout", "1", "Do not wait long for a dead primary when replication stops."},
+		{"tcp_keepalive_time", "30", "End the sessions of clients that a director has reset."},
+		{"max_connect_errors", "4294967295", "Never block a director or a web server because of broken connections."},
+	}, safety...)
+	if skipNames {
+		list = append(list, setting{"skip_name_resolve", "ON", "Logins do not wait for DNS. Accounts name addresses, not host names."})
+	}
+	return list
+}
+
+// freeID makes a short server ID of the last two bytes of the address.
+func (c *Cluster) freeID() uint32 {
+	a := c.self.Address.As16()
+	id := max(2, uint32(a[14])<<8|uint32(a[15]))
+	for slices.ContainsFunc(c.servers, func(s *server) bool { return s.id == id }) {
+		id += 1 << 16
+	}
+	return id
+}
+
+// current returns the value in force, as the option file would have it.
+func current(now row, name string) string {
+	switch name {
+	case "log_bin", "relay_log":
+		return strings.TrimPrefix(now[name+"_basename"], now["datadir"])
+	case "bind_address":
+		return cmp.Or(now[name], "*")
+	}
+	return now[name]
+}
+
+// A Change is a setting of MariaDB that is not what it has to be.
+type Change struct {
+	Name string `json:"name"`
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
+func changes(now row, wanted []setting) (list []Change) {
+	for _, s := range wanted {
+		if is := current(now, s.name); is != s.value {
+			list = append(list, Change{s.name, is, s.value})
+		}
+	}
+	return list
+}
+
+func optionFile(list []setting) string {
+	var b strings.Builder
+	b.WriteString("# Written by drover mariadb init, which overwrites it. Put your own settings\n# into another file.\n[mariadbd]\n")
+	for _, s := range append(list, atStart...) {
+		if strings.ContainsAny(s.value, " #\\\"'") {
+			s.value = strconv.Quote(s.value)
+		}
+		fmt.Fprintf(&b, "\n# %s\n%s = %s\n", s.why, s.name, s.value)
+	}
+	return b.String()
+}

@@ -1,0 +1,120 @@
+package mariadb
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// Status is the cluster as one server sees it.
+type Status struct {
+	Primary  string         `json:"primary"` // by the newest record; it may be down
+	Writes   Writes         `json:"writes"`
+	Servers  []ServerStatus `json:"servers"`
+	Problems []Problem      `json:"problems"`
+}
+
+// Writes says what happens to a commit.
+type Writes string
+
+// The values of Writes.
+const (
+	WritesProtected Writes = "protected" // it succeeds once a replica has it
+	WritesAlone     Writes = "alone"     // it succeeds without a replica
+	WritesWaiting   Writes = "waiting"   // no replica can acknowledge it
+	WritesStopped   Writes = "stopped"   // no primary takes it
+)
+
+// A Role is what a server is at the moment.
+type Role string
+
+// The roles.
+const (
+	RolePrimary  Role = "primary"
+	RoleReplica  Role = "replica"
+	RoleDetached Role = "detached" // it has to rejoin
+	RoleCloning  Role = "cloning"
+	RoleNew      Role = "new" // it is not set up
+	RoleDown     Role = "down"
+)
+
+// ServerStatus is one server.
+type ServerStatus struct {
+	Member
+	Role        Role     `json:"role"`
+	Writable    bool     `json:"writable"`
+	Replicating bool     `json:"replicating"`
+	SemiSync    bool     `json:"semi_sync"` // a primary waits, a replica acknowledges
+	Position    string   `json:"position,omitempty"`
+	Behind      *uint64  `json:"transactions_behind,omitempty"`
+	Lag         *float64 `json:"lag_seconds,omitempty"` // nil without a heartbeat
+}
+
+// Status asks all servers.
+func (c *Cluster) Status(ctx context.Context) Status {
+	c.survey(ctx)
+	beating := false
+	if p := c.servers.writer(); p != nil {
+		before := p.record.heartbeat
+		beating = poll(ctx, heartbeatLimit, func() (bool, error) {
+			err := p.look(ctx)
+			return p.record.heartbeat != before, err
+		}) == nil
+		_ = sleep(ctx, beatEvery/10) // or the beat that was just written would count as lag
+		c.servers.usable().atOnce(func(s *server) { _ = s.look(ctx) })
+	}
+	return c.describe(beating, c.unsafeSettings(ctx))
+}
+
+// heartbeatLimit is how long a heartbeat may stand still.
+const heartbeatLimit = 3 * time.Second
+
+func (c *Cluster) describe(beating bool, more []Problem) Status {
+	p := c.servers.primary()
+	status := Status{Primary: c.servers.latest().name, Writes: c.servers.writes(), Problems: []Problem{}}
+	status.Problems = append(status.Problems, c.primaryProblems(status.Writes, beating)...)
+	for _, s := range c.servers {
+		line := ServerStatus{
+			Member: s.Member, Role: c.servers.role(s), Writable: s.writable, Replicating: s.source.running(),
+			SemiSync: s.semiSync || s.witness && s.acking && s.source.io == "Yes", Position: s.applied.String(),
+		}
+		if line.Role == RoleReplica && p != nil {
+			line.Behind = new(s.applied.behind(p.applied))
+			if beating {
+				line.Lag = new(max(0, p.record.heartbeat-s.record.heartbeat).Seconds())
+			}
+		}
+		status.Servers = append(status.Servers, line)
+		status.Problems = append(status.Problems, c.serverProblems(s, &line)...)
+	}
+	status.Problems = append(status.Problems, more...)
+	return status
+}
+
+func (l servers) writes() Writes {
+	switch p := l.writer(); {
+	case p == nil:
+		return WritesStopped
+	case !p.semiSync || p.record.alone != notAlone:
+		return WritesAlone
+	case !slices.ContainsFunc(l, func(s *server) bool { return s.follows(p) && s.acking && s.source.io == "Yes" }):
+		return WritesWaiting
+	}
+	return WritesProtected
+}
+
+func (l servers) role(s *server) Role {
+	switch {
+	case s.err != nil:
+		return RoleDown
+	case s.cloning:
+		return RoleCloning
+	case !s.usable():
+		return RoleNew
+	case s == l.primary():
+		return RolePrimary
+	case s.source.host == "":
+		return RoleDetached
+	}
+	return RoleReplica
+}

@@ -1,0 +1,123 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+const (
+	closeEnough = 100 * time.Millisecond // a replica that catches up this fast may take over
+	pauseLimit  = 5 * time.Second        // for its last transactions, while nobody can write
+)
+
+// Switchover moves the primary to the named replica, or to the farthest. The replica gets patience to catch up before writes stop.
+// If an earlier move was interrupted, Switchover finishes it.
+func (c *Cluster) Switchover(ctx context.Context, to string, patience time.Duration) (Move, error) {
+	if _, err := c.servers.named(to); to != "" && err != nil {
+		return Move{}, err
+	}
+	c.survey(ctx)
+	if err := c.lockAll(ctx); err != nil {
+		return Move{}, err
+	}
+	old, name := c.servers.primary(), c.servers.latest().name
+	if _, err := c.servers.silent().named(name); err == nil {
+		return Move{}, fmt.Errorf("the primary %s does not answer: if it is dead, run drover mariadb failover", name)
+	}
+	if old == nil || !old.writable && (old.Name == to || c.servers.superseded(old) != nil) {
+		return c.replace(ctx, Operator{To: to})
+	}
+	if old.Name == to {
+		return Move{From: to, To: to}, nil
+	}
+	next, err := c.servers.successor(old, to)
+	if err != nil {
+		return Move{}, err
+	}
+	if err := c.approach(ctx, old, next, patience); err != nil {
+		return Move{}, fmt.Errorf("%w; %s stays the primary", err, old.Name)
+	}
+	begin := time.Now()
+	if err := c.handOver(ctx, old, next); err != nil {
+		return Move{}, err
+	}
+	old.dropClients(ctx)
+	move, err := c.promote(ctx, next)
+	move.Seconds = time.Since(begin).Seconds()
+	return move, err
+}
+
+func (l servers) successor(old *server, to string) (best *server, err error) {
+	for _, s := range l.usable() {
+		fit := s.follows(old) && s.source.running() && !s.errant() && !s.writable
+		if fit && (s.Name == to || to == "" && (best == nil || best.applied.behind(s.applied) > 0)) {
+			best = s
+		}
+	}
+	switch {
+	case best == nil && to != "":
+		return nil, fmt.Errorf("%s is not a working replica of %s: see drover mariadb status", to, old.Name)
+	case best == nil:
+		return nil, fmt.Errorf("%s has no working replica: see drover mariadb status", old.Name)
+	case !l.majority():
+		return nil, fmt.Errorf("a switchover needs more than half of the servers, and only %s are there", l.usable())
+	}
+	return best, nil
+}
+
+// approach waits until next is close behind old, which still takes writes.
+func (c *Cluster) approach(ctx context.Context, old, next *server, patience time.Duration) error {
+	deadline := time.Now().Add(patience)
+	for enough := closeEnough; ; enough += closeEnough / 2 { // a slow replica never gets that close
+		if err := old.look(ctx); err != nil {
+			return err
+		}
+		begin := time.Now()
+		err := c.apply(ctx, next, old.applied, time.Until(deadline))
+		if errors.Is(err, errTooSlow) {
+			return fmt.Errorf("%s is still %s behind after %s", next.Name, transactions(next.applied.behind(old.applied)), patience)
+		}
+		if err != nil || time.Since(begin) < enough {
+			return err
+		}
+	}
+}
+
+// handOver stops writes on old and lets next apply the last ones. If that fails, old takes writes again.
+func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
+	ctx, wasOpen := context.WithoutCancel(ctx), old.writable
+	err := old.shut(ctx)
+	if err == nil {
+		err = old.look(ctx)
+	}
+	position := old.applied
+	if err == nil {
+		err = c.apply(ctx, next, position, pauseLimit)
+	}
+	if err == nil {
+		err = old.look(ctx)
+	}
+	switch {
+	case isError(err, errLockWait):
+		err = errors.New("a long write or LOCK TABLES is in the way (see SHOW PROCESSLIST)")
+	case errors.Is(err, errTooSlow):
+		err = fmt.Errorf("%s did not apply the last transactions within %s", next.Name, pauseLimit)
+	case err == nil && position.behind(old.applied) > 0:
+		err = errors.New("an account with READ_ONLY ADMIN, such as root, keeps writing")
+	case err == nil:
+		return nil
+	}
+	if !wasOpen || old.exec(ctx, "SET GLOBAL read_only=0") != nil {
+		return fmt.Errorf("%w; see drover mariadb status", err)
+	}
+	return fmt.Errorf("%w; %s stays the primary", err, old.Name)
+}
+
+func transactions(n uint64) string {
+	if n == 1 {
+		return "1 transaction"
+	}
+	return fmt.Sprintf("%d transactions", n)
+}

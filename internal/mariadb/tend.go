@@ -1,0 +1,96 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// A chore is a safe step that the agent takes on its own server. The agent never promotes, and never drops data.
+type chore struct {
+	state, message string // of the event
+	needsAll       bool   // it locks all servers, not only this one
+	do             func(context.Context) error
+}
+
+// tend does the chore that is due, if no command is at work. It returns the zero chore if it did nothing.
+func (c *Cluster) tend(ctx context.Context) (chore, error) {
+	due := c.chore()
+	if due.do == nil {
+		return chore{}, nil
+	}
+	locked := servers{c.self}
+	if due.needsAll {
+		locked = c.servers.usable()
+	}
+	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
+	defer cancel()
+	defer locked.atOnce(func(s *server) {
+		if err := s.exec(ctx, "DO RELEASE_ALL_LOCKS()"); err != nil {
+			s.drop(err)
+		}
+	})
+	err := locked.lock(ctx, 0)
+	if err == nil && c.chore().message != due.message {
+		return chore{}, nil
+	}
+	if err == nil {
+		err = due.do(ctx)
+	}
+	if errors.Is(err, errBusy) || errors.Is(err, errTooSlow) {
+		return chore{}, nil
+	}
+	return due, err
+}
+
+func (c *Cluster) chore() chore {
+	s, p := c.self, c.servers.writer()
+	switch {
+	case !s.usable():
+	case s == c.servers.primary():
+		return c.primaryChore()
+	case s.source.host != "" && s.source.port != c.config.AdminPort: // init has yet to take it over
+	case s.writable && !s.semiSync: // with semi-sync it can't commit, and rejoin deals with it
+		return chore{state: "CLOSED", message: "is not the primary, and is read-only again", do: s.shut}
+	case p == nil || s.writable || s.errant():
+	case s.follows(p) && s.source.running() && (!s.witness || !s.acking):
+		return chore{state: "JOINED", message: "has caught up, and acknowledges the commits of " + p.Name, do: func(ctx context.Context) error {
+			return c.enlistSelf(ctx, p, time.Second)
+		}}
+	case s.source.applying && !s.follows(p) && len(s.own(s.shared(p))) == 0: // it was away during a switchover
+		return chore{state: "MOVED", message: "now replicates from " + p.Name, do: func(ctx context.Context) error {
+			if _, err := c.needWriter(ctx); err != nil {
+				return err
+			}
+			return c.repoint(ctx, p)
+		}}
+	}
+	return chore{}
+}
+
+func (c *Cluster) primaryChore() chore {
+	s := c.self
+	connected := c.servers.where(func(r *server) bool { return r.follows(s) && r.source.io != "No" || r.follows(s) && r.source.applying })
+	switch mode := s.record.alone; {
+	case !s.writable && c.servers.mayReopen(s) == nil:
+		return chore{state: "OPENED", message: "is still the primary, and takes writes again", needsAll: true, do: c.reopen}
+	case !s.writable:
+	case mode == alonePlanned && len(connected) == 0:
+		return chore{state: "ALONE", message: "commits alone until a replica is back", do: func(ctx context.Context) error { return s.markAlone(ctx, alone) }}
+	case mode == alone && s.ackers > 0 && len(c.servers.witnesses(s)) > 0, mode == notAlone && !s.semiSync:
+		return chore{state: "PROTECTED", message: "waits for a replica at each commit again", do: s.protect}
+	}
+	return chore{}
+}
+
+// enlistSelf makes the local server, which is locked, a witness of p.
+func (c *Cluster) enlistSelf(ctx context.Context, p *server, limit time.Duration) error {
+	if _, err := c.needWriter(ctx); err != nil {
+		return err
+	}
+	if !p.semiSync && p.record.alone == notAlone {
+		return fmt.Errorf("%s has semi-sync off: start its agent, or run drover mariadb alone --end", p.Name)
+	}
+	return c.self.enlist(ctx, p.applied, limit)
+}

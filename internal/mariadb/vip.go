@@ -1,0 +1,146 @@
+package mariadb
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+// A VIP on lo would keep this machine's own clients from ever reaching the director. So a database VIP is local only for packets
+// that arrive from the network:
+//
+//	ip route add local VIP dev lo table 3306
+//	ip rule add pref 3305 to VIP iif lo lookup main      # our own packets leave
+//	ip rule add pref 3306 to VIP ipproto tcp lookup 3306 # and ICMP, but not ARP, which so gets no answer
+//
+// IPv4 also needs the address, to send replies from it, and must accept our own packets when the director sends them back:
+//
+//	ip route add throw VIP table local                   # hides the route that comes with the address
+//	ip address add VIP/32 dev lo scope host
+//	sysctl net.ipv4.conf.eth0.accept_local=1
+const (
+	vipTable = 3306
+	loopback = 1 // the index of lo
+)
+
+// holdVIPs sets up the VIPs of c, which may be nil, and removes those that it no longer has.
+func holdVIPs(state string, c *Config) error {
+	if c == nil {
+		c = &Config{}
+	}
+	addresses, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
+	if err != nil {
+		return fmt.Errorf("list addresses: %w", err)
+	}
+	var errs []error
+	wanted := slices.DeleteFunc(slices.Clone(c.VIPs), func(vip netip.Addr) bool {
+		taken := slices.ContainsFunc(addresses, func(a netlink.Addr) bool { return a.LinkIndex != loopback && a.IP.Equal(vip.AsSlice()) })
+		if taken {
+			errs = append(errs, fmt.Errorf("%s is on a network interface of this machine", vip))
+		}
+		return taken
+	})
+	held, err := netlink.RouteListFiltered(netlink.FAMILY_ALL, &netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL}, netlink.RT_FILTER_TABLE|netlink.RT_FILTER_TYPE)
+	if err != nil {
+		return fmt.Errorf("list routes: %w", err)
+	}
+	for _, route := range held {
+		if vip, _ := netip.AddrFromSlice(route.Dst.IP); !slices.Contains(wanted, vip.Unmap()) {
+			errs = append(errs, removeVIP(vip.Unmap()))
+		}
+	}
+	for _, vip := range wanted {
+		errs = append(errs, addVIP(vip))
+	}
+	var device string
+	for _, a := range addresses {
+		if slices.ContainsFunc(wanted, netip.Addr.Is4) && slices.ContainsFunc(c.Members, func(m Member) bool { return a.IP.Equal(m.Address.AsSlice()) }) {
+			if link, err := netlink.LinkByIndex(a.LinkIndex); err == nil {
+				device = link.Attrs().Name
+			}
+		}
+	}
+	return errors.Join(append(errs, acceptLocal(state, device))...)
+}
+
+// A vipStep is one line of the recipe above.
+type vipStep struct{ add, remove func() error }
+
+func vipSteps(vip netip.Addr) []vipStep {
+	host := &net.IPNet{IP: vip.AsSlice(), Mask: net.CIDRMask(vip.BitLen(), vip.BitLen())}
+	rule := func(priority, table, protocol int, from string) vipStep {
+		r := netlink.NewRule()
+		r.Dst, r.Priority, r.Table, r.IPProto, r.IifName = host, priority, table, protocol, from
+		r.Protocol = unix.RTPROT_KERNEL // systemd-networkd deletes the rules and routes of anybody else
+		return vipStep{func() error { return netlink.RuleAdd(r) }, func() error { return netlink.RuleDel(r) }}
+	}
+	route := func(r *netlink.Route) vipStep {
+		r.Dst, r.Protocol = host, unix.RTPROT_KERNEL
+		// Without NLM_F_EXCL or NLM_F_APPEND, the route goes before others to the same address.
+		return vipStep{func() error { return netlink.RouteAddEcmp(r) }, func() error { return netlink.RouteDel(r) }}
+	}
+	steps := []vipStep{
+		route(&netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL, LinkIndex: loopback, Scope: netlink.SCOPE_HOST}),
+		rule(vipTable-1, unix.RT_TABLE_MAIN, 0, "lo"),
+		rule(vipTable, vipTable, unix.IPPROTO_TCP, ""),
+	}
+	if vip.Is6() {
+		return append(steps, rule(vipTable, vipTable, unix.IPPROTO_ICMPV6, ""))
+	}
+	lo, address := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: loopback, Name: "lo"}}, &netlink.Addr{IPNet: host, Scope: unix.RT_SCOPE_HOST}
+	return append(steps,
+		rule(vipTable, vipTable, unix.IPPROTO_ICMP, ""),
+		route(&netlink.Route{Table: unix.RT_TABLE_LOCAL, Type: unix.RTN_THROW}),
+		vipStep{func() error { return netlink.AddrAdd(lo, address) }, func() error { return netlink.AddrDel(lo, address) }})
+}
+
+func addVIP(vip netip.Addr) error {
+	for _, step := range vipSteps(vip) {
+		if err := step.add(); err != nil && !errors.Is(err, unix.EEXIST) {
+			return fmt.Errorf("add %s: %w", vip, err)
+		}
+	}
+	return nil
+}
+
+func removeVIP(vip netip.Addr) error {
+	for _, step := range slices.Backward(vipSteps(vip)) {
+		if err := step.remove(); err != nil && !errors.Is(err, unix.ENOENT) && !errors.Is(err, unix.ESRCH) && !errors.Is(err, unix.EADDRNOTAVAIL) {
+			return fmt.Errorf("remove %s: %w", vip, err)
+		}
+	}
+	return nil
+}
+
+// acceptLocal turns accept_local on for one device, or for none. An empty file in state marks each device on which it was off.
+func acceptLocal(state, device string) error {
+	const mark = "accept_local."
+	sysctl := func(device string) string { return "/proc/sys/net/ipv4/conf/" + device + "/accept_local" }
+	files, err := os.ReadDir(state)
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		if old, ok := strings.CutPrefix(f.Name(), mark); ok && old != device {
+			if err := os.WriteFile(sysctl(old), []byte("0"), 0); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+			if err := os.Remove(filepath.Join(state, f.Name())); err != nil {
+				return err
+			}
+		}
+	}
+	if now, _ := os.ReadFile(sysctl(device)); device == "" || string(now) == "1\n" {
+		return nil
+	}
+	return errors.Join(os.WriteFile(filepath.Join(state, mark+device), nil, 0o600), os.WriteFile(sysctl(device), []byte("1"), 0))
+}

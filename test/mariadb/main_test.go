@@ -1,0 +1,70 @@
+// Package mariadb_test runs `drover mariadb` on real MariaDB servers in a lab, with clients that write through the director.
+package mariadb_test
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/lab/database"
+	"github.com/drover-lvs/drover/internal/lab/leftover"
+)
+
+var (
+	program   string // drover, built once
+	emptyData string // a data directory to copy
+)
+
+func TestMain(m *testing.M) {
+	flag.Parse()
+	status, err := runTests(m)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "database tests:", err)
+		status = 1
+	}
+	os.Exit(status)
+}
+
+func runTests(m *testing.M) (status int, err error) {
+	run, err := leftover.Begin()
+	if err != nil {
+		return 1, err
+	}
+	defer func() { err = errors.Join(err, run.End()) }()
+	program, emptyData = filepath.Join(run.Folder(), "drover"), filepath.Join(run.Folder(), "empty")
+	build := exec.Command("go", "build", "-o", program, "github.com/drover-lvs/drover/cmd/drover")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		return 1, fmt.Errorf("build drover: %w\n%s", err, out)
+	}
+	// The tests wait more than they work.
+	if err := errors.Join(database.Install(context.Background(), emptyData), flag.Set("test.parallel", "5")); err != nil {
+		return 1, err
+	}
+	return m.Run(), nil
+}
+
+// patience is far more than anything takes.
+const patience = 90 * time.Second
+
+func (s *site) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *site) await(what string, done func() bool) {
+	s.t.Helper()
+	for begin := time.Now(); !done(); time.Sleep(min(10*time.Millisecond+time.Since(begin)/5, time.Second)) {
+		if time.Since(begin) > patience {
+			s.t.Fatalf("still waiting for %s", what)
+		}
+	}
+}
