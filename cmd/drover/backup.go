@@ -129,7 +129,9 @@ func backupJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Conte
 	line := newProgressLine(f.env)
 	site.Meter = progress.NewMeter(line.show)
 	result, err := job(ctx, site)
-	if line.clear(); err != nil {
+	if line.clear(); err != nil && ctx.Err() != nil {
+		return errors.New("interrupted")
+	} else if err != nil {
 		return errors.New(backupText(err.Error()))
 	}
 	report := newBackupReport(f.env)

@@ -18,13 +18,14 @@ func newBackupList(f *backupFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the backups, oldest first",
-		Long: `List the backups, oldest first. An ID has the time in UTC; the column TAKEN has
-local time. The states are:
+		Long: `List the backups, oldest first. An ID has the time in UTC; the column "taken"
+has local time. The states are:
 
   new      not verified yet
   hashed   its hashes were checked
   proven   it was restored and compared
   partial  it lacks a folder or the database
+  failed   its last verify could not finish, so nothing builds on it
   broken   it, or one of its bases, is damaged or missing`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -67,6 +68,8 @@ func backupState(b *catalog.Backup) cell {
 	switch {
 	case !b.Valid():
 		return cell{text: "broken", style: red}
+	case b.Check.Failed:
+		return cell{text: "failed", style: red}
 	case b.Partial:
 		return cell{text: "partial", style: yellow}
 	case !b.Check.Proven.IsZero():

@@ -24,7 +24,7 @@ func newBackupRestore(f *backupFlags) *cobra.Command {
 Drover unpacks into an empty place and compares the result with what it noted
 during the backup. Only then does it replace anything, and it keeps what it
 replaces. A running MariaDB gets its tables through SQL, so replicas follow. If
-MariaDB is stopped, --all replaces its data directory.
+MariaDB is stopped, --all and --mariadb replace its data directory.
 
 With --to, the database comes back as it was at the end of that second. Files
 come from the last backup before it.`,
@@ -48,6 +48,7 @@ come from the last backup before it.`,
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&all, "all", false, "restore all folders and databases")
+	flags.BoolVar(&q.Databases, "mariadb", false, "restore all databases, and no files")
 	flags.Var((*backupOnce)(&q.Folder), "folder", "restore the folder or file at this `PATH`")
 	flags.Var((*backupOnce)(&q.Database), "database", "restore the database with this `NAME`")
 	flags.Var((*backupOnce)(&q.Table), "table", "restore one table, named as `DB.TABLE`")
@@ -78,11 +79,13 @@ func settleBackupRequest(q *backup.Request, to string, all bool) (err error) {
 			return usageError("--table %q: expected DB.TABLE, such as shop.orders", name)
 		}
 	}
-	switch some := q.Folder != "" || q.Database != ""; {
+	switch some := q.Folder != "" || q.Database != "" || q.Databases; {
+	case q.Databases && q.Database != "":
+		return usageError("--mariadb does not go with --database or --table")
 	case all && some:
-		return usageError("--all does not go with --folder, --database or --table")
+		return usageError("--all does not go with --folder, --mariadb, --database or --table")
 	case !all && !some && q.Into == "":
-		return usageError("say what to restore: --all, --folder, --database or --table")
+		return usageError("say what to restore: --all, --folder, --mariadb, --database or --table")
 	}
 	q.Folder, q.Into, q.End = backupPath(q.Folder), backupPath(q.Into), to == "end"
 	if to != "" && !q.End {

@@ -52,7 +52,7 @@ func drawBackupMade(r *backupReport, m *backup.Made) {
 	if m.WhyFull != "" {
 		r.line(yellow, "note: this is a full backup, because %s", m.WhyFull)
 	}
-	r.remarks(m.Notes, m.Problems)
+	r.remarks(slices.Concat(m.Notes, m.Warnings), m.Problems)
 }
 
 // newBackupPrune is `drover backup prune`.

@@ -38,8 +38,13 @@ func (r *run) chooseBase(ctx context.Context, c *catalog.Catalog) (whyNot string
 	if why := r.misfit(b); why != "" {
 		return why, nil
 	}
+	chain, _ := c.Chain(b) // a valid backup has its bases
+	for _, link := range chain {
+		if link.Check.Failed {
+			return "the last verify of " + link.ID + " failed", nil
+		}
+	}
 	if r.HashBase {
-		chain, _ := c.Chain(b) // a valid backup has its bases
 		if err := r.checkHashes(ctx, chain); archive.Damaged(err) {
 			r.blame(ctx, c, b, err)
 			return err.Error(), nil

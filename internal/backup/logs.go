@@ -9,9 +9,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/backup/archive"
 	"github.com/drover-lvs/drover/internal/backup/binlog"
 	"github.com/drover-lvs/drover/internal/backup/catalog"
 	"github.com/drover-lvs/drover/internal/backup/mariadb"
+	"github.com/drover-lvs/drover/internal/progress"
 )
 
 func (s *Site) newShipper() *binlog.Shipper {
@@ -46,6 +48,36 @@ func (s *Site) ship(ctx context.Context, shipper *binlog.Shipper) error {
 	return shipper.Ship(ctx, s.repo, c)
 }
 
+// mend is ship, and also replaces one log's copy if that is damaged and this machine still has the log.
+func (s *Site) mend(ctx context.Context, key string) error {
+	shipper := s.newShipper()
+	shipper.Mend = key
+	return s.ship(ctx, shipper)
+}
+
+// fetchLogs tries each path that findLogs found.
+func (r *restore) fetchLogs(ctx context.Context) (replay binlog.Replay, err error) {
+	for _, p := range r.logs {
+		if err != nil {
+			r.result.Notes.add("using the replica's binary logs, because %v", err)
+		}
+		fetch := func() {
+			replay, err = p.Fetch(ctx, r.repo, r.work, r.To, r.step("fetching binary logs", progress.Bytes)(p.Size()))
+		}
+		fetch()
+		if damage, is := errors.AsType[*archive.DamageError](err); is {
+			_ = r.mend(ctx, binlog.KeyOf(damage.Name)) // the second try shows whether it worked
+			if fetch(); err == nil {
+				r.result.Notes.add("%v; it was copied again from this machine", damage)
+			}
+		}
+		if err == nil {
+			break
+		}
+	}
+	return replay, err
+}
+
 // findLogs finds the binary logs from the backup to the wanted time. It first copies those that are still on this machine, and
 // waits for another server's if they are about to come.
 func (r *restore) findLogs(ctx context.Context) error {
@@ -67,11 +99,18 @@ func (r *restore) findLogs(ctx context.Context) error {
 			return errors.Join(append(damaged, shipped, fmt.Errorf("no binary logs follow %s: give its ID, without --to, to restore it as it is", r.chain.last().ID))...)
 		}
 		until := paths[0].Until()
-		if r.logs = paths[0]; r.End && !r.logs.Broken() && !index.Beyond(db.Position, until) || !r.End && !until.Before(need) {
+		if r.End && !paths[0].Broken() && !index.Beyond(db.Position, until) {
+			r.logs, r.asOf = paths[:1], until
+			return nil
+		}
+		if !r.End && !until.Before(need) {
+			if r.logs = slices.DeleteFunc(paths, func(p binlog.Path) bool { return p.Until().Before(need) }); r.logs[0].Own() {
+				slices.Reverse(r.logs) // the primary knows best what it has committed
+			}
 			return nil
 		}
 		if r.End || r.MariaDB == nil || time.Since(until).Abs() > 3*r.MariaDB.LogsEvery || index.Beyond(db.Position, until) {
-			gap := fmt.Errorf("the binary logs after %s end or have a gap: the latest time for --to is %q", r.chain.last().ID, clock(lastSecond(r.logs)))
+			gap := fmt.Errorf("the binary logs after %s end or have a gap: the latest time for --to is %q", r.chain.last().ID, clock(lastSecond(paths[0])))
 			return errors.Join(slices.Concat([]error{gap, shipped}, damaged)...)
 		}
 		r.Meter.Begin("waiting for the newest binary logs", 0, "")

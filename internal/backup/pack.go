@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/backup/binlog"
@@ -30,7 +31,7 @@ func (r *run) packFiles(ctx context.Context) (err error) {
 	pack := func(w io.Writer) (err error) { p, err = job.Pack(ctx, w); return err }
 	r.Meter.Begin("looking for changed files", 0, "")
 	if f.Archive, err = r.repo.Write(ctx, m.ID+"/files.tar", pack); errors.Is(err, tree.ErrRenamed) {
-		m.Notes.add("a folder was renamed just as tar started, so this backup holds all files")
+		m.Notes.add("a folder was renamed or replaced while tar ran, so this backup holds all files")
 		job.Base = job.Base.Forget()
 		f.Archive, err = r.repo.Write(ctx, m.ID+"/files.tar", pack)
 	}
@@ -41,7 +42,7 @@ func (r *run) packFiles(ctx context.Context) (err error) {
 	m.Problems.addSome(p.Failed)
 	for _, folder := range job.Folders {
 		if count, _ := p.Manifest.Total(folder); count == 0 {
-			m.Notes.add("%q has no files: check that it is mounted", folder)
+			m.Warnings.add("%q has no files: check that it is mounted", folder)
 		}
 	}
 	f.Count, f.Bytes = p.Manifest.Total("/")
@@ -75,7 +76,7 @@ func (r *run) packDatabase(ctx context.Context) (err error) {
 	db.FromLSN, db.ToLSN, db.Tables, db.Position = p.FromLSN, p.ToLSN, len(p.Tables), r.position(p.Moment)
 	m.Notes.addSome(unnoted(p.Tables))
 	if r.server.Replica && !r.fresh(r.server) {
-		m.Notes.add("this replica is stopped or behind, so the backup lacks the primary's latest changes")
+		m.Warnings.add("this replica is stopped or behind, so the backup lacks the primary's latest changes")
 	}
 	db.Notes, err = r.repo.Write(ctx, m.ID+"/notes-tables.json", func(w io.Writer) error { return json.NewEncoder(w).Encode(p.Tables) })
 	return err
@@ -85,16 +86,20 @@ func (r *run) position(m mariadb.Moment) binlog.Position {
 	at := binlog.Position{GTID: m.GTID, Time: m.Time.UTC()}
 	if r.server.Logs == "" {
 		if r.MariaDB.LogsEvery > 0 {
-			r.made.Notes.add("restore --to needs binary logs: set log_bin and log_slave_updates in MariaDB, without encrypt_binlog")
+			r.made.Warnings.add("restore --to needs binary logs: set log_bin and log_slave_updates in MariaDB, without encrypt_binlog")
 		}
 		return at
 	}
 	l, err := binlog.Describe(filepath.Join(r.server.Logs, m.Log), r.server.Timeline, r.server.ServerID)
 	if err != nil {
-		r.made.Notes.add("restore --to can't go on from this backup: %v", err)
+		r.made.Warnings.add("restore --to can't go on from this backup: %v", err)
 		return at
 	}
-	at.Log, at.Offset, at.Primary = l.Key, m.Offset, r.server.PrimaryID
+	at.Log, at.Offset = l.Key, m.Offset
+	// The GTID is a place in the primary's logs, unless the replica has logged nothing yet, or last logged a write of its own.
+	if m.GTID != "" && !strings.Contains(m.GTID, fmt.Sprintf("-%d-", r.server.ServerID)) {
+		at.Primary = r.server.PrimaryID
+	}
 	return at
 }
 

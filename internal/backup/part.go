@@ -20,6 +20,7 @@ type part struct {
 	config  Config
 	changed chan struct{} // closed when config is replaced
 	state   PartState
+	ended   map[string]time.Time // when the last backup and verify did
 }
 
 // PartState is what the agent knows of backups.
@@ -42,7 +43,7 @@ const (
 )
 
 func newPart(h daemon.Host) daemon.Part[Config] {
-	return &part{host: h, changed: make(chan struct{}), state: PartState{State: h.State, Problems: map[string]string{}}}
+	return &part{host: h, ended: map[string]time.Time{}, changed: make(chan struct{}), state: PartState{State: h.State, Problems: map[string]string{}}}
 }
 
 // Set takes new settings. A running job finishes with the old ones.

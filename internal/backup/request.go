@@ -9,19 +9,21 @@ import (
 	"github.com/drover-lvs/drover/internal/backup/tree"
 )
 
-// A Request says what to restore. Without Folder and Database, that is everything.
+// A Request says what to restore. Without Folder, Databases and Database, that is everything.
 type Request struct {
-	ID       string    // "": the newest backup that fits
-	To       time.Time // the last second to include; zero: the backup as it is
-	End      bool      // replay all binary logs
-	Folder   string    // a folder or a file
-	Database string
-	Table    string // in Database
-	Into     string // leave the result in this empty folder, and replace nothing
-	DryRun   bool
+	ID        string    // "": the newest backup that fits
+	To        time.Time // the last second to include; zero: the backup as it is
+	End       bool      // replay all binary logs
+	Folder    string    // a folder or a file
+	Databases bool      // all of them
+	Database  string
+	Table     string // in Database
+	Into      string // leave the result in this empty folder, and replace nothing
+	DryRun    bool
 }
 
-func (q Request) everything() bool { return q.Folder == "" && q.Database == "" }
+func (q Request) everything() bool { return q.Folder == "" && !q.tablesToo() }
+func (q Request) tablesToo() bool  { return q.Databases || q.Database != "" }
 func (q Request) replays() bool    { return q.End || !q.To.IsZero() }
 
 // ParseTime reads "14:03", "14:03:59", "2026-12-24 14:03" or RFC 3339. A time of day means the last time that it was.
@@ -71,7 +73,7 @@ func (q Request) lacks(b *catalog.Backup) error {
 		return b.Unreadable
 	case q.Folder != "" && rootOf(b, q.Folder) == "":
 		return fmt.Errorf("%q is in none of the folders that were backed up", q.Folder)
-	case q.Database != "" && b.Database == nil:
+	case q.tablesToo() && b.Database == nil:
 		return fmt.Errorf("%s has no database", b.ID)
 	case q.everything() && q.ID == "" && b.Partial:
 		return fmt.Errorf("%s lacks a part of the site: give its ID to restore the rest", b.ID)
@@ -101,7 +103,7 @@ func (r *restore) choose() (*catalog.Backup, error) {
 		return nil, r.lacks(c.Backups[0])
 	case b == good || good == nil:
 		return b, r.lacks(b)
-	case r.replays() && r.Database != "" && r.Folder == "":
+	case r.replays() && r.tablesToo() && r.Folder == "":
 		r.result.Notes.add("starting from an older backup, because %s", b.Problem)
 		return good, nil
 	}

@@ -43,7 +43,7 @@ type restore struct {
 	work    string
 	catalog *catalog.Catalog
 	chain   chain
-	logs    binlog.Path
+	logs    []binlog.Path
 
 	folders swap.Journal
 	staged  []Item // one for each of folders.Stages; with Into, all
@@ -93,7 +93,7 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 }
 
 func (r *restore) wantsDatabase() bool {
-	return r.chain.last().Database != nil && (r.everything() || r.Database != "")
+	return r.chain.last().Database != nil && (r.everything() || r.tablesToo())
 }
 
 // plan refuses what can't work, before the long part begins.
@@ -126,10 +126,7 @@ func (r *restore) plan(ctx context.Context) (err error) {
 		}
 		return nil
 	}
-	if err = r.findLogs(ctx); r.End {
-		r.asOf = r.logs.Until()
-	}
-	return err
+	return r.findLogs(ctx)
 }
 
 func (r *restore) carryOut(ctx context.Context) error {
@@ -140,7 +137,7 @@ func (r *restore) carryOut(ctx context.Context) error {
 	if err == nil && r.datadir != "" {
 		err = mariadb.CheckUnused(r.datadir) // again: unpacking may have taken hours
 	}
-	if err = cmp.Or(err, ctx.Err()); err != nil {
+	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		r.blame(ctx, r.catalog, r.chain.last(), err)
 		if r.Into != "" {
 			_ = os.RemoveAll(r.unfinished()) // its name says what it is

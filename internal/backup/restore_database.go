@@ -11,7 +11,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/backup/archive"
 	"github.com/drover-lvs/drover/internal/backup/mariadb"
-	"github.com/drover-lvs/drover/internal/progress"
 )
 
 // findServer decides the way in: SQL for a running server, the data directory for a stopped one.
@@ -28,7 +27,7 @@ func (r *restore) findServer(ctx context.Context) (err error) {
 	case !errors.Is(err, mariadb.ErrDown):
 		return err
 	case r.Database != "":
-		return fmt.Errorf("%w: start it to restore a database or a table", err)
+		return fmt.Errorf("%w: start it to restore a database or a table, or restore all of it with --mariadb", err)
 	}
 	r.datadir = resolve(cmp.Or(r.MariaDB.Data, string(r.chain.last().Database.Data)))
 	return mariadb.CheckUnused(r.datadir)
@@ -117,7 +116,7 @@ func (r *restore) revive(ctx context.Context, data string, use func(context.Cont
 }
 
 func (r *restore) replay(ctx context.Context, scratch *mariadb.Scratch) error {
-	replay, err := r.logs.Fetch(ctx, r.repo, r.work, r.To, r.step("fetching binary logs", progress.Bytes)(r.logs.Size()))
+	replay, err := r.fetchLogs(ctx)
 	if r.result.Transactions = replay.Transactions; err != nil || replay.Transactions == 0 {
 		return err
 	}

@@ -21,6 +21,7 @@ type Made struct {
 	catalog.Entry
 	WhyFull  string   `json:"why_full,omitempty"` // if another kind was asked for
 	Notes    Notes    `json:"notes,omitempty"`
+	Warnings Notes    `json:"warnings,omitempty"` // what somebody should look into
 	Problems Notes    `json:"problems,omitempty"` // what the backup lacks, or what failed after it
 	Removed  []string `json:"removed,omitempty"`  // the backups that retention let go
 }
@@ -50,29 +51,41 @@ func (s *Site) run(ctx context.Context, kind catalog.Kind, partial bool) (*Made,
 	r := &run{Site: s, work: work, made: Made{Entry: catalog.Entry{Kind: kind, Server: s.Name, Recipients: s.recipientList(), Started: s.Now().UTC()}}}
 	m := &r.made
 	if err := s.recover(ctx); err != nil {
-		m.Notes.add("%v", err)
+		m.Warnings.add("%v", err)
 	}
 	if r.look(ctx); m.Partial && (!partial || m.Files == nil && m.Database == nil) {
 		return nil, errors.New(strings.Join(m.Problems, "; "))
 	}
-	if err := r.take(ctx); err != nil {
+	before := *r
+	if err = r.take(ctx); errors.Is(err, mariadb.ErrRenamed) {
+		*r = before
+		m.Kind, m.WhyFull = catalog.Full, mariadb.ErrRenamed.Error()
+		err = r.take(ctx)
+	}
+	if err != nil {
 		// Free the space now if that is quick. The next run does it otherwise.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
 		defer cancel()
 		_, _ = s.tidy(ctx)
 		return nil, err
 	}
+	r.followUp(ctx)
+	return m, nil
+}
+
+// followUp copies the binary logs and applies retention.
+func (r *run) followUp(ctx context.Context) {
+	m := &r.made
 	if m.Database != nil {
-		if err := s.ship(ctx, s.newShipper()); err != nil {
+		if err := r.mend(ctx, m.Database.Position.Log); err != nil {
 			m.Problems.add("the binary logs were not copied: %v", err)
 		}
 	}
-	if pruned, err := s.prune(ctx, false); err != nil {
+	if pruned, err := r.prune(ctx, false); err != nil {
 		m.Problems.add("old backups were not removed: %v", err)
 	} else {
 		m.Removed = pruned.removed()
 	}
-	return m, nil
 }
 
 // look finds out what there is to back up.

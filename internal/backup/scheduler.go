@@ -72,12 +72,8 @@ func (s *scheduler) turn(ctx context.Context) error {
 	if len(servers) == 1 && time.Since(s.started) < s.Takeover && (me.Role == Primary && info.Replicas > 0 || me.Role == StaleReplica || me.Role == NoDatabase) {
 		return nil
 	}
-	switch kind := s.dueKind(info); {
-	case kind != "" && s.backups.ready() && (servers[0].Name == me.Name || me.Failing && servers[0].Failing):
+	if kind := s.dueKind(info); kind != "" && s.backups.ready() && (servers[0].Name == me.Name || me.Failing && servers[0].Failing) {
 		s.backups.note(s.do(ctx, taskBackup, func() error { return s.backUp(ctx, kind) }), s.Takeover, time.Hour)
-	case kind == "" && me.Failing: // a command or another server has made up for it
-		s.backups = retry{}
-		s.part.update(func(p *PartState) { delete(p.Problems, taskBackup) })
 	}
 	if err := s.refresh(ctx, false); err != nil {
 		return err
@@ -119,7 +115,15 @@ func (s *scheduler) refresh(ctx context.Context, must bool) error {
 	}
 	s.catalog, s.read, s.stamp = c, time.Now(), stamp
 	status, err := s.status(ctx, c)
-	s.part.update(func(p *PartState) { p.Status = status })
+	s.part.update(func(p *PartState) {
+		// A command or another server may have made up for a job that failed here.
+		for task, job := range map[string]*Job{taskBackup: status.Last, taskVerify: status.Proven} {
+			if job != nil && job.Time.After(s.part.ended[task]) && !job.Time.After(s.Now()) {
+				delete(p.Problems, task)
+			}
+		}
+		p.Status = status
+	})
 	return err
 }
 
@@ -155,7 +159,7 @@ func (s *scheduler) dueVerify(me Server) *catalog.Backup {
 func (s *scheduler) do(ctx context.Context, task string, job func() error) error {
 	s.part.update(func(p *PartState) { p.Running = task })
 	err := job()
-	s.part.update(func(p *PartState) { p.Running = "" })
+	s.part.update(func(p *PartState) { p.Running, s.part.ended[task] = "", s.Now() })
 	s.part.report(ctx, task, err)
 	return err
 }
@@ -176,6 +180,9 @@ func (s *scheduler) backUp(ctx context.Context, kind catalog.Kind) error {
 	}
 	for _, note := range m.Notes {
 		s.tell("NOTE", slog.LevelInfo, m.ID, "%s", note)
+	}
+	for _, warning := range m.Warnings {
+		s.tell("WARNING", slog.LevelWarn, m.ID, "%s", warning)
 	}
 	if len(m.Problems) > 0 {
 		return fmt.Errorf("%s: %s", m.ID, strings.Join(m.Problems, "; "))

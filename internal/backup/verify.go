@@ -1,10 +1,12 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"time"
@@ -58,7 +60,7 @@ func (s *Site) Verify(ctx context.Context, id string, depth Depth) ([]Verified, 
 	for _, b := range backups {
 		result := Verified{ID: b.ID, Depth: depth}
 		if err := v.verify(ctx, b, &result); ctx.Err() != nil || errors.Is(err, archive.ErrNoIdentity) {
-			return nil, errors.Join(err, ctx.Err())
+			return nil, cmp.Or(context.Cause(ctx), err)
 		} else if err != nil {
 			result.Problem = err.Error()
 			s.blame(ctx, v.catalog, b, err)
@@ -116,14 +118,20 @@ func (v *verifier) verify(ctx context.Context, b *catalog.Backup, result *Verifi
 	}
 	if result.Bases = len(c) - 1; result.Depth != Hashes {
 		if err := v.rehearse(ctx, c, result); err != nil {
+			if _, failed := errors.AsType[*exec.ExitError](err); failed {
+				b.Check.Failed = true
+				save(b)
+			}
 			return err
 		}
 	}
 	if result.Seconds = time.Since(started).Round(time.Millisecond).Seconds(); result.Depth == Restore {
-		b.Check.Proven, b.Check.Seconds, b.Check.Mismatch = v.Now().UTC(), result.Seconds, ""
+		b.Check = catalog.Check{Hashed: b.Check.Hashed, Proven: v.Now().UTC(), Seconds: result.Seconds}
 		save(b)
 	} else if b.Check.Mismatch != "" {
 		return fmt.Errorf("its hashes are right, but in its last restore %s", b.Check.Mismatch)
+	} else if b.Check.Failed {
+		result.Notes.add("the last attempt to restore it failed: run drover backup verify %s", b.ID)
 	}
 	if err := v.checkLogs(ctx, b, result); err != nil {
 		return fmt.Errorf("the backup is good, but the binary logs after it are not: %w", err)

@@ -24,7 +24,7 @@ type Replay struct {
 
 // Fetch writes the path's logs into a folder, up to the first transaction that is later than to. The zero time takes all.
 func (p Path) Fetch(ctx context.Context, r *archive.Repository, folder string, to time.Time, count tool.Counter) (Replay, error) {
-	c := cutter{to: to, from: p.from, state: GTIDs{}, want: parseGTIDs(p.from.GTID), own: p.Logs[0].Key == p.from.Log}
+	c := cutter{to: to, from: p.from, state: GTIDs{}, want: parseGTIDs(p.from.GTID), own: p.Own()}
 	for i, l := range p.Logs {
 		path := filepath.Join(folder, fmt.Sprintf("binlog.%06d", i))
 		fetched := l.retry(ctx, r, func() error { return l.fetch(ctx, r, path, count) })
@@ -65,7 +65,8 @@ func (l *Log) retry(ctx context.Context, r *archive.Repository, read func() erro
 		var now Log
 		err := read()
 		damage, damaged := errors.AsType[*archive.DamageError](err)
-		if !damaged || r.GetRecord(ctx, l.record(), &now) != nil || slices.ContainsFunc(now.Pieces, func(p Piece) bool { return p.Name == damage.Name }) {
+		unchanged := func(p Piece) bool { return p.Name == damage.Name && slices.Contains(l.Pieces, p) }
+		if !damaged || r.GetRecord(ctx, l.record(), &now) != nil || slices.ContainsFunc(now.Pieces, unchanged) {
 			return err
 		}
 		l.Pieces = now.Pieces

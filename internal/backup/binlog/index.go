@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/backup/archive"
@@ -33,6 +34,9 @@ type Piece struct {
 	End   int64 `json:"end"`
 	archive.File
 }
+
+// KeyOf returns the key of the log that a stored file belongs to.
+func KeyOf(name string) string { return strings.TrimPrefix(path.Dir(name), Folder+"/") }
 
 func (l *Log) size() int64 {
 	if len(l.Pieces) == 0 {
@@ -94,6 +98,9 @@ func (p Path) Until() time.Time {
 	return until
 }
 
+// Own tells whether the logs are those of the server that was backed up, and not its primary's.
+func (p Path) Own() bool { return p.Logs[0].Key == p.from.Log }
+
 // Broken tells whether the log after the path's last one is missing.
 func (p Path) Broken() bool { return p.Logs[len(p.Logs)-1].Next != "" }
 
@@ -133,7 +140,7 @@ func (x Index) Paths(from Position) (all []Path) {
 		for ; l != nil && len(p.Logs) < len(x); l = x[l.Next] {
 			p.Logs = append(p.Logs, l)
 		}
-		if first := p.Logs[0]; first.Key == from.Log && first.size() >= from.Offset || first.Key != from.Log && p.Until().After(from.Time) {
+		if p.Own() && p.Logs[0].size() >= from.Offset || !p.Own() && p.Until().After(from.Time) {
 			all = append(all, p)
 		}
 	}
@@ -168,7 +175,7 @@ func (x Index) reached(positions []Position) map[*Log]bool {
 func (x Index) Expired(kept []Position) (folders []string) {
 	reached := x.reached(kept)
 	for _, l := range x {
-		if len(kept) > 0 && !reached[l] && !slices.ContainsFunc(kept, func(at Position) bool { return !l.Until.Before(at.Time) }) {
+		if len(kept) > 0 && !reached[l] && !slices.ContainsFunc(kept, func(at Position) bool { return !l.Until.Before(at.Time) || l.Created.After(at.Time) }) {
 			folders = append(folders, l.folder())
 		}
 	}

@@ -22,6 +22,8 @@ type Shipper struct {
 	Backups func(context.Context) ([]Position, error)
 	// Memory is a local file in which Ship notes where the logs are, for ShipStopped.
 	Memory string
+	// Mend is the key of a log to read back, and to copy again if it is damaged.
+	Mend string
 
 	open    string      // the key of the log that was open last time
 	stopped mariadb.Log // the last log that ShipStopped copied
@@ -37,7 +39,9 @@ func (s *Shipper) Ship(ctx context.Context, r *archive.Repository, c *mariadb.Co
 	if err != nil || info.Logs == "" {
 		return err
 	}
-	if until = until.Add(-info.Lag); info.Replica && !info.Following {
+	if info.Following {
+		until = until.Add(-info.Lag - time.Second) // the lag is in whole seconds
+	} else if info.Replica {
 		until = time.Time{} // it does not know what it has missed
 	}
 	files, err := c.Logs(ctx)
@@ -61,7 +65,7 @@ func (s *Shipper) shipFiles(ctx context.Context, r *archive.Repository, info mar
 				l.Until = time.Time{}
 			}
 		}
-		if err := l.ship(ctx, r, filepath.Join(info.Logs, f.Name), f.Size); err != nil {
+		if err := l.ship(ctx, r, filepath.Join(info.Logs, f.Name), f.Size, l.Key == s.Mend); err != nil {
 			return fmt.Errorf("copy %s: %w", f.Name, err)
 		}
 		s.open = l.Key
@@ -100,10 +104,13 @@ func (s *Shipper) wanted(ctx context.Context, info mariadb.Info, files []mariadb
 // maxMerged limits the pieces that are made by merging.
 const maxMerged = 16 << 20
 
-func (l *Log) ship(ctx context.Context, r *archive.Repository, path string, size int64) error {
+func (l *Log) ship(ctx context.Context, r *archive.Repository, path string, size int64, mend bool) error {
 	var old Log
 	if err := r.GetRecord(ctx, l.record(), &old); err != nil && !errors.Is(err, fs.ErrNotExist) && !archive.Damaged(err) {
 		return err
+	}
+	if mend && archive.Damaged(old.Check(ctx, r, nil)) {
+		old.Pieces, old.Next = nil, ""
 	}
 	if old.Next != "" {
 		return nil

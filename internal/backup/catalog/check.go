@@ -19,7 +19,8 @@ type Check struct {
 	Damage   string    `json:"damage,omitempty"`   // why they were not
 	Proven   time.Time `json:"proven,omitzero"`    // when it was last restored and compared
 	Seconds  float64   `json:"seconds"`            // how long that took
-	Mismatch string    `json:"mismatch,omitempty"` // how it differed
+	Mismatch string    `json:"mismatch,omitempty"` // that it differed
+	Failed   bool      `json:"failed,omitempty"`   // a program failed on it, through its fault or the machine's
 }
 
 // SaveCheck stores the backup's Check.

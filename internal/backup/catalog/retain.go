@@ -26,7 +26,7 @@ func (c *Catalog) Keep(r Retention) map[*Backup]string {
 		} else if !covered {
 			keep[b] = "keep_for"
 		}
-		if b.Valid() && !b.Partial {
+		if b.Valid() && !b.Partial && !b.Check.Failed {
 			if covered = age.add(b.Time) >= r.For; b.Kind == Full {
 				fulls++
 			}

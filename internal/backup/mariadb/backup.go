@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/drover-lvs/drover/internal/backup/tool"
 )
 
@@ -29,13 +31,16 @@ type Packed struct {
 	FromLSN, ToLSN uint64
 }
 
-// Pack writes an mbstream. The server blocks commits near the end, so w must not stall.
+// Pack writes an mbstream. The server blocks commits near the end, so w must not stall. The error may be ErrRenamed.
 func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 	c, err := j.Account.Connect(ctx)
 	if err != nil {
 		return p, err
 	}
 	defer c.Close()
+	if j.Work, err = os.MkdirTemp(j.Work, ""); err != nil {
+		return p, err
+	}
 	if err := c.exec(ctx, checkpoint); err != nil && !refused(err) { // it needs SUPER, and only saves space
 		return p, err
 	}
@@ -87,12 +92,40 @@ func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
 	defer stop()
 	cmd := tool.Command(ctx, "mariadb-backup", "--no-defaults", "--backup", "--stream=mbstream", "--host=localhost", "--socket="+socket, "--skip-ssl",
 		"--user="+j.Account.User, "--extra-lsndir="+j.Work, "--target-dir="+filepath.Join(j.Work, "target"), "--tmpdir="+j.Work,
-		"--log-copy-interval=100", "--open-files-limit=65535")
+		"--log-copy-interval=100", openFiles())
 	if j.Since > 0 {
 		cmd.Args = append(cmd.Args, fmt.Sprint("--incremental-lsn=", j.Since))
 	}
 	cmd.Stdout, cmd.Env = w, append(cmd.Env, "MYSQL_PWD="+password)
-	return completed(cmd)
+	renames := &watcher{text: ".ren\n"} // mariadb-backup logs such a file for each renamed table
+	cmd.Stderr = io.MultiWriter(cmd.Stderr, renames)
+	if err := completed(cmd); err != nil || !renames.seen || j.Since == 0 {
+		return err
+	}
+	return ErrRenamed
+}
+
+// ErrRenamed says that only a full backup is safe now. If tables swap names during an incremental one, mariadb-backup 10.11 reports
+// success, and later can't prepare it.
+var ErrRenamed = errors.New("a table was renamed during the backup")
+
+// A watcher looks for a text in what is written to it.
+type watcher struct {
+	text, rest string
+	seen       bool
+}
+
+func (w *watcher) Write(p []byte) (int, error) {
+	all := w.rest + string(p)
+	w.seen, w.rest = w.seen || strings.Contains(all, w.text), all[max(len(all)-len(w.text), 0):]
+	return len(p), nil
+}
+
+// openFiles lets mariadb-backup open as many tables as the system allows.
+func openFiles() string {
+	var limit unix.Rlimit
+	_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) // 0 is mariadb-backup's default
+	return fmt.Sprint("--open-files-limit=", min(limit.Max, 1<<18))
 }
 
 // completed runs mariadb-backup, whose exit status alone does not prove success.

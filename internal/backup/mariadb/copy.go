@@ -11,15 +11,28 @@ import (
 // batch is about the size of one INSERT: small transactions keep replicas close.
 const batch = 512 << 10
 
-// copyTable creates a table in the current database of to, and copies its rows. mariadb-dump would round FLOAT columns.
-func copyTable(ctx context.Context, from, to *Conn, t Table, count tool.Counter) error {
+// createTable creates a table in the current database of to. A default that draws from a sequence has to wait for the switch,
+// because that sequence may be gone.
+func (l *Load) createTable(ctx context.Context, from, to *Conn, t Table) error {
 	shown, err := from.row(ctx, "SHOW CREATE TABLE "+t.quoted())
 	if err != nil {
 		return err
 	}
-	if err := to.exec(ctx, shown["create table"]); err != nil || !t.stored() {
+	late, err := from.rows(ctx, "SELECT column_name name, column_default value FROM information_schema.columns WHERE table_schema="+
+		literal(t.Database)+" AND table_name="+literal(t.Name)+" AND column_default LIKE '%nextval(`%'")
+	if err != nil {
 		return err
 	}
+	create := shown["create table"]
+	for _, r := range late {
+		create = strings.Replace(create, " DEFAULT "+r["value"], "", 1)
+		l.defaults = append(l.defaults, plain("ALTER TABLE %s ALTER %s SET DEFAULT %s", t.quoted(), quote(r["name"]), r["value"]))
+	}
+	return to.exec(ctx, create)
+}
+
+// copyRows fills the table of the same name in the current database of to. mariadb-dump would round FLOAT columns.
+func copyRows(ctx context.Context, from, to *Conn, t Table, count tool.Counter) error {
 	columns, source, err := from.columns(ctx, t)
 	if err != nil {
 		return err

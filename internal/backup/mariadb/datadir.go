@@ -36,7 +36,7 @@ func Unpack(ctx context.Context, r io.Reader, folder string) error {
 
 // Prepare makes an unpacked full backup consistent. If increment is another folder, it applies that one to data and deletes it.
 func Prepare(ctx context.Context, data, increment string) error {
-	cmd := tool.Command(ctx, "mariadb-backup", "--no-defaults", "--prepare", "--open-files-limit=65535", "--target-dir="+data)
+	cmd := tool.Command(ctx, "mariadb-backup", "--no-defaults", "--prepare", openFiles(), "--target-dir="+data)
 	if increment == data {
 		return completed(cmd)
 	}

@@ -93,39 +93,3 @@ func viewsInOrder(database string, all []object) (sorted []object) {
 	}
 	return sorted
 }
-
-// A foreignKey leads from a child table to its parent.
-type foreignKey struct {
-	name          string
-	child, parent Table
-	columns, rest string // the definition before and after the parent's name
-}
-
-func (c *Conn) foreignKeys(ctx context.Context) (all []foreignKey, err error) {
-	list := func(column string) string {
-		return "GROUP_CONCAT('`', REPLACE(" + column + ", '`', '``'), '`' ORDER BY ordinal_position)"
-	}
-	rows, err := c.rows(ctx, `SELECT k.constraint_name name, k.table_schema db, k.table_name child, k.referenced_table_schema parent_db,
-		k.referenced_table_name parent, update_rule, delete_rule, `+list("column_name")+" own, "+list("referenced_column_name")+` theirs
-		FROM information_schema.key_column_usage k JOIN information_schema.referential_constraints r
-		ON BINARY r.constraint_schema=k.table_schema AND BINARY r.table_name=k.table_name AND r.constraint_name=k.constraint_name
-		WHERE k.referenced_table_name IS NOT NULL GROUP BY 1, BINARY k.table_schema, BINARY k.table_name`)
-	for _, r := range rows {
-		rest := "(" + r["theirs"] + ")"
-		for _, action := range []string{"delete", "update"} {
-			if rule := r[action+"_rule"]; rule != "RESTRICT" { // the default
-				rest += " ON " + action + " " + rule
-			}
-		}
-		all = append(all, foreignKey{r["name"], Table{Database: r["db"], Name: r["child"]}, Table{Database: r["parent_db"], Name: r["parent"]}, r["own"], rest})
-	}
-	return all, err
-}
-
-func (k foreignKey) drop() statement {
-	return plain("ALTER TABLE IF EXISTS %s DROP FOREIGN KEY IF EXISTS %s", k.child.quoted(), quote(k.name))
-}
-
-func (k foreignKey) add() statement {
-	return plain("ALTER TABLE IF EXISTS %s ADD CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s %s", k.child.quoted(), quote(k.name), k.columns, k.parent.quoted(), k.rest)
-}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"strings"
+
+	"github.com/go-sql-driver/mysql"
 
 	"github.com/drover-lvs/drover/internal/backup/archive"
 )
@@ -27,7 +27,7 @@ func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 	}
 	ctx = context.WithoutCancel(ctx)
 	err = c.exec(ctx, "SET @problem=NULL", "BEGIN NOT ATOMIC BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN "+carryOn(l.Undo)+" RESIGNAL; END; "+
-		block(before)+" END; "+carryOn(l.After)+" DROP DATABASE "+quote(l.New)+"; END", session)
+		block(before)+" END; "+carryOn(l.After)+" IF @problem IS NULL THEN DROP DATABASE "+quote(l.New)+"; END IF; END", session)
 	if err != nil {
 		return fmt.Errorf("switch the tables of %q: %w", l.Database, err)
 	}
@@ -44,12 +44,16 @@ func (l *Load) plan(ctx context.Context, c *Conn) (before []statement, err error
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return nil, err
 	}
+	if err := c.waitForTables(ctx, tables); err != nil {
+		return nil, err
+	}
 	if l.Replaced = len(tables)+len(objects) > 0; l.Replaced {
 		before = l.keepAside(objects)
 	}
 	for _, o := range objects {
 		before, l.Undo = append(before, o.drop()), append(l.Undo, o.drop(), o.create)
 	}
+	l.After = l.defaults
 	for _, o := range l.objects {
 		l.After = append(l.After, o.drop(), o.create)
 	}
@@ -70,6 +74,22 @@ func (l *Load) plan(ctx context.Context, c *Conn) (before []statement, err error
 	return before, nil
 }
 
+// waitForTables waits for the transactions that use the tables. If the rename had to, the triggers would be gone meanwhile.
+func (c *Conn) waitForTables(ctx context.Context, tables []Table) error {
+	if len(tables) == 0 {
+		return nil
+	}
+	var locks []string
+	for _, t := range tables {
+		locks = append(locks, t.quoted()+" WRITE")
+	}
+	const lockWaitTimeout = 1205
+	if err := c.exec(ctx, "LOCK TABLES "+strings.Join(locks, ", ")); errors.Is(err, &mysql.MySQLError{Number: lockWaitTimeout}) {
+		return fmt.Errorf("a long transaction uses the tables of %q: find it with SHOW PROCESSLIST, end it, and restore again", tables[0].Database)
+	}
+	return c.exec(ctx, "UNLOCK TABLES") // a broken table can't be locked, but it can be replaced
+}
+
 // definitions is the table in Load.Old that keeps the replaced triggers, routines, views and events.
 const definitions = "drover_definitions"
 
@@ -80,23 +100,6 @@ func (l *Load) keepAside(objects []object) []statement {
 			all = append(all, plain("CREATE TABLE %s (n INT PRIMARY KEY, definition LONGBLOB)", quote(l.Old, definitions)))
 		}
 		all = append(all, plain("INSERT INTO %s VALUES (%d, X'%x')", quote(l.Old, definitions), i, o.create.Text))
-	}
-	return all
-}
-
-// relink repairs the foreign keys between renamed tables and the others: a key follows its table into another database.
-func (l *Load) relink(keys []foreignKey) (all []statement) {
-	for _, k := range keys {
-		switch {
-		case l.covers(k.child) && !l.covers(k.parent): // rows that are kept aside must not hold on to live ones
-			k.child.Database = l.Old
-			all = append(all, k.drop())
-		case !l.covers(k.child) && l.covers(k.parent):
-			all = append(all, k.drop(), k.add())
-		case k.child.Database == l.New && k.parent.Database == l.New && l.Table != "" && k.parent.Name != l.Table:
-			k.child.Database, k.parent.Database = l.Database, l.Database
-			all = append(all, k.drop(), k.add())
-		}
 	}
 	return all
 }
@@ -120,62 +123,4 @@ func block(statements []statement) string {
 func carryOn(statements []statement) string {
 	return `BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN GET DIAGNOSTICS CONDITION 1 @text=MESSAGE_TEXT;
 		SET @problem=CONCAT_WS('; ', @problem, @text); END; ` + block(statements) + " END;"
-}
-
-// LockRestores waits until the server has ended the session of an earlier restore. The lock lasts as long as this session.
-func (c *Conn) LockRestores(ctx context.Context) error {
-	r, err := c.row(ctx, "SELECT GET_LOCK('drover_restore', 120) got")
-	if err == nil && r["got"] != "1" {
-		return errors.New("another restore is working in this MariaDB: wait until it ends")
-	}
-	return err
-}
-
-// Recover cleans up after the Transfer with this journal, if there was one. It completes a switch whose tables are renamed, and
-// undoes any other.
-func Recover(ctx context.Context, a Account, journal string) error {
-	var t Transfer
-	if err := archive.LoadRecord(journal, &t); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	c, err := a.Connect(ctx)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	if err := c.LockRestores(ctx); err != nil {
-		return err
-	}
-	for _, l := range t.Loads {
-		if err := l.recover(ctx, c); err != nil {
-			return fmt.Errorf("clean up database %s: %w", l.New, err)
-		}
-	}
-	return os.Remove(journal)
-}
-
-func (l *Load) recover(ctx context.Context, c *Conn) error {
-	r, err := c.row(ctx, "SELECT (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema="+literal(l.New)+") waiting, "+
-		"(SELECT COUNT(*) FROM information_schema.tables WHERE table_schema="+literal(l.Old)+" AND table_name<>"+literal(definitions)+") kept "+
-		"FROM information_schema.schemata WHERE schema_name="+literal(l.New))
-	if r == nil { // the switch came to its end
-		return err
-	}
-	if err := c.CheckPrimary(ctx); err != nil {
-		return err
-	}
-	steps := l.After
-	if r.number("waiting") > 0 {
-		steps = l.Undo
-	}
-	all := []string{unchecked}
-	if len(steps) > 0 {
-		all = append(all, "CREATE DATABASE IF NOT EXISTS "+quote(l.Database), "USE "+quote(l.Database), "BEGIN NOT ATOMIC "+carryOn(steps)+" END", session)
-	}
-	if r.number("waiting") > 0 && r.number("kept") == 0 {
-		all = append(all, "DROP DATABASE IF EXISTS "+quote(l.Old))
-	}
-	return c.exec(ctx, append(all, "DROP DATABASE "+quote(l.New))...)
 }

@@ -44,8 +44,9 @@ type Load struct {
 	Replaced bool    `json:"-"` // Old holds something
 	Problem  string  `json:"-"` // the tables are in force, but one of After failed
 
-	options string // of CREATE DATABASE
-	objects []object
+	options  string // of CREATE DATABASE
+	objects  []object
+	defaults []statement
 }
 
 // Databases lists the site's databases.
@@ -90,7 +91,10 @@ func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string
 	count := begin(rows)
 	var copies []Table
 	for _, table := range l.Tables {
-		if err := copyTable(ctx, from, t.Live, table, count); err != nil {
+		if err = l.createTable(ctx, from, t.Live, table); err == nil && table.stored() {
+			err = copyRows(ctx, from, t.Live, table, count)
+		}
+		if err != nil {
 			return fmt.Errorf("copy table %q: %w", table, err)
 		}
 		if table.Database = l.New; table.stored() {

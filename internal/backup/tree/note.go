@@ -22,8 +22,9 @@ import (
 
 const block = 512
 
-// ErrRenamed says that a folder was renamed just as tar started. A Base.Forget avoids it.
-var ErrRenamed = errors.New("a folder was renamed while tar listed it: run the backup again")
+// ErrRenamed says that tar could not unpack the archive over its base: a folder was renamed just as tar started, or a folder
+// and a file changed places while it ran. Try again with Base.Forget.
+var ErrRenamed = errors.New("a folder was renamed or replaced while tar ran: run the backup again")
 
 // note reads tar's output and returns what unpacking it over the base gives. It hashes the very bytes that go into the archive,
 // so a file that changes meanwhile raises no false alarm.
@@ -43,6 +44,9 @@ func note(r io.Reader, base Manifest, folders []string) (Manifest, error) {
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read tar's output: %w", err)
+		}
+		if old, listed := m[filepath.Join("/", h.Name)]; listed && old.Mode.IsDir() != (h.Typeflag == tar.TypeDir) {
+			return nil, ErrRenamed
 		}
 		sum := sha256.New()
 		if _, err := io.CopyBuffer(sum, member, buffer); err != nil {

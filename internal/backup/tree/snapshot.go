@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -47,7 +48,7 @@ func parseSnapshot(text string) (*snapshot, error) {
 // tar can't always replay its own renames. The other holds a change that tar would miss, because the clock was set back or the
 // file could not be read last time.
 func (s *snapshot) survey(folders []string, exclude Excludes, base Manifest) (bytes int64, file string) {
-	trusted := map[string]string{}
+	trusted, linked := map[string]string{}, map[[2]uint64][]string{}
 	visit := func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return nil // tar reports it
@@ -60,6 +61,9 @@ func (s *snapshot) survey(folders []string, exclude Excludes, base Manifest) (by
 			return nil
 		}
 		stat := info.Sys().(*syscall.Stat_t)
+		if inode := [2]uint64{stat.Dev, stat.Ino}; !d.IsDir() && stat.Nlink > 1 {
+			linked[inode] = append(linked[inode], filepath.Dir(path))
+		}
 		switch old := base[path]; {
 		case d.IsDir():
 			if f := s.folders[path]; f.inode == strconv.FormatUint(stat.Ino, 10) {
@@ -76,11 +80,33 @@ func (s *snapshot) survey(folders []string, exclude Excludes, base Manifest) (by
 	for _, folder := range folders {
 		_ = filepath.WalkDir(folder, visit) // visit returns no errors
 	}
+	keepLinksTogether(trusted, linked, folders)
 	text := []byte(s.head)
 	for _, record := range trusted {
 		text = append(text, record...)
 	}
 	return bytes, string(text)
+}
+
+// keepLinksTogether has tar read all names of a hard-linked file if it reads one. Otherwise they would unpack as separate files.
+// linked lists the folders of each such file.
+func keepLinksTogether(trusted map[string]string, linked map[[2]uint64][]string, tops []string) {
+	readWhole := func(folder string) bool { // tar also reads everything below a new folder
+		for trusted[folder] != "" && !slices.Contains(tops, folder) {
+			folder = filepath.Dir(folder)
+		}
+		return trusted[folder] == ""
+	}
+	for before := -1; before != len(trusted); {
+		before = len(trusted)
+		for _, folders := range linked {
+			if slices.ContainsFunc(folders, readWhole) {
+				for _, folder := range folders {
+					delete(trusted, folder)
+				}
+			}
+		}
+	}
 }
 
 // skip keeps a walk out of an entry.

@@ -1,0 +1,62 @@
+package catalog
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+const day = 24 * time.Hour
+
+// history makes a catalog of words such as F0 i1 i2<0: a kind, a day, and the index of the base if it is not the one before.
+// A word with ! is broken, one with ? partial, one with + proven.
+func history(text string) *Catalog {
+	c := new(Catalog)
+	for i, word := range strings.Fields(text) {
+		days, base := 0, i-1
+		_, _ = fmt.Sscanf(word[1:], "%d<%d", &days, &base)
+		b := &Backup{Entry: Entry{Kind: Full, Time: time.Unix(1.8e9, 0).Add(time.Duration(days) * day), Partial: strings.Contains(word, "?")}}
+		if word[0] == 'i' {
+			b.Kind, b.Parent = Incremental, c.Backups[base].ID
+		}
+		if strings.Contains(word, "!") {
+			b.Problem = "damaged"
+		}
+		if strings.Contains(word, "+") {
+			b.Check.Proven = b.Time
+		}
+		b.ID = c.NewID(b.Kind, b.Time)
+		c.add(b)
+	}
+	return c
+}
+
+func TestKeep(t *testing.T) {
+	for _, c := range []struct {
+		name, history string
+		rule          Retention
+		want          string
+	}{
+		{"by count", "F0 i1 F2 i3 F4", Retention{Full: 2}, "F2 i3 F4"},
+		{"a broken one does not count", "F0 F1 F2! i3", Retention{Full: 1}, "F1 F2! i3"},
+		{"a partial one does not count", "F0 F1 F2?", Retention{Full: 1}, "F1 F2?"},
+		{"another server's chain", "F0 i1 i2<0 F3 i4<2", Retention{Full: 1}, "F0 i2<0 F3 i4<2"},
+		{"the last proven one", "F0+ F1 i2+ i3 F4", Retention{Full: 1}, "F1 i2+ F4"},
+		{"by time, with bases", "F0 F1 i2 i3 F4 i5 F6", Retention{1, 3 * day}, "F1 i2 i3 F4 i5 F6"},
+		{"the clock jumps ahead", "F0 F1 F2 F3 F4 F9000", Retention{1, 3 * day}, "F2 F3 F4 F9000"},
+		{"the clock jumps back", "F0 F1 F2 F3 F4 i-9000", Retention{1, 3 * day}, "F1 F2 F3 F4 i-9000"},
+		{"no rule keeps one", "F0 F1", Retention{}, "F1"},
+	} {
+		h := history(c.history)
+		var kept []string
+		for i, word := range strings.Fields(c.history) {
+			if h.Keep(c.rule)[h.Backups[i]] != "" {
+				kept = append(kept, word)
+			}
+		}
+		if got := strings.Join(kept, " "); got != c.want {
+			t.Errorf("%s: kept %s, want %s", c.name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,76 @@
+package mariadb
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+// A foreignKey leads from a child table to its parent.
+type foreignKey struct {
+	name          string
+	child, parent Table
+	columns, rest string // the definition before and after the parent's name
+	indexes       []row  // of the child
+}
+
+func (c *Conn) foreignKeys(ctx context.Context) (all []foreignKey, err error) {
+	list := func(column string) string {
+		return "GROUP_CONCAT('`', REPLACE(" + column + ", '`', '``'), '`' ORDER BY ordinal_position)"
+	}
+	rows, err := c.rows(ctx, `SELECT k.constraint_name name, k.table_schema db, k.table_name child, k.referenced_table_schema parent_db,
+		k.referenced_table_name parent, update_rule, delete_rule, `+list("column_name")+" own, "+list("referenced_column_name")+` theirs
+		FROM information_schema.key_column_usage k JOIN information_schema.referential_constraints r
+		ON BINARY r.constraint_schema=k.table_schema AND BINARY r.table_name=k.table_name AND r.constraint_name=k.constraint_name
+		WHERE k.referenced_table_name IS NOT NULL GROUP BY 1, BINARY k.table_schema, BINARY k.table_name`)
+	for _, r := range rows {
+		rest := "(" + r["theirs"] + ")"
+		for _, action := range []string{"delete", "update"} {
+			if rule := r[action+"_rule"]; rule != "RESTRICT" { // the default
+				rest += " ON " + action + " " + rule
+			}
+		}
+		indexes, err := c.rows(ctx, "SELECT index_name, column_name FROM information_schema.statistics WHERE seq_in_index=1 AND non_unique AND table_schema="+
+			literal(r["db"])+" AND table_name="+literal(r["child"]))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, foreignKey{r["name"], Table{Database: r["db"], Name: r["child"]}, Table{Database: r["parent_db"], Name: r["parent"]}, r["own"], rest, indexes})
+	}
+	return all, err
+}
+
+// keepIndexes renames the key's index to its own name. The server then no longer counts it as generated, and add leaves it alone.
+func (k foreignKey) keepIndexes() (all []statement) {
+	for _, r := range k.indexes {
+		if strings.HasPrefix(k.columns, quote(r["column_name"])) {
+			all = append(all, plain("ALTER TABLE IF EXISTS %s RENAME INDEX %s TO %[2]s", k.child.quoted(), quote(r["index_name"])))
+		}
+	}
+	return all
+}
+
+func (k foreignKey) drop() statement {
+	return plain("ALTER TABLE IF EXISTS %s DROP FOREIGN KEY IF EXISTS %s", k.child.quoted(), quote(k.name))
+}
+
+func (k foreignKey) add() statement {
+	return plain("ALTER TABLE IF EXISTS %s ADD CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s %s", k.child.quoted(), quote(k.name), k.columns, k.parent.quoted(), k.rest)
+}
+
+// relink repairs the foreign keys between renamed tables and the others: a key follows its table into another database.
+func (l *Load) relink(keys []foreignKey) (all []statement) {
+	for _, k := range keys {
+		switch {
+		case l.covers(k.child) && !l.covers(k.parent): // rows that are kept aside must not hold on to live ones
+			k.child.Database = l.Old
+			all = append(all, k.drop())
+		case !l.covers(k.child) && l.covers(k.parent):
+			all = slices.Concat(all, k.keepIndexes(), []statement{k.drop(), k.add()})
+		case k.child.Database == l.New && k.parent.Database == l.New && l.Table != "" && k.parent.Name != l.Table:
+			k.child.Database, k.parent.Database = l.Database, l.Database
+			all = append(all, k.drop(), k.add())
+		}
+	}
+	return all
+}
