@@ -1,0 +1,95 @@
+package backup
+
+import (
+	"context"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/backup"
+	"github.com/drover-lvs/drover/internal/backup/catalog"
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
+)
+
+func (s *site) waitForStatus(what string, done func(backup.PartState) bool) {
+	s.t.Helper()
+	eventually(s.t, what, func() bool {
+		time.Sleep(150 * time.Millisecond) // each look is a process
+		return done(ask[backup.PartState](s, "status"))
+	})
+}
+
+// runWithClock takes a backup in this process, with a clock that is off.
+func (s *site) runWithClock(kind catalog.Kind, off time.Duration) *backup.Made {
+	s.configure()
+	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), config.Options{})
+	must(s.t, err)
+	site, err := backup.Open(context.Background(), c, s.path("state/backup"))
+	must(s.t, err)
+	defer site.Close()
+	site.Now = func() time.Time { return time.Now().Add(off) }
+	m, err := site.Run(s.t.Context(), kind)
+	must(s.t, err)
+	return m
+}
+
+func TestSchedule(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	ago := func(d time.Duration) string { return strings.ToLower(time.Now().Add(-d).Format("Monday 15:04\n")) }
+	for off, want := range map[time.Duration]catalog.Kind{-30 * day: catalog.Full, -4 * day: catalog.Differential, -2 * day: catalog.Incremental, 400 * day: catalog.Full} {
+		s := newSite(t)
+		s.lines = "full " + ago(5*day) + "differential " + ago(3*day) + "incremental " + ago(day)
+		s.runWithClock(catalog.Full, off)
+		stop := s.agent()
+		s.waitForStatus("the agent has proven a backup", func(st backup.PartState) bool { return st.Proven != nil && st.Running == "" })
+		all := s.list()
+		same(t, "backups", 2, len(all))
+		same(t, "the missed run", want, all[1].Kind)
+		says(t, stop(syscall.SIGTERM), "backup took", "restore took")
+	}
+}
+
+func TestAgentRetries(t *testing.T) {
+	t.Parallel()
+	s, metrics := newSite(t), "127.0.0.1:9101"
+	s.lines = "takeover 1s\nfolder " + s.path("late") + "\n}\nagent {\nmetrics_address " + metrics
+	stop := s.agent()
+	s.waitForStatus("the agent reports the missing folder", func(st backup.PartState) bool { return st.Problems["backup"] != "" })
+	says(t, s.sh("curl -s --noproxy '*' http://"+metrics+"/metrics"), `drover_backup_failing{task="backup"} 1`, "drover_backup_last_timestamp_seconds 0")
+	s.drover("restore", "--folder", s.www) // the other folder is safe meanwhile
+	s.sh("mkdir late")
+	s.waitForStatus("it has a whole backup", func(st backup.PartState) bool { return st.Proven != nil && st.Problems == nil })
+	says(t, stop(syscall.SIGTERM), "is not backed up", "works again")
+}
+
+func TestReplicaTakesBackup(t *testing.T) {
+	t.Parallel()
+	primary := newShop(t)
+	replica := primary.replica()
+	const lines = "verify never\nincremental never\nserver_name "
+	primary.lines, replica.lines = lines+"a", lines+"b"
+	stopPrimary, stopReplica := primary.agent(), replica.agent()
+	replica.waitForStatus("there is a backup", func(st backup.PartState) bool { return st.Last != nil && len(st.Servers) == 2 })
+	says(t, primary.drover("status"), "on b (fresh replica)")
+	same(t, "who took it", "b", primary.list()[0].Server)
+	stopPrimary(syscall.SIGTERM)
+	stopReplica(syscall.SIGTERM)
+
+	// The replica's backup goes on with the primary's logs.
+	replica.sql("STOP SLAVE")
+	primary.order("the replica never saw this")
+	want, then := primary.dump(), mark()
+	primary.sql("DROP TABLE shop.orders")
+	primary.drover("restore", "--table=shop.orders", "--to", then)
+	same(t, "shop", want, primary.dump())
+
+	primary.sh("rm -r repo/2*")
+	replica.agent()
+	replica.waitForStatus("the replica is stale", func(st backup.PartState) bool { return st.Servers[len(st.Servers)-1].Role == backup.StaleReplica })
+	primary.agent()
+	primary.waitForStatus("there is a backup", func(st backup.PartState) bool { return st.Last != nil })
+	same(t, "who took it", "a", primary.list()[0].Server)
+}

@@ -1,0 +1,252 @@
+package backup
+
+import (
+	"context"
+	"database/sql"
+	_ "embed"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/backup"
+)
+
+//go:embed testdata/everything.sql
+var everything string
+
+// replica starts another machine that shares the site's repository.
+func (s *site) replica() *site {
+	r := newSite(s.t).startDatabase(2)
+	r.repository, r.www = s.repository, s.www
+	must(s.t, r.db.Follow(s.t.Context(), s.db))
+	r.catchUp(s)
+	return r
+}
+
+func (s *site) catchUp(primary *site) {
+	s.t.Helper()
+	if s.sql("SELECT MASTER_GTID_WAIT('"+primary.sql("SELECT @@gtid_binlog_pos")+"', 60)") != "0" {
+		s.t.Fatalf("the replica does not follow: %s", s.sql("SHOW SLAVE STATUS"))
+	}
+}
+
+func TestRestoreThroughSQL(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.sql(everything)
+	replica := s.replica()
+	s.sql("SET GLOBAL binlog_format=MIXED") // MariaDB's default
+	replica.sql("STOP SLAVE; SET GLOBAL binlog_format=MIXED; START SLAVE")
+	state := func(s *site) string {
+		return s.dump() + s.sql("USE shop; SELECT CAST(f AS DOUBLE) FROM `odd ``名字'; -`; SELECT cents, row_end FROM prices FOR SYSTEM_TIME ALL ORDER BY 1; SELECT * FROM a_outer")
+	}
+	want := state(s)
+	same(t, "notes", nil, s.run("full").Notes)
+	restore := func(arguments ...string) (aside string) {
+		t.Helper()
+		result := ask[backup.Restored](s, append([]string{"restore"}, arguments...)...)
+		same(t, "the primary", want, state(s))
+		replica.catchUp(s)
+		same(t, "the replica", want, state(replica))
+		return string(result.Items[0].Aside)
+	}
+	s.sql("UPDATE shop.orders SET note='oops'")
+	aside := restore("--table=shop.orders")
+	same(t, "kept aside", "oops\n2\n0", s.sql("USE "+aside+"; SELECT DISTINCT note FROM orders; SELECT COUNT(*) FROM drover_definitions; "+
+		"SELECT COUNT(*) FROM information_schema.referential_constraints WHERE constraint_schema=DATABASE()"))
+	s.sql("USE shop; CREATE TABLE later (n INT); DROP VIEW a_outer; CREATE VIEW other AS SELECT 1; TRUNCATE parts")
+	restore("--all")
+	s.sql("DROP DATABASE shop")
+	restore("--database=shop")
+	restore("--database=shop", "--to=end") // replays the restores above
+	says(t, replica.exits(1, "restore", "--database=shop"), "run the restore on the primary")
+	says(t, s.exits(1, "restore", "--table=shop.typo"), `had no table "typo"`)
+	same(t, "left behind", "", s.sql("SHOW DATABASES LIKE 'drover_new%'"))
+}
+
+func TestPointInTime(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.sql("CREATE TABLE shop.gone (n INT); CREATE DATABASE past; CREATE TABLE past.t (n INT)")
+	s.run("full")
+	s.sql("DROP TABLE shop.gone; DROP DATABASE past; CREATE TABLE shop.come SELECT 1 n")
+	s.run("incremental")
+	s.sql("CREATE USER clerk; GRANT SELECT ON shop.* TO clerk; FLUSH PRIVILEGES; FLUSH BINARY LOGS")
+	s.order("the last second")
+	first, firstTime := s.dump(), mark()
+	s.sql("DROP TABLE shop.orders")
+	says(t, s.drover("restore", "--table=shop.orders", "--folder", s.www, "--to", firstTime), "files have no log")
+	same(t, "before the DROP", first, s.dump())
+
+	// The server crashes with a transaction that is in no repository yet. Its data directory goes back: a new timeline.
+	s.order("on the old timeline")
+	second := s.dump()
+	secondTime := mark()
+	s.order("too late")
+	s.db.Kill()
+	says(t, s.exits(1, "restore", "--table=shop.orders"), "start it")
+	says(t, s.drover("restore", "--mariadb", "--to", firstTime), "start MariaDB now")
+	must(t, s.db.Restart(t.Context()))
+	same(t, "the new data directory", first, s.dump())
+	same(t, "accounts and databases", "clerk", s.sql("SELECT user FROM mysql.user WHERE user IN ('clerk', 'drover_scratch'); SHOW DATABASES LIKE 'past'"))
+	fresh := s.run("incremental")
+	says(t, fresh.WhyFull, "data directory was replaced")
+	s.order("on the new timeline")
+	third, thirdTime := s.dump(), mark()
+	s.drover("restore", "--database=shop", "--to", secondTime)
+	same(t, "the old timeline", second, s.dump())
+	piece := s.sh("cd repo; ls binlog/" + fresh.Database.Position.Log + "/000000000000-*")
+	s.flip(piece, 20)
+	says(t, s.exits(1, "verify", "--depth=hashes"), piece+" is damaged")
+	s.drover("restore", "--database=shop", "--to", thirdTime) // the server still has that log
+	same(t, "the new timeline", third, s.dump())
+
+	s.order("lost with its log")
+	s.sql("RESET MASTER")
+	s.order("after the gap")
+	for _, to := range []string{mark(), "end"} {
+		says(t, s.exits(1, "restore", "--database=shop", "--to", to), "have a gap")
+	}
+}
+
+// TestProofUnderLoad: the notes are of the backup's own moment, though rows and files change all the time.
+func TestProofUnderLoad(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.sql("USE shop; CREATE TABLE hits (n INT) ENGINE=MyISAM; CREATE TABLE aria (n INT) ENGINE=Aria; CREATE TABLE x SELECT 1 n; CREATE TABLE y SELECT 2 n")
+	ctx, stop := context.WithCancel(t.Context())
+	var group sync.WaitGroup
+	defer group.Wait()
+	defer stop()
+	for _, statement := range []string{
+		"INSERT orders (note) VALUES (RAND())", "UPDATE orders SET note=RAND() WHERE id=7", "INSERT hits VALUES (1)", "INSERT aria VALUES (1)",
+		"DO SLEEP(0.02); RENAME TABLE x TO z, y TO x, z TO y",
+	} {
+		group.Go(func() {
+			for n := 0; ctx.Err() == nil; n++ {
+				_, _ = s.db.SQL(ctx, "USE shop; DO SLEEP(0.004); "+statement)
+				_ = os.WriteFile(fmt.Sprint(s.www, "/page", n%3), []byte(strings.Repeat(fmt.Sprint(n), n%7*20000)), 0o644)
+			}
+		})
+	}
+	for _, kind := range []string{"full", "differential"} {
+		t.Log(s.run(kind).WhyFull)
+	}
+	s.sql("DROP TABLE shop.x, shop.y") // without renames, the next one stays incremental
+	same(t, "why full", "", s.run("incremental").WhyFull)
+	stop()
+	rows := int64(510)
+	for _, v := range ask[[]backup.Verified](s, "verify", "all") {
+		if notes := fmt.Sprint(v.Notes); v.Rows <= rows || strings.Contains(notes, "orders") || strings.Contains(notes, "customers") {
+			t.Errorf("want more than %d rows compared, with all of orders and customers: %+v", rows, v)
+		}
+	}
+	group.Wait()
+	eventually(t, "the writers have ended", func() bool { return s.sql("SELECT id FROM information_schema.processlist WHERE db='shop'") == "" })
+	want := s.dump()
+	s.drover("restore", "--database=shop", "--to=end")
+	same(t, "after the binary logs", want, s.dump())
+}
+
+// TestThrowAwayServer: it has no network, and ends with drover.
+func TestThrowAwayServer(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.run("full")
+	// The restore stops at its first write, with the throw-away server running.
+	lock, err := s.db.DB.Conn(t.Context())
+	must(t, err)
+	defer lock.Close()
+	_, err = lock.ExecContext(t.Context(), "FLUSH TABLES WITH READ LOCK")
+	must(t, err)
+	cmd, _, _ := s.start("backup", "restore", "--database=shop")
+	eventually(t, "the restore waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "drover_new") })
+	server := s.processes("--skip-slave-start\x00--event-scheduler=OFF")
+	same(t, "throw-away servers", 1, len(server))
+	same(t, "its addresses", "", s.sh("cat "+server[0]+"/net/fib_trie"))
+	_, _ = cmd.Process.Kill(), cmd.Wait()
+	eventually(t, "it has ended", func() bool { return s.processes("") == nil })
+}
+
+// TestKillInSwitch: the server finishes or undoes a switch by itself, with its triggers.
+func TestKillInSwitch(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.run("full")
+	then := s.dump()
+	for _, victim := range []string{"server", "drover"} {
+		s.order("later")
+		now := s.dump()
+		early := s.hold("shop.customers")
+		cmd, _, _ := s.start("backup", "restore", "--database=shop")
+		eventually(t, "the switch waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tLOCK TABLES") })
+		reader := s.hold(s.sql("SHOW DATABASES LIKE 'drover_new%'") + ".customers") // the rename waits for it, with the trigger dropped
+		must(t, early.Rollback())
+		eventually(t, "the rename waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tRENAME") })
+		if victim == "server" {
+			s.db.Kill()
+			_, _ = cmd.Wait(), reader.Rollback()
+			must(t, s.db.Restart(t.Context()))
+			s.run("incremental") // cleans up
+			same(t, "shop", now, s.dump())
+			same(t, "left behind", "", s.sql("SHOW DATABASES LIKE 'drover%'"))
+			then = now
+			continue
+		}
+		_, _ = cmd.Process.Kill(), cmd.Wait()
+		s.settle()
+		must(t, reader.Rollback())
+		if got := s.dump(); got != then {
+			same(t, "shop", now, got)
+		}
+	}
+}
+
+// hold keeps a table in use.
+func (s *site) hold(table string) *sql.Tx {
+	tx, err := s.db.DB.BeginTx(s.t.Context(), nil)
+	must(s.t, err)
+	_, err = tx.Exec("SELECT * FROM " + table)
+	must(s.t, err)
+	return tx
+}
+
+// settle waits until the server has ended a restore's session.
+func (s *site) settle() { same(s.t, "the lock", "1", s.sql("SELECT GET_LOCK('drover_restore', 100)")) }
+
+func TestDeadMachine(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.encrypt()
+	s.lines, s.dbLines = s.lines+"takeover 1s", "binlog_every 100ms"
+	stop := s.agent()
+	s.waitForStatus("the agent has checked a backup", func(st backup.PartState) bool {
+		return st.Last != nil && st.Running == "" && !s.list()[0].Check.Hashed.IsZero()
+	})
+	s.sh("echo two > srv/www/index.php")
+	same(t, "an incremental backup without the key", "", s.run("incremental").WhyFull)
+	s.order("only in the open log")
+	want, now := s.dump(), time.Now()
+	s.waitForStatus("the agent has copied the log", func(st backup.PartState) bool { return st.Until.After(now) })
+	says(t, stop(syscall.SIGKILL), "no server has the key")
+	s.keep("then")
+	s.db.Kill()
+	s.sh("rm -r srv state db/data; age-keygen -o other 2>&1")
+
+	s.drover("verify", "--depth=hashes")
+	says(t, s.exits(1, "verify"), "--identity FILE")
+	says(t, s.exits(1, "restore", "--all", "--identity=other"), "does not open")
+	s.drover("verify", "--identity=key")
+	s.drover("restore", "--all", "--to=end", "--identity=key")
+	same(t, "the owner", "mysql", s.sh("stat -c %U db/data/ibdata1"))
+	must(t, s.db.Restart(t.Context()))
+	same(t, "shop", want, s.dump())
+	same(t, "files", "", s.differs("then"))
+
+	s.dbLines = "socket " + s.path("wrong")
+	says(t, s.exits(1, "restore", "--all", "--identity=key"), "correct socket")
+}
