@@ -9,6 +9,8 @@ import (
 	"strconv"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/datapath"
 )
 
 // drift names what of a Config is not true any more, a sentence each. It looks at little, as it is asked twice a second.
@@ -38,8 +40,12 @@ func drift(h host, cfg Config) ([]string, error) {
 	return found, nil
 }
 
-// elsewhere names interfaces other than lo that hold a VIP: this machine answers ARP for it there.
+// elsewhere names interfaces other than lo that hold a VIP: this machine answers ARP for it there. On a server that is a
+// director too, that is right.
 func elsewhere(vips []netip.Addr, ours []string) ([]string, error) {
+	if table, err := datapath.Open(false); err == nil {
+		return nil, table.Close()
+	}
 	links, err := netlink.LinkList()
 	if err != nil {
 		return nil, fmt.Errorf("list interfaces: %w", err)

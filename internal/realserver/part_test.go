@@ -1,6 +1,7 @@
 package realserver
 
 import (
+	"errors"
 	"log/slog"
 	"net/netip"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/datapath"
 )
 
 // TestPartHeals: whatever else on the machine undoes a server's settings, the part puts it right, tells what it was, and
@@ -100,5 +102,12 @@ func TestPartTells(t *testing.T) {
 	}
 	if len(told) != 1 || !strings.Contains(told[0], "ip address delete "+vip4.String()+"/32 dev eth0") {
 		t.Errorf("told %q, want the command that removes it, once", told)
+	}
+	if _, err := datapath.Load(datapath.Options{Interfaces: []string{"eth0"}}); err != nil {
+		t.Fatal(err)
+	}
+	err = errors.Join(p.look(true), datapath.Unload())
+	if problem := p.Status().(PartState).Problem; problem != "" || err != nil {
+		t.Errorf("on a server that is the director too: %q, %v", problem, err)
 	}
 }
