@@ -36,6 +36,7 @@ On a server with data, init only shows what it would change until you add --yes.
 		}),
 	}
 	cmd.Flags().BoolVar(&o.Primary, "primary", false, "make this server the first primary")
+	cmd.Flags().BoolVar(&o.Clone, "clone", false, "dump this server's data to a file, then copy the primary's")
 	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "go ahead on a server that has data")
 	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only show what would change")
 	return cmd
@@ -52,7 +53,7 @@ func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
 	if !plan.Done {
 		g.say(plain, "init would create Drover's accounts and make %s %s.", plan.Server, role)
 		if plan.Clone {
-			g.say(plain, "It would copy all data and accounts from %s.", plan.Primary)
+			g.say(plain, "It would replace all data and accounts with those of %s.", plan.Primary)
 		}
 		if len(plan.Changes) > 0 {
 			g.say(plain, "It would write %s and restart MariaDB:", c.SettingsFile)
@@ -66,6 +67,9 @@ func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
 	}
 	if len(plan.Changes) > 0 {
 		g.say(plain, "Wrote %s and restarted MariaDB.", c.SettingsFile)
+	}
+	if plan.Rescued != "" {
+		g.say(yellow, "Saved the old data of %s in %s", plan.Server, plan.Rescued)
 	}
 	g.say(green, "%s is %s.", plan.Server, role)
 	if plan.Primary == plan.Server {

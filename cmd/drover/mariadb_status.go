@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -64,6 +65,11 @@ func (g *mariadbPage) status(s *mariadb.Status) {
 	for _, p := range s.Problems {
 		g.say(plain, "")
 		g.say(red, "%s", p.Text)
-		g.say(plain, "  %s", p.Cure)
+		if words, command, ok := strings.Cut(p.Cure, ": drover "); ok && len(p.Cure) > 78 { // keep the command in one piece
+			g.say(plain, "  %s:", words)
+			g.say(plain, "  drover %s", command)
+		} else {
+			g.say(plain, "  %s", p.Cure)
+		}
 	}
 }

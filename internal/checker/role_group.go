@@ -177,7 +177,7 @@ func (m *roleMember) asReplica(primary *roleMember, peers []*roleMember) error {
 		lag = max(lag, m.behind)
 	}
 	if lag > m.MaxLag || !m.fresh && lag > m.MaxLag/2 {
-		return wrongRole("it is " + short(lag) + " behind")
+		return wrongRole("it is too far behind the primary")
 	}
 	return nil
 }

@@ -39,5 +39,6 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 // worthTelling tells whether a report is for others: a change, the first answer, a note that is new, or with log_all_failures
 // each failure of a check that is up.
 func worthTelling(was State, r *Report, t *Timing) bool {
-	return r.Changed || !was.HasRun || r.State.Note != was.Note || !r.State.Last.OK && t.LogAll && was.Up
+	otherRole := (r.State.Last.Final || was.Last.Final) && r.State.Last.Reason != was.Last.Reason
+	return r.Changed || otherRole || !was.HasRun || r.State.Note != was.Note || !r.State.Last.OK && t.LogAll && was.Up
 }

@@ -16,9 +16,9 @@ import (
 // cloningMark is an empty database that exists while a server's data does not match its position.
 const cloningMark = "drover_cloning"
 
-// dumpAll makes mariadb-dump write a consistent copy without blocking writers.
-var dumpAll = []string{
-	"--all-databases", "--single-transaction", "--routines", "--events", "--hex-blob", "--max-allowed-packet=1G",
+// dumpOptions keep mariadb-dump from blocking writers.
+var dumpOptions = []string{
+	"--single-transaction", "--hex-blob", "--max-allowed-packet=1G",
 	"--default-character-set=utf8mb4", "--ignore-table=mysql.gtid_slave_pos",
 }
 
@@ -47,17 +47,24 @@ func (c *Cluster) clone(ctx context.Context, p *server) error {
 			return err
 		}
 	}
-	if err := c.copyData(ctx, p); err != nil {
+	var position gtids
+	err = c.aside(ctx, p, func(from *server) (err error) {
+		if err := from.beginSnapshot(ctx); err != nil {
+			return err
+		}
+		if position, err = from.snapshotPosition(ctx); err != nil {
+			return err
+		}
+		return c.load(ctx, func(ctx context.Context, w io.Writer) error { return c.dump(ctx, from, w) })
+	})
+	if err != nil {
 		return err
 	}
 	// The primary runs the events, and their rows replicate.
 	if err := s.do(ctx, "load the accounts", "UPDATE mysql.event SET status='SLAVESIDE_DISABLED' WHERE status='ENABLED'; FLUSH LOCAL PRIVILEGES"); err != nil {
 		return err
 	}
-	if err := s.look(ctx); err != nil {
-		return err
-	}
-	return s.setHistory(ctx, p.history, s.slavePos)
+	return s.setHistory(ctx, p.history, position)
 }
 
 func (s *server) forgetHistory(ctx context.Context) error {
@@ -80,24 +87,55 @@ func (s *server) setHistory(ctx context.Context, history, position gtids) error 
 		history.upTo(position).String(), position.String())
 }
 
-// copyData pipes a dump of p into the local server. The dump sets gtid_slave_pos.
-func (c *Cluster) copyData(ctx context.Context, p *server) error {
+// dump writes all of p as SQL: accounts, definitions, the rows of its session's snapshot, and last the triggers.
+func (c *Cluster) dump(ctx context.Context, p *server, w io.Writer) error {
 	c.meter.Begin("copying "+p.Name, 0, progress.Bytes)
 	login, err := memoryFile(fmt.Sprintf("[client]\nhost=%s\nport=%d\nuser=%s\npassword=%s\n", p.Address, c.config.AdminPort, adminAccount, c.secret.password(adminAccount)))
 	if err != nil {
 		return err
 	}
 	defer login.Close()
+	connection := []string{"--defaults-file=/proc/self/fd/3"}
+	if p.Member == c.self.Member {
+		connection = c.asRoot()
+	}
+	part := func(options ...string) error {
+		cmd := exec.CommandContext(ctx, "mariadb-dump", slices.Concat(connection, dumpOptions, options)...)
+		cmd.ExtraFiles, cmd.Stdout = []*os.File{login}, w
+		return run(cmd)
+	}
+	if err := part("--databases", "mysql", "--events"); err != nil { // its tables hold the routines and events too
+		return err
+	}
+	if err := part("--all-databases", "--ignore-database=mysql", "--no-data", "--skip-triggers"); err != nil {
+		return err
+	}
+	if err := p.writeRows(ctx, w); err != nil {
+		return err
+	}
+	return part("--all-databases", "--ignore-database=mysql", "--no-data", "--no-create-info", "--no-create-db")
+}
+
+// load runs the SQL that dump writes on the local server, outside the binary log.
+func (c *Cluster) load(ctx context.Context, dump func(context.Context, io.Writer) error) error {
+	limit, err := c.self.one(ctx, "SELECT @@global.max_allowed_packet bytes")
+	if err != nil {
+		return err
+	}
+	// A row is longer as SQL than it was when the primary accepted it.
+	if err := c.self.do(ctx, "allow long rows", "SET GLOBAL max_allowed_packet=?", 1<<30); err != nil {
+		return err
+	}
+	defer c.self.exec(context.WithoutCancel(ctx), "SET GLOBAL max_allowed_packet=?", limit.number("bytes")) //nolint:errcheck // a restart sets it back too
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
-	dump := exec.CommandContext(ctx, "mariadb-dump", slices.Concat([]string{"--defaults-file=/proc/self/fd/3", "--master-data=1", "--gtid"}, dumpAll)...)
-	load := exec.CommandContext(ctx, "mariadb", append(c.asRoot(), "--binary-mode", "--comments", "--max-allowed-packet=1G", "--init-command=SET sql_log_bin=0")...)
+	load := exec.CommandContext(ctx, "mariadb", append(c.asRoot(), "--default-character-set=utf8mb4", "--binary-mode", "--comments", "--max-allowed-packet=1G", "--init-command=SET sql_log_bin=0")...)
 	r, w := io.Pipe()
-	dump.ExtraFiles, dump.Stdout, load.Stdin = []*os.File{login}, io.MultiWriter(w, c.meter), r
+	load.Stdin = r
 	dumped := make(chan struct{})
 	go func() {
 		defer close(dumped)
-		if err := run(dump); err != nil {
+		if err := dump(ctx, io.MultiWriter(w, c.meter)); err != nil {
 			fail(err)
 		}
 		w.Close()

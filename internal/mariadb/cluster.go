@@ -71,7 +71,7 @@ func (c *Cluster) connect(ctx context.Context, s *server) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	network, address, user, password := "unix", c.config.Socket, "root", ""
-	if s != c.self {
+	if s.Member != c.self.Member {
 		network, address = "tcp", netip.AddrPortFrom(s.Address, uint16(c.config.AdminPort)).String()
 		user, password = adminAccount, c.secret.password(adminAccount)
 	}
@@ -85,6 +85,17 @@ func (c *Cluster) connect(ctx context.Context, s *server) error {
 		return err
 	}
 	return checkVersion(r["version"])
+}
+
+// aside runs a job in a second session with s. A commit that hangs there does not keep the lock for ever.
+func (c *Cluster) aside(ctx context.Context, s *server, job func(*server) error) error {
+	second := &server{Member: s.Member}
+	if err := c.connect(ctx, second); err != nil {
+		second.drop(err)
+		return fmt.Errorf("%s: %s", s.Name, brief(err))
+	}
+	defer second.close()
+	return job(second)
 }
 
 // visit looks at a server, through a new session if the old one has failed.

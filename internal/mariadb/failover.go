@@ -24,14 +24,12 @@ func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 	if p := c.servers.writer(); p != nil {
 		probe, cancel := context.WithTimeout(ctx, commitLimit)
 		defer cancel()
-		if p.replicate(probe, "commit", advanceHeartbeat, 1) == nil {
+		if c.aside(probe, p, func(p *server) error { return p.replicate(probe, "commit", advanceHeartbeat, 1) }) == nil {
 			return Move{From: p.Name, To: p.Name}, nil
 		}
 		p.drop(errors.New("it can't commit"))
 	}
-	move, err := c.replace(ctx, e)
-	move.Seconds = time.Since(begin).Seconds()
-	return move, err
+	return c.replace(ctx, e, begin)
 }
 
 // surveyWitnesses is a survey that does not wait long for a dead primary. Safety does not depend on its answer.
@@ -48,7 +46,7 @@ func (c *Cluster) surveyWitnesses(ctx context.Context) {
 }
 
 // replace fences the old primary and promotes the winner. If there is none, the replicas listen to the old primary again.
-func (c *Cluster) replace(ctx context.Context, e Election) (Move, error) {
+func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Move, error) {
 	if _, _, err := c.elect(ctx, e); err != nil {
 		return Move{}, err
 	}
@@ -62,7 +60,7 @@ func (c *Cluster) replace(ctx context.Context, e Election) (Move, error) {
 		return Move{}, err
 	}
 	move, err := c.promote(ctx, next)
-	move.Risks = risks
+	move.Risks, move.Seconds = risks, time.Since(begin).Seconds()
 	return move, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 
 	"github.com/drover-lvs/drover/internal/progress"
@@ -14,6 +15,7 @@ import (
 type InitOptions struct {
 	Primary bool // this is the first server
 	Yes     bool // change a server that has data
+	Clone   bool // save its data in a file, and replace it with that of the primary
 	DryRun  bool
 }
 
@@ -36,7 +38,7 @@ func Init(ctx context.Context, config Config, o InitOptions, meter *progress.Met
 		return Plan{}, err
 	}
 	c.servers.without(c.self).atOnce(func(s *server) { c.visit(ctx, s) })
-	plan, err := c.plan(ctx, o.Primary)
+	plan, err := c.plan(ctx, o)
 	if err != nil || o.DryRun || plan.needsConsent && !o.Yes {
 		return plan, err
 	}
@@ -46,7 +48,9 @@ func Init(ctx context.Context, config Config, o InitOptions, meter *progress.Met
 	if plan.Primary == plan.Server {
 		err = c.lead(ctx)
 	} else {
-		_, err = c.join(ctx, plan.Clone)
+		var j Joined
+		j, err = c.join(ctx, plan.Clone)
+		plan.Rescued = j.Rescued
 	}
 	plan.Done = err == nil
 	return plan, err
@@ -66,6 +70,11 @@ func (c *Cluster) configure(ctx context.Context, plan *Plan) error {
 	if err := writeText(c.config.SettingsFile, 0o644, optionFile(plan.settings)); err != nil {
 		return err
 	}
+	if c.config.socketActivated(ctx) {
+		if err := run(exec.CommandContext(ctx, c.config.Restart[0], "disable", "--now", socketUnit)); err != nil {
+			return err
+		}
+	}
 	if len(plan.Changes) > 0 {
 		if err := c.restart(ctx); err != nil {
 			return err
@@ -77,6 +86,9 @@ func (c *Cluster) configure(ctx context.Context, plan *Plan) error {
 		if left := changes(now, plan.settings); len(left) > 0 {
 			return fmt.Errorf("%s is %q, expected %q: remove the option that overrides %s", left[0].Name, left[0].From, left[0].To, c.config.SettingsFile)
 		}
+	}
+	if err := c.checkPort(ctx); err != nil {
+		return fmt.Errorf("%w: check skip_networking and the firewall", err)
 	}
 	return c.createAccounts(ctx)
 }

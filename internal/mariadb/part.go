@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/vishvananda/netlink"
+
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
@@ -53,11 +55,7 @@ func (p *part) Run(ctx context.Context) error {
 	defer vips.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	vips.Go(func() {
-		for ok := true; ok; ok = sleep(ctx, watchEvery) == nil {
-			p.vipErr.Store(new(holdVIPs(p.host.State, p.config.Load())))
-		}
-	})
+	vips.Go(func() { p.keepVIPs(ctx) })
 	for ok := true; ok; ok = sleep(ctx, watchEvery) == nil {
 		config := p.config.Load()
 		switch c, err := Open(*config, nil); {
@@ -70,6 +68,23 @@ func (p *part) Run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// keepVIPs repairs the VIPs now and then, and at once when VRRP moves one to or from this machine.
+func (p *part) keepVIPs(ctx context.Context) {
+	changes := make(chan netlink.AddrUpdate, 64)
+	_ = netlink.AddrSubscribe(changes, ctx.Done()) // without it, the timer notices
+	for ctx.Err() == nil {
+		p.vipErr.Store(new(holdVIPs(p.host.State, p.config.Load())))
+		select {
+		case <-ctx.Done():
+		case <-time.After(watchEvery):
+		case _, open := <-changes:
+			if !open {
+				changes = nil
+			}
+		}
+	}
 }
 
 // watch returns when the configuration or the secret changes.

@@ -11,7 +11,8 @@ type Plan struct {
 	Server   string   `json:"server"`
 	Primary  string   `json:"primary"`
 	Changes  []Change `json:"changes,omitempty"` // they need a restart
-	Clone    bool     `json:"clone"`             // the server is empty, and gets a copy of the primary
+	Clone    bool     `json:"clone"`             // the server gets a copy of the primary
+	Rescued  string   `json:"rescued,omitempty"` // the file with the data that it had before
 	Warnings []string `json:"warnings,omitempty"`
 	Done     bool     `json:"done"` // false: nothing was changed
 
@@ -19,7 +20,7 @@ type Plan struct {
 	needsConsent bool
 }
 
-func (c *Cluster) plan(ctx context.Context, first bool) (Plan, error) {
+func (c *Cluster) plan(ctx context.Context, o InitOptions) (Plan, error) {
 	s := c.self
 	now, err := s.variables(ctx, "SHOW GLOBAL VARIABLES")
 	if err != nil {
@@ -34,11 +35,11 @@ func (c *Cluster) plan(ctx context.Context, first bool) (Plan, error) {
 	}
 	empty := len(databases) == 0 || s.cloning
 	p, skipNames := Plan{Server: s.Name, Primary: s.Name}, empty
-	if first || c.servers.primary() == s {
+	if o.Primary || c.servers.primary() == s {
 		err = c.checkFirst()
 	} else {
-		p.Primary, p.Clone = c.servers.latest().name, empty
-		skipNames, err = c.checkReplica(ctx, empty)
+		p.Primary, p.Clone = c.servers.latest().name, empty || o.Clone
+		skipNames, err = c.checkReplica(ctx, p.Clone)
 	}
 	if err != nil {
 		return Plan{}, err
@@ -50,7 +51,10 @@ func (c *Cluster) plan(ctx context.Context, first bool) (Plan, error) {
 		}
 	}
 	p.Changes = changes(now, p.settings)
-	p.needsConsent = !empty && len(p.Changes) > 0
+	if c.config.socketActivated(ctx) || strings.HasPrefix(now["socket"], "Systemd") {
+		p.Changes = append(p.Changes, Change{socketUnit, "enabled", "disabled"})
+	}
+	p.needsConsent = !empty && (len(p.Changes) > 0 || p.Clone)
 	p.Warnings, err = s.warnings(ctx)
 	return p, err
 }
@@ -88,17 +92,17 @@ func (c *Cluster) checkFirst() error {
 }
 
 // checkReplica makes sure that the local server loses nothing as a replica. It returns the primary's skip_name_resolve.
-func (c *Cluster) checkReplica(ctx context.Context, empty bool) (skipNames bool, err error) {
+func (c *Cluster) checkReplica(ctx context.Context, clone bool) (skipNames bool, err error) {
 	s := c.self
 	p, err := c.needWriter(ctx)
 	if err != nil {
 		return false, err
 	}
-	if !empty && !s.usable() {
-		return false, fmt.Errorf("%s has databases, and is not an up-to-date replica of %s: let it catch up, or dump and drop them", s.Name, p.Name)
+	if !clone && !s.usable() {
+		return false, fmt.Errorf("%s has databases, and is not an up-to-date replica of %s: let it catch up, or replace them with --clone", s.Name, p.Name)
 	}
-	if own := s.own(s.shared(p)); !empty && len(own) > 0 {
-		return false, fmt.Errorf("%s has transactions that %s lacks (%s): drover mariadb rejoin saves them and clones %[2]s", s.Name, p.Name, own)
+	if own := s.own(s.shared(p)); !clone && len(own) > 0 {
+		return false, fmt.Errorf("%s has transactions that %s lacks (%s): --clone saves its data and copies that of %[2]s", s.Name, p.Name, own)
 	}
 	r, err := p.one(ctx, "SELECT @@skip_name_resolve skip")
 	return r["skip"] == "1", err

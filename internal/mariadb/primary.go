@@ -30,11 +30,11 @@ func (s *server) dropClients(ctx context.Context) {
 }
 
 // protect makes commits wait for a replica again. The record changes last, so a replica that has it has all unprotected commits.
-func (s *server) protect(ctx context.Context) error {
+func (c *Cluster) protect(ctx context.Context, s *server) error {
 	if err := s.do(ctx, "turn semi-sync on", "SET GLOBAL rpl_semi_sync_master_enabled=1"); err != nil {
 		return err
 	}
-	return s.markAlone(ctx, notAlone)
+	return c.aside(ctx, s, func(s *server) error { return s.markAlone(ctx, notAlone) })
 }
 
 // witnesses returns the replicas that acknowledge the commits of primary.
@@ -110,7 +110,7 @@ func (c *Cluster) EndAlone(ctx context.Context) (string, error) {
 	}
 	for _, s := range c.servers.usable() {
 		if s.follows(p) && s.source.running() && s.enlist(ctx, p.applied, connectLimit) == nil {
-			return p.Name, p.protect(ctx)
+			return p.Name, c.protect(ctx, p)
 		}
 	}
 	return "", fmt.Errorf("%s has no replica that is up to date, so writes would wait: see drover mariadb status", p.Name)

@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/netip"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"syscall"
@@ -31,6 +34,24 @@ func run(cmd *exec.Cmd) error {
 		return fmt.Errorf("%s: %w: %.300q", cmd.Args[0], err, text[strings.LastIndexByte(text, '\n')+1:])
 	}
 	return nil
+}
+
+// socketUnit makes systemd listen for MariaDB, which then ignores extra_port.
+const socketUnit = "mariadb.socket"
+
+func (c *Config) socketActivated(ctx context.Context) bool {
+	is := func(what string) bool { return run(exec.CommandContext(ctx, c.Restart[0], what, socketUnit)) == nil }
+	return filepath.Base(c.Restart[0]) == "systemctl" && (is("is-enabled") || is("is-active"))
+}
+
+// checkPort makes sure that the other servers will find the local one.
+func (c *Cluster) checkPort(ctx context.Context) error {
+	address := netip.AddrPortFrom(c.self.Address, uint16(c.config.AdminPort)).String()
+	conn, err := (&net.Dialer{Timeout: answerTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return fmt.Errorf("MariaDB does not listen on %s (%s)", address, brief(err))
+	}
+	return conn.Close()
 }
 
 // restart restarts the local server, and locks it again.

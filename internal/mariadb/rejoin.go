@@ -26,6 +26,9 @@ func (c *Cluster) Rejoin(ctx context.Context, clone bool) (Joined, error) {
 	if _, err := c.needWriter(ctx); err != nil {
 		return Joined{}, err
 	}
+	if err := c.checkPort(ctx); err != nil {
+		return Joined{}, fmt.Errorf("%w: run drover mariadb init", err)
+	}
 	s := c.self
 	if !s.usable() && !s.cloning && !clone {
 		return Joined{}, fmt.Errorf("%s is not set up: run drover mariadb init", s.Name)
@@ -41,6 +44,9 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 			if isDenied(other.err) {
 				return nil, fmt.Errorf("%s refuses the login: %s", other.Name, c.loginCure(other))
 			}
+		}
+		if silent := c.servers.silent(); len(silent) > 0 {
+			return nil, fmt.Errorf("found no primary that takes writes; %s can't be reached on port %d (%s)", silent, c.config.AdminPort, brief(silent[0].err))
 		}
 		return nil, errNoWriter
 	}
@@ -93,12 +99,12 @@ func (c *Cluster) stepDown(ctx context.Context) error {
 	if !s.writable && !s.semiSync {
 		return nil
 	}
-	status, err := s.variables(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_wait_sessions'")
-	if err != nil {
+	if err := s.look(ctx); err != nil {
 		return err
 	}
-	if status.number("Rpl_semi_sync_master_wait_sessions") == 0 {
-		if err = s.shut(ctx); err == nil {
+	if !s.waiting {
+		err := s.shut(ctx)
+		if err == nil {
 			s.dropClients(ctx)
 			return s.look(ctx)
 		}
@@ -135,7 +141,7 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 			return err
 		}
 		if p.writable && p.claims() && p.record.alone == alone {
-			if err := p.protect(ctx); err != nil {
+			if err := c.protect(ctx, p); err != nil {
 				return err
 			}
 		}

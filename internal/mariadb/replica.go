@@ -63,6 +63,10 @@ func (s *server) enlist(ctx context.Context, position gtids, limit time.Duration
 	if err := s.receive(ctx, position, limit); err != nil || s.witness && s.acking {
 		return err
 	}
+	if s.acking {
+		s.witness = true
+		return s.setWitness(ctx, true)
+	}
 	if !s.source.applying { // restarting the other thread would discard the relay log
 		return s.applyError()
 	}

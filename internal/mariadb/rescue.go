@@ -36,24 +36,31 @@ func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) 
 	if len(t.files) > 0 && t.transactions == 0 {
 		return s.rewind(ctx, t, p.history)
 	}
-	cmd := exec.CommandContext(ctx, "mariadb-dump", slices.Concat(c.asRoot(), dumpAll)...)
-	if len(t.files) > 0 {
-		cmd = exec.CommandContext(ctx, "mariadb-binlog", slices.Concat(c.asRoot(), []string{
-			"--read-from-remote-server", "--to-last-log", "--verbose", "--skip-gtid-strict-mode", fmt.Sprint("--start-position=", t.offset), t.files[0],
-		})...)
-	}
 	path := filepath.Join(c.config.RescueFolder, s.Name+time.Now().UTC().Format("-20060102-150405.000")+".sql")
 	if err = os.MkdirAll(c.config.RescueFolder, 0o700); err == nil {
-		err = writeFile(path, 0o600, func(w io.Writer) error {
-			cmd.Stdout = w
-			return run(cmd)
-		})
+		err = writeFile(path, 0o600, func(w io.Writer) error { return c.save(ctx, t, w) })
 	}
 	if err != nil {
 		return fmt.Errorf("save the rows of %s: %w; its data is unchanged", s.Name, err)
 	}
 	j.Cloned, j.Rescued, j.Transactions = true, path, t.transactions
 	return nil
+}
+
+// save writes a tail as SQL, or all data if there is none.
+func (c *Cluster) save(ctx context.Context, t tail, w io.Writer) error {
+	if len(t.files) == 0 {
+		return c.aside(ctx, c.self, func(s *server) error {
+			if err := s.beginSnapshot(ctx); err != nil {
+				return err
+			}
+			return c.dump(ctx, s, io.MultiWriter(w, c.meter))
+		})
+	}
+	cmd := exec.CommandContext(ctx, "mariadb-binlog", append(c.asRoot(),
+		"--read-from-remote-server", "--to-last-log", "--verbose", "--skip-gtid-strict-mode", fmt.Sprint("--start-position=", t.offset), t.files[0])...)
+	cmd.Stdout = w
+	return run(cmd)
 }
 
 var gtidPattern = regexp.MustCompile(`\d+-\d+-\d+`)
@@ -111,11 +118,7 @@ func (s *server) readTail(ctx context.Context, files []string, shared gtids) (t 
 
 // rewind forgets a tail of heartbeats. The primary's next heartbeat overwrites the row.
 func (s *server) rewind(ctx context.Context, t tail, history gtids) error {
-	r, err := s.one(ctx, "SELECT BINLOG_GTID_POS(?, ?) position", t.files[0], t.offset)
-	if err != nil {
-		return err
-	}
-	position, err := parseGTIDs(r["position"])
+	position, err := s.positionAt(ctx, t.files[0], t.offset)
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,7 @@ type facts struct {
 	id       uint32
 	writable bool
 	semiSync bool // its commits wait for a replica
+	waiting  bool // one does so right now
 	ackers   int  // replicas that are connected to acknowledge them
 	// witness is rpl_semi_sync_slave_enabled. Drover sets it only on a replica that has caught up, and a restart clears it.
 	// So a witness still has every commit that it ever acknowledged.
@@ -97,6 +98,7 @@ func readFacts(ctx context.Context, s *session) (f facts, err error) {
 	f.id, f.writable, f.witness, f.cloning = uint32(v.number("id")), v["writable"] == "1", v["witness"] == "1", v["cloning"] == "1"
 	f.semiSync = v["semi"] == "1" && status["Rpl_semi_sync_master_status"] == "ON"
 	f.ackers, f.acking = int(status.number("Rpl_semi_sync_master_clients")), status["Rpl_semi_sync_slave_status"] == "ON"
+	f.waiting = status.number("Rpl_semi_sync_master_wait_sessions") > 0
 	binlog, err1 := parseGTIDs(v["binlog"])
 	slave, err2 := parseGTIDs(v["slave"])
 	state, err3 := parseGTIDs(v["state"])

@@ -101,7 +101,7 @@ func (s *session) exec(ctx context.Context, statements string, args ...any) erro
 	return err
 }
 
-// A row has values by column name. NULL is the empty string.
+// A row has values by column name. NULL has no entry.
 type row map[string]string
 
 func (r row) number(column string) uint64 {
@@ -132,7 +132,9 @@ func (s *session) each(ctx context.Context, visit func(row), query string, args 
 		}
 		r := make(row, len(names))
 		for i, name := range names {
-			r[name] = values[i].(*sql.NullString).String
+			if v := values[i].(*sql.NullString); v.Valid {
+				r[name] = v.String
+			}
 		}
 		visit(r)
 	}

@@ -27,7 +27,7 @@ func (c *Cluster) Switchover(ctx context.Context, to string, patience time.Durat
 		return Move{}, fmt.Errorf("the primary %s does not answer: if it is dead, run drover mariadb failover", name)
 	}
 	if old == nil || !old.writable && (old.Name == to || c.servers.superseded(old) != nil) {
-		return c.replace(ctx, Operator{To: to})
+		return c.replace(ctx, Operator{To: to}, time.Now())
 	}
 	if old.Name == to {
 		return Move{From: to, To: to}, nil

@@ -14,6 +14,8 @@ type chore struct {
 	do             func(context.Context) error
 }
 
+var errNotNeeded = errors.New("the chore was not needed")
+
 // tend does the chore that is due, if no command is at work. It returns the zero chore if it did nothing.
 func (c *Cluster) tend(ctx context.Context) (chore, error) {
 	due := c.chore()
@@ -38,7 +40,7 @@ func (c *Cluster) tend(ctx context.Context) (chore, error) {
 	if err == nil {
 		err = due.do(ctx)
 	}
-	if errors.Is(err, errBusy) || errors.Is(err, errTooSlow) {
+	if errors.Is(err, errBusy) || errors.Is(err, errTooSlow) || errors.Is(err, errNotNeeded) {
 		return chore{}, nil
 	}
 	return due, err
@@ -58,6 +60,13 @@ func (c *Cluster) chore() chore {
 		return chore{state: "JOINED", message: "has caught up, and acknowledges the commits of " + p.Name, do: func(ctx context.Context) error {
 			return c.enlistSelf(ctx, p, time.Second)
 		}}
+	case s.holdsUp(p):
+		return chore{state: "FREED", message: "has freed commits whose acknowledgement was lost", do: func(ctx context.Context) error {
+			if stuck, err := s.unstick(ctx, p); stuck {
+				return err
+			}
+			return errNotNeeded
+		}}
 	case s.source.applying && !s.follows(p) && len(s.own(s.shared(p))) == 0: // it was away during a switchover
 		return chore{state: "MOVED", message: "now replicates from " + p.Name, do: func(ctx context.Context) error {
 			if _, err := c.needWriter(ctx); err != nil {
@@ -71,7 +80,7 @@ func (c *Cluster) chore() chore {
 
 func (c *Cluster) primaryChore() chore {
 	s := c.self
-	connected := c.servers.where(func(r *server) bool { return r.follows(s) && r.source.io != "No" || r.follows(s) && r.source.applying })
+	connected := c.servers.where(func(r *server) bool { return r.follows(s) && r.source.applying })
 	switch mode := s.record.alone; {
 	case !s.writable && c.servers.mayReopen(s) == nil:
 		return chore{state: "OPENED", message: "is still the primary, and takes writes again", needsAll: true, do: c.reopen}
@@ -79,7 +88,7 @@ func (c *Cluster) primaryChore() chore {
 	case mode == alonePlanned && len(connected) == 0:
 		return chore{state: "ALONE", message: "commits alone until a replica is back", do: func(ctx context.Context) error { return s.markAlone(ctx, alone) }}
 	case mode == alone && s.ackers > 0 && len(c.servers.witnesses(s)) > 0, mode == notAlone && !s.semiSync:
-		return chore{state: "PROTECTED", message: "waits for a replica at each commit again", do: s.protect}
+		return chore{state: "PROTECTED", message: "waits for a replica at each commit again", do: func(ctx context.Context) error { return c.protect(ctx, s) }}
 	}
 	return chore{}
 }
@@ -92,5 +101,9 @@ func (c *Cluster) enlistSelf(ctx context.Context, p *server, limit time.Duration
 	if !p.semiSync && p.record.alone == notAlone {
 		return fmt.Errorf("%s has semi-sync off: start its agent, or run drover mariadb alone --end", p.Name)
 	}
-	return c.self.enlist(ctx, p.applied, limit)
+	if err := c.self.enlist(ctx, p.applied, limit); err != nil {
+		return err
+	}
+	_, err := c.self.unstick(ctx, p)
+	return err
 }

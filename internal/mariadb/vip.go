@@ -27,6 +27,11 @@ import (
 //	ip route add throw VIP table local                   # hides the route that comes with the address
 //	ip address add VIP/32 dev lo scope host
 //	sysctl net.ipv4.conf.eth0.accept_local=1
+//
+// While this machine is also the active director, its data path balances local clients. They must not use the VIP as their
+// source, so this replaces the throw route:
+//
+//	ip route prepend local VIP dev lo table local src ADDRESS
 const (
 	vipTable = 3306
 	loopback = 1 // the index of lo
@@ -42,40 +47,54 @@ func holdVIPs(state string, c *Config) error {
 		return fmt.Errorf("list addresses: %w", err)
 	}
 	var errs []error
-	wanted := slices.DeleteFunc(slices.Clone(c.VIPs), func(vip netip.Addr) bool {
-		taken := slices.ContainsFunc(addresses, func(a netlink.Addr) bool { return a.LinkIndex != loopback && a.IP.Equal(vip.AsSlice()) })
-		if taken {
-			errs = append(errs, fmt.Errorf("%s is on a network interface of this machine", vip))
-		}
-		return taken
-	})
 	held, err := netlink.RouteListFiltered(netlink.FAMILY_ALL, &netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL}, netlink.RT_FILTER_TABLE|netlink.RT_FILTER_TYPE)
 	if err != nil {
 		return fmt.Errorf("list routes: %w", err)
 	}
 	for _, route := range held {
-		if vip, _ := netip.AddrFromSlice(route.Dst.IP); !slices.Contains(wanted, vip.Unmap()) {
+		if vip, _ := netip.AddrFromSlice(route.Dst.IP); !slices.Contains(c.VIPs, vip.Unmap()) {
 			errs = append(errs, removeVIP(vip.Unmap()))
 		}
 	}
-	for _, vip := range wanted {
-		errs = append(errs, addVIP(vip))
-	}
 	var device string
+	var own net.IP
 	for _, a := range addresses {
-		if slices.ContainsFunc(wanted, netip.Addr.Is4) && slices.ContainsFunc(c.Members, func(m Member) bool { return a.IP.Equal(m.Address.AsSlice()) }) {
+		if slices.ContainsFunc(c.VIPs, netip.Addr.Is4) && slices.ContainsFunc(c.Members, func(m Member) bool { return a.IP.Equal(m.Address.AsSlice()) }) {
 			if link, err := netlink.LinkByIndex(a.LinkIndex); err == nil {
-				device = link.Attrs().Name
+				device, own = link.Attrs().Name, a.IP.To4()
 			}
 		}
 	}
+	for _, vip := range c.VIPs {
+		front := &netlink.Route{Type: unix.RTN_THROW}
+		if slices.ContainsFunc(addresses, func(a netlink.Addr) bool { return a.LinkIndex != loopback && a.IP.Equal(vip.AsSlice()) }) {
+			front = &netlink.Route{Type: unix.RTN_LOCAL, LinkIndex: loopback, Scope: netlink.SCOPE_HOST, Src: own}
+		}
+		errs = append(errs, addVIP(vip, front))
+	}
 	return errors.Join(append(errs, acceptLocal(state, device))...)
+}
+
+// setFront puts a route before the kernel's in the table local, and removes our earlier one. With nil it only removes.
+func setFront(host *net.IPNet, front *netlink.Route) error {
+	routes, err := netlink.RouteListFiltered(netlink.FAMILY_V4, &netlink.Route{Table: unix.RT_TABLE_LOCAL, Dst: host}, netlink.RT_FILTER_TABLE|netlink.RT_FILTER_DST)
+	for _, r := range routes {
+		ours := r.Type == unix.RTN_THROW || r.LinkIndex == loopback && !r.Src.Equal(host.IP)
+		if ours && (front == nil || r.Type != front.Type) {
+			err = errors.Join(err, netlink.RouteDel(&r))
+		}
+	}
+	if err != nil || front == nil {
+		return err
+	}
+	front.Table, front.Dst, front.Protocol = unix.RT_TABLE_LOCAL, host, unix.RTPROT_KERNEL
+	return netlink.RouteAddEcmp(front) // without NLM_F_EXCL or NLM_F_APPEND, it goes first
 }
 
 // A vipStep is one line of the recipe above.
 type vipStep struct{ add, remove func() error }
 
-func vipSteps(vip netip.Addr) []vipStep {
+func vipSteps(vip netip.Addr, front *netlink.Route) []vipStep {
 	host := &net.IPNet{IP: vip.AsSlice(), Mask: net.CIDRMask(vip.BitLen(), vip.BitLen())}
 	rule := func(priority, table, protocol int, from string) vipStep {
 		r := netlink.NewRule()
@@ -83,13 +102,9 @@ func vipSteps(vip netip.Addr) []vipStep {
 		r.Protocol = unix.RTPROT_KERNEL // systemd-networkd deletes the rules and routes of anybody else
 		return vipStep{func() error { return netlink.RuleAdd(r) }, func() error { return netlink.RuleDel(r) }}
 	}
-	route := func(r *netlink.Route) vipStep {
-		r.Dst, r.Protocol = host, unix.RTPROT_KERNEL
-		// Without NLM_F_EXCL or NLM_F_APPEND, the route goes before others to the same address.
-		return vipStep{func() error { return netlink.RouteAddEcmp(r) }, func() error { return netlink.RouteDel(r) }}
-	}
+	local := &netlink.Route{Table: vipTable, Dst: host, Type: unix.RTN_LOCAL, LinkIndex: loopback, Scope: netlink.SCOPE_HOST, Protocol: unix.RTPROT_KERNEL}
 	steps := []vipStep{
-		route(&netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL, LinkIndex: loopback, Scope: netlink.SCOPE_HOST}),
+		{func() error { return netlink.RouteAdd(local) }, func() error { return netlink.RouteDel(local) }},
 		rule(vipTable-1, unix.RT_TABLE_MAIN, 0, "lo"),
 		rule(vipTable, vipTable, unix.IPPROTO_TCP, ""),
 	}
@@ -99,12 +114,12 @@ func vipSteps(vip netip.Addr) []vipStep {
 	lo, address := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: loopback, Name: "lo"}}, &netlink.Addr{IPNet: host, Scope: unix.RT_SCOPE_HOST}
 	return append(steps,
 		rule(vipTable, vipTable, unix.IPPROTO_ICMP, ""),
-		route(&netlink.Route{Table: unix.RT_TABLE_LOCAL, Type: unix.RTN_THROW}),
+		vipStep{func() error { return setFront(host, front) }, func() error { return setFront(host, nil) }},
 		vipStep{func() error { return netlink.AddrAdd(lo, address) }, func() error { return netlink.AddrDel(lo, address) }})
 }
 
-func addVIP(vip netip.Addr) error {
-	for _, step := range vipSteps(vip) {
+func addVIP(vip netip.Addr, front *netlink.Route) error {
+	for _, step := range vipSteps(vip, front) {
 		if err := step.add(); err != nil && !errors.Is(err, unix.EEXIST) {
 			return fmt.Errorf("add %s: %w", vip, err)
 		}
@@ -113,7 +128,7 @@ func addVIP(vip netip.Addr) error {
 }
 
 func removeVIP(vip netip.Addr) error {
-	for _, step := range slices.Backward(vipSteps(vip)) {
+	for _, step := range slices.Backward(vipSteps(vip, nil)) {
 		if err := step.remove(); err != nil && !errors.Is(err, unix.ENOENT) && !errors.Is(err, unix.ESRCH) && !errors.Is(err, unix.EADDRNOTAVAIL) {
 			return fmt.Errorf("remove %s: %w", vip, err)
 		}

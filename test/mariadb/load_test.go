@@ -110,7 +110,9 @@ func (l *load) flows(orders int64) {
 // verify ends the load, and looks for every acknowledged order on every server.
 func (l *load) verify() {
 	l.t.Helper()
-	l.flows(2)
+	if l.ctx.Err() == nil {
+		l.flows(2)
+	}
 	l.cancel()
 	l.all.Wait()
 	primary := l.healthy()

@@ -34,7 +34,7 @@ datadir=DIR/data
 tmpdir=DIR/
 socket=DIR/socket
 pid-file=DIR/pid
-log-error=DIR/log
+log-error=DIR/log.err
 bind-address=127.0.0.1
 skip-name-resolve
 innodb-buffer-pool-size=16M
@@ -189,11 +189,11 @@ func (n *node) isolate() func() {
 
 // fillDisk restarts the server afterwards, which would otherwise wait a minute before it tries again.
 func (n *node) fillDisk() func() {
-	before := len(n.read("log"))
+	before := len(n.read("log.err"))
 	if err := os.WriteFile(n.path("data/filler"), make([]byte, 128<<20), 0o600); !errors.Is(err, unix.ENOSPC) {
 		n.t.Fatalf("filling the disk: %v", err)
 	}
-	n.await(n.name+" to notice the full disk", func() bool { return strings.Contains(n.read("log")[before:], "No space left") })
+	n.await(n.name+" to notice the full disk", func() bool { return strings.Contains(n.read("log.err")[before:], "No space left") })
 	return func() {
 		n.kill()
 		n.must(os.Remove(n.path("data/filler")))

@@ -141,11 +141,13 @@ func (s *site) explain() {
 	if !s.t.Failed() {
 		return
 	}
-	pools, _ := s.lab.Exec(context.Background(), lab.Director, "drover", "status")
+	pools, _ := s.lab.Exec(context.Background(), lab.Director, "sh", "-c", "drover status; ipvsadm -Lnc | grep -v CLOSE | tail -30")
+	sockets, _ := s.lab.Exec(context.Background(), lab.Client, "ss", "-tni")
+	pools = append(pools, sockets...)
 	status, _ := s.nodes[1].drover("status")
 	s.t.Logf("%s\n%s", pools, status)
 	for _, n := range s.nodes {
-		for _, file := range []string{"log", "agent.log"} {
+		for _, file := range []string{"log.err", "agent.log"} {
 			text, _ := os.ReadFile(n.path(file))
 			s.t.Logf("%s, %s:\n%s", n.name, file, text[max(0, len(text)-1000):])
 		}

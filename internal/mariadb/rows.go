@@ -1,0 +1,152 @@
+package mariadb
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+)
+
+// A clone copies rows by itself, because mariadb-dump rounds FLOAT values to six digits.
+
+// insertSize is the number of bytes after which an INSERT ends.
+const insertSize = 512 << 10
+
+const rowsPreamble = `SET NAMES utf8mb4, time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', autocommit=1, foreign_key_checks=0,
+	check_constraint_checks=0, system_versioning_insert_history=1, max_statement_time=0;
+`
+
+// beginSnapshot makes the session read the data as it is now.
+func (s *session) beginSnapshot(ctx context.Context) error {
+	return s.exec(ctx, `SET time_zone='+00:00', character_set_results=binary, net_write_timeout=3600, wait_timeout=3600, max_statement_time=0;
+		SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT`)
+}
+
+func (s *session) snapshotPosition(ctx context.Context) (gtids, error) {
+	at, err := s.variables(ctx, "SHOW STATUS LIKE 'Binlog_snapshot%'")
+	if err != nil {
+		return nil, err
+	}
+	return s.positionAt(ctx, at["Binlog_snapshot_file"], at.number("Binlog_snapshot_position"))
+}
+
+func (s *session) positionAt(ctx context.Context, file string, offset uint64) (gtids, error) {
+	r, err := s.one(ctx, "SELECT BINLOG_GTID_POS(?, ?) position", file, offset)
+	if err != nil {
+		return nil, err
+	}
+	if _, known := r["position"]; !known {
+		return nil, fmt.Errorf("%s has no GTID position at byte %d", file, offset)
+	}
+	return parseGTIDs(r["position"])
+}
+
+// writeRows writes the rows of all the users' tables as SQL. It skips engines that keep their rows in other tables.
+func (s *session) writeRows(ctx context.Context, w io.Writer) error {
+	var tables []row
+	err := s.each(ctx, func(r row) { tables = append(tables, r) }, `SELECT table_schema db, table_name name, table_type type FROM information_schema.tables
+		WHERE table_type<>'VIEW' AND IFNULL(engine, '') NOT IN ('MRG_MyISAM', 'FEDERATED', 'CONNECT', 'SPIDER', 'OQGRAPH') AND table_schema `+userSchemas)
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(w, rowsPreamble); err != nil {
+		return err
+	}
+	for _, t := range tables {
+		if err := s.writeTable(ctx, w, t); err != nil {
+			return fmt.Errorf("copy the table %q: %w", t["db"]+"."+t["name"], err)
+		}
+	}
+	return nil
+}
+
+// A column knows how its values travel without change.
+type column struct {
+	name, read string
+	quote      string // around a value that is plain text
+	raw        bool   // its bytes go as a hexadecimal literal
+}
+
+func newColumn(name, dataType string) column {
+	c := column{name: quoteName(name), read: quoteName(name)}
+	switch dataType {
+	case "tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "year":
+	case "float", "double":
+		c.read, c.quote = "CAST("+c.name+" AS DOUBLE)", "'"
+	case "enum", "set", "bit":
+		c.read = "CAST(" + c.name + " AS UNSIGNED)"
+	case "date", "time", "datetime", "timestamp", "inet4", "inet6", "uuid":
+		c.quote = "'"
+	default:
+		c.raw = true
+	}
+	return c
+}
+
+func (c column) appendValue(b []byte, value string, present bool) []byte {
+	switch {
+	case !present:
+		return append(b, "NULL"...)
+	case c.raw:
+		return append(hex.AppendEncode(append(b, "x'"...), []byte(value)), '\'')
+	}
+	return append(b, c.quote+value+c.quote...)
+}
+
+// columns returns those of a table that an INSERT can set.
+func (s *session) columns(ctx context.Context, table row) (list []column, err error) {
+	hiddenPeriod := table["type"] == "SYSTEM VERSIONED"
+	err = s.each(ctx, func(r row) {
+		if slices.Contains([]string{"", "ROW START", "ROW END"}, r["formula"]) {
+			list = append(list, newColumn(r["name"], r["type"]))
+			hiddenPeriod = hiddenPeriod && r["formula"] == ""
+		}
+	}, `SELECT column_name name, data_type type, generation_expression formula FROM information_schema.columns
+		WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, table["db"], table["name"])
+	if hiddenPeriod {
+		list = append(list, newColumn("row_start", "timestamp"), newColumn("row_end", "timestamp"))
+	}
+	return list, err
+}
+
+func (s *session) writeTable(ctx context.Context, w io.Writer, table row) error {
+	columns, err := s.columns(ctx, table)
+	if err != nil {
+		return err
+	}
+	var names, reads, aliases []string
+	for i, c := range columns {
+		aliases = append(aliases, fmt.Sprint("c", i))
+		names, reads = append(names, c.name), append(reads, c.read+" "+aliases[i])
+	}
+	name := quoteName(table["db"]) + "." + quoteName(table["name"])
+	query := "SELECT " + strings.Join(reads, ",") + " FROM " + name
+	if table["type"] == "SYSTEM VERSIONED" {
+		query += " FOR SYSTEM_TIME ALL"
+	}
+	var values []byte // of the rows so far, each followed by a comma
+	var failed error
+	flush := func() {
+		if len(values) > 0 && failed == nil {
+			_, failed = fmt.Fprintf(w, "INSERT INTO %s (%s) VALUES %s;\n", name, strings.Join(names, ","), values[:len(values)-1])
+		}
+		values = values[:0]
+	}
+	err = s.each(ctx, func(r row) {
+		values = append(values, '(')
+		for i, c := range columns {
+			value, present := r[aliases[i]]
+			values = append(c.appendValue(values, value, present), ',')
+		}
+		if values = append(values[:len(values)-1], "),"...); len(values) > insertSize {
+			flush()
+		}
+	}, query)
+	if err != nil {
+		return err
+	}
+	flush()
+	return failed
+}

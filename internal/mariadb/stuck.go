@@ -1,0 +1,43 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"time"
+)
+
+// stuckAfter is how long a commit may wait for a witness that already has it.
+const stuckAfter = time.Second
+
+// holdsUp reports whether p waits for s to acknowledge something that s has received.
+func (s *server) holdsUp(p *server) bool {
+	return p.waiting && s.follows(p) && s.witness && s.acking && s.source.io == "Yes" && s.reach().behind(p.applied) == 0
+}
+
+// unstick frees commits on p that s received before it reconnected. MariaDB never acknowledges those, and they block all others.
+//
+// Only turning semi-sync off frees them, and a few more commits may slip through before it is on again. So s, which is locked,
+// is no witness until it has those too. unstick reports whether anything was stuck.
+func (s *server) unstick(ctx context.Context, p *server) (bool, error) {
+	if err := p.look(ctx); err != nil {
+		return false, err
+	}
+	before := p.applied
+	err := poll(ctx, stuckAfter, func() (bool, error) {
+		err := errors.Join(s.look(ctx), p.look(ctx))
+		return !s.holdsUp(p) || before.behind(p.applied) > 0, err
+	})
+	if !errors.Is(err, errTooSlow) {
+		return false, err
+	}
+	if err := s.setWitness(ctx, false); err != nil {
+		return true, err
+	}
+	// The server finishes a compound statement even if we die.
+	err = p.do(ctx, "free its commits", `IF @@rpl_semi_sync_master_enabled THEN
+		SET GLOBAL rpl_semi_sync_master_enabled=0; DO SLEEP(0.01); SET GLOBAL rpl_semi_sync_master_enabled=1; END IF`)
+	if err := errors.Join(err, p.look(ctx)); err != nil {
+		return true, err
+	}
+	return true, s.enlist(ctx, p.applied, connectLimit)
+}

@@ -1,0 +1,75 @@
+//go:build bench
+
+package mariadb_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/test/bench/rounds"
+)
+
+// gap returns the longest time without an acknowledged order since begin, and when it ended.
+func (l *load) gap(begin time.Time) (longest time.Duration, end time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i, at := range l.times[1:] {
+		if d := at.Sub(l.times[i]); at.After(begin) && d > longest {
+			longest, end = d, at
+		}
+	}
+	return longest, end
+}
+
+// TestBench measures what 8 writers see through the writer VIP, with three servers on a real disk.
+func TestBench(t *testing.T) {
+	o, err := rounds.FromEnvironment(10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := newSite(t, options{servers: 3, onDisk: true})
+	table := rounds.Table{Title: "Moving the primary", Columns: []string{"case", "seconds", "of the target", "commits/s"}}
+	for _, c := range []struct {
+		name   string
+		target float64
+		fault  func(*node) func()
+	}{{"switchover", 0.3, nil}, {"failover, killed", 1, (*node).crash}, {"failover, unplugged", 1, (*node).unplug}} {
+		if !o.Chosen(c.name) {
+			continue
+		}
+		var seconds, rates rounds.Values
+		for range o.Rounds {
+			took, rate := s.measure(c.fault)
+			seconds, rates = append(seconds, took.Seconds()), append(rates, rate)
+		}
+		ratio := seconds.Map(func(v float64) float64 { return v / c.target })
+		table.Row(map[string]any{"case": c.name, "seconds": seconds}, c.name, seconds.Text(2), ratio.Text(2), rates.Text(0))
+	}
+	table.Note("switchover: the longest time without a commit; failover: from the command's start to the first commit")
+	s.must(table.Print(os.Stdout))
+}
+
+func (s *site) measure(fault func(*node) func()) (took time.Duration, rate float64) {
+	old, l := s.healthy(), s.startLoad(10*time.Millisecond)
+	begin, first := time.Now(), lastOrder.Load()
+	l.flows(50)
+	rate = float64(lastOrder.Load()-first) / time.Since(begin).Seconds()
+	if fault == nil {
+		begin = time.Now()
+		old.ok("switchover")
+		l.flows(2)
+		took, _ = l.gap(begin)
+	} else {
+		undo := fault(old)
+		begin = time.Now()
+		s.except(old)[0].failover()
+		l.flows(2)
+		_, end := l.gap(begin)
+		took = end.Sub(begin)
+		undo()
+		old.ok("rejoin")
+	}
+	l.verify()
+	return took, rate
+}

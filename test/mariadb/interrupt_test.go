@@ -1,0 +1,115 @@
+package mariadb_test
+
+import (
+	"context"
+	"io"
+	"net"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+// changing matches the statements that are steps of a command.
+var changing = regexp.MustCompile(`SET GLOBAL|STOP SLAVE|CHANGE MASTER|sql_log_bin=1|DROP DATABASE|CREATE TABLE .orders`)
+
+// interrupt runs a command, and calls fault just before the local server gets the command's nth step. fault may kill the command.
+// interrupt reports whether there were that many steps.
+func (n *node) interrupt(nth int, fault func(kill func()), args ...string) bool {
+	l, err := net.Listen("unix", n.path("relay"))
+	n.must(err)
+	defer l.Close()
+	n.write("relay.conf", strings.Replace(n.read("drover.conf"), n.path("socket"), n.path("relay"), 1))
+	ctx, kill := context.WithTimeout(n.t.Context(), patience)
+	defer kill()
+	cmd := n.lab.Command(ctx, "drover", append([]string{"mariadb", "-f", n.path("relay.conf")}, args...)...)
+	n.must(n.lab.Start(n.host, cmd))
+	var steps atomic.Int64
+	go func() {
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			go relay(client, n.path("socket"), func(packet []byte) bool {
+				if changing.Match(packet) && steps.Add(1) == int64(nth) {
+					fault(func() { _ = cmd.Process.Kill(); kill() })
+				}
+				return ctx.Err() == nil
+			})
+		}
+	}()
+	n.t.Logf("%s: %q with a fault at step %d: %v", n.name, args, nth, cmd.Wait())
+	return steps.Load() >= int64(nth)
+}
+
+func relay(client net.Conn, socket string, pass func([]byte) bool) {
+	defer client.Close()
+	server, err := net.Dial("unix", socket)
+	if err != nil {
+		return
+	}
+	defer server.Close()
+	go func() {
+		_, _ = io.Copy(client, server)
+		client.Close()
+	}()
+	buffer := make([]byte, 64<<10)
+	for n, err := client.Read(buffer); err == nil && pass(buffer[:n]); n, err = client.Read(buffer) {
+		_, _ = server.Write(buffer[:n])
+	}
+}
+
+func (n *node) killedAt(step int, args ...string) bool {
+	return n.interrupt(step, func(kill func()) { kill() }, args...)
+}
+
+func TestInterruptedCommands(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, options{servers: 3})
+	old, next, third := s.nodes[0], s.nodes[1], s.nodes[2]
+	l := s.startLoad(2 * gentle)
+
+	for side := range 3 {
+		for step, more := 1, true; more; step++ {
+			operator := []*node{old, next, third}[side]
+			more = operator.killedAt(step, "switchover", "--to", next.name)
+			operator.ok("switchover", "--to", next.name)
+			old, next = next, old
+			l.flows(1)
+			s.await("two working replicas", func() bool { return old.replicas() == "2" })
+		}
+	}
+
+	t.Log("two operators at once")
+	var both sync.WaitGroup
+	for _, n := range []*node{next, third} {
+		both.Go(func() { _, _ = n.drover("switchover", "--to", n.name) })
+	}
+	both.Wait()
+	old = s.healthy()
+
+	t.Log("failover and rejoin are killed one step later each time")
+	next = s.except(old)[0]
+	l.cancel() // both replicas get the same, so either may take over
+	old.stopAgent()
+	old.sql("SET GLOBAL read_only=1")
+	next.sql("DO MASTER_GTID_WAIT('" + old.sql("SELECT @@gtid_binlog_pos") + "')")
+	old.kill()
+	for _, step := range []int{1, 2, 2, 2, 3} { // some steps are not repeated
+		next.killedAt(step, "failover", "--to", next.name)
+	}
+	next.failover("--to", next.name)
+	old.start()
+	old.startAgent()
+	old.sql("INSERT INTO shop.orders VALUES (-7)")
+	for _, step := range []int{2, 4, 4, 5} {
+		old.killedAt(step, "rejoin")
+	}
+	old.ok("rejoin")
+	s.contains(old.rescued(), "@1=-7")
+	l.verify()
+}
+
+func (n *node) replicas() string {
+	return strings.Fields(n.sql("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_clients'"))[1]
+}
+
+func (n *node) rescued() string { return n.in(n.host, "sh", "-c", "cat "+n.path("rescued/*.sql")) }
