@@ -98,7 +98,8 @@ func (c *Cluster) Start() string {
 // Setup runs drover files setup on the first server.
 func (c *Cluster) Setup() string {
 	c.t.Helper()
-	return c.Servers[0].Run("drover files setup --ssh 'ssh -F " + c.Login.Config + "'")
+	// The default key exchange costs more than most of the tests.
+	return c.Servers[0].Run("drover files setup --ssh 'ssh -o KexAlgorithms=curve25519-sha256 -F " + c.Login.Config + "'")
 }
 
 // Must ends the test at an error.

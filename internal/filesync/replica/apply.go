@@ -5,14 +5,9 @@ import (
 	"fmt"
 	"path"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/drover-lvs/drover/internal/filesync/disk"
 	"github.com/drover-lvs/drover/internal/filesync/watch"
 )
-
-// errInUse says that a folder of a merging tree holds files that its deleter had not seen.
-var errInUse = errors.New("the folder has new files")
 
 // apply makes the tree and the record what an offer says, if we take it.
 func (v *visit) apply(d *Delivery, o Offer) error {
@@ -104,54 +99,6 @@ func (v *visit) prepare(folder string) error {
 	}
 	v.touched[folder] = n
 	return nil
-}
-
-// remove moves a name to the trash. In a merging tree each file needs its own tombstone, so a folder must be empty by now.
-func (v *visit) remove(n *node) error {
-	if n.have.Kind == disk.Gone {
-		return nil
-	}
-	if err := v.prepare(path.Dir(n.path)); err != nil {
-		return err
-	}
-	if v.rules.Merge && n.have.Kind == disk.Folder {
-		err := v.root.RemoveEmpty(n.path)
-		if errors.Is(err, unix.ENOTEMPTY) {
-			return errInUse
-		}
-		return err
-	}
-	if err := v.root.MoveOut(v.ctx, n.path, v.inTrash(n.path)); err != nil {
-		return fmt.Errorf("move to the trash: %w", err)
-	}
-	v.bury(n.path)
-	return nil
-}
-
-// bury notes that all below a folder went with it.
-func (v *visit) bury(folder string) {
-	v.watcher.Remove(folder)
-	for _, n := range v.children[folder] {
-		v.bury(n.path)
-		v.adopt(n, n.next(disk.Entry{}))
-	}
-}
-
-// Drop moves a name to the trash on the origin, and passes that on without asking the guard.
-func (r *Replica) Drop(name string) error {
-	return r.visit(func(v *visit) error {
-		if !v.isOrigin() {
-			return v.NotOrigin()
-		}
-		n, err := v.look(name, watch.Touched)
-		if err == nil {
-			err = v.remove(n)
-		}
-		if err == nil {
-			v.adopt(n, n.next(disk.Entry{}))
-		}
-		return err
-	})
 }
 
 // Make puts a folder or a symbolic link in the tree in one step, as any program could.

@@ -24,6 +24,7 @@ func (r *Replica) Offers(paths []string) (offers []Offer, err error) {
 		}
 		return nil
 	})
+	r.saveVersions()
 	return offers, err
 }
 

@@ -126,6 +126,7 @@ func (d *Delivery) Commit(fetchErr error) (failures []Failure, err error) {
 		}
 		return nil
 	})
+	d.replica.saveVersions()
 	return failures, err
 }
 

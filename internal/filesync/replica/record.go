@@ -21,8 +21,11 @@ type Record struct {
 // next is the record for a change that was made here.
 func (r Record) next(e disk.Entry) Record {
 	next := Record{Entry: e, Version: max(e.Mtime, r.Version+1)}
-	if e.Kind == disk.Gone {
+	switch {
+	case e.Kind == disk.Gone:
 		next.Deleted = time.Now().Unix()
+	case e.Kind == disk.Folder && e.Mtime > r.Mtime && onlyTime(e, r.Entry):
+		next.Version = r.Version // a side effect, which must not beat a chmod or a deletion elsewhere
 	}
 	return next
 }

@@ -43,10 +43,13 @@ type Replica struct {
 	self    string // this server's name
 	folder  string // for the state
 	hooks   Hooks
+	now     func() time.Time // the wall clock
+	started time.Time
 	db      *bbolt.DB
 	watcher *watch.Watcher
 	status  atomic.Pointer[Status]
 	meter   progress.Meter
+	saving  sync.Mutex // keeps saves of the index in order; taken before mu
 
 	mu sync.Mutex // protects what follows, and our work in the tree
 	index
@@ -62,7 +65,10 @@ type Replica struct {
 
 // Open loads a replica's state from folder. The caller must call Run, which ends with ctx.
 func Open(ctx context.Context, rules Rules, self, folder string, hooks Hooks) (_ *Replica, err error) {
-	r := &Replica{ctx: ctx, rules: rules, self: self, folder: folder, hooks: hooks, index: newIndex(), warnings: map[string]string{}}
+	r := &Replica{
+		ctx: ctx, rules: rules, self: self, folder: folder, hooks: hooks,
+		now: time.Now, started: time.Now(), index: newIndex(), warnings: map[string]string{},
+	}
 	for _, own := range []string{folder, rules.Work} {
 		if disk.Within(own, rules.Path) {
 			return nil, fmt.Errorf("the agent's folder %s is inside the tree, where visitors could read it", own)

@@ -33,7 +33,7 @@ func ParsePattern(text string) (Pattern, error) {
 	p := strings.TrimSuffix(text, "/")
 	inner := strings.TrimPrefix(p, "/")
 	if _, err := path.Match(p, ""); err != nil || strings.Contains(p, "**") || !disk.ValidPath(inner) || inner == disk.Top {
-		return "", fmt.Errorf("%q: expected a pattern such as *.tmp or /var/cache, without ** and dots for folders", text)
+		return "", fmt.Errorf("%q: expected a pattern such as *.tmp or /var/cache; ** and .. don't work", text)
 	}
 	if strings.Contains(p, "/") {
 		p = "/" + inner

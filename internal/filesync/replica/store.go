@@ -121,6 +121,8 @@ func (r *Replica) loadRow(key, value []byte) error {
 
 // saveIndex writes what has changed. What a crash loses here, the next scan and the other servers bring back.
 func (r *Replica) saveIndex() {
+	r.saving.Lock()
+	defer r.saving.Unlock()
 	r.mu.Lock()
 	rows := make(map[string]row, len(r.unsaved))
 	for name, n := range r.unsaved {
@@ -143,6 +145,14 @@ func (r *Replica) saveIndex() {
 		for name := range rows {
 			r.unsaved[name] = r.node(name)
 		}
+	}
+}
+
+// saveVersions runs before another server hears of a change in a merging tree. If a crash made us forget a file that the
+// others have, they would bring it back after we delete it.
+func (r *Replica) saveVersions() {
+	if r.rules.Merge {
+		r.saveIndex()
 	}
 }
 

@@ -14,12 +14,23 @@ import (
 // trashLayout names the folders in the trash. Each holds what one batch replaced, under the paths it had in the tree.
 const trashLayout = "20060102T150405.000000Z"
 
+// clocks returns the time by the wall clock, and by one that nobody has set since we started. The trash dates a file by the
+// later one and ages it by the earlier one, so setting the clock does not empty it.
+func (r *Replica) clocks() (earlier, later time.Time) {
+	wall, steady := r.now().UTC(), r.started.Add(time.Since(r.started)).UTC()
+	if wall.Before(steady) {
+		return wall, steady
+	}
+	return steady, wall
+}
+
 func (r *Replica) trashFolder() string { return filepath.Join(r.rules.Work, "trash") }
 
 // inTrash returns a free path in the trash for a name.
 func (v *visit) inTrash(name string) string {
 	if _, err := os.Lstat(filepath.Join(v.trash, name)); v.trash == "" || !errors.Is(err, fs.ErrNotExist) {
-		v.trash = filepath.Join(v.trashFolder(), time.Now().UTC().Format(trashLayout))
+		_, now := v.clocks()
+		v.trash = filepath.Join(v.trashFolder(), now.Format(trashLayout))
 	}
 	return filepath.Join(v.trash, name)
 }
@@ -40,7 +51,7 @@ func (r *Replica) eachBatch(do func(folder string, at time.Time) error) error {
 
 func (r *Replica) emptyTrash() {
 	err := r.eachBatch(func(folder string, at time.Time) error {
-		if time.Since(at) < r.rules.Trash {
+		if now, _ := r.clocks(); now.Sub(at) < r.rules.Trash {
 			return nil
 		}
 		return os.RemoveAll(folder)
