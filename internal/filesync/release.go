@@ -21,7 +21,7 @@ import (
 const (
 	releasesFolder    = "releases"
 	currentLink       = "current"
-	unfinishedRelease = "/releases/.new" // excluded from the tree
+	unfinishedRelease = "releases/.drover-release" // such names are never synced
 )
 
 // Released says what drover files release or rollback did.

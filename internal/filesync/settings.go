@@ -93,8 +93,6 @@ func endTree(c *Config, t *Tree) error {
 		return errors.New("expected an origin in it")
 	case t.Merge && t.Releases > 0:
 		return errors.New("a tree can have merge or releases, not both")
-	case t.Releases > 0:
-		t.Exclude = append(t.Exclude, unfinishedRelease)
 	}
 	slices.Sort(t.Exclude)
 	c.Trees = append(c.Trees, *t)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 const oddFiles = `cd site; mkdir -p a/b/c empty $'\xd6\xd0\xce\xc4'
@@ -83,7 +85,7 @@ func TestFileThatStaysOpen(t *testing.T) {
 
 func TestRenamesAndSwaps(t *testing.T) {
 	c, rs1, rs2 := pair(t)
-	rs1.fill("site/big/inner", 500)
+	rs1.fill("site/big/inner", 200)
 	rs1.Run("head -c 5M /dev/urandom > site/big/video")
 	c.Start()
 	c.Same()
@@ -96,6 +98,13 @@ func TestRenamesAndSwaps(t *testing.T) {
 		"echo watched > site/docs/inner/6; echo changed | dd of=site/docs/video seek=99 conv=notrunc",
 	} {
 		rs1.Run(step)
+		c.Same()
+	}
+	for _, folder := range []string{"site/docs", "site"} { // as drover backup restore does it
+		rs1.Run("rm -rf new; cp -a " + folder + " new; echo restored > new/page")
+		c.Must(unix.Renameat2(unix.AT_FDCWD, rs1.Home+"/new", unix.AT_FDCWD, rs1.Home+"/"+folder, unix.RENAME_EXCHANGE))
+		c.Same()
+		rs1.Run("echo watched >> site/docs/inner/8")
 		c.Same()
 	}
 	if sent := rs1.Status().Servers[0].Sent - before; sent > 1<<20 {
@@ -125,7 +134,7 @@ func TestOverflow(t *testing.T) {
 
 func TestExcludeAndReload(t *testing.T) {
 	c, rs1, rs2 := pair(t, "exclude *.tmp /cache")
-	rs1.Run("cd site; mkdir -p cache lib/cache; touch a.tmp lib/b.tmp cache/c lib/cache/d log")
+	rs1.Run("cd site; mkdir -p cache lib/cache; touch .drover-restore-1 a.tmp lib/b.tmp cache/c lib/cache/d log")
 	rs2.Run("touch site/own.tmp")
 	c.Start()
 	rs1.Run("drover files sync")

@@ -79,7 +79,7 @@ func (v *visit) decideDeletions() error {
 	total := max(v.before, gone) + earlier
 	pause := v.state.Paused && len(v.drift) > 0 || gone > 0 && (v.present == 0 || v.rules.tooMany(gone+earlier, total))
 	if pause {
-		v.paused = fmt.Sprintf("%d of %d files were deleted on %s, and %d of them are still on the other servers. "+
+		v.paused = fmt.Sprintf("%d of %d files were deleted on %s. The other servers still have %d of them. "+
 			"To delete them there: drover files confirm %s. To get them back: drover files heal %[5]s", gone+earlier, total, v.self, gone, v.rules.Name)
 	}
 	if pause != v.state.Paused {

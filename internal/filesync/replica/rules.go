@@ -41,8 +41,14 @@ func ParsePattern(text string) (Pattern, error) {
 	return Pattern(p), nil
 }
 
+// ownPrefix begins the names of Drover's own files, such as the folder in which a restore is prepared.
+const ownPrefix = ".drover-"
+
 // Excludes reports whether a path, or a folder that it is in, is left out.
 func (r *Rules) Excludes(name string) bool {
+	if strings.HasPrefix(name, ownPrefix) || strings.Contains(name, "/"+ownPrefix) {
+		return true
+	}
 	for ; name != disk.Top && len(r.Exclude) > 0; name = path.Dir(name) {
 		for _, p := range r.Exclude {
 			pattern, fromTop := strings.CutPrefix(string(p), "/")
