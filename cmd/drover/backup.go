@@ -86,13 +86,21 @@ func (f *backupFlags) askAgent(ctx context.Context) {
 		}
 	}
 	client, err := agentClient()
-	if err != nil || client.Do(ctx, "GET", "/v1/status", nil, &s) != nil || f.file != "" && backupPath(f.file) != backupPath(s.Config) {
+	if err != nil || client.Do(ctx, "GET", "/v1/status", nil, &s) != nil {
 		return
 	}
-	f.file = s.Config
 	for _, part := range s.Parts {
-		if state := new(backup.PartState); part.Name == "backup" && json.Unmarshal(part.Status, state) == nil {
-			f.agent = state
+		var state backup.PartState
+		if part.Name != "backup" || json.Unmarshal(part.Status, &state) != nil {
+			continue
+		}
+		for _, path := range []*string{&s.Config, &state.State} {
+			if !filepath.IsAbs(*path) {
+				*path = filepath.Join(state.Folder, *path)
+			}
+		}
+		if f.file == "" || backupPath(f.file) == backupPath(s.Config) {
+			f.file, f.agent = s.Config, &state
 		}
 	}
 }

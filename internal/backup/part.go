@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"os"
 	"sync"
 	"time"
 
@@ -27,7 +28,8 @@ type part struct {
 type PartState struct {
 	Status
 	State    string            `json:"state_folder"`
-	Running  string            `json:"running,omitempty"` // backup or verify
+	Folder   string            `json:"working_directory,omitempty"` // the agent's, for its relative paths
+	Running  string            `json:"running,omitempty"`           // backup or verify
 	Progress *progress.Report  `json:"progress,omitempty"`
 	Shipped  time.Time         `json:"binlog_copied,omitzero"`
 	Problems map[string]string `json:"problems,omitempty"` // by task
@@ -43,7 +45,8 @@ const (
 )
 
 func newPart(h daemon.Host) daemon.Part[Config] {
-	return &part{host: h, ended: map[string]time.Time{}, changed: make(chan struct{}), state: PartState{State: h.State, Problems: map[string]string{}}}
+	folder, _ := os.Getwd() // without one, no relative path works
+	return &part{host: h, ended: map[string]time.Time{}, changed: make(chan struct{}), state: PartState{State: h.State, Folder: folder, Problems: map[string]string{}}}
 }
 
 // Set takes new settings. A running job finishes with the old ones.

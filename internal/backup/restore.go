@@ -82,6 +82,9 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 	if err = r.plan(ctx); err == nil {
 		err = r.carryOut(ctx)
 	}
+	if mariadb.Lost(err) {
+		err = fmt.Errorf("%w: MariaDB has closed the connection; check that it runs, and restore again", err)
+	}
 	if r.tables.Live != nil {
 		r.tables.Live.Close()
 	}

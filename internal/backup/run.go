@@ -48,6 +48,7 @@ func (s *Site) run(ctx context.Context, kind catalog.Kind, partial bool) (*Made,
 		return nil, err
 	}
 	defer end()
+	s.sweep(verifying)
 	r := &run{Site: s, work: work, made: Made{Entry: catalog.Entry{Kind: kind, Server: s.Name, Recipients: s.recipientList(), Started: s.Now().UTC()}}}
 	m := &r.made
 	if err := s.recover(ctx); err != nil {

@@ -116,6 +116,15 @@ func (s *Site) begin(ctx context.Context, l lane) (work string, end func(), err 
 	return work, end, nil
 }
 
+// sweep removes the work folder of a killed job, unless its lane is in use.
+func (s *Site) sweep(l lane) {
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel() // try the lock once
+	if _, end, err := s.begin(ctx, l); err == nil {
+		end()
+	}
+}
+
 func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-ctx.Done():

@@ -134,7 +134,7 @@ func (v *verifier) verify(ctx context.Context, b *catalog.Backup, result *Verifi
 		result.Notes.add("the last attempt to restore it failed: run drover backup verify %s", b.ID)
 	}
 	if err := v.checkLogs(ctx, b, result); err != nil {
-		return fmt.Errorf("the backup is good, but the binary logs after it are not: %w", err)
+		return fmt.Errorf("the backup is good, but the check of its binary logs failed: %w", err)
 	}
 	return nil
 }

@@ -247,6 +247,11 @@ func TestDeadMachine(t *testing.T) {
 	same(t, "shop", want, s.dump())
 	same(t, "files", "", s.differs("then"))
 
+	before := len(s.list())
+	stop = s.agent()
+	s.waitForStatus("the new timeline has a backup", func(st backup.PartState) bool { return st.Backups > before && st.Last.Kind == "full" })
+	stop(syscall.SIGTERM)
+
 	s.dbLines = "socket " + s.path("wrong")
 	says(t, s.exits(1, "restore", "--all", "--identity=key"), "correct socket")
 }

@@ -93,7 +93,7 @@ func (s *site) sql(statements string) string {
 }
 
 // incidental is what may differ in dumps of the same data.
-var incidental = regexp.MustCompile(" AUTO_INCREMENT=\\d+|DISABLE ON SLAVE|ENABLE")
+var incidental = regexp.MustCompile(` AUTO_INCREMENT=\d+|DISABLE ON SLAVE|ENABLE`)
 
 // dump is the database shop as mariadb-dump sees it.
 func (s *site) dump() string {

@@ -5,6 +5,7 @@ package mariadb
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"os"
@@ -85,6 +86,11 @@ func connect(ctx context.Context, socket, user, password string) (*Conn, error) 
 
 // Close ends the session.
 func (c *Conn) Close() error { return errors.Join(c.conn.Close(), c.db.Close()) }
+
+// Lost tells whether an error means that the server has gone away.
+func Lost(err error) bool {
+	return errors.Is(err, driver.ErrBadConn) || errors.Is(err, mysql.ErrInvalidConn)
+}
 
 // refused tells whether an error is the server's answer, and the session goes on.
 func refused(err error) bool {

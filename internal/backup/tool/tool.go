@@ -37,7 +37,7 @@ func Command(ctx context.Context, name string, arguments ...string) *Cmd {
 	return c
 }
 
-// Run runs the program to its end.
+// Run runs the program to its end. The error wraps an *exec.ExitError unless the machine is clearly at fault.
 func (c *Cmd) Run() error {
 	runtime.LockOSThread() // Pdeathsig fires when the thread that started the child ends
 	defer runtime.UnlockOSThread()
@@ -49,6 +49,10 @@ func (c *Cmd) Run() error {
 		return context.Cause(c.ctx)
 	case errors.Is(err, exec.ErrNotFound):
 		return fmt.Errorf("%s is not in PATH: install the package %s", name, packages[name])
+	case noSpace.MatchString(c.Log()):
+		return fmt.Errorf("%s: %w: make room, or choose another place with work_folder or --into", name, syscall.ENOSPC)
+	case c.ProcessState != nil && c.ProcessState.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL:
+		return fmt.Errorf("%s was killed: check whether the machine ran out of memory", name)
 	}
 	return fmt.Errorf("%s: %s (%w)", name, strings.TrimPrefix(c.complaint(), name+": "), err)
 }
@@ -57,6 +61,7 @@ func (c *Cmd) Run() error {
 func (c *Cmd) Log() string { return string(c.log) }
 
 var (
+	noSpace = regexp.MustCompile(`No space left on device|error 28\b|Wrote only \d+ of`)
 	trouble = regexp.MustCompile(`(?i)\berror\b|failed|cannot|can't|denied`)
 	stamp   = regexp.MustCompile(`^(\[\d+\] )?\d{4}-\d\d-\d\d +[\d:]+ (\d+ )?`)
 )
