@@ -123,7 +123,7 @@ func (m *roleMember) outdated(peers []*roleMember) bool {
 func (m *roleMember) asWriter(peers []*roleMember) error {
 	switch {
 	case m.claims() && m.outdated(peers):
-		return wrongRole("another server has replaced it as the primary")
+		return wrongRole("it is no longer the primary")
 	case m.err != nil:
 		return m.err
 	case !m.claims():
@@ -131,7 +131,7 @@ func (m *roleMember) asWriter(peers []*roleMember) error {
 	case !m.writable:
 		return wrongRole("it is read-only")
 	case !m.serving && !m.canCommit:
-		return wrongRole("no replica acknowledges its commits")
+		return wrongRole("no replica acknowledges")
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (m *roleMember) asReader(peers []*roleMember) error {
 	}
 	if m == primary {
 		if m.fresh = false; slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh }) {
-			return wrongRole("it is the primary, and a replica takes the reads")
+			return wrongRole("a replica takes the reads")
 		}
 		return nil
 	}
@@ -165,7 +165,7 @@ func (m *roleMember) asReader(peers []*roleMember) error {
 // asReplica compares heartbeats, which are counters, so no clocks need to agree. Without a primary, the farthest replicas serve.
 func (m *roleMember) asReplica(primary *roleMember, peers []*roleMember) error {
 	if !m.isReplica || primary != nil && primary.writable && m.sourceID != primary.id {
-		return wrongRole("it is not replicating from the primary")
+		return wrongRole("it is not replicating")
 	}
 	var lag time.Duration
 	for _, p := range peers {
@@ -177,7 +177,7 @@ func (m *roleMember) asReplica(primary *roleMember, peers []*roleMember) error {
 		lag = max(lag, m.behind)
 	}
 	if lag > m.MaxLag || !m.fresh && lag > m.MaxLag/2 {
-		return wrongRole("it is too far behind the primary")
+		return wrongRole("it is too far behind")
 	}
 	return nil
 }

@@ -35,6 +35,21 @@ func (t *Table) Reset(k lvs.ServiceKey, server netip.AddrPort) ([]lvs.Connection
 	})
 }
 
+// Retire moves the connections that clients have closed from FIN_WAIT to TIME_WAIT. Without NAT they stay in FIN_WAIT for two
+// minutes, and a client that uses the same port again would return to this server whatever its weight.
+func (t *Table) Retire(k lvs.ServiceKey, server netip.AddrPort) error {
+	slot, err := t.slotOf(k, server)
+	if err != nil {
+		return err
+	}
+	return t.eachConnection(func(c *directorConn, entry directorConn, _ uint32) {
+		if entry.Dest == slot && entry.Family&familyTemplate == 0 && !isGoingOn(&entry) && lvs.State(entry.State&stateMask) == lvs.StateFinWait {
+			// Both states count as inactive. If a packet has changed the word since, the connection is going on again.
+			atomic.CompareAndSwapUint64(&c.State, entry.State, entry.State&^stateMask|uint64(lvs.StateTimeWait))
+		}
+	})
+}
+
 func (t *Table) eachGoingOn(k lvs.ServiceKey, server netip.AddrPort, take func(c *directorConn, state uint64) bool) ([]lvs.Connection, error) {
 	slot, err := t.slotOf(k, server)
 	if err != nil {

@@ -132,6 +132,9 @@ func (d *Director) tellChange(p *poolState, c pool.Change) {
 func (d *Director) why(p *poolState, server int) string {
 	for j, key := range p.checks[server] {
 		if state := d.known[key]; !state.Up && state.Last.Reason != "" {
+			if state.Last.Final { // the server works, and only has another role
+				return state.Last.Reason
+			}
 			return fmt.Sprintf("%s: %s", p.vs.RealServers[server].Checks[j].Kind, state.Last.Reason)
 		}
 	}

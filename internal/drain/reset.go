@@ -15,16 +15,17 @@ const probeAgain = 550 * time.Millisecond
 
 // Reset ends the connections of a server with weight 0 at once. It stops if the server gets a weight again.
 func Reset(ctx context.Context, service lvs.ServiceKey, addr netip.AddrPort) error {
-	for range patience {
+	for try := range patience {
 		var left []lvs.Connection
 		err := change(func(t *datapath.Table) error {
 			d, _, err := server(t, service, addr)
 			if err == nil && d.Weight == 0 {
 				left, err = t.Reset(service, addr)
+				err = errors.Join(err, t.Retire(service, addr))
 			}
 			return err
 		})
-		if err := errors.Join(err, probe(left)); err != nil || len(left) == 0 {
+		if err := errors.Join(err, probe(left)); err != nil || len(left) == 0 && try > 0 {
 			return err
 		}
 		select {

@@ -24,7 +24,7 @@ type Move struct {
 func (c *Cluster) promote(ctx context.Context, next *server) (Move, error) {
 	c.meter.Begin("promoting "+next.Name, 0, "")
 	last, others := c.servers.latest(), c.servers.usable().without(next)
-	followers := others.where(func(s *server) bool { return !s.writable && len(s.own(next.history)) == 0 })
+	followers := others.where(func(s *server) bool { return !s.writable && len(s.own(s.shared(next))) == 0 })
 	for _, s := range others.without(followers...) {
 		if err := s.detach(ctx); err != nil {
 			return Move{}, err

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // changing matches the statements that are steps of a command.
@@ -88,19 +89,25 @@ func TestInterruptedCommands(t *testing.T) {
 
 	t.Log("failover and rejoin are killed one step later each time")
 	next = s.except(old)[0]
-	l.cancel() // both replicas get the same, so either may take over
-	old.stopAgent()
-	old.sql("SET GLOBAL read_only=1")
-	next.sql("DO MASTER_GTID_WAIT('" + old.sql("SELECT @@gtid_binlog_pos") + "')")
+	s.except(old)[1].sql("STOP SLAVE IO_THREAD")
+	next.sql("STOP SLAVE SQL_THREAD")
+	l.flows(3) // these orders are only in one relay log
 	old.kill()
-	for _, step := range []int{1, 2, 2, 2, 3} { // some steps are not repeated
-		next.killedAt(step, "failover", "--to", next.name)
+	next.sql("STOP SLAVE")
+	release := next.hold("LOCK TABLES shop.orders READ")
+	for range 2 {
+		if _, err := next.within(time.Second, "failover"); err == nil {
+			t.Fatal("failover did not wait for the relay log")
+		}
+	}
+	release()
+	for _, step := range []int{1, 2, 3} {
+		next.killedAt(step, "failover")
 	}
 	next.failover("--to", next.name)
 	old.start()
-	old.startAgent()
 	old.sql("INSERT INTO shop.orders VALUES (-7)")
-	for _, step := range []int{2, 4, 4, 5} {
+	for _, step := range []int{2, 4, 5, 6} {
 		old.killedAt(step, "rejoin")
 	}
 	old.ok("rejoin")

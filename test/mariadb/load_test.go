@@ -110,9 +110,7 @@ func (l *load) flows(orders int64) {
 // verify ends the load, and looks for every acknowledged order on every server.
 func (l *load) verify() {
 	l.t.Helper()
-	if l.ctx.Err() == nil {
-		l.flows(2)
-	}
+	l.flows(2)
 	l.cancel()
 	l.all.Wait()
 	primary := l.healthy()

@@ -141,9 +141,7 @@ func (s *site) explain() {
 	if !s.t.Failed() {
 		return
 	}
-	pools, _ := s.lab.Exec(context.Background(), lab.Director, "sh", "-c", "drover status; ipvsadm -Lnc | grep -v CLOSE | tail -30")
-	sockets, _ := s.lab.Exec(context.Background(), lab.Client, "ss", "-tni")
-	pools = append(pools, sockets...)
+	pools, _ := s.lab.Exec(context.Background(), lab.Director, "drover", "status")
 	status, _ := s.nodes[1].drover("status")
 	s.t.Logf("%s\n%s", pools, status)
 	for _, n := range s.nodes {

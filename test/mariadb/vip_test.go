@@ -1,8 +1,11 @@
 package mariadb_test
 
 import (
+	"io"
+	"net"
 	"net/netip"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
@@ -20,6 +23,25 @@ func (s *site) leads(vip netip.Addr, to *node) {
 			return db.QueryRow("SELECT @@socket").Scan(&socket) == nil && socket == to.path("socket")
 		})
 	}
+}
+
+// fromOnePort connects to the writer VIP, always from the same port, and returns the director's entry for it.
+// A client with many short connections reuses ports while the director still remembers their server.
+func (s *site) fromOnePort() string {
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{Port: 20000}, Control: func(_, _ string, c syscall.RawConn) error {
+		return c.Control(func(fd uintptr) { _ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) })
+	}}
+	s.must(s.lab.Do(lab.Client, func() error {
+		conn, err := dialer.Dial("tcp", netip.AddrPortFrom(s.writer, 3306).String())
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		_ = conn.(*net.TCPConn).CloseWrite()
+		_, err = io.ReadAll(conn)
+		return err
+	}))
+	return s.in(lab.Director, "sh", "-c", "ipvsadm -Lnc | grep :20000")
 }
 
 func TestVIPs(t *testing.T) {
@@ -51,9 +73,11 @@ func TestVIPs(t *testing.T) {
 	t.Log("everything goes on without agents")
 	db1.stopAgent()
 	db2.stopAgent()
+	s.fromOnePort()
 	db2.ok("switchover")
 	s.contains(db1.ok("status"), "db2 writes no heartbeat")
 	s.leads(s.writer, db2)
+	s.contains(s.fromOnePort(), db2.addr.String())
 	s.leads(s.reader, db1)
 	release = db1.hold("LOCK TABLES shop.orders READ")
 	s.awaitPool(s.reader, "db2")
