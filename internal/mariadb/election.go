@@ -41,6 +41,6 @@ func (o Operator) Elect(_ context.Context, candidates []Candidate) (string, erro
 type LossError struct{ Candidate }
 
 func (e *LossError) Error() string {
-	return fmt.Sprintf("promoting %s could lose acknowledged commits:\n  %s\nBring back what is missing, or run: drover mariadb failover --to %[1]s --accept-loss",
+	return fmt.Sprintf("promoting %s could lose acknowledged commits:\n  %s\nBring back what is missing, or run:\n  drover mariadb failover --to %[1]s --accept-loss",
 		e.Name, strings.Join(e.Risks, "\n  "))
 }

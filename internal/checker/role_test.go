@@ -1,0 +1,61 @@
+package checker
+
+import (
+	"io"
+	"testing"
+	"time"
+)
+
+func TestRoles(t *testing.T) {
+	primary := func(id uint32, epoch uint64, seconds time.Duration) roleSample {
+		return roleSample{id: id, primaryID: id, epoch: epoch, writable: true, canCommit: true, heartbeat: seconds * time.Second}
+	}
+	replica := func(seconds time.Duration) roleSample {
+		return roleSample{id: 2, primaryID: 1, epoch: 1, isReplica: true, sourceID: 1, heartbeat: seconds * time.Second}
+	}
+	var silent roleSample
+	type step struct {
+		name   string
+		server int
+		says   roleSample
+		serves bool
+	}
+	for writer, steps := range map[bool][]step{
+		true: {
+			{"a primary that can't commit stays out", 1, roleSample{id: 1, primaryID: 1, epoch: 1, writable: true}, false},
+			{"the primary", 1, primary(1, 1, 0), true},
+			{"a replica made writable by hand", 2, roleSample{id: 2, primaryID: 1, epoch: 1, writable: true, canCommit: true}, false},
+			{"it is promoted", 2, primary(2, 2, 0), true},
+			{"the old one wakes", 1, primary(1, 1, 0), false},
+			{"the new one dies", 2, silent, false},
+			{"the old one still stays out", 1, primary(1, 1, 0), false},
+		},
+		false: {
+			{"the primary by itself", 1, primary(1, 1, 100), true},
+			{"a replica above half the limit stays out", 2, replica(97), false},
+			{"it catches up", 2, replica(100), true},
+			{"the primary leaves", 1, primary(1, 1, 104), false},
+			{"below the limit it stays in", 2, replica(100), true},
+			{"the primary goes on", 1, primary(1, 1, 110), false},
+			{"above the limit it waits to be relieved", 2, replica(100), true},
+			{"the primary steps in", 1, primary(1, 1, 110), true},
+			{"the replica leaves", 2, replica(100), false},
+			{"the primary dies", 1, silent, false},
+			{"the replica serves without it", 2, roleSample{id: 2, primaryID: 1, epoch: 1, isReplica: true, heartbeat: 110 * time.Second}, true},
+		},
+	} {
+		var g roleGroups
+		role := &Role{Writer: writer, MaxLag: 5 * time.Second}
+		members := map[int]*roleMember{1: g.join(role, false), 2: g.join(role, false)}
+		for _, s := range steps {
+			var err error
+			if s.says == silent {
+				err = io.EOF
+			}
+			g.hear(members[s.server], s.says, err)
+			if err := g.judge(members[s.server]); (err == nil) != s.serves {
+				t.Errorf("writer %t, %s: the verdict is %v", writer, s.name, err)
+			}
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package mariadb
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
+)
+
+func wantError(t *testing.T, err error, want string) {
+	t.Helper()
+	if !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestBadBlocks(t *testing.T) {
+	for lines, want := range map[string]string{
+		"server b 192.0.2.2":                "<nil>",
+		"":                                  "at least two",
+		"server b":                          "expected a name and an address",
+		"server b/c 192.0.2.2":              "expected a name of letters",
+		"server b b.example":                "expected the IP address",
+		"server b 127.0.0.1":                "expected the IP address",
+		"server b 192.0.2.1":                "another server has",
+		"server b 192.0.2.2\nvip 192.0.2.2": "is the address of b",
+	} {
+		path := filepath.Join(t.TempDir(), "drover.conf")
+		wantError(t, writeText(path, 0o600, "mariadb {\nserver a 192.0.2.1\n"+lines+"\n}\n"), "<nil>")
+		_, err := daemon.Settings[Config](Kind(), path, config.Options{})
+		wantError(t, err, want)
+	}
+}
+
+func TestVersions(t *testing.T) {
+	for version, want := range map[string]string{
+		"10.11.19-MariaDB-0+deb12u1-log": "<nil>",
+		"11.8.3-MariaDB":                 "<nil>",
+		"10.5.29-MariaDB":                "needs MariaDB 10.11",
+		"8.0.36-0ubuntu0.22.04.1":        "this is MySQL 8.0.36",
+	} {
+		wantError(t, checkVersion(version), want)
+	}
+}
+
+func TestSecretFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "secret")
+	for _, c := range []struct {
+		text string
+		mode os.FileMode
+		want string
+	}{
+		{string(newSecret()) + "\r\n", 0o600, "<nil>"},
+		{string(newSecret()), 0o640, "chmod 600"},
+		{"", 0o600, "damaged"},
+		{"v2:" + strings.Repeat("A", 26), 0o600, "newer Drover"},
+	} {
+		wantError(t, writeText(path, c.mode, c.text), "<nil>")
+		_, err := readSecret(path)
+		wantError(t, err, c.want)
+	}
+}

@@ -1,0 +1,99 @@
+package mariadb
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// healthy returns db1 as the primary and its witnesses, all at transaction 100.
+func healthy(n int) (l servers) {
+	for i := 1; i <= n; i++ {
+		s := &server{Member: Member{fmt.Sprint("db", i), netip.AddrFrom4([4]byte{192, 0, 2, byte(i)})}}
+		s.id, s.record = uint32(i), record{epoch: 5, name: "db1", serverID: 1}
+		if s.at(100); i > 1 {
+			s.witness, s.source.host = true, "192.0.2.1"
+		}
+		l = append(l, s)
+	}
+	return l
+}
+
+func (s *server) at(seq uint64) {
+	g := gtids{{0, 1, seq}}
+	s.history, s.applied, s.slavePos = g, g, g
+}
+
+func (s *server) die() { s.drop(context.DeadlineExceeded) }
+
+func TestBestCandidate(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		servers int
+		change  func(servers)
+		want    Candidate
+	}{
+		{"a pair", 2, func(l servers) { l[0].die() }, Candidate{"db2", nil}},
+		{"the relay log counts", 3, func(l servers) { l[0].die(); l[2].at(7); l[2].source.received = gtids{{0, 1, 101}} }, Candidate{"db3", nil}},
+		{"the restarted primary is the farthest", 2, func(l servers) { l[0].at(101); l[1].witness = false }, Candidate{"db1", nil}},
+		{"the primary was restored from a backup", 2, func(l servers) { l[0].at(50) }, Candidate{"db2", nil}},
+		{"the restarted primary has a majority", 3, func(l servers) { l[2].die() }, Candidate{"db1", nil}},
+		{"root wrote on a replica", 3, func(l servers) { l[0].die(); l[1].applied = gtids{{0, 2, 101}} }, Candidate{"db3", nil}},
+		{
+			"a replica is down too", 3, func(l servers) { l[0].die(); l[2].die() },
+			Candidate{"db2", []string{"db3 may have commits that no other server has (no answer)"}},
+		},
+		{
+			"the other replica has restarted", 3, func(l servers) { l[0].die(); l[2].witness = false },
+			Candidate{"db2", []string{"db3 has restarted or left semi-sync, and may lack commits after 0-1-100"}},
+		},
+		{
+			"the primary was alone", 2, func(l servers) { l[0].die(); l[1].record.alone = alone },
+			Candidate{"db2", []string{"db1 was committing alone, without waiting for a replica"}},
+		},
+		{
+			"an old primary by itself", 2, func(l servers) { l[1].die() },
+			Candidate{"db1", []string{"db2 may have commits that no other server has (no answer)"}},
+		},
+		{
+			"a replica has turned to a server that is down", 3, func(l servers) { l[1].die(); l[2].source.host = "192.0.2.2" },
+			Candidate{"db1", []string{"db2 may have commits that no other server has (no answer)"}},
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			l := healthy(c.servers)
+			c.change(l)
+			if diff := cmp.Diff(c.want, l.candidates()[0]); diff != "" {
+				t.Errorf("(-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestMayReopen(t *testing.T) {
+	for want, change := range map[string]func(servers){
+		"<nil>": func(l servers) { l[1].at(90) },
+		"db3 can't be reached and may have replaced it":     func(l servers) { l[2].die() },
+		"db2 no longer replicates from it":                  func(l servers) { l[1].source.host = "" },
+		"db2 has transactions that it lacks, up to 0-1-100": func(l servers) { l[0].at(90) },
+	} {
+		l := healthy(3)
+		change(l)
+		if got := fmt.Sprint(l.mayReopen(l[0])); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// A primary that was restored from a backup uses sequence numbers a second time.
+func TestOwnAfterRestore(t *testing.T) {
+	l := healthy(2)
+	l[0].at(500)
+	l[0].record.epoch, l[0].record.fork, l[1].source.host = 6, gtids{{0, 1, 50}}, ""
+	if got := l[1].own(l[1].shared(l[0])).String(); got != "0-1-100" {
+		t.Errorf("own transactions: %q", got)
+	}
+}
