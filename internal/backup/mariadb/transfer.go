@@ -18,9 +18,9 @@ const (
 	oldPrefix = "drover_old_"
 )
 
-// Ours tells whether a restore created a database.
+// Ours tells whether a database is Drover's and not the site's: a restore created it, or it says who is the primary today.
 func Ours(database string) bool {
-	return strings.HasPrefix(database, newPrefix) || strings.HasPrefix(database, oldPrefix)
+	return database == "drover" || strings.HasPrefix(database, newPrefix) || strings.HasPrefix(database, oldPrefix)
 }
 
 // A Transfer brings tables into a running server with plain SQL, so its replicas and binary logs follow. It keeps a journal, from
