@@ -62,6 +62,10 @@ Before you add --accept-loss, make sure that the old primary is really down.`,
 }
 
 func (g *mariadbPage) move(move *mariadb.Move) {
+	if !move.Changed && len(move.Replicas) > 0 {
+		g.say(plain, "%s is the primary already. New replicas: %s.", move.To, strings.Join(move.Replicas, ", "))
+		return
+	}
 	if !move.Changed {
 		g.say(plain, "%s is the primary and takes writes. Nothing was changed.", move.To)
 		return

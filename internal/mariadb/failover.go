@@ -25,7 +25,7 @@ func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 		probe, cancel := context.WithTimeout(ctx, commitLimit)
 		defer cancel()
 		if c.aside(probe, p, func(p *server) error { return p.replicate(probe, "commit", advanceHeartbeat, 1) }) == nil {
-			return Move{From: p.Name, To: p.Name}, nil
+			return c.finish(ctx, p)
 		}
 		p.drop(errors.New("it can't commit"))
 	}

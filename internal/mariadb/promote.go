@@ -12,7 +12,7 @@ type Move struct {
 	To       string   `json:"to"`
 	Changed  bool     `json:"changed"`            // false: To was taking writes already
 	Seconds  float64  `json:"seconds"`            // that the move took
-	Replicas []string `json:"replicas,omitempty"` // none: To commits alone
+	Replicas []string `json:"replicas,omitempty"` // that were turned to it
 	Left     []string `json:"left,omitempty"`     // the servers that have to rejoin
 	Risks    []string `json:"risks,omitempty"`    // of lost commits, which the operator has accepted
 }
@@ -54,6 +54,24 @@ func (c *Cluster) promote(ctx context.Context, next *server) (Move, error) {
 	}
 	replicas := followers.witnesses(next)
 	return Move{From: last.name, To: next.Name, Changed: true, Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names()}, nil
+}
+
+// finish turns the servers to p that a promotion has not reached, because it was interrupted after p had opened.
+func (c *Cluster) finish(ctx context.Context, p *server) (Move, error) {
+	move := Move{From: p.Name, To: p.Name}
+	for _, s := range c.servers.usable().without(p) {
+		if !p.semiSync || s.writable || s.follows(p) || len(s.own(s.shared(p))) > 0 {
+			continue
+		}
+		if err := c.repoint(ctx, s, p); err != nil {
+			return move, err
+		}
+		if err := s.enlist(ctx, p.applied, statementTimeout); err != nil {
+			return move, err
+		}
+		move.Replicas = append(move.Replicas, s.Name)
+	}
+	return move, nil
 }
 
 // gather turns followers to next. It returns as soon as one can acknowledge, or when none can; wait waits for the rest.

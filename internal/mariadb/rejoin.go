@@ -125,7 +125,7 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 		return err
 	}
 	if !s.follows(p) || !s.source.running() || !s.source.byGTID || s.source.port != c.config.AdminPort {
-		if err := c.repoint(ctx, p); err != nil {
+		if err := c.repoint(ctx, s, p); err != nil {
 			return err
 		}
 	}
@@ -150,10 +150,10 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 	return c.apply(ctx, s, p.applied, forever)
 }
 
-// repoint turns the local server to p. It loses its relay log, and so is no witness until it has caught up.
-func (c *Cluster) repoint(ctx context.Context, p *server) error {
-	if err := c.self.do(ctx, "stop replication", "STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=0"); err != nil {
+// repoint turns s to p. It loses its relay log, and so is no witness until it has caught up.
+func (c *Cluster) repoint(ctx context.Context, s, p *server) error {
+	if err := s.do(ctx, "stop replication", "STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=0"); err != nil {
 		return err
 	}
-	return c.point(ctx, c.self, p)
+	return c.point(ctx, s, p)
 }

@@ -30,7 +30,7 @@ func (c *Cluster) Switchover(ctx context.Context, to string, patience time.Durat
 		return c.replace(ctx, Operator{To: to}, time.Now())
 	}
 	if old.Name == to {
-		return Move{From: to, To: to}, nil
+		return c.finish(ctx, old)
 	}
 	next, err := c.servers.successor(old, to)
 	if err != nil {

@@ -72,7 +72,7 @@ func (c *Cluster) chore() chore {
 			if _, err := c.needWriter(ctx); err != nil {
 				return err
 			}
-			return c.repoint(ctx, p)
+			return c.repoint(ctx, s, p)
 		}}
 	}
 	return chore{}

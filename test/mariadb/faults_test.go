@@ -40,14 +40,16 @@ var faults = []struct {
 // Runs share a site, so each also meets what earlier ones have left.
 func TestFaults(t *testing.T) {
 	t.Parallel()
-	for n, end := *seed, *seed+*runs; n < end && !t.Failed(); {
-		round := (n - 1) / len(faults)
-		t.Run(fmt.Sprint("from seed ", n), func(t *testing.T) {
+	end := *seed + *runs
+	for round := (*seed - 1) / len(faults); round*len(faults)+1 < end; round++ {
+		first := max(*seed, round*len(faults)+1)
+		t.Run(fmt.Sprint("from seed ", first), func(t *testing.T) {
+			t.Parallel()
 			s := newSite(t, options{servers: 3 - round%2})
-			for ; n < end && (n-1)/len(faults) == round; n++ {
+			for n := first; n < end && (n-1)/len(faults) == round; n++ {
 				fault, pause := faults[(n-1)%len(faults)], gentle
 				if *runs > 5 {
-					pause = gentle / 6
+					pause = gentle / 3
 				}
 				t.Logf("seed %d, %d servers: %s", n, s.servers, fault.name)
 				r := &trial{primary: s.healthy(), load: s.startLoad(pause), random: rand.New(rand.NewPCG(uint64(n), 0))}

@@ -79,6 +79,21 @@ func TestInterruptedCommands(t *testing.T) {
 		}
 	}
 
+	t.Log("killed after the new primary has opened, before the last replica has turned")
+	third.interrupt(2, func(kill func()) {
+		for closed := true; closed && next.root.QueryRow("SELECT @@read_only").Scan(&closed) == nil; {
+			time.Sleep(gentle)
+		}
+		kill()
+	}, "switchover", "--to", next.name)
+	s.contains(third.ok("switchover", "--to", next.name), "New replicas: db3")
+
+	t.Log("a replica that misses a switchover follows by itself")
+	third.kill()
+	old.ok("switchover")
+	third.start()
+	s.healthy()
+
 	t.Log("two operators at once")
 	var both sync.WaitGroup
 	for _, n := range []*node{next, third} {
