@@ -25,7 +25,7 @@ type roleMember struct {
 	still      bool          // the heartbeat has stopped
 	beatAt     time.Time     // when it last moved
 	fresh      bool          // it is a replica that is good to read from
-	serving    bool          // its last verdict
+	serving    bool          // it is in its pool
 	heard      chan struct{} // closed after the first question
 	cancel     func()        // ends the question in progress
 }
@@ -107,11 +107,14 @@ func (g *roleGroups) judge(m *roleMember) error {
 	if m.Writer {
 		judge = m.asWriter
 	}
-	err := judge(g.peers(m))
-	if _, final := err.(wrongRole); final || err == nil { //nolint:errorlint // never wrapped
-		m.serving = err == nil // a server that does not answer may still have retries left
-	}
-	return err
+	return judge(g.peers(m))
+}
+
+// settle notes whether the server is in its pool. One that does not answer stays in while it has retries left.
+func (g *roleGroups) settle(m *roleMember, serving bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	m.serving = serving
 }
 
 func (m *roleMember) claims() bool { return m.epoch > 0 && m.id == m.primaryID }

@@ -53,7 +53,8 @@ func TestRoles(t *testing.T) {
 				err = io.EOF
 			}
 			g.hear(members[s.server], s.says, err)
-			if err := g.judge(members[s.server]); (err == nil) != s.serves {
+			err = g.judge(members[s.server])
+			if g.settle(members[s.server], err == nil); (err == nil) != s.serves {
 				t.Errorf("writer %t, %s: the verdict is %v", writer, s.name, err)
 			}
 		}

@@ -119,7 +119,8 @@ func (r *Runner) start(c Check, key Key, state State, begin <-chan struct{}) {
 // ask asks a check over and over. The first question comes at a random moment within the warmup: so checks of one file do
 // not run in step, neither at the start nor after a reload.
 func (r *Runner) ask(ctx context.Context, run *run, asker asker) {
-	if role, ok := asker.(*roleAsker); ok {
+	role, hasRole := asker.(*roleAsker)
+	if hasRole {
 		defer role.close()
 	}
 	if waits, ok := asker.(interface{ interrupt() }); ok {
@@ -150,6 +151,9 @@ func (r *Runner) ask(ctx context.Context, run *run, asker asker) {
 			case <-ctx.Done():
 				return
 			}
+		}
+		if hasRole {
+			r.roles.settle(role.member, next.Up)
 		}
 		if retry {
 			timer.Reset(run.check.RetryDelay)

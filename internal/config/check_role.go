@@ -40,6 +40,7 @@ func finishRole(c *checkBuild, check *checker.Check, r *realBuild, v *virtualBui
 	if d.Password == "" {
 		d.PasswordFile = cmp.Or(d.PasswordFile, rolePasswordFile)
 	}
+	check.RetryDelay = min(check.RetryDelay, check.Delay) // a dead primary must not stay in beside its successor
 	check.StartDown, r.Inhibit = true, true
 }
 

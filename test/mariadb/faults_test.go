@@ -68,6 +68,7 @@ func (r *trial) replica() *node { return r.except(r.primary)[r.random.IntN(r.ser
 func (r *trial) replace(undo func()) {
 	next := r.replica().failover()
 	r.flows(2)
+	r.awaitPool(r.writer, next.name)
 	undo()
 	r.flows(5 + r.random.Int64N(10))
 	if got := r.pool(r.writer); got != next.name {
