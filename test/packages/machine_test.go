@@ -11,10 +11,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
 // patience is how long a machine may take for anything, on a slow computer.
@@ -26,26 +27,21 @@ type machine struct {
 	net     *network
 	name    string
 	address string
-	folder  string // its disk
+	debian  debian.Machine
 	boot    *exec.Cmd
 	console *bytes.Buffer
-	pid     int       // of its systemd, as this machine counts
 	input   io.Closer // whose end is the machine's
 }
 
 // newMachine boots a Debian that is connected to the network.
 func newMachine(t *testing.T, n *network, name, address string) *machine {
 	t.Helper()
-	m := &machine{t: t, net: n, name: name, address: address, folder: filepath.Join(work, n.prefix+name)}
-	if err := os.MkdirAll(m.folder, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Symlink(base, filepath.Join(m.folder, "lower")); err != nil {
+	m := &machine{t: t, net: n, name: name, address: address, debian: debian.Machine{Name: name, Folder: filepath.Join(work, n.prefix+name)}}
+	if err := m.debian.Create(base); err != nil {
 		t.Fatal(err)
 	}
 	// The link goes with the machine: systemd runs this as the last thing before the power is off.
-	hook := filepath.Join(m.folder, "upper/usr/lib/systemd/system-shutdown/link")
-	if err := errors.Join(os.MkdirAll(filepath.Dir(hook), 0o755), os.WriteFile(hook, []byte("#!/bin/sh\nip link set eth0 down\n"), 0o755)); err != nil {
+	if err := m.debian.Put("/usr/lib/systemd/system-shutdown/link", []byte("#!/bin/sh\nip link set eth0 down\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -80,38 +76,23 @@ func (m *machine) start() {
 	m.t.Helper()
 	m.net.connect(m.name, m.address)
 	m.console = &bytes.Buffer{}
-	m.boot = exec.Command("ip", "netns", "exec", m.net.prefix+m.name, "./boot.sh", m.folder, m.name)
+	m.boot = m.debian.Boot(debian.Tied)
 	m.boot.Stdout, m.boot.Stderr = m.console, m.console
 	input, err := m.boot.StdinPipe() // never written to: it ends with this process
 	if err == nil {
-		err = m.boot.Start()
+		err = m.net.in(m.name, m.boot.Start)
 	}
 	if err != nil {
 		m.t.Fatal(err)
 	}
 	m.input = input
-	m.wait("systemd runs", func() error {
-		children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", m.boot.Process.Pid))
-		for _, child := range strings.Fields(string(children)) { // the other one watches
-			if name, _ := os.ReadFile("/proc/" + child + "/comm"); string(name) == "systemd\n" {
-				m.pid, err = strconv.Atoi(child)
-				return err
-			}
-		}
-		return fmt.Errorf("it is not among the children %q (%v)", children, err)
-	})
+	m.wait("systemd runs", func() error { _, err := m.debian.PID(); return err })
 }
 
 // booted waits until all units have been started.
 func (m *machine) booted() {
 	m.t.Helper()
-	m.wait("the machine has booted", func() error {
-		state, _ := m.try("systemctl is-system-running")
-		if s := strings.TrimSpace(state); s != "running" && s != "degraded" {
-			return fmt.Errorf("it is %s", s)
-		}
-		return nil
-	})
+	m.wait("the machine has booted", func() error { return m.debian.Booted(m.t.Context()) })
 }
 
 // reboot ends it as a machine is shut down, and boots it again.
@@ -146,10 +127,7 @@ func (m *machine) try(line string) (string, error) {
 	if m.t.Context().Err() != nil { // at the end of the test
 		ctx = context.Background()
 	}
-	cmd := exec.CommandContext(ctx, "nsenter", "--target", strconv.Itoa(m.pid), "--mount", "--uts", "--ipc", "--net", "--pid", "--cgroup",
-		"--root", "--wd=/proc/"+strconv.Itoa(m.pid)+"/root", "env", "-i", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-		"HOME=/root", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C", "SYSTEMD_PAGER=", "sh", "-c", "cd\n"+line)
-	out, err := cmd.CombinedOutput()
+	out, err := m.debian.Command(ctx, "env", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C", "sh", "-c", line).CombinedOutput()
 	return string(out), err
 }
 
@@ -173,8 +151,9 @@ func (m *machine) write(path, text string) {
 func (m *machine) copyIn(path string) {
 	m.t.Helper()
 	text, err := os.ReadFile(path)
-	if err == nil {
-		err = os.WriteFile(fmt.Sprintf("/proc/%d/root/root/%s", m.pid, filepath.Base(path)), text, 0o755)
+	pid, errPID := m.debian.PID()
+	if err = errors.Join(err, errPID); err == nil {
+		err = os.WriteFile(fmt.Sprintf("/proc/%d/root/root/%s", pid, filepath.Base(path)), text, 0o755)
 	}
 	if err != nil {
 		m.t.Fatal(err)

@@ -4,6 +4,7 @@ package packages
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -15,6 +16,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
 var (
@@ -49,13 +52,10 @@ func runTests() (status int, err error) {
 	if made, err = filepath.Abs(cmp.Or(os.Getenv("DROVER_PACKAGES"), "../../bin/packages")); err != nil {
 		return 1, err
 	}
-	debian := exec.Command("./debian.sh")
-	debian.Stderr = os.Stderr
-	folder, err := debian.Output()
-	if err != nil {
-		return 1, fmt.Errorf("make a Debian: %w", err)
+	root := debian.Root{Name: "packages", Packages: strings.Fields("systemd-sysv dbus iproute2 keepalived ipvsadm curl procps kmod rpm")}
+	if base, err = root.Folder(context.Background(), func(debian.Root) {}); err != nil {
+		return 1, err
 	}
-	base = strings.TrimSpace(string(folder))
 	if work, err = os.MkdirTemp("", "drover-packages-"); err != nil {
 		return 1, err
 	}

@@ -1,0 +1,110 @@
+// Package debian boots Debian 12 in namespaces, with systemd as the first process. The LAMP lab and the tests of the
+// packages use such machines to run real units and real commands.
+package debian
+
+import (
+	"context"
+	"crypto/sha256"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+//go:embed root.sh
+var rootScript string
+
+// A Root is the file tree that machines start from. It is made once and kept in the user's cache. Machines never write to it.
+type Root struct {
+	Name     string
+	Base     *Root // what Packages are added to; nil for a minimal Debian
+	Packages []string
+}
+
+// id changes with everything that goes into the root.
+func (r Root) id() string {
+	recipe := rootScript + strings.Join(r.Packages, " ")
+	if r.Base != nil {
+		recipe += r.Base.id()
+	}
+	sum := sha256.Sum256([]byte(recipe))
+	return fmt.Sprintf("%s-%x", r.Name, sum[:4])
+}
+
+// Folder returns where the root is. If the cache lacks it, Folder calls making and makes it, which takes a minute or two
+// and needs Debian's archive, or the one in DEBIAN_MIRROR.
+func (r Root) Folder(ctx context.Context, making func(Root)) (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", fmt.Errorf("find a place for Debian: %w", err)
+	}
+	folder := filepath.Join(cache, "drover", "roots", r.id())
+	unlock, err := lock(ctx, folder+".lock") // two runs at once make one root
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	if _, err := os.Stat(folder); err == nil {
+		return folder, nil
+	}
+	var base string
+	if r.Base != nil {
+		if base, err = r.Base.Folder(ctx, making); err != nil {
+			return "", err
+		}
+	}
+	making(r)
+	return folder, r.make(ctx, folder, base)
+}
+
+func (r Root) make(ctx context.Context, folder, base string) error {
+	if _, err := exec.LookPath("debootstrap"); err != nil && base == "" {
+		return errors.New("debootstrap is missing: install the package of that name")
+	}
+	unfinished := folder + ".new"
+	if err := os.RemoveAll(unfinished); err != nil {
+		return err
+	}
+	args := []string{"--mount", "--pid", "--mount-proc", "--kill-child", "bash", "-c", rootScript, "root.sh", unfinished, base}
+	out, err := exec.CommandContext(ctx, "unshare", append(args, r.Packages...)...).CombinedOutput()
+	if err == nil {
+		return os.Rename(unfinished, folder)
+	}
+	_ = os.RemoveAll(unfinished) // or the next run does
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return fmt.Errorf("install Debian: %w (if deb.debian.org is out of reach, set DEBIAN_MIRROR)\n%s", err, tail(string(out), 10))
+}
+
+func lock(ctx context.Context, path string) (unlock func(), err error) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil { // the roots have setuid programs that nobody updates
+		return nil, err
+	}
+	file, err := os.Create(path)
+	if err != nil {
+		return nil, err
+	}
+	for {
+		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+		if err == nil {
+			return func() { file.Close() }, nil
+		}
+		if !errors.Is(err, unix.EWOULDBLOCK) || ctx.Err() != nil {
+			file.Close()
+			return nil, fmt.Errorf("lock %s: %w", path, errors.Join(ctx.Err(), err))
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+func tail(text string, lines int) string {
+	all := strings.Split(strings.TrimSpace(text), "\n")
+	return strings.Join(all[max(0, len(all)-lines):], "\n")
+}
