@@ -6,6 +6,7 @@ run:
     - kernel61
     - bench
     - packages
+    - lamp
     - s3
 
 linters:

@@ -28,6 +28,8 @@ needs_generate := clang-$(llvm)=clang-$(llvm) llvm-strip-$(llvm)=llvm-$(llvm) \
 needs_kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \
 	ipvsadm=ipvsadm ip=iproute2 curl=curl stdbuf=coreutils ethtool=ethtool nft=nftables keepalived=keepalived
 needs_test-packages := ip=iproute2 debootstrap=debootstrap nsenter=util-linux qemu-aarch64=qemu-user
+needs_demo-lamp := $(needs_demo) debootstrap=debootstrap nsenter=util-linux
+needs_bench-lamp := $(needs_demo-lamp) wrk=wrk
 needs_lint := git=git
 
 # what bpf2go writes
@@ -52,6 +54,10 @@ demo-ha: root setup-demo build ## show a server die under load, then the active 
 .PHONY: demo-data
 demo-data: root setup-demo-data build ## show files kept in step, and a lost table and folder brought back (root)
 	bin/drover demo data
+
+.PHONY: demo-lamp
+demo-lamp: root setup-demo-lamp build ## show a whole LAMP site take orders while its parts fail (root)
+	bin/drover demo lamp
 
 # The system tests wait more than they work, so they run beside the others. Who takes over is decided in milliseconds: those
 # tests come last, alone. One that fails stops none of the others. The limit is for a slow machine that has other work too.
@@ -85,6 +91,10 @@ test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds f
 	GOBIN=$(CURDIR)/bin/tools go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
 	PATH="$(CURDIR)/bin/tools:$$PATH" $(gotest) -tags s3 -run S3 ./internal/backup/store
 
+.PHONY: test-lamp
+test-lamp: root setup-demo-lamp build ## follow the LAMP guide on Debian machines, and play its demo (root)
+	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp ./test/lamp
+
 .PHONY: test-kernel
 test-kernel: setup-kernel ## hold the data path against ip_vs on Linux 6.1, in a virtual machine
 	test/kernel/run.sh
@@ -100,6 +110,10 @@ bench-kernel: setup-bench-kernel ## measure Drover beside ip_vs, in a virtual ma
 .PHONY: bench-http
 bench-http: root setup-bench-http build ## measure HTTP through Drover and through others (root)
 	DROVER=$(CURDIR)/bin/drover go test -v -tags bench -count=1 -timeout 10m -run "^TestBench$$" ./test/bench/http
+
+.PHONY: bench-lamp
+bench-lamp: root setup-bench-lamp build ## measure the LAMP site with one, two and three web servers (root)
+	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp,bench -run "^TestBench$$" ./test/lamp
 
 .PHONY: generate
 generate: setup-generate ## compile the BPF programs and their Go bindings

@@ -32,6 +32,9 @@ install_drover() {
   wanted drover-saved.service drover-realserver.service
   install -D -m 644 "$here/systemd/run-drover-bpf.mount.conf" "$to/lib/systemd/system/run-drover-bpf.mount.d/drover.conf"
   install -D -m 644 -t "$to/share/doc/drover/examples" "$here"/examples/*
+  for folder in lib pages public sql; do # the site of the LAMP guide
+    install -D -m 644 -t "$to/share/drover/shop/$folder" "$here/../internal/lab/lamp/shop/$folder"/*
+  done
   install -D -m 644 -t "$to/share/man/man8" "$PAGES"/man8/*
   install -D -m 644 "$PAGES/drover.bash" "$to/share/bash-completion/completions/drover"
   install -D -m 644 "$PAGES/drover.zsh" "$to/share/zsh/site-functions/_drover"

@@ -60,6 +60,7 @@ func nameFlag(cmd *cobra.Command, name *string) {
 func newLabUp(env *environment) *cobra.Command {
 	var cfg lab.Config
 	var mode, layout, family, server, file string
+	var site lampFlags
 	cmd := &cobra.Command{
 		Use:   "up",
 		Short: "Build a lab: client, router, director and three real servers",
@@ -88,9 +89,20 @@ director" with this file, which also sets the default of --mode.
 With --directors 2, the lab has director1 and director2. Both run "drover
 director", and share the VIPs by VRRP, and with NAT also the servers' gateway
 address. Lines of the file that begin with "@director1" or "@director2" apply
-only to that director. If the file has a vrrp_instance, the lab adds none.`,
+only to that director. If the file has a vrrp_instance, the lab adds none.
+
+With --lamp, the nodes are Debian machines, and the lab sets up the site of the
+guide on them: two directors, Apache or nginx, PHP, MariaDB, DNS, file sync and
+backups. The first time, it downloads Debian into ~/.cache/drover/roots.
+"lab stop" cuts the power of such a machine, and "lab start" boots it.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := site.check(cmd); err != nil {
+				return err
+			}
+			if site.wanted {
+				return site.up(env, cmd, cfg.Name, server)
+			}
 			if file != "" {
 				if err := labFromConfig(&cfg, file, &mode, cmd.Flags().Changed("mode")); err != nil {
 					return err
@@ -115,9 +127,10 @@ only to that director. If the file has a vrrp_instance, the lab adds none.`,
 	cmd.Flags().StringVar(&layout, "layout", "", "how the nodes are connected (default router for dr, gateway for nat, remote for tun)")
 	cmd.Flags().StringVar(&family, "family", "both", "addresses: v4, v6 or both")
 	cmd.Flags().IntVar(&cfg.MTU, "mtu", 1500, "MTU of the links, up to 9000 bytes")
-	cmd.Flags().StringVar(&server, "server", "drover", "program on the real servers: drover or nginx")
+	cmd.Flags().StringVar(&server, "server", "drover", "program on the real servers: drover or nginx; with --lamp, apache or nginx")
 	cmd.Flags().StringVar(&file, "config", "", "keepalived.conf for the director")
 	cmd.Flags().IntVar(&cfg.Directors, "directors", 1, "number of directors: 1, or 2 that share the VIPs")
+	site.add(cmd)
 	return cmd
 }
 

@@ -57,7 +57,7 @@ func labExec(env *environment, l *lab.Lab, node string, args []string) error {
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt, syscall.SIGQUIT)
 	defer signal.Stop(interrupts)
-	cmd := l.Command(context.Background(), args[0], args[1:]...)
+	cmd := l.CommandOn(context.Background(), node, args...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = env.stdin, env.stdout, env.stderr
 	err := l.Start(node, cmd)
 	if err == nil {

@@ -15,7 +15,14 @@ func newLabStop() *cobra.Command {
 
 // newLabStart is `drover lab start`: and one that comes back.
 func newLabStart() *cobra.Command {
-	return labServerCommand("start NODE", "Start the program of a real server or a director again", (*lab.Lab).StartServer)
+	return labServerCommand("start NODE", "Start the program of a real server or a director again", startNode)
+}
+
+func startNode(l *lab.Lab, ctx context.Context, node string) error {
+	if err := l.StartServer(ctx, node); err != nil || l.Config.LAMP == nil {
+		return err
+	}
+	return l.AwaitBoot(ctx, node)
 }
 
 func labServerCommand(use, short string, change func(*lab.Lab, context.Context, string) error) *cobra.Command {

@@ -14,8 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/realserver"
 )
 
-// address gives the nodes their addresses and routes, the director the VIPs, and in modes DR and TUN the
-// servers theirs.
+// address gives the nodes their addresses and routes.
 func (l *Lab) address(context.Context) error {
 	for _, p := range l.Topology.Ports {
 		if err := l.Do(p.Node, func() error { return l.addressPort(p) }); err != nil {
@@ -27,6 +26,11 @@ func (l *Lab) address(context.Context) error {
 			return fmt.Errorf("route %v on %s: %w", r.to, r.node, err)
 		}
 	}
+	return nil
+}
+
+// placeVIPs gives the director the VIPs, and in modes DR and TUN the servers too.
+func (l *Lab) placeVIPs(context.Context) error {
 	if len(l.Topology.directors) == 1 { // two have them by VRRP
 		if err := l.Do(Director, l.addVIPs); err != nil {
 			return fmt.Errorf("VIP on %s: %w", Director, err)

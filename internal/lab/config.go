@@ -74,6 +74,7 @@ type Server string
 const (
 	Builtin Server = "drover" // Serve: HTTP on 80 and 8080, UDP echo on 53
 	Nginx   Server = "nginx"  // the installed nginx: HTTP on 80 and 8080
+	Apache  Server = "apache" // only in a LAMP lab
 )
 
 // MTU of the links: the least for IPv6 (RFC 8200, Section 5) and for IPv4 (RFC 791, Section 3.1),
@@ -103,6 +104,8 @@ type Config struct {
 	Keepalived string `json:"keepalived,omitempty"`
 	// OwnVRRP says that Keepalived has the virtual routers of two directors. Without, the lab makes them.
 	OwnVRRP bool `json:"own_vrrp,omitempty"`
+	// LAMP makes the nodes Debian machines, for package lamp to set up.
+	LAMP *LAMP `json:"lamp,omitempty"`
 	// Program is the path of the program that `lab serve` is given to and that the nodes find by the
 	// names drover and ipvsadm; by default the running one. A test that is not drover itself hands
 	// the arguments to ServeCommand in its TestMain.
@@ -123,6 +126,9 @@ func CheckName(name string) error {
 // complete fills in the defaults and checks the rest. Its errors wrap ErrConfig.
 func (c Config) complete() (Config, error) {
 	setDefault(&c.Name, "lab")
+	if c.LAMP != nil {
+		return c.completeLAMP()
+	}
 	setDefault(&c.Mode, DR)
 	setDefault(&c.Family, Both)
 	setDefault(&c.MTU, defaultMTU)

@@ -30,7 +30,11 @@ func (s Status) Draw(w io.Writer) error {
 		if !p.Alive {
 			word = "gone"
 		}
-		fmt.Fprintf(table, "%s\t%s\tpid %d\t%s\t\n", p.Node, s.Server, p.PID, word)
+		program := string(s.Server)
+		if s.LAMP != nil {
+			program = "Debian 12"
+		}
+		fmt.Fprintf(table, "%s\t%s\tpid %d\t%s\t\n", p.Node, program, p.PID, word)
 	}
 	if err := table.Flush(); err != nil {
 		return err

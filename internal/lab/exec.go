@@ -42,6 +42,14 @@ func (l *Lab) Command(ctx context.Context, name string, args ...string) *exec.Cm
 	return cmd
 }
 
+// CommandOn is Command for a node that may be a machine, which has its own programs.
+func (l *Lab) CommandOn(ctx context.Context, node string, args ...string) *exec.Cmd {
+	if slices.Contains(l.Machines(), node) {
+		return l.Machine(node).Command(ctx, args...)
+	}
+	return l.Command(ctx, args[0], args[1:]...)
+}
+
 // Start starts a command in a node, with the /sys of that node. The caller waits for it.
 func (l *Lab) Start(node string, cmd *exec.Cmd) error {
 	return l.Do(node, func() error {
@@ -59,7 +67,7 @@ func (l *Lab) Exec(ctx context.Context, node string, args ...string) ([]byte, er
 		return nil, fmt.Errorf("%w: no command to run in %s", ErrConfig, node)
 	}
 	var stdout, stderr bytes.Buffer
-	cmd := l.Command(ctx, args[0], args[1:]...)
+	cmd := l.CommandOn(ctx, node, args...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	err := l.Start(node, cmd)
 	if err == nil {

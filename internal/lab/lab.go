@@ -29,6 +29,7 @@ type Lab struct {
 	folder     string            // of its state, under stateRoot
 	namespaces map[string]uint64 // name to cookie, of those it made
 	processes  []Process
+	disks      string // the folder of its machines, if it has any
 }
 
 // Up makes a lab: namespaces, links, addresses, the VIP on the director and, in modes DR and
@@ -74,7 +75,7 @@ func checkMachine(cfg *Config) error {
 	if os.Geteuid() != 0 {
 		return errors.New("a lab needs root: it makes network namespaces")
 	}
-	if cfg.Server == Nginx {
+	if cfg.Server == Nginx && cfg.LAMP == nil {
 		if err := findNginx(); err != nil {
 			return err
 		}
@@ -99,8 +100,11 @@ func (l *Lab) build(ctx context.Context) error {
 		l.createNamespaces,
 		l.connect,
 		l.address,
-		l.startServers,
-		l.startDirectors,
+	}
+	if l.Config.LAMP != nil {
+		steps = append(steps, l.makeDisks)
+	} else {
+		steps = append(steps, l.placeVIPs, l.startServers, l.startDirectors)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -134,17 +138,20 @@ func (l *Lab) programFolder() string { return filepath.Join(l.folder, "bin") }
 
 func (l *Lab) createNamespaces(ctx context.Context) error {
 	for _, node := range append([]string{Segment}, l.Topology.Nodes...) {
-		name := l.Namespace(node)
-		cookie, err := createNamespace(name)
-		if err != nil {
-			return err
-		}
-		l.namespaces[name] = cookie
-		if err := l.save(ctx); err != nil {
+		if err := l.createNode(ctx, node); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (l *Lab) createNode(ctx context.Context, node string) error {
+	cookie, err := createNamespace(l.Namespace(node))
+	if err != nil {
+		return err
+	}
+	l.namespaces[l.Namespace(node)] = cookie
+	return l.save(ctx)
 }
 
 // Namespace is the name of a node's network namespace.
@@ -161,6 +168,7 @@ func (l *Lab) Down() error {
 	if _, err := os.Stat(l.folder); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+	l.refresh()
 	return l.takeDown()
 }
 
@@ -169,6 +177,7 @@ func (l *Lab) takeDown() error {
 	for _, p := range l.processes {
 		failed = append(failed, p.stop())
 	}
+	failed = append(failed, l.removeDisks())
 	for name, cookie := range l.namespaces {
 		failed = append(failed, syncdaemon.At(datapath.RunFolder(), cookie).StopAll(), l.ifOurs(name, unloadDataPath), l.ifOurs(name, downServer))
 	}

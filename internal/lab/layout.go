@@ -12,6 +12,9 @@ import "net/netip"
 //
 // Two directors are wired alike, and what goes by way of "the director" goes to an address that the MASTER has.
 func plan(cfg Config) *Topology {
+	if cfg.LAMP != nil {
+		return cfg.LAMP.plan()
+	}
 	t := &Topology{forwards: map[string]bool{}, directors: []string{Director}}
 	if cfg.Directors == len(Directors) {
 		t.directors = Directors

@@ -47,19 +47,27 @@ func (l *Lab) connect(ctx context.Context) error {
 func (l *Lab) disconnect() error {
 	return l.ifOurs(l.Namespace(Segment), func() error {
 		for _, p := range l.Topology.Ports {
-			link, err := netlink.LinkByName(p.BridgePort())
-			if errors.As(err, &netlink.LinkNotFoundError{}) {
-				continue
-			}
-			if err != nil {
-				return fmt.Errorf("find link %s: %w", p.BridgePort(), err)
-			}
-			if err := netlink.LinkDel(link); err != nil {
-				return fmt.Errorf("delete link %s: %w", p.BridgePort(), err)
+			if err := p.unplug(); err != nil {
+				return err
 			}
 		}
 		return nil
 	})
+}
+
+// unplug removes a port's link if it is there, from within the segment namespace.
+func (p Port) unplug() error {
+	link, err := netlink.LinkByName(p.BridgePort())
+	if errors.As(err, &netlink.LinkNotFoundError{}) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("find link %s: %w", p.BridgePort(), err)
+	}
+	if err := netlink.LinkDel(link); err != nil {
+		return fmt.Errorf("delete link %s: %w", p.BridgePort(), err)
+	}
+	return nil
 }
 
 func (l *Lab) addBridge(n Network) error {

@@ -92,8 +92,12 @@ func (l *Lab) lastLog(node string) string {
 }
 
 // StopServer ends the program of a real server, which then refuses connections, or of a director. One that has ended is no error.
+// A machine loses its power.
 func (l *Lab) StopServer(ctx context.Context, node string) error {
 	return l.changeServer(node, func() error {
+		if l.Config.LAMP != nil {
+			return l.powerOff(node)
+		}
 		var failed error
 		for _, p := range l.processes {
 			if p.Node == node {
@@ -109,6 +113,7 @@ func (l *Lab) StopServer(ctx context.Context, node string) error {
 }
 
 // StartServer starts the program of a real server or of a director that has none. One that runs is no error.
+// A machine begins to boot: see AwaitBoot.
 func (l *Lab) StartServer(ctx context.Context, node string) error {
 	return l.changeServer(node, func() error {
 		if slices.ContainsFunc(l.processes, func(p Process) bool { return p.Node == node && p.Alive() }) {
@@ -116,6 +121,8 @@ func (l *Lab) StartServer(ctx context.Context, node string) error {
 		}
 		l.forget(node)
 		switch {
+		case l.Config.LAMP != nil:
+			return l.powerOn(ctx, node)
 		case slices.Contains(l.Topology.directors, node):
 			return l.startDirector(ctx, node)
 		case l.Config.Server == Nginx:
@@ -132,7 +139,9 @@ func (l *Lab) forget(node string) {
 
 func (l *Lab) changeServer(node string, change func() error) error {
 	known := Servers
-	if l.directorFile() != "" {
+	if l.Config.LAMP != nil {
+		known = l.Machines()
+	} else if l.directorFile() != "" {
 		known = slices.Concat(Servers, l.Topology.directors)
 	}
 	if !slices.Contains(known, node) {
@@ -143,5 +152,6 @@ func (l *Lab) changeServer(node string, change func() error) error {
 		return err
 	}
 	defer unlock()
+	l.refresh()
 	return change()
 }

@@ -17,12 +17,13 @@ type state struct {
 	Config     Config            `json:"config"`
 	Namespaces map[string]uint64 `json:"namespaces"` // name to cookie
 	Processes  []Process         `json:"processes"`
+	Disks      string            `json:"disks,omitempty"`
 }
 
 func (l *Lab) stateFile() string { return filepath.Join(l.folder, "state.json") }
 
 func (l *Lab) save(context.Context) error {
-	text, err := json.MarshalIndent(state{l.Config, l.namespaces, l.processes}, "", "  ")
+	text, err := json.MarshalIndent(state{l.Config, l.namespaces, l.processes, l.disks}, "", "  ")
 	if err != nil {
 		return fmt.Errorf("save state: %w", err)
 	}
@@ -57,9 +58,16 @@ func Open(name string) (*Lab, error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, fmt.Errorf("read state %s: %w", l.stateFile(), err)
 	}
-	l.Config, l.namespaces, l.processes = s.Config, s.Namespaces, s.Processes
+	l.Config, l.namespaces, l.processes, l.disks = s.Config, s.Namespaces, s.Processes, s.Disks
 	l.Topology = plan(l.Config)
 	return l, nil
+}
+
+// refresh learns of the machines that other processes have booted since this one read the state. The caller holds the lock.
+func (l *Lab) refresh() {
+	if now, err := Open(l.Config.Name); err == nil && l.disks != "" && now.disks == l.disks {
+		l.namespaces, l.processes = now.namespaces, now.processes
+	}
 }
 
 // lockState lets one process at a time make or remove labs. It makes the root of the state folders;

@@ -12,9 +12,9 @@ var (
 	wrkOther  = regexp.MustCompile(`Non-2xx or 3xx responses: (\d+)`)
 )
 
-// readWrk reads what wrk prints: requests per second, and how many failed or were answered with an error.
+// ReadWrk reads what wrk prints: requests per second, and how many failed or were answered with an error.
 // wrk names errors only where there are some.
-func readWrk(output string) (speed float64, failed int, err error) {
+func ReadWrk(output string) (speed float64, failed int, err error) {
 	found := wrkSpeed.FindStringSubmatch(output)
 	if found == nil {
 		return 0, 0, fmt.Errorf("wrk tells no speed:\n%s", output)

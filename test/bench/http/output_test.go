@@ -24,7 +24,7 @@ func TestReadWrk(t *testing.T) {
 		{name: "none", output: "unable to connect to 192.0.2.100:http Connection refused\n", fails: true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			speed, failed, err := readWrk(row.output)
+			speed, failed, err := ReadWrk(row.output)
 			if speed != row.speed || failed != row.failed || (err != nil) != row.fails {
 				t.Errorf("%v per second, %d failed, %v; want %v, %d", speed, failed, err, row.speed, row.failed)
 			}

@@ -36,7 +36,7 @@ func (l load) ask(ctx context.Context, cluster *lab.Lab, url string, seconds int
 	if err != nil {
 		return 0, 0, err
 	}
-	speed, failed, err = readWrk(string(output))
+	speed, failed, err = ReadWrk(string(output))
 	if err == nil && speed == 0 {
 		err = fmt.Errorf("no answers from %s:\n%s", url, output)
 	}

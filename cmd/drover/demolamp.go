@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/demo"
+	"github.com/drover-lvs/drover/internal/lab/lamp"
+)
+
+// newDemoLAMP is `drover demo lamp`: the guide's site, and five things that happen to it.
+func newDemoLAMP(env *environment) *cobra.Command {
+	var options demoOptions
+	var server string
+	cmd := &cobra.Command{
+		Use:   "lamp",
+		Short: "Watch a whole LAMP site take orders while its parts fail",
+		Long: `Watch a whole LAMP site take orders while its parts fail.
+
+The demo boots Debian machines and sets up a shop with the guide's commands.
+While visitors order, it saves a page, moves the database, kills a web server
+and the active director, and drops and restores a table. Then it looks for every
+confirmed order on every server, and removes the lab.
+
+It takes under three minutes. The first run also downloads and installs Debian
+into ~/.cache/drover/roots, which takes about two more.`,
+		Args: noArgs,
+		RunE: func(*cobra.Command, []string) error { return runDemoLAMP(env, options, lab.Server(server)) },
+	}
+	cmd.Flags().StringVar(&options.name, "name", "demo-lamp", "name of the lab")
+	cmd.Flags().StringVar(&server, "server", string(lab.Apache), "web server: apache or nginx")
+	cmd.Flags().BoolVar(&options.keep, "keep", false, "keep the lab at the end")
+	cmd.Flags().BoolVar(&options.json, "json", false, "print only the requests and the checks, as JSON")
+	return cmd
+}
+
+func runDemoLAMP(env *environment, options demoOptions, web lab.Server) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	defer stop()
+	screen := &lampScreen{demoScreen: newDemoScreen(env)}
+	if options.json {
+		screen.w = io.Discard
+	}
+	began := time.Now()
+	var report lamp.Report
+	site, err := screen.build(ctx, lamp.Config{LAMP: lab.LAMP{Servers: 3}, Name: options.name, Web: web})
+	if err == nil {
+		screen.legend()
+		report, err = site.Play(ctx, screen)
+		screen.clear()
+		if options.keep {
+			defer screen.hints(site)
+		} else {
+			err = errors.Join(err, site.Down())
+		}
+	}
+	if err != nil {
+		return demoError(demo.Config{Name: options.name, Mode: "lamp"}, err)
+	}
+	if options.json {
+		err = writeJSON(env.stdout, report)
+	} else {
+		err = screen.summary(report, time.Since(began))
+	}
+	if err == nil && !report.OK {
+		err = errors.New("demo failed: run it with --keep to look at the machines")
+	}
+	return err
+}

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/lamp"
+)
+
+// timelineWidth is how many columns the picture of a scene takes.
+const timelineWidth = 56
+
+func (s *lampScreen) legend() {
+	s.write("\nTen times a second, a visitor who is logged in loads the products and orders\none. The pictures show each request at the time when it was sent:\n")
+	s.write("  %s this server answered     %s an error, or no answer in %.0f s\n", s.in(green, "■"), s.in(red, "×"), lamp.GiveUp.Seconds())
+	s.write("  the longest wait:  ▁ under 0.1 s   ▃ under 0.3 s   %s under 1 s   %s more\n", s.in(yellow, "▅"), s.in(yellow, "▇"))
+}
+
+// timeline draws a scene from left to right: who answered, how long visitors waited, and what failed.
+func (s *lampScreen) timeline(scene lamp.Scene) {
+	slots, each := scene.Timeline(timelineWidth)
+	length, all := each*time.Duration(len(slots)), lamp.Count(scene.Requests)
+	row := func(name, total string, mark func(lamp.Tally) cell) {
+		s.write("  %-7s", name)
+		for column := range timelineWidth {
+			c := mark(slots[column*len(slots)/timelineWidth])
+			s.write("%s", s.in(c.style, c.text))
+		}
+		s.write("  %s\n", total)
+	}
+	before := strings.Repeat(" ", int(scene.At*timelineWidth/length))
+	s.write("%.80s\n", fmt.Sprintf("  %7s%s▼ %s", "", before, strings.ToLower(scene.Title)))
+	for _, rs := range lab.Servers {
+		row(rs, fmt.Sprint(all.Answers[rs]), func(t lamp.Tally) cell { return markIf(t.Answers[rs] > 0, "■", green) })
+	}
+	row("failed", fmt.Sprint(all.Failed), func(t lamp.Tally) cell { return markIf(t.Failed > 0, "×", red) })
+	row("wait", "max "+lampTime(all.Slowest), waitMark)
+	s.write("  %7s%s\n", "", s.in(faint, fmt.Sprintf("0%*s", timelineWidth-1, lampTime(length))))
+}
+
+func markIf(seen bool, mark string, s style) cell {
+	if !seen {
+		return cell{text: "·", style: faint}
+	}
+	return cell{text: mark, style: s}
+}
+
+func waitMark(t lamp.Tally) cell {
+	switch {
+	case t.Slowest >= time.Second:
+		return cell{text: "▇", style: yellow}
+	case t.Slowest >= 300*time.Millisecond:
+		return cell{text: "▅", style: yellow}
+	case t.Slowest >= 100*time.Millisecond:
+		return cell{text: "▃"}
+	}
+	return markIf(t.Requests > t.Failed, "▁", plain)
+}

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/lamp"
+)
+
+// lampFlags are those of `drover lab up --lamp`.
+type lampFlags struct {
+	lab.LAMP
+	wanted bool
+}
+
+func (f *lampFlags) add(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.wanted, "lamp", false, "build the whole LAMP site of the guide, on Debian machines")
+	cmd.Flags().IntVar(&f.Servers, "servers", 3, "with --lamp: number of servers, 2 or 3")
+	cmd.Flags().BoolVar(&f.Combined, "combined", false, "with --lamp: rs1 and rs2 are the directors too")
+}
+
+// check refuses the flags of the other kind of lab.
+func (f *lampFlags) check(cmd *cobra.Command) error {
+	others, reason := []string{"servers", "combined"}, "needs --lamp"
+	if f.wanted {
+		others = []string{"mode", "layout", "family", "mtu", "config", "directors"}
+		reason = "does not go with --lamp, which takes --server, --servers and --combined"
+	}
+	for _, name := range others {
+		if cmd.Flags().Changed(name) {
+			return usageError("--%s %s", name, reason)
+		}
+	}
+	return nil
+}
+
+func (f *lampFlags) up(env *environment, cmd *cobra.Command, name, server string) error {
+	if !cmd.Flags().Changed("server") {
+		server = string(lab.Apache)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	defer stop()
+	screen := &lampScreen{demoScreen: newDemoScreen(env)}
+	site, err := screen.build(ctx, lamp.Config{LAMP: f.LAMP, Name: name, Web: lab.Server(server)})
+	if errors.Is(err, context.Canceled) {
+		return fmt.Errorf("interrupted, the lab is removed again: %w", err)
+	}
+	if err != nil {
+		return labError(err)
+	}
+	screen.hints(site)
+	return screen.failed
+}

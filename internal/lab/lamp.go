@@ -1,0 +1,56 @@
+package lab
+
+import (
+	"fmt"
+	"net/netip"
+)
+
+// LAMP describes the machines of a LAMP lab. Such a lab has mode DR, layout Router and IPv4.
+type LAMP struct {
+	Servers  int  `json:"servers"`  // 2 or 3
+	Combined bool `json:"combined"` // the first two servers are the directors too
+}
+
+// ServerNodes are the nodes with a web server and a database.
+func (s LAMP) ServerNodes() []string { return Servers[:s.Servers:s.Servers] }
+
+// DirectorNodes are the two nodes that balance.
+func (s LAMP) DirectorNodes() []string {
+	if s.Combined {
+		return Servers[:2:2]
+	}
+	return Directors
+}
+
+func (c Config) completeLAMP() (Config, error) {
+	c.Mode, c.Layout, c.Family, c.MTU, c.Directors = DR, Router, V4, defaultMTU, len(Directors)
+	if c.Server != Apache && c.Server != Nginx {
+		return c, fmt.Errorf("%w: server %q: expected apache or nginx", ErrConfig, c.Server)
+	}
+	if c.LAMP.Servers < 2 || c.LAMP.Servers > len(Servers) {
+		return c, fmt.Errorf("%w: %d servers: expected 2 or %d", ErrConfig, c.LAMP.Servers, len(Servers))
+	}
+	return c, CheckName(c.Name)
+}
+
+func (s LAMP) plan() *Topology {
+	clients, front := clientsNet.only(V4), frontNet.only(V4)
+	web := host(front.Prefixes[0], vipHost)
+	t := &Topology{
+		Networks:  []Network{clients, front},
+		VIPs:      []netip.Addr{web, web.Next(), web.Next().Next()}, // then the database's writer and readers
+		Path:      "client > router > director > server, server > router > client",
+		forwards:  map[string]bool{},
+		directors: s.DirectorNodes(),
+	}
+	t.attachRouter(clients, front)
+	if !s.Combined {
+		t.attachDirectors(front)
+		t.directorRoutes(front, Gate)
+	}
+	for i, rs := range s.ServerNodes() {
+		t.attach(rs, front, serverHost+1+i)
+		t.defaultRoute(rs, front, Gate)
+	}
+	return t
+}

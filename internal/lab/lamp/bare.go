@@ -1,0 +1,108 @@
+package lamp
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/debian"
+)
+
+// packaged has what the site needs of Drover's package, besides the program. The units are copies of deploy/systemd,
+// which embed can't reach; TestPackaged compares them.
+//
+//go:embed shop units
+var packaged embed.FS
+
+// installedAt turns a path in packaged into the one on a machine.
+var installedAt = strings.NewReplacer("shop/", "/usr/share/drover/shop/", "units/", "/usr/lib/systemd/system/").Replace
+
+// bare is a Debian as its installer leaves it, as far as the guide needs.
+var bare = debian.Root{Name: "debian", Packages: strings.Fields("systemd-sysv dbus iproute2 procps curl openssh-server")}
+
+// hostKeys has a machine make its own SSH key at its first boot.
+const hostKeys = `[Service]
+ExecStartPre=
+ExecStartPre=-/usr/bin/ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key
+`
+
+// rootOf returns a Debian with the packages that the steps install on a node.
+func rootOf(node string, steps []Step) debian.Root {
+	root := &bare
+	for _, s := range steps {
+		if packages := s.packages(); packages != nil && slices.Contains(s.Nodes, node) {
+			root = &debian.Root{Name: packages[0], Base: root, Packages: packages}
+		}
+	}
+	return *root
+}
+
+// boot brings the machines to where the guide begins.
+func (s Site) boot(ctx context.Context, steps []Step, begin func(string)) error {
+	for _, node := range s.Machines() {
+		root, err := rootOf(node, steps).Folder(ctx, func(r debian.Root) { begin("Download and install " + r.Name + " (only the first time)") })
+		if err != nil {
+			return err
+		}
+		if err := s.Machine(node).Create(root); err != nil {
+			return fmt.Errorf("make the disk of %s: %w", node, err)
+		}
+	}
+	begin(fmt.Sprintf("Boot %d Debian machines", len(s.Machines())))
+	for _, node := range s.Machines() {
+		if err := install(s.Machine(node), s.Config.Program); err != nil {
+			return fmt.Errorf("install Drover on %s: %w", node, err)
+		}
+		if err := s.StartServer(ctx, node); err != nil {
+			return err
+		}
+	}
+	for _, node := range s.Machines() {
+		if err := s.AwaitBoot(ctx, node); err != nil {
+			return err
+		}
+	}
+	return s.allowLogin(ctx)
+}
+
+func install(m debian.Machine, program string) error {
+	binary, err := os.ReadFile(program)
+	if err != nil {
+		return err
+	}
+	return errors.Join(
+		m.Put("/etc/systemd/system/ssh.service.d/keys.conf", []byte(hostKeys), 0o644),
+		m.Put("/usr/sbin/drover", binary, 0o755),
+		m.Put("/etc/drover/.keep", nil, 0o644),
+		fs.WalkDir(packaged, ".", func(path string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() {
+				return err
+			}
+			content, err := packaged.ReadFile(path)
+			return errors.Join(err, m.Put(installedAt(path), content, 0o644))
+		}),
+	)
+}
+
+// allowLogin lets root on rs1 log in to the other machines, as the reader can.
+func (s Site) allowLogin(ctx context.Context) error {
+	key, err := s.Type(ctx, lab.Servers[0], `mkdir -p .ssh
+echo 'StrictHostKeyChecking accept-new' >.ssh/config
+ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519
+cat .ssh/id_ed25519.pub`)
+	if err != nil {
+		return err
+	}
+	for _, node := range s.Machines() {
+		if _, err := s.Exec(ctx, node, "sh", "-c", `mkdir -p .ssh && echo "$0" >.ssh/authorized_keys`, key); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,104 @@
+// Package lamp builds the site of docs/guide/lamp.md in a lab. It boots Debian machines and types the guide's commands on
+// them. bare.go has all that a machine gets besides.
+package lamp
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/drover-lvs/drover/internal/lab"
+)
+
+// patience is how long a command or a wait may take, on a busy host.
+const patience = 3 * time.Minute
+
+// Config describes a site.
+type Config struct {
+	lab.LAMP
+	Name    string     // of the lab
+	Web     lab.Server // Apache or Nginx
+	Program string     // the drover to install; "": the running one
+}
+
+// A Site is a LAMP lab that serves its shop.
+type Site struct{ *lab.Lab }
+
+// Up builds a site, and calls begin with the title of each stage. If it fails or ctx ends, it removes the lab. Its errors
+// may wrap lab.ErrConfig and lab.ErrUp.
+func Up(ctx context.Context, c Config, begin func(stage string)) (Site, error) {
+	cfg := lab.Config{Name: c.Name, Server: c.Web, Program: c.Program, LAMP: &c.LAMP}
+	l, err := lab.Up(ctx, cfg)
+	if err != nil {
+		return Site{}, err
+	}
+	s, steps := Site{l}, c.steps()
+	if err = s.boot(ctx, steps, begin); err == nil {
+		err = s.follow(ctx, steps, begin)
+	}
+	if err != nil {
+		return Site{}, errors.Join(err, l.Down())
+	}
+	return s, nil
+}
+
+// follow types the steps in order, each on all its machines at once.
+func (s Site) follow(ctx context.Context, steps []Step, begin func(string)) error {
+	var chapter string
+	for _, step := range steps {
+		if step.packages() != nil {
+			continue
+		}
+		if step.Chapter != chapter {
+			chapter = step.Chapter
+			begin(chapter)
+		}
+		var all errgroup.Group
+		for _, node := range step.Nodes {
+			all.Go(func() error { _, err := s.Type(ctx, node, step.Commands); return err })
+		}
+		if err := all.Wait(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stopAtError makes bash end at the first command that fails, and name it.
+const stopAtError = `set -eo pipefail; trap 'echo "failed: ${BASH_COMMAND%%<<*}"' ERR` + "\n"
+
+// Type runs shell commands on a machine, and returns all that they print.
+func (s Site) Type(ctx context.Context, node, commands string) (string, error) {
+	limited, stop := context.WithTimeout(ctx, patience)
+	defer stop()
+	out, err := s.Machine(node).Command(limited, "bash", "-c", stopAtError+commands).CombinedOutput()
+	text := strings.TrimRight(string(out), "\n")
+	switch {
+	case ctx.Err() != nil:
+		return text, ctx.Err()
+	case err != nil && text == "":
+		return text, fmt.Errorf("on %s: %w", node, err)
+	case err != nil:
+		return text, fmt.Errorf("on %s: %w:\n%s", node, err, text)
+	}
+	return text, nil
+}
+
+// Await polls until try returns no error. When patience runs out, it returns the last error.
+func Await(ctx context.Context, try func() error) error {
+	for began := time.Now(); ; {
+		err := try()
+		if err == nil || time.Since(began) > patience {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(min(5*time.Millisecond+time.Since(began)/10, time.Second)):
+		}
+	}
+}

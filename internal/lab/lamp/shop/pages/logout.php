@@ -1,0 +1,6 @@
+<?php
+if (posted()) {
+    session_destroy();
+    setcookie(session_name(), '', 1, '/');
+}
+redirect('/');

@@ -1,0 +1,77 @@
+package lamp
+
+import (
+	_ "embed"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/lab"
+)
+
+// setup has the guide's commands. "## TITLE" begins a chapter, and "# NODES" or "# NODES (VARIANT)" a step.
+//
+//go:embed setup.txt
+var setup string
+
+// A Step is one block of commands in the guide.
+type Step struct {
+	Chapter  string
+	Nodes    []string // each of them runs the commands
+	Commands string
+	variant  string // the only kind of site that needs it, or ""
+}
+
+func parseSteps(text string) []Step {
+	var steps []Step
+	var chapter string
+	for line := range strings.Lines(text) {
+		switch mark, rest, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); {
+		case mark == "##":
+			chapter = rest
+		case mark == "#":
+			nodes, variant, _ := strings.Cut(strings.TrimSuffix(rest, ")"), "(")
+			steps = append(steps, Step{Chapter: chapter, Nodes: strings.Fields(nodes), variant: variant})
+		case len(steps) > 0:
+			steps[len(steps)-1].Commands += line
+		}
+	}
+	for i := range steps {
+		steps[i].Commands = strings.TrimSpace(steps[i].Commands)
+	}
+	return steps
+}
+
+// thirdServer matches what the guide says to leave out with two servers: its real_server blocks, and the lines that name it.
+var thirdServer = regexp.MustCompile(`(?m)^    real_server 192\.0\.2\.13 (?s:.*?)^    }\n|^.*\brs3\b.*\n?`)
+
+// steps returns what a reader with these machines types.
+func (c Config) steps() []Step {
+	text, layout := setup, "separate"
+	if c.Combined {
+		text, layout = strings.NewReplacer("director1", "rs1", "director2", "rs2").Replace(text), "combined"
+	}
+	var steps []Step
+	for _, s := range parseSteps(text) {
+		slices.Sort(s.Nodes)
+		s.Nodes = slices.Compact(s.Nodes)
+		if c.Servers == 2 {
+			s.Nodes = slices.DeleteFunc(s.Nodes, func(node string) bool { return node == lab.Servers[2] })
+			s.Commands = strings.TrimSpace(thirdServer.ReplaceAllString(s.Commands, ""))
+		}
+		if slices.Contains([]string{"", layout, string(c.Web)}, s.variant) && len(s.Nodes) > 0 {
+			steps = append(steps, s)
+		}
+	}
+	return steps
+}
+
+// packages returns what a step installs from Debian's archive, or nil. Machines have no way out of the lab, so such a
+// step runs when their root is made.
+func (s Step) packages() []string {
+	names, ok := strings.CutPrefix(s.Commands, "apt-get update\napt-get install -y --no-install-recommends ")
+	if !ok {
+		return nil
+	}
+	return strings.Fields(strings.ReplaceAll(names, "\\\n", ""))
+}

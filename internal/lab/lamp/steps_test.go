@@ -1,0 +1,88 @@
+package lamp
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/drover-lvs/drover/internal/lab"
+)
+
+// TestGuide checks that the lab types all that the pages print, on the same machines and in the same order, and nothing else.
+func TestGuide(t *testing.T) {
+	for _, page := range []string{"lamp.md", "zh/lamp.md"} {
+		text, err := os.ReadFile("../../../docs/guide/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var printed strings.Builder
+		for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllSubmatch(text, -1) {
+			printed.Write(block[1])
+		}
+		if diff := cmp.Diff(parseSteps(setup), parseSteps(printed.String()), cmp.AllowUnexported(Step{}), cmpopts.IgnoreFields(Step{}, "Chapter")); diff != "" {
+			t.Errorf("%s (-setup.txt +page):\n%s", page, diff)
+		}
+	}
+}
+
+func TestSteps(t *testing.T) {
+	for _, row := range []struct {
+		name   string
+		config Config
+		absent string // a regular expression
+	}{
+		{"five machines", Config{LAMP: lab.LAMP{Servers: 3}, Web: lab.Apache}, `nginx`},
+		{"four", Config{LAMP: lab.LAMP{Servers: 2}, Web: lab.Nginx}, `apache|rs3|\.13`},
+		{"three", Config{LAMP: lab.LAMP{Servers: 3, Combined: true}, Web: lab.Apache}, `director\d|rs1:`},
+		{"two", Config{LAMP: lab.LAMP{Servers: 2, Combined: true}, Web: lab.Nginx}, `director\d|rs3|\.13`},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			var all string
+			for _, s := range row.config.steps() {
+				all += strings.Join(s.Nodes, " ") + "\n" + s.Commands + "\n"
+				if slices.Contains(s.packages(), `\`) || s.packages() == nil && strings.Contains(s.Commands, "apt-get") {
+					t.Errorf("packages %q from:\n%s", s.packages(), s.Commands)
+				}
+			}
+			if found := regexp.MustCompile(row.absent).FindString(all); found != "" {
+				t.Errorf("the steps mention %s", found)
+			}
+			if strings.Count(all, "real_server") != 3*row.config.Servers || strings.Count(all, "{") != strings.Count(all, "}") {
+				t.Errorf("the pools are broken:\n%s", all)
+			}
+		})
+	}
+}
+
+// TestPackaged checks that a reader gets from the package each file that the lab puts on its machines.
+func TestPackaged(t *testing.T) {
+	folder := t.TempDir()
+	install := exec.Command("sh", "-ec", `(cd "$PAGES"; mkdir man8; touch man8/drover.8 drover.bash drover.zsh drover.fish)
+		../../../deploy/install.sh drover`)
+	install.Env = append(os.Environ(), "PROGRAM=/dev/null", "PREFIX=/usr", "PAGES="+folder, "DESTDIR="+folder)
+	if out, err := install.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	err := fs.WalkDir(packaged, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		got, _ := packaged.ReadFile(path)
+		want, err := os.ReadFile(filepath.Join(folder, installedAt(path)))
+		if diff := cmp.Diff(string(want), string(got)); err == nil && diff != "" {
+			t.Errorf("copy %s from deploy/systemd again (-package +lab):\n%s", path, diff)
+		}
+		return err
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,49 @@
+package lamp
+
+import (
+	"slices"
+	"time"
+)
+
+// A Tally sums up requests.
+type Tally struct {
+	Requests, Failed int
+	Median, Slowest  time.Duration  // of those that succeeded
+	Answers          map[string]int // of those too, by server
+}
+
+// Count sums up requests.
+func Count(requests []Request) Tally {
+	t := Tally{Requests: len(requests), Answers: map[string]int{}}
+	var times []time.Duration
+	for _, r := range requests {
+		if r.Error != "" {
+			t.Failed++
+			continue
+		}
+		t.Answers[r.Server]++
+		times = append(times, r.Took)
+	}
+	if slices.Sort(times); len(times) > 0 {
+		t.Median, t.Slowest = times[len(times)/2], times[len(times)-1]
+	}
+	return t
+}
+
+// Timeline cuts a scene into at most so many slots of equal length, and counts the requests that began in each.
+func (s Scene) Timeline(most int) (slots []Tally, each time.Duration) {
+	length := s.At + s.Took
+	for _, r := range s.Requests {
+		length = max(length, r.At)
+	}
+	const least = 3 * visitEvery // enough requests for each server to get one
+	each = (length / time.Duration(most)).Truncate(least) + least
+	groups := make([][]Request, length/each+1)
+	for _, r := range s.Requests {
+		groups[r.At/each] = append(groups[r.At/each], r)
+	}
+	for _, group := range groups {
+		slots = append(slots, Count(group))
+	}
+	return slots, each
+}

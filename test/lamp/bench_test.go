@@ -1,0 +1,97 @@
+//go:build lamp && bench
+
+package lamp
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/lamp"
+	benchhttp "github.com/drover-lvs/drover/test/bench/http"
+	"github.com/drover-lvs/drover/test/bench/rounds"
+)
+
+// cpuPercent is each web server's share of one CPU: so small that two cores have room for everything else.
+const cpuPercent = 10
+
+// TestBench measures requests per second through the VIP with one, two and three web servers.
+func TestBench(t *testing.T) {
+	options, err := rounds.FromEnvironment(5)
+	must(t, err)
+	s := newSite(t, "bench", lab.Apache, lab.LAMP{Servers: 3})
+	for _, node := range lab.Servers {
+		limit(t, s, node)
+	}
+	table := rounds.Table{Title: "Scale-out", Columns: []string{"page", "servers", "requests/s", "of one server", "failed"}}
+	for _, page := range []struct{ name, path string }{{"products", "/"}, {"health", "/health"}} {
+		if !options.Chosen(page.name) {
+			continue
+		}
+		var speeds [3]rounds.Values
+		var failed [3]int
+		ask(t, s, 3, page.path, 2) // starts Apache's workers and fills the caches
+		for range options.Rounds {
+			for i := range speeds {
+				speed, bad := ask(t, s, i+1, page.path, options.Scale(4))
+				speeds[i], failed[i] = append(speeds[i], speed), failed[i]+bad
+			}
+		}
+		for i, speed := range speeds {
+			record := map[string]any{"page": page.name, "servers": i + 1, "requests_per_second": speed, "failed": failed[i]}
+			table.Row(record, page.name, strconv.Itoa(i+1), speed.Text(0), speed.Over(speeds[0]).Text(2), strconv.Itoa(failed[i]))
+		}
+	}
+	table.Note("Apache with PHP has %d%% of a CPU on each server. The databases have no limit.", cpuPercent)
+	must(t, table.Print(os.Stdout))
+}
+
+// ask leaves so many servers in the pool, and runs the host's wrk on the client's network.
+func ask(t *testing.T, s lamp.Site, servers int, path string, seconds int) (speed float64, failed int) {
+	for i, node := range lab.Servers {
+		weight := 0
+		if i < servers {
+			weight = 1
+		}
+		run(t, s, "director1", fmt.Sprintf("drover server weight %v:80 %d", s.Topology.Addr(node, lab.V4), weight))
+	}
+	var out strings.Builder
+	wrk := exec.CommandContext(t.Context(), "wrk", "-t1", "-c12", fmt.Sprintf("-d%ds", seconds), "-H", "Connection: close", "http://192.0.2.100"+path)
+	wrk.Stdout, wrk.Stderr = &out, os.Stderr
+	must(t, s.Start(lab.Client, wrk))
+	must(t, wrk.Wait())
+	speed, failed, err := benchhttp.ReadWrk(out.String())
+	must(t, err)
+	return speed, failed
+}
+
+// limit gives Apache its share. The machine's systemd can't do that where the host keeps the CPU controller in cgroup v1.
+func limit(t *testing.T, s lamp.Site, node string) {
+	const v1, unit = "/sys/fs/cgroup/cpu/", "/sys/fs/cgroup/system.slice/apache2.service/"
+	if _, err := os.Stat(v1 + "cpu.cfs_quota_us"); err != nil {
+		run(t, s, node, fmt.Sprintf("systemctl set-property --runtime apache2 CPUQuota=%d%%\ngrep -v max %scpu.max", cpuPercent, unit))
+		return
+	}
+	group := v1 + "drover-" + s.Namespace(node)
+	must(t, os.Mkdir(group, 0o755))
+	t.Cleanup(func() {
+		ctx := context.WithoutCancel(t.Context())
+		must(t, s.StopServer(ctx, node))
+		must(t, lamp.Await(ctx, func() error { return os.Remove(group) }))
+	})
+	must(t, os.WriteFile(group+"/cpu.cfs_quota_us", []byte(strconv.Itoa(cpuPercent*1000)), 0)) // of 100 ms
+	systemd, err := s.Machine(node).PID()
+	must(t, err)
+	for range 2 { // again for a worker that was forked meanwhile
+		pids, err := os.ReadFile(fmt.Sprintf("/proc/%d/root%scgroup.procs", systemd, unit)) // numbered as the reader sees them
+		must(t, err)
+		for pid := range strings.FieldsSeq(string(pids)) {
+			must(t, os.WriteFile(group+"/cgroup.procs", []byte(pid), 0))
+		}
+	}
+}

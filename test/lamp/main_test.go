@@ -1,0 +1,58 @@
+//go:build lamp
+
+package lamp
+
+import (
+	"fmt"
+	"os"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/internal/lab/leftover"
+)
+
+// program is the drover under test.
+var program = os.Getenv("DROVER")
+
+func TestMain(m *testing.M) {
+	if program == "" || os.Geteuid() != 0 {
+		fmt.Fprintln(os.Stderr, "test/lamp needs root, and the path of the program in DROVER: run make test-lamp")
+		os.Exit(1)
+	}
+	os.Exit(leftover.Tests(m))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// newSite follows the guide.
+func newSite(t *testing.T, name string, web lab.Server, machines lab.LAMP) lamp.Site {
+	t.Helper()
+	s, err := lamp.Up(t.Context(), lamp.Config{LAMP: machines, Name: leftover.Prefix() + name, Web: web, Program: program}, func(string) {})
+	must(t, err)
+	t.Cleanup(func() { must(t, s.Down()) })
+	return s
+}
+
+// logsOnFailure is to be deferred.
+func logsOnFailure(t *testing.T, s lamp.Site) {
+	if !t.Failed() {
+		return
+	}
+	for _, node := range s.Machines()[1:] {
+		out, _ := s.Type(t.Context(), node, "journalctl -n 30 -u 'drover*'; tail -n 5 /var/log/*/error.log || true")
+		t.Logf("%s:\n%s", node, out)
+	}
+}
+
+func run(t *testing.T, s lamp.Site, node, commands string) string {
+	t.Helper()
+	out, err := s.Type(t.Context(), node, commands)
+	must(t, err)
+	return out
+}
