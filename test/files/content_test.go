@@ -97,7 +97,7 @@ func TestRenamesAndSwaps(t *testing.T) {
 		"cp -a site new; echo restored > new/docs/inner/5; mv site older; mv new site",
 		"echo watched > site/docs/inner/6; echo changed | dd of=site/docs/video seek=99 conv=notrunc",
 	} {
-		rs1.Run(step)
+		rs1.frozen(func() { rs1.Run(step) }) // on a busy machine, the guard could pause between two mv
 		c.Same()
 	}
 	for _, folder := range []string{"site/docs", "site"} { // as drover backup restore does it

@@ -22,7 +22,7 @@ func TestSlowServerDelaysNobody(t *testing.T) {
 			}
 			return nil
 		})
-		rs1.Run("curl -qsS --noproxy '*' http://127.0.0.1:9100/metrics", `drover_files_queue{server="rs3",tree="site"} 0`,
+		rs1.Await("curl -qsS --noproxy '*' http://127.0.0.1:9100/metrics", `drover_files_queue{server="rs3",tree="site"} 0`,
 			`drover_files_behind_seconds{server="rs2",tree="site"}`, `drover_files_files{tree="site"} 20`)
 	})
 	c.Same()

@@ -30,6 +30,7 @@ func (r *Replica) Offers(paths []string) (offers []Offer, err error) {
 
 // Records returns all records, tombstones included.
 func (r *Replica) Records() ([]Offer, error) {
+	defer r.saveIndex() // after a crash, the guard must know the files of a first scan
 	return r.list(func(n *node) Record { return n.Record })
 }
 

@@ -24,6 +24,7 @@ var cases = []string{"one 4 KB file", "10,000 files", "delete them"}
 type contender struct {
 	name, folder string
 	lua, ssh     string           // lsyncd's settings, and more options for its ssh
+	bulk         bool             // it also gets the 10,000 files
 	took         [3]rounds.Values // milliseconds, for each case
 	local        [3]rounds.Values // the part of that in which the origin wrote or deleted
 }
@@ -35,26 +36,31 @@ func TestBeside(t *testing.T) {
 	}
 	c := files.New(t, 3, "max_delete 100%")
 	c.Start()
-	all := []*contender{{name: "drover", folder: "site"}}
+	all := []*contender{{name: "drover", folder: "site", bulk: true}}
 	for _, l := range []*contender{
 		{name: "lsyncd, defaults", folder: "defaults"},
 		{name: "lsyncd, delay=1", folder: "one", lua: "delay=1,"},
 		{name: "lsyncd, delay=0", folder: "zero", lua: "delay=0,"},
 		{name: "lsyncd, delay=0, ControlMaster", folder: "kept", lua: "delay=0,", ssh: "-o ControlMaster=auto -o ControlPersist=yes -o ControlPath=" + c.Folder + "/%h"},
 	} {
-		if options.Chosen(l.name) {
+		if l.bulk = options.Chosen("many: " + l.name); l.bulk || options.Chosen("one: "+l.name) {
 			l.startLsyncd(t, c)
 			all = append(all, l)
 		}
 	}
 	for round := range options.Rounds {
 		for i := range all {
-			all[(i+round)%len(all)].round(c, round, options.Scale(10000))
+			x := all[(i+round)%len(all)]
+			x.round(c, round, options.Scale(10000))
+			t.Logf("%s: %.0f ms", x.name, x.took)
 		}
 	}
 	table := rounds.Table{Title: "From the first change until two receivers have it", Columns: []string{"case", "program", "ms", "of it on the origin", "drover / it"}}
 	for i, name := range cases {
 		for _, x := range all {
+			if x.took[i] == nil {
+				continue
+			}
 			table.Row(map[string]any{"case": name, "program": x.name, "ms": x.took[i]},
 				name, x.name, x.took[i].Text(0), x.local[i].Text(0), all[0].took[i].Over(x.took[i]).Text(3))
 		}
@@ -102,7 +108,9 @@ func (x *contender) round(c *files.Cluster, round, count int) {
 		{write, many, int64(len(content))},
 		{func(...string) { c.Must(os.RemoveAll(filepath.Join(top, tree))) }, []string{tree}, gone},
 	} {
-		syscall.Sync()
+		if i > 0 && !x.bulk {
+			return
+		}
 		time.Sleep(1500 * time.Millisecond) // what is left of the last case ends
 		begin := time.Now()
 		step.change(step.names...)
