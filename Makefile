@@ -2,6 +2,8 @@
 # root only for that, and is silent where nothing is.
 
 export CGO_ENABLED := 0
+# As the program is built, so that the tests do not compile every library a second time.
+export GOFLAGS += -trimpath
 export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin
 
 # of the packages: the program's own, without a commit
@@ -19,6 +21,7 @@ needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
 	zstd=zstd age=age
 needs_bench := ip=iproute2
+needs_bench-data := $(needs_test) lsyncd=lsyncd
 needs_bench-kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \
 	ipvsadm=ipvsadm ip=iproute2
 needs_bench-http := ip=iproute2 curl=curl wrk=wrk nft=nftables haproxy=haproxy nginx=nginx \
@@ -85,6 +88,9 @@ test-failover: root
 soak: root setup-test ## run for hours what the tests do at random for seconds (root)
 	go test -v -count=1 -timeout=2h -run "UnderChurn|Modelled|States|Mutated" ./internal/datapath -churn=10m -rapid.checks=2000
 	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood|Rush" ./test/system -soak=10
+	go test -v -count=1 -timeout=2h -run TestFaults ./test/files -runs=100
+	go test -v -count=1 -timeout=2h -run TestFaults ./test/backup -runs=100
+	go test -v -count=1 -timeout=2h -run TestFaults ./test/mariadb -runs=50
 
 .PHONY: test-s3
 test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds first (root)
@@ -102,6 +108,10 @@ test-kernel: setup-kernel ## hold the data path against ip_vs on Linux 6.1, in a
 .PHONY: bench
 bench: root setup-bench ## measure the data path, as ratios in one run (root)
 	go test -v -tags bench -count=1 -timeout 30m -run "^TestBench" ./internal/datapath
+
+.PHONY: bench-data
+bench-data: root setup-bench-data ## measure file sync beside lsyncd, backups, and moves of the database (root)
+	go test -v -tags bench -count=1 -p 1 -timeout 30m -run "^TestBench" ./test/bench/files ./test/backup ./test/mariadb
 
 .PHONY: bench-kernel
 bench-kernel: setup-bench-kernel ## measure Drover beside ip_vs, in a virtual machine

@@ -10,6 +10,7 @@ description: |-
   ipvsadm and an unchanged keepalived.conf, and needs no ip_vs module.
 license: Apache-2.0
 recommends: [drover-ipvsadm]
+suggests: [rsync, openssh-server, mariadb-backup]
 contents:
   - {src: files, dst: /, type: tree}
   - {dst: /etc/drover, type: dir}
