@@ -19,7 +19,7 @@ needs_demo := ip=iproute2 curl=curl
 needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd=openssh-server mariadbd=mariadb-server \
 	mariadb-backup=mariadb-backup
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
-	zstd=zstd age=age
+	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps
 needs_bench := ip=iproute2
 needs_bench-data := $(needs_test) lsyncd=lsyncd
 needs_bench-kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \
@@ -111,7 +111,7 @@ bench: root setup-bench ## measure the data path, as ratios in one run (root)
 
 .PHONY: bench-data
 bench-data: root setup-bench-data ## measure file sync beside lsyncd, backups, and moves of the database (root)
-	go test -v -tags bench -count=1 -p 1 -timeout 30m -run "^TestBench" ./test/bench/files ./test/backup ./test/mariadb
+	go test -v -tags bench -count=1 -p 1 -timeout 30m -run "^Test(Bench|Beside)" ./test/bench/files ./test/backup ./test/mariadb
 
 .PHONY: bench-kernel
 bench-kernel: setup-bench-kernel ## measure Drover beside ip_vs, in a virtual machine
