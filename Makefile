@@ -3,7 +3,7 @@
 
 export CGO_ENABLED := 0
 # As the program is built, so that the tests do not compile every library a second time.
-export GOFLAGS += -trimpath
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin
 
 # of the packages: the program's own, without a commit
