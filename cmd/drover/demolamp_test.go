@@ -20,7 +20,7 @@ func TestLAMPTimeline(t *testing.T) {
 		{At: 0, Took: 5 * ms, Server: "rs3"},
 		{At: 400 * ms, Took: 5000 * ms, Error: "timeout"},
 		{At: 700 * ms, Took: 1100 * ms, Server: "rs1"},
-		{At: 1000 * ms, Took: 150 * ms, Server: "rs1"},
+		{At: 1100 * ms, Took: 150 * ms, Server: "rs1"},
 	}})
 	want := `
                        ▼ kill

@@ -28,23 +28,25 @@ func TestBench(t *testing.T) {
 	for _, node := range lab.Servers {
 		limit(t, s, node)
 	}
-	table := rounds.Table{Title: "Scale-out", Columns: []string{"page", "servers", "requests/s", "of one server", "failed"}}
+	table := rounds.Table{Title: "Scale-out", Columns: []string{"page", "servers", "requests/s", "of one server", "% of a CPU", "failed"}}
 	for _, page := range []struct{ name, path string }{{"products", "/"}, {"health", "/health"}} {
 		if !options.Chosen(page.name) {
 			continue
 		}
-		var speeds [3]rounds.Values
+		var speeds, busy [3]rounds.Values
 		var failed [3]int
 		ask(t, s, 3, page.path, 2) // starts Apache's workers and fills the caches
 		for range options.Rounds {
 			for i := range speeds {
-				speed, bad := ask(t, s, i+1, page.path, options.Scale(4))
+				before, seconds := cpuSeconds(t, s), options.Scale(4)
+				speed, bad := ask(t, s, i+1, page.path, seconds)
+				busy[i] = append(busy[i], 100*(cpuSeconds(t, s)-before)/float64(seconds))
 				speeds[i], failed[i] = append(speeds[i], speed), failed[i]+bad
 			}
 		}
 		for i, speed := range speeds {
-			record := map[string]any{"page": page.name, "servers": i + 1, "requests_per_second": speed, "failed": failed[i]}
-			table.Row(record, page.name, strconv.Itoa(i+1), speed.Text(0), speed.Over(speeds[0]).Text(2), strconv.Itoa(failed[i]))
+			record := map[string]any{"page": page.name, "servers": i + 1, "requests_per_second": speed, "cpu_percent": busy[i], "failed": failed[i]}
+			table.Row(record, page.name, strconv.Itoa(i+1), speed.Text(0), speed.Over(speeds[0]).Text(2), busy[i].Text(0), strconv.Itoa(failed[i]))
 		}
 	}
 	table.Note("Apache with PHP has %d%% of a CPU on each server. The databases have no limit.", cpuPercent)
@@ -70,9 +72,23 @@ func ask(t *testing.T, s lamp.Site, servers int, path string, seconds int) (spee
 	return speed, failed
 }
 
+// unit is Apache's control group on a machine.
+const unit = "/sys/fs/cgroup/system.slice/apache2.service/"
+
+// cpuSeconds is what all web servers have used so far. If they stay below their shares, something else is the bottleneck.
+func cpuSeconds(t *testing.T, s lamp.Site) (sum float64) {
+	for _, node := range lab.Servers {
+		var microseconds float64
+		_, err := fmt.Sscanf(run(t, s, node, "cat "+unit+"cpu.stat"), "usage_usec %f", &microseconds)
+		must(t, err)
+		sum += microseconds / 1e6
+	}
+	return sum
+}
+
 // limit gives Apache its share. The machine's systemd can't do that where the host keeps the CPU controller in cgroup v1.
 func limit(t *testing.T, s lamp.Site, node string) {
-	const v1, unit = "/sys/fs/cgroup/cpu/", "/sys/fs/cgroup/system.slice/apache2.service/"
+	const v1 = "/sys/fs/cgroup/cpu/"
 	if _, err := os.Stat(v1 + "cpu.cfs_quota_us"); err != nil {
 		run(t, s, node, fmt.Sprintf("systemctl set-property --runtime apache2 CPUQuota=%d%%\ngrep -v max %scpu.max", cpuPercent, unit))
 		return

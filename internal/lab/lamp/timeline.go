@@ -38,9 +38,10 @@ func (s Scene) Timeline(most int) (slots []Tally, each time.Duration) {
 	}
 	const least = 3 * visitEvery // enough requests for each server to get one
 	each = (length / time.Duration(most)).Truncate(least) + least
-	groups := make([][]Request, length/each+1)
+	groups := make([][]Request, max(1, (length+visitEvery)/each))
 	for _, r := range s.Requests {
-		groups[r.At/each] = append(groups[r.At/each], r)
+		i := min(int(r.At/each), len(groups)-1) // a short last slot would look like a server that has stopped
+		groups[i] = append(groups[i], r)
 	}
 	for _, group := range groups {
 		slots = append(slots, Count(group))
