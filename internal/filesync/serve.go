@@ -130,7 +130,7 @@ func (g *guest) take(from replica.Sender, offers []replica.Offer) (reply, error)
 			return reply{}, err
 		}
 		s := &stream{wire: g.wire}
-		if fetchErr = rsync.Receive(g.tree.ctx, s, d.Folder, d.Basis); s.cut.Load() {
+		if fetchErr = rsync.Receive(g.tree.ctx, s, d.Folder, d.Basis, d.Sparse); s.cut.Load() {
 			return reply{}, errLost
 		}
 	}

@@ -67,6 +67,7 @@ func (s *Server) StartAgent() {
 	defer log.Close()
 	agent := exec.Command(program, "agent", "-lD", "-f", filepath.Join(s.c.Folder, "drover.conf"), "-i", s.Name, "--state", s.Home+"/state")
 	agent.Stdout, agent.Stderr = log, log
+	agent.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as a service: Linux shares the CPUs out by session
 	s.c.Must(s.Start(agent))
 	s.agent = agent
 	s.Await("drover files status", "site")

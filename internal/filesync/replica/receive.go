@@ -17,6 +17,7 @@ type Delivery struct {
 	Needs  []string
 	Folder string // may hold the beginning of a file from an interrupted delivery
 	Basis  string // holds older or similar files under the same paths
+	Sparse bool   // one of the files has holes
 
 	replica *Replica
 	from    Sender
@@ -61,6 +62,7 @@ func (r *Replica) Expect(from Sender, offers []Offer) (*Delivery, error) {
 				continue
 			}
 			free -= rest
+			d.Sparse = d.Sparse || o.Used < o.Size
 			d.Needs, d.arrived[o.Path] = append(d.Needs, o.Path), nil
 			d.findBasis(v, n, o)
 		}

@@ -31,7 +31,7 @@ const shell = `sh -c 'echo "$*" >&3; exec 4<&0; cat <&4 >&3 & exec cat <&3' sh`
 
 // Send sends files, named by their paths below folder.
 func Send(ctx context.Context, s Stream, folder string, files []string) error {
-	cmd := command(ctx, "--ignore-times", "--sparse", "--inplace", "--no-dirs", "--files-from=-", "--from0", "--blocking-io",
+	cmd := command(ctx, "--ignore-times", "--inplace", "--no-dirs", "--files-from=-", "--from0", "--blocking-io",
 		"--rsh", shell, folder+"/", "receiver:.")
 	// Without the "./", rsync takes a name that begins with # or ; for a comment.
 	cmd.Stdin = strings.NewReader("./" + strings.Join(files, "\x00./") + "\x00")
@@ -43,14 +43,21 @@ var features = regexp.MustCompile(` --server -[A-Za-z]*(e\d*\.\d*[A-Za-z]*) `)
 
 // Receive writes files below folder. It carries on with a file that is there already. Otherwise it looks for the same path
 // below basis, and fetches only the difference. Of the sender's command line it uses nothing but the features.
-func Receive(ctx context.Context, s Stream, folder, basis string) error {
+func Receive(ctx context.Context, s Stream, folder, basis string, sparse bool) error {
 	in := bufio.NewReader(s)
 	line, _ := in.ReadSlice('\n')
 	found := features.FindSubmatch(line)
 	if found == nil {
 		return giveUp(s, errors.New("the sender's rsync did not start"))
 	}
-	cmd := command(ctx, "--server", "-IRS"+string(found[1]), "--inplace", "--copy-dest", basis, ".", folder+"/")
+	args := []string{"--server", "-IR" + string(found[1]), "--inplace"}
+	if sparse { // this and --copy-dest cost system calls for every file
+		args = append(args, "--sparse")
+	}
+	if older, _ := os.ReadDir(basis); len(older) > 0 {
+		args = append(args, "--copy-dest", basis)
+	}
+	cmd := command(ctx, append(args, ".", folder+"/")...)
 	return run(cmd, s, in, func(socket *os.File) { cmd.Stdin, cmd.Stdout = socket, socket })
 }
 

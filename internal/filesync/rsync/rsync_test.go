@@ -31,7 +31,7 @@ func TestReceiverDecides(t *testing.T) {
 	cmd := command(t.Context(), "-I", "--blocking-io", "--rsh", shell, "--backup-dir", here+"/outside", "-M--log-file="+here+"/outside/log",
 		"from/page", "from/link", "receiver:"+here+"/outside")
 	go func() { sent <- run(cmd, sender, sender, func(f *os.File) { cmd.ExtraFiles = []*os.File{f} }) }()
-	if err := Receive(t.Context(), pipes{up, downWriter}, here+"/to", here+"/basis"); err != nil {
+	if err := Receive(t.Context(), pipes{up, downWriter}, here+"/to", here+"/basis", false); err != nil {
 		t.Error(err)
 	}
 	if err := <-sent; err != nil {

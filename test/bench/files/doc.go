@@ -2,6 +2,7 @@
 //
 //	go test -tags bench -v -timeout 30m ./test/bench/files
 //
-// lsyncd needs minutes for a round. DROVER_BENCH picks among names such as "one: lsyncd, defaults" and "many: lsyncd, delay=1".
+// lsyncd needs minutes for a round. DROVER_BENCH picks its settings and its last case (one, many or delete):
+// "many: lsyncd, delay=1".
 // With TMPDIR=/dev/shm, the three servers don't compete for one disk.
 package files

@@ -24,7 +24,7 @@ var cases = []string{"one 4 KB file", "10,000 files", "delete them"}
 type contender struct {
 	name, folder string
 	lua, ssh     string           // lsyncd's settings, and more options for its ssh
-	bulk         bool             // it also gets the 10,000 files
+	cases        int              // how many of the cases it runs
 	took         [3]rounds.Values // milliseconds, for each case
 	local        [3]rounds.Values // the part of that in which the origin wrote or deleted
 }
@@ -36,14 +36,19 @@ func TestBeside(t *testing.T) {
 	}
 	c := files.New(t, 3, "max_delete 100%")
 	c.Start()
-	all := []*contender{{name: "drover", folder: "site", bulk: true}}
+	all := []*contender{{name: "drover", folder: "site", cases: len(cases)}}
 	for _, l := range []*contender{
 		{name: "lsyncd, defaults", folder: "defaults"},
 		{name: "lsyncd, delay=1", folder: "one", lua: "delay=1,"},
 		{name: "lsyncd, delay=0", folder: "zero", lua: "delay=0,"},
 		{name: "lsyncd, delay=0, ControlMaster", folder: "kept", lua: "delay=0,", ssh: "-o ControlMaster=auto -o ControlPersist=yes -o ControlPath=" + c.Folder + "/%h"},
 	} {
-		if l.bulk = options.Chosen("many: " + l.name); l.bulk || options.Chosen("one: "+l.name) {
+		for i, upTo := range []string{"one: ", "many: ", "delete: "} {
+			if options.Chosen(upTo + l.name) {
+				l.cases = i + 1
+			}
+		}
+		if l.cases > 0 {
 			l.startLsyncd(t, c)
 			all = append(all, l)
 		}
@@ -80,7 +85,7 @@ func (x *contender) startLsyncd(t *testing.T, c *files.Cluster) {
 	file := filepath.Join(c.Folder, x.folder+".lua")
 	c.Must(os.WriteFile(file, []byte(config), 0o644))
 	lsyncd := exec.Command("lsyncd", "-nodaemon", "-log", "scarce", file)
-	lsyncd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID} // its children end with it
+	lsyncd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Setsid: true} // its children end with it
 	c.Must(origin.Start(lsyncd))
 	t.Cleanup(func() { _, _ = lsyncd.Process.Kill(), lsyncd.Wait() })
 	x.await(c, []string{"ready"}, 0)
@@ -108,7 +113,7 @@ func (x *contender) round(c *files.Cluster, round, count int) {
 		{write, many, int64(len(content))},
 		{func(...string) { c.Must(os.RemoveAll(filepath.Join(top, tree))) }, []string{tree}, gone},
 	} {
-		if i > 0 && !x.bulk {
+		if i == x.cases {
 			return
 		}
 		time.Sleep(1500 * time.Millisecond) // what is left of the last case ends
