@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/mariadb"
 )
 
 var (
@@ -125,7 +127,10 @@ func (r *trial) killDuringSwitchover() {
 	victim, operator := r.nodes[r.random.IntN(r.servers)], r.replica()
 	operator.interrupt(1+r.random.IntN(4), func(func()) { victim.kill() }, "switchover", "--to", operator.name)
 	victim.start()
-	for _, n := range r.except(operator.failover()) {
+	if operator.status().Writes == mariadb.WritesStopped {
+		_, _ = operator.drover("failover") // it may refuse if an agent has just reopened the primary; rejoin fails without one
+	}
+	for _, n := range r.except(r.named(operator.status().Primary)) {
 		n.ok("rejoin")
 	}
 }
