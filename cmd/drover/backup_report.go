@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/backup"
 	"github.com/drover-lvs/drover/internal/daemon"
@@ -31,16 +30,7 @@ func backupText(text string) string {
 
 // line writes a line, and wraps it between words.
 func (r *backupReport) line(s style, format string, values ...any) {
-	words := strings.Split(backupText(fmt.Sprintf(format, values...)), " ")
-	line := words[0]
-	for _, word := range words[1:] {
-		if utf8.RuneCountInString(line+word) >= helpWidth {
-			fmt.Fprintln(&r.text, r.printer.in(s, line))
-			line = "   "
-		}
-		line += " " + word
-	}
-	fmt.Fprintln(&r.text, r.printer.in(s, line))
+	_ = r.printer.paragraph(s, backupText(fmt.Sprintf(format, values...)), "    ") // a buffer takes everything
 }
 
 func (r *backupReport) table(rows [][]cell) { _ = r.printer.table(rows) } // a buffer takes everything

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -107,14 +105,5 @@ func (p filesPage) rows(rows [][]cell) { _ = p.table(rows) }
 
 // say writes a message that may come from another server: wrapped, and without what a terminal would obey.
 func (p filesPage) say(s style, indent, format string, args ...any) {
-	words := strings.FieldsFunc(fmt.Sprintf(format, args...), func(c rune) bool { return c == ' ' || unicode.IsControl(c) })
-	line := indent + words[0]
-	for _, word := range words[1:] {
-		if utf8.RuneCountInString(line+word) >= helpWidth {
-			p.line("%s", p.in(s, line))
-			line = indent + " "
-		}
-		line += " " + word
-	}
-	p.line("%s", p.in(s, line))
+	_ = p.paragraph(s, indent+fmt.Sprintf(format, args...), "  ")
 }

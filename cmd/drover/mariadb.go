@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os/signal"
-	"strings"
-	"unicode"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
@@ -95,19 +93,9 @@ type mariadbPage struct {
 	err error
 }
 
-// say wraps a paragraph at 80 columns, and keeps its indent. The text may quote a server, so control characters become blanks.
 func (g *mariadbPage) say(s style, format string, args ...any) {
-	indent := format[:len(format)-len(strings.TrimLeft(format, " "))]
-	var lines []string
-	for _, word := range strings.FieldsFunc(fmt.Sprintf(format, args...), func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }) {
-		if last := len(lines) - 1; last >= 0 && len(lines[last])+len(word) < 80 {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, indent+word)
-		}
-	}
 	if g.err == nil {
-		g.err = g.p.printf("%s\n", g.p.in(s, strings.ToValidUTF8(strings.Join(lines, "\n"), "?")))
+		g.err = g.p.paragraph(s, fmt.Sprintf(format, args...), "")
 	}
 }
 

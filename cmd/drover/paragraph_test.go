@@ -1,0 +1,22 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestParagraph(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("é", 76)
+	for text, want := range map[string]string{
+		"":                   "\n",
+		"  base:    one":     "  base:    one\n",
+		"a\x1b[2J\nb\xd6":    "a [2J b?\n",
+		"  " + long + " a b": "  " + long + " a\n    b\n",
+	} {
+		var got strings.Builder
+		if err := (&printer{w: &got}).paragraph(plain, text, "  "); err != nil || got.String() != want {
+			t.Errorf("%q: got %q, %v; want %q", text, got.String(), err, want)
+		}
+	}
+}
