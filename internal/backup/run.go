@@ -57,13 +57,7 @@ func (s *Site) run(ctx context.Context, kind catalog.Kind, partial bool) (*Made,
 	if r.look(ctx); m.Partial && (!partial || m.Files == nil && m.Database == nil) {
 		return nil, errors.New(strings.Join(m.Problems, "; "))
 	}
-	before := *r
-	if err = r.take(ctx); errors.Is(err, mariadb.ErrRenamed) {
-		*r = before
-		m.Kind, m.WhyFull = catalog.Full, mariadb.ErrRenamed.Error()
-		err = r.take(ctx)
-	}
-	if err != nil {
+	if err := r.takeWithRetries(ctx); err != nil {
 		// Free the space now if that is quick. The next run does it otherwise.
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
 		defer cancel()
@@ -130,6 +124,19 @@ func (s *Site) serverInfo(ctx context.Context) (mariadb.Info, error) {
 	}
 	defer c.Close()
 	return c.Info(ctx)
+}
+
+func (r *run) takeWithRetries(ctx context.Context) error {
+	const attempts = 5
+	before := *r
+	for n := 1; ; n++ {
+		if err := r.take(ctx); !errors.Is(err, mariadb.ErrRenamed) || n == attempts {
+			return err
+		}
+		if *r = before; r.made.Kind != catalog.Full {
+			r.made.Kind, r.made.WhyFull = catalog.Full, mariadb.ErrRenamed.Error()
+		}
+	}
 }
 
 func (r *run) take(ctx context.Context) error {

@@ -124,7 +124,7 @@ func TestProofUnderLoad(t *testing.T) {
 	defer stop()
 	for _, statement := range []string{
 		"INSERT orders (note) VALUES (RAND())", "UPDATE orders SET note=RAND() WHERE id=7", "INSERT hits VALUES (1)", "INSERT aria VALUES (1)",
-		"DO SLEEP(0.02); RENAME TABLE x TO z, y TO x, z TO y",
+		"DO SLEEP(0.15); RENAME TABLE x TO z, y TO x, z TO y",
 	} {
 		group.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -99,15 +100,21 @@ func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
 	cmd.Stdout, cmd.Env = w, append(cmd.Env, "MYSQL_PWD="+password)
 	renames := &watcher{text: ".ren\n"} // mariadb-backup logs such a file for each renamed table
 	cmd.Stderr = io.MultiWriter(cmd.Stderr, renames)
-	if err := completed(cmd); err != nil || !renames.seen || j.Since == 0 {
-		return err
+	switch err = completed(cmd); {
+	case err != nil && tableMoved.MatchString(err.Error()):
+		return fmt.Errorf("%w; perhaps %w", err, ErrRenamed)
+	case err == nil && renames.seen && j.Since > 0:
+		return ErrRenamed
 	}
-	return ErrRenamed
+	return err
 }
 
-// ErrRenamed says that only a full backup is safe now. If tables swap names during an incremental one, mariadb-backup 10.11 reports
-// success, and later can't prepare it.
-var ErrRenamed = errors.New("a table was renamed during the backup")
+// ErrRenamed says to try again with a full backup. mariadb-backup 10.11 fails if a table is renamed while it lists the files. If
+// tables swap names during an incremental backup, it reports success and later can't prepare it.
+var ErrRenamed = errors.New("a table was renamed or dropped during the backup")
+
+// tableMoved matches the errors of mariadb-backup about a file that is no longer the table that it expected.
+var tableMoved = regexp.MustCompile(`(?i)InnoDB: .*(\.ibd|tablespace)`)
 
 // A watcher looks for a text in what is written to it.
 type watcher struct {
