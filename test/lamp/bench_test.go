@@ -28,6 +28,10 @@ func TestBench(t *testing.T) {
 	for _, node := range lab.Servers {
 		limit(t, s, node)
 	}
+	// The one client soon reuses its ports. An entry in FIN_WAIT would send it to the server of an earlier round.
+	for _, node := range lab.Directors {
+		run(t, s, node, "drover ipvsadm --set 0 1 0")
+	}
 	table := rounds.Table{Title: "Scale-out", Columns: []string{"page", "servers", "requests/s", "of one server", "% of a CPU", "failed"}}
 	for _, page := range []struct{ name, path string }{{"products", "/"}, {"health", "/health"}} {
 		if !options.Chosen(page.name) {
