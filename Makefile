@@ -89,7 +89,7 @@ soak: root setup-test ## run for hours what the tests do at random for seconds (
 	go test -v -count=1 -timeout=2h -run "UnderChurn|Modelled|States|Mutated" ./internal/datapath -churn=10m -rapid.checks=2000
 	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood|Rush" ./test/system -soak=10
 	go test -v -count=1 -timeout=2h -run TestFaults ./test/files -runs=100
-	go test -v -count=1 -timeout=2h -run TestFaults ./test/backup -runs=100
+	go test -v -count=1 -timeout=2h -run TestFaults ./test/backup -runs=104
 	go test -v -count=1 -timeout=2h -run TestFaults ./test/mariadb -runs=50
 
 .PHONY: test-s3
