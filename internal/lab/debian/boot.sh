@@ -43,10 +43,10 @@ echo "${stat[0]} ${stat[21]}" >"$folder/init"
 echo "$name" >/proc/sys/kernel/hostname
 root=$folder/root
 umask 022
-# volatile skips fsync: the host's page cache survives this machine's power cuts.
+# volatile skips fsync: the host's page cache survives this machine's power cuts. redirect_dir lets it rename Debian's folders.
 rm -rf "$folder/work"
 mkdir -p "$root" "$folder/work"
-mount -t overlay -o "volatile,lowerdir=$folder/lower,upperdir=$folder/upper,workdir=$folder/work" overlay "$root"
+mount -t overlay -o "volatile,redirect_dir=on,lowerdir=$folder/lower,upperdir=$folder/upper,workdir=$folder/work" overlay "$root"
 mount -t proc proc "$root/proc"
 mount -t sysfs sysfs "$root/sys"
 # Of the kernel's settings, only the network's are this machine's. systemd would set the others for the host.
