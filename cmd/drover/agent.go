@@ -43,6 +43,7 @@ var errNoAgent = errors.New("no agent is running in this network namespace: star
 type agentFlags struct {
 	file, id, state string
 	console, detail bool
+	clear           bool
 }
 
 // newAgentCommand is `drover agent`: the daemon of a real server.
@@ -74,6 +75,7 @@ configuration that can't be read.`,
 	flags.StringVar(&f.state, "state", "", "`FOLDER` for what outlives the agent (default $STATE_DIRECTORY, or "+unitAgentFolder+")")
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")
+	flags.BoolVar(&f.clear, "clear", false, "remove the VIPs and settings that a stopped agent has left, and exit")
 	cmd.AddCommand(newAgentStatus(env), newAgentLogs(env), newAgentReload(env), newAgentCheck(env), newAgentKeywords(env))
 	return cmd
 }
@@ -108,7 +110,7 @@ func runAgent(ctx context.Context, env *environment, f *agentFlags) error {
 	}
 	logger := newLogger(env, &directorFlags{console: f.console, detail: f.detail})
 	supervisor := daemon.NewSupervisor(env.getenv)
-	if _, err := os.Stat(f.file); err != nil {
+	if _, err := os.Stat(f.file); err != nil && !f.clear {
 		return &exitError{2, fmt.Errorf("%w: expected the configuration of this real server", err)}
 	}
 	d, err := daemon.New(daemon.Options{
@@ -122,6 +124,9 @@ func runAgent(ctx context.Context, env *environment, f *agentFlags) error {
 		return err
 	}
 	defer l.Close()
+	if f.clear { // with the socket, so no agent runs
+		return d.Clear()
+	}
 	ctx, stop := signal.NotifyContext(ctx, unix.SIGTERM, unix.SIGINT)
 	defer stop()
 	go func() {

@@ -18,6 +18,7 @@ if [ -f /etc/drover/director.saved ]; then
     ip address delete $address 2>/dev/null || true
   done
 fi
+if [ -d /var/lib/drover-agent ]; then /usr/sbin/drover agent --clear || true; fi
 /usr/sbin/drover realserver down >/dev/null 2>&1 || true
 /usr/sbin/drover datapath unload >/dev/null 2>&1 || true
 if grep -q ' /run/drover/bpf ' /proc/mounts; then

@@ -135,6 +135,9 @@ func (d *Daemon) Reload() error {
 	return d.apply(blocks)
 }
 
+// Clear takes back what the parts of an earlier daemon have set up. It is for a daemon that does not Run.
+func (d *Daemon) Clear() error { return d.apply(nil) }
+
 // apply puts the blocks in force. A part that had one and has none any more is removed, also where that was while no daemon
 // ran: its folder has a mark.
 func (d *Daemon) apply(blocks map[string]block) error {

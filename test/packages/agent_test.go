@@ -43,5 +43,9 @@ ip link show eth0 | grep -c prog/xdp`)
 			t.Errorf("after a start with %q: %v", wrong, err)
 		}
 	}
+	// The database's VIP has rules and a sysctl of its own. A later step sees that removing the package takes them away.
+	m.write(file, "mariadb {\n server rs1 192.0.2.11\n server rs2 192.0.2.12\n vip 192.0.2.102\n}\n")
+	m.run("systemctl reload drover-agent")
+	m.wait("the database's VIP", func() error { _, err := m.try("ip rule | grep 192.0.2.102"); return err })
 	m.run("rm " + file) // the administrator's own, which a purge would leave
 }

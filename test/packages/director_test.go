@@ -192,6 +192,7 @@ func (m *machine) traces() string {
 	m.t.Helper()
 	return m.run(`ip -o link show | sed 's/^[0-9]*: //; s/link-netnsid.*//; s/@[^:]*//'
 ip -o address show scope global | sed 's/^[0-9]*: //'
+ip rule
 sysctl -a 2>/dev/null | grep '^net[.]ipv[46][.]\(conf\|ip_forward\)'
 cut -d' ' -f2 /proc/mounts | grep drover || true
 ls -d /run/drover* 2>/dev/null || true`)
