@@ -142,7 +142,7 @@ func mountPins() error {
 	return nil
 }
 
-// UnmountPins undoes MountPins when nothing is pinned any more, in any network namespace; else it does
+// UnmountPins undoes MountPins when nothing is held or pinned any more, in any network namespace; else it does
 // nothing. The run folder goes too if it is empty.
 func UnmountPins() error {
 	err := inInitialMounts(unmountPins)
@@ -161,7 +161,7 @@ func unmountPins() error {
 		return err
 	}
 	defer unlock()
-	if used, err := pinFolders(); err != nil || len(used) > 0 {
+	if used, err := pinFolders(); pinsHeld() || err != nil || len(used) > 0 {
 		return err
 	}
 	if err := unix.Unmount(pinRoot(), 0); err != nil {

@@ -95,7 +95,7 @@ func checkMachine(cfg *Config) error {
 func (l *Lab) build(ctx context.Context) error {
 	steps := []func(context.Context) error{
 		l.save,
-		mountPins,
+		l.mountPins,
 		l.linkPrograms,
 		l.createNamespaces,
 		l.connect,
@@ -119,7 +119,7 @@ func (l *Lab) build(ctx context.Context) error {
 
 // mountPins makes the place where a data path loaded inside a namespace is kept: what a command in
 // there mounts ends with the command.
-func mountPins(context.Context) error { return datapath.MountPins() }
+func (l *Lab) mountPins(context.Context) error { return datapath.HoldPins(l.folder) }
 
 // linkPrograms makes the folder that comes first in the PATH of what runs in the nodes.
 func (l *Lab) linkPrograms(context.Context) error {

@@ -1,0 +1,61 @@
+package datapath
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// holdPrefix begins the names of symbolic links among the pins. Each keeps the file system mounted while its target exists.
+const holdPrefix = "held_"
+
+// HoldPins is MountPins for a lab: the mount stays as long as a folder exists, also while nothing is pinned. In a container,
+// commands inside the lab could not mount it again. The folder's name must have no dot.
+func HoldPins(folder string) error {
+	hold := func() error {
+		for {
+			if err := mountPins(); err != nil {
+				return err
+			}
+			if held, err := linkHolder(folder); held || err != nil {
+				return err
+			}
+		}
+	}
+	err := inInitialMounts(hold)
+	if errors.Is(err, errMountsRefused) {
+		return hold()
+	}
+	return err
+}
+
+// linkHolder gives false if somebody has unmounted the pins meanwhile.
+func linkHolder(folder string) (bool, error) {
+	unlock, err := lockMounts()
+	if err != nil {
+		return false, err
+	}
+	defer unlock()
+	if !pinsMounted() {
+		return false, nil
+	}
+	err = os.Symlink(folder, filepath.Join(pinRoot(), holdPrefix+filepath.Base(folder)))
+	if errors.Is(err, fs.ErrExist) {
+		return true, nil
+	}
+	return true, err
+}
+
+// pinsHeld tells whether a holder's folder still exists, and forgets the others. The caller has lockMounts.
+func pinsHeld() (held bool) {
+	links, _ := filepath.Glob(filepath.Join(pinRoot(), holdPrefix+"*"))
+	for _, link := range links {
+		if _, err := os.Stat(link); err == nil {
+			held = true
+		} else {
+			_ = os.Remove(link) // it holds nothing either way
+		}
+	}
+	return held
+}
