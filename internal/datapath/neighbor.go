@@ -26,11 +26,16 @@ type nextHop struct {
 // neighbor is an entry of the kernel's neighbour table.
 type neighbor struct {
 	state    uint16 // unix.NUD_*
+	flags    uint8  // NTF_*
 	flagsExt uint32 // NTF_EXT_*
 	protocol uint8  // who made it
 }
 
 func (n neighbor) managed() bool { return n.flagsExt&netlink.NTF_EXT_MANAGED != 0 }
+
+// lasting tells whether the kernel's garbage collector spares the entry. On a host with over 128 neighbours it removes even a
+// managed one, once its probes have failed.
+func (n neighbor) lasting() bool { return n.flags&unix.NTF_EXT_LEARNED != 0 }
 
 // keepNeighbor makes the kernel resolve the next hop towards a real server now, and keep probing it,
 // with no process of ours alive and no traffic (NTF_EXT_MANAGED, Linux 5.16). It is safe to call
@@ -47,11 +52,11 @@ func (r *routes) keepNeighbor(rip netip.Addr) error {
 		return err
 	}
 	const fixed = unix.NUD_PERMANENT | unix.NUD_NOARP
-	if entry != nil && (entry.state&fixed != 0 || entry.managed()) {
+	if entry != nil && (entry.state&fixed != 0 || entry.managed() && (entry.lasting() || entry.protocol != neighborProtocol)) {
 		return nil
 	}
-	// Of an existing entry the kernel keeps state and address, and changes the flag alone.
-	if err := r.writeNeighbor(*hop, netlink.NTF_EXT_MANAGED, unix.NLM_F_CREATE); err != nil {
+	// Of an existing entry the kernel keeps state and address, and changes the flags alone.
+	if err := r.writeNeighbor(*hop, neighbor{flags: unix.NTF_EXT_LEARNED, flagsExt: netlink.NTF_EXT_MANAGED}, unix.NLM_F_CREATE); err != nil {
 		return fmt.Errorf("keep the neighbour %s of %s: %w", hop.addr, rip, err)
 	}
 	return nil
@@ -73,7 +78,7 @@ func (r *routes) forgetNeighbor(rip netip.Addr, remaining map[netip.Addr]bool) e
 			return nil
 		}
 	}
-	err = r.writeNeighbor(*hop, 0, 0)
+	err = r.writeNeighbor(*hop, neighbor{}, 0)
 	if err != nil && !errors.Is(err, unix.ENOENT) { // collected meanwhile
 		return fmt.Errorf("forget the neighbour %s of %s: %w", hop.addr, rip, err)
 	}
@@ -97,7 +102,7 @@ func (r *routes) readNeighbor(hop nextHop) (*neighbor, error) {
 	return parseNeighbor(message)
 }
 
-// parseNeighbor reads a struct ndmsg of 12 bytes (state at offset 8) and its attributes, in the
+// parseNeighbor reads a struct ndmsg of 12 bytes (state at offset 8, flags at 10) and its attributes, in the
 // machine's byte order.
 func parseNeighbor(message []byte) (*neighbor, error) {
 	if len(message) < unix.SizeofNdMsg {
@@ -107,7 +112,7 @@ func parseNeighbor(message []byte) (*neighbor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("parse a neighbour message: %w", err)
 	}
-	entry := &neighbor{state: binary.NativeEndian.Uint16(message[8:])}
+	entry := &neighbor{state: binary.NativeEndian.Uint16(message[8:]), flags: message[10]}
 	for _, attribute := range attributes {
 		switch value := attribute.Value; {
 		case attribute.Attr.Type == netlink.NDA_FLAGS_EXT && len(value) >= 4:
@@ -119,12 +124,12 @@ func parseNeighbor(message []byte) (*neighbor, error) {
 	return entry, nil
 }
 
-// writeNeighbor sets the extended flags of an entry, marks it ours, and has it resolved (NTF_USE).
-func (r *routes) writeNeighbor(hop nextHop, flagsExt uint32, flags int) error {
+// writeNeighbor sets the flags of an entry, marks it ours, and has it resolved (NTF_USE).
+func (r *routes) writeNeighbor(hop nextHop, entry neighbor, flags int) error {
 	request := nl.NewNetlinkRequest(unix.RTM_NEWNEIGH, unix.NLM_F_ACK|flags)
-	addNeighborKey(request, hop, netlink.NTF_USE)
+	addNeighborKey(request, hop, netlink.NTF_USE|entry.flags)
 	request.AddData(nl.NewRtAttr(netlink.NDA_PROTOCOL, []byte{neighborProtocol}))
-	request.AddData(nl.NewRtAttr(netlink.NDA_FLAGS_EXT, nl.Uint32Attr(flagsExt)))
+	request.AddData(nl.NewRtAttr(netlink.NDA_FLAGS_EXT, nl.Uint32Attr(entry.flagsExt)))
 	_, err := r.kernel.askOne(request)
 	return err
 }
