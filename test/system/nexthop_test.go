@@ -165,13 +165,15 @@ func (c *cluster) remembered(what, iface string) []string {
 }
 
 // TestSilentMACChange: a server has another MAC and tells nobody. The kernel's probes find out: at most
-// 45 s (1.5 times base_reachable_time) after the entry was confirmed it is stale, up to 5 s later a managed
+// 1.5 times base_reachable_time after the entry was confirmed it is stale, up to 5 s later a managed
 // one is used, and 5 s later (delay_first_probe_time) it gets three probes to the old MAC, a second each;
 // up to 5 s after that it is asked for anew.
 func TestSilentMACChange(t *testing.T) {
 	t.Parallel()
 	const most = 65 * time.Second
 	c := newCluster(t, lab.Config{})
+	// A third of the default: the kernel's worst case would leave a slow machine no time.
+	c.run(lab.Director, "sysctl net.ipv4.neigh.eth0.base_reachable_time_ms=10000 net.ipv6.neigh.eth0.base_reachable_time_ms=10000")
 	c.stopForwarding()
 	for _, f := range families {
 		c.balance(f, "rs1")
