@@ -63,7 +63,8 @@ demo-lamp: root setup-demo-lamp build ## show a whole LAMP site take orders whil
 	bin/drover demo lamp
 
 # The system tests wait more than they work, so they run beside the others. Who takes over is decided in milliseconds: those
-# tests come last, alone. One that fails stops none of the others. The limit is for a slow machine that has other work too.
+# tests come last, alone, and so does TestNextHops, which gives each request a second. One that fails stops none of the others.
+# The limit is for a slow machine that has other work too.
 gotest := go test -vet=off -count=1 -timeout=40m
 
 .PHONY: test
@@ -79,10 +80,11 @@ test-others: root
 	$(gotest) $$(go list ./... | grep -vE '/test/system(/failover)?$$')
 
 test-system: root
-	$(gotest) ./test/system
+	$(gotest) -skip '^TestNextHops$$' ./test/system
 
 test-failover: root
 	$(gotest) ./test/system/failover
+	$(gotest) -run '^TestNextHops$$' ./test/system
 
 .PHONY: soak
 soak: root setup-test ## run for hours what the tests do at random for seconds (root)

@@ -30,7 +30,7 @@ var (
 )
 
 // TestNextHops changes the way to the server under a loop of 100 requests a second in each family, with
-// ip_forward=0 and no process of Drover alive. No other test of the package runs meanwhile: what loads a data path
+// ip_forward=0 and no process of Drover alive. make test runs it alone: what loads a data path
 // keeps a CPU from the packets, now and then for longer than a request may take.
 func TestNextHops(t *testing.T) {
 	for _, row := range []struct {
