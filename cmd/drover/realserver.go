@@ -184,7 +184,7 @@ func newRealserverStatus(env *environment) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show VIPs, tunnels and counters",
+		Short: "Show VIPs, tunnels and counters, and warn of ARP for a VIP",
 		Args:  noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			record, err := realserver.DefaultRecord()
@@ -206,8 +206,14 @@ func newRealserverStatus(env *environment) *cobra.Command {
 	return cmd
 }
 
-// printRealserver writes a status in sections: what is set up, and what became of the packets.
+// printRealserver writes a status in sections: what is wrong, what is set up, and what became of the packets.
 func printRealserver(p *printer, s *realserver.Status) error {
+	for _, problem := range s.Problems {
+		what, fix, _ := strings.Cut(problem, "; run: ")
+		if err := errors.Join(p.paragraph(red, "Problem: "+what+". Run:", ""), p.printf("  %s\n\n", fix)); err != nil {
+			return err
+		}
+	}
 	rows := [][]cell{
 		{{text: "VIPs on lo"}, {text: orNone(joined(s.VIPs))}},
 		{{text: "tunnel"}, {text: string(s.Tunnel)}},

@@ -26,6 +26,7 @@ type Status struct {
 	MSS6       uint32               `json:"mss6"`
 	Clamped    uint64               `json:"clamped"` // SYNs that were
 	Counters   []Counter            `json:"counters"`
+	Problems   []string             `json:"problems,omitempty"` // see Problems
 }
 
 // DefaultRecord gives the path of the record of the calling thread's network namespace:
@@ -75,6 +76,9 @@ func ReadStatus(recordPath string) (*Status, error) {
 		return nil, err
 	}
 	s.VIPs = append([]netip.Addr{}, vips...) // an empty list in JSON, where there is none
+	if s.Problems, err = Problems(recordPath); err != nil {
+		return nil, err
+	}
 	err = datapath.WithPins(pinKind, false, s.readPins)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

@@ -1,0 +1,116 @@
+package realserver
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+// Problems returns what makes the real server of the calling thread's network namespace lose or steal clients: ARP for a
+// VIP, or a VIP that has left lo. Each is a sentence that ends with "; run: " and the command that fixes it.
+func Problems(recordPath string) ([]string, error) {
+	rec, err := readRecord(recordPath)
+	if err != nil {
+		return nil, err
+	}
+	vips, err := kernel{}.vips()
+	if err != nil {
+		return nil, err
+	}
+	found, err := arpProblems(vips)
+	if err != nil {
+		return nil, err
+	}
+	for _, vip := range difference(rec.VIPs, vips) {
+		found = append(found, fmt.Sprintf("%v is no longer on lo, so its clients get no answer; run: ip address add %v dev lo",
+			vip, netip.PrefixFrom(vip, vip.BitLen())))
+	}
+	more, err := elsewhere(vips, slices.Concat(rec.Devices.Made, rec.Devices.Raised))
+	return append(found, more...), err
+}
+
+// arpLeaks are the two ways in which neighbours learn a VIP on lo from this machine.
+var arpLeaks = []struct {
+	sysctl string
+	safe   []int  // the first is the usual one
+	effect string // takes the VIPs and the interfaces
+}{
+	// 3 hides only addresses of scope host, and 4 to 7 are reserved: the kernel answers.
+	{"arp_ignore", []int{1, 2, 8}, "this server answers ARP for %s on %s, so clients can bypass the director"},
+	{"arp_announce", []int{2}, "this server's ARP requests can announce %s on %s, so clients can bypass the director"},
+}
+
+func arpProblems(vips []netip.Addr) ([]string, error) {
+	var exposed, found []string
+	for _, vip := range vips {
+		if vip.Is4() {
+			exposed = append(exposed, vip.String())
+		}
+	}
+	interfaces, err := arpInterfaces()
+	if err != nil || len(exposed) == 0 {
+		return nil, err
+	}
+	for _, leak := range arpLeaks {
+		var where []string
+		fix := fmt.Sprintf("sysctl -w net.ipv4.conf.all.%s=%d", leak.sysctl, leak.safe[0])
+		all, err := interfaceSysctl("all", leak.sysctl)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range interfaces {
+			own, err := interfaceSysctl(name, leak.sysctl)
+			if errors.Is(err, fs.ErrNotExist) { // the interface has just gone
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+			if slices.Contains(leak.safe, max(all, own)) {
+				continue
+			}
+			where = append(where, name)
+			if own > leak.safe[0] { // it would win over "all"
+				fix += fmt.Sprintf(" net/ipv4/conf/%s/%s=%d", name, leak.sysctl, leak.safe[0])
+			}
+		}
+		if len(where) > 0 {
+			found = append(found, fmt.Sprintf(leak.effect, strings.Join(exposed, ", "), strings.Join(where, ", "))+"; run: "+fix)
+		}
+	}
+	return found, nil
+}
+
+// arpInterfaces returns the interfaces that are up, speak ARP, and have an IPv4 address. The ports of a bridge have none.
+func arpInterfaces() ([]string, error) {
+	links, err := netlink.LinkList()
+	if err != nil {
+		return nil, fmt.Errorf("list interfaces: %w", err)
+	}
+	var names []string
+	for _, link := range links {
+		a := link.Attrs()
+		if a.Flags&net.FlagUp == 0 || a.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) != 0 {
+			continue
+		}
+		if addresses, _ := netlink.AddrList(link, netlink.FAMILY_V4); len(addresses) > 0 { // on an error it has gone
+			names = append(names, a.Name)
+		}
+	}
+	return names, nil
+}
+
+func interfaceSysctl(device, name string) (int, error) {
+	text, err := kernel{}.sysctl("net/ipv4/conf/" + device + "/" + name)
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(text)
+}
