@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/bfd"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // newNeighbours gives what keeps the director's BFD sessions.
@@ -44,7 +44,7 @@ func newBFDCommand(env *environment) *cobra.Command {
 	return cmd
 }
 
-func drawNeighbours(p *printer, now time.Time, neighbours []director.NeighbourStatus) error {
+func drawNeighbours(p *printer, now time.Time, neighbours []status.NeighbourStatus) error {
 	if len(neighbours) == 0 {
 		return p.printf("The configuration has no bfd_instance\n")
 	}

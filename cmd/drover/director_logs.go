@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // newLogsCommand is `drover logs`: what has happened to the pools.
@@ -70,7 +70,7 @@ func runLogs(ctx context.Context, env *environment, since time.Duration, follow,
 	return nil
 }
 
-func after(events []director.Event, t time.Time) []director.Event {
+func after(events []status.Event, t time.Time) []status.Event {
 	for i := range events {
 		if events[i].Time.After(t) {
 			return events[i:]
@@ -79,7 +79,7 @@ func after(events []director.Event, t time.Time) []director.Event {
 	return nil
 }
 
-func jsonLines(env *environment, events []director.Event) error {
+func jsonLines(env *environment, events []status.Event) error {
 	encoder := json.NewEncoder(env.stdout)
 	for i := range events {
 		if err := encoder.Encode(&events[i]); err != nil {
@@ -89,7 +89,7 @@ func jsonLines(env *environment, events []director.Event) error {
 	return nil
 }
 
-func drawEvents(p *printer, events []director.Event) error {
+func drawEvents(p *printer, events []status.Event) error {
 	for _, e := range events {
 		message, reason := withReason(e.Message, e.Reason)
 		text := p.in(eventStyle(&e), message) + reason
@@ -108,7 +108,7 @@ func withReason(message, reason string) (string, string) {
 	return strings.TrimSuffix(message, "."), ": " + reason
 }
 
-func eventStyle(e *director.Event) style {
+func eventStyle(e *status.Event) style {
 	switch e.State {
 	case "DOWN":
 		return red

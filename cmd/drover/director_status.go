@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/api"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // directorClient gives a client of the director of this network namespace.
@@ -23,7 +23,7 @@ func directorClient() (*api.Client, error) {
 }
 
 // askDirector gives the director's snapshot.
-func askDirector(ctx context.Context) (*director.Snapshot, error) {
+func askDirector(ctx context.Context) (*status.Snapshot, error) {
 	client, err := directorClient()
 	if err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func newStatusCommand(env *environment) *cobra.Command {
 	return cmd
 }
 
-func drawStatus(p *printer, s *director.Snapshot) error {
+func drawStatus(p *printer, s *status.Snapshot) error {
 	name := ""
 	if s.Router != "" {
 		name = " " + p.in(bold, s.Router)
@@ -91,7 +91,7 @@ func drawStatus(p *printer, s *director.Snapshot) error {
 }
 
 // problems gives what is wrong with the director itself.
-func problems(s *director.Snapshot) []string {
+func problems(s *status.Snapshot) []string {
 	var list []string
 	if s.Frozen() {
 		list = append(list, "The data path can't be changed: "+s.DataPathError)
@@ -110,7 +110,7 @@ func problems(s *director.Snapshot) []string {
 }
 
 // leftOut names what of the configuration is not in force, though all else is.
-func leftOut(s *director.Snapshot) []string {
+func leftOut(s *status.Snapshot) []string {
 	const shown = 20
 	var list []string
 	for i, l := range s.LeftOut {
@@ -122,7 +122,7 @@ func leftOut(s *director.Snapshot) []string {
 	return list
 }
 
-func drawVirtual(p *printer, s *director.Snapshot, v *director.VirtualStatus) error {
+func drawVirtual(p *printer, s *status.Snapshot, v *status.VirtualStatus) error {
 	up := 0
 	for i := range v.Servers {
 		if v.Servers[i].Alive {
@@ -158,7 +158,7 @@ func drawVirtual(p *printer, s *director.Snapshot, v *director.VirtualStatus) er
 	return p.table(rows)
 }
 
-func serverRow(s *director.Snapshot, rs *director.ServerStatus) []cell {
+func serverRow(s *status.Snapshot, rs *status.ServerStatus) []cell {
 	state := cell{text: "up", style: green}
 	note := cell{text: rs.Reason, style: red}
 	switch {
@@ -182,7 +182,7 @@ func serverRow(s *director.Snapshot, rs *director.ServerStatus) []cell {
 }
 
 // unasked is true of a server with checks of which none has run.
-func unasked(rs *director.ServerStatus) bool {
+func unasked(rs *status.ServerStatus) bool {
 	for i := range rs.Checks {
 		if rs.Checks[i].HasRun {
 			return false
@@ -191,7 +191,7 @@ func unasked(rs *director.ServerStatus) bool {
 	return len(rs.Checks) > 0
 }
 
-func overrideText(now time.Time, o *director.Override) string {
+func overrideText(now time.Time, o *status.Override) string {
 	var words []string
 	if o.Disabled {
 		words = append(words, "disabled")
@@ -256,7 +256,7 @@ func newChecksCommand(env *environment) *cobra.Command {
 				return err
 			}
 			if why != "" && keepOnly(s, why) == 0 {
-				return fmt.Errorf("%s: %w", why, director.ErrNoServer)
+				return fmt.Errorf("%s: %w", why, status.ErrNoServer)
 			}
 			if asJSON {
 				return writeJSON(env.stdout, s.VirtualServers)
@@ -273,10 +273,10 @@ func newChecksCommand(env *environment) *cobra.Command {
 }
 
 // keepOnly leaves one real server in a snapshot, in how many virtual servers it is.
-func keepOnly(s *director.Snapshot, server string) (found int) {
-	var kept []director.VirtualStatus
+func keepOnly(s *status.Snapshot, server string) (found int) {
+	var kept []status.VirtualStatus
 	for _, v := range s.VirtualServers {
-		var servers []director.ServerStatus
+		var servers []status.ServerStatus
 		for _, rs := range v.Servers {
 			if server == rs.Name || server == rs.Address.String() || server == rs.Address.Addr().String() {
 				servers = append(servers, rs)
@@ -292,7 +292,7 @@ func keepOnly(s *director.Snapshot, server string) (found int) {
 	return found
 }
 
-func drawChecks(p *printer, s *director.Snapshot) error {
+func drawChecks(p *printer, s *status.Snapshot) error {
 	heading := func(text string) cell { return cell{text: text, style: faint} }
 	rows := [][]cell{{heading("VIRTUAL SERVER"), heading("SERVER"), heading("CHECK"), heading("STATE"), {text: "TOOK", style: faint, right: true}, heading("LAST"), heading("")}}
 	for i := range s.VirtualServers {
@@ -306,7 +306,7 @@ func drawChecks(p *printer, s *director.Snapshot) error {
 	return p.table(rows)
 }
 
-func checkRow(now time.Time, virtual, server string, c *director.CheckStatus) []cell {
+func checkRow(now time.Time, virtual, server string, c *status.CheckStatus) []cell {
 	state := cell{text: "ok", style: green}
 	took, last := fmt.Sprintf("%.1f ms", float64(c.Took.Microseconds())/1000), shortDuration(now.Sub(c.At))+" ago"
 	if c.At.IsZero() {
@@ -332,7 +332,7 @@ func checkRow(now time.Time, virtual, server string, c *director.CheckStatus) []
 }
 
 // drawWhy shows what has happened to the servers that are left in a snapshot.
-func drawWhy(ctx context.Context, p *printer, s *director.Snapshot) error {
+func drawWhy(ctx context.Context, p *printer, s *status.Snapshot) error {
 	client, err := directorClient()
 	if err != nil {
 		return err
@@ -347,7 +347,7 @@ func drawWhy(ctx context.Context, p *printer, s *director.Snapshot) error {
 			names[s.VirtualServers[i].Servers[j].Name] = true
 		}
 	}
-	var of []director.Event
+	var of []status.Event
 	for _, e := range events {
 		if names[e.RealServer] {
 			of = append(of, e)

@@ -10,8 +10,9 @@ import (
 	"github.com/drover-lvs/drover/internal/api"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/datapath"
-	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/plan"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // newPlanCommand is `drover plan`: what another file would change.
@@ -30,16 +31,16 @@ if the file can't be read.`,
 		Example: "  drover plan -f new.conf &&\n    cp new.conf /etc/keepalived/keepalived.conf && drover reload",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			plan, err := makePlan(cmd.Context(), env, file, id)
+			planned, err := makePlan(cmd.Context(), env, file, id)
 			if err != nil {
 				return err
 			}
 			if asJSON {
-				err = writeJSON(env.stdout, plan)
+				err = writeJSON(env.stdout, planned)
 			} else {
-				err = drawPlan(newPrinter(env), plan)
+				err = drawPlan(newPrinter(env), planned)
 			}
-			if err == nil && plan.Connections+plan.Persistent > 0 && !accept {
+			if err == nil && planned.Connections+planned.Persistent > 0 && !accept {
 				return &exitError{status: 2}
 			}
 			return err
@@ -51,7 +52,7 @@ if the file can't be read.`,
 	return cmd
 }
 
-func makePlan(ctx context.Context, env *environment, file, id string) (*director.Plan, error) {
+func makePlan(ctx context.Context, env *environment, file, id string) (*plan.Plan, error) {
 	next, err := loadToShow(env, file, id)
 	if err != nil {
 		return nil, err
@@ -66,25 +67,25 @@ func makePlan(ctx context.Context, env *environment, file, id string) (*director
 		model, err = client.Config(ctx)
 	}
 	if errors.Is(err, api.ErrNotRunning) {
-		now, err = &director.Snapshot{}, nil
+		now, err = &status.Snapshot{}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	table, err := datapath.Open(false)
 	if errors.Is(err, datapath.ErrNotLoaded) {
-		return director.MakePlan(now, model, next, func(lvs.ServiceKey) (lvs.ServiceState, error) { return lvs.ServiceState{}, nil })
+		return plan.Make(now, model, next, func(lvs.ServiceKey) (lvs.ServiceState, error) { return lvs.ServiceState{}, nil })
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer table.Close() //nolint:errcheck // only read
-	return director.MakePlan(now, model, next, table.Service)
+	return plan.Make(now, model, next, table.Service)
 }
 
-func drawPlan(p *printer, plan *director.Plan) error {
+func drawPlan(p *printer, planned *plan.Plan) error {
 	signs := map[string]string{"new": p.in(green, "+"), "gone": p.in(red, "-"), "changed": p.in(yellow, "~")}
-	for _, c := range plan.Changes {
+	for _, c := range planned.Changes {
 		if err := p.printf("%s %s\n", signs[c.Change], p.in(bold, c.Name)); err != nil {
 			return err
 		}
@@ -94,30 +95,30 @@ func drawPlan(p *printer, plan *director.Plan) error {
 			}
 		}
 	}
-	if len(plan.Others) > 0 {
+	if len(planned.Others) > 0 {
 		if err := p.printf("%s global settings and VRRP\n", signs["changed"]); err != nil {
 			return err
 		}
 	}
-	for _, detail := range plan.Others {
+	for _, detail := range planned.Others {
 		if err := p.printf("    %s\n", detail); err != nil {
 			return err
 		}
 	}
-	for _, vip := range plan.VIPsNew {
+	for _, vip := range planned.VIPsNew {
 		if err := p.printf("%s VIP %s: add this address to the director\n", signs["new"], vip); err != nil {
 			return err
 		}
 	}
-	for _, vip := range plan.VIPsGone {
+	for _, vip := range planned.VIPsGone {
 		if err := p.printf("%s VIP %s is no longer served\n", signs["gone"], vip); err != nil {
 			return err
 		}
 	}
-	summary := fmt.Sprintf("%s would change, %s would not", plural(len(plan.Changes), "virtual server"), countText(uint64(plan.Unchanged)))
+	summary := fmt.Sprintf("%s would change, %s would not", plural(len(planned.Changes), "virtual server"), countText(uint64(planned.Unchanged)))
 	loss := p.in(green, "no connection would be lost")
-	if plan.Connections+plan.Persistent > 0 {
-		loss = p.in(red, fmt.Sprintf("%s would end, %s would move", plural(plan.Connections, "connection"), plural(plan.Persistent, "persistent client")))
+	if planned.Connections+planned.Persistent > 0 {
+		loss = p.in(red, fmt.Sprintf("%s would end, %s would move", plural(planned.Connections, "connection"), plural(planned.Persistent, "persistent client")))
 	}
 	return p.printf("%s: %s\n", summary, loss)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/api"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // newServerCommand is `drover server`: what the operator has to say of real servers.
@@ -53,7 +53,7 @@ func (f *overrideFlags) add(cmd *cobra.Command, lasting bool) {
 }
 
 func (f *overrideFlags) request(server string) (api.OverrideRequest, error) {
-	r := api.OverrideRequest{ServerQuery: director.ServerQuery{VirtualServer: f.service, RealServer: server}, Reason: f.reason}
+	r := api.OverrideRequest{ServerQuery: status.ServerQuery{VirtualServer: f.service, RealServer: server}, Reason: f.reason}
 	if f.lasts < 0 {
 		return r, usageError("--for %v: expected a positive time, such as 2h", f.lasts)
 	}

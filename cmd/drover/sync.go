@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/datapath"
-	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/syncdaemon"
 )
 
@@ -38,14 +38,14 @@ or by that of IPVS (lvs_sync_daemon, or ipvsadm --start-daemon).`,
 			if err != nil && len(daemons) == 0 {
 				return err
 			}
-			var sync *director.SyncStatus
+			var sync *status.SyncStatus
 			if err == nil {
 				sync = s.Sync
 			}
 			if asJSON {
 				return writeJSON(env.stdout, struct {
-					Director *director.SyncStatus `json:"director"`
-					Daemons  []lvs.SyncDaemon     `json:"daemons"`
+					Director *status.SyncStatus `json:"director"`
+					Daemons  []lvs.SyncDaemon   `json:"daemons"`
 				}{sync, daemons})
 			}
 			return drawSync(newPrinter(env), time.Now(), sync, daemons)
@@ -56,7 +56,7 @@ or by that of IPVS (lvs_sync_daemon, or ipvsadm --start-daemon).`,
 	return cmd
 }
 
-func drawSync(p *printer, now time.Time, s *director.SyncStatus, daemons []lvs.SyncDaemon) error {
+func drawSync(p *printer, now time.Time, s *status.SyncStatus, daemons []lvs.SyncDaemon) error {
 	for _, d := range daemons {
 		if err := p.printf("%s sync daemon of ipvsadm on %s, syncid %d\n", d.Role, d.Interface, d.SyncID); err != nil {
 			return err
@@ -81,7 +81,7 @@ func drawSync(p *printer, now time.Time, s *director.SyncStatus, daemons []lvs.S
 	return nil
 }
 
-func drawPeers(p *printer, now time.Time, s *director.SyncStatus) error {
+func drawPeers(p *printer, now time.Time, s *status.SyncStatus) error {
 	state := p.in(green, "in step")
 	if !s.InStep {
 		state = p.in(yellow, "not in step yet")
@@ -113,7 +113,7 @@ func yesNo(yes bool) cell {
 	return cell{text: "not yet", style: yellow}
 }
 
-func lagText(l director.SyncLag) string {
+func lagText(l status.SyncLag) string {
 	if l.Datagrams == 0 {
 		return "-"
 	}

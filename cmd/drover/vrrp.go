@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // newVRRPCommand is `drover vrrp`: the virtual routers as the director has them.
@@ -26,7 +26,7 @@ func newVRRPCommand(env *environment) *cobra.Command {
 			}
 			routers := s.VRRP
 			if len(args) == 1 {
-				routers = slices.DeleteFunc(slices.Clone(routers), func(r director.RouterStatus) bool { return r.Name != args[0] })
+				routers = slices.DeleteFunc(slices.Clone(routers), func(r status.RouterStatus) bool { return r.Name != args[0] })
 				if len(routers) == 0 {
 					return fmt.Errorf("no virtual router %s: \"drover vrrp\" lists them", args[0])
 				}
@@ -47,7 +47,7 @@ func newVRRPCommand(env *environment) *cobra.Command {
 
 var stateStyles = map[string]style{"MASTER": green, "BACKUP": plain, "FAULT": red, "INIT": yellow}
 
-func drawRouters(p *printer, s *director.Snapshot) error {
+func drawRouters(p *printer, s *status.Snapshot) error {
 	if len(s.VRRP) == 0 {
 		return p.printf("the configuration has no vrrp_instance\n")
 	}
@@ -72,7 +72,7 @@ func drawRouters(p *printer, s *director.Snapshot) error {
 }
 
 // remarkOn says why a virtual router is not what its priority would have it be.
-func remarkOn(now time.Time, r *director.RouterStatus) cell {
+func remarkOn(now time.Time, r *status.RouterStatus) cell {
 	wrong := append(alarmsOf(r), r.Faults...)
 	if r.Stand != nil && len(wrong) == 0 {
 		return cell{text: standsBack(now, r.Stand.Until), style: yellow}
@@ -81,14 +81,14 @@ func remarkOn(now time.Time, r *director.RouterStatus) cell {
 }
 
 // priorityOf is the priority, with the configured one where trackers have changed it.
-func priorityOf(r *director.RouterStatus) string {
+func priorityOf(r *status.RouterStatus) string {
 	if r.Priority != r.Base {
 		return fmt.Sprintf("%d of %d", r.Priority, r.Base)
 	}
 	return fmt.Sprint(r.Priority)
 }
 
-func addressesOf(r *director.RouterStatus) string {
+func addressesOf(r *status.RouterStatus) string {
 	var all []string
 	for _, a := range r.Addresses {
 		all = append(all, a.String())
@@ -96,7 +96,7 @@ func addressesOf(r *director.RouterStatus) string {
 	return strings.Join(all, " ")
 }
 
-func alarmsOf(r *director.RouterStatus) []string {
+func alarmsOf(r *status.RouterStatus) []string {
 	var all []string
 	for _, a := range r.Alarms {
 		all = append(all, a.What)
@@ -105,7 +105,7 @@ func alarmsOf(r *director.RouterStatus) []string {
 }
 
 // drawRouter writes all that is known of one.
-func drawRouter(p *printer, now time.Time, r *director.RouterStatus) error {
+func drawRouter(p *printer, now time.Time, r *status.RouterStatus) error {
 	rows := [][]cell{
 		{{text: "state", style: faint}, {text: fmt.Sprintf("%s for %s", r.State, shortDuration(now.Sub(r.Since))), style: stateStyles[r.State]}},
 		{{text: "priority", style: faint}, {text: priorityOf(r)}},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A Server answers for one director.
@@ -29,9 +30,9 @@ type Server struct {
 func (s *Server) Handler() http.Handler {
 	return control.Handler(s.routes(), func(err error) *Error {
 		switch {
-		case errors.Is(err, director.ErrNoServer), errors.Is(err, director.ErrNoVirtualServer), errors.Is(err, director.ErrNoInstance):
+		case errors.Is(err, status.ErrNoServer), errors.Is(err, status.ErrNoVirtualServer), errors.Is(err, status.ErrNoInstance):
 			return control.Refuse(http.StatusNotFound, err.Error())
-		case errors.Is(err, director.ErrEnded):
+		case errors.Is(err, status.ErrEnded):
 			return control.Refuse(http.StatusServiceUnavailable, err.Error())
 		}
 		return nil
@@ -91,7 +92,7 @@ func (s *Server) getEvents(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if events == nil {
-		events = []director.Event{}
+		events = []status.Event{}
 	}
 	control.Answer(w, http.StatusOK, events)
 	return nil
@@ -106,7 +107,7 @@ func number(text string) (uint64, error) {
 
 // OverrideRequest sets or clears overrides. What is null stays as it is.
 type OverrideRequest struct {
-	director.ServerQuery
+	status.ServerQuery
 	Disabled *bool     `json:"disabled,omitempty"`
 	Weight   *int32    `json:"weight,omitempty"`
 	Clear    bool      `json:"clear,omitempty"` // of all that was said before
@@ -128,9 +129,9 @@ func (s *Server) putOverride(w http.ResponseWriter, r *http.Request) error {
 		return control.Refuse(http.StatusBadRequest, fmt.Sprintf("weight %d: expected 0 to 65535", *o.Weight))
 	}
 	by := control.PeerOf(r.Context()).Name()
-	servers, err := s.Director.Set(r.Context(), o.ServerQuery, func(was director.Override) director.Override {
+	servers, err := s.Director.Set(r.Context(), o.ServerQuery, func(was status.Override) status.Override {
 		if o.Clear {
-			was = director.Override{}
+			was = status.Override{}
 		}
 		if o.Disabled != nil {
 			was.Disabled = *o.Disabled

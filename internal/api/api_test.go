@@ -27,6 +27,7 @@ import (
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // TestRoutes holds the description against what is answered.
@@ -134,26 +135,26 @@ func TestClient(t *testing.T) {
 	t.Parallel()
 	client, path, refuse := serve(t)
 	ctx := t.Context()
-	status, err := client.Status(ctx)
-	if err != nil || len(status.VirtualServers) != 1 || status.VirtualServers[0].Servers[0].Weight != 3 {
-		t.Fatalf("status %+v, %v", status, err)
+	state, err := client.Status(ctx)
+	if err != nil || len(state.VirtualServers) != 1 || state.VirtualServers[0].Servers[0].Weight != 3 {
+		t.Fatalf("status %+v, %v", state, err)
 	}
 	weight, no := int32(7), true
-	servers, err := client.Override(ctx, OverrideRequest{ServerQuery: director.ServerQuery{RealServer: "198.51.100.11"}, Weight: &weight, Reason: "why"})
-	if diff := cmp.Diff([]director.ServerID{{VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.11]:tcp:80"}}, servers); diff != "" || err != nil {
+	servers, err := client.Override(ctx, OverrideRequest{ServerQuery: status.ServerQuery{RealServer: "198.51.100.11"}, Weight: &weight, Reason: "why"})
+	if diff := cmp.Diff([]status.ServerID{{VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.11]:tcp:80"}}, servers); diff != "" || err != nil {
 		t.Errorf("override: %v (-want +got):\n%s", err, diff)
 	}
-	if status, err = client.Status(ctx); err != nil || status.VirtualServers[0].Servers[0].Weight != 7 || status.VirtualServers[0].Servers[0].Override.By != "root" {
-		t.Errorf("after an override: %+v, %v", status.VirtualServers[0].Servers[0], err)
+	if state, err = client.Status(ctx); err != nil || state.VirtualServers[0].Servers[0].Weight != 7 || state.VirtualServers[0].Servers[0].Override.By != "root" {
+		t.Errorf("after an override: %+v, %v", state.VirtualServers[0].Servers[0], err)
 	}
 	model, err := client.Config(ctx)
 	if err != nil || model.Blocks("virtual_servers")["[192.0.2.1]:tcp:80"]["scheduler"] != "rr" {
 		t.Errorf("the configuration in force: %v, %v", model, err)
 	}
 	for name, bad := range map[string]OverrideRequest{
-		"198.51.100.99: no such real server in the configuration: drover status lists them": {ServerQuery: director.ServerQuery{RealServer: "198.51.100.99"}, Disabled: &no},
+		"198.51.100.99: no such real server in the configuration: drover status lists them": {ServerQuery: status.ServerQuery{RealServer: "198.51.100.99"}, Disabled: &no},
 		"192.0.2.9:80: no such virtual server in the configuration: drover status lists them": {
-			ServerQuery: director.ServerQuery{RealServer: "198.51.100.11", VirtualServer: "192.0.2.9:80"}, Disabled: &no,
+			ServerQuery: status.ServerQuery{RealServer: "198.51.100.11", VirtualServer: "192.0.2.9:80"}, Disabled: &no,
 		},
 		"expected a server in real_server": {},
 	} {

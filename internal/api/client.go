@@ -8,7 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/control"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // ErrNotRunning says that no director answers on the socket.
@@ -23,8 +23,8 @@ type Client struct {
 func NewClient(path string) *Client { return &Client{control.NewClient(path, ErrNotRunning)} }
 
 // Status gives all that the director knows. Its and the other methods' error is ErrNotRunning without a director.
-func (c *Client) Status(ctx context.Context) (*director.Snapshot, error) {
-	s := &director.Snapshot{}
+func (c *Client) Status(ctx context.Context) (*status.Snapshot, error) {
+	s := &status.Snapshot{}
 	err := c.control.Do(ctx, "GET", "/v1/status", nil, s)
 	return s, err
 }
@@ -37,16 +37,16 @@ func (c *Client) Config(ctx context.Context) (config.Block, error) {
 }
 
 // Events gives what has happened after the event numbered seq; with wait, once there is something, or after a while.
-func (c *Client) Events(ctx context.Context, seq uint64, wait bool) ([]director.Event, error) {
+func (c *Client) Events(ctx context.Context, seq uint64, wait bool) ([]status.Event, error) {
 	query := url.Values{"after": {strconv.FormatUint(seq, 10)}, "wait": {strconv.FormatBool(wait)}}
-	var events []director.Event
+	var events []status.Event
 	err := c.control.Do(ctx, "GET", "/v1/events?"+query.Encode(), nil, &events)
 	return events, err
 }
 
 // Override sets or clears overrides, and gives the servers whose they are.
-func (c *Client) Override(ctx context.Context, o OverrideRequest) ([]director.ServerID, error) {
-	var servers []director.ServerID
+func (c *Client) Override(ctx context.Context, o OverrideRequest) ([]status.ServerID, error) {
+	var servers []status.ServerID
 	err := c.control.Do(ctx, "PUT", "/v1/override", o, &servers)
 	return servers, err
 }
@@ -57,8 +57,8 @@ func (c *Client) Reload(ctx context.Context) error {
 }
 
 // Failover has another director take a virtual router over, or takes it back.
-func (c *Client) Failover(ctx context.Context, f FailoverRequest) (*director.Move, error) {
-	moved := &director.Move{}
+func (c *Client) Failover(ctx context.Context, f FailoverRequest) (*status.Move, error) {
+	moved := &status.Move{}
 	err := c.control.Do(ctx, "POST", "/v1/failover", f, moved)
 	return moved, err
 }

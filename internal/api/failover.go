@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/control"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // FailoverRequest moves a virtual router to another director, or takes it back.
@@ -36,14 +36,14 @@ func (s *Server) postFailover(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	by := control.PeerOf(r.Context()).Name()
-	var moved *director.Move
+	var moved *status.Move
 	var err error
 	if f.Back {
 		moved, err = s.Director.TakeBack(r.Context(), f.Instance, by)
 	} else {
 		moved, err = s.Director.GiveUp(r.Context(), f.Instance, f.Until, by)
 	}
-	if errors.Is(err, director.ErrNoInstance) {
+	if errors.Is(err, status.ErrNoInstance) {
 		return err
 	}
 	if err != nil {

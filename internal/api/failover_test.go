@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // TestFailover: what is in the way is said, and with force the move is tried.
@@ -13,8 +13,8 @@ func TestFailover(t *testing.T) {
 	t.Parallel()
 	client, _, _ := serve(t)
 	for name, r := range map[string]FailoverRequest{
-		"expected a virtual router in instance":   {},
-		"VI_1: " + director.ErrNoInstance.Error(): {Instance: "VI_1"},
+		"expected a virtual router in instance": {},
+		"VI_1: " + status.ErrNoInstance.Error(): {Instance: "VI_1"},
 	} {
 		if _, err := client.Failover(t.Context(), r); err == nil || err.Error() != name {
 			t.Errorf("%+v: %v, want %s", r, err, name)

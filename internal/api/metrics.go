@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/drover-lvs/drover/internal/control"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // Each metric has the prefix drover_. None has a client's address as a label.
@@ -49,7 +49,7 @@ func metric(name, help string, labels ...string) *prometheus.Desc {
 
 // A collector gives a snapshot's metrics.
 type collector struct {
-	snapshot *director.Snapshot
+	snapshot *status.Snapshot
 	version  string
 	audited  *Audited // nil: nothing was counted
 }
@@ -95,8 +95,8 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 			gauge(routerState, truth(r.State == state), append(slices.Clone(labels), strings.ToLower(state))...)
 		}
 		gauge(routerPrio, float64(r.Priority), labels...)
-		for _, p := range director.Problems {
-			is := slices.ContainsFunc(r.Alarms, func(a director.AlarmStatus) bool { return a.Problem == p })
+		for _, p := range status.Problems {
+			is := slices.ContainsFunc(r.Alarms, func(a status.AlarmStatus) bool { return a.Problem == p })
 			gauge(routerAlarm, truth(is), append(slices.Clone(labels), string(p))...)
 		}
 		for event, n := range r.Counters {
@@ -113,7 +113,7 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-func (collector) server(gauge func(*prometheus.Desc, float64, ...string), service string, s *director.ServerStatus) {
+func (collector) server(gauge func(*prometheus.Desc, float64, ...string), service string, s *status.ServerStatus) {
 	gauge(serverUp, truth(s.Alive), service, s.Name)
 	gauge(serverWeight, float64(s.Weight), service, s.Name)
 	gauge(overridden, truth(s.Override != nil), service, s.Name)

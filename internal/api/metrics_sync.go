@@ -3,7 +3,7 @@ package api
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 var (
@@ -14,7 +14,7 @@ var (
 )
 
 // collectSync gives the connection sync's metrics; none where there is none.
-func collectSync(out chan<- prometheus.Metric, gauge func(*prometheus.Desc, float64, ...string), s *director.SyncStatus) {
+func collectSync(out chan<- prometheus.Metric, gauge func(*prometheus.Desc, float64, ...string), s *status.SyncStatus) {
 	if s == nil {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/pool"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // What the data path does not take is tried again after a pause, which grows while nothing changes: somebody may have made room.
@@ -71,7 +72,7 @@ func (d *Director) unwanted() map[lvs.ServiceKey][]destinationAddr {
 func (d *Director) dataPathFailed(err error) {
 	if d.failed == nil || d.failed.Error() != err.Error() {
 		d.options.Log.Error("can't change the data path: it goes on with the old services, and the director keeps trying", "error", err)
-		d.record(Event{Kind: KindDataPath, State: "FAILED", Message: "The data path cannot be changed", Reason: err.Error()})
+		d.record(status.Event{Kind: status.KindDataPath, State: "FAILED", Message: "The data path cannot be changed", Reason: err.Error()})
 	}
 	d.failed = err
 	d.retryAt, d.pause = d.options.Now().Add(retryPause), retryPause

@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/connsync"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/pool"
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
@@ -40,7 +41,7 @@ type Director struct {
 	pools       []*poolState
 	byCheck     map[checker.Key][]place
 	known       map[checker.Key]checker.State
-	words       map[ServerID]lastWord                // of operators
+	words       map[status.ServerID]lastWord         // of operators
 	more        extra                                // of what is kept, for a later version
 	managed     map[lvs.ServiceKey][]destinationAddr // what is in the data path because of us
 	restored    kept                                 // by an earlier director, until the first configuration is in use
@@ -49,7 +50,7 @@ type Director struct {
 	retryAt     time.Time     // of the next try, where failed or something was refused,
 	pause       time.Duration // and how long that was put off
 	lookedAt    time.Time     // whether the services are there
-	reloaded    Reloaded
+	reloaded    status.Reloaded
 	unsaved     bool
 	saver       saver
 	warnedAlone bool
@@ -75,7 +76,7 @@ func New(o Options) *Director {
 		events:     newJournal(),
 		byCheck:    map[checker.Key][]place{},
 		known:      map[checker.Key]checker.State{},
-		words:      map[ServerID]lastWord{},
+		words:      map[status.ServerID]lastWord{},
 		heard:      make(chan []connsync.Word, 256),
 		saver:      saver{done: make(chan error, 1)},
 		managed:    map[lvs.ServiceKey][]destinationAddr{},
@@ -122,7 +123,7 @@ func (d *Director) do(ctx context.Context, f func()) error {
 	select {
 	case d.requests <- func() { defer close(finished); f() }:
 	case <-d.done:
-		return ErrEnded
+		return status.ErrEnded
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -130,7 +131,7 @@ func (d *Director) do(ctx context.Context, f func()) error {
 	case <-finished:
 		return nil
 	case <-d.done:
-		return ErrEnded
+		return status.ErrEnded
 	}
 }
 
@@ -227,7 +228,7 @@ func (d *Director) look(now time.Time) {
 			continue
 		}
 		if err := d.options.Look(p.applied[0].ServiceKey); errors.Is(err, lvs.ErrNoService) {
-			d.log(slog.LevelWarn, Event{Kind: KindDataPath, State: "GONE", Message: "Services are missing from the data path: adding them again"})
+			d.log(slog.LevelWarn, status.Event{Kind: status.KindDataPath, State: "GONE", Message: "Services are missing from the data path: adding them again"})
 			for _, p := range d.pools {
 				p.wanted, p.applied = nil, nil
 			}

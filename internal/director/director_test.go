@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A scene is a director over a fake data path. Its checks are asked so rarely that the test alone reports.
@@ -32,7 +33,7 @@ type scene struct {
 	sync   Sync
 	now    func() time.Time
 	log    slog.Handler // nil: nobody reads it
-	told   []Event
+	told   []status.Event
 	here   map[netip.Addr]bool // the host's addresses
 
 	director *Director
@@ -40,8 +41,8 @@ type scene struct {
 	ended    chan error
 }
 
-func (s *scene) Set(*config.Config) {}
-func (s *scene) Tell(e Event)       { s.told = append(s.told, e) }
+func (s *scene) Set(*config.Config)  {}
+func (s *scene) Tell(e status.Event) { s.told = append(s.told, e) }
 
 // run starts a director, which begins with what the last has kept.
 func (s *scene) run() {
@@ -111,7 +112,7 @@ func (s *scene) wantsTold(when string, want ...string) {
 	s.t.Helper()
 	var got []string
 	for _, e := range s.told {
-		if e.Kind != KindCheck {
+		if e.Kind != status.KindCheck {
 			got = append(got, e.Message)
 		}
 	}
@@ -283,7 +284,7 @@ func TestOverride(t *testing.T) {
 		s.run()
 		s.told = nil
 		hour := time.Now().Add(time.Hour)
-		ids, err := s.director.Set(t.Context(), ServerQuery{RealServer: "198.51.100.11"}, func(o Override) Override {
+		ids, err := s.director.Set(t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, func(o status.Override) status.Override {
 			o.Disabled, o.Reason, o.Until = true, "noon", hour
 			return o
 		})
@@ -294,14 +295,14 @@ func TestOverride(t *testing.T) {
 		s.end()
 		s.run()
 		s.wants("after a restart", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=0")
-		_, err = s.director.Set(t.Context(), ServerQuery{VirtualServer: "192.0.2.1:80", RealServer: "198.51.100.11:80"}, func(Override) Override { return Override{} })
+		_, err = s.director.Set(t.Context(), status.ServerQuery{VirtualServer: "192.0.2.1:80", RealServer: "198.51.100.11:80"}, func(status.Override) status.Override { return status.Override{} })
 		if err != nil {
 			t.Error(err)
 		}
 		s.wants("cleared in one", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=0")
 		time.Sleep(time.Hour + 2*tick)
 		s.wants("when its time is up", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=1")
-		if _, err := s.director.Set(t.Context(), ServerQuery{RealServer: "198.51.100.99"}, func(o Override) Override { return o }); !errors.Is(err, ErrNoServer) {
+		if _, err := s.director.Set(t.Context(), status.ServerQuery{RealServer: "198.51.100.99"}, func(o status.Override) status.Override { return o }); !errors.Is(err, status.ErrNoServer) {
 			t.Errorf("a server that is not there: %v", err)
 		}
 		s.end()

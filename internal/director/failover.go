@@ -2,28 +2,17 @@ package director
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
-// ErrNoInstance says that the configuration has no such vrrp_instance.
-var ErrNoInstance = errors.New("no such virtual router in the configuration: drover vrrp lists them")
-
-// A Move is a virtual router that an operator has moved.
-type Move struct {
-	Instance string        `json:"instance"`
-	Master   netip.Addr    `json:"master"` // the address of its adverts
-	Took     time.Duration `json:"took_ns"`
-}
-
 // GiveUp has another director take a virtual router over, which keeps it until a time, or with none until TakeBack. The error says
 // why it has not moved; then this director is MASTER on.
-func (d *Director) GiveUp(ctx context.Context, instance string, until time.Time, by string) (*Move, error) {
+func (d *Director) GiveUp(ctx context.Context, instance string, until time.Time, by string) (*status.Move, error) {
 	r, err := d.router(instance)
 	if err != nil {
 		return nil, err
@@ -37,7 +26,7 @@ func (d *Director) GiveUp(ctx context.Context, instance string, until time.Time,
 		return r.State != vrrp.Backup || r.Rival.At.After(begin)
 	})
 	if err == nil && r.State == vrrp.Backup {
-		return &Move{instance, r.Rival.Addr, r.Rival.At.Sub(begin)}, nil
+		return &status.Move{Instance: instance, Master: r.Rival.Addr, Took: r.Rival.At.Sub(begin)}, nil
 	}
 	d.options.Router.Yield(instance, vrrp.Stand{}, "taken back")
 	if err == nil {
@@ -47,7 +36,7 @@ func (d *Director) GiveUp(ctx context.Context, instance string, until time.Time,
 }
 
 // TakeBack ends what GiveUp has begun.
-func (d *Director) TakeBack(ctx context.Context, instance, by string) (*Move, error) {
+func (d *Director) TakeBack(ctx context.Context, instance, by string) (*status.Move, error) {
 	r, err := d.router(instance)
 	switch {
 	case err != nil:
@@ -66,7 +55,7 @@ func (d *Director) TakeBack(ctx context.Context, instance, by string) (*Move, er
 	if err != nil {
 		return nil, err
 	}
-	return &Move{instance, r.Source, time.Since(begin)}, nil
+	return &status.Move{Instance: instance, Master: r.Source, Took: time.Since(begin)}, nil
 }
 
 func (d *Director) router(instance string) (*vrrp.Status, error) {
@@ -76,7 +65,7 @@ func (d *Director) router(instance string) (*vrrp.Status, error) {
 	}
 	i := slices.IndexFunc(all, func(r vrrp.Status) bool { return r.Name == instance })
 	if i < 0 {
-		return nil, fmt.Errorf("%s: %w", instance, ErrNoInstance)
+		return nil, fmt.Errorf("%s: %w", instance, status.ErrNoInstance)
 	}
 	return &all[i], nil
 }

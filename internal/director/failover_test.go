@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
@@ -48,7 +49,7 @@ func TestFailover(t *testing.T) {
 		router := &movedRouter{status: vrrp.Status{State: vrrp.Master}}
 		router.status.Name, router.status.Settings.Interval = "VI_1", 100*time.Millisecond
 		d := New(Options{Router: router})
-		if _, err := d.GiveUp(t.Context(), "VI_2", time.Time{}, "root"); !errors.Is(err, ErrNoInstance) {
+		if _, err := d.GiveUp(t.Context(), "VI_2", time.Time{}, "root"); !errors.Is(err, status.ErrNoInstance) {
 			t.Errorf("one that is not there: %v", err)
 		}
 		if _, err := d.TakeBack(t.Context(), "VI_1", "root"); err == nil || err.Error() != "VI_1 was not moved from this director: there is nothing to take back" {

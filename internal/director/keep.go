@@ -9,6 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/pool"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // kept is what the file of a Store holds. A later version may add fields, which are kept here too; one that changes what a field means
@@ -46,8 +47,8 @@ type managed struct {
 
 // A keptWord is an override as it is kept, and told to other directors.
 type keptWord struct {
-	ServerID
-	Override
+	status.ServerID
+	status.Override
 
 	more extra
 }
@@ -101,7 +102,7 @@ func (d *Director) memory() ([]byte, error) {
 		k.Managed = append(k.Managed, managed{key, servers})
 	}
 	for id, w := range d.words {
-		if w.empty() {
+		if w.Empty() {
 			k.Cleared = append(k.Cleared, keptWord{id, w.Override, w.more})
 		} else {
 			k.Overrides = append(k.Overrides, keptWord{id, w.Override, w.more})

@@ -3,12 +3,11 @@ package director
 import (
 	"context"
 	"log/slog"
-	"net/netip"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/bfd"
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // Neighbours keeps the BFD sessions of a configuration: bfd.Runner does.
@@ -87,7 +86,7 @@ func (d *Director) takeNeighbour(c bfd.Change) {
 
 // tellNeighbour tells a change in keepalived's words, which has none for a session that never came up.
 func (d *Director) tellNeighbour(c *bfd.Change) {
-	e := Event{Kind: KindBFD, State: "UP", Instance: c.Name, Message: "(" + c.Name + ") Entering Up state"}
+	e := status.Event{Kind: status.KindBFD, State: "UP", Instance: c.Name, Message: "(" + c.Name + ") Entering Up state"}
 	level := slog.LevelInfo
 	if c.To != bfd.Up {
 		if c.From == bfd.Init {
@@ -98,26 +97,8 @@ func (d *Director) tellNeighbour(c *bfd.Change) {
 	d.log(level, e)
 }
 
-// A NeighbourStatus is a BFD session's.
-type NeighbourStatus struct {
-	Name      string     `json:"name"`
-	Neighbour netip.Addr `json:"neighbour"`
-	Source    netip.Addr `json:"source,omitzero"`
-	State     string     `json:"state"` // AdminDown, Down, Init, Up
-	// Reached is what trackers and checks make of it. It is true without Up where the neighbour was taken down by hand.
-	Reached   bool              `json:"reached"`
-	Since     time.Time         `json:"since"`
-	Fault     string            `json:"fault,omitempty"` // why it can't begin
-	Interval  float64           `json:"interval_seconds"`
-	Detection float64           `json:"detection_seconds"`      // 0: the neighbour is not heard
-	Remote    string            `json:"remote_state,omitempty"` // as the neighbour said last
-	Fell      time.Time         `json:"fell,omitzero"`          // the last time that it left Up,
-	Why       string            `json:"fell_for,omitempty"`     // and why
-	Counters  map[string]uint64 `json:"counters"`
-}
-
-func neighbourStatus(s *bfd.Status) NeighbourStatus {
-	n := NeighbourStatus{
+func neighbourStatus(s *bfd.Status) status.NeighbourStatus {
+	n := status.NeighbourStatus{
 		Name: s.Name, Neighbour: s.Neighbour, Source: s.Source, State: s.State.String(), Reached: s.Reached, Since: s.Since, Fault: s.Fault,
 		Interval: s.Interval.Seconds(), Detection: s.Detection.Seconds(), Fell: s.Fell,
 		Counters: map[string]uint64{"sent": s.Stats.Sent, "received": s.Stats.Received, "refused": s.Stats.Refused, "falls": s.Stats.Falls},

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/connsync"
 	"github.com/drover-lvs/drover/internal/instep"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
@@ -81,5 +82,5 @@ type Sync interface {
 // A Teller tells others of events: programs, pipes, mail, web hooks.
 type Teller interface {
 	Set(*config.Config)
-	Tell(Event)
+	Tell(status.Event)
 }

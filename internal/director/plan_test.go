@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/plan"
 )
 
 // TestPlan: what another configuration touches, and what it would cost those who are connected.
@@ -81,20 +82,20 @@ func TestPlan(t *testing.T) {
 					return state, err
 				}
 				s.table.staged = s.table.services
-				plan, err := MakePlan(now, model, &config.Config{File: "next.conf", VirtualServers: []config.VirtualServer{c.is}}, busy)
+				got, err := plan.Make(now, model, &config.Config{File: "next.conf", VirtualServers: []config.VirtualServer{c.is}}, busy)
 				if err != nil {
 					t.Fatal(err)
 				}
 				var details []string
-				for _, change := range plan.Changes {
+				for _, change := range got.Changes {
 					details = append(details, change.Details...)
 				}
 				want := []any{c.details, c.connections, c.persistent}
-				if diff := cmp.Diff(want, []any{details, plan.Connections, plan.Persistent}); diff != "" {
+				if diff := cmp.Diff(want, []any{details, got.Connections, got.Persistent}); diff != "" {
 					t.Errorf("(-want +got):\n%s", diff)
 				}
-				if len(plan.Others) > 0 {
-					t.Errorf("and of others: %q", plan.Others)
+				if len(got.Others) > 0 {
+					t.Errorf("and of others: %q", got.Others)
 				}
 			})
 		})

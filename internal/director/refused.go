@@ -8,32 +8,8 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 )
-
-// A LeftOut is something of the configuration that is not in force, while all else is.
-type LeftOut struct {
-	VirtualServer string `json:"virtual_server,omitempty"`
-	Service       string `json:"service,omitempty"`     // of a virtual server with several, if it is about one
-	RealServer    string `json:"real_server,omitempty"` // if it is about one
-	Where         string `json:"where,omitempty"`       // FILE:LINE, of what the configuration alone shows to be impossible
-	Reason        string `json:"reason"`
-}
-
-// String gives it in a line.
-func (l LeftOut) String() string {
-	text := l.VirtualServer
-	if l.Service != "" {
-		text += " (" + l.Service + ")"
-	}
-	if l.RealServer != "" {
-		text = l.RealServer + " of " + text
-	}
-	text += ": " + l.Reason
-	if l.Where != "" {
-		text += " (" + l.Where + ")"
-	}
-	return text
-}
 
 // take notes what came of a pool's services.
 func (p *poolState) take(c *change) {
@@ -52,9 +28,9 @@ func (p *poolState) take(c *change) {
 }
 
 // leftOut names what was refused of one service.
-func (p *poolState) leftOut(key lvs.ServiceKey, refused []refusal) (list []LeftOut) {
+func (p *poolState) leftOut(key lvs.ServiceKey, refused []refusal) (list []status.LeftOut) {
 	for _, r := range refused {
-		l := LeftOut{VirtualServer: p.vs.Name, Reason: reason(r)}
+		l := status.LeftOut{VirtualServer: p.vs.Name, Reason: reason(r)}
 		if len(p.vs.Services) > 1 {
 			l.Service = key.Text()
 		}
@@ -88,9 +64,9 @@ func reason(r refusal) string {
 }
 
 // impossible gives what the configuration alone shows to be so.
-func (d *Director) impossible() (list []LeftOut) {
+func (d *Director) impossible() (list []status.LeftOut) {
 	for _, l := range d.config.LeftOut {
-		list = append(list, LeftOut{
+		list = append(list, status.LeftOut{
 			VirtualServer: l.VirtualServer, RealServer: l.RealServer, Where: fmt.Sprintf("%s:%d", l.At.File, l.At.Line), Reason: l.Reason,
 		})
 	}
@@ -98,7 +74,7 @@ func (d *Director) impossible() (list []LeftOut) {
 }
 
 // leftOut gives all that the data path has refused.
-func (d *Director) leftOut() (list []LeftOut) {
+func (d *Director) leftOut() (list []status.LeftOut) {
 	for _, p := range d.pools {
 		list = append(list, p.refused...)
 	}
@@ -117,29 +93,23 @@ func (d *Director) inForce() string {
 	return "The configuration is in force"
 }
 
-// Frozen tells whether the data path goes on with an earlier configuration, as it can't be changed at all.
-func (s *Snapshot) Frozen() bool {
-	refused := func(l LeftOut) bool { return l.Where == "" }
-	return s.DataPathError != "" && !slices.ContainsFunc(s.LeftOut, refused)
-}
-
 // mostTold is how much of what is refused at once is told one by one.
 const mostTold = 10
 
 // tellRefused tells what the data path has refused since it was asked last, and has it asked again later.
-func (d *Director) tellRefused(was []LeftOut) {
+func (d *Director) tellRefused(was []status.LeftOut) {
 	is := d.leftOut()
 	if len(is) == 0 {
 		if len(was) > 0 {
-			d.log(slog.LevelInfo, Event{Kind: KindDataPath, State: "COMPLETE", Message: "The whole configuration is in force again"})
+			d.log(slog.LevelInfo, status.Event{Kind: status.KindDataPath, State: "COMPLETE", Message: "The whole configuration is in force again"})
 		}
 		return
 	}
-	known := map[LeftOut]bool{}
+	known := map[status.LeftOut]bool{}
 	for _, l := range was {
 		known[l] = true
 	}
-	fresh := slices.DeleteFunc(slices.Clone(is), func(l LeftOut) bool { return known[l] })
+	fresh := slices.DeleteFunc(slices.Clone(is), func(l status.LeftOut) bool { return known[l] })
 	d.pause = min(2*d.pause, longestPause)
 	if len(fresh) > 0 || d.pause == 0 {
 		d.pause = retryPause
@@ -150,8 +120,8 @@ func (d *Director) tellRefused(was []LeftOut) {
 			d.options.Log.Error("more entries are left out: drover status shows all", "more", len(fresh)-mostTold)
 			break
 		}
-		d.log(slog.LevelError, Event{
-			Kind: KindDataPath, State: "REFUSED", VirtualServer: l.VirtualServer, RealServer: l.RealServer, Reason: l.Reason,
+		d.log(slog.LevelError, status.Event{
+			Kind: status.KindDataPath, State: "REFUSED", VirtualServer: l.VirtualServer, RealServer: l.RealServer, Reason: l.Reason,
 			Message: fmt.Sprintf("%s is left out; the rest is in force", cmp.Or(l.RealServer, l.Service, l.VirtualServer)),
 		})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // TestRefused: what the data path does not take is left out by name, and all else works on: the server's neighbours, the other pools, and
@@ -34,7 +35,7 @@ func TestRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := []LeftOut{
+		want := []status.LeftOut{
 			{VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.13]:tcp:80", Reason: reason(refusal{netip.MustParseAddrPort("198.51.100.13:80"), lvs.ErrInvalidDestination})},
 			{VirtualServer: "[192.0.2.3]:tcp:80", Reason: reason(refusal{err: lvs.ErrMemory})},
 		}

@@ -5,21 +5,11 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/status"
 )
-
-// Reloaded is what the last reload came to.
-type Reloaded struct {
-	At       time.Time     `json:"at,omitzero"`
-	Took     time.Duration `json:"took,omitzero"`
-	Error    string        `json:"error,omitempty"` // empty: the file is in force
-	Added    int           `json:"added"`           // virtual servers
-	Removed  int           `json:"removed"`
-	Rejected int           `json:"rejected"` // reloads that were refused since the director began
-}
 
 // Reload reads the configuration again. One that can't be used is told and refused, and the old one stays in force;
 // a good one touches only what has changed. The file is read outside the loop, which goes on meanwhile.
@@ -30,8 +20,8 @@ func (d *Director) Reload(ctx context.Context) error {
 		_ = d.do(ctx, func() {
 			d.reloaded.Rejected++
 			d.reloaded.At, d.reloaded.Error = began, err.Error()
-			d.log(slog.LevelError, Event{
-				Kind: KindReload, State: "REFUSED", Reason: err.Error(),
+			d.log(slog.LevelError, status.Event{
+				Kind: status.KindReload, State: "REFUSED", Reason: err.Error(),
 				Message: "The new configuration is refused, the old one stays in force",
 			})
 		})
@@ -64,9 +54,9 @@ func (d *Director) Reload(ctx context.Context) error {
 			d.options.Router.Set(c)
 		}
 		d.save()
-		d.reloaded = Reloaded{At: began, Took: d.options.Now().Sub(began), Added: added, Removed: len(was), Rejected: d.reloaded.Rejected}
-		d.log(slog.LevelInfo, Event{
-			Kind: KindReload, State: "DONE",
+		d.reloaded = status.Reloaded{At: began, Took: d.options.Now().Sub(began), Added: added, Removed: len(was), Rejected: d.reloaded.Rejected}
+		d.log(slog.LevelInfo, status.Event{
+			Kind: status.KindReload, State: "DONE",
 			Message: fmt.Sprintf("%s: %s, %d new, %d gone", d.inForce(), plural(len(d.pools), "virtual server"), added, len(was)),
 		})
 	})
@@ -88,7 +78,7 @@ func (d *Director) use(c *config.Config) {
 	pools := make([]*poolState, len(c.VirtualServers))
 	known := map[checker.Key]checker.State{}
 	d.byCheck = map[checker.Key][]place{}
-	ids := map[ServerID]bool{}
+	ids := map[status.ServerID]bool{}
 	for i := range c.VirtualServers {
 		p := newPoolState(&c.VirtualServers[i])
 		pools[i] = p
@@ -108,7 +98,7 @@ func (d *Director) use(c *config.Config) {
 			}
 		}
 	}
-	d.forget(d.options.Now(), func(id ServerID) bool { return ids[id] })
+	d.forget(d.options.Now(), func(id status.ServerID) bool { return ids[id] })
 	d.pools, d.known, d.unsaved, d.restored = pools, known, true, kept{}
 }
 

@@ -2,134 +2,16 @@ package director
 
 import (
 	"context"
-	"net/netip"
 	"strings"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
-// A Snapshot is all that a director knows at a moment. It is never changed.
-type Snapshot struct {
-	At             time.Time         `json:"at"`
-	Started        time.Time         `json:"started"`
-	Config         string            `json:"config"`
-	Router         string            `json:"router_id,omitempty"`
-	Reload         Reloaded          `json:"reload"`
-	DataPathError  string            `json:"datapath_error,omitempty"`
-	LeftOut        []LeftOut         `json:"left_out,omitempty"` // of the configuration; all else is in force
-	KeepError      string            `json:"keep_error,omitempty"`
-	Holding        bool              `json:"mass_failure_guard_holding"`
-	ChecksRun      int               `json:"checks"` // that are asked, each once
-	VirtualServers []VirtualStatus   `json:"virtual_servers"`
-	VRRP           []RouterStatus    `json:"vrrp,omitempty"`
-	Sync           *SyncStatus       `json:"sync,omitempty"` // nil: the configuration has no connection sync
-	BFD            []NeighbourStatus `json:"bfd,omitempty"`
-	// Unsynced says that other directors take over without the connections: nothing in the configuration keeps theirs in step.
-	Unsynced bool `json:"connections_unsynced,omitempty"`
-}
-
-// A RouterStatus is a virtual router's.
-type RouterStatus struct {
-	Name      string            `json:"name"`
-	Interface string            `json:"interface"`
-	VRID      uint8             `json:"virtual_router_id"`
-	Version   int               `json:"version"`
-	State     string            `json:"state"` // INIT, BACKUP, MASTER, FAULT
-	Since     time.Time         `json:"since"`
-	Base      int               `json:"priority_configured"`
-	Priority  int               `json:"priority"` // with what trackers add
-	Advert    float64           `json:"advert_interval_seconds"`
-	Source    string            `json:"source,omitempty"`
-	Addresses []netip.Addr      `json:"addresses"`
-	SyncGroup string            `json:"sync_group,omitempty"`
-	Faults    []string          `json:"faults,omitempty"`
-	Alarms    []AlarmStatus     `json:"alarms,omitempty"`
-	Stand     *StandStatus      `json:"stands_back,omitempty"`
-	Rival     *RivalStatus      `json:"last_advert,omitempty"`
-	Counters  map[string]uint64 `json:"counters"`
-}
-
-// Problems are all that an alarm can be of.
-var Problems = vrrp.Problems
-
-// An AlarmStatus is something that is wrong between virtual routers.
-type AlarmStatus struct {
-	Problem vrrp.Problem `json:"problem"` // split_brain, no_master, other_addresses, data_path
-	Since   time.Time    `json:"since"`
-	What    string       `json:"what"`
-	Advice  string       `json:"advice"`
-}
-
-// A StandStatus says that an operator has moved a virtual router to another director.
-type StandStatus struct {
-	Until time.Time `json:"until,omitzero"` // zero: until it is taken back
-}
-
-// A RivalStatus is who sent the last advert.
-type RivalStatus struct {
-	From     netip.Addr `json:"from"`
-	Priority uint8      `json:"priority"`
-	At       time.Time  `json:"at"`
-}
-
-// A VirtualStatus is a virtual server's.
-type VirtualStatus struct {
-	Name       string           `json:"name"`
-	Group      string           `json:"group,omitempty"`
-	Services   []lvs.ServiceKey `json:"-"`
-	Service    []string         `json:"services"` // "tcp/192.0.2.1:80"
-	Scheduler  string           `json:"scheduler"`
-	Forwarding string           `json:"forwarding"` // of its first server
-	Quorum     bool             `json:"quorum"`
-	Sum        int              `json:"weight_sum"`
-	Needed     int              `json:"quorum_needed"`
-	Sorry      *SorryStatus     `json:"sorry_server,omitempty"`
-	Servers    []ServerStatus   `json:"real_servers"`
-}
-
-// A SorryStatus is a sorry server's.
-type SorryStatus struct {
-	Name   string `json:"name"`
-	Serves bool   `json:"serves"`
-}
-
-// A ServerStatus is a real server's.
-type ServerStatus struct {
-	Name       string         `json:"name"`
-	Address    netip.AddrPort `json:"address"`
-	Forwarding string         `json:"forwarding"` // Route, Tunnel, Masq
-	Alive      bool           `json:"alive"`
-	Configured int32          `json:"weight_configured"`
-	Weight     int32          `json:"weight"` // in force; 0 where it does not serve
-	Inhibit    bool           `json:"inhibit_on_failure,omitempty"`
-	Since      time.Time      `json:"since,omitzero"`   // of Alive; zero: from the start
-	Reason     string         `json:"reason,omitempty"` // why it is not alive
-	Override   *Override      `json:"override,omitempty"`
-	Checks     []CheckStatus  `json:"checks"`
-}
-
-// A CheckStatus is a check's.
-type CheckStatus struct {
-	Kind     checker.Kind   `json:"kind"`
-	Target   netip.AddrPort `json:"target"`
-	What     string         `json:"what,omitempty"` // the url, the program, the name that is asked for
-	Up       bool           `json:"up"`
-	HasRun   bool           `json:"has_run"`
-	Failures int            `json:"failures"` // one after the other
-	Since    time.Time      `json:"since,omitzero"`
-	At       time.Time      `json:"last,omitzero"`
-	Took     time.Duration  `json:"took_ns"`
-	Reason   string         `json:"reason,omitempty"`
-	Weight   int            `json:"weight,omitempty"`
-	SharedBy int            `json:"shared_by"` // real servers whose check it is
-}
-
 // Snapshot gives what the director knows now, with the last answer of each check.
-func (d *Director) Snapshot(ctx context.Context) (s *Snapshot, err error) {
+func (d *Director) Snapshot(ctx context.Context) (s *status.Snapshot, err error) {
 	err = d.do(ctx, func() { s = d.snapshot() })
 	return s, err
 }
@@ -141,7 +23,7 @@ func (d *Director) Config(ctx context.Context) (c *config.Config, err error) {
 }
 
 // Events gives what has happened after the event numbered seq, and waits for something where nothing has.
-func (d *Director) Events(ctx context.Context, seq uint64, wait bool) ([]Event, error) {
+func (d *Director) Events(ctx context.Context, seq uint64, wait bool) ([]status.Event, error) {
 	for {
 		events, grown := d.events.after(seq)
 		if len(events) > 0 || !wait {
@@ -150,15 +32,15 @@ func (d *Director) Events(ctx context.Context, seq uint64, wait bool) ([]Event, 
 		select {
 		case <-grown:
 		case <-d.done:
-			return nil, ErrEnded
+			return nil, status.ErrEnded
 		case <-ctx.Done():
 			return nil, nil
 		}
 	}
 }
 
-func (d *Director) snapshot() *Snapshot {
-	s := &Snapshot{
+func (d *Director) snapshot() *status.Snapshot {
+	s := &status.Snapshot{
 		At: d.options.Now(), Started: d.startedAt, Config: d.config.File, Router: d.config.Global.RouterID,
 		Reload: d.reloaded, Holding: d.holding.Held(), ChecksRun: len(d.byCheck),
 	}
@@ -174,7 +56,7 @@ func (d *Director) snapshot() *Snapshot {
 	}
 	// What was asked since the last report, without a change.
 	states := d.checks.States()
-	s.VirtualServers = make([]VirtualStatus, len(d.pools))
+	s.VirtualServers = make([]status.VirtualStatus, len(d.pools))
 	for i, p := range d.pools {
 		s.VirtualServers[i] = d.virtualStatus(p, states)
 	}
@@ -195,8 +77,8 @@ func (d *Director) snapshot() *Snapshot {
 	return s
 }
 
-func routerStatus(r *vrrp.Status) RouterStatus {
-	s := RouterStatus{
+func routerStatus(r *vrrp.Status) status.RouterStatus {
+	s := status.RouterStatus{
 		Name: r.Name, Interface: r.Interface, VRID: r.VRID, Version: r.Settings.Version, State: r.State.String(), Since: r.Since,
 		Base: r.Settings.Priority, Priority: r.Priority, Advert: r.Settings.Interval.Seconds(), Addresses: r.Addresses, SyncGroup: r.SyncGroup, Faults: r.Faults,
 		Counters: map[string]uint64{
@@ -211,21 +93,21 @@ func routerStatus(r *vrrp.Status) RouterStatus {
 		s.Counters["wrong_"+strings.ReplaceAll(string(kind), " ", "_")] = n
 	}
 	for _, a := range r.Alarms {
-		s.Alarms = append(s.Alarms, AlarmStatus{Problem: a.Problem, Since: a.Since, What: a.What, Advice: a.Advice})
+		s.Alarms = append(s.Alarms, status.AlarmStatus{Problem: a.Problem, Since: a.Since, What: a.What, Advice: a.Advice})
 	}
 	if r.Stand.Back {
-		s.Stand = &StandStatus{r.Stand.Until}
+		s.Stand = &status.StandStatus{Until: r.Stand.Until}
 	}
 	if r.Rival.Addr.IsValid() {
-		s.Rival = &RivalStatus{From: r.Rival.Addr, Priority: r.Rival.Priority, At: r.Rival.At}
+		s.Rival = &status.RivalStatus{From: r.Rival.Addr, Priority: r.Rival.Priority, At: r.Rival.At}
 	}
 	return s
 }
 
-func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.State) VirtualStatus {
-	v := VirtualStatus{
+func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.State) status.VirtualStatus {
+	v := status.VirtualStatus{
 		Name: p.vs.Name, Group: p.vs.Group, Services: p.vs.Services, Scheduler: p.vs.Template.Scheduler,
-		Quorum: p.state.Quorum, Sum: p.state.Sum, Needed: p.vs.Quorum, Servers: make([]ServerStatus, len(p.vs.RealServers)),
+		Quorum: p.state.Quorum, Sum: p.state.Sum, Needed: p.vs.Quorum, Servers: make([]status.ServerStatus, len(p.vs.RealServers)),
 	}
 	for _, key := range p.vs.Services {
 		v.Service = append(v.Service, key.Text())
@@ -234,7 +116,7 @@ func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.St
 		v.Forwarding = p.vs.RealServers[0].Destination.Forwarding.String()
 	}
 	if p.vs.Sorry != nil {
-		v.Sorry = &SorryStatus{Name: p.vs.Sorry.Name, Serves: p.state.Sorry}
+		v.Sorry = &status.SorryStatus{Name: p.vs.Sorry.Name, Serves: p.state.Sorry}
 	}
 	for i := range v.Servers {
 		v.Servers[i] = d.serverStatus(p, i, states)
@@ -242,11 +124,11 @@ func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.St
 	return v
 }
 
-func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]checker.State) ServerStatus {
+func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]checker.State) status.ServerStatus {
 	rs := &p.vs.RealServers[i]
-	s := ServerStatus{
+	s := status.ServerStatus{
 		Name: rs.Name, Address: rs.Destination.Addr, Forwarding: rs.Destination.Forwarding.String(), Alive: p.state.Servers[i].Alive, Configured: rs.Destination.Weight,
-		Inhibit: rs.Inhibit, Since: p.since[i], Reason: d.why(p, i), Checks: make([]CheckStatus, len(rs.Checks)),
+		Inhibit: rs.Inhibit, Since: p.since[i], Reason: d.why(p, i), Checks: make([]status.CheckStatus, len(rs.Checks)),
 	}
 	if len(p.applied) > 0 {
 		for _, dest := range p.applied[0].Destinations {
@@ -255,13 +137,13 @@ func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]chec
 			}
 		}
 	}
-	if w := d.words[p.id(i)]; !w.empty() {
+	if w := d.words[p.id(i)]; !w.Empty() {
 		s.Override = &w.Override
 	}
 	for j := range rs.Checks {
 		key := p.checks[i][j]
 		state := d.checkState(key, states)
-		s.Checks[j] = CheckStatus{
+		s.Checks[j] = status.CheckStatus{
 			Kind: rs.Checks[j].Kind, Target: rs.Checks[j].Addr, What: what(&rs.Checks[j]), Up: state.Up, HasRun: state.HasRun, Failures: state.Failures,
 			Since: state.Since, At: state.Last.At, Took: state.Last.Took, Reason: state.Last.Reason, Weight: state.Weight,
 			SharedBy: len(d.byCheck[key]),

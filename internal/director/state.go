@@ -1,7 +1,6 @@
 package director
 
 import (
-	"errors"
 	"net/netip"
 	"time"
 
@@ -9,25 +8,10 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/pool"
-)
-
-// Errors returned by a Director.
-var (
-	// ErrEnded says that the director has ended.
-	ErrEnded = errors.New("the director has stopped")
-	// ErrNoServer says that no virtual server has such a real server.
-	ErrNoServer = errors.New("no such real server in the configuration: drover status lists them")
-	// ErrNoVirtualServer says that the configuration has no such virtual server.
-	ErrNoVirtualServer = errors.New("no such virtual server in the configuration: drover status lists them")
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 type destinationAddr = netip.AddrPort
-
-// ServerID names a real server in a virtual server, by the names that keepalived gives both.
-type ServerID struct {
-	VirtualServer string `json:"virtual_server"` // "[192.0.2.1]:tcp:80"
-	RealServer    string `json:"real_server"`    // "[198.51.100.11]:tcp:80"
-}
 
 // A place is where a check belongs.
 type place struct{ pool, server, check int }
@@ -46,7 +30,7 @@ type poolState struct {
 	suspended bool
 	wanted    []lvs.ServiceState // in the data path,
 	applied   []lvs.ServiceState // and what of it is there,
-	refused   []LeftOut          // and is not
+	refused   []status.LeftOut   // and is not
 }
 
 func newPoolState(vs *config.VirtualServer) *poolState {
@@ -64,15 +48,16 @@ func newPoolState(vs *config.VirtualServer) *poolState {
 }
 
 // id names a real server of the pool.
-func (p *poolState) id(server int) ServerID {
-	return ServerID{VirtualServer: p.vs.Name, RealServer: p.vs.RealServers[server].Name}
+func (p *poolState) id(server int) status.ServerID {
+	return status.ServerID{VirtualServer: p.vs.Name, RealServer: p.vs.RealServers[server].Name}
 }
 
 // judge makes verdicts of what is known of the checks.
-func (p *poolState) judge(now time.Time, known map[checker.Key]checker.State, words map[ServerID]lastWord) {
+func (p *poolState) judge(now time.Time, known map[checker.Key]checker.State, words map[status.ServerID]lastWord) {
 	p.ramping = false
 	for i := range p.verdicts {
-		v := pool.Verdict{Alive: true, Override: words[p.id(i)].forPool()}
+		o := words[p.id(i)]
+		v := pool.Verdict{Alive: true, Override: pool.Override{Disabled: o.Disabled, Weight: o.Weight}}
 		var since time.Time
 		for j, key := range p.checks[i] {
 			state := known[key]

@@ -12,12 +12,14 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // disable has an operator take a server out.
 func (s *scene) disable(server string) {
 	s.t.Helper()
-	if _, err := s.director.Set(s.t.Context(), ServerQuery{RealServer: server}, func(o Override) Override { o.Disabled = true; return o }); err != nil {
+	if _, err := s.director.Set(s.t.Context(), status.ServerQuery{RealServer: server}, func(o status.Override) status.Override { o.Disabled = true; return o }); err != nil {
 		s.t.Fatal(err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net/netip"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // hostAddresses are those of this host's interfaces, without their zones.
@@ -41,7 +42,7 @@ func (d *Director) suspend() (changed bool) {
 		}
 		if suspended := !isHere(p.vs, here); suspended != p.suspended {
 			p.suspended, changed = suspended, true
-			e := Event{Kind: KindCheck, VirtualServer: p.vs.Name, State: "RESUMED", Message: "Activating the checks of VS " + p.vs.Name + ": its address is here"}
+			e := status.Event{Kind: status.KindCheck, VirtualServer: p.vs.Name, State: "RESUMED", Message: "Activating the checks of VS " + p.vs.Name + ": its address is here"}
 			if suspended {
 				e.State, e.Message = "SUSPENDED", "Suspending the checks of VS "+p.vs.Name+": none of its addresses is on this host"
 			}

@@ -2,47 +2,11 @@ package director
 
 import (
 	"context"
-	"net/netip"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/connsync"
 	"github.com/drover-lvs/drover/internal/instep"
+	"github.com/drover-lvs/drover/internal/status"
 )
-
-// A SyncStatus tells how far the connection tables of the directors are in step.
-type SyncStatus struct {
-	InStep      bool               `json:"in_step"` // this director may take over without losing a connection that others know
-	Connections int                `json:"connections"`
-	Peers       []SyncPeer         `json:"peers"`
-	Counters    map[string]uint64  `json:"counters,omitempty"`
-	Daemons     []SyncDaemonStatus `json:"ipvs_daemons,omitempty"`
-}
-
-// A SyncPeer is another Drover.
-type SyncPeer struct {
-	Address     netip.AddrPort `json:"address"`
-	Since       time.Time      `json:"since"`
-	Heard       time.Time      `json:"heard"`
-	InStep      bool           `json:"in_step"`           // we have its connections
-	HasOurs     bool           `json:"has_ours"`          // it has ours
-	Overrides   bool           `json:"overrides_in_step"` // it has the same overrides as we
-	Connections int            `json:"connections"`
-	Unserved    int            `json:"virtual_servers_without_quorum"`
-	Behind      SyncLag        `json:"behind"` // we, of it
-	Lag         SyncLag        `json:"lag"`    // it, of us
-}
-
-// A SyncLag is how far a table is behind another.
-type SyncLag struct {
-	Datagrams uint64  `json:"datagrams"`
-	Seconds   float64 `json:"seconds"`
-}
-
-// A SyncDaemonStatus is that of a daemon of IPVS's protocol.
-type SyncDaemonStatus struct {
-	Role     string            `json:"role"` // master, backup
-	Counters map[string]uint64 `json:"counters"`
-}
 
 // startSync has the connections of others known before a virtual router begins. stop is for after the last has given up.
 func (d *Director) startSync(ctx context.Context) (stop func()) {
@@ -77,27 +41,29 @@ func (d *Director) tellUnserved() {
 	d.options.Sync.Unserved(n)
 }
 
-func syncStatus(s *instep.Status) *SyncStatus {
+func syncStatus(s *instep.Status) *status.SyncStatus {
 	if s == nil {
 		return nil
 	}
-	out := &SyncStatus{InStep: true}
+	out := &status.SyncStatus{InStep: true}
 	if s.Peer != nil {
 		out.InStep, out.Connections, out.Counters = s.Peer.InStep, s.Peer.Connections, countersOf(&s.Peer.Counts)
 		for _, p := range s.Peer.Others {
-			out.Peers = append(out.Peers, SyncPeer{
+			out.Peers = append(out.Peers, status.SyncPeer{
 				Address: p.Address, Since: p.Since, Heard: p.Heard, InStep: p.InStep, HasOurs: p.HasOurs, Overrides: p.Agreed, Connections: p.Connections, Unserved: p.Unserved,
 				Behind: lagOf(p.Behind), Lag: lagOf(p.Lag),
 			})
 		}
 	}
 	for i := range s.Daemons {
-		out.Daemons = append(out.Daemons, SyncDaemonStatus{s.Daemons[i].Role.String(), countersOf(&s.Daemons[i].Counts)})
+		out.Daemons = append(out.Daemons, status.SyncDaemonStatus{Role: s.Daemons[i].Role.String(), Counters: countersOf(&s.Daemons[i].Counts)})
 	}
 	return out
 }
 
-func lagOf(l connsync.Lag) SyncLag { return SyncLag{l.Datagrams, l.Time.Seconds()} }
+func lagOf(l connsync.Lag) status.SyncLag {
+	return status.SyncLag{Datagrams: l.Datagrams, Seconds: l.Time.Seconds()}
+}
 
 func countersOf(c *connsync.Counts) map[string]uint64 {
 	counters := map[string]uint64{

@@ -7,18 +7,11 @@ import (
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/pool"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
-// An Origin is what of the configuration an event is about.
-type Origin struct {
-	Virtual  *config.VirtualServer
-	Real     *config.RealServer
-	Instance *config.Instance
-	Group    *config.SyncGroup
-}
-
 // record keeps an event and tells it.
-func (d *Director) record(e Event) {
+func (d *Director) record(e status.Event) {
 	e.Time = d.options.Now()
 	e = d.events.add(e)
 	if d.options.Tell != nil {
@@ -27,7 +20,7 @@ func (d *Director) record(e Event) {
 }
 
 // log writes an event's message, in the words that keepalived has for it, and what it is about as values.
-func (d *Director) log(level slog.Level, e Event) {
+func (d *Director) log(level slog.Level, e status.Event) {
 	values := []any{"event", string(e.Kind), "state", e.State}
 	for _, v := range [...]struct{ name, value string }{{"service", e.VirtualServer}, {"rs", e.RealServer}, {"instance", e.Instance}, {"reason", e.Reason}} {
 		if v.value != "" {
@@ -42,7 +35,7 @@ func (d *Director) log(level slog.Level, e Event) {
 func (d *Director) tellCheck(p *poolState, at place, was checker.State, r checker.Report) {
 	rs := &p.vs.RealServers[at.server]
 	check := &rs.Checks[at.check]
-	e := Event{Kind: KindCheck, VirtualServer: p.vs.Name, RealServer: rs.Name, Reason: r.State.Last.Reason}
+	e := status.Event{Kind: status.KindCheck, VirtualServer: p.vs.Name, RealServer: rs.Name, Reason: r.State.Last.Reason}
 	level := slog.LevelInfo
 	if r.State.Note != was.Note {
 		d.options.Log.Info(fmt.Sprintf("%s on service %s: %s", check.Kind, rs.Name, r.State.Note), "service", p.vs.Name, "rs", rs.Name)
@@ -95,7 +88,7 @@ func failed(c *checker.Check, rs *config.RealServer, vs *config.VirtualServer) s
 
 // tellChange tells a pool's change.
 func (d *Director) tellChange(p *poolState, c pool.Change) {
-	e := Event{VirtualServer: p.vs.Name, Origin: Origin{Virtual: p.vs}}
+	e := status.Event{VirtualServer: p.vs.Name, Origin: status.Origin{Virtual: p.vs}}
 	if c.Server >= 0 {
 		rs := &p.vs.RealServers[c.Server]
 		e.RealServer, e.Origin.Real = rs.Name, rs
@@ -104,23 +97,23 @@ func (d *Director) tellChange(p *poolState, c pool.Change) {
 	level := slog.LevelInfo
 	switch c.Kind {
 	case pool.ServerUp:
-		e.Kind, e.State = KindServer, "UP"
+		e.Kind, e.State = status.KindServer, "UP"
 		e.Message = fmt.Sprintf("%s VS %s", word(e.Origin.Real.Inhibit, "Enabling service "+e.RealServer+" of", "Adding service "+e.RealServer+" to"), e.VirtualServer)
 		e.Reason = ""
 	case pool.ServerDown:
-		e.Kind, e.State, level = KindServer, "DOWN", slog.LevelWarn
+		e.Kind, e.State, level = status.KindServer, "DOWN", slog.LevelWarn
 		e.Message = fmt.Sprintf("%s VS %s", word(e.Origin.Real.Inhibit, "Disabling service "+e.RealServer+" of", "Removing service "+e.RealServer+" from"), e.VirtualServer)
 	case pool.WeightChanged:
-		e.Kind, e.State = KindWeight, fmt.Sprint(c.To)
+		e.Kind, e.State = status.KindWeight, fmt.Sprint(c.To)
 		e.Message = fmt.Sprintf("Changing weight from %d to %d for active service %s of VS %s", c.From, c.To, e.RealServer, e.VirtualServer)
 	case pool.QuorumUp:
-		e.Kind, e.State = KindVirtual, "UP"
+		e.Kind, e.State = status.KindVirtual, "UP"
 		e.Message = fmt.Sprintf("Gained quorum %d+%d=%d <= %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.QuorumDown:
-		e.Kind, e.State, level = KindVirtual, "DOWN", slog.LevelWarn
+		e.Kind, e.State, level = status.KindVirtual, "DOWN", slog.LevelWarn
 		e.Message = fmt.Sprintf("Lost quorum %d-%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum-c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.SorryIn, pool.SorryOut:
-		e.Kind, e.State = KindSorry, word(c.Kind == pool.SorryIn, "UP", "DOWN")
+		e.Kind, e.State = status.KindSorry, word(c.Kind == pool.SorryIn, "UP", "DOWN")
 		e.RealServer = p.vs.Sorry.Name
 		in, out := word(p.vs.Sorry.Inhibit, "Enabling", "Adding"), word(p.vs.Sorry.Inhibit, "Disabling", "Removing")
 		e.Message = fmt.Sprintf("%s sorry server %s %s VS %s", word(c.Kind == pool.SorryIn, in, out), e.RealServer, word(c.Kind == pool.SorryIn, "to", "from"), e.VirtualServer)
@@ -142,7 +135,7 @@ func (d *Director) why(p *poolState, server int) string {
 }
 
 func (d *Director) tellGuard(held bool) {
-	e := Event{Kind: KindGuard, State: "RELEASED", Message: "Enough real servers answer again: the pools follow the health checks"}
+	e := status.Event{Kind: status.KindGuard, State: "RELEASED", Message: "Enough real servers answer again: the pools follow the health checks"}
 	level := slog.LevelInfo
 	if held {
 		e.State, level = "HOLDING", slog.LevelError
@@ -174,4 +167,11 @@ func word(yes bool, a, b string) string {
 		return a
 	}
 	return b
+}
+
+func plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
@@ -57,10 +58,10 @@ func (d *Director) tellRouter(c vrrp.Change) {
 	if d.options.Sync != nil {
 		d.options.Sync.Changed(c)
 	}
-	e := Event{Kind: KindVRRP, State: c.To.String(), Instance: c.Name, Priority: c.Priority, Reason: c.Why}
+	e := status.Event{Kind: status.KindVRRP, State: c.To.String(), Instance: c.Name, Priority: c.Priority, Reason: c.Why}
 	v := &d.config.VRRP
 	if c.Group {
-		e.Kind, e.Priority = KindVRRPGroup, 0
+		e.Kind, e.Priority = status.KindVRRPGroup, 0
 		e.Message = fmt.Sprintf("VRRP_Group(%s) Syncing instances to %s state", c.Name, e.State)
 		if i := slices.IndexFunc(v.Groups, func(g config.SyncGroup) bool { return g.Name == c.Name }); i >= 0 {
 			e.Origin.Group = &v.Groups[i]
@@ -91,7 +92,7 @@ func (d *Director) instance(name string) *config.Instance {
 }
 
 // deleted makes a virtual router's end that of one which a reload has taken out of the configuration, in keepalived's words.
-func (d *Director) deleted(e *Event) {
+func (d *Director) deleted(e *status.Event) {
 	i := slices.IndexFunc(d.before, func(in config.Instance) bool { return in.Name == e.Instance })
 	if i < 0 {
 		return
@@ -105,8 +106,8 @@ func (d *Director) deleted(e *Event) {
 
 // tellNews tells what a virtual router has to say beside changes of state.
 func (d *Director) tellNews(c vrrp.Change) {
-	e := Event{
-		Kind: KindVRRPNews, State: c.To.String() + "_" + string(c.News), Instance: c.Name, Priority: c.Priority, Origin: Origin{Instance: d.instance(c.Name)},
+	e := status.Event{
+		Kind: status.KindVRRPNews, State: c.To.String() + "_" + string(c.News), Instance: c.Name, Priority: c.Priority, Origin: status.Origin{Instance: d.instance(c.Name)},
 		Message: fmt.Sprintf("(%s) Changing effective priority %s", c.Name, c.Why),
 	}
 	if c.News == vrrp.LowerPriority {
@@ -118,7 +119,7 @@ func (d *Director) tellNews(c vrrp.Change) {
 // tellAlarm tells what is wrong between virtual routers, and when it is over.
 func (d *Director) tellAlarm(c vrrp.Change) {
 	a := c.Alarm
-	e := Event{Kind: KindVRRPAlarm, State: strings.ToUpper(string(a.Problem)), Instance: c.Name, Priority: c.Priority, Origin: Origin{Instance: d.instance(c.Name)}}
+	e := status.Event{Kind: status.KindVRRPAlarm, State: strings.ToUpper(string(a.Problem)), Instance: c.Name, Priority: c.Priority, Origin: status.Origin{Instance: d.instance(c.Name)}}
 	if a.Over {
 		e.State, e.Message = "OVER", fmt.Sprintf("(%s) It is over: %s", c.Name, a.What)
 		d.log(slog.LevelInfo, e)

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
@@ -69,7 +70,7 @@ func TestVirtualRouters(t *testing.T) {
 		}
 		s.director.Changed(vrrp.Change{Name: "VI_1", From: vrrp.Master, To: vrrp.Init, Priority: 150, Why: "stopped"})
 		synctest.Wait()
-		if !slices.ContainsFunc(s.told, func(e Event) bool { return e.State == "DELETED" && e.Origin.Instance != nil }) {
+		if !slices.ContainsFunc(s.told, func(e status.Event) bool { return e.State == "DELETED" && e.Origin.Instance != nil }) {
 			t.Errorf("a reload took the instance away, which is not told: %+v", s.told)
 		}
 		s.config = with
@@ -81,7 +82,7 @@ func TestVirtualRouters(t *testing.T) {
 		if !router.ended || router.sets != 4 {
 			t.Errorf("ended %v, %d configurations", router.ended, router.sets)
 		}
-		if !slices.ContainsFunc(s.told, func(e Event) bool { return e.State == "STOP" && e.Instance == "VI_1" }) {
+		if !slices.ContainsFunc(s.told, func(e status.Event) bool { return e.State == "STOP" && e.Instance == "VI_1" }) {
 			t.Errorf("the end is not told: %s", cmp.Diff(nil, s.told))
 		}
 		time.Sleep(time.Second)

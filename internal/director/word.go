@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/connsync"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A lastWord is the last that an operator has said of a real server, here or on another director. A cleared override is one, too: a director
 // that has not heard of it would go on with the override, and tell it again.
 type lastWord struct {
-	Override
+	status.Override
 
 	more extra
 }
@@ -22,9 +23,9 @@ type lastWord struct {
 const remembered = 30 * 24 * time.Hour
 
 // forget ends words that nobody needs any more.
-func (d *Director) forget(now time.Time, there func(ServerID) bool) {
+func (d *Director) forget(now time.Time, there func(status.ServerID) bool) {
 	for id, w := range d.words {
-		if now.Sub(later(w.At, w.Until)) > remembered && (w.empty() || !there(id)) {
+		if now.Sub(later(w.At, w.Until)) > remembered && (w.Empty() || !there(id)) {
 			delete(d.words, id)
 		}
 	}
@@ -83,8 +84,8 @@ func (d *Director) hear(words []connsync.Word) {
 			continue
 		}
 		w.At, news = heard.At, true
-		if w.over(now) {
-			w.Override = w.cleared()
+		if w.Expired(now) {
+			w.Override = w.Cleared()
 		}
 		d.words[w.ServerID] = lastWord{w.Override, w.more}
 		d.tellHeard(w, was)
@@ -104,14 +105,14 @@ func (d *Director) tellHeard(w keptWord, was lastWord) {
 			continue
 		}
 		p.touched = true
-		if w.empty() && was.empty() {
+		if w.Empty() && was.Empty() {
 			return
 		}
-		e := Event{Kind: KindOverride, VirtualServer: w.VirtualServer, RealServer: w.RealServer, Reason: w.Reason, State: "SET"}
-		e.Message = fmt.Sprintf("Override of service %s of VS %s, set on %s: %s", w.RealServer, w.VirtualServer, w.Director, w.text())
-		if w.empty() {
+		e := status.Event{Kind: status.KindOverride, VirtualServer: w.VirtualServer, RealServer: w.RealServer, Reason: w.Reason, State: "SET"}
+		e.Message = fmt.Sprintf("Override of service %s of VS %s, set on %s: %s", w.RealServer, w.VirtualServer, w.Director, w.Text())
+		if w.Empty() {
 			e.State = "CLEARED"
-			e.Message = fmt.Sprintf("Override of service %s of VS %s was cleared on %s, it was: %s", w.RealServer, w.VirtualServer, w.Director, was.text())
+			e.Message = fmt.Sprintf("Override of service %s of VS %s was cleared on %s, it was: %s", w.RealServer, w.VirtualServer, w.Director, was.Text())
 		}
 		d.log(0, e)
 		return

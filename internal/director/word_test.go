@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/connsync"
 	"github.com/drover-lvs/drover/internal/instep"
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
@@ -66,9 +67,9 @@ func twoScenes(t *testing.T, ahead time.Duration) (a, b *scene, meet func(bool))
 	return a, b, meet
 }
 
-func (s *scene) say(o Override) {
+func (s *scene) say(o status.Override) {
 	s.t.Helper()
-	_, err := s.director.Set(s.t.Context(), ServerQuery{RealServer: "198.51.100.11"}, func(Override) Override { return o })
+	_, err := s.director.Set(s.t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, func(status.Override) status.Override { return o })
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -80,7 +81,7 @@ func (s *scene) say(o Override) {
 func TestTwoOperators(t *testing.T) {
 	t.Parallel()
 	const free, taken = "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0 198.51.100.12:80=1"
-	out := Override{Disabled: true}
+	out := status.Override{Disabled: true}
 	for _, ahead := range []time.Duration{0, 30 * time.Second, -30 * time.Second} {
 		t.Run(ahead.String(), func(t *testing.T) {
 			t.Parallel()
@@ -96,20 +97,20 @@ func TestTwoOperators(t *testing.T) {
 				if s, err := b.director.Snapshot(t.Context()); err != nil || s.VirtualServers[0].Servers[0].Override.Director != "lvs1" {
 					t.Errorf("the override comes from %+v, %v", s.VirtualServers[0].Servers[0].Override, err)
 				}
-				b.say(Override{})
+				b.say(status.Override{})
 				both("enabled there", free)
 				a.say(out)
 				both("disabled here again", taken)
-				a.say(Override{})
+				a.say(status.Override{})
 
 				meet(false)
 				a.say(out)
 				time.Sleep(time.Minute)
-				b.say(Override{}) // there it was enabled all the time, and is to be so
+				b.say(status.Override{}) // there it was enabled all the time, and is to be so
 				meet(true)
 				both("apart, enabled last", free)
 				meet(false)
-				b.say(Override{})
+				b.say(status.Override{})
 				time.Sleep(time.Minute)
 				a.say(out)
 				meet(true)
@@ -142,8 +143,8 @@ func TestAloneIsTold(t *testing.T) {
 		s.log = slog.NewTextHandler(&log, nil)
 		s.config.VRRP.Instances = []config.Instance{{Name: "VI_1"}}
 		s.run()
-		s.say(Override{Disabled: true})
-		s.say(Override{})
+		s.say(status.Override{Disabled: true})
+		s.say(status.Override{})
 		s.end()
 		if n := strings.Count(log.String(), "this override applies only here"); n != 1 {
 			t.Errorf("it is said %d times:\n%s", n, &log)
@@ -160,7 +161,7 @@ func TestRemembered(t *testing.T) {
 		var later atomic.Int64 // the clock is put forward: a month of ticks takes long
 		s.now = func() time.Time { return time.Now().Add(time.Duration(later.Load())) }
 		s.run()
-		s.say(Override{Disabled: true})
+		s.say(status.Override{Disabled: true})
 		reload := func(servers ...int) {
 			t.Helper()
 			s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(1, servers...)}}
@@ -177,7 +178,7 @@ func TestRemembered(t *testing.T) {
 		reload(12)
 		reload(11, 12)
 		s.wants("it was away much later", "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1 198.51.100.11:80=1")
-		s.say(Override{})
+		s.say(status.Override{})
 		later.Add(int64(remembered + time.Hour))
 		reload(11, 12)
 		s.end()

@@ -12,31 +12,31 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // mailTries is how often a message is tried.
 const mailTries = 3
 
 // subject gives keepalived's words for an event; nothing for those that no mail is sent of.
-func subject(e director.Event) string {
+func subject(e status.Event) string {
 	switch {
-	case e.Kind == director.KindServer && e.Origin.Real != nil && e.Origin.Real.SMTPAlert:
+	case e.Kind == status.KindServer && e.Origin.Real != nil && e.Origin.Real.SMTPAlert:
 		return fmt.Sprintf("Realserver %s of virtual server %s - %s", e.RealServer, e.VirtualServer, e.State)
-	case e.Kind == director.KindVirtual && e.Origin.Virtual != nil && e.Origin.Virtual.SMTPAlert:
+	case e.Kind == status.KindVirtual && e.Origin.Virtual != nil && e.Origin.Virtual.SMTPAlert:
 		return fmt.Sprintf("Virtualserver %s - %s", e.VirtualServer, e.State)
-	case e.Kind == director.KindVRRP && e.Origin.Instance != nil && e.Origin.Instance.SMTPAlert:
+	case e.Kind == status.KindVRRP && e.Origin.Instance != nil && e.Origin.Instance.SMTPAlert:
 		return fmt.Sprintf("VRRP Instance %s - Entering %s state", e.Instance, e.State)
-	case e.Kind == director.KindVRRPAlarm && e.Origin.Instance != nil && e.Origin.Instance.SMTPAlert:
+	case e.Kind == status.KindVRRPAlarm && e.Origin.Instance != nil && e.Origin.Instance.SMTPAlert:
 		return fmt.Sprintf("VRRP Instance %s - %s", e.Instance, e.State)
-	case e.Kind == director.KindVRRPGroup && e.Origin.Group != nil && e.Origin.Group.SMTPAlert:
+	case e.Kind == status.KindVRRPGroup && e.Origin.Group != nil && e.Origin.Group.SMTPAlert:
 		return fmt.Sprintf("VRRP Group %s - %s transition", e.Instance, e.State)
 	}
 	return ""
 }
 
 // sendMail sends an event's message, if the configuration has a server and somebody to tell.
-func (n *Notifier) sendMail(e director.Event) {
+func (n *Notifier) sendMail(e status.Event) {
 	g := &n.config.Global
 	text := subject(e)
 	if text == "" || g.SMTPHost == "" || len(g.NotificationEmail) == 0 || g.NoEmailFaults && isFault(e) {
@@ -50,7 +50,7 @@ func (n *Notifier) sendMail(e director.Event) {
 }
 
 // isFault tells what no_email_faults keeps from being sent.
-func isFault(e director.Event) bool { return e.State == "DOWN" || e.State == "FAULT" }
+func isFault(e status.Event) bool { return e.State == "DOWN" || e.State == "FAULT" }
 
 // A message is one that is to be sent.
 type message struct {

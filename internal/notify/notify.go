@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // queueLength is how many events wait for one receiver.
@@ -105,7 +105,7 @@ func (n *Notifier) Set(c *config.Config) {
 }
 
 // Tell tells an event.
-func (n *Notifier) Tell(e director.Event) {
+func (n *Notifier) Tell(e status.Event) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.closed {

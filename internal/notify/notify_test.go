@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A log keeps what is written to it.
@@ -48,12 +48,12 @@ func newNotifier(c *config.Config) (*Notifier, *logText) {
 }
 
 // event makes one of a real server that goes up or down.
-func event(state string, rs *config.RealServer, vs *config.VirtualServer) director.Event {
-	return director.Event{
-		Kind: director.KindServer, State: state, Time: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
+func event(state string, rs *config.RealServer, vs *config.VirtualServer) status.Event {
+	return status.Event{
+		Kind: status.KindServer, State: state, Time: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
 		VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.11]:tcp:80",
 		Message: "Removing service [198.51.100.11]:tcp:80 from VS [192.0.2.1]:tcp:80", Reason: "TCP_CHECK: connection refused",
-		Origin: director.Origin{Real: rs, Virtual: vs},
+		Origin: status.Origin{Real: rs, Virtual: vs},
 	}
 }
 
@@ -76,11 +76,11 @@ func TestScripts(t *testing.T) {
 	rs := &config.RealServer{NotifyUp: shell(`sleep 0.1; echo "up $# $1" >> ` + out), NotifyDown: shell("echo down >> " + out + "; exit 3")}
 	vs := &config.VirtualServer{QuorumDown: shell("until grep -q down " + out + "; do sleep 0.01; done; echo quorum >> " + out)}
 	n, log := newNotifier(&config.Config{})
-	for _, e := range []director.Event{event("UP", rs, vs), event("DOWN", rs, vs)} {
+	for _, e := range []status.Event{event("UP", rs, vs), event("DOWN", rs, vs)} {
 		n.Tell(e)
 	}
 	quorum := event("DOWN", nil, vs)
-	quorum.Kind = director.KindVirtual
+	quorum.Kind = status.KindVirtual
 	n.Tell(quorum)
 	n.Close(10 * time.Second)
 	got, err := os.ReadFile(out)
@@ -122,7 +122,7 @@ func TestPipe(t *testing.T) {
 	n, log := newNotifier(c)
 	n.Tell(event("DOWN", nil, nil))
 	quorum := event("UP", nil, nil)
-	quorum.Kind = director.KindVirtual
+	quorum.Kind = status.KindVirtual
 	n.Set(c) // a reload leaves it open
 	n.Tell(quorum)
 	reader, err := os.Open(path)

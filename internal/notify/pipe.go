@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/script"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A pipe is a FIFO that lines are written to: notify_fifo, lvs_notify_fifo.
@@ -27,20 +27,20 @@ type pipe struct {
 }
 
 // lines gives what keepalived writes of an event; nothing for those that it has no line for.
-func line(e director.Event) string {
+func line(e status.Event) string {
 	switch e.Kind {
-	case director.KindVirtual:
+	case status.KindVirtual:
 		return fmt.Sprintf("VS %s %s\n", e.VirtualServer, e.State)
-	case director.KindServer:
+	case status.KindServer:
 		return fmt.Sprintf("RS %s %s %s\n", e.RealServer, e.VirtualServer, e.State)
-	case director.KindVRRP:
+	case status.KindVRRP:
 		return fmt.Sprintf("INSTANCE \"%s\" %s %d\n", e.Instance, e.State, e.Priority)
-	case director.KindVRRPNews:
+	case status.KindVRRPNews:
 		if strings.HasSuffix(e.State, "_PRIORITY") && (e.Origin.Instance == nil || !e.Origin.Instance.Notify.Priority) {
 			return "" // unless notify_priority_changes says so
 		}
 		return fmt.Sprintf("INSTANCE \"%s\" %s %d\n", e.Instance, e.State, e.Priority)
-	case director.KindVRRPGroup:
+	case status.KindVRRPGroup:
 		return fmt.Sprintf("GROUP \"%s\" %s %d\n", e.Instance, e.State, e.Priority)
 	}
 	return ""
@@ -148,13 +148,13 @@ func (n *Notifier) startReader(p *pipe, f *config.FIFO) {
 }
 
 // writePipes writes an event's line. A pipe that is full, as nobody reads it, loses it.
-func (n *Notifier) writePipes(e director.Event) {
+func (n *Notifier) writePipes(e status.Event) {
 	text := line(e)
 	if text == "" {
 		return
 	}
 	of := n.config.Global.LVSNotifyFIFO
-	if e.Kind == director.KindVRRP || e.Kind == director.KindVRRPGroup || e.Kind == director.KindVRRPNews {
+	if e.Kind == status.KindVRRP || e.Kind == status.KindVRRPGroup || e.Kind == status.KindVRRPNews {
 		of = n.config.Global.VRRPNotifyFIFO
 	}
 	for path, p := range n.pipes {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/script"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // scriptTimeout is how long a notify script may run. keepalived has no bound, and one that hangs stays for ever.
@@ -18,20 +18,20 @@ const scriptTimeout = 60 * time.Second
 
 // runScripts runs the programs that an event's real or virtual server names: notify_up and notify_down, quorum_up and
 // quorum_down. They get the arguments of the configuration alone, as keepalived has it.
-func (n *Notifier) runScripts(e director.Event) {
-	if e.Kind == director.KindVRRP || e.Kind == director.KindVRRPGroup {
+func (n *Notifier) runScripts(e status.Event) {
+	if e.Kind == status.KindVRRP || e.Kind == status.KindVRRPGroup {
 		n.runRouterScripts(e)
 		return
 	}
 	var s *config.Script
 	turns, object := n.servers, e.VirtualServer+" "+e.RealServer
 	switch {
-	case e.Kind == director.KindVRRPNews && e.Origin.Instance != nil && e.State == "MASTER_RX_LOWER_PRI":
+	case e.Kind == status.KindVRRPNews && e.Origin.Instance != nil && e.State == "MASTER_RX_LOWER_PRI":
 		s = e.Origin.Instance.Notify.LowerPriority
 		turns, object = n.routers, "INSTANCE "+e.Instance
-	case e.Kind == director.KindServer && e.Origin.Real != nil:
+	case e.Kind == status.KindServer && e.Origin.Real != nil:
 		s = byState(e.State, e.Origin.Real.NotifyUp, e.Origin.Real.NotifyDown)
-	case e.Kind == director.KindVirtual && e.Origin.Virtual != nil:
+	case e.Kind == status.KindVirtual && e.Origin.Virtual != nil:
 		s = byState(e.State, e.Origin.Virtual.QuorumUp, e.Origin.Virtual.QuorumDown)
 	}
 	if s == nil {
@@ -43,7 +43,7 @@ func (n *Notifier) runScripts(e director.Event) {
 
 // runRouterScripts runs what a virtual router or a sync group names for a state, and `notify` with what has happened as its last
 // arguments: INSTANCE or GROUP, the name, the state, the priority.
-func (n *Notifier) runRouterScripts(e director.Event) {
+func (n *Notifier) runRouterScripts(e status.Event) {
 	var notify *config.Notify
 	kind := "INSTANCE"
 	switch {

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // TestSlowScript: the script of a real server that takes long does not hold up that of a virtual router.
@@ -23,7 +23,7 @@ func TestSlowScript(t *testing.T) {
 	n, _ := newNotifier(&config.Config{})
 	defer n.Close(10 * time.Second)
 	n.Tell(event("DOWN", &config.RealServer{NotifyDown: slow}, nil))
-	n.Tell(director.Event{Kind: director.KindVRRP, State: "MASTER", Instance: "VI_1", Origin: director.Origin{Instance: &config.Instance{
+	n.Tell(status.Event{Kind: status.KindVRRP, State: "MASTER", Instance: "VI_1", Origin: status.Origin{Instance: &config.Instance{
 		Notify: config.Notify{Master: &config.Script{Command: []string{"touch", master}, User: "root"}},
 	}}})
 	eventually(t, "notify_master", func() bool {

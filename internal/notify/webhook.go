@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // Bounds on a web hook's call.
@@ -28,8 +28,8 @@ const (
 
 // callHooks calls the web hooks with an event. Single failures of checks, which change nothing yet, are not told, nor what virtual
 // routers say beside changes of state.
-func (n *Notifier) callHooks(e director.Event) {
-	if e.Kind == director.KindCheck || e.Kind == director.KindVRRPNews {
+func (n *Notifier) callHooks(e status.Event) {
+	if e.Kind == status.KindCheck || e.Kind == status.KindVRRPNews {
 		return
 	}
 	router := n.config.Global.RouterID
@@ -38,7 +38,7 @@ func (n *Notifier) callHooks(e director.Event) {
 	}
 }
 
-func (n *Notifier) call(ctx context.Context, hook *config.Webhook, router string, e *director.Event) {
+func (n *Notifier) call(ctx context.Context, hook *config.Webhook, router string, e *status.Event) {
 	var err error
 	for try := range hookTries {
 		if try > 0 {
@@ -82,7 +82,7 @@ func masked(err error, hook *config.Webhook) string {
 // shortestSecret is how long, in bytes, a part of an address is that is looked for in an answer: shorter ones are words of any text.
 const shortestSecret = 8
 
-func post(ctx context.Context, hook *config.Webhook, router string, e *director.Event) error {
+func post(ctx context.Context, hook *config.Webhook, router string, e *status.Event) error {
 	ctx, cancel := context.WithTimeout(ctx, hookTimeout)
 	defer cancel()
 	address, content, err := hookBody(hook, router, e, time.Now())
@@ -111,7 +111,7 @@ func post(ctx context.Context, hook *config.Webhook, router string, e *director.
 
 // hookBody gives what a kind of web hook wants to hear, and where: "generic" the event in JSON, the others a robot's text
 // message, signed where the hook has a secret.
-func hookBody(hook *config.Webhook, router string, e *director.Event, now time.Time) (address string, content []byte, err error) {
+func hookBody(hook *config.Webhook, router string, e *status.Event, now time.Time) (address string, content []byte, err error) {
 	text := fmt.Sprintf("[%s] %s", router, e.Message)
 	if e.Reason != "" {
 		text += ": " + e.Reason
@@ -139,7 +139,7 @@ func hookBody(hook *config.Webhook, router string, e *director.Event, now time.T
 	default:
 		body = struct {
 			Director string `json:"director"`
-			*director.Event
+			*status.Event
 		}{router, e}
 	}
 	content, err = json.Marshal(body)

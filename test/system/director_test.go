@@ -16,8 +16,8 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // stopServer ends a real server's web server.
@@ -51,9 +51,9 @@ func (c *cluster) direct(file string, with ...func(*exec.Cmd)) *exec.Cmd {
 	return cmd
 }
 
-func (c *cluster) snapshot() director.Snapshot {
+func (c *cluster) snapshot() status.Snapshot {
 	c.t.Helper()
-	var s director.Snapshot
+	var s status.Snapshot
 	if err := json.Unmarshal([]byte(c.run(lab.Director, "drover status --json")), &s); err != nil {
 		c.t.Fatal(err)
 	}

@@ -1,4 +1,5 @@
-package director
+// Package plan tells what another configuration would change, and how many connections that would end.
+package plan
 
 import (
 	"errors"
@@ -9,21 +10,22 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A Plan is what another configuration would change.
 type Plan struct {
-	Changes     []PlannedChange `json:"changes"`
-	Unchanged   int             `json:"unchanged"`        // virtual servers
-	Others      []string        `json:"others,omitempty"` // changes of what is no virtual server's: global settings, VRRP
-	VIPsNew     []netip.Addr    `json:"vips_new"`
-	VIPsGone    []netip.Addr    `json:"vips_gone"`
-	Connections int             `json:"connections_lost"`
-	Persistent  int             `json:"persistent_clients_moved"`
+	Changes     []Change     `json:"changes"`
+	Unchanged   int          `json:"unchanged"`        // virtual servers
+	Others      []string     `json:"others,omitempty"` // changes of what is no virtual server's: global settings, VRRP
+	VIPsNew     []netip.Addr `json:"vips_new"`
+	VIPsGone    []netip.Addr `json:"vips_gone"`
+	Connections int          `json:"connections_lost"`
+	Persistent  int          `json:"persistent_clients_moved"`
 }
 
-// A PlannedChange is a virtual server that would be another.
-type PlannedChange struct {
+// A Change is a virtual server that would be another.
+type Change struct {
 	Name        string   `json:"name"`
 	Change      string   `json:"change"` // new, gone, changed
 	Details     []string `json:"details,omitempty"`
@@ -36,17 +38,17 @@ type PlannedChange struct {
 // Live reads a service with its connections. lvs.ErrNoService if it is not there.
 type Live func(lvs.ServiceKey) (lvs.ServiceState, error)
 
-// MakePlan compares what a director has, and the model of its configuration, with a configuration that it could get.
-func MakePlan(now *Snapshot, model config.Block, next *config.Config, live Live) (*Plan, error) {
+// Make compares what a director has, and the model of its configuration, with a configuration that it could get.
+func Make(now *status.Snapshot, model config.Block, next *config.Config, live Live) (*Plan, error) {
 	nextModel, err := next.Model()
 	if err != nil {
 		return nil, err
 	}
-	plan := &Plan{Changes: []PlannedChange{}}
+	plan := &Plan{Changes: []Change{}}
 	if len(model) > 0 {
 		plan.Others = config.Differences(model, nextModel, "virtual_servers")
 	}
-	was := map[string]*VirtualStatus{}
+	was := map[string]*status.VirtualStatus{}
 	for i := range now.VirtualServers {
 		was[now.VirtualServers[i].Name] = &now.VirtualServers[i]
 	}
@@ -55,9 +57,9 @@ func MakePlan(now *Snapshot, model config.Block, next *config.Config, live Live)
 	for i := range next.VirtualServers {
 		v := &next.VirtualServers[i]
 		wanted[v.Name] = true
-		change := PlannedChange{Name: v.Name, Change: "new", Details: []string{plural(len(v.RealServers), "real server")}}
+		change := Change{Name: v.Name, Change: "new", Details: []string{plural(len(v.RealServers), "real server")}}
 		if old := was[v.Name]; old != nil {
-			change = PlannedChange{Name: v.Name, Change: "changed", was: wasModels[v.Name], is: isModels[v.Name]}
+			change = Change{Name: v.Name, Change: "changed", was: wasModels[v.Name], is: isModels[v.Name]}
 			if err := change.compare(old, v, live); err != nil {
 				return nil, err
 			}
@@ -73,7 +75,7 @@ func MakePlan(now *Snapshot, model config.Block, next *config.Config, live Live)
 		if wanted[v.Name] {
 			continue
 		}
-		change := PlannedChange{Name: v.Name, Change: "gone"}
+		change := Change{Name: v.Name, Change: "gone"}
 		for _, service := range v.Service {
 			if err := change.loseService(service, live); err != nil {
 				return nil, err
@@ -85,21 +87,14 @@ func MakePlan(now *Snapshot, model config.Block, next *config.Config, live Live)
 	return plan, nil
 }
 
-func (p *Plan) add(c PlannedChange) {
+func (p *Plan) add(c Change) {
 	p.Changes = append(p.Changes, c)
 	p.Connections += c.Connections
 	p.Persistent += c.Persistent
 }
 
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // compare says what is other in a virtual server.
-func (c *PlannedChange) compare(old *VirtualStatus, v *config.VirtualServer, live Live) error {
+func (c *Change) compare(old *status.VirtualStatus, v *config.VirtualServer, live Live) error {
 	for _, line := range config.Differences(c.was, c.is, "services", "real_servers") {
 		c.say("%s", line)
 	}
@@ -112,12 +107,12 @@ func (c *PlannedChange) compare(old *VirtualStatus, v *config.VirtualServer, liv
 	return c.movePersistent(old, live)
 }
 
-func (c *PlannedChange) say(format string, args ...any) {
+func (c *Change) say(format string, args ...any) {
 	c.Details = append(c.Details, fmt.Sprintf(format, args...))
 }
 
 // compareServices compares which services the pool has; a group can have many.
-func (c *PlannedChange) compareServices(old *VirtualStatus, v *config.VirtualServer, live Live) error {
+func (c *Change) compareServices(old *status.VirtualStatus, v *config.VirtualServer, live Live) error {
 	var names []string
 	for _, key := range v.Services {
 		names = append(names, key.Text())
@@ -137,8 +132,8 @@ func (c *PlannedChange) compareServices(old *VirtualStatus, v *config.VirtualSer
 	return nil
 }
 
-func (c *PlannedChange) compareServers(old *VirtualStatus, v *config.VirtualServer, live Live) error {
-	was := map[string]*ServerStatus{}
+func (c *Change) compareServers(old *status.VirtualStatus, v *config.VirtualServer, live Live) error {
+	was := map[string]*status.ServerStatus{}
 	for i := range old.Servers {
 		was[old.Servers[i].Name] = &old.Servers[i]
 	}
@@ -179,13 +174,13 @@ func (c *PlannedChange) compareServers(old *VirtualStatus, v *config.VirtualServ
 
 // movePersistent counts the clients that are bound to a server no more, because the service is not persistent any more or
 // takes other groups of clients for one. Those of servers that go are counted already.
-func (c *PlannedChange) movePersistent(old *VirtualStatus, live Live) error {
+func (c *Change) movePersistent(old *status.VirtualStatus, live Live) error {
 	if c.was["persistence"] == nil || c.is["persistence"] != nil && c.was["granularity"] == c.is["granularity"] {
 		return nil
 	}
 	clients := -c.Persistent
 	for _, service := range old.Service {
-		state, err := find(service, live)
+		state, err := liveService(service, live)
 		if err != nil {
 			return err
 		}
@@ -215,9 +210,9 @@ func lost(connections, clients int) string {
 }
 
 // loseServer counts what a server has in all services of its pool.
-func (c *PlannedChange) loseServer(v *VirtualStatus, s *ServerStatus, live Live) (connections, clients int, err error) {
+func (c *Change) loseServer(v *status.VirtualStatus, s *status.ServerStatus, live Live) (connections, clients int, err error) {
 	for _, service := range v.Service {
-		state, err := find(service, live)
+		state, err := liveService(service, live)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -233,8 +228,8 @@ func (c *PlannedChange) loseServer(v *VirtualStatus, s *ServerStatus, live Live)
 	return connections, clients, nil
 }
 
-func (c *PlannedChange) loseService(service string, live Live) error {
-	state, err := find(service, live)
+func (c *Change) loseService(service string, live Live) error {
+	state, err := liveService(service, live)
 	if err != nil {
 		return err
 	}
@@ -251,8 +246,8 @@ func (c *PlannedChange) loseService(service string, live Live) error {
 	return nil
 }
 
-// find reads a service by the name that a Snapshot has for it.
-func find(service string, live Live) (lvs.ServiceState, error) {
+// liveService reads a service by the name that a Snapshot has for it.
+func liveService(service string, live Live) (lvs.ServiceState, error) {
 	key, err := lvs.ParseServiceKey(service)
 	if err != nil {
 		return lvs.ServiceState{}, err
@@ -265,7 +260,7 @@ func find(service string, live Live) (lvs.ServiceState, error) {
 }
 
 // vips gives the addresses that are served next and not now, and the other way round.
-func vips(now *Snapshot, next *config.Config) (added, gone []netip.Addr) {
+func vips(now *status.Snapshot, next *config.Config) (added, gone []netip.Addr) {
 	added, gone = []netip.Addr{}, []netip.Addr{}
 	was, is := map[netip.Addr]bool{}, map[netip.Addr]bool{}
 	for i := range now.VirtualServers {
@@ -295,4 +290,11 @@ func vips(now *Snapshot, next *config.Config) (added, gone []netip.Addr) {
 	slices.SortFunc(added, netip.Addr.Compare)
 	slices.SortFunc(gone, netip.Addr.Compare)
 	return added, gone
+}
+
+func plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }
