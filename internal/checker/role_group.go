@@ -117,6 +117,17 @@ func (g *roleGroups) settle(m *roleMember, serving bool) {
 	m.serving = serving
 }
 
+// The reasons for which a healthy server stays out of a pool.
+const (
+	isReplica    = "it is a replica"
+	replicaReads = "a replica takes the reads"
+)
+
+// StandsBy reports whether the server is healthy, and only has another role than the check asks for.
+func (r Result) StandsBy() bool {
+	return r.Final && (r.Reason == isReplica || r.Reason == replicaReads)
+}
+
 func (m *roleMember) claims() bool { return m.epoch > 0 && m.id == m.primaryID }
 
 func (m *roleMember) outdated(peers []*roleMember) bool {
@@ -130,7 +141,7 @@ func (m *roleMember) asWriter(peers []*roleMember) error {
 	case m.err != nil:
 		return m.err
 	case !m.claims():
-		return wrongRole("it is a replica")
+		return wrongRole(isReplica)
 	case !m.writable:
 		return wrongRole("it is read-only")
 	case !m.serving && !m.canCommit:
@@ -152,7 +163,7 @@ func (m *roleMember) asReader(peers []*roleMember) error {
 	}
 	if m == primary {
 		if m.fresh = false; slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh }) {
-			return wrongRole("a replica takes the reads")
+			return wrongRole(replicaReads)
 		}
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net/netip"
 	"os"
 	"time"
 
@@ -45,6 +46,7 @@ type Director struct {
 	more        extra                                // of what is kept, for a later version
 	managed     map[lvs.ServiceKey][]destinationAddr // what is in the data path because of us
 	restored    kept                                 // by an earlier director, until the first configuration is in use
+	leaving     []netip.Addr                         // see SetLeaving
 	holding     pool.Holding
 	failed      error         // why the data path is not as it should be; nil: it is
 	retryAt     time.Time     // of the next try, where failed or something was refused,

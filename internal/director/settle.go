@@ -29,6 +29,7 @@ func (d *Director) settle() {
 	}
 	changes := make([][]pool.Change, len(touched))
 	for i, p := range touched {
+		pool.Leave(p.vs, p.verdicts, d.leaving)
 		p.state, changes[i] = pool.Next(p.vs, p.state, p.verdicts)
 		p.touched = false
 	}

@@ -78,7 +78,7 @@ func destinations(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.
 		default:
 			continue
 		}
-		d.Drain = verdicts[i].Override.Disabled
+		d.Drain = verdicts[i].Override.Disabled || verdicts[i].Leaving
 		list = append(list, d)
 	}
 	if vs.Sorry == nil {

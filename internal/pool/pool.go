@@ -17,6 +17,7 @@ type Verdict struct {
 	// Ramp is the part of its weight that a server gets while it starts slowly, in thousandths; 0: all.
 	Ramp     int
 	Override Override
+	Leaving  bool // it is drained at its own request: see Leave
 }
 
 // An Override is what the operator has said of a real server at run time.
@@ -99,7 +100,7 @@ func stand(rs *config.RealServer, v Verdict) Standing {
 	if v.Ramp > 0 && weight > 0 {
 		weight = max(1, weight*min(v.Ramp, 1000)/1000)
 	}
-	if v.Override.Disabled {
+	if v.Override.Disabled || v.Leaving {
 		weight = 0
 	}
 	return Standing{Alive: v.Alive, Known: true, Weight: int32(weight)}

@@ -41,6 +41,8 @@ type ServerStatus struct {
 	Since      time.Time      `json:"since,omitzero"`   // of Alive; zero: from the start
 	Reason     string         `json:"reason,omitempty"` // why it is not alive
 	Override   *Override      `json:"override,omitempty"`
+	Leaving    bool           `json:"leaving,omitempty"` // it is drained because its agent asked
+	Standby    bool           `json:"standby,omitempty"` // a healthy database server that is not alive here: another has the role
 	Checks     []CheckStatus  `json:"checks"`
 }
 

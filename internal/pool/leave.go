@@ -1,0 +1,29 @@
+package pool
+
+import (
+	"net/netip"
+
+	"github.com/drover-lvs/drover/internal/config"
+)
+
+// Leave sets Leaving for the servers on machines that have asked to be drained, as far as the pool can spare them: it keeps
+// its quorum, and so its last server. Machines are in the order in which they asked, because the first may be gone already.
+func Leave(vs *config.VirtualServer, verdicts []Verdict, machines []netip.Addr) {
+	weight := func(i int) int { return stand(&vs.RealServers[i], verdicts[i]).counts(verdicts[i].Override) }
+	quorum, hysteresis := thresholds(vs)
+	spare := -(quorum + hysteresis)
+	for i := range verdicts {
+		verdicts[i].Leaving = false
+		spare += weight(i)
+	}
+	for _, machine := range machines {
+		for i := range verdicts {
+			if vs.RealServers[i].Destination.Addr.Addr() != machine {
+				continue
+			}
+			if w := weight(i); w == 0 || w <= spare {
+				verdicts[i].Leaving, spare = true, spare-w
+			}
+		}
+	}
+}
