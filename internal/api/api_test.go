@@ -3,16 +3,13 @@ package api
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -29,41 +26,6 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/status"
 )
-
-// TestRoutes holds the description against what is answered.
-func TestRoutes(t *testing.T) {
-	t.Parallel()
-	text, err := os.ReadFile("openapi.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var described struct {
-		Paths map[string]map[string]struct{ Summary string }
-	}
-	if err := json.Unmarshal(text, &described); err != nil {
-		t.Fatal(err)
-	}
-	var want, got []string
-	for path, methods := range described.Paths {
-		for method, what := range methods {
-			want = append(want, strings.ToUpper(method)+" "+path)
-			if what.Summary == "" {
-				t.Errorf("%s %s has no summary", method, path)
-			}
-		}
-	}
-	for _, r := range (&Server{}).routes() {
-		got = append(got, r.Pattern)
-		if change := !strings.HasPrefix(r.Pattern, "GET "); r.Change != change {
-			t.Errorf("%s: change is %v", r.Pattern, r.Change)
-		}
-	}
-	slices.Sort(want)
-	slices.Sort(got)
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("routes (-described +answered):\n%s", diff)
-	}
-}
 
 // noTable is a data path that takes everything.
 type noTable struct{}

@@ -2,10 +2,8 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/control"
@@ -20,37 +18,36 @@ type FailoverRequest struct {
 	Force    bool      `json:"force,omitempty"` // whatever the preflight says
 }
 
-func (s *Server) postFailover(w http.ResponseWriter, r *http.Request) error {
-	var f FailoverRequest
-	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<16))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&f); err != nil {
-		return control.Refuse(http.StatusBadRequest, "expected a failover as JSON: "+err.Error())
-	}
+func (s *Server) failoverRoutes() []control.Route {
+	return []control.Route{control.Typed(control.Op{
+		Pattern: "POST /v1/failover", Name: "failover", Role: control.Operator,
+		Summary: "Move a virtual router and its sync group to another director, or take it back",
+	}, s.failover)}
+}
+
+func (s *Server) failover(ctx context.Context, f FailoverRequest) (moved *status.Move, err error) {
 	if f.Instance == "" {
-		return control.Refuse(http.StatusBadRequest, "expected a virtual router in instance")
+		return nil, control.Invalid("instance", "expected a virtual router in instance")
 	}
 	if !f.Force {
-		if err := s.preflight(r.Context(), &f); err != nil {
-			return control.Refuse(http.StatusConflict, err.Error())
+		if err := s.preflight(ctx, &f); err != nil {
+			return nil, control.Conflict("%v", err)
 		}
 	}
-	by := control.PeerOf(r.Context()).Name()
-	var moved *status.Move
-	var err error
+	by := control.CallerOf(ctx).Name
 	if f.Back {
-		moved, err = s.Director.TakeBack(r.Context(), f.Instance, by)
+		moved, err = s.Director.TakeBack(ctx, f.Instance, by)
 	} else {
-		moved, err = s.Director.GiveUp(r.Context(), f.Instance, f.Until, by)
+		moved, err = s.Director.GiveUp(ctx, f.Instance, f.Until, by)
 	}
 	if errors.Is(err, status.ErrNoInstance) {
-		return err
+		return nil, err
 	}
 	if err != nil {
-		return control.Refuse(http.StatusConflict, err.Error())
+		return nil, control.Conflict("%v", err)
 	}
-	control.Answer(w, http.StatusOK, moved)
-	return nil
+	control.Did(ctx, "moved %s to %s", moved.Instance, moved.Master)
+	return moved, nil
 }
 
 // preflight says why who is to be MASTER could not serve.

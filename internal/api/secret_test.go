@@ -63,7 +63,7 @@ passwd SECRET8
 		var d net.Dialer
 		return d.DialContext(ctx, "unix", path)
 	}}}
-	for _, r := range (&Server{}).routes() {
+	for _, r := range (&Server{}).Routes() {
 		method, at, _ := strings.Cut(r.Pattern, " ")
 		if method != http.MethodGet {
 			continue

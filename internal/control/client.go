@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -28,6 +29,19 @@ func NewClient(path string, notRunning error) *Client {
 			return d.DialContext(ctx, "unix", path)
 		},
 	}}, notRunning}
+}
+
+// Call asks a Typed route: it sends in as the query or as the body, and reads the answer into out. Both may be nil.
+func (c *Client) Call(ctx context.Context, pattern string, in, out any) error {
+	method, path, _ := strings.Cut(pattern, " ")
+	if HasBody(method) {
+		return c.Do(ctx, method, path, in, out)
+	}
+	query, err := writeQuery(in)
+	if err != nil {
+		return err
+	}
+	return c.Do(ctx, method, strings.TrimSuffix(path+"?"+query, "?"), nil, out)
 }
 
 // Do sends a request and reads its answer into result, which may be nil. A refusal is an *Error.
@@ -57,6 +71,7 @@ func (c *Client) Open(ctx context.Context, method, path string, body any) (io.Re
 	if err != nil {
 		return nil, err
 	}
+	writeHeaders(ctx, request.Header)
 	response, err := c.http.Do(request)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ECONNREFUSED) {
 		return nil, c.notRunning

@@ -1,58 +1,97 @@
 package control
 
 import (
+	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
+	"reflect"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/progress"
 )
 
-// A Route is one request that is answered.
+// An Op declares an operation. The role check, the audit entry and the OpenAPI description all come from it.
+type Op struct {
+	Pattern  string // method and path: "POST /v1/reload"
+	Name     string // the function's name in generated clients: "reloadConfig"
+	Summary  string
+	Role     Role  // the lowest role that may call it
+	ReadOnly bool  // it changes nothing, although it is not a GET
+	Secret   bool  // the request may hold secrets, so the audit leaves it out
+	Limit    int64 // of the body, in bytes; 0: 1 MiB
+}
+
+// A Route answers one kind of request. Typed, Raw and Job make routes that describe themselves.
 type Route struct {
 	Pattern string // method and path, as http.ServeMux takes them
-	Change  bool   // only for those who may change something
+	Change  bool   // it changes something, and is audited
 	Handle  func(w http.ResponseWriter, r *http.Request) error
+
+	Op      Op
+	In, Out reflect.Type
+	Media   string // of the answer
 }
 
-// An Error is an answer that is not what was asked for.
-type Error struct {
-	Status  int    `json:"-"` // of HTTP
-	Message string `json:"error"`
+// Role is the lowest role that may call the route. A change that names no role is for root.
+func (r *Route) Role() Role {
+	switch {
+	case r.Op.Role != 0:
+		return r.Op.Role
+	case r.Change:
+		return Root
+	}
+	return Reader
 }
 
-func (e *Error) Error() string { return e.Message }
+// None is the request or the answer of an operation that has none.
+type None struct{}
 
-// Refuse makes an Error.
-func Refuse(status int, message string) *Error { return &Error{status, message} }
-
-// Handler answers routes. What a route returns as an error is answered by fail; nil has 500 for all but an *Error.
-func Handler(routes []Route, fail func(error) *Error) http.Handler {
-	mux := http.NewServeMux()
-	refuse := func(w http.ResponseWriter, err error) {
-		var e *Error
-		if !errors.As(err, &e) && fail != nil {
-			e = fail(err)
+// Typed makes a route that answers with JSON. In is a struct with json tags: the query of a GET or DELETE, otherwise the
+// body. Its fields are required unless they have omitempty or omitzero.
+func Typed[In, Out any](op Op, do func(context.Context, In) (Out, error)) Route {
+	return Raw[In, Out](op, "application/json", func(w http.ResponseWriter, r *http.Request, in In) error {
+		out, err := do(r.Context(), in)
+		if err != nil {
+			return err
 		}
-		if e == nil {
-			e = Refuse(http.StatusInternalServerError, err.Error())
+		if v := reflect.ValueOf(&out).Elem(); v.Kind() == reflect.Slice && v.IsNil() {
+			v.Set(reflect.MakeSlice(v.Type(), 0, 0)) // an empty list is [], not null
 		}
-		Answer(w, e.Status, e)
-	}
-	for _, r := range routes {
-		mux.HandleFunc(r.Pattern, func(w http.ResponseWriter, request *http.Request) {
-			if r.Change && !PeerOf(request.Context()).MayChange() {
-				refuse(w, Refuse(http.StatusForbidden, "only root and the daemon's own user may change something"))
-				return
-			}
-			if err := r.Handle(w, request); err != nil {
-				refuse(w, err)
-			}
-		})
-	}
-	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		refuse(w, Refuse(http.StatusNotFound, fmt.Sprintf("%s %s: no such request", r.Method, r.URL.Path)))
+		Answer(w, http.StatusOK, out)
+		return nil
 	})
-	return mux
+}
+
+// Raw makes a route that writes its own answer. Out describes that answer, or one item of a stream.
+func Raw[In, Out any](op Op, media string, do func(http.ResponseWriter, *http.Request, In) error) Route {
+	return Route{
+		Pattern: op.Pattern, Change: !op.ReadOnly && !strings.HasPrefix(op.Pattern, "GET "),
+		Op: op, In: reflect.TypeFor[In](), Out: reflect.TypeFor[Out](), Media: media,
+		Handle: func(w http.ResponseWriter, r *http.Request) error {
+			var in In
+			if err := readRequest(w, r, op.Limit, &in); err != nil {
+				return err
+			}
+			changeOf(r.Context()).keep(in, op.Secret)
+			return do(w, r, in)
+		},
+	}
+}
+
+// JobMedia is the media type of a Job's answer: one JSON value a line.
+const JobMedia = "application/x-ndjson"
+
+// Job makes a route that takes long and reports its progress. Client.Follow reads the answer.
+func Job[In, Out any](op Op, do func(context.Context, In, *progress.Meter) (Out, error)) Route {
+	return Raw[In, Out](op, JobMedia, func(w http.ResponseWriter, r *http.Request, in In) error {
+		return Stream(w, func(m *progress.Meter) (any, error) {
+			out, err := do(r.Context(), in, m)
+			if err != nil { // the status line has left long ago
+				changeOf(r.Context()).Error = err.Error()
+			}
+			return out, err
+		})
+	})
 }
 
 // Answer writes a value as JSON.
@@ -60,17 +99,4 @@ func Answer(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(v) // a client that is gone misses nothing
-}
-
-// largestRequest bounds what a client may send, in bytes.
-const largestRequest = 1 << 20
-
-// Read takes a request's body, which is JSON with the fields of v and no others.
-func Read(w http.ResponseWriter, r *http.Request, v any) error {
-	decoder := json.NewDecoder(http.MaxBytesReader(w, r.Body, largestRequest))
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(v); err != nil {
-		return Refuse(http.StatusBadRequest, "expected JSON: "+err.Error())
-	}
-	return nil
 }

@@ -19,7 +19,7 @@ type streamed struct {
 
 // Stream answers a request whose job takes long, and reports the job's progress on the way. Client.Follow reads it.
 func Stream(w http.ResponseWriter, job func(*progress.Meter) (result any, err error)) error {
-	w.Header().Set("Content-Type", "application/x-ndjson")
+	w.Header().Set("Content-Type", JobMedia)
 	send := func(line streamed) { // a client that is gone misses nothing
 		_ = json.NewEncoder(w).Encode(line)
 		_ = http.NewResponseController(w).Flush()

@@ -1,0 +1,48 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+)
+
+// A Change is a request to change something, and what came of it.
+type Change struct {
+	Caller
+	Operation string          `json:"operation"`         // its name in the API's description
+	What      string          `json:"what"`              // what was done, or else the request's method and path
+	Request   json.RawMessage `json:"request,omitempty"` // left out if it is large or may hold secrets
+	Error     string          `json:"error,omitempty"`   // why it was refused or failed
+}
+
+// largestKept is the size of the largest request that a Change keeps, in bytes.
+const largestKept = 4096
+
+type changeKey struct{}
+
+func changeOf(ctx context.Context) *Change {
+	if c, ok := ctx.Value(changeKey{}).(*Change); ok {
+		return c
+	}
+	return &Change{}
+}
+
+// Did tells the audit what a route has done, in words that can follow the user's name: "drained 192.0.2.7".
+func Did(ctx context.Context, format string, args ...any) {
+	changeOf(ctx).What = oneLine(fmt.Sprintf(format, args...))
+}
+
+// keep notes a request, and the reason in it.
+func (c *Change) keep(request any, secret bool) {
+	text, err := json.Marshal(request)
+	if err != nil {
+		return
+	}
+	var said struct{ Reason string }
+	if json.Unmarshal(text, &said) == nil && said.Reason != "" {
+		c.Reason = oneLine(said.Reason)
+	}
+	if !secret && len(text) <= largestKept && string(text) != "{}" {
+		c.Request = text
+	}
+}

@@ -1,0 +1,55 @@
+package control
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+)
+
+// An Error says why a request was refused.
+type Error struct {
+	Status  int    `json:"-"`               // of HTTP
+	Message string `json:"error"`           // one sentence, for people
+	Code    string `json:"code"`            // for programs: invalid, forbidden, not_found, conflict, refused, ...
+	Field   string `json:"field,omitempty"` // the field of the request that is wrong
+}
+
+func (e *Error) Error() string { return e.Message }
+
+var codes = map[int]string{
+	http.StatusBadRequest:            "invalid",
+	http.StatusUnauthorized:          "unauthorized",
+	http.StatusForbidden:             "forbidden",
+	http.StatusNotFound:              "not_found",
+	http.StatusConflict:              "conflict",
+	http.StatusRequestEntityTooLarge: "too_large",
+	http.StatusUnprocessableEntity:   "refused",
+	http.StatusTooManyRequests:       "busy",
+	http.StatusServiceUnavailable:    "unavailable",
+}
+
+// Refuse makes an Error with the usual code of its status.
+func Refuse(status int, message string) *Error {
+	return &Error{Status: status, Message: message, Code: cmp.Or(codes[status], "internal")}
+}
+
+// At names the field that is wrong.
+func (e *Error) At(field string) *Error {
+	e.Field = field
+	return e
+}
+
+// Invalid refuses the value of a field.
+func Invalid(field, format string, args ...any) *Error {
+	return Refuse(http.StatusBadRequest, fmt.Sprintf(format, args...)).At(field)
+}
+
+// NotFound says that a field names something that does not exist.
+func NotFound(field, format string, args ...any) *Error {
+	return Refuse(http.StatusNotFound, fmt.Sprintf(format, args...)).At(field)
+}
+
+// Conflict refuses a valid request that can't be carried out as things stand.
+func Conflict(format string, args ...any) *Error {
+	return Refuse(http.StatusConflict, fmt.Sprintf(format, args...))
+}
