@@ -40,7 +40,7 @@ linters:
           allow: [$gostd, github.com/drover-lvs/drover/internal/lvs]
         bpf:
           list-mode: lax
-          files: ["!**/internal/datapath/**", "!**/internal/realserver/**", "!**/test/**", "!$test"]
+          files: ["!**/internal/pins/**", "!**/internal/datapath/**", "!**/internal/realserver/**", "!**/test/**", "!$test"]
           deny:
             - pkg: github.com/cilium/ebpf
               desc: internal/datapath is the one owner of the director's BPF, internal/realserver of the server's

@@ -33,7 +33,8 @@ var layers = []layer{
 	{"firewall", []string{"lvs"}},
 	{"ipvsadm", []string{"lvs"}},
 	{"schedule", []string{"lvs"}},
-	{"datapath", above},
+	{"pins", []string{"lvs", "namespace"}},
+	{"datapath", []string{"lvs", "namespace", "schedule", "pins"}},
 	{"connsync", []string{"lvs"}},
 	{"syncdaemon", []string{"lvs", "namespace", "process", "ipvsadm", "connsync"}},
 	{"script", nil},
@@ -53,7 +54,7 @@ var layers = []layer{
 	{"router", []string{"lvs", "vrrp", "bfd", "announce", "config", "script"}},
 	{"instep", []string{"lvs", "vrrp", "config", "connsync"}},
 	{"drain", []string{"lvs", "datapath"}},
-	{"realserver", above},
+	{"realserver", []string{"lvs", "namespace", "pins", "config", "keyword", "control", "daemon"}},
 	{"doctor", above},
 	{"filesync", []string{"config", "keyword", "control", "daemon", "remote", "script", "process", "progress"}},
 	{"mariadb", []string{"config", "keyword", "control", "daemon", "remote", "script", "process", "progress"}},
@@ -63,7 +64,7 @@ var layers = []layer{
 	{"notify", []string{"script", "config", "status"}},
 	{"api", []string{"lvs", "config", "status", "plan", "control", "director"}},
 	{"console", []string{"lvs", "api"}},
-	{"lab", []string{"lvs", "namespace", "process", "syncdaemon", "realserver", "datapath"}},
+	{"lab", []string{"lvs", "namespace", "process", "syncdaemon", "realserver", "pins", "datapath"}},
 }
 
 // A goPackage is what `go list -json` tells. Imports are those of the program, not of its tests: a
@@ -184,7 +185,7 @@ func TestFaults(t *testing.T) {
 			"github.com/drover-lvs/drover/internal/vrrp imports github.com/drover-lvs/drover/internal/lvs: layer vrrp may use only [] of ours",
 		}},
 		{"a folder of such a layer", in + "lab", []string{in + "schedule/hash"}, []string{
-			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/internal/schedule/hash: layer lab may use only [lvs namespace process syncdaemon realserver datapath] of ours",
+			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/internal/schedule/hash: layer lab may use only [lvs namespace process syncdaemon realserver pins datapath] of ours",
 		}},
 		{"a program from below", in + "lab", []string{module + "/cmd/drover"}, []string{
 			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/cmd/drover: nothing imports a program or a test",

@@ -17,10 +17,10 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/daemon"
-	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/filesync"
 	"github.com/drover-lvs/drover/internal/mariadb"
 	"github.com/drover-lvs/drover/internal/namespace"
+	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/realserver"
 )
 
@@ -89,7 +89,7 @@ func agentSocket() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return filepath.Join(datapath.RunFolder(), "agent_"+strconv.FormatUint(cookie, 10)+".sock"), nil
+	return filepath.Join(pins.RunFolder(), "agent_"+strconv.FormatUint(cookie, 10)+".sock"), nil
 }
 
 // agentClient gives a client of the agent of this network namespace.

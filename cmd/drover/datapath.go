@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/syncdaemon"
 )
 
@@ -81,7 +82,7 @@ func newDatapathUnload(env *environment) *cobra.Command {
 		Short: "Detach the data path, and delete all services and connections",
 		Args:  noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			host, err := syncdaemon.Here(datapath.RunFolder())
+			host, err := syncdaemon.Here(pins.RunFolder())
 			if err != nil {
 				return err
 			}

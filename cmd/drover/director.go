@@ -27,6 +27,7 @@ import (
 	"github.com/drover-lvs/drover/internal/instep"
 	"github.com/drover-lvs/drover/internal/namespace"
 	"github.com/drover-lvs/drover/internal/notify"
+	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/router"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
@@ -105,7 +106,7 @@ func directorFile(extension string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return filepath.Join(datapath.RunFolder(), "director_"+strconv.FormatUint(cookie, 10)+extension), nil
+	return filepath.Join(pins.RunFolder(), "director_"+strconv.FormatUint(cookie, 10)+extension), nil
 }
 
 func runDirector(ctx context.Context, env *environment, f *directorFlags) error {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/syncdaemon"
 )
@@ -26,7 +26,7 @@ a failover. Directors tell each other by connection_sync, Drover's own protocol,
 or by that of IPVS (lvs_sync_daemon, or ipvsadm --start-daemon).`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			host, err := syncdaemon.Here(datapath.RunFolder())
+			host, err := syncdaemon.Here(pins.RunFolder())
 			if err != nil {
 				return err
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/connsync"
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/syncdaemon"
 )
 
@@ -24,7 +25,7 @@ func newSyncDaemonCommand() *cobra.Command {
 		Hidden: true,
 		Args:   cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			host, err := syncdaemon.Here(datapath.RunFolder())
+			host, err := syncdaemon.Here(pins.RunFolder())
 			if err != nil {
 				return err
 			}

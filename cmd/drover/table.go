@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/ipvsadm"
+	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/syncdaemon"
 )
 
@@ -15,7 +16,7 @@ import (
 // command that adds something loads the data path, and says so on stderr; one that only reads, or
 // changes what is not there, finds an empty table and attaches nothing.
 func openTable(env *environment, mode ipvsadm.Mode) (ipvsadm.Table, error) {
-	host, err := syncdaemon.Here(datapath.RunFolder())
+	host, err := syncdaemon.Here(pins.RunFolder())
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ func Await(lasts time.Duration) error {
 	if err != nil {
 		return err
 	}
-	controls, err := ebpf.LoadPinnedMap(own.pin(directorMapControls), nil)
+	controls, err := ebpf.LoadPinnedMap(own.Pin(directorMapControls), nil)
 	if err != nil {
 		return fmt.Errorf("await connections: %w", err)
 	}

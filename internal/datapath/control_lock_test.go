@@ -4,13 +4,16 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/pins"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestCloseGivesTheLockBack: who opened the data path to change it keeps others out until Close; who only
 // reads keeps nobody out.
 func TestCloseGivesTheLockBack(t *testing.T) {
 	f := mountedFolder(t)
-	addVeth(t, frontName, "peer")
+	links.AddVeth(t, frontName, "peer")
 	_, err := Load(Options{Interfaces: []string{frontName}, Connections: minConnections})
 	must(t, err)
 	t.Cleanup(func() { must(t, Unload()) })
@@ -19,14 +22,14 @@ func TestCloseGivesTheLockBack(t *testing.T) {
 	defer reader.Close() //nolint:errcheck // only read
 	writer, err := Open(true)
 	must(t, err)
-	if unlock, err := lockFolder(f.path(), 20*time.Millisecond); !errors.Is(err, errLocked) {
-		t.Errorf("a second writer: %v, want %v", err, errLocked)
+	if unlock, err := pins.LockFolder(f.Path(), 20*time.Millisecond); !errors.Is(err, pins.ErrLocked) {
+		t.Errorf("a second writer: %v, want %v", err, pins.ErrLocked)
 		if err == nil {
 			unlock()
 		}
 	}
 	must(t, writer.Close())
-	unlock, err := lockFolder(f.path(), lockWait)
+	unlock, err := pins.LockFolder(f.Path(), pins.LockWait)
 	must(t, err)
 	unlock()
 }

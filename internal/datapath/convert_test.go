@@ -8,6 +8,8 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/btf"
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // pretend puts another map into the place of a pinned one, as if another version had made it.
@@ -19,10 +21,10 @@ func (d *installed) pretend(name string, spec *ebpf.MapSpec, fill func(*ebpf.Map
 	if fill != nil {
 		fill(m)
 	}
-	if err := os.Remove(d.pin(name)); !errors.Is(err, os.ErrNotExist) {
+	if err := os.Remove(d.Pin(name)); !errors.Is(err, os.ErrNotExist) {
 		must(d.t, err)
 	}
-	must(d.t, m.Pin(d.pin(name)))
+	must(d.t, m.Pin(d.Pin(name)))
 }
 
 // action is what an upgrade did with a map.
@@ -38,7 +40,7 @@ func (u *Upgraded) action(name string) string {
 // refusesToChange fails the test unless commands refuse the maps of another version, and status shows it.
 func (d *installed) refusesToChange() {
 	d.t.Helper()
-	origins, err := ebpf.LoadPinnedMap(d.pin(directorMapOrigins), nil)
+	origins, err := ebpf.LoadPinnedMap(d.Pin(directorMapOrigins), nil)
 	must(d.t, err)
 	defer origins.Close()
 	must(d.t, copyOrigin(origins, origins, 1))
@@ -59,7 +61,7 @@ func (d *installed) refusesToChange() {
 // TestUpgradeConvertsDevices: next hops point to rows, so each keeps its own.
 func TestUpgradeConvertsDevices(t *testing.T) {
 	d := install(t)
-	index := uint32(device(t, backName+"_peer").Attrs().Index)
+	index := uint32(links.Device(t, backName+"_peer").Attrs().Index)
 	before := d.spec()
 	swap(before, directorMapDevices, "ifindex", "flags") // where the other version had them
 	d.pretend(directorMapDevices, before.Maps[directorMapDevices], func(m *ebpf.Map) {
@@ -82,7 +84,7 @@ func TestUpgradeConvertsDevices(t *testing.T) {
 	rows, err := deviceRows(maps)
 	must(t, err)
 	for _, name := range []string{frontName, backName} {
-		if row, ok := rows.of(uint32(device(t, name).Attrs().Index)); !ok || row == 7 || rows[row] == 0 {
+		if row, ok := rows.of(uint32(links.Device(t, name).Attrs().Index)); !ok || row == 7 || rows[row] == 0 {
 			t.Errorf("%s has row %d, %v", name, row, ok)
 		}
 	}
@@ -159,7 +161,7 @@ func (d *installed) pretendOutcomes(change func(*btf.Enum)) {
 // change gives a pinned map to f.
 func (d *installed) change(name string, f func(*ebpf.Map)) {
 	d.t.Helper()
-	m, err := ebpf.LoadPinnedMap(d.pin(name), nil)
+	m, err := ebpf.LoadPinnedMap(d.Pin(name), nil)
 	must(d.t, err)
 	defer m.Close()
 	f(m)
@@ -172,8 +174,8 @@ func TestUpgradeMakesAndRemoves(t *testing.T) {
 	plain := &ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 8, MaxEntries: 1}
 	d.pretend("bygone", plain, nil)
 	d.pretend(directorMapNeighbours, plain, nil)
-	must(t, os.Remove(d.pin(directorMapFragments)))
-	must(t, os.Rename(d.pin(programPrefix+"icmp"), d.pin(programPrefix+"former")))
+	must(t, os.Remove(d.Pin(directorMapFragments)))
+	must(t, os.Rename(d.Pin(programPrefix+"icmp"), d.Pin(programPrefix+"former")))
 	d.refusesToChange()
 	done, err := Upgrade(false)
 	must(t, err)

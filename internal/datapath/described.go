@@ -6,6 +6,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // deviceChanges are the rows that have to be written so that the maps describe the interfaces as they are. Mostly there are
@@ -38,13 +40,13 @@ func readDevices(maps *directorMaps) ([]directorDevice, error) {
 
 // attachedAmong gives the interfaces that have a pinned link, in the order of the links' names.
 func (f folder) attachedAmong(all []netlink.Link) ([]netlink.Link, error) {
-	pins, err := f.linkPins()
+	links, err := f.LinkPins()
 	if err != nil {
 		return nil, err
 	}
 	var attached []netlink.Link
-	for _, pin := range pins {
-		index, _, err := linkTarget(pin)
+	for _, pin := range links {
+		index, _, err := pins.LinkTarget(pin)
 		if err != nil {
 			return nil, err
 		}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // Flags of a device: DEVICE_* in bpf/types.h.
@@ -20,7 +22,7 @@ const maxIngress = 4096
 
 // attachedInterfaces are those that exist.
 func (f folder) attachedInterfaces() ([]Interface, error) {
-	all, err := f.attachments()
+	all, err := f.Attachments()
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +78,7 @@ func (f folder) deviceChanges(maps *directorMaps) (*deviceChanges, error) {
 		if !ok {
 			continue // more than the table holds; the programs count what they must drop
 		}
-		mode := xdpMode(device)
+		mode := pins.XDPMode(device)
 		d, err := newDevice(device, mode)
 		if err != nil {
 			return nil, err
@@ -129,7 +131,7 @@ func newDevice(device netlink.Link, mode string) (directorDevice, error) {
 	if device.Type() != "veth" {
 		d.Flags |= deviceTX
 	}
-	if mode == modeGeneric {
+	if mode == pins.ModeGeneric {
 		d.Flags |= deviceGeneric
 	}
 	addresses, err := netlink.AddrList(device, netlink.FAMILY_ALL)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/link"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // hookPrefix begins the names of the pinned links beside those of the interfaces: what takes in packets that
@@ -45,7 +47,7 @@ func (f folder) hook(h hostHooks, maps *directorMaps) (warning string, err error
 		return "", err
 	}
 	for _, i := range attached {
-		for _, hook := range []TCHook{
+		for _, hook := range []pins.TCHook{
 			{Program: h.byInterface, Name: hookInterface, To: i},
 			{Program: h.replay, Name: hookReplay, To: i, Ingress: true},
 		} {
@@ -78,7 +80,7 @@ func (f folder) hookPair(h hostHooks) (pair, error) {
 		return p, err
 	}
 	lo := Interface{Name: "lo", Index: loopbackIndex}
-	for _, hook := range []TCHook{
+	for _, hook := range []pins.TCHook{
 		{Program: h.byPair, Name: hookPair, To: p.outer, Ingress: true},
 		{Program: h.byPair, Name: hookPair, To: p.inner, Ingress: true},
 		{Program: h.byLo, Name: hookLo, To: lo},
@@ -90,12 +92,12 @@ func (f folder) hookPair(h hostHooks) (pair, error) {
 	return p, nil
 }
 
-func (f folder) attachHook(h TCHook) error {
+func (f folder) attachHook(h pins.TCHook) error {
 	kind := "egress"
 	if h.Ingress {
 		kind = "ingress"
 	}
-	if _, err := AttachTC(h, f.pin(hookPin(kind, h.To.Name))); err != nil {
+	if _, err := pins.AttachTC(h, f.Pin(hookPin(kind, h.To.Name))); err != nil {
 		return fmt.Errorf("attach %s to %s: %w", h.Name, h.To.Name, err)
 	}
 	return nil
@@ -106,20 +108,20 @@ const loopbackIndex = 1 // of lo in any network namespace
 // hookEntry has the pair's inner end run drover_xdp. In native mode: in generic mode the kernel leaves out packets
 // that a program at TC has redirected.
 func (f folder) hookEntry(entry *ebpf.Program, inner Interface) error {
-	pin := f.pin(hookPin("xdp", inner.Name))
-	index, _, err := linkTarget(pin)
+	pin := f.Pin(hookPin("xdp", inner.Name))
+	index, _, err := pins.LinkTarget(pin)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return err
 	case index == inner.Index:
-		return updateLink(pin, entry)
+		return pins.UpdateLink(pin, entry)
 	default:
-		if err := detachPin(pin); err != nil {
+		if err := pins.DetachProgram(pin); err != nil {
 			return err
 		}
 	}
-	l, err := attachXDP(entry, inner.Index, link.XDPDriverMode)
+	l, err := pins.AttachXDP(entry, inner.Index, link.XDPDriverMode)
 	if err != nil {
 		return fmt.Errorf("attach to %s: %w", inner.Name, err)
 	}
@@ -129,19 +131,19 @@ func (f folder) hookEntry(entry *ebpf.Program, inner Interface) error {
 
 // unhook takes all of it away, also what a killed load left.
 func (f folder) unhook() error {
-	entries, err := os.ReadDir(f.path())
+	entries, err := os.ReadDir(f.Path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("list the pins: %w", err)
 	}
 	for _, entry := range entries {
 		if strings.HasPrefix(entry.Name(), hookPrefix) {
-			if err := detachPin(f.pin(entry.Name())); err != nil {
+			if err := pins.DetachProgram(f.Pin(entry.Name())); err != nil {
 				return err
 			}
 		}
 	}
 	for _, name := range hookNames {
-		err = errors.Join(err, RemoveTCFilters(name, nil))
+		err = errors.Join(err, pins.RemoveTCFilters(name, nil))
 	}
 	return errors.Join(err, removePair())
 }

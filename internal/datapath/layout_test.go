@@ -8,6 +8,8 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/btf"
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 var u32 = &btf.Int{Name: "unsigned int", Size: 4}
@@ -158,7 +160,7 @@ func TestUpgradeRefused(t *testing.T) {
 			s.Maps[directorMapOrigins].Value = origin
 		}, directorMapOrigins, "block_head.others, u32 at 8 in this version, is not there"},
 	}
-	before := xdpOn(t, frontName)
+	before := links.XDPOn(t, frontName)
 	for _, test := range tests {
 		spec := d.spec()
 		test.change(spec)
@@ -174,7 +176,7 @@ func TestUpgradeRefused(t *testing.T) {
 		if text := err.Error(); strings.Contains(text, "\n") || !strings.Contains(text, "drover datapath unload") {
 			t.Errorf("%s: error %q", test.name, text)
 		}
-		if xdpOn(t, frontName) != before {
+		if links.XDPOn(t, frontName) != before {
 			t.Errorf("%s: the program was replaced", test.name)
 		}
 	}

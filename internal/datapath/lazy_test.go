@@ -5,11 +5,13 @@ import (
 
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestLazyArray: elements are where the kernel has them, whichever is looked at first, and only what was looked at is mapped.
 func TestLazyArray(t *testing.T) {
-	needRoot(t)
+	links.NeedRoot(t)
 	type value [3]uint64 // neither a page nor a part is a multiple of it
 	const entries = 20000
 	m, err := ebpf.NewMap(&ebpf.MapSpec{

@@ -32,7 +32,7 @@ func RenewLeases(vips []netip.Addr, lasts time.Duration) error {
 	if err != nil {
 		return err
 	}
-	leases, err := ebpf.LoadPinnedMap(own.pin(directorMapLeases), nil)
+	leases, err := ebpf.LoadPinnedMap(own.Pin(directorMapLeases), nil)
 	if err != nil {
 		return fmt.Errorf("renew leases: %w", err)
 	}

@@ -7,6 +7,8 @@ import (
 	"net/netip"
 
 	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // ErrNotLoaded says that this network namespace has no data path.
@@ -18,13 +20,6 @@ type Options struct {
 	Connections uint32   // capacity of the connection table; 0: DefaultConnections
 	Generic     bool     // attach in generic mode even where the driver has native XDP
 	Native      bool     // attach in native mode also where frames do not come off a wire: they are ready for it
-}
-
-// Interface is one that the data path is attached to.
-type Interface struct {
-	Name  string `json:"name"`
-	Index int    `json:"index"`
-	Mode  string `json:"mode"` // native | generic
 }
 
 // Loaded is what a load did.
@@ -41,7 +36,7 @@ func Load(o Options) (*Loaded, error) {
 	if err := probeKernel(); err != nil {
 		return nil, err
 	}
-	interfaces, err := chooseInterfaces(o.Interfaces)
+	interfaces, err := pins.DirectorInterfaces(o.Interfaces)
 	if err != nil {
 		return nil, err
 	}
@@ -49,18 +44,12 @@ func Load(o Options) (*Loaded, error) {
 		return nil, err
 	}
 	var loaded *Loaded
-	err = inInitialMounts(func() (err error) {
-		if err := mountPins(); err != nil {
-			return err
-		}
-		if err := collectDead(); err != nil {
-			return err
-		}
+	err = pins.InInitialMounts(func() (err error) {
 		f, err := ownFolder()
 		if err != nil {
 			return err
 		}
-		unlock, err := f.createLocked()
+		unlock, err := f.Prepare()
 		if err != nil {
 			return err
 		}
@@ -73,22 +62,22 @@ func Load(o Options) (*Loaded, error) {
 
 // load does it under the lock.
 func (f folder) load(o Options, interfaces []Interface) (*Loaded, error) {
-	if f.ready() {
+	if f.Ready() {
 		if err := f.mend(); err != nil {
 			return nil, err
 		}
 		return f.loadMore(o, interfaces)
 	}
 	// What a killed load left: nothing of it is in use.
-	if err := errors.Join(f.detach(), f.unhook()); err != nil {
+	if err := errors.Join(f.Detach(), f.unhook()); err != nil {
 		return nil, err
 	}
-	if err := f.clear(); err != nil {
+	if err := f.Clear(); err != nil {
 		return nil, err
 	}
 	warnings, err := f.loadAll(o, interfaces)
 	if err != nil {
-		return nil, errors.Join(err, f.restoreForwarding(), f.unhook(), f.remove())
+		return nil, errors.Join(err, f.restoreForwarding(), f.unhook(), f.Remove())
 	}
 	return f.loaded(warnings, false)
 }
@@ -191,18 +180,18 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 // Unload detaches the data path and forgets its services and connections. ErrNotLoaded if there is
 // none.
 func Unload() error {
-	if err := probePrivileges(); err != nil {
+	if err := pins.CheckPrivileges(); err != nil {
 		return err
 	}
-	return inInitialMounts(func() error {
+	return pins.InInitialMounts(func() error {
 		f, err := ownFolder()
 		if err != nil {
 			return err
 		}
-		if !pinsMounted() {
+		if !pins.Mounted() {
 			return ErrNotLoaded
 		}
-		if err := collectDead(); err != nil {
+		if err := pins.CollectDead(pins.Director); err != nil {
 			return err
 		}
 		unlock, err := f.lockLoaded()
@@ -217,7 +206,7 @@ func Unload() error {
 // unload does it under the lock; also what a killed load left.
 func (f folder) unload() error {
 	var servers map[netip.Addr]bool
-	if f.ready() && f.checkVersion() == nil {
+	if f.Ready() && f.checkVersion() == nil {
 		if maps, err := f.openMaps(); err == nil {
 			if t, err := newTable(maps); err == nil {
 				servers = t.addresses()
@@ -227,24 +216,24 @@ func (f folder) unload() error {
 	}
 	err := errors.Join(f.unhook(), f.restoreForwarding())
 	newKernelNetwork().serversChanged(nil, servers, func() map[netip.Addr]bool { return nil })
-	return errors.Join(err, f.remove())
+	return errors.Join(err, f.Remove())
 }
 
 // whereLoaded calls f with the folder of the calling thread's network namespace, where its pins can be
 // opened. ErrNotLoaded if there is no data path.
 func whereLoaded(f func(folder) error) error {
-	return inInitialMounts(func() error {
+	return pins.InInitialMounts(func() error {
 		own, err := ownFolder()
 		if err != nil {
 			return err
 		}
-		if !pinsMounted() {
+		if !pins.Mounted() {
 			return ErrNotLoaded
 		}
-		if err := refuseShared(own.path()); err != nil {
+		if err := pins.RefuseShared(own.Path()); err != nil {
 			return err
 		}
-		if !own.ready() {
+		if !own.Ready() {
 			return ErrNotLoaded
 		}
 		return f(own)
@@ -253,7 +242,7 @@ func whereLoaded(f func(folder) error) error {
 
 // lockLoaded is lock for what should be there: ErrNotLoaded if it was unloaded meanwhile.
 func (f folder) lockLoaded() (unlock func(), err error) {
-	unlock, err = f.lock()
+	unlock, err = f.Lock()
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, ErrNotLoaded
 	}

@@ -3,8 +3,42 @@ package datapath
 import (
 	"os"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/internal/pins"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// patience is for what promises no time, on a busy machine.
+const patience = 30 * time.Second
+
+// eventually polls for a condition, up to a deadline.
+func eventually(t *testing.T, within time.Duration, what string, ok func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(within); !ok(); time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("not within %v: %s", within, what)
+		}
+	}
+}
+
+// mountedFolder gives the folder of a new network namespace, on a BPF file system of the test's own.
+func mountedFolder(t *testing.T) folder {
+	t.Helper()
+	links.PrivateRun(t)
+	links.Enter(t)
+	must(t, pins.Mount())
+	f, err := ownFolder()
+	must(t, err)
+	return f
+}

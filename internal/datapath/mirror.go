@@ -60,7 +60,7 @@ func (m *Mirror) open() error {
 	}
 	m.looked = time.Now()
 	return whereLoaded(func(f folder) error {
-		pin, err := inode(f.pin(programPrefix + directorProgAdoptOne))
+		pin, err := inode(f.Pin(programPrefix + directorProgAdoptOne))
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return &OtherVersionError{"the data path can't take over connections from other directors"}
@@ -87,7 +87,7 @@ func (m *Mirror) openAt(f folder, pin uint64) (err error) {
 			err = errors.Join(err, m.conns.close(), m.adopt.Close(), m.table.Close())
 		}
 	}()
-	if m.adopt, err = ebpf.LoadPinnedProgram(f.pin(programPrefix+directorProgAdoptOne), nil); err != nil {
+	if m.adopt, err = ebpf.LoadPinnedProgram(f.Pin(programPrefix+directorProgAdoptOne), nil); err != nil {
 		return fmt.Errorf("open the adopting program: %w", err)
 	}
 	return m.attach(pin)

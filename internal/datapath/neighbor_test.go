@@ -9,6 +9,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 var (
@@ -26,17 +28,17 @@ const nudValid = unix.NUD_PERMANENT | unix.NUD_NOARP | unix.NUD_REACHABLE | unix
 // the server.
 func segment(t *testing.T) (in func(func())) {
 	t.Helper()
-	enterNamespace(t)
-	in = otherNamespace(t)
-	addVethTo(t, "v0", "v1", in)
-	addAddress(t, "v0", "192.0.2.1/24")
-	addAddress(t, "v0", "2001:db8::1/64")
+	links.Enter(t)
+	in = links.Other(t)
+	links.AddVethTo(t, "v0", "v1", in)
+	links.AddAddress(t, "v0", "192.0.2.1/24")
+	links.AddAddress(t, "v0", "2001:db8::1/64")
 	in(func() {
-		addAddress(t, "v1", "192.0.2.2/24")
-		addAddress(t, "v1", "2001:db8::2/64")
+		links.AddAddress(t, "v1", "192.0.2.2/24")
+		links.AddAddress(t, "v1", "2001:db8::2/64")
 	})
-	addRoute(t, "198.51.100.0/24", "192.0.2.2")
-	addRoute(t, "2001:db8:9::/64", "2001:db8::2")
+	links.AddRoute(t, "198.51.100.0/24", "192.0.2.2")
+	links.AddRoute(t, "2001:db8:9::/64", "2001:db8::2")
 	return in
 }
 
@@ -58,7 +60,7 @@ func entryOf(t *testing.T, addr netip.Addr) *neighbor {
 
 func TestNextHop(t *testing.T) {
 	segment(t)
-	index := device(t, "v0").Attrs().Index
+	index := links.Device(t, "v0").Attrs().Index
 	for addr, want := range map[netip.Addr]netip.Addr{
 		serverV4: serverV4, serverV6: serverV6, remoteV4: serverV4, remoteV6: serverV6,
 	} {
@@ -103,11 +105,11 @@ func TestKeepNeighborResolves(t *testing.T) {
 // A server that is away is asked for until it comes.
 func TestKeepNeighborWaitsForServer(t *testing.T) {
 	in := segment(t)
-	in(func() { must(t, netlink.LinkSetDown(device(t, "v1"))) })
-	in(func() { must(t, netlink.LinkSetUp(device(t, "v1"))) }) // v0 has lost the carrier for a moment
+	in(func() { must(t, netlink.LinkSetDown(links.Device(t, "v1"))) })
+	in(func() { must(t, netlink.LinkSetUp(links.Device(t, "v1"))) }) // v0 has lost the carrier for a moment
 	late := netip.MustParseAddr("192.0.2.77")
 	must(t, freshRoutes(t).keepNeighbor(late))
-	in(func() { addAddress(t, "v1", "192.0.2.77/24") })
+	in(func() { links.AddAddress(t, "v1", "192.0.2.77/24") })
 	eventually(t, patience, "the late server is reachable", func() bool {
 		entry := entryOf(t, late)
 		return entry != nil && entry.state&unix.NUD_REACHABLE != 0
@@ -118,7 +120,7 @@ func TestPermanentNeighborIsLeftAlone(t *testing.T) {
 	segment(t)
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
 	must(t, netlink.NeighAdd(&netlink.Neigh{
-		LinkIndex: device(t, "v0").Attrs().Index, IP: serverV4.AsSlice(), HardwareAddr: mac, State: netlink.NUD_PERMANENT,
+		LinkIndex: links.Device(t, "v0").Attrs().Index, IP: serverV4.AsSlice(), HardwareAddr: mac, State: netlink.NUD_PERMANENT,
 	}))
 	must(t, freshRoutes(t).keepNeighbor(serverV4))
 	must(t, freshRoutes(t).forgetNeighbor(serverV4, nil))
@@ -131,7 +133,7 @@ func TestPermanentNeighborIsLeftAlone(t *testing.T) {
 func TestForgetOnlyOurs(t *testing.T) {
 	segment(t)
 	must(t, netlink.NeighAdd(&netlink.Neigh{
-		LinkIndex: device(t, "v0").Attrs().Index, IP: serverV4.AsSlice(), State: netlink.NUD_NONE,
+		LinkIndex: links.Device(t, "v0").Attrs().Index, IP: serverV4.AsSlice(), State: netlink.NUD_NONE,
 		Flags: netlink.NTF_USE, FlagsExt: netlink.NTF_EXT_MANAGED,
 	}))
 	must(t, freshRoutes(t).keepNeighbor(serverV4))
@@ -164,7 +166,7 @@ func TestParseNeighborRefusesShort(t *testing.T) {
 
 func TestLocalAddresses(t *testing.T) {
 	segment(t)
-	addAddress(t, "lo", "203.0.113.80/32")
+	links.AddAddress(t, "lo", "203.0.113.80/32")
 	got, err := localAddresses()
 	must(t, err)
 	for _, want := range []string{"127.0.0.1", "::1", "192.0.2.1", "2001:db8::1", "203.0.113.80"} {

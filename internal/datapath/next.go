@@ -10,6 +10,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // The pins of an upgrade under way have this before their names. The order in which they come and go lets
@@ -23,13 +25,13 @@ import (
 // packet can be on its way through the old programs.
 const (
 	nextPrefix = "next_"
-	nextReady  = nextPrefix + readyPin
+	nextReady  = nextPrefix + pins.ReadyPin
 	nextStages = nextPrefix + directorMapStages
 )
 
 // hasNext tells whether an upgrade was prepared and has not ended.
 func (f folder) hasNext() bool {
-	_, err := os.Stat(f.pin(nextReady))
+	_, err := os.Stat(f.Pin(nextReady))
 	return err == nil
 }
 
@@ -41,7 +43,7 @@ func (f folder) dropNext() error {
 	}
 	slices.Reverse(names) // nextReady first
 	for _, name := range names {
-		if err := os.Remove(f.pin(name)); err != nil {
+		if err := os.Remove(f.Pin(name)); err != nil {
 			return fmt.Errorf("unpin %s: %w", name, err)
 		}
 	}
@@ -108,20 +110,20 @@ func (s successor) prepare(objects *directorObjects, changes []MapChange) error 
 			return nil
 		}
 		defer s.did("pin " + name)
-		return (*m).Pin(s.pin(nextPrefix + name))
+		return (*m).Pin(s.Pin(nextPrefix + name))
 	})
 	if err != nil {
 		return fmt.Errorf("pin the new maps: %w", err)
 	}
 	err = eachTagged(&objects.directorPrograms, func(name string, p **ebpf.Program) error {
-		if programPrefix+name == readyPin {
+		if programPrefix+name == pins.ReadyPin {
 			return nil
 		}
 		defer s.did("pin " + programPrefix + name)
-		return (*p).Pin(s.pin(nextPrefix + programPrefix + name))
+		return (*p).Pin(s.Pin(nextPrefix + programPrefix + name))
 	})
 	if err == nil {
-		err = objects.DroverXdp.Pin(s.pin(nextReady))
+		err = objects.DroverXdp.Pin(s.Pin(nextReady))
 	}
 	if err != nil {
 		return fmt.Errorf("pin the new programs: %w", err)
@@ -133,7 +135,7 @@ func (s successor) prepare(objects *directorObjects, changes []MapChange) error 
 // activate puts the new programs in the place of the old: on all interfaces, or on an error on none, and
 // in the timer. Doing it again does no harm.
 func (s successor) activate() error {
-	entry, err := ebpf.LoadPinnedProgram(s.pin(nextReady), nil)
+	entry, err := ebpf.LoadPinnedProgram(s.Pin(nextReady), nil)
 	if err != nil {
 		return fmt.Errorf("open the new program: %w", err)
 	}
@@ -143,13 +145,13 @@ func (s successor) activate() error {
 		return err
 	}
 	s.did("hooks")
-	if err := s.replaceProgram(entry, s.did); err != nil {
+	if err := s.ReplaceProgram(entry, s.did); err != nil {
 		return err
 	}
 	const starter = programPrefix + directorProgStartTimer
-	start, err := ebpf.LoadPinnedProgram(s.pin(nextPrefix+starter), nil)
+	start, err := ebpf.LoadPinnedProgram(s.Pin(nextPrefix+starter), nil)
 	if errors.Is(err, os.ErrNotExist) { // it has its name already
-		start, err = ebpf.LoadPinnedProgram(s.pin(starter), nil)
+		start, err = ebpf.LoadPinnedProgram(s.Pin(starter), nil)
 	}
 	if err != nil {
 		return fmt.Errorf("open the program that starts the timer: %w", err)
@@ -169,16 +171,16 @@ func (s successor) rehook(entry *ebpf.Program, prefix string) error {
 		hookInterface: &hooks.byInterface, hookReplay: &hooks.replay, hookLo: &hooks.byLo, hookPair: &hooks.byPair,
 	} {
 		var err error
-		*p, err = ebpf.LoadPinnedProgram(s.pin(prefix+programPrefix+name), nil)
+		*p, err = ebpf.LoadPinnedProgram(s.Pin(prefix+programPrefix+name), nil)
 		if errors.Is(err, os.ErrNotExist) {
-			*p, err = ebpf.LoadPinnedProgram(s.pin(programPrefix+name), nil)
+			*p, err = ebpf.LoadPinnedProgram(s.Pin(programPrefix+name), nil)
 		}
 		if err != nil {
 			return fmt.Errorf("open the program %s: %w", name, err)
 		}
 		defer (*p).Close()
 	}
-	controls, err := ebpf.LoadPinnedMap(s.pin(directorMapControls), nil)
+	controls, err := ebpf.LoadPinnedMap(s.Pin(directorMapControls), nil)
 	if err != nil {
 		return fmt.Errorf("open the pinned map %s: %w", directorMapControls, err)
 	}
@@ -189,12 +191,12 @@ func (s successor) rehook(entry *ebpf.Program, prefix string) error {
 
 // revert gives the interfaces the old programs back, which have all their pins until adopt begins.
 func (s successor) revert() error {
-	entry, err := ebpf.LoadPinnedProgram(s.pin(readyPin), nil)
+	entry, err := ebpf.LoadPinnedProgram(s.Pin(pins.ReadyPin), nil)
 	if err != nil {
 		return fmt.Errorf("open the old program: %w", err)
 	}
 	defer entry.Close()
-	if err := errors.Join(s.replaceProgram(entry, s.did), s.rehook(entry, "")); err != nil {
+	if err := errors.Join(s.ReplaceProgram(entry, s.did), s.rehook(entry, "")); err != nil {
 		return err
 	}
 	waitForPrograms()
@@ -209,7 +211,7 @@ func (s successor) adopt() error {
 		return err
 	}
 	for _, name := range names {
-		if err := os.Rename(s.pin(name), s.pin(strings.TrimPrefix(name, nextPrefix))); err != nil {
+		if err := os.Rename(s.Pin(name), s.Pin(strings.TrimPrefix(name, nextPrefix))); err != nil {
 			return fmt.Errorf("rename the pin %s: %w", name, err)
 		}
 		s.did("rename " + name)

@@ -3,6 +3,8 @@ package datapath
 import (
 	"errors"
 	"os"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // Open opens the data path of the calling thread's network namespace, to change it (one at a time) or
@@ -18,7 +20,7 @@ func Open(change bool) (*Table, error) {
 // openView gives the view to read, or to change with the lock taken. It takes the one that was kept, if any: that is used, or
 // closed.
 func openView(kept *view, change bool) (v *view, unlock func(), err error) {
-	if err := probePrivileges(); err != nil {
+	if err := pins.CheckPrivileges(); err != nil {
 		return nil, nil, errors.Join(err, kept.close())
 	}
 	err = whereLoaded(func(f folder) (err error) {
@@ -99,7 +101,7 @@ func (f folder) isSettled(maps *directorMaps) bool {
 
 // generation tells one load or upgrade from another: each pins a map of origins of its own. nil: there is none.
 func (f folder) generation() os.FileInfo {
-	info, err := os.Stat(f.pin(directorMapOrigins))
+	info, err := os.Stat(f.Pin(directorMapOrigins))
 	if err != nil {
 		return nil
 	}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestOpenSettles: opening for a change puts right what was changed behind our back, and finds nothing to do the next time.
@@ -35,9 +37,9 @@ func TestOpenSettles(t *testing.T) {
 		change func() error
 	}{
 		{"a sysctl", func() error { return writeSettings(map[string]string{forwardingSettings[0]: "0"}) }},
-		{"a MAC", func() error { return netlink.LinkSetHardwareAddr(device(t, frontName), mac) }},
-		{"an MTU", func() error { return netlink.LinkSetMTU(device(t, backName), 1400) }},
-		{"an interface that goes", func() error { return netlink.LinkDel(device(t, backName)) }},
+		{"a MAC", func() error { return netlink.LinkSetHardwareAddr(links.Device(t, frontName), mac) }},
+		{"an MTU", func() error { return netlink.LinkSetMTU(links.Device(t, backName), 1400) }},
+		{"an interface that goes", func() error { return netlink.LinkDel(links.Device(t, backName)) }},
 	} {
 		must(t, row.change())
 		if settled() {

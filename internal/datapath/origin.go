@@ -64,7 +64,7 @@ func (e *OtherVersionError) Error() string {
 
 // isThisObject tells whether maps and programs come from this very object, by its sum alone.
 func (f folder) isThisObject() (bool, error) {
-	origins, err := ebpf.LoadPinnedMap(f.pin(directorMapOrigins), nil)
+	origins, err := ebpf.LoadPinnedMap(f.Pin(directorMapOrigins), nil)
 	if err != nil {
 		return false, nil // another version's, or none
 	}

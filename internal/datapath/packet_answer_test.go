@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // answer is an error that the director sends about a packet: from the VIP, back the way that the packet
@@ -86,7 +87,7 @@ func TestQuoteOfShortPacket(t *testing.T) {
 func TestTooBig(t *testing.T) {
 	const mtu = 1400
 	r := newScene(t)
-	must(t, netlink.LinkSetMTU(device(t, backName), mtu))
+	must(t, netlink.LinkSetMTU(links.Device(t, backName), mtu))
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for forwarding, port := range forwardings {
 			name := forwarding.String()
@@ -110,7 +111,7 @@ func TestTooBig(t *testing.T) {
 func TestReplyTooBig(t *testing.T) {
 	const mtu = 1400
 	r := newScene(t)
-	must(t, netlink.LinkSetMTU(device(t, frontName), mtu))
+	must(t, netlink.LinkSetMTU(links.Device(t, frontName), mtu))
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		r.receive(r.front, f.request(p, masqPort).frame(t))
 		fits := f.reply(p)
@@ -132,13 +133,13 @@ func TestMTUFollowsTheRoute(t *testing.T) {
 	r := newScene(t)
 	for _, f := range families {
 		r.subtest(t, f.name, func(t *testing.T) {
-			must(t, netlink.LinkSetMTU(device(t, backName), 1500))
+			must(t, netlink.LinkSetMTU(links.Device(t, backName), 1500))
 			r.turn(1000)
 			in := f.request(lvs.TCP, routePort)
 			in.payload = pattern(1350)
 			want := f.toServer(in, lvs.DirectRoute).frame(t)
 			r.wants("before", r.front, in.frame(t), xdpRedirect, want)
-			must(t, netlink.LinkSetMTU(device(t, backName), 1300))
+			must(t, netlink.LinkSetMTU(links.Device(t, backName), 1300))
 			r.turn(1000)
 			kind := f.tooBig
 			kind.mtu = 1300

@@ -9,13 +9,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestEgress: a redirect does not say whereto in a test run, so here the frames are really sent, and
 // looked for at the other end of the wire.
 func TestEgress(t *testing.T) {
 	r := newScene(t)
-	pass := passProgram(t, "pass_all")
+	pass := links.PassProgram(t, "pass_all")
 	ends := map[string]int{}
 	for _, name := range []string{frontName, backName} {
 		// A veth takes redirected frames only where its peer has an XDP program.
@@ -48,7 +49,7 @@ func TestEgress(t *testing.T) {
 // attach attaches an XDP program to an interface for the test.
 func attach(t *testing.T, program *ebpf.Program, name string) {
 	t.Helper()
-	attached, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: device(t, name).Attrs().Index})
+	attached, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: links.Device(t, name).Attrs().Index})
 	must(t, err)
 	t.Cleanup(func() { must(t, attached.Close()) })
 }
@@ -60,7 +61,7 @@ func listen(t *testing.T, name string) int {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, all)
 	must(t, err)
 	t.Cleanup(func() { must(t, unix.Close(fd)) })
-	must(t, unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: device(t, name).Attrs().Index}))
+	must(t, unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: links.Device(t, name).Attrs().Index}))
 	return fd
 }
 

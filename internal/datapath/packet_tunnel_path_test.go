@@ -10,6 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // eachTunnel runs f for every pool.
@@ -280,7 +281,7 @@ func TestTunnelListed(t *testing.T) {
 func TestTunnelJumbo(t *testing.T) {
 	r := newTunnelScene(t)
 	for _, name := range []string{frontName, backName} {
-		must(t, netlink.LinkSetMTU(device(t, name), 9000))
+		must(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
 	}
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
 		for _, protocol := range protocols {
@@ -327,7 +328,7 @@ func TestTunnelSource(t *testing.T) {
 		t.Fatalf("source %v, want %v", d.Source, want)
 	}
 	other := netip.MustParseAddr("198.51.100.251")
-	addAddress(t, backName, other.String()+"/32")
+	links.AddAddress(t, backName, other.String()+"/32")
 	check(t, netlink.RouteReplace(&netlink.Route{
 		LinkIndex: r.back, Scope: netlink.SCOPE_LINK, Src: other.AsSlice(),
 		Dst: &net.IPNet{IP: p.server.Addr.Addr().AsSlice(), Mask: net.CIDRMask(32, 32)},

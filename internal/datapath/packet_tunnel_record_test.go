@@ -18,18 +18,19 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestRecordTunnels writes what ip_vs does with the frames of tunnelRequests and errors to the file that
 // TUNNEL_RECORDING names. testdata/tunnel/record.sh runs it in the virtual machine.
 func TestRecordTunnels(t *testing.T) {
-	enterNamespace(t)
+	links.Enter(t)
 	front := rigLink(t, frontName, frontMAC, "192.0.2.1/24", "2001:db8:2::1/64", "192.0.2.100/32", "2001:db8:2::100/128")
 	back := rigLink(t, backName, backMAC, "198.51.100.1/24", "2001:db8:3::1/64")
 	permanent(t, front, "192.0.2.254", routerMAC)
 	permanent(t, front, "2001:db8:2::fe", routerMAC)
-	addRoute(t, "203.0.113.0/24", "192.0.2.254")
-	addRoute(t, "2001:db8:1::/64", "2001:db8:2::fe")
+	links.AddRoute(t, "203.0.113.0/24", "192.0.2.254")
+	links.AddRoute(t, "2001:db8:1::/64", "2001:db8:2::fe")
 	for host := byte(2); host <= 250; host++ {
 		for _, f := range families {
 			permanent(t, back, f.host(host).String(), serverMAC(host))
@@ -193,7 +194,7 @@ func newTap(t *testing.T, name string) *tap {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW, int(bigEndian(unix.ETH_P_ALL)))
 	must(t, err)
 	must(t, unix.Bind(fd, &unix.SockaddrLinklayer{
-		Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: device(t, name+"_peer").Attrs().Index,
+		Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: links.Device(t, name+"_peer").Attrs().Index,
 	}))
 	return &tap{fd}
 }

@@ -8,10 +8,9 @@ import (
 	"strings"
 
 	"github.com/cilium/ebpf"
-)
 
-// readyPin is the pin that is made last: a folder without it is what a load left that was killed.
-const readyPin = "program_drover_xdp"
+	"github.com/drover-lvs/drover/internal/pins"
+)
 
 const programPrefix = "program_"
 
@@ -33,19 +32,19 @@ func eachTagged[T any](objects any, f func(name string, field *T) error) error {
 // pinAll pins the maps and programs of a load, the ready pin last.
 func (f folder) pinAll(objects *directorObjects) error {
 	err := eachTagged(&objects.directorMaps, func(name string, m **ebpf.Map) error {
-		return (*m).Pin(f.pin(name))
+		return (*m).Pin(f.Pin(name))
 	})
 	if err != nil {
 		return fmt.Errorf("pin the maps: %w", err)
 	}
 	err = eachTagged(&objects.directorPrograms, func(name string, p **ebpf.Program) error {
-		if programPrefix+name == readyPin {
+		if programPrefix+name == pins.ReadyPin {
 			return nil
 		}
-		return (*p).Pin(f.pin(programPrefix + name))
+		return (*p).Pin(f.Pin(programPrefix + name))
 	})
 	if err == nil {
-		err = objects.DroverXdp.Pin(f.pin(readyPin))
+		err = objects.DroverXdp.Pin(f.Pin(pins.ReadyPin))
 	}
 	if err != nil {
 		return fmt.Errorf("pin the programs: %w", err)
@@ -53,17 +52,11 @@ func (f folder) pinAll(objects *directorObjects) error {
 	return nil
 }
 
-// ready tells whether a load was finished here.
-func (f folder) ready() bool {
-	_, err := os.Stat(f.pin(readyPin))
-	return err == nil
-}
-
 // openMaps opens the pinned maps.
 func (f folder) openMaps() (*directorMaps, error) {
 	var maps directorMaps
 	err := eachTagged(&maps, func(name string, m **ebpf.Map) (err error) {
-		*m, err = ebpf.LoadPinnedMap(f.pin(name), nil)
+		*m, err = ebpf.LoadPinnedMap(f.Pin(name), nil)
 		return err
 	})
 	if err != nil {
@@ -76,7 +69,7 @@ func (f folder) openMaps() (*directorMaps, error) {
 func (f folder) openPrograms() (*directorPrograms, error) {
 	var programs directorPrograms
 	err := eachTagged(&programs, func(name string, p **ebpf.Program) (err error) {
-		*p, err = ebpf.LoadPinnedProgram(f.pin(programPrefix+name), nil)
+		*p, err = ebpf.LoadPinnedProgram(f.Pin(programPrefix+name), nil)
 		return err
 	})
 	if err != nil {
@@ -87,7 +80,7 @@ func (f folder) openPrograms() (*directorPrograms, error) {
 
 // pinNames are the names of everything that is pinned in the folder.
 func (f folder) pinNames() ([]string, error) {
-	entries, err := os.ReadDir(f.path())
+	entries, err := os.ReadDir(f.Path())
 	if err != nil {
 		return nil, fmt.Errorf("list the pins: %w", err)
 	}
@@ -106,11 +99,11 @@ func (f folder) pinnedMaps() (map[string]*ebpf.Map, error) {
 	}
 	opened := map[string]*ebpf.Map{}
 	for _, name := range names {
-		if strings.HasPrefix(name, programPrefix) || strings.HasPrefix(name, linkPrefix) ||
+		if strings.HasPrefix(name, programPrefix) || strings.HasPrefix(name, pins.LinkPrefix) ||
 			strings.HasPrefix(name, hookPrefix) || strings.HasPrefix(name, nextPrefix) {
 			continue
 		}
-		if opened[name], err = ebpf.LoadPinnedMap(f.pin(name), nil); err != nil {
+		if opened[name], err = ebpf.LoadPinnedMap(f.Pin(name), nil); err != nil {
 			closeMaps(opened)
 			return nil, fmt.Errorf("open the pinned map %s: %w", name, err)
 		}
@@ -130,7 +123,7 @@ func (f folder) pinnedPrograms() (map[string]*ebpf.Program, error) {
 		if !ok {
 			continue
 		}
-		if opened[name], err = ebpf.LoadPinnedProgram(f.pin(pin), nil); err != nil {
+		if opened[name], err = ebpf.LoadPinnedProgram(f.Pin(pin), nil); err != nil {
 			closePrograms(opened)
 			return nil, fmt.Errorf("open the pinned program %s: %w", name, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // feature is something of the kernel that the data path can't do without.
@@ -42,7 +43,7 @@ var kernelFeatures = []feature{
 // missing; privileges come first, wrapping lvs.ErrPermission, and alone, since without them nothing
 // can be probed.
 func probeKernel() error {
-	if err := probePrivileges(); err != nil {
+	if err := pins.CheckPrivileges(); err != nil {
 		return err
 	}
 	return probeFeatures(kernelFeatures)
@@ -74,28 +75,6 @@ func probeFeatures(list []feature) error {
 		}
 	}
 	return errors.Join(missing...)
-}
-
-// probePrivileges looks at the effective capabilities of the calling thread (capabilities(7)).
-func probePrivileges() error {
-	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	var sets [2]unix.CapUserData // bits 0 to 31, and the rest
-	if err := unix.Capget(&header, &sets[0]); err != nil {
-		return fmt.Errorf("read the capabilities: %w", err)
-	}
-	return allowed(uint64(sets[1].Effective)<<32 | uint64(sets[0].Effective))
-}
-
-// allowed judges a capability set. CAP_SYS_ADMIN contains CAP_BPF and CAP_PERFMON; that one lets the
-// verifier take the loops and pointer comparisons of the programs.
-func allowed(capabilities uint64) error {
-	has := func(bit int) bool { return capabilities&(1<<bit) != 0 }
-	bpf := has(unix.CAP_SYS_ADMIN) || has(unix.CAP_BPF) && has(unix.CAP_PERFMON)
-	if bpf && has(unix.CAP_NET_ADMIN) {
-		return nil
-	}
-	return fmt.Errorf("%w: the data path needs CAP_BPF, CAP_PERFMON and CAP_NET_ADMIN, "+
-		"and CAP_SYS_ADMIN to mount its pins", lvs.ErrPermission)
 }
 
 // probeBTF loads the description of one integer.

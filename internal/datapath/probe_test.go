@@ -9,12 +9,12 @@ import (
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // This kernel has all, and finding out takes no time that a person would notice.
 func TestProbeKernel(t *testing.T) {
-	needRoot(t)
+	links.NeedRoot(t)
 	start := time.Now()
 	must(t, probeKernel())
 	t.Logf("%v", time.Since(start))
@@ -59,33 +59,8 @@ func TestProbeFeatures(t *testing.T) {
 
 // What a kernel does not know must come out as not supported, whatever this one knows.
 func TestProbeProgramOfUnknownFlag(t *testing.T) {
-	needRoot(t)
+	links.NeedRoot(t)
 	if err := probeFlag(1 << 30); !errors.Is(err, ebpf.ErrNotSupported) {
 		t.Errorf("an unknown flag: %v", err)
-	}
-}
-
-func TestAllowed(t *testing.T) {
-	const net, bpf, perfmon, admin = 1 << unix.CAP_NET_ADMIN, 1 << unix.CAP_BPF, 1 << unix.CAP_PERFMON, 1 << unix.CAP_SYS_ADMIN
-	tests := []struct {
-		name         string
-		capabilities uint64
-		want         bool
-	}{
-		{"none", 0, false},
-		{"all", ^uint64(0), true},
-		{"the three", net | bpf | perfmon, true},
-		{"administrator of old", net | admin, true},
-		{"no network", bpf | perfmon | admin, false},
-		{"no loops", net | bpf, false},
-		{"network alone", net, false},
-	}
-	for _, test := range tests {
-		t.Run(test.name, func(t *testing.T) {
-			err := allowed(test.capabilities)
-			if (err == nil) != test.want || err != nil && !errors.Is(err, lvs.ErrPermission) {
-				t.Errorf("got %v, want allowed %v", err, test.want)
-			}
-		})
 	}
 }

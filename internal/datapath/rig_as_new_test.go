@@ -9,6 +9,8 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestBorrowedAsNew: objects that served a rig before hold what fresh ones hold, in every map.
@@ -28,7 +30,7 @@ func TestBorrowedAsNew(t *testing.T) {
 			t.Error("the scene left nothing to remove: nothing is tested")
 		}
 	})
-	enterNamespace(t)
+	links.Enter(t)
 	again := borrowObjects(t, 4096)
 	if again != used {
 		t.Fatal("these were not used before")

@@ -7,6 +7,8 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // The verdicts of an XDP program (enum xdp_action, linux/bpf.h).
@@ -51,14 +53,14 @@ type rig struct {
 // 2001:db8:1::/64) is the router 192.0.2.254, 2001:db8:2::fe. Servers .1 to .250 on back are known.
 func newRig(t *testing.T, connections uint32) *rig {
 	t.Helper()
-	enterNamespace(t)
+	links.Enter(t)
 	r := &rig{t: t, now: 1_000_000}
 	r.front = rigLink(t, frontName, frontMAC, "192.0.2.1/24", "2001:db8:2::1/64")
 	r.back = rigLink(t, backName, backMAC, "198.51.100.1/24", "2001:db8:3::1/64")
 	permanent(t, r.front, "192.0.2.254", routerMAC)
 	permanent(t, r.front, "2001:db8:2::fe", routerMAC)
-	addRoute(t, "203.0.113.0/24", "192.0.2.254")
-	addRoute(t, "2001:db8:1::/64", "2001:db8:2::fe")
+	links.AddRoute(t, "203.0.113.0/24", "192.0.2.254")
+	links.AddRoute(t, "2001:db8:1::/64", "2001:db8:2::fe")
 	for host := byte(2); host <= 250; host++ {
 		permanent(t, r.back, net.IPv4(198, 51, 100, host).String(), serverMAC(host))
 		v6 := net.ParseIP("2001:db8:3::")
@@ -79,11 +81,11 @@ func newRig(t *testing.T, connections uint32) *rig {
 
 func rigLink(t *testing.T, name string, mac net.HardwareAddr, cidrs ...string) int {
 	t.Helper()
-	addVeth(t, name, name+"_peer")
-	link := device(t, name)
+	links.AddVeth(t, name, name+"_peer")
+	link := links.Device(t, name)
 	must(t, netlink.LinkSetHardwareAddr(link, mac))
 	for _, cidr := range cidrs {
-		addAddress(t, name, cidr)
+		links.AddAddress(t, name, cidr)
 	}
 	return link.Attrs().Index
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/schedule"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // A kernelReplay repeats a recording of ip_vs through the programs. The lines of a recording are described
@@ -187,7 +188,7 @@ func usesMaglev(lines []string) bool {
 func replayRecordings(t *testing.T, sections [][]string) {
 	t.Helper()
 	r := newRig(t, 1<<14)
-	addRoute(t, "0.0.0.0/0", "192.0.2.254")
+	links.AddRoute(t, "0.0.0.0/0", "192.0.2.254")
 	for host := 2; host < 10; host++ {
 		permanent(t, r.front, fmt.Sprintf("2001:db8:2::%d", host), routerMAC)
 	}
@@ -300,7 +301,7 @@ var recordedMark = regexp.MustCompile(`^(\w+) fwmark w=(\S+) src=(\S+) sport=(\d
 // TestScheduleOfMarksAsRecorded replays what ip_vs chose for a service of a mark, of connections to 40 addresses.
 func TestScheduleOfMarksAsRecorded(t *testing.T) {
 	r := newRig(t, 1<<12)
-	addRoute(t, "0.0.0.0/0", "192.0.2.254")
+	links.AddRoute(t, "0.0.0.0/0", "192.0.2.254")
 	lines := strings.Split(strings.TrimSpace(recording(t, "fwmark.txt")), "\n")
 	if len(lines) != 8 {
 		t.Fatalf("the recording has %d runs", len(lines))

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 
 	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // Status is what is loaded in a network namespace.
@@ -46,7 +48,7 @@ type MapStatus struct {
 // ReadStatus reads the data path of the calling thread's network namespace; ErrNotLoaded if there is
 // none.
 func ReadStatus() (*Status, error) {
-	if err := probePrivileges(); err != nil {
+	if err := pins.CheckPrivileges(); err != nil {
 		return nil, err
 	}
 	var s *Status
@@ -62,7 +64,7 @@ func (f folder) status() (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Status{Namespace: f.cookie, Interfaces: interfaces}
+	s := &Status{Namespace: f.Namespace(), Interfaces: interfaces}
 	if err := f.addPrograms(s); err != nil {
 		return nil, err
 	}

@@ -7,8 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // forwardingSettings are set while the data path is loaded. The first two make bpf_fib_lookup, asked as if the
@@ -18,12 +19,6 @@ import (
 var forwardingSettings = []string{
 	"net/ipv4/conf/lo/forwarding", "net/ipv6/conf/lo/forwarding", "net/ipv4/conf/lo/accept_local",
 	"net/ipv4/conf/lo/route_localnet",
-}
-
-// statePath is the file with the settings as they were before the data path was loaded. A BPF file
-// system holds no files, so it is beside it.
-func (f folder) statePath() string {
-	return filepath.Join(stateFolder(), strconv.FormatUint(f.cookie, 10)+".json")
 }
 
 // enableForwarding sets the forwardingSettings that are not set, and remembers what they were.
@@ -77,7 +72,7 @@ func (f folder) restoreForwarding() error {
 	if err := writeSettings(saved); err != nil {
 		return err
 	}
-	if err := os.Remove(f.statePath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(f.StatePath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove the saved settings: %w", err)
 	}
 	return nil
@@ -86,10 +81,10 @@ func (f folder) restoreForwarding() error {
 // savedSettings maps the names of settings to their earlier values; empty if nothing was saved.
 func (f folder) savedSettings() (map[string]string, error) {
 	saved := map[string]string{}
-	if err := refuseShared(stateFolder()); err != nil {
+	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
 		return nil, err
 	}
-	text, err := os.ReadFile(f.statePath())
+	text, err := os.ReadFile(f.StatePath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return saved, nil
 	}
@@ -97,7 +92,7 @@ func (f folder) savedSettings() (map[string]string, error) {
 		return nil, fmt.Errorf("read the saved settings: %w", err)
 	}
 	if err := json.Unmarshal(text, &saved); err != nil {
-		return nil, fmt.Errorf("read the saved settings %s: %w", f.statePath(), err)
+		return nil, fmt.Errorf("read the saved settings %s: %w", f.StatePath(), err)
 	}
 	return saved, nil
 }
@@ -108,7 +103,7 @@ func (f folder) saveSettings(saved map[string]string) error {
 	if err != nil {
 		return fmt.Errorf("save the settings: %w", err)
 	}
-	path := f.statePath()
+	path := f.StatePath()
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("save the settings: %w", err)
 	}

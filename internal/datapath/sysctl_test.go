@@ -10,6 +10,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 func settings(t *testing.T) string {
@@ -24,12 +26,12 @@ func settings(t *testing.T) string {
 }
 
 func TestForwarding(t *testing.T) {
-	needRoot(t)
+	links.NeedRoot(t)
 	for _, before := range []string{"0 0 0 0", "1 0 0 0", "0 1 1 0", "1 1 1 1", "0 2 0 1"} {
 		// A thread of its own: the settings are those of a namespace.
 		t.Run("before "+before, func(t *testing.T) {
 			t.Setenv("DROVER_RUN", t.TempDir())
-			enterNamespace(t)
+			links.Enter(t)
 			for i, value := range strings.Fields(before) {
 				must(t, writeSettings(map[string]string{forwardingSettings[i]: value}))
 			}
@@ -50,7 +52,7 @@ func TestForwarding(t *testing.T) {
 					t.Errorf("restored: %s, want %s", got, before)
 				}
 			}
-			if _, err := os.Stat(f.statePath()); err == nil {
+			if _, err := os.Stat(f.StatePath()); err == nil {
 				t.Error("the state file is left behind")
 			}
 		})
@@ -60,14 +62,14 @@ func TestForwarding(t *testing.T) {
 // The kernel forgets advertised default routes when IPv6 forwarding is set on any interface. A router
 // that answers has to get it back, a silent one a warning.
 func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
-	needRoot(t)
+	links.NeedRoot(t)
 	for _, answers := range []bool{true, false} {
 		name := map[bool]string{true: "router answers", false: "router is silent"}[answers]
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("DROVER_RUN", t.TempDir())
-			enterNamespace(t)
-			in := otherNamespace(t)
-			addVethTo(t, "v0", "v1", in)
+			links.Enter(t)
+			in := links.Other(t)
+			links.AddVethTo(t, "v0", "v1", in)
 			var router advertiser
 			in(func() { router = newAdvertiser(t, "v1") })
 			eventually(t, patience, "a link-local address", func() bool { return linkLocal(t, "v0") })
@@ -99,7 +101,7 @@ func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
 // linkLocal tells whether an interface has a link-local address that is past duplicate detection.
 func linkLocal(t *testing.T, name string) bool {
 	t.Helper()
-	list, err := netlink.AddrList(device(t, name), netlink.FAMILY_V6)
+	list, err := netlink.AddrList(links.Device(t, name), netlink.FAMILY_V6)
 	must(t, err)
 	return slices.ContainsFunc(list, func(a netlink.Addr) bool {
 		return a.IP.IsLinkLocalUnicast() && a.Flags&unix.IFA_F_TENTATIVE == 0
@@ -121,7 +123,7 @@ func newAdvertiser(t *testing.T, name string) advertiser {
 	must(t, unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Usec: 50_000}))
 	must(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1))
 	must(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1))
-	index := device(t, name).Attrs().Index
+	index := links.Device(t, name).Attrs().Index
 	group := unix.IPv6Mreq{Multiaddr: netip.MustParseAddr("ff02::2").As16(), Interface: uint32(index)}
 	must(t, unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_ADD_MEMBERSHIP, &group))
 	return advertiser{fd, index}

@@ -1,10 +1,6 @@
 package datapath
 
-import (
-	"net/netip"
-
-	"github.com/drover-lvs/drover/internal/ipvsadm"
-)
+import "net/netip"
 
 // Table is the state of a loaded data path: services, servers and connections, in maps that the
 // programs use at the same time. It keeps ip_vs's rules, and its methods return the errors of package
@@ -29,8 +25,6 @@ type Table struct {
 	// hosts keeps the kernel's neighbour entries of real servers; tests without a network have none.
 	hosts hostNetwork
 }
-
-var _ ipvsadm.Kept = (*Table)(nil)
 
 // hostNetwork is what of the machine's network the table has to do with.
 type hostNetwork interface {

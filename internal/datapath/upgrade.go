@@ -40,7 +40,7 @@ func Upgrade(force bool) (*Upgraded, error) {
 			return err
 		}
 		defer unlock()
-		if !f.ready() {
+		if !f.Ready() {
 			return ErrNotLoaded
 		}
 		spec, err := loadDirector()
@@ -204,12 +204,12 @@ func (s successor) settle(running map[string]*ebpf.Map, spec *ebpf.CollectionSpe
 		if !gone {
 			continue
 		}
-		if err := os.Remove(s.pin(name)); err != nil {
+		if err := os.Remove(s.Pin(name)); err != nil {
 			return fmt.Errorf("unpin %s: %w", name, err)
 		}
 		s.did("unpin " + name)
 	}
-	origins, err := ebpf.LoadPinnedMap(s.pin(directorMapOrigins), nil)
+	origins, err := ebpf.LoadPinnedMap(s.Pin(directorMapOrigins), nil)
 	if err != nil {
 		return fmt.Errorf("open the pinned map %s: %w", directorMapOrigins, err)
 	}

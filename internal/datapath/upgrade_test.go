@@ -14,6 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/pins"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // installed is a data path that is loaded, attached to front and back, and has a service without servers.
@@ -58,7 +60,7 @@ func (d *installed) spec() *ebpf.CollectionSpec {
 // run upgrades, under the lock.
 func (d *installed) run(spec *ebpf.CollectionSpec, force bool, step func(string)) (*Upgraded, error) {
 	d.t.Helper()
-	unlock, err := d.lock()
+	unlock, err := d.Lock()
 	must(d.t, err)
 	defer unlock()
 	return successor{d.folder, step}.upgrade(spec, force)
@@ -68,11 +70,11 @@ func (d *installed) run(spec *ebpf.CollectionSpec, force bool, step func(string)
 func (d *installed) works(when string) {
 	d.t.Helper()
 	for _, name := range []string{frontName, backName} {
-		program, err := ebpf.NewProgramFromID(ebpf.ProgramID(xdpOn(d.t, name)))
+		program, err := ebpf.NewProgramFromID(ebpf.ProgramID(links.XDPOn(d.t, name)))
 		must(d.t, err)
 		verdict, err := program.Run(&ebpf.RunOptions{
 			Data: d.syn, DataOut: make([]byte, len(d.syn)+512),
-			Context: xdpContext{DataEnd: uint32(len(d.syn)), IngressIfindex: uint32(device(d.t, frontName).Attrs().Index)},
+			Context: xdpContext{DataEnd: uint32(len(d.syn)), IngressIfindex: uint32(links.Device(d.t, frontName).Attrs().Index)},
 		})
 		must(d.t, err)
 		must(d.t, program.Close())
@@ -85,7 +87,7 @@ func (d *installed) works(when string) {
 // ticks is the number of turns that the timer has had.
 func (d *installed) ticks() uint64 {
 	d.t.Helper()
-	m, err := ebpf.LoadPinnedMap(d.pin(directorMapSweeps), nil)
+	m, err := ebpf.LoadPinnedMap(d.Pin(directorMapSweeps), nil)
 	must(d.t, err)
 	defer m.Close()
 	var s directorSweep
@@ -100,7 +102,7 @@ func (d *installed) whole(when string) {
 	names, err := d.pinNames()
 	must(d.t, err)
 	want := []string{
-		linkName(backName), linkName(frontName), hookPin("xdp", innerName), hookPin("egress", "lo"),
+		pins.LinkName(backName), pins.LinkName(frontName), hookPin("xdp", innerName), hookPin("egress", "lo"),
 		hookPin("egress", backName), hookPin("egress", frontName), hookPin("ingress", backName), hookPin("ingress", frontName),
 		hookPin("ingress", innerName), hookPin("ingress", outerName),
 	}
@@ -115,11 +117,11 @@ func (d *installed) whole(when string) {
 	if diff := cmp.Diff(slices.Sorted(slices.Values(want)), names); diff != "" {
 		d.t.Errorf("%s: pins (-want +got):\n%s", when, diff)
 	}
-	entry, err := ebpf.LoadPinnedProgram(d.pin(readyPin), nil)
+	entry, err := ebpf.LoadPinnedProgram(d.Pin(pins.ReadyPin), nil)
 	must(d.t, err)
 	defer entry.Close()
 	for _, name := range []string{frontName, backName, innerName} {
-		if xdpOn(d.t, name) != programID(d.t, entry) {
+		if links.XDPOn(d.t, name) != links.ProgramID(d.t, entry) {
 			d.t.Errorf("%s: %s does not run the pinned program", when, name)
 		}
 	}
@@ -136,13 +138,13 @@ func (d *installed) turns(when string) {
 func TestUpgradeForced(t *testing.T) {
 	d := install(t)
 	d.whole("loaded")
-	before, old := xdpOn(t, frontName), d.programIDs()
+	before, old := links.XDPOn(t, frontName), d.programIDs()
 	done, err := Upgrade(true)
 	must(t, err)
 	d.whole("upgraded")
 	// The timer too would hold its program.
 	eventually(t, patience, "the old programs are gone", func() bool { return noneExists(old) })
-	if xdpOn(t, frontName) == before || done.Already {
+	if links.XDPOn(t, frontName) == before || done.Already {
 		t.Errorf("program %d as before, or already %v", before, done.Already)
 	}
 	for _, p := range done.Programs {
@@ -164,7 +166,7 @@ func (d *installed) programIDs() (ids []ebpf.ProgramID) {
 	must(d.t, err)
 	defer closePrograms(programs)
 	for _, p := range programs {
-		ids = append(ids, ebpf.ProgramID(programID(d.t, p)))
+		ids = append(ids, ebpf.ProgramID(links.ProgramID(d.t, p)))
 	}
 	return ids
 }
@@ -181,11 +183,11 @@ func noneExists(ids []ebpf.ProgramID) bool {
 
 func TestUpgradeOfThisVersion(t *testing.T) {
 	d := install(t)
-	before := xdpOn(t, frontName)
+	before := links.XDPOn(t, frontName)
 	done, err := Upgrade(false)
 	must(t, err)
-	if !done.Already || xdpOn(t, frontName) != before {
-		t.Errorf("already %v, program %d, before %d", done.Already, xdpOn(t, frontName), before)
+	if !done.Already || links.XDPOn(t, frontName) != before {
+		t.Errorf("already %v, program %d, before %d", done.Already, links.XDPOn(t, frontName), before)
 	}
 	d.whole("not upgraded")
 }
@@ -219,7 +221,7 @@ type constants struct {
 // constants reads those of the attached program from its .rodata.
 func (d *installed) constants() (c constants) {
 	d.t.Helper()
-	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(xdpOn(d.t, frontName)))
+	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(links.XDPOn(d.t, frontName)))
 	must(d.t, err)
 	defer program.Close()
 	info, err := program.Info()
@@ -256,9 +258,9 @@ func (d *installed) constants() (c constants) {
 func TestUpgradeThatCannotAttach(t *testing.T) {
 	d := install(t)
 	for _, name := range []string{frontName, frontName + "_peer"} { // front comes second, after back
-		must(t, netlink.LinkSetMTU(device(t, name), 9000))
+		must(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
 	}
-	before := xdpOn(t, backName)
+	before := links.XDPOn(t, backName)
 	spec := d.spec()
 	for _, p := range spec.Programs { // an array of programs takes only those that agree about fragments
 		p.Flags &^= unix.BPF_F_XDP_HAS_FRAGS
@@ -267,8 +269,8 @@ func TestUpgradeThatCannotAttach(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), frontName) {
 		t.Errorf("error %v, want one that names %s", err, frontName)
 	}
-	if xdpOn(t, backName) != before || xdpOn(t, frontName) != before {
-		t.Errorf("programs %d and %d, want %d", xdpOn(t, backName), xdpOn(t, frontName), before)
+	if links.XDPOn(t, backName) != before || links.XDPOn(t, frontName) != before {
+		t.Errorf("programs %d and %d, want %d", links.XDPOn(t, backName), links.XDPOn(t, frontName), before)
 	}
 	d.whole("refused")
 }

@@ -46,15 +46,15 @@ func Astray(vips []VIP) ([]netip.Addr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !own.ready() {
+	if !own.Ready() {
 		return nil, ErrNotLoaded
 	}
-	standby, err := ebpf.LoadPinnedMap(own.pin(directorMapStandby), &ebpf.LoadPinOptions{ReadOnly: true})
+	standby, err := ebpf.LoadPinnedMap(own.Pin(directorMapStandby), &ebpf.LoadPinOptions{ReadOnly: true})
 	if err != nil {
 		return nil, fmt.Errorf("read the VIPs on standby: %w", err)
 	}
 	defer standby.Close()
-	leases, err := ebpf.LoadPinnedMap(own.pin(directorMapLeases), &ebpf.LoadPinOptions{ReadOnly: true})
+	leases, err := ebpf.LoadPinnedMap(own.Pin(directorMapLeases), &ebpf.LoadPinOptions{ReadOnly: true})
 	if err != nil {
 		return nil, fmt.Errorf("read the leases: %w", err)
 	}

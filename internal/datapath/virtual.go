@@ -2,9 +2,10 @@ package datapath
 
 import (
 	"net"
-	"slices"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // ingressVirtual is INGRESS_VIRTUAL of bpf/existing.h.
@@ -15,14 +16,9 @@ const ingressVirtual = 1 << 48
 func virtualAmong(all []netlink.Link, index int) uint64 {
 	for _, link := range all {
 		a := link.Attrs()
-		if link.Type() == "macvlan" && a.ParentIndex == index && a.Flags&net.FlagUp != 0 && isVirtualMAC(a.HardwareAddr) {
+		if link.Type() == "macvlan" && a.ParentIndex == index && a.Flags&net.FlagUp != 0 && pins.IsVirtualMAC(a.HardwareAddr) {
 			return ingressVirtual
 		}
 	}
 	return 0
-}
-
-// isVirtualMAC: RFC 9568, Section 7.3.
-func isVirtualMAC(mac net.HardwareAddr) bool {
-	return len(mac) == 6 && slices.Equal(mac[:4], []byte{0, 0, 0x5e, 0}) && (mac[4] == 1 || mac[4] == 2)
 }

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestVirtualMAC: a connection's frames for a virtual router's MAC address are taken while this host is its MASTER, and left to the
 // host otherwise, as on a segment that floods they would be forwarded twice.
 func TestVirtualMAC(t *testing.T) {
 	r := newScene(t)
-	index := uint32(device(t, frontName).Attrs().Index)
+	index := uint32(links.Device(t, frontName).Attrs().Index)
 	var word uint64
 	must(t, r.objects.IngressMacs.Lookup(index, &word))
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {

@@ -8,6 +8,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // Values of the map meetings: MEET_* of bpf/pair.h. An interface without one is met by XDP alone.
@@ -88,7 +90,7 @@ func chooseModes(o Options, interfaces []Interface) ([]Interface, error) {
 	chosen := make([]Interface, 0, len(interfaces))
 	for _, i := range interfaces {
 		if w.whyGeneric(i.Index) != "" {
-			i.Mode = modeGeneric
+			i.Mode = pins.ModeGeneric
 		}
 		chosen = append(chosen, i)
 	}
@@ -120,7 +122,7 @@ func (w *ways) describeMeetings(maps *directorMaps, changes *deviceChanges, atta
 	for _, device := range attached {
 		index := device.Attrs().Index
 		meeting := meetingOf(maps, index)
-		if xdpMode(device) == modeNative && (w.offWire(index) || meeting == meetAtXDP) {
+		if pins.XDPMode(device) == pins.ModeNative && (w.offWire(index) || meeting == meetAtXDP) {
 			continue
 		}
 		if meeting != meetAtTC {
@@ -178,7 +180,7 @@ func (w *ways) takes(maps *directorMaps, index int, mode string) bool {
 		return false
 	}
 	if w.features == nil {
-		return mode == modeNative
+		return mode == pins.ModeNative
 	}
 	return w.can(index, driverTakes)
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // directorLimit is how long a director has until its services are in force: the data path is loaded in it.
@@ -87,7 +87,7 @@ func (l *Lab) startDirector(ctx context.Context, director string) error {
 
 // forgetDirector removes what a director has kept of a namespace that is gone.
 func forgetDirector(cookie uint64) error {
-	base := filepath.Join(datapath.RunFolder(), "director_"+strconv.FormatUint(cookie, 10))
+	base := filepath.Join(pins.RunFolder(), "director_"+strconv.FormatUint(cookie, 10))
 	var failed []error
 	for _, extension := range []string{".json", ".json.before", ".json.new", ".sock"} {
 		if err := os.Remove(base + extension); err != nil && !errors.Is(err, os.ErrNotExist) {

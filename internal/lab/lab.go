@@ -14,6 +14,7 @@ import (
 	"github.com/vishvananda/netns"
 
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/realserver"
 	"github.com/drover-lvs/drover/internal/syncdaemon"
 )
@@ -119,7 +120,7 @@ func (l *Lab) build(ctx context.Context) error {
 
 // mountPins makes the place where a data path loaded inside a namespace is kept: what a command in
 // there mounts ends with the command.
-func (l *Lab) mountPins(context.Context) error { return datapath.HoldPins(l.folder) }
+func (l *Lab) mountPins(context.Context) error { return pins.Hold(l.folder) }
 
 // linkPrograms makes the folder that comes first in the PATH of what runs in the nodes.
 func (l *Lab) linkPrograms(context.Context) error {
@@ -179,7 +180,7 @@ func (l *Lab) takeDown() error {
 	}
 	failed = append(failed, l.removeDisks())
 	for name, cookie := range l.namespaces {
-		failed = append(failed, syncdaemon.At(datapath.RunFolder(), cookie).StopAll(), l.ifOurs(name, unloadDataPath), l.ifOurs(name, downServer))
+		failed = append(failed, syncdaemon.At(pins.RunFolder(), cookie).StopAll(), l.ifOurs(name, unloadDataPath), l.ifOurs(name, downServer))
 	}
 	// The links next: a program that somebody left running in a node keeps the namespace alive
 	// without its name, and it should be an empty one.
@@ -194,7 +195,7 @@ func (l *Lab) takeDown() error {
 		return fmt.Errorf("remove state folder: %w", err)
 	}
 	_ = os.Remove(stateRoot) // unless another lab is in it
-	return datapath.UnmountPins()
+	return pins.Unmount()
 }
 
 // unloadDataPath removes the pins of a data path in the thread's network namespace: they would outlive it.

@@ -13,7 +13,7 @@ import (
 	"github.com/cilium/ebpf/link"
 	"github.com/vishvananda/netlink"
 
-	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // newServer is a network namespace with an interface eth0, and a run folder of its own.
@@ -27,7 +27,7 @@ func newServer(t *testing.T) Config {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := errors.Join(Down(Config{Record: record}), datapath.UnmountPins()); err != nil {
+		if err := errors.Join(Down(Config{Record: record}), pins.Unmount()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -141,7 +141,7 @@ func TestUpRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
-		Name: datapath.DirectorProgram, Type: ebpf.XDP, License: "GPL",
+		Name: pins.DirectorProgram, Type: ebpf.XDP, License: "GPL",
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, xdpPass), asm.Return()},
 	})
 	if err != nil {
@@ -312,7 +312,7 @@ func attachedTo(s *Status) []string {
 // pinsLeft are the folders of pins.
 func pinsLeft(t *testing.T) []string {
 	t.Helper()
-	left, err := filepath.Glob(filepath.Join(datapath.RunFolder(), "bpf", pinKind+"_*"))
+	left, err := filepath.Glob(filepath.Join(pins.RunFolder(), "bpf", string(pins.RealServer)+"*"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -348,7 +348,7 @@ func TestFilter(t *testing.T) {
 	r := newRig(t)
 	index := device.Attrs().Index
 	for range 2 {
-		if err := datapath.AddTCFilter(r.clampFilter(index)); err != nil {
+		if err := pins.AddTCFilter(r.clampFilter(index)); err != nil {
 			t.Fatal(err)
 		}
 		check(t, "clamped interfaces", []string{"eth0"}, clampedOn(t))
@@ -361,13 +361,13 @@ func TestFilter(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, qdiscs := range []int{1, 0} {
-		if err := datapath.RemoveTCFilters(clampProgram, nil); err != nil {
+		if err := pins.RemoveTCFilters(clampProgram, nil); err != nil {
 			t.Fatal(err)
 		}
 		check(t, "clamped interfaces", []string(nil), clampedOn(t))
 		check(t, "clsact", qdiscs, clsacts(t))
 		if qdiscs == 1 {
-			if err := errors.Join(netlink.FilterDel(foreign), datapath.AddTCFilter(r.clampFilter(index))); err != nil {
+			if err := errors.Join(netlink.FilterDel(foreign), pins.AddTCFilter(r.clampFilter(index))); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -389,6 +389,6 @@ func clsacts(t *testing.T) int {
 	return n
 }
 
-func (r *rig) clampFilter(index int) datapath.TCHook {
-	return datapath.TCHook{Program: r.objects.DroverClamp, Name: clampProgram, To: datapath.Interface{Index: index}}
+func (r *rig) clampFilter(index int) pins.TCHook {
+	return pins.TCHook{Program: r.objects.DroverClamp, Name: clampProgram, To: pins.Interface{Index: index}}
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/cilium/ebpf"
 
-	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 const (
@@ -17,28 +17,28 @@ const (
 
 // attachClamp attaches the program that lowers segment sizes to what leaves these interfaces, and detaches
 // it from all others: by TCX (Linux 6.6), else by a filter of clsact.
-func attachClamp(folder string, program *ebpf.Program, interfaces []datapath.Interface) error {
+func attachClamp(folder string, program *ebpf.Program, interfaces []pins.Interface) error {
 	wanted := map[string]bool{}
 	filtered := map[int]bool{}
 	for _, i := range interfaces {
 		pin := filepath.Join(folder, clampPrefix+strings.ReplaceAll(i.Name, ".", "%2e"))
 		wanted[pin] = true
-		byFilter, err := datapath.AttachTC(datapath.TCHook{Program: program, Name: clampProgram, To: i}, pin)
+		byFilter, err := pins.AttachTC(pins.TCHook{Program: program, Name: clampProgram, To: i}, pin)
 		filtered[i.Index] = byFilter
 		if err != nil {
 			return fmt.Errorf("clamp segment sizes on %s: %w", i.Name, err)
 		}
 	}
-	pins, err := filepath.Glob(filepath.Join(folder, clampPrefix+"*"))
+	paths, err := filepath.Glob(filepath.Join(folder, clampPrefix+"*"))
 	if err != nil {
 		return err
 	}
-	for _, pin := range pins {
+	for _, pin := range paths {
 		if !wanted[pin] {
-			if err := datapath.DetachProgram(pin); err != nil {
+			if err := pins.DetachProgram(pin); err != nil {
 				return err
 			}
 		}
 	}
-	return datapath.RemoveTCFilters(clampProgram, filtered)
+	return pins.RemoveTCFilters(clampProgram, filtered)
 }

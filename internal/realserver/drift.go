@@ -10,7 +10,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // drift names what of a Config is not true any more, a sentence each. It looks at little, as it is asked twice a second.
@@ -43,8 +43,8 @@ func drift(h host, cfg Config) ([]string, error) {
 // elsewhere names interfaces other than lo that hold a VIP: this machine answers ARP for it there. On a server that is a
 // director too, that is right.
 func elsewhere(vips []netip.Addr, ours []string) ([]string, error) {
-	if table, err := datapath.Open(false); err == nil {
-		return nil, table.Close()
+	if pins.HasDirector() {
+		return nil, nil
 	}
 	links, err := netlink.LinkList()
 	if err != nil {

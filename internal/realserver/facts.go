@@ -11,7 +11,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // facts are what tunnels and segment sizes depend on, by a name for people. They are noted after each Up: when one has
@@ -62,7 +62,7 @@ func deviceFacts(name string) string {
 
 // addPrograms notes the interfaces by number: one that was made anew under its old name has no programs.
 func (f facts) addPrograms(cfg Config) error {
-	interfaces, err := datapath.ChooseInterfaces(cfg.Interfaces)
+	interfaces, err := pins.ServerInterfaces(cfg.Interfaces)
 	if err != nil {
 		return err
 	}
@@ -79,10 +79,10 @@ func (f facts) addPrograms(cfg Config) error {
 			return ok && bpf.Name == clampProgram
 		}))
 	}
-	err = datapath.WithPins(pinKind, false, func(folder string) error {
-		pins, _ := filepath.Glob(filepath.Join(folder, "*"))
-		attached, err := datapath.Attached(folder)
-		f[programs] += fmt.Sprint(pins, attached)
+	err = pins.With(pins.RealServer, false, func(folder string) error {
+		paths, _ := filepath.Glob(filepath.Join(folder, "*"))
+		attached, err := pins.Attached(folder)
+		f[programs] += fmt.Sprint(paths, attached)
 		return err
 	})
 	if errors.Is(err, fs.ErrNotExist) {

@@ -11,11 +11,8 @@ import (
 
 	"github.com/cilium/ebpf"
 
-	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 )
-
-// pinKind begins the name of the folder with the pins of a real server's programs.
-const pinKind = "realserver"
 
 // Specs gives the BPF object as it is built, by name.
 func Specs() (map[string]*ebpf.CollectionSpec, error) {
@@ -29,7 +26,7 @@ func Specs() (map[string]*ebpf.CollectionSpec, error) {
 // attachPrograms makes decapsulation and clamping as the Config says. What an earlier call attached and is
 // not wanted any more goes; the counters stay.
 func attachPrograms(cfg Config) (warnings []string, err error) {
-	interfaces, err := datapath.ChooseInterfaces(cfg.Interfaces)
+	interfaces, err := pins.ServerInterfaces(cfg.Interfaces)
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +38,7 @@ func attachPrograms(cfg Config) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	err = datapath.WithPins(pinKind, true, func(folder string) error {
+	err = pins.With(pins.RealServer, true, func(folder string) error {
 		warnings, err = attachIn(folder, cfg, interfaces, own, sizes)
 		if err != nil && !isReady(folder) { // a first time leaves nothing
 			err = errors.Join(err, clearPins(folder))
@@ -51,7 +48,7 @@ func attachPrograms(cfg Config) (warnings []string, err error) {
 	return warnings, err
 }
 
-func attachIn(folder string, cfg Config, interfaces []datapath.Interface, own []netip.Addr, sizes limits) ([]string, error) {
+func attachIn(folder string, cfg Config, interfaces []pins.Interface, own []netip.Addr, sizes limits) ([]string, error) {
 	objects, err := loadOver(folder)
 	if err != nil {
 		return nil, err
@@ -60,7 +57,7 @@ func attachIn(folder string, cfg Config, interfaces []datapath.Interface, own []
 	if err := fill(&objects.serverMaps, cfg, own, sizes); err != nil {
 		return nil, err
 	}
-	var decap, clamp []datapath.Interface
+	var decap, clamp []pins.Interface
 	if cfg.Tunnel == XDP {
 		decap = interfaces
 	}
@@ -138,11 +135,11 @@ func pinMaps(folder string, maps *serverMaps) error {
 }
 
 // attachDecap attaches to these interfaces, and detaches from all others.
-func attachDecap(folder string, program *ebpf.Program, interfaces []datapath.Interface) (warnings []string, err error) {
+func attachDecap(folder string, program *ebpf.Program, interfaces []pins.Interface) (warnings []string, err error) {
 	wanted := map[int]bool{}
 	for _, i := range interfaces {
 		wanted[i.Index] = true
-		warning, err := datapath.AttachProgram(program, i, folder)
+		warning, err := pins.AttachProgram(program, i, folder)
 		if err != nil {
 			return nil, err
 		}
@@ -150,13 +147,13 @@ func attachDecap(folder string, program *ebpf.Program, interfaces []datapath.Int
 			warnings = append(warnings, warning)
 		}
 	}
-	attached, err := datapath.Attached(folder)
+	attached, err := pins.Attached(folder)
 	if err != nil {
 		return nil, err
 	}
 	for pin, i := range attached {
 		if !wanted[i.Index] {
-			if err := datapath.DetachProgram(pin); err != nil {
+			if err := pins.DetachProgram(pin); err != nil {
 				return nil, err
 			}
 		}
@@ -167,7 +164,7 @@ func attachDecap(folder string, program *ebpf.Program, interfaces []datapath.Int
 // Detach takes the programs of the calling thread's network namespace away, and leaves all else that Up did:
 // it is for a namespace that is about to go. It is no error if there is nothing.
 func Detach() error {
-	err := datapath.WithPins(pinKind, false, clearPins)
+	err := pins.With(pins.RealServer, false, clearPins)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -181,11 +178,11 @@ func clearPins(folder string) error {
 	if err := attachClamp(folder, nil, nil); err != nil {
 		return err
 	}
-	pins, err := filepath.Glob(filepath.Join(folder, "*"))
+	paths, err := filepath.Glob(filepath.Join(folder, "*"))
 	if err != nil {
 		return err
 	}
-	for _, pin := range pins {
+	for _, pin := range paths {
 		if err := os.Remove(pin); err != nil {
 			return fmt.Errorf("unpin %s: %w", filepath.Base(pin), err)
 		}

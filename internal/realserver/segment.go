@@ -7,7 +7,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // limits are the segment sizes that a SYN of a VIP may name at most, in bytes; 0: not lowered.
@@ -24,7 +24,7 @@ const (
 )
 
 // segmentSizes gives what the SYNs of the VIPs are lowered to, by the smallest MTU of the interfaces.
-func (c Config) segmentSizes(interfaces []datapath.Interface, own []netip.Addr) (limits, error) {
+func (c Config) segmentSizes(interfaces []pins.Interface, own []netip.Addr) (limits, error) {
 	mtu := 1 << 16
 	for _, i := range interfaces {
 		device, err := netlink.LinkByIndex(i.Index)

@@ -11,22 +11,22 @@ import (
 
 	"github.com/cilium/ebpf"
 
-	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/namespace"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // Status is a real server as it stands.
 type Status struct {
-	VIPs       []netip.Addr         `json:"vips"`    // on lo, in host-long prefixes
-	Tunnel     Tunnel               `json:"tunnel"`  // none | xdp | kernel
-	Ports      []uint16             `json:"ports"`   // UDP, of GUE
-	Devices    []string             `json:"devices"` // of the kernel, if they are what is used
-	Interfaces []datapath.Interface `json:"interfaces"`
-	MSS4       uint32               `json:"mss4"` // what SYNs of the VIPs are lowered to; 0: not
-	MSS6       uint32               `json:"mss6"`
-	Clamped    uint64               `json:"clamped"` // SYNs that were
-	Counters   []Counter            `json:"counters"`
-	Problems   []string             `json:"problems,omitempty"` // see Problems
+	VIPs       []netip.Addr     `json:"vips"`    // on lo, in host-long prefixes
+	Tunnel     Tunnel           `json:"tunnel"`  // none | xdp | kernel
+	Ports      []uint16         `json:"ports"`   // UDP, of GUE
+	Devices    []string         `json:"devices"` // of the kernel, if they are what is used
+	Interfaces []pins.Interface `json:"interfaces"`
+	MSS4       uint32           `json:"mss4"` // what SYNs of the VIPs are lowered to; 0: not
+	MSS6       uint32           `json:"mss6"`
+	Clamped    uint64           `json:"clamped"` // SYNs that were
+	Counters   []Counter        `json:"counters"`
+	Problems   []string         `json:"problems,omitempty"` // see Problems
 }
 
 // DefaultRecord gives the path of the record of the calling thread's network namespace:
@@ -49,12 +49,12 @@ func Forget(cookie uint64) error {
 	return removeRecord(recordOf(cookie))
 }
 
-func recordFolder() string { return filepath.Join(datapath.RunFolder(), "realserver") }
+func recordFolder() string { return filepath.Join(pins.RunFolder(), "realserver") }
 
 // ForgetFolder removes the folder that DefaultRecord made, and the run folder, if they are empty.
 func ForgetFolder() {
 	_ = os.Remove(recordFolder())
-	_ = os.Remove(datapath.RunFolder())
+	_ = os.Remove(pins.RunFolder())
 }
 
 // ReadStatus reads the real server of the calling thread's network namespace.
@@ -66,7 +66,7 @@ func ReadStatus(recordPath string) (*Status, error) {
 	s := &Status{
 		Tunnel: rec.Tunnel, Ports: append([]uint16{}, rec.Devices.Ports...),
 		Devices:    append(append([]string{}, rec.Devices.Made...), rec.Devices.Raised...),
-		Interfaces: []datapath.Interface{}, Counters: []Counter{},
+		Interfaces: []pins.Interface{}, Counters: []Counter{},
 	}
 	if s.Tunnel != Kernel { // what is attached tells, whoever keeps the record
 		s.Tunnel = None
@@ -79,7 +79,7 @@ func ReadStatus(recordPath string) (*Status, error) {
 	if s.Problems, err = Problems(recordPath); err != nil {
 		return nil, err
 	}
-	err = datapath.WithPins(pinKind, false, s.readPins)
+	err = pins.With(pins.RealServer, false, s.readPins)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func ReadStatus(recordPath string) (*Status, error) {
 }
 
 func (s *Status) readPins(folder string) error {
-	attached, err := datapath.Attached(folder)
+	attached, err := pins.Attached(folder)
 	if err != nil {
 		return err
 	}

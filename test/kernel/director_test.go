@@ -17,6 +17,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/ipvsadm"
+	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/syncdaemon"
 )
 
@@ -113,7 +114,7 @@ func (k *keptTable) open(ipvsadm.Mode) (ipvsadm.Table, error) {
 		}
 		k.Table = table
 	}
-	host, err := syncdaemon.Here(datapath.RunFolder())
+	host, err := syncdaemon.Here(pins.RunFolder())
 	return syncdaemon.Table{Kept: k, Host: host, Program: program}, err
 }
 

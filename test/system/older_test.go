@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // released is the first release: what works with it, and what it has stored, goes on in every later version.
@@ -126,7 +126,7 @@ func (c *cluster) reloaded(old string) {
 	c.run(lab.Director, "drover datapath unload")
 	// The mount of the pins goes with the last data path, also with that of another test, and can't be made from inside a lab everywhere.
 	eventually(c.t, limit, func() string {
-		err := datapath.MountPins()
+		err := pins.Mount()
 		if err == nil {
 			_, err = c.try(lab.Director, old+" datapath load")
 		}

@@ -17,9 +17,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/namespace"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // A host is a network namespace made by hand, as its users make them.
@@ -164,7 +164,7 @@ func TestThreeHosts(t *testing.T) {
 		t.Run(method.name, func(t *testing.T) {
 			t.Parallel()
 			t.Cleanup(func() { // the last thing: what the commands have mounted
-				if err := datapath.UnmountPins(); err != nil {
+				if err := pins.Unmount(); err != nil {
 					t.Error(err)
 				}
 			})

@@ -6,6 +6,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
+
+	"github.com/drover-lvs/drover/internal/pins"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestTrashIsForgotten: a server that was in the trash for two minutes without connections begins anew,
@@ -30,7 +33,7 @@ func TestTrashIsForgotten(t *testing.T) {
 // wrote 0 to ip_forward has switched off; and unloading leaves what there was.
 func TestSwitchesAreSetAgain(t *testing.T) {
 	mountedFolder(t)
-	addVeth(t, frontName, "peer")
+	links.AddVeth(t, frontName, "peer")
 	must(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "1"}))
 	_, err := Load(Options{Interfaces: []string{frontName}, Connections: minConnections})
 	must(t, err)
@@ -52,16 +55,16 @@ func TestSwitchesAreSetAgain(t *testing.T) {
 // keeps nobody from changing and reading what is loaded here.
 func TestInterfaceMovedAway(t *testing.T) {
 	mountedFolder(t)
-	addVeth(t, frontName, "front_peer")
-	addVeth(t, backName, "back_peer")
+	links.AddVeth(t, frontName, "front_peer")
+	links.AddVeth(t, backName, "back_peer")
 	_, err := Load(Options{Interfaces: []string{frontName, backName}, Connections: minConnections})
 	must(t, err)
 	var there netns.NsHandle
-	in := otherNamespace(t)
+	in := links.Other(t)
 	in(func() { there, err = netns.Get() })
 	must(t, err)
 	defer there.Close()
-	must(t, netlink.LinkSetNsFd(device(t, frontName), int(there)))
+	must(t, netlink.LinkSetNsFd(links.Device(t, frontName), int(there)))
 
 	table, err := Open(true)
 	if err != nil {
@@ -70,13 +73,13 @@ func TestInterfaceMovedAway(t *testing.T) {
 	must(t, table.Close())
 	status, err := ReadStatus()
 	must(t, err)
-	want := []Interface{{Name: backName, Index: device(t, backName).Attrs().Index, Mode: modeGeneric}}
+	want := []Interface{{Name: backName, Index: links.Device(t, backName).Attrs().Index, Mode: pins.ModeGeneric}}
 	if diff := cmp.Diff(want, status.Interfaces); diff != "" {
 		t.Errorf("interfaces (-want +got):\n%s", diff)
 	}
 	must(t, Unload())
 	in(func() {
-		if id := xdpOn(t, frontName); id != 0 {
+		if id := links.XDPOn(t, frontName); id != 0 {
 			t.Errorf("the interface that was moved away still runs program %d", id)
 		}
 	})

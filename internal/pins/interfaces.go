@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -11,14 +11,21 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
+// Interface is one that a program is attached to.
+type Interface struct {
+	Name  string `json:"name"`
+	Index int    `json:"index"`
+	Mode  string `json:"mode"` // native | generic
+}
+
 // ErrNoInterface says that there is nothing to attach to.
 var ErrNoInterface = errors.New("no interface to attach to: none is up with a global address; " +
 	"name one with --interface or in DROVER_INTERFACE")
 
-// chooseInterfaces gives the interfaces to attach to, without modes: those named; else those of
+// DirectorInterfaces gives the interfaces to attach to, without modes: those named; else those of
 // DROVER_INTERFACE (commas or blanks between them); else those that take packets and have a global address.
 // Errors: one that names the first unknown interface, ErrNoInterface.
-func chooseInterfaces(named []string) ([]Interface, error) { return chooseAmong(named, takesPackets) }
+func DirectorInterfaces(named []string) ([]Interface, error) { return chooseAmong(named, takesPackets) }
 
 // chooseAmong does so among the interfaces that take packets.
 func chooseAmong(named []string, takes func(netlink.Link, []netlink.Link) bool) ([]Interface, error) {
@@ -109,7 +116,7 @@ func takesPackets(device netlink.Link, all []netlink.Link) bool {
 	switch device.Type() {
 	case "device", "veth", "bond", "vlan":
 	case "macvlan":
-		if isVirtualMAC(device.Attrs().HardwareAddr) {
+		if IsVirtualMAC(device.Attrs().HardwareAddr) {
 			return false
 		}
 	case "bridge":
@@ -144,3 +151,12 @@ func isVRF(index int, all []netlink.Link) bool {
 	}
 	return false
 }
+
+// IsVirtualMAC: RFC 9568, Section 7.3.
+func IsVirtualMAC(mac net.HardwareAddr) bool {
+	return len(mac) == 6 && slices.Equal(mac[:4], []byte{0, 0, 0x5e, 0}) && (mac[4] == 1 || mac[4] == 2)
+}
+
+// ServerInterfaces is for real servers. It gives those named; else those of DROVER_INTERFACE; else the physical and veth
+// interfaces that are up and have a global address. ErrNoInterface if there is none.
+func ServerInterfaces(named []string) ([]Interface, error) { return chooseAmong(named, endsTunnels) }

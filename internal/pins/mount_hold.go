@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -10,9 +10,9 @@ import (
 // holdPrefix begins the names of symbolic links among the pins. Each keeps the file system mounted while its target exists.
 const holdPrefix = "held_"
 
-// HoldPins is MountPins for a lab: the mount stays as long as a folder exists, also while nothing is pinned. In a container,
+// Hold is Mount for a lab: the mount stays as long as a folder exists, also while nothing is pinned. In a container,
 // commands inside the lab could not mount it again. The folder's name must have no dot.
-func HoldPins(folder string) error {
+func Hold(folder string) error {
 	hold := func() error {
 		for {
 			if err := mountPins(); err != nil {
@@ -23,7 +23,7 @@ func HoldPins(folder string) error {
 			}
 		}
 	}
-	err := inInitialMounts(hold)
+	err := InInitialMounts(hold)
 	if errors.Is(err, errMountsRefused) {
 		return hold()
 	}
@@ -37,10 +37,10 @@ func linkHolder(folder string) (bool, error) {
 		return false, err
 	}
 	defer unlock()
-	if !pinsMounted() {
+	if !Mounted() {
 		return false, nil
 	}
-	err = os.Symlink(folder, filepath.Join(pinRoot(), holdPrefix+filepath.Base(folder)))
+	err = os.Symlink(folder, filepath.Join(Root(), holdPrefix+filepath.Base(folder)))
 	if errors.Is(err, fs.ErrExist) {
 		return true, nil
 	}
@@ -49,7 +49,7 @@ func linkHolder(folder string) (bool, error) {
 
 // pinsHeld tells whether a holder's folder still exists, and forgets the others. The caller has lockMounts.
 func pinsHeld() (held bool) {
-	links, _ := filepath.Glob(filepath.Join(pinRoot(), holdPrefix+"*"))
+	links, _ := filepath.Glob(filepath.Join(Root(), holdPrefix+"*"))
 	for _, link := range links {
 		if _, err := os.Stat(link); err == nil {
 			held = true

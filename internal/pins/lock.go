@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -10,25 +10,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockWait is how long one command may keep a lock before those that wait for it give up. Loading the data path takes
+// LockWait is how long one command may keep a lock before those that wait for it give up. Loading the data path takes
 // seconds on a slow machine.
-const lockWait = 30 * time.Second
+const LockWait = 30 * time.Second
 
-// errLocked says that another command has been changing the same data path for too long.
-var errLocked = errors.New("another drover or ipvsadm is changing the data path")
+// ErrLocked says that another command has been changing the same data path for too long.
+var ErrLocked = errors.New("another drover or ipvsadm is changing the data path")
 
-// lockFolder takes the exclusive lock of a folder (flock(2) on the folder itself, as a BPF file system
+// LockFolder takes the exclusive lock of a folder (flock(2) on the folder itself, as a BPF file system
 // holds no regular files). It waits its turn, however many come before it, and gives up only when one of them has kept the
 // lock longer than patience; 0 does not wait. The kernel gives the lock back when the process ends.
-// Errors: fs.ErrNotExist if the folder is gone or goes while we wait; errLocked; one that names a folder that others may lock too.
-func lockFolder(path string, patience time.Duration) (unlock func(), err error) {
-	if err := refuseShared(path); err != nil {
+// Errors: fs.ErrNotExist if the folder is gone or goes while we wait; ErrLocked; one that names a folder that others may lock too.
+func LockFolder(path string, patience time.Duration) (unlock func(), err error) {
+	if err := RefuseShared(path); err != nil {
 		return nil, err
 	}
 	return lockAnyFolder(path, patience)
 }
 
-// lockAnyFolder is lockFolder for a folder that others may lock too.
+// lockAnyFolder is LockFolder for a folder that others may lock too.
 func lockAnyFolder(path string, patience time.Duration) (unlock func(), err error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -56,7 +56,7 @@ func flock(file *os.File, patience time.Duration) error {
 		return err
 	}
 	if patience == 0 {
-		return errLocked
+		return ErrLocked
 	}
 	// The kernel has a queue, in which the first is the next; who tries again and again takes the lock from those that have
 	// waited longer. A blocked flock(2) can't be given up, so it has a thread of its own. It keeps the file open until it
@@ -72,7 +72,7 @@ func flock(file *os.File, patience time.Duration) error {
 			return err
 		case now := <-looks.C:
 			if q.stands(file, now, patience) {
-				return fmt.Errorf("%w: %s has held the lock for more than %v", errLocked, q.holder, patience)
+				return fmt.Errorf("%w: %s has held the lock for more than %v", ErrLocked, q.holder, patience)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -12,22 +12,24 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // mountedFolder gives the folder of a new network namespace, on a BPF file system of the test's own.
-func mountedFolder(t *testing.T) folder {
+func mountedFolder(t *testing.T) Folder {
 	t.Helper()
-	privateRun(t)
-	enterNamespace(t)
+	links.PrivateRun(t)
+	links.Enter(t)
 	must(t, mountPins())
-	f, err := ownFolder()
+	f, err := Own(Director)
 	must(t, err)
 	return f
 }
 
-func exists(t *testing.T, f folder) bool {
+func exists(t *testing.T, f Folder) bool {
 	t.Helper()
-	_, err := os.Stat(f.path())
+	_, err := os.Stat(f.Path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.Fatal(err)
 	}
@@ -44,13 +46,13 @@ func pinnedMap(t *testing.T, path string) {
 
 func TestFolder(t *testing.T) {
 	f := mountedFolder(t)
-	if strings.Contains(filepath.Base(f.path()), ".") {
-		t.Errorf("a dot in %s", f.path())
+	if strings.Contains(filepath.Base(f.Path()), ".") {
+		t.Errorf("a dot in %s", f.Path())
 	}
 	if exists(t, f) {
 		t.Error("exists before")
 	}
-	if _, err := f.lock(); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := f.Lock(); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("lock of no folder: %v", err)
 	}
 	unlock, err := f.createLocked()
@@ -59,16 +61,16 @@ func TestFolder(t *testing.T) {
 	if !exists(t, f) {
 		t.Error("does not exist")
 	}
-	if all, err := folders(); err != nil || !slices.Contains(all, f) {
+	if all, err := folders(Director); err != nil || !slices.Contains(all, f) {
 		t.Errorf("folders %v, %v", all, err)
 	}
-	if _, err := lockFolder(f.path(), 0); !errors.Is(err, errLocked) {
+	if _, err := LockFolder(f.Path(), 0); !errors.Is(err, ErrLocked) {
 		t.Errorf("second lock: %v", err)
 	}
-	pinnedMap(t, f.pin("services"))
-	must(t, os.Mkdir(f.pin("next"), 0o700))
-	pinnedMap(t, f.pin("next/services"))
-	must(t, f.remove())
+	pinnedMap(t, f.Pin("services"))
+	must(t, os.Mkdir(f.Pin("next"), 0o700))
+	pinnedMap(t, f.Pin("next/services"))
+	must(t, f.Remove())
 	unlock()
 	if exists(t, f) {
 		t.Error("still exists")
@@ -76,8 +78,8 @@ func TestFolder(t *testing.T) {
 }
 
 func TestFoldersOfNothing(t *testing.T) {
-	privateRun(t)
-	if all, err := folders(); err != nil || len(all) != 0 {
+	links.PrivateRun(t)
+	if all, err := folders(Director); err != nil || len(all) != 0 {
 		t.Errorf("folders %v, %v; nothing is mounted", all, err)
 	}
 }
@@ -86,16 +88,16 @@ func TestFoldersOfNothing(t *testing.T) {
 func TestCollectDead(t *testing.T) {
 	own := mountedFolder(t)
 	must(t, own.create())
-	pass := passProgram(t, "pass")
+	pass := links.PassProgram(t, "pass")
 
 	live := foreignFolder(t, pass, true)
-	var attached folder // in a namespace that neither a thread nor a mount holds
-	otherNamespace(t)(func() { attached = attachedFolder(t, pass) })
+	var attached Folder // in a namespace that neither a thread nor a mount holds
+	links.Other(t)(func() { attached = attachedFolder(t, pass) })
 	dead := foreignFolder(t, pass, false)
 	busy := foreignFolder(t, pass, false)
-	half := folder{cookie: ^uint64(0)} // a load that died before it pinned a link
+	half := Folder{cookie: ^uint64(0)} // a load that died before it pinned a link
 	must(t, half.create())
-	unlock, err := busy.lock()
+	unlock, err := busy.Lock()
 	must(t, err)
 	defer unlock()
 
@@ -103,7 +105,7 @@ func TestCollectDead(t *testing.T) {
 	eventually(t, patience, "the links of the dead namespaces let go", func() bool {
 		return dead.unattached() && busy.unattached()
 	})
-	must(t, collectDead())
+	must(t, CollectDead(Director))
 	got := map[string]bool{
 		"own": exists(t, own), "attached": exists(t, attached),
 		"live": exists(t, live), "dead": exists(t, dead), "busy": exists(t, busy), "half-made": exists(t, half),
@@ -117,24 +119,24 @@ func TestCollectDead(t *testing.T) {
 }
 
 // attachedFolder attaches in the present namespace.
-func attachedFolder(t *testing.T, program *ebpf.Program) folder {
+func attachedFolder(t *testing.T, program *ebpf.Program) Folder {
 	t.Helper()
-	addVeth(t, "v0", "v1")
-	f, err := ownFolder()
+	links.AddVeth(t, "v0", "v1")
+	f, err := Own(Director)
 	must(t, err)
 	must(t, f.create())
-	_, err = f.attach(program, named(t, "v0"), false)
+	_, err = f.Attach(program, named(t, "v0"), nil)
 	must(t, err)
 	return f
 }
 
 // foreignFolder attaches in a new namespace. With hold the namespace lives on, but loses the interface.
-func foreignFolder(t *testing.T, program *ebpf.Program, hold bool) (f folder) {
+func foreignFolder(t *testing.T, program *ebpf.Program, hold bool) (f Folder) {
 	t.Helper()
 	if hold {
 		mountedNamespace(t, func() error {
 			f = attachedFolder(t, program)
-			return netlink.LinkDel(device(t, "v0"))
+			return netlink.LinkDel(links.Device(t, "v0"))
 		})
 		return f
 	}

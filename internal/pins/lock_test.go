@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -12,18 +12,18 @@ import (
 
 func TestLockExcludes(t *testing.T) {
 	path := t.TempDir()
-	unlock, err := lockFolder(path, 0)
+	unlock, err := LockFolder(path, 0)
 	must(t, err)
 	start := time.Now()
-	_, err = lockFolder(path, 30*time.Millisecond)
+	_, err = LockFolder(path, 30*time.Millisecond)
 	if waited := time.Since(start); waited < 30*time.Millisecond {
 		t.Errorf("gave up after %v", waited)
 	}
-	if !errors.Is(err, errLocked) || !strings.Contains(err.Error(), path) {
-		t.Errorf("error %v, want errLocked and the folder", err)
+	if !errors.Is(err, ErrLocked) || !strings.Contains(err.Error(), path) {
+		t.Errorf("error %v, want ErrLocked and the folder", err)
 	}
 	unlock()
-	unlock, err = lockFolder(path, lockWait) // who gave up still has its turn, and gives it back
+	unlock, err = LockFolder(path, LockWait) // who gave up still has its turn, and gives it back
 	if err != nil {
 		t.Fatalf("after the unlock: %v", err)
 	}
@@ -32,11 +32,11 @@ func TestLockExcludes(t *testing.T) {
 
 func TestLockWaits(t *testing.T) {
 	path := t.TempDir()
-	unlock, err := lockFolder(path, 0)
+	unlock, err := LockFolder(path, 0)
 	must(t, err)
 	got := make(chan error)
 	go func() {
-		second, err := lockFolder(path, 10*time.Second)
+		second, err := LockFolder(path, 10*time.Second)
 		if err == nil {
 			second()
 		}
@@ -66,7 +66,7 @@ func TestLockOfRemovedFolder(t *testing.T) {
 	if isAt(opened, path) {
 		t.Error("a removed folder counts as being there")
 	}
-	if _, err := lockFolder(path, 0); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := LockFolder(path, 0); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("error %v, want fs.ErrNotExist", err)
 	}
 	must(t, os.Mkdir(path, 0o700))

@@ -9,6 +9,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestForwardingSwitchedOff: to write 0 to ip_forward, as the tutorials of direct routing say, switches
@@ -42,7 +43,7 @@ func TestForwardingSwitchedOff(t *testing.T) {
 func TestDirectorsMACChanges(t *testing.T) {
 	r := newScene(t)
 	newMAC := net.HardwareAddr{2, 0, 0, 0, 2, 0x77}
-	front := device(t, frontName)
+	front := links.Device(t, frontName)
 	must(t, netlink.LinkSetHardwareAddr(front, newMAC))
 	// The kernel forgets the neighbours with it, and has them back when they ask for the new MAC.
 	permanent(t, r.front, "192.0.2.254", routerMAC)

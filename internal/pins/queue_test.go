@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -20,7 +20,7 @@ func TestLockWaitsItsTurn(t *testing.T) {
 	var waiting sync.WaitGroup
 	for range 8 {
 		waiting.Go(func() {
-			unlock, err := lockFolder(path, patience)
+			unlock, err := LockFolder(path, patience)
 			if err != nil {
 				t.Error(err)
 				return
@@ -42,15 +42,15 @@ func TestLockNamesTheHolder(t *testing.T) {
 		_ = holder.Wait() // it was killed
 	})
 	eventually(t, 10*time.Second, "the folder is locked", func() bool {
-		unlock, err := lockFolder(path, 0)
+		unlock, err := LockFolder(path, 0)
 		if err == nil {
 			unlock()
 		}
-		return errors.Is(err, errLocked)
+		return errors.Is(err, ErrLocked)
 	})
-	_, err := lockFolder(path, 100*time.Millisecond)
-	if !errors.Is(err, errLocked) {
-		t.Fatalf("error %v, want %v", err, errLocked)
+	_, err := LockFolder(path, 100*time.Millisecond)
+	if !errors.Is(err, ErrLocked) {
+		t.Fatalf("error %v, want %v", err, ErrLocked)
 	}
 	want := fmt.Sprintf(`process %d ("sleep 600")`, holder.Process.Pid)
 	if text := err.Error(); !strings.Contains(text, want) || strings.Contains(text, "\n") {

@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -10,31 +10,31 @@ import (
 	"time"
 )
 
-// stateFolder is for what a BPF file system does not hold. Nobody else may open it.
-func stateFolder() string { return filepath.Join(runFolder(), "state") }
+// StateFolder is for what a BPF file system does not hold. Nobody else may open it.
+func StateFolder() string { return filepath.Join(RunFolder(), "state") }
 
 // closePins keeps other users out of the pins. A BPF file system that was mounted without mode=0700 lets everybody make folders in
 // it, under the names that ours would get, and lock them.
 func closePins() error {
-	if !pinsMounted() {
+	if !Mounted() {
 		return nil
 	}
-	info, err := os.Stat(pinRoot())
+	info, err := os.Stat(Root())
 	if err != nil {
 		return fmt.Errorf("look at the pins: %w", err)
 	}
 	if info.Mode().Perm()&0o077 == 0 || os.Geteuid() != ownerOf(info) {
 		return nil
 	}
-	if err := os.Chmod(pinRoot(), 0o700); err != nil {
+	if err := os.Chmod(Root(), 0o700); err != nil {
 		return fmt.Errorf("keep other users out of the pins: %w", err)
 	}
 	return nil
 }
 
-// refuseShared gives an error if another user has made a folder, or may write into it, or if it is none. What is not there is not
+// RefuseShared gives an error if another user has made a folder, or may write into it, or if it is none. What is not there is not
 // refused.
-func refuseShared(path string) error {
+func RefuseShared(path string) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -70,8 +70,8 @@ func lockMounts() (unlock func(), err error) {
 	}
 	// Earlier versions lock the run folder. Everybody can do that, so whoever keeps that lock longer than a mount takes is not one
 	// of them.
-	theirs, err := lockAnyFolder(runFolder(), mountTime)
-	if errors.Is(err, errLocked) {
+	theirs, err := lockAnyFolder(RunFolder(), mountTime)
+	if errors.Is(err, ErrLocked) {
 		return ours, nil
 	}
 	if err != nil {
@@ -84,14 +84,14 @@ func lockMounts() (unlock func(), err error) {
 // lockState locks the state folder, and makes it if needed.
 func lockState() (unlock func(), err error) {
 	for range 10 { // an unmount may remove the folder between our two steps
-		if err := os.MkdirAll(runFolder(), 0o755); err != nil {
+		if err := os.MkdirAll(RunFolder(), 0o755); err != nil {
 			return nil, fmt.Errorf("make the run folder: %w", err)
 		}
-		err := os.Mkdir(stateFolder(), 0o700)
+		err := os.Mkdir(StateFolder(), 0o700)
 		if err != nil && !errors.Is(err, fs.ErrExist) && !errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("make the state folder: %w", err)
 		}
-		if unlock, err = lockFolder(stateFolder(), lockWait); !errors.Is(err, fs.ErrNotExist) {
+		if unlock, err = LockFolder(StateFolder(), LockWait); !errors.Is(err, fs.ErrNotExist) {
 			return unlock, err
 		}
 	}

@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -8,44 +8,46 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // manyInterfaces makes a namespace with one of each kind.
 func manyInterfaces(t *testing.T) {
 	t.Helper()
-	enterNamespace(t)
+	links.Enter(t)
 	add := func(link netlink.Link) {
 		t.Helper()
 		must(t, netlink.LinkAdd(link))
 	}
 	attrs := func(name string) netlink.LinkAttrs { return netlink.LinkAttrs{Name: name} }
-	addVeth(t, "v4", "plain") // plain: no address
-	addAddress(t, "v4", "192.0.2.1/24")
-	addVeth(t, "v6", "down")
-	addAddress(t, "v6", "2001:db8::1/64")
-	addAddress(t, "down", "198.51.100.7/24")
-	addVeth(t, "port", "linklocal")
-	addAddress(t, "port", "198.51.100.1/24")
-	addAddress(t, "linklocal", "fe80::77/64")
+	links.AddVeth(t, "v4", "plain") // plain: no address
+	links.AddAddress(t, "v4", "192.0.2.1/24")
+	links.AddVeth(t, "v6", "down")
+	links.AddAddress(t, "v6", "2001:db8::1/64")
+	links.AddAddress(t, "down", "198.51.100.7/24")
+	links.AddVeth(t, "port", "linklocal")
+	links.AddAddress(t, "port", "198.51.100.1/24")
+	links.AddAddress(t, "linklocal", "fe80::77/64")
 	add(&netlink.Bridge{LinkAttrs: attrs("docker0")})
-	must(t, netlink.LinkSetMaster(device(t, "port"), device(t, "docker0")))
-	add(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: device(t, "v4").Attrs().Index}})
+	must(t, netlink.LinkSetMaster(links.Device(t, "port"), links.Device(t, "docker0")))
+	add(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: links.Device(t, "v4").Attrs().Index}})
 	for _, name := range []string{"docker0", "mac0"} {
-		must(t, netlink.LinkSetUp(device(t, name)))
-		addAddress(t, name, "203.0.113.1/24")
+		must(t, netlink.LinkSetUp(links.Device(t, name)))
+		links.AddAddress(t, name, "203.0.113.1/24")
 	}
-	addAddress(t, "lo", "203.0.113.2/32")
-	must(t, netlink.LinkSetDown(device(t, "down")))
+	links.AddAddress(t, "lo", "203.0.113.2/32")
+	must(t, netlink.LinkSetDown(links.Device(t, "down")))
 }
 
 // TestChooseBelowMacvlan: Linux answers for the address of a macvlan by the interface below, too.
 func TestChooseBelowMacvlan(t *testing.T) {
-	enterNamespace(t)
-	addVeth(t, "below", "far")
-	must(t, netlink.LinkAdd(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: device(t, "below").Attrs().Index}}))
-	must(t, netlink.LinkSetUp(device(t, "mac0")))
-	addAddress(t, "mac0", "192.0.2.1/24")
-	chosen, err := chooseInterfaces(nil)
+	links.Enter(t)
+	links.AddVeth(t, "below", "far")
+	must(t, netlink.LinkAdd(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: links.Device(t, "below").Attrs().Index}}))
+	must(t, netlink.LinkSetUp(links.Device(t, "mac0")))
+	links.AddAddress(t, "mac0", "192.0.2.1/24")
+	chosen, err := DirectorInterfaces(nil)
 	must(t, err)
 	var got []string
 	for _, i := range chosen {
@@ -79,7 +81,7 @@ func TestChooseInterfaces(t *testing.T) {
 	for _, test := range tests {
 		// No subtest: it would run on another thread, in another namespace.
 		t.Setenv("DROVER_INTERFACE", test.env)
-		chosen, err := chooseInterfaces(test.named)
+		chosen, err := DirectorInterfaces(test.named)
 		text := ""
 		if err != nil {
 			text = err.Error()
@@ -90,7 +92,7 @@ func TestChooseInterfaces(t *testing.T) {
 		var got []string
 		for _, i := range chosen {
 			got = append(got, i.Name)
-			if i.Index != device(t, i.Name).Attrs().Index {
+			if i.Index != links.Device(t, i.Name).Attrs().Index {
 				t.Errorf("%s: %s has index %d", test.name, i.Name, i.Index)
 			}
 		}
@@ -101,10 +103,10 @@ func TestChooseInterfaces(t *testing.T) {
 }
 
 func TestNoInterface(t *testing.T) {
-	enterNamespace(t)
+	links.Enter(t)
 	t.Setenv("DROVER_INTERFACE", "")
-	addAddress(t, "lo", "203.0.113.2/32")
-	if chosen, err := chooseInterfaces(nil); !errors.Is(err, ErrNoInterface) {
+	links.AddAddress(t, "lo", "203.0.113.2/32")
+	if chosen, err := DirectorInterfaces(nil); !errors.Is(err, ErrNoInterface) {
 		t.Errorf("chosen %v, error %v", chosen, err)
 	}
 }

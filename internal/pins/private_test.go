@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"os"
@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 const nobody = 65534
@@ -46,33 +48,33 @@ func holdAsNobody(t *testing.T, path string) {
 // reachable lets other users come as far as the run folder, as they do to /run.
 func reachable(t *testing.T) {
 	t.Helper()
-	must(t, os.Chmod(filepath.Dir(runFolder()), 0o755))
-	must(t, os.Chmod(runFolder(), 0o755))
+	must(t, os.Chmod(filepath.Dir(RunFolder()), 0o755))
+	must(t, os.Chmod(RunFolder(), 0o755))
 }
 
 // TestOpenMount: where somebody has mounted the pins for everybody to write, other users are kept out from the next command on, and
 // what they have put there is not used.
 func TestOpenMount(t *testing.T) {
-	privateRun(t)
+	links.PrivateRun(t)
 	reachable(t)
-	enterNamespace(t)
+	links.Enter(t)
 	inPrivateMounts(t, func() error {
-		must(t, os.Mkdir(pinRoot(), 0o755))
-		must(t, unix.Mount("bpf", pinRoot(), "bpf", 0, ""))
-		f, err := ownFolder()
+		must(t, os.Mkdir(Root(), 0o755))
+		must(t, unix.Mount("bpf", Root(), "bpf", 0, ""))
+		f, err := Own(Director)
 		must(t, err)
-		link := filepath.Join(pinRoot(), "realserver_1")
-		for _, words := range [][]string{{"mkdir", f.path()}, {"ln", "-s", runFolder(), link}} {
+		link := filepath.Join(Root(), "realserver_1")
+		for _, words := range [][]string{{"mkdir", f.Path()}, {"ln", "-s", RunFolder(), link}} {
 			if out, err := asNobody(words...).CombinedOutput(); err != nil {
 				t.Fatalf("the mount is not open: %v: %s", err, out)
 			}
 		}
-		holdAsNobody(t, f.path())
+		holdAsNobody(t, f.Path())
 
 		missing := filepath.Join(t.TempDir(), "mnt") // so that this mount namespace is the one to use
-		for path, want := range map[string]string{f.path(): "belongs to user 65534", link: "is not a folder"} {
+		for path, want := range map[string]string{f.Path(): "belongs to user 65534", link: "is not a folder"} {
 			err := inMounts(missing, func() error {
-				unlock, err := lockFolder(path, time.Minute)
+				unlock, err := LockFolder(path, time.Minute)
 				if err == nil {
 					unlock()
 				}
@@ -82,13 +84,13 @@ func TestOpenMount(t *testing.T) {
 				t.Errorf("error %v, want one line with %q", err, path+" "+want)
 			}
 		}
-		if all, err := folders(); err != nil || len(all) != 0 {
+		if all, err := folders(Director); err != nil || len(all) != 0 {
 			t.Errorf("folders %v, %v: want none of somebody else's", all, err)
 		}
-		if out, err := asNobody("mkdir", filepath.Join(pinRoot(), "2")).CombinedOutput(); err == nil {
+		if out, err := asNobody("mkdir", filepath.Join(Root(), "2")).CombinedOutput(); err == nil {
 			t.Errorf("another user can still make folders %s", out)
 		}
-		must(t, os.Remove(f.path()))
+		must(t, os.Remove(f.Path()))
 		return inMounts(missing, func() error {
 			unlock, err := f.createLocked()
 			if err == nil {
@@ -101,11 +103,11 @@ func TestOpenMount(t *testing.T) {
 
 // TestNobodyHoldsTheLock: a user without privileges can't keep the pins from being mounted.
 func TestNobodyHoldsTheLock(t *testing.T) {
-	privateRun(t)
+	links.PrivateRun(t)
 	reachable(t)
-	holdAsNobody(t, runFolder()) // earlier versions wait for it
+	holdAsNobody(t, RunFolder()) // earlier versions wait for it
 	must(t, mountPins())
-	if out, err := asNobody("flock", "-n", stateFolder(), "true").CombinedOutput(); err == nil {
-		t.Errorf("a user without privileges can lock %s: %s", stateFolder(), out)
+	if out, err := asNobody("flock", "-n", StateFolder(), "true").CombinedOutput(); err == nil {
+		t.Errorf("a user without privileges can lock %s: %s", StateFolder(), out)
 	}
 }

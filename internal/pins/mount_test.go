@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -11,26 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/namespace"
+	"github.com/drover-lvs/drover/test/links"
 )
 
-// privateRun gives the test a run folder of its own, with nothing mounted.
-func privateRun(t *testing.T) {
-	t.Helper()
-	needRoot(t)
-	t.Setenv("DROVER_RUN", t.TempDir())
-	t.Cleanup(func() {
-		for pinsMounted() { // what is mounted would stay, and hold all that is pinned
-			if err := unix.Unmount(pinRoot(), unix.MNT_DETACH); err != nil {
-				t.Errorf("unmount %s: %v", pinRoot(), err)
-				return
-			}
-		}
-	})
-}
-
 func TestMountPins(t *testing.T) {
-	privateRun(t)
-	if pinsMounted() {
+	links.PrivateRun(t)
+	if Mounted() {
 		t.Fatal("mounted before")
 	}
 	done := make(chan error)
@@ -40,12 +26,12 @@ func TestMountPins(t *testing.T) {
 	for range 4 {
 		must(t, <-done)
 	}
-	if !pinsMounted() {
+	if !Mounted() {
 		t.Fatal("not mounted")
 	}
 	mounts, err := os.ReadFile("/proc/thread-self/mounts")
 	must(t, err)
-	if n := strings.Count(string(mounts), " "+pinRoot()+" bpf "); n != 1 {
+	if n := strings.Count(string(mounts), " "+Root()+" bpf "); n != 1 {
 		t.Errorf("%d file systems are mounted at the pin root, one over the other", n)
 	}
 }
@@ -66,8 +52,8 @@ func inPrivateMounts(t *testing.T, f func() error) {
 }
 
 func TestMountsFromPrivateNamespace(t *testing.T) {
-	privateRun(t)
-	enterNamespace(t)
+	links.PrivateRun(t)
+	links.Enter(t)
 	outside := fmt.Sprintf("/proc/self/task/%d/ns/mnt", unix.Gettid())
 	want, err := namespace.Cookie()
 	must(t, err)
@@ -80,13 +66,13 @@ func TestMountsFromPrivateNamespace(t *testing.T) {
 		})
 		return err
 	})
-	if !pinsMounted() {
+	if !Mounted() {
 		t.Error("what was mounted from the private mount namespace is not seen outside")
 	}
 }
 
 func TestMountsInPlace(t *testing.T) {
-	needRoot(t)
+	links.NeedRoot(t)
 	ran := false
 	own := fmt.Sprintf("/proc/self/task/%d/ns/mnt", unix.Gettid())
 	must(t, inMounts(own, func() error { ran = true; return nil }))
@@ -100,14 +86,14 @@ func TestMountsInPlace(t *testing.T) {
 }
 
 func TestMountsRefused(t *testing.T) {
-	privateRun(t)
+	links.PrivateRun(t)
 	missing := filepath.Join(t.TempDir(), "mnt") // a namespace that can't be opened
 	inPrivateMounts(t, func() error {
 		ran := false
 		err := inMounts(missing, func() error { ran = true; return nil })
 		if ran || !errors.Is(err, errMountsRefused) {
 			t.Errorf("ran %v, error %v; want errMountsRefused alone", ran, err)
-		} else if text := err.Error(); strings.Contains(text, "\n") || !strings.Contains(text, "mount -t bpf -o mode=0700 bpf "+pinRoot()) {
+		} else if text := err.Error(); strings.Contains(text, "\n") || !strings.Contains(text, "mount -t bpf -o mode=0700 bpf "+Root()) {
 			t.Errorf("the error is no line that says what to do: %q", text)
 		}
 		// Once somebody has mounted the pins, they are used.
@@ -119,18 +105,18 @@ func TestMountsRefused(t *testing.T) {
 		}
 		return nil
 	})
-	if pinsMounted() {
+	if Mounted() {
 		t.Error("the private mount got out")
 	}
 }
 
 func TestRunFolder(t *testing.T) {
 	t.Setenv("DROVER_RUN", "")
-	if got := pinRoot(); got != "/run/drover/bpf" {
+	if got := Root(); got != "/run/drover/bpf" {
 		t.Errorf("pin root %q", got)
 	}
 	t.Setenv("DROVER_RUN", "/elsewhere")
-	if got := pinRoot(); got != "/elsewhere/bpf" {
+	if got := Root(); got != "/elsewhere/bpf" {
 		t.Errorf("pin root %q with DROVER_RUN", got)
 	}
 }

@@ -1,4 +1,4 @@
-package datapath
+package pins
 
 import (
 	"errors"
@@ -21,27 +21,27 @@ const (
 	initialMountsInode = 0xEFFFFFF8
 )
 
-// runFolder holds all that Drover keeps until the next boot. DROVER_RUN moves it, for tests that
+// RunFolder holds all that Drover keeps until the next boot. DROVER_RUN moves it, for tests that
 // must not meet a real installation.
-func runFolder() string {
+func RunFolder() string {
 	if run := os.Getenv("DROVER_RUN"); run != "" {
 		return run
 	}
 	return "/run/drover"
 }
 
-// pinRoot is where the BPF file system is mounted.
-func pinRoot() string { return filepath.Join(runFolder(), "bpf") }
+// Root is where the BPF file system is mounted.
+func Root() string { return filepath.Join(RunFolder(), "bpf") }
 
-// inInitialMounts runs f in the initial mount namespace and the caller's network namespace. All that
+// InInitialMounts runs f in the initial mount namespace and the caller's network namespace. All that
 // opens, pins or unlinks under the run folder is done in such an f: what is mounted inside
 // `ip netns exec` is hidden from everybody else and ends with the command.
 // Where the initial namespace can't be entered, f runs in this one if a BPF file system is mounted
 // here, else the error is errMountsRefused. f may run on another thread. Who lacks privileges is told
-// so better by probePrivileges, which is called first.
-func inInitialMounts(f func() error) error { return inMounts(initialMounts, f) }
+// so better by CheckPrivileges, which is called first.
+func InInitialMounts(f func() error) error { return inMounts(initialMounts, f) }
 
-// inMounts is inInitialMounts with the path of the namespace.
+// inMounts is InInitialMounts with the path of the namespace.
 func inMounts(namespace string, do func() error) error {
 	f := func() error {
 		if err := closePins(); err != nil {
@@ -90,12 +90,12 @@ func enterMounts(namespace string) error {
 // withoutMounts runs f here if somebody has mounted the pins here, as a lab does before it enters its
 // namespaces. why is the reason for not going to the initial namespace.
 func withoutMounts(why error, f func() error) error {
-	if pinsMounted() {
+	if Mounted() {
 		return f()
 	}
 	return fmt.Errorf("%w (%w), and what is pinned in this one ends with the command: "+
 		"first, outside of `ip netns exec`, mkdir -p %[3]s && mount -t bpf -o mode=0700 bpf %[3]s",
-		errMountsRefused, why, pinRoot())
+		errMountsRefused, why, Root())
 }
 
 func namespaceInode(path string) (uint64, error) {
@@ -106,30 +106,30 @@ func namespaceInode(path string) (uint64, error) {
 	return stat.Ino, nil
 }
 
-// MountPins mounts the BPF file system that the pins live in, unless it is mounted. Load does it too;
+// Mount mounts the BPF file system that the pins live in, unless it is mounted. Load does it too;
 // whoever makes namespaces and enters them later (a lab) does it before. Where the initial mount
 // namespace can't be entered it mounts in the caller's own, which commands inside a namespace see if
 // they are started from here.
-func MountPins() error {
-	err := inInitialMounts(mountPins)
+func Mount() error {
+	err := InInitialMounts(mountPins)
 	if errors.Is(err, errMountsRefused) {
 		return mountPins()
 	}
 	return err
 }
 
-// mountPins is MountPins for those who are in the initial mount namespace.
+// mountPins is Mount for those who are in the initial mount namespace.
 func mountPins() error {
-	if pinsMounted() {
+	if Mounted() {
 		return nil
 	}
-	root := pinRoot()
+	root := Root()
 	unlock, err := lockMounts()
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	if pinsMounted() {
+	if Mounted() {
 		return nil
 	}
 	if err := os.Mkdir(root, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -142,10 +142,10 @@ func mountPins() error {
 	return nil
 }
 
-// UnmountPins undoes MountPins when nothing is held or pinned any more, in any network namespace; else it does
+// Unmount undoes Mount when nothing is held or pinned any more, in any network namespace; else it does
 // nothing. The run folder goes too if it is empty.
-func UnmountPins() error {
-	err := inInitialMounts(unmountPins)
+func Unmount() error {
+	err := InInitialMounts(unmountPins)
 	if errors.Is(err, errMountsRefused) {
 		return nil // not mounted here
 	}
@@ -153,7 +153,7 @@ func UnmountPins() error {
 }
 
 func unmountPins() error {
-	if !pinsMounted() {
+	if !Mounted() {
 		return nil
 	}
 	unlock, err := lockMounts()
@@ -164,17 +164,32 @@ func unmountPins() error {
 	if used, err := pinFolders(); pinsHeld() || err != nil || len(used) > 0 {
 		return err
 	}
-	if err := unix.Unmount(pinRoot(), 0); err != nil {
-		return fmt.Errorf("unmount %s: %w", pinRoot(), err)
+	if err := unix.Unmount(Root(), 0); err != nil {
+		return fmt.Errorf("unmount %s: %w", Root(), err)
 	}
-	for _, path := range []string{pinRoot(), stateFolder(), runFolder()} {
+	for _, path := range []string{Root(), StateFolder(), RunFolder()} {
 		_ = os.Remove(path) // unless something else is in it
 	}
 	return nil
 }
 
-// pinsMounted tells whether a BPF file system is at the pin root, in the caller's mount namespace.
-func pinsMounted() bool {
+// Mounted tells whether a BPF file system is at the pin root, in the caller's mount namespace.
+func Mounted() bool {
 	var stat unix.Statfs_t
-	return unix.Statfs(pinRoot(), &stat) == nil && stat.Type == unix.BPF_FS_MAGIC
+	return unix.Statfs(Root(), &stat) == nil && stat.Type == unix.BPF_FS_MAGIC
+}
+
+// pinFolders are the folders of all kinds, the director's too. The file system has files of its own besides.
+func pinFolders() ([]string, error) {
+	entries, err := os.ReadDir(Root())
+	if err != nil {
+		return nil, fmt.Errorf("list the pin folders: %w", err)
+	}
+	var names []string
+	for _, entry := range entries {
+		if entry.IsDir() {
+			names = append(names, entry.Name())
+		}
+	}
+	return names, nil
 }

@@ -1,0 +1,144 @@
+package pins
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/cilium/ebpf/link"
+	"github.com/vishvananda/netlink"
+)
+
+// LinkPrefix begins the names of pinned links; the interface's name follows, without dots.
+const LinkPrefix = "link_"
+
+// The modes of an attached program.
+const (
+	ModeNative  = "native"
+	ModeGeneric = "generic"
+)
+
+// LinkName names an interface's pinned link. A BPF file system refuses dots, and the names of
+// interfaces have no percent signs (the kernel takes one for a template).
+func LinkName(ifname string) string {
+	return LinkPrefix + strings.ReplaceAll(ifname, ".", "%2e")
+}
+
+// interfaceOfLink undoes LinkName.
+func interfaceOfLink(name string) string {
+	return strings.ReplaceAll(strings.TrimPrefix(name, LinkPrefix), "%2e", ".")
+}
+
+// Attachment is one pinned link, as the kernel has it now.
+type Attachment struct {
+	Interface        // Index 0 and no Mode if the interface is gone
+	program   uint32 // id
+	pin       string
+}
+
+// Attachments reads back what is attached, from the pinned links, in the order of their names.
+func (f Folder) Attachments() ([]Attachment, error) {
+	pins, err := f.LinkPins()
+	if err != nil {
+		return nil, err
+	}
+	var all []Attachment
+	for _, pin := range pins {
+		a, err := attachmentOf(pin)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, a)
+	}
+	return all, nil
+}
+
+func attachmentOf(pin string) (Attachment, error) {
+	index, program, err := LinkTarget(pin)
+	if err != nil {
+		return Attachment{}, err
+	}
+	a := Attachment{Interface{Name: interfaceOfLink(filepath.Base(pin)), Index: index}, program, pin}
+	if index == 0 {
+		return a, nil
+	}
+	device, err := netlink.LinkByIndex(index)
+	var moved netlink.LinkNotFoundError // to another namespace: as good as deleted
+	switch {
+	case errors.As(err, &moved):
+		a.Index = 0
+	case err != nil:
+		return a, fmt.Errorf("look up interface %d (%s): %w", index, a.Name, err)
+	default:
+		a.Name = device.Attrs().Name // it may have been renamed
+		a.Mode = XDPMode(device)
+	}
+	return a, nil
+}
+
+// XDPMode tells in which mode an interface runs its XDP program; "" without one.
+func XDPMode(device netlink.Link) string {
+	xdp := device.Attrs().Xdp
+	switch {
+	case xdp == nil || !xdp.Attached:
+		return ""
+	case xdp.AttachMode == nlXDPAttachedGeneric:
+		return ModeGeneric
+	}
+	return ModeNative
+}
+
+// nlXDPAttachedGeneric is XDP_ATTACHED_SKB of linux/if_link.h.
+const nlXDPAttachedGeneric = 2
+
+// LinkPins are the paths of the pinned links.
+func (f Folder) LinkPins() ([]string, error) {
+	entries, err := os.ReadDir(f.Path())
+	if err != nil {
+		return nil, fmt.Errorf("list the pins: %w", err)
+	}
+	var paths []string
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), LinkPrefix) {
+			paths = append(paths, f.Pin(entry.Name()))
+		}
+	}
+	return paths, nil
+}
+
+// LinkTarget reads from a pinned link the interface and the id of the program.
+func LinkTarget(pin string) (index int, program uint32, err error) {
+	l, err := link.LoadPinnedLink(pin, nil)
+	if err != nil {
+		return 0, 0, fmt.Errorf("open the pinned link %s: %w", filepath.Base(pin), err)
+	}
+	defer l.Close()
+	info, err := l.Info()
+	if err != nil {
+		return 0, 0, fmt.Errorf("read the pinned link %s: %w", filepath.Base(pin), err)
+	}
+	xdp := info.XDP()
+	if xdp == nil {
+		return 0, 0, fmt.Errorf("the pinned link %s is not of XDP", filepath.Base(pin))
+	}
+	return int(xdp.Ifindex), uint32(info.Program), nil
+}
+
+// Attached gives the interfaces of the pinned XDP links in a folder, by their pins.
+func Attached(folder string) (map[string]Interface, error) {
+	pins, err := filepath.Glob(filepath.Join(folder, LinkPrefix+"*"))
+	if err != nil {
+		return nil, err
+	}
+	attached := map[string]Interface{}
+	for _, pin := range pins {
+		a, err := attachmentOf(pin)
+		if err != nil {
+			return nil, err
+		}
+		attached[pin] = a.Interface
+	}
+	return attached, nil
+}

@@ -1,0 +1,20 @@
+package pins
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// TestHoldPins: a lab that goes leaves the mount to one that has loaded nothing yet.
+func TestHoldPins(t *testing.T) {
+	t.Setenv("DROVER_RUN", filepath.Join(t.TempDir(), "run"))
+	first, second := t.TempDir(), t.TempDir()
+	if err := errors.Join(Hold(first), Hold(second), os.Remove(first), Unmount()); err != nil || !Mounted() {
+		t.Errorf("with one holder left: mounted is %t, %v", Mounted(), err)
+	}
+	if err := errors.Join(os.Remove(second), Unmount()); err != nil || Mounted() {
+		t.Errorf("with none left: mounted is %t, %v", Mounted(), err)
+	}
+}

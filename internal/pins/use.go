@@ -1,0 +1,65 @@
+package pins
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+)
+
+// With calls do in the initial mount namespace, with the locked folder of the caller's network namespace. The
+// folder is removed afterwards if it is empty. Without create, the error is fs.ErrNotExist if there is none.
+func With(kind Kind, create bool, do func(path string) error) error {
+	if err := CheckPrivileges(); err != nil {
+		return err
+	}
+	return InInitialMounts(func() error {
+		f, err := Own(kind)
+		if err != nil {
+			return err
+		}
+		lock := f.Lock
+		if create {
+			lock = f.Prepare
+		} else if !Mounted() {
+			return fmt.Errorf("lock %s: %w", f.Path(), fs.ErrNotExist)
+		}
+		unlock, err := lock()
+		if err != nil {
+			return err
+		}
+		defer unlock()
+		err = do(f.Path())
+		_ = os.Remove(f.Path()) // unless something is pinned
+		return err
+	})
+}
+
+// Prepare mounts the file system, removes the folders of deleted namespaces, and makes and locks this one.
+func (f Folder) Prepare() (unlock func(), err error) {
+	if err := mountPins(); err != nil {
+		return nil, err
+	}
+	if err := CollectDead(f.kind); err != nil {
+		return nil, err
+	}
+	return f.createLocked()
+}
+
+// ReadyPin is the pin that a load of the director's data path makes last.
+const ReadyPin = "program_" + DirectorProgram
+
+// Ready tells whether the folder holds a director's data path whose load has finished.
+func (f Folder) Ready() bool {
+	_, err := os.Stat(f.Pin(ReadyPin))
+	return err == nil
+}
+
+// HasDirector tells whether the caller's network namespace has a director's data path, of any version.
+func HasDirector() (has bool) {
+	err := InInitialMounts(func() error {
+		f, err := Own(Director)
+		has = err == nil && RefuseShared(f.Path()) == nil && f.Ready()
+		return err
+	})
+	return err == nil && has
+}
