@@ -48,7 +48,7 @@ var layers = []layer{
 	{"keyword", []string{"config"}},
 	{"progress", nil},
 	{"control", []string{"progress"}},
-	{"daemon", []string{"config", "keyword", "control", "script"}},
+	{"daemon", []string{"config", "status", "keyword", "control", "script"}},
 	{"remote", []string{"script", "process"}},
 	{"pool", above},
 	{"router", []string{"lvs", "vrrp", "bfd", "announce", "config", "script"}},

@@ -25,14 +25,14 @@ type Options struct {
 	Supervisor *Supervisor
 }
 
-// A Daemon runs parts.
+// A Daemon runs the parts of an agent: each has a block of drover.conf.
 type Daemon struct {
 	options Options
-	journal *journal
+	journal *journal[Event]
 	started time.Time
+	runners []*runner
 
-	mu       sync.Mutex // one reload at a time
-	runners  []*runner
+	mu       sync.Mutex      // protects what follows; one reload at a time
 	ctx      context.Context //nolint:containedctx // that of Run, which parts begun by a reload live in
 	findings []config.Finding
 }
@@ -50,7 +50,7 @@ var ErrRefused = errors.New("the configuration is refused")
 
 // New makes a daemon and its parts.
 func New(o Options) (*Daemon, error) {
-	d := &Daemon{options: o, journal: newJournal(), started: time.Now()}
+	d := &Daemon{options: o, journal: newJournal[Event](journalLength), started: time.Now()}
 	if d.options.Supervisor == nil {
 		d.options.Supervisor = &Supervisor{}
 	}
@@ -62,7 +62,7 @@ func New(o Options) (*Daemon, error) {
 		}
 		tell := func(e Event) { d.tell(k.Name, e) }
 		r := &runner{kind: k, tell: tell, state: "off"}
-		r.part = k.make(Host{Log: o.Log.With("part", k.Name), State: folder, Tell: tell})
+		r.part = k.make(Host{Log: o.Log.With("part", k.Name), State: folder, Tell: tell, Snapshot: d.Snapshot})
 		d.runners = append(d.runners, r)
 	}
 	return d, nil

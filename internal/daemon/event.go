@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"strings"
-	"sync"
 	"time"
 	"unicode"
 )
@@ -40,68 +39,21 @@ const levelTold = slog.LevelWarn
 // journalLength is how many events are kept for those who ask later.
 const journalLength = 1024
 
-// A journal keeps the last events.
-type journal struct {
-	mu     sync.Mutex // protects what follows
-	events []Event    // the oldest first
-	seq    uint64
-	grown  chan struct{} // closed when an event has come
-}
-
-func newJournal() *journal { return &journal{grown: make(chan struct{})} }
-
-// add numbers an event and keeps it.
-func (j *journal) add(e Event) Event {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.seq++
-	e.Seq = j.seq
-	if len(j.events) == journalLength {
-		copy(j.events, j.events[1:])
-		j.events = j.events[:journalLength-1]
-	}
-	j.events = append(j.events, e)
-	close(j.grown)
-	j.grown = make(chan struct{})
-	return e
-}
-
-func (j *journal) after(seq uint64) ([]Event, <-chan struct{}) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	for i, e := range j.events {
-		if e.Seq > seq {
-			return append([]Event{}, j.events[i:]...), j.grown
-		}
-	}
-	return []Event{}, j.grown
-}
-
-// Events gives what has happened after the event numbered seq; with wait, once there is something or ctx ends.
-func (d *Daemon) Events(ctx context.Context, seq uint64, wait bool) []Event {
-	for {
-		events, grown := d.journal.after(seq)
-		if len(events) > 0 || !wait {
-			return events
-		}
-		select {
-		case <-grown:
-		case <-ctx.Done():
-			return events
-		}
-	}
-}
-
 // tell gives an event to everybody who is to know of it.
 func (d *Daemon) tell(part string, e Event) {
 	e.Part = part
 	if e.Time.IsZero() {
 		e.Time = time.Now()
 	}
-	e = d.journal.add(e)
+	d.journal.add(func(seq uint64) Event { e.Seq = seq; return e })
 	attributes := []any{"part", part, "state", e.State}
 	if e.Subject != "" {
 		attributes = append(attributes, "subject", e.Subject)
 	}
 	d.options.Log.Log(context.Background(), e.Level, e.Message, attributes...)
+}
+
+// Events gives what has happened after the event numbered seq; with wait, once there is something or ctx ends.
+func (d *Daemon) Events(ctx context.Context, seq uint64, wait bool) []Event {
+	return d.journal.read(ctx, seq, wait)
 }

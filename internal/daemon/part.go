@@ -1,5 +1,6 @@
 // Package daemon runs the parts of a daemon: each has its own settings, goroutine and status. Starting, stopping, reloading,
-// events, the socket for commands and the supervisor's watchdog are the same for all.
+// events, the socket for commands and the supervisor's watchdog are the same for all. A Daemon runs those of an agent, a
+// Director those of a director.
 package daemon
 
 import (
@@ -35,6 +36,8 @@ type Host struct {
 	Log   *slog.Logger
 	State string      // a folder of the part's own for what outlives the daemon; made already, for root alone
 	Tell  func(Event) // events are logged, kept for those who ask, and told to the notify scripts
+	// Snapshot asks every part for its status. Never call it from Set or Status.
+	Snapshot func() Snapshot
 }
 
 // A Kind is a part that a daemon can have: its block in the configuration, and how it is made.

@@ -9,6 +9,8 @@ import (
 	"runtime/debug"
 	"sync"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A part that ends early is started again after a pause that doubles, up to the longest.
@@ -17,14 +19,8 @@ const (
 	longestPause  = time.Minute
 )
 
-// A PartStatus is a part as Status shows it.
-type PartStatus struct {
-	Name   string    `json:"name"`
-	State  string    `json:"state"`           // off: it has no block; running; failed: it is started again soon; stuck
-	Error  string    `json:"error,omitempty"` // why it failed, or why its block can't be used
-	Since  time.Time `json:"since,omitzero"`  // of the state
-	Status any       `json:"status,omitempty"`
-}
+// A PartStatus is a part as a snapshot shows it.
+type PartStatus = status.PartStatus
 
 // A runner keeps one part running.
 type runner struct {

@@ -44,11 +44,13 @@ func (s *Supervisor) Stopping() { s.say("STOPPING=1") }
 
 // Beat is the sign of life, given three times in the time that the watchdog waits.
 func (s *Supervisor) Beat() {
-	if now := time.Now(); s.every > 0 && now.Sub(s.last) >= s.every {
-		s.last = now
+	if s.due() {
+		s.last = time.Now()
 		s.say("WATCHDOG=1")
 	}
 }
+
+func (s *Supervisor) due() bool { return s.every > 0 && time.Since(s.last) >= s.every }
 
 // say is for a supervisor's ears alone: that it does not hear is its own affair.
 func (s *Supervisor) say(text string) {

@@ -21,6 +21,7 @@ const (
 	KindGuard    Kind = "guard"    // HOLDING, RELEASED
 	KindReload   Kind = "reload"   // DONE, REFUSED
 	KindDataPath Kind = "datapath" // FAILED, GONE
+	KindPart     Kind = "part"     // FAILED: a part of the director is started again
 
 	KindVRRP      Kind = "vrrp"       // a virtual router: BACKUP, MASTER, FAULT, STOP
 	KindVRRPGroup Kind = "vrrp_group" // a sync group: the same
@@ -49,6 +50,9 @@ type Event struct {
 	// For who runs the programs of the configuration: where the event comes from. Not kept.
 	Origin Origin `json:"-"`
 }
+
+// Unlogged is the Level of an event whose sender writes the line in the log itself.
+const Unlogged = slog.LevelDebug - 4
 
 // An Origin is what of the configuration an event is about.
 type Origin struct {

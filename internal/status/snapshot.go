@@ -25,6 +25,8 @@ type Snapshot struct {
 	BFD            []NeighbourStatus `json:"bfd,omitempty"`
 	// Unsynced says that other directors take over without the connections: nothing in the configuration keeps theirs in step.
 	Unsynced bool `json:"connections_unsynced,omitempty"`
+	// Parts lists those that can fail while the director goes on.
+	Parts []PartStatus `json:"parts,omitempty"`
 }
 
 // A Section is the status of a part that has fields of its own in the snapshot. It fills them in, and may read those of the
@@ -70,4 +72,13 @@ type Reloaded struct {
 	Added    int           `json:"added"`           // virtual servers
 	Removed  int           `json:"removed"`
 	Rejected int           `json:"rejected"` // reloads that were refused since the director began
+}
+
+// A PartStatus says whether a part of a daemon runs.
+type PartStatus struct {
+	Name   string    `json:"name"`
+	State  string    `json:"state"`           // off: it has no block; running; failed: it is started again soon; stuck
+	Error  string    `json:"error,omitempty"` // why it failed, or why its block can't be used
+	Since  time.Time `json:"since,omitzero"`  // of the state
+	Status any       `json:"status,omitempty"`
 }

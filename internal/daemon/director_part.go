@@ -1,0 +1,85 @@
+package daemon
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/control"
+	"github.com/drover-lvs/drover/internal/status"
+)
+
+// A DirectorPart is one job of a director. Its settings are the whole keepalived.conf, and it runs whether or not the file
+// has keywords for it. Its status appears in the snapshot's list of parts, unless it is a status.Section.
+//
+// It may also be a Router, a prometheus.Collector, a Listener or a Summarizer.
+type DirectorPart = Part[*config.Config]
+
+// A Listener is a part that gets every event, in order. Tell must not block.
+type Listener interface{ Tell(status.Event) }
+
+// A Summarizer is the part that says what the last reload changed: a sentence, and how many virtual servers came and went.
+type Summarizer interface {
+	Summary() (message string, added, removed int)
+}
+
+// A DirectorHost is what a part gets from the director that it runs in.
+type DirectorHost struct {
+	Log   *slog.Logger
+	State string             // the folder of the director's state file
+	Tell  func(status.Event) // see Director.Tell
+	// Snapshot asks every part for its status. Never call it from Set or Status.
+	Snapshot func(context.Context) (*status.Snapshot, error)
+	// Stopping is closed before the first vital part is stopped.
+	Stopping <-chan struct{}
+}
+
+// Host returns what the director's parts are made with.
+func (d *Director) Host() DirectorHost {
+	return DirectorHost{Log: d.options.Log, State: d.options.State, Tell: d.Tell, Snapshot: d.Snapshot, Stopping: d.stopping}
+}
+
+// Add adds a part before Run, and returns it. If the part fails or panics, it is started again. If it hangs, the snapshot
+// says so. Neither disturbs the other parts.
+func Add[P DirectorPart](d *Director, name string, p P) P {
+	tell := func(e Event) {
+		d.Tell(status.Event{Kind: status.KindPart, State: e.State, Level: e.Level, Message: "Part " + name + " has failed", Reason: e.Message})
+	}
+	d.runners = append(d.runners, &runner{kind: Kind{Name: name}, part: typed[*config.Config]{p}, tell: tell, state: "off"})
+	d.parts = append(d.parts, p)
+	return p
+}
+
+// AddVital adds a part that the director must not run without, and returns it. If the part fails, the director ends, so
+// that another takes over. If it hangs, the watchdog is not fed.
+//
+// Vital parts start one by one, before all others, and stop in reverse order. Their Run is called before Set, and Set
+// returns when the configuration is in force. Their status is a status.Section, or nil.
+func AddVital[P DirectorPart](d *Director, p P) P {
+	d.vital = append(d.vital, p)
+	d.parts = append(d.parts, p)
+	return p
+}
+
+// partsThatAre returns the parts that implement T.
+func partsThatAre[T any](d *Director) (found []T) {
+	for _, p := range d.parts {
+		if t, ok := p.(T); ok {
+			found = append(found, t)
+		}
+	}
+	return found
+}
+
+// Routes returns the routes of all parts.
+func (d *Director) Routes() (routes []control.Route) {
+	for _, r := range partsThatAre[Router](d) {
+		routes = append(routes, r.Routes()...)
+	}
+	return routes
+}
+
+// Collectors returns the parts that have metrics of their own.
+func (d *Director) Collectors() []prometheus.Collector { return partsThatAre[prometheus.Collector](d) }

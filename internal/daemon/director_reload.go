@@ -1,0 +1,55 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/status"
+)
+
+// Config returns the configuration that is in force. Nobody may change it.
+func (d *Director) Config(ctx context.Context) (c *config.Config, err error) {
+	err = d.inTurn(ctx, func() { c = d.config })
+	return c, err
+}
+
+// Reload reads the configuration again and gives it to every part. If it can't be used, the old one stays in force.
+func (d *Director) Reload(ctx context.Context, cause status.Cause) error {
+	if _, err := d.Config(ctx); err != nil { // the first Load is Run's
+		return err
+	}
+	d.reloading.Lock()
+	defer d.reloading.Unlock()
+	began := time.Now()
+	c, refusal := d.options.Load()
+	// A file that Load has accepted goes into force, even if the caller has left.
+	err := d.inTurn(context.WithoutCancel(ctx), func() {
+		e := status.Event{Kind: status.KindReload, By: cause.By, From: cause.From, Reason: cause.Reason}
+		if refusal == nil {
+			e.State, e.Message = "DONE", d.use(c, began)
+		} else {
+			d.reloaded.Rejected++
+			d.reloaded.At, d.reloaded.Error = began, refusal.Error()
+			e.State, e.Level, e.Reason = "REFUSED", slog.LevelError, refusal.Error()
+			e.Message = "The new configuration is refused, the old one stays in force"
+		}
+		d.Tell(e)
+	})
+	return cmp.Or(refusal, err)
+}
+
+// use puts a configuration in force, and says what has changed.
+func (d *Director) use(c *config.Config, began time.Time) (message string) {
+	d.config = c
+	for _, p := range d.parts {
+		p.Set(c)
+	}
+	d.reloaded = status.Reloaded{At: began, Took: time.Since(began), Rejected: d.reloaded.Rejected}
+	for _, s := range partsThatAre[Summarizer](d) {
+		message, d.reloaded.Added, d.reloaded.Removed = s.Summary()
+	}
+	return cmp.Or(message, "The configuration was read")
+}

@@ -1,0 +1,71 @@
+package daemon
+
+import (
+	"context"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/status"
+)
+
+// directorEvents is how many events a director keeps.
+const directorEvents = 4096
+
+// Snapshot asks every part for its status.
+func (d *Director) Snapshot(ctx context.Context) (*status.Snapshot, error) {
+	s := &status.Snapshot{Started: d.started}
+	err := d.inTurn(ctx, func() {
+		s.Config, s.Router, s.Reload = d.config.File, d.config.Global.RouterID, d.reloaded
+		for _, p := range d.vital {
+			if fill, ok := p.Status().(status.Section); ok {
+				fill(s)
+			}
+		}
+		s.At = time.Now()
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range d.runners {
+		part := r.status()
+		if fill, ok := part.Status.(status.Section); ok {
+			fill(s)
+			part.Status = nil
+		}
+		s.Parts = append(s.Parts, part)
+	}
+	return s, nil
+}
+
+// Tell logs an event, keeps it, and gives it to the listeners. The log may block: who has a packet due queues its events.
+func (d *Director) Tell(e status.Event) {
+	values := []any{"event", string(e.Kind), "state", e.State}
+	for _, v := range [...]struct{ name, value string }{
+		{"service", e.VirtualServer}, {"rs", e.RealServer}, {"instance", e.Instance}, {"reason", e.Reason}, {"by", e.By}, {"from", e.From},
+	} {
+		if v.value != "" {
+			values = append(values, v.name, v.value)
+		}
+	}
+	d.telling.Lock()
+	defer d.telling.Unlock()
+	d.options.Log.Log(context.Background(), e.Level, e.Message, values...)
+	e.Time = time.Now()
+	d.journal.add(func(seq uint64) status.Event { e.Seq = seq; return e })
+	for _, l := range partsThatAre[Listener](d) {
+		l.Tell(e)
+	}
+}
+
+// Events returns the events after the one numbered seq. With wait, it blocks until there is one or ctx ends; the error is
+// status.ErrEnded if the director has stopped meanwhile.
+func (d *Director) Events(ctx context.Context, seq uint64, wait bool) ([]status.Event, error) {
+	events := d.journal.read(ctx, seq, wait)
+	select {
+	case <-d.stopping:
+		if wait && len(events) == 0 {
+			return nil, status.ErrEnded
+		}
+	default:
+	}
+	return events, nil
+}
