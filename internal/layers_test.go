@@ -48,6 +48,8 @@ var layers = []layer{
 	{"keyword", []string{"config"}},
 	{"progress", nil},
 	{"control", []string{"progress"}},
+	{"configfile", []string{"config", "control"}},
+	{"audit", []string{"control"}},
 	{"daemon", []string{"config", "status", "keyword", "control", "script"}},
 	{"remote", []string{"script", "process"}},
 	{"pool", above},

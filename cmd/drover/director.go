@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/internal/api"
 	"github.com/drover-lvs/drover/internal/bfd"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/configfile"
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/datapath"
@@ -114,8 +115,8 @@ func runDirector(ctx context.Context, env *environment, f *directorFlags) error 
 		return checkConfig(env, f.file, config.Options{ID: f.id}, false, false)
 	}
 	logger := newLogger(env, f)
-	loader := &configLoader{flags: f, log: logger}
-	first, err := loader.begin()
+	loader := &configfile.Loader{File: f.file, ID: f.id, VRRPOnly: f.vrrpOnly, CheckOnly: f.checkOnly, Notes: f.detail, Log: logger}
+	first, err := loader.Begin()
 	if err != nil {
 		return &exitError{2, err}
 	}
@@ -159,7 +160,7 @@ func writePID(path string) error {
 }
 
 // serveDirector runs the director and its API until a signal ends them.
-func serveDirector(ctx context.Context, env *environment, f *directorFlags, logger *slog.Logger, loader *configLoader, first *config.Config, l net.Listener) error {
+func serveDirector(ctx context.Context, env *environment, f *directorFlags, logger *slog.Logger, loader *configfile.Loader, first *config.Config, l net.Listener) error {
 	state, err := stateFile(env)
 	if err != nil {
 		return err
@@ -188,7 +189,7 @@ func serveDirector(ctx context.Context, env *environment, f *directorFlags, logg
 		d.Neighbour(c)
 	})
 	d = director.New(director.Options{
-		Load:   loader.load,
+		Load:   loader.Load,
 		Open:   func() (director.Table, error) { return path.openOrLoad(env, f, first) },
 		Look:   lookForService,
 		Reset:  resetInBackground(ctx, logger),

@@ -1,4 +1,4 @@
-package main
+package configfile
 
 import (
 	"io"
@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestConfigLoaderIncludes: a reload that loses an included file is refused, as its servers would go with it. What was missing before, and
+// TestLoaderIncludes: a reload that loses an included file is refused, as its servers would go with it. What was missing before, and
 // the last file of a folder, which was deleted on purpose, are no reason.
-func TestConfigLoaderIncludes(t *testing.T) {
+func TestLoaderIncludes(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	write := func(name, text string) {
@@ -32,8 +32,8 @@ func TestConfigLoaderIncludes(t *testing.T) {
 	write("k.conf", "include local.conf\ninclude web.conf\ninclude conf.d/*.conf\n"+goodConfig)
 	write("web.conf", strings.ReplaceAll(goodConfig, "192.0.2.1 ", "192.0.2.2 "))
 	write("conf.d/a.conf", strings.ReplaceAll(goodConfig, "192.0.2.1 ", "192.0.2.3 "))
-	l := &configLoader{flags: &directorFlags{file: filepath.Join(folder, "k.conf")}, log: slog.New(slog.NewTextHandler(io.Discard, nil))}
-	if _, err := l.begin(); err != nil {
+	l := &Loader{File: filepath.Join(folder, "k.conf"), Log: slog.New(slog.NewTextHandler(io.Discard, nil))}
+	if _, err := l.Begin(); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -51,7 +51,7 @@ func TestConfigLoaderIncludes(t *testing.T) {
 		{"the last file of a folder that is gone", func() { move("conf.d/a.conf", "conf.d/a.off") }, "", 2},
 	} {
 		c.change()
-		conf, err := l.load()
+		conf, err := l.Load()
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
 		}

@@ -1,4 +1,4 @@
-package main
+package configfile
 
 import (
 	"io"
@@ -9,8 +9,20 @@ import (
 	"testing"
 )
 
-// TestConfigLoader: tolerant at the start; at a reload, an error that is new is refused, and one that was there is not.
-func TestConfigLoader(t *testing.T) {
+const goodConfig = `virtual_server 192.0.2.1 80 {
+ lvs_sched rr
+ lvs_method DR
+ protocol TCP
+ real_server 198.51.100.11 80 {
+  TCP_CHECK {
+   connect_timeout 3
+  }
+ }
+}
+`
+
+// TestLoader: tolerant at the start; at a reload, an error that is new is refused, and one that was there is not.
+func TestLoader(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "k.conf")
 	write := func(text string) {
@@ -18,10 +30,10 @@ func TestConfigLoader(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	l := &configLoader{flags: &directorFlags{file: file}, log: slog.New(slog.NewTextHandler(io.Discard, nil))}
+	l := &Loader{File: file, Log: slog.New(slog.NewTextHandler(io.Discard, nil))}
 	old := "nat_mask 255.255.255.0\n" + goodConfig
 	write(old)
-	if _, err := l.begin(); err != nil {
+	if _, err := l.Begin(); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ name, text, want string }{
@@ -35,7 +47,7 @@ func TestConfigLoader(t *testing.T) {
 		{"and with it again", old, "k.conf:1: nat_mask: unknown keyword"},
 	} {
 		write(c.text)
-		_, err := l.load()
+		_, err := l.Load()
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
 		}

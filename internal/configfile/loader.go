@@ -1,4 +1,6 @@
-package main
+// Package configfile looks after the director's configuration file: it loads it, shows it without its secrets, checks and
+// applies new texts, keeps their history, and goes back when a change is not confirmed.
+package configfile
 
 import (
 	"errors"
@@ -9,21 +11,24 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 )
 
-// A configLoader reads the director's file, at start and at each reload. At the start it is as tolerant as keepalived: what
+// A Loader reads the director's file, at start and at each reload. At the start it is as tolerant as keepalived: what
 // is wrong is told, and left out. A reload is refused if the file has errors that the one in force has not: a pool must not
 // vanish because somebody mistyped a line, or saved half a file.
-type configLoader struct {
-	flags *directorFlags
-	log   *slog.Logger
+type Loader struct {
+	File                string
+	ID                  string // -i
+	VRRPOnly, CheckOnly bool   // -P, -C
+	Notes               bool   // log notes too
+	Log                 *slog.Logger
 
 	mu       sync.Mutex     // protects what follows
-	first    *config.Config // that begin has read, until load has given it
+	first    *config.Config // that Begin has read, until Load has given it
 	accepted map[string]int // errors of the file in force, and how often it has them
 	pools    int            // virtual servers of the file in force
 }
 
-// begin reads the file for the first time. The error is that of one that can't be used at all.
-func (l *configLoader) begin() (*config.Config, error) {
+// Begin reads the file for the first time. The error is that of one that can't be used at all.
+func (l *Loader) Begin() (*config.Config, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c, findings, err := l.read()
@@ -35,8 +40,8 @@ func (l *configLoader) begin() (*config.Config, error) {
 	return c, nil
 }
 
-// load gives what begin has read, and later the file as it is then.
-func (l *configLoader) load() (*config.Config, error) {
+// Load gives what Begin has read, and later the file as it is then.
+func (l *Loader) Load() (*config.Config, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if c := l.first; c != nil {
@@ -51,7 +56,7 @@ func (l *configLoader) load() (*config.Config, error) {
 		return nil, err
 	}
 	if len(c.VirtualServers) == 0 && l.pools > 0 {
-		return nil, fmt.Errorf("%s: the new configuration has no virtual servers; to remove them all, stop the director", l.flags.file)
+		return nil, fmt.Errorf("%s: the new configuration has no virtual servers; to remove them all, stop the director", l.File)
 	}
 	l.pools = len(c.VirtualServers)
 	l.tell(findings)
@@ -59,28 +64,28 @@ func (l *configLoader) load() (*config.Config, error) {
 	return c, nil
 }
 
-func (l *configLoader) read() (*config.Config, []config.Finding, error) {
-	c, findings, err := config.Load(l.flags.file, config.Options{ID: l.flags.id})
-	if err == nil && l.flags.vrrpOnly {
+func (l *Loader) read() (*config.Config, []config.Finding, error) {
+	c, findings, err := config.Load(l.File, config.Options{ID: l.ID})
+	if err == nil && l.VRRPOnly {
 		c.VirtualServers, c.Files = nil, nil
 	}
-	if err == nil && l.flags.checkOnly {
+	if err == nil && l.CheckOnly {
 		c.VRRP = config.VRRP{Defaults: c.VRRP.Defaults, Files: c.VRRP.Files} // which FILE_CHECKs have too
 	}
 	return c, findings, err
 }
 
 // tell logs what there is to say of a file that is used.
-func (l *configLoader) tell(findings []config.Finding) {
+func (l *Loader) tell(findings []config.Finding) {
 	for _, f := range findings {
-		if f.Severity > config.Note || l.flags.detail {
-			l.log.Warn(f.String())
+		if f.Severity > config.Note || l.Notes {
+			l.Log.Warn(f.String())
 		}
 	}
 }
 
 // refuse gives an error for a file with errors that the one in force has not.
-func (l *configLoader) refuse(findings []config.Finding) error {
+func (l *Loader) refuse(findings []config.Finding) error {
 	seen := map[string]int{}
 	var fresh []error
 	for _, f := range findings {
