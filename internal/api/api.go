@@ -26,7 +26,9 @@ type Server struct {
 // Routes lists what the API answers. It works on a zero Server, because the description is made from it.
 func (s *Server) Routes() []control.Route {
 	return slices.Concat(
+		descriptionRoutes(),
 		s.statusRoutes(),
+		s.checkRoutes(),
 		s.overrideRoutes(),
 		s.failoverRoutes(),
 		s.configRoutes(),
