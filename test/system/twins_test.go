@@ -91,12 +91,14 @@ func TestTwins(t *testing.T) {
 		c.run(lab.Gate, "ip neigh replace "+vip+" lladdr "+mac+" dev eth1 nud permanent")
 	}
 	turn(a)
+	// The router turns first. A machine on standby hands all to its own server, which would reset the other's download at the
+	// next window probe.
 	move := func(from, to twin) {
+		turn(to)
 		from.run("drover datapath vip " + vip + " standby")
 		from.run("ip address del " + vip + "/32 dev eth0")
 		to.run("ip address add " + vip + "/32 dev eth0")
 		to.run("drover datapath vip " + vip + " active")
-		turn(to)
 	}
 	ports := 20000
 	download := c.streamFrom(f, "rs1", ports)
