@@ -90,11 +90,15 @@ func TestExplain(t *testing.T) {
 func (c *cluster) explainOne(f lab.Family, port int) {
 	c.t.Helper()
 	packet := "tcp " + c.clientAddress(f, port) + " " + c.vip(f, 80)
-	before := c.state()
-	e := c.explain(packet)
-	if after := c.state(); after != before {
-		c.t.Errorf("%s: asking changed the state: %s", packet, cmp.Diff(before, after))
-	}
+	var e explained
+	eventually(c.t, limit, func() string { // the last packets of the request before may still be under way
+		before := c.state()
+		e = c.explain(packet)
+		if after := c.state(); after != before {
+			return fmt.Sprintf("%s: asking changed the state: %s", packet, cmp.Diff(before, after))
+		}
+		return ""
+	})
 	server, err := c.askFromPort(lab.Client, port, c.vip(f, 80), limit)
 	if err != nil {
 		c.t.Fatal(err)
@@ -181,8 +185,8 @@ func TestTraceAndCapture(t *testing.T) {
 	c.run(lab.Director, "drover mark add --mark 9 --proto tcp --dport 80") // no service's: it is seen, and no more
 	client := c.Topology.Addr(lab.Client, f).String()
 	file := filepath.Join(t.TempDir(), "x.pcapng")
-	trace := c.whileAsking("drover trace proto tcp host "+client+" --for 3s", 21000)
-	c.whileAsking("drover capture "+file+" proto tcp host "+client+" --for 3s", 21001)
+	trace := c.whileAsking("drover trace proto tcp host "+client+" --for 8s", 21000)
+	c.whileAsking("drover capture "+file+" proto tcp host "+client+" --for 8s", 21001)
 	for _, want := range []string{client + ":21000 > " + c.vip(f, 80), "forward masq_in", "forward masq_out", "ESTABLISHED", "server " + c.rip("rs1", f, c.serverPort())} {
 		if !strings.Contains(trace, want) {
 			t.Errorf("trace has not %q:\n%s", want, trace)
@@ -252,12 +256,12 @@ func TestIncident(t *testing.T) {
 		t.Errorf("a fresh data path: %s", got)
 	}
 	c.run(lab.Director, "drover acl add deny "+client)
-	if _, err := c.try(lab.Client, "curl -s -m 0.3 "+c.url(f, "/")); err == nil {
+	if _, err := c.try(lab.Client, "curl -s -m 2 "+c.url(f, "/")); err == nil {
 		t.Error("an access rule let the client in")
 	}
 	c.run(lab.Director, "drover acl flush")
 	c.ipvsadm("-e -g -w 0 -t " + c.vip(f, 80) + " -r " + c.rip("rs1", f, 80))
-	if _, err := c.try(lab.Client, "curl -s -m 0.3 "+c.url(f, "/")); err == nil {
+	if _, err := c.try(lab.Client, "curl -s -m 30 "+c.url(f, "/")); err == nil {
 		t.Error("a server of weight 0 answered")
 	}
 	tape := c.run(lab.Director, "drover incident")

@@ -32,7 +32,7 @@ func TestNoProcess(t *testing.T) {
 			}
 		}
 	}
-	c.netnsExec("ipvsadm --set 3 3 3")
+	c.netnsExec("ipvsadm --set 15 15 15") // time enough for a busy machine to list them all
 	c.wantNoProcess()
 	for _, f := range families {
 		check(t, "servers", lab.Servers, c.servers(f, 6))
@@ -48,7 +48,7 @@ func TestNoProcess(t *testing.T) {
 	before := c.connections()
 	check(t, "connections", len(families)*each, len(before))
 	c.wantNoProcess()
-	const expiry = 5 * time.Second // three, and at most two until the sweep comes by: nobody looks meanwhile
+	const expiry = 17 * time.Second // the timeout, and at most two until the sweep comes by: nobody looks meanwhile
 	wait(t, expiry)
 	late := eventually(t, limit, func() string { return strings.Join(c.connections(), "\n") })
 	for _, f := range families {

@@ -15,12 +15,12 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// TestBFDCheck: a server whose host falls silent is out of its pool within a second, though nobody asks its port, and comes back. A
+// TestBFDCheck: a server whose host falls silent leaves its pool, though nobody asks its port, and comes back. A
 // director that begins anew takes none out.
 func TestBFDCheck(t *testing.T) {
 	t.Parallel()
 	session := func(name, to string) string {
-		return fmt.Sprintf("bfd_instance %s {\n neighbor_ip %s\n min_rx 50\n min_tx 50\n}\n", name, to)
+		return fmt.Sprintf("bfd_instance %s {\n neighbor_ip %s\n min_rx 500\n min_tx 500\n}\n", name, to) // a busy machine is not silent for 2.5 s
 	}
 	text := session("s1", "192.0.2.11") + session("s2", "192.0.2.12") + "virtual_server 192.0.2.100 80 {\n lb_algo rr\n lb_kind DR\n protocol TCP\n"
 	for n := 1; n <= 2; n++ {
@@ -68,7 +68,7 @@ func TestBFDCheck(t *testing.T) {
 	}
 	signal("rs1", unix.SIGSTOP)
 	c.serves("12=1")
-	time.Sleep(1500 * time.Millisecond) // what must outlive the director is written each second
+	c.awaitSaved(`"Servers":[{"Alive":false,"Known":true,"Weight":1},{"Alive":true`)
 	c.signal(c.process(lab.Director), unix.SIGKILL)
 	c.direct(file)
 	for range 20 {

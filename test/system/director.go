@@ -62,9 +62,23 @@ func (c *cluster) process(node string) lab.Process {
 	return lab.Process{}
 }
 
+// signal sends one. After SIGKILL it waits until the process is gone: its socket takes connections until then.
 func (c *cluster) signal(p lab.Process, s unix.Signal) {
 	c.t.Helper()
 	if err := unix.Kill(p.PID, s); err != nil {
 		c.t.Fatal(err)
 	}
+	if s == unix.SIGKILL {
+		c.awaitExit(p)
+	}
+}
+
+func (c *cluster) awaitExit(p lab.Process) {
+	c.t.Helper()
+	eventually(c.t, limit, func() string {
+		if p.Alive() {
+			return fmt.Sprintf("process %d on %s still runs", p.PID, p.Node)
+		}
+		return ""
+	})
 }

@@ -51,6 +51,21 @@ func (c *cluster) direct(file string, with ...func(*exec.Cmd)) *exec.Cmd {
 	return cmd
 }
 
+// awaitSaved waits until the director's state file has all these texts.
+func (c *cluster) awaitSaved(texts ...string) {
+	c.t.Helper()
+	file := filepath.Join(runFolder, fmt.Sprintf("director_%d.json", c.status().Namespace))
+	eventually(c.t, limit, func() string {
+		state, err := os.ReadFile(file)
+		for _, text := range texts {
+			if !strings.Contains(string(state), text) {
+				return fmt.Sprintf("the state file lacks %s: %s (%v)", text, state, err)
+			}
+		}
+		return ""
+	})
+}
+
 func (c *cluster) snapshot() status.Snapshot {
 	c.t.Helper()
 	var s status.Snapshot
@@ -140,7 +155,7 @@ func TestDirectorRestart(t *testing.T) {
 	c.run(lab.Director, "drover server weight 192.0.2.12 7 --reason test")
 	c.stopServer("rs1")
 	c.serves("12=7 13=1")
-	time.Sleep(1500 * time.Millisecond) // what must outlive it is written each second
+	c.awaitSaved(`"Alive":false`, `"weight":7`)
 	c.signal(c.process(lab.Director), unix.SIGKILL)
 	rest := sessionsOf(sessions, "rs2", "rs3")
 	post := func(when string) {
@@ -160,15 +175,7 @@ func TestDirectorRestart(t *testing.T) {
 		time.Sleep(50 * time.Millisecond)
 	}
 	post("after the restart")
-	if err := again.Process.Signal(unix.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, limit, func() string {
-		if _, err := c.try(lab.Director, "drover status"); err == nil {
-			return "it still answers"
-		}
-		return ""
-	})
+	c.end(again)
 	check(t, "services after the end", "12=7 13=1", c.serving(lab.V4))
 	post("after the end")
 	if got := c.run(lab.Director, "drover director --clear"); got != "1 services removed\n" {

@@ -123,9 +123,9 @@ func (c *cluster) disagrees() {
 // somebody upgrades it.
 func (c *cluster) reloaded(old string) {
 	c.t.Helper()
-	c.run(lab.Director, "drover datapath unload")
 	// The mount of the pins goes with the last data path, also with that of another test, and can't be made from inside a lab everywhere.
 	eventually(c.t, limit, func() string {
+		_, _ = c.try(lab.Director, "drover datapath unload") // each time: the director may have been quicker to load its own
 		err := pins.Mount()
 		if err == nil {
 			_, err = c.try(lab.Director, old+" datapath load")

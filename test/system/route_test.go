@@ -28,12 +28,14 @@ func replaceRoute(t *testing.T, c *cluster) time.Duration {
 		c.ipvsadm(fmt.Sprintf("-a %s -r %s -g", service, netip.AddrPortFrom(farServer[f], httpPort)))
 		c.deleteServer(f, "rs1")
 	}
-	wait(t, 500*time.Millisecond) // of the old way
 	c.wantNoProcess()
 	for _, f := range families {
-		if n := sum(c.listed("-t " + c.vip(f, httpPort))); n.Active+n.Inactive < 20 {
-			t.Fatalf("%s: %+v connections over the first gateway", f, n)
-		}
+		eventually(t, limit, func() string {
+			if n := sum(c.listed("-t " + c.vip(f, httpPort))); n.Active+n.Inactive < 20 {
+				return fmt.Sprintf("%s: %+v connections over the first gateway", f, n)
+			}
+			return ""
+		})
 		c.run(lab.Director, c.routeOver("rs3", f))
 	}
 	c.sysctl("rs2", "net/ipv4/ip_forward", "0")

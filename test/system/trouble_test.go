@@ -26,13 +26,9 @@ func TestTrouble(t *testing.T) {
 	text := global + strings.ReplaceAll(pool(cfg, "", 1, 2, 3), "80 {\n  TCP", "80 {\n  notify_down \"/bin/sleep 600\"\n  TCP")
 	c, file := directed(t, cfg, text)
 	c.serves("11=1 12=1 13=1")
-	c.signal(c.process(lab.Director), unix.SIGTERM)
-	eventually(t, limit, func() string {
-		if _, err := c.try(lab.Director, "drover status"); err == nil {
-			return "the lab's director still answers"
-		}
-		return ""
-	})
+	first := c.process(lab.Director)
+	c.signal(first, unix.SIGTERM)
+	c.awaitExit(first)
 	supervisor := newSupervisor(t)
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 // all the same. When it goes on, it answers again.
 func (c *cluster) hangs(p lab.Process) {
 	c.t.Helper()
+	c.answers("MASTER again")
 	s := c.openAll(lab.V4, 1)[0]
 	c.signal(p, unix.SIGSTOP)
 	defer c.signal(p, unix.SIGCONT)
@@ -163,11 +164,19 @@ func TestVMACBalances(t *testing.T) {
 			return ""
 		})
 	}
+	// The VIP can serve before its gratuitous ARP is out.
+	atVMAC := func(want bool) {
+		t.Helper()
+		eventually(t, limit, func() string {
+			if text := c.run(lab.Gate, "ip neigh show 192.0.2.100"); strings.Contains(text, "00:00:5e:00:01:33") != want {
+				return "the VIP is at " + text
+			}
+			return ""
+		})
+	}
 	has(true)
 	ask("with a VMAC")
-	if text := c.run(lab.Gate, "ip neigh show 192.0.2.100"); !strings.Contains(text, "00:00:5e:00:01:33") {
-		t.Errorf("the VIP is at %s", text)
-	}
+	atVMAC(true)
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -177,8 +186,6 @@ func TestVMACBalances(t *testing.T) {
 	}
 	c.run(lab.Director, "drover reload")
 	has(false)
+	atVMAC(false)
 	ask("without it")
-	if text := c.run(lab.Gate, "ip neigh show 192.0.2.100"); strings.Contains(text, "00:00:5e") {
-		t.Errorf("without it the VIP is at %s", text)
-	}
 }

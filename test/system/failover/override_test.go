@@ -102,11 +102,14 @@ func TestDisabledServerAfterTakeover(t *testing.T) {
 	})
 	p.powerOn()
 	p.master(first)
-	before := load.by("rs1")
 	more("when the first is back")
-	if load.by("rs1") == before {
-		t.Error("the server was brought back on the other director, and the first keeps it out")
-	}
+	before := load.by("rs1")
+	eventually(t, limit, func() string { // a client port that is used again goes to the server that it had
+		if load.by("rs1") == before {
+			return "the server was brought back on the other director, and the first keeps it out"
+		}
+		return ""
+	})
 	end()
 	// A connection that began in the last moment before a change of MASTER may be lost: one of each client, twice.
 	if len(load.failed) > 2*askers {

@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -112,7 +113,7 @@ func (d *duo) end(n string, s unix.Signal) {
 		if err == nil {
 			err = unix.Kill(pid, s)
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, unix.ESRCH) { // a child may end with its parent
 			d.t.Error(err)
 		}
 	}
