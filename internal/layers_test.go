@@ -25,6 +25,11 @@ type layer struct {
 // above stands for every layer that is listed before the one that uses it.
 var above = []string{"*"}
 
+// part returns what a part of the director uses: the frame, and what it names.
+func part(more ...string) []string {
+	return append([]string{"lvs", "config", "status", "control", "daemon"}, more...)
+}
+
 // layers are in order: each imports only those before it, and of them only what it uses.
 var layers = []layer{
 	{"lvs", nil},
@@ -40,7 +45,6 @@ var layers = []layer{
 	{"script", nil},
 	{"checker", []string{"lvs", "script"}},
 	{"vrrp", nil},
-	{"bfd", nil},
 	{"announce", above},
 	{"config", []string{"lvs", "script", "checker", "vrrp"}},
 	{"status", []string{"lvs", "checker", "vrrp", "config"}},
@@ -53,8 +57,9 @@ var layers = []layer{
 	{"daemon", []string{"config", "status", "keyword", "control", "script"}},
 	{"remote", []string{"script", "process"}},
 	{"pool", above},
-	{"router", []string{"lvs", "vrrp", "bfd", "announce", "config", "script"}},
-	{"instep", []string{"lvs", "vrrp", "config", "connsync"}},
+	{"bfd", part()},
+	{"router", part("vrrp", "announce", "script")},
+	{"instep", part("vrrp", "connsync")},
 	{"drain", []string{"lvs", "datapath"}},
 	{"realserver", []string{"lvs", "namespace", "pins", "config", "keyword", "control", "daemon"}},
 	{"doctor", above},
@@ -62,9 +67,10 @@ var layers = []layer{
 	{"mariadb", []string{"config", "keyword", "control", "daemon", "remote", "script", "process", "progress"}},
 	{"backup", []string{"config", "keyword", "control", "daemon", "remote", "script", "process", "progress"}},
 	{"lock", []string{"lvs"}},
-	{"director", above},
-	{"notify", []string{"script", "config", "status"}},
-	{"api", []string{"lvs", "config", "status", "plan", "control", "director"}},
+	{"director", part("checker", "pool", "connsync")},
+	{"notify", part("script")},
+	{"api", []string{"lvs", "config", "status", "plan", "control", "daemon"}},
+	{"directord", above},
 	{"console", []string{"lvs", "api"}},
 	{"lab", []string{"lvs", "namespace", "process", "syncdaemon", "realserver", "pins", "datapath"}},
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drover-lvs/drover/internal/api"
 	"github.com/drover-lvs/drover/internal/datapath"
 )
 
@@ -45,18 +44,6 @@ Exit status: 0 if all counters are right, 1 if one is wrong, or on an error.`,
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
-}
-
-// countConnections is the audit for the director's metrics.
-func countConnections() (counted api.Audited, err error) {
-	err = withTable(false, func(table *datapath.Table) error {
-		a, err := table.Audit()
-		if err == nil {
-			counted = api.Audited{Connections: a.Connections, Drifts: len(a.Drifts)}
-		}
-		return err
-	})
-	return counted, err
 }
 
 func printAudit(out *printer, a *datapath.Audited) error {

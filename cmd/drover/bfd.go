@@ -1,26 +1,13 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/drover-lvs/drover/internal/bfd"
 	"github.com/drover-lvs/drover/internal/status"
 )
-
-// newNeighbours gives what keeps the director's BFD sessions.
-func newNeighbours(ctx context.Context, logger *slog.Logger, tell func(bfd.Change)) *bfd.Runner {
-	return bfd.NewRunner(bfd.Options{
-		Listen: func(six bool) (bfd.Listener, error) { return bfd.Listen(ctx, six) },
-		Dial:   bfd.Dial,
-		Tell:   tell,
-		Log:    func(name, text string) { logger.Warn("(" + name + ") " + text) },
-	})
-}
 
 // newBFDCommand is `drover bfd`: the BFD sessions as the director has them.
 func newBFDCommand(env *environment) *cobra.Command {

@@ -9,6 +9,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/directord"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -27,7 +28,7 @@ func onlyTyped(ctx context.Context, env *environment, t savedTable) (*typedTable
 			typed.routers = append(typed.routers, r.Addresses...)
 		}
 	}
-	state, err := lastState(env)
+	state, err := directord.LastState(env.getenv)
 	if err == nil {
 		typed.managed, err = director.Managed(state)
 	}

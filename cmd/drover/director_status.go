@@ -10,12 +10,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/directord"
 	"github.com/drover-lvs/drover/internal/status"
 )
 
 // directorClient gives a client of the director of this network namespace.
 func directorClient() (*api.Client, error) {
-	socket, err := directorFile(".sock")
+	socket, err := directord.RunFile(".sock")
 	if err != nil {
 		return nil, err
 	}

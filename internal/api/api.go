@@ -9,15 +9,18 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/control"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A Server answers for one director.
 type Server struct {
-	Director *director.Director
-	Version  string   // of the program
-	Auditor  *Auditor // nil: there is none
+	Director *daemon.Director
+	Pools    Pools
+	Routers  Routers
+	Parts    []control.Route // the routes that parts answer themselves
+	Version  string          // of the program
+	Auditor  *Auditor        // nil: there is none
 	// Preflight says why no other director could take a virtual router over now; nil: nothing is known of others, as a BACKUP sends
 	// no adverts.
 	Preflight func(ctx context.Context, instance string) error
@@ -32,6 +35,7 @@ func (s *Server) Routes() []control.Route {
 		s.overrideRoutes(),
 		s.failoverRoutes(),
 		s.configRoutes(),
+		s.Parts,
 	)
 }
 

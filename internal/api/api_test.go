@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -22,6 +23,7 @@ import (
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/control"
+	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/status"
@@ -45,6 +47,17 @@ func (noTable) SetTimeouts(lvs.Timeouts) error                         { return 
 func (noTable) Flush() error                                           { return nil }
 func (noTable) Close() error                                           { return nil }
 
+// noRouters stand for a configuration without VRRP.
+type noRouters struct{}
+
+func (r noRouters) GiveUp(ctx context.Context, instance string, _ time.Time, cause status.Cause) (*status.Move, error) {
+	return r.TakeBack(ctx, instance, cause)
+}
+
+func (noRouters) TakeBack(_ context.Context, instance string, _ status.Cause) (*status.Move, error) {
+	return nil, fmt.Errorf("%s: %w", instance, status.ErrNoInstance)
+}
+
 // serve runs a director of one virtual server with its API, and gives a client.
 func serve(t *testing.T) (*Client, string, *error) {
 	t.Helper()
@@ -64,15 +77,17 @@ func serve(t *testing.T) (*Client, string, *error) {
 func serveConfig(t *testing.T, c *config.Config, log io.Writer) (*Client, string, *error) {
 	t.Helper()
 	var refuse error
-	d := director.New(director.Options{
+	d := daemon.NewDirector(daemon.DirectorOptions{
 		Load: func() (*config.Config, error) { return c, refuse },
-		Open: func() (director.Table, error) { return noTable{}, nil },
 		Log:  slog.New(slog.NewTextHandler(log, nil)),
 	})
+	pools := daemon.AddVital(d, director.New(d.Host(), director.Options{Open: func() (director.Table, error) { return noTable{}, nil }}))
 	ctx, cancel := context.WithCancel(t.Context())
-	ready, ended := make(chan struct{}), make(chan error, 2)
-	go func() { ended <- d.Run(ctx, func() { close(ready) }, func() {}) }()
-	<-ready
+	ended := make(chan error, 2)
+	go func() { ended <- d.Run(ctx) }()
+	if _, err := d.Config(ctx); err != nil {
+		t.Fatal(err)
+	}
 	path := filepath.Join(t.TempDir(), "sock")
 	l, err := Listen(path)
 	if err != nil {
@@ -80,7 +95,7 @@ func serveConfig(t *testing.T, c *config.Config, log io.Writer) (*Client, string
 	}
 	auditor := &Auditor{Count: func() (Audited, error) { return Audited{Connections: 7, Drifts: 2}, nil }}
 	go func() {
-		ended <- control.Serve(ctx, l, (&Server{Director: d, Version: "1", Auditor: auditor}).Handler())
+		ended <- control.Serve(ctx, l, (&Server{Director: d, Pools: pools, Routers: noRouters{}, Version: "1", Auditor: auditor}).Handler())
 	}()
 	t.Cleanup(func() {
 		cancel()
@@ -151,7 +166,7 @@ func TestClient(t *testing.T) {
 func TestPeers(t *testing.T) {
 	t.Parallel()
 	_, path, _ := serve(t)
-	d := director.New(director.Options{Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
+	d := daemon.NewDirector(daemon.DirectorOptions{Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
 	handler := (&Server{Director: d}).Handler()
 	l, err := net.Listen("unix", path+".2")
 	if err != nil {

@@ -31,7 +31,7 @@ func (s *Server) getConfig(w http.ResponseWriter, r *http.Request, _ control.Non
 }
 
 func (s *Server) reload(ctx context.Context, none control.None) (control.None, error) {
-	if err := s.Director.Reload(ctx); err != nil {
+	if err := s.Director.Reload(ctx, causeOf(ctx)); err != nil {
 		return none, control.Refuse(http.StatusUnprocessableEntity, err.Error())
 	}
 	control.Did(ctx, "reloaded the configuration")

@@ -34,11 +34,11 @@ func (s *Server) failover(ctx context.Context, f FailoverRequest) (moved *status
 			return nil, control.Conflict("%v", err)
 		}
 	}
-	by := control.CallerOf(ctx).Name
+	by := causeOf(ctx)
 	if f.Back {
-		moved, err = s.Director.TakeBack(ctx, f.Instance, by)
+		moved, err = s.Routers.TakeBack(ctx, f.Instance, by)
 	} else {
-		moved, err = s.Director.GiveUp(ctx, f.Instance, f.Until, by)
+		moved, err = s.Routers.GiveUp(ctx, f.Instance, f.Until, by)
 	}
 	if errors.Is(err, status.ErrNoInstance) {
 		return nil, err

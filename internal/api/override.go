@@ -57,8 +57,7 @@ func (s *Server) setOverride(ctx context.Context, o OverrideRequest) ([]status.S
 	if o.Weight != nil && (*o.Weight < 0 || *o.Weight > 65535) {
 		return nil, control.Invalid("weight", "weight %d: expected 0 to 65535", *o.Weight)
 	}
-	caller := control.CallerOf(ctx)
-	servers, err := s.Director.Set(ctx, o.ServerQuery, func(was status.Override) status.Override {
+	servers, err := s.Pools.Override(ctx, o.ServerQuery, causeOf(ctx), func(was status.Override) status.Override {
 		if o.Clear {
 			was = status.Override{}
 		}
@@ -68,7 +67,7 @@ func (s *Server) setOverride(ctx context.Context, o OverrideRequest) ([]status.S
 		if o.Weight != nil {
 			was.Weight = o.Weight
 		}
-		was.Reason, was.By, was.Until = caller.Reason, caller.Name, o.Until
+		was.Until = o.Until
 		return was
 	})
 	if err == nil {

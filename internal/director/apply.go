@@ -42,7 +42,7 @@ func (d *Director) apply(pools []*poolState) {
 	}
 	if d.failed != nil {
 		d.failed = nil
-		d.options.Log.Info("the data path has all changes again")
+		d.host.Log.Info("the data path has all changes again")
 	}
 	was := d.leftOut()
 	for _, p := range pools {
@@ -71,8 +71,8 @@ func (d *Director) unwanted() map[lvs.ServiceKey][]destinationAddr {
 
 func (d *Director) dataPathFailed(err error) {
 	if d.failed == nil || d.failed.Error() != err.Error() {
-		d.options.Log.Error("can't change the data path: it goes on with the old services, and the director keeps trying", "error", err)
-		d.record(status.Event{Kind: status.KindDataPath, State: "FAILED", Message: "The data path cannot be changed", Reason: err.Error()})
+		d.host.Log.Error("can't change the data path: it goes on with the old services, and the director keeps trying", "error", err)
+		d.tell(status.Unlogged, status.Event{Kind: status.KindDataPath, State: "FAILED", Message: "The data path cannot be changed", Reason: err.Error()})
 	}
 	d.failed = err
 	d.retryAt, d.pause = d.options.Now().Add(retryPause), retryPause

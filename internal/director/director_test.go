@@ -17,6 +17,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/connsync"
+	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/status"
 )
@@ -28,21 +30,23 @@ type scene struct {
 	refuse error // of the next load
 	table  fakeTable
 	store  Store
-	router Router
-	bfd    Neighbours
-	sync   Sync
+	share  func(*connsync.Words)
 	now    func() time.Time
 	log    slog.Handler // nil: nobody reads it
 	told   []status.Event
 	here   map[netip.Addr]bool // the host's addresses
 
+	daemon   *daemon.Director
 	director *Director
 	stop     context.CancelFunc
 	ended    chan error
 }
 
-func (s *scene) Set(*config.Config)  {}
-func (s *scene) Tell(e status.Event) { s.told = append(s.told, e) }
+// The scene is a part too, and listens to the events.
+func (s *scene) Run(ctx context.Context) error { <-ctx.Done(); return nil }
+func (s *scene) Status() any                   { return nil }
+func (s *scene) Set(*config.Config)            {}
+func (s *scene) Tell(e status.Event)           { s.told = append(s.told, e) }
 
 // run starts a director, which begins with what the last has kept.
 func (s *scene) run() {
@@ -53,8 +57,9 @@ func (s *scene) run() {
 	if s.log == nil {
 		s.log = slog.NewTextHandler(io.Discard, nil)
 	}
-	s.director = New(Options{
-		Load: func() (*config.Config, error) { return s.config, s.refuse },
+	s.daemon = daemon.NewDirector(daemon.DirectorOptions{Load: func() (*config.Config, error) { return s.config, s.refuse }, Log: slog.New(s.log)})
+	daemon.AddVital(s.daemon, s)
+	s.director = daemon.AddVital(s.daemon, New(s.daemon.Host(), Options{
 		Open: func() (Table, error) { return &s.table, nil },
 		Keep: s.store,
 		Look: func(k lvs.ServiceKey) error {
@@ -62,12 +67,11 @@ func (s *scene) run() {
 			_, err := s.table.Service(k)
 			return err
 		},
-		Router: s.router, Neighbours: s.bfd, Sync: s.sync, Now: s.now,
+		Now:       s.now,
 		Addresses: func() (map[netip.Addr]bool, error) { return s.here, nil },
-		Tell:      s,
-		Log:       slog.New(s.log),
-	})
-	go func() { s.ended <- s.director.Run(ctx, func() {}, func() {}) }()
+	}))
+	s.director.Share(s.share, nil)
+	go func() { s.ended <- s.daemon.Run(ctx) }()
 	synctest.Wait()
 }
 
@@ -203,7 +207,7 @@ func TestReload(t *testing.T) {
 		s.table.log, s.told = nil, nil
 
 		s.refuse = errors.New("test.conf:3: nonsense")
-		if err := s.director.Reload(t.Context()); err == nil {
+		if err := s.daemon.Reload(t.Context(), status.Cause{}); err == nil {
 			t.Error("a bad file was taken")
 		}
 		s.wantsTold("refused", "The new configuration is refused, the old one stays in force")
@@ -212,7 +216,7 @@ func TestReload(t *testing.T) {
 		changed := virtual(1, 11, 12, 13)
 		changed.RealServers[1].Checks[0].Retry = 7 // another check of the server that is down
 		s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{changed}}
-		if err := s.director.Reload(t.Context()); err != nil {
+		if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
 			t.Error(err)
 		}
 		s.wants("after the reload", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.13:80=1")
@@ -252,7 +256,7 @@ func TestBrokenDataPath(t *testing.T) {
 		s.table.broken = errors.New("the maps are gone")
 		s.report("198.51.100.11", false)
 		s.report("198.51.100.12", false)
-		snapshot, err := s.director.Snapshot(t.Context())
+		snapshot, err := s.daemon.Snapshot(t.Context())
 		if err != nil || snapshot.DataPathError != "the maps are gone" || !snapshot.Frozen() {
 			t.Errorf("the snapshot says %q, %v", snapshot.DataPathError, err)
 		}
@@ -284,7 +288,7 @@ func TestOverride(t *testing.T) {
 		s.run()
 		s.told = nil
 		hour := time.Now().Add(time.Hour)
-		ids, err := s.director.Set(t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, func(o status.Override) status.Override {
+		ids, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, status.Cause{}, func(o status.Override) status.Override {
 			o.Disabled, o.Reason, o.Until = true, "noon", hour
 			return o
 		})
@@ -295,14 +299,14 @@ func TestOverride(t *testing.T) {
 		s.end()
 		s.run()
 		s.wants("after a restart", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=0")
-		_, err = s.director.Set(t.Context(), status.ServerQuery{VirtualServer: "192.0.2.1:80", RealServer: "198.51.100.11:80"}, func(status.Override) status.Override { return status.Override{} })
+		_, err = s.director.Override(t.Context(), status.ServerQuery{VirtualServer: "192.0.2.1:80", RealServer: "198.51.100.11:80"}, status.Cause{}, func(status.Override) status.Override { return status.Override{} })
 		if err != nil {
 			t.Error(err)
 		}
 		s.wants("cleared in one", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=0")
 		time.Sleep(time.Hour + 2*tick)
 		s.wants("when its time is up", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=1")
-		if _, err := s.director.Set(t.Context(), status.ServerQuery{RealServer: "198.51.100.99"}, func(o status.Override) status.Override { return o }); !errors.Is(err, status.ErrNoServer) {
+		if _, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.99"}, status.Cause{}, func(o status.Override) status.Override { return o }); !errors.Is(err, status.ErrNoServer) {
 			t.Errorf("a server that is not there: %v", err)
 		}
 		s.end()

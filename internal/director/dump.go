@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/bfd"
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -29,28 +28,6 @@ func (d *Director) WriteData(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	return c.DumpPools(w, running)
-}
-
-// WriteNeighbours writes bfd_instances and their sessions in the same form.
-func (d *Director) WriteNeighbours(ctx context.Context, w io.Writer) error {
-	c, err := d.Config(ctx)
-	if err != nil {
-		return err
-	}
-	sessions := map[string]config.Session{}
-	if d.options.Neighbours != nil {
-		for _, s := range d.options.Neighbours.Status() {
-			remote := bfd.Down // as long as it is not heard
-			if s.Remote.Mine != 0 {
-				remote = s.Remote.State
-			}
-			sessions[s.Name] = config.Session{Local: s.State.String(), Remote: remote.String()}
-		}
-	}
-	if err := c.DumpGlobal(w); err != nil {
-		return err
-	}
-	return c.DumpNeighbours(w, sessions)
 }
 
 func (d *Director) running(p *poolState, states map[checker.Key]checker.State) config.Running {

@@ -3,15 +3,16 @@ package director
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/status"
 )
 
-// Set changes the overrides of the servers that a query names, in all their virtual servers, and gives those. change
+// Override changes the overrides of the servers that a query names, in all their virtual servers, and gives those. change
 // gets each server's override and returns what it is to be; an empty one is none. ErrNoServer if there is no such
 // server, ErrNoVirtualServer if no such virtual server.
-func (d *Director) Set(ctx context.Context, q status.ServerQuery, change func(status.Override) status.Override) ([]status.ServerID, error) {
+func (d *Director) Override(ctx context.Context, q status.ServerQuery, cause status.Cause, change func(status.Override) status.Override) ([]status.ServerID, error) {
 	var found []status.ServerID
 	virtual := false
 	err := d.do(ctx, func() {
@@ -23,7 +24,7 @@ func (d *Director) Set(ctx context.Context, q status.ServerQuery, change func(st
 			for i := range p.vs.RealServers {
 				if q.Matches(&p.vs.RealServers[i]) {
 					found = append(found, p.id(i))
-					d.override(p, i, change)
+					d.override(p, i, cause, change)
 				}
 			}
 		}
@@ -41,13 +42,14 @@ func (d *Director) Set(ctx context.Context, q status.ServerQuery, change func(st
 	return nil, fmt.Errorf("%s: %w", q.RealServer, status.ErrNoServer)
 }
 
-func (d *Director) override(p *poolState, server int, change func(status.Override) status.Override) {
+func (d *Director) override(p *poolState, server int, cause status.Cause, change func(status.Override) status.Override) {
 	id := p.id(server)
 	was := d.words[id]
 	is := lastWord{change(was.Override), was.more}
+	is.By, is.Reason = cause.By, cause.Reason
 	// The clock of another director may be ahead, and what is said now is newer all the same.
 	is.At, is.Director = later(d.options.Now(), was.At.Add(1)), ""
-	e := status.Event{Kind: status.KindOverride, VirtualServer: id.VirtualServer, RealServer: id.RealServer, Reason: is.Reason}
+	e := status.Event{Kind: status.KindOverride, VirtualServer: id.VirtualServer, RealServer: id.RealServer, Reason: cause.Reason, By: cause.By, From: cause.From}
 	e.State, e.Message = "SET", fmt.Sprintf("Override of service %s of VS %s: %s", id.RealServer, id.VirtualServer, is.Text())
 	if is.Empty() {
 		is.more, is.Until = nil, time.Time{}
@@ -56,7 +58,7 @@ func (d *Director) override(p *poolState, server int, change func(status.Overrid
 	d.words[id] = is
 	p.touched, d.unsaved = true, true
 	if !is.Empty() || !was.Empty() {
-		d.log(0, e)
+		d.tell(slog.LevelInfo, e)
 		d.warnAlone()
 	}
 }
@@ -70,7 +72,7 @@ func (d *Director) expireOverrides(now time.Time) {
 		}
 		ended = true
 		d.words[id] = lastWord{Override: w.Cleared()}
-		d.log(0, status.Event{
+		d.tell(slog.LevelInfo, status.Event{
 			Kind: status.KindOverride, State: "EXPIRED", VirtualServer: id.VirtualServer, RealServer: id.RealServer, Reason: w.Reason,
 			Message: fmt.Sprintf("Override of service %s of VS %s has expired, it was: %s", id.RealServer, id.VirtualServer, w.Text()),
 		})

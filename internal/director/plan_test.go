@@ -65,7 +65,7 @@ func TestPlan(t *testing.T) {
 				s := newScene(t, c.was)
 				s.run()
 				defer s.end()
-				now, err := s.director.Snapshot(t.Context())
+				now, err := s.daemon.Snapshot(t.Context())
 				if err != nil {
 					t.Fatal(err)
 				}

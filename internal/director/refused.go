@@ -101,7 +101,7 @@ func (d *Director) tellRefused(was []status.LeftOut) {
 	is := d.leftOut()
 	if len(is) == 0 {
 		if len(was) > 0 {
-			d.log(slog.LevelInfo, status.Event{Kind: status.KindDataPath, State: "COMPLETE", Message: "The whole configuration is in force again"})
+			d.tell(slog.LevelInfo, status.Event{Kind: status.KindDataPath, State: "COMPLETE", Message: "The whole configuration is in force again"})
 		}
 		return
 	}
@@ -117,10 +117,10 @@ func (d *Director) tellRefused(was []status.LeftOut) {
 	d.retryAt = d.options.Now().Add(d.pause)
 	for i, l := range fresh {
 		if i == mostTold {
-			d.options.Log.Error("more entries are left out: drover status shows all", "more", len(fresh)-mostTold)
+			d.host.Log.Error("more entries are left out: drover status shows all", "more", len(fresh)-mostTold)
 			break
 		}
-		d.log(slog.LevelError, status.Event{
+		d.tell(slog.LevelError, status.Event{
 			Kind: status.KindDataPath, State: "REFUSED", VirtualServer: l.VirtualServer, RealServer: l.RealServer, Reason: l.Reason,
 			Message: fmt.Sprintf("%s is left out; the rest is in force", cmp.Or(l.RealServer, l.Service, l.VirtualServer)),
 		})

@@ -25,13 +25,13 @@ func TestRefused(t *testing.T) {
 			netip.MustParseAddr("192.0.2.3"):     lvs.ErrMemory,
 		}
 		s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(1, 11, 13, 12), virtual(2, 11, 12), virtual(3, 11)}}
-		if err := s.director.Reload(t.Context()); err != nil {
+		if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
 			t.Fatal(err)
 		}
 		s.wants("after the reload", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1")
 		s.report("198.51.100.11", false)
 		s.wants("one failed", "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.12:80=1")
-		snapshot, err := s.director.Snapshot(t.Context())
+		snapshot, err := s.daemon.Snapshot(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -45,7 +45,7 @@ func TestRefused(t *testing.T) {
 		s.table.refuses = nil
 		time.Sleep(longestPause + 2*tick)
 		s.wants("when it takes them", "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1 198.51.100.13:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.12:80=1\nTCP 192.0.2.3:80 wrr:")
-		if snapshot, err = s.director.Snapshot(t.Context()); err != nil || snapshot.LeftOut != nil || snapshot.DataPathError != "" {
+		if snapshot, err = s.daemon.Snapshot(t.Context()); err != nil || snapshot.LeftOut != nil || snapshot.DataPathError != "" {
 			t.Errorf("when it takes them: left out %v, %q, %v", snapshot.LeftOut, snapshot.DataPathError, err)
 		}
 		s.end()
@@ -63,11 +63,11 @@ func TestFullDataPath(t *testing.T) {
 		s.report("198.51.100.11", false)
 		s.wants("a server failed", "TCP 192.0.2.1:80 wrr:\nTCP 192.0.2.2:80 wrr:\nTCP 192.0.2.3:80 wrr:")
 		s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(3, 11), virtual(4, 11), virtual(5, 11)}}
-		if err := s.director.Reload(t.Context()); err != nil {
+		if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
 			t.Fatal(err)
 		}
 		s.wants("with fewer", "TCP 192.0.2.3:80 wrr:\nTCP 192.0.2.4:80 wrr:\nTCP 192.0.2.5:80 wrr:")
-		if snapshot, err := s.director.Snapshot(t.Context()); err != nil || snapshot.LeftOut != nil {
+		if snapshot, err := s.daemon.Snapshot(t.Context()); err != nil || snapshot.LeftOut != nil {
 			t.Errorf("left out %v, %v", snapshot.LeftOut, err)
 		}
 		s.end()

@@ -3,63 +3,53 @@ package director
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/status"
 )
 
-// Reload reads the configuration again. One that can't be used is told and refused, and the old one stays in force;
-// a good one touches only what has changed. The file is read outside the loop, which goes on meanwhile.
-func (d *Director) Reload(ctx context.Context) error {
-	began := d.options.Now()
-	c, err := d.options.Load()
-	if err != nil {
-		_ = d.do(ctx, func() {
-			d.reloaded.Rejected++
-			d.reloaded.At, d.reloaded.Error = began, err.Error()
-			d.log(slog.LevelError, status.Event{
-				Kind: status.KindReload, State: "REFUSED", Reason: err.Error(),
-				Message: "The new configuration is refused, the old one stays in force",
-			})
-		})
-		return err
+// Set returns when the services of a configuration are in the data path. It touches only what has changed.
+func (d *Director) Set(c *config.Config) {
+	select {
+	case d.configs <- c:
+		_ = d.do(context.Background(), func() {}) // its turn comes when the loop has finished with c
+	case <-d.done:
 	}
-	return d.do(ctx, func() {
-		was := map[string]bool{}
-		for _, p := range d.pools {
-			was[p.vs.Name] = true
-		}
-		d.use(c)
-		added := 0
-		for _, p := range d.pools {
-			if !was[p.vs.Name] {
-				added++
-			}
-			delete(was, p.vs.Name)
-		}
-		d.setTimeouts()
-		d.suspend()
-		d.startChecks()
-		d.settle()
-		if d.options.Sync != nil {
-			d.options.Sync.Set(c)
-		}
-		if d.options.Neighbours != nil {
-			d.options.Neighbours.Set(sessionsOf(c))
-		}
-		if d.options.Router != nil {
-			d.options.Router.Set(c)
-		}
-		d.save()
-		d.reloaded = status.Reloaded{At: began, Took: d.options.Now().Sub(began), Added: added, Removed: len(was), Rejected: d.reloaded.Rejected}
-		d.log(slog.LevelInfo, status.Event{
-			Kind: status.KindReload, State: "DONE",
-			Message: fmt.Sprintf("%s: %s, %d new, %d gone", d.inForce(), plural(len(d.pools), "virtual server"), added, len(was)),
-		})
+}
+
+var _ daemon.Summarizer = (*Director)(nil)
+
+// Summary says what the last reload changed.
+func (d *Director) Summary() (message string, added, removed int) {
+	_ = d.do(context.Background(), func() { // after the end, nothing
+		added, removed = d.added, d.removed
+		message = fmt.Sprintf("%s: %s, %d new, %d gone", d.inForce(), plural(len(d.pools), "virtual server"), added, removed)
 	})
+	return message, added, removed
+}
+
+func (d *Director) reload(c *config.Config) {
+	was := map[string]bool{}
+	for _, p := range d.pools {
+		was[p.vs.Name] = true
+	}
+	d.use(c)
+	d.added = 0
+	for _, p := range d.pools {
+		if !was[p.vs.Name] {
+			d.added++
+		}
+		delete(was, p.vs.Name)
+	}
+	d.removed = len(was)
+	d.setTimeouts()
+	d.suspend()
+	d.startChecks()
+	d.settle()
+	d.save()
 }
 
 // use makes a configuration the one in force. What a pool and its servers had come to moves over by their names.
@@ -68,13 +58,7 @@ func (d *Director) use(c *config.Config) {
 	for _, p := range d.pools {
 		was[p.vs.Name] = p
 	}
-	if d.config != nil {
-		d.before = d.config.VRRP.Instances
-	}
 	d.config = c
-	if d.options.Tell != nil {
-		d.options.Tell.Set(c)
-	}
 	pools := make([]*poolState, len(c.VirtualServers))
 	known := map[checker.Key]checker.State{}
 	d.byCheck = map[checker.Key][]place{}

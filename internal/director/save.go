@@ -36,9 +36,9 @@ func (d *Director) save() {
 func (d *Director) saved(err error) {
 	switch {
 	case err != nil && d.saveError == nil:
-		d.options.Log.Error("can't write the state file: after a restart, new overrides and check results are lost", "error", err)
+		d.host.Log.Error("can't write the state file: after a restart, new overrides and check results are lost", "error", err)
 	case err == nil && d.saveError != nil:
-		d.options.Log.Info("the state file is written again")
+		d.host.Log.Info("the state file is written again")
 	}
 	d.saver.writing, d.saveError = false, err
 	d.unsaved = d.unsaved || err != nil

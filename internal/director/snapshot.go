@@ -2,106 +2,39 @@ package director
 
 import (
 	"context"
-	"strings"
 
 	"github.com/drover-lvs/drover/internal/checker"
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/status"
-	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
-// Snapshot gives what the director knows now, with the last answer of each check.
-func (d *Director) Snapshot(ctx context.Context) (s *status.Snapshot, err error) {
-	err = d.do(ctx, func() { s = d.snapshot() })
-	return s, err
+// Status returns the snapshot's section on pools, with the last answer of each check.
+func (d *Director) Status() (section any) {
+	_ = d.do(context.Background(), func() { section = d.section() }) // after the end, nothing
+	return section
 }
 
-// Config gives the configuration that is in force. It is never changed.
-func (d *Director) Config(ctx context.Context) (c *config.Config, err error) {
-	err = d.do(ctx, func() { c = d.config })
-	return c, err
-}
-
-// Events gives what has happened after the event numbered seq, and waits for something where nothing has.
-func (d *Director) Events(ctx context.Context, seq uint64, wait bool) ([]status.Event, error) {
-	for {
-		events, grown := d.events.after(seq)
-		if len(events) > 0 || !wait {
-			return events, nil
-		}
-		select {
-		case <-grown:
-		case <-d.done:
-			return nil, status.ErrEnded
-		case <-ctx.Done():
-			return nil, nil
-		}
-	}
-}
-
-func (d *Director) snapshot() *status.Snapshot {
-	s := &status.Snapshot{
-		At: d.options.Now(), Started: d.startedAt, Config: d.config.File, Router: d.config.Global.RouterID,
-		Reload: d.reloaded, Holding: d.holding.Held(), ChecksRun: len(d.byCheck),
-	}
-	s.LeftOut = d.impossible()
+func (d *Director) section() status.Section {
+	holding, checks, leftOut := d.holding.Held(), len(d.byCheck), d.impossible()
+	var pathError, keepError string
 	if refused := d.leftOut(); d.failed != nil {
-		s.DataPathError = d.failed.Error()
+		pathError = d.failed.Error()
 	} else if len(refused) > 0 {
-		s.DataPathError = refused[0].String()
-		s.LeftOut = append(s.LeftOut, refused...)
+		pathError = refused[0].String()
+		leftOut = append(leftOut, refused...)
 	}
 	if d.saveError != nil {
-		s.KeepError = d.saveError.Error()
+		keepError = d.saveError.Error()
 	}
-	// What was asked since the last report, without a change.
-	states := d.checks.States()
-	s.VirtualServers = make([]status.VirtualStatus, len(d.pools))
+	states := d.checks.States() // these have the answers that changed nothing, too
+	virtuals := make([]status.VirtualStatus, len(d.pools))
 	for i, p := range d.pools {
-		s.VirtualServers[i] = d.virtualStatus(p, states)
+		virtuals[i] = d.virtualStatus(p, states)
 	}
-	if d.options.Router != nil {
-		for _, r := range d.options.Router.Status() {
-			s.VRRP = append(s.VRRP, routerStatus(&r))
-		}
-		s.Unsynced = len(s.VRRP) > 0 && len(d.pools) > 0 && d.config.Global.Sync == nil && d.config.Drover.Sync == nil
+	return func(s *status.Snapshot) {
+		s.VirtualServers, s.LeftOut = virtuals, leftOut
+		s.Holding, s.ChecksRun = holding, checks
+		s.DataPathError, s.KeepError = pathError, keepError
 	}
-	if d.options.Sync != nil {
-		s.Sync = syncStatus(d.options.Sync.Status())
-	}
-	if d.options.Neighbours != nil {
-		for _, n := range d.options.Neighbours.Status() {
-			s.BFD = append(s.BFD, neighbourStatus(&n))
-		}
-	}
-	return s
-}
-
-func routerStatus(r *vrrp.Status) status.RouterStatus {
-	s := status.RouterStatus{
-		Name: r.Name, Interface: r.Interface, VRID: r.VRID, Version: r.Settings.Version, State: r.State.String(), Since: r.Since,
-		Base: r.Settings.Priority, Priority: r.Priority, Advert: r.Settings.Interval.Seconds(), Addresses: r.Addresses, SyncGroup: r.SyncGroup, Faults: r.Faults,
-		Counters: map[string]uint64{
-			"received": r.Stats.Received, "sent": r.Stats.Sent, "became_master": r.Stats.BecameMaster, "released_master": r.Stats.ReleasedMaster,
-			"priority_zero_received": r.Stats.ZeroReceived, "priority_zero_sent": r.Stats.ZeroSent,
-		},
-	}
-	if r.Source.IsValid() {
-		s.Source = r.Source.String()
-	}
-	for kind, n := range r.Stats.Faults {
-		s.Counters["wrong_"+strings.ReplaceAll(string(kind), " ", "_")] = n
-	}
-	for _, a := range r.Alarms {
-		s.Alarms = append(s.Alarms, status.AlarmStatus{Problem: a.Problem, Since: a.Since, What: a.What, Advice: a.Advice})
-	}
-	if r.Stand.Back {
-		s.Stand = &status.StandStatus{Until: r.Stand.Until}
-	}
-	if r.Rival.Addr.IsValid() {
-		s.Rival = &status.RivalStatus{From: r.Rival.Addr, Priority: r.Rival.Priority, At: r.Rival.At}
-	}
-	return s
 }
 
 func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.State) status.VirtualStatus {

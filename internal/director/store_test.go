@@ -19,7 +19,7 @@ import (
 // disable has an operator take a server out.
 func (s *scene) disable(server string) {
 	s.t.Helper()
-	if _, err := s.director.Set(s.t.Context(), status.ServerQuery{RealServer: server}, func(o status.Override) status.Override { o.Disabled = true; return o }); err != nil {
+	if _, err := s.director.Override(s.t.Context(), status.ServerQuery{RealServer: server}, status.Cause{}, func(o status.Override) status.Override { o.Disabled = true; return o }); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -142,7 +142,7 @@ func TestFullDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.disable("198.51.100.12")
-		snapshot, err := s.director.Snapshot(t.Context())
+		snapshot, err := s.daemon.Snapshot(t.Context())
 		if err != nil || snapshot.KeepError == "" {
 			t.Errorf("the status says %q, %v", snapshot.KeepError, err)
 		}

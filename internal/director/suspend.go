@@ -36,7 +36,7 @@ func (d *Director) suspend() (changed bool) {
 		if here == nil {
 			var err error
 			if here, err = d.options.Addresses(); err != nil {
-				d.options.Log.Error("ha_suspend: can't read this host's addresses, so no check is suspended or resumed", "error", err)
+				d.host.Log.Error("ha_suspend: can't read this host's addresses, so no check is suspended or resumed", "error", err)
 				return changed
 			}
 		}
@@ -46,7 +46,7 @@ func (d *Director) suspend() (changed bool) {
 			if suspended {
 				e.State, e.Message = "SUSPENDED", "Suspending the checks of VS "+p.vs.Name+": none of its addresses is on this host"
 			}
-			d.log(slog.LevelInfo, e)
+			d.tell(slog.LevelInfo, e)
 		}
 	}
 	return changed

@@ -10,25 +10,10 @@ import (
 	"github.com/drover-lvs/drover/internal/status"
 )
 
-// record keeps an event and tells it.
-func (d *Director) record(e status.Event) {
-	e.Time = d.options.Now()
-	e = d.events.add(e)
-	if d.options.Tell != nil {
-		d.options.Tell.Tell(e)
-	}
-}
-
-// log writes an event's message, in the words that keepalived has for it, and what it is about as values.
-func (d *Director) log(level slog.Level, e status.Event) {
-	values := []any{"event", string(e.Kind), "state", e.State}
-	for _, v := range [...]struct{ name, value string }{{"service", e.VirtualServer}, {"rs", e.RealServer}, {"instance", e.Instance}, {"reason", e.Reason}} {
-		if v.value != "" {
-			values = append(values, v.name, v.value)
-		}
-	}
-	d.options.Log.Log(nil, level, e.Message, values...) //nolint:staticcheck // the loop has no context of its own
-	d.record(e)
+// tell reports an event. Its message is keepalived's, where keepalived has one.
+func (d *Director) tell(level slog.Level, e status.Event) {
+	e.Level = level
+	d.host.Tell(e)
 }
 
 // tellCheck tells what became of a check.
@@ -38,7 +23,7 @@ func (d *Director) tellCheck(p *poolState, at place, was checker.State, r checke
 	e := status.Event{Kind: status.KindCheck, VirtualServer: p.vs.Name, RealServer: rs.Name, Reason: r.State.Last.Reason}
 	level := slog.LevelInfo
 	if r.State.Note != was.Note {
-		d.options.Log.Info(fmt.Sprintf("%s on service %s: %s", check.Kind, rs.Name, r.State.Note), "service", p.vs.Name, "rs", rs.Name)
+		d.host.Log.Info(fmt.Sprintf("%s on service %s: %s", check.Kind, rs.Name, r.State.Note), "service", p.vs.Name, "rs", rs.Name)
 	}
 	switch {
 	case r.State.Up && (!was.Up || !was.HasRun):
@@ -56,7 +41,7 @@ func (d *Director) tellCheck(p *poolState, at place, was checker.State, r checke
 	default:
 		return // a weight, which is told with the pool's change
 	}
-	d.log(level, e)
+	d.tell(level, e)
 }
 
 // succeeded and failed give keepalived's words for a check's outcome.
@@ -98,11 +83,11 @@ func (d *Director) tellChange(p *poolState, c pool.Change) {
 	switch c.Kind {
 	case pool.ServerUp:
 		e.Kind, e.State = status.KindServer, "UP"
-		e.Message = fmt.Sprintf("%s VS %s", word(e.Origin.Real.Inhibit, "Enabling service "+e.RealServer+" of", "Adding service "+e.RealServer+" to"), e.VirtualServer)
+		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Enabling service "+e.RealServer+" of", "Adding service "+e.RealServer+" to"), e.VirtualServer)
 		e.Reason = ""
 	case pool.ServerDown:
 		e.Kind, e.State, level = status.KindServer, "DOWN", slog.LevelWarn
-		e.Message = fmt.Sprintf("%s VS %s", word(e.Origin.Real.Inhibit, "Disabling service "+e.RealServer+" of", "Removing service "+e.RealServer+" from"), e.VirtualServer)
+		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Disabling service "+e.RealServer+" of", "Removing service "+e.RealServer+" from"), e.VirtualServer)
 	case pool.WeightChanged:
 		e.Kind, e.State = status.KindWeight, fmt.Sprint(c.To)
 		e.Message = fmt.Sprintf("Changing weight from %d to %d for active service %s of VS %s", c.From, c.To, e.RealServer, e.VirtualServer)
@@ -113,12 +98,12 @@ func (d *Director) tellChange(p *poolState, c pool.Change) {
 		e.Kind, e.State, level = status.KindVirtual, "DOWN", slog.LevelWarn
 		e.Message = fmt.Sprintf("Lost quorum %d-%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum-c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.SorryIn, pool.SorryOut:
-		e.Kind, e.State = status.KindSorry, word(c.Kind == pool.SorryIn, "UP", "DOWN")
+		e.Kind, e.State = status.KindSorry, either(c.Kind == pool.SorryIn, "UP", "DOWN")
 		e.RealServer = p.vs.Sorry.Name
-		in, out := word(p.vs.Sorry.Inhibit, "Enabling", "Adding"), word(p.vs.Sorry.Inhibit, "Disabling", "Removing")
-		e.Message = fmt.Sprintf("%s sorry server %s %s VS %s", word(c.Kind == pool.SorryIn, in, out), e.RealServer, word(c.Kind == pool.SorryIn, "to", "from"), e.VirtualServer)
+		in, out := either(p.vs.Sorry.Inhibit, "Enabling", "Adding"), either(p.vs.Sorry.Inhibit, "Disabling", "Removing")
+		e.Message = fmt.Sprintf("%s sorry server %s %s VS %s", either(c.Kind == pool.SorryIn, in, out), e.RealServer, either(c.Kind == pool.SorryIn, "to", "from"), e.VirtualServer)
 	}
-	d.log(level, e)
+	d.tell(level, e)
 }
 
 // why gives the reason of the first of a server's checks that fails.
@@ -142,27 +127,10 @@ func (d *Director) tellGuard(held bool) {
 		e.Message = fmt.Sprintf("%d %% or more of all real servers have failed within %v: the fault may be in this director's own network, so the pools stay unchanged",
 			d.config.Drover.MassFailureGuard, guardWindow)
 	}
-	d.log(level, e)
+	d.tell(level, e)
 }
 
-// farewell runs the notifications that omega asks for.
-func (d *Director) farewell() {
-	for _, p := range d.pools {
-		if !p.vs.Omega {
-			continue
-		}
-		for i := range p.vs.RealServers {
-			if p.state.Servers[i].Alive {
-				d.tellChange(p, pool.Change{Kind: pool.ServerDown, Server: i})
-			}
-		}
-		if p.state.Quorum {
-			d.tellChange(p, pool.Change{Kind: pool.QuorumDown, Server: -1, Sum: p.state.Sum, Quorum: p.vs.Quorum, Hysteresis: p.vs.Hysteresis})
-		}
-	}
-}
-
-func word(yes bool, a, b string) string {
+func either(yes bool, a, b string) string {
 	if yes {
 		return a
 	}

@@ -7,13 +7,16 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/checker"
+	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // TestNoteIsLogged: what is odd about an answer is a line in the log, and no event: nothing has happened to the server.
 func TestNoteIsLogged(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
-	d := New(Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
+	tell := func(e status.Event) { t.Errorf("an event: %+v", e) }
+	d := New(daemon.DirectorHost{Log: slog.New(slog.NewTextHandler(&log, nil)), Tell: tell}, Options{})
 	vs := virtual(1, 11)
 	was := checker.State{Up: true, HasRun: true}
 	is := was
@@ -21,8 +24,5 @@ func TestNoteIsLogged(t *testing.T) {
 	d.tellCheck(newPoolState(&vs), place{}, was, checker.Report{State: is})
 	if n := strings.Count(log.String(), "\n"); n != 1 || !strings.Contains(log.String(), is.Note) {
 		t.Errorf("the log:\n%s", log.String())
-	}
-	if events, _ := d.events.after(0); len(events) > 0 {
-		t.Errorf("events: %+v", events)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"strings"
 	"time"
 
@@ -43,7 +44,7 @@ const longestReason = 1000
 
 // spread has other directors know what operators have said, once it is in force here.
 func (d *Director) spread() {
-	if d.options.Sync == nil {
+	if d.shareWords == nil {
 		return
 	}
 	list := make([]connsync.Word, 0, len(d.words))
@@ -54,12 +55,12 @@ func (d *Director) spread() {
 		}
 		text, err := json.Marshal(keptWord{id, w.Override, w.more})
 		if err != nil {
-			d.options.Log.Error("can't send an override to other directors", "rs", id.RealServer, "error", err)
+			d.host.Log.Error("can't send an override to other directors", "rs", id.RealServer, "error", err)
 			continue
 		}
 		list = append(list, connsync.Word{About: id.VirtualServer + "\n" + id.RealServer, At: w.At, Text: text})
 	}
-	d.options.Sync.Say(connsync.NewWords(list))
+	d.shareWords(connsync.NewWords(list))
 }
 
 // Heard takes what operators have said on other directors. It does not wait: what is lost is told again.
@@ -76,7 +77,7 @@ func (d *Director) hear(words []connsync.Word) {
 	for _, heard := range words {
 		var w keptWord
 		if err := json.Unmarshal(heard.Text, &w); err != nil {
-			d.options.Log.Warn("another director sent an override that can't be read", "about", heard.About, "error", err)
+			d.host.Log.Warn("another director sent an override that can't be read", "about", heard.About, "error", err)
 			continue
 		}
 		was := d.words[w.ServerID]
@@ -108,13 +109,13 @@ func (d *Director) tellHeard(w keptWord, was lastWord) {
 		if w.Empty() && was.Empty() {
 			return
 		}
-		e := status.Event{Kind: status.KindOverride, VirtualServer: w.VirtualServer, RealServer: w.RealServer, Reason: w.Reason, State: "SET"}
+		e := status.Event{Kind: status.KindOverride, VirtualServer: w.VirtualServer, RealServer: w.RealServer, Reason: w.Reason, By: w.By, From: w.Director, State: "SET"}
 		e.Message = fmt.Sprintf("Override of service %s of VS %s, set on %s: %s", w.RealServer, w.VirtualServer, w.Director, w.Text())
 		if w.Empty() {
 			e.State = "CLEARED"
 			e.Message = fmt.Sprintf("Override of service %s of VS %s was cleared on %s, it was: %s", w.RealServer, w.VirtualServer, w.Director, was.Text())
 		}
-		d.log(0, e)
+		d.tell(slog.LevelInfo, e)
 		return
 	}
 }
@@ -125,5 +126,24 @@ func (d *Director) warnAlone() {
 		return
 	}
 	d.warnedAlone = true
-	d.options.Log.Warn("without connection_sync, this override applies only here: set it on the other directors, too")
+	d.host.Log.Warn("without connection_sync, this override applies only here: set it on the other directors, too")
+}
+
+// Share names who tells other directors of the overrides, and of the virtual servers without a quorum. Call it before Run.
+func (d *Director) Share(overrides func(*connsync.Words), unserved func(int)) {
+	d.shareWords, d.shareUnserved = overrides, unserved
+}
+
+// tellUnserved has other directors know whether this one could serve.
+func (d *Director) tellUnserved() {
+	if d.shareUnserved == nil {
+		return
+	}
+	n := 0
+	for _, p := range d.pools {
+		if !p.state.Quorum {
+			n++
+		}
+	}
+	d.shareUnserved(n)
 }

@@ -2,7 +2,6 @@ package director
 
 import (
 	"bytes"
-	"context"
 	"log/slog"
 	"strings"
 	"sync"
@@ -13,9 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/connsync"
-	"github.com/drover-lvs/drover/internal/instep"
 	"github.com/drover-lvs/drover/internal/status"
-	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
 // A fakeSync tells another director what is said on one, as long as they are joined.
@@ -25,14 +22,9 @@ type fakeSync struct {
 	other *scene
 }
 
-func (f *fakeSync) Run(ctx context.Context) { <-ctx.Done() }
-func (f *fakeSync) Set(*config.Config)      {}
-func (f *fakeSync) Changed(vrrp.Change)     {}
-func (f *fakeSync) Unserved(int)            {}
-func (f *fakeSync) Status() *instep.Status  { return nil }
-func (f *fakeSync) Say(w *connsync.Words)   { f.join(f.other, w) }
-func (f *fakeSync) apart()                  { f.join(nil, nil) }
-func (f *fakeSync) together(other *scene)   { f.join(other, nil) }
+func (f *fakeSync) Say(w *connsync.Words) { f.join(f.other, w) }
+func (f *fakeSync) apart()                { f.join(nil, nil) }
+func (f *fakeSync) together(other *scene) { f.join(other, nil) }
 func (f *fakeSync) join(to *scene, w *connsync.Words) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -50,7 +42,7 @@ func twoScenes(t *testing.T, ahead time.Duration) (a, b *scene, meet func(bool))
 	a.config.Global.RouterID, b.config.Global.RouterID = "lvs1", "lvs2"
 	b.now = func() time.Time { return time.Now().Add(ahead) }
 	of := [2]*fakeSync{{}, {}}
-	a.sync, b.sync = of[0], of[1]
+	a.share, b.share = of[0].Say, of[1].Say
 	a.run()
 	b.run()
 	meet = func(yes bool) {
@@ -69,7 +61,7 @@ func twoScenes(t *testing.T, ahead time.Duration) (a, b *scene, meet func(bool))
 
 func (s *scene) say(o status.Override) {
 	s.t.Helper()
-	_, err := s.director.Set(s.t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, func(status.Override) status.Override { return o })
+	_, err := s.director.Override(s.t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, status.Cause{}, func(status.Override) status.Override { return o })
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -94,7 +86,7 @@ func TestTwoOperators(t *testing.T) {
 				}
 				a.say(out)
 				both("disabled here", taken)
-				if s, err := b.director.Snapshot(t.Context()); err != nil || s.VirtualServers[0].Servers[0].Override.Director != "lvs1" {
+				if s, err := b.daemon.Snapshot(t.Context()); err != nil || s.VirtualServers[0].Servers[0].Override.Director != "lvs1" {
 					t.Errorf("the override comes from %+v, %v", s.VirtualServers[0].Servers[0].Override, err)
 				}
 				b.say(status.Override{})
@@ -165,7 +157,7 @@ func TestRemembered(t *testing.T) {
 		reload := func(servers ...int) {
 			t.Helper()
 			s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(1, servers...)}}
-			if err := s.director.Reload(t.Context()); err != nil {
+			if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
 				t.Fatal(err)
 			}
 		}

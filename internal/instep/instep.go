@@ -4,7 +4,6 @@ package instep
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/connsync"
+	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
@@ -23,15 +23,23 @@ type Table interface {
 	Close() error
 }
 
+// Pools have what directors share besides connections. None of these functions may block.
+type Pools interface {
+	// Share names who gets the overrides, and the number of virtual servers without a quorum, whenever they change.
+	Share(overrides func(*connsync.Words), unserved func(int))
+	// Heard takes the overrides of another director.
+	Heard([]connsync.Word)
+}
+
 // A Keeper runs what the configuration asks for. Its methods may be called from any goroutine.
 type Keeper struct {
-	open func() Table
-	log  *slog.Logger
-	wake chan struct{}
+	open  func() Table
+	pools Pools
+	log   *slog.Logger
+	wake  chan struct{}
 
 	unserved atomic.Int64 // virtual servers without a quorum
 	words    atomic.Pointer[connsync.Words]
-	hear     func([]connsync.Word) // nil: nobody listens
 
 	mu     sync.Mutex // protects what follows
 	config *config.Config
@@ -50,18 +58,16 @@ type job struct {
 	role  lvs.SyncRole
 }
 
-// New gives a keeper without a configuration. open gives the connection table; each who reads it has his own.
-func New(open func() Table, log *slog.Logger) *Keeper {
-	k := &Keeper{open: open, log: log, wake: make(chan struct{}, 1), states: map[string]vrrp.State{}, jobs: map[string]*job{}}
+// New returns the part, which is vital. open opens the connection table, once for each reader.
+func New(host daemon.DirectorHost, open func() Table, pools Pools) *Keeper {
+	k := &Keeper{open: open, log: host.Log, pools: pools, wake: make(chan struct{}, 1), states: map[string]vrrp.State{}, jobs: map[string]*job{}}
 	k.words.Store(connsync.NewWords(nil))
+	pools.Share(k.say, k.setUnserved)
 	return k
 }
 
-// Listen has hear called with what operators have said on other directors. It must not wait, and is set before Run.
-func (k *Keeper) Listen(hear func([]connsync.Word)) { k.hear = hear }
-
-// Say takes what operators have said, here and elsewhere, which other directors are told.
-func (k *Keeper) Say(w *connsync.Words) {
+// say takes what operators have said, here and elsewhere, which other directors are told.
+func (k *Keeper) say(w *connsync.Words) {
 	k.words.Store(w)
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -78,8 +84,8 @@ func (k *Keeper) Set(c *config.Config) {
 	k.look()
 }
 
-// Unserved takes how many virtual servers have no quorum here, which other directors are told.
-func (k *Keeper) Unserved(n int) { k.unserved.Store(int64(n)) }
+// setUnserved takes how many virtual servers have no quorum here, which other directors are told.
+func (k *Keeper) setUnserved(n int) { k.unserved.Store(int64(n)) }
 
 // Changed takes a change of a virtual router's state.
 func (k *Keeper) Changed(c vrrp.Change) {
@@ -100,7 +106,7 @@ func (k *Keeper) look() {
 }
 
 // Run works until ctx ends.
-func (k *Keeper) Run(ctx context.Context) {
+func (k *Keeper) Run(ctx context.Context) error {
 	for {
 		k.settle(ctx)
 		select {
@@ -112,7 +118,7 @@ func (k *Keeper) Run(ctx context.Context) {
 			for _, j := range jobs {
 				<-j.ended
 			}
-			return
+			return nil
 		}
 	}
 }
@@ -164,85 +170,4 @@ func (k *Keeper) start(ctx context.Context, j *job) {
 			}
 		}
 	}()
-}
-
-// wanted gives the engines that the configuration asks for now.
-func (k *Keeper) wanted() (all []*job) {
-	if k.config == nil {
-		return nil
-	}
-	if s := k.config.Drover.Sync; s != nil {
-		all = append(all, &job{name: fmt.Sprintf("peer %+v", withoutPosition(*s)), run: func(ctx context.Context) error { return k.runPeer(ctx, s) }})
-	}
-	s := k.config.Global.Sync
-	if s == nil {
-		return all
-	}
-	for _, d := range k.daemons(s) {
-		stats := &connsync.Stats{}
-		all = append(all, &job{
-			name: fmt.Sprintf("daemon %+v", d), stats: stats, role: d.Role,
-			run: func(ctx context.Context) error { return k.runDaemon(ctx, d, stats) },
-		})
-	}
-	return all
-}
-
-func withoutPosition(s config.ConnectionSync) config.ConnectionSync {
-	s.At = config.Position{}
-	return s
-}
-
-// daemons gives those of IPVS's protocol: of an instance the master's while it is MASTER, and else the backup's; without one both.
-func (k *Keeper) daemons(s *config.SyncDaemon) []lvs.SyncDaemon {
-	d := s.Daemon
-	if s.Instance == "" {
-		master, backup := d, d
-		master.Role, backup.Role = lvs.SyncMaster, lvs.SyncBackup
-		return []lvs.SyncDaemon{master, backup}
-	}
-	d.Role = lvs.SyncBackup
-	if k.states[s.Instance] == vrrp.Master {
-		d.Role = lvs.SyncMaster
-	}
-	for i := range k.config.VRRP.Instances {
-		if in := &k.config.VRRP.Instances[i]; in.Name == s.Instance && !s.HasID {
-			d.SyncID = uint8(in.VRID)
-		}
-	}
-	return []lvs.SyncDaemon{d}
-}
-
-func (k *Keeper) runDaemon(ctx context.Context, d lvs.SyncDaemon, stats *connsync.Stats) error {
-	table := k.open()
-	defer table.Close() //nolint:errcheck // it was read
-	return connsync.Run(ctx, d, connsync.Options{Table: table, Log: k.log, Stats: stats})
-}
-
-func (k *Keeper) runPeer(ctx context.Context, s *config.ConnectionSync) error {
-	var key []byte
-	if s.KeyFile != "" {
-		var err error
-		if key, err = connsync.ReadKey(s.KeyFile); err != nil {
-			return err
-		}
-	}
-	table := k.open()
-	defer table.Close() //nolint:errcheck // it was read
-	peer, err := connsync.NewPeer(connsync.PeerOptions{
-		Table: table, Log: k.log, Interface: s.Interface, Group: s.Group, Others: s.Peers, Port: s.Port, Key: key, NoKey: s.NoKey,
-		Count: table.Len, Unserved: func() int { return int(k.unserved.Load()) }, Words: k.words.Load, Hear: k.hear,
-	})
-	if err != nil {
-		return err
-	}
-	k.setPeer(peer)
-	defer k.setPeer(nil)
-	return peer.Run(ctx)
-}
-
-func (k *Keeper) setPeer(p *connsync.Peer) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.peer = p
 }

@@ -13,18 +13,26 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/connsync"
+	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
+
+var quiet = daemon.DirectorHost{Log: slog.New(slog.DiscardHandler)}
+
+type noPools struct{}
+
+func (noPools) Share(func(*connsync.Words), func(int)) {}
+func (noPools) Heard([]connsync.Word)                  {}
 
 // TestRoles: the daemons of IPVS's protocol follow a virtual router, or play both roles.
 func TestRoles(t *testing.T) {
 	t.Parallel()
 	c := &config.Config{}
 	c.VRRP.Instances = []config.Instance{{Name: "VI_1", VRID: 51}}
-	k := New(nil, slog.New(slog.DiscardHandler))
+	k := New(quiet, nil, noPools{})
 	k.config = c
-	daemon := func(role lvs.SyncRole, id uint8) lvs.SyncDaemon {
+	as := func(role lvs.SyncRole, id uint8) lvs.SyncDaemon {
 		return lvs.SyncDaemon{Role: role, Interface: "eth0", SyncID: id}
 	}
 	of := func(instance string, id int) *config.SyncDaemon {
@@ -40,10 +48,10 @@ func TestRoles(t *testing.T) {
 		sync  *config.SyncDaemon
 		want  []lvs.SyncDaemon
 	}{
-		{"without an instance", vrrp.Master, of("", 3), []lvs.SyncDaemon{daemon(lvs.SyncMaster, 3), daemon(lvs.SyncBackup, 3)}},
-		{"MASTER", vrrp.Master, of("VI_1", 3), []lvs.SyncDaemon{daemon(lvs.SyncMaster, 3)}},
-		{"BACKUP", vrrp.Backup, of("VI_1", 0), []lvs.SyncDaemon{daemon(lvs.SyncBackup, 0)}},
-		{"FAULT, with the instance's number", vrrp.Failed, of("VI_1", -1), []lvs.SyncDaemon{daemon(lvs.SyncBackup, 51)}},
+		{"without an instance", vrrp.Master, of("", 3), []lvs.SyncDaemon{as(lvs.SyncMaster, 3), as(lvs.SyncBackup, 3)}},
+		{"MASTER", vrrp.Master, of("VI_1", 3), []lvs.SyncDaemon{as(lvs.SyncMaster, 3)}},
+		{"BACKUP", vrrp.Backup, of("VI_1", 0), []lvs.SyncDaemon{as(lvs.SyncBackup, 0)}},
+		{"FAULT, with the instance's number", vrrp.Failed, of("VI_1", -1), []lvs.SyncDaemon{as(lvs.SyncBackup, 51)}},
 	} {
 		k.Changed(vrrp.Change{Name: "VI_1", To: row.state})
 		if diff := cmp.Diff(row.want, k.daemons(row.sync), cmpopts.EquateComparable(netip.Addr{})); diff != "" {
@@ -56,10 +64,10 @@ func TestRoles(t *testing.T) {
 func TestJobs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		k := New(func() Table { t.Error("a table is opened without a key"); return nil }, slog.New(slog.DiscardHandler))
+		k := New(quiet, func() Table { t.Error("a table is opened without a key"); return nil }, noPools{})
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan struct{})
-		go func() { defer close(ended); k.Run(ctx) }()
+		go func() { defer close(ended); _ = k.Run(ctx) }()
 		with := func(file string) *config.Config {
 			return &config.Config{Drover: config.Drover{Sync: &config.ConnectionSync{Interface: "none0", KeyFile: file}}}
 		}

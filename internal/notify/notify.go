@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/status"
 )
 
@@ -31,6 +32,8 @@ type Notifier struct {
 	closed    bool
 	receivers sync.WaitGroup
 }
+
+var _ daemon.Listener = (*Notifier)(nil)
 
 // New gives a Notifier that tells nobody before Set.
 func New(log *slog.Logger) *Notifier {
@@ -116,6 +119,19 @@ func (n *Notifier) Tell(e status.Event) {
 	n.sendMail(e)
 	n.callHooks(e)
 }
+
+// lastPatience is how long a director that stops waits for programs, mail and web hooks.
+const lastPatience = 5 * time.Second
+
+// Run waits until ctx ends, and then sends what is left. As the first vital part, a Notifier hears all others stop.
+func (n *Notifier) Run(ctx context.Context) error {
+	<-ctx.Done()
+	n.Close(lastPatience)
+	return nil
+}
+
+// Status has nothing to report.
+func (n *Notifier) Status() any { return nil }
 
 // Close has what waits done, for at most a while, and ends all receivers.
 func (n *Notifier) Close(patience time.Duration) {

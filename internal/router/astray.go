@@ -34,7 +34,7 @@ func (r *Router) alarm(vips []VIP, astray []netip.Addr, err error) {
 		if had {
 			a, a.Over = was, true
 		}
-		r.options.Tell(vrrp.Change{At: now, Name: in.Name, Priority: in.Priority, Why: a.Advice, Alarm: &a})
+		r.changed(vrrp.Change{At: now, Name: in.Name, Priority: in.Priority, Why: a.Advice, Alarm: &a})
 	}
 }
 

@@ -37,7 +37,7 @@ type balance struct {
 // owned is called by the keeper with all holdings, each time that it looks.
 func (r *Router) owned(all []announce.Owned, news bool) {
 	vips := r.vipsOf(all)
-	if r.options.Balance == nil || len(vips) == 0 {
+	if r.path.Balance == nil || len(vips) == 0 {
 		return
 	}
 	b, own, comes := &r.balance, map[string]bool{}, false
@@ -49,7 +49,7 @@ func (r *Router) owned(all []announce.Owned, news bool) {
 	if comes {
 		r.await()
 	}
-	astray, err := r.options.Balance(vips, news)
+	astray, err := r.path.Balance(vips, news)
 	if err == nil {
 		b.told = slices.DeleteFunc(slices.Clone(vips), func(v VIP) bool { return !v.Standby && v.Lasts == 0 })
 	}
@@ -82,7 +82,7 @@ func (r *Router) vipsOf(all []announce.Owned) []VIP {
 
 // complain logs what is wrong, once until something else is, and that it is over.
 func (r *Router) complain(astray []netip.Addr, err error) {
-	was, log := r.balance.failed, r.options.Log
+	was, log := r.balance.failed, r.host.Log
 	r.balance.failed = ""
 	switch {
 	case err != nil:

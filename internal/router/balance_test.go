@@ -24,14 +24,20 @@ func TestBalance(t *testing.T) {
 	var notes []string
 	var astray []netip.Addr
 	var failure error
-	r := &Router{vips: map[netip.Addr]bool{one: true, two: true}, options: Options{
+	r := &Router{vips: map[netip.Addr]bool{one: true, two: true}, path: DataPath{
 		Balance: func(vips []VIP, news bool) ([]netip.Addr, error) {
 			notes = append(notes, fmt.Sprint(vips, " ", news))
 			return astray, failure
 		},
-		Tell: func(c vrrp.Change) { notes = append(notes, fmt.Sprint(c.Name, " ", c.Alarm.What, " ", c.Alarm.Over)) },
-		Log:  slog.New(slog.DiscardHandler),
 	}}
+	r.host.Log, r.changes = slog.New(slog.DiscardHandler), make(chan vrrp.Change, 8)
+	owned := func(holdings []announce.Owned, news bool) {
+		r.owned(holdings, news)
+		for range len(r.changes) {
+			c := <-r.changes
+			notes = append(notes, fmt.Sprint(c.Name, " ", c.Alarm.What, " ", c.Alarm.Over))
+		}
+	}
 	for name, vip := range map[string]netip.Addr{"VI_1": one, "VI_2": two} {
 		r.instances = append(r.instances, config.Instance{Name: name, VIPs: []config.VIP{{Prefix: netip.PrefixFrom(vip, 32)}}})
 	}
@@ -39,18 +45,18 @@ func TestBalance(t *testing.T) {
 		{Holding: &announce.Holding{Name: "VI_1", Addresses: []announce.Address{{Prefix: netip.PrefixFrom(one, 32)}}, Lasts: time.Second}, Own: true},
 		{Holding: &announce.Holding{Name: "VI_2", Addresses: []announce.Address{{Prefix: netip.PrefixFrom(two, 32)}}, Lasts: time.Second}},
 	}
-	r.owned(holdings, true)
+	owned(holdings, true)
 	astray, failure = []netip.Addr{one}, errors.New("it is another version's")
-	r.owned(holdings, false)
-	r.owned(holdings, false)
+	owned(holdings, false)
+	owned(holdings, false)
 	if got := r.balance.withAlarms([]vrrp.Status{{Instance: vrrp.Instance{Name: "VI_1"}}, {Instance: vrrp.Instance{Name: "VI_2"}}}); len(got[0].Alarms) != 1 || len(got[1].Alarms) != 0 {
 		t.Errorf("alarms of VI_1 and VI_2: %v, %v; want one and none", got[0].Alarms, got[1].Alarms)
 	}
 	failure = nil
-	r.owned(holdings, false)
+	owned(holdings, false)
 	delete(r.vips, two)
-	r.owned(holdings[:1], true)
-	r.owned(holdings[:1], false)
+	owned(holdings[:1], true)
+	owned(holdings[:1], false)
 	const both, wrong = "[{192.0.2.100 false 1s} {192.0.2.101 true 0s}] ", "VI_1 this host is MASTER, but its data path has a wrong state for 192.0.2.100 "
 	want := []string{
 		both + "true", both + "false", wrong + "false", both + "false", both + "false", wrong + "true",

@@ -66,7 +66,7 @@ func (r *Router) watchLinks(ctx context.Context) {
 	links, addresses := make(chan netlink.LinkUpdate, 64), make(chan netlink.AddrUpdate, 64)
 	failed := func(err error) {
 		if ctx.Err() == nil {
-			r.options.Log.Warn("no notices from the kernel: the state of interfaces is checked only every few seconds", "error", err)
+			r.host.Log.Warn("no notices from the kernel: the state of interfaces is checked only every few seconds", "error", err)
 		}
 	}
 	if err := netlink.LinkSubscribeWithOptions(links, ctx.Done(), netlink.LinkSubscribeOptions{ErrorCallback: failed}); err != nil {

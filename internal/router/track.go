@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/bfd"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/script"
 	"github.com/drover-lvs/drover/internal/vrrp"
@@ -32,7 +31,7 @@ type trackers struct {
 	log    *slog.Logger
 	wake   chan struct{} // the configuration is another
 
-	neighbours chan bfd.Change
+	neighbours chan session
 
 	mu      sync.Mutex // protects what follows
 	config  *config.Config
@@ -51,7 +50,7 @@ type scriptState struct {
 
 func newTrackers(runner *vrrp.Runner, log *slog.Logger) *trackers {
 	return &trackers{
-		runner: runner, log: log, wake: make(chan struct{}, 1), neighbours: make(chan bfd.Change, 1024), links: map[string]vrrp.Link{},
+		runner: runner, log: log, wake: make(chan struct{}, 1), neighbours: make(chan session, 1024), links: map[string]vrrp.Link{},
 		scripts: map[string]*scriptState{}, sights: map[string]sight{}, told: map[string]string{},
 	}
 }
@@ -85,24 +84,6 @@ func (t *trackers) link(name string, link vrrp.Link) {
 	t.links[name] = link
 	t.mu.Unlock()
 	t.tellAll()
-}
-
-// followNeighbours takes what becomes of BFD sessions, until ctx ends.
-func (t *trackers) followNeighbours(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case c := <-t.neighbours:
-			if c.To == bfd.Init {
-				continue // neither reached nor lost yet
-			}
-			t.mu.Lock()
-			t.sights["bfd "+c.Name] = sight{well: c.Reached, why: c.Why.String()}
-			t.mu.Unlock()
-			t.tellAll()
-		}
-	}
 }
 
 // lookEvery is how often files and processes are looked at.

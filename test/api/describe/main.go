@@ -7,7 +7,7 @@ import (
 	"log"
 	"os"
 
-	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/directord"
 )
 
 const (
@@ -37,7 +37,7 @@ func write() error {
 }
 
 func describe(s *schemas) ([]byte, error) {
-	d, err := document(s, (&api.Server{}).Routes())
+	d, err := document(s, directord.Routes())
 	if err != nil {
 		return nil, err
 	}

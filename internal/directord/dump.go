@@ -1,4 +1,4 @@
-package main
+package directord
 
 import (
 	"bytes"
@@ -13,15 +13,15 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/router"
 )
 
 // rtmin2 is SIGRTMIN+2 as the C library counts, which keeps the first two for itself.
 const rtmin2 = unix.Signal(36)
 
-// dumpConfig writes what keepalived logs with -d: a configuration as its dumps have it, before anything runs.
-func dumpConfig(w io.Writer, c *config.Config) error {
+// DumpConfig writes what keepalived logs with -d: a configuration as its dumps have it, before anything runs.
+func DumpConfig(w io.Writer, c *config.Config) error {
 	return errors.Join(c.DumpGlobal(w), router.DumpConfig(w, c), c.DumpPools(w, nil), c.DumpNeighbours(w, nil))
 }
 
@@ -33,13 +33,20 @@ type dump struct {
 }
 
 // writeDumps writes keepalived's files at its signals: exporters and people send them, and read the files.
-func writeDumps(ctx context.Context, d *director.Director, routers *router.Router, logger *slog.Logger) {
+func writeDumps(ctx context.Context, d *daemon.Director, p *parts, logger *slog.Logger) {
+	writeBFD := func(w io.Writer) error {
+		c, err := d.Config(ctx)
+		if err != nil {
+			return err
+		}
+		return p.bfd.WriteData(w, c)
+	}
 	dumps := []dump{
-		{unix.SIGUSR1, "/tmp/keepalived.data", routers.WriteData},
-		{unix.SIGUSR1, "/tmp/keepalived_check.data", func(w io.Writer) error { return d.WriteData(ctx, w) }},
-		{unix.SIGUSR1, "/tmp/keepalived_bfd.data", func(w io.Writer) error { return d.WriteNeighbours(ctx, w) }},
-		{unix.SIGUSR2, "/tmp/keepalived.stats", routers.WriteStats},
-		{rtmin2, "/tmp/keepalived.json", routers.WriteJSON},
+		{unix.SIGUSR1, "/tmp/keepalived.data", p.routers.WriteData},
+		{unix.SIGUSR1, "/tmp/keepalived_check.data", func(w io.Writer) error { return p.pools.WriteData(ctx, w) }},
+		{unix.SIGUSR1, "/tmp/keepalived_bfd.data", writeBFD},
+		{unix.SIGUSR2, "/tmp/keepalived.stats", p.routers.WriteStats},
+		{rtmin2, "/tmp/keepalived.json", p.routers.WriteJSON},
 	}
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, unix.SIGUSR1, unix.SIGUSR2, rtmin2)

@@ -1,4 +1,4 @@
-package director
+package router
 
 import (
 	"errors"
@@ -14,7 +14,6 @@ import (
 
 // A movedRouter is MASTER of VI_1 and, told to stand back, gives it to another host for as long as there is one.
 type movedRouter struct {
-	fakeRouter
 	alone bool
 
 	mu     sync.Mutex // protects status
@@ -48,25 +47,25 @@ func TestFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		router := &movedRouter{status: vrrp.Status{State: vrrp.Master}}
 		router.status.Name, router.status.Settings.Interval = "VI_1", 100*time.Millisecond
-		d := New(Options{Router: router})
-		if _, err := d.GiveUp(t.Context(), "VI_2", time.Time{}, "root"); !errors.Is(err, status.ErrNoInstance) {
+		d, root := mover{router}, status.Cause{By: "root"}
+		if _, err := d.GiveUp(t.Context(), "VI_2", time.Time{}, root); !errors.Is(err, status.ErrNoInstance) {
 			t.Errorf("one that is not there: %v", err)
 		}
-		if _, err := d.TakeBack(t.Context(), "VI_1", "root"); err == nil || err.Error() != "VI_1 was not moved from this director: there is nothing to take back" {
+		if _, err := d.TakeBack(t.Context(), "VI_1", root); err == nil || err.Error() != "VI_1 was not moved from this director: there is nothing to take back" {
 			t.Errorf("taken back too early: %v", err)
 		}
-		moved, err := d.GiveUp(t.Context(), "VI_1", time.Time{}, "root")
+		moved, err := d.GiveUp(t.Context(), "VI_1", time.Time{}, root)
 		if err != nil || moved.Master != netip.MustParseAddr("192.0.2.2") || moved.Took != 62*time.Millisecond {
 			t.Errorf("given up: %+v, %v", moved, err)
 		}
-		if _, err := d.GiveUp(t.Context(), "VI_1", time.Time{}, "root"); err == nil || err.Error() != "VI_1 is BACKUP here: run this on the director that is MASTER" {
+		if _, err := d.GiveUp(t.Context(), "VI_1", time.Time{}, root); err == nil || err.Error() != "VI_1 is BACKUP here: run this on the director that is MASTER" {
 			t.Errorf("given up twice: %v", err)
 		}
-		if _, err := d.TakeBack(t.Context(), "VI_1", "root"); err != nil || router.Status()[0].State != vrrp.Master {
+		if _, err := d.TakeBack(t.Context(), "VI_1", root); err != nil || router.Status()[0].State != vrrp.Master {
 			t.Errorf("taken back: %v", err)
 		}
 		router.alone = true
-		if _, err := d.GiveUp(t.Context(), "VI_1", time.Time{}, "root"); err == nil || err.Error() != "no other director has taken over VI_1: it is MASTER here again after 65ms" {
+		if _, err := d.GiveUp(t.Context(), "VI_1", time.Time{}, root); err == nil || err.Error() != "no other director has taken over VI_1: it is MASTER here again after 65ms" {
 			t.Errorf("with nobody there: %v", err)
 		}
 		if router.Status()[0].Stand.Back {

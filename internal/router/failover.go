@@ -1,4 +1,4 @@
-package director
+package router
 
 import (
 	"context"
@@ -10,10 +10,18 @@ import (
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
+// A mover moves virtual routers between directors, for an operator.
+type mover struct {
+	routers interface {
+		Status() []vrrp.Status
+		Yield(instance string, s vrrp.Stand, why string)
+	}
+}
+
 // GiveUp has another director take a virtual router over, which keeps it until a time, or with none until TakeBack. The error says
 // why it has not moved; then this director is MASTER on.
-func (d *Director) GiveUp(ctx context.Context, instance string, until time.Time, by string) (*status.Move, error) {
-	r, err := d.router(instance)
+func (m mover) GiveUp(ctx context.Context, instance string, until time.Time, cause status.Cause) (*status.Move, error) {
+	r, err := m.lookUp(instance)
 	if err != nil {
 		return nil, err
 	}
@@ -21,14 +29,14 @@ func (d *Director) GiveUp(ctx context.Context, instance string, until time.Time,
 		return nil, fmt.Errorf("%s is %s here: run this on the director that is MASTER", instance, r.State)
 	}
 	begin := time.Now()
-	d.options.Router.Yield(instance, vrrp.Stand{Back: true, Until: until}, "given up by "+by)
-	r, err = d.await(ctx, instance, func(r *vrrp.Status) bool {
+	m.routers.Yield(instance, vrrp.Stand{Back: true, Until: until}, "given up by "+cause.By)
+	r, err = m.waitUntil(ctx, instance, func(r *vrrp.Status) bool {
 		return r.State != vrrp.Backup || r.Rival.At.After(begin)
 	})
 	if err == nil && r.State == vrrp.Backup {
 		return &status.Move{Instance: instance, Master: r.Rival.Addr, Took: r.Rival.At.Sub(begin)}, nil
 	}
-	d.options.Router.Yield(instance, vrrp.Stand{}, "taken back")
+	m.routers.Yield(instance, vrrp.Stand{}, "taken back")
 	if err == nil {
 		err = fmt.Errorf("no other director has taken over %s: it is %s here again after %v", instance, r.State, time.Since(begin).Round(time.Millisecond))
 	}
@@ -36,8 +44,8 @@ func (d *Director) GiveUp(ctx context.Context, instance string, until time.Time,
 }
 
 // TakeBack ends what GiveUp has begun.
-func (d *Director) TakeBack(ctx context.Context, instance, by string) (*status.Move, error) {
-	r, err := d.router(instance)
+func (m mover) TakeBack(ctx context.Context, instance string, cause status.Cause) (*status.Move, error) {
+	r, err := m.lookUp(instance)
 	switch {
 	case err != nil:
 		return nil, err
@@ -47,8 +55,8 @@ func (d *Director) TakeBack(ctx context.Context, instance, by string) (*status.M
 		return nil, fmt.Errorf("%s has nopreempt: run \"drover failover %[1]s\" on its MASTER instead", instance)
 	}
 	begin := time.Now()
-	d.options.Router.Yield(instance, vrrp.Stand{}, "taken back by "+by)
-	r, err = d.await(ctx, instance, func(r *vrrp.Status) bool { return r.State != vrrp.Backup })
+	m.routers.Yield(instance, vrrp.Stand{}, "taken back by "+cause.By)
+	r, err = m.waitUntil(ctx, instance, func(r *vrrp.Status) bool { return r.State != vrrp.Backup })
 	if err == nil && r.State != vrrp.Master {
 		err = fmt.Errorf("%s is %s", instance, r.State)
 	}
@@ -58,11 +66,8 @@ func (d *Director) TakeBack(ctx context.Context, instance, by string) (*status.M
 	return &status.Move{Instance: instance, Master: r.Source, Took: time.Since(begin)}, nil
 }
 
-func (d *Director) router(instance string) (*vrrp.Status, error) {
-	var all []vrrp.Status
-	if d.options.Router != nil {
-		all = d.options.Router.Status()
-	}
+func (m mover) lookUp(instance string) (*vrrp.Status, error) {
+	all := m.routers.Status()
 	i := slices.IndexFunc(all, func(r vrrp.Status) bool { return r.Name == instance })
 	if i < 0 {
 		return nil, fmt.Errorf("%s: %w", instance, status.ErrNoInstance)
@@ -77,12 +82,12 @@ const (
 	moveLook    = 5 * time.Millisecond
 )
 
-// await looks at a virtual router until something holds.
-func (d *Director) await(ctx context.Context, instance string, holds func(*vrrp.Status) bool) (*vrrp.Status, error) {
+// waitUntil looks at a virtual router until something holds.
+func (m mover) waitUntil(ctx context.Context, instance string, holds func(*vrrp.Status) bool) (*vrrp.Status, error) {
 	ticker := time.NewTicker(moveLook)
 	defer ticker.Stop()
 	for begin := time.Now(); ; {
-		r, err := d.router(instance)
+		r, err := m.lookUp(instance)
 		if err != nil || holds(r) {
 			return r, err
 		}
