@@ -17,6 +17,9 @@ type session struct {
 	table     Table // nil while not open
 	mode      Mode  // of table
 	restoring bool
+	script    bool // ipvsadm-restore, which allows comments
+	line      int  // of a restore, counted from 1; 0 outside of its lines
+	overflow  int  // lines of a restore that did not fit
 	together  bool // commands are one transaction, up to finish
 	// unsupported notes that a line of a restore asked for what the data path cannot do, so that
 	// the lines after it do not hide that.
@@ -122,6 +125,9 @@ func (s *session) failed(err error) outcome {
 	if err == nil {
 		return outcome{status: statusDone}
 	}
+	if s.overflows(err) {
+		return s.skip(err)
+	}
 	s.complain(err.Error())
 	var r *refusal
 	var unsupported *lvs.UnsupportedError
@@ -135,8 +141,11 @@ func (s *session) failed(err error) outcome {
 	return outcome{status: statusTable}
 }
 
-// complain prints a line on stderr, after what stdout has had.
+// complain prints a line on stderr, after what stdout has had. In a restore it adds the number of the input line.
 func (s *session) complain(text string) {
+	if s.line > 0 {
+		text += fmt.Sprintf(" (line %d)", s.line)
+	}
 	s.out.Flush() //nolint:errcheck // bufio keeps the error, and Run reports it
 	fmt.Fprintln(s.env.Stderr, text)
 }

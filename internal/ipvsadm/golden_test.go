@@ -192,7 +192,7 @@ func restoreWithBadLines(t *testing.T, table *fakeTable) {
 	second := run(table, goldenHosts, "ipvsadm -A -t 10.9.9.9:8003 -s rr\n\n"+
 		"-a -t 10.9.9.9:8003 -r 10.2.0.1 -Q\n-A -t 10.9.9.9:8004 -s rr\n", "ipvsadm", "-R")
 	got += second.Stdout + second.Stderr + run(table, goldenHosts, "", "ipvsadm", "-Sn").Stdout
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, withoutLineNumbers(got)); diff != "" {
 		t.Errorf("restores with bad lines (-want +got):\n%s", diff)
 	}
 }

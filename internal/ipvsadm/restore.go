@@ -16,27 +16,38 @@ func (s *session) restore() outcome {
 		return s.failed(tryHelp(s.name)) // a line -R would read the lines after it
 	}
 	s.restoring, s.together = true, true
-	return s.finish(s.restoreLines())
+	last, err := s.restoreLines()
+	s.line = 0
+	s.reportOverflow()
+	if err != nil {
+		last = s.failed(&refusal{status: statusListing, text: "read rules: " + err.Error()})
+		if s.script { // half of a file must not replace the table
+			return last
+		}
+	}
+	return s.finish(last)
 }
 
-func (s *session) restoreLines() outcome {
+// restoreLines returns an error only if it can't read.
+func (s *session) restoreLines() (outcome, error) {
 	last := outcome{}
 	for line, err := range lines(s.env.Stdin) {
 		if err != nil {
-			return s.failed(&refusal{status: statusListing, text: "read rules: " + err.Error()})
+			return last, err
 		}
+		s.line++
 		words := ruleWords(line)
-		if len(words) == 0 {
+		if len(words) == 0 || s.script && strings.HasPrefix(line, "#") {
 			continue
 		}
 		if last = s.ipvsadm(words); last.final {
-			return last
+			return last, nil
 		}
 	}
 	if s.unsupported {
 		last.status = statusRefused
 	}
-	return last
+	return last, nil
 }
 
 func ruleWords(line string) []string {
@@ -66,22 +77,22 @@ func (s *session) saveScript(args []string) int {
 	return s.ipvsadm(words).status
 }
 
+// readAhead is how many bytes ipvsadm-restore reads before it locks the table, so that a slow writer holds up nobody.
+const readAhead = 16 << 20
+
 // restoreScript plays ipvsadm-restore: stdin without its comment lines replaces the whole table, in one
 // transaction.
 func (s *session) restoreScript() int {
-	rules, err := io.ReadAll(s.env.Stdin)
+	rules, err := io.ReadAll(io.LimitReader(s.env.Stdin, readAhead))
 	if err != nil {
 		s.complain("read rules: " + err.Error())
 		return statusListing
 	}
-	var kept bytes.Buffer
-	for line := range bytes.Lines(rules) {
-		if !bytes.HasPrefix(line, []byte("#")) {
-			kept.Write(line)
-		}
+	var input io.Reader = bytes.NewReader(rules)
+	if len(rules) == readAhead {
+		input = io.MultiReader(input, s.env.Stdin)
 	}
-	s.name, s.together = "ipvsadm", true
+	s.name, s.script, s.together, s.env.Stdin = "ipvsadm", true, true, input
 	s.ipvsadm([]string{"-C"})
-	s.env.Stdin = &kept
 	return s.ipvsadm([]string{"-R"}).status
 }

@@ -170,7 +170,7 @@ func TestUnsupported(t *testing.T) {
 		t.Errorf("listing: %+v, want %+v", got, want)
 	}
 	got = run(table, goldenHosts, "-A -t 192.0.2.1:80 -s mh\n-A -t 192.0.2.2:80 -s rr\n-Sn\n", "ipvsadm", "-R")
-	if want := (result{Stdout: "-A -t 192.0.2.2:80 -s rr\n", Stderr: complaint, Status: 2}); got != want {
+	if want := (result{Stdout: "-A -t 192.0.2.2:80 -s rr\n", Stderr: strings.TrimSpace(complaint) + " (line 1)\n", Status: 2}); got != want {
 		t.Errorf("restore: %+v, want %+v", got, want)
 	}
 }
@@ -191,7 +191,7 @@ func TestScripts(t *testing.T) {
 		{"ipvsadm-restore", "", "#-A -t 192.0.2.9:80\n-A -t 192.0.2.8:80\n-Sn", result{Stdout: "-A -t 192.0.2.8:80 -s wlc\n"}},
 		{
 			"ipvsadm-restore", "", "nonsense\n",
-			result{Stderr: "Try `ipvsadm -h' or 'ipvsadm --help' for more information.\n", Status: 255},
+			result{Stderr: "Try `ipvsadm -h' or 'ipvsadm --help' for more information. (line 1)\n", Status: 255},
 		},
 		{"ipvsadm-save", "-n", "", result{}}, // the failed restore cleared the table before
 		{

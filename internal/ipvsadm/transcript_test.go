@@ -112,6 +112,9 @@ func run(table *fakeTable, hosts Hosts, stdin, name string, args ...string) resu
 func (r *recorded) replay(t *testing.T, table *fakeTable, hosts Hosts) {
 	t.Helper()
 	got := run(table, hosts, r.stdin, "ipvsadm", r.args...)
+	if r.stdin != "" {
+		got.Stderr = withoutLineNumbers(got.Stderr)
+	}
 	want := result{r.stdout, r.stderr, r.status}
 	if r.cut {
 		if lines := len(strings.FieldsFunc(got.Stdout, func(c rune) bool { return c == '\n' })); lines != r.lines {

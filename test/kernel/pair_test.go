@@ -71,6 +71,7 @@ func (p *pair) ask(run func(*director) (result, error)) (kernel, drover result, 
 		}
 		return err
 	})
+	drover.Stderr = lineNumber.ReplaceAllString(drover.Stderr, "")
 	kernel.Stdout = unsignedMarks(kernel.Stdout)
 	if p.connections != sameSize { // the header tells the size of the table
 		kernel.Stdout = tableSize.ReplaceAllString(kernel.Stdout, "size=")
@@ -78,6 +79,9 @@ func (p *pair) ask(run func(*director) (result, error)) (kernel, drover result, 
 	}
 	return kernel, drover, err
 }
+
+// lineNumber is what Drover adds to the messages of a restore.
+var lineNumber = regexp.MustCompile(`(?m) \(line \d+\)$`)
 
 var negativeMark = regexp.MustCompile(`(-f )(-\d+)`)
 

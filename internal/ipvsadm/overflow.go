@@ -1,0 +1,40 @@
+package ipvsadm
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// A restore skips the lines that don't fit the table, so that one large service does not cost the others. It prints the
+// first few, and gives up on input that is far too large.
+const (
+	overflowShown = 10
+	overflowLimit = 10_000
+)
+
+// overflows tells whether a line of a restore failed for lack of room: its own, or that of its service.
+func (s *session) overflows(err error) bool {
+	return s.line > 0 && (errors.Is(err, lvs.ErrMemory) || s.overflow > 0 && errors.Is(err, lvs.ErrServiceNotDefined))
+}
+
+// skip counts a line that does not fit.
+func (s *session) skip(err error) outcome {
+	s.overflow++
+	if s.overflow <= overflowShown {
+		s.complain(err.Error())
+	}
+	if s.overflow == overflowLimit {
+		s.complain("Too many rules: the rest of the input is not read")
+	}
+	return outcome{statusTable, s.overflow == overflowLimit}
+}
+
+// reportOverflow names the limits, which ipvsadm's message does not.
+func (s *session) reportOverflow() {
+	if s.overflow > 0 {
+		s.complain(fmt.Sprintf("No room for %d of the rules: the limits are %d services, %d servers in one, and %d in all",
+			s.overflow, lvs.MostServices, lvs.MostServers, lvs.MostServersInAll))
+	}
+}
