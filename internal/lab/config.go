@@ -46,6 +46,9 @@ const (
 	Remote Layout = "remote"
 )
 
+// Layouts returns those of a mode, the default first.
+func (m Mode) Layouts() []Layout { return slices.Clone(layouts[m]) }
+
 // layouts lists those of each mode, the default first.
 var layouts = map[Mode][]Layout{
 	DR:  {Router, OneArm, TwoInterface},

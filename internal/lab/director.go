@@ -8,7 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
+	"regexp"
 	"strings"
 	"time"
 
@@ -85,14 +85,18 @@ func (l *Lab) startDirector(ctx context.Context, director string) error {
 	return errors.Join(fmt.Errorf("not ready after %v: %s", directorLimit, l.lastLog(director)), ctx.Err())
 }
 
-// forgetDirector removes what a director has kept of a namespace that is gone.
-func forgetDirector(cookie uint64) error {
-	base := filepath.Join(pins.RunFolder(), "director_"+strconv.FormatUint(cookie, 10))
-	var failed []error
-	for _, extension := range []string{".json", ".json.before", ".json.new", ".sock"} {
-		if err := os.Remove(base + extension); err != nil && !errors.Is(err, os.ErrNotExist) {
-			failed = append(failed, err)
+// forgetDaemons removes what directors and agents have left of a namespace that is gone: sockets, state files, and the
+// copies that they put aside.
+func forgetDaemons(cookie uint64) error {
+	ours := regexp.MustCompile(fmt.Sprintf(`^(director|agent)_%d($|[._-])`, cookie))
+	entries, err := os.ReadDir(pins.RunFolder())
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		if ours.MatchString(e.Name()) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(pins.RunFolder(), e.Name())))
 		}
 	}
-	return errors.Join(failed...)
+	return err
 }

@@ -25,22 +25,17 @@ func (s Status) Draw(w io.Writer) error {
 		s.drawPorts(table, n)
 	}
 	fmt.Fprint(table, "\t\t\t\t\n")
-	for _, p := range s.Processes {
-		word := "running"
-		if !p.Alive {
-			word = "gone"
-		}
-		program := string(s.Server)
-		if s.LAMP != nil {
-			program = "Debian 12"
-		}
-		fmt.Fprintf(table, "%s\t%s\tpid %d\t%s\t\n", p.Node, program, p.PID, word)
-	}
+	s.drawProcesses(table)
 	if err := table.Flush(); err != nil {
 		return err
 	}
 	for _, node := range s.Missing {
 		fmt.Fprintf(&text, "%s-%s: the namespace is missing\n", s.Name, node)
+	}
+	for _, vip := range s.VIPs {
+		if masters := s.Masters[vip]; len(masters) > 1 {
+			fmt.Fprintf(&text, "Problem: %s both hold %v: see drover vrrp there\n", join(masters), vip)
+		}
 	}
 	for line := range strings.Lines(text.String()) {
 		if _, err := fmt.Fprintln(w, strings.TrimRight(line, " \n")); err != nil {
@@ -64,9 +59,9 @@ func (s Status) drawPorts(w io.Writer, n Network) {
 		case p.Node == Director && p.Interface == "eth0":
 			holds = "VIP"
 		case slices.Contains(s.directors, p.Node) && p.Interface == "eth0":
-			holds = "VIP as MASTER"
+			holds = s.role(p.Node, "VIP")
 		case len(s.Gateways) > 0 && slices.Contains(s.directors, p.Node):
-			holds = "gateway as MASTER"
+			holds = s.role(p.Node, "gateway")
 		case s.Mode != NAT && slices.Contains(Servers, p.Node):
 			holds = "VIP on lo"
 		}
@@ -76,6 +71,42 @@ func (s Status) drawPorts(w io.Writer, n Network) {
 		}
 		fmt.Fprintf(w, "%s %s %s\t%v\t%s\t%s\n", branch, p.Node, p.Interface, p.MAC, strings.Join(addrs, "\t"), holds)
 	}
+}
+
+// role tells whether one of two directors holds an address that moves with VRRP.
+func (s Status) role(node, address string) string {
+	if s.Masters == nil {
+		return address + " by VRRP"
+	}
+	for _, masters := range s.Masters {
+		if slices.Contains(masters, node) {
+			return address + " as MASTER"
+		}
+	}
+	return "no " + address
+}
+
+func (s Status) drawProcesses(w io.Writer) {
+	for _, p := range s.Processes {
+		word := "running"
+		if !p.Alive {
+			word = "gone"
+		}
+		fmt.Fprintf(w, "%s\t%s\tpid %d\t%s\t\n", p.Node, s.program(p.Node), p.PID, word)
+	}
+	for _, node := range s.Stopped {
+		fmt.Fprintf(w, "%s\t%s\t-\tstopped\t\n", node, s.program(node))
+	}
+}
+
+func (s Status) program(node string) string {
+	switch {
+	case s.LAMP != nil:
+		return "Debian 12"
+	case slices.Contains(s.directors, node):
+		return "drover"
+	}
+	return string(s.Server)
 }
 
 func cells[T fmt.Stringer](values []T) []string {

@@ -186,7 +186,7 @@ func (l *Lab) takeDown() error {
 	// without its name, and it should be an empty one.
 	failed = append(failed, l.disconnect())
 	for name, cookie := range l.namespaces {
-		failed = append(failed, l.ifOurs(name, func() error { return deleteNamespace(name) }), realserver.Forget(cookie), forgetDirector(cookie))
+		failed = append(failed, l.ifOurs(name, func() error { return deleteNamespace(name) }), realserver.Forget(cookie), forgetDaemons(cookie))
 	}
 	if err := errors.Join(failed...); err != nil {
 		return fmt.Errorf("take down lab %q: %w", l.Config.Name, err)

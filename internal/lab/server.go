@@ -137,14 +137,19 @@ func (l *Lab) forget(node string) {
 	l.processes = slices.DeleteFunc(l.processes, func(p Process) bool { return p.Node == node })
 }
 
-func (l *Lab) changeServer(node string, change func() error) error {
-	known := Servers
-	if l.Config.LAMP != nil {
-		known = l.Machines()
-	} else if l.directorFile() != "" {
-		known = slices.Concat(Servers, l.Topology.directors)
+// Stoppable returns the nodes that StopServer and StartServer accept.
+func (l *Lab) Stoppable() []string {
+	switch {
+	case l.Config.LAMP != nil:
+		return l.Machines()
+	case l.directorFile() != "":
+		return slices.Concat(Servers, l.Topology.directors)
 	}
-	if !slices.Contains(known, node) {
+	return Servers
+}
+
+func (l *Lab) changeServer(node string, change func() error) error {
+	if known := l.Stoppable(); !slices.Contains(known, node) {
 		return fmt.Errorf("%w: server %q: expected %s", ErrConfig, node, join(known))
 	}
 	unlock, err := lockState()

@@ -36,6 +36,15 @@ func (l *Lab) save(context.Context) error {
 	return nil
 }
 
+// Names returns the labs that are up. Only root can list them.
+func Names() (names []string) {
+	entries, _ := os.ReadDir(stateRoot)
+	for _, e := range entries {
+		names = append(names, e.Name())
+	}
+	return names
+}
+
 // Open finds a lab that is up. Its error wraps ErrNotUp if there is none, and ErrConfig if the name
 // cannot be a lab's.
 func Open(name string) (*Lab, error) {

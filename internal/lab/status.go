@@ -1,8 +1,12 @@
 package lab
 
 import (
+	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
+
+	"github.com/vishvananda/netlink"
 )
 
 // Status is a lab as it stands.
@@ -12,6 +16,10 @@ type Status struct {
 	Processes []ProcessStatus `json:"processes"`
 	// Missing nodes are those whose namespace was deleted by hand.
 	Missing []string `json:"missing"`
+	// Stopped nodes have no process since StopServer.
+	Stopped []string `json:"stopped,omitempty"`
+	// Masters has, for each VIP, those of two directors that hold it. It is nil for a user who may not look.
+	Masters map[netip.Addr][]string `json:"masters,omitempty"`
 }
 
 // ProcessStatus is a server process and whether it runs.
@@ -31,5 +39,32 @@ func (l *Lab) Status() Status {
 			s.Missing = append(s.Missing, node)
 		}
 	}
+	for _, node := range l.Stoppable() {
+		if !slices.ContainsFunc(l.processes, func(p Process) bool { return p.Node == node }) {
+			s.Stopped = append(s.Stopped, node)
+		}
+	}
+	if len(l.Topology.directors) > 1 && os.Geteuid() == 0 {
+		s.Masters = l.masters()
+	}
 	return s
+}
+
+// masters goes by the addresses, because clients do too.
+func (l *Lab) masters() map[netip.Addr][]string {
+	masters := map[netip.Addr][]string{}
+	for _, node := range l.Topology.directors {
+		var addresses []netlink.Addr
+		_ = l.Do(node, func() (err error) { // a missing namespace holds nothing
+			addresses, err = netlink.AddrList(nil, netlink.FAMILY_ALL)
+			return err
+		})
+		for _, vip := range l.Topology.VIPs {
+			const lo = 1 // a director that is a server too has the VIP there
+			if slices.ContainsFunc(addresses, func(a netlink.Addr) bool { return a.LinkIndex != lo && a.IP.Equal(vip.AsSlice()) }) {
+				masters[vip] = append(masters[vip], node)
+			}
+		}
+	}
+	return masters
 }
