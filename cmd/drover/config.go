@@ -32,11 +32,22 @@ func configFlags(cmd *cobra.Command, file, id *string) {
 	cmd.Flags().StringVarP(id, "config-id", "i", "", "also read the lines that begin with @ID")
 }
 
+// fileArgument accepts the value of --file as an argument.
+func fileArgument(cmd *cobra.Command, args []string) error {
+	switch {
+	case len(args) == 0:
+		return nil
+	case len(args) > 1 || cmd.Flags().Changed("file"):
+		return usageError("%s: expected one file, as an argument or with -f", cmd.CommandPath())
+	}
+	return cmd.Flags().Set("file", args[0])
+}
+
 func newConfigCheck(env *environment) *cobra.Command {
 	var file, id string
 	var strict, asJSON bool
 	cmd := &cobra.Command{
-		Use:   "check",
+		Use:   "check [FILE]",
 		Short: "Check a keepalived.conf for errors",
 		Long: `Check a keepalived.conf. Each problem is printed as FILE:LINE: KEYWORD: REASON.
 
@@ -47,7 +58,7 @@ configuration if a file is missing that the old one included.
 Exit status, as with keepalived -t: 0 if there is no problem, 4 if the file
 can't be read, 5 for any error or warning, 6 for scripts without
 enable_script_security.`,
-		Args: noArgs,
+		Args: fileArgument,
 		RunE: func(*cobra.Command, []string) error {
 			return checkConfig(env, file, config.Options{ID: id}, strict, asJSON)
 		},
@@ -120,9 +131,9 @@ func newConfigShow(env *environment) *cobra.Command {
 	var file, id string
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use:   "show",
+		Use:   "show [FILE]",
 		Short: "Print the settings that result from a keepalived.conf",
-		Args:  noArgs,
+		Args:  fileArgument,
 		RunE: func(*cobra.Command, []string) error {
 			c, err := loadToShow(env, file, id)
 			if err != nil {
@@ -157,12 +168,12 @@ func newConfigFormat(env *environment) *cobra.Command {
 	var file string
 	var write bool
 	cmd := &cobra.Command{
-		Use:   "format",
+		Use:   "format [FILE]",
 		Short: "Format a keepalived.conf; comments stay",
 		Long: `Format a keepalived.conf: one statement per line, and blocks indented by four
 blanks. Comments, variables and conditions stay as they are. Included files are
 not changed.`,
-		Args: noArgs,
+		Args: fileArgument,
 		RunE: func(*cobra.Command, []string) error {
 			text, err := os.ReadFile(file)
 			if err != nil {

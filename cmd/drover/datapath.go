@@ -94,27 +94,6 @@ func newDatapathUnload(env *environment) *cobra.Command {
 	}
 }
 
-func newDatapathStatus(env *environment) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{
-		Use:   "status",
-		Short: "Show interfaces, programs, maps, memory and counters",
-		Args:  noArgs,
-		RunE: func(*cobra.Command, []string) error {
-			status, err := datapath.ReadStatus()
-			if err != nil {
-				return notLoaded(err)
-			}
-			if asJSON {
-				return writeJSON(env.stdout, status)
-			}
-			return printStatus(newPrinter(env), status)
-		},
-	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
-}
-
 // notLoaded adds to datapath.ErrNotLoaded what to do about it.
 func notLoaded(err error) error {
 	if errors.Is(err, datapath.ErrNotLoaded) {

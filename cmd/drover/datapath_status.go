@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -14,18 +15,16 @@ func printStatus(p *printer, s *datapath.Status) error {
 		title string
 		rows  [][]cell
 	}{
-		{"Data path", summaryRows(s)},
 		{"Interfaces", interfaceRows(s.Interfaces)},
 		{"Programs", programRows(s.Programs)},
 		{"Maps", mapRows(s.Maps)},
 		{"Packets", counterRows(s.Counters)},
 	}
-	for i, section := range sections {
-		gap := "\n"
-		if i == 0 {
-			gap = ""
-		}
-		if err := p.printf("%s%s\n", gap, p.in(bold, section.title)); err != nil {
+	if err := errors.Join(printDatapathVerdict(p, s), p.table(summaryRows(s))); err != nil {
+		return err
+	}
+	for _, section := range sections {
+		if err := p.printf("\n%s\n", p.in(bold, section.title)); err != nil {
 			return err
 		}
 		if err := p.table(section.rows); err != nil {
@@ -121,7 +120,7 @@ func mapRows(maps []datapath.MapStatus) [][]cell {
 // counterRows gives the counters grouped by verdict, in the order of a packet's fortune.
 func counterRows(counters []datapath.Counter) [][]cell {
 	rows := [][]cell{header("verdict", "counter", "#packets", "meaning")}
-	for _, verdict := range []string{"forward", "answer", "pass", "drop"} {
+	for _, verdict := range []string{"forward", "answer", "pass", "drop", "hold"} {
 		for _, c := range counters {
 			if c.Verdict != verdict {
 				continue

@@ -27,7 +27,8 @@ var fullStatus = &datapath.Status{
 	},
 }
 
-const fullStatusText = `Data path
+const fullStatusText = `Data path: 1 problem
+  ! gone0 is gone: when it is back, run drover datapath load -i gone0
   network namespace  cookie 4097
   programs           this version
   connections        12,345 of 1,048,576 (1.2 %)
@@ -154,7 +155,7 @@ func TestDatapathUsage(t *testing.T) {
 		args []string
 		want string
 	}{
-		{"unknown command", []string{"reload"}, `unknown command "reload" for datapath`},
+		{"unknown command", []string{"reload"}, `unknown command "reload" for datapath (did you mean load?)`},
 		{"argument of load", []string{"load", "eth0"}, `drover datapath load takes no arguments, got "eth0"`},
 		{"argument of unload", []string{"unload", "x"}, `drover datapath unload takes no arguments, got "x"`},
 		{"argument of status", []string{"status", "x"}, `drover datapath status takes no arguments, got "x"`},
@@ -189,4 +190,31 @@ func TestInterfaceNames(t *testing.T) {
 	if want := "eth0 (native), eth1.100 (generic)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
+}
+
+func TestPrintShortStatus(t *testing.T) {
+	s := *fullStatus
+	s.Interfaces, s.Connections = s.Interfaces[:1], 1_000_000
+	s.Counters = append([]datapath.Counter{{Name: "fragment", Verdict: "hold", Help: strings.Repeat("it waits ", 6), Value: 1}}, s.Counters...)
+	var text bytes.Buffer
+	if err := printShortStatus(&printer{w: &text}, &s); err != nil {
+		t.Fatal(err)
+	}
+	check(t, "status", `Data path: 1 problem
+  ! the connection table is almost full: shorten the timeouts with ipvsadm
+    --set, or load a larger table
+  interfaces   eth0 (native)
+  connections  1,000,000 of 1,048,576 (95.4 %)
+  packets      1,234,567 forwarded, 2 dropped
+
+Packets
+  verdict  counter        packets  meaning
+  forward  dr           1,234,567  sent by direct routing
+  pass     not_ours             9  no service has this address
+  drop     no_next_hop          2  the server's MAC is not known
+  hold     fragment             1  it waits it waits it waits it waits it waits
+                                   it waits
+
+--all also shows programs, maps, and counters at zero.
+`, text.String())
 }

@@ -1,8 +1,10 @@
 package main
 
 import (
-	"bytes"
+	"fmt"
+	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -11,25 +13,52 @@ import (
 // helpWidth is the number of columns that help fits into.
 const helpWidth = 80
 
-// wrapFlags has the usage of root and its commands break the descriptions of flags at helpWidth, which
-// cobra does only by a template, and those keep unused methods in the program.
-func wrapFlags(root *cobra.Command) {
-	usage := root.UsageFunc()
-	root.SetUsageFunc(func(cmd *cobra.Command) error {
-		out := cmd.OutOrStderr()
-		var text bytes.Buffer
+// wrapHelp makes the help of root and all its commands fit helpWidth. Cobra could wrap flags with a template, but
+// templates keep unused methods in the program.
+func wrapHelp(root *cobra.Command) {
+	help := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		out := cmd.OutOrStdout()
+		var text strings.Builder
 		cmd.SetOut(&text)
-		err := usage(cmd)
+		help(cmd, args)
 		cmd.SetOut(out)
-		if err != nil {
-			return err
-		}
 		wrapped := text.String()
 		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
 			long, short := flags.FlagUsages(), flags.FlagUsagesWrapped(helpWidth)
 			wrapped = strings.Replace(wrapped, strings.TrimRight(long, "\n"), strings.TrimRight(short, "\n"), 1)
 		}
-		_, err = out.Write([]byte(wrapped))
-		return err
+		for line := range strings.Lines(wrapped) {
+			fmt.Fprintln(out, wrapHelpLine(strings.TrimSuffix(line, "\n")))
+		}
 	})
+}
+
+// wrapHelpLine breaks a long line. A row of a list continues in its second column, and a command stays one that a shell
+// accepts.
+func wrapHelpLine(line string) string {
+	if utf8.RuneCountInString(line) <= helpWidth {
+		return line
+	}
+	if rest, ok := strings.CutPrefix(line, "  drover "); ok {
+		return "  drover " + strings.Join(wrapWords(rest, helpWidth-len(`  drover  \`)), " \\\n    ")
+	}
+	head := regexp.MustCompile(`^ +\S+  +|^\s*`).FindString(line)
+	return head + strings.Join(wrapWords(line[len(head):], helpWidth-len(head)), "\n"+strings.Repeat(" ", len(head)))
+}
+
+// wrapWords breaks a text between words into at least one line.
+func wrapWords(text string, width int) []string {
+	lines := []string{""}
+	for word := range strings.FieldsSeq(text) {
+		switch last := &lines[len(lines)-1]; {
+		case *last == "":
+			*last = word
+		case utf8.RuneCountInString(*last+word) < width:
+			*last += " " + word
+		default:
+			lines = append(lines, word)
+		}
+	}
+	return lines
 }

@@ -32,3 +32,21 @@ func TestHelpFitsTerminal(t *testing.T) {
 	}
 	check(newRootCommand(&environment{stdin: strings.NewReader(""), stdout: &bytes.Buffer{}, stderr: &bytes.Buffer{}}))
 }
+
+func TestHelpGroups(t *testing.T) {
+	_, help, _ := runDrover("--help")
+	if !strings.Contains(help, "Try it on this machine:\n  demo ") || strings.Contains(help, "Available Commands") {
+		t.Errorf("the help has no groups:\n%s", help)
+	}
+}
+
+func TestWrapHelpLine(t *testing.T) {
+	words := strings.Repeat("abcd ", 13) + "end"
+	for line, want := range map[string]string{
+		words + " of-a-long-sentence":   words + "\nof-a-long-sentence",
+		"  name    " + words + " more":  "  name    " + words + "\n          more",
+		"  drover " + words + " --json": "  drover " + words + " \\\n    --json",
+	} {
+		check(t, line, want, wrapHelpLine(line))
+	}
+}

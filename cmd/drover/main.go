@@ -35,19 +35,18 @@ func run(env *environment, args []string) int {
 	}
 	root := newRootCommand(env)
 	root.SetArgs(args[1:])
-	err := root.Execute()
+	cmd, err := root.ExecuteC()
 	if err == nil {
 		return 0
 	}
-	var exit *exitError
-	if errors.As(err, &exit) {
-		if exit.err != nil {
-			fmt.Fprintf(env.stderr, "drover: %v\n", exit.err)
-		}
-		return exit.status
+	status := 1
+	if exit, ok := errors.AsType[*exitError](err); ok {
+		status, err = exit.status, exit.err
 	}
-	fmt.Fprintf(env.stderr, "drover: %v\n", err)
-	return 1
+	if err != nil {
+		fmt.Fprintf(env.stderr, "drover: %v\n", withAdvice(cmd, err, os.Geteuid() == 0))
+	}
+	return status
 }
 
 func newRootCommand(env *environment) *cobra.Command {
@@ -62,8 +61,10 @@ func newRootCommand(env *environment) *cobra.Command {
 	root.SetIn(env.stdin)
 	root.SetOut(env.stdout)
 	root.SetErr(env.stderr)
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &exitError{status: 2, err: err} })
 	root.AddCommand(commands(env)...)
-	wrapFlags(root)
+	groupCommands(root)
+	wrapHelp(root)
+	suggestCommands(root)
+	completeValues(root)
 	return root
 }

@@ -56,6 +56,10 @@ func openOrLoad(env *environment) (*datapath.Table, error) {
 // load loads the data path on interfaces, or on those it chooses, because a command needs it, and says so.
 func load(env *environment, interfaces []string) (*datapath.Loaded, error) {
 	loaded, err := datapath.Load(datapath.Options{Interfaces: interfaces})
+	if errors.Is(err, pins.ErrNoInterface) { // it names a flag that ipvsadm does not have
+		return nil, errors.New("no interface is up with a global address: give one an address, " +
+			`or first run "drover datapath load --interface NAME"`)
+	}
 	if err != nil {
 		return nil, err
 	}

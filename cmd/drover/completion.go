@@ -1,0 +1,117 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// A valueSource lists what can follow the arguments that are typed so far. It changes nothing, and lists nothing if it
+// fails.
+type valueSource func(cmd *cobra.Command, args []string) []string
+
+// valueSources are found by a flag, or by a word of a command's Use. An entry that begins with the top-level command wins.
+var valueSources = map[string]valueSource{
+	"INSTANCE":         instanceNames,
+	"SERVICE":          serviceNames,
+	"VIP":              vipNames,
+	"--service":        serviceNames,
+	"--in":             hostInterfaces,
+	"--interface":      hostInterfaces,
+	"checks --why":     checkedServers,
+	"server SERVER":    checkedServers,
+	"drain SERVER":     serversOfService,
+	"slowstart SERVER": serversOfService,
+	"tune NAME":        tuneNames,
+	"lab NODE":         labNodes,
+	"lab --name":       labNames,
+	"lab --layout":     labLayouts,
+}
+
+// completeValues lets the shell complete the arguments and flag values of all commands that don't do it themselves.
+func completeValues(root *cobra.Command) {
+	for _, top := range root.Commands() {
+		for _, cmd := range allCommands(top) {
+			if cmd.ValidArgsFunction == nil && cmd.ValidArgs == nil {
+				cmd.ValidArgsFunction = completeArguments(top.Name())
+			}
+			register := func(f *pflag.Flag) {
+				_ = cmd.RegisterFlagCompletionFunc(f.Name, completeFlag(top.Name(), f)) // fails if it has its own
+			}
+			cmd.Flags().VisitAll(register)
+			cmd.PersistentFlags().VisitAll(register)
+		}
+	}
+}
+
+func findValueSource(top, word string) valueSource {
+	if source := valueSources[top+" "+word]; source != nil {
+		return source
+	}
+	return valueSources[word]
+}
+
+func completeArguments(top string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if top == "ipvsadm" {
+			return offer(ipvsadmValues(args), typed)
+		}
+		word := useWord(cmd.Use, len(args))
+		if source := findValueSource(top, word); source != nil {
+			return offer(source(cmd, args), typed)
+		}
+		if slices.Contains([]string{"FILE", "FOLDER", "PATH", "COMMAND", "ARGUMENT"}, word) {
+			return nil, cobra.ShellCompDirectiveDefault
+		}
+		isPlaceholder := func(choice string) bool { return choice == strings.ToUpper(choice) }
+		return offer(slices.DeleteFunc(strings.Split(word, "|"), isPlaceholder), typed)
+	}
+}
+
+// useWord returns the word of a Use line that stands for argument n, counted from 0; "" if there is none.
+func useWord(use string, n int) string {
+	use, _, _ = strings.Cut(strings.Replace(use, " -- ", " ", 1), " -")
+	words := strings.Fields(use)[1:]
+	if strings.Contains(use, "...") {
+		n = min(n, len(words)-1)
+	}
+	if n >= len(words) {
+		return ""
+	}
+	return strings.Trim(words[n], "[].")
+}
+
+func completeFlag(top string, f *pflag.Flag) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if source := findValueSource(top, "--"+f.Name); source != nil {
+			return offer(source(cmd, args), typed)
+		}
+		if choices := flagChoices(f.Usage); choices != nil {
+			return offer(choices, typed)
+		}
+		return nil, cobra.ShellCompDirectiveDefault
+	}
+}
+
+// flagChoices finds the values that a flag's help lists, as in "forwarding: dr, nat or tun".
+func flagChoices(usage string) []string {
+	list := regexp.MustCompile(`(?:^|: )((?:[\w.]+, )*[\w.]+) or ([\w.]+)(?:$|[;,]| \()`).FindStringSubmatch(usage)
+	if list == nil {
+		return nil
+	}
+	return append(strings.Split(list[1], ", "), list[2])
+}
+
+// offer gives the shell the values that begin with what is typed. It leaves out names that a shell could expand: they come
+// from users' files.
+func offer(values []string, typed string) ([]string, cobra.ShellCompDirective) {
+	harmless := regexp.MustCompile(`^[\pL\pN_.:/@+\[\]-]+$`)
+	values = slices.DeleteFunc(slices.Clone(values), func(v string) bool {
+		return !strings.HasPrefix(v, typed) || !harmless.MatchString(v)
+	})
+	slices.Sort(values)
+	return slices.Compact(values), cobra.ShellCompDirectiveNoFileComp
+}

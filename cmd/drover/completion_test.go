@@ -1,0 +1,36 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// The last word is cobra's directive: with :0 the shell offers files, with :4 it does not.
+func TestCompletion(t *testing.T) {
+	t.Setenv("DROVER_RUN", t.TempDir())
+	for line, want := range map[string]string{
+		"lab up --mode ":              "dr nat tun :4",
+		"lab up --mode nat --layout ": "gateway one-arm :4",
+		"realserver up --tunnel ":     "kernel none xdp :4",
+		"mark add --proto ":           "tcp udp :4",
+		"tune set drop":               "drop_entry drop_packet :4",
+		"tune set drop_entry ":        ":4",
+		"acl add ":                    "allow deny :4",
+		"backup verify ":              "all :4",
+		"datapath vip 192.0.2.100 ":   "active standby :4",
+		"config check ":               ":0",
+		"config check -f ":            ":0",
+		"failover ":                   ":4",
+		"drain nonsense ":             ":4",
+		"ipvsadm ":                    ":4",
+		"lab stop --name nolab ":      ":4",
+	} {
+		_, stdout, _ := runDrover(strings.Split("__complete "+line, " ")...)
+		check(t, line, want, strings.Join(strings.Fields(stdout), " "))
+	}
+}
+
+func TestCompletionOffersNoShellCode(t *testing.T) {
+	got, _ := offer([]string{"VI_1", "$(date)", "a\nb", "`date`", "主", "tcp/[2001:db8::1]:80"}, "")
+	check(t, "names", []string{"VI_1", "tcp/[2001:db8::1]:80", "主"}, got)
+}

@@ -1,0 +1,40 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// commandGroups sorts `drover --help` by what people want to do. A command that is in no group comes last, under
+// "Additional Commands".
+var commandGroups = []struct{ title, commands string }{
+	{"Try it on this machine", "demo lab"},
+	{"Run a director from a keepalived.conf", "config director genhash plan reload"},
+	{"Set up services by hand", "acl datapath ipvsadm mark restore save timeouts tune"},
+	{"See how the site is doing", "bfd checks logs machines status sync vrrp"},
+	{"Take a machine out, and bring it back", "drain failover server slowstart"},
+	{"Find out what happens to packets", "audit capture explain incident trace"},
+	{"Run the real servers", "agent backup files mariadb realserver"},
+}
+
+func groupCommands(root *cobra.Command) {
+	for _, group := range commandGroups {
+		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
+		for _, cmd := range root.Commands() {
+			if slices.Contains(strings.Fields(group.commands), cmd.Name()) {
+				cmd.GroupID = group.title
+			}
+		}
+	}
+}
+
+// allCommands returns a command and all commands below it.
+func allCommands(cmd *cobra.Command) []*cobra.Command {
+	all := []*cobra.Command{cmd}
+	for _, sub := range cmd.Commands() {
+		all = append(all, allCommands(sub)...)
+	}
+	return all
+}

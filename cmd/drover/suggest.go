@@ -1,0 +1,96 @@
+package main
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/drover-lvs/drover/internal/config"
+)
+
+// suggestCommands makes every command that has subcommands answer a typo with the nearest one. Cobra does that for the
+// root alone.
+func suggestCommands(root *cobra.Command) {
+	root.SetFlagErrorFunc(flagError)
+	for _, cmd := range allCommands(root) {
+		check := cmd.Args
+		if check == nil || !cmd.HasAvailableSubCommands() {
+			continue
+		}
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			err := check(cmd, args)
+			if err == nil || len(args) == 0 {
+				return err
+			}
+			if near := nearestCommand(cmd, args[0]); near != "" {
+				return usageError("unknown command %q for %s (did you mean %s?)", args[0], cmd.Name(), near)
+			}
+			return err
+		}
+	}
+}
+
+// flagError gives a wrong flag the exit status of wrong usage, and suggests the nearest one.
+func flagError(cmd *cobra.Command, err error) error {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok {
+		return &exitError{status: 2, err: err}
+	}
+	// In "lab stauts --json" the flag is right, and the command is wrong.
+	if words := cmd.Flags().Args(); len(words) > 0 && cmd.HasAvailableSubCommands() {
+		if err := cmd.ValidateArgs(words); err != nil {
+			return &exitError{status: 2, err: err}
+		}
+	}
+	var names []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
+	if near := nearestName(unknown.GetSpecifiedName(), names); near != "" {
+		return usageError("%w (did you mean --%s?)", err, near)
+	}
+	return &exitError{status: 2, err: err}
+}
+
+// synonyms are words that other tools use for the same thing.
+var synonyms = [][]string{
+	{"list", "status", "show", "ls"},
+	{"del", "delete", "remove", "rm", "unset"},
+	{"flush", "clear"},
+	{"check", "test", "validate", "verify"},
+	{"up", "load", "start"},
+	{"down", "unload", "stop"},
+}
+
+// nearestCommand returns the subcommand that a word probably means, or "".
+func nearestCommand(cmd *cobra.Command, word string) string {
+	var names []string
+	for _, sub := range pagedCommands(cmd) {
+		names = append(names, sub.Name())
+	}
+	for _, same := range synonyms {
+		for _, name := range same {
+			if slices.Contains(same, word) && slices.Contains(names, name) {
+				return name
+			}
+		}
+	}
+	return nearestName(word, names)
+}
+
+// nearestName returns the name that a word abbreviates or misspells, or "".
+func nearestName(word string, names []string) string {
+	word = strings.ToLower(word)
+	for _, name := range names {
+		swapped := len(word) == 2 && name == word[1:]+word[:1] // too short for Nearest
+		if swapped || len(word) > 1 && strings.HasPrefix(name, word) {
+			return name
+		}
+	}
+	return config.Nearest(word, names)
+}

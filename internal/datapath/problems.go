@@ -1,0 +1,25 @@
+package datapath
+
+// Problems returns what is wrong with the data path at present, each with the next step. Drops are no problem by
+// themselves: counters don't tell when they grew, and many drops are wanted.
+func (s *Status) Problems() []string {
+	var found []string
+	if len(s.Interfaces) == 0 {
+		found = append(found, "it is attached to no interface: run drover datapath load")
+	}
+	for _, i := range s.Interfaces {
+		if i.Index == 0 {
+			found = append(found, i.Name+" is gone: when it is back, run drover datapath load -i "+i.Name)
+		}
+	}
+	if !s.ThisVersion {
+		found = append(found, "another version loaded it: run drover datapath upgrade")
+	}
+	if s.Capacity > 0 && uint64(s.Connections)*100 >= uint64(s.Capacity)*95 {
+		found = append(found, "the connection table is almost full: shorten the timeouts with ipvsadm --set, or load a larger table")
+	}
+	if !s.HasPair {
+		found = append(found, "its veth pair is missing, which local clients and fragments out of order need: run drover datapath load")
+	}
+	return found
+}
