@@ -68,6 +68,7 @@ var layers = []layer{
 	{"backup", []string{"config", "keyword", "control", "daemon", "remote", "script", "process", "progress"}},
 	{"lock", []string{"lvs"}},
 	{"director", part("checker", "pool", "connsync")},
+	{"monitor", part()},
 	{"notify", part("script")},
 	{"api", []string{"lvs", "config", "status", "plan", "control", "daemon"}},
 	{"directord", above},

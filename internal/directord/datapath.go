@@ -124,3 +124,13 @@ func countConnections() (api.Audited, error) {
 	}
 	return api.Audited{Connections: a.Connections, Drifts: len(a.Drifts)}, nil
 }
+
+// readServices returns the services with their counters; none if no data path is loaded.
+func readServices() ([]lvs.ServiceState, error) {
+	t, err := datapath.Open(false)
+	if err != nil {
+		return nil, unlessNotLoaded(err)
+	}
+	defer t.Close()
+	return t.Services()
+}
