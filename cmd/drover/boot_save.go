@@ -1,17 +1,21 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/directord"
 	"github.com/drover-lvs/drover/internal/realserver"
+	"github.com/drover-lvs/drover/internal/rules"
 )
 
 // savedFolder has what is restored at boot: a file for each role, which its unit names.
@@ -27,7 +31,7 @@ const bootHeading = `# What was typed by hand, as "drover save --boot" has kept 
 
 // saveForBoot keeps what was typed by hand for the next boot, in a file for each role that this machine has.
 func saveForBoot(ctx context.Context, env *environment) error {
-	director, err := directorForBoot(ctx, env)
+	typed, err := directorForBoot(ctx, env)
 	if err != nil {
 		return err
 	}
@@ -35,10 +39,10 @@ func saveForBoot(ctx context.Context, env *environment) error {
 	if err != nil {
 		return err
 	}
-	if director == nil && server == nil {
+	if typed == nil && server == nil {
 		fmt.Fprintln(env.stderr, "drover: there is no data path here, and no real server: nothing is restored at boot")
 	}
-	return errors.Join(keepForBoot(env, directorSaved, director), keepForBoot(env, realserverSaved, server))
+	return errors.Join(keepForBoot(env, directorSaved, typed), keepForBoot(env, realserverSaved, server))
 }
 
 // keepForBoot replaces a file as a whole; nil removes it.
@@ -81,51 +85,33 @@ func writeWhole(path string, text []byte) error {
 
 // directorForBoot gives the lines for a data path as it was typed; nil where none is loaded.
 func directorForBoot(ctx context.Context, env *environment) ([]byte, error) {
-	status, err := datapath.ReadStatus()
+	loaded, err := datapath.ReadStatus()
 	if errors.Is(err, datapath.ErrNotLoaded) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	table, err := datapath.Open(true) // the lock: nothing changes between two kinds
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	var routers []netip.Addr
+	if snapshot, err := askDirector(ctx); err == nil { // else none runs
+		for _, r := range snapshot.VRRP {
+			routers = append(routers, r.Addresses...)
+		}
+	} else if ctx.Err() != nil {
+		return nil, errors.New("the director does not answer, and only it knows which VIPs belong to VRRP: restart it, then save again")
+	}
+	state, err := directord.LastState(env.getenv)
 	if err != nil {
 		return nil, err
 	}
-	defer table.Close() //nolint:errcheck // only read
-	typed, err := onlyTyped(ctx, env, table)
+	managed, err := director.Managed(state)
 	if err != nil {
 		return nil, err
 	}
-	vips, err := typed.addresses()
-	if err != nil {
-		return nil, err
-	}
-	text := bytes.NewBufferString(bootHeading + "\n# The data path\n" + loadLine(status) + "\n\n")
-	if err := save(text, typed); err != nil {
-		return nil, err
-	}
-	if len(vips) > 0 {
-		fmt.Fprintf(text, "\n# VIPs on this machine's interfaces, when all else is in force\n%s\n", strings.Join(vips, "\n"))
-	}
-	return text.Bytes(), nil
-}
-
-// loadLine is the command that loads the data path as it is. Where every interface is in generic mode, that was
-// asked for, or is all that the drivers have.
-func loadLine(s *datapath.Status) string {
-	line, generic := "datapath load", len(s.Interfaces) > 0
-	for _, i := range s.Interfaces {
-		line += " --interface " + i.Name
-		generic = generic && i.Mode == "generic"
-	}
-	if s.Capacity != datapath.DefaultConnections {
-		line += fmt.Sprintf(" --connections %d", s.Capacity)
-	}
-	if generic {
-		line += " --generic"
-	}
-	return line
+	text, err := rules.SaveForBoot(loaded, managed, routers)
+	return []byte(bootHeading + text), err
 }
 
 // realserverForBoot gives the command that makes this real server again; nil where this is none.

@@ -2,22 +2,12 @@ package main
 
 import (
 	"net/netip"
-	"slices"
 
 	"github.com/spf13/cobra"
 
-	"github.com/drover-lvs/drover/internal/datapath"
-)
-
-// vipState is a VIP and who has it.
-type vipState struct {
-	VIP   netip.Addr `json:"vip"`
-	State string     `json:"state"` // active | standby
-}
-
-const (
-	vipActive  = "active"
-	vipStandby = "standby"
+	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/control"
+	"github.com/drover-lvs/drover/internal/rules"
 )
 
 // newDatapathVIP is `drover datapath vip`: two machines that are directors and servers at once.
@@ -39,36 +29,30 @@ time. A VIP is active unless you, or VRRP, set it to standby.`,
 			}
 			return nil
 		},
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 2 {
-				return setVIP(args[0], args[1])
+				return setVIP(cmd, env, args[0], args[1])
 			}
-			return showVIPs(env, asJSON)
+			return showVIPs(cmd, env, asJSON)
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withReasonFlag(cmd)
 }
 
-func setVIP(vip, state string) error {
+func setVIP(cmd *cobra.Command, env *environment, vip, state string) error {
 	addr, err := netip.ParseAddr(vip)
 	if err != nil || addr.Zone() != "" {
 		return usageError("datapath vip %s: expected an IPv4 or IPv6 address", vip)
 	}
-	if state != vipActive && state != vipStandby {
+	if state != rules.VIPActive && state != rules.VIPStandby {
 		return usageError("datapath vip %s %s: expected active or standby", vip, state)
 	}
-	return withTable(true, func(table *datapath.Table) error {
-		return table.SetStandby(addr.Unmap(), state == vipStandby)
-	})
+	return change(cmd, env, api.SetVIP, rules.VIPState{VIP: addr, State: state})
 }
 
-func showVIPs(env *environment, asJSON bool) error {
-	var states []vipState
-	err := withTable(false, func(table *datapath.Table) (err error) {
-		states, err = vipStates(table)
-		return err
-	})
+func showVIPs(cmd *cobra.Command, env *environment, asJSON bool) error {
+	states, err := ask(cmd, env, api.ListVIPs, control.None{})
 	if err != nil {
 		return err
 	}
@@ -79,38 +63,10 @@ func showVIPs(env *environment, asJSON bool) error {
 	rows := [][]cell{{{text: "VIP", style: bold}, {text: "state", style: bold}}}
 	for _, s := range states {
 		color := green
-		if s.State == vipStandby {
+		if s.State == rules.VIPStandby {
 			color = yellow
 		}
 		rows = append(rows, []cell{{text: s.VIP.String()}, {text: s.State, style: color}})
 	}
 	return out.table(rows)
-}
-
-// vipStates gives the VIPs of services and those on standby, sorted.
-func vipStates(table *datapath.Table) ([]vipState, error) {
-	services, err := table.Services()
-	if err != nil {
-		return nil, err
-	}
-	standby, err := table.Standby()
-	if err != nil {
-		return nil, err
-	}
-	vips := slices.Clone(standby)
-	for _, s := range services {
-		if s.Mark == 0 {
-			vips = append(vips, s.Addr.Addr())
-		}
-	}
-	slices.SortFunc(vips, netip.Addr.Compare)
-	states := make([]vipState, 0, len(vips))
-	for _, vip := range slices.Compact(vips) {
-		state := vipActive
-		if slices.Contains(standby, vip) {
-			state = vipStandby
-		}
-		states = append(states, vipState{vip, state})
-	}
-	return states, nil
 }

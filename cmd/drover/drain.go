@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/api"
 	"github.com/drover-lvs/drover/internal/drain"
 )
 
@@ -43,12 +44,13 @@ wrong usage.`,
 			}
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+			c.Steps = dataPath(cmd, env)
 			return runDrain(ctx, newPrinter(env), c)
 		},
 	}
 	cmd.Flags().DurationVar(&c.Deadline, "deadline", 0, "reset the connections still open after this time (default: wait for them)")
 	cmd.Flags().BoolVar(&c.Last, "last", false, "drain it even if it is the last server; the service then refuses new connections")
-	return cmd
+	return withReasonFlag(cmd)
 }
 
 func runDrain(ctx context.Context, out *printer, c drain.Config) error {
@@ -59,11 +61,11 @@ func runDrain(ctx context.Context, out *printer, c drain.Config) error {
 	if errors.Is(err, context.Canceled) {
 		return &exitError{1, fmt.Errorf("interrupted, %d connections left: %s still gets no new connections of %s", result.Left, c.Server, c.Service)}
 	}
-	if errors.Is(err, drain.ErrLast) {
+	if refusalOf(err).Code == api.CodeLastServer {
 		return fmt.Errorf(`%w; use --last to drain it anyway`, err)
 	}
 	if err != nil {
-		return notLoaded(err)
+		return err
 	}
 	if result.Reset > 0 {
 		if err := out.printf("%d reset at the deadline\n", result.Reset); err != nil {
@@ -99,12 +101,13 @@ SERVICE and SERVER are as for "drover drain".`,
 			}
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+			s.Steps = dataPath(cmd, env)
 			return runSlowstart(ctx, newPrinter(env), s)
 		},
 	}
 	cmd.Flags().Int32Var(&s.Weight, "weight", 0, "final weight (default: its last weight)")
 	cmd.Flags().DurationVar(&s.Over, "over", 30*time.Second, "time until the final weight; 0s sets it at once")
-	return cmd
+	return withReasonFlag(cmd)
 }
 
 func runSlowstart(ctx context.Context, out *printer, s drain.Start) error {
@@ -117,7 +120,7 @@ func runSlowstart(ctx context.Context, out *printer, s drain.Start) error {
 	if errors.Is(err, context.Canceled) {
 		return &exitError{1, fmt.Errorf("interrupted: %s stays at weight %d", s.Server, at)}
 	}
-	return notLoaded(err)
+	return err
 }
 
 // exactArgs wants so many arguments, and says which.

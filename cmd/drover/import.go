@@ -4,13 +4,14 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/drover-lvs/drover/internal/api"
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/firewall"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/rules"
 )
 
 // importFlags are common to `drover mark import` and `drover acl import`.
@@ -38,14 +39,14 @@ func newMarkImport(env *environment) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			rules, left := firewall.Marks(chains)
-			for _, r := range rules {
-				if _, err := fmt.Fprintln(env.stdout, "mark add", strings.Join(markWords(r), " ")); err != nil {
+			found, left := firewall.Marks(chains)
+			for _, r := range found {
+				if _, err := fmt.Fprintln(env.stdout, "mark add", rules.MarkWords(r)); err != nil {
 					return err
 				}
 			}
-			if !f.dryRun && len(rules) > 0 {
-				err = changeMarks(env, func(present []lvs.MarkRule) ([]lvs.MarkRule, error) { return append(present, rules...), nil })
+			if !f.dryRun && len(found) > 0 {
+				err = changeOrLoad(cmd, env, api.AddMarks, rules.NewMarksOf(0, found...))
 			}
 			if err != nil {
 				return err
@@ -54,7 +55,7 @@ func newMarkImport(env *environment) *cobra.Command {
 		},
 	}
 	f.addTo(cmd)
-	return cmd
+	return withReasonFlag(cmd)
 }
 
 // newACLImport is `drover acl import`.
@@ -83,25 +84,25 @@ unless its other rules deny the same clients.
 			if err != nil {
 				return err
 			}
-			rules, left := firewall.Access(chains, services)
-			for i := range rules {
-				if rules[i].Interface == "lo" {
-					rules[i].Interface = datapath.HostInterface
+			found, left := firewall.Access(chains, services)
+			for i := range found {
+				if found[i].Interface == "lo" {
+					found[i].Interface = datapath.HostInterface
 				}
 			}
 			present, err := presentAccess()
 			if err != nil {
 				return err
 			}
-			rules, respected := firewall.Respect(present, rules)
+			found, respected := firewall.Respect(present, found)
 			left = append(left, respected...)
-			for i := range rules {
-				if _, err := fmt.Fprintln(env.stdout, "acl add", strings.Join(accessWords(rules[i]), " ")); err != nil {
+			for i := range found {
+				if _, err := fmt.Fprintln(env.stdout, "acl add", rules.AccessWords(found[i])); err != nil {
 					return err
 				}
 			}
-			if !f.dryRun && len(rules) > 0 {
-				err = addAccess(env, rules)
+			if !f.dryRun && len(found) > 0 {
+				err = changeOrLoad(cmd, env, api.AddAccess, rules.NewAccessOf(found))
 			}
 			if err != nil {
 				return err
@@ -110,15 +111,15 @@ unless its other rules deny the same clients.
 		},
 	}
 	f.addTo(cmd)
-	return cmd
+	return withReasonFlag(cmd)
 }
 
-func presentAccess() (rules []lvs.AccessRule, err error) {
+func presentAccess() (found []lvs.AccessRule, err error) {
 	err = withTable(false, func(table *datapath.Table) error {
-		rules, err = table.AccessRules()
+		found, err = table.AccessRules()
 		return err
 	})
-	return rules, err
+	return found, err
 }
 
 func serviceKeys() (keys []lvs.ServiceKey, err error) {

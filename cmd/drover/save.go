@@ -1,19 +1,13 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
-	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/control"
 )
-
-const savedHeading = `# Configuration for "drover restore": one drover command a line. A line may only
-# name services and servers that lines before it add. Empty lines and lines that
-# begin with # are skipped.
-`
 
 // newSaveCommand is `drover save`: what ipvsadm-save forgets, too.
 func newSaveCommand(env *environment) *cobra.Command {
@@ -36,41 +30,14 @@ restore them. Run it again after each change that is to last.`,
 			if boot {
 				return saveForBoot(cmd.Context(), env)
 			}
-			table, err := datapath.Open(true) // the lock: nothing changes between two kinds
-			if errors.Is(err, datapath.ErrNotLoaded) {
-				return save(env.stdout, datapath.EmptyTable{})
-			}
+			saved, err := ask(cmd, env, api.Save, control.None{})
 			if err != nil {
 				return err
 			}
-			return errors.Join(save(env.stdout, table), table.Close())
+			_, err = io.WriteString(env.stdout, saved.Text)
+			return err
 		},
 	}
 	cmd.Flags().BoolVar(&boot, "boot", false, "keep what was typed by hand for the next boot")
 	return cmd
-}
-
-// save writes each kind's lines below its title.
-func save(w io.Writer, t savedTable) error {
-	if _, err := io.WriteString(w, savedHeading); err != nil {
-		return err
-	}
-	for _, kind := range savedKinds {
-		lines, err := kind.lines(t)
-		if err != nil {
-			return err
-		}
-		if len(lines) == 0 {
-			continue
-		}
-		if _, err := fmt.Fprintf(w, "\n# %s\n", kind.title()); err != nil {
-			return err
-		}
-		for _, line := range lines {
-			if _, err := fmt.Fprintln(w, kind.word(), line); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
 }

@@ -72,3 +72,8 @@ func load(env *environment, interfaces []string) (*datapath.Loaded, error) {
 	}
 	return loaded, nil
 }
+
+// withTable opens the data path directly, for commands that watch or check the kernel's state.
+func withTable(change bool, f func(*datapath.Table) error) error {
+	return notLoaded(datapath.With(change, f))
+}

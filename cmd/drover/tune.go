@@ -1,12 +1,16 @@
 package main
 
 import (
-	"errors"
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/rules"
 )
 
 // newTuneCommand is `drover tune`: ip_vs's sysctls net.ipv4.vs.* by their names.
@@ -35,60 +39,67 @@ func noSubcommand(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// tuneList is what list prints in JSON.
-type tuneList struct {
-	Tunes   []datapath.Tune        `json:"tunes"`
-	Refused []datapath.NoTuneError `json:"refused"`
-}
-
 func newTuneList(env *environment) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "Show all parameters with value, default, range and meaning",
 		Args:  noArgs,
-		RunE: func(*cobra.Command, []string) error {
-			var all []datapath.Tune
-			err := withTable(false, func(t *datapath.Table) error { all = t.Tunes(); return nil })
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			list, err := ask(cmd, env, api.ListTunes, control.None{})
 			if err != nil {
 				return err
 			}
 			if asJSON {
-				return writeJSON(env.stdout, tuneList{all, datapath.NoTunes})
+				return writeJSON(env.stdout, list)
 			}
-			return printTunes(newPrinter(env), all)
+			return printTunes(newPrinter(env), list)
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }
 
-func printTunes(p *printer, all []datapath.Tune) error {
-	rows := [][]cell{header("name", "#value", "#default", "range", "meaning")}
-	for _, tune := range all {
+// printTunes puts each meaning below its row, so that lines fit 80 columns.
+func printTunes(p *printer, list rules.TuneList) error {
+	rows := [][]cell{header("name", "#value", "#default", "range")}
+	notes := []string{""}
+	for _, tune := range list.Tunes {
 		value := cell{text: strconv.Itoa(int(tune.Value)), right: true}
 		if tune.Value != tune.Default {
 			value.style = yellow
 		}
-		rows = append(rows, []cell{
-			{text: tune.Name},
-			value,
-			{text: strconv.Itoa(int(tune.Default)), right: true},
-			{text: tune.Range()},
-			{text: tune.Meaning, style: faint},
-		})
+		rows = append(rows, []cell{{text: tune.Name}, value, {text: strconv.Itoa(int(tune.Default)), right: true}, {text: tune.Range()}})
+		notes = append(notes, tune.Meaning)
 	}
-	if err := p.table(rows); err != nil {
+	if err := p.tableWithNotes(rows, notes); err != nil {
 		return err
 	}
 	if err := p.printf("\n%s\n", p.in(bold, "Parameters of ip_vs that cannot be set")); err != nil {
 		return err
 	}
-	rows = nil
-	for _, none := range datapath.NoTunes {
-		rows = append(rows, []cell{{text: none.Name}, {text: none.Reason, style: faint}})
+	rows, notes = nil, nil
+	for _, none := range list.Refused {
+		rows, notes = append(rows, []cell{{text: none.Name}}), append(notes, none.Reason)
 	}
-	return p.table(rows)
+	return p.tableWithNotes(rows, notes)
+}
+
+// tableWithNotes writes a table with a wrapped note below each row that has one.
+func (p *printer) tableWithNotes(rows [][]cell, notes []string) error {
+	var table strings.Builder
+	aside := *p
+	aside.w = &table
+	err := aside.table(rows)
+	for i, line := range slices.Collect(strings.Lines(table.String())) {
+		if err == nil {
+			err = p.printf("%s", line)
+		}
+		if err == nil && notes[i] != "" {
+			err = p.paragraph(faint, "      "+notes[i], "")
+		}
+	}
+	return err
 }
 
 func newTuneGet(env *environment) *cobra.Command {
@@ -97,21 +108,19 @@ func newTuneGet(env *environment) *cobra.Command {
 		Use:   "get NAME",
 		Short: "Print one value",
 		Args:  exactArgs("NAME", 1),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			tune, err := datapath.FindTune(args[0])
 			if err != nil {
 				return badTune(err)
 			}
-			err = withTable(false, func(t *datapath.Table) error {
-				for _, each := range t.Tunes() {
-					if each.Name == tune.Name {
-						tune = each
-					}
-				}
-				return nil
-			})
+			list, err := ask(cmd, env, api.ListTunes, control.None{})
 			if err != nil {
 				return err
+			}
+			for _, each := range list.Tunes {
+				if each.Name == tune.Name {
+					tune = each
+				}
 			}
 			if asJSON {
 				return writeJSON(env.stdout, tune)
@@ -129,12 +138,12 @@ func newTuneSet(env *environment) *cobra.Command {
 		Use:   "set NAME VALUE",
 		Short: "Set one value; it applies from the next packet on",
 		Args:  exactArgs("NAME VALUE", 2),
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			tune, err := datapath.ParseTune(args[0], args[1])
 			if err != nil {
 				return badTune(err)
 			}
-			if err := withTable(true, func(t *datapath.Table) error { return t.SetTunes(tune) }); err != nil {
+			if err := change(cmd, env, api.SetTune, rules.TuneValue{Name: tune.Name, Value: tune.Value}); err != nil {
 				return err
 			}
 			if asJSON {
@@ -145,17 +154,8 @@ func newTuneSet(env *environment) *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.Flags().SetInterspersed(false) // a value may be below 0
-	return cmd
+	return withReasonFlag(cmd)
 }
 
 // badTune gives wrong input its exit status.
 func badTune(err error) error { return &exitError{status: 2, err: err} }
-
-// withTable does something to the loaded data path's table: to read it, or to change it.
-func withTable(change bool, f func(*datapath.Table) error) error {
-	table, err := datapath.Open(change)
-	if err != nil {
-		return notLoaded(err)
-	}
-	return errors.Join(f(table), table.Close())
-}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/rules"
 )
 
 const filterHelp = `FILTER is one or more of these; packets must match all of them:
@@ -45,7 +46,7 @@ func addToFilter(f *datapath.Filter, word, value string) (err error) {
 			return usageError("filter: proto %q: expected tcp, udp, icmp or icmp6", value)
 		}
 	case "host":
-		if f.Host, err = parsePrefix(value); err != nil {
+		if f.Host, err = rules.ParsePrefix(value); err != nil {
 			return usageError("filter: host %q: expected ADDRESS or ADDRESS/BITS", value)
 		}
 	case "port":

@@ -33,6 +33,7 @@ func (s *Server) Routes() []control.Route {
 		s.statusRoutes(),
 		s.checkRoutes(),
 		s.overrideRoutes(),
+		s.dataPathRoutes(),
 		s.failoverRoutes(),
 		s.configRoutes(),
 		s.Parts,

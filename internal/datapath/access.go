@@ -3,6 +3,7 @@ package datapath
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"slices"
@@ -82,22 +83,39 @@ func (t *Table) AccessRules() ([]lvs.AccessRule, error) {
 // SetAccessRules puts a list in the place of the one in force; packets meet one or the other. The rules' order
 // does not matter. On an error nothing is changed.
 func (t *Table) SetAccessRules(rules []lvs.AccessRule) error {
+	set, err := t.PrepareAccessRules(rules)
+	if err != nil {
+		return err
+	}
+	return set()
+}
+
+// MostAccessRules is how many access rules the data path holds.
+const MostAccessRules = maxAccessRules - 1
+
+// PrepareAccessRules is SetAccessRules in two steps: it checks the rules, and returns the function that puts them in force.
+func (t *Table) PrepareAccessRules(rules []lvs.AccessRule) (set func() error, err error) {
 	rules = slices.Clone(rules)
 	slices.SortFunc(rules, lvs.CompareAccess)
 	if len(rules) >= maxAccessRules {
-		return fmt.Errorf("%d access rules: expected at most %d", len(rules), maxAccessRules-1)
+		return nil, fmt.Errorf("%d access rules: expected at most %d", len(rules), maxAccessRules-1)
 	}
 	half, _ := t.accessList()
 	half ^= 1
 	next, heads := chainRules(rules)
 	image, err := newAccessImage(heads, half)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	rows, reasons, err := accessRows(rules, next)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	return func() error { return t.writeAccess(half, image, rows, reasons) }, nil
+}
+
+// writeAccess fills the half that is not in force, and switches to it.
+func (t *Table) writeAccess(half uint32, image *accessImage, rows []directorAccessRule, reasons []directorAccessReason) error {
 	m, err := t.mapAccess()
 	if err != nil {
 		return err
@@ -110,11 +128,11 @@ func (t *Table) SetAccessRules(rules []lvs.AccessRule) error {
 	copy(m.trees.elements[half*accessTrees:], image.trees)
 	copy(m.rules.elements[half*maxAccessRules+1:], rows)
 	copy(m.reasons.elements[half*maxAccessReasons:], reasons)
-	if len(rules) > 0 {
+	if len(rows) > 0 {
 		t.setUses(usesAccess, usesAccess)
 	}
-	atomic.StoreUint32(&t.control.at(0).Access, uint32(len(rules))<<1|half)
-	if len(rules) == 0 {
+	atomic.StoreUint32(&t.control.at(0).Access, uint32(len(rows))<<1|half)
+	if len(rows) == 0 {
 		t.setUses(usesAccess, 0)
 	}
 	return nil
@@ -141,7 +159,7 @@ func accessRows(rules []lvs.AccessRule, next []uint32) ([]directorAccessRule, []
 			row.Vip = mapped(r.VIP)
 		}
 		if !r.Expires.IsZero() {
-			row.Expires = uint32(max(1, r.Expires.Sub(boot)/time.Second))
+			row.Expires = uint32(min(max(1, r.Expires.Sub(boot)/time.Second), math.MaxUint32))
 		}
 		index, ok := interfaces[r.Interface]
 		if !ok {

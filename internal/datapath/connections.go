@@ -41,28 +41,6 @@ func (t *Table) Connections() ([]lvs.Connection, error) {
 	return all, err
 }
 
-// eachConnection calls f with each live entry: where it is, and a copy that is whole.
-func (t *Table) eachConnection(f func(c *directorConn, entry directorConn, now uint32)) error {
-	conns, err := mapArray[directorConn](t.maps.Conns)
-	if err != nil {
-		return err
-	}
-	defer conns.close() //nolint:errcheck // nothing to lose
-	pool, err := mapArray[directorPool](t.maps.Pool)
-	if err != nil {
-		return err
-	}
-	defer pool.close() //nolint:errcheck // only read
-	used := min(atomic.LoadUint32(&pool.at(0).Fresh), uint32(len(conns.elements)-1))
-	now := atomic.LoadUint32(&t.control.at(0).Now)
-	for i := uint32(1); i <= used; i++ {
-		if entry, live := readConn(conns.at(i)); live {
-			f(conns.at(i), entry, now)
-		}
-	}
-	return nil
-}
-
 // readConn copies an entry while programs use it. A change of its state word meanwhile may be the end
 // of one connection and the beginning of another, so it is read again.
 func readConn(c *directorConn) (entry directorConn, live bool) {

@@ -1,6 +1,7 @@
 package datapath
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/cilium/ebpf"
@@ -45,15 +46,7 @@ func copyMap(to, from *ebpf.Map) error {
 	}
 	switch {
 	case from.Type() == ebpf.Array && info.Flags&unix.BPF_F_MMAPABLE != 0:
-		a, err := from.Memory()
-		if err != nil {
-			return err
-		}
-		b, err := to.Memory()
-		if err != nil {
-			return err
-		}
-		return copyMemory(b, a)
+		return copyMemory(to, from)
 	case from.Type() == ebpf.Array && !holdsTimer(from), from.Type() == ebpf.Hash, from.Type() == ebpf.LRUHash:
 		return copyEntries(to, from)
 	}
@@ -66,25 +59,6 @@ func holdsTimer(m *ebpf.Map) bool {
 	return err == nil && info.Name == directorMapTimers
 }
 
-// copyMemory copies only what is not zero: the rest needs no memory then.
-func copyMemory(to, from *ebpf.Memory) error {
-	const page = 4096
-	buffer, zeros := make([]byte, page), make([]byte, page)
-	for at := int64(0); at < int64(from.Size()); at += page {
-		n, err := from.ReadAt(buffer, at)
-		if err != nil && n == 0 {
-			return err
-		}
-		if string(buffer[:n]) == string(zeros[:n]) {
-			continue
-		}
-		if _, err := to.WriteAt(buffer[:n], at); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func copyEntries(to, from *ebpf.Map) error {
 	var key, value []byte
 	all := from.Iterate()
@@ -94,4 +68,27 @@ func copyEntries(to, from *ebpf.Map) error {
 		}
 	}
 	return all.Err()
+}
+
+// copyMemory copies only the pages that are not zero. It maps both arrays itself: with ebpf.Map.Memory, a daemon would
+// keep the copy in the kernel until its next garbage collection.
+func copyMemory(to, from *ebpf.Map) error {
+	const page = 4096
+	size := int((from.ValueSize()+7)&^7) * int(from.MaxEntries())
+	source, err := unix.Mmap(from.FD(), 0, size, unix.PROT_READ, unix.MAP_SHARED)
+	if err != nil {
+		return err
+	}
+	defer unix.Munmap(source) //nolint:errcheck // only read
+	target, err := unix.Mmap(to.FD(), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	if err != nil {
+		return err
+	}
+	zeros := make([]byte, page)
+	for at := 0; at < size; at += page {
+		if part := source[at:min(at+page, size)]; !bytes.Equal(part, zeros[:len(part)]) {
+			copy(target[at:], part)
+		}
+	}
+	return unix.Munmap(target)
 }

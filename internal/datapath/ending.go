@@ -9,11 +9,12 @@ import (
 
 const stateReset = 1 << 7 // STATE_FLAG_RESET of bpf/types.h
 
-// GoingOn gives the connections of a server that somebody still uses: TCP until both sides have closed or, where
+// GoingOn counts the connections of a server that somebody still uses: TCP until both sides have closed or, where
 // only the client's packets are seen (direct routing, tunnels), the client has; UDP until its time is over.
 // lvs.ErrServiceNotDefined, lvs.ErrNoDestination.
-func (t *Table) GoingOn(k lvs.ServiceKey, server netip.AddrPort) ([]lvs.Connection, error) {
-	return t.eachGoingOn(k, server, func(*directorConn, uint64) bool { return true })
+func (t *Table) GoingOn(k lvs.ServiceKey, server netip.AddrPort) (n int, err error) {
+	_, err = t.eachGoingOn(k, server, func(*directorConn, uint64) bool { n++; return false })
+	return n, err
 }
 
 // Reset has the connections that are going on ended: the next packet of each is answered with RST, of UDP

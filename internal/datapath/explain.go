@@ -254,14 +254,10 @@ func (q Question) transport(ip gopacket.NetworkLayer) (gopacket.SerializableLaye
 
 // connectionOf finds the connection that a packet of a client belongs to.
 func (t *Table) connectionOf(q Question) (*lvs.Connection, error) {
-	all, err := t.Connections()
-	for i, c := range all {
-		if !c.Template && c.Protocol == q.Protocol &&
-			(c.Client == q.From && c.Virtual == q.To || c.Destination == q.From && c.Client == q.To && c.Forwarding == lvs.Masquerade) {
-			return &all[i], err
-		}
-	}
-	return nil, err
+	return t.firstConnection(func(c lvs.Connection) bool {
+		return !c.Template && c.Protocol == q.Protocol &&
+			(c.Client == q.From && c.Virtual == q.To || c.Destination == q.From && c.Client == q.To && c.Forwarding == lvs.Masquerade)
+	})
 }
 
 // tell fills in what the run has shown.

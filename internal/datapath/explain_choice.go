@@ -79,10 +79,10 @@ func (t *Table) keeps(s *lvs.ServiceState, q Question, server netip.AddrPort) (b
 	} else if s.Family == lvs.IPv6 && s.PrefixLen > 0 {
 		masked = netip.PrefixFrom(q.From.Addr(), s.PrefixLen).Masked().Addr()
 	}
-	all, err := t.Connections()
-	return slices.ContainsFunc(all, func(c lvs.Connection) bool {
+	template, err := t.firstConnection(func(c lvs.Connection) bool {
 		return c.Template && c.Client.Addr() == masked && c.Destination.Addr() == server.Addr()
-	}), err
+	})
+	return template != nil, err
 }
 
 // why says why a server of a new connection's service was taken or not.

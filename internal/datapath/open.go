@@ -17,6 +17,16 @@ func Open(change bool) (*Table, error) {
 	return newTableOf(v, unlock, v.close), nil
 }
 
+// With opens the data path as Open does, calls f, and closes it.
+func With(change bool, f func(*Table) error) (err error) {
+	t, err := Open(change)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, t.Close()) }() // a daemon outlives a panic in f, and must not keep the lock
+	return f(t)
+}
+
 // openView gives the view to read, or to change with the lock taken. It takes the one that was kept, if any: that is used, or
 // closed.
 func openView(kept *view, change bool) (v *view, unlock func(), err error) {

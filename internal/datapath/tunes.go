@@ -22,10 +22,10 @@ type Tune struct {
 	Most    int32  `json:"most"`
 	Unit    string `json:"unit,omitempty"`
 	Meaning string `json:"meaning"`
+	Takes   string `json:"takes,omitempty"` // the range in words, where least and most would mislead
 
-	row   directorTune
-	mode  bool   // of a defence: the timer moves it between 1 and 2
-	takes string // what Range gives; else it follows from the others
+	row  directorTune
+	mode bool // of a defence: the timer moves it between 1 and 2
 }
 
 // IsSwitch tells whether it is off at 0 and on at any other value, as ip_vs has it.
@@ -35,8 +35,8 @@ func (t Tune) IsSwitch() bool { return t.Least == math.MinInt32 }
 func (t Tune) Range() string {
 	text := fmt.Sprintf("%d..%d", t.Least, t.Most)
 	switch {
-	case t.takes != "":
-		return t.takes
+	case t.Takes != "":
+		return t.Takes
 	case t.IsSwitch():
 		text = "0 or not 0"
 	}
@@ -68,7 +68,7 @@ var tunes = []Tune{
 		Meaning: "memory counts as scarce if the connection table has fewer free entries than this",
 	},
 	{
-		Name: "conn_reuse_mode", row: directorTuneTUNE_CONN_REUSE_MODE, Default: 1, Least: math.MinInt32, Most: math.MaxInt32, takes: "any; 0 to 3 differ",
+		Name: "conn_reuse_mode", row: directorTuneTUNE_CONN_REUSE_MODE, Default: 1, Least: math.MinInt32, Most: math.MaxInt32, Takes: "any; 0 to 3 differ",
 		Meaning: "SYN on an old connection: 0 its server, 1 a new one after TIME_WAIT or CLOSE, 2 and 3 after FIN_WAIT too",
 	},
 	{

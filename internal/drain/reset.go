@@ -17,7 +17,7 @@ const probeAgain = 550 * time.Millisecond
 func Reset(ctx context.Context, service lvs.ServiceKey, addr netip.AddrPort) error {
 	for try := range patience {
 		var left []lvs.Connection
-		err := change(func(t *datapath.Table) error {
+		err := datapath.With(true, func(t *datapath.Table) error {
 			d, _, err := server(t, service, addr)
 			if err == nil && d.Weight == 0 {
 				left, err = t.Reset(service, addr)
@@ -35,4 +35,45 @@ func Reset(ctx context.Context, service lvs.ServiceKey, addr netip.AddrPort) err
 		}
 	}
 	return nil
+}
+
+// Finish resets what a drain has left; ErrNotDraining if the server has a weight.
+// Clients that say nothing are asked for a packet, which is then answered.
+func (s Target) Finish(ctx context.Context) (Result, error) {
+	var result Result
+	for try := range patience {
+		var left []lvs.Connection
+		err := datapath.With(true, func(t *datapath.Table) error {
+			d, _, err := server(t, s.Service, s.Server)
+			if err != nil {
+				return err
+			}
+			if d.Weight != 0 {
+				return s.fail(ErrNotDraining)
+			}
+			left, err = t.Reset(s.Service, s.Server)
+			return err
+		})
+		if err != nil {
+			return result, err
+		}
+		if try == 0 {
+			result.Reset = len(left)
+		}
+		if result.Left = len(left); len(left) == 0 {
+			break
+		}
+		if err := probe(left); err != nil {
+			return result, err
+		}
+		select {
+		case <-ctx.Done():
+			return result, ctx.Err()
+		case <-time.After(time.Second):
+		}
+	}
+	left, err := stillOpen(s.Look())
+	result.Left = left
+	result.Reset -= left
+	return result, err
 }

@@ -27,7 +27,7 @@ func name(rules []lvs.AccessRule) {
 		if len(chain)+len(number) > lvs.MaxReason {
 			chain = chain[:lvs.MaxReason-len(number)-3] + "..."
 		}
-		rules[i].Reason = chain + number
+		rules[i].Reason = strings.ReplaceAll(chain, `"`, "'") + number // a saved reason stands between quotation marks
 	}
 }
 

@@ -67,6 +67,12 @@ func ParseRule(words []string) (Rule, error) {
 	return Rule{}, errors.New("expected -A, -a or --set")
 }
 
+// AddsService tells whether it is -A.
+func (r Rule) AddsService() bool { return r.request.command == addService }
+
+// AddsServer tells whether it is -a.
+func (r Rule) AddsServer() bool { return r.request.command == addServer }
+
 // Apply makes the change.
 func (r Rule) Apply(t Kept) error { return change(t, &r.request) }
 

@@ -1,17 +1,54 @@
-package main
+package rules
 
 import (
-	"context"
+	"bytes"
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/vishvananda/netlink"
 
-	"github.com/drover-lvs/drover/internal/director"
-	"github.com/drover-lvs/drover/internal/directord"
+	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
+
+// SaveForBoot returns the lines that make the data path again as people typed it: without the servers that the director
+// manages, and without the VIPs of its virtual routers.
+func SaveForBoot(status *datapath.Status, managed map[lvs.ServiceKey][]netip.AddrPort, routers []netip.Addr) (string, error) {
+	return locked(func(t *datapath.Table) (string, error) {
+		typed := &typedTable{t, managed, routers}
+		vips, err := typed.addresses()
+		if err != nil {
+			return "", err
+		}
+		text := bytes.NewBufferString("\n# The data path\n" + loadLine(status) + "\n\n")
+		if err := save(text, typed); err != nil {
+			return "", err
+		}
+		if len(vips) > 0 {
+			fmt.Fprintf(text, "\n# VIPs on this machine's interfaces, when all else is in force\n%s\n", strings.Join(vips, "\n"))
+		}
+		return text.String(), nil
+	})
+}
+
+// loadLine is the command that loads the data path as it is. Where every interface is in generic mode, that was
+// asked for, or is all that the drivers have.
+func loadLine(s *datapath.Status) string {
+	line, generic := "datapath load", len(s.Interfaces) > 0
+	for _, i := range s.Interfaces {
+		line += " --interface " + i.Name
+		generic = generic && i.Mode == "generic"
+	}
+	if s.Capacity != datapath.DefaultConnections {
+		line += fmt.Sprintf(" --connections %d", s.Capacity)
+	}
+	if generic {
+		line += " --generic"
+	}
+	return line
+}
 
 // A typedTable shows of a table what people have typed: the director makes its own again from its configuration, and
 // would take what was restored for somebody else's.
@@ -19,20 +56,6 @@ type typedTable struct {
 	savedTable
 	managed map[lvs.ServiceKey][]netip.AddrPort
 	routers []netip.Addr // VIPs of virtual routers, which bring them and say who has them
-}
-
-func onlyTyped(ctx context.Context, env *environment, t savedTable) (*typedTable, error) {
-	typed := &typedTable{savedTable: t}
-	if snapshot, err := askDirector(ctx); err == nil { // else none runs
-		for _, r := range snapshot.VRRP {
-			typed.routers = append(typed.routers, r.Addresses...)
-		}
-	}
-	state, err := directord.LastState(env.getenv)
-	if err == nil {
-		typed.managed, err = director.Managed(state)
-	}
-	return typed, err
 }
 
 // Services leaves out the director's servers, and its services where nobody has added another server to them.

@@ -1,14 +1,14 @@
-package main
+package rules
 
 import (
 	"errors"
 	"fmt"
 	"io"
 	"net/netip"
-	"strings"
 
 	"github.com/spf13/pflag"
 
+	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -22,34 +22,9 @@ func (savedMarks) lines(t savedTable) ([]string, error) {
 	rules, err := t.Marks()
 	var lines []string
 	for _, r := range rules {
-		lines = append(lines, "add "+strings.Join(markWords(r), " "))
+		lines = append(lines, "add "+MarkWords(r))
 	}
 	return lines, err
-}
-
-// markWords are the flags that make a rule again.
-func markWords(r lvs.MarkRule) []string {
-	mark := fmt.Sprint(r.Value)
-	if r.Mask != 0xffffffff {
-		mark = fmt.Sprintf("%#x/%#x", r.Value, r.Mask)
-	}
-	words := []string{"--mark", mark}
-	if r.Only != 0 && !r.Destination.IsValid() && !r.Source.IsValid() {
-		words = append(words, "--family", fmt.Sprint(uint8(r.Only)))
-	}
-	for _, w := range []struct{ flag, value string }{
-		{"--proto", protocolText(r.Protocol, "")},
-		{"--dst", prefixText(r.Destination, "")},
-		{"--dport", r.Ports.String()},
-		{"--src", prefixText(r.Source, "")},
-		{"--sport", r.SourcePorts.String()},
-		{"--in", r.Interface},
-	} {
-		if w.value != "" {
-			words = append(words, w.flag, w.value)
-		}
-	}
-	return words
 }
 
 func (savedMarks) forget(r *restoration) error {
@@ -57,28 +32,28 @@ func (savedMarks) forget(r *restoration) error {
 	return nil
 }
 
-func (savedMarks) read(words []string) (func(*restoration) error, error) {
+func (savedMarks) read(s *Saved, words []string) (func(*restoration) error, error) {
 	if len(words) == 0 || words[0] != "add" {
 		return nil, errors.New("expected mark add --mark N, and what it matches")
 	}
-	var f markFlags
+	var f MarkFlags
 	set := pflag.NewFlagSet("mark add", pflag.ContinueOnError)
 	set.SetOutput(io.Discard)
-	f.addTo(set)
+	f.AddTo(set)
 	if err := set.Parse(words[1:]); err != nil {
 		return nil, err
 	}
 	if set.NArg() > 0 {
 		return nil, fmt.Errorf("%q: expected only flags of mark add", set.Arg(0))
 	}
-	rule, err := f.rule()
+	rule, err := f.Rule()
 	if err != nil {
-		return nil, errors.Unwrap(err)
+		return nil, err
 	}
 	return func(r *restoration) error {
 		r.marks = append(r.marks, rule)
 		return r.table.CheckMarks(r.marks)
-	}, nil
+	}, countUpTo(&s.marks, datapath.MostMarkRules, "mark rules")
 }
 
 // savedStandby are the VIPs that another director has.
@@ -91,7 +66,7 @@ func (savedStandby) lines(t savedTable) ([]string, error) {
 	vips, err := t.Standby()
 	var lines []string
 	for _, vip := range vips {
-		lines = append(lines, "vip "+vip.String()+" "+vipStandby)
+		lines = append(lines, "vip "+vip.String()+" "+VIPStandby)
 	}
 	return lines, err
 }
@@ -107,7 +82,7 @@ func (savedStandby) forget(r *restoration) error {
 				return err
 			}
 		}
-		for _, vip := range r.standby {
+		for vip := range r.saved.standby {
 			if err := r.table.SetStandby(vip, true); err != nil {
 				return err
 			}
@@ -117,13 +92,17 @@ func (savedStandby) forget(r *restoration) error {
 	return nil
 }
 
-func (savedStandby) read(words []string) (func(*restoration) error, error) {
-	if len(words) != 3 || words[0] != "vip" || words[2] != vipStandby {
+func (savedStandby) read(s *Saved, words []string) (func(*restoration) error, error) {
+	if len(words) != 3 || words[0] != "vip" || words[2] != VIPStandby {
 		return nil, errors.New("expected datapath vip VIP standby")
 	}
 	vip, err := netip.ParseAddr(words[1])
 	if err != nil || vip.Zone() != "" {
 		return nil, fmt.Errorf("%q: expected an IPv4 or IPv6 address", words[1])
 	}
-	return func(r *restoration) error { r.standby = append(r.standby, vip.Unmap()); return nil }, nil
+	s.standby[vip.Unmap()] = true
+	if len(s.standby) > lvs.MostServices {
+		return nil, fmt.Errorf("too many VIPs on standby: expected at most %d", lvs.MostServices)
+	}
+	return nil, nil
 }

@@ -1,4 +1,4 @@
-package main
+package rules
 
 import (
 	"errors"
@@ -18,8 +18,8 @@ type savedKind interface {
 	lines(savedTable) ([]string, error)
 	// forget begins a restore: nothing of the kind is left.
 	forget(*restoration) error
-	// read checks a line's words behind the first, and gives what makes the thing.
-	read(words []string) (func(*restoration) error, error)
+	// read checks a line's words behind the first, and gives what makes the thing; nil if it has noted it in s.
+	read(s *Saved, words []string) (func(*restoration) error, error)
 }
 
 // savedKinds are in the order in which they are saved: what others name comes before them.
@@ -62,8 +62,15 @@ func (savedServices) forget(r *restoration) error {
 	return errors.Join(r.table.Flush(), r.table.SetTimeouts(lvs.DefaultTimeouts))
 }
 
-func (savedServices) read(words []string) (func(*restoration) error, error) {
+func (savedServices) read(s *Saved, words []string) (func(*restoration) error, error) {
 	rule, err := ipvsadm.ParseRule(words)
+	switch {
+	case err != nil:
+	case rule.AddsService():
+		err = countUpTo(&s.services, lvs.MostServices, "services")
+	case rule.AddsServer():
+		err = countUpTo(&s.servers, lvs.MostServersInAll, "servers")
+	}
 	return func(r *restoration) error { return rule.Apply(r.table) }, err
 }
 
@@ -84,7 +91,7 @@ func (savedServiceTimeouts) lines(t savedTable) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		if words := timeoutWords(own); words != "" {
+		if words := TimeoutWords(timeoutsOf(s.Text(), own)); words != "" {
 			lines = append(lines, "set "+s.Text()+" "+words)
 		}
 	}
@@ -93,7 +100,7 @@ func (savedServiceTimeouts) lines(t savedTable) ([]string, error) {
 
 func (savedServiceTimeouts) forget(*restoration) error { return nil } // they go with the services
 
-func (savedServiceTimeouts) read(words []string) (func(*restoration) error, error) {
+func (savedServiceTimeouts) read(_ *Saved, words []string) (func(*restoration) error, error) {
 	if len(words) < 4 || words[0] != "set" || len(words)%2 != 0 {
 		return nil, errors.New("expected timeouts set SERVICE, and pairs of --STATE TIME")
 	}
@@ -131,7 +138,7 @@ func (savedTunes) lines(t savedTable) ([]string, error) {
 
 func (savedTunes) forget(r *restoration) error { return r.table.ResetTunes() }
 
-func (savedTunes) read(words []string) (func(*restoration) error, error) {
+func (savedTunes) read(_ *Saved, words []string) (func(*restoration) error, error) {
 	if len(words) != 3 || words[0] != "set" {
 		return nil, errors.New("expected tune set NAME VALUE")
 	}

@@ -1,0 +1,84 @@
+package datapath
+
+import (
+	"math"
+	"sync/atomic"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// A Scan names a part of the connection table. A connection keeps its slot, so scans that follow each other meet it once.
+type Scan struct {
+	After   uint32          // the slot at which the scan before ended; 0: from the beginning
+	Slots   uint32          // how many to read at most
+	Service *lvs.ServiceKey // only connections to the servers that this service has; nil: all
+}
+
+// ScanConnections calls yield with connections and templates until it returns false, and keeps none in memory. next is
+// the After of the next scan, or 0 at the end of the table. Errors: lvs.ErrNoService.
+func (t *Table) ScanConnections(s Scan, yield func(lvs.Connection) bool) (next uint32, err error) {
+	servers := map[uint32]bool{}
+	if s.Service != nil {
+		_, service, err := t.find(*s.Service)
+		if err != nil {
+			return 0, err
+		}
+		for _, e := range t.list(service.Block) {
+			servers[e.slot()] = true
+		}
+	}
+	return t.scan(s.After, s.Slots, func(_ *directorConn, entry directorConn, now uint32) bool {
+		if s.Service != nil && !servers[entry.Dest] {
+			return true
+		}
+		return yield(t.connection(&entry, now))
+	})
+}
+
+// eachConnection calls f with each live entry: where it is, and a copy that is whole.
+func (t *Table) eachConnection(f func(c *directorConn, entry directorConn, now uint32)) error {
+	_, err := t.scan(0, math.MaxUint32, func(c *directorConn, entry directorConn, now uint32) bool {
+		f(c, entry, now)
+		return true
+	})
+	return err
+}
+
+// scan is eachConnection for so many slots after a given one, and only while f returns true. It returns the last slot
+// that it read, or 0 at the end of the table.
+func (t *Table) scan(after, slots uint32, f func(c *directorConn, entry directorConn, now uint32) bool) (uint32, error) {
+	conns, err := mapArray[directorConn](t.maps.Conns)
+	if err != nil {
+		return 0, err
+	}
+	defer conns.close() //nolint:errcheck // nothing to lose
+	pool, err := mapArray[directorPool](t.maps.Pool)
+	if err != nil {
+		return 0, err
+	}
+	defer pool.close() //nolint:errcheck // only read
+	used := min(atomic.LoadUint32(&pool.at(0).Fresh), uint32(len(conns.elements)-1))
+	now := atomic.LoadUint32(&t.control.at(0).Now)
+	i := after
+	for more := true; more && i < used && i-after < slots; {
+		i++
+		if entry, live := readConn(conns.at(i)); live {
+			more = f(conns.at(i), entry, now)
+		}
+	}
+	if i >= used {
+		return 0, nil
+	}
+	return i, nil
+}
+
+// firstConnection returns an entry that matches, or nil.
+func (t *Table) firstConnection(matches func(lvs.Connection) bool) (found *lvs.Connection, err error) {
+	_, err = t.ScanConnections(Scan{Slots: math.MaxUint32}, func(c lvs.Connection) bool {
+		if matches(c) {
+			found = new(c)
+		}
+		return found == nil
+	})
+	return found, err
+}

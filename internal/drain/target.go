@@ -1,0 +1,97 @@
+package drain
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// A Target is a real server of a service, in the data path of the caller's network namespace.
+type Target struct {
+	Service lvs.ServiceKey
+	Server  netip.AddrPort
+}
+
+// State says how far a server is drained.
+type State struct {
+	Draining   bool  `json:"draining"` // it gets no new connections, and persistent clients leave it
+	Left       int   `json:"left"`     // connections that are still open
+	Weight     int32 `json:"weight"`
+	LastWeight int32 `json:"last_weight"` // its last weight above 0; 0 if it never had one
+}
+
+func (s Target) fail(err error) error {
+	return fmt.Errorf("%s: server %s: %w", s.Service, s.Server, err)
+}
+
+// server finds a service's server, and the others.
+func server(t *datapath.Table, k lvs.ServiceKey, addr netip.AddrPort) (lvs.Destination, []lvs.Destination, error) {
+	s, err := t.Service(k)
+	if err != nil {
+		return lvs.Destination{}, nil, fmt.Errorf("%s: %w", k, err)
+	}
+	i := slices.IndexFunc(s.Destinations, func(d lvs.Destination) bool { return d.Addr == addr })
+	if i < 0 {
+		return lvs.Destination{}, nil, fmt.Errorf("%s: server %s: %w", k, addr, lvs.ErrNoDestination)
+	}
+	return s.Destinations[i], slices.Delete(slices.Clone(s.Destinations), i, i+1), nil
+}
+
+// Stop sends the server no new connections. ErrLast if no other server takes them, unless last allows that.
+func (s Target) Stop(last bool) error {
+	return datapath.With(true, func(t *datapath.Table) error {
+		d, others, err := server(t, s.Service, s.Server)
+		if err != nil {
+			return err
+		}
+		takes := func(d lvs.Destination) bool { return d.Weight > 0 }
+		if takes(d) && !last && !slices.ContainsFunc(others, takes) {
+			return s.fail(ErrLast)
+		}
+		d.Weight, d.Drain = 0, true
+		return t.EditDestination(s.Service, d)
+	})
+}
+
+// Look reads the server's state.
+func (s Target) Look() (state State, err error) {
+	err = datapath.With(false, func(t *datapath.Table) error {
+		d, _, err := server(t, s.Service, s.Server)
+		if err != nil {
+			return err
+		}
+		state = State{Draining: d.Drain, Weight: d.Weight}
+		if state.LastWeight, err = t.LastWeight(s.Service, s.Server); err != nil {
+			return err
+		}
+		state.Left, err = t.GoingOn(s.Service, s.Server)
+		return err
+	})
+	return state, err
+}
+
+// stillOpen counts the connections of a server that should be draining.
+func stillOpen(state State, err error) (int, error) {
+	if err == nil && state.Weight != 0 {
+		return 0, ErrTakenBack
+	}
+	return state.Left, err
+}
+
+// SetWeight sets the weight, and ends a drain. If from is not nil and the server has another weight, the error is ErrTakenBack.
+func (s Target) SetWeight(from *int32, to int32) error {
+	return datapath.With(true, func(t *datapath.Table) error {
+		d, _, err := server(t, s.Service, s.Server)
+		if err != nil {
+			return err
+		}
+		if from != nil && d.Weight != *from {
+			return s.fail(ErrTakenBack)
+		}
+		d.Weight, d.Drain = to, false
+		return t.EditDestination(s.Service, d)
+	})
+}

@@ -1,0 +1,100 @@
+package rules
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/datapath"
+)
+
+// Boot is what a file of "drover save --boot" has beside the lines of "drover save".
+type Boot struct {
+	Load       []string // the command that loads the data path; nil: none
+	RealServer []string // the command that sets up a real server; nil: none
+	vips       []bootVIP
+}
+
+// Any tells whether the file has such lines.
+func (b *Boot) Any() bool { return b.RealServer != nil || b.ForDirector() }
+
+// ForDirector tells whether some of them are about the data path.
+func (b *Boot) ForDirector() bool { return b.Load != nil || len(b.vips) > 0 }
+
+// read takes a line if it is one of its own.
+func (b *Boot) read(words []string) (taken bool, err error) {
+	switch {
+	case len(words) < 2:
+		return false, nil
+	case words[0] == "datapath" && words[1] == "load":
+		b.Load = words
+	case words[0] == "realserver" && words[1] == "up":
+		b.RealServer = words
+	case words[0] == "ip":
+		vip, err := readBootVIP(words)
+		b.vips = append(b.vips, vip)
+		return true, err
+	default:
+		return false, nil
+	}
+	return true, nil
+}
+
+// AddVIPs puts the VIPs on their interfaces.
+func (b *Boot) AddVIPs() error {
+	for _, vip := range b.vips {
+		if err := vip.add(); err != nil {
+			return err
+		}
+	}
+	return lookAtDevices()
+}
+
+// A bootVIP is put on an interface when the services are in force.
+type bootVIP struct {
+	prefix netip.Prefix
+	device string
+}
+
+func readBootVIP(words []string) (bootVIP, error) {
+	if len(words) == 6 && strings.Join(words[:3], " ") == "ip address add" && words[4] == "dev" {
+		if prefix, err := netip.ParsePrefix(words[3]); err == nil && prefix.IsSingleIP() {
+			return bootVIP{prefix, words[5]}, nil
+		}
+	}
+	return bootVIP{}, errors.New("expected ip address add VIP/32 dev INTERFACE, or VIP/128")
+}
+
+func (v bootVIP) add() error {
+	link, err := netlink.LinkByName(v.device)
+	if err != nil {
+		return fmt.Errorf("add %s to %s: %w", v.prefix, v.device, err)
+	}
+	address, err := netlink.ParseAddr(v.prefix.String())
+	if err != nil {
+		return err
+	}
+	if v.prefix.Addr().Is6() { // else the machine itself can't use it for the first second
+		address.Flags = unix.IFA_F_NODAD
+	}
+	if err := netlink.AddrAdd(link, address); err != nil && !errors.Is(err, unix.EEXIST) {
+		return fmt.Errorf("add %s to %s: %w", v.prefix, v.device, err)
+	}
+	return nil
+}
+
+// lookAtDevices has the data path see the VIPs that have come. Without one there is nothing to see them.
+func lookAtDevices() error {
+	t, err := datapath.Open(true)
+	if errors.Is(err, datapath.ErrNotLoaded) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return t.Close()
+}

@@ -1,0 +1,51 @@
+package rules
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/gopacket/gopacket"
+	"github.com/gopacket/gopacket/layers"
+)
+
+// advice says what to do where an outcome calls for something, by the counter's verdict and name.
+var advice = map[string]string{
+	"pass not_ours":      "compare VIP, port and protocol with the services in ipvsadm -Ln",
+	"pass no_connection": "the connection has ended, or never went through this director: the host answers with a reset",
+	"pass other_host":    "the frame has another machine's MAC address: check which machine answers ARP for the VIP",
+	"pass standby":       "if this director should balance the VIP: drover datapath vip VIP active",
+	"answer unreachable": "add a server, raise a server's weight, or check the thresholds: ipvsadm -Ln --thresholds",
+	"drop server_gone":   "add the server again, or end such connections: drover tune set expire_nodest_conn 1",
+	"drop no_route":      "check the route on the director: ip route get SERVER",
+	"drop no_neighbour":  "the next hop does not answer ARP: check that the server is up and on this segment",
+	"drop table_full":    "load the data path with a larger table (drover datapath load --connections N), or see the defences in drover tune list",
+	"drop limit":         "see the limit in drover acl list, and change it with drover acl limit",
+	"drop loopback":      "use -g for a server on a loopback address",
+	"drop no_source":     "the director needs an address and a route towards the server",
+}
+
+// frameText gives the addresses in a frame, layer by layer: of a tunnel's the outer ones, then the inner.
+func frameText(frame []byte) string {
+	var words []string
+	for _, layer := range gopacket.NewPacket(frame, layers.LayerTypeEthernet, gopacket.NoCopy).Layers() {
+		switch l := layer.(type) {
+		case *layers.Ethernet:
+			words = append(words, fmt.Sprintf("%s > %s", l.SrcMAC, l.DstMAC))
+		case *layers.IPv4:
+			words = append(words, fmt.Sprintf("%s > %s TTL %d", l.SrcIP, l.DstIP, l.TTL))
+		case *layers.IPv6:
+			words = append(words, fmt.Sprintf("%s > %s hop limit %d", l.SrcIP, l.DstIP, l.HopLimit))
+		case *layers.TCP:
+			words = append(words, fmt.Sprintf("TCP %d > %d", l.SrcPort, l.DstPort))
+		case *layers.UDP:
+			words = append(words, fmt.Sprintf("UDP %d > %d", l.SrcPort, l.DstPort))
+		case *layers.GRE:
+			words = append(words, "GRE")
+		case *layers.ICMPv4:
+			words = append(words, "ICMP "+l.TypeCode.String())
+		case *layers.ICMPv6:
+			words = append(words, "ICMPv6 "+l.TypeCode.String())
+		}
+	}
+	return strings.Join(words, ", ")
+}

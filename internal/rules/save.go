@@ -1,0 +1,57 @@
+package rules
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/datapath"
+)
+
+const savedHeading = `# Configuration for "drover restore": one drover command a line. A line may only
+# name services and servers that lines before it add. Empty lines and lines that
+# begin with # are skipped.
+`
+
+// SavedText is the whole configuration of the data path, as "drover save" prints it.
+type SavedText struct {
+	Text string `json:"text" jsonschema:"example=ipvsadm -A -t 192.0.2.101:80 -s rr"`
+	Name string `json:"name,omitempty"` // what error messages call the text
+}
+
+// Save returns the configuration. Without a data path, that is the defaults.
+func Save() (SavedText, error) {
+	var text strings.Builder
+	// With the lock, nothing changes between two kinds.
+	err := datapath.With(true, func(t *datapath.Table) error { return save(&text, t) })
+	if errors.Is(err, datapath.ErrNotLoaded) {
+		err = save(&text, datapath.EmptyTable{})
+	}
+	return SavedText{Text: text.String()}, err
+}
+
+// save writes each kind's lines below its title.
+func save(w io.Writer, t savedTable) error {
+	if _, err := io.WriteString(w, savedHeading); err != nil {
+		return err
+	}
+	for _, kind := range savedKinds {
+		lines, err := kind.lines(t)
+		if err != nil {
+			return err
+		}
+		if len(lines) == 0 {
+			continue
+		}
+		if _, err := fmt.Fprintf(w, "\n# %s\n", kind.title()); err != nil {
+			return err
+		}
+		for _, line := range lines {
+			if _, err := fmt.Fprintln(w, kind.word(), line); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+package rules
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// savedAccess are the access rules and the limit.
+type savedAccess struct{}
+
+func (savedAccess) word() string  { return "acl" }
+func (savedAccess) title() string { return "Access rules, and the limit on new connections" }
+
+func (savedAccess) lines(t savedTable) ([]string, error) {
+	rules, err := t.AccessRules()
+	if err != nil {
+		return nil, err
+	}
+	var lines []string
+	for _, r := range rules {
+		lines = append(lines, "add "+AccessWords(r))
+	}
+	limit, err := t.AccessLimit()
+	if limit.Rate > 0 {
+		lines = append(lines, fmt.Sprintf("limit --rate %d/s --burst %d", limit.Rate, limit.Burst))
+	}
+	return lines, err
+}
+
+func (savedAccess) forget(r *restoration) error {
+	set, err := r.table.PrepareAccessRules(r.saved.access.list())
+	if err != nil {
+		return refused("text", "%v", err)
+	}
+	r.after = append(r.after, set, func() error { return r.table.SetAccessLimit(lvs.AccessLimit(r.limit)) })
+	return nil
+}
+
+func (savedAccess) read(s *Saved, words []string) (func(*restoration) error, error) {
+	line := strings.Join(words, " ")
+	if rest, ok := strings.CutPrefix(line, "add "); ok {
+		rule, err := parseAccess(rest, time.Now())
+		if err != nil {
+			return nil, err
+		}
+		return nil, s.access.add(rule)
+	}
+	var rate string
+	var burst uint32
+	if _, err := fmt.Sscanf(line, "limit --rate %s --burst %d", &rate, &burst); err != nil {
+		return nil, fmt.Errorf("expected acl add ... or acl limit --rate N/s --burst B")
+	}
+	limit, err := ParseLimit(rate, burst)
+	return func(r *restoration) error { r.limit = limit; return nil }, err
+}
