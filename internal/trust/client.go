@@ -1,0 +1,88 @@
+package trust
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"syscall"
+)
+
+// ErrAnswer says that a machine with the right key has sent something that can't be used.
+var ErrAnswer = errors.New("its answer can't be used")
+
+// A Client asks one machine over a connection that it keeps. It uses no proxy and follows no redirect.
+type Client struct {
+	address   netip.AddrPort
+	limit     int64
+	transport *http.Transport
+}
+
+// NewClient returns a client of the machine at an address, whose answers may have up to limit bytes.
+func NewClient(c Credentials, peer Role, address netip.AddrPort, limit int64) *Client {
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		settings, err := c.TLS(peer)
+		if err != nil {
+			return nil, err
+		}
+		dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: Timeout}, Config: settings}
+		return dialer.DialContext(ctx, network, address.String())
+	}
+	return &Client{address, limit, &http.Transport{DialTLSContext: dial, MaxResponseHeaderBytes: 16 << 10}}
+}
+
+// Close closes the connection.
+func (c *Client) Close() { c.transport.CloseIdleConnections() }
+
+// Ask posts a question as JSON and reads the answer. The error may wrap ErrOtherKey or ErrAnswer.
+func (c *Client) Ask(ctx context.Context, path string, question, answer any) error {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	body, err := json.Marshal(question)
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://drover"+path, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	response, err := c.transport.RoundTrip(request)
+	if err != nil {
+		return c.brief(err)
+	}
+	defer response.Body.Close()
+	switch body, err = io.ReadAll(io.LimitReader(response.Body, c.limit+1)); {
+	case err != nil:
+		return c.brief(err)
+	case response.StatusCode != http.StatusOK:
+		return fmt.Errorf("%w: HTTP status %d for %s", ErrAnswer, response.StatusCode, path)
+	case int64(len(body)) > c.limit:
+		return fmt.Errorf("%w: it has more than %d bytes", ErrAnswer, c.limit)
+	}
+	if err := json.Unmarshal(body, answer); err != nil {
+		return fmt.Errorf("%w: %.200s", ErrAnswer, err.Error())
+	}
+	return nil
+}
+
+// brief leaves out what changes from one attempt to the next, such as the local port.
+func (c *Client) brief(err error) error {
+	if _, ofKey := errors.AsType[*os.PathError](err); ofKey {
+		return err
+	}
+	if os.IsTimeout(err) {
+		return fmt.Errorf("port %d: no answer in %v", c.address.Port(), Timeout)
+	}
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return fmt.Errorf("port %d: %w", c.address.Port(), errno)
+	}
+	return err
+}

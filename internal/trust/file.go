@@ -1,0 +1,74 @@
+package trust
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/google/renameio/v2"
+)
+
+// Folder is where keys are by default.
+const Folder = "/etc/drover"
+
+// largestFile bounds a key file, in bytes.
+const largestFile = 4096
+
+// FileName is the usual name of the role's key file.
+func (r Role) FileName() string { return string(r) + ".key" }
+
+// ReadKey reads the key of a role from a file that only its owner can open. The error may wrap fs.ErrNotExist.
+func ReadKey(path string, role Role) (*Key, error) {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, fmt.Errorf("%s: %w: run drover machines key on one director, and copy its %s here", path, fs.ErrNotExist, role.FileName())
+	case err != nil:
+		return nil, err
+	case !info.Mode().IsRegular() || info.Size() > largestFile:
+		return nil, fmt.Errorf("%s: expected a key made by drover machines key", path)
+	case info.Mode().Perm()&0o077 != 0:
+		return nil, fmt.Errorf("%s is open to other users: run chmod 600 on it", path)
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	k, err := parseKey(string(text), role)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return k, nil
+}
+
+// MakeKeys writes the key files that a folder lacks, and reports whether the cluster's key is new. It never replaces a file.
+func MakeKeys(folder string) (fresh bool, err error) {
+	directorFile, agentFile := filepath.Join(folder, Director.FileName()), filepath.Join(folder, Agent.FileName())
+	key, err := ReadKey(directorFile, Director)
+	if fresh = errors.Is(err, fs.ErrNotExist); fresh {
+		key = NewKey()
+	} else if err != nil {
+		return false, err
+	}
+	switch old, err := ReadKey(agentFile, Agent); {
+	case err == nil && !old.private.Equal(key.ForAgents().private):
+		return false, fmt.Errorf("%s belongs to a %s that is not here: copy that from a director, or delete this file", agentFile, Director.FileName())
+	case !errors.Is(err, fs.ErrNotExist):
+		return false, err
+	}
+	if err := os.MkdirAll(folder, 0o755); err != nil {
+		return false, err
+	}
+	if fresh {
+		if err := key.write(directorFile); err != nil {
+			return false, err
+		}
+	}
+	return fresh, key.ForAgents().write(agentFile)
+}
+
+func (k *Key) write(path string) error {
+	return renameio.WriteFile(path, []byte(k.text()), 0o600, renameio.WithTempDir(filepath.Dir(path)))
+}

@@ -1,0 +1,37 @@
+package trust
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"golang.org/x/net/netutil"
+)
+
+const (
+	// Timeout bounds a handshake, and a request with its answer.
+	Timeout = 5 * time.Second
+	// idleTimeout closes the connection of a director that has stopped asking.
+	idleTimeout = time.Minute
+	// mostConnections keeps strangers from using up the daemon's files. Directors keep their connections open.
+	mostConnections = 128
+)
+
+// Serve answers directors, and nobody else, until ctx ends. It closes the listener.
+func Serve(ctx context.Context, l net.Listener, c Credentials, h http.Handler, log *slog.Logger) error {
+	server := &http.Server{
+		Handler: h, ReadTimeout: Timeout, WriteTimeout: Timeout, IdleTimeout: idleTimeout,
+		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug), // anybody can cause a failed handshake
+	}
+	defer server.Close()
+	defer context.AfterFunc(ctx, func() { server.Close() })()
+	settings := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.TLS(Director) }}
+	err := server.Serve(tls.NewListener(netutil.LimitListener(l, mostConnections), settings))
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}

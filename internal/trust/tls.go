@@ -1,0 +1,60 @@
+package trust
+
+import (
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// Credentials prove who this machine is, and check who the other one is.
+type Credentials interface {
+	// TLS returns settings for a client or a server that only talks to machines of one role.
+	TLS(peer Role) (*tls.Config, error)
+}
+
+// ErrOtherKey says that the other machine does not hold the expected key.
+var ErrOtherKey = errors.New("it has another key")
+
+// TLS pins the public key of the peer's role. Names and dates in certificates don't count, so clocks need not agree.
+func (k *Key) TLS(peer Role) (*tls.Config, error) {
+	template := &x509.Certificate{
+		Subject:   pkix.Name{CommonName: "drover " + string(k.role)},
+		NotBefore: time.Unix(0, 0),
+		NotAfter:  time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // never: RFC 5280, Section 4.1.2.5
+	}
+	certificate, err := x509.CreateCertificate(rand.Reader, template, template, k.private.Public(), k.private)
+	if err != nil {
+		return nil, fmt.Errorf("make a certificate: %w", err)
+	}
+	return &tls.Config{
+		MinVersion:         tls.VersionTLS13,
+		Certificates:       []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: k.private}},
+		ClientAuth:         tls.RequireAnyClientCert,
+		InsecureSkipVerify: true, // there is no chain to check; the handshake still proves that the peer holds the pinned key
+		VerifyConnection: func(s tls.ConnectionState) error {
+			if len(s.PeerCertificates) == 0 || !k.public[peer].Equal(s.PeerCertificates[0].PublicKey) {
+				return ErrOtherKey
+			}
+			return nil
+		},
+	}, nil
+}
+
+// A KeyFile is the Credentials in a file. It is read for each connection, so a key may arrive or change at any time.
+type KeyFile struct {
+	Path string
+	Role Role
+}
+
+// TLS reads the file.
+func (f KeyFile) TLS(peer Role) (*tls.Config, error) {
+	k, err := ReadKey(f.Path, f.Role)
+	if err != nil {
+		return nil, err
+	}
+	return k.TLS(peer)
+}
