@@ -39,7 +39,7 @@ func (d *Director) section() status.Section {
 
 func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.State) status.VirtualStatus {
 	v := status.VirtualStatus{
-		Name: p.vs.Name, Group: p.vs.Group, Services: p.vs.Services, Scheduler: p.vs.Template.Scheduler,
+		Name: p.vs.Name, Group: p.vs.Group, Services: p.vs.Services, Scheduler: p.vs.Template.Scheduler, Suspended: p.suspended,
 		Quorum: p.state.Quorum, Sum: p.state.Sum, Needed: p.vs.Quorum, Servers: make([]status.ServerStatus, len(p.vs.RealServers)),
 	}
 	for _, key := range p.vs.Services {

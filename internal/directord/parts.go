@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/monitor"
 	"github.com/drover-lvs/drover/internal/notify"
 	"github.com/drover-lvs/drover/internal/router"
+	"github.com/drover-lvs/drover/internal/verdict"
 )
 
 // parts are those that the API or the dumps call directly.
@@ -33,6 +34,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state directo
 	p.sync = daemon.AddVital(d, instep.New(host, openConnections, p.pools))
 	p.routers = daemon.AddVital(d, router.New(host, path.forRouters(o.Loader.VRRPOnly), p.pools, p.sync, p.bfd))
 	daemon.Add(d, "monitor", monitor.New(d, readServices, nil))
+	daemon.Add(d, "verdict", verdict.New(host)) // last: it judges the others
 
 	return p
 }

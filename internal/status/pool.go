@@ -21,6 +21,7 @@ type VirtualStatus struct {
 	Needed     int              `json:"quorum_needed"`
 	Sorry      *SorryStatus     `json:"sorry_server,omitempty"`
 	Servers    []ServerStatus   `json:"real_servers"`
+	Suspended  bool             `json:"suspended,omitempty"` // by ha_suspend: its servers are not checked
 }
 
 // A SorryStatus is a sorry server's.

@@ -25,6 +25,10 @@ type Snapshot struct {
 	BFD            []NeighbourStatus `json:"bfd,omitempty"`
 	// Unsynced says that other directors take over without the connections: nothing in the configuration keeps theirs in step.
 	Unsynced bool `json:"connections_unsynced,omitempty"`
+
+	Machines []Machine `json:"machines,omitempty"`  // the real servers, if the director asks their agents
+	Peers    []Peer    `json:"directors,omitempty"` // the other directors
+	Verdict  Verdict   `json:"verdict,omitzero"`
 	// Parts lists those that can fail while the director goes on.
 	Parts []PartStatus `json:"parts,omitempty"`
 }

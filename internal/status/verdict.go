@@ -1,0 +1,60 @@
+package status
+
+import "time"
+
+// A Verdict says how the cluster is doing.
+type Verdict struct {
+	Level    Level     `json:"level" jsonschema:"enum=ok,enum=notice,enum=warning,enum=critical"` // of the worst problem
+	Sentence string    `json:"sentence"`                                                          // the worst problem, or that all is well; notices don't count
+	Problems []Problem `json:"problems"`                                                          // the worst first
+	More     int       `json:"more,omitempty"`                                                    // problems that the list has no room for
+}
+
+// A Level says how bad a problem is.
+type Level string
+
+// The levels.
+const (
+	OK       Level = "ok"
+	Notice   Level = "notice"   // worth knowing, and probably intended
+	Warning  Level = "warning"  // clients are served, but somebody should act
+	Critical Level = "critical" // clients are affected
+)
+
+// A Problem is one thing that is wrong. Its code and values are enough to say it in another language.
+type Problem struct {
+	Code     Code      `json:"code"`
+	Level    Level     `json:"level" jsonschema:"enum=notice,enum=warning,enum=critical"`
+	Values   Values    `json:"values,omitempty"`
+	Since    time.Time `json:"since,omitzero"`
+	Director string    `json:"director,omitempty"` // the other director, if only that one has the problem
+	What     string    `json:"what"`
+	Why      string    `json:"why,omitempty"`
+	Advice   string    `json:"advice"`
+}
+
+// Values fill the blanks in the words of a problem.
+type Values map[string]string
+
+// A Code names a kind of problem. docs/problems.md lists them.
+type Code string
+
+// The codes of the faults that agents report.
+const (
+	AnswersARP      Code = "answers_arp"
+	AnnouncesARP    Code = "announces_arp"
+	SettingsDrifted Code = "settings_drifted"
+	MemoryLow       Code = "memory_low"
+	AgentConfig     Code = "agent_config"
+	AgentPartFailed Code = "agent_part_failed"
+	FilesStopped    Code = "files_stopped"
+	FilesPaused     Code = "files_paused"
+	FilesChanged    Code = "files_changed"
+	FilesBehind     Code = "files_behind"
+	DatabaseStopped Code = "database_stopped"
+	DatabaseAtRisk  Code = "database_at_risk"
+	BackupFailed    Code = "backup_failed"
+	BackupBroken    Code = "backup_broken"
+	BackupMissing   Code = "backup_missing"
+	BackupUnproven  Code = "backup_unproven"
+)
