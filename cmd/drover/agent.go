@@ -22,6 +22,7 @@ import (
 	"github.com/drover-lvs/drover/internal/namespace"
 	"github.com/drover-lvs/drover/internal/pins"
 	"github.com/drover-lvs/drover/internal/realserver"
+	"github.com/drover-lvs/drover/internal/report"
 )
 
 // defaultAgentConfig is the configuration of a real server.
@@ -34,6 +35,7 @@ func agentKinds() []daemon.Kind {
 		filesync.Kind(),
 		mariadb.Kind(),
 		backup.Kind(),
+		report.Kind(),
 	}
 }
 
@@ -57,7 +59,8 @@ is left out and reported; the others run.
 
 The agent stays in the foreground. SIGHUP reloads the file: one with a mistake
 is refused, and the old configuration stays in force. SIGTERM ends the agent and
-leaves everything that it set up.
+leaves everything that it set up. With a directors block, it first has this
+server drained; SIGINT ends it without that.
 
 Exit status: 0 after SIGTERM, 1 on an error, 2 for wrong usage or a
 configuration that can't be read.`,
@@ -76,7 +79,7 @@ configuration that can't be read.`,
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")
 	flags.BoolVar(&f.clear, "clear", false, "remove the VIPs and settings that a stopped agent has left, and exit")
-	cmd.AddCommand(newAgentStatus(env), newAgentLogs(env), newAgentReload(env), newAgentCheck(env), newAgentKeywords(env))
+	cmd.AddCommand(newAgentStatus(env), newAgentLogs(env), newAgentReload(env), newAgentDrain(env), newAgentCheck(env), newAgentKeywords(env))
 	return cmd
 }
 
@@ -127,7 +130,7 @@ func runAgent(ctx context.Context, env *environment, f *agentFlags) error {
 	if f.clear { // with the socket, so no agent runs
 		return d.Clear()
 	}
-	ctx, stop := signal.NotifyContext(ctx, unix.SIGTERM, unix.SIGINT)
+	ctx, stop := untilStopped(ctx)
 	defer stop()
 	go func() {
 		if err := control.Serve(ctx, l, d.Handler()); err != nil && ctx.Err() == nil {

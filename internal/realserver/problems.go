@@ -25,10 +25,11 @@ func Problems(recordPath string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := arpProblems(vips)
+	leaks, err := arpProblems(vips)
 	if err != nil {
 		return nil, err
 	}
+	found := sentences(leaks)
 	for _, vip := range difference(rec.VIPs, vips) {
 		found = append(found, fmt.Sprintf("%v is no longer on lo, so its clients get no answer; run: ip address add %v dev lo",
 			vip, netip.PrefixFrom(vip, vip.BitLen())))
@@ -48,8 +49,9 @@ var arpLeaks = []struct {
 	{"arp_announce", []int{2}, "this server's ARP requests can announce %s on %s, so clients can bypass the director"},
 }
 
-func arpProblems(vips []netip.Addr) ([]string, error) {
-	var exposed, found []string
+func arpProblems(vips []netip.Addr) ([]Leak, error) {
+	var exposed []string
+	var found []Leak
 	for _, vip := range vips {
 		if vip.Is4() {
 			exposed = append(exposed, vip.String())
@@ -82,7 +84,9 @@ func arpProblems(vips []netip.Addr) ([]string, error) {
 			}
 		}
 		if len(where) > 0 {
-			found = append(found, fmt.Sprintf(leak.effect, strings.Join(exposed, ", "), strings.Join(where, ", "))+"; run: "+fix)
+			l := Leak{VIPs: strings.Join(exposed, ", "), Interfaces: strings.Join(where, ", "), Answers: leak.sysctl == "arp_ignore", Fix: fix}
+			l.what = fmt.Sprintf(leak.effect, l.VIPs, l.Interfaces)
+			found = append(found, l)
 		}
 	}
 	return found, nil

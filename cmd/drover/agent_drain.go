@@ -1,0 +1,79 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/control"
+	"github.com/drover-lvs/drover/internal/report"
+)
+
+// newAgentDrain is `drover agent drain`: this server leaves the pools.
+func newAgentDrain(env *environment) *cobra.Command {
+	var cancel bool
+	cmd := &cobra.Command{
+		Use:   "drain",
+		Short: "Ask the directors to drain this server, and wait for it",
+		Long: `Ask the directors to send this server no new connections, and wait up to
+drain_timeout for the open ones to end. The drain lasts until --cancel, or until
+the agent starts again. A pool keeps a server that it can't spare.
+
+Exit status: 0 if the server is drained, 1 if it is not.`,
+		Example: "  drover agent drain && systemctl restart nginx; drover agent drain --cancel",
+		Args:    noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cancel {
+				if _, err := callDrain(cmd.Context(), "DELETE"); err != nil {
+					return err
+				}
+				return newPrinter(env).printf("This server no longer asks to be drained.\n")
+			}
+			s, err := callDrain(cmd.Context(), "POST")
+			if err != nil {
+				return err
+			}
+			if err := s.Err(); err != nil && s.Leaving {
+				return fmt.Errorf("%w; the request stands until drover agent drain --cancel", err)
+			} else if err != nil {
+				return err
+			}
+			return newPrinter(env).printf("This server is drained. To serve again: drover agent drain --cancel\n")
+		},
+	}
+	cmd.Flags().BoolVar(&cancel, "cancel", false, "take new connections again")
+	return cmd
+}
+
+func callDrain(ctx context.Context, method string) (s report.DrainStatus, err error) {
+	client, err := agentClient()
+	if err == nil {
+		err = client.Call(ctx, method+" /v1/drain", control.None{}, &s)
+	}
+	return s, err
+}
+
+// untilStopped returns a context that ends at SIGINT, or after the drain that SIGTERM begins. All parts run meanwhile.
+func untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT)
+	ctx, end := context.WithCancel(ctx)
+	terms := make(chan os.Signal, 1)
+	signal.Notify(terms, unix.SIGTERM)
+	go func() {
+		select {
+		case <-terms:
+			_, _ = callDrain(ctx, "POST") // the part logs how it went; without its block it refuses at once
+			end()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() {
+		signal.Stop(terms)
+		end()
+		stop()
+	}
+}

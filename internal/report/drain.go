@@ -1,0 +1,134 @@
+package report
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// forgetAfter is how long a drain waits for a director that has stopped asking.
+const forgetAfter = 15 * time.Second
+
+// DrainStatus says which directors ask this agent, and how far they are with draining its server.
+type DrainStatus struct {
+	Leaving   bool    `json:"leaving"`
+	Directors []Asker `json:"directors"`
+}
+
+// An Asker is a director that has asked lately.
+type Asker struct {
+	Name    string    `json:"name"`
+	Address string    `json:"address"`
+	Heard   time.Time `json:"heard"`
+	Drain   *Progress `json:"drain,omitempty"` // absent until it has confirmed the drain
+}
+
+func (a Asker) busy() bool { return a.Drain == nil || a.Drain.Connections > 0 }
+
+var errCancelled = errors.New("the drain was cancelled")
+
+// Err says why the server is not drained, or is nil.
+func (s DrainStatus) Err() error {
+	if !s.Leaving {
+		return errCancelled
+	}
+	if len(s.Directors) == 0 {
+		return errors.New("no director asks this agent: see drover machines on a director")
+	}
+	for _, a := range s.Directors {
+		switch {
+		case a.Drain == nil:
+			return fmt.Errorf("%s has not confirmed the drain", a.Name)
+		case len(a.Drain.Kept) > 0:
+			return fmt.Errorf("%s can't spare this server in %s", a.Name, strings.Join(a.Drain.Kept, ", "))
+		case a.Drain.Connections > 0:
+			return fmt.Errorf("%s still has open connections to this server: %d", a.Name, a.Drain.Connections)
+		}
+	}
+	return nil
+}
+
+// A route is a director's address and the one of ours that it asks. It drains each of ours separately.
+type route struct{ from, to string }
+
+// A drain is this server's wish to leave the pools, and what the directors say to it.
+type drain struct {
+	mu       sync.Mutex // protects what follows
+	id       string     // empty: the server wants to serve
+	deadline time.Time
+	askers   map[route]Asker
+}
+
+// begin reports whether the drain is new. Asking again does not prolong the wait.
+func (d *drain) begin(timeout time.Duration) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.id != "" {
+		return false
+	}
+	d.id, d.deadline = rand.Text(), time.Now().Add(timeout)
+	return true
+}
+
+func (d *drain) cancel() (was bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	was, d.id = d.id != "", ""
+	return was
+}
+
+func (d *drain) current() string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.id
+}
+
+func (d *drain) hear(r route, q Question) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.askers == nil {
+		d.askers = map[route]Asker{}
+	}
+	d.askers[r] = Asker{Name: cmp.Or(q.Director, r.from), Address: r.from, Heard: time.Now(), Drain: q.Drain}
+}
+
+func (d *drain) status() DrainStatus {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	maps.DeleteFunc(d.askers, func(_ route, a Asker) bool { return time.Since(a.Heard) > forgetAfter })
+	s := DrainStatus{Leaving: d.id != "", Directors: []Asker{}}
+	for _, a := range d.askers {
+		if a.Drain != nil && a.Drain.ID != d.id {
+			a.Drain = nil
+		}
+		s.Directors = append(s.Directors, a)
+	}
+	slices.SortFunc(s.Directors, func(a, b Asker) int { return cmp.Compare(a.Address, b.Address) })
+	return s
+}
+
+// wait returns when every director is done, or the time is up.
+func (d *drain) wait(ctx context.Context) DrainStatus {
+	d.mu.Lock()
+	ctx, cancel := context.WithDeadline(ctx, d.deadline)
+	d.mu.Unlock()
+	defer cancel()
+	for ticks := time.Tick(100 * time.Millisecond); ; {
+		s := d.status()
+		if !s.Leaving || !slices.ContainsFunc(s.Directors, Asker.busy) {
+			return s
+		}
+		select {
+		case <-ticks:
+		case <-ctx.Done():
+			return s
+		}
+	}
+}
