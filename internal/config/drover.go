@@ -37,6 +37,7 @@ var droverBlock = &blockKind{name: "drover", rows: []row{
 		drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)
 	}},
 	{"connection_sync", Acted, "sends connections to the other directors, so that they survive a failover", (*builder).readConnectionSync},
+	{"machines", Acted, "asks the agents of the real servers, and the other directors, how they are", (*builder).readMachines},
 }}
 
 var webhookKinds = []string{"generic", "dingtalk", "wecom", "feishu"}

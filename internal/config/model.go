@@ -164,6 +164,7 @@ type Drover struct {
 	Webhooks         []Webhook
 	Interfaces       []string        // to attach the data path to; none: chosen
 	Sync             *ConnectionSync // or nil
+	Machines         *Machines       // or nil
 }
 
 // A Webhook is told of events over HTTP.

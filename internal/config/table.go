@@ -17,7 +17,7 @@ func blockKinds() []*blockKind {
 		httpBlock, urlBlock, smtpBlock, dnsBlock, udpBlock, miscBlock, fileBlock, bfdCheckBlock,
 		dialogBlock,
 		{name: "MYSQL_CHECK", rows: roleRows},
-		trackFileBlock, sslBlock, droverBlock, connectionSyncBlock,
+		trackFileBlock, sslBlock, droverBlock, connectionSyncBlock, machinesBlock,
 		instanceBlock, authenticationBlock, syncGroupBlock, vrrpScriptBlock, trackProcessBlock, trackGroupBlock, garpBlock, bfdBlock,
 	}
 	return kinds

@@ -139,6 +139,9 @@ func (p *shower) drover(d *Drover) {
 	for _, w := range d.Webhooks {
 		p.each("web hook", w.Kind+" "+w.URL)
 	}
+	if d.Machines != nil {
+		p.block("machines", "", func() { p.machines(d.Machines) })
+	}
 	if d.Sync != nil {
 		p.block("connection sync", "", func() { p.connectionSync(d.Sync) })
 	}

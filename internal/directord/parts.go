@@ -7,6 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/instep"
+	"github.com/drover-lvs/drover/internal/machines"
 	"github.com/drover-lvs/drover/internal/monitor"
 	"github.com/drover-lvs/drover/internal/notify"
 	"github.com/drover-lvs/drover/internal/router"
@@ -33,7 +34,8 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state directo
 	p.bfd = daemon.AddVital(d, bfd.NewPart(host, p.pools))
 	p.sync = daemon.AddVital(d, instep.New(host, openConnections, p.pools))
 	p.routers = daemon.AddVital(d, router.New(host, path.forRouters(o.Loader.VRRPOnly), p.pools, p.sync, p.bfd))
-	daemon.Add(d, "monitor", monitor.New(d, readServices, nil))
+	others := daemon.Add(d, "machines", machines.New(host, p.pools, readServices))
+	daemon.Add(d, "monitor", monitor.New(d, readServices, others))
 	daemon.Add(d, "verdict", verdict.New(host)) // last: it judges the others
 
 	return p
