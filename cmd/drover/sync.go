@@ -86,7 +86,7 @@ func drawPeers(p *printer, now time.Time, s *status.SyncStatus) error {
 	if !s.InStep {
 		state = p.in(yellow, "not in step yet")
 	}
-	if err := p.printf("This director is %s, with %d connections\n", state, s.Connections); err != nil {
+	if err := p.printf("This director is %s, with %s\n", state, plural(s.Connections, "connection")); err != nil {
 		return err
 	}
 	if len(s.Peers) == 0 {

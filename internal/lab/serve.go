@@ -38,8 +38,12 @@ func ServeCommand(args []string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	return serve(ctx, args[0], func() {
+		var file syscall.Stat_t
+		if syscall.Fstat(readyFD, &file) != nil || file.Mode&syscall.S_IFMT != syscall.S_IFIFO {
+			return // started by hand: that descriptor is one of our own
+		}
 		tell := os.NewFile(readyFD, "ready")
-		_, _ = tell.WriteString(readyWord) // nobody listens when it is started by hand
+		_, _ = tell.WriteString(readyWord) // lab up may have ended
 		tell.Close()
 	})
 }

@@ -46,7 +46,7 @@ func recordOf(cookie uint64) string {
 // Forget removes the record of a network namespace that goes without Down, by its cookie.
 func Forget(cookie uint64) error {
 	defer ForgetFolder()
-	return removeRecord(recordOf(cookie))
+	return errors.Join(removeRecord(recordOf(cookie)), removeRecord(recordOf(cookie)+".new"))
 }
 
 func recordFolder() string { return filepath.Join(pins.RunFolder(), "realserver") }

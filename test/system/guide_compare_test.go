@@ -12,15 +12,19 @@ import (
 
 var (
 	clock    = regexp.MustCompile(`^\d\d:\d\d:\d\d\.\d{3} `)
-	duration = regexp.MustCompile(`\b\d+(\.\d+)? ?(ms|s|m\d+s)\b`)
+	duration = regexp.MustCompile(`\b\d+(\.\d+)? ?(ms|µs|s|m(\d+s)?|h(\d+m)?(\d+s)?)\b`)
 	fraction = regexp.MustCompile(`\b\d+\.\d+(e[+-]\d+)?$`)
 	held     = regexp.MustCompile(`_connections \d+$`) // in the table now, also those that are over
 	version  = regexp.MustCompile(`version="[^"]*"`)
-	port     = regexp.MustCompile(`(203\.0\.113\.10):[3-6]\d{4}`) // one that the client has drawn
+	port     = regexp.MustCompile(`(203\.0\.113\.10|192\.0\.2\.100):[3-6]\d{4}`) // one that the client has drawn
 	expiry   = regexp.MustCompile(`^(TCP|UDP|IP) +\d\d:\d\d`)
 	process  = regexp.MustCompile(`\bpid \d+`)
 	packets  = regexp.MustCompile(`( +\d+){4}$`) // with the bytes: TCP is free to join what it acknowledges
-	forwards = regexp.MustCompile(`^(  forward  \w+ +)[1-9]\d*`)
+	forwards = regexp.MustCompile(`^(  (?:(?:forward|answer|decap) +\w+|packets|\d  .* any) +)[1-9][\d,]*\b`)
+	ageing   = regexp.MustCompile(`\b(REACHABLE|STALE|DELAY|PROBE|\d+sec)\b`) // neighbours and routes
+	lowered  = regexp.MustCompile(`\b[1-9]\d* lowered`)
+	peerLink = regexp.MustCompile(`@if\d+`)
+	synced   = regexp.MustCompile(`(in step, with|:8849 +TIME) +\d+( connections?)?`)
 	blanks   = regexp.MustCompile(` {2,}`)
 	endpoint = regexp.MustCompile(`\[[^]]*\]:\w+:\d+`)
 )
@@ -45,6 +49,10 @@ func comparable(lines []string) (out []string, events map[string][]string) {
 			{process, "pid NUMBER"},
 			{packets, " PACKETS"},
 			{forwards, "${1}PACKETS"},
+			{ageing, "AGE"},
+			{lowered, "some lowered"},
+			{peerLink, "@PEER"},
+			{synced, "$1 SOME"},
 			{blanks, "  "},
 		} {
 			line = r.what.ReplaceAllString(line, r.as)
@@ -64,6 +72,9 @@ func comparable(lines []string) (out []string, events map[string][]string) {
 func differs(page, run []string, timeouts bool) string {
 	want, wantEvents := comparable(page)
 	got, gotEvents := comparable(run)
+	if slices.Contains(want, "...") && fitsWithGaps(want, got) {
+		got, timeouts = want, true // events may be left out too
+	}
 	if timeouts {
 		for i := range min(len(want), len(got)) {
 			if strings.Contains(want[i], "  start") { // in this state since the director began
@@ -76,6 +87,17 @@ func differs(page, run []string, timeouts bool) string {
 		maps.DeleteFunc(gotEvents, func(_ string, events []string) bool { return len(events) == 0 })
 	}
 	return cmp.Diff(want, got) + cmp.Diff(wantEvents, gotEvents)
+}
+
+// fitsWithGaps tells whether the lines are equal, where "..." stands for any number of lines.
+func fitsWithGaps(want, got []string) bool {
+	switch {
+	case len(want) == 0:
+		return len(got) == 0
+	case want[0] == "...":
+		return fitsWithGaps(want[1:], got) || len(got) > 0 && fitsWithGaps(want, got[1:])
+	}
+	return len(got) > 0 && want[0] == got[0] && fitsWithGaps(want[1:], got[1:])
 }
 
 // common gives what of a list is in another, in the same order.
@@ -109,6 +131,8 @@ func TestGuideComparison(t *testing.T) {
 		{"a server was away in between", []string{up1, up2, down1}, []string{up1, up2, late2, up2, down1}, false, true},
 		{"in its state for less long", []string{start}, []string{ago}, false, true},
 		{"in its state since the beginning", []string{ago}, []string{start}, false, false},
+		{"lines left out", []string{"...", "b", "..."}, []string{"a", "a", "b"}, true, true},
+		{"a line missing after a gap", []string{"...", "b"}, []string{"a", "c"}, false, false},
 		{"another line", []string{start}, []string{strings.Replace(start, "up", "down", 1)}, false, false},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -1,212 +1,98 @@
 package system
 
 import (
-	"context"
 	"flag"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
 
-// update has the guide's pages take what their commands print, in place of comparing it.
-var update = flag.Bool("update", false, "write what the guide's commands print into its pages")
+var update = flag.Bool("update", false, "write what the guide's commands print into its pages, where it differs")
 
-const guide = "../../docs/guide/"
-
-// A typed command of a page, and what it says that the command prints.
-type typed struct {
-	command string
-	printed []string
-}
-
-// fences gives the lines of a page's fenced blocks.
-func fences(page string) [][]string {
-	var all [][]string
-	inside := false
-	for line := range strings.Lines(page) {
-		line = strings.TrimRight(line, "\n")
-		switch {
-		case strings.HasPrefix(line, "```"):
-			if inside = !inside; inside {
-				all = append(all, nil)
-			}
-		case inside:
-			all[len(all)-1] = append(all[len(all)-1], line)
-		}
-	}
-	return all
-}
-
-// typedIn gives the commands of a block that has some: those begin with the root's prompt.
-func typedIn(fence []string) []*typed {
-	var all []*typed
-	for _, line := range fence {
-		if command, ok := strings.CutPrefix(line, "# "); ok {
-			all = append(all, &typed{command: command})
-		} else if len(all) > 0 {
-			all[len(all)-1].printed = append(all[len(all)-1].printed, line)
-		}
-	}
-	return all
-}
-
-// TestGuide types the commands of pages of the guide, with the files that stand there, and compares what they print: but for times,
-// for the like that differs each time, and for events of different servers, which come in any order.
+// TestGuide types the pages of the guide from top to bottom, and compares what the commands print.
 func TestGuide(t *testing.T) {
 	t.Parallel()
-	for _, row := range []struct{ page, file string }{ // the page's first block is the file, if there is one
-		{"tour.md", ""},
-		{"health-checks.md", "keepalived.conf"},
-	} {
-		t.Run(row.page, func(t *testing.T) {
+	for _, page := range guidePages(t) {
+		if other := pagesTestedElsewhere[page]; other != "" {
+			if tests, _ := filepath.Glob("../../" + other + "/*_test.go"); len(tests) == 0 {
+				t.Errorf("%s: %s has no tests", page, other)
+			}
+		} else if !slices.Contains(typedPages, page) {
+			t.Errorf("no test types %s: add it to typedPages", page)
+		}
+	}
+	for _, page := range typedPages {
+		t.Run(page, func(t *testing.T) {
 			t.Parallel()
-			follow(t, guide+row.page, row.file)
+			follow(t, page)
 		})
 	}
 }
 
-// follow types what stands on a page.
-func follow(t *testing.T, path, file string) {
+func follow(t *testing.T, page string) {
 	t.Helper()
-	text, err := os.ReadFile(path)
+	r := newReader(t)
+	for _, f := range readFences(t, page) {
+		switch {
+		case f.marks["not typed"] != "":
+			continue
+		case f.marks["file"] != "":
+			r.save(f.marks["file"], f.lines)
+		case f.hasCommands() && len(f.commands()) == 0:
+			t.Errorf("%s:%d: give these commands prompts, or the mark <!-- not typed: REASON -->", page, f.line)
+		}
+		var fresh []string
+		for _, c := range f.commands() {
+			if printed := r.do(c); c.command != f.marks["first"] {
+				fresh = append(append(fresh, c.String()), printed...)
+			}
+		}
+		if *update && f.isTranscript() {
+			rewriteFence(t, page, f.lines, fresh)
+			rewriteFence(t, "zh/"+page, f.lines, fresh)
+		}
+	}
+	if r.hasLab() {
+		t.Errorf("%s leaves its lab up, so the next page can't start one", page)
+	}
+}
+
+func rewriteFence(t *testing.T, page string, old, fresh []string) {
+	t.Helper()
+	block := func(lines []string) string { return "\n" + strings.Join(lines, "\n") + "\n```" }
+	text, err := os.ReadFile(guide + page)
+	if err == nil {
+		err = os.WriteFile(guide+page, []byte(strings.Replace(string(text), block(old), block(fresh), 1)), 0o644)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := fences(string(text))
-	reader := newReader(t, strings.TrimSuffix(filepath.Base(path), ".md"))
-	if file != "" {
-		if err := os.WriteFile(filepath.Join(reader.folder, file), []byte(strings.Join(blocks[0], "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	page := string(text)
-	for _, block := range blocks {
-		commands := typedIn(block)
-		if len(commands) == 0 {
-			continue
-		}
-		var fresh []string
-		for _, c := range commands {
-			got := reader.do(t, c)
-			fresh = append(append(fresh, "# "+c.command), got...)
-		}
-		page = strings.Replace(page, "```\n"+strings.Join(block, "\n")+"\n```", "```\n"+strings.Join(fresh, "\n")+"\n```", 1)
-	}
-	if *update {
-		if err := os.WriteFile(path, []byte(page), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
 }
 
-// TestGuideInChinese: the two pages have the same blocks.
+// TestGuideInChinese checks that each page has a twin with the same commands, output and files. Comments may differ.
 func TestGuideInChinese(t *testing.T) {
 	t.Parallel()
-	var blocks [2][][]string
-	for i, name := range []string{"health-checks.md", "zh/health-checks.md"} {
-		text, err := os.ReadFile(guide + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		blocks[i] = fences(string(text))
-	}
-	if diff := cmp.Diff(blocks[0], blocks[1]); diff != "" {
-		t.Errorf("blocks (-English +Chinese):\n%s", diff)
-	}
-}
-
-// A reader follows a page, in a folder and a lab of its own.
-type reader struct {
-	folder, lab string
-}
-
-func newReader(t *testing.T, page string) *reader {
-	t.Helper()
-	r := &reader{folder: t.TempDir(), lab: labPrefix() + page}
-	t.Cleanup(func() {
-		if out, err := exec.Command(program, "lab", "down", "--name", r.lab).CombinedOutput(); err != nil {
-			t.Errorf("lab down: %v, %s", err, out)
-		}
-	})
-	return r
-}
-
-var (
-	labCommand = regexp.MustCompile(`drover lab (\w+)`)
-	looks      = regexp.MustCompile(`drover (status|checks|logs|plan)|drover lab curl|ipvsadm|director/metrics`) // what may be typed again, until it is as wanted
-)
-
-// do types a command, and gives its output and its exit status if that is not 0.
-func (r *reader) do(t *testing.T, c *typed) []string {
-	t.Helper()
-	if *update {
-		time.Sleep(4 * time.Second)
-	}
-	var got []string
-	typeIt := func() string {
-		if got = r.typeOnce(t, c.command); len(c.printed) == 0 && strings.Contains(c.command, "drover lab up") {
-			got = nil // its map of the lab is in the tour
-		}
-		diff := differs(c.printed, got, false)
-		if diff != "" && r.hadTimeouts(t) {
-			diff = differs(c.printed, got, true)
-		}
-		return diff
-	}
-	switch {
-	case *update:
-		typeIt()
-	case looks.MatchString(c.command):
-		eventually(t, limit, func() string {
-			if diff := typeIt(); diff != "" {
-				return c.command + " (-page +run):\n" + diff
+	lines := func(page string) (all []string) {
+		for _, f := range readFences(t, page) {
+			if !f.hasCommands() && f.marks["file"] == "" {
+				continue
 			}
-			return ""
-		})
-	default:
-		if diff := typeIt(); diff != "" {
-			t.Errorf("%s (-page +run):\n%s", c.command, diff)
+			for _, line := range f.lines {
+				if !f.isTranscript() {
+					line = remark.ReplaceAllString(line, "")
+				}
+				all = append(all, line)
+			}
+		}
+		return all
+	}
+	for _, page := range guidePages(t) {
+		if diff := cmp.Diff(lines(page), lines("zh/"+page)); diff != "" {
+			t.Errorf("%s (-English +Chinese):\n%s", page, diff)
 		}
 	}
-	return got
-}
-
-func (r *reader) typeOnce(t *testing.T, command string) []string {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
-	at := strings.NewReplacer("/run/drover/", runFolder+"/", "bin/drover", "drover")
-	cmd := exec.CommandContext(ctx, "bash", "-c", labCommand.ReplaceAllString(at.Replace(command), "drover lab $1 --name "+r.lab))
-	cmd.Dir = r.folder
-	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
-	out, err := cmd.CombinedOutput()
-	var lines []string
-	for line := range strings.Lines(strings.NewReplacer(r.folder+"/", "", r.lab, "lab").Replace(string(out))) {
-		lines = append(lines, strings.TrimRight(line, " \n"))
-	}
-	if cmd.ProcessState == nil {
-		t.Fatalf("%s: %v", command, err)
-	}
-	if status := cmd.ProcessState.ExitCode(); status != 0 {
-		lines = append(lines, "exit "+string(rune('0'+status)))
-	}
-	return lines
-}
-
-// hadTimeouts tells whether the director has seen a check without an answer in time. On the page none is, but for the one of the
-// server that has lost the VIP.
-func (r *reader) hadTimeouts(t *testing.T) bool {
-	t.Helper()
-	for _, line := range r.typeOnce(t, "drover lab exec director -- drover logs") {
-		if strings.Contains(line, "no answer in") {
-			return true
-		}
-	}
-	return false
 }

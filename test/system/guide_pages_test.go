@@ -1,0 +1,131 @@
+package system
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const guide = "../../docs/guide/"
+
+// typedPages are those that TestGuide types; the slow ones first.
+var typedPages = []string{
+	"failover.md",
+	"health-checks.md",
+	"tour.md",
+	"questions.md",
+	"forwarding.md",
+	"sessions.md",
+	"access.md",
+	"agent.md",
+	"director-as-server.md",
+	"first-director.md",
+	"schedulers.md",
+	"storage.md",
+}
+
+// pagesTestedElsewhere need machines with disks of their own. Each has the package that runs its commands.
+var pagesTestedElsewhere = map[string]string{
+	"backups.md":        "test/backup",
+	"database.md":       "test/mariadb",
+	"files.md":          "test/files",
+	"installing.md":     "test/packages",
+	"lamp.md":           "test/lamp",
+	"without-drover.md": "internal/backup/shell",
+}
+
+// guidePages returns the names of the English pages.
+func guidePages(t *testing.T) []string {
+	t.Helper()
+	names, _ := filepath.Glob(guide + "*.md")
+	if len(names) == 0 {
+		t.Fatal("the guide has no pages")
+	}
+	for i := range names {
+		names[i] = filepath.Base(names[i])
+	}
+	return names
+}
+
+// A fence is a fenced block of a page. CONTRIBUTING.md describes the marks.
+type fence struct {
+	line  int               // where it begins
+	marks map[string]string // from the comments before it
+	lines []string
+}
+
+var (
+	fenceMark = regexp.MustCompile(`^<!-- (file|on|first|varies|not typed): (.+) -->$`)
+	prompt    = regexp.MustCompile(`^([a-z][a-z0-9]*)?# (.+)`)
+	remark    = regexp.MustCompile(`(^| +)# .*`)
+	shellLine = regexp.MustCompile(`^(\$|(bin/)?drover|ipvsadm\S*|ip|sysctl|systemctl|apt\S*|make|curl|ssh|scp|bash|sudo) [^{]`)
+)
+
+func readFences(t *testing.T, page string) []fence {
+	t.Helper()
+	text, err := os.ReadFile(guide + page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []fence
+	inside, marks := false, map[string]string{}
+	for i, line := range strings.Split(string(text), "\n") {
+		switch mark := fenceMark.FindStringSubmatch(line); {
+		case strings.HasPrefix(line, "```"):
+			if inside = !inside; inside {
+				all, marks = append(all, fence{line: i + 1, marks: marks}), map[string]string{}
+			}
+		case inside:
+			all[len(all)-1].lines = append(all[len(all)-1].lines, strings.TrimRight(line, " "))
+		case mark != nil:
+			marks[mark[1]] = mark[2]
+		}
+	}
+	return all
+}
+
+// A typed command of a page, and what the page says that it prints.
+type typed struct {
+	node, command string // no node: the machine that has the lab
+	printed       []string
+	anyOutput     bool // it only has to succeed
+}
+
+func (c typed) String() string { return c.node + "# " + c.command }
+
+// commands returns what a reader types for a block.
+func (f fence) commands() (all []typed) {
+	if first := f.marks["first"]; first != "" {
+		all = append(all, typed{command: first, anyOutput: true})
+	}
+	for node := range strings.FieldsSeq(f.marks["on"]) {
+		for _, line := range f.lines {
+			if command := remark.ReplaceAllString(line, ""); command != "" {
+				all = append(all, typed{node: node, command: command, anyOutput: true})
+			}
+		}
+	}
+	if !f.isTranscript() {
+		return all
+	}
+	for _, line := range f.lines {
+		if p := prompt.FindStringSubmatch(line); p != nil {
+			all = append(all, typed{node: p[1], command: p[2], anyOutput: f.marks["varies"] != ""})
+		} else {
+			all[len(all)-1].printed = append(all[len(all)-1].printed, line)
+		}
+	}
+	return all
+}
+
+// isTranscript tells whether a block has prompts and output.
+func (f fence) isTranscript() bool {
+	return len(f.lines) > 0 && prompt.MatchString(f.lines[0]) && f.marks["file"] == "" && f.marks["on"] == ""
+}
+
+func (f fence) hasCommands() bool {
+	return slices.ContainsFunc(f.lines, func(line string) bool { return shellLine.MatchString(line) || prompt.MatchString(line) })
+}
