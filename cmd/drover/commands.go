@@ -7,10 +7,12 @@ func commands(env *environment) []*cobra.Command {
 	return []*cobra.Command{
 		newACLCommand(env),
 		newAgentCommand(env),
+		newAPICommand(env),
 		newAuditCommand(env),
 		newBackupCommand(env),
 		newBFDCommand(env),
 		newCaptureCommand(env),
+		newChangesCommand(env),
 		newChecksCommand(env),
 		newConfigCommand(env),
 		newDatapathCommand(env),

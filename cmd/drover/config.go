@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drover-lvs/drover/internal/api"
 	"github.com/drover-lvs/drover/internal/config"
 )
 
@@ -14,7 +15,7 @@ import (
 func newConfigCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "config",
-		Short: "Check, show or format a keepalived.conf",
+		Short: "Check, show, format or apply a keepalived.conf",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return usageError("unknown command %q for config", args[0])
@@ -24,6 +25,7 @@ func newConfigCommand(env *environment) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newConfigCheck(env), newConfigShow(env), newConfigFormat(env), newConfigKeywords(env))
+	cmd.AddCommand(configEditCommands(env)...)
 	return cmd
 }
 
@@ -73,27 +75,13 @@ var severityWords = map[config.Severity]string{config.Note: "note", config.Warni
 
 var severityStyles = map[config.Severity]style{config.Note: faint, config.Warning: yellow, config.Error: red}
 
-// jsonFinding is a finding for programs.
-type jsonFinding struct {
-	File       string `json:"file"`
-	Line       int    `json:"line"`
-	Severity   string `json:"severity"`
-	Keyword    string `json:"keyword,omitempty"`
-	Reason     string `json:"reason"`
-	Suggestion string `json:"suggestion,omitempty"`
-}
-
 func checkConfig(env *environment, file string, o config.Options, strict, asJSON bool) error {
 	c, findings, err := config.Load(file, o)
 	if err != nil {
 		return &exitError{config.StatusUnreadable, err}
 	}
-	list := []jsonFinding{}
-	for _, f := range findings {
-		list = append(list, jsonFinding{f.At.File, f.At.Line, severityWords[f.Severity], f.Keyword, f.Reason, f.Suggestion})
-	}
 	if asJSON {
-		err = writeJSON(env.stdout, list)
+		err = writeJSON(env.stdout, api.Findings(findings))
 	} else {
 		err = drawFindings(newPrinter(env), c, findings)
 	}

@@ -84,6 +84,10 @@ func runDirector(ctx context.Context, env *environment, f *directorFlags) error 
 	}
 	logger := newLogger(env, f)
 	loader := &configfile.Loader{File: f.file, ID: f.id, VRRPOnly: f.vrrpOnly, CheckOnly: f.checkOnly, Notes: f.detail, Log: logger}
+	editor, err := directord.NewEditor(loader, env.getenv)
+	if err != nil {
+		return err
+	}
 	first, err := loader.Begin()
 	if err != nil {
 		return &exitError{2, err}
@@ -100,7 +104,7 @@ func runDirector(ctx context.Context, env *environment, f *directorFlags) error 
 		f.interfaces = first.Drover.Interfaces
 	}
 	err = directord.Run(ctx, &directord.Options{
-		Loader: loader, Metrics: cmp.Or(f.metrics, first.Drover.MetricsAddress), PIDFile: f.pid,
+		Loader: loader, Editor: editor, Metrics: cmp.Or(f.metrics, first.Drover.MetricsAddress), PIDFile: f.pid,
 		Version: programVersion(), Getenv: env.getenv, Log: logger,
 		LoadDataPath: func() error {
 			_, err := load(env, f.interfaces)

@@ -57,6 +57,7 @@ virtual router anyway.`,
 	cmd.Flags().DurationVar(&lasts, "for", 0, "how long this director stays BACKUP, such as 2h (default: until --back)")
 	cmd.Flags().BoolVar(&r.Back, "back", false, "take the virtual router back")
 	cmd.Flags().BoolVar(&r.Force, "force", false, "move it despite known obstacles")
+	cmd.Flags().StringVar(&r.Reason, "reason", "", "reason, shown by drover changes")
 	return cmd
 }
 

@@ -9,8 +9,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/api"
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/datapath"
-	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/plan"
 	"github.com/drover-lvs/drover/internal/status"
 )
@@ -72,15 +70,7 @@ func makePlan(ctx context.Context, env *environment, file, id string) (*plan.Pla
 	if err != nil {
 		return nil, err
 	}
-	table, err := datapath.Open(false)
-	if errors.Is(err, datapath.ErrNotLoaded) {
-		return plan.Make(now, model, next, func(lvs.ServiceKey) (lvs.ServiceState, error) { return lvs.ServiceState{}, nil })
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer table.Close() //nolint:errcheck // only read
-	return plan.Make(now, model, next, table.Service)
+	return plan.Here(now, model, next)
 }
 
 func drawPlan(p *printer, planned *plan.Plan) error {

@@ -4,11 +4,14 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/control"
 )
 
 // newReloadCommand is `drover reload`: SIGHUP that answers.
 func newReloadCommand(env *environment) *cobra.Command {
-	return &cobra.Command{
+	var reason string
+	cmd := &cobra.Command{
 		Use:   "reload",
 		Short: "Tell the director to read its configuration again",
 		Long: `Tell the director to read its configuration again, as SIGHUP does, and wait
@@ -24,7 +27,7 @@ out; 1 if it was refused, the data path can't be changed, or no director runs.`,
 			if err != nil {
 				return err
 			}
-			if err := client.Reload(cmd.Context()); err != nil {
+			if err := client.Reload(control.WithReason(cmd.Context(), reason)); err != nil {
 				return err
 			}
 			s, err := client.Status(cmd.Context())
@@ -46,4 +49,6 @@ out; 1 if it was refused, the data path can't be changed, or no director runs.`,
 			return err
 		},
 	}
+	cmd.Flags().StringVar(&reason, "reason", "", "reason, shown by drover changes")
+	return cmd
 }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/configfile"
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/status"
@@ -21,6 +22,9 @@ type Server struct {
 	Parts    []control.Route // the routes that parts answer themselves
 	Version  string          // of the program
 	Auditor  *Auditor        // nil: there is none
+	Editor   *configfile.Editor
+	Changes  *Changes               // nil: changes are not recorded
+	Grants   func() []control.Grant // nil: only root may change something
 	// Preflight says why no other director could take a virtual router over now; nil: nothing is known of others, as a BACKUP sends
 	// no adverts.
 	Preflight func(ctx context.Context, instance string) error
@@ -36,13 +40,20 @@ func (s *Server) Routes() []control.Route {
 		s.dataPathRoutes(),
 		s.failoverRoutes(),
 		s.configRoutes(),
+		s.draftRoutes(),
+		s.editRoutes(),
+		s.changeRoutes(),
 		s.Parts,
 	)
 }
 
 // Handler answers every route. It goes by the peer that control.Serve has found out.
 func (s *Server) Handler() http.Handler {
-	return control.Gate{Routes: s.Routes(), Fail: translate}.Handler()
+	gate := control.Gate{Routes: s.Routes(), Fail: translate, Grants: s.Grants}
+	if s.Changes != nil {
+		gate.Record = s.Changes.Record
+	}
+	return gate.Handler()
 }
 
 // An Error is an answer that is not what was asked for.

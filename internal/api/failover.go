@@ -16,6 +16,7 @@ type FailoverRequest struct {
 	Until    time.Time `json:"until,omitzero"` // this director stands back until then; zero: until it takes back
 	Back     bool      `json:"back,omitempty"`
 	Force    bool      `json:"force,omitempty"` // whatever the preflight says
+	Reason   string    `json:"reason,omitempty"`
 }
 
 func (s *Server) failoverRoutes() []control.Route {

@@ -32,6 +32,8 @@ var droverBlock = &blockKind{name: "drover", rows: []row{
 		}
 		drover(b).MetricsAddress = address
 	}},
+	{"api_user", Acted, "USER ROLE [delegate]: lets a local user read, operate or administer through the API", (*builder).readAccess},
+	{"api_group", Acted, "GROUP ROLE: the same for the members of a group", (*builder).readAccess},
 	{"webhook", Acted, "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*builder).readWebhook},
 	{"interface", Acted, "interfaces for the data path; without it Drover chooses them", func(b *builder, s *Statement) {
 		drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)

@@ -28,6 +28,9 @@ func (r *reader) include(line string) (done bool, err error) {
 	if len(r.included) > maxDepth {
 		return true, r.endless()
 	}
+	if err := r.options.Watch.Include(r.at, words[0]); err != nil {
+		return true, err
+	}
 	found := false
 	var missing []error
 	for _, name := range braces(words[0]) {

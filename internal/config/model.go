@@ -161,6 +161,7 @@ const (
 type Drover struct {
 	MassFailureGuard int    // percent of all servers that must fail at once for the guard to act; 0: off
 	MetricsAddress   string // host:port on loopback, or empty
+	Access           []Access
 	Webhooks         []Webhook
 	Interfaces       []string        // to attach the data path to; none: chosen
 	Sync             *ConnectionSync // or nil

@@ -23,6 +23,9 @@ func Read(file string, o Options) ([]Statement, []Finding, error) {
 	if o.Getenv == nil {
 		o.Getenv = os.Getenv
 	}
+	if o.Watch == nil {
+		o.Watch = Unwatched{}
+	}
 	r := &reader{options: o, variables: map[string]*variable{}}
 	r.blocks = []*openBlock{{}}
 	text, err := readFile(file)
@@ -73,12 +76,15 @@ func (r *reader) file(path, text string) error {
 		r.at = was
 		r.included = r.included[:len(r.included)-1]
 	}()
-	rest := text
+	rest := r.options.Watch.Text(path, text)
 	for number := 1; rest != ""; number++ {
 		var line string
 		line, rest, _ = strings.Cut(rest, "\n")
 		r.at = Position{File: path, Line: number}
 		if name, ok := beginsDefinition(decomment(line)); ok {
+			if err := r.options.Watch.Line(r.at, line); err != nil {
+				return err
+			}
 			left, lines := r.definition(name, line, rest)
 			if lines == 0 {
 				return r.endless()
@@ -104,6 +110,9 @@ func (r *reader) line(line string) error {
 	}
 	defer func() { r.depth-- }()
 	line = strings.TrimSpace(decomment(line))
+	if err := r.options.Watch.Line(r.at, line); err != nil {
+		return err
+	}
 	line, applies := r.condition(line)
 	if line == "" || !applies {
 		return nil

@@ -65,4 +65,5 @@ type Options struct {
 	ID       string              // -i: the lines that begin with @ID are read
 	Instance string              // ${_INSTANCE}, unless the file says
 	Getenv   func(string) string // ${_ENV NAME}; nil: the process's
+	Watch    Watcher             // may be nil
 }

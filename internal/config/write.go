@@ -136,6 +136,9 @@ func (p *shower) drover(d *Drover) {
 	}
 	p.value("metrics", d.MetricsAddress)
 	p.value("interfaces", strings.Join(d.Interfaces, " "))
+	for _, a := range d.Access {
+		p.each("api role", a.String())
+	}
 	for _, w := range d.Webhooks {
 		p.each("web hook", w.Kind+" "+w.URL)
 	}

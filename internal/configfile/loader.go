@@ -25,18 +25,21 @@ type Loader struct {
 	first    *config.Config // that Begin has read, until Load has given it
 	accepted map[string]int // errors of the file in force, and how often it has them
 	pools    int            // virtual servers of the file in force
+	text     string         // of the file in force
+	trusted  *string        // a text that is taken whatever its errors
 }
 
 // Begin reads the file for the first time. The error is that of one that can't be used at all.
 func (l *Loader) Begin() (*config.Config, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c, findings, err := l.read()
+	var main mainFile
+	c, findings, err := l.read(&main)
 	if err != nil {
 		return nil, err
 	}
 	l.tell(findings)
-	l.first, l.accepted, l.pools = c, errorsOf(findings), len(c.VirtualServers)
+	l.first, l.accepted, l.pools, l.text = c, errorsOf(findings), len(c.VirtualServers), *main.text
 	return c, nil
 }
 
@@ -48,24 +51,79 @@ func (l *Loader) Load() (*config.Config, error) {
 		l.first = nil
 		return c, nil
 	}
-	c, findings, err := l.read()
+	var main mainFile
+	c, findings, err := l.read(&main)
+	if err == nil && (l.trusted == nil || *l.trusted != *main.text) {
+		err = l.judge(c, findings)
+	}
 	if err != nil {
 		return nil, err
 	}
-	if err := l.refuse(findings); err != nil {
-		return nil, err
-	}
-	if len(c.VirtualServers) == 0 && l.pools > 0 {
-		return nil, fmt.Errorf("%s: the new configuration has no virtual servers; to remove them all, stop the director", l.File)
-	}
-	l.pools = len(c.VirtualServers)
 	l.tell(findings)
-	l.accepted = errorsOf(findings)
+	l.accepted, l.pools, l.text = errorsOf(findings), len(c.VirtualServers), *main.text
 	return c, nil
 }
 
-func (l *Loader) read() (*config.Config, []config.Finding, error) {
-	c, findings, err := config.Load(l.File, config.Options{ID: l.ID})
+// try tells what Load would give if the file had a text.
+func (l *Loader) try(text string) (*config.Config, []config.Finding, error) {
+	c, findings, err := l.read(&mainFile{text: &text})
+	if err != nil {
+		return nil, nil, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return c, findings, l.judge(c, findings)
+}
+
+// trusting makes a reload accept a text that was in force before, although it may have errors that were fixed since.
+func (l *Loader) trusting(text string, reload func() error) error {
+	trust := func(text *string) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.trusted = text
+	}
+	trust(&text)
+	defer trust(nil)
+	return reload()
+}
+
+func (l *Loader) inForce() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text
+}
+
+// judge says why a configuration may not replace the one in force.
+func (l *Loader) judge(c *config.Config, findings []config.Finding) error {
+	if err := l.refuse(findings); err != nil {
+		return err
+	}
+	if len(c.VirtualServers) == 0 && l.pools > 0 {
+		return fmt.Errorf("%s: the new configuration has no virtual servers; to remove them all, stop the director", l.File)
+	}
+	return nil
+}
+
+// A mainFile notes the text of the first file that is read, or replaces it if it has one already.
+type mainFile struct {
+	config.Unwatched
+	text *string
+	seen bool
+}
+
+// Text implements config.Watcher.
+func (m *mainFile) Text(_, text string) string {
+	if m.seen {
+		return text
+	}
+	if m.seen = true; m.text == nil {
+		m.text = &text
+	}
+	return *m.text
+}
+
+func (l *Loader) read(main *mainFile) (*config.Config, []config.Finding, error) {
+	c, findings, err := config.Load(l.File, config.Options{ID: l.ID, Watch: main})
 	if err == nil && l.VRRPOnly {
 		c.VirtualServers, c.Files = nil, nil
 	}

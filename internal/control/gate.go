@@ -33,7 +33,7 @@ func (g Gate) Handler() http.Handler {
 }
 
 func (g Gate) serve(route *Route, w http.ResponseWriter, r *http.Request) {
-	change := &Change{Caller: g.caller(r.Context()), Operation: route.Op.Name, What: route.Pattern}
+	change := &Change{Caller: g.caller(r.Context()), Operation: route.Op.Name, What: "called " + route.Pattern}
 	err := change.readHeaders(r.Header)
 	if err == nil {
 		err = change.needs(route.Role())

@@ -22,6 +22,7 @@ import (
 // Options are what the command line says.
 type Options struct {
 	Loader       *configfile.Loader // after its Begin
+	Editor       *configfile.Editor // from NewEditor
 	LoadDataPath func() error       // is called whenever there is none
 	Metrics      string             // HOST:PORT; may be empty
 	PIDFile      string             // may be empty
@@ -55,6 +56,7 @@ func serve(ctx context.Context, o *Options, l net.Listener) error {
 	d := daemon.NewDirector(daemon.DirectorOptions{Load: o.Loader.Load, State: filepath.Dir(state.Path), Log: o.Log, Supervisor: supervisor})
 	p := addParts(ctx, d, o, state)
 	server := newServer(d, p, o)
+	allowChanges(server, o, l.Addr().String())
 
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

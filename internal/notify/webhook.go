@@ -29,7 +29,7 @@ const (
 // callHooks calls the web hooks with an event. Single failures of checks, which change nothing yet, are not told, nor what virtual
 // routers say beside changes of state.
 func (n *Notifier) callHooks(e status.Event) {
-	if e.Kind == status.KindCheck || e.Kind == status.KindVRRPNews {
+	if e.Kind == status.KindCheck || e.Kind == status.KindChange || e.Kind == status.KindVRRPNews {
 		return
 	}
 	router := n.config.Global.RouterID

@@ -19,6 +19,7 @@ const (
 	KindCheck    Kind = "check"    // UP, DOWN, or FAILED for a failure that changes nothing yet
 	KindOverride Kind = "override" // SET, CLEARED, EXPIRED
 	KindGuard    Kind = "guard"    // HOLDING, RELEASED
+	KindChange   Kind = "change"   // somebody has changed something through the API: DONE, or UNAUDITED
 	KindReload   Kind = "reload"   // DONE, REFUSED
 	KindDataPath Kind = "datapath" // FAILED, GONE
 	KindPart     Kind = "part"     // FAILED: a part of the director is started again

@@ -1,0 +1,37 @@
+package main
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/directord"
+)
+
+// newAPICommand is `drover api`: what you need to write a client of your own.
+func newAPICommand(env *environment) *cobra.Command {
+	return &cobra.Command{
+		Use:   "api socket|description",
+		Short: "Print the path or the description of the director's API",
+		Long: `Print the path of the director's Unix socket in this network namespace, or the
+description of its API in OpenAPI 3.1.`,
+		Example: `  curl --unix-socket $(drover api socket) http://localhost/v1/status
+  drover api description > openapi.json`,
+		Args: exactArgs("socket or description", 1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			switch args[0] {
+			case "description":
+				_, err := fmt.Fprint(env.stdout, api.Description)
+				return err
+			case "socket":
+				socket, err := directord.RunFile(".sock")
+				if err == nil {
+					_, err = fmt.Fprintln(env.stdout, socket)
+				}
+				return err
+			}
+			return usageError("%q: expected socket or description", args[0])
+		},
+	}
+}

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/audit"
+)
+
+// newChangesCommand is `drover changes`: the director's audit file.
+func newChangesCommand(env *environment) *cobra.Command {
+	var q api.ChangeQuery
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "changes",
+		Short: "Show who changed what, from where and why",
+		Long: `Show the last changes that were made through this director, and check the chain
+of hashes in its audit file.
+
+Exit status: 0 if the chain is whole; 1 if it is broken, or on an error.`,
+		Example: "  drover changes --user alice\n  drover changes --refused",
+		Args:    noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			client, err := directorClient()
+			if err != nil {
+				return err
+			}
+			trail, err := client.Changes(cmd.Context(), q)
+			if err != nil {
+				return err
+			}
+			if asJSON {
+				err = writeJSON(env.stdout, trail)
+			} else {
+				err = drawChanges(newPrinter(env), trail.Entries)
+			}
+			if err == nil && trail.Broken != "" {
+				return fmt.Errorf("the audit file was edited or damaged: %s", trail.Broken)
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&q.User, "user", "", "only those of this user")
+	cmd.Flags().BoolVar(&q.Refused, "refused", false, "show the requests that were refused or failed instead")
+	cmd.Flags().IntVarP(&q.Limit, "limit", "n", 20, "how many to show")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
+}
+
+func drawChanges(p *printer, entries []audit.Entry) error {
+	if len(entries) == 0 {
+		return p.printf("nothing is recorded\n")
+	}
+	var out strings.Builder
+	for _, e := range entries {
+		fmt.Fprintf(&out, "%s  %s %s\n", p.in(faint, e.Time.Local().Format(time.DateTime)), p.in(bold, e.Name), e.What)
+		if e.Via != "" {
+			e.From += ", through " + e.Via
+		}
+		for _, detail := range [][2]string{{"from", e.From}, {"reason", e.Reason}, {"error", e.Error}} {
+			if detail[1] != "" {
+				fmt.Fprintf(&out, "%*s  %s\n", len(time.DateTime), detail[0], detail[1])
+			}
+		}
+	}
+	return p.printf("%s", out.String())
+}

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/configfile"
+)
+
+// An applier is `drover config apply` with its flags.
+type applier struct {
+	env            *environment
+	request        api.ApplyRequest
+	within         time.Duration
+	accept, asJSON bool
+}
+
+func newConfigApply(env *environment) *cobra.Command {
+	a := &applier{env: env}
+	cmd := &cobra.Command{
+		Use:   "apply FILE",
+		Short: "Replace the running director's keepalived.conf",
+		Long: `Check FILE, show what it changes, write it over the director's keepalived.conf
+and put it in force. If FILE has new errors, nothing changes.
+
+With --confirm, the director goes back to the old configuration unless you run
+"drover config confirm" in time. It also does so if it restarts before that.
+
+Exit status: 0 if FILE is in force; 1 if it was refused, or on an error; 2 if
+connections would end and --accept is missing; 4 if FILE can't be read.`,
+		Example: `  drover config get > new.conf && vi new.conf
+  drover config apply new.conf --confirm 2m --reason "add rs3"
+  drover config confirm`,
+		Args: exactArgs("FILE", 1),
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if cmd.Flags().Changed("confirm") && (a.within < time.Second || a.within > api.LongestTrial) {
+				return usageError("--confirm %v: expected a time from 1s to 24h", a.within)
+			}
+			a.request.ConfirmSeconds = int(a.within.Seconds())
+			if a.request.Text, err = readDraft(args[0]); err != nil {
+				return &exitError{config.StatusUnreadable, err}
+			}
+			return a.run(cmd.Context(), args[0])
+		},
+	}
+	cmd.Flags().DurationVar(&a.within, "confirm", 0, "roll back unless confirmed within this time, such as 2m")
+	cmd.Flags().IntVar(&a.request.Version, "if-version", 0, "refuse unless the director's file is still at this version")
+	cmd.Flags().StringVar(&a.request.Reason, "reason", "", "reason, shown by drover config history")
+	cmd.Flags().BoolVar(&a.accept, "accept", false, "apply it even if connections would be lost")
+	cmd.Flags().BoolVar(&a.asJSON, "json", false, "print JSON")
+	return cmd
+}
+
+func readDraft(file string) (string, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, configfile.LargestText+1))
+	if len(text) > configfile.LargestText || !utf8.Valid(text) {
+		return "", fmt.Errorf("%s: expected at most %s of text in UTF-8", file, bytesText(configfile.LargestText))
+	}
+	return string(text), err
+}
+
+func (a *applier) run(ctx context.Context, file string) error {
+	client, err := directorClient()
+	if err != nil {
+		return err
+	}
+	history, err := client.ConfigHistory(ctx)
+	if err != nil {
+		return err
+	}
+	if a.request.Version == 0 {
+		a.request.Version = history.Version
+	}
+	if err := a.check(ctx, client, strings.NewReplacer(history.File+":", file+":")); err != nil {
+		return err
+	}
+	planned, err := client.PlanConfig(ctx, a.request.Draft)
+	if err == nil && !a.asJSON {
+		err = drawPlan(newPrinter(a.env), planned)
+	}
+	if err != nil {
+		return err
+	}
+	if planned.Connections+planned.Persistent > 0 && !a.accept {
+		return &exitError{2, errors.New("nothing was changed: drain the servers first, or add --accept")}
+	}
+	state, err := client.ApplyConfig(ctx, a.request)
+	if err != nil {
+		return err
+	}
+	return reportConfig(ctx, a.env, client, state, a.asJSON)
+}
+
+// check prints the draft's findings under the name that the user knows it by.
+func (a *applier) check(ctx context.Context, client *api.Client, rename *strings.Replacer) error {
+	checked, err := client.CheckConfig(ctx, a.request.Draft)
+	if err != nil {
+		return err
+	}
+	for _, f := range checked.Findings {
+		if f.Severity != "note" && (checked.Refusal == nil || f.String() != checked.Refusal.Message) {
+			fmt.Fprintf(a.env.stderr, "%s: %s\n", f.Severity, rename.Replace(f.String()))
+		}
+	}
+	if checked.Refusal != nil {
+		return errors.New(rename.Replace(checked.Refusal.Message))
+	}
+	return nil
+}
+
+// reportConfig says which version is in force after a change, and what the data path has not taken.
+func reportConfig(ctx context.Context, env *environment, client *api.Client, state *configfile.ConfigState, asJSON bool) error {
+	s, err := client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if s.Frozen() {
+		return fmt.Errorf("version %d is read, but the data path can't be changed; the director keeps trying: %s", state.InForce, s.DataPathError)
+	}
+	for _, line := range leftOut(s) {
+		fmt.Fprintln(env.stderr, line)
+	}
+	if asJSON {
+		return writeJSON(env.stdout, state)
+	}
+	return drawConfigState(newPrinter(env), state)
+}

@@ -1,0 +1,130 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/api"
+	"github.com/drover-lvs/drover/internal/configfile"
+)
+
+// configEditCommands are the commands below `drover config` that ask the running director.
+func configEditCommands(env *environment) []*cobra.Command {
+	return []*cobra.Command{
+		newConfigGet(env), newConfigApply(env), newConfigHistory(env),
+		newConfigDecision(env, "confirm", "Keep a configuration that was applied with --confirm", (*api.Client).ConfirmConfig),
+		newConfigDecision(env, "rollback", "Undo a configuration that is not confirmed yet", (*api.Client).RollbackConfig),
+	}
+}
+
+func newConfigGet(env *environment) *cobra.Command {
+	return &cobra.Command{
+		Use:   "get [VERSION]",
+		Short: "Print the running director's keepalived.conf, without secrets",
+		Long: `Print the director's keepalived.conf, or an earlier version of it. Placeholders
+such as ***7.2*** stand for passwords and tokens. "drover config apply" on the
+same director puts the secrets back.`,
+		Example: "  drover config get 7 > old.conf && drover config apply old.conf",
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			version := 0
+			if len(args) > 0 {
+				if version, err = strconv.Atoi(args[0]); err != nil || version < 1 || len(args) > 1 {
+					return usageError(`expected one number from "drover config history"`)
+				}
+			}
+			client, err := directorClient()
+			if err != nil {
+				return err
+			}
+			t, err := client.ConfigText(cmd.Context(), version)
+			if err == nil {
+				_, err = fmt.Fprint(env.stdout, t.Text)
+			}
+			return err
+		},
+	}
+}
+
+type configDecider func(*api.Client, context.Context, api.Decision) (*configfile.ConfigState, error)
+
+func newConfigDecision(env *environment, name, short string, decide configDecider) *cobra.Command {
+	var d api.Decision
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use: name, Short: short, Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			client, err := directorClient()
+			if err != nil {
+				return err
+			}
+			history, err := client.ConfigHistory(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if history.Trial != nil {
+				d.Version = history.Trial.Version
+			}
+			state, err := decide(client, cmd.Context(), d)
+			if err != nil {
+				return err
+			}
+			return reportConfig(cmd.Context(), env, client, state, asJSON)
+		},
+	}
+	cmd.Flags().StringVar(&d.Reason, "reason", "", "reason, shown by drover changes")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
+}
+
+func newConfigHistory(env *environment) *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "history",
+		Short: "List the last versions of the director's keepalived.conf",
+		Args:  noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			client, err := directorClient()
+			if err != nil {
+				return err
+			}
+			history, err := client.ConfigHistory(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if asJSON {
+				return writeJSON(env.stdout, history)
+			}
+			return drawConfigHistory(newPrinter(env), history)
+		},
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
+}
+
+func drawConfigHistory(p *printer, h *configfile.ConfigHistory) error {
+	rows := [][]cell{header("VERSION", "TIME", "HOW", "BY", "REASON")}
+	for _, v := range h.Versions {
+		rows = append(rows, []cell{
+			{text: strconv.Itoa(v.Number), right: true}, {text: v.Time.Local().Format(time.DateTime)}, {text: v.How}, {text: v.By}, {text: v.Reason},
+		})
+	}
+	if err := p.table(rows); err != nil {
+		return err
+	}
+	return drawConfigState(p, &h.ConfigState)
+}
+
+func drawConfigState(p *printer, s *configfile.ConfigState) error {
+	text := fmt.Sprintf("version %d is in force\n", s.InForce)
+	if s.Version != s.InForce {
+		text += fmt.Sprintf("the file has version %d: \"drover reload\" puts it in force\n", s.Version)
+	}
+	if t := s.Trial; t != nil {
+		text += p.in(yellow, fmt.Sprintf(`run "drover config confirm" by %s, or version %d comes back`, t.Until.Local().Format(time.TimeOnly), t.Back)) + "\n"
+	}
+	return p.printf("%s", text)
+}

@@ -1,0 +1,113 @@
+package configfile
+
+import (
+	"crypto/sha256"
+	"maps"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/config"
+)
+
+// A rootError is a change that only root may make.
+type rootError struct{ config.Finding }
+
+func (e *rootError) Error() string {
+	if e.At.Line == 0 {
+		return e.Reason
+	}
+	return e.String()
+}
+
+func forRoot(at config.Position, keyword, what string) error {
+	return &rootError{config.Finding{At: at, Severity: config.Error, Keyword: keyword, Reason: "only root on the director may " + what}}
+}
+
+var errOpaque = forRoot(config.Position{}, "", "apply a text that is nested this deep, or whose structure depends on secrets or the environment")
+
+// mostIDs bounds the hosts that a stranger's text may have lines for.
+const mostIDs = 16
+
+// guard refuses a draft that would give its author more than the old text does: root's rights, or a secret. It judges the
+// lines for other hosts too, because the file may be copied there.
+func guard(file, id, old string, d *draft) error {
+	for ids, i := []string{id}, 0; i < len(ids); i++ {
+		more, err := guardAs(file, ids[i], old, d)
+		if err != nil {
+			return err
+		}
+		if len(more) > 0 {
+			more["any other host"] = true
+		}
+		for _, other := range slices.Sorted(maps.Keys(more)) {
+			if !slices.Contains(ids, other) {
+				ids = append(ids, other)
+			}
+			if len(ids) > mostIDs+2 {
+				return forRoot(config.Position{}, "", "apply a text with lines for more than 16 hosts")
+			}
+		}
+	}
+	return nil
+}
+
+// guardAs judges the draft as one host reads it, and gives the hosts that it names.
+func guardAs(file, id, old string, d *draft) (map[string]bool, error) {
+	was := &reading{text: old}
+	if err := was.read(file, id); err != nil {
+		return nil, err
+	}
+	hide := was.variables()
+	oldMasked, _ := hide.mask(old, 0)
+	wasMasked, is, isMasked := &reading{text: oldMasked, hide: hide}, &reading{text: d.text, trusted: was}, &reading{text: d.sent, hide: hide, trusted: was}
+	for _, r := range []*reading{wasMasked, isMasked, is} {
+		if err := r.read(file, id); err != nil {
+			return nil, err
+		}
+	}
+	if err := keepsIncludes(was, is, hide); err != nil {
+		return nil, err
+	}
+	var before, after claims
+	if before.collect(nil, "", was.statements, wasMasked.statements) != nil ||
+		after.collect(nil, "", is.statements, isMasked.statements) != nil || !slices.Equal(is.findings, isMasked.findings) {
+		return nil, errOpaque
+	}
+	maps.Copy(is.ids, was.ids)
+	return is.ids, after.within(&before)
+}
+
+// keepsIncludes refuses a text after which the secrets of included files would no longer be known as secrets.
+func keepsIncludes(was, is *reading, hidden variables) error {
+	if !maps.Equal(was.includes, is.includes) {
+		return forRoot(config.Position{}, "include", "remove an include")
+	}
+	stillHidden := is.variables()
+	for path, text := range was.included {
+		if !slices.Equal(hidden.secrets(text), stillHidden.secrets(text)) {
+			return forRoot(config.Position{}, "", "change which variables of "+path+" are used as secrets")
+		}
+	}
+	return nil
+}
+
+// within refuses claims that the old configuration does not make.
+func (c *claims) within(old *claims) error {
+	if s := added(old.secrets, c.secrets); s != nil {
+		return forRoot(s.At, s.Keyword(), "use a stored secret or the environment in a new place: write the value itself")
+	}
+	if s := added(old.lines, c.lines); s != nil {
+		return forRoot(s.At, s.Keyword(), "add or change a line that names a program, a file or whom to trust")
+	}
+	if s := added(old.blocks, c.blocks); s != nil {
+		return forRoot(s.At, s.Keyword(), "change how this block uses its programs and files")
+	}
+	if c.global != old.global {
+		return forRoot(config.Position{}, "", "remove or reorder the lines of global_defs, SSL and drover that name a program, a file or whom to trust")
+	}
+	return nil
+}
+
+func digest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return string(sum[:])
+}

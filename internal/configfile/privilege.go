@@ -1,0 +1,112 @@
+package configfile
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config"
+)
+
+var (
+	// rootKeyword matches keywords that name a program, a file or a user. It is broad on purpose, to cover the keywords
+	// that have no effect yet. role reads a password file.
+	rootKeyword = regexp.MustCompile(`script|fifo|^notify|file$|_dir$|_directory$|_path$|^(quorum_up|quorum_down|user|process|role|umask)$`)
+	// harmless keywords look privileged, but only refer to something else or hold text for a server.
+	harmless = []string{
+		"vrrp_script", "track_script", "track_file", "vrrp_track_file", "notify_priority_changes",
+		"path", "regex", "request", "receive", "passwd", "password", "auth_pass", "webhook", "mass_failure_guard",
+	}
+	// nameLists are blocks whose lines begin with a name, not with a keyword.
+	nameLists = []string{"track_script", "track_file", "track_process", "track_interface", "track_bfd", "group", "notification_email"}
+	// destination has the keywords that say where a check sends its password.
+	destination = []string{"connect_ip", "connect_port", "bindto", "bind_if", "fwmark", "check_via", "tls"}
+)
+
+// privileged tells whether a statement makes root run, read or write something, or says whom the director trusts.
+func privileged(parents []*config.Statement, s *config.Statement) bool {
+	switch n := len(parents); {
+	case slices.Contains(harmless, s.Keyword()), n == 2 && slices.Contains(nameLists, parents[1].Keyword()):
+		return false
+	case n > 0 && (parents[0].Keyword() == "drover" || parents[0].Keyword() == "SSL"):
+		return true
+	}
+	return rootKeyword.MatchString(s.Keyword()) || slices.ContainsFunc(s.Words, func(word string) bool {
+		return strings.HasPrefix(word, "/") || word == "encap" // "ip route ... encap bpf" loads a program
+	})
+}
+
+// A claim is a statement that only root may write, with all that gives it its meaning.
+type claim struct {
+	key       string
+	statement *config.Statement
+}
+
+// claims are those of a configuration.
+type claims struct {
+	lines   []claim // each privileged statement
+	blocks  []claim // those of a block together: without its user line, a script may run as root
+	global  string  // those that hold for the whole configuration, in order
+	secrets []claim // each statement with a secret in it
+}
+
+// deepest bounds blocks in blocks.
+const deepest = 16
+
+// collect walks a block twice at once: as it is, and as it reads with the secrets masked. Where the two differ, a secret
+// has arrived, whatever variables it went through.
+func (c *claims) collect(parents []*config.Statement, place string, block, masked []config.Statement) error {
+	if len(block) != len(masked) || len(parents) > deepest {
+		return errOpaque
+	}
+	var own, target strings.Builder
+	var first *config.Statement
+	for i := range block {
+		if slices.Contains(destination, block[i].Keyword()) {
+			fmt.Fprintf(&target, "%q", block[i].Words)
+		}
+	}
+	sentTo := digest(target.String())
+	for i := range block {
+		s := &block[i]
+		key := digest(fmt.Sprintf("%s%q%q%v", place, s.Words, s.Escaped(), s.HasBlock))
+		if !slices.Equal(s.Words, masked[i].Words) {
+			c.secrets = append(c.secrets, claim{key + sentTo, &masked[i]})
+		}
+		if privileged(parents, s) {
+			c.lines = append(c.lines, claim{key, &masked[i]})
+			own.WriteString(key)
+			if first == nil {
+				first = &masked[i]
+			}
+		}
+		if err := c.collect(append(parents, s), key, s.Block, masked[i].Block); err != nil {
+			return err
+		}
+	}
+	switch {
+	case first == nil:
+	case len(parents) == 0 || slices.Contains([]string{"global_defs", "drover", "SSL"}, parents[0].Keyword()):
+		c.global = digest(c.global + own.String())
+	case parents[len(parents)-1].Keyword() == "MYSQL_CHECK": // it sends what a file holds
+		c.blocks = append(c.blocks, claim{own.String() + sentTo, first})
+	default:
+		c.blocks = append(c.blocks, claim{own.String(), first})
+	}
+	return nil
+}
+
+// added gives the first statement of is that was does not have, or nil.
+func added(was, is []claim) *config.Statement {
+	known := map[string]bool{}
+	for _, c := range was {
+		known[c.key] = true
+	}
+	for _, c := range is {
+		if !known[c.key] {
+			return c.statement
+		}
+	}
+	return nil
+}
