@@ -15,6 +15,7 @@ import (
 // root alone.
 func suggestCommands(root *cobra.Command) {
 	root.SetFlagErrorFunc(flagError)
+	suggestHelpTopics(root)
 	for _, cmd := range allCommands(root) {
 		check := cmd.Args
 		if check == nil || !cmd.HasAvailableSubCommands() {
@@ -30,6 +31,22 @@ func suggestCommands(root *cobra.Command) {
 			}
 			return err
 		}
+	}
+}
+
+// suggestHelpTopics answers a typo after "drover help". The exit status is 0, as with cobra's own answer.
+func suggestHelpTopics(root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"})
+	show := help.Run
+	help.Run = func(cmd *cobra.Command, args []string) {
+		if topic, rest, _ := root.Find(args); len(rest) > 0 {
+			if near := nearestCommand(topic, rest[0]); near != "" {
+				cmd.PrintErrf("drover: no help for %q (did you mean %s?)\n", rest[0], near)
+				return
+			}
+		}
+		show(cmd, args)
 	}
 }
 

@@ -15,6 +15,8 @@ func TestSuggestions(t *testing.T) {
 		"lab pu":            `2 drover: unknown command "pu" for lab (did you mean up?)`,
 		"acl remove 1":      `2 drover: unknown command "remove" for acl (did you mean del?)`,
 		"mariadb switch":    `2 drover: unknown command "switch" for mariadb (did you mean switchover?)`,
+		"help stauts":       `0 drover: no help for "stauts" (did you mean status?)`,
+		"help lab pu":       `0 drover: no help for "pu" (did you mean up?)`,
 		"lab zebra":         `2 drover: unknown command "zebra" for lab`,
 		"status --jsno":     `2 drover: unknown flag: --jsno (did you mean --json?)`,
 	} {

@@ -1,5 +1,7 @@
 package datapath
 
+import "net"
+
 // Problems returns what is wrong with the data path at present, each with the next step. Drops are no problem by
 // themselves: counters don't tell when they grew, and many drops are wanted.
 func (s *Status) Problems() []string {
@@ -12,14 +14,26 @@ func (s *Status) Problems() []string {
 			found = append(found, i.Name+" is gone: when it is back, run drover datapath load -i "+i.Name)
 		}
 	}
+	for _, name := range s.Down {
+		found = append(found, name+" is down: check its cable, or run ip link set "+name+" up")
+	}
 	if !s.ThisVersion {
 		found = append(found, "another version loaded it: run drover datapath upgrade")
 	}
 	if s.Capacity > 0 && uint64(s.Connections)*100 >= uint64(s.Capacity)*95 {
 		found = append(found, "the connection table is almost full: shorten the timeouts with ipvsadm --set, or load a larger table")
 	}
-	if !s.HasPair {
-		found = append(found, "its veth pair is missing, which local clients and fragments out of order need: run drover datapath load")
+	if s.ThisVersion && !s.HasPair { // another version's maps may be unread
+		found = append(found, "its veth pair is missing, which local clients and fragments out of order need: run drover datapath upgrade --force")
 	}
 	return found
+}
+
+func downAmong(interfaces []Interface) (names []string) {
+	for _, i := range interfaces {
+		if link, err := net.InterfaceByIndex(i.Index); err == nil && link.Flags&net.FlagRunning == 0 {
+			names = append(names, i.Name)
+		}
+	}
+	return names
 }

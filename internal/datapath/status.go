@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"sync/atomic"
 
@@ -17,7 +18,8 @@ import (
 type Status struct {
 	Namespace   uint64          `json:"namespace"` // its cookie
 	Interfaces  []Interface     `json:"interfaces"`
-	ThisVersion bool            `json:"this_version"` // the programs are this one's own
+	Down        []string        `json:"down,omitempty"` // interfaces that are down or have no carrier
+	ThisVersion bool            `json:"this_version"`   // the programs are this one's own
 	Programs    []ProgramStatus `json:"programs"`
 	Maps        []MapStatus     `json:"maps"`
 	MemoryBytes uint64          `json:"memory_bytes"`
@@ -64,7 +66,7 @@ func (f folder) status() (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Status{Namespace: f.Namespace(), Interfaces: interfaces}
+	s := &Status{Namespace: f.Namespace(), Interfaces: interfaces, Down: downAmong(interfaces)}
 	if err := f.addPrograms(s); err != nil {
 		return nil, err
 	}
@@ -127,8 +129,8 @@ func hasPair(m *ebpf.Map) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	has := atomic.LoadUint32(&control.at(0).Outer) != 0
-	return has, control.close()
+	_, missing := net.InterfaceByIndex(int(atomic.LoadUint32(&control.at(0).Outer))) // never made, or deleted since
+	return missing == nil, control.close()
 }
 
 func connectionsInUse(m *ebpf.Map) (uint32, error) {

@@ -59,7 +59,21 @@ ipvsadm -Ln
 director# ip link set eth0 down
 director# ipvsadm -A -t 192.0.2.100:80
 Can't initialize ipvs: no interface is up with a global address: give one an address, or first run "drover datapath load --interface NAME"
-exit 2`)
+exit 2
+director# drover datapath load --interface eth0 --connections 1024 > /dev/null 2>&1
+director# ipvsadm -A -t 192.0.2.100:80
+director# ip link del drover0
+director# drover datapath status
+Data path: 2 problems
+  ! eth0 is down: check its cable, or run ip link set eth0 up
+  ! its veth pair is missing, which local clients and fragments out of order
+    need: run drover datapath upgrade --force
+...
+director# ip link set eth0 up && drover datapath upgrade --force > /dev/null
+director# drover datapath status | grep -E '^Data|^Maps|masq_in'
+Data path: OK
+Maps
+  forward  masq_in  0  to a server by NAT`)
 }
 
 func TestLabDownRemovesFilesOfDaemons(t *testing.T) {
