@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -41,7 +42,7 @@ func (h *consoleHandler) Handle(_ context.Context, r slog.Record) error {
 	message, reason := r.Message, ""
 	r.Attrs(func(a slog.Attr) bool {
 		switch text := a.Value.String(); {
-		case a.Key == "event" || a.Key == "state" || strings.Contains(r.Message, text):
+		case slices.Contains([]string{"event", "state", "by", "from"}, a.Key) || strings.Contains(r.Message, text):
 		case a.Key == "reason" || a.Key == "error":
 			message, reason = withReason(r.Message, text)
 		default:

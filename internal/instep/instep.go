@@ -33,10 +33,11 @@ type Pools interface {
 
 // A Keeper runs what the configuration asks for. Its methods may be called from any goroutine.
 type Keeper struct {
-	open  func() Table
-	pools Pools
-	log   *slog.Logger
-	wake  chan struct{}
+	open     func() Table
+	pools    Pools
+	log      *slog.Logger
+	wake     chan struct{}
+	stopping <-chan struct{}
 
 	unserved atomic.Int64 // virtual servers without a quorum
 	words    atomic.Pointer[connsync.Words]
@@ -60,7 +61,10 @@ type job struct {
 
 // New returns the part, which is vital. open opens the connection table, once for each reader.
 func New(host daemon.DirectorHost, open func() Table, pools Pools) *Keeper {
-	k := &Keeper{open: open, log: host.Log, pools: pools, wake: make(chan struct{}, 1), states: map[string]vrrp.State{}, jobs: map[string]*job{}}
+	k := &Keeper{
+		open: open, log: host.Log, pools: pools, stopping: host.Stopping,
+		wake: make(chan struct{}, 1), states: map[string]vrrp.State{}, jobs: map[string]*job{},
+	}
 	k.words.Store(connsync.NewWords(nil))
 	pools.Share(k.say, k.setUnserved)
 	return k
@@ -89,6 +93,11 @@ func (k *Keeper) setUnserved(n int) { k.unserved.Store(int64(n)) }
 
 // Changed takes a change of a virtual router's state.
 func (k *Keeper) Changed(c vrrp.Change) {
+	select {
+	case <-k.stopping: // the daemons keep their roles to the end
+		return
+	default:
+	}
 	if c.Group {
 		return
 	}

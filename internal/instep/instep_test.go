@@ -58,6 +58,14 @@ func TestRoles(t *testing.T) {
 			t.Errorf("%s (-want +got):\n%s", row.name, diff)
 		}
 	}
+	k.Changed(vrrp.Change{Name: "VI_1", To: vrrp.Master})
+	stopping := make(chan struct{})
+	k.stopping = stopping
+	close(stopping)
+	k.Changed(vrrp.Change{Name: "VI_1", To: vrrp.Init})
+	if got := k.daemons(of("VI_1", 3)); got[0].Role != lvs.SyncMaster {
+		t.Errorf("a director that stops starts %+v", got)
+	}
 }
 
 // TestJobs: what a reload does not change goes on, what it changes ends before the new begins, and what fails is tried again.
