@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -233,5 +235,31 @@ func TestLayersAreInOrder(t *testing.T) {
 			t.Errorf("layer %s is listed twice", l.name)
 		}
 		seen[l.name] = true
+	}
+}
+
+// TestPartsStandAlone: only directord imports a part of the director. Who else needs one declares an interface.
+func TestPartsStandAlone(t *testing.T) {
+	const in = module + "/internal/"
+	list, err := os.ReadFile("directord/parts.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var parts []string
+	for _, line := range regexp.MustCompile(`daemon\.Add\w*\(d, (?:"[^"]+", )?(\w+)\.`).FindAllSubmatch(list, -1) {
+		parts = append(parts, in+string(line[1]))
+	}
+	if !slices.Contains(parts, in+"router") || !slices.Contains(parts, in+"monitor") {
+		t.Fatalf("found the parts %q: this test misreads directord/parts.go", parts)
+	}
+	for _, p := range listPackages(t) {
+		if !strings.HasPrefix(p.ImportPath, in) || p.ImportPath == in+"directord" {
+			continue
+		}
+		for _, imported := range p.Imports {
+			if slices.Contains(parts, imported) {
+				t.Errorf("%s imports the part %s: declare an interface, or move the values to package status", p.ImportPath, imported)
+			}
+		}
 	}
 }
