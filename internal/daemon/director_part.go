@@ -41,8 +41,8 @@ func (d *Director) Host() DirectorHost {
 	return DirectorHost{Log: d.options.Log, State: d.options.State, Tell: d.Tell, Snapshot: d.Snapshot, Stopping: d.stopping}
 }
 
-// Add adds a part before Run, and returns it. If the part fails or panics, it is started again. If it hangs, the snapshot
-// says so. Neither disturbs the other parts.
+// Add adds a part before Run, and returns it. If its Run fails or panics, it is started again. If its Status hangs, the
+// snapshot says so. Neither disturbs the other parts.
 func Add[P DirectorPart](d *Director, name string, p P) P {
 	tell := func(e Event) {
 		d.Tell(status.Event{Kind: status.KindPart, State: e.State, Level: e.Level, Message: "Part " + name + " has failed", Reason: e.Message})

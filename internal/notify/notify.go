@@ -18,19 +18,19 @@ const queueLength = 1024
 
 // A Notifier tells events to whom the configuration in force names.
 type Notifier struct {
-	log    *slog.Logger
-	ctx    context.Context
-	cancel context.CancelFunc
-
-	mu        sync.Mutex // protects what follows
-	config    *config.Config
+	log       *slog.Logger
+	ctx       context.Context
+	cancel    context.CancelFunc
+	receivers sync.WaitGroup
 	routers   *turns // the scripts of virtual routers and groups
 	servers   *turns // and of virtual and real servers
-	mail      *queue
-	hooks     map[config.Webhook]*queue
-	pipes     map[string]*pipe // by path
-	closed    bool
-	receivers sync.WaitGroup
+
+	mu     sync.Mutex // protects what follows
+	config *config.Config
+	mail   *queue
+	hooks  map[config.Webhook]*queue
+	pipes  map[string]*pipe // by path
+	closed bool
 }
 
 var _ daemon.Listener = (*Notifier)(nil)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
-	"github.com/drover-lvs/drover/internal/script"
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
@@ -39,13 +37,6 @@ type trackers struct {
 	scripts map[string]*scriptState
 	sights  map[string]sight // of files, processes and BFD sessions, by "file NAME", "process NAME" and "bfd NAME"
 	told    map[string]string
-}
-
-// A scriptState is how often a vrrp_script has ended well or badly, one after the other.
-type scriptState struct {
-	well  bool
-	count int // of the other kind
-	why   string
 }
 
 func newTrackers(runner *vrrp.Runner, log *slog.Logger) *trackers {
@@ -114,81 +105,6 @@ func (t *trackers) run(ctx context.Context) {
 	}
 }
 
-// startScripts starts the scripts of the configuration, which stop ends.
-func (t *trackers) startScripts(ctx context.Context, running *sync.WaitGroup) (stop func()) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	these, stop := context.WithCancel(ctx)
-	global := t.config.Global
-	for _, s := range t.config.VRRP.Scripts {
-		running.Go(func() { t.runScript(these, &s, &global) })
-	}
-	return stop
-}
-
-func (t *trackers) runScript(ctx context.Context, s *config.TrackScript, g *config.Global) {
-	ticker := time.NewTicker(s.Interval)
-	defer ticker.Stop()
-	for {
-		t.judgeScript(ctx, s, g)
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-		}
-	}
-}
-
-func (t *trackers) judgeScript(ctx context.Context, s *config.TrackScript, g *config.Global) {
-	if s.Script == nil || ctx.Err() != nil {
-		return
-	}
-	c := script.Command{Args: s.Script.Command, User: s.Script.User, Group: s.Script.Group, Timeout: s.Timeout}
-	if c.User == "" {
-		c.User, c.Group = g.ScriptUser, g.ScriptGroup
-	}
-	if c.Timeout == 0 {
-		c.Timeout = s.Interval
-	}
-	exit, err := script.Run(ctx, c)
-	if ctx.Err() != nil {
-		return // ended by us
-	}
-	well, why := err == nil && exit.Status == 0 && exit.Signal == "" && !exit.TimedOut, exit.String()
-	if err != nil {
-		why = err.Error()
-	}
-	t.mu.Lock()
-	state := t.scripts[s.Name]
-	changed := state != nil && state.ended(well, why, s.Rise, s.Fall)
-	t.mu.Unlock()
-	if changed {
-		if well {
-			t.log.Info("VRRP_Script(" + s.Name + ") succeeded")
-		} else {
-			t.log.Warn("VRRP_Script("+s.Name+") failed", "exit", why)
-		}
-		t.tellAll()
-	}
-}
-
-// ended takes how a script has ended; rise times well or fall times badly change what is known.
-func (s *scriptState) ended(well bool, why string, rise, fall int) (changed bool) {
-	if well == s.well {
-		s.count = 0
-		return false
-	}
-	needed := fall
-	if well {
-		needed = rise
-	}
-	if s.count++; s.count < needed {
-		return false
-	}
-	s.well, s.count, s.why = well, 0, why
-	return true
-}
-
 func (t *trackers) lookAtFiles() {
 	for _, f := range t.config.VRRP.Files {
 		text, err := os.ReadFile(f.Path)
@@ -198,86 +114,6 @@ func (t *trackers) lookAtFiles() {
 		}
 		t.sights["file "+f.Name] = sight{well: n == 0, number: n, why: fmt.Sprintf("%s says %d", f.Path, n)}
 	}
-}
-
-func (t *trackers) lookAtProcesses() {
-	if len(t.config.VRRP.Processes) == 0 {
-		return
-	}
-	commands := processes()
-	for _, p := range t.config.VRRP.Processes {
-		n := 0
-		for _, words := range commands {
-			if matches(&p, words) {
-				n++
-			}
-		}
-		well := n >= p.Quorum && (p.QuorumMax < 0 || n <= p.QuorumMax)
-		t.seeProcess(&p, sight{well: well, number: n, why: fmt.Sprintf("%d of %s run", n, p.Command[0])}, time.Now())
-	}
-}
-
-// seeProcess takes what was seen of a tracked process. What is new has to last for fork_delay, where there are more than before, or for
-// terminate_delay.
-func (t *trackers) seeProcess(p *config.TrackProcess, s sight, now time.Time) {
-	key := "process " + p.Name
-	was, known := t.sights[key]
-	if !known || was.well == s.well {
-		t.sights[key] = s
-		return
-	}
-	must := p.TerminateDelay
-	if s.number > was.number {
-		must = p.ForkDelay
-	}
-	if was.until.IsZero() {
-		was.until = now.Add(must)
-	}
-	if now.Before(was.until) {
-		t.sights[key] = was
-		return
-	}
-	t.sights[key] = s
-}
-
-// processes gives the command lines of all processes.
-func processes() [][]string {
-	files, _ := filepath.Glob("/proc/[0-9]*/cmdline") // the pattern is well-formed
-	var all [][]string
-	for _, file := range files {
-		if text, err := os.ReadFile(file); err == nil && len(text) > 0 {
-			all = append(all, strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00"))
-		}
-	}
-	return all
-}
-
-// matches tells whether a command line is a tracked process: by its name, and its parameters where the configuration has some.
-func matches(p *config.TrackProcess, words []string) bool {
-	if p.FullCommand && (p.Match == "any" || p.Match == "exact") {
-		return slices.Equal(p.Command, words)
-	}
-	name := words[0]
-	if !strings.Contains(p.Command[0], "/") {
-		name = filepath.Base(name)
-	}
-	if name != p.Command[0] {
-		return false
-	}
-	want, have := p.Command[1:], words[1:]
-	switch p.Match {
-	case "exact":
-		return slices.Equal(want, have)
-	case "initial":
-		return len(have) >= len(want) && slices.Equal(want, have[:len(want)])
-	case "partial":
-		if len(want) == 0 {
-			return true
-		}
-		last := len(want) - 1
-		return len(have) > last && slices.Equal(want[:last], have[:last]) && strings.HasPrefix(have[last], want[last])
-	}
-	return true
 }
 
 // tellAll tells each virtual router what its trackers make of it, where that is new.
