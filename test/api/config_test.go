@@ -27,7 +27,7 @@ func TestConfiguration(t *testing.T) {
 		}
 	}
 	checked := get[api.CheckedDraft](s, admin, "checkConfig", object{"text": edited("lb_alg wlc")})
-	if checked.Refusal == nil || !strings.Contains(fmt.Sprint(checked.Findings), ":22: lb_alg: unknown keyword") {
+	if checked.Refusal == nil || !strings.Contains(fmt.Sprint(checked.Findings), ":26: lb_alg: unknown keyword") {
 		t.Errorf("a typo: %+v", checked)
 	}
 	if p := get[plan.Plan](s, admin, "planConfig", object{"text": edited("lb_algo wlc")}); len(p.Changes) != 1 || len(p.Others) != 0 {

@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"path"
@@ -68,9 +69,11 @@ func readDescription(t *testing.T, text string) *description {
 	return d
 }
 
-// all lists the operations in a fixed order.
+// all lists the operations in a fixed order: those that make something first, those that delete it last.
 func (d *description) all() []*operation {
-	return slices.SortedFunc(maps.Values(d.operations), func(a, b *operation) int { return strings.Compare(a.Name, b.Name) })
+	return slices.SortedFunc(maps.Values(d.operations), func(a, b *operation) int {
+		return cmp.Or(strings.Compare(b.method, a.method), strings.Compare(a.Name, b.Name))
+	})
 }
 
 // validate holds an answer against its schema.
@@ -112,7 +115,7 @@ func (o *operation) request() *schema {
 	}
 	s := &schema{Type: "object", Properties: map[string]*schema{}}
 	for _, p := range o.Parameters {
-		if p.Name == "wait" { // it would
+		if p.Name == "wait" { // it would hold the test up for 30 s
 			continue
 		}
 		if s.Properties[p.Name] = p.Schema; p.Required {

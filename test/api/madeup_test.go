@@ -29,8 +29,10 @@ func TestMadeUp(t *testing.T) {
 		}
 		return all
 	}
+	saved := get[object](s, root, "saveDataPath", nil)
 	unanswered := maps.Clone(s.operations)
 	for round := range *rounds {
+		get[any](s, root, "restoreDataPath", saved) // the last round has deleted the service
 		m := maker{s.description, rand.New(rand.NewPCG(1, uint64(round))), round}
 		for _, o := range s.all() {
 			in := m.value("", o.request())
@@ -46,9 +48,6 @@ func TestMadeUp(t *testing.T) {
 				delete(unanswered, o.Name)
 			} else if o.Audited && before != state() {
 				t.Errorf("%s %.80v is refused, but has changed something: %s\nbefore: %s\nafter: %s", o.Name, in, body, before, state())
-			}
-			if testing.Verbose() && status != 200 {
-				t.Logf("%s: %.200s", o.Name, strings.TrimSpace(body))
 			}
 		}
 	}
@@ -78,6 +77,7 @@ var odd = map[any][]any{
 var fitting = map[string]any{
 	"real_server": "192.0.2.12", "virtual_server": "192.0.2.100:80", "vip": "192.0.2.100", "protocol": "tcp",
 	"source": "203.0.113.9:1234", "destination": "192.0.2.100:80", "text": siteConfig,
+	"seconds": object{"established": 60},
 }
 
 func (m maker) pick(from []any) any { return from[m.IntN(len(from))] }
@@ -96,7 +96,7 @@ func (m maker) value(name string, s *schema) any {
 	switch known := slices.Concat(s.Enum, s.Examples); {
 	case m.sometimes(25):
 		return m.pick(odd["wrong"])
-	case kind == "object":
+	case kind == "object" && s.Properties != nil:
 		return m.object(s)
 	case kind == "array" && s.Items != nil:
 		return []any{m.value(name, s.Items), m.value(name, s.Items)}[:(m.round+1)%3]

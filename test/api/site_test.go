@@ -27,6 +27,10 @@ drover {
  api_group 64002 operate
  api_user 64003 administer
  api_user 64004 operate delegate
+ connection_sync {
+  interface eth0
+  no_key
+ }
  webhook dingtalk http://me:SECRET2@192.0.2.13:9/SECRET3?token=SECRET4 SECRET5
 }
 SSL { password SECRET6 }

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"encoding"
 	"encoding/json"
+	"log"
 	"maps"
 	"path"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,14 +49,21 @@ func simple(t reflect.Type) *jsonschema.Schema {
 // notName matches brackets and packages in the name of a generic type.
 var notName = regexp.MustCompile(`[^\[,]*\.|\W`)
 
-// name is the Go name of a type. If another type has taken that, the name of the package comes first.
+// plainNames are the packages whose types are named for the API already.
+var plainNames = []string{"api", "status", "control", "configfile"}
+
+// name is the Go name of a type, after that of its package: DrainState. It must not depend on other types, because
+// generated clients use it.
 func (s *schemas) name(t reflect.Type) string {
-	if t.PkgPath() == "" {
+	if kind := t.Kind(); t.PkgPath() == "" || kind != reflect.Struct && kind != reflect.Slice && kind != reflect.Map {
 		return ""
 	}
-	name := title(notName.ReplaceAllString(t.Name(), ""))
+	name, from := title(notName.ReplaceAllString(t.Name(), "")), path.Base(t.PkgPath())
+	if !slices.Contains(plainNames, from) && !strings.HasPrefix(name, title(from)) {
+		name = title(from) + name
+	}
 	if other, taken := s.types[name]; taken && other != t {
-		name = title(path.Base(t.PkgPath())) + name
+		log.Fatalf("%s and %s would both be %s: rename the newer one", other, t, name)
 	}
 	s.types[name] = t
 	return name
