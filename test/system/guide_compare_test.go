@@ -12,6 +12,7 @@ import (
 
 var (
 	clock    = regexp.MustCompile(`^\d\d:\d\d:\d\d\.\d{3} `)
+	moment   = regexp.MustCompile(`(\d{4}-\d\d-\d\d|\bby) \d\d:\d\d:\d\d`)
 	duration = regexp.MustCompile(`\b\d+(\.\d+)? ?(ms|µs|s|m(\d+s)?|h(\d+m)?(\d+s)?)\b`)
 	fraction = regexp.MustCompile(`\b\d+\.\d+(e[+-]\d+)?$`)
 	held     = regexp.MustCompile(`_connections \d+$`) // in the table now, also those that are over
@@ -40,6 +41,7 @@ func comparable(lines []string) (out []string, events map[string][]string) {
 			as   string
 		}{
 			{clock, "CLOCK "},
+			{moment, "MOMENT"},
 			{duration, "TIME"},
 			{fraction, "NUMBER"},
 			{held, "_connections NUMBER"},

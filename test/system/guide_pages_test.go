@@ -21,6 +21,7 @@ var typedPages = []string{
 	"sessions.md",
 	"access.md",
 	"agent.md",
+	"api.md",
 	"director-as-server.md",
 	"first-director.md",
 	"schedulers.md",
