@@ -113,7 +113,7 @@ func printMarks(out *printer, list []rules.MarkRule) error {
 	for _, r := range list {
 		rows = append(rows, []cell{
 			{text: strconv.Itoa(r.Number), right: true},
-			{text: rules.MarkText(r.Mark, *r.Mask), style: green},
+			{text: rules.MarkText(*r.Mark, *r.Mask), style: green},
 			{text: orAny(r.Protocol)},
 			{text: orAny(r.Destination)},
 			{text: orAny(r.Ports)},

@@ -17,7 +17,7 @@ const (
 	// pingPatience is how long a command waits for a sign of life before it goes round the director.
 	pingPatience = 3 * time.Second
 	// callPatience is how long it waits for the answer. The director may have to wait for the data path's lock.
-	callPatience = 2 * time.Minute
+	callPatience = time.Minute
 )
 
 var ping = reading(control.Op{

@@ -29,7 +29,7 @@ var (
 	}, noInput(rules.Marks))
 
 	AddMarks = changing(control.Op{
-		Pattern: "POST /v1/marks", Name: "addMarks", Role: control.Administrator,
+		Pattern: "POST /v1/marks", Name: "addMarks", Role: control.Administrator, Limit: largestRules,
 		Summary: "Add mark rules: all or none",
 	}, noContext(rules.AddMarks), addedMarks)
 
@@ -74,7 +74,7 @@ const largestRules = 32 << 20
 
 func addedMarks(in rules.NewMarks) string {
 	if len(in.Rules) == 1 {
-		return fmt.Sprint("added a rule for mark ", in.Rules[0].Mark)
+		return fmt.Sprint("added a rule for mark ", *in.Rules[0].Mark)
 	}
 	return fmt.Sprintf("added %d mark rules", len(in.Rules))
 }

@@ -12,7 +12,7 @@ import (
 
 // A MarkSpec says which packets get a firewall mark. What it leaves out matches every packet.
 type MarkSpec struct {
-	Mark        uint32     `json:"mark"`
+	Mark        *uint32    `json:"mark"`
 	Mask        *uint32    `json:"mask,omitempty"` // the bits to set; default: all
 	Protocol    string     `json:"protocol,omitempty" jsonschema:"enum=tcp,enum=udp"`
 	Family      lvs.Family `json:"family,omitempty" jsonschema:"enum=4,enum=6"` // for a rule without addresses
@@ -32,7 +32,7 @@ type MarkRule struct {
 
 func markSpec(r lvs.MarkRule) MarkSpec {
 	s := MarkSpec{
-		Mark: r.Value, Mask: &r.Mask, Protocol: protocolText(r.Protocol), Interface: r.Interface,
+		Mark: &r.Value, Mask: &r.Mask, Protocol: protocolText(r.Protocol), Interface: r.Interface,
 		Destination: prefixText(r.Destination), Ports: r.Ports.String(),
 		Source: prefixText(r.Source), SourcePorts: r.SourcePorts.String(),
 	}
@@ -43,7 +43,10 @@ func markSpec(r lvs.MarkRule) MarkSpec {
 }
 
 func (s MarkSpec) rule() (r lvs.MarkRule, err error) {
-	r = lvs.MarkRule{Value: s.Mark, Mask: math.MaxUint32, Only: s.Family, Interface: s.Interface}
+	if s.Mark == nil { // 0 would clear the marks of earlier rules
+		return r, control.Invalid("mark", "mark is missing: expected a number of 32 bits")
+	}
+	r = lvs.MarkRule{Value: *s.Mark, Mask: math.MaxUint32, Only: s.Family, Interface: s.Interface}
 	if s.Mask != nil {
 		r.Mask = *s.Mask
 	}
