@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"strconv"
 	"time"
 
@@ -36,7 +37,7 @@ func newACLList(env *environment) *cobra.Command {
 }
 
 func printAccess(out *printer, list rules.AccessList, now time.Time) error {
-	rows := [][]cell{headings(">", "action", "source", "service", "interface", ">packets", "expires in", "reason")}
+	rows := [][]cell{header("#", "action", "source", "service", "interface", "#packets", "expires in", "reason")}
 	for _, r := range list.Rules {
 		color, expires := green, "never"
 		if r.Action == "deny" {
@@ -53,7 +54,7 @@ func printAccess(out *printer, list rules.AccessList, now time.Time) error {
 			{text: orAny(r.Interface)},
 			{text: countText(r.Packets), right: true},
 			{text: expires},
-			{text: r.Reason},
+			{text: withoutControls(r.Reason)},
 		})
 	}
 	if err := out.table(rows); err != nil || list.Limit == nil {
@@ -87,3 +88,8 @@ sources that it saw last. Connections over the limit are dropped, and counted as
 	cmd.Flags().Uint32Var(&burst, "burst", 0, "connections allowed at once (default: those of one second)")
 	return withReasonFlag(cmd)
 }
+
+var controlCharacters = regexp.MustCompile(`\p{Cc}`)
+
+// withoutControls keeps a reason that another user wrote from steering the terminal.
+func withoutControls(text string) string { return controlCharacters.ReplaceAllString(text, " ") }

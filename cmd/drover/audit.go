@@ -52,7 +52,7 @@ func printAudit(out *printer, a *datapath.Audited) error {
 	if err != nil || len(a.Drifts) == 0 {
 		return err
 	}
-	rows := [][]cell{headings("service", "server", "counters: active, inactive, persistent", "in the table")}
+	rows := [][]cell{header("service", "server", "counters: active, inactive, persistent", "in the table")}
 	for _, d := range a.Drifts {
 		rows = append(rows, []cell{{text: d.Service.Text()}, {text: d.Server.String()}, {text: heldText(d.Counted)}, {text: heldText(d.Found)}})
 	}

@@ -35,7 +35,7 @@ func drawNeighbours(p *printer, now time.Time, neighbours []status.NeighbourStat
 	if len(neighbours) == 0 {
 		return p.printf("The configuration has no bfd_instance\n")
 	}
-	rows := [][]cell{headings("BFD", "NEIGHBOUR", "STATE", "FOR", "SENDS EACH", "DETECTS IN", "LAST FALL", "")}
+	rows := [][]cell{header("BFD", "NEIGHBOUR", "STATE", "FOR", "SENDS EACH", "DETECTS IN", "LAST FALL", "")}
 	for i := range neighbours {
 		n := &neighbours[i]
 		state := cell{text: n.State, style: red}

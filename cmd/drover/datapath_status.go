@@ -138,17 +138,4 @@ func counterRows(counters []datapath.Counter) [][]cell {
 	return rows
 }
 
-// header makes the headings of a table; a # before one aligns it with the numbers below.
-func header(names ...string) []cell {
-	cells := make([]cell, len(names))
-	for i, name := range names {
-		right := name[0] == '#'
-		if right {
-			name = name[1:]
-		}
-		cells[i] = cell{text: name, style: faint, right: right}
-	}
-	return cells
-}
-
 func number(n uint64) cell { return cell{text: countText(n), right: true} }

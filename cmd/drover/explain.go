@@ -65,7 +65,7 @@ func printExplanation(out *printer, e *rules.Explanation) error {
 		row("mark", strconv.FormatUint(uint64(e.Mark), 10))
 	}
 	if e.Access != "" {
-		row("access rule", e.Access)
+		row("access rule", withoutControls(e.Access))
 	}
 	if e.Service != "" {
 		row("service", e.Service+", "+e.Scheduler)
@@ -92,7 +92,7 @@ func printChoices(out *printer, e *rules.Explanation) error {
 	if err := out.printf("\n"); err != nil {
 		return err
 	}
-	rows := [][]cell{headings("server", "forward", ">weight", ">active", ">inactive", "")}
+	rows := [][]cell{header("server", "forward", "#weight", "#active", "#inactive", "")}
 	for _, c := range e.Choices {
 		color := plain
 		if c.Server == e.Server {

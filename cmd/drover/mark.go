@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -109,7 +108,7 @@ func newMarkList(env *environment) *cobra.Command {
 }
 
 func printMarks(out *printer, list []rules.MarkRule) error {
-	rows := [][]cell{headings(">", "mark", "protocol", "destination", "ports", "source", "ports", "interface", ">packets")}
+	rows := [][]cell{header("#", "mark", "protocol", "destination", "ports", "source", "ports", "interface", "#packets")}
 	for _, r := range list {
 		rows = append(rows, []cell{
 			{text: strconv.Itoa(r.Number), right: true},
@@ -124,16 +123,6 @@ func printMarks(out *printer, list []rules.MarkRule) error {
 		})
 	}
 	return out.table(rows)
-}
-
-// headings are the names of columns; one that begins with ">" is of numbers.
-func headings(names ...string) []cell {
-	var row []cell
-	for _, name := range names {
-		text, right := strings.CutPrefix(name, ">")
-		row = append(row, cell{text: text, style: bold, right: right})
-	}
-	return row
 }
 
 func orAny(text string) string {

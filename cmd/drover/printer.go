@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -116,4 +117,31 @@ func countText(n uint64) string {
 		digits = digits[:i] + "," + digits[i:]
 	}
 	return digits
+}
+
+// header makes the headings of a table; a # before one aligns it with the numbers below.
+func header(names ...string) []cell {
+	cells := make([]cell, len(names))
+	for i, name := range names {
+		text, right := strings.CutPrefix(name, "#")
+		cells[i] = cell{text: text, style: faint, right: right}
+	}
+	return cells
+}
+
+// tableWithNotes writes a table with a wrapped note below each row that has one.
+func (p *printer) tableWithNotes(rows [][]cell, notes []string) error {
+	var table strings.Builder
+	aside := *p
+	aside.w = &table
+	err := aside.table(rows)
+	for i, line := range slices.Collect(strings.Lines(table.String())) {
+		if err == nil {
+			err = p.printf("%s", line)
+		}
+		if err == nil && notes[i] != "" {
+			err = p.paragraph(faint, "      "+notes[i], "")
+		}
+	}
+	return err
 }

@@ -92,7 +92,7 @@ func drawPeers(p *printer, now time.Time, s *status.SyncStatus) error {
 	if len(s.Peers) == 0 {
 		return p.printf("No messages arrive from another director\n")
 	}
-	rows := [][]cell{headings("DIRECTOR", "FOR", "CONNECTIONS", "WE HAVE ITS", "IT HAS OURS", "WE LAG", "IT LAGS")}
+	rows := [][]cell{header("DIRECTOR", "FOR", "CONNECTIONS", "WE HAVE ITS", "IT HAS OURS", "WE LAG", "IT LAGS")}
 	for _, o := range s.Peers {
 		rows = append(rows, []cell{
 			{text: o.Address.String(), style: bold},

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -83,23 +81,6 @@ func printTunes(p *printer, list rules.TuneList) error {
 		rows, notes = append(rows, []cell{{text: none.Name}}), append(notes, none.Reason)
 	}
 	return p.tableWithNotes(rows, notes)
-}
-
-// tableWithNotes writes a table with a wrapped note below each row that has one.
-func (p *printer) tableWithNotes(rows [][]cell, notes []string) error {
-	var table strings.Builder
-	aside := *p
-	aside.w = &table
-	err := aside.table(rows)
-	for i, line := range slices.Collect(strings.Lines(table.String())) {
-		if err == nil {
-			err = p.printf("%s", line)
-		}
-		if err == nil && notes[i] != "" {
-			err = p.paragraph(faint, "      "+notes[i], "")
-		}
-	}
-	return err
 }
 
 func newTuneGet(env *environment) *cobra.Command {

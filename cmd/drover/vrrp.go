@@ -51,7 +51,7 @@ func drawRouters(p *printer, s *status.Snapshot) error {
 	if len(s.VRRP) == 0 {
 		return p.printf("the configuration has no vrrp_instance\n")
 	}
-	rows := [][]cell{headings("INSTANCE", "STATE", "FOR", "PRIORITY", "INTERFACE", "VRID", "ADDRESSES", "")}
+	rows := [][]cell{header("INSTANCE", "STATE", "FOR", "PRIORITY", "INTERFACE", "VRID", "ADDRESSES", "")}
 	for i := range s.VRRP {
 		r := &s.VRRP[i]
 		rows = append(rows, []cell{

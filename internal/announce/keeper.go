@@ -88,7 +88,7 @@ type Keeper struct {
 	options Options
 	changed chan struct{}
 
-	mu     sync.Mutex // protects what follows
+	mu     sync.Mutex // protects wanted, news, paces and lives
 	wanted []*wish
 	news   bool // for Owned
 	paces  []Pace

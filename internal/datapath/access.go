@@ -80,20 +80,11 @@ func (t *Table) AccessRules() ([]lvs.AccessRule, error) {
 	return rules, nil
 }
 
-// SetAccessRules puts a list in the place of the one in force; packets meet one or the other. The rules' order
-// does not matter. On an error nothing is changed.
-func (t *Table) SetAccessRules(rules []lvs.AccessRule) error {
-	set, err := t.PrepareAccessRules(rules)
-	if err != nil {
-		return err
-	}
-	return set()
-}
-
 // MostAccessRules is how many access rules the data path holds.
 const MostAccessRules = maxAccessRules - 1
 
-// PrepareAccessRules is SetAccessRules in two steps: it checks the rules, and returns the function that puts them in force.
+// PrepareAccessRules checks a list of rules, in any order, and returns the function that puts it in the place of the
+// one in force. Packets meet one list or the other.
 func (t *Table) PrepareAccessRules(rules []lvs.AccessRule) (set func() error, err error) {
 	rules = slices.Clone(rules)
 	slices.SortFunc(rules, lvs.CompareAccess)

@@ -53,7 +53,7 @@ func TestAccessAsModelled(t *testing.T) {
 		rules := rapid.SliceOfN(rapid.Custom(drawAccessRule), 0, 60).Draw(t, "rules")
 		slices.SortFunc(rules, lvs.CompareAccess)
 		rules = slices.CompactFunc(rules, lvs.AccessRule.Same)
-		if err := r.table.SetAccessRules(rules); err != nil {
+		if err := r.table.setAccessRules(rules); err != nil {
 			t.Fatal(err)
 		}
 		got, err := r.table.AccessRules()
@@ -108,7 +108,7 @@ func manyAccessRules(n int) []lvs.AccessRule {
 func TestAccessOfManyPrefixes(t *testing.T) {
 	r := newRig(t, 64)
 	rules := manyAccessRules(100_000)
-	must(t, r.table.SetAccessRules(rules))
+	must(t, r.table.setAccessRules(rules))
 	byPrefix := map[netip.Prefix]bool{}
 	for _, rule := range rules {
 		byPrefix[rule.Source] = rule.Deny
@@ -158,7 +158,7 @@ func TestAccess(t *testing.T) {
 			} {
 				rule := deny
 				test.change(&rule)
-				must(t, r.table.SetAccessRules([]lvs.AccessRule{rule}))
+				must(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
 				fresh := request
 				fresh.from = netip.AddrPortFrom(f.client, clientPort+9)
 				if !test.denied {
@@ -173,7 +173,7 @@ func TestAccess(t *testing.T) {
 					t.Errorf("%s: rules %+v, %v: want one with two hits", test.name, rules, err)
 				}
 			}
-			must(t, r.table.SetAccessRules(nil))
+			must(t, r.table.setAccessRules(nil))
 			r.wants("afterwards", r.front, request.frame(t), xdpRedirect, forwarded)
 		}
 	})
@@ -219,4 +219,12 @@ func TestAccessLimit(t *testing.T) {
 			t.Errorf("%+v was taken", l)
 		}
 	}
+}
+
+func (t *Table) setAccessRules(rules []lvs.AccessRule) error {
+	set, err := t.PrepareAccessRules(rules)
+	if err != nil {
+		return err
+	}
+	return set()
 }

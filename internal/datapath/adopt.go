@@ -72,7 +72,7 @@ func (m *Mirror) Waiting() int { return len(m.waiting) }
 
 func (m *Mirror) adoptOne(c *lvs.SyncedConnection) (directorAdoption, error) {
 	family := uint8(lvs.FamilyOf(c.Client.Addr()))
-	slot := m.servers.find(m.table, c, family)
+	slot := m.servers.slotOf(m.table, c, family)
 	if slot == 0 {
 		return directorAdoptionADOPTION_NO_SERVER, nil
 	}
@@ -135,9 +135,9 @@ func (x *serverIndex) refresh(t *Table) bool {
 	return true
 }
 
-// find gives the slot of a connection's server, or 0. Of a service's servers with that address it is the one with the port, or one
+// slotOf gives the slot of a connection's server, or 0. Of a service's servers with that address it is the one with the port, or one
 // that has none of its own; persistence leads connections for other ports to any.
-func (x *serverIndex) find(t *Table, c *lvs.SyncedConnection, family uint8) uint32 {
+func (x *serverIndex) slotOf(t *Table, c *lvs.SyncedConnection, family uint8) uint32 {
 	name := serverName{uint8(c.Protocol), family, mapped(c.Virtual.Addr()), mapped(c.Destination.Addr())}
 	if c.Mark != 0 {
 		name.protocol, name.vaddr = 0, markAddr(c.Mark, lvs.Family(family))

@@ -176,7 +176,7 @@ func newBench(t *testing.T, c benchCase) (*bench, error) {
 	for i := range allowed {
 		allowed[i].Deny = false
 	}
-	must(t, b.table.SetAccessRules(allowed))
+	must(t, b.table.setAccessRules(allowed))
 	for i := range b.services {
 		if err := b.addService(i); err != nil {
 			return nil, err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
@@ -142,20 +141,4 @@ func addNeighborKey(request *nl.NetlinkRequest, hop nextHop, flags uint8) {
 	}
 	request.AddData(&netlink.Ndmsg{Family: family, Index: uint32(hop.link), Flags: flags})
 	request.AddData(nl.NewRtAttr(unix.NDA_DST, hop.addr.AsSlice()))
-}
-
-// localAddresses are the addresses on the interfaces of this network namespace, sorted, each once.
-func localAddresses() ([]netip.Addr, error) {
-	list, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
-	if err != nil {
-		return nil, fmt.Errorf("list the addresses: %w", err)
-	}
-	addresses := make([]netip.Addr, 0, len(list))
-	for _, item := range list {
-		if address, ok := netip.AddrFromSlice(item.IP); ok {
-			addresses = append(addresses, address.Unmap())
-		}
-	}
-	slices.SortFunc(addresses, netip.Addr.Compare)
-	return slices.Compact(addresses), nil
 }

@@ -3,7 +3,6 @@ package datapath
 import (
 	"net"
 	"net/netip"
-	"slices"
 	"testing"
 	"time"
 
@@ -167,18 +166,13 @@ func TestParseNeighborRefusesShort(t *testing.T) {
 func TestLocalAddresses(t *testing.T) {
 	segment(t)
 	links.AddAddress(t, "lo", "203.0.113.80/32")
-	got, err := localAddresses()
-	must(t, err)
 	for _, want := range []string{"127.0.0.1", "::1", "192.0.2.1", "2001:db8::1", "203.0.113.80"} {
 		addr := netip.MustParseAddr(want)
-		if !slices.Contains(got, addr) {
-			t.Errorf("%s is not among %v", want, got)
-		}
 		// An IPv6 address is in the kernel's local routes a moment after it was added.
 		eventually(t, patience, want+" is not owned by the host", func() bool { return freshRoutes(t).isLocal(addr) })
 	}
 	for _, addr := range []netip.Addr{serverV4, serverV6, remoteV4, netip.MustParseAddr("203.0.113.81")} {
-		if slices.Contains(got, addr) || freshRoutes(t).isLocal(addr) {
+		if freshRoutes(t).isLocal(addr) {
 			t.Errorf("%s is taken for one of ours", addr)
 		}
 	}

@@ -29,15 +29,15 @@ type route struct {
 // to gives the route to an address.
 func (r *routes) to(addr netip.Addr) route {
 	if _, ok := r.found[addr]; !ok {
-		if err := r.find([]netip.Addr{addr}); err != nil {
+		if err := r.fetch([]netip.Addr{addr}); err != nil {
 			return route{err: err}
 		}
 	}
 	return r.found[addr]
 }
 
-// find looks up the routes to many addresses at once.
-func (r *routes) find(addresses []netip.Addr) error {
+// fetch looks up the routes to many addresses at once.
+func (r *routes) fetch(addresses []netip.Addr) error {
 	if err := r.open(); err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (r *routes) nextHopTo(addr netip.Addr) (*nextHop, error) {
 	return hop, nil
 }
 
-// isLocal tells whether the kernel takes packets for an address in itself: one of the localAddresses, or of
+// isLocal tells whether the kernel takes packets for an address in itself: one of its own, or of
 // a local route (`ip route add local 192.0.2.0/24 dev lo`).
 func (r *routes) isLocal(addr netip.Addr) bool { return r.to(addr).kind == unix.RTN_LOCAL }
 

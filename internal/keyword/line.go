@@ -23,9 +23,6 @@ type Line struct {
 // Keyword is the first word.
 func (l *Line) Keyword() string { return l.statement.Keyword() }
 
-// Statements are those of its block.
-func (l *Line) Statements() []config.Statement { return l.statement.Block }
-
 // HasValue tells whether anything follows the keyword.
 func (l *Line) HasValue() bool { return len(l.statement.Values()) > 0 }
 

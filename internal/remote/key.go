@@ -36,9 +36,6 @@ func (k PublicKey) String() string {
 	return string(bytes.TrimSpace(ssh.MarshalAuthorizedKey(k.key)))
 }
 
-// Fingerprint is what ssh-keygen -l prints.
-func (k PublicKey) Fingerprint() string { return ssh.FingerprintSHA256(k.key) }
-
 // A Key is a private key.
 type Key struct{ signer ssh.Signer }
 
