@@ -77,11 +77,11 @@ func (m *Mirror) open() error {
 }
 
 func (m *Mirror) openAt(f folder, pin uint64) (err error) {
-	v, err := f.openToRead(nil)
+	v, err := f.openToRead()
 	if err != nil {
 		return err
 	}
-	m.table = newTableOf(v, nil, v.close)
+	m.table = newTableOf(v, nil)
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, m.conns.close(), m.adopt.Close(), m.table.Close())

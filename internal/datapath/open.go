@@ -10,11 +10,23 @@ import (
 // Open opens the data path of the calling thread's network namespace, to change it (one at a time) or
 // only to read. ErrNotLoaded if there is none.
 func Open(change bool) (*Table, error) {
-	v, unlock, err := openView(nil, change)
+	if err := pins.CheckPrivileges(); err != nil {
+		return nil, err
+	}
+	var v *view
+	var unlock func()
+	err := whereLoaded(func(f folder) (err error) {
+		if change {
+			v, unlock, err = f.openToChange()
+		} else {
+			v, err = f.openToRead()
+		}
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	return newTableOf(v, unlock, v.close), nil
+	return newTableOf(v, unlock), nil
 }
 
 // With opens the data path as Open does, calls f, and closes it.
@@ -27,30 +39,8 @@ func With(change bool, f func(*Table) error) (err error) {
 	return f(t)
 }
 
-// openView gives the view to read, or to change with the lock taken. It takes the one that was kept, if any: that is used, or
-// closed.
-func openView(kept *view, change bool) (v *view, unlock func(), err error) {
-	if err := pins.CheckPrivileges(); err != nil {
-		return nil, nil, errors.Join(err, kept.close())
-	}
-	err = whereLoaded(func(f folder) (err error) {
-		if change {
-			v, unlock, err = f.openToChange(kept)
-		} else {
-			v, err = f.openToRead(kept)
-		}
-		kept = nil
-		return err
-	})
-	return v, unlock, errors.Join(err, kept.close())
-}
-
 // openToRead needs no lock.
-func (f folder) openToRead(kept *view) (*view, error) {
-	if kept != nil && f.isCurrent(kept) {
-		return kept, nil
-	}
-	_ = kept.close() // nobody needs it any more
+func (f folder) openToRead() (*view, error) {
 	generation := f.generation()
 	if f.hasNext() {
 		generation = nil // it may be a mixture of two
@@ -72,8 +62,8 @@ func (f folder) openToRead(kept *view) (*view, error) {
 
 // openToChange takes the lock. Others wait for that, so what can be done without it is done before; mostly nothing is left then
 // but to see that the pins are still the same.
-func (f folder) openToChange(kept *view) (v *view, unlock func(), err error) {
-	v, earlyErr := f.openToRead(kept)
+func (f folder) openToChange() (v *view, unlock func(), err error) {
+	v, earlyErr := f.openToRead()
 	settled := earlyErr == nil && f.isSettled(v.maps)
 	if unlock, err = f.lockLoaded(); err != nil {
 		return nil, nil, errors.Join(err, v.close())
@@ -87,7 +77,7 @@ func (f folder) openToChange(kept *view) (v *view, unlock func(), err error) {
 	if earlyErr != nil || !f.isCurrent(v) {
 		_ = v.close()
 		if v, settled, err = nil, false, f.mend(); err == nil {
-			v, err = f.openToRead(nil)
+			v, err = f.openToRead()
 		}
 		if err != nil {
 			return nil, unlock, err

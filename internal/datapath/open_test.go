@@ -1,9 +1,7 @@
 package datapath
 
 import (
-	"errors"
 	"net"
-	"net/netip"
 	"testing"
 
 	"github.com/vishvananda/netlink"
@@ -52,42 +50,16 @@ func TestOpenSettles(t *testing.T) {
 	}
 }
 
-// TestKeeper: the maps that a Keeper has open are the pinned ones, whatever others have done between two changes.
-func TestKeeper(t *testing.T) {
+// TestViewGoesStale: a command opens the maps before it has the lock, and must notice an upgrade in between.
+func TestViewGoesStale(t *testing.T) {
 	d := install(t)
-	var k Keeper
-	t.Cleanup(func() { must(t, k.Close()) })
-	port := uint16(1000)
-	change := func(when string, same bool) {
-		t.Helper()
-		before := k.kept
-		table, err := k.Open(true)
-		must(t, err)
-		if (table.view == before) != same {
-			t.Errorf("%s: the same maps: %v, want %v", when, !same, same)
-		}
-		port++
-		key := ruleKey
-		key.Addr = netip.AddrPortFrom(ruleVIP.Addr(), port)
-		must(t, table.AddService(with(key, "rr")))
-		must(t, table.Close())
-		fresh, err := Open(false)
-		must(t, err)
-		defer fresh.Close() //nolint:errcheck // only read
-		if _, err := fresh.Service(key); err != nil {
-			t.Errorf("%s: others don't see the change: %v", when, err)
-		}
-	}
-	change("first", false)
-	change("again", true)
-	_, err := Upgrade(true)
+	table, err := Open(false)
 	must(t, err)
-	change("after an upgrade", false)
-	change("again", true)
-	must(t, Unload())
-	if _, err := k.Open(true); !errors.Is(err, ErrNotLoaded) {
-		t.Errorf("unloaded: %v, want %v", err, ErrNotLoaded)
+	defer table.Close()
+	before := d.isCurrent(table.view)
+	_, err = Upgrade(true)
+	must(t, err)
+	if after := d.isCurrent(table.view); !before || after {
+		t.Errorf("current before the upgrade: %t, after: %t", before, after)
 	}
-	d.load()
-	change("after another load", false)
 }

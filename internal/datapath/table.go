@@ -7,8 +7,7 @@ import "net/netip"
 // lvs. One opened for a change holds the lock of the network namespace until Close.
 type Table struct {
 	*view
-	unlock    func()       // nil when opened to read
-	closeView func() error // or keeps it
+	unlock func() // nil when opened to read
 
 	tx *transaction // between Begin and Commit
 
@@ -44,13 +43,13 @@ func newTable(maps *directorMaps) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := newTableOf(v, nil, v.close)
+	t := newTableOf(v, nil)
 	t.hosts = noNetwork{}
 	return t, nil
 }
 
-func newTableOf(v *view, unlock func(), closeView func() error) *Table {
-	return &Table{view: v, unlock: unlock, closeView: closeView, hosts: newKernelNetwork()}
+func newTableOf(v *view, unlock func()) *Table {
+	return &Table{view: v, unlock: unlock, hosts: newKernelNetwork()}
 }
 
 // Close ends the use of the table and gives its lock back. The data path goes on. What was changed since
@@ -60,7 +59,7 @@ func (t *Table) Close() error {
 		t.unlock() // first: others wait
 	}
 	t.hosts.close()
-	return t.closeView()
+	return t.view.close()
 }
 
 // Size is the number of buckets of the connection table.
