@@ -64,3 +64,5 @@ require (
 )
 
 tool github.com/cilium/ebpf/cmd/bpf2go
+
+ignore ./web/node_modules

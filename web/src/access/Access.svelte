@@ -1,0 +1,3 @@
+<script lang="ts"></script>
+
+<main id="main"><h1>Access</h1></main>

@@ -1,0 +1,3 @@
+<script lang="ts"></script>
+
+<main id="main"><h1>Connections</h1></main>

@@ -1,0 +1,3 @@
+<script lang="ts"></script>
+
+<main id="main"><h1>Data</h1></main>

@@ -1,0 +1,54 @@
+<script lang="ts">
+  import { onMount } from 'svelte';
+  import { messageOf } from '../lib/api';
+  import { live } from '../lib/live.svelte';
+  import { route } from '../lib/route.svelte';
+  import Empty from '../ui/Empty.svelte';
+  import Loading from '../ui/Loading.svelte';
+  import Bar from './Bar.svelte';
+  import NoWord from './NoWord.svelte';
+  import { screens } from './screens';
+  import { t } from './words';
+
+  const screen = $derived(screens.find(({ path }) => path === route.screen));
+  let content: HTMLElement;
+  let shown = route.screen;
+
+  onMount(() => live.start());
+
+  // Another screen starts at its top, also for the keyboard and screen readers.
+  $effect(() => {
+    if (route.screen === shown) return;
+    shown = route.screen;
+    content.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  });
+</script>
+
+<button class="skip btn" onclick={() => content.focus()}>{t.skip}</button>
+<Bar {screen} />
+<div class={['content', { stale: live.stale && !screen?.standalone }]} tabindex="-1" bind:this={content}>
+  {#if !screen}
+    <main><Empty title={t.noScreen} /></main>
+  {:else if live.status || screen.standalone}
+    {#key screen}
+      <svelte:boundary onerror={(error) => reportError(error)}>
+        <screen.component />
+        {#snippet failed(error, reset)}
+          <main>
+            <Empty title={t.broken} hint={messageOf(error)} /><button class="btn gap" onclick={reset}>{t.retry}</button>
+          </main>
+        {/snippet}
+      </svelte:boundary>
+    {/key}
+  {:else if !live.stale}
+    <main><Loading /></main>
+  {/if}
+</div>
+{#if live.stale}<NoWord />{/if}
+
+<style>
+  .content {
+    outline: none;
+  }
+</style>

@@ -1,0 +1,85 @@
+import type { Schemas } from './api';
+import { hostsOf } from './hosts';
+import { patched } from './patch';
+import { servicesOf } from './services';
+import { session } from './session.svelte';
+
+const staleAfter = 3000;
+const reconnectAfter = 15_000; // a machine that loses power closes no connection
+const retryAfter = 1000;
+const keptEvents = 200;
+
+/** What the director reports each second. */
+class Live {
+  view = $state.raw<Schemas['MonitorView']>();
+  /** The latest events, oldest first. */
+  events = $state.raw<Schemas['Event'][]>([]);
+  /** The director is silent, and all else here is old. */
+  stale = $state(false);
+  /** When the last message came, in milliseconds. */
+  now = $state(Date.now());
+
+  status = $derived(this.view?.status ?? undefined);
+  name = $derived(this.status?.router_id || session.state?.host || '');
+  services = $derived(this.view ? servicesOf(this.view) : []);
+  hosts = $derived(hostsOf(this.services, this.status?.machines ?? []));
+
+  #source?: EventSource;
+  #staleTimer = 0;
+  #connectTimer = 0;
+
+  /** Follows the stream until the returned function is called. */
+  start(): () => void {
+    this.#markFresh();
+    this.#connect();
+    return () => {
+      this.#source?.close();
+      clearTimeout(this.#staleTimer);
+      clearTimeout(this.#connectTimer);
+      this.view = undefined;
+      this.events = [];
+    };
+  }
+
+  /** A rate is true only while it is fresh. */
+  rate(value: number | undefined): number | undefined {
+    return this.stale || this.view?.traffic_error ? undefined : value;
+  }
+
+  #connect() {
+    this.#source?.close();
+    const source = (this.#source = new EventSource('/v1/stream'));
+    source.addEventListener('snapshot', this.#receive);
+    source.addEventListener('update', this.#receive);
+    // EventSource gives up after an HTTP error, and doesn't say which: the session may have ended.
+    source.onerror = () => {
+      source.close();
+      void session.refresh();
+      this.#connectIn(retryAfter);
+    };
+    this.#connectIn(reconnectAfter);
+  }
+
+  #receive = (message: MessageEvent<string>) => {
+    const { view, patch, events } = JSON.parse(message.data) as Schemas['MonitorMessage'];
+    this.view = view ?? patched(this.view, patch ?? {});
+    if (view) this.events = events ?? [];
+    else if (events) this.events = [...this.events, ...events].slice(-keptEvents);
+    this.#markFresh();
+    this.#connectIn(reconnectAfter);
+  };
+
+  #markFresh() {
+    this.now = Date.now();
+    this.stale = false;
+    clearTimeout(this.#staleTimer);
+    this.#staleTimer = window.setTimeout(() => (this.stale = true), staleAfter);
+  }
+
+  #connectIn(delay: number) {
+    clearTimeout(this.#connectTimer);
+    this.#connectTimer = window.setTimeout(() => this.#connect(), delay);
+  }
+}
+
+export const live = new Live();

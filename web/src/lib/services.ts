@@ -1,0 +1,83 @@
+import type { Schemas } from './api';
+
+/** A shape of health. "idle" is up but takes nothing new; "out" is down and disabled. */
+export type Health = 'up' | 'risk' | 'down' | 'idle' | 'out' | 'unknown';
+export type Traffic = Schemas['MonitorTraffic'];
+
+/** A real server in one service. */
+export interface Server {
+  /** As the data path names it: "198.51.100.11:80". */
+  key: string;
+  ip: string;
+  health: Health;
+  /** Absent if ipvsadm made the service. */
+  status?: Schemas['ServerStatus'];
+  /** Absent while the server is out of the data path. */
+  traffic?: Traffic;
+}
+
+export interface Service {
+  /** As the API names it: "tcp/192.0.2.1:80". */
+  key: string;
+  protocol: string;
+  address: string;
+  vip: string;
+  health: Health;
+  servers: Server[];
+  /** How many servers take new connections. */
+  serving: number;
+  /** Absent if ipvsadm made the service. */
+  virtual?: Schemas['VirtualStatus'];
+  traffic?: Traffic;
+}
+
+/** Sorts the worst first. */
+export const severity: Record<Health, number> = { down: 0, risk: 1, out: 2, idle: 3, unknown: 4, up: 5 };
+export const worst = (all: Health[]): Health => all.reduce((a, b) => (severity[b] < severity[a] ? b : a), 'up');
+export const troubled = ({ health }: { health: Health }) => health === 'down' || health === 'risk';
+
+/** Returns the IP address of "192.0.2.1:80" or "[2001:db8::1]:80". */
+export const ipOf = (address: string) =>
+  address.startsWith('[') ? address.slice(1, address.indexOf(']')) : address.slice(0, address.lastIndexOf(':'));
+
+/** Joins the configured services with the data path's. */
+export function servicesOf(view: Schemas['MonitorView']): Service[] {
+  const virtuals = new Map<string, Schemas['VirtualStatus']>();
+  for (const virtual of view.status?.virtual_servers ?? []) {
+    for (const key of virtual.services ?? []) virtuals.set(key, virtual);
+  }
+  const counted = view.services ?? {};
+  const keys = new Set([...virtuals.keys(), ...Object.keys(counted)]);
+  return [...keys].map((key) => serviceOf(key, virtuals.get(key), counted[key]));
+}
+
+function serviceOf(key: string, virtual?: Schemas['VirtualStatus'], traffic?: Schemas['MonitorServiceTraffic']): Service {
+  const protocol = key.slice(0, key.indexOf('/')).toUpperCase();
+  const address = key.slice(protocol.length + 1);
+  const port = /:\d+$/.exec(address)?.[0]; // a firewall mark has none
+  const counted = traffic?.servers ?? {};
+  const servers: Server[] = virtual
+    ? (virtual.real_servers ?? []).map((status) => {
+        // Only NAT can change the port.
+        const keepsPort = !port || status.forwarding === 'Masq' || status.address in counted;
+        const key = keepsPort ? status.address : status.address.replace(/:\d+$/, port);
+        return { key, ip: ipOf(key), health: serverHealth(status), status, traffic: counted[key] };
+      })
+    : Object.entries(counted).map(([key, traffic]) => ({ key, ip: ipOf(key), health: 'unknown', traffic }));
+  const serving = servers.filter(({ status }) => !status || status.weight > 0).length;
+  const health = serviceHealth(servers, serving, virtual);
+  return { key, protocol, address, vip: port ? ipOf(address) : key, health, servers, serving, virtual, traffic };
+}
+
+function serverHealth(server: Schemas['ServerStatus']): Health {
+  if (server.standby) return 'idle';
+  if (server.checks?.length && !server.checks.some((check) => check.has_run)) return 'unknown';
+  if (!server.alive) return server.override?.disabled ? 'out' : 'down';
+  return server.weight > 0 ? 'up' : 'idle';
+}
+
+function serviceHealth(servers: Server[], serving: number, virtual?: Schemas['VirtualStatus']): Health {
+  if (!virtual || virtual.suspended) return 'unknown';
+  if (!serving) return servers.some((server) => server.health === 'unknown') ? 'unknown' : 'down';
+  return !virtual.quorum || servers.some(troubled) ? 'risk' : 'up';
+}
