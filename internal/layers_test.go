@@ -74,7 +74,7 @@ var layers = []layer{
 	{"lock", []string{"lvs"}},
 	{"director", part("checker", "pool", "connsync")},
 	{"monitor", part()},
-	{"machines", part("datapath", "trust", "report")},
+	{"machines", part("trust", "report")},
 	{"verdict", part("vrrp")},
 	{"notify", part("script")},
 	{"api", []string{"lvs", "pins", "datapath", "rules", "drain", "pool", "config", "status", "plan", "control", "configfile", "audit", "daemon"}},

@@ -35,6 +35,10 @@ func drawNeighbours(p *printer, now time.Time, neighbours []status.NeighbourStat
 	if len(neighbours) == 0 {
 		return p.printf("The configuration has no bfd_instance\n")
 	}
+	return p.table(neighbourRows(now, neighbours))
+}
+
+func neighbourRows(now time.Time, neighbours []status.NeighbourStatus) [][]cell {
 	rows := [][]cell{header("BFD", "NEIGHBOUR", "STATE", "FOR", "SENDS EACH", "DETECTS IN", "LAST FALL", "")}
 	for i := range neighbours {
 		n := &neighbours[i]
@@ -61,7 +65,7 @@ func drawNeighbours(p *printer, now time.Time, neighbours []status.NeighbourStat
 			{text: n.Fault, style: red},
 		})
 	}
-	return p.table(rows)
+	return rows
 }
 
 // inSeconds gives "3.312ms" for 0.003312.

@@ -27,6 +27,7 @@ func commands(env *environment) []*cobra.Command {
 		newIpvsadmCommand(env),
 		newLabCommand(env),
 		newLogsCommand(env),
+		newMachinesCommand(env),
 		newMariadbCommand(env),
 		newMarkCommand(env),
 		newPagesCommand(env),

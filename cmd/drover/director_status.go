@@ -3,7 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
-	"path"
+	"os"
 	"strings"
 	"time"
 
@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/api"
 	"github.com/drover-lvs/drover/internal/directord"
 	"github.com/drover-lvs/drover/internal/status"
+	"github.com/drover-lvs/drover/internal/verdict"
 )
 
 // directorClient gives a client of the director of this network namespace.
@@ -32,12 +33,12 @@ func askDirector(ctx context.Context) (*status.Snapshot, error) {
 	return client.Status(ctx)
 }
 
-// newStatusCommand is `drover status`: the pools as the director has them.
+// newStatusCommand is `drover status`: the verdict, and then the details.
 func newStatusCommand(env *environment) *cobra.Command {
-	var asJSON bool
+	var asJSON, wide bool
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show which real servers are in use, which are not, and why",
+		Short: "Show what is wrong, and which real servers are in use",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := askDirector(cmd.Context())
@@ -47,67 +48,63 @@ func newStatusCommand(env *environment) *cobra.Command {
 			if asJSON {
 				return writeJSON(env.stdout, s)
 			}
-			return drawStatus(newPrinter(env), s)
+			out := &screen{p: newPrinter(env), wide: wide}
+			out.status(s)
+			return out.err
 		},
 	}
+	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line, as for grep")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }
 
-func drawStatus(p *printer, s *status.Snapshot) error {
-	name := ""
+func (out *screen) status(s *status.Snapshot) {
+	out.verdict(s)
+	out.gap()
+	name := "Director"
 	if s.Router != "" {
-		name = " " + p.in(bold, s.Router)
+		name += " " + s.Router
 	}
-	if err := p.printf("Director%s: %s, up %s, %s\n", name, s.Config, shortDuration(s.At.Sub(s.Started)), plural(s.ChecksRun, "check")); err != nil {
-		return err
+	title := fmt.Sprintf("%s: %s, up %s, %s", name, s.Config, shortDuration(s.At.Sub(s.Started)), plural(s.ChecksRun, "check"))
+	if here, err := os.Getwd(); err == nil && !out.fits(0, title) {
+		title = strings.Replace(title, ": "+here+"/", ": ", 1)
 	}
-	for _, problem := range problems(s) {
-		if err := p.printf("%s\n", p.in(red, problem)); err != nil {
-			return err
-		}
-	}
+	out.line(cell{text: title})
 	if len(s.VRRP) > 0 {
-		if err := p.printf("\n"); err != nil {
-			return err
-		}
-		if err := drawRouters(p, s); err != nil {
-			return err
-		}
+		out.gap()
+		out.table(routerRows(s), 2)
 	}
 	if len(s.BFD) > 0 {
-		if err := p.printf("\n"); err != nil {
-			return err
-		}
-		if err := drawNeighbours(p, s.At, s.BFD); err != nil {
-			return err
-		}
+		out.gap()
+		out.table(neighbourRows(s.At, s.BFD), 2)
 	}
+	out.peers(s)
 	for i := range s.VirtualServers {
-		if err := drawVirtual(p, s, &s.VirtualServers[i]); err != nil {
-			return err
-		}
+		out.pool(s, &s.VirtualServers[i])
 	}
-	return nil
+	out.machines(s)
 }
 
-// problems gives what is wrong with the director itself.
-func problems(s *status.Snapshot) []string {
-	var list []string
-	if s.Frozen() {
-		list = append(list, "The data path can't be changed: "+s.DataPathError)
+var verdictStyles = map[status.Level]style{status.Critical: red, status.Warning: yellow}
+
+func (out *screen) verdict(s *status.Snapshot) {
+	const mostShown = 10
+	v := s.Verdict
+	if v.Level == "" { // the director is of an earlier version
+		v = verdict.Of(s)
 	}
-	list = append(list, leftOut(s)...)
-	if s.Reload.Error != "" {
-		list = append(list, fmt.Sprintf("The last reload was refused, %s ago: %s", shortDuration(s.At.Sub(s.Reload.At)), s.Reload.Error))
+	if v.Level == status.OK || v.Level == status.Notice {
+		out.line(cell{text: v.Sentence, style: green})
 	}
-	if s.KeepError != "" {
-		list = append(list, "The state file can't be written; after a restart, new overrides are lost: "+s.KeepError)
+	if more := len(v.Problems) - mostShown; more > 0 && !out.wide {
+		v.Problems, v.More = v.Problems[:mostShown], v.More+more
 	}
-	if s.Holding {
-		list = append(list, "Most real servers fail at once: the fault may be in this director's own network, so the pools stay unchanged")
+	for _, p := range v.Problems {
+		out.line(cell{text: verdict.Sentence(s.At, &p), style: verdictStyles[p.Level]})
 	}
-	return list
+	if v.More > 0 {
+		out.line(cell{text: fmt.Sprintf("And %d more; --wide shows up to 100.", v.More)})
+	}
 }
 
 // leftOut names what of the configuration is not in force, though all else is.
@@ -121,96 +118,6 @@ func leftOut(s *status.Snapshot) []string {
 		list = append(list, "Left out: "+l.String())
 	}
 	return list
-}
-
-func drawVirtual(p *printer, s *status.Snapshot, v *status.VirtualStatus) error {
-	up := 0
-	for i := range v.Servers {
-		if v.Servers[i].Alive {
-			up++
-		}
-	}
-	quorum := fmt.Sprintf("%d of %d up, weight %d, quorum %d", up, len(v.Servers), v.Sum, v.Needed)
-	shade := green
-	switch {
-	case !v.Quorum:
-		quorum, shade = quorum+": lost", red
-	case up < len(v.Servers):
-		shade = yellow
-	}
-	title := v.Name
-	if v.Group != "" {
-		title += " (" + strings.Join(v.Service, ", ") + ")"
-	}
-	if err := p.printf("\n%s  %s %s  %s\n", p.in(bold, title), v.Scheduler, v.Forwarding, p.in(shade, quorum)); err != nil {
-		return err
-	}
-	rows := [][]cell{{{text: "SERVER", style: faint}, {text: "STATE", style: faint}, {text: "WEIGHT", style: faint, right: true}, {text: "SINCE", style: faint}, {text: "", style: faint}}}
-	for i := range v.Servers {
-		rows = append(rows, serverRow(s, &v.Servers[i]))
-	}
-	if v.Sorry != nil {
-		state := cell{text: "stands by", style: faint}
-		if v.Sorry.Serves {
-			state = cell{text: "serves", style: yellow}
-		}
-		rows = append(rows, []cell{{text: v.Sorry.Name}, state, {text: ""}, {text: ""}, {text: "sorry server", style: faint}})
-	}
-	return p.table(rows)
-}
-
-func serverRow(s *status.Snapshot, rs *status.ServerStatus) []cell {
-	state := cell{text: "up", style: green}
-	note := cell{text: rs.Reason, style: red}
-	switch {
-	case !rs.Alive:
-		state = cell{text: "down", style: red}
-	case rs.Override != nil && rs.Override.Disabled:
-		state = cell{text: "disabled", style: yellow}
-	case unasked(rs):
-		state = cell{text: "not asked yet", style: yellow}
-	case rs.Weight == 0:
-		state = cell{text: "up, idle", style: yellow}
-	}
-	if rs.Override != nil {
-		note = cell{text: strings.TrimSpace(note.text + " " + overrideText(s.At, rs.Override)), style: yellow}
-	}
-	weight := fmt.Sprint(rs.Weight)
-	if rs.Weight < rs.Configured {
-		weight = fmt.Sprintf("%d of %d", rs.Weight, rs.Configured)
-	}
-	return []cell{{text: rs.Name}, state, {text: weight, right: true}, {text: since(s.At, rs.Since)}, note}
-}
-
-// unasked is true of a server with checks of which none has run.
-func unasked(rs *status.ServerStatus) bool {
-	for i := range rs.Checks {
-		if rs.Checks[i].HasRun {
-			return false
-		}
-	}
-	return len(rs.Checks) > 0
-}
-
-func overrideText(now time.Time, o *status.Override) string {
-	var words []string
-	if o.Disabled {
-		words = append(words, "disabled")
-	}
-	if o.Weight != nil {
-		words = append(words, fmt.Sprintf("weight set to %d", *o.Weight))
-	}
-	text := "override: " + strings.Join(words, ", ") + " by " + o.By
-	if o.Director != "" {
-		text += " on " + o.Director
-	}
-	if o.Reason != "" {
-		text += fmt.Sprintf(" (%s)", o.Reason)
-	}
-	if !o.Until.IsZero() {
-		text += ", for " + shortDuration(o.Until.Sub(now).Round(time.Minute)) + " more"
-	}
-	return text
 }
 
 func since(now, t time.Time) string {
@@ -240,125 +147,4 @@ func plural(n int, noun string) string {
 		return "1 " + noun
 	}
 	return countText(uint64(n)) + " " + noun + "s"
-}
-
-// newChecksCommand is `drover checks`: each check with its last answer.
-func newChecksCommand(env *environment) *cobra.Command {
-	var asJSON bool
-	var why string
-	cmd := &cobra.Command{
-		Use:     "checks",
-		Short:   "Show each health check with its last result",
-		Example: "  drover checks --why 198.51.100.11",
-		Args:    noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := askDirector(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if why != "" && keepOnly(s, why) == 0 {
-				return fmt.Errorf("%s: %w", why, status.ErrNoServer)
-			}
-			if asJSON {
-				return writeJSON(env.stdout, s.VirtualServers)
-			}
-			if err := drawChecks(newPrinter(env), s); err != nil || why == "" {
-				return err
-			}
-			return drawWhy(cmd.Context(), newPrinter(env), s)
-		},
-	}
-	cmd.Flags().StringVar(&why, "why", "", "only this real server (RIP or RIP:PORT), with its events")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
-}
-
-// keepOnly leaves one real server in a snapshot, in how many virtual servers it is.
-func keepOnly(s *status.Snapshot, server string) (found int) {
-	var kept []status.VirtualStatus
-	for _, v := range s.VirtualServers {
-		var servers []status.ServerStatus
-		for _, rs := range v.Servers {
-			if server == rs.Name || server == rs.Address.String() || server == rs.Address.Addr().String() {
-				servers = append(servers, rs)
-			}
-		}
-		if len(servers) > 0 {
-			v.Servers = servers
-			kept = append(kept, v)
-			found += len(servers)
-		}
-	}
-	s.VirtualServers = kept
-	return found
-}
-
-func drawChecks(p *printer, s *status.Snapshot) error {
-	heading := func(text string) cell { return cell{text: text, style: faint} }
-	rows := [][]cell{{heading("VIRTUAL SERVER"), heading("SERVER"), heading("CHECK"), heading("STATE"), {text: "TOOK", style: faint, right: true}, heading("LAST"), heading("")}}
-	for i := range s.VirtualServers {
-		v := &s.VirtualServers[i]
-		for j := range v.Servers {
-			for k := range v.Servers[j].Checks {
-				rows = append(rows, checkRow(s.At, v.Name, v.Servers[j].Name, &v.Servers[j].Checks[k]))
-			}
-		}
-	}
-	return p.table(rows)
-}
-
-func checkRow(now time.Time, virtual, server string, c *status.CheckStatus) []cell {
-	state := cell{text: "ok", style: green}
-	took, last := fmt.Sprintf("%.1f ms", float64(c.Took.Microseconds())/1000), shortDuration(now.Sub(c.At))+" ago"
-	if c.At.IsZero() {
-		took, last = "", "not yet"
-	} else if c.Took == 0 {
-		took = "" // it was told, not asked: BFD_CHECK
-	}
-	switch {
-	case !c.Up:
-		state = cell{text: "failed", style: red}
-	case c.Failures > 0:
-		state = cell{text: fmt.Sprintf("ok, %s", plural(c.Failures, "failure")), style: yellow}
-	case !c.HasRun:
-		state = cell{text: "taken as ok", style: yellow}
-	}
-	name := strings.TrimSpace(string(c.Kind) + " " + path.Base(c.What))
-	if strings.HasPrefix(c.What, "/") && (c.Kind == "HTTP_GET" || c.Kind == "SSL_GET") {
-		name = string(c.Kind) + " " + c.What
-	} else if c.What == "" {
-		name = string(c.Kind)
-	}
-	return []cell{{text: virtual}, {text: server}, {text: name}, state, {text: took, right: true}, {text: last}, {text: c.Reason, style: red}}
-}
-
-// drawWhy shows what has happened to the servers that are left in a snapshot.
-func drawWhy(ctx context.Context, p *printer, s *status.Snapshot) error {
-	client, err := directorClient()
-	if err != nil {
-		return err
-	}
-	events, err := client.Events(ctx, 0, false)
-	if err != nil {
-		return err
-	}
-	names := map[string]bool{}
-	for i := range s.VirtualServers {
-		for j := range s.VirtualServers[i].Servers {
-			names[s.VirtualServers[i].Servers[j].Name] = true
-		}
-	}
-	var of []status.Event
-	for _, e := range events {
-		if names[e.RealServer] {
-			of = append(of, e)
-		}
-	}
-	if len(of) == 0 {
-		return p.printf("\nNothing has happened to it since the director began.\n")
-	}
-	if err := p.printf("\nSince the director began:\n"); err != nil {
-		return err
-	}
-	return drawEvents(p, of[max(0, len(of)-20):])
 }

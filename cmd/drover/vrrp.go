@@ -51,6 +51,13 @@ func drawRouters(p *printer, s *status.Snapshot) error {
 	if len(s.VRRP) == 0 {
 		return p.printf("the configuration has no vrrp_instance\n")
 	}
+	if err := p.table(routerRows(s)); err != nil || !s.Unsynced {
+		return err
+	}
+	return p.printf("  %s\n", p.in(yellow, "no connection sync: open connections break when another director takes over"))
+}
+
+func routerRows(s *status.Snapshot) [][]cell {
 	rows := [][]cell{header("INSTANCE", "STATE", "FOR", "PRIORITY", "INTERFACE", "VRID", "ADDRESSES", "")}
 	for i := range s.VRRP {
 		r := &s.VRRP[i]
@@ -65,10 +72,7 @@ func drawRouters(p *printer, s *status.Snapshot) error {
 			remarkOn(s.At, r),
 		})
 	}
-	if err := p.table(rows); err != nil || !s.Unsynced {
-		return err
-	}
-	return p.printf("  %s\n", p.in(yellow, "no connection sync: open connections break when another director takes over"))
+	return rows
 }
 
 // remarkOn says why a virtual router is not what its priority would have it be.

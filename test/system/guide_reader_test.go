@@ -117,6 +117,7 @@ func (r *reader) shell(ctx context.Context, c typed) *exec.Cmd {
 	if strings.HasSuffix(line, "datapath status") {
 		line += " --all=false" // the reader has a terminal
 	}
+	line = strings.Replace(line, "drover checks", "drover checks --wide=false", 1) // likewise
 	args := []string{"bash", "-c", labCommand.ReplaceAllString(line, "drover lab $1 --name "+r.lab)}
 	if c.node != "" {
 		args = append([]string{program, "lab", "exec", "--name", r.lab, c.node, "--"}, args...)

@@ -1,0 +1,161 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/status"
+)
+
+// newChecksCommand is `drover checks`: each check with its last answer.
+func newChecksCommand(env *environment) *cobra.Command {
+	var asJSON, wide bool
+	var why string
+	cmd := &cobra.Command{
+		Use:     "checks",
+		Short:   "Show each health check with its last result",
+		Example: "  drover checks --why 198.51.100.11",
+		Args:    noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			s, err := askDirector(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if why != "" && keepOnly(s, why) == 0 {
+				return fmt.Errorf("%s: %w", why, status.ErrNoServer)
+			}
+			if asJSON {
+				return writeJSON(env.stdout, s.VirtualServers)
+			}
+			if !cmd.Flags().Changed("wide") { // scripts count on the columns
+				file, ok := env.stdout.(*os.File)
+				wide = !ok || !isTerminal(int(file.Fd()))
+			}
+			out := &screen{p: newPrinter(env), wide: wide}
+			if out.checks(s); out.err != nil || why == "" {
+				return out.err
+			}
+			return out.why(cmd.Context(), s)
+		},
+	}
+	cmd.Flags().StringVar(&why, "why", "", "only this real server (RIP or RIP:PORT), with its events")
+	cmd.Flags().BoolVar(&wide, "wide", false, "one line for each check (default in a pipe)")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
+}
+
+// keepOnly leaves one real server in a snapshot, in how many virtual servers it is.
+func keepOnly(s *status.Snapshot, server string) (found int) {
+	var kept []status.VirtualStatus
+	for _, v := range s.VirtualServers {
+		var servers []status.ServerStatus
+		for _, rs := range v.Servers {
+			if server == rs.Name || server == rs.Address.String() || server == rs.Address.Addr().String() {
+				servers = append(servers, rs)
+			}
+		}
+		if len(servers) > 0 {
+			v.Servers = servers
+			kept = append(kept, v)
+			found += len(servers)
+		}
+	}
+	s.VirtualServers = kept
+	return found
+}
+
+// checks lists them under their virtual server; on a wide screen, that is a column.
+func (out *screen) checks(s *status.Snapshot) {
+	heading := header("VIRTUAL SERVER", "SERVER", "CHECK", "STATE", "#TOOK", "LAST", "")
+	all := [][]cell{heading}
+	for i := range s.VirtualServers {
+		v, rows := &s.VirtualServers[i], [][]cell{heading[1:]}
+		for j := range v.Servers {
+			for k := range v.Servers[j].Checks {
+				row := checkRow(s.At, v.Name, &v.Servers[j], &v.Servers[j].Checks[k])
+				all, rows = append(all, row), append(rows, row[1:])
+			}
+		}
+		if !out.wide && len(rows) > 1 {
+			out.gap()
+			out.line(cell{text: v.Name, style: bold})
+			out.table(rows, 1)
+		}
+	}
+	if out.wide {
+		out.table(all, 1)
+	} else if len(all) == 1 {
+		out.line(cell{text: "No health check is configured."})
+	}
+}
+
+func checkRow(now time.Time, virtual string, server *status.ServerStatus, c *status.CheckStatus) []cell {
+	state := cell{text: "ok", style: green}
+	took, last := fmt.Sprintf("%.1f ms", float64(c.Took.Microseconds())/1000), shortDuration(now.Sub(c.At))+" ago"
+	if c.At.IsZero() {
+		took, last = "", "not yet"
+	} else if c.Took == 0 {
+		took = "" // it was told, not asked: BFD_CHECK
+	}
+	reason := cell{text: c.Reason, style: red}
+	switch {
+	case !c.Up && server.Standby:
+		state, reason.style = cell{text: "stands by", style: faint}, faint
+	case !c.Up:
+		state = cell{text: "failed", style: red}
+	case c.Failures > 0:
+		state = cell{text: fmt.Sprintf("ok, %s", plural(c.Failures, "failure")), style: yellow}
+	case !c.HasRun:
+		state = cell{text: "taken as ok", style: yellow}
+	}
+	name := strings.TrimSpace(string(c.Kind) + " " + path.Base(c.What))
+	if strings.HasPrefix(c.What, "/") && (c.Kind == "HTTP_GET" || c.Kind == "SSL_GET") {
+		name = string(c.Kind) + " " + c.What
+	} else if c.What == "" {
+		name = string(c.Kind)
+	}
+	return []cell{{text: virtual}, {text: server.Name}, {text: name}, state, {text: took, right: true}, {text: last}, reason}
+}
+
+// why shows what has happened to the servers that are left in a snapshot.
+func (out *screen) why(ctx context.Context, s *status.Snapshot) error {
+	client, err := directorClient()
+	if err != nil {
+		return err
+	}
+	events, err := client.Events(ctx, 0, false)
+	if err != nil {
+		return err
+	}
+	names := map[string]bool{}
+	for i := range s.VirtualServers {
+		for j := range s.VirtualServers[i].Servers {
+			names[s.VirtualServers[i].Servers[j].Name] = true
+		}
+	}
+	var of []status.Event
+	for _, e := range events {
+		if names[e.RealServer] {
+			of = append(of, e)
+		}
+	}
+	if out.gap(); len(of) == 0 {
+		out.line(cell{text: "Nothing has happened to it since the director began."})
+		return out.err
+	}
+	out.line(cell{text: "Since the director began:"})
+	for _, e := range of[max(0, len(of)-20):] {
+		const clock = "15:04:05.000"
+		message, reason := withReason(e.Message, e.Reason)
+		out.put(cell{text: e.Time.Local().Format(clock), style: faint}, 0, 0)
+		out.put(cell{text: message + reason, style: eventStyle(&e)}, len(clock)+2, len(clock)+2)
+		out.endLine()
+	}
+	return out.err
+}

@@ -1,0 +1,141 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/width"
+)
+
+// screenWidth is the number of columns that a screen fills.
+const screenWidth = 80
+
+// A screen writes lines and tables that fit a terminal, without cutting anything off. Its texts may come from other machines,
+// so they lose what a terminal would obey.
+type screen struct {
+	p    *printer
+	wide bool  // never wrap
+	err  error // the first
+
+	begun   bool
+	current string // the line so far
+	column  int    // and its width
+}
+
+// columnsOf counts Chinese characters twice, as terminals do.
+func columnsOf(text string) (n int) {
+	for _, c := range text {
+		if kind := width.LookupRune(c).Kind(); kind == width.EastAsianWide || kind == width.EastAsianFullwidth {
+			n++
+		}
+		n++
+	}
+	return n
+}
+
+func (out *screen) fits(column int, text string) bool {
+	return out.wide || column+columnsOf(text) <= screenWidth
+}
+
+func (out *screen) endLine() {
+	if out.err == nil {
+		out.err = out.p.printf("%s\n", out.current)
+	}
+	out.begun, out.current, out.column = true, "", 0
+}
+
+// gap separates two sections.
+func (out *screen) gap() {
+	if out.begun {
+		out.endLine()
+	}
+}
+
+// put writes a cell at a column. If it does not fit there, it goes on lines of its own, at indent.
+func (out *screen) put(c cell, column, indent int) {
+	text := strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, c.text)
+	for text = strings.TrimSpace(text); text != ""; column = indent {
+		if !out.fits(column, text) {
+			column = min(column, indent)
+		}
+		if out.column > 0 && out.column+2 > column {
+			out.endLine()
+		}
+		head := text
+		if !out.fits(column, text) {
+			head = firstLineOf(text, screenWidth-column)
+		}
+		out.current += strings.Repeat(" ", column-out.column) + out.p.in(c.style, head)
+		out.column, text = column+columnsOf(head), strings.TrimSpace(text[len(head):])
+	}
+}
+
+// firstLineOf returns as much of a text as has room. It breaks at a blank, and keeps a command in quotes whole if it can.
+func firstLineOf(text string, room int) string {
+	var end, blank, unquoted int
+	quoted := false
+	for i, c := range text {
+		if end, quoted = i, quoted != (c == '"'); c == ' ' {
+			if blank = i; !quoted {
+				unquoted = i
+			}
+		}
+		if room -= columnsOf(string(c)); room < 0 {
+			break
+		}
+	}
+	return strings.TrimSpace(text[:cmp.Or(unquoted, blank, end)])
+}
+
+// line writes cells two blanks apart.
+func (out *screen) line(first cell, more ...cell) {
+	out.put(first, 0, 2)
+	for _, c := range more {
+		out.put(c, out.column+2, 2)
+	}
+	out.endLine()
+}
+
+// table aligns rows under a heading. The last cells of each row are notes, which go below it if they don't fit behind.
+func (out *screen) table(rows [][]cell, notes int) {
+	widths := out.widths(rows, len(rows[0])-notes)
+	for n, row := range rows {
+		column := 2
+		for i, w := range widths {
+			pad := 0
+			if row[i].right {
+				pad = max(0, w-columnsOf(row[i].text))
+			}
+			out.put(row[i], column+pad, 4)
+			column += w + 2
+		}
+		for _, note := range row[len(widths):] {
+			if at := max(column, out.column+2); n > 0 || out.fits(at, note.text) {
+				out.put(note, at, 4)
+			}
+		}
+		out.endLine()
+	}
+}
+
+// widths narrows the widest columns until all fit. As with df, a cell that runs over ends its line.
+func (out *screen) widths(rows [][]cell, columns int) []int {
+	widths, total := make([]int, columns), 0
+	for i := range widths {
+		for _, row := range rows {
+			widths[i] = max(widths[i], columnsOf(row[i].text))
+		}
+		total += 2 + widths[i]
+	}
+	for ; !out.fits(total, ""); total-- {
+		widths[slices.Index(widths, slices.Max(widths))]--
+	}
+	return widths
+}
