@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/filesync/disk"
+	"github.com/drover-lvs/drover/internal/filesync/replica"
 	"github.com/drover-lvs/drover/internal/progress"
 )
 
@@ -21,58 +22,53 @@ type Order struct {
 
 // Routes are the part's requests. The answers to orders are streams (control.Stream).
 func (p *part) Routes() []control.Route {
+	op := func(name, id string, role control.Role, summary string) control.Op {
+		return control.Op{Pattern: "POST /v1/files/" + name, Name: id, Role: role, Summary: summary}
+	}
 	return []control.Route{
-		{Pattern: "GET /v1/files", Handle: p.plain(func(http.ResponseWriter, *http.Request, Config) (any, error) { return p.status(), nil })},
-		{Pattern: "POST /v1/files/key", Change: true, Handle: p.plain(func(_ http.ResponseWriter, _ *http.Request, c Config) (any, error) {
-			return p.card(c)
-		})},
-		{Pattern: "POST /v1/files/trust", Change: true, Handle: p.plain(func(w http.ResponseWriter, r *http.Request, c Config) (any, error) {
-			var cards []Card
-			if err := control.Read(w, r, &cards); err != nil {
-				return nil, err
-			}
-			return p.trust(c, cards)
-		})},
-		p.order("check", (*tree).check),
-		p.order("sync", (*tree).syncAll),
-		p.order("heal", (*tree).heal),
-		p.order("move-origin", (*tree).moveOrigin),
-		p.order("release", (*tree).release),
-		p.order("rollback", (*tree).rollback),
-		p.order("diff", func(t *tree, ctx context.Context, _ Order, m *progress.Meter) (any, error) {
-			return t.diff(ctx, t.links, m)
-		}),
-		p.order("confirm", func(t *tree, _ context.Context, _ Order, _ *progress.Meter) (any, error) { return t.replica.Confirm() }),
-		p.order("trash", func(t *tree, _ context.Context, o Order, _ *progress.Meter) (any, error) {
-			return t.replica.Trash(path.Join(disk.Top, strings.TrimPrefix(string(o.Path)+"/", t.Path+"/")))
-		}),
+		plain(p, control.Op{Pattern: "GET /v1/files", Name: "getFiles", Role: control.Reader, Summary: "Show file sync"},
+			func(Config, control.None) (Status, error) { return p.status(), nil }),
+		plain(p, op("key", "getFilesKey", control.Root, "Get this server's public keys"),
+			func(c Config, _ control.None) (Card, error) { return p.card(c) }),
+		plain(p, op("trust", "trustServers", control.Root, "Let other servers log in"), p.trust),
+		order(p, op("check", "checkTree", control.Operator, "Try to reach each server"), (*tree).check),
+		order(p, op("sync", "syncTree", control.Operator, "Sync a tree now"), (*tree).syncAll),
+		order(p, op("heal", "healTree", control.Administrator, "Undo local changes"), (*tree).heal),
+		order(p, op("move-origin", "moveOrigin", control.Administrator, "Make another server the origin"), (*tree).moveOrigin),
+		order(p, op("release", "releaseTree", control.Root, "Publish a folder as a release"), (*tree).release),
+		order(p, op("rollback", "rollBackTree", control.Administrator, "Go back to the previous release"), (*tree).rollback),
+		order(p, op("diff", "diffTree", control.Operator, "Compare the servers' copies"),
+			func(t *tree, ctx context.Context, _ Order, m *progress.Meter) ([]Outcome, error) {
+				return t.diff(ctx, t.links, m)
+			}),
+		order(p, op("confirm", "confirmDeletions", control.Administrator, "Let paused deletions go ahead"),
+			func(t *tree, _ context.Context, _ Order, _ *progress.Meter) (replica.Confirmed, error) {
+				return t.replica.Confirm()
+			}),
+		order(p, op("trash", "listTrash", control.Root, "List the trash"),
+			func(t *tree, _ context.Context, o Order, _ *progress.Meter) ([]replica.Trashed, error) {
+				return t.replica.Trash(path.Join(disk.Top, strings.TrimPrefix(string(o.Path)+"/", t.Path+"/")))
+			}),
 	}
 }
 
-func (p *part) plain(do func(http.ResponseWriter, *http.Request, Config) (any, error)) func(http.ResponseWriter, *http.Request) error {
-	return func(w http.ResponseWriter, r *http.Request) error {
+func plain[In, Out any](p *part, op control.Op, do func(Config, In) (Out, error)) control.Route {
+	return control.Typed(op, func(_ context.Context, in In) (none Out, _ error) {
 		c, _, err := p.running()
 		if err != nil {
-			return control.Refuse(http.StatusConflict, err.Error())
+			return none, control.Conflict("%v", err)
 		}
-		result, err := do(w, r, c)
-		if err == nil {
-			control.Answer(w, http.StatusOK, result)
-		}
-		return err
-	}
+		return do(c, in)
+	})
 }
 
-func (p *part) order(name string, do func(*tree, context.Context, Order, *progress.Meter) (any, error)) control.Route {
-	return control.Route{Pattern: "POST /v1/files/" + name, Change: true, Handle: func(w http.ResponseWriter, r *http.Request) error {
-		var o Order
-		if err := control.Read(w, r, &o); err != nil {
-			return err
-		}
+// order refuses an unknown tree before the stream begins.
+func order[Out any](p *part, op control.Op, do func(*tree, context.Context, Order, *progress.Meter) (Out, error)) control.Route {
+	return control.Raw[Order, Out](op, control.JobMedia, func(w http.ResponseWriter, r *http.Request, o Order) error {
 		t, err := p.tree(o.Tree)
 		if err != nil {
-			return control.Refuse(http.StatusConflict, err.Error())
+			return control.Conflict("%v", err)
 		}
 		return control.Stream(w, func(m *progress.Meter) (any, error) { return do(t, r.Context(), o, m) })
-	}}
+	})
 }

@@ -3,7 +3,6 @@ package mariadb
 import (
 	"context"
 	"errors"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,10 +39,8 @@ func (p *part) Status() any { return *p.status.Load() }
 
 // Routes serves the last Status.
 func (p *part) Routes() []control.Route {
-	return []control.Route{{Pattern: "GET /v1/mariadb", Handle: func(w http.ResponseWriter, _ *http.Request) error {
-		control.Answer(w, http.StatusOK, p.Status())
-		return nil
-	}}}
+	op := control.Op{Pattern: "GET /v1/mariadb", Name: "getDatabase", Role: control.Reader, Summary: "Show the database cluster"}
+	return []control.Route{control.Typed(op, func(context.Context, control.None) (Status, error) { return *p.status.Load(), nil })}
 }
 
 // Remove takes the VIPs away. Replication goes on.
