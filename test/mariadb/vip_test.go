@@ -53,6 +53,10 @@ func TestVIPs(t *testing.T) {
 	}
 	s.leads(s.writer, db1)
 	s.leads(s.reader, db2)
+	s.await("the servers with the other role to stand by, which is no problem", func() bool {
+		status := s.in(lab.Director, "drover", "status")
+		return strings.Count(status, "stands by") == 2 && strings.HasPrefix(status, "All is well")
+	})
 	l := s.startLoad(gentle)
 
 	t.Log("a replica that lags loses the readers, raises an alarm, and can't take over")

@@ -13,6 +13,7 @@ import (
 var (
 	clock    = regexp.MustCompile(`^\d\d:\d\d:\d\d\.\d{3} `)
 	moment   = regexp.MustCompile(`(\d{4}-\d\d-\d\d|\bby) \d\d:\d\d:\d\d`)
+	began    = regexp.MustCompile(`\b\d\d:\d\d:\d\d\)`) // of a problem
 	duration = regexp.MustCompile(`\b\d+(\.\d+)? ?(ms|µs|s|m(\d+s)?|h(\d+m)?(\d+s)?)\b`)
 	fraction = regexp.MustCompile(`\b\d+\.\d+(e[+-]\d+)?$`)
 	held     = regexp.MustCompile(`_connections \d+$`) // in the table now, also those that are over
@@ -30,11 +31,23 @@ var (
 	endpoint = regexp.MustCompile(`\[[^]]*\]:\w+:\d+`)
 )
 
+// joinEvents puts an event that was wrapped on one line.
+func joinEvents(lines []string) (joined []string) {
+	for _, line := range lines {
+		if last := len(joined) - 1; last >= 0 && clock.MatchString(joined[last]) && strings.HasPrefix(line, strings.Repeat(" ", len("15:04:05.000  "))) {
+			joined[last] += " " + strings.TrimSpace(line)
+		} else {
+			joined = append(joined, line)
+		}
+	}
+	return joined
+}
+
 // comparable has no times and no widths of columns. Events are apart, by what they are about: of two servers, either can answer
 // first.
 func comparable(lines []string) (out []string, events map[string][]string) {
 	events = map[string][]string{}
-	for _, line := range lines {
+	for _, line := range joinEvents(lines) {
 		event := clock.MatchString(line)
 		for _, r := range []struct {
 			what *regexp.Regexp
@@ -42,6 +55,7 @@ func comparable(lines []string) (out []string, events map[string][]string) {
 		}{
 			{clock, "CLOCK "},
 			{moment, "MOMENT"},
+			{began, "CLOCK)"},
 			{duration, "TIME"},
 			{fraction, "NUMBER"},
 			{held, "_connections NUMBER"},

@@ -52,9 +52,25 @@ virtual_server 192.0.2.100 80 {
 }
 `
 
-const fleetBackup = `backup {
+// fleetData has backups that work, a database that is not set up, and files that have nowhere to go.
+const fleetData = `backup {
  repository %[1]s/backups
- files %[1]s/other
+ folder %[1]s/other
+}
+mariadb {
+ server db1 192.0.2.11
+ server db2 192.0.2.12
+ secret_file %[1]s/none
+ socket %[1]s/none
+}
+files {
+ server rs1 192.0.2.11
+ server rs2 192.0.2.12
+ authorized_keys %[1]s/none
+ tree www {
+  path %[1]s/other
+  origin rs1
+ }
 }
 `
 
@@ -129,6 +145,7 @@ func TestMachines(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t)
 	f.meet()
+	f.answerARP()
 	f.drainAtShutdown()
 	f.keepLastServer()
 	f.loseDirector()
@@ -136,19 +153,29 @@ func TestMachines(t *testing.T) {
 
 func (f *fleet) meet() {
 	f.run("rs2", "drover machines key "+f.folder+"/other")
-	f.startAgent("rs1", "agent.key", fmt.Sprintf(fleetBackup, f.folder))
+	f.startAgent("rs1", "agent.key", fmt.Sprintf(fleetData, f.folder))
 	f.startAgent("rs2", "other/agent.key", "")
 	f.bothSay(`can't talk to 192.0.2.12 .*it has another key`)
 	f.stopAgent("rs2", unix.SIGTERM)
 	f.startAgent("rs2", "agent.key", "")
 	f.bothSay(`(rs\d +\S+ +answers +\d+% +\d+% +[1-9].*B +[1-9].*B\s+){2}`)
 	f.prints("director2", "drover machines", `lvs1 +\S+ +answers +VI_1 MASTER`)
-	f.matches(`Machine:rs1 .*Repository:\S+/backups`, func() string {
-		var views []machines.BackupsView
-		f.get("/v1/backups", &views)
-		return fmt.Sprintf("%+v", views)
-	})
+	for path, pattern := range map[string]string{
+		"/v1/machines": `"name":"rs2".*"memory_total_bytes":[1-9]`,
+		"/v1/backups": `"machine":"rs1".*"last_backup"`,
+		"/v1/database": `"machine":"rs1".*"kind":"NEW"`,
+		"/v1/files": `"machine":"rs1".*"name":"www".*"state":"away"`,
+		"/v1/verdict": `"database_at_risk".*"files_behind"`,
+	} {
+		f.matches(pattern, func() string {
+			var answer json.RawMessage
+			f.get(path, &answer)
+			return string(answer)
+		})
+	}
+}
 
+func (f *fleet) answerARP() {
 	// The router must not fall into the trap: it knows director1 for good.
 	mac := strings.Fields(f.run("director1", "ip -brief link show eth0"))[2]
 	device := strings.Fields(f.run("router", "ip route get 192.0.2.100"))[2]
@@ -164,7 +191,8 @@ func (f *fleet) drainAtShutdown() {
 	f.bothSay(`12\]:tcp:80 +draining`)
 	check(f.t, "servers during the drain", []string{"rs1"}, serverNames(f.servers(lab.V4, 4)))
 	f.prints("rs2", "drover agent status --json", `"connections": 1`)
-	f.must(download.finish())
+	f.must(download.drain(limit))
+	f.must(download.conn.Close())
 	f.must(f.agents["rs2"].Wait())
 	f.bothSay(`(?s)12\]:tcp:80 +draining.*rs2 +\S+ +silent .*% .*as of \d+\w ago`)
 
