@@ -9,7 +9,7 @@ esac
 
 if [ -d /run/systemd/system ]; then
   systemctl --quiet disable --now drover.service drover-agent.service 2>/dev/null || true
-  systemctl stop drover-realserver.service drover-saved.service || true
+  systemctl stop drover-drain.service drover-realserver.service drover-saved.service || true
 fi
 # The VIPs that were restored at boot: without services they would only refuse their clients.
 if [ -f /etc/drover/director.saved ]; then
