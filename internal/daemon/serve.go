@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -18,22 +17,15 @@ const longestWait = 30 * time.Second
 // Handler answers the requests of the daemon and of its parts.
 func (d *Daemon) Handler() http.Handler {
 	routes := []control.Route{
-		{Pattern: "GET /v1/status", Handle: func(w http.ResponseWriter, _ *http.Request) error {
-			control.Answer(w, http.StatusOK, d.Snapshot())
-			return nil
-		}},
-		{Pattern: "GET /v1/events", Handle: d.getEvents},
-		{Pattern: "POST /v1/reload", Change: true, Handle: func(w http.ResponseWriter, _ *http.Request) error {
-			if err := d.Reload(); err != nil {
-				return control.Refuse(http.StatusUnprocessableEntity, err.Error())
-			}
-			control.Answer(w, http.StatusOK, struct{}{})
-			return nil
-		}},
-		{Pattern: "GET /metrics", Handle: func(w http.ResponseWriter, r *http.Request) error {
-			d.serveMetrics(w, r)
-			return nil
-		}},
+		control.Typed(control.Op{Pattern: "GET /v1/status", Name: "getStatus", Role: control.Reader, Summary: "Show the agent and its parts"},
+			func(context.Context, control.None) (Snapshot, error) { return d.Snapshot(), nil }),
+		control.Typed(control.Op{Pattern: "GET /v1/events", Name: "listEvents", Role: control.Reader, Summary: "List the agent's events"}, d.getEvents),
+		control.Typed(control.Op{Pattern: "POST /v1/reload", Name: "reloadConfig", Role: control.Administrator, Summary: "Read drover.conf again"}, d.postReload),
+		control.Raw[control.None, string](control.Op{Pattern: "GET /metrics", Name: "getMetrics", Role: control.Reader, Summary: "Get the metrics"}, "text/plain",
+			func(w http.ResponseWriter, r *http.Request, _ control.None) error {
+				d.serveMetrics(w, r)
+				return nil
+			}),
 	}
 	for _, r := range d.runners {
 		if router, ok := r.part.self().(Router); ok {
@@ -43,18 +35,22 @@ func (d *Daemon) Handler() http.Handler {
 	return control.Handler(routes, nil)
 }
 
-func (d *Daemon) getEvents(w http.ResponseWriter, r *http.Request) error {
-	var after uint64
-	if text := r.FormValue("after"); text != "" {
-		var err error
-		if after, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return control.Refuse(http.StatusBadRequest, "after: expected the seq of an event")
-		}
+func (d *Daemon) postReload(_ context.Context, none control.None) (control.None, error) {
+	if err := d.Reload(); err != nil {
+		return none, control.Refuse(http.StatusUnprocessableEntity, err.Error())
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), longestWait)
+	return none, nil
+}
+
+type eventsQuery struct {
+	After uint64 `json:"after,omitempty"`
+	Wait  bool   `json:"wait,omitempty"`
+}
+
+func (d *Daemon) getEvents(ctx context.Context, q eventsQuery) ([]Event, error) {
+	ctx, cancel := context.WithTimeout(ctx, longestWait)
 	defer cancel()
-	control.Answer(w, http.StatusOK, d.Events(ctx, after, r.FormValue("wait") == "true"))
-	return nil
+	return d.Events(ctx, q.After, q.Wait), nil
 }
 
 // serveMetrics answers with the metrics of the parts that run at this moment. A bad metric takes no other with it.
