@@ -35,6 +35,7 @@ var pagesTestedElsewhere = map[string]string{
 	"files.md":          "test/files",
 	"installing.md":     "test/packages",
 	"lamp.md":           "test/lamp",
+	"machines.md":       "test/system",
 	"without-drover.md": "internal/backup/shell",
 }
 

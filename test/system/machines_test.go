@@ -162,10 +162,10 @@ func (f *fleet) meet() {
 	f.prints("director2", "drover machines", `lvs1 +\S+ +answers +VI_1 MASTER`)
 	for path, pattern := range map[string]string{
 		"/v1/machines": `"name":"rs2".*"memory_total_bytes":[1-9]`,
-		"/v1/backups": `"machine":"rs1".*"last_backup"`,
+		"/v1/backups":  `"machine":"rs1".*"last_backup"`,
 		"/v1/database": `"machine":"rs1".*"kind":"NEW"`,
-		"/v1/files": `"machine":"rs1".*"name":"www".*"state":"away"`,
-		"/v1/verdict": `"database_at_risk".*"files_behind"`,
+		"/v1/files":    `"machine":"rs1".*"name":"www".*"state":"away"`,
+		"/v1/verdict":  `"database_at_risk".*"files_behind"`,
 	} {
 		f.matches(pattern, func() string {
 			var answer json.RawMessage
