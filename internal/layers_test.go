@@ -35,6 +35,7 @@ func part(more ...string) []string {
 // layers are in order: each imports only those before it, and of them only what it uses.
 var layers = []layer{
 	{"lvs", nil},
+	{"charset", nil},
 	{"namespace", nil},
 	{"process", nil},
 	{"firewall", []string{"lvs"}},
@@ -45,10 +46,10 @@ var layers = []layer{
 	{"connsync", []string{"lvs"}},
 	{"syncdaemon", []string{"lvs", "namespace", "process", "ipvsadm", "connsync"}},
 	{"script", nil},
-	{"checker", []string{"lvs", "script"}},
+	{"checker", []string{"lvs", "charset", "script"}},
 	{"vrrp", nil},
 	{"announce", above},
-	{"config", []string{"lvs", "script", "checker", "vrrp"}},
+	{"config", []string{"lvs", "charset", "script", "checker", "vrrp"}},
 	{"status", []string{"lvs", "checker", "vrrp", "config"}},
 	{"plan", []string{"lvs", "datapath", "config", "status"}},
 	{"keyword", []string{"config"}},
