@@ -38,6 +38,7 @@ func TestWrongLength(t *testing.T) {
 		{"no number", "Content-Length: abc\r\n\r\nhello", md5Hello, ""},
 		{"less than nothing", "Content-Length: -5\r\n\r\nhello", md5Hello, ""},
 		{"a header without a colon", "hello\r\n\r\nhello", md5Hello, ""},
+		{"identity", "Transfer-Encoding: identity\r\n\r\nhello", md5Hello, ""},
 		{"chunks", chunks + "0\r\n\r\n", md5Chunks, ""},
 		{"chunks, of their text", chunks + "0\r\n\r\n", md5Hello, ""},
 		{"the last chunk is missing", chunks, md5Hello, "the body does not end as one in chunks does"},

@@ -8,7 +8,9 @@ import (
 	"encoding/json"
 	"net/netip"
 	"regexp"
+	"strconv"
 	"time"
+	"unicode/utf8"
 )
 
 // A Check is one question to one server, asked over and over. Two checks with the same Key are asked once,
@@ -96,7 +98,7 @@ const (
 type URL struct {
 	Path        string
 	VirtualHost string        `json:",omitempty"` // of this url; else that of HTTP
-	Status      []StatusRange `json:",omitempty"` // none: 200 to 299, unless Digest is set
+	Status      []StatusRange `json:",omitempty"` // none: 200 to 299
 	Digest      string        `json:",omitempty"` // MD5 of the body, 32 hexadecimal digits
 	Regex       *Regex        `json:",omitempty"`
 }
@@ -139,7 +141,7 @@ type UDP struct {
 	Reply     []byte `json:",omitempty"` // reply_data: what the answer holds
 	ReplyMask []byte `json:",omitempty"` // bits of Reply that count; none: all
 	MinReply  int    `json:",omitempty"` // bytes
-	MaxReply  int    `json:",omitempty"` // bytes; 0: any
+	MaxReply  int    `json:",omitempty"` // bytes; both count only with Reply
 }
 
 // Misc is MISC_CHECK: a program's exit status.
@@ -149,6 +151,7 @@ type Misc struct {
 	Dynamic bool          // misc_dynamic: 2 to 255 give the weight, less 2
 	User    string        `json:",omitempty"` // by name or number; empty: that of the default
 	Group   string        `json:",omitempty"`
+	Refused string        `json:",omitempty"` // why the program is never run; the check fails with this reason
 }
 
 // File is FILE_CHECK: a number in a file changes the weight.
@@ -183,7 +186,30 @@ func (c *Check) Key() Key {
 	if err != nil {
 		panic(err) // no value of a Check refuses to be written
 	}
+	for _, s := range c.texts() {
+		if !utf8.ValidString(s) { // JSON makes all bad bytes the same
+			text = strconv.AppendQuote(text, s)
+		}
+	}
 	return Key(text)
+}
+
+// texts are the settings that may be in any encoding.
+func (c *Check) texts() (all []string) {
+	switch {
+	case c.HTTP != nil:
+		for _, u := range c.HTTP.URLs {
+			all = append(all, u.Path, c.virtualHost(&u))
+		}
+	case c.Misc != nil:
+		all = c.Misc.Command
+	case c.File != nil:
+		all = []string{c.File.Path}
+	case c.Dialog != nil:
+		d := c.Dialog
+		all = []string{d.User, d.Password, d.PasswordFile, d.Database, d.Request}
+	}
+	return all
 }
 
 // A Key names a check by all that it is.

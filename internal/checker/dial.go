@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // dial connects to where a check asks, from where it is to ask, within the check's timeout.
@@ -97,7 +99,7 @@ func reason(err error) string {
 	if errors.As(err, &op) && errors.As(err, &number) {
 		return number.Error()
 	}
-	text := []rune(err.Error())
+	text := []rune(charset.Readable(err.Error()))
 	return string(text[:min(len(text), 200)])
 }
 

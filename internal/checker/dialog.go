@@ -114,14 +114,10 @@ func simpleDialog(d *Dialog, r *bufio.Reader, w io.Writer) (string, error) {
 	return string(buffer[:n]), err
 }
 
-// redisDialog is PING, or the request, after AUTH with a password (the RESP protocol's inline commands).
+// redisDialog is PING, or the request, after AUTH with a password. The request is an inline command of RESP.
 func redisDialog(d *Dialog, r *bufio.Reader, w io.Writer) (string, error) {
 	if d.Password != "" {
-		login := d.Password
-		if d.User != "" {
-			login = d.User + " " + login
-		}
-		if err := say(w, "AUTH "+login); err != nil {
+		if _, err := io.WriteString(w, redisAuth(d)); err != nil {
 			return "", err
 		}
 		if line, err := hear(r); err != nil || !strings.HasPrefix(line, "+OK") {
@@ -143,6 +139,15 @@ func redisDialog(d *Dialog, r *bufio.Reader, w io.Writer) (string, error) {
 		return hear(r)
 	}
 	return line, nil
+}
+
+// redisAuth is AUTH as an array of bulk strings, which can hold any byte.
+func redisAuth(d *Dialog) string {
+	bulk := func(s string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(s), s) }
+	if d.User == "" {
+		return "*2\r\n" + bulk("AUTH") + bulk(d.Password)
+	}
+	return "*3\r\n" + bulk("AUTH") + bulk(d.User) + bulk(d.Password)
 }
 
 func refused(what, answer string, err error) error {
@@ -181,23 +186,30 @@ func imapDialog(d *Dialog, r *bufio.Reader, w io.Writer) (string, error) {
 
 // popDialog is RFC 1939: greeting, USER and PASS with a user, QUIT.
 func popDialog(d *Dialog, r *bufio.Reader, w io.Writer) (string, error) {
-	return lineDialog(d, r, w, func(line string) bool { return strings.HasPrefix(line, "+OK") })
+	next := func() (string, error) { return hear(r) }
+	return lineDialog(d, next, w, func(line string) bool { return strings.HasPrefix(line, "+OK") })
 }
 
 // ftpDialog is RFC 959: greeting, USER and PASS with a user, QUIT.
 func ftpDialog(d *Dialog, r *bufio.Reader, w io.Writer) (string, error) {
-	return lineDialog(d, r, w, func(line string) bool { return line != "" && (line[0] == '2' || line[0] == '3') })
+	next := func() (string, error) { return ftpReply(r) }
+	return lineDialog(d, next, w, func(line string) bool { return line != "" && (line[0] == '2' || line[0] == '3') })
 }
 
-func lineDialog(d *Dialog, r *bufio.Reader, w io.Writer, fine func(string) bool) (string, error) {
-	next := func() (string, error) {
-		for {
-			line, err := hear(r)
-			if err != nil || len(line) < 4 || line[3] != '-' { // FTP's answers of several lines: RFC 959, Section 4.2
-				return line, err
-			}
-		}
+// ftpReply returns the last line of a reply. After "220-" any text may follow, up to a line that begins with "220 "
+// (RFC 959, Section 4.2).
+func ftpReply(r *bufio.Reader) (string, error) {
+	line, err := hear(r)
+	if len(line) < 4 || line[3] != '-' {
+		return line, err
 	}
+	for code := line[:3]; err == nil && line != code && !strings.HasPrefix(line, code+" "); {
+		line, err = hear(r)
+	}
+	return line, err
+}
+
+func lineDialog(d *Dialog, next func() (string, error), w io.Writer, fine func(string) bool) (string, error) {
 	greeting, err := next()
 	if err != nil || !fine(greeting) {
 		return "", refused("greeting", greeting, err)

@@ -53,10 +53,10 @@ func (a *httpAsker) askURL(ctx context.Context, u *URL) error {
 // judge holds an answer against what is wanted of it.
 func (u *URL) judge(status int, b body) error {
 	wanted := u.Status
-	if len(wanted) == 0 && u.Digest == "" && u.Regex == nil {
+	if len(wanted) == 0 {
 		wanted = []StatusRange{{200, 299}}
 	}
-	if len(wanted) > 0 && !inRanges(wanted, status) {
+	if !inRanges(wanted, status) {
 		return fmt.Errorf("HTTP status %d, expected %s", status, rangesText(wanted))
 	}
 	if u.Digest != "" && !slices.ContainsFunc(b.forms, func(f form) bool { return f.digest() == u.Digest }) {

@@ -12,6 +12,9 @@ type miscAsker struct{ check *Check }
 
 func (a *miscAsker) ask(ctx context.Context) (weight int, sets bool, err error) {
 	m := a.check.Misc
+	if m.Refused != "" {
+		return 0, false, errors.New(m.Refused)
+	}
 	exit, err := script.Run(ctx, script.Command{Args: m.Command, User: m.User, Group: m.Group, Timeout: m.Timeout})
 	if err != nil {
 		return 0, false, err

@@ -160,6 +160,9 @@ func TestHTTP(t *testing.T) {
 		{"statuses in words", get(URL{Path: "/", Status: []StatusRange{{404, 404}, {500, 599}}}), "HTTP status 200, expected 404 500-599"},
 		{"a digest", get(URL{Path: "/fixed", Digest: "708837c1d238f0955c23a38051f5ebb7"}), "ok"},
 		{"another digest", get(URL{Path: "/fixed", Digest: "73796e3e99b50e6358d9e72cf3b4b33a"}), "the body's MD5 is 708837c1d238f0955c23a38051f5ebb7, expected 73796e3e99b50e6358d9e72cf3b4b33a"},
+		{"a regex, and a bad status", get(URL{Path: "/down", Regex: regex(Regex{Pattern: "no"})}), "HTTP status 503, expected 200-299"},
+		{"regex_no_match, and a bad status", get(URL{Path: "/down", Regex: regex(Regex{Pattern: "error", Not: true})}), "HTTP status 503, expected 200-299"},
+		{"a digest, and a bad status", get(URL{Path: "/down", Digest: "e4ac654ba9b61686c2dc854a1128a323"}), "HTTP status 503, expected 200-299"},
 		{"a regex", get(URL{Path: "/fixed", Regex: regex(Regex{Pattern: "^fix.d$", Flags: "m"})}), "ok"},
 		{"a regex that must not match", get(URL{Path: "/fixed", Regex: regex(Regex{Pattern: "fix", Not: true})}), `the body matches "fix"`},
 		{"a regex beyond an offset", get(URL{Path: "/fixed", Regex: regex(Regex{Pattern: "f", MinOffset: 1})}), `the body does not match "f"`},
@@ -352,7 +355,7 @@ func TestUDP(t *testing.T) {
 		{"but not where one is wanted", UDP{Require: true, MaxReply: 255}, serveUDP(t, mute), "no answer in 100ms"},
 		{"an answer", UDP{Payload: []byte{1, 2, 3}, Require: true, Reply: []byte{1, 0xf2}, ReplyMask: []byte{0xff, 0x0f}, MaxReply: 255}, serveUDP(t, echo), "ok"},
 		{"a wrong one", UDP{Payload: []byte{1, 2, 3}, Require: true, Reply: []byte{1, 3}, MaxReply: 255}, serveUDP(t, echo), "byte 2 of the answer is 02, expected 03"},
-		{"a short one", UDP{Payload: []byte{1}, Require: true, MinReply: 2, MaxReply: 9}, serveUDP(t, echo), "the answer has 1 bytes, expected 2 to 9"},
+		{"a short one", UDP{Payload: []byte{1}, Require: true, Reply: []byte{1}, MinReply: 2, MaxReply: 9}, serveUDP(t, echo), "the answer has 1 bytes, expected 2 to 9"},
 		{"nobody listens", UDP{MaxReply: 255}, nobody, "connection refused"},
 	} {
 		got := ask(t, Check{Kind: KindUDP, Endpoint: c.to, UDP: &c.udp, Timing: Timing{Timeout: 100 * time.Millisecond}})
@@ -446,6 +449,7 @@ func TestDialogs(t *testing.T) {
 		{"pop", Dialog{Protocol: "pop", User: "u", Password: "p"}, lines(t, "+OK\r\n", "+OK\r\n", "+OK\r\n"), "ok"},
 		{"pop, wrong password", Dialog{Protocol: "pop", User: "u", Password: "p"}, lines(t, "+OK\r\n", "+OK\r\n", "-ERR no\r\n"), `PASS: the answer is "-ERR no"`},
 		{"ftp", Dialog{Protocol: "ftp", User: "u", Password: "p"}, lines(t, "220-a\r\n220 b\r\n", "331 pass\r\n", "230 in\r\n"), "ok"},
+		{"ftp with a banner", Dialog{Protocol: "ftp", User: "u"}, lines(t, "220-a\r\nWelcome\r\n\r\n500 users\r\n 220 b\r\n220 c\r\n", "230-in\r\nnews\r\n230\r\n"), "ok"},
 		{"ftp that is full", Dialog{Protocol: "ftp"}, lines(t, "421 full\r\n"), `greeting: the answer is "421 full"`},
 		{"ldap", Dialog{Protocol: "ldap"}, ldap(0), "ok"},
 		{"ldap that refuses", Dialog{Protocol: "ldap"}, ldap(49), "bind: the result is 49"},

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // A Runner asks checks until it is closed.
@@ -196,7 +198,7 @@ func question(ctx context.Context, a asker) Result {
 	r := Result{At: time.Now(), OK: err == nil, Weight: weight, SetsWeight: sets}
 	r.Took = r.At.Sub(begin)
 	if notes, ok := a.(interface{ note() string }); ok {
-		r.Note = notes.note()
+		r.Note = charset.Readable(notes.note())
 	}
 	if err != nil {
 		r.Reason = reason(err)

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 )
 
 // LoadTLS reads what SSL_GET presents and trusts: files in PEM, each of which may be left out. The password is that of
@@ -69,9 +70,24 @@ func decrypt(text []byte, password string) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: block.Type, Bytes: der}), nil
 }
 
+// cipherSuites are Go's defaults and the others with AES, which OpenSSL offers too: old servers have RSA key exchange
+// alone. Go still puts the strongest first.
+var cipherSuites = func() (ids []uint16) {
+	for _, s := range tls.CipherSuites() {
+		ids = append(ids, s.ID)
+	}
+	for _, s := range tls.InsecureCipherSuites() {
+		if strings.Contains(s.Name, "_AES_") {
+			ids = append(ids, s.ID)
+		}
+	}
+	return ids
+}()
+
 // config gives the client's side of TLS for a server name.
 func (t *TLS) config(name string) *tls.Config {
 	c := &tls.Config{ServerName: name, InsecureSkipVerify: true, MinVersion: tls.VersionTLS10} //nolint:gosec // as keepalived's
+	c.CipherSuites = cipherSuites
 	if t == nil {
 		return c
 	}

@@ -39,7 +39,7 @@ func (a *udpAsker) ask(ctx context.Context) (int, bool, error) {
 	if err != nil {
 		return 0, false, err
 	}
-	if !u.Require {
+	if len(u.Reply) == 0 { // keepalived checks the length only together with the data
 		return 0, false, nil
 	}
 	return 0, false, u.judge(answer[:n])
