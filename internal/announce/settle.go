@@ -113,10 +113,10 @@ func (k *Keeper) bring(h *held, w *wish, now time.Time) {
 		k.enter(h)
 		h.plan = append(h.plan, tell{at: now, repeat: max(h.Timing.Repeat, 1)})
 	}
-	if w.again && h.own {
-		h.plan = append(h.plan, tell{at: now, repeat: max(h.Timing.LowerRepeat, 1)})
+	if w.again && h.own && h.Timing.LowerRepeat > 0 {
+		h.plan = append(h.plan, tell{at: now, repeat: h.Timing.LowerRepeat})
 		if h.Timing.LowerDelay > 0 {
-			h.plan = append(h.plan, tell{at: now.Add(h.Timing.LowerDelay), repeat: max(h.Timing.LowerRepeat, 1)})
+			h.plan = append(h.plan, tell{at: now.Add(h.Timing.LowerDelay), repeat: h.Timing.LowerRepeat})
 		}
 	}
 }

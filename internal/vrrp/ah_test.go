@@ -23,7 +23,7 @@ func TestSeal(t *testing.T) {
 	}
 	expected := Expected{VRID: 51, Version: 2, Interval: time.Second, Addresses: []netip.Addr{addr("192.0.2.100")}, Auth: AuthAH, Password: password}
 	a := &Advert{Version: 2, VRID: 51, Priority: 150, Interval: time.Second, Addresses: expected.Addresses, Auth: AuthAH}
-	ours := seal(a.Marshal(source, all, true), source, all, 1, password)
+	ours := newRouter(&Instance{Expected: expected}).sealed(a.Marshal(source, all, true), source, all)[0]
 	theirsUnchecked := append([]byte(nil), theirs...)
 	clear(theirsUnchecked[10:12]) // the kernel's
 	if got, want := hex.EncodeToString(ours), hex.EncodeToString(theirsUnchecked); got != want {
@@ -59,5 +59,40 @@ func TestSeal(t *testing.T) {
 	x := newRouter(&Instance{Expected: expected})
 	if _, err := x.check(&Datagram{Source: source, Destination: all, TTL: 255, Payload: a.Marshal(source, all, true)}); err == nil {
 		t.Error("an advert without the header is taken that says that it has one")
+	}
+}
+
+// unicastByKeepalived is what keepalived 2.2.7 sent first to a unicast_peer, without the IP checksum.
+const unicastByKeepalived = "45c0004000010000ff330000c0000201c0000202" + "70040000c0000201000000012e17d113577f823dc77f3818" + "213364010201b665c00002640000000000000000"
+
+func TestSealUnicast(t *testing.T) {
+	t.Parallel()
+	a, b := addr("192.0.2.1"), addr("192.0.2.2")
+	theirs, err := hex.DecodeString(unicastByKeepalived)
+	if err != nil {
+		t.Fatal(err)
+	}
+	advert := unseal(theirs)
+	instance := &Instance{Expected: Expected{Password: [8]byte([]byte("secret12"))}}
+	if ours := newRouter(instance).sealed(advert, a, b); len(ours) != 1 || hex.EncodeToString(ours[0]) != unicastByKeepalived {
+		t.Errorf("sealed %x, want %s", ours, unicastByKeepalived)
+	}
+	theirs[ttlAt]--
+	x := newRouter(instance)
+	for _, c := range []struct {
+		peer  string
+		sent  []byte
+		forms int
+	}{
+		{"keepalived behind a router", theirs, 1},
+		{"Drover 0.1.0", seal(advert, a, b, 10, x.Password, maxTTL, true), 2},
+		{"after its upgrade", seal(advert, a, b, 20, x.Password, maxTTL, false), 1},
+	} {
+		if err := x.sequence.check(&Datagram{Source: a, Destination: b, Sealed: c.sent}, x.Password); err != nil {
+			t.Errorf("%s: %v", c.peer, err)
+		}
+		if got := len(x.sealed(advert, b, a)); got != c.forms {
+			t.Errorf("%s: it gets %d datagrams, want %d", c.peer, got, c.forms)
+		}
 	}
 }

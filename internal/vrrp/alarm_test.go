@@ -19,7 +19,7 @@ func TestAlarms(t *testing.T) {
 			"the lower does not hear the higher", "11023 low VI_1 MASTER\n" +
 				"11023 high 192.0.2.2 is MASTER too, with priority 100; ours is 150\n11023 high VI_1 again\n12023 high VI_1 again\n" +
 				"13023 high VI_1 split_brain: two are MASTER, this host and 192.0.2.2 (priority 100); the other one does not receive our adverts: look for a firewall or a switch that drops them\n" +
-				"13023 high VI_1 again\n14023 high VI_1 again\n14500 low VI_1 INIT\n14500 high VI_1 over: split_brain\n14500 high VI_1 again\n20000 high VI_1 INIT",
+				"13023 high VI_1 again\n14023 high VI_1 again\n14500 low VI_1 INIT\n14500 high VI_1 over: split_brain\n20000 high VI_1 INIT",
 			func(_, low *host) {
 				time.Sleep(8 * time.Second)
 				low.end.mu.Lock()

@@ -27,12 +27,14 @@ func (r *Runner) send(x *router, priority uint8) {
 		}
 	}
 	for _, addr := range to {
-		datagram := a.Marshal(source, addr, !x.NoPseudo)
+		datagrams := [][]byte{a.Marshal(source, addr, !x.NoPseudo)}
 		if x.Auth == AuthAH {
-			datagram = seal(datagram, source, addr, x.sequence.next(), x.Password)
+			datagrams = x.sealed(datagrams[0], source, addr)
 		}
-		if err := w.conn.Send(datagram, source, addr); err != nil {
-			r.complain(x, "send", fmt.Sprintf("can't send an advert to %s: %v", addr, err))
+		for _, datagram := range datagrams {
+			if err := w.conn.Send(datagram, source, addr); err != nil {
+				r.complain(x, "send", fmt.Sprintf("can't send an advert to %s: %v", addr, err))
+			}
 		}
 	}
 	x.stats.Sent++

@@ -179,9 +179,8 @@ func (m *Machine) follow(now time.Time, a *Advert) {
 func (m *Machine) hearAsMaster(now time.Time, a *Advert, source netip.Addr) {
 	higher := int(a.Priority) > m.priority || int(a.Priority) == m.priority && m.settings.Source.Less(source)
 	switch {
-	case a.Priority == 0: // it had them until now
+	case a.Priority == 0: // the backups have heard it too, and would take over
 		m.advertise(now)
-		m.acts = append(m.acts, Act{Kind: Announce})
 	case higher:
 		if m.settings.HigherSend {
 			m.send(uint8(m.priority))
@@ -191,8 +190,10 @@ func (m *Machine) hearAsMaster(now time.Time, a *Advert, source netip.Addr) {
 		// This process was held up so long that another has taken over. To take the addresses back at once, and be held
 		// up again, would have them go to and fro; as a backup it has to be in time for a whole down interval first.
 		m.giveWay(now, a, "this host was delayed, and another has taken over")
-	case !m.settings.LowerQuiet:
-		m.advertise(now)
+	default:
+		if !m.settings.LowerQuiet {
+			m.advertise(now)
+		}
 		m.acts = append(m.acts, Act{Kind: Announce})
 	}
 }

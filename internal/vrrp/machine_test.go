@@ -170,14 +170,14 @@ func TestMachine(t *testing.T) {
 			"0 BACKUP\n3609 send 100\n3609 MASTER\n3800 send 100\n3800 announce",
 		},
 		{
-			"another master gives up: the addresses are told again", v2,
+			"another master gives up: only an advert answers", v2,
 			"0 begin\n3700\n3800 hear 0\n4000",
-			"0 BACKUP\n3609 send 100\n3609 MASTER\n3800 send 100\n3800 announce",
+			"0 BACKUP\n3609 send 100\n3609 MASTER\n3800 send 100",
 		},
 		{
-			"unless lower_prio_no_advert", with(func(s *Settings) { s.LowerQuiet = true }),
+			"lower_prio_no_advert leaves out only the advert", with(func(s *Settings) { s.LowerQuiet = true }),
 			"0 begin\n3700\n3800 hear 50\n4000",
-			"0 BACKUP\n3609 send 100\n3609 MASTER",
+			"0 BACKUP\n3609 send 100\n3609 MASTER\n3800 announce",
 		},
 		{
 			"higher_prio_send_advert", with(func(s *Settings) { s.HigherSend = true }),
