@@ -2,6 +2,7 @@ package notify
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -51,8 +52,11 @@ func (n *Notifier) call(ctx context.Context, hook *config.Webhook, router string
 		if err = post(ctx, hook, router, e); err == nil {
 			return
 		}
+		if try == 0 {
+			n.log.Warn("a web hook did not take an event: trying again", "url", config.MaskURL(hook.URL), "error", masked(err, hook))
+		}
 	}
-	n.log.Error("can't send an event to a web hook", "url", config.MaskURL(hook.URL), "error", masked(err, hook))
+	n.log.Error("can't send an event to a web hook", "url", config.MaskURL(hook.URL), "event", e.Message, "error", masked(err, hook))
 }
 
 // masked gives an error's text without what is secret of a web hook: the errors of package http name the address, and a server may
@@ -105,6 +109,24 @@ func post(ctx context.Context, hook *config.Webhook, router string, e *status.Ev
 	}
 	if response.StatusCode/100 != 2 {
 		return fmt.Errorf("%s: %s", response.Status, answer)
+	}
+	return robotError(hook.Kind, answer)
+}
+
+// robotError reads the answer of a chat robot. They all answer 200, and put the result into the body.
+func robotError(kind string, answer []byte) error {
+	var result struct {
+		ErrCode json.Number // DingTalk and WeCom
+		ErrMsg  string
+		Code    json.Number // Feishu
+		Msg     string
+	}
+	if kind != "dingtalk" && kind != "wecom" && kind != "feishu" {
+		return nil
+	}
+	_ = json.Unmarshal(answer, &result) // a relay may answer with plain text: then the status decides
+	if code := cmp.Or(result.ErrCode, result.Code, "0"); code != "0" {
+		return fmt.Errorf("error %s: %s", code, cmp.Or(result.ErrMsg, result.Msg))
 	}
 	return nil
 }

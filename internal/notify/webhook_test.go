@@ -1,0 +1,46 @@
+package notify
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
+)
+
+// TestRobotRefuses: an error code in an answer of status 200 is logged, and the event is sent again.
+func TestRobotRefuses(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		kind, first, later, logged string
+		calls                      int32
+	}{
+		{"dingtalk", `{"errcode":310000,"errmsg":"sign not match"}`, `{"errcode":0,"errmsg":"ok"}`, "error 310000: sign not match", 2},
+		{"wecom", `{"errcode":93000,"errmsg":"invalid SECRET-KEY"}`, `{"errcode":0,"errmsg":"ok"}`, "error 93000: invalid ***", 2},
+		{"feishu", `{"code":11232,"data":{},"msg":"frequency limited"}`, `{"StatusCode":0,"code":0,"msg":"success"}`, "error 11232: frequency limited", 2},
+		{"generic", `{"code":200}`, "", "", 1},
+	} {
+		t.Run(c.kind, func(t *testing.T) {
+			t.Parallel()
+			var calls atomic.Int32
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				if calls.Add(1) == 1 {
+					fmt.Fprint(w, c.first)
+				} else {
+					fmt.Fprint(w, c.later)
+				}
+			}))
+			t.Cleanup(server.Close)
+			n, log := newNotifier(&config.Config{Drover: config.Drover{Webhooks: []config.Webhook{{Kind: c.kind, URL: server.URL + "?key=SECRET-KEY"}}}})
+			n.Tell(event("DOWN", nil, nil))
+			n.Close(time.Minute)
+			if calls.Load() != c.calls || !strings.Contains(log.text(), c.logged) {
+				t.Errorf("%d calls, want %d and %q in the log:\n%s", calls.Load(), c.calls, c.logged, log.text())
+			}
+		})
+	}
+}
