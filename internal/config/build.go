@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // Load reads a configuration and makes its model. Findings are in the order of the file; a configuration with others
@@ -17,13 +19,17 @@ func Load(file string, o Options) (*Config, []Finding, error) {
 	b := &builder{config: &Config{File: file}, groups: map[string]*group{}, files: map[string]*trackFile{}, bfds: map[string]*BFD{}, marks: map[uint32]bool{}, secured: map[string]error{}, findings: findings}
 	b.config.Global = defaultGlobal()
 	b.config.VRRP.Defaults = defaultVRRP()
+	b.config.written = makeNamesReadable(statements)
 	b.walk(rootBlock, statements)
 	b.finish()
 	b.warnInsecure()
+	b.warnMissingInterfaces(o.HasInterface)
 	files := map[string]int{}
 	for i := range b.findings {
-		if _, ok := files[b.findings[i].At.File]; !ok {
-			files[b.findings[i].At.File] = len(files)
+		f := &b.findings[i]
+		f.Keyword, f.Reason = charset.Readable(f.Keyword), charset.Readable(f.Reason)
+		if _, ok := files[f.At.File]; !ok {
+			files[f.At.File] = len(files)
 		}
 	}
 	slices.SortStableFunc(b.findings, func(x, y Finding) int {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"hash/fnv"
 	"math"
 	"net/netip"
@@ -146,7 +147,7 @@ func (b *builder) complete(s *Statement, c *checkBuild) bool {
 		b.wrong(s, "no misc_path: the check is ignored")
 	case c.Misc != nil && !b.knowsUser(s, c.Misc.User, c.Misc.Group):
 	case c.UDP != nil && c.UDP.Require && c.UDP.MinReply > c.UDP.MaxReply:
-		b.wrong(s, "min_reply_length %d is more than max_reply_length %d: the check will always fail", c.UDP.MinReply, c.UDP.MaxReply)
+		b.wrong(s, "min_reply_length %d is more than max_reply_length %d: no reply can match", c.UDP.MinReply, c.UDP.MaxReply)
 		return true
 	case c.wrong: // which was said
 	case c.BFD != nil && c.BFD.Name == "":
@@ -272,14 +273,7 @@ func (b *builder) finishKind(c *checkBuild, check *checker.Check, s settings) bo
 			m.User, m.Group = b.config.Global.ScriptUser, b.config.Global.ScriptGroup
 		}
 		check.Misc = &m
-		if _, err := exec.LookPath(m.Command[0]); err != nil && !strings.HasPrefix(m.Command[0], "<") {
-			b.warn(c.at, "MISC_CHECK", "%s can't be run: the check is ignored, as if it always succeeded", m.Command[0])
-			return false
-		}
-		if err := b.insecure(m.Command[0], m.User); err != nil {
-			b.warn(c.at, "MISC_CHECK", "%s will not be run: %v: the check is ignored, as if it always succeeded", m.Command[0], err)
-			return false
-		}
+		return b.settleProgram(c.at, check)
 	case check.File != nil:
 		file, ok := b.files[c.file]
 		if !ok {
@@ -318,3 +312,23 @@ func defaultRetry(kind checker.Kind, delay time.Duration) (times int, after time
 }
 
 func ptr[T any](v T) *T { return &v }
+
+// settleProgram deals with a MISC_CHECK whose program is missing or unsafe, and tells whether the check stays. As in
+// keepalived, the server keeps its first state: up, or down with alpha.
+func (b *builder) settleProgram(at Position, check *checker.Check) bool {
+	m := check.Misc
+	if _, err := exec.LookPath(m.Command[0]); err != nil && !strings.HasPrefix(m.Command[0], "<") {
+		m.Refused = m.Command[0] + " can't be run"
+	} else if err := b.insecure(m.Command[0], m.User); err != nil {
+		m.Refused = fmt.Sprintf("%s will not be run: %v", m.Command[0], err)
+	}
+	switch {
+	case m.Refused == "":
+	case check.StartDown:
+		b.warn(at, "MISC_CHECK", "%s: with alpha the server stays down until you fix that and reload", m.Refused)
+	default:
+		b.warn(at, "MISC_CHECK", "%s: the check is ignored, as if it always succeeded", m.Refused)
+		return false
+	}
+	return true
+}

@@ -49,8 +49,8 @@ var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
 		}
 		check(b).UDP.Require, check(b).UDP.Reply, check(b).UDP.ReplyMask = true, data, mask
 	}},
-	{"min_reply_length", Acted, "", integer(0, 65507, func(b *builder) *int { return &check(b).UDP.MinReply })},
-	{"max_reply_length", Acted, "", integer(0, 65507, func(b *builder) *int { return &check(b).UDP.MaxReply })},
+	{"min_reply_length", Acted, "only if require_reply has data", integer(0, 65507, func(b *builder) *int { return &check(b).UDP.MinReply })},
+	{"max_reply_length", Acted, "only if require_reply has data", integer(0, 65507, func(b *builder) *int { return &check(b).UDP.MaxReply })},
 }, connectRows)}
 
 var miscBlock = &blockKind{name: "MISC_CHECK", rows: slices.Concat([]row{

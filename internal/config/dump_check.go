@@ -18,6 +18,9 @@ func (d *dumper) checks(c *Config, stand []Running) {
 			for j := range v.RealServers {
 				r := &v.RealServers[j]
 				for k := range r.Checks {
+					if m := r.Checks[k].Misc; m != nil && m.Refused != "" {
+						continue // keepalived only counts it as failed
+					}
 					if (r.Checks[k].File != nil) == files {
 						d.line("%s %s -> %s", title, v.dumpName(), r.Name)
 						title = ""

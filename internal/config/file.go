@@ -6,6 +6,9 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // maxFile bounds a single file: one that never ends, as /dev/zero, is refused before it fills the memory.
@@ -25,7 +28,22 @@ func readFile(path string) (string, error) {
 	if len(text) > maxFile {
 		return "", fmt.Errorf("%s: more than %d MB: expected a keepalived.conf", path, maxFile>>20)
 	}
+	if err := checkText(string(text)); err != nil {
+		return "", fileError(path, err)
+	}
 	return string(text), nil
+}
+
+// checkText refuses a file whose lines can't be read. It would give an error for each line, or be one long comment.
+func checkText(file string) error {
+	text, _ := charset.Decode(file)
+	switch {
+	case strings.Contains(text[:min(len(text), 4)], "\x00"):
+		return errors.New("the file is binary, UTF-32, or UTF-16 without a byte-order mark: save it as UTF-8")
+	case strings.Count(text, "\r") > 1 && !strings.Contains(text, "\n"):
+		return errors.New("its lines end with CR alone: save it with LF or CRLF")
+	}
+	return nil
 }
 
 // readIncluded reads a file that must be one: a FIFO would have the director wait for who writes into it.

@@ -55,6 +55,9 @@ func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]Positio
 		return false
 	}
 	v.Name = v.name()
+	if group, ok := b.config.written[v.Group]; ok {
+		b.config.written[v.Name] = strings.Replace(v.Name, v.Group, group, 1)
+	}
 	v.Alpha = *orElse(v.settings.alpha, ptr(false))
 	v.SMTPAlert = *orElse(v.smtpAlert, orElse(b.config.Global.SMTPAlertChecker, orElse(b.config.Global.SMTPAlert, ptr(false))))
 	v.said = virtualSaid{settings: v.settings, method: *v.method, protocol: v.protocol, family: v.dumpedFamily(), inhibit: v.inhibit}

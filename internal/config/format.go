@@ -1,15 +1,24 @@
 package config
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/charset"
+)
 
 const indent = "    "
 
 // Format lays a configuration out anew: a statement on each line, blocks indented by four blanks, at most one empty line in
 // a row. Comments, variables, conditions and sequences stay as they are written; what Read makes of it stays the same.
+// UTF-16 becomes UTF-8, and a byte-order mark goes. A file that Read refuses as no text stays as it is.
 func Format(source []byte) []byte {
+	if checkText(string(source)) != nil {
+		return source
+	}
+	text, _ := charset.Decode(string(source))
 	f := &formatter{}
 	continues := false
-	for line := range strings.Lines(string(source)) {
+	for line := range strings.Lines(text) {
 		line = strings.TrimRight(line, " \t\r\n")
 		_, begins := beginsDefinition(decomment(line))
 		switch {

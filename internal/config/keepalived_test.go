@@ -2,6 +2,7 @@ package config
 
 import (
 	"context"
+	flags "flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -27,7 +28,6 @@ type difference struct {
 }
 
 var differences = []difference{
-	{regexp.MustCompile(`interface \S+ (for|doesn't)|tracked interface`), nil, "interfaces are the machine's, and may come later; VRRP looks for them when it begins"},
 	{nil, regexp.MustCompile(`^(unicast_peer|higher_prio_send_advert|preempt_delay|track_interface): V\d`), "keepalived looks at no instance after one that it can't use; Drover looks at each"},
 	{nil, regexp.MustCompile(`^MISC_CHECK: .* can't be run`), "keepalived drops such a check too, and says so only when it runs"},
 	{nil, regexp.MustCompile(`virtual_server_group \S+ does not exist`), "keepalived drops it without a word"},
@@ -37,6 +37,8 @@ var differences = []difference{
 // are not there it says so, and looks at little else of VRRP.
 const inNamespace = `ip link add eth0 type veth peer name eth1 && ip link set lo up && ip link set eth0 up && ip link set eth1 up &&
 	ip address add 198.51.100.1/24 dev eth0 && exec keepalived -t -n -l -f "$1"`
+
+func hasTestInterface(name string) bool { return name == "lo" || name == "eth0" || name == "eth1" }
 
 // said is what one program says of one line.
 type said map[int][]string
@@ -62,7 +64,7 @@ func runKeepalived(t *testing.T, file string) (said, int) {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(ctx, "keepalived", "-t", "-n", "-l", "-f", file)
-	if strings.Contains(string(text), "interface") {
+	if strings.Contains(string(text), "interface") || strings.Contains(string(text), "eth") {
 		cmd = exec.CommandContext(ctx, "unshare", "--net", "sh", "-c", inNamespace, "sh", file)
 	}
 	out, err := cmd.CombinedOutput()
@@ -156,7 +158,7 @@ func placeOf(lines []string, message string) int {
 
 func runDrover(t *testing.T, file string) (said, int) {
 	t.Helper()
-	c, findings, err := Load(file, Options{})
+	c, findings, err := Load(file, Options{HasInterface: hasTestInterface})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +199,7 @@ func compare(keepalived, drover said, used map[int]int) []string {
 }
 
 // generatedFiles is how many made-up files are compared.
-const generatedFiles = 250
+var generatedFiles = flags.Uint64("made-up", 250, "number of made-up files to compare with keepalived")
 
 // TestAgainstKeepalived holds what is said of files, line by line, against keepalived -t.
 func TestAgainstKeepalived(t *testing.T) {
@@ -208,7 +210,7 @@ func TestAgainstKeepalived(t *testing.T) {
 		t.Fatalf("%d samples in %s: want Debian's keepalived installed (%v)", len(files), samples, err)
 	}
 	folder := t.TempDir()
-	for seed := range uint64(generatedFiles) {
+	for seed := range *generatedFiles {
 		made := map[string]string{fmt.Sprintf("made-%d.conf", seed): madeup.File(seed)}
 		if seed%4 == 0 {
 			made[fmt.Sprintf("made-bfd-%d.conf", seed)] = madeup.BFDFile(seed)

@@ -88,9 +88,6 @@ func isBrace(line string, i int) bool {
 
 // statement adds one, and with opens begins its block.
 func (r *reader) statement(text string, opens bool) error {
-	if strings.ContainsAny(text, hashSign+bangSign) {
-		text = strings.NewReplacer(hashSign, "#", bangSign, "!").Replace(text)
-	}
 	words := splitWords(text)
 	block := r.blocks[len(r.blocks)-1]
 	if len(words) == 0 {

@@ -18,6 +18,9 @@ type Config struct {
 	Files          []InitFile // track_files that are to be there when the director begins
 	Drover         Drover     // what keepalived has no word for
 	LeftOut        []LeftOut  // what of the file can't be in force
+
+	written        map[string]string // see Written
+	lacksInterface bool              // Load has warned of one
 }
 
 // An InitFile is init_file of a track_file.

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // Bounds on what a file may grow to by includes, variables and sequences: a file that goes beyond is refused, where
@@ -76,10 +78,14 @@ func (r *reader) file(path, text string) error {
 		r.at = was
 		r.included = r.included[:len(r.included)-1]
 	}()
-	rest := r.options.Watch.Text(path, text)
+	rest, form := charset.Decode(r.options.Watch.Text(path, text))
+	if form != "" {
+		r.find(Finding{At: Position{File: path, Line: 1}, Severity: Note, Reason: "the file is " + form + ": Drover reads that, keepalived needs plain UTF-8"})
+	}
 	for number := 1; rest != ""; number++ {
 		var line string
 		line, rest, _ = strings.Cut(rest, "\n")
+		line = strings.TrimPrefix(line, charset.BOM) // of files that cat has joined
 		r.at = Position{File: path, Line: number}
 		if name, ok := beginsDefinition(decomment(line)); ok {
 			if err := r.options.Watch.Line(r.at, line); err != nil {

@@ -22,7 +22,13 @@ func (r *reader) repeat(line string) (done bool, err error) {
 			return true, nil
 		}
 		rest := strings.TrimSpace(arguments[end+1:])
-		inside, _ := r.substitute(arguments[:end])
+		inside := arguments[:end]
+		for depth, changed := 0, true; changed; depth++ {
+			if depth > maxDepth || len(inside) > maxLine {
+				return true, r.endless()
+			}
+			inside, changed = r.substitute(inside)
+		}
 		if kind.base == 0 {
 			return true, r.list(inside, rest)
 		}

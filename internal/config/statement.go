@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"unicode"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // A Statement is one line of a configuration after variables, sequences and conditions have been dealt with:
@@ -57,7 +59,7 @@ func (f Finding) String() string {
 			return '?'
 		}
 		return c
-	}, text)
+	}, charset.Readable(text))
 }
 
 // Options are what a file's reading depends on beside the file.
@@ -66,4 +68,6 @@ type Options struct {
 	Instance string              // ${_INSTANCE}, unless the file says
 	Getenv   func(string) string // ${_ENV NAME}; nil: the process's
 	Watch    Watcher             // may be nil
+	// HasInterface tells whether the machine has an interface; nil: Load does not look.
+	HasInterface func(name string) bool
 }

@@ -16,6 +16,9 @@ const (
 // ExitStatus is that of keepalived -t for a configuration that could be read: 6 for scripts that nothing keeps others from
 // changing, else 5 for any error or warning, with strict also for notes.
 func ExitStatus(c *Config, findings []Finding, strict bool) int {
+	if c.lacksInterface { // keepalived stops there, before it looks at the scripts of VRRP
+		c = &Config{Global: c.Global, VirtualServers: c.VirtualServers}
+	}
 	if !c.Global.ScriptSecurity && c.runsScripts() {
 		return StatusInsecure
 	}

@@ -106,7 +106,8 @@ func (r *reader) substitute(line string) (expanded string, changed bool) {
 	return out.String(), changed
 }
 
-// parameter gives the value of the parameter that a text begins with: ${NAME}, or $NAME before a blank or the end.
+// parameter gives the value of the parameter that a text begins with: ${NAME}, or $NAME before a blank, a comma, a closing
+// parenthesis or the end.
 func (r *reader) parameter(text string) (value string, length int, ok bool) {
 	if strings.HasPrefix(text, "${") {
 		end := strings.IndexByte(text, '}')
@@ -121,7 +122,7 @@ func (r *reader) parameter(text string) (value string, length int, ok bool) {
 		return value, end + 1, ok
 	}
 	n := nameLength(text[1:])
-	if n == 0 || n+1 < len(text) && strings.IndexByte(" \t\r", text[n+1]) < 0 {
+	if n == 0 || n+1 < len(text) && strings.IndexByte(" \t\r,)", text[n+1]) < 0 {
 		return "", 0, false
 	}
 	v, ok := r.variables[text[1:n+1]]
@@ -146,10 +147,10 @@ func (r *reader) predefined(name string) (string, bool) {
 			return r.options.Instance, true
 		}
 		return r.configID(), true
-	case "_HASH":
-		return hashSign, true
+	case "_HASH": // outside of quotes it begins a comment: files switch lines off with it
+		return "#", true
 	case "_BANG":
-		return bangSign, true
+		return "!", true
 	case "_ENV":
 		if len(words) == 2 {
 			return r.options.Getenv(words[1]), true
@@ -159,12 +160,6 @@ func (r *reader) predefined(name string) (string, bool) {
 	}
 	return "", false
 }
-
-// ${_HASH} and ${_BANG} stand for signs that would begin a comment: until the words are cut they are these.
-const (
-	hashSign = "\x01"
-	bangSign = "\x02"
-)
 
 func random(bounds []string) (string, bool) {
 	low, high := 0, 32767

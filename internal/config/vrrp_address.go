@@ -106,6 +106,7 @@ func (b *builder) vipOption(s *Statement, v *VIP, name, value string) bool {
 			return false
 		}
 		v.Device = value
+		b.usesInterface(s, value)
 	case "brd", "broadcast":
 		return b.broadcast(s, v, value)
 	case "scope":

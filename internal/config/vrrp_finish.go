@@ -227,8 +227,8 @@ func (b *builder) settleStrict(i *instanceBuild) {
 	}
 	if i.garp.lowerRepeat != nil && *i.garp.lowerRepeat > 0 {
 		reset("garp_lower_prio_repeat", "strict mode does not allow it")
-		i.GARP.LowerRepeat = 0
 	}
+	i.GARP.LowerRepeat, i.GARP.LowerDelay = 0, 0
 	if i.VMAC != nil && i.VMAC.Base {
 		reset("vmac_xmit_base", "strict mode turns it off")
 		i.VMAC.Base = false

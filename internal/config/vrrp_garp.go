@@ -113,6 +113,7 @@ func (b *builder) garpInterfaces(s *Statement, names []string) {
 			b.wrong(s, "%s is already defined", name)
 			continue
 		}
+		b.usesInterface(s, name)
 		b.vrrp.garpGroup.Interfaces = append(b.vrrp.garpGroup.Interfaces, name)
 	}
 }

@@ -7,17 +7,18 @@ import (
 
 // vrrpBuild is what is being read of VRRP.
 type vrrpBuild struct {
-	instance  *instanceBuild
-	instances []*instanceBuild
-	group     *groupBuild
-	groups    []*groupBuild
-	script    *TrackScript
-	badUser   bool // of that script
-	process   *TrackProcess
-	garpGroup *GARPGroup
-	garpSaid  bool      // of that group, an interval
-	garp      garpBuild // of global_defs
-	minGARP   bool
+	instance   *instanceBuild
+	instances  []*instanceBuild
+	group      *groupBuild
+	groups     []*groupBuild
+	script     *TrackScript
+	badUser    bool // of that script
+	process    *TrackProcess
+	garpGroup  *GARPGroup
+	garpSaid   bool      // of that group, an interval
+	garp       garpBuild // of global_defs
+	minGARP    bool
+	interfaces []interfaceUse
 }
 
 // A groupBuild is a sync group while it is read.

@@ -28,7 +28,12 @@ func instance(b *builder) *instanceBuild { return b.vrrp.instance }
 var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 	[]row{
 		{"state", Acted, "MASTER or BACKUP", (*builder).readState},
-		{"interface", Acted, "interface for adverts", word1(func(b *builder) *string { return &instance(b).Interface })},
+		{"interface", Acted, "interface for adverts", func(b *builder, s *Statement) {
+			if name := b.text(s); name != "" {
+				instance(b).Interface = name
+				b.usesInterface(s, name)
+			}
+		}},
 		{"virtual_router_id", Acted, "1 to 255", integer(1, 255, func(b *builder) *int { return &instance(b).VRID })},
 		{"priority", Acted, "1 to 255; 255 for the owner of the addresses; 100 by default", storeNumber(1, 255, func(b *builder) **int { return &instance(b).priority })},
 		{"advert_int", Acted, "seconds; 1 by default", duration(10*time.Millisecond, 255*time.Second, func(b *builder) **time.Duration { return &instance(b).advert })},
@@ -49,7 +54,7 @@ var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 		{"strict_mode", Acted, "as vrrp_strict, of this instance", truthOrUnset(func(b *builder) **bool { return &instance(b).strict })},
 		{"accept", Acted, "the host accepts packets to the addresses; the default, except in strict mode", accepts(true)},
 		{"no_accept", Acted, "the host drops packets to the addresses, unless the priority is 255", accepts(false)},
-		{"lower_prio_no_advert", Acted, "don't answer adverts of lower priority", truthOrUnset(func(b *builder) **bool { return &instance(b).lower })},
+		{"lower_prio_no_advert", Acted, "send no advert in answer to one of lower priority; gratuitous ARP and notify_master_rx_lower_pri go on", truthOrUnset(func(b *builder) **bool { return &instance(b).lower })},
 		{"higher_prio_send_advert", Acted, "send one more advert before stepping down; always done without vrrp_strict", truthOrUnset(func(b *builder) **bool { return &instance(b).higher })},
 		{"skip_check_adv_addr", Acted, "compare the addresses in adverts only once for each master", truthOrUnset(func(b *builder) **bool { return &instance(b).skip })},
 		{"dont_track_primary", Acted, "ignore the interface's state", mark(func(b *builder) *bool { return &instance(b).DontTrackDevice })},

@@ -96,6 +96,7 @@ func (b *builder) routeWord(s *Statement, r *routeBuild, rest []string) (used in
 	case slices.Contains(routeFlags, word):
 		used = 1
 	case word == "dev" || word == "oif":
+		b.usesInterface(s, value)
 		if !slices.Contains(s.Words, "nexthop") { // of several ways none is the route's
 			r.Device = value
 		}

@@ -17,6 +17,11 @@ func rules(at func(*builder) *[]Rule) reader1 {
 	kind := &blockKind{name: "virtual_rules", word: func(b *builder, s *Statement) {
 		if r, ok := b.readRule(s); ok {
 			*at(b) = append(*at(b), r)
+			for i, name := range s.Values() {
+				if option := s.Words[i]; option == "iif" || option == "oif" || option == "dev" {
+					b.usesInterface(s, name)
+				}
+			}
 		}
 	}}
 	return func(b *builder, s *Statement) { b.enter(kind, s) }

@@ -12,6 +12,7 @@ var sourceRows = []row{
 	{"track_src_ip", Acted, "go to FAULT while the source address is missing", mark(func(b *builder) *bool { return &instance(b).TrackSource })},
 	{"mcast_dst_ip", Acted, "another group than 224.0.0.18 or ff02::12", (*builder).readMulticast},
 	{"unicast_peer", Acted, "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *builder, s *Statement) {
+		instance(b).unicastSaid = true
 		b.bare(s)
 		b.enter(peerBlock, s)
 	}},

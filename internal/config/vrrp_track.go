@@ -88,6 +88,9 @@ func (b *builder) readTracked(t *tracker, s *Statement, list *[]Tracked) {
 		b.wrong(s, "it is already tracked: this one is ignored")
 		return
 	}
+	if t == trackedInterface {
+		b.usesInterface(s, k.Name)
+	}
 	k.Weight, k.Reverse = weight, reverse
 	rest := s.Values()
 	switch {

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -61,7 +62,7 @@ type shower struct{ at *section }
 // block shows a section inside of the present one.
 func (p *shower) block(kind, name string, f func()) {
 	around := p.at
-	p.at = &section{kind: kind, name: name}
+	p.at = &section{kind: kind, name: charset.Readable(name)}
 	f()
 	around.fields = append(around.fields, field{kind, p.at})
 	p.at = around
@@ -82,6 +83,9 @@ func (p *shower) value(name string, value any) {
 
 // always shows a value that is of interest also where it is 0.
 func (p *shower) always(name string, value any) {
+	if text, ok := value.(string); ok {
+		value = charset.Readable(text)
+	}
 	p.at.fields = append(p.at.fields, field{name, value})
 }
 

@@ -1,0 +1,53 @@
+package config
+
+import (
+	"fmt"
+	"net"
+	"slices"
+)
+
+// HostHasInterface is Options.HasInterface for this machine.
+func HostHasInterface(name string) bool {
+	all, err := net.Interfaces()
+	return err != nil || slices.ContainsFunc(all, func(i net.Interface) bool { return i.Name == name })
+}
+
+// An interfaceUse is a line that names an interface.
+type interfaceUse struct {
+	statement *Statement
+	name      string
+}
+
+func (b *builder) usesInterface(s *Statement, name string) {
+	if name != "" {
+		b.vrrp.interfaces = append(b.vrrp.interfaces, interfaceUse{s, name})
+	}
+}
+
+// warnMissingInterfaces reports each line whose interface is not there, unless it is a VMAC that the director creates.
+func (b *builder) warnMissingInterfaces(has func(string) bool) {
+	if has == nil {
+		return
+	}
+	there := map[string]bool{}
+	for _, i := range b.vrrp.instances {
+		if i.HasVMAC() {
+			for _, name := range i.VMAC.On {
+				there[name] = true
+			}
+		}
+	}
+	severity, format := Warning, "this machine has no interface %s: correct the name, or set dynamic_interfaces if it comes later"
+	if defaults(b).DynamicInterfaces {
+		severity, format = Note, "this machine has no interface %s yet"
+	}
+	for _, use := range b.vrrp.interfaces {
+		if _, known := there[use.name]; !known {
+			there[use.name] = has(use.name)
+		}
+		if !there[use.name] {
+			b.config.lacksInterface = severity == Warning
+			b.find(use.statement, severity, fmt.Sprintf(format, use.name), "")
+		}
+	}
+}

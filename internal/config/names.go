@@ -1,0 +1,78 @@
+package config
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/drover-lvs/drover/internal/charset"
+)
+
+// Written returns a name of the model as the file has it. The model's names are always UTF-8; scripts and FIFOs get the
+// file's bytes, as from keepalived.
+func (c *Config) Written(name string) string { return cmp.Or(c.written[name], name) }
+
+// makeNamesReadable replaces the names that are not UTF-8, wherever they are defined or used. Different names stay
+// different. It returns the old names by the new ones.
+func makeNamesReadable(statements []Statement) (written map[string]string) {
+	taken := map[string]bool{}
+	places := map[string][]*string{}
+	eachName("", statements, func(name *string) {
+		if utf8.ValidString(*name) {
+			taken[*name] = true
+		} else {
+			places[*name] = append(places[*name], name)
+		}
+	})
+	written = map[string]string{}
+	for _, old := range slices.Sorted(maps.Keys(places)) {
+		name := charset.Readable(old)
+		if taken[name] {
+			name = charset.Escape(old)
+		}
+		for taken[name] {
+			name += "~"
+		}
+		taken[name], written[name] = true, old
+		for _, place := range places[old] {
+			*place = name
+		}
+	}
+	return written
+}
+
+func eachName(block string, statements []Statement, visit func(name *string)) {
+	for i := range statements {
+		s := &statements[i]
+		names := namesIn(block, s)
+		for j := range names {
+			visit(&names[j])
+		}
+		inner := s.Keyword()
+		if block == "" && inner == "track_file" { // the definition, not a list of names
+			inner = "vrrp_track_file"
+		}
+		eachName(inner, s.Block, visit)
+	}
+}
+
+// namesIn returns the words of a statement that may be names of the file's own making. Paths, passwords, interfaces and
+// arguments are never among them.
+func namesIn(block string, s *Statement) []string {
+	switch block {
+	case "group", "track_script", "track_file", "track_process", "track_bfd", "BFD_CHECK":
+		return s.Words
+	}
+	switch s.Keyword() {
+	case "router_id", "vrrp_instance", "vrrp_sync_group", "vrrp_script", "vrrp_track_process", "vrrp_track_file", "track_file",
+		"track_group", "bfd_instance", "virtual_server_group", "virtual_server", "group":
+		return s.Values()
+	case "lvs_sync_daemon":
+		return s.Words[min(2, len(s.Words)):]
+	}
+	if i := slices.Index(s.Words, "track_group"); i > 0 {
+		return s.Words[i:min(i+2, len(s.Words))]
+	}
+	return nil
+}
