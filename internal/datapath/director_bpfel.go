@@ -618,7 +618,8 @@ const (
 	directorTuneTUNE_SLOPPY_TCP                directorTune = 15
 	directorTuneTUNE_HALF_OPEN_MAX             directorTune = 16
 	directorTuneTUNE_SYNC_VERSION              directorTune = 17
-	directorTuneTUNES                          directorTune = 18
+	directorTuneTUNE_RESCHEDULE_CONN           directorTune = 18
+	directorTuneTUNES                          directorTune = 19
 )
 
 type directorTurn struct {

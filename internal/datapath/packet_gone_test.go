@@ -31,6 +31,7 @@ func (c *counts) out(t *testing.T, s ipPacket) []byte {
 // meanwhile, and go on to it then, as with ip_vs's destination trash.
 func TestServerGone(t *testing.T) {
 	r := newScene(t)
+	r.tune("reschedule_conn", "0")
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for forwarding, port := range forwardings {
 			key, name := f.service(p, port), forwarding.String()

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's object.
 const (
 	// directorCRC is its CRC-32.
-	directorCRC = 0x7c805388
+	directorCRC = 0xafd12120
 	// directorSum is the beginning of its SHA-256.
-	directorSum = 0x5b73c724df442c6
+	directorSum = 0xb809727f1a56afac
 )

@@ -104,6 +104,10 @@ var tunes = []Tune{
 		Meaning: "tunnels copy the DF flag, and clients learn the path MTU; 0: routers may fragment",
 	},
 	{
+		Name: "reschedule_conn", row: directorTuneTUNE_RESCHEDULE_CONN, Default: 1, Least: math.MinInt32, Most: math.MaxInt32,
+		Meaning: "a client that reuses its port leaves a deleted server, with TCP also one of weight 0 (not in ip_vs)",
+	},
+	{
 		Name: "run_estimation", row: directorTuneTUNE_RUN_ESTIMATION, Default: 1, Least: math.MinInt32, Most: math.MaxInt32,
 		Meaning: "estimate the rates of ipvsadm --rate; 0: they stay as they are",
 	},

@@ -51,11 +51,14 @@ static __always_inline bool is_for_us(struct xdp_md *ctx, const struct packet *p
 }
 
 /* server_gone drops a packet whose server was deleted; with expire_nodest_conn its connection ends, and the
- * packet goes the way of those that have none. */
+ * packet goes the way of those that have none. reschedule_conn does that for a SYN and for UDP only, so an open
+ * TCP connection can wait for its server to return. */
 static __always_inline int server_gone(struct xdp_md *ctx, const struct packet *p, __u32 index,
 				       const struct control *k)
 {
-	if (!tuned(k, TUNE_EXPIRE_NODEST_CONN))
+	bool is_new = p->protocol != IPPROTO_TCP || p->flags & PACKET_SYN;
+
+	if (!tuned(k, TUNE_EXPIRE_NODEST_CONN) && !(is_new && tuned(k, TUNE_RESCHEDULE_CONN)))
 		return finish(OUTCOME_DROP_SERVER_GONE, XDP_DROP);
 	expire(index);
 	return hand_on_packet(ctx, p, STAGE_NEW);

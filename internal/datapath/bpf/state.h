@@ -247,20 +247,23 @@ static __always_inline void observe(struct conn *c, __u32 index, struct observat
 #define REUSE_FIN_WAIT 2 /* of conn_reuse_mode */
 
 /* is_over tells whether a SYN on a connection is a new one, of a client that uses its port again
- * (conn_reuse_mode), or must not go to the old server any more (expire_nodest_conn). One that belongs to a
- * template goes on. */
+ * (conn_reuse_mode), or must not go to a server of weight 0 any more (expire_nodest_conn, reschedule_conn). In
+ * ip_vs one that belongs to a template goes on; with reschedule_conn the template is asked again. */
 static __always_inline bool is_over(const struct conn *c, __u64 state, const struct control *k)
 {
 	__u32 mode = tuned(k, TUNE_CONN_REUSE_MODE);
+	bool controlled = state & STATE_FLAG_CONTROLLED;
 
-	if (c->protocol != IPPROTO_TCP || state & STATE_FLAG_CONTROLLED)
+	if (c->protocol != IPPROTO_TCP)
 		return false;
-	if (tuned(k, TUNE_EXPIRE_NODEST_CONN)) {
+	if (tuned(k, TUNE_RESCHEDULE_CONN) || (!controlled && tuned(k, TUNE_EXPIRE_NODEST_CONN))) {
 		struct dest *d = dest_at(READ(c->dest));
 
 		if (d && !READ(d->weight))
 			return true;
 	}
+	if (controlled)
+		return false;
 	switch (state & STATE_MASK) {
 	case TCP_TIME_WAIT:
 	case TCP_CLOSE:

@@ -555,6 +555,7 @@ enum tune {
 	TUNE_SLOPPY_TCP,
 	TUNE_HALF_OPEN_MAX, /* ours: percent of the connection table */
 	TUNE_SYNC_VERSION,  /* Go alone: of the protocol that ipvsadm's sync daemon sends */
+	TUNE_RESCHEDULE_CONN, /* ours: a reused port does not lead to a server that has left */
 	TUNES,
 };
 #define TUNE_ROWS 48
