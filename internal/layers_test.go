@@ -29,7 +29,7 @@ var above = []string{"*"}
 
 // part returns what a part of the director uses: the frame, and what it names.
 func part(more ...string) []string {
-	return append([]string{"lvs", "config", "status", "control", "daemon"}, more...)
+	return append([]string{"lvs", "charset", "config", "status", "control", "daemon"}, more...)
 }
 
 // layers are in order: each imports only those before it, and of them only what it uses.
@@ -45,9 +45,9 @@ var layers = []layer{
 	{"datapath", []string{"lvs", "namespace", "schedule", "pins"}},
 	{"connsync", []string{"lvs"}},
 	{"syncdaemon", []string{"lvs", "namespace", "process", "ipvsadm", "connsync"}},
-	{"script", nil},
+	{"script", []string{"charset"}},
 	{"checker", []string{"lvs", "charset", "script"}},
-	{"vrrp", nil},
+	{"vrrp", []string{"charset"}},
 	{"announce", above},
 	{"config", []string{"lvs", "charset", "script", "checker", "vrrp"}},
 	{"status", []string{"lvs", "checker", "vrrp", "config"}},
@@ -63,7 +63,7 @@ var layers = []layer{
 	{"bfd", part()},
 	{"router", part("vrrp", "announce", "script")},
 	{"instep", part("vrrp", "connsync")},
-	{"rules", []string{"lvs", "ipvsadm", "schedule", "datapath", "control"}},
+	{"rules", []string{"lvs", "charset", "ipvsadm", "schedule", "datapath", "control"}},
 	{"drain", []string{"lvs", "datapath"}},
 	{"realserver", []string{"lvs", "namespace", "pins", "config", "keyword", "control", "daemon"}},
 	{"doctor", above},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/ipvsadm"
 )
 
@@ -43,7 +44,7 @@ func runByName(env *environment, args []string) (status int, ok bool) {
 
 func runIpvsadm(env *environment, name string, args []string) int {
 	return ipvsadm.Run(ipvsadm.Env{
-		Stdin:  env.stdin,
+		Stdin:  charset.NewReader(env.stdin),
 		Stdout: env.stdout,
 		Stderr: env.stderr,
 		Open:   func(mode ipvsadm.Mode) (ipvsadm.Table, error) { return openTable(env, mode) },

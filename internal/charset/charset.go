@@ -53,7 +53,7 @@ func fromGBK(word string) (string, bool) {
 		return "", false
 	}
 	text, err := simplifiedchinese.GB18030.NewDecoder().String(word)
-	return text, err == nil && !strings.ContainsFunc(text, func(c rune) bool { return c == utf8.RuneError || !unicode.IsGraphic(c) })
+	return text, err == nil && !strings.ContainsFunc(text, func(c rune) bool { return c == utf8.RuneError || unicode.Is(unicode.Co, c) })
 }
 
 // hasHighPair tells GBK from Latin-1. A common Chinese character has two bytes above ASCII; an accent is mostly alone.

@@ -61,16 +61,17 @@ type GARP struct {
 
 // An Instance is a vrrp_instance block: a virtual router.
 type Instance struct {
-	At        Position
-	Name      string
-	Interface string
-	VRID      int
-	Family    lvs.Family
-	Version   int  // 2 or 3
-	Priority  int  // 1 to 255; 255 owns the addresses
-	Master    bool // state MASTER: begins as MASTER where it owns the addresses
-	Advert    time.Duration
-	Auth      *Authentication
+	At          Position
+	Name        string
+	WrittenName string // the name's bytes in the file, if they are not UTF-8
+	Interface   string
+	VRID        int
+	Family      lvs.Family
+	Version     int  // 2 or 3
+	Priority    int  // 1 to 255; 255 owns the addresses
+	Master      bool // state MASTER: begins as MASTER where it owns the addresses
+	Advert      time.Duration
+	Auth        *Authentication
 
 	VIPs     []VIP
 	Excluded []VIP // virtual_ipaddress_excluded

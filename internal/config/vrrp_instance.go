@@ -136,6 +136,7 @@ func (b *builder) readInstance(s *Statement) {
 	}
 	i := &instanceBuild{}
 	i.At, i.Name, i.UnicastTTL = s.At, name, -1
+	i.WrittenName = b.config.written[name]
 	b.vrrp.instance = i
 	b.enter(instanceBlock, s)
 	b.vrrp.instance = nil

@@ -72,7 +72,7 @@ func TestReschedule(t *testing.T) {
 
 func (r *rig) serverOfClient(client netip.AddrPort) netip.AddrPort {
 	all, err := r.table.Connections()
-	must(r.t, err)
+	check(r.t, err)
 	for _, c := range all {
 		if c.Client == client {
 			return c.Destination

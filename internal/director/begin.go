@@ -15,6 +15,7 @@ func (d *Director) begin(c *config.Config) {
 	served := map[string]bool{}
 	for i := range c.VirtualServers {
 		served[c.VirtualServers[i].Name] = true
+		served[oldName(c, c.VirtualServers[i].Name)] = true
 	}
 	kept, news, err := d.options.Keep.read(served)
 	for _, line := range news {
@@ -24,6 +25,7 @@ func (d *Director) begin(c *config.Config) {
 		d.host.Log.Error("can't read the state file: this director will not save its state", "error", err)
 		d.options.Keep.lost, d.saveError = err, err
 	}
+	kept.renameOverrides(c)
 	d.restore(kept)
 	d.use(c)
 	if c.Global.Flush {

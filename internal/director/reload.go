@@ -49,6 +49,7 @@ func (d *Director) reload(c *config.Config) {
 	d.suspend()
 	d.startChecks()
 	d.settle()
+	d.undoManualChanges()
 	d.save()
 }
 

@@ -3,6 +3,7 @@ package director
 import (
 	"context"
 
+	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/status"
 )
@@ -78,7 +79,7 @@ func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]chec
 		key := p.checks[i][j]
 		state := d.checkState(key, states)
 		s.Checks[j] = status.CheckStatus{
-			Kind: rs.Checks[j].Kind, Target: rs.Checks[j].Addr, What: what(&rs.Checks[j]), Up: state.Up, HasRun: state.HasRun, Failures: state.Failures,
+			Kind: rs.Checks[j].Kind, Target: rs.Checks[j].Addr, What: charset.Readable(what(&rs.Checks[j])), Up: state.Up, HasRun: state.HasRun, Failures: state.Failures,
 			Since: state.Since, At: state.Last.At, Took: state.Last.Took, Reason: state.Last.Reason, Weight: state.Weight,
 			SharedBy: len(d.byCheck[key]),
 		}

@@ -149,7 +149,7 @@ func (n *Notifier) startReader(p *pipe, f *config.FIFO) {
 
 // writePipes writes an event's line. A pipe that is full, as nobody reads it, loses it.
 func (n *Notifier) writePipes(e status.Event) {
-	text := line(e)
+	text := line(n.asWritten(e))
 	if text == "" {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/script"
 	"github.com/drover-lvs/drover/internal/status"
@@ -60,7 +61,7 @@ func (n *Notifier) runRouterScripts(e status.Event) {
 	}
 	if notify.Any != nil {
 		s := *notify.Any
-		s.Command = append(slices.Clone(s.Command), kind, e.Instance, e.State, strconv.Itoa(e.Priority))
+		s.Command = append(slices.Clone(s.Command), kind, n.asWritten(e).Instance, e.State, strconv.Itoa(e.Priority))
 		n.take(n.routers, kind+" "+e.Instance, func(ctx context.Context) { n.run(ctx, &s, &global) })
 	}
 }
@@ -83,7 +84,7 @@ func command(s *config.Script, g *config.Global) script.Command {
 
 func (n *Notifier) run(ctx context.Context, s *config.Script, g *config.Global) {
 	c := command(s, g)
-	name := strings.Join(s.Command, " ")
+	name := charset.Readable(strings.Join(s.Command, " "))
 	exit, err := script.Run(ctx, c)
 	switch {
 	case errors.Is(err, script.ErrInsecure):

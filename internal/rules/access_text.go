@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -52,7 +53,7 @@ func (f *AccessFlags) Rule(action, source string, now time.Time) (lvs.AccessRule
 func ReadAccess(name string, text io.Reader) ([]lvs.AccessRule, error) {
 	set := accessSet{}
 	now := time.Now()
-	lines := bufio.NewScanner(text)
+	lines := bufio.NewScanner(charset.NewReader(text))
 	for number := 1; lines.Scan(); number++ {
 		line := strings.TrimSpace(lines.Text())
 		if line == "" || strings.HasPrefix(line, "#") {

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/control"
 )
 
@@ -34,7 +35,7 @@ type savedLine struct {
 // ReadSaved checks a text. It stops reading at the first line that is wrong or past a limit, and names it.
 func ReadSaved(name string, text io.Reader) (*Saved, error) {
 	s := &Saved{name: name, access: accessSet{}, standby: map[netip.Addr]bool{}}
-	scanner := bufio.NewScanner(text)
+	scanner := bufio.NewScanner(charset.NewReader(text))
 	number := 1
 	for ; scanner.Scan(); number++ {
 		if err := s.readLine(number, scanner.Text()); err != nil {

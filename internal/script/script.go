@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // grace is how long a program has to end after SIGTERM before it is killed, as keepalived gives it.
@@ -173,6 +175,6 @@ func (h *head) line() string {
 			return ' '
 		}
 		return r
-	}, string(h.text))
+	}, charset.Readable(string(h.text)))
 	return strings.Join(strings.Fields(text), " ")
 }

@@ -7,6 +7,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // Set says which virtual routers there are, and what is known of their interfaces. One that was there before, by its name,
@@ -189,6 +191,9 @@ func (r *Runner) openFor(x *router) error {
 const LinkGone = "does not exist"
 
 func (r *Runner) settleFaults(x *router) {
+	for key, reason := range x.faults {
+x.faults[key] = charset.Readable(reason)
+}
 	reasons := slices.Sorted(maps.Values(x.faults))
 	why := "the fault is over"
 	if len(reasons) > 0 {

@@ -9,7 +9,6 @@ package main
 
 import (
 	"fmt"
-	"log"
 	"net"
 	"os"
 	"os/exec"
@@ -116,12 +115,12 @@ func awaitServers(list string, n int) {
 			return
 		}
 	}
-	log.Fatalf("the pools don't have %d servers after a minute", n)
+	panic(fmt.Sprintf("the pools don't have %d servers after a minute", n))
 }
 
 func must[T any](value T, err error) T {
 	if err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 	return value
 }
