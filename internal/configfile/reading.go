@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/config"
 )
 
@@ -47,6 +48,7 @@ func (r *reading) Text(path, text string) string {
 		r.included = map[string]string{}
 		return r.text
 	}
+	text, _ = charset.Decode(text) // secrets in UTF-16 would not be found
 	r.included[path] = text
 	if r.hide != nil {
 		text, _ = r.hide.mask(text, 0)

@@ -8,7 +8,7 @@ import (
 
 // Secrets are found in the text and not in what it parses to, because comments and the lines for other hosts hold them too.
 var (
-	secretKeyword = regexp.MustCompile(`(?:^|[\s{}#!=)])["']?(auth_pass|passwd|password|key|webhook)["']?[ \t]+`)
+	secretKeyword = regexp.MustCompile(`(?:^|[\s{}#!=)\x{feff}])["']?(auth_pass|passwd|password|key|webhook)["']?[ \t]+`)
 	// values matches words up to a brace, a comment or the backslash that continues a definition.
 	values = regexp.MustCompile(`^` + word + `(?:[ \t]+` + word + `)*`)
 	// hookPlace matches what is not secret in a web hook: its kind and its host.
