@@ -55,7 +55,7 @@ var layers = []layer{
 	{"keyword", []string{"config"}},
 	{"progress", nil},
 	{"control", []string{"progress"}},
-	{"configfile", []string{"config", "control"}},
+	{"configfile", []string{"charset", "config", "control"}},
 	{"audit", []string{"control"}},
 	{"daemon", []string{"config", "status", "keyword", "control", "script"}},
 	{"remote", []string{"script", "process"}},
@@ -199,7 +199,7 @@ func TestFaults(t *testing.T) {
 			"github.com/drover-lvs/drover/internal/lvs imports github.com/drover-lvs/drover/internal/ipvsadm, which comes after it in the layers",
 		}},
 		{"a layer that it does not use", in + "vrrp", []string{in + "lvs"}, []string{
-			"github.com/drover-lvs/drover/internal/vrrp imports github.com/drover-lvs/drover/internal/lvs: layer vrrp may use only [] of ours",
+			"github.com/drover-lvs/drover/internal/vrrp imports github.com/drover-lvs/drover/internal/lvs: layer vrrp may use only [charset] of ours",
 		}},
 		{"a folder of such a layer", in + "lab", []string{in + "schedule/hash"}, []string{
 			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/internal/schedule/hash: layer lab may use only [lvs namespace process syncdaemon realserver pins datapath] of ours",

@@ -12,9 +12,9 @@ func TestReloadRepairs(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12), virtual(2, 11, 12), virtual(3, 11))
 		s.run()
 		all := s.table.services
-		all[0].Destinations = all[0].Destinations[:1]
-		all[1].Destinations[0].Weight = 77
-		all[1].Destinations[1].Weight, all[1].Destinations[1].Drain = 0, true
+		all[0].Destinations = all[0].Destinations[1:] // the newest is first
+		all[1].Destinations[1].Weight = 77
+		all[1].Destinations[0].Weight, all[1].Destinations[0].Drain = 0, true
 		all[2].Scheduler = "sh"
 		s.table.staged = all
 		s.director.Set(s.config)

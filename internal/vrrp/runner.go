@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/charset"
 )
 
 // An Instance is a virtual router that is to be kept.
@@ -331,7 +333,7 @@ func (r *Runner) Status() []Status {
 				Faults: slices.Sorted(maps.Values(x.faults)), Alarms: x.alarmer.list(), Rival: x.machine.Rival(), Stats: x.stats,
 			}
 			s.Stats.Faults = maps.Clone(x.stats.Faults)
-			s.Source = r.source(x)
+			s.Source, s.Interface = r.source(x), charset.Readable(x.Interface)
 			if x.machine.stand.holds(time.Now()) {
 				s.Stand = x.machine.stand
 			}

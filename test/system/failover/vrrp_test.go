@@ -177,6 +177,7 @@ var vrrpForms = []struct {
 	{"v3 without a pseudo header", duoVIP, "version 3\n advert_int 0.2\n v3_checksum_as_v2\n virtual_ipaddress {\n 192.0.2.100/32\n }", ""},
 	{"v6", duoVIP6, "version 3\n advert_int 0.2\n virtual_ipaddress {\n fe80::100/64\n 2001:db8::100/128\n }", ""},
 	{"unicast", duoVIP, "version 3\n advert_int 0.2\n virtual_ipaddress {\n 192.0.2.100/32\n }", "unicast_src_ip %s\n unicast_peer {\n %s\n }"},
+	{"AH by unicast", duoVIP, "advert_int 1\n authentication {\n auth_type AH\n auth_pass secret12\n }\n virtual_ipaddress {\n 192.0.2.100/32\n }", "unicast_src_ip %s\n unicast_peer {\n %s\n }"},
 }
 
 // TestVRRPPairs has Drover and Debian's keepalived share a virtual router, each with the higher priority once, and two of Drover's:
