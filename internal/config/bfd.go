@@ -84,6 +84,8 @@ func (b *builder) readBFD(s *Statement) {
 		return
 	case len(name) > maxBFDName:
 		b.wrong(s, "%s: expected a name of %d letters at most: it is ignored", name, maxBFDName)
+		isKnown := func(s Statement) bool { return bfdBlock.find(s.Keyword()) != nil }
+		b.walk(bfdBlock, slices.DeleteFunc(slices.Clone(s.Block), isKnown)) // keepalived still reports unknown keywords
 		return
 	case slices.ContainsFunc(b.config.BFD, func(x BFD) bool { return x.Name == name }):
 		b.wrong(s, "%s is already defined: this one is ignored", name)

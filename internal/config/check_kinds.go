@@ -90,7 +90,11 @@ var fileBlock = &blockKind{name: "FILE_CHECK", rows: []row{
 // bfdCheckBlock is BFD_CHECK, which has no times of its own.
 var bfdCheckBlock = &blockKind{name: "BFD_CHECK", rows: []row{
 	{"name", Acted, "of a bfd_instance before", (*builder).readBFDName},
-	{"alpha", Acted, "", truthOrUnset(func(b *builder) **bool { return &check(b).alpha })},
+	{"alpha", Acted, "", func(b *builder, s *Statement) {
+		if !check(b).wrong { // keepalived skips the rest of a check with a bad name
+			truthOrUnset(func(b *builder) **bool { return &check(b).alpha })(b, s)
+		}
+	}},
 }}
 
 func (b *builder) readBFDName(s *Statement) {

@@ -28,7 +28,7 @@ type difference struct {
 }
 
 var differences = []difference{
-	{nil, regexp.MustCompile(`^(unicast_peer|higher_prio_send_advert|preempt_delay|track_interface): V\d`), "keepalived looks at no instance after one that it can't use; Drover looks at each"},
+	{nil, regexp.MustCompile(`^(unicast_peer|higher_prio_send_advert|nopreempt|preempt_delay|track_interface): V\d`), "keepalived looks at no instance after one that it can't use; Drover looks at each"},
 	{nil, regexp.MustCompile(`^MISC_CHECK: .* can't be run`), "keepalived drops such a check too, and says so only when it runs"},
 	{nil, regexp.MustCompile(`virtual_server_group \S+ does not exist`), "keepalived drops it without a word"},
 }
@@ -111,6 +111,9 @@ func beginOf(lines []string, end int) int {
 		depth += strings.Count(lines[i], "}") - strings.Count(lines[i], "{")
 		if depth <= 0 && strings.Contains(lines[i], "{") {
 			if strings.TrimSpace(lines[i]) == "{" {
+				for i > 1 && strings.HasPrefix(lines[i-1], "!") {
+					i--
+				}
 				return i
 			}
 			return i + 1
