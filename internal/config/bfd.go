@@ -62,7 +62,7 @@ var bfdBlock = &blockKind{name: "bfd_instance", rows: []row{
 }}
 
 // milliseconds reads a time with up to three decimals.
-func milliseconds(least float64, at func(*builder) *time.Duration) reader1 {
+func milliseconds(least float64, at func(*builder) *time.Duration) readFunc {
 	return func(b *builder, s *Statement) {
 		text := b.text(s)
 		if text == "" {
@@ -142,7 +142,7 @@ func (x *BFD) clashes(other BFD) bool {
 	return x.Neighbour == other.Neighbour && (!x.Source.IsValid() || !other.Source.IsValid() || x.Source == other.Source)
 }
 
-func (p *shower) bfd(x *BFD) {
+func (p *sectionWriter) bfd(x *BFD) {
 	p.block("BFD", x.Name, func() {
 		p.value("neighbour", x.Neighbour.String())
 		if x.Source.IsValid() {

@@ -76,16 +76,16 @@ func (b *builder) walk(kind *blockKind, statements []Statement) {
 			continue
 		}
 		if row == nil {
-			b.find(s, Error, "unknown keyword"+b.where(), kind.suggest(s.Keyword()))
+			b.report(s, Error, "unknown keyword"+b.where(), kind.suggest(s.Keyword()))
 			continue
 		}
 		switch row.status {
 		case Checked:
-			b.find(s, Note, "it is not supported yet", "")
+			b.report(s, Note, "it is not supported yet", "")
 		case Noted:
-			b.find(s, Note, row.remark, "")
+			b.report(s, Note, row.remark, "")
 		case Refused:
-			b.find(s, Error, row.remark, "")
+			b.report(s, Error, row.remark, "")
 		}
 		if row.read != nil {
 			row.read(b, s)
@@ -110,13 +110,13 @@ func (b *builder) where() string {
 	return " in " + b.at.name
 }
 
-func (b *builder) find(s *Statement, severity Severity, reason, suggestion string) {
+func (b *builder) report(s *Statement, severity Severity, reason, suggestion string) {
 	b.findings = append(b.findings, Finding{At: s.At, Severity: severity, Keyword: s.Keyword(), Reason: reason, Suggestion: suggestion})
 }
 
 // wrong says what is wrong with a statement's values.
 func (b *builder) wrong(s *Statement, format string, args ...any) {
-	b.find(s, Error, fmt.Sprintf(format, args...), "")
+	b.report(s, Error, fmt.Sprintf(format, args...), "")
 }
 
 // warn says what keepalived would warn of.
@@ -125,7 +125,7 @@ func (b *builder) warn(at Position, keyword, format string, args ...any) {
 }
 
 // opens reads a statement's block as of a kind.
-func opens(kind *blockKind) reader1 {
+func opens(kind *blockKind) readFunc {
 	return func(b *builder, s *Statement) {
 		if !s.HasBlock {
 			b.wrong(s, "expected a block { ... }")

@@ -48,7 +48,7 @@ var connectRows = slices.Concat([]row{
 		a, ok := b.address(s, b.text(s))
 		to := check(b).ip
 		if !to.IsValid() {
-			to = real1(b).addr.Addr()
+			to = b.real.addr.Addr()
 		}
 		if ok && to.Is4() != a.Is4() {
 			b.wrong(s, "%s: it is of another family than the address to connect to: it is ignored", a)
@@ -92,7 +92,7 @@ var checkRows = []row{
 }
 
 // checkReader reads a check's block.
-func checkReader(kind checker.Kind, block *blockKind) reader1 {
+func checkReader(kind checker.Kind, block *blockKind) readFunc {
 	return func(b *builder, s *Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: kind}, at: s.At}
 		switch kind {

@@ -24,7 +24,7 @@ var httpBlock = &blockKind{name: "HTTP_GET", rows: slices.Concat([]row{
 		check(b).HTTP.Version = version
 	}},
 	{"fast_recovery", Acted, "", truth(func(b *builder) *bool { return &check(b).HTTP.FastRecovery })},
-	{"virtualhost", Acted, "", word1(func(b *builder) *string { return &check(b).settings.virtualHost })},
+	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &check(b).settings.virtualHost })},
 	{"enable_sni", Acted, "", truth(func(b *builder) *bool { return &check(b).HTTP.SNI })},
 	{"sni_name", Acted, "", func(b *builder, s *Statement) {
 		check(b).HTTP.SNI, check(b).HTTP.SNIName = true, b.text(s)
@@ -33,7 +33,7 @@ var httpBlock = &blockKind{name: "HTTP_GET", rows: slices.Concat([]row{
 }, connectRows)}
 
 var urlBlock = &blockKind{name: "url", rows: []row{
-	{"path", Acted, "", word1(func(b *builder) *string { return &b.url.Path })},
+	{"path", Acted, "", storeText(func(b *builder) *string { return &b.url.Path })},
 	{"digest", Acted, "", func(b *builder, s *Statement) {
 		digest := strings.ToLower(b.text(s))
 		if len(digest) != 32 || strings.Trim(digest, "0123456789abcdef") != "" {
@@ -47,7 +47,7 @@ var urlBlock = &blockKind{name: "url", rows: []row{
 		b.url.Digest = digest
 	}},
 	{"status_code", Acted, "", (*builder).readStatus},
-	{"virtualhost", Acted, "", word1(func(b *builder) *string { return &b.url.VirtualHost })},
+	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &b.url.VirtualHost })},
 	{"regex", Acted, "as Go's regexp package reads it (RE2): no back references, no lookaround", func(b *builder, s *Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			regex(b).Pattern = words[1]
@@ -82,7 +82,7 @@ func (b *builder) readRegexOptions(s *Statement) {
 		if letter, ok := regexOptions[option]; ok {
 			regex(b).Flags += letter
 		} else {
-			b.find(s, Note, option+" does nothing here", "")
+			b.report(s, Note, option+" does nothing here", "")
 		}
 	}
 }
@@ -134,13 +134,13 @@ var sslBlock = &blockKind{name: "SSL", rows: []row{
 	{"key", Acted, "", sslWord(func(b *builder) *string { return &b.ssl.key })},
 }}
 
-// sslWord is word1 with keepalived's warning where the word is said again.
-func sslWord(at func(*builder) *string) reader1 {
+// sslWord is storeText with keepalived's warning where the word is said again.
+func sslWord(at func(*builder) *string) readFunc {
 	return func(b *builder, s *Statement) {
 		if *at(b) != "" {
 			b.warn(s.At, s.Keyword(), "it is set twice: this one counts")
 		}
-		word1(at)(b, s)
+		storeText(at)(b, s)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 
 var smtpBlock = &blockKind{name: "SMTP_CHECK", rows: slices.Concat([]row{
 	{"host", Acted, "another address that must answer: a separate check, with connect_ip, connect_port and bindto", (*builder).readHost},
-	{"helo_name", Acted, "", word1(func(b *builder) *string { return &check(b).SMTP.HELO })},
+	{"helo_name", Acted, "", storeText(func(b *builder) *string { return &check(b).SMTP.HELO })},
 }, connectRows)}
 
 var dnsTypes = strings.Fields("A NS CNAME SOA MX TXT AAAA")
@@ -26,7 +26,7 @@ var dnsBlock = &blockKind{name: "DNS_CHECK", rows: slices.Concat([]row{
 		}
 		check(b).DNS.Type = name
 	}},
-	{"name", Acted, "", word1(func(b *builder) *string { return &check(b).DNS.Name })},
+	{"name", Acted, "", storeText(func(b *builder) *string { return &check(b).DNS.Name })},
 }, connectRows)}
 
 var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
@@ -138,9 +138,9 @@ func (b *builder) readFileWeight(s *Statement) {
 }
 
 var dialogBlock = &blockKind{name: "the check", rows: slices.Concat([]row{
-	{"login", Acted, "", word1(func(b *builder) *string { return &check(b).Dialog.User })},
-	{"passwd password", Acted, "", word1(func(b *builder) *string { return &check(b).Dialog.Password })},
-	{"database", Acted, "", word1(func(b *builder) *string { return &check(b).Dialog.Database })},
+	{"login", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.User })},
+	{"passwd password", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.Password })},
+	{"database", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.Database })},
 	{"request", Acted, "", func(b *builder, s *Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			check(b).Dialog.Request = words[1]
@@ -154,7 +154,7 @@ var dialogBlock = &blockKind{name: "the check", rows: slices.Concat([]row{
 	{"tls", Acted, "", truth(func(b *builder) *bool { return &check(b).Dialog.TLS })},
 }, connectRows)}
 
-func dialogReader(protocol string) reader1 {
+func dialogReader(protocol string) readFunc {
 	return func(b *builder, s *Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}}, at: s.At}
 		block := dialogBlock

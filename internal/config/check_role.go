@@ -20,7 +20,7 @@ var mysqlBlock = &blockKind{name: "MYSQL_CHECK", rows: slices.Concat(roleRows, d
 var roleRows = []row{
 	{"role", Acted, "Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary", readRole},
 	{"max_lag", Acted, "Drover's own: seconds that a reader may be behind; default 5", duration(time.Second, longest, func(b *builder) **time.Duration { return &check(b).maxLag })},
-	{"passwd_file", Acted, "Drover's own: a file with the password; with a role, " + rolePasswordFile + " by default", word1(func(b *builder) *string { return &check(b).Dialog.PasswordFile })},
+	{"passwd_file", Acted, "Drover's own: a file with the password; with a role, " + rolePasswordFile + " by default", storeText(func(b *builder) *string { return &check(b).Dialog.PasswordFile })},
 }
 
 func readRole(b *builder, s *Statement) {

@@ -15,7 +15,7 @@ func defaultGlobal() Global {
 func global(b *builder) *Global { return &b.config.Global }
 
 var globalBlock = &blockKind{name: "global_defs", rows: []row{
-	{"router_id", Acted, "name of this director in alerts", word1(func(b *builder) *string { return &global(b).RouterID })},
+	{"router_id", Acted, "name of this director in alerts", storeText(func(b *builder) *string { return &global(b).RouterID })},
 	{"notification_email", Acted, "", func(b *builder, s *Statement) {
 		list := b.wordsOf(s)
 		if len(list) == 0 {
@@ -23,7 +23,7 @@ var globalBlock = &blockKind{name: "global_defs", rows: []row{
 		}
 		global(b).NotificationEmail = append(global(b).NotificationEmail, list...)
 	}},
-	{"notification_email_from", Acted, "", word1(func(b *builder) *string { return &global(b).EmailFrom })},
+	{"notification_email_from", Acted, "", storeText(func(b *builder) *string { return &global(b).EmailFrom })},
 	{"smtp_server", Acted, "", (*builder).readSMTPServer},
 	{"smtp_helo_name", Acted, "", func(b *builder, s *Statement) {
 		if len(s.Words) > 1 { // keepalived says nothing of a missing name
@@ -130,7 +130,7 @@ func (b *builder) readTimeouts(s *Statement) {
 	}
 }
 
-func fifo(at func(*builder) **FIFO) reader1 {
+func fifo(at func(*builder) **FIFO) readFunc {
 	return func(b *builder, s *Statement) {
 		path := b.text(s)
 		var user, group string
@@ -153,7 +153,7 @@ func fifo(at func(*builder) **FIFO) reader1 {
 	}
 }
 
-func fifoScript(at func(*builder) **FIFO) reader1 {
+func fifoScript(at func(*builder) **FIFO) readFunc {
 	return func(b *builder, s *Statement) {
 		if script := b.script(s); script != nil && b.knowsUser(s, script.User, script.Group) {
 			pipe(b, at).Script = script

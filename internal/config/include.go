@@ -22,7 +22,7 @@ func (r *reader) include(line string) (done bool, err error) {
 	}
 	words := splitWords(pattern)
 	if len(words) != 1 {
-		r.find(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "expected the name of a file, or a pattern"})
+		r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "expected the name of a file, or a pattern"})
 		return true, nil
 	}
 	if len(r.included) > maxDepth {
@@ -39,7 +39,7 @@ func (r *reader) include(line string) (done bool, err error) {
 		case errors.As(err, new(missingError)):
 			missing = append(missing, err)
 		case err != nil:
-			r.find(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: err.Error()})
+			r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: err.Error()})
 		}
 		for _, file := range files {
 			found = true
@@ -49,11 +49,11 @@ func (r *reader) include(line string) (done bool, err error) {
 		}
 	}
 	if !found && some {
-		r.find(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "no file is named " + words[0]})
+		r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "no file is named " + words[0]})
 		return true, nil
 	}
 	for _, err := range missing {
-		r.find(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: err.Error(), Missing: true})
+		r.report(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: err.Error(), Missing: true})
 	}
 	return true, nil
 }
@@ -107,7 +107,7 @@ const maxLoops = 20
 
 // includeFile reads a file that is included. One that can't be read is told and left out.
 func (r *reader) includeFile(file, keyword string) error {
-	wrong := func(reason string) { r.find(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: reason}) }
+	wrong := func(reason string) { r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: reason}) }
 	if slices.ContainsFunc(r.included, func(other string) bool { return sameFile(file, other) }) {
 		if r.loops++; r.loops > maxLoops {
 			return fmt.Errorf("%s:%d: %s: files include each other endlessly: include each of them once", r.at.File, r.at.Line, keyword)

@@ -47,7 +47,7 @@ func (b *builder) warnMissingInterfaces(has func(string) bool) {
 		}
 		if !there[use.name] {
 			b.config.lacksInterface = severity == Warning
-			b.find(use.statement, severity, fmt.Sprintf(format, use.name), "")
+			b.report(use.statement, severity, fmt.Sprintf(format, use.name), "")
 		}
 	}
 }

@@ -23,11 +23,11 @@ type row struct {
 	names  string // apart by blanks: the first is the keyword, the others are the same
 	status Status
 	remark string // what it does here, or why it does nothing
-	read   reader1
+	read   readFunc
 }
 
-// reader1 reads a statement into what is being built. nil: there is nothing to read.
-type reader1 func(*builder, *Statement)
+// readFunc reads a statement into what is being built. nil: there is nothing to read.
+type readFunc func(*builder, *Statement)
 
 // A blockKind is a kind of block: what keywords it has, in the order in which the documentation names them.
 type blockKind struct {
@@ -36,7 +36,7 @@ type blockKind struct {
 	// more are kinds whose keywords it has too.
 	more []*blockKind
 	// free blocks have words of their own in the place of keywords, as names and addresses; word reads such a line.
-	word reader1
+	word readFunc
 
 	once  sync.Once // several files may be read at once
 	index map[string]*row

@@ -55,7 +55,7 @@ func (b *builder) readDirector(s *Statement) {
 	}
 }
 
-func (p *shower) machines(m *Machines) {
+func (p *sectionWriter) machines(m *Machines) {
 	for _, a := range m.Directors {
 		p.each("director", a.String())
 	}

@@ -39,7 +39,7 @@ func Read(file string, o Options) ([]Statement, []Finding, error) {
 	}
 	for len(r.blocks) > 1 {
 		at := r.blocks[len(r.blocks)-1].statement.At
-		r.find(Finding{At: at, Severity: Error, Keyword: r.blocks[len(r.blocks)-1].statement.Keyword(), Reason: "its block is not closed: expected } before the end of the file"})
+		r.report(Finding{At: at, Severity: Error, Keyword: r.blocks[len(r.blocks)-1].statement.Keyword(), Reason: "its block is not closed: expected } before the end of the file"})
 		r.close(Position{})
 	}
 	return r.blocks[0].statements, r.findings, nil
@@ -64,10 +64,10 @@ type openBlock struct {
 	statements []Statement
 }
 
-func (r *reader) find(f Finding) { r.findings = append(r.findings, f) }
+func (r *reader) report(f Finding) { r.findings = append(r.findings, f) }
 
 func (r *reader) warn(format string, args ...any) {
-	r.find(Finding{At: r.at, Severity: Warning, Reason: fmt.Sprintf(format, args...)})
+	r.report(Finding{At: r.at, Severity: Warning, Reason: fmt.Sprintf(format, args...)})
 }
 
 // file reads what one file has. What it defines and opens stays when it ends.
@@ -80,7 +80,7 @@ func (r *reader) file(path, text string) error {
 	}()
 	rest, form := charset.Decode(r.options.Watch.Text(path, text))
 	if form != "" {
-		r.find(Finding{At: Position{File: path, Line: 1}, Severity: Note, Reason: "the file is " + form + ": Drover reads that, keepalived needs plain UTF-8"})
+		r.report(Finding{At: Position{File: path, Line: 1}, Severity: Note, Reason: "the file is " + form + ": Drover reads that, keepalived needs plain UTF-8"})
 	}
 	for number := 1; rest != ""; number++ {
 		var line string

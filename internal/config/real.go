@@ -24,24 +24,22 @@ type realBuild struct {
 	checks    []*checkBuild
 }
 
-func real1(b *builder) *realBuild { return b.real }
-
 var realBlock = &blockKind{name: "real_server", rows: slices.Concat([]row{
 	{"weight", Acted, "", integer(0, math.MaxInt32, func(b *builder) *int {
-		real1(b).weight = new(int)
-		return real1(b).weight
+		b.real.weight = new(int)
+		return b.real.weight
 	})},
-	{"lvs_method", Acted, "", readMethod(func(b *builder) **method { return &real1(b).method })},
-	{"uthreshold", Acted, "", integer(0, math.MaxInt32, func(b *builder) *int { return &real1(b).upper })},
-	{"lthreshold", Acted, "", integer(0, math.MaxInt32, func(b *builder) *int { return &real1(b).lower })},
-	{"inhibit_on_failure", Acted, "", truthOrUnset(func(b *builder) **bool { return &real1(b).inhibit })},
-	{"notify_up", Acted, "", program(func(b *builder) **Script { return &real1(b).NotifyUp })},
-	{"notify_down", Acted, "", program(func(b *builder) **Script { return &real1(b).NotifyDown })},
-	{"smtp_alert", Acted, "", truthOrUnset(func(b *builder) **bool { return &real1(b).smtpAlert })},
-	{"virtualhost", Acted, "", word1(func(b *builder) *string { return &real1(b).settings.virtualHost })},
+	{"lvs_method", Acted, "", readMethod(func(b *builder) **method { return &b.real.method })},
+	{"uthreshold", Acted, "", integer(0, math.MaxInt32, func(b *builder) *int { return &b.real.upper })},
+	{"lthreshold", Acted, "", integer(0, math.MaxInt32, func(b *builder) *int { return &b.real.lower })},
+	{"inhibit_on_failure", Acted, "", truthOrUnset(func(b *builder) **bool { return &b.real.inhibit })},
+	{"notify_up", Acted, "", program(func(b *builder) **Script { return &b.real.NotifyUp })},
+	{"notify_down", Acted, "", program(func(b *builder) **Script { return &b.real.NotifyDown })},
+	{"smtp_alert", Acted, "", truthOrUnset(func(b *builder) **bool { return &b.real.smtpAlert })},
+	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &b.real.settings.virtualHost })},
 	{"snmp_name", Noted, "use the Prometheus metrics instead of SNMP", wantOne},
-	{"slow_start", Acted, "Drover's own: as in virtual_server", duration(0, longest, func(b *builder) **time.Duration { return &real1(b).slowStart })},
-}, checkRows, settingRows(1, func(b *builder) *settings { return &real1(b).settings }))}
+	{"slow_start", Acted, "Drover's own: as in virtual_server", duration(0, longest, func(b *builder) **time.Duration { return &b.real.slowStart })},
+}, checkRows, settingRows(1, func(b *builder) *settings { return &b.real.settings }))}
 
 // readReal reads a real_server block.
 func (b *builder) readReal(s *Statement) {

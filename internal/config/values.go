@@ -36,7 +36,7 @@ func (b *builder) numberIn(s *Statement, text string, low, high int) (int, bool)
 }
 
 // integer stores a number, if it is one.
-func integer(low, high int, at func(*builder) *int) reader1 {
+func integer(low, high int, at func(*builder) *int) readFunc {
 	return func(b *builder, s *Statement) {
 		if n, ok := b.number(s, low, high); ok {
 			*at(b) = n
@@ -59,7 +59,7 @@ func (b *builder) boolean(s *Statement) (value, ok bool) {
 	return false, false
 }
 
-func truth(at func(*builder) *bool) reader1 {
+func truth(at func(*builder) *bool) readFunc {
 	return func(b *builder, s *Statement) {
 		if value, ok := b.boolean(s); ok {
 			*at(b) = value
@@ -68,7 +68,7 @@ func truth(at func(*builder) *bool) reader1 {
 }
 
 // loose is truth where keepalived itself looks at no value: any other word is yes.
-func loose(at func(*builder) *bool) reader1 {
+func loose(at func(*builder) *bool) readFunc {
 	return func(b *builder, s *Statement) {
 		value := true
 		if len(s.Words) > 1 {
@@ -81,7 +81,7 @@ func loose(at func(*builder) *bool) reader1 {
 	}
 }
 
-func truthOrUnset(at func(*builder) **bool) reader1 {
+func truthOrUnset(at func(*builder) **bool) readFunc {
 	return func(b *builder, s *Statement) {
 		if value, ok := b.boolean(s); ok {
 			*at(b) = &value
@@ -108,7 +108,7 @@ func (b *builder) timer(s *Statement, least, most time.Duration) (time.Duration,
 	return d, true
 }
 
-func duration(least, most time.Duration, at func(*builder) **time.Duration) reader1 {
+func duration(least, most time.Duration, at func(*builder) **time.Duration) readFunc {
 	return func(b *builder, s *Statement) {
 		if d, ok := b.timer(s, least, most); ok {
 			*at(b) = &d
@@ -142,7 +142,7 @@ func (b *builder) script(s *Statement) *Script {
 	return script
 }
 
-func program(at func(*builder) **Script) reader1 {
+func program(at func(*builder) **Script) readFunc {
 	return func(b *builder, s *Statement) {
 		script := b.script(s)
 		switch {
@@ -155,7 +155,7 @@ func program(at func(*builder) **Script) reader1 {
 	}
 }
 
-func word1(at func(*builder) *string) reader1 {
+func storeText(at func(*builder) *string) readFunc {
 	return func(b *builder, s *Statement) {
 		if text := b.text(s); text != "" {
 			*at(b) = text

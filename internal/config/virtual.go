@@ -121,7 +121,7 @@ var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
 	{"ip_family", Acted, "", (*builder).readFamily},
 	{"ha_suspend", Acted, "its servers are checked only while this host has one of its addresses", loose(func(b *builder) *bool { return &virtual(b).HASuspend })},
 	{"smtp_alert", Acted, "", truthOrUnset(func(b *builder) **bool { return &virtual(b).smtpAlert })},
-	{"virtualhost", Acted, "", word1(func(b *builder) *string { return &virtual(b).settings.virtualHost })},
+	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &virtual(b).settings.virtualHost })},
 	{"snmp_name", Noted, "use the Prometheus metrics instead of SNMP", wantOne},
 	{"omega", Acted, "", loose(func(b *builder) *bool { return &virtual(b).Omega })},
 	{"weight", Acted, "for real servers that don't set their own", integer(0, math.MaxInt32, func(b *builder) *int { return &virtual(b).weight })},
@@ -201,7 +201,7 @@ var schedulers = strings.Fields("rr wrr lc wlc lblc lblcr sh mh dh fo ovf sed nq
 func (b *builder) readScheduler(s *Statement) {
 	name := b.text(s)
 	if name != "" && !slices.Contains(schedulers, name) {
-		b.find(s, Error, fmt.Sprintf("%q: expected one of %s", name, strings.Join(schedulers, " ")), nearest(name, schedulers))
+		b.report(s, Error, fmt.Sprintf("%q: expected one of %s", name, strings.Join(schedulers, " ")), nearest(name, schedulers))
 		return
 	}
 	if name != "" {
@@ -222,7 +222,7 @@ func nearest(word string, list []string) string {
 var forwardings = map[string]lvs.Forwarding{"NAT": lvs.Masquerade, "DR": lvs.DirectRoute, "TUN": lvs.Tunnel}
 
 // readMethod stores a method; one that is wrong leaves that of a line before.
-func readMethod(at func(*builder) **method) reader1 {
+func readMethod(at func(*builder) **method) readFunc {
 	return func(b *builder, s *Statement) {
 		if m := b.method(s); m != nil {
 			*at(b) = m
@@ -245,7 +245,7 @@ func (b *builder) method(s *Statement) *method {
 	}
 	forwarding, ok := forwardings[name]
 	if !ok {
-		b.find(s, Error, fmt.Sprintf("%q: expected NAT, DR or TUN", name), nearest(strings.ToUpper(name), []string{"NAT", "DR", "TUN"}))
+		b.report(s, Error, fmt.Sprintf("%q: expected NAT, DR or TUN", name), nearest(strings.ToUpper(name), []string{"NAT", "DR", "TUN"}))
 		return nil
 	}
 	m := &method{forwarding: forwarding}
@@ -357,18 +357,18 @@ func (b *builder) readGranularity(s *Statement) {
 	}
 }
 
-func flag(bit lvs.ServiceFlags) reader1 {
+func flag(bit lvs.ServiceFlags) readFunc {
 	return func(b *builder, _ *Statement) { virtual(b).Template.Flags |= bit }
 }
 
 // flagOf is a flag of one scheduler, which must have been named before. For the other of sh and mh it is taken, and does nothing.
-func flagOf(scheduler string, bit lvs.ServiceFlags) reader1 {
+func flagOf(scheduler string, bit lvs.ServiceFlags) readFunc {
 	return func(b *builder, s *Statement) {
 		switch name := virtual(b).Template.Scheduler; name {
 		case scheduler:
 			virtual(b).Template.Flags |= bit
 		case "sh", "mh":
-			b.find(s, Note, "it has no effect for "+name, "")
+			b.report(s, Note, "it has no effect for "+name, "")
 		default:
 			b.wrong(s, "it is for lvs_sched %s, which must come before: it is ignored", scheduler)
 		}

@@ -35,7 +35,7 @@ type VIP struct {
 var scopes = map[string]int{"global": 0, "site": 200, "link": 253, "host": 254, "nowhere": 255}
 
 // vips reads the lines of a block of addresses. Those of virtual_ipaddress are of one family.
-func vips(at func(*builder) *[]VIP, oneFamily bool) reader1 {
+func vips(at func(*builder) *[]VIP, oneFamily bool) readFunc {
 	kind := &blockKind{name: "virtual_ipaddress", word: func(b *builder, s *Statement) {
 		if v, ok := b.readVIP(s); ok && (!oneFamily || b.sameFamily(s, lvs.FamilyOf(v.Prefix.Addr()), v.Prefix.String())) {
 			*at(b) = append(*at(b), v)

@@ -15,7 +15,7 @@ type garpBuild struct {
 
 // garpRows are those of global_defs, with vrrp_ before, and of an instance.
 func garpRows(prefix string, at func(*builder) *garpBuild) []row {
-	seconds := func(field func(*garpBuild) **time.Duration) reader1 {
+	seconds := func(field func(*garpBuild) **time.Duration) readFunc {
 		return func(b *builder, s *Statement) {
 			if n, ok := b.number(s, 0, math.MaxInt32); ok {
 				d := time.Duration(n) * time.Second
@@ -23,7 +23,7 @@ func garpRows(prefix string, at func(*builder) *garpBuild) []row {
 			}
 		}
 	}
-	count := func(field func(*garpBuild) **int, least int) reader1 {
+	count := func(field func(*garpBuild) **int, least int) readFunc {
 		return func(b *builder, s *Statement) {
 			n, ok := b.number(s, 0, math.MaxInt32)
 			if ok && n < least {
@@ -99,7 +99,7 @@ var garpBlock = &blockKind{name: "garp_group", rows: []row{
 	{"interfaces", Acted, "", func(b *builder, s *Statement) { b.garpInterfaces(s, words(s)) }},
 }}
 
-func garpTime(at func(*GARPGroup) *time.Duration) reader1 {
+func garpTime(at func(*GARPGroup) *time.Duration) readFunc {
 	return func(b *builder, s *Statement) {
 		if d, ok := b.timer(s, 0, longest); ok {
 			*at(b.vrrp.garpGroup), b.vrrp.garpSaid = d, true

@@ -22,7 +22,7 @@ var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
 	{"vrrp_strict", Acted, "allow only what the RFCs define", mark(func(b *builder) *bool { return &defaults(b).Strict })},
 	{"vrrp_mcast_group4", Acted, "", group4or6(func(b *builder) *netip.Addr { return &defaults(b).Multicast4 })},
 	{"vrrp_mcast_group6", Acted, "", group4or6(func(b *builder) *netip.Addr { return &defaults(b).Multicast6 })},
-	{"default_interface", Acted, "of static addresses", word1(func(b *builder) *string { return &defaults(b).Interface })},
+	{"default_interface", Acted, "of static addresses", storeText(func(b *builder) *string { return &defaults(b).Interface })},
 	{"vrrp_down_timer_adverts", Acted, "1 to 100", integer(1, 100, func(b *builder) *int { return &defaults(b).DownTimerAdverts })},
 	{"vrrp_min_garp", Acted, "one message, and no second set", truth(func(b *builder) *bool { return &b.vrrp.minGARP })},
 	{"vrrp_garp_interval", Acted, "seconds between gratuitous ARPs", vrrpTime(func(b *builder) *time.Duration { return &defaults(b).GARPInterval })},
@@ -41,15 +41,15 @@ var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
 	}},
 	{"log_unknown_vrids", Acted, "", mark(func(b *builder) *bool { return &defaults(b).LogUnknownVRIDs })},
 	{"vrrp_owner_ignore_adverts", Noted, "of version 2.4: use owner_ignore_adverts of an instance", nil},
-	{"vmac_prefix", Acted, "of VMACs' names; vrrp by default", word1(func(b *builder) *string { return &defaults(b).VMACPrefix })},
-	{"vmac_addr_prefix", Acted, "of those on other interfaces", word1(func(b *builder) *string { return &defaults(b).VMACAddrPrefix })},
+	{"vmac_prefix", Acted, "of VMACs' names; vrrp by default", storeText(func(b *builder) *string { return &defaults(b).VMACPrefix })},
+	{"vmac_addr_prefix", Acted, "of those on other interfaces", storeText(func(b *builder) *string { return &defaults(b).VMACAddrPrefix })},
 	{"vrrp_iptables vrrp_ipsets nftables nftables_priority nftables_counters nftables_ifindex", Noted, "Drover keeps VIPs from answering without netfilter", nil},
 	{"vrrp_priority vrrp_no_swap vrrp_rt_priority vrrp_rlimit_rtime vrrp_rlimit_rttime vrrp_cpu_affinity", Noted, "have systemd set it for the process", nil},
 	{"vrrp_netlink_cmd_rcv_bufs vrrp_netlink_cmd_rcv_bufs_force vrrp_netlink_monitor_rcv_bufs vrrp_netlink_monitor_rcv_bufs_force " +
 		"vrrp_rx_bufs_policy vrrp_rx_bufs_multiplier", Noted, "Drover sizes its buffers itself", nil},
 }, garpRows("vrrp_", func(b *builder) *garpBuild { return &b.vrrp.garp }))}
 
-func vrrpTime(at func(*builder) *time.Duration) reader1 {
+func vrrpTime(at func(*builder) *time.Duration) readFunc {
 	return func(b *builder, s *Statement) {
 		if d, ok := b.timer(s, 0, longest); ok {
 			*at(b) = d
@@ -57,7 +57,7 @@ func vrrpTime(at func(*builder) *time.Duration) reader1 {
 	}
 }
 
-func group4or6(at func(*builder) *netip.Addr) reader1 {
+func group4or6(at func(*builder) *netip.Addr) readFunc {
 	return func(b *builder, s *Statement) {
 		a, ok := b.address(s, b.text(s))
 		switch {

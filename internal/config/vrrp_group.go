@@ -29,7 +29,7 @@ type groupBuild struct {
 
 // notifyRows are those of who is told of changes.
 func notifyRows(at func(*builder) *Notify) []row {
-	one := func(field func(*Notify) **Script) reader1 {
+	one := func(field func(*Notify) **Script) readFunc {
 		return program(func(b *builder) **Script { return field(at(b)) })
 	}
 	return []row{

@@ -81,14 +81,14 @@ var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 )}
 
 // mark is for a keyword that says all by being there.
-func mark(at func(*builder) *bool) reader1 { return func(b *builder, _ *Statement) { *at(b) = true } }
+func mark(at func(*builder) *bool) readFunc { return func(b *builder, _ *Statement) { *at(b) = true } }
 
-func accepts(yes bool) reader1 {
+func accepts(yes bool) readFunc {
 	return func(b *builder, _ *Statement) { instance(b).accept = &yes }
 }
 
 // storeNumber is integer where what is not said matters.
-func storeNumber(low, high int, at func(*builder) **int) reader1 {
+func storeNumber(low, high int, at func(*builder) **int) readFunc {
 	return func(b *builder, s *Statement) {
 		if n, ok := b.number(s, low, high); ok {
 			*at(b) = &n
@@ -115,7 +115,7 @@ var authenticationBlock = &blockKind{name: "authentication", rows: []row{
 			instance(b).authSaid, instance(b).auth.AH = true, text == "AH"
 		case "":
 		default:
-			b.find(s, Error, "expected PASS or AH", nearest(strings.ToUpper(text), []string{"PASS", "AH"}))
+			b.report(s, Error, "expected PASS or AH", nearest(strings.ToUpper(text), []string{"PASS", "AH"}))
 		}
 	}},
 	{"auth_pass", Acted, "only the first 8 letters are used", func(b *builder, s *Statement) {

@@ -15,7 +15,7 @@ type Route struct {
 	Words  []string // the whole line
 }
 
-func routes(at func(*builder) *[]Route) reader1 {
+func routes(at func(*builder) *[]Route) readFunc {
 	kind := &blockKind{name: "virtual_routes", word: func(b *builder, s *Statement) {
 		if r, ok := b.readRoute(s); ok {
 			*at(b) = append(*at(b), r)

@@ -13,7 +13,7 @@ type Rule struct {
 	Words      []string
 }
 
-func rules(at func(*builder) *[]Rule) reader1 {
+func rules(at func(*builder) *[]Rule) readFunc {
 	kind := &blockKind{name: "virtual_rules", word: func(b *builder, s *Statement) {
 		if r, ok := b.readRule(s); ok {
 			*at(b) = append(*at(b), r)

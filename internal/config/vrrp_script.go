@@ -64,7 +64,7 @@ var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
 	{"init_fail", Acted, "down until its first run", mark(func(b *builder) *bool { return &script(b).InitFail })},
 }}
 
-func wholeSeconds(at func(*builder) *time.Duration) reader1 {
+func wholeSeconds(at func(*builder) *time.Duration) readFunc {
 	return func(b *builder, s *Statement) {
 		if n, ok := b.number(s, 1, 4294); ok {
 			*at(b) = time.Duration(n) * time.Second
@@ -100,7 +100,7 @@ func (b *builder) readVRRPScript(s *Statement) {
 		b.wrong(s, "%s: no script: it is ignored", name)
 	case b.vrrp.badUser:
 	case slices.ContainsFunc(b.config.VRRP.Scripts, func(o TrackScript) bool { return o.Name == name }):
-		b.find(s, Note, name+" is already defined: this one is ignored", "")
+		b.report(s, Note, name+" is already defined: this one is ignored", "")
 	default:
 		b.config.VRRP.Scripts = append(b.config.VRRP.Scripts, t)
 	}
@@ -150,7 +150,7 @@ func (b *builder) readQuorumMax(s *Statement) {
 	}
 }
 
-func processDelay(fork, terminate bool) reader1 {
+func processDelay(fork, terminate bool) readFunc {
 	return func(b *builder, s *Statement) {
 		d, ok := b.timer(s, time.Microsecond, time.Hour)
 		if ok && fork {
@@ -175,7 +175,7 @@ func (b *builder) readTrackProcess(s *Statement) {
 	case len(p.Command) == 0:
 		b.wrong(s, "%s: no process: it is ignored", name)
 	case slices.ContainsFunc(b.config.VRRP.Processes, func(o TrackProcess) bool { return o.Name == name }):
-		b.find(s, Note, name+" is already defined: this one is ignored", "")
+		b.report(s, Note, name+" is already defined: this one is ignored", "")
 	default:
 		b.config.VRRP.Processes = append(b.config.VRRP.Processes, p)
 	}

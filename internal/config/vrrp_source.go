@@ -23,7 +23,7 @@ var sourceRows = []row{
 }
 
 // unicast remembers that a word of unicast was said.
-func unicast(read reader1) reader1 {
+func unicast(read readFunc) readFunc {
 	return func(b *builder, s *Statement) {
 		instance(b).unicastSaid = true
 		read(b, s)

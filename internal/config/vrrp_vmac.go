@@ -31,7 +31,7 @@ func (b *builder) readVMAC(s *Statement) {
 				b.wrong(s, "%s: expected a MAC address that VRRP does not reserve", word)
 				continue
 			}
-			b.find(s, Note, word+": the virtual router has its own MAC address, by which the data path knows its frames", "")
+			b.report(s, Note, word+": the virtual router has its own MAC address, by which the data path knows its frames", "")
 			v.MAC = word
 		case v.Name != "":
 			b.wrong(s, "%q: expected [NAME] [MAC]", word)

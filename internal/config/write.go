@@ -42,7 +42,7 @@ func (c *Config) Model() (Block, error) {
 
 // shown is the model as it is shown.
 func (c *Config) shown() *section {
-	p := &shower{at: &section{kind: "configuration", name: c.File}}
+	p := &sectionWriter{at: &section{kind: "configuration", name: c.File}}
 	p.global(&c.Global)
 	p.drover(&c.Drover)
 	p.addresses("static address", c.VRRP.StaticAddresses)
@@ -56,11 +56,11 @@ func (c *Config) shown() *section {
 	return p.at
 }
 
-// A shower makes the sections of a model.
-type shower struct{ at *section }
+// A sectionWriter makes the sections of a model.
+type sectionWriter struct{ at *section }
 
 // block shows a section inside of the present one.
-func (p *shower) block(kind, name string, f func()) {
+func (p *sectionWriter) block(kind, name string, f func()) {
 	around := p.at
 	p.at = &section{kind: kind, name: charset.Readable(name)}
 	f()
@@ -69,7 +69,7 @@ func (p *shower) block(kind, name string, f func()) {
 }
 
 // value shows a value that is not its type's zero.
-func (p *shower) value(name string, value any) {
+func (p *sectionWriter) value(name string, value any) {
 	if script, ok := value.(*Script); ok {
 		value = ""
 		if script != nil {
@@ -82,7 +82,7 @@ func (p *shower) value(name string, value any) {
 }
 
 // always shows a value that is of interest also where it is 0.
-func (p *shower) always(name string, value any) {
+func (p *sectionWriter) always(name string, value any) {
 	if text, ok := value.(string); ok {
 		value = charset.Readable(text)
 	}
@@ -90,7 +90,7 @@ func (p *shower) always(name string, value any) {
 }
 
 // each shows values of which there may be several.
-func (p *shower) each(name string, values ...string) {
+func (p *sectionWriter) each(name string, values ...string) {
 	if len(values) > 0 {
 		p.always(name, values)
 	}
@@ -107,7 +107,7 @@ func (s *Script) text() string {
 	return text
 }
 
-func (p *shower) global(g *Global) {
+func (p *sectionWriter) global(g *Global) {
 	p.value("router ID", g.RouterID)
 	p.value("mail to", strings.Join(g.NotificationEmail, " "))
 	p.value("mail from", g.EmailFrom)
@@ -134,7 +134,7 @@ func (p *shower) global(g *Global) {
 	p.value("timeout udp", g.Timeouts.UDP)
 }
 
-func (p *shower) drover(d *Drover) {
+func (p *sectionWriter) drover(d *Drover) {
 	if d.MassFailureGuard > 0 {
 		p.value("mass failure guard", fmt.Sprintf("%d %%", d.MassFailureGuard))
 	}
@@ -154,7 +154,7 @@ func (p *shower) drover(d *Drover) {
 	}
 }
 
-func (p *shower) connectionSync(c *ConnectionSync) {
+func (p *sectionWriter) connectionSync(c *ConnectionSync) {
 	p.value("interface", c.Interface)
 	if len(c.Peers) == 0 {
 		p.value("group", c.Group.String())
@@ -167,7 +167,7 @@ func (p *shower) connectionSync(c *ConnectionSync) {
 	p.value("no key", c.NoKey)
 }
 
-func (p *shower) virtual(v *VirtualServer) {
+func (p *sectionWriter) virtual(v *VirtualServer) {
 	p.block("virtual server", v.Name, func() {
 		if v.Group != "" {
 			for _, k := range v.Services {
@@ -221,7 +221,7 @@ func schedulerFlags(flags lvs.ServiceFlags) string {
 	return text
 }
 
-func (p *shower) server(kind string, r *RealServer) {
+func (p *sectionWriter) server(kind string, r *RealServer) {
 	p.block(kind, r.Name, func() {
 		p.value("forwarding", r.Destination.Forwarding.String())
 		p.always("weight", int(r.Destination.Weight))
@@ -238,7 +238,7 @@ func (p *shower) server(kind string, r *RealServer) {
 	})
 }
 
-func (p *shower) check(c *checker.Check) {
+func (p *sectionWriter) check(c *checker.Check) {
 	name := string(c.Kind)
 	if c.Dialog != nil {
 		name = strings.ToUpper(c.Dialog.Protocol) + "_CHECK"
@@ -267,7 +267,7 @@ func (p *shower) check(c *checker.Check) {
 	})
 }
 
-func (p *shower) kind(c *checker.Check) {
+func (p *sectionWriter) kind(c *checker.Check) {
 	switch {
 	case c.HTTP != nil:
 		p.value("protocol", string(c.HTTP.Version))
@@ -306,7 +306,7 @@ func (p *shower) kind(c *checker.Check) {
 	}
 }
 
-func (p *shower) url(u *checker.URL) {
+func (p *sectionWriter) url(u *checker.URL) {
 	p.block("url", u.Path, func() {
 		p.value("virtual host", u.VirtualHost)
 		var ranges []string

@@ -7,7 +7,7 @@ import (
 )
 
 // vrrp writes the virtual routers and what they look at.
-func (p *shower) vrrp(v *VRRP) {
+func (p *sectionWriter) vrrp(v *VRRP) {
 	for i := range v.Scripts {
 		p.vrrpScript(&v.Scripts[i])
 	}
@@ -25,7 +25,7 @@ func (p *shower) vrrp(v *VRRP) {
 	}
 }
 
-func (p *shower) vrrpScript(s *TrackScript) {
+func (p *sectionWriter) vrrpScript(s *TrackScript) {
 	p.block("VRRP script", s.Name, func() {
 		p.value("program", s.Script)
 		p.value("interval", s.Interval)
@@ -38,7 +38,7 @@ func (p *shower) vrrpScript(s *TrackScript) {
 	})
 }
 
-func (p *shower) instance(i *Instance) {
+func (p *sectionWriter) instance(i *Instance) {
 	p.block("VRRP instance", i.Name, func() {
 		p.value("interface", i.Interface)
 		p.value("virtual router ID", i.VRID)
@@ -81,14 +81,14 @@ func (p *shower) instance(i *Instance) {
 	})
 }
 
-func (p *shower) garp(g *GARP) {
+func (p *sectionWriter) garp(g *GARP) {
 	p.value("ARPs of a set", g.Repeat)
 	p.value("second set after", g.Delay)
 	p.value("refreshed every", g.Refresh)
 	p.value("other interfaces every", g.ExtraInterface)
 }
 
-func (p *shower) addresses(name string, list []VIP) {
+func (p *sectionWriter) addresses(name string, list []VIP) {
 	for _, v := range list {
 		text := v.Prefix.String()
 		if v.Peer.IsValid() {
@@ -104,7 +104,7 @@ func (p *shower) addresses(name string, list []VIP) {
 	}
 }
 
-func (p *shower) track(t *Track) {
+func (p *sectionWriter) track(t *Track) {
 	for _, list := range []struct {
 		name string
 		of   []Tracked
@@ -119,7 +119,7 @@ func (p *shower) track(t *Track) {
 	}
 }
 
-func (p *shower) notify(n *Notify) {
+func (p *sectionWriter) notify(n *Notify) {
 	p.value("notify", n.Any)
 	p.value("notify master", n.Master)
 	p.value("notify backup", n.Backup)

@@ -84,7 +84,7 @@ func (w *alarmer) look(now time.Time, m *Machine, since time.Time, deaf bool) []
 	}
 	var changed []Alarm
 	for _, p := range Problems {
-		what, advice := w.find(p, now, m, since, deaf)
+		what, advice := w.diagnose(p, now, m, since, deaf)
 		was, is := w.raised[p]
 		switch {
 		case what != "" && !is:
@@ -99,8 +99,8 @@ func (w *alarmer) look(now time.Time, m *Machine, since time.Time, deaf bool) []
 	return changed
 }
 
-// find says what there is of a problem, and what to look at.
-func (w *alarmer) find(p Problem, now time.Time, m *Machine, since time.Time, deaf bool) (what, advice string) {
+// diagnose says what there is of a problem, and what to look at.
+func (w *alarmer) diagnose(p Problem, now time.Time, m *Machine, since time.Time, deaf bool) (what, advice string) {
 	switch {
 	case m.state == Init:
 	case p == SplitBrain:
