@@ -80,8 +80,8 @@ var layers = []layer{
 	{"notify", part("script")},
 	{"api", []string{"lvs", "pins", "datapath", "rules", "drain", "pool", "config", "status", "plan", "control", "configfile", "audit", "daemon"}},
 	{"directord", above},
-	{"console", []string{"lvs", "api"}},
-	{"lab", []string{"lvs", "namespace", "process", "syncdaemon", "realserver", "pins", "datapath"}},
+	{"console", []string{"control", "audit", "api"}},
+	{"lab", []string{"lvs", "namespace", "process", "syncdaemon", "realserver", "pins", "datapath", "trust"}},
 }
 
 // A goPackage is what `go list -json` tells. Imports are those of the program, not of its tests: a
@@ -202,7 +202,7 @@ func TestFaults(t *testing.T) {
 			"github.com/drover-lvs/drover/internal/vrrp imports github.com/drover-lvs/drover/internal/lvs: layer vrrp may use only [charset] of ours",
 		}},
 		{"a folder of such a layer", in + "lab", []string{in + "schedule/hash"}, []string{
-			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/internal/schedule/hash: layer lab may use only [lvs namespace process syncdaemon realserver pins datapath] of ours",
+			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/internal/schedule/hash: layer lab may use only [lvs namespace process syncdaemon realserver pins datapath trust] of ours",
 		}},
 		{"a program from below", in + "lab", []string{module + "/cmd/drover"}, []string{
 			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/cmd/drover: nothing imports a program or a test",

@@ -15,6 +15,7 @@ func commands(env *environment) []*cobra.Command {
 		newChangesCommand(env),
 		newChecksCommand(env),
 		newConfigCommand(env),
+		newConsoleCommand(env),
 		newDatapathCommand(env),
 		newDemoCommand(env),
 		newDirectorCommand(env),

@@ -30,6 +30,7 @@ func newLabCommand(env *environment) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newLabUp(env), newLabDown(env), newLabStatus(env), newLabExec(env), newLabCurl(env), newLabStop(), newLabStart(), newLabServe())
+	cmd.AddCommand(newLabConsole(env), newLabRelay(), newLabVisit())
 	return cmd
 }
 
@@ -91,6 +92,10 @@ director", and share the VIPs by VRRP, and with NAT also the servers' gateway
 address. Lines of the file that begin with "@director1" or "@director2" apply
 only to that director. If the file has a vrrp_instance, the lab adds none.
 
+With --console, the lab has two directors with services, agents on the servers
+and some traffic. Each director has a console, which a browser on this machine
+reaches at the address that is printed. It also works with --config or --lamp.
+
 With --lamp, the nodes are Debian machines, and the lab sets up the site of the
 guide on them: two directors, Apache or nginx, PHP, MariaDB, DNS, file sync and
 backups. The first time, it downloads Debian into ~/.cache/drover/roots.
@@ -101,7 +106,10 @@ backups. The first time, it downloads Debian into ~/.cache/drover/roots.
 				return err
 			}
 			if site.wanted {
-				return site.up(env, cmd, cfg.Name, server)
+				return site.up(env, cmd, cfg, server)
+			}
+			if cfg.Console && !cmd.Flags().Changed("directors") {
+				cfg.Directors = len(lab.Directors)
 			}
 			if file != "" {
 				if err := labFromConfig(&cfg, file, &mode, cmd.Flags().Changed("mode")); err != nil {
@@ -119,7 +127,7 @@ backups. The first time, it downloads Debian into ~/.cache/drover/roots.
 			if err != nil {
 				return labError(err)
 			}
-			return l.Status().Draw(env.stdout)
+			return errors.Join(l.Status().Draw(env.stdout), printConsoles(ctx, env, l, "\n"))
 		},
 	}
 	nameFlag(cmd, &cfg.Name)
@@ -130,6 +138,7 @@ backups. The first time, it downloads Debian into ~/.cache/drover/roots.
 	cmd.Flags().StringVar(&server, "server", "drover", "program on the real servers: drover or nginx; with --lamp, apache or nginx")
 	cmd.Flags().StringVar(&file, "config", "", "keepalived.conf for the director")
 	cmd.Flags().IntVar(&cfg.Directors, "directors", 1, "number of directors: 1, or 2 that share the VIPs")
+	cmd.Flags().BoolVar(&cfg.Console, "console", false, "add the monitor for your browser, agents and some traffic")
 	site.add(cmd)
 	return cmd
 }

@@ -41,14 +41,14 @@ func (f *lampFlags) check(cmd *cobra.Command) error {
 	return nil
 }
 
-func (f *lampFlags) up(env *environment, cmd *cobra.Command, name, server string) error {
+func (f *lampFlags) up(env *environment, cmd *cobra.Command, cfg lab.Config, server string) error {
 	if !cmd.Flags().Changed("server") {
 		server = string(lab.Apache)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
 	screen := &lampScreen{demoScreen: newDemoScreen(env)}
-	site, err := screen.build(ctx, lamp.Config{LAMP: f.LAMP, Name: name, Web: lab.Server(server)})
+	site, err := screen.build(ctx, lamp.Config{LAMP: f.LAMP, Name: cfg.Name, Console: cfg.Console, Web: lab.Server(server)})
 	if errors.Is(err, context.Canceled) {
 		return fmt.Errorf("interrupted, the lab is removed again: %w", err)
 	}
@@ -56,5 +56,5 @@ func (f *lampFlags) up(env *environment, cmd *cobra.Command, name, server string
 		return labError(err)
 	}
 	screen.hints(site)
-	return screen.failed
+	return errors.Join(screen.failed, printConsoles(ctx, env, site.Lab, "\n"))
 }

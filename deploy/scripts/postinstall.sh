@@ -7,6 +7,9 @@ case $1 in
   *) exit 0 ;; # Debian takes something back
 esac
 
+# The console's user. Without systemd there is no unit that needs it.
+if command -v systemd-sysusers >/dev/null; then systemd-sysusers drover.conf; fi
+
 # The programs in the kernel are replaced while they forward: no connection is lost. What can't be replaced goes on as
 # it is, and is named.
 if /usr/sbin/drover datapath status >/dev/null 2>&1; then
@@ -15,11 +18,12 @@ fi
 
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload
-  for unit in drover-realserver drover-agent drover; do
+  for unit in drover-realserver drover-agent drover drover-console; do
     systemctl --quiet is-active "$unit" || continue
     case $unit in
       drover) systemctl restart drover || echo "drover: the director does not start: journalctl -u drover tells why" >&2 ;;
       drover-agent) systemctl restart drover-agent || echo "drover: the agent does not start: journalctl -u drover-agent tells why" >&2 ;;
+      drover-console) systemctl restart drover-console || echo "drover: the console does not start: journalctl -u drover-console tells why" >&2 ;;
       *) systemctl reload "$unit" || echo "drover: $unit goes on as it was: journalctl -u $unit tells why" >&2 ;;
     esac
   done

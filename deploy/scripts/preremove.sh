@@ -8,7 +8,7 @@ case $1 in
 esac
 
 if [ -d /run/systemd/system ]; then
-  systemctl --quiet disable --now drover.service drover-agent.service 2>/dev/null || true
+  systemctl --quiet disable --now drover.service drover-agent.service drover-console.service 2>/dev/null || true
   systemctl stop drover-drain.service drover-realserver.service drover-saved.service || true
 fi
 # The VIPs that were restored at boot: without services they would only refuse their clients.

@@ -107,6 +107,8 @@ type Config struct {
 	Keepalived string `json:"keepalived,omitempty"`
 	// OwnVRRP says that Keepalived has the virtual routers of two directors. Without, the lab makes them.
 	OwnVRRP bool `json:"own_vrrp,omitempty"`
+	// Console gives each director a console that the host can reach, each server an agent, and the client some traffic.
+	Console bool `json:"console,omitempty"`
 	// LAMP makes the nodes Debian machines, for package lamp to set up.
 	LAMP *LAMP `json:"lamp,omitempty"`
 	// Program is the path of the program that `lab serve` is given to and that the nodes find by the

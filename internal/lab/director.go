@@ -21,12 +21,12 @@ const directorLimit = 30 * time.Second
 // startDirectors runs `drover director` on each director, if there is a configuration for it: what the lab was given, and for two
 // directors their virtual routers.
 func (l *Lab) startDirectors(ctx context.Context) error {
-	if l.Config.Directors > 1 && !l.Config.OwnVRRP {
+	if l.Config.Directors > 1 && !l.Config.OwnVRRP && !l.Config.Console {
 		if err := os.WriteFile(l.vrrpFile(), []byte(l.Config.vrrp()), 0o644); err != nil {
 			return fmt.Errorf("write the virtual routers: %w", err)
 		}
 	}
-	if l.directorFile() == "" {
+	if l.directorFile(Director) == "" {
 		return nil
 	}
 	for _, director := range l.Topology.directors {
@@ -39,8 +39,11 @@ func (l *Lab) startDirectors(ctx context.Context) error {
 
 func (l *Lab) vrrpFile() string { return filepath.Join(l.folder, "vrrp.conf") }
 
-// directorFile is what the directors read; empty: there is none, and they do not run.
-func (l *Lab) directorFile() string {
+// directorFile is what a director reads; empty: there is none, and no director runs.
+func (l *Lab) directorFile(node string) string {
+	if l.Config.Console {
+		return l.nodeFile(node, "conf")
+	}
 	if l.Config.Directors > 1 && !l.Config.OwnVRRP {
 		return l.vrrpFile()
 	}
@@ -58,7 +61,7 @@ func (l *Lab) startDirector(ctx context.Context, director string) error {
 		return err
 	}
 	defer socket.Close()
-	cmd := exec.Command(l.Config.Program, "director", "-l", "-f", l.directorFile())
+	cmd := exec.Command(l.Config.Program, "director", "-l", "-f", l.directorFile(director))
 	if l.Config.Directors > 1 {
 		cmd.Args = append(cmd.Args, "-i", director)
 	}

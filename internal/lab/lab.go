@@ -30,6 +30,7 @@ type Lab struct {
 	folder     string            // of its state, under stateRoot
 	namespaces map[string]uint64 // name to cookie, of those it made
 	processes  []Process
+	helpers    []helper
 	disks      string // the folder of its machines, if it has any
 }
 
@@ -102,10 +103,16 @@ func (l *Lab) build(ctx context.Context) error {
 		l.connect,
 		l.address,
 	}
-	if l.Config.LAMP != nil {
+	switch {
+	case l.Config.LAMP != nil:
 		steps = append(steps, l.makeDisks)
-	} else {
+	case l.Config.Console:
+		steps = append(steps, l.placeVIPs, l.startServers, l.writeSite, l.startAgents, l.startDirectors, l.startConsoles)
+	default:
 		steps = append(steps, l.placeVIPs, l.startServers, l.startDirectors)
+	}
+	if l.Config.Console {
+		steps = append(steps, l.startRelays, l.startVisitors)
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -177,6 +184,9 @@ func (l *Lab) takeDown() error {
 	var failed []error
 	for _, p := range l.processes {
 		failed = append(failed, p.stop())
+	}
+	for _, h := range l.helpers {
+		failed = append(failed, h.stop())
 	}
 	failed = append(failed, l.removeDisks())
 	for name, cookie := range l.namespaces {

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,28 +56,37 @@ func (l *Lab) startBuiltin(ctx context.Context, rs string) error {
 	return nil
 }
 
-// startProcess starts a program in a node, in a session of its own so that it outlives the terminal,
-// with its output in a log file, and records it.
+// startProcess starts the program of a node, and records it.
 func (l *Lab) startProcess(ctx context.Context, node string, cmd *exec.Cmd) error {
-	log, err := os.Create(l.logFile(node))
+	process, err := l.spawn(node, l.logFile(node), cmd)
 	if err != nil {
 		return err
+	}
+	l.processes = append(l.processes, process)
+	return l.save(ctx)
+}
+
+// spawn starts a program in a node, in a session of its own so that it outlives the terminal.
+func (l *Lab) spawn(node, logFile string, cmd *exec.Cmd) (Process, error) {
+	log, err := os.Create(logFile)
+	if err != nil {
+		return Process{}, err
 	}
 	defer log.Close()
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Dir = "/"
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
+	cmd.SysProcAttr.Setsid = true
 	if err := l.Do(node, cmd.Start); err != nil {
-		return err
+		return Process{}, err
 	}
 	process, err := identify(node, cmd.Process.Pid)
 	if err != nil {
-		return errors.Join(err, cmd.Process.Kill(), cmd.Wait())
+		return Process{}, errors.Join(err, cmd.Process.Kill(), cmd.Wait())
 	}
 	// Reaps it if it ends before this program does; its state is asked for by number and start time.
 	go func() { _ = cmd.Wait() }()
-	l.processes = append(l.processes, process)
-	return l.save(ctx)
+	return process, nil
 }
 
 func (l *Lab) logFile(node string) string { return filepath.Join(l.folder, node+".log") }
@@ -142,7 +152,7 @@ func (l *Lab) Stoppable() []string {
 	switch {
 	case l.Config.LAMP != nil:
 		return l.Machines()
-	case l.directorFile() != "":
+	case l.directorFile(Director) != "":
 		return slices.Concat(Servers, l.Topology.directors)
 	}
 	return Servers

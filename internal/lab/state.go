@@ -18,12 +18,13 @@ type state struct {
 	Namespaces map[string]uint64 `json:"namespaces"` // name to cookie
 	Processes  []Process         `json:"processes"`
 	Disks      string            `json:"disks,omitempty"`
+	Helpers    []helper          `json:"helpers,omitempty"`
 }
 
 func (l *Lab) stateFile() string { return filepath.Join(l.folder, "state.json") }
 
 func (l *Lab) save(context.Context) error {
-	text, err := json.MarshalIndent(state{l.Config, l.namespaces, l.processes, l.disks}, "", "  ")
+	text, err := json.MarshalIndent(state{l.Config, l.namespaces, l.processes, l.disks, l.helpers}, "", "  ")
 	if err != nil {
 		return fmt.Errorf("save state: %w", err)
 	}
@@ -67,7 +68,7 @@ func Open(name string) (*Lab, error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, fmt.Errorf("read state %s: %w", l.stateFile(), err)
 	}
-	l.Config, l.namespaces, l.processes, l.disks = s.Config, s.Namespaces, s.Processes, s.Disks
+	l.Config, l.namespaces, l.processes, l.disks, l.helpers = s.Config, s.Namespaces, s.Processes, s.Disks, s.Helpers
 	l.Topology = plan(l.Config)
 	return l, nil
 }

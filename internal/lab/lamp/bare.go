@@ -17,11 +17,11 @@ import (
 // packaged has what the site needs of Drover's package, besides the program. The units are copies of deploy/systemd,
 // which embed can't reach; TestPackaged compares them.
 //
-//go:embed shop units
+//go:embed shop sysusers units
 var packaged embed.FS
 
 // installedAt turns a path in packaged into the one on a machine.
-var installedAt = strings.NewReplacer("shop/", "/usr/share/drover/shop/", "units/", "/usr/lib/systemd/system/").Replace
+var installedAt = strings.NewReplacer("shop/", "/usr/share/drover/shop/", "sysusers/", "/usr/lib/sysusers.d/", "units/", "/usr/lib/systemd/system/").Replace
 
 // bare is a Debian as its installer leaves it, as far as the guide needs.
 var bare = debian.Root{Name: "debian", Packages: strings.Fields("systemd-sysv dbus iproute2 procps curl openssh-server")}

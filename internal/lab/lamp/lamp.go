@@ -23,6 +23,7 @@ type Config struct {
 	Name    string     // of the lab
 	Web     lab.Server // Apache or Nginx
 	Program string     // the drover to install; "": the running one
+	Console bool       // add the consoles
 }
 
 // A Site is a LAMP lab that serves its shop.
@@ -31,12 +32,15 @@ type Site struct{ *lab.Lab }
 // Up builds a site, and calls begin with the title of each stage. If it fails or ctx ends, it removes the lab. Its errors
 // may wrap lab.ErrConfig and lab.ErrUp.
 func Up(ctx context.Context, c Config, begin func(stage string)) (Site, error) {
-	cfg := lab.Config{Name: c.Name, Server: c.Web, Program: c.Program, LAMP: &c.LAMP}
+	cfg := lab.Config{Name: c.Name, Server: c.Web, Program: c.Program, LAMP: &c.LAMP, Console: c.Console}
 	l, err := lab.Up(ctx, cfg)
 	if err != nil {
 		return Site{}, err
 	}
 	s, steps := Site{l}, c.steps()
+	if c.Console {
+		steps = append(steps, s.consoleSteps()...)
+	}
 	if err = s.boot(ctx, steps, begin); err == nil {
 		err = s.follow(ctx, steps, begin)
 	}

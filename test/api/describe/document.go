@@ -18,11 +18,16 @@ x-role is the lowest role that may call an operation: read, operate, administer 
 
 Later versions add fields to the answers: ignore those that you don't know.`
 
+const aboutConsole = `The console's own routes, over HTTPS. It passes /v1/ and /metrics on to the director.
+
+A login sets a session cookie. Every request but a GET needs "Content-Type: application/json". x-role is the lowest role ` +
+	`that may call an operation.`
+
 // document is the whole description (OpenAPI 3.1, Section 4.8.1).
-func document(s *schemas, routes []control.Route) (object, error) {
+func document(s *schemas, a api) (object, error) {
 	refused := object{"description": "The request was refused.", "content": content("application/json", s.of(reflect.TypeFor[control.Error]()))}
 	paths, names := map[string]object{}, map[string]bool{}
-	for _, r := range routes {
+	for _, r := range a.routes() {
 		if r.Op.Name == "" || r.Op.Summary == "" || r.Op.Role == 0 || names[r.Op.Name] {
 			return nil, fmt.Errorf("%s: expected a control.Op with a summary, a role and a name of its own", r.Pattern)
 		}
@@ -35,7 +40,7 @@ func document(s *schemas, routes []control.Route) (object, error) {
 	}
 	return object{
 		"openapi":    "3.1.0",
-		"info":       object{"title": "Drover's director", "version": "1", "description": about},
+		"info":       object{"title": a.title, "version": "1", "description": a.about},
 		"paths":      paths,
 		"components": object{"schemas": s.named, "responses": object{"Refusal": refused}},
 	}, nil

@@ -1,4 +1,4 @@
-// Describe writes internal/api/openapi.json from the director's routes and their Go types. Run it with
+// Describe writes the openapi.json of the director and of the console from their routes and their Go types. Run it with
 // "go generate ./internal/api".
 package main
 
@@ -7,37 +7,48 @@ import (
 	"log"
 	"os"
 
+	"github.com/drover-lvs/drover/internal/console"
+	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/directord"
 )
 
-const (
-	module = "github.com/drover-lvs/drover"
-	file   = "internal/api/openapi.json"
-)
+const module = "github.com/drover-lvs/drover"
+
+type api struct {
+	file, title, about string
+	routes             func() []control.Route
+}
+
+var apis = []api{
+	{"internal/api/openapi.json", "Drover's director", about, directord.Routes},
+	{"internal/console/openapi.json", "Drover's console", aboutConsole, console.Routes},
+}
 
 func main() {
-	if err := write(); err != nil {
+	if err := os.Chdir("../.."); err != nil { // go generate runs in internal/api
 		log.Fatal(err)
+	}
+	for _, a := range apis {
+		if err := write(a); err != nil {
+			log.Fatal(err)
+		}
 	}
 }
 
-func write() error {
-	if err := os.Chdir("../.."); err != nil { // go generate runs in internal/api
-		return err
-	}
+func write(a api) error {
 	s := newSchemas()
 	if err := s.reflector.AddGoComments(module, "internal"); err != nil {
 		return err
 	}
-	text, err := describe(s)
+	text, err := describe(s, a)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(file, text, 0o644)
+	return os.WriteFile(a.file, text, 0o644)
 }
 
-func describe(s *schemas) ([]byte, error) {
-	d, err := document(s, directord.Routes())
+func describe(s *schemas, a api) ([]byte, error) {
+	d, err := document(s, a)
 	if err != nil {
 		return nil, err
 	}

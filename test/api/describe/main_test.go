@@ -25,7 +25,9 @@ func TestDescription(t *testing.T) {
 		_, text := value.(string)
 		return key == "description" && text
 	})
-	if diff := cmp.Diff(parse(describe(newSchemas())), parse(os.ReadFile("../../../"+file)), comments); diff != "" {
-		t.Errorf("%s is out of date: run go generate ./internal/api (-want +got):\n%s", file, diff)
+	for _, a := range apis {
+		if diff := cmp.Diff(parse(describe(newSchemas(), a)), parse(os.ReadFile("../../../"+a.file)), comments); diff != "" {
+			t.Errorf("%s is out of date: run go generate ./internal/api (-want +got):\n%s", a.file, diff)
+		}
 	}
 }

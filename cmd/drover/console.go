@@ -1,0 +1,92 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"os"
+	"os/signal"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/console"
+	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/directord"
+)
+
+// newConsoleCommand is `drover console`: the monitor in the browser.
+func newConsoleCommand(env *environment) *cobra.Command {
+	var o console.Options
+	var logging directorFlags
+	var listen string
+	cmd := &cobra.Command{
+		Use:   "console",
+		Short: "Watch and manage the cluster in a browser",
+		Long: `Serve the cluster's monitor over HTTPS. Run one on each director:
+  systemctl enable --now drover-console
+  drover console setup
+
+The console needs no privileges. Let it in with this line in the drover block
+of keepalived.conf:
+  api_user drover-console administer delegate
+
+It uses a self-signed certificate until the files of --cert and --key exist,
+and picks up new files without a restart.`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				return usageError("unknown command %q for console", args[0])
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			o.Log = newLogger(env, &logging)
+			return runConsole(cmd.Context(), env, o, listen)
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&listen, "listen", ":8443", "`ADDRESS:PORT` for browsers")
+	flags.StringVar(&o.Cert, "cert", "/etc/drover/console.crt", "PEM `FILE` with your certificate and its chain")
+	flags.StringVar(&o.Key, "key", "/etc/drover/console.key", "PEM `FILE` with its private key")
+	flags.StringVar(&o.Name, "host-name", "", "`NAME` on the login page (default: the machine's)")
+	flags.StringVar(&o.Director, "socket", "", "the director's socket `FILE` (default: see drover api socket)")
+	flags.BoolVarP(&logging.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
+	flags.BoolVarP(&logging.detail, "log-detail", "D", false, "log details for debugging")
+	consoleStateFlag(cmd, &o.State)
+	cmd.AddCommand(newConsoleSetup(env), newConsolePassword(env))
+	return cmd
+}
+
+func consoleStateFlag(cmd *cobra.Command, state *string) {
+	cmd.Flags().StringVar(state, "state", "/var/lib/drover-console", "`FOLDER` with the console's users and audit log")
+}
+
+func runConsole(ctx context.Context, env *environment, o console.Options, listen string) (err error) {
+	if _, _, err := net.SplitHostPort(listen); err != nil {
+		return usageError("--listen %q: expected ADDRESS:PORT or :PORT", listen)
+	}
+	if o.Name == "" {
+		o.Name, _ = os.Hostname() // it is only shown
+	}
+	if o.Director == "" {
+		if o.Director, err = directord.RunFile(".sock"); err != nil {
+			return err
+		}
+	}
+	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT, unix.SIGTERM)
+	defer stop()
+	l, err := net.Listen("tcp", listen)
+	if err != nil {
+		return fmt.Errorf("%w: choose another address with --listen", err)
+	}
+	defer l.Close()
+	c, err := console.Open(o)
+	if err != nil {
+		return err
+	}
+	if os.Geteuid() == 0 {
+		o.Log.Warn("The console runs as root, but needs no privileges: use drover-console.service")
+	}
+	daemon.NewSupervisor(env.getenv).Ready()
+	return c.Serve(ctx, l)
+}

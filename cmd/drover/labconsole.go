@@ -1,0 +1,73 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/lab"
+)
+
+// newLabConsole is `drover lab console`: where to point the browser.
+func newLabConsole(env *environment) *cobra.Command {
+	var name string
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "console",
+		Short: "Print address, set-up token and fingerprint of a lab's consoles",
+		Args:  noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			l, err := lab.Open(name)
+			switch {
+			case err != nil:
+				return labError(err)
+			case !l.Config.Console:
+				return fmt.Errorf("lab %q has no console: build one with drover lab up --console", name)
+			case asJSON:
+				return writeJSON(env.stdout, l.Consoles(cmd.Context()))
+			}
+			return printConsoles(cmd.Context(), env, l, "")
+		},
+	}
+	nameFlag(cmd, &name)
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
+}
+
+// printConsoles prints gap before the first console, and an empty line between them.
+func printConsoles(ctx context.Context, env *environment, l *lab.Lab, gap string) error {
+	for _, c := range l.Consoles(ctx) {
+		fmt.Fprintf(env.stdout, "%sConsole       %s (%s)\n", gap, c.URL, c.Node)
+		gap = "\n"
+		if c.Error != "" {
+			fmt.Fprintf(env.stdout, "Problem       %s\n", c.Error)
+		} else if err := printSetup(env.stdout, c.Token, c.Fingerprint); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// newLabRelay is what `lab up --console` runs on the host.
+func newLabRelay() *cobra.Command {
+	return &cobra.Command{
+		Use: "relay NAMESPACE", Hidden: true, Args: exactArgs("NAMESPACE", 1),
+		RunE: func(_ *cobra.Command, args []string) error { return lab.Relay(args[0]) },
+	}
+}
+
+// newLabVisit is what `lab up --console` runs on the client.
+func newLabVisit() *cobra.Command {
+	return &cobra.Command{
+		Use: "visit NAME", Hidden: true, Args: exactArgs("NAME", 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			l, err := lab.Open(args[0])
+			if err != nil {
+				return labError(err)
+			}
+			l.Visit(cmd.Context())
+			return nil
+		},
+	}
+}

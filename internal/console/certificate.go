@@ -1,0 +1,116 @@
+package console
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/renameio/v2"
+)
+
+const (
+	selfSignedDays = 820 // Apple's systems refuse more than 825
+	renewalDays    = 30  // before the end
+)
+
+// A certificate is the user's if there is one, or else a self-signed one.
+type certificate struct {
+	Options
+	current   atomic.Pointer[tls.Certificate]
+	complaint string // the last one, so that it is logged only once
+}
+
+// refresh reads the files again. If they can't be used, as in the middle of a renewal, the current certificate stays.
+func (c *certificate) refresh(now time.Time) error {
+	var next tls.Certificate
+	_, err := os.Stat(c.Cert)
+	if errors.Is(err, fs.ErrNotExist) {
+		next, err = c.selfSigned(now)
+	} else if next, err = tls.LoadX509KeyPair(c.Cert, c.Key); err != nil {
+		err = fmt.Errorf("%s with %s: %w", c.Cert, c.Key, err)
+	}
+	if err != nil && err.Error() != c.complaint {
+		c.Log.Error("can't use the certificate", "error", err)
+	}
+	c.complaint = fmt.Sprint(err)
+	old := c.current.Load()
+	if err != nil && old == nil {
+		if next, err = c.selfSigned(now); err != nil {
+			return fmt.Errorf("make a certificate: %w", err)
+		}
+	}
+	if err == nil {
+		c.current.Store(&next)
+		if old == nil || !old.Leaf.Equal(next.Leaf) {
+			c.Log.Info("Using a certificate", "issuer", next.Leaf.Issuer.CommonName, "expires", next.Leaf.NotAfter.Format(time.DateOnly), "fingerprint", c.fingerprint())
+		}
+	}
+	return nil
+}
+
+// fingerprint is the SHA-256 of the certificate, as browsers and openssl show it.
+func (c *certificate) fingerprint() string {
+	return strings.ReplaceAll(fmt.Sprintf("% X", sha256.Sum256(c.current.Load().Leaf.Raw)), " ", ":")
+}
+
+// selfSigned returns the certificate in the state folder, or a new one if that is missing or about to expire.
+func (c *certificate) selfSigned(now time.Time) (tls.Certificate, error) {
+	path := filepath.Join(c.State, "self-signed.pem")
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return tls.Certificate{}, err
+	}
+	if kept, err := tls.X509KeyPair(text, text); err == nil && now.AddDate(0, 0, renewalDays).Before(kept.Leaf.NotAfter) {
+		return kept, nil
+	}
+	if text, err = selfSign(now); err != nil {
+		return tls.Certificate{}, err
+	}
+	if err := renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(c.State)); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(text, text)
+}
+
+// selfSign returns a certificate for this machine's name and addresses, and its key, as PEM.
+func selfSign(now time.Time) ([]byte, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "Drover console"}, DNSNames: []string{"localhost"},
+		NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(0, 0, selfSignedDays),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		BasicConstraintsValid: true,
+	}
+	if host, err := os.Hostname(); err == nil {
+		template.DNSNames = append(template.DNSNames, host)
+	}
+	addresses, _ := net.InterfaceAddrs() // without them, clients go by the name
+	for _, a := range addresses {
+		if network, ok := a.(*net.IPNet); ok && !network.IP.IsLinkLocalUnicast() {
+			template.IPAddresses = append(template.IPAddresses, network.IP)
+		}
+	}
+	public, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return nil, err
+	}
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: public}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), err
+}

@@ -1,0 +1,91 @@
+// Package console serves the cluster's monitor to browsers over HTTPS. It logs users in, and passes their requests on to
+// the director, which decides what each role may do. See docs/design/0015-console.md.
+package console
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/audit"
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// Options configure a console.
+type Options struct {
+	Name      string // of this machine, as the login page shows it
+	State     string // the folder for accounts, audit and the self-signed certificate
+	Director  string // the director's socket
+	Cert, Key string // PEM files that replace the self-signed certificate once they exist
+	Log       *slog.Logger
+}
+
+// A Console is the web server of one director.
+type Console struct {
+	options     Options
+	now         func() time.Time
+	shell       net.Listener
+	director    *http.Transport
+	certificate *certificate
+
+	store    *store
+	sessions sessions
+	setup    setup
+
+	cost             cost
+	strangers, known *lane
+	limits           limits
+	requests         quota // to the director, by user
+	failures         atomic.Uint64
+
+	done, refused audit.Log
+}
+
+// Open reads a console's state, and keeps other consoles away from it until Serve returns.
+func Open(o Options) (*Console, error) {
+	if err := ownFolder(o.State); err != nil {
+		return nil, err
+	}
+	shell, err := control.Listen(shellSocket(o.State))
+	if errors.Is(err, control.ErrRunning) {
+		return nil, fmt.Errorf("another console is already using %s", o.State)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c := &Console{
+		options: o, now: time.Now, shell: shell, director: transport(o.Director), certificate: &certificate{Options: o},
+		cost: defaultCost, strangers: newLane(), known: newLane(), requests: quota{each: requestsPerUser},
+		done:    audit.Log{Path: filepath.Join(o.State, "audit.jsonl")},
+		refused: audit.Log{Path: filepath.Join(o.State, "refused.jsonl")},
+	}
+	if c.store, err = openStore(filepath.Join(o.State, "accounts.json")); err == nil {
+		err = c.certificate.refresh(c.now())
+	}
+	if err != nil {
+		return nil, errors.Join(err, shell.Close())
+	}
+	return c, nil
+}
+
+// ownFolder refuses another user's folder: a console that root starts there would leave files that its owner can't read.
+func ownFolder(path string) error {
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		return err
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() {
+		return fmt.Errorf("%s belongs to another user: use systemctl start drover-console, or another --state", path)
+	}
+	return nil
+}

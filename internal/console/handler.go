@@ -1,0 +1,95 @@
+package console
+
+import (
+	"context"
+	"mime"
+	"net/http"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// smallRequest bounds the body of a request from somebody who has not logged in, in bytes.
+const smallRequest = 4096
+
+// There is no Strict-Transport-Security: it would apply to all ports of the host, and so to the balanced site too.
+var securityHeaders = map[string]string{
+	"Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
+		"font-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+	"Cross-Origin-Opener-Policy":   "same-origin",
+	"Cross-Origin-Resource-Policy": "same-origin",
+	"Referrer-Policy":              "no-referrer",
+	"X-Content-Type-Options":       "nosniff",
+	"Cache-Control":                "no-store",
+}
+
+// Routes lists the console's own routes, for their description. Their handlers must not be called.
+func Routes() []control.Route {
+	var c Console
+	return slices.Concat(c.publicRoutes(), c.privateRoutes())
+}
+
+// publicRoutes are all that work without a login.
+func (c *Console) publicRoutes() []control.Route {
+	return []control.Route{
+		control.Typed(control.Op{
+			Pattern: "GET /console/state", Name: "getState", Role: control.Reader,
+			Summary: "Show who is logged in (needs no login)",
+		}, c.state),
+		control.Typed(control.Op{
+			Pattern: "POST /console/setup", Name: "setUp", Role: control.Reader, Secret: true, Limit: smallRequest,
+			Summary: "Create the first administrator, and log in (needs no login)",
+		}, c.setUp),
+		control.Typed(control.Op{
+			Pattern: "POST /console/login", Name: "logIn", Role: control.Reader, Secret: true, Limit: smallRequest,
+			Summary: "Log in (needs no login)",
+		}, c.logIn),
+	}
+}
+
+func (c *Console) privateRoutes() []control.Route {
+	return slices.Concat(c.sessionRoutes(), c.userRoutes(), c.passwordRoutes(), c.totpRoutes(), c.tokenRoutes(), c.auditRoutes())
+}
+
+func (c *Console) handler() http.Handler {
+	mux := http.NewServeMux()
+	for _, route := range c.publicRoutes() {
+		mux.Handle(route.Pattern, control.Handler([]control.Route{route}, nil))
+	}
+	mux.Handle("/console/", c.loggedIn(control.Gate{Routes: c.privateRoutes(), Record: c.record}.Handler()))
+	mux.Handle("/v1/", c.loggedIn(c.proxy()))
+	mux.Handle("/metrics", c.loggedIn(c.proxy()))
+	mux.Handle("/", newPage())
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		for name, value := range securityHeaders {
+			w.Header().Set(name, value)
+		}
+		if err := checkOrigin(r); err != nil {
+			refuse(w, err)
+			return
+		}
+		v := &visit{w: w, r: r, from: addressOf(r.RemoteAddr)}
+		mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), visitKey{}, v)))
+	})
+}
+
+// checkOrigin stops cross-site request forgery twice: by the browser's headers, and by a content type that no form can send.
+func checkOrigin(r *http.Request) *control.Error {
+	if new(http.CrossOriginProtection).Check(r) != nil {
+		return control.Refuse(http.StatusForbidden, "the request comes from another site")
+	}
+	if _, ok := bearer(r); ok || r.Method == http.MethodGet || r.Method == http.MethodHead {
+		return nil
+	}
+	if media, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type")); media != "application/json" {
+		return control.Invalid("Content-Type", "Content-Type: expected application/json")
+	}
+	return nil
+}
+
+func refuse(w http.ResponseWriter, e *control.Error) { control.Answer(w, e.Status, e) }
+
+// refusal makes an error with a code of its own, which the page translates.
+func refusal(status int, code, message string) *control.Error {
+	return &control.Error{Status: status, Code: code, Message: message}
+}

@@ -1,0 +1,57 @@
+package console
+
+import (
+	"context"
+	"encoding/hex"
+	"net/http"
+	"runtime/debug"
+
+	"golang.org/x/crypto/argon2"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// A cost is the work of one argon2id hash.
+type cost struct {
+	Passes uint32 `json:"passes"`
+	Memory uint32 `json:"memory_kib"`
+}
+
+// defaultCost is the second choice of RFC 9106, Section 4, on one thread: the other cores forward packets.
+var defaultCost = cost{Passes: 3, Memory: 64 << 10}
+
+type passwordHash struct {
+	cost
+	Salt string `json:"salt"`
+	Sum  string `json:"sum"`
+}
+
+// laneLength is how many passwords may be in a lane at once.
+const laneLength = 8
+
+var errBusy = control.Refuse(http.StatusTooManyRequests, "too many people are logging in: try again in a few seconds")
+
+// A lane hashes one password at a time, which bounds memory and CPU. Strangers and known browsers each have one, so a
+// flood in the first does not delay the second.
+type lane struct{ waiting, working chan struct{} }
+
+func newLane() *lane { return &lane{make(chan struct{}, laneLength), make(chan struct{}, 1)} }
+
+// hash returns errBusy at once if the lane is full.
+func (l *lane) hash(ctx context.Context, password, salt string, c cost) (passwordHash, error) {
+	select {
+	case l.waiting <- struct{}{}:
+		defer func() { <-l.waiting }()
+	default:
+		return passwordHash{}, errBusy
+	}
+	select {
+	case l.working <- struct{}{}:
+		defer func() { <-l.working }()
+	case <-ctx.Done():
+		return passwordHash{}, errBusy
+	}
+	sum := argon2.IDKey([]byte(password), []byte(salt), c.Passes, c.Memory, 1, 32)
+	debug.FreeOSMemory() // or the collector lets several of these blocks pile up
+	return passwordHash{c, salt, hex.EncodeToString(sum)}, nil
+}

@@ -1,0 +1,125 @@
+package console
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// A rule allows a burst of failures, and then one more for each interval.
+type rule struct {
+	name     string
+	burst    int
+	interval time.Duration
+}
+
+var (
+	perSource  = rule{"source", 10, time.Minute}
+	perAccount = rule{"account", 20, time.Minute}
+	perDevice  = rule{"device", 10, time.Minute}
+	perUser    = rule{"user", 10, time.Minute}     // passwords typed again within a session
+	perCode    = rule{"code", 5, 10 * time.Minute} // only somebody who knows the password can use these up
+)
+
+// A budget is the failures that a rule allows one address, account or browser.
+type budget struct {
+	rule
+	key string
+}
+
+// limits counts failures, as leaky buckets. Each entry has cost a hash and expires, so the lanes bound their number.
+type limits struct {
+	mu    sync.Mutex           // protects until
+	until map[budget]time.Time // when all failures are forgotten
+}
+
+// charge counts a try before it is made, so that parallel tries count too. If a budget is used up, it counts nothing and
+// returns how long to wait. The first budget is that of the client itself.
+func (l *limits) charge(now time.Time, budgets ...budget) (wait time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, b := range budgets {
+		wait = max(wait, l.debt(now, b)-time.Duration(b.burst-1)*b.interval)
+	}
+	// Whoever has not failed lately always gets a try. So others can't lock an account by using up its budget.
+	if wait > 0 && l.debt(now, budgets[0]) > 0 {
+		return min(wait, l.debt(now, budgets[0]))
+	}
+	if l.until == nil {
+		l.until = map[budget]time.Time{}
+	}
+	for _, b := range budgets {
+		l.until[b] = now.Add(min(l.debt(now, b), time.Duration(b.burst)*b.interval) + b.interval)
+	}
+	return 0
+}
+
+func (l *limits) debt(now time.Time, b budget) time.Duration { return max(0, l.until[b].Sub(now)) }
+
+// refund takes back the charge for a try that was no failure.
+func (l *limits) refund(now time.Time, budgets ...budget) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, b := range budgets {
+		if debt := l.debt(now, b) - b.interval; debt > 0 {
+			l.until[b] = now.Add(debt)
+		} else {
+			delete(l.until, b)
+		}
+	}
+}
+
+func (l *limits) forgive(b budget) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.until, b)
+}
+
+func (l *limits) sweep(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.until, func(_ budget, t time.Time) bool { return !t.After(now) })
+}
+
+func tooManyTries(v *visit, wait time.Duration) error {
+	seconds := int(math.Ceil(wait.Seconds()))
+	v.w.Header().Set("Retry-After", strconv.Itoa(seconds))
+	return refusal(http.StatusTooManyRequests, "too_many_tries", fmt.Sprintf("too many failed tries: wait %d s", seconds))
+}
+
+// source is what limits count by: an IPv4 address, or the /64 that an IPv6 host picks its addresses from.
+func source(a netip.Addr) string {
+	network, _ := a.Prefix(min(64, a.BitLen()))
+	return network.String()
+}
+
+// A quota bounds how many connections or requests each client has open.
+type quota struct {
+	each int
+	mu   sync.Mutex // protects open
+	open map[string]int
+}
+
+// enter tells whether the client is within its quota. Call leave either way.
+func (q *quota) enter(client string) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.open == nil {
+		q.open = map[string]int{}
+	}
+	q.open[client]++
+	return q.open[client] <= q.each
+}
+
+func (q *quota) leave(client string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.open[client]--; q.open[client] == 0 {
+		delete(q.open, client)
+	}
+}

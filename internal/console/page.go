@@ -1,0 +1,67 @@
+package console
+
+import (
+	"bytes"
+	"compress/gzip"
+	"embed"
+	"io/fs"
+	"mime"
+	"net/http"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// dist is built from web/.
+//
+//go:embed dist
+var dist embed.FS
+
+// A page has the built files by their paths.
+type page map[string]file
+
+type file struct {
+	media, etag   string
+	plain, packed []byte
+}
+
+// newPage compresses each file once. All of it happens in memory, so nothing can fail.
+func newPage() page {
+	p := page{}
+	_ = fs.WalkDir(dist, "dist", func(name string, entry fs.DirEntry, _ error) error {
+		if entry.IsDir() {
+			return nil
+		}
+		plain, _ := dist.ReadFile(name)
+		var packed bytes.Buffer
+		w := gzip.NewWriter(&packed)
+		_, _ = w.Write(plain)
+		_ = w.Close()
+		p[strings.TrimPrefix(name, "dist")] = file{mime.TypeByExtension(path.Ext(name)), `W/"` + digest(string(plain)) + `"`, plain, packed.Bytes()}
+		return nil
+	})
+	return p
+}
+
+func (p page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	f, ok := p[r.URL.Path]
+	if !ok && !strings.HasPrefix(r.URL.Path, "/assets/") {
+		f, ok = p["/index.html"] // the page's router knows its screens
+	}
+	if !ok || r.Method != http.MethodGet && r.Method != http.MethodHead {
+		refuse(w, control.NotFound("", "%s %s: no such request", r.Method, r.URL.Path))
+		return
+	}
+	h, content := w.Header(), f.plain
+	h.Set("Content-Type", f.media)
+	h.Set("Cache-Control", "no-cache")
+	h.Set("ETag", f.etag)
+	h.Set("Vary", "Accept-Encoding")
+	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+		h.Set("Content-Encoding", "gzip")
+		content = f.packed
+	}
+	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(content))
+}

@@ -1,0 +1,85 @@
+package console
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"net/http"
+	"unicode/utf8"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// The length of a password, in characters.
+const (
+	shortestPassword = 12
+	longestPassword  = 256
+)
+
+func same(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
+
+// newPassword checks and hashes the password in a field of a request.
+func (c *Console) newPassword(ctx context.Context, field, password string) (passwordHash, error) {
+	if n := utf8.RuneCountInString(password); n < shortestPassword || n > longestPassword {
+		return passwordHash{}, control.Invalid(field, "the password has %d characters: expected %d to %d", n, shortestPassword, longestPassword)
+	}
+	return c.known.hash(ctx, password, rand.Text(), c.cost)
+}
+
+// verify tells whether a password is right, and counts it against the budgets if not. An unknown user costs the same work.
+func (c *Console) verify(ctx context.Context, l *lane, want passwordHash, password string, budgets ...budget) (bool, error) {
+	if wait := c.limits.charge(c.now(), budgets...); wait > 0 {
+		return false, tooManyTries(visitOf(ctx), wait)
+	}
+	if want.Passes == 0 {
+		want = passwordHash{cost: c.cost}
+	}
+	got, err := l.hash(ctx, password, want.Salt, want.cost)
+	right := err == nil && same(got.Sum, want.Sum)
+	if right || err != nil {
+		c.limits.refund(c.now(), budgets...)
+	}
+	return right, err
+}
+
+// editSelf changes the caller's account. It asks for the password again, because a browser may have been left unattended.
+func (c *Console) editSelf(ctx context.Context, password string, change func(*account) error) error {
+	name := control.CallerOf(ctx).Name
+	hash := c.store.user(name).Password
+	right, err := c.verify(ctx, c.known, hash, password, budget{perUser, name})
+	if err != nil {
+		return err
+	}
+	return c.store.update(editUser(name, func(u *account) error {
+		if !right || u.Password != hash {
+			return refusal(http.StatusForbidden, "wrong_password", "the password is wrong").At("password")
+		}
+		return change(u)
+	}))
+}
+
+func (c *Console) passwordRoutes() []control.Route {
+	return []control.Route{control.Typed(control.Op{
+		Pattern: "PUT /console/password", Name: "changePassword", Role: control.Reader, Secret: true,
+		Summary: "Change your password, and end your other sessions",
+	}, c.changePassword)}
+}
+
+// A PasswordChange replaces the caller's password.
+type PasswordChange struct {
+	Password string `json:"password"` // the current one
+	New      string `json:"new"`
+}
+
+func (c *Console) changePassword(ctx context.Context, in PasswordChange) (none control.None, err error) {
+	hash, err := c.newPassword(ctx, "new", in.New)
+	if err != nil {
+		return none, err
+	}
+	if err := c.editSelf(ctx, in.Password, func(u *account) error { u.Password = hash; return nil }); err != nil {
+		return none, err
+	}
+	c.startSession(visitOf(ctx), control.CallerOf(ctx).Name, hash, Use{})
+	control.Did(ctx, "changed their password")
+	return none, nil
+}

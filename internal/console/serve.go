@@ -1,0 +1,93 @@
+package console
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"golang.org/x/net/netutil"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+const (
+	maxConnections       = 1024
+	connectionsPerSource = 64
+	upkeepInterval       = 2 * time.Second
+)
+
+// Serve answers browsers on l, and the machine's shell, until ctx ends.
+func (c *Console) Serve(ctx context.Context, l net.Listener) error {
+	c.options.Log.Info("The console is listening", "address", l.Addr().String())
+	if s := c.setupInfo(); s.Token != "" {
+		c.options.Log.Info("There are no users yet: open the console and enter this set-up token", "token", s.Token)
+	}
+	server := c.server()
+	all, ctx := errgroup.WithContext(ctx)
+	all.Go(func() error {
+		return control.Serve(ctx, c.shell, control.Gate{Routes: c.shellRoutes(), Record: c.record}.Handler())
+	})
+	all.Go(func() error {
+		return server.ServeTLS(netutil.LimitListener(l, maxConnections), "", "")
+	})
+	all.Go(func() error {
+		c.upkeep(ctx)
+		return server.Close()
+	})
+	if err := all.Wait(); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+func (c *Console) server() *http.Server {
+	connections := quota{each: connectionsPerSource}
+	return &http.Server{
+		Handler: c.handler(),
+		TLSConfig: &tls.Config{
+			MinVersion: tls.VersionTLS12,
+			CipherSuites: []uint16{ // for TLS 1.2: no CBC (RFC 9325, Section 4.2)
+				tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+				tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+			},
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.certificate.current.Load(), nil },
+		},
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams: requestsPerUser, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerConnection: 128 << 10,
+			WriteByteTimeout: time.Minute,
+		},
+		ReadHeaderTimeout: 10 * time.Second,
+		ReadTimeout:       time.Minute,
+		WriteTimeout:      time.Minute,
+		IdleTimeout:       time.Minute,
+		MaxHeaderBytes:    32 << 10,
+		ErrorLog:          slog.NewLogLogger(c.options.Log.Handler(), slog.LevelDebug), // anybody can fail a handshake
+		ConnState: func(conn net.Conn, state http.ConnState) {
+			from := source(addressOf(conn.RemoteAddr().String()))
+			if state == http.StateNew && !connections.enter(from) {
+				conn.Close()
+			} else if state == http.StateClosed {
+				connections.leave(from)
+			}
+		},
+	}
+}
+
+// upkeep picks up new certificates, and forgets what has expired.
+func (c *Console) upkeep(ctx context.Context) {
+	for tick := time.Tick(upkeepInterval); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick:
+		}
+		_ = c.certificate.refresh(c.now()) // it fails only while there is no certificate at all
+		c.limits.sweep(c.now())
+		c.sessions.end(func(s *session) bool { return !c.alive(s) })
+	}
+}

@@ -1,0 +1,99 @@
+package console
+
+import (
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	sessionIdle     = 30 * time.Minute
+	sessionLife     = 12 * time.Hour
+	deviceLife      = 365 * 24 * time.Hour
+	sessionsPerUser = 20
+)
+
+// A Session is one login in one browser.
+type Session struct {
+	ID      string    `json:"id"` // not the cookie, but its digest
+	User    string    `json:"user"`
+	From    string    `json:"from"`
+	Agent   string    `json:"user_agent"`
+	Started time.Time `json:"started"`
+	Active  time.Time `json:"active"`
+	Current bool      `json:"current"` // the caller's own
+}
+
+type session struct {
+	Session
+	password passwordHash // the session ends when this is no longer the user's
+	previous Use
+	totpKey  string // offered, but not confirmed yet
+}
+
+func (c *Console) alive(s *session) bool {
+	now := c.now()
+	return now.Sub(s.Active) < sessionIdle && now.Sub(s.Started) < sessionLife && c.store.user(s.User).Password == s.password
+}
+
+// startSession replaces the browser's session, so that a cookie from before the login is worth nothing.
+func (c *Console) startSession(v *visit, user string, password passwordHash, previous Use) {
+	secret, now, old := rand.Text(), c.now(), v.sessionID()
+	c.sessions.end(func(s *session) bool { return s.ID == old })
+	c.sessions.add(&session{password: password, previous: previous, Session: Session{
+		ID: digest(secret), User: user, From: v.from.String(), Agent: fmt.Sprintf("%.200s", v.r.UserAgent()), Started: now, Active: now,
+	}})
+	v.setCookie(sessionCookie, secret, 0)
+	v.setCookie(deviceCookie, signDevice(rand.Text(), password), deviceLife)
+}
+
+// sessions are kept in memory only.
+type sessions struct {
+	mu   sync.Mutex // protects byID and its sessions
+	byID map[string]*session
+}
+
+// add ends the user's least active session if there are too many.
+func (t *sessions) add(s *session) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.byID == nil {
+		t.byID = map[string]*session{}
+	}
+	own := slices.DeleteFunc(slices.Collect(maps.Values(t.byID)), func(o *session) bool { return o.User != s.User })
+	if len(own) >= sessionsPerUser {
+		delete(t.byID, slices.MinFunc(own, func(a, b *session) int { return a.Active.Compare(b.Active) }).ID)
+	}
+	t.byID[s.ID] = s
+}
+
+// with calls use if the session exists.
+func (t *sessions) with(id string, use func(*session)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if s, ok := t.byID[id]; ok {
+		use(s)
+	}
+}
+
+// list returns the sessions that match, oldest first.
+func (t *sessions) list(match func(*session) bool) (found []Session) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, s := range t.byID {
+		if match(s) {
+			found = append(found, s.Session)
+		}
+	}
+	slices.SortFunc(found, func(a, b Session) int { return a.Started.Compare(b.Started) })
+	return found
+}
+
+func (t *sessions) end(match func(*session) bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.byID, func(_ string, s *session) bool { return match(s) })
+}

@@ -1,0 +1,93 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// These routes are only on a Unix socket in the state folder, for root and the console's own user.
+const (
+	setupRoute = "GET /setup"
+	resetRoute = "POST /reset"
+)
+
+func shellSocket(state string) string { return filepath.Join(state, "console.sock") }
+
+func (c *Console) shellRoutes() []control.Route {
+	return []control.Route{
+		control.Typed(control.Op{Pattern: setupRoute, Role: control.Root},
+			func(context.Context, control.None) (SetupInfo, error) { return c.setupInfo(), nil }),
+		control.Typed(control.Op{Pattern: resetRoute, Name: "resetPassword", Role: control.Root}, c.reset),
+	}
+}
+
+// SetupInfo is what the first visit needs.
+type SetupInfo struct {
+	Token       string    `json:"token,omitempty"` // absent once there is a user
+	Expires     time.Time `json:"expires,omitzero"`
+	Fingerprint string    `json:"fingerprint"`
+}
+
+func (c *Console) setupInfo() SetupInfo {
+	s := SetupInfo{Fingerprint: c.certificate.fingerprint()}
+	if c.store.empty() {
+		s.Token, s.Expires = c.setup.current(c.now())
+	}
+	return s
+}
+
+// A Reset gives a user a new random password.
+type Reset struct {
+	User string `json:"user"`
+	TOTP bool   `json:"totp,omitempty"` // also turn two-factor login off
+}
+
+func (c *Console) reset(ctx context.Context, in Reset) (string, error) {
+	switch users := slices.Sorted(maps.Keys(c.store.read().Users)); {
+	case len(users) == 0:
+		return "", control.Conflict("there are no users yet: run drover console setup")
+	case !slices.Contains(users, in.User):
+		return "", control.NotFound("user", "there is no user %.64q: the users are %s", in.User, strings.Join(users, ", "))
+	}
+	password := typedSecret()
+	hash, err := c.newPassword(ctx, "", password)
+	if err != nil {
+		return "", err
+	}
+	control.Did(ctx, "reset the password of %s", in.User)
+	c.limits.forgive(budget{perCode, in.User})
+	return password, c.store.update(editUser(in.User, func(u *account) error {
+		u.Password, u.rescue = hash, digest(password)
+		if in.TOTP {
+			u.TOTP = secondFactor{}
+		}
+		return nil
+	}))
+}
+
+// A Shell asks the console that runs on this machine.
+type Shell struct{ client *control.Client }
+
+// NewShell finds a console by its state folder.
+func NewShell(state string) Shell {
+	return Shell{control.NewClient(shellSocket(state), errors.New("no console is running: start it with systemctl start drover-console"))}
+}
+
+// Setup returns the set-up token and the certificate's fingerprint.
+func (s Shell) Setup(ctx context.Context) (info SetupInfo, err error) {
+	err = s.client.Call(ctx, setupRoute, nil, &info)
+	return info, err
+}
+
+// Reset returns the user's new password. The user's sessions end.
+func (s Shell) Reset(ctx context.Context, r Reset) (password string, err error) {
+	err = s.client.Call(ctx, resetRoute, r, &password)
+	return password, err
+}

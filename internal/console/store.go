@@ -1,0 +1,140 @@
+package console
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+const accountsFormat = 1
+
+// accounts is the file accounts.json.
+type accounts struct {
+	Format int                `json:"format"`
+	Users  map[string]account `json:"users"`  // by name
+	Tokens map[string]Token   `json:"tokens"` // by the digest of the secret
+}
+
+type account struct {
+	Role      control.Role `json:"role"`
+	Password  passwordHash `json:"argon2id"`
+	TOTP      secondFactor `json:"totp,omitzero"`
+	LastLogin Use          `json:"last_login,omitzero"`
+
+	rescue string // the digest of a password from the shell, until its first login
+}
+
+// A Use is when and from where somebody logged in or used a token.
+type Use struct {
+	Time time.Time `json:"time"`
+	From string    `json:"from"`
+}
+
+// digest hides a random secret. Unlike a password, it has too many bits to be guessed.
+func digest(secret string) string {
+	sum := sha256.Sum256([]byte(secret))
+	return hex.EncodeToString(sum[:])
+}
+
+// A store keeps the accounts. Readers get a snapshot that never changes.
+type store struct {
+	path    string
+	mu      sync.Mutex // one change at a time
+	current atomic.Pointer[accounts]
+}
+
+// openStore refuses a damaged file: an empty store would offer the set-up again.
+func openStore(path string) (*store, error) {
+	var a accounts
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		a = accounts{accountsFormat, map[string]account{}, map[string]Token{}}
+	} else if err != nil {
+		return nil, err
+	} else if err := json.Unmarshal(text, &a); a.Format > accountsFormat {
+		return nil, fmt.Errorf("%s is from a newer Drover: upgrade again, or move the file away", path)
+	} else if err != nil || a.Format < 1 || len(a.Users) == 0 || a.Tokens == nil {
+		return nil, fmt.Errorf("%s is damaged: restore it, or move it away to set the console up again", path)
+	}
+	s := &store{path: path}
+	s.current.Store(&a)
+	return s, nil
+}
+
+func (s *store) read() *accounts { return s.current.Load() }
+
+// user returns the zero account for an unknown name.
+func (s *store) user(name string) account { return s.read().Users[name] }
+
+func (s *store) empty() bool { return len(s.read().Users) == 0 }
+
+// update applies a change and saves it. If either fails, nothing changes.
+func (s *store) update(change func(*accounts) error) error {
+	return s.swap(func(a *accounts) error {
+		if err := change(a); err != nil {
+			return err
+		}
+		return s.save(a)
+	})
+}
+
+// note is update for what a login leaves behind. It holds even if it can't be saved: a full disk must lock nobody out.
+func (s *store) note(change func(*accounts) error) error {
+	return s.swap(func(a *accounts) error {
+		err := change(a)
+		if err == nil {
+			_ = s.save(a) // the next change saves it too
+		}
+		return err
+	})
+}
+
+func (s *store) swap(change func(*accounts) error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next := &accounts{accountsFormat, maps.Clone(s.read().Users), maps.Clone(s.read().Tokens)}
+	if err := change(next); err != nil {
+		return err
+	}
+	s.current.Store(next)
+	return nil
+}
+
+func (s *store) save(a *accounts) error {
+	text, err := json.MarshalIndent(a, "", "  ")
+	if err == nil {
+		err = renameio.WriteFile(s.path, append(text, '\n'), 0o600, renameio.WithTempDir(filepath.Dir(s.path)))
+	}
+	if err != nil {
+		return fmt.Errorf("save the accounts: %w", err)
+	}
+	return nil
+}
+
+// editUser returns a change of one account.
+func editUser(name string, change func(*account) error) func(*accounts) error {
+	return func(a *accounts) error {
+		u, ok := a.Users[name]
+		if !ok {
+			return noUser(name)
+		}
+		err := change(&u)
+		a.Users[name] = u
+		return err
+	}
+}
+
+func noUser(name string) error { return control.NotFound("name", "there is no user %.64q", name) }

@@ -1,0 +1,174 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// maxAccounts bounds the users, and the tokens.
+const maxAccounts = 500
+
+func (c *Console) userRoutes() []control.Route {
+	return []control.Route{
+		control.Typed(control.Op{
+			Pattern: "GET /console/users", Name: "listUsers", Role: control.Administrator,
+			Summary: "List the users",
+		}, c.listUsers),
+		control.Typed(control.Op{
+			Pattern: "POST /console/users", Name: "addUser", Role: control.Administrator, Secret: true,
+			Summary: "Add a user",
+		}, c.addUser),
+		control.Typed(control.Op{
+			Pattern: "PUT /console/users", Name: "changeUser", Role: control.Administrator, Secret: true,
+			Summary: "Change another user, and revoke their tokens that have a higher role",
+		}, c.changeUser),
+		control.Typed(control.Op{
+			Pattern: "DELETE /console/users", Name: "removeUser", Role: control.Administrator,
+			Summary: "Remove another user, with their sessions and tokens",
+		}, c.removeUser),
+	}
+}
+
+// A User is a person who can log in.
+type User struct {
+	Name          string       `json:"name"`
+	Role          control.Role `json:"role"`           // read, operate or administer
+	TOTP          bool         `json:"totp"`           // a login needs a code too
+	RecoveryCodes int          `json:"recovery_codes"` // how many are left
+	LastLogin     Use          `json:"last_login,omitzero"`
+}
+
+func (u account) public(name string) User {
+	return User{name, u.Role, u.TOTP.Key != "", len(u.TOTP.Recovery), u.LastLogin}
+}
+
+func (c *Console) listUsers(context.Context, control.None) (list []User, _ error) {
+	users := c.store.read().Users
+	for _, name := range slices.Sorted(maps.Keys(users)) {
+		list = append(list, users[name].public(name))
+	}
+	return list, nil
+}
+
+var namePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._@-]{0,63}$`)
+
+func checkName(field, name string) error {
+	switch {
+	case name == "root":
+		return refusal(http.StatusConflict, "name_taken", "the audit log uses the name root for the machine's shell: choose another").At(field)
+	case !namePattern.MatchString(name):
+		return refusal(http.StatusBadRequest, "bad_name", "a name has 1 to 64 characters: lower-case letters and digits, and after the first also . _ @ -").At(field)
+	}
+	return nil
+}
+
+func checkRole(role control.Role) error {
+	if role < control.Reader || role > control.Administrator {
+		return control.Invalid("role", "role %q: expected read, operate or administer", role)
+	}
+	return nil
+}
+
+// checkRoom refuses a new user or token whose name is taken, or that would be one too many.
+func checkRoom(name string, taken bool, count int) error {
+	switch {
+	case taken:
+		return refusal(http.StatusConflict, "name_taken", "the name "+name+" is taken").At("name")
+	case count >= maxAccounts:
+		return control.Conflict("the limit of %d is reached: remove one first", maxAccounts)
+	}
+	return nil
+}
+
+// A NewUser is a user to add.
+type NewUser struct {
+	Name     string       `json:"name"`
+	Role     control.Role `json:"role"`
+	Password string       `json:"password"`
+}
+
+func (c *Console) addUser(ctx context.Context, in NewUser) (_ User, err error) {
+	if err := cmp.Or(checkName("name", in.Name), checkRole(in.Role)); err != nil {
+		return User{}, err
+	}
+	u := account{Role: in.Role}
+	if u.Password, err = c.newPassword(ctx, "password", in.Password); err != nil {
+		return User{}, err
+	}
+	control.Did(ctx, "added the user %s with the role %s", in.Name, in.Role)
+	return u.public(in.Name), c.administer(ctx, func(a *accounts) error {
+		err := checkRoom(in.Name, a.Users[in.Name].Role != 0, len(a.Users))
+		a.Users[in.Name] = u
+		return err
+	})
+}
+
+// A UserChange leaves what it omits as it is.
+type UserChange struct {
+	Name      string       `json:"name"`
+	Role      control.Role `json:"role,omitempty"`
+	Password  string       `json:"password,omitempty"`   // ends the user's sessions
+	ResetTOTP bool         `json:"reset_totp,omitempty"` // turns two-factor login off
+}
+
+func (c *Console) changeUser(ctx context.Context, in UserChange) (none control.None, err error) {
+	var hash passwordHash
+	var more string
+	if in.Password != "" {
+		if hash, err = c.newPassword(ctx, "password", in.Password); err != nil {
+			return none, err
+		}
+		more = ", new password"
+	}
+	return none, c.administer(ctx, editUser(in.Name, func(u *account) error {
+		if in.ResetTOTP {
+			u.TOTP, more = secondFactor{}, more+", two-factor login off"
+		}
+		before := u.Role
+		u.Role, u.Password = cmp.Or(in.Role, u.Role), cmp.Or(hash, u.Password)
+		control.Did(ctx, "changed the user %s: role %s (was %s)%s", in.Name, u.Role, before, more)
+		return cmp.Or(notSelf(ctx, in.Name), checkRole(u.Role))
+	}))
+}
+
+type nameQuery struct {
+	Name string `json:"name"`
+}
+
+func (c *Console) removeUser(ctx context.Context, q nameQuery) (none control.None, err error) {
+	return none, c.administer(ctx, func(a *accounts) error {
+		if _, ok := a.Users[q.Name]; !ok {
+			return noUser(q.Name)
+		}
+		delete(a.Users, q.Name)
+		control.Did(ctx, "removed the user %s", q.Name)
+		return notSelf(ctx, q.Name)
+	})
+}
+
+// notSelf makes sure that one administrator is always left.
+func notSelf(ctx context.Context, name string) error {
+	if name == control.CallerOf(ctx).Name {
+		return control.Conflict("you can't change or remove your own account here: ask another administrator")
+	}
+	return nil
+}
+
+// administer checks the role again under the store's lock, so that two administrators can't remove each other. Afterwards
+// no token may do more than the user who made it.
+func (c *Console) administer(ctx context.Context, change func(*accounts) error) error {
+	return c.store.update(func(a *accounts) error {
+		if a.Users[control.CallerOf(ctx).Name].Role != control.Administrator {
+			return control.Refuse(http.StatusForbidden, "you are no longer an administrator")
+		}
+		err := change(a)
+		maps.DeleteFunc(a.Tokens, func(_ string, t Token) bool { return t.Role > a.Users[t.By].Role })
+		return err
+	})
+}

@@ -1,0 +1,108 @@
+package console
+
+import (
+	"context"
+	"net/http"
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// Browsers accept cookies with this prefix only over HTTPS, and only from this very host.
+const (
+	sessionCookie = "__Host-drover-session"
+	deviceCookie  = "__Host-drover-device"
+)
+
+// A visit is a request from the network, for the routes that need more than its JSON.
+type visit struct {
+	w    http.ResponseWriter
+	r    *http.Request
+	from netip.Addr
+}
+
+type visitKey struct{}
+
+func visitOf(ctx context.Context) *visit { return ctx.Value(visitKey{}).(*visit) }
+
+func addressOf(remote string) netip.Addr {
+	a, _ := netip.ParseAddrPort(remote) // from a TCP socket
+	return a.Addr().Unmap()
+}
+
+func (v *visit) cookie(name string) string {
+	if c, err := v.r.Cookie(name); err == nil {
+		return c.Value
+	}
+	return ""
+}
+
+// setCookie sets a cookie until the browser closes if life is 0, and deletes it if life is negative.
+func (v *visit) setCookie(name, value string, life time.Duration) {
+	http.SetCookie(v.w, &http.Cookie{
+		Name: name, Value: value, Path: "/", MaxAge: int(life.Seconds()),
+		Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+	})
+}
+
+func (v *visit) sessionID() string { return digest(v.cookie(sessionCookie)) }
+
+func bearer(r *http.Request) (token string, ok bool) {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	return token, strings.EqualFold(scheme, "Bearer")
+}
+
+// loggedIn lets only users and tokens through, and names them as the caller.
+func (c *Console) loggedIn(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		caller, err := c.authenticate(visitOf(r.Context()))
+		if err != nil {
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			refuse(w, err)
+			return
+		}
+		next.ServeHTTP(w, r.WithContext(control.WithCaller(r.Context(), caller)))
+	})
+}
+
+func (c *Console) authenticate(v *visit) (control.Caller, *control.Error) {
+	if token, ok := bearer(v.r); ok {
+		return c.tokenCaller(v, token)
+	}
+	var caller control.Caller
+	c.sessions.with(v.sessionID(), func(s *session) {
+		if !c.alive(s) {
+			return
+		}
+		caller = control.Caller{Name: s.User, From: v.from.String(), Role: c.store.user(s.User).Role}
+		// An open page keeps reading by itself. That counts as activity only for viewers, such as a screen on the wall.
+		if v.r.Method != http.MethodGet || caller.Role == control.Reader {
+			s.Active = c.now()
+		}
+	})
+	if caller.Role == 0 {
+		return caller, control.Refuse(http.StatusUnauthorized, "log in first, or send an API token")
+	}
+	return caller, nil
+}
+
+// State tells the page which screen to begin with.
+type State struct {
+	Host        string `json:"host"`
+	NeedsSetup  bool   `json:"needs_setup"`
+	Fingerprint string `json:"fingerprint"`             // SHA-256 of the certificate
+	User        *User  `json:"user,omitempty"`          // absent without a login
+	Previous    Use    `json:"previous_login,omitzero"` // the user's login before this one
+}
+
+func (c *Console) state(ctx context.Context, _ control.None) (State, error) {
+	state := State{Host: c.options.Name, NeedsSetup: c.store.empty(), Fingerprint: c.certificate.fingerprint()}
+	c.sessions.with(visitOf(ctx).sessionID(), func(s *session) {
+		if c.alive(s) {
+			state.User, state.Previous = new(c.store.user(s.User).public(s.User)), s.previous
+		}
+	})
+	return state, nil
+}
