@@ -152,7 +152,7 @@ func isVRF(index int, all []netlink.Link) bool {
 	return false
 }
 
-// IsVirtualMAC: RFC 9568, Section 7.3.
+// IsVirtualMAC tells whether an address is a virtual router's (RFC 9568, Section 7.3).
 func IsVirtualMAC(mac net.HardwareAddr) bool {
 	return len(mac) == 6 && slices.Equal(mac[:4], []byte{0, 0, 0x5e, 0}) && (mac[4] == 1 || mac[4] == 2)
 }
