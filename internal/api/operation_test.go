@@ -56,6 +56,7 @@ func TestWhereOperationsRun(t *testing.T) {
 func TestReadingWithoutDataPath(t *testing.T) {
 	links.PrivateRun(t)
 	routes := (&Server{}).dataPathRoutes()
+	root := control.WithCaller(t.Context(), control.Caller{Name: "root", Role: control.Root})
 	const query = "?service=mark/1&server=192.0.2.1&protocol=tcp&source=192.0.2.1:1&destination=192.0.2.2:2"
 	for _, route := range routes {
 		path, reads := strings.CutPrefix(route.Pattern, "GET ")
@@ -63,7 +64,7 @@ func TestReadingWithoutDataPath(t *testing.T) {
 			continue
 		}
 		w := httptest.NewRecorder()
-		control.Gate{Routes: routes}.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, path+query, nil))
+		control.Gate{Routes: routes}.Handler().ServeHTTP(w, httptest.NewRequestWithContext(root, http.MethodGet, path+query, nil))
 		if w.Code != http.StatusOK && (w.Code != http.StatusConflict || !strings.Contains(w.Body.String(), CodeNotLoaded)) {
 			t.Errorf("%s: %d %s", path, w.Code, w.Body)
 		}
