@@ -4,7 +4,7 @@ import { defineConfig } from 'eslint/config';
 import ts from 'typescript-eslint';
 
 export default defineConfig(
-  { ignores: ['src/lib/openapi.d.ts'] },
+  { ignores: ['src/*/openapi.d.ts'] },
   js.configs.recommended,
   ts.configs.strict,
   svelte.configs.recommended,

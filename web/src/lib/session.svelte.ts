@@ -1,13 +1,7 @@
+import type { ConsoleState } from '../access/client';
+
 export const roles = ['read', 'operate', 'administer'] as const;
 export type Role = (typeof roles)[number];
-
-/** The answer to GET /console/state. */
-export interface ConsoleState {
-  host: string;
-  needs_setup: boolean;
-  fingerprint: string;
-  user?: { name: string; role: Role; totp: boolean };
-}
 
 class Session {
   state = $state.raw<ConsoleState>();
@@ -35,7 +29,7 @@ class Session {
 
   /** Decides what the page offers. The director decides what is allowed. */
   may(role: Role): boolean {
-    return !!this.user && roles.indexOf(this.user.role) >= roles.indexOf(role);
+    return !!this.user && roles.indexOf(this.user.role as Role) >= roles.indexOf(role);
   }
 }
 
