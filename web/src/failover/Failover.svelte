@@ -1,3 +1,50 @@
-<script lang="ts"></script>
+<script lang="ts">
+  import MoveVip from '../actions/MoveVip.svelte';
+  import { isMaster } from '../lib/directors';
+  import { live } from '../lib/live.svelte';
+  import { route } from '../lib/route.svelte';
+  import { problems, screenOf, urgent } from '../verdict/problems';
+  import Verdict from '../verdict/Verdict.svelte';
+  import Bfd from './Bfd.svelte';
+  import History from './History.svelte';
+  import Instances from './Instances.svelte';
+  import Sync from './Sync.svelte';
+  import { t } from './words';
 
-<main id="main"><h1>Failover</h1></main>
+  const routers = $derived(live.status?.vrrp ?? []);
+  const chosen = $derived(routers.find((router) => router.name === route.query.get('instance')) ?? routers[0]);
+  const own = $derived(problems().filter((problem) => screenOf(problem) === 'failover'));
+  const masters = $derived(live.directors.filter(({ routers }) => routers.some(isMaster)).map(({ name }) => name));
+  const backups = $derived(
+    live.directors
+      .filter(({ routers }) => routers.length && routers.every(({ state }) => state === 'BACKUP'))
+      .map(({ name }) => name),
+  );
+
+  const calm = $derived.by(() => {
+    if (!chosen) return t.alone(live.name);
+    return backups.length ? t.ready(t.holds(masters), backups) : t.holds(masters);
+  });
+  const summary = $derived.by(() => {
+    if (!chosen) return t.aloneHint;
+    if (own.some(urgent)) return t.holds(masters) + t.stop;
+    if (!live.status?.directors) return t.noPeers;
+    const peers = live.status.sync?.peers;
+    return peers?.length && peers.every((peer) => peer.in_step && peer.has_ours) ? t.inStep : '';
+  });
+</script>
+
+<Verdict problems={own} {calm} {summary} health={masters.length ? 'up' : 'unknown'} />
+<main id="main">
+  <div class="split">
+    <div class="stack">
+      {#if chosen}<Instances {routers} chosen={chosen.name} />{/if}
+      {#if live.status?.sync}<Sync sync={live.status.sync} />{/if}
+      {#if live.status?.bfd}<Bfd sessions={live.status.bfd} />{/if}
+    </div>
+    {#if chosen}<div>
+        {#key chosen.name}<MoveVip router={chosen} />{/key}
+      </div>{/if}
+  </div>
+  {#if chosen}<History {routers} />{/if}
+</main>

@@ -1,18 +1,17 @@
-<!-- @component Says that the director is silent. It sticks to the window's edge, so nothing moves and it is always in sight. -->
+<!-- @component Says that the director is silent, on screens without a banner. It sticks to the window's edge, so nothing moves. -->
 <script lang="ts">
   import { clock } from '../lib/format';
   import { live } from '../lib/live.svelte';
   import Shape from '../ui/Shape.svelte';
   import Text from '../ui/Text.svelte';
-  import { t } from './words';
+  import { silence } from '../ui/words';
 </script>
 
 <section class="verdict is-down" role="alert">
   <div class="verdict-in">
     <Shape health="unknown" />
-    <p class="as-h1">{t.noWord(live.name, clock(live.now))}</p>
-    {#if live.status}<p>{t.old}</p>{/if}
-    <p><Text text={t.check} /></p>
+    <p class="as-h1">{silence.title(live.name, clock(live.now))}</p>
+    <p><Text text={live.refusal || silence.advice} /></p>
   </div>
 </section>
 
@@ -21,5 +20,8 @@
     position: sticky;
     bottom: 0;
     z-index: 2;
+  }
+  :global(.content:has(.verdict h1)) ~ section {
+    display: none;
   }
 </style>

@@ -1,4 +1,5 @@
-import type { Schemas } from './api';
+import { answer, api, type ApiError, type Schemas } from './api';
+import { directorsOf } from './directors';
 import { hostsOf } from './hosts';
 import { patched } from './patch';
 import { servicesOf } from './services';
@@ -16,12 +17,15 @@ class Live {
   events = $state.raw<Schemas['Event'][]>([]);
   /** The director is silent, and all else here is old. */
   stale = $state(false);
-  /** When the last message came, in milliseconds. */
-  now = $state(Date.now());
+  /** What to do, if the director runs but keeps the console out. */
+  refusal = $state('');
 
   status = $derived(this.view?.status ?? undefined);
+  /** The director's clock at its last message, in milliseconds. */
+  now = $derived(this.status ? Date.parse(this.status.at) : Date.now());
   name = $derived(this.status?.router_id || session.state?.host || '');
   services = $derived(this.view ? servicesOf(this.view) : []);
+  directors = $derived(this.status ? directorsOf(this.status, this.name) : []);
   hosts = $derived(hostsOf(this.services, this.status?.machines ?? []));
 
   #source?: EventSource;
@@ -51,10 +55,12 @@ class Live {
     const source = (this.#source = new EventSource('/v1/stream'));
     source.addEventListener('snapshot', this.#receive);
     source.addEventListener('update', this.#receive);
-    // EventSource gives up after an HTTP error, and doesn't say which: the session may have ended.
+    // EventSource gives up after an HTTP error, and doesn't say which. A plain request finds out.
     source.onerror = () => {
       source.close();
-      void session.refresh();
+      answer(api.GET('/v1/whoami')).catch(
+        (error: ApiError) => (this.refusal = error.code === 'director_closed' ? error.message : ''),
+      );
       this.#connectIn(retryAfter);
     };
     this.#connectIn(reconnectAfter);
@@ -70,7 +76,7 @@ class Live {
   };
 
   #markFresh() {
-    this.now = Date.now();
+    this.refusal = '';
     this.stale = false;
     clearTimeout(this.#staleTimer);
     this.#staleTimer = window.setTimeout(() => (this.stale = true), staleAfter);

@@ -8,6 +8,11 @@ class Route {
     addEventListener('hashchange', () => (this.#hash = location.hash));
   }
 
+  /** A value from the address if it is one of the options, else the first option. */
+  choice<const T extends string>(name: string, options: [T, ...T[]]): T {
+    return options.find((option) => option === this.query.get(name)) ?? options[0];
+  }
+
   /** Keeps a filter or a tab in the address, without a new step in the browser's history. */
   set(name: string, value: string) {
     this.#hash = href(this.screen, { ...Object.fromEntries(this.query), [name]: value });

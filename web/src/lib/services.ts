@@ -36,6 +36,17 @@ export const severity: Record<Health, number> = { down: 0, risk: 1, out: 2, idle
 export const worst = (all: Health[]): Health => all.reduce((a, b) => (severity[b] < severity[a] ? b : a), 'up');
 export const troubled = ({ health }: { health: Health }) => health === 'down' || health === 'risk';
 
+/** Puts trouble first, and leaves the rest in its order. */
+export const worstFirst = (a: { health: Health }, b: { health: Health }) =>
+  Math.min(severity[a.health], severity.out) - Math.min(severity[b.health], severity.out);
+
+/** All shapes in their order if they fit, else the worst. */
+export const fitted = (all: Health[], room: number) =>
+  all.length <= room ? all : all.toSorted((a, b) => severity[a] - severity[b]).slice(0, room);
+
+export const sum = (services: Service[], field: keyof Traffic) =>
+  services.reduce((total, { traffic }) => total + (traffic?.[field] ?? 0), 0);
+
 /** Returns the IP address of "192.0.2.1:80" or "[2001:db8::1]:80". */
 export const ipOf = (address: string) =>
   address.startsWith('[') ? address.slice(1, address.indexOf(']')) : address.slice(0, address.lastIndexOf(':'));

@@ -1,3 +1,64 @@
-<script lang="ts"></script>
+<script lang="ts">
+  import { entriesOf } from '../events/entries';
+  import EventList from '../events/EventList.svelte';
+  import { live } from '../lib/live.svelte';
+  import { href, route } from '../lib/route.svelte';
+  import Banner from '../ui/Banner.svelte';
+  import Legend from '../ui/Legend.svelte';
+  import { problems, type Problem } from '../verdict/problems';
+  import Verdict from '../verdict/Verdict.svelte';
+  import Chart from './Chart.svelte';
+  import Facts from './Facts.svelte';
+  import ServerTable from './ServerTable.svelte';
+  import { t } from './words';
 
-<main id="main"><h1>Service</h1></main>
+  const key = $derived(route.query.get('key') ?? '');
+  const service = $derived(live.services.find((service) => service.key === key));
+  const name = $derived(service?.virtual?.name ?? key);
+  const events = $derived(live.events.filter((event) => event.virtual_server === name));
+
+  /** The verdict names a server once, with the first of its services. */
+  function concerns({ code, values }: Problem): boolean {
+    if (values?.service === name || values?.vip?.split(' ').includes(service?.vip ?? '')) return true;
+    const address = values?.server?.split(' ').at(-1);
+    return (
+      code.startsWith('server_') &&
+      !!service?.servers.some(({ health, status }) => health !== 'up' && status?.address === address)
+    );
+  }
+</script>
+
+{#if service}
+  {const calm = $derived(service.health === 'unknown' ? t.unchecked : service.serving ? t.isUp : t.isDown)}
+  <Verdict
+    problems={problems().filter(concerns)}
+    calm={calm(service.address)}
+    health={service.health}
+    summary={t.serving(service.serving, service.servers.length)}
+  />
+  {#key key}
+    <main id="main">
+      <Facts {service} />
+      <section class="block">
+        <div class="head">
+          <h2>{t.servers}</h2>
+          <Legend />
+        </div>
+        <ServerTable {service} />
+      </section>
+      <div class="split block">
+        <Chart {service} {events} />
+        <section>
+          <div class="head">
+            <h2>{t.happened}</h2>
+            <a href={href('events', { q: service.vip })}>{t.all}</a>
+          </div>
+          <EventList entries={entriesOf(events).slice(0, 8)} />
+        </section>
+      </div>
+    </main>
+  {/key}
+{:else}
+  <Banner health="unknown" title={t.gone(key)}><p>{t.goneHint}</p></Banner>
+  <main id="main"><a class="btn" href={href('services')}>{t.title}</a></main>
+{/if}

@@ -1,20 +1,42 @@
 <!-- @component The sentence at the top of a screen, which is its h1. The children are paragraphs. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
+  import { clock } from '../lib/format';
   import { live } from '../lib/live.svelte';
   import type { Health } from '../lib/services';
   import Shape from './Shape.svelte';
   import Text from './Text.svelte';
-  import { healthWords } from './words';
+  import { healthWords, silence } from './words';
 
   let { health, title, children, actions }: { health: Health; title: string; children?: Snippet; actions?: Snippet } = $props();
+  const id = $props.id();
 </script>
 
-<section class="verdict is-{live.stale ? 'unknown' : health}">
+<section class="verdict is-{live.stale ? 'down' : health}" aria-labelledby={id}>
   <div class="verdict-in">
-    <Shape {health} label={healthWords[health]} />
-    <h1 aria-live="polite" aria-atomic="true"><Text text={title} /></h1>
-    {@render children?.()}
+    <Shape health={live.stale ? 'unknown' : health} label={live.stale ? undefined : healthWords[health]} />
+    <h1 {id} aria-live="polite" aria-atomic="true">
+      <Text text={live.stale ? silence.title(live.name, clock(live.now)) : title} />
+    </h1>
+    {#if live.stale}
+      <p><Text text={silence.last(title)} /></p>
+      <p><Text text={live.refusal || silence.advice} /></p>
+    {:else}
+      {@render children?.()}
+    {/if}
     {#if actions}<div class="do">{@render actions()}</div>{/if}
   </div>
 </section>
+
+<style>
+  /* Room for a problem, so that the page stays in place when one comes. */
+  section {
+    display: grid;
+    align-items: center;
+    min-height: 106px;
+    color: var(--ink);
+  }
+  .do:not(:has(:global(*))) {
+    display: none;
+  }
+</style>

@@ -1,0 +1,62 @@
+<script lang="ts">
+  import { answer, api } from '../lib/api';
+  import { clock, daysAgo, moment } from '../lib/format';
+  import { poll } from '../lib/poll.svelte';
+  import { plainNames, withReason } from '../lib/reasons';
+  import { found } from '../lib/table.svelte';
+  import Empty from '../ui/Empty.svelte';
+  import Find from '../ui/Find.svelte';
+  import Loading from '../ui/Loading.svelte';
+  import Pick from '../ui/Pick.svelte';
+  import Shape from '../ui/Shape.svelte';
+  import Text from '../ui/Text.svelte';
+  import { t } from './words';
+
+  const [pageSize, mostEntries] = [200, 10_000];
+  let show = $state<'done' | 'refused'>('done');
+  let limit = $state(pageSize);
+  const trail = poll(() => answer(api.GET('/v1/audit', { params: { query: { limit, refused: show === 'refused' } } })), 5);
+  const all = $derived((trail.value?.entries ?? []).toSorted((a, b) => b.seq - a.seq));
+  const entries = $derived(found(all, (entry) => [entry.user, entry.from, plainNames(entry.what), entry.reason, entry.error]));
+</script>
+
+<div class="tools" role="search">
+  <Find placeholder={t.find} />
+  <Pick label={t.show} options={{ done: t.done, refused: t.refused }} bind:value={show} />
+  {#if trail.value?.broken}<p class="failed" role="alert">
+      <Shape health="down" />{withReason(t.broken, trail.value.broken)}
+    </p>{/if}
+</div>
+{#if !trail.value}
+  <Loading error={trail.error} />
+{:else if entries.length}
+  <table class="audit fixed">
+    <thead>
+      <tr>
+        <th class="w-128">{t.when}</th><th class="w-128">{t.who}</th><th class="w-160">{t.from}</th><th>{t.what}</th><th
+          class="w-200"
+        >
+          {t.reason}
+        </th>
+      </tr>
+    </thead>
+    <tbody>
+      <!-- A damaged trail can have a number twice. -->
+      {#each entries as entry, i (trail.value.broken ? i : entry.seq)}
+        <tr>
+          <td>{daysAgo(entry.time) ? moment(entry.time) : clock(entry.time)}</td>
+          <td class="wrap"><b>{entry.user}</b></td>
+          <td class="wrap muted"><Text text={entry.from ?? ''} /></td>
+          <td class="wrap"><Text text={withReason(plainNames(entry.what), entry.error)} /></td>
+          <td class="wrap">{entry.reason}</td>
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+{:else}
+  <Empty title={t.none} />
+{/if}
+{#if all.length === limit && limit < mostEntries}<button class="btn foot" onclick={() => (limit += pageSize)}>
+    {t.older}
+  </button>{/if}
+<p class="shell foot">drover audit{show === 'refused' ? ' --refused' : ''}</p>

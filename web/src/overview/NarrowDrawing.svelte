@@ -1,0 +1,40 @@
+<!-- @component The drawing for a phone: each director above its VIPs. -->
+<script lang="ts">
+  import { bitRate } from '../lib/format';
+  import { live } from '../lib/live.svelte';
+  import DirectorBox from './DirectorBox.svelte';
+  import Marks from './Marks.svelte';
+  import WireName from './WireName.svelte';
+  import { thickness, type Wire } from './wires';
+  import { t } from './words';
+
+  let { wires }: { wires: Wire[] } = $props();
+
+  const total = $derived(live.view?.total.bytes_in_per_second);
+  const groups = $derived([...Map.groupBy(wires, (wire) => wire.holder)]);
+  const idle = $derived(live.directors.filter((director) => !wires.some((wire) => wire.holder === director)));
+</script>
+
+{#each groups as [holder, held], group (holder?.key ?? 'nobody')}
+  {const line = $derived(['in', { uncounted: !holder?.self }])}
+  {const boxes = $derived([...(holder ? [holder] : []), ...(group ? [] : idle)])}
+  <svg class="topo" viewBox="0 0 358 {134 + held.length * 52}" role="group" aria-label={t.traffic}>
+    <text class="b" y="16">{t.clients}<tspan class="q" dx="8">{holder?.self ? bitRate(live.rate(total)) : ''}</tspan></text>
+    {#if holder}<path class={line} stroke-width={thickness(holder.self ? total : 0, total)} d="M14 24V44" />{/if}
+    {#each held as wire, i (wire.vip)}
+      {const y = $derived(156 + i * 52)}
+      <path
+        class={line}
+        stroke-width={thickness(wire.bytesIn, total)}
+        d="{holder ? `M14 116V${y - 12}q0 12 12 12` : `M26 ${y}`}H220"
+      />
+      <path class="in-head" d="M219 {y - 7}l11 7-11 7z" />
+      <WireName {wire} x={42} y={y - 11} />
+      {#if holder?.self}<text class="q" x="42" y={y + 19}>{bitRate(live.rate(wire.bytesIn))}</text>{/if}
+      <Marks marks={wire.marks} x={238} {y} room={120} />
+    {/each}
+    {#each boxes as director, i (director.key)}
+      <DirectorBox {director} x={1 + (i * 368) / boxes.length} y={80} width={Math.min(172, 368 / boxes.length - 12)} />
+    {/each}
+  </svg>
+{/each}

@@ -1,0 +1,91 @@
+import { holderOf, type Director } from '../lib/directors';
+import { href } from '../lib/route.svelte';
+import { sum, troubled, worst, worstFirst, type Health, type Service } from '../lib/services';
+import { t } from './words';
+
+/** A line of the drawing: one VIP, or on a large site several VIPs of one director. */
+export interface Wire {
+  vip: string;
+  note: string;
+  link: string;
+  holder?: Director;
+  health: Health;
+  /** One for each machine. */
+  marks: Health[];
+  /** Bytes a second. Unknown for another director's VIP. */
+  bytesIn?: number;
+  bytesOut?: number;
+  nat: boolean;
+  direct: boolean;
+}
+
+interface Vip {
+  vip: string;
+  services: Service[];
+  health: Health;
+  holder?: Director;
+}
+
+const mostWires = 8;
+const mostSingledOut = 3;
+
+export function wiresOf(services: Service[], directors: Director[]): Wire[] {
+  const vips = [...Map.groupBy(services, (service) => service.vip)].map(([vip, services]) => ({
+    vip,
+    services,
+    health: worst(services.map((service) => service.health)),
+    holder: holderOf(directors, vip),
+  }));
+  const place = (wire: Wire) => directors.findIndex((director) => director === wire.holder);
+  return bundles(vips)
+    .map(wireOf)
+    .sort((a, b) => place(a) - place(b));
+}
+
+/** VIPs in trouble get their own wires. The rest start as one bundle a director, and the largest is halved while there is room. */
+function bundles(vips: Vip[]): Vip[][] {
+  if (vips.length <= mostWires) return vips.map((vip) => [vip]);
+  const singled = vips.filter(troubled).sort(worstFirst).slice(0, mostSingledOut);
+  const rest = Map.groupBy(
+    vips.filter((vip) => !singled.includes(vip)),
+    (vip) => vip.holder,
+  );
+  const all = [...singled.map((vip) => [vip]), ...rest.values()];
+  while (all.length < mostWires) {
+    const largest = all.reduce((a, b) => (b.length > a.length ? b : a));
+    all.splice(all.indexOf(largest) + 1, 0, largest.splice(Math.ceil(largest.length / 2)));
+  }
+  return all;
+}
+
+function wireOf(vips: Vip[]): Wire {
+  const { vip = '', holder } = vips[0] ?? {};
+  const services = vips.flatMap(({ services }) => services);
+  const servers = services.flatMap(({ servers }) => servers);
+  const only = services.length === 1 ? services[0] : undefined;
+  return {
+    vip,
+    holder,
+    note: vips.length > 1 ? t.moreVips(vips.length - 1) : '',
+    link: only ? href('service', { key: only.key }) : href('services', { q: vips.length > 1 ? (holder?.name ?? '') : vip }),
+    health: holder ? worst(vips.map(({ health }) => health)) : 'down',
+    marks: [...Map.groupBy(servers, (server) => server.ip).values()].map((places) => markOf(places.map(({ health }) => health))),
+    bytesIn: holder?.self ? sum(services, 'bytes_in_per_second') : undefined,
+    bytesOut: holder?.self ? sum(services, 'bytes_out_per_second') : undefined,
+    nat: servers.some(({ status }) => status?.forwarding === 'Masq'),
+    direct: servers.some(({ status }) => status && status.forwarding !== 'Masq'),
+  };
+}
+
+const markOf = (places: Health[]) => (places.includes('up') && !places.includes('down') ? 'up' : worst(places));
+
+/** A line's width for its share of the traffic. */
+export const thickness = (bytes = 0, total = 0) => 1.5 + Math.round(18 * Math.sqrt(Math.min(1, bytes / Math.max(total, 1)))) / 2;
+
+/** Lays marks out in one row, or in three rows of small ones. Those that don't fit are counted. */
+export function markGrid(marks: number, room: number) {
+  const [rows, pitch, size] = marks * 16 <= room ? [1, 16, 12] : [3, 9, 8];
+  const fits = Math.ceil(marks / rows) * pitch <= room;
+  const columns = fits ? Math.ceil(marks / rows) : Math.floor((room - 40) / pitch);
+  return { rows, pitch, size, columns, shown: Math.min(marks, rows * columns), width: fits ? columns * pitch : room };
+}

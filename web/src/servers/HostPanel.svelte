@@ -1,0 +1,60 @@
+<script lang="ts">
+  import HostActions from '../actions/HostActions.svelte';
+  import { count, size } from '../lib/format';
+  import type { Host } from '../lib/hosts';
+  import { href } from '../lib/route.svelte';
+  import { t as serviceWords } from '../services/words';
+  import Shape from '../ui/Shape.svelte';
+  import Text from '../ui/Text.svelte';
+  import { healthWords } from '../ui/words';
+  import { t } from './words';
+
+  let { host }: { host: Host } = $props();
+
+  const mostPlaces = 8;
+  const machine = $derived(host.machine);
+</script>
+
+<section class="panel">
+  <div class="head"><h2><Text text={host.name} /></h2></div>
+  <dl class="facts">
+    <dt>{t.addresses}</dt>
+    <dd><Text text={machine?.addresses?.join(', ') ?? host.key} /></dd>
+    {#if machine?.state === 'answers' && machine.load}
+      <dt>{t.load}</dt>
+      <dd>{t.cores(machine.load.load_average.toFixed(2), machine.load.cores)}</dd>
+      <dt>{t.memoryUsed}</dt>
+      <dd>{size(machine.load.memory_used_bytes)} / {size(machine.load.memory_total_bytes)}</dd>
+    {:else}
+      <dt>{t.agent}</dt>
+      <dd>{machine?.error ?? t.noAgent}</dd>
+    {/if}
+  </dl>
+  <table class="fixed">
+    <thead>
+      <tr><th class="w-200">{serviceWords.service}</th><th>{t.state}</th><th class="n w-48">{serviceWords.active}</th></tr>
+    </thead>
+    <tbody>
+      {#each host.places.slice(0, mostPlaces) as { service, server }, i (i)}
+        <tr>
+          <td><a class="addr" href={href('service', { key: service.key })}>{service.protocol} {service.address}</a></td>
+          <td><Shape health={server.health} /> {healthWords[server.health === 'idle' ? 'up' : server.health]}</td>
+          <td class="n">{count(server.traffic?.active)}</td>
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+  {#if host.places.length > mostPlaces}<p>
+      <a href={href('services', { q: `${host.key}:` })}>{t.more(host.places.length)}</a>
+    </p>{/if}
+  <HostActions {host} />
+</section>
+
+<style>
+  @media (min-width: 1181px) {
+    section {
+      position: sticky;
+      top: var(--s4);
+    }
+  }
+</style>

@@ -1,0 +1,56 @@
+import { count, plural } from '../lib/format';
+import { words } from '../lib/words';
+
+export const t = words(
+  {
+    title: 'Servers',
+    order: 'problems first, then by address',
+    find: 'Address, name or state',
+    up: (n: number, all: number): string =>
+      n === all && n > 2
+        ? `All ${count(n)} servers are up`
+        : `${count(n)} of ${plural(all, 'server')} ${n === 1 ? 'is' : 'are'} up`,
+    agents: (n: number, all: number) => `An agent reports from ${count(n)} of ${plural(all, 'server')}.`,
+    noAgents: 'CPU, memory and network come from the agents. To connect them, see "drover machines --help".',
+    none: 'No server to show',
+    server: 'Server',
+    name: 'Name',
+    cpu: 'CPU %',
+    hour: 'Last hour',
+    memory: 'Memory %',
+    in: 'Mbit/s in',
+    out: 'out',
+    state: 'State',
+    addresses: 'Addresses',
+    load: 'Load',
+    memoryUsed: 'Memory',
+    agent: 'Agent',
+    noAgent: 'none answers',
+    cores: (load: string, cores: number) => `${load} on ${plural(cores, 'core')}`,
+    more: (n: number) => `All ${plural(n, 'service')}`,
+  },
+  {
+    title: '服务器',
+    order: '有问题的在前，其余按地址',
+    find: '地址、名称或状态',
+    up: (n, all) => (n === all ? `${count(n)} 台服务器全部正常` : `${count(all)} 台服务器中 ${count(n)} 台正常`),
+    agents: (n, all) => `${count(all)} 台服务器中 ${count(n)} 台有 agent 上报。`,
+    noAgents: 'CPU、内存和网络数据来自 agent。接入方法见 "drover machines --help"。',
+    none: '没有可显示的服务器',
+    server: '服务器',
+    name: '名称',
+    cpu: 'CPU %',
+    hour: '最近一小时',
+    memory: '内存 %',
+    in: '入 Mbit/s',
+    out: '出',
+    state: '状态',
+    addresses: '地址',
+    load: '负载',
+    memoryUsed: '内存',
+    agent: 'Agent',
+    noAgent: '无应答',
+    cores: (load, cores) => `${load}（${cores} 核）`,
+    more: (n) => `全部 ${count(n)} 个服务`,
+  },
+);

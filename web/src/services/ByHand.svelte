@@ -1,0 +1,24 @@
+<!-- @component What somebody did to a server: who, why and until when. -->
+<script lang="ts">
+  import { moment } from '../lib/format';
+  import type { Server } from '../lib/services';
+  import { t } from './words';
+
+  let { server }: { server: Server } = $props();
+  const override = $derived(server.status?.override);
+  const left = $derived(server.traffic?.active ?? 0);
+  const who = $derived(t.by(override ? (override.by ?? '?') : t.agent, override?.until && moment(override.until)));
+</script>
+
+{#if override || server.status?.leaving}
+  <span title="{override?.reason ?? ''} {who}">
+    {#if override && !override.disabled}
+      <span class="tag">{t.weight.toLowerCase()} {override.weight}</span>
+    {:else if left}
+      <span class="tag">{t.draining}</span> <b>{t.left(left)}</b>
+    {:else}
+      <span class="tag">{t.disabled}</span>
+    {/if}
+    {override?.reason} <span class="muted">{who}</span>
+  </span>
+{/if}

@@ -1,0 +1,44 @@
+<!-- @component The worst of some problems, with its advice. If none is urgent, the calm title. -->
+<script lang="ts">
+  import ProblemActions from '../actions/ProblemActions.svelte';
+  import { live } from '../lib/live.svelte';
+  import { href, route } from '../lib/route.svelte';
+  import type { Health } from '../lib/services';
+  import Banner from '../ui/Banner.svelte';
+  import Text from '../ui/Text.svelte';
+  import ProblemList from './ProblemList.svelte';
+  import { healthOf, screenOf, urgent, wordsOf, type Problem } from './problems';
+  import { t } from './words';
+
+  let {
+    problems,
+    calm,
+    summary,
+    health = 'up',
+  }: { problems: Problem[]; calm: string; summary: string; health?: Health } = $props();
+
+  const longestTitle = 150;
+  const first = $derived(problems[0]);
+  const worst = $derived(problems.find(urgent));
+  const title = $derived(worst ? wordsOf(worst).sentence : calm);
+  const clipped = $derived(title.length > longestTitle);
+  const service = $derived(worst && live.services.find(({ virtual }) => virtual && virtual.name === worst.values?.service));
+  let listed = $state(false);
+</script>
+
+<Banner health={worst ? healthOf(worst) : health} title={clipped ? `${title.slice(0, longestTitle)}…` : title}>
+  <p><Text text={summary} /></p>
+  {#if first}<p><Text text={worst ? wordsOf(worst).advice : wordsOf(first).sentence} /></p>{/if}
+  {#snippet actions()}
+    {#if first}<ProblemActions problem={first} />{/if}
+    {#if service && route.screen !== 'service'}
+      <a class="btn" href={href('service', { key: service.key })}>{t.openService}</a>
+    {:else if worst && route.screen === 'overview'}
+      <a class="btn" href={href(screenOf(worst))}>{t.open}</a>
+    {/if}
+    {#if problems.length > 1 || clipped}
+      <button class="btn" onclick={() => (listed = true)}>{problems.length > 1 ? t.all(problems.length) : t.open}</button>
+    {/if}
+  {/snippet}
+</Banner>
+{#if listed}<ProblemList {problems} onclose={() => (listed = false)} />{/if}
