@@ -34,6 +34,8 @@ needs_test-packages := ip=iproute2 debootstrap=debootstrap nsenter=util-linux qe
 needs_demo-lamp := $(needs_demo) debootstrap=debootstrap nsenter=util-linux
 needs_bench-lamp := $(needs_demo-lamp) wrk=wrk
 needs_lint := git=git
+needs_web := node=nodejs npm=npm
+needs_browser := $(needs_web) ip=iproute2 nft=nftables sysctl=procps chromium=chromium fonts-inter fonts-noto-cjk
 
 # what bpf2go writes
 generated := '*_bpfel.go' '*_bpfel.o'
@@ -73,11 +75,12 @@ test: root setup-test ## run the tests on this machine, network namespaces inclu
 	@failed=; \
 	$(MAKE) --no-print-directory -k -j2 test-system test-others || failed=1; \
 	$(MAKE) --no-print-directory test-failover || failed=1; \
+	$(MAKE) --no-print-directory test-console || failed=1; \
 	[ -z "$$failed" ] || { echo "make test: FAILED, see above" >&2; exit 1; }
 
 .PHONY: test-others test-system test-failover
 test-others: root
-	$(gotest) $$(go list ./... | grep -vE '/test/system(/failover)?$$')
+	$(gotest) $$(go list ./... | grep -vE '/test/(console|system(/failover)?)$$')
 
 test-system: root
 	$(gotest) -skip '^TestNextHops$$' ./test/system
@@ -85,6 +88,10 @@ test-system: root
 test-failover: root
 	$(gotest) ./test/system/failover
 	$(gotest) -run '^TestNextHops$$' ./test/system
+
+.PHONY: test-console
+test-console: root setup-browser web-tools ## test the console in Chromium; FILES=REGEXP picks from web/test (root)
+	$(gotest) -v ./test/console $(if $(FILES),-files '$(FILES)')
 
 .PHONY: soak
 soak: root setup-test ## run for hours what the tests do at random for seconds (root)
@@ -115,6 +122,10 @@ bench: root setup-bench ## measure the data path, as ratios in one run (root)
 bench-data: root setup-bench-data ## measure file sync beside lsyncd, backups, and moves of the database (root)
 	go test -v -tags bench -count=1 -p 1 -timeout 30m -run "^Test(Bench|Beside)" ./test/bench/files ./test/backup ./test/mariadb
 
+.PHONY: bench-console
+bench-console: ## measure the console's first paint, and an update with 1,000 services (root)
+	$(MAKE) --no-print-directory test-console FILES=bench
+
 .PHONY: bench-kernel
 bench-kernel: setup-bench-kernel ## measure Drover beside ip_vs, in a virtual machine
 	test/bench/kernel/run.sh
@@ -137,6 +148,18 @@ generate-check: generate ## regenerate, and fail where git knows another result
 		{ echo "generate-check: the committed BPF objects are not what the sources give: commit what make generate wrote" >&2; exit 1; }
 	@new=$$(git ls-files --others --exclude-standard -- $(generated)) && [ -z "$$new" ] || \
 		{ echo "generate-check: not committed:" $$new >&2; exit 1; }
+
+.PHONY: web web-check web-tools
+web: web-tools ## build the console's page into internal/console/dist
+	cd web && npm run --silent build
+
+web-check: web ## lint the page, and fail if its committed build differs
+	cd web && npm run --silent lint
+	@[ -z "$$(git status --porcelain internal/console/dist)" ] || \
+		{ echo "web-check: the committed page is not what the sources give: commit what make web wrote" >&2; exit 1; }
+
+web-tools: setup-web
+	@scripts/web-setup.sh
 
 .PHONY: lint
 lint: setup-lint ## check style, layers and common mistakes
@@ -164,7 +187,7 @@ clean: ## remove what build made
 .PHONY: setup-all
 setup-all:
 	@$(setup) $(needs_demo) $(needs_test) $(needs_bench) $(needs_bench-kernel) \
-		$(needs_bench-http) $(needs_generate) $(needs_kernel) $(needs_test-packages) $(needs_lint)
+		$(needs_bench-http) $(needs_generate) $(needs_kernel) $(needs_test-packages) $(needs_lint) $(needs_browser)
 
 setup-%:
 	@$(setup) $(needs_$*)

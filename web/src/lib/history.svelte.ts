@@ -44,7 +44,7 @@ function curvesOf(series: Schemas['MonitorSeries'][], earliestEnd: number): Map<
   const curves = new Map<string, Curve>();
   for (const { server, service, machine, times, values: measures } of series) {
     if (!times || times.length < 2) continue;
-    for (const [measure, values] of Object.entries(measures)) {
+    for (const [measure, values] of Object.entries(measures ?? {})) {
       curves.set(`${measure} ${server ?? service ?? machine ?? ''}`, { from, to, times, values, peak: Math.max(...values) });
     }
   }
