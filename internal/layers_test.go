@@ -57,7 +57,7 @@ var layers = []layer{
 	{"control", []string{"progress"}},
 	{"configfile", []string{"charset", "config", "control"}},
 	{"audit", []string{"control"}},
-	{"daemon", []string{"config", "status", "keyword", "control", "script"}},
+	{"daemon", []string{"audit", "config", "status", "keyword", "control", "script"}},
 	{"remote", []string{"script", "process"}},
 	{"pool", above},
 	{"bfd", part()},

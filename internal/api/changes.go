@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"path/filepath"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/audit"
@@ -12,29 +11,28 @@ import (
 	"github.com/drover-lvs/drover/internal/status"
 )
 
-// Changes records who changed what. Refused requests have a file of their own, so that somebody who may only read can't
-// push the real changes out.
+// Changes records who changed what.
 type Changes struct {
-	done, refused audit.Log
-	tell          func(status.Event)
+	files *audit.Files
+	tell  func(status.Event)
 }
 
 // NewChanges keeps the audit files in a folder, and reports each change as an event.
 func NewChanges(folder string, tell func(status.Event)) *Changes {
-	return &Changes{audit.Log{Path: filepath.Join(folder, "audit.jsonl")}, audit.Log{Path: filepath.Join(folder, "refused.jsonl")}, tell}
+	return &Changes{audit.In(folder), tell}
 }
 
 // Record notes a change. A full disk must not stop an operator in an emergency, so it is only reported.
 func (c *Changes) Record(change control.Change) {
+	err := c.files.Add(change)
 	if change.Error != "" {
-		_, _ = c.refused.Add(change) // nothing has changed, and the caller has the error
-		return
+		return // the caller has the error
 	}
 	e := status.Event{
 		Kind: status.KindChange, State: "DONE", Message: change.Name + " " + change.What,
 		By: change.Name, From: change.From, Reason: change.Reason,
 	}
-	if _, err := c.done.Add(change); err != nil {
+	if err != nil {
 		e.State, e.Level, e.Message = "UNAUDITED", slog.LevelError, e.Message+", but the audit file can't be written: "+err.Error()
 	}
 	c.tell(e)
@@ -65,9 +63,9 @@ func (s *Server) listChanges(_ context.Context, q ChangeQuery) (audit.Trail, err
 	if q.Limit < 0 || q.Limit > 10000 {
 		return audit.Trail{}, control.Invalid("limit", "limit %d: expected 1 to 10000", q.Limit)
 	}
-	log := &s.Changes.done
+	log := &s.Changes.files.Done
 	if q.Refused {
-		log = &s.Changes.refused
+		log = &s.Changes.files.Refused
 	}
 	t, err := log.Read()
 	t.Entries = slices.DeleteFunc(t.Entries, func(e audit.Entry) bool {

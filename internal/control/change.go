@@ -32,6 +32,14 @@ func Did(ctx context.Context, format string, args ...any) {
 	changeOf(ctx).What = oneLine(fmt.Sprintf(format, args...))
 }
 
+// Failed tells the audit about an error that a route reports inside its stream, and returns it. The error may be nil.
+func Failed(ctx context.Context, err error) error {
+	if err != nil {
+		changeOf(ctx).Error = err.Error()
+	}
+	return err
+}
+
 // keep notes a request, and the reason in it.
 func (c *Change) keep(request any, secret bool) {
 	text, err := json.Marshal(request)

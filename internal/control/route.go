@@ -86,10 +86,7 @@ func Job[In, Out any](op Op, do func(context.Context, In, *progress.Meter) (Out,
 	return Raw[In, Out](op, JobMedia, func(w http.ResponseWriter, r *http.Request, in In) error {
 		return Stream(w, func(m *progress.Meter) (any, error) {
 			out, err := do(r.Context(), in, m)
-			if err != nil { // the status line has left long ago
-				changeOf(r.Context()).Error = err.Error()
-			}
-			return out, err
+			return out, Failed(r.Context(), err)
 		})
 	})
 }

@@ -32,13 +32,14 @@ func (d *Daemon) Handler() http.Handler {
 			routes = append(routes, router.Routes()...)
 		}
 	}
-	return control.Handler(routes, nil)
+	return control.Gate{Routes: routes, Record: d.recorder()}.Handler()
 }
 
-func (d *Daemon) postReload(_ context.Context, none control.None) (control.None, error) {
+func (d *Daemon) postReload(ctx context.Context, none control.None) (control.None, error) {
 	if err := d.Reload(); err != nil {
 		return none, control.Refuse(http.StatusUnprocessableEntity, err.Error())
 	}
+	control.Did(ctx, "reloaded the configuration")
 	return none, nil
 }
 

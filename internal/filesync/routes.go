@@ -23,7 +23,8 @@ type Order struct {
 // Routes are the part's requests. The answers to orders are streams (control.Stream).
 func (p *part) Routes() []control.Route {
 	op := func(name, id string, role control.Role, summary string) control.Op {
-		return control.Op{Pattern: "POST /v1/files/" + name, Name: id, Role: role, Summary: summary}
+		looks := name == "check" || name == "diff" || name == "trash"
+		return control.Op{Pattern: "POST /v1/files/" + name, Name: id, Role: role, Summary: summary, ReadOnly: looks}
 	}
 	return []control.Route{
 		plain(p, control.Op{Pattern: "GET /v1/files", Name: "getFiles", Role: control.Reader, Summary: "Show file sync"},
@@ -69,6 +70,10 @@ func order[Out any](p *part, op control.Op, do func(*tree, context.Context, Orde
 		if err != nil {
 			return control.Conflict("%v", err)
 		}
-		return control.Stream(w, func(m *progress.Meter) (any, error) { return do(t, r.Context(), o, m) })
+		control.Did(r.Context(), "ran files %s on %s", path.Base(op.Pattern), t.Path)
+		return control.Stream(w, func(m *progress.Meter) (any, error) {
+			out, err := do(t, r.Context(), o, m)
+			return out, control.Failed(r.Context(), err)
+		})
 	})
 }

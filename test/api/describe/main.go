@@ -4,7 +4,7 @@ package main
 
 import (
 	"encoding/json"
-	"log"
+	"fmt"
 	"os"
 
 	"github.com/drover-lvs/drover/internal/console"
@@ -25,14 +25,22 @@ var apis = []api{
 }
 
 func main() {
+	if err := writeAll(); err != nil {
+		fmt.Fprintln(os.Stderr, "describe:", err)
+		os.Exit(1)
+	}
+}
+
+func writeAll() error {
 	if err := os.Chdir("../.."); err != nil { // go generate runs in internal/api
-		log.Fatal(err)
+		return err
 	}
 	for _, a := range apis {
 		if err := write(a); err != nil {
-			log.Fatal(err)
+			return err
 		}
 	}
+	return nil
 }
 
 func write(a api) error {

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding"
 	"encoding/json"
-	"log"
+	"fmt"
 	"maps"
 	"path"
 	"reflect"
@@ -63,7 +63,7 @@ func (s *schemas) name(t reflect.Type) string {
 		name = title(from) + name
 	}
 	if other, taken := s.types[name]; taken && other != t {
-		log.Fatalf("%s and %s would both be %s: rename the newer one", other, t, name)
+		panic(fmt.Sprintf("%s and %s would both be %s: rename the newer one", other, t, name))
 	}
 	s.types[name] = t
 	return name

@@ -1,0 +1,28 @@
+package daemon
+
+import (
+	"log/slog"
+	"path/filepath"
+
+	"github.com/drover-lvs/drover/internal/audit"
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+// recorder returns a function that writes the changes made through the agent's socket into its audit files and its events.
+func (d *Daemon) recorder() func(control.Change) {
+	files := audit.In(filepath.Join(d.options.State, "agent"))
+	return func(c control.Change) {
+		err := files.Add(c)
+		if c.Error != "" {
+			return
+		}
+		e := Event{State: "CHANGED", Message: c.Name + " (" + c.From + ") " + c.What}
+		if c.Reason != "" {
+			e.Message += ": " + c.Reason
+		}
+		if err != nil {
+			e.State, e.Level, e.Message = "UNAUDITED", slog.LevelError, e.Message+", but the audit file can't be written: "+err.Error()
+		}
+		d.tell("agent", e)
+	}
+}
