@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"strings"
 	"sync"
 	"unicode/utf8"
 
@@ -97,7 +98,7 @@ func (e *Editor) Text(version int) (*ConfigText, error) {
 	}
 	t := &ConfigText{File: e.Loader.File, Version: cmp.Or(version, h.newest())}
 	t.Text, _, err = e.masked(h, t.Version)
-	if !utf8.ValidString(t.Text) { // JSON would damage it
+	if !utf8.ValidString(t.Text) || strings.Contains(t.Text, "\x00") { // JSON would damage it, and UTF-16 would show its secrets
 		return nil, fmt.Errorf("version %d is not in UTF-8: convert %s with iconv", t.Version, t.File)
 	}
 	return t, err

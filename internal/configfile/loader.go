@@ -123,7 +123,11 @@ func (m *mainFile) Text(_, text string) string {
 }
 
 func (l *Loader) read(main *mainFile) (*config.Config, []config.Finding, error) {
-	c, findings, err := config.Load(l.File, config.Options{ID: l.ID, Watch: main})
+	o := config.Options{ID: l.ID, Watch: main}
+	if main.text != nil { // a draft gets the warnings of "drover config check"
+		o.HasInterface = config.HostHasInterface
+	}
+	c, findings, err := config.Load(l.File, o)
 	if err == nil && l.VRRPOnly {
 		c.VirtualServers, c.Files = nil, nil
 	}

@@ -86,5 +86,6 @@ func (r *reading) Include(at config.Position, pattern string) error {
 
 // variables gives the secret variables of the text and of the files that it includes.
 func (r *reading) variables() variables {
-	return secretVariables(append(slices.Collect(maps.Values(r.included)), r.text)...)
+	text, _ := charset.Decode(r.text)
+	return secretVariables(append(slices.Collect(maps.Values(r.included)), text)...)
 }
