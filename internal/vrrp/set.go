@@ -192,8 +192,8 @@ const LinkGone = "does not exist"
 
 func (r *Runner) settleFaults(x *router) {
 	for key, reason := range x.faults {
-x.faults[key] = charset.Readable(reason)
-}
+		x.faults[key] = charset.Readable(reason)
+	}
 	reasons := slices.Sorted(maps.Values(x.faults))
 	why := "the fault is over"
 	if len(reasons) > 0 {
