@@ -53,8 +53,14 @@ func TestLifeOfAnAgent(t *testing.T) {
 func TestNames(t *testing.T) {
 	var p Part
 	for i, r := range []report.Report{
-		{ID: "a", Name: "web1"}, {ID: "a", Name: "web1"}, {ID: "b", Name: "localhost"}, {ID: "c", Name: "localhost"},
-		{ID: "d", Name: "x\x1b[2J"}, {ID: "e", Name: "192.0.2.1"}, {}, {},
+		{ID: "a", Name: "web1"},
+		{ID: "a", Name: "web1"},
+		{ID: "b", Name: "localhost"},
+		{ID: "c", Name: "localhost"},
+		{ID: "d", Name: "x\x1b[2J"},
+		{ID: "e", Name: "192.0.2.1"},
+		{},
+		{},
 	} {
 		p.agents = append(p.agents, agentAt(i+1))
 		p.agents[i].hear(time.Now(), r, nil)
