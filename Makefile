@@ -51,6 +51,7 @@ build: ## build bin/drover, one static binary
 .PHONY: demo
 demo: root setup-demo build ## show a cluster forwarding HTTP by DR, by NAT and by TUN (root)
 	bin/drover demo
+	@echo "To watch a cluster in your browser: sudo bin/drover lab up --console"
 
 .PHONY: demo-ha
 demo-ha: root setup-demo build ## show a server die under load, then the active director (root)
@@ -125,6 +126,10 @@ bench-data: root setup-bench-data ## measure file sync beside lsyncd, backups, a
 .PHONY: bench-console
 bench-console: ## measure the console's first paint, and an update with 1,000 services (root)
 	$(MAKE) --no-print-directory test-console FILES=bench
+
+.PHONY: bench-logins
+bench-logins: root ## measure checks and packets during a flood of logins (root)
+	go test -v -tags bench -count=1 ./test/bench/logins
 
 .PHONY: bench-kernel
 bench-kernel: setup-bench-kernel ## measure Drover beside ip_vs, in a virtual machine

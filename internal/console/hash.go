@@ -26,19 +26,37 @@ type passwordHash struct {
 	Sum  string `json:"sum"`
 }
 
-// laneLength is how many passwords may be in a lane at once.
-const laneLength = 8
+// How many passwords may be in a lane at once.
+const (
+	laneLength = 16
+	laneShare  = 4 // of one client
+)
 
 var errBusy = control.Refuse(http.StatusTooManyRequests, "too many people are logging in: try again in a few seconds")
 
 // A lane hashes one password at a time, which bounds memory and CPU. Strangers and known browsers each have one, so a
 // flood in the first does not delay the second.
-type lane struct{ waiting, working chan struct{} }
+type lane struct {
+	waiting, working chan struct{}
+	shares           quota
+}
 
-func newLane() *lane { return &lane{make(chan struct{}, laneLength), make(chan struct{}, 1)} }
+func newLane() *lane {
+	return &lane{make(chan struct{}, laneLength), make(chan struct{}, 1), quota{each: laneShare}}
+}
+
+// A place is a lane, and who waits in it: a user, or the source of a stranger.
+type place struct {
+	*lane
+	client string
+}
 
 // hash returns errBusy at once if the lane is full.
-func (l *lane) hash(ctx context.Context, password, salt string, c cost) (passwordHash, error) {
+func (l place) hash(ctx context.Context, password, salt string, c cost) (passwordHash, error) {
+	defer l.shares.leave(l.client)
+	if !l.shares.enter(l.client) {
+		return passwordHash{}, errBusy
+	}
 	select {
 	case l.waiting <- struct{}{}:
 		defer func() { <-l.waiting }()

@@ -49,8 +49,8 @@ func (c *Console) logIn(ctx context.Context, in Login) (none control.None, err e
 
 func (c *Console) checkLogin(ctx context.Context, in Login, u account) error {
 	v := visitOf(ctx)
-	l, budgets := c.admit(v, in, u)
-	right, err := c.verify(ctx, l, u.Password, in.Password, budgets...)
+	p, budgets := c.admit(v, in, u)
+	right, err := c.verify(ctx, p, u.Password, in.Password, budgets...)
 	if err != nil {
 		return err
 	}
@@ -68,15 +68,15 @@ func (c *Console) checkLogin(ctx context.Context, in Login, u account) error {
 
 // admit picks the lane and the budgets for a login. What strangers do never counts against a browser that the user has
 // logged in with before, or against a password that is fresh from the shell.
-func (c *Console) admit(v *visit, in Login, u account) (*lane, []budget) {
+func (c *Console) admit(v *visit, in Login, u account) (place, []budget) {
 	device, _, _ := strings.Cut(v.cookie(deviceCookie), ".")
 	switch {
 	case same(digest(in.Password), u.rescue):
-		return c.known, []budget{{perDevice, u.rescue}}
+		return place{c.known, in.User}, []budget{{perDevice, u.rescue}}
 	case same(v.cookie(deviceCookie), signDevice(device, u.Password)) && u.Role != 0:
-		return c.known, []budget{{perDevice, device}}
+		return place{c.known, in.User}, []budget{{perDevice, device}}
 	}
-	return c.strangers, []budget{{perSource, source(v.from)}, {perAccount, digest(in.User)}}
+	return place{c.strangers, source(v.from)}, []budget{{perSource, source(v.from)}, {perAccount, digest(in.User)}}
 }
 
 // signDevice makes the cookie of a known browser. It is good until the password changes.

@@ -42,14 +42,12 @@ func newPage() page {
 		p[strings.TrimPrefix(name, "dist")] = file{mime.TypeByExtension(path.Ext(name)), `W/"` + digest(string(plain)) + `"`, plain, packed.Bytes()}
 		return nil
 	})
+	p["/"] = p["/index.html"]
 	return p
 }
 
 func (p page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f, ok := p[r.URL.Path]
-	if !ok && !strings.HasPrefix(r.URL.Path, "/assets/") {
-		f, ok = p["/index.html"] // the page's router knows its screens
-	}
 	if !ok || r.Method != http.MethodGet && r.Method != http.MethodHead {
 		refuse(w, control.NotFound("", "%s %s: no such request", r.Method, r.URL.Path))
 		return

@@ -23,18 +23,18 @@ func (c *Console) newPassword(ctx context.Context, field, password string) (pass
 	if n := utf8.RuneCountInString(password); n < shortestPassword || n > longestPassword {
 		return passwordHash{}, control.Invalid(field, "the password has %d characters: expected %d to %d", n, shortestPassword, longestPassword)
 	}
-	return c.known.hash(ctx, password, rand.Text(), c.cost)
+	return place{c.known, control.CallerOf(ctx).Name}.hash(ctx, password, rand.Text(), c.cost)
 }
 
 // verify tells whether a password is right, and counts it against the budgets if not. An unknown user costs the same work.
-func (c *Console) verify(ctx context.Context, l *lane, want passwordHash, password string, budgets ...budget) (bool, error) {
+func (c *Console) verify(ctx context.Context, p place, want passwordHash, password string, budgets ...budget) (bool, error) {
 	if wait := c.limits.charge(c.now(), budgets...); wait > 0 {
 		return false, tooManyTries(visitOf(ctx), wait)
 	}
 	if want.Passes == 0 {
 		want = passwordHash{cost: c.cost}
 	}
-	got, err := l.hash(ctx, password, want.Salt, want.cost)
+	got, err := p.hash(ctx, password, want.Salt, want.cost)
 	right := err == nil && same(got.Sum, want.Sum)
 	if right || err != nil {
 		c.limits.refund(c.now(), budgets...)
@@ -46,7 +46,7 @@ func (c *Console) verify(ctx context.Context, l *lane, want passwordHash, passwo
 func (c *Console) editSelf(ctx context.Context, password string, change func(*account) error) error {
 	name := control.CallerOf(ctx).Name
 	hash := c.store.user(name).Password
-	right, err := c.verify(ctx, c.known, hash, password, budget{perUser, name})
+	right, err := c.verify(ctx, place{c.known, name}, hash, password, budget{perUser, name})
 	if err != nil {
 		return err
 	}

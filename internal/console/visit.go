@@ -90,15 +90,14 @@ func (c *Console) authenticate(v *visit) (control.Caller, *control.Error) {
 
 // State tells the page which screen to begin with.
 type State struct {
-	Host        string `json:"host"`
-	NeedsSetup  bool   `json:"needs_setup"`
-	Fingerprint string `json:"fingerprint"`             // SHA-256 of the certificate
-	User        *User  `json:"user,omitempty"`          // absent without a login
-	Previous    Use    `json:"previous_login,omitzero"` // the user's login before this one
+	Host       string `json:"host"`
+	NeedsSetup bool   `json:"needs_setup"`
+	User       *User  `json:"user,omitempty"`          // absent without a login
+	Previous   Use    `json:"previous_login,omitzero"` // the user's login before this one
 }
 
 func (c *Console) state(ctx context.Context, _ control.None) (State, error) {
-	state := State{Host: c.options.Name, NeedsSetup: c.store.empty(), Fingerprint: c.certificate.fingerprint()}
+	state := State{Host: c.options.Name, NeedsSetup: c.store.empty()}
 	c.sessions.with(visitOf(ctx).sessionID(), func(s *session) {
 		if c.alive(s) {
 			state.User, state.Previous = new(c.store.user(s.User).public(s.User)), s.previous

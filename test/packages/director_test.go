@@ -62,8 +62,10 @@ func TestDirector(t *testing.T) {
 		{"the rules that ip_vs was given at boot are loaded", loadsRules},
 		{"without a configuration the unit is skipped", skipped},
 		{"it starts and serves", starts},
+		{"the console runs in its sandbox", consoleStarts},
 		{"a reboot brings all back", reboots},
 		{"an upgrade loses nothing", upgrades},
+		{"the console has kept its users", consoleSurvives},
 		{"Debian's ipvsadm service clears nothing", keepsTable},
 		{"what an ended director has left can be cleared", clears},
 		{"removing leaves nothing", func(t *testing.T, m *machine) { removes(t, m, before) }},
@@ -259,7 +261,7 @@ func removes(t *testing.T, m *machine, before string) {
 
 func purges(t *testing.T, m *machine) {
 	m.run("apt-get purge -y drover drover-ipvsadm")
-	if out, err := m.try("ls -d /etc/drover /var/lib/drover /etc/systemd/system/*/drover* 2>/dev/null"); err == nil || out != "" {
+	if out, err := m.try("ls -d /etc/drover /var/lib/drover* /etc/systemd/system/*/drover* 2>/dev/null"); err == nil || out != "" {
 		t.Errorf("left on the disk:\n%s", out)
 	}
 }

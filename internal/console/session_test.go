@@ -1,0 +1,85 @@
+package console
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+func TestSessionCookie(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	admin, copied := s.admin(), s.browser()
+	cookie, attributes, _ := strings.Cut(admin.last.Header.Get("Set-Cookie"), "; ")
+	equal(t, "cookie", "__Host- Path=/; HttpOnly; Secure; SameSite=Strict", cookie[:7]+" "+attributes)
+	copied.header = http.Header{"Cookie": {cookie}}
+	copied.reads("ok")
+	admin.logIn("ok", "admin", password)
+	copied.reads("unauthorized")
+	copied.header.Set("Cookie", sessionCookie+"="+get[[]Session](admin, "GET /console/sessions", nil)[0].ID)
+	copied.reads("unauthorized")
+}
+
+func TestSessionExpires(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	admin := s.admin()
+	idle, wall := admin.add("idle", control.Operator), admin.add("wall", control.Reader)
+	for minutes := 20; minutes < 12*60; minutes += 20 {
+		s.pass(20 * time.Minute)
+		admin.want("ok", "POST /console/touch", nil)
+		wall.reads("ok")
+		equal(t, "the idle user is in", minutes < 30, idle.call("GET /v1/whoami", nil) == "ok")
+	}
+	s.pass(20 * time.Minute)
+	admin.reads("unauthorized")
+	wall.reads("unauthorized")
+}
+
+func TestSessionsOfOthers(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	admin := s.admin()
+	id := get[[]Session](admin, "GET /console/sessions", nil)[0].ID
+	first, second := admin.add("ops", control.Operator), s.browser().logIn("ok", "ops", password)
+	equal(t, "the operator's list", 2, len(get[[]Session](first, "GET /console/sessions", nil)))
+	equal(t, "the administrator's list", 3, len(get[[]Session](admin, "GET /console/sessions", nil)))
+	first.want("not_found", "DELETE /console/sessions?id="+id, nil).want("ok", "DELETE /console/sessions/others", nil).reads("ok")
+	second.reads("unauthorized")
+	admin.reads("ok")
+
+	second.logIn("ok", "ops", password).want("wrong_password", "PUT /console/password", PasswordChange{"guess", "a new password"})
+	second.want("ok", "PUT /console/password", PasswordChange{password, "a new password"}).reads("ok")
+	first.reads("unauthorized")
+}
+
+func TestStreamEndsWithItsSession(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(admin, user *browser){
+		"logout":  func(_, user *browser) { user.want("ok", "POST /console/logout", nil) },
+		"idle":    func(admin, _ *browser) { admin.site.pass(30 * time.Minute) },
+		"removed": func(admin, _ *browser) { admin.want("ok", "DELETE /console/users?name=ops", nil) },
+		"demoted": func(admin, _ *browser) { admin.want("ok", "PUT /console/users", object{"name": "ops", "role": "read"}) },
+		"ended": func(admin, user *browser) {
+			admin.want("ok", "DELETE /console/sessions?id="+get[[]Session](user, "GET /console/sessions", nil)[0].ID, nil)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			admin := newSite(t).admin()
+			user := admin.add("ops", control.Operator)
+			stream := user.open("GET /v1/stream", nil)
+			defer stream.Close()
+			_, err := io.CopyN(io.Discard, stream, 3000)
+			must(t, err)
+			end(admin, user)
+			if _, err := io.Copy(io.Discard, stream); os.IsTimeout(err) {
+				t.Error("the stream goes on")
+			}
+		})
+	}
+}

@@ -1,0 +1,213 @@
+package console
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/cookiejar"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/control"
+)
+
+const password = "correct horse battery"
+
+type object = map[string]any
+
+// A site is a console with a clock that the test moves and cheap hashes. Behind it is the director's gate with a stream
+// in fast motion; test/api has the console with a whole director.
+type site struct {
+	*Console
+	t            *testing.T
+	folder, host string
+	elapsed      atomic.Int64
+	stop         func()
+	browsers     byte
+	streams      atomic.Int32
+}
+
+func newSite(t *testing.T) *site {
+	t.Helper()
+	folder, err := os.MkdirTemp("", "console") // t.TempDir may be too long for a socket
+	must(t, err)
+	t.Cleanup(func() { os.RemoveAll(folder) })
+	s := &site{t: t, folder: folder}
+	l, err := control.Listen(s.file("director.sock"))
+	must(t, err)
+	go func() { _ = control.Serve(t.Context(), l, control.Handler(s.directorRoutes(), nil)) }()
+	s.start()
+	return s
+}
+
+func (s *site) file(name string) string { return filepath.Join(s.folder, name) }
+
+func (s *site) pass(d time.Duration) { s.elapsed.Add(int64(d)) }
+
+func (s *site) directorRoutes() []control.Route {
+	return []control.Route{
+		{Pattern: "GET /v1/whoami", Handle: func(w http.ResponseWriter, r *http.Request) error {
+			return json.NewEncoder(w).Encode(r.Header)
+		}},
+		{Pattern: "GET /v1/stream", Handle: func(w http.ResponseWriter, _ *http.Request) (err error) {
+			s.streams.Add(1)
+			defer s.streams.Add(-1)
+			for w.Header().Set("Content-Type", "text/event-stream"); err == nil; time.Sleep(time.Millisecond) {
+				fmt.Fprintf(w, "data: %01000d\n", 0)
+				err = http.NewResponseController(w).Flush()
+			}
+			return nil
+		}},
+	}
+}
+
+func (s *site) start() {
+	log, err := os.Create(s.file("log"))
+	must(s.t, err)
+	c, err := Open(Options{
+		Name: "lvs1", State: s.folder, Director: s.file("director.sock"), Cert: s.file("own.crt"), Key: s.file("own.key"),
+		Log: slog.New(slog.NewTextHandler(log, nil)),
+	})
+	must(s.t, err)
+	began := time.Now()
+	c.now, c.cost = func() time.Time { return began.Add(time.Duration(s.elapsed.Load())) }, cost{1, 8}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	must(s.t, err)
+	ctx, cancel := context.WithCancel(s.t.Context())
+	done := make(chan error)
+	go func() { done <- c.Serve(ctx, l) }()
+	s.Console, s.host, s.stop = c, l.Addr().String(), sync.OnceFunc(func() {
+		cancel()
+		must(s.t, <-done)
+		log.Close()
+	})
+	s.t.Cleanup(s.stop)
+}
+
+// A browser has its own cookies and its own address.
+type browser struct {
+	*http.Client
+	site   *site
+	header http.Header
+	last   *http.Response
+	body   []byte
+}
+
+func (s *site) browser() *browser {
+	s.browsers++
+	jar, _ := cookiejar.New(nil)
+	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, s.browsers)}}
+	transport := &http.Transport{DialContext: dialer.DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: s.browsers%2 == 1}
+	return &browser{Client: &http.Client{Jar: jar, Transport: transport, Timeout: 2 * time.Minute}, site: s, header: http.Header{"Content-Type": {"application/json"}}}
+}
+
+// admin sets the console up.
+func (s *site) admin() *browser {
+	return s.browser().want("ok", "POST /console/setup", Setup{s.setupInfo().Token, "admin", password})
+}
+
+// add creates a user, who logs in.
+func (b *browser) add(name string, role control.Role) *browser {
+	b.want("ok", "POST /console/users", NewUser{name, role, password})
+	return b.site.browser().logIn("ok", name, password)
+}
+
+// program creates a token, and returns a client that sends it.
+func (b *browser) program(token NewToken) *browser {
+	p := b.site.browser()
+	p.header = http.Header{"Authorization": {"Bearer " + get[CreatedToken](b, "POST /console/tokens", token).Secret}}
+	return p
+}
+
+func (b *browser) open(route string, body any) io.ReadCloser {
+	b.site.t.Helper()
+	method, path, _ := strings.Cut(route, " ")
+	var text []byte
+	if body != nil {
+		text, _ = json.Marshal(body)
+	}
+	r, err := http.NewRequest(method, "https://"+b.site.host+path, strings.NewReader(string(text)))
+	must(b.site.t, err)
+	r.Header = b.header.Clone()
+	b.last, err = b.Do(r)
+	must(b.site.t, err)
+	return b.last.Body
+}
+
+// call returns "ok", or the code of the refusal.
+func (b *browser) call(route string, body any) string {
+	b.site.t.Helper()
+	answer := b.open(route, body)
+	defer answer.Close()
+	b.body, _ = io.ReadAll(answer)
+	e := control.Error{Code: "ok"}
+	if b.last.StatusCode >= http.StatusBadRequest {
+		must(b.site.t, json.Unmarshal(b.body, &e))
+	}
+	return e.Code
+}
+
+func (b *browser) want(code, route string, body any) *browser {
+	b.site.t.Helper()
+	if got := b.call(route, body); got != code {
+		b.site.t.Fatalf("%s %.200v: got %s, want %s: %s", route, body, got, code, b.body)
+	}
+	return b
+}
+
+func (b *browser) logIn(code, user, password string) *browser {
+	b.site.t.Helper()
+	return b.want(code, "POST /console/login", Login{User: user, Password: password})
+}
+
+func (b *browser) reads(code string) {
+	b.site.t.Helper()
+	b.want(code, "GET /v1/whoami", nil)
+}
+
+func get[T any](b *browser, route string, body any) (out T) {
+	b.site.t.Helper()
+	must(b.site.t, json.Unmarshal(b.want("ok", route, body).body, &out))
+	return out
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func equal[T any](t *testing.T, what string, want, got T) {
+	t.Helper()
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
+func eventually(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("waited in vain until %s", what)
+		}
+	}
+}
+
+func (s *site) text(name string) string {
+	text, err := os.ReadFile(s.file(name))
+	must(s.t, err)
+	return string(text)
+}
