@@ -22,6 +22,7 @@ var typedPages = []string{
 	"access.md",
 	"agent.md",
 	"api.md",
+	"console.md",
 	"director-as-server.md",
 	"first-director.md",
 	"schedulers.md",
