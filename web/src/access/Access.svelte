@@ -42,6 +42,10 @@
   .btn {
     margin-left: auto;
   }
+  /* The stack would give a dialog its own top margin. */
+  main :global(dialog) {
+    margin: auto;
+  }
   /* Names, paths and user agents may be long. */
   main :global(td.free) {
     max-width: 280px;

@@ -26,6 +26,7 @@
     padding: var(--s3);
     border-radius: 5px;
     background: var(--raised);
+    white-space: pre;
     user-select: all;
   }
 </style>

@@ -10,7 +10,7 @@ export const t = words(
     logIn: 'Log in',
     lockedOut: 'Locked out? Run this on the director:',
     setupTitle: (host: string) => `Set up the console on ${host}`,
-    noUsers: 'There are no users yet. To create the first one, you need a token from this machine.',
+    noUsers: 'There are no users yet. A token from this machine creates the first one.',
     getToken: (host: string) => `Get the token on ${host}`,
     token: 'Set-up token',
     compare: 'Check the certificate',
