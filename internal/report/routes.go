@@ -26,6 +26,7 @@ func (p *part) beginDrain(ctx context.Context, _ control.None) (DrainStatus, err
 	if p.drain.begin(timeout) {
 		p.host.Tell(daemon.Event{State: "DRAINING", Message: "asking the directors to drain this server, for up to " + timeout.String()})
 	}
+	control.Did(ctx, "asked for a drain")
 	s := p.drain.wait(ctx)
 	if err := s.Err(); err == nil {
 		p.host.Tell(daemon.Event{State: "DRAINED", Message: "the directors have drained this server"})
@@ -35,9 +36,9 @@ func (p *part) beginDrain(ctx context.Context, _ control.None) (DrainStatus, err
 	return s, nil
 }
 
-func (p *part) cancelDrain(context.Context, control.None) (DrainStatus, error) {
+func (p *part) cancelDrain(ctx context.Context, _ control.None) (DrainStatus, error) {
 	if p.drain.cancel() {
-		p.host.Tell(daemon.Event{State: "SERVING", Message: errCancelled.Error()})
+		control.Did(ctx, "cancelled the drain")
 	}
 	return p.drain.status(), nil
 }
