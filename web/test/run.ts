@@ -7,7 +7,7 @@ import { browser } from './harness';
 describe('the console', async () => {
   after(() => browser.close());
   const files = readdirSync(import.meta.dirname).filter(
-    (name) => name.match(process.argv[2] ?? '') && /\.(test|bench)\.ts$/.test(name),
+    (name) => name.match(process.argv[2] ?? '') && /\.(test|bench|picture)\.ts$/.test(name),
   );
   if (!files.length) await browser.close();
   assert.ok(files.length, 'no file matches');

@@ -76,7 +76,7 @@ test('the keyboard alone finds a service and opens it', async () => {
   await page.keyboard.type('tcp 8080');
   await tabTo('.turn');
   await page.keyboard.press('Space');
-  await shows(page.locator('tbody'), '192.0.2.12:8080');
+  await page.locator('.turn[aria-expanded=false]').waitFor();
   await tabTo('td a');
   await page.keyboard.press('Enter');
   await shows(page.locator('h1'), '192.0.2.100:8080 is up');

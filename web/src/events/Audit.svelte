@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { own } from '../access/client';
   import { answer, api } from '../lib/api';
   import { clock, daysAgo, moment } from '../lib/format';
   import { poll } from '../lib/poll.svelte';
@@ -13,16 +14,22 @@
   import { t } from './words';
 
   const [pageSize, mostEntries] = [200, 10_000];
-  let show = $state<'done' | 'refused'>('done');
+  let show = $state<'done' | 'refused' | 'logins'>('done');
   let limit = $state(pageSize);
-  const trail = poll(() => answer(api.GET('/v1/audit', { params: { query: { limit, refused: show === 'refused' } } })), 5);
+  const trail = poll(
+    () =>
+      show === 'logins'
+        ? answer(own.GET('/console/audit', { params: { query: { limit } } }))
+        : answer(api.GET('/v1/audit', { params: { query: { limit, refused: show === 'refused' } } })),
+    5,
+  );
   const all = $derived((trail.value?.entries ?? []).toSorted((a, b) => b.seq - a.seq));
   const entries = $derived(found(all, (entry) => [entry.user, entry.from, plainNames(entry.what), entry.reason, entry.error]));
 </script>
 
 <div class="tools" role="search">
   <Find placeholder={t.find} />
-  <Pick label={t.show} options={{ done: t.done, refused: t.refused }} bind:value={show} />
+  <Pick label={t.show} options={{ done: t.done, refused: t.refused, logins: t.logins }} bind:value={show} />
   {#if trail.value?.broken}<p class="failed" role="alert">
       <Shape health="down" />{withReason(t.broken, trail.value.broken)}
     </p>{/if}
@@ -59,4 +66,4 @@
 {#if all.length === limit && limit < mostEntries}<button class="btn foot" onclick={() => (limit += pageSize)}>
     {t.older}
   </button>{/if}
-<p class="shell foot">drover audit{show === 'refused' ? ' --refused' : ''}</p>
+{#if show !== 'logins'}<p class="shell foot">drover audit{show === 'refused' ? ' --refused' : ''}</p>{/if}

@@ -12,7 +12,7 @@
   const machine = $derived(machineOf(asked));
   const inPool = (event: Event) =>
     event.kind === 'server' && event.virtual_server === asked.virtual_server && event.real_server === asked.real_server;
-  const related = (event: Event) => machineOf(event) === machine && event.kind !== 'server';
+  const related = (event: Event) => machineOf(event) === machine && event.kind !== 'server' && event.state !== 'UP';
 
   const steps = $derived.by(() => {
     const recent = events.filter((event) => event.seq < asked.seq && timeOf(asked) - timeOf(event) < lookBack);

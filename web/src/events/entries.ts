@@ -75,9 +75,13 @@ const sameInAnotherPool = (a: Event, b: Event) =>
   a.virtual_server !== b.virtual_server &&
   timeOf(b) - timeOf(a) < 5000;
 
-/** The API reports an override a second time, as a change. */
+/** The API reports an override or a reload a second time, as a change. */
 const repeats = (a: Event, b: Event) =>
-  a.kind === 'override' && b.kind === 'change' && b.state === 'DONE' && a.by === b.by && timeOf(b) - timeOf(a) < 1000;
+  (a.kind === 'override' || (a.kind === 'reload' && b.message.includes('reloaded'))) &&
+  b.kind === 'change' &&
+  b.state === 'DONE' &&
+  a.by === b.by &&
+  timeOf(b) - timeOf(a) < 1000;
 
 /** Every event in the words of the director's log, newest first. */
 export const logOf = (events: Event[]): Entry[] =>

@@ -21,7 +21,7 @@
       if (state !== 'MASTER' && state !== 'FAULT') return [];
       const next = own[i + 1];
       return [
-        { from: Date.parse(time), to: next ? Date.parse(next.time) : Infinity, look: state === 'MASTER' ? 'master' : 'bad' },
+        { from: Date.parse(time), to: next ? Date.parse(next.time) : Infinity, look: state === 'MASTER' ? 'master' : 'fault' },
       ];
     });
     return { name, spans };

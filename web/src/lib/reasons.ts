@@ -15,6 +15,12 @@ const phrases: [RegExp, string][] = [
   [/no route to host/, '主机不可达'],
   [/network is unreachable/, '网络不可达'],
   [/no (?:answer|connection) (?:with)?in ([\d.]+ ?m?s)/, '$1 内无响应'],
+  [/HTTP status (\d+), expected/, 'HTTP 状态码 $1，应为'],
+  [/the answer is not HTTP/, '响应不是 HTTP'],
+  [/^no advert in time$/, '通告超时'],
+  [/^the master has stepped down$/, '原 MASTER 已让位'],
+  [/^the fault is over$/, '故障已恢复'],
+  [/^it begins$/, '启动'],
   [/no check has passed yet/, '尚未通过任何检查'],
 ];
 

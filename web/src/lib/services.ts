@@ -44,6 +44,9 @@ export const worstFirst = (a: { health: Health }, b: { health: Health }) =>
 export const fitted = (all: Health[], room: number) =>
   all.length <= room ? all : all.toSorted((a, b) => severity[a] - severity[b]).slice(0, room);
 
+/** Whether a screen has room for every server of every service. */
+export const isSmall = (services: Service[]) => services.length <= 4 && services.flatMap(({ servers }) => servers).length <= 12;
+
 export const sum = (services: Service[], field: keyof Traffic) =>
   services.reduce((total, { traffic }) => total + (traffic?.[field] ?? 0), 0);
 

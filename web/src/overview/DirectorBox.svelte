@@ -3,6 +3,7 @@
   import { isMaster, type Director } from '../lib/directors';
   import { age, moment } from '../lib/format';
   import { live } from '../lib/live.svelte';
+  import { clip } from './geometry';
   import { t } from './words';
 
   let { director, x, y, width }: { director: Director; x: number; y: number; width: number } = $props();
@@ -22,7 +23,7 @@
   <title>{director.name}</title>
   <rect class={['node', { by: !active }]} {width} height="72" rx="4" />
   <text class="b" x="12" y="23">
-    {director.name.length > letters ? `${director.name.slice(0, letters - 1)}…` : director.name}
+    {clip(director.name, letters)}
   </text>
   {#if failed}<use class="down" href="#down" x="11" y="31" width="12" height="12" />{/if}
   <text x={failed ? 28 : 12} y="42">{director.silentSince ? t.silent : (router?.state ?? t.director)}</text>

@@ -6,7 +6,9 @@
   import DirectorBox from './DirectorBox.svelte';
   import Marks from './Marks.svelte';
   import WireName from './WireName.svelte';
-  import { markGrid, thickness, type Wire } from './wires';
+  import Fan from './Fan.svelte';
+  import { bend, fanPitch, markGrid, spread, thickness } from './geometry';
+  import type { Wire } from './wires';
   import { t } from './words';
 
   let { wires }: { wires: Wire[] } = $props();
@@ -14,22 +16,22 @@
   const box = { left: 176, right: 308, pitch: 100 };
   const wireStart = 390;
   let measured = $state(900);
-  const width = $derived(Math.max(measured, 860));
+  const width = $derived(Math.max(measured, wires[0]?.servers ? 930 : 860));
   const room = $derived(Math.min(width - 700, Math.max(96, ...wires.map((wire) => wire.marks.length * 16))));
-  const wireEnd = $derived(width - room - 48);
+  const wireEnd = $derived(wires[0]?.servers ? width - 320 : width - room - 48);
   const pitch = $derived(wires.length < 4 || wires.some((wire) => wire.nat) ? 64 : 50);
-  const body = $derived(Math.max(wires.length * pitch, live.directors.length * box.pitch));
+  const heightOf = (some: Wire[]) =>
+    some.reduce((sum, wire) => sum + Math.max(pitch, ((wire.servers?.length ?? 0) + 1) * fanPitch), 0);
+  const body = $derived(Math.max(heightOf(wires), live.directors.length * box.pitch));
   const middle = $derived(12 + body / 2);
   const bottom = $derived(body + 40);
   const total = $derived(live.view?.total.bytes_in_per_second);
   const firstDirect = $derived(wires.findIndex((wire) => wire.direct));
 
-  const spread = (i: number, all: number, gap: number) => (i - (all - 1) / 2) * gap;
-  const wireY = (i: number) => middle + spread(i, wires.length, pitch);
+  const wireY = (i: number) => middle + (heightOf(wires.slice(0, i)) - heightOf(wires.slice(i + 1))) / 2;
+  const repliesTop = $derived(wireY(firstDirect) + spread(0, wires[firstDirect]?.servers?.length ?? 1, fanPitch));
   const boxY = (director: Director) => middle + spread(live.directors.indexOf(director), live.directors.length, box.pitch);
   const heldBy = (director: Director) => wires.filter((wire) => wire.holder === director);
-  const bend = (x1: number, y1: number, x2: number, y2: number) =>
-    `M${x1} ${y1}C${x1 * 0.4 + x2 * 0.6} ${y1} ${x1 * 0.6 + x2 * 0.4} ${y2} ${x2} ${y2}`;
 
   /** A wire that nobody holds starts in the open. */
   function fromHolder(wire: Wire, y: number): string {
@@ -64,18 +66,25 @@
       <DirectorBox {director} x={box.left} {y} width={box.right - box.left} />
     {/each}
 
-    {#each wires as wire, i (wire.vip)}
+    {#each wires as wire, i (wire.name + wire.note)}
       {const y = $derived(wireY(i))}
       <path
         class={['in', { uncounted: !wire.holder?.self }]}
         stroke-width={thickness(wire.bytesIn, total)}
         d="{fromHolder(wire, y)}H{wireEnd}"
       />
-      <path class="in-head" d="M{wireEnd - 1} {y - 7}l11 7-11 7z" />
       <WireName {wire} x={wireStart + 14} y={y - 11} />
-      {#if wire.holder?.self}<text class="e" x={wireEnd - 8} y={y - 11}>{bitRate(live.rate(wire.bytesIn))}</text>{/if}
-      <Marks marks={wire.marks} x={wireEnd + 18} {y} {room} />
-      {#if wire.direct}<path class="back" d="M{wireEnd + 22 + markGrid(wire.marks.length, room).width} {y}H{width - 8}" />{/if}
+      {#if wire.servers}
+        {#if wire.holder?.self && !wire.nat}<text class="q" x={wireStart + 14} y={y + 21}>
+            {bitRate(live.rate(wire.bytesIn))}
+          </text>{/if}
+        <Fan servers={wire.servers} counted={!!wire.holder?.self} x={wireEnd} {y} right={width - 8} />
+      {:else}
+        <path class="in-head" d="M{wireEnd - 1} {y - 7}l11 7-11 7z" />
+        {#if wire.holder?.self}<text class="e" x={wireEnd - 8} y={y - 11}>{bitRate(live.rate(wire.bytesIn))}</text>{/if}
+        <Marks marks={wire.marks} x={wireEnd + 18} {y} {room} />
+        {#if wire.direct}<path class="back" d="M{wireEnd + 22 + markGrid(wire.marks.length, room).width} {y}H{width - 8}" />{/if}
+      {/if}
       {#if wire.nat}
         <path class="back" d="M{wireEnd + 8} {y + 13}H{wireStart + 22}" /><path
           class="back-head"
@@ -86,7 +95,7 @@
     {/each}
 
     {#if firstDirect >= 0}
-      <path class="back" d="M{width - 8} {wireY(firstDirect)}V{bottom}H22V{middle + 20}" /><path
+      <path class="back" d="M{width - 8} {repliesTop}V{bottom}H22V{middle + 20}" /><path
         class="back-head"
         d="M17 {middle + 22}l5-10 5 10z"
       />

@@ -1,7 +1,7 @@
 <!-- @component A wire's servers, to the right of x and centred on y. -->
 <script lang="ts">
   import { fitted, type Health } from '../lib/services';
-  import { markGrid } from './wires';
+  import { markGrid } from './geometry';
 
   let { marks, x, y, room }: { marks: Health[]; x: number; y: number; room: number } = $props();
   const { rows, pitch, size, columns, shown } = $derived(markGrid(marks.length, room));

@@ -5,7 +5,8 @@
   import DirectorBox from './DirectorBox.svelte';
   import Marks from './Marks.svelte';
   import WireName from './WireName.svelte';
-  import { thickness, type Wire } from './wires';
+  import { thickness } from './geometry';
+  import type { Wire } from './wires';
   import { t } from './words';
 
   let { wires }: { wires: Wire[] } = $props();
@@ -21,7 +22,7 @@
   <svg class="topo" viewBox="0 0 358 {134 + held.length * 52}" role="group" aria-label={t.traffic}>
     <text class="b" y="16">{t.clients}<tspan class="q" dx="8">{holder?.self ? bitRate(live.rate(total)) : ''}</tspan></text>
     {#if holder}<path class={line} stroke-width={thickness(holder.self ? total : 0, total)} d="M14 24V44" />{/if}
-    {#each held as wire, i (wire.vip)}
+    {#each held as wire, i (wire.name + wire.note)}
       {const y = $derived(156 + i * 52)}
       <path
         class={line}

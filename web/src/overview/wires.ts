@@ -1,17 +1,19 @@
 import { holderOf, type Director } from '../lib/directors';
 import { href } from '../lib/route.svelte';
-import { sum, troubled, worst, worstFirst, type Health, type Service } from '../lib/services';
+import { isSmall, sum, troubled, worst, worstFirst, type Health, type Server, type Service } from '../lib/services';
 import { t } from './words';
 
-/** A line of the drawing: one VIP, or on a large site several VIPs of one director. */
+/** A line of the drawing: one VIP. On a small site it is one service, on a large site several VIPs of one director. */
 export interface Wire {
-  vip: string;
+  name: string;
   note: string;
   link: string;
   holder?: Director;
   health: Health;
   /** One for each machine. */
   marks: Health[];
+  /** Only on a small site. */
+  servers?: Server[];
   /** Bytes a second. Unknown for another director's VIP. */
   bytesIn?: number;
   bytesOut?: number;
@@ -30,16 +32,25 @@ const mostWires = 8;
 const mostSingledOut = 3;
 
 export function wiresOf(services: Service[], directors: Director[]): Wire[] {
-  const vips = [...Map.groupBy(services, (service) => service.vip)].map(([vip, services]) => ({
+  const place = (wire: Wire) => directors.findIndex((director) => director === wire.holder);
+  const wires = isSmall(services)
+    ? services.map((service) => serviceWire(service, directors))
+    : bundles(vipsOf(services, directors)).map(wireOf);
+  return wires.sort((a, b) => place(a) - place(b));
+}
+
+function serviceWire(service: Service, directors: Director[]): Wire {
+  const { address, protocol, servers } = service;
+  return { ...wireOf(vipsOf([service], directors)), name: address, note: protocol, servers };
+}
+
+function vipsOf(services: Service[], directors: Director[]): Vip[] {
+  return [...Map.groupBy(services, (service) => service.vip)].map(([vip, services]) => ({
     vip,
     services,
     health: worst(services.map((service) => service.health)),
     holder: holderOf(directors, vip),
   }));
-  const place = (wire: Wire) => directors.findIndex((director) => director === wire.holder);
-  return bundles(vips)
-    .map(wireOf)
-    .sort((a, b) => place(a) - place(b));
 }
 
 /** VIPs in trouble get their own wires. The rest start as one bundle a director, and the largest is halved while there is room. */
@@ -64,7 +75,7 @@ function wireOf(vips: Vip[]): Wire {
   const servers = services.flatMap(({ servers }) => servers);
   const only = services.length === 1 ? services[0] : undefined;
   return {
-    vip,
+    name: vip,
     holder,
     note: vips.length > 1 ? t.moreVips(vips.length - 1) : '',
     link: only ? href('service', { key: only.key }) : href('services', { q: vips.length > 1 ? (holder?.name ?? '') : vip }),
@@ -78,14 +89,3 @@ function wireOf(vips: Vip[]): Wire {
 }
 
 const markOf = (places: Health[]) => (places.includes('up') && !places.includes('down') ? 'up' : worst(places));
-
-/** A line's width for its share of the traffic. */
-export const thickness = (bytes = 0, total = 0) => 1.5 + Math.round(18 * Math.sqrt(Math.min(1, bytes / Math.max(total, 1)))) / 2;
-
-/** Lays marks out in one row, or in three rows of small ones. Those that don't fit are counted. */
-export function markGrid(marks: number, room: number) {
-  const [rows, pitch, size] = marks * 16 <= room ? [1, 16, 12] : [3, 9, 8];
-  const fits = Math.ceil(marks / rows) * pitch <= room;
-  const columns = fits ? Math.ceil(marks / rows) : Math.floor((room - 40) / pitch);
-  return { rows, pitch, size, columns, shown: Math.min(marks, rows * columns), width: fits ? columns * pitch : room };
-}

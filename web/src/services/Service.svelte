@@ -32,7 +32,7 @@
   {const calm = $derived(service.health === 'unknown' ? t.unchecked : service.serving ? t.isUp : t.isDown)}
   <Verdict
     problems={problems().filter(concerns)}
-    calm={calm(service.address)}
+    calm={calm(service.vip === key ? key : service.address)}
     health={service.health}
     summary={t.serving(service.serving, service.servers.length)}
   />

@@ -7,7 +7,7 @@
   import { live } from '../lib/live.svelte';
   import { reasonText } from '../lib/reasons';
   import { href, route } from '../lib/route.svelte';
-  import { sum, type Server, type Service, type Traffic } from '../lib/services';
+  import { isSmall, sum, type Server, type Service, type Traffic } from '../lib/services';
   import { inSight } from '../lib/table.svelte';
   import Gap from '../ui/Gap.svelte';
   import Shape from '../ui/Shape.svelte';
@@ -20,7 +20,7 @@
 
   let { services }: { services: Service[] } = $props();
 
-  const open = new SvelteSet<string>();
+  const open = new SvelteSet(isSmall(live.services) ? live.services.map(({ key }) => key) : []);
   const rows = $derived(
     services.flatMap((service) =>
       [undefined, ...(open.has(service.key) ? service.servers : [])].map((server) => ({ service, server })),

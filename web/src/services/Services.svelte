@@ -56,7 +56,7 @@
       options={{ all: label('all'), risk: label('risk'), hand: label('hand') }}
       bind:value={() => show, (value) => route.set('show', value)}
     />
-    <span class="legend only-wide"><Legend /></span>
+    <Legend />
   </div>
   {#if table.rows.length}
     <div {@attach table.attach}><ServiceTable services={table.rows} /></div>

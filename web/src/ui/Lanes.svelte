@@ -2,7 +2,7 @@
 <script lang="ts" module>
   export interface Lane {
     name: string;
-    spans: { from: number; to: number; look: 'master' | 'bad' | 'hand' }[];
+    spans: { from: number; to: number; look: 'master' | 'fault' | 'bad' | 'hand' }[];
   }
 </script>
 
@@ -43,6 +43,9 @@
     stroke: var(--flow);
   }
   .is-bad {
+    stroke: var(--bad);
+  }
+  .is-fault {
     stroke: var(--bad);
     stroke-dasharray: 3 2;
   }

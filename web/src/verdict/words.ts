@@ -6,7 +6,7 @@ export const t = words(
     on: (director: string, what: string) => `On ${director}: ${what}`,
     since: (what: string, time: string) => `${what} (since ${time})`,
     sentence: (text: string) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`,
-    all: (n: number) => `All ${plural(n, 'finding')}`,
+    all: (n: number) => plural(n, 'finding'),
     unlisted: (n: number) => `And ${count(n)} more.`,
     openService: 'Open the service',
     open: 'Show details',

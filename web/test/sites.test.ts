@@ -1,0 +1,41 @@
+import { go, open, picture, shows, test } from './harness';
+import { atEnd, configure, on } from './lab';
+
+const service = (name: string, kind: string, server: string, protocol = 'TCP') =>
+  `virtual_server ${name} {\nprotocol ${protocol}\nlb_algo rr\nlb_kind ${kind}\nreal_server ${server} {\n}\n}\n`;
+
+test('NAT, IPv6, UDP, marks and services made by ipvsadm are shown, and so is an empty site', async () => {
+  const more = [
+    service('192.0.2.101 25', 'NAT', '192.0.2.11 8080'),
+    service('192.0.2.102 53', 'DR', '192.0.2.12 53', 'UDP'),
+    service('2001:db8:2::100 443', 'TUN', '2001:db8:2::11 443'),
+    service('fwmark 7', 'DR', '192.0.2.13 0'),
+  ];
+  await configure('director1', (text) => text + more.join(''));
+  const remove = () => on('director1', 'drover ipvsadm -D -t 192.0.2.103:80');
+  await on('director1', 'drover ipvsadm -A -t 192.0.2.103:80 -s lc');
+  atEnd(() => remove().catch(() => 'the test got as far as removing it'));
+  await on('director1', 'drover ipvsadm -a -t 192.0.2.103:80 -r 192.0.2.11 -g');
+
+  const page = await open('overview', { viewport: { width: 1200, height: 900 } });
+  await shows(page.locator('.verdict'), 'All 7 services are up');
+  await picture(page, 'overview-mixed');
+  const expected = {
+    '192.0.2.101': /Masq.*192.0.2.11:8080 up no check 1 0/,
+    '192.0.2.102': /UDP 192.0.2.102:53/,
+    '2001:db8:2::100': /Tunnel.*\[2001:db8:2::11\]:443/,
+    'mark/7': /MARK 7.*192.0.2.13:0 up no check 1 0/,
+    '192.0.2.103': /Scheduler lc.*ipvsadm/,
+  };
+  for (const [vip, text] of Object.entries(expected)) {
+    await go(page, 'overview');
+    await page.locator('.topo').getByText(vip).click();
+    await shows(page.locator('main:has(.line)'), text);
+  }
+
+  await remove();
+  await shows(page.locator('h1'), 'There is no service tcp/192.0.2.103:80');
+  await configure('director1', (text) => text.slice(0, text.indexOf('virtual_server')));
+  await go(page, 'overview');
+  await shows(page.locator('main'), 'Add a virtual_server block');
+});
