@@ -58,6 +58,7 @@ test('for six faults the first sentence names server, cause and time', async () 
 test('the MASTER dies: its page shows old figures as old, the other page says so, and both recover', async () => {
   const other = await open('overview', { node: 'director2' });
   await shows(other.locator('.verdict'), 'director1 is MASTER');
+  await shows(other.locator('tbody tr').first(), /– –$/); // a BACKUP doesn't know the rates
   await picture(other, 'overview-backup');
   const own = await open('overview');
   const [rate, active] = [own.locator('.hour b').first(), own.locator('.hour b').last()];

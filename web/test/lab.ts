@@ -76,7 +76,7 @@ export async function replyWith(node: string, reply: string) {
   await stop(node);
   const script = `net.createServer((c) => c.on('error', () => {}).once('data', () => c.end(process.argv[1]))).listen(80);
     process.stdin.resume().on('end', process.exit)`;
-  const server = spawn(program, ['lab', 'exec', '--name', name, node, '--', process.execPath, '-e', script, reply], {
+  const server = spawn(program, ['lab', 'exec', '--name', name, node, '--', process.execPath, '-e', script, '--', reply], {
     stdio: ['pipe', 'inherit', 'inherit'],
   });
   const ended = once(server, 'exit');
@@ -95,6 +95,13 @@ export async function firewall(node: string, rule: string) {
 for (const node of directors) await configure(node, (text) => text.replace(/advert_int \S+/, 'advert_int 0.5'));
 const original = { director1: configOf('director1'), director2: configOf('director2') };
 
+async function assertWell(node: Director) {
+  const { verdict, vrrp, machines = [], directors = [] } = await status(node);
+  assert.deepEqual(verdict?.problems, [], `${node} still has problems: ${JSON.stringify(verdict?.problems)}`);
+  assert.equal(vrrp?.[0]?.state, node === 'director1' ? 'MASTER' : 'BACKUP');
+  for (const { name, state } of [...machines, ...directors]) assert.equal(state, 'answers', `${node} does not hear ${name}`);
+}
+
 /** Undoes what a test did, and waits until director1 is MASTER of a healthy cluster. */
 export async function reset() {
   const failures: unknown[] = [];
@@ -105,10 +112,6 @@ export async function reset() {
   for (const node of directors) {
     if (configOf(node) !== original[node]) await configure(node, () => original[node]);
   }
-  await eventually(async () => {
-    const { verdict, vrrp } = await status('director1');
-    assert.deepEqual(verdict?.problems, [], 'the test left the lab unwell: ' + JSON.stringify(verdict?.problems));
-    assert.equal(vrrp?.[0]?.state, 'MASTER');
-  });
+  await Promise.all(directors.map((node) => eventually(() => assertWell(node))));
   assert.deepEqual(failures, []);
 }

@@ -42,7 +42,10 @@ test('1,000 services stay readable, and an update moves nothing', async () => {
   // The last service gets a server that is down, which would sort it to the top.
   const before = await placeOf(page, 'th, td a');
   await configure('director1', (text) =>
-    text.replace('virtual_server 192.0.2.159 8015 {', '$&\nreal_server 192.0.2.11 8015 {\nalpha\nTCP_CHECK {\n}\n}'),
+    text.replace(
+      'virtual_server 192.0.2.159 8015 {',
+      '$&\ndelay_loop 1\nreal_server 192.0.2.11 8015 {\nalpha\nTCP_CHECK {\n}\n}',
+    ),
   );
   await shows(page.getByRole('search'), /At risk [1-9]/);
   assert.deepEqual(await placeOf(page, 'th, td a'), before);

@@ -1,10 +1,11 @@
+import { readFileSync, writeFileSync } from 'node:fs';
 import { go, open, picture, shows, test } from './harness';
-import { atEnd, configure, on } from './lab';
+import { atEnd, configFile, configure, lab, on, stop } from './lab';
 
 const service = (name: string, kind: string, server: string, protocol = 'TCP') =>
   `virtual_server ${name} {\nprotocol ${protocol}\nlb_algo rr\nlb_kind ${kind}\nreal_server ${server} {\n}\n}\n`;
 
-test('NAT, IPv6, UDP, marks and services made by ipvsadm are shown, and so is an empty site', async () => {
+test('NAT, IPv6, UDP, marks and services made by ipvsadm are shown', async () => {
   const more = [
     service('192.0.2.101 25', 'NAT', '192.0.2.11 8080'),
     service('192.0.2.102 53', 'DR', '192.0.2.12 53', 'UDP'),
@@ -24,7 +25,7 @@ test('NAT, IPv6, UDP, marks and services made by ipvsadm are shown, and so is an
     '192.0.2.101': /Masq.*192.0.2.11:8080 up no check 1 0/,
     '192.0.2.102': /UDP 192.0.2.102:53/,
     '2001:db8:2::100': /Tunnel.*\[2001:db8:2::11\]:443/,
-    'mark/7': /MARK 7.*192.0.2.13:0 up no check 1 0/,
+    'mark/7': /FWM 7.*192.0.2.13:0 up no check 1 0/,
     '192.0.2.103': /Scheduler lc.*ipvsadm/,
   };
   for (const [vip, text] of Object.entries(expected)) {
@@ -35,7 +36,18 @@ test('NAT, IPv6, UDP, marks and services made by ipvsadm are shown, and so is an
 
   await remove();
   await shows(page.locator('h1'), 'There is no service tcp/192.0.2.103:80');
-  await configure('director1', (text) => text.slice(0, text.indexOf('virtual_server')));
-  await go(page, 'overview');
+});
+
+test('a director that knows no service and no other machine says what to add', async () => {
+  await stop('director2');
+  await on('director2', 'drover ipvsadm -C'); // the data path outlives the director
+  const text = readFileSync(configFile('director2'), 'utf8');
+  writeFileSync(configFile('director2'), text.slice(0, text.indexOf('virtual_server')).replace(/machines {[^}]*}/, ''));
+  await lab('start', 'director2');
+  const page = await open('overview', { node: 'director2' });
   await shows(page.locator('main'), 'Add a virtual_server block');
+  await go(page, 'servers');
+  await shows(page.locator('.verdict'), 'drover machines');
+  await go(page, 'failover');
+  await shows(page.locator('.verdict'), '192.0.2.1 holds the VIPs');
 });

@@ -37,4 +37,8 @@ test('markup in a reply, a name, a log line and a user agent stays text', async 
     for (const place of places) await shows(page.locator('.content'), planted(place));
     assert.equal(await page.locator('img').count(), 0, screen);
   }
+  await go(page, 'events?tab=audit');
+  await page.getByRole('button', { name: 'Logins and accounts' }).click();
+  await shows(page.locator('.audit'), 'logged in');
+  assert.equal(await page.locator('img').count(), 0);
 });

@@ -14,13 +14,12 @@
   import { t } from './words';
 
   const [pageSize, mostEntries] = [200, 10_000];
-  let show = $state<'done' | 'refused' | 'logins'>('done');
+  let show = $state<'done' | 'refused'>('done');
   let limit = $state(pageSize);
+  let source = $state<'cluster' | 'logins'>('cluster');
+  const params = $derived({ query: { limit, refused: show === 'refused' } });
   const trail = poll(
-    () =>
-      show === 'logins'
-        ? answer(own.GET('/console/audit', { params: { query: { limit } } }))
-        : answer(api.GET('/v1/audit', { params: { query: { limit, refused: show === 'refused' } } })),
+    () => (source === 'logins' ? answer(own.GET('/console/audit', { params })) : answer(api.GET('/v1/audit', { params }))),
     5,
   );
   const all = $derived((trail.value?.entries ?? []).toSorted((a, b) => b.seq - a.seq));
@@ -29,7 +28,8 @@
 
 <div class="tools" role="search">
   <Find placeholder={t.find} />
-  <Pick label={t.show} options={{ done: t.done, refused: t.refused, logins: t.logins }} bind:value={show} />
+  <Pick label={t.audit} options={{ cluster: t.cluster, logins: t.logins }} bind:value={source} />
+  <Pick label={t.show} options={{ done: t.done, refused: t.refused }} bind:value={show} />
   {#if trail.value?.broken}<p class="failed" role="alert">
       <Shape health="down" />{withReason(t.broken, trail.value.broken)}
     </p>{/if}
@@ -66,4 +66,4 @@
 {#if all.length === limit && limit < mostEntries}<button class="btn foot" onclick={() => (limit += pageSize)}>
     {t.older}
   </button>{/if}
-{#if show !== 'logins'}<p class="shell foot">drover audit{show === 'refused' ? ' --refused' : ''}</p>{/if}
+{#if source === 'cluster'}<p class="shell foot">drover audit{show === 'refused' ? ' --refused' : ''}</p>{/if}

@@ -67,8 +67,8 @@ export function entriesOf(events: Event[]): Entry[] {
 }
 
 const sameInAnotherPool = (a: Event, b: Event) =>
-  !!a.real_server &&
-  a.kind !== 'sorry' &&
+  !!a.virtual_server &&
+  ['server', 'quorum', 'override'].includes(a.kind) &&
   a.state === b.state &&
   a.by === b.by &&
   a.reason === b.reason &&

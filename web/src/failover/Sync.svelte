@@ -10,7 +10,7 @@
 
   const peers = $derived(sync.peers ?? []);
   const unserved = $derived(live.status?.virtual_servers?.filter((virtual) => !virtual.quorum).length);
-  const nameOf = (ip: string) => live.directors.find(({ key }) => key === ip || ipOf(key) === ip)?.name ?? ip;
+  const nameOf = (ip: string) => live.directors.find(({ key }) => key === ip)?.name ?? ip;
 </script>
 
 {#snippet row(name: string, connections: number, inStep: boolean, lag: number, unserved?: number)}

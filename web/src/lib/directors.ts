@@ -6,7 +6,7 @@ export interface Director {
   name: string;
   /** This console's director. Only its traffic is known. */
   self?: boolean;
-  /** Set while it does not answer. Its routers are then unknown. */
+  /** Set while it does not answer. Its routers are then known from its adverts at most. */
   silentSince?: string;
   routers: Schemas['PeerRouter'][];
   inStep?: boolean;
@@ -17,31 +17,37 @@ export const isMaster = (router: { state: string }) => router.state === 'MASTER'
 /** All directors by name, so that every console draws the same picture. */
 export function directorsOf(status: Schemas['Snapshot'], name: string): Director[] {
   const synced = (status.sync?.peers ?? []).filter((peer) => peer.has_ours).map((peer) => ipOf(peer.address));
+  const heard = advertisers(status);
   const peers = status.directors?.map((peer): Director => ({
     key: peer.address,
     name: peer.name,
-    silentSince: peer.state === 'answers' ? undefined : (peer.heard ?? peer.since),
-    routers: peer.state === 'answers' ? (peer.vrrp ?? []) : [],
-    inStep: synced.includes(peer.address) || synced.includes(ipOf(peer.address)),
+    silentSince: peer.state === 'answers' || peer.state === 'asking' ? undefined : (peer.heard ?? peer.since),
+    routers: peer.state === 'answers' ? (peer.vrrp ?? []) : (heard.find(({ key }) => key === peer.address)?.routers ?? []),
+    inStep: synced.includes(peer.address),
   }));
   const self = { key: '', name, self: true, routers: status.vrrp ?? [], inStep: status.sync?.in_step };
-  return [self, ...(peers ?? advertisers(status))].sort((a, b) => a.name.localeCompare(b.name));
+  return [self, ...(peers ?? heard)].sort((a, b) => a.name.localeCompare(b.name));
 }
 
-/** Without a machines block, a BACKUP knows its MASTER from the adverts alone. */
+/** The MASTERs that a BACKUP hears. */
 function advertisers(status: Schemas['Snapshot']): Director[] {
   const backups = (status.vrrp ?? []).filter((router) => router.state === 'BACKUP' && router.last_advert);
-  return [...Map.groupBy(backups, (router) => router.last_advert?.from ?? '')].map(([key, routers]) => ({
+  // IPv6 adverts come from a link-local address. If there is one IPv4 sender, take them for that director's.
+  const senders = backups.map((router) => router.last_advert?.from ?? '');
+  const [first, second] = new Set(senders.filter((from) => !from.includes(':')));
+  return [...Map.groupBy(backups, (_, i) => (second ? undefined : first) ?? senders[i] ?? '')].map(([key, routers]) => ({
     key,
     name: key,
     routers: routers.map((router) => ({ ...router, state: 'MASTER' })),
   }));
 }
 
-/** The director that gets a VIP's traffic. For an address outside VRRP, that is this one. */
+/** The director that gets a VIP's traffic. For a mark or an address outside VRRP: a MASTER if there is one, else this director. */
 export function holderOf(directors: Director[], vip: string): Director | undefined {
   const routersOf = (director: Director) => director.routers.filter((router) => router.addresses?.includes(vip));
   const shared = directors.some((director) => routersOf(director).length);
-  const masters = directors.filter((director) => !shared || routersOf(director).some(isMaster));
-  return masters.find((director) => director.self) ?? masters[0];
+  const masters = directors.filter((director) => (shared ? routersOf(director) : director.routers).some(isMaster));
+  return (
+    masters.find((director) => director.self) ?? masters[0] ?? (shared ? undefined : directors.find((director) => director.self))
+  );
 }

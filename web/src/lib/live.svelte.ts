@@ -1,8 +1,8 @@
 import { answer, api, type ApiError, type Schemas } from './api';
-import { directorsOf } from './directors';
+import { directorsOf, holderOf } from './directors';
 import { hostsOf } from './hosts';
 import { patched } from './patch';
-import { servicesOf } from './services';
+import { servicesOf, type Service } from './services';
 import { session } from './session.svelte';
 
 const staleAfter = 3000;
@@ -45,8 +45,9 @@ class Live {
     };
   }
 
-  /** A rate is true only while it is fresh. */
-  rate(value: number | undefined): number | undefined {
+  /** A rate is true only while it is fresh. That of a service is unknown while another director gets its traffic. */
+  rate(value: number | undefined, service?: Service): number | undefined {
+    if (!value && service && !holderOf(this.directors, service.vip)?.self) return undefined;
     return this.stale || this.view?.traffic_error ? undefined : value;
   }
 

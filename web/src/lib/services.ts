@@ -66,8 +66,8 @@ export function servicesOf(view: Schemas['MonitorView']): Service[] {
 }
 
 function serviceOf(key: string, virtual?: Schemas['VirtualStatus'], traffic?: Schemas['MonitorServiceTraffic']): Service {
-  const protocol = key.slice(0, key.indexOf('/')).toUpperCase();
-  const address = key.slice(protocol.length + 1);
+  const [kind = '', address = ''] = key.split('/');
+  const protocol = kind.replace('mark', 'fwm').toUpperCase();
   const port = /:\d+$/.exec(address)?.[0]; // a firewall mark has none
   const counted = traffic?.servers ?? {};
   const servers: Server[] = virtual

@@ -10,7 +10,7 @@
 
   const router = $derived(director.routers.find(isMaster) ?? director.routers[0]);
   const failed = $derived(!!director.silentSince || router?.state === 'FAULT');
-  const active = $derived(router ? isMaster(router) : !failed);
+  const active = $derived(router ? isMaster(router) : director.self);
   const letters = $derived(Math.floor((width - 18) / 7.5));
   const detail = $derived.by(() => {
     if (director.silentSince) return t.since(moment(director.silentSince));

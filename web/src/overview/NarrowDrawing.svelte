@@ -19,11 +19,11 @@
 {#each groups as [holder, held], group (holder?.key ?? 'nobody')}
   {const line = $derived(['in', { uncounted: !holder?.self }])}
   {const boxes = $derived([...(holder ? [holder] : []), ...(group ? [] : idle)])}
-  <svg class="topo" viewBox="0 0 358 {134 + held.length * 52}" role="group" aria-label={t.traffic}>
+  <svg class="topo" viewBox="0 0 358 {124 + held.length * 60}" role="group" aria-label={t.traffic}>
     <text class="b" y="16">{t.clients}<tspan class="q" dx="8">{holder?.self ? bitRate(live.rate(total)) : ''}</tspan></text>
     {#if holder}<path class={line} stroke-width={thickness(holder.self ? total : 0, total)} d="M14 24V44" />{/if}
     {#each held as wire, i (wire.name + wire.note)}
-      {const y = $derived(156 + i * 52)}
+      {const y = $derived(156 + i * 60)}
       <path
         class={line}
         stroke-width={thickness(wire.bytesIn, total)}

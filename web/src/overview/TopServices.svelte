@@ -22,10 +22,10 @@
 <table class="fixed" {@attach table.attach}>
   <thead>
     <tr>
-      <th class="w-48">{t.protocol}</th><th>{t.address}</th><th class="w-72 only-widest">{t.scheduler}</th><th class="w-200">
+      <th class="w-48">{t.protocol}</th><th>{t.address}</th><th class="w-96 only-widest">{t.scheduler}</th><th class="w-200">
         {t.servers}
       </th>
-      <th class="n w-72 only-wide">{t.active}</th><th class="n w-72">{t.fresh}</th><th class="n w-72 only-wide">{t.mbit}</th><th
+      <th class="n w-72 only-wide">{t.active}</th><th class="n w-72">{t.fresh}</th><th class="n w-72 only-widest">{t.mbit}</th><th
         class="w-160 only-wider"
       >
         {t.freshHour}
@@ -40,8 +40,8 @@
         <td class="only-widest">{service.virtual?.scheduler}</td>
         <td><Pool {service} /></td>
         <td class="n only-wide">{count(service.traffic?.active)}</td>
-        <td class="n">{count(live.rate(service.traffic?.connections_per_second))}</td>
-        <td class="n only-wide">{mbit(live.rate(service.traffic?.bytes_in_per_second))}</td>
+        <td class="n">{count(live.rate(service.traffic?.connections_per_second, service))}</td>
+        <td class="n only-widest">{mbit(live.rate(service.traffic?.bytes_in_per_second, service))}</td>
         <td class="only-wider"><Spark curve={history('connections_per_second', service.key)} width={146} /></td>
       </tr>
     {/each}

@@ -7,7 +7,7 @@ export const t = words(
       if (all === 1) return n ? 'The service is up' : 'The service is down';
       return n === all
         ? `${n === 2 ? 'Both' : `All ${count(n)}`} services are up`
-        : `${count(n)} of ${count(all)} services are up`;
+        : `${count(n)} of ${count(all)} services ${n === 1 ? 'is' : 'are'} up`;
     },
     stop: '. ',
     servers: (n: number, all: number) => `${count(n)} of ${plural(all, 'server')} ${n === 1 ? 'takes' : 'take'} connections`,

@@ -1,8 +1,9 @@
 <script lang="ts">
+  import { untrack } from 'svelte';
   import HostActions from '../actions/HostActions.svelte';
   import { count, size } from '../lib/format';
   import type { Host } from '../lib/hosts';
-  import { href } from '../lib/route.svelte';
+  import { href, route } from '../lib/route.svelte';
   import { t as serviceWords } from '../services/words';
   import Shape from '../ui/Shape.svelte';
   import Text from '../ui/Text.svelte';
@@ -13,9 +14,14 @@
 
   const mostPlaces = 8;
   const machine = $derived(host.machine);
+
+  // In a narrow window the panel is below the table, so choosing a server goes there.
+  function reveal(panel: Element) {
+    if (untrack(() => route.query.has('host')) && panel.getBoundingClientRect().top > innerHeight - 100) panel.scrollIntoView();
+  }
 </script>
 
-<section class="panel">
+<section class="panel" {@attach reveal}>
   <div class="head"><h2><Text text={host.name} /></h2></div>
   <dl class="facts">
     <dt>{t.addresses}</dt>

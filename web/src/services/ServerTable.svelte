@@ -55,7 +55,7 @@
           <td class="n">{weightOf(server)}</td>
           <td class="n" data-unit={t.active.toLowerCase()}>{count(traffic?.active)}</td>
           <td class="n">{count(traffic?.inactive)}</td>
-          <td class="n">{count(live.rate(traffic?.connections_per_second))}</td>
+          <td class="n">{count(live.rate(traffic?.connections_per_second, service))}</td>
           <td><ByHand {server} /></td>
           <td class="n"><ServerActions {service} {server} /></td>
         </tr>

@@ -31,8 +31,8 @@
   const sort = $derived(route.query.get('sort'));
 </script>
 
-{#snippet figureCells(traffic?: Traffic)}
-  {#each figures as { field, format, look } (field)}<td class={look}>{format(traffic?.[field])}</td>{/each}
+{#snippet figureCells(service: Service, traffic?: Traffic)}
+  {#each figures as { field, format, look } (field)}<td class={look}>{format(traffic?.[field], service)}</td>{/each}
 {/snippet}
 
 {#snippet serviceCells(service: Service)}
@@ -51,12 +51,12 @@
   <td class="only-wider">{virtual?.scheduler ?? unknown}</td>
   <td class="only-widest">{virtual?.forwarding ?? unknown}</td>
   <td><Pool {service} /></td>
-  {@render figureCells(service.traffic)}
+  {@render figureCells(service, service.traffic)}
   <td class="only-wider"><Spark {curve} width={140} /></td>
   <td class="n muted only-wider">{count(curve?.peak)}</td>
 {/snippet}
 
-{#snippet serverCells(server: Server)}
+{#snippet serverCells(service: Service, server: Server)}
   <td></td>
   <td><a class="addr" href={href('servers', { host: server.ip })}>→ {server.key}</a></td>
   <td class="only-widest"></td>
@@ -66,7 +66,7 @@
     <Shape health={server.health} label={healthWords[server.health]} />
     <span class="only-wide" aria-hidden="true">{healthWords[server.health]}</span>
   </td>
-  {@render figureCells(server.traffic)}
+  {@render figureCells(service, server.traffic)}
   <td class="only-wider" colspan="2" title={server.status?.reason}>
     <ByHand {server} />
     {reasonText(server.status?.reason ?? '')}
@@ -93,7 +93,7 @@
     <Gap height={sight.above} />
     {#each sight.rows as { service, server }, i (`${service.key} ${server?.status?.name ?? server?.key}`)}
       <tr class={{ kid: server, open: !server && open.has(service.key) }} aria-rowindex={sight.first + i + 2}>
-        {#if server}{@render serverCells(server)}{:else}{@render serviceCells(service)}{/if}
+        {#if server}{@render serverCells(service, server)}{:else}{@render serviceCells(service)}{/if}
       </tr>
     {/each}
     <Gap height={sight.below} />

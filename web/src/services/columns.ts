@@ -1,9 +1,9 @@
 import { count, mbit } from '../lib/format';
 import { live } from '../lib/live.svelte';
-import type { Server } from '../lib/services';
+import type { Server, Service } from '../lib/services';
 import { t } from './words';
 
-const rate = (value?: number) => count(live.rate(value));
+const rate = (value?: number, service?: Service) => count(live.rate(value, service));
 
 /** The figures of the services' table, in ipvsadm's order. */
 export const figures = [
@@ -11,7 +11,12 @@ export const figures = [
   { name: 'inactive', field: 'inactive', format: count, look: 'n w-96 only-widest' },
   { name: 'fresh', field: 'connections_per_second', format: rate, look: 'n w-72' },
   { name: 'packets', field: 'packets_in_per_second', format: rate, look: 'n w-96 only-widest' },
-  { name: 'mbit', field: 'bytes_in_per_second', format: (value?: number) => mbit(live.rate(value)), look: 'n w-72 only-wide' },
+  {
+    name: 'mbit',
+    field: 'bytes_in_per_second',
+    format: (value?: number, service?: Service) => mbit(live.rate(value, service)),
+    look: 'n w-72 only-wide',
+  },
 ] as const;
 
 /** "3", or "0 of 3" if the weight in force is not the configured one. */

@@ -28,7 +28,7 @@
 
 <Banner health={worst ? healthOf(worst) : health} title={clipped ? `${title.slice(0, longestTitle)}…` : title}>
   <p><Text text={summary} /></p>
-  {#if first}<p><Text text={worst ? wordsOf(worst).advice : wordsOf(first).sentence} /></p>{/if}
+  {#if first}<p><Text text={worst ? wordsOf(worst).advice : wordsOf(first).sentence + t.stop} /></p>{/if}
   {#snippet actions()}
     {#if first}<ProblemActions problem={first} />{/if}
     {#if service && route.screen !== 'service'}

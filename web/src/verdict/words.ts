@@ -11,6 +11,7 @@ export const t = words(
     openService: 'Open the service',
     open: 'Show details',
     close: 'Close',
+    stop: '.',
   },
   {
     on: (director, what) => `${director} 上：${what}`,
@@ -21,5 +22,6 @@ export const t = words(
     openService: '查看服务',
     open: '查看详情',
     close: '关闭',
+    stop: '。',
   },
 );
