@@ -43,7 +43,7 @@ func newSite(t *testing.T) *site {
 	t.Helper()
 	folder, err := os.MkdirTemp("", "console") // t.TempDir may be too long for a socket
 	must(t, err)
-	t.Cleanup(func() { os.RemoveAll(folder) })
+	t.Cleanup(func() { must(t, os.RemoveAll(folder)) })
 	s := &site{t: t, folder: folder}
 	l, err := control.Listen(s.file("director.sock"))
 	must(t, err)

@@ -1,0 +1,54 @@
+//go:build lamp
+
+package lamp
+
+import (
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/internal/lab/leftover"
+)
+
+// TestConsole reads the site's data from the BACKUP's console, and cuts the MASTER's power.
+func TestConsole(t *testing.T) {
+	s, err := lamp.Up(t.Context(), lamp.Config{
+		LAMP: lab.LAMP{Servers: 2, Combined: true}, Name: leftover.Prefix() + "con", Web: lab.Nginx, Program: program, Console: true,
+	}, func(string) {})
+	must(t, err)
+	t.Cleanup(func() { must(t, s.Down()) })
+	defer logsOnFailure(t, s)
+
+	console := s.Consoles(t.Context())[1]
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
+	client.Jar, _ = cookiejar.New(nil)
+	setup := fmt.Sprintf(`{"token":%q,"user":"admin","password":"correct horse battery"}`, console.Token)
+	answer, err := client.Post(console.URL+"/console/setup", "application/json", strings.NewReader(setup))
+	must(t, err)
+	answer.Body.Close()
+	shows := func(path, want string) {
+		must(t, lamp.Await(t.Context(), func() error {
+			answer, err := client.Get(console.URL + path)
+			if err != nil {
+				return err
+			}
+			defer answer.Body.Close()
+			if got, _ := io.ReadAll(answer.Body); !strings.Contains(string(got), want) {
+				return fmt.Errorf("%s: got %s, want %s in it", path, got, want)
+			}
+			return nil
+		}))
+	}
+	shows("/v1/files", "/var/www/shop")
+	shows("/v1/database", `"primary":"rs1"`)
+	shows("/v1/backups", `"last_backup"`)
+	shows("/v1/directors", `"answers"`)
+	must(t, s.StopServer(t.Context(), "rs1"))
+	shows("/v1/verdict", "director_silent")
+}
