@@ -108,7 +108,7 @@ test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds f
 	PATH="$(CURDIR)/bin/tools:$$PATH" $(gotest) -tags s3 -run S3 ./internal/backup/store
 
 .PHONY: test-lamp
-test-lamp: root setup-demo-lamp build ## follow the LAMP guide on Debian machines, and play its demo (root)
+test-lamp: root setup-demo-lamp setup-browser web-tools build ## follow the LAMP guide on Debian machines, and play its demo (root)
 	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp ./test/lamp
 
 .PHONY: test-kernel

@@ -22,7 +22,7 @@ var files = flag.String("files", `\.test\.ts$`, "a regular expression for the fi
 func TestMain(m *testing.M) { system.Main(m) }
 
 func TestBrowser(t *testing.T) {
-	chromium, err := exec.LookPath("chromium")
+	_, err := exec.LookPath("chromium")
 	if err == nil {
 		_, err = os.Stat(filepath.Join(web, "node_modules"))
 	}
@@ -33,7 +33,7 @@ func TestBrowser(t *testing.T) {
 
 	cmd := exec.CommandContext(t.Context(), "node", "--import=tsx", "--test-reporter=spec", "test/run.ts", *files)
 	cmd.Dir = web
-	cmd.Env = append(os.Environ(), "DROVER="+system.Program(), "LAB="+c.Config.Name, "CHROMIUM="+chromium, "TMPDIR="+t.TempDir())
+	cmd.Env = append(os.Environ(), "DROVER="+system.Program(), "LAB="+c.Config.Name, "TMPDIR="+t.TempDir())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // Chromium ends when its pipe to node closes
 	cmd.WaitDelay = time.Minute
 	out, err := cmd.CombinedOutput()

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/cookiejar"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -49,6 +50,12 @@ func TestConsole(t *testing.T) {
 	shows("/v1/database", `"primary":"rs1"`)
 	shows("/v1/backups", `"last_backup"`)
 	shows("/v1/directors", `"answers"`)
+	browser := exec.CommandContext(t.Context(), "node", "--import=tsx", "test/lamp.ts")
+	browser.Dir = "../../web"
+	browser.Env = append(browser.Environ(), "CONSOLE="+console.URL, "PASSWORD=correct horse battery", "TMPDIR="+t.TempDir())
+	if out, err := browser.CombinedOutput(); err != nil {
+		t.Errorf("the Data screen: %v\n%s", err, out)
+	}
 	must(t, s.StopServer(t.Context(), "rs1"))
 	shows("/v1/verdict", "director_silent")
 }

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import axe from 'axe-core';
-import { chromium, request, type APIRequestContext, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
+import { request, type APIRequestContext, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
 import type { Role } from '../src/lib/session.svelte';
+import { launch, picture } from './browser';
 import { atEnd, eventually, lab, patience, reset, type Director } from './lab';
+
+export { accessible, picture } from './browser';
 
 export const password = 'a crook and a herd';
 export const users: Record<Role, string> = { read: 'viewer', operate: 'operator', administer: 'admin' };
@@ -20,17 +22,7 @@ export const consoleOf = (node: Director) =>
   consoles.find((console) => console.node === node) ?? assert.fail(`${node} has no console`);
 
 await reset();
-export const browser = await chromium.launch({
-  executablePath: process.env.CHROMIUM,
-  args: [
-    '--disable-gpu',
-    '--disable-quic',
-    '--no-proxy-server',
-    '--disable-lcd-text',
-    '--font-render-hinting=none',
-    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*',
-  ],
-});
+export const browser = await launch();
 
 const pageErrors: string[] = [];
 
@@ -117,19 +109,3 @@ export const shows = (element: Locator, text: RegExp | string) =>
     const got = (await element.innerText()).replace(/\s+/g, ' ').trim();
     assert.ok(typeof text === 'string' ? got.includes(text) : text.test(got), `expected ${text} in: ${got}`);
   });
-
-/** Saves web/pictures/NAME.png. */
-export const picture = (page: Page, name: string) => page.screenshot({ path: `pictures/${name}.png`, caret: 'initial' });
-
-/** Fails if axe finds something serious. */
-export async function accessible(page: Page) {
-  if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source);
-  const violations = await page.evaluate<axe.Result[]>(
-    `axe.run({ resultTypes: ['violations'], preload: false }).then((r) => r.violations)`,
-  );
-  const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
-  assert.deepEqual(
-    serious.flatMap(({ id, nodes }) => nodes.map((node) => `${page.url()} ${id}: ${node.html} ${node.failureSummary}`)),
-    [],
-  );
-}

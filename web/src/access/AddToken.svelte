@@ -2,7 +2,7 @@
   import { answer } from '../lib/api';
   import Ask from './Ask.svelte';
   import { own } from './client';
-  import Field from './Field.svelte';
+  import Field from '../ui/Field.svelte';
   import RoleField from './RoleField.svelte';
   import Secret from './Secret.svelte';
   import { t } from './words';

@@ -3,7 +3,7 @@
   import type { ComponentProps } from 'svelte';
   import { session } from '../lib/session.svelte';
   import Dialog from '../ui/Dialog.svelte';
-  import Form from './Form.svelte';
+  import Form from '../ui/Form.svelte';
 
   let { title, onclose, send, ...rest }: ComponentProps<typeof Form> & { title: string; onclose: () => void } = $props();
 </script>

@@ -2,7 +2,7 @@
   import { answer } from '../lib/api';
   import Ask from './Ask.svelte';
   import { own } from './client';
-  import Field from './Field.svelte';
+  import Field from '../ui/Field.svelte';
   import NewPassword from './NewPassword.svelte';
   import { t } from './words';
 

@@ -2,8 +2,8 @@
   import { answer, ApiError } from '../lib/api';
   import { own } from './client';
   import { t } from './door';
-  import Field from './Field.svelte';
-  import Form from './Form.svelte';
+  import Field from '../ui/Field.svelte';
+  import Form from '../ui/Form.svelte';
 
   let { ondone }: { ondone: () => Promise<void> } = $props();
   const body = $state({ user: '', password: '', code: '' });

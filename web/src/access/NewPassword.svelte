@@ -1,5 +1,5 @@
 <script lang="ts">
-  import Field from './Field.svelte';
+  import Field from '../ui/Field.svelte';
   import { t } from './words';
 
   let { label, value = $bindable(), required = true }: { label: string; value: string; required?: boolean } = $props();

@@ -2,7 +2,7 @@
 <script lang="ts">
   import type { ComponentProps } from 'svelte';
   import Ask from './Ask.svelte';
-  import Field from './Field.svelte';
+  import Field from '../ui/Field.svelte';
   import { t } from './words';
 
   let { name, effects, ...rest }: ComponentProps<typeof Ask> & { name: string; effects: string } = $props();

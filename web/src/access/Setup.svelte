@@ -2,8 +2,8 @@
   import { answer } from '../lib/api';
   import { own } from './client';
   import { t } from './door';
-  import Field from './Field.svelte';
-  import Form from './Form.svelte';
+  import Field from '../ui/Field.svelte';
+  import Form from '../ui/Form.svelte';
   import NewPassword from './NewPassword.svelte';
 
   let { host, ondone }: { host: string; ondone: () => Promise<void> } = $props();

@@ -3,8 +3,8 @@
   import { session } from '../lib/session.svelte';
   import Ask from './Ask.svelte';
   import { own, type TOTPKey } from './client';
-  import Field from './Field.svelte';
-  import Form from './Form.svelte';
+  import Field from '../ui/Field.svelte';
+  import Form from '../ui/Form.svelte';
   import Secret from './Secret.svelte';
   import { t } from './words';
 

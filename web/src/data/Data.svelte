@@ -1,3 +1,79 @@
-<script lang="ts"></script>
+<script lang="ts">
+  import { answer, api } from '../lib/api';
+  import { moment } from '../lib/format';
+  import { poll } from '../lib/poll.svelte';
+  import { route } from '../lib/route.svelte';
+  import Empty from '../ui/Empty.svelte';
+  import Loading from '../ui/Loading.svelte';
+  import Tabs from '../ui/Tabs.svelte';
+  import { problems, screenOf } from '../verdict/problems';
+  import Verdict from '../verdict/Verdict.svelte';
+  import Backups from './Backups.svelte';
+  import Database from './Database.svelte';
+  import { best } from './reports';
+  import Tree from './Tree.svelte';
+  import { t } from './words';
 
-<main id="main"><h1>Data</h1></main>
+  const reports = poll(
+    () => Promise.all([answer(api.GET('/v1/files')), answer(api.GET('/v1/database')), answer(api.GET('/v1/backups'))]),
+    3,
+  );
+  const [files = [], databases = [], backups = []] = $derived(reports.value ?? []);
+  const all = $derived([...files, ...databases, ...backups]);
+  const names = $derived([...new Set(all.filter(({ state }) => state === 'answers').map(({ machine }) => machine))]);
+  const own = $derived(
+    problems().filter(
+      (problem) =>
+        screenOf(problem) === 'data' ||
+        (problem.code === 'agent_silent' && all.some(({ machine }) => machine === problem.values?.machine)),
+    ),
+  );
+
+  const tab = $derived(route.choice('tab', ['files', 'database', 'backups']));
+  const trees = $derived(files.flatMap((report) => (report.files.trees ?? []).map((tree) => ({ ...report, tree }))));
+  const subjects = $derived({
+    files: best(
+      trees,
+      ({ tree }) => `${tree.name} ${tree.origin}`,
+      ({ tree, files }) => tree.origin === files.name,
+    ),
+    database: best(
+      databases,
+      ({ database }) => String(database.servers?.map(({ address }) => address).sort()),
+      ({ database, machine }) => database.primary === machine,
+    ),
+    backups: best(
+      backups,
+      ({ backups }) => backups.repository,
+      ({ backups, machine }) => backups.servers?.[0]?.name === machine,
+    ),
+  });
+</script>
+
+<Verdict
+  problems={own}
+  calm={!reports.value ? t.title : names.length ? t.calm : t.unused}
+  health={names.length ? 'up' : 'unknown'}
+  summary={names.length ? t.reporting(names.slice(0, 12).join(', ')) : ''}
+/>
+<main id="main">
+  <Tabs
+    label={t.title}
+    options={{ files: t.files, database: t.database, backups: t.backups }}
+    bind:value={() => tab, (value) => route.set('tab', value)}
+  >
+    <div class="stack">
+      {#each subjects[tab] as [subject, report] (tab + subject)}
+        <div class={{ stale: report.state !== 'answers' }}>
+          {#if report.state !== 'answers'}<p class="said">{t.old(report.machine, moment(report.heard ?? report.since))}</p>{/if}
+          {#if 'tree' in report}<Tree tree={report.tree} from={report.tree.origin || report.machine} />
+          {:else if 'database' in report}<Database database={report.database} machine={report.machine} />
+          {:else}<Backups backups={report.backups} machine={report.machine} />{/if}
+        </div>
+      {:else}
+        {#if reports.value}<Empty title={t.none} hint={t.noneHint} />{:else}<Loading error={reports.error} />{/if}
+      {/each}
+    </div>
+  </Tabs>
+  <p class="shell foot">drover {{ files: 'files', database: 'mariadb', backups: 'backup' }[tab]} status</p>
+</main>

@@ -66,4 +66,4 @@
 {#if all.length === limit && limit < mostEntries}<button class="btn foot" onclick={() => (limit += pageSize)}>
     {t.older}
   </button>{/if}
-{#if source === 'cluster'}<p class="shell foot">drover audit{show === 'refused' ? ' --refused' : ''}</p>{/if}
+{#if source === 'cluster'}<p class="shell foot">drover changes{show === 'refused' ? ' --refused' : ''}</p>{/if}

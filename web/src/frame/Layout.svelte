@@ -1,5 +1,7 @@
 <script lang="ts">
-  import { onMount } from 'svelte';
+  import { onDestroy, onMount } from 'svelte';
+  import { pending } from '../actions/order.svelte';
+  import OrderDialog from '../actions/OrderDialog.svelte';
   import { messageOf } from '../lib/api';
   import { live } from '../lib/live.svelte';
   import { route } from '../lib/route.svelte';
@@ -15,6 +17,7 @@
   let shown = route.screen;
 
   onMount(() => live.start());
+  onDestroy(() => (pending.order = undefined));
 
   // Another screen starts at its top, also for the keyboard and screen readers.
   $effect(() => {
@@ -45,6 +48,7 @@
     <main><Loading /></main>
   {/if}
 </div>
+{#key pending.order}{#if pending.order}<OrderDialog order={pending.order} />{/if}{/key}
 {#if live.stale}<NoWord />{/if}
 
 <style>

@@ -47,6 +47,9 @@ export const fitted = (all: Health[], room: number) =>
 /** Whether a screen has room for every server of every service. */
 export const isSmall = (services: Service[]) => services.length <= 4 && services.flatMap(({ servers }) => servers).length <= 12;
 
+/** A healthy server that somebody disabled. */
+export const spareOf = ({ servers }: Service) => servers.find(({ status }) => status?.alive && status.override?.disabled);
+
 export const sum = (services: Service[], field: keyof Traffic) =>
   services.reduce((total, { traffic }) => total + (traffic?.[field] ?? 0), 0);
 

@@ -2,8 +2,8 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
   import { ApiError, messageOf } from '../lib/api';
-  import Text from '../ui/Text.svelte';
-  import { refusals, t } from './words';
+  import Text from './Text.svelte';
+  import { refusals, t } from '../access/words';
 
   interface Props {
     action: string;
