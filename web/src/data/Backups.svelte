@@ -51,7 +51,7 @@
     {#if part !== 'all'}<Field label={t.name} placeholder={examples[part]} bind:value={name} />{/if}
     <Field label={t.moment} placeholder={t.newest} note="14:03, 2026-12-24 14:03:59" required={false} bind:value={to} />
     <label class="choice"><input type="checkbox" bind:checked={dryRun} />{t.dryRun}</label>
-    <p>{t.runOn(backups.servers?.find(({ role }) => role === 'primary')?.name ?? machine)}</p>
+    <p>{t.runOn(part === 'folder' ? t.origin : (backups.servers?.find(({ role }) => role === 'primary')?.name ?? machine))}</p>
     <p class="shell">
       {command('backup restore', [], { [part]: part === 'all' || name || examples[part], to, 'dry-run': dryRun })}
     </p>

@@ -73,6 +73,7 @@ export const t = words(
     keptValue: (n: number, size: string, broken: number) =>
       `${plural(n, 'backup')}, ${size}${broken ? `, ${broken} broken` : ''}`,
     restore: 'Restore',
+    origin: 'the folder’s origin',
     what: 'What',
     name: 'Its name',
     moment: 'As it was at (the server’s local time)',
@@ -118,6 +119,7 @@ export const t = words(
     never: '还没有',
     keptValue: (n, size, broken) => `${count(n)} 个备份，${size}${broken ? `，${broken} 个已损坏` : ''}`,
     restore: '恢复',
+    origin: '该目录的源端',
     what: '恢复对象',
     name: '名称',
     moment: '恢复到（服务器本地时间）',

@@ -47,7 +47,7 @@ class Live {
 
   /** A rate is true only while it is fresh. That of a service is unknown while another director gets its traffic. */
   rate(value: number | undefined, service?: Service): number | undefined {
-    if (!value && service && !holderOf(this.directors, service.vip)?.self) return undefined;
+    if (service && !holderOf(this.directors, service.vip)?.self) return undefined;
     return this.stale || this.view?.traffic_error ? undefined : value;
   }
 

@@ -27,7 +27,7 @@
     <path class="sync" d="{bend(x, y, x + 60, at)}h20" />
   {/if}
   <use class={server.health} href="#{server.health}" x={x + 89} y={at - 6} width="12" height="12" />
-  <a href={href('servers', { host: server.ip })} aria-label="{nameOf(server)}: {healthWords[server.health]}">
+  <a href={href('servers', { host: server.ip })} aria-label="{clip(nameOf(server), 15)}: {healthWords[server.health]}">
     <title>{server.key}</title>
     <text x={x + 108} y={at + 4}>{clip(nameOf(server), 15)}</text>
   </a>

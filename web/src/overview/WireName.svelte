@@ -8,5 +8,5 @@
 
 {#if troubled(wire)}<use class={wire.health} href="#{wire.health}" x={x - 17} y={y - 10} width="12" height="12" />{/if}
 <a href={wire.link} aria-label="{wire.name} {wire.note}: {healthWords[wire.health]}">
-  <text {x} {y}><tspan class="m b">{wire.name}</tspan><tspan class="q" dx="8">{wire.note}</tspan></text>
+  <text {x} {y}><tspan class="m b">{wire.name}</tspan> <tspan class="q" dx="4">{wire.note}</tspan></text>
 </a>
