@@ -19,7 +19,7 @@ needs_demo := ip=iproute2 curl=curl
 needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd=openssh-server mariadbd=mariadb-server \
 	mariadb-backup=mariadb-backup
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
-	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps
+	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus
 needs_bench := ip=iproute2
 needs_bench-data := $(needs_test) lsyncd=lsyncd
 needs_bench-kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \
@@ -106,6 +106,10 @@ soak: root setup-test ## run for hours what the tests do at random for seconds (
 test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds first (root)
 	GOBIN=$(CURDIR)/bin/tools go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
 	PATH="$(CURDIR)/bin/tools:$$PATH" $(gotest) -tags s3 -run S3 ./internal/backup/store
+
+.PHONY: test-client
+test-client: root setup-test ## generate a client from openapi.json, and drain a server with it (root)
+	$(gotest) -tags client -run TestGeneratedClient ./test/api
 
 .PHONY: test-lamp
 test-lamp: root setup-demo-lamp setup-browser web-tools build ## follow the LAMP guide on Debian machines, and play its demo (root)

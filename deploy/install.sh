@@ -33,6 +33,7 @@ install_drover() {
   wanted drover-saved.service drover-realserver.service
   install -D -m 644 "$here/systemd/run-drover-bpf.mount.conf" "$to/lib/systemd/system/run-drover-bpf.mount.d/drover.conf"
   install -D -m 644 -t "$to/share/doc/drover/examples" "$here"/examples/*
+  install -D -m 644 -t "$to/share/drover/monitoring" "$here"/monitoring/*
   for folder in lib pages public sql; do # the site of the LAMP guide
     install -D -m 644 -t "$to/share/drover/shop/$folder" "$here/../internal/lab/lamp/shop/$folder"/*
   done

@@ -76,6 +76,7 @@ var layers = []layer{
 	{"director", part("checker", "pool", "connsync")},
 	{"monitor", part()},
 	{"machines", part("trust", "report")},
+	{"exporter", part("datapath")},
 	{"verdict", part("vrrp")},
 	{"notify", part("script")},
 	{"api", []string{"lvs", "pins", "datapath", "rules", "drain", "pool", "config", "status", "plan", "control", "configfile", "audit", "daemon"}},

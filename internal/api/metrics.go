@@ -23,6 +23,7 @@ var (
 	connections   = metric("datapath_connections", "Connections of the data path, and templates of persistence, at the last count.")
 	drifts        = metric("datapath_counter_drifts", "Real servers whose counters were not what the connection table has, at the last count.")
 	guardHolding  = metric("mass_failure_guard_holding", "1 while the pools are kept as they were, because most servers fail at once.")
+	problems      = metric("problems", "Problems that the verdict names.", "code", "level")
 	checksAsked   = metric("checks", "Checks, each counted once.")
 	virtualUp     = metric("virtual_server_quorum", "1 if the virtual server has its quorum.", "service")
 	virtualWeight = metric("virtual_server_weight", "Weights of the real servers that are alive.", "service")
@@ -74,6 +75,7 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 		gauge(connections, float64(c.audited.Connections))
 		gauge(drifts, float64(c.audited.Drifts))
 	}
+	c.verdict(gauge)
 	gauge(guardHolding, truth(s.Holding))
 	gauge(checksAsked, float64(s.ChecksRun))
 	for i := range s.VirtualServers {
@@ -110,6 +112,16 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 		for event, count := range n.Counters {
 			out <- prometheus.MustNewConstMetric(neighbourHad, prometheus.CounterValue, float64(count), n.Name, n.Neighbour.String(), event)
 		}
+	}
+}
+
+func (c collector) verdict(gauge func(*prometheus.Desc, float64, ...string)) {
+	counts := map[[2]string]float64{}
+	for _, p := range c.snapshot.Verdict.Problems {
+		counts[[2]string{string(p.Code), string(p.Level)}]++
+	}
+	for labels, n := range counts {
+		gauge(problems, n, labels[:]...)
 	}
 }
 
@@ -158,10 +170,13 @@ func (s *Server) getMetrics(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	registry := prometheus.NewRegistry()
-	if err := registry.Register(c); err != nil {
-		return err
+	for _, one := range append(s.Director.Collectors(), c) {
+		if err := registry.Register(one); err != nil {
+			return err
+		}
 	}
-	promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP(w, r)
+	// A bad metric takes no other with it.
+	promhttp.HandlerFor(registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
 	return nil
 }
 

@@ -34,6 +34,13 @@ var droverBlock = &blockKind{name: "drover", rows: []row{
 	}},
 	{"api_user", Acted, "USER ROLE [delegate]: lets a local user read, operate or administer through the API", (*builder).readAccess},
 	{"api_group", Acted, "GROUP ROLE: the same for the members of a group", (*builder).readAccess},
+	{"metrics_compatible", Acted, "adds the metrics of node_exporter's ipvs collector and of keepalived-exporter", func(b *builder, s *Statement) {
+		if len(s.Values()) > 0 {
+			b.wrong(s, "expected no value")
+			return
+		}
+		drover(b).MetricsCompatible = true
+	}},
 	{"webhook", Acted, "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*builder).readWebhook},
 	{"interface", Acted, "interfaces for the data path; without it Drover chooses them", func(b *builder, s *Statement) {
 		drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)

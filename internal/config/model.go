@@ -162,13 +162,14 @@ const (
 
 // Drover is the block `drover { ... }`.
 type Drover struct {
-	MassFailureGuard int    // percent of all servers that must fail at once for the guard to act; 0: off
-	MetricsAddress   string // host:port on loopback, or empty
-	Access           []Access
-	Webhooks         []Webhook
-	Interfaces       []string        // to attach the data path to; none: chosen
-	Sync             *ConnectionSync // or nil
-	Machines         *Machines       // or nil
+	MassFailureGuard  int    // percent of all servers that must fail at once for the guard to act; 0: off
+	MetricsAddress    string // host:port on loopback, or empty
+	MetricsCompatible bool   // the metrics also have the names of other exporters
+	Access            []Access
+	Webhooks          []Webhook
+	Interfaces        []string        // to attach the data path to; none: chosen
+	Sync              *ConnectionSync // or nil
+	Machines          *Machines       // or nil
 }
 
 // A Webhook is told of events over HTTP.

@@ -139,6 +139,9 @@ func (p *sectionWriter) drover(d *Drover) {
 		p.value("mass failure guard", fmt.Sprintf("%d %%", d.MassFailureGuard))
 	}
 	p.value("metrics", d.MetricsAddress)
+	if d.MetricsCompatible {
+		p.value("metrics compatible", "yes")
+	}
 	p.value("interfaces", strings.Join(d.Interfaces, " "))
 	for _, a := range d.Access {
 		p.each("api role", a.String())

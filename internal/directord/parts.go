@@ -6,6 +6,7 @@ import (
 	"github.com/drover-lvs/drover/internal/bfd"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/exporter"
 	"github.com/drover-lvs/drover/internal/instep"
 	"github.com/drover-lvs/drover/internal/machines"
 	"github.com/drover-lvs/drover/internal/monitor"
@@ -36,6 +37,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state directo
 	p.routers = daemon.AddVital(d, router.New(host, path.forRouters(o.Loader.VRRPOnly), p.pools, p.sync, p.bfd))
 	others := daemon.Add(d, "machines", machines.New(host, p.pools, readServices))
 	daemon.Add(d, "monitor", monitor.New(d, readServices, others))
+	daemon.Add(d, "exporter", exporter.New(host, readServices))
 	daemon.Add(d, "verdict", verdict.New(host)) // last: it judges the others
 
 	return p

@@ -37,6 +37,7 @@ var pagesTestedElsewhere = map[string]string{
 	"installing.md":     "test/packages",
 	"lamp.md":           "test/lamp",
 	"machines.md":       "test/system",
+	"prometheus.md":     "test/system",
 	"without-drover.md": "internal/backup/shell",
 }
 

@@ -1,0 +1,92 @@
+// Package exporter is the part of a director that adds the data path's traffic to /metrics. By choice it also serves the names
+// of other exporters, so that dashboards made for ip_vs and keepalived keep working.
+package exporter
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// A Part reads the data path at each scrape.
+type Part struct {
+	host       daemon.DirectorHost
+	services   func() ([]lvs.ServiceState, error)
+	compatible atomic.Bool
+}
+
+// New returns the part.
+func New(host daemon.DirectorHost, services func() ([]lvs.ServiceState, error)) *Part {
+	return &Part{host: host, services: services}
+}
+
+// Set takes metrics_compatible.
+func (p *Part) Set(c *config.Config) { p.compatible.Store(c.Drover.MetricsCompatible) }
+
+// Run waits for ctx to end.
+func (*Part) Run(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+
+// Status returns nothing.
+func (*Part) Status() any { return nil }
+
+// Describe sends nothing: the names depend on the configuration.
+func (*Part) Describe(chan<- *prometheus.Desc) {}
+
+// snapshotTimeout is half of Prometheus' default for a scrape.
+const snapshotTimeout = 5 * time.Second
+
+// Collect leaves out what it can't read: a zero would look like a counter's reset.
+func (p *Part) Collect(out chan<- prometheus.Metric) {
+	s := sink(out)
+	if status, err := datapath.ReadStatus(); err == nil {
+		s.dataPath(status)
+	}
+	compatible := p.compatible.Load()
+	if services, err := p.services(); err == nil {
+		s.traffic(services)
+		if compatible {
+			s.nodeExporter(services)
+		}
+	}
+	if !compatible {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), snapshotTimeout)
+	defer cancel()
+	if snapshot, err := p.host.Snapshot(ctx); err == nil {
+		s.keepalived(snapshot.VRRP)
+	}
+}
+
+// A sink takes the samples of one scrape.
+type sink chan<- prometheus.Metric
+
+func describe(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc(name, help, labels, nil)
+}
+
+func (s sink) gauge(d *prometheus.Desc, value float64, labels ...string) {
+	s.send(d, prometheus.GaugeValue, value, labels)
+}
+
+func (s sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
+	s.send(d, prometheus.CounterValue, float64(value), labels)
+}
+
+func (s sink) send(d *prometheus.Desc, kind prometheus.ValueType, value float64, labels []string) {
+	m, err := prometheus.NewConstMetric(d, kind, value, labels...)
+	if err != nil { // an interface's name need not be UTF-8
+		m = prometheus.NewInvalidMetric(d, err)
+	}
+	s <- m
+}

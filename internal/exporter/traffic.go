@@ -1,0 +1,69 @@
+package exporter
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+var (
+	attached = describe("drover_datapath_attached", "1 for each interface of the data path.", "interface", "mode")
+	entries  = describe("drover_datapath_table_entries", "Entries of the connection table that are in use.")
+	capacity = describe("drover_datapath_table_capacity", "Entries that the connection table has room for.")
+	packets  = describe("drover_datapath_packets_total", "Packets, by what the data path did with them.", "verdict", "reason")
+
+	// The label is not "service": that names a virtual_server, which can stand for several of the data path's services.
+	serviceStats   = describeStats("drover_service_", "address")
+	serverStats    = describeStats("drover_server_", "address", "server")
+	serverActive   = describe("drover_server_active_connections", "ActiveConn of ipvsadm.", "address", "server")
+	serverInactive = describe("drover_server_inactive_connections", "InActConn of ipvsadm.", "address", "server")
+)
+
+// statNames are the metrics of the columns of ipvsadm --stats.
+type statNames struct{ connections, inPackets, outPackets, inBytes, outBytes *prometheus.Desc }
+
+func describeStats(prefix string, labels ...string) *statNames {
+	return &statNames{
+		connections: describe(prefix+"connections_total", "New connections.", labels...),
+		inPackets:   describe(prefix+"incoming_packets_total", "Packets from clients.", labels...),
+		outPackets:  describe(prefix+"outgoing_packets_total", "Packets to clients; only NAT sees them.", labels...),
+		inBytes:     describe(prefix+"incoming_bytes_total", "Bytes from clients.", labels...),
+		outBytes:    describe(prefix+"outgoing_bytes_total", "Bytes to clients; only NAT sees them.", labels...),
+	}
+}
+
+func (s sink) stats(names *statNames, n *lvs.Stats, labels ...string) {
+	s.counter(names.connections, n.Conns, labels...)
+	s.counter(names.inPackets, n.InPkts, labels...)
+	s.counter(names.outPackets, n.OutPkts, labels...)
+	s.counter(names.inBytes, n.InBytes, labels...)
+	s.counter(names.outBytes, n.OutBytes, labels...)
+}
+
+func (s sink) traffic(services []lvs.ServiceState) {
+	for _, service := range services {
+		address := service.Text()
+		s.stats(serviceStats, &service.Stats, address)
+		for _, d := range service.Destinations {
+			server := d.Addr.String()
+			s.stats(serverStats, &d.Stats, address, server)
+			s.gauge(serverActive, float64(d.ActiveConns), address, server)
+			s.gauge(serverInactive, float64(d.InactConns), address, server)
+		}
+	}
+}
+
+func (s sink) dataPath(status *datapath.Status) {
+	for _, i := range status.Interfaces {
+		s.gauge(attached, 1, i.Name, i.Mode)
+	}
+	if status.Capacity == 0 { // the maps are another version's
+		return
+	}
+	s.gauge(entries, float64(status.Connections))
+	s.gauge(capacity, float64(status.Capacity))
+	for _, c := range status.Counters {
+		s.counter(packets, c.Value, c.Verdict, c.Name)
+	}
+}
