@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"path"
 	"strings"
 	"time"
@@ -33,11 +32,7 @@ func newChecksCommand(env *environment) *cobra.Command {
 			if asJSON {
 				return writeJSON(env.stdout, s.VirtualServers)
 			}
-			if !cmd.Flags().Changed("wide") { // scripts count on the columns
-				file, ok := env.stdout.(*os.File)
-				wide = !ok || !isTerminal(int(file.Fd()))
-			}
-			out := &screen{p: newPrinter(env), wide: wide}
+			out := newScreen(env, cmd, wide)
 			if out.checks(s); out.err != nil || why == "" {
 				return out.err
 			}

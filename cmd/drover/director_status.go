@@ -48,12 +48,12 @@ func newStatusCommand(env *environment) *cobra.Command {
 			if asJSON {
 				return writeJSON(env.stdout, s)
 			}
-			out := &screen{p: newPrinter(env), wide: wide}
+			out := newScreen(env, cmd, wide)
 			out.status(s)
 			return out.err
 		},
 	}
-	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line, as for grep")
+	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }

@@ -2,10 +2,12 @@ package main
 
 import (
 	"cmp"
+	"os"
 	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/spf13/cobra"
 	"golang.org/x/text/width"
 )
 
@@ -22,6 +24,16 @@ type screen struct {
 	begun   bool
 	current string // the line so far
 	column  int    // and its width
+}
+
+// newScreen returns the screen of a command that has --wide. A pipe gets whole lines unless the flag says otherwise,
+// because scripts grep them.
+func newScreen(env *environment, cmd *cobra.Command, wide bool) *screen {
+	if !cmd.Flags().Changed("wide") {
+		file, ok := env.stdout.(*os.File)
+		wide = !ok || !isTerminal(int(file.Fd()))
+	}
+	return &screen{p: newPrinter(env), wide: wide}
 }
 
 // columnsOf counts Chinese characters twice, as terminals do.

@@ -129,8 +129,8 @@ func (f *fleet) matches(pattern string, text func() string) {
 
 func (f *fleet) bothSay(pattern string) {
 	f.t.Helper()
-	f.prints("director1", "drover status --wide", pattern)
-	f.prints("director2", "drover status --wide", pattern)
+	f.prints("director1", "drover status", pattern)
+	f.prints("director2", "drover status", pattern)
 }
 
 // get asks the API of director2.

@@ -140,7 +140,7 @@ func (c *cluster) reloaded(old string) {
 		if len(s.VRRP) != 1 || len(s.VRRP[0].Alarms) != 1 || !strings.Contains(s.VRRP[0].Alarms[0].What, want) {
 			return fmt.Sprintf("no alarm that says %q: %+v", want, s.VRRP)
 		}
-		if status := c.run(lab.Director, "drover status --wide"); !strings.Contains(status, want) {
+		if status := c.run(lab.Director, "drover status"); !strings.Contains(status, want) {
 			return fmt.Sprintf("%q is not told:\n%s", want, status)
 		}
 		return ""

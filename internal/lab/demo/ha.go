@@ -106,7 +106,7 @@ func (s *haStage) perform(ctx context.Context) ([]Check, error) {
 	if err := s.pass(ctx, "requests on "+fmt.Sprint(loadRate)+" new connections a second", haQuiet); err != nil {
 		return nil, err
 	}
-	if _, err := s.typed(ctx, haDirector, "drover status"); err != nil {
+	if _, err := s.typed(ctx, haDirector, "drover status --wide=false"); err != nil {
 		return nil, err
 	}
 	stopped := time.Now()
@@ -122,7 +122,7 @@ func (s *haStage) perform(ctx context.Context) ([]Check, error) {
 	if err := s.pass(ctx, "requests without "+haServer, haQuiet); err != nil {
 		return nil, err
 	}
-	if _, err := s.typed(ctx, haDirector, "drover status"); err != nil {
+	if _, err := s.typed(ctx, haDirector, "drover status --wide=false"); err != nil {
 		return nil, err
 	}
 	without := s.load.between(settled, time.Now())
