@@ -20,6 +20,7 @@ import (
 
 var (
 	labCommand = regexp.MustCompile(`drover lab (up|down|status|exec|curl|stop|start)\b`)
+	wraps      = regexp.MustCompile(`drover (checks|status)`) // on a terminal
 	// repeatable commands are typed again until they print what the page says, as a reader would wait.
 	repeatable = regexp.MustCompile(`drover (\w+ )?(status|checks|logs|plan|vrrp|sync|machines|failover|audit|explain|list|__complete)\b|` +
 		`\bcurl |ipvsadm -[LS]|^ip (-br|neigh|route get)`)
@@ -117,7 +118,7 @@ func (r *reader) shell(ctx context.Context, c typed) *exec.Cmd {
 	if strings.HasSuffix(line, "datapath status") {
 		line += " --all=false" // the reader has a terminal
 	}
-	line = strings.Replace(line, "drover checks", "drover checks --wide=false", 1) // likewise
+	line = wraps.ReplaceAllString(line, "$0 --wide=false") // likewise
 	args := []string{"bash", "-c", labCommand.ReplaceAllString(line, "drover lab $1 --name "+r.lab)}
 	if c.node != "" {
 		args = append([]string{program, "lab", "exec", "--name", r.lab, c.node, "--"}, args...)
