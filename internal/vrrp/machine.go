@@ -182,8 +182,12 @@ func (m *Machine) hearAsMaster(now time.Time, a *Advert, source netip.Addr) {
 	case a.Priority == 0: // the backups have heard it too, and would take over
 		m.advertise(now)
 	case higher:
-		if m.settings.HigherSend {
-			m.send(uint8(m.priority))
+		// A last advert makes the winner send gratuitous ARP again: after a split the neighbours point here. The whole
+		// group steps down, so each member sends one.
+		for _, member := range m.group.with(m) {
+			if member.state == Master && member.settings.HigherSend {
+				member.send(uint8(member.priority))
+			}
 		}
 		m.giveWay(now, a, "an advert of higher priority")
 	case now.Sub(m.due) > time.Duration(m.settings.DownAdverts-1)*m.settings.Interval:
