@@ -62,7 +62,7 @@ func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]chec
 	rs := &p.vs.RealServers[i]
 	s := status.ServerStatus{
 		Name: rs.Name, Address: rs.Destination.Addr, Forwarding: rs.Destination.Forwarding.String(), Alive: p.state.Servers[i].Alive, Configured: rs.Destination.Weight,
-		Inhibit: rs.Inhibit, Since: p.since[i], Reason: d.why(p, i), Checks: make([]status.CheckStatus, len(rs.Checks)),
+		Inhibit: rs.Inhibit, Since: p.since[i], Reason: d.why(p, i, states), Checks: make([]status.CheckStatus, len(rs.Checks)),
 		Leaving: p.verdicts[i].Leaving, Standby: d.standsBy(p, i),
 	}
 	if len(p.applied) > 0 {

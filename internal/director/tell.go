@@ -77,7 +77,7 @@ func (d *Director) tellChange(p *poolState, c pool.Change) {
 	if c.Server >= 0 {
 		rs := &p.vs.RealServers[c.Server]
 		e.RealServer, e.Origin.Real = rs.Name, rs
-		e.Reason = d.why(p, c.Server)
+		e.Reason = d.why(p, c.Server, nil)
 	}
 	level := slog.LevelInfo
 	switch c.Kind {
@@ -106,10 +106,14 @@ func (d *Director) tellChange(p *poolState, c pool.Change) {
 	d.tell(level, e)
 }
 
-// why gives the reason of the first of a server's checks that fails.
-func (d *Director) why(p *poolState, server int) string {
+// why gives the reason of the first of a server's checks that fails. A check that is down reports nothing when it fails in
+// another way, so its latest answer is only in states.
+func (d *Director) why(p *poolState, server int, states map[checker.Key]checker.State) string {
 	for j, key := range p.checks[server] {
 		if state := d.known[key]; !state.Up && state.Last.Reason != "" {
+			if latest := states[key]; !latest.Up && latest.Last.Reason != "" {
+				state = latest
+			}
 			if state.Last.Final { // the server works, and only has another role
 				return state.Last.Reason
 			}

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { go, open, password, shows, test, users } from './harness';
-import { atEnd, configure, on, replyWith } from './lab';
+import { atEnd, configure, on, replyWith, stop } from './lab';
 
 /** Markup that would become an element. It has no spaces or quotes, so it is also one word in a configuration. */
 const planted = (where: string) => `<img/src=x/${where}>`;
 
 test('markup in a reply, a name, a log line and a user agent stays text', async () => {
-  await replyWith('rs2', `-ERR ${planted('reply')}\r\n`);
+  await stop('rs2');
   // A Redis check quotes the server's error.
   await configure('director1', (text) =>
     text
@@ -17,6 +17,8 @@ test('markup in a reply, a name, a log line and a user agent stays text', async 
   await on('director1', 'drover server disable 192.0.2.13 --reason', planted('log'));
 
   const page = await open('overview');
+  await shows(page.locator('h1'), 'connection refused');
+  await replyWith('rs2', `-ERR ${planted('reply')}\r\n`); // the page must follow a cause that changes
   const visitor = await open('overview', { role: null, userAgent: planted('agent') });
   assert.ok((await visitor.request.post('/console/login', { data: { user: users.administer, password } })).ok());
 
