@@ -73,9 +73,10 @@ func Open(name string) (*Lab, error) {
 	return l, nil
 }
 
-// refresh learns of the machines that other processes have booted since this one read the state. The caller holds the lock.
+// refresh learns what other processes have started since this one read the state. The caller holds the lock.
 func (l *Lab) refresh() {
-	if now, err := Open(l.Config.Name); err == nil && l.disks != "" && now.disks == l.disks {
+	segment := l.Namespace(Segment) // a later lab of the same name has another
+	if now, err := Open(l.Config.Name); err == nil && now.namespaces[segment] == l.namespaces[segment] {
 		l.namespaces, l.processes = now.namespaces, now.processes
 	}
 }

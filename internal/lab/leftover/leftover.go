@@ -83,7 +83,7 @@ func (r Run) End() error {
 		}
 	}
 	if found, err := mountsBelow(r.folder); err != nil || len(found) > 0 {
-		left = append(left, fmt.Errorf("left behind: mounts %q, %w", found, err))
+		left = append(left, fmt.Errorf("left behind: mounts %q", found), err)
 	}
 	return errors.Join(errors.Join(left...), r.clear())
 }
