@@ -19,8 +19,8 @@ ip link show eth0 | grep -c prog/xdp`)
 		}
 		return nil
 	}
-	m.write(file, block+"directors {\n key_file /root/keys/agent.key\n}\n")
-	m.run("drover machines key /root/keys")
+	m.write(file, block+"directors {\n key_file /etc/drover/keys/agent.key\n}\n")
+	m.run("drover machines key /etc/drover/keys")
 	m.run("rm /etc/drover/realserver.saved && drover agent check && systemctl enable --now drover-agent")
 	m.run("systemctl restart drover-agent")
 	if log := m.run("journalctl --sync; journalctl -u drover-agent -o cat"); strings.Contains(log, "to drain") {
@@ -28,13 +28,13 @@ ip link show eth0 | grep -c prog/xdp`)
 	}
 	// This service notes what the agent has done by the time that a web server would be stopped.
 	m.write("/run/systemd/system/web.service", "[Unit]\nBefore=multi-user.target\nAfter=drover-agent.service\n[Service]\nType=oneshot\n"+
-		"RemainAfterExit=yes\nExecStop=/bin/sh -c 'drover agent logs >/root/keys/seen'\n")
+		"RemainAfterExit=yes\nExecStop=/bin/sh -c 'drover agent logs >/etc/drover/keys/seen'\n")
 	m.run("systemctl daemon-reload; systemctl start web")
 	l := m.net.begin(vip)
 	m.reboot()
 	m.booted()
 	m.wait("after the boot", inOrder)
-	m.run("grep 'asking the directors to drain' /root/keys/seen && systemctl is-active drover-drain && rm -r /root/keys")
+	m.run("grep 'asking the directors to drain' /etc/drover/keys/seen && systemctl is-active drover-drain && rm -r /etc/drover/keys")
 	if seen := l.end(); l.asked != len(l.failed) || l.refused > 0 {
 		t.Errorf("the real server has answered for the VIP by itself: %s", seen)
 	}

@@ -29,15 +29,15 @@ systemctl enable --now drover-console`
 func (s Site) consoleSteps() []Step {
 	const chapter = "Start the consoles"
 	servers, directors := s.Config.LAMP.ServerNodes(), s.Config.LAMP.DirectorNodes()
-	keys := []string{"drover machines key /root/keys"}
+	keys := []string{"drover machines key /etc/drover/keys"}
 	for _, node := range servers {
-		keys = append(keys, "scp -p /root/keys/agent.key "+node+":/etc/drover/")
+		keys = append(keys, "scp -p /etc/drover/keys/agent.key "+node+":/etc/drover/")
 	}
 	for _, node := range directors {
-		keys = append(keys, "scp -p /root/keys/director.key "+node+":/etc/drover/")
+		keys = append(keys, "scp -p /etc/drover/keys/director.key "+node+":/etc/drover/")
 	}
 	return []Step{
-		{Chapter: chapter, Nodes: servers[:1], Commands: strings.Join(append(keys, "rm -r /root/keys"), "\n")},
+		{Chapter: chapter, Nodes: servers[:1], Commands: strings.Join(append(keys, "rm -r /etc/drover/keys"), "\n")},
 		{Chapter: chapter, Nodes: servers, Commands: reportToDirectors},
 		{Chapter: chapter, Nodes: directors, Commands: fmt.Sprintf(startConsole, s.Topology.Addr(directors[0], lab.V4), s.Topology.Addr(directors[1], lab.V4))},
 	}
