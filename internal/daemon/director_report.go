@@ -36,7 +36,7 @@ func (d *Director) Snapshot(ctx context.Context) (*status.Snapshot, error) {
 	return s, nil
 }
 
-// Tell logs an event, keeps it, and gives it to the listeners. The log may block: who has a packet due queues its events.
+// Tell logs an event, keeps it, and gives it to the listeners. The log may block, so VRRP and BFD queue their events.
 func (d *Director) Tell(e status.Event) {
 	values := []any{"event", string(e.Kind), "state", e.State}
 	for _, v := range [...]struct{ name, value string }{

@@ -9,7 +9,7 @@ func newKernelNetwork() *kernelNetwork { return &kernelNetwork{routes: &routes{}
 
 // lookUp finds out about many servers at once, which is quicker than one after another.
 func (k *kernelNetwork) lookUp(servers []netip.Addr) {
-	_ = k.routes.fetch(servers) // who asks for one that was not found has the error
+	_ = k.routes.fetch(servers) // a later lookup reports a missing route
 }
 
 func (k *kernelNetwork) isLocal(server netip.Addr) bool { return k.routes.isLocal(server) }

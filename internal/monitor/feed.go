@@ -80,7 +80,7 @@ func (f *feed) publish(view *View, recent, news []status.Event) {
 	f.grown = make(chan struct{})
 }
 
-// next waits for a frame after the one numbered seq, which is 0 for a new reader. Who has missed a frame gets a snapshot.
+// next waits for a frame after the one numbered seq, which is 0 for a new reader. A reader that missed one gets a snapshot.
 // The message is nil when ctx ends.
 func (f *feed) next(ctx context.Context, seq uint64) (*encoded, uint64) {
 	for {

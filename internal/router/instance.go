@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/vrrp"
 )
 
-// instanceOf gives a virtual router as its machine is told. Who gives way to a higher priority sends one more advert, unless that is
-// forbidden: if the higher was cut off and noticed nothing, it hears of a rival only so, and says again where the addresses are.
+// instanceOf returns the settings of a virtual router. Except in strict mode, a MASTER sends one more advert before it steps down.
+// That tells a winner that was cut off that it had a rival, so it announces the addresses again.
 func instanceOf(in *config.Instance, c *config.Config) vrrp.Instance {
 	out := vrrp.Instance{
 		Name: in.Name, Interface: in.Interface, Six: in.Family == lvs.IPv6, Group: in.Multicast, NoPseudo: in.ChecksumAsV2, Deaf: in.IgnoreAdverts, Untracked: in.DontTrackDevice, TrackSource: in.TrackSource,

@@ -16,7 +16,7 @@ type Override struct {
 	Disabled bool      `json:"disabled,omitempty"`
 	Weight   *int32    `json:"weight,omitempty"`
 	Reason   string    `json:"reason,omitempty"`
-	By       string    `json:"by,omitempty"` // who has said it, as the kernel knows
+	By       string    `json:"by,omitempty"` // the user who set it
 	At       time.Time `json:"at"`
 	Until    time.Time `json:"until,omitzero"` // zero: until it is cleared
 	// Director is the router_id of the director on which it was said; empty: on this one.
