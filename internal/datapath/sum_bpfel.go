@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's object.
 const (
 	// directorCRC is its CRC-32.
-	directorCRC = 0xafd12120
+	directorCRC = 0x5551076d
 	// directorSum is the beginning of its SHA-256.
-	directorSum = 0xb809727f1a56afac
+	directorSum = 0xc7958d941722538
 )

@@ -10,7 +10,7 @@
 
 /* client_hop is the way that the client's packet came: the first guess for NAT's replies, until the
  * route is looked up, and after that if the kernel has no neighbour entry. */
-static __always_inline __u64 client_hop(struct xdp_md *ctx, const struct packet *p)
+static __always_inline __u64 client_hop(struct context *ctx, const struct packet *p)
 {
 	void *data = (void *)(long)ctx->data;
 
@@ -99,7 +99,7 @@ static __always_inline bool admits(const struct packet *p, const struct control 
 }
 
 /* without_entry sends the packet on by hash; outcome is what it is dropped as if that can't be. */
-static __always_inline int without_entry(struct xdp_md *ctx, struct scratch *s, enum outcome outcome)
+static __always_inline int without_entry(struct context *ctx, struct scratch *s, enum outcome outcome)
 {
 	s->outcome = outcome;
 	return hand_on(ctx, STAGE_STATELESS);
@@ -253,7 +253,7 @@ static __always_inline bool is_one_packet(const struct scratch *s)
 }
 
 /* send_once is one-packet scheduling: each datagram is a connection, and leaves no entry. */
-static __always_inline int send_once(struct xdp_md *ctx, struct scratch *s, struct dest *d, __u32 now)
+static __always_inline int send_once(struct context *ctx, struct scratch *s, struct dest *d, __u32 now)
 {
 	const struct packet *p = &s->packet;
 	__be16 port = names_port(s, d) ? p->dport : d->port;
@@ -313,7 +313,7 @@ static __always_inline bool serves(const struct dest *d, const struct service_ke
 	       d->family == key->family && same_addr(&d->vaddr, &key->addr);
 }
 
-static __always_inline int connect(struct xdp_md *ctx, struct scratch *s)
+static __always_inline int connect(struct context *ctx, struct scratch *s)
 {
 	const struct packet *p = &s->packet;
 	__u32 slot = s->slot;

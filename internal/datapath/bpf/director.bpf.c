@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause)
 /* Drover's director. A packet's way: parse, connection, (service, schedule, new connection), forward,
  * count. drover_xdp is the entry, attached to the interfaces; the other xdp programs are its stages. */
-#include "adopt.h"
+#include "calls.h"
 #include "connect.h"
 #include "egress.h"
 #include "defence.h"
@@ -23,7 +23,6 @@
 #include "schedule.h"
 #include "service.h"
 #include "stateless.h"
-#include "sweep.h"
 #include "tunnel.h"
 #include "tunnel_error.h"
 #include "twochoices.h"
@@ -57,7 +56,7 @@ static __always_inline struct conn *current(struct packet *p, __u32 *slot,
 }
 
 /* transport carries a TCP or UDP packet on: to its connection, or to what begins one. */
-static __always_inline int transport(struct xdp_md *ctx, struct packet *p)
+static __always_inline int transport(struct context *ctx, struct packet *p)
 {
 	struct control *k = control();
 	__u32 slot = 0;
@@ -75,7 +74,7 @@ static __always_inline int transport(struct xdp_md *ctx, struct packet *p)
 }
 
 /* first_fragment does the same, and leaves the connection behind for the fragments that follow. */
-static __always_inline int first_fragment(struct xdp_md *ctx, struct scratch *s, __u32 id)
+static __always_inline int first_fragment(struct context *ctx, struct scratch *s, __u32 id)
 {
 	struct packet *p = &s->packet;
 	struct control *k = control();
@@ -93,7 +92,7 @@ static __always_inline int first_fragment(struct xdp_md *ctx, struct scratch *s,
 	return known(ctx, p, c, slot, k);
 }
 
-static __always_inline int direct(struct xdp_md *ctx, struct packet *p)
+static __always_inline int direct(struct context *ctx, struct packet *p)
 {
 	enum parsed parsed = parse(ctx, p);
 
@@ -120,8 +119,8 @@ static __always_inline int direct(struct xdp_md *ctx, struct packet *p)
 	}
 }
 
-SEC("xdp.frags")
-int drover_xdp(struct xdp_md *ctx)
+SEC(DOOR)
+int drover_xdp(struct context *ctx)
 {
 	struct packet p = {};
 
@@ -130,9 +129,9 @@ int drover_xdp(struct xdp_md *ctx)
 
 /* STAGE begins a program that a packet is handed on to; s is what was handed with it. */
 #define STAGE(name)                                                                     \
-	static __always_inline int name##_stage(struct xdp_md *ctx, struct scratch *s); \
-	SEC("xdp.frags")                                                                \
-	int name(struct xdp_md *ctx)                                                    \
+	static __always_inline int name##_stage(struct context *ctx, struct scratch *s); \
+	SEC(DOOR)                                                                       \
+	int name(struct context *ctx)                                                    \
 	{                                                                               \
 		struct scratch *s = scratch();                                          \
                                                                                         \
@@ -140,11 +139,11 @@ int drover_xdp(struct xdp_md *ctx)
 			return XDP_DROP;                                                \
 		return end(ctx, &s->packet, name##_stage(ctx, s));                      \
 	}                                                                               \
-	static __always_inline int name##_stage(struct xdp_md *ctx, struct scratch *s)
+	static __always_inline int name##_stage(struct context *ctx, struct scratch *s)
 
 /* refuse answers a packet that no server takes. What came to FTP's service for another port is the host's;
  * so is an ICMP error, which is not answered. */
-static __always_inline int refuse(struct xdp_md *ctx, struct scratch *s)
+static __always_inline int refuse(struct context *ctx, struct scratch *s)
 {
 	if (s->packet.flags & PACKET_QUOTED ||
 	    (s->key.port == bpf_htons(FTP_PORT) && s->packet.dport != s->key.port))
@@ -219,7 +218,7 @@ STAGE(persist_template)
 }
 
 /* chosen goes on with what a scheduler picked; without a server the client is told so. */
-static __always_inline int chosen(struct xdp_md *ctx, struct scratch *s, __u32 slot)
+static __always_inline int chosen(struct context *ctx, struct scratch *s, __u32 slot)
 {
 	if (s->packet.flags & PACKET_REUSES)
 		end_reused(&s->packet);
@@ -412,98 +411,4 @@ SEC("tc")
 int arrive_by_pair(struct __sk_buff *skb)
 {
 	return leave_pair(skb);
-}
-
-#define EBUSY 16
-
-/* start_timer begins the timer's turns or, where an older version's timer has them, takes them over: the
- * next turn is ours. It takes one itself only if nobody else can be taking one now. */
-SEC("syscall")
-int start_timer(void *unused)
-{
-	__u32 zero = 0;
-	struct timer_value *v = bpf_map_lookup_elem(&timers, &zero);
-	long err;
-
-	if (!v)
-		return -1;
-	err = bpf_timer_init(&v->timer, &timers, CLOCK_MONOTONIC);
-	if (err && err != -EBUSY)
-		return err;
-	if (!err)
-		tick(bpf_ktime_get_ns() / NS_PER_MS);
-	err = bpf_timer_set_callback(&v->timer, on_timer);
-	return err ?: bpf_timer_start(&v->timer, NS_PER_MS, 0);
-}
-
-/* adopt_one takes a connection of another director's, and gives an enum adoption. */
-SEC("syscall")
-int adopt_one(struct adopted *a)
-{
-	return adopt(a);
-}
-
-/* For tests: one turn of the timer, at a time of their choosing. */
-struct turn {
-	__u32 now;
-};
-
-SEC("syscall")
-int turn_timer(struct turn *t)
-{
-	return tick(t->now);
-}
-
-/* For tests: what twos picks with random numbers of their choosing. */
-struct draw {
-	__u32 block;
-	__u32 random[2];
-};
-
-SEC("syscall")
-int draw_two(struct draw *d)
-{
-	return less_loaded(d->block, d->random[0], d->random[1]);
-}
-
-/* For tests, and to say what a packet would be marked with. */
-struct marked {
-	union addr source;
-	union addr destination;
-	__be16 sport;
-	__be16 dport;
-	__u8 protocol;
-	__u8 family;
-	__u16 pad;
-	__u32 ifindex;
-};
-
-SEC("syscall")
-int mark_one(struct marked *m)
-{
-	struct marking marking = { .ifindex = m->ifindex };
-	struct packet p = {};
-
-	p.source = m->source;
-	p.destination = m->destination;
-	p.sport = m->sport;
-	p.dport = m->dport;
-	p.protocol = m->protocol;
-	p.family = m->family;
-	mark_packet(&p, &marking);
-	return marking.mark;
-}
-
-/* For tests: whether the access rules deny a packet. */
-SEC("syscall")
-int deny_one(struct marked *m)
-{
-	struct packet p = {};
-
-	p.source = m->source;
-	p.destination = m->destination;
-	p.dport = m->dport;
-	p.protocol = m->protocol;
-	p.family = m->family;
-	return is_denied(&p, m->ifindex);
 }

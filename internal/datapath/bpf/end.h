@@ -139,7 +139,7 @@ static __always_inline bool is_watched(const struct watch *w, const struct packe
 }
 
 /* tell_event tells who watches of a packet, with its beginning if that is asked for. OUTCOMES: as it came. */
-__noinline int tell_event(struct xdp_md *ctx, const struct packet *p, __u32 outcome)
+__noinline int tell_event(struct context *ctx, const struct packet *p, __u32 outcome)
 {
 	struct control *k = control();
 	struct event *e;
@@ -161,7 +161,7 @@ __noinline int tell_event(struct xdp_md *ctx, const struct packet *p, __u32 outc
 		return 0;
 	}
 	fill_note(&e->note, p, outcome, p->in, k);
-	length = bpf_xdp_get_buff_len(ctx);
+	length = frame_length(ctx);
 	e->at = bpf_ktime_get_ns();
 	e->length = length;
 	e->kept = 0;
@@ -173,7 +173,7 @@ __noinline int tell_event(struct xdp_md *ctx, const struct packet *p, __u32 outc
 		MERGE(length);
 		if (length) {
 			length = ((length - 1) & (sizeof(e->frame) - 1)) + 1;
-			if (!bpf_xdp_load_bytes(ctx, 0, e->frame, length))
+			if (!read_frame(ctx, 0, e->frame, length))
 				e->kept = length;
 		}
 	}
@@ -187,7 +187,7 @@ static __always_inline bool watching(const struct control *k, __u32 what)
 }
 
 /* begin tells of a packet as it comes in. */
-static __always_inline void begin(struct xdp_md *ctx, const struct packet *p)
+static __always_inline void begin(struct context *ctx, const struct packet *p)
 {
 	if (watching(control(), WATCH_CAPTURE) && !went_round(p))
 		tell_event(ctx, p, OUTCOMES);
@@ -201,7 +201,7 @@ static __always_inline bool is_noted(int verdict, __u32 outcome)
 }
 
 /* end gives the verdict of what finish gave. p is the packet as it came. */
-static __always_inline int end(struct xdp_md *ctx, const struct packet *p, int finished)
+static __always_inline int end(struct context *ctx, const struct packet *p, int finished)
 {
 	int verdict = finished & 0xff;
 

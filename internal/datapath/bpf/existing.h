@@ -12,7 +12,7 @@
 
 /* is_new_mac tells whether the frame's MAC is that of its interface all the same, changed since it was
  * written down: the kernel gives it with the way back to the sender. */
-__noinline int is_new_mac(struct xdp_md *ctx, const union addr *sender, __u8 family, __u32 ifindex)
+__noinline int is_new_mac(struct context *ctx, const union addr *sender, __u8 family, __u32 ifindex)
 {
 	struct bpf_fib_lookup fib = {};
 	void *data = (void *)(long)ctx->data;
@@ -38,7 +38,7 @@ static __always_inline bool is_virtual_mac(__u64 mac)
 
 /* is_for_us tells whether the frame's MAC is that of the interface it came by: on a segment that
  * floods, frames for other machines arrive too, and forwarding them would double them. */
-static __always_inline bool is_for_us(struct xdp_md *ctx, const struct packet *p)
+static __always_inline bool is_for_us(struct context *ctx, const struct packet *p)
 {
 	__u32 ifindex = p->in;
 	__u64 *mac = bpf_map_lookup_elem(&ingress_macs, &ifindex);
@@ -53,7 +53,7 @@ static __always_inline bool is_for_us(struct xdp_md *ctx, const struct packet *p
 /* server_gone drops a packet whose server was deleted; with expire_nodest_conn its connection ends, and the
  * packet goes the way of those that have none. reschedule_conn does that for a SYN and for UDP only, so an open
  * TCP connection can wait for its server to return. */
-static __always_inline int server_gone(struct xdp_md *ctx, const struct packet *p, __u32 index,
+static __always_inline int server_gone(struct context *ctx, const struct packet *p, __u32 index,
 				       const struct control *k)
 {
 	bool is_new = p->protocol != IPPROTO_TCP || p->flags & PACKET_SYN;
@@ -64,7 +64,7 @@ static __always_inline int server_gone(struct xdp_md *ctx, const struct packet *
 	return hand_on_packet(ctx, p, STAGE_NEW);
 }
 
-static __always_inline int from_client(struct xdp_md *ctx, const struct packet *p, struct conn *c,
+static __always_inline int from_client(struct context *ctx, const struct packet *p, struct conn *c,
 				       __u32 index, const struct control *k)
 {
 	__u32 slot = c->dest;
@@ -83,7 +83,7 @@ static __always_inline int from_client(struct xdp_md *ctx, const struct packet *
 	return deliver(ctx, p, d, slot, server_port(c, d, state), STATE_FORWARD(state), READ(k->now));
 }
 
-static __always_inline int from_server(struct xdp_md *ctx, const struct packet *p, struct conn *c,
+static __always_inline int from_server(struct context *ctx, const struct packet *p, struct conn *c,
 				       __u32 index, const struct control *k)
 {
 	__u32 slot = c->dest;
@@ -99,7 +99,7 @@ static __always_inline int from_server(struct xdp_md *ctx, const struct packet *
 }
 
 /* end_connection answers TCP with an RST. A UDP client is told nothing: its next datagram is scheduled. */
-static __always_inline int end_connection(struct xdp_md *ctx, const struct packet *p, __u32 index)
+static __always_inline int end_connection(struct context *ctx, const struct packet *p, __u32 index)
 {
 	struct scratch *s = scratch();
 
@@ -112,7 +112,7 @@ static __always_inline int end_connection(struct xdp_md *ctx, const struct packe
 	return hand_on(ctx, STAGE_NEW);
 }
 
-static __always_inline int known(struct xdp_md *ctx, const struct packet *p, struct conn *c,
+static __always_inline int known(struct context *ctx, const struct packet *p, struct conn *c,
 				 __u32 slot_word, const struct control *k)
 {
 	if (!is_for_us(ctx, p))

@@ -41,7 +41,7 @@ static __always_inline void put_macs(void *data, __u64 destination, __u64 source
 }
 
 /* leave gives the verdict for a frame that is ready to go out by a device. */
-static __always_inline int leave(struct xdp_md *ctx, const struct device *d, __u32 row, enum outcome outcome)
+static __always_inline int leave(struct context *ctx, const struct device *d, __u32 row, enum outcome outcome)
 {
 	if (d->flags & DEVICE_TX && d->ifindex == ctx->ingress_ifindex)
 		return finish(outcome, XDP_TX);
@@ -49,7 +49,7 @@ static __always_inline int leave(struct xdp_md *ctx, const struct device *d, __u
 }
 
 /* answer_by sends a packet of our own making back by the interface that it answers. */
-static __always_inline int answer_by(struct xdp_md *ctx, __u32 ifindex, enum outcome outcome)
+static __always_inline int answer_by(struct context *ctx, __u32 ifindex, enum outcome outcome)
 {
 	__u32 row = device_row(ifindex);
 	struct device *d = device_at(row);
@@ -61,7 +61,7 @@ static __always_inline int answer_by(struct xdp_md *ctx, __u32 ifindex, enum out
 
 /* send lowers TTL or hop limit, puts the MACs on, and gives the verdict for the device that the hop
  * names. */
-static __always_inline int send(struct xdp_md *ctx, const struct packet *p, __u64 hop,
+static __always_inline int send(struct context *ctx, const struct packet *p, __u64 hop,
 				enum outcome outcome)
 {
 	struct device *d = device_at(HOP_DEVICE(hop));
@@ -75,7 +75,7 @@ static __always_inline int send(struct xdp_md *ctx, const struct packet *p, __u6
 
 /* send_made is send for a packet of our own making, which no TTL is taken from. GRO at the pair must not join
  * tunnels' packets: the kernel would cut them up again without making GRE's checksums anew. */
-static __always_inline int send_made(struct xdp_md *ctx, __u64 hop, enum outcome outcome)
+static __always_inline int send_made(struct context *ctx, __u64 hop, enum outcome outcome)
 {
 	struct device *d = device_at(HOP_DEVICE(hop));
 	void *data = (void *)(long)ctx->data;
@@ -105,7 +105,7 @@ static __always_inline __u32 mtu_for(const struct packet *p, __u64 hop, __u32 mt
 
 /* unresolved ends a packet whose next hop is not known. It is never passed to the host: the VIP is
  * local there, and the host would reset the connection. */
-static __always_inline int unresolved(struct xdp_md *ctx, const struct packet *p, enum resolved r)
+static __always_inline int unresolved(struct context *ctx, const struct packet *p, enum resolved r)
 {
 	struct scratch *s;
 
@@ -144,7 +144,7 @@ static __always_inline bool fix_transport(void *transport, void *end, const stru
 
 /* replace_addr rewrites source or destination in the IP header; *gain is what TCP's and UDP's
  * checksum gets by it. */
-static __always_inline bool replace_addr(struct xdp_md *ctx, const struct packet *p, bool source,
+static __always_inline bool replace_addr(struct context *ctx, const struct packet *p, bool source,
 					 const union addr *to, __u64 *gain)
 {
 	const union addr *from = source ? &p->source : &p->destination;
@@ -171,7 +171,7 @@ static __always_inline bool replace_addr(struct xdp_md *ctx, const struct packet
 }
 
 /* translate rewrites the source or destination address and port of the packet. */
-static __always_inline bool translate(struct xdp_md *ctx, const struct packet *p, bool source,
+static __always_inline bool translate(struct context *ctx, const struct packet *p, bool source,
 				      const union addr *to, __be16 port)
 {
 	void *transport = (void *)(long)ctx->data + ETH_HLEN;
@@ -187,7 +187,7 @@ static __always_inline bool translate(struct xdp_md *ctx, const struct packet *p
 }
 
 /* to_server sends a packet to its server, whose port is changed to port by NAT. */
-static __always_inline int to_server(struct xdp_md *ctx, const struct packet *p, struct dest *d,
+static __always_inline int to_server(struct context *ctx, const struct packet *p, struct dest *d,
 				     __be16 port, __u32 forwarding, __u32 now)
 {
 	enum resolved r;
@@ -212,7 +212,7 @@ static __always_inline int to_server(struct xdp_md *ctx, const struct packet *p,
 }
 
 /* into_lo gives a server's reply to a client on this host, by way of the pair. */
-static __always_inline int into_lo(struct xdp_md *ctx)
+static __always_inline int into_lo(struct context *ctx)
 {
 	void *data = (void *)(long)ctx->data;
 	struct control *k = control();
@@ -224,7 +224,7 @@ static __always_inline int into_lo(struct xdp_md *ctx)
 }
 
 /* to_local_client does so by NAT. */
-static __always_inline int to_local_client(struct xdp_md *ctx, const struct packet *p, struct conn *c)
+static __always_inline int to_local_client(struct context *ctx, const struct packet *p, struct conn *c)
 {
 	if (!translate(ctx, p, true, &c->vaddr, c->vport))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
@@ -232,7 +232,7 @@ static __always_inline int to_local_client(struct xdp_md *ctx, const struct pack
 }
 
 /* to_client sends a real server's reply on, from the VIP. */
-static __always_inline int to_client(struct xdp_md *ctx, const struct packet *p, struct conn *c,
+static __always_inline int to_client(struct context *ctx, const struct packet *p, struct conn *c,
 				     __u32 now)
 {
 	enum resolved r;

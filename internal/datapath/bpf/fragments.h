@@ -39,7 +39,7 @@ struct fragment_header { /* RFC 8200, Section 4.5 */
 
 /* identify reads the identification. It is also what is left of the parsing: for a first fragment
  * the ports are read and *first is set. */
-static __always_inline enum parsed identify(struct xdp_md *ctx, struct packet *p, __u32 *id,
+static __always_inline enum parsed identify(struct context *ctx, struct packet *p, __u32 *id,
 					    bool *first)
 {
 	void *end = (void *)(long)ctx->data_end;
@@ -93,7 +93,7 @@ static __always_inline void remember(const struct packet *p, __u32 id)
 	bpf_map_update_elem(&fragments, &key, &f, BPF_ANY);
 }
 
-static __always_inline int later_to_host(struct xdp_md *ctx, const struct packet *p,
+static __always_inline int later_to_host(struct context *ctx, const struct packet *p,
 					 const struct conn *c, const struct dest *d)
 {
 	__u64 gain;
@@ -104,7 +104,7 @@ static __always_inline int later_to_host(struct xdp_md *ctx, const struct packet
 }
 
 /* In a later fragment the addresses alone are translated: ports and checksum were in the first. */
-static __always_inline int later_to_server(struct xdp_md *ctx, struct packet *p,
+static __always_inline int later_to_server(struct context *ctx, struct packet *p,
 					   const struct conn *c, __u32 now)
 {
 	struct dest *d = dest_at(c->dest);
@@ -133,7 +133,7 @@ static __always_inline int later_to_server(struct xdp_md *ctx, struct packet *p,
 	return send(ctx, p, hop, OUTCOME_FORWARD_FRAGMENT);
 }
 
-static __always_inline int later_to_client(struct xdp_md *ctx, const struct packet *p,
+static __always_inline int later_to_client(struct context *ctx, const struct packet *p,
 					   struct conn *c, __u32 now)
 {
 	struct dest *d = dest_at(c->dest);
@@ -161,7 +161,7 @@ static __always_inline bool refuses_fragment(const struct packet *p)
 }
 
 /* later sends a fragment without ports after its first. */
-static __always_inline int later(struct xdp_md *ctx, struct packet *p,
+static __always_inline int later(struct context *ctx, struct packet *p,
 				 const struct fragment *f)
 {
 	struct conn *c = conn_at(SLOT_INDEX(f->slot_word));

@@ -69,9 +69,9 @@ static __always_inline bool same_key(const struct fragment_key *a, const struct 
 }
 
 /* keep_frame copies the packet into the ring, in the place of the oldest there. */
-static __always_inline bool keep_frame(struct xdp_md *ctx, const struct fragment_key *key, __u32 now)
+static __always_inline bool keep_frame(struct context *ctx, const struct fragment_key *key, __u32 now)
 {
-	__u32 length = bpf_xdp_get_buff_len(ctx);
+	__u32 length = frame_length(ctx);
 	__u32 zero = 0, at, state;
 	struct recorder *r;
 	struct held *h;
@@ -91,13 +91,13 @@ static __always_inline bool keep_frame(struct xdp_md *ctx, const struct fragment
 	h->length = length;
 	MERGE(length);
 	length = ((length - 1) & (HELD_FRAME - 1)) + 1;
-	state = bpf_xdp_load_bytes(ctx, 0, h->frame, length) ? HELD_FREE : HELD_FULL;
+	state = read_frame(ctx, 0, h->frame, length) ? HELD_FREE : HELD_FULL;
 	__sync_lock_test_and_set(&h->state, state);
 	return state == HELD_FULL;
 }
 
 /* hold keeps a fragment until its first comes. */
-static __always_inline bool hold(struct xdp_md *ctx, const struct fragment_key *key, __u32 now)
+static __always_inline bool hold(struct context *ctx, const struct fragment_key *key, __u32 now)
 {
 	struct awaited w = { .at = now };
 

@@ -52,7 +52,7 @@ __noinline __u32 device_row(__u32 ifindex)
 	return 0;
 }
 
-static __always_inline long route(struct xdp_md *ctx, const union addr *to, __u8 family,
+static __always_inline long route(struct context *ctx, const union addr *to, __u8 family,
 				  struct bpf_fib_lookup *fib)
 {
 	fib->ifindex = LOOPBACK_IFINDEX;
@@ -129,7 +129,7 @@ static __always_inline enum resolved heard(const struct bpf_fib_lookup *fib, __u
 }
 
 /* look_up asks the kernel for the way to an address of way's family; HOP_FOUND fills it in. */
-__noinline int look_up(struct xdp_md *ctx, const union addr *to, __u32 now, struct way *way)
+__noinline int look_up(struct context *ctx, const union addr *to, __u32 now, struct way *way)
 {
 	struct bpf_fib_lookup fib = {};
 	struct device *d;
@@ -168,7 +168,7 @@ __noinline int look_up(struct xdp_md *ctx, const union addr *to, __u32 now, stru
 }
 
 /* refresh brings a destination's hop up to date. */
-static __noinline enum resolved refresh(struct xdp_md *ctx, struct hop *h, const union addr *to,
+static __noinline enum resolved refresh(struct context *ctx, struct hop *h, const union addr *to,
 					__u32 family, __u32 now)
 {
 	struct way way = { .word = READ(h->word), .via = READ(h->via), .family = family };
@@ -191,7 +191,7 @@ static __noinline enum resolved refresh(struct xdp_md *ctx, struct hop *h, const
 }
 
 /* resolve_dest gives the hop to a real server. */
-static __always_inline enum resolved resolve_dest(struct xdp_md *ctx, struct dest *d, __u32 now,
+static __always_inline enum resolved resolve_dest(struct context *ctx, struct dest *d, __u32 now,
 						  __u64 *word, __u32 *mtu)
 {
 	__u32 due = READ(d->hop.refresh);
@@ -216,7 +216,7 @@ static __always_inline enum resolved resolve_dest(struct xdp_md *ctx, struct des
 /* resolve_client gives the hop to a connection's client, kept in the connection itself: clients on
  * the segment have as many hops as there are clients. The first one is a guess, the way that the
  * client's packet came: it is believed where the kernel has no neighbour entry. */
-static __always_inline enum resolved resolve_client(struct xdp_md *ctx, struct conn *c, __u32 now,
+static __always_inline enum resolved resolve_client(struct context *ctx, struct conn *c, __u32 now,
 						    __u64 *word)
 {
 	__u16 age = (__u16)(now >> 6) - READ(c->hop_age);
@@ -240,7 +240,7 @@ static __always_inline enum resolved resolve_client(struct xdp_md *ctx, struct c
 
 /* hear_client notes that a client's packet came from where the replies go: once for each time that the
  * way there is looked up. */
-static __always_inline void hear_client(struct xdp_md *ctx, struct conn *c, __u32 now)
+static __always_inline void hear_client(struct context *ctx, struct conn *c, __u32 now)
 {
 	__u16 age = (__u16)(now >> 6) - READ(c->hop_age);
 	void *data = (void *)(long)ctx->data;

@@ -20,7 +20,7 @@ static __always_inline bool has_lapsed(const union addr *vip)
 }
 
 /* asks_lapsed_arp tells whether an ARP request is for a VIP whose lease has run out. */
-static __always_inline bool asks_lapsed_arp(struct xdp_md *ctx)
+static __always_inline bool asks_lapsed_arp(struct context *ctx)
 {
 	struct arp *a = (void *)(long)ctx->data;
 	struct control *k = control();
@@ -35,7 +35,7 @@ static __always_inline bool asks_lapsed_arp(struct xdp_md *ctx)
 }
 
 /* asks_lapsed_ndp tells the same of a neighbour solicitation, whose options do not matter here. */
-static __always_inline bool asks_lapsed_ndp(struct xdp_md *ctx)
+static __always_inline bool asks_lapsed_ndp(struct context *ctx)
 {
 	struct ndp *n = (void *)(long)ctx->data;
 	struct control *k = control();

@@ -36,7 +36,7 @@ static __always_inline bool answers_local_client(const struct packet *p)
 }
 
 /* to_host gives a packet to a server on this host. */
-static __always_inline int to_host(struct xdp_md *ctx, const struct packet *p, const struct dest *d,
+static __always_inline int to_host(struct context *ctx, const struct packet *p, const struct dest *d,
 				   __be16 port, __u32 forwarding)
 {
 	if (forwarding != FORWARD_MASQ)
@@ -50,7 +50,7 @@ static __always_inline int to_host(struct xdp_md *ctx, const struct packet *p, c
 }
 
 /* deliver sends a packet to its server, wherever that is. */
-static __always_inline int deliver(struct xdp_md *ctx, const struct packet *p, struct dest *d, __u32 slot,
+static __always_inline int deliver(struct context *ctx, const struct packet *p, struct dest *d, __u32 slot,
 				   __be16 port, __u32 forwarding, __u32 now)
 {
 	if (d->flags & DEST_LOCAL)

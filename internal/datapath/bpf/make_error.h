@@ -48,9 +48,9 @@ static __always_inline void swap_macs(struct ethhdr *eth)
 }
 
 /* quote cuts the packet down to what an error quotes and makes room in front of it. */
-static __always_inline bool quote(struct xdp_md *ctx, __u32 keep, __u32 room)
+static __always_inline bool quote(struct context *ctx, __u32 keep, __u32 room)
 {
-	int cut = ETH_HLEN + (int)keep - (int)bpf_xdp_get_buff_len(ctx);
+	int cut = ETH_HLEN + (int)keep - (int)frame_length(ctx);
 	struct ethhdr eth;
 	void *data = (void *)(long)ctx->data;
 
@@ -101,7 +101,7 @@ static __always_inline struct kind kind6(const struct scratch *s)
 	}
 }
 
-static __always_inline bool make_error4(struct xdp_md *ctx, const struct scratch *s)
+static __always_inline bool make_error4(struct context *ctx, const struct scratch *s)
 {
 	struct kind kind = kind4(s);
 	struct iphdr *ip, *quoted;
@@ -132,7 +132,7 @@ static __always_inline bool make_error4(struct xdp_md *ctx, const struct scratch
 	return true;
 }
 
-static __always_inline bool quote6(struct xdp_md *ctx, const struct scratch *s, const __u32 keep)
+static __always_inline bool quote6(struct context *ctx, const struct scratch *s, const __u32 keep)
 {
 	struct kind kind = kind6(s);
 	const __u32 length = sizeof(struct icmp_error) + keep;
@@ -168,7 +168,7 @@ static __always_inline bool quote6(struct xdp_md *ctx, const struct scratch *s, 
 }
 
 /* make_error makes of the packet what scratch says. */
-static __always_inline bool make_error(struct xdp_md *ctx, const struct scratch *s)
+static __always_inline bool make_error(struct context *ctx, const struct scratch *s)
 {
 	if (s->packet.family == FAMILY_V4)
 		return make_error4(ctx, s);

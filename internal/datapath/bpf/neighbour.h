@@ -52,7 +52,7 @@ static __always_inline void put_mac(__u8 *to, __u64 mac)
 }
 
 /* learn keeps the MAC of a next hop that was asked for; others are no business of ours. */
-static __always_inline void learn(struct xdp_md *ctx, struct neighbour_key *key, __u64 mac)
+static __always_inline void learn(struct context *ctx, struct neighbour_key *key, __u64 mac)
 {
 	struct neighbour *n;
 
@@ -65,12 +65,12 @@ static __always_inline void learn(struct xdp_md *ctx, struct neighbour_key *key,
 }
 
 /* resize gives the packet a size, whatever it was. */
-static __always_inline bool resize(struct xdp_md *ctx, __u32 size)
+static __always_inline bool resize(struct context *ctx, __u32 size)
 {
-	return !bpf_xdp_adjust_tail(ctx, (int)size - (int)bpf_xdp_get_buff_len(ctx));
+	return !bpf_xdp_adjust_tail(ctx, (int)size - (int)frame_length(ctx));
 }
 
-static __always_inline bool make_arp_request(struct xdp_md *ctx, const struct device *d,
+static __always_inline bool make_arp_request(struct context *ctx, const struct device *d,
 					     const union addr *target)
 {
 	struct arp *a;
@@ -106,7 +106,7 @@ static __always_inline void set_solicited_node(struct ndp *n, const union addr *
 	__builtin_memcpy(&n->eth.h_dest[2], &n->ip.daddr.s6_addr32[3], 4);
 }
 
-static __always_inline bool make_solicitation(struct xdp_md *ctx, const struct device *d,
+static __always_inline bool make_solicitation(struct context *ctx, const struct device *d,
 					      const union addr *target)
 {
 	/* Without an address of our own it is the question of duplicate address detection: no
@@ -147,7 +147,7 @@ static __always_inline bool make_solicitation(struct xdp_md *ctx, const struct d
 }
 
 /* ask turns the packet at hand into the question; the client sends its own again. */
-static __always_inline int ask(struct xdp_md *ctx, const struct neighbour_key *key, __u8 family)
+static __always_inline int ask(struct context *ctx, const struct neighbour_key *key, __u8 family)
 {
 	struct device *d = device_at(key->device);
 	bool made;
@@ -162,7 +162,7 @@ static __always_inline int ask(struct xdp_md *ctx, const struct neighbour_key *k
 }
 
 /* hear_arp learns from any ARP message of a host that was asked for; the host sees it too. */
-static __always_inline void hear_arp(struct xdp_md *ctx)
+static __always_inline void hear_arp(struct context *ctx)
 {
 	struct arp *a = (void *)(long)ctx->data;
 	struct neighbour_key key = {};
@@ -175,7 +175,7 @@ static __always_inline void hear_arp(struct xdp_md *ctx)
 	learn(ctx, &key, mac_word(a->sender_mac));
 }
 
-static __always_inline void hear_advertisement(struct xdp_md *ctx)
+static __always_inline void hear_advertisement(struct context *ctx)
 {
 	struct ndp *n = (void *)(long)ctx->data;
 	struct neighbour_key key = {};

@@ -99,7 +99,7 @@ static __always_inline bool may_have_joined(const struct device *d)
 }
 
 /* put_out gives the verdict for a frame that leaves by a device, whose row it is. */
-static __always_inline int put_out(struct xdp_md *ctx, const struct device *d, __u32 row)
+static __always_inline int put_out(struct context *ctx, const struct device *d, __u32 row)
 {
 	struct control *k = control();
 	void *data = (void *)(long)ctx->data;

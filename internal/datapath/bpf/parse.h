@@ -96,14 +96,14 @@ static __always_inline enum parsed parse_transport(void *transport, void *end, s
 }
 
 /* A frame in several buffers shows only its first between data and end. */
-static __always_inline bool frame_holds(struct xdp_md *ctx, void *data, void *end, __u32 length)
+static __always_inline bool frame_holds(struct context *ctx, void *data, void *end, __u32 length)
 {
-	return length + ETH_HLEN <= end - data || length + ETH_HLEN <= bpf_xdp_get_buff_len(ctx);
+	return length + ETH_HLEN <= end - data || length + ETH_HLEN <= frame_length(ctx);
 }
 
 #define V4_WITHOUT_OPTIONS 0x45 /* version and header length, RFC 791, Section 3.1 */
 
-static __always_inline enum parsed parse_v4(struct xdp_md *ctx, void *data, void *end,
+static __always_inline enum parsed parse_v4(struct context *ctx, void *data, void *end,
 					    struct packet *p)
 {
 	struct iphdr *ip = data + ETH_HLEN;
@@ -132,7 +132,7 @@ static __always_inline enum parsed parse_v4(struct xdp_md *ctx, void *data, void
 	return parse_transport(ip + 1, end, p);
 }
 
-static __always_inline enum parsed parse_v6(struct xdp_md *ctx, void *data, void *end,
+static __always_inline enum parsed parse_v6(struct context *ctx, void *data, void *end,
 					    struct packet *p)
 {
 	struct ipv6hdr *ip = data + ETH_HLEN;
@@ -158,7 +158,7 @@ static __always_inline enum parsed parse_v6(struct xdp_md *ctx, void *data, void
 	return parse_transport(ip + 1, end, p);
 }
 
-static __always_inline enum parsed parse(struct xdp_md *ctx, struct packet *p)
+static __always_inline enum parsed parse(struct context *ctx, struct packet *p)
 {
 	void *data = (void *)(long)ctx->data;
 	void *end = (void *)(long)ctx->data_end;

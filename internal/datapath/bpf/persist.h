@@ -63,7 +63,7 @@ __noinline int invalidate(__u32 index)
 }
 
 /* keep goes on with a template's server, and lets its time begin again. */
-static __always_inline int keep(struct xdp_md *ctx, struct scratch *s, struct conn *t, __u32 index,
+static __always_inline int keep(struct context *ctx, struct scratch *s, struct conn *t, __u32 index,
 				const struct control *k)
 {
 	WRITE(t->seen, READ(k->now));
@@ -76,7 +76,7 @@ static __always_inline int keep(struct xdp_md *ctx, struct scratch *s, struct co
 }
 
 /* persist sends the packet to the server of its client's template; without one a server is scheduled. */
-static __always_inline int persist(struct xdp_md *ctx, struct scratch *s)
+static __always_inline int persist(struct context *ctx, struct scratch *s)
 {
 	struct control *k = control();
 	struct packet wanted = {};
@@ -122,7 +122,7 @@ static __always_inline __u64 fill_template(struct conn *c, const struct packet *
 
 /* begin_template leaves a template for the server that was scheduled. If another CPU was first, its
  * server is taken. */
-static __always_inline int begin_template(struct xdp_md *ctx, struct scratch *s)
+static __always_inline int begin_template(struct context *ctx, struct scratch *s)
 {
 	struct dest *d = dest_at(s->slot);
 	struct control *k = control();

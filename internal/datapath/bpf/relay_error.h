@@ -26,7 +26,7 @@ static __always_inline bool quoted_ports(void *ports, void *end, struct packet *
 }
 
 /* quoted fills in the tuple, turned round: that of a packet which would answer the quoted one. */
-static __always_inline bool quoted(struct xdp_md *ctx, struct packet *p)
+static __always_inline bool quoted(struct context *ctx, struct packet *p)
 {
 	void *end = (void *)(long)ctx->data_end;
 	void *at = (void *)(long)ctx->data;
@@ -60,7 +60,7 @@ struct relay {
 	bool from_server; /* outer source and quoted destination, instead of the other two */
 };
 
-static __always_inline bool rewrite4(struct xdp_md *ctx, const struct relay *r)
+static __always_inline bool rewrite4(struct context *ctx, const struct relay *r)
 {
 	struct iphdr *ip = (void *)(long)ctx->data + ETH_HLEN;
 	struct icmp_error *icmp = (void *)(ip + 1);
@@ -89,7 +89,7 @@ static __always_inline bool rewrite4(struct xdp_md *ctx, const struct relay *r)
 	return true;
 }
 
-static __always_inline bool rewrite6(struct xdp_md *ctx, const struct relay *r)
+static __always_inline bool rewrite6(struct context *ctx, const struct relay *r)
 {
 	struct ipv6hdr *ip = (void *)(long)ctx->data + ETH_HLEN;
 	struct icmp_error *icmp = (void *)(ip + 1);
@@ -114,7 +114,7 @@ static __always_inline bool rewrite6(struct xdp_md *ctx, const struct relay *r)
 	return true;
 }
 
-static __always_inline int relay(struct xdp_md *ctx, const struct packet *p, const struct relay *r,
+static __always_inline int relay(struct context *ctx, const struct packet *p, const struct relay *r,
 				 __u64 hop)
 {
 	if (r && !(p->family == FAMILY_V4 ? rewrite4(ctx, r) : rewrite6(ctx, r)))
@@ -122,7 +122,7 @@ static __always_inline int relay(struct xdp_md *ctx, const struct packet *p, con
 	return send(ctx, p, hop, OUTCOME_FORWARD_ICMP);
 }
 
-static __always_inline int relay_to_host(struct xdp_md *ctx, const struct packet *p,
+static __always_inline int relay_to_host(struct context *ctx, const struct packet *p,
 					 const struct conn *c, const struct dest *d)
 {
 	struct relay r = { .to = &d->addr, .port = server_port(c, d, READ(c->state)), .from_server = false };
@@ -133,7 +133,7 @@ static __always_inline int relay_to_host(struct xdp_md *ctx, const struct packet
 	return finish(OUTCOME_PASS_LOCAL_SERVER, XDP_PASS);
 }
 
-static __always_inline int relay_to_server(struct xdp_md *ctx, const struct packet *p,
+static __always_inline int relay_to_server(struct context *ctx, const struct packet *p,
 					   const struct conn *c, __u32 now)
 {
 	struct dest *d = dest_at(c->dest);
@@ -159,7 +159,7 @@ static __always_inline int relay_to_server(struct xdp_md *ctx, const struct pack
 	return relay(ctx, p, &r, hop);
 }
 
-static __always_inline int relay_to_client(struct xdp_md *ctx, const struct packet *p,
+static __always_inline int relay_to_client(struct context *ctx, const struct packet *p,
 					   struct conn *c, __u32 now)
 {
 	struct relay r = { .to = &c->vaddr, .port = c->vport, .from_server = true };
@@ -190,7 +190,7 @@ static __always_inline bool may_begin(struct packet *p)
 	return true;
 }
 
-static __always_inline int relay_error(struct xdp_md *ctx, struct packet *p)
+static __always_inline int relay_error(struct context *ctx, struct packet *p)
 {
 	struct control *k = control();
 	__u32 now = now_ms();

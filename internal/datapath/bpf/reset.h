@@ -49,11 +49,11 @@ static __always_inline __sum16 tcp_sum(const struct tcphdr *tcp, const void *add
 }
 
 /* cut_to leaves so many bytes of the frame, its MACs swapped. */
-static __always_inline bool cut_to(struct xdp_md *ctx, __u32 length)
+static __always_inline bool cut_to(struct context *ctx, __u32 length)
 {
 	void *data;
 
-	if (bpf_xdp_adjust_tail(ctx, (int)length - (int)bpf_xdp_get_buff_len(ctx)))
+	if (bpf_xdp_adjust_tail(ctx, (int)length - (int)frame_length(ctx)))
 		return false;
 	data = (void *)(long)ctx->data;
 	if (data + ETH_HLEN > (void *)(long)ctx->data_end)
@@ -62,7 +62,7 @@ static __always_inline bool cut_to(struct xdp_md *ctx, __u32 length)
 	return true;
 }
 
-static __always_inline bool make_reset4(struct xdp_md *ctx, const struct packet *p)
+static __always_inline bool make_reset4(struct context *ctx, const struct packet *p)
 {
 	struct numbers n;
 	struct tcphdr *tcp;
@@ -96,7 +96,7 @@ static __always_inline bool make_reset4(struct xdp_md *ctx, const struct packet 
 	return true;
 }
 
-static __always_inline bool make_reset6(struct xdp_md *ctx, const struct packet *p)
+static __always_inline bool make_reset6(struct context *ctx, const struct packet *p)
 {
 	struct numbers n;
 	struct tcphdr *tcp;
@@ -127,13 +127,13 @@ static __always_inline bool make_reset6(struct xdp_md *ctx, const struct packet 
 	return true;
 }
 
-static __always_inline bool make_reset(struct xdp_md *ctx, const struct packet *p)
+static __always_inline bool make_reset(struct context *ctx, const struct packet *p)
 {
 	return p->family == FAMILY_V4 ? make_reset4(ctx, p) : make_reset6(ctx, p);
 }
 
 /* reset answers the packet, and its connection is over as if its sender had reset it. */
-static __always_inline int reset(struct xdp_md *ctx, const struct packet *p)
+static __always_inline int reset(struct context *ctx, const struct packet *p)
 {
 	struct conn *c;
 	__u32 slot;

@@ -9,7 +9,7 @@
 #define NO_SERVER 0 /* slot 0 is nobody's */
 
 /* schedule hands a packet on to its service's scheduler. */
-static __always_inline int schedule(struct xdp_md *ctx, const struct service *service)
+static __always_inline int schedule(struct context *ctx, const struct service *service)
 {
 	switch (service->scheduler) {
 	case SCHED_RR:

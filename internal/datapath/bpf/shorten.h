@@ -11,9 +11,9 @@
 
 /* shorten_error cuts an error of a family from length to keep bytes behind the Ethernet header, an even
  * number, and makes its checksum anew: without the sum of what is gone. 0, or a negative number. */
-__noinline long shorten_error(struct xdp_md *ctx, __u32 family, __u32 length, __u32 keep)
+__noinline long shorten_error(struct context *ctx, __u32 family, __u32 length, __u32 keep)
 {
-	int cut = ETH_HLEN + (int)keep - (int)bpf_xdp_get_buff_len(ctx);
+	int cut = ETH_HLEN + (int)keep - (int)frame_length(ctx);
 	struct icmp_error *icmp;
 	__s64 whole, kept;
 	void *data, *end;

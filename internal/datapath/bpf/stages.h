@@ -34,14 +34,14 @@ struct {
 } stages SEC(".maps");
 
 /* hand_on does not return unless the stage is missing. */
-static __always_inline int hand_on(struct xdp_md *ctx, enum stage stage)
+static __always_inline int hand_on(struct context *ctx, enum stage stage)
 {
 	bpf_tail_call(ctx, &stages, stage);
 	return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 }
 
 /* hand_on_packet does so with a packet that scratch does not hold yet. */
-static __always_inline int hand_on_packet(struct xdp_md *ctx, const struct packet *p,
+static __always_inline int hand_on_packet(struct context *ctx, const struct packet *p,
 					  enum stage stage)
 {
 	struct scratch *s = scratch();
@@ -53,7 +53,7 @@ static __always_inline int hand_on_packet(struct xdp_md *ctx, const struct packe
 }
 
 /* into_tunnel sends the packet to a server behind a tunnel. outcome is what it is counted as then. */
-static __always_inline int into_tunnel(struct xdp_md *ctx, const struct packet *p, __u32 slot,
+static __always_inline int into_tunnel(struct context *ctx, const struct packet *p, __u32 slot,
 				       enum outcome outcome)
 {
 	struct scratch *s = scratch();
@@ -67,7 +67,7 @@ static __always_inline int into_tunnel(struct xdp_md *ctx, const struct packet *
 }
 
 /* answer turns the packet into an ICMP error from the VIP to its sender. */
-static __always_inline int answer(struct xdp_md *ctx, const struct packet *p, const union addr *vip,
+static __always_inline int answer(struct context *ctx, const struct packet *p, const union addr *vip,
 				  enum answer what, __u32 mtu)
 {
 	struct scratch *s = scratch();

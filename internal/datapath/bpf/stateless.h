@@ -67,7 +67,7 @@ static __always_inline __u32 pick_again(const struct service *s, const struct pa
 	}
 }
 
-static __always_inline int stateless(struct xdp_md *ctx, struct scratch *s)
+static __always_inline int stateless(struct context *ctx, struct scratch *s)
 {
 	const struct packet *p = &s->packet;
 	__u32 slot = pick_again(&s->service, p);

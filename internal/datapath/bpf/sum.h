@@ -20,7 +20,7 @@ struct {
 } sum_chunks SEC(".maps"); /* programs: bpf_csum_diff takes no bytes of later buffers of a frame */
 
 /* sum_bytes gives the sum of so many bytes behind the Ethernet header, or a negative number. */
-__noinline long sum_bytes(struct xdp_md *ctx, __u32 length)
+__noinline long sum_bytes(struct context *ctx, __u32 length)
 {
 	__u32 zero = 0;
 	struct sum_chunk *chunk = bpf_map_lookup_elem(&sum_chunks, &zero);
@@ -31,7 +31,7 @@ __noinline long sum_bytes(struct xdp_md *ctx, __u32 length)
 	if (!chunk)
 		return -1;
 	for (int i = 0; i < SUM_CHUNKS && length - at >= SUM_CHUNK; i++, at += SUM_CHUNK) {
-		if (bpf_xdp_load_bytes(ctx, ETH_HLEN + at, chunk, SUM_CHUNK))
+		if (read_frame(ctx, ETH_HLEN + at, chunk, SUM_CHUNK))
 			return -1;
 		sum = bpf_csum_diff(NULL, 0, (void *)chunk, SUM_CHUNK, sum);
 	}
@@ -45,14 +45,14 @@ __noinline long sum_bytes(struct xdp_md *ctx, __u32 length)
 	__builtin_memset(chunk, 0, sizeof(*chunk));
 	/* 1 to SUM_CHUNK, which the verifier of 6.1 does not see by itself. */
 	rest = ((rest - 1) & (SUM_CHUNK - 1)) + 1;
-	if (bpf_xdp_load_bytes(ctx, ETH_HLEN + at, chunk, rest))
+	if (read_frame(ctx, ETH_HLEN + at, chunk, rest))
 		return -1;
 	sum = bpf_csum_diff(NULL, 0, (void *)chunk, SUM_CHUNK, sum);
 	return sum & 0xffffffff;
 }
 
 /* is_whole tells whether the packet has a checksum of its own over all that is behind its IP header. */
-static __always_inline bool is_whole(struct xdp_md *ctx, const struct scratch *s)
+static __always_inline bool is_whole(struct context *ctx, const struct scratch *s)
 {
 	const struct packet *p = &s->packet;
 	void *end = (void *)(long)ctx->data_end;
@@ -76,7 +76,7 @@ static __always_inline bool is_whole(struct xdp_md *ctx, const struct scratch *s
  * IPv4 sums up to nothing, and what TCP, UDP or ICMP protect to the complement of the pseudo-header
  * (which is what the kernel calls local checksum offload). If they protect it wrongly, the tunnel's
  * checksum is wrong too, and the server throws it away a step earlier. Negative: an error. */
-static __always_inline __s64 sum_packet(struct xdp_md *ctx, const struct scratch *s)
+static __always_inline __s64 sum_packet(struct context *ctx, const struct scratch *s)
 {
 	const struct packet *p = &s->packet;
 	void *end = (void *)(long)ctx->data_end;

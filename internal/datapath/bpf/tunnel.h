@@ -56,7 +56,7 @@ static __always_inline bool discovers_path(__u8 family)
 	return family == FAMILY_V6 || (k && tuned(k, TUNE_PMTU_DISC));
 }
 
-static __always_inline bool look_inside(struct xdp_md *ctx, const struct scratch *s, __u32 tunnel,
+static __always_inline bool look_inside(struct context *ctx, const struct scratch *s, __u32 tunnel,
 					struct inner *in)
 {
 	void *data = (void *)(long)ctx->data;
@@ -107,7 +107,7 @@ static __always_inline __u8 outer_protocol(__u32 tunnel, const struct inner *in)
 }
 
 /* put_outer4 writes the outer header; *pseudo is what UDP's checksum gets of its addresses. */
-static __always_inline bool put_outer4(struct xdp_md *ctx, const struct dest *d, __u32 tunnel,
+static __always_inline bool put_outer4(struct context *ctx, const struct dest *d, __u32 tunnel,
 				       const struct inner *in, __u64 *pseudo)
 {
 	void *data = (void *)(long)ctx->data;
@@ -135,7 +135,7 @@ static __always_inline __u64 sum_addr(const union addr *a)
 	return (__u64)a->word[0] + a->word[1] + a->word[2] + a->word[3];
 }
 
-static __always_inline bool put_outer6(struct xdp_md *ctx, const struct dest *d, __u32 tunnel,
+static __always_inline bool put_outer6(struct context *ctx, const struct dest *d, __u32 tunnel,
 				       const struct inner *in, __u64 *pseudo)
 {
 	void *data = (void *)(long)ctx->data;
@@ -158,7 +158,7 @@ static __always_inline bool put_outer6(struct xdp_md *ctx, const struct dest *d,
 /* put_gue writes the UDP header, its source port from the flow, and GUE's of 4 bytes: version, type and
  * header length 0, the protocol, no flags. ip_vs sends the option of remote checksum offload only with
  * packets whose checksum is not made yet, and such do not come in by a wire. */
-static __always_inline bool put_gue(struct xdp_md *ctx, struct udphdr *udp, __u32 tunnel, __u64 hash,
+static __always_inline bool put_gue(struct context *ctx, struct udphdr *udp, __u32 tunnel, __u64 hash,
 				    const struct inner *in, __u64 pseudo)
 {
 	__be32 *gue = (void *)(udp + 1);
@@ -176,7 +176,7 @@ static __always_inline bool put_gue(struct xdp_md *ctx, struct udphdr *udp, __u3
 	return true;
 }
 
-static __always_inline bool put_gre(struct xdp_md *ctx, __be32 *gre, const struct inner *in)
+static __always_inline bool put_gre(struct context *ctx, __be32 *gre, const struct inner *in)
 {
 	__u32 ether_type = in->protocol == IPPROTO_IPIP ? ETH_P_IP : ETH_P_IPV6;
 
@@ -193,7 +193,7 @@ static __always_inline bool put_gre(struct xdp_md *ctx, __be32 *gre, const struc
 }
 
 /* encapsulate puts the outer headers before the packet. The MACs are left to send. */
-static __always_inline bool encapsulate(struct xdp_md *ctx, const struct dest *d, __u32 tunnel,
+static __always_inline bool encapsulate(struct context *ctx, const struct dest *d, __u32 tunnel,
 					__u64 hash, const struct inner *in)
 {
 	bool v4 = d->rip_family == FAMILY_V4;
@@ -246,7 +246,7 @@ static __always_inline bool may_be_joined(const struct packet *p, __u64 hop, __u
 }
 
 /* made_to_fit shortens what does not fit, if it is an ICMP error, which nobody could be told of. */
-static __always_inline bool made_to_fit(struct xdp_md *ctx, struct scratch *s, __u32 mtu)
+static __always_inline bool made_to_fit(struct context *ctx, struct scratch *s, __u32 mtu)
 {
 	__u32 keep = mtu & ~1;
 
@@ -259,7 +259,7 @@ static __always_inline bool made_to_fit(struct xdp_md *ctx, struct scratch *s, _
 
 /* too_large ends a packet that does not fit. ICMP errors and later fragments are not answered. IPv6 is told
  * of less than 1280 too, as by ip_vs: there is nothing else to tell. */
-static __always_inline int too_large(struct xdp_md *ctx, const struct packet *p, __u32 outcome,
+static __always_inline int too_large(struct context *ctx, const struct packet *p, __u32 outcome,
 				     __u32 mtu)
 {
 	if (mtu < SMALLEST_MTU || outcome == OUTCOME_FORWARD_ICMP || outcome == OUTCOME_FORWARD_FRAGMENT)
@@ -268,7 +268,7 @@ static __always_inline int too_large(struct xdp_md *ctx, const struct packet *p,
 }
 
 /* send_in_tunnel sends the packet to scratch's server, and counts it as scratch's outcome. */
-static __always_inline int send_in_tunnel(struct xdp_md *ctx, struct scratch *s)
+static __always_inline int send_in_tunnel(struct context *ctx, struct scratch *s)
 {
 	struct packet *p = &s->packet;
 	struct dest *d = dest_at(s->slot);

@@ -49,14 +49,14 @@ static __always_inline __u8 family_of_protocol(__u8 protocol)
 }
 
 /* read_shim reads what is between the outer header and the packet inside, if it is what we send. */
-static __always_inline bool read_shim(struct xdp_md *ctx, struct complaint *c, __u8 protocol)
+static __always_inline bool read_shim(struct context *ctx, struct complaint *c, __u8 protocol)
 {
 	__be32 word[3] = {};
 
 	switch (protocol) {
 	case IPPROTO_UDP:
 		/* Of so little, whether it was a datagram of the host's own cannot be told. */
-		if (bpf_xdp_load_bytes(ctx, ETH_HLEN + c->strip, word, sizeof(word)))
+		if (read_frame(ctx, ETH_HLEN + c->strip, word, sizeof(word)))
 			return is_narrow(c);
 		if (word[2] & bpf_htonl(0xff00ffff)) /* not version 0, an option, or flags */
 			return false;
@@ -64,7 +64,7 @@ static __always_inline bool read_shim(struct xdp_md *ctx, struct complaint *c, _
 		c->strip += sizeof(struct udphdr) + GUE_HEADER;
 		return c->inner;
 	case IPPROTO_GRE:
-		if (bpf_xdp_load_bytes(ctx, ETH_HLEN + c->strip, word, sizeof(word[0])))
+		if (read_frame(ctx, ETH_HLEN + c->strip, word, sizeof(word[0])))
 			return true;
 		if (word[0] & bpf_htonl(0x7fff0000))
 			return false;
@@ -86,7 +86,7 @@ static __always_inline bool read_shim(struct xdp_md *ctx, struct complaint *c, _
 }
 
 /* read_complaint reads the error and the outer header that it quotes; false if it is about no tunnel. */
-static __always_inline bool read_complaint(struct xdp_md *ctx, __u8 family, struct complaint *c)
+static __always_inline bool read_complaint(struct context *ctx, __u8 family, struct complaint *c)
 {
 	void *data = (void *)(long)ctx->data;
 	void *end = (void *)(long)ctx->data_end;
@@ -125,7 +125,7 @@ static __always_inline bool read_complaint(struct xdp_md *ctx, __u8 family, stru
 }
 
 /* read_inner reads the packet inside, as far as it is quoted. */
-static __always_inline bool read_inner(struct xdp_md *ctx, const struct complaint *c, struct packet *p)
+static __always_inline bool read_inner(struct context *ctx, const struct complaint *c, struct packet *p)
 {
 	__u32 at = ETH_HLEN + c->strip;
 	__be16 ports[2] = {};
@@ -134,7 +134,7 @@ static __always_inline bool read_inner(struct xdp_md *ctx, const struct complain
 	if (c->inner == FAMILY_V4) {
 		struct iphdr ip = {};
 
-		if (bpf_xdp_load_bytes(ctx, at, &ip, sizeof(ip)) || ip.version != 4 || ip.ihl != 5 ||
+		if (read_frame(ctx, at, &ip, sizeof(ip)) || ip.version != 4 || ip.ihl != 5 ||
 		    ip.frag_off & bpf_htons(IP_OFFSET))
 			return false;
 		set_v4(&p->source, ip.saddr);
@@ -144,7 +144,7 @@ static __always_inline bool read_inner(struct xdp_md *ctx, const struct complain
 	} else if (c->inner == FAMILY_V6) {
 		struct ipv6hdr ip = {};
 
-		if (bpf_xdp_load_bytes(ctx, at, &ip, sizeof(ip)) || ip.version != 6)
+		if (read_frame(ctx, at, &ip, sizeof(ip)) || ip.version != 6)
 			return false;
 		set_v6(&p->source, &ip.saddr);
 		set_v6(&p->destination, &ip.daddr);
@@ -153,12 +153,12 @@ static __always_inline bool read_inner(struct xdp_md *ctx, const struct complain
 	} else {
 		return false;
 	}
-	if (bpf_xdp_get_buff_len(ctx) < at + QUOTED_PORTS ||
-	    bpf_xdp_load_bytes(ctx, at, ports, sizeof(ports)))
+	if (frame_length(ctx) < at + QUOTED_PORTS ||
+	    read_frame(ctx, at, ports, sizeof(ports)))
 		return false;
 	p->sport = ports[0];
 	p->dport = ports[1];
-	p->length = bpf_xdp_get_buff_len(ctx) - ETH_HLEN - c->strip;
+	p->length = frame_length(ctx) - ETH_HLEN - c->strip;
 	return true;
 }
 
@@ -186,7 +186,7 @@ static __always_inline void translate_complaint(struct scratch *s, const struct 
 }
 
 /* strip takes off what is in front of the packet inside. */
-static __always_inline bool strip(struct xdp_md *ctx, const struct complaint *c)
+static __always_inline bool strip(struct context *ctx, const struct complaint *c)
 {
 	void *data = (void *)(long)ctx->data;
 	struct ethhdr *eth = data;
@@ -201,7 +201,7 @@ static __always_inline bool strip(struct xdp_md *ctx, const struct complaint *c)
 }
 
 /* tell_client turns the error into one about the packet inside, from the VIP. */
-static __always_inline int tell_client(struct xdp_md *ctx, struct scratch *s, struct conn *conn,
+static __always_inline int tell_client(struct context *ctx, struct scratch *s, struct conn *conn,
 				       const struct complaint *c, __u32 now)
 {
 	struct dest *d = dest_at(conn->dest);
@@ -228,7 +228,7 @@ static __always_inline int tell_client(struct xdp_md *ctx, struct scratch *s, st
 
 /* relay_tunnel_error notes a path MTU, and tells the client. What is about no tunnel of ours is the
  * host's. */
-static __always_inline int relay_tunnel_error(struct xdp_md *ctx, struct scratch *s)
+static __always_inline int relay_tunnel_error(struct context *ctx, struct scratch *s)
 {
 	struct packet *p = &s->packet;
 	struct complaint c = {};

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* The programs that Go calls. They see no packet. */
+#pragma once
+
+#include "access.h"
+#include "adopt.h"
+#include "mark.h"
+#include "sweep.h"
+#include "twochoices.h"
+
+#define EBUSY 16
+
+/* start_timer begins the timer's turns or, where an older version's timer has them, takes them over: the
+ * next turn is ours. It takes one itself only if nobody else can be taking one now. */
+SEC("syscall")
+int start_timer(void *unused)
+{
+	__u32 zero = 0;
+	struct timer_value *v = bpf_map_lookup_elem(&timers, &zero);
+	long err;
+
+	if (!v)
+		return -1;
+	err = bpf_timer_init(&v->timer, &timers, CLOCK_MONOTONIC);
+	if (err && err != -EBUSY)
+		return err;
+	if (!err)
+		tick(bpf_ktime_get_ns() / NS_PER_MS);
+	err = bpf_timer_set_callback(&v->timer, on_timer);
+	return err ?: bpf_timer_start(&v->timer, NS_PER_MS, 0);
+}
+
+/* adopt_one takes a connection of another director's, and gives an enum adoption. */
+SEC("syscall")
+int adopt_one(struct adopted *a)
+{
+	return adopt(a);
+}
+
+/* For tests: one turn of the timer, at a time of their choosing. */
+struct turn {
+	__u32 now;
+};
+
+SEC("syscall")
+int turn_timer(struct turn *t)
+{
+	return tick(t->now);
+}
+
+/* For tests: what twos picks with random numbers of their choosing. */
+struct draw {
+	__u32 block;
+	__u32 random[2];
+};
+
+SEC("syscall")
+int draw_two(struct draw *d)
+{
+	return less_loaded(d->block, d->random[0], d->random[1]);
+}
+
+/* For tests, and to say what a packet would be marked with. */
+struct marked {
+	union addr source;
+	union addr destination;
+	__be16 sport;
+	__be16 dport;
+	__u8 protocol;
+	__u8 family;
+	__u16 pad;
+	__u32 ifindex;
+};
+
+SEC("syscall")
+int mark_one(struct marked *m)
+{
+	struct marking marking = { .ifindex = m->ifindex };
+	struct packet p = {};
+
+	p.source = m->source;
+	p.destination = m->destination;
+	p.sport = m->sport;
+	p.dport = m->dport;
+	p.protocol = m->protocol;
+	p.family = m->family;
+	mark_packet(&p, &marking);
+	return marking.mark;
+}
+
+/* For tests: whether the access rules deny a packet. */
+SEC("syscall")
+int deny_one(struct marked *m)
+{
+	struct packet p = {};
+
+	p.source = m->source;
+	p.destination = m->destination;
+	p.dport = m->dport;
+	p.protocol = m->protocol;
+	p.family = m->family;
+	return is_denied(&p, m->ifindex);
+}

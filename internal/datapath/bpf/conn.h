@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* The values of the connection table. */
+#pragma once
+
+#include "addr.h"
+
+/* One connection in one cache line.
+ *
+ * While an entry is NEW or LIVE, its state word is changed by compare-and-swap alone, and only who wins
+ * moves the counters of the destination. Its life:
+ *
+ *   FREE --alloc--> NEW --confirm--> LIVE --expire--> DEAD --sweep--> RESTING --sweep--> FREE
+ *                    \--a rival was first--------------^
+ *
+ * An entry rests for RESTING_TIME before it is used again, so that a program that has just read its
+ * index does not meet a different connection there, even if its CPU was taken away meanwhile. */
+struct conn {
+	union addr client;
+	union addr vaddr;
+	__be16 cport;
+	__be16 vport;
+	__u8 protocol;
+	__u8 family;
+	__u16 hop_age; /* clock >> 6 when hop was asked for */
+	__u64 state;   /* see STATE_* */
+	__u32 seen;    /* clock, ms, of the last packet; of a RESTING entry, since when */
+	__u32 dest;    /* slot; in a FREE entry the next free one */
+	__u64 hop;     /* to the client, for NAT's replies; a word as in struct hop. Of a template: how many
+			* connections belong to it, and in the high 32 bits how many of them are active */
+};
+#define CONTROLLED_ONE 1ull
+#define CONTROLLED_ACTIVE (1ull << 32)
+#define CONTROLLED(word) ((__u32)(word))
+
+/* Who a connection belongs to: index of its template, and the template's generation at that time. */
+struct controller {
+	__u32 index;
+	__u32 generation;
+};
+
+/* Numbers as in IP_VS_TCP_S_* (linux/ip_vs.h); the sync protocol carries them. */
+enum tcp_state {
+	TCP_NONE,
+	TCP_ESTABLISHED,
+	TCP_SYN_SENT,
+	TCP_SYN_RECV,
+	TCP_FIN_WAIT,
+	TCP_TIME_WAIT,
+	TCP_CLOSE,
+	TCP_CLOSE_WAIT,
+	TCP_LAST_ACK,
+	TCP_LISTEN,
+	TCP_SYNACK,
+};
+
+/* State word: state (4 bits), flags (12), timeout in seconds (24), generation (24). Of a template the state
+ * is but whether one of its connections was established. */
+#define STATE_MASK 0xfull
+#define STATE_ASSURED 1ull
+#define STATE_FLAG_OWN_PORT (1ull << 4)   /* the server's port is the one that the client named */
+#define STATE_FLAG_CONTROLLED (1ull << 5) /* it belongs to a template: see controllers */
+#define STATE_FLAG_LOCAL (1ull << 6)      /* the client is this host */
+#define STATE_FLAG_RESET (1ull << 7)      /* to be ended: its next packet is answered with RST */
+#define STATE_FLAG_INACTIVE (1ull << 8)
+#define STATE_FLAG_NOOUTPUT (1ull << 9) /* replies are not seen: DR, TUN */
+#define STATE_FORWARD_SHIFT 10 /* FORWARD_*: the server's when the connection began */
+#define STATE_FORWARD(word) (((word) >> STATE_FORWARD_SHIFT) & 3)
+#define STATE_LIFE_SHIFT 12
+#define STATE_LIFE(word) (((word) >> STATE_LIFE_SHIFT) & 7)
+#define STATE_FLAG_ADOPTED (1ull << 15) /* another director told of it, and no packet has come since: see adopt.h */
+#define STATE_TIMEOUT_SHIFT 16
+#define STATE_TIMEOUT(word) (((word) >> STATE_TIMEOUT_SHIFT) & 0xffffff)
+#define STATE_GENERATION_SHIFT 40
+#define STATE_GENERATION (1ull << STATE_GENERATION_SHIFT)
+
+/* A connection of another director's, as Go hands it to adopt_one. */
+struct adopted {
+	union addr client;
+	union addr vaddr;
+	union addr server;
+	__be16 cport;
+	__be16 vport;
+	__u8 protocol;
+	__u8 family;   /* with FAMILY_TEMPLATE of a template */
+	__u16 pad;
+	__u32 slot;    /* of the server */
+	__u32 timeout; /* seconds, from now on */
+	__u64 state;   /* of its state word: the state, and STATE_FLAG_OWN_PORT, _INACTIVE */
+};
+
+enum life {
+	LIFE_FREE,
+	LIFE_NEW,
+	LIFE_LIVE,
+	LIFE_DEAD,
+	LIFE_RESTING,
+};
+
+/* A bucket: one cache line of slots. A slot is one word: signature << 32 | reverse << 31 | index. */
+#define BUCKET_SLOTS 8
+#define SLOT_REVERSE 0x80000000u
+#define SLOT_INDEX(word) ((__u32)(word) & 0x7fffffffu)
+struct bucket {
+	__u64 slot[BUCKET_SLOTS];
+};
+
+/* Entries that are free. */
+struct pool {
+	__u64 head;  /* tag << 32 | index of the first free entry; the tag counts pops (ABA) */
+	__u32 fresh; /* entries from here on were never used */
+	__u32 half_open; /* connections of a SYN and nothing more; after an upgrade it may be some below 0 */
+	__u64 live;  /* entries that are not FREE */
+};

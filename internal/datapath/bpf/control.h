@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* The clock and the settings. */
+#pragma once
+
+#include "addr.h"
+
+/* What is in use anywhere, so that who does not use it does not pay for it. */
+#define USES_MARKS 0x1    /* mark_rules has rules */
+#define USES_ACCESS 0x2   /* there are access rules */
+#define USES_STANDBY 0x4  /* standby has VIPs */
+#define USES_FTP 0x8      /* there is a service on port 21 */
+#define USES_ANY_PORT 0x10 /* there is a service on port 0 */
+#define USES_LOCAL 0x20   /* there is a server on this host, by NAT */
+#define USES_LEASES 0x80      /* there is a VIP of a virtual router */
+#define USES_HOST_MARKS 0x40 /* there is a firewall mark's service: marks of packets made here count */
+/* Packets of an interface whose index ends so may go round by the pair, or come from it: see pair.h. */
+#define USES_PAIR(ifindex) (0x10000u << ((ifindex) & 15))
+
+#define WATCH_TRACE 0x1
+#define WATCH_CAPTURE 0x2
+
+/* The settings of drover tune, by ip_vs's names where it has them (Documentation/networking/ipvs-sysctl.rst). */
+enum tune {
+	TUNE_AM_DROPRATE,
+	TUNE_AMEMTHRESH,
+	TUNE_CONN_REUSE_MODE,
+	TUNE_DROP_ENTRY,
+	TUNE_DROP_PACKET,
+	TUNE_EXPIRE_NODEST_CONN,
+	TUNE_EXPIRE_QUIESCENT_TEMPLATE,
+	TUNE_IGNORE_TUNNELED,
+	TUNE_LBLC_EXPIRATION,
+	TUNE_LBLCR_EXPIRATION,
+	TUNE_NAT_ICMP_SEND,
+	TUNE_PMTU_DISC,
+	TUNE_RUN_ESTIMATION,
+	TUNE_SCHEDULE_ICMP,
+	TUNE_SECURE_TCP,
+	TUNE_SLOPPY_TCP,
+	TUNE_HALF_OPEN_MAX, /* ours: percent of the connection table */
+	TUNE_SYNC_VERSION,  /* Go alone: of the protocol that ipvsadm's sync daemon sends */
+	TUNE_RESCHEDULE_CONN, /* ours: a reused port does not lead to a server that has left */
+	TUNES,
+};
+#define TUNE_ROWS 48
+
+/* The clock, written by the timer, and the timeouts, written by Go in the mapped memory: what every
+ * packet needs, under one key. */
+#define TCP_STATES 16 /* a power of two; ip_vs has 11 */
+struct control {
+	__u32 now;             /* ms of CLOCK_MONOTONIC, 32 bits of them */
+	__u32 last_dest;       /* the highest slot in use */
+	__u32 uses;            /* Go: USES_* */
+	__u32 watch;           /* Go: WATCH_* */
+	__u32 udp;             /* seconds */
+	__u32 overflow;        /* programs: clock, ms, when the table was last full; 0: never */
+	__u32 tcp[TCP_STATES]; /* seconds, by state */
+	__u32 next_chunk;      /* Go: where the search for free chunks goes on, command after command */
+	__u32 epoch;           /* Go: of the services in force; one store of it is a whole transaction */
+	__u32 marks;           /* Go: the list in force: its half << 31 | number of rules */
+	__u32 inner;           /* Go: index of the veth device that has drover_xdp for packets from here; 0: none */
+	__u32 outer;           /* Go: index of its peer */
+	__u32 access;          /* Go: rules << 1 | the half in force */
+	__u32 second;          /* the timer: seconds of CLOCK_MONOTONIC */
+	__u32 limit_rate;      /* Go: connections a source may begin in a second; 0: any */
+	__u32 limit_burst;     /* Go: and at once */
+	__u32 watch_until;     /* Go: clock, ms: who watches renews it */
+	__u32 tune[TUNE_ROWS]; /* Go: by enum tune; the timer moves modes between 1 and 2 */
+	__u32 tunes;           /* Go: so many of them are set; a later version may know more */
+	__u32 defence;         /* the timer: DEFENCE_* */
+	__u32 drop_rate;       /* the timer: each so many-th new connection is dropped; 0: none */
+	__u32 drop_count;      /* programs: new connections since there is a rate */
+	__u32 await;           /* Go: clock, ms, until when other directors may still tell of connections; the timer: 0 */
+	__u32 pad[3];
+};
+
+#define DEFENCE_ENTRIES 0x1 /* half-open connections are ended by and by */
+#define DEFENCE_STATES 0x2  /* secure_tcp's table of states is in force */
+
+/* A service's own timeouts, seconds; 0: control's. */
+struct timeouts {
+	__u32 udp;
+	__u32 tcp[TCP_STATES]; /* by state */
+	__u32 pad[3];
+};
+
+/* Of the sweep; the timer alone. */
+struct sweep {
+	__u32 cursor;  /* next entry */
+	__u32 longest; /* ns, the longest callback */
+	__u32 rate_cursor; /* next server to estimate rates of */
+	__u32 judged;      /* clock, ms, when the defences were last judged */
+	__u64 passes;
+	__u64 ticks;
+};
