@@ -1,6 +1,7 @@
 package datapath
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/binary"
 	"sync/atomic"
@@ -19,11 +20,11 @@ const maxServers = lvs.MostServers
 // spareChunks are left free by new services: each change of one that is there needs a second block, for a moment.
 const spareChunks = 4096
 
-// groupServers is the number of neighbours in a list of which the schedulers that compare costs keep the best, and
-// chunkMinima how many such results a chunk holds: GROUP_SERVERS and CHUNK_MINIMA of bpf/types.h.
+// The schedulers that compare costs keep the best server of each group of a list (bpf/least.h).
 const (
-	groupServers = 16
-	chunkMinima  = 4
+	maxGroups    = 64 // GROUPS
+	groupServers = 16 // GROUP_SERVERS
+	chunkMinima  = 4  // CHUNK_MINIMA
 )
 
 // RULE_* of bpf/types.h.
@@ -93,11 +94,7 @@ type version struct {
 // words lays the version out as a block: head, list, and what the scheduler keeps behind it.
 func (v version) words() []uint64 {
 	s := schedulers[v.scheduler]
-	unit := chunkWords
-	if s.costs != [3]uint32{} {
-		unit = groupServers // it looks at whole groups
-	}
-	words := make([]uint64, chunkWords+roundUp(len(v.slots), unit))
+	words := make([]uint64, chunkWords+roundUp(len(v.slots), chunkWords))
 	head := directorBlockHead{
 		Servers: uint32(len(v.slots)), Table: uint32(len(words) / chunkWords), NoneCost: 1,
 		ActiveCost: s.costs[0], InactiveCost: s.costs[1], BaseCost: s.costs[2], Rule: s.rule,
@@ -129,9 +126,9 @@ func (v version) words() []uint64 {
 		words = append(words, v.sums()...)
 	case "lblc", "lblcr":
 		v.remember(&head)
-		words = append(words, v.minima()...)
+		words = append(words, v.minima(&head)...)
 	default:
-		words = append(words, v.minima()...)
+		words = append(words, v.minima(&head)...)
 	}
 	head.Chunks = uint32(len(words) / chunkWords)
 	*(*directorBlockHead)(unsafe.Pointer(&words[0])) = head
@@ -156,10 +153,22 @@ func (v version) buckets() []uint64 {
 	return words
 }
 
-// minima is room for the best server of each group.
-func (v version) minima() []uint64 {
-	groups := roundUp(len(v.slots), groupServers) / groupServers
-	return make([]uint64, roundUp(groups, chunkMinima)/chunkMinima*chunkWords)
+// minima makes the groups as small as they can be, and gives room for all rounds of their tournament.
+func (v version) minima(head *directorBlockHead) []uint64 {
+	size := max(1, roundUp(len(v.slots), maxGroups)/maxGroups)
+	head.Step = uint32(size)
+	places, chunks := roundUp(len(v.slots), size)/size, 0
+	for {
+		places = roundUp(places, chunkMinima) / chunkMinima
+		if chunks += places; places <= 1 {
+			return make([]uint64, chunks*chunkWords)
+		}
+	}
+}
+
+// group gives the group of a position in a block's list. The first release wrote no step.
+func (t *Table) group(block uint32, position int) uint32 {
+	return uint32(position) / cmp.Or(t.head(block).Step, groupServers)
 }
 
 // maglevWords is the table of mh, 16 bits to a bucket.

@@ -107,7 +107,7 @@ func (t *Table) prepareServer(s *stagedService, server *stagedServer, position i
 	row := t.dests.at(server.slot)
 	switch {
 	case !server.stored:
-		server.dest.Group = uint32(position / groupServers)
+		server.dest.Group = t.group(s.now.Block, position)
 		server.dest.follow(s.now)
 		t.writeRow(server)
 		if server.zero {
@@ -224,7 +224,7 @@ func (t *Table) settleServers(s *stagedService) {
 			t.zeroDest(server)
 		}
 		if s.relist {
-			row.Group = uint32(i / groupServers)
+			row.Group = t.group(s.now.Block, i)
 		}
 		if row.Next.Block != 0 {
 			t.judge(server.slot, row.Next.Upper, row.Next.Lower)

@@ -92,7 +92,7 @@ func (t *Table) repairServers(s directorService, listed numbers) error {
 		}
 		clearNext(row)
 		row.follow(s)
-		row.Group = uint32(i / groupServers)
+		row.Group = t.group(s.Block, i)
 	}
 	t.lookAnew(s.Id)
 	return nil

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's object.
 const (
 	// directorCRC is its CRC-32.
-	directorCRC = 0x5551076d
+	directorCRC = 0x491d76de
 	// directorSum is the beginning of its SHA-256.
-	directorSum = 0xc7958d941722538
+	directorSum = 0xd3cda6db04f55b5b
 )

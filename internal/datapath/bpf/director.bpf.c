@@ -235,7 +235,7 @@ STAGE(sched_walk)
 
 STAGE(sched_least)
 {
-	return chosen(ctx, s, pick_least(&s->service));
+	return chosen(ctx, s, pick_least(&s->service, &s->packet));
 }
 
 STAGE(sched_table)

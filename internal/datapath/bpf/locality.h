@@ -47,7 +47,7 @@ static __always_inline bool overburdened(const struct service *s, struct block_h
 
 	if (!n || (__u32)READ(n->word) <= weight)
 		return false;
-	catch_up(s->block, head, s->id);
+	catch_up(s->block, s->id);
 	return READ(head->slack);
 }
 
@@ -90,7 +90,7 @@ static __always_inline __u32 pick_lblc(const struct service *s, const struct pac
 		if (slot)
 			return slot;
 	}
-	slot = pick_least(s);
+	slot = pick_least(s, p);
 	d = bpf_map_lookup_elem(&dests, &slot);
 	if (!slot || !d)
 		return NO_SERVER;
@@ -233,7 +233,7 @@ static __always_inline __u32 pick_lblcr(const struct service *s, const struct pa
 		if (slot)
 			return slot;
 	}
-	slot = pick_least(s);
+	slot = pick_least(s, p);
 	d = bpf_map_lookup_elem(&dests, &slot);
 	if (!slot || !d)
 		return NO_SERVER;

@@ -61,7 +61,7 @@ static __always_inline __u32 pick_again(const struct service *s, const struct pa
 	case SCHED_MH:
 		return pick_table(s, p);
 	case SCHED_FO:
-		return pick_least(s);
+		return pick_least(s, p);
 	default:
 		return pick_by_hash(s, s->flags & SERVICE_PERSISTENT ? hash_client(s, p) : p->hash);
 	}

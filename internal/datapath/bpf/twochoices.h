@@ -2,7 +2,7 @@
 /* twos: of two servers drawn at random, each as likely as its weight says, the less loaded one. */
 #pragma once
 
-#include "schedule.h"
+#include "least.h"
 
 /* share_of gives a random share of a sum of weights, 1 to all of it. */
 static __always_inline __u64 share_of(__u64 sum, __u32 random)

@@ -76,10 +76,10 @@ struct block_head {
 		       * lblc, lblcr: by which what is remembered is this service's, not written */
 	__u32 servers;
 	__u32 chunks;     /* of the whole block, head included */
-	__u32 step;       /* wrr: greatest common divisor of the weights; rr: 1 */
+	__u32 step;       /* wrr: greatest common divisor of the weights; rr: 1; least.h: servers in a group */
 	__u32 max_weight; /* wrr: the largest weight - (step - 1); others: 1; 0: all weights are 0 */
 	__u32 table;      /* first chunk behind the list, counted from the head: sh, dh, mh: buckets;
-			   * twos: sums of weights; others: a minimum for each group of servers */
+			   * twos: sums of weights; others: the rounds of least.h */
 	/* lc, wlc, sed, nq, fo, ovf, lblc, lblcr: what a server's connections cost */
 	__u32 active_cost;
 	__u32 inactive_cost;
@@ -106,7 +106,7 @@ struct block_head {
 /* The schedulers that compare costs keep the best server of each group of the list. A change of a
  * server's connections makes its group dirty (see dirty_groups); the scheduler looks anew at the
  * dirty ones alone. */
-#define GROUP_SERVERS 16
+#define GROUP_SERVERS 16 /* at most */
 #define GROUPS (MAX_SERVERS / GROUP_SERVERS) /* as many as a word has bits */
 struct minimum {
 	__u64 cost;

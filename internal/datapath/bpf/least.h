@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* The schedulers that compare costs: lc, wlc, sed, nq, fo and ovf.
+ *
+ * Behind its list, a block holds a tournament. The first round has the best server of each group, and each further
+ * round the best of each chunk of the round before, until one chunk is left. A new connection reads the counts of the
+ * groups that have changed, and plays their way up again: three chunks at most. */
+#pragma once
+
+#include "schedule.h"
+
+#define ROUNDS 3 /* CHUNK_MINIMA to this power is GROUPS */
+
+/* Of two CPUs that play at once, the slower may leave an old result behind. So each group is also looked at by one
+ * connection in so many. */
+#define LOOK_AGAIN 1024
+
+/* less tells whether a costs less than b for its weight: cost / weight, by cross-multiplication. A
+ * weight of 0 is never less (cost * w < 0), and any other is less than none: cost 1, weight 0. */
+static __always_inline bool less(__u64 cost_a, __u64 weight_a, __u64 cost_b, __u64 weight_b)
+{
+	return cost_a * weight_b < cost_b * weight_a;
+}
+
+/* A candidate: a server, and what it costs. */
+struct candidate {
+	__u64 cost;
+	__u64 element; /* as in the list */
+};
+
+/* none is the candidate that any server beats. It is read from the head, so that the verifier takes it
+ * for unknown from the beginning, and finds each round to be like the one before. */
+static __always_inline struct candidate none(const struct block_head *head)
+{
+	return (struct candidate){ READ(head->none_cost), READ(head->none) };
+}
+
+/* better gives the other candidate if that is less for this weight: of equal ones, the first. */
+static __always_inline struct candidate better(struct candidate best, struct candidate other,
+					       __u64 weight)
+{
+	return less(other.cost, weight, best.cost, ELEMENT_WEIGHT(best.element)) ? other : best;
+}
+
+static __always_inline __u64 cost_of(const struct block_head *head, __u32 rule, __u64 conns)
+{
+	if (rule & RULE_IDLE_FIRST && !(__u32)conns)
+		return 0;
+	return (__u64)(__u32)conns * head->active_cost + INACTIVE_CONNS(conns) * head->inactive_cost +
+	       head->base_cost;
+}
+
+static __always_inline void note_slack(struct block_head *head, __u32 group, __u64 any)
+{
+	__u64 bit = 1ull << (group % GROUPS);
+
+	if (any)
+		__sync_fetch_and_or(&head->slack, bit);
+	else
+		__sync_fetch_and_and(&head->slack, ~bit);
+}
+
+/* A block that the first release wrote has no step: its groups are full size, and it has the first round only. */
+static __always_inline __u32 group_size(const struct block_head *head)
+{
+	return READ(head->step) ?: GROUP_SERVERS;
+}
+
+/* best_in gives the best of a chunk and a candidate. Unused minima have weight 0. */
+static __always_inline struct candidate best_in(const struct minima *m, struct candidate best)
+{
+#pragma unroll
+	for (__u32 i = 0; i < CHUNK_MINIMA; i++) {
+		struct candidate other = { READ(m->of[i].cost), READ(m->of[i].element) };
+
+		best = better(best, other, ELEMENT_WEIGHT(other.element));
+	}
+	return best;
+}
+
+/* play enters a group's best server, and carries the winners up to the last round. */
+static __always_inline void play(__u32 block, const struct block_head *head, __u32 place, struct candidate best)
+{
+	__u32 round = block + head->table;
+	__u32 last = (READ(head->servers) - 1) / group_size(head); /* the round's last place */
+
+	for (int i = 0; i < ROUNDS; i++) {
+		__u32 key = round + place / CHUNK_MINIMA;
+		struct minima *m = bpf_map_lookup_elem(&blocks, &key);
+
+		if (!m)
+			return;
+		WRITE(m->of[place % CHUNK_MINIMA].cost, best.cost);
+		WRITE(m->of[place % CHUNK_MINIMA].element, best.element);
+		last /= CHUNK_MINIMA;
+		if (!last || !READ(head->step))
+			return;
+		best = best_in(m, none(head));
+		place /= CHUNK_MINIMA;
+		round += last + 1;
+	}
+}
+
+/* look_at_group finds the best server of a group anew; the first of equal ones, as in the list. Returns 0 if the list
+ * has no such group. */
+__noinline int look_at_group(__u32 block, __u32 group)
+{
+	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
+	struct candidate best;
+	__u32 at, end;
+	__u64 slack;
+
+	if (!head)
+		return 0;
+	at = group * group_size(head);
+	end = at + group_size(head);
+	if (end > head->servers)
+		end = head->servers;
+	if (at >= end)
+		return 0;
+	best = none(head);
+	slack = READ(head->none);
+#pragma nounroll
+	for (__u32 i = 0; i < GROUP_SERVERS && at + i != end; i++) {
+		__u64 e = element(block + 1, at + i);
+		__u64 conns, weight = ELEMENT_WEIGHT(e);
+		__u32 rule, slot = ELEMENT_SLOT(e);
+		struct dest_conns *n = bpf_map_lookup_elem(&dest_conns, &slot);
+
+		if (!n)
+			return 0;
+		conns = READ(n->word);
+		rule = READ(head->rule);
+		if (rule & RULE_SLACK)
+			slack |= IF_NEGATIVE(2 * (__u64)(__u32)conns - weight);
+		weight &= ~IF_NEGATIVE(conns); /* CONNS_OVERLOAD */
+		if (rule & RULE_OVERFLOW)
+			weight &= ~IF_NEGATIVE(weight - (__u32)conns);
+		best = better(best, (struct candidate){ cost_of(head, rule, conns), e }, weight);
+	}
+	if (READ(head->rule) & RULE_SLACK)
+		note_slack(head, group, slack);
+	play(block, head, group, best);
+	return 1;
+}
+
+/* look_at_dirty looks at the groups whose bits are set. */
+__noinline int look_at_dirty(__u32 block, __u64 dirty)
+{
+#pragma nounroll
+	for (__u32 i = 0; i < GROUPS && dirty; i++, dirty &= dirty - 1)
+		if (!look_at_group(block, __builtin_ctzll(dirty)))
+			break;
+	return 0;
+}
+
+/* winner gives the slot of the last round's best server. */
+static __always_inline __u32 winner(__u32 block, const struct block_head *head)
+{
+	__u32 chunk = READ(head->step) ? READ(head->chunks) - 1 : head->table;
+	struct candidate best = none(head);
+
+#pragma nounroll
+	for (__u32 i = 0; i < GROUPS / CHUNK_MINIMA && chunk + i != READ(head->chunks); i++) {
+		__u32 key = block + chunk + i;
+		struct minima *m = bpf_map_lookup_elem(&blocks, &key);
+
+		if (!m)
+			break;
+		best = best_in(m, best);
+	}
+	return ELEMENT_SLOT(best.element);
+}
+
+/* catch_up looks at what has changed since the last time. */
+static __always_inline void catch_up(__u32 block, __u32 id)
+{
+	__u64 *dirty = bpf_map_lookup_elem(&dirty_groups, &id);
+
+	if (dirty && READ(*dirty))
+		look_at_dirty(block, __sync_lock_test_and_set(dirty, 0));
+}
+
+/* least_of gives the slot that costs least, of a block, by the service's number. A list that was swapped in has no
+ * minima until its bits are set, a moment later: then all groups are looked at. */
+__noinline __u32 least_of(__u32 block, __u32 id)
+{
+	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
+	__u32 slot;
+
+	if (!head || !READ(head->max_weight))
+		return NO_SERVER;
+	catch_up(block, id);
+	slot = winner(block, head);
+	if (slot)
+		return slot;
+	look_at_dirty(block, ~0ull);
+	return winner(block, head);
+}
+
+static __always_inline __u32 pick_least(const struct service *s, const struct packet *p)
+{
+	if (p->hash % LOOK_AGAIN < GROUPS)
+		look_at_group(s->block, p->hash % LOOK_AGAIN);
+	return least_of(s->block, s->id);
+}
