@@ -164,3 +164,26 @@ func AttachProgram(program *ebpf.Program, to Interface, folder string) (warning 
 	}
 	return slower(why, to.Name), nil
 }
+
+// ErrDriverRefuses says that a driver has no XDP, or won't run the program as the device is set up.
+var ErrDriverRefuses = errors.New("the driver refuses XDP")
+
+// AttachNative makes sure that an interface's driver runs an XDP program, and pins the link. A link that is there gets
+// the program without a gap. Errors: *ForeignProgramError, ErrDriverRefuses.
+func AttachNative(program *ebpf.Program, to Interface, pin string) error {
+	if reused, err := reuseLink(pin, to.Index, program); reused || err != nil {
+		return err
+	}
+	if err := refuseForeign(to.Index); err != nil {
+		return err
+	}
+	l, err := AttachXDP(program, to.Index, link.XDPDriverMode)
+	if err != nil {
+		return fmt.Errorf("%s: %w (%w)", to.Name, ErrDriverRefuses, err)
+	}
+	defer l.Close() // the pin keeps it; without a pin this detaches
+	if err := l.Pin(pin); err != nil {
+		return fmt.Errorf("pin the link of %s: %w", to.Name, err)
+	}
+	return nil
+}

@@ -75,11 +75,11 @@ func (f Folder) removeIfIdle() error {
 	return f.Remove()
 }
 
-// unattached tells whether no pinned link leads to an interface: the kernel reports interface 0 for
+// unattached tells whether no witness lives and no pinned link leads to an interface: the kernel reports interface 0 for
 // one that is gone. What can't be read counts as attached.
 func (f Folder) unattached() bool {
-	pins, err := f.LinkPins()
-	if err != nil {
+	pins, err := f.Pins(LinkPrefix, HookPrefix)
+	if err != nil || hasWitness(f.Path()) {
 		return false
 	}
 	for _, pin := range pins {

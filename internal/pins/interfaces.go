@@ -15,7 +15,10 @@ import (
 type Interface struct {
 	Name  string `json:"name"`
 	Index int    `json:"index"`
-	Mode  string `json:"mode"` // native | generic
+	Mode  string `json:"mode"`            // native at XDP, else generic: the first release's names
+	Hook  Hook   `json:"hook,omitempty"`  // xdp | tc
+	Why   string `json:"why,omitempty"`   // the reason for that hook
+	Asked bool   `json:"asked,omitempty"` // the user chose the hook
 }
 
 // ErrNoInterface says that there is nothing to attach to.

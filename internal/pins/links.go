@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/cilium/ebpf/link"
@@ -13,6 +14,9 @@ import (
 
 // LinkPrefix begins the names of pinned links; the interface's name follows, without dots.
 const LinkPrefix = "link_"
+
+// HookPrefix begins the names of pinned links at other hooks than XDP.
+const HookPrefix = "hook_"
 
 // The modes of an attached program.
 const (
@@ -94,21 +98,24 @@ func XDPMode(device netlink.Link) string {
 const nlXDPAttachedGeneric = 2
 
 // LinkPins are the paths of the pinned links.
-func (f Folder) LinkPins() ([]string, error) {
+func (f Folder) LinkPins() ([]string, error) { return f.Pins(LinkPrefix) }
+
+// Pins returns the paths of the pins whose names begin with one of the prefixes.
+func (f Folder) Pins(prefixes ...string) ([]string, error) {
 	entries, err := os.ReadDir(f.Path())
 	if err != nil {
 		return nil, fmt.Errorf("list the pins: %w", err)
 	}
 	var paths []string
 	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), LinkPrefix) {
+		if slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(entry.Name(), prefix) }) {
 			paths = append(paths, f.Pin(entry.Name()))
 		}
 	}
 	return paths, nil
 }
 
-// LinkTarget reads from a pinned link the interface and the id of the program.
+// LinkTarget reads from a pinned link the interface, or 0 if it has none, and the id of the program.
 func LinkTarget(pin string) (index int, program uint32, err error) {
 	l, err := link.LoadPinnedLink(pin, nil)
 	if err != nil {
@@ -119,11 +126,12 @@ func LinkTarget(pin string) (index int, program uint32, err error) {
 	if err != nil {
 		return 0, 0, fmt.Errorf("read the pinned link %s: %w", filepath.Base(pin), err)
 	}
-	xdp := info.XDP()
-	if xdp == nil {
-		return 0, 0, fmt.Errorf("the pinned link %s is not of XDP", filepath.Base(pin))
+	if xdp := info.XDP(); xdp != nil {
+		index = int(xdp.Ifindex)
+	} else if tcx := info.TCX(); tcx != nil {
+		index = int(tcx.Ifindex)
 	}
-	return int(xdp.Ifindex), uint32(info.Program), nil
+	return index, uint32(info.Program), nil
 }
 
 // Attached gives the interfaces of the pinned XDP links in a folder, by their pins.

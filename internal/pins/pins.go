@@ -86,7 +86,7 @@ func (f Folder) Remove() error {
 	if err := os.Remove(f.StatePath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove the saved settings: %w", err)
 	}
-	return nil
+	return forgetWitness(f.Path())
 }
 
 // Clear unpins everything and leaves the empty folder. The lock is held by the caller.

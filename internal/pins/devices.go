@@ -1,0 +1,108 @@
+package pins
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/vishvananda/netlink"
+)
+
+// Devices is what the kernel says of the network devices at one moment.
+type Devices struct {
+	All      []netlink.Link
+	ByIndex  map[int]netlink.Link
+	features map[int]driverFeatures // nil: the kernel does not say
+}
+
+// ReadDevices reads those of the calling thread's network namespace.
+func ReadDevices() (*Devices, error) {
+	all, err := netlink.LinkList()
+	for tries := 0; errors.Is(err, netlink.ErrDumpInterrupted) && tries < 10; tries++ { // a device came or went
+		all, err = netlink.LinkList()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list the interfaces: %w", err)
+	}
+	features, err := readFeatures()
+	return newDevices(all, features), err
+}
+
+func newDevices(all []netlink.Link, features map[int]driverFeatures) *Devices {
+	d := &Devices{All: all, ByIndex: map[int]netlink.Link{}, features: features}
+	for _, device := range all {
+		d.ByIndex[device.Attrs().Index] = device
+	}
+	return d
+}
+
+// Choose picks XDP where frames come off a wire and the driver has it, and TC elsewhere. Before Linux 6.3 the kernel does
+// not say what a driver has, and only attaching shows it.
+func (d *Devices) Choose(index int) Reason {
+	const needed = driverRuns | driverRedirect
+	switch {
+	case !d.OffWire(index) && d.isBond(index):
+		return VirtualPort
+	case !d.OffWire(index):
+		return VirtualDevice
+	case d.features != nil && d.features[index]&needed != needed:
+		return DriverLacksXDP
+	case d.CarriesVLANs(index):
+		return CarriesVLANs
+	}
+	return DriverHasXDP
+}
+
+// OffWire reports whether a device gets single frames with complete checksums: it has a parent on a bus, or is a bond of
+// such. A virtual device may get several frames as one packet, with a checksum left for later, and XDP can't see either.
+func (d *Devices) OffWire(index int) bool {
+	if d.isBond(index) {
+		ports := d.BondPorts(index)
+		return len(ports) > 0 && !slices.ContainsFunc(ports, func(port int) bool { return !d.OffWire(port) })
+	}
+	return d.ByIndex[index] != nil && d.ByIndex[index].Attrs().ParentDev != ""
+}
+
+func (d *Devices) isBond(index int) bool {
+	return d.ByIndex[index] != nil && d.ByIndex[index].Type() == "bond"
+}
+
+// BondPorts returns the indexes of a bond's ports, and none for other devices.
+func (d *Devices) BondPorts(index int) (ports []int) {
+	for _, device := range d.All {
+		if device.Attrs().MasterIndex == index && d.isBond(index) {
+			ports = append(ports, device.Attrs().Index)
+		}
+	}
+	return ports
+}
+
+// CarriesVLANs reports whether a VLAN device sits on a device. Cards strip the tag before XDP runs, which would then take
+// the VLAN's packets for untagged ones.
+func (d *Devices) CarriesVLANs(index int) bool {
+	return slices.ContainsFunc(d.All, func(over netlink.Link) bool {
+		parentIsHere := over.Attrs().NetNsID < 0
+		return over.Type() == "vlan" && over.Attrs().ParentIndex == index && parentIsHere
+	})
+}
+
+// TakesFrames reports whether a driver, as it is set up, sends frames that XDP redirects to it. Where the kernel does not
+// say, only a driver that runs an XDP program is trusted.
+func (d *Devices) TakesFrames(index int) bool {
+	if d.features == nil {
+		return d.ByIndex[index] != nil && XDPMode(d.ByIndex[index]) == ModeNative
+	}
+	return d.features[index]&driverTakes != 0
+}
+
+// Interface describes a device that is attached for a reason.
+func (d *Devices) Interface(index int, why Reason) Interface {
+	i := Interface{Index: index, Mode: ModeGeneric, Hook: why.Hook(), Why: why.String(), Asked: why.Asked()}
+	if device := d.ByIndex[index]; device != nil {
+		i.Name = device.Attrs().Name
+	}
+	if i.Hook == XDP {
+		i.Mode = ModeNative
+	}
+	return i
+}

@@ -1,0 +1,66 @@
+package pins
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+// driverFeatures are what a driver can do with XDP: NETDEV_XDP_ACT_* of linux/netdev.h.
+type driverFeatures uint64
+
+const (
+	driverRuns     driverFeatures = 1 << iota // programs
+	driverRedirect                            // frames of its own to other devices
+	driverTakes                               // frames that are redirected to it, as it is set up now
+)
+
+// The netdev family of generic netlink (Linux 6.3): Documentation/netlink/specs/netdev.yaml.
+const (
+	netdevFamily      = "netdev"
+	netdevDevGet      = 1 // NETDEV_CMD_DEV_GET
+	netdevDevIndex    = 1 // NETDEV_A_DEV_IFINDEX
+	netdevDevFeatures = 3 // NETDEV_A_DEV_XDP_FEATURES
+)
+
+// genericHeader is struct genlmsghdr of linux/genetlink.h: command, version, and two bytes that have to be zero.
+type genericHeader [4]byte
+
+func (h genericHeader) Len() int          { return len(h) }
+func (h genericHeader) Serialize() []byte { return h[:] }
+
+// readFeatures asks the kernel what the interfaces' drivers can do, by index; nil where it does not say.
+func readFeatures() (map[int]driverFeatures, error) {
+	family, err := netlink.GenlFamilyGet(netdevFamily)
+	if err != nil {
+		return nil, nil //nolint:nilerr // before Linux 6.3 there is none
+	}
+	request := nl.NewNetlinkRequest(int(family.ID), unix.NLM_F_DUMP)
+	request.AddData(genericHeader{netdevDevGet, 1})
+	messages, err := request.Execute(unix.NETLINK_GENERIC, 0)
+	if err != nil {
+		return nil, fmt.Errorf("ask what the drivers can do with XDP: %w", err)
+	}
+	all := map[int]driverFeatures{}
+	for _, message := range messages {
+		attributes, err := nl.ParseRouteAttr(message[len(genericHeader{}):])
+		if err != nil {
+			return nil, fmt.Errorf("read what the drivers can do with XDP: %w", err)
+		}
+		var index int
+		var features driverFeatures
+		for _, a := range attributes {
+			switch {
+			case a.Attr.Type == netdevDevIndex && len(a.Value) >= 4:
+				index = int(binary.NativeEndian.Uint32(a.Value))
+			case a.Attr.Type == netdevDevFeatures && len(a.Value) >= 8:
+				features = driverFeatures(binary.NativeEndian.Uint64(a.Value))
+			}
+		}
+		all[index] = features
+	}
+	return all, nil
+}

@@ -1,0 +1,155 @@
+package pins
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+// filterPriority is where our filters go if nothing is in the way; tc(8) shows it as 208. It is their first handle, too:
+// other tools replace handle 1 without looking.
+const filterPriority = 0xd0
+
+// ErrIngressQdisc says that an interface has the qdisc "ingress", which takes the place of clsact and has no egress side.
+var ErrIngressQdisc = errors.New(`its qdisc "ingress" has no egress hook: replace it with clsact`)
+
+// AddTCFilter attaches as tc(8) does: "tc qdisc add dev IF clsact; tc filter add dev IF egress bpf da". It replaces the
+// filter of the same name, and never another.
+func AddTCFilter(h TCHook) error { return addFilter(h, unix.ETH_P_ALL) }
+
+func addFilter(h TCHook, protocol uint16) error {
+	if err := ensureClsact(h); err != nil {
+		return err
+	}
+	present, err := listFilters(h.To.Index, h.parent())
+	if err != nil {
+		return err
+	}
+	filter := &netlink.BpfFilter{
+		FilterAttrs: netlink.FilterAttrs{LinkIndex: h.To.Index, Parent: h.parent(), Handle: filterPriority, Protocol: protocol},
+		Fd:          h.Program.FD(), Name: h.Name, DirectAction: true,
+	}
+	for _, f := range present {
+		if filterName(f) == h.Name {
+			filter.Priority, filter.Handle = f.Attrs().Priority, f.Attrs().Handle
+			return netlink.FilterReplace(filter)
+		}
+	}
+	filter.Priority = choosePriority(present, h.First)
+	for range 64 {
+		switch err = netlink.FilterAdd(filter); {
+		case errors.Is(err, unix.EEXIST):
+			filter.Handle++
+		case errors.Is(err, unix.EINVAL): // the priority belongs to another kind of filter, or another protocol
+			filter.Priority++
+		default:
+			return err
+		}
+	}
+	return err
+}
+
+// choosePriority gets the filters in the order in which they run. Priority 1 may be shared: the newest filter runs first.
+func choosePriority(present []netlink.Filter, first bool) uint16 {
+	if first && len(present) > 0 {
+		return max(1, min(filterPriority, present[0].Attrs().Priority-1))
+	}
+	priority := uint16(filterPriority)
+	for _, f := range present {
+		if f.Attrs().Priority == priority {
+			priority++
+		}
+	}
+	return priority
+}
+
+func (h TCHook) parent() uint32 {
+	if h.Ingress {
+		return netlink.HANDLE_MIN_INGRESS
+	}
+	return netlink.HANDLE_MIN_EGRESS
+}
+
+func byIndex(index int) netlink.Link {
+	return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: index}}
+}
+
+func ensureClsact(h TCHook) error {
+	err := netlink.QdiscAdd(&netlink.Clsact{QdiscAttrs: netlink.QdiscAttrs{
+		LinkIndex: h.To.Index, Parent: netlink.HANDLE_CLSACT, Handle: netlink.MakeHandle(0xffff, 0),
+	}})
+	if err != nil && !errors.Is(err, unix.EEXIST) {
+		return fmt.Errorf("add clsact: %w", err)
+	}
+	if err == nil || h.Ingress {
+		return nil
+	}
+	// The qdisc "ingress" would accept an egress filter, and run it at ingress.
+	qdiscs, err := netlink.QdiscList(byIndex(h.To.Index))
+	if slices.ContainsFunc(qdiscs, func(q netlink.Qdisc) bool { return q.Type() == "ingress" }) {
+		return ErrIngressQdisc
+	}
+	return err
+}
+
+// listFilters returns the filters on one side of an interface, in the order in which they run.
+func listFilters(index int, parent uint32) ([]netlink.Filter, error) {
+	filters, err := netlink.FilterList(byIndex(index), parent)
+	if err != nil {
+		return nil, fmt.Errorf("list the filters of interface %d: %w", index, err)
+	}
+	return slices.DeleteFunc(filters, func(f netlink.Filter) bool { return f.Attrs().Handle == 0 }), nil // heads of lists
+}
+
+func filterName(f netlink.Filter) string {
+	if bpf, ok := f.(*netlink.BpfFilter); ok && bpf.Name != "" {
+		return bpf.Name
+	}
+	return f.Type() + " filter"
+}
+
+// RemoveTCFilters removes the filters of a name from all interfaces but these, and clsact where nothing else
+// uses it.
+func RemoveTCFilters(name string, but map[int]bool) error {
+	qdiscs, err := netlink.QdiscList(nil)
+	if err != nil {
+		return fmt.Errorf("list the queueing disciplines: %w", err)
+	}
+	for _, qdisc := range qdiscs {
+		index := qdisc.Attrs().LinkIndex
+		if qdisc.Attrs().Parent != netlink.HANDLE_CLSACT || but[index] {
+			continue
+		}
+		if err := removeFilter(name, qdisc); err != nil {
+			return fmt.Errorf("remove the filter %s from interface %d: %w", name, index, err)
+		}
+	}
+	return nil
+}
+
+func removeFilter(name string, qdisc netlink.Qdisc) error {
+	var removed, others bool
+	for _, parent := range []uint32{netlink.HANDLE_MIN_INGRESS, netlink.HANDLE_MIN_EGRESS} {
+		filters, err := listFilters(qdisc.Attrs().LinkIndex, parent)
+		if err != nil {
+			return err
+		}
+		for _, filter := range filters {
+			if filterName(filter) != name {
+				others = true
+				continue
+			}
+			if err := netlink.FilterDel(filter); err != nil {
+				return err
+			}
+			removed = true
+		}
+	}
+	if !removed || others || qdisc.Type() != "clsact" {
+		return nil
+	}
+	return netlink.QdiscDel(qdisc)
+}

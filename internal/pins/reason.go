@@ -1,0 +1,54 @@
+package pins
+
+// A Hook is the place in the kernel where a program gets an interface's packets.
+type Hook string
+
+// The hooks.
+const (
+	XDP Hook = "xdp" // in the driver
+	TC  Hook = "tc"  // at the ingress of traffic control, which every device has
+)
+
+// A Reason says which hook an interface gets, and why. Pinned maps hold these numbers: add new ones at the end.
+type Reason uint32
+
+// The reasons. The first two choose XDP, all others TC.
+const (
+	DriverHasXDP Reason = iota + 1
+	AskedForXDP
+	AskedForTC
+	VirtualDevice
+	DriverLacksXDP
+	DriverRefused
+	CarriesVLANs
+	VirtualPort
+	XDPTaken
+	WasGeneric
+)
+
+var reasonTexts = map[Reason]string{
+	DriverHasXDP:   "its driver has XDP",
+	AskedForXDP:    "you chose it",
+	AskedForTC:     "you chose it",
+	VirtualDevice:  "it is a virtual device",
+	DriverLacksXDP: "its driver has no XDP",
+	DriverRefused:  "its driver refused XDP",
+	CarriesVLANs:   "it carries VLANs",
+	VirtualPort:    "not all its ports are network cards",
+	XDPTaken:       "another program uses XDP",
+	WasGeneric:     "it had no native XDP before the upgrade",
+}
+
+// String completes "eth0 uses TC, because".
+func (r Reason) String() string { return reasonTexts[r] }
+
+// Hook is the one that the reason chooses.
+func (r Reason) Hook() Hook {
+	if r == DriverHasXDP || r == AskedForXDP {
+		return XDP
+	}
+	return TC
+}
+
+// Asked reports whether the user chose the hook.
+func (r Reason) Asked() bool { return r == AskedForXDP || r == AskedForTC }
