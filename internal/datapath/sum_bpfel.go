@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's object.
 const (
 	// directorCRC is its CRC-32.
-	directorCRC = 0x491d76de
+	directorCRC = 0x2e446058
 	// directorSum is the beginning of its SHA-256.
-	directorSum = 0xd3cda6db04f55b5b
+	directorSum = 0x9a21f7fac0cf20a2
 )

@@ -26,6 +26,21 @@ static __always_inline __u32 hash_address(const union addr *a, __u8 family, __u1
 	return (fold_address(a, family) + port) * 0x61c88647u >> 24;
 }
 
+/* fall_back tries a stretch of sh's other buckets. It adds the hash twice, as ip_vs does: once as the start, once as
+ * the offset. */
+__noinline __u32 fall_back(__u32 block, __u32 hash, __u32 from)
+{
+	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
+
+	for (__u32 i = 0; head && i < STRETCH; i++) {
+		__u64 e = element(block + head->table, (from + i + 2 * hash) % HASH_BUCKETS);
+
+		if (takes(head, e))
+			return ELEMENT_SLOT(e);
+	}
+	return NO_SERVER;
+}
+
 /* pick_small_table is sh and dh: a bucket of the table that was built with the list. */
 static __always_inline __u32 pick_small_table(const struct service *s, const struct packet *p)
 {
@@ -46,11 +61,11 @@ static __always_inline __u32 pick_small_table(const struct service *s, const str
 		return ELEMENT_SLOT(e);
 	if (s->scheduler != SCHED_SH || !(s->flags & SERVICE_HASH_FALLBACK))
 		return NO_SERVER;
-	/* The probe adds the hash twice, as ip_vs does: once as the start, once as the offset. */
-	for (__u32 i = 0; i < HASH_BUCKETS; i++) {
-		e = element(table, ((i + hash) % HASH_BUCKETS + hash) % HASH_BUCKETS);
-		if (takes(head, e))
-			return ELEMENT_SLOT(e);
+	for (__u32 from = 0; from < HASH_BUCKETS; from += STRETCH) {
+		__u32 slot = fall_back(s->block, hash, from);
+
+		if (slot)
+			return slot;
 	}
 	return NO_SERVER;
 }

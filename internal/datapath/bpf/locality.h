@@ -178,13 +178,22 @@ static __always_inline void remove_most(struct replicas *r, __u32 service, __u32
 	WRITE(r->changed, now);
 }
 
+/* has_replica looks for a server among the next few. */
+__noinline int has_replica(struct replicas *r, __u32 name, __u32 from)
+{
+	for (__u32 i = 0; r && i < REPLICAS_AT_ONCE && from + i < READ(r->joined); i++)
+		if (replica(r, from + i) == name)
+			return 1;
+	return 0;
+}
+
 /* join puts a server into a set, unless it is there. Two CPUs at once may put it there twice. */
 static __always_inline void join(struct replicas *r, __u32 name, __u32 now)
 {
 	__u32 at;
 
-	for (__u32 nth = 0; nth < MAX_SERVERS && nth < READ(r->joined); nth++)
-		if (replica(r, nth) == name)
+	for (__u32 from = 0; from < MAX_SERVERS && from < READ(r->joined); from += REPLICAS_AT_ONCE)
+		if (has_replica(r, name, from))
 			return;
 	at = __sync_fetch_and_add(&r->joined, 1);
 	WRITE(r->server[at % MAX_SERVERS], name);

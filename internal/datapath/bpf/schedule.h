@@ -50,13 +50,15 @@ static __always_inline bool takes(const struct block_head *head, __u64 e)
 	return ELEMENT_WEIGHT(e) && !(READ(head->rule) & RULE_LIMITS && is_overloaded(ELEMENT_SLOT(e)));
 }
 
-/* next_in_list walks on from the cursor for a weight of at least the current one, which falls by a
+/* Long lists are walked a stretch at a time, by functions that the verifier goes through once. */
+#define STRETCH 32
+#define WALK_ON (1ull << 63) /* with a cursor: the stretch had no such server */
+
+/* next_in_stretch walks on from the cursor for a weight of at least the current one, which falls by a
  * step at each end of the list and starts again at the largest: wrr. rr is the same with 1 for both.
- * Two passes always find one, as the largest weight is never below max_weight. Returns the cursor
- * after it, or 0.
  *
  * Without branches but the last: each one costs the verifier a pending state in each round. */
-__noinline __u64 next_in_list(__u32 block, __u64 cursor)
+__noinline __u64 next_in_stretch(__u32 block, __u64 cursor)
 {
 	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
 	__s64 weight = cursor >> 32;
@@ -64,7 +66,7 @@ __noinline __u64 next_in_list(__u32 block, __u64 cursor)
 
 	if (!head || !READ(head->max_weight))
 		return 0;
-	for (__u32 round = 0; round < 2 * MAX_SERVERS + 2; round++, i++) {
+	for (__u32 round = 0; round < STRETCH; round++, i++) {
 		/* All ones: i is in the list. A read of unknown value each round, so that the
 		 * verifier does not follow each length by itself. */
 		__s64 inside = IF_NEGATIVE((__s64)i - READ(head->servers));
@@ -83,11 +85,24 @@ __noinline __u64 next_in_list(__u32 block, __u64 cursor)
 		if (ELEMENT_WEIGHT(READ(c->word[i % CHUNK_WORDS])) >= (__u64)weight)
 			return (__u64)weight << 32 | (i + 1);
 	}
+	return WALK_ON | (__u64)weight << 32 | i;
+}
+
+/* next_in_list gives the cursor after the next pick, or 0. Two passes always find one, as the largest weight is never
+ * below max_weight. */
+static __always_inline __u64 next_in_list(__u32 block, __u64 cursor)
+{
+#pragma nounroll
+	for (__u32 walked = 0; walked < 2 * MAX_SERVERS + 2; walked += STRETCH) {
+		cursor = next_in_stretch(block, cursor & ~WALK_ON);
+		if (!(cursor & WALK_ON))
+			return cursor;
+	}
 	return 0;
 }
 
 /* usable_weight gives the weight of an element's server, 0 of one at its threshold, negative of none. Without
- * branches that go on, as in next_in_list. */
+ * branches that go on, as in next_in_stretch. */
 static __always_inline __s64 usable_weight(__u32 block, __u32 i)
 {
 	__u32 key = block + 1 + i / CHUNK_WORDS;
@@ -106,47 +121,65 @@ static __always_inline __s64 usable_weight(__u32 block, __u32 i)
 	return ELEMENT_WEIGHT(e) & ~IF_NEGATIVE(READ(n->word));
 }
 
-/* most_of gives the largest weight of a list's servers that are not at their threshold. */
-__noinline __u64 most_of(__u32 block)
+/* A walk through the servers that are not at their thresholds. */
+struct walk {
+	__u64 least; /* it stops at a server of this weight, */
+	__u64 share; /* or where the weights add up to this; ~0: never */
+	__u64 sum;   /* of the weights so far */
+	__u64 most;  /* the largest of them */
+	__u32 next;  /* position in the list */
+	__u32 stopped; /* at the server before next */
+};
+
+/* walk_stretch returns 1 if the walk goes on. */
+__noinline int walk_stretch(__u32 block, struct walk *w)
 {
 	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
-	__s64 most = 0;
 
-	if (!head)
+	if (!head || !w)
 		return 0;
-	for (__u32 i = 0; i < MAX_SERVERS; i++) {
-		__s64 weight;
+#pragma nounroll
+	for (__u32 i = 0; i < STRETCH; i++) {
+		__s64 weight = w->next < READ(head->servers) ? usable_weight(block, w->next++) : -1;
 
-		if (i >= READ(head->servers))
-			break;
-		weight = usable_weight(block, i);
 		if (weight < 0)
-			break;
-		most += (weight - most) & IF_NEGATIVE(most - weight);
+			return 0;
+		w->sum += weight;
+		w->most += (weight - w->most) & IF_NEGATIVE(w->most - weight);
+		if ((__u64)weight >= w->least || w->sum >= w->share) {
+			w->stopped = 1;
+			return 0;
+		}
 	}
-	return most;
+	return 1;
 }
 
-/* next_from goes on in a list from i for a server of at least a weight that is not at its threshold.
- * Returns 1 + its position, or 0 at the end of the list. */
-__noinline __u32 next_from(__u32 block, __u32 i, __u64 least)
+/* walk gives 1 + the position where it stopped, or 0 at the end of the list. */
+__noinline __u32 walk(__u32 block, struct walk *w)
 {
-	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
-
-	if (!head || !least)
+	if (!w)
 		return 0;
-	for (__u32 n = 0; n < MAX_SERVERS; n++, i++) {
-		__s64 weight;
+#pragma nounroll
+	for (__u32 walked = 0; walked < MAX_SERVERS; walked += STRETCH)
+		if (!walk_stretch(block, w))
+			break;
+	return w->stopped ? w->next : 0;
+}
 
-		if (i >= READ(head->servers))
-			break;
-		weight = usable_weight(block, i);
-		if (weight < 0)
-			break;
-		if ((__u64)weight >= least)
-			return i + 1;
-	}
-	return 0;
+static __always_inline struct walk walk_all(__u32 block)
+{
+	struct walk w = { .least = ~0ull, .share = ~0ull };
+
+	walk(block, &w);
+	return w;
+}
+
+/* next_from walks on from position i to a server of at least a weight. */
+static __always_inline __u32 next_from(__u32 block, __u32 i, __u64 least)
+{
+	struct walk w = { .least = least, .share = ~0ull, .next = i };
+
+	return least ? walk(block, &w) : 0;
 }
 
 /* fitting lowers a weight by steps to what a server has; 0 and less: there is none down there. */
@@ -173,7 +206,7 @@ __noinline __u64 next_within_limits(__u32 block, __u64 cursor)
 	found = next_from(block, (__u32)cursor, weight);
 	if (found)
 		return (__u64)weight << 32 | found;
-	most = most_of(block);
+	most = walk_all(block).most;
 	if (!most)
 		return (__u32)cursor && weight <= step ? 0 : (__u64)highest << 32;
 	weight = fitting(weight - step, step, most);

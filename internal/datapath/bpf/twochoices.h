@@ -14,46 +14,13 @@ static __always_inline __u64 share_of(__u64 sum, __u32 random)
 	return share ?: 1; /* the same server, but never one of weight 0 before it */
 }
 
-/* walked goes through the servers that are not at their thresholds until their weights make up a share, and
- * gives the sum of those it went by and the element where it stopped. */
-struct walked {
-	__u64 sum;
-	__u64 element; /* 0: all servers were not enough */
-};
-
-__noinline int walk_weights(__u32 block, __u64 share, struct walked *w)
-{
-	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
-
-	if (!head || !w)
-		return 0;
-	for (__u32 i = 0; i < MAX_SERVERS; i++) {
-		__s64 weight;
-
-		if (i >= READ(head->servers))
-			break;
-		weight = usable_weight(block, i);
-		if (weight < 0)
-			break;
-		w->sum += weight;
-		if (w->sum >= share) {
-			w->element = element(block + 1, i);
-			break;
-		}
-	}
-	return 1;
-}
-
 /* drawn_within_limits is drawn where servers have thresholds, so that the sums change with every packet. */
 static __always_inline __u64 drawn_within_limits(__u32 block, __u32 random)
 {
-	struct walked all = {}, w = {};
+	struct walk w = { .least = ~0ull, .share = share_of(walk_all(block).sum, random) };
+	__u32 found = walk(block, &w);
 
-	walk_weights(block, ~0ull, &all);
-	if (!all.sum)
-		return 0;
-	walk_weights(block, share_of(all.sum, random), &w);
-	return w.element;
+	return found ? element(block + 1, found - 1) : 0;
 }
 
 /* drawn gives the element at which a random share of all weights is used up, 0 to all of them.
