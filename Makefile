@@ -121,7 +121,8 @@ test-kernel: setup-kernel ## hold the data path against ip_vs on Linux 6.1, in a
 
 .PHONY: bench
 bench: root setup-bench ## measure the data path, as ratios in one run (root)
-	go test -v -tags bench -count=1 -timeout 30m -run "^TestBench" ./internal/datapath
+	go test -c -vet=off -tags bench -o bin/bench.test ./internal/datapath
+	@cd internal/datapath && bash -o pipefail -c '../../bin/bench.test -test.run ^TestBench | grep -vx PASS'
 
 .PHONY: bench-data
 bench-data: root setup-bench-data ## measure file sync beside lsyncd, backups, and moves of the database (root)

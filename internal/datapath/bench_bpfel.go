@@ -14,29 +14,36 @@ import (
 )
 
 type benchFlows struct {
-	_           structs.HostLayout
-	Count       uint32
-	Stride      uint32
-	Next        uint32
-	Source      uint32
-	Spread      uint32
-	_           [4]byte
-	Macs        [2]uint64
-	Destination uint32
-	Port        uint16
-	IpCheck     uint16
-	TcpFlags    uint8
-	Pad         [7]uint8
+	_      structs.HostLayout
+	Head   uint64
+	Words  [9]uint64
+	Length uint32
+	Count  uint32
+	Stride uint32
+	Next   uint32
+	Client uint32
+	Spread uint32
+	Ipv6   bool
+	Reply  bool
+	Tunnel bool
+	Pad    [5]uint8
 }
 
 // Names of all BPF objects in the ELF.
 //
 // Used for safe lookups in a Collection or CollectionSpec.
 const (
-	benchMapBenchFlows  = "bench_flows"
-	benchMapBenchTarget = "bench_target"
-	benchProgBenchFloor = "bench_floor"
-	benchProgBenchFlow  = "bench_flow"
+	benchMapLines        = "lines"
+	benchMapTcTarget     = "tc_target"
+	benchMapXdpTarget    = "xdp_target"
+	benchProgReadLine    = "read_line"
+	benchProgTcFloor     = "tc_floor"
+	benchProgTcGenerate  = "tc_generate"
+	benchProgXdpFloor    = "xdp_floor"
+	benchProgXdpGenerate = "xdp_generate"
+	benchVarFlows        = "flows"
+	benchVarLastLine     = "last_line"
+	benchVarLineCount    = "line_count"
 )
 
 // loadBench returns the embedded CollectionSpec for bench.
@@ -81,22 +88,29 @@ type benchSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type benchProgramSpecs struct {
-	BenchFloor *ebpf.ProgramSpec `ebpf:"bench_floor"`
-	BenchFlow  *ebpf.ProgramSpec `ebpf:"bench_flow"`
+	ReadLine    *ebpf.ProgramSpec `ebpf:"read_line"`
+	TcFloor     *ebpf.ProgramSpec `ebpf:"tc_floor"`
+	TcGenerate  *ebpf.ProgramSpec `ebpf:"tc_generate"`
+	XdpFloor    *ebpf.ProgramSpec `ebpf:"xdp_floor"`
+	XdpGenerate *ebpf.ProgramSpec `ebpf:"xdp_generate"`
 }
 
 // benchMapSpecs contains maps before they are loaded into the kernel.
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type benchMapSpecs struct {
-	BenchFlows  *ebpf.MapSpec `ebpf:"bench_flows"`
-	BenchTarget *ebpf.MapSpec `ebpf:"bench_target"`
+	Lines     *ebpf.MapSpec `ebpf:"lines"`
+	TcTarget  *ebpf.MapSpec `ebpf:"tc_target"`
+	XdpTarget *ebpf.MapSpec `ebpf:"xdp_target"`
 }
 
 // benchVariableSpecs contains global variables before they are loaded into the kernel.
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type benchVariableSpecs struct {
+	Flows     *ebpf.VariableSpec `ebpf:"flows"`
+	LastLine  *ebpf.VariableSpec `ebpf:"last_line"`
+	LineCount *ebpf.VariableSpec `ebpf:"line_count"`
 }
 
 // benchObjects contains all objects after they have been loaded into the kernel.
@@ -119,14 +133,16 @@ func (o *benchObjects) Close() error {
 //
 // It can be passed to loadBenchObjects or ebpf.CollectionSpec.LoadAndAssign.
 type benchMaps struct {
-	BenchFlows  *ebpf.Map `ebpf:"bench_flows"`
-	BenchTarget *ebpf.Map `ebpf:"bench_target"`
+	Lines     *ebpf.Map `ebpf:"lines"`
+	TcTarget  *ebpf.Map `ebpf:"tc_target"`
+	XdpTarget *ebpf.Map `ebpf:"xdp_target"`
 }
 
 func (m *benchMaps) Close() error {
 	return _BenchClose(
-		m.BenchFlows,
-		m.BenchTarget,
+		m.Lines,
+		m.TcTarget,
+		m.XdpTarget,
 	)
 }
 
@@ -134,20 +150,29 @@ func (m *benchMaps) Close() error {
 //
 // It can be passed to loadBenchObjects or ebpf.CollectionSpec.LoadAndAssign.
 type benchVariables struct {
+	Flows     *ebpf.Variable `ebpf:"flows"`
+	LastLine  *ebpf.Variable `ebpf:"last_line"`
+	LineCount *ebpf.Variable `ebpf:"line_count"`
 }
 
 // benchPrograms contains all programs after they have been loaded into the kernel.
 //
 // It can be passed to loadBenchObjects or ebpf.CollectionSpec.LoadAndAssign.
 type benchPrograms struct {
-	BenchFloor *ebpf.Program `ebpf:"bench_floor"`
-	BenchFlow  *ebpf.Program `ebpf:"bench_flow"`
+	ReadLine    *ebpf.Program `ebpf:"read_line"`
+	TcFloor     *ebpf.Program `ebpf:"tc_floor"`
+	TcGenerate  *ebpf.Program `ebpf:"tc_generate"`
+	XdpFloor    *ebpf.Program `ebpf:"xdp_floor"`
+	XdpGenerate *ebpf.Program `ebpf:"xdp_generate"`
 }
 
 func (p *benchPrograms) Close() error {
 	return _BenchClose(
-		p.BenchFloor,
-		p.BenchFlow,
+		p.ReadLine,
+		p.TcFloor,
+		p.TcGenerate,
+		p.XdpFloor,
+		p.XdpGenerate,
 	)
 }
 

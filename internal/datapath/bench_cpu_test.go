@@ -4,6 +4,7 @@ package datapath
 
 import (
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -14,4 +15,19 @@ func pinToCPU(t *testing.T, cpu int) {
 	var set unix.CPUSet
 	set.Set(cpu)
 	must(t, unix.SchedSetaffinity(0, &set))
+}
+
+// threadTime gives the CPU time that the calling thread spends in f. Go's signals wait meanwhile: one would end
+// BPF_PROG_TEST_RUN, and the library would start all its repeats again.
+func threadTime(t *testing.T, f func()) time.Duration {
+	t.Helper()
+	var blocked, before unix.Sigset_t
+	blocked.Val[0] = 1<<(unix.SIGURG-1) | 1<<(unix.SIGCHLD-1)
+	must(t, unix.PthreadSigmask(unix.SIG_BLOCK, &blocked, &before))
+	defer func() { must(t, unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)) }()
+	var begin, end unix.Timespec
+	must(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &begin))
+	f()
+	must(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &end))
+	return time.Duration(end.Nano() - begin.Nano())
 }

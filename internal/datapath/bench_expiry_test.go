@@ -34,8 +34,7 @@ func TestBenchExpiry(t *testing.T) {
 		return
 	}
 	c := benchCase{name: name, flows: expiryConnections, forward: lvs.DirectRoute, fresh: true}.complete(options)
-	b, err := newBench(t, c)
-	must(t, err)
+	b := newBench(t, loadGenerator(t, 1), c, DefaultConnections)
 	must(t, startTimer(b.objects.StartTimer))
 	must(t, b.table.SetTimeouts(lvs.Timeouts{TCP: expiryTimeout}))
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // its pauses would be taken for the timer's
@@ -67,30 +66,28 @@ func (b *bench) expire() (callback, idle, busy float64) {
 	b.t.Helper()
 	sweeps, err := mapArray[directorSweep](b.objects.Sweeps)
 	must(b.t, err)
-	pool, err := mapArray[directorPool](b.objects.Pool)
-	must(b.t, err)
-	defer func() {
-		must(b.t, sweeps.close())
-		must(b.t, pool.close())
-	}()
+	defer func() { must(b.t, sweeps.close()) }()
 	idle = longestHeld(b.t, time.Now().Add(2*time.Second), func() bool { return false })
-	b.target(b.entry)
-	for _, flags := range []byte{tcpSYN, tcpACK} {
-		b.flowsOf(flags)
-		b.run(b.programs.BenchFlow, int(b.flows))
+	for _, flags := range []string{"S", "A"} {
+		newStream(b.t, b.generator, b.rig, b.benchCase, flags, b.objects.DroverXdp).send(b.flows)
 	}
-	b.check()
-	live := &pool.at(0).Live
-	if n := atomic.LoadUint64(live); n != uint64(b.flows) {
+	if n := b.live(); n < b.flows-b.flows/strays {
 		b.t.Fatalf("%d connections are there, want %d", n, b.flows)
 	}
 	atomic.StoreUint32(&sweeps.at(0).Longest, 0)
-	gone := func() bool { return atomic.LoadUint64(live) == 0 }
+	gone := func() bool { return b.live() == 0 }
 	busy = longestHeld(b.t, time.Now().Add(30*time.Second), gone)
 	if !gone() {
 		b.t.Fatal("connections do not expire")
 	}
 	return float64(atomic.LoadUint32(&sweeps.at(0).Longest)) / 1e6, idle, busy
+}
+
+func (b *bench) live() int {
+	b.t.Helper()
+	live, err := connectionsInUse(b.objects.Pool)
+	must(b.t, err)
+	return int(live)
 }
 
 // longestHeld spins, before all other threads of its CPU, and gives the longest time in which it did not

@@ -4,11 +4,13 @@ package datapath
 
 import (
 	"encoding/binary"
+	"fmt"
 	"net/netip"
 	"testing"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/bench/rounds"
 )
 
 // mirrored is how many connections BenchmarkMirror has.
@@ -17,11 +19,16 @@ const mirrored = 1_000_000
 // TestBenchMirror measures what connection sync costs who has a million connections: to take them from another director, to tell of all,
 // and to look for changes where there are none, which is done all the time.
 func TestBenchMirror(t *testing.T) {
+	options, err := rounds.FromEnvironment(1)
+	must(t, err)
+	if !options.Chosen("connection sync") {
+		return
+	}
 	r := newRig(t, 1<<20)
 	f := families[0]
 	r.addService(f.service(lvs.TCP, routePort), f.destination(routePort, lvs.DirectRoute, 1))
 	m := r.mirror()
-	told := make([]lvs.SyncedConnection, mirrored)
+	told := make([]lvs.SyncedConnection, options.Scale(mirrored))
 	for i := range told {
 		client := netip.AddrFrom4([4]byte(binary.BigEndian.AppendUint32(nil, 0xcb007100+uint32(i/60000))))
 		told[i] = lvs.SyncedConnection{
@@ -37,11 +44,11 @@ func TestBenchMirror(t *testing.T) {
 			must(t, do())
 			each = append(each, time.Since(began))
 		}
-		t.Logf("%s: %v", what, each)
+		fmt.Printf("connection sync, %s: %v\n", what, each)
 	}
 	measure("take a million", 1, func() error { _, err := m.Adopt(told); return err })
 	n := 0
 	measure("tell of all", 3, func() error { n = 0; return m.Changes(true, func(lvs.SyncedConnection) { n++ }) })
 	measure("look for changes", 9, func() error { return m.Changes(false, func(lvs.SyncedConnection) { t.Error("a change") }) })
-	t.Logf("%d connections", n)
+	fmt.Printf("connection sync: %d connections\n", n)
 }

@@ -1,95 +1,143 @@
 // SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause)
-/* For benchmarks: makes packets of many flows in place and hands each to the program under test. The
- * floor is measured the same way, so that the making of packets can be taken off. */
+/* For benchmarks: a generator that writes packets of many flows in place and hands each to the program under
+ * test, and two yardsticks: the floor, and one cold cache line. */
+#include <stdbool.h>
+
 #include <linux/bpf.h>
-#include <linux/if_ether.h>
-#include <linux/ip.h>
-#include <linux/tcp.h>
 #include <bpf/bpf_endian.h>
 #include <bpf/bpf_helpers.h>
 
 char _license[] SEC("license") = "Dual BSD/GPL";
 
-#define FRAME 60 /* bytes, as Go hands it in */
-#define HEADERS (sizeof(struct ethhdr) + sizeof(struct iphdr) + sizeof(struct tcphdr))
+/* A load that spans two stores just made has to wait for them, which never happens to a packet from a network
+ * card. So the generator writes words of 8 bytes, placed so that the addresses and the ports begin one. */
+#define FIRST4 2 /* byte of the first word */
+#define WORDS4 7
+#define FIRST6 6
+#define WORDS6 9
 
 struct flows {
+	__u64 head;          /* bytes 0 to 7 of the frame */
+	__u64 words[WORDS6]; /* the frame; the client's port, and the last 32 bits of its address, are 0 */
+	__u32 length;        /* of the frame */
 	__u32 count;
 	__u32 stride; /* no common divisor with count: the order in which flows take turns */
 	__u32 next;
-	__u32 source; /* the first client, host byte order */
-	__u32 spread; /* between the addresses of two flows; 0: as few addresses as there can be */
-	__u64 macs[2];  /* bytes 0 to 7 and 8 to 11 of the frame */
-	__be32 destination;
-	__be16 port;
-	__u16 ip_check;
-	__u8 tcp_flags;
-	__u8 pad[7];
+	__u32 client; /* the last 32 bits of the first client's address, host byte order */
+	__u32 spread; /* between the addresses of two flows; 0: as few addresses as possible */
+	bool ipv6;
+	bool reply;  /* the client is the destination */
+	bool tunnel; /* the program under test puts a header in front */
+	__u8 pad[5];
 };
 
-struct {
-	__uint(type, BPF_MAP_TYPE_ARRAY);
-	__uint(max_entries, 1);
-	__type(key, __u32);
-	__type(value, struct flows);
-} bench_flows SEC(".maps");
+struct flows flows;
 
-struct {
+struct targets {
 	__uint(type, BPF_MAP_TYPE_PROG_ARRAY);
 	__uint(max_entries, 1);
 	__type(key, __u32);
 	__type(value, __u32);
-} bench_target SEC(".maps");
+};
+
+struct targets xdp_target SEC(".maps");
+struct targets tc_target SEC(".maps");
+
+static __always_inline __u32 next_flow(void)
+{
+	__u64 flow = flows.next;
+	__s64 next = flow + flows.stride - flows.count;
+	__s64 sign = next >> 63;
+
+	asm volatile("" : "+r"(sign)); /* or clang makes a branch, which the CPU can't predict */
+	flows.next = next + (sign & flows.count);
+	return flow;
+}
+
+/* write_words writes a frame, with the client and its port in the words of those numbers. */
+static __always_inline bool write_words(void *data, void *end, int first, int count, int client_word, __u64 client,
+					int port_word, __u64 port)
+{
+	volatile __u64 *word = data + first;
+
+	if ((void *)(word + count) > end)
+		return false;
+#pragma unroll
+	for (int i = 0; i < count; i++)
+		word[i] = flows.words[i] | (i == client_word ? client : 0) | (i == port_word ? port : 0);
+	*(volatile __u64 *)data = flows.head;
+	return true;
+}
+
+static __always_inline bool write_frame(void *data, void *end)
+{
+	__u32 flow = next_flow();
+	__u64 client = bpf_htonl(flows.client + (flow >> 15) + flow * flows.spread);
+	__u64 port = bpf_htons(1024 + (flow & 0x7fff));
+
+	if (flows.ipv6 && flows.reply)
+		return write_words(data, end, FIRST6, WORDS6, 5, client << 32, 6, port << 16);
+	if (flows.ipv6)
+		return write_words(data, end, FIRST6, WORDS6, 3, client << 32, 6, port);
+	if (flows.reply)
+		return write_words(data, end, FIRST4, WORDS4, 3, client << 32, 4, port << 16);
+	return write_words(data, end, FIRST4, WORDS4, 3, client, 4, port);
+}
 
 SEC("xdp.frags")
-int bench_floor(struct xdp_md *ctx)
+int xdp_generate(struct xdp_md *ctx)
+{
+	/* Each repeat of a run gets the frame as the last one left it. The call is made in front of the floor too,
+	 * so that its cost counts as the generator's. */
+	if (flows.tunnel && bpf_xdp_adjust_head(ctx, ctx->data_end - ctx->data - flows.length))
+		return XDP_ABORTED;
+	if (write_frame((void *)(long)ctx->data, (void *)(long)ctx->data_end))
+		bpf_tail_call(ctx, &xdp_target, 0);
+	return XDP_ABORTED;
+}
+
+SEC("tc")
+int tc_generate(struct __sk_buff *skb)
+{
+	if (write_frame((void *)(long)skb->data, (void *)(long)skb->data_end))
+		bpf_tail_call(skb, &tc_target, 0);
+	return BPF_DROP;
+}
+
+SEC("xdp.frags")
+int xdp_floor(struct xdp_md *ctx)
 {
 	return XDP_TX;
 }
 
-/* unwrap takes the headers off again that a tunnel has put in front: the kernel gives every repeat of a
- * run the frame as the last one left it. */
-static __always_inline int unwrap(struct xdp_md *ctx)
+SEC("tc")
+int tc_floor(struct __sk_buff *skb)
 {
-	__u32 length = ctx->data_end - ctx->data;
-
-	return length > FRAME ? bpf_xdp_adjust_head(ctx, length - FRAME) : 0;
+	return BPF_OK;
 }
 
-SEC("xdp.frags")
-int bench_flow(struct xdp_md *ctx)
-{
-	__u32 zero = 0;
-	struct flows *f = bpf_map_lookup_elem(&bench_flows, &zero);
-	struct iphdr *ip;
-	struct tcphdr *tcp;
-	void *data;
-	__u32 flow;
+/* As large as the entries of the connection table. Mappable, like them: that decides the size of its pages. */
+struct {
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(map_flags, BPF_F_MMAPABLE);
+	__uint(max_entries, 1); /* set by Go */
+	__type(key, __u32);
+	__type(value, __u64[8]);
+} lines SEC(".maps");
 
-	if (unwrap(ctx))
-		return XDP_ABORTED;
-	data = (void *)(long)ctx->data;
-	ip = data + sizeof(struct ethhdr);
-	tcp = (void *)(ip + 1);
-	if (!f || data + HEADERS > (void *)(long)ctx->data_end)
-		return XDP_ABORTED;
-	flow = f->next;
-	f->next += f->stride;
-	if (f->next >= f->count)
-		f->next -= f->count;
-	/* Only what the program under test changes, in the widths in which it reads: a load that spans
-	 * several stores just made waits for them, which no packet from a NIC does. */
-	*(__u64 *)data = f->macs[0];
-	*(__u32 *)(data + 8) = f->macs[1];
-	*(__be16 *)(data + 12) = bpf_htons(ETH_P_IP); /* a tunnel's header lay here */
-	ip->ttl = 64;
-	ip->check = f->ip_check;
-	ip->saddr = bpf_htonl(f->source + (flow >> 15) + flow * f->spread);
-	ip->daddr = f->destination;
-	tcp->source = bpf_htons(1024 + (flow & 0x7fff));
-	tcp->dest = f->port;
-	*((__u8 *)tcp + 13) = f->tcp_flags;
-	tcp->check = 0;
-	bpf_tail_call(ctx, &bench_target, 0);
-	return XDP_ABORTED;
+const volatile __u32 line_count = 1;
+__u64 last_line; /* always 0 */
+
+/* Reads one line for each flow. Its place depends on the last line read: in a program this short the CPU would
+ * otherwise wait for several lines at once. */
+SEC("xdp.frags")
+int read_line(struct xdp_md *ctx)
+{
+	__u64 hash = (flows.next + last_line) * 0x9e3779b97f4a7c15ull;
+	__u32 index = ((hash >> 32) * line_count) >> 32;
+	__u64 *line = bpf_map_lookup_elem(&lines, &index);
+
+	if (line)
+		last_line = *line;
+	return XDP_TX;
 }

@@ -1,0 +1,141 @@
+//go:build bench
+
+package datapath
+
+import (
+	"cmp"
+	"net/netip"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/bench/rounds"
+)
+
+// A benchCase is one row of the table.
+type benchCase struct {
+	name     string
+	target   float64 // of the first release's cost; 0: noWorse
+	flows    int
+	forward  lvs.Forwarding
+	services int    // 0: 1
+	servers  int    // of each service; 0: 4
+	sched    string // "": rr
+	rules    int    // access rules, which let everybody in
+	ipv6     bool
+	reply    bool // the packets are the server's
+	fresh    bool // every packet opens a connection
+	persist  bool
+	spread   bool // each flow comes from an address far from the others
+	tc       bool // today's packets come in by TC; the first release has only XDP, so there is no target
+}
+
+const (
+	noWorse = 1.1
+
+	byDR     = lvs.DirectRoute
+	byNAT    = lvs.Masquerade
+	byTunnel = lvs.Tunnel
+)
+
+// A benchGroup has the cases with one size of the connection table.
+type benchGroup struct {
+	capacity uint32
+	rounds   int
+	cases    []benchCase
+}
+
+var benchGroups = []benchGroup{{DefaultConnections, 5, []benchCase{
+	{name: "DR, 1 flow", target: 0.5, flows: 1, forward: byDR},
+	{name: "NAT, 1 flow", target: 0.55, flows: 1, forward: byNAT},
+	{name: "NAT reply, 1 flow", flows: 1, forward: byNAT, reply: true, servers: 1},
+	{name: "IPIP, 1 flow", target: 0.45, flows: 1, forward: byTunnel},
+	{name: "IPv6 DR, 1 flow", flows: 1, forward: byDR, ipv6: true},
+	{name: "IPv6 NAT, 1 flow", flows: 1, forward: byNAT, ipv6: true},
+	{name: "IPv6 NAT reply, 1 flow", flows: 1, forward: byNAT, ipv6: true, reply: true, servers: 1},
+
+	{name: "DR, 100,000 flows", target: 0.5, flows: 100_000, forward: byDR},
+	{name: "NAT, 100,000 flows", flows: 100_000, forward: byNAT},
+	{name: "NAT reply, 100,000 flows", flows: 100_000, forward: byNAT, reply: true, servers: 1},
+	{name: "IPv6 DR, 100,000 flows", flows: 100_000, forward: byDR, ipv6: true},
+
+	{name: "new DR, rr", target: 0.65, flows: 450_000, forward: byDR, fresh: true},
+	{name: "new NAT, rr", flows: 450_000, forward: byNAT, fresh: true},
+	{name: "new IPv6 DR, rr", flows: 450_000, forward: byDR, fresh: true, ipv6: true},
+	{name: "new DR, wlc of 100", target: 0.65, flows: 450_000, forward: byDR, fresh: true, sched: "wlc", servers: 100},
+	{name: "new NAT, wlc of 1,000", flows: 450_000, forward: byNAT, fresh: true, sched: "wlc", servers: 1000},
+}}, {DefaultConnections, 3, []benchCase{
+	{name: "1,000 clients", flows: 1000, forward: byDR, spread: true},
+	{name: "1,000 clients, persistent", flows: 1000, forward: byDR, spread: true, persist: true},
+	{name: "1,000 clients, access rules", flows: 1000, forward: byDR, spread: true, rules: 100_000},
+	{name: "100,000 services", flows: 1, forward: byDR, services: 100_000, servers: 1},
+}}, {1 << 22, 3, []benchCase{
+	{name: "DR, 4,000,000 flows", target: 0.7, flows: 4_000_000, forward: byDR},
+	{name: "IPv6 DR, 4,000,000 flows", flows: 4_000_000, forward: byDR, ipv6: true},
+}}}
+
+// complete fills in what a case leaves open, and scales it.
+func (c benchCase) complete(o rounds.Options) benchCase {
+	c.flows, c.services = o.Scale(c.flows), o.Scale(c.services)
+	c.servers, c.sched, c.target = cmp.Or(c.servers, 4), cmp.Or(c.sched, "rr"), cmp.Or(c.target, noWorse)
+	if c.rules > 0 {
+		c.rules = o.Scale(c.rules)
+	}
+	return c
+}
+
+// memoryBound tells whether the case's connections are too many for the CPU's nearest caches.
+func (c benchCase) memoryBound() bool { return c.flows > 10_000 }
+
+func (c benchCase) family() family {
+	if c.ipv6 {
+		return families[1]
+	}
+	return families[0]
+}
+
+// outcome is what must become of every packet.
+func (c benchCase) outcome() string {
+	switch {
+	case c.reply:
+		return "forward masq_out"
+	case c.forward == byNAT:
+		return "forward masq_in"
+	case c.forward == byTunnel:
+		return "forward tunnel"
+	}
+	return "forward route"
+}
+
+// service gives service number i. The packets are for the first.
+func (c benchCase) service(i int) lvs.Service {
+	s := lvs.Service{Scheduler: c.sched}
+	s.Protocol, s.Family, s.Addr = lvs.TCP, lvs.IPv4, nthEndpoint(c.family().vip, i, 100)
+	if c.ipv6 {
+		s.Family = lvs.IPv6
+	}
+	if c.persist {
+		s.Flags, s.Timeout, s.Netmask = lvs.Persistent, 300*time.Second, netip.MustParseAddr("255.255.255.255")
+	}
+	return s
+}
+
+// server gives server number i. The rig knows 240 neighbours, so more servers differ in the port, which takes NAT.
+func (c benchCase) server(i int) lvs.Destination {
+	return lvs.Destination{Addr: nthEndpoint(c.family().server, i, 240), Forwarding: c.forward, Weight: 1}
+}
+
+// nthEndpoint counts through so many addresses, and then takes the next port.
+func nthEndpoint(first netip.Addr, n, addresses int) netip.AddrPort {
+	bytes := first.AsSlice()
+	bytes[len(bytes)-1] += byte(n % addresses)
+	addr, _ := netip.AddrFromSlice(bytes)
+	return netip.AddrPortFrom(addr, uint16(routePort+n/addresses))
+}
+
+func (c benchCase) accessRules() []lvs.AccessRule {
+	rules := manyAccessRules(c.rules)
+	for i := range rules {
+		rules[i].Deny = false
+	}
+	return rules
+}

@@ -1,0 +1,140 @@
+//go:build bench
+
+package datapath
+
+import (
+	"encoding/binary"
+	"math/big"
+	"net/netip"
+	"testing"
+
+	"github.com/cilium/ebpf"
+	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
+)
+
+// loadGenerator loads bpf/bench.bpf.c with so many cache lines to read.
+func loadGenerator(t *testing.T, lines uint32) *benchObjects {
+	t.Helper()
+	spec, err := loadBench()
+	must(t, err)
+	spec.Maps[benchMapLines].MaxEntries = lines
+	must(t, spec.Variables[benchVarLineCount].Set(lines))
+	var g benchObjects
+	must(t, spec.LoadAndAssign(&g, nil))
+	t.Cleanup(func() { must(t, g.Close()) })
+
+	// For a run of an XDP program that is not attached anywhere, the kernel patches its dispatcher twice, which takes
+	// longer than a burst. These devices stay down.
+	links.Enter(t)
+	must(t, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "generator"}, PeerName: "floor"}))
+	must(t, netlink.LinkSetXdpFd(links.Device(t, "generator"), g.XdpGenerate.FD()))
+	must(t, netlink.LinkSetXdpFd(links.Device(t, "floor"), g.XdpFloor.FD()))
+	return &g
+}
+
+// A stream is the packets of a case, on their way to one program.
+type stream struct {
+	t         *testing.T
+	generator *benchObjects
+	to        *ebpf.Program
+	in        int // interface index
+	frame     []byte
+	flows     benchFlows
+}
+
+// newStream makes one of segments with these flags: "S" or "A". SYNs come flow after flow. Other packets jump about,
+// so that the CPU can't guess the next entry of a table that gives them out in order.
+func newStream(t *testing.T, g *benchObjects, r *rig, c benchCase, flags string, to *ebpf.Program) *stream {
+	t.Helper()
+	s := &stream{t: t, generator: g, to: to, in: r.front, frame: c.packet(flags).frame(t)}
+	client := c.family().client.As16()
+	s.flows = benchFlows{
+		Head: binary.LittleEndian.Uint64(s.frame), Length: uint32(len(s.frame)),
+		Count: uint32(c.flows), Stride: 1, Client: binary.BigEndian.Uint32(client[12:]),
+		Ipv6: c.ipv6, Reply: c.reply, Tunnel: c.forward == byTunnel,
+	}
+	words := s.frame[2:] // FIRST4
+	if c.ipv6 {
+		words = s.frame[6:] // FIRST6
+	}
+	for i := range len(words) / 8 {
+		s.flows.Words[i] = binary.LittleEndian.Uint64(words[8*i:])
+	}
+	if flags != "S" {
+		s.flows.Stride = goldenStride(c.flows)
+	}
+	if c.spread {
+		s.flows.Spread = 0x00013579
+	}
+	if c.reply {
+		s.in = r.back
+	}
+	return s
+}
+
+// packet has zeros where the generator puts the client.
+func (c benchCase) packet(flags string) ipPacket {
+	bytes := c.family().client.AsSlice()
+	clear(bytes[len(bytes)-4:])
+	client, _ := netip.AddrFromSlice(bytes)
+	p := ipPacket{
+		source: routerMAC, destination: frontMAC, from: netip.AddrPortFrom(client, 0), to: c.service(0).Addr,
+		protocol: lvs.TCP, hops: 64, flags: flags, payload: make([]byte, 6),
+	}
+	if c.reply {
+		p.source, p.destination, p.from, p.to = serverMAC(2), backMAC, c.server(0).Addr, p.from
+	}
+	return p
+}
+
+// goldenStride gives a step that visits each of n flows once, each far from the last ones.
+func goldenStride(n int) uint32 {
+	step := int64(n) * 618_034 / 1_000_000
+	for new(big.Int).GCD(nil, nil, big.NewInt(step), big.NewInt(int64(n))).Int64() != 1 {
+		step++
+	}
+	return uint32(step)
+}
+
+// send sends the next packets, and gives the CPU time of one in ns, with the generator's.
+func (s *stream) send(packets int) float64 {
+	s.t.Helper()
+	generate, target := s.generator.XdpGenerate, s.generator.XdpTarget
+	if s.to.Type() == ebpf.SchedCLS {
+		generate, target = s.generator.TcGenerate, s.generator.TcTarget
+	}
+	must(s.t, target.Put(uint32(0), s.to))
+	must(s.t, s.generator.Flows.Set(s.flows))
+	ns := s.run(generate, packets)
+	must(s.t, s.generator.Flows.Get(&s.flows))
+	return ns
+}
+
+// run gives the CPU time of one run of a program, in ns.
+func (s *stream) run(p *ebpf.Program, packets int) float64 {
+	s.t.Helper()
+	options := ebpf.RunOptions{Data: s.frame, Repeat: uint32(packets)}
+	options.Context = xdpContext{DataEnd: uint32(len(s.frame)), IngressIfindex: uint32(s.in)}
+	if p.Type() == ebpf.SchedCLS {
+		options.Context = [...]uint32{9: uint32(s.in), 10: uint32(s.in)} // ingress_ifindex and ifindex of __sk_buff
+	}
+	took := threadTime(s.t, func() {
+		_, err := p.Run(&options)
+		must(s.t, err)
+	})
+	return float64(took.Nanoseconds()) / float64(packets)
+}
+
+// cost gives what one of the next packets costs beyond the floor, in ns: the generator's share is taken off.
+func (s *stream) cost(packets int) float64 {
+	s.t.Helper()
+	idle := *s
+	idle.to = s.generator.XdpFloor
+	if s.to.Type() == ebpf.SchedCLS {
+		idle.to = s.generator.TcFloor
+	}
+	return s.send(packets) - idle.send(packets)
+}

@@ -1,0 +1,136 @@
+//go:build bench
+
+package datapath
+
+import (
+	"testing"
+
+	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/test/bench/rounds"
+)
+
+const (
+	benchTurns = 9       // bursts of each program in a round
+	benchBurst = 100_000 // packets
+	clockStep  = 25      // ms before each burst: the timer's longest wait
+	strays     = 10_000  // one packet in so many may miss its entry: by chance a part of the table is full
+)
+
+// A contestant is a data path with the services of a case.
+type contestant struct {
+	name     string
+	entry    *ebpf.Program
+	turn     func(ms uint32)
+	outcomes func() map[string]uint64
+}
+
+// A bench is today's data path with the services of a case.
+type bench struct {
+	*rig
+	benchCase
+	t         *testing.T
+	generator *benchObjects
+}
+
+func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *bench {
+	t.Helper()
+	b := &bench{rig: newRig(t, capacity), benchCase: c, t: t, generator: g}
+	pinToCPU(t, 0)
+	if c.forward == byTunnel {
+		b.table.hosts = newKernelNetwork() // it knows the outer header's source
+	}
+	b.tune("half_open_max", "100") // all SYNs come before the first ACK
+	must(t, b.table.setAccessRules(c.accessRules()))
+	must(t, b.table.Begin())
+	for i := range c.services {
+		service := c.service(i)
+		must(t, b.table.AddService(service))
+		for n := range c.servers {
+			must(t, b.table.AddDestination(service.ServiceKey, c.server(n)))
+		}
+	}
+	must(t, b.table.Commit())
+	return b
+}
+
+func (b *bench) today() contestant {
+	return contestant{name: "today", entry: b.objects.DroverXdp, turn: b.turn, outcomes: b.outcomes}
+}
+
+// costs are in ns for one packet, a value for each burst or round. All include the floor.
+type costs struct {
+	Floor   rounds.Values `json:"floor_ns"`
+	Line    rounds.Values `json:"cold_line_ns"`
+	Release rounds.Values `json:"release_ns"`
+	Today   rounds.Values `json:"today_ns"`
+	Ratio   rounds.Values `json:"release_ratio"`
+}
+
+// addRound adds the medians of a round's bursts.
+func (c *costs) addRound(bursts costs) {
+	c.Floor = append(c.Floor, bursts.Floor.Median())
+	c.Line = append(c.Line, bursts.Line.Median())
+	c.Release = append(c.Release, bursts.Release.Median())
+	c.Today = append(c.Today, bursts.Today.Median())
+	c.Ratio = append(c.Ratio, bursts.Ratio.Median())
+}
+
+// round lets the programs take turns, burst by burst.
+func (b *bench) round(release contestant, packets int) (c costs) {
+	b.t.Helper()
+	if b.fresh {
+		packets = max(1, b.flows/benchTurns)
+	}
+	today := b.today()
+	toRelease, toToday := b.connect(release), b.connect(today)
+	toLines := newStream(b.t, b.generator, b.rig, b.benchCase, "A", b.generator.ReadLine)
+	for range benchTurns {
+		floor := toLines.run(b.generator.XdpFloor, packets)
+		c.Floor = append(c.Floor, floor)
+		b.warm(toLines)
+		c.Line = append(c.Line, floor+toLines.cost(packets))
+		c.Release = append(c.Release, floor+b.burst(release, toRelease, packets))
+		c.Today = append(c.Today, floor+b.burst(today, toToday, packets))
+	}
+	c.Ratio = c.Today.Over(c.Release)
+	return c
+}
+
+// connect opens the case's connections by packets, unless they are to be new, and gives the stream to measure.
+func (b *bench) connect(c contestant) *stream {
+	b.t.Helper()
+	c.turn(0)
+	requests := b.benchCase
+	requests.reply = false
+	syn := newStream(b.t, b.generator, b.rig, requests, "S", c.entry)
+	if b.fresh {
+		return syn
+	}
+	syn.send(b.flows)
+	ack := newStream(b.t, b.generator, b.rig, requests, "A", c.entry)
+	ack.flows.Stride = 1 // the quickest order
+	ack.send(b.flows)
+	return newStream(b.t, b.generator, b.rig, b.benchCase, "A", c.entry)
+}
+
+// warm gives a program the caches back that the others have used. Millions of flows don't fit there anyway.
+func (b *bench) warm(s *stream) {
+	b.t.Helper()
+	if !b.fresh && b.flows <= benchBurst {
+		s.send(b.flows)
+	}
+}
+
+// burst gives the cost of a packet beyond the floor, and checks that the packets were forwarded.
+func (b *bench) burst(c contestant, s *stream, packets int) float64 {
+	b.t.Helper()
+	b.warm(s)
+	before := c.outcomes()[b.outcome()]
+	c.turn(clockStep)
+	ns := s.cost(packets)
+	if n := int(c.outcomes()[b.outcome()] - before); n > packets || n < packets-packets/strays {
+		b.t.Fatalf("%s: %d of %d packets ended as %q; all outcomes: %v", c.name, n, packets, b.outcome(), c.outcomes())
+	}
+	return ns
+}
