@@ -424,7 +424,8 @@ const (
 	directorOutcomeOUTCOME_DROP_LEASE           directorOutcome = 39
 	directorOutcomeOUTCOME_DROP_AWAIT           directorOutcome = 40
 	directorOutcomeOUTCOME_DROP_INTERNAL        directorOutcome = 41
-	directorOutcomeOUTCOMES                     directorOutcome = 42
+	directorOutcomeOUTCOME_DROP_FORGED          directorOutcome = 42
+	directorOutcomeOUTCOMES                     directorOutcome = 43
 )
 
 type directorPath struct {
@@ -440,6 +441,15 @@ type directorPool struct {
 	Fresh    uint32
 	HalfOpen uint32
 	Live     uint64
+}
+
+type directorQuestion struct {
+	_        structs.HostLayout
+	Addr     directorAddr
+	Family   uint32
+	First    uint32
+	Last     uint32
+	Answered uint32
 }
 
 type directorRate struct {
@@ -681,12 +691,14 @@ const (
 	directorMapOutcomes          = "outcomes"
 	directorMapPaths             = "paths"
 	directorMapPool              = "pool"
+	directorMapQuestions         = "questions"
 	directorMapRecorders         = "recorders"
 	directorMapReplicaSets       = "replica_sets"
 	directorMapScratches         = "scratches"
 	directorMapServices          = "services"
 	directorMapSources           = "sources"
 	directorMapStages            = "stages"
+	directorMapStagesTc          = "stages_tc"
 	directorMapStandby           = "standby"
 	directorMapSumChunks         = "sum_chunks"
 	directorMapSweeps            = "sweeps"
@@ -694,6 +706,7 @@ const (
 	directorMapTimers            = "timers"
 	directorMapVirtuals          = "virtuals"
 	directorMapWatches           = "watches"
+	directorMapXdpPorts          = "xdp_ports"
 	directorProgAdoptOne         = "adopt_one"
 	directorProgAnswerError      = "answer_error"
 	directorProgAnswerReset      = "answer_reset"
@@ -847,12 +860,14 @@ type directorMapSpecs struct {
 	Outcomes       *ebpf.MapSpec `ebpf:"outcomes"`
 	Paths          *ebpf.MapSpec `ebpf:"paths"`
 	Pool           *ebpf.MapSpec `ebpf:"pool"`
+	Questions      *ebpf.MapSpec `ebpf:"questions"`
 	Recorders      *ebpf.MapSpec `ebpf:"recorders"`
 	ReplicaSets    *ebpf.MapSpec `ebpf:"replica_sets"`
 	Scratches      *ebpf.MapSpec `ebpf:"scratches"`
 	Services       *ebpf.MapSpec `ebpf:"services"`
 	Sources        *ebpf.MapSpec `ebpf:"sources"`
 	Stages         *ebpf.MapSpec `ebpf:"stages"`
+	StagesTc       *ebpf.MapSpec `ebpf:"stages_tc"`
 	Standby        *ebpf.MapSpec `ebpf:"standby"`
 	SumChunks      *ebpf.MapSpec `ebpf:"sum_chunks"`
 	Sweeps         *ebpf.MapSpec `ebpf:"sweeps"`
@@ -860,6 +875,7 @@ type directorMapSpecs struct {
 	Timers         *ebpf.MapSpec `ebpf:"timers"`
 	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
 	Watches        *ebpf.MapSpec `ebpf:"watches"`
+	XdpPorts       *ebpf.MapSpec `ebpf:"xdp_ports"`
 }
 
 // directorVariableSpecs contains global variables before they are loaded into the kernel.
@@ -935,12 +951,14 @@ type directorMaps struct {
 	Outcomes       *ebpf.Map `ebpf:"outcomes"`
 	Paths          *ebpf.Map `ebpf:"paths"`
 	Pool           *ebpf.Map `ebpf:"pool"`
+	Questions      *ebpf.Map `ebpf:"questions"`
 	Recorders      *ebpf.Map `ebpf:"recorders"`
 	ReplicaSets    *ebpf.Map `ebpf:"replica_sets"`
 	Scratches      *ebpf.Map `ebpf:"scratches"`
 	Services       *ebpf.Map `ebpf:"services"`
 	Sources        *ebpf.Map `ebpf:"sources"`
 	Stages         *ebpf.Map `ebpf:"stages"`
+	StagesTc       *ebpf.Map `ebpf:"stages_tc"`
 	Standby        *ebpf.Map `ebpf:"standby"`
 	SumChunks      *ebpf.Map `ebpf:"sum_chunks"`
 	Sweeps         *ebpf.Map `ebpf:"sweeps"`
@@ -948,6 +966,7 @@ type directorMaps struct {
 	Timers         *ebpf.Map `ebpf:"timers"`
 	Virtuals       *ebpf.Map `ebpf:"virtuals"`
 	Watches        *ebpf.Map `ebpf:"watches"`
+	XdpPorts       *ebpf.Map `ebpf:"xdp_ports"`
 }
 
 func (m *directorMaps) Close() error {
@@ -989,12 +1008,14 @@ func (m *directorMaps) Close() error {
 		m.Outcomes,
 		m.Paths,
 		m.Pool,
+		m.Questions,
 		m.Recorders,
 		m.ReplicaSets,
 		m.Scratches,
 		m.Services,
 		m.Sources,
 		m.Stages,
+		m.StagesTc,
 		m.Standby,
 		m.SumChunks,
 		m.Sweeps,
@@ -1002,6 +1023,7 @@ func (m *directorMaps) Close() error {
 		m.Timers,
 		m.Virtuals,
 		m.Watches,
+		m.XdpPorts,
 	)
 }
 

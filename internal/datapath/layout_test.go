@@ -107,7 +107,7 @@ func TestLayoutOfThisVersion(t *testing.T) {
 		}
 		key, value, err := typesOf(m)
 		must(t, err)
-		if (key == nil || value == nil) && name != directorMapStages {
+		if (key == nil || value == nil) && m.Type() != ebpf.ProgramArray {
 			t.Errorf("the kernel has no types of %s", name)
 		}
 	}

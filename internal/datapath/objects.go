@@ -25,7 +25,11 @@ func Specs() (map[string]*ebpf.CollectionSpec, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the director's object: %w", err)
 	}
-	return map[string]*ebpf.CollectionSpec{"director": spec}, nil
+	tc, err := loadTc()
+	if err != nil {
+		return nil, fmt.Errorf("read the object for TC: %w", err)
+	}
+	return map[string]*ebpf.CollectionSpec{"director": spec, "tc": tc}, nil
 }
 
 // bucketsFor gives the number of buckets for a capacity: about four slots an entry, as a connection

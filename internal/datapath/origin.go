@@ -17,13 +17,13 @@ import (
 // not show: the hash of the connection table, the bits of a state word, flags.
 const stateFormat = 1
 
-// objectSum is the beginning of the SHA-256 of the director's object: equal sums, equal maps. Each command needs it, so it was
+// objectSum is the beginning of the SHA-256 of the director's objects: equal sums, equal maps. Each command needs it, so it was
 // computed when the object was generated. If that was another object, the quick checksum tells.
 var objectSum = sync.OnceValue(func() uint64 {
-	if crc32.ChecksumIEEE(_DirectorBytes) == directorCRC {
+	if crc32.Update(crc32.ChecksumIEEE(_DirectorBytes), crc32.IEEETable, _TcBytes) == directorCRC {
 		return directorSum
 	}
-	sum := sha256.Sum256(_DirectorBytes)
+	sum := sha256.Sum256(slices.Concat(_DirectorBytes, _TcBytes))
 	return binary.LittleEndian.Uint64(sum[:])
 })
 

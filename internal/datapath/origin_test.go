@@ -3,6 +3,7 @@ package datapath
 import (
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 	"testing"
 
 	"github.com/cilium/ebpf"
@@ -11,7 +12,7 @@ import (
 
 // TestObjectSum: the sum that goes by the name of an object is that object's.
 func TestObjectSum(t *testing.T) {
-	sum := sha256.Sum256(_DirectorBytes)
+	sum := sha256.Sum256(slices.Concat(_DirectorBytes, _TcBytes))
 	if got, want := objectSum(), binary.LittleEndian.Uint64(sum[:]); got != want {
 		t.Errorf("sum %#x, want %#x", got, want)
 	}

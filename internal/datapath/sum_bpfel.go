@@ -2,10 +2,10 @@
 
 package datapath
 
-// Checksums of the director's object.
+// Checksums of the director's two objects.
 const (
-	// directorCRC is its CRC-32.
-	directorCRC = 0x2e446058
-	// directorSum is the beginning of its SHA-256.
-	directorSum = 0x9a21f7fac0cf20a2
+	// directorCRC is their CRC-32.
+	directorCRC = 0xb1afc9dd
+	// directorSum is the beginning of their SHA-256.
+	directorSum = 0x4ceef951f37d9a88
 )

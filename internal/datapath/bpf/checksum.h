@@ -2,6 +2,7 @@
 /* The Internet checksum, and its incremental update (RFC 1624, Equation 3). */
 #pragma once
 
+#include "door.h"
 #include "types.h"
 
 static __always_inline __sum16 fold(__u64 sum)
@@ -33,4 +34,19 @@ static __always_inline __u64 replaced_addr(const union addr *from, const union a
 static __always_inline __sum16 adjusted(__sum16 check, __u64 gain)
 {
 	return fold((__u64)(__u16)~check + gain);
+}
+
+/* fold32 leaves a sum in 32 bits. */
+static __always_inline __u32 fold32(__u64 sum)
+{
+	sum = (sum & 0xffffffff) + (sum >> 32);
+	return (sum & 0xffffffff) + (sum >> 32);
+}
+
+/* body_gained updates the sum that a network card has made of the whole IP packet (CHECKSUM_COMPLETE), if it has. */
+static __always_inline void body_gained(struct context *ctx, __u32 gain)
+{
+#ifdef DOOR_TC
+	bpf_csum_update(ctx, gain);
+#endif
 }

@@ -13,6 +13,7 @@
 #define USES_LOCAL 0x20   /* there is a server on this host, by NAT */
 #define USES_LEASES 0x80      /* there is a VIP of a virtual router */
 #define USES_HOST_MARKS 0x40 /* there is a firewall mark's service: marks of packets made here count */
+#define USES_BONDS 0x100     /* XDP runs on the ports of a bond */
 /* Packets of an interface whose index ends so may go round by the pair, or come from it: see pair.h. */
 #define USES_PAIR(ifindex) (0x10000u << ((ifindex) & 15))
 

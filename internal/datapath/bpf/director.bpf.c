@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause)
 /* Drover's director. A packet's way: parse, connection, (service, schedule, new connection), forward,
- * count. drover_xdp is the entry, attached to the interfaces; the other xdp programs are its stages. */
-#include "calls.h"
+ * count. The entry is attached to the interfaces; the other programs are its stages.
+ *
+ * By itself this file gives the object for XDP, with the maps and the programs that Go calls. tc.bpf.c includes it. */
 #include "connect.h"
-#include "egress.h"
 #include "defence.h"
 #include "end.h"
+#include "enter.h"
 #include "existing.h"
 #include "fragments.h"
 #include "hold.h"
+#ifdef PAIR
 #include "ingress.h"
+#endif /* PAIR */
 #include "lease.h"
 #include "limit.h"
 #include "locality.h"
@@ -18,7 +21,6 @@
 #include "parse.h"
 #include "persist.h"
 #include "relay_error.h"
-#include "replay.h"
 #include "reset.h"
 #include "schedule.h"
 #include "service.h"
@@ -27,8 +29,13 @@
 #include "tunnel_error.h"
 #include "twochoices.h"
 
+#ifndef DOOR_TC
+#include "calls.h"
+#endif
+
 char _license[] SEC("license") = "Dual BSD/GPL";
 
+#ifndef DOOR_TC
 /* Makes these types known to bpf2go, which reads them from the object's BTF. */
 const struct block_head *unused_head __attribute__((unused));
 const enum outcome *unused_outcome __attribute__((unused));
@@ -37,6 +44,7 @@ const enum life *unused_life __attribute__((unused));
 const enum tune *unused_tune __attribute__((unused));
 const struct event *unused_event __attribute__((unused));
 const enum adoption *unused_adoption __attribute__((unused));
+#endif
 
 /* current gives the packet's connection unless it is over; then it is ended, now or by end_reused. */
 static __always_inline struct conn *current(struct packet *p, __u32 *slot,
@@ -64,11 +72,13 @@ static __always_inline int transport(struct context *ctx, struct packet *p)
 
 	if (!k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+#ifdef PAIR
 	if (READ(k->uses) & USES_PAIR(p->in)) {
 		hash_packet(p);
 		if (leave_to_tc(p))
 			return LEFT_TO_TC;
 	}
+#endif /* PAIR */
 	c = current(p, &slot, k);
 	return c ? known(ctx, p, c, slot, k) : hand_on_packet(ctx, p, STAGE_NEW);
 }
@@ -94,9 +104,12 @@ static __always_inline int first_fragment(struct context *ctx, struct scratch *s
 
 static __always_inline int direct(struct context *ctx, struct packet *p)
 {
-	enum parsed parsed = parse(ctx, p);
+	int stopped = enter(ctx, p);
+	enum parsed parsed;
 
-	p->in = ctx->ingress_ifindex;
+	if (stopped)
+		return stopped;
+	parsed = parse(ctx, p);
 	begin(ctx, p);
 	switch (parsed) {
 	case PARSED_TRANSPORT:
@@ -106,7 +119,9 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 	case PARSED_FRAGMENT:
 		return hand_on_packet(ctx, p, STAGE_FRAGMENT);
 	case PARSED_ARP:
+#ifdef PAIR
 		hear_arp(ctx);
+#endif /* PAIR */
 		if (asks_lapsed_arp(ctx))
 			return finish(OUTCOME_DROP_LEASE, XDP_DROP);
 		return finish(OUTCOME_PASS_OTHER, XDP_PASS);
@@ -120,7 +135,7 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 }
 
 SEC(DOOR)
-int drover_xdp(struct context *ctx)
+int ENTRY(struct context *ctx)
 {
 	struct packet p = {};
 
@@ -136,7 +151,7 @@ int drover_xdp(struct context *ctx)
 		struct scratch *s = scratch();                                          \
                                                                                         \
 		if (!s)                                                                 \
-			return XDP_DROP;                                                \
+			return verdict_of(XDP_DROP);                                    \
 		return end(ctx, &s->packet, name##_stage(ctx, s));                      \
 	}                                                                               \
 	static __always_inline int name##_stage(struct context *ctx, struct scratch *s)
@@ -166,7 +181,7 @@ static __always_inline bool begins(const struct packet *p, const struct control 
 STAGE(new_conn)
 {
 	struct packet *p = &s->packet;
-	struct service *service = service_of(s);
+	struct service *service = service_of(ctx, s);
 	struct control *k = control();
 
 	if (!k)
@@ -175,7 +190,7 @@ STAGE(new_conn)
 		if (p->flags & PACKET_REUSES)
 			end_reused(p);
 		if (answers_local_client(p))
-			return into_lo(ctx);
+			return into_lo(ctx, OUTCOME_FORWARD_LOCAL_CLIENT);
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 	}
 	if (!is_for_us(ctx, p))
@@ -294,11 +309,13 @@ STAGE(answer_reset)
 	return reset(ctx, &s->packet);
 }
 
+#ifdef PAIR
 STAGE(ask_neighbour)
 {
 	return ask(ctx, &s->ask, s->packet.family);
 }
 
+#endif /* PAIR */
 /* Echo and all that is no error is the host's. */
 STAGE(icmp)
 {
@@ -312,7 +329,9 @@ STAGE(icmp)
 	if (is_error(s->packet.family, *type))
 		return relay_error(ctx, &s->packet);
 	if (s->packet.family == FAMILY_V6) {
+#ifdef PAIR
 		hear_advertisement(ctx);
+#endif /* PAIR */
 		if (asks_lapsed_ndp(ctx))
 			return finish(OUTCOME_DROP_LEASE, XDP_DROP);
 	}
@@ -349,16 +368,20 @@ STAGE(fragment)
 						   finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
 	key = fragment_key(p, id);
 	w = await(&key, now_ms());
+#ifdef PAIR
 	again = from_here(p);
 	if (again) {
 		if (!w)
 			return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP); /* forgotten on the way from TC */
 		p->in = READ(w->in);
 	}
+#else /* PAIR */
+	again = was_replayed(ctx);
+#endif /* PAIR */
 	if (parsed == PARSED_TRANSPORT) {
 		if (w && !again) {
 			WRITE(w->in, p->in);
-			return finish(OUTCOME_HOLD_REPLAY, XDP_PASS);
+			return put_in_order(ctx);
 		}
 		return first_fragment(ctx, s, id);
 	}
@@ -372,8 +395,12 @@ STAGE(fragment)
 	if (f)
 		return later(ctx, p, f);
 	if (w && READ(w->in) && !again)
-		return finish(OUTCOME_HOLD_REPLAY, XDP_PASS); /* its first is on the way there */
+		return put_in_order(ctx); /* its first is about to come in again */
+#ifdef PAIR
 	if (again || !k || !READ(k->outer) || !hold(ctx, &key, now_ms()))
+#else /* PAIR */
+	if (again || !hold(ctx, &key, now_ms()))
+#endif /* PAIR */
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
 	f = bpf_map_lookup_elem(&fragments, &key); /* on another CPU its first may have come meanwhile */
 	return f ? later(ctx, p, f) : finish(OUTCOME_HOLD_FRAGMENT, XDP_DROP);
@@ -388,6 +415,7 @@ STAGE(tunnel_error)
 {
 	return relay_tunnel_error(ctx, s);
 }
+#ifdef PAIR
 
 SEC("tc")
 int leave_by_interface(struct __sk_buff *skb)
@@ -412,3 +440,4 @@ int arrive_by_pair(struct __sk_buff *skb)
 {
 	return leave_pair(skb);
 }
+#endif /* PAIR */

@@ -1,11 +1,125 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* The hook that a packet comes in by. The steps of its path know it only through this file. */
+/* The hook that a packet comes in by. The path is compiled twice: for XDP and, with DOOR_TC, for TC.
+ *
+ * XDP sees single frames, in the driver. TC works on every device, but sees socket buffers: one may hold many segments
+ * (GSO), its checksum may be left to the next device, and its VLAN tag is in the metadata.
+ *
+ * At both doors the steps say XDP_PASS or XDP_DROP, or what a redirect helper returned. */
 #pragma once
+
+#include <stdbool.h>
 
 #include "addr.h"
 
+#define LOOPBACK_IFINDEX 1
+
+/* Of linux/pkt_cls.h. */
+#define TC_ACT_UNSPEC (-1) /* on to the next program, and then to the host */
+#define TC_ACT_SHOT 2
+
+#ifdef DOOR_TC
+
+#define AT_TC true
+#define context __sk_buff
+#define DOOR "tc"
+#define ENTRY drover_tc
+
+#define VLAN_ID 0xfff
+#define LINEAR_HEADERS 128 /* bytes: enough for an ICMPv6 error with the ports that it quotes */
+
+/* verdict_of translates a step's verdict for the kernel. */
+static __always_inline int verdict_of(int verdict)
+{
+	if (verdict == XDP_PASS)
+		return TC_ACT_UNSPEC;
+	return verdict == XDP_DROP ? TC_ACT_SHOT : verdict;
+}
+
+/* came_by gives the index of the device that runs the program. */
+static __always_inline __u32 came_by(struct context *ctx)
+{
+	return ctx->ifindex;
+}
+
+/* is_untagged is false for a VLAN's packet, which TC sees again at the VLAN's device. A tag with ID 0 only carries a
+ * priority (IEEE 802.1Q, Table 9-2), and is removed. */
+static __always_inline bool is_untagged(struct context *ctx)
+{
+	if (!ctx->vlan_present)
+		return true;
+	return !(ctx->vlan_tci & VLAN_ID) && !bpf_skb_vlan_pop(ctx) && !ctx->vlan_present;
+}
+
+/* pull brings the first bytes of the frame between data and data_end. */
+static __always_inline void pull(struct context *ctx, __u32 bytes)
+{
+	bpf_skb_pull_data(ctx, ctx->len < bytes ? ctx->len : bytes);
+}
+
+/* segment_size gives the bytes of payload in each segment of a GSO packet; 0 for any other. */
+static __always_inline __u32 segment_size(struct context *ctx)
+{
+	return ctx->gso_size;
+}
+
+/* socket_mark gives the mark that SO_MARK or netfilter has put on a packet of this host. */
+static __always_inline __u32 socket_mark(struct context *ctx)
+{
+	return ctx->mark;
+}
+
+static __always_inline __u64 frame_length(struct context *ctx)
+{
+	return ctx->len;
+}
+
+static __always_inline long read_frame(struct context *ctx, __u32 at, void *to, __u32 length)
+{
+	return bpf_skb_load_bytes(ctx, at, to, length);
+}
+
+static __always_inline long set_length(struct context *ctx, __u32 length)
+{
+	return bpf_skb_change_tail(ctx, length, 0);
+}
+
+static __always_inline long grow_head(struct context *ctx, __u32 bytes)
+{
+	return bpf_skb_change_head(ctx, bytes, 0);
+}
+
+static __always_inline long shrink_head(struct context *ctx, __u32 bytes)
+{
+	return bpf_skb_adjust_room(ctx, -(__s32)bytes, BPF_ADJ_ROOM_MAC, 0);
+}
+
+#else
+
+#define PAIR /* XDP still sends packets round by the pair of veth devices: pair.h */
+#define AT_TC false
 #define context xdp_md
 #define DOOR "xdp.frags"
+#define ENTRY drover_xdp
+
+static __always_inline int verdict_of(int verdict)
+{
+	return verdict;
+}
+
+static __always_inline __u32 came_by(struct context *ctx)
+{
+	return ctx->ingress_ifindex;
+}
+
+static __always_inline __u32 segment_size(struct context *ctx)
+{
+	return 0;
+}
+
+static __always_inline __u32 socket_mark(struct context *ctx)
+{
+	return 0;
+}
 
 static __always_inline __u64 frame_length(struct context *ctx)
 {
@@ -16,3 +130,20 @@ static __always_inline long read_frame(struct context *ctx, __u32 at, void *to, 
 {
 	return bpf_xdp_load_bytes(ctx, at, to, length);
 }
+
+static __always_inline long set_length(struct context *ctx, __u32 length)
+{
+	return bpf_xdp_adjust_tail(ctx, (int)length - (int)frame_length(ctx));
+}
+
+static __always_inline long grow_head(struct context *ctx, __u32 bytes)
+{
+	return bpf_xdp_adjust_head(ctx, -(int)bytes);
+}
+
+static __always_inline long shrink_head(struct context *ctx, __u32 bytes)
+{
+	return bpf_xdp_adjust_head(ctx, (int)bytes);
+}
+
+#endif

@@ -6,8 +6,6 @@
 #include "parse.h"
 #include "service.h"
 
-#define TC_ACT_UNSPEC (-1) /* of linux/pkt_cls.h: on to the next program, if there is one */
-
 /* read_skb fills in what the tables are asked with. False for what is none of ours: fragments, options. */
 static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 {
@@ -52,13 +50,6 @@ static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 	}
 	hash_packet(p);
 	return true;
-}
-
-/* check_at gives the offset of the transport's checksum, and the flags of the helpers that mend it. */
-static __always_inline __u32 check_at(const struct packet *p)
-{
-	return p->transport + (p->protocol == IPPROTO_TCP ? offsetof(struct tcphdr, check) :
-							     offsetof(struct udphdr, check));
 }
 
 /* mend_source gives the packet another source. The helpers know of checksums that the device is yet to
@@ -113,6 +104,7 @@ static __always_inline bool answers_here(struct __sk_buff *skb, const struct pac
 	return mend_source(skb, p, &vip, port);
 }
 
+#ifdef PAIR
 /* keep_mark has XDP find the mark of a packet of this host: XDP sees none. */
 static __always_inline void keep_mark(const struct packet *p, __u32 mark)
 {
@@ -146,6 +138,23 @@ static __always_inline bool asks_service(struct packet *p, __u32 mark, const str
 	return find_service(s, mark, READ(k->uses));
 }
 
+#else /* PAIR */
+/* asks_service tells whether a packet of this host is for a service, or for a connection to one. */
+static __always_inline bool asks_service(struct packet *p, __u32 mark, const struct control *k)
+{
+	struct scratch *s = scratch();
+	__u32 uses = READ(k->uses);
+	__u32 slot;
+
+	if (!s || !is_virtual(&p->destination) || is_standby(&p->destination, k))
+		return false;
+	if (find(p, &slot))
+		return !(slot & SLOT_REVERSE);
+	s->packet = *p;
+	return find_service(s, uses & USES_HOST_MARKS ? mark : 0, uses);
+}
+
+#endif /* PAIR */
 /* leave_host is at the egress of the interfaces: replies of servers here. */
 static __always_inline int leave_host(struct __sk_buff *skb)
 {
@@ -163,6 +172,7 @@ static __always_inline int stay_on_host(struct __sk_buff *skb)
 	struct control *k = control();
 	struct packet p = {};
 
+#ifdef PAIR
 	if (!k || !READ(k->outer) || !read_skb(skb, &p))
 		return TC_ACT_UNSPEC;
 	if (READ(k->uses) & USES_LOCAL && answers_here(skb, &p))
@@ -182,3 +192,11 @@ static __always_inline int into_host(struct __sk_buff *skb)
 	bpf_skb_store_bytes(skb, 0, macs, sizeof(macs), 0);
 	return bpf_redirect(LOOPBACK_IFINDEX, BPF_F_INGRESS);
 }
+#else /* PAIR */
+	if (!k || !read_skb(skb, &p))
+		return TC_ACT_UNSPEC;
+	if (READ(k->uses) & USES_LOCAL && answers_here(skb, &p))
+		return TC_ACT_UNSPEC;
+	return asks_service(&p, skb->mark, k) ? to_entry(skb) : TC_ACT_UNSPEC;
+}
+#endif /* PAIR */

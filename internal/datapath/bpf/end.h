@@ -3,7 +3,7 @@
  * watches (drover trace, capture) is told, as long as its lease in control.watch_until lasts. */
 #pragma once
 
-#include "pair.h"
+#include "leave.h"
 
 #define NOTES_PER_SECOND 64    /* of one outcome and CPU; what is more is only counted */
 #define EVENTS_PER_SECOND 5000 /* on each CPU */
@@ -138,6 +138,16 @@ static __always_inline bool is_watched(const struct watch *w, const struct packe
 	return one_of(&p->source, &w->mask, &w->addr) || one_of(&p->destination, &w->mask, &w->addr);
 }
 
+/* show_as_sent gives the copy of a frame that is handed to TC the MACs that it gets there. */
+static __always_inline void show_as_sent(void *frame)
+{
+	struct device *d = device_at(note_in(frame)->row);
+	__u64 to = mac_word(frame);
+	__u64 from = d ? READ(d->mac) : 0;
+
+	put_macs(frame, is_question(to) ? 0 : to, from);
+}
+
 /* tell_event tells who watches of a packet, with its beginning if that is asked for. OUTCOMES: as it came. */
 __noinline int tell_event(struct context *ctx, const struct packet *p, __u32 outcome)
 {
@@ -177,6 +187,8 @@ __noinline int tell_event(struct context *ctx, const struct packet *p, __u32 out
 				e->kept = length;
 		}
 	}
+	if (!AT_TC && e->kept >= ETH_HLEN && is_handed_over(e->frame))
+		show_as_sent(e->frame);
 	bpf_ringbuf_submit(e, 0);
 	return 1;
 }
@@ -189,14 +201,20 @@ static __always_inline bool watching(const struct control *k, __u32 what)
 /* begin tells of a packet as it comes in. */
 static __always_inline void begin(struct context *ctx, const struct packet *p)
 {
+#ifdef PAIR
 	if (watching(control(), WATCH_CAPTURE) && !went_round(p))
+#else /* PAIR */
+	if (watching(control(), WATCH_CAPTURE))
+#endif /* PAIR */
 		tell_event(ctx, p, OUTCOMES);
 }
 
 /* is_noted tells which ends the flight recorder keeps. */
 static __always_inline bool is_noted(int verdict, __u32 outcome)
 {
-	return (verdict == XDP_DROP && outcome != OUTCOME_HOLD_FRAGMENT) || outcome == OUTCOME_ANSWER_UNREACHABLE ||
+	if (outcome == OUTCOME_HOLD_FRAGMENT || outcome == OUTCOME_HOLD_REPLAY)
+		return false;
+	return verdict == XDP_DROP || outcome == OUTCOME_ANSWER_UNREACHABLE ||
 	       outcome == OUTCOME_FORWARD_STATELESS || outcome == OUTCOME_PASS_NO_CONN;
 }
 
@@ -207,7 +225,11 @@ static __always_inline int end(struct context *ctx, const struct packet *p, int 
 
 	if (is_noted(verdict, finished >> 8))
 		note_packet(p, finished >> 8, p->in);
+#ifdef PAIR
 	if (finished != LEFT_TO_TC && watching(control(), WATCH_TRACE | WATCH_CAPTURE))
+#else /* PAIR */
+	if (watching(control(), WATCH_TRACE | WATCH_CAPTURE))
+#endif /* PAIR */
 		tell_event(ctx, p, finished >> 8);
-	return verdict;
+	return verdict_of(verdict);
 }

@@ -144,11 +144,13 @@ static __always_inline int later_to_client(struct context *ctx, const struct pac
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	count_out(d, c->dest, p->length);
+	if (!replace_addr(ctx, p, true, &c->vaddr, &gain))
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	if (READ(c->state) & STATE_FLAG_LOCAL)
+		return into_lo(ctx, OUTCOME_FORWARD_FRAGMENT);
 	r = resolve_client(ctx, c, now, &hop);
 	if (r != HOP_FOUND)
 		return unresolved(ctx, p, r);
-	if (!replace_addr(ctx, p, true, &c->vaddr, &gain))
-		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	return send(ctx, p, hop, OUTCOME_FORWARD_FRAGMENT);
 }
 

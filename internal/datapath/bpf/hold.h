@@ -107,3 +107,39 @@ static __always_inline bool hold(struct context *ctx, const struct fragment_key 
 		bpf_map_update_elem(&awaited, key, &w, BPF_ANY);
 	return true;
 }
+
+#ifdef DOOR_TC
+
+/* In the tc_index of a fragment that comes in for the second time. No frame from a wire has it. */
+#define REPLAYED 0xd70f
+
+int replay(struct __sk_buff *skb);
+
+/* was_replayed also clears the sign: the next director may be on this machine. */
+static __always_inline bool was_replayed(struct context *ctx)
+{
+	if (ctx->tc_index != REPLAYED)
+		return false;
+	ctx->tc_index = 0;
+	return true;
+}
+
+/* put_in_order ends a fragment that has to come in once more. */
+static __always_inline int put_in_order(struct context *ctx)
+{
+	return finish(replay(ctx) ? OUTCOME_HOLD_REPLAY : OUTCOME_DROP_FRAGMENT, XDP_DROP);
+}
+
+#else
+
+static __always_inline bool was_replayed(struct context *ctx)
+{
+	return false;
+}
+
+static __always_inline int put_in_order(struct context *ctx)
+{
+	return finish(OUTCOME_HOLD_REPLAY, XDP_PASS); /* to take_from_xdp */
+}
+
+#endif

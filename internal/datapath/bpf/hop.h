@@ -6,20 +6,19 @@
  * really came by, forwarding is off on most DR directors, and bpf_fib_lookup would refuse. */
 #pragma once
 
-#include "maps.h"
-#include "packet.h"
-
-#define AF_INET 2
-#define AF_INET6 10
-#define LOOPBACK_IFINDEX 1
+#include "question.h"
 
 #define HOP_REFRESH 200     /* ms */
+#ifdef PAIR
 #define NEIGHBOUR_FRESH 20000 /* ms: an answer that XDP heard is believed this long */
 #define NEIGHBOUR_REASK 1000  /* ms between two questions */
+#endif /* PAIR */
 
 enum resolved {
 	HOP_FOUND,
+#ifdef PAIR
 	HOP_ASK, /* scratch's ask names the neighbour to ask for, with this very packet */
+#endif /* PAIR */
 	HOP_NO_NEIGHBOUR,
 	HOP_NO_ROUTE,
 };
@@ -69,6 +68,7 @@ static __always_inline long route(struct context *ctx, const union addr *to, __u
 
 struct way {
 	__u64 word; /* the hop; before, the one that was in use, or 0 */
+	__u64 question; /* the hop for this one packet, if the kernel has to ask for the MAC */
 	__u32 mtu;  /* 0: not known */
 	__u16 via;  /* as in struct hop; before, of the hop that was in use */
 	__u16 family;
@@ -82,6 +82,7 @@ static __always_inline __u16 fold_next_hop(const struct bpf_fib_lookup *fib, __u
 	return (__u16)(sum ^ sum >> 16) ?: 1;
 }
 
+#ifdef PAIR
 /* heard gives the MAC that XDP itself learned for a next hop that the kernel has no entry for, or
  * says that it must be asked for. A MAC that is in use already for the same next hop is believed for a
  * while: a flush or a link flap takes the kernel's entry away, not the neighbour. Who has just sent a
@@ -128,6 +129,24 @@ static __always_inline enum resolved heard(const struct bpf_fib_lookup *fib, __u
 	return HOP_ASK;
 }
 
+#else /* PAIR */
+/* without_neighbour finds a way to a next hop that the kernel has no entry for. Who has just sent a client's packet
+ * (HOP_GUESS) is there. A MAC that is in use stays so while the kernel asks: a flush removes the entry, not the
+ * neighbour. */
+static __always_inline enum resolved without_neighbour(const struct bpf_fib_lookup *fib, __u32 row, __u32 now,
+						       struct way *way)
+{
+	bool has_sent = way->word & HOP_GUESS;
+
+	way->word &= ~HOP_GUESS;
+	if (HOP_DEVICE(way->word) != row)
+		way->word = 0;
+	if (!way->word || !has_sent)
+		way->question = question_for(fib, row, now, way->word);
+	return way->word || way->question ? HOP_FOUND : HOP_NO_NEIGHBOUR;
+}
+
+#endif /* PAIR */
 /* look_up asks the kernel for the way to an address of way's family; HOP_FOUND fills it in. */
 __noinline int look_up(struct context *ctx, const union addr *to, __u32 now, struct way *way)
 {
@@ -155,18 +174,24 @@ __noinline int look_up(struct context *ctx, const union addr *to, __u32 now, str
 	if (way->via && way->via != via)
 		way->word = 0; /* the MAC of another gateway */
 	way->via = via;
-	if (code == BPF_FIB_LKUP_RET_NO_NEIGH)
-		return heard(&fib, row, now, way);
-	way->mtu = fib.mtu_result;
 	bpf_check_mtu(ctx, fib.ifindex, &mtu, 0, 0);
 	if (READ(d->mtu) != mtu)
 		WRITE(d->mtu, mtu);
+	if (code == BPF_FIB_LKUP_RET_NO_NEIGH)
+#ifdef PAIR
+		return heard(&fib, row, now, way);
+#else /* PAIR */
+		return without_neighbour(&fib, row, now, way);
+	note_answer(&fib, row);
+#endif /* PAIR */
+	way->mtu = fib.mtu_result;
 	if (READ(d->mac) != mac_word(fib.smac))
 		WRITE(d->mac, mac_word(fib.smac));
 	way->word = mac_word(fib.dmac) | (__u64)row << 48;
 	return HOP_FOUND;
 }
 
+#ifdef PAIR
 /* refresh brings a destination's hop up to date. */
 static __noinline enum resolved refresh(struct context *ctx, struct hop *h, const union addr *to,
 					__u32 family, __u32 now)
@@ -213,6 +238,47 @@ static __always_inline enum resolved resolve_dest(struct context *ctx, struct de
 	return r == HOP_FOUND ? HOP_NO_NEIGHBOUR : r;
 }
 
+#else /* PAIR */
+/* refresh brings a server's hop up to date. It gives the hop for this packet, or minus an enum resolved. */
+static __noinline __s64 refresh(struct context *ctx, struct hop *h, const union addr *to, __u32 family, __u32 now)
+{
+	struct way way = { .word = READ(h->word), .via = READ(h->via), .family = family };
+	enum resolved r = look_up(ctx, to, now, &way);
+
+	if (r == HOP_NO_ROUTE)
+		way.word = 0;
+	WRITE(h->word, way.word);
+	WRITE(h->via, way.via);
+	if (way.mtu)
+		WRITE(h->mtu, way.mtu > 0xffff ? 0xffff : way.mtu);
+	return way.question ?: way.word ?: -(__u64)r;
+}
+
+/* takes_turn is true for one packet when a hop is due, or so old that the clock has gone half round since. */
+static __always_inline bool takes_turn(struct hop *h, __u32 now)
+{
+	__u32 due = READ(h->refresh);
+
+	return (!due || now - due + HOP_REFRESH >= HOP_REFRESH) &&
+	       __sync_val_compare_and_swap(&h->refresh, due, now + HOP_REFRESH) == due;
+}
+
+/* resolve_dest gives the hop to a real server. While there is none, each packet looks for itself. */
+static __always_inline enum resolved resolve_dest(struct context *ctx, struct dest *d, __u32 now,
+						  __u64 *word, __u32 *mtu)
+{
+	__s64 hop = READ(d->hop.word);
+
+	if (!hop || takes_turn(&d->hop, now))
+		hop = refresh(ctx, &d->hop, &d->addr, d->rip_family, now);
+	if (hop < 0)
+		return hop == -HOP_NO_ROUTE ? HOP_NO_ROUTE : HOP_NO_NEIGHBOUR;
+	*word = hop;
+	*mtu = READ(d->hop.mtu);
+	return HOP_FOUND;
+}
+
+#endif /* PAIR */
 /* resolve_client gives the hop to a connection's client, kept in the connection itself: clients on
  * the segment have as many hops as there are clients. The first one is a guess, the way that the
  * client's packet came: it is believed where the kernel has no neighbour entry. */
@@ -225,13 +291,19 @@ static __always_inline enum resolved resolve_client(struct context *ctx, struct 
 	enum resolved r;
 
 	*word = kept & ~HOP_GUESS;
+#ifdef PAIR
 	if (kept & HOP_GUESS)
 		way.word = kept;
 	else if (kept && age < HOP_REFRESH / 64)
 		return HOP_FOUND;
+#else /* PAIR */
+	if (kept && !(kept & HOP_GUESS) && age < HOP_REFRESH / 64)
+		return HOP_FOUND;
+	way.word = kept;
+#endif /* PAIR */
 	r = look_up(ctx, &c->client, now, &way);
 	if (r == HOP_FOUND) {
-		*word = way.word;
+		*word = way.question ?: way.word;
 		WRITE(c->hop, way.word);
 		WRITE(c->hop_age, (__u16)(now >> 6));
 	}

@@ -50,14 +50,13 @@ static __always_inline void swap_macs(struct ethhdr *eth)
 /* quote cuts the packet down to what an error quotes and makes room in front of it. */
 static __always_inline bool quote(struct context *ctx, __u32 keep, __u32 room)
 {
-	int cut = ETH_HLEN + (int)keep - (int)frame_length(ctx);
 	struct ethhdr eth;
 	void *data = (void *)(long)ctx->data;
 
 	if (data + sizeof(eth) > (void *)(long)ctx->data_end)
 		return false;
 	__builtin_memcpy(&eth, data, sizeof(eth));
-	if (bpf_xdp_adjust_tail(ctx, cut) || bpf_xdp_adjust_head(ctx, -(int)room))
+	if (set_length(ctx, ETH_HLEN + keep) || grow_head(ctx, room))
 		return false;
 	data = (void *)(long)ctx->data;
 	if (data + sizeof(eth) > (void *)(long)ctx->data_end)

@@ -178,6 +178,15 @@ struct {
 	__type(value, struct device);
 } devices SEC(".maps"); /* Go at load; programs add the rows of devices that routes lead to */
 
+/* The devices that run drover_xdp, each with its interface: itself, or the bond that it is a port of. */
+struct {
+	__uint(type, BPF_MAP_TYPE_HASH);
+	__uint(map_flags, BPF_F_NO_PREALLOC);
+	__uint(max_entries, 1024);
+	__type(key, __u32);
+	__type(value, __u32);
+} xdp_ports SEC(".maps"); /* Go */
+
 /* The MAC of each attached interface by its index, low 48 bits, and INGRESS_VIRTUAL; 0: not checked. */
 #define MAX_INGRESS 4096
 struct {

@@ -6,7 +6,9 @@
 
 #include "checksum.h"
 #include "hop.h"
+#ifdef PAIR
 #include "pair.h"
+#endif /* PAIR */
 #include "protocol.h"
 #include "stages.h"
 
@@ -43,6 +45,7 @@ struct ndp {
 #define NDP_SOURCE_MAC 1
 #define NDP_TARGET_MAC 2
 #define NDP_HOPS 255
+#ifdef PAIR
 
 static __always_inline void put_mac(__u8 *to, __u64 mac)
 {
@@ -186,3 +189,4 @@ static __always_inline void hear_advertisement(struct context *ctx)
 	key.addr = n->target;
 	learn(ctx, &key, mac_word(n->mac));
 }
+#endif /* PAIR */

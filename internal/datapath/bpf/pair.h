@@ -89,15 +89,6 @@ __noinline int leave_to_tc(struct packet *p)
 	return 0;
 }
 
-/* may_have_joined tells whether a packet that is too large for a device may be several frames that GRO has joined:
- * only where there is no pair that cuts them up again. */
-static __always_inline bool may_have_joined(const struct device *d)
-{
-	struct control *k = control();
-
-	return d->flags & DEVICE_GENERIC && !(k && READ(k->outer));
-}
-
 /* put_out gives the verdict for a frame that leaves by a device, whose row it is. */
 static __always_inline int put_out(struct context *ctx, const struct device *d, __u32 row)
 {

@@ -116,6 +116,8 @@ static __always_inline enum parsed parse_v4(struct context *ctx, void *data, voi
 	if (ip->protocol != IPPROTO_TCP && ip->protocol != IPPROTO_UDP && ip->protocol != IPPROTO_ICMP)
 		return PARSED_PROTOCOL;
 	p->length = bpf_ntohs(ip->tot_len);
+	if (!p->length && segment_size(ctx))
+		p->length = frame_length(ctx) - ETH_HLEN; /* BIG TCP: too long for the field */
 	if (p->length < sizeof(*ip) || !frame_holds(ctx, data, end, p->length))
 		return PARSED_MALFORMED;
 	set_v4(&p->source, ip->saddr);
@@ -143,6 +145,8 @@ static __always_inline enum parsed parse_v6(struct context *ctx, void *data, voi
 	    ip->nexthdr != IPPROTO_FRAGMENT)
 		return PARSED_PROTOCOL;
 	p->length = bpf_ntohs(ip->payload_len) + sizeof(*ip);
+	if (!ip->payload_len && segment_size(ctx))
+		p->length = frame_length(ctx) - ETH_HLEN; /* BIG TCP */
 	if (!frame_holds(ctx, data, end, p->length))
 		return PARSED_MALFORMED;
 	set_v6(&p->source, &ip->saddr);
@@ -175,4 +179,19 @@ static __always_inline enum parsed parse(struct context *ctx, struct packet *p)
 	if (type == bpf_htons(ETH_P_ARP))
 		return PARSED_ARP;
 	return PARSED_OTHER;
+}
+
+/* wire_length gives the bytes of the largest IP packet that goes out on a wire: of a GSO packet, one segment's. */
+static __always_inline __u32 wire_length(struct context *ctx, const struct packet *p)
+{
+	__u32 header = sizeof(struct udphdr);
+	__u8 offset = 0;
+
+	if (!segment_size(ctx))
+		return p->length;
+	if (p->protocol == IPPROTO_TCP) {
+		read_frame(ctx, p->transport + TCP_FLAGS_OFFSET - 1, &offset, sizeof(offset));
+		header = (offset >> 4) * 4;
+	}
+	return p->transport - ETH_HLEN + header + segment_size(ctx);
 }

@@ -4,8 +4,6 @@
 
 #include "hold.h"
 
-#define TC_ACT_SHOT 2 /* of linux/pkt_cls.h */
-
 /* read_fragment tells a fragment of a datagram that XDP may hold, and whether it is the first. */
 static __always_inline bool read_fragment(struct __sk_buff *skb, struct fragment_key *key, bool *first)
 {
@@ -40,7 +38,9 @@ struct replay {
 	struct fragment_key key;
 	__u32 now;
 	__u32 oldest; /* slot of the ring */
+#ifdef PAIR
 	__u32 pair;   /* interface */
+#endif /* PAIR */
 };
 
 /* replay_one sends what is in one place of the ring, if it is of the datagram: the skb becomes it. */
@@ -59,11 +59,16 @@ static long replay_one(__u32 i, struct replay *r)
 	length = ((length - 1) & (HELD_FRAME - 1)) + 1;
 	if (!bpf_skb_change_tail(r->skb, length, 0) &&
 	    !bpf_skb_store_bytes(r->skb, 0, h->frame, length, BPF_F_RECOMPUTE_CSUM))
+#ifdef PAIR
 		bpf_clone_redirect(r->skb, r->pair, 0);
+#else /* PAIR */
+		bpf_clone_redirect(r->skb, r->skb->ifindex, BPF_F_INGRESS);
+#endif /* PAIR */
 	__sync_lock_test_and_set(&h->state, HELD_FREE);
 	return 0;
 }
 
+#ifdef PAIR
 /* replay sends a fragment of a datagram that is waited for to the pair, and after the first those that wait. */
 static __always_inline int replay(struct __sk_buff *skb)
 {
@@ -89,3 +94,30 @@ static __always_inline int replay(struct __sk_buff *skb)
 		bpf_loop(HELD_SLOTS, replay_one, &r, 0);
 	return TC_ACT_SHOT;
 }
+#else /* PAIR */
+/* replay lets a fragment come in once more if its datagram is waited for, and after the first those that are held.
+ * If it gives true, the packet is used up. */
+__noinline int replay(struct __sk_buff *skb)
+{
+	struct replay r = { .skb = skb };
+	struct recorder *ring;
+	struct awaited *w;
+	__u32 zero = 0;
+	bool first = false;
+
+	if (!read_fragment(skb, &r.key, &first))
+		return false;
+	r.now = now_ms();
+	w = await(&r.key, r.now);
+	ring = bpf_map_lookup_elem(&recorders, &zero);
+	if (!w || !READ(w->in) || !ring)
+		return false;
+	skb->tc_index = REPLAYED;
+	bpf_skb_pull_data(skb, skb->len);
+	bpf_clone_redirect(skb, skb->ifindex, BPF_F_INGRESS);
+	r.oldest = READ(ring->held) % HELD_SLOTS;
+	if (first)
+		bpf_loop(HELD_SLOTS, replay_one, &r, 0);
+	return true;
+}
+#endif /* PAIR */

@@ -53,7 +53,7 @@ static __always_inline bool cut_to(struct context *ctx, __u32 length)
 {
 	void *data;
 
-	if (bpf_xdp_adjust_tail(ctx, (int)length - (int)frame_length(ctx)))
+	if (set_length(ctx, length))
 		return false;
 	data = (void *)(long)ctx->data;
 	if (data + ETH_HLEN > (void *)(long)ctx->data_end)

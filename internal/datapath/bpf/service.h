@@ -84,7 +84,7 @@ static __noinline struct service *find_service(struct scratch *s, __u32 mark, __
 	return service;
 }
 
-static __always_inline struct service *service_of(struct scratch *s)
+static __always_inline struct service *service_of(struct context *ctx, struct scratch *s)
 {
 	struct control *k = control();
 	__u32 uses, mark = 0;
@@ -93,7 +93,11 @@ static __always_inline struct service *service_of(struct scratch *s)
 		return NULL;
 	uses = READ(k->uses);
 	if (uses & USES_HOST_MARKS && from_here(&s->packet))
+#ifdef PAIR
 		mark = host_mark(&s->packet);
+#else /* PAIR */
+		mark = socket_mark(ctx);
+#endif /* PAIR */
 	if (uses & USES_MARKS)
 		mark = mark_of(&s->packet, mark);
 	s->packet.mark = mark;

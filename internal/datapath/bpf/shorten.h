@@ -13,7 +13,6 @@
  * number, and makes its checksum anew: without the sum of what is gone. 0, or a negative number. */
 __noinline long shorten_error(struct context *ctx, __u32 family, __u32 length, __u32 keep)
 {
-	int cut = ETH_HLEN + (int)keep - (int)frame_length(ctx);
 	struct icmp_error *icmp;
 	__s64 whole, kept;
 	void *data, *end;
@@ -23,7 +22,7 @@ __noinline long shorten_error(struct context *ctx, __u32 family, __u32 length, _
 		return -1;
 	whole = sum_bytes(ctx, length);
 	kept = sum_bytes(ctx, keep);
-	if (whole < 0 || kept < 0 || bpf_xdp_adjust_tail(ctx, cut))
+	if (whole < 0 || kept < 0 || set_length(ctx, ETH_HLEN + keep))
 		return -1;
 	gain = (__u32)kept + (__u64)(__u32)~whole;
 	data = (void *)(long)ctx->data + ETH_HLEN;

@@ -13,7 +13,11 @@ enum stage {
 	STAGE_CONNECT,   /* a server was chosen */
 	STAGE_STATELESS, /* the table is full */
 	STAGE_ANSWER,    /* the packet becomes an ICMP error to its sender */
+#ifdef PAIR
 	STAGE_ASK,       /* the packet becomes a question for a MAC */
+#else /* PAIR */
+	STAGE_ENTRY,     /* the entry itself, for packets that another hook has picked out */
+#endif /* PAIR */
 	STAGE_ICMP,      /* an ICMP packet came */
 	STAGE_FRAGMENT,  /* a fragment came */
 	STAGE_RAND,      /* twos, lblc, lblcr */
@@ -31,16 +35,25 @@ struct {
 	__uint(max_entries, STAGES);
 	__type(key, __u32);
 	__type(value, __u32);
-} stages SEC(".maps");
+} stages SEC(".maps"), stages_tc SEC(".maps"); /* Go; an array takes programs of one type */
 
 /* hand_on does not return unless the stage is missing. */
 static __always_inline int hand_on(struct context *ctx, enum stage stage)
 {
-	bpf_tail_call(ctx, &stages, stage);
+	bpf_tail_call(ctx, AT_TC ? &stages_tc : &stages, stage);
 	return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 }
 
-/* hand_on_packet does so with a packet that scratch does not hold yet. */
+#ifdef DOOR_TC
+/* to_entry sends a packet down the path from another hook. It gives TC's verdict if the entry is missing. */
+static __always_inline int to_entry(struct context *ctx)
+{
+	hand_on(ctx, STAGE_ENTRY);
+	return TC_ACT_SHOT;
+}
+#endif
+
+/* hand_on_packet is hand_on for a packet that scratch does not hold yet. */
 static __always_inline int hand_on_packet(struct context *ctx, const struct packet *p,
 					  enum stage stage)
 {

@@ -200,7 +200,7 @@ static __always_inline bool encapsulate(struct context *ctx, const struct dest *
 	__u64 pseudo;
 	void *shim;
 
-	if (bpf_xdp_adjust_head(ctx, -(int)in->size))
+	if (grow_head(ctx, in->size))
 		return false;
 	if (v4 ? !put_outer4(ctx, d, tunnel, in, &pseudo) : !put_outer6(ctx, d, tunnel, in, &pseudo))
 		return false;
@@ -233,16 +233,6 @@ static __always_inline __u32 room(struct dest *d, __u8 family, __u64 hop, __u32 
 	if (path && path < mtu)
 		mtu = path;
 	return mtu > size ? mtu - size : 0;
-}
-
-/* may_be_joined tells whether a frame that is too large may be several that GRO has joined: then its
- * size says nothing, and the kernel decides, if an outer header can say it at all. */
-static __always_inline bool may_be_joined(const struct packet *p, __u64 hop, __u32 size)
-{
-	struct device *d = device_at(HOP_DEVICE(hop));
-
-	return d && may_have_joined(d) && p->length > READ(d->mtu) &&
-	       p->length + size <= LONGEST_PACKET;
 }
 
 /* made_to_fit shortens what does not fit, if it is an ICMP error, which nobody could be told of. */
@@ -293,9 +283,9 @@ static __always_inline int send_in_tunnel(struct context *ctx, struct scratch *s
 	in.size = shim_size(tunnel);
 	in.size += d->rip_family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 	mtu = room(d, p->family, hop, mtu, in.size, now);
-	if (p->length > mtu && !may_be_joined(p, hop, in.size) && !made_to_fit(ctx, s, mtu))
+	if (wire_length(ctx, p) > mtu && !made_to_fit(ctx, s, mtu))
 		return too_large(ctx, p, s->outcome, mtu);
-	if (!lower((void *)(long)ctx->data, (void *)(long)ctx->data_end, p->family) ||
+	if (!lower(ctx, p->family) ||
 	    !look_inside(ctx, s, tunnel, &in) ||
 	    !encapsulate(ctx, d, tunnel, p->hash, &in))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);

@@ -191,7 +191,7 @@ static __always_inline bool strip(struct context *ctx, const struct complaint *c
 	void *data = (void *)(long)ctx->data;
 	struct ethhdr *eth = data;
 
-	if (bpf_xdp_adjust_head(ctx, c->strip))
+	if (shrink_head(ctx, c->strip))
 		return false;
 	eth = (void *)(long)ctx->data;
 	if ((void *)(eth + 1) > (void *)(long)ctx->data_end)

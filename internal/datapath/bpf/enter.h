@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* What each door does with a frame before it is parsed. */
+#pragma once
+
+#include "hand_over.h"
+#include "parse.h"
+
+#ifdef DOOR_TC
+
+#define TCP4_HEADERS (ETH_HLEN + sizeof(struct iphdr) + sizeof(struct tcphdr))
+#define TCP6_HEADERS (ETH_HLEN + sizeof(struct ipv6hdr) + sizeof(struct tcphdr))
+
+/* shows_tcp tells whether a TCP header lies between data and data_end. The payload is usually in pages of its own,
+ * and pulling any of it would copy the headers. */
+static __always_inline bool shows_tcp(struct context *ctx)
+{
+	void *data = (void *)(long)ctx->data;
+	void *end = (void *)(long)ctx->data_end;
+	struct ipv6hdr *v6 = data + ETH_HLEN;
+	struct iphdr *v4 = data + ETH_HLEN;
+
+	if (ctx->protocol == bpf_htons(ETH_P_IP))
+		return data + TCP4_HEADERS <= end && v4->protocol == IPPROTO_TCP;
+	return data + TCP6_HEADERS <= end && v6->nexthdr == IPPROTO_TCP;
+}
+
+/* prepare makes the headers readable; false for a VLAN's packet. It is global so that the verifier walks the path
+ * behind it once, and not for each of its branches. Read ctx->data only after it. */
+__noinline int prepare(struct context *ctx)
+{
+	__u64 linear;
+
+	if (!is_untagged(ctx))
+		return false;
+	linear = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
+	MERGE(linear);
+	if (linear < LINEAR_HEADERS && linear < ctx->len && !shows_tcp(ctx))
+		pull(ctx, LINEAR_HEADERS);
+	return true;
+}
+
+/* enter notes the packet's interface. It gives 0, or what finish gave for a frame that goes no further. */
+static __always_inline int enter(struct context *ctx, struct packet *p)
+{
+	p->in = came_by(ctx);
+	return prepare(ctx) ? 0 : finish(OUTCOME_PASS_OTHER, XDP_PASS);
+}
+
+#else
+
+/* interface_of gives the bond of a port, which is the interface that rules and routes name. */
+__noinline __u32 interface_of(__u32 device)
+{
+	__u32 *interface = bpf_map_lookup_elem(&xdp_ports, &device);
+
+	return interface ? *interface : device;
+}
+
+static __always_inline int enter(struct context *ctx, struct packet *p)
+{
+	void *data = (void *)(long)ctx->data;
+	struct control *k = control();
+
+	p->in = came_by(ctx);
+	if (k && READ(k->uses) & USES_BONDS)
+		p->in = interface_of(p->in);
+	if (data + ETH_HLEN <= (void *)(long)ctx->data_end && is_handed_over(data))
+		return finish(OUTCOME_DROP_FORGED, XDP_DROP);
+	return 0;
+}
+
+#endif

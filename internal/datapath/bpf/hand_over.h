@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* How XDP hands a finished frame to TC, which can send it anywhere: by a bridge, a VLAN or a tunnel device, into lo,
+ * or to a neighbour whose MAC the kernel has to ask for.
+ *
+ * XDP passes the frame with a note in place of its source MAC, and take_from_xdp reads the note at the same
+ * interface. Not every driver has room for metadata, where such a note would belong. */
+#pragma once
+
+#include "table.h"
+
+struct handed {
+	__u32 mark;
+	__u8 row;    /* of the device to leave by, or ROW_LO */
+	__u8 serial; /* GRO joins no frames whose MACs differ */
+};
+
+#define ROW_LO 0
+_Static_assert(MAX_DEVICES <= 0x100, "a row has more than a byte");
+
+#define MAC_GROUP 0x1 /* the bit of multicast addresses, which no sender has */
+
+/* handed_mark is random for each load, and an upgrade keeps it. XDP drops frames that arrive with it. */
+static __always_inline __u32 handed_mark(void)
+{
+	return (__u32)mix(hash_seed, 0) | MAC_GROUP;
+}
+
+static __always_inline struct handed *note_in(void *frame)
+{
+	return frame + ETH_ALEN;
+}
+
+static __always_inline bool is_handed_over(void *frame)
+{
+	return note_in(frame)->mark == handed_mark();
+}
+
+static __always_inline int hand_over(void *frame, __u32 row, __u8 serial)
+{
+	struct handed *note = note_in(frame);
+
+	note->mark = handed_mark();
+	note->row = row;
+	note->serial = serial;
+	return XDP_PASS;
+}

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* Changing a packet's TTL, addresses and ports, with their checksums. */
+#pragma once
+
+#include <stddef.h>
+
+#include "checksum.h"
+#include "packet.h"
+
+/* lower takes one off TTL or hop limit; false if the header is not all there. */
+static __always_inline bool lower(struct context *ctx, __u8 family)
+{
+	void *data = (void *)(long)ctx->data;
+	void *end = (void *)(long)ctx->data_end;
+
+	if (family == FAMILY_V4) {
+		struct iphdr *ip = data + ETH_HLEN;
+		__u32 check;
+
+		if ((void *)(ip + 1) > end)
+			return false;
+		ip->ttl--;
+		/* TTL is the high byte of its word: one less there is one more in the checksum, and what
+		 * overflows goes round (RFC 1141). */
+		check = ip->check + bpf_htons(0x100);
+		ip->check = check + (check >= 0xffff);
+	} else {
+		struct ipv6hdr *ip = data + ETH_HLEN;
+
+		if ((void *)(ip + 1) > end)
+			return false;
+		ip->hop_limit--;
+		body_gained(ctx, bpf_htons(0xffff - 1)); /* IPv6 has no header checksum to make up for it */
+	}
+	return true;
+}
+
+/* check_at gives the offset of the transport's checksum. */
+static __always_inline __u32 check_at(const struct packet *p)
+{
+	return p->transport + (p->protocol == IPPROTO_TCP ? offsetof(struct tcphdr, check) :
+							     offsetof(struct udphdr, check));
+}
+
+#ifndef DOOR_TC
+
+/* fix_transport replaces one port and mends the checksum by gain, what the addresses gave it. */
+static __always_inline bool fix_transport(struct context *ctx, void *transport, const struct packet *p,
+					  bool source, __be16 port, __u64 gain)
+{
+	void *end = (void *)(long)ctx->data_end;
+	struct udphdr *udp = transport; /* the ports lie as in TCP */
+	struct tcphdr *tcp = transport;
+	__be16 *at = source ? &udp->source : &udp->dest;
+
+	if ((void *)(udp + 1) > end)
+		return false;
+	gain += replaced16(*at, port);
+	*at = port;
+	if (p->protocol == IPPROTO_TCP) {
+		if ((void *)(tcp + 1) > end)
+			return false;
+		tcp->check = adjusted(tcp->check, gain);
+	} else if (udp->check) { /* none stays none (RFC 768) */
+		udp->check = adjusted(udp->check, gain) ?: 0xffff;
+	}
+	return true;
+}
+
+#else
+
+/* At TC the checksum may be left to the next device. Then the field holds the sum of the pseudo-header, which has
+ * the addresses but not the ports. Only the helper knows, so it gets the two changes one by one. */
+static __always_inline bool fix_transport(struct context *ctx, void *transport, const struct packet *p,
+					  bool source, __be16 port, __u64 gain)
+{
+	__u64 flags = p->protocol == IPPROTO_UDP ? BPF_F_MARK_MANGLED_0 : 0;
+	struct udphdr *udp = transport;
+	__be16 *at = source ? &udp->source : &udp->dest;
+	__be16 was;
+
+	if ((void *)(udp + 1) > (void *)(long)ctx->data_end)
+		return false;
+	was = *at;
+	*at = port;
+	if (p->protocol == IPPROTO_UDP && !udp->check) {
+		body_gained(ctx, replaced16(was, port));
+		return true;
+	}
+	if (bpf_l4_csum_replace(ctx, check_at(p), 0, fold32(gain), flags | BPF_F_PSEUDO_HDR))
+		return false;
+	return was == port || !bpf_l4_csum_replace(ctx, check_at(p), was, port, flags | sizeof(port));
+}
+
+#endif
+
+/* replace_addr rewrites source or destination in the IP header; *gain is what TCP's and UDP's
+ * checksum gets by it. */
+static __always_inline bool replace_addr(struct context *ctx, const struct packet *p, bool source,
+					 const union addr *to, __u64 *gain)
+{
+	const union addr *from = source ? &p->source : &p->destination;
+	void *data = (void *)(long)ctx->data;
+	void *end = (void *)(long)ctx->data_end;
+
+	if (p->family == FAMILY_V4) {
+		struct iphdr *ip = data + ETH_HLEN;
+
+		if ((void *)(ip + 1) > end)
+			return false;
+		*gain = replaced32(from->word[3], to->word[3]);
+		*(source ? &ip->saddr : &ip->daddr) = to->word[3];
+		ip->check = adjusted(ip->check, *gain);
+	} else {
+		struct ipv6hdr *ip = data + ETH_HLEN;
+
+		if ((void *)(ip + 1) > end)
+			return false;
+		*gain = replaced_addr(from, to);
+		__builtin_memcpy(source ? &ip->saddr : &ip->daddr, to, sizeof(*to));
+		body_gained(ctx, fold32(*gain));
+	}
+	return true;
+}
+
+/* translate rewrites the source or destination address and port of the packet. */
+static __always_inline bool translate(struct context *ctx, const struct packet *p, bool source,
+				      const union addr *to, __be16 port)
+{
+	void *transport = (void *)(long)ctx->data + ETH_HLEN;
+	__u64 gain;
+
+	if (!replace_addr(ctx, p, source, to, &gain))
+		return false;
+	transport += p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
+	if (p->flags & PACKET_FRAGMENT_HEADER)
+		transport += FRAGMENT_HEADER;
+	return fix_transport(ctx, transport, p, source, port, gain);
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause)
+/* The object for TC: the director's path once more (see door.h), and the hooks that do what XDP can't. It runs over
+ * the maps of the director's object.
+ *
+ * The hooks see all of the host's own traffic. They write packets only by helpers, so the kernel need not unshare
+ * a cloned packet before it runs them. */
+#define DOOR_TC
+#include "director.bpf.c"
+
+#include "egress.h"
+#include "replay.h"
+
+/* send_handed sends a frame that XDP has handed over. XDP has counted it. */
+static __always_inline int send_handed(struct __sk_buff *skb, void *frame)
+{
+	__u32 row = note_in(frame)->row;
+	struct device *d = device_at(row);
+	__u64 hop = mac_word(frame);
+	__u32 macs[3];
+	int verdict;
+
+	if (!d)
+		return XDP_DROP;
+	verdict = row == ROW_LO ? loop_back(macs) : transmit(skb, macs, d, hop, 0);
+	if ((skb->vlan_present && bpf_skb_vlan_pop(skb)) || bpf_skb_store_bytes(skb, 0, macs, sizeof(macs), 0)) {
+		finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+		return XDP_DROP;
+	}
+	return verdict;
+}
+
+/* At the ingress of interfaces that run drover_xdp. */
+SEC("tc")
+int take_from_xdp(struct __sk_buff *skb)
+{
+	void *data = (void *)(long)skb->data;
+
+	if (data + ETH_HLEN <= (void *)(long)skb->data_end && is_handed_over(data))
+		return verdict_of(send_handed(skb, data));
+	if (skb->tc_index == REPLAYED)
+		return to_entry(skb);
+	return replay(skb) ? TC_ACT_SHOT : TC_ACT_UNSPEC;
+}
+
+/* At the egress of all interfaces. */
+SEC("tc")
+int leave_by_interface(struct __sk_buff *skb)
+{
+	return leave_host(skb);
+}
+
+/* At the egress of lo. */
+SEC("tc")
+int leave_by_lo(struct __sk_buff *skb)
+{
+	return stay_on_host(skb);
+}

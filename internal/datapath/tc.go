@@ -1,0 +1,52 @@
+package datapath
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/cilium/ebpf"
+)
+
+// loadTC loads the programs for TC over the director's maps, and links their stages.
+func loadTC(maps *directorMaps, hashSeed uint64) (*tcPrograms, error) {
+	spec, err := loadTc()
+	if err != nil {
+		return nil, fmt.Errorf("read the object for TC: %w", err)
+	}
+	options := overMaps(spec, maps)
+	if err := setConstants(spec, hashSeed); err != nil {
+		return nil, err
+	}
+	var programs tcPrograms
+	if err := spec.LoadAndAssign(&programs, options); err != nil {
+		return nil, fmt.Errorf("load the programs for TC: %w", err)
+	}
+	for stage, program := range tcStages(&programs) {
+		if err := maps.StagesTc.Put(uint32(stage), program); err != nil {
+			return nil, errors.Join(fmt.Errorf("link stage %d for TC: %w", stage, err), programs.Close())
+		}
+	}
+	return &programs, nil
+}
+
+// overMaps gives an object the sizes of the director's maps, and returns the options that load it over them.
+func overMaps(spec *ebpf.CollectionSpec, maps *directorMaps) *ebpf.CollectionOptions {
+	shared := map[string]*ebpf.Map{}
+	_ = eachTagged(maps, func(name string, m **ebpf.Map) error { // never fails
+		if declared := spec.Maps[name]; declared != nil {
+			declared.MaxEntries = (*m).MaxEntries()
+			shared[name] = *m
+		}
+		return nil
+	})
+	return &ebpf.CollectionOptions{MapReplacements: shared}
+}
+
+// tcStages are the programs behind enum stage, in its order.
+func tcStages(p *tcPrograms) []*ebpf.Program {
+	return []*ebpf.Program{
+		p.NewConn, p.SchedWalk, p.SchedLeast, p.SchedTable, p.ConnectServer, p.ForwardStateless,
+		p.AnswerError, p.DroverTc, p.Icmp, p.Fragment,
+		p.SchedRand, p.Tunnel, p.TunnelError, p.PersistClient, p.AnswerReset, p.KnownConn, p.PersistTemplate,
+	}
+}
