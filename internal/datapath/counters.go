@@ -6,7 +6,8 @@ import (
 	"github.com/cilium/ebpf"
 )
 
-// Counter is one verdict's reason and how often it was given. Each packet is in exactly one.
+// Counter is one verdict's reason and how often it was given. Each packet is in exactly one, and also in
+// "drop device" if a driver refuses it afterwards.
 type Counter struct {
 	Name    string `json:"name"`
 	Verdict string `json:"verdict"` // pass | forward | hold | answer | drop
@@ -69,6 +70,7 @@ var counters = []struct {
 	{directorOutcomeOUTCOME_DROP_LIMIT, Counter{Name: "limit", Verdict: verdictDrop, Help: "its source opens more connections than drover acl limit allows"}},
 	{directorOutcomeOUTCOME_DROP_LEASE, Counter{Name: "lease", Verdict: verdictDrop, Help: "a request for a VIP's MAC address while this host's director is dead or hangs"}},
 	{directorOutcomeOUTCOME_DROP_AWAIT, Counter{Name: "await", Verdict: verdictDrop, Help: "TCP of no known connection just after a takeover: another director may report it soon, and the client sends again"}},
+	{directorOutcomeOUTCOME_DROP_DEVICE, Counter{Name: "device", Verdict: verdictDrop, Help: "given to a device's driver, which did not send it"}},
 	{directorOutcomeOUTCOME_DROP_FORGED, Counter{Name: "forged", Verdict: verdictDrop, Help: "from outside, with the source MAC address that Drover uses between XDP and TC"}},
 	{directorOutcomeOUTCOME_DROP_INTERNAL, Counter{Name: "internal", Verdict: verdictDrop, Help: "a bug in Drover: please report it"}},
 }

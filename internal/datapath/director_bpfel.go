@@ -425,7 +425,8 @@ const (
 	directorOutcomeOUTCOME_DROP_AWAIT           directorOutcome = 40
 	directorOutcomeOUTCOME_DROP_INTERNAL        directorOutcome = 41
 	directorOutcomeOUTCOME_DROP_FORGED          directorOutcome = 42
-	directorOutcomeOUTCOMES                     directorOutcome = 43
+	directorOutcomeOUTCOME_DROP_DEVICE          directorOutcome = 43
+	directorOutcomeOUTCOMES                     directorOutcome = 44
 )
 
 type directorPath struct {
@@ -472,6 +473,12 @@ type directorRecorder struct {
 	Skipped uint64
 	Held    uint32
 	Pad     uint32
+}
+
+type directorRefusal struct {
+	_       structs.HostLayout
+	Ifindex uint32
+	Error   uint32
 }
 
 type directorReplicas struct {
@@ -693,6 +700,7 @@ const (
 	directorMapPool              = "pool"
 	directorMapQuestions         = "questions"
 	directorMapRecorders         = "recorders"
+	directorMapRefusals          = "refusals"
 	directorMapReplicaSets       = "replica_sets"
 	directorMapScratches         = "scratches"
 	directorMapServices          = "services"
@@ -862,6 +870,7 @@ type directorMapSpecs struct {
 	Pool           *ebpf.MapSpec `ebpf:"pool"`
 	Questions      *ebpf.MapSpec `ebpf:"questions"`
 	Recorders      *ebpf.MapSpec `ebpf:"recorders"`
+	Refusals       *ebpf.MapSpec `ebpf:"refusals"`
 	ReplicaSets    *ebpf.MapSpec `ebpf:"replica_sets"`
 	Scratches      *ebpf.MapSpec `ebpf:"scratches"`
 	Services       *ebpf.MapSpec `ebpf:"services"`
@@ -953,6 +962,7 @@ type directorMaps struct {
 	Pool           *ebpf.Map `ebpf:"pool"`
 	Questions      *ebpf.Map `ebpf:"questions"`
 	Recorders      *ebpf.Map `ebpf:"recorders"`
+	Refusals       *ebpf.Map `ebpf:"refusals"`
 	ReplicaSets    *ebpf.Map `ebpf:"replica_sets"`
 	Scratches      *ebpf.Map `ebpf:"scratches"`
 	Services       *ebpf.Map `ebpf:"services"`
@@ -1010,6 +1020,7 @@ func (m *directorMaps) Close() error {
 		m.Pool,
 		m.Questions,
 		m.Recorders,
+		m.Refusals,
 		m.ReplicaSets,
 		m.Scratches,
 		m.Services,

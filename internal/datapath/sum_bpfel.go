@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xb1afc9dd
+	directorCRC = 0x26e5e4f1
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x4ceef951f37d9a88
+	directorSum = 0xab5f06a1e790a43f
 )

@@ -52,6 +52,7 @@ const (
 	tcMapPool              = "pool"
 	tcMapQuestions         = "questions"
 	tcMapRecorders         = "recorders"
+	tcMapRefusals          = "refusals"
 	tcMapReplicaSets       = "replica_sets"
 	tcMapScratches         = "scratches"
 	tcMapServices          = "services"
@@ -195,6 +196,7 @@ type tcMapSpecs struct {
 	Pool           *ebpf.MapSpec `ebpf:"pool"`
 	Questions      *ebpf.MapSpec `ebpf:"questions"`
 	Recorders      *ebpf.MapSpec `ebpf:"recorders"`
+	Refusals       *ebpf.MapSpec `ebpf:"refusals"`
 	ReplicaSets    *ebpf.MapSpec `ebpf:"replica_sets"`
 	Scratches      *ebpf.MapSpec `ebpf:"scratches"`
 	Services       *ebpf.MapSpec `ebpf:"services"`
@@ -276,6 +278,7 @@ type tcMaps struct {
 	Pool           *ebpf.Map `ebpf:"pool"`
 	Questions      *ebpf.Map `ebpf:"questions"`
 	Recorders      *ebpf.Map `ebpf:"recorders"`
+	Refusals       *ebpf.Map `ebpf:"refusals"`
 	ReplicaSets    *ebpf.Map `ebpf:"replica_sets"`
 	Scratches      *ebpf.Map `ebpf:"scratches"`
 	Services       *ebpf.Map `ebpf:"services"`
@@ -330,6 +333,7 @@ func (m *tcMaps) Close() error {
 		m.Pool,
 		m.Questions,
 		m.Recorders,
+		m.Refusals,
 		m.ReplicaSets,
 		m.Scratches,
 		m.Services,

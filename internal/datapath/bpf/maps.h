@@ -187,6 +187,19 @@ struct {
 	__type(value, __u32);
 } xdp_ports SEC(".maps"); /* Go */
 
+/* The frames that drivers have refused to send. */
+struct refusal {
+	__u32 ifindex;
+	__u32 error; /* errno; 0: the driver gave none */
+};
+
+struct {
+	__uint(type, BPF_MAP_TYPE_LRU_HASH);
+	__uint(max_entries, 1024);
+	__type(key, struct refusal);
+	__type(value, __u64);
+} refusals SEC(".maps"); /* refusals.bpf.c */
+
 /* The MAC of each attached interface by its index, low 48 bits, and INGRESS_VIRTUAL; 0: not checked. */
 #define MAX_INGRESS 4096
 struct {

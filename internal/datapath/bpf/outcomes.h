@@ -46,5 +46,6 @@ enum outcome {
 	OUTCOME_DROP_AWAIT,    /* of no connection, and another director may tell of it soon */
 	OUTCOME_DROP_INTERNAL,  /* a map or stage is missing: a defect of ours */
 	OUTCOME_DROP_FORGED,    /* it came from outside with the mark of hand_over.h */
+	OUTCOME_DROP_DEVICE,    /* a driver refused it, after it had another outcome: refusals.bpf.c */
 	OUTCOMES,
 };
