@@ -58,7 +58,7 @@ func (l *Lab) upServer() error {
 	if l.Config.Mode == TUN {
 		cfg.Tunnel, cfg.Ports, cfg.Interfaces = realserver.XDP, []uint16{TunnelPort}, []string{"eth0"}
 	}
-	_, err = realserver.Up(cfg) // its warnings are about the mode of XDP, which veth has natively
+	_, err = realserver.Up(cfg) // only the kernel's tunnel devices give warnings
 	return err
 }
 

@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"github.com/cilium/ebpf"
-	"github.com/cilium/ebpf/asm"
 	"github.com/cilium/ebpf/link"
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/pins"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // newServer is a network namespace with an interface eth0, and a run folder of its own.
@@ -84,14 +84,14 @@ func TestUpByXDP(t *testing.T) {
 		check(t, "VIPs", cfg.VIPs, s.VIPs)
 		check(t, "tunnel", XDP, s.Tunnel)
 		check(t, "ports", []uint16{guePort}, s.Ports)
-		check(t, "interfaces", []string{"eth0 native"}, attachedTo(s))
+		check(t, "interfaces", []string{"eth0 tc"}, attachedTo(s))
 		check(t, "segment size", uint32(0), s.MSS4)
 		check(t, "clamped interfaces", []string(nil), clampedOn(t))
 	}
 	addLink(t, "eth1.5", "198.51.100.12/32")
 	cfg.Interfaces, cfg.ClampMSS, cfg.Ports = []string{"eth1.5"}, true, nil
 	s := up1(t, cfg)
-	check(t, "interfaces", []string{"eth1.5 native"}, attachedTo(s))
+	check(t, "interfaces", []string{"eth1.5 tc"}, attachedTo(s))
 	check(t, "segment sizes", [2]uint32{1412, 1392}, [2]uint32{s.MSS4, s.MSS6})
 	check(t, "clamped interfaces", []string{"eth1.5"}, clampedOn(t))
 	check(t, "ports", 0, len(s.Ports))
@@ -123,40 +123,49 @@ func TestDownTakesAllAway(t *testing.T) {
 		check(t, "tunnel", None, s.Tunnel)
 		check(t, "pins", []string(nil), pinsLeft(t))
 		check(t, "clamped interfaces", []string(nil), clampedOn(t))
-		eth0, err := netlink.LinkByName("eth0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if xdp := eth0.Attrs().Xdp; xdp != nil && xdp.Attached {
-			t.Errorf("eth0 still has the XDP program %d", xdp.ProgId)
-		}
+		check(t, "programs at ingress", pins.Place{}, ingressOf(t, "eth0"))
 	}
 }
 
-// TestUpRefused: nothing is changed by what is refused, and the director's program is told by its name.
+// ingressOf returns the programs at an interface's TC ingress, in Before.
+func ingressOf(t *testing.T, name string) pins.Place {
+	t.Helper()
+	to := pins.Interface{Index: links.Device(t, name).Attrs().Index}
+	place, err := pins.FindTC(pins.TCHook{To: to, Ingress: true}, filepath.Join(t.TempDir(), "none"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return place
+}
+
+// TestUpTakesOver: older versions attached at XDP on every device, in either mode.
+func TestUpTakesOver(t *testing.T) {
+	cfg := newServer(t)
+	for _, mode := range []link.XDPAttachFlags{link.XDPDriverMode, link.XDPGenericMode} {
+		program, index := links.PassProgram(t, pins.ServerProgram), links.Device(t, "eth0").Attrs().Index
+		err := pins.With(pins.RealServer, true, func(folder string) error {
+			old, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: index, Flags: mode})
+			if err != nil {
+				return err
+			}
+			defer old.Close()
+			return old.Pin(filepath.Join(folder, "link_eth0"))
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		check(t, "interfaces", []string{"eth0 tc"}, attachedTo(up1(t, cfg)))
+		check(t, "XDP program", uint32(0), links.XDPOn(t, "eth0"))
+		check(t, "programs at ingress", []string{"drover_decap_tc"}, ingressOf(t, "eth0").Before)
+	}
+}
+
+// TestUpRefused: nothing is changed by what is refused.
 func TestUpRefused(t *testing.T) {
 	cfg := newServer(t)
-	eth0, err := netlink.LinkByName("eth0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
-		Name: pins.DirectorProgram, Type: ebpf.XDP, License: "GPL",
-		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, xdpPass), asm.Return()},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer program.Close()
-	attached, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: eth0.Attrs().Index})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer attached.Close()
 	for want, change := range map[string]func(*Config){
-		"interface eth0 has the director's data path": func(*Config) {},
-		`interface "eth9" does not exist`:             func(c *Config) { c.Interfaces = []string{"eth9"} },
-		"wrong configuration of the real server":      func(c *Config) { c.Tunnel = "gre" },
+		`interface "eth9" does not exist`:        func(c *Config) { c.Interfaces = []string{"eth9"} },
+		"wrong configuration of the real server": func(c *Config) { c.Tunnel = "gre" },
 	} {
 		wrong := cfg
 		change(&wrong)
@@ -304,7 +313,7 @@ func TestStatusOfAnotherRecord(t *testing.T) {
 func attachedTo(s *Status) []string {
 	var all []string
 	for _, i := range s.Interfaces {
-		all = append(all, i.Name+" "+i.Mode)
+		all = append(all, i.Name+" "+string(i.Hook))
 	}
 	return all
 }
@@ -361,7 +370,7 @@ func TestFilter(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, qdiscs := range []int{1, 0} {
-		if err := pins.RemoveTCFilters(clampProgram, nil); err != nil {
+		if err := pins.RemoveTCFilters(clampAtTC.hook.Name, nil); err != nil {
 			t.Fatal(err)
 		}
 		check(t, "clamped interfaces", []string(nil), clampedOn(t))
@@ -390,5 +399,5 @@ func clsacts(t *testing.T) int {
 }
 
 func (r *rig) clampFilter(index int) pins.TCHook {
-	return pins.TCHook{Program: r.objects.DroverClamp, Name: clampProgram, To: pins.Interface{Index: index}}
+	return pins.TCHook{Program: r.objects.DroverClamp, Name: clampAtTC.hook.Name, To: pins.Interface{Index: index}}
 }

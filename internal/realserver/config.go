@@ -16,7 +16,7 @@ type Tunnel string
 // The tunnels.
 const (
 	None   Tunnel = "none"   // nothing: direct routing, which has no tunnel
-	XDP    Tunnel = "xdp"    // Drover's program: IPIP, GUE and GRE, without a module
+	XDP    Tunnel = "xdp"    // Drover's program, at XDP or TC: IPIP, GUE and GRE, without a module
 	Kernel Tunnel = "kernel" // the devices of the kernel, as far as it has them
 )
 

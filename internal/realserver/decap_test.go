@@ -41,6 +41,15 @@ func frame(t testing.TB, f family, packet []byte) []byte {
 	return slices.Concat(header, packet)
 }
 
+// TestJoinedFrames: if GRO has joined datagrams of GUE, unpacking the first would lose the others without a trace.
+func TestJoinedFrames(t *testing.T) {
+	r := newRig(t)
+	packet := inner(t, v4, v4.vip, 0, 1000)
+	two := tunnels[1].wrap(t, v4, v4, 0, slices.Concat(packet, []byte{0, 4, 0, 0}, packet))
+	_, got := r.runTC(two, uint32(4+len(packet)))
+	check(t, "two datagrams of GUE", two, got)
+}
+
 // TestECN holds RFC 6040, Figure 4, as the kernel implements it: Not-ECT inside and CE outside is
 // dropped, and of the combinations that are there for a strange router the inner field is kept.
 func TestECN(t *testing.T) {

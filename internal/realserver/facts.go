@@ -62,7 +62,7 @@ func deviceFacts(name string) string {
 
 // addPrograms notes the interfaces by number: one that was made anew under its old name has no programs.
 func (f facts) addPrograms(cfg Config) error {
-	interfaces, err := pins.ServerInterfaces(cfg.Interfaces)
+	interfaces, err := pins.DirectorInterfaces(cfg.Interfaces)
 	if err != nil {
 		return err
 	}
@@ -73,16 +73,20 @@ func (f facts) addPrograms(cfg Config) error {
 			return fmt.Errorf("look up interface %s: %w", i.Name, err)
 		}
 		f["an interface or its MTU"] += fmt.Sprintln(i.Index, device.Attrs().MTU)
-		filters, _ := netlink.FilterList(device, netlink.HANDLE_MIN_EGRESS) // the clamp, before Linux 6.6
-		f[programs] += fmt.Sprintln(slices.ContainsFunc(filters, func(filter netlink.Filter) bool {
-			bpf, ok := filter.(*netlink.BpfFilter)
-			return ok && bpf.Name == clampProgram
-		}))
 	}
 	err = pins.With(pins.RealServer, false, func(folder string) error {
 		paths, _ := filepath.Glob(filepath.Join(folder, "*"))
+		f[programs] = fmt.Sprint(paths)
+		for _, i := range interfaces {
+			clamps, errClamp := clampAtTC.isOn(folder, i)
+			unpacks, err := decapAtTC.isOn(folder, i)
+			if err := errors.Join(errClamp, err); err != nil {
+				return err
+			}
+			f[programs] += fmt.Sprintln(clamps, unpacks)
+		}
 		attached, err := pins.Attached(folder)
-		f[programs] += fmt.Sprint(paths, attached)
+		f[programs] += fmt.Sprint(attached)
 		return err
 	})
 	if errors.Is(err, fs.ErrNotExist) {

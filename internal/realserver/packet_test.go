@@ -1,6 +1,9 @@
 package realserver
 
 import (
+	"bytes"
+	"encoding/binary"
+	"errors"
 	"net"
 	"net/netip"
 	"testing"
@@ -37,16 +40,17 @@ func addr(text string) netip.Addr { return netip.MustParseAddr(text) }
 type rig struct {
 	t       testing.TB
 	objects serverObjects
+	twin    serverObjects // for TC, with counters of its own
 }
 
 func newRig(t testing.TB) *rig {
 	t.Helper()
 	r := &rig{t: t}
-	if err := loadServerObjects(&r.objects, nil); err != nil {
+	if err := errors.Join(loadServerObjects(&r.objects, nil), loadServerObjects(&r.twin, nil)); err != nil {
 		t.Fatalf("load the programs (needs root): %v", err)
 	}
 	t.Cleanup(func() {
-		if err := r.objects.Close(); err != nil {
+		if err := errors.Join(r.objects.Close(), r.twin.Close()); err != nil {
 			t.Error(err)
 		}
 	})
@@ -57,12 +61,12 @@ func newRig(t testing.TB) *rig {
 func (r *rig) set(cfg Config) {
 	r.t.Helper()
 	own := []netip.Addr{v4.server, v6.server}
-	if err := fill(&r.objects.serverMaps, cfg, own, limits{}); err != nil {
+	if err := errors.Join(fill(&r.objects.serverMaps, cfg, own, limits{}), fill(&r.twin.serverMaps, cfg, own, limits{})); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-// run gives a frame to the XDP program.
+// run gives a frame to the XDP program, and has the TC program do the same with it.
 func (r *rig) run(frame []byte) (verdict uint32, out []byte) {
 	r.t.Helper()
 	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+256)}
@@ -70,7 +74,25 @@ func (r *rig) run(frame []byte) (verdict uint32, out []byte) {
 	if err != nil {
 		r.t.Fatalf("run the program: %v", err)
 	}
+	if len(frame) >= 14+header6 { // the kernel makes no test packet without a whole IP header
+		if verdictTC, outTC := r.runTC(frame, 0); verdictTC != verdict || !bytes.Equal(outTC, options.DataOut) {
+			r.t.Fatalf("%x\nXDP: %d, %x\nTC:  %d, %x", frame, verdict, options.DataOut, verdictTC, outTC)
+		}
+	}
 	return verdict, options.DataOut
+}
+
+// runTC gives a frame to the TC program, as a GSO packet unless gsoSize is 0. The verdict is in XDP's terms.
+func (r *rig) runTC(frame []byte, gsoSize uint32) (verdict uint32, out []byte) {
+	r.t.Helper()
+	const next, shot = 1<<32 - 1, 2                                     // TC_ACT_UNSPEC, TC_ACT_SHOT
+	skb := binary.NativeEndian.AppendUint32(make([]byte, 176), gsoSize) // struct __sk_buff, up to gso_size
+	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+256), Context: skb}
+	verdict, err := r.twin.DroverDecapTc.Run(&options)
+	if err != nil {
+		r.t.Fatalf("run the TC program: %v", err)
+	}
+	return map[uint32]uint32{next: xdpPass, shot: xdpDrop}[verdict], options.DataOut
 }
 
 // counted gives the counters that are not zero.

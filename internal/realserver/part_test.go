@@ -81,7 +81,7 @@ func TestPartHeals(t *testing.T) {
 
 // TestPartTells: a VIP on an interface that clients see is somebody's own. It stays, and is named once.
 func TestPartTells(t *testing.T) {
-	newServer(t)
+	cfg := newServer(t)
 	var told []string
 	p := newPart(daemon.Host{Log: slog.New(slog.DiscardHandler), Tell: func(e daemon.Event) { told = append(told, e.Message) }}).(*part)
 	p.Set(Config{VIPs: []netip.Addr{vip4}})
@@ -105,6 +105,11 @@ func TestPartTells(t *testing.T) {
 	}
 	if _, err := datapath.Load(datapath.Options{Interfaces: []string{"eth0"}}); err != nil {
 		t.Fatal(err)
+	}
+	cfg.VIPs = []netip.Addr{vip4}
+	up1(t, cfg)
+	if order := ingressOf(t, "eth0").Before; len(order) < 2 || order[len(order)-1] != "drover_decap_tc" {
+		t.Errorf("programs at ingress: %q; the director must not see unpacked packets", order)
 	}
 	err = errors.Join(p.look(true), datapath.Unload())
 	if problem := p.Status().(PartState).Problem; problem != "" || err != nil {

@@ -25,37 +25,36 @@ func Specs() (map[string]*ebpf.CollectionSpec, error) {
 
 // attachPrograms makes decapsulation and clamping as the Config says. What an earlier call attached and is
 // not wanted any more goes; the counters stay.
-func attachPrograms(cfg Config) (warnings []string, err error) {
-	interfaces, err := pins.ServerInterfaces(cfg.Interfaces)
+func attachPrograms(cfg Config) error {
+	interfaces, err := pins.DirectorInterfaces(cfg.Interfaces)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	own, err := ownAddresses(cfg.VIPs)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	sizes, err := cfg.segmentSizes(interfaces, own)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	err = pins.With(pins.RealServer, true, func(folder string) error {
-		warnings, err = attachIn(folder, cfg, interfaces, own, sizes)
+	return pins.With(pins.RealServer, true, func(folder string) error {
+		err := attachIn(folder, cfg, interfaces, own, sizes)
 		if err != nil && !isReady(folder) { // a first time leaves nothing
 			err = errors.Join(err, clearPins(folder))
 		}
 		return err
 	})
-	return warnings, err
 }
 
-func attachIn(folder string, cfg Config, interfaces []pins.Interface, own []netip.Addr, sizes limits) ([]string, error) {
+func attachIn(folder string, cfg Config, interfaces []pins.Interface, own []netip.Addr, sizes limits) error {
 	objects, err := loadOver(folder)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer objects.Close() //nolint:errcheck // the pins keep what is needed
 	if err := fill(&objects.serverMaps, cfg, own, sizes); err != nil {
-		return nil, err
+		return err
 	}
 	var decap, clamp []pins.Interface
 	if cfg.Tunnel == XDP {
@@ -64,14 +63,13 @@ func attachIn(folder string, cfg Config, interfaces []pins.Interface, own []neti
 	if cfg.ClampMSS {
 		clamp = interfaces
 	}
-	warnings, err := attachDecap(folder, objects.DroverDecap, decap)
-	if err != nil {
-		return nil, err
+	if err := attachDecap(folder, objects.serverPrograms, decap); err != nil {
+		return err
 	}
-	if err := attachClamp(folder, objects.DroverClamp, clamp); err != nil {
-		return nil, err
+	if err := clampAtTC.attach(folder, objects.DroverClamp, clamp); err != nil {
+		return err
 	}
-	return warnings, pinMaps(folder, &objects.serverMaps)
+	return pinMaps(folder, &objects.serverMaps)
 }
 
 // loadOver loads the programs over the maps that are pinned, so that the counters go on.
@@ -134,33 +132,6 @@ func pinMaps(folder string, maps *serverMaps) error {
 	return nil
 }
 
-// attachDecap attaches to these interfaces, and detaches from all others.
-func attachDecap(folder string, program *ebpf.Program, interfaces []pins.Interface) (warnings []string, err error) {
-	wanted := map[int]bool{}
-	for _, i := range interfaces {
-		wanted[i.Index] = true
-		warning, err := pins.AttachProgram(program, i, folder)
-		if err != nil {
-			return nil, err
-		}
-		if warning != "" {
-			warnings = append(warnings, warning)
-		}
-	}
-	attached, err := pins.Attached(folder)
-	if err != nil {
-		return nil, err
-	}
-	for pin, i := range attached {
-		if !wanted[i.Index] {
-			if err := pins.DetachProgram(pin); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return warnings, nil
-}
-
 // Detach takes the programs of the calling thread's network namespace away, and leaves all else that Up did:
 // it is for a namespace that is about to go. It is no error if there is nothing.
 func Detach() error {
@@ -172,10 +143,10 @@ func Detach() error {
 }
 
 func clearPins(folder string) error {
-	if _, err := attachDecap(folder, nil, nil); err != nil {
+	if err := attachDecap(folder, serverPrograms{}, nil); err != nil {
 		return err
 	}
-	if err := attachClamp(folder, nil, nil); err != nil {
+	if err := clampAtTC.attach(folder, nil, nil); err != nil {
 		return err
 	}
 	paths, err := filepath.Glob(filepath.Join(folder, "*"))
@@ -187,5 +158,5 @@ func clearPins(folder string) error {
 			return fmt.Errorf("unpin %s: %w", filepath.Base(pin), err)
 		}
 	}
-	return nil
+	return pins.DropWitness(folder)
 }

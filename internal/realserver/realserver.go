@@ -103,9 +103,7 @@ func upTunnel(cfg Config, rec *record) (warnings []string, err error) {
 			return warnings, err
 		}
 	}
-	more, err := upPrograms(cfg)
-	warnings = append(warnings, more...)
-	if err != nil {
+	if err := upPrograms(cfg); err != nil {
 		return warnings, err
 	}
 	if err := removeDevices(before.without(wanted)); err != nil {
@@ -115,11 +113,11 @@ func upTunnel(cfg Config, rec *record) (warnings []string, err error) {
 	return warnings, rec.write(cfg.Record)
 }
 
-func upPrograms(cfg Config) (warnings []string, err error) {
+func upPrograms(cfg Config) error {
 	if cfg.Tunnel == XDP || cfg.ClampMSS {
 		return attachPrograms(cfg)
 	}
-	return nil, Detach()
+	return Detach()
 }
 
 // A host is what Up and Down touch of a machine.

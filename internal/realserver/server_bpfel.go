@@ -53,17 +53,18 @@ type serverPiece struct {
 //
 // Used for safe lookups in a Collection or CollectionSpec.
 const (
-	serverMapClamped       = "clamped"
-	serverMapGuePorts      = "gue_ports"
-	serverMapOutcomes      = "outcomes"
-	serverMapOwn           = "own"
-	serverMapPieces        = "pieces"
-	serverMapSettings      = "settings"
-	serverMapSources       = "sources"
-	serverMapVips          = "vips"
-	serverProgDroverClamp  = "drover_clamp"
-	serverProgDroverDecap  = "drover_decap"
-	serverVarUnusedOutcome = "unused_outcome"
+	serverMapClamped        = "clamped"
+	serverMapGuePorts       = "gue_ports"
+	serverMapOutcomes       = "outcomes"
+	serverMapOwn            = "own"
+	serverMapPieces         = "pieces"
+	serverMapSettings       = "settings"
+	serverMapSources        = "sources"
+	serverMapVips           = "vips"
+	serverProgDroverClamp   = "drover_clamp"
+	serverProgDroverDecap   = "drover_decap"
+	serverProgDroverDecapTc = "drover_decap_tc"
+	serverVarUnusedOutcome  = "unused_outcome"
 )
 
 // loadServer returns the embedded CollectionSpec for server.
@@ -108,8 +109,9 @@ type serverSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type serverProgramSpecs struct {
-	DroverClamp *ebpf.ProgramSpec `ebpf:"drover_clamp"`
-	DroverDecap *ebpf.ProgramSpec `ebpf:"drover_decap"`
+	DroverClamp   *ebpf.ProgramSpec `ebpf:"drover_clamp"`
+	DroverDecap   *ebpf.ProgramSpec `ebpf:"drover_decap"`
+	DroverDecapTc *ebpf.ProgramSpec `ebpf:"drover_decap_tc"`
 }
 
 // serverMapSpecs contains maps before they are loaded into the kernel.
@@ -187,14 +189,16 @@ type serverVariables struct {
 //
 // It can be passed to loadServerObjects or ebpf.CollectionSpec.LoadAndAssign.
 type serverPrograms struct {
-	DroverClamp *ebpf.Program `ebpf:"drover_clamp"`
-	DroverDecap *ebpf.Program `ebpf:"drover_decap"`
+	DroverClamp   *ebpf.Program `ebpf:"drover_clamp"`
+	DroverDecap   *ebpf.Program `ebpf:"drover_decap"`
+	DroverDecapTc *ebpf.Program `ebpf:"drover_decap_tc"`
 }
 
 func (p *serverPrograms) Close() error {
 	return _ServerClose(
 		p.DroverClamp,
 		p.DroverDecap,
+		p.DroverDecapTc,
 	)
 }
 

@@ -87,12 +87,12 @@ func ReadStatus(recordPath string) (*Status, error) {
 }
 
 func (s *Status) readPins(folder string) error {
-	attached, err := pins.Attached(folder)
+	attached, err := decapInterfaces(folder)
 	if err != nil {
 		return err
 	}
-	for _, i := range attached {
-		s.Interfaces, s.Tunnel = append(s.Interfaces, i), XDP
+	if len(attached) > 0 {
+		s.Interfaces, s.Tunnel = attached, XDP
 	}
 	var maps serverMaps
 	defer maps.Close() //nolint:errcheck // only read

@@ -30,61 +30,58 @@ static __always_inline enum outcome allowed(struct tunnel *t)
 }
 
 /* strip takes the outer headers away and puts the Ethernet header in front of the inner packet. */
-static __always_inline enum outcome strip(struct xdp_md *ctx, struct tunnel *t)
+static __always_inline enum outcome strip(const struct frame *f, struct tunnel *t)
 {
-	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
-	struct ethhdr eth;
+	__be16 protocol = bpf_htons(t->inner_protocol == IPPROTO_IPIP ? ETH_P_IP : ETH_P_IPV6);
 
-	if (data + sizeof(eth) > end)
-		return OUTCOME_DROP_INTERNAL;
-	__builtin_memcpy(&eth, data, sizeof(eth));
-	eth.h_proto = bpf_htons(t->inner_protocol == IPPROTO_IPIP ? ETH_P_IP : ETH_P_IPV6);
-	if (bpf_xdp_adjust_head(ctx, t->inner - ETH_HLEN))
-		return OUTCOME_DROP_INTERNAL;
-	data = (void *)(long)ctx->data;
-	end = (void *)(long)ctx->data_end;
-	if (data + sizeof(eth) > end)
-		return OUTCOME_DROP_INTERNAL;
-	__builtin_memcpy(data, &eth, sizeof(eth));
-	return t->outcome;
+	return cut(f, t->inner - ETH_HLEN, protocol) ? t->outcome : OUTCOME_DROP_INTERNAL;
 }
 
 /* Until the inner packet is known to be for a VIP nothing is changed or dropped, but what comes from a
  * wrong source: all that is not ours is the host's. */
-static __always_inline enum outcome decapsulate(struct xdp_md *ctx)
+static __always_inline enum outcome decapsulate(const struct frame *f)
 {
 	struct tunnel t = {};
 	enum outcome o;
 
-	o = parse_outer(ctx, &t);
+	o = parse_outer(f, &t);
 	if (o != OUTCOMES && o != OUTCOME_PASS_FRAGMENT)
 		return o;
 	if (!bpf_map_lookup_elem(&own, &t.destination))
 		return OUTCOME_PASS_NOT_OURS;
 	if (o == OUTCOMES)
-		o = parse_tunnel(ctx, &t);
+		o = parse_tunnel(f, &t);
 	if (o == OUTCOMES)
-		o = parse_inner(ctx, &t);
+		o = parse_inner(f, &t);
 	if (o == OUTCOMES)
 		o = allowed(&t);
 	if (o == OUTCOMES)
-		o = verify(ctx, &t);
+		o = verify(f, &t);
 	if (o == OUTCOMES)
-		o = complete(ctx, &t);
+		o = complete(f, &t);
 	if (o == OUTCOMES)
-		o = carry_ecn(ctx, &t);
+		o = carry_ecn(f, &t);
 	if (o == OUTCOMES)
-		o = strip(ctx, &t);
+		o = strip(f, &t);
 	return o;
 }
 
 SEC("xdp.frags")
 int drover_decap(struct xdp_md *ctx)
 {
-	enum outcome o = decapsulate(ctx);
+	enum outcome o = decapsulate(&(struct frame){ctx, false});
 
 	count(o);
 	return o >= OUTCOME_DROP_SOURCE ? XDP_DROP : XDP_PASS;
+}
+
+SEC("tc")
+int drover_decap_tc(struct __sk_buff *skb)
+{
+	enum outcome o = decapsulate(&(struct frame){skb, true});
+
+	count(o);
+	return o >= OUTCOME_DROP_SOURCE ? TC_ACT_SHOT : TC_ACT_UNSPEC;
 }
 
 SEC("tc")

@@ -22,22 +22,22 @@ struct gre {
 #define GRE_CHECKSUM 0x8000
 #define GRE_CHECKSUM_LENGTH 4 /* and a reserved field */
 
-static __always_inline enum outcome parse_gre(struct xdp_md *ctx, struct tunnel *t)
+static __always_inline enum outcome parse_gre(const struct frame *f, struct tunnel *t)
 {
-	struct gre *gre = header_at(ctx, t->header, sizeof(*gre));
+	struct gre gre;
 
-	if (!gre)
+	if (!load(f, t->header, &gre, sizeof(gre)))
 		return OUTCOME_PASS_MALFORMED;
-	if (gre->flags & ~bpf_htons(GRE_CHECKSUM))
+	if (gre.flags & ~bpf_htons(GRE_CHECKSUM))
 		return OUTCOME_PASS_OPTIONS; /* keys and sequence numbers, version 1, routing */
-	if (gre->protocol == bpf_htons(ETH_P_IP))
+	if (gre.protocol == bpf_htons(ETH_P_IP))
 		t->inner_protocol = IPPROTO_IPIP;
-	else if (gre->protocol == bpf_htons(ETH_P_IPV6))
+	else if (gre.protocol == bpf_htons(ETH_P_IPV6))
 		t->inner_protocol = IPPROTO_IPV6;
 	else
 		return OUTCOME_PASS_OPTIONS;
-	t->inner = t->header + sizeof(*gre);
-	if (gre->flags) {
+	t->inner = t->header + sizeof(gre);
+	if (gre.flags) {
 		t->inner += GRE_CHECKSUM_LENGTH;
 		t->check_end = t->end;
 	}
@@ -61,62 +61,61 @@ struct gue_remote {
 	__be16 start, field; /* offsets in the inner packet */
 };
 
-static __always_inline enum outcome parse_gue_options(struct xdp_md *ctx, struct gue *gue,
+static __always_inline enum outcome parse_gue_options(const struct frame *f, struct gue *gue,
 						      struct tunnel *t)
 {
-	struct gue_remote *remote;
+	struct gue_remote remote;
 
 	if (!gue->flags && !gue->hlen)
 		return OUTCOMES;
-	if (gue->flags != bpf_htons(GUE_PRIVATE) || gue->hlen != sizeof(*remote) / 4)
+	if (gue->flags != bpf_htons(GUE_PRIVATE) || gue->hlen != sizeof(remote) / 4)
 		return OUTCOME_PASS_OPTIONS;
-	remote = header_at(ctx, t->inner, sizeof(*remote));
-	if (!remote)
+	if (!load(f, t->inner, &remote, sizeof(remote)))
 		return OUTCOME_PASS_MALFORMED;
-	if (remote->private != bpf_htonl(GUE_REMOTE_CHECKSUM))
+	if (remote.private != bpf_htonl(GUE_REMOTE_CHECKSUM))
 		return OUTCOME_PASS_OPTIONS;
-	t->start = bpf_ntohs(remote->start);
-	t->field = bpf_ntohs(remote->field);
-	t->inner += sizeof(*remote);
+	t->start = bpf_ntohs(remote.start);
+	t->field = bpf_ntohs(remote.field);
+	t->inner += sizeof(remote);
 	/* A field that is not a word of what is summed up can't be that of a checksum. */
 	if (!t->field || t->field < t->start || (t->field - t->start) & 1)
 		return OUTCOME_PASS_MALFORMED;
 	return OUTCOMES;
 }
 
-static __always_inline enum outcome parse_gue(struct xdp_md *ctx, struct tunnel *t)
+static __always_inline enum outcome parse_gue(const struct frame *f, struct tunnel *t)
 {
 	struct {
 		struct udphdr udp;
 		struct gue gue;
-	} *h = header_at(ctx, t->header, sizeof(*h));
+	} h;
 	__u16 port;
 
-	if (!h)
+	if (!load(f, t->header, &h, sizeof(h)))
 		return OUTCOME_PASS_OTHER;
-	port = bpf_ntohs(h->udp.dest);
+	port = bpf_ntohs(h.udp.dest);
 	if (!bpf_map_lookup_elem(&gue_ports, &port))
 		return OUTCOME_PASS_OTHER;
-	if (bpf_ntohs(h->udp.len) < sizeof(*h) || t->header + bpf_ntohs(h->udp.len) > t->end)
+	if (bpf_ntohs(h.udp.len) < sizeof(h) || t->header + bpf_ntohs(h.udp.len) > t->end)
 		return OUTCOME_PASS_MALFORMED;
-	if (h->gue.version || h->gue.control)
+	if (h.gue.version || h.gue.control)
 		return OUTCOME_PASS_OPTIONS;
-	t->end = t->header + bpf_ntohs(h->udp.len);
-	if (h->udp.check) { /* none is allowed over IPv6 too (RFC 6935) */
+	t->end = t->header + bpf_ntohs(h.udp.len);
+	if (h.udp.check) { /* none is allowed over IPv6 too (RFC 6935) */
 		t->check_end = t->end;
-		t->pseudo += h->udp.len;
+		t->pseudo += h.udp.len;
 	}
-	t->inner = t->header + sizeof(*h);
-	t->inner_protocol = h->gue.protocol;
+	t->inner = t->header + sizeof(h);
+	t->inner_protocol = h.gue.protocol;
 	t->outcome = OUTCOME_DECAP_GUE;
-	return parse_gue_options(ctx, &h->gue, t);
+	return parse_gue_options(f, &h.gue, t);
 }
 
-static __always_inline enum outcome parse_tunnel(struct xdp_md *ctx, struct tunnel *t)
+static __always_inline enum outcome parse_tunnel(const struct frame *f, struct tunnel *t)
 {
 	if (t->protocol == IPPROTO_UDP)
-		return parse_gue(ctx, t);
+		return parse_gue(f, t);
 	if (t->protocol == IPPROTO_GRE)
-		return parse_gre(ctx, t);
+		return parse_gre(f, t);
 	return parse_ipip(t);
 }
