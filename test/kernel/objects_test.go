@@ -16,7 +16,7 @@ import (
 
 // maxVerified bounds the instructions that the verifier walks through for one program. It gives up at
 // 1,000,000 (BPF_COMPLEXITY_LIMIT_INSNS, linux/bpf.h), and what a compiler's next version adds must fit.
-const maxVerified = 400_000
+const maxVerified = 300_000
 
 // TestObjects loads every program of every object and reports how hard it is to verify. Each is loaded
 // alone, so that one that fails does not hide the others; TestConnections loads them together.
