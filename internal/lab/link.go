@@ -10,8 +10,6 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
-
-	"github.com/drover-lvs/drover/internal/datapath"
 )
 
 // connect makes a bridge per network in the segment namespace and wires every port to its bridge.
@@ -121,11 +119,11 @@ func (l *Lab) plug(p Port) error {
 //     or with GRO on; otherwise they are counted as dropped and lost. bpf_redirect then works from the
 //     director's eth0 to eth0 and eth1. XDP_TX does not look at the peer's GRO: it wants a program.
 func (l *Lab) tune(p Port) error {
-	if err := datapath.SetOffload(p.BridgePort(), datapath.OffloadTXChecksum, false); err != nil {
+	if err := TXChecksum.Set(p.BridgePort(), false); err != nil {
 		return err
 	}
-	if err := datapath.SetOffload(p.BridgePort(), datapath.OffloadGRO, slices.Contains(l.Topology.directors, p.Node)); err != nil {
+	if err := GRO.Set(p.BridgePort(), slices.Contains(l.Topology.directors, p.Node)); err != nil {
 		return err
 	}
-	return l.Do(p.Node, func() error { return datapath.SetOffload(p.Interface, datapath.OffloadTXChecksum, false) })
+	return l.Do(p.Node, func() error { return TXChecksum.Set(p.Interface, false) })
 }
