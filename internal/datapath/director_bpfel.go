@@ -423,10 +423,11 @@ const (
 	directorOutcomeOUTCOME_DROP_LIMIT           directorOutcome = 38
 	directorOutcomeOUTCOME_DROP_LEASE           directorOutcome = 39
 	directorOutcomeOUTCOME_DROP_AWAIT           directorOutcome = 40
-	directorOutcomeOUTCOME_DROP_INTERNAL        directorOutcome = 41
-	directorOutcomeOUTCOME_DROP_FORGED          directorOutcome = 42
-	directorOutcomeOUTCOME_DROP_DEVICE          directorOutcome = 43
-	directorOutcomeOUTCOMES                     directorOutcome = 44
+	directorOutcomeOUTCOME_DROP_RESIZE          directorOutcome = 41
+	directorOutcomeOUTCOME_DROP_INTERNAL        directorOutcome = 42
+	directorOutcomeOUTCOME_DROP_FORGED          directorOutcome = 43
+	directorOutcomeOUTCOME_DROP_DEVICE          directorOutcome = 44
+	directorOutcomeOUTCOMES                     directorOutcome = 45
 )
 
 type directorPath struct {
@@ -540,9 +541,10 @@ type directorScratch struct {
 	Fragment   uint32
 	Ask        directorNeighbourKey
 	Outcome    uint32
+	Detoured   uint32
 	Type       uint8
 	Code       uint8
-	_          [2]byte
+	_          [6]byte
 }
 
 type directorSecond struct {

@@ -29,6 +29,8 @@ type ipPacket struct {
 	noChecksum          bool   // of UDP
 	mayFragment         bool   // IPv4 without DF
 	trailer             []byte // Ethernet's padding
+	number              uint16 // of a segment, in its GSO packet
+	offset              uint32 // of its payload there
 }
 
 // sent gives the packet as it leaves: with new MACs and one hop less.
@@ -104,7 +106,7 @@ func (s ipPacket) ip(next layers.IPProtocol) gopacket.SerializableLayer {
 		}
 	}
 	ip := &layers.IPv4{
-		Version: 4, TOS: 0x28, Id: 0xbeef, Flags: layers.IPv4DontFragment, TTL: s.hops, Protocol: next,
+		Version: 4, TOS: 0x28, Id: 0xbeef + s.number, Flags: layers.IPv4DontFragment, TTL: s.hops, Protocol: next,
 		SrcIP: s.from.Addr().AsSlice(), DstIP: s.to.Addr().AsSlice(),
 	}
 	if s.mayFragment {
@@ -129,7 +131,7 @@ func (s ipPacket) transport(t testing.TB) []byte {
 	has := func(flag string) bool { return strings.Contains(s.flags, flag) }
 	tcp := &layers.TCP{
 		SrcPort: layers.TCPPort(s.from.Port()), DstPort: layers.TCPPort(s.to.Port()),
-		Seq: 0x12345678, Ack: 0x9abcdef0, Window: 0x1234, Urgent: 0x4321,
+		Seq: 0x12345678 + s.offset, Ack: 0x9abcdef0, Window: 0x1234, Urgent: 0x4321,
 		SYN: has("S"), FIN: has("F"), RST: has("R"), ACK: has("A"),
 	}
 	check(t, tcp.SetNetworkLayerForChecksum(ip))

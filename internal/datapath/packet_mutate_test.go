@@ -11,15 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cilium/ebpf"
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 const (
-	mutatedFrames = 1_000_000
-	unknownPort   = 83 // of a service whose server nobody has heard of
+	mutatedFrames = 500_000 // at each door
+	unknownPort   = 83      // of a service whose server nobody has heard of
 )
 
 var frameSeed = flag.Uint64("frame-seed", 0, "seed of TestMutatedFrames; 0: another one each time")
@@ -119,7 +118,7 @@ func TestMutatedFrames(t *testing.T) {
 	}
 	before := r.verdicts()
 	got := map[string]uint64{}
-	in, out := make([]byte, 0, mutatedLength), make([]byte, mutatedLength+512)
+	in := make([]byte, 0, mutatedLength)
 	for i := range mutatedFrames {
 		if i%1000 == 0 {
 			r.turn(150) // connections expire meanwhile, and next hops are asked for again
@@ -129,7 +128,7 @@ func TestMutatedFrames(t *testing.T) {
 		if bytes.HasPrefix(frame, backMAC) != (m.IntN(16) == 0) {
 			port = r.back
 		}
-		got[r.verdictOf(frame, port, out)]++
+		got[r.verdictOf(frame, port)]++
 	}
 	want := r.verdicts()
 	for verdict, n := range before {
@@ -138,25 +137,23 @@ func TestMutatedFrames(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("frames by verdict (-counted +given):\n%s", diff)
 	}
-	if n := r.outcomes()["drop internal"]; n != 0 {
+	if n := r.outcomes()["drop internal"] + r.outcomes()["drop resize"]; n != 0 {
 		t.Errorf("%d frames found a defect", n)
 	}
 	t.Log(r.outcomes())
 }
 
 // verdictOf gives what the program did with a frame: "pass", "send" or "drop".
-func (r *rig) verdictOf(frame []byte, port int, buffer []byte) string {
+func (r *rig) verdictOf(frame []byte, port int) string {
 	r.t.Helper()
-	options := ebpf.RunOptions{
-		Data: frame, DataOut: buffer,
-		Context: xdpContext{DataEnd: uint32(len(frame)), IngressIfindex: uint32(port)},
+	verdict, out, err := r.run(port, frame, false)
+	if err != nil {
+		r.t.Fatalf("%v, for\n%s", err, hex.Dump(frame))
 	}
-	verdict, err := r.objects.DroverXdp.Run(&options)
-	check(r.t, err)
 	switch verdict {
 	case xdpPass:
-		if !bytes.Equal(options.DataOut, frame) {
-			r.t.Fatalf("passed, but changed:\n%s\n%s", hex.Dump(frame), hex.Dump(options.DataOut))
+		if !bytes.Equal(out, frame) {
+			r.t.Fatalf("passed, but changed:\n%s\n%s", hex.Dump(frame), hex.Dump(out))
 		}
 		return "pass"
 	case xdpTX, xdpRedirect:
@@ -174,8 +171,13 @@ func (r *rig) verdicts() map[string]uint64 {
 	sums := map[string]uint64{"pass": 0, "send": 0, "drop": 0}
 	for name, n := range r.outcomes() {
 		verdict, _, _ := strings.Cut(name, " ")
-		if verdict == verdictForward || verdict == verdictAnswer {
+		switch {
+		case verdict == verdictForward || verdict == verdictAnswer:
 			verdict = "send"
+		case name == "hold replay" && r.tc == nil: // on to TC
+			verdict = "pass"
+		case verdict == verdictHold: // a copy goes on
+			verdict = "drop"
 		}
 		sums[verdict] += n
 	}

@@ -146,7 +146,10 @@ func (r *rig) each(t *testing.T, f func(t *testing.T, f family, p lvs.Protocol))
 // wants gives a frame to the program, and compares verdict and frame with what must come of it.
 func (r *rig) wants(what string, port int, in []byte, verdict uint32, out []byte) {
 	r.t.Helper()
-	gotVerdict, got := r.receive(port, in)
+	gotVerdict, got, err := r.run(port, in, !isAnswer(out))
+	if err != nil {
+		r.t.Fatalf("%s: %v", what, err)
+	}
 	if gotVerdict != verdict {
 		r.t.Errorf("%s: verdict %d, want %d (outcomes %v)", what, gotVerdict, verdict, r.outcomes())
 		return

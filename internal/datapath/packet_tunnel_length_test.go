@@ -35,27 +35,3 @@ func TestTunnelSumsSurplus(t *testing.T) {
 		maskTunnel(t, out) // checks the sums
 	})
 }
-
-// TestTunnelJoinedTooLong: a frame that GRO has joined to so many bytes that no outer header can say how
-// many it is with the tunnel's is not sent with a length of its own invention.
-func TestTunnelJoinedTooLong(t *testing.T) {
-	r := newTunnelScene(t)
-	var device directorDevice
-	row := uint32(0)
-	for entries := r.objects.Devices.Iterate(); entries.Next(&row, &device); {
-		if device.Ifindex != 0 {
-			device.Flags |= 2 // DEVICE_GENERIC
-			must(t, r.objects.Devices.Put(row, device))
-		}
-	}
-	p := tunnelPools()[0]
-	for _, row := range []struct {
-		bytes int
-		want  map[string]uint64
-	}{
-		{65535 - p.overhead(), map[string]uint64{"forward tunnel": 1}},
-		{65536 - p.overhead(), map[string]uint64{"answer too_big": 1}},
-	} {
-		r.counted(row.want, func() { r.receive(r.front, p.large(t, row.bytes).frame(t)) })
-	}
-}

@@ -124,11 +124,16 @@ func (r *rig) tunnelStep(t *testing.T, p tunnelPool, step tunnelStep) {
 		p.narrow(t)
 	}
 	r.turn(250) // so that routes and path MTUs are looked at again
-	verdict, out := r.receive(port, step.in.bytes)
+	does, differs := tunnelDifference(p, step)
+	sent := does == "sent" || !differs && len(step.out) == 1 && step.out[0].port == backName
+	verdict, out, err := r.run(port, step.in.bytes, sent)
+	if err != nil {
+		t.Fatalf("%s: %v", step.name, err)
+	}
 	if verdict == xdpPass && !bytes.Equal(out, step.in.bytes) {
 		t.Errorf("%s: passed, but changed", step.name)
 	}
-	if does, differs := tunnelDifference(p, step); differs {
+	if differs {
 		got := didWith(verdict, out)
 		if got != does {
 			t.Errorf("%s: %s, want %s (outcomes %v)", step.name, got, does, r.outcomes())

@@ -31,7 +31,7 @@ func TestBorrowedAsNew(t *testing.T) {
 		}
 	})
 	links.Enter(t)
-	again := borrowObjects(t, 4096)
+	again := borrowObjects(t, 4096).directorObjects
 	if again != used {
 		t.Fatal("these were not used before")
 	}

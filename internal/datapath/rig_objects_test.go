@@ -13,6 +13,7 @@ import (
 // second, to empty the maps takes milliseconds.
 type rigObjects struct {
 	*directorObjects
+	tc          *tcPrograms // nil until a test needs them
 	connections uint32
 	mapped      []*array[uint64] // the maps that can be mapped into memory, as words
 	others      []*ebpf.Map
@@ -26,7 +27,7 @@ const mostIdle = 3
 
 // borrowObjects gives objects for a table of that many connections until the test ends. They are as loadObjects
 // gives them, and a test may change whatever is in the maps; one that changes the programs loads its own.
-func borrowObjects(t *testing.T, connections uint32) *directorObjects {
+func borrowObjects(t *testing.T, connections uint32) *rigObjects {
 	t.Helper()
 	i := slices.IndexFunc(idleObjects, func(o *rigObjects) bool { return o.connections == connections })
 	var o *rigObjects
@@ -43,7 +44,7 @@ func borrowObjects(t *testing.T, connections uint32) *directorObjects {
 			idleObjects = slices.Delete(idleObjects, 0, 1)
 		}
 	})
-	return o.directorObjects
+	return o
 }
 
 func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
@@ -63,8 +64,22 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 	return o
 }
 
+func (o *rigObjects) programsAtTC(t *testing.T) *tcPrograms {
+	t.Helper()
+	if o.tc == nil {
+		origin, err := readOrigin(o.Origins)
+		must(t, err)
+		o.tc, err = loadTC(&o.directorMaps, origin.HashSeed)
+		must(t, err)
+	}
+	return o.tc
+}
+
 func (o *rigObjects) close() error {
 	var err error
+	if o.tc != nil {
+		err = o.tc.Close()
+	}
 	for _, m := range o.mapped {
 		err = errors.Join(err, m.close())
 	}

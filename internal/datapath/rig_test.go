@@ -40,12 +40,14 @@ func serverMAC(host byte) net.HardwareAddr { return net.HardwareAddr{2, 0, 0, 0,
 // rig is a data path in a network namespace of its own, attached to nothing and pinned nowhere: packets
 // are given to the entry program by BPF_PROG_TEST_RUN, and time moves only by turn.
 type rig struct {
-	t       testing.TB
-	objects *directorObjects
-	table   *Table
-	front   int // interface index
-	back    int
-	now     uint32 // clock, ms
+	t        testing.TB
+	objects  *directorObjects
+	borrowed *rigObjects
+	tc       *tcPrograms // nil if packets come in by XDP
+	table    *Table
+	front    int // interface index
+	back     int
+	now      uint32 // clock, ms
 }
 
 // newRig makes one with a table of that many connections. The director is 192.0.2.1 and 2001:db8:2::1
@@ -68,7 +70,11 @@ func newRig(t *testing.T, connections uint32) *rig {
 		permanent(t, r.back, v6.String(), serverMAC(host))
 	}
 	must(t, writeSettings(map[string]string{forwardingSettings[0]: "1", forwardingSettings[1]: "1"}))
-	r.objects = borrowObjects(t, connections)
+	r.borrowed = borrowObjects(t, connections)
+	r.objects = r.borrowed.directorObjects
+	if atTC(t) {
+		r.tc = r.borrowed.programsAtTC(t)
+	}
 	var err error
 	r.table, err = newTable(&r.objects.directorMaps)
 	must(t, err)
@@ -116,28 +122,6 @@ func (r *rig) turn(milliseconds uint32) {
 	if err != nil || int32(code) < 0 {
 		r.t.Fatalf("turn the timer: code %d, %v", int32(code), err)
 	}
-}
-
-// xdpContext is struct xdp_md of linux/bpf.h.
-type xdpContext struct {
-	Data, DataEnd, DataMeta                uint32
-	IngressIfindex, RxQueueIndex, EgressIf uint32
-}
-
-// receive gives a frame to the entry program as if it came in by an interface, and returns the verdict
-// and the frame as it is then.
-func (r *rig) receive(ifindex int, frame []byte) (verdict uint32, out []byte) {
-	r.t.Helper()
-	out = make([]byte, len(frame)+512)
-	options := ebpf.RunOptions{
-		Data: frame, DataOut: out,
-		Context: xdpContext{DataEnd: uint32(len(frame)), IngressIfindex: uint32(ifindex)},
-	}
-	verdict, err := r.objects.DroverXdp.Run(&options)
-	if err != nil {
-		r.t.Fatalf("run the program: %v", err)
-	}
-	return verdict, options.DataOut
 }
 
 // outcomes gives the counters that are not zero, as "verdict name" to value.

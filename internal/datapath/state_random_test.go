@@ -109,6 +109,10 @@ func (s *stateRun) compare(t *rapid.T) {
 // and place in ActiveConn or InActConn are those of ip_vs's tables, and it ends when its time is up.
 func TestStates(t *testing.T) {
 	r := newRig(t, 64)
+	events := 50
+	if atTC(t) {
+		events = 10 // the tables are the same at both doors
+	}
 	for _, test := range []struct {
 		vip        string
 		protocol   lvs.Protocol
@@ -127,7 +131,7 @@ func TestStates(t *testing.T) {
 				flow:  flow{test.protocol, netip.MustParseAddrPort("203.0.113.7:1024"), key.Addr},
 				model: connModel{protocol: test.protocol, forwarding: test.forwarding},
 			}
-			for range 50 {
+			for range events {
 				s.event(t)
 				s.compare(t)
 			}

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x26e5e4f1
+	directorCRC = 0xc26920ab
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xab5f06a1e790a43f
+	directorSum = 0xae5f5574cd047d25
 )

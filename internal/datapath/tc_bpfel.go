@@ -84,6 +84,7 @@ const (
 	tcProgSchedRand        = "sched_rand"
 	tcProgSchedTable       = "sched_table"
 	tcProgSchedWalk        = "sched_walk"
+	tcProgSendSegment      = "send_segment"
 	tcProgTakeFromXdp      = "take_from_xdp"
 	tcProgTunnel           = "tunnel"
 	tcProgTunnelError      = "tunnel_error"
@@ -151,6 +152,7 @@ type tcProgramSpecs struct {
 	SchedRand        *ebpf.ProgramSpec `ebpf:"sched_rand"`
 	SchedTable       *ebpf.ProgramSpec `ebpf:"sched_table"`
 	SchedWalk        *ebpf.ProgramSpec `ebpf:"sched_walk"`
+	SendSegment      *ebpf.ProgramSpec `ebpf:"send_segment"`
 	TakeFromXdp      *ebpf.ProgramSpec `ebpf:"take_from_xdp"`
 	Tunnel           *ebpf.ProgramSpec `ebpf:"tunnel"`
 	TunnelError      *ebpf.ProgramSpec `ebpf:"tunnel_error"`
@@ -381,6 +383,7 @@ type tcPrograms struct {
 	SchedRand        *ebpf.Program `ebpf:"sched_rand"`
 	SchedTable       *ebpf.Program `ebpf:"sched_table"`
 	SchedWalk        *ebpf.Program `ebpf:"sched_walk"`
+	SendSegment      *ebpf.Program `ebpf:"send_segment"`
 	TakeFromXdp      *ebpf.Program `ebpf:"take_from_xdp"`
 	Tunnel           *ebpf.Program `ebpf:"tunnel"`
 	TunnelError      *ebpf.Program `ebpf:"tunnel_error"`
@@ -405,6 +408,7 @@ func (p *tcPrograms) Close() error {
 		p.SchedRand,
 		p.SchedTable,
 		p.SchedWalk,
+		p.SendSegment,
 		p.TakeFromXdp,
 		p.Tunnel,
 		p.TunnelError,

@@ -299,8 +299,8 @@ STAGE(answer_error)
 {
 	if (!within_rate(now_ms()))
 		return finish(OUTCOME_DROP_RATE_LIMIT, XDP_DROP);
-	if (!make_error(ctx, s))
-		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	if (!make_error(ctx, s, 0))
+		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	return answer_by(ctx, s->packet.in, answered(s->answer));
 }
 

@@ -83,16 +83,6 @@ static __always_inline long set_length(struct context *ctx, __u32 length)
 	return bpf_skb_change_tail(ctx, length, 0);
 }
 
-static __always_inline long grow_head(struct context *ctx, __u32 bytes)
-{
-	return bpf_skb_change_head(ctx, bytes, 0);
-}
-
-static __always_inline long shrink_head(struct context *ctx, __u32 bytes)
-{
-	return bpf_skb_adjust_room(ctx, -(__s32)bytes, BPF_ADJ_ROOM_MAC, 0);
-}
-
 #else
 
 #define PAIR /* XDP still sends packets round by the pair of veth devices: pair.h */
@@ -134,16 +124,6 @@ static __always_inline long read_frame(struct context *ctx, __u32 at, void *to, 
 static __always_inline long set_length(struct context *ctx, __u32 length)
 {
 	return bpf_xdp_adjust_tail(ctx, (int)length - (int)frame_length(ctx));
-}
-
-static __always_inline long grow_head(struct context *ctx, __u32 bytes)
-{
-	return bpf_xdp_adjust_head(ctx, -(int)bytes);
-}
-
-static __always_inline long shrink_head(struct context *ctx, __u32 bytes)
-{
-	return bpf_xdp_adjust_head(ctx, (int)bytes);
 }
 
 #endif

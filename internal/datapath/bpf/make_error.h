@@ -4,6 +4,7 @@
 
 #include "checksum.h"
 #include "protocol.h"
+#include "resize.h"
 #include "stages.h"
 
 #define ANSWERS_PER_SECOND 1000 /* on each CPU */
@@ -36,34 +37,6 @@ static __always_inline bool within_rate(__u32 now)
 		r->count = 0;
 	}
 	return r->count++ < ANSWERS_PER_SECOND;
-}
-
-static __always_inline void swap_macs(struct ethhdr *eth)
-{
-	__u8 mac[ETH_ALEN];
-
-	__builtin_memcpy(mac, eth->h_dest, ETH_ALEN);
-	__builtin_memcpy(eth->h_dest, eth->h_source, ETH_ALEN);
-	__builtin_memcpy(eth->h_source, mac, ETH_ALEN);
-}
-
-/* quote cuts the packet down to what an error quotes and makes room in front of it. */
-static __always_inline bool quote(struct context *ctx, __u32 keep, __u32 room)
-{
-	struct ethhdr eth;
-	void *data = (void *)(long)ctx->data;
-
-	if (data + sizeof(eth) > (void *)(long)ctx->data_end)
-		return false;
-	__builtin_memcpy(&eth, data, sizeof(eth));
-	if (set_length(ctx, ETH_HLEN + keep) || grow_head(ctx, room))
-		return false;
-	data = (void *)(long)ctx->data;
-	if (data + sizeof(eth) > (void *)(long)ctx->data_end)
-		return false;
-	__builtin_memcpy(data, &eth, sizeof(eth));
-	swap_macs(data);
-	return true;
 }
 
 /* What an error says: its type and code. */
@@ -100,14 +73,14 @@ static __always_inline struct kind kind6(const struct scratch *s)
 	}
 }
 
-static __always_inline bool make_error4(struct context *ctx, const struct scratch *s)
+static __always_inline bool make_error4(struct context *ctx, const struct scratch *s, __u32 from)
 {
 	struct kind kind = kind4(s);
 	struct iphdr *ip, *quoted;
 	struct icmp_error *icmp;
 	void *data;
 
-	if (!quote(ctx, QUOTE4, sizeof(*ip) + sizeof(*icmp)))
+	if (!turn_round(ctx, FAMILY_V4, from, QUOTE4, sizeof(*ip) + sizeof(*icmp)))
 		return false;
 	data = (void *)(long)ctx->data;
 	if (data + ETH_HLEN + sizeof(*ip) + sizeof(*icmp) + QUOTE4 > (void *)(long)ctx->data_end)
@@ -131,7 +104,7 @@ static __always_inline bool make_error4(struct context *ctx, const struct scratc
 	return true;
 }
 
-static __always_inline bool quote6(struct context *ctx, const struct scratch *s, const __u32 keep)
+static __always_inline bool quote6(struct context *ctx, const struct scratch *s, __u32 from, const __u32 keep)
 {
 	struct kind kind = kind6(s);
 	const __u32 length = sizeof(struct icmp_error) + keep;
@@ -141,7 +114,7 @@ static __always_inline bool quote6(struct context *ctx, const struct scratch *s,
 	void *data;
 	__s64 sum;
 
-	if (!quote(ctx, keep, sizeof(*ip) + sizeof(*icmp)))
+	if (!turn_round(ctx, FAMILY_V6, from, keep, sizeof(*ip) + sizeof(*icmp)))
 		return false;
 	data = (void *)(long)ctx->data;
 	if (data + ETH_HLEN + sizeof(*ip) + length > (void *)(long)ctx->data_end)
@@ -166,14 +139,14 @@ static __always_inline bool quote6(struct context *ctx, const struct scratch *s,
 	return true;
 }
 
-/* make_error makes of the packet what scratch says. */
-static __always_inline bool make_error(struct context *ctx, const struct scratch *s)
+/* make_error makes the error that scratch describes, about the packet at an offset behind the Ethernet header. */
+static __always_inline bool make_error(struct context *ctx, const struct scratch *s, __u32 from)
 {
 	if (s->packet.family == FAMILY_V4)
-		return make_error4(ctx, s);
+		return make_error4(ctx, s, from);
 	if (s->packet.length < QUOTE6)
-		return quote6(ctx, s, QUOTE6_SHORT);
-	return quote6(ctx, s, QUOTE6);
+		return quote6(ctx, s, from, QUOTE6_SHORT);
+	return quote6(ctx, s, from, QUOTE6);
 }
 
 static __always_inline enum outcome answered(enum answer what)

@@ -48,20 +48,6 @@ static __always_inline __sum16 tcp_sum(const struct tcphdr *tcp, const void *add
 	return fold(bpf_csum_diff(NULL, 0, (void *)tcp, sizeof(*tcp), sum));
 }
 
-/* cut_to leaves so many bytes of the frame, its MACs swapped. */
-static __always_inline bool cut_to(struct context *ctx, __u32 length)
-{
-	void *data;
-
-	if (set_length(ctx, length))
-		return false;
-	data = (void *)(long)ctx->data;
-	if (data + ETH_HLEN > (void *)(long)ctx->data_end)
-		return false;
-	swap_macs(data);
-	return true;
-}
-
 static __always_inline bool make_reset4(struct context *ctx, const struct packet *p)
 {
 	struct numbers n;
@@ -74,7 +60,7 @@ static __always_inline bool make_reset4(struct context *ctx, const struct packet
 	if ((void *)(tcp + 1) > (void *)(long)ctx->data_end)
 		return false;
 	n = reset_numbers(tcp, p->length - sizeof(*ip) - tcp->doff * 4);
-	if (!cut_to(ctx, ETH_HLEN + sizeof(*ip) + sizeof(*tcp)))
+	if (!turn_round(ctx, p->family, 0, sizeof(*ip) + sizeof(*tcp), 0))
 		return false;
 	data = (void *)(long)ctx->data;
 	ip = data + ETH_HLEN;
@@ -108,7 +94,7 @@ static __always_inline bool make_reset6(struct context *ctx, const struct packet
 	if ((void *)(tcp + 1) > (void *)(long)ctx->data_end)
 		return false;
 	n = reset_numbers(tcp, p->length - sizeof(*ip) - tcp->doff * 4);
-	if (!cut_to(ctx, ETH_HLEN + sizeof(*ip) + sizeof(*tcp)))
+	if (!turn_round(ctx, p->family, 0, sizeof(*ip) + sizeof(*tcp), 0))
 		return false;
 	data = (void *)(long)ctx->data;
 	ip = data + ETH_HLEN;
@@ -144,6 +130,6 @@ static __always_inline int reset(struct context *ctx, const struct packet *p)
 	else if (c)
 		move_state(SLOT_INDEX(slot), IPPROTO_TCP, EVENT_RST, !!(slot & SLOT_REVERSE));
 	if (!make_reset(ctx, p))
-		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	return answer_by(ctx, p->in, OUTCOME_ANSWER_RESET);
 }

@@ -59,7 +59,7 @@ static __always_inline bool is_whole(struct context *ctx, const struct scratch *
 	struct udphdr *udp = (void *)(long)ctx->data + ETH_HLEN;
 	__u32 header;
 
-	if (s->outcome == OUTCOME_FORWARD_ICMP)
+	if (s->outcome == OUTCOME_FORWARD_ICMP || segment_size(ctx))
 		return true;
 	if (s->outcome == OUTCOME_FORWARD_FRAGMENT ||
 	    p->flags & (PACKET_FIRST_FRAGMENT | PACKET_FRAGMENT_HEADER))
@@ -72,35 +72,32 @@ static __always_inline bool is_whole(struct context *ctx, const struct scratch *
 	return (void *)(udp + 1) <= end && udp->check && bpf_ntohs(udp->len) + header == p->length;
 }
 
-/* sum_packet gives the sum of an IP packet, and does not look at its data if it need not: the header of
- * IPv4 sums up to nothing, and what TCP, UDP or ICMP protect to the complement of the pseudo-header
- * (which is what the kernel calls local checksum offload). If they protect it wrongly, the tunnel's
- * checksum is wrong too, and the server throws it away a step earlier. Negative: an error. */
+/* sum_whole4 gives the sum of such a packet from its IP header alone. That header sums up to nothing, and the rest to
+ * the complement of the pseudo-header, also if a device makes the checksum later: the kernel calls this local
+ * checksum offload. If the packet's checksum is wrong, so is the tunnel's, and the server drops it a step earlier. */
+static __always_inline __s64 sum_whole4(const struct iphdr *ip)
+{
+	if (ip->protocol == IPPROTO_ICMP)
+		return 0xffff; /* it has no pseudo-header */
+	return (__u64)(__u32)~ip->saddr + (__u32)~ip->daddr + (__u16)~bpf_htons(ip->protocol) +
+	       (__u16)~ip->tot_len + bpf_htons(sizeof(*ip));
+}
+
+/* In IPv6, addresses and length are in the header and, complemented, in the rest. */
+static __always_inline __s64 sum_whole6(const struct ipv6hdr *ip)
+{
+	return (__u64)*(pair32 *)ip + *(pair16 *)&ip->nexthdr + (__u16)~bpf_htons(ip->nexthdr);
+}
+
+/* sum_packet gives the sum of an IP packet, or a negative number. It reads the data only if it must. */
 static __always_inline __s64 sum_packet(struct context *ctx, const struct scratch *s)
 {
-	const struct packet *p = &s->packet;
 	void *end = (void *)(long)ctx->data_end;
-	void *data = (void *)(long)ctx->data;
+	void *ip = (void *)(long)ctx->data + ETH_HLEN;
 
 	if (!is_whole(ctx, s))
-		return sum_bytes(ctx, p->length);
-	if (p->family == FAMILY_V4) {
-		struct iphdr *ip = data + ETH_HLEN;
-
-		if ((void *)(ip + 1) > end)
-			return -1;
-		if (ip->protocol == IPPROTO_ICMP)
-			return 0xffff; /* it has no pseudo-header */
-		return (__u64)(__u32)~ip->saddr + (__u32)~ip->daddr +
-		       (__u16)~bpf_htons(ip->protocol) +
-		       (__u16)~bpf_htons(p->length - sizeof(*ip));
-	} else {
-		struct ipv6hdr *ip = data + ETH_HLEN;
-
-		if ((void *)(ip + 1) > end)
-			return -1;
-		/* Addresses and length are in the header and, complemented, in the rest. */
-		return (__u64)*(__be32 *)ip + *(__be16 *)&ip->nexthdr +
-		       (__u16)~bpf_htons(ip->nexthdr);
-	}
+		return sum_bytes(ctx, s->packet.length);
+	if (s->packet.family == FAMILY_V4)
+		return ip + sizeof(struct iphdr) > end ? -1 : sum_whole4(ip);
+	return ip + sizeof(struct ipv6hdr) > end ? -1 : sum_whole6(ip);
 }

@@ -55,3 +55,10 @@ int leave_by_lo(struct __sk_buff *skb)
 {
 	return stay_on_host(skb);
 }
+
+/* At the ingress of lo. */
+SEC("tc")
+int send_segment(struct __sk_buff *skb)
+{
+	return verdict_of(end_detour(skb));
+}

@@ -185,21 +185,6 @@ static __always_inline void translate_complaint(struct scratch *s, const struct 
 	}
 }
 
-/* strip takes off what is in front of the packet inside. */
-static __always_inline bool strip(struct context *ctx, const struct complaint *c)
-{
-	void *data = (void *)(long)ctx->data;
-	struct ethhdr *eth = data;
-
-	if (shrink_head(ctx, c->strip))
-		return false;
-	eth = (void *)(long)ctx->data;
-	if ((void *)(eth + 1) > (void *)(long)ctx->data_end)
-		return false;
-	eth->h_proto = c->inner == FAMILY_V4 ? bpf_htons(ETH_P_IP) : bpf_htons(ETH_P_IPV6);
-	return true;
-}
-
 /* tell_client turns the error into one about the packet inside, from the VIP. */
 static __always_inline int tell_client(struct context *ctx, struct scratch *s, struct conn *conn,
 				       const struct complaint *c, __u32 now)
@@ -221,8 +206,8 @@ static __always_inline int tell_client(struct context *ctx, struct scratch *s, s
 		return unresolved(ctx, &s->packet, found);
 	count_out(d, conn->dest, s->packet.length);
 	s->vip = conn->vaddr;
-	if (!strip(ctx, c) || !make_error(ctx, s))
-		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	if (!make_error(ctx, s, c->strip))
+		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	return send_made(ctx, hop, OUTCOME_FORWARD_ICMP);
 }
 

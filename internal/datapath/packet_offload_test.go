@@ -1,0 +1,125 @@
+package datapath
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// established begins a connection, and returns its next packet, with so many bytes of payload.
+func (r *rig) established(s ipPacket, payload int) ipPacket {
+	r.t.Helper()
+	r.receive(r.front, s.frame(r.t))
+	s.flags, s.payload = "A", pattern(payload)
+	return s
+}
+
+// headers returns the bytes in front of a packet's payload.
+func (s ipPacket) headers(t *testing.T) int {
+	t.Helper()
+	s.payload = nil
+	return len(s.packet(t))
+}
+
+// maskSegment is maskTunnel for a segment: GSO counts the outer identification up, with DF too.
+func maskSegment(t *testing.T, frame []byte) []byte {
+	t.Helper()
+	frame = maskTunnel(t, frame)
+	if ip := frame[ethernetHeader:]; ip[0]>>4 == 4 {
+		clear(ip[4:6])
+	}
+	return frame
+}
+
+// TestOffloadsInTunnels: whatever a sender leaves to the device, the wire carries the frames that XDP makes of the
+// finished segments.
+func TestOffloadsInTunnels(t *testing.T) {
+	r := newTunnelScene(t)
+	front, back := r.plugIn(t)
+	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
+		for _, protocol := range protocols {
+			request := p.inner.request(protocol, p.port)
+			size := 1500 - p.overhead() - request.headers(t)
+			most := 0xffff - p.overhead() - request.headers(t) // for the outer header's length field
+			payloads := []int{1, size, 2 * size, 5*size + 7, most, most + 1, most + p.overhead()}
+			if protocol == lvs.TCP {
+				payloads = append(payloads, bigTCP)
+			}
+			r.subtest(t, protocol.String(), func(t *testing.T) {
+				for _, payload := range payloads {
+					r.turn(1000) // so that it does not follow the last packet through lo
+					r.wantsSegments(t, front, back, r.established(request, payload), size)
+				}
+			})
+		}
+	})
+}
+
+func (r *rig) wantsSegments(t *testing.T, front, back cable, in ipPacket, size int) {
+	t.Helper()
+	var want [][]byte
+	for _, segment := range in.segments(size) {
+		_, out := r.receive(r.front, segment.frame(t))
+		want = append(want, maskSegment(t, out))
+	}
+	r.counted(map[string]uint64{"forward tunnel": 1}, func() {
+		o, frame := in.offloaded(t, size)
+		front.send(t, o, frame)
+		for i := range want {
+			sameBytes(t, fmt.Sprintf("segment %d of %d bytes", i, len(in.payload)), want[i], maskSegment(t, back.next(t)))
+		}
+	})
+}
+
+// wantsError sends a packet with offloads, and expects an ICMP error that quotes it as it was sent.
+func (f family) wantsError(t *testing.T, c cable, in ipPacket, size int, kind icmpError) {
+	t.Helper()
+	o, frame := in.offloaded(t, size)
+	c.send(t, o, frame)
+	in.payload = in.payload[:min(len(in.payload), size)]
+	want := f.answer(t, in, kind)
+	want.quote = frame[ethernetHeader:][:len(want.quote)]
+	sameBytes(t, fmt.Sprintf("error %d about %d bytes", kind.kind, len(frame)), want.frame(t), c.next(t))
+}
+
+// TestOffloadsInErrors: an error inherits no offload from its packet, or the device would write a checksum into it.
+func TestOffloadsInErrors(t *testing.T) {
+	r := newTunnelScene(t)
+	front, _ := r.plugIn(t)
+	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
+		for _, payload := range []int{0, 1, 1000, 60_000} {
+			refused, last := f.request(p, emptyPort), r.established(f.request(p, masqPort), payload)
+			refused.payload, last.hops = last.payload, 1
+			f.wantsError(t, front, refused, 1000, f.unreachable)
+			f.wantsError(t, front, last, 1000, f.exceeded)
+		}
+	})
+	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
+		tooBig := p.inner.tooBig
+		tooBig.mtu = uint16(1500 - p.overhead())
+		for _, protocol := range protocols {
+			in := r.established(p.inner.request(protocol, p.port), 10_000)
+			p.inner.wantsError(t, front, in, int(tooBig.mtu)-in.headers(t)+1, tooBig)
+		}
+	})
+}
+
+func TestOffloadsInResets(t *testing.T) {
+	r := newScene(t)
+	front, _ := r.plugIn(t)
+	for _, f := range families {
+		in := r.established(f.request(lvs.TCP, routePort), 0)
+		r.receive(r.front, in.frame(t))
+		_, err := r.table.Reset(f.service(lvs.TCP, routePort), f.destination(routePort, lvs.DirectRoute, 1).Addr)
+		must(t, err)
+		for _, payload := range []int{0, 1, 60_000, bigTCP} {
+			for _, in.flags = range []string{"A", "F"} {
+				in.payload = pattern(payload)
+				o, frame := in.offloaded(t, 1000)
+				front.send(t, o, frame)
+				sameBytes(t, fmt.Sprintf("%s, %s with %d bytes", f.name, in.flags, payload), resetOf(t, in), front.next(t))
+			}
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package datapath
+
+import (
+	"path"
+	"reflect"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// TestAtTC runs the packet tests again, with rigs whose packets come in by TC. Add a new one here, unless it is about
+// XDP alone.
+func TestAtTC(t *testing.T) {
+	for _, test := range []func(*testing.T){
+		TestTimeExceeded, TestNoServer, TestQuoteOfShortPacket, TestTooBig, TestReplyTooBig, TestMTUFollowsTheRoute,
+		TestAnswerRate,
+		TestForwardToServer, TestReplyToClient, TestReplyOfDirectRoute, TestUDPChecksum, TestChecksumCorners,
+		TestReplyOfNewest,
+		TestFragments, TestFragmentOfAnother, TestFragmentOfExpired, TestFragmentWithoutHops,
+		TestFragmentFlood,
+		TestServerGone,
+		TestRepliesWithoutNeighbour,
+		TestJumboForwarded, TestJumboAnswered,
+		TestLease,
+		TestThresholds, TestThresholdEdited,
+		TestMutatedFrames,
+		TestForwardingSwitchedOff, TestDirectorsMACChanges, TestServerIdleForWeeks, TestHeaderBehindThePacket,
+		TestPassesUntouched, TestTCPWithoutConnection, TestFrameForAnother,
+		TestPersistence, TestTemplateLife, TestTemplateKeys, TestOtherPorts, TestTemplateOfDeleted, TestQuiescent,
+		TestOnePacket,
+		TestErrorFromOutsideByRoute, TestErrorFromOutsideByMasq, TestErrorFromInside, TestErrorThatPasses,
+		TestReset, TestResetHalfOpen, TestResetUDP, TestGoingOn,
+		TestStandby,
+		TestTunnelSumsSurplus,
+		TestTunnelErrorReachesClient, TestTunnelPathMTU, TestTunnelPathTooNarrow, TestTunnelErrorTooLarge,
+		TestTunnelErrorThatPasses, TestTunnelAnswers, TestTunnelEdited, TestTunnelListed, TestTunnelJumbo,
+		TestTunnelWithoutEntry, TestTunnelSource,
+		TestTunnelsAsRecorded,
+		TestStates,
+	} {
+		name := runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name()
+		t.Run(strings.TrimPrefix(path.Ext(name), ".Test"), test)
+	}
+}
