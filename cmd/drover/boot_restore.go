@@ -18,8 +18,10 @@ func restoreMachine(cmd *cobra.Command, env *environment, boot bool, saved *rule
 		return nil
 	}
 	if !boot || !loadedAlready(env) {
-		if err := runLine(env, saved.Boot.Load); err != nil {
-			return err
+		for _, line := range saved.Boot.Load {
+			if err := runLine(env, line); err != nil {
+				return err
+			}
 		}
 		if err := restoreRules(cmd, env, saved); err != nil {
 			return err

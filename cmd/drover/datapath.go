@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,12 +11,12 @@ import (
 	"github.com/drover-lvs/drover/internal/syncdaemon"
 )
 
-// newDatapathCommand is `drover datapath`: the XDP program of this network namespace. It works on the
+// newDatapathCommand is `drover datapath`: the BPF programs of this network namespace. It works on the
 // kernel's state directly, with no daemon.
 func newDatapathCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "datapath",
-		Short: "Load, upgrade, unload or show the XDP data path",
+		Short: "Load, upgrade, unload or show the data path",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return usageError("unknown command %q for datapath", args[0])
@@ -33,6 +32,7 @@ func newDatapathCommand(env *environment) *cobra.Command {
 
 func newDatapathLoad(env *environment) *cobra.Command {
 	var options datapath.Options
+	var hook hookFlags
 	cmd := &cobra.Command{
 		Use:   "load",
 		Short: "Attach the data path to network interfaces",
@@ -43,36 +43,32 @@ attached when this command ends, and keeps its services and connections until
 Without --interface, the environment variable DROVER_INTERFACE names the
 interfaces, separated by commas or spaces. If it is not set, Drover takes the
 interfaces that are up and have a global address: network cards, bonds, bridges,
-VLAN and veth devices.
+VLAN, macvlan, veth and tap devices.
 
-The data path uses native mode on network cards whose driver supports XDP, and
-the slower generic mode elsewhere.`,
+Drover attaches at XDP to network cards whose driver has it, and at TC to all
+other devices. --hook overrides that, also for an interface that is already
+attached. On a virtual device, XDP needs senders that compute their checksums.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if options.Generic && options.Native {
-				return usageError("--generic and --native: expected only one of them")
+			var err error
+			if options.Hook, err = hook.chosen(); err != nil {
+				return err
 			}
 			loaded, err := datapath.Load(options)
 			if err != nil {
 				return err
 			}
-			out := newPrinter(env)
 			for _, warning := range loaded.Warnings {
 				fmt.Fprintf(env.stderr, "drover: warning: %s\n", warning)
 			}
 			warnBypassed(cmd.Context(), env.stderr)
-			verb := "is attached to"
-			if loaded.Already {
-				verb = "was already attached to"
-			}
-			return out.printf("The data path %s %s.\n", verb, interfaceNames(loaded.Interfaces))
+			return printLoaded(newPrinter(env), loaded)
 		},
 	}
 	flags := cmd.Flags()
 	flags.StringSliceVarP(&options.Interfaces, "interface", "i", nil, "interface to attach to; may be repeated")
 	flags.Uint32Var(&options.Connections, "connections", 0, "capacity of the connection table (default 1,048,576)")
-	flags.BoolVar(&options.Generic, "generic", false, "use the slower generic mode on all interfaces")
-	flags.BoolVar(&options.Native, "native", false, "use native mode also on veth devices; the peer device needs GRO, and must compute checksums")
+	hook.addTo(flags)
 	return cmd
 }
 
@@ -100,13 +96,4 @@ func notLoaded(err error) error {
 		return fmt.Errorf(`%w in this network namespace ("drover datapath load" does it)`, err)
 	}
 	return err
-}
-
-// interfaceNames gives "eth0 (native), eth1 (generic)".
-func interfaceNames(interfaces []datapath.Interface) string {
-	var names []string
-	for _, i := range interfaces {
-		names = append(names, fmt.Sprintf("%s (%s)", i.Name, i.Mode))
-	}
-	return strings.Join(names, ", ")
 }

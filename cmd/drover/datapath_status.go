@@ -20,7 +20,7 @@ func printStatus(p *printer, s *datapath.Status) error {
 		{"Maps", mapRows(s.Maps)},
 		{"Packets", counterRows(s.Counters)},
 	}
-	if err := errors.Join(printDatapathVerdict(p, s), p.table(summaryRows(s))); err != nil {
+	if err := errors.Join(printDatapathVerdict(p, s), p.table(foldLastCells(append(summaryRows(s), noteRows(s)...)))); err != nil {
 		return err
 	}
 	for _, section := range sections {
@@ -31,7 +31,18 @@ func printStatus(p *printer, s *datapath.Status) error {
 			return err
 		}
 	}
-	return nil
+	return printRefusals(p, s.Refusals)
+}
+
+func printRefusals(p *printer, refusals []datapath.Refusal) error {
+	if len(refusals) == 0 {
+		return nil
+	}
+	rows := [][]cell{header("interface", "#packets", "reason")}
+	for _, r := range refusals {
+		rows = append(rows, []cell{{text: r.Interface}, {text: countText(r.Packets), style: red, right: true}, {text: r.Reason}})
+	}
+	return errors.Join(p.printf("\n%s\n", p.in(bold, "Dropped by devices")), p.table(rows))
 }
 
 func summaryRows(s *datapath.Status) [][]cell {
@@ -39,16 +50,16 @@ func summaryRows(s *datapath.Status) [][]cell {
 	if !s.ThisVersion {
 		version = cell{text: "another version: run drover datapath upgrade", style: yellow}
 	}
-	pair := cell{text: "balanced; fragments out of order are held", style: green}
-	if !s.HasPair {
-		pair = cell{text: "not balanced; fragments out of order are dropped: no pair of veth devices", style: yellow}
+	local := cell{text: "balanced; fragments out of order are held", style: green}
+	if s.ThisVersion && !s.HasPair {
+		local = cell{text: "not balanced", style: yellow}
 	}
 	return [][]cell{
 		{{text: "network namespace"}, {text: "cookie " + strconv.FormatUint(s.Namespace, 10)}},
 		{{text: "programs"}, version},
 		{{text: "connections"}, {text: fillText(s.Connections, s.Capacity), style: fillStyle(s.Connections, s.Capacity)}},
 		{{text: "memory"}, {text: bytesText(s.MemoryBytes)}},
-		{{text: "clients here"}, pair},
+		{{text: "clients here"}, local},
 	}
 }
 
@@ -72,17 +83,15 @@ func fillStyle(used, capacity uint32) style {
 	return plain
 }
 
+// interfaceRows keeps the column "mode" for scripts that read it.
 func interfaceRows(interfaces []datapath.Interface) [][]cell {
-	rows := [][]cell{header("name", "#index", "mode")}
+	rows := [][]cell{header("name", "#index", "mode", "hook", "why")}
 	for _, i := range interfaces {
-		mode := cell{text: i.Mode, style: green}
-		switch {
-		case i.Index == 0:
+		mode := cell{text: i.Mode, style: faint}
+		if i.Index == 0 {
 			mode = cell{text: "deleted", style: red}
-		case i.Mode == "generic":
-			mode.style = yellow
 		}
-		rows = append(rows, []cell{{text: i.Name}, number(uint64(i.Index)), mode})
+		rows = append(rows, []cell{{text: i.Name}, number(uint64(i.Index)), mode, tagCell(hookName(i)), tagCell(i.Why)})
 	}
 	return rows
 }

@@ -15,10 +15,14 @@ import (
 
 var fullStatus = &datapath.Status{
 	Namespace: 4097, ThisVersion: true,
-	Interfaces: []datapath.Interface{{Name: "eth0", Index: 2, Mode: "native"}, {Name: "eth1.100", Index: 13, Mode: "generic"}, {Name: "gone0"}},
-	Programs:   []datapath.ProgramStatus{{Name: "director", ID: 1234, Tag: "0123456789abcdef", VerifiedInstructions: 12345, RunCount: 7}, {Name: "icmp", ID: 9, Tag: "f"}},
-	Maps:       []datapath.MapStatus{{Name: "entries", Type: "Array", Entries: 3, MaxEntries: 1 << 20, Bytes: 64 << 20}, {Name: "services", Type: "Hash", Entries: 1, MaxEntries: 4096, Bytes: 1536}},
-	HasPair:    true, MemoryBytes: 96 << 20, Connections: 12345, Capacity: 1 << 20,
+	Interfaces: []datapath.Interface{
+		{Name: "eth0", Index: 2, Mode: "native", Hook: "xdp", Why: "its driver has XDP"},
+		{Name: "eth1.100", Index: 13, Mode: "generic", Hook: "tc", Why: "it is a virtual device"},
+		{Name: "gone0"},
+	},
+	Programs: []datapath.ProgramStatus{{Name: "director", ID: 1234, Tag: "0123456789abcdef", VerifiedInstructions: 12345, RunCount: 7}, {Name: "icmp", ID: 9, Tag: "f"}},
+	Maps:     []datapath.MapStatus{{Name: "entries", Type: "Array", Entries: 3, MaxEntries: 1 << 20, Bytes: 64 << 20}, {Name: "services", Type: "Hash", Entries: 1, MaxEntries: 4096, Bytes: 1536}},
+	HasPair:  true, MemoryBytes: 96 << 20, Connections: 12345, Capacity: 1 << 20,
 	Counters: []datapath.Counter{
 		{Name: "not_ours", Verdict: "pass", Help: "no service has this address", Value: 9},
 		{Name: "no_next_hop", Verdict: "drop", Help: "the server's MAC is not known", Value: 2},
@@ -36,10 +40,10 @@ const fullStatusText = `Data path: 1 problem
   clients here       balanced; fragments out of order are held
 
 Interfaces
-  name      index  mode
-  eth0          2  native
-  eth1.100     13  generic
-  gone0         0  deleted
+  name      index  mode     hook  why
+  eth0          2  native   XDP   its driver has XDP
+  eth1.100     13  generic  TC    it is a virtual device
+  gone0         0  deleted  -     -
 
 Programs
   name        id  tag               verified instructions  runs
@@ -85,7 +89,7 @@ func TestPrintStatusColoured(t *testing.T) {
 	if err := printStatus(&printer{w: &text, color: true}, fullStatus); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"\x1b[1mPackets\x1b[0m", "\x1b[31m2\x1b[0m", "\x1b[33mgeneric\x1b[0m"} {
+	for _, want := range []string{"\x1b[1mPackets\x1b[0m", "\x1b[31m2\x1b[0m"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("%q is not in the output", want)
 		}
@@ -187,7 +191,7 @@ func TestNotLoaded(t *testing.T) {
 
 func TestInterfaceNames(t *testing.T) {
 	got := interfaceNames(fullStatus.Interfaces[:2])
-	if want := "eth0 (native), eth1.100 (generic)"; got != want {
+	if want := "eth0 (XDP), eth1.100 (TC)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -203,7 +207,7 @@ func TestPrintShortStatus(t *testing.T) {
 	check(t, "status", `Data path: 1 problem
   ! the connection table is almost full: shorten the timeouts with ipvsadm
     --set, or load a larger table
-  interfaces   eth0 (native)
+  interfaces   eth0 uses XDP: its driver has XDP
   connections  1,000,000 of 1,048,576 (95.4 %)
   packets      1,234,567 forwarded, 2 dropped
 

@@ -62,17 +62,15 @@ func printShortStatus(p *printer, s *datapath.Status) error {
 	for _, c := range s.Counters {
 		sums[c.Verdict] += c.Value
 	}
-	present := slices.DeleteFunc(slices.Clone(s.Interfaces), func(i datapath.Interface) bool { return i.Index == 0 })
-	err := errors.Join(printDatapathVerdict(p, s), p.table(foldLastCells([][]cell{
-		{{text: "interfaces"}, {text: orNone(interfaceNames(present))}},
+	err := errors.Join(printDatapathVerdict(p, s), p.table(foldLastCells(slices.Concat(hookRows(s.Interfaces), [][]cell{
 		{{text: "connections"}, {text: fillText(s.Connections, s.Capacity), style: fillStyle(s.Connections, s.Capacity)}},
-		{{text: "packets"}, {text: countText(sums["forward"]) + " forwarded, " + countText(sums["drop"]) + " dropped"}},
-	})))
+		{{text: "packets"}, {text: countText(datapath.Forwarded(s.Counters)) + " forwarded, " + countText(sums["drop"]) + " dropped"}},
+	}, noteRows(s)))))
 	counted := slices.DeleteFunc(slices.Clone(s.Counters), func(c datapath.Counter) bool { return c.Value == 0 })
 	if len(counted) > 0 {
 		err = errors.Join(err, p.printf("\n%s\n", p.in(bold, "Packets")), p.table(foldLastCells(counterRows(counted))))
 	}
-	return errors.Join(err, p.printf("\n%s\n", p.in(faint, "--all also shows programs, maps, and counters at zero.")))
+	return errors.Join(err, printRefusals(p, s.Refusals), p.printf("\n%s\n", p.in(faint, "--all also shows programs, maps, and counters at zero.")))
 }
 
 // foldLastCells makes a table fit helpWidth: a long last cell continues in rows of its own.

@@ -175,7 +175,7 @@ func TestUpgradeMakesAndRemoves(t *testing.T) {
 	d.pretend("bygone", plain, nil)
 	d.pretend(directorMapNeighbours, plain, nil)
 	must(t, os.Remove(d.Pin(directorMapFragments)))
-	must(t, os.Rename(d.Pin(programPrefix+"icmp"), d.Pin(programPrefix+"former")))
+	must(t, os.Rename(d.Pin(programPrefix+"tc_icmp"), d.Pin(programPrefix+"former")))
 	d.refusesToChange()
 	done, err := Upgrade(false)
 	must(t, err)
@@ -187,7 +187,7 @@ func TestUpgradeMakesAndRemoves(t *testing.T) {
 		}
 	}
 	for _, p := range done.Programs {
-		if (p.Name == "icmp") != (p.Old == "") || (p.Name == "former") != (p.New == "") {
+		if (p.Name == "tc_icmp") != (p.Old == "") || (p.Name == "former") != (p.New == "") {
 			t.Errorf("program %+v", p)
 		}
 	}

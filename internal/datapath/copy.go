@@ -15,6 +15,7 @@ func (t *Table) copyMaps() (*directorObjects, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the director's object: %w", err)
 	}
+	withoutXDP(spec)
 	running := map[string]*ebpf.Map{}
 	if err := eachTagged(t.maps, func(name string, m **ebpf.Map) error { running[name] = *m; return nil }); err != nil {
 		return nil, err

@@ -3,6 +3,8 @@ package datapath
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"sync/atomic"
 
 	"github.com/cilium/ebpf"
 	"github.com/vishvananda/netlink"
@@ -13,17 +15,14 @@ import (
 // deviceChanges are the rows that have to be written so that the maps describe the interfaces as they are. Mostly there are
 // none, and so nobody needs the lock for them.
 type deviceChanges struct {
-	is       []directorDevice // by row, as the map has it
-	rows     map[uint32]directorDevice
-	macs     map[uint32]uint64 // by interface index
-	meetings map[uint32]uint32 // by interface index; 0: it has none any more
-	pairs    uint32            // of usesPairs: those that are to be on,
-	repair   bool              // and are not
-	unpaired bool              // somebody has deleted the pair: nothing may be sent there
+	is    []directorDevice // by row, as the map has it
+	rows  map[uint32]directorDevice
+	macs  map[uint32]uint64 // by interface index
+	ports map[uint32]uint32 // all of xdp_ports; nil: it is right
 }
 
 func newDeviceChanges(is []directorDevice) *deviceChanges {
-	return &deviceChanges{is: is, rows: map[uint32]directorDevice{}, macs: map[uint32]uint64{}, meetings: map[uint32]uint32{}}
+	return &deviceChanges{is: is, rows: map[uint32]directorDevice{}, macs: map[uint32]uint64{}}
 }
 
 // readDevices reads all rows.
@@ -36,27 +35,6 @@ func readDevices(maps *directorMaps) ([]directorDevice, error) {
 		return nil, fmt.Errorf("read devices: %d of %d rows: %w", n, len(rows), err)
 	}
 	return rows, nil
-}
-
-// attachedAmong gives the interfaces that have a pinned link, in the order of the links' names.
-func (f folder) attachedAmong(all []netlink.Link) ([]netlink.Link, error) {
-	links, err := f.LinkPins()
-	if err != nil {
-		return nil, err
-	}
-	var attached []netlink.Link
-	for _, pin := range links {
-		index, _, err := pins.LinkTarget(pin)
-		if err != nil {
-			return nil, err
-		}
-		for _, device := range all {
-			if index != 0 && device.Attrs().Index == index {
-				attached = append(attached, device)
-			}
-		}
-	}
-	return attached, nil
 }
 
 // freeGone frees the rows of interfaces that no longer exist: programs take one for each that a route
@@ -72,7 +50,6 @@ func (c *deviceChanges) freeGone(all []netlink.Link) deviceIndexes {
 			rows[row] = d.Ifindex
 		} else {
 			c.rows[uint32(row)] = directorDevice{}
-			c.meetings[d.Ifindex] = 0 // another may get its index
 		}
 	}
 	return rows
@@ -84,7 +61,37 @@ func (c *deviceChanges) describe(row uint32, d directorDevice) {
 	}
 }
 
+// compareIngress looks at the devices that packets come in by. On a bond, XDP sees the index of a port.
+func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, attached doors) error {
+	ports := map[uint32]uint32{}
+	for index := range attached {
+		device, seenAs := devices.ByIndex[index], []int{index}
+		if device == nil {
+			continue
+		}
+		if attached.at(index, pins.XDP) {
+			seenAs = append(seenAs, devices.BondPorts(index)...)
+			for _, port := range seenAs {
+				ports[uint32(port)] = uint32(index)
+			}
+		}
+		for _, port := range seenAs {
+			if err := c.setMAC(m, uint32(port), macWord(device.Attrs().HardwareAddr)|virtualAmong(devices.All, index)); err != nil {
+				return err
+			}
+		}
+	}
+	is, err := readNumbers(m.XdpPorts)
+	if !maps.Equal(is, ports) {
+		c.ports = ports
+	}
+	return err
+}
+
 func (c *deviceChanges) setMAC(maps *directorMaps, index uint32, mac uint64) error {
+	if index >= maxIngress {
+		return nil
+	}
 	var is uint64
 	if err := maps.IngressMacs.Lookup(index, &is); err != nil {
 		return fmt.Errorf("read the MAC of interface %d: %w", index, err)
@@ -96,7 +103,7 @@ func (c *deviceChanges) setMAC(maps *directorMaps, index uint32, mac uint64) err
 }
 
 func (c *deviceChanges) none() bool {
-	return len(c.rows)+len(c.macs)+len(c.meetings) == 0 && !c.repair && !c.unpaired
+	return len(c.rows)+len(c.macs) == 0 && c.ports == nil
 }
 
 func (c *deviceChanges) write(maps *directorMaps) error {
@@ -110,5 +117,23 @@ func (c *deviceChanges) write(maps *directorMaps) error {
 			return fmt.Errorf("describe interface %d: %w", index, err)
 		}
 	}
-	return c.writeMeetings(maps)
+	if c.ports == nil {
+		return nil
+	}
+	return c.writePorts(maps)
+}
+
+func (c *deviceChanges) writePorts(maps *directorMaps) error {
+	control, err := mapArray[directorControl](maps.Controls)
+	if err != nil {
+		return err
+	}
+	uses := atomic.LoadUint32(&control.at(0).Uses) &^ usesBonds
+	for port, index := range c.ports {
+		if port != index {
+			uses |= usesBonds
+		}
+	}
+	atomic.StoreUint32(&control.at(0).Uses, uses) // the lock is held
+	return errors.Join(writeNumbers(maps.XdpPorts, c.ports), control.close())
 }

@@ -3,6 +3,7 @@ package datapath
 import (
 	"fmt"
 	"net"
+	"slices"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -12,89 +13,71 @@ import (
 
 // Flags of a device: DEVICE_* in bpf/types.h.
 const (
-	deviceTX      = 1
-	deviceGeneric = 2
-	deviceTakes   = 4
+	deviceTX    = 1
+	deviceTakes = 4
 )
 
 // maxIngress is one more than the highest interface index whose MAC the programs check.
 const maxIngress = 4096
 
-// attachedInterfaces are those that exist.
-func (f folder) attachedInterfaces() ([]Interface, error) {
-	all, err := f.Attachments()
+// describeDevices tells the programs what they cannot find out, such as the MACs that frames for this machine have. It keeps
+// the rows that are there, as next hops point to them.
+func describeDevices(maps *directorMaps, attached doors) error {
+	devices, err := pins.ReadDevices()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var live []Interface
-	for _, a := range all {
-		if a.Index != 0 {
-			live = append(live, a.Interface)
-		}
-	}
-	return live, nil
-}
-
-// describeLoaded is describeDevices after a load.
-func (f folder) describeLoaded(o Options, interfaces []Interface, maps *directorMaps) error {
-	if o.Native {
-		if err := believe(maps, interfaces); err != nil {
-			return err
-		}
-	}
-	return f.describeDevices(maps)
-}
-
-// describeDevices tells the programs what they cannot find out: the MACs that frames for this machine
-// have, and with which addresses to ask for neighbours. It keeps the rows that are there, as next hops
-// point to them.
-func (f folder) describeDevices(maps *directorMaps) error {
-	changes, err := f.deviceChanges(maps)
+	changes, err := compareDevices(maps, devices, attached)
 	if err != nil {
 		return err
 	}
 	return changes.write(maps)
 }
 
-// deviceChanges compares what the maps say of the interfaces with what is.
-func (f folder) deviceChanges(maps *directorMaps) (*deviceChanges, error) {
-	w, err := readWays()
-	if err != nil {
-		return nil, err
-	}
-	attached, err := f.attachedAmong(w.all)
-	if err != nil {
-		return nil, err
-	}
+// compareDevices compares what the maps say of the interfaces with what is.
+func compareDevices(maps *directorMaps, devices *pins.Devices, attached doors) (*deviceChanges, error) {
 	rows, err := readDevices(maps)
 	if err != nil {
 		return nil, err
 	}
 	changes := newDeviceChanges(rows)
-	indexes := changes.freeGone(w.all)
-	for _, device := range attached {
-		index := uint32(device.Attrs().Index)
-		row, ok := indexes.of(index)
-		if !ok {
-			continue // more than the table holds; the programs count what they must drop
+	indexes := changes.freeGone(devices.All)
+	for _, i := range attached.interfaces(devices) {
+		indexes.of(uint32(i.Index)) // if the table is full, the programs count what they must drop
+	}
+	for row, index := range indexes {
+		device, d := devices.ByIndex[int(index)], rows[row]
+		if device == nil {
+			continue
 		}
-		mode := pins.XDPMode(device)
-		d, err := newDevice(device, mode)
-		if err != nil {
-			return nil, err
-		}
-		if w.takes(maps, int(index), mode) {
-			d.Flags |= deviceTakes
-		}
-		changes.describe(row, d)
-		if index < maxIngress {
-			if err := changes.setMAC(maps, index, d.Mac|virtualAmong(w.all, int(index))); err != nil {
+		if attached[int(index)] != 0 { // the programs have described the others, which routes lead to
+			if d, err = newDevice(device); err != nil {
 				return nil, err
 			}
 		}
+		if d.Flags &^= deviceTakes; takesFrames(devices, attached, int(index)) && !hasRefused(maps, index) {
+			d.Flags |= deviceTakes
+		}
+		changes.describe(uint32(row), d)
 	}
-	w.describeOthers(maps, changes, attached)
-	return changes, w.describeMeetings(maps, changes, attached)
+	return changes, changes.compareIngress(maps, devices, attached)
+}
+
+// takesFrames reports whether a device is known to send the frames that XDP redirects to it, now and later. What a veth says
+// depends on its peer, and what a card says may depend on an XDP program that is about to go.
+func takesFrames(devices *pins.Devices, attached doors, index int) bool {
+	if pins.XDPMode(devices.ByIndex[index]) != "" && !attached.at(index, pins.XDP) {
+		return false
+	}
+	return (devices.OffWire(index) || attached[index] == pins.AskedForXDP) && devices.TakesFrames(index)
+}
+
+// hasRefused reports whether a device has shown that it takes no frames from XDP. Trying again would cost a packet.
+func hasRefused(maps *directorMaps, index uint32) bool {
+	var packets uint64
+	return slices.ContainsFunc([]unix.Errno{unix.EOPNOTSUPP, unix.ENXIO}, func(errno unix.Errno) bool {
+		return maps.Refusals.Lookup(directorRefusal{Ifindex: index, Error: uint32(errno)}, &packets) == nil
+	})
 }
 
 // deviceIndexes has the interface index in each row of the devices map; 0 is a free row.
@@ -122,7 +105,7 @@ func (rows deviceIndexes) of(index uint32) (row uint32, ok bool) {
 	return 0, false
 }
 
-func newDevice(device netlink.Link, mode string) (directorDevice, error) {
+func newDevice(device netlink.Link) (directorDevice, error) {
 	attrs := device.Attrs()
 	d := directorDevice{
 		Ifindex: uint32(attrs.Index), Mac: macWord(attrs.HardwareAddr), Mtu: uint32(attrs.MTU),
@@ -130,9 +113,6 @@ func newDevice(device netlink.Link, mode string) (directorDevice, error) {
 	// On veth XDP_TX arrives only where the peer has an XDP program too; a redirect always does.
 	if device.Type() != "veth" {
 		d.Flags |= deviceTX
-	}
-	if mode == pins.ModeGeneric {
-		d.Flags |= deviceGeneric
 	}
 	addresses, err := netlink.AddrList(device, netlink.FAMILY_ALL)
 	if err != nil {

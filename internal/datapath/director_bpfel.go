@@ -683,6 +683,7 @@ const (
 	directorMapDests             = "dests"
 	directorMapDevices           = "devices"
 	directorMapDirtyGroups       = "dirty_groups"
+	directorMapDoors             = "doors"
 	directorMapEvents            = "events"
 	directorMapFirstReplicas     = "first_replicas"
 	directorMapFragments         = "fragments"
@@ -853,6 +854,7 @@ type directorMapSpecs struct {
 	Dests          *ebpf.MapSpec `ebpf:"dests"`
 	Devices        *ebpf.MapSpec `ebpf:"devices"`
 	DirtyGroups    *ebpf.MapSpec `ebpf:"dirty_groups"`
+	Doors          *ebpf.MapSpec `ebpf:"doors"`
 	Events         *ebpf.MapSpec `ebpf:"events"`
 	FirstReplicas  *ebpf.MapSpec `ebpf:"first_replicas"`
 	Fragments      *ebpf.MapSpec `ebpf:"fragments"`
@@ -945,6 +947,7 @@ type directorMaps struct {
 	Dests          *ebpf.Map `ebpf:"dests"`
 	Devices        *ebpf.Map `ebpf:"devices"`
 	DirtyGroups    *ebpf.Map `ebpf:"dirty_groups"`
+	Doors          *ebpf.Map `ebpf:"doors"`
 	Events         *ebpf.Map `ebpf:"events"`
 	FirstReplicas  *ebpf.Map `ebpf:"first_replicas"`
 	Fragments      *ebpf.Map `ebpf:"fragments"`
@@ -1003,6 +1006,7 @@ func (m *directorMaps) Close() error {
 		m.Dests,
 		m.Devices,
 		m.DirtyGroups,
+		m.Doors,
 		m.Events,
 		m.FirstReplicas,
 		m.Fragments,

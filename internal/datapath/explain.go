@@ -124,7 +124,7 @@ func (h ruleHits) since(before ruleHits) (marks []lvs.MarkRule, access *lvs.Acce
 // ingress finds the interface that the packet comes in by.
 func (q Question) ingress(t *Table) (*net.Interface, error) {
 	if q.Interface != "" {
-		in, err := net.InterfaceByName(q.Interface)
+		in, err := interfaceByName(q.Interface)
 		if err != nil {
 			return nil, fmt.Errorf("interface %q does not exist here", q.Interface)
 		}
@@ -146,7 +146,8 @@ func (q Question) ingress(t *Table) (*net.Interface, error) {
 	return nil, errors.New("the data path has no interface")
 }
 
-// play gives the packet to a copy's entry program, and what it tells of it.
+// play gives the packet to a copy's entry program, and returns what that tells of it. Both doors decide alike, so TC,
+// which works with every device, answers for both.
 func (t *Table) play(objects *directorObjects, q Question, in *net.Interface) (*directorNote, []byte, error) {
 	frame, err := q.frame(in)
 	if err != nil {
@@ -154,9 +155,11 @@ func (t *Table) play(objects *directorObjects, q Question, in *net.Interface) (*
 	}
 	c := t.control.at(0)
 	c.WatchUntil, c.Watch = c.Now+watchLease, watchTrace
-	if err := t.withoutPair(); err != nil {
+	programs, err := addTC(objects)
+	if err != nil {
 		return nil, nil, err
 	}
+	defer closePrograms(programs)
 	if err := objects.Watches.Put(uint32(0), directorWatch{Outcomes: ^uint64(0)}); err != nil {
 		return nil, nil, err
 	}
@@ -166,8 +169,8 @@ func (t *Table) play(objects *directorObjects, q Question, in *net.Interface) (*
 	}
 	defer reader.Close()
 	out := make([]byte, len(frame)+512)
-	run := ebpf.RunOptions{Data: frame, DataOut: out, Context: xdpInput{DataEnd: uint32(len(frame)), IngressIfindex: uint32(in.Index)}}
-	if _, err := objects.DroverXdp.Run(&run); err != nil {
+	run := ebpf.RunOptions{Data: frame, DataOut: out, Context: skbInput{IngressIfindex: uint32(in.Index), Ifindex: uint32(in.Index)}}
+	if _, err := programs[tcProgDroverTc].Run(&run); err != nil {
 		return nil, nil, fmt.Errorf("run the program: %w", err)
 	}
 	reader.SetDeadline(time.Now().Add(time.Second))
@@ -179,30 +182,10 @@ func (t *Table) play(objects *directorObjects, q Question, in *net.Interface) (*
 	return &note, run.DataOut, nil
 }
 
-// withoutPair has a copy take the packet at the interface, and send it by the device that it leaves by: the pair is only a way round,
-// on which a single packet of a test would be lost.
-func (t *Table) withoutPair() error {
-	t.setUses(usesPairs, 0)
-	rows, err := readDevices(t.maps)
-	if err != nil {
-		return err
-	}
-	for row, d := range rows {
-		if d.Ifindex == 0 {
-			continue
-		}
-		d.Flags |= deviceTakes
-		if err := t.maps.Devices.Put(uint32(row), d); err != nil {
-			return fmt.Errorf("describe interface %d: %w", d.Ifindex, err)
-		}
-	}
-	return nil
-}
-
-// xdpInput is struct xdp_md of linux/bpf.h.
-type xdpInput struct {
-	Data, DataEnd, DataMeta                uint32
-	IngressIfindex, RxQueueIndex, EgressIf uint32
+// skbInput begins as struct __sk_buff of linux/bpf.h.
+type skbInput struct {
+	_                       [9]uint32
+	IngressIfindex, Ifindex uint32
 }
 
 // frame makes the packet as it would come in.

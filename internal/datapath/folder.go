@@ -1,7 +1,7 @@
 package datapath
 
 import (
-	"github.com/cilium/ebpf"
+	"net"
 
 	"github.com/drover-lvs/drover/internal/pins"
 )
@@ -18,20 +18,15 @@ func ownFolder() (folder, error) {
 // Interface is one that the data path is attached to.
 type Interface = pins.Interface
 
-// attach attaches the entry in the modes that chooseModes chose, or everywhere in generic mode.
-func (f folder) attach(entry *ebpf.Program, interfaces []Interface, generic bool) (warnings []string, err error) {
-	w, err := readWays()
-	if err != nil {
-		return nil, err
+// HostInterface is the interface that packets of this host's own clients come in by.
+const HostInterface = "lo"
+
+const loopbackIndex = 1 // of lo in any network namespace
+
+// interfaceByName looks up the interface of a rule or a question. The first release had another name for HostInterface.
+func interfaceByName(name string) (*net.Interface, error) {
+	if name == pairInner {
+		return net.InterfaceByIndex(loopbackIndex)
 	}
-	reasons := map[int]string{}
-	for _, i := range interfaces {
-		switch {
-		case generic:
-			reasons[i.Index] = "as asked for; native mode is faster"
-		case i.Mode == pins.ModeGeneric:
-			reasons[i.Index] = w.whyGeneric(i.Index)
-		}
-	}
-	return f.Attach(entry, interfaces, reasons)
+	return net.InterfaceByName(name)
 }

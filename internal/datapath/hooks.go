@@ -2,148 +2,89 @@ package datapath
 
 import (
 	"errors"
-	"fmt"
-	"io/fs"
 	"os"
-	"strings"
-	"sync/atomic"
-
-	"github.com/cilium/ebpf"
-	"github.com/cilium/ebpf/link"
+	"slices"
+	"strconv"
 
 	"github.com/drover-lvs/drover/internal/pins"
 )
 
-// hookPrefix begins the names of the pinned links beside those of the interfaces: what takes in packets that
-// are made on this host.
-const hookPrefix = "hook_"
+// A hookKind is one of the data path's programs at TC, and the interfaces that get it.
+type hookKind struct {
+	name    string // in the names of its pins and filters, which later versions look for
+	program string // of the TC object
+	ingress bool
+	wanted  func(d doors, index int) bool
+}
 
-// The names of the programs at TC, and so of their filters before TCX.
-const (
-	hookInterface = directorProgLeaveByInterface
-	hookReplay    = directorProgReplayFragments
-	hookLo        = directorProgLeaveByLo
-	hookPair      = directorProgArriveByPair
+var (
+	entryHook    = hookKind{"in", tcProgDroverTc, true, func(d doors, index int) bool { return d.at(index, pins.TC) }}
+	handOverHook = hookKind{"take", tcProgTakeFromXdp, true, func(d doors, index int) bool { return d.at(index, pins.XDP) }}
+	localHook    = hookKind{"local", tcProgLeaveByLo, false, onLoopback}
+
+	// hookKinds is in the order of attaching: a program comes before those that send packets to it.
+	hookKinds = []hookKind{
+		handOverHook,
+		{"out", tcProgLeaveByInterface, false, func(d doors, index int) bool { return d[index] != 0 }},
+		entryHook,
+		localHook,
+	}
 )
 
-var hookNames = []string{hookInterface, hookReplay, hookLo, hookPair}
+func onLoopback(_ doors, index int) bool { return index == loopbackIndex }
 
-func hookPin(kind, ifname string) string {
-	return hookPrefix + kind + "_" + strings.ReplaceAll(ifname, ".", "%2e")
+// tracePrefix begins the names of pinned links to trace points.
+const tracePrefix = pins.HookPrefix + "trace_"
+
+// pin goes by the index, which stays when an interface is renamed.
+func (k hookKind) pin(index int) string { return pins.HookPrefix + k.name + "_" + strconv.Itoa(index) }
+
+func (k hookKind) filter() string { return "drover_" + k.name }
+
+// on asks for the first place. Our programs pass on what is not theirs, and many others, such as Cilium's, don't.
+func (k hookKind) on(i Interface) pins.TCHook {
+	return pins.TCHook{Name: k.filter(), To: i, Ingress: k.ingress, First: true}
 }
 
-// hostHooks are the programs that they run.
-type hostHooks struct{ entry, byInterface, replay, byLo, byPair *ebpf.Program }
-
-func hooksOf(p *directorPrograms) hostHooks {
-	return hostHooks{p.DroverXdp, p.LeaveByInterface, p.ReplayFragments, p.LeaveByLo, p.ArriveByPair}
+// among returns the interfaces that get this hook.
+func (k hookKind) among(d doors, devices *pins.Devices) []Interface {
+	return slices.DeleteFunc(append(d.interfaces(devices), pins.Loopback), func(i Interface) bool { return !k.wanted(d, i.Index) })
 }
 
-// hook makes sure that packets of this host are taken in, as far as that is possible here; may be done again, and
-// with other programs. The warning says what does without it. It needs the lock.
-func (f folder) hook(h hostHooks, maps *directorMaps) (warning string, err error) {
-	attached, err := f.attachedInterfaces()
-	if err != nil {
-		return "", err
-	}
-	for _, i := range attached {
-		for _, hook := range []pins.TCHook{
-			{Program: h.byInterface, Name: hookInterface, To: i},
-			{Program: h.replay, Name: hookReplay, To: i, Ingress: true},
-		} {
-			if err := f.attachHook(hook); err != nil {
-				return "", err
-			}
+// keepHooks removes the programs at TC from all interfaces but those that the function returns.
+func (f folder) keepHooks(keep func(hookKind) []Interface) error {
+	for _, kind := range hookKinds {
+		links, err := f.Pins(pins.HookPrefix + kind.name + "_")
+		kept := map[int]bool{}
+		for _, i := range keep(kind) {
+			kept[i.Index] = true
+			links = slices.DeleteFunc(links, func(pin string) bool { return pin == f.Pin(kind.pin(i.Index)) })
 		}
-	}
-	p, err := f.hookPair(h)
-	if err != nil {
-		return fmt.Sprintf("clients on this host are not balanced; fragments out of order are dropped, and "+
-			"joined packets in generic mode: %v", err), nil
-	}
-	control, err := mapArray[directorControl](maps.Controls)
-	if err != nil {
-		return "", err
-	}
-	atomic.StoreUint32(&control.at(0).Inner, uint32(p.inner.Index))
-	atomic.StoreUint32(&control.at(0).Outer, uint32(p.outer.Index))
-	atomic.OrUint32(&control.at(0).Uses, usesPair(uint32(p.inner.Index)))
-	return "", control.close()
-}
-
-func (f folder) hookPair(h hostHooks) (pair, error) {
-	p, err := ensurePair()
-	if err != nil {
-		return p, err
-	}
-	if err := f.hookEntry(h.entry, p.inner); err != nil {
-		return p, err
-	}
-	lo := Interface{Name: "lo", Index: loopbackIndex}
-	for _, hook := range []pins.TCHook{
-		{Program: h.byPair, Name: hookPair, To: p.outer, Ingress: true},
-		{Program: h.byPair, Name: hookPair, To: p.inner, Ingress: true},
-		{Program: h.byLo, Name: hookLo, To: lo},
-	} {
-		if err := f.attachHook(hook); err != nil {
-			return p, err
+		for _, pin := range links {
+			err = errors.Join(err, pins.DetachProgram(pin))
 		}
-	}
-	return p, nil
-}
-
-func (f folder) attachHook(h pins.TCHook) error {
-	kind := "egress"
-	if h.Ingress {
-		kind = "ingress"
-	}
-	if _, err := pins.AttachTC(h, f.Pin(hookPin(kind, h.To.Name))); err != nil {
-		return fmt.Errorf("attach %s to %s: %w", h.Name, h.To.Name, err)
+		if err := errors.Join(err, pins.RemoveTCFilters(kind.filter(), kept)); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-const loopbackIndex = 1 // of lo in any network namespace
-
-// hookEntry has the pair's inner end run drover_xdp. In native mode: in generic mode the kernel leaves out packets
-// that a program at TC has redirected.
-func (f folder) hookEntry(entry *ebpf.Program, inner Interface) error {
-	pin := f.Pin(hookPin("xdp", inner.Name))
-	index, _, err := pins.LinkTarget(pin)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-	case err != nil:
-		return err
-	case index == inner.Index:
-		return pins.UpdateLink(pin, entry)
-	default:
-		if err := pins.DetachProgram(pin); err != nil {
-			return err
-		}
-	}
-	l, err := pins.AttachXDP(entry, inner.Index, link.XDPDriverMode)
-	if err != nil {
-		return fmt.Errorf("attach to %s: %w", inner.Name, err)
-	}
-	defer l.Close() // the pin keeps it
-	return l.Pin(pin)
+// dropHooks removes all of this version's programs at TC and at trace points.
+func (f folder) dropHooks() error {
+	return errors.Join(f.keepHooks(func(hookKind) []Interface { return nil }), f.dropTraces(), pins.DropWitness(f.Path()))
 }
 
-// unhook takes all of it away, also what a killed load left.
+// dropTraces only unpins: such a link can't be detached.
+func (f folder) dropTraces() error {
+	traces, err := f.Pins(tracePrefix)
+	for _, pin := range traces {
+		err = errors.Join(err, os.Remove(pin))
+	}
+	return err
+}
+
+// unhook takes everything off the interfaces, also what a killed load or an older version left.
 func (f folder) unhook() error {
-	entries, err := os.ReadDir(f.Path())
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("list the pins: %w", err)
-	}
-	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), hookPrefix) {
-			if err := pins.DetachProgram(f.Pin(entry.Name())); err != nil {
-				return err
-			}
-		}
-	}
-	for _, name := range hookNames {
-		err = errors.Join(err, pins.RemoveTCFilters(name, nil))
-	}
-	return errors.Join(err, removePair())
+	return errors.Join(f.Detach(), f.dropHooks(), f.dropLegacyHooks())
 }

@@ -97,6 +97,7 @@ func TestLayoutOfThisVersion(t *testing.T) {
 	want := []MapChange{
 		{directorMapOrigins, mapConverted, "it describes this version"},
 		{directorMapStages, mapMade, "it holds this version's programs"},
+		{directorMapStagesTc, mapMade, "it holds this version's programs"},
 	}
 	if diff := cmp.Diff(want, others); diff != "" {
 		t.Errorf("not reused (-want +got):\n%s", diff)

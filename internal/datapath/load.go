@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/netip"
+	"slices"
 
 	"github.com/cilium/ebpf"
 
@@ -16,10 +18,9 @@ var ErrNotLoaded = errors.New("the data path is not loaded")
 
 // Options say how to load.
 type Options struct {
-	Interfaces  []string // empty: DROVER_INTERFACE, else chosen
-	Connections uint32   // capacity of the connection table; 0: DefaultConnections
-	Generic     bool     // attach in generic mode even where the driver has native XDP
-	Native      bool     // attach in native mode also where frames do not come off a wire: they are ready for it
+	Interfaces  []string  // empty: DROVER_INTERFACE, else chosen
+	Connections uint32    // capacity of the connection table; 0: DefaultConnections
+	Hook        pins.Hook // of these interfaces; empty: those that are attached keep theirs, and Drover chooses for the others
 }
 
 // Loaded is what a load did.
@@ -27,11 +28,12 @@ type Loaded struct {
 	Interfaces []Interface
 	Warnings   []string
 	Already    bool // it was loaded before, and only interfaces that were named are new
+	Changed    bool // it was loaded before, and has other interfaces or hooks
 }
 
 // Load attaches the data path of the calling thread's network namespace: to all interfaces, or on an
 // error to none, with nothing left behind. Where it is loaded already, interfaces that are named and
-// not yet attached are added.
+// not yet attached are added, and hooks that somebody has removed are put back.
 func Load(o Options) (*Loaded, error) {
 	if err := probeKernel(); err != nil {
 		return nil, err
@@ -40,7 +42,12 @@ func Load(o Options) (*Loaded, error) {
 	if err != nil {
 		return nil, err
 	}
-	if interfaces, err = chooseModes(o, interfaces); err != nil {
+	devices, err := pins.ReadDevices()
+	if err != nil {
+		return nil, err
+	}
+	interfaces, warnings, err := devices.Receivers(interfaces)
+	if err != nil {
 		return nil, err
 	}
 	var loaded *Loaded
@@ -57,7 +64,11 @@ func Load(o Options) (*Loaded, error) {
 		loaded, err = f.load(o, interfaces)
 		return err
 	})
-	return loaded, err
+	if err != nil {
+		return nil, err
+	}
+	loaded.Warnings = append(warnings, loaded.Warnings...)
+	return loaded, nil
 }
 
 // load does it under the lock.
@@ -69,7 +80,7 @@ func (f folder) load(o Options, interfaces []Interface) (*Loaded, error) {
 		return f.loadMore(o, interfaces)
 	}
 	// What a killed load left: nothing of it is in use.
-	if err := errors.Join(f.Detach(), f.unhook()); err != nil {
+	if err := f.unhook(); err != nil {
 		return nil, err
 	}
 	if err := f.Clear(); err != nil {
@@ -91,43 +102,44 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 	if o.Connections == 0 {
 		o.Connections = DefaultConnections
 	}
-	objects, err := loadObjects(o.Connections)
+	if warnings, err = f.enableForwarding(); err != nil {
+		return nil, err
+	}
+	w := wiring{successor: successor{folder: f}}
+	if w.devices, err = pins.ReadDevices(); err != nil {
+		return nil, err
+	}
+	w.doors, w.warnings = doors{}.with(interfaces, o.Hook, w.devices)
+	objects, err := loadObjects(o.Connections, func(spec *ebpf.CollectionSpec) {
+		if !w.doors.useXDP() {
+			withoutXDP(spec)
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
 	defer objects.Close() //nolint:errcheck // the pins keep what is needed
-	if warnings, err = f.enableForwarding(); err != nil {
+	if w.programs, err = addTC(objects); err != nil {
 		return nil, err
 	}
+	defer closePrograms(w.programs)
 	if err := startTimer(objects.StartTimer); err != nil {
 		return nil, err
 	}
-	attachWarnings, err := f.attach(objects.DroverXdp, interfaces, o.Generic)
-	warnings = append(warnings, attachWarnings...)
-	if err != nil {
+	if err := w.apply(&objects.directorMaps); err != nil {
 		return nil, err
 	}
-	if err := f.describeLoaded(o, interfaces, &objects.directorMaps); err != nil {
-		return nil, err
-	}
-	warning, err := f.hook(hooksOf(&objects.directorPrograms), &objects.directorMaps)
-	if err != nil {
-		return nil, err
-	}
-	if warning != "" {
-		warnings = append(warnings, warning)
-	}
-	return warnings, f.pinAll(objects)
+	return append(warnings, w.warnings...), f.pinAll(objects, w.programs)
 }
 
 // sameCapacity refuses another capacity than that of the table which is there; 0 asks for none.
 func (f folder) sameCapacity(connections uint32) error {
-	maps, err := f.openMaps()
+	conns, err := ebpf.LoadPinnedMap(f.Pin(directorMapConns), nil)
 	if err != nil {
-		return err
+		return fmt.Errorf("open the pinned map %s: %w", directorMapConns, err)
 	}
-	defer maps.Close() //nolint:errcheck // pinned
-	if is := capacity(maps.Conns); connections != 0 && connections != is {
+	defer conns.Close()
+	if is := capacity(conns); connections != 0 && connections != is {
 		return fmt.Errorf("the data path is already loaded with a table of %d connections: "+
 			"to change the size, unload it first (this ends all connections)", is)
 	}
@@ -144,37 +156,42 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(o.Interfaces) == 0 {
-		return f.loaded(warnings, true)
-	}
 	if err := f.checkVersion(); err != nil {
+		if len(o.Interfaces) == 0 && o.Hook == "" { // nothing was asked of it
+			return f.loaded(warnings, true)
+		}
 		return nil, err
 	}
-	programs, err := f.openPrograms()
+	devices, from, err := f.doors()
 	if err != nil {
 		return nil, err
 	}
-	defer programs.Close() //nolint:errcheck // pinned
-	maps, err := f.openMaps()
+	if len(o.Interfaces) == 0 && len(from) > 0 {
+		interfaces = from.interfaces(devices)
+	}
+	to, advice := from.with(interfaces, o.Hook, devices)
+	if to.useXDP() && !f.hasXDP() {
+		if err := f.loadXDP(); err != nil {
+			return nil, err
+		}
+	}
+	more, err := successor{folder: f}.rewire(devices, from, to)
 	if err != nil {
 		return nil, err
 	}
-	defer maps.Close() //nolint:errcheck // pinned
-	more, err := f.attach(programs.DroverXdp, interfaces, o.Generic)
+	loaded, err := f.loaded(slices.Concat(warnings, advice, more), true)
+	loaded.Changed = !maps.Equal(from, to)
+	return loaded, err
+}
+
+// loadXDP adds the programs for XDP by an upgrade, which may be killed at any point.
+func (f folder) loadXDP() error {
+	spec, err := loadDirector()
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("read the director's object: %w", err)
 	}
-	if err := f.describeLoaded(o, interfaces, maps); err != nil {
-		return nil, err
-	}
-	warning, err := f.hook(hooksOf(programs), maps)
-	if err != nil {
-		return nil, err
-	}
-	if warning != "" {
-		more = append(more, warning)
-	}
-	return f.loaded(append(warnings, more...), true)
+	_, err = successor{folder: f, addXDP: true}.upgrade(spec, true)
+	return err
 }
 
 // Unload detaches the data path and forgets its services and connections. ErrNotLoaded if there is

@@ -1,7 +1,6 @@
 package datapath
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -18,7 +17,7 @@ import (
 // whoever comes next carry on after a kill at any point:
 //
 //	next_X for all new maps and programs, nextReady last   nothing runs them yet; without nextReady: rubbish
-//	hooks of TC; links, one after another; the timer       old and new programs run, each with its own stages
+//	the wiring, one hook after another; the timer          old and new programs run, each with its own stages
 //	next_X becomes X, next_stages and then nextReady last  only the new programs run
 //
 // An array of stages forgets its programs when its last pin goes, so the old one keeps its pin until no
@@ -73,7 +72,8 @@ func (f folder) nextPins() ([]string, error) {
 // A successor is what has been pinned to follow the running programs.
 type successor struct {
 	folder
-	step func(done string) // tests end it here; may be nil
+	step   func(done string) // tests end it here; may be nil
+	addXDP bool              // load the programs for XDP although no interface uses them yet
 }
 
 func (s successor) did(what string) {
@@ -93,6 +93,9 @@ func (s successor) mend() error {
 	if err == nil {
 		err = s.adopt()
 	}
+	if err == nil {
+		err = s.settleIfOurs()
+	}
 	if err != nil {
 		return fmt.Errorf("carry on an upgrade that was interrupted: %w", err)
 	}
@@ -100,7 +103,7 @@ func (s successor) mend() error {
 }
 
 // prepare pins new maps and programs beside the old.
-func (s successor) prepare(objects *directorObjects, changes []MapChange) error {
+func (s successor) prepare(objects *directorObjects, programs programSet, changes []MapChange) error {
 	made := map[string]bool{}
 	for _, c := range changes {
 		made[c.Name] = c.Action == mapMade || c.Action == mapConverted
@@ -115,88 +118,70 @@ func (s successor) prepare(objects *directorObjects, changes []MapChange) error 
 	if err != nil {
 		return fmt.Errorf("pin the new maps: %w", err)
 	}
-	err = eachTagged(&objects.directorPrograms, func(name string, p **ebpf.Program) error {
-		if programPrefix+name == pins.ReadyPin {
-			return nil
-		}
-		defer s.did("pin " + programPrefix + name)
-		return (*p).Pin(s.Pin(nextPrefix + programPrefix + name))
-	})
-	if err == nil {
-		err = objects.DroverXdp.Pin(s.Pin(nextReady))
-	}
-	if err != nil {
-		return fmt.Errorf("pin the new programs: %w", err)
-	}
-	s.did("pin all")
-	return nil
+	return s.pinPrograms(nextPrefix, programs)
 }
 
-// activate puts the new programs in the place of the old: on all interfaces, or on an error on none, and
-// in the timer. Doing it again does no harm.
+// A connectError comes from before the point of no return: the old programs are still attached, or can be again.
+type connectError struct{ error }
+
+func (e connectError) Unwrap() error { return e.error }
+
+// activate has the interfaces and the timer run the new programs. Doing it again does no harm.
 func (s successor) activate() error {
-	entry, err := ebpf.LoadPinnedProgram(s.Pin(nextReady), nil)
+	programs, err := s.openPrograms(nextPrefix+programPrefix, programPrefix)
 	if err != nil {
-		return fmt.Errorf("open the new program: %w", err)
-	}
-	defer entry.Close()
-	// TC first: the new entry leaves packets to it that the old one did not.
-	if err := s.rehook(entry, nextPrefix); err != nil {
 		return err
 	}
-	s.did("hooks")
-	if err := s.ReplaceProgram(entry, s.did); err != nil {
-		return err
-	}
-	const starter = programPrefix + directorProgStartTimer
-	start, err := ebpf.LoadPinnedProgram(s.Pin(nextPrefix+starter), nil)
-	if errors.Is(err, os.ErrNotExist) { // it has its name already
-		start, err = ebpf.LoadPinnedProgram(s.Pin(starter), nil)
+	defer closePrograms(programs)
+	if programs[tcProgDroverTc] == nil {
+		err = s.runLegacy(programs[directorProgDroverXdp])
+	} else {
+		err = s.wire(programs)
 	}
 	if err != nil {
-		return fmt.Errorf("open the program that starts the timer: %w", err)
+		return err
 	}
-	defer start.Close()
-	if err := startTimer(start); err != nil {
+	waitForPrograms() // the new timer may change the table in ways that the old programs don't know
+	if err := startTimer(programs[directorProgStartTimer]); err != nil {
 		return err
 	}
 	s.did("timer")
 	return nil
 }
 
-// rehook has packets of this host taken in by the programs whose pins begin so, or have their names already.
-func (s successor) rehook(entry *ebpf.Program, prefix string) error {
-	hooks := hostHooks{entry: entry}
-	for name, p := range map[string]**ebpf.Program{
-		hookInterface: &hooks.byInterface, hookReplay: &hooks.replay, hookLo: &hooks.byLo, hookPair: &hooks.byPair,
-	} {
-		var err error
-		*p, err = ebpf.LoadPinnedProgram(s.Pin(prefix+programPrefix+name), nil)
-		if errors.Is(err, os.ErrNotExist) {
-			*p, err = ebpf.LoadPinnedProgram(s.Pin(programPrefix+name), nil)
-		}
-		if err != nil {
-			return fmt.Errorf("open the program %s: %w", name, err)
-		}
-		defer (*p).Close()
-	}
-	controls, err := ebpf.LoadPinnedMap(s.Pin(directorMapControls), nil)
+func (s successor) wire(programs programSet) error {
+	maps, err := s.openMapsOf(nextPrefix)
 	if err != nil {
-		return fmt.Errorf("open the pinned map %s: %w", directorMapControls, err)
+		return err
 	}
-	defer controls.Close()
-	_, err = s.hook(hooks, &directorMaps{Controls: controls}) // the load has warned
-	return err
+	defer maps.Close() //nolint:errcheck // pinned
+	w := wiring{successor: s, programs: programs}
+	if w.devices, err = pins.ReadDevices(); err != nil {
+		return err
+	}
+	if w.doors, err = readDoors(maps.Doors, w.devices); err != nil {
+		return err
+	}
+	if err := w.connect(); err != nil {
+		return connectError{err}
+	}
+	return w.finish(maps)
 }
 
 // revert gives the interfaces the old programs back, which have all their pins until adopt begins.
 func (s successor) revert() error {
-	entry, err := ebpf.LoadPinnedProgram(s.Pin(pins.ReadyPin), nil)
+	programs, err := s.pinnedPrograms()
 	if err != nil {
-		return fmt.Errorf("open the old program: %w", err)
+		return err
 	}
-	defer entry.Close()
-	if err := errors.Join(s.ReplaceProgram(entry, s.did), s.rehook(entry, "")); err != nil {
+	defer closePrograms(programs)
+	w := wiring{successor: s, programs: programs}
+	if programs[tcProgDroverTc] == nil {
+		err = s.runLegacy(programs[directorProgDroverXdp])
+	} else if w.devices, w.doors, err = s.doors(); err == nil {
+		err = w.connect()
+	}
+	if err != nil {
 		return err
 	}
 	waitForPrograms()

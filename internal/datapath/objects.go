@@ -29,7 +29,11 @@ func Specs() (map[string]*ebpf.CollectionSpec, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the object for TC: %w", err)
 	}
-	return map[string]*ebpf.CollectionSpec{"director": spec, "tc": tc}, nil
+	refusals, err := loadRefusals()
+	if err != nil {
+		return nil, fmt.Errorf("read the object for XDP's tracepoints: %w", err)
+	}
+	return map[string]*ebpf.CollectionSpec{"director": spec, "tc": tc, "refusals": refusals}, nil
 }
 
 // bucketsFor gives the number of buckets for a capacity: about four slots an entry, as a connection
@@ -87,10 +91,13 @@ func stagePrograms(p *directorPrograms) []*ebpf.Program {
 
 // loadObjects loads programs and maps for a capacity, the stages linked and the defaults set. Nothing
 // is attached or pinned, and the timer stands still.
-func loadObjects(connections uint32) (*directorObjects, error) {
+func loadObjects(connections uint32, edits ...func(*ebpf.CollectionSpec)) (*directorObjects, error) {
 	spec, err := sizedSpec(connections)
 	if err != nil {
 		return nil, err
+	}
+	for _, edit := range edits {
+		edit(spec)
 	}
 	origin := newOrigin()
 	return makeObjects(spec, origin.HashSeed, func(m *directorMaps) error {
@@ -103,18 +110,21 @@ func makeObjects(spec *ebpf.CollectionSpec, hashSeed uint64, fill func(*director
 	if err := setConstants(spec, hashSeed); err != nil {
 		return nil, err
 	}
-	var objects directorObjects
-	if err := spec.LoadAndAssign(&objects, nil); err != nil {
-		return nil, fmt.Errorf("load the programs: %w", err)
+	objects, err := assignObjects(spec, nil)
+	if err != nil {
+		return nil, err
 	}
-	if err := errors.Join(linkStages(&objects), fill(&objects.directorMaps)); err != nil {
+	if err := errors.Join(linkStages(objects), fill(&objects.directorMaps)); err != nil {
 		return nil, errors.Join(err, objects.Close())
 	}
-	return &objects, nil
+	return objects, nil
 }
 
 // linkStages fills the array of the programs that packets are handed on to.
 func linkStages(objects *directorObjects) error {
+	if objects.DroverXdp == nil {
+		return nil
+	}
 	for stage, program := range stagePrograms(&objects.directorPrograms) {
 		if err := objects.Stages.Put(uint32(stage), program); err != nil {
 			return fmt.Errorf("link stage %d: %w", stage, err)

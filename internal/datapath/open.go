@@ -2,6 +2,7 @@ package datapath
 
 import (
 	"errors"
+	"maps"
 	"os"
 
 	"github.com/drover-lvs/drover/internal/pins"
@@ -85,7 +86,7 @@ func (f folder) openToChange() (v *view, unlock func(), err error) {
 	}
 	if !settled {
 		_, err := f.enableForwarding()
-		if err := errors.Join(err, f.describeDevices(v.maps)); err != nil {
+		if err := errors.Join(err, f.followDevices(v.maps)); err != nil {
 			return v, unlock, err
 		}
 	}
@@ -94,9 +95,30 @@ func (f folder) openToChange() (v *view, unlock func(), err error) {
 
 // isSettled tells whether the settings are on that forwarding needs, and the interfaces described as they are. Both may
 // have been changed behind our back since the load.
-func (f folder) isSettled(maps *directorMaps) bool {
-	changes, err := f.deviceChanges(maps)
+func (f folder) isSettled(m *directorMaps) bool {
+	devices, err := pins.ReadDevices()
+	if err != nil {
+		return false
+	}
+	attached, err := readDoors(m.Doors, devices)
+	if err != nil || !maps.Equal(attached, attached.corrected(devices)) {
+		return false
+	}
+	changes, err := compareDevices(m, devices, attached)
 	return err == nil && changes.none() && isForwarding()
+}
+
+// followDevices brings doors and maps up to date with the interfaces. It needs the lock.
+func (f folder) followDevices(m *directorMaps) error {
+	devices, attached, err := f.doors()
+	if err != nil {
+		return err
+	}
+	if corrected := attached.corrected(devices); !maps.Equal(attached, corrected) {
+		_, err := successor{folder: f}.rewire(devices, attached, corrected)
+		return err
+	}
+	return errors.Join(attached.write(m.Doors), describeDevices(m, attached)) // another interface may get the index of one that is gone
 }
 
 // generation tells one load or upgrade from another: each pins a map of origins of its own. nil: there is none.

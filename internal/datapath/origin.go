@@ -103,14 +103,18 @@ func (f folder) checkVersion() error {
 	return nil
 }
 
-// runsThisVersion tells whether every pinned program is this object's, by tag, and there is no other.
+// runsThisVersion tells whether this version's programs are pinned, by their tags.
 func (f folder) runsThisVersion(spec *ebpf.CollectionSpec) (bool, error) {
 	running, err := f.pinnedPrograms()
 	if err != nil {
 		return false, err
 	}
 	defer closePrograms(running)
-	for name, wanted := range spec.Programs {
+	ours, err := programSpecs(spec, f.hasXDP())
+	if err != nil {
+		return false, err
+	}
+	for name, wanted := range ours {
 		program, ok := running[name]
 		if !ok {
 			return false, nil
@@ -127,7 +131,7 @@ func (f folder) runsThisVersion(spec *ebpf.CollectionSpec) (bool, error) {
 			return false, nil
 		}
 	}
-	return len(running) == len(spec.Programs), nil
+	return true, nil
 }
 
 // hasTag tells whether the kernel gives instructions this tag.

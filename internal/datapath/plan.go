@@ -41,14 +41,17 @@ var whenChanged = map[string]string{
 	directorMapPaths:         mapMade, // told again
 	directorMapSumChunks:     mapMade, // of one packet
 	directorMapFirstReplicas: mapMade,
+	directorMapQuestions:     mapMade,
+	directorMapRefusals:      mapMade,
 	directorMapDevices:       mapConverted,
 	directorMapOutcomes:      mapConverted,
 }
 
 // eachVersion has the maps that every version makes for itself, and why.
 var eachVersion = map[string]string{
-	directorMapStages:  "it holds this version's programs",
-	directorMapOrigins: "it describes this version",
+	directorMapStages:   "it holds this version's programs",
+	directorMapStagesTc: "it holds this version's programs",
+	directorMapOrigins:  "it describes this version",
 }
 
 // isDifferent tells whether a running map is not as this version would have made it.
@@ -93,7 +96,7 @@ func compareNamed(name string, running map[string]*ebpf.Map, spec *ebpf.Collecti
 		return MapChange{name, mapRefused, "it is not there"}, nil
 	case m == nil:
 		return MapChange{name, mapMade, "it is new in this version"}, nil
-	case name == directorMapStages:
+	case ours.Type == ebpf.ProgramArray:
 		return MapChange{name, mapMade, eachVersion[name]}, nil
 	}
 	difference, err := compareMap(m, ours)

@@ -17,6 +17,12 @@ func (s *Status) Problems() []string {
 	for _, name := range s.Down {
 		found = append(found, name+" is down: check its cable, or run ip link set "+name+" up")
 	}
+	for _, name := range s.Detached {
+		found = append(found, name+" has lost its hook: run drover datapath load")
+	}
+	for _, i := range s.NeedTC {
+		found = append(found, i.Name+" needs TC, because "+i.Why+": run drover datapath load")
+	}
 	if !s.ThisVersion {
 		found = append(found, "another version loaded it: run drover datapath upgrade")
 	}
@@ -24,7 +30,7 @@ func (s *Status) Problems() []string {
 		found = append(found, "the connection table is almost full: shorten the timeouts with ipvsadm --set, or load a larger table")
 	}
 	if s.ThisVersion && !s.HasPair { // another version's maps may be unread
-		found = append(found, "its veth pair is missing, which local clients and fragments out of order need: run drover datapath upgrade --force")
+		found = append(found, "lo is down or has lost its hook, which local clients and tunnels need: run drover datapath load")
 	}
 	return found
 }

@@ -38,7 +38,7 @@ var refusalReasons = map[unix.Errno]string{
 func (f folder) watchRefusals(maps *directorMaps) error {
 	return traceRefusals(maps, func(name string, l link.Link) error {
 		defer l.Close() // the pin keeps it
-		pin := f.Pin(hookPin("trace", name))
+		pin := f.Pin(tracePrefix + name)
 		if err := os.Remove(pin); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -73,14 +73,15 @@ func TestInterfaceMovedAway(t *testing.T) {
 	must(t, table.Close())
 	status, err := ReadStatus()
 	must(t, err)
-	want := []Interface{{Name: backName, Index: links.Device(t, backName).Attrs().Index, Mode: pins.ModeGeneric}}
+	want := []Interface{{Name: backName, Index: links.Device(t, backName).Attrs().Index, Mode: pins.ModeGeneric, Hook: pins.TC, Why: pins.VirtualDevice.String()}}
 	if diff := cmp.Diff(want, status.Interfaces); diff != "" {
 		t.Errorf("interfaces (-want +got):\n%s", diff)
 	}
 	must(t, Unload())
 	in(func() {
-		if id := links.XDPOn(t, frontName); id != 0 {
-			t.Errorf("the interface that was moved away still runs program %d", id)
+		place, err := pins.FindTC(entryHook.on(Interface{Index: links.Device(t, frontName).Attrs().Index}), "/none")
+		if err != nil || place.Attached || len(place.Before) > 0 {
+			t.Errorf("the interface that was moved away still runs %+v (%v)", place, err)
 		}
 	})
 }

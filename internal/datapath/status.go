@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"sync/atomic"
 
@@ -18,15 +17,20 @@ import (
 type Status struct {
 	Namespace   uint64          `json:"namespace"` // its cookie
 	Interfaces  []Interface     `json:"interfaces"`
-	Down        []string        `json:"down,omitempty"` // interfaces that are down or have no carrier
-	ThisVersion bool            `json:"this_version"`   // the programs are this one's own
+	Down        []string        `json:"down,omitempty"`        // interfaces that are down or have no carrier
+	Detached    []string        `json:"detached,omitempty"`    // interfaces whose hook somebody has removed
+	NeedTC      []Interface     `json:"need_tc,omitempty"`     // interfaces that use XDP and no longer suit it
+	OtherVLANs  []string        `json:"other_vlans,omitempty"` // on attached interfaces, but not attached themselves
+	Shared      []SharedHook    `json:"shared,omitempty"`
+	ThisVersion bool            `json:"this_version"` // the programs are this one's own
 	Programs    []ProgramStatus `json:"programs"`
 	Maps        []MapStatus     `json:"maps"`
 	MemoryBytes uint64          `json:"memory_bytes"`
 	Connections uint32          `json:"connections"` // entries of the table in use
 	Capacity    uint32          `json:"capacity"`
-	HasPair     bool            `json:"has_pair"` // of veth devices: for clients on this host and fragments out of order
+	HasPair     bool            `json:"has_pair"` // clients on this host are balanced; the name is the first release's
 	Counters    []Counter       `json:"counters"`
+	Refusals    []Refusal       `json:"device_drops,omitempty"`
 }
 
 // ProgramStatus is one loaded program.
@@ -62,11 +66,11 @@ func ReadStatus() (*Status, error) {
 }
 
 func (f folder) status() (*Status, error) {
-	interfaces, err := f.attachedInterfaces()
-	if err != nil {
+	s := &Status{Namespace: f.Namespace()}
+	if err := f.addInterfaces(s); err != nil {
 		return nil, err
 	}
-	s := &Status{Namespace: f.Namespace(), Interfaces: interfaces, Down: downAmong(interfaces)}
+	s.Down = downAmong(s.Interfaces)
 	if err := f.addPrograms(s); err != nil {
 		return nil, err
 	}
@@ -91,7 +95,7 @@ func (f folder) status() (*Status, error) {
 	if s.Connections, err = connectionsInUse(running[directorMapPool]); err != nil {
 		return nil, err
 	}
-	if s.HasPair, err = hasPair(running[directorMapControls]); err != nil {
+	if s.Refusals, err = readRefusals(&directorMaps{Refusals: running[directorMapRefusals]}); err != nil {
 		return nil, err
 	}
 	s.Counters, err = readCounters(running[directorMapOutcomes])
@@ -122,15 +126,6 @@ func (f folder) isThisVersion() (bool, error) {
 		return false, fmt.Errorf("read the director's object: %w", err)
 	}
 	return f.runsThisVersion(spec)
-}
-
-func hasPair(m *ebpf.Map) (bool, error) {
-	control, err := mapArray[directorControl](m)
-	if err != nil {
-		return false, err
-	}
-	_, missing := net.InterfaceByIndex(int(atomic.LoadUint32(&control.at(0).Outer))) // never made, or deleted since
-	return missing == nil, control.close()
 }
 
 func connectionsInUse(m *ebpf.Map) (uint32, error) {

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xc26920ab
+	directorCRC = 0x272699ab
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xae5f5574cd047d25
+	directorSum = 0x4fb8b57588050779
 )

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/drover-lvs/drover/internal/pins"
 )
 
@@ -46,10 +48,27 @@ func (f folder) enableForwarding() (warnings []string, err error) {
 	if len(change) == 0 {
 		return nil, nil
 	}
+	if err := refuseReadOnly(change); err != nil {
+		return nil, err
+	}
 	if err := f.saveSettings(saved); err != nil {
 		return nil, err
 	}
 	return keepDefaultRoutes(func() error { return writeSettings(change) })
+}
+
+// refuseReadOnly names all settings that a container without write access to /proc/sys has to be started with.
+func refuseReadOnly(change map[string]string) error {
+	var missing []string
+	for _, name := range forwardingSettings {
+		if change[name] != "" && errors.Is(unix.Access(filepath.Join("/proc/sys", name), unix.W_OK), unix.EROFS) {
+			missing = append(missing, strings.ReplaceAll(name, "/", ".")+"="+change[name])
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	return fmt.Errorf("/proc/sys is read-only: start the container with the sysctls %s", strings.Join(missing, ", "))
 }
 
 // isForwarding tells whether all forwardingSettings are set.

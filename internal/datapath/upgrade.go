@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // Upgraded is what an upgrade did.
@@ -80,11 +82,18 @@ func (s successor) upgrade(spec *ebpf.CollectionSpec, force bool) (*Upgraded, er
 			return nil, err
 		}
 	}
-	return done, s.settle(running, spec)
+	return done, s.settle(spec)
 }
 
 // replace loads the new programs over the running maps and switches to them.
 func (s successor) replace(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange) ([]ProgramChange, error) {
+	_, attached, err := s.doors()
+	if err != nil {
+		return nil, err
+	}
+	if !attached.useXDP() && !s.addXDP {
+		withoutXDP(spec)
+	}
 	objects, err := loadOver(running, spec, changes)
 	if err != nil {
 		return nil, err
@@ -93,7 +102,15 @@ func (s successor) replace(running map[string]*ebpf.Map, spec *ebpf.CollectionSp
 	if err := s.fill(objects, running, spec, changes); err != nil {
 		return nil, err
 	}
-	programs, err := s.comparePrograms(objects)
+	if err := errors.Join(attached.write(objects.Doors), describeDevices(&objects.directorMaps, attached)); err != nil {
+		return nil, err
+	}
+	programs, err := addTC(objects)
+	if err != nil {
+		return nil, err
+	}
+	defer closePrograms(programs)
+	tags, err := s.comparePrograms(programs)
 	if err != nil {
 		return nil, err
 	}
@@ -101,13 +118,22 @@ func (s successor) replace(running map[string]*ebpf.Map, spec *ebpf.CollectionSp
 	if err := copyOrigin(running[directorMapOrigins], running[directorMapOrigins], 0); err != nil {
 		return nil, err
 	}
-	if err := s.prepare(objects, changes); err != nil {
+	if err := s.prepare(objects, programs, changes); err != nil {
 		return nil, errors.Join(err, s.dropNext())
 	}
-	if err := s.activate(); err != nil {
-		return nil, errors.Join(err, s.revert())
+	return tags, s.switchOver()
+}
+
+// switchOver goes back to the old programs if an interface refuses the new. After any other error, the next command carries on.
+func (s successor) switchOver() error {
+	err := s.activate()
+	if errors.As(err, &connectError{}) {
+		return errors.Join(err, s.revert())
 	}
-	return programs, s.adopt()
+	if err != nil {
+		return err
+	}
+	return s.adopt()
 }
 
 // loadOver loads the programs with the running maps, as large as those are, where they are reused.
@@ -126,11 +152,7 @@ func loadOver(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes [
 	if err := setConstants(spec, origin.HashSeed); err != nil {
 		return nil, err
 	}
-	var objects directorObjects
-	if err := spec.LoadAndAssign(&objects, &ebpf.CollectionOptions{MapReplacements: reused}); err != nil {
-		return nil, fmt.Errorf("load the programs: %w", err)
-	}
-	return &objects, nil
+	return assignObjects(spec, reused)
 }
 
 // fill gives the maps that were made their content.
@@ -156,14 +178,11 @@ func (s successor) fill(objects *directorObjects, running map[string]*ebpf.Map, 
 			return err
 		}
 	}
-	if err := addTunes(objects.Controls); err != nil {
-		return err
-	}
-	return s.describeDevices(&objects.directorMaps)
+	return addTunes(objects.Controls)
 }
 
 // comparePrograms gives the tags of the pinned programs and of the new ones, in the order of their names.
-func (s successor) comparePrograms(objects *directorObjects) ([]ProgramChange, error) {
+func (s successor) comparePrograms(programs programSet) ([]ProgramChange, error) {
 	old, err := s.pinnedPrograms()
 	if err != nil {
 		return nil, err
@@ -177,30 +196,45 @@ func (s successor) comparePrograms(objects *directorObjects) ([]ProgramChange, e
 		}
 		changes[name] = ProgramChange{Name: name, Old: info.Tag}
 	}
-	err = eachTagged(&objects.directorPrograms, func(name string, p **ebpf.Program) error {
-		info, err := (*p).Info()
+	for name, p := range programs {
+		info, err := p.Info()
 		if err != nil {
-			return fmt.Errorf("look at program %s: %w", name, err)
+			return nil, fmt.Errorf("look at program %s: %w", name, err)
 		}
 		changes[name] = ProgramChange{name, changes[name].Old, info.Tag}
-		return nil
-	})
+	}
 	var sorted []ProgramChange
 	for _, name := range slices.Sorted(maps.Keys(changes)) {
 		sorted = append(sorted, changes[name])
 	}
-	return sorted, err
+	return sorted, nil
+}
+
+// settleIfOurs ends an upgrade that another process began, unless that was to another version.
+func (s successor) settleIfOurs() error {
+	spec, err := loadDirector()
+	if err != nil {
+		return fmt.Errorf("read the director's object: %w", err)
+	}
+	if same, err := s.runsThisVersion(spec); err != nil || !same {
+		return err
+	}
+	return s.settle(spec)
 }
 
 // settle unpins what this version has no more, and notes whose layout the maps have now.
-func (s successor) settle(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) error {
+func (s successor) settle(spec *ebpf.CollectionSpec) error {
+	ours, err := programSpecs(spec, s.hasXDP())
+	if err != nil {
+		return err
+	}
 	names, err := s.pinNames()
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
 		program, isProgram := strings.CutPrefix(name, programPrefix)
-		gone := isProgram && spec.Programs[program] == nil || running[name] != nil && spec.Maps[name] == nil
+		gone := isProgram && ours[program] == nil && name != pins.ReadyPin || isMapPin(name) && spec.Maps[name] == nil
 		if !gone {
 			continue
 		}

@@ -1,9 +1,9 @@
 package datapath
 
 import (
-	"slices"
-	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // killed is what the steps of an upgrade panic with where a test ends it.
@@ -25,25 +25,7 @@ func (d *installed) kill(after string) {
 	must(d.t, err)
 }
 
-// steps are those of an upgrade; of many that are alike the first and the last.
-func (d *installed) steps() (all []string) {
-	d.t.Helper()
-	_, err := d.run(d.spec(), true, func(what string) {
-		n := len(all)
-		kind := what
-		if before, _, ok := strings.Cut(what, programPrefix); ok {
-			kind = before + programPrefix
-		}
-		if n >= 2 && strings.HasPrefix(all[n-1], kind) && strings.HasPrefix(all[n-2], kind) {
-			all = all[:n-1]
-		}
-		all = append(all, what)
-	})
-	must(d.t, err)
-	return all
-}
-
-// TestUpgradeKilled ends an upgrade after each of its steps. The data path works on, and each of the
+// TestUpgradeKilled ends an upgrade in each of its phases. The data path works on, and each of the
 // commands that come next mends it.
 func TestUpgradeKilled(t *testing.T) {
 	commands := []struct {
@@ -79,15 +61,8 @@ func TestUpgradeKilled(t *testing.T) {
 		}},
 	}
 	d := install(t)
-	steps := d.steps()
-	want := []string{
-		"pin stages", "pin program_adopt_one", "pin all", "link back", "link front", "timer",
-		"rename next_program_adopt_one", "rename next_stages", "rename next_program_drover_xdp",
-	}
-	for _, step := range want {
-		if !slices.Contains(steps, step) {
-			t.Fatalf("steps %q lack %q", steps, step)
-		}
+	steps := []string{
+		"pin stages", "pin all", "hook in back", "timer", "rename next_program_adopt_one", "rename next_program_drover_xdp",
 	}
 	for i, step := range steps {
 		d.kill(step)
@@ -108,36 +83,41 @@ func TestUpgradeKilled(t *testing.T) {
 		}
 		d.whole(when + ", then " + next.name)
 	}
-	t.Logf("killed after %q", steps)
 }
 
-// TestUpgradeKilledTwice: whoever carries on may be killed too.
-func TestUpgradeKilledTwice(t *testing.T) {
+// TestUpgradeKilledAtEachStep kills whoever carries on, each time one step later, with one interface at each door.
+func TestUpgradeKilledAtEachStep(t *testing.T) {
 	d := install(t)
-	d.kill("link " + backName) // the first of two
-	for _, step := range []string{"link " + backName, "timer", "rename " + nextPrefix + directorMapStages} {
-		d.killMending(step)
-		d.works("killed again after " + step)
-		d.turns("killed again after " + step)
-	}
-	if _, err := Upgrade(false); err != nil {
-		t.Fatal(err)
-	}
-	d.whole("killed four times")
+	d.move(pins.XDP, frontName)
+	d.kill("pin all")
+	d.killAtEachStep(successor.mend)
+	_, err := Upgrade(false)
+	must(t, err)
+	d.whole("killed at each step")
 }
 
-// killMending carries an upgrade on, and ends that after a step.
-func (d *installed) killMending(after string) {
+// killAtEachStep repeats a change, and ends it after the first step that it has not taken before, until it gets through.
+func (d *installed) killAtEachStep(change func(successor) error) {
 	d.t.Helper()
-	defer func() {
-		if p := recover(); p != killed(after) {
-			d.t.Fatalf("not killed after %q: %v", after, p)
+	taken := map[string]bool{}
+	try := func() (after any) {
+		defer func() { after = recover() }()
+		must(d.t, change(successor{folder: d.folder, step: func(what string) {
+			if !taken[what] {
+				taken[what] = true
+				panic(killed(what))
+			}
+		}}))
+		return nil
+	}
+	for after := try(); after != nil; after = try() {
+		step, ok := after.(killed)
+		if !ok {
+			panic(after)
 		}
-	}()
-	s := successor{d.folder, func(what string) {
-		if what == after {
-			panic(killed(what))
-		}
-	}}
-	must(d.t, s.mend())
+		d.works("killed after " + string(step))
+	}
+	if len(taken) == 0 {
+		d.t.Error("it took no step")
+	}
 }

@@ -3,6 +3,7 @@ package datapath
 import (
 	"encoding/binary"
 	"errors"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -41,12 +42,38 @@ func install(t *testing.T) *installed {
 
 func (d *installed) load() {
 	d.t.Helper()
-	_, err := Load(Options{Interfaces: []string{frontName, backName}, Connections: 100, Native: true})
+	_, err := Load(Options{Interfaces: []string{frontName, backName}, Connections: 100})
 	must(d.t, err)
 	table, err := Open(true)
 	must(d.t, err)
 	must(d.t, table.AddService(with(ruleKey, "rr")))
 	must(d.t, table.Close())
+}
+
+// move gives interfaces another hook.
+func (d *installed) move(hook pins.Hook, names ...string) {
+	d.t.Helper()
+	_, err := Load(Options{Interfaces: names, Hook: hook})
+	must(d.t, err)
+}
+
+// entryOn returns the id of the program that gets an interface's packets first.
+func (d *installed) entryOn(name string) uint32 {
+	d.t.Helper()
+	if id := links.XDPOn(d.t, name); id != 0 {
+		return id
+	}
+	device := links.Device(d.t, name)
+	filters, err := netlink.FilterList(device, netlink.HANDLE_MIN_INGRESS)
+	must(d.t, err)
+	for _, f := range filters {
+		if bpf, ok := f.(*netlink.BpfFilter); ok && bpf.Name == entryHook.filter() {
+			return uint32(bpf.Id)
+		}
+	}
+	_, id, err := pins.LinkTarget(d.Pin(entryHook.pin(device.Attrs().Index)))
+	must(d.t, err)
+	return id
 }
 
 // spec is the director's object.
@@ -63,23 +90,25 @@ func (d *installed) run(spec *ebpf.CollectionSpec, force bool, step func(string)
 	unlock, err := d.Lock()
 	must(d.t, err)
 	defer unlock()
-	return successor{d.folder, step}.upgrade(spec, force)
+	return successor{folder: d.folder, step: step}.upgrade(spec, force)
 }
 
 // works fails the test unless what runs on both interfaces answers a packet, through all its stages.
 func (d *installed) works(when string) {
 	d.t.Helper()
 	for _, name := range []string{frontName, backName} {
-		program, err := ebpf.NewProgramFromID(ebpf.ProgramID(links.XDPOn(d.t, name)))
+		program, err := ebpf.NewProgramFromID(ebpf.ProgramID(d.entryOn(name)))
 		must(d.t, err)
-		verdict, err := program.Run(&ebpf.RunOptions{
-			Data: d.syn, DataOut: make([]byte, len(d.syn)+512),
-			Context: xdpContext{DataEnd: uint32(len(d.syn)), IngressIfindex: uint32(links.Device(d.t, frontName).Attrs().Index)},
-		})
-		must(d.t, err)
-		must(d.t, program.Close())
-		if verdict != xdpRedirect {
-			d.t.Errorf("%s: %s: verdict %d, want %d", when, name, verdict, xdpRedirect)
+		front := uint32(links.Device(d.t, frontName).Attrs().Index)
+		run := ebpf.RunOptions{Data: d.syn, DataOut: make([]byte, len(d.syn)+512), Context: skbInput{Ifindex: front}}
+		if program.Type() == ebpf.XDP {
+			run.Context = xdpContext{DataEnd: uint32(len(d.syn)), IngressIfindex: front}
+		}
+		verdict, err := program.Run(&run)
+		must(d.t, errors.Join(err, program.Close()))
+		const protocolAt = 14 + 9
+		if run.DataOut[protocolAt] != unix.IPPROTO_ICMP {
+			d.t.Errorf("%s: %s: verdict %d, and no ICMP error", when, name, verdict)
 		}
 	}
 }
@@ -101,29 +130,33 @@ func (d *installed) whole(when string) {
 	d.works(when)
 	names, err := d.pinNames()
 	must(d.t, err)
-	want := []string{
-		pins.LinkName(backName), pins.LinkName(frontName), hookPin("xdp", innerName), hookPin("egress", "lo"),
-		hookPin("egress", backName), hookPin("egress", frontName), hookPin("ingress", backName), hookPin("ingress", frontName),
-		hookPin("ingress", innerName), hookPin("ingress", outerName),
-	}
-	for name := range d.spec().Maps {
+	spec := d.spec()
+	ours, err := programSpecs(spec, d.hasXDP())
+	must(d.t, err)
+	want := map[string]bool{pins.ReadyPin: true}
+	for name := range spec.Maps {
 		if !strings.HasPrefix(name, ".") {
-			want = append(want, name)
+			want[name] = true
 		}
 	}
-	for name := range d.spec().Programs {
-		want = append(want, programPrefix+name)
+	for name := range ours {
+		want[programPrefix+name] = true
 	}
-	if diff := cmp.Diff(slices.Sorted(slices.Values(want)), names); diff != "" {
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return strings.HasPrefix(name, pins.LinkPrefix) || strings.HasPrefix(name, pins.HookPrefix)
+	})
+	if diff := cmp.Diff(slices.Sorted(maps.Keys(want)), names); diff != "" {
 		d.t.Errorf("%s: pins (-want +got):\n%s", when, diff)
 	}
-	entry, err := ebpf.LoadPinnedProgram(d.Pin(pins.ReadyPin), nil)
-	must(d.t, err)
-	defer entry.Close()
-	for _, name := range []string{frontName, backName, innerName} {
-		if links.XDPOn(d.t, name) != links.ProgramID(d.t, entry) {
-			d.t.Errorf("%s: %s does not run the pinned program", when, name)
+	for _, name := range []string{frontName, backName} {
+		if !slices.Contains(d.programIDs(), ebpf.ProgramID(d.entryOn(name))) {
+			d.t.Errorf("%s: %s does not run a pinned program", when, name)
 		}
+	}
+	status, err := ReadStatus()
+	must(d.t, err)
+	if len(status.Detached)+len(status.Shared) > 0 || !status.HasPair {
+		d.t.Errorf("%s: hooks are missing on %q or lo, or left over: %+v", when, status.Detached, status.Shared)
 	}
 	d.turns(when)
 }
@@ -138,13 +171,13 @@ func (d *installed) turns(when string) {
 func TestUpgradeForced(t *testing.T) {
 	d := install(t)
 	d.whole("loaded")
-	before, old := links.XDPOn(t, frontName), d.programIDs()
+	before, old := d.entryOn(frontName), d.programIDs()
 	done, err := Upgrade(true)
 	must(t, err)
 	d.whole("upgraded")
 	// The timer too would hold its program.
 	eventually(t, patience, "the old programs are gone", func() bool { return noneExists(old) })
-	if links.XDPOn(t, frontName) == before || done.Already {
+	if d.entryOn(frontName) == before || done.Already {
 		t.Errorf("program %d as before, or already %v", before, done.Already)
 	}
 	for _, p := range done.Programs {
@@ -183,11 +216,11 @@ func noneExists(ids []ebpf.ProgramID) bool {
 
 func TestUpgradeOfThisVersion(t *testing.T) {
 	d := install(t)
-	before := links.XDPOn(t, frontName)
+	before := d.entryOn(frontName)
 	done, err := Upgrade(false)
 	must(t, err)
-	if !done.Already || links.XDPOn(t, frontName) != before {
-		t.Errorf("already %v, program %d, before %d", done.Already, links.XDPOn(t, frontName), before)
+	if !done.Already || d.entryOn(frontName) != before {
+		t.Errorf("already %v, program %d, before %d", done.Already, d.entryOn(frontName), before)
 	}
 	d.whole("not upgraded")
 }
@@ -221,7 +254,7 @@ type constants struct {
 // constants reads those of the attached program from its .rodata.
 func (d *installed) constants() (c constants) {
 	d.t.Helper()
-	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(links.XDPOn(d.t, frontName)))
+	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(d.entryOn(frontName)))
 	must(d.t, err)
 	defer program.Close()
 	info, err := program.Info()
@@ -238,10 +271,12 @@ func (d *installed) constants() (c constants) {
 		}
 		value, err := m.LookupBytes(uint32(0))
 		must(d.t, err)
+		spec, err := loadTc()
+		must(d.t, err)
 		for name, field := range map[string]any{
 			directorVarConnCapacity: &c.capacity, directorVarBucketMask: &c.mask, directorVarHashSeed: &c.seed,
 		} {
-			v := d.spec().Variables[name]
+			v := spec.Variables[name]
 			part := value[v.Offset : v.Offset+v.Size()]
 			switch field := field.(type) {
 			case *uint32:
@@ -257,10 +292,11 @@ func (d *installed) constants() (c constants) {
 // TestUpgradeThatCannotAttach: an interface refuses the new program, and all is as before.
 func TestUpgradeThatCannotAttach(t *testing.T) {
 	d := install(t)
+	d.move(pins.XDP, frontName, backName)
 	for _, name := range []string{frontName, frontName + "_peer"} { // front comes second, after back
 		must(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
 	}
-	before := links.XDPOn(t, backName)
+	before := d.entryOn(backName)
 	spec := d.spec()
 	for _, p := range spec.Programs { // an array of programs takes only those that agree about fragments
 		p.Flags &^= unix.BPF_F_XDP_HAS_FRAGS
@@ -269,8 +305,8 @@ func TestUpgradeThatCannotAttach(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), frontName) {
 		t.Errorf("error %v, want one that names %s", err, frontName)
 	}
-	if links.XDPOn(t, backName) != before || links.XDPOn(t, frontName) != before {
-		t.Errorf("programs %d and %d, want %d", links.XDPOn(t, backName), links.XDPOn(t, frontName), before)
+	if d.entryOn(backName) != before || d.entryOn(frontName) != before {
+		t.Errorf("programs %d and %d, want %d", d.entryOn(backName), d.entryOn(frontName), before)
 	}
 	d.whole("refused")
 }

@@ -12,12 +12,8 @@ const (
 	usesLocal     = 0x20
 	usesHostMarks = 0x40
 	usesLeases    = 0x80
+	usesBonds     = 0x100
 )
-
-// usesPair is USES_PAIR, and usesPairs is all of it.
-func usesPair(index uint32) uint32 { return 0x10000 << (index & 15) }
-
-const usesPairs = 0xffff0000
 
 const ftpPort = 21
 

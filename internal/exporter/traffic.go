@@ -1,6 +1,8 @@
 package exporter
 
 import (
+	"slices"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/drover-lvs/drover/internal/datapath"
@@ -9,6 +11,8 @@ import (
 
 var (
 	attached = describe("drover_datapath_attached", "1 for each interface of the data path.", "interface", "mode")
+	hooks    = describe("drover_datapath_hook_info", "1 for the hook of each interface: xdp or tc.", "interface", "hook")
+	refused  = describe("drover_datapath_device_drops_total", "Packets that a device did not send.", "interface", "reason")
 	entries  = describe("drover_datapath_table_entries", "Entries of the connection table that are in use.")
 	capacity = describe("drover_datapath_table_capacity", "Entries that the connection table has room for.")
 	packets  = describe("drover_datapath_packets_total", "Packets, by what the data path did with them.", "verdict", "reason")
@@ -56,7 +60,14 @@ func (s sink) traffic(services []lvs.ServiceState) {
 
 func (s sink) dataPath(status *datapath.Status) {
 	for _, i := range status.Interfaces {
+		if slices.Contains(status.Detached, i.Name) {
+			continue
+		}
 		s.gauge(attached, 1, i.Name, i.Mode)
+		s.gauge(hooks, 1, i.Name, string(i.Hook))
+	}
+	for _, r := range status.Refusals {
+		s.counter(refused, r.Packets, r.Interface, r.Reason)
 	}
 	if status.Capacity == 0 { // the maps are another version's
 		return

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/cilium/ebpf"
-	"github.com/cilium/ebpf/asm"
 	"github.com/cilium/ebpf/link"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -24,16 +23,23 @@ func named(t *testing.T, names ...string) []Interface {
 	return found
 }
 
+func attachTo(t *testing.T, f Folder, program *ebpf.Program, names ...string) {
+	t.Helper()
+	for _, i := range named(t, names...) {
+		must(t, f.AttachNative(program, i))
+	}
+}
+
 // wantAttached compares "name mode" of what is read back.
 func wantAttached(t *testing.T, f Folder, program uint32, want ...string) {
 	t.Helper()
-	all, err := f.Attachments()
+	all, err := f.XDPInterfaces()
 	must(t, err)
 	var got []string
 	for _, a := range all {
 		got = append(got, a.Name+" "+a.Mode)
-		if a.Index == 0 || a.program != program {
-			t.Errorf("%s: index %d, program %d, want program %d", a.Name, a.Index, a.program, program)
+		if runs := links.XDPOn(t, a.Name); runs != program {
+			t.Errorf("%s runs program %d, want %d", a.Name, runs, program)
 		}
 	}
 	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
@@ -50,15 +56,10 @@ func TestAttach(t *testing.T) {
 	links.AddVeth(t, "v0.100", "v2") // a name that a pin can't have as it is
 	links.AddVeth(t, "v3", "v4")
 
-	warnings, err := f.Attach(program, named(t, "v0", "v0.100"), nil)
-	if err != nil || len(warnings) != 0 {
-		t.Fatalf("attach: warnings %q, error %v", warnings, err)
-	}
+	attachTo(t, f, program, "v0", "v0.100")
 	wantAttached(t, f, id, "v0 native", "v0.100 native")
 
-	if _, err := f.Attach(program, named(t, "v0", "v3"), nil); err != nil { // what is there stays
-		t.Fatal(err)
-	}
+	attachTo(t, f, program, "v0", "v3") // what is there stays
 	wantAttached(t, f, id, "v0 native", "v0.100 native", "v3 native")
 
 	held, err := link.LoadPinnedLink(f.Pin(LinkName("v0")), nil) // as `bpftool link` does for a moment
@@ -73,41 +74,16 @@ func TestAttach(t *testing.T) {
 	}
 }
 
-func TestAttachGeneric(t *testing.T) {
-	f := mountedFolder(t)
-	must(t, f.create())
-	program := links.PassProgram(t, "pass")
-	links.AddVeth(t, "v0", "v1")
-	must(t, netlink.LinkAdd(&netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "b0"}})) // no native XDP
-
-	warnings, err := f.Attach(program, named(t, "v0"), map[int]string{links.Device(t, "v0").Attrs().Index: "as asked for"})
-	must(t, err)
-	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "v0: ") || !strings.Contains(warnings[0], "as asked for") {
-		t.Errorf("the warnings of what was asked for: %q", warnings)
-	}
-	warnings, err = f.Attach(program, named(t, "b0"), nil)
-	must(t, err)
-	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "b0: ") || !strings.Contains(warnings[0], "generic") ||
-		!strings.Contains(warnings[0], "slower") {
-		t.Errorf("the fallback's warnings: %q", warnings)
-	}
-	wantAttached(t, f, links.ProgramID(t, program), "b0 generic", "v0 generic")
-}
-
-// A driver that refuses native XDP says why, and the warning passes it on.
+// A driver that refuses native XDP says why, and the error passes it on.
 func TestAttachGivesDriversReason(t *testing.T) {
 	f := mountedFolder(t)
 	must(t, f.create())
 	links.AddVeth(t, "v0", "v1")
 	must(t, netlink.LinkSetMTU(links.Device(t, "v0"), 9000))
 	must(t, netlink.LinkSetMTU(links.Device(t, "v1"), 9000)) // too large for a program without fragments
-	warnings, err := f.Attach(links.PassProgram(t, "pass"), named(t, "v0"), nil)
-	if err != nil {
-		// Where generic mode can't take it either, the error has the reason.
-		warnings = []string{err.Error()}
-	}
-	if len(warnings) != 1 || !strings.Contains(warnings[0], "MTU is too large") {
-		t.Errorf("warnings %q, error %v; want the driver's words", warnings, err)
+	err := f.AttachNative(links.PassProgram(t, "pass"), named(t, "v0")[0])
+	if !errors.Is(err, ErrDriverRefuses) || !strings.Contains(err.Error(), "MTU is too large") {
+		t.Errorf("error %v, want the driver's words", err)
 	}
 }
 
@@ -124,7 +100,7 @@ func TestForeignProgramIsLeftAlone(t *testing.T) {
 	defer other.Close()
 
 	for _, name := range []string{"v2", "v4"} {
-		_, err := f.Attach(ours, named(t, "v0", name), nil)
+		err := f.AttachNative(ours, named(t, name)[0])
 		var foreign *ForeignProgramError
 		if !errors.As(err, &foreign) {
 			t.Fatalf("%s: error %v, want a ForeignProgramError", name, err)
@@ -136,9 +112,6 @@ func TestForeignProgramIsLeftAlone(t *testing.T) {
 		if links.XDPOn(t, name) != want.ID {
 			t.Errorf("%s: their program is gone", name)
 		}
-		if links.XDPOn(t, "v0") != 0 {
-			t.Error("v0 was attached to and not let go")
-		}
 		wantAttached(t, f, 0)
 	}
 }
@@ -148,57 +121,14 @@ func TestAttachOverDeletedInterface(t *testing.T) {
 	must(t, f.create())
 	program := links.PassProgram(t, "pass")
 	links.AddVeth(t, "v0", "v1")
-	_, err := f.Attach(program, named(t, "v0"), nil)
-	must(t, err)
+	attachTo(t, f, program, "v0")
 	must(t, netlink.LinkDel(links.Device(t, "v0")))
-	all, err := f.Attachments()
+	all, err := f.XDPInterfaces()
 	must(t, err)
-	if len(all) != 1 || all[0].Interface != (Interface{Name: "v0"}) {
+	if len(all) != 0 {
 		t.Errorf("attachments of a deleted interface: %+v", all)
 	}
 	links.AddVeth(t, "v0", "v1")
-	_, err = f.Attach(program, named(t, "v0"), nil)
-	must(t, err)
+	attachTo(t, f, program, "v0")
 	wantAttached(t, f, links.ProgramID(t, program), "v0 native")
-}
-
-func TestReplaceProgram(t *testing.T) {
-	f := mountedFolder(t)
-	must(t, f.create())
-	before, after := links.PassProgram(t, "before"), links.PassProgram(t, "after")
-	links.AddVeth(t, "v0", "v1")
-	links.AddVeth(t, "v2", "v3")
-	links.AddVeth(t, "v4", "v5")
-	_, err := f.Attach(before, named(t, "v0", "v2", "v4"), nil)
-	must(t, err)
-	must(t, netlink.LinkDel(links.Device(t, "v4"))) // no reason to fail
-	must(t, f.ReplaceProgram(after, func(string) {}))
-	for _, name := range []string{"v0", "v2"} {
-		if got := links.XDPOn(t, name); got != links.ProgramID(t, after) {
-			t.Errorf("%s runs %d, want %d", name, got, links.ProgramID(t, after))
-		}
-	}
-}
-
-func TestReplaceProgramIsAllOrNothing(t *testing.T) {
-	f := mountedFolder(t)
-	must(t, f.create())
-	before, err := ebpf.NewProgram(&ebpf.ProgramSpec{
-		Name: "before", Type: ebpf.XDP, Flags: unix.BPF_F_XDP_HAS_FRAGS,
-		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, 2), asm.Return()},
-	})
-	must(t, err)
-	id := links.ProgramID(t, before)
-	links.AddVeth(t, "v0", "v1")
-	links.AddVeth(t, "v2", "v3")
-	for _, name := range []string{"v2", "v3"} { // v2, the second, will refuse a program without fragments
-		must(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
-	}
-	_, err = f.Attach(before, named(t, "v0", "v2"), nil)
-	must(t, err)
-	must(t, before.Close()) // the links alone hold it
-	if err := f.ReplaceProgram(links.PassProgram(t, "after"), func(string) {}); err == nil || !strings.Contains(err.Error(), "v2") {
-		t.Errorf("error %v, want one that names v2", err)
-	}
-	wantAttached(t, f, id, "v0 native", "v2 native")
 }

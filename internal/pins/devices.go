@@ -106,3 +106,35 @@ func (d *Devices) Interface(index int, why Reason) Interface {
 	}
 	return i
 }
+
+// HasEthernet reports whether a device's packets begin with an Ethernet header.
+func (d *Devices) HasEthernet(index int) bool {
+	return d.ByIndex[index] != nil && d.ByIndex[index].Attrs().EncapType == "ether"
+}
+
+// Receivers returns the interfaces at which the host gets the packets of these: for a port, its bridge or bond. It refuses
+// one where XDP unpacks a real server's tunnels: a director behind that would balance the inner packets again.
+func (d *Devices) Receivers(interfaces []Interface) (receivers []Interface, warnings []string, err error) {
+	for _, i := range interfaces {
+		if i.Index == Loopback.Index || d.ByIndex[i.Index] == nil { // lo always has its hooks
+			continue
+		}
+		top := d.top(d.ByIndex[i.Index]).Attrs()
+		if XDPProgram(d.ByIndex[top.Index]) == ServerProgram {
+			return nil, nil, &ForeignProgramError{Interface: top.Name, Program: ServerProgram}
+		}
+		if top.Index != i.Index {
+			warnings = append(warnings, fmt.Sprintf("%s is a port of %s: attaching to %[2]s", i.Name, top.Name))
+		}
+		receivers = append(receivers, Interface{Name: top.Name, Index: top.Index})
+	}
+	return receivers, warnings, nil
+}
+
+func (d *Devices) top(device netlink.Link) netlink.Link {
+	master := d.ByIndex[device.Attrs().MasterIndex]
+	if master == nil || !slices.Contains([]string{"bridge", "bond", "team"}, master.Type()) {
+		return device
+	}
+	return d.top(master)
+}

@@ -38,7 +38,7 @@ func addFilter(h TCHook, protocol uint16) error {
 			return netlink.FilterReplace(filter)
 		}
 	}
-	filter.Priority = choosePriority(present, h.First)
+	filter.Priority = h.choosePriority(present)
 	for range 64 {
 		switch err = netlink.FilterAdd(filter); {
 		case errors.Is(err, unix.EEXIST):
@@ -53,8 +53,13 @@ func addFilter(h TCHook, protocol uint16) error {
 }
 
 // choosePriority gets the filters in the order in which they run. Priority 1 may be shared: the newest filter runs first.
-func choosePriority(present []netlink.Filter, first bool) uint16 {
-	if first && len(present) > 0 {
+func (h TCHook) choosePriority(present []netlink.Filter) uint16 {
+	for _, f := range present {
+		if filterName(f) == h.After.Name {
+			return f.Attrs().Priority + 1
+		}
+	}
+	if h.First && len(present) > 0 {
 		return max(1, min(filterPriority, present[0].Attrs().Priority-1))
 	}
 	priority := uint16(filterPriority)

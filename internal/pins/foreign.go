@@ -31,7 +31,7 @@ func (e *ForeignProgramError) Error() string {
 			"choose another interface, or --tunnel kernel", e.Interface)
 	}
 	return fmt.Sprintf("interface %s already has the XDP program %q (id %d), which is not Drover's: "+
-		"remove it, or choose other interfaces", e.Interface, e.Program, e.ID)
+		"remove it, or use --hook tc", e.Interface, e.Program, e.ID)
 }
 
 // refuseForeign gives a ForeignProgramError if an interface has an XDP program. It is called only for

@@ -28,10 +28,7 @@ var ErrNoInterface = errors.New("no interface to attach to: none is up with a gl
 // DirectorInterfaces gives the interfaces to attach to, without modes: those named; else those of
 // DROVER_INTERFACE (commas or blanks between them); else those that take packets and have a global address.
 // Errors: one that names the first unknown interface, ErrNoInterface.
-func DirectorInterfaces(named []string) ([]Interface, error) { return chooseAmong(named, takesPackets) }
-
-// chooseAmong does so among the interfaces that take packets.
-func chooseAmong(named []string, takes func(netlink.Link, []netlink.Link) bool) ([]Interface, error) {
+func DirectorInterfaces(named []string) ([]Interface, error) {
 	if len(named) == 0 {
 		named = strings.FieldsFunc(os.Getenv("DROVER_INTERFACE"), func(r rune) bool {
 			return r == ',' || r == ' ' || r == '\t' || r == '\n'
@@ -46,10 +43,10 @@ func chooseAmong(named []string, takes func(netlink.Link, []netlink.Link) bool) 
 	}
 	var chosen []Interface
 	for _, device := range devices {
-		if !takes(device, devices) {
+		if !takesPackets(device, devices) {
 			continue
 		}
-		ok, err := isAsked(device, devices, takes)
+		ok, err := isAsked(device, devices)
 		if err != nil {
 			return nil, err
 		}
@@ -77,6 +74,10 @@ func namedInterfaces(names []string) ([]Interface, error) {
 			return nil, fmt.Errorf("look up interface %q: %w", name, err)
 		}
 		index := device.Attrs().Index
+		if device.Attrs().EncapType != "ether" && index != Loopback.Index {
+			return nil, fmt.Errorf("interface %s has no Ethernet header, so Drover can send by it but not receive: "+
+				"choose a network card, bond, bridge, VLAN, macvlan, veth or tap device", name)
+		}
 		if !seen[index] { // an alternative name may lead to the same one
 			seen[index] = true
 			found = append(found, Interface{Name: device.Attrs().Name, Index: index})
@@ -87,10 +88,10 @@ func namedInterfaces(names []string) ([]Interface, error) {
 
 // isAsked tells whether an interface, or a macvlan on it, has a global address: Linux says by both that the address is there, so its packets
 // come in by either.
-func isAsked(device netlink.Link, all []netlink.Link, takes func(netlink.Link, []netlink.Link) bool) (bool, error) {
+func isAsked(device netlink.Link, all []netlink.Link) (bool, error) {
 	for _, over := range all {
 		a := over.Attrs()
-		if a.Index != device.Attrs().Index && (over.Type() != "macvlan" || a.ParentIndex != device.Attrs().Index || !takes(over, all)) {
+		if a.Index != device.Attrs().Index && (over.Type() != "macvlan" || a.ParentIndex != device.Attrs().Index || !takesPackets(over, all)) {
 			continue
 		}
 		if ok, err := hasGlobalAddress(over); ok || err != nil {
@@ -117,7 +118,7 @@ func hasGlobalAddress(device netlink.Link) (bool, error) {
 // of something. Tunnels, a virtual router's macvlan and the loopback are out: they see packets that another has met.
 func takesPackets(device netlink.Link, all []netlink.Link) bool {
 	switch device.Type() {
-	case "device", "veth", "bond", "vlan":
+	case "device", "veth", "bond", "team", "vlan", "tuntap":
 	case "macvlan":
 		if IsVirtualMAC(device.Attrs().HardwareAddr) {
 			return false
@@ -134,11 +135,6 @@ func takesPackets(device netlink.Link, all []netlink.Link) bool {
 		return false
 	}
 	return attrs.MasterIndex == 0 || isVRF(attrs.MasterIndex, all)
-}
-
-// endsTunnels is takesPackets for a real server, whose tunnels end at what has a wire.
-func endsTunnels(device netlink.Link, all []netlink.Link) bool {
-	return slices.Contains([]string{"device", "veth", "bond"}, device.Type()) && takesPackets(device, all)
 }
 
 func hasPorts(index int, all []netlink.Link) bool {
@@ -159,7 +155,3 @@ func isVRF(index int, all []netlink.Link) bool {
 func IsVirtualMAC(mac net.HardwareAddr) bool {
 	return len(mac) == 6 && slices.Equal(mac[:4], []byte{0, 0, 0x5e, 0}) && (mac[4] == 1 || mac[4] == 2)
 }
-
-// ServerInterfaces is for real servers. It gives those named; else those of DROVER_INTERFACE; else the physical and veth
-// interfaces that are up and have a global address. ErrNoInterface if there is none.
-func ServerInterfaces(named []string) ([]Interface, error) { return chooseAmong(named, endsTunnels) }

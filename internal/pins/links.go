@@ -3,6 +3,7 @@ package pins
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,36 +36,20 @@ func interfaceOfLink(name string) string {
 	return strings.ReplaceAll(strings.TrimPrefix(name, LinkPrefix), "%2e", ".")
 }
 
-// Attachment is one pinned link, as the kernel has it now.
-type Attachment struct {
-	Interface        // Index 0 and no Mode if the interface is gone
-	program   uint32 // id
-	pin       string
+// XDPInterfaces returns the interfaces that have a pinned XDP link, in the order of their names.
+func (f Folder) XDPInterfaces() ([]Interface, error) {
+	attached, err := Attached(f.Path())
+	all := slices.SortedFunc(maps.Values(attached), func(a, b Interface) int { return strings.Compare(a.Name, b.Name) })
+	return slices.DeleteFunc(all, func(i Interface) bool { return i.Index == 0 }), err
 }
 
-// Attachments reads back what is attached, from the pinned links, in the order of their names.
-func (f Folder) Attachments() ([]Attachment, error) {
-	pins, err := f.LinkPins()
+// attachmentOf returns the interface of a pinned XDP link: with index 0 and no mode if it is gone.
+func attachmentOf(pin string) (Interface, error) {
+	index, _, err := LinkTarget(pin)
 	if err != nil {
-		return nil, err
+		return Interface{}, err
 	}
-	var all []Attachment
-	for _, pin := range pins {
-		a, err := attachmentOf(pin)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, a)
-	}
-	return all, nil
-}
-
-func attachmentOf(pin string) (Attachment, error) {
-	index, program, err := LinkTarget(pin)
-	if err != nil {
-		return Attachment{}, err
-	}
-	a := Attachment{Interface{Name: interfaceOfLink(filepath.Base(pin)), Index: index}, program, pin}
+	a := Interface{Name: interfaceOfLink(filepath.Base(pin)), Index: index}
 	if index == 0 {
 		return a, nil
 	}
@@ -77,7 +62,7 @@ func attachmentOf(pin string) (Attachment, error) {
 		return a, fmt.Errorf("look up interface %d (%s): %w", index, a.Name, err)
 	default:
 		a.Name = device.Attrs().Name // it may have been renamed
-		a.Mode = XDPMode(device)
+		a.Mode, a.Hook = XDPMode(device), XDP
 	}
 	return a, nil
 }
@@ -146,7 +131,7 @@ func Attached(folder string) (map[string]Interface, error) {
 		if err != nil {
 			return nil, err
 		}
-		attached[pin] = a.Interface
+		attached[pin] = a
 	}
 	return attached, nil
 }

@@ -125,8 +125,7 @@ func attachedFolder(t *testing.T, program *ebpf.Program) Folder {
 	f, err := Own(Director)
 	must(t, err)
 	must(t, f.create())
-	_, err = f.Attach(program, named(t, "v0"), nil)
-	must(t, err)
+	attachTo(t, f, program, "v0")
 	return f
 }
 

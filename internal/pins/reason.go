@@ -7,6 +7,8 @@ type Hook string
 const (
 	XDP Hook = "xdp" // in the driver
 	TC  Hook = "tc"  // at the ingress of traffic control, which every device has
+
+	Auto Hook = "auto" // asks Drover to choose
 )
 
 // A Reason says which hook an interface gets, and why. Pinned maps hold these numbers: add new ones at the end.

@@ -14,7 +14,14 @@ type TCHook struct {
 	Name    string // of the filter, where it is one
 	To      Interface
 	Ingress bool
-	First   bool // run before the programs that are already there
+	First   bool   // run before the programs that are already there
+	After   Anchor // but right after this one, if it is there
+}
+
+// An Anchor names another hook on the same side of the interface.
+type Anchor struct {
+	Pin  string // of its link
+	Name string // of its filter
 }
 
 // AttachTC makes sure that the hook is there: by TCX (Linux 6.6), whose link is pinned, else by a filter of
@@ -39,7 +46,14 @@ func attachTCX(h TCHook, pin string) error {
 		return err
 	}
 	options := link.TCXOptions{Interface: h.To.Index, Program: h.Program, Attach: h.attachType()}
-	if h.First {
+	if index, _, _ := LinkTarget(h.After.Pin); index == h.To.Index {
+		before, err := link.LoadPinnedLink(h.After.Pin, nil)
+		if err != nil {
+			return err
+		}
+		defer before.Close()
+		options.Anchor = link.AfterLink(before)
+	} else if h.First {
 		options.Anchor = link.Head()
 	}
 	l, err := link.AttachTCX(options)

@@ -14,8 +14,8 @@ import (
 
 // Boot is what a file of "drover save --boot" has beside the lines of "drover save".
 type Boot struct {
-	Load       []string // the command that loads the data path; nil: none
-	RealServer []string // the command that sets up a real server; nil: none
+	Load       [][]string // the commands that load the data path; nil: none
+	RealServer []string   // the command that sets up a real server; nil: none
 	vips       []bootVIP
 }
 
@@ -31,7 +31,7 @@ func (b *Boot) read(words []string) (taken bool, err error) {
 	case len(words) < 2:
 		return false, nil
 	case words[0] == "datapath" && words[1] == "load":
-		b.Load = words
+		b.Load = append(b.Load, words)
 	case words[0] == "realserver" && words[1] == "up":
 		b.RealServer = words
 	case words[0] == "ip":

@@ -28,7 +28,7 @@ ip address add 192.0.2.101/32 dev eth0
 		"datapath load --interface eth0 --interface eth1", "realserver up --vip 192.0.2.100",
 		netip.MustParsePrefix("192.0.2.101/32"), "eth0",
 	}
-	got := []any{strings.Join(saved.Boot.Load, " "), strings.Join(saved.Boot.RealServer, " "), saved.Boot.vips[0].prefix, saved.Boot.vips[0].device}
+	got := []any{strings.Join(saved.Boot.Load[0], " "), strings.Join(saved.Boot.RealServer, " "), saved.Boot.vips[0].prefix, saved.Boot.vips[0].device}
 	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Prefix) bool { return a == b })); diff != "" {
 		t.Errorf("steps (-want +got):\n%s", diff)
 	}

@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ func SaveForBoot(status *datapath.Status, managed map[lvs.ServiceKey][]netip.Add
 		if err != nil {
 			return "", err
 		}
-		text := bytes.NewBufferString("\n# The data path\n" + loadLine(status) + "\n\n")
+		text := bytes.NewBufferString("\n# The data path\n" + loadLines(status) + "\n")
 		if err := save(text, typed); err != nil {
 			return "", err
 		}
@@ -33,21 +34,28 @@ func SaveForBoot(status *datapath.Status, managed map[lvs.ServiceKey][]netip.Add
 	})
 }
 
-// loadLine is the command that loads the data path as it is. Where every interface is in generic mode, that was
-// asked for, or is all that the drivers have.
-func loadLine(s *datapath.Status) string {
-	line, generic := "datapath load", len(s.Interfaces) > 0
+// loadLines are the commands that load the data path as it is: one for each hook that the user chose, and one for the rest.
+func loadLines(s *datapath.Status) string {
+	named := map[string]string{} // the interfaces, by the flag that they need
 	for _, i := range s.Interfaces {
-		line += " --interface " + i.Name
-		generic = generic && i.Mode == "generic"
+		hook := ""
+		if i.Asked {
+			hook = " --hook " + string(i.Hook)
+		}
+		named[hook] += " --interface " + i.Name
 	}
+	if len(named) == 0 {
+		named[""] = ""
+	}
+	size := ""
 	if s.Capacity != datapath.DefaultConnections {
-		line += fmt.Sprintf(" --connections %d", s.Capacity)
+		size = fmt.Sprintf(" --connections %d", s.Capacity)
 	}
-	if generic {
-		line += " --generic"
+	var lines strings.Builder
+	for _, hook := range slices.Sorted(maps.Keys(named)) {
+		lines.WriteString("datapath load" + named[hook] + size + hook + "\n")
 	}
-	return line
+	return lines.String()
 }
 
 // A typedTable shows of a table what people have typed: the director makes its own again from its configuration, and

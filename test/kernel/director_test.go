@@ -58,7 +58,7 @@ func newDrover(t *testing.T, connections uint32) *director {
 	d := &director{namespace: newNamespace(t), name: "drover"}
 	d.ports = wire(t, d.namespace, "drover")
 	must(t, d.run(func() error {
-		loaded, err := datapath.Load(datapath.Options{Interfaces: []string{"front", "back"}, Connections: connections, Native: true})
+		loaded, err := datapath.Load(datapath.Options{Interfaces: []string{"front", "back"}, Connections: connections, Hook: "xdp"})
 		if err == nil && len(loaded.Warnings) > 0 {
 			err = errors.New(strings.Join(loaded.Warnings, "\n"))
 		}

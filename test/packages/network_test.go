@@ -16,7 +16,6 @@ import (
 
 	"github.com/vishvananda/netns"
 
-	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/namespace"
 )
 
@@ -54,21 +53,10 @@ func (n *network) connect(name, address string) {
 	n.ip("netns", "add", host)
 	mac := fmt.Sprintf("02:00:00:00:00:%02x", netip.MustParseAddr(address).As4()[3]) // the same after a reboot
 	n.ip("-n", wire, "link", "add", name, "type", "veth", "peer", "name", "eth0", "address", mac, "netns", host)
-	// What XDP sends on a veth comes through as on a wire: see internal/lab.
-	n.offload("wire", name, datapath.OffloadTXChecksum, false)
-	n.offload("wire", name, datapath.OffloadGRO, true)
-	n.offload(name, "eth0", datapath.OffloadTXChecksum, false)
 	n.ip("-n", wire, "link", "set", name, "master", "br0", "up")
 	n.ip("-n", host, "link", "set", "lo", "up")
 	n.ip("-n", host, "address", "add", address+"/24", "dev", "eth0")
 	n.ip("-n", host, "link", "set", "eth0", "up")
-}
-
-func (n *network) offload(name, device string, which uint32, on bool) {
-	n.t.Helper()
-	if err := n.in(name, func() error { return datapath.SetOffload(device, which, on) }); err != nil {
-		n.t.Fatal(err)
-	}
 }
 
 func (n *network) disconnect(name string) {

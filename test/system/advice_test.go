@@ -62,14 +62,14 @@ Can't initialize ipvs: no interface is up with a global address: give one an add
 exit 2
 director# drover datapath load --interface eth0 --connections 1024 > /dev/null 2>&1
 director# ipvsadm -A -t 192.0.2.100:80
-director# ip link del drover0
+director# ip link set lo down
 director# drover datapath status
 Data path: 2 problems
   ! eth0 is down: check its cable, or run ip link set eth0 up
-  ! its veth pair is missing, which local clients and fragments out of order
-    need: run drover datapath upgrade --force
+  ! lo is down or has lost its hook, which local clients and tunnels need: run
+    drover datapath load
 ...
-director# ip link set eth0 up && drover datapath upgrade --force > /dev/null
+director# ip link set eth0 up && drover datapath load > /dev/null
 director# drover datapath status | grep -E '^Data|^Maps|masq_in'
 Data path: OK
 Maps

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/pins"
 )
 
 // An outcome is all that a command leaves its user with.
@@ -51,7 +52,7 @@ const (
 
 // footprint is what a data path changes on its machine.
 type footprint struct {
-	XDP        []string // interfaces
+	XDP, TC    []string // interfaces
 	Neighbours []string // that the kernel is told to manage
 	Forwarding []string // of lo
 	Pinned     bool
@@ -65,6 +66,12 @@ func (c *cluster) footprint() footprint {
 		for _, l := range links {
 			if xdp := l.Attrs().Xdp; xdp != nil && xdp.Attached {
 				found.XDP = append(found.XDP, l.Attrs().Name)
+			}
+			for _, ingress := range []bool{true, false} {
+				place, errFind := pins.FindTC(pins.TCHook{To: pins.Interface{Index: l.Attrs().Index}, Ingress: ingress}, "/none")
+				if err = errors.Join(err, errFind); len(place.Before) > 0 {
+					found.TC = slices.Compact(append(found.TC, l.Attrs().Name))
+				}
 			}
 		}
 		for _, version := range []string{"ipv4", "ipv6"} {
@@ -105,9 +112,7 @@ func TestLoadAndUnload(t *testing.T) {
 	}
 
 	service := "-t " + c.vip(lab.V4, httpPort)
-	loaded := "drover: warning: eth0, eth1: generic mode for a veth device; " +
-		"the faster native mode needs a network card whose driver has XDP\n" +
-		"drover: data path loaded on eth0 (generic), eth1 (generic)\n"
+	loaded := "drover: data path loaded on eth0 (TC), eth1 (TC)\n"
 	check(t, "first command that adds", outcome{Stderr: loaded}, c.typed(root, "ipvsadm -A "+service))
 	for _, f := range families {
 		if f == lab.V6 {
@@ -116,7 +121,7 @@ func TestLoadAndUnload(t *testing.T) {
 		c.addServer(f, "rs1")
 		c.addServer(f, "rs2")
 	}
-	working := footprint{XDP: []string{"eth0", "eth1", "drover1"}, Forwarding: []string{"1", "1"}, Pinned: true}
+	working := footprint{TC: []string{"lo", "eth0", "eth1"}, Forwarding: []string{"1", "1"}, Pinned: true}
 	for _, f := range families {
 		for _, rs := range []string{"rs1", "rs2"} {
 			working.Neighbours = append(working.Neighbours, c.Topology.Addr(rs, f).String())
@@ -141,6 +146,7 @@ func TestLoadAndUnload(t *testing.T) {
 func TestLoadRefused(t *testing.T) {
 	c := newCluster(t, lab.Config{Layout: lab.TwoInterface, Family: lab.V4})
 	c.stopForwarding()
+	c.run(lab.Director, "ip tuntap add tun0 mode tun")
 	fresh := footprint{Forwarding: []string{"0", "0"}}
 	const lacking = "the data path needs CAP_BPF, CAP_PERFMON and CAP_NET_ADMIN, and CAP_SYS_ADMIN to mount its pins"
 	for _, row := range []struct {
@@ -152,6 +158,7 @@ func TestLoadRefused(t *testing.T) {
 	}{
 		{"unknown interface", root, "drover datapath load --interface eth9", 1, `drover: interface "eth9" does not exist`},
 		{"one of two unknown", root, "drover datapath load -i eth0,eth9", 1, `drover: interface "eth9" does not exist`},
+		{"no Ethernet header", root, "drover datapath load -i eth0,tun0", 1, "drover: interface tun0 has no Ethernet header"},
 		{"no privileges, load", nobody, "drover datapath load", 1, lacking},
 		{"no privileges, unload", nobody, "drover datapath unload", 1, lacking},
 		{"no privileges, add", nobody, "ipvsadm -A -t 192.0.2.100:80", 2, lacking},
@@ -170,15 +177,15 @@ func TestLoadRefused(t *testing.T) {
 		id := c.attachForeign("eth1")
 		fresh.XDP = []string{"eth1"}
 		want := fmt.Sprintf("drover: interface eth1 already has the XDP program %q (id %d), which is not Drover's: "+
-			"remove it, or choose other interfaces\n", "theirs", id)
-		check(t, "load", outcome{1, "", want}, c.typed(root, "drover datapath load"))
+			"remove it, or use --hook tc\n", "theirs", id)
+		check(t, "load", outcome{1, "", want}, c.typed(root, "drover datapath load --hook xdp"))
 		check(t, "footprint", fresh, c.footprint())
-		got := c.typed(root, "ipvsadm -A -t "+c.vip(lab.V4, httpPort))
-		if got.Status != 2 || strings.Count(got.Stderr, "\n") != 1 || !strings.Contains(got.Stderr, "theirs") {
-			t.Errorf("ipvsadm -A: %+v", got)
+		c.balance(lab.V4, "rs1")
+		check(t, "servers behind their program", []string{"rs1"}, c.servers(lab.V4, 1))
+		const note = `eth1: Drover gets only packets passed on by "theirs (XDP)"`
+		if status := c.run(lab.Director, "drover datapath status"); !strings.Contains(status, note) {
+			t.Errorf("the status does not name their program:\n%s", status)
 		}
-		check(t, "footprint", fresh, c.footprint())
-		t.Logf("%s", strings.TrimSpace(got.Stderr))
 	})
 }
 

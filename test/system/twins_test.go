@@ -69,11 +69,6 @@ func TestTwins(t *testing.T) {
 	a, b := twin{c, lab.Director}, twin{c, "rs1"}
 	c.serveOn(lab.Director, 80)
 	vip := c.Topology.VIP(f).String()
-	// A veth takes redirected frames only if its peer has GRO, which the lab sets for the director alone.
-	err := c.Do(lab.Segment, func() error { return datapath.SetOffload("rs1-eth0", datapath.OffloadGRO, true) })
-	if err != nil {
-		t.Fatal(err)
-	}
 	// The VIP is on lo of both, and on eth0 of who has it: arp_ignore=1 has that one answer for it.
 	a.run("ip address add " + vip + "/32 dev lo")
 	for _, w := range []twin{a, b} {

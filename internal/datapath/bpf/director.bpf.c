@@ -30,6 +30,7 @@
 #include "twochoices.h"
 
 #ifndef DOOR_TC
+#include "attached.h"
 #include "calls.h"
 #endif
 

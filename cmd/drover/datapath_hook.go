@@ -1,0 +1,115 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/pins"
+)
+
+// hookFlags are --hook and its older spellings.
+type hookFlags struct {
+	hook            string
+	generic, native bool
+}
+
+func (h *hookFlags) addTo(flags *pflag.FlagSet) {
+	flags.StringVar(&h.hook, "hook", "", "where to attach: xdp, tc or auto")
+	flags.BoolVar(&h.generic, "generic", false, "same as --hook tc")
+	flags.BoolVar(&h.native, "native", false, "same as --hook xdp")
+}
+
+func (h *hookFlags) chosen() (pins.Hook, error) {
+	hook := pins.Hook(strings.ToLower(h.hook))
+	switch {
+	case h.generic && h.native, hook != "" && (h.generic || h.native):
+		return "", usageError("--hook, --generic and --native: expected only one of them")
+	case h.generic:
+		return pins.TC, nil
+	case h.native:
+		return pins.XDP, nil
+	case !slices.Contains([]pins.Hook{"", pins.XDP, pins.TC, pins.Auto}, hook):
+		return "", usageError("--hook %q: expected xdp, tc or auto", h.hook)
+	}
+	return hook, nil
+}
+
+func printLoaded(p *printer, loaded *datapath.Loaded) error {
+	verb := "is attached to"
+	if loaded.Already && !loaded.Changed {
+		verb = "was already attached to"
+	}
+	err := p.printf("The data path %s %s.\n", verb, orNone(interfaceNames(loaded.Interfaces)))
+	for _, i := range loaded.Interfaces {
+		err = errors.Join(err, p.printf("  %s\n", hookText(i)))
+	}
+	return err
+}
+
+// interfaceNames gives "eth0 (XDP), eth1 (TC)".
+func interfaceNames(interfaces []datapath.Interface) string {
+	var names []string
+	for _, i := range interfaces {
+		names = append(names, fmt.Sprintf("%s (%s)", i.Name, hookName(i)))
+	}
+	return strings.Join(names, ", ")
+}
+
+func hookName(i datapath.Interface) string { return strings.ToUpper(string(i.Hook)) }
+
+// hookText gives "eth0 uses TC: it carries VLANs". An older version's data path knows no reason.
+func hookText(i datapath.Interface) string {
+	return strings.TrimSuffix(fmt.Sprintf("%s uses %s: %s", i.Name, hookName(i), i.Why), ": ")
+}
+
+// hookRows are the interfaces in the short status.
+func hookRows(interfaces []datapath.Interface) [][]cell {
+	var texts []string
+	for _, i := range interfaces {
+		if i.Index != 0 {
+			texts = append(texts, hookText(i))
+		}
+	}
+	if len(texts) == 0 {
+		texts = []string{"none"}
+	}
+	return labelledRows("interfaces", texts)
+}
+
+// noteRows tell where packets may miss the data path, or another program.
+func noteRows(s *datapath.Status) [][]cell {
+	var notes []string
+	for _, shared := range s.Shared {
+		if len(shared.Before) > 0 {
+			notes = append(notes, fmt.Sprintf("%s: Drover gets only packets passed on by %s", shared.Interface, quotedNames(shared.Before)))
+		}
+		if len(shared.After) > 0 {
+			notes = append(notes, fmt.Sprintf("%s: packets that Drover forwards skip %s", shared.Interface, quotedNames(shared.After)))
+		}
+	}
+	for _, name := range s.OtherVLANs {
+		notes = append(notes, fmt.Sprintf("VLAN %s is not balanced: add it with drover datapath load -i %[1]s", name))
+	}
+	return labelledRows("notes", notes)
+}
+
+func quotedNames(names []string) string {
+	var quoted []string
+	for _, name := range names {
+		quoted = append(quoted, fmt.Sprintf("%q", name))
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// labelledRows puts a label before the first of the texts.
+func labelledRows(label string, texts []string) (rows [][]cell) {
+	for _, text := range texts {
+		rows, label = append(rows, []cell{{text: label}, {text: text}}), ""
+	}
+	return rows
+}

@@ -1,0 +1,140 @@
+package datapath
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/internal/pins"
+)
+
+// doors says, by interface index, whether packets come in by XDP or by TC, and why.
+type doors map[int]pins.Reason
+
+// readDoors leaves out interfaces that are gone.
+func readDoors(m *ebpf.Map, devices *pins.Devices) (doors, error) {
+	all, err := readNumbers(m)
+	found := doors{}
+	for index, why := range all {
+		if devices.ByIndex[int(index)] != nil {
+			found[int(index)] = pins.Reason(why)
+		}
+	}
+	return found, err
+}
+
+func (d doors) write(m *ebpf.Map) error {
+	all := map[uint32]uint32{}
+	for index, why := range d {
+		all[uint32(index)] = uint32(why)
+	}
+	return writeNumbers(m, all)
+}
+
+// doors returns the devices, and the doors of the pinned data path, whichever version loaded it.
+func (f folder) doors() (devices *pins.Devices, attached doors, err error) {
+	if devices, err = pins.ReadDevices(); err != nil {
+		return nil, nil, err
+	}
+	m, err := ebpf.LoadPinnedMap(f.Pin(directorMapDoors), nil)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		attached, err = f.doorsAfterLegacy(devices)
+	case err != nil:
+		err = fmt.Errorf("open the pinned map %s: %w", directorMapDoors, err)
+	default:
+		defer m.Close()
+		attached, err = readDoors(m, devices)
+	}
+	return devices, attached, err
+}
+
+// at reports whether an interface is attached, at this hook.
+func (d doors) at(index int, hook pins.Hook) bool { return d[index] != 0 && d[index].Hook() == hook }
+
+func (d doors) useXDP() bool {
+	for index := range d {
+		if d.at(index, pins.XDP) {
+			return true
+		}
+	}
+	return false
+}
+
+// interfaces returns them in the order of their names.
+func (d doors) interfaces(devices *pins.Devices) (all []Interface) {
+	for index, why := range d {
+		all = append(all, devices.Interface(index, why))
+	}
+	slices.SortFunc(all, func(a, b Interface) int { return strings.Compare(a.Name, b.Name) })
+	return all
+}
+
+// corrected moves interfaces to TC that no longer suit XDP, such as a card that got a VLAN. It never moves one back:
+// attaching XDP resets many cards.
+func (d doors) corrected(devices *pins.Devices) doors {
+	next := maps.Clone(d)
+	for index, why := range d {
+		if why == pins.DriverHasXDP {
+			next[index] = devices.Choose(index)
+		}
+	}
+	return next
+}
+
+// with adds interfaces. Those that are there keep their door, unless the user names a hook.
+func (d doors) with(interfaces []Interface, hook pins.Hook, devices *pins.Devices) (next doors, warnings []string) {
+	next = d.corrected(devices)
+	for _, i := range interfaces {
+		switch {
+		case hook == pins.TC:
+			next[i.Index] = pins.AskedForTC
+		case hook == pins.XDP:
+			next[i.Index] = pins.AskedForXDP
+			if devices.CarriesVLANs(i.Index) {
+				warnings = append(warnings, fmt.Sprintf(`%s carries VLANs, and XDP must see their tags: run "ethtool -K %[1]s rxvlan off"`, i.Name))
+			}
+		case hook == pins.Auto || d[i.Index] == 0:
+			next[i.Index] = devices.Choose(i.Index)
+		}
+	}
+	return next, warnings
+}
+
+// readNumbers reads a hash of 32-bit keys and values.
+func readNumbers(m *ebpf.Map) (map[uint32]uint32, error) {
+	all := map[uint32]uint32{}
+	var key, value uint32
+	entries := m.Iterate()
+	for entries.Next(&key, &value) {
+		all[key] = value
+	}
+	if err := entries.Err(); err != nil {
+		return nil, fmt.Errorf("read map %s: %w", m, err)
+	}
+	return all, nil
+}
+
+// writeNumbers makes such a hash hold these entries and no others.
+func writeNumbers(m *ebpf.Map, want map[uint32]uint32) error {
+	have, err := readNumbers(m)
+	for key := range have {
+		if _, ok := want[key]; !ok && err == nil {
+			err = m.Delete(key)
+		}
+	}
+	for key, value := range want {
+		if have[key] != value && err == nil {
+			err = m.Put(key, value)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("write map %s: %w", m, err)
+	}
+	return nil
+}

@@ -1,0 +1,143 @@
+package datapath
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/cilium/ebpf"
+	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/pins"
+)
+
+// Versions without the TC door ran XDP on every interface, in generic mode if need be, and sent some packets through a pair
+// of veth devices. This file takes over from them.
+const (
+	pairOuter = "drover0"
+	pairInner = "drover1" // this host's own clients came in by it
+	pairAlias = "Drover: packets of this host"
+	pairUses  = 0xffff0000 // its bits of control.uses
+)
+
+// Values of their map "meetings".
+const (
+	metByPair = 1 // XDP left the interface's packets to a program at TC, which sent them to the pair
+	metAtXDP  = 2 // the user asked for native mode
+)
+
+// legacyMeeting returns an interface's value in that map, or 0. The first release had no such map.
+func (f folder) legacyMeeting(index int) (meeting uint32) {
+	if m, err := ebpf.LoadPinnedMap(f.Pin("meetings"), nil); err == nil {
+		defer m.Close()
+		_ = m.Lookup(uint32(index), &meeting) // most interfaces have no entry
+	}
+	return meeting
+}
+
+func (f folder) legacyIngress(i Interface) pins.Anchor {
+	return pins.Anchor{Pin: f.Pin("hook_ingress_" + strings.ReplaceAll(i.Name, ".", "%2e")), Name: "replay_fragments"}
+}
+
+// doorsAfterLegacy chooses doors for the interfaces of such a version. None gets native XDP that does not run it already.
+func (f folder) doorsAfterLegacy(devices *pins.Devices) (doors, error) {
+	links, err := pins.Attached(f.Path())
+	chosen := doors{}
+	for _, i := range links {
+		switch why := devices.Choose(i.Index); {
+		case i.Index <= loopbackIndex || !devices.HasEthernet(i.Index): // gone, or it never worked
+		case i.Mode == pins.ModeNative && f.legacyMeeting(i.Index) == metAtXDP:
+			chosen[i.Index] = pins.AskedForXDP
+		case i.Mode != pins.ModeNative && why.Hook() == pins.XDP:
+			chosen[i.Index] = pins.WasGeneric
+		default:
+			chosen[i.Index] = why
+		}
+	}
+	return chosen, err
+}
+
+// runLegacy has all XDP links run the entry of such a version, and removes the hooks that it does not know.
+func (f folder) runLegacy(entry *ebpf.Program) error {
+	links, err := f.Pins(pins.LinkPrefix, "hook_xdp_")
+	for _, pin := range links {
+		if index, _, _ := pins.LinkTarget(pin); index != 0 {
+			err = errors.Join(err, pins.UpdateLink(pin, entry))
+		}
+	}
+	return errors.Join(err, f.dropHooks())
+}
+
+// dropLegacyHooks first removes the programs that feed the pair, lets it run empty, and then removes it.
+func (f folder) dropLegacyHooks() error {
+	links, err := f.Pins("hook_ingress_", "hook_egress_", "hook_xdp_")
+	onPair := func(pin string) bool {
+		return strings.HasSuffix(pin, "_"+pairOuter) || strings.HasSuffix(pin, "_"+pairInner)
+	}
+	for _, pin := range slices.DeleteFunc(slices.Clone(links), onPair) {
+		err = errors.Join(err, pins.DetachProgram(pin))
+	}
+	for _, name := range []string{"replay_fragments", "leave_by_interface", "leave_by_lo"} {
+		err = errors.Join(err, pins.RemoveTCFilters(name, nil))
+	}
+	err = errors.Join(err, removePair())
+	for _, pin := range links {
+		err = errors.Join(err, pins.DetachProgram(pin))
+	}
+	return err
+}
+
+func removePair() error {
+	device, err := netlink.LinkByName(pairOuter)
+	if errors.As(err, &netlink.LinkNotFoundError{}) || err == nil && device.Attrs().Alias != pairAlias {
+		return nil
+	}
+	if err == nil {
+		for range 3 { // into the pair, through XDP, and out again
+			waitForPrograms()
+		}
+		err = netlink.LinkDel(device)
+	}
+	if err != nil {
+		return fmt.Errorf("remove %s: %w", pairOuter, err)
+	}
+	return nil
+}
+
+// moveHostRules points mark and access rules that name the pair at lo, where this host's clients come in.
+func moveHostRules(maps *directorMaps) error {
+	var control directorControl
+	if err := maps.Controls.Lookup(uint32(0), &control); err != nil || control.Inner == 0 {
+		return err
+	}
+	return errors.Join(
+		moveRules(maps.MarkRules, control.Inner, func(r *directorMarkRule) *uint32 { return &r.Ifindex }),
+		moveRules(maps.AccessRules, control.Inner, func(r *directorAccessRule) *uint32 { return &r.Ifindex }),
+	)
+}
+
+func moveRules[T any](m *ebpf.Map, from uint32, indexOf func(*T) *uint32) error {
+	rules, err := mapArray[T](m)
+	if err != nil {
+		return err
+	}
+	for i := range rules.elements {
+		atomic.CompareAndSwapUint32(indexOf(&rules.elements[i]), from, loopbackIndex)
+	}
+	return rules.close()
+}
+
+func forgetPair(maps *directorMaps) error {
+	control, err := mapArray[directorControl](maps.Controls)
+	if err != nil {
+		return err
+	}
+	if c := control.at(0); atomic.LoadUint32(&c.Inner) != 0 {
+		atomic.AndUint32(&c.Uses, ^uint32(pairUses))
+		atomic.StoreUint32(&c.Outer, 0)
+		atomic.StoreUint32(&c.Inner, 0)
+	}
+	return control.close()
+}

@@ -1,0 +1,81 @@
+package datapath
+
+import (
+	"net"
+	"os"
+
+	"github.com/drover-lvs/drover/internal/pins"
+)
+
+// SharedHook names other programs that see an interface's incoming packets, in the order in which they run.
+type SharedHook struct {
+	Interface string   `json:"interface"`
+	Before    []string `json:"before,omitempty"` // the data path gets only what these pass on
+	After     []string `json:"after,omitempty"`  // these don't see what the data path forwards
+}
+
+// attachedInterfaces are those that exist, in the order of their names.
+func (f folder) attachedInterfaces() ([]Interface, error) {
+	var s Status
+	err := f.addInterfaces(&s)
+	return s.Interfaces, err
+}
+
+// addInterfaces compares the doors with what the kernel runs.
+func (f folder) addInterfaces(s *Status) error {
+	if _, err := os.Stat(f.Pin(directorMapDoors)); err != nil { // a version that has only XDP links
+		s.Interfaces, err = f.XDPInterfaces()
+		return err
+	}
+	devices, attached, err := f.doors()
+	if err != nil {
+		return err
+	}
+	s.Interfaces, s.OtherVLANs = attached.interfaces(devices), otherVLANs(attached, devices)
+	corrected := attached.corrected(devices)
+	for _, i := range s.Interfaces {
+		if corrected[i.Index] != attached[i.Index] {
+			s.NeedTC = append(s.NeedTC, devices.Interface(i.Index, corrected[i.Index]))
+		}
+		if err := f.addPlace(s, i, devices); err != nil {
+			return err
+		}
+	}
+	local, err := pins.FindTC(localHook.on(pins.Loopback), f.Pin(localHook.pin(loopbackIndex)))
+	s.HasPair = local.Attached && devices.ByIndex[loopbackIndex].Attrs().Flags&net.FlagUp != 0
+	return err
+}
+
+func (f folder) addPlace(s *Status, i Interface, devices *pins.Devices) error {
+	kind, device := entryHook, devices.ByIndex[i.Index]
+	if i.Hook == pins.XDP {
+		kind = handOverHook
+	}
+	place, err := pins.FindTC(kind.on(i), f.Pin(kind.pin(i.Index)))
+	if err != nil {
+		return err
+	}
+	runsXDP := pins.XDPMode(device) != ""
+	if !place.Attached || i.Hook == pins.XDP && !runsXDP {
+		s.Detached = append(s.Detached, i.Name)
+		return nil
+	}
+	if i.Hook == pins.TC && runsXDP {
+		place.Before = append([]string{pins.XDPProgram(device) + " (XDP)"}, place.Before...)
+	}
+	if len(place.Before)+len(place.After) > 0 {
+		s.Shared = append(s.Shared, SharedHook{i.Name, place.Before, place.After})
+	}
+	return nil
+}
+
+// otherVLANs returns the VLAN devices on attached interfaces that are not attached themselves. Their packets go to the host.
+func otherVLANs(attached doors, devices *pins.Devices) (names []string) {
+	for _, device := range devices.All {
+		a := device.Attrs()
+		if device.Type() == "vlan" && attached[a.ParentIndex] != 0 && attached[a.Index] == 0 && attached[a.MasterIndex] == 0 {
+			names = append(names, a.Name)
+		}
+	}
+	return names
+}

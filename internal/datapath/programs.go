@@ -1,0 +1,158 @@
+package datapath
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/internal/pins"
+)
+
+const programPrefix = "program_"
+
+// A programSet has the programs of both objects by name. Those for XDP are there only if an interface needs them.
+type programSet map[string]*ebpf.Program
+
+// tcName is what a program of the TC object is called in a programSet: the stages have the same names in both objects.
+func tcName(name string) string {
+	if name == tcProgDroverTc {
+		return name
+	}
+	return "tc_" + name
+}
+
+// withoutXDP leaves in the director's object only the programs that commands call, which saves half of the verifier's time.
+func withoutXDP(spec *ebpf.CollectionSpec) {
+	maps.DeleteFunc(spec.Programs, func(_ string, p *ebpf.ProgramSpec) bool { return p.Type != ebpf.Syscall })
+}
+
+// assignObjects loads the director's object. Programs that were taken out of the spec stay nil.
+func assignObjects(spec *ebpf.CollectionSpec, reused map[string]*ebpf.Map) (*directorObjects, error) {
+	loaded, err := ebpf.NewCollectionWithOptions(spec, ebpf.CollectionOptions{MapReplacements: reused})
+	if err != nil {
+		return nil, fmt.Errorf("load the programs: %w", err)
+	}
+	defer loaded.Close()
+	var objects directorObjects
+	for name, m := range taggedFields[*ebpf.Map](&objects.directorMaps) {
+		*m = loaded.DetachMap(name)
+	}
+	for name, p := range taggedFields[*ebpf.Program](&objects.directorPrograms) {
+		*p = loaded.DetachProgram(name)
+	}
+	return &objects, nil
+}
+
+// addTC loads the TC object over the director's maps, and returns the programs of both. The caller closes them.
+func addTC(objects *directorObjects) (programSet, error) {
+	origin, err := readOrigin(objects.Origins)
+	if err != nil {
+		return nil, err
+	}
+	tc, err := loadTC(&objects.directorMaps, origin.HashSeed)
+	if err != nil {
+		return nil, err
+	}
+	set := programSet{}
+	for name, p := range taggedFields[*ebpf.Program](tc) {
+		set[tcName(name)] = *p
+	}
+	for name, p := range taggedFields[*ebpf.Program](&objects.directorPrograms) {
+		if *p != nil {
+			set[name] = *p
+		}
+	}
+	return set, nil
+}
+
+// programSpecs returns what this version's programSet is made of.
+func programSpecs(director *ebpf.CollectionSpec, xdp bool) (map[string]*ebpf.ProgramSpec, error) {
+	tc, err := loadTc()
+	if err != nil {
+		return nil, fmt.Errorf("read the TC object: %w", err)
+	}
+	all := &ebpf.CollectionSpec{Programs: maps.Clone(director.Programs)}
+	if !xdp {
+		withoutXDP(all)
+	}
+	for name, p := range tc.Programs {
+		all.Programs[tcName(name)] = p
+	}
+	return all.Programs, nil
+}
+
+// pinPrograms makes the ready pin last. Every version looks for that pin, which has the name of the XDP entry; without XDP
+// it holds the TC entry once more.
+func (s successor) pinPrograms(prefix string, programs programSet) error {
+	for _, name := range slices.Sorted(maps.Keys(programs)) {
+		if name == directorProgDroverXdp {
+			continue
+		}
+		if err := programs[name].Pin(s.Pin(prefix + programPrefix + name)); err != nil {
+			return fmt.Errorf("pin the program %s: %w", name, err)
+		}
+		s.did("pin " + programPrefix + name)
+	}
+	entry := programs[directorProgDroverXdp]
+	if entry == nil {
+		entry = programs[tcProgDroverTc]
+	}
+	ready, err := entry.Clone() // Pin would move the first pin
+	if err == nil {
+		defer ready.Close()
+		err = ready.Pin(s.Pin(prefix + pins.ReadyPin))
+	}
+	if err != nil {
+		return fmt.Errorf("pin the entry: %w", err)
+	}
+	s.did("pin all")
+	return nil
+}
+
+// pinnedPrograms opens all programs that are pinned, whatever version made them.
+func (f folder) pinnedPrograms() (programSet, error) { return f.openPrograms(programPrefix) }
+
+// openPrograms opens the pins with these prefixes. Where a program has several, the first prefix wins.
+func (f folder) openPrograms(prefixes ...string) (programSet, error) {
+	names, err := f.pinNames()
+	if err != nil {
+		return nil, err
+	}
+	opened := programSet{}
+	for _, prefix := range prefixes {
+		for _, pin := range names {
+			name, ok := strings.CutPrefix(pin, prefix)
+			if !ok || opened[name] != nil {
+				continue
+			}
+			if opened[name], err = ebpf.LoadPinnedProgram(f.Pin(pin), nil); err != nil {
+				closePrograms(opened)
+				return nil, fmt.Errorf("open the pinned program %s: %w", name, err)
+			}
+		}
+	}
+	if ready := opened[directorProgDroverXdp]; ready != nil && ready.Type() != ebpf.XDP {
+		ready.Close()
+		delete(opened, directorProgDroverXdp)
+	}
+	return opened, nil
+}
+
+// hasXDP reports whether the programs for XDP are loaded.
+func (f folder) hasXDP() bool {
+	ready, err := ebpf.LoadPinnedProgram(f.Pin(pins.ReadyPin), nil)
+	if err != nil {
+		return false
+	}
+	defer ready.Close()
+	return ready.Type() == ebpf.XDP
+}
+
+func closePrograms(opened programSet) {
+	for _, p := range opened {
+		_ = p.Close() // the pin keeps it; nil is none
+	}
+}

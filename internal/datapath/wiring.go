@@ -1,0 +1,172 @@
+package datapath
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/pins"
+)
+
+// A wiring makes the interfaces run one set of programs, each at its door. It first attaches what is missing, and then
+// removes what is left over, so that no packet slips by. Each step may be done twice. It needs the lock.
+type wiring struct {
+	successor
+	devices  *pins.Devices
+	doors    doors
+	programs programSet
+	warnings []string
+}
+
+// apply changes the doors of a data path whose programs stay.
+func (w *wiring) apply(maps *directorMaps) error {
+	if err := describeDevices(maps, w.doors); err != nil {
+		return err
+	}
+	if err := w.connect(); err != nil {
+		return err
+	}
+	return w.finish(maps)
+}
+
+// connect attaches or updates everything that the doors need. It removes nothing, so the caller can still go back.
+func (w *wiring) connect() error {
+	if err := netlink.LinkSetUp(w.devices.ByIndex[loopbackIndex]); err != nil {
+		return fmt.Errorf("set lo up: %w", err)
+	}
+	for _, kind := range hookKinds {
+		if kind.name == entryHook.name { // an interface that refuses XDP needs this hook instead
+			if err := w.connectXDP(); err != nil {
+				return err
+			}
+		}
+		for _, i := range kind.among(w.doors, w.devices) {
+			if err := w.connectTC(kind, i); err != nil {
+				return fmt.Errorf("attach to %s at TC: %w", i.Name, err)
+			}
+			w.did("hook " + kind.name + " " + i.Name)
+		}
+	}
+	return nil
+}
+
+func (w *wiring) connectTC(kind hookKind, i Interface) error {
+	hook := kind.on(i)
+	if hook.Program = w.programs[tcName(kind.program)]; hook.Program == nil {
+		return nil // these are the programs of a version without it
+	}
+	if kind.name == entryHook.name {
+		hook.After = w.partnerOfXDP(i)
+	}
+	filtered, err := pins.AttachTC(hook, w.Pin(kind.pin(i.Index)))
+	switch {
+	case errors.Is(err, pins.ErrIngressQdisc):
+		w.warnings = append(w.warnings, fmt.Sprintf("%s does not work for servers and clients on this host: %v", i.Name, err))
+		return nil
+	case filtered && err == nil:
+		return pins.KeepWitness(w.Path())
+	}
+	return err
+}
+
+// partnerOfXDP returns the program at TC that finishes what XDP has begun on an interface. While the interface moves from
+// XDP to TC, the entry has to run after it.
+func (w *wiring) partnerOfXDP(i Interface) pins.Anchor {
+	if w.legacyMeeting(i.Index) == metByPair {
+		return w.legacyIngress(i)
+	}
+	return pins.Anchor{Pin: w.Pin(handOverHook.pin(i.Index)), Name: handOverHook.filter()}
+}
+
+func (w *wiring) connectXDP() error {
+	for _, i := range handOverHook.among(w.doors, w.devices) {
+		err := w.AttachNative(w.programs[directorProgDroverXdp], i)
+		_, taken := errors.AsType[*pins.ForeignProgramError](err)
+		switch {
+		case taken && !i.Asked:
+			w.doors[i.Index] = pins.XDPTaken
+		case taken:
+			return err
+		case errors.Is(err, pins.ErrDriverRefuses):
+			w.doors[i.Index] = pins.DriverRefused
+			w.warnings = append(w.warnings, err.Error()+"; it uses TC")
+		case err != nil:
+			return fmt.Errorf("attach to %s at XDP: %w", i.Name, err)
+		}
+		w.did("link " + i.Name)
+	}
+	return nil
+}
+
+// finish records the doors, and removes what they don't need.
+func (w *wiring) finish(maps *directorMaps) error {
+	if err := errors.Join(moveHostRules(maps), w.doors.write(maps.Doors)); err != nil {
+		return err
+	}
+	if err := w.dropXDP(); err != nil {
+		return err
+	}
+	if err := w.keepHooks(func(k hookKind) []Interface { return k.among(w.doors, w.devices) }); err != nil {
+		return err
+	}
+	w.did("unhook")
+	if err := errors.Join(w.dropLegacyHooks(), forgetPair(maps), w.trace(maps)); err != nil {
+		return err
+	}
+	return describeDevices(maps, w.doors) // what a driver takes depends on whether it runs XDP
+}
+
+// trace has the kernel count what drivers refuse from XDP. Packets flow without that, too.
+func (w *wiring) trace(maps *directorMaps) error {
+	if !w.doors.useXDP() {
+		return w.dropTraces()
+	}
+	if err := w.watchRefusals(maps); err != nil {
+		w.warnings = append(w.warnings, "packets that a driver drops are not counted: "+err.Error())
+	}
+	return nil
+}
+
+// dropXDP detaches XDP where it is not the door, and waits for the packets that it has left to TC.
+func (w *wiring) dropXDP() error {
+	links, err := pins.Attached(w.Path())
+	if err != nil {
+		return err
+	}
+	dropped := false
+	for pin, i := range links {
+		if w.doors.at(i.Index, pins.XDP) {
+			continue
+		}
+		if err := pins.DetachProgram(pin); err != nil {
+			return err
+		}
+		dropped = true
+		w.did("unlink " + i.Name)
+	}
+	if dropped {
+		waitForPrograms()
+	}
+	return nil
+}
+
+// rewire gives the pinned data path other doors. On an error it keeps those it has.
+func (s successor) rewire(devices *pins.Devices, from, to doors) (warnings []string, err error) {
+	programs, err := s.pinnedPrograms()
+	if err != nil {
+		return nil, err
+	}
+	defer closePrograms(programs)
+	maps, err := s.openMaps()
+	if err != nil {
+		return nil, err
+	}
+	defer maps.Close() //nolint:errcheck // pinned
+	w := wiring{successor: s, devices: devices, doors: to, programs: programs}
+	if err := w.apply(maps); err != nil {
+		w.doors = from
+		return nil, errors.Join(err, w.apply(maps))
+	}
+	return w.warnings, nil
+}
