@@ -24,6 +24,7 @@ var (
 
 	// hookKinds is in the order of attaching: a program comes before those that send packets to it.
 	hookKinds = []hookKind{
+		{"segments", tcProgSendSegment, true, onLoopback},
 		handOverHook,
 		{"out", tcProgLeaveByInterface, false, func(d doors, index int) bool { return d[index] != 0 }},
 		entryHook,
