@@ -3,6 +3,7 @@ package datapath
 import (
 	"encoding/binary"
 	"errors"
+	"os/exec"
 	"slices"
 	"testing"
 
@@ -29,7 +30,7 @@ func (r *rig) plugIn(t *testing.T) (front, back cable) {
 	var cables []cable
 	for _, name := range []string{frontName, backName} {
 		attachAtIngress(t, tc.DroverTc, name)
-		must(t, SetOffload(name, OffloadTXChecksum, false))
+		must(t, exec.Command("ethtool", "-K", name, "tx", "off").Run())
 		peer := links.Device(t, name+"_peer")
 		must(t, netlink.LinkSetGSOMaxSize(peer, 2*bigTCP))
 		must(t, netlink.LinkSetGSOIPv4MaxSize(peer, 2*bigTCP))
