@@ -173,14 +173,14 @@ func TestUpgradeMakesAndRemoves(t *testing.T) {
 	d := install(t)
 	plain := &ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 8, MaxEntries: 1}
 	d.pretend("bygone", plain, nil)
-	d.pretend(directorMapNeighbours, plain, nil)
+	d.pretend(directorMapQuestions, plain, nil)
 	must(t, os.Remove(d.Pin(directorMapFragments)))
 	must(t, os.Rename(d.Pin(programPrefix+"tc_icmp"), d.Pin(programPrefix+"former")))
 	d.refusesToChange()
 	done, err := Upgrade(false)
 	must(t, err)
 	for name, want := range map[string]string{
-		"bygone": mapRemoved, directorMapNeighbours: mapMade, directorMapFragments: mapMade, directorMapConns: mapReused,
+		"bygone": mapRemoved, directorMapQuestions: mapMade, directorMapFragments: mapMade, directorMapConns: mapReused,
 	} {
 		if got := done.action(name); got != want {
 			t.Errorf("%s is %q, want %q", name, got, want)

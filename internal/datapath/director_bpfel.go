@@ -322,20 +322,6 @@ type directorMarked struct {
 	_           [4]byte
 }
 
-type directorNeighbour struct {
-	_       structs.HostLayout
-	Mac     uint64
-	Learned uint32
-	Asked   uint32
-}
-
-type directorNeighbourKey struct {
-	_      structs.HostLayout
-	Addr   directorAddr
-	Device uint32
-	_      [4]byte
-}
-
 type directorNote struct {
 	_           structs.HostLayout
 	Source      directorAddr
@@ -539,7 +525,6 @@ type directorScratch struct {
 	Answer     uint32
 	Mtu        uint32
 	Fragment   uint32
-	Ask        directorNeighbourKey
 	Outcome    uint32
 	Detoured   uint32
 	Type       uint8
@@ -688,13 +673,10 @@ const (
 	directorMapFirstReplicas     = "first_replicas"
 	directorMapFragments         = "fragments"
 	directorMapHeldFragments     = "held_fragments"
-	directorMapHostMarks         = "host_marks"
 	directorMapIngressMacs       = "ingress_macs"
 	directorMapLeases            = "leases"
 	directorMapLocalities        = "localities"
 	directorMapMarkRules         = "mark_rules"
-	directorMapMeetings          = "meetings"
-	directorMapNeighbours        = "neighbours"
 	directorMapNoteRates         = "note_rates"
 	directorMapNotes             = "notes"
 	directorMapOrigins           = "origins"
@@ -721,8 +703,6 @@ const (
 	directorProgAdoptOne         = "adopt_one"
 	directorProgAnswerError      = "answer_error"
 	directorProgAnswerReset      = "answer_reset"
-	directorProgArriveByPair     = "arrive_by_pair"
-	directorProgAskNeighbour     = "ask_neighbour"
 	directorProgConnectServer    = "connect_server"
 	directorProgDenyOne          = "deny_one"
 	directorProgDrawTwo          = "draw_two"
@@ -731,13 +711,10 @@ const (
 	directorProgFragment         = "fragment"
 	directorProgIcmp             = "icmp"
 	directorProgKnownConn        = "known_conn"
-	directorProgLeaveByInterface = "leave_by_interface"
-	directorProgLeaveByLo        = "leave_by_lo"
 	directorProgMarkOne          = "mark_one"
 	directorProgNewConn          = "new_conn"
 	directorProgPersistClient    = "persist_client"
 	directorProgPersistTemplate  = "persist_template"
-	directorProgReplayFragments  = "replay_fragments"
 	directorProgSchedLeast       = "sched_least"
 	directorProgSchedRand        = "sched_rand"
 	directorProgSchedTable       = "sched_table"
@@ -803,8 +780,6 @@ type directorProgramSpecs struct {
 	AdoptOne         *ebpf.ProgramSpec `ebpf:"adopt_one"`
 	AnswerError      *ebpf.ProgramSpec `ebpf:"answer_error"`
 	AnswerReset      *ebpf.ProgramSpec `ebpf:"answer_reset"`
-	ArriveByPair     *ebpf.ProgramSpec `ebpf:"arrive_by_pair"`
-	AskNeighbour     *ebpf.ProgramSpec `ebpf:"ask_neighbour"`
 	ConnectServer    *ebpf.ProgramSpec `ebpf:"connect_server"`
 	DenyOne          *ebpf.ProgramSpec `ebpf:"deny_one"`
 	DrawTwo          *ebpf.ProgramSpec `ebpf:"draw_two"`
@@ -813,13 +788,10 @@ type directorProgramSpecs struct {
 	Fragment         *ebpf.ProgramSpec `ebpf:"fragment"`
 	Icmp             *ebpf.ProgramSpec `ebpf:"icmp"`
 	KnownConn        *ebpf.ProgramSpec `ebpf:"known_conn"`
-	LeaveByInterface *ebpf.ProgramSpec `ebpf:"leave_by_interface"`
-	LeaveByLo        *ebpf.ProgramSpec `ebpf:"leave_by_lo"`
 	MarkOne          *ebpf.ProgramSpec `ebpf:"mark_one"`
 	NewConn          *ebpf.ProgramSpec `ebpf:"new_conn"`
 	PersistClient    *ebpf.ProgramSpec `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.ProgramSpec `ebpf:"persist_template"`
-	ReplayFragments  *ebpf.ProgramSpec `ebpf:"replay_fragments"`
 	SchedLeast       *ebpf.ProgramSpec `ebpf:"sched_least"`
 	SchedRand        *ebpf.ProgramSpec `ebpf:"sched_rand"`
 	SchedTable       *ebpf.ProgramSpec `ebpf:"sched_table"`
@@ -859,13 +831,10 @@ type directorMapSpecs struct {
 	FirstReplicas  *ebpf.MapSpec `ebpf:"first_replicas"`
 	Fragments      *ebpf.MapSpec `ebpf:"fragments"`
 	HeldFragments  *ebpf.MapSpec `ebpf:"held_fragments"`
-	HostMarks      *ebpf.MapSpec `ebpf:"host_marks"`
 	IngressMacs    *ebpf.MapSpec `ebpf:"ingress_macs"`
 	Leases         *ebpf.MapSpec `ebpf:"leases"`
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
 	MarkRules      *ebpf.MapSpec `ebpf:"mark_rules"`
-	Meetings       *ebpf.MapSpec `ebpf:"meetings"`
-	Neighbours     *ebpf.MapSpec `ebpf:"neighbours"`
 	NoteRates      *ebpf.MapSpec `ebpf:"note_rates"`
 	Notes          *ebpf.MapSpec `ebpf:"notes"`
 	Origins        *ebpf.MapSpec `ebpf:"origins"`
@@ -952,13 +921,10 @@ type directorMaps struct {
 	FirstReplicas  *ebpf.Map `ebpf:"first_replicas"`
 	Fragments      *ebpf.Map `ebpf:"fragments"`
 	HeldFragments  *ebpf.Map `ebpf:"held_fragments"`
-	HostMarks      *ebpf.Map `ebpf:"host_marks"`
 	IngressMacs    *ebpf.Map `ebpf:"ingress_macs"`
 	Leases         *ebpf.Map `ebpf:"leases"`
 	Localities     *ebpf.Map `ebpf:"localities"`
 	MarkRules      *ebpf.Map `ebpf:"mark_rules"`
-	Meetings       *ebpf.Map `ebpf:"meetings"`
-	Neighbours     *ebpf.Map `ebpf:"neighbours"`
 	NoteRates      *ebpf.Map `ebpf:"note_rates"`
 	Notes          *ebpf.Map `ebpf:"notes"`
 	Origins        *ebpf.Map `ebpf:"origins"`
@@ -1011,13 +977,10 @@ func (m *directorMaps) Close() error {
 		m.FirstReplicas,
 		m.Fragments,
 		m.HeldFragments,
-		m.HostMarks,
 		m.IngressMacs,
 		m.Leases,
 		m.Localities,
 		m.MarkRules,
-		m.Meetings,
-		m.Neighbours,
 		m.NoteRates,
 		m.Notes,
 		m.Origins,
@@ -1067,8 +1030,6 @@ type directorPrograms struct {
 	AdoptOne         *ebpf.Program `ebpf:"adopt_one"`
 	AnswerError      *ebpf.Program `ebpf:"answer_error"`
 	AnswerReset      *ebpf.Program `ebpf:"answer_reset"`
-	ArriveByPair     *ebpf.Program `ebpf:"arrive_by_pair"`
-	AskNeighbour     *ebpf.Program `ebpf:"ask_neighbour"`
 	ConnectServer    *ebpf.Program `ebpf:"connect_server"`
 	DenyOne          *ebpf.Program `ebpf:"deny_one"`
 	DrawTwo          *ebpf.Program `ebpf:"draw_two"`
@@ -1077,13 +1038,10 @@ type directorPrograms struct {
 	Fragment         *ebpf.Program `ebpf:"fragment"`
 	Icmp             *ebpf.Program `ebpf:"icmp"`
 	KnownConn        *ebpf.Program `ebpf:"known_conn"`
-	LeaveByInterface *ebpf.Program `ebpf:"leave_by_interface"`
-	LeaveByLo        *ebpf.Program `ebpf:"leave_by_lo"`
 	MarkOne          *ebpf.Program `ebpf:"mark_one"`
 	NewConn          *ebpf.Program `ebpf:"new_conn"`
 	PersistClient    *ebpf.Program `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.Program `ebpf:"persist_template"`
-	ReplayFragments  *ebpf.Program `ebpf:"replay_fragments"`
 	SchedLeast       *ebpf.Program `ebpf:"sched_least"`
 	SchedRand        *ebpf.Program `ebpf:"sched_rand"`
 	SchedTable       *ebpf.Program `ebpf:"sched_table"`
@@ -1099,8 +1057,6 @@ func (p *directorPrograms) Close() error {
 		p.AdoptOne,
 		p.AnswerError,
 		p.AnswerReset,
-		p.ArriveByPair,
-		p.AskNeighbour,
 		p.ConnectServer,
 		p.DenyOne,
 		p.DrawTwo,
@@ -1109,13 +1065,10 @@ func (p *directorPrograms) Close() error {
 		p.Fragment,
 		p.Icmp,
 		p.KnownConn,
-		p.LeaveByInterface,
-		p.LeaveByLo,
 		p.MarkOne,
 		p.NewConn,
 		p.PersistClient,
 		p.PersistTemplate,
-		p.ReplayFragments,
 		p.SchedLeast,
 		p.SchedRand,
 		p.SchedTable,

@@ -84,7 +84,7 @@ func setConstants(spec *ebpf.CollectionSpec, hashSeed uint64) error {
 func stagePrograms(p *directorPrograms) []*ebpf.Program {
 	return []*ebpf.Program{
 		p.NewConn, p.SchedWalk, p.SchedLeast, p.SchedTable, p.ConnectServer, p.ForwardStateless,
-		p.AnswerError, p.AskNeighbour, p.Icmp, p.Fragment,
+		p.AnswerError, p.DroverXdp, p.Icmp, p.Fragment,
 		p.SchedRand, p.Tunnel, p.TunnelError, p.PersistClient, p.AnswerReset, p.KnownConn, p.PersistTemplate,
 	}
 }

@@ -2,6 +2,7 @@ package datapath
 
 import (
 	"bytes"
+	"fmt"
 	"testing"
 
 	"github.com/cilium/ebpf"
@@ -12,18 +13,71 @@ import (
 	"github.com/drover-lvs/drover/test/links"
 )
 
-// TestEgress: a redirect does not say whereto in a test run, so here the frames are really sent, and
-// looked for at the other end of the wire.
-func TestEgress(t *testing.T) {
-	r := newScene(t)
-	pass := links.PassProgram(t, "pass_all")
+// A way is how frames pass a rig that is really attached.
+type way string
+
+const (
+	byTC       way = "TC"
+	byXDP      way = "XDP"
+	handedToTC way = "XDP then TC" // no device takes frames from XDP
+)
+
+// wire attaches the rig's programs, and returns a socket at the far end of each interface.
+func (r *rig) wire(t *testing.T, w way) map[string]int {
+	t.Helper()
+	tc := r.borrowed.programsAtTC(t)
 	ends := map[string]int{}
-	for _, name := range []string{frontName, backName} {
-		// A veth takes redirected frames only where its peer has an XDP program.
-		attach(t, pass, name+"_peer")
-		attach(t, r.objects.DroverXdp, name)
+	for i, name := range []string{frontName, backName} {
+		index := uint32(links.Device(t, name).Attrs().Index)
+		ingress := tc.DroverTc
+		if w != byTC {
+			ingress = tc.TakeFromXdp
+			attach(t, r.objects.DroverXdp, name)
+			must(t, r.objects.XdpPorts.Put(index, index))
+		}
+		attachAtIngress(t, ingress, name)
+		if w == byXDP {
+			attach(t, links.PassProgram(t, "pass_all"), name+"_peer") // or a veth takes no frames
+		} else {
+			r.flagDevice(t, uint32(i+1), 0)
+		}
 		ends[name] = listen(t, name+"_peer")
 	}
+	return ends
+}
+
+func (r *rig) flagDevice(t *testing.T, row, flags uint32) {
+	t.Helper()
+	var d directorDevice
+	must(t, r.objects.Devices.Lookup(row, &d))
+	d.Flags = flags
+	must(t, r.objects.Devices.Put(row, d))
+}
+
+// eachWay runs a test with a scene that is wired in each way.
+func eachWay(t *testing.T, test func(t *testing.T, r *rig, ends map[string]int)) {
+	t.Helper()
+	for _, w := range []way{byTC, byXDP, handedToTC} {
+		t.Run(string(w), func(t *testing.T) {
+			r := newScene(t)
+			test(t, r, r.wire(t, w))
+		})
+	}
+}
+
+// wantFrames waits for frames to arrive in this order.
+func wantFrames(t *testing.T, fd int, frames ...[]byte) {
+	t.Helper()
+	for i, frame := range frames {
+		eventually(t, patience, fmt.Sprintf("frame %d arrives", i+1), func() bool { return arrives(t, fd, frame) })
+	}
+}
+
+// TestEgress: a redirect does not say whereto in a test run, so here the frames are really sent, and
+// looked for at the other end of the wire.
+func TestEgress(t *testing.T) { eachWay(t, testEgress) }
+
+func testEgress(t *testing.T, r *rig, ends map[string]int) {
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		route, masq, exceeded := f.request(p, routePort), f.request(p, masqPort), f.request(p, routePort)
 		exceeded.hops = 1
@@ -70,7 +124,7 @@ func arrives(t *testing.T, fd int, frame []byte) bool {
 	t.Helper()
 	buffer := make([]byte, 2048)
 	for {
-		n, _, err := unix.Recvfrom(fd, buffer, 0)
+		n, err := unix.Read(fd, buffer)
 		if err == unix.EAGAIN {
 			return false
 		}

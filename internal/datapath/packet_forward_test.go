@@ -126,7 +126,7 @@ func TestChecksumCorners(t *testing.T) {
 func TestOneArm(t *testing.T) {
 	r := newScene(t)
 	check(t, r.objects.Devices.Put(uint32(2), directorDevice{
-		Ifindex: uint32(r.back), Mac: macWord(backMAC), Flags: deviceTX,
+		Ifindex: uint32(r.back), Mac: macWord(backMAC), Flags: deviceTX | deviceTakes,
 	}))
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		in := f.request(p, masqPort)

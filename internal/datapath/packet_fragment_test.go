@@ -2,7 +2,6 @@ package datapath
 
 import (
 	"net/netip"
-	"sync/atomic"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -54,7 +53,7 @@ func TestLaterFragmentAlone(t *testing.T) {
 	r := newScene(t)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for _, later := range f.datagram(p, routePort).fragments(t, cuts...)[1:] {
-			r.counted(map[string]uint64{"drop fragment": 1}, func() { r.drops("to a VIP", r.front, later) })
+			r.counted(map[string]uint64{"hold fragment": 1}, func() { r.drops("to a VIP", r.front, later) })
 		}
 		elsewhere := f.datagram(p, routePort).dnat(netip.AddrPortFrom(f.server, routePort))
 		for _, frame := range elsewhere.fragments(t, cuts...) {
@@ -126,9 +125,6 @@ func TestFragmentWithoutHops(t *testing.T) {
 // each is held or forwarded, and datagrams in order are still carried whole.
 func TestFragmentFlood(t *testing.T) {
 	r := newScene(t)
-	control := r.table.control.at(0)
-	atomic.StoreUint32(&control.Outer, 1) // as with a pair, which this rig has not got
-	defer atomic.StoreUint32(&control.Outer, 0)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		in := f.datagram(p, routePort)
 		frames := in.fragments(t, cuts...)

@@ -3,9 +3,11 @@ package datapath
 import (
 	"net"
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -32,4 +34,56 @@ func TestRepliesWithoutNeighbour(t *testing.T) {
 			r.turn(7000)
 		}
 	})
+}
+
+// TestUnknownNeighbour: the packet waits in the kernel until the server's MAC is known.
+func TestUnknownNeighbour(t *testing.T) {
+	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
+		must(t, writeSettings(map[string]string{ // however slow this machine is
+			"net/ipv4/neigh/back/retrans_time_ms": "60000", "net/ipv6/neigh/back/retrans_time_ms": "60000",
+		}))
+		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
+			for forwarding, port := range forwardings {
+				must(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.back, IP: f.server.AsSlice()}))
+				in := f.request(p, port)
+				must(t, unix.Send(ends[frontName], in.frame(t), 0))
+				eventually(t, patience, "the kernel asks", func() bool { return isAskedFor(t, r.back, f.server) })
+				permanent(t, r.back, f.server.String(), serverMAC(2))
+				wantFrames(t, ends[backName], f.toServer(in, forwarding).frame(t))
+			}
+		})
+	})
+}
+
+func isAskedFor(t *testing.T, index int, addr netip.Addr) bool {
+	t.Helper()
+	all, err := netlink.NeighList(index, netlink.FAMILY_ALL)
+	must(t, err)
+	return slices.ContainsFunc(all, func(n netlink.Neigh) bool {
+		return n.IP.Equal(addr.AsSlice()) && n.State == unix.NUD_INCOMPLETE
+	})
+}
+
+// TestSilentNeighbour: after a second without an answer, packets no longer count as forwarded.
+func TestSilentNeighbour(t *testing.T) {
+	r := newScene(t)
+	for _, f := range families {
+		three := func() {
+			for range 3 {
+				r.receive(r.front, f.request(lvs.UDP, routePort).frame(t))
+			}
+		}
+		forget := func() { must(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.back, IP: f.server.AsSlice()})) }
+		forget()
+		r.counted(map[string]uint64{"forward route": 3}, three)
+		for range 2 {
+			r.turn(1000)
+			r.counted(map[string]uint64{"answer ask_neighbour": 1, "drop no_neighbour": 2}, three)
+		}
+		permanent(t, r.back, f.server.String(), serverMAC(2))
+		r.counted(map[string]uint64{"forward route": 3}, three)
+		forget() // the earlier silence is not held against it
+		r.turn(1000)
+		r.counted(map[string]uint64{"forward route": 3}, three)
+	}
 }

@@ -152,6 +152,9 @@ func (r *rig) verdictOf(frame []byte, port int) string {
 	}
 	switch verdict {
 	case xdpPass:
+		if r.tc == nil && !bytes.Equal(out[6:12], frame[6:12]) && out[6]&1 != 0 {
+			return "send" // handed to TC
+		}
 		if !bytes.Equal(out, frame) {
 			r.t.Fatalf("passed, but changed:\n%s\n%s", hex.Dump(frame), hex.Dump(out))
 		}

@@ -30,7 +30,6 @@ type MapChange struct {
 var whenChanged = map[string]string{
 	directorMapScratches:     mapMade, // of one packet
 	directorMapStages:        mapMade,
-	directorMapNeighbours:    mapMade, // asked for again
 	directorMapFragments:     mapMade, // of datagrams that are under way, for seconds
 	directorMapAnswerRate:    mapMade, // of the present second
 	directorMapSweeps:        mapMade, // the sweep begins at the first entry

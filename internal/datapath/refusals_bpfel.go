@@ -32,7 +32,6 @@ const (
 	refusalsMapIngressMacs     = "ingress_macs"
 	refusalsMapLeases          = "leases"
 	refusalsMapLocalities      = "localities"
-	refusalsMapNeighbours      = "neighbours"
 	refusalsMapOrigins         = "origins"
 	refusalsMapOutcomes        = "outcomes"
 	refusalsMapPaths           = "paths"
@@ -123,7 +122,6 @@ type refusalsMapSpecs struct {
 	IngressMacs    *ebpf.MapSpec `ebpf:"ingress_macs"`
 	Leases         *ebpf.MapSpec `ebpf:"leases"`
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
-	Neighbours     *ebpf.MapSpec `ebpf:"neighbours"`
 	Origins        *ebpf.MapSpec `ebpf:"origins"`
 	Outcomes       *ebpf.MapSpec `ebpf:"outcomes"`
 	Paths          *ebpf.MapSpec `ebpf:"paths"`
@@ -186,7 +184,6 @@ type refusalsMaps struct {
 	IngressMacs    *ebpf.Map `ebpf:"ingress_macs"`
 	Leases         *ebpf.Map `ebpf:"leases"`
 	Localities     *ebpf.Map `ebpf:"localities"`
-	Neighbours     *ebpf.Map `ebpf:"neighbours"`
 	Origins        *ebpf.Map `ebpf:"origins"`
 	Outcomes       *ebpf.Map `ebpf:"outcomes"`
 	Paths          *ebpf.Map `ebpf:"paths"`
@@ -221,7 +218,6 @@ func (m *refusalsMaps) Close() error {
 		m.IngressMacs,
 		m.Leases,
 		m.Localities,
-		m.Neighbours,
 		m.Origins,
 		m.Outcomes,
 		m.Paths,

@@ -105,7 +105,7 @@ func permanent(t *testing.T, index int, addr string, mac net.HardwareAddr) {
 
 func (r *rig) describe(row uint32, index int, mac net.HardwareAddr) {
 	r.t.Helper()
-	d := directorDevice{Ifindex: uint32(index), Mac: macWord(mac)}
+	d := directorDevice{Ifindex: uint32(index), Mac: macWord(mac), Flags: deviceTakes}
 	if err := r.objects.Devices.Put(row, d); err != nil {
 		r.t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x272699ab
+	directorCRC = 0xc504c7d2
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x4fb8b57588050779
+	directorSum = 0x6e9cf2bef50e21d3
 )

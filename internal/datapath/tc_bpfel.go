@@ -43,7 +43,6 @@ const (
 	tcMapLeases            = "leases"
 	tcMapLocalities        = "localities"
 	tcMapMarkRules         = "mark_rules"
-	tcMapNeighbours        = "neighbours"
 	tcMapNoteRates         = "note_rates"
 	tcMapNotes             = "notes"
 	tcMapOrigins           = "origins"
@@ -189,7 +188,6 @@ type tcMapSpecs struct {
 	Leases         *ebpf.MapSpec `ebpf:"leases"`
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
 	MarkRules      *ebpf.MapSpec `ebpf:"mark_rules"`
-	Neighbours     *ebpf.MapSpec `ebpf:"neighbours"`
 	NoteRates      *ebpf.MapSpec `ebpf:"note_rates"`
 	Notes          *ebpf.MapSpec `ebpf:"notes"`
 	Origins        *ebpf.MapSpec `ebpf:"origins"`
@@ -271,7 +269,6 @@ type tcMaps struct {
 	Leases         *ebpf.Map `ebpf:"leases"`
 	Localities     *ebpf.Map `ebpf:"localities"`
 	MarkRules      *ebpf.Map `ebpf:"mark_rules"`
-	Neighbours     *ebpf.Map `ebpf:"neighbours"`
 	NoteRates      *ebpf.Map `ebpf:"note_rates"`
 	Notes          *ebpf.Map `ebpf:"notes"`
 	Origins        *ebpf.Map `ebpf:"origins"`
@@ -326,7 +323,6 @@ func (m *tcMaps) Close() error {
 		m.Leases,
 		m.Localities,
 		m.MarkRules,
-		m.Neighbours,
 		m.NoteRates,
 		m.Notes,
 		m.Origins,

@@ -14,8 +14,7 @@
 #define USES_LEASES 0x80      /* there is a VIP of a virtual router */
 #define USES_HOST_MARKS 0x40 /* there is a firewall mark's service: marks of packets made here count */
 #define USES_BONDS 0x100     /* XDP runs on the ports of a bond */
-/* Packets of an interface whose index ends so may go round by the pair, or come from it: see pair.h. */
-#define USES_PAIR(ifindex) (0x10000u << ((ifindex) & 15))
+/* Older versions use the upper 16 bits. */
 
 #define WATCH_TRACE 0x1
 #define WATCH_CAPTURE 0x2
@@ -59,8 +58,8 @@ struct control {
 	__u32 next_chunk;      /* Go: where the search for free chunks goes on, command after command */
 	__u32 epoch;           /* Go: of the services in force; one store of it is a whole transaction */
 	__u32 marks;           /* Go: the list in force: its half << 31 | number of rules */
-	__u32 inner;           /* Go: index of the veth device that has drover_xdp for packets from here; 0: none */
-	__u32 outer;           /* Go: index of its peer */
+	__u32 inner;           /* unused; older programs read it until an upgrade ends */
+	__u32 outer;           /* the same */
 	__u32 access;          /* Go: rules << 1 | the half in force */
 	__u32 second;          /* the timer: seconds of CLOCK_MONOTONIC */
 	__u32 limit_rate;      /* Go: connections a source may begin in a second; 0: any */

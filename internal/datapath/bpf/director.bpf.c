@@ -10,14 +10,10 @@
 #include "existing.h"
 #include "fragments.h"
 #include "hold.h"
-#ifdef PAIR
-#include "ingress.h"
-#endif /* PAIR */
 #include "lease.h"
 #include "limit.h"
 #include "locality.h"
 #include "make_error.h"
-#include "neighbour.h"
 #include "parse.h"
 #include "persist.h"
 #include "relay_error.h"
@@ -73,13 +69,6 @@ static __always_inline int transport(struct context *ctx, struct packet *p)
 
 	if (!k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-#ifdef PAIR
-	if (READ(k->uses) & USES_PAIR(p->in)) {
-		hash_packet(p);
-		if (leave_to_tc(p))
-			return LEFT_TO_TC;
-	}
-#endif /* PAIR */
 	c = current(p, &slot, k);
 	return c ? known(ctx, p, c, slot, k) : hand_on_packet(ctx, p, STAGE_NEW);
 }
@@ -120,9 +109,6 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 	case PARSED_FRAGMENT:
 		return hand_on_packet(ctx, p, STAGE_FRAGMENT);
 	case PARSED_ARP:
-#ifdef PAIR
-		hear_arp(ctx);
-#endif /* PAIR */
 		if (asks_lapsed_arp(ctx))
 			return finish(OUTCOME_DROP_LEASE, XDP_DROP);
 		return finish(OUTCOME_PASS_OTHER, XDP_PASS);
@@ -310,13 +296,6 @@ STAGE(answer_reset)
 	return reset(ctx, &s->packet);
 }
 
-#ifdef PAIR
-STAGE(ask_neighbour)
-{
-	return ask(ctx, &s->ask, s->packet.family);
-}
-
-#endif /* PAIR */
 /* Echo and all that is no error is the host's. */
 STAGE(icmp)
 {
@@ -329,13 +308,8 @@ STAGE(icmp)
 		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
 	if (is_error(s->packet.family, *type))
 		return relay_error(ctx, &s->packet);
-	if (s->packet.family == FAMILY_V6) {
-#ifdef PAIR
-		hear_advertisement(ctx);
-#endif /* PAIR */
-		if (asks_lapsed_ndp(ctx))
-			return finish(OUTCOME_DROP_LEASE, XDP_DROP);
-	}
+	if (s->packet.family == FAMILY_V6 && asks_lapsed_ndp(ctx))
+		return finish(OUTCOME_DROP_LEASE, XDP_DROP);
 	return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
 }
 
@@ -369,16 +343,7 @@ STAGE(fragment)
 						   finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
 	key = fragment_key(p, id);
 	w = await(&key, now_ms());
-#ifdef PAIR
-	again = from_here(p);
-	if (again) {
-		if (!w)
-			return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP); /* forgotten on the way from TC */
-		p->in = READ(w->in);
-	}
-#else /* PAIR */
 	again = was_replayed(ctx);
-#endif /* PAIR */
 	if (parsed == PARSED_TRANSPORT) {
 		if (w && !again) {
 			WRITE(w->in, p->in);
@@ -397,11 +362,7 @@ STAGE(fragment)
 		return later(ctx, p, f);
 	if (w && READ(w->in) && !again)
 		return put_in_order(ctx); /* its first is about to come in again */
-#ifdef PAIR
-	if (again || !k || !READ(k->outer) || !hold(ctx, &key, now_ms()))
-#else /* PAIR */
 	if (again || !hold(ctx, &key, now_ms()))
-#endif /* PAIR */
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
 	f = bpf_map_lookup_elem(&fragments, &key); /* on another CPU its first may have come meanwhile */
 	return f ? later(ctx, p, f) : finish(OUTCOME_HOLD_FRAGMENT, XDP_DROP);
@@ -416,29 +377,3 @@ STAGE(tunnel_error)
 {
 	return relay_tunnel_error(ctx, s);
 }
-#ifdef PAIR
-
-SEC("tc")
-int leave_by_interface(struct __sk_buff *skb)
-{
-	return leave_host(skb);
-}
-
-SEC("tc")
-int replay_fragments(struct __sk_buff *skb)
-{
-	return come_in(skb);
-}
-
-SEC("tc")
-int leave_by_lo(struct __sk_buff *skb)
-{
-	return stay_on_host(skb);
-}
-
-SEC("tc")
-int arrive_by_pair(struct __sk_buff *skb)
-{
-	return leave_pair(skb);
-}
-#endif /* PAIR */

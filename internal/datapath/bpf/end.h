@@ -201,11 +201,7 @@ static __always_inline bool watching(const struct control *k, __u32 what)
 /* begin tells of a packet as it comes in. */
 static __always_inline void begin(struct context *ctx, const struct packet *p)
 {
-#ifdef PAIR
-	if (watching(control(), WATCH_CAPTURE) && !went_round(p))
-#else /* PAIR */
 	if (watching(control(), WATCH_CAPTURE))
-#endif /* PAIR */
 		tell_event(ctx, p, OUTCOMES);
 }
 
@@ -225,11 +221,7 @@ static __always_inline int end(struct context *ctx, const struct packet *p, int 
 
 	if (is_noted(verdict, finished >> 8))
 		note_packet(p, finished >> 8, p->in);
-#ifdef PAIR
-	if (finished != LEFT_TO_TC && watching(control(), WATCH_TRACE | WATCH_CAPTURE))
-#else /* PAIR */
 	if (watching(control(), WATCH_TRACE | WATCH_CAPTURE))
-#endif /* PAIR */
 		tell_event(ctx, p, finished >> 8);
 	return verdict_of(verdict);
 }

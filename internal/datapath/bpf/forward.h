@@ -36,23 +36,9 @@ static __always_inline __u32 mtu_for(struct context *ctx, const struct packet *p
 
 /* unresolved ends a packet whose next hop is not known. It is never passed to the host: the VIP is
  * local there, and the host would reset the connection. */
-static __always_inline int unresolved(struct context *ctx, const struct packet *p, enum resolved r)
+static __always_inline int unresolved(enum resolved r)
 {
-#ifdef PAIR
-	struct scratch *s;
-
-	if (r == HOP_NO_ROUTE)
-		return finish(OUTCOME_DROP_NO_ROUTE, XDP_DROP);
-	if (r != HOP_ASK)
-		return finish(OUTCOME_DROP_NO_NEIGHBOUR, XDP_DROP);
-	s = scratch();
-	if (!s)
-		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	s->packet = *p;
-	return hand_on(ctx, STAGE_ASK);
-#else /* PAIR */
 	return finish(r == HOP_NO_ROUTE ? OUTCOME_DROP_NO_ROUTE : OUTCOME_DROP_NO_NEIGHBOUR, XDP_DROP);
-#endif /* PAIR */
 }
 
 /* to_server sends a packet to its server, whose port is changed to port by NAT. */
@@ -67,7 +53,7 @@ static __always_inline int to_server(struct context *ctx, const struct packet *p
 		return answer(ctx, p, &p->destination, ANSWER_TIME_EXCEEDED, 0);
 	r = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (r != HOP_FOUND)
-		return unresolved(ctx, p, r);
+		return unresolved(r);
 	mtu = mtu_for(ctx, p, hop, mtu);
 	if (mtu)
 		return answer(ctx, p, &p->destination, ANSWER_TOO_BIG, mtu);
@@ -102,7 +88,7 @@ static __always_inline int to_client(struct context *ctx, const struct packet *p
 		return answer(ctx, p, &c->vaddr, ANSWER_TIME_EXCEEDED, 0);
 	r = resolve_client(ctx, c, now, &hop);
 	if (r != HOP_FOUND)
-		return unresolved(ctx, p, r);
+		return unresolved(r);
 	mtu = mtu_for(ctx, p, hop, 0);
 	if (mtu)
 		return answer(ctx, p, &c->vaddr, ANSWER_TOO_BIG, mtu);

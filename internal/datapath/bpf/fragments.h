@@ -126,7 +126,7 @@ static __always_inline int later_to_server(struct context *ctx, struct packet *p
 	}
 	r = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (r != HOP_FOUND)
-		return unresolved(ctx, p, r);
+		return unresolved(r);
 	if (STATE_FORWARD(READ(c->state)) == FORWARD_MASQ &&
 	    !replace_addr(ctx, p, false, &d->addr, &gain))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
@@ -150,7 +150,7 @@ static __always_inline int later_to_client(struct context *ctx, const struct pac
 		return into_lo(ctx, OUTCOME_FORWARD_FRAGMENT);
 	r = resolve_client(ctx, c, now, &hop);
 	if (r != HOP_FOUND)
-		return unresolved(ctx, p, r);
+		return unresolved(r);
 	return send(ctx, p, hop, OUTCOME_FORWARD_FRAGMENT);
 }
 

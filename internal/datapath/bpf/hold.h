@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* Fragments that come before their first, which alone has the ports. XDP sends no packet but the one that it
- * is given, so they are kept here in a ring, and the first, when it comes, is passed as far as TC ingress:
- * replay_fragments sends it and then those that wait for it to the pair (local.h), where drover_xdp sees
- * them in order. Memory is what the two maps have, whatever comes. */
+/* Fragments that come before their first, which alone has the ports. They wait here in a ring. When the first
+ * comes, TC lets it and then the others come in once more by the same interface (replay.h), and the path at TC
+ * sees them in order. XDP can't do that: it sends no packet but the one that it is given. Memory is what the two
+ * maps have, whatever comes. */
 #pragma once
 
 #include "fragments.h"

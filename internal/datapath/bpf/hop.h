@@ -9,16 +9,9 @@
 #include "question.h"
 
 #define HOP_REFRESH 200     /* ms */
-#ifdef PAIR
-#define NEIGHBOUR_FRESH 20000 /* ms: an answer that XDP heard is believed this long */
-#define NEIGHBOUR_REASK 1000  /* ms between two questions */
-#endif /* PAIR */
 
 enum resolved {
 	HOP_FOUND,
-#ifdef PAIR
-	HOP_ASK, /* scratch's ask names the neighbour to ask for, with this very packet */
-#endif /* PAIR */
 	HOP_NO_NEIGHBOUR,
 	HOP_NO_ROUTE,
 };
@@ -82,54 +75,6 @@ static __always_inline __u16 fold_next_hop(const struct bpf_fib_lookup *fib, __u
 	return (__u16)(sum ^ sum >> 16) ?: 1;
 }
 
-#ifdef PAIR
-/* heard gives the MAC that XDP itself learned for a next hop that the kernel has no entry for, or
- * says that it must be asked for. A MAC that is in use already for the same next hop is believed for a
- * while: a flush or a link flap takes the kernel's entry away, not the neighbour. Who has just sent a
- * client's packet (HOP_GUESS) is there, and need not be asked for: that would cost the reply. */
-static __always_inline enum resolved heard(const struct bpf_fib_lookup *fib, __u32 row, __u32 now,
-					   struct way *way)
-{
-	struct neighbour fresh = { .mac = way->word & HOP_MAC, .learned = now, .asked = now };
-	struct neighbour_key key = { .device = row };
-	bool sent = way->word & HOP_GUESS;
-	struct neighbour *n;
-	struct scratch *s = scratch();
-
-	if (!s)
-		return HOP_NO_NEIGHBOUR;
-	way->word &= ~HOP_GUESS;
-	if (way->family == FAMILY_V4) {
-		key.addr.word[2] = bpf_htonl(0xffff);
-		key.addr.word[3] = fib->ipv4_dst;
-	} else {
-		__builtin_memcpy(&key.addr, fib->ipv6_dst, sizeof(key.addr));
-	}
-	n = bpf_map_lookup_elem(&neighbours, &key);
-	if (!n) {
-		bpf_map_update_elem(&neighbours, &key, &fresh, BPF_NOEXIST);
-		if (fresh.mac && HOP_DEVICE(way->word) == row)
-			return HOP_FOUND;
-		s->ask = key;
-		return HOP_ASK;
-	}
-	if (n->mac && now - n->learned < NEIGHBOUR_FRESH) {
-		way->word = n->mac | (__u64)row << 48;
-		return HOP_FOUND;
-	}
-	if (sent && HOP_DEVICE(way->word) == row && (!n->mac || n->mac == fresh.mac)) {
-		WRITE(n->mac, fresh.mac);
-		WRITE(n->learned, now);
-		return HOP_FOUND;
-	}
-	if (now - n->asked < NEIGHBOUR_REASK)
-		return HOP_NO_NEIGHBOUR;
-	WRITE(n->asked, now);
-	s->ask = key;
-	return HOP_ASK;
-}
-
-#else /* PAIR */
 /* without_neighbour finds a way to a next hop that the kernel has no entry for. Who has just sent a client's packet
  * (HOP_GUESS) is there. A MAC that is in use stays so while the kernel asks: a flush removes the entry, not the
  * neighbour. */
@@ -146,7 +91,6 @@ static __always_inline enum resolved without_neighbour(const struct bpf_fib_look
 	return way->word || way->question ? HOP_FOUND : HOP_NO_NEIGHBOUR;
 }
 
-#endif /* PAIR */
 /* look_up asks the kernel for the way to an address of way's family; HOP_FOUND fills it in. */
 __noinline int look_up(struct context *ctx, const union addr *to, __u32 now, struct way *way)
 {
@@ -178,12 +122,8 @@ __noinline int look_up(struct context *ctx, const union addr *to, __u32 now, str
 	if (READ(d->mtu) != mtu)
 		WRITE(d->mtu, mtu);
 	if (code == BPF_FIB_LKUP_RET_NO_NEIGH)
-#ifdef PAIR
-		return heard(&fib, row, now, way);
-#else /* PAIR */
 		return without_neighbour(&fib, row, now, way);
 	note_answer(&fib, row);
-#endif /* PAIR */
 	way->mtu = fib.mtu_result;
 	if (READ(d->mac) != mac_word(fib.smac))
 		WRITE(d->mac, mac_word(fib.smac));
@@ -191,54 +131,6 @@ __noinline int look_up(struct context *ctx, const union addr *to, __u32 now, str
 	return HOP_FOUND;
 }
 
-#ifdef PAIR
-/* refresh brings a destination's hop up to date. */
-static __noinline enum resolved refresh(struct context *ctx, struct hop *h, const union addr *to,
-					__u32 family, __u32 now)
-{
-	struct way way = { .word = READ(h->word), .via = READ(h->via), .family = family };
-	enum resolved r = look_up(ctx, to, now, &way);
-
-	if (r == HOP_FOUND) {
-		if (READ(h->word) != way.word)
-			WRITE(h->word, way.word);
-		if (READ(h->via) != way.via)
-			WRITE(h->via, way.via);
-		if (way.mtu)
-			WRITE(h->mtu, way.mtu > 0xffff ? 0xffff : way.mtu);
-		return HOP_FOUND;
-	}
-	if (r == HOP_NO_ROUTE && READ(h->word))
-		WRITE(h->word, 0);
-	if (r == HOP_NO_NEIGHBOUR && READ(h->word))
-		return HOP_FOUND;
-	return r;
-}
-
-/* resolve_dest gives the hop to a real server. */
-static __always_inline enum resolved resolve_dest(struct context *ctx, struct dest *d, __u32 now,
-						  __u64 *word, __u32 *mtu)
-{
-	__u32 due = READ(d->hop.refresh);
-	enum resolved r = HOP_FOUND;
-
-	/* Due, or so long ago that the clock has gone half round since. One packet refreshes a hop
-	 * that is known; without one each looks for itself. */
-	if (!READ(d->hop.word))
-		r = refresh(ctx, &d->hop, &d->addr, d->rip_family, now);
-	else if ((!due || now - due + HOP_REFRESH >= HOP_REFRESH) &&
-	    __sync_val_compare_and_swap(&d->hop.refresh, due, now + HOP_REFRESH) == due)
-		r = refresh(ctx, &d->hop, &d->addr, d->rip_family, now);
-	if (r == HOP_ASK)
-		return r;
-	*word = READ(d->hop.word);
-	*mtu = READ(d->hop.mtu);
-	if (*word)
-		return HOP_FOUND;
-	return r == HOP_FOUND ? HOP_NO_NEIGHBOUR : r;
-}
-
-#else /* PAIR */
 /* refresh brings a server's hop up to date. It gives the hop for this packet, or minus an enum resolved. */
 static __noinline __s64 refresh(struct context *ctx, struct hop *h, const union addr *to, __u32 family, __u32 now)
 {
@@ -278,7 +170,6 @@ static __always_inline enum resolved resolve_dest(struct context *ctx, struct de
 	return HOP_FOUND;
 }
 
-#endif /* PAIR */
 /* resolve_client gives the hop to a connection's client, kept in the connection itself: clients on
  * the segment have as many hops as there are clients. The first one is a guess, the way that the
  * client's packet came: it is believed where the kernel has no neighbour entry. */
@@ -291,16 +182,9 @@ static __always_inline enum resolved resolve_client(struct context *ctx, struct 
 	enum resolved r;
 
 	*word = kept & ~HOP_GUESS;
-#ifdef PAIR
-	if (kept & HOP_GUESS)
-		way.word = kept;
-	else if (kept && age < HOP_REFRESH / 64)
-		return HOP_FOUND;
-#else /* PAIR */
 	if (kept && !(kept & HOP_GUESS) && age < HOP_REFRESH / 64)
 		return HOP_FOUND;
 	way.word = kept;
-#endif /* PAIR */
 	r = look_up(ctx, &c->client, now, &way);
 	if (r == HOP_FOUND) {
 		*word = way.question ?: way.word;

@@ -41,7 +41,7 @@ static __always_inline bool asks_lapsed_ndp(struct context *ctx)
 	struct control *k = control();
 	union addr vip;
 
-	if (!k || !(READ(k->uses) & USES_LEASES) || (void *)&n->option > (void *)(long)ctx->data_end ||
+	if (!k || !(READ(k->uses) & USES_LEASES) || (void *)(n + 1) > (void *)(long)ctx->data_end ||
 	    n->type != NDP_SOLICITATION)
 		return false;
 	vip = n->target;

@@ -4,16 +4,12 @@
 
 #include "hand_over.h"
 #include "hop.h"
-#ifdef PAIR
-#include "pair.h"
-#else /* PAIR */
 
 /* from_here tells whether the packet was made on this host: see local.h. */
 static __always_inline bool from_here(const struct packet *p)
 {
 	return AT_TC && p->in == LOOPBACK_IFINDEX;
 }
-#endif /* PAIR */
 
 static __always_inline void put_macs(void *data, __u64 destination, __u64 source)
 {
@@ -55,24 +51,13 @@ static __always_inline int transmit(struct context *ctx, void *frame, const stru
 		return XDP_TX;
 	if (flags & DEVICE_TAKES)
 		return bpf_redirect(d->ifindex, 0);
-#ifdef PAIR
-	return put_out(ctx, d, HOP_DEVICE(hop) | (serial ? ALONE : 0));
-#else /* PAIR */
 	return hand_over(frame, HOP_DEVICE(hop), serial);
-#endif /* PAIR */
 }
 
 static __always_inline int loop_back(void *frame)
 {
-#ifdef PAIR
-	struct control *k = control();
-
-	put_macs(frame, 0, 0);
-	return k && READ(k->inner) ? bpf_redirect(READ(k->inner), 0) : XDP_DROP;
-#else /* PAIR */
 	put_macs(frame, 0, 0);
 	return hand_over(frame, ROW_LO, 0);
-#endif /* PAIR */
 }
 
 #endif
@@ -127,11 +112,7 @@ static __always_inline int answer_by(struct context *ctx, __u32 ifindex, enum ou
 	void *data = (void *)(long)ctx->data;
 
 	if (row && d && !(READ(d->flags) & DEVICE_TAKES) && data + ETH_HLEN <= (void *)(long)ctx->data_end)
-#ifdef PAIR
-		return finish(outcome, put_out(ctx, d, row));
-#else /* PAIR */
 		return finish(outcome, hand_over(data, row, 0));
-#endif /* PAIR */
 #endif
 	return finish(outcome, bpf_redirect(ifindex, 0));
 }

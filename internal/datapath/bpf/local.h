@@ -3,12 +3,11 @@
  *
  * A packet for a server here is passed: as it came with direct routing and tunnels, or with the server's
  * address and port by NAT, whose replies a program at TC egress gives the VIP's again, as packets that are
- * made here never cross XDP.
+ * made here come in by no door.
  *
- * A client here reaches a VIP of this host by lo. A program at its TC egress takes what is for a service to
- * a pair of veth devices, whose other end has drover_xdp. What XDP passes there, and replies to the
- * client, go back into lo as if they had come by it: the host would refuse its own address as a source
- * on any other device. That holds for a server's own reply, by direct routing and tunnels, too. */
+ * A client here reaches a VIP of this host by lo. A program at its TC egress sends what is for a service down the
+ * path. Replies to the client go into lo as if they had come by it: the host would refuse its own address as a
+ * source on any other device. That holds for a server's own reply, by direct routing and tunnels, too. */
 #pragma once
 
 #include "forward.h"

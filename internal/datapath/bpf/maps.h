@@ -212,13 +212,6 @@ struct {
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
 	__uint(max_entries, 4096);
-	__type(key, struct neighbour_key);
-	__type(value, struct neighbour);
-} neighbours SEC(".maps"); /* programs */
-
-struct {
-	__uint(type, BPF_MAP_TYPE_LRU_HASH);
-	__uint(max_entries, 4096);
 	__type(key, union addr);
 	__type(value, struct path);
 } paths SEC(".maps"); /* programs */

@@ -20,12 +20,12 @@ enum outcome {
 	OUTCOME_FORWARD_TUNNEL,
 	OUTCOME_FORWARD_LOCAL_CLIENT, /* a server's reply to a client on this host */
 	OUTCOME_HOLD_FRAGMENT, /* it waits for its datagram's first */
-	OUTCOME_HOLD_REPLAY,   /* of a datagram that is waited for: on to TC, and from there to the pair */
+	OUTCOME_HOLD_REPLAY,   /* of a datagram that is waited for: it comes in once more, in order */
 	OUTCOME_ANSWER_UNREACHABLE,
 	OUTCOME_ANSWER_TIME_EXCEEDED,
 	OUTCOME_ANSWER_TOO_BIG,
 	OUTCOME_ANSWER_RESET, /* TCP, of a connection that was to be ended */
-	OUTCOME_ANSWER_ASK_NEIGHBOUR, /* the packet became an ARP request or neighbour solicitation */
+	OUTCOME_ANSWER_ASK_NEIGHBOUR, /* left with the kernel, so that it asks a silent next hop again */
 	OUTCOME_DROP_SERVER_GONE,     /* its server was deleted */
 	OUTCOME_DROP_NO_ROUTE,
 	OUTCOME_DROP_NO_NEIGHBOUR, /* asked for, no answer yet */

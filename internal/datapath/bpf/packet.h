@@ -61,7 +61,7 @@ struct packet {
 	__u16 transport; /* offset of the TCP or UDP header in the frame */
 	__u16 hops;      /* TTL or hop limit */
 	__u32 length;    /* bytes of the IP packet, header included: what ip_vs counts */
-	__u32 in;        /* interface that it came in by: of a fragment that was held, at first */
+	__u32 in;        /* interface that it came in by; lo for a client on this host */
 	__u32 mark;      /* its firewall mark, which is asked for only without a connection; 0: none */
 	__u64 hash;
 	__u64 mac;       /* the frame's destination, low 48 bits as on the wire */
@@ -85,7 +85,6 @@ struct scratch {
 	__u32 answer;
 	__u32 mtu;
 	__u32 fragment; /* identification of the datagram that a fragment belongs to */
-	struct neighbour_key ask; /* whose MAC is to be asked for */
 	__u32 outcome; /* of a packet that goes into a tunnel */
 	__u32 detoured; /* clock, ms, when this CPU last sent a GSO packet through lo: segments.h */
 	__u8 type;     /* of ANSWER_RELAYED */

@@ -152,7 +152,7 @@ static __always_inline int relay_to_server(struct context *ctx, const struct pac
 		return into_tunnel(ctx, p, c->dest, OUTCOME_FORWARD_ICMP);
 	found = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (found != HOP_FOUND)
-		return unresolved(ctx, p, found);
+		return unresolved(found);
 	if (STATE_FORWARD(READ(c->state)) != FORWARD_MASQ)
 		return relay(ctx, p, NULL, hop);
 	r = (struct relay){ .to = &d->addr, .port = server_port(c, d, READ(c->state)), .from_server = false };
@@ -172,7 +172,7 @@ static __always_inline int relay_to_client(struct context *ctx, const struct pac
 	count_out(d, c->dest, p->length);
 	found = resolve_client(ctx, c, now, &hop);
 	if (found != HOP_FOUND)
-		return unresolved(ctx, p, found);
+		return unresolved(found);
 	return relay(ctx, p, &r, hop);
 }
 

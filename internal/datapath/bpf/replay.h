@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* Fragments that XDP has passed, at TC ingress: see hold.h. */
+/* Putting fragments in order, at TC ingress: see hold.h. */
 #pragma once
 
 #include "hold.h"
 
-/* read_fragment tells a fragment of a datagram that XDP may hold, and whether it is the first. */
+/* read_fragment tells a fragment of a datagram that may be held, and whether it is the first. */
 static __always_inline bool read_fragment(struct __sk_buff *skb, struct fragment_key *key, bool *first)
 {
 	struct fragment_header f;
@@ -38,9 +38,6 @@ struct replay {
 	struct fragment_key key;
 	__u32 now;
 	__u32 oldest; /* slot of the ring */
-#ifdef PAIR
-	__u32 pair;   /* interface */
-#endif /* PAIR */
 };
 
 /* replay_one sends what is in one place of the ring, if it is of the datagram: the skb becomes it. */
@@ -59,42 +56,11 @@ static long replay_one(__u32 i, struct replay *r)
 	length = ((length - 1) & (HELD_FRAME - 1)) + 1;
 	if (!bpf_skb_change_tail(r->skb, length, 0) &&
 	    !bpf_skb_store_bytes(r->skb, 0, h->frame, length, BPF_F_RECOMPUTE_CSUM))
-#ifdef PAIR
-		bpf_clone_redirect(r->skb, r->pair, 0);
-#else /* PAIR */
 		bpf_clone_redirect(r->skb, r->skb->ifindex, BPF_F_INGRESS);
-#endif /* PAIR */
 	__sync_lock_test_and_set(&h->state, HELD_FREE);
 	return 0;
 }
 
-#ifdef PAIR
-/* replay sends a fragment of a datagram that is waited for to the pair, and after the first those that wait. */
-static __always_inline int replay(struct __sk_buff *skb)
-{
-	struct replay r = { .skb = skb };
-	struct control *k = control();
-	struct recorder *ring;
-	struct awaited *w;
-	__u32 zero = 0;
-	bool first = false;
-
-	if (!k || !read_fragment(skb, &r.key, &first))
-		return TC_ACT_UNSPEC;
-	r.now = now_ms();
-	r.pair = READ(k->outer);
-	w = await(&r.key, r.now);
-	ring = bpf_map_lookup_elem(&recorders, &zero);
-	if (!w || !READ(w->in) || !r.pair || !ring)
-		return TC_ACT_UNSPEC;
-	bpf_skb_pull_data(skb, skb->len);
-	bpf_clone_redirect(skb, r.pair, 0);
-	r.oldest = READ(ring->held) % HELD_SLOTS;
-	if (first)
-		bpf_loop(HELD_SLOTS, replay_one, &r, 0);
-	return TC_ACT_SHOT;
-}
-#else /* PAIR */
 /* replay lets a fragment come in once more if its datagram is waited for, and after the first those that are held.
  * If it gives true, the packet is used up. */
 __noinline int replay(struct __sk_buff *skb)
@@ -120,4 +86,3 @@ __noinline int replay(struct __sk_buff *skb)
 		bpf_loop(HELD_SLOTS, replay_one, &r, 0);
 	return true;
 }
-#endif /* PAIR */

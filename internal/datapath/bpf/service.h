@@ -93,11 +93,7 @@ static __always_inline struct service *service_of(struct context *ctx, struct sc
 		return NULL;
 	uses = READ(k->uses);
 	if (uses & USES_HOST_MARKS && from_here(&s->packet))
-#ifdef PAIR
-		mark = host_mark(&s->packet);
-#else /* PAIR */
 		mark = socket_mark(ctx);
-#endif /* PAIR */
 	if (uses & USES_MARKS)
 		mark = mark_of(&s->packet, mark);
 	s->packet.mark = mark;

@@ -13,11 +13,7 @@ enum stage {
 	STAGE_CONNECT,   /* a server was chosen */
 	STAGE_STATELESS, /* the table is full */
 	STAGE_ANSWER,    /* the packet becomes an ICMP error to its sender */
-#ifdef PAIR
-	STAGE_ASK,       /* the packet becomes a question for a MAC */
-#else /* PAIR */
 	STAGE_ENTRY,     /* the entry itself, for packets that another hook has picked out */
-#endif /* PAIR */
 	STAGE_ICMP,      /* an ICMP packet came */
 	STAGE_FRAGMENT,  /* a fragment came */
 	STAGE_RAND,      /* twos, lblc, lblcr */

@@ -65,10 +65,8 @@ static __always_inline int send_in_tunnel(struct context *ctx, struct scratch *s
 	if (!(d->source.half[0] | d->source.half[1]))
 		return finish(OUTCOME_DROP_NO_SOURCE, XDP_DROP);
 	r = resolve_dest(ctx, d, now, &hop, &mtu);
-	if (r != HOP_FOUND) {
-		p->family = d->rip_family; /* of the question */
-		return unresolved(ctx, p, r);
-	}
+	if (r != HOP_FOUND)
+		return unresolved(r);
 	tunnel = READ(d->tunnel);
 	in.size = shim_size(tunnel);
 	in.size += d->rip_family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);

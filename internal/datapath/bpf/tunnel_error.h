@@ -203,7 +203,7 @@ static __always_inline int tell_client(struct context *ctx, struct scratch *s, s
 		return finish(OUTCOME_DROP_RATE_LIMIT, XDP_DROP);
 	found = resolve_client(ctx, conn, now, &hop);
 	if (found != HOP_FOUND)
-		return unresolved(ctx, &s->packet, found);
+		return unresolved(found);
 	count_out(d, conn->dest, s->packet.length);
 	s->vip = conn->vaddr;
 	if (!make_error(ctx, s, c->strip))

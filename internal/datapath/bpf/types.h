@@ -223,28 +223,15 @@ struct dest_conns {
 };
 
 #define DEVICE_TX 0x1      /* XDP_TX reaches the wire (not so on veth) */
-#define DEVICE_GENERIC 0x2 /* GRO may have joined frames: their size says nothing of the wire's */
 #define DEVICE_TAKES 0x4   /* frames that XDP redirects to it are sent */
 
 struct device {
 	__u32 ifindex; /* 0: a free row */
 	__u32 flags;
 	__u64 mac;         /* low 48 bits, as on the wire */
-	__be32 addr4;      /* sender of ARP requests; 0: an ARP probe (RFC 5227) */
+	__be32 addr4;      /* unused; older programs read it until an upgrade ends */
 	__u32 mtu;         /* IP bytes; 0: not known */
-	union addr addr6;  /* link-local sender of neighbour solicitations; 0: none */
-};
-
-/* Next hops that the kernel has no entry for, and that were asked for by XDP itself. */
-struct neighbour_key {
-	union addr addr;
-	__u32 device; /* row of devices */
-};
-
-struct neighbour {
-	__u64 mac;     /* low 48 bits; 0: never answered */
-	__u32 learned; /* clock, ms */
-	__u32 asked;   /* clock, ms */
+	union addr addr6;  /* the same */
 };
 
 /* What lblc and lblcr remember is found by the service's cursor (see block_head) and a destination

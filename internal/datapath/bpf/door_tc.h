@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* The door at TC. Include door.h instead. */
+#pragma once
+
+#define AT_TC true
+#define context __sk_buff
+#define DOOR "tc"
+#define ENTRY drover_tc
+
+#define VLAN_ID 0xfff
+#define LINEAR_HEADERS 128 /* bytes: enough for an ICMPv6 error with the ports that it quotes */
+
+/* verdict_of translates a step's verdict for the kernel. */
+static __always_inline int verdict_of(int verdict)
+{
+	if (verdict == XDP_PASS)
+		return TC_ACT_UNSPEC;
+	return verdict == XDP_DROP ? TC_ACT_SHOT : verdict;
+}
+
+/* came_by gives the index of the device that runs the program. */
+static __always_inline __u32 came_by(struct context *ctx)
+{
+	return ctx->ifindex;
+}
+
+/* is_untagged is false for a VLAN's packet, which TC sees again at the VLAN's device. A tag with ID 0 only carries a
+ * priority (IEEE 802.1Q, Table 9-2), and is removed. */
+static __always_inline bool is_untagged(struct context *ctx)
+{
+	if (!ctx->vlan_present)
+		return true;
+	return !(ctx->vlan_tci & VLAN_ID) && !bpf_skb_vlan_pop(ctx) && !ctx->vlan_present;
+}
+
+/* pull brings the first bytes of the frame between data and data_end. */
+static __always_inline void pull(struct context *ctx, __u32 bytes)
+{
+	bpf_skb_pull_data(ctx, ctx->len < bytes ? ctx->len : bytes);
+}
+
+/* segment_size gives the bytes of payload in each segment of a GSO packet; 0 for any other. */
+static __always_inline __u32 segment_size(struct context *ctx)
+{
+	return ctx->gso_size;
+}
+
+/* socket_mark gives the mark that SO_MARK or netfilter has put on a packet of this host. */
+static __always_inline __u32 socket_mark(struct context *ctx)
+{
+	return ctx->mark;
+}
+
+static __always_inline __u64 frame_length(struct context *ctx)
+{
+	return ctx->len;
+}
+
+static __always_inline long read_frame(struct context *ctx, __u32 at, void *to, __u32 length)
+{
+	return bpf_skb_load_bytes(ctx, at, to, length);
+}
+
+static __always_inline long set_length(struct context *ctx, __u32 length)
+{
+	return bpf_skb_change_tail(ctx, length, 0);
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* The door at XDP. Include door.h instead; door_tc.h says what the functions do. */
+#pragma once
+
+#define AT_TC false
+#define context xdp_md
+#define DOOR "xdp.frags"
+#define ENTRY drover_xdp
+
+static __always_inline int verdict_of(int verdict)
+{
+	return verdict;
+}
+
+static __always_inline __u32 came_by(struct context *ctx)
+{
+	return ctx->ingress_ifindex;
+}
+
+static __always_inline __u32 segment_size(struct context *ctx)
+{
+	return 0;
+}
+
+static __always_inline __u32 socket_mark(struct context *ctx)
+{
+	return 0;
+}
+
+static __always_inline __u64 frame_length(struct context *ctx)
+{
+	return bpf_xdp_get_buff_len(ctx);
+}
+
+static __always_inline long read_frame(struct context *ctx, __u32 at, void *to, __u32 length)
+{
+	return bpf_xdp_load_bytes(ctx, at, to, length);
+}
+
+static __always_inline long set_length(struct context *ctx, __u32 length)
+{
+	return bpf_xdp_adjust_tail(ctx, (int)length - (int)frame_length(ctx));
+}

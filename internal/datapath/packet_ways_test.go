@@ -1,0 +1,131 @@
+package datapath
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"testing"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
+)
+
+// TestOutWithoutEthernet: the server is behind a tun device, which gets bare IP packets. The first one waits for
+// the kernel to make a neighbour entry, and the others use it.
+func TestOutWithoutEthernet(t *testing.T) {
+	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
+		tun := openTun(t, "tun0")
+		for _, f := range families {
+			must(t, netlink.RouteAdd(&netlink.Route{
+				LinkIndex: links.Device(t, "tun0").Attrs().Index, Dst: netlink.NewIPNet(f.server.AsSlice()),
+			}))
+		}
+		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
+			for forwarding, port := range forwardings {
+				in := f.request(p, port)
+				must(t, unix.Send(ends[frontName], in.frame(t), 0))
+				wantFrames(t, tun, f.toServer(in, forwarding).frame(t)[ethernetHeader:])
+			}
+		})
+	})
+}
+
+func openTun(t *testing.T, name string) int {
+	t.Helper()
+	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
+	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ENODEV) {
+		t.Skip("this machine has no tun devices")
+	}
+	must(t, err)
+	t.Cleanup(func() { must(t, unix.Close(fd)) })
+	request, err := unix.NewIfreq(name)
+	must(t, err)
+	request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
+	must(t, unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
+	must(t, netlink.LinkSetUp(links.Device(t, name)))
+	return fd
+}
+
+// TestFirstFragmentLast: the server gets the first fragment, and then those that were held.
+func TestFirstFragmentLast(t *testing.T) {
+	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
+		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
+			in := f.datagram(p, masqPort)
+			frames := in.fragments(t, cuts...)
+			for _, later := range frames[1:] {
+				r.sendCounted(t, ends[frontName], later, "hold fragment")
+			}
+			must(t, unix.Send(ends[frontName], frames[0], 0))
+			wantFrames(t, ends[backName], f.toServer(in, lvs.Masquerade).fragments(t, cuts...)...)
+		})
+	})
+}
+
+// sendCounted sends a frame, and waits until the outcome is counted.
+func (r *rig) sendCounted(t *testing.T, fd int, frame []byte, outcome string) {
+	t.Helper()
+	before := r.outcomes()[outcome]
+	must(t, unix.Send(fd, frame, 0))
+	eventually(t, patience, "a packet is counted as "+outcome, func() bool { return r.outcomes()[outcome] > before })
+}
+
+// TestTagsAtTC: the kernel moves a tag into the metadata before TC. A VLAN's packet is left to the VLAN's device, but
+// a tag with a priority alone names no VLAN.
+func TestTagsAtTC(t *testing.T) {
+	r := newScene(t)
+	ends := r.wire(t, byTC)
+	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
+		in := f.request(p, masqPort)
+		tagged := func(id byte) []byte { return slices.Insert(in.frame(t), 12, 0x81, 0, 0x60, id) }
+		r.sendCounted(t, ends[frontName], tagged(7), "pass other")
+		must(t, unix.Send(ends[frontName], tagged(0), 0))
+		wantFrames(t, ends[backName], f.toServer(in, lvs.Masquerade).frame(t))
+	})
+}
+
+// TestMarkFromOutside: a frame that arrives with the mark for TC does not get there.
+func TestMarkFromOutside(t *testing.T) {
+	r := newScene(t)
+	r.flagDevice(t, 2, 0)
+	verdict, handed := r.receive(r.front, families[0].request(lvs.TCP, routePort).frame(t))
+	if source := net.HardwareAddr(handed[6:12]); verdict != xdpPass || source[0]&1 == 0 {
+		t.Fatalf("verdict %d and source %s, want it passed with a multicast address", verdict, source)
+	}
+	r.counted(map[string]uint64{"drop forged": 1}, func() { r.drops("with the mark", r.front, handed) })
+}
+
+// TestOffloadsByRouteAndNAT: whatever a sender leaves to the device, the wire carries finished segments. The MTU is
+// compared with one segment, to the byte.
+func TestOffloadsByRouteAndNAT(t *testing.T) {
+	r := newScene(t)
+	front, back := r.plugIn(t)
+	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
+		size := 1500 - f.reply(p).headers(t)
+		carries := func(from, to cable, in, want ipPacket) {
+			o, frame := in.offloaded(t, size)
+			from.send(t, o, frame)
+			for i, segment := range want.segments(size) {
+				sameBytes(t, fmt.Sprintf("segment %d of %d bytes to %s", i, len(in.payload), in.to), segment.frame(t), to.next(t))
+			}
+		}
+		payloads := []int{1, size, 5*size + 7, 60_000}
+		if p == lvs.TCP {
+			payloads = append(payloads, bigTCP)
+		}
+		for _, payload := range payloads {
+			for forwarding, port := range forwardings {
+				in := r.established(f.request(p, port), payload)
+				carries(front, back, in, f.toServer(in, forwarding))
+			}
+			reply := f.reply(p)
+			reply.flags, reply.payload = "A", pattern(payload)
+			carries(back, front, reply, f.toClient(reply))
+		}
+		f.tooBig.mtu = 1500
+		f.wantsError(t, front, r.established(f.request(p, routePort), 10_000), size+1, f.tooBig)
+	})
+}
