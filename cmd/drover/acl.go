@@ -22,7 +22,7 @@ func newACLCommand(env *environment) *cobra.Command {
 		Short: "Allow or deny clients by address, and limit their connections",
 		Long: `Set which client addresses may reach the services.
 
-XDP runs before netfilter, so the rules of iptables and nftables do not apply to
+Drover precedes netfilter, so the rules of iptables and nftables do not apply to
 packets that Drover forwards. These rules do. They apply to every packet of a
 client, also on connections that are already open.
 

@@ -26,7 +26,7 @@ func newCaptureCommand(env *environment) *cobra.Command {
 		Short: "Write packets to a pcapng file, before and after forwarding",
 		Long: `Write packets to a pcapng file, as they arrive and as they leave the data path,
 until interrupted. Wireshark and "tcpdump -r" read it. Running tcpdump on the
-director does not help: it never sees the packets that XDP forwards.
+director misses the packets that are forwarded at XDP.
 
 The file has two interfaces, "before" and "after". An existing FILE is
 overwritten; - is the standard output.

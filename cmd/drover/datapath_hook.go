@@ -93,7 +93,7 @@ func noteRows(s *datapath.Status) [][]cell {
 		}
 	}
 	for _, name := range s.OtherVLANs {
-		notes = append(notes, fmt.Sprintf("VLAN %s is not balanced: add it with drover datapath load -i %[1]s", name))
+		notes = append(notes, fmt.Sprintf("VLAN %s is not balanced: run drover datapath load -i %[1]s", name))
 	}
 	return labelledRows("notes", notes)
 }

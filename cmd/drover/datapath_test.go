@@ -199,6 +199,9 @@ func TestInterfaceNames(t *testing.T) {
 func TestPrintShortStatus(t *testing.T) {
 	s := *fullStatus
 	s.Interfaces, s.Connections = s.Interfaces[:1], 1_000_000
+	s.Shared = []datapath.SharedHook{{Interface: "eth0", After: []string{"cil_from_netdev", "\x1b[2J"}}}
+	s.OtherVLANs = []string{"eth0.7"}
+	s.Refusals = []datapath.Refusal{{Interface: "eth1", Reason: "it was down", Packets: 2}}
 	s.Counters = append([]datapath.Counter{{Name: "fragment", Verdict: "hold", Help: strings.Repeat("it waits ", 6), Value: 1}}, s.Counters...)
 	var text bytes.Buffer
 	if err := printShortStatus(&printer{w: &text}, &s); err != nil {
@@ -210,6 +213,9 @@ func TestPrintShortStatus(t *testing.T) {
   interfaces   eth0 uses XDP: its driver has XDP
   connections  1,000,000 of 1,048,576 (95.4 %)
   packets      1,234,567 forwarded, 2 dropped
+  notes        eth0: packets that Drover forwards skip "cil_from_netdev",
+               "\x1b[2J"
+               VLAN eth0.7 is not balanced: run drover datapath load -i eth0.7
 
 Packets
   verdict  counter        packets  meaning
@@ -219,6 +225,28 @@ Packets
   hold     fragment             1  it waits it waits it waits it waits it waits
                                    it waits
 
+Dropped by devices
+  interface  packets  reason
+  eth1             2  it was down
+
 --all also shows programs, maps, and counters at zero.
 `, text.String())
+}
+
+func TestHookFlags(t *testing.T) {
+	for flags, want := range map[hookFlags]string{
+		{}:                         "",
+		{generic: true}:            "tc",
+		{native: true}:             "xdp",
+		{hook: "XDP"}:              "xdp",
+		{hook: "skb"}:              `--hook "skb": expected xdp, tc or auto`,
+		{hook: "tc", native: true}: "--hook, --generic and --native: expected only one of them",
+	} {
+		hook, err := flags.chosen()
+		got := string(hook)
+		if err != nil {
+			got = err.Error()
+		}
+		check(t, "hook", want, got)
+	}
 }

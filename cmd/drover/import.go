@@ -85,11 +85,6 @@ unless its other rules deny the same clients.
 				return err
 			}
 			found, left := firewall.Access(chains, services)
-			for i := range found {
-				if found[i].Interface == "lo" {
-					found[i].Interface = datapath.HostInterface
-				}
-			}
 			present, err := presentAccess()
 			if err != nil {
 				return err

@@ -19,7 +19,7 @@ func newMarkCommand(env *environment) *cobra.Command {
 		Short: "Mark packets for services of firewall marks (ipvsadm -f)",
 		Long: `Mark packets for services that use firewall marks (ipvsadm -f).
 
-XDP runs before netfilter, so the MARK rules of the mangle table do not apply to
+Drover precedes netfilter, so the MARK rules of the mangle table do not apply to
 the packets that Drover forwards. These rules take their place and work alike:
 they run in order, each rule that matches sets the packet's mark, and later
 rules can change it.`,

@@ -51,7 +51,7 @@ func TestPrintRealserver(t *testing.T) {
 	var text bytes.Buffer
 	err := printRealserver(&printer{w: &text}, &realserver.Status{
 		VIPs: []netip.Addr{netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8:2::100")}, Tunnel: realserver.XDP,
-		Ports: []uint16{6080, 6081}, Interfaces: []datapath.Interface{{Name: "eth0", Index: 2, Mode: "native"}},
+		Ports: []uint16{6080, 6081}, Interfaces: []datapath.Interface{{Name: "eth0", Index: 2, Hook: "xdp"}},
 		MSS4: 1400, MSS6: 1380, Clamped: 1234,
 		Counters: []realserver.Counter{
 			{Name: "gue", Verdict: "decap", Help: "taken out of GUE", Value: 7},
@@ -65,7 +65,7 @@ func TestPrintRealserver(t *testing.T) {
   VIPs on lo     192.0.2.100, 2001:db8:2::100
   tunnel         xdp
   ports of GUE   6080 6081
-  attached to    eth0 (native)
+  attached to    eth0 (XDP)
   segment sizes  at most 1400 (IPv4), 1380 (IPv6); 1,234 lowered
 
 Packets

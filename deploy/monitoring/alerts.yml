@@ -84,9 +84,9 @@ groups:
         labels: {severity: info}
         annotations:
           summary: 'The override of {{ $labels.rs }} is over a day old. End it, or put it into the configuration.'
-      - alert: DroverGenericMode
-        expr: drover_datapath_attached{mode="generic"} == 1
+      - alert: DroverDeviceDrops
+        expr: rate(drover_datapath_device_drops_total[5m]) > 0
         for: 10m
-        labels: {severity: info}
+        labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.interface }} on {{ $labels.instance }} uses the slower generic mode. Run "drover datapath status".'
+          summary: '{{ $labels.interface }} on {{ $labels.instance }} drops packets: {{ $labels.reason }}. Run "drover datapath status".'

@@ -154,7 +154,7 @@ func accessRows(rules []lvs.AccessRule, next []uint32) ([]directorAccessRule, []
 		}
 		index, ok := interfaces[r.Interface]
 		if !ok {
-			link, err := interfaceByName(r.Interface)
+			link, err := InterfaceByName(r.Interface)
 			if err != nil {
 				return nil, nil, fmt.Errorf("access rule for %s: interface %q does not exist here", r.Source, r.Interface)
 			}

@@ -124,7 +124,7 @@ func (h ruleHits) since(before ruleHits) (marks []lvs.MarkRule, access *lvs.Acce
 // ingress finds the interface that the packet comes in by.
 func (q Question) ingress(t *Table) (*net.Interface, error) {
 	if q.Interface != "" {
-		in, err := interfaceByName(q.Interface)
+		in, err := InterfaceByName(q.Interface)
 		if err != nil {
 			return nil, fmt.Errorf("interface %q does not exist here", q.Interface)
 		}

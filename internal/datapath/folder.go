@@ -18,13 +18,11 @@ func ownFolder() (folder, error) {
 // Interface is one that the data path is attached to.
 type Interface = pins.Interface
 
-// HostInterface is the interface that packets of this host's own clients come in by.
-const HostInterface = "lo"
-
 const loopbackIndex = 1 // of lo in any network namespace
 
-// interfaceByName looks up the interface of a rule or a question. The first release had another name for HostInterface.
-func interfaceByName(name string) (*net.Interface, error) {
+// InterfaceByName looks up the interface of a rule or a question. This host's own clients come in by lo, and in the
+// first release by drover1.
+func InterfaceByName(name string) (*net.Interface, error) {
 	if name == pairInner {
 		return net.InterfaceByIndex(loopbackIndex)
 	}

@@ -106,25 +106,18 @@ func removePair() error {
 	return nil
 }
 
-// moveHostRules points mark and access rules that name the pair at lo, where this host's clients come in.
+// moveHostRules points access rules that name the pair at lo, where this host's clients come in.
 func moveHostRules(maps *directorMaps) error {
 	var control directorControl
 	if err := maps.Controls.Lookup(uint32(0), &control); err != nil || control.Inner == 0 {
 		return err
 	}
-	return errors.Join(
-		moveRules(maps.MarkRules, control.Inner, func(r *directorMarkRule) *uint32 { return &r.Ifindex }),
-		moveRules(maps.AccessRules, control.Inner, func(r *directorAccessRule) *uint32 { return &r.Ifindex }),
-	)
-}
-
-func moveRules[T any](m *ebpf.Map, from uint32, indexOf func(*T) *uint32) error {
-	rules, err := mapArray[T](m)
+	rules, err := mapArray[directorAccessRule](maps.AccessRules)
 	if err != nil {
 		return err
 	}
 	for i := range rules.elements {
-		atomic.CompareAndSwapUint32(indexOf(&rules.elements[i]), from, loopbackIndex)
+		atomic.CompareAndSwapUint32(&rules.elements[i].Ifindex, control.Inner, loopbackIndex)
 	}
 	return rules.close()
 }

@@ -102,7 +102,7 @@ func newMarkRule(r lvs.MarkRule) (directorMarkRule, error) {
 	row.Source, row.SourceMask = maskedPrefix(r.Source)
 	row.Destination, row.DestinationMask = maskedPrefix(r.Destination)
 	if r.Interface != "" {
-		link, err := interfaceByName(r.Interface)
+		link, err := InterfaceByName(r.Interface)
 		if err != nil || len(r.Interface) >= len(row.Interface) {
 			return row, fmt.Errorf("interface %q does not exist here", r.Interface)
 		}

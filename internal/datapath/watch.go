@@ -117,7 +117,7 @@ func (f Filter) row(snap uint32) (directorWatch, error) {
 		row.Addr, row.Mask = maskedPrefix(f.Host)
 	}
 	if f.Interface != "" {
-		link, err := interfaceByName(f.Interface)
+		link, err := InterfaceByName(f.Interface)
 		if err != nil {
 			return row, fmt.Errorf("interface %q does not exist here", f.Interface)
 		}

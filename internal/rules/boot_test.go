@@ -96,3 +96,13 @@ func texts(services []lvs.ServiceState) []string {
 	}
 	return all
 }
+
+func TestBootKeepsChosenHooks(t *testing.T) {
+	got := loadLines(&datapath.Status{Capacity: 64, Interfaces: []datapath.Interface{
+		{Name: "br0", Hook: "tc"}, {Name: "eth0", Hook: "tc", Asked: true}, {Name: "eth1", Hook: "xdp"},
+	}})
+	want := "datapath load --interface br0 --interface eth1 --connections 64\ndatapath load --interface eth0 --connections 64 --hook tc\n"
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("lines (-want +got):\n%s", diff)
+	}
+}

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"net"
 	"net/netip"
 	"strings"
 
@@ -30,7 +29,7 @@ func (p Packet) question() (datapath.Question, error) {
 	case q.From.Addr().Is4() != q.To.Addr().Is4():
 		return q, refused("destination", "source and destination are of different families")
 	case p.Interface != "":
-		if _, err := net.InterfaceByName(p.Interface); err != nil {
+		if _, err := datapath.InterfaceByName(p.Interface); err != nil {
 			return q, refused("interface", "interface %q does not exist here", p.Interface)
 		}
 	}

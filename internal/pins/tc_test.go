@@ -1,0 +1,126 @@
+package pins
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/cilium/ebpf"
+	"github.com/cilium/ebpf/asm"
+	"github.com/google/go-cmp/cmp"
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/links"
+)
+
+// hookOn returns a hook at the ingress of an interface that passes everything on.
+func hookOn(t *testing.T, device, name string) TCHook {
+	t.Helper()
+	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
+		Name: name, Type: ebpf.SchedCLS, Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, -1), asm.Return()},
+	})
+	must(t, err)
+	t.Cleanup(func() { program.Close() })
+	return TCHook{Program: program, Name: name, To: named(t, device)[0], Ingress: true, First: true}
+}
+
+func wantPlace(t *testing.T, f Folder, h TCHook, want Place) {
+	t.Helper()
+	got, err := FindTC(h, f.Pin(h.Name))
+	must(t, err)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("place of %s (-want +got):\n%s", h.Name, diff)
+	}
+}
+
+func TestOrderAtTC(t *testing.T) {
+	for name, attach := range map[string]func(TCHook, string) error{
+		"TCX":    func(h TCHook, pin string) error { _, err := AttachTC(h, pin); return err },
+		"clsact": func(h TCHook, _ string) error { return AddTCFilter(h) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := mountedFolder(t)
+			must(t, f.create())
+			links.AddVeth(t, "v0", "v1")
+			ours, last := hookOn(t, "v0", "ours"), hookOn(t, "v0", "last")
+			ours.After, last.First = Anchor{f.Pin("partner"), "partner"}, false
+			for _, h := range []TCHook{
+				hookOn(t, "v0", "early"), hookOn(t, "v0", "partner"), ours, hookOn(t, "v0", "late"), last,
+				hookOn(t, "v0", "ours"), // a new program keeps the place
+			} {
+				must(t, attach(h, f.Pin(h.Name)))
+			}
+			wantPlace(t, f, ours, Place{Attached: true, Before: []string{"late", "partner"}, After: []string{"early", "last"}})
+			must(t, errors.Join(DetachProgram(f.Pin("ours")), RemoveTCFilters("ours", nil)))
+			wantPlace(t, f, ours, Place{Before: []string{"late", "partner", "early", "last"}})
+		})
+	}
+}
+
+// Cilium's filters have priority 1 and handle 1, and end the chain.
+func TestFilterBesidePriorityOne(t *testing.T) {
+	for name, row := range map[string]struct {
+		protocol uint16
+		want     Place
+	}{
+		"all protocols": {unix.ETH_P_ALL, Place{Attached: true, After: []string{"theirs"}}},
+		"IPv4 only":     {unix.ETH_P_IP, Place{Attached: true, Before: []string{"theirs"}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := mountedFolder(t)
+			links.AddVeth(t, "v0", "v1")
+			ours := hookOn(t, "v0", "ours")
+			must(t, ensureClsact(ours))
+			must(t, netlink.FilterAdd(&netlink.BpfFilter{
+				FilterAttrs: netlink.FilterAttrs{LinkIndex: ours.To.Index, Parent: ours.parent(), Priority: 1, Handle: 1, Protocol: row.protocol},
+				Fd:          ours.Program.FD(), Name: "theirs", DirectAction: true,
+			}))
+			must(t, AddTCFilter(ours))
+			wantPlace(t, f, ours, row.want)
+			must(t, RemoveTCFilters("ours", nil))
+			wantPlace(t, f, ours, Place{Before: []string{"theirs"}})
+		})
+	}
+}
+
+func TestIngressQdisc(t *testing.T) {
+	f := mountedFolder(t)
+	links.AddVeth(t, "v0", "v1")
+	in, out := hookOn(t, "v0", "in"), hookOn(t, "v0", "out")
+	out.Ingress = false
+	qdisc := &netlink.Ingress{QdiscAttrs: netlink.QdiscAttrs{LinkIndex: in.To.Index, Parent: netlink.HANDLE_INGRESS}}
+	must(t, netlink.QdiscAdd(qdisc))
+	must(t, AddTCFilter(in))
+	if err := AddTCFilter(out); !errors.Is(err, ErrIngressQdisc) {
+		t.Errorf("egress: error %v, want ErrIngressQdisc", err)
+	}
+	wantPlace(t, f, in, Place{Attached: true})
+	must(t, RemoveTCFilters("in", nil))
+	wantPlace(t, f, in, Place{})
+	must(t, netlink.QdiscDel(qdisc)) // it is still there
+}
+
+// A folder without links lives as long as its namespace, even one that no thread or mount shows.
+func TestWitness(t *testing.T) {
+	mountedFolder(t)
+	var f Folder
+	var socket int
+	must(t, onOwnThread(func() (err error) {
+		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
+			return err
+		}
+		if f, err = Own(Director); err != nil {
+			return err
+		}
+		socket, err = unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+		return errors.Join(err, f.create(), KeepWitness(f.Path()))
+	}))
+	if f.unattached() {
+		t.Error("a namespace that a socket holds counts as gone")
+	}
+	must(t, unix.Close(socket))
+	eventually(t, patience, "the folder is collected", func() bool {
+		must(t, CollectDead(Director))
+		return !exists(t, f)
+	})
+}
