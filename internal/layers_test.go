@@ -81,7 +81,7 @@ var layers = []layer{
 	{"notify", part("script")},
 	{"api", []string{"lvs", "pins", "datapath", "rules", "drain", "pool", "config", "status", "plan", "control", "configfile", "audit", "daemon"}},
 	{"directord", above},
-	{"console", []string{"control", "audit", "api"}},
+	{"console", []string{"status", "control", "audit", "api"}},
 	{"lab", []string{"lvs", "namespace", "process", "syncdaemon", "realserver", "pins", "datapath", "trust"}},
 }
 

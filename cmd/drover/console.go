@@ -46,6 +46,7 @@ and picks up new files without a restart.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&listen, "listen", ":8443", "`ADDRESS:PORT` for browsers")
+	flags.BoolVar(&o.OnVIPs, "on-vips", false, "also answer on the VIPs of VRRP")
 	flags.StringVar(&o.Cert, "cert", "/etc/drover/console.crt", "PEM `FILE` with your certificate and its chain")
 	flags.StringVar(&o.Key, "key", "/etc/drover/console.key", "PEM `FILE` with its private key")
 	flags.StringVar(&o.Name, "host-name", "", "`NAME` on the login page (default: the machine's)")
@@ -80,6 +81,7 @@ func runConsole(ctx context.Context, env *environment, o console.Options, listen
 		return fmt.Errorf("%w: choose another address with --listen", err)
 	}
 	defer l.Close()
+	o.OnVIPs = o.OnVIPs || !l.Addr().(*net.TCPAddr).IP.IsUnspecified() // the user has chosen the address
 	c, err := console.Open(o)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -24,6 +25,7 @@ type Options struct {
 	State     string // the folder for accounts, audit and the self-signed certificate
 	Director  string // the director's socket
 	Cert, Key string // PEM files that replace the self-signed certificate once they exist
+	OnVIPs    bool   // also answer on the addresses of VRRP
 	Log       *slog.Logger
 }
 
@@ -34,6 +36,8 @@ type Console struct {
 	shell       net.Listener
 	director    *http.Transport
 	certificate *certificate
+	connections *connections
+	vips        atomic.Pointer[[]netip.Addr]
 
 	store    *store
 	sessions sessions
@@ -62,7 +66,7 @@ func Open(o Options) (*Console, error) {
 	}
 	c := &Console{
 		options: o, now: time.Now, shell: shell, director: transport(o.Director), certificate: &certificate{Options: o},
-		cost: defaultCost, strangers: newLane(), known: newLane(), requests: quota{each: requestsPerUser},
+		cost: defaultCost, strangers: newLane(), known: newLane(), requests: quota{each: requestsPerUser}, connections: newConnections(),
 		done:    audit.Log{Path: filepath.Join(o.State, "audit.jsonl")},
 		refused: audit.Log{Path: filepath.Join(o.State, "refused.jsonl")},
 	}

@@ -98,7 +98,7 @@ func source(a netip.Addr) string {
 	return network.String()
 }
 
-// A quota bounds how many connections or requests each client has open.
+// A quota bounds how many requests each client has open.
 type quota struct {
 	each int
 	mu   sync.Mutex // protects open

@@ -9,17 +9,12 @@ import (
 	"net/http"
 	"time"
 
-	"golang.org/x/net/netutil"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/drover-lvs/drover/internal/control"
 )
 
-const (
-	maxConnections       = 1024
-	connectionsPerSource = 64
-	upkeepInterval       = 2 * time.Second
-)
+const upkeepInterval = 2 * time.Second
 
 // Serve answers browsers on l, and the machine's shell, until ctx ends.
 func (c *Console) Serve(ctx context.Context, l net.Listener) error {
@@ -33,7 +28,8 @@ func (c *Console) Serve(ctx context.Context, l net.Listener) error {
 		return control.Serve(ctx, c.shell, control.Gate{Routes: c.shellRoutes(), Record: c.record}.Handler())
 	})
 	all.Go(func() error {
-		return server.ServeTLS(netutil.LimitListener(l, maxConnections), "", "")
+		c.learnVIPs(ctx)
+		return server.ServeTLS(l, "", "")
 	})
 	all.Go(func() error {
 		c.upkeep(ctx)
@@ -46,7 +42,6 @@ func (c *Console) Serve(ctx context.Context, l net.Listener) error {
 }
 
 func (c *Console) server() *http.Server {
-	connections := quota{each: connectionsPerSource}
 	return &http.Server{
 		Handler: c.handler(),
 		TLSConfig: &tls.Config{
@@ -67,18 +62,23 @@ func (c *Console) server() *http.Server {
 		IdleTimeout:       time.Minute,
 		MaxHeaderBytes:    32 << 10,
 		ErrorLog:          slog.NewLogLogger(c.options.Log.Handler(), slog.LevelDebug), // anybody can fail a handshake
+		ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
+			return context.WithValue(ctx, connKey{}, tcpOf(conn))
+		},
 		ConnState: func(conn net.Conn, state http.ConnState) {
-			from := source(addressOf(conn.RemoteAddr().String()))
-			if state == http.StateNew && !connections.enter(from) {
-				conn.Close()
-			} else if state == http.StateClosed {
-				connections.leave(from)
+			if tcp := tcpOf(conn); state == http.StateClosed {
+				c.connections.closed(tcp)
+			} else if state == http.StateNew && (c.onVIP(tcp) || !c.connections.admit(tcp)) {
+				tcp.Close()
 			}
 		},
 	}
 }
 
-// upkeep picks up new certificates, and forgets what has expired.
+// tcpOf returns the connection below TLS. Closing that one never waits for the client.
+func tcpOf(conn net.Conn) net.Conn { return conn.(*tls.Conn).NetConn() }
+
+// upkeep picks up new certificates and VIPs, and forgets what has expired.
 func (c *Console) upkeep(ctx context.Context) {
 	for tick := time.Tick(upkeepInterval); ; {
 		select {
@@ -89,5 +89,6 @@ func (c *Console) upkeep(ctx context.Context) {
 		_ = c.certificate.refresh(c.now()) // it fails only while there is no certificate at all
 		c.limits.sweep(c.now())
 		c.sessions.end(func(s *session) bool { return !c.alive(s) })
+		c.learnVIPs(ctx)
 	}
 }

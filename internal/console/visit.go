@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"net"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -62,6 +63,9 @@ func (c *Console) loggedIn(next http.Handler) http.Handler {
 			w.Header().Set("WWW-Authenticate", "Bearer")
 			refuse(w, err)
 			return
+		}
+		if conn, ok := r.Context().Value(connKey{}).(net.Conn); ok {
+			c.connections.markLoggedIn(conn)
 		}
 		next.ServeHTTP(w, r.WithContext(control.WithCaller(r.Context(), caller)))
 	})

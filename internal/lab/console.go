@@ -16,7 +16,7 @@ import (
 const (
 	// consoleUser is from a range that neither Debian nor systemd hands out, so it is nobody's on the host.
 	consoleUser = 65530
-	// consoleAddress is where a console listens inside its node.
+	// consoleAddress is where the relay reaches a console inside its node.
 	consoleAddress = "127.0.0.1:8443"
 )
 
@@ -114,7 +114,7 @@ func (l *Lab) startConsole(ctx context.Context, node string) error {
 	return l.startHelper(ctx, job(node, "console"), &exec.Cmd{
 		Path: "/proc/self/fd/3", ExtraFiles: []*os.File{program},
 		Args: []string{
-			"drover", "console", "-l", "--host-name", node, "--listen", consoleAddress, "--state", state,
+			"drover", "console", "-l", "--host-name", node, "--state", state,
 			"--cert", filepath.Join(state, "console.crt"), "--key", filepath.Join(state, "console.key"),
 		},
 		Env:         []string{"DROVER_RUN=" + os.Getenv("DROVER_RUN")},

@@ -1,0 +1,62 @@
+package console
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/status"
+)
+
+// ownerPriority says that a virtual router's addresses are the machine's own (RFC 9568, Section 5.2.4).
+const ownerPriority = 255
+
+// onVIP tells whether a client has connected to a VIP. VIPs face the site's visitors, who should not see a login page.
+func (c *Console) onVIP(conn net.Conn) bool {
+	vips := c.vips.Load()
+	return vips != nil && slices.Contains(*vips, addressOf(conn.LocalAddr().String()).WithZone(""))
+}
+
+// learnVIPs keeps the last list while the director does not answer.
+func (c *Console) learnVIPs(ctx context.Context) {
+	if c.options.OnVIPs {
+		return
+	}
+	routers, err := c.askRouters(ctx)
+	if err != nil {
+		c.options.Log.Debug("Can't ask the director for its VIPs", "error", err)
+		return
+	}
+	var vips []netip.Addr
+	for i := range routers {
+		if routers[i].Base != ownerPriority {
+			vips = append(vips, routers[i].Addresses...)
+		}
+	}
+	if old := c.vips.Swap(&vips); len(vips) > 0 && (old == nil || len(*old) == 0) {
+		c.options.Log.Info("The console does not answer on VIPs: use the director's own address, or start it with --on-vips")
+	}
+}
+
+func (c *Console) askRouters(ctx context.Context) (routers []status.RouterStatus, err error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://director/v1/vrrp", nil)
+	if err != nil {
+		return nil, err
+	}
+	client := http.Client{Transport: c.director, Timeout: 5 * time.Second}
+	response, err := client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("HTTP status %d", response.StatusCode)
+	}
+	err = json.NewDecoder(response.Body).Decode(&routers)
+	return routers, err
+}
