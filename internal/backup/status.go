@@ -16,7 +16,8 @@ type Status struct {
 	Backups    int       `json:"backups"`
 	Broken     int       `json:"broken"`
 	Bytes      int64     `json:"bytes"`
-	Last       *Job      `json:"last_backup,omitempty"` // valid, and of the whole site
+	Recent     []Summary `json:"recent_backups,omitempty"` // the last 60, oldest first
+	Last       *Job      `json:"last_backup,omitempty"`    // valid, and of the whole site
 	Proven     *Job      `json:"last_proven_restore,omitempty"`
 	Next       *Job      `json:"next_backup,omitempty"`
 	From       time.Time `json:"restore_from,omitzero"` // the database can be restored to any second from here
@@ -44,7 +45,7 @@ func (s *Site) Status(ctx context.Context) (Status, error) {
 func whole(b *catalog.Backup) bool { return b.Valid() && !b.Partial }
 
 func (s *Site) status(ctx context.Context, c *catalog.Catalog) (Status, error) {
-	st := Status{Repository: s.Repository.String(), Backups: len(c.Backups), Next: s.next(c, s.Now())}
+	st := Status{Repository: s.Repository.String(), Backups: len(c.Backups), Recent: recent(c), Next: s.next(c, s.Now())}
 	for _, b := range c.Backups {
 		if st.Bytes += b.Size(); !b.Valid() {
 			st.Broken++

@@ -32,13 +32,14 @@ type DirectorHost struct {
 	Tell  func(status.Event) // see Director.Tell
 	// Snapshot asks every part for its status. Never call it from Set or Status.
 	Snapshot func(context.Context) (*status.Snapshot, error)
+	Events   func(ctx context.Context, after uint64, wait bool) ([]status.Event, error)
 	// Stopping is closed before the first vital part is stopped.
 	Stopping <-chan struct{}
 }
 
 // Host returns what the director's parts are made with.
 func (d *Director) Host() DirectorHost {
-	return DirectorHost{Log: d.options.Log, State: d.options.State, Tell: d.Tell, Snapshot: d.Snapshot, Stopping: d.stopping}
+	return DirectorHost{Log: d.options.Log, State: d.options.State, Tell: d.Tell, Snapshot: d.Snapshot, Events: d.Events, Stopping: d.stopping}
 }
 
 // Add adds a part before Run, and returns it. If its Run fails or panics, it is started again. If its Status hangs, the

@@ -2,6 +2,7 @@ package machines
 
 import (
 	"context"
+	"encoding/json"
 	"net"
 	"net/http"
 	"net/netip"
@@ -22,21 +23,25 @@ const (
 type peer struct {
 	contact
 	snapshot *status.Snapshot // the last, or nil
+	flows    map[string]status.Flow
+	events   []status.Event
+	mark     bookmark
 }
 
 func (p *Part) askPeer(ctx context.Context, plan plan, d *peer) {
 	client := trust.NewClient(plan.key, trust.Director, netip.AddrPortFrom(d.address, plan.DirectorPort), largestSnapshot)
 	defer client.Close()
 	for pause := time.Duration(0); sleep(ctx, pause); {
-		asked, answer := time.Now(), &status.Snapshot{}
-		err := client.Ask(ctx, snapshotPath, struct{}{}, answer)
+		asked, answer := time.Now(), &news{}
+		err := client.Ask(ctx, snapshotPath, d.mark, answer)
 		if ctx.Err() != nil {
 			return
 		}
 		pause = askEvery
 		p.change(func() []status.Event {
 			if err == nil { // a large snapshot is fetched less often
-				d.snapshot, pause = answer, min(max(askEvery, 10*time.Since(asked)), 5*askEvery)
+				d.takeNews(answer, asked, plan.router)
+				pause = min(max(askEvery, 10*time.Since(asked)), 5*askEvery)
 			}
 			return d.note(asked, err)
 		})
@@ -47,7 +52,9 @@ func (p *Part) askPeer(ctx context.Context, plan plan, d *peer) {
 func (p *Part) answerPeers(ctx context.Context, plan plan) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+snapshotPath, func(w http.ResponseWriter, r *http.Request) {
-		s, err := p.host.Snapshot(r.Context())
+		var mark bookmark
+		_ = json.NewDecoder(http.MaxBytesReader(w, r.Body, 4096)).Decode(&mark) // without one, all events are new
+		s, err := p.newsSince(r.Context(), mark)
 		if err != nil {
 			panic(http.ErrAbortHandler) // we are stopping: hang up
 		}

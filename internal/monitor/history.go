@@ -11,7 +11,7 @@ import (
 // mostRings bounds the history to 64 MiB of rings.
 const mostRings = 16384
 
-// A Subject is what a series is about. With no field set, it is the director's total.
+// A Subject is what a series is about. With no field set, it is the total.
 type Subject struct {
 	Service string `json:"service,omitempty"`
 	Server  string `json:"server,omitempty"` // of that service

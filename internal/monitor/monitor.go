@@ -18,8 +18,11 @@ type Director interface {
 	Events(ctx context.Context, after uint64, wait bool) ([]status.Event, error)
 }
 
-// Machines are the real servers whose agents answer.
-type Machines interface{ Loads() []status.Load }
+// Machines are the real servers whose agents answer, and the other directors.
+type Machines interface {
+	Loads() []status.Load
+	Activities() []status.Activity
+}
 
 // A Monitor collects each second while somebody reads the stream, and otherwise once for each step of the history.
 type Monitor struct {
@@ -80,6 +83,11 @@ func (m *Monitor) collect(ctx context.Context) error {
 		return nil
 	}
 	view := viewOf(m.services())
+	if m.machines != nil {
+		for _, other := range m.machines.Activities() {
+			view.include(other)
+		}
+	}
 	if due {
 		var loads []status.Load
 		if m.machines != nil {

@@ -71,6 +71,8 @@ func fill(t *rapid.T, v reflect.Value) {
 		fill(t, v.Elem())
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 2*(n-1), 2))
+		fallthrough
+	case reflect.Array:
 		for _, e := range v.Seq2() {
 			fill(t, e)
 		}

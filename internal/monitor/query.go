@@ -14,7 +14,7 @@ import (
 // mostPoints bounds an answer: its series times its steps.
 const mostPoints = 100_000
 
-// A HistoryQuery names services, their servers, and machines. If it names nothing, it asks for the director's total.
+// A HistoryQuery names services, their servers, and machines. If it names nothing, it asks for the total.
 type HistoryQuery struct {
 	Services []string       `json:"service,omitempty" jsonschema:"example=tcp/192.0.2.1:80"`
 	Server   netip.AddrPort `json:"server,omitzero" jsonschema:"example=198.51.100.11:80"` // this server of each service, in its place

@@ -43,14 +43,14 @@ func (r *ring) advance(n int) {
 	r.seen = n
 }
 
-// rates takes new counters, and returns their mean rates since the last call.
+// rates takes new counters, and returns their mean rates since the last call, plus the other directors' current rates.
 func (r *ring) rates(t *Traffic, elapsed time.Duration) point {
 	p := point{float64(t.Active)}
 	for i, now := range [...]uint64{t.Connections, t.PacketsIn, t.BytesIn, t.BytesOut} {
 		if now < r.counters[i] { // somebody has zeroed it
 			r.counters[i] = 0
 		}
-		p[i+1] = float64(now-r.counters[i]) / elapsed.Seconds()
+		p[i+1] = float64(now-r.counters[i])/elapsed.Seconds() + float64(t.Elsewhere[i])
 		r.counters[i] = now
 	}
 	r.counted = true

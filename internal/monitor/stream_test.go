@@ -25,6 +25,7 @@ type site struct {
 	*Monitor
 	began time.Time
 	reads atomic.Int64 // of the data path
+	other atomic.Pointer[status.Activity]
 }
 
 const service, server = "tcp/192.0.2.1:80", "198.51.100.11:80"
@@ -43,6 +44,13 @@ func (s *site) Events(_ context.Context, after uint64, _ bool) (events []status.
 }
 
 func (s *site) Loads() []status.Load { return []status.Load{{Machine: "rs1", CPU: 0.25}} }
+
+func (s *site) Activities() []status.Activity {
+	if a := s.other.Load(); a != nil {
+		return []status.Activity{*a}
+	}
+	return nil
+}
 
 func (s *site) read() ([]lvs.ServiceState, error) {
 	s.reads.Add(1)

@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"net/netip"
+
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/status"
 )
@@ -12,6 +14,10 @@ type View struct {
 	// Services has all services of the data path, by names such as "tcp/192.0.2.1:80".
 	Services     map[string]*ServiceTraffic `json:"services"`
 	TrafficError string                     `json:"traffic_error,omitempty"` // why the data path can't be read
+	// Includes names the other directors whose traffic is part of the rates and open connections. Counters are this director's.
+	Includes []netip.Addr `json:"includes,omitempty"`
+	// OtherEvents has the last 200 events of each other director, without single checks and weights.
+	OtherEvents []status.Event `json:"other_events,omitempty"`
 }
 
 // ServiceTraffic is the traffic of a service and its servers.
@@ -23,8 +29,9 @@ type ServiceTraffic struct {
 
 // Traffic has the figures of "ipvsadm -L", with those of --stats and --rate. "In" is from the clients.
 type Traffic struct {
-	Active   uint64 `json:"active"`   // connections
-	Inactive uint64 `json:"inactive"` // connections
+	Weight   int32  `json:"weight,omitempty"` // of a server
+	Active   uint64 `json:"active"`           // connections
+	Inactive uint64 `json:"inactive"`         // connections
 
 	Connections uint64 `json:"connections"`
 	PacketsIn   uint64 `json:"packets_in"`
@@ -37,6 +44,8 @@ type Traffic struct {
 	PacketsOutRate  uint64 `json:"packets_out_per_second"`
 	BytesInRate     uint64 `json:"bytes_in_per_second"`
 	BytesOutRate    uint64 `json:"bytes_out_per_second"`
+
+	Elsewhere [4]uint64 `json:"-"` // the other directors' share of the rates, in the order of a ring's counters
 }
 
 func (t *Traffic) addStats(s *lvs.Stats) {
@@ -65,7 +74,7 @@ func viewOf(services []lvs.ServiceState, err error) *View {
 		service.addStats(&s.Stats)
 		v.Total.addStats(&s.Stats)
 		for j := range s.Destinations {
-			d, server := &s.Destinations[j], &Traffic{}
+			d, server := &s.Destinations[j], &Traffic{Weight: s.Destinations[j].Weight}
 			server.addStats(&d.Stats)
 			for _, t := range []*Traffic{server, &service.Traffic, &v.Total} {
 				t.Active += uint64(d.ActiveConns)

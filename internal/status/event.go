@@ -43,8 +43,9 @@ type Event struct {
 	Priority      int       `json:"priority,omitempty"` // the virtual router's
 	Message       string    `json:"message"`
 	Reason        string    `json:"reason,omitempty"`
-	By            string    `json:"by,omitempty"`   // who asked for the change
-	From          string    `json:"from,omitempty"` // and from where
+	By            string    `json:"by,omitempty"`       // who asked for the change
+	From          string    `json:"from,omitempty"`     // and from where
+	Director      string    `json:"director,omitempty"` // where it happened, if not on this director
 
 	Level slog.Level `json:"-"` // of its line in the log
 
