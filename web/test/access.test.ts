@@ -61,7 +61,7 @@ test('a user turns two-factor login on, and needs a code', async () => {
     await Promise.all([page.waitForEvent('load'), click(page, 'Log out')]);
     await submit(page, { User: 'ops-night', Password: password });
     await page.waitForSelector('[name=code]:focus');
-    await look(page, 'login');
+    if (code() === recovery) await look(page, 'login');
     await submit(page, { 'Code from your authenticator app': code() });
   }
   await shows(page.locator('main'), '9 recovery codes left');

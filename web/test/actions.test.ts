@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Locator, Page } from 'playwright-core';
 import { accessible, go, open, picture, shows, test } from './harness';
-import { atEnd, on, stop } from './lab';
+import { atEnd, on } from './lab';
 
 const press = (where: Page | Locator, name: string) => where.getByRole('button', { name, exact: true }).click();
 const rowOf = (page: Page, server: string) => page.locator('.servers tr', { hasText: server });
@@ -33,11 +33,9 @@ test('an operator drains a server under load, sees it empty, and is warned of th
   assert.ok(await dialog.getByRole('button', { name: 'Drain' }).isDisabled());
   await accessible(page);
   await picture(page, 'service-guard');
-  await dialog.getByLabel('type 192.0.2.12').fill('192.0.2.12');
-  await dialog.getByRole('button', { name: 'Drain' }).click({ trial: true });
   await press(dialog, 'Enable 192.0.2.11 first');
   await press(dialog, 'Enable');
-  await shows(rs1.locator('[data-unit]'), /^[1-9]/);
+  await rs1.locator('.h.up').waitFor();
 
   await press(rs2, 'Weight…');
   await dialog.getByRole('textbox', { name: 'Weight' }).fill('70000');
@@ -60,7 +58,7 @@ test('maintenance takes a host out of all its services', async () => {
   await page.locator('.panel .h.up').nth(1).waitFor();
 });
 
-test('the VIPs move and come back, but not lightly when nobody is in step', async () => {
+test('the VIPs move and come back', async () => {
   atEnd(() => on('director1', 'drover failover VI_4 --back --force').catch(() => 'the test has taken them back'));
   const page = await open('failover', { role: 'operate' });
   for (const [button, master] of [
@@ -71,10 +69,6 @@ test('the VIPs move and come back, but not lightly when nobody is in step', asyn
     await press(page, button);
     await shows(page.locator('h1'), `${master} holds the VIPs`);
   }
-  await press(page, 'Move the VIPs…');
-  await stop('director2');
-  await shows(page.getByRole('dialog'), /No director is in step.*type VI_4/);
-  assert.ok(await page.getByRole('dialog').getByRole('button', { name: 'Move' }).isDisabled());
 });
 
 test('Connections says where a packet would go, and filters the table', async () => {

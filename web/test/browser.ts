@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import axe from 'axe-core';
 import { chromium, type Page } from 'playwright-core';
 
@@ -17,13 +18,19 @@ export const launch = () =>
   });
 
 /** Saves web/pictures/NAME.png. */
-export const picture = (page: Page, name: string) => page.screenshot({ path: `pictures/${name}.png`, caret: 'initial' });
+export async function picture(page: Page, name: string) {
+  const tools = await page.context().newCDPSession(page);
+  const { data } = await tools.send('Page.captureScreenshot', { optimizeForSpeed: true }); // page.screenshot lacks this option
+  await tools.detach();
+  mkdirSync('pictures', { recursive: true });
+  writeFileSync(`pictures/${name}.png`, data, 'base64');
+}
 
-/** Fails if axe finds something serious. */
-export async function accessible(page: Page) {
+/** Fails if axe finds something serious, by all rules or the named ones. */
+export async function accessible(page: Page, runOnly?: string[]) {
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe.source);
   const violations = await page.evaluate<axe.Result[]>(
-    `axe.run({ resultTypes: ['violations'], preload: false }).then((r) => r.violations)`,
+    `axe.run(${JSON.stringify({ resultTypes: ['violations'], preload: false, runOnly })}).then((r) => r.violations)`,
   );
   const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
   assert.deepEqual(

@@ -3,6 +3,7 @@ import { accessible, go, open, picture, shows, test } from './harness';
 import { atEnd, configure, eventually, on, status } from './lab';
 
 const scheduler = async () => (await status('director1')).virtual_servers?.[0]?.scheduler;
+const hasServices = (n: number) => eventually(async () => assert.equal((await status('director1')).virtual_servers?.length, n));
 
 test('an administrator mends a mistake, applies, lets the time run out, and then keeps the change', async () => {
   atEnd(() => on('director1', 'drover config rollback').catch(() => 'nothing waits'));
@@ -37,7 +38,7 @@ test('an administrator mends a mistake, applies, lets the time run out, and then
   assert.equal(await scheduler(), 'lc');
 });
 
-test('a draft that ends connections is guarded, and survives other screens and other editors', async () => {
+test('a draft that ends connections is guarded, survives other editors, and is rolled back by hand', async () => {
   const page = await open('config');
   const editor = page.locator('textarea');
   const original = await editor.inputValue();
@@ -48,10 +49,26 @@ test('a draft that ends connections is guarded, and survives other screens and o
   assert.ok(await page.getByRole('button', { name: 'Apply' }).isDisabled());
   await accessible(page);
   await picture(page, 'config-guard');
+  await page.getByRole('button', { name: '中文' }).click();
+  await shows(page.locator('.checks'), /:8080：\d+ 个连接将中断/);
+  await page.getByRole('button', { name: 'English' }).click();
 
   await go(page, 'services');
   await configure('director1', (text) => `${text}# by somebody else\n`);
   await go(page, 'config');
   await shows(page.locator('main'), 'Somebody has changed the file');
   assert.equal(await editor.inputValue(), draft);
+
+  atEnd(() => on('director1', 'drover config rollback').catch(() => 'nothing waits'));
+  const press = (name: string) => page.getByRole('button', { name }).click();
+  await press('Discard');
+  await eventually(async () => assert.match(await editor.inputValue(), /somebody else/));
+  await editor.fill(draft);
+  await press('Compare');
+  await page.getByLabel('Seconds').fill('600');
+  await page.getByRole('checkbox').check();
+  await press('Apply');
+  await hasServices(1);
+  await press('Roll back now');
+  await hasServices(2);
 });

@@ -58,7 +58,8 @@ test('for six faults the first sentence names server, cause and time', async () 
 test('the MASTER dies: its page shows old figures as old, the other page says so, and both recover', async () => {
   const other = await open('overview', { node: 'director2' });
   await shows(other.locator('.verdict'), 'director1 is MASTER');
-  await shows(other.locator('tbody tr').first(), /– –$/); // a BACKUP doesn't know the rates
+  await shows(other.locator('.hour b').nth(1), /^[1-9]/); // the MASTER's packets
+  await shows(other.locator('tbody tr').first(), /\d \d+ <?[\d.]+$/);
   await picture(other, 'overview-backup');
   const own = await open('overview');
   const [rate, active] = [own.locator('.hour b').first(), own.locator('.hour b').last()];
@@ -81,6 +82,13 @@ test('the MASTER dies: its page shows old figures as old, the other page says so
   await names(other, /^The director director1 is silent/, died);
   await shows(other.locator('.verdict'), 'director2 is MASTER');
   await picture(other, 'overview-taken-over');
+  await go(other, 'failover');
+  await shows(other.locator('.log'), /director2 VI_4 MASTER.*director1 VI_4 MASTER/); // the dead director's events stay
+  await picture(other, 'failover-taken-over');
+  await other.getByRole('button', { name: 'Move the VIPs…' }).click();
+  await shows(other.getByRole('dialog'), /No director is in step.*type VI_4/);
+  assert.ok(await other.getByRole('dialog').getByRole('button', { name: 'Move' }).isDisabled());
+  await go(other, 'overview');
 
   await powerOn();
   await lab('start', 'director1');

@@ -46,7 +46,7 @@ const cleanups: (() => unknown)[] = [];
 /** Undoes something when the test ends, also if it fails. The last comes first. */
 export const atEnd = (cleanup: () => unknown) => void cleanups.push(cleanup);
 
-const folder = dirname((await status('director1')).config);
+export const folder = dirname((await status('director1')).config);
 export const configFile = (node: Director) => `${folder}/${node}.conf`;
 const configOf = (node: Director) => readFileSync(configFile(node), 'utf8');
 
@@ -71,16 +71,22 @@ export async function stop(node: string) {
   await lab('stop', node);
 }
 
+/** Runs a program on a node until the test ends. */
+export function run(node: string, ...args: string[]) {
+  // The shell ends the program when its input closes, so also if this process is killed.
+  const script = '"$@" & read -r _; kill $!; wait';
+  const shell = spawn(program, ['lab', 'exec', '--name', name, node, '--', 'sh', '-c', script, 'sh', ...args], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
+  const ended = once(shell, 'exit');
+  atEnd(() => (shell.stdin.end(), ended));
+}
+
 /** Replaces a server until the test ends with one that gives this reply on port 80. */
 export async function replyWith(node: string, reply: string) {
   await stop(node);
-  const script = `net.createServer((c) => c.on('error', () => {}).once('data', () => c.end(process.argv[1]))).listen(80);
-    process.stdin.resume().on('end', process.exit)`;
-  const server = spawn(program, ['lab', 'exec', '--name', name, node, '--', process.execPath, '-e', script, '--', reply], {
-    stdio: ['pipe', 'inherit', 'inherit'],
-  });
-  const ended = once(server, 'exit');
-  atEnd(() => (server.stdin.end(), ended));
+  const script = `net.createServer((c) => c.on('error', () => {}).once('data', () => c.end(process.argv[1]))).listen(80)`;
+  run(node, process.execPath, '-e', script, '--', reply);
 }
 
 /** Has a node's firewall treat incoming packets by a rule, until the test ends or the returned function is called. */
@@ -91,8 +97,10 @@ export async function firewall(node: string, rule: string) {
   return lift;
 }
 
-// A busy browser must not cause a takeover.
-for (const node of directors) await configure(node, (text) => text.replace(/advert_int \S+/, 'advert_int 0.5'));
+// A busy browser must not cause a takeover. Quick checks save each test seconds.
+const retime = (text: string) =>
+  text.replace(/advert_int \S+/, 'advert_int 0.5').replace(/(delay_loop|delay_before_retry) 1/g, '$1 0.2');
+for (const node of directors) await configure(node, retime);
 const original = { director1: configOf('director1'), director2: configOf('director2') };
 
 async function assertWell(node: Director) {

@@ -4,7 +4,7 @@ import { accessible, launch, picture } from './browser';
 
 const expected = {
   files: /\/var\/www\/shop.*in step/s,
-  database: /primary.*replica.*drover mariadb switchover --to rs2/s,
+  database: /192.0.2.101:3306.*primary.*replica.*drover mariadb switchover --to rs2/s,
   backups: /Last backup.*\d\d:\d\d.*drover backup restore/s,
 };
 

@@ -24,7 +24,7 @@ const placeOf = (page: Page, fixtures: string) =>
 test('1,000 services stay readable, and an update moves nothing', async () => {
   await growSite();
   const page = await open('overview');
-  await shows(page.locator('.verdict'), 'All 1,000 services are up');
+  await shows(page.locator('.verdict'), /All 1,000 services are up.*director1, director2 and director3 are MASTER/);
   assert.equal(await page.locator('.topo a').count(), 8);
   assert.equal(await page.locator('.topo .director').count(), 3);
   await picture(page, 'overview-large');
@@ -63,7 +63,9 @@ test('1,000 services stay readable, and an update moves nothing', async () => {
 });
 
 test('a fault moves neither the page nor the row under the pointer', async () => {
-  const page = await open('servers');
+  const small = await open('overview', { viewport: phone });
+  const top = await placeOf(small, '.stack:first-child section:first-child h2');
+  const page = await open('servers', { viewport: { width: 760, height: 900 } }); // the verdict will wrap
   await page.getByRole('searchbox').fill('rs');
   await page.getByRole('link', { name: '192.0.2.11', exact: true }).hover();
   const fixtures = 'nav a, table[aria-rowcount] :is(th, a)';
@@ -71,6 +73,9 @@ test('a fault moves neither the page nor the row under the pointer', async () =>
   await stop('rs3');
   await shows(page.locator('h1'), /^rs3 .*is down/);
   assert.deepEqual(await placeOf(page, fixtures), before);
+  await shows(small.locator('h1'), /^rs3 .*is down/);
+  assert.deepEqual(await placeOf(small, '.stack:first-child section:first-child h2'), top);
+  await picture(small, 'overview-phone-after-fault');
 
   await page.mouse.move(0, 0);
   await shows(page.locator('td a').first(), '192.0.2.13');

@@ -1,4 +1,5 @@
-import { configure } from './lab';
+import { writeFileSync } from 'node:fs';
+import { configure, folder, run } from './lab';
 
 const times = (n: number, make: (i: number) => string) => Array.from({ length: n }, (_, i) => make(i)).join('\n');
 const vip = (i: number) => `192.0.2.${101 + (i % 59)}`;
@@ -23,15 +24,30 @@ virtual_server ${vip(i)} ${8000 + Math.floor(i / 59)} {
   ${times(10, (k) => `real_server ${server(((i % 59) * 10 + k) % 400)} ${8000 + Math.floor(i / 59)} {\n}`)}
 }`;
 
-/** Grows director1's site to 1,000 services on 60 VIPs, until the test ends. director2 holds some VIPs, and a third director is silent. */
+const thirdDirector = `
+global_defs {
+  router_id director3
+}
+drover {
+  machines {
+    key_file ${folder}/director.key
+    director 192.0.2.1
+    director 192.0.2.13
+  }
+}`;
+
+/** Grows director1's site to 1,000 services on 60 VIPs, until the test ends. director2 holds some VIPs, and so does a third director on rs3. */
 export async function growSite() {
-  await configure('director2', (text) => text + instance(2, 150, 33, 59));
+  writeFileSync(`${folder}/director3.conf`, thirdDirector + instance(3, 150, 45, 59));
+  run('rs3', 'drover', 'director', '--vrrp', '-f', `${folder}/director3.conf`);
+  await configure('director2', (text) => text + instance(2, 150, 27, 45));
   await configure(
     'director1',
     (text) =>
-      text.replace('machines {', 'machines {\ndirector 192.0.2.3') +
-      instance(1, 150, 0, 33) +
-      instance(2, 100, 33, 59) +
+      text.replace('machines {', 'machines {\ndirector 192.0.2.13') +
+      instance(1, 150, 0, 27) +
+      instance(2, 100, 27, 45) +
+      instance(3, 100, 45, 59) +
       times(998, service),
   );
 }

@@ -1,6 +1,7 @@
+import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { go, open, picture, shows, test } from './harness';
-import { atEnd, configFile, configure, lab, on, stop } from './lab';
+import { atEnd, configFile, configure, eventually, lab, on, stop } from './lab';
 
 const service = (name: string, kind: string, server: string, protocol = 'TCP') =>
   `virtual_server ${name} {\nprotocol ${protocol}\nlb_algo rr\nlb_kind ${kind}\nreal_server ${server} {\n}\n}\n`;
@@ -34,6 +35,21 @@ test('NAT, IPv6, UDP, marks and services made by ipvsadm are shown', async () =>
     await shows(page.locator('main:has(.line)'), text);
   }
 
+  // Its only server can be drained, but only past the guard.
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const weighs = (weight: number) =>
+    eventually(async () =>
+      assert.match(await on('director1', 'drover ipvsadm -Ln -t 192.0.2.103:80'), new RegExp(`Route +${weight} `)),
+    );
+  await press('Drain…');
+  await page.getByLabel('type 192.0.2.11').fill('192.0.2.11');
+  await press('Drain');
+  await weighs(0);
+  await shows(page.locator('.verdict'), '0 of its 1');
+  await press('Enable…');
+  await press('Enable');
+  await weighs(1);
+
   await remove();
   await shows(page.locator('h1'), 'There is no service tcp/192.0.2.103:80');
 });
@@ -50,4 +66,23 @@ test('a director that knows no service and no other machine says what to add', a
   await shows(page.locator('.verdict'), 'drover machines');
   await go(page, 'failover');
   await shows(page.locator('.verdict'), '192.0.2.1 holds the VIPs');
+});
+
+test('a BFD session is shown as it comes up', async () => {
+  const session = (neighbour: string) => (text: string) =>
+    `bfd_instance other {\nneighbor_ip ${neighbour}\nmin_rx 500\nmin_tx 500\n}\n${text}`.replace(
+      'advert_int',
+      'track_bfd {\nother weight 1\n}\n$&',
+    );
+  await configure('director1', session('192.0.2.2'));
+  const row = (await open('failover')).getByRole('row', { name: 'other 192.0.2.2' });
+  await shows(row, /down/i);
+  await configure('director2', session('192.0.2.1'));
+  await shows(row, /up/i);
+});
+
+test('the console answers on its director, but not on the VIP', async () => {
+  const script = `tls.connect(8443, process.argv[1], { rejectUnauthorized: false }, () => process.exit())`;
+  await on('client', 'node -e', script, '192.0.2.1');
+  await eventually(() => assert.rejects(on('client', 'node -e', script, '192.0.2.100'), /ECONNRESET|EPIPE/));
 });

@@ -20,7 +20,7 @@
   const { verb } = order;
   const mostListed = 5;
 
-  let weight = $state(String(placesOf(order)[0]?.server.status?.weight ?? 1));
+  let weight = $state(String(placesOf(order)[0]?.server.weight ?? 1));
   let term = $state<Term>('');
   let reason = $state('');
   let typed = $state('');

@@ -9,7 +9,7 @@
 
   const override = $derived(server.status?.override);
   const verbs = $derived.by((): Order['verb'][] => {
-    if (!server.status) return ['drain', 'enable'];
+    if (!server.status) return [server.weight ? 'drain' : 'enable'];
     if (override?.disabled) return ['enable'];
     if (override) return [server.traffic ? 'drain' : 'disable', 'enable', 'weight'];
     return server.traffic ? ['drain', 'disable', 'weight'] : ['disable', 'weight'];

@@ -29,7 +29,7 @@ export function endangered(places: Place[], weight: number) {
   return [...Map.groupBy(places, (place) => place.service)].flatMap(([service, own]) => {
     let [before, after] = [0, 0];
     for (const server of service.servers) {
-      const now = server.status?.weight ?? 1;
+      const now = server.weight;
       before += now;
       after += now && own.some((place) => place.server === server) ? weight : now;
     }

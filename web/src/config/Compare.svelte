@@ -4,7 +4,7 @@
   import { command } from '../lib/command';
   import { live } from '../lib/live.svelte';
   import { poll } from '../lib/poll.svelte';
-  import { plainNames } from '../lib/reasons';
+  import { plainNames, reasonText } from '../lib/reasons';
   import { href } from '../lib/route.svelte';
   import type { Health } from '../lib/services';
   import Field from '../ui/Field.svelte';
@@ -37,7 +37,7 @@
     <Shape {health} />
     <div>
       <Text text={plainNames(text)} />{#each details as detail, i (i)}<p class="muted">
-          <Text text={plainNames(detail)} />
+          <Text text={plainNames(reasonText(detail))} />
         </p>{/each}
     </div>
   </li>
@@ -57,7 +57,7 @@
             `${name} ${t.changes[change] ?? change}`,
             details,
           )}{/each}
-        {#each plan.others ?? [] as other, i (i)}{@render item('idle', other)}{/each}
+        {#each plan.others ?? [] as other, i (i)}{@render item('idle', reasonText(other))}{/each}
       </ul>
       {#if plan.connections_lost}<a class="btn main" href={href('services')}>{t.drainFirst}</a>{/if}
       <Form action={t.apply} {send} destructive={harms} disabled={live.stale || (harms && !accepted)}>

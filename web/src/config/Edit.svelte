@@ -2,6 +2,7 @@
   import { answer, api, type Schemas } from '../lib/api';
   import { command } from '../lib/command';
   import { poll } from '../lib/poll.svelte';
+  import { reasonText } from '../lib/reasons';
   import Shape from '../ui/Shape.svelte';
   import { draft } from './draft.svelte';
   import Editor from './Editor.svelte';
@@ -57,7 +58,7 @@
                     {t.line(line)}
                   </button>{:else}<code>{file}:{line}</code>{/if}
                 <code>{keyword}</code>
-                {reason}
+                {reasonText(reason)}
                 {suggestion && !reason.includes(suggestion) ? t.suggestion(suggestion) : ''}
               </span>
             </li>

@@ -1,6 +1,7 @@
 <!-- @component A plain textarea. Behind it lie the numbers and findings of the lines in sight. -->
 <script lang="ts">
   import type { Schemas } from '../lib/api';
+  import { reasonText } from '../lib/reasons';
   import { t } from './words';
 
   let { text = $bindable(), findings }: { text: string; findings: Schemas['Finding'][] } = $props();
@@ -32,7 +33,7 @@
       {const found = $derived(byLine.get(first + i + 1))}
       {const finding = $derived(found?.find(({ severity }) => severity === 'error') ?? found?.[0])}
       <div class={finding?.severity}>
-        <i>{first + i + 1}</i>{#if finding}<span>{line}</span><em>← {finding.reason}</em>{/if}
+        <i>{first + i + 1}</i>{#if finding}<span>{line}</span><em>← {reasonText(finding.reason)}</em>{/if}
       </div>
     {/each}
   </div>

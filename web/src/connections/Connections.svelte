@@ -3,6 +3,7 @@
   import { count } from '../lib/format';
   import { live } from '../lib/live.svelte';
   import { poll } from '../lib/poll.svelte';
+  import { reasonText } from '../lib/reasons';
   import Empty from '../ui/Empty.svelte';
   import Loading from '../ui/Loading.svelte';
   import Explain from './Explain.svelte';
@@ -46,7 +47,7 @@
           <table class="top">
             <tbody>
               {#each drops as { name, value, help } (name)}<tr>
-                  <td class="n">{count(value)}</td><td class="wrap">{help}</td>
+                  <td class="n">{count(value)}</td><td class="wrap">{reasonText(help)}</td>
                 </tr>{/each}
             </tbody>
           </table>

@@ -2,7 +2,7 @@
   import { answer, api, type Schemas } from '../lib/api';
   import { command } from '../lib/command';
   import { live } from '../lib/live.svelte';
-  import { withReason } from '../lib/reasons';
+  import { reasonText, withReason } from '../lib/reasons';
   import Field from '../ui/Field.svelte';
   import Form from '../ui/Form.svelte';
   import Select from '../ui/Select.svelte';
@@ -46,7 +46,7 @@
   </Form>
   <div aria-live="polite">
     {#if way}
-      <p class="said answer"><Text text={way.server && way.device ? t.goesTo(way.server) : way.help} /></p>
+      <p class="said answer"><Text text={way.server && way.device ? t.goesTo(way.server) : reasonText(way.help)} /></p>
       <ol class="steps">
         {@render step(t.arrives, withReason(way.interface, way.packet))}
         {@render step(t.access, way.access_rule)}
@@ -55,11 +55,11 @@
         {@render step(
           t.server,
           way.server ?? (way.choices && '–'),
-          way.choices?.map(({ server, why }) => withReason(server, why)),
+          way.choices?.filter(({ why }) => why !== 'chosen').map(({ server, why }) => withReason(server, why)),
         )}
-        {@render step(t.connection, way.connection)}
+        {@render step(t.connection, reasonText(way.connection))}
         {@render step(t.leaves, way.device && withReason(way.device, way.help), [way.headers])}
-        {@render step(t.advice, way.advice)}
+        {@render step(t.advice, reasonText(way.advice))}
       </ol>
     {/if}
   </div>

@@ -10,8 +10,8 @@
   import Verdict from '../verdict/Verdict.svelte';
   import Backups from './Backups.svelte';
   import Database from './Database.svelte';
+  import Files from './Files.svelte';
   import { best } from './reports';
-  import Tree from './Tree.svelte';
   import { t } from './words';
 
   const reports = poll(
@@ -48,6 +48,11 @@
       ({ backups, machine }) => backups.servers?.[0]?.name === machine,
     ),
   });
+  const old = $derived(
+    subjects[tab].flatMap(([, { state, machine, heard, since }]) =>
+      state === 'answers' ? [] : t.old(machine, moment(heard ?? since)),
+    ),
+  );
 </script>
 
 <Verdict
@@ -62,18 +67,20 @@
     options={{ files: t.files, database: t.database, backups: t.backups }}
     bind:value={() => tab, (value) => route.set('tab', value)}
   >
-    <div class="stack">
-      {#each subjects[tab] as [subject, report] (tab + subject)}
-        <div class={{ stale: report.state !== 'answers' }}>
-          {#if report.state !== 'answers'}<p class="said">{t.old(report.machine, moment(report.heard ?? report.since))}</p>{/if}
-          {#if 'tree' in report}<Tree tree={report.tree} from={report.tree.origin || report.machine} />
-          {:else if 'database' in report}<Database database={report.database} machine={report.machine} />
-          {:else}<Backups backups={report.backups} machine={report.machine} />{/if}
-        </div>
-      {:else}
-        {#if reports.value}<Empty title={t.none} hint={t.noneHint} />{:else}<Loading error={reports.error} />{/if}
-      {/each}
-    </div>
+    {#if !reports.value}<Loading error={reports.error} />
+    {:else if !subjects[tab].length}<Empty title={t.none} hint={t.noneHint} />
+    {:else if tab === 'files'}<Files reports={subjects.files} />
+    {:else}
+      <div class="stack">
+        {#each subjects[tab] as [subject, report] (tab + subject)}
+          <div class={{ stale: report.state !== 'answers' }}>
+            {#if 'database' in report}<Database database={report.database} machine={report.machine} />
+            {:else}<Backups backups={report.backups} machine={report.machine} />{/if}
+          </div>
+        {/each}
+      </div>
+    {/if}
+    {#each new Set(old) as note (note)}<p class="foot">{note}</p>{/each}
   </Tabs>
   <p class="shell foot">drover {{ files: 'files', database: 'mariadb', backups: 'backup' }[tab]} status</p>
 </main>

@@ -2,10 +2,12 @@
   import type { Schemas } from '../lib/api';
   import { command } from '../lib/command';
   import { count } from '../lib/format';
+  import { narrow } from '../lib/settings.svelte';
   import Select from '../ui/Select.svelte';
   import Shape from '../ui/Shape.svelte';
   import Text from '../ui/Text.svelte';
-  import { lag } from './reports';
+  import Replication from './Replication.svelte';
+  import { lag, memberHealth } from './reports';
   import { t, terms } from './words';
 
   let { database, machine }: { database: Schemas['MariadbStatus']; machine: string } = $props();
@@ -19,9 +21,10 @@
 <div class="split">
   <section>
     <div class="head">
-      <h2>MariaDB</h2>
-      <span class="aside">{terms[database.writes]}</span>
+      <h2>{t.replication}</h2>
+      <span class="aside">{narrow.current ? terms[database.writes] : 'MariaDB'}</span>
     </div>
+    <Replication {database} />
     <table class="fixed">
       <thead>
         <tr>
@@ -34,11 +37,10 @@
       </thead>
       <tbody>
         {#each servers as server (server.name)}
-          {const works = $derived(server.role === 'primary' ? server.writable : server.replicating)}
           <tr>
             <td>{server.name}</td><td class="addr only-wide">{server.address}</td>
             <td>
-              <Shape health={works ? 'up' : server.role === 'down' ? 'down' : 'risk'} />
+              <Shape health={memberHealth(server)} />
               {terms[server.role] ?? server.role}
             </td>
             <td class="n">{lag(server.lag_seconds)}</td><td class="n only-wide">{count(server.transactions_behind)}</td><td

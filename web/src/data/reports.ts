@@ -1,4 +1,6 @@
-import { count } from '../lib/format';
+import type { Schemas } from '../lib/api';
+import { count, duration } from '../lib/format';
+import type { Health } from '../lib/services';
 
 export interface Report {
   machine: string;
@@ -20,4 +22,11 @@ export function best<T extends Report>(
 }
 
 export const lag = (seconds?: number) =>
-  seconds === undefined ? count() : seconds < 1 ? `${count(seconds * 1000)} ms` : `${count(seconds)} s`;
+  seconds === undefined ? count() : seconds < 1 ? `${count(seconds * 1000)} ms` : duration(seconds);
+
+export type Member = Schemas['MariadbServerStatus'];
+
+export function memberHealth({ role, writable, replicating }: Member): Health {
+  if (role === 'down') return 'down';
+  return (role === 'primary' ? writable : replicating) ? 'up' : 'risk';
+}

@@ -3,7 +3,7 @@
   import { answer, api } from '../lib/api';
   import { clock, daysAgo, moment } from '../lib/format';
   import { poll } from '../lib/poll.svelte';
-  import { plainNames, withReason } from '../lib/reasons';
+  import { plainNames, reasonText, withReason } from '../lib/reasons';
   import { found } from '../lib/table.svelte';
   import Empty from '../ui/Empty.svelte';
   import Find from '../ui/Find.svelte';
@@ -23,7 +23,9 @@
     5,
   );
   const all = $derived((trail.value?.entries ?? []).toSorted((a, b) => b.seq - a.seq));
-  const entries = $derived(found(all, (entry) => [entry.user, entry.from, plainNames(entry.what), entry.reason, entry.error]));
+  const entries = $derived(
+    found(all, (entry) => [entry.user, entry.from, plainNames(reasonText(entry.what)), entry.reason, entry.error]),
+  );
 </script>
 
 <div class="tools" role="search">
@@ -54,7 +56,7 @@
           <td>{daysAgo(entry.time) ? moment(entry.time) : clock(entry.time)}</td>
           <td class="wrap"><b>{entry.user}</b></td>
           <td class="wrap muted"><Text text={entry.from ?? ''} /></td>
-          <td class="wrap"><Text text={withReason(plainNames(entry.what), entry.error)} /></td>
+          <td class="wrap"><Text text={withReason(plainNames(reasonText(entry.what)), entry.error)} /></td>
           <td class="wrap">{entry.reason}</td>
         </tr>
       {/each}

@@ -18,7 +18,7 @@
 <main id="main">
   <div class="title">
     <h1>{t.title}</h1>
-    {#if tab === 'happened'}<p class="muted">{t.seenBy(live.name, moment(from))}</p>{/if}
+    {#if tab === 'happened'}<p class="muted">{t.since(moment(from))}</p>{/if}
   </div>
   <Tabs
     label={t.title}

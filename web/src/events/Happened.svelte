@@ -28,14 +28,20 @@
   });
   const label = (list: keyof typeof lists) => `${t[list]} ${lists[list].length}`;
   const entries = $derived(
-    found(lists[show], ({ text, events }) => [text, ...events.flatMap(({ message, reason }) => [message, reason])]),
+    found(lists[show], ({ text, events }) => [
+      text,
+      ...events.flatMap(({ message, reason, director }) => [message, reason, director]),
+    ]),
   );
 
   /** A server that is no longer configured never came back, but it isn't down either. */
   function outage(down: Event): Lane['spans'][number] {
     const back = events.find(
       (e) =>
-        e.seq > down.seq && e.kind === 'server' && e.real_server === down.real_server && e.virtual_server === down.virtual_server,
+        timeOf(e) > timeOf(down) &&
+        e.kind === 'server' &&
+        e.real_server === down.real_server &&
+        e.virtual_server === down.virtual_server,
     );
     const lasts = () =>
       live.status?.virtual_servers

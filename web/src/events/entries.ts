@@ -1,4 +1,5 @@
 import type { Schemas } from '../lib/api';
+import { live } from '../lib/live.svelte';
 import { plainNames, withReason } from '../lib/reasons';
 import { ipOf, type Health } from '../lib/services';
 import { sentences } from './words';
@@ -29,8 +30,11 @@ const shapes: Record<string, Health> = {
 };
 
 export const timeOf = (event: Event) => Date.parse(event.time);
+export const keyOf = ({ director, seq, time }: Event) => [director, seq, time].join();
 export const leftPool = (event: Event) => event.kind === 'server' && event.state === 'DOWN';
-const shapeOf = (event: Event) => (event.kind === 'sorry' ? undefined : shapes[event.state]);
+/** As in keepalived, an instance that leaves the configuration reports FAULT. */
+const isStop = (event: Event) => event.kind === 'vrrp' && event.reason === 'stopped';
+const shapeOf = (event: Event) => (event.kind === 'sorry' || isStop(event) ? undefined : shapes[event.state]);
 
 /** The address of the machine that an event is about, or "". */
 export function machineOf(event: Event): string {
@@ -39,30 +43,33 @@ export function machineOf(event: Event): string {
 }
 
 export function sentenceOf(event: Event, pools = 1): string {
-  const { kind, state, message, instance = '', by = 'root', virtual_server: service = '' } = event;
+  const { kind, message, instance = '', by = 'root', virtual_server: service = '' } = event;
+  const [state, reason] = isStop(event) ? ['STOP'] : [event.state, event.reason];
   const server = (pools === 1 && event.real_server) || machineOf(event);
   const sentence = sentences[`${kind} ${state}`] ?? sentences[kind];
-  return withReason(plainNames(sentence?.({ server, service, instance, state, by, pools, message }) ?? message), event.reason);
+  const director = event.director ?? live.name;
+  const text = sentence?.({ server, service, instance, state, by, pools, message, director }) ?? message;
+  return withReason(plainNames(text), reason);
 }
 
 /** The events that matter to people, newest first. */
-export function entriesOf(events: Event[]): Entry[] {
+export function entriesOf(events: Event[], limit?: number): Entry[] {
   const groups: [Event, ...Event[]][] = [];
   const latest = new Map<string, [Event, ...Event[]]>();
-  let previous: Event | undefined;
-  for (const event of events.filter(({ kind }) => !details.includes(kind))) {
-    const subject = `${event.kind} ${machineOf(event)}`;
+  const notable = events.filter(({ kind }) => !details.includes(kind));
+  for (const [i, event] of notable.entries()) {
+    const subject = `${event.director} ${event.kind} ${machineOf(event)}`;
     const group = latest.get(subject);
     if (group && sameInAnotherPool(group[0], event)) group.push(event);
-    else if (!previous || !repeats(previous, event)) {
+    else if (![notable[i - 1], notable[i + 1]].some((neighbour) => neighbour && repeats(neighbour, event))) {
       const fresh: [Event] = [event];
       groups.push(fresh);
       latest.set(subject, fresh);
     }
-    previous = event;
   }
   return groups
     .reverse()
+    .slice(0, limit)
     .map((events) => ({ event: events[0], events, text: sentenceOf(events[0], events.length), health: shapeOf(events[0]) }));
 }
 
@@ -75,13 +82,13 @@ const sameInAnotherPool = (a: Event, b: Event) =>
   a.virtual_server !== b.virtual_server &&
   timeOf(b) - timeOf(a) < 5000;
 
-/** The API reports an override or a reload a second time, as a change. */
+/** The API reports an override or a reload a second time, as a change. Another director's change comes before our override. */
 const repeats = (a: Event, b: Event) =>
-  (a.kind === 'override' || (a.kind === 'reload' && b.message.includes('reloaded'))) &&
+  ((a.kind === 'override' && b.message.includes(machineOf(a))) || (a.kind === 'reload' && b.message.includes('reloaded'))) &&
   b.kind === 'change' &&
   b.state === 'DONE' &&
   a.by === b.by &&
-  timeOf(b) - timeOf(a) < 1000;
+  Math.abs(timeOf(b) - timeOf(a)) < 1000;
 
 /** Every event in the words of the director's log, newest first. */
 export const logOf = (events: Event[]): Entry[] =>

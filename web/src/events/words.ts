@@ -1,3 +1,4 @@
+import { reasonText } from '../lib/reasons';
 import { words } from '../lib/words';
 
 /** What a sentence about an event can name. */
@@ -7,6 +8,7 @@ export interface Names {
   instance: string;
   state: string;
   by: string;
+  director: string;
   pools: number;
   message: string;
 }
@@ -27,7 +29,7 @@ export const sentences = words<Record<string, (names: Names) => string>>(
     'override CLEARED': (e) => `${e.by} put ${e.server} back as configured`,
     'override EXPIRED': (e) => `The override of ${e.server} expired`,
     'reload DONE': (e) => `${e.by} reloaded the configuration`,
-    vrrp: (e) => `${e.instance} became ${e.state} here`,
+    vrrp: (e) => `${e.director} ${e.state === 'STOP' ? 'stopped' : `became ${e.state} for`} ${e.instance}`,
     bfd: (e) => `BFD session ${e.instance} is ${e.state.toLowerCase()}`,
   },
   {
@@ -45,8 +47,9 @@ export const sentences = words<Record<string, (names: Names) => string>>(
     'override CLEARED': (e) => `${e.by} 撤销了对 ${e.server} 的手动调整`,
     'override EXPIRED': (e) => `${e.server} 的手动调整已到期`,
     'reload DONE': (e) => `${e.by} 重载了配置`,
-    vrrp: (e) => `本机的 ${e.instance} 变为 ${e.state}`,
+    vrrp: (e) => `${e.director} 的 ${e.instance} 变为 ${e.state}`,
     bfd: (e) => `BFD 会话 ${e.instance} ${e.state === 'UP' ? '已建立' : '中断'}`,
+    'change DONE': (e) => `${e.by} ${reasonText(e.message.replace(`${e.by} `, ''))}`,
     'machine ANSWERS': (e) => `${e.server} 恢复应答`,
     'machine SILENT': (e) => `${e.server} 失联`,
     'machine LEAVING': (e) => `${e.server} 的 agent 请求排空`,
@@ -59,7 +62,7 @@ export const sentences = words<Record<string, (names: Names) => string>>(
 export const t = words(
   {
     title: 'Events',
-    seenBy: (name: string, time: string) => `What ${name} has seen since ${time}.`,
+    since: (time: string) => `Since ${time}.`,
     happened: 'What happened',
     audit: 'Audit trail',
     find: 'Address, name or word',
@@ -73,7 +76,7 @@ export const t = words(
     older: 'Show older ones',
     why: 'Why?',
     whyTitle: (server: string, time: string) => `Why did ${server} leave at ${time}?`,
-    perhaps: 'Shortly before; it may be unrelated.',
+    perhaps: '(may be unrelated)',
     cluster: 'Cluster',
     done: 'Done',
     refused: 'Refused',
@@ -88,7 +91,7 @@ export const t = words(
   },
   {
     title: '事件',
-    seenBy: (name, time) => `${name} 自 ${time} 起记录的事件。`,
+    since: (time) => `自 ${time} 起记录的事件。`,
     happened: '事件记录',
     audit: '审计日志',
     find: '地址、名称或关键词',
@@ -102,7 +105,7 @@ export const t = words(
     older: '显示更早的记录',
     why: '原因',
     whyTitle: (server, time) => `${server} 为什么在 ${time} 被移出？`,
-    perhaps: '发生在此前不久，未必相关。',
+    perhaps: '（未必相关）',
     cluster: '集群',
     done: '已执行',
     refused: '被拒绝',

@@ -46,5 +46,5 @@
         {#key chosen.name}<MoveVip router={chosen} />{/key}
       </div>{/if}
   </div>
-  {#if chosen}<History {routers} />{/if}
+  {#if chosen}<History instance={chosen.name} />{/if}
 </main>

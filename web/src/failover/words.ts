@@ -1,3 +1,4 @@
+import { listed } from '../lib/format';
 import { words } from '../lib/words';
 
 export const t = words(
@@ -5,7 +6,7 @@ export const t = words(
     alone: (name: string) => `${name} has no failover`,
     aloneHint: 'Add a vrrp_instance to the configuration, here and on a second director.',
     holds: (names: string[]): string =>
-      names.length > 1 ? `${names.join(' and ')} share the VIPs` : `${names[0] ?? 'Nobody'} holds the VIPs`,
+      names.length > 1 ? `${listed(names)} share the VIPs` : `${names[0] ?? 'Nobody'} holds the VIPs`,
     ready: (holds: string, names: string[]) => `${holds}, and ${names.join(' or ')} can take over`,
     stop: '. ',
     inStep: 'The directors know each other’s connections.',
@@ -30,7 +31,7 @@ export const t = words(
     session: 'Session',
     neighbour: 'Neighbour',
     since: 'Since',
-    history: (name: string) => `When ${name} was MASTER`,
+    history: (name: string) => `Who was MASTER of ${name}`,
     when: 'When',
     became: 'Became',
     why: 'Why',
@@ -63,7 +64,7 @@ export const t = words(
     session: '会话',
     neighbour: '邻居',
     since: '起始时间',
-    history: (name) => `${name} 担任 MASTER 的时段`,
+    history: (name) => `${name} 的 MASTER 变更历史`,
     when: '时间',
     became: '变为',
     why: '原因',

@@ -4,8 +4,10 @@ import { ipOf } from './services';
 export interface Director {
   key: string;
   name: string;
-  /** This console's director. Only its traffic is known. */
+  /** This console's director. */
   self?: boolean;
+  /** Its traffic is part of the rates. */
+  counted?: boolean;
   /** Set while it does not answer. Its routers are then known from its adverts at most. */
   silentSince?: string;
   routers: Schemas['PeerRouter'][];
@@ -15,17 +17,18 @@ export interface Director {
 export const isMaster = (router: { state: string }) => router.state === 'MASTER';
 
 /** All directors by name, so that every console draws the same picture. */
-export function directorsOf(status: Schemas['Snapshot'], name: string): Director[] {
+export function directorsOf(status: Schemas['Snapshot'], name: string, counted: string[] = []): Director[] {
   const synced = (status.sync?.peers ?? []).filter((peer) => peer.has_ours).map((peer) => ipOf(peer.address));
   const heard = advertisers(status);
   const peers = status.directors?.map((peer): Director => ({
     key: peer.address,
     name: peer.name,
+    counted: counted.includes(peer.address),
     silentSince: peer.state === 'answers' || peer.state === 'asking' ? undefined : (peer.heard ?? peer.since),
     routers: peer.state === 'answers' ? (peer.vrrp ?? []) : (heard.find(({ key }) => key === peer.address)?.routers ?? []),
     inStep: synced.includes(peer.address),
   }));
-  const self = { key: '', name, self: true, routers: status.vrrp ?? [], inStep: status.sync?.in_step };
+  const self = { key: '', name, self: true, counted: true, routers: status.vrrp ?? [], inStep: status.sync?.in_step };
   return [self, ...(peers ?? heard)].sort((a, b) => a.name.localeCompare(b.name));
 }
 

@@ -18,6 +18,9 @@ export const count = (n?: number) => (n === undefined ? unknown : whole.format(n
 /** For English words: "1 service", "1,000 services". */
 export const plural = (n: number, noun: string) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 
+/** For English sentences: "a, b and c". */
+export const listed = (names: string[]) => new Intl.ListFormat('en-GB').format(names);
+
 /** Bytes a second as Mbit/s, for a column whose heading has the unit. */
 export function mbit(bytes?: number): string {
   if (!bytes) return count(bytes);
@@ -54,8 +57,7 @@ export const day = (time: Time) =>
   [t.today, t.yesterday][daysAgo(time)] ??
   new Date(time).toLocaleDateString(settings.locale, { weekday: 'long', day: 'numeric', month: 'long' });
 
+export const date = (time: Time) => new Date(time).toLocaleDateString(settings.locale, { day: 'numeric', month: 'short' });
+
 /** "03:12" today, else "15 Dec 03:12". */
-export function moment(time: Time): string {
-  if (!daysAgo(time)) return minute(time);
-  return `${new Date(time).toLocaleDateString(settings.locale, { day: 'numeric', month: 'short' })} ${minute(time)}`;
-}
+export const moment = (time: Time) => (daysAgo(time) ? `${date(time)} ${minute(time)}` : minute(time));

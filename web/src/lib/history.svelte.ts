@@ -34,7 +34,7 @@ export function lastHour(query: () => Query) {
     return curvesOf(series ?? [], live.now / 1000 - 2 * step);
   }, step);
 
-  /** The name is a server's, a service's or a machine's. Without one: the director's total. */
+  /** The name is a server's, a service's or a machine's. Without one: the total. */
   return (measure: Measure, name = '') => history.value?.get(`${measure} ${name}`);
 }
 

@@ -9,6 +9,7 @@ const staleAfter = 3000;
 const reconnectAfter = 15_000; // a machine that loses power closes no connection
 const retryAfter = 1000;
 const keptEvents = 200;
+const none: Schemas['Event'][] = [];
 
 /** What the director reports each second. */
 class Live {
@@ -25,7 +26,8 @@ class Live {
   now = $derived(this.status ? Date.parse(this.status.at) : Date.now());
   name = $derived(this.status?.router_id || session.state?.host || '');
   services = $derived(this.view ? servicesOf(this.view) : []);
-  directors = $derived(this.status ? directorsOf(this.status, this.name) : []);
+  directors = $derived(this.status ? directorsOf(this.status, this.name, this.view?.includes) : []);
+  otherEvents = $derived(this.view?.other_events ?? none);
   hosts = $derived(hostsOf(this.services, this.status?.machines ?? []));
 
   #source?: EventSource;
@@ -45,9 +47,9 @@ class Live {
     };
   }
 
-  /** A rate is true only while it is fresh. That of a service is unknown while another director gets its traffic. */
+  /** A rate is true only while it is fresh. That of a service is unknown while its director does not report. */
   rate(value: number | undefined, service?: Service): number | undefined {
-    if (service && !holderOf(this.directors, service.vip)?.self) return undefined;
+    if (service && !holderOf(this.directors, service.vip)?.counted) return undefined;
     return this.stale || this.view?.traffic_error ? undefined : value;
   }
 

@@ -10,6 +10,7 @@ export interface Server {
   key: string;
   ip: string;
   health: Health;
+  weight: number;
   /** Absent if ipvsadm made the service. */
   status?: Schemas['ServerStatus'];
   /** Absent while the server is out of the data path. */
@@ -78,10 +79,16 @@ function serviceOf(key: string, virtual?: Schemas['VirtualStatus'], traffic?: Sc
         // Only NAT can change the port.
         const keepsPort = !port || status.forwarding === 'Masq' || status.address in counted;
         const key = keepsPort ? status.address : status.address.replace(/:\d+$/, port);
-        return { key, ip: ipOf(key), health: serverHealth(status), status, traffic: counted[key] };
+        return { key, ip: ipOf(key), health: serverHealth(status), weight: status.weight, status, traffic: counted[key] };
       })
-    : Object.entries(counted).map(([key, traffic]) => ({ key, ip: ipOf(key), health: 'unknown', traffic }));
-  const serving = servers.filter(({ status }) => !status || status.weight > 0).length;
+    : Object.entries(counted).map(([key, traffic]) => ({
+        key,
+        ip: ipOf(key),
+        health: traffic.weight ? 'unknown' : 'idle',
+        weight: traffic.weight ?? 0,
+        traffic,
+      }));
+  const serving = servers.filter(({ weight }) => weight).length;
   const health = serviceHealth(servers, serving, virtual);
   return { key, protocol, address, vip: port ? ipOf(address) : key, health, servers, serving, virtual, traffic };
 }
@@ -94,6 +101,7 @@ function serverHealth(server: Schemas['ServerStatus']): Health {
 }
 
 function serviceHealth(servers: Server[], serving: number, virtual?: Schemas['VirtualStatus']): Health {
+  if (!virtual && !serving) return 'down';
   if (!virtual || virtual.suspended) return 'unknown';
   if (!serving) return servers.some((server) => server.health === 'unknown') ? 'unknown' : 'down';
   return !virtual.quorum || servers.some(troubled) ? 'risk' : 'up';

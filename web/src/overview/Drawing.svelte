@@ -8,7 +8,7 @@
   import WireName from './WireName.svelte';
   import Fan from './Fan.svelte';
   import { bend, fanPitch, markGrid, spread, thickness } from './geometry';
-  import type { Wire } from './wires';
+  import { bytesOf, type Wire } from './wires';
   import { t } from './words';
 
   let { wires }: { wires: Wire[] } = $props();
@@ -54,13 +54,13 @@
       {#if i}<path class="sync" d="M{(box.left + box.right) / 2} {y - 36}v-28" />{/if}
       {#if heldBy(director).length}
         <path
-          class={['in', { uncounted: !director.self }]}
-          stroke-width={thickness(director.self ? total : 0, total)}
+          class={['in', { uncounted: !director.counted }]}
+          stroke-width={thickness(bytesOf(heldBy(director)), total)}
           d="{bend(56, middle, 132, y)}H{box.left - 13}"
         />
         <path class="in-head" d="M{box.left - 14} {y - 9}l13 9-13 9z" />
-        {#if director.self}<text class="b e" x={box.left - 10} y={y > middle ? y + 26 : y - 16}>
-            {bitRate(live.rate(total))}
+        {#if director.counted}<text class="b e" x={box.left - 10} y={y > middle ? y + 26 : y - 16}>
+            {bitRate(live.rate(bytesOf(heldBy(director))))}
           </text>{/if}
       {/if}
       <DirectorBox {director} x={box.left} {y} width={box.right - box.left} />
@@ -69,19 +69,19 @@
     {#each wires as wire, i (wire.name + wire.note)}
       {const y = $derived(wireY(i))}
       <path
-        class={['in', { uncounted: !wire.holder?.self }]}
+        class={['in', { uncounted: !wire.holder?.counted }]}
         stroke-width={thickness(wire.bytesIn, total)}
         d="{fromHolder(wire, y)}H{wireEnd}"
       />
       <WireName {wire} x={wireStart + 14} y={y - 11} />
       {#if wire.servers}
-        {#if wire.holder?.self && !wire.nat}<text class="q" x={wireStart + 14} y={y + 21}>
+        {#if wire.holder?.counted && !wire.nat}<text class="q" x={wireStart + 14} y={y + 21}>
             {bitRate(live.rate(wire.bytesIn))}
           </text>{/if}
-        <Fan servers={wire.servers} counted={!!wire.holder?.self} x={wireEnd} {y} right={width - 8} />
+        <Fan servers={wire.servers} counted={!!wire.holder?.counted} x={wireEnd} {y} right={width - 8} />
       {:else}
         <path class="in-head" d="M{wireEnd - 1} {y - 7}l11 7-11 7z" />
-        {#if wire.holder?.self}<text class="e" x={wireEnd - 8} y={y - 11}>{bitRate(live.rate(wire.bytesIn))}</text>{/if}
+        {#if wire.holder?.counted}<text class="e" x={wireEnd - 8} y={y - 11}>{bitRate(live.rate(wire.bytesIn))}</text>{/if}
         <Marks marks={wire.marks} x={wireEnd + 18} {y} {room} />
         {#if wire.direct}<path class="back" d="M{wireEnd + 22 + markGrid(wire.marks.length, room).width} {y}H{width - 8}" />{/if}
       {/if}
@@ -101,7 +101,7 @@
       />
       <text class="q" x="34" y={bottom - 8}>{t.direct}</text>
     {/if}
-    {#if wires.some((wire) => wire.holder && !wire.holder.self)}<text class="q e" x={width - 20} y={bottom - 8}>
+    {#if wires.some((wire) => wire.holder && !wire.holder.counted)}<text class="q e" x={width - 20} y={bottom - 8}>
         {t.elsewhere}
       </text>{/if}
   </svg>

@@ -15,7 +15,7 @@
 {#each servers as server, i (i)}
   {const at = $derived(y + spread(i, servers.length, fanPitch))}
   {const bytes = $derived(counted ? server.traffic?.bytes_in_per_second : undefined)}
-  {const flows = $derived(server.status?.weight !== 0 || !!bytes)}
+  {const flows = $derived(server.weight > 0 || !!bytes)}
   {#if flows}
     <path
       class={['in', { uncounted: !counted }]}

@@ -9,6 +9,7 @@
   const from = $derived(history('active')?.from);
   const total = $derived(live.view?.traffic_error ? undefined : live.view?.total);
   const [bits = '', bitUnit = ''] = $derived(bitRate(live.rate(total?.bytes_in_per_second)).split(' '));
+  const counted = $derived(live.directors.filter((director) => director.counted));
   let width = $state(400);
 </script>
 
@@ -21,7 +22,9 @@
 
 <section bind:clientWidth={width}>
   <div class="head">
-    <h2>{t.hour} <small>{t.on(live.name)}</small></h2>
+    <h2>
+      {t.hour} <small>{counted.length < live.directors.length ? t.on(counted.map(({ name }) => name).join(', ')) : ''}</small>
+    </h2>
     <span class="aside">{from && t.since(minute(from * 1000))}</span>
   </div>
   <ul class="hour">

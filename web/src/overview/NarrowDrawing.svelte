@@ -6,7 +6,7 @@
   import Marks from './Marks.svelte';
   import WireName from './WireName.svelte';
   import { thickness } from './geometry';
-  import type { Wire } from './wires';
+  import { bytesOf, type Wire } from './wires';
   import { t } from './words';
 
   let { wires }: { wires: Wire[] } = $props();
@@ -17,11 +17,13 @@
 </script>
 
 {#each groups as [holder, held], group (holder?.key ?? 'nobody')}
-  {const line = $derived(['in', { uncounted: !holder?.self }])}
+  {const line = $derived(['in', { uncounted: !holder?.counted }])}
   {const boxes = $derived([...(holder ? [holder] : []), ...(group ? [] : idle)])}
   <svg class="topo" viewBox="0 0 358 {124 + held.length * 60}" role="group" aria-label={t.traffic}>
-    <text class="b" y="16">{t.clients}<tspan class="q" dx="8">{holder?.self ? bitRate(live.rate(total)) : ''}</tspan></text>
-    {#if holder}<path class={line} stroke-width={thickness(holder.self ? total : 0, total)} d="M14 24V44" />{/if}
+    <text class="b" y="16">
+      {t.clients}<tspan class="q" dx="8">{holder?.counted ? bitRate(live.rate(bytesOf(held))) : ''}</tspan>
+    </text>
+    {#if holder}<path class={line} stroke-width={thickness(bytesOf(held), total)} d="M14 24V44" />{/if}
     {#each held as wire, i (wire.name + wire.note)}
       {const y = $derived(156 + i * 60)}
       <path
@@ -31,7 +33,7 @@
       />
       <path class="in-head" d="M219 {y - 7}l11 7-11 7z" />
       <WireName {wire} x={42} y={y - 11} />
-      {#if holder?.self}<text class="q" x="42" y={y + 19}>{bitRate(live.rate(wire.bytesIn))}</text>{/if}
+      {#if holder?.counted}<text class="q" x="42" y={y + 19}>{bitRate(live.rate(wire.bytesIn))}</text>{/if}
       <Marks marks={wire.marks} x={238} {y} room={120} />
     {/each}
     {#each boxes as director, i (director.key)}

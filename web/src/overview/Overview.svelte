@@ -1,6 +1,7 @@
 <script lang="ts">
   import EventList from '../events/EventList.svelte';
   import { entriesOf } from '../events/entries';
+  import { allEvents } from '../events/all.svelte';
   import { holderOf, isMaster } from '../lib/directors';
   import { count } from '../lib/format';
   import { live } from '../lib/live.svelte';
@@ -19,12 +20,13 @@
 
   import { t } from './words';
 
+  const events = allEvents();
   const all = $derived(live.services.length);
   const wires = $derived(wiresOf(live.services, live.directors));
   const up = $derived(live.services.filter((service) => service.serving && holderOf(live.directors, service.vip)).length);
   const served = $derived(all ? t.served(up, all) : serviceWords.none);
   const summary = $derived.by(() => {
-    const serving = live.hosts.filter((host) => host.places.some(({ server }) => server.status?.weight !== 0));
+    const serving = live.hosts.filter((host) => host.places.some(({ server }) => server.weight));
     const masters = live.directors.filter((director) => director.routers.some(isMaster)).map((director) => director.name);
     const facts = [
       problems().some(urgent) && served,
@@ -64,7 +66,7 @@
         <h2>{t.happened}</h2>
         <a href={href('events')}>{t.all}</a>
       </div>
-      <EventList entries={entriesOf(live.events).slice(0, 8)} />
+      <EventList entries={entriesOf(events(), 8)} />
     </section>
   </div>
 </main>

@@ -14,7 +14,7 @@ export interface Wire {
   marks: Health[];
   /** Only on a small site. */
   servers?: Server[];
-  /** Bytes a second. Unknown for another director's VIP. */
+  /** Bytes a second. Unknown if its director does not report. */
   bytesIn?: number;
   bytesOut?: number;
   nat: boolean;
@@ -38,6 +38,8 @@ export function wiresOf(services: Service[], directors: Director[]): Wire[] {
     : bundles(vipsOf(services, directors)).map(wireOf);
   return wires.sort((a, b) => place(a) - place(b));
 }
+
+export const bytesOf = (wires: Wire[]) => wires.reduce((total, wire) => total + (wire.bytesIn ?? 0), 0);
 
 function serviceWire(service: Service, directors: Director[]): Wire {
   const { address, protocol, servers } = service;
@@ -81,8 +83,8 @@ function wireOf(vips: Vip[]): Wire {
     link: only ? href('service', { key: only.key }) : href('services', { q: vips.length > 1 ? (holder?.name ?? '') : vip }),
     health: holder ? worst(vips.map(({ health }) => health)) : 'down',
     marks: [...Map.groupBy(servers, (server) => server.ip).values()].map((places) => markOf(places.map(({ health }) => health))),
-    bytesIn: holder?.self ? sum(services, 'bytes_in_per_second') : undefined,
-    bytesOut: holder?.self ? sum(services, 'bytes_out_per_second') : undefined,
+    bytesIn: holder?.counted ? sum(services, 'bytes_in_per_second') : undefined,
+    bytesOut: holder?.counted ? sum(services, 'bytes_out_per_second') : undefined,
     nat: servers.some(({ status }) => status?.forwarding === 'Masq'),
     direct: servers.some(({ status }) => status && status.forwarding !== 'Masq'),
   };

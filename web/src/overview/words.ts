@@ -1,4 +1,4 @@
-import { count, plural } from '../lib/format';
+import { count, listed, plural } from '../lib/format';
 import { words } from '../lib/words';
 
 export const t = words(
@@ -11,7 +11,7 @@ export const t = words(
     },
     stop: '. ',
     servers: (n: number, all: number) => `${count(n)} of ${plural(all, 'server')} ${n === 1 ? 'takes' : 'take'} connections`,
-    masters: (names: string[]) => `${names.join(' and ')} ${names.length > 1 ? 'are' : 'is'} MASTER`,
+    masters: (names: string[]) => `${listed(names)} ${names.length > 1 ? 'are' : 'is'} MASTER`,
     traffic: 'Where the traffic goes',
     clients: 'Clients',
     director: 'director',

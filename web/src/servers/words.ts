@@ -10,7 +10,7 @@ export const t = words(
       n === all && n > 2
         ? `All ${count(n)} servers are up`
         : `${count(n)} of ${plural(all, 'server')} ${n === 1 ? 'is' : 'are'} up`,
-    agents: (n: number, all: number) => `An agent reports from ${count(n)} of ${plural(all, 'server')}.`,
+    agents: (n: number, all: number) => `Agents answer on ${count(n)} of ${plural(all, 'server')}.`,
     noAgents: 'CPU, memory and network come from the agents. To connect them, see "drover machines --help".',
     none: 'No server to show',
     server: 'Server',

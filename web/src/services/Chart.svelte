@@ -1,5 +1,6 @@
 <!-- @component The last hour of each server. The busiest are named at the ends of their lines. -->
 <script lang="ts">
+  import { sentenceOf, timeOf } from '../events/entries';
   import type { Schemas } from '../lib/api';
   import { count } from '../lib/format';
   import { lastHour, pathsOf, scale } from '../lib/history.svelte';
@@ -11,7 +12,7 @@
 
   let { service, events }: { service: Service; events: Schemas['Event'][] } = $props();
 
-  const [left, top, bottom, labelHeight, mostLabels] = [48, 12, 166, 14, 11];
+  const [left, top, bottom, labelHeight, mostLabels] = [48, 24, 178, 14, 11];
   const mostPoints = 100_000; // the API's limit
   const history = lastHour(() => ({
     service: [service.key],
@@ -24,7 +25,7 @@
 
   const lines = $derived(
     service.servers
-      .flatMap(({ key, ip }) => {
+      .flatMap(({ key, ip, traffic }) => {
         const curve = history(measure, key);
         // A server that left the pool has no figure any more.
         return curve
@@ -32,7 +33,7 @@
               curve,
               name: ip.replace(/.*(?=[.:])/, ''),
               last: curve.values.at(-1) ?? 0,
-              ended: (curve.times.at(-1) ?? 0) < curve.to - 10,
+              ended: !traffic || (curve.times.at(-1) ?? 0) < curve.to - 10,
             }
           : [];
       })
@@ -60,7 +61,7 @@
     <h2>{t.chart} <small>{t.perServer}</small></h2>
     <Pick label={t.show} options={{ connections_per_second: t.fresh, active: t.active }} bind:value={measure} />
   </div>
-  <svg class="chart" viewBox="0 0 {width} 190" role="img" aria-label="{t.chart} {t.perServer}">
+  <svg class="chart" viewBox="0 0 {width} 202" role="img" aria-label="{t.chart} {t.perServer}">
     {#each [0, 1, 2, 3, 4] as step (step)}
       <path class="grid" d="M{left} {y(step * gridStep)}H{right}" />
       <text class="e" x={left - 7} y={y(step * gridStep) + 4}>{count(step * gridStep)}</text>
@@ -68,12 +69,16 @@
     {#if lines[0]}
       {const { from, to } = $derived(lines[0].curve)}
       {const x = $derived(scale(from, to, left, right))}
-      <TimeAxis from={from * 1000} to={to * 1000} {left} {right} y={184} />
-      {#each events.filter(({ kind }) => kind === 'server' || kind === 'override') as event (event.seq)}
-        {const time = $derived(Date.parse(event.time) / 1000)}
-        {#if time >= from && time <= to}<path class="when" d="M{x(time)} {top}V{bottom}">
-            <title>{event.message}</title>
-          </path>{/if}
+      <TimeAxis from={from * 1000} to={to * 1000} {left} {right} y={196} />
+      {const marked = $derived(
+        events.filter((e) => ['server', 'override'].includes(e.kind) && timeOf(e) >= from * 1000 && timeOf(e) <= to * 1000),
+      )}
+      {#each marked as event, i (i)}
+        {const at = $derived(x(timeOf(event) / 1000))}
+        <path class="when" d="M{at} {top - 6}V{bottom}"><title>{sentenceOf(event)}</title></path>
+        {#if i === marked.length - 1}<text class={{ e: at > width / 2 }} x={at} y={top - 10}>
+            {sentenceOf({ ...event, reason: '' })}
+          </text>{/if}
       {/each}
       {#each lines as { curve }, i (i)}<path class={['l', { main: !i }]} d={pathsOf(curve, x, y).line} />{/each}
       {#each labels as { name, last, ended, at }, i (i)}

@@ -41,7 +41,7 @@
             {#if health === 'down' || health === 'out'}
               <b class={{ bad: health === 'down' }}>{healthWords.down}</b> {status?.since && age(status.since, live.now)}
             {:else}
-              {status?.standby ? t.standsBy : healthWords[health === 'idle' ? 'up' : health]}
+              {status?.standby ? t.standsBy : healthWords[!status ? 'unknown' : health === 'idle' ? 'up' : health]}
             {/if}
           </td>
           <td title={check?.reason}>

@@ -1,6 +1,7 @@
 <script lang="ts">
   import { entriesOf } from '../events/entries';
   import EventList from '../events/EventList.svelte';
+  import { withOthers } from '../events/others';
   import { live } from '../lib/live.svelte';
   import { href, route } from '../lib/route.svelte';
   import Banner from '../ui/Banner.svelte';
@@ -15,7 +16,7 @@
   const key = $derived(route.query.get('key') ?? '');
   const service = $derived(live.services.find((service) => service.key === key));
   const name = $derived(service?.virtual?.name ?? key);
-  const events = $derived(live.events.filter((event) => event.virtual_server === name));
+  const events = $derived(withOthers(live.events, live.otherEvents).filter((event) => event.virtual_server === name));
 
   /** The verdict names a server once, with the first of its services. */
   function concerns({ code, values }: Problem): boolean {
@@ -53,7 +54,7 @@
             <h2>{t.happened}</h2>
             <a href={href('events', { q: service.vip })}>{t.all}</a>
           </div>
-          <EventList entries={entriesOf(events).slice(0, 8)} />
+          <EventList entries={entriesOf(events, 8)} />
         </section>
       </div>
     </main>

@@ -47,7 +47,7 @@
 <main id="main">
   <div class="title">
     <h1>{t.title}</h1>
-    <p class="muted">{t.summary(live.services.length, vips, live.hosts.length)} {t.countedOn(live.name)}</p>
+    <p class="muted">{t.summary(live.services.length, vips, live.hosts.length)}</p>
   </div>
   <div class="tools" role="search">
     <Find placeholder={t.find} />

@@ -20,5 +20,5 @@ export const figures = [
 ] as const;
 
 /** "3", or "0 of 3" if the weight in force is not the configured one. */
-export const weightOf = ({ status }: Server) =>
-  status && status.weight !== status.weight_configured ? t.of(status.weight, status.weight_configured) : count(status?.weight);
+export const weightOf = ({ status, weight }: Server) =>
+  status && status.weight !== status.weight_configured ? t.of(status.weight, status.weight_configured) : count(weight);

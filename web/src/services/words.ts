@@ -6,7 +6,6 @@ export const t = words(
     title: 'Services',
     summary: (n: number, vips: number, hosts: number) =>
       `${count(n)} on ${plural(vips, 'VIP')}, with ${plural(hosts, 'server')}.`,
-    countedOn: (name: string) => `Traffic as counted on ${name}.`,
     none: 'There is no service yet',
     noneHint: 'Add a virtual_server block to the configuration.',
     noMatch: 'No service matches',
@@ -69,7 +68,6 @@ export const t = words(
   {
     title: '服务',
     summary: (n, vips, hosts) => `共 ${count(n)} 个，${count(vips)} 个 VIP，${count(hosts)} 台服务器。`,
-    countedOn: (name) => `流量为 ${name} 上的统计。`,
     none: '还没有服务',
     noneHint: '请在配置中添加 virtual_server 块。',
     noMatch: '没有匹配的服务',

@@ -4,6 +4,7 @@
   import { clock } from '../lib/format';
   import { live } from '../lib/live.svelte';
   import type { Health } from '../lib/services';
+  import { holdHeight } from './hold';
   import Shape from './Shape.svelte';
   import Text from './Text.svelte';
   import { healthWords, silence } from './words';
@@ -12,7 +13,7 @@
   const id = $props.id();
 </script>
 
-<section class="verdict is-{live.stale ? 'down' : health}" aria-labelledby={id}>
+<section class="verdict is-{live.stale ? 'down' : health}" aria-labelledby={id} {@attach holdHeight}>
   <div class="verdict-in">
     <Shape health={live.stale ? 'unknown' : health} label={live.stale ? undefined : healthWords[health]} />
     <h1 {id} aria-live="polite" aria-atomic="true">
@@ -32,9 +33,36 @@
   /* Room for a problem, so that the page stays in place when one comes. */
   section {
     display: grid;
-    align-items: center;
+    align-items: safe center;
+    overflow-y: auto;
+    padding-block: 0;
     min-height: 106px;
     color: var(--ink);
+  }
+  .verdict-in {
+    padding-block: var(--s4);
+  }
+  section:global([data-tight]) .verdict-in {
+    padding-block: var(--s1);
+    font: var(--t-table) / 17px var(--sans);
+
+    h1 {
+      font-size: 17px;
+      line-height: 22px;
+    }
+    :global(.h) {
+      margin-top: 2px;
+    }
+  }
+  @media (max-width: 1000px) {
+    section {
+      min-height: 136px;
+    }
+  }
+  @media (max-width: 720px) {
+    section {
+      min-height: 184px;
+    }
   }
   .do:not(:has(:global(*))) {
     display: none;

@@ -22,7 +22,7 @@
 <div bind:clientWidth={width}>
   <svg class="lanes" viewBox="0 0 {width} {height}" role="img" aria-label={label}>
     <TimeAxis {from} to={live.now} {left} right={width - 3} y={height - 6} />
-    {#each lanes as lane, row (lane.name)}
+    {#each lanes as lane, row (row)}
       {const y = $derived(22 + row * 32)}
       <text class="b" y={y + 4}>{lane.name.slice(0, 12)}</text>
       <path class="backup" d="M{left} {y}H{width - 3}" />

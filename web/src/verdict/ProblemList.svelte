@@ -3,8 +3,7 @@
   import Dialog from '../ui/Dialog.svelte';
   import Shape from '../ui/Shape.svelte';
   import Text from '../ui/Text.svelte';
-  import { href } from '../lib/route.svelte';
-  import { healthOf, screenOf, wordsOf, type Problem } from './problems';
+  import { healthOf, linkTo, wordsOf, type Problem } from './problems';
   import { t } from './words';
 
   let { problems, onclose }: { problems: Problem[]; onclose: () => void } = $props();
@@ -17,7 +16,7 @@
       <li>
         <Shape health={healthOf(problem)} />
         <div>
-          <a href={href(screenOf(problem))} onclick={onclose}><Text text={sentence} /></a>
+          <a href={linkTo(problem)} onclick={onclose}><Text text={sentence} /></a>
           <p class="muted"><Text text={advice} /></p>
         </div>
       </li>

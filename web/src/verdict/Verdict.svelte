@@ -7,7 +7,7 @@
   import Banner from '../ui/Banner.svelte';
   import Text from '../ui/Text.svelte';
   import ProblemList from './ProblemList.svelte';
-  import { healthOf, screenOf, urgent, wordsOf, type Problem } from './problems';
+  import { healthOf, linkTo, urgent, wordsOf, type Problem } from './problems';
   import { t } from './words';
 
   let {
@@ -34,7 +34,7 @@
     {#if service && route.screen !== 'service'}
       <a class="btn" href={href('service', { key: service.key })}>{t.openService}</a>
     {:else if worst && route.screen === 'overview'}
-      <a class="btn" href={href(screenOf(worst))}>{t.open}</a>
+      <a class="btn" href={linkTo(worst)}>{t.open}</a>
     {/if}
     {#if problems.length > 1 || clipped}
       <button class="btn" onclick={() => (listed = true)}>{problems.length > 1 ? t.all(problems.length) : t.open}</button>

@@ -2,6 +2,7 @@ import type { Schemas } from '../lib/api';
 import { moment } from '../lib/format';
 import { live } from '../lib/live.svelte';
 import { plainNames, withReason } from '../lib/reasons';
+import { href } from '../lib/route.svelte';
 import type { Health } from '../lib/services';
 import { settings } from '../lib/settings.svelte';
 import { chinese } from './chinese';
@@ -25,6 +26,9 @@ const screenCodes = {
 
 /** The screen that shows more about a problem. */
 export const screenOf = ({ code }: Problem) => Object.entries(screenCodes).find(([, codes]) => codes.test(code))?.[0] ?? 'events';
+
+const dataTabs: Record<string, string> = { database: 'database', backup: 'backups' };
+export const linkTo = (problem: Problem) => href(screenOf(problem), { tab: dataTabs[problem.code.replace(/_.*/, '')] ?? '' });
 
 /** A problem in the chosen language. A code of a later version stays English. */
 export function wordsOf(problem: Problem) {
