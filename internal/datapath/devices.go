@@ -1,7 +1,6 @@
 package datapath
 
 import (
-	"fmt"
 	"net"
 	"slices"
 
@@ -51,9 +50,7 @@ func compareDevices(maps *directorMaps, devices *pins.Devices, attached doors) (
 			continue
 		}
 		if attached[int(index)] != 0 { // the programs have described the others, which routes lead to
-			if d, err = newDevice(device); err != nil {
-				return nil, err
-			}
+			d = newDevice(device)
 		}
 		if d.Flags &^= deviceTakes; takesFrames(devices, attached, int(index)) && !hasRefused(maps, index) {
 			d.Flags |= deviceTakes
@@ -105,7 +102,7 @@ func (rows deviceIndexes) of(index uint32) (row uint32, ok bool) {
 	return 0, false
 }
 
-func newDevice(device netlink.Link) (directorDevice, error) {
+func newDevice(device netlink.Link) directorDevice {
 	attrs := device.Attrs()
 	d := directorDevice{
 		Ifindex: uint32(attrs.Index), Mac: macWord(attrs.HardwareAddr), Mtu: uint32(attrs.MTU),
@@ -114,26 +111,7 @@ func newDevice(device netlink.Link) (directorDevice, error) {
 	if device.Type() != "veth" {
 		d.Flags |= deviceTX
 	}
-	addresses, err := netlink.AddrList(device, netlink.FAMILY_ALL)
-	if err != nil {
-		return d, fmt.Errorf("list the addresses of %s: %w", attrs.Name, err)
-	}
-	for _, a := range addresses {
-		if v4 := a.IP.To4(); v4 != nil {
-			if d.Addr4 == 0 && a.Scope == int(netlink.SCOPE_UNIVERSE) && !isHost(a.IPNet) {
-				d.Addr4 = uint32(v4[0]) | uint32(v4[1])<<8 | uint32(v4[2])<<16 | uint32(v4[3])<<24
-			}
-		} else if a.IP.IsLinkLocalUnicast() && a.Flags&unix.IFA_F_TENTATIVE == 0 {
-			copy(d.Addr6.Byte[:], a.IP)
-		}
-	}
-	return d, nil
-}
-
-// isHost: a single address on an interface is a VIP more often than the director's own.
-func isHost(n *net.IPNet) bool {
-	ones, bits := n.Mask.Size()
-	return ones == bits
+	return d
 }
 
 // macWord puts a MAC into the low 48 bits as it lies on the wire.

@@ -155,7 +155,7 @@ func (t *Table) play(objects *directorObjects, q Question, in *net.Interface) (*
 	}
 	c := t.control.at(0)
 	c.WatchUntil, c.Watch = c.Now+watchLease, watchTrace
-	programs, err := addTC(objects)
+	programs, err := addTC(objects, objects.Origins)
 	if err != nil {
 		return nil, nil, err
 	}

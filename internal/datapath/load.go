@@ -119,7 +119,7 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 		return nil, err
 	}
 	defer objects.Close() //nolint:errcheck // the pins keep what is needed
-	if w.programs, err = addTC(objects); err != nil {
+	if w.programs, err = addTC(objects, objects.Origins); err != nil {
 		return nil, err
 	}
 	defer closePrograms(w.programs)

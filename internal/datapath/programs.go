@@ -47,8 +47,8 @@ func assignObjects(spec *ebpf.CollectionSpec, reused map[string]*ebpf.Map) (*dir
 }
 
 // addTC loads the TC object over the director's maps, and returns the programs of both. The caller closes them.
-func addTC(objects *directorObjects) (programSet, error) {
-	origin, err := readOrigin(objects.Origins)
+func addTC(objects *directorObjects, origins *ebpf.Map) (programSet, error) {
+	origin, err := readOrigin(origins)
 	if err != nil {
 		return nil, err
 	}

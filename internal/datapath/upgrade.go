@@ -99,19 +99,20 @@ func (s successor) replace(running map[string]*ebpf.Map, spec *ebpf.CollectionSp
 		return nil, err
 	}
 	defer objects.Close() //nolint:errcheck // the pins keep what is needed
-	if err := s.fill(objects, running, spec, changes); err != nil {
-		return nil, err
-	}
-	if err := errors.Join(attached.write(objects.Doors), describeDevices(&objects.directorMaps, attached)); err != nil {
-		return nil, err
-	}
-	programs, err := addTC(objects)
+	programs, err := addTC(objects, running[directorMapOrigins])
 	if err != nil {
 		return nil, err
 	}
 	defer closePrograms(programs)
 	tags, err := s.comparePrograms(programs)
 	if err != nil {
+		return nil, err
+	}
+	// After all that is slow: what the old programs count in a map that has been copied is lost.
+	if err := s.fill(objects, running, spec, changes); err != nil {
+		return nil, err
+	}
+	if err := errors.Join(attached.write(objects.Doors), describeDevices(&objects.directorMaps, attached)); err != nil {
 		return nil, err
 	}
 	// From here on nobody trusts the sum of the old object.
