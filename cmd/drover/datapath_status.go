@@ -57,10 +57,18 @@ func summaryRows(s *datapath.Status) [][]cell {
 	return [][]cell{
 		{{text: "network namespace"}, {text: "cookie " + strconv.FormatUint(s.Namespace, 10)}},
 		{{text: "programs"}, version},
-		{{text: "connections"}, {text: fillText(s.Connections, s.Capacity), style: fillStyle(s.Connections, s.Capacity)}},
+		connectionsRow(s),
 		{{text: "memory"}, {text: bytesText(s.MemoryBytes)}},
 		{{text: "clients here"}, local},
 	}
+}
+
+func connectionsRow(s *datapath.Status) []cell {
+	text := fillText(s.Connections, s.Capacity)
+	if s.Evicted > 0 {
+		text += ", " + countText(s.Evicted) + " closed ones evicted"
+	}
+	return []cell{{text: "connections"}, {text: text, style: fillStyle(s.Connections, s.Capacity)}}
 }
 
 // fillText gives "12,345 of 1,048,576 (1.2 %)".

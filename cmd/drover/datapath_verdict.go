@@ -63,7 +63,7 @@ func printShortStatus(p *printer, s *datapath.Status) error {
 		sums[c.Verdict] += c.Value
 	}
 	err := errors.Join(printDatapathVerdict(p, s), p.table(foldLastCells(slices.Concat(hookRows(s.Interfaces), [][]cell{
-		{{text: "connections"}, {text: fillText(s.Connections, s.Capacity), style: fillStyle(s.Connections, s.Capacity)}},
+		connectionsRow(s),
 		{{text: "packets"}, {text: countText(datapath.Forwarded(s.Counters)) + " forwarded, " + countText(sums["drop"]) + " dropped"}},
 	}, noteRows(s)))))
 	counted := slices.DeleteFunc(slices.Clone(s.Counters), func(c datapath.Counter) bool { return c.Value == 0 })

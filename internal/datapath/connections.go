@@ -7,7 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// Parts of a connection's state word: STATE_* in bpf/types.h.
+// Parts of a connection's state word: STATE_* in bpf/conn.h.
 const (
 	stateMask         = 0xf
 	stateOwnPort      = 1 << 4
@@ -23,6 +23,7 @@ const (
 	stateTimeoutMask  = 1<<24 - 1
 
 	stateGenerationShift = 40
+	stateGenerationMask  = 1<<22 - 1
 )
 
 // familyTemplate is FAMILY_TEMPLATE in bpf/types.h.
@@ -31,6 +32,8 @@ const familyTemplate = 0x80
 func lifeOf(word uint64) directorLife {
 	return directorLife(word >> stateLifeShift & stateLifeMask)
 }
+
+func generationOf(word uint64) uint64 { return word >> stateGenerationShift & stateGenerationMask }
 
 // Connections gives the live connections, and persistence's templates, in no order that means anything.
 func (t *Table) Connections() ([]lvs.Connection, error) {

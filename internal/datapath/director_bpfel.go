@@ -358,6 +358,7 @@ type directorOrigin struct {
 	Tune      [0]directorTune
 	Scheduler [0]directorScheduler
 	Life      [0]directorLife
+	Tag       [0]directorTag
 	Outcome   [0]directorOutcome
 	HashSeed  uint64
 	Object    uint64
@@ -477,6 +478,15 @@ type directorReplicas struct {
 	Server  [1024]uint32
 }
 
+type directorRoom struct {
+	_         structs.HostLayout
+	Evicted   uint64
+	Barren    uint32
+	Inherited uint32
+	Unsettled uint32
+	Pad       [3]uint32
+}
+
 type directorScheduler uint32
 
 const (
@@ -586,6 +596,16 @@ type directorSweep struct {
 	Ticks      uint64
 }
 
+type directorTag uint32
+
+const (
+	directorTagTAG_FREE      directorTag = 0
+	directorTagTAG_INHERITED directorTag = 1
+	directorTagTAG_TAKEN     directorTag = 2
+	directorTagTAG_SPILLED   directorTag = 3
+	directorTagTAG_CLIENT    directorTag = 4
+)
+
 type directorTimeouts struct {
 	_   structs.HostLayout
 	Udp uint32
@@ -687,8 +707,10 @@ const (
 	directorMapRecorders         = "recorders"
 	directorMapRefusals          = "refusals"
 	directorMapReplicaSets       = "replica_sets"
+	directorMapRooms             = "rooms"
 	directorMapScratches         = "scratches"
 	directorMapServices          = "services"
+	directorMapSets              = "sets"
 	directorMapSources           = "sources"
 	directorMapStages            = "stages"
 	directorMapStagesTc          = "stages_tc"
@@ -697,6 +719,7 @@ const (
 	directorMapSweeps            = "sweeps"
 	directorMapTimeoutSets       = "timeout_sets"
 	directorMapTimers            = "timers"
+	directorMapUsedRows          = "used_rows"
 	directorMapVirtuals          = "virtuals"
 	directorMapWatches           = "watches"
 	directorMapXdpPorts          = "xdp_ports"
@@ -845,8 +868,10 @@ type directorMapSpecs struct {
 	Recorders      *ebpf.MapSpec `ebpf:"recorders"`
 	Refusals       *ebpf.MapSpec `ebpf:"refusals"`
 	ReplicaSets    *ebpf.MapSpec `ebpf:"replica_sets"`
+	Rooms          *ebpf.MapSpec `ebpf:"rooms"`
 	Scratches      *ebpf.MapSpec `ebpf:"scratches"`
 	Services       *ebpf.MapSpec `ebpf:"services"`
+	Sets           *ebpf.MapSpec `ebpf:"sets"`
 	Sources        *ebpf.MapSpec `ebpf:"sources"`
 	Stages         *ebpf.MapSpec `ebpf:"stages"`
 	StagesTc       *ebpf.MapSpec `ebpf:"stages_tc"`
@@ -855,6 +880,7 @@ type directorMapSpecs struct {
 	Sweeps         *ebpf.MapSpec `ebpf:"sweeps"`
 	TimeoutSets    *ebpf.MapSpec `ebpf:"timeout_sets"`
 	Timers         *ebpf.MapSpec `ebpf:"timers"`
+	UsedRows       *ebpf.MapSpec `ebpf:"used_rows"`
 	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
 	Watches        *ebpf.MapSpec `ebpf:"watches"`
 	XdpPorts       *ebpf.MapSpec `ebpf:"xdp_ports"`
@@ -935,8 +961,10 @@ type directorMaps struct {
 	Recorders      *ebpf.Map `ebpf:"recorders"`
 	Refusals       *ebpf.Map `ebpf:"refusals"`
 	ReplicaSets    *ebpf.Map `ebpf:"replica_sets"`
+	Rooms          *ebpf.Map `ebpf:"rooms"`
 	Scratches      *ebpf.Map `ebpf:"scratches"`
 	Services       *ebpf.Map `ebpf:"services"`
+	Sets           *ebpf.Map `ebpf:"sets"`
 	Sources        *ebpf.Map `ebpf:"sources"`
 	Stages         *ebpf.Map `ebpf:"stages"`
 	StagesTc       *ebpf.Map `ebpf:"stages_tc"`
@@ -945,6 +973,7 @@ type directorMaps struct {
 	Sweeps         *ebpf.Map `ebpf:"sweeps"`
 	TimeoutSets    *ebpf.Map `ebpf:"timeout_sets"`
 	Timers         *ebpf.Map `ebpf:"timers"`
+	UsedRows       *ebpf.Map `ebpf:"used_rows"`
 	Virtuals       *ebpf.Map `ebpf:"virtuals"`
 	Watches        *ebpf.Map `ebpf:"watches"`
 	XdpPorts       *ebpf.Map `ebpf:"xdp_ports"`
@@ -991,8 +1020,10 @@ func (m *directorMaps) Close() error {
 		m.Recorders,
 		m.Refusals,
 		m.ReplicaSets,
+		m.Rooms,
 		m.Scratches,
 		m.Services,
+		m.Sets,
 		m.Sources,
 		m.Stages,
 		m.StagesTc,
@@ -1001,6 +1032,7 @@ func (m *directorMaps) Close() error {
 		m.Sweeps,
 		m.TimeoutSets,
 		m.Timers,
+		m.UsedRows,
 		m.Virtuals,
 		m.Watches,
 		m.XdpPorts,

@@ -27,7 +27,7 @@ func (t *Table) Reset(k lvs.ServiceKey, server netip.AddrPort) ([]lvs.Connection
 				return true
 			}
 			now := atomic.LoadUint64(&c.State)
-			if now>>stateGenerationShift != state>>stateGenerationShift || lifeOf(now) != directorLifeLIFE_LIVE {
+			if generationOf(now) != generationOf(state) || lifeOf(now) != directorLifeLIFE_LIVE {
 				return false
 			}
 			state = now

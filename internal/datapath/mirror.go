@@ -23,8 +23,7 @@ type Mirror struct {
 
 	table *Table
 	adopt *ebpf.Program
-	conns *array[directorConn]
-	pool  *array[directorPool]
+	conns entries
 
 	told    []told // by entry
 	live    atomic.Int64
@@ -47,7 +46,7 @@ func (m *Mirror) Close() error {
 		return nil
 	}
 	m.pin, m.told, m.servers = 0, nil, serverIndex{}
-	return errors.Join(m.pool.close(), m.conns.close(), m.adopt.Close(), m.table.Close())
+	return errors.Join(m.conns.close(), m.adopt.Close(), m.table.Close())
 }
 
 // lookInterval is how often the pins are compared with what is open.
@@ -84,7 +83,7 @@ func (m *Mirror) openAt(f folder, pin uint64) (err error) {
 	m.table = newTableOf(v, nil)
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, m.conns.close(), m.adopt.Close(), m.table.Close())
+			err = errors.Join(err, m.adopt.Close(), m.table.Close())
 		}
 	}()
 	if m.adopt, err = ebpf.LoadPinnedProgram(f.Pin(programPrefix+directorProgAdoptOne), nil); err != nil {
@@ -95,13 +94,10 @@ func (m *Mirror) openAt(f folder, pin uint64) (err error) {
 
 // attach maps what is read of an open table.
 func (m *Mirror) attach(pin uint64) (err error) {
-	if m.conns, err = mapArray[directorConn](m.table.maps.Conns); err != nil {
+	if m.conns, err = mapEntries(m.table.maps); err != nil {
 		return err
 	}
-	if m.pool, err = mapArray[directorPool](m.table.maps.Pool); err != nil {
-		return err
-	}
-	m.pin = pin
+	m.pin, m.told = pin, make([]told, len(m.conns.elements))
 	return nil
 }
 
@@ -122,12 +118,8 @@ func (m *Mirror) Changes(all bool, f func(lvs.SyncedConnection)) error {
 	} else if err != nil {
 		return err
 	}
-	used := min(int(atomic.LoadUint32(&m.pool.at(0).Fresh)), len(m.conns.elements)-1)
-	if len(m.told) <= used {
-		m.told = append(m.told, make([]told, used+1-len(m.told))...)
-	}
 	now, live := atomic.LoadUint32(&m.table.control.at(0).Now), int64(0)
-	for i := uint32(1); i <= uint32(used); i++ {
+	for i := range m.conns.used(0) {
 		c, t := m.conns.at(i), &m.told[i]
 		word := atomic.LoadUint64(&c.State)
 		if lifeOf(word) != directorLifeLIFE_LIVE {
@@ -155,7 +147,7 @@ func (m *Mirror) Len() int { return int(m.live.Load()) }
 const stateTold = stateMask | stateInactive
 
 func (t *told) knows(word uint64) bool {
-	return t.word != 0 && t.word>>stateGenerationShift == word>>stateGenerationShift
+	return t.word != 0 && generationOf(t.word) == generationOf(word)
 }
 
 // isNews tells whether others know less than they should of a live entry.

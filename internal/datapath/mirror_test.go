@@ -1,7 +1,6 @@
 package datapath
 
 import (
-	"errors"
 	"net/netip"
 	"slices"
 	"testing"
@@ -19,7 +18,7 @@ func (r *rig) mirror() *Mirror {
 	m := NewMirror()
 	m.table, m.adopt, m.looked = r.table, r.objects.AdoptOne, time.Now().Add(time.Hour)
 	check(r.t, m.attach(1))
-	r.t.Cleanup(func() { check(r.t, errors.Join(m.conns.close(), m.pool.close())) })
+	r.t.Cleanup(func() { check(r.t, m.conns.close()) })
 	return m
 }
 

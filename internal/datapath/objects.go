@@ -73,6 +73,7 @@ func newOrigin() directorOrigin {
 
 // setConstants tells the programs the sizes of the maps, and the seed that the buckets are filled by.
 func setConstants(spec *ebpf.CollectionSpec, hashSeed uint64) error {
+	sizeSets(spec)
 	return errors.Join(
 		spec.Variables[directorVarConnCapacity].Set(spec.Maps[directorMapConns].MaxEntries-1),
 		spec.Variables[directorVarBucketMask].Set(spec.Maps[directorMapBuckets].MaxEntries-1),

@@ -10,7 +10,7 @@ import (
 // A Scan names a part of the connection table. A connection keeps its slot, so scans that follow each other meet it once.
 type Scan struct {
 	After   uint32          // the slot at which the scan before ended; 0: from the beginning
-	Slots   uint32          // how many to read at most
+	Slots   uint32          // how many to read at most; free ones don't count
 	Service *lvs.ServiceKey // only connections to the servers that this service has; nil: all
 }
 
@@ -47,29 +47,22 @@ func (t *Table) eachConnection(f func(c *directorConn, entry directorConn, now u
 // scan is eachConnection for so many slots after a given one, and only while f returns true. It returns the last slot
 // that it read, or 0 at the end of the table.
 func (t *Table) scan(after, slots uint32, f func(c *directorConn, entry directorConn, now uint32) bool) (uint32, error) {
-	conns, err := mapArray[directorConn](t.maps.Conns)
+	conns, err := mapEntries(t.maps)
 	if err != nil {
 		return 0, err
 	}
 	defer conns.close() //nolint:errcheck // nothing to lose
-	pool, err := mapArray[directorPool](t.maps.Pool)
-	if err != nil {
-		return 0, err
-	}
-	defer pool.close() //nolint:errcheck // only read
-	used := min(atomic.LoadUint32(&pool.at(0).Fresh), uint32(len(conns.elements)-1))
 	now := atomic.LoadUint32(&t.control.at(0).Now)
-	i := after
-	for more := true; more && i < used && i-after < slots; {
-		i++
-		if entry, live := readConn(conns.at(i)); live {
-			more = f(conns.at(i), entry, now)
+	for i := range conns.used(after) {
+		if slots == 0 {
+			return after, nil
+		}
+		after, slots = i, slots-1
+		if entry, live := readConn(conns.at(i)); live && !f(conns.at(i), entry, now) {
+			slots = 0
 		}
 	}
-	if i >= used {
-		return 0, nil
-	}
-	return i, nil
+	return 0, nil
 }
 
 // firstConnection returns an entry that matches, or nil.

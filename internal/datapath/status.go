@@ -28,6 +28,7 @@ type Status struct {
 	MemoryBytes uint64          `json:"memory_bytes"`
 	Connections uint32          `json:"connections"` // entries of the table in use
 	Capacity    uint32          `json:"capacity"`
+	Evicted     uint64          `json:"evicted"`  // closed connections that gave way to new ones
 	HasPair     bool            `json:"has_pair"` // clients on this host are balanced; the name is the first release's
 	Counters    []Counter       `json:"counters"`
 	Refusals    []Refusal       `json:"device_drops,omitempty"`
@@ -93,6 +94,9 @@ func (f folder) status() (*Status, error) {
 	}
 	s.Capacity = capacity(running[directorMapConns])
 	if s.Connections, err = connectionsInUse(running[directorMapPool]); err != nil {
+		return nil, err
+	}
+	if s.Evicted, err = evictedConnections(running[directorMapRooms]); err != nil {
 		return nil, err
 	}
 	if s.Refusals, err = readRefusals(&directorMaps{Refusals: running[directorMapRefusals]}); err != nil {

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xc504c7d2
+	directorCRC = 0x863ee490
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x6e9cf2bef50e21d3
+	directorSum = 0x5480a3ec57255a0f
 )

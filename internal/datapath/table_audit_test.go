@@ -13,15 +13,24 @@ import (
 func (r *rig) expireAll() {
 	r.t.Helper()
 	for range 8 {
-		passes := r.pool().Fresh/1024 + 1
-		for range passes {
-			r.turn(1_000_000)
-		}
+		r.endPass(1_000_000)
 		if r.pool().Live == 0 {
 			return
 		}
 	}
 	r.t.Fatalf("entries that are never freed: %+v", r.pool())
+}
+
+// endPass moves the clock on, and turns the timer until its pass over the table ends.
+func (r *rig) endPass(milliseconds uint32) {
+	r.t.Helper()
+	for r.turn(milliseconds); ; r.turn(0) {
+		var s directorSweep
+		check(r.t, r.objects.Sweeps.Lookup(uint32(0), &s))
+		if s.Cursor == 0 {
+			return
+		}
+	}
 }
 
 // emptyTrash lets the time of the trash pass for those deleted servers that have no connections.
@@ -124,33 +133,24 @@ func (r *rig) serverAt(slot uint32) netip.AddrPort {
 	return addrPort(d.Addr, d.Port, d.Family)
 }
 
-// auditEmpty looks at a table that all connections have left: every entry that was ever used is free, once,
-// and no slot of a bucket is taken.
+// auditEmpty looks at a table that all connections have left: no entry, tag or slot is taken, and no spill is counted.
 func (r *rig) auditEmpty() (wrong audit) {
 	r.t.Helper()
-	conns, err := mapArray[directorConn](r.objects.Conns)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	conns, err := mapEntries(&r.objects.directorMaps)
+	check(r.t, err)
 	defer conns.close() //nolint:errcheck // only read
-	pool := r.pool()
-	if pool.Live != 0 {
-		wrong.addf("the pool has %d entries in use", pool.Live)
+	if pool := r.pool(); pool.Live != 0 || pool.HalfOpen != 0 {
+		wrong.addf("the pool counts %+v", pool)
 	}
-	if capacity := uint32(len(conns.elements) - 1); pool.Fresh > capacity {
-		wrong.addf("%d entries were given out, of %d", pool.Fresh, capacity)
-	}
-	times := make([]int, len(conns.elements))
-	for index, n := uint32(pool.Head), 0; index != 0; index, n = conns.at(index).Dest, n+1 {
-		if n > len(times) {
-			wrong.addf("the list of the free has a loop")
-			break
+	for i, c := range conns.elements {
+		if life := lifeOf(c.State); life != directorLifeLIFE_FREE {
+			wrong.addf("entry %d has life %d", i, life)
 		}
-		times[index]++
 	}
-	for i := uint32(1); i <= pool.Fresh; i++ {
-		if life := lifeOf(conns.at(i).State); times[i] != 1 || life != directorLifeLIFE_FREE {
-			wrong.addf("entry %d is %d times among the free, life %d", i, times[i], life)
+	const forever = 0xff * oneSpill // the set of a NAT server
+	for i, word := range conns.sets.elements {
+		if word != 0 && word != forever {
+			wrong.addf("set %d: %#x", i, word)
 		}
 	}
 	return append(wrong, r.auditBuckets()...)

@@ -114,7 +114,7 @@ func (w *worker) answer(s sourceHashed, client netip.AddrPort) error {
 // churnOutcomes must all be met: a busy machine gets more time for them.
 var churnOutcomes = []string{
 	"forward route", "forward masq_in", "forward masq_out", "pass no_connection", "pass not_ours",
-	"drop table_full", "drop bucket_full", "forward stateless",
+	"drop table_full", "drop bucket_full", "forward stateless", "evicted",
 }
 
 // TestTableUnderChurn keeps a small connection table full, from two CPUs that insert, read, lose and insert
@@ -135,7 +135,7 @@ func TestTableUnderChurn(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	begin := time.Now()
 	for ; time.Since(begin) < *churn || len(r.missing(churnOutcomes)) > 0 && time.Since(begin) < *churn+time.Minute; seed++ {
-		r.plug(7) // so that homes are full before the table is
+		r.plug(2) // so that buckets are full before the table is
 		until := time.Now().Add(time.Second)
 		r.onTwoCPUs(t, seed, func(w *worker) error {
 			for time.Now().Before(until) {
@@ -165,7 +165,7 @@ func TestTableUnderChurn(t *testing.T) {
 func (r *rig) checkChurn(t *testing.T) {
 	t.Helper()
 	outcomes := r.outcomes()
-	t.Logf("outcomes %v", outcomes)
+	t.Logf("outcomes %v; %d evicted", outcomes, r.room().Evicted)
 	if missing := r.missing(churnOutcomes); len(missing) > 0 {
 		t.Errorf("no packet ended as %q", missing)
 	}
@@ -181,5 +181,6 @@ func (r *rig) checkChurn(t *testing.T) {
 func (r *rig) missing(outcomes []string) []string {
 	r.t.Helper()
 	counted := r.outcomes()
+	counted["evicted"] = r.room().Evicted
 	return slices.DeleteFunc(slices.Clone(outcomes), func(name string) bool { return counted[name] > 0 })
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// plug takes all but n slots of every home, with words that are nobody's. A home is a pair of buckets.
+// plug takes all but n slots of every pair of buckets, with words that are nobody's.
 func (r *rig) plug(n int) {
 	r.t.Helper()
 	r.eachBucket(func(i int, b *directorBucket) {
@@ -45,19 +45,6 @@ func (r *rig) eachBucket(f func(i int, b *directorBucket)) {
 	}
 }
 
-// homes gives the entries of each home that has any.
-func (r *rig) homes() map[int][]uint32 {
-	homes := map[int][]uint32{}
-	r.eachBucket(func(i int, b *directorBucket) {
-		for _, word := range b.Slot {
-			if index := uint32(word); index != 0 {
-				homes[i/2] = append(homes[i/2], index)
-			}
-		}
-	})
-	return homes
-}
-
 // fullService is a service for many clients.
 func fullService(r *rig, f lvs.Forwarding) func(client int) flow {
 	r.tune("half_open_max", "100")
@@ -67,12 +54,12 @@ func fullService(r *rig, f lvs.Forwarding) func(client int) flow {
 	}
 }
 
-// TestFullBucketKeepsEstablished: where the slots of a home are all taken by established connections, a
+// TestFullBucketKeepsEstablished: where the slots of a bucket are all taken by established connections, a
 // new one through NAT, which can't do without slots, is dropped, and they stay.
 func TestFullBucketKeepsEstablished(t *testing.T) {
 	r := newRig(t, 256)
 	client := fullService(r, lvs.Masquerade)
-	r.plug(4)
+	r.plug(1)
 	established := map[flow]bool{}
 	for i := range 1000 {
 		if verdict, _ := r.receive(r.front, client(i).frame(frontMAC, flagSYN)); verdict == xdpRedirect {
@@ -102,50 +89,8 @@ func TestFullBucketKeepsEstablished(t *testing.T) {
 	}
 }
 
-// TestFullBucketEndsOldestHalfOpen: where half-open connections fill a home, a new one takes the place of
-// the oldest of them.
-func TestFullBucketEndsOldestHalfOpen(t *testing.T) {
-	r := newRig(t, 1024)
-	client := fullService(r, lvs.DirectRoute)
-	r.plug(3)
-	seen := map[uint32]int{} // entry: number of its SYN
-	evicted := 0
-	before := r.homes()
-	for i := range 900 {
-		r.follow(client(i), flagSYN)
-		r.turn(1)
-		after := r.homes()
-		for home, now := range after {
-			was := before[home]
-			if slices.Equal(was, now) {
-				continue
-			}
-			added := slices.DeleteFunc(slices.Clone(now), func(e uint32) bool { return slices.Contains(was, e) })
-			gone := slices.DeleteFunc(slices.Clone(was), func(e uint32) bool { return slices.Contains(now, e) })
-			if len(added) != 1 || len(gone) > 1 || len(gone) == 1 && len(now) != 3 {
-				t.Fatalf("connection %d: a home of %v became %v", i, was, now)
-			}
-			if len(gone) == 1 {
-				evicted++
-				oldest := slices.MinFunc(was, func(a, b uint32) int { return seen[a] - seen[b] })
-				if gone[0] != oldest {
-					t.Fatalf("connection %d took the place of %d, of %v", i, gone[0], was)
-				}
-			}
-			seen[added[0]] = i
-		}
-		before = after
-	}
-	if evicted == 0 {
-		t.Error("no home was full")
-	}
-	if wrong := r.auditCounts(); wrong != nil {
-		t.Errorf("%q", wrong)
-	}
-}
-
 // TestFullTable: without a free entry a new connection by direct routing goes on without one. A half-open
-// one in its home gives way, and its entry can be had after it has rested.
+// one in its set gives way, and its entry can be had after it has rested.
 func TestFullTable(t *testing.T) {
 	r := newRig(t, 64)
 	client := fullService(r, lvs.DirectRoute)

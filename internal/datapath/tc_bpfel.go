@@ -53,8 +53,10 @@ const (
 	tcMapRecorders         = "recorders"
 	tcMapRefusals          = "refusals"
 	tcMapReplicaSets       = "replica_sets"
+	tcMapRooms             = "rooms"
 	tcMapScratches         = "scratches"
 	tcMapServices          = "services"
+	tcMapSets              = "sets"
 	tcMapSources           = "sources"
 	tcMapStages            = "stages"
 	tcMapStagesTc          = "stages_tc"
@@ -63,6 +65,7 @@ const (
 	tcMapSweeps            = "sweeps"
 	tcMapTimeoutSets       = "timeout_sets"
 	tcMapTimers            = "timers"
+	tcMapUsedRows          = "used_rows"
 	tcMapVirtuals          = "virtuals"
 	tcMapWatches           = "watches"
 	tcMapXdpPorts          = "xdp_ports"
@@ -198,8 +201,10 @@ type tcMapSpecs struct {
 	Recorders      *ebpf.MapSpec `ebpf:"recorders"`
 	Refusals       *ebpf.MapSpec `ebpf:"refusals"`
 	ReplicaSets    *ebpf.MapSpec `ebpf:"replica_sets"`
+	Rooms          *ebpf.MapSpec `ebpf:"rooms"`
 	Scratches      *ebpf.MapSpec `ebpf:"scratches"`
 	Services       *ebpf.MapSpec `ebpf:"services"`
+	Sets           *ebpf.MapSpec `ebpf:"sets"`
 	Sources        *ebpf.MapSpec `ebpf:"sources"`
 	Stages         *ebpf.MapSpec `ebpf:"stages"`
 	StagesTc       *ebpf.MapSpec `ebpf:"stages_tc"`
@@ -208,6 +213,7 @@ type tcMapSpecs struct {
 	Sweeps         *ebpf.MapSpec `ebpf:"sweeps"`
 	TimeoutSets    *ebpf.MapSpec `ebpf:"timeout_sets"`
 	Timers         *ebpf.MapSpec `ebpf:"timers"`
+	UsedRows       *ebpf.MapSpec `ebpf:"used_rows"`
 	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
 	Watches        *ebpf.MapSpec `ebpf:"watches"`
 	XdpPorts       *ebpf.MapSpec `ebpf:"xdp_ports"`
@@ -279,8 +285,10 @@ type tcMaps struct {
 	Recorders      *ebpf.Map `ebpf:"recorders"`
 	Refusals       *ebpf.Map `ebpf:"refusals"`
 	ReplicaSets    *ebpf.Map `ebpf:"replica_sets"`
+	Rooms          *ebpf.Map `ebpf:"rooms"`
 	Scratches      *ebpf.Map `ebpf:"scratches"`
 	Services       *ebpf.Map `ebpf:"services"`
+	Sets           *ebpf.Map `ebpf:"sets"`
 	Sources        *ebpf.Map `ebpf:"sources"`
 	Stages         *ebpf.Map `ebpf:"stages"`
 	StagesTc       *ebpf.Map `ebpf:"stages_tc"`
@@ -289,6 +297,7 @@ type tcMaps struct {
 	Sweeps         *ebpf.Map `ebpf:"sweeps"`
 	TimeoutSets    *ebpf.Map `ebpf:"timeout_sets"`
 	Timers         *ebpf.Map `ebpf:"timers"`
+	UsedRows       *ebpf.Map `ebpf:"used_rows"`
 	Virtuals       *ebpf.Map `ebpf:"virtuals"`
 	Watches        *ebpf.Map `ebpf:"watches"`
 	XdpPorts       *ebpf.Map `ebpf:"xdp_ports"`
@@ -333,8 +342,10 @@ func (m *tcMaps) Close() error {
 		m.Recorders,
 		m.Refusals,
 		m.ReplicaSets,
+		m.Rooms,
 		m.Scratches,
 		m.Services,
+		m.Sets,
 		m.Sources,
 		m.Stages,
 		m.StagesTc,
@@ -343,6 +354,7 @@ func (m *tcMaps) Close() error {
 		m.Sweeps,
 		m.TimeoutSets,
 		m.Timers,
+		m.UsedRows,
 		m.Virtuals,
 		m.Watches,
 		m.XdpPorts,

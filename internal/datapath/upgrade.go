@@ -174,6 +174,11 @@ func (s successor) fill(objects *directorObjects, running map[string]*ebpf.Map, 
 	if err != nil {
 		return err
 	}
+	if made[directorMapSets] == mapMade {
+		if err := inheritEntries(&objects.directorMaps); err != nil {
+			return err
+		}
+	}
 	if made[directorMapControls] == mapMade {
 		if err := setDefaults(objects.Controls); err != nil {
 			return err

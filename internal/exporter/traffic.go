@@ -15,6 +15,7 @@ var (
 	refused  = describe("drover_datapath_device_drops_total", "Packets that a device did not send.", "interface", "reason")
 	entries  = describe("drover_datapath_table_entries", "Entries of the connection table that are in use.")
 	capacity = describe("drover_datapath_table_capacity", "Entries that the connection table has room for.")
+	evicted  = describe("drover_datapath_table_evictions_total", "Closed connections that a full table ended early.")
 	packets  = describe("drover_datapath_packets_total", "Packets, by what the data path did with them.", "verdict", "reason")
 
 	// The label is not "service": that names a virtual_server, which can stand for several of the data path's services.
@@ -74,6 +75,7 @@ func (s sink) dataPath(status *datapath.Status) {
 	}
 	s.gauge(entries, float64(status.Connections))
 	s.gauge(capacity, float64(status.Capacity))
+	s.counter(evicted, status.Evicted)
 	for _, c := range status.Counters {
 		s.counter(packets, c.Value, c.Verdict, c.Name)
 	}

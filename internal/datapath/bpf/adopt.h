@@ -21,9 +21,10 @@ static __always_inline __u64 adopted_word(const struct adopted *a)
 }
 
 /* renew brings an entry to what the other director says of it. */
-static __always_inline int renew(struct conn *c, __u32 index, const struct adopted *a, const struct control *k)
+static __always_inline int renew(struct conn *c, __u32 index, __u64 old, const struct adopted *a,
+				 const struct control *k)
 {
-	__u64 old = READ(c->state), word = (old & ~ADOPTED_WORD) | adopted_word(a);
+	__u64 word = (old & ~(ADOPTED_WORD | STATE_FLAG_PINNED)) | adopted_word(a);
 
 	WRITE(c->seen, READ(k->now));
 	if (STATE_LIFE(old) != LIFE_LIVE || __sync_val_compare_and_swap(&c->state, old, word) != old)
@@ -37,14 +38,13 @@ static __always_inline int renew(struct conn *c, __u32 index, const struct adopt
 static __always_inline int begin_adopted(const struct packet *p, const struct adopted *a, const struct dest *d,
 					 const struct control *k)
 {
-	__u32 index = take(), now = READ(k->now);
+	__u64 hash = source_hash(p), state;
+	__u32 now = READ(k->now), index = take(hash, now);
 	struct conn *c = conn_at(index);
-	__u64 state, word;
-	int position;
 
 	if (!index || !c)
 		return ADOPTION_FULL;
-	state = (READ(c->state) & ~(STATE_GENERATION - 1)) | adopted_word(a) |
+	state = (READ(c->state) & STATE_GENERATION_BITS) | adopted_word(a) |
 		(__u64)(d->forwarding & 3) << STATE_FORWARD_SHIFT;
 	if (d->forwarding != FORWARD_MASQ && !(p->family & FAMILY_TEMPLATE))
 		state |= STATE_FLAG_NOOUTPUT;
@@ -52,22 +52,14 @@ static __always_inline int begin_adopted(const struct packet *p, const struct ad
 	fill_tuple(c, p);
 	c->dest = a->slot;
 	c->seen = now;
-	WRITE(c->state, state);
-	word = slot_word(p->hash, index);
-	position = publish_or_make_room(p->hash, word, now);
-	if (position < 0) {
-		WRITE(c->state, with_life(state, LIFE_DEAD));
-		return ADOPTION_FULL;
-	}
-	if (lost_to_rival(p, word, position) || !confirm(c, state, a->slot)) {
-		withdraw(c, state, p->hash, word);
+	switch (insert(p, hash, c, index, state)) {
+	case INSERTED:
+		return ADOPTION_DONE;
+	case INSERTED_BY_RIVAL:
 		return ADOPTION_OURS;
-	}
-	if (d->forwarding == FORWARD_MASQ && !(p->family & FAMILY_TEMPLATE) && !publish_reverse(c, d, index, now)) {
-		expire(index);
+	default:
 		return ADOPTION_FULL;
 	}
-	return ADOPTION_DONE;
 }
 
 /* knows_better tells whether our entry has seen a later packet than theirs. Who was away is told all that others have, his own
@@ -90,6 +82,7 @@ static __always_inline int adopt(const struct adopted *a)
 	struct control *k = control();
 	struct packet p = {};
 	struct conn *c;
+	__u64 state;
 	__u32 slot;
 
 	if (!k || !d || !(d->flags & DEST_USED) || !same_addr(&d->addr, &a->server))
@@ -102,15 +95,17 @@ static __always_inline int adopt(const struct adopted *a)
 	p.family = a->family;
 	hash_packet(&p);
 	c = find(&p, &slot);
-	if (c && knows_better(c, a, d, k))
+	if (!c)
+		return begin_adopted(&p, a, d, k);
+	/* This program can be preempted for longer than a pin lasts. So it checks the key again, and swaps this very word. */
+	state = READ(c->state);
+	if (!belongs(&p, slot) || knows_better(c, a, d, k))
 		return ADOPTION_OURS;
-	if (c && READ(c->dest) == a->slot)
-		return renew(c, SLOT_INDEX(slot), a, k);
-	if (c) {
-		/* The end of one that was replaced: the client has begun anew since. */
-		if (a->state & STATE_FLAG_INACTIVE)
-			return ADOPTION_OURS;
-		expire(SLOT_INDEX(slot));
-	}
+	if (READ(c->dest) == a->slot)
+		return renew(c, SLOT_INDEX(slot), state, a, k);
+	/* The end of one that was replaced: the client has begun anew since. */
+	if (a->state & STATE_FLAG_INACTIVE)
+		return ADOPTION_OURS;
+	expire_if(SLOT_INDEX(slot), state);
 	return begin_adopted(&p, a, d, k);
 }

@@ -13,7 +13,8 @@
  *                    \--a rival was first--------------^
  *
  * An entry rests for RESTING_TIME before it is used again, so that a program that has just read its
- * index does not meet a different connection there, even if its CPU was taken away meanwhile. */
+ * index does not meet a different connection there, even if its CPU was taken away meanwhile. Only an
+ * evicted entry goes from LIVE straight to FREE: see evict. */
 struct conn {
 	union addr client;
 	union addr vaddr;
@@ -24,7 +25,7 @@ struct conn {
 	__u16 hop_age; /* clock >> 6 when hop was asked for */
 	__u64 state;   /* see STATE_* */
 	__u32 seen;    /* clock, ms, of the last packet; of a RESTING entry, since when */
-	__u32 dest;    /* slot; in a FREE entry the next free one */
+	__u32 dest;    /* slot; on an inherited free list, the next entry */
 	__u64 hop;     /* to the client, for NAT's replies; a word as in struct hop. Of a template: how many
 			* connections belong to it, and in the high 32 bits how many of them are active */
 };
@@ -53,8 +54,8 @@ enum tcp_state {
 	TCP_SYNACK,
 };
 
-/* State word: state (4 bits), flags (12), timeout in seconds (24), generation (24). Of a template the state
- * is but whether one of its connections was established. */
+/* State word: state (4 bits), flags (12), timeout in seconds (24), generation (22), flags (2). A template's
+ * state only says whether one of its connections was established. */
 #define STATE_MASK 0xfull
 #define STATE_ASSURED 1ull
 #define STATE_FLAG_OWN_PORT (1ull << 4)   /* the server's port is the one that the client named */
@@ -71,7 +72,10 @@ enum tcp_state {
 #define STATE_TIMEOUT_SHIFT 16
 #define STATE_TIMEOUT(word) (((word) >> STATE_TIMEOUT_SHIFT) & 0xffffff)
 #define STATE_GENERATION_SHIFT 40
-#define STATE_GENERATION (1ull << STATE_GENERATION_SHIFT)
+#define STATE_GENERATION_BITS (0x3fffffull << STATE_GENERATION_SHIFT)
+#define STATE_GENERATION(word) (((word) & STATE_GENERATION_BITS) >> STATE_GENERATION_SHIFT)
+#define STATE_FLAG_PINNED (1ull << 62)     /* closed, but a program is using it: see pin */
+#define STATE_FLAG_SUPERSEDED (1ull << 63) /* NAT: a newer connection gets the server's replies */
 
 /* A connection of another director's, as Go hands it to adopt_one. */
 struct adopted {
@@ -104,10 +108,28 @@ struct bucket {
 	__u64 slot[BUCKET_SLOTS];
 };
 
-/* Entries that are free. */
+/* What a set knows about one of its entries: see set.h. */
+enum tag {
+	TAG_FREE,
+	TAG_INHERITED, /* an older version's entry, free or not: see inherit.h */
+	TAG_TAKEN,     /* it is being filled, or has ended */
+	TAG_SPILLED,   /* the buckets find it, and its client's set counts it */
+	TAG_CLIENT,    /* this and all higher values: a hash of its client */
+};
+
+/* The state of eviction, and of the takeover of an older version's table. */
+struct room {
+	__u64 evicted;   /* closed connections that gave way to new ones */
+	__u32 barren;    /* clock, ms, when a search last found nothing to evict */
+	__u32 inherited; /* entries with TAG_INHERITED */
+	__u32 unsettled; /* the first so many sets count one spill for those entries */
+	__u32 pad[3];
+};
+
+/* How full the table is. Only an inherited table has a free list (head, fresh). */
 struct pool {
-	__u64 head;  /* tag << 32 | index of the first free entry; the tag counts pops (ABA) */
-	__u32 fresh; /* entries from here on were never used */
+	__u64 head;  /* pops << 32 | index of the first free entry */
+	__u32 fresh; /* entries after this one were never used */
 	__u32 half_open; /* connections of a SYN and nothing more; after an upgrade it may be some below 0 */
 	__u64 live;  /* entries that are not FREE */
 };

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* A new connection: fill an entry, publish it, and settle with another CPU that does the same. */
+/* A new connection: take an entry, fill it, publish it, and send the first packet on. */
 #pragma once
 
+#include "insert.h"
 #include "existing.h"
 #include "fragments.h"
 
-#define NO_PLACE (-1)
 #define QUOTED_TIMEOUT 3 /* seconds: of a connection that an ICMP error began, until its first packet */
 
 /* client_hop is the way that the client's packet came: the first guess for NAT's replies, until the
@@ -36,7 +36,7 @@ static __always_inline __u64 fill(struct conn *c, const struct packet *p, const 
 				  __u32 slot, __u64 flags, const struct control *k)
 {
 	/* The generation goes on from the entry's last use. */
-	__u64 word = READ(c->state) & ~(STATE_GENERATION - 1);
+	__u64 word = READ(c->state) & STATE_GENERATION_BITS;
 
 	word |= STATE_FLAG_INACTIVE | flags | (__u64)(d->forwarding & 3) << STATE_FORWARD_SHIFT;
 	if (d->forwarding != FORWARD_MASQ)
@@ -48,54 +48,16 @@ static __always_inline __u64 fill(struct conn *c, const struct packet *p, const 
 		word |= (__u64)QUOTED_TIMEOUT << STATE_TIMEOUT_SHIFT;
 	else
 		word = next_state(word, observation(p, false), d, k);
-	word = with_life(word, LIFE_NEW);
-	WRITE(c->state, word);
-	return word;
-}
-
-/* The oldest of what gives way among the 16 slots of a home, or 0. */
-static __always_inline __u32 oldest_half_open(__u64 hash, __u32 now)
-{
-	__u32 oldest = 0;
-	__u32 age = 0;
-
-	for (__u32 neighbour = 0; neighbour < 2; neighbour++) {
-		struct bucket *b = bucket_at(hash, neighbour);
-
-		if (!b)
-			return 0;
-		for (__u32 i = 0; i < BUCKET_SLOTS; i++) {
-			__u32 index = SLOT_INDEX(READ(b->slot[i]));
-			struct conn *c = conn_at(index);
-
-			if (!c)
-				continue;
-			if (!gives_way(c, READ(c->state)))
-				continue;
-			if (!oldest || now - READ(c->seen) > age) {
-				oldest = index;
-				age = now - READ(c->seen);
-			}
-		}
-	}
-	return oldest;
-}
-
-/* make_room ends the oldest half-open connection of a full home. Returns 1 if it ended one. */
-__noinline int make_room(__u64 hash, __u32 now)
-{
-	__u32 index = oldest_half_open(hash, now);
-
-	return index ? expire(index) : 0;
+	return with_life(word, LIFE_NEW);
 }
 
 /* admits tells whether the packet may begin a connection with an entry: a half-open one must be within their
- * share of the table, or take the place of the oldest in its home. */
+ * share of the table, or take the place of the oldest in its set. */
 static __always_inline bool admits(const struct packet *p, const struct control *k)
 {
 	if (p->protocol != IPPROTO_TCP || p->event != EVENT_SYN || !is_crowded(k))
 		return true;
-	return has_spare() && make_room(p->hash, READ(k->now)) && !is_crowded(k);
+	return has_spare() && end_half_open(source_hash(p), READ(k->now)) && !is_crowded(k);
 }
 
 /* without_entry sends the packet on by hash; outcome is what it is dropped as if that can't be. */
@@ -103,99 +65,6 @@ static __always_inline int without_entry(struct context *ctx, struct scratch *s,
 {
 	s->outcome = outcome;
 	return hand_on(ctx, STAGE_STATELESS);
-}
-
-/* publish_or_make_room gives the position, or NO_PLACE. */
-static __always_inline int publish_or_make_room(__u64 hash, __u64 word, __u32 now)
-{
-	int position = publish(hash, word);
-
-	if (position < 0 && make_room(hash, now))
-		position = publish(hash, word);
-	return position;
-}
-
-/* lost_to settles with entries of the same key. Each CPU publishes first and looks then, so of two at
- * least one sees the other. A LIVE rival wins; of two NEW ones the lower position wins, and kills the
- * other, whose own confirm then fails: exactly one of the two swaps succeeds. */
-__noinline int lost_to(const struct packet *p, __u64 my_word, int my_position)
-{
-	if (!p)
-		return 1; /* never so, but the verifier can't know */
-	for (__u32 neighbour = 0; neighbour < 2; neighbour++) {
-		struct bucket *b = bucket_at(p->hash, neighbour);
-
-		if (!b)
-			return 1;
-		for (__u32 i = 0; i < BUCKET_SLOTS; i++) {
-			__u64 word = READ(b->slot[i]);
-			struct conn *c;
-			__u64 state;
-
-			if (word >> 32 != my_word >> 32 || word == my_word ||
-			    (__u32)word & SLOT_REVERSE)
-				continue;
-			c = conn_at(SLOT_INDEX(word));
-			if (!c || !is_forward(c, p))
-				continue;
-			state = READ(c->state);
-			if (STATE_LIFE(state) == LIFE_LIVE)
-				return 1;
-			if (STATE_LIFE(state) != LIFE_NEW)
-				continue;
-			if ((int)(neighbour * BUCKET_SLOTS + i) < my_position)
-				return 1;
-			if (__sync_val_compare_and_swap(&c->state, state,
-							with_life(state, LIFE_DEAD)) != state &&
-			    STATE_LIFE(READ(c->state)) == LIFE_LIVE)
-				return 1; /* it confirmed before we could kill it */
-		}
-	}
-	return 0;
-}
-
-/* lost_to_rival looks for other slots with the signature, which there are when two CPUs race. */
-static __always_inline bool lost_to_rival(const struct packet *p, __u64 my_word, int my_position)
-{
-	__u32 signature = my_word >> 32;
-	__u64 n = 0;
-
-	for (__u32 neighbour = 0; neighbour < 2; neighbour++) {
-		struct bucket *b = bucket_at(p->hash, neighbour);
-
-		if (!b)
-			return true;
-#pragma unroll
-		for (__u32 i = 0; i < BUCKET_SLOTS; i++) {
-			__u64 differs = signature_in(b, i) ^ signature;
-
-			MERGE(differs); /* a sum without branches, whatever the compiler thinks */
-			n += (differs - 1) >> 63;
-		}
-	}
-	return n > 1 && lost_to(p, my_word, my_position);
-}
-
-/* withdraw takes back an entry that was never confirmed. If a rival has killed it, the sweep may have it
- * already, and it is not ours to write any more. */
-static __always_inline void withdraw(struct conn *c, __u64 state, __u64 hash, __u64 word)
-{
-	retract(hash, word);
-	__sync_val_compare_and_swap(&c->state, state, with_life(state, LIFE_DEAD));
-}
-
-/* confirm makes the entry LIVE, and counts it at its server: from the very word that it swapped, as
- * the next packet may move it on at once. False if a rival killed the entry meanwhile. */
-static __always_inline bool confirm(struct conn *c, __u64 state, __u32 slot)
-{
-	if (__sync_val_compare_and_swap(&c->state, state, with_life(state, LIFE_LIVE)) != state)
-		return false;
-	if (c->family & FAMILY_TEMPLATE)
-		count_persistent(slot, 1);
-	else
-		count_conns(slot, state & STATE_FLAG_INACTIVE ? CONNS_INACTIVE : CONNS_ACTIVE);
-	count_half_open(0, state);
-	return true;
 }
 
 /* own has a new entry belong to the packet's template, if that is still there, and gives the flag that
@@ -211,7 +80,7 @@ static __always_inline __u64 own(const struct scratch *s, __u32 index)
 	__sync_fetch_and_add(&t->hop, 1);
 	state = READ(t->state);
 	if (STATE_LIFE(state) != LIFE_LIVE ||
-	    state >> STATE_GENERATION_SHIFT != s->controller.generation) {
+	    STATE_GENERATION(state) != s->controller.generation) {
 		__sync_fetch_and_add(&t->hop, -1);
 		return 0;
 	}
@@ -263,54 +132,21 @@ static __always_inline int send_once(struct context *ctx, struct scratch *s, str
 	return deliver(ctx, p, d, s->slot, port, d->forwarding, now);
 }
 
-/* supersede takes the second slot from an older connection whose replies look the same: its client has begun a new one from the same
- * port, by way of another VIP, and the server knows of one alone. ip_vs finds the newest, too. */
-__noinline int supersede(__u32 index)
-{
-	struct conn *c = conn_at(index);
-	struct dest *d = c ? dest_at(READ(c->dest)) : NULL;
-	struct packet reply = {};
-	__u64 word;
-
-	if (!d)
-		return 0;
-	reply.source = d->addr;
-	reply.destination = c->client;
-	reply.sport = server_port(c, d, READ(c->state));
-	reply.dport = c->cport;
-	reply.protocol = c->protocol;
-	reply.family = c->family;
-	hash_packet(&reply);
-	word = search(&reply);
-	if ((__u32)word & SLOT_REVERSE)
-		retract(reply.hash, word);
-	return 0;
-}
-
-/* publish_reverse gives a NAT connection its second slot, by which replies are found. */
-static __always_inline bool publish_reverse(struct conn *c, const struct dest *d, __u32 index,
-					    __u32 now)
-{
-	__u64 hash = hash_reverse(c, d, READ(c->state));
-	__u64 word = slot_word(hash, index | SLOT_REVERSE);
-
-	supersede(index);
-	if (publish_or_make_room(hash, word, now) < 0)
-		return false;
-	/* Whoever ended the connection before this slot was there could not clear it. */
-	if (STATE_LIFE(READ(c->state)) != LIFE_LIVE) {
-		retract(hash, word);
-		return false;
-	}
-	return true;
-}
-
 /* serves tells whether the server is still one of the service. It is not when the service's list was
  * swapped while a scheduler read the old one, and the block has been used again. */
 static __always_inline bool serves(const struct dest *d, const struct service_key *key)
 {
 	return d->flags & DEST_AVAILABLE && d->vport == key->port && d->protocol == key->protocol &&
 	       d->family == key->family && same_addr(&d->vaddr, &key->addr);
+}
+
+static __always_inline int not_inserted(struct context *ctx, struct scratch *s, enum inserted why, __u32 index,
+				       __u64 flags)
+{
+	if (why == INSERT_NO_REPLY_SLOT)
+		return finish(OUTCOME_DROP_BUCKET_FULL, XDP_DROP);
+	disown(index, flags);
+	return why == INSERTED_BY_RIVAL ? hand_on(ctx, STAGE_KNOWN) : without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
 }
 
 static __always_inline int connect(struct context *ctx, struct scratch *s)
@@ -322,8 +158,8 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 	__u32 forwarding, now;
 	struct conn *c;
 	__u32 index;
-	__u64 word, state, flags;
-	int position;
+	__u64 hash, state, flags;
+	enum inserted inserted;
 
 	if (!d || !k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
@@ -334,9 +170,10 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 		return send_once(ctx, s, d, now);
 	if (!admits(p, k))
 		return without_entry(ctx, s, OUTCOME_DROP_HALF_OPEN);
-	index = take();
+	hash = source_hash(p);
+	index = take(hash, now);
 	if (!index) {
-		make_room(p->hash, now); /* an entry that rests now is free in a second */
+		end_half_open(hash, now); /* an entry that rests now is free in a second */
 		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
 	}
 	c = conn_at(index);
@@ -347,23 +184,10 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 	state = READ(s->state); /* not known to the verifier, which would follow each value */
 	if (d->forwarding == FORWARD_MASQ)
 		c->hop = client_hop(ctx, p);
-	word = slot_word(p->hash, index);
-	position = publish_or_make_room(p->hash, word, now);
-	if (position < 0) {
-		disown(index, flags);
-		WRITE(c->state, with_life(READ(c->state), LIFE_DEAD));
-		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
-	}
-	if (lost_to_rival(p, word, position) || !confirm(c, state, slot)) {
-		disown(index, flags);
-		withdraw(c, state, p->hash, word);
-		return hand_on(ctx, STAGE_KNOWN); /* the one that was first */
-	}
+	inserted = insert(p, hash, c, index, state);
+	if (inserted != INSERTED)
+		return not_inserted(ctx, s, inserted, index, flags);
 	forwarding = STATE_FORWARD(state);
-	if (forwarding == FORWARD_MASQ && !publish_reverse(c, d, index, now)) {
-		expire(index);
-		return finish(OUTCOME_DROP_BUCKET_FULL, XDP_DROP);
-	}
 	if (flags & STATE_FLAG_CONTROLLED)
 		begin_controlled(index, state);
 	if (p->flags & PACKET_FIRST_FRAGMENT)

@@ -86,7 +86,7 @@ struct timeouts {
 
 /* Of the sweep; the timer alone. */
 struct sweep {
-	__u32 cursor;  /* next entry */
+	__u32 cursor;  /* next row of sets */
 	__u32 longest; /* ns, the longest callback */
 	__u32 rate_cursor; /* next server to estimate rates of */
 	__u32 judged;      /* clock, ms, when the defences were last judged */

@@ -50,7 +50,7 @@ static __always_inline struct conn *current(struct packet *p, __u32 *slot,
 	struct conn *c;
 
 	hash_packet(p);
-	c = find(p, slot);
+	c = find_inline(p, slot);
 	if (!c || !is_stale(c, p, *slot, k))
 		return c;
 	if (expired(c, READ(c->state), READ(k->now)) || p->flags & PACKET_RST)
@@ -199,7 +199,7 @@ STAGE(new_conn)
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 	if (is_dropped(k))
 		return finish(OUTCOME_DROP_OVERLOAD, XDP_DROP);
-	if (is_over_limit(p))
+	if (READ(k->limit_rate) && is_over_limit(p))
 		return finish(OUTCOME_DROP_LIMIT, XDP_DROP);
 	s->controller.index = 0;
 	if (s->service.flags & SERVICE_PERSISTENT)

@@ -89,7 +89,7 @@ static __always_inline void remember(const struct packet *p, __u32 id)
 
 	if (!c)
 		return;
-	f.generation = READ(c->state) >> STATE_GENERATION_SHIFT;
+	f.generation = STATE_GENERATION(READ(c->state));
 	bpf_map_update_elem(&fragments, &key, &f, BPF_ANY);
 }
 
@@ -168,7 +168,7 @@ static __always_inline int later(struct context *ctx, struct packet *p,
 {
 	struct conn *c = conn_at(SLOT_INDEX(f->slot_word));
 
-	if (!c || !in_use(READ(c->state)) || READ(c->state) >> STATE_GENERATION_SHIFT != f->generation)
+	if (!c || !in_use(READ(c->state)) || STATE_GENERATION(READ(c->state)) != f->generation)
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
 	if (!(f->slot_word & SLOT_REVERSE) && refuses_fragment(p))
 		return finish(OUTCOME_DROP_ACCESS, XDP_DROP);

@@ -4,7 +4,7 @@
  * connection's state changes, never for its other packets. */
 #pragma once
 
-#include "maps.h"
+#include "entry.h"
 
 /* Of UDP and of templates no state is one of these. */
 static __always_inline bool is_half_open(__u64 state)
@@ -16,12 +16,11 @@ static __always_inline bool is_half_open(__u64 state)
 static __always_inline void count_half_open(__u64 before, __u64 after)
 {
 	__u32 change = (__u32)is_half_open(after) - (__u32)is_half_open(before);
-	__u32 zero = 0;
 	struct pool *pl;
 
 	if (!change)
 		return;
-	pl = bpf_map_lookup_elem(&pool, &zero);
+	pl = the_pool();
 	if (pl)
 		__sync_fetch_and_add(&pl->half_open, change);
 }
@@ -29,8 +28,7 @@ static __always_inline void count_half_open(__u64 before, __u64 after)
 /* is_crowded tells whether they have their share. Of CPUs that ask at once each may add one. */
 static __always_inline bool is_crowded(const struct control *k)
 {
-	__u32 zero = 0;
-	struct pool *pl = bpf_map_lookup_elem(&pool, &zero);
+	struct pool *pl = the_pool();
 	__u32 percent = tuned(k, TUNE_HALF_OPEN_MAX);
 	__u64 share = (__u64)conn_capacity * percent / 100;
 
@@ -41,8 +39,7 @@ static __always_inline bool is_crowded(const struct control *k)
  * for seconds: a flood of such would take all that is free. */
 static __always_inline bool has_spare(void)
 {
-	__u32 zero = 0;
-	struct pool *pl = bpf_map_lookup_elem(&pool, &zero);
+	struct pool *pl = the_pool();
 
 	return pl && READ(pl->live) < conn_capacity - conn_capacity / 4;
 }

@@ -20,6 +20,7 @@ struct origin {
 	enum tune tune[0];
 	enum scheduler scheduler[0];
 	enum life life[0];
+	enum tag tag[0];
 	enum outcome outcome[0];
 	__u64 hash_seed;
 	__u64 object; /* the beginning of the SHA-256 of the object; 0: an upgrade is going on */

@@ -46,17 +46,15 @@ static __always_inline bool is_kept(const struct conn *t, const struct control *
 	return READ(d->weight) || !tuned(k, TUNE_EXPIRE_QUIESCENT_TEMPLATE);
 }
 
-/* invalidate takes a template out of the buckets. It stays in listings until its time is over, with ports
+/* invalidate hides a template from lookups. It stays in listings until its time is over, with ports
  * that nobody has, as ip_vs's do. */
 __noinline int invalidate(__u32 index)
 {
 	struct conn *t = conn_at(index);
-	__u64 hash;
 
 	if (!t)
 		return 0;
-	hash = hash_forward(t);
-	retract(hash, slot_word(hash, index));
+	unpublish(index, hash_forward(t));
 	__sync_fetch_and_or(&t->state, STATE_FLAG_OWN_PORT);
 	WRITE(t->vport, 0xffff);
 	return 1;
@@ -71,7 +69,7 @@ static __always_inline int keep(struct context *ctx, struct scratch *s, struct c
 		__sync_fetch_and_and(&t->state, ~STATE_FLAG_ADOPTED);
 	s->slot = t->dest;
 	s->controller.index = index;
-	s->controller.generation = READ(t->state) >> STATE_GENERATION_SHIFT;
+	s->controller.generation = STATE_GENERATION(READ(t->state));
 	return hand_on(ctx, STAGE_CONNECT);
 }
 
@@ -106,7 +104,7 @@ static __always_inline int persist(struct context *ctx, struct scratch *s)
 static __always_inline __u64 fill_template(struct conn *c, const struct packet *t,
 					   const struct scratch *s, const struct dest *d, __u32 now)
 {
-	__u64 word = READ(c->state) & ~(STATE_GENERATION - 1);
+	__u64 word = READ(c->state) & STATE_GENERATION_BITS;
 
 	word |= (__u64)(d->forwarding & 3) << STATE_FORWARD_SHIFT;
 	if (!t->dport)
@@ -115,9 +113,7 @@ static __always_inline __u64 fill_template(struct conn *c, const struct packet *
 	fill_tuple(c, t);
 	c->dest = s->slot;
 	c->seen = now;
-	word = with_life(word, LIFE_NEW);
-	WRITE(c->state, word);
-	return word;
+	return with_life(word, LIFE_NEW);
 }
 
 /* begin_template leaves a template for the server that was scheduled. If another CPU was first, its
@@ -128,32 +124,27 @@ static __always_inline int begin_template(struct context *ctx, struct scratch *s
 	struct control *k = control();
 	struct packet t = {};
 	struct conn *c;
-	__u64 word, state;
+	enum inserted inserted;
 	__u32 index, slot;
-	int position;
+	__u64 hash;
 
 	if (!d || !k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	template_packet(&t, s);
 	if (!admits(&s->packet, k))
 		return without_entry(ctx, s, OUTCOME_DROP_HALF_OPEN);
-	index = take();
+	hash = source_hash(&t);
+	index = take(hash, READ(k->now));
 	c = conn_at(index);
 	if (!index || !c) {
-		make_room(t.hash, READ(k->now));
+		end_half_open(hash, READ(k->now));
 		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
 	}
-	WRITE(s->state, fill_template(c, &t, s, d, READ(k->now)));
-	state = READ(s->state);
-	word = slot_word(t.hash, index);
-	position = publish_or_make_room(t.hash, word, READ(k->now));
-	if (position < 0) {
-		WRITE(c->state, with_life(READ(c->state), LIFE_DEAD));
-		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
-	}
-	if (!lost_to_rival(&t, word, position) && confirm(c, state, s->slot))
+	inserted = insert(&t, hash, c, index, fill_template(c, &t, s, d, READ(k->now)));
+	if (inserted == INSERTED)
 		return keep(ctx, s, c, index, k);
-	withdraw(c, state, t.hash, word);
+	if (inserted != INSERTED_BY_RIVAL)
+		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
 	c = find(&t, &slot);
 	if (!c)
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);

@@ -215,6 +215,23 @@ __noinline __u64 next_within_limits(__u32 block, __u64 cursor)
 	return (__u64)weight << 32 | next_from(block, 0, weight);
 }
 
+/* next_neighbour is the first step of next_in_list, without a call. It returns 0 if that step finds no server. */
+static __always_inline __u64 next_neighbour(const struct block_head *head, __u32 block, __u64 cursor)
+{
+	__s64 weight = cursor >> 32;
+	__u32 i = cursor;
+
+	if (i >= READ(head->servers)) {
+		i = 0;
+		weight -= READ(head->step);
+	}
+	if (weight <= 0)
+		weight = READ(head->max_weight);
+	if (!READ(head->max_weight) || ELEMENT_WEIGHT(element(block + 1, i)) < (__u64)weight)
+		return 0;
+	return (__u64)weight << 32 | (i + 1);
+}
+
 /* pick_walk is rr and wrr: who swaps the cursor has picked. On the rare loss to other CPUs for the
  * third time it takes what it found: two connections then go to one server. */
 static __always_inline __u32 pick_walk(const struct service *s)
@@ -230,7 +247,7 @@ static __always_inline __u32 pick_walk(const struct service *s)
 		if (READ(head->rule) & RULE_LIMITS)
 			cursor = next_within_limits(s->block, old);
 		else
-			cursor = next_in_list(s->block, old);
+			cursor = next_neighbour(head, s->block, old) ?: next_in_list(s->block, old);
 		if (!cursor || __sync_val_compare_and_swap(&head->cursor, old, cursor) == old)
 			break;
 	}

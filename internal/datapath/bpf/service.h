@@ -54,9 +54,8 @@ static __always_inline struct service *service_of_mark(struct scratch *s, __u32 
 	return service_at(&s->key, k);
 }
 
-/* find_service gives the service that a packet is for, and its key in s. A function of its own, as most
- * of it is for few. */
-static __noinline struct service *find_service(struct scratch *s, __u32 mark, __u32 uses)
+/* find_service gives the service that a packet is for, and its key in s. */
+static __always_inline struct service *find_service(struct scratch *s, __u32 mark, __u32 uses)
 {
 	const struct packet *p = &s->packet;
 	struct service_key *key = &s->key;

@@ -148,7 +148,7 @@ static __always_inline __u64 next_state(__u64 word, struct observation o, const 
 		}
 		word = is_active(state) ? word & ~STATE_FLAG_INACTIVE : word | STATE_FLAG_INACTIVE;
 	}
-	word &= ~(STATE_MASK | STATE_FLAG_ADOPTED | 0xffffffull << STATE_TIMEOUT_SHIFT);
+	word &= ~(STATE_MASK | STATE_FLAG_ADOPTED | STATE_FLAG_PINNED | 0xffffffull << STATE_TIMEOUT_SHIFT);
 	return word | state |
 	       (__u64)(timeout_of(k, d, o.protocol, state) & 0xffffff) << STATE_TIMEOUT_SHIFT;
 }

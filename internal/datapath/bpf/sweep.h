@@ -5,11 +5,12 @@
 
 #include "defence.h"
 #include "rate.h"
-#include "table.h"
+#include "room.h"
 
 #define CLOCK_MONOTONIC 1
 #define SLICE 1024           /* entries looked at in one callback, and */
 #define SLICE_ENDED 256      /* how many of them may end: each costs two or three cache misses */
+#define SLICE_STEPS 2048     /* rows, or runs of up to 64 unused ones */
 #define TICK_LONGEST 25      /* ms */
 #define PASS 2000            /* ms that a pass over the used part of the table should take */
 #define RESTING_TIME 1000    /* ms */
@@ -46,7 +47,7 @@ static __always_inline bool has_lost_server(const struct conn *c)
 
 /* sweep_entry moves one entry on in its life, and returns 1 if it ended a connection. A function of its
  * own, verified once. */
-__noinline int sweep_entry(__u32 index, __u32 now, __u32 turn, __u32 nodest)
+__noinline int sweep_entry(__u32 index, __u64 tag, __u32 now, __u32 turn, __u32 nodest)
 {
 	struct conn *c = conn_at(index);
 	__u64 state;
@@ -56,52 +57,120 @@ __noinline int sweep_entry(__u32 index, __u32 now, __u32 turn, __u32 nodest)
 	state = READ(c->state);
 	switch (STATE_LIFE(state)) {
 	case LIFE_LIVE:
+		if (tag == TAG_INHERITED)
+			settle_entry(c, index, state);
 		if (is_dropped_entry(c, state, index, turn))
-			return expire(index);
+			return expire_if(index, state);
 		if (nodest && has_lost_server(c))
-			return expire(index);
+			return expire_if(index, state);
 		if (!expired(c, state, now))
 			return 0;
-		return keeps_connections(c) ? prolong(c, state, now) : expire(index);
+		return keeps_connections(c) ? prolong(c, state, now) : expire_if(index, state);
 	case LIFE_DEAD:
 		WRITE(c->seen, now);
 		WRITE(c->state, with_life(state, LIFE_RESTING));
 		break;
 	case LIFE_RESTING:
 		if (now - READ(c->seen) >= RESTING_TIME)
-			give(c, index);
+			release(c, index, state);
 		break;
 	}
 	return 0;
 }
 
+/* One callback's share of a pass. */
+struct slice {
+	__u32 row; /* the next */
+	__u32 now;
+	__u32 turn; /* of drop_entry */
+	__u32 nodest;
+	__u32 entries; /* looked at */
+	__u32 ended;
+};
+
+static __always_inline __u32 row_count(void)
+{
+	return (set_count() + ROW_SETS - 1) / ROW_SETS;
+}
+
+__noinline int sweep_set(struct slice *s, __u32 number)
+{
+	__u64 *set = set_at(number);
+	__u64 tags = set ? READ(*set) & ALL_TAGS : 0;
+
+	if (!s || !tags)
+		return 0;
+	for (__u32 i = 0; i < SET_ENTRIES; i++, tags >>= TAG_BITS) {
+		if ((tags & TAG_MASK) == TAG_FREE)
+			continue;
+		s->entries++;
+		s->ended += sweep_entry(first_entry(number) + i, tags & TAG_MASK, s->now, s->turn, s->nodest) & 1;
+	}
+	return 1;
+}
+
+/* sweep_row returns 1 if the row had entries in use. */
+__noinline int sweep_row(struct slice *s, __u32 row)
+{
+	int used = 0;
+
+	for (__u32 i = 0; i < ROW_SETS; i++)
+		used |= sweep_set(s, row * ROW_SETS + i);
+	return used;
+}
+
+/* sweep_step sweeps the next row that is marked as used. To unmark an empty one, it clears the bit and then looks
+ * again; claim sets a tag and then looks at the bit. So one of the two sees the other. */
+__noinline int sweep_step(struct slice *s)
+{
+	__u64 *used = s ? used_word(s->row) : NULL;
+	__u64 ahead, below, before;
+	__u32 row;
+
+	if (!used)
+		return 0;
+	ahead = READ(*used) >> s->row % 64;
+	if (!ahead) {
+		s->row = (s->row | 63) + 1;
+		return 0;
+	}
+	below = (ahead - 1) & ~ahead;
+	MERGE(below); /* or the compiler counts trailing zeros, with a table */
+	row = s->row + __builtin_popcountll(below);
+	s->row = row + 1;
+	if (sweep_row(s, row))
+		return 0;
+	before = __sync_fetch_and_and(used, ~(1ull << row % 64));
+	MERGE(before); /* a full barrier */
+	if (sweep_row(s, row))
+		mark_used(row);
+	return 0;
+}
+
+static long sweep_next(__u32 step, struct slice *s)
+{
+	sweep_step(s);
+	return s->row >= row_count() || s->entries >= SLICE || s->ended >= SLICE_ENDED ? 1 : 0;
+}
+
 /* sweep_slice sweeps the next entries, and gives the time until the next slice is due, in ms. */
 static __always_inline __u32 sweep_slice(struct sweep *k, const struct control *c, __u32 now)
 {
-	__u32 zero = 0;
-	struct pool *pl = bpf_map_lookup_elem(&pool, &zero);
-	__u32 used, index, ended = 0, wait, turn, nodest;
+	struct slice s = { k->cursor, now, drop_turn(c, k->passes), tuned(c, TUNE_EXPIRE_NODEST_CONN), 0, 0 };
+	struct pool *pl = the_pool();
+	__u32 wait;
 
 	if (!pl)
 		return TICK_LONGEST;
-	used = READ(pl->fresh);
-	index = k->cursor;
-	turn = drop_turn(c, k->passes);
-	nodest = tuned(c, TUNE_EXPIRE_NODEST_CONN);
-	for (__u32 i = 0; i < SLICE; i++) {
-		if (++index > used) {
-			index = 0;
-			k->passes++;
-			break;
-		}
-		ended += sweep_entry(index, now, turn, nodest) & 1;
-		if (ended >= SLICE_ENDED)
-			break;
+	bpf_loop(SLICE_STEPS, sweep_next, &s, 0);
+	k->cursor = s.row;
+	if (s.row >= row_count()) {
+		k->cursor = 0;
+		k->passes++;
 	}
-	k->cursor = index;
-	if (ended >= SLICE_ENDED)
+	if (settle_slice() || s.ended >= SLICE_ENDED)
 		return 1;
-	wait = PASS / (used / SLICE + 1);
+	wait = PASS / (READ(pl->live) / SLICE + 1);
 	return wait > TICK_LONGEST ? TICK_LONGEST : wait ?: 1;
 }
 
