@@ -410,8 +410,8 @@ const (
 	directorOutcomeOUTCOME_DROP_LIMIT           directorOutcome = 38
 	directorOutcomeOUTCOME_DROP_LEASE           directorOutcome = 39
 	directorOutcomeOUTCOME_DROP_AWAIT           directorOutcome = 40
-	directorOutcomeOUTCOME_DROP_RESIZE          directorOutcome = 41
-	directorOutcomeOUTCOME_DROP_INTERNAL        directorOutcome = 42
+	directorOutcomeOUTCOME_DROP_INTERNAL        directorOutcome = 41
+	directorOutcomeOUTCOME_DROP_RESIZE          directorOutcome = 42
 	directorOutcomeOUTCOME_DROP_FORGED          directorOutcome = 43
 	directorOutcomeOUTCOME_DROP_DEVICE          directorOutcome = 44
 	directorOutcomeOUTCOMES                     directorOutcome = 45

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x863ee490
+	directorCRC = 0x7baee505
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x5480a3ec57255a0f
+	directorSum = 0x29d8d1f13aa2bede
 )

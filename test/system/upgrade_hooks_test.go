@@ -1,6 +1,7 @@
 package system
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -32,7 +33,12 @@ func TestUpgradeToTC(t *testing.T) {
 				c.run(lab.Director, old+" "+line)
 			}
 			c.answers("the older version")
-			c.withoutLoss(func() { c.run(lab.Director, "drover datapath upgrade") })
+			c.withoutLoss(func() {
+				done := c.run(lab.Director, "drover datapath upgrade")
+				if !regexp.MustCompile(`\boutcomes +reused`).MatchString(done) {
+					t.Errorf("copying the counters loses counts: put new outcomes at the end of their enum\n%s", done)
+				}
+			})
 
 			check(t, "interfaces with XDP", []string(nil), c.footprint().XDP)
 			if s := c.status(); len(s.Problems())+len(s.Shared) > 0 || strings.Contains(c.run(lab.Director, "ip link"), "drover0") {

@@ -44,8 +44,8 @@ enum outcome {
 	OUTCOME_DROP_LIMIT,    /* its source begins too many connections */
 	OUTCOME_DROP_LEASE,    /* a question for a VIP's MAC, and the daemon that has the VIP is dead */
 	OUTCOME_DROP_AWAIT,    /* of no connection, and another director may tell of it soon */
-	OUTCOME_DROP_RESIZE,   /* the kernel made no room for a tunnel's or an answer's headers */
 	OUTCOME_DROP_INTERNAL,  /* a map or stage is missing: a defect of ours */
+	OUTCOME_DROP_RESIZE,   /* the kernel made no room for a tunnel's or an answer's headers */
 	OUTCOME_DROP_FORGED,    /* it came from outside with the mark of hand_over.h */
 	OUTCOME_DROP_DEVICE,    /* a driver refused it, after it had another outcome: refusals.bpf.c */
 	OUTCOMES,
