@@ -59,7 +59,7 @@ var counters = []struct {
 	{directorOutcomeOUTCOME_DROP_BUCKET_FULL, Counter{Name: "bucket_full", Verdict: verdictDrop, Help: "no free slot for a new connection in its part of the table"}},
 	{directorOutcomeOUTCOME_DROP_CONTENDED, Counter{Name: "contended", Verdict: verdictDrop, Help: "two CPUs opened the same connection, or its service was changing"}},
 	{directorOutcomeOUTCOME_DROP_RATE_LIMIT, Counter{Name: "rate_limit", Verdict: verdictDrop, Help: "too many ICMP errors: over the limit"}},
-	{directorOutcomeOUTCOME_DROP_FRAGMENT, Counter{Name: "fragment", Verdict: verdictDrop, Help: "a later fragment whose first one was not seen in time"}},
+	{directorOutcomeOUTCOME_DROP_FRAGMENT, Counter{Name: "fragment", Verdict: verdictDrop, Help: "a later fragment whose first one was not seen in time, or that exceeds the MTU"}},
 	{directorOutcomeOUTCOME_DROP_NO_SOURCE, Counter{Name: "no_source", Verdict: verdictDrop, Help: "for a tunnel, but the director has no address towards the server"}},
 	{directorOutcomeOUTCOME_DROP_TUNNEL_MTU, Counter{Name: "tunnel_mtu", Verdict: verdictDrop, Help: "too large for its tunnel, and its sender can't be informed"}},
 	{directorOutcomeOUTCOME_DROP_TUNNEL_ERROR, Counter{Name: "tunnel_error", Verdict: verdictDrop, Help: "an ICMP error about a tunnel, for no known connection; its MTU was noted"}},

@@ -142,3 +142,18 @@ func TestFragmentFlood(t *testing.T) {
 		r.eachFragment(t, "in order, after the flood", r.front, in, f.toServer(in, lvs.DirectRoute))
 	})
 }
+
+// TestFragmentTooLarge: what the device can't send does not count as forwarded.
+func TestFragmentTooLarge(t *testing.T) {
+	r := newScene(t)
+	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
+		tooLarge := func(port int, in ipPacket) {
+			in.payload = pattern(1800)
+			frames := in.fragments(t, cuts...)
+			r.receive(port, frames[0])
+			r.counted(map[string]uint64{"drop fragment": 1}, func() { r.drops("the last fragment", port, frames[2]) })
+		}
+		tooLarge(r.front, f.request(p, masqPort))
+		tooLarge(r.back, f.reply(p))
+	})
+}

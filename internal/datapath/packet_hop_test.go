@@ -85,5 +85,9 @@ func TestSilentNeighbour(t *testing.T) {
 		forget() // the earlier silence is not held against it
 		r.turn(1000)
 		r.counted(map[string]uint64{"forward route": 3}, three)
+		r.turn(1000) // the MAC that it had is good for three seconds
+		r.counted(map[string]uint64{"answer ask_neighbour": 1, "forward route": 2}, three)
+		r.turn(2000)
+		r.counted(map[string]uint64{"answer ask_neighbour": 1, "drop no_neighbour": 2}, three)
 	}
 }

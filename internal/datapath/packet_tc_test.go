@@ -17,7 +17,7 @@ func TestAtTC(t *testing.T) {
 		TestForwardToServer, TestReplyToClient, TestReplyOfDirectRoute, TestUDPChecksum, TestChecksumCorners,
 		TestReplyOfNewest,
 		TestFragments, TestFragmentOfAnother, TestFragmentOfExpired, TestFragmentWithoutHops,
-		TestFragmentFlood, TestLaterFragmentAlone,
+		TestFragmentFlood, TestLaterFragmentAlone, TestFragmentTooLarge,
 		TestServerGone,
 		TestRepliesWithoutNeighbour, TestSilentNeighbour,
 		TestJumboForwarded, TestJumboAnswered,

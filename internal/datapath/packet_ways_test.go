@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/cilium/ebpf"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
@@ -128,4 +129,25 @@ func TestOffloadsByRouteAndNAT(t *testing.T) {
 		f.tooBig.mtu = 1500
 		f.wantsError(t, front, r.established(f.request(p, routePort), 10_000), size+1, f.tooBig)
 	})
+}
+
+// TestJumboHeader: NAT finds TCP behind the hop-by-hop header that BIG TCP gives to IPv6.
+func TestJumboHeader(t *testing.T) {
+	r, f := newScene(t), families[1]
+	jumbo := func(s ipPacket) []byte {
+		frame := changed(s.frame(t), ethernetHeader+4, 0, 0, unix.IPPROTO_HOPOPTS)
+		return slices.Insert(frame, ethernetHeader+f.header, unix.IPPROTO_TCP, 0, 0xc2, 4, 0, 1, 0, 0)
+	}
+	var skb struct { // struct __sk_buff
+		_       [10]uint32
+		Ifindex uint32
+		_       [33]uint32
+		GSOSize uint32
+	}
+	skb.Ifindex, skb.GSOSize = uint32(r.front), 1440
+	in := r.established(f.request(lvs.TCP, masqPort), 3000)
+	run := ebpf.RunOptions{Data: jumbo(in), DataOut: make([]byte, 4096), Context: skb}
+	_, err := r.borrowed.programsAtTC(t).DroverTc.Run(&run)
+	must(t, err)
+	sameBytes(t, "to the server", jumbo(f.toServer(in, lvs.Masquerade)), run.DataOut)
 }

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x7baee505
+	directorCRC = 0x2181188a
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x29d8d1f13aa2bede
+	directorSum = 0x1fab832ec93a8b31
 )

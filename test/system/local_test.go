@@ -126,9 +126,17 @@ func loopback(port uint16) func(*cluster, lab.Family) string {
 // path filter; without a server it is told so; and unloading leaves nothing.
 func TestLocalClient(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, lab.Config{Mode: lab.NAT})
+	t.Run("replies by TC", func(t *testing.T) { localClient(t, false) })
+	t.Run("replies by XDP", func(t *testing.T) { localClient(t, true) })
+}
+
+func localClient(t *testing.T, xdp bool) {
+	c := newCluster(t, lab.Config{Mode: lab.NAT, Tuned: xdp})
 	before := c.run(lab.Director, "ip -br link") + c.run(lab.Director, "sysctl -a -r ^net.ipv[46].conf.lo")
 	c.run(lab.Director, "sysctl -w net.ipv4.conf.all.rp_filter=1")
+	if xdp {
+		c.run(lab.Director, "drover datapath load --native")
+	}
 	for _, f := range families {
 		c.balance(f, "rs1", "rs2")
 		seen := map[string]bool{}
@@ -145,6 +153,7 @@ func TestLocalClient(t *testing.T) {
 		if server, err := c.download(f, 100_000); err != nil || server == "" {
 			t.Errorf("%s: the client elsewhere: %v", f, err)
 		}
+		c.echoToDirector(f)
 		c.ipvsadm("-A -t " + c.vip(f, 81))
 		if _, err := c.askFrom(lab.Director, c.vip(f, 81), limit); err == nil || !strings.Contains(err.Error(), "refused") {
 			t.Errorf("%s: a service without servers: %v, want refused", f, err)
@@ -153,4 +162,24 @@ func TestLocalClient(t *testing.T) {
 	c.run(lab.Director, "drover datapath unload")
 	after := c.run(lab.Director, "ip -br link") + c.run(lab.Director, "sysctl -a -r ^net.ipv[46].conf.lo")
 	check(t, "interfaces and settings after the unload", before, after)
+}
+
+// echoToDirector sends the largest datagram that fits a frame. The server adds its name, so it answers in two fragments.
+func (c *cluster) echoToDirector(f lab.Family) {
+	c.t.Helper()
+	c.balanceEcho(f, "rs1")
+	sent := make([]byte, map[lab.Family]int{lab.V4: 1472, lab.V6: 1452}[f])
+	var conn net.Conn
+	err := c.Do(lab.Director, func() (err error) {
+		conn, err = net.Dial("udp", c.vip(f, echoPort))
+		return err
+	})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer conn.Close()
+	if _, err := conn.Write(sent); err != nil {
+		c.t.Fatal(err)
+	}
+	c.wantEcho(f, conn.(*net.UDPConn), 0, sent)
 }

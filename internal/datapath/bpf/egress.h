@@ -22,7 +22,6 @@ static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 		set_v4(&p->destination, v4.daddr);
 		p->family = FAMILY_V4;
 		p->protocol = v4.protocol;
-		p->length = bpf_ntohs(v4.tot_len);
 		p->transport = ETH_HLEN + sizeof(v4);
 	} else if (skb->protocol == bpf_htons(ETH_P_IPV6)) {
 		if (bpf_skb_load_bytes(skb, ETH_HLEN, &v6, sizeof(v6)))
@@ -31,8 +30,11 @@ static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 		set_v6(&p->destination, &v6.daddr);
 		p->family = FAMILY_V6;
 		p->protocol = v6.nexthdr;
-		p->length = bpf_ntohs(v6.payload_len) + sizeof(v6);
 		p->transport = ETH_HLEN + sizeof(v6);
+		if (!v6.payload_len && v6.nexthdr == IPPROTO_HOPOPTS && segment_size(skb)) { /* see has_jumbo_header */
+			p->protocol = IPPROTO_TCP;
+			p->transport += JUMBO_HEADER;
+		}
 	} else {
 		return false;
 	}
@@ -40,6 +42,7 @@ static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 		return false;
 	if (bpf_skb_load_bytes(skb, p->transport, ports, sizeof(ports)))
 		return false;
+	p->length = skb->len - ETH_HLEN; /* BIG TCP leaves the length field 0 */
 	p->sport = ports[0];
 	p->dport = ports[1];
 	p->event = EVENT_NONE;

@@ -127,6 +127,8 @@ static __always_inline int later_to_server(struct context *ctx, struct packet *p
 	r = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (r != HOP_FOUND)
 		return unresolved(r);
+	if (mtu_for(ctx, p, hop, mtu))
+		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP); /* its first gets the answer */
 	if (STATE_FORWARD(READ(c->state)) == FORWARD_MASQ &&
 	    !replace_addr(ctx, p, false, &d->addr, &gain))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
@@ -151,6 +153,8 @@ static __always_inline int later_to_client(struct context *ctx, const struct pac
 	r = resolve_client(ctx, c, now, &hop);
 	if (r != HOP_FOUND)
 		return unresolved(r);
+	if (mtu_for(ctx, p, hop, 0))
+		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
 	return send(ctx, p, hop, OUTCOME_FORWARD_FRAGMENT);
 }
 

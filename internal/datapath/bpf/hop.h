@@ -137,7 +137,7 @@ static __noinline __s64 refresh(struct context *ctx, struct hop *h, const union 
 	struct way way = { .word = READ(h->word), .via = READ(h->via), .family = family };
 	enum resolved r = look_up(ctx, to, now, &way);
 
-	if (r == HOP_NO_ROUTE)
+	if (r == HOP_NO_ROUTE || is_gone(way.question, now))
 		way.word = 0;
 	WRITE(h->word, way.word);
 	WRITE(h->via, way.via);

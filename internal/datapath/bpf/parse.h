@@ -134,6 +134,16 @@ static __always_inline enum parsed parse_v4(struct context *ctx, void *data, voi
 	return parse_transport(ip + 1, end, p);
 }
 
+/* has_jumbo_header tells whether TCP follows a hop-by-hop header with only the length in it (RFC 2675, Section 2).
+ * BIG TCP gives that to GSO packets of over 64 KB, and the kernel takes it off before it cuts them up. */
+static __always_inline bool has_jumbo_header(struct context *ctx, const struct ipv6hdr *ip, void *end)
+{
+	const __be32 *header = (const void *)(ip + 1);
+
+	return segment_size(ctx) && ip->nexthdr == IPPROTO_HOPOPTS && !ip->payload_len &&
+	       (void *)(header + 1) <= end && *header == bpf_htonl(IPPROTO_TCP << 24 | IPV6_TLV_JUMBO << 8 | 4);
+}
+
 static __always_inline enum parsed parse_v6(struct context *ctx, void *data, void *end,
 					    struct packet *p)
 {
@@ -142,7 +152,7 @@ static __always_inline enum parsed parse_v6(struct context *ctx, void *data, voi
 	if ((void *)(ip + 1) > end || ip->version != 6)
 		return PARSED_MALFORMED;
 	if (ip->nexthdr != IPPROTO_TCP && ip->nexthdr != IPPROTO_UDP && ip->nexthdr != IPPROTO_ICMPV6 &&
-	    ip->nexthdr != IPPROTO_FRAGMENT)
+	    ip->nexthdr != IPPROTO_FRAGMENT && !has_jumbo_header(ctx, ip, end))
 		return PARSED_PROTOCOL;
 	p->length = bpf_ntohs(ip->payload_len) + sizeof(*ip);
 	if (!ip->payload_len && segment_size(ctx))
@@ -155,6 +165,11 @@ static __always_inline enum parsed parse_v6(struct context *ctx, void *data, voi
 	p->protocol = ip->nexthdr;
 	p->hops = ip->hop_limit;
 	p->transport = ETH_HLEN + sizeof(*ip);
+	if (AT_TC && p->protocol == IPPROTO_HOPOPTS) {
+		p->protocol = IPPROTO_TCP;
+		p->transport += JUMBO_HEADER;
+		return parse_transport((void *)(ip + 1) + JUMBO_HEADER, end, p);
+	}
 	if (p->protocol == IPPROTO_FRAGMENT)
 		return PARSED_FRAGMENT;
 	if (p->protocol == IPPROTO_ICMPV6)
@@ -193,5 +208,6 @@ static __always_inline __u32 wire_length(struct context *ctx, const struct packe
 		read_frame(ctx, p->transport + TCP_FLAGS_OFFSET - 1, &offset, sizeof(offset));
 		header = (offset >> 4) * 4;
 	}
-	return p->transport - ETH_HLEN + header + segment_size(ctx);
+	header += p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr); /* no jumbo header */
+	return header + segment_size(ctx);
 }

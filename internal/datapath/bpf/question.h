@@ -16,6 +16,7 @@
 #define TICKET_SHIFT 17
 
 #define ASK_AGAIN 1000  /* ms that a neighbour has for its answer */
+#define ASK_GIVE_UP 3000 /* ms after which it is gone, as for the kernel */
 #define ASK_FORGET 5000 /* ms without a question, after which its silence is forgotten */
 
 struct question {
@@ -80,6 +81,15 @@ static __always_inline __u64 question_for(const struct bpf_fib_lookup *fib, __u3
 		return hop | QUESTION_REPEATED;
 	}
 	return has_mac || READ(q->last) != READ(q->first) ? 0 : hop;
+}
+
+/* is_gone tells whether a hop is a question that has had no answer for long. */
+static __always_inline bool is_gone(__u64 hop, __u32 now)
+{
+	__u32 ticket = ticket_of(hop);
+	struct question *q = is_repeated_question(hop) ? bpf_map_lookup_elem(&questions, &ticket) : NULL;
+
+	return q && (__s32)(now - READ(q->first)) >= ASK_GIVE_UP;
 }
 
 /* note_answer ends the question for a neighbour that the kernel knows. The entry stays for frames on their way to TC. */

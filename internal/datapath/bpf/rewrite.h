@@ -133,7 +133,7 @@ static __always_inline bool translate(struct context *ctx, const struct packet *
 	if (!replace_addr(ctx, p, source, to, &gain))
 		return false;
 	transport += p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
-	if (p->flags & PACKET_FRAGMENT_HEADER)
-		transport += FRAGMENT_HEADER;
+	if (p->transport > ETH_HLEN + sizeof(struct ipv6hdr))
+		transport += FRAGMENT_HEADER; /* or JUMBO_HEADER, which is as long */
 	return fix_transport(ctx, transport, p, source, port, gain);
 }
