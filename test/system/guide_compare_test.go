@@ -80,7 +80,20 @@ func comparable(lines []string) (out []string, events map[string][]string) {
 			out = append(out, line)
 		}
 	}
+	sortConnections(out)
 	return out, events
+}
+
+// sortConnections sorts each run of lines of "ipvsadm -Lnc", which come in the order of a hash.
+func sortConnections(lines []string) {
+	first := 0
+	for i, line := range lines {
+		if strings.Contains(line, " EXPIRY") {
+			slices.Sort(lines[first : i+1])
+		} else {
+			first = i + 1
+		}
+	}
 }
 
 // differs compares what a page says that a command prints with what it printed. Where checks had timeouts, because the machine
