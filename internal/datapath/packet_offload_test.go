@@ -47,6 +47,7 @@ func TestOffloadsInTunnels(t *testing.T) {
 				payloads = append(payloads, bigTCP)
 			}
 			r.subtest(t, protocol.String(), func(t *testing.T) {
+				onOneCPU(t) // each has its own queue of received frames
 				for _, payload := range payloads {
 					r.turn(1000) // so that it does not follow the last packet through lo
 					r.wantsSegments(t, front, back, r.established(request, payload), size)
@@ -56,20 +57,33 @@ func TestOffloadsInTunnels(t *testing.T) {
 	})
 }
 
-func (r *rig) wantsSegments(t *testing.T, front, back cable, in ipPacket, size int) {
+// inTunnel returns the frames that XDP makes of a packet's segments.
+func (r *rig) inTunnel(t *testing.T, in ipPacket, size int) (frames [][]byte) {
 	t.Helper()
-	var want [][]byte
 	for _, segment := range in.segments(size) {
 		_, out := r.receive(r.front, segment.frame(t))
-		want = append(want, maskSegment(t, out))
+		frames = append(frames, maskSegment(t, out))
 	}
-	r.counted(map[string]uint64{"forward tunnel": 1}, func() {
-		o, frame := in.offloaded(t, size)
-		front.send(t, o, frame)
-		for i := range want {
-			sameBytes(t, fmt.Sprintf("segment %d of %d bytes", i, len(in.payload)), want[i], maskSegment(t, back.next(t)))
-		}
-	})
+	return frames
+}
+
+func (c cable) wantsInTunnel(t *testing.T, frames [][]byte) {
+	t.Helper()
+	for i, want := range frames {
+		sameBytes(t, fmt.Sprintf("segment %d of %d", i+1, len(frames)), want, maskSegment(t, c.next(t)))
+	}
+}
+
+func (r *rig) wantsSegments(t *testing.T, front, back cable, in ipPacket, size int) {
+	t.Helper()
+	want := r.inTunnel(t, in, size)
+	before := r.outcomes()["forward tunnel"]
+	o, frame := in.offloaded(t, size)
+	front.send(t, o, frame)
+	back.wantsInTunnel(t, want)
+	if n := r.outcomes()["forward tunnel"] - before; n != 1 {
+		t.Errorf("%d bytes were counted as %d packets, want 1", len(frame), n)
+	}
 }
 
 // wantsError sends a packet with offloads, and expects an ICMP error that quotes it as it was sent.

@@ -73,6 +73,7 @@ func TestReset(t *testing.T) {
 					packet.flags = flags
 					r.wants("the client's "+flags, r.front, packet.frame(t), xdpRedirect, resetOf(t, packet))
 				}
+				r.wants("a first fragment", r.front, established.fragments(t, 40)[0], xdpRedirect, resetOf(t, established))
 				if forwarding == lvs.Masquerade {
 					reply := fam.reply(lvs.TCP)
 					r.wants("the server's", r.back, reply.frame(t), xdpRedirect, resetOf(t, reply))

@@ -34,13 +34,18 @@ func (r *rig) plugIn(t *testing.T) (front, back cable) {
 		peer := links.Device(t, name+"_peer")
 		must(t, netlink.LinkSetGSOMaxSize(peer, 2*bigTCP))
 		must(t, netlink.LinkSetGSOIPv4MaxSize(peer, 2*bigTCP))
-		fd := listen(t, name+"_peer")
-		must(t, unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_VNET_HDR, 1))
-		must(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 8<<20))
-		must(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, 8<<20))
-		cables = append(cables, cable{fd})
+		cables = append(cables, newCable(t, name+"_peer"))
 	}
 	return cables[0], cables[1]
+}
+
+func newCable(t *testing.T, name string) cable {
+	t.Helper()
+	fd := listen(t, name)
+	must(t, unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_VNET_HDR, 1))
+	must(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 8<<20))
+	must(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, 8<<20))
+	return cable{fd}
 }
 
 // attachAtIngress uses clsact, which Linux 6.1 has too.
@@ -71,6 +76,9 @@ func (c cable) send(t *testing.T, o offloads, frame []byte) {
 	err = unix.Send(c.fd, append(header, frame...), 0)
 	if o.GSOType == unix.VIRTIO_NET_HDR_GSO_UDP_L4 && errors.Is(err, unix.EINVAL) {
 		t.Skip("packet sockets send UDP with GSO since Linux 6.2")
+	}
+	if len(frame) > bigTCP && errors.Is(err, unix.EMSGSIZE) {
+		t.Skip("the packet sockets of this kernel send no BIG TCP")
 	}
 	must(t, err)
 }

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x2181188a
+	directorCRC = 0x45f7c3c4
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x1fab832ec93a8b31
+	directorSum = 0xe4bb7c81725bbe5f
 )

@@ -4,9 +4,12 @@ package kernel
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"net/netip"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -40,16 +43,33 @@ func TestTunnels(t *testing.T) {
 	}
 	cluster := labUp(ctx, t, lab.DR)
 	eachServer(cluster, func(node string, addrs []netip.Prefix) { takeTunnelsOff(ctx, t, cluster, node, addrs) })
+	// The client sends GSO packets. The director's device finishes them, so the servers check every sum.
+	run(ctx, t, cluster, lab.Director, "ethtool", "-K", "eth0", "tx", "off")
 	for _, row := range tunnels {
 		t.Run(row.name, func(t *testing.T) {
 			vip := vipOf(cluster, row.vip6)
 			tunnel(ctx, t, cluster, vip, row.over6, strings.Fields(row.how))
 			checkAnswers(t, ask(ctx, t, cluster, vip))
+			checkUpload(ctx, t, cluster, vip)
 			listing := run(ctx, t, cluster, lab.Director, "ipvsadm", "-L", "-n", "--tun-info")
 			if n := strings.Count(listing, " "+row.info+" "); n != len(lab.Servers) {
 				t.Errorf("%d destinations are listed as %s:\n%s", n, row.info, listing)
 			}
 		})
+	}
+}
+
+// checkUpload sends full segments, so the client has to learn the tunnel's MTU from the director first.
+func checkUpload(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr) {
+	t.Helper()
+	data, file := lab.Pattern(0, 1<<20), filepath.Join(t.TempDir(), "upload")
+	if err := os.WriteFile(file, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	url := "http://" + netip.AddrPortFrom(vip, 80).String() + "/"
+	got := run(ctx, t, cluster, lab.Client, "curl", "-sS", "-g", "--noproxy", "*", "--max-time", "60", "--data-binary", "@"+file, url)
+	if want := fmt.Sprintf("%x %d", sha256.Sum256(data), len(data)); strings.TrimSpace(got) != want {
+		t.Errorf("the server received %q, want %q", got, want)
 	}
 }
 

@@ -204,7 +204,7 @@ static __always_inline bool put_gre(struct context *ctx, __be32 *gre, const stru
 	return true;
 }
 
-/* encapsulate puts the outer headers before the packet. The MACs are left to send. */
+/* encapsulate writes the outer headers into the room in front of the packet, all but the MACs. */
 static __always_inline bool encapsulate(struct context *ctx, const struct dest *d, __u32 tunnel,
 					__u64 hash, const struct inner *in)
 {
@@ -212,8 +212,6 @@ static __always_inline bool encapsulate(struct context *ctx, const struct dest *
 	__u64 pseudo;
 	void *shim;
 
-	if (grow_for_tunnel(ctx, in->size, d->rip_family, TUNNEL_TYPE(tunnel)))
-		return false;
 	if (v4 ? !put_outer4(ctx, d, tunnel, in, &pseudo) : !put_outer6(ctx, d, tunnel, in, &pseudo))
 		return false;
 	shim = (void *)(long)ctx->data + ETH_HLEN;

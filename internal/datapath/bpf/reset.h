@@ -48,18 +48,12 @@ static __always_inline __sum16 tcp_sum(const struct tcphdr *tcp, const void *add
 	return fold(bpf_csum_diff(NULL, 0, (void *)tcp, sizeof(*tcp), sum));
 }
 
-static __always_inline bool make_reset4(struct context *ctx, const struct packet *p)
+static __always_inline bool make_reset4(struct context *ctx, const struct packet *p, struct numbers n)
 {
-	struct numbers n;
 	struct tcphdr *tcp;
 	struct iphdr *ip;
-	void *data = (void *)(long)ctx->data;
+	void *data;
 
-	ip = data + ETH_HLEN;
-	tcp = (void *)(ip + 1);
-	if ((void *)(tcp + 1) > (void *)(long)ctx->data_end)
-		return false;
-	n = reset_numbers(tcp, p->length - sizeof(*ip) - tcp->doff * 4);
 	if (!turn_round(ctx, p->family, 0, sizeof(*ip) + sizeof(*tcp), 0))
 		return false;
 	data = (void *)(long)ctx->data;
@@ -82,18 +76,12 @@ static __always_inline bool make_reset4(struct context *ctx, const struct packet
 	return true;
 }
 
-static __always_inline bool make_reset6(struct context *ctx, const struct packet *p)
+static __always_inline bool make_reset6(struct context *ctx, const struct packet *p, struct numbers n)
 {
-	struct numbers n;
 	struct tcphdr *tcp;
 	struct ipv6hdr *ip;
-	void *data = (void *)(long)ctx->data;
+	void *data;
 
-	ip = data + ETH_HLEN;
-	tcp = (void *)(ip + 1);
-	if ((void *)(tcp + 1) > (void *)(long)ctx->data_end)
-		return false;
-	n = reset_numbers(tcp, p->length - sizeof(*ip) - tcp->doff * 4);
 	if (!turn_round(ctx, p->family, 0, sizeof(*ip) + sizeof(*tcp), 0))
 		return false;
 	data = (void *)(long)ctx->data;
@@ -115,7 +103,13 @@ static __always_inline bool make_reset6(struct context *ctx, const struct packet
 
 static __always_inline bool make_reset(struct context *ctx, const struct packet *p)
 {
-	return p->family == FAMILY_V4 ? make_reset4(ctx, p) : make_reset6(ctx, p);
+	struct tcphdr tcp = {};
+	struct numbers n;
+
+	if (read_frame(ctx, p->transport, &tcp, sizeof(tcp)))
+		return false;
+	n = reset_numbers(&tcp, ETH_HLEN + p->length - p->transport - tcp.doff * 4);
+	return p->family == FAMILY_V4 ? make_reset4(ctx, p, n) : make_reset6(ctx, p, n);
 }
 
 /* reset answers the packet, and its connection is over as if its sender had reset it. */

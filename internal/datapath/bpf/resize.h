@@ -3,6 +3,8 @@
  * socket buffer says about offloads has to stay true as well. */
 #pragma once
 
+#include <stddef.h>
+
 #include "checksum.h"
 #include "packet.h"
 
@@ -28,6 +30,22 @@ static __always_inline long grow_for_tunnel(struct context *ctx, __u32 size, __u
 	else if (type == TUNNEL_GRE)
 		flags |= BPF_F_ADJ_ROOM_ENCAP_L4_GRE;
 	return bpf_skb_adjust_room(ctx, size, BPF_ADJ_ROOM_MAC, flags);
+}
+
+/* grow_unmarked makes room in a single packet without telling the kernel of a tunnel. */
+static __always_inline bool grow_unmarked(struct context *ctx, __u32 size)
+{
+	return !segment_size(ctx) && !bpf_skb_adjust_room(ctx, size, BPF_ADJ_ROOM_MAC, 0);
+}
+
+/* drop_jumbo_header removes that of BIG TCP, if there is one. GSO can't do so inside a tunnel. */
+static __always_inline bool drop_jumbo_header(struct context *ctx, struct packet *p)
+{
+	if (!segment_size(ctx) || p->transport != ETH_HLEN + sizeof(struct ipv6hdr) + JUMBO_HEADER)
+		return true;
+	p->length -= JUMBO_HEADER;
+	return !bpf_skb_adjust_room(ctx, -JUMBO_HEADER, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO) &&
+	       !bpf_skb_store_bytes(ctx, ETH_HLEN + offsetof(struct ipv6hdr, nexthdr), &p->protocol, 1, 0);
 }
 
 /* sum_outer adds the finished outer headers to a network card's sum of the packet (CHECKSUM_COMPLETE). */
@@ -75,6 +93,16 @@ static __always_inline bool keep_only(struct context *ctx, __u8 family, __u32 fr
 static __always_inline long grow_for_tunnel(struct context *ctx, __u32 size, __u8 family, __u32 type)
 {
 	return bpf_xdp_adjust_head(ctx, -(int)size);
+}
+
+static __always_inline bool grow_unmarked(struct context *ctx, __u32 size)
+{
+	return false;
+}
+
+static __always_inline bool drop_jumbo_header(struct context *ctx, struct packet *p)
+{
+	return true;
 }
 
 static __always_inline long sum_outer(struct context *ctx, __u64 size)

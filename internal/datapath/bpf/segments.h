@@ -21,13 +21,22 @@ struct detour {
 	__u8 unused;
 };
 
+/* leaves_whole tells whether a GSO packet can. UDP in GUE could on a wire. But over veth, a real server that unpacks it
+ * with BPF can't remove the tunnel's offload, and its kernel then loses the datagrams. */
+static __always_inline bool leaves_whole(struct context *ctx, const struct packet *p, __u32 tunnel)
+{
+	if (TUNNEL_TYPE(tunnel) == TUNNEL_GUE && p->protocol == IPPROTO_UDP)
+		return false;
+	return !has_checksum(tunnel) && frame_length(ctx) <= ETH_HLEN + LONGEST_PACKET;
+}
+
 /* takes_detour tells whether a packet goes through lo. For a while the packets that follow on this CPU do too, or they
  * would overtake its segments. */
 static __always_inline bool takes_detour(struct context *ctx, struct scratch *s, __u32 tunnel, __u32 now)
 {
 	if (!AT_TC)
 		return false;
-	if (segment_size(ctx) && (has_checksum(tunnel) || frame_length(ctx) > ETH_HLEN + LONGEST_PACKET))
+	if (segment_size(ctx) && !leaves_whole(ctx, &s->packet, tunnel))
 		s->detoured = now;
 	return now - s->detoured < DETOUR_TIME;
 }

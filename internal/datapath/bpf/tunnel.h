@@ -47,6 +47,17 @@ static __always_inline int too_large(struct context *ctx, const struct packet *p
 	return answer(ctx, p, &p->destination, ANSWER_TOO_BIG, mtu);
 }
 
+/* make_room makes room for the outer headers. A socket buffer can describe only one tunnel, and a datagram from a
+ * VXLAN device on this machine has one already. It takes the detour, on which lo finishes its checksum. */
+static __always_inline bool make_room(struct context *ctx, struct scratch *s, __u8 family, __u32 tunnel, __u32 size,
+				      __u32 now)
+{
+	if (!grow_for_tunnel(ctx, size, family, TUNNEL_TYPE(tunnel)))
+		return true;
+	s->detoured = now;
+	return grow_unmarked(ctx, size);
+}
+
 /* send_in_tunnel sends the packet to scratch's server, and counts it as scratch's outcome. */
 static __always_inline int send_in_tunnel(struct context *ctx, struct scratch *s)
 {
@@ -73,10 +84,14 @@ static __always_inline int send_in_tunnel(struct context *ctx, struct scratch *s
 	mtu = room(d, p->family, hop, mtu, in.size, now);
 	if (wire_length(ctx, p) > mtu && !made_to_fit(ctx, s, mtu))
 		return too_large(ctx, p, s->outcome, mtu);
+	if (!drop_jumbo_header(ctx, p))
+		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	if (!lower(ctx, p->family) || !look_inside(ctx, s, tunnel, &in))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	if (!encapsulate(ctx, d, tunnel, p->hash, &in) || sum_outer(ctx, in.size))
+	if (!make_room(ctx, s, d->rip_family, tunnel, in.size, now))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+	if (!encapsulate(ctx, d, tunnel, p->hash, &in) || sum_outer(ctx, in.size))
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (takes_detour(ctx, s, tunnel, now))
 		return begin_detour(ctx, s, tunnel, hop);
 	return send_made(ctx, hop, s->outcome);
