@@ -25,39 +25,42 @@ type balancer struct {
 	may   bool                                                            // be missing: in this kernel, or in this Drover
 }
 
+// yardstick is the way that the others are compared with.
+const yardstick = "nftables, DNAT"
+
 // balancers are in the order of the table. All send every connection to the same one server, so that
 // what differs is the way there.
 var balancers = []balancer{
-	{"direct to the server", "direct", lab.DR, nil, false},
-	{"Drover, DR", "dr", lab.DR, drover("-g"), false},
-	{"Drover, NAT", "nat", lab.NAT, drover("-m"), false},
-	{"Drover, TUN", "tun", "tun", drover("-i"), true},
-	{"nftables, DNAT", "nft", lab.NAT, nftables, true},
-	{"HAProxy, TCP mode", "haproxy", lab.NAT, haproxy, false},
-	{"nginx, stream", "nginx", lab.NAT, nginx, false},
+	{name: "direct to the server", label: "direct", mode: lab.DR},
+	{name: yardstick, label: "nft", mode: lab.NAT, start: nftables, may: true},
+	{name: "Drover by TC, NAT", label: "nat", mode: lab.NAT, start: drover("-m")},
+	{name: "Drover by TC, DR", label: "dr", mode: lab.DR, start: drover("-g")},
+	{name: "Drover by TC, TUN", label: "tun", mode: lab.TUN, start: drover("-i"), may: true},
+	{name: "HAProxy", label: "haproxy", mode: lab.NAT, start: haproxy},
+	{name: "nginx, stream", label: "nginx", mode: lab.NAT, start: nginx},
 }
 
-// up makes the balancer's lab and starts it, and gives the lab and the URL that the client asks.
-func (b balancer) up(ctx context.Context, t *testing.T) (cluster *lab.Lab, url string, err error) {
+// up makes the balancer's lab and starts it, and gives the lab and the address that the client asks.
+func (b balancer) up(ctx context.Context, t *testing.T) (cluster *lab.Lab, asked netip.Addr, err error) {
 	t.Helper()
 	cluster, err = lab.Up(ctx, lab.Config{
 		Name: fmt.Sprintf("b%d-%s", os.Getpid(), b.label), Mode: b.mode, Family: lab.V4,
-		Server: lab.Nginx, Program: os.Getenv("DROVER"), Tuned: true,
+		Server: lab.Nginx, Program: os.Getenv("DROVER"),
 	})
 	if err != nil {
-		return nil, "", err
+		return nil, asked, err
 	}
 	t.Cleanup(func() {
 		if err := cluster.Down(); err != nil {
 			t.Error(err)
 		}
 	})
-	asked := serverOf(cluster)
+	asked = serverOf(cluster)
 	if b.start != nil {
 		asked = cluster.Topology.VIP(lab.V4)
 		err = b.start(ctx, t, cluster)
 	}
-	return cluster, fmt.Sprintf("http://%v/", asked), err
+	return cluster, asked, err
 }
 
 func serverOf(cluster *lab.Lab) netip.Addr { return cluster.Topology.Addr(lab.Servers[0], lab.V4) }
@@ -65,12 +68,14 @@ func serverOf(cluster *lab.Lab) netip.Addr { return cluster.Topology.Addr(lab.Se
 // drover balances by the data path, with ipvsadm's option for the forwarding.
 func drover(forwarding string) func(context.Context, *testing.T, *lab.Lab) error {
 	return func(ctx context.Context, _ *testing.T, cluster *lab.Lab) error {
-		service, server := cluster.Topology.VIP(lab.V4).String()+":80", serverOf(cluster).String()+":80"
-		for _, command := range [][]string{
-			{"drover", "datapath", "load", "--native"},
-			{"ipvsadm", "-A", "-t", service, "-s", "rr"},
-			{"ipvsadm", "-a", "-t", service, "-r", server, forwarding},
-		} {
+		commands := [][]string{{"drover", "datapath", "load", "--hook", "tc"}}
+		for _, port := range []uint16{80, bulkPort} {
+			service := netip.AddrPortFrom(cluster.Topology.VIP(lab.V4), port).String()
+			commands = append(commands,
+				[]string{"ipvsadm", "-A", "-t", service, "-s", "rr"},
+				[]string{"ipvsadm", "-a", "-t", service, "-r", serverOf(cluster).String(), forwarding})
+		}
+		for _, command := range commands {
 			if _, err := cluster.Exec(ctx, lab.Director, command...); err != nil {
 				return err
 			}
@@ -84,8 +89,8 @@ func nftables(ctx context.Context, _ *testing.T, cluster *lab.Lab) error {
 	for _, command := range []string{
 		"add table ip balancer",
 		"add chain ip balancer prerouting { type nat hook prerouting priority dstnat; }",
-		fmt.Sprintf("add rule ip balancer prerouting ip daddr %v tcp dport 80 dnat to %v",
-			cluster.Topology.VIP(lab.V4), serverOf(cluster)),
+		fmt.Sprintf("add rule ip balancer prerouting ip daddr %v tcp dport { 80, %d } dnat to %v",
+			cluster.Topology.VIP(lab.V4), bulkPort, serverOf(cluster)),
 	} {
 		if _, err := cluster.Exec(ctx, lab.Director, "nft", command); err != nil {
 			return err
@@ -102,10 +107,10 @@ func haproxy(ctx context.Context, t *testing.T, cluster *lab.Lab) error {
   timeout client 1m
   timeout server 1m
 listen web
-  bind %v:80
+  bind %[1]v:80,%[1]v:%[3]d
   maxconn 4000
-  server rs1 %v:80
-`, cluster.Topology.VIP(lab.V4), serverOf(cluster))
+  server rs1 %[2]v
+`, cluster.Topology.VIP(lab.V4), serverOf(cluster), bulkPort)
 	return run(ctx, t, cluster, config, "haproxy", "-db", "-f")
 }
 
@@ -122,8 +127,12 @@ stream {
     listen %v:80;
     proxy_pass %v:80;
   }
+  server {
+    listen %[3]v:%[5]d;
+    proxy_pass %[4]v:%[5]d;
+  }
 }
-`, streamModule, filepath.Join(t.TempDir(), "pid"), cluster.Topology.VIP(lab.V4), serverOf(cluster))
+`, streamModule, filepath.Join(t.TempDir(), "pid"), cluster.Topology.VIP(lab.V4), serverOf(cluster), bulkPort)
 	return run(ctx, t, cluster, config, "nginx", "-e", "stderr", "-c")
 }
 

@@ -5,8 +5,10 @@ package http
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -15,68 +17,84 @@ import (
 )
 
 const (
-	benchRounds  = 5
-	benchSeconds = 3 // of one load, in one round
+	benchRounds  = 9
+	benchSeconds = 1 // of one load, in one round
 )
+
+// A load is what the client does for one table.
+type load struct {
+	name   string
+	unit   string
+	digits int
+	target float64 // for Drover, of the yardstick
+	run    func(ctx context.Context, r *row, seconds int) (speed float64, failed int, err error)
+}
+
+var loads = []load{
+	{"keep-alive", "requests/s", 0, 0.95, keepAlive},
+	{"a connection each", "requests/s", 0, 0.95, connectionEach},
+	{"bulk to the server", "Gbit/s", 1, 0.9, upload},
+	{"bulk to the client", "Gbit/s", 1, 0.9, download},
+}
 
 // A row is a balancer that is up, and what was measured.
 type row struct {
 	balancer
 	cluster *lab.Lab
-	url     string
-	speed   [2]rounds.Values // requests per second, by load
-	failed  [2]int
+	asked   netip.Addr
+	speed   []rounds.Values
+	failed  []int
 }
 
-// TestBench prints requests per second. It fails on nothing but an error: speed is for people to judge.
+// TestBench prints a table for each load. It fails on nothing but an error: speed is for people to judge.
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(benchRounds)
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := &rounds.Table{
-		Title:   "HTTP requests per second through the lab: median (least .. most)",
-		Columns: []string{"way", "keep-alive", "of the first", "failed", "a connection each", "of the first", "failed"},
-	}
 	// An interrupt ends the test, and so its cleanups are made.
 	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	rows := start(ctx, t, options, table)
+	rows := start(ctx, t, options)
+	if len(rows) == 0 {
+		t.Skip("DROVER_BENCH matches no way")
+	}
+	order := slices.Clone(rows)
 	for range options.Rounds {
-		for _, r := range rows {
-			for i, l := range loads {
-				speed, failed, err := l.ask(ctx, r.cluster, r.url, options.Scale(benchSeconds))
+		for i, l := range loads {
+			for _, r := range order {
+				speed, failed, err := l.run(ctx, r, benchSeconds)
 				if err != nil {
 					t.Fatalf("%s, %s: %v", r.name, l.name, err)
 				}
 				r.speed[i], r.failed[i] = append(r.speed[i], speed), r.failed[i]+failed
 			}
 		}
+		slices.Reverse(order) // nobody is always first
 	}
-	for _, r := range rows {
-		r.add(table, rows[0])
+	for i := range loads {
+		if err := tableOf(i, rows).Print(os.Stdout); err != nil {
+			t.Fatal(err)
+		}
 	}
-	table.Note("%d rounds, the ways in turn. wrk with %d connections, the director and the server (nginx, one process, a line", options.Rounds, wrkConnections)
-	table.Note("of text) share this machine's CPUs, so that a director that takes less leaves more to the other two.")
-	if err := table.Print(os.Stdout); err != nil {
-		t.Fatal(err)
-	}
+	fmt.Printf("\n%d rounds, the ways in turn, over veth devices as Linux makes them.\n", options.Rounds)
+	fmt.Println("The client, the director and the server share this machine's CPUs.")
 }
 
 // start makes the labs of the chosen balancers. What this machine or this Drover has not got is left out,
 // aloud.
-func start(ctx context.Context, t *testing.T, options rounds.Options, table *rounds.Table) (rows []*row) {
+func start(ctx context.Context, t *testing.T, options rounds.Options) (rows []*row) {
 	t.Helper()
 	for _, b := range balancers {
 		if !options.Chosen(b.name) {
 			continue
 		}
-		cluster, url, err := b.up(ctx, t)
+		cluster, asked, err := b.up(ctx, t)
 		switch {
 		case err == nil:
-			rows = append(rows, &row{balancer: b, cluster: cluster, url: url})
+			rows = append(rows, &row{b, cluster, asked, make([]rounds.Values, len(loads)), make([]int, len(loads))})
 		case b.may:
-			table.Note("%s: left out: %v", b.name, err)
+			fmt.Printf("%s: left out: %v\n", b.name, err)
 		default:
 			t.Fatalf("%s: %v", b.name, err)
 		}
@@ -84,14 +102,19 @@ func start(ctx context.Context, t *testing.T, options rounds.Options, table *rou
 	return rows
 }
 
-// add adds the row, its speeds beside those of the first row.
-func (r *row) add(table *rounds.Table, first *row) {
-	record := map[string]any{"way": r.name}
-	cells := []string{r.name}
-	for i, l := range loads {
-		share := r.speed[i].Over(first.speed[i])
-		record[l.name] = map[string]any{"per_second": r.speed[i], "of_first": share, "failed": r.failed[i]}
-		cells = append(cells, r.speed[i].Text(0), share.Text(2), fmt.Sprint(r.failed[i]))
+// tableOf compares the ways under one load: with the yardstick, or without it with the first.
+func tableOf(i int, rows []*row) *rounds.Table {
+	l := loads[i]
+	base := rows[max(0, slices.IndexFunc(rows, func(r *row) bool { return r.name == yardstick }))]
+	table := &rounds.Table{
+		Title:   l.name + ": median (least .. most)",
+		Columns: []string{"way", l.unit, "of " + base.name, "failed"},
 	}
-	table.Row(record, cells...)
+	for _, r := range rows {
+		share := r.speed[i].Over(base.speed[i])
+		table.Row(map[string]any{"way": r.name, "per_second": r.speed[i], "ratio": share, "failed": r.failed[i]},
+			r.name, r.speed[i].Text(l.digits), share.Text(2), fmt.Sprint(r.failed[i]))
+	}
+	table.Note("Drover's target: %.2f of %s.", l.target, yardstick)
+	return table
 }

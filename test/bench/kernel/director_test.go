@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -93,16 +94,28 @@ func (d *director) namespace() string { return "bench-" + d.name }
 
 func server(i int) netip.Addr { return netip.AddrFrom4([4]byte{198, 51, 100, byte(2 + i)}) }
 
-// balance makes the mode's service. The error is what ipvsadm wrote, where it refuses.
-func (d *director) balance(m mode) error {
-	service := m.vip.String() + ":80"
-	d.admin(nil, "-A", "-t", service, "-s", "rr")
-	for i := range servers {
-		if _, err := d.try(nil, append(d.ipvsadm, "-a", "-t", service, "-r", server(i).String()+":80", m.option)...); err != nil {
-			return err
+// newDrover makes a director with a data path. Each has pins of its own, since versions tidy up differently.
+func newDrover(t *testing.T, name, program string, flags ...string) *director {
+	drover := []string{"env", "DROVER_RUN=/run/drover-" + name, program}
+	d := newDirector(t, name, append(drover, "ipvsadm")...)
+	inside(t, d.namespace(), func() {
+		pinToCPU(t, 1) // its timer stays there, and takes no time from another director's frames
+		d.run(nil, slices.Concat(drover, []string{"datapath", "load", "-i", "front", "-i", "back"}, flags)...)
+	})
+	t.Cleanup(func() { d.run(nil, append(drover, "datapath", "unload")...) })
+	return d
+}
+
+// balance makes a service for each mode.
+func (d *director) balance() {
+	var rules strings.Builder
+	for _, m := range []mode{dr, nat, tun} {
+		fmt.Fprintf(&rules, "-A -t %v:80 -s rr\n", m.vip)
+		for i := range servers {
+			fmt.Fprintf(&rules, "-a -t %v:80 -r %v:80 %s\n", m.vip, server(i), m.option)
 		}
 	}
-	return nil
+	d.admin(strings.NewReader(rules.String()), "-R")
 }
 
 // admin runs the director's ipvsadm.

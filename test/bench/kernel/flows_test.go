@@ -17,7 +17,7 @@ const (
 // flowsTo are frames of so many flows from one client to port 80 of a VIP. They differ in the source port.
 func flowsTo(director net.HardwareAddr, vip netip.Addr, count int, flags byte) framesFlows {
 	f := framesFlows{Count: uint32(count), Stride: stride(uint32(count))}
-	h := f.Headers[:]
+	h := make([]byte, 60)
 	copy(h, director)
 	copy(h[6:], routerMAC)
 	binary.BigEndian.PutUint16(h[12:], 0x0800)
@@ -35,6 +35,13 @@ func flowsTo(director net.HardwareAddr, vip netip.Addr, count int, flags byte) f
 	tcp[12], tcp[13] = 0x50, flags
 	pseudo := []byte{0, 6, 0, 20}
 	f.TcpSum = sum(ip[12:20]) + sum(pseudo) + sum(tcp)
+	f.Head = binary.LittleEndian.Uint64(h)
+	for i := range f.Words {
+		f.Words[i] = binary.LittleEndian.Uint64(h[2+8*i:])
+	}
+	if flags == flagSYN {
+		f.Stride = 1
+	}
 	return f
 }
 

@@ -31,8 +31,8 @@ type framesFlows struct {
 	Made    uint32
 	Ifindex uint32
 	TcpSum  uint32
-	Headers [54]uint8
-	_       [2]byte
+	Head    uint64
+	Words   [7]uint64
 }
 
 // Names of all BPF objects in the ELF.

@@ -65,7 +65,8 @@ type volley struct {
 	took    time.Duration
 }
 
-func (v volley) perSecond() float64 { return float64(v.arrived) / v.took.Seconds() }
+// each is the time of one frame, in microseconds.
+func (v volley) each() float64 { return 1e6 * v.took.Seconds() / float64(v.arrived) }
 
 // lost is the share that did not arrive.
 func (v volley) lost() float64 { return 1 - float64(v.arrived)/float64(v.made) }
@@ -131,10 +132,20 @@ func inside(t *testing.T, namespace string, fn func()) {
 // kernel has left to ksoftirqd are served, else they would overflow the rings.
 func yieldingOnOneCPU(t *testing.T) {
 	t.Helper()
-	var set unix.CPUSet
-	set.Set(0)
-	must(t, unix.SchedSetaffinity(0, &set))
+	pinToCPU(t, 0)
 	schedule(t, 0, unix.SCHED_IDLE, 0)
+
+	// Go's signal for preemption would end the run, and the library would start it again.
+	var blocked unix.Sigset_t
+	blocked.Val[0] = 1 << (unix.SIGURG - 1)
+	must(t, unix.PthreadSigmask(unix.SIG_BLOCK, &blocked, nil))
+}
+
+func pinToCPU(t *testing.T, cpu int) {
+	t.Helper()
+	var set unix.CPUSet
+	set.Set(cpu)
+	must(t, unix.SchedSetaffinity(0, &set))
 }
 
 // softirqsFirst lets ksoftirqd of the first CPU finish before any other thread there goes on.

@@ -25,9 +25,9 @@ func (b *bench) rules() {
 		return
 	}
 	services, turns := b.Scale(ruleServices), min(b.Rounds, ruleRounds)
-	restored, listed := make([]rounds.Values, len(b.directors)), make([]rounds.Values, len(b.directors))
+	restored, listed := make([]rounds.Values, 2), make([]rounds.Values, 2)
 	for range turns {
-		for i, d := range b.directors {
+		for i, d := range []*director{b.directors[ipvs], b.directors[byXDP]} {
 			restore, list := timeRules(d, services)
 			restored[i], listed[i] = append(restored[i], restore), append(listed[i], list)
 		}

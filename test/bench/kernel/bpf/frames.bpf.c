@@ -5,13 +5,17 @@
 #include <linux/if_ether.h>
 #include <linux/in.h>
 #include <linux/ip.h>
-#include <linux/tcp.h>
 #include <bpf/bpf_endian.h>
 #include <bpf/bpf_helpers.h>
 
 char _license[] SEC("license") = "Dual BSD/GPL";
 
-#define HEADERS (sizeof(struct ethhdr) + sizeof(struct iphdr) + sizeof(struct tcphdr))
+/* Frames are written in words of 8 bytes, from byte 2 on: so the addresses, the ports and the TCP checksum each
+ * begin one. */
+#define FIRST 2
+#define WORDS 7
+#define PORT_WORD 4
+#define CHECK_WORD 6
 #define FIRST_PORT 1024
 
 struct flows {
@@ -21,7 +25,8 @@ struct flows {
 	__u32 made;
 	__u32 ifindex;         /* where frames go out */
 	__u32 tcp_sum;         /* of the pseudo header and the TCP header, without the source port */
-	__u8 headers[HEADERS]; /* of each frame, but for the source port and the TCP checksum */
+	__u64 head;            /* bytes 0 to 7 of each frame */
+	__u64 words[WORDS];    /* the source port and the TCP checksum are 0 */
 };
 
 struct {
@@ -64,19 +69,21 @@ int make_frame(struct xdp_md *ctx)
 	void *data = (void *)(long)ctx->data;
 	__u32 zero = 0;
 	struct flows *f = bpf_map_lookup_elem(&flows, &zero);
-	struct tcphdr *tcp = data + sizeof(struct ethhdr) + sizeof(struct iphdr);
-	__u32 flow;
+	volatile __u64 *word = data + FIRST;
+	__u64 port, check;
 
-	if (!f || data + HEADERS > (void *)(long)ctx->data_end)
+	if (!f || (void *)(word + WORDS) > (void *)(long)ctx->data_end)
 		return XDP_ABORTED;
-	flow = f->next;
+	port = bpf_htons(FIRST_PORT + f->next);
+	check = fold(f->tcp_sum + port);
 	f->made++;
 	f->next += f->stride;
 	if (f->next >= f->count)
 		f->next -= f->count;
-	__builtin_memcpy(data, f->headers, HEADERS);
-	tcp->source = bpf_htons(FIRST_PORT + flow);
-	tcp->check = fold(f->tcp_sum + tcp->source);
+#pragma unroll
+	for (int i = 0; i < WORDS; i++)
+		word[i] = f->words[i] | (i == PORT_WORD ? port : 0) | (i == CHECK_WORD ? check : 0);
+	*(volatile __u64 *)data = f->head;
 	return bpf_redirect(f->ifindex, 0);
 }
 
@@ -108,7 +115,7 @@ int count_frame(struct xdp_md *ctx)
 	return XDP_DROP;
 }
 
-/* Attached to the director's front where no program of Drover's is: a veth receives redirected frames
+/* Attached to the director's front where Drover has no XDP program: a veth receives redirected frames
  * only with one. */
 SEC("xdp")
 int pass_frame(struct xdp_md *ctx)
