@@ -62,12 +62,15 @@ func (t *Table) accessList() (half, n uint32) {
 
 // AccessRules gives the rules that have not run out, in the order of lvs.CompareAccess.
 func (t *Table) AccessRules() ([]lvs.AccessRule, error) {
+	half, n := t.accessList()
+	if err := t.catchUp(); err != nil || n == 0 {
+		return nil, err
+	}
 	m, err := t.mapAccess()
 	if err != nil {
 		return nil, err
 	}
 	defer m.close()
-	half, n := t.accessList()
 	boot := bootTime()
 	var rules []lvs.AccessRule
 	for i := uint32(1); i <= n; i++ {
@@ -100,6 +103,12 @@ func (t *Table) PrepareAccessRules(rules []lvs.AccessRule) (set func() error, er
 	}
 	rows, reasons, err := accessRows(rules, next)
 	if err != nil {
+		return nil, err
+	}
+	if len(rows) == 0 && t.grown&roomAccess == 0 {
+		return func() error { return nil }, nil // there have never been any
+	}
+	if err := t.grow(roomAccess); err != nil {
 		return nil, err
 	}
 	return func() error { return t.writeAccess(half, image, rows, reasons) }, nil

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"sync/atomic"
 	"time"
 
 	"github.com/cilium/ebpf"
@@ -126,7 +125,7 @@ func (x *serverIndex) refresh(t *Table) bool {
 		return false
 	}
 	x.made, x.slots = time.Now(), map[serverName][]uint32{}
-	for slot := uint32(1); slot <= atomic.LoadUint32(&t.control.at(0).LastDest); slot++ {
+	for slot := range uint32(len(t.servers())) {
 		if d := t.dests.at(slot); d.Flags&destUsed != 0 {
 			name := serverName{d.Protocol, d.Family, d.Vaddr, d.Addr}
 			x.slots[name] = append(x.slots[name], slot)

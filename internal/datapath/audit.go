@@ -1,6 +1,7 @@
 package datapath
 
 import (
+	"cmp"
 	"net/netip"
 	"sync/atomic"
 
@@ -40,12 +41,12 @@ func (t *Table) Audit() (*Audited, error) {
 	for try := range auditTries {
 		counted := t.heldAll()
 		found, n, err := t.recount()
-		if err != nil {
+		if err := cmp.Or(err, t.catchUp()); err != nil {
 			return nil, err
 		}
 		differ := map[uint32]Drift{}
 		servers := 0
-		for slot := uint32(1); slot <= t.control.at(0).LastDest; slot++ {
+		for slot := uint32(1); slot < uint32(len(counted)); slot++ {
 			if counted[slot] == (Held{}) && found[slot] == (Held{}) {
 				continue
 			}
@@ -94,7 +95,7 @@ func (t *Table) heldAll() []Held {
 
 // recount counts the entries of the table by server.
 func (t *Table) recount() (found []Held, n int, err error) {
-	found = make([]Held, t.dests.len())
+	found = make([]Held, t.destConns.len())
 	err = t.eachConnection(func(_ *directorConn, entry directorConn, _ uint32) {
 		if entry.Dest >= uint32(len(found)) {
 			return

@@ -26,7 +26,7 @@ type benchCase struct {
 	fresh    bool // every packet opens a connection
 	persist  bool
 	spread   bool // each flow comes from an address far from the others
-	tc       bool // today's packets come in by TC; the first release has only XDP, so there is no target
+	byTC     bool // today's packets come in by TC; the first release has only XDP, so there is no target
 }
 
 const (
@@ -66,11 +66,19 @@ var benchGroups = []benchGroup{{DefaultConnections, 5, []benchCase{
 }}, {DefaultConnections, 3, []benchCase{
 	{name: "1,000 clients", flows: 1000, forward: byDR, spread: true},
 	{name: "1,000 clients, persistent", flows: 1000, forward: byDR, spread: true, persist: true},
-	{name: "1,000 clients, access rules", flows: 1000, forward: byDR, spread: true, rules: 100_000},
+	{name: "1,000 clients, rules", flows: 1000, forward: byDR, spread: true, rules: 100_000},
 	{name: "100,000 services", flows: 1, forward: byDR, services: 100_000, servers: 1},
+
+	{name: "TC: DR, 1 flow", flows: 1, forward: byDR, byTC: true},
+	{name: "TC: NAT, 1 flow", flows: 1, forward: byNAT, byTC: true},
+	{name: "TC: NAT reply, 1 flow", flows: 1, forward: byNAT, reply: true, servers: 1, byTC: true},
+	{name: "TC: IPv6 DR, 1 flow", flows: 1, forward: byDR, ipv6: true, byTC: true},
+	{name: "TC: DR, 100,000 flows", flows: 100_000, forward: byDR, byTC: true},
+	{name: "TC: new DR, rr", flows: 450_000, forward: byDR, fresh: true, byTC: true},
 }}, {1 << 22, 3, []benchCase{
 	{name: "DR, 4,000,000 flows", target: 0.7, flows: 4_000_000, forward: byDR},
 	{name: "IPv6 DR, 4,000,000 flows", flows: 4_000_000, forward: byDR, ipv6: true},
+	{name: "TC: DR, 4,000,000 flows", flows: 4_000_000, forward: byDR, byTC: true},
 }}}
 
 // complete fills in what a case leaves open, and scales it.

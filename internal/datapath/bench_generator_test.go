@@ -119,7 +119,7 @@ func (s *stream) run(p *ebpf.Program, packets int) float64 {
 	options := ebpf.RunOptions{Data: s.frame, Repeat: uint32(packets)}
 	options.Context = xdpContext{DataEnd: uint32(len(s.frame)), IngressIfindex: uint32(s.in)}
 	if p.Type() == ebpf.SchedCLS {
-		options.Context = [...]uint32{9: uint32(s.in), 10: uint32(s.in)} // ingress_ifindex and ifindex of __sk_buff
+		options.Context = skbInput{Ifindex: uint32(s.in)}
 	}
 	took := threadTime(s.t, func() {
 		_, err := p.Run(&options)

@@ -55,7 +55,11 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 }
 
 func (b *bench) today() contestant {
-	return contestant{name: "today", entry: b.objects.DroverXdp, turn: b.turn, outcomes: b.outcomes}
+	entry := b.objects.DroverXdp
+	if b.byTC {
+		entry = b.borrowed.programsAtTC(b.t).DroverTc
+	}
+	return contestant{name: "today", entry: entry, turn: b.turn, outcomes: b.outcomes}
 }
 
 // costs are in ns for one packet, a value for each burst or round. All include the floor.

@@ -30,14 +30,15 @@ func TestBench(t *testing.T) {
 	}
 	table := &rounds.Table{
 		Title:   "CPU time of a packet, in ns: median (least .. most)",
-		Columns: []string{"case", firstRelease, "today", "ratio", "target", "today is"},
+		Columns: []string{"case", firstRelease, "today", "ratio", "target", "net", "today is"},
 	}
 	for _, row := range rows {
 		row.addTo(table)
 	}
-	table.Note("The generator's cost is taken off. All times and ratios include the floor:")
-	table.Note("%.1f ns for a program that only returns. A line is the time of a program that", rows[0].Floor.Median())
-	table.Note("reads one cache line for each flow. ! marks a missed target.")
+	table.Note("The generator's cost is taken off. Times and the ratio include the floor:")
+	table.Note("%.1f ns for a program that only returns. Net is the ratio without it. A line", rows[0].Floor.Median())
+	table.Note("is the time of a program that reads one cache line for each flow. Rows by TC")
+	table.Note("are compared with %s by XDP. ! marks a missed target.", firstRelease)
 	must(t, table.Print(os.Stdout))
 	fmt.Println(benchVerdict(rows))
 }
@@ -79,11 +80,11 @@ func (g benchGroup) round(t *testing.T, rows []benchRow, options rounds.Options)
 	}
 }
 
-func (r benchRow) missed() bool { return !r.tc && r.Ratio.Median() > r.target }
+func (r benchRow) missed() bool { return !r.byTC && r.Ratio.Median() > r.target }
 
 func (r benchRow) addTo(table *rounds.Table) {
 	target := fmt.Sprintf("%.2f", r.target)
-	if r.tc {
+	if r.byTC {
 		target = ""
 	} else if r.missed() {
 		target += " !"
@@ -100,7 +101,7 @@ func (r benchRow) addTo(table *rounds.Table) {
 		costs
 	}{r.name, floors, target, r.costs}
 	table.Row(record, r.name, fmt.Sprintf("%.1f", r.Release.Median()), fmt.Sprintf("%.1f", r.Today.Median()),
-		r.Ratio.Text(2), target, yardstick)
+		r.Ratio.Text(2), target, fmt.Sprintf("%.2f", r.Today.Less(r.Floor).Over(r.Release.Less(r.Floor)).Median()), yardstick)
 }
 
 // benchVerdict sums the rows by XDP up in one line. A good mean does not hide a row that has become slower.
@@ -109,7 +110,7 @@ func benchVerdict(rows []benchRow) string {
 	var judged, met int
 	var slower []string
 	for _, r := range rows {
-		if r.tc {
+		if r.byTC {
 			continue
 		}
 		judged++

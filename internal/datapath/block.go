@@ -226,7 +226,12 @@ func (t *Table) writeBlock(words []uint64) (uint32, error) {
 	n := uint32(len(words) / chunkWords)
 	block, ok := t.chunks.take(n)
 	if !ok {
-		return 0, lvs.ErrMemory
+		if err := t.grow(roomServers); err != nil {
+			return 0, err
+		}
+		if block, ok = t.chunks.take(n); !ok {
+			return 0, lvs.ErrMemory
+		}
 	}
 	t.control.at(0).NextChunk = t.chunks.next
 	for i := range n {

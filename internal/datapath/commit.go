@@ -10,6 +10,9 @@ import (
 // commit puts a transaction in force: it writes aside what is new, makes one write that all of it depends
 // on, and then clears away what is old. If that fails before the one write, nothing has changed.
 func (t *Table) commit(tx *transaction) error {
+	if t.broken != nil {
+		return t.broken
+	}
 	var changed []*stagedService
 	for _, s := range tx.touched {
 		if s.changed && (s.there || s.stored != nil) {
@@ -51,6 +54,9 @@ func (t *Table) prepare(changed []*stagedService) error {
 	for _, s := range changed {
 		if !s.there || !s.relist {
 			continue
+		}
+		if err := t.growFor(s); err != nil {
+			return err
 		}
 		if s.stored == nil && t.chunks.left < spareChunks {
 			return lvs.ErrMemory

@@ -8,6 +8,9 @@ import (
 
 // convertMap fills a map that was made anew with what the running one holds.
 func convertMap(name string, made *ebpf.Map, running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) error {
+	if _, grows := growingMaps[name]; grows {
+		return copyMap(made, running[name])
+	}
 	var err error
 	switch name {
 	case directorMapOrigins:

@@ -156,7 +156,8 @@ type directorControl struct {
 	DropRate   uint32
 	DropCount  uint32
 	Await      uint32
-	Pad        [3]uint32
+	Grown      uint32
+	Pad        [2]uint32
 }
 
 type directorController struct {
@@ -697,6 +698,7 @@ const (
 	directorMapLeases            = "leases"
 	directorMapLocalities        = "localities"
 	directorMapMarkRules         = "mark_rules"
+	directorMapMoreStats         = "more_stats"
 	directorMapNoteRates         = "note_rates"
 	directorMapNotes             = "notes"
 	directorMapOrigins           = "origins"
@@ -858,6 +860,7 @@ type directorMapSpecs struct {
 	Leases         *ebpf.MapSpec `ebpf:"leases"`
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
 	MarkRules      *ebpf.MapSpec `ebpf:"mark_rules"`
+	MoreStats      *ebpf.MapSpec `ebpf:"more_stats"`
 	NoteRates      *ebpf.MapSpec `ebpf:"note_rates"`
 	Notes          *ebpf.MapSpec `ebpf:"notes"`
 	Origins        *ebpf.MapSpec `ebpf:"origins"`
@@ -951,6 +954,7 @@ type directorMaps struct {
 	Leases         *ebpf.Map `ebpf:"leases"`
 	Localities     *ebpf.Map `ebpf:"localities"`
 	MarkRules      *ebpf.Map `ebpf:"mark_rules"`
+	MoreStats      *ebpf.Map `ebpf:"more_stats"`
 	NoteRates      *ebpf.Map `ebpf:"note_rates"`
 	Notes          *ebpf.Map `ebpf:"notes"`
 	Origins        *ebpf.Map `ebpf:"origins"`
@@ -1010,6 +1014,7 @@ func (m *directorMaps) Close() error {
 		m.Leases,
 		m.Localities,
 		m.MarkRules,
+		m.MoreStats,
 		m.NoteRates,
 		m.Notes,
 		m.Origins,

@@ -64,6 +64,12 @@ func (t *Table) Explain(q Question) (*Explanation, error) {
 		return nil, err
 	}
 	defer objects.Close() //nolint:errcheck // a copy
+	if t.outgrown() {     // while they were copied
+		if err := t.catchUp(); err != nil {
+			return nil, err
+		}
+		return t.Explain(q)
+	}
 	copied, err := newTable(&objects.directorMaps)
 	if err != nil {
 		return nil, err

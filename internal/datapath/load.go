@@ -110,7 +110,12 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 		return nil, err
 	}
 	w.doors, w.warnings = doors{}.with(interfaces, o.Hook, w.devices)
+	cpus, err := ebpf.PossibleCPU()
+	if err != nil {
+		return nil, fmt.Errorf("count the CPUs: %w", err)
+	}
 	objects, err := loadObjects(o.Connections, func(spec *ebpf.CollectionSpec) {
+		startSmall(spec, cpus)
 		if !w.doors.useXDP() {
 			withoutXDP(spec)
 		}

@@ -54,7 +54,7 @@ const lookInterval = time.Second
 
 // open has the data path of now open. ErrNotLoaded if there is none.
 func (m *Mirror) open() error {
-	if m.pin != 0 && time.Since(m.looked) < lookInterval {
+	if m.pin != 0 && time.Since(m.looked) < lookInterval && !m.table.outgrown() {
 		return nil
 	}
 	m.looked = time.Now()
@@ -66,7 +66,7 @@ func (m *Mirror) open() error {
 		case err != nil:
 			return err
 		case pin == m.pin:
-			return nil
+			return m.table.catchUp()
 		}
 		if err := m.Close(); err != nil {
 			return err
@@ -132,6 +132,9 @@ func (m *Mirror) Changes(all bool, f func(lvs.SyncedConnection)) error {
 		entry, live := readConn(c)
 		if !live || entry.State&stateLocal != 0 || !isLasting(&entry) && (all || !t.knows(entry.State)) {
 			continue
+		}
+		if err := m.table.catchUp(); err != nil {
+			return err
 		}
 		*t = told{entry.State, entry.Seen}
 		f(m.synced(&entry, now))

@@ -74,6 +74,7 @@ type successor struct {
 	folder
 	step   func(done string) // tests end it here; may be nil
 	addXDP bool              // load the programs for XDP although no interface uses them yet
+	grow   room              // gets its full size
 }
 
 func (s successor) did(what string) {

@@ -57,7 +57,7 @@ func (f folder) openToRead() (*view, error) {
 	if err != nil {
 		return nil, errors.Join(err, maps.Close())
 	}
-	v.generation = generation
+	v.generation, v.folder = generation, f
 	return v, nil
 }
 
@@ -84,6 +84,7 @@ func (f folder) openToChange() (v *view, unlock func(), err error) {
 			return nil, unlock, err
 		}
 	}
+	v.announceGrowth()
 	if !settled {
 		_, err := f.enableForwarding()
 		if err := errors.Join(err, f.followDevices(v.maps)); err != nil {

@@ -32,6 +32,7 @@ const (
 	refusalsMapIngressMacs     = "ingress_macs"
 	refusalsMapLeases          = "leases"
 	refusalsMapLocalities      = "localities"
+	refusalsMapMoreStats       = "more_stats"
 	refusalsMapOrigins         = "origins"
 	refusalsMapOutcomes        = "outcomes"
 	refusalsMapPaths           = "paths"
@@ -122,6 +123,7 @@ type refusalsMapSpecs struct {
 	IngressMacs    *ebpf.MapSpec `ebpf:"ingress_macs"`
 	Leases         *ebpf.MapSpec `ebpf:"leases"`
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
+	MoreStats      *ebpf.MapSpec `ebpf:"more_stats"`
 	Origins        *ebpf.MapSpec `ebpf:"origins"`
 	Outcomes       *ebpf.MapSpec `ebpf:"outcomes"`
 	Paths          *ebpf.MapSpec `ebpf:"paths"`
@@ -184,6 +186,7 @@ type refusalsMaps struct {
 	IngressMacs    *ebpf.Map `ebpf:"ingress_macs"`
 	Leases         *ebpf.Map `ebpf:"leases"`
 	Localities     *ebpf.Map `ebpf:"localities"`
+	MoreStats      *ebpf.Map `ebpf:"more_stats"`
 	Origins        *ebpf.Map `ebpf:"origins"`
 	Outcomes       *ebpf.Map `ebpf:"outcomes"`
 	Paths          *ebpf.Map `ebpf:"paths"`
@@ -218,6 +221,7 @@ func (m *refusalsMaps) Close() error {
 		m.IngressMacs,
 		m.Leases,
 		m.Localities,
+		m.MoreStats,
 		m.Origins,
 		m.Outcomes,
 		m.Paths,

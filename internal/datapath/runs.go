@@ -20,6 +20,13 @@ func (n numbers) remove(i uint32)   { n[i/64] &^= 1 << (i % 64) }
 
 func newRuns(limit uint32) *runs { return &runs{taken: newNumbers(limit), limit: limit, left: limit} }
 
+// extend raises the limit.
+func (r *runs) extend(limit uint32) {
+	taken := newNumbers(limit)
+	copy(taken, r.taken)
+	r.taken, r.left, r.limit = taken, r.left+limit-r.limit, limit
+}
+
 // mark sets a run that is known to be taken.
 func (r *runs) mark(first, n uint32) {
 	for i := first; i < first+n && i < r.limit; i++ {

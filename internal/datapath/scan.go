@@ -58,7 +58,11 @@ func (t *Table) scan(after, slots uint32, f func(c *directorConn, entry director
 			return after, nil
 		}
 		after, slots = i, slots-1
-		if entry, live := readConn(conns.at(i)); live && !f(conns.at(i), entry, now) {
+		entry, live := readConn(conns.at(i))
+		if err := t.catchUp(); err != nil {
+			return 0, err
+		}
+		if live && !f(conns.at(i), entry, now) {
 			slots = 0
 		}
 	}

@@ -32,7 +32,7 @@ func (t *Table) servicesOf(epoch uint32) ([]lvs.ServiceState, error) {
 			rows = append(rows, row{storedKey(key, 0), *s})
 		}
 	})
-	if err != nil {
+	if err := cmp.Or(err, t.catchUp()); err != nil {
 		return nil, err
 	}
 	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.value.Created, b.value.Created) })
@@ -75,7 +75,7 @@ func (t *Table) find(k lvs.ServiceKey) (directorServiceKey, directorService, err
 	if err == nil && !found {
 		err = lvs.ErrNoService
 	}
-	return key, s, err
+	return key, s, cmp.Or(err, t.catchUp())
 }
 
 // state reads a service's servers. A reader holds no lock: if the list was swapped while it was read, its

@@ -94,6 +94,11 @@ func (tx *transaction) takeSlot(key trashKey) (*stagedServer, error) {
 		tx.fresh = append(tx.fresh, server)
 		return server, nil
 	}
+	if t.slots.left == 0 {
+		if err := t.grow(roomServers); err != nil {
+			return nil, err
+		}
+	}
 	slot, ok := t.slots.take(1)
 	if !ok {
 		t.hurryTrash()

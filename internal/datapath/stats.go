@@ -25,7 +25,12 @@ func sum(m *ebpf.Map, row uint32) (directorStats, error) {
 	return total, nil
 }
 
-func (t *Table) sumDest(slot uint32) (directorStats, error) { return sum(t.maps.DestStats, slot) }
+func (t *Table) sumDest(slot uint32) (directorStats, error) {
+	if slot >= t.maps.DestStats.MaxEntries() {
+		return sum(t.maps.MoreStats, slot)
+	}
+	return sum(t.maps.DestStats, slot)
+}
 
 // plus and minus count modulo 2^64, so that a carry may be below zero.
 func (s directorStats) plus(o directorStats) directorStats {

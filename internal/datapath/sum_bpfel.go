@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x45f7c3c4
+	directorCRC = 0x9c470fcb
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xe4bb7c81725bbe5f
+	directorSum = 0x6cf14d2b13a29ae7
 )

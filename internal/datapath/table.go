@@ -9,7 +9,8 @@ type Table struct {
 	*view
 	unlock func() // nil when opened to read
 
-	tx *transaction // between Begin and Commit
+	tx     *transaction // between Begin and Commit
+	broken error        // why the maps could not grow
 
 	// What is given out, found by looking through the maps when the first change is made. Nobody else
 	// changes the maps while the lock is held.

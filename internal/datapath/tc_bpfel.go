@@ -43,6 +43,7 @@ const (
 	tcMapLeases            = "leases"
 	tcMapLocalities        = "localities"
 	tcMapMarkRules         = "mark_rules"
+	tcMapMoreStats         = "more_stats"
 	tcMapNoteRates         = "note_rates"
 	tcMapNotes             = "notes"
 	tcMapOrigins           = "origins"
@@ -191,6 +192,7 @@ type tcMapSpecs struct {
 	Leases         *ebpf.MapSpec `ebpf:"leases"`
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
 	MarkRules      *ebpf.MapSpec `ebpf:"mark_rules"`
+	MoreStats      *ebpf.MapSpec `ebpf:"more_stats"`
 	NoteRates      *ebpf.MapSpec `ebpf:"note_rates"`
 	Notes          *ebpf.MapSpec `ebpf:"notes"`
 	Origins        *ebpf.MapSpec `ebpf:"origins"`
@@ -275,6 +277,7 @@ type tcMaps struct {
 	Leases         *ebpf.Map `ebpf:"leases"`
 	Localities     *ebpf.Map `ebpf:"localities"`
 	MarkRules      *ebpf.Map `ebpf:"mark_rules"`
+	MoreStats      *ebpf.Map `ebpf:"more_stats"`
 	NoteRates      *ebpf.Map `ebpf:"note_rates"`
 	Notes          *ebpf.Map `ebpf:"notes"`
 	Origins        *ebpf.Map `ebpf:"origins"`
@@ -332,6 +335,7 @@ func (m *tcMaps) Close() error {
 		m.Leases,
 		m.Localities,
 		m.MarkRules,
+		m.MoreStats,
 		m.NoteRates,
 		m.Notes,
 		m.Origins,

@@ -72,6 +72,7 @@ func (s successor) upgrade(spec *ebpf.CollectionSpec, force bool) (*Upgraded, er
 	if err != nil {
 		return nil, err
 	}
+	s.grow.enlarge(running, spec, changes)
 	same, err := s.runsThisVersion(spec)
 	if err != nil {
 		return nil, err

@@ -100,6 +100,9 @@ func (t *Table) Watch(ctx context.Context, filter Filter, snap uint32, f func(*E
 		if len(record.RawSample) < int(unsafe.Sizeof(directorEvent{})) {
 			continue
 		}
+		if err := t.catchUp(); err != nil {
+			return 0, err
+		}
 		raw := (*directorEvent)(unsafe.Pointer(&record.RawSample[0]))
 		e := names.event(&raw.Note)
 		e.At = names.boot.Add(time.Duration(raw.At))

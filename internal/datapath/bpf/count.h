@@ -7,7 +7,7 @@
 
 static __always_inline struct stats *stats_of(__u32 slot)
 {
-	return bpf_map_lookup_elem(&dest_stats, &slot);
+	return bpf_map_lookup_elem(&dest_stats, &slot) ?: bpf_map_lookup_elem(&more_stats, &slot);
 }
 
 static __always_inline void count_in(__u32 slot, __u32 bytes)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* Every map, and who writes it. Sizes marked "load" are set by Go before loading. */
+/* Every map, and who writes it. Sizes marked "load" are set by Go before loading; the maps that
+ * room.go lists start smaller than they are here. */
 #pragma once
 
 #include <stdbool.h>
@@ -97,6 +98,14 @@ struct {
 	__type(key, __u32);
 	__type(value, struct stats);
 } dest_stats SEC(".maps"); /* programs */
+
+/* The counters of slots beyond dest_stats. That map can't grow: a copy would miss what is counted meanwhile. */
+struct {
+	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, struct stats);
+} more_stats SEC(".maps"); /* programs */
 
 /* By service: a bit for each group of servers in which a number of connections has changed. */
 struct {

@@ -17,13 +17,20 @@ struct {
 	__type(value, struct rates);
 } dest_rates SEC(".maps"); /* the timer */
 
-static __always_inline void add_stats(struct stats *to, const struct stats *s)
+/* add_cpu adds what one CPU has counted for a server. It gives 0 if there is no such CPU. */
+__noinline int add_cpu(struct stats *to, __u32 slot, __u32 cpu)
 {
+	struct stats *s = bpf_map_lookup_percpu_elem(&dest_stats, &slot, cpu) ?:
+				  bpf_map_lookup_percpu_elem(&more_stats, &slot, cpu);
+
+	if (!s || !to)
+		return 0;
 	to->conns += s->conns;
 	to->in_packets += s->in_packets;
 	to->out_packets += s->out_packets;
 	to->in_bytes += s->in_bytes;
 	to->out_bytes += s->out_bytes;
+	return 1;
 }
 
 /* toward moves an average a quarter of the way to the rate of so many in so many ms. */
@@ -47,11 +54,8 @@ __noinline int estimate(__u32 slot, __u32 now)
 	if (elapsed < RATE_INTERVAL)
 		return 0;
 	for (__u32 cpu = 0; cpu < MAX_CPUS; cpu++) {
-		struct stats *s = bpf_map_lookup_percpu_elem(&dest_stats, &slot, cpu);
-
-		if (!s)
+		if (!add_cpu(&total, slot, cpu))
 			break;
-		add_stats(&total, s);
 	}
 	/* The first look only begins; as does one after a long time. */
 	if (r->stamp && elapsed < 16 * RATE_INTERVAL) {

@@ -1,0 +1,31 @@
+//go:build bench
+
+package datapath
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/test/bench/rounds"
+)
+
+// TestBenchMemory prints what the maps of a new data path take, as the kernel counts it.
+func TestBenchMemory(t *testing.T) {
+	options, err := rounds.FromEnvironment(1)
+	must(t, err)
+	if !options.Chosen("memory") {
+		return
+	}
+	bytes := func(connections uint32) float64 {
+		spec, err := sizedSpec(connections)
+		must(t, err)
+		startSmall(spec, ebpf.MustPossibleCPU())
+		must(t, setConstants(spec, 0))
+		return float64(memoryOf(t, spec, ebpf.MustPossibleCPU()))
+	}
+	rest := bytes(minConnections)
+	fmt.Printf("\nmemory: %.1f bytes a connection (target: 110), %.1f MiB for the rest (target: 40)\n\n",
+		(bytes(DefaultConnections)-rest)/DefaultConnections, rest/(1<<20))
+}

@@ -1,0 +1,86 @@
+package datapath
+
+import (
+	"fmt"
+	"sync/atomic"
+
+	"github.com/drover-lvs/drover/internal/pins"
+)
+
+// grow gives a room its full size, by an upgrade over larger maps. An open transaction goes on afterwards. It needs the
+// lock. After an error the table commits nothing more: the programs may already use other maps than its own.
+func (t *Table) grow(r room) error {
+	if t.grown&r != 0 || t.broken != nil {
+		return t.broken
+	}
+	err := pins.InInitialMounts(func() error {
+		spec, err := loadDirector()
+		if err != nil {
+			return err
+		}
+		if _, err := (successor{folder: t.folder, grow: r, step: t.stop}).upgrade(spec, true); err != nil {
+			return err
+		}
+		return t.reopen()
+	})
+	if err != nil {
+		t.broken = fmt.Errorf("make room for %v: %w", r, err)
+		return t.broken
+	}
+	t.announceGrowth()
+	if t.chunks != nil {
+		t.chunks.extend(t.maps.Blocks.MaxEntries())
+		t.slots.extend(t.maps.Dests.MaxEntries())
+	}
+	return nil
+}
+
+// growFor makes room for a service's new list. New services leave half of the small map of blocks free: a restore
+// needs as much again, and a reader may still be in a block that was just freed.
+func (t *Table) growFor(s *stagedService) error {
+	if directorScheduler(s.now.Scheduler) == directorSchedulerSCHED_LBLCR {
+		if err := t.grow(roomReplicas); err != nil {
+			return err
+		}
+	}
+	if s.stored == nil && t.chunks.left < firstChunks/2 {
+		return t.grow(roomServers)
+	}
+	return nil
+}
+
+// announceGrowth tells readers which maps have grown. Every writer calls it before its first change, since the command
+// that grew them may have been killed.
+func (v *view) announceGrowth() {
+	word := &v.control.at(0).Grown
+	if v.grown&^room(atomic.LoadUint32(word))&roomServers != 0 {
+		// The old programs have kept the least loaded servers up to date in the old blocks only.
+		dirty := v.dirty.first(v.dirty.len())
+		for i := range dirty {
+			atomic.StoreUint64(&dirty[i], ^uint64(0))
+		}
+	}
+	atomic.StoreUint32(word, uint32(v.grown))
+}
+
+// outgrown tells whether another command has replaced some of these maps.
+func (v *view) outgrown() bool { return room(atomic.LoadUint32(&v.control.at(0).Grown))&^v.grown != 0 }
+
+// catchUp moves a reader on to maps that have grown. A reader calls it after it has read the number of a block, a
+// server or a rule, and before it uses that.
+func (t *Table) catchUp() error {
+	if !t.outgrown() {
+		return nil
+	}
+	return pins.InInitialMounts(t.reopen)
+}
+
+// reopen keeps the old view until Close: callers may hold pointers into it.
+func (t *Table) reopen() error {
+	v, err := t.folder.openToRead()
+	if err != nil {
+		return err
+	}
+	v.before, t.view = t.view, v
+	return nil
+}

@@ -1,0 +1,214 @@
+package datapath
+
+import (
+	"errors"
+	"net/netip"
+	"testing"
+
+	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
+)
+
+// A growing data path has a service with one server, and counts the packets that it sends there.
+type growing struct {
+	*installed
+	sent uint64
+}
+
+func newGrowing(t *testing.T) *growing {
+	t.Helper()
+	g := &growing{installed: install(t)}
+	permanent(t, links.Device(t, backName).Attrs().Index, "198.51.100.2", serverMAC(2))
+	must(t, With(true, func(table *Table) error { return addService(table, 0, "wlc", 1) }))
+	return g
+}
+
+func nthService(n int) lvs.ServiceKey { return families[0].service(lvs.TCP, uint16(1000+n)) }
+
+func addService(t *Table, n int, scheduler string, servers int) error {
+	err := t.AddService(with(nthService(n), scheduler))
+	for i := 0; i < servers && err == nil; i++ {
+		err = t.AddDestination(nthService(n), families[0].destination(uint16(1+i), lvs.Masquerade, 1))
+	}
+	return err
+}
+
+// largeLists is a number of services with mh whose tables need more blocks than there are at first.
+const largeLists = 600
+
+func addLargeLists(t *Table) error {
+	err := t.Begin()
+	for n := 1; n <= largeLists && err == nil; n++ {
+		err = addService(t, n, "mh", 1)
+	}
+	return errors.Join(err, t.Commit())
+}
+
+// send gives a packet for a service to the program that is attached.
+func (g *growing) send(service int) {
+	g.t.Helper()
+	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(g.entryOn(frontName)))
+	must(g.t, err)
+	defer program.Close()
+	_, err = program.Run(&ebpf.RunOptions{
+		Data:    families[0].request(lvs.TCP, nthService(service).Addr.Port()).frame(g.t),
+		Context: skbInput{Ifindex: uint32(links.Device(g.t, frontName).Attrs().Index)},
+	})
+	must(g.t, err)
+}
+
+// reader opens the table to read, until the test ends.
+func (g *growing) reader() *Table {
+	g.t.Helper()
+	table, err := Open(false)
+	must(g.t, err)
+	g.t.Cleanup(func() { must(g.t, table.Close()) })
+	return table
+}
+
+// counted fails the test unless a service has had one connection, with so many packets.
+func (g *growing) counted(reader *Table, service int, packets uint64) {
+	g.t.Helper()
+	s, err := reader.Service(nthService(service))
+	must(g.t, err)
+	if s.Stats.Conns != 1 || s.Stats.InPkts != packets {
+		g.t.Errorf("service %d: %+v, want 1 connection and %d packets", service, s.Stats, packets)
+	}
+}
+
+// TestGrowServers: one transaction adds more servers than fit at first, while packets come and readers have the maps open.
+func TestGrowServers(t *testing.T) {
+	g := newGrowing(t)
+	finder, lister, scanner, auditor, mirror := g.reader(), g.reader(), g.reader(), g.reader(), NewMirror()
+	defer mirror.Close()
+	must(t, mirror.Changes(true, func(lvs.SyncedConnection) {}))
+	last := finder.dests.len()/500 + 2
+	must(t, With(true, func(table *Table) error {
+		table.stop = func(string) { g.send(0); g.sent++ }
+		must(t, table.Begin())
+		for n := 1; n <= last; n++ {
+			must(t, addService(table, n, "wlc", 500))
+		}
+		return table.Commit()
+	}))
+	g.whole("grown")
+	g.send(last)
+	g.counted(finder, last, 1)
+	g.counted(finder, 0, g.sent)
+	if all, err := lister.Services(); err != nil || len(all[len(all)-1].Destinations) != 500 {
+		t.Errorf("the listing misses servers: %v", err)
+	}
+	all, err := scanner.Connections()
+	if err != nil || len(all) != 2 || all[0].Destination.Addr() != all[1].Destination.Addr() {
+		t.Fatalf("connections %+v, %v; want two to one address", all, err)
+	}
+	if audited, err := auditor.Audit(); err != nil || audited.Servers != 2 || len(audited.Drifts) > 0 {
+		t.Errorf("audit: %+v, %v", audited, err)
+	}
+	told := lvs.SyncedConnection{
+		Protocol: lvs.TCP, Client: netip.MustParseAddrPort("203.0.113.11:1"), Virtual: nthService(last).Addr,
+		Destination: netip.AddrPortFrom(families[0].server, 1), State: lvs.StateEstablished, Timeout: patience,
+	}
+	if n, err := mirror.Adopt([]lvs.SyncedConnection{told}); n != 1 || err != nil {
+		t.Errorf("%d connections adopted, %v; want 1", n, err)
+	}
+	eventually(t, patience, "a server beyond the first maps has a rate", func() bool {
+		g.send(last)
+		s, err := finder.Service(nthService(last))
+		return err == nil && s.Stats.Rate.InBPS > 0
+	})
+}
+
+// TestGrowKilled: a command dies when only some of the larger maps have their names.
+func TestGrowKilled(t *testing.T) {
+	g := newGrowing(t)
+	g.send(0)
+	func() {
+		defer func() {
+			if p := recover(); p != killed("") {
+				t.Fatalf("not killed: %v", p)
+			}
+		}()
+		unlock, err := g.Lock()
+		must(t, err)
+		defer unlock()
+		_, err = successor{folder: g.folder, grow: roomServers, step: func(what string) {
+			if what == "rename next_dest_zero" {
+				panic(killed(""))
+			}
+		}}.upgrade(g.spec(), true)
+		must(t, err)
+	}()
+	g.send(0)
+	reader := g.reader()
+	g.counted(reader, 0, 2)
+	must(t, With(true, addLargeLists))
+	g.whole("carried on")
+	g.send(largeLists)
+	g.counted(reader, largeLists, 1)
+}
+
+// TestGrowOnFirstUse: each room grows when it is needed and not before, and the next upgrade keeps its size.
+func TestGrowOnFirstUse(t *testing.T) {
+	g := newGrowing(t)
+	reader := g.reader()
+	rules := []lvs.AccessRule{{Source: netip.MustParsePrefix("203.0.113.0/24")}}
+	for _, step := range []struct {
+		name   string
+		change func(*Table) error
+		want   room
+	}{
+		{"no access rules", func(t *Table) error { return t.setAccessRules(nil) }, 0},
+		{"an access rule", func(t *Table) error { return t.setAccessRules(rules) }, roomAccess},
+		{"lblcr", func(t *Table) error { return t.EditService(with(nthService(0), "lblcr")) }, roomAccess | roomReplicas},
+		{"large lists", addLargeLists, allRooms},
+	} {
+		must(t, With(true, step.change))
+		if grown := g.reader().grown; grown != step.want {
+			t.Errorf("%s: rooms %03b have grown, want %03b", step.name, grown, step.want)
+		}
+	}
+	g.send(largeLists)
+	if got, err := reader.AccessRules(); err != nil || len(got) != 1 || got[0].Hits != 1 {
+		t.Errorf("rules %+v, %v; want one with a hit", got, err)
+	}
+	g.counted(reader, largeLists, 1)
+}
+
+// TestMemory: beside the connection table a new data path takes 40 MiB at most, however many CPUs there are.
+func TestMemory(t *testing.T) {
+	links.NeedRoot(t)
+	for _, cpus := range []int{2, 8, 64, 256} {
+		spec, err := loadLayouts()
+		must(t, err)
+		for name, g := range growingMaps {
+			if n := spec.Maps[name].MaxEntries; n != g.full && name != directorMapMoreStats {
+				t.Errorf("map %s has %d entries in C, and grows to %d", name, n, g.full)
+			}
+		}
+		startSmall(spec, cpus)
+		bytes := memoryOf(t, spec, cpus) // with the smallest of connection tables
+		t.Logf("%d CPUs: %.1f MiB, %d servers", cpus, float64(bytes)/(1<<20), spec.Maps[directorMapDests].MaxEntries-1)
+		if bytes > 40<<20 {
+			t.Errorf("%d CPUs: over 40 MiB", cpus)
+		}
+	}
+}
+
+// memoryOf makes the maps, and gives the bytes that the kernel would count with so many CPUs.
+func memoryOf(t *testing.T, spec *ebpf.CollectionSpec, cpus int) (bytes int) {
+	t.Helper()
+	for _, s := range spec.Maps {
+		m, err := ebpf.NewMap(s)
+		must(t, err)
+		info, err := m.Info()
+		must(t, errors.Join(err, m.Close()))
+		memory, _ := info.Memlock()
+		if bytes += int(memory); s.Type == ebpf.PerCPUArray || s.Type == ebpf.PerCPUHash {
+			bytes += (cpus - ebpf.MustPossibleCPU()) * int(s.ValueSize*s.MaxEntries)
+		}
+	}
+	return bytes
+}
