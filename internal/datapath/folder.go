@@ -1,6 +1,7 @@
 package datapath
 
 import (
+	"errors"
 	"net"
 
 	"github.com/drover-lvs/drover/internal/pins"
@@ -27,4 +28,20 @@ func InterfaceByName(name string) (*net.Interface, error) {
 		return net.InterfaceByIndex(loopbackIndex)
 	}
 	return net.InterfaceByName(name)
+}
+
+// chooseInterfaces returns those that a load attaches to. One that can't be used does not keep the others out.
+func chooseInterfaces(named []string) (interfaces []Interface, warnings []string, err error) {
+	interfaces, err = pins.DirectorInterfaces(named)
+	if errors.Is(err, pins.ErrNoEthernet) && len(interfaces) > 0 {
+		warnings = []string{err.Error()}
+	} else if err != nil {
+		return nil, nil, err
+	}
+	devices, err := pins.ReadDevices()
+	if err != nil {
+		return nil, nil, err
+	}
+	interfaces, ports, err := devices.Receivers(interfaces)
+	return interfaces, append(warnings, ports...), err
 }

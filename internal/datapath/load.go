@@ -38,15 +38,7 @@ func Load(o Options) (*Loaded, error) {
 	if err := probeKernel(); err != nil {
 		return nil, err
 	}
-	interfaces, err := pins.DirectorInterfaces(o.Interfaces)
-	if err != nil {
-		return nil, err
-	}
-	devices, err := pins.ReadDevices()
-	if err != nil {
-		return nil, err
-	}
-	interfaces, warnings, err := devices.Receivers(interfaces)
+	interfaces, warnings, err := chooseInterfaces(o.Interfaces)
 	if err != nil {
 		return nil, err
 	}

@@ -25,9 +25,13 @@ type Interface struct {
 var ErrNoInterface = errors.New("no interface to attach to: none is up with a global address; " +
 	"name one with --interface or in DROVER_INTERFACE")
 
+// ErrNoEthernet is about devices such as tun and WireGuard.
+var ErrNoEthernet = errors.New("has no Ethernet header, so Drover can send by it but not receive: " +
+	"choose a network card, bond, bridge, VLAN, macvlan, veth or tap device")
+
 // DirectorInterfaces gives the interfaces to attach to, without modes: those named; else those of
 // DROVER_INTERFACE (commas or blanks between them); else those that take packets and have a global address.
-// Errors: one that names the first unknown interface, ErrNoInterface.
+// Errors: one that names the first unknown interface, ErrNoInterface, and ErrNoEthernet, which comes with the usable ones.
 func DirectorInterfaces(named []string) ([]Interface, error) {
 	if len(named) == 0 {
 		named = strings.FieldsFunc(os.Getenv("DROVER_INTERFACE"), func(r rune) bool {
@@ -63,6 +67,7 @@ func DirectorInterfaces(named []string) ([]Interface, error) {
 // namedInterfaces looks interfaces up by name, each once.
 func namedInterfaces(names []string) ([]Interface, error) {
 	var found []Interface
+	var unusable []string
 	seen := map[int]bool{}
 	for _, name := range names {
 		device, err := netlink.LinkByName(name)
@@ -75,13 +80,16 @@ func namedInterfaces(names []string) ([]Interface, error) {
 		}
 		index := device.Attrs().Index
 		if device.Attrs().EncapType != "ether" && index != Loopback.Index {
-			return nil, fmt.Errorf("interface %s has no Ethernet header, so Drover can send by it but not receive: "+
-				"choose a network card, bond, bridge, VLAN, macvlan, veth or tap device", name)
+			unusable = append(unusable, name)
+			continue
 		}
 		if !seen[index] { // an alternative name may lead to the same one
 			seen[index] = true
 			found = append(found, Interface{Name: device.Attrs().Name, Index: index})
 		}
+	}
+	if len(unusable) > 0 {
+		return found, fmt.Errorf("interface %s %w", strings.Join(unusable, ", "), ErrNoEthernet)
 	}
 	return found, nil
 }

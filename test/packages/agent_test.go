@@ -13,7 +13,7 @@ func agentKeepsServer(t *testing.T, m *machine) {
 	const file, block = "/etc/drover/drover.conf", "realserver {\n vip 192.0.2.100\n tunnel xdp\n clamp_mss\n}\n"
 	inOrder := func() error {
 		out, err := m.try(`sysctl -n net.ipv4.conf.all.arp_ignore; ip -o address show dev lo scope global | cut -d' ' -f7
-ip link show eth0 | grep -c prog/xdp`)
+drover realserver status | grep -c 'attached to  *eth0'`)
 		if out != "1\n192.0.2.100/32\n1\n" {
 			return fmt.Errorf("arp_ignore, VIPs and programs are %q (%v)", out, err)
 		}

@@ -158,7 +158,7 @@ func TestLoadRefused(t *testing.T) {
 	}{
 		{"unknown interface", root, "drover datapath load --interface eth9", 1, `drover: interface "eth9" does not exist`},
 		{"one of two unknown", root, "drover datapath load -i eth0,eth9", 1, `drover: interface "eth9" does not exist`},
-		{"no Ethernet header", root, "drover datapath load -i eth0,tun0", 1, "drover: interface tun0 has no Ethernet header"},
+		{"no Ethernet header", root, "drover datapath load -i tun0", 1, "drover: interface tun0 has no Ethernet header"},
 		{"no privileges, load", nobody, "drover datapath load", 1, lacking},
 		{"no privileges, unload", nobody, "drover datapath unload", 1, lacking},
 		{"no privileges, add", nobody, "ipvsadm -A -t 192.0.2.100:80", 2, lacking},
@@ -180,6 +180,9 @@ func TestLoadRefused(t *testing.T) {
 			"remove it, or use --hook tc\n", "theirs", id)
 		check(t, "load", outcome{1, "", want}, c.typed(root, "drover datapath load --hook xdp"))
 		check(t, "footprint", fresh, c.footprint())
+		if got := c.typed(root, "drover datapath load -i eth0,tun0,eth1"); got.Status != 0 || !strings.Contains(got.Stderr, "tun0") {
+			t.Errorf("load: %+v, want only a warning about tun0", got)
+		}
 		c.balance(lab.V4, "rs1")
 		check(t, "servers behind their program", []string{"rs1"}, c.servers(lab.V4, 1))
 		const note = `eth1: Drover gets only packets passed on by "theirs (XDP)"`
