@@ -538,9 +538,10 @@ type directorScratch struct {
 	Fragment   uint32
 	Outcome    uint32
 	Detoured   uint32
+	Finished   uint32
 	Type       uint8
 	Code       uint8
-	_          [6]byte
+	_          [2]byte
 }
 
 type directorSecond struct {
@@ -740,6 +741,7 @@ const (
 	directorProgNewConn          = "new_conn"
 	directorProgPersistClient    = "persist_client"
 	directorProgPersistTemplate  = "persist_template"
+	directorProgRecordEnd        = "record_end"
 	directorProgSchedLeast       = "sched_least"
 	directorProgSchedRand        = "sched_rand"
 	directorProgSchedTable       = "sched_table"
@@ -817,6 +819,7 @@ type directorProgramSpecs struct {
 	NewConn          *ebpf.ProgramSpec `ebpf:"new_conn"`
 	PersistClient    *ebpf.ProgramSpec `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.ProgramSpec `ebpf:"persist_template"`
+	RecordEnd        *ebpf.ProgramSpec `ebpf:"record_end"`
 	SchedLeast       *ebpf.ProgramSpec `ebpf:"sched_least"`
 	SchedRand        *ebpf.ProgramSpec `ebpf:"sched_rand"`
 	SchedTable       *ebpf.ProgramSpec `ebpf:"sched_table"`
@@ -1079,6 +1082,7 @@ type directorPrograms struct {
 	NewConn          *ebpf.Program `ebpf:"new_conn"`
 	PersistClient    *ebpf.Program `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.Program `ebpf:"persist_template"`
+	RecordEnd        *ebpf.Program `ebpf:"record_end"`
 	SchedLeast       *ebpf.Program `ebpf:"sched_least"`
 	SchedRand        *ebpf.Program `ebpf:"sched_rand"`
 	SchedTable       *ebpf.Program `ebpf:"sched_table"`
@@ -1106,6 +1110,7 @@ func (p *directorPrograms) Close() error {
 		p.NewConn,
 		p.PersistClient,
 		p.PersistTemplate,
+		p.RecordEnd,
 		p.SchedLeast,
 		p.SchedRand,
 		p.SchedTable,

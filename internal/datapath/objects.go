@@ -87,6 +87,7 @@ func stagePrograms(p *directorPrograms) []*ebpf.Program {
 		p.NewConn, p.SchedWalk, p.SchedLeast, p.SchedTable, p.ConnectServer, p.ForwardStateless,
 		p.AnswerError, p.DroverXdp, p.Icmp, p.Fragment,
 		p.SchedRand, p.Tunnel, p.TunnelError, p.PersistClient, p.AnswerReset, p.KnownConn, p.PersistTemplate,
+		p.RecordEnd,
 	}
 }
 

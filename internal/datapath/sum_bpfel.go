@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x9c470fcb
+	directorCRC = 0x3b5ddfb3
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x6cf14d2b13a29ae7
+	directorSum = 0x220159b2f3c7691b
 )

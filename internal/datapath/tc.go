@@ -48,5 +48,6 @@ func tcStages(p *tcPrograms) []*ebpf.Program {
 		p.NewConn, p.SchedWalk, p.SchedLeast, p.SchedTable, p.ConnectServer, p.ForwardStateless,
 		p.AnswerError, p.DroverTc, p.Icmp, p.Fragment,
 		p.SchedRand, p.Tunnel, p.TunnelError, p.PersistClient, p.AnswerReset, p.KnownConn, p.PersistTemplate,
+		p.RecordEnd,
 	}
 }

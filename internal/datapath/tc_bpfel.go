@@ -83,6 +83,7 @@ const (
 	tcProgNewConn          = "new_conn"
 	tcProgPersistClient    = "persist_client"
 	tcProgPersistTemplate  = "persist_template"
+	tcProgRecordEnd        = "record_end"
 	tcProgSchedLeast       = "sched_least"
 	tcProgSchedRand        = "sched_rand"
 	tcProgSchedTable       = "sched_table"
@@ -151,6 +152,7 @@ type tcProgramSpecs struct {
 	NewConn          *ebpf.ProgramSpec `ebpf:"new_conn"`
 	PersistClient    *ebpf.ProgramSpec `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.ProgramSpec `ebpf:"persist_template"`
+	RecordEnd        *ebpf.ProgramSpec `ebpf:"record_end"`
 	SchedLeast       *ebpf.ProgramSpec `ebpf:"sched_least"`
 	SchedRand        *ebpf.ProgramSpec `ebpf:"sched_rand"`
 	SchedTable       *ebpf.ProgramSpec `ebpf:"sched_table"`
@@ -391,6 +393,7 @@ type tcPrograms struct {
 	NewConn          *ebpf.Program `ebpf:"new_conn"`
 	PersistClient    *ebpf.Program `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.Program `ebpf:"persist_template"`
+	RecordEnd        *ebpf.Program `ebpf:"record_end"`
 	SchedLeast       *ebpf.Program `ebpf:"sched_least"`
 	SchedRand        *ebpf.Program `ebpf:"sched_rand"`
 	SchedTable       *ebpf.Program `ebpf:"sched_table"`
@@ -416,6 +419,7 @@ func (p *tcPrograms) Close() error {
 		p.NewConn,
 		p.PersistClient,
 		p.PersistTemplate,
+		p.RecordEnd,
 		p.SchedLeast,
 		p.SchedRand,
 		p.SchedTable,

@@ -377,3 +377,14 @@ STAGE(tunnel_error)
 {
 	return relay_tunnel_error(ctx, s);
 }
+
+SEC(DOOR)
+int record_end(struct context *ctx)
+{
+	struct scratch *s = scratch();
+
+	if (!s)
+		return verdict_of(XDP_DROP);
+	record(ctx, &s->packet, s->finished);
+	return verdict_of(s->finished & 0xff);
+}

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "leave.h"
+#include "stages.h"
 
 #define NOTES_PER_SECOND 64    /* of one outcome and CPU; what is more is only counted */
 #define EVENTS_PER_SECOND 5000 /* on each CPU */
@@ -214,14 +215,29 @@ static __always_inline bool is_noted(int verdict, __u32 outcome)
 	       outcome == OUTCOME_FORWARD_STATELESS || outcome == OUTCOME_PASS_NO_CONN;
 }
 
+/* record tells the flight recorder and who watches of a packet's end. It is a stage of its own, so that the
+ * verifier walks it once and not in every program. */
+static __always_inline void record(struct context *ctx, const struct packet *p, int finished)
+{
+	if (is_noted(finished & 0xff, finished >> 8))
+		note_packet(p, finished >> 8, p->in);
+	if (watching(control(), WATCH_TRACE | WATCH_CAPTURE))
+		tell_event(ctx, p, finished >> 8);
+}
+
 /* end gives the verdict of what finish gave. p is the packet as it came. */
 static __always_inline int end(struct context *ctx, const struct packet *p, int finished)
 {
 	int verdict = finished & 0xff;
+	struct scratch *s;
 
-	if (is_noted(verdict, finished >> 8))
-		note_packet(p, finished >> 8, p->in);
-	if (watching(control(), WATCH_TRACE | WATCH_CAPTURE))
-		tell_event(ctx, p, finished >> 8);
+	if (!is_noted(verdict, finished >> 8) && !watching(control(), WATCH_TRACE | WATCH_CAPTURE))
+		return verdict_of(verdict);
+	s = scratch();
+	if (s) {
+		s->packet = *p;
+		s->finished = finished;
+		jump(ctx, STAGE_RECORD);
+	}
 	return verdict_of(verdict);
 }

@@ -88,6 +88,7 @@ struct scratch {
 	__u32 fragment; /* identification of the datagram that a fragment belongs to */
 	__u32 outcome; /* of a packet that goes into a tunnel */
 	__u32 detoured; /* clock, ms, when this CPU last sent a GSO packet through lo: segments.h */
+	__u32 finished; /* what finish gave, for STAGE_RECORD */
 	__u8 type;     /* of ANSWER_RELAYED */
 	__u8 code;
 };

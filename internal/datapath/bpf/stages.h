@@ -23,6 +23,7 @@ enum stage {
 	STAGE_RESET,     /* a packet of a connection that is to be ended */
 	STAGE_KNOWN,     /* another CPU has begun the packet's connection */
 	STAGE_TEMPLATE,  /* a server was chosen, for all that the client will ask for */
+	STAGE_RECORD,    /* the packet has its verdict, and somebody wants to know */
 	STAGES,
 };
 
@@ -33,10 +34,15 @@ struct {
 	__type(value, __u32);
 } stages SEC(".maps"), stages_tc SEC(".maps"); /* Go; an array takes programs of one type */
 
+static __always_inline void jump(struct context *ctx, enum stage stage)
+{
+	bpf_tail_call(ctx, AT_TC ? &stages_tc : &stages, stage);
+}
+
 /* hand_on does not return unless the stage is missing. */
 static __always_inline int hand_on(struct context *ctx, enum stage stage)
 {
-	bpf_tail_call(ctx, AT_TC ? &stages_tc : &stages, stage);
+	jump(ctx, stage);
 	return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 }
 
