@@ -9,7 +9,7 @@ import (
 )
 
 // TestAtTC runs the packet tests again, with rigs whose packets come in by TC. Add a new one here, unless it is about
-// XDP alone.
+// XDP alone, or only about the tables.
 func TestAtTC(t *testing.T) {
 	for _, test := range []func(*testing.T){
 		TestTimeExceeded, TestNoServer, TestQuoteOfShortPacket, TestTooBig, TestReplyTooBig, TestMTUFollowsTheRoute,
@@ -22,18 +22,17 @@ func TestAtTC(t *testing.T) {
 		TestRepliesWithoutNeighbour, TestSilentNeighbour,
 		TestJumboForwarded, TestJumboAnswered,
 		TestLease,
-		TestThresholds, TestThresholdEdited,
+		TestThresholds,
 		TestMutatedFrames,
 		TestForwardingSwitchedOff, TestDirectorsMACChanges, TestServerIdleForWeeks, TestHeaderBehindThePacket,
 		TestPassesUntouched, TestTCPWithoutConnection, TestFrameForAnother,
-		TestPersistence, TestTemplateLife, TestTemplateKeys, TestOtherPorts, TestTemplateOfDeleted, TestQuiescent,
-		TestOnePacket,
+		TestPersistence, TestOtherPorts, TestOnePacket,
 		TestErrorFromOutsideByRoute, TestErrorFromOutsideByMasq, TestErrorFromInside, TestErrorThatPasses,
-		TestReset, TestResetHalfOpen, TestResetUDP, TestGoingOn,
+		TestReset, TestResetHalfOpen, TestResetUDP,
 		TestStandby,
 		TestTunnelSumsSurplus,
 		TestTunnelErrorReachesClient, TestTunnelPathMTU, TestTunnelPathTooNarrow, TestTunnelErrorTooLarge,
-		TestTunnelErrorThatPasses, TestTunnelAnswers, TestTunnelEdited, TestTunnelListed, TestTunnelJumbo,
+		TestTunnelErrorThatPasses, TestTunnelAnswers, TestTunnelEdited, TestTunnelJumbo,
 		TestTunnelWithoutEntry, TestTunnelSource,
 		TestTunnelsAsRecorded,
 		TestStates,

@@ -304,6 +304,9 @@ func TestTunnelJumbo(t *testing.T) {
 // TestTunnelWithoutEntry: when the table is full, connections go on in tunnels by hash.
 func TestTunnelWithoutEntry(t *testing.T) {
 	r := newTunnelScene(t)
+	for _, f := range families { // takes the client's home entry, which needs no slot
+		r.receive(r.front, f.request(lvs.TCP, routePort).frame(t))
+	}
 	r.plug(0)
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
 		for _, protocol := range protocols {
