@@ -1,6 +1,8 @@
 package datapath
 
 import (
+	"cmp"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -35,11 +37,14 @@ func lifeOf(word uint64) directorLife {
 
 func generationOf(word uint64) uint64 { return word >> stateGenerationShift & stateGenerationMask }
 
-// Connections gives the live connections, and persistence's templates, in no order that means anything.
+// Connections gives the live connections, and persistence's templates, sorted by virtual address, client and protocol.
 func (t *Table) Connections() ([]lvs.Connection, error) {
 	var all []lvs.Connection
 	err := t.eachConnection(func(_ *directorConn, entry directorConn, now uint32) {
 		all = append(all, t.connection(&entry, now))
+	})
+	slices.SortFunc(all, func(a, b lvs.Connection) int {
+		return cmp.Or(a.Virtual.Compare(b.Virtual), a.Client.Compare(b.Client), cmp.Compare(a.Protocol, b.Protocol))
 	})
 	return all, err
 }

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x3b5ddfb3
+	directorCRC = 0xdc34f407
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x220159b2f3c7691b
+	directorSum = 0x42de2064cc22b40c
 )

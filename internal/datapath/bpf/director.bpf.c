@@ -69,6 +69,11 @@ static __always_inline int transport(struct context *ctx, struct packet *p)
 
 	if (!k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	/* Mark rules count their hits, so they must not see a packet that has a connection. */
+	if (p->flags & PACKET_OPENS && !(READ(k->uses) & USES_MARKS)) {
+		p->flags |= PACKET_UNSEARCHED;
+		return hand_on_packet(ctx, p, STAGE_NEW);
+	}
 	c = current(p, &slot, k);
 	return c ? known(ctx, p, c, slot, k) : hand_on_packet(ctx, p, STAGE_NEW);
 }
@@ -164,6 +169,23 @@ static __always_inline bool begins(const struct packet *p, const struct control 
 	return !(p->flags & PACKET_RST) && (p->flags & PACKET_SYN || tuned(k, TUNE_SLOPPY_TCP));
 }
 
+/* is_known_after_all looks for the connection of a SYN that the entry has left unsearched. Its set has reached the
+ * cache during the service lookup. If its home is taken, the entry that it will get is fetched next. */
+static __always_inline bool is_known_after_all(struct packet *p, const struct control *k)
+{
+	__u64 hash = source_hash(p), word, unused;
+	__u32 slot;
+
+	p->flags &= ~PACKET_UNSEARCHED;
+	if (tagged(hash, &word) || SPILLS(word) || tagged(destination_hash(p), &unused))
+		return current(p, &slot, k);
+	slot = free_near(home_of(hash), word);
+	if (slot)
+		prefetch_entry(slot);
+	hash_packet(p);
+	return false;
+}
+
 /* A packet without a connection: a service's first packet, or none of ours. */
 STAGE(new_conn)
 {
@@ -173,6 +195,8 @@ STAGE(new_conn)
 
 	if (!k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	if (p->flags & PACKET_UNSEARCHED && is_known_after_all(p, k))
+		return hand_on(ctx, STAGE_KNOWN);
 	if (!service) {
 		if (p->flags & PACKET_REUSES)
 			end_reused(p);
@@ -262,7 +286,7 @@ STAGE(connect_server)
 	return connect(ctx, s);
 }
 
-/* The packet's connection was begun meanwhile. */
+/* The packet's connection was begun meanwhile, or was found late. */
 STAGE(known_conn)
 {
 	struct control *k = control();

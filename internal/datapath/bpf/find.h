@@ -123,7 +123,7 @@ static __always_inline bool is_plain_match(const struct conn *c, const struct pa
 static __always_inline struct conn *find_inline(const struct packet *p, __u32 *slot)
 {
 	__u64 hash = source_hash(p), word;
-	struct conn *c = likely_conn(hash, p->sport, slot);
+	struct conn *c = p->flags & PACKET_OPENS ? NULL : likely_conn(hash, p->sport, slot);
 
 	if (c && is_plain_match(c, p, false))
 		goto done;

@@ -46,6 +46,8 @@ enum tcp_event { EVENT_SYN, EVENT_FIN, EVENT_ACK, EVENT_RST, EVENT_NONE };
 #define PACKET_FRAGMENT_HEADER 0x8 /* IPv6: a fragment header before TCP or UDP */
 #define PACKET_REUSES 0x10        /* a SYN with the ends of a connection that is over, and still there */
 #define PACKET_QUOTED 0x20        /* what an ICMP error quoted, turned round: schedule_icmp */
+#define PACKET_OPENS 0x40         /* a SYN without ACK: it seldom has a connection */
+#define PACKET_UNSEARCHED 0x80    /* new_conn has yet to look for its connection */
 #define JUMBO_HEADER 8    /* bytes (RFC 2675, Section 2) */
 #define FRAGMENT_HEADER 8 /* bytes (RFC 8200, Section 4.5) */
 

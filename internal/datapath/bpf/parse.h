@@ -57,7 +57,7 @@ static __always_inline void note_tcp_flags(struct packet *p, __u8 flags)
 	else
 		p->event = EVENT_NONE;
 	if (flags & TCP_SYN)
-		p->flags |= PACKET_SYN;
+		p->flags |= flags & TCP_ACK ? PACKET_SYN : PACKET_SYN | PACKET_OPENS;
 }
 
 static __always_inline enum parsed parse_tcp(void *transport, void *end, struct packet *p)

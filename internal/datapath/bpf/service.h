@@ -6,6 +6,7 @@
 #include "forward.h"
 #include "mark.h"
 #include "parse.h"
+#include "set.h"
 
 #define FTP_PORT 21
 #define FTP_DATA_PORT 20
@@ -68,9 +69,9 @@ static __always_inline struct service *find_service(struct scratch *s, __u32 mar
 	if (service)
 		return service;
 	key->addr = p->destination;
-	key->port = p->dport;
-	key->protocol = p->protocol;
-	key->family = p->family;
+	*(pair32 *)&key->port = p->dport | (__u32)KIND(p) << 16; /* one store, because the hash loads it as one */
+	if (p->flags & PACKET_OPENS)
+		prefetch_home(source_hash(p));
 	service = service_at(key, k);
 	if (!service && uses & USES_FTP && may_be_ftp_data(p)) {
 		key->port = bpf_htons(FTP_PORT);

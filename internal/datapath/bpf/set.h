@@ -129,6 +129,34 @@ static __always_inline __u32 with_tag(__u32 set, __u64 word, __u64 tag)
 	return first_entry(set) + (before * EACH_TAG >> (SET_ENTRIES - 1) * TAG_BITS) % SET_ENTRIES;
 }
 
+/* free_near returns the wanted entry if it is free, else another free one of its set, else 0. */
+static __always_inline __u32 free_near(__u32 wanted, __u64 word)
+{
+	__u32 index = tag_in(word, wanted) == TAG_FREE ? wanted : with_tag(set_number(wanted), word, TAG_FREE);
+
+	return index <= conn_capacity ? index : 0; /* the last set may be short */
+}
+
+/* prefetch_entry starts to fetch an entry. BPF has no prefetch, and the CPU soon waits for a load, but not for a store.
+ * So this stores 0 in the top byte of dest, which is always 0, except on the inherited free list of a huge table. */
+static __always_inline void prefetch_entry(__u32 index)
+{
+	struct conn *c = conn_at(index);
+
+	if (c && conn_capacity < 1 << 24)
+		WRITE(((__u8 *)&c->dest)[3], 0);
+}
+
+/* prefetch_home starts to fetch what a new connection needs, so that it arrives during the service lookup. */
+static __always_inline void prefetch_home(__u64 hash)
+{
+	__u64 *set = set_of(home_of(hash));
+
+	if (set)
+		(void)READ(*set);
+	prefetch_entry(home_of(hash));
+}
+
 /* tagged returns the index of the entry with a client's tag, or 0, and in *word the word of the client's set. */
 static __always_inline __u32 tagged(__u64 hash, __u64 *word)
 {

@@ -29,10 +29,8 @@ static __always_inline __u32 claim(__u32 wanted)
 	if (!set)
 		return 0;
 	word = READ(*set);
-	index = tag_in(word, wanted) == TAG_FREE ? wanted : with_tag(number, word, TAG_FREE);
-	if (!index || index > conn_capacity) /* the last set may be short */
-		return 0;
-	if (__sync_val_compare_and_swap(set, word, word | (__u64)TAG_TAKEN << tag_shift(index)) != word)
+	index = free_near(wanted, word);
+	if (!index || __sync_val_compare_and_swap(set, word, word | (__u64)TAG_TAKEN << tag_shift(index)) != word)
 		return 0;
 	mark_used(number / ROW_SETS);
 	return index;
