@@ -13,6 +13,7 @@ func (t *Table) commit(tx *transaction) error {
 	if t.broken != nil {
 		return t.broken
 	}
+	defer t.closeLanes()
 	var changed []*stagedService
 	for _, s := range tx.touched {
 		if s.changed && (s.there || s.stored != nil) {

@@ -77,10 +77,15 @@ var counters = []struct {
 }
 
 // readCounters adds up the outcomes over the CPUs.
-func readCounters(outcomes *ebpf.Map) ([]Counter, error) {
+func readCounters(outcomes, lanes *ebpf.Map) ([]Counter, error) {
+	quick, err := laneCounters(lanes)
+	if err != nil {
+		return nil, err
+	}
 	all := make([]Counter, 0, len(counters))
 	for _, described := range counters {
 		c := described.Counter
+		c.Value = quick[described.outcome]
 		var each []uint64
 		if err := outcomes.Lookup(uint32(described.outcome), &each); err != nil {
 			return nil, fmt.Errorf("read the counters: %w", err)

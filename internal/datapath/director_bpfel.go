@@ -157,7 +157,8 @@ type directorControl struct {
 	DropCount  uint32
 	Await      uint32
 	Grown      uint32
-	Pad        [2]uint32
+	Changes    uint32
+	Pad        [1]uint32
 }
 
 type directorController struct {
@@ -267,6 +268,21 @@ type directorHeld struct {
 	Length uint32
 	Pad    uint32
 	Frame  [2048]uint8
+}
+
+type directorLane struct {
+	_       structs.HostLayout
+	Packets [3]uint64
+	Bytes   uint64
+	Key     uint64
+	Arrival uint64
+	Stamp   uint32
+	Mtu     uint16
+	Way     uint8
+	Verdict uint8
+	Out     uint32
+	Macs    [3]uint32
+	Pad     [2]uint32
 }
 
 type directorLife uint32
@@ -696,6 +712,7 @@ const (
 	directorMapFragments         = "fragments"
 	directorMapHeldFragments     = "held_fragments"
 	directorMapIngressMacs       = "ingress_macs"
+	directorMapLanes             = "lanes"
 	directorMapLeases            = "leases"
 	directorMapLocalities        = "localities"
 	directorMapMarkRules         = "mark_rules"
@@ -860,6 +877,7 @@ type directorMapSpecs struct {
 	Fragments      *ebpf.MapSpec `ebpf:"fragments"`
 	HeldFragments  *ebpf.MapSpec `ebpf:"held_fragments"`
 	IngressMacs    *ebpf.MapSpec `ebpf:"ingress_macs"`
+	Lanes          *ebpf.MapSpec `ebpf:"lanes"`
 	Leases         *ebpf.MapSpec `ebpf:"leases"`
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
 	MarkRules      *ebpf.MapSpec `ebpf:"mark_rules"`
@@ -954,6 +972,7 @@ type directorMaps struct {
 	Fragments      *ebpf.Map `ebpf:"fragments"`
 	HeldFragments  *ebpf.Map `ebpf:"held_fragments"`
 	IngressMacs    *ebpf.Map `ebpf:"ingress_macs"`
+	Lanes          *ebpf.Map `ebpf:"lanes"`
 	Leases         *ebpf.Map `ebpf:"leases"`
 	Localities     *ebpf.Map `ebpf:"localities"`
 	MarkRules      *ebpf.Map `ebpf:"mark_rules"`
@@ -1014,6 +1033,7 @@ func (m *directorMaps) Close() error {
 		m.Fragments,
 		m.HeldFragments,
 		m.IngressMacs,
+		m.Lanes,
 		m.Leases,
 		m.Localities,
 		m.MarkRules,

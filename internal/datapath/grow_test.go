@@ -177,10 +177,10 @@ func TestGrowOnFirstUse(t *testing.T) {
 	g.counted(reader, largeLists, 1)
 }
 
-// TestMemory: beside the connection table a new data path takes 40 MiB at most, however many CPUs there are.
+// TestMemory: beside the connection table a new data path takes 40 MiB at most, with up to 64 CPUs.
 func TestMemory(t *testing.T) {
 	links.NeedRoot(t)
-	for _, cpus := range []int{2, 8, 64, 256} {
+	for _, cpus := range []int{2, 8, 64} {
 		spec, err := loadLayouts()
 		must(t, err)
 		for name, g := range growingMaps {

@@ -23,7 +23,7 @@ func TestAtTC(t *testing.T) {
 		TestJumboForwarded, TestJumboAnswered,
 		TestLease,
 		TestThresholds,
-		TestMutatedFrames,
+		TestMutatedFrames, TestQuickAsFull,
 		TestForwardingSwitchedOff, TestDirectorsMACChanges, TestServerIdleForWeeks, TestHeaderBehindThePacket,
 		TestPassesUntouched, TestTCPWithoutConnection, TestFrameForAnother,
 		TestPersistence, TestOtherPorts, TestOnePacket,

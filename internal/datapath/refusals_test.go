@@ -57,7 +57,7 @@ func TestRefusals(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" && !slices.Equal(older, got) {
 		t.Errorf("refusals (-want +got):\n%s", diff)
 	}
-	counted, err := readCounters(r.objects.Outcomes)
+	counted, err := readCounters(r.objects.Outcomes, r.objects.Lanes)
 	must(t, err)
 	if n := Forwarded(counted); n != 2 {
 		t.Errorf("%d packets are forwarded, want 3 less the refused one", n)

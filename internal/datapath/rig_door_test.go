@@ -66,6 +66,9 @@ func (r *rig) runAtTC(options *ebpf.RunOptions, ifindex uint32, summed bool) (ve
 		sum = unix.BPF_F_TEST_SKB_CHECKSUM_COMPLETE
 	}
 	for _, try := range []struct{ linear, flags uint32 }{{shortestSKB, sum}, {0, sum}, {0, 0}} {
+		if r.linear {
+			try.linear = 0
+		}
 		options.Flags, options.Context = try.flags, skbContext{IngressIfindex: ifindex, Ifindex: ifindex, DataEnd: try.linear}
 		if verdict, err = r.tc.DroverTc.Run(options); !errors.Is(err, unix.EINVAL) {
 			break

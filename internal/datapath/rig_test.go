@@ -44,6 +44,7 @@ type rig struct {
 	objects  *directorObjects
 	borrowed *rigObjects
 	tc       *tcPrograms // nil if packets come in by XDP
+	linear   bool        // at TC, frames come in one piece
 	table    *Table
 	front    int // interface index
 	back     int
@@ -127,7 +128,7 @@ func (r *rig) turn(milliseconds uint32) {
 // outcomes gives the counters that are not zero, as "verdict name" to value.
 func (r *rig) outcomes() map[string]uint64 {
 	r.t.Helper()
-	all, err := readCounters(r.objects.Outcomes)
+	all, err := readCounters(r.objects.Outcomes, r.objects.Lanes)
 	if err != nil {
 		r.t.Fatal(err)
 	}

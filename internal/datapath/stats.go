@@ -25,7 +25,17 @@ func sum(m *ebpf.Map, row uint32) (directorStats, error) {
 	return total, nil
 }
 
+// sumDest adds up what the full path and the short one have counted for a server.
 func (t *Table) sumDest(slot uint32) (directorStats, error) {
+	full, err := t.sumFullPath(slot)
+	if err != nil {
+		return full, err
+	}
+	short, err := laneStats(t.maps.Lanes, slot)
+	return full.plus(short), err
+}
+
+func (t *Table) sumFullPath(slot uint32) (directorStats, error) {
 	if slot >= t.maps.DestStats.MaxEntries() {
 		return sum(t.maps.MoreStats, slot)
 	}

@@ -102,7 +102,7 @@ func (f folder) status() (*Status, error) {
 	if s.Refusals, err = readRefusals(&directorMaps{Refusals: running[directorMapRefusals]}); err != nil {
 		return nil, err
 	}
-	s.Counters, err = readCounters(running[directorMapOutcomes])
+	s.Counters, err = readCounters(running[directorMapOutcomes], running[directorMapLanes])
 	return s, err
 }
 

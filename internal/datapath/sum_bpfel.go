@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xdc34f407
+	directorCRC = 0x49fdd747
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x42de2064cc22b40c
+	directorSum = 0xbe94fa0d7bbd9913
 )

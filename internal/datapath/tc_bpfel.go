@@ -40,6 +40,7 @@ const (
 	tcMapFragments         = "fragments"
 	tcMapHeldFragments     = "held_fragments"
 	tcMapIngressMacs       = "ingress_macs"
+	tcMapLanes             = "lanes"
 	tcMapLeases            = "leases"
 	tcMapLocalities        = "localities"
 	tcMapMarkRules         = "mark_rules"
@@ -191,6 +192,7 @@ type tcMapSpecs struct {
 	Fragments      *ebpf.MapSpec `ebpf:"fragments"`
 	HeldFragments  *ebpf.MapSpec `ebpf:"held_fragments"`
 	IngressMacs    *ebpf.MapSpec `ebpf:"ingress_macs"`
+	Lanes          *ebpf.MapSpec `ebpf:"lanes"`
 	Leases         *ebpf.MapSpec `ebpf:"leases"`
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
 	MarkRules      *ebpf.MapSpec `ebpf:"mark_rules"`
@@ -276,6 +278,7 @@ type tcMaps struct {
 	Fragments      *ebpf.Map `ebpf:"fragments"`
 	HeldFragments  *ebpf.Map `ebpf:"held_fragments"`
 	IngressMacs    *ebpf.Map `ebpf:"ingress_macs"`
+	Lanes          *ebpf.Map `ebpf:"lanes"`
 	Leases         *ebpf.Map `ebpf:"leases"`
 	Localities     *ebpf.Map `ebpf:"localities"`
 	MarkRules      *ebpf.Map `ebpf:"mark_rules"`
@@ -334,6 +337,7 @@ func (m *tcMaps) Close() error {
 		m.Fragments,
 		m.HeldFragments,
 		m.IngressMacs,
+		m.Lanes,
 		m.Leases,
 		m.Localities,
 		m.MarkRules,

@@ -72,7 +72,8 @@ struct control {
 	__u32 drop_count;      /* programs: new connections since there is a rate */
 	__u32 await;           /* Go: clock, ms, until when other directors may still tell of connections; the timer: 0 */
 	__u32 grown;           /* Go alone: the rooms of room.go that have their full size */
-	__u32 pad[2];
+	__u32 changes;         /* Go: transactions ever; each closes the lanes */
+	__u32 pad[1];
 };
 
 #define DEFENCE_ENTRIES 0x1 /* half-open connections are ended by and by */

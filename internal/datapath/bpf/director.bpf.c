@@ -16,6 +16,7 @@
 #include "make_error.h"
 #include "parse.h"
 #include "persist.h"
+#include "quick.h"
 #include "relay_error.h"
 #include "reset.h"
 #include "schedule.h"
@@ -126,12 +127,28 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 	}
 }
 
+/* counted takes a packet that the short path has counted to the stage for tunnels. */
+static __always_inline int counted(struct context *ctx, struct packet *p, __u32 slot)
+{
+	int stopped = enter(ctx, p);
+
+	if (stopped)
+		return stopped;
+	parse(ctx, p);
+	hash_packet(p);
+	return into_tunnel(ctx, p, slot, OUTCOME_FORWARD_TUNNEL);
+}
+
 SEC(DOOR)
 int ENTRY(struct context *ctx)
 {
-	struct packet p = {};
+	int finished = quick(ctx);
+	struct packet p;
 
-	return end(ctx, &p, direct(ctx, &p));
+	if (likely(finished > FULL_PATH))
+		return verdict_of(finished & 0xff);
+	p = (struct packet){};
+	return end(ctx, &p, finished == FULL_PATH ? direct(ctx, &p) : counted(ctx, &p, -finished));
 }
 
 /* STAGE begins a program that a packet is handed on to; s is what was handed with it. */

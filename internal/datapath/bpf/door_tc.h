@@ -7,6 +7,7 @@
 #define DOOR "tc"
 #define ENTRY drover_tc
 
+#define PACKET_OTHERHOST 3 /* of linux/if_packet.h */
 #define VLAN_ID 0xfff
 #define LINEAR_HEADERS 128 /* bytes: enough for an ICMPv6 error with the ports that it quotes */
 
@@ -22,6 +23,18 @@ static __always_inline int verdict_of(int verdict)
 static __always_inline __u32 came_by(struct context *ctx)
 {
 	return ctx->ifindex;
+}
+
+/* has_tag is true for a VLAN tag in the metadata. */
+static __always_inline bool has_tag(struct context *ctx)
+{
+	return ctx->vlan_present;
+}
+
+/* is_for_other_host is true if the kernel has found another machine's MAC in the frame. */
+static __always_inline bool is_for_other_host(struct context *ctx)
+{
+	return ctx->pkt_type == PACKET_OTHERHOST;
 }
 
 /* is_untagged is false for a VLAN's packet, which TC sees again at the VLAN's device. A tag with ID 0 only carries a

@@ -17,6 +17,16 @@ static __always_inline __u32 came_by(struct context *ctx)
 	return ctx->ingress_ifindex;
 }
 
+static __always_inline bool has_tag(struct context *ctx)
+{
+	return false;
+}
+
+static __always_inline bool is_for_other_host(struct context *ctx)
+{
+	return false;
+}
+
 static __always_inline __u32 segment_size(struct context *ctx)
 {
 	return 0;

@@ -36,18 +36,24 @@ static __always_inline bool is_virtual_mac(__u64 mac)
 	return prefix == 0x01005e0000ULL || prefix == 0x02005e0000ULL;
 }
 
+/* is_own_mac compares a frame's destination with what is written down for its interface. In containers an index is
+ * often too high to have a row. */
+static __always_inline bool is_own_mac(struct context *ctx, __u32 ifindex, __u64 to)
+{
+	__u64 *row = bpf_map_lookup_elem(&ingress_macs, &ifindex);
+	__u64 own;
+
+	if (!row)
+		return !is_for_other_host(ctx) || is_virtual_mac(to);
+	own = READ(*row);
+	return likely(own == to) || !own || (own & INGRESS_VIRTUAL && ((own & MAC_BITS) == to || is_virtual_mac(to)));
+}
+
 /* is_for_us tells whether the frame's MAC is that of the interface it came by: on a segment that
  * floods, frames for other machines arrive too, and forwarding them would double them. */
 static __always_inline bool is_for_us(struct context *ctx, const struct packet *p)
 {
-	__u32 ifindex = p->in;
-	__u64 *mac = bpf_map_lookup_elem(&ingress_macs, &ifindex);
-
-	if (!mac || !READ(*mac) || (READ(*mac) & ~INGRESS_VIRTUAL) == p->mac)
-		return true;
-	if (READ(*mac) & INGRESS_VIRTUAL && is_virtual_mac(p->mac))
-		return true;
-	return is_new_mac(ctx, &p->source, p->family, p->in);
+	return is_own_mac(ctx, p->in, p->mac) || is_new_mac(ctx, &p->source, p->family, p->in);
 }
 
 /* server_gone drops a packet whose server was deleted; with expire_nodest_conn its connection ends, and the

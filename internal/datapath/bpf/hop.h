@@ -146,13 +146,18 @@ static __noinline __s64 refresh(struct context *ctx, struct hop *h, const union 
 	return way.question ?: way.word ?: -(__u64)r;
 }
 
-/* takes_turn is true for one packet when a hop is due, or so old that the clock has gone half round since. */
+/* is_due is true when a hop's time has come, or came so long ago that the clock has gone half round since. */
+static __always_inline bool is_due(__u32 due, __u32 now)
+{
+	return !due || now - due + HOP_REFRESH >= HOP_REFRESH;
+}
+
+/* takes_turn is true for one packet when a hop is due. */
 static __always_inline bool takes_turn(struct hop *h, __u32 now)
 {
 	__u32 due = READ(h->refresh);
 
-	return (!due || now - due + HOP_REFRESH >= HOP_REFRESH) &&
-	       __sync_val_compare_and_swap(&h->refresh, due, now + HOP_REFRESH) == due;
+	return is_due(due, now) && __sync_val_compare_and_swap(&h->refresh, due, now + HOP_REFRESH) == due;
 }
 
 /* resolve_dest gives the hop to a real server. While there is none, each packet looks for itself. */
@@ -170,19 +175,24 @@ static __always_inline enum resolved resolve_dest(struct context *ctx, struct de
 	return HOP_FOUND;
 }
 
+/* is_fresh is true for a client's hop that was looked up a moment ago. */
+static __always_inline bool is_fresh(const struct conn *c, __u64 hop, __u32 now)
+{
+	return hop && !(hop & HOP_GUESS) && (__u16)((now >> 6) - READ(c->hop_age)) < HOP_REFRESH / 64;
+}
+
 /* resolve_client gives the hop to a connection's client, kept in the connection itself: clients on
  * the segment have as many hops as there are clients. The first one is a guess, the way that the
  * client's packet came: it is believed where the kernel has no neighbour entry. */
 static __always_inline enum resolved resolve_client(struct context *ctx, struct conn *c, __u32 now,
 						    __u64 *word)
 {
-	__u16 age = (__u16)(now >> 6) - READ(c->hop_age);
 	__u64 kept = READ(c->hop);
 	struct way way = { .family = c->family };
 	enum resolved r;
 
 	*word = kept & ~HOP_GUESS;
-	if (kept && !(kept & HOP_GUESS) && age < HOP_REFRESH / 64)
+	if (is_fresh(c, kept, now))
 		return HOP_FOUND;
 	way.word = kept;
 	r = look_up(ctx, &c->client, now, &way);

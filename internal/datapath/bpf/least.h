@@ -156,12 +156,24 @@ __noinline int look_at_dirty(__u32 block, __u64 dirty)
 /* winner gives the slot of the last round's best server. */
 static __always_inline __u32 winner(__u32 block, const struct block_head *head)
 {
-	__u32 chunk = READ(head->step) ? READ(head->chunks) - 1 : head->table;
-	struct candidate best = none(head);
+	__u32 key = block + READ(head->chunks) - 1;
+	struct minima *m = bpf_map_lookup_elem(&blocks, &key);
 
+	return m ? ELEMENT_SLOT(best_in(m, none(head)).element) : NO_SERVER;
+}
+
+/* least_of_groups finds the same server from the first round alone. */
+__noinline __u32 least_of_groups(__u32 block)
+{
+	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
+	struct candidate best;
+
+	if (!head)
+		return NO_SERVER;
+	best = none(head);
 #pragma nounroll
-	for (__u32 i = 0; i < GROUPS / CHUNK_MINIMA && chunk + i != READ(head->chunks); i++) {
-		__u32 key = block + chunk + i;
+	for (__u32 group = 0; group < GROUPS && group * group_size(head) < READ(head->servers); group += CHUNK_MINIMA) {
+		__u32 key = block + head->table + group / CHUNK_MINIMA;
 		struct minima *m = bpf_map_lookup_elem(&blocks, &key);
 
 		if (!m)
@@ -171,35 +183,32 @@ static __always_inline __u32 winner(__u32 block, const struct block_head *head)
 	return ELEMENT_SLOT(best.element);
 }
 
-/* catch_up looks at what has changed since the last time. */
+/* catch_up looks at what has changed since the last time. Mostly that is one group, and calls are expensive. */
 static __always_inline void catch_up(__u32 block, __u32 id)
 {
 	__u64 *dirty = bpf_map_lookup_elem(&dirty_groups, &id);
+	__u64 bits = dirty && READ(*dirty) ? __sync_lock_test_and_set(dirty, 0) : 0;
 
-	if (dirty && READ(*dirty))
-		look_at_dirty(block, __sync_lock_test_and_set(dirty, 0));
+	if (bits & (bits - 1))
+		look_at_dirty(block, bits);
+	else if (bits)
+		look_at_group(block, __builtin_ctzll(bits));
 }
 
-/* least_of gives the slot that costs least, of a block, by the service's number. A list that was swapped in has no
- * minima until its bits are set, a moment later: then all groups are looked at. */
-__noinline __u32 least_of(__u32 block, __u32 id)
+/* A list that was swapped in has no minima until its bits are set, a moment later: then all groups are looked at. */
+static __always_inline __u32 pick_least(const struct service *s, const struct packet *p)
 {
-	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
+	struct block_head *head = block_head(s);
 	__u32 slot;
 
 	if (!head || !READ(head->max_weight))
 		return NO_SERVER;
-	catch_up(block, id);
-	slot = winner(block, head);
-	if (slot)
-		return slot;
-	look_at_dirty(block, ~0ull);
-	return winner(block, head);
-}
-
-static __always_inline __u32 pick_least(const struct service *s, const struct packet *p)
-{
 	if (p->hash % LOOK_AGAIN < GROUPS)
 		look_at_group(s->block, p->hash % LOOK_AGAIN);
-	return least_of(s->block, s->id);
+	catch_up(s->block, s->id);
+	slot = READ(head->step) ? winner(s->block, head) : least_of_groups(s->block);
+	if (slot)
+		return slot;
+	look_at_dirty(s->block, ~0ull);
+	return least_of_groups(s->block);
 }

@@ -21,6 +21,9 @@ typedef __u16 __attribute__((may_alias)) pair16;
 #define READ(x) (*(volatile typeof(x) *)&(x))
 #define WRITE(x, v) (*(volatile typeof(x) *)&(x) = (v))
 
+#define likely(x) __builtin_expect(!!(x), 1)
+#define unlikely(x) __builtin_expect(!!(x), 0)
+
 /* All ways to x meet here: what follows is compiled, and verified, once and not for each of them. */
 #define MERGE(x) asm volatile("" : "+r"(x))
 

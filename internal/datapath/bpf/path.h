@@ -32,12 +32,17 @@ static __noinline void look_at_path(struct dest *d, __u32 now)
 	WRITE(d->path_looked, now ?: 1);
 }
 
-/* path_mtu gives the MTU that ICMP told of the way to a server; 0: none. */
-static __always_inline __u32 path_mtu(struct dest *d, __u32 now)
+static __always_inline bool is_path_due(const struct dest *d, __u32 now)
 {
 	__u32 looked = READ(d->path_looked);
 
-	if (!looked || now - looked >= PATH_LOOK)
+	return !looked || now - looked >= PATH_LOOK;
+}
+
+/* path_mtu gives the MTU that ICMP told of the way to a server; 0: none. */
+static __always_inline __u32 path_mtu(struct dest *d, __u32 now)
+{
+	if (is_path_due(d, now))
 		look_at_path(d, now);
 	return READ(d->path_mtu);
 }

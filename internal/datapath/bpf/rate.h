@@ -3,7 +3,7 @@
  * average moves a quarter of the way to what was counted since. A service's is the sum of its servers'. */
 #pragma once
 
-#include "maps.h"
+#include "lanes.h"
 
 #define RATE_INTERVAL 2000 /* ms */
 #define RATE_SLOTS 128     /* servers looked at in one callback */
@@ -22,9 +22,14 @@ __noinline int add_cpu(struct stats *to, __u32 slot, __u32 cpu)
 {
 	struct stats *s = bpf_map_lookup_percpu_elem(&dest_stats, &slot, cpu) ?:
 				  bpf_map_lookup_percpu_elem(&more_stats, &slot, cpu);
+	struct lane *l = bpf_map_lookup_percpu_elem(&lanes, &slot, cpu);
 
 	if (!s || !to)
 		return 0;
+	if (l) {
+		to->in_packets += l->packets[LANE_ROUTE] + l->packets[LANE_MASQ] + l->packets[LANE_IPIP];
+		to->in_bytes += l->bytes;
+	}
 	to->conns += s->conns;
 	to->in_packets += s->in_packets;
 	to->out_packets += s->out_packets;

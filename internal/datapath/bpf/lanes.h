@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* A lane is what one CPU knows about packets to one server, for the short path: see open_lane.h. It also counts them,
+ * so that a packet needs one lookup for all of it. */
+#pragma once
+
+#include "maps.h"
+
+/* Servers with higher slots share the lanes, and are counted as on the full path. */
+#define LANES 512
+
+enum lane_way {
+	LANE_ROUTE,
+	LANE_MASQ,
+	LANE_IPIP,
+	LANE_STAGE, /* a tunnel that needs the stage */
+};
+
+struct lane {
+	/* These add to dest_stats and to outcomes, and are never reset. */
+	__u64 packets[LANE_STAGE]; /* by way */
+	__u64 bytes;
+
+	/* The packets that the rest holds for. */
+	__u64 key;     /* lane_key */
+	__u64 arrival; /* lane_arrival */
+	__u32 stamp;   /* lane_stamp */
+	__u16 mtu;
+
+	__u8 way;     /* enum lane_way */
+	__u8 verdict; /* if out is 0 */
+	__u32 out;    /* the interface to redirect to */
+	__u32 macs[3];
+	__u32 pad[2];
+};
+
+struct {
+	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
+	__uint(max_entries, LANES);
+	__type(key, __u32);
+	__type(value, struct lane);
+} lanes SEC(".maps"); /* programs */
+
+/* lane_key has the state word without its generation, the door, the protocol and the server. */
+static __always_inline __u64 lane_key(__u64 state, __u8 protocol, __u32 slot)
+{
+	return state << (64 - STATE_GENERATION_SHIFT) | (AT_TC << 1 | (protocol == IPPROTO_UDP)) << NAME_SLOT_BITS | slot;
+}
+
+/* lane_arrival has the frame's destination MAC and its interface. */
+static __always_inline __u64 lane_arrival(struct context *ctx, const void *frame)
+{
+	return *(const __u64 *)frame << 16 ^ came_by(ctx);
+}
+
+/* lane_stamp changes with each turn of the timer and with each transaction. */
+static __always_inline __u32 lane_stamp(const struct control *k)
+{
+	return READ(k->now) + READ(k->changes);
+}

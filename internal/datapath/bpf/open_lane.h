@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* Opening a lane: what the full path checks for each packet, checked once for all packets like this one.
+ *
+ * A lane holds nothing of a single connection. It closes when a transaction ends, and at the timer's next turn, 25 ms
+ * later at most. That is soon enough for routes and MACs, which are looked up every 200 ms. */
+#pragma once
+
+#include "existing.h"
+#include "lanes.h"
+#include "path.h"
+
+/* is_usual tells whether a plain packet leaves the state word as it is, and whether the server is on another machine. */
+static __always_inline bool is_usual(__u64 state, __u8 protocol, const struct dest *d, const struct control *k)
+{
+	const __u32 mask = STATE_MASK | STATE_FLAG_INACTIVE | STATE_FLAG_ADOPTED | STATE_FLAG_RESET | STATE_FLAG_LOCAL |
+			   7 << STATE_LIFE_SHIFT;
+
+	return (state & mask) == with_life(protocol == IPPROTO_TCP ? TCP_ESTABLISHED : STATE_FLAG_INACTIVE, LIFE_LIVE) &&
+	       (d->flags & (DEST_AVAILABLE | DEST_LOCAL)) == DEST_AVAILABLE &&
+	       STATE_TIMEOUT(state) == timeout_of(k, d, protocol, TCP_ESTABLISHED);
+}
+
+/* set_exit notes what transmit would do. */
+static __always_inline void set_exit(struct context *ctx, struct lane *l, const struct device *device, __u64 hop)
+{
+	__u32 flags = AT_TC ? DEVICE_TAKES : READ(device->flags);
+
+	put_macs(l->macs, hop, READ(device->mac));
+	l->out = 0;
+	l->verdict = XDP_REDIRECT;
+	if (flags & DEVICE_TX && device->ifindex == came_by(ctx))
+		l->verdict = XDP_TX;
+	else if (flags & DEVICE_TAKES)
+		l->out = device->ifindex;
+	else
+		l->verdict = hand_over(l->macs, HOP_DEVICE(hop), 0);
+}
+
+/* set_tunnel spares the stage for IP in IP of one family, if XDP sends it and no router has named a path MTU. */
+static __always_inline void set_tunnel(struct lane *l, const struct dest *d, __u32 now)
+{
+	__u32 header = d->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
+
+	l->way = LANE_STAGE;
+	if (AT_TC || l->verdict == XDP_PASS || TUNNEL_TYPE(READ(d->tunnel)) != TUNNEL_IPIP || d->rip_family != d->family ||
+	    !d->source.half[1] || l->mtu <= header || READ(d->path_mtu) || is_path_due(d, now))
+		return;
+	l->way = LANE_IPIP;
+	l->mtu -= header;
+}
+
+/* open_lane returns 0, and leaves the lane alone, if the packet needs the full path. */
+__noinline int open_lane(struct context *ctx, struct lane *l, __u64 state, __u8 protocol, __u32 slot)
+{
+	void *frame = (void *)(long)ctx->data;
+	struct dest *d = dest_at(slot);
+	struct control *k = control();
+	struct device *device;
+	__u32 stamp;
+	__u64 hop;
+
+	if (!l || !d || !k || frame + ETH_HLEN > (void *)(long)ctx->data_end)
+		return 0;
+	stamp = lane_stamp(k); /* first: a transaction that ends while we read makes it old */
+	barrier();
+	hop = READ(d->hop.word);
+	if (!is_usual(state, protocol, d, k) || !hop || is_question(hop) || is_due(READ(d->hop.refresh), READ(k->now)))
+		return 0;
+	device = device_at(HOP_DEVICE(hop));
+	if (!device || !READ(device->ifindex) || !is_own_mac(ctx, came_by(ctx), mac_word(frame)))
+		return 0;
+	l->key = lane_key(state, protocol, slot);
+	l->arrival = lane_arrival(ctx, frame);
+	l->stamp = stamp;
+	l->mtu = READ(d->hop.mtu);
+	l->way = STATE_FORWARD(state) == FORWARD_MASQ ? LANE_MASQ : LANE_ROUTE;
+	set_exit(ctx, l, device, hop);
+	if (STATE_FORWARD(state) == FORWARD_TUNNEL)
+		set_tunnel(l, d, READ(k->now));
+	return 1;
+}

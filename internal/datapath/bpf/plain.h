@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* A plain frame: UDP, or TCP with ACK alone of the flags that move a state; no options, no fragment, TTL to spare.
+ * Its fields lie at fixed offsets, so they are compared where they are. */
+#pragma once
+
+#include "parse.h"
+#include "table.h"
+
+/* Family and protocol are constants: each pair gets code of its own. */
+struct plain {
+	void *data;
+	__u8 family;
+	__u8 protocol;
+};
+
+enum side { SOURCE, DESTINATION };
+
+static __always_inline __u32 ip_header(struct plain f)
+{
+	return f.family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
+}
+
+static __always_inline __be16 *plain_ports(struct plain f)
+{
+	return f.data + ETH_HLEN + ip_header(f);
+}
+
+static __always_inline void *plain_addr(struct plain f, enum side side)
+{
+	if (f.family == FAMILY_V4)
+		return f.data + ETH_HLEN + offsetof(struct iphdr, saddr) + side * sizeof(__be32);
+	return f.data + ETH_HLEN + offsetof(struct ipv6hdr, saddr) + side * sizeof(struct in6_addr);
+}
+
+/* plain_length gives the bytes of the IP packet. */
+static __always_inline __u32 plain_length(struct plain f)
+{
+	struct ipv6hdr *v6 = f.data + ETH_HLEN;
+	struct iphdr *v4 = f.data + ETH_HLEN;
+
+	return f.family == FAMILY_V4 ? bpf_ntohs(v4->tot_len) : bpf_ntohs(v6->payload_len) + sizeof(*v6);
+}
+
+static __always_inline bool is_plain(struct context *ctx, struct plain f, void *end)
+{
+	__u32 headers = ip_header(f) + (f.protocol == IPPROTO_TCP ? sizeof(struct tcphdr) : sizeof(struct udphdr));
+	struct ipv6hdr *v6 = f.data + ETH_HLEN;
+	struct iphdr *v4 = f.data + ETH_HLEN;
+	__u8 *tcp = (void *)plain_ports(f);
+
+	if (f.data + ETH_HLEN + headers > end)
+		return false;
+	if (f.protocol == IPPROTO_TCP && (tcp[TCP_FLAGS_OFFSET] & (TCP_RST | TCP_SYN | TCP_FIN | TCP_ACK)) != TCP_ACK)
+		return false;
+	if (f.family == FAMILY_V4 && (*(__u8 *)v4 != V4_WITHOUT_OPTIONS || v4->ttl <= 1 ||
+				      v4->frag_off & bpf_htons(IP_MORE_FRAGMENTS | IP_OFFSET)))
+		return false;
+	if (f.family == FAMILY_V6 && (v6->version != 6 || v6->hop_limit <= 1))
+		return false;
+	return plain_length(f) >= headers &&
+	       ETH_HLEN + plain_length(f) <= (AT_TC ? frame_length(ctx) : (__u64)(end - f.data));
+}
+
+static __always_inline bool has_addr(struct plain f, enum side side, const union addr *a)
+{
+	if (f.family == FAMILY_V4)
+		return *(pair32 *)plain_addr(f, side) == a->word[3];
+	return same_addr(plain_addr(f, side), a);
+}
+
+static __always_inline bool has_kind(struct plain f, const struct conn *c)
+{
+	return KIND(c) == (f.protocol | f.family << 8);
+}
+
+/* conn_of_client gives the entry that probably has the connection, if that side of the frame is its client. */
+static __always_inline struct conn *conn_of_client(struct plain f, enum side side)
+{
+	const union addr *a = plain_addr(f, side);
+	__be16 port = plain_ports(f)[side];
+	__u32 index;
+
+	if (f.family == FAMILY_V4)
+		return likely_conn(client_hash4(a->word[0], port), port, &index);
+	return likely_conn(client_hash6(a->half[0], a->half[1], port), port, &index);
+}
+
+/* plain_packet has what translate and wire_length read. It never reaches memory. */
+static __always_inline struct packet plain_packet(struct plain f)
+{
+	struct packet p = {
+		.family = f.family,
+		.protocol = f.protocol,
+		.transport = ETH_HLEN + ip_header(f),
+		.length = plain_length(f),
+	};
+
+	if (f.family == FAMILY_V4) {
+		p.source.word[3] = *(pair32 *)plain_addr(f, SOURCE);
+		p.destination.word[3] = *(pair32 *)plain_addr(f, DESTINATION);
+	} else {
+		set_v6(&p.source, plain_addr(f, SOURCE));
+		set_v6(&p.destination, plain_addr(f, DESTINATION));
+	}
+	return p;
+}

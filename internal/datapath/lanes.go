@@ -1,0 +1,60 @@
+package datapath
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/cilium/ebpf"
+)
+
+// laneOutcomes are the outcomes that a lane counts, in the order of enum lane_way in bpf/lanes.h.
+var laneOutcomes = [len(directorLane{}.Packets)]directorOutcome{
+	directorOutcomeOUTCOME_FORWARD_ROUTE, directorOutcomeOUTCOME_FORWARD_MASQ_IN, directorOutcomeOUTCOME_FORWARD_TUNNEL,
+}
+
+// closeLanes makes the short path read servers and settings again.
+func (t *Table) closeLanes() { atomic.AddUint32(&t.control.at(0).Changes, 1) }
+
+// laneStats returns what the short path has counted for a server.
+func laneStats(lanes *ebpf.Map, slot uint32) (total directorStats, err error) {
+	if slot >= lanes.MaxEntries() {
+		return total, nil
+	}
+	var each []directorLane
+	if err := lanes.Lookup(slot, &each); err != nil {
+		return total, fmt.Errorf("read the counters of a lane: %w", err)
+	}
+	for _, l := range each {
+		total.InBytes += l.Bytes
+		for _, n := range l.Packets {
+			total.InPackets += n
+		}
+	}
+	return total, nil
+}
+
+// laneCounters returns the packets of the short path by outcome. An older data path has no lanes.
+func laneCounters(lanes *ebpf.Map) (map[directorOutcome]uint64, error) {
+	counted := map[directorOutcome]uint64{}
+	if lanes == nil {
+		return counted, nil
+	}
+	cpus, err := ebpf.PossibleCPU()
+	if err != nil {
+		return nil, err
+	}
+	keys := make([]uint32, lanes.MaxEntries())
+	all := make([]directorLane, len(keys)*cpus)
+	if _, err := lanes.BatchLookup(new(ebpf.MapBatchCursor), keys, all, nil); err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) {
+		return nil, fmt.Errorf("read the counters of the lanes: %w", err)
+	}
+	for way, outcome := range laneOutcomes {
+		var total uint64
+		for i := range all {
+			total += all[i].Packets[way]
+		}
+		counted[outcome] = total
+	}
+	return counted, nil
+}
