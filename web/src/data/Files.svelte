@@ -4,7 +4,6 @@
   import { count, size, unknown } from '../lib/format';
   import { withReason } from '../lib/reasons';
   import type { Health } from '../lib/services';
-  import { narrow } from '../lib/settings.svelte';
   import { naturally } from '../lib/table.svelte';
   import Scroll from '../ui/Scroll.svelte';
   import Shape from '../ui/Shape.svelte';
@@ -35,10 +34,10 @@
 
 <div class="head"><h2>{t.howFar}</h2></div>
 <Scroll label={t.howFar}>
-  <table class="fixed" style:min-width="{narrow.current ? 0 : 672 + 160 * names.length}px">
+  <table class="fixed">
     <thead>
       <tr>
-        <th class="w-160">{t.tree}</th><th class="only-wide">{t.folder}</th>
+        <th class="w-160">{t.tree}</th><th class="folder only-wide">{t.folder}</th>
         {#each names as name (name)}<th class="w-160">{name}</th>{/each}
         <th class="n w-72">{t.queue}</th><th class="n w-96">{t.files}</th><th class="n w-96">{t.size}</th>
       </tr>
@@ -91,3 +90,9 @@
     </ul>
   </section>
 </div>
+
+<style>
+  .folder {
+    width: 340px;
+  }
+</style>

@@ -6,7 +6,6 @@
   import { href } from '../lib/route.svelte';
   import type { Service } from '../lib/services';
   import { clip, thickness } from '../overview/geometry';
-  import Scroll from '../ui/Scroll.svelte';
   import { lag, memberHealth, type Member } from './reports';
   import { t, terms } from './words';
 
@@ -56,29 +55,24 @@
 {/snippet}
 
 <div class="only-wide" bind:clientWidth={measured}>
-  <Scroll label={t.replication}>
-    <svg class="topo" style:width="{width}px" viewBox="0 0 {width} 236" role="group">
-      {#each above as service, i (service.key)}
-        {const y = $derived(above.length > 1 ? 22 + i * wirePitch : 36)}
-        {@render wire(service, y, `M0 ${y}H${middle - box.width / 2 - 11}`)}
-        <path class="in-head" d="M{middle - box.width / 2 - 12} {y - 7}l11 7-11 7z" />
-      {/each}
-      {#if primary}{@render node(primary, middle, 10)}{/if}
-      <text class="q e" x={middle - 12} y="85">{terms[database.writes]}</text>
-      {#each replicas as member, i (member.name)}
-        {#if primary}<path
-            class={member.replicating ? 'back' : 'sync'}
-            d="M{middle} 63V94H{centreOf(i)}V{replicasTop - 4}"
-          />{/if}
-        {#if member.replicating}<path class="back-head" d="M{centreOf(i) - 5} {replicasTop - 11}l5 10 5-10z" />{/if}
-        {@render node(member, centreOf(i), replicasTop)}
-      {/each}
-      {#each below as service, i (service.key)}
-        {const y = $derived(202 + i * wirePitch)}
-        {const ends = $derived(replicas.flatMap((member, column) => (serves(service, member) ? centreOf(column) + i * 20 : [])))}
-        {@render wire(service, y, ends.map((x) => `M0 ${y}H${x}V187`).join(''))}
-        <path class="in-head" d={ends.map((x) => `M${x - 7} 188l7-11 7 11z`).join('')} />
-      {/each}
-    </svg>
-  </Scroll>
+  <svg class="topo" viewBox="0 0 {width} 236" role="group" aria-label={t.replication}>
+    {#each above as service, i (service.key)}
+      {const y = $derived(above.length > 1 ? 22 + i * wirePitch : 36)}
+      {@render wire(service, y, `M0 ${y}H${middle - box.width / 2 - 11}`)}
+      <path class="in-head" d="M{middle - box.width / 2 - 12} {y - 7}l11 7-11 7z" />
+    {/each}
+    {#if primary}{@render node(primary, middle, 10)}{/if}
+    <text class="q e" x={middle - 12} y="85">{terms[database.writes]}</text>
+    {#each replicas as member, i (member.name)}
+      {#if primary}<path class={member.replicating ? 'back' : 'sync'} d="M{middle} 63V94H{centreOf(i)}V{replicasTop - 4}" />{/if}
+      {#if member.replicating}<path class="back-head" d="M{centreOf(i) - 5} {replicasTop - 11}l5 10 5-10z" />{/if}
+      {@render node(member, centreOf(i), replicasTop)}
+    {/each}
+    {#each below as service, i (service.key)}
+      {const y = $derived(202 + i * wirePitch)}
+      {const ends = $derived(replicas.flatMap((member, column) => (serves(service, member) ? centreOf(column) + i * 20 : [])))}
+      {@render wire(service, y, ends.map((x) => `M0 ${y}H${x}V187`).join(''))}
+      <path class="in-head" d={ends.map((x) => `M${x - 7} 188l7-11 7 11z`).join('')} />
+    {/each}
+  </svg>
 </div>

@@ -57,7 +57,7 @@
           <td class="wrap"><b>{entry.user}</b></td>
           <td class="wrap muted"><Text text={entry.from ?? ''} /></td>
           <td class="wrap"><Text text={withReason(plainNames(reasonText(entry.what)), entry.error)} /></td>
-          <td class="wrap">{entry.reason}</td>
+          <td class="wrap">{entry.from ? entry.reason : reasonText(entry.reason)}</td>
         </tr>
       {/each}
     </tbody>

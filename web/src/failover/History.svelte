@@ -20,7 +20,8 @@
   function laneOf({ name, self, routers, silentSince }: Director): Lane {
     const own = changes.filter((event) => event.instance === instance && event.director === (self ? undefined : name));
     const current = routers.filter((router) => router.name === instance).map(({ state, since }) => ({ state, time: since }));
-    const spans = (own.length ? own : current).flatMap(({ state, time }, i): Lane['spans'] => {
+    const states = own.length ? own : current;
+    const spans = states.flatMap(({ state, time }, i): Lane['spans'] => {
       const next = own[i + 1];
       const [from, to] = [Date.parse(time), next ? timeOf(next) : Infinity];
       if (state !== 'MASTER') return state === 'FAULT' ? [{ from, to, look: 'fault' }] : [];
@@ -33,7 +34,7 @@
         { from: timeOf(takeover), to, look: 'fault' },
       ];
     });
-    return { name, spans };
+    return { name, spans, from: states[0] ? Date.parse(states[0].time) : live.now };
   }
 </script>
 

@@ -85,7 +85,7 @@
         <text class={{ b: !i }} x={right + 8} y={at + 4}>{name}<tspan dx="8">{count(ended ? undefined : last)}</tspan></text>
       {/each}
     {:else}
-      <text class="c" x={width / 2} y="74">{common.noHistory}</text>
+      <text class="c" x={width / 2} y="86">{common.noHistory}</text>
     {/if}
   </svg>
 </section>

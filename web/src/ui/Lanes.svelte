@@ -2,6 +2,8 @@
 <script lang="ts" module>
   export interface Lane {
     name: string;
+    /** Nothing is known before this time. */
+    from?: number;
     spans: { from: number; to: number; look: 'master' | 'fault' | 'bad' | 'hand' }[];
   }
 </script>
@@ -25,7 +27,7 @@
     {#each lanes as lane, row (row)}
       {const y = $derived(22 + row * 32)}
       <text class="b" y={y + 4}>{lane.name.slice(0, 12)}</text>
-      <path class="backup" d="M{left} {y}H{width - 3}" />
+      <path class="backup" d="M{Math.max(left, x(lane.from ?? from))} {y}H{width - 3}" />
       {#each lane.spans as span, i (i)}
         {const start = $derived(Math.max(left, x(span.from)))}
         {const length = $derived(Math.max(2, x(Math.min(span.to, live.now)) - start))}
