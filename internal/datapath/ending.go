@@ -7,7 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-const stateReset = 1 << 7 // STATE_FLAG_RESET of bpf/types.h
+const stateReset = 1 << 7 // STATE_FLAG_RESET of bpf/conn.h
 
 // GoingOn counts the connections of a server that somebody still uses: TCP until both sides have closed or, where
 // only the client's packets are seen (direct routing, tunnels), the client has; UDP until its time is over.

@@ -2,7 +2,7 @@ package datapath
 
 import "sync/atomic"
 
-// USES_* of bpf/types.h: what the programs need not look for unless it is there.
+// USES_* of bpf/control.h: what the programs need not look for unless it is there.
 const (
 	usesMarks     = 0x1
 	usesAccess    = 0x2

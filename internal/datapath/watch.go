@@ -16,7 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// WATCH_* of bpf/types.h.
+// WATCH_* of bpf/control.h.
 const (
 	watchTrace   = 1
 	watchCapture = 2
