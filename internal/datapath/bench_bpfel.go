@@ -33,17 +33,18 @@ type benchFlows struct {
 //
 // Used for safe lookups in a Collection or CollectionSpec.
 const (
-	benchMapLines        = "lines"
-	benchMapTcTarget     = "tc_target"
-	benchMapXdpTarget    = "xdp_target"
-	benchProgReadLine    = "read_line"
-	benchProgTcFloor     = "tc_floor"
-	benchProgTcGenerate  = "tc_generate"
-	benchProgXdpFloor    = "xdp_floor"
-	benchProgXdpGenerate = "xdp_generate"
-	benchVarFlows        = "flows"
-	benchVarLastLine     = "last_line"
-	benchVarLineCount    = "line_count"
+	benchMapLines         = "lines"
+	benchMapTcTarget      = "tc_target"
+	benchMapXdpTarget     = "xdp_target"
+	benchProgOnlyRedirect = "only_redirect"
+	benchProgReadLine     = "read_line"
+	benchProgTcFloor      = "tc_floor"
+	benchProgTcGenerate   = "tc_generate"
+	benchProgXdpFloor     = "xdp_floor"
+	benchProgXdpGenerate  = "xdp_generate"
+	benchVarFlows         = "flows"
+	benchVarLastLine      = "last_line"
+	benchVarLineCount     = "line_count"
 )
 
 // loadBench returns the embedded CollectionSpec for bench.
@@ -88,11 +89,12 @@ type benchSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type benchProgramSpecs struct {
-	ReadLine    *ebpf.ProgramSpec `ebpf:"read_line"`
-	TcFloor     *ebpf.ProgramSpec `ebpf:"tc_floor"`
-	TcGenerate  *ebpf.ProgramSpec `ebpf:"tc_generate"`
-	XdpFloor    *ebpf.ProgramSpec `ebpf:"xdp_floor"`
-	XdpGenerate *ebpf.ProgramSpec `ebpf:"xdp_generate"`
+	OnlyRedirect *ebpf.ProgramSpec `ebpf:"only_redirect"`
+	ReadLine     *ebpf.ProgramSpec `ebpf:"read_line"`
+	TcFloor      *ebpf.ProgramSpec `ebpf:"tc_floor"`
+	TcGenerate   *ebpf.ProgramSpec `ebpf:"tc_generate"`
+	XdpFloor     *ebpf.ProgramSpec `ebpf:"xdp_floor"`
+	XdpGenerate  *ebpf.ProgramSpec `ebpf:"xdp_generate"`
 }
 
 // benchMapSpecs contains maps before they are loaded into the kernel.
@@ -159,15 +161,17 @@ type benchVariables struct {
 //
 // It can be passed to loadBenchObjects or ebpf.CollectionSpec.LoadAndAssign.
 type benchPrograms struct {
-	ReadLine    *ebpf.Program `ebpf:"read_line"`
-	TcFloor     *ebpf.Program `ebpf:"tc_floor"`
-	TcGenerate  *ebpf.Program `ebpf:"tc_generate"`
-	XdpFloor    *ebpf.Program `ebpf:"xdp_floor"`
-	XdpGenerate *ebpf.Program `ebpf:"xdp_generate"`
+	OnlyRedirect *ebpf.Program `ebpf:"only_redirect"`
+	ReadLine     *ebpf.Program `ebpf:"read_line"`
+	TcFloor      *ebpf.Program `ebpf:"tc_floor"`
+	TcGenerate   *ebpf.Program `ebpf:"tc_generate"`
+	XdpFloor     *ebpf.Program `ebpf:"xdp_floor"`
+	XdpGenerate  *ebpf.Program `ebpf:"xdp_generate"`
 }
 
 func (p *benchPrograms) Close() error {
 	return _BenchClose(
+		p.OnlyRedirect,
 		p.ReadLine,
 		p.TcFloor,
 		p.TcGenerate,

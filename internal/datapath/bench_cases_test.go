@@ -24,6 +24,7 @@ type benchCase struct {
 	ipv6     bool
 	reply    bool // the packets are the server's
 	fresh    bool // every packet opens a connection
+	oneArm   bool // packets leave by XDP_TX, as on a network card
 	persist  bool
 	spread   bool // each flow comes from an address far from the others
 	byTC     bool // today's packets come in by TC; the first release has only XDP, so there is no target
@@ -46,6 +47,7 @@ type benchGroup struct {
 
 var benchGroups = []benchGroup{{DefaultConnections, 5, []benchCase{
 	{name: "DR, 1 flow", target: 0.5, flows: 1, forward: byDR},
+	{name: "DR by XDP_TX, 1 flow", flows: 1, forward: byDR, oneArm: true},
 	{name: "NAT, 1 flow", target: 0.55, flows: 1, forward: byNAT},
 	{name: "NAT reply, 1 flow", flows: 1, forward: byNAT, reply: true, servers: 1},
 	{name: "IPIP, 1 flow", target: 0.45, flows: 1, forward: byTunnel},
@@ -65,8 +67,9 @@ var benchGroups = []benchGroup{{DefaultConnections, 5, []benchCase{
 	{name: "new NAT, wlc of 1,000", flows: 450_000, forward: byNAT, fresh: true, sched: "wlc", servers: 1000},
 }}, {DefaultConnections, 3, []benchCase{
 	{name: "1,000 clients", flows: 1000, forward: byDR, spread: true},
-	{name: "1,000 clients, persistent", flows: 1000, forward: byDR, spread: true, persist: true},
+	{name: "1,000 persistent clients", flows: 1000, forward: byDR, spread: true, persist: true},
 	{name: "1,000 clients, rules", flows: 1000, forward: byDR, spread: true, rules: 100_000},
+	{name: "NAT, 1,000 servers", flows: 1000, forward: byNAT, servers: 1000},
 	{name: "100,000 services", flows: 1, forward: byDR, services: 100_000, servers: 1},
 
 	{name: "TC: DR, 1 flow", flows: 1, forward: byDR, byTC: true},

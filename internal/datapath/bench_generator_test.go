@@ -69,7 +69,7 @@ func newStream(t *testing.T, g *benchObjects, r *rig, c benchCase, flags string,
 	if c.spread {
 		s.flows.Spread = 0x00013579
 	}
-	if c.reply {
+	if c.reply || c.oneArm {
 		s.in = r.back
 	}
 	return s
@@ -86,6 +86,9 @@ func (c benchCase) packet(flags string) ipPacket {
 	}
 	if c.reply {
 		p.source, p.destination, p.from, p.to = serverMAC(2), backMAC, c.server(0).Addr, p.from
+	}
+	if c.oneArm {
+		p.destination = backMAC
 	}
 	return p
 }

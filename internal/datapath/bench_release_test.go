@@ -99,6 +99,7 @@ func (r *release) empty(t *testing.T) {
 func (r *release) prepare(t *testing.T, c benchCase) contestant {
 	t.Helper()
 	r.empty(t)
+	allowTX(t, r.openMap(t, "devices"), c.oneArm)
 	var services, rules strings.Builder
 	method := map[lvs.Forwarding]string{byDR: "-g", byNAT: "-m", byTunnel: "-i"}[c.forward]
 	persistence := map[bool]string{true: " -p 300"}[c.persist]

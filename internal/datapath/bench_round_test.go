@@ -40,6 +40,7 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 	if c.forward == byTunnel {
 		b.table.hosts = newKernelNetwork() // it knows the outer header's source
 	}
+	allowTX(t, b.objects.Devices, c.oneArm)
 	b.tune("half_open_max", "100") // all SYNs come before the first ACK
 	must(t, b.table.setAccessRules(c.accessRules()))
 	must(t, b.table.Begin())
@@ -54,6 +55,19 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 	return b
 }
 
+// allowTX says whether the two interfaces can use XDP_TX. In every version a device's flags follow its index.
+func allowTX(t *testing.T, devices *ebpf.Map, allow bool) {
+	t.Helper()
+	for _, row := range []uint32{1, 2} {
+		device, err := devices.LookupBytes(row)
+		must(t, err)
+		if device[4] &^= deviceTX; allow {
+			device[4] |= deviceTX
+		}
+		must(t, devices.Put(row, device))
+	}
+}
+
 func (b *bench) today() contestant {
 	entry := b.objects.DroverXdp
 	if b.byTC {
@@ -64,16 +78,18 @@ func (b *bench) today() contestant {
 
 // costs are in ns for one packet, a value for each burst or round. All include the floor.
 type costs struct {
-	Floor   rounds.Values `json:"floor_ns"`
-	Line    rounds.Values `json:"cold_line_ns"`
-	Release rounds.Values `json:"release_ns"`
-	Today   rounds.Values `json:"today_ns"`
-	Ratio   rounds.Values `json:"release_ratio"`
+	Floor    rounds.Values `json:"floor_ns"`
+	Redirect rounds.Values `json:"redirect_ns"`
+	Line     rounds.Values `json:"cold_line_ns"`
+	Release  rounds.Values `json:"release_ns"`
+	Today    rounds.Values `json:"today_ns"`
+	Ratio    rounds.Values `json:"release_ratio"`
 }
 
 // addRound adds the medians of a round's bursts.
 func (c *costs) addRound(bursts costs) {
 	c.Floor = append(c.Floor, bursts.Floor.Median())
+	c.Redirect = append(c.Redirect, bursts.Redirect.Median())
 	c.Line = append(c.Line, bursts.Line.Median())
 	c.Release = append(c.Release, bursts.Release.Median())
 	c.Today = append(c.Today, bursts.Today.Median())
@@ -89,9 +105,11 @@ func (b *bench) round(release contestant, packets int) (c costs) {
 	today := b.today()
 	toRelease, toToday := b.connect(release), b.connect(today)
 	toLines := newStream(b.t, b.generator, b.rig, b.benchCase, "A", b.generator.ReadLine)
+	toRedirect := newStream(b.t, b.generator, b.rig, b.benchCase, "A", b.generator.OnlyRedirect)
 	for range benchTurns {
 		floor := toLines.run(b.generator.XdpFloor, packets)
 		c.Floor = append(c.Floor, floor)
+		c.Redirect = append(c.Redirect, floor+toRedirect.cost(packets))
 		b.warm(toLines)
 		c.Line = append(c.Line, floor+toLines.cost(packets))
 		c.Release = append(c.Release, floor+b.burst(release, toRelease, packets))

@@ -30,15 +30,18 @@ func TestBench(t *testing.T) {
 	}
 	table := &rounds.Table{
 		Title:   "CPU time of a packet, in ns: median (least .. most)",
-		Columns: []string{"case", firstRelease, "today", "ratio", "target", "net", "today is"},
+		Columns: []string{"case", firstRelease, "today", "ratio", "target", "net", "units"},
 	}
 	for _, row := range rows {
 		row.addTo(table)
 	}
-	table.Note("The generator's cost is taken off. Times and the ratio include the floor:")
-	table.Note("%.1f ns for a program that only returns. Net is the ratio without it. A line", rows[0].Floor.Median())
-	table.Note("is the time of a program that reads one cache line for each flow. Rows by TC")
-	table.Note("are compared with %s by XDP. ! marks a missed target.", firstRelease)
+	first := rows[0]
+	table.Note("The generator's cost is taken off. Times and the ratio include the floor; net is")
+	table.Note("the ratio without it. ! marks a missed target. TC is compared with the old XDP.")
+	table.Note("F: times the floor, a program that only returns (%.0f ns).", first.Floor.Median())
+	table.Note("L: times a program that reads one cache line for each flow.")
+	table.Note("A program that only redirects takes %.0f ns: a ratio of %.2f in the first row.",
+		first.Redirect.Median(), first.Redirect.Over(first.Release).Median())
 	must(t, table.Print(os.Stdout))
 	fmt.Println(benchVerdict(rows))
 }
@@ -90,9 +93,9 @@ func (r benchRow) addTo(table *rounds.Table) {
 		target += " !"
 	}
 	floors := r.Today.Over(r.Floor)
-	yardstick := fmt.Sprintf("%.1f floors", floors.Median())
+	yardstick := fmt.Sprintf("%.1f F", floors.Median())
 	if r.memoryBound() {
-		yardstick = fmt.Sprintf("%.1f lines", r.Today.Over(r.Line).Median())
+		yardstick = fmt.Sprintf("%.1f L", r.Today.Over(r.Line).Median())
 	}
 	record := struct {
 		Case   string        `json:"case"`
@@ -100,8 +103,8 @@ func (r benchRow) addTo(table *rounds.Table) {
 		Target string        `json:"reach"`
 		costs
 	}{r.name, floors, target, r.costs}
-	table.Row(record, r.name, fmt.Sprintf("%.1f", r.Release.Median()), fmt.Sprintf("%.1f", r.Today.Median()),
-		r.Ratio.Text(2), target, fmt.Sprintf("%.2f", r.Today.Less(r.Floor).Over(r.Release.Less(r.Floor)).Median()), yardstick)
+	table.Row(record, r.name, fmt.Sprintf("%.0f", r.Release.Median()), fmt.Sprintf("%.0f", r.Today.Median()),
+		strings.Replace(r.Ratio.Text(2), " .. ", "..", 1), target, fmt.Sprintf("%.2f", r.Today.Less(r.Floor).Over(r.Release.Less(r.Floor)).Median()), yardstick)
 }
 
 // benchVerdict sums the rows by XDP up in one line. A good mean does not hide a row that has become slower.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause)
 /* For benchmarks: a generator that writes packets of many flows in place and hands each to the program under
- * test, and two yardsticks: the floor, and one cold cache line. */
+ * test, and yardsticks: the floor, a bare redirect, and one cold cache line. */
 #include <stdbool.h>
 
 #include <linux/bpf.h>
@@ -108,6 +108,13 @@ SEC("xdp.frags")
 int xdp_floor(struct xdp_md *ctx)
 {
 	return XDP_TX;
+}
+
+/* No program that forwards by another device can cost less. */
+SEC("xdp.frags")
+int only_redirect(struct xdp_md *ctx)
+{
+	return bpf_redirect(ctx->ingress_ifindex, 0);
 }
 
 SEC("tc")
