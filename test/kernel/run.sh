@@ -27,6 +27,7 @@ cp -r /usr/share/doc/keepalived/samples "$share/samples"
 
 status=0
 "$vm" --share-ro "$share" --with "$(command -v curl)" --with "$(command -v ethtool)" --with "$(command -v nft)" --with "$(command -v keepalived)" --with "$(command -v stdbuf)" \
+  --cable virtio --cable virtio --cable virtio --cable virtio --cable e1000 --cable e1000 \
   --with /usr/libexec/coreutils/libstdbuf.so --mem 2048 --timeout "$timeout" test/kernel/guest.sh "$seed" "$@" |
   tee "$share/output" || status=$?
 

@@ -6,6 +6,7 @@
 #   --share DIR       mount DIR at /host in the machine
 #   --share-ro DIR    the same, read-only
 #   --with FILE       have a program of this host there too, at the same path, with its libraries; repeatable
+#   --cable MODEL     two network cards, virtio or e1000, joined to each other and to nothing else; repeatable
 #   --mem MB          its memory (1024)
 #   --timeout SECONDS end it then (600)
 #
@@ -23,6 +24,21 @@ fail() { # fail STATUS TEXT...
   exit "$status"
 }
 
+cards=() cables=0
+cable() { # cable MODEL: the cards' addresses are 02:d0:00:MODEL:CABLE:END. They appear when their driver is loaded.
+  local device model end
+  case $1 in
+    virtio) device=virtio-net-pci model=1 ;;
+    e1000) device=e1000 model=2 ;;
+    *) fail 126 "--cable $1: want virtio or e1000" ;;
+  esac
+  cables=$((cables + 1))
+  for end in 1 2; do
+    cards+=(-netdev "hubport,id=end$cables-$end,hubid=$cables"
+      -device "$device,netdev=end$cables-$end,romfile=,mac=$(printf '02:d0:00:%02x:%02x:%02x' "$model" "$cables" "$end")")
+  done
+}
+
 share='' read_only='' memory=1024 timeout=600 with=()
 while [[ ${1:-} == --* ]]; do
   [ $# -ge 2 ] || fail 126 "$1: want a value"
@@ -30,6 +46,7 @@ while [[ ${1:-} == --* ]]; do
     --share) share=$2 ;;
     --share-ro) share=$2 read_only=,readonly=on ;;
     --with) with+=("$2") ;;
+    --cable) cable "$2" ;;
     --mem) memory=$2 ;;
     --timeout) timeout=$2 ;;
     *) fail 126 "unknown option $1" ;;
@@ -50,7 +67,7 @@ machine=(-nodefaults -no-user-config -no-reboot -display none -machine "pc,usb=o
   -append "console=ttyS0,115200 quiet loglevel=3 panic=-1 mitigations=off nokaslr no_timer_check tsc=reliable random.trust_cpu=on rdinit=/init"
   -serial "file:$work/console" -device "virtio-serial-pci,max_ports=4"
   -chardev "file,id=out,path=$work/out" -device "virtserialport,chardev=out,name=out"
-  -chardev "file,id=status,path=$work/status" -device "virtserialport,chardev=status,name=status")
+  -chardev "file,id=status,path=$work/status" -device "virtserialport,chardev=status,name=status" "${cards[@]}")
 [ -z "$share" ] || machine+=(-virtfs "local,path=$(cd "$share" && pwd),mount_tag=host,security_model=none,multidevs=remap$read_only")
 
 mkfifo "$work/out"

@@ -23,6 +23,7 @@ var typedPages = []string{
 	"agent.md",
 	"api.md",
 	"console.md",
+	"devices.md",
 	"director-as-server.md",
 	"first-director.md",
 	"schedulers.md",

@@ -1,0 +1,52 @@
+package system
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/drover-lvs/drover/test/devices"
+)
+
+// containerStart does what a container's runtime does, and runs its arguments as the first process.
+const containerStart = `
+mount -t proc proc /proc
+mount -t sysfs -o ro sysfs /sys
+mount -t tmpfs -o mode=755 tmpfs /run
+exec env -i "$@"`
+
+// TestContainer starts a director with veth links, processes and mounts of its own, and an empty /run.
+// Its configuration is all it gets.
+func TestContainer(t *testing.T) {
+	t.Parallel()
+	site := newSite(t, devices.Row{In: devices.Veth, Out: devices.Veth})
+	file := filepath.Join(t.TempDir(), "keepalived.conf")
+	if err := os.WriteFile(file, []byte(site.Keepalived()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	var log strings.Builder
+	director := exec.Command("sh", "-ec", containerStart, "sh", program, "director", "-f", file)
+	director.Stdout, director.Stderr = &log, &log
+	director.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS}
+	if err := site.Director.Do(director.Start); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = director.Process.Signal(syscall.SIGTERM) // Wait tells if it has ended before
+		if err := director.Wait(); err != nil || t.Failed() {
+			t.Errorf("the director: %v\n%s", err, &log)
+		}
+	})
+	eventually(t, limit, func() string {
+		list := exec.Command("nsenter", "--target", strconv.Itoa(director.Process.Pid), "--mount", "--net", "--pid", "env", "-i", program, "ipvsadm", "-Sn")
+		if out, _ := list.CombinedOutput(); strings.Count(string(out), "\n") != strings.Count(site.Rules(), "\n") {
+			return "its rules: " + string(out)
+		}
+		return ""
+	})
+	site.Check(t)
+}
