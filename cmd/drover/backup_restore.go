@@ -29,6 +29,7 @@ MariaDB is stopped, --all and --mariadb replace its data directory.
 With --to, the database comes back as it was at the end of that second. Files
 come from the last backup before it.`,
 		Example: `  drover backup restore --table shop.orders --to 14:03
+  drover backup restore --table shop.orders --beside
   drover backup restore --folder /var/www/uploads
   drover backup restore --all --to end
   drover backup restore 20261220 --into /srv/look`,
@@ -54,6 +55,7 @@ come from the last backup before it.`,
 	flags.Var((*backupOnce)(&q.Table), "table", "restore one table, named as `DB.TABLE`")
 	flags.Var((*backupOnce)(&to), "to", "the local `TIME` to go back to: 14:03, 14:03:59, \"2026-12-24 14:03\", or end for all binary logs")
 	flags.Var((*backupOnce)(&q.Into), "into", "leave the result in this empty `FOLDER`, and replace nothing")
+	flags.BoolVar(&q.Beside, "beside", false, "leave a copy in a new database or folder, and replace nothing")
 	flags.BoolVarP(&q.DryRun, "dry-run", "n", false, "only show what would be restored")
 	f.addIdentity(cmd)
 	return cmd
@@ -82,6 +84,8 @@ func settleBackupRequest(q *backup.Request, to string, all bool) (err error) {
 	switch some := q.Folder != "" || q.Database != "" || q.Databases; {
 	case q.Databases && q.Database != "":
 		return usageError("--mariadb does not go with --database or --table")
+	case q.Beside && ((q.Folder == "") == (q.Database == "") || q.Databases || q.Into != ""):
+		return usageError("--beside needs one of --folder, --database and --table, and no --into")
 	case all && some:
 		return usageError("--all does not go with --folder, --mariadb, --database or --table")
 	case !all && !some && q.Into == "":
@@ -108,6 +112,9 @@ func drawBackupRestored(r *backupReport, result backup.Restored, dry bool) {
 	for _, item := range result.Items {
 		if r.line(green, "%s %s, as of %s", item.Kind, item.Name, backupTime(item.Time)); item.Aside != "" {
 			r.line(plain, "  the old one is kept in %s", item.Aside)
+		}
+		if rows := item.Rows; rows != nil {
+			r.line(plain, "  this copy has %s, the live %s has %d", plural(int(rows.Copy), "row"), item.Kind, rows.Live)
 		}
 	}
 	r.remarks(result.Notes, result.Problems)

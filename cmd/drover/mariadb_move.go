@@ -30,7 +30,7 @@ catch up, or a long write is in the way, the primary stays where it is.`,
 		}),
 	}
 	cmd.Flags().StringVar(&to, "to", "", "`NAME` of the new primary (default: the farthest replica)")
-	cmd.Flags().DurationVar(&wait, "wait", 30*time.Second, "how long the replica may take to catch up")
+	cmd.Flags().DurationVar(&wait, "wait", mariadb.DefaultPatience, "how long the replica may take to catch up")
 	return cmd
 }
 

@@ -19,6 +19,7 @@ type Request struct {
 	Database  string
 	Table     string // in Database
 	Into      string // leave the result in this empty folder, and replace nothing
+	Beside    bool   // leave a copy of either Folder or Database in a new place, and replace nothing
 	DryRun    bool
 }
 

@@ -29,10 +29,11 @@ type Restored struct {
 
 // An Item is one thing that is restored.
 type Item struct {
-	Kind  string       `json:"kind"` // folder, file, database, table or data directory
-	Name  archive.Text `json:"name"`
-	Time  time.Time    `json:"as_of"`
-	Aside archive.Text `json:"aside,omitempty"` // the folder or database that keeps what it replaced
+	Kind  string        `json:"kind"` // folder, file, database, table or data directory
+	Name  archive.Text  `json:"name"`
+	Time  time.Time     `json:"as_of"`
+	Aside archive.Text  `json:"aside,omitempty"` // the folder or database that keeps what it replaced
+	Rows  *mariadb.Rows `json:"rows,omitempty"`  // of a table or database that was restored beside the live one
 }
 
 // A restore builds everything aside and compares it. Only then does it replace anything.
@@ -78,7 +79,7 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 		return result, err
 	}
 	started := time.Now()
-	r := &restore{Site: s, Request: q, work: work, folders: swap.Journal{Path: s.folderJournal()}, tables: mariadb.Transfer{Journal: s.tableJournal()}}
+	r := &restore{Site: s, Request: q, work: work, folders: swap.Journal{Path: s.folderJournal()}, tables: mariadb.Transfer{Journal: s.tableJournal(), Beside: q.Beside}}
 	if err = r.plan(ctx); err == nil {
 		err = r.carryOut(ctx)
 	}
@@ -101,6 +102,9 @@ func (r *restore) wantsDatabase() bool {
 
 // plan refuses what can't work, before the long part begins.
 func (r *restore) plan(ctx context.Context) (err error) {
+	if r.Beside && r.Folder != "" {
+		r.Into = r.copyFolder()
+	}
 	if r.Into != "" {
 		if entries, err := os.ReadDir(r.Into); len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("--into %q: expected an empty or new folder", r.Into)
@@ -149,6 +153,9 @@ func (r *restore) carryOut(ctx context.Context) error {
 	}
 	if r.DryRun || r.Into != "" {
 		return r.deliver()
+	}
+	if r.Beside {
+		return r.keepBeside(ctx)
 	}
 	return r.putInForce(context.WithoutCancel(ctx))
 }

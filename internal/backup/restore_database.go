@@ -22,6 +22,8 @@ func (r *restore) findServer(ctx context.Context) (err error) {
 		return errors.New("the backup has a database, but the configuration has no mariadb block: add one, or use --folder or --into")
 	}
 	switch r.tables.Live, err = r.MariaDB.Connect(ctx); {
+	case err == nil && r.DryRun:
+		return r.tables.Live.CheckPrimary(ctx)
 	case err == nil:
 		return cmp.Or(r.tables.Live.CheckPrimary(ctx), r.tables.Live.LockRestores(ctx))
 	case !errors.Is(err, mariadb.ErrDown):

@@ -25,15 +25,11 @@ func (r *restore) stageFiles(ctx context.Context) error {
 		r.result.Notes.add("files have no log to replay: they are as the backup found them at %s", clock(b.Started))
 	}
 	for _, target := range targets {
-		if _, known := m[target]; !known {
-			target = resolve(target) // such as current/uploads, where current is a link
-		}
-		noted, known := m[target]
-		if !known {
-			return fmt.Errorf("%q is not in %s: check the name, or go back further with --to or an ID", target, b.ID)
+		if target, err = r.inManifest(m, target); err != nil {
+			return err
 		}
 		item := Item{Kind: "folder", Name: archive.Text(target), Time: b.Started}
-		if !noted.Mode.IsDir() {
+		if !m[target].Mode.IsDir() {
 			item.Kind = "file"
 		}
 		if r.Into != "" {
@@ -46,6 +42,17 @@ func (r *restore) stageFiles(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// inManifest returns the name that the backup has for a path.
+func (r *restore) inManifest(m tree.Manifest, path string) (string, error) {
+	if _, known := m[path]; !known {
+		path = resolve(path) // such as current/uploads, where current is a link
+	}
+	if _, known := m[path]; !known {
+		return "", fmt.Errorf("%q is not in %s: check the name, or go back further with --to or an ID", path, r.chain.last().ID)
+	}
+	return path, nil
 }
 
 func (r *restore) stageFolder(ctx context.Context, m tree.Manifest, target string) error {

@@ -85,7 +85,7 @@ func (c *Caller) readHeaders(h http.Header) error {
 		if len(text) > longestHeader {
 			return Invalid(name, "%s: expected at most %d bytes", name, longestHeader)
 		}
-		said[name] = oneLine(text)
+		said[name] = OneLine(text)
 	}
 	c.Reason = cmp.Or(said[HeaderReason], c.Reason)
 	switch {
@@ -107,8 +107,8 @@ func (c *Caller) readHeaders(h http.Header) error {
 	return nil
 }
 
-// oneLine makes a caller's text safe for logs and terminals, and cuts it at longestHeader.
-func oneLine(text string) string {
+// OneLine makes a caller's text safe for logs and terminals, and cuts it at longestHeader.
+func OneLine(text string) string {
 	if len(text) > longestHeader {
 		text = strings.ToValidUTF8(text[:longestHeader-len("...")], "") + "..."
 	}

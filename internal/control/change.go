@@ -29,7 +29,7 @@ func changeOf(ctx context.Context) *Change {
 
 // Did tells the audit what a route has done, in words that can follow the user's name: "drained 192.0.2.7".
 func Did(ctx context.Context, format string, args ...any) {
-	changeOf(ctx).What = oneLine(fmt.Sprintf(format, args...))
+	changeOf(ctx).What = OneLine(fmt.Sprintf(format, args...))
 }
 
 // Failed tells the audit about an error that a route reports inside its stream, and returns it. The error may be nil.
@@ -48,7 +48,7 @@ func (c *Change) keep(request any, secret bool) {
 	}
 	var said struct{ Reason string }
 	if json.Unmarshal(text, &said) == nil && said.Reason != "" {
-		c.Reason = oneLine(said.Reason)
+		c.Reason = OneLine(said.Reason)
 	}
 	if !secret && len(text) <= largestKept && string(text) != "{}" {
 		c.Request = text

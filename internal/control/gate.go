@@ -48,7 +48,7 @@ func (g Gate) serve(route *Route, w http.ResponseWriter, r *http.Request) {
 		Answer(w, e.Status, e)
 	}
 	if route.Change && g.Record != nil {
-		change.Error = oneLine(change.Error)
+		change.Error = OneLine(change.Error)
 		g.Record(*change)
 	}
 }

@@ -21,7 +21,7 @@ func unknown(name string, fields []Field) error {
 	for _, f := range fields {
 		names = append(names, f.Name)
 	}
-	return Invalid(oneLine(name), "unknown field %.40q: expected %s", name, strings.Join(names, ", "))
+	return Invalid(OneLine(name), "unknown field %.40q: expected %s", name, strings.Join(names, ", "))
 }
 
 // wrongValue words an error of encoding/json for somebody who does not know our Go types.
@@ -33,7 +33,7 @@ func wrongValue(f Field, err error) error {
 	if _, syntax := errors.AsType[*json.SyntaxError](err); syntax || forms[f.Type] != "" {
 		return Invalid(f.Name, "%s: expected %s", f.Name, expected(f.Type))
 	}
-	return Invalid(f.Name, "%s: %s", f.Name, oneLine(strings.TrimPrefix(err.Error(), "json: ")))
+	return Invalid(f.Name, "%s: %s", f.Name, OneLine(strings.TrimPrefix(err.Error(), "json: ")))
 }
 
 var forms = map[reflect.Type]string{

@@ -8,7 +8,7 @@ import (
 	"github.com/drover-lvs/drover/internal/control"
 )
 
-// recorder returns a function that writes the changes made through the agent's socket into its audit files and its events.
+// recorder returns a function that writes changes into the agent's audit files and its events.
 func (d *Daemon) recorder() func(control.Change) {
 	files := audit.In(filepath.Join(d.options.State, "agent"))
 	return func(c control.Change) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/control"
 )
 
 // Options are what a daemon is made of.
@@ -31,6 +32,7 @@ type Daemon struct {
 	journal *journal[Event]
 	started time.Time
 	runners []*runner
+	audit   func(control.Change)
 
 	mu       sync.Mutex      // protects what follows; one reload at a time
 	ctx      context.Context //nolint:containedctx // that of Run, which parts begun by a reload live in
@@ -54,6 +56,7 @@ func New(o Options) (*Daemon, error) {
 	if d.options.Supervisor == nil {
 		d.options.Supervisor = &Supervisor{}
 	}
+	d.audit = d.recorder()
 	d.options.Kinds = append([]Kind{ownKind(d)}, o.Kinds...)
 	for _, k := range d.options.Kinds {
 		folder := filepath.Join(o.State, k.Name)
@@ -62,7 +65,7 @@ func New(o Options) (*Daemon, error) {
 		}
 		tell := func(e Event) { d.tell(k.Name, e) }
 		r := &runner{kind: k, tell: tell, state: "off"}
-		r.part = k.make(Host{Log: o.Log.With("part", k.Name), State: folder, Tell: tell, Snapshot: d.Snapshot})
+		r.part = k.make(Host{Log: o.Log.With("part", k.Name), State: folder, Tell: tell, Snapshot: d.Snapshot, Settings: d.settings, Audit: d.audit})
 		d.runners = append(d.runners, r)
 	}
 	return d, nil
@@ -165,6 +168,17 @@ func (d *Daemon) apply(blocks map[string]block) error {
 		}
 	}
 	return errors.Join(failed...)
+}
+
+func (d *Daemon) settings(part string) any {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, r := range d.runners {
+		if r.kind.Name == part {
+			return r.settings
+		}
+	}
+	return nil
 }
 
 // Snapshot gives the daemon as it stands.

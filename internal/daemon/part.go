@@ -38,6 +38,10 @@ type Host struct {
 	Tell  func(Event) // events are logged, kept for those who ask, and told to the notify scripts
 	// Snapshot asks every part for its status. Never call it from Set or Status.
 	Snapshot func() Snapshot
+	// Settings returns those that a part runs with, or nil. Never call it from Set or Status.
+	Settings func(part string) any
+	// Audit records a change that did not come through the daemon's socket.
+	Audit func(control.Change)
 }
 
 // A Kind is a part that a daemon can have: its block in the configuration, and how it is made.

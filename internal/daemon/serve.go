@@ -32,7 +32,7 @@ func (d *Daemon) Handler() http.Handler {
 			routes = append(routes, router.Routes()...)
 		}
 	}
-	return control.Gate{Routes: routes, Record: d.recorder()}.Handler()
+	return control.Gate{Routes: routes, Record: d.audit}.Handler()
 }
 
 func (d *Daemon) postReload(ctx context.Context, none control.None) (control.None, error) {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/order"
 	"github.com/drover-lvs/drover/internal/report"
 	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/trust"
@@ -41,10 +42,11 @@ func (p *Part) askAgent(ctx context.Context, plan plan, a *agent) {
 }
 
 func (a *agent) hear(asked time.Time, answer report.Report, err error) []status.Event {
+	before := a.report.Orders
 	if err == nil {
 		a.take(asked, answer)
 	}
-	return append(a.note(asked, err), a.noteLeaving()...)
+	return slices.Concat(a.note(asked, err), a.noteLeaving(), a.endedOrders(before))
 }
 
 // A name begins with a letter and has no colon, so it can't pass for the address of another machine.
@@ -57,6 +59,9 @@ func (a *agent) take(now time.Time, r report.Report) {
 	}
 	if r.Usage != nil {
 		r.Usage.CPU = min(max(r.Usage.CPU, 0), 1)
+	}
+	if o := r.Orders; o != nil {
+		o.Records = o.Records[:min(len(o.Records), order.MostShown)]
 	}
 	r.Parts = r.Parts[:min(len(r.Parts), report.MostFaults)]
 	r.Faults = r.Faults[:min(len(r.Faults), report.MostFaults)]

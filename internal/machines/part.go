@@ -27,6 +27,7 @@ type Part struct {
 
 	mu      sync.Mutex // protects what follows, and the agents and peers themselves
 	config  *config.Config
+	plan    plan
 	restart context.CancelFunc // ends what runs by the former configuration
 	agents  []*agent           // by address
 	peers   []*peer
@@ -88,6 +89,7 @@ func (p *Part) run(ctx context.Context, c *config.Config) error {
 func (p *Part) adopt(plan plan) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.plan = plan
 	p.agents = carryOver(p.agents, plan.addresses(), func(a netip.Addr) *agent { return &agent{contact: newContact(trust.Agent, a)} })
 	p.peers = carryOver(p.peers, plan.peers, func(a netip.Addr) *peer { return &peer{contact: newContact(trust.Director, a)} })
 	for _, a := range p.agents {

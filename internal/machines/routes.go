@@ -43,8 +43,11 @@ type BackupsView struct {
 	Backups report.Backups `json:"backups"`
 }
 
-// Routes answer from what was last heard: they never wait for another machine.
-func (p *Part) Routes() []control.Route {
+// Routes are the part's share of the API.
+func (p *Part) Routes() []control.Route { return append(p.viewRoutes(), p.orderRoutes()...) }
+
+// viewRoutes answer from what was last heard: they never wait for another machine.
+func (p *Part) viewRoutes() []control.Route {
 	get := func(path, name, summary string) control.Op {
 		return control.Op{Pattern: "GET " + path, Name: name, Role: control.Reader, Summary: summary}
 	}

@@ -48,7 +48,8 @@ func (p *Part) summaries() []status.Machine {
 // A machine is a summary with the report behind it.
 type machine struct {
 	status.Machine
-	report report.Report
+	report    report.Report
+	answersAt netip.Addr // where the report came from
 }
 
 // machines joins the addresses at which one agent answers, and gives each machine a name of its own.
@@ -78,4 +79,5 @@ func (p *Part) machines() (list []*machine) {
 
 func (m *machine) fill(a *agent) {
 	m.Contact, m.Health, m.LeavingSince, m.report = a.Contact, a.report.Health, a.leaving, a.report
+	m.answersAt = a.address
 }

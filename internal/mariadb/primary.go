@@ -19,11 +19,13 @@ func (s *server) shut(ctx context.Context) error {
 	return s.do(ctx, "stop writes", "SET lock_wait_timeout=2; SET GLOBAL read_only=1; SET lock_wait_timeout=30")
 }
 
+// clients are the site's connections, as what follows FROM.
+const clients = `information_schema.processlist WHERE host LIKE '%:%' AND user NOT LIKE 'drover\_%' AND command NOT LIKE 'Binlog%'`
+
 // dropClients ends the applications' sessions, whose open transactions would block replication. The server must be shut:
 // killing a session that waits for a replica lets its commit through.
 func (s *server) dropClients(ctx context.Context) {
-	ids, _ := s.column(ctx, "id", `SELECT id FROM information_schema.processlist
-		WHERE host LIKE '%:%' AND user NOT LIKE 'drover\_%' AND command NOT LIKE 'Binlog%'`) // TCP keepalive ends those that we miss
+	ids, _ := s.column(ctx, "id", "SELECT id FROM "+clients) // TCP keepalive ends those that we miss
 	for _, id := range ids {
 		_ = s.exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
 	}

@@ -12,6 +12,7 @@ type Status struct {
 	Writes   Writes         `json:"writes"`
 	Servers  []ServerStatus `json:"servers"`
 	Problems []Problem      `json:"problems"`
+	Self     Member         `json:"-"` // the server that sees it so
 }
 
 // Writes says what happens to a commit.
@@ -71,7 +72,7 @@ const heartbeatLimit = 3 * time.Second
 
 func (c *Cluster) describe(beating bool, more []Problem) Status {
 	p := c.servers.primary()
-	status := Status{Primary: c.servers.latest().name, Writes: c.servers.writes(), Problems: []Problem{}}
+	status := Status{Primary: c.servers.latest().name, Writes: c.servers.writes(), Problems: []Problem{}, Self: c.self.Member}
 	status.Problems = append(status.Problems, c.primaryProblems(status.Writes, beating)...)
 	for _, s := range c.servers {
 		line := ServerStatus{

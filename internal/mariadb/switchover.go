@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// DefaultPatience is how long a replica usually gets to catch up.
+const DefaultPatience = 30 * time.Second
+
 const (
 	closeEnough = 100 * time.Millisecond // a replica that catches up this fast may take over
 	pauseLimit  = 5 * time.Second        // for its last transactions, while nobody can write

@@ -9,10 +9,12 @@ import (
 	"net/http"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/order"
 	"github.com/drover-lvs/drover/internal/trust"
 )
 
@@ -22,13 +24,16 @@ type part struct {
 	meter meter
 	drain drain
 
+	orders     *order.Runner
+	preflights atomic.Int32
+
 	mu       sync.Mutex // protects what follows
 	settings settings
 	restart  context.CancelFunc // ends the server that runs by the former settings
 }
 
 func newPart(h daemon.Host) daemon.Part[settings] {
-	return &part{host: h, id: rand.Text(), restart: func() {}}
+	return &part{host: h, id: rand.Text(), orders: order.NewRunner(h), restart: func() {}}
 }
 
 func (p *part) Set(s settings) {
@@ -56,13 +61,16 @@ func (p *part) Run(ctx context.Context) (err error) {
 		s := p.settings
 		p.restart = stop
 		p.mu.Unlock()
-		err = p.serve(serving, s)
+		err = p.serve(serving, s, p.handler(ctx, s.name))
 		stop()
+	}
+	if ctx.Err() != nil {
+		p.orders.Wait()
 	}
 	return err
 }
 
-func (p *part) serve(ctx context.Context, s settings) error {
+func (p *part) serve(ctx context.Context, s settings, h http.Handler) error {
 	key := trust.KeyFile{Path: s.keyFile, Role: trust.Agent}
 	if _, err := key.TLS(trust.Director); err != nil {
 		return err
@@ -71,7 +79,12 @@ func (p *part) serve(ctx context.Context, s settings) error {
 	if err != nil {
 		return err
 	}
+	return trust.Serve(ctx, l, key, h, p.host.Log)
+}
+
+func (p *part) handler(life context.Context, name string) http.Handler {
 	mux := http.NewServeMux()
+	p.takeOrders(life, mux)
 	mux.HandleFunc("POST "+Path, func(w http.ResponseWriter, r *http.Request) {
 		var q Question
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, Largest)).Decode(&q); err != nil {
@@ -80,9 +93,9 @@ func (p *part) serve(ctx context.Context, s settings) error {
 		}
 		from, _, _ := net.SplitHostPort(r.RemoteAddr)
 		p.drain.hear(route{from, fmt.Sprint(r.Context().Value(http.LocalAddrContextKey))}, q)
-		control.Answer(w, http.StatusOK, p.report(s.name, q.VIPs))
+		control.Answer(w, http.StatusOK, p.report(name, q.VIPs))
 	})
-	return trust.Serve(ctx, l, key, mux, p.host.Log)
+	return mux
 }
 
 func (p *part) report(name string, vips []netip.Addr) *Report {
@@ -91,6 +104,8 @@ func (p *part) report(name string, vips []netip.Addr) *Report {
 	r.addLeaks(append(vips, ownVIPs(s)...))
 	r.addUsage(p.meter.read())
 	r.addAgent(time.Now(), s)
+	r.Orders = p.machine(s).Offer()
+	r.Orders.Records = p.orders.Records()
 	r.DrainID = p.drain.current()
 	return r
 }

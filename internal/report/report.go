@@ -8,6 +8,7 @@ import (
 	"github.com/drover-lvs/drover/internal/backup"
 	"github.com/drover-lvs/drover/internal/filesync"
 	"github.com/drover-lvs/drover/internal/mariadb"
+	"github.com/drover-lvs/drover/internal/order"
 	"github.com/drover-lvs/drover/internal/status"
 )
 
@@ -39,10 +40,11 @@ type Report struct {
 	ID   string `json:"id"` // random, new at each start: shows that two addresses are one machine
 	Name string `json:"name"`
 	status.Health
-	DrainID  string    `json:"drain_id,omitempty"` // set while it asks to be drained
-	Files    *Files    `json:"files,omitempty"`
-	Database *Database `json:"database,omitempty"`
-	Backups  *Backups  `json:"backups,omitempty"`
+	DrainID  string       `json:"drain_id,omitempty"` // set while it asks to be drained
+	Files    *Files       `json:"files,omitempty"`
+	Database *Database    `json:"database,omitempty"`
+	Backups  *Backups     `json:"backups,omitempty"`
+	Orders   *order.Offer `json:"orders,omitempty"` // absent if the agent is too old to take any
 }
 
 // The status of the agent's other parts, as its own API gives it.

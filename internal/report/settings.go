@@ -2,13 +2,16 @@ package report
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/keyword"
+	"github.com/drover-lvs/drover/internal/order"
 	"github.com/drover-lvs/drover/internal/trust"
 )
 
@@ -23,6 +26,7 @@ type settings struct {
 	address       netip.Addr
 	port          int
 	drainTimeout  time.Duration
+	allowed       []order.Kind
 }
 
 // Kind is the report as a part of an agent.
@@ -36,6 +40,18 @@ var keywords = keyword.Table[settings]{
 	keyword.Address("listen", "answer on this address only; default: on all", func(s *settings) *netip.Addr { return &s.address }),
 	keyword.Number("port", "PORT", "TCP; default: 8850", 1, 65535, func(s *settings) *int { return &s.port }),
 	keyword.Duration("drain_timeout", "how long to wait for connections to end, up to 75s; 0: never drain; default: 30s", func(s *settings) *time.Duration { return &s.drainTimeout }),
+	{Name: "allow", Values: "ORDER...", Help: "what the console may tell this agent to do: switchover, restore_beside, restore_over; may be repeated; default: nothing", Read: readAllow},
+}
+
+func readAllow(s *settings, l *keyword.Line) error {
+	words, err := l.Texts()
+	for _, word := range words {
+		if !slices.Contains(order.Kinds, order.Kind(word)) {
+			return fmt.Errorf("%q: expected switchover, restore_beside or restore_over", word)
+		}
+		s.allowed = append(s.allowed, order.Kind(word))
+	}
+	return err
 }
 
 func defaults() settings {

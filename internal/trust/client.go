@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"os"
 	"syscall"
+	"time"
 )
 
 // ErrAnswer says that a machine with the right key has sent something that can't be used.
@@ -20,6 +21,8 @@ var ErrAnswer = errors.New("its answer can't be used")
 
 // A Client asks one machine over a connection that it keeps. It uses no proxy and follows no redirect.
 type Client struct {
+	Timeout time.Duration // of a question with its answer
+
 	address   netip.AddrPort
 	limit     int64
 	transport *http.Transport
@@ -35,7 +38,7 @@ func NewClient(c Credentials, peer Role, address netip.AddrPort, limit int64) *C
 		dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: Timeout}, Config: settings}
 		return dialer.DialContext(ctx, network, address.String())
 	}
-	return &Client{address, limit, &http.Transport{DialTLSContext: dial, MaxResponseHeaderBytes: 16 << 10}}
+	return &Client{Timeout, address, limit, &http.Transport{DialTLSContext: dial, MaxResponseHeaderBytes: 16 << 10}}
 }
 
 // Close closes the connection.
@@ -43,7 +46,7 @@ func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // Ask posts a question as JSON and reads the answer. The error may wrap ErrOtherKey or ErrAnswer.
 func (c *Client) Ask(ctx context.Context, path string, question, answer any) error {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	body, err := json.Marshal(question)
 	if err != nil {
@@ -79,7 +82,7 @@ func (c *Client) brief(err error) error {
 		return err
 	}
 	if os.IsTimeout(err) {
-		return fmt.Errorf("port %d: no answer in %v", c.address.Port(), Timeout)
+		return fmt.Errorf("port %d: no answer in %v", c.address.Port(), c.Timeout)
 	}
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return fmt.Errorf("port %d: %w", c.address.Port(), errno)

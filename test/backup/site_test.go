@@ -28,6 +28,7 @@ type site struct {
 	repository string // what follows that keyword
 	lines      string // more for the block backup
 	dbLines    string // more for the block mariadb
+	blocks     string // others, for the agent
 }
 
 func newSite(t *testing.T) *site {
@@ -113,7 +114,7 @@ func (s *site) configure() {
 	if s.db != nil {
 		text += fmt.Sprintf("mariadb {\nsocket %s\n%s\n}\n", s.db.Socket, s.dbLines)
 	}
-	must(s.t, os.WriteFile(s.path("conf.new"), []byte(text+"}\n"), 0o600))
+	must(s.t, os.WriteFile(s.path("conf.new"), []byte(text+"}\n"+s.blocks), 0o600))
 	must(s.t, os.Rename(s.path("conf.new"), s.path("conf")))
 }
 

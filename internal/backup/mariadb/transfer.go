@@ -14,13 +14,15 @@ import (
 
 // The names of the databases that a restore creates begin with these.
 const (
-	newPrefix = "drover_new_"
-	oldPrefix = "drover_old_"
+	newPrefix  = "drover_new_"
+	oldPrefix  = "drover_old_"
+	copyPrefix = "drover_copy_"
 )
 
 // Ours tells whether a database is Drover's and not the site's: a restore created it, or it says who is the primary today.
 func Ours(database string) bool {
-	return database == "drover" || strings.HasPrefix(database, newPrefix) || strings.HasPrefix(database, oldPrefix)
+	return database == "drover" || strings.HasPrefix(database, newPrefix) || strings.HasPrefix(database, oldPrefix) ||
+		strings.HasPrefix(database, copyPrefix)
 }
 
 // A Transfer brings tables into a running server with plain SQL, so its replicas and binary logs follow. It keeps a journal, from
@@ -28,6 +30,7 @@ func Ours(database string) bool {
 type Transfer struct {
 	Journal string  `json:"-"` // the path of a file
 	Live    *Conn   `json:"-"`
+	Beside  bool    `json:"-"` // the loads are for Keep, not for Switch
 	Loads   []*Load `json:"loads"`
 }
 
@@ -77,6 +80,9 @@ func (c *Conn) CheckPrimary(ctx context.Context) error {
 func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string, begin func(rows int64) tool.Counter) error {
 	stamp := time.Now().Format("20060102_150405_") + strings.ToLower(rand.Text()[:4])
 	l := &Load{Database: database, Table: table, New: newPrefix + stamp, Old: oldPrefix + stamp}
+	if t.Beside {
+		l.New = copyPrefix + stamp
+	}
 	rows, err := l.read(ctx, from)
 	if err != nil {
 		return err

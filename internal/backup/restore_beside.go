@@ -1,0 +1,29 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"path/filepath"
+	"strings"
+)
+
+// copyFolder names a new folder for a copy, where no web server serves it and no job cleans up.
+func (s *Site) copyFolder() string {
+	return filepath.Join(cmp.Or(s.Work, s.state), "copy-"+s.Now().Format("20060102-150405-")+strings.ToLower(rand.Text()[:4]))
+}
+
+// keepBeside leaves the staged database in the running server, under its own name.
+func (r *restore) keepBeside(ctx context.Context) (err error) {
+	l := r.tables.Loads[0]
+	if err := r.tables.Keep(ctx, l); err != nil {
+		return err
+	}
+	item := r.databaseItem(l.New)
+	r.Meter.Begin("comparing tables", 0, "")
+	if item.Rows, err = r.tables.Count(ctx, l); err != nil { // damage there may be the reason for this restore
+		r.result.Notes.add("can't count the live rows: %v", err)
+	}
+	r.result.Items = []Item{item}
+	return nil
+}

@@ -1,0 +1,49 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// A Preflight is what a switchover would meet.
+type Preflight struct {
+	Behind   uint64   `json:"transactions_behind"` // the new primary applies them first
+	Replicas []string `json:"replicas"`            // that will follow it
+	Left     []string `json:"left,omitempty"`      // the servers that are down, or can't follow
+	Longest  uint64   `json:"longest_seconds"`     // of the site's running statements; a long write stops the switchover
+}
+
+// Preflight checks a switchover from this server to the named one. It locks and changes nothing.
+func (c *Cluster) Preflight(ctx context.Context, to string) (*Preflight, error) {
+	if _, err := c.servers.named(to); err != nil {
+		return nil, err
+	}
+	c.survey(ctx)
+	old := c.self
+	switch err := c.needSelf(); {
+	case err != nil:
+		return nil, err
+	case old != c.servers.primary():
+		return nil, fmt.Errorf("%s is not the primary: see drover mariadb status", old.Name)
+	case old.Name == to:
+		return nil, fmt.Errorf("%s is the primary already", to)
+	}
+	next, err := c.servers.successor(old, to)
+	if err != nil {
+		return nil, err
+	}
+	r, err := old.one(ctx, `SELECT IFNULL(MAX(IF(command='Sleep', 0, time)), 0) longest,
+		IS_FREE_LOCK('drover_restore') free FROM `+clients)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %s", old.Name, brief(err))
+	}
+	if r["free"] != "1" {
+		return nil, errors.New("a restore is writing to the primary: wait until it ends")
+	}
+	replicas := c.servers.usable().without(next).where(func(s *server) bool { return s == old || s.follows(old) && !s.errant() && !s.writable })
+	return &Preflight{
+		Behind: next.applied.behind(old.applied), Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
+		Longest: r.number("longest"),
+	}, nil
+}

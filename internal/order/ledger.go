@@ -1,0 +1,82 @@
+package order
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/google/renameio/v2"
+)
+
+const (
+	ledgerVersion = 1
+	// mostKept is how many orders an agent recognises when they come again.
+	mostKept = 200
+	// MostShown bounds the records in an Offer. With the next two, it keeps a report within its size.
+	MostShown   = 5
+	mostNotes   = 8
+	longestText = 1000 // bytes
+)
+
+// A ledger is the file with an agent's orders.
+type ledger struct {
+	Version int      `json:"version"`
+	Records []Record `json:"records"` // newest first
+}
+
+func readLedger(path string) ([]Record, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	var l ledger
+	if err = json.Unmarshal(text, &l); l.Version > ledgerVersion {
+		return nil, fmt.Errorf("%s is from a newer Drover: upgrade again, or move the file away", path)
+	}
+	for i := 0; err == nil && i < len(l.Records); i++ {
+		err = l.Records[i].Validate()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged (%w): move the file away", path, err)
+	}
+	return l.Records, nil
+}
+
+func writeLedger(path string, records []Record) error {
+	text, err := json.Marshal(ledger{ledgerVersion, records})
+	if err != nil {
+		return err
+	}
+	folder, err := os.Open(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	defer folder.Close()
+	if err := renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(folder.Name())); err != nil {
+		return err
+	}
+	return folder.Sync()
+}
+
+func short(text string) string {
+	if len(text) <= longestText {
+		return text
+	}
+	return strings.ToValidUTF8(text[:longestText], "") + "..."
+}
+
+func shortList(texts []string) (list []string) {
+	for i, text := range texts {
+		if i == mostNotes {
+			return append(list, fmt.Sprintf("and %d more", len(texts)-i))
+		}
+		list = append(list, short(text))
+	}
+	return list
+}
