@@ -71,7 +71,7 @@ func (p *Part) give(ctx context.Context, machine string, q order.Request) (order
 	// The audit needs the answer, even if the caller leaves.
 	reply, err := p.send(context.WithoutCancel(ctx), machine, order.Path, q, "the order may have started; sending the same one again is safe")
 	if err == nil {
-		control.Did(ctx, "told %s to %s", machine, q.Order)
+		control.Did(ctx, "gave %s an order: %s", machine, q.Order)
 	}
 	return reply.Record, err
 }
@@ -89,13 +89,13 @@ func (a *agent) endedOrders(before *order.Offer) (events []status.Event) {
 		if known || r.State == order.Running || r.Validate() != nil {
 			continue
 		}
-		state, verb, level := "DONE", "has finished", slog.LevelInfo
+		state, verb, level := "DONE", "has finished an order", slog.LevelInfo
 		if r.State != order.Done {
-			state, verb, level = "FAILED", "could not finish", slog.LevelWarn
+			state, verb, level = "FAILED", "could not finish an order", slog.LevelWarn
 		}
 		events = append(events, status.Event{
 			Kind: kindOrder, State: state, Level: level, Reason: control.OneLine(r.Error),
-			Message: fmt.Sprintf("The agent at %s %s the order to %s", a.address, verb, r.Order),
+			Message: fmt.Sprintf("The agent at %s %s: %s", a.address, verb, r.Order),
 		})
 	}
 	return events

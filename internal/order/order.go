@@ -81,15 +81,15 @@ func (o Order) String() string {
 		text = fmt.Sprintf("restore table %q of %q", r.Table, r.Database)
 	}
 	if r.Backup != "" {
-		text += " from " + r.Backup
+		text += ", from backup " + r.Backup
 	}
 	if !r.Time.IsZero() {
-		text += " as of " + r.Time.UTC().Format(time.RFC3339)
+		text += ", as of " + r.Time.UTC().Format(time.RFC3339)
 	}
 	if r.Over {
-		return text + " over the live one"
+		return text + ", over the live one"
 	}
-	return text + " beside the live one"
+	return text + ", beside the live one"
 }
 
 // Validate checks the form of an order. Its error is a *control.Error.

@@ -17,7 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 )
 
-// TestConsole reads the site's data from the BACKUP's console, and cuts the MASTER's power.
+// TestConsole reads the site's data from the BACKUP's console, gives orders there, and cuts the MASTER's power.
 func TestConsole(t *testing.T) {
 	s, err := lamp.Up(t.Context(), lamp.Config{
 		LAMP: lab.LAMP{Servers: 2, Combined: true}, Name: leftover.Prefix() + "con", Web: lab.Nginx, Program: program, Console: true,
@@ -56,6 +56,7 @@ func TestConsole(t *testing.T) {
 	if out, err := browser.CombinedOutput(); err != nil {
 		t.Errorf("the Data screen: %v\n%s", err, out)
 	}
+	giveOrders(t, s, console.URL)
 	must(t, s.StopServer(t.Context(), "rs1"))
 	shows("/v1/verdict", "director_silent")
 }

@@ -85,8 +85,8 @@ export const t = words(
     roles: 'What each role can do',
     yes: 'yes',
     watch: 'Watch the cluster',
-    operate: 'Drain, move VIPs',
-    configure: 'Configure',
+    operate: 'Drain, move VIPs and the database',
+    configure: 'Configure, restore',
     manage: 'Users and tokens',
   },
   {
@@ -171,8 +171,8 @@ export const t = words(
     roles: '各角色的权限',
     yes: '可以',
     watch: '查看集群',
-    operate: '排空服务器、迁移 VIP',
-    configure: '修改配置',
+    operate: '排空服务器、迁移 VIP、切换主库',
+    configure: '修改配置、恢复数据',
     manage: '管理用户和令牌',
   },
 );

@@ -74,8 +74,8 @@
       <div class="stack">
         {#each subjects[tab] as [subject, report] (tab + subject)}
           <div class={{ stale: report.state !== 'answers' }}>
-            {#if 'database' in report}<Database database={report.database} machine={report.machine} />
-            {:else}<Backups backups={report.backups} machine={report.machine} />{/if}
+            {#if 'database' in report}<Database database={report.database} />
+            {:else}<Backups backups={report.backups} />{/if}
           </div>
         {/each}
       </div>

@@ -1,21 +1,17 @@
 <script lang="ts">
   import type { Schemas } from '../lib/api';
-  import { command } from '../lib/command';
   import { count } from '../lib/format';
   import { narrow } from '../lib/settings.svelte';
-  import Select from '../ui/Select.svelte';
+  import Switchover from '../orders/Switchover.svelte';
   import Shape from '../ui/Shape.svelte';
   import Text from '../ui/Text.svelte';
   import Replication from './Replication.svelte';
   import { lag, memberHealth } from './reports';
   import { t, terms } from './words';
 
-  let { database, machine }: { database: Schemas['MariadbStatus']; machine: string } = $props();
+  let { database }: { database: Schemas['MariadbStatus'] } = $props();
 
   const servers = $derived(database.servers ?? []);
-  const replicas = $derived(servers.filter(({ role, replicating }) => role === 'replica' && replicating).map(({ name }) => name));
-  let picked = $state('');
-  const to = $derived(replicas.includes(picked) ? picked : (replicas[0] ?? ''));
 </script>
 
 <div class="split">
@@ -57,16 +53,5 @@
         {text} <span class="muted"><Text text={cure} /></span>
       </p>{/each}
   </section>
-  <section class="panel">
-    <h2>{t.switchOver}</h2>
-    {#if to}
-      <Select
-        label={t.newPrimary}
-        options={Object.fromEntries(replicas.map((name) => [name, name]))}
-        bind:value={() => to, (name) => (picked = name)}
-      />
-      <p>{t.switchHint} {t.runOn(machine)}</p>
-      <p class="shell">{command('mariadb switchover', [], { to })}</p>
-    {:else}<p class="muted">{t.noReplica}</p>{/if}
-  </section>
+  <Switchover {database} />
 </div>

@@ -94,6 +94,21 @@ export const phrases: Record<string, string> = {
   'the connection table is full, and NAT needs an entry': '连接表已满，NAT 无法新建连接',
   'denied by an access rule: see drover acl list': '被访问规则拒绝，见 drover acl list',
 
+  // Orders
+  'gave %s an order': '向 $1 下发了指令',
+  'switch the database over to %s': '将主库切换到 $1',
+  'restore database %q': '恢复库 $1',
+  'restore table %q of %q': '恢复 $2 中的表 $1',
+  'restore folder %q': '恢复目录 $1',
+  'from backup %s': '使用备份 $1',
+  'as of %s': '时间点 $1',
+  'over the live one': '覆盖线上数据',
+  'beside the live one': '恢复为副本',
+  'The agent at %s has finished an order': '$1 的 agent 已完成指令',
+  'The agent at %s could not finish an order': '$1 的 agent 未能完成指令',
+  'backup %s has no %s %q': '备份 $1 中没有 $3',
+  'check the name, or give a time at which it existed': '请检查名称，或指定它存在的时间点',
+
   // The audit trail
   'disabled %s': '停用了 $1',
   'enabled %s': '启用了 $1',

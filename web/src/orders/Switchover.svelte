@@ -1,0 +1,42 @@
+<script lang="ts">
+  import type { Schemas } from '../lib/api';
+  import { session } from '../lib/session.svelte';
+  import Select from '../ui/Select.svelte';
+  import NotAllowed from './NotAllowed.svelte';
+  import { allows, follow, switchCommand, type Agent } from './orders.svelte';
+  import Records from './Records.svelte';
+  import SwitchoverDialog from './SwitchoverDialog.svelte';
+  import { t } from './words';
+
+  let { database }: { database: Schemas['MariadbStatus'] } = $props();
+
+  const servers = $derived(database.servers ?? []);
+  const orders = follow('switchover', ({ member }) => servers.some(({ address }) => address === member));
+  const primary = $derived(servers.find(({ name }) => name === database.primary));
+  const agent = $derived(orders.answering().find(({ member }) => member === primary?.address));
+  const replicas = $derived(servers.filter(({ role, replicating }) => role === 'replica' && replicating).map(({ name }) => name));
+  let picked = $state('');
+  const to = $derived(replicas.includes(picked) ? picked : (replicas[0] ?? ''));
+  // The dialog keeps its subject, whatever happens meanwhile.
+  let asked = $state.raw<{ agent: Agent; to: string }>();
+</script>
+
+<section class="panel">
+  <h2>{t.switchTitle}</h2>
+  {#if to}
+    <Select
+      label={t.newPrimary}
+      options={Object.fromEntries(replicas.map((name) => [name, name]))}
+      bind:value={() => to, (name) => (picked = name)}
+    />
+    {#if orders.loaded() && !allows(agent, 'switchover')}<NotAllowed {agent} kinds="switchover" />{/if}
+    <p class="shell">{switchCommand(to)}</p>
+    {#if agent && allows(agent, 'switchover') && session.may('operate')}
+      <button class="btn main" disabled={!agent.primary || !orders.ready(agent)} onclick={() => (asked = { agent, to })}>
+        {t.switchButton}…
+      </button>
+    {/if}
+  {:else}<p class="muted">{t.noReplica}</p>{/if}
+  <Records list={orders.latest()} />
+</section>
+{#if asked}<SwitchoverDialog {...asked} onsent={orders.add} onclose={() => (asked = undefined)} />{/if}
