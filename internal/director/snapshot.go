@@ -63,7 +63,7 @@ func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]chec
 	s := status.ServerStatus{
 		Name: rs.Name, Address: rs.Destination.Addr, Forwarding: rs.Destination.Forwarding.String(), Alive: p.state.Servers[i].Alive, Configured: rs.Destination.Weight,
 		Inhibit: rs.Inhibit, Since: p.since[i], Reason: d.why(p, i, states), Checks: make([]status.CheckStatus, len(rs.Checks)),
-		Leaving: p.verdicts[i].Leaving, Standby: d.standsBy(p, i),
+		Leaving: p.verdicts[i].Leaving, Standby: d.standsBy(p, i, states),
 	}
 	if len(p.applied) > 0 {
 		for _, dest := range p.applied[0].Destinations {

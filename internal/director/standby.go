@@ -1,9 +1,11 @@
 package director
 
+import "github.com/drover-lvs/drover/internal/checker"
+
 // standsBy reports whether a database server is out of a pool only because another one has the role.
-func (d *Director) standsBy(p *poolState, server int) bool {
+func (d *Director) standsBy(p *poolState, server int, states map[checker.Key]checker.State) bool {
 	for _, key := range p.checks[server] {
-		if state := d.known[key]; !state.Up && !state.Last.StandsBy() {
+		if state := d.checkState(key, states); !state.Up && !state.Last.StandsBy() {
 			return false
 		}
 	}
