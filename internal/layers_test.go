@@ -29,13 +29,14 @@ var above = []string{"*"}
 
 // part returns what a part of the director uses: the frame, and what it names.
 func part(more ...string) []string {
-	return append([]string{"lvs", "charset", "config", "status", "control", "daemon"}, more...)
+	return append([]string{"lvs", "charset", "redact", "config", "status", "control", "daemon"}, more...)
 }
 
 // layers are in order: each imports only those before it, and of them only what it uses.
 var layers = []layer{
 	{"lvs", nil},
 	{"charset", nil},
+	{"redact", nil},
 	{"namespace", nil},
 	{"process", nil},
 	{"firewall", []string{"lvs"}},
@@ -46,16 +47,16 @@ var layers = []layer{
 	{"connsync", []string{"lvs"}},
 	{"syncdaemon", []string{"lvs", "namespace", "process", "ipvsadm", "connsync"}},
 	{"script", []string{"charset"}},
-	{"checker", []string{"lvs", "charset", "script"}},
+	{"checker", []string{"redact", "lvs", "charset", "script"}},
 	{"vrrp", []string{"charset"}},
 	{"announce", above},
-	{"config", []string{"lvs", "charset", "script", "checker", "vrrp"}},
+	{"config", []string{"redact", "lvs", "charset", "script", "checker", "vrrp"}},
 	{"status", []string{"lvs", "checker", "vrrp", "config"}},
 	{"plan", []string{"lvs", "datapath", "config", "status"}},
 	{"keyword", []string{"config"}},
 	{"progress", nil},
 	{"control", []string{"progress"}},
-	{"configfile", []string{"charset", "config", "control"}},
+	{"configfile", []string{"redact", "charset", "config", "control"}},
 	{"audit", []string{"control"}},
 	{"daemon", []string{"audit", "config", "status", "keyword", "control", "script"}},
 	{"remote", []string{"script", "process"}},

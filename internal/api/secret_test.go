@@ -44,6 +44,8 @@ MYSQL_CHECK {
 login lvs
 passwd SECRET8
 }
+HTTP_GET { url { path /health?token=SECRET9 } }
+MISC_CHECK { misc_path "/bin/true --password 'a SECRETa'" }
 }
 }
 `

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/redact"
 )
 
 // httpAsker is HTTP_GET and SSL_GET. Each time it asks for all urls, those that failed last first: the server is up when
@@ -30,7 +32,7 @@ func (a *httpAsker) ask(ctx context.Context) (int, bool, error) {
 		if err := a.askURL(ctx, &urls[at]); err != nil {
 			a.first = at
 			if len(urls) > 1 {
-				err = fmt.Errorf("%s: %w", urls[at].Path, err)
+				err = fmt.Errorf("%s: %w", redact.URL(urls[at].Path), err)
 			}
 			return 0, false, err
 		}
@@ -45,7 +47,7 @@ func (a *httpAsker) askURL(ctx context.Context, u *URL) error {
 		return err
 	}
 	if body.note != "" && a.odd == "" {
-		a.odd = u.Path + ": " + body.note
+		a.odd = redact.URL(u.Path) + ": " + body.note
 	}
 	return u.judge(status, body)
 }

@@ -21,6 +21,8 @@ type Config struct {
 
 	written        map[string]string // see Written
 	lacksInterface bool              // Load has warned of one
+
+	Redacted bool // set by Masked: its text and JSON hide the secrets in commands and URLs
 }
 
 // An InitFile is init_file of a track_file.

@@ -24,6 +24,7 @@ func MaskURL(address string) string {
 // Masked gives the configuration without what is secret, for others than who can read its file. Passwords and keys are never shown.
 func (c *Config) Masked() *Config {
 	masked := *c
+	masked.Redacted = true
 	masked.Drover.Webhooks = slices.Clone(c.Drover.Webhooks)
 	for i := range masked.Drover.Webhooks {
 		w := &masked.Drover.Webhooks[i]

@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/checker"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/redact"
 )
 
 // WriteText writes the effective model: with defaults, inheritance and limits applied.
@@ -42,7 +43,7 @@ func (c *Config) Model() (Block, error) {
 
 // shown is the model as it is shown.
 func (c *Config) shown() *section {
-	p := &sectionWriter{at: &section{kind: "configuration", name: c.File}}
+	p := &sectionWriter{at: &section{kind: "configuration", name: c.File}, redacted: c.Redacted}
 	p.global(&c.Global)
 	p.drover(&c.Drover)
 	p.addresses("static address", c.VRRP.StaticAddresses)
@@ -57,7 +58,10 @@ func (c *Config) shown() *section {
 }
 
 // A sectionWriter makes the sections of a model.
-type sectionWriter struct{ at *section }
+type sectionWriter struct {
+	at       *section
+	redacted bool
+}
 
 // block shows a section inside of the present one.
 func (p *sectionWriter) block(kind, name string, f func()) {
@@ -73,7 +77,7 @@ func (p *sectionWriter) value(name string, value any) {
 	if script, ok := value.(*Script); ok {
 		value = ""
 		if script != nil {
-			value = script.text()
+			value = script.text(p.redacted)
 		}
 	}
 	if value != reflect.Zero(reflect.TypeOf(value)).Interface() {
@@ -96,8 +100,11 @@ func (p *sectionWriter) each(name string, values ...string) {
 	}
 }
 
-func (s *Script) text() string {
+func (s *Script) text(redacted bool) string {
 	text := strings.Join(s.Command, " ")
+	if redacted {
+		text = redact.Command(s.Command)
+	}
 	if s.User != "" {
 		text += " as " + s.User
 	}
@@ -281,7 +288,7 @@ func (p *sectionWriter) kind(c *checker.Check) {
 			p.url(&c.HTTP.URLs[i])
 		}
 	case c.Misc != nil:
-		p.value("program", (&Script{Command: c.Misc.Command, User: c.Misc.User, Group: c.Misc.Group}).text())
+		p.value("program", &Script{Command: c.Misc.Command, User: c.Misc.User, Group: c.Misc.Group})
 		p.always("timeout", c.Misc.Timeout)
 		p.value("dynamic", c.Misc.Dynamic)
 	case c.DNS != nil:
@@ -310,7 +317,11 @@ func (p *sectionWriter) kind(c *checker.Check) {
 }
 
 func (p *sectionWriter) url(u *checker.URL) {
-	p.block("url", u.Path, func() {
+	path := u.Path
+	if p.redacted {
+		path = redact.URL(path)
+	}
+	p.block("url", path, func() {
 		p.value("virtual host", u.VirtualHost)
 		var ranges []string
 		for _, r := range u.Status {

@@ -68,8 +68,8 @@ func guardAs(file, id, old string, d *draft) (map[string]bool, error) {
 		return nil, err
 	}
 	var before, after claims
-	if before.collect(nil, "", was.statements, wasMasked.statements) != nil ||
-		after.collect(nil, "", is.statements, isMasked.statements) != nil || !slices.Equal(is.findings, isMasked.findings) {
+	if before.collect(nil, "", "", was.statements, wasMasked.statements) != nil ||
+		after.collect(nil, "", "", is.statements, isMasked.statements) != nil || !slices.Equal(is.findings, isMasked.findings) {
 		return nil, errOpaque
 	}
 	maps.Copy(is.ids, was.ids)

@@ -35,6 +35,10 @@ virtual_server 192.0.2.1 80 {
   IMAP_CHECK { passwd $MAIL }
  }
  real_server 198.51.100.12 80 { notify_up /bin/true }
+ real_server 198.51.100.14 80 {
+  notify_down "/bin/true --password=SECRET6"
+  SSL_GET { url { path /?token=SECRET7 } }
+ }
 }
 `
 
@@ -86,6 +90,8 @@ func TestGuard(t *testing.T) {
 		{"a variable that is no longer secret", "passwd ***1.3***", "", "would be readable"},
 		{"an included one that is no longer secret", "passwd ***1.4***", "", "used as secrets"},
 		{"a token for another host", "hooks.example.com", "other.example.com", secret},
+		{"a URL's token for another host", "SSL_GET {", "SSL_GET { connect_ip 203.0.113.9\n", secret},
+		{"a URL's token under another name", "?token=", "?t=", secret},
 		{"a password for another host", "REDIS_CHECK {", "REDIS_CHECK { connect_ip 203.0.113.9", secret},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -122,6 +128,7 @@ var maskRows = [][2]string{
 	{"$A=x\n$B=${A}y\n$C=z\npasswd ${B}", "$A=*\n$B=*\n$C=z\npasswd *"},
 	{"$A=\\\nx\npasswd $A", "$A=\\\n*\npasswd *"},
 	{"$M=a { \\\nauth_pass x \\\n}", "$M=a { \\\nauth_pass * \\\n}"},
+	{"$A=x\nscript \"mysql -p${A}\"", "$A=*\nscript \"mysql -p*\""},
 	{"~LST(p, x, y) passwd $p", "~LST(p,*) passwd *"},
 }
 

@@ -56,7 +56,7 @@ const deepest = 16
 
 // collect walks a block twice at once: as it is, and as it reads with the secrets masked. Where the two differ, a secret
 // has arrived, whatever variables it went through.
-func (c *claims) collect(parents []*config.Statement, place string, block, masked []config.Statement) error {
+func (c *claims) collect(parents []*config.Statement, place, sentTo string, block, masked []config.Statement) error {
 	if len(block) != len(masked) || len(parents) > deepest {
 		return errOpaque
 	}
@@ -67,7 +67,7 @@ func (c *claims) collect(parents []*config.Statement, place string, block, maske
 			fmt.Fprintf(&target, "%q", block[i].Words)
 		}
 	}
-	sentTo := digest(target.String())
+	sentTo = digest(sentTo + target.String()) // a url is a block in its check
 	for i := range block {
 		s := &block[i]
 		key := digest(fmt.Sprintf("%s%q%q%v", place, s.Words, s.Escaped(), s.HasBlock))
@@ -81,7 +81,7 @@ func (c *claims) collect(parents []*config.Statement, place string, block, maske
 				first = &masked[i]
 			}
 		}
-		if err := c.collect(append(parents, s), key, s.Block, masked[i].Block); err != nil {
+		if err := c.collect(append(parents, s), key, sentTo, s.Block, masked[i].Block); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/redact"
 )
 
 // Secrets are found in the text and not in what it parses to, because comments and the lines for other hosts hold them too.
@@ -57,6 +59,9 @@ func (v variables) secrets(text string) []span {
 		var found []span
 		found, continued = v.defined(line, continued)
 		found = append(found, afterKeywords(line)...)
+		for _, s := range redact.Find(line) {
+			found = append(found, span{s.From, s.To})
+		}
 		slices.SortFunc(found, func(a, b span) int { return a.from - b.from })
 		for _, s := range found {
 			if n := len(all); n > 0 && at+s.from <= all[n-1].to {

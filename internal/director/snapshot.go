@@ -5,6 +5,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/checker"
+	"github.com/drover-lvs/drover/internal/redact"
 	"github.com/drover-lvs/drover/internal/status"
 )
 
@@ -91,7 +92,7 @@ func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]chec
 func what(c *checker.Check) string {
 	switch {
 	case c.HTTP != nil && len(c.HTTP.URLs) > 0:
-		return c.HTTP.URLs[0].Path
+		return redact.URL(c.HTTP.URLs[0].Path)
 	case c.Misc != nil:
 		return c.Misc.Command[0]
 	case c.File != nil:

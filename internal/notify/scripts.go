@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/charset"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/redact"
 	"github.com/drover-lvs/drover/internal/script"
 	"github.com/drover-lvs/drover/internal/status"
 )
@@ -84,7 +84,7 @@ func command(s *config.Script, g *config.Global) script.Command {
 
 func (n *Notifier) run(ctx context.Context, s *config.Script, g *config.Global) {
 	c := command(s, g)
-	name := charset.Readable(strings.Join(s.Command, " "))
+	name := charset.Readable(redact.Command(s.Command))
 	exit, err := script.Run(ctx, c)
 	switch {
 	case errors.Is(err, script.ErrInsecure):

@@ -1,0 +1,84 @@
+// Package redact finds passwords and tokens in command lines and URLs, by the words around them. It can't know one that
+// stands alone, such as the second argument of a script.
+package redact
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	name = `(?i:[\w.-]*(?:password|passwd|pwd|secret|token|apikey|signature)|(?:[\w.-]*[_.-])?(?:pass|key|auth|sig|sign))`
+	// A bare value leaves the quote or the brace that closes what it stands in.
+	bare  = `((?:\$\{[^}]*\}|\\[^"'\n]|\}+[^\s"'}]|[^\s"'}\\])+)`
+	value = `(?:'([^'\n]+)'|\\"([^"\n]+)\\"|"([^"\n]+)"|['"]?` + bare + `)`
+	gap   = `[ \t]+`
+	// options leads from a program's name to one of its options.
+	options = `\b[^|;\n]*?[ \t]['"]?`
+)
+
+// Each group of a pattern is a secret. The hint spares most lines of a large file the regular expression.
+var patterns = []struct {
+	hint string
+	*regexp.Regexp
+}{
+	{"=", regexp.MustCompile(`[?&]` + name + `=((?:\$\{[^}]*\}|[^\s"'&}\\])+)`)},
+	{"=", regexp.MustCompile(`(?:^|[\s"'=])` + name + `=` + value)},
+	{"--", regexp.MustCompile(`[ \t]--` + name + gap + value)},
+	{"://", regexp.MustCompile(`://[^\s/:@"']*:([^\s/"']+)@`)},
+	{":", regexp.MustCompile(`(?i:authorization:[ \t]*\w+` + gap + `|\bx-` + name + `:[ \t]*)` + bare)},
+	{"-p", regexp.MustCompile(`(?:mysql|mariadb)\w*` + options + `-p` + value)},
+	{"-p", regexp.MustCompile(`(?:sshpass|check_mysql)` + options + `-p[ \t]*` + value)},
+	{"-a", regexp.MustCompile(`redis-cli` + options + `-a` + gap + value)},
+	{"-u", regexp.MustCompile(`curl` + options + `(?:-u|--user)[ \t]*[^\s:]*:` + value)},
+}
+
+// A Span is the bytes of a secret, without its quotes.
+type Span struct{ From, To int }
+
+// Find returns the secrets of one line, ordered by their start. They may overlap.
+func Find(line string) (found []Span) {
+	for _, p := range patterns {
+		if !strings.Contains(line, p.hint) {
+			continue
+		}
+		for _, m := range p.FindAllStringSubmatchIndex(line, -1) {
+			for group := range slices.Chunk(m[2:], 2) {
+				if group[0] >= 0 {
+					found = append(found, Span{group[0], group[1]})
+				}
+			}
+		}
+	}
+	slices.SortFunc(found, func(a, b Span) int { return a.From - b.From })
+	return found
+}
+
+// URL puts *** in place of the secrets of a URL or its path.
+func URL(text string) string { return hide(text, Find(text)) }
+
+// Command joins a program's arguments, with *** from each secret to the end of its argument: it may hold spaces.
+func Command(args []string) string {
+	line := strings.Join(args, " ")
+	found, end := Find(line), -1
+	for i := range found {
+		for ; end < found[i].To; args = args[1:] {
+			end += 1 + len(args[0])
+		}
+		found[i].To = end
+	}
+	return hide(line, found)
+}
+
+func hide(text string, found []Span) string {
+	var out strings.Builder
+	at := 0
+	for _, s := range found {
+		if s.From >= at {
+			out.WriteString(text[at:s.From] + "***")
+		}
+		at = max(at, s.To)
+	}
+	return out.String() + text[at:]
+}
