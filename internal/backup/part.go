@@ -33,6 +33,7 @@ type PartState struct {
 	Progress *progress.Report  `json:"progress,omitempty"`
 	Shipped  time.Time         `json:"binlog_copied,omitzero"`
 	Problems map[string]string `json:"problems,omitempty"` // by task
+	Overdue  bool              `json:"overdue,omitempty"`  // the backup after the last one should be there by now
 }
 
 // The tasks that can have a problem.
@@ -70,6 +71,7 @@ func (p *part) snapshot() PartState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.state
+	s.Overdue = p.config.overdue(s.Last, time.Now()) // here, because the scheduler may be what hangs
 	if s.Problems = maps.Clone(s.Problems); s.Running != "" {
 		s.Progress = new(p.meter.Report())
 	}

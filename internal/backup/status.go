@@ -103,3 +103,12 @@ func (c *Config) next(have *catalog.Catalog, now time.Time) (next *Job) {
 	}
 	return next
 }
+
+// overdue tells whether the backup after last is late. It gets three hours, for a full backup after a small one, and twice
+// the time that last took.
+func (c *Config) overdue(last *Job, now time.Time) bool {
+	return last != nil && slices.ContainsFunc([]schedule.When{c.Full, c.Differential, c.Incremental}, func(when schedule.When) bool {
+		due := when.Next(last.Time.In(now.Location()))
+		return !due.IsZero() && now.Sub(due) > 3*time.Hour+2*time.Duration(last.Seconds)*time.Second
+	})
+}

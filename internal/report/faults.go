@@ -68,6 +68,12 @@ func (r *Report) addUsage(u *status.Usage, err error) {
 	}
 }
 
+func (r *Report) addDisks(full []status.Values) {
+	for _, values := range full {
+		r.fault(status.DiskFull, values["path"], values)
+	}
+}
+
 func (r *Report) addAgent(now time.Time, s daemon.Snapshot) {
 	if len(s.Findings) > 0 {
 		r.fault(status.AgentConfig, "", status.Values{"file": s.Config}) // a finding may quote a secret
@@ -137,6 +143,9 @@ func (r *Report) addBackups(s *Backups) {
 	r.Backups = s
 	for _, task := range slices.Sorted(maps.Keys(s.Problems)) {
 		r.fault(status.BackupFailed, task, status.Values{"task": task, "reason": s.Problems[task]})
+	}
+	if s.Overdue {
+		r.fault(status.BackupOverdue, s.Repository, status.Values{"repository": s.Repository, "time": s.Last.Time.UTC().Format("2006-01-02 15:04 MST")})
 	}
 	switch values := (status.Values{"repository": s.Repository}); {
 	case s.Repository == "": // not read yet

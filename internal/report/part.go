@@ -22,6 +22,7 @@ type part struct {
 	host  daemon.Host
 	id    string
 	meter meter
+	disks disks
 	drain drain
 
 	orders     *order.Runner
@@ -104,7 +105,9 @@ func (p *part) report(name string, vips []netip.Addr) *Report {
 	r.addLeaks(append(vips, ownVIPs(s)...))
 	r.addUsage(p.meter.read())
 	r.addAgent(time.Now(), s)
-	r.Orders = p.machine(s).Offer()
+	m := p.machine(s)
+	r.addDisks(p.disks.read(m))
+	r.Orders = m.Offer()
 	r.Orders.Records = p.orders.Records()
 	r.DrainID = p.drain.current()
 	return r

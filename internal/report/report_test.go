@@ -85,6 +85,10 @@ func TestFaults(t *testing.T) {
 		{database(mariadb.WritesWaiting, "db1 waits"), "critical The database takes no writes: db1 waits"},
 		{database(mariadb.WritesProtected, "db2 lags"), "warning The database is at risk: db2 lags"},
 		{Backups{}, ""},
+		{
+			Backups{Overdue: true, Status: backup.Status{Repository: "/b", Last: &backup.Job{Time: time.Unix(0, 0)}, Proven: &backup.Job{}}},
+			"warning A backup to /b is overdue: the last one is from 1970-01-01 00:00 UTC",
+		},
 		{Backups{Problems: map[string]string{"verify": "disk full"}}, "warning Backups fail on rs1: verify: disk full"},
 		{Backups{Status: backup.Status{Repository: "/b", Broken: 1}}, "warning /b has broken backups: 1 in all"},
 		{Backups{Status: backup.Status{Repository: "/b"}}, "warning /b has no backup yet: "},

@@ -45,6 +45,7 @@ const (
 	AnnouncesARP    Code = "announces_arp"
 	SettingsDrifted Code = "settings_drifted"
 	MemoryLow       Code = "memory_low"
+	DiskFull        Code = "disk_full"
 	AgentConfig     Code = "agent_config"
 	AgentPartFailed Code = "agent_part_failed"
 	FilesStopped    Code = "files_stopped"
@@ -56,5 +57,6 @@ const (
 	BackupFailed    Code = "backup_failed"
 	BackupBroken    Code = "backup_broken"
 	BackupMissing   Code = "backup_missing"
+	BackupOverdue   Code = "backup_overdue"
 	BackupUnproven  Code = "backup_unproven"
 )

@@ -83,6 +83,7 @@ var kinds = []kind{
 	{syncBehind, status.Warning, here, "Connection sync with $address is behind", "a failover would break some connections", `run "drover sync"`},
 	{peerRefused, status.Warning, here, "This director can't talk to $machine", "$reason", "check its $file and its version of Drover"},
 	{agentSilent, status.Warning, here, "The agent of $machine is silent", "$reason", `run "systemctl status drover-agent" there`},
+	{status.DiskFull, status.Warning, agent, "The disk with $path on $machine is nearly full", `"$command" shows $percent% in use`, "delete what you don't need, or grow the disk"},
 	{status.MemoryLow, status.Warning, agent, "$machine is low on memory", "$percent% is in use", "find what uses it, or lower the server's weight"},
 	{status.AgentConfig, status.Warning, agent, "$file on $machine has errors", "", `run "drover agent check" there`},
 	{status.AgentPartFailed, status.Warning, agent, "The agent's part $part has failed on $machine", "$reason", `run "drover agent status" there`},
@@ -92,6 +93,7 @@ var kinds = []kind{
 	{status.FilesChanged, status.Warning, agent, "$machine has local changes in $tree", "$count in all", `run "drover files diff $tree" there`},
 	{status.BackupFailed, status.Warning, agent, "Backups fail on $machine", "$task: $reason", `run "drover backup status" there`},
 	{status.BackupBroken, status.Warning, agent, "$repository has broken backups", "$count in all", `run "drover backup list" on $machine`},
+	{status.BackupOverdue, status.Warning, agent, "A backup to $repository is overdue", "the last one is from $time", `run "drover backup status" on $machine`},
 	{status.BackupMissing, status.Warning, agent, "$repository has no backup yet", "", `run "drover backup run" on $machine`},
 
 	{serverLeaving, status.Notice, here, "$server takes no new connections", "its agent asked for a drain", `to end that, start the agent or run "drover agent drain --cancel" there`},

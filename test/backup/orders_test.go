@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/control"
 	"github.com/drover-lvs/drover/internal/order"
 	"github.com/drover-lvs/drover/internal/report"
+	"github.com/drover-lvs/drover/internal/status"
 	"github.com/drover-lvs/drover/internal/trust"
 )
 
@@ -117,4 +119,19 @@ func TestOrders(t *testing.T) {
 
 	says(t, s.drover("restore", "--folder", s.www, "--beside"), "copy-")
 	says(t, s.exits(2, "restore", "--all", "--beside"), "--beside needs")
+}
+
+func TestFullDiskIsReported(t *testing.T) {
+	t.Parallel()
+	d := director{newSite(t), freePort()}
+	d.mount("srv/www", "1M")
+	d.sh("head -c 1M /dev/zero > srv/www/big")
+	_, err := trust.MakeKeys(d.folder)
+	must(t, err)
+	d.startAgent("")
+	eventually(t, "the report names the disk", func() bool {
+		var r report.Report
+		must(t, d.ask(trust.Director, report.Path, report.Question{}, &r))
+		return slices.ContainsFunc(r.Faults, func(f status.Fault) bool { return f.Code == status.DiskFull && f.Subject == d.www })
+	})
 }

@@ -28,6 +28,7 @@ export const chinese: Record<string, [what: string, why: string, advice: string]
   sync_behind: ['与 {address} 的连接同步有延迟', '主备切换会中断部分连接', '请运行 "drover sync"'],
   machine_refused: ['本调度器无法与 {machine} 通信', '{reason}', '请检查它的 {file} 和 Drover 版本'],
   agent_silent: ['{machine} 的 agent 失联', '{reason}', '请在该机器上运行 "systemctl status drover-agent"'],
+  disk_full: ['{machine} 上 {path} 所在的磁盘快满了', '"{command}" 显示已用 {percent}%', '请清理或扩容'],
   memory_low: ['{machine} 内存不足', '已用 {percent}%', '请找出占用内存的进程，或调低它的权重'],
   agent_config: ['{machine} 上的 {file} 有错误', '', '请在该机器上运行 "drover agent check"'],
   agent_part_failed: ['{machine} 上 agent 的 {part} 模块出错', '{reason}', '请在该机器上运行 "drover agent status"'],
@@ -37,6 +38,7 @@ export const chinese: Record<string, [what: string, why: string, advice: string]
   files_changed: ['{machine} 的 {tree} 有本地改动', '共 {count} 处', '请在该机器上运行 "drover files diff {tree}"'],
   backup_failed: ['{machine} 备份失败', '{task}：{reason}', '请在该机器上运行 "drover backup status"'],
   backup_broken: ['{repository} 中有损坏的备份', '共 {count} 个', '请在 {machine} 上运行 "drover backup list"'],
+  backup_overdue: ['{repository} 的备份已逾期', '上次备份于 {time}', '请在 {machine} 上运行 "drover backup status"'],
   backup_missing: ['{repository} 中还没有备份', '', '请在 {machine} 上运行 "drover backup run"'],
   server_leaving: [
     '{server} 不接新连接',

@@ -18,7 +18,7 @@ export const healthOf = (problem: Problem): Health =>
 
 const screenCodes = {
   services: /^(server_|service_|sorry_|quorum_|mass_|no_writer)/,
-  servers: /^(agent_|machine_|memory_|settings_)|_arp$/,
+  servers: /^(agent_|machine_|memory_|disk_|settings_)|_arp$/,
   data: /^(database_|files_|backup_)/,
   failover: /^(vrrp_|vip_|sync_|bfd_|director_|other_addresses)|_masters?$/,
   config: /^(reload_|left_out)/,
