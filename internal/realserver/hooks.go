@@ -61,7 +61,7 @@ func detachOthers(folder, prefix string, wanted map[string]bool) error {
 }
 
 // attachDecap unpacks tunnels on these interfaces and no others: at XDP on cards that have it, so that GRO sees the inner
-// packets, and at TC elsewhere. An interface that changes its hook has both for a moment, and loses nothing.
+// packets, and at TC elsewhere. An interface that changes its hook gets the new one first.
 func attachDecap(folder string, programs serverPrograms, interfaces []pins.Interface) error {
 	devices, err := pins.ReadDevices()
 	if err != nil {
