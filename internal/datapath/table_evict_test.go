@@ -108,3 +108,27 @@ func TestOldestGivesWayFirst(t *testing.T) {
 	}
 	r.auditToTheEnd()
 }
+
+// TestRatesOfTheGuide: at these rates every short connection gets an entry, while the table turns over three times.
+func TestRatesOfTheGuide(t *testing.T) {
+	const size, batch = 1024, 128
+	for forwarding, row := range map[lvs.Forwarding]struct {
+		perSecond uint32
+		last      byte
+	}{lvs.Masquerade: {5 * size, flagRST}, lvs.DirectRoute: {size / 20, flagFIN | flagACK}} {
+		t.Run(forwarding.String(), func(t *testing.T) {
+			r := newRig(t, size)
+			client := fullService(r, forwarding)
+			for i := range 4 * size {
+				if i%batch == 0 {
+					r.turn(batch * 1000 / row.perSecond)
+				}
+				r.handshakes(client, i, i+1)
+				r.follow(client(i), row.last)
+			}
+			if begun := r.listing()[0].Stats.Conns; begun != 4*size {
+				t.Errorf("%d of %d connections got an entry; outcomes %v", begun, 4*size, r.outcomes())
+			}
+		})
+	}
+}
