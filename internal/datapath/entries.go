@@ -12,9 +12,11 @@ import (
 // The layout of the sets, as in bpf/set.h.
 const (
 	setEntries = 8
-	rowEntries = 8 * setEntries
+	rowSets    = 8
+	rowEntries = rowSets * setEntries
 	tagBits    = 7
 	tagMask    = 1<<tagBits - 1
+	eachTag    = (oneSpill - 1) / tagMask // the lowest bit of each
 	oneSpill   = 1 << (setEntries * tagBits)
 )
 
@@ -51,23 +53,35 @@ func (e entries) capacity() uint32 { return uint32(len(e.elements) - 1) }
 // used yields the indexes above after whose entries are not free, in order. It reads no entry.
 func (e entries) used(after uint32) iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
-		for i := after; i < e.capacity(); { // the next index is i+1
-			row := i / rowEntries
-			if ahead := atomic.LoadUint64(e.usedRows.at(row/64)) >> (row % 64); ahead&1 == 0 {
-				i = (row + min(uint32(bits.TrailingZeros64(ahead)), 64-row%64)) * rowEntries
-				continue
-			}
-			tags := atomic.LoadUint64(e.sets.at(i/setEntries)) % oneSpill >> (i % setEntries * tagBits)
-			if tags == 0 {
-				i += setEntries - i%setEntries
-				continue
-			}
-			i += uint32(bits.TrailingZeros64(tags))/tagBits + 1
-			if !yield(i) {
-				return
+		for row := after / rowEntries; row*rowEntries < e.capacity(); row++ {
+			for used := e.usedIn(row); used != 0; used &= used - 1 {
+				if i := row*rowEntries + uint32(bits.TrailingZeros64(used)) + 1; i > after && !yield(i) {
+					return
+				}
 			}
 		}
 	}
+}
+
+// usedIn returns a bit for each entry of a row that is not free.
+func (e entries) usedIn(row uint32) (used uint64) {
+	if atomic.LoadUint64(e.usedRows.at(row/64))>>(row%64)&1 == 0 {
+		return 0
+	}
+	sets := e.sets.elements[row*rowSets:]
+	for n := range min(rowSets, len(sets)) {
+		used |= usedTags(atomic.LoadUint64(&sets[n])) << (n * setEntries)
+	}
+	return used
+}
+
+// usedTags returns a bit for each tag of a set that is not 0. Connection sync asks this of all sets ten times a second.
+func usedTags(word uint64) uint64 {
+	const low = eachTag * (tagMask >> 1)
+	x := ((word&low + low) | word) >> (tagBits - 1) & eachTag // bits 0, 7, 14 and so on
+	x = (x | x>>6) & (3 | 3<<14 | 3<<28 | 3<<42)
+	x = (x | x>>12) & (15 | 15<<28)
+	return (x | x>>24) & 0xff
 }
 
 // inheritEntries prepares new sets for the table of a version that had none. The timer does the rest (bpf/inherit.h).
