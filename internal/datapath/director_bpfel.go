@@ -612,6 +612,7 @@ type directorSweep struct {
 	Judged     uint32
 	Passes     uint64
 	Ticks      uint64
+	Most       uint64
 }
 
 type directorTag uint32

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x49fdd747
+	directorCRC = 0xcb45b6dc
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xbe94fa0d7bbd9913
+	directorSum = 0xa3b4d650dd53e9ce
 )

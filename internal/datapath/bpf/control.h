@@ -94,4 +94,5 @@ struct sweep {
 	__u32 judged;      /* clock, ms, when the defences were last judged */
 	__u64 passes;
 	__u64 ticks;
+	__u64 most; /* entries in use during this pass; it keeps its pace while they end */
 };

@@ -167,10 +167,13 @@ static __always_inline __u32 sweep_slice(struct sweep *k, const struct control *
 	if (s.row >= row_count()) {
 		k->cursor = 0;
 		k->passes++;
+		k->most = 0;
 	}
+	if (READ(pl->live) > k->most)
+		k->most = READ(pl->live);
 	if (settle_slice() || s.ended >= SLICE_ENDED)
 		return 1;
-	wait = PASS / (READ(pl->live) / SLICE + 1);
+	wait = PASS / (k->most / SLICE + 1);
 	return wait > TICK_LONGEST ? TICK_LONGEST : wait ?: 1;
 }
 
