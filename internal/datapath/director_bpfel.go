@@ -158,7 +158,7 @@ type directorControl struct {
 	Await      uint32
 	Grown      uint32
 	Changes    uint32
-	Pad        [1]uint32
+	ColdTable  uint32
 }
 
 type directorController struct {

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xcb45b6dc
+	directorCRC = 0x2cea9ed6
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xa3b4d650dd53e9ce
+	directorSum = 0x16cba362d0e30aba
 )

@@ -73,6 +73,7 @@ func TestInheritedTable(t *testing.T) {
 		r.turn(1)
 		r.handshakes(client, open, open+20)
 		open += 20
+		r.table.control.at(0).ColdTable = uint32(open / 20 % 2) // both ways of likely_conn
 		for i := range open {
 			r.bothWays(client(i))
 		}

@@ -51,7 +51,7 @@ static __always_inline struct conn *current(struct packet *p, __u32 *slot,
 	struct conn *c;
 
 	hash_packet(p);
-	c = find_inline(p, slot);
+	c = find_inline(p, slot, k);
 	if (!c || !is_stale(c, p, *slot, k))
 		return c;
 	if (expired(c, READ(c->state), READ(k->now)) || p->flags & PACKET_RST)

@@ -120,19 +120,22 @@ static __always_inline bool is_plain_match(const struct conn *c, const struct pa
 
 /* find_inline is find for the entry program. It needs no call for most packets, with a connection or without: where
  * the kernel guards returns against speculation, a call costs as much as this whole lookup. */
-static __always_inline struct conn *find_inline(const struct packet *p, __u32 *slot)
+static __always_inline struct conn *find_inline(const struct packet *p, __u32 *slot, const struct control *k)
 {
 	__u64 hash = source_hash(p), word;
-	struct conn *c = p->flags & PACKET_OPENS ? NULL : likely_conn(hash, p->sport, slot);
+	struct conn *c = p->flags & PACKET_OPENS ? NULL : likely_conn(hash, p->sport, slot, k);
 
 	if (c && is_plain_match(c, p, false))
 		goto done;
-	c = likely_conn(destination_hash(p), p->dport, slot);
+	c = likely_conn(destination_hash(p), p->dport, slot, k);
 	*slot |= SLOT_REVERSE;
 	if (c && is_plain_match(c, p, true))
 		goto done;
-	if (c || tagged(hash, &word) || SPILLS(word))
-		c = find(p, slot);
+	if (c || tagged(hash, &word))
+		*slot = search(p);
+	else
+		*slot = SPILLS(word) ? search_buckets(p) : 0;
+	c = *slot ? conn_at(SLOT_INDEX(*slot)) : NULL;
 done:
 	MERGE(c);
 	MERGE(*slot);

@@ -74,15 +74,15 @@ static __always_inline bool has_kind(struct plain f, const struct conn *c)
 }
 
 /* conn_of_client gives the entry that probably has the connection, if that side of the frame is its client. */
-static __always_inline struct conn *conn_of_client(struct plain f, enum side side)
+static __always_inline struct conn *conn_of_client(struct plain f, enum side side, const struct control *k)
 {
 	const union addr *a = plain_addr(f, side);
 	__be16 port = plain_ports(f)[side];
 	__u32 index;
 
 	if (f.family == FAMILY_V4)
-		return likely_conn(client_hash4(a->word[0], port), port, &index);
-	return likely_conn(client_hash6(a->half[0], a->half[1], port), port, &index);
+		return likely_conn(client_hash4(a->word[0], port), port, &index, k);
+	return likely_conn(client_hash6(a->half[0], a->half[1], port), port, &index, k);
 }
 
 /* plain_packet has what translate and wire_length read. It never reaches memory. */

@@ -118,7 +118,7 @@ static __always_inline int quick_to_server(struct context *ctx, struct plain f, 
 /* Replies have no lane: each client has a hop of its own. */
 static __always_inline int quick_to_client(struct context *ctx, struct plain f, const struct control *k)
 {
-	struct conn *c = conn_of_client(f, DESTINATION);
+	struct conn *c = conn_of_client(f, DESTINATION, k);
 	struct device *device;
 	__u64 state, hop;
 	struct dest *d;
@@ -161,7 +161,7 @@ static __always_inline int quick_as(struct context *ctx, struct plain f, void *e
 	k = control();
 	if (!k || READ(k->watch) || READ(k->uses) & USES_ACCESS)
 		return FULL_PATH;
-	c = conn_of_client(f, SOURCE);
+	c = conn_of_client(f, SOURCE, k);
 	if (c) {
 		__u64 state = READ(c->state);
 

@@ -168,15 +168,22 @@ static __always_inline __u32 tagged(__u64 hash, __u64 *word)
 }
 
 /* likely_conn returns the entry that probably has a client's connection, or NULL. The caller reads the state first
- * and compares the key then. It may use an entry that is LIVE and not closed; all others need find. */
-static __always_inline struct conn *likely_conn(__u64 hash, __be16 port, __u32 *index)
+ * and compares the key then. It may use an entry that is LIVE and not closed; all others need find.
+ *
+ * While the entries are in the cache, the home's port is the cheapest test. When they are not, the tag decides: the set
+ * arrives sooner than the home, which is fetched meanwhile. */
+static __always_inline struct conn *likely_conn(__u64 hash, __be16 port, __u32 *index, const struct control *k)
 {
 	struct conn *c;
 	__u64 word;
 
 	*index = home_of(hash);
 	c = conn_at(*index);
-	if (c && READ(c->cport) == port)
+	if (!c)
+		return NULL;
+	if (unlikely(READ(k->cold_table)))
+		(void)READ(c->cport);
+	else if (likely(READ(c->cport) == port))
 		return c;
 	*index = tagged(hash, &word);
 	return *index ? conn_at(*index) : NULL;

@@ -11,6 +11,7 @@
 #define SLICE 1024           /* entries looked at in one callback, and */
 #define SLICE_ENDED 256      /* how many of them may end: each costs two or three cache misses */
 #define SLICE_STEPS 2048     /* rows, or runs of up to 64 unused ones */
+#define WARM_ENTRIES 16384   /* 1 MiB of them */
 #define TICK_LONGEST 25      /* ms */
 #define PASS 2000            /* ms that a pass over the used part of the table should take */
 #define RESTING_TIME 1000    /* ms */
@@ -154,7 +155,7 @@ static long sweep_next(__u32 step, struct slice *s)
 }
 
 /* sweep_slice sweeps the next entries, and gives the time until the next slice is due, in ms. */
-static __always_inline __u32 sweep_slice(struct sweep *k, const struct control *c, __u32 now)
+static __always_inline __u32 sweep_slice(struct sweep *k, struct control *c, __u32 now)
 {
 	struct slice s = { k->cursor, now, drop_turn(c, k->passes), tuned(c, TUNE_EXPIRE_NODEST_CONN), 0, 0 };
 	struct pool *pl = the_pool();
@@ -171,6 +172,7 @@ static __always_inline __u32 sweep_slice(struct sweep *k, const struct control *
 	}
 	if (READ(pl->live) > k->most)
 		k->most = READ(pl->live);
+	WRITE(c->cold_table, k->most > WARM_ENTRIES);
 	if (settle_slice() || s.ended >= SLICE_ENDED)
 		return 1;
 	wait = PASS / (k->most / SLICE + 1);
