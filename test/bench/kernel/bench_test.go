@@ -65,8 +65,8 @@ func TestBench(t *testing.T) {
 	b.directors = [...]*director{
 		ipvs:    newDirector(t, "ipvs", "ipvsadm"),
 		release: newDrover(t, "release", os.Getenv("DROVER_RELEASE")),
-		byXDP:   newDrover(t, "xdp", os.Getenv("DROVER"), "--hook", "xdp"),
-		byTC:    newDrover(t, "tc", os.Getenv("DROVER"), "--hook", "tc"),
+		byXDP:   newDrover(t, "by-xdp", os.Getenv("DROVER"), "--hook", "xdp"),
+		byTC:    newDrover(t, "by-tc", os.Getenv("DROVER"), "--hook", "tc"),
 	}
 	for _, i := range []int{ipvs, byTC} {
 		b.attach(b.objects.PassFrame, b.directors[i].namespace(), "front")
