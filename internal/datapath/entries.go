@@ -63,9 +63,13 @@ func (e entries) used(after uint32) iter.Seq[uint32] {
 	}
 }
 
+func (e entries) isUsed(row uint32) bool {
+	return atomic.LoadUint64(e.usedRows.at(row/64))>>(row%64)&1 != 0
+}
+
 // usedIn returns a bit for each entry of a row that is not free.
 func (e entries) usedIn(row uint32) (used uint64) {
-	if atomic.LoadUint64(e.usedRows.at(row/64))>>(row%64)&1 == 0 {
+	if !e.isUsed(row) {
 		return 0
 	}
 	sets := e.sets.elements[row*rowSets:]
@@ -75,7 +79,7 @@ func (e entries) usedIn(row uint32) (used uint64) {
 	return used
 }
 
-// usedTags returns a bit for each tag of a set that is not 0. Connection sync asks this of all sets ten times a second.
+// usedTags returns a bit for each tag of a set that is not 0.
 func usedTags(word uint64) uint64 {
 	const low = eachTag * (tagMask >> 1)
 	x := ((word&low + low) | word) >> (tagBits - 1) & eachTag // bits 0, 7, 14 and so on

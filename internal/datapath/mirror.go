@@ -25,7 +25,7 @@ type Mirror struct {
 	adopt *ebpf.Program
 	conns entries
 
-	told    []told // by entry
+	scanner
 	live    atomic.Int64
 	servers serverIndex
 	waiting map[flowKey]waiting
@@ -45,7 +45,7 @@ func (m *Mirror) Close() error {
 	if m.pin == 0 {
 		return nil
 	}
-	m.pin, m.told, m.servers = 0, nil, serverIndex{}
+	m.pin, m.scanner, m.servers = 0, scanner{}, serverIndex{}
 	return errors.Join(m.conns.close(), m.adopt.Close(), m.table.Close())
 }
 
@@ -97,7 +97,7 @@ func (m *Mirror) attach(pin uint64) (err error) {
 	if m.conns, err = mapEntries(m.table.maps); err != nil {
 		return err
 	}
-	m.pin, m.told = pin, make([]told, len(m.conns.elements))
+	m.pin, m.scanner = pin, newScanner(m.conns)
 	return nil
 }
 
@@ -118,29 +118,7 @@ func (m *Mirror) Changes(all bool, f func(lvs.SyncedConnection)) error {
 	} else if err != nil {
 		return err
 	}
-	now, live := atomic.LoadUint32(&m.table.control.at(0).Now), int64(0)
-	for i := range m.conns.used(0) {
-		c, t := m.conns.at(i), &m.told[i]
-		word := atomic.LoadUint64(&c.State)
-		if lifeOf(word) != directorLifeLIFE_LIVE {
-			continue
-		}
-		live++
-		if !all && !t.isNews(word, atomic.LoadUint32(&c.Seen)) {
-			continue
-		}
-		entry, live := readConn(c)
-		if !live || entry.State&stateLocal != 0 || !isLasting(&entry) && (all || !t.knows(entry.State)) {
-			continue
-		}
-		if err := m.table.catchUp(); err != nil {
-			return err
-		}
-		*t = told{entry.State, entry.Seen}
-		f(m.synced(&entry, now))
-	}
-	m.live.Store(live)
-	return nil
+	return m.scan(all, f)
 }
 
 // Len is how many connections and templates there were at the last call of Changes. Any goroutine may ask.

@@ -212,3 +212,26 @@ func TestAdoptStale(t *testing.T) {
 		t.Errorf("the connection is now %v", told)
 	}
 }
+
+// TestChangesOfLargeTable: where the sets take turns, the next scan still has a new connection, and a round has its close.
+func TestChangesOfLargeTable(t *testing.T) {
+	r := newRig(t, 1024)
+	m, client := r.mirror(), fullService(r, lvs.DirectRoute)
+	scan := func(times int) (told int) {
+		for range times {
+			m.live.Store(mostTurns * entriesPerTurn)
+			told += len(m.changes(t, false))
+		}
+		return told
+	}
+	for i := range 20 {
+		r.follow(client(i), flagSYN)
+		halfOpen := scan(1)
+		r.establish(client(i))
+		established := scan(1)
+		r.reset(client(i))
+		if closed := scan(mostTurns); halfOpen != 0 || established != 1 || closed != 1 || m.Len() != i+1 {
+			t.Fatalf("connection %d was told %d, %d and %d times, want 0, 1 and 1; Len is %d", i, halfOpen, established, closed, m.Len())
+		}
+	}
+}

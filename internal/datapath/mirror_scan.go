@@ -1,0 +1,90 @@
+package datapath
+
+import (
+	"math/bits"
+	"sync/atomic"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// Each entry costs a scan a cache miss. A new connection changes its set's word, so every scan finds it. In a large
+// table the other sets take turns, and the close of a connection may wait for a few scans.
+const (
+	entriesPerTurn = 16384
+	mostTurns      = 8
+)
+
+// unread is no set's word: it has one client's tag eight times.
+const unread = ^uint64(0)
+
+// A scanner finds what other directors have yet to hear.
+type scanner struct {
+	told    []told   // by entry
+	words   []uint64 // by set: its word when it was last read, or unread
+	lives   []uint8  // by set: its live entries then
+	scans   uint32
+	evicted uint64
+}
+
+func newScanner(e entries) scanner {
+	sets := len(e.sets.elements)
+	return scanner{told: make([]told, len(e.elements)), words: make([]uint64, sets), lives: make([]uint8, sets)}
+}
+
+// scan does the work of Changes.
+func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
+	evicted, err := evictedConnections(m.table.maps.Rooms)
+	if err != nil {
+		return err
+	}
+	turns := uint32(min(1+m.Len()/entriesPerTurn, mostTurns))
+	if all || evicted != m.evicted { // an eviction may leave the same tag in the same place
+		turns = 1
+	}
+	m.scans, m.evicted = m.scans+1, evicted
+	sets, live := m.conns.sets.elements, int64(0)
+	for row := uint32(0); row*rowEntries < m.conns.capacity(); row++ {
+		if !m.conns.isUsed(row) {
+			continue
+		}
+		due := (row/64+m.scans)%turns == 0
+		for n := row * rowSets; n < min((row+1)*rowSets, uint32(len(sets))); n++ {
+			if word := atomic.LoadUint64(&sets[n]); due || word != m.words[n] {
+				m.scanSet(n, word, all, f)
+			}
+			live += int64(m.lives[n])
+		}
+	}
+	m.live.Store(live)
+	return nil
+}
+
+// scanSet reads the entries of a set. While one of them is still opening, the next scan reads the set again.
+func (m *Mirror) scanSet(n uint32, word uint64, all bool, f func(lvs.SyncedConnection)) {
+	m.words[n], m.lives[n] = word, 0
+	for used := usedTags(word); used != 0; used &= used - 1 {
+		i := n*setEntries + uint32(bits.TrailingZeros64(used)) + 1
+		c, t := m.conns.at(i), &m.told[i]
+		state := atomic.LoadUint64(&c.State)
+		switch lifeOf(state) {
+		case directorLifeLIFE_LIVE:
+			m.lives[n]++
+			if (all || t.isNews(state, atomic.LoadUint32(&c.Seen))) && !m.tell(c, t, all, f) {
+				m.words[n] = unread
+			}
+		case directorLifeLIFE_FREE, directorLifeLIFE_NEW:
+			m.words[n] = unread
+		}
+	}
+}
+
+// tell calls f if others should hear of the entry, and reports whether it did.
+func (m *Mirror) tell(c *directorConn, t *told, all bool, f func(lvs.SyncedConnection)) bool {
+	entry, live := readConn(c)
+	if !live || entry.State&stateLocal != 0 || !isLasting(&entry) && (all || !t.knows(entry.State)) {
+		return false
+	}
+	*t = told{entry.State, entry.Seen}
+	f(m.synced(&entry, atomic.LoadUint32(&m.table.control.at(0).Now)))
+	return true
+}
