@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/cilium/ebpf"
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
@@ -206,6 +207,9 @@ func memoryOf(t *testing.T, spec *ebpf.CollectionSpec, cpus int) (bytes int) {
 		info, err := m.Info()
 		must(t, errors.Join(err, m.Close()))
 		memory, _ := info.Memlock()
+		if s.Flags&unix.BPF_F_NO_PREALLOC != 0 {
+			memory = min(memory, 16*uint64(s.MaxEntries)+4096) // its buckets: Linux 6.1 reports an empty hash as full
+		}
 		if bytes += int(memory); s.Type == ebpf.PerCPUArray || s.Type == ebpf.PerCPUHash {
 			bytes += (cpus - ebpf.MustPossibleCPU()) * int(s.ValueSize*s.MaxEntries)
 		}

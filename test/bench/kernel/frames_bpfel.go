@@ -31,6 +31,8 @@ type framesFlows struct {
 	Made    uint32
 	Ifindex uint32
 	TcpSum  uint32
+	Began   uint64
+	Latest  uint64
 	Head    uint64
 	Words   [7]uint64
 }

@@ -19,7 +19,7 @@ import (
 
 const (
 	liveFrames = 1 << 1 // BPF_F_TEST_XDP_LIVE_FRAMES (linux/bpf.h)
-	batch      = 64     // frames; a veth's ring holds 256
+	batch      = 64     // BATCH of bpf/frames.bpf.c; a veth's ring holds 256
 	settled    = 50 * time.Millisecond
 )
 
@@ -72,7 +72,7 @@ func (v volley) each() float64 { return 1e6 * v.took.Seconds() / float64(v.arriv
 func (v volley) lost() float64 { return 1 - float64(v.arrived)/float64(v.made) }
 
 // send sends frames of the flows into a device of the clients' namespace and counts those that come to
-// the servers in the form that is wanted. The time ends when the last has arrived.
+// the servers in the form that is wanted.
 func (w *wire) send(device string, f framesFlows, frames int, wanted framesArrival) volley {
 	w.t.Helper()
 	var v volley
@@ -80,19 +80,19 @@ func (w *wire) send(device string, f framesFlows, frames int, wanted framesArriv
 		yieldingOnOneCPU(w.t)
 		f.Ifindex = uint32(index(w.t, device))
 		must(w.t, w.objects.Flows.Put(uint32(0), f))
-		before, begin := w.arrivals(wanted), time.Now()
+		before := w.arrivals(wanted)
 		_, err := w.objects.MakeFrame.Run(&ebpf.RunOptions{
 			Data: make([]byte, 60), Repeat: uint32(frames), Flags: liveFrames, BatchSize: batch,
 		})
 		must(w.t, err)
-		v.took = time.Since(begin)
 		must(w.t, w.objects.Flows.Lookup(uint32(0), &f)) // a run that a signal broke off was begun anew
 		v.made = int(f.Made)
-		for v.arrived = w.arrivals(wanted) - before; v.arrived < v.made && time.Since(begin) < v.took+settled; {
-			if n := w.arrivals(wanted) - before; n > v.arrived {
-				v.arrived, v.took = n, time.Since(begin)
-			}
+		timed := max(1, (v.made-1)/batch*batch) // all before the last batch
+		v.took = time.Duration(int(f.Latest-f.Began) * v.made / timed)
+		if w.arrivals(wanted)-before < v.made {
+			time.Sleep(settled)
 		}
+		v.arrived = w.arrivals(wanted) - before
 	})
 	return v
 }

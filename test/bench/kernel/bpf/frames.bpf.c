@@ -17,6 +17,7 @@ char _license[] SEC("license") = "Dual BSD/GPL";
 #define PORT_WORD 4
 #define CHECK_WORD 6
 #define FIRST_PORT 1024
+#define BATCH 64 /* frames that the kernel sends at once */
 
 struct flows {
 	__u32 count;
@@ -25,6 +26,8 @@ struct flows {
 	__u32 made;
 	__u32 ifindex;         /* where frames go out */
 	__u32 tcp_sum;         /* of the pseudo header and the TCP header, without the source port */
+	__u64 began;           /* ns: the first batch */
+	__u64 latest;          /* ns: the latest batch */
 	__u64 head;            /* bytes 0 to 7 of each frame */
 	__u64 words[WORDS];    /* the source port and the TCP checksum are 0 */
 };
@@ -76,6 +79,11 @@ int make_frame(struct xdp_md *ctx)
 		return XDP_ABORTED;
 	port = bpf_htons(FIRST_PORT + f->next);
 	check = fold(f->tcp_sum + port);
+	/* The kernel takes longer to begin and end a run than to send its frames, so the time is taken here. */
+	if (f->made % BATCH == 0) {
+		f->latest = bpf_ktime_get_ns();
+		f->began = f->began ?: f->latest;
+	}
 	f->made++;
 	f->next += f->stride;
 	if (f->next >= f->count)
