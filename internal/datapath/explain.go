@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"sync/atomic"
 	"time"
 	"unsafe"
 
@@ -266,19 +265,22 @@ func (t *Table) tell(e *Explanation, q Question, note *directorNote, frame []byt
 	}
 	if v := e.Outcome.Verdict; v == verdictForward || v == verdictAnswer {
 		e.Frame, e.Device = frame, e.Interface
-		if note.Server != 0 && note.State>>16 == 0 && v == verdictForward {
-			e.Device = t.deviceOf(note.Server, names)
+		if note.Server != 0 && v == verdictForward {
+			to := e.Chosen
+			if note.State>>16 != 0 { // a reply
+				to = q.To
+			}
+			e.Device = deviceTowards(to.Addr(), names)
 		}
 	}
 	return nil
 }
 
-// deviceOf names the device that a server's packets leave by.
-func (t *Table) deviceOf(slot uint32, names *names) string {
-	var d directorDevice
-	row := uint32(atomic.LoadUint64(&t.dests.at(slot).Hop.Word) >> 48)
-	if err := t.maps.Devices.Lookup(row, &d); err != nil {
+// deviceTowards asks the route: a server has no hop until its neighbour has answered.
+func deviceTowards(to netip.Addr, names *names) string {
+	routes, err := netlink.RouteGet(to.AsSlice())
+	if err != nil || len(routes) == 0 {
 		return ""
 	}
-	return names.interfaceName(d.Ifindex)
+	return names.interfaceName(uint32(routes[0].LinkIndex))
 }

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"bytes"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -88,6 +89,9 @@ func explanationOf(q datapath.Question, e *datapath.Explanation) Explanation {
 		Known: e.Known != nil, Device: e.Device, Frame: e.Frame, Headers: frameText(e.Frame),
 		Packet: fmt.Sprintf("%s %s > %s", q.Protocol, q.From, q.To), Connection: "none",
 		Advice: advice[e.Outcome.Verdict+" "+e.Outcome.Name],
+	}
+	if e.Device != "lo" && bytes.HasPrefix(e.Frame, make([]byte, 6)) {
+		row.Advice = "the next hop's MAC address is unknown, so the packet waits for it"
 	}
 	if c := e.Known; c != nil {
 		row.Connection = fmt.Sprintf("known, %s, to %s", lvs.StateName(c.Protocol, c.State), c.Destination)

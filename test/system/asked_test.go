@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -28,6 +29,7 @@ type explained struct {
 	Service   string   `json:"service"`
 	Server    string   `json:"server"`
 	Device    string   `json:"device"`
+	Advice    string   `json:"advice"`
 	Frame     []byte   `json:"frame"`
 	Choices   []struct {
 		Server string `json:"server"`
@@ -126,6 +128,30 @@ func (c *cluster) macBehind(server string) (macs []string) {
 		}
 	}
 	return macs
+}
+
+// TestExplainDevice: explain names the way out of a reply, and the way to a server that has never answered.
+func TestExplainDevice(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, lab.Config{Mode: lab.NAT, Family: lab.V4})
+	f := lab.V4
+	c.ipvsadm("-A -t " + c.vip(f, 81))
+	c.ipvsadm("-a -t " + c.vip(f, 81) + " -r 198.51.100.99 -m")
+	if e := c.explain("tcp " + c.clientAddress(f, 20000) + " " + c.vip(f, 81)); e.Device != "eth1" || !strings.Contains(e.Advice, "MAC") {
+		t.Errorf("to a silent server: %+v", e)
+	}
+	c.balance(f, "rs1")
+	var open net.Conn
+	if err := c.Do(lab.Client, func() (err error) {
+		open, err = net.DialTimeout("tcp", c.vip(f, 80), limit)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	defer open.Close()
+	if e := c.explain("tcp " + c.rip("rs1", f, c.serverPort()) + " " + open.LocalAddr().String() + " --flags A"); e.Device != "eth0" {
+		t.Errorf("a reply: %+v", e)
+	}
 }
 
 // TestExplainRefusals: explain names the rule that denies, the mark and its service, and what is no service.
