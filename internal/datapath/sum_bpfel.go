@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x2cea9ed6
+	directorCRC = 0xb246c716
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x16cba362d0e30aba
+	directorSum = 0x26813b7fb1130278
 )

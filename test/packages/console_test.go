@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-const browse = "curl -sS --cacert /var/lib/drover-console/self-signed.pem -b /root/jar -c /root/jar https://192.0.2.1:8443"
+const browse = "curl -sS --cacert /var/lib/drover-console/self-signed.pem -b /tmp/jar -c /tmp/jar https://192.0.2.1:8443"
 
 func (m *machine) prints(line, want string) {
 	m.t.Helper()

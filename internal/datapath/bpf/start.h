@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
+/* The entry program: it tries the short path, parses, and finds the connection or the stage that goes on. */
+#pragma once
+
+#include "end.h"
+#include "enter.h"
+#include "fragments.h"
+#include "lease.h"
+#include "quick.h"
+
+/* current gives the packet's connection unless it is over; then it is ended, now or by end_reused. */
+static __always_inline struct conn *current(struct packet *p, __u32 *slot,
+					    const struct control *k)
+{
+	struct conn *c;
+
+	hash_packet(p);
+	c = find_inline(p, slot, k);
+	if (!c || !is_stale(c, p, *slot, k))
+		return c;
+	if (expired(c, READ(c->state), READ(k->now)) || p->flags & PACKET_RST)
+		expire(SLOT_INDEX(*slot));
+	else
+		p->flags |= PACKET_REUSES;
+	return NULL;
+}
+
+/* transport carries a TCP or UDP packet on: to its connection, or to what begins one. */
+static __always_inline int transport(struct context *ctx, struct packet *p)
+{
+	struct control *k = control();
+	__u32 slot = 0;
+	struct conn *c;
+
+	if (!k)
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	/* Mark rules count their hits, so they must not see a packet that has a connection. */
+	if (p->flags & PACKET_OPENS && !(READ(k->uses) & USES_MARKS)) {
+		p->flags |= PACKET_UNSEARCHED;
+		return hand_on_packet(ctx, p, STAGE_NEW);
+	}
+	c = current(p, &slot, k);
+	return c ? known(ctx, p, c, slot, k) : hand_on_packet(ctx, p, STAGE_NEW);
+}
+
+/* first_fragment does the same, and leaves the connection behind for the fragments that follow. */
+static __always_inline int first_fragment(struct context *ctx, struct scratch *s, __u32 id)
+{
+	struct packet *p = &s->packet;
+	struct control *k = control();
+	__u32 slot = 0;
+	struct conn *c;
+
+	if (!k)
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	p->flags |= PACKET_FIRST_FRAGMENT;
+	s->fragment = id;
+	c = current(p, &slot, k);
+	if (!c)
+		return hand_on(ctx, STAGE_NEW);
+	remember(p, id);
+	return known(ctx, p, c, slot, k);
+}
+
+static __always_inline int direct(struct context *ctx, struct packet *p)
+{
+	int stopped = enter(ctx, p);
+	enum parsed parsed;
+
+	if (stopped)
+		return stopped;
+	parsed = parse(ctx, p);
+	begin(ctx, p);
+	switch (parsed) {
+	case PARSED_TRANSPORT:
+		return transport(ctx, p);
+	case PARSED_ICMP:
+		return hand_on_packet(ctx, p, STAGE_ICMP);
+	case PARSED_FRAGMENT:
+		return hand_on_packet(ctx, p, STAGE_FRAGMENT);
+	case PARSED_ARP:
+		if (asks_lapsed_arp(ctx))
+			return finish(OUTCOME_DROP_LEASE, XDP_DROP);
+		return finish(OUTCOME_PASS_OTHER, XDP_PASS);
+	case PARSED_PROTOCOL:
+		return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
+	case PARSED_MALFORMED:
+		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
+	default:
+		return finish(OUTCOME_PASS_OTHER, XDP_PASS);
+	}
+}
+
+/* counted takes a packet that the short path has counted to the stage for tunnels. */
+static __always_inline int counted(struct context *ctx, struct packet *p, __u32 slot)
+{
+	int stopped = enter(ctx, p);
+
+	if (stopped)
+		return stopped;
+	parse(ctx, p);
+	hash_packet(p);
+	return into_tunnel(ctx, p, slot, OUTCOME_FORWARD_TUNNEL);
+}
+
+SEC(DOOR)
+int ENTRY(struct context *ctx)
+{
+	int finished = quick(ctx);
+	struct packet p;
+
+	if (likely(finished > FULL_PATH))
+		return verdict_of(finished & 0xff);
+	p = (struct packet){};
+	return end(ctx, &p, finished == FULL_PATH ? direct(ctx, &p) : counted(ctx, &p, -finished));
+}
