@@ -106,7 +106,7 @@ func removePair() error {
 	return nil
 }
 
-// moveHostRules points access rules that name the pair at lo, where this host's clients come in.
+// moveHostRules points access and mark rules that name the pair at lo, where this host's clients come in.
 func moveHostRules(maps *directorMaps) error {
 	var control directorControl
 	if err := maps.Controls.Lookup(uint32(0), &control); err != nil || control.Inner == 0 {
@@ -119,7 +119,14 @@ func moveHostRules(maps *directorMaps) error {
 	for i := range rules.elements {
 		atomic.CompareAndSwapUint32(&rules.elements[i].Ifindex, control.Inner, loopbackIndex)
 	}
-	return rules.close()
+	marks, err := mapArray[directorMarkRule](maps.MarkRules)
+	if err != nil {
+		return errors.Join(err, rules.close())
+	}
+	for i := range marks.elements {
+		atomic.CompareAndSwapUint32(&marks.elements[i].Ifindex, control.Inner, loopbackIndex)
+	}
+	return errors.Join(rules.close(), marks.close())
 }
 
 func forgetPair(maps *directorMaps) error {

@@ -28,7 +28,7 @@ func TestUpgradeToTC(t *testing.T) {
 				row.load + " --connections 65536",
 				"ipvsadm -A " + web, "ipvsadm -a -m " + web + " -r " + c.rip("rs1", lab.V4, c.serverPort()),
 				"ipvsadm -A " + echo, "ipvsadm -a -m " + echo + " -r " + c.rip("rs1", lab.V4, echoPort),
-				"acl add deny 0.0.0.0/0 --in drover1",
+				"acl add deny 0.0.0.0/0 --in drover1", "mark add --mark 7 --in drover1",
 			} {
 				c.run(lab.Director, old+" "+line)
 			}
@@ -44,6 +44,7 @@ func TestUpgradeToTC(t *testing.T) {
 			if s := c.status(); len(s.Problems())+len(s.Shared) > 0 || strings.Contains(c.run(lab.Director, "ip link"), "drover0") {
 				t.Errorf("the pair or a hook is left: %q, %+v", s.Problems(), s.Shared)
 			}
+			check(t, "the mark of this host's clients", uint32(7), c.explain("--in lo tcp 192.0.2.1:999 "+c.vip(lab.V4, httpPort)).Mark)
 			c.run(lab.Director, "drover acl add deny 203.0.113.0/24 --in drover1")
 			check(t, "rules for this host's clients", 2, strings.Count(c.run(lab.Director, "drover save"), "--in lo"))
 		})
