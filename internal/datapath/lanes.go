@@ -21,17 +21,14 @@ func laneStats(lanes *ebpf.Map, slot uint32) (total directorStats, err error) {
 	if slot >= lanes.MaxEntries() {
 		return total, nil
 	}
-	var each []directorLane
-	if err := lanes.Lookup(slot, &each); err != nil {
-		return total, fmt.Errorf("read the counters of a lane: %w", err)
-	}
+	each, err := perCPU[directorLane](lanes, slot)
 	for _, l := range each {
 		total.InBytes += l.Bytes
 		for _, n := range l.Packets {
 			total.InPackets += n
 		}
 	}
-	return total, nil
+	return total, err
 }
 
 // laneCounters returns the packets of the short path by outcome. An older data path has no lanes.

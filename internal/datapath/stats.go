@@ -1,28 +1,33 @@
 package datapath
 
 import (
+	"cmp"
 	"fmt"
+	"unsafe"
 
 	"github.com/cilium/ebpf"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
+// perCPU reads a row for each CPU. The size of T is a multiple of 8. Listings read every server's rows, and decoding
+// them by reflection takes longer than the system call.
+func perCPU[T any](m *ebpf.Map, row uint32) ([]T, error) {
+	raw, err := m.LookupBytes(&row)
+	if raw == nil {
+		return nil, fmt.Errorf("read counters: %w", cmp.Or(err, ebpf.ErrKeyNotExist))
+	}
+	first := (*T)(unsafe.Pointer(&raw[0]))
+	return unsafe.Slice(first, uintptr(len(raw))/unsafe.Sizeof(*first)), nil
+}
+
 // sum adds up a row of counters over the CPUs.
-func sum(m *ebpf.Map, row uint32) (directorStats, error) {
-	var total directorStats
-	var each []directorStats
-	if err := m.Lookup(row, &each); err != nil {
-		return total, fmt.Errorf("read counters: %w", err)
-	}
+func sum(m *ebpf.Map, row uint32) (total directorStats, err error) {
+	each, err := perCPU[directorStats](m, row)
 	for _, s := range each {
-		total.Conns += s.Conns
-		total.InPackets += s.InPackets
-		total.OutPackets += s.OutPackets
-		total.InBytes += s.InBytes
-		total.OutBytes += s.OutBytes
+		total = total.plus(s)
 	}
-	return total, nil
+	return total, err
 }
 
 // sumDest adds up what the full path and the short one have counted for a server.
