@@ -5,6 +5,7 @@ import (
 	mathrand "math/rand/v2"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -179,10 +180,15 @@ func (w *twin) connectByChance(t fatal, f flow) {
 
 // deleted gives the service's servers in the trash.
 func (w *twin) deleted() []schedule.Server {
+	if !strings.HasPrefix(w.service.Scheduler, "lblc") {
+		return nil // no other model asks
+	}
 	_, row, _ := w.table.find(w.service.ServiceKey)
 	var all []schedule.Server
-	for slot, d := range w.table.servers() {
-		if !inTrash(&d) || d.Service != row.Id {
+	rows := w.table.servers()
+	for slot := range rows {
+		d := &rows[slot]
+		if !inTrash(d) || d.Service != row.Id {
 			continue
 		}
 		conns := w.table.destConns.at(uint32(slot)).Word

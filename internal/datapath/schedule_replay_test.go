@@ -117,7 +117,13 @@ func ageReplicaSets(t *testing.T, sets *ebpf.Map) {
 	t.Helper()
 	var key directorLocalityKey
 	var set directorReplicas
-	for all := sets.Iterate(); all.Next(&key, &set); {
+	found := map[directorLocalityKey]directorReplicas{} // first: an update moves its key, and the walk would go in circles
+	all := sets.Iterate()
+	for all.Next(&key, &set) {
+		found[key] = set
+	}
+	must(t, all.Err())
+	for key, set := range found {
 		set.Changed -= uint32((schedule.LocalityExpiration + time.Second).Milliseconds())
 		must(t, sets.Put(key, set))
 	}
