@@ -85,8 +85,8 @@ groups:
         annotations:
           summary: 'The override of {{ $labels.rs }} is over a day old. End it, or put it into the configuration.'
       - alert: DroverDeviceDrops
-        expr: rate(drover_datapath_device_drops_total[5m]) > 0
+        expr: rate(drover_datapath_packets_total{verdict="drop",reason="device"}[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.interface }} on {{ $labels.instance }} drops packets: {{ $labels.reason }}. Run "drover datapath status".'
+          summary: 'A network card on {{ $labels.instance }} drops packets. "drover datapath status" says which, and why.'

@@ -92,7 +92,7 @@ tests:
       - {expr: 'count(ALERTS{alertname="DroverOldOverride",alertstate="firing"})', eval_time: 40m, exp_samples: [{labels: '{}', value: 1}]}
   - interval: 1m
     input_series:
-      - {series: 'drover_datapath_device_drops_total', values: '1x20 2+1x20'}
+      - {series: 'drover_datapath_packets_total{verdict="drop",reason="device"}', values: '1x20 2+1x20'}
     promql_expr_test:
       - {expr: ALERTS, eval_time: 20m}
       - {expr: 'count(ALERTS{alertname="DroverDeviceDrops",alertstate="firing"})', eval_time: 40m, exp_samples: [{labels: '{}', value: 1}]}
