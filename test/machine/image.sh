@@ -53,6 +53,6 @@ done
 shift
 install -m 755 "$1" "$root/script"
 shift
-printf '%s\n' "set --$(printf ' %q' "$@")" >"$root/arguments"
+printf 'set -- %s\n' "${*@Q}" >"$root/arguments"
 install -m 755 "$(dirname "$0")/init" "$root/init"
 (cd "$root" && find . -mindepth 1 -print0 | cpio --null -o -H newc -R 0:0 --quiet) >"$image"
