@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	trafficRounds = 7
+	trafficRounds = 5
 	hotFlows      = 20_000
 	freshFlows    = 42_000 // of all rounds together
 
@@ -120,6 +120,7 @@ func (b *bench) traffic() {
 		older.Row(map[string]any{"case": c.name, "ratio": gain, "reach": c.target}, c.name, gain.Text(2), target)
 	}
 	times.Note("%d rounds, in turn, on one CPU of an emulated machine (QEMU, no KVM).", b.Rounds)
+	times.Note("A round's time is that of the fastest of %d volleys.", volleys)
 	times.Note("The generator's time is that of frames that go straight to the counter.")
 	for _, table := range []*rounds.Table{&times, &kernel, &older} {
 		must(b.t, table.Print(os.Stdout))

@@ -11,7 +11,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../../.."
 
 vm=${DROVER_KERNEL_VM:-test/machine/run.sh}
-timeout=600 # seconds
+timeout=1200 # seconds
 
 share=$(mktemp -d)
 trap 'rm -rf "$share"' EXIT

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 const (
 	hotFrames = 20_000 // of a volley
+	volleys   = 5      // of a round
 	tolerable = 0.01   // share of frames lost in a volley
 )
 
@@ -21,22 +23,29 @@ const (
 func (b *bench) measure(c trafficCase, note func(string, ...any)) (generator rounds.Values, us [directors]rounds.Values) {
 	flows, frames := flowsTo(frontMAC, c.mode.vip, c.flows, flagACK), b.Scale(hotFrames)
 	if c.fresh {
-		flows, frames = flowsTo(frontMAC, c.mode.vip, c.flows, flagSYN), max(1, c.flows/b.Rounds)
+		flows, frames = flowsTo(frontMAC, c.mode.vip, c.flows, flagSYN), max(1, c.flows/b.Rounds/volleys)
 	} else {
 		b.connect(c)
 	}
 	for round := range b.Rounds {
-		// The faster of two: a pause of the machine must not be taken off the directors' time.
-		straight := min(b.send(alone, flows, frames, dr.arrives).each(), b.send(alone, flows, frames, dr.arrives).each())
-		generator = append(generator, straight)
-		for _, i := range []int{byXDP, release, byTC, ipvs} { // the quickest right after the generator
-			v := b.volley(c, b.directors[i], flows, frames)
-			if v.lost() > tolerable {
-				note("%s, %s, round %d: %d of %d frames were lost", c.name, b.directors[i].name, round+1, v.made-v.arrived, v.made)
+		var straight []float64
+		var through [directors][]float64
+		for range volleys {
+			straight = append(straight, b.send(alone, flows, frames, dr.arrives).each())
+			for _, i := range []int{byXDP, release, byTC, ipvs} { // the quickest right after the generator
+				v := b.volley(c, b.directors[i], flows, frames)
+				if v.lost() > tolerable {
+					note("%s, %s, round %d: %d of %d frames were lost", c.name, b.directors[i].name, round+1, v.made-v.arrived, v.made)
+				}
+				through[i] = append(through[i], v.each())
 			}
-			us[i] = append(us[i], v.each()-straight)
+			flows.Next = (flows.Next + uint32(frames)) % flows.Count
 		}
-		flows.Next = (flows.Next + uint32(frames)) % flows.Count
+		// The fastest counts: the emulator often runs at half speed for a whole volley, which would swamp the difference.
+		generator = append(generator, slices.Min(straight))
+		for i := range us {
+			us[i] = append(us[i], slices.Min(through[i])-slices.Min(straight))
+		}
 	}
 	b.forget(c)
 	return generator, us
