@@ -79,6 +79,7 @@ var layers = []layer{
 	{"monitor", part()},
 	{"machines", part("trust", "order", "report")},
 	{"exporter", part("datapath")},
+	{"hookwatch", part()},
 	{"verdict", part("vrrp")},
 	{"notify", part("script")},
 	{"api", []string{"lvs", "pins", "datapath", "rules", "drain", "pool", "config", "status", "plan", "control", "configfile", "audit", "daemon"}},

@@ -96,9 +96,6 @@ func interfaceRows(interfaces []datapath.Interface) [][]cell {
 	rows := [][]cell{header("name", "#index", "mode", "hook", "why")}
 	for _, i := range interfaces {
 		mode := cell{text: i.Mode, style: faint}
-		if i.Index == 0 {
-			mode = cell{text: "deleted", style: red}
-		}
 		rows = append(rows, []cell{{text: i.Name}, number(uint64(i.Index)), mode, tagCell(hookName(i)), tagCell(i.Why)})
 	}
 	return rows

@@ -18,8 +18,8 @@ var fullStatus = &datapath.Status{
 	Interfaces: []datapath.Interface{
 		{Name: "eth0", Index: 2, Mode: "native", Hook: "xdp", Why: "its driver has XDP"},
 		{Name: "eth1.100", Index: 13, Mode: "generic", Hook: "tc", Why: "it is a virtual device"},
-		{Name: "gone0"},
 	},
+	Deleted:  1,
 	Programs: []datapath.ProgramStatus{{Name: "director", ID: 1234, Tag: "0123456789abcdef", VerifiedInstructions: 12345, RunCount: 7}, {Name: "icmp", ID: 9, Tag: "f"}},
 	Maps:     []datapath.MapStatus{{Name: "entries", Type: "Array", Entries: 3, MaxEntries: 1 << 20, Bytes: 64 << 20}, {Name: "services", Type: "Hash", Entries: 1, MaxEntries: 4096, Bytes: 1536}},
 	HasPair:  true, MemoryBytes: 96 << 20, Connections: 12345, Capacity: 1 << 20,
@@ -32,7 +32,8 @@ var fullStatus = &datapath.Status{
 }
 
 const fullStatusText = `Data path: 1 problem
-  ! gone0 is gone: when it is back, run drover datapath load -i gone0
+  ! an attached interface was deleted: run drover datapath load, with
+    --interface NAME if it is back
   network namespace  cookie 4097
   programs           this version
   connections        12,345 of 1,048,576 (1.2 %)
@@ -43,7 +44,6 @@ Interfaces
   name      index  mode     hook  why
   eth0          2  native   XDP   its driver has XDP
   eth1.100     13  generic  TC    it is a virtual device
-  gone0         0  deleted  -     -
 
 Programs
   name        id  tag               verified instructions  runs
@@ -198,7 +198,7 @@ func TestInterfaceNames(t *testing.T) {
 
 func TestPrintShortStatus(t *testing.T) {
 	s := *fullStatus
-	s.Interfaces, s.Connections = s.Interfaces[:1], 1_000_000
+	s.Interfaces, s.Deleted, s.Connections = s.Interfaces[:1], 0, 1_000_000
 	s.Shared = []datapath.SharedHook{{Interface: "eth0", After: []string{"cil_from_netdev", "\x1b[2J"}}}
 	s.OtherVLANs = []string{"eth0.7"}
 	s.Refusals = []datapath.Refusal{{Interface: "eth1", Reason: "it was down", Packets: 2}}

@@ -54,6 +54,18 @@ func (f folder) doors() (devices *pins.Devices, attached doors, err error) {
 	return devices, attached, err
 }
 
+// deletedInterfaces counts those that readDoors leaves out. A bond or VLAN that is created again has a new index and no hook.
+func (f folder) deletedInterfaces(devices *pins.Devices) (int, error) {
+	m, err := ebpf.LoadPinnedMap(f.Pin(directorMapDoors), nil)
+	if err != nil {
+		return 0, fmt.Errorf("open the pinned map %s: %w", directorMapDoors, err)
+	}
+	defer m.Close()
+	all, err := readNumbers(m)
+	maps.DeleteFunc(all, func(index, _ uint32) bool { return devices.ByIndex[int(index)] != nil })
+	return len(all), err
+}
+
 // at reports whether an interface is attached, at this hook.
 func (d doors) at(index int, hook pins.Hook) bool { return d[index] != 0 && d[index].Hook() == hook }
 

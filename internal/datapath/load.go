@@ -166,6 +166,10 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 	if len(o.Interfaces) == 0 && len(from) > 0 {
 		interfaces = from.interfaces(devices)
 	}
+	var before Status
+	if err := f.addInterfaces(&before); err != nil {
+		return nil, err
+	}
 	to, advice := from.with(interfaces, o.Hook, devices)
 	if to.useXDP() && !f.hasXDP() {
 		if err := f.loadXDP(); err != nil {
@@ -177,7 +181,7 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 		return nil, err
 	}
 	loaded, err := f.loaded(slices.Concat(warnings, advice, more), true)
-	loaded.Changed = !maps.Equal(from, to)
+	loaded.Changed = !maps.Equal(from, to) || len(before.Detached) > 0
 	return loaded, err
 }
 

@@ -14,6 +14,13 @@ type SharedHook struct {
 	After     []string `json:"after,omitempty"`  // these don't see what the data path forwards
 }
 
+// LostHooks returns Status.Detached and Status.Deleted, without the cost of ReadStatus.
+func LostHooks() (detached []string, deleted int, err error) {
+	var s Status
+	err = whereLoaded(func(f folder) error { return f.addInterfaces(&s) })
+	return s.Detached, s.Deleted, err
+}
+
 // attachedInterfaces are those that exist, in the order of their names.
 func (f folder) attachedInterfaces() ([]Interface, error) {
 	var s Status
@@ -32,6 +39,9 @@ func (f folder) addInterfaces(s *Status) error {
 		return err
 	}
 	s.Interfaces, s.OtherVLANs = attached.interfaces(devices), otherVLANs(attached, devices)
+	if s.Deleted, err = f.deletedInterfaces(devices); err != nil {
+		return err
+	}
 	corrected := attached.corrected(devices)
 	for _, i := range s.Interfaces {
 		if corrected[i.Index] != attached[i.Index] {

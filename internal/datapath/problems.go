@@ -8,11 +8,8 @@ func (s *Status) Problems() []string {
 	var found []string
 	if len(s.Interfaces) == 0 {
 		found = append(found, "it is attached to no interface: run drover datapath load")
-	}
-	for _, i := range s.Interfaces {
-		if i.Index == 0 {
-			found = append(found, i.Name+" is gone: when it is back, run drover datapath load -i "+i.Name)
-		}
+	} else if s.Deleted > 0 {
+		found = append(found, "an attached interface was deleted: run drover datapath load, with --interface NAME if it is back")
 	}
 	for _, name := range s.Down {
 		found = append(found, name+" is down: check its cable, or run ip link set "+name+" up")

@@ -19,6 +19,7 @@ type Status struct {
 	Interfaces  []Interface     `json:"interfaces"`
 	Down        []string        `json:"down,omitempty"`        // interfaces that are down or have no carrier
 	Detached    []string        `json:"detached,omitempty"`    // interfaces whose hook somebody has removed
+	Deleted     int             `json:"deleted,omitempty"`     // attached interfaces that no longer exist
 	NeedTC      []Interface     `json:"need_tc,omitempty"`     // interfaces that use XDP and no longer suit it
 	OtherVLANs  []string        `json:"other_vlans,omitempty"` // on attached interfaces, but not attached themselves
 	Shared      []SharedHook    `json:"shared,omitempty"`

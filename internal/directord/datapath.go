@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/drain"
 	"github.com/drover-lvs/drover/internal/instep"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/status"
 )
 
 // A dataPath is the data path as a director uses it. It may have been loaded by another version, which a director's first use of it
@@ -123,6 +124,12 @@ func countConnections() (api.Audited, error) {
 		return api.Audited{}, err
 	}
 	return api.Audited{Connections: a.Connections, Drifts: len(a.Drifts)}, nil
+}
+
+// readHooks finds no fault if no data path is loaded.
+func readHooks() (status.Hooks, error) {
+	lost, deleted, err := datapath.LostHooks()
+	return status.Hooks{Lost: lost, Deleted: deleted}, unlessNotLoaded(err)
 }
 
 // readServices returns the services with their counters; none if no data path is loaded.

@@ -7,6 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/exporter"
+	"github.com/drover-lvs/drover/internal/hookwatch"
 	"github.com/drover-lvs/drover/internal/instep"
 	"github.com/drover-lvs/drover/internal/machines"
 	"github.com/drover-lvs/drover/internal/monitor"
@@ -38,6 +39,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state directo
 	others := daemon.Add(d, "machines", machines.New(host, p.pools, readServices))
 	daemon.Add(d, "monitor", monitor.New(d, readServices, others))
 	daemon.Add(d, "exporter", exporter.New(host, readServices))
+	daemon.Add(d, "hookwatch", hookwatch.New(readHooks))
 	daemon.Add(d, "verdict", verdict.New(host)) // last: it judges the others
 
 	return p

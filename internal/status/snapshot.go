@@ -28,9 +28,16 @@ type Snapshot struct {
 
 	Machines []Machine `json:"machines,omitempty"`  // the real servers, if the director asks their agents
 	Peers    []Peer    `json:"directors,omitempty"` // the other directors
+	Hooks    Hooks     `json:"hooks,omitzero"`
 	Verdict  Verdict   `json:"verdict,omitzero"`
 	// Parts lists those that can fail while the director goes on.
 	Parts []PartStatus `json:"parts,omitempty"`
+}
+
+// Hooks says where packets no longer reach the data path.
+type Hooks struct {
+	Lost    []string `json:"lost,omitempty"`    // interfaces whose hook somebody has removed
+	Deleted int      `json:"deleted,omitempty"` // attached interfaces that no longer exist
 }
 
 // A Section is the status of a part that has fields of its own in the snapshot. It fills them in, and may read those of the

@@ -26,6 +26,12 @@ func (j *judge) director() {
 	if j.Frozen() {
 		j.add(dataPathFrozen, unknown, status.Values{"reason": j.DataPathError})
 	}
+	for _, name := range j.Hooks.Lost {
+		j.add(hookLost, unknown, status.Values{"interface": name})
+	}
+	if j.Hooks.Deleted > 0 {
+		j.add(deviceDeleted, unknown, nil)
+	}
 	for _, l := range j.LeftOut {
 		j.add(leftOut, unknown, status.Values{"item": l.String()})
 	}

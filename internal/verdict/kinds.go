@@ -12,6 +12,8 @@ const (
 	standsBack     status.Code = "vrrp_stands_back"
 	bfdDown        status.Code = "bfd_down"
 	dataPathFrozen status.Code = "datapath_frozen"
+	hookLost       status.Code = "hook_lost"
+	deviceDeleted  status.Code = "interface_deleted"
 	leftOut        status.Code = "left_out"
 	reloadRefused  status.Code = "reload_refused"
 	stateUnsaved   status.Code = "state_unsaved"
@@ -57,6 +59,7 @@ var kinds = []kind{
 	{noMaster, status.Critical, here, "No director is MASTER of $instance", "nobody holds $vip", `run "drover vrrp $instance" on each director`},
 	{twoMasters, status.Critical, anyDirector, "Two directors are MASTER of $instance", "$reason", "check that VRRP gets through between them, and that their settings match"},
 	{dataPathFrozen, status.Critical, anyDirector, "The data path can't be changed", "$reason", `run "drover datapath status"`},
+	{hookLost, status.Critical, anyDirector, "$interface has lost its hook", "its packets bypass the data path", `run "drover datapath load"`},
 	{vipMisplaced, status.Critical, anyDirector, "$instance is out of step", "$reason", `run "drover vrrp $instance"`},
 	{massFailure, status.Critical, anyDirector, "Most real servers fail at once, so the pools stay unchanged", "", "check the director's own network first"},
 	{status.DatabaseStopped, status.Critical, agent, "The database takes no writes", "$reason", "$advice"},
@@ -66,6 +69,7 @@ var kinds = []kind{
 	{serviceEmpty, status.Critical, anyDirector, "$service sends no client to a real server", "their weights add up to $weight, and it needs $quorum", "enable or add a server, or raise a weight"},
 	{status.AnswersARP, status.Critical, agent, "$machine answers ARP for the VIP $vip", "clients can bypass the director", `run "$command" there`},
 
+	{deviceDeleted, status.Warning, anyDirector, "An interface of the data path was deleted", "", `run "drover datapath load", with --interface NAME if it is back`},
 	{serverNeeded, status.Warning, here, "$server asks to be drained, but stays in $service", "the pool can't spare it", "bring another server back before it stops"},
 	{serverDown, status.Warning, anyDirector, "$server is down", "$reason", `run "drover checks --why $address"`},
 	{quorumLost, status.Warning, anyDirector, "$service has lost its quorum", "the weights add up to $weight, and the quorum is $quorum", "bring a server back"},

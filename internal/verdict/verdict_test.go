@@ -101,6 +101,7 @@ var cases = []struct {
 		s.Unsynced, s.Holding, s.KeepError, s.Reload.Error, s.DataPathError = true, true, "full", "line 3", "gone"
 		s.BFD, s.Parts, s.VRRP[0].Stand = []status.NeighbourStatus{{}}, []status.PartStatus{{State: "stuck"}}, &status.StandStatus{}
 	}, "critical datapath_frozen mass_failure bfd_down part_failed reload_refused state_unsaved vrrp_stands_back sync_off", ""},
+	{"hooks", func(s site) { s.Hooks = status.Hooks{Lost: []string{"eth0"}, Deleted: 1} }, "critical hook_lost interface_deleted", ""},
 	{"sync alone", func(s site) { s.Sync = &status.SyncStatus{Counters: map[string]uint64{}} }, "warning sync_alone", ""},
 	{"sync behind", func(s site) { s.Sync = &status.SyncStatus{Peers: []status.SyncPeer{{InStep: true}}} }, "warning sync_behind", ""},
 	{

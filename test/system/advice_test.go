@@ -76,6 +76,32 @@ Maps
   forward  masq_in  0  to a server by NAT`)
 }
 
+// TestLostHook: the checks still pass, so only the verdict can say why clients get no answer.
+func TestLostHook(t *testing.T) {
+	t.Parallel()
+	r := newReader(t)
+	r.play("# drover lab up --family v4")
+	r.save("one.conf", []string{"virtual_server 192.0.2.100 80 {", "protocol TCP", "lb_algo rr", "lb_kind DR", "real_server 192.0.2.11 80 {", "}", "}"})
+	const verdict = "director# drover status --json | jq -c '[.verdict.problems[]?.code]'"
+	r.play(fmt.Sprintf(`
+director# drover director --log-console --use-file one.conf &
+client# curl -s http://192.0.2.100/ | cut -d: -f1
+rs1
+director# ip link add br7 up type bridge && drover datapath load -i br7 > /dev/null && ip link del br7
+director# tc qdisc del dev eth0 clsact 2> /dev/null || rm /run/drover/bpf/%d/hook_in_*
+client# curl -s http://192.0.2.100/
+exit 7
+%[2]s
+["hook_lost","interface_deleted"]
+director# drover datapath load
+The data path is attached to eth0 (TC).
+...
+%[2]s
+[]
+client# curl -s http://192.0.2.100/ | cut -d: -f1
+rs1`, r.cookie(lab.Director), verdict))
+}
+
 func TestLabDownRemovesFilesOfDaemons(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
@@ -101,7 +127,7 @@ func TestLabDownRemovesFilesOfDaemons(t *testing.T) {
 func TestPairAtTheShell(t *testing.T) {
 	t.Parallel()
 	r := newReader(t)
-	r.save("pool.conf", []string{"virtual_server 192.0.2.100 80 {", "lb_algo rr", "lb_kind DR", "protocol TCP", "real_server 192.0.2.11 80 {", "}", "}"})
+	r.save("pool.conf", []string{"virtual_server 192.0.2.100 80 {", "protocol TCP", "lb_algo rr", "lb_kind DR", "protocol TCP", "real_server 192.0.2.11 80 {", "}", "}"})
 	r.play("# drover lab up --family v4 --directors 2 --config pool.conf")
 	for line, want := range map[string]string{
 		"failover ''":                        "VI_4",

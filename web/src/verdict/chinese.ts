@@ -2,6 +2,8 @@
 export const chinese: Record<string, [what: string, why: string, advice: string]> = {
   no_master: ['{instance} 没有 MASTER', '没有调度器持有 {vip}', '请在每台调度器上运行 "drover vrrp {instance}"'],
   two_masters: ['{instance} 出现两个 MASTER', '{reason}', '请检查两台调度器之间 VRRP 是否互通、配置是否一致'],
+  hook_lost: ['{interface} 上的数据面程序已被移除', '报文不再经过数据面', '请运行 "drover datapath load"'],
+  interface_deleted: ['数据面的一个接口已被删除', '', '请运行 "drover datapath load"；接口已重建时加上 --interface NAME'],
   datapath_frozen: ['无法修改数据面', '{reason}', '请运行 "drover datapath status"'],
   vip_misplaced: ['{instance} 的状态与数据面不一致', '{reason}', '请运行 "drover vrrp {instance}"'],
   mass_failure: ['多数真实服务器同时故障，服务器池保持不变', '', '请先检查调度器自身的网络'],
