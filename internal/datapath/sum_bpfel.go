@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xb246c716
+	directorCRC = 0xf5d7a265
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x26813b7fb1130278
+	directorSum = 0x927bdda0ea19e662
 )

@@ -15,10 +15,10 @@ const LocalityExpiration = 24 * time.Hour
 func lightest(servers []Server) (index int, ok bool) { return cheapest(servers, overhead, byWeight) }
 
 // overburdened reports whether a server has more active connections than its weight, while another has not
-// half as many as its own.
+// half as many as its own and is below its threshold.
 func overburdened(s Server, servers []Server) bool {
 	return int64(s.Active) > int64(s.Weight) && slices.ContainsFunc(servers, func(other Server) bool {
-		return 2*int64(other.Active) < int64(other.Weight)
+		return other.usable() && 2*int64(other.Active) < int64(other.Weight)
 	})
 }
 

@@ -130,9 +130,9 @@ __noinline int look_at_group(__u32 block, __u32 group)
 			return 0;
 		conns = READ(n->word);
 		rule = READ(head->rule);
+		weight &= ~IF_NEGATIVE(conns); /* CONNS_OVERLOAD */
 		if (rule & RULE_SLACK)
 			slack |= IF_NEGATIVE(2 * (__u64)(__u32)conns - weight);
-		weight &= ~IF_NEGATIVE(conns); /* CONNS_OVERLOAD */
 		if (rule & RULE_OVERFLOW)
 			weight &= ~IF_NEGATIVE(weight - (__u32)conns);
 		best = better(best, (struct candidate){ cost_of(head, rule, conns), e }, weight);
