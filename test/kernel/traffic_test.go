@@ -149,7 +149,11 @@ func (p *pair) compareServices(base int, form string) error {
 		if err != nil {
 			return err
 		}
-		diff := cmp.Diff(withoutDirect(ofCase(kernel.Stdout, base), form, base), withoutDirect(ofCase(drover.Stdout, base), form, base))
+		port, err := p.directPort(kernel.Stdout, form, base)
+		if err != nil {
+			return err
+		}
+		diff := cmp.Diff(withoutDirect(ofCase(kernel.Stdout, base), form, port), withoutDirect(ofCase(drover.Stdout, base), form, port))
 		if diff == "" {
 			return nil
 		}
@@ -157,6 +161,19 @@ func (p *pair) compareServices(base int, form string) error {
 			return differ("%s (-ip_vs +drover):\n%s", form, diff)
 		}
 	}
+}
+
+// directPort gives the port by which withoutDirect knows a case's direct servers. All servers of a mark have port 0, so
+// there it takes another listing to see their methods.
+func (p *pair) directPort(listing, form string, base int) (int, error) {
+	if form != countersForm || !strings.Contains(listing, fmt.Sprintf("FWM  %d ", base)) {
+		return base, nil
+	}
+	kernel, _, err := p.ask(func(d *director) (result, error) { return d.line(servicesForm) })
+	if slices.ContainsFunc(ofCase(kernel.Stdout, base), regexp.MustCompile(`:0 +(Route|Tunnel) `).MatchString) {
+		return 0, err
+	}
+	return base, err
 }
 
 // ofCase gives the services of a case in a listing, each with its servers.
@@ -171,11 +188,11 @@ func ofCase(listing string, base int) []string {
 // services. A director does not see that. But where a SYN ends a closed connection and finds no server, ip_vs
 // takes its host's own ICMP error for an answer on the connection it is about to free, and counts it. Drover
 // does not (decided). Their port is the service's, as -g and -i have it.
-func withoutDirect(services []string, form string, base int) []string {
+func withoutDirect(services []string, form string, port int) []string {
 	if form != countersForm {
 		return services
 	}
-	direct := regexp.MustCompile(fmt.Sprintf(`(?m)^  -> \S+:%d `, base))
+	direct := regexp.MustCompile(fmt.Sprintf(`(?m)^  -> \S+:%d `, port))
 	for i, service := range services {
 		if strings.Contains(service, "\n  -> ") && !direct.MatchString(service) {
 			continue
