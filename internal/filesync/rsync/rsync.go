@@ -99,6 +99,11 @@ func run(cmd *exec.Cmd, s Stream, in io.Reader, attach func(*os.File)) error {
 	if err != nil {
 		return giveUp(s, err)
 	}
+	exited := make(chan error, 1)
+	go func() { // the children of a killed rsync would wait for input forever, and keep the socket open
+		exited <- cmd.Wait()
+		_ = ours.CloseWrite()
+	}()
 	sent := make(chan struct{})
 	go func() { // rsync reports a copy that breaks off
 		defer close(sent)
@@ -110,7 +115,9 @@ func run(cmd *exec.Cmd, s Stream, in io.Reader, attach func(*os.File)) error {
 	_, _ = io.Copy(io.Discard, in)
 	<-sent
 	ours.Close()
-	err = cmd.Wait()
+	if err = <-exited; errors.Is(err, exec.ErrWaitDelay) {
+		return nil // rsync succeeded, and a child waited for a slow link
+	}
 	return explain(err, stderr.Bytes())
 }
 

@@ -1,9 +1,11 @@
 package rsync
 
 import (
+	"bufio"
 	"io"
 	"os"
 	"os/exec"
+	"strings"
 	"testing"
 )
 
@@ -38,4 +40,22 @@ func TestReceiverDecides(t *testing.T) {
 		t.Error(err)
 	}
 	sh("rmdir outside; grep new to/page; test $(ls to) = page")
+}
+
+// The children of a killed rsync keep its socket open. If the other end is waiting too, this test hangs unless run ends them.
+func TestKilledWhileBothWait(t *testing.T) {
+	up, upWriter := io.Pipe()
+	down, downWriter := io.Pipe()
+	sender := pipes{down, upWriter}
+	cmd := command(t.Context(), "--blocking-io", "--rsh", shell, t.TempDir(), "receiver:.")
+	go func() {
+		defer downWriter.Close()
+		_, _ = bufio.NewReader(up).ReadString('\n')
+		_ = cmd.Process.Kill()
+		_, _ = io.Copy(io.Discard, up)
+	}()
+	err := run(cmd, sender, sender, func(f *os.File) { cmd.ExtraFiles = []*os.File{f} })
+	if err == nil || !strings.Contains(err.Error(), "killed") {
+		t.Errorf("got %v, want that rsync was killed", err)
+	}
 }
