@@ -108,7 +108,7 @@ test-debian13: root setup-test-debian13 ## test database and backups with Debian
 .PHONY: test-twin soak-twin
 test-twin: root setup-test setup-test-debian13 build ## compare VRRP with keepalived 2.2.7 and 2.3, step by step (root)
 	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags twin -run TestFixed ./test/twin
-	DROVER=$(CURDIR)/bin/drover DEBIAN_PACKAGES=keepalived scripts/debian13.sh $(gotest) -v -tags twin -run TestFixed ./test/twin
+	DROVER=$(CURDIR)/bin/drover scripts/debian13.sh $(gotest) -v -tags twin -run TestFixed ./test/twin
 
 soak-twin: root setup-test build ## search 5,000 fresh steps for differences from keepalived (root)
 	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags twin -run TestFresh ./test/twin -steps=5000

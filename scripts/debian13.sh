@@ -9,9 +9,9 @@
 set -euo pipefail
 export PATH="$PATH:/usr/sbin:/sbin"
 
-packages=acl,age,attr,ca-certificates,curl,git,iproute2,jq,mariadb-backup,mariadb-server,nftables,openssh-client
-packages+=${DEBIAN_PACKAGES:+,$DEBIAN_PACKAGES}
-packages+=,openssh-server,procps,python3-minimal,libpython3-stdlib,rsync,tcpdump,zstd
+packages=acl,age,attr,ca-certificates,curl,git,iproute2,jq,keepalived,mariadb-backup,mariadb-server,nftables
+packages+=,openssh-client,openssh-server,procps,python3-minimal,libpython3-stdlib,redis-server,rsync,tcpdump,zstd
+packages=$(tr , '\n' <<<"$packages${DEBIAN_PACKAGES:+,$DEBIAN_PACKAGES}" | LC_ALL=C sort -u | paste -sd,)
 root=${XDG_CACHE_HOME:-$HOME/.cache}/drover/roots/trixie-$(cksum <<<"$packages" | cut -d' ' -f1)
 
 install_root() {
