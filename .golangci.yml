@@ -38,7 +38,7 @@ linters:
         values:
           list-mode: strict
           files: ["**/internal/lvs/*.go", "**/internal/lvs/ipvsadm/*.go", "**/internal/lvs/schedule/*.go", "!$test"]
-          allow: [$gostd, github.com/drover-lvs/drover/internal/lvs]
+          allow: [$gostd, github.com/drover-lvs/drover/internal/lvs, github.com/drover-lvs/drover/internal/text]
         bpf:
           list-mode: lax
           files: ["!**/internal/datapath/pins/**", "!**/internal/datapath/loader/**", "!**/internal/datapath/*.go", "!**/internal/agent/realserver/**", "!**/test/**", "!$test"]

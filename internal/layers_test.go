@@ -45,6 +45,7 @@ func agentPart(more ...string) []string {
 // layers are in order: each imports only layers before it, and only those that it lists.
 var layers = []layer{
 	{"text/charset", nil},
+	{"text/input", []string{"text/charset"}},
 	{"text/redact", nil},
 	{"text/progress", nil},
 	{"text/english", nil},
@@ -218,6 +219,8 @@ func checkImport(importer string, at int, imported string) (fault string) {
 		return ""
 	case below > at:
 		return fmt.Sprintf("%s imports %s, which comes after it in the layers", importer, imported)
+	case layers[below].name == "text/input": // every reader of typed text uses it
+		return ""
 	case !slices.Equal(layers[at].uses, above) && !slices.Contains(layers[at].uses, layers[below].name):
 		return fmt.Sprintf("%s imports %s: layer %s may use only %v of ours", importer, imported, layers[at].name, layers[at].uses)
 	}

@@ -1,0 +1,101 @@
+package input
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// A Lookalike is a character that looks like a plain one, or like nothing. Word processors, web pages and input methods
+// put them into text. Readers name them and never replace them, because a value may contain one on purpose.
+type Lookalike rune
+
+// Find returns the first curly quote, long dash, full-width punctuation mark or invisible character in text.
+func Find(text string) (Lookalike, bool) {
+	for _, c := range text {
+		if c >= utf8.RuneSelf && Lookalike(c).name() != "" {
+			return Lookalike(c), true
+		}
+	}
+	return 0, false
+}
+
+func (l Lookalike) name() string {
+	switch c := rune(l); {
+	case strings.ContainsRune("“”„‟″‘’‚‛′", c):
+		return "a curly quote"
+	case c >= '\u2010' && c <= '\u2015', c == '\u2212':
+		return "a long dash"
+	case c >= '\uff01' && c <= '\uff5e', c == '。':
+		return "a full-width character"
+	case c == '\u200b':
+		return "a zero-width space"
+	case unicode.Is(unicode.Cf, c):
+		return "an invisible character"
+	}
+	return ""
+}
+
+// Plain returns what was probably meant. That is "" for an invisible character.
+func (l Lookalike) Plain() string {
+	switch c := rune(l); {
+	case strings.ContainsRune("“”„‟″", c):
+		return `"`
+	case strings.ContainsRune("‘’‚‛′", c):
+		return "'"
+	case c >= '\u2010' && c <= '\u2015', c == '\u2212':
+		return "-"
+	case c >= '\uff01' && c <= '\uff5e':
+		return string(c - '\uff01' + '!')
+	case c == '。':
+		return "."
+	case IsWideBlank(c):
+		return " "
+	}
+	return ""
+}
+
+// String names the character and says what to do, as in: U+2013 (–) is a long dash: type - instead.
+func (l Lookalike) String() string {
+	switch c := rune(l); l.Plain() {
+	case "":
+		return fmt.Sprintf("%U is %s: delete it", c, l.name())
+	case " ":
+		return fmt.Sprintf("%U is a non-breaking or wide blank: type a space instead", c)
+	default:
+		return fmt.Sprintf("%U (%c) is %s: type %s instead", c, c, l.name(), l.Plain())
+	}
+}
+
+// Explain adds the first Lookalike in text to err, which is the error of parsing that text. It returns err itself if
+// that is nil, or if text has none.
+func Explain(err error, text string) error {
+	if err == nil {
+		return nil
+	}
+	if l, found := Find(text); found {
+		return fmt.Errorf("%w; %v", err, l)
+	}
+	return err
+}
+
+// MaxMessage is the limit for a message that quotes input, in bytes.
+const MaxMessage = 1000
+
+// Clip shortens a message to MaxMessage bytes. It cuts out the middle, because the start says where the problem is, and
+// the end says what was expected.
+func Clip(message string) string {
+	if len(message) <= MaxMessage {
+		return message
+	}
+	const gap = " ... "
+	head, tail := 300, len(message)-300
+	for n := 1; n < utf8.UTFMax && !utf8.RuneStart(message[head]); n++ {
+		head--
+	}
+	for n := 1; n < utf8.UTFMax && !utf8.RuneStart(message[tail]); n++ {
+		tail++
+	}
+	return message[:head] + gap + message[tail:]
+}
