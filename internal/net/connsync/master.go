@@ -9,10 +9,6 @@ import (
 )
 
 const (
-	scanInterval = 100 * time.Millisecond // minimum pause between two scans of the table
-	// scanPauseFactor is the ratio of the pause after a scan to the scan's duration. It keeps a table of a million
-	// connections from costing more than a twentieth of a CPU.
-	scanPauseFactor = 20
 	// A master resends its whole table periodically, because a backup that started later has missed connections and can't
 	// ask for them. Directors often start only moments apart, so the interval begins at the minimum and doubles up to the
 	// maximum.
@@ -31,12 +27,12 @@ type sender interface {
 
 // A master is the IPVS sync daemon that sends the changes of its table to backups.
 type master struct {
-	table    Table
-	conn     sender
-	stats    *Stats
-	log      *rateLogger
-	packer   packer        // empty; each scan starts from a copy
-	scanTime time.Duration // duration of the last scan
+	table  Table
+	conn   sender
+	stats  *Stats
+	log    *rateLogger
+	packer packer // empty; each scan starts from a copy
+	pacer  scanPacer
 }
 
 // run sends changes until ctx ends or the interface disappears. After a failed scan or send, it resends the whole table.
@@ -54,7 +50,7 @@ func (m *master) run(ctx context.Context) error {
 		if all {
 			every = min(2*every, maxFullSyncInterval)
 		}
-		pause := pauseAfter(m.scanTime)
+		pause := m.pacer.pause()
 		if !done {
 			pause = time.Second
 		}
@@ -64,17 +60,12 @@ func (m *master) run(ctx context.Context) error {
 	}
 }
 
-// pauseAfter returns how long to wait before the next scan of the table, given how long the last one took.
-func pauseAfter(scanTime time.Duration) time.Duration {
-	return max(scanInterval, scanPauseFactor*scanTime)
-}
-
 // sendChanges sends the changed connections, or every connection if all is set. It reports whether it read and sent them
 // all.
 func (m *master) sendChanges(ctx context.Context, all bool) bool {
 	p, connections, began := m.packer, uint64(0), time.Now()
 	err := m.table.Changes(all, func(c lvs.SyncedConnection) { p.add(c); connections++ })
-	m.scanTime = time.Since(began)
+	m.pacer.record(time.Since(began))
 	if err != nil {
 		m.stats.tableFails.Add(1)
 		m.log.warn("read the connection table", err)

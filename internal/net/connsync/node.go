@@ -43,6 +43,7 @@ type node struct {
 
 	started                              time.Time
 	helloAt, sendAt, scanAt, fullTableAt time.Time
+	pacer                                scanPacer
 	adoptAt                              time.Time
 	taskRunning                          bool // the task from nextTask has not finished
 	changesLost                          bool // a scan failed, so peers need the full table

@@ -131,7 +131,8 @@ func (n *node) finishTask(now time.Time, t *task) {
 	case t.scanErr != nil:
 		n.changesLost = true
 	case t.scan:
-		n.scanAt = now.Add(pauseAfter(t.took))
+		n.pacer.record(t.took)
+		n.scanAt = now.Add(n.pacer.pause())
 		n.stream.add(t.chunks)
 		if t.all {
 			n.changesLost, n.lastCount = false, t.connections
