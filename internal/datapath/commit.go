@@ -43,7 +43,7 @@ func (t *Table) commit(tx *transaction) error {
 	return nil
 }
 
-// reached tells a test's callback, if there is one, that a commit has reached the named step. The test can stop it there.
+// reached calls a test's callback, if there is one, when a commit has reached the named step. The test can stop it there.
 func (t *Table) reached(step string) {
 	if t.stop != nil {
 		t.stop(step)

@@ -58,7 +58,7 @@ func (tx *transaction) findList(k lvs.ServiceKey) (*stagedService, []*stagedServ
 	return s, list, err
 }
 
-// assignSlot gives a new server a slot in the dests map: the slot that it had before it was deleted, or else a free one. It
+// assignSlot picks a new server's slot in the dests map: the slot that it had before it was deleted, or else a free one. It
 // saves the slot's current counters, so that the service does not count earlier traffic. The server's own statistics restart
 // at zero, unless it returns to the service that it left.
 func (tx *transaction) assignSlot(row directorDest) (*stagedServer, error) {

@@ -28,7 +28,7 @@ func (t *Table) SetVIPs(vips []VIP) error {
 	return errors.Join(failed...)
 }
 
-// reconcileVIPUses tells the BPF programs whether the maps of standby VIPs and of VIP leases have entries, so that they skip
+// reconcileVIPUses records whether the maps of standby VIPs and of VIP leases have entries, so that the BPF programs skip
 // the lookup in an empty map.
 func (t *Table) reconcileVIPUses() {
 	var on uint32

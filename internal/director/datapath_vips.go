@@ -20,7 +20,7 @@ func (p *dataPath) forRouters(vrrpOnly bool) failover.DataPath {
 	return path
 }
 
-// balance tells the data path which VIPs are on standby (another director is MASTER), and how long it may answer for the
+// balance sets in the data path which VIPs are on standby (another director is MASTER), and how long it may answer for the
 // others without a renewal. It writes only if the caller reports a change or the data path's state differs, and returns the
 // VIPs that it found in the wrong state. It does nothing if no data path is loaded. A write also makes the data path rescan
 // the VMACs. It implements failover.DataPath.Balance.

@@ -111,7 +111,7 @@ func (s *server) parkEvents(ctx context.Context) error {
 	return err
 }
 
-// adoptEvents gives the SLAVESIDE_DISABLED events of s the status that the last primary stored in drover.notes, before s
+// adoptEvents sets the SLAVESIDE_DISABLED events of s to the status that the last primary stored in drover.notes, before s
 // becomes writable. It turns the scheduler off to change an event, and reports whether the caller must start the scheduler.
 // An event that can't be changed stays as it is, and drover mariadb status reports it.
 func (s *server) adoptEvents(ctx context.Context) (start bool) {
