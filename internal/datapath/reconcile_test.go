@@ -91,6 +91,7 @@ func TestReconcile(t *testing.T) {
 	bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}}
 	must(t, errors.Join(netlink.LinkAdd(bridge), netlink.LinkSetUp(bridge), netlink.LinkSetMaster(links.Device(t, "a"), bridge)))
 	wantReconciled(t, "a port", "br0:tc")
+	wantReconciled(t, "a VIP to come on its bridge", "br0:tc", "br0")
 	must(t, netlink.LinkDel(bridge))
 	wantReconciled(t, "a port no more", "a:tc")
 

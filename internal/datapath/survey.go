@@ -82,7 +82,8 @@ func (s *survey) inSync() bool {
 // services need to the roster, the list of interfaces that should have a hook.
 func (s *survey) chooseHooks(v *view, also []string) error {
 	s.to = s.roster.hooks(s.devices, s.from, nil, nil)
-	s.unlisted = slices.ContainsFunc(s.devices.Receiving(), func(index int) bool { return !s.lists(index) })
+	listed := s.roster.covered(s.devices)
+	s.unlisted = slices.ContainsFunc(s.devices.Receiving(), func(index int) bool { return !listed[index] })
 	if !s.unlisted && !s.needsWiring() { // the usual case, which need not read the services
 		return nil
 	}
@@ -99,16 +100,11 @@ func (s *survey) chooseHooks(v *view, also []string) error {
 	}
 	s.to = s.roster.hooks(s.devices, s.from, needed, s.devices.Addressed(addresses))
 	for _, index := range needed {
-		if why := s.to[index]; why != 0 && !s.lists(index) {
+		if why := s.to[index]; why != 0 && !listed[index] {
 			s.roster.add(s.devices.Interface(index, why))
 		}
 	}
 	return nil
-}
-
-func (s *survey) lists(index int) bool {
-	_, ok := s.roster.Interfaces[s.devices.ByIndex[index].Attrs().Name]
-	return ok
 }
 
 // neededBy returns the interfaces that the services need a hook on: those that receive packets for a service's address, and
