@@ -3,6 +3,7 @@ package system
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -78,6 +79,29 @@ var linkChanges = []hostChange{
 	{"remove the addresses", func(h *changingHost, p lab.Port) func() {
 		h.ip("address flush scope global dev " + p.Interface)
 		return func() { h.configure(p, p.Interface) }
+	}},
+	{"change the MAC address", func(h *changingHost, p lab.Port) func() {
+		h.ip(fmt.Sprintf("link set %s address 02:d0:00:00:%02x:%02x", p.Interface, h.random.IntN(256), h.random.IntN(256)))
+		return nil
+	}},
+	{"renumber the interface", func(h *changingHost, p lab.Port) func() {
+		if _, inner := h.Topology.Port(lab.Servers[0], p.Network); inner && h.Config.Mode == lab.NAT {
+			return nil // its address is the servers' gateway
+		}
+		other := p
+		other.Addrs = nil
+		for _, a := range p.Addrs {
+			b := a.Addr().AsSlice()
+			b[len(b)-1] += 50 // no machine of the lab has it
+			address, _ := netip.AddrFromSlice(b)
+			other.Addrs = append(other.Addrs, netip.PrefixFrom(address, a.Bits()))
+		}
+		h.ip("address flush scope global dev " + p.Interface)
+		h.configure(other, p.Interface)
+		return func() {
+			h.ip("address flush scope global dev " + p.Interface)
+			h.configure(p, p.Interface)
+		}
 	}},
 	{"lower the MTU", func(h *changingHost, p lab.Port) func() {
 		h.ip(fmt.Sprintf("link set %s mtu %d", p.Interface, oneOf(h.random, 1400, 1500)))
