@@ -77,6 +77,7 @@ func resourcesOf(in *config.Instance, c *config.Config) announce.Resources {
 		}
 		if in.OnVMAC(&v) {
 			a.Device = addVMAC(&h, in, a.Device)
+			a.Metric = metricOn(a.Device, in.Routes)
 		}
 		a.Extra = v.Device != "" && v.Device != in.Interface && (in.GARP.ExtraAll || a.Device != v.Device)
 		h.Addresses = append(h.Addresses, a)

@@ -26,3 +26,18 @@ func addVMAC(h *announce.Resources, in *config.Instance, base string) string {
 	}
 	return v.Name
 }
+
+// vmacMetric is above the metrics that network managers give to an interface's routes; NetworkManager's reach 20,000 and more.
+const vmacMetric = 65535
+
+// metricOn returns the metric for the route to a VIP's network on a VMAC, or 0 if the VMAC needs no such route. The kernel
+// refuses a route with "via GATEWAY dev VMAC" unless the VMAC has a route to the gateway. The high metric keeps the host's
+// own packets on the parent interface.
+func metricOn(vmac string, routes []config.Route) int {
+	for i := range routes {
+		if slices.Contains(routes[i].Args, vmac) {
+			return vmacMetric
+		}
+	}
+	return 0
+}

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
 )
 
 // A Service is a virtual service whose packets pass the no_accept Filter, so that real servers and clients on this host
@@ -144,6 +147,15 @@ func (*Host) SetFilter(b *Filter) error {
 	return fmt.Errorf("no_accept: can't block packets to the addresses: nft: %w: %s", err, text)
 }
 
+// LacksFilter implements Kernel. It asks the kernel for our table by netlink, because running nft every second costs too much.
+func (*Host) LacksFilter() bool {
+	m := nl.NewNetlinkRequest(unix.NFNL_SUBSYS_NFTABLES<<8|unix.NFT_MSG_GETTABLE, 0)
+	m.AddData(&nl.Nfgenmsg{NfgenFamily: unix.NFPROTO_INET, Version: unix.NFNETLINK_V0})
+	m.AddData(nl.NewRtAttr(unix.NFTA_TABLE_NAME, nl.ZeroTerminated(filterTable)))
+	_, err := m.Execute(unix.NETLINK_NETFILTER, 0)
+	return errors.Is(err, unix.ENOENT)
+}
+
 // filterFor returns the filter that covers the VIPs of these virtual routers, where they have no_accept. Its rules are
 // sorted, so they depend neither on the order of the routers nor on repetitions.
 func filterFor(routers []*Resources) *Filter {
@@ -157,9 +169,10 @@ func filterFor(routers []*Resources) *Filter {
 }
 
 // setFilter installs the nftables rules that block packets to no_accept VIPs, unless the same rules are installed already.
+// It restores them if a reload of the host's firewall has deleted them.
 func (k *Manager) setFilter(f *Filter, now time.Time) {
 	var err error
-	if text := f.rules(); text != k.filterRules {
+	if text := f.rules(); text != k.filterRules || len(f.Addresses) > 0 && k.options.Kernel.LacksFilter() {
 		if err = k.options.Kernel.SetFilter(f); err == nil {
 			k.filterRules = text
 		}

@@ -23,9 +23,10 @@ const (
 // to use.
 type Host struct {
 	watcher *rtnl.Watcher
-	frames  int               // the packet socket; 0 until it is needed
-	bases   map[string]string // the parent of each VMAC that exists
-	parents map[string]string // the old sysctls of each parent that we have changed, such as "arp_ignore=0"
+	frames  int                // the packet socket; 0 until it is needed
+	bases   map[string]string  // the parent of each VMAC that exists
+	parents map[string]string  // the old sysctls of each parent that we have changed, such as "arp_ignore=0"
+	macs    map[Address]string // the MAC of each address's interface, as Add last saw it
 
 	mu    sync.Mutex              // protects links
 	links map[string]netlink.Link // the interfaces that were looked up since the last change of any
@@ -93,5 +94,14 @@ func (h *Host) forget(name string) {
 	delete(h.links, name)
 }
 
-// ipv4Setting returns the name of an interface's sysctl.
+// realName returns the name under which an interface has its sysctls. The argument may be an alternative name (altname), which
+// netlink accepts and /proc does not. If the lookup fails, realName returns its argument.
+func (h *Host) realName(name string) string {
+	if link, err := h.link(name); err == nil {
+		return link.Attrs().Name
+	}
+	return name
+}
+
+// ipv4Setting returns the name of an interface's sysctl. device must be its real name.
 func ipv4Setting(device, name string) string { return "net/ipv4/conf/" + device + "/" + name }

@@ -42,9 +42,26 @@ func (h *Host) Add(all []Lease) []Result {
 	for i, r := range results {
 		if r.Err != nil {
 			results[i].Err = fmt.Errorf("add %s to %s: %w", all[i].Prefix, all[i].Device, r.Err)
+		} else {
+			results[i].NewMAC = h.noteMAC(&all[i].Address)
 		}
 	}
 	return results
+}
+
+// noteMAC records the MAC of an address's interface, and reports whether it had another at the last call.
+func (h *Host) noteMAC(a *Address) (changed bool) {
+	link, err := h.link(a.Device)
+	if err != nil {
+		return false
+	}
+	if h.macs == nil {
+		h.macs = map[Address]string{}
+	}
+	mac := string(link.Attrs().HardwareAddr)
+	was, known := h.macs[*a]
+	h.macs[*a] = mac
+	return known && was != mac
 }
 
 // prepareAdd returns the netlink requests that add an address, or none if the address already exists.
@@ -60,7 +77,7 @@ func (h *Host) prepareAdd(a *Lease, there map[addressID]entry, promoted map[stri
 	// A VIP that expires must not take the rest of its subnet with it. The setting is never restored, because it matters
 	// most once this process is dead; systemd sets it by default.
 	if a.Lifetime > 0 && a.Prefix.Addr().Is4() && !a.Prefix.IsSingleIP() && !promoted[a.Device] {
-		if _, err := promoteSecondaries(a.Device); err != nil {
+		if _, err := promoteSecondaries(link.Attrs().Name); err != nil {
 			return nil, err
 		}
 		promoted[a.Device] = true
@@ -70,6 +87,9 @@ func (h *Host) prepareAdd(a *Lease, there map[addressID]entry, promoted map[stri
 		if requests, flags, err = h.yieldParent(base, a.Prefix.Addr(), there); err != nil {
 			return nil, err
 		}
+	}
+	if a.Metric > 0 {
+		flags &^= unix.IFA_F_NOPREFIXROUTE
 	}
 	return append(requests, request{unix.RTM_NEWADDR, unix.NLM_F_CREATE | unix.NLM_F_EXCL, a.message(index, flags)}), nil
 }
@@ -107,10 +127,12 @@ func (h *Host) Delete(all []Address) []Result {
 	var owners []int
 	devices := map[string]bool{}
 	for i, a := range all {
+		delete(h.macs, a)
 		link, err := h.link(a.Device)
 		if err == nil {
 			ids, owners = append(ids, a.id(link.Attrs().Index)), append(owners, i)
-			devices[a.Device] = devices[a.Device] || a.Prefix.Addr().Is4() && ids[len(ids)-1].bits < 32
+			name := link.Attrs().Name
+			devices[name] = devices[name] || a.Prefix.Addr().Is4() && ids[len(ids)-1].bits < 32
 		} else if !errors.Is(err, errNoInterface) {
 			results[i].Err = fmt.Errorf("delete %s from %s: %w", a.Prefix, a.Device, err)
 		}

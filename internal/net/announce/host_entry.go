@@ -100,6 +100,9 @@ func (a *Lease) message(index int, flags uint32) []byte {
 	if a.Label != "" {
 		m = appendAttribute(m, unix.IFA_LABEL, nl.ZeroTerminated(a.Label))
 	}
+	if a.Metric > 0 {
+		m = appendAttribute(m, unix.IFA_RT_PRIORITY, nl.Uint32Attr(uint32(a.Metric)))
+	}
 	var lifetimes nl.IfaCacheInfo
 	lifetimes.Valid, lifetimes.Prefered = a.lifetimes()
 	m = appendAttribute(m, unix.IFA_CACHEINFO, lifetimes.Serialize())

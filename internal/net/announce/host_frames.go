@@ -32,7 +32,7 @@ func (h *Host) announce(a *Address) error {
 	}
 	// Neighbours drop a router from their default router list if its advertisement lacks the router flag (RFC 4861, Section
 	// 7.2.5).
-	forwarding, err := sysctl.Get("net/ipv6/conf/" + a.Device + "/forwarding")
+	forwarding, err := sysctl.Get("net/ipv6/conf/" + link.Attrs().Name + "/forwarding")
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func (h *Host) Sweep(addresses []Lease, vmacs []VMAC) (expiring map[netip.Addr]t
 		for _, l := range links {
 			names[l.Attrs().Index] = l.Attrs().Name
 		}
-		expiring, err = sweepAddresses(addresses, names)
+		expiring, err = h.sweepAddresses(addresses, names)
 		err = errors.Join(err, h.sweepVMACs(vmacs, links, names), sweepRoutes(unix.AF_INET), sweepRoutes(unix.AF_INET6))
 	}
 	if err != nil {
@@ -33,7 +33,7 @@ func (h *Host) Sweep(addresses []Lease, vmacs []VMAC) (expiring map[netip.Addr]t
 	return expiring, nil
 }
 
-func sweepAddresses(keep []Lease, names map[int]string) (expiring map[netip.Addr]time.Duration, err error) {
+func (h *Host) sweepAddresses(keep []Lease, names map[int]string) (expiring map[netip.Addr]time.Duration, err error) {
 	there, err := listAddresses()
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func sweepAddresses(keep []Lease, names map[int]string) (expiring map[netip.Addr
 	}
 	wanted := map[addressID]bool{} // and whether it is to be permanent
 	for _, a := range keep {
-		wanted[a.id(indexes[a.Device])] = a.Lifetime == 0
+		wanted[a.id(indexes[h.realName(a.Device)])] = a.Lifetime == 0
 	}
 	expiring = map[netip.Addr]time.Duration{}
 	var ids []addressID
@@ -75,7 +75,7 @@ func (h *Host) sweepVMACs(keep []VMAC, links []netlink.Link, names map[int]strin
 	for _, r := range h.deleteVMACs(left) {
 		failed = append(failed, r.Err)
 	}
-	return errors.Join(append(failed, h.restoreParents(keep))...)
+	return errors.Join(append(failed, h.restoreParents(h.withRealBases(keep)))...)
 }
 
 // sweepRoutes deletes the routes and rules of one address family that carry Drover's protocol number. Like "ip route

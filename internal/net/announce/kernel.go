@@ -30,6 +30,8 @@ type Kernel interface {
 	SetRoutes(remove, add []Route) (removed, added []Result)
 	// SetFilter replaces the no_accept filter.
 	SetFilter(*Filter) error
+	// LacksFilter reports whether the no_accept filter is known to be missing, as after "nft flush ruleset".
+	LacksFilter() bool
 	// Announce sends one gratuitous ARP or neighbour advertisement for an address. It does not block.
 	Announce(Address) error
 }
@@ -37,6 +39,7 @@ type Kernel interface {
 // A Result is the outcome of adding or deleting one address, VMAC, route or rule in a call of a Kernel method.
 type Result struct {
 	Changed bool // the kernel was not in the desired state before
+	NewMAC  bool // an address's interface has another MAC than at the last Add, so neighbours have a wrong one
 	Err     error
 	Note    string // a warning for the operator
 }

@@ -122,6 +122,12 @@ func (k *fakeKernel) SetFilter(b *Filter) error {
 	return k.note("shut %q", text)
 }
 
+func (k *fakeKernel) LacksFilter() bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.shut == ""
+}
+
 func (k *fakeKernel) SetVMACs(remove, add []VMAC) (removed, added []Result) {
 	return each(k, remove, func(v VMAC) Result { return k.take(v.Name, "%s false", v.Name) }),
 		each(k, add, func(v VMAC) Result { return k.put(v.Name, "%s true", v.Name) })

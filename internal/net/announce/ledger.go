@@ -94,7 +94,7 @@ func (l *ledger[T]) failing() bool {
 }
 
 // added records the results of adding addresses, VMACs, routes or rules to the kernel. It returns those that the kernel did
-// not have before.
+// not have before, and the addresses that have a new MAC.
 func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now time.Time) (changed []*item[T]) {
 	for i, it := range items {
 		r := results[i]
@@ -103,7 +103,7 @@ func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now ti
 		if r.Note != "" {
 			k.options.Log(r.Note)
 		}
-		if r.Changed {
+		if r.Changed || r.NewMAC {
 			changed = append(changed, it)
 		}
 	}

@@ -120,8 +120,8 @@ func (k *Manager) notifyOwnership(changed bool, now time.Time) {
 	k.options.OnOwnership(all, changed)
 }
 
-// reconcileAddresses adds the missing addresses. It schedules an announcement for each address that it adds, unless one
-// is already due.
+// reconcileAddresses adds the missing addresses. It schedules an announcement for each address that it adds or that has a
+// new MAC, unless one is already due.
 func (k *Manager) reconcileAddresses(now time.Time) {
 	due := k.addresses.due()
 	if len(due) == 0 {

@@ -15,6 +15,7 @@ type Address struct {
 	Peer      netip.Prefix // optional; the address's route then leads to the peer
 	Scope     int          // rtm_scope; 0 is global
 	Flags     int          // IFA_F_HOMEADDRESS, IFA_F_NOPREFIXROUTE, ...
+	Metric    int          // of the route to its network; if set, a VMAC gets that route even though its parent has one
 	Expires   bool         // after Preferred, this host picks other source addresses (preferred_lft)
 	Preferred time.Duration
 	Extra     bool // announce it every Timing.Extra, because its interface carries no adverts

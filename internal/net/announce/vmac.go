@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 
 	"github.com/vishvananda/netlink"
@@ -32,6 +33,7 @@ func isVMAC(link netlink.Link) bool {
 
 // SetVMACs deletes the VMAC interfaces in the first list, and sets up those in the second. It returns a result for each.
 func (h *Host) SetVMACs(remove, add []VMAC) (removed, added []Result) {
+	remove, add = h.withRealBases(remove), h.withRealBases(add)
 	removed, added = h.deleteVMACs(remove), make([]Result, len(add))
 	for i := range add {
 		v := &add[i]
@@ -45,6 +47,15 @@ func (h *Host) SetVMACs(remove, add []VMAC) (removed, added []Result) {
 		}
 	}
 	return removed, added
+}
+
+// withRealBases returns a copy of the list, in which each parent interface has its real name.
+func (h *Host) withRealBases(all []VMAC) []VMAC {
+	all = slices.Clone(all)
+	for i := range all {
+		all[i].Base = h.realName(all[i].Base)
+	}
+	return all
 }
 
 // ensureVMAC creates a VMAC or takes over the one that exists, and corrects its settings.
