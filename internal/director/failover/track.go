@@ -29,14 +29,15 @@ type trackers struct {
 	reloaded   chan struct{}
 	bfdChanges chan bfdChange
 
-	mu     sync.Mutex // protects what follows, and keeps the calls of runner in order
-	stop   func()     // ends the goroutines that follow started
-	config *config.Config
-	tracks map[string]*config.Track // by instance
-	vips   map[netip.Addr]bool
-	host   hostLinks
-	delays delays
-	links  map[string]vrrp.Link // of the interfaces in use, after their delays
+	mu        sync.Mutex // protects what follows, and keeps the calls of runner in order
+	stop      func()     // ends the goroutines that follow started
+	config    *config.Config
+	tracks    map[string]*config.Track // by instance
+	vips      map[netip.Addr]bool
+	host      hostLinks
+	delays    delays
+	hadSource map[netip.Addr]bool  // see awaitsSource
+	links     map[string]vrrp.Link // of the interfaces in use, after their delays
 
 	scripts                    map[string]*scriptState
 	files, processes, sessions map[string]trackState
@@ -50,6 +51,7 @@ func newTrackers(runner *vrrp.Runner, log *slog.Logger) *trackers {
 	return &trackers{
 		runner: runner, log: log, reloaded: make(chan struct{}, 1), bfdChanges: make(chan bfdChange, 1024),
 		stop: func() {}, config: &config.Config{}, sessions: map[string]trackState{}, failures: map[string]string{},
+		hadSource: map[netip.Addr]bool{},
 	}
 }
 
