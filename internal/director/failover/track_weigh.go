@@ -13,7 +13,7 @@ func (t *trackers) evaluate(in *config.Instance) vrrp.Tracked {
 	if in.FaultNoPeer && len(in.Peers) == 0 {
 		result.Faults = append(result.Faults, "it has no unicast_peer")
 	}
-	if t.awaitsSource(in) {
+	if result.Deaf = t.awaitsSource(in); result.Deaf {
 		result.Faults = append(result.Faults, fmt.Sprintf("this host does not have %s, its unicast_src_ip", in.Source))
 	}
 	track := t.tracks[in.Name]

@@ -37,6 +37,7 @@ type Tracked struct {
 	// Waiting means that a tracker which may cause a fault has no result yet. The router and its sync group then neither
 	// start nor leave FAULT.
 	Waiting bool
+	Deaf    bool // adverts can't reach it, so their absence raises no alarm
 }
 
 // Update applies new interface states and tracker results in one step, so that a virtual router which trades one fault for

@@ -199,7 +199,7 @@ const alarmInterval = time.Second
 // checkAlarms reports each alarm of a virtual router that has begun or ended.
 func (r *Runner) checkAlarms(x *router) {
 	now := time.Now()
-	for _, a := range x.detector.evaluate(now, x.machine, x.since, x.linkFault != "") {
+	for _, a := range x.detector.evaluate(now, x.machine, x.since, x.linkFault != "" || x.tracked.Deaf) {
 		r.options.OnChange(Change{At: now, Name: x.Name, From: x.machine.State(), To: x.machine.State(), Priority: x.machine.Priority(), Why: a.Advice, Alarm: &a})
 	}
 }
