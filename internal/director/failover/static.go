@@ -19,6 +19,7 @@ func staticOf(v *config.VRRP) announce.Resources {
 	for i := range v.StaticAddresses {
 		a := addressOf(&v.StaticAddresses[i])
 		a.Device = v.StaticDevice(&v.StaticAddresses[i])
+		a.Static = true
 		h.Addresses = append(h.Addresses, a)
 	}
 	return h

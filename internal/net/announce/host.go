@@ -22,11 +22,12 @@ const (
 // Host implements Kernel with the real kernel, in the network namespace of the calling thread. Its zero value is ready
 // to use.
 type Host struct {
-	watcher *rtnl.Watcher
-	frames  int                // the packet socket; 0 until it is needed
-	bases   map[string]string  // the parent of each VMAC that exists
-	parents map[string]string  // the old sysctls of each parent that we have changed, such as "arp_ignore=0"
-	macs    map[Address]string // the MAC of each address's interface, as Add last saw it
+	watcher  *rtnl.Watcher
+	frames   int                // the packet socket; 0 until it is needed
+	bases    map[string]string  // the parent of each VMAC that exists
+	parents  map[string]string  // the old sysctls of each parent that we have changed, such as "arp_ignore=0"
+	macs     map[Address]string // the MAC of each address's interface, as Add last saw it
+	hostsOwn map[Address]bool   // for each Static address, whether the host had it before its first Add
 
 	mu    sync.Mutex              // protects links
 	links map[string]netlink.Link // the interfaces that were looked up since the last change of any

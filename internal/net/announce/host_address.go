@@ -49,21 +49,6 @@ func (h *Host) Add(all []Lease) []Result {
 	return results
 }
 
-// noteMAC records the MAC of an address's interface, and reports whether it had another at the last call.
-func (h *Host) noteMAC(a *Address) (changed bool) {
-	link, err := h.link(a.Device)
-	if err != nil {
-		return false
-	}
-	if h.macs == nil {
-		h.macs = map[Address]string{}
-	}
-	mac := string(link.Attrs().HardwareAddr)
-	was, known := h.macs[*a]
-	h.macs[*a] = mac
-	return known && was != mac
-}
-
 // prepareAdd returns the netlink requests that add an address, or none if the address already exists.
 func (h *Host) prepareAdd(a *Lease, there map[addressID]entry, promoted map[string]bool) (requests []request, err error) {
 	link, err := h.link(a.Device)
@@ -71,7 +56,9 @@ func (h *Host) prepareAdd(a *Lease, there map[addressID]entry, promoted map[stri
 		return nil, err
 	}
 	index := link.Attrs().Index
-	if _, exists := there[a.id(index)]; exists {
+	e, exists := there[a.id(index)]
+	h.noteOrigin(&a.Address, exists && !e.marked)
+	if exists {
 		return nil, nil
 	}
 	// A VIP that expires must not take the rest of its subnet with it. The setting is never restored, because it matters
@@ -127,7 +114,12 @@ func (h *Host) Delete(all []Address) []Result {
 	var owners []int
 	devices := map[string]bool{}
 	for i, a := range all {
+		hostsOwn := h.hostsOwn[a]
+		delete(h.hostsOwn, a)
 		delete(h.macs, a)
+		if hostsOwn {
+			continue
+		}
 		link, err := h.link(a.Device)
 		if err == nil {
 			ids, owners = append(ids, a.id(link.Attrs().Index)), append(owners, i)

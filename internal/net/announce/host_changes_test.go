@@ -110,3 +110,21 @@ func TestHostRestoresFilter(t *testing.T) {
 		}
 	})
 }
+
+// TestHostKeepsOwnAddress: a static address that the host had first stays when the director removes its own.
+func TestHostKeepsOwnAddress(t *testing.T) {
+	t.Parallel()
+	links.Within(t, func() {
+		var h Host
+		before := links.Addresses(t)
+		own := Address{Prefix: netip.MustParsePrefix("192.0.2.1/24"), Device: "eth0", Static: true}
+		added := Address{Prefix: netip.MustParsePrefix("192.0.2.50/24"), Device: "eth0", Static: true}
+		err := errorOf(h.Add([]Lease{{Address: own}, {Address: added}}))
+		if err := errors.Join(err, errorOf(h.Delete([]Address{own, added}))); err != nil {
+			t.Error(err)
+		}
+		if after := links.Addresses(t); !slices.Equal(after, before) {
+			t.Errorf("addresses %v, want %v", after, before)
+		}
+	}, eth0)
+}

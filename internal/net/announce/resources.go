@@ -19,6 +19,7 @@ type Address struct {
 	Expires   bool         // after Preferred, this host picks other source addresses (preferred_lft)
 	Preferred time.Duration
 	Extra     bool // announce it every Timing.Extra, because its interface carries no adverts
+	Static    bool // if the host had it before we did, it is the host's own and is never deleted
 	NoTrack   bool // add it when the virtual router becomes MASTER, but don't restore it
 }
 
