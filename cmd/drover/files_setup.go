@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -97,13 +96,9 @@ of setup if you can't log in from one server to the others.`,
   ssh web2 drover files key | ssh web1 drover files trust`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var cards []filesync.Card
-			for in := json.NewDecoder(f.env.stdin); cards == nil || in.More(); {
-				var card filesync.Card
-				if err := in.Decode(&card); err != nil {
-					return usageError("standard input: %v: expected the output of drover files key", err)
-				}
-				cards = append(cards, card)
+			cards, err := filesync.ReadCards(f.env.stdin)
+			if err != nil {
+				return usageError("standard input: %v: expected the output of drover files key", err)
 			}
 			var trusted []filesync.Trusted
 			if err := f.call(cmd.Context(), "POST", "/trust", cards, &trusted); err != nil {

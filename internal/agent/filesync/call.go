@@ -8,7 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
 	"github.com/drover-lvs/drover/internal/net/remote"
@@ -21,6 +21,9 @@ type call struct {
 	broken bool // a read failed, so the session is over; it survives all other errors
 }
 
+// greetingTimeout is how long we wait for the first reply of a session.
+const greetingTimeout = 2 * time.Minute
+
 var errNoKeys = errors.New("no keys yet: run drover files setup")
 
 func (l *link) dial(ctx context.Context, delivers bool) (*call, error) {
@@ -32,7 +35,7 @@ func (l *link) dial(ctx context.Context, delivers bool) (*call, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	session, err := remote.Open(ctx, l.Address, key, hostKeys)
+	session, err := l.tree.dialer.Open(ctx, l.Address, key, hostKeys)
 	switch {
 	case errors.Is(err, remote.ErrHostKey):
 		return nil, fmt.Errorf("%w: if you know why, run drover files setup again", err)
@@ -41,13 +44,24 @@ func (l *link) dial(ctx context.Context, delivers bool) (*call, error) {
 	case err != nil:
 		return nil, err
 	}
-	c := &call{codec: newCodec(session, session), link: l}
+	c := &call{codec: newCodec(newReplyReader(session), session), link: l}
+	timeout := time.AfterFunc(greetingTimeout, func() { session.Close() })
 	_, _ = io.WriteString(session, magic) // as in ask
-	if r, err := c.ask(greeting{protocol, l.Name, l.tree.Name, l.tree.terms(), delivers}); c.broken || r.Error != "" {
+	r, err := c.ask(greeting{protocol, l.Name, l.tree.Name, l.tree.terms(), delivers})
+	if !timeout.Stop() {
+		return nil, fmt.Errorf("no answer within %v of the login: its agent hangs, or the login shell waits for input", greetingTimeout)
+	}
+	if c.broken || r.Error != "" {
 		c.Close()
-		return nil, errors.New(strings.TrimPrefix(err.Error(), "drover: "))
+		return nil, errors.New(err.Error())
 	}
 	return c, nil
+}
+
+// dialNow opens a session for an operator's command. It logs in even during the pause after a refused login.
+func (l *link) dialNow(ctx context.Context) (*call, error) {
+	l.tree.dialer.Retry(l.Address)
+	return l.dial(ctx, false)
 }
 
 func (c *call) ask(message any) (reply, error) {

@@ -20,7 +20,7 @@ func (t *tree) diff(ctx context.Context, links []*link, meter *progress.Meter) (
 	var reading sync.WaitGroup
 	for i, l := range links {
 		reading.Go(func() {
-			c, err := l.dial(ctx, false)
+			c, err := l.dialNow(ctx)
 			if err == nil {
 				defer c.Close()
 				theirs[i], err = c.list(opOnDisk)

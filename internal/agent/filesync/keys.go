@@ -3,6 +3,7 @@ package filesync
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -41,8 +42,11 @@ func (p *part) card(c Config) (Card, error) {
 	p.keys.Lock()
 	defer p.keys.Unlock()
 	hostKeys, err := remote.ReadHostKeys(c.HostKey)
-	if err != nil {
+	if errors.Is(err, remote.ErrNoHostKey) {
 		return Card{}, fmt.Errorf("%w: install openssh-server, or set host_key in the block files", err)
+	}
+	if err != nil {
+		return Card{}, fmt.Errorf("%w: run ssh-keygen -A, or set host_key in the block files", err)
 	}
 	path := filepath.Join(p.host.State, keyFile)
 	key, made, err := remote.EnsureKey(path)
@@ -102,7 +106,7 @@ func (p *part) trust(c Config, cards []Card) ([]Trusted, error) {
 	_, trees, _ := p.running()
 	for _, t := range trees {
 		for _, l := range t.links {
-			signal(l.redial)
+			l.retry()
 		}
 	}
 	return all, nil
@@ -112,10 +116,10 @@ func (p *part) trust(c Config, cards []Card) ([]Trusted, error) {
 func (t *tree) check(ctx context.Context, _ Order, _ *progress.Meter) (any, error) {
 	var outcomes []Outcome
 	for _, l := range t.links {
-		signal(l.redial)
-		c, err := l.dial(ctx, false)
+		c, err := l.dialNow(ctx)
 		if err == nil {
 			c.Close()
+			signal(l.redial)
 		}
 		outcomes = append(outcomes, l.outcome(err))
 	}

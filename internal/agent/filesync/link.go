@@ -2,22 +2,19 @@ package filesync
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
-	"github.com/drover-lvs/drover/internal/net/remote"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
 // Pauses between connection attempts double from shortestPause to longestPause. Failures raise an event after
-// alarmAfter.
+// alarmAfter. After a refused login, remote.Dialer adds longer pauses, which all trees share.
 const (
 	shortestPause = 100 * time.Millisecond
 	longestPause  = 5 * time.Second
-	deniedPause   = 5 * time.Minute // the longest after a refused login, which tools such as fail2ban count
 	alarmAfter    = 10 * time.Second
 )
 
@@ -89,16 +86,17 @@ func (l *link) run(ctx context.Context) {
 			}
 		})
 		l.report(asked, err)
-		switch {
-		case s.rounds > 0:
+		if pause = min(pause, longestPause); s.rounds > 0 {
 			pause = shortestPause
-		case errors.Is(err, remote.ErrDenied):
-			pause = min(max(4*pause, longestPause), deniedPause)
-		default:
-			pause = min(pause, longestPause)
 		}
 		wait(ctx, l.redial, pause)
 	}
+}
+
+// retry ends the pause after an error, because its cause may be gone.
+func (l *link) retry() {
+	l.tree.dialer.Retry(l.Address)
+	signal(l.redial)
 }
 
 func wait(ctx context.Context, c <-chan struct{}, limit time.Duration) {
@@ -134,6 +132,7 @@ func (l *link) report(asked int, err error) {
 // function reports whether the pass is done, and the link's current error.
 func (l *link) pass() func() (bool, error) {
 	var ticket int
+	l.tree.dialer.Retry(l.Address) // first, so that an earlier refusal can't answer the request
 	l.update(func() { l.asked++; ticket = l.asked })
 	signal(l.wake)
 	signal(l.redial)

@@ -44,7 +44,7 @@ func (t *tree) askOrigin(ctx context.Context, claim replica.Claim, to string) er
 	var c *call
 	l, err := t.link(claim.Origin)
 	if err == nil {
-		c, err = l.dial(ctx, false)
+		c, err = l.dialNow(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("can't compare with the origin %s: %w. If it is gone, run this on %s with --force", claim.Origin, err, to)

@@ -15,15 +15,17 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/rsync"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 // reopenEvery is the interval between attempts to start a tree whose state could not be opened.
 const reopenEvery = 5 * time.Second
 
 type part struct {
-	host daemon.Host
-	news chan struct{} // signals that wanted has changed
-	keys sync.Mutex    // protects the key and known_hosts
+	host   daemon.Host
+	dialer remote.Dialer
+	news   chan struct{} // signals that wanted has changed
+	keys   sync.Mutex    // protects the key and known_hosts
 
 	mu      sync.Mutex // protects what follows
 	wanted  Config
@@ -117,7 +119,7 @@ func (p *part) apply(ctx context.Context) (err error) {
 	}
 	for i := range plans {
 		if trees[i] == nil {
-			trees[i] = startTree(ctx, p.host, plans[i], failed[plans[i].Name])
+			trees[i] = startTree(ctx, p.host, &p.dialer, plans[i], failed[plans[i].Name])
 		}
 	}
 	p.mu.Lock()

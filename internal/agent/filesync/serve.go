@@ -44,7 +44,7 @@ func (p *part) serve(conn net.Conn) {
 	if g.delivers {
 		defer g.link.seat.take(conn)()
 	}
-	signal(g.link.redial) // the peer is reachable again
+	g.link.retry() // the peer is reachable again
 	for err := g.reply(reply{}, nil); err == nil; {
 		var r request
 		if err = g.receive(&r); err == nil {

@@ -76,8 +76,8 @@ func (s Setup) remotely(ctx context.Context, server Server, command string, body
 	if err != nil {
 		return fmt.Errorf("run drover files %s over ssh: %w: %s", command, err, strings.Join(strings.Fields(stderr.String()), " "))
 	}
-	if json.Unmarshal(out, result) != nil {
-		return fmt.Errorf("expected JSON from drover files %s, got %.40q: does the login shell print something?", command, out)
+	if json.Unmarshal(trailingJSON(out), result) != nil {
+		return fmt.Errorf("expected JSON from drover files %s, got %.40q: check --drover, and what the login shell prints", command, out)
 	}
 	return nil
 }

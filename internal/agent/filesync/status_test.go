@@ -7,11 +7,12 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 func TestInStepOnlyIfCompared(t *testing.T) {
 	p := plan{Tree: Tree{Rules: replica.Rules{Name: "site", Path: t.TempDir(), Origin: "a", Trash: time.Hour, Rescan: time.Hour}}, self: "a"}
-	site := startTree(t.Context(), daemon.Host{State: t.TempDir(), Emit: func(daemon.Event) {}}, p, false)
+	site := startTree(t.Context(), daemon.Host{State: t.TempDir(), Emit: func(daemon.Event) {}}, new(remote.Dialer), p, false)
 	if site.broken != nil {
 		t.Fatal(site.broken)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 // A plan is all that the configuration says about one tree on this server.
@@ -33,7 +34,8 @@ func (c *Config) plans() (plans []plan) {
 type tree struct {
 	plan
 	host      daemon.Host
-	broken    error // why it could not start; then it has no replica
+	dialer    *remote.Dialer // shared by all trees
+	broken    error          // why it could not start; then it has no replica
 	replica   *replica.Replica
 	links     []*link
 	ctx       context.Context // ends the sessions that other servers have opened
@@ -42,10 +44,10 @@ type tree struct {
 }
 
 // startTree starts a tree. If that fails, it reports the error unless quiet is set.
-func startTree(ctx context.Context, host daemon.Host, p plan, quiet bool) *tree {
+func startTree(ctx context.Context, host daemon.Host, dialer *remote.Dialer, p plan, quiet bool) *tree {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	t := &tree{plan: p, host: host, ctx: ctx, stop: func() { cancel(); running.Wait() }}
+	t := &tree{plan: p, host: host, dialer: dialer, ctx: ctx, stop: func() { cancel(); running.Wait() }}
 	rules, folder := p.Rules, filepath.Join(host.State, "trees", p.Name)
 	if folder, t.broken = filepath.Abs(folder); t.broken == nil {
 		if rules.Work = folder; p.Work != "" {

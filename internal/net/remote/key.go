@@ -2,6 +2,7 @@ package remote
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"encoding/pem"
 	"errors"
@@ -80,21 +81,30 @@ func replace(path string, text []byte) error {
 	return renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(filepath.Dir(path)))
 }
 
-// ReadHostKeys reads the public keys in the files that match a glob pattern. It returns an error if no file matches.
-func ReadHostKeys(pattern string) ([]PublicKey, error) {
-	paths, err := filepath.Glob(pattern)
-	if err != nil || len(paths) == 0 {
-		return nil, fmt.Errorf("no host key matches %s", pattern)
+// ErrNoHostKey means that no file matches the pattern of ReadHostKeys.
+var ErrNoHostKey = errors.New("no host key matches")
+
+// ReadHostKeys reads the public keys in the files that match a glob pattern. It skips the files that it can't use, such
+// as keys of a type that is newer than the SSH library, because a login needs only one key. If none is left, it returns
+// the first file's error, or ErrNoHostKey.
+func ReadHostKeys(pattern string) (keys []PublicKey, err error) {
+	paths, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
+	for _, path := range paths {
+		key, keyErr := readHostKey(path)
+		if err = cmp.Or(err, keyErr); keyErr == nil {
+			keys = append(keys, key)
+		}
 	}
-	keys := make([]PublicKey, len(paths))
-	for i, path := range paths {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return nil, err
-		}
-		if keys[i].UnmarshalText(text) != nil {
-			return nil, fmt.Errorf("%s: expected a public key", path)
-		}
+	if len(keys) == 0 {
+		return nil, cmp.Or(err, fmt.Errorf("%w %s", ErrNoHostKey, pattern))
 	}
 	return keys, nil
+}
+
+func readHostKey(path string) (key PublicKey, err error) {
+	text, err := os.ReadFile(path)
+	if err == nil && key.UnmarshalText(text) != nil {
+		err = fmt.Errorf("%s: expected a public key of type Ed25519, ECDSA or RSA", path)
+	}
+	return key, err
 }

@@ -3,8 +3,6 @@ package remote
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -13,18 +11,12 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// Errors returned by Open.
-var (
-	ErrHostKey = errors.New("its host key has changed")
-	ErrDenied  = errors.New("its sshd does not accept our key")
-)
-
 // silence is how long a server may send nothing before the connection counts as lost. Keepalives are sent at a third of
 // this interval.
 const silence = 30 * time.Second
 
 // A Session is the standard input and output of an SSH key's forced command on a server. When the command ends, Read
-// returns an error with what the command wrote to standard error.
+// returns a StderrError, or io.EOF if nothing was written to standard error.
 type Session struct {
 	io.Writer
 	stdout    io.Reader
@@ -34,24 +26,23 @@ type Session struct {
 	complaint string
 }
 
-// Open logs in over SSH to a server that presents one of hostKeys. It starts the forced command that the server's
-// authorized_keys sets for our key. The session ends with ctx.
-func Open(ctx context.Context, to Address, key Key, hostKeys []PublicKey) (*Session, error) {
+// A StderrError is the end of what a session wrote to standard error, on one line. It may begin with messages of the
+// login shell.
+type StderrError string
+
+func (e StderrError) Error() string { return string(e) }
+
+func open(ctx context.Context, to Address, key Key, hostKeys []PublicKey) (*Session, error) {
 	dialer := net.Dialer{Timeout: 5 * time.Second}
 	conn, err := dialer.DialContext(ctx, "tcp", to.HostPort())
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{conn: silenceConn{conn}, ended: make(chan struct{}), unhook: context.AfterFunc(ctx, func() { conn.Close() })}
+	watched := &greetingConn{Conn: silenceConn{conn}}
+	s := &Session{conn: watched, ended: make(chan struct{}), unhook: context.AfterFunc(ctx, func() { conn.Close() })}
 	if err := s.start(to, clientConfig(to, key, hostKeys)); err != nil {
 		s.Close()
-		switch {
-		case errors.Is(err, ErrHostKey):
-			return nil, ErrHostKey
-		case strings.Contains(err.Error(), "unable to authenticate"): // the library has no error value for it
-			return nil, ErrDenied
-		}
-		return nil, fmt.Errorf("log in to %s: %w", to, err)
+		return nil, explain(err, to, watched.greeting)
 	}
 	return s, nil
 }
@@ -59,11 +50,11 @@ func Open(ctx context.Context, to Address, key Key, hostKeys []PublicKey) (*Sess
 func clientConfig(to Address, key Key, hostKeys []PublicKey) *ssh.ClientConfig {
 	c := &ssh.ClientConfig{User: to.User, Auth: []ssh.AuthMethod{ssh.PublicKeys(key.signer)}}
 	for _, k := range hostKeys {
-		algorithm := k.key.Type()
-		if algorithm == ssh.KeyAlgoRSA {
-			algorithm = ssh.KeyAlgoRSASHA512
+		algorithms := []string{k.key.Type()}
+		if k.key.Type() == ssh.KeyAlgoRSA {
+			algorithms = []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256}
 		}
-		c.HostKeyAlgorithms = append(c.HostKeyAlgorithms, algorithm)
+		c.HostKeyAlgorithms = append(c.HostKeyAlgorithms, algorithms...)
 	}
 	c.HostKeyCallback = func(_ string, _ net.Addr, shown ssh.PublicKey) error {
 		for _, k := range hostKeys {
@@ -90,13 +81,23 @@ func (s *Session) start(to Address, config *ssh.ClientConfig) error {
 	s.stdout, _ = session.StdoutPipe()
 	stderr, _ := session.StderrPipe()
 	go func() {
-		text, _ := io.ReadAll(io.LimitReader(stderr, 4096))
-		_, _ = io.Copy(io.Discard, stderr)
-		s.complaint = strings.Join(strings.Fields(string(text)), " ")
+		s.complaint = strings.Join(strings.Fields(tail(stderr, 4096)), " ")
 		close(s.ended)
 	}()
 	go s.keepAlive(conn)
 	return session.Start("echo our key has no forced command in authorized_keys >&2")
+}
+
+// tail reads r to its end, and returns at most the last size bytes.
+func tail(r io.Reader, size int) string {
+	var text []byte
+	for buffer := make([]byte, size); ; {
+		n, err := r.Read(buffer)
+		text = append(text, buffer[:n]...)
+		if text = text[max(0, len(text)-size):]; err != nil {
+			return string(text)
+		}
+	}
 }
 
 func (s *Session) keepAlive(conn ssh.Conn) {
@@ -114,7 +115,7 @@ func (s *Session) Read(p []byte) (int, error) {
 	n, err := s.stdout.Read(p)
 	if err != nil {
 		if <-s.ended; s.complaint != "" {
-			err = errors.New(s.complaint)
+			err = StderrError(s.complaint)
 		}
 	}
 	return n, err
