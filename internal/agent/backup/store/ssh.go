@@ -2,12 +2,12 @@ package store
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"net/url"
 	"strings"
 	"sync"
+	"time"
 )
 
 // A session runs SFTP through the system's ssh program, so ~/.ssh/config applies, including its jump hosts. The remote
@@ -19,7 +19,13 @@ type session struct {
 	mu         sync.Mutex // protects what follows
 	connection *connection
 	closed     bool
+	refusal    error // why the last login failed for good
+	refusedAt  time.Time
 }
+
+// refusalPause is how long a session returns the error of a refused login, and doesn't log in. sshd bars an address that
+// fails more often than every five seconds (sshd_config(5), PerSourcePenalties).
+const refusalPause = 30 * time.Second
 
 func openSSH(ctx context.Context, c Config, t timeouts) (Store, error) {
 	s := &session{config: c, retrier: retrier{timeouts: t}}
@@ -63,8 +69,15 @@ func (s *session) connect(ctx context.Context) (_ *connection, err error) {
 	if s.closed {
 		return nil, fs.ErrClosed
 	}
-	if s.connection == nil || s.connection.ended.Load() {
-		s.connection, err = dial(ctx, s.config, s.retrier.timeouts)
+	if s.connection != nil && !s.connection.ended.Load() {
+		return s.connection, nil
+	}
+	if s.refusal != nil && time.Since(s.refusedAt) < refusalPause {
+		return nil, s.refusal
+	}
+	s.connection, err = dial(ctx, s.config, s.retrier.timeouts)
+	if err != nil && !isTemporary(err) && ctx.Err() == nil {
+		s.refusal, s.refusedAt = err, time.Now()
 	}
 	return s.connection, err
 }
@@ -76,22 +89,6 @@ func (s *session) call(ctx context.Context, requests func(*connection) error) er
 		return err
 	}
 	return c.call(requests)
-}
-
-// refusal turns the last line of ssh's stderr into an error, with advice where possible. A refused login is not a
-// temporaryError, because servers ban clients that repeat it.
-func refusal(complaint string, err error) error {
-	complaint = strings.TrimSpace(complaint)
-	last := strings.TrimSuffix(complaint[strings.LastIndexByte(complaint, '\n')+1:], ".")
-	switch {
-	case last == "":
-		return temporaryError{errors.New(err.Error())} // not wrapped: it may hold io.EOF
-	case strings.Contains(last, "Host key verification failed"):
-		return fmt.Errorf("%s: check the machine's host key, and add it to known_hosts", last)
-	case strings.Contains(last, "Permission denied"):
-		return fmt.Errorf("%s: add the public key to that user's authorized_keys", last)
-	}
-	return temporaryError{errors.New(last)}
 }
 
 func (s *session) Close() error {

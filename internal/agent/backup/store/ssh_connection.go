@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/pkg/sftp"
+
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 // A connection is one ssh process. Its keepalives detect a dead machine, but not an SFTP server that hangs on its disk,
@@ -51,18 +53,25 @@ func dial(ctx context.Context, config Config, t timeouts) (*connection, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, loginTimeout, errStalled(loginTimeout))
 	defer cancel()
 	defer context.AfterFunc(ctx, c.hangUp)()
-	if c.Client, err = sftp.NewClientPipe(countingReader{from, &c.received}, to, sftp.UseConcurrentWrites(true)); err != nil {
+	replies := remote.SkipShellOutput(from, versionPacket)
+	if c.Client, err = sftp.NewClientPipe(countingReader{replies, &c.received}, to, sftp.UseConcurrentWrites(true)); err != nil {
 		c.hangUp()
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		return nil, refusal(complaint.String(), err)
+		return nil, config.refusal(complaint.String(), err)
 	}
 	go func() {
 		_ = c.Wait() // the calls that were under way have the error
 		c.hangUp()
 	}()
 	return c, nil
+}
+
+// versionPacket returns the index of an SFTP server's first packet in output, or -1. The packet has a length of four
+// bytes, the type SSH_FXP_VERSION, and the version 3 (draft-ietf-secsh-filexfer-02, Section 4).
+func versionPacket(output []byte) int {
+	return max(bytes.Index(output, []byte("\x02\x00\x00\x00\x03"))-4, -1)
 }
 
 // loginTimeout leaves ssh the time to report its own ConnectTimeout.

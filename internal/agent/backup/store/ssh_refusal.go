@@ -1,0 +1,73 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/remote"
+)
+
+var (
+	// unusableKey matches ssh's message about a key that it can't load. It captures the path and the reason.
+	unusableKey = regexp.MustCompile(`(?m)^Load key "(.+)": ([^\r\n]+)`)
+	// dropped matches ssh's messages about a server that hangs up before the login.
+	dropped = regexp.MustCompile(`kex_exchange_identification: |Connection (closed|reset) by \S+ port `)
+)
+
+// refusal returns why a connection failed, given ssh's stderr and the SFTP client's error. A refused login is not a
+// temporaryError, because servers ban clients that repeat it.
+func (c Config) refusal(stderr string, err error) error {
+	stderr = strings.TrimSpace(stderr)
+	last := strings.TrimSuffix(stderr[strings.LastIndexByte(stderr, '\n')+1:], ".")
+	if printed, ok := errors.AsType[*remote.ShellOutputError](err); ok {
+		return fmt.Errorf(`%w, or set "Subsystem sftp internal-sftp" in its sshd_config`, printed)
+	}
+	switch {
+	case last == "":
+		return temporaryError{errors.New(err.Error())} // not wrapped: it may hold io.EOF
+	case strings.Contains(last, "Host key verification failed"):
+		return c.hostKeyError(stderr, last)
+	case strings.Contains(last, "Permission denied"):
+		return c.loginError(stderr, last)
+	case strings.Contains(stderr, "Too many authentication failures"):
+		return errors.New("ssh tried more keys than the server allows: name the right one with key in the repository's block")
+	case strings.Contains(stderr, "no matching host key type"):
+		return fmt.Errorf("%s: give that machine a host key of type Ed25519", last)
+	case strings.Contains(stderr, "subsystem request failed"):
+		return errors.New(`the server offers no SFTP: add "Subsystem sftp internal-sftp" to its sshd_config`)
+	case dropped.MatchString(stderr):
+		return temporaryError{fmt.Errorf("%s: %w", last, remote.ErrDropped)}
+	}
+	return temporaryError{errors.New(last)}
+}
+
+func (c Config) hostKeyError(stderr, last string) error {
+	if strings.Contains(stderr, "IDENTIFICATION HAS CHANGED") {
+		return fmt.Errorf("%w: if you know why, replace its line in known_hosts", remote.ErrHostKey)
+	}
+	if _, err := os.Stat(c.KnownHosts); c.KnownHosts != "" && errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("known_hosts %s does not exist: create it with the machine's host key", c.KnownHosts)
+	}
+	return fmt.Errorf("%s: check the machine's host key, and add it to known_hosts", last)
+}
+
+// loginError blames the server's authorized_keys only if our key is in order.
+func (c Config) loginError(stderr, last string) error {
+	key, unusable := c.Key, unusableKey.FindStringSubmatch(stderr)
+	if key == "" && unusable != nil {
+		key = unusable[1]
+	}
+	if key != "" {
+		if err := remote.CheckKeyFile(key); err != nil {
+			return err
+		}
+	}
+	if unusable != nil {
+		return fmt.Errorf("ssh can't load the key %s (%s): copy it again", unusable[1], unusable[2])
+	}
+	return fmt.Errorf("%s: add the public key to that user's authorized_keys", last)
+}

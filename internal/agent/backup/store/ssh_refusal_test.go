@@ -1,0 +1,61 @@
+package store
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestRefusal(t *testing.T) {
+	const denied = "root@192.0.2.1: Permission denied (publickey).\r\n"
+	missing := filepath.Join(t.TempDir(), "missing")
+	for name, c := range map[string]struct {
+		config       Config
+		stderr, want string
+		temporary    bool
+	}{
+		"an unknown key":     {Config{}, denied, "authorized_keys", false},
+		"a missing key":      {Config{Key: missing}, denied, missing + " does not exist", false},
+		"root's own key":     {Config{}, `Load key "` + missing + "\": error in libcrypto\r\n" + denied, "the key " + missing, false},
+		"a full ssh-agent":   {Config{}, "Received disconnect from 192.0.2.1 port 22:2: Too many authentication failures\r\nDisconnected from 192.0.2.1 port 22\r\n", "more keys", false},
+		"a changed host key": {Config{}, "@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\r\nHost key verification failed.\r\n", "has changed", false},
+		"no known_hosts":     {Config{KnownHosts: missing}, "Host key verification failed.\r\n", missing + " does not exist", false},
+		"no SFTP":            {Config{}, "subsystem request failed on channel 0\r\n", "offers no SFTP", false},
+		"a penalty":          {Config{}, "kex_exchange_identification: read: Connection reset by peer\r\n", "PerSourcePenalties", true},
+		"a closed port":      {Config{}, "ssh: connect to host 192.0.2.1 port 22: Connection refused\r\n", "Connection refused", true},
+	} {
+		if err := c.config.refusal(c.stderr, io.EOF); !strings.Contains(err.Error(), c.want) || isTemporary(err) != c.temporary {
+			t.Errorf("%s: got %v (temporary: %t), want %s", name, err, isTemporary(err), c.want)
+		}
+	}
+}
+
+// fakeSSH replaces the ssh program by a script, and returns a repository that uses it.
+func fakeSSH(t *testing.T, script string) Config {
+	folder := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(folder, "ssh"), []byte("#!/bin/sh\n"+script), 0o700))
+	t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
+	return Config{Scheme: "ssh", Host: "192.0.2.1", Path: t.TempDir()}
+}
+
+func TestLoginShellPrints(t *testing.T) {
+	s := opened(t, fakeSSH(t, "echo Now using node v20.11.0; exec /usr/lib/openssh/sftp-server"))
+	must(t, s.Put(t.Context(), "file", strings.NewReader("text")))
+	has(t, s, "file", strings.NewReader("text"))
+	refused(t, fakeSSH(t, "echo This account is currently not available.; head -c 9 >/dev/null"), `printed "This account is currently not available."`)
+}
+
+func TestRefusedLoginIsNotRepeated(t *testing.T) {
+	log := filepath.Join(t.TempDir(), "log")
+	s := &session{config: fakeSSH(t, "echo login >>"+log+"; echo Permission denied >&2; exit 255")}
+	for range 4 {
+		if _, err := s.connect(t.Context()); err == nil {
+			t.Fatal("no error")
+		}
+	}
+	if got, err := os.ReadFile(log); string(got) != "login\n" {
+		t.Errorf("got %q, %v; want one login", got, err)
+	}
+}
