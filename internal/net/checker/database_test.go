@@ -82,6 +82,18 @@ func TestMariaDB(t *testing.T) {
 	awaitResult(t, check(Dialog{User: "lvs", Password: "s3cret"}), "ok")
 	awaitResult(t, check(Dialog{User: "lvs", Password: "s3cret", Request: "SELECT 40+2", Receive: "^42$"}), "ok")
 	awaitResult(t, check(Dialog{User: "lvs", Password: "s3cret", Request: "SELECT 1", Receive: "^2$"}), `the answer "1" does not match "^2$"`)
+	for _, c := range []struct{ name, request, receive, want string }{
+		{"two columns", "SHOW STATUS LIKE 'Uptime'", "", "ok"},
+		{"the second column", "SHOW VARIABLES LIKE 'read_only'", `^read_only\tOFF$`, "ok"},
+		{"the first value", "SELECT 1, NULL UNION SELECT 2, 3", "^1$", "ok"},
+		{"a later row", "SELECT 1, NULL UNION SELECT 2, 3", `(?m)^2\t3$`, "ok"},
+		{"a later value", "SELECT 0 UNION SELECT 1", "^1$", `the answer "0\n1" does not match "^1$"`},
+		{"no row", "SHOW STATUS LIKE 'none'", "", "the answer has no rows"},
+	} {
+		if got := probeOnce(t, check(Dialog{User: "lvs", Password: "s3cret", Request: c.request, Receive: c.receive})); got != c.want {
+			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+		}
+	}
 	if got := probeOnce(t, check(Dialog{User: "lvs", Password: "wrong"})); !strings.Contains(got, "Access denied") {
 		t.Errorf("a wrong password: %s", got)
 	}
@@ -145,7 +157,8 @@ func TestPostgreSQL(t *testing.T) {
 func TestMySQLGreeting(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, greeting, want string }{
-		{"a server", "\x4a\x00\x00\x00\x0a8.0.1\x00", "ok"},
+		{"a server", "\x07\x00\x00\x00\x0a8.0.1\x00", "ok"},
+		{"half a greeting", "\x4a\x00\x00\x00\x0a8.0.1\x00", "the server has closed the connection"},
 		{"one that is full", "\x17\x00\x00\x00\xff\x10\x04Too many connections", "the server refuses: Too many connections"},
 		{"no MySQL", "HTTP/1.1 400 no\r\n", "the answer is not MySQL"},
 	} {

@@ -45,9 +45,10 @@ func greetMySQL(ctx context.Context, c *Check) error {
 		text := greeting[min(len(greeting), 3):min(len(greeting), 512)]
 		return fmt.Errorf("the server refuses: %s", strings.TrimFunc(string(text), func(r rune) bool { return r < ' ' }))
 	}
-	if err == nil {
-		finishHandshake(stream, r)
+	if err != nil {
+		return c.explain(err)
 	}
+	finishHandshake(stream, r)
 	return nil
 }
 
