@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -79,6 +80,9 @@ func runConsole(ctx context.Context, env *environment, o console.Options, listen
 	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT, unix.SIGTERM)
 	defer stop()
 	l, err := net.Listen("tcp", listen)
+	if errors.Is(err, unix.EADDRINUSE) { // the console has no use without its port, so it fails, and systemd tries again
+		return fmt.Errorf("another program listens on %s: stop it, or choose another port with --listen", listen)
+	}
 	if err != nil {
 		return fmt.Errorf("%w: choose another address with --listen", err)
 	}

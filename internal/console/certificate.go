@@ -1,14 +1,10 @@
 package console
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,8 +14,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
-
-	"github.com/google/renameio/v2"
 )
 
 const (
@@ -31,8 +25,9 @@ const (
 // certificate.
 type certificate struct {
 	Options
-	current   atomic.Pointer[tls.Certificate]
-	complaint string // the last error, so that it is logged only once
+	current     atomic.Pointer[tls.Certificate]
+	complaint   string // the last error, so that it is logged only once
+	unpublished bool   // writing trustFile has failed, and that is logged
 }
 
 // refresh reads the files again. If they can't be used, as in the middle of a renewal, the current certificate stays.
@@ -68,31 +63,31 @@ func (c *certificate) fingerprint() string {
 	return strings.ReplaceAll(fmt.Sprintf("% X", sha256.Sum256(c.current.Load().Leaf.Raw)), " ", ":")
 }
 
-// selfSigned returns the certificate in the state folder, or a new one if that is missing or about to expire.
+// selfSigned returns the certificate in the state folder, or a new one if that is missing or about to expire. A
+// console's first certificate signs itself. The console's authority signs all later ones.
 func (c *certificate) selfSigned(now time.Time) (tls.Certificate, error) {
-	path := filepath.Join(c.State, "self-signed.pem")
-	text, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	cert, err := c.readPair(selfSignedFile, now)
+	if err != nil {
 		return tls.Certificate{}, err
 	}
-	if kept, err := tls.X509KeyPair(text, text); err == nil && now.AddDate(0, 0, renewalDays).Before(kept.Leaf.NotAfter) {
-		return kept, nil
+	authority, authorityErr := c.readPair(authorityFile, now)
+	if cert == nil {
+		if cert, err = c.writePair(selfSignedFile, serverTemplate(now), authority); err != nil {
+			return tls.Certificate{}, err
+		}
 	}
-	if text, err = selfSign(now); err != nil {
-		return tls.Certificate{}, err
+	if authorityErr == nil {
+		authorityErr = c.publish(authority, cert.Leaf, now)
 	}
-	if err := renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(c.State)); err != nil {
-		return tls.Certificate{}, err
+	if authorityErr != nil && !c.unpublished { // browsers don't need it
+		c.Log.Error("can't write the certificate for clients", "file", filepath.Join(c.State, trustFile), "error", authorityErr)
 	}
-	return tls.X509KeyPair(text, text)
+	c.unpublished = authorityErr != nil
+	return *cert, nil
 }
 
-// selfSign returns a certificate for this machine's name and addresses, and its key, as PEM.
-func selfSign(now time.Time) ([]byte, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, err
-	}
+// serverTemplate describes a certificate for this machine's name and addresses.
+func serverTemplate(now time.Time) *x509.Certificate {
 	template := &x509.Certificate{
 		Subject: pkix.Name{CommonName: "Drover console"}, DNSNames: []string{"localhost"},
 		NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(0, 0, selfSignedDays),
@@ -108,10 +103,5 @@ func selfSign(now time.Time) ([]byte, error) {
 			template.IPAddresses = append(template.IPAddresses, network.IP)
 		}
 	}
-	public, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		return nil, err
-	}
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: public}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), err
+	return template
 }

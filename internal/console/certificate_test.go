@@ -3,7 +3,9 @@ package console
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -31,7 +33,7 @@ func TestTLSVersions(t *testing.T) {
 func TestOwnCertificate(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	own, err := selfSign(time.Now())
+	own, err := sign(serverTemplate(time.Now()), nil)
 	must(t, err)
 	must(t, os.WriteFile(s.file("own.crt"), own, 0o600))
 	eventually(t, "the missing key is logged", func() bool { return strings.Contains(s.text("log"), "own.key: no such file") })
@@ -47,4 +49,35 @@ func TestSelfSignedIsRenewed(t *testing.T) {
 	equal(t, "the log has the fingerprint", true, strings.Contains(s.text("log"), first))
 	s.pass(800 * 24 * time.Hour)
 	eventually(t, "it is renewed", func() bool { return s.certificate.fingerprint() != first })
+}
+
+func TestClientsTrustRenewals(t *testing.T) {
+	t.Parallel()
+	for name, upgraded := range map[string]bool{"a new console": false, "a console that had no authority": true} {
+		t.Run(name, func(t *testing.T) {
+			now := time.Now()
+			c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.DiscardHandler)}}
+			var before *tls.Certificate
+			if upgraded {
+				var err error
+				before, err = c.writePair(selfSignedFile, serverTemplate(now), nil)
+				must(t, err)
+			}
+			must(t, c.refresh(now))
+			equal(t, "an upgrade keeps the certificate", true, !upgraded || before.Leaf.Equal(c.current.Load().Leaf))
+			copied, err := os.ReadFile(filepath.Join(c.State, trustFile))
+			must(t, err)
+			equal(t, "the file for clients has a key", false, strings.Contains(string(copied), "PRIVATE"))
+			roots, seen := x509.NewCertPool(), map[string]bool{}
+			roots.AppendCertsFromPEM(copied)
+			for range 5 {
+				must(t, c.refresh(now))
+				seen[c.fingerprint()] = true
+				_, err := c.current.Load().Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: "localhost", CurrentTime: now})
+				must(t, err)
+				now = now.AddDate(0, 0, 800)
+			}
+			equal(t, "certificates", 5, len(seen))
+		})
+	}
 }

@@ -61,6 +61,7 @@ func (c *Console) handler() http.Handler {
 	mux.Handle("/v1/", c.loggedIn(c.proxy()))
 	mux.Handle("/metrics", c.loggedIn(c.proxy()))
 	mux.Handle("/", newPage())
+	suffix := cookieSuffix(c.options)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name, value := range securityHeaders {
 			w.Header().Set(name, value)
@@ -69,7 +70,7 @@ func (c *Console) handler() http.Handler {
 			refuse(w, err)
 			return
 		}
-		v := &visit{w: w, r: r, from: addressOf(r.RemoteAddr)}
+		v := &visit{w: w, r: r, from: addressOf(r.RemoteAddr), cookieSuffix: suffix}
 		mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), visitKey{}, v)))
 	})
 }
@@ -78,7 +79,11 @@ func (c *Console) handler() http.Handler {
 // type, which no HTML form can send.
 func checkOrigin(r *http.Request) *control.Error {
 	if new(http.CrossOriginProtection).Check(r) != nil {
-		return control.Refuse(http.StatusForbidden, "the request comes from another site")
+		message := "the request comes from another site"
+		if r.Header.Get("Sec-Fetch-Site") == "" { // an old browser, whose Origin was compared with Host
+			message += ", or through a proxy that changes the Host header"
+		}
+		return control.Refuse(http.StatusForbidden, message)
 	}
 	if _, ok := bearer(r); ok || r.Method == http.MethodGet || r.Method == http.MethodHead {
 		return nil

@@ -57,6 +57,7 @@ func (c *Console) proxy() http.Handler {
 			return err == nil && current == caller
 		}}
 		checked.extend()
+		w.Header().Set("X-Accel-Buffering", "no") // or nginx holds a stream back until its buffer is full
 		proxy.ServeHTTP(checked, r)
 	})
 }

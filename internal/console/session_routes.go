@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/net/control"
 )
@@ -40,7 +39,7 @@ func (c *Console) visible(ctx context.Context, s *session) bool {
 func (c *Console) logOut(ctx context.Context, none control.None) (control.None, error) {
 	own := visitOf(ctx).sessionID()
 	c.sessions.end(func(s *session) bool { return s.ID == own })
-	visitOf(ctx).setCookie(sessionCookie, "", -time.Second)
+	visitOf(ctx).deleteCookie(sessionCookie)
 	control.Did(ctx, "logged out")
 	return none, nil
 }

@@ -83,3 +83,17 @@ func TestStreamEndsWithItsSession(t *testing.T) {
 		})
 	}
 }
+
+func TestTwoConsolesOnOneHost(t *testing.T) {
+	t.Parallel()
+	first, other := newSite(t).admin(), newSite(t)
+	second := other.browser()
+	second.Jar = first.Jar
+	second.want("ok", "POST /console/setup", Setup{other.setupInfo().Token, "admin", password}).reads("ok")
+	first.reads("ok")
+	script := other.browser() // knows only the name without a suffix
+	script.header.Set("Cookie", "__Host-drover-session="+second.logIn("ok", "admin", password).last.Cookies()[0].Value)
+	script.reads("ok")
+	first.want("ok", "POST /console/logout", nil).reads("unauthorized")
+	second.reads("ok")
+}

@@ -85,7 +85,7 @@ func TestAuditHasNoSecrets(t *testing.T) {
 	}
 	u := s.store.user("admin")
 	equal(t, "a key or hash is shown", false, strings.Contains(shown, u.TOTP.Key) || strings.Contains(shown, u.Password.Sum))
-	for _, name := range []string{"accounts.json", "self-signed.pem"} {
+	for _, name := range []string{"accounts.json", selfSignedFile, authorityFile} {
 		info, err := os.Stat(s.file(name))
 		must(t, err)
 		equal(t, name, 0o600, info.Mode())

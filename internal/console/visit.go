@@ -6,24 +6,17 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/net/control"
-)
-
-// The names of the console's cookies. Because of the prefix __Host-, browsers accept them only over HTTPS, and only from
-// this very host.
-const (
-	sessionCookie = "__Host-drover-session"
-	deviceCookie  = "__Host-drover-device"
 )
 
 // A visit holds the HTTP request, its response writer and the client's address, for routes that need more than the JSON
 // body.
 type visit struct {
-	w    http.ResponseWriter
-	r    *http.Request
-	from netip.Addr
+	w            http.ResponseWriter
+	r            *http.Request
+	from         netip.Addr
+	cookieSuffix string // of this console
 }
 
 type visitKey struct{}
@@ -33,21 +26,6 @@ func visitOf(ctx context.Context) *visit { return ctx.Value(visitKey{}).(*visit)
 func addressOf(remote string) netip.Addr {
 	a, _ := netip.ParseAddrPort(remote) // from a TCP socket
 	return a.Addr().Unmap()
-}
-
-func (v *visit) cookie(name string) string {
-	if c, err := v.r.Cookie(name); err == nil {
-		return c.Value
-	}
-	return ""
-}
-
-// setCookie sets a cookie with the given lifetime. With 0, it lasts until the browser closes; a negative one deletes it.
-func (v *visit) setCookie(name, value string, life time.Duration) {
-	http.SetCookie(v.w, &http.Cookie{
-		Name: name, Value: value, Path: "/", MaxAge: int(life.Seconds()),
-		Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
-	})
 }
 
 func (v *visit) sessionID() string { return digest(v.cookie(sessionCookie)) }
