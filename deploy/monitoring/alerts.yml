@@ -15,18 +15,31 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.service }} sends no client to a real server. Run "drover checks".'
+      # The next two alerts pair directors by VRID and VIP, because two networks may use one VRID. If a virtual router
+      # reports no VIP, as with Drover 0.2.0, they expect as many MASTERs as a director has instances with that VRID.
       - alert: DroverSplitBrain
-        expr: sum by (job, exported_instance, vrid) (drover_vrrp_state{state="master"}) > 1
+        expr: |2
+            max by (job, vrid) (sum by (job, vrid, address) (drover_vrrp_address_master)) > 1
+          or
+            sum by (job, vrid) (drover_vrrp_state{state="master"})
+              > max by (job, vrid) (count by (job, vrid, instance) (drover_vrrp_state{state="master"}))
+            and on (job, vrid) (drover_vrrp_state{state="master"} unless on (job, instance, exported_instance) drover_vrrp_address_master)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Two directors are MASTER of {{ $labels.exported_instance }}. Check that VRRP gets through.'
+          summary: 'Two directors are MASTER of VRID {{ $labels.vrid }}. Check that VRRP gets through.'
       - alert: DroverNoMaster
-        expr: sum by (job, exported_instance, vrid) (drover_vrrp_state{state="master"}) == 0
+        expr: |2
+            min by (job, vrid) (sum by (job, vrid, address) (drover_vrrp_address_master)) == 0
+            unless on (job, vrid) (drover_vrrp_state{state="master"} unless on (job, instance, exported_instance) drover_vrrp_address_master)
+          or
+            sum by (job, vrid) (drover_vrrp_state{state="master"})
+              < max by (job, vrid) (count by (job, vrid, instance) (drover_vrrp_state{state="master"}))
+            and on (job, vrid) (drover_vrrp_state{state="master"} unless on (job, instance, exported_instance) drover_vrrp_address_master)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'No director is MASTER of {{ $labels.exported_instance }}. Run "drover vrrp".'
+          summary: 'No director is MASTER of VRID {{ $labels.vrid }}. Run "drover vrrp".'
       - alert: DroverDataPathDetached
         expr: count by (job, instance) (drover_virtual_server_quorum) unless on (job, instance) drover_datapath_attached
         for: 1m

@@ -97,6 +97,7 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 		for _, state := range []string{"INIT", "BACKUP", "MASTER", "FAULT"} {
 			gauge(routerState, boolValue(r.State == state), append(slices.Clone(labels), strings.ToLower(state))...)
 		}
+		collectRouterAddresses(gauge, r, labels)
 		gauge(routerPrio, float64(r.Priority), labels...)
 		for _, p := range status.Problems {
 			is := slices.ContainsFunc(r.Alarms, func(a status.AlarmStatus) bool { return a.Problem == p })
