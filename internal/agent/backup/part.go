@@ -10,15 +10,17 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/net/remote"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
 // part is the agent's backup service. It runs three loops, so a long backup delays neither the copying of binary logs
 // nor this server's heartbeat in the repository.
 type part struct {
-	host  daemon.Host
-	trees func(daemon.Host) []SyncedTree
-	meter progress.Meter
+	host   daemon.Host
+	trees  func(daemon.Host) []SyncedTree
+	meter  progress.Meter
+	dialer remote.Dialer // paces the SSH logins of all three loops
 
 	mu      sync.Mutex // protects what follows
 	config  Config
@@ -49,6 +51,7 @@ func (p *part) Set(c Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	close(p.changed)
+	c.Repository = c.Repository.PacedBy(&p.dialer)
 	p.config, p.changed = c, make(chan struct{})
 }
 

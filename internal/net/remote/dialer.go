@@ -35,11 +35,17 @@ type Dialer struct {
 // authorized_keys sets for key. The session ends with ctx. During the pause after ErrDenied or ErrHostKey, Open returns
 // that error without connecting.
 func (d *Dialer) Open(ctx context.Context, to Address, key Key, hostKeys []PublicKey) (s *Session, err error) {
-	err = d.gate(to).pass(ctx, func() (err error) {
+	err = d.Do(ctx, to, func() (err error) {
 		s, err = open(ctx, to, key, hostKeys)
 		return err
 	})
 	return s, err
+}
+
+// Do paces a login that the caller makes by other means, such as the ssh program. It calls login when the server's turn
+// has come, or returns the error of a recent call. An error of login that matches ErrDenied or ErrHostKey begins a pause.
+func (d *Dialer) Do(ctx context.Context, to Address, login func() error) error {
+	return d.gate(to).pass(ctx, login)
 }
 
 // Retry ends the pause for a server, so that the next Open connects. That call may still wait a few seconds for sshd's

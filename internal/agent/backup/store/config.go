@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 // A Config says where a Store is. It holds no secret, only the names of files that do.
@@ -22,6 +23,8 @@ type Config struct {
 	Key, KnownHosts               string // ssh: files; "": those of ssh's own configuration
 	Endpoint, Region, Credentials string // s3
 	BucketLookup                  string // s3: "auto" or "", "host" or "path"
+
+	dialer *remote.Dialer // ssh: see PacedBy
 }
 
 // String returns the store's address in the form that Parse accepts.

@@ -7,7 +7,8 @@ import (
 	"net/url"
 	"strings"
 	"sync"
-	"time"
+
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 // A session runs SFTP through the system's ssh program, so ~/.ssh/config applies, including its jump hosts. The remote
@@ -19,15 +20,12 @@ type session struct {
 	mu         sync.Mutex // protects what follows
 	connection *connection
 	closed     bool
-	refusal    error // why the last login failed for good
-	refusedAt  time.Time
 }
 
-// refusalPause is how long a session returns the error of a refused login, and doesn't log in. sshd bars an address that
-// fails more often than every five seconds (sshd_config(5), PerSourcePenalties).
-const refusalPause = 30 * time.Second
-
 func openSSH(ctx context.Context, c Config, t timeouts) (Store, error) {
+	if c.dialer == nil {
+		c.dialer = new(remote.Dialer)
+	}
 	s := &session{config: c, retrier: retrier{timeouts: t}}
 	if _, err := s.connect(ctx); err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", c, err)
@@ -35,6 +33,17 @@ func openSSH(ctx context.Context, c Config, t timeouts) (Store, error) {
 	s.retrier.working.Store(true)
 	return &tree{config: c, disks: s}, nil
 }
+
+// PacedBy returns a copy of c whose SSH logins go through d. Stores that share d share the pause after a refused login,
+// so that together they don't get this machine barred. PacedBy ends a pause that is under way.
+func (c Config) PacedBy(d *remote.Dialer) Config {
+	c.dialer = d
+	d.Retry(c.server())
+	return c
+}
+
+// server identifies the SSH server to a remote.Dialer.
+func (c Config) server() remote.Address { return remote.Address{User: c.User, Host: c.Host} }
 
 // sshArguments returns the arguments for ssh. With them, ssh never prompts, never trusts a new host key, and gives up
 // on a silent machine after half a minute.
@@ -72,13 +81,11 @@ func (s *session) connect(ctx context.Context) (_ *connection, err error) {
 	if s.connection != nil && !s.connection.ended.Load() {
 		return s.connection, nil
 	}
-	if s.refusal != nil && time.Since(s.refusedAt) < refusalPause {
-		return nil, s.refusal
-	}
-	s.connection, err = dial(ctx, s.config, s.retrier.timeouts)
-	if err != nil && !isTemporary(err) && ctx.Err() == nil {
-		s.refusal, s.refusedAt = err, time.Now()
-	}
+	s.connection = nil
+	err = s.config.dialer.Do(ctx, s.config.server(), func() (err error) {
+		s.connection, err = dial(ctx, s.config, s.retrier.timeouts)
+		return err
+	})
 	return s.connection, err
 }
 

@@ -18,6 +18,16 @@ var (
 	dropped = regexp.MustCompile(`kex_exchange_identification: |Connection (closed|reset) by \S+ port `)
 )
 
+var errTooManyKeys = errors.New("ssh tried more keys than the server allows: name the right one with key in the repository's block")
+
+// A refusedError is a failed login that sshd holds against us. It matches kind, which remote.Dialer looks for.
+type refusedError struct {
+	error
+	kind error
+}
+
+func (e refusedError) Is(target error) bool { return target == e.kind }
+
 // refusal returns why a connection failed, given ssh's stderr and the SFTP client's error. A refused login is not a
 // temporaryError, because servers ban clients that repeat it.
 func (c Config) refusal(stderr string, err error) error {
@@ -30,11 +40,11 @@ func (c Config) refusal(stderr string, err error) error {
 	case last == "":
 		return temporaryError{errors.New(err.Error())} // not wrapped: it may hold io.EOF
 	case strings.Contains(last, "Host key verification failed"):
-		return c.hostKeyError(stderr, last)
+		return refusedError{c.hostKeyError(stderr, last), remote.ErrHostKey}
 	case strings.Contains(last, "Permission denied"):
-		return c.loginError(stderr, last)
+		return refusedError{c.loginError(stderr, last), remote.ErrDenied}
 	case strings.Contains(stderr, "Too many authentication failures"):
-		return errors.New("ssh tried more keys than the server allows: name the right one with key in the repository's block")
+		return refusedError{errTooManyKeys, remote.ErrDenied}
 	case strings.Contains(stderr, "no matching host key type"):
 		return fmt.Errorf("%s: give that machine a host key of type Ed25519", last)
 	case strings.Contains(stderr, "subsystem request failed"):

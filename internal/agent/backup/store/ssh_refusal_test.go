@@ -5,7 +5,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 func TestRefusal(t *testing.T) {
@@ -49,12 +52,12 @@ func TestLoginShellPrints(t *testing.T) {
 
 func TestRefusedLoginIsNotRepeated(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
-	s := &session{config: fakeSSH(t, "echo login >>"+log+"; echo Permission denied >&2; exit 255")}
-	for range 4 {
-		if _, err := s.connect(t.Context()); err == nil {
-			t.Fatal("no error")
-		}
+	c := fakeSSH(t, "echo login >>"+log+"; echo Permission denied >&2; exit 255").PacedBy(new(remote.Dialer))
+	var stores sync.WaitGroup
+	for range 3 {
+		stores.Go(func() { refused(t, c, "authorized_keys") })
 	}
+	stores.Wait()
 	if got, err := os.ReadFile(log); string(got) != "login\n" {
 		t.Errorf("got %q, %v; want one login", got, err)
 	}
