@@ -49,6 +49,9 @@ var layers = []layer{
 	{"text/redact", nil},
 	{"text/progress", nil},
 	{"text/english", nil},
+	{"text/units", nil},
+	{"text/glob", nil},
+	{"text/walltime", nil},
 
 	{"sys/atomicfile", nil},
 	{"sys/sleep", nil},
@@ -219,7 +222,7 @@ func checkImport(importer string, at int, imported string) (fault string) {
 		return ""
 	case below > at:
 		return fmt.Sprintf("%s imports %s, which comes after it in the layers", importer, imported)
-	case layers[below].name == "text/input": // every reader of typed text uses it
+	case slices.Contains([]string{"text/input", "text/units", "text/glob", "text/walltime"}, layers[below].name): // every reader of typed text uses them
 		return ""
 	case !slices.Equal(layers[at].uses, above) && !slices.Contains(layers[at].uses, layers[below].name):
 		return fmt.Sprintf("%s imports %s: layer %s may use only %v of ours", importer, imported, layers[at].name, layers[at].uses)

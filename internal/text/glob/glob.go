@@ -1,0 +1,101 @@
+// Package glob matches paths against shell patterns (POSIX, Shell Command Language, "Pattern Matching Notation"), and
+// spots patterns that are probably mistyped. docs/values.md has the grammar.
+//
+// It translates a pattern for path.Match, which needs at most as many steps as the product of the two lengths.
+package glob
+
+import (
+	"errors"
+	"path"
+	"strings"
+)
+
+// maxLength is the length of the longest pattern, in bytes. It is that of the longest path.
+const maxLength = 4096
+
+// A Pattern is a shell pattern in the syntax of path.Match, which fs.Glob and filepath.Glob take too.
+type Pattern string
+
+// Parse translates a shell pattern. It changes the text only where path.Match would refuse or misread it.
+func Parse(text string) (Pattern, error) {
+	if len(text) > maxLength {
+		return "", errors.New("expected a pattern of at most 4096 bytes")
+	}
+	var out strings.Builder
+	for text != "" {
+		token, rest, err := next(text)
+		if err != nil {
+			return "", err
+		}
+		out.WriteString(token)
+		text = rest
+	}
+	return Pattern(out.String()), nil
+}
+
+// next translates the byte, escaped byte or set at the start of text, and returns it with the remaining text.
+func next(text string) (token, rest string, err error) {
+	switch {
+	case text[0] == '[':
+		return parseSet(text[1:])
+	case text == `\`:
+		return "", "", errors.New(`expected a character after \`)
+	case text[0] == '\\':
+		return text[:2], text[2:], nil
+	}
+	return text[:1], text[1:], nil
+}
+
+// Match reports whether the whole name matches. No wildcard matches a slash.
+func (p Pattern) Match(name string) bool {
+	match, _ := path.Match(string(p), name)                 // Parse has checked the syntax
+	return match && strings.Count(name, "/") == p.slashes() // path.Match lets [^a] match a slash
+}
+
+// slashes counts the slashes outside sets.
+func (p Pattern) slashes() (n int) {
+	for rest := string(p); rest != ""; {
+		var token string
+		if token, rest, _ = next(rest); token == "/" || token == `\/` {
+			n++
+		}
+	}
+	return n
+}
+
+// MatchBytes reports whether name matches a shell pattern in the C locale, where ? and a set match one byte. That is
+// how tar and find match under LC_ALL=C. A malformed pattern matches nothing.
+func MatchBytes(pattern, name string) bool {
+	p, err := Parse(widen(pattern))
+	return err == nil && p.Match(widen(name))
+}
+
+// widen makes a character of each byte.
+func widen(text string) string {
+	if isASCII(text) {
+		return text
+	}
+	wide := make([]rune, len(text))
+	for i := range wide {
+		wide[i] = rune(text[i])
+	}
+	return string(wide)
+}
+
+func isASCII(text string) bool {
+	return !strings.ContainsFunc(text, func(c rune) bool { return c > 0x7f })
+}
+
+// CutFolder reports whether the first names of an absolute pattern match an absolute folder, and returns the rest. That
+// is "" or begins with a slash.
+func CutFolder(pattern, folder string) (rest string, ok bool) {
+	names, depth := strings.Split(pattern, "/"), strings.Count(folder, "/")+1
+	if len(names) < depth {
+		return "", false
+	}
+	head := strings.Join(names[:depth], "/")
+	if p, err := Parse(head); head != folder && (err != nil || !p.Match(folder)) {
+		return "", false
+	}
+	return pattern[len(head):], true
+}
