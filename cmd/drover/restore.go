@@ -22,7 +22,7 @@ func newRestoreCommand(env *environment) *cobra.Command {
 save", read from FILE or from the standard input. Drover checks all lines first
 and applies them as one transaction: after any error nothing has changed.
 Connections of servers that are still there go on. If no data path is loaded,
-this command loads it.
+this command loads it. A text without any rule is refused.
 
 With --boot, as in the units, a data path that is already loaded stays as it is.`,
 		Args: cobra.MaximumNArgs(1),
@@ -40,6 +40,9 @@ With --boot, as in the units, a data path that is already loaded stays as it is.
 			if err != nil {
 				return withStatus(err)
 			}
+			if saved.Empty() && !boot && (saved.Boot.RealServer == nil || saved.Boot.ForDirector()) {
+				return withStatus(rules.ErrNoRules)
+			}
 			if saved.Boot.Any() {
 				return restoreMachine(cmd, env, boot, saved)
 			}
@@ -55,7 +58,11 @@ With --boot, as in the units, a data path that is already loaded stays as it is.
 
 // restoreRules loads the data path if there is none, and unloads it again if the rules are refused.
 func restoreRules(cmd *cobra.Command, env *environment, saved *rules.Saved) error {
-	err := change(cmd, env, api.Restore, saved.Text())
+	text := saved.Text()
+	if saved.Empty() { // only with --boot, where there is no table to lose
+		text.Text = rules.Defaults
+	}
+	err := change(cmd, env, api.Restore, text)
 	if refusalOf(err).Code != api.CodeNotLoaded {
 		return err
 	}
@@ -63,7 +70,7 @@ func restoreRules(cmd *cobra.Command, env *environment, saved *rules.Saved) erro
 	if err != nil {
 		return err
 	}
-	if err = change(cmd, env, api.Restore, saved.Text()); err != nil && !loaded.Already {
+	if err = change(cmd, env, api.Restore, text); err != nil && !loaded.Already {
 		return errors.Join(err, datapath.Unload())
 	}
 	return err

@@ -160,7 +160,7 @@ func accessRows(rules []lvs.AccessRule, next []uint32) ([]directorAccessRule, []
 			row.Vip = mapped(r.VIP)
 		}
 		if !r.Expires.IsZero() {
-			row.Expires = uint32(min(max(1, r.Expires.Sub(boot)/time.Second), math.MaxUint32))
+			row.Expires = expirySecond(r.Expires, boot)
 		}
 		index, ok := interfaces[r.Interface]
 		if !ok {
@@ -205,9 +205,20 @@ func accessRuleFrom(row *directorAccessRule, reason *directorAccessReason, boot 
 		}
 	}
 	if row.Expires != 0 {
-		r.Expires = boot.Add(time.Duration(row.Expires) * time.Second).Round(time.Second)
+		r.Expires = expiryTime(row.Expires, boot)
 	}
 	return r
+}
+
+// expirySecond converts the end of a rule to the data path's clock. expiryTime is its inverse: both round the time of the
+// boot in the same way, so rewriting a rule does not move its end. The data path compares seconds as signed numbers,
+// and would take a rule that ends over 68 years after the boot for expired. Such a rule ends then instead.
+func expirySecond(t, boot time.Time) uint32 {
+	return uint32(min(max(1, t.Unix()-boot.Round(time.Second).Unix()), math.MaxInt32))
+}
+
+func expiryTime(second uint32, boot time.Time) time.Time {
+	return boot.Round(time.Second).Add(time.Duration(second) * time.Second)
 }
 
 // bootTime returns the wall-clock time at which CLOCK_MONOTONIC was 0.

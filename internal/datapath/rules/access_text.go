@@ -12,6 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/units"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 // AccessFlags holds the flags of "drover acl add": everything about a rule except its action and source.
@@ -26,8 +28,8 @@ func (f *AccessFlags) AddTo(flags *pflag.FlagSet) {
 	flags.StringVar(&f.service, "service", "", "tcp/VIP:PORT, udp/VIP:PORT, or VIP alone (default: all)")
 	flags.StringVar(&f.in, "in", "", "interface on which the packets arrive")
 	flags.StringVar(&f.reason, "reason", "", "reason, shown by drover acl list")
-	flags.DurationVar(&f.expires, "expires", 0, "delete the rule after this time, such as 24h")
-	flags.StringVar(&f.until, "until", "", "delete the rule at this time (RFC 3339)")
+	flags.Var(units.Duration(&f.expires, 0), "expires", "delete the rule after this time, such as 24h")
+	flags.StringVar(&f.until, "until", "", `delete the rule at this time: 18:00, "2026-12-24 18:00" or RFC 3339`)
 }
 
 // Rule builds an access rule from an action ("allow" or "deny"), a source and the flags.
@@ -42,8 +44,8 @@ func (f *AccessFlags) Rule(action, source string, now time.Time) (lvs.AccessRule
 	case f.expires > 0:
 		r.Expires = now.Add(f.expires).Round(time.Second)
 	case f.until != "":
-		if r.Expires, err = time.Parse(time.RFC3339, f.until); err != nil {
-			return r, control.Invalid("expires", "--until %s: expected a time such as %s", f.until, now.Format(time.RFC3339))
+		if r.Expires, err = walltime.ParseFuture(f.until, now); err != nil {
+			return r, control.Invalid("expires", "--until %v", err)
 		}
 	}
 	return r, nil

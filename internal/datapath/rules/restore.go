@@ -9,6 +9,12 @@ import (
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
+// Defaults is the shortest text for Restore. It sets nothing, so restoring it removes everything.
+const Defaults = "ipvsadm --set 0 0 0"
+
+// ErrNoRules refuses a text without rules. "drover save" never prints one, but a command that fails leaves one behind.
+var ErrNoRules = control.Invalid("text", `the text has no rule: expected the output of "drover save", or %q to remove everything`, Defaults)
+
 // Restore replaces the whole configuration of the data path.
 func Restore(text SavedText) error {
 	s, err := ReadSaved(text.Name, strings.NewReader(text.Text))
@@ -17,6 +23,9 @@ func Restore(text SavedText) error {
 	}
 	if s.Boot.Any() {
 		return control.Invalid("text", `the text has lines of "drover save --boot": restore it with "drover restore" on the machine`)
+	}
+	if s.Empty() {
+		return ErrNoRules
 	}
 	return datapath.With(true, func(t *datapath.Table) error {
 		r := &restoration{table: t, saved: s}

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // A timeoutName maps the name of a timeout, as used in flags and listings, to its connection state.
@@ -52,10 +52,7 @@ func setTimeout(t *lvs.ServiceTimeouts, k lvs.ServiceKey, name, value string) er
 		if !n.appliesTo(k) {
 			return fmt.Errorf("%s has no timeout --%s", k.Text(), name)
 		}
-		d, err := time.ParseDuration(value)
-		if seconds, isNumber := strconv.ParseUint(value, 10, 32); isNumber == nil {
-			d, err = time.Duration(seconds)*time.Second, nil
-		}
+		d, err := units.ParseDuration(value)
 		if err != nil || d < time.Second || d%time.Second != 0 || d > datapath.MaxTimeout {
 			return fmt.Errorf("--%s %s: expected whole seconds, 1s to %s, such as 90s or 1h", name, value, datapath.MaxTimeout)
 		}
