@@ -12,7 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 // newAgentStatus returns `drover agent status`, which shows the parts that the agent runs and their problems.
@@ -56,6 +58,9 @@ func drawAgent(p *printer, s *daemon.Snapshot) error {
 			return err
 		}
 	}
+	if err := drawAgentWarnings(p, s); err != nil {
+		return err
+	}
 	rows := [][]cell{header("part", "state", "since")}
 	for _, part := range s.Parts {
 		since := ""
@@ -79,6 +84,18 @@ func drawAgent(p *printer, s *daemon.Snapshot) error {
 	}
 	return nil
 }
+
+func drawAgentWarnings(p *printer, s *daemon.Snapshot) error {
+	for _, w := range s.Warnings {
+		if err := p.printf("%s: %s\n", p.in(yellow, "warning"), w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// warnOfConfig prints a warning about drover.conf, for a command that reads the file itself.
+func (env *environment) warnOfConfig(f config.Finding) { fmt.Fprintf(env.stderr, "warning: %s\n", f) }
 
 // newAgentLogs returns `drover agent logs`, which shows the agent's events.
 func newAgentLogs(env *environment) *cobra.Command {
@@ -119,7 +136,7 @@ func agentLogs(ctx context.Context, env *environment, follow, asJSON bool) error
 			if asJSON {
 				err = json.NewEncoder(env.stdout).Encode(e)
 			} else {
-				err = p.printf("%s  %s: %s\n", p.in(faint, e.Time.Local().Format(time.DateTime)), e.Part, p.in(levelStyle(e.Level), e.Text()))
+				err = p.printf("%s  %s: %s\n", p.in(faint, walltime.Format(e.Time)), e.Part, p.in(levelStyle(e.Level), e.Text()))
 			}
 			if err != nil {
 				return err
@@ -157,7 +174,13 @@ exit status is 1.`,
 			if err := client.Do(cmd.Context(), "POST", "/v1/reload", nil, nil); err != nil {
 				return err
 			}
-			return newPrinter(env).printf("The configuration is in force.\n")
+			p := newPrinter(env)
+			var s daemon.Snapshot
+			_ = client.Do(cmd.Context(), "GET", "/v1/status", nil, &s) // the reload has succeeded, and the log has the warnings too
+			if err := drawAgentWarnings(p, &s); err != nil {
+				return err
+			}
+			return p.printf("The configuration is in force.\n")
 		},
 	}
 }
@@ -170,8 +193,8 @@ func newAgentCheck(env *environment) *cobra.Command {
 		Short: "Check a drover.conf for errors",
 		Long: `Check a drover.conf. Each problem is printed as FILE:LINE: KEYWORD: REASON.
 
-Exit status: 0 if there is no problem, 4 if the file can't be read, 5 for any
-error.`,
+Exit status: 0 if the file can be used, even with warnings; 4 if it can't be
+read; 5 for any error.`,
 		Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			parts, findings, err := daemon.Check(agentKinds(), file, config.Options{ID: id})
@@ -184,10 +207,15 @@ error.`,
 					return err
 				}
 			}
-			if err := p.printf("%s: %s, %s\n", file, plural(len(parts), "part"), plural(len(findings), "error")); err != nil {
+			wrong := len(keyword.Errors(findings))
+			summary := plural(len(parts), "part") + ", " + plural(wrong, "error")
+			if wrong < len(findings) {
+				summary += ", " + plural(len(findings)-wrong, "warning")
+			}
+			if err := p.printf("%s: %s\n", file, summary); err != nil {
 				return err
 			}
-			if len(findings) > 0 {
+			if wrong > 0 {
 				return &exitError{status: config.StatusFindings}
 			}
 			return nil

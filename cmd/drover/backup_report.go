@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 // A backupReport collects the output of a backup command.
@@ -64,7 +65,7 @@ func backupTook(seconds float64) string {
 	return tookText(time.Duration(seconds * float64(time.Second)))
 }
 
-func backupTime(t time.Time) string { return t.Local().Format(time.DateTime) }
+func backupTime(t time.Time) string { return walltime.Format(t) }
 
 // backupDay returns "today", the weekday if that is unambiguous, or the date.
 func backupDay(t, now time.Time) string {

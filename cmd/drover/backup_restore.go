@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 func newBackupRestore(f *backupFlags) *cobra.Command {
@@ -113,7 +114,9 @@ func completeBackupRequest(q *backup.Request, to string, all bool) (err error) {
 	}
 	q.Folder, q.Into, q.End = absolutePath(q.Folder), absolutePath(q.Into), to == "end"
 	if to != "" && !q.End {
-		if q.To, err = backup.ParseTime(to, time.Now()); err != nil {
+		if q.To, err = walltime.ParsePast(to, time.Now()); errors.Is(err, walltime.ErrForm) {
+			return usageError("--to %v, or end", err)
+		} else if err != nil {
 			return usageError("--to %v", err)
 		}
 	}

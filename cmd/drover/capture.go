@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // maxSnap is the most bytes of a packet that the data path can capture (EVENT_FRAME in its C).
@@ -21,7 +22,7 @@ const maxSnap = 2048
 // packet.
 func newCaptureCommand(env *environment) *cobra.Command {
 	var w watchFlags
-	snap := uint32(maxSnap)
+	snap := units.SizeFlag(maxSnap)
 	cmd := &cobra.Command{
 		Use:   "capture FILE [FILTER]",
 		Short: "Write packets to a pcapng file, before and after forwarding",
@@ -54,11 +55,11 @@ overwritten; - is the standard output.
 				defer made.Close()
 				file = made
 			}
-			return capture(cmd, env, file, filter, snap, w)
+			return capture(cmd, env, file, filter, uint32(snap), w)
 		},
 	}
 	w.addTo(cmd)
-	cmd.Flags().Uint32Var(&snap, "snaplen", maxSnap, "bytes of each packet to keep")
+	cmd.Flags().Var(&snap, "snaplen", "bytes of each packet to keep")
 	return cmd
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/audit"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 // newChangesCommand returns `drover changes`, which shows from the director's audit file who changed what, and why.
@@ -57,7 +58,7 @@ func drawChanges(p *printer, entries []audit.Entry) error {
 	}
 	var out strings.Builder
 	for _, e := range entries {
-		fmt.Fprintf(&out, "%s  %s %s\n", p.in(faint, e.Time.Local().Format(time.DateTime)), p.in(bold, e.Name), e.What)
+		fmt.Fprintf(&out, "%s  %s %s\n", p.in(faint, walltime.Format(e.Time)), p.in(bold, e.Name), e.What)
 		if e.Via != "" {
 			e.From += ", through " + e.Via
 		}

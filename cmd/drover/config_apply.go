@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // An applier holds the flags of `drover config apply`.
@@ -53,7 +54,7 @@ connections would end and --accept is missing; 4 if FILE can't be read.`,
 			return a.run(cmd.Context(), args[0])
 		},
 	}
-	cmd.Flags().DurationVar(&a.within, "confirm", 0, "roll back unless confirmed within this time, such as 2m")
+	cmd.Flags().Var(units.Duration(&a.within, 0), "confirm", "roll back unless confirmed within this time, such as 2m")
 	cmd.Flags().IntVar(&a.request.Version, "if-version", 0, "refuse unless the director's file is still at this version")
 	cmd.Flags().StringVar(&a.request.Reason, "reason", "", "reason, shown by drover config history")
 	cmd.Flags().BoolVar(&a.accept, "accept", false, "apply it even if connections would be lost")

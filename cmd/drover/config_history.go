@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 // configEditCommands returns the subcommands of `drover config` that need the running director.
@@ -109,7 +110,7 @@ func drawConfigHistory(p *printer, h *configfile.ConfigHistory) error {
 	rows := [][]cell{header("VERSION", "TIME", "HOW", "BY", "REASON")}
 	for _, v := range h.Versions {
 		rows = append(rows, []cell{
-			{text: strconv.Itoa(v.Number), right: true}, {text: v.Time.Local().Format(time.DateTime)}, {text: v.How}, {text: v.By}, {text: v.Reason},
+			{text: strconv.Itoa(v.Number), right: true}, {text: walltime.Format(v.Time)}, {text: v.How}, {text: v.By}, {text: v.Reason},
 		})
 	}
 	if err := p.table(rows); err != nil {

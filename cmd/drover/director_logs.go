@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // newLogsCommand returns `drover logs`, which shows the director's events, such as failed servers and reloads.
@@ -33,7 +34,7 @@ keeps the last 4,096 events.`,
 		},
 	}
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep running, and show new events")
-	cmd.Flags().DurationVar(&since, "since", 0, "only events of the last period, such as 5m")
+	cmd.Flags().Var(units.Duration(&since, 0), "since", "only events of the last period, such as 5m")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print each event as a line of JSON")
 	return cmd
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/drain"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // newDrainCommand returns `drover drain`, which takes a real server out of service without breaking its connections.
@@ -48,7 +49,7 @@ wrong usage.`,
 			return runDrain(ctx, newPrinter(env), c)
 		},
 	}
-	cmd.Flags().DurationVar(&c.Deadline, "deadline", 0, "reset the connections still open after this time (default: wait for them)")
+	cmd.Flags().Var(units.Duration(&c.Deadline, 0), "deadline", "reset the connections still open after this time (default: wait for them)")
 	cmd.Flags().BoolVar(&c.Last, "last", false, "drain it even if it is the last server; the service then refuses new connections")
 	return withReasonFlag(cmd)
 }
@@ -106,7 +107,7 @@ SERVICE and SERVER are as for "drover drain".`,
 		},
 	}
 	cmd.Flags().Int32Var(&s.Weight, "weight", 0, "final weight (default: its last weight)")
-	cmd.Flags().DurationVar(&s.Over, "over", 30*time.Second, "time until the final weight; 0s sets it at once")
+	cmd.Flags().Var(units.Duration(&s.Over, 30*time.Second), "over", "time until the final weight; 0s sets it at once")
 	return withReasonFlag(cmd)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // newFailoverCommand returns `drover failover`, which moves a virtual router to the other director, or takes it back.
@@ -54,7 +55,7 @@ virtual router anyway.`,
 			return err
 		},
 	}
-	cmd.Flags().DurationVar(&lasts, "for", 0, "how long this director stays BACKUP, such as 2h (default: until --back)")
+	cmd.Flags().Var(units.Duration(&lasts, 0), "for", "how long this director stays BACKUP, such as 2h (default: until --back)")
 	cmd.Flags().BoolVar(&r.Back, "back", false, "take the virtual router back")
 	cmd.Flags().BoolVar(&r.Force, "force", false, "move it despite known obstacles")
 	cmd.Flags().StringVar(&r.Reason, "reason", "", "reason, shown by drover changes")

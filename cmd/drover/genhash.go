@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // newGenhashCommand returns `drover genhash`. Like keepalived's genhash, it prints a page's digest for HTTP_GET and
@@ -17,7 +18,8 @@ import (
 func newGenhashCommand(env *environment) *cobra.Command {
 	var server, url, host, version string
 	var port uint16
-	var mark, seconds uint32
+	var mark uint32
+	var timeout time.Duration
 	var secure, sni, verbose bool
 	cmd := &cobra.Command{
 		Use:   "genhash",
@@ -34,13 +36,16 @@ wrong usage.`,
 			if server == "" || port == 0 || url == "" {
 				return usageError("expected -s ADDRESS -p PORT -u URL")
 			}
+			if timeout < 0 {
+				return usageError("-t %v: expected a positive time", timeout)
+			}
 			addr, err := netip.ParseAddr(server)
 			if err != nil {
 				return usageError("-s %q: expected an IP address", server)
 			}
 			c := checker.Check{
 				Kind: checker.KindHTTP, Endpoint: checker.Endpoint{Addr: netip.AddrPortFrom(addr, port), Mark: mark},
-				Timing: checker.Timing{Timeout: time.Duration(seconds) * time.Second},
+				Timing: checker.Timing{Timeout: timeout},
 				HTTP:   &checker.HTTP{Version: checker.Version(strings.ToUpper(version)), VirtualHost: host, SNI: sni},
 			}
 			switch c.HTTP.Version {
@@ -63,7 +68,7 @@ wrong usage.`,
 	flags.StringVarP(&host, "use-virtualhost", "V", "", "the virtual host")
 	flags.StringVarP(&version, "protocol", "P", "1.0", "HTTP version: 1.0, 1.0C or 1.1")
 	flags.Uint32VarP(&mark, "fwmark", "m", 0, "firewall mark of the packets")
-	flags.Uint32VarP(&seconds, "timeout", "t", 5, "time limit for each step, in seconds")
+	flags.VarP(units.Duration(&timeout, 5*time.Second), "timeout", "t", "time limit for each step")
 	flags.BoolVarP(&verbose, "verbose", "v", false, "also print the HTTP status and the time taken")
 	return cmd
 }

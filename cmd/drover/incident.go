@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // An incident is a run of packets between the same two hosts that had the same outcome.
@@ -51,7 +52,7 @@ the last 8,192. They stay until "drover datapath unload" or the next boot.`,
 			return printIncidents(newPrinter(env), found, skipped)
 		},
 	}
-	cmd.Flags().DurationVar(&since, "since", 0, "only events of the last period, such as 5m (default: all)")
+	cmd.Flags().Var(units.Duration(&since, 0), "since", "only events of the last period, such as 5m (default: all)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }

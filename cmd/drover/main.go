@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 // An exitError makes the program exit with the given status. err, if not nil, has not been printed yet.
@@ -25,13 +28,29 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
-func main() { os.Exit(run(systemEnv(), os.Args)) }
+func main() {
+	useTimeZone()
+	os.Exit(run(systemEnv(), os.Args))
+}
+
+// useTimeZone makes local times agree with those of date(1), whatever form TZ has. It must run before any goroutine starts.
+func useTimeZone() {
+	if tz := os.Getenv("TZ"); tz != "" {
+		time.Local, errTimeZone = walltime.Zone(tz)
+	}
+}
+
+// errTimeZone is why local times are in UTC although TZ is set, or nil.
+var errTimeZone error
 
 // run runs a command line in env. It returns the exit status: 0 for success, 1 for an error, 2 for wrong usage, and
 // ipvsadm's own for ipvsadm.
 func run(env *environment, args []string) int {
 	if status, ok := runByName(env, args); ok {
 		return status
+	}
+	if errTimeZone != nil {
+		fmt.Fprintf(env.stderr, "warning: %v\n", errTimeZone)
 	}
 	root := newRootCommand(env)
 	root.SetArgs(args[1:])

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 func (m *mariadbCommands) switchoverCommand() *cobra.Command {
@@ -39,7 +40,7 @@ won't use: one that is disabled, drained, or not in the writer's pool.`,
 		}),
 	}
 	cmd.Flags().StringVar(&to, "to", "", "`NAME` of the new primary (default: the farthest replica)")
-	cmd.Flags().DurationVar(&wait, "wait", mariadb.DefaultCatchUpTimeout, "how long the replica may take to catch up")
+	cmd.Flags().Var(units.Duration(&wait, mariadb.DefaultCatchUpTimeout), "wait", "how long the replica may take to catch up")
 	cmd.Flags().BoolVar(&force, "force", false, "go ahead even if the directors won't use the new primary")
 	return cmd
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // newServerCommand returns `drover server`, with which an operator disables or enables real servers, or overrides their
@@ -49,7 +50,7 @@ func (f *overrideFlags) add(cmd *cobra.Command, lasting bool) {
 	cmd.Flags().StringVar(&f.service, "service", "", "only in this virtual server (default: in all)")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "reason, shown by drover status")
 	if lasting {
-		cmd.Flags().DurationVar(&f.lasts, "for", 0, "how long it stays in force, such as 2h (default: until cleared)")
+		cmd.Flags().Var(units.Duration(&f.lasts, 0), "for", "how long it stays in force, such as 2h (default: until cleared)")
 	}
 }
 

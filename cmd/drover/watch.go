@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 const filterHelp = `FILTER is one or more of these; packets must match all of them:
@@ -72,7 +73,7 @@ type watchFlags struct {
 
 func (w *watchFlags) addTo(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&w.count, "count", 0, "stop after this many packets")
-	cmd.Flags().DurationVar(&w.seconds, "for", 0, "stop after this time, such as 10s")
+	cmd.Flags().Var(units.Duration(&w.seconds, 0), "for", "stop after this time, such as 10s")
 }
 
 // watch calls f with each packet until a signal, the time or the count ends it.

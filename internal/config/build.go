@@ -59,9 +59,10 @@ type builder struct {
 	secured     map[string]error // the result of enable_script_security's check, by user and program
 	vrrp        vrrpBuild
 	ssl         sslBuild
-	sslAt       Position   // of the SSL block
-	sslReported bool       // an error in the SSL block was reported
-	at          *blockKind // the kind of the current block
+	sslAt       Position         // of the SSL block
+	sslReported bool             // an error in the SSL block was reported
+	at          *blockKind       // the kind of the current block
+	merged      map[string]Given // see givenIn
 }
 
 // walk reads the statements of a block.
@@ -69,6 +70,7 @@ func (b *builder) walk(kind *blockKind, statements []Statement) {
 	was := b.at
 	b.at = kind
 	defer func() { b.at = was }()
+	given := b.givenIn(kind)
 	for i := range statements {
 		s := &statements[i]
 		row := kind.find(s.Keyword())
@@ -80,6 +82,7 @@ func (b *builder) walk(kind *blockKind, statements []Statement) {
 			b.report(s, Error, "unknown keyword"+b.where(), kind.suggest(s.Keyword()))
 			continue
 		}
+		b.warnTwice(kind, given, s)
 		switch row.status {
 		case Checked:
 			b.report(s, Note, "it is not supported yet", "")

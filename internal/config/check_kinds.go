@@ -137,7 +137,7 @@ func (b *builder) readFileWeight(s *Statement) {
 	check(b).weight = &n
 }
 
-var dialogBlock = &blockKind{name: "the check", rows: slices.Concat([]row{
+var dialogBlock = &blockKind{name: "the check", own: true, rows: slices.Concat([]row{
 	{"login", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.User })},
 	{"passwd password", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.Password })},
 	{"database", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.Database })},

@@ -16,11 +16,11 @@ const (
 	roleMaxLag       = 5 * time.Second
 )
 
-var mysqlBlock = &blockKind{name: "MYSQL_CHECK", rows: slices.Concat(roleRows, dialogBlock.rows)}
+var mysqlBlock = &blockKind{name: "MYSQL_CHECK", own: true, rows: slices.Concat(roleRows, dialogBlock.rows)}
 
 var roleRows = []row{
 	{"role", Acted, "Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary", readRole},
-	{"max_lag", Acted, "Drover's own: seconds that a reader may be behind; default 5", duration(time.Second, maxTimer, func(b *builder) **time.Duration { return &check(b).maxLag })},
+	{"max_lag", Acted, "Drover's own: seconds that a reader may be behind; default 5", ownDuration(time.Second, func(b *builder) **time.Duration { return &check(b).maxLag })},
 	{"admin_port", Acted, "Drover's own: with a role, the port to ask while clients use up max_connections; default 3307", integer(1, 65535, func(b *builder) *int { return &check(b).adminPort })},
 	{"passwd_file", Acted, "Drover's own: a file with the password; with a role, " + rolePasswordFile + " by default", storeText(func(b *builder) *string { return &check(b).Dialog.PasswordFile })},
 }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
 // includes maps each include keyword to whether its pattern must match a file.
@@ -79,7 +81,11 @@ func (r *reader) matching(name string) ([]string, error) {
 		}
 		return []string{path}, nil // reading it reports any other problem
 	}
-	files, err := filepath.Glob(path)
+	pattern, err := glob.Parse(path)
+	if err != nil {
+		return nil, fmt.Errorf("the pattern %s is wrong: %w", name, err)
+	}
+	files, err := filepath.Glob(string(pattern))
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %s is wrong: %w", name, err)
 	}

@@ -38,6 +38,8 @@ type blockKind struct {
 	more []*blockKind
 	// word reads a line that starts with no keyword. It is set for blocks that list names or addresses.
 	word readFunc
+	// own marks a check that keepalived does not have. Each of its keywords takes effect only once.
+	own bool
 
 	once  sync.Once // several files may be read at once
 	index map[string]*row

@@ -110,7 +110,7 @@ func (r *reader) statement(text string, opens bool) error {
 	if r.statements++; r.statements > maxStatements {
 		return fmt.Errorf("%s:%d: more than %d statements", r.at.File, r.at.Line, maxStatements)
 	}
-	s := Statement{At: r.at, Words: words, Text: text, HasBlock: opens}
+	s := Statement{At: r.at, Words: words, Text: text, HasBlock: opens, Conditional: r.conditional}
 	if opens {
 		r.blocks = append(r.blocks, &openBlock{statement: s})
 		return nil

@@ -56,6 +56,8 @@ type reader struct {
 	included   []string // the files being read, outermost first
 	loops      int      // how many include cycles were found
 	at         Position
+
+	conditional bool // the current line has an "@ID" condition, or comes from a line with one
 }
 
 // An openBlock is a block whose closing brace has not been read yet.
@@ -118,6 +120,10 @@ func (r *reader) line(line string) error {
 	line = strings.TrimSpace(decomment(line))
 	if err := r.options.Watch.Line(r.at, line); err != nil {
 		return err
+	}
+	if strings.HasPrefix(line, "@") && !r.conditional {
+		r.conditional = true
+		defer func() { r.conditional = false }()
 	}
 	line, applies := r.condition(line)
 	if line == "" || !applies {

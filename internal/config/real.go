@@ -38,7 +38,7 @@ var realBlock = &blockKind{name: "real_server", rows: slices.Concat([]row{
 	{"smtp_alert", Acted, "", storeOptionalBool(func(b *builder) **bool { return &b.real.smtpAlert })},
 	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &b.real.settings.virtualHost })},
 	{"snmp_name", Noted, "use the Prometheus metrics instead of SNMP", wantOne},
-	{"slow_start", Acted, "Drover's own: as in virtual_server", duration(0, maxTimer, func(b *builder) **time.Duration { return &b.real.slowStart })},
+	{"slow_start", Acted, "Drover's own: as in virtual_server", ownDuration(0, func(b *builder) **time.Duration { return &b.real.slowStart })},
 }, checkRows, settingRows(1, func(b *builder) *settings { return &b.real.settings }))}
 
 // readReal reads a real_server block.

@@ -16,6 +16,8 @@ type Statement struct {
 	Text     string   // the text that Words was split from
 	HasBlock bool
 	Block    []Statement
+	// Conditional is true if an "@ID" condition has selected the line.
+	Conditional bool
 }
 
 // Keyword returns the statement's first word.
@@ -23,6 +25,11 @@ func (s *Statement) Keyword() string { return s.Words[0] }
 
 // Values returns the statement's words after the keyword.
 func (s *Statement) Values() []string { return s.Words[1:] }
+
+// Advise returns a warning about the statement that does not keep the file from being used.
+func (s *Statement) Advise(reason string) Finding {
+	return Finding{At: s.At, Severity: Warning, Keyword: s.Keyword(), Reason: reason, Advice: true}
+}
 
 // A Finding is an error, warning or note about a line of the configuration.
 type Finding struct {
@@ -32,6 +39,7 @@ type Finding struct {
 	Reason     string // what is wrong, and what was expected
 	Suggestion string // a keyword that was perhaps meant, or empty
 	Missing    bool   // an included file is missing: keepalived -t accepts that, but a reload is refused
+	Advice     bool   // a warning of Drover's own about a file that works: checks pass, and a reload accepts it
 }
 
 // Severity is how bad a finding is.

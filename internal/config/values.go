@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // text returns the statement's first value. If there is none, it reports an error and returns "".
@@ -112,6 +114,34 @@ func (b *builder) timer(s *Statement, least, most time.Duration) (time.Duration,
 func duration(least, most time.Duration, at func(*builder) **time.Duration) readFunc {
 	return func(b *builder, s *Statement) {
 		if d, ok := b.timer(s, least, most); ok {
+			*at(b) = &d
+		}
+	}
+}
+
+// ownTimer parses the value of one of Drover's own keywords. It takes units, as in drover.conf, besides all that timer takes.
+func (b *builder) ownTimer(s *Statement, least time.Duration) (time.Duration, bool) {
+	if len(s.Words) < 2 || strings.Trim(s.Words[1], "+-.0123456789") == "" {
+		if len(s.Words) > 2 {
+			b.findings = append(b.findings, s.Advise(fmt.Sprintf("%q is read as seconds: write a unit without a blank, as in 2min", s.Words[1])))
+		}
+		return b.timer(s, least, maxTimer)
+	}
+	d, err := units.ParseDuration(s.Words[1])
+	if err != nil {
+		b.errorf(s, "%q: %v", s.Words[1], err)
+		return 0, false
+	}
+	if d < least || d > maxTimer {
+		b.errorf(s, "%q: expected %v to %v seconds", s.Words[1], least.Seconds(), maxTimer.Seconds())
+		return 0, false
+	}
+	return d, true
+}
+
+func ownDuration(least time.Duration, at func(*builder) **time.Duration) readFunc {
+	return func(b *builder, s *Statement) {
+		if d, ok := b.ownTimer(s, least); ok {
 			*at(b) = &d
 		}
 	}

@@ -152,7 +152,7 @@ var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
 	{"inhibit_on_failure", Acted, "", looseBool(func(b *builder) *bool { return &virtual(b).inhibit })},
 	{"real_server", Acted, "", (*builder).readReal},
 	{"slow_start", Acted, "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *builder, s *Statement) {
-		if d, ok := b.timer(s, 0, maxTimer); ok {
+		if d, ok := b.ownTimer(s, 0); ok {
 			virtual(b).slowStart = d
 		}
 	}},

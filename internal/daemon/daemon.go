@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -46,7 +47,8 @@ type Daemon struct {
 type Snapshot struct {
 	Config   string       `json:"config"`
 	Started  time.Time    `json:"started"`
-	Findings []string     `json:"findings"` // errors in the configuration, as FILE:LINE: KEYWORD: REASON
+	Findings []string     `json:"findings"`           // errors in the configuration, as FILE:LINE: KEYWORD: REASON
+	Warnings []string     `json:"warnings,omitempty"` // lines that are in force but probably misread, in the same form
 	Parts    []PartStatus `json:"parts"`
 }
 
@@ -81,10 +83,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.ctx = ctx
 	blocks, findings, err := read(d.options.Kinds, d.options.File, d.options.Config)
 	if err == nil {
-		d.findings.Store(&findings)
-		for _, f := range findings {
-			d.emit("agent", Event{State: "WRONG", Level: slog.LevelError, Message: f.String()})
-		}
+		d.report(findings)
 		if err := d.apply(blocks); err != nil { // such as a full disk; the parts run anyway
 			d.emit("agent", Event{State: "FAILED", Level: slog.LevelError, Message: err.Error()})
 		}
@@ -134,11 +133,23 @@ func (d *Daemon) Reload() error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	if len(findings) > 0 {
-		return errors.Join(ErrRefused, joined(findings))
+	if wrong := keyword.Errors(findings); len(wrong) > 0 {
+		return errors.Join(ErrRefused, joined(wrong))
 	}
-	d.findings.Store(&findings)
+	d.report(findings)
 	return d.apply(blocks)
+}
+
+// report stores the errors and warnings of the configuration for the status, and emits an event for each.
+func (d *Daemon) report(findings []config.Finding) {
+	d.findings.Store(&findings)
+	for _, f := range findings {
+		e := Event{State: "WRONG", Level: slog.LevelError, Message: f.String()}
+		if f.Advice {
+			e.State, e.Level = "DOUBTFUL", slog.LevelWarn
+		}
+		d.emit("agent", e)
+	}
 }
 
 // Clear removes what the parts set up during an earlier run of the daemon. Don't call it on a running daemon.
@@ -158,7 +169,7 @@ func (d *Daemon) apply(blocks map[string]block) error {
 			r.set(d.ctx, b.settings)
 		case b.present:
 			r.become("failed", errors.New("its block in "+d.options.File+" can't be used"))
-		case marked && len(*d.findings.Load()) > 0: // its block may be the one that is misspelt, or in the file that is missing
+		case marked && len(keyword.Errors(*d.findings.Load())) > 0: // its block may be the one that is misspelt, or in the file that is missing
 			r.become("failed", errors.New("its block is missing and "+d.options.File+" has mistakes: what it has set up stays"))
 		case marked || r.stop != nil:
 			err := r.remove()
@@ -187,7 +198,11 @@ func (d *Daemon) Snapshot() Snapshot {
 	findings := *d.findings.Load()
 	s := Snapshot{Config: d.options.File, Started: d.started, Findings: []string{}, Parts: []PartStatus{}}
 	for _, f := range findings {
-		s.Findings = append(s.Findings, f.String())
+		if f.Advice {
+			s.Warnings = append(s.Warnings, f.String())
+		} else {
+			s.Findings = append(s.Findings, f.String())
+		}
 	}
 	for _, r := range d.runners {
 		s.Parts = append(s.Parts, r.status())

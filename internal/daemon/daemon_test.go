@@ -266,3 +266,34 @@ func TestNotify(t *testing.T) {
 		}
 	}
 }
+
+// TestWarnings: a doubtful line stops nothing, at the start or at a reload. It reaches the status and the events.
+func TestWarnings(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var one, two []string
+		r := newTrial(t, "one {\n size 2\n size 3\n}\ntwo {\n}\n", kind("one", &one, nil), kind("two", &two, nil))
+		r.run(func() {
+			r.write("one {\n size 2\n size 4\n}\n")
+			if err := r.Reload(); err != nil {
+				t.Error(err)
+			}
+			want := r.file + ":3: size: it is given twice, so line 2 is ignored: remove one of them"
+			if s := r.Snapshot(); len(s.Findings) > 0 || !cmp.Equal(s.Warnings, []string{want}) {
+				t.Errorf("errors %q, warnings %q", s.Findings, s.Warnings)
+			}
+			var logged []string
+			for _, e := range r.Events(t.Context(), 0, false) {
+				if e.State == "DOUBTFUL" {
+					logged = append(logged, e.Message)
+				}
+			}
+			if diff := cmp.Diff([]string{want, want}, logged); diff != "" {
+				t.Errorf("events (-want +got):\n%s", diff)
+			}
+		})
+		if got := strings.Join(append(one, two...), ", "); got != "set 3, run, set 4, end, set 1, run, end, remove" {
+			t.Errorf("the parts noted: %s", got)
+		}
+	})
+}

@@ -5,6 +5,7 @@ package daemon
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -74,11 +75,9 @@ func NewKind[C any](name, help string, table keyword.Table[C], defaults func() C
 		Name: name, Help: help, Entries: table.Entries(),
 		read: func(statements []config.Statement) (any, []config.Finding) {
 			settings := defaults()
-			var findings []config.Finding
-			for i := range statements {
-				findings = append(findings, table.Read(&settings, statements[i].Block)...)
-			}
-			if check != nil && len(findings) == 0 {
+			lines, findings := merge(statements)
+			findings = append(findings, table.Read(&settings, lines)...)
+			if check != nil && len(keyword.Errors(findings)) == 0 {
 				if err := check(&settings); err != nil {
 					findings = append(findings, config.Finding{At: statements[0].At, Severity: config.Error, Keyword: name, Reason: err.Error()})
 				}
@@ -87,4 +86,20 @@ func NewKind[C any](name, help string, table keyword.Table[C], defaults func() C
 		},
 		make: func(h Host) part { return typed[C]{start(h)} },
 	}
+}
+
+// merge joins the lines of several blocks with the same name. An included file or an "@ID" line may extend a block that
+// way. A plain second block in the same file gets a warning, because it looks like a second job and is none.
+func merge(blocks []config.Statement) (lines []config.Statement, warnings []config.Finding) {
+	first := map[string]int{} // the line of each file's first block
+	for i := range blocks {
+		b := &blocks[i]
+		lines = append(lines, b.Block...)
+		if line, seen := first[b.At.File]; !seen {
+			first[b.At.File] = b.At.Line
+		} else if !b.Conditional {
+			warnings = append(warnings, b.Advise(fmt.Sprintf("it is merged with the block in line %d: write them as one", line)))
+		}
+	}
+	return lines, warnings
 }

@@ -23,26 +23,26 @@ func statementsOf(file string, o config.Options) ([]config.Statement, []config.F
 	return statements, slices.DeleteFunc(findings, func(f config.Finding) bool { return f.Severity == config.Note }), err
 }
 
-// blockOf parses the statements that belong to this kind of part, and returns the block and its errors.
+// blockOf parses the statements that belong to this kind of part, and returns the block with its errors and warnings.
 func (k Kind) blockOf(statements []config.Statement) (block, []config.Finding) {
 	own := slices.DeleteFunc(slices.Clone(statements), func(s config.Statement) bool { return s.Keyword() != k.Name })
 	if len(own) == 0 {
 		return block{}, nil
 	}
 	settings, findings := k.read(own)
-	if len(findings) > 0 {
+	if len(keyword.Errors(findings)) > 0 {
 		settings = nil
 	}
 	return block{true, settings}, findings
 }
 
-// read returns each part's block, and the errors in the file.
+// read returns each part's block, and the errors and warnings in the file.
 func read(kinds []Kind, file string, o config.Options) (map[string]block, []config.Finding, error) {
 	statements, findings, err := statementsOf(file, o)
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(statements) == 0 && len(findings) == 0 { // as an editor leaves it on a full disk
+	if len(statements) == 0 && len(keyword.Errors(findings)) == 0 { // as an editor leaves it on a full disk
 		findings = append(findings, config.Finding{
 			At: config.Position{File: file, Line: 1}, Severity: config.Error, Reason: "expected a block; for an agent without a job, write agent { }",
 		})
@@ -63,7 +63,7 @@ func read(kinds []Kind, file string, o config.Options) (map[string]block, []conf
 	return blocks, findings, nil
 }
 
-// Check returns the parts that a configuration names, and its mistakes. It returns an error only if the file can't be read.
+// Check returns the parts that a configuration names, with its errors and warnings. It fails only if the file can't be read.
 func Check(kinds []Kind, file string, o config.Options) (parts []string, findings []config.Finding, err error) {
 	kinds = append([]Kind{ownKind(nil)}, kinds...)
 	blocks, findings, err := read(kinds, file, o)
@@ -76,18 +76,25 @@ func Check(kinds []Kind, file string, o config.Options) (parts []string, finding
 }
 
 // Settings reads the block of one part, for commands that work without a daemon. Mistakes in other blocks do not count.
-func Settings[C any](k Kind, file string, o config.Options) (C, error) {
+// It passes each warning to the functions in warn.
+func Settings[C any](k Kind, file string, o config.Options, warn ...func(config.Finding)) (C, error) {
 	var none C
 	statements, findings, err := statementsOf(file, o)
 	if err != nil {
 		return none, err
 	}
 	b, found := k.blockOf(statements)
-	if findings = append(findings, found...); len(findings) > 0 {
-		return none, joined(findings)
+	findings = append(findings, found...)
+	if wrong := keyword.Errors(findings); len(wrong) > 0 {
+		return none, joined(wrong)
 	}
 	if !b.present {
 		return none, fmt.Errorf("%s: expected a block %s { ... }: drover agent keywords lists what goes in it", file, k.Name)
+	}
+	for _, report := range warn {
+		for _, f := range findings {
+			report(f)
+		}
 	}
 	return b.settings.(C), nil
 }
@@ -111,6 +118,7 @@ keepalived.conf: a keyword and its values on a line, blocks in braces, comments 
 have blanks, "include FILE", and lines that begin with @NAME for the machine of that name alone.
 
 TIME is seconds, or a number with a unit: 90s, 10min, 12h, 7d, 4w. SIZE is bytes, or a number with K, M, G or T.
+[Values](values.md) has the whole grammar, also of PATTERN, and lists the warnings.
 `)
 	for _, k := range append([]Kind{ownKind(nil)}, kinds...) {
 		fmt.Fprintf(out, "\n## %s\n\nThis block has the agent %s.\n", k.Name, k.Help)

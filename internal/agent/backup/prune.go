@@ -88,6 +88,9 @@ func (s *Site) planPrune(ctx context.Context) (*Pruned, error) {
 			kept = append(kept, b)
 		}
 	}
+	if s.Keep.Doubtful {
+		return p, nil
+	}
 	p.Logs = logs.Expired(catalog.Positions(kept))
 	for _, id := range c.Unfinished {
 		// Another server may still be writing this backup, so delete it only together with a newer backup.

@@ -27,27 +27,6 @@ func (q Request) everything() bool { return q.Folder == "" && !q.tablesToo() }
 func (q Request) tablesToo() bool  { return q.Databases || q.Database != "" }
 func (q Request) replays() bool    { return q.End || !q.To.IsZero() }
 
-// ParseTime parses "14:03", "14:03:59", "2026-12-24 14:03" or RFC 3339. A time of day means its latest occurrence. A
-// time in the future is an error.
-func ParseTime(text string, now time.Time) (time.Time, error) {
-	for _, layout := range []string{"15:04", time.TimeOnly} {
-		if t, err := time.Parse(layout, text); err == nil {
-			if t = time.Date(now.Year(), now.Month(), now.Day(), t.Hour(), t.Minute(), t.Second(), 0, now.Location()); t.After(now) {
-				t = t.AddDate(0, 0, -1)
-			}
-			return t, nil
-		}
-	}
-	for _, layout := range []string{"2006-01-02 15:04", time.DateTime, "2006-01-02T15:04", "2006-01-02T15:04:05", time.RFC3339} {
-		if t, err := time.ParseInLocation(layout, text, now.Location()); err == nil && t.After(now) {
-			return time.Time{}, fmt.Errorf("%q is in the future: it is %s now", text, now.Format(time.DateTime))
-		} else if err == nil {
-			return t.Truncate(time.Second), nil
-		}
-	}
-	return time.Time{}, fmt.Errorf(`%q: expected a time such as 14:03, 14:03:59 or "2026-12-24 14:03", or end`, text)
-}
-
 // resolve follows the symbolic links in the part of a path that exists.
 func resolve(path string) string {
 	if real, err := filepath.EvalSymlinks(path); err == nil || path == "/" {

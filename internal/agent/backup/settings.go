@@ -72,17 +72,17 @@ func Defaults() Config {
 
 var settings = keyword.Table[Config]{
 	store.Keyword(func(c *Config) *store.Config { return &c.Repository }),
-	{Name: "folder", Values: "PATH", Help: "a folder to back up; may be repeated", Read: readFolder},
-	{Name: "exclude", Values: "PATTERN...", Help: "leave out a name such as *.log, or a whole path such as /var/www/cache; may be repeated", Read: readExclude},
+	{Name: "folder", Repeats: true, Values: "PATH", Help: "a folder to back up; may be repeated", Read: readFolder},
+	{Name: "exclude", Repeats: true, Values: "PATTERN...", Help: "leave out a name such as *.log, or a whole path such as /var/www/cache; may be repeated", Read: readExclude},
 	keyword.Block("mariadb", "{ ... }", "back up the MariaDB on this machine", mariaDBSettings, beginMariaDB, nil),
-	{Name: "recipient", Values: "KEY", Help: "encrypt to this public age key; may be repeated", Read: readRecipient},
+	{Name: "recipient", Repeats: true, Values: "KEY", Help: "encrypt to this public age key; may be repeated", Read: readRecipient},
 	keyword.Path("identity", "the file with the secret age key; only verify and restore need it", func(c *Config) *string { return &c.Identity }),
 	when("full", "when to take a full backup: sunday 03:00 (the default), mon-sat 03:00, daily 03:00, hourly, every 15min, or never", func(c *Config) *schedule.When { return &c.Full }),
 	when("differential", "when to back up the changes since the newest full backup; default: never", func(c *Config) *schedule.When { return &c.Differential }),
 	when("incremental", "when to back up the changes since the newest backup; default: daily 03:00", func(c *Config) *schedule.When { return &c.Incremental }),
 	when("verify", "when to prove the newest backup by restoring it; default: sunday 05:00", func(c *Config) *schedule.When { return &c.Verify }),
-	keyword.Number("keep_full", "NUMBER", "keep this many full backups, and all that came after the oldest of them; default: 4", 1, 10000, func(c *Config) *int { return &c.Keep.Full }),
-	keyword.Duration("keep_for", "also keep what it takes to go back this far", func(c *Config) *time.Duration { return &c.Keep.For }),
+	{Name: "keep_full", Values: "NUMBER", Help: "keep this many full backups, and all that came after the oldest of them; default: 4", Read: readKeepFull},
+	{Name: "keep_for", Values: "TIME", Help: "also keep what it takes to go back this far, such as 30d", Read: readKeepFor},
 	keyword.Of("max_shrink", "PERCENT", "a backup is incomplete if a folder has lost more than this share of its files or bytes, or MariaDB of its tables; default: 50%", readPercent, func(c *Config) *int { return &c.MaxShrink }),
 	keyword.Switch("hash_base", "read a base back and check its hashes before building on it; off checks only the sizes; default: on", func(c *Config) *bool { return &c.HashBase }),
 	keyword.Path("work_folder", "where backups are unpacked; it needs room for the whole site; default: the agent's state folder", func(c *Config) *string { return &c.Work }),
@@ -135,15 +135,20 @@ func readFolder(c *Config, l *keyword.Line) error {
 	return nil
 }
 
-func readExclude(c *Config, l *keyword.Line) error {
-	patterns, err := l.Texts()
-	for _, p := range patterns {
-		p = filepath.Clean(p)
-		if _, err := filepath.Match(p, ""); err != nil || !filepath.IsAbs(p) && strings.Contains(p, "/") {
-			return fmt.Errorf("%q: expected a name such as *.log, or a path that begins with /", p)
-		}
-		c.Exclude = append(c.Exclude, p)
+// notPruned is what Drover does while a retention is in doubt.
+const notPruned = "no backup is pruned"
+
+func readKeepFull(c *Config, l *keyword.Line) (err error) {
+	c.Keep.Full, err = l.Number(1, 10000)
+	if l.Doubtful(notPruned) {
+		c.Keep.Doubtful = true
 	}
+	return err
+}
+
+func readKeepFor(c *Config, l *keyword.Line) error {
+	d, doubtful, err := l.Retention(notPruned)
+	c.Keep.For, c.Keep.Doubtful = d, c.Keep.Doubtful || doubtful
 	return err
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 	"github.com/drover-lvs/drover/internal/text/progress"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 // A Site is this machine's data and the repository of its backups. It runs one job at a time.
@@ -140,4 +141,4 @@ func convert[To, From ~string](from []From) (to []To) {
 	return to
 }
 
-func clock(t time.Time) string { return t.Local().Format(time.DateTime) }
+func clock(t time.Time) string { return walltime.Format(t) }

@@ -3,6 +3,7 @@ package filesync
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,13 +22,13 @@ func Kind() daemon.Kind {
 }
 
 var settings = keyword.Table[Config]{
-	{Name: "server", Values: "NAME [USER@]HOST[:PORT]", Help: "a server and its SSH address; one line for each, this server included", Read: readServer},
+	{Name: "server", Repeats: true, Values: "NAME [USER@]HOST[:PORT]", Help: "a server and its SSH address; one line for each, this server included", Read: readServer},
 	keyword.Text("name", "NAME", "which of the servers this is; default: the one with an address or the host name of this machine",
 		func(c *Config) *string { return &c.Name }),
 	keyword.Path("authorized_keys", "where setup puts the other servers' keys; default: ~/.ssh/authorized_keys",
 		func(c *Config) *string { return &c.AuthorizedKeys }),
 	keyword.Path("host_key", "the public host key of this server's sshd; default: all in /etc/ssh", func(c *Config) *string { return &c.HostKey }),
-	keyword.Block("tree", "NAME { ... }", "a folder to keep the same; may be repeated", treeSettings, beginTree, endTree),
+	keyword.Repeated(keyword.Block("tree", "NAME { ... }", "a folder to keep the same; may be repeated", treeSettings, beginTree, endTree)),
 }
 
 var treeSettings = keyword.Table[Tree]{
@@ -35,7 +36,7 @@ var treeSettings = keyword.Table[Tree]{
 	keyword.Text("origin", "SERVER", "the server whose files count at first; change it later with drover files move-origin",
 		func(t *Tree) *string { return &t.Origin }),
 	keyword.Texts("receivers", "SERVER...", "the other servers that have the tree; default: all", func(t *Tree) *[]string { return &t.Receivers }),
-	{Name: "exclude", Values: "PATTERN...", Help: "what to leave out: a name at any depth (`*.tmp`), or a path from the top (`/cache`)", Read: readExclude},
+	{Name: "exclude", Repeats: true, Values: "PATTERN...", Help: "what to leave out: a name at any depth (`*.tmp`), or a path from the top (`/cache`)", Read: readExclude},
 	keyword.Switch("merge", "every server may add and change files, and the newer one wins; only the origin deletes",
 		func(t *Tree) *bool { return &t.Merge }),
 	keyword.Switch("shared", "every server may add, change, rename and delete files; the loser of a conflict goes to the trash",
@@ -46,7 +47,7 @@ var treeSettings = keyword.Table[Tree]{
 		func(t *Tree) *int { return &t.MaxDelete }),
 	keyword.Number("free_deletes", "COUNT", "max_delete does not apply up to this many files; default: 10", 0, 1e9,
 		func(t *Tree) *int { return &t.FreeDeletes }),
-	keyword.Of("trash", "TIME", "how long deleted and overwritten files are kept; default: 7d", readInterval,
+	keyword.Of("trash", "TIME", "how long deleted and overwritten files are kept; default: 7d", readTrash,
 		func(t *Tree) *time.Duration { return &t.Trash }),
 	keyword.Of("trash_size", "SIZE", "the most that the trash may hold; default: a tenth of its file system", readTrashSize,
 		func(t *Tree) *int64 { return &t.TrashSize }),
@@ -54,7 +55,7 @@ var treeSettings = keyword.Table[Tree]{
 		func(t *Tree) *string { return &t.Work }),
 	keyword.Of("rescan", "TIME", "the longest time between two scans for changes that inotify does not report; default: 1h", readInterval,
 		func(t *Tree) *time.Duration { return &t.Rescan }),
-	keyword.Number("releases", "COUNT", "allow drover files release, and keep this many releases", 2, 1000, func(t *Tree) *int { return &t.Releases }),
+	keyword.Of("releases", "COUNT", "allow drover files release, and keep this many releases", readReleases, func(t *Tree) *int { return &t.Releases }),
 }
 
 func readServer(c *Config, l *keyword.Line) error {
@@ -108,18 +109,6 @@ func endTree(c *Config, t *Tree) error {
 	return nil
 }
 
-func readExclude(t *Tree, l *keyword.Line) error {
-	texts, err := l.Texts()
-	for _, text := range texts {
-		p, err := replica.ParsePattern(text)
-		if err != nil {
-			return err
-		}
-		t.Exclude = append(t.Exclude, p)
-	}
-	return err
-}
-
 func readKeep(l *keyword.Line) (bool, error) {
 	text, err := l.Text()
 	if err == nil && text != "heal" && text != "keep" {
@@ -147,6 +136,26 @@ func readInterval(l *keyword.Line) (time.Duration, error) {
 		err = errors.New("expected at least 1s")
 	}
 	return d, err
+}
+
+func readTrash(l *keyword.Line) (time.Duration, error) {
+	if _, err := readInterval(l); err != nil {
+		return 0, err
+	}
+	d, doubtful, err := l.Retention("nothing in the trash expires")
+	if doubtful {
+		d = math.MaxInt64
+	}
+	return d, err
+}
+
+func readReleases(l *keyword.Line) (int, error) {
+	const most = 1000
+	n, err := l.Number(2, most)
+	if l.Doubtful("old releases stay") {
+		n = most
+	}
+	return n, err
 }
 
 func readTrashSize(l *keyword.Line) (int64, error) {

@@ -2,9 +2,11 @@ package filesync
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
 	"github.com/drover-lvs/drover/internal/config"
@@ -16,17 +18,22 @@ func TestSettings(t *testing.T) {
 	for _, row := range []struct{ name, tree, more, want string }{
 		{"a tree in an excluded folder", "exclude /up/", inner, ""},
 		{"a tree in another", "", inner, "tree site: the tree up is inside it: add exclude /up"},
-		{"one path twice", "path /www/up", inner, "tree site: the tree up has the same path"},
+		{"one path twice", "", "tree up {; path /www; origin a; }", "tree site: the tree up has the same path"},
 		{"a served trash", "work_folder /www/work", "", "tree site: the work_folder /www/work is inside it, where visitors could read it"},
-		{"the whole machine", "path /", "", "expected a path in it, other than /"},
-		{"an unknown origin", "origin c", "", `tree site: unknown server "c": expected a or b`},
+		{"the whole machine", "", "tree all {; path /; origin a; }", "expected a path in it, other than /"},
+		{"an unknown receiver", "receivers c", "", `tree site: unknown server "c": expected a or b`},
 		{"no receiver", "receivers a", "", "tree site: expected a receiver other than the origin"},
 		{"a count for a share", "max_delete 50", "", `"50": expected a share from 0% to 100%`},
 		{"a pattern of rsync", "exclude a/**", "", `"a/**": expected a pattern such as *.tmp or /var/cache; ** and .. don't work`},
+		{"patterns of a shell", `exclude "[!i]*.php" /*/cache; exclude /www`, "", ""},
+		{"a comma", "exclude config.php, *.swp", "", `"config.php,": the separator is part of the name: put only blanks between patterns`},
+		{"the tree's own path", "exclude /www/config.php", "", `"/www/config.php": a path counts from the top of the tree: write /config.php`},
+		{"a warning hides no error", "exclude a,; merge; shared", "", `a tree can be shared or merge, not both"a,": the separator is part of the name: put only blanks between patterns`},
 		{"merging releases", "merge; releases 3", "", "a tree can have merge or releases, not both"},
 		{"two kinds", "merge; shared", "", "a tree can be shared or merge, not both"},
 		{"shared releases", "shared; releases 3", "", "a tree can be shared or have releases, not both"},
 		{"a trash size without its unit", "trash_size 500", "", "expected at least 1M"},
+		{"an unknown origin", "", "tree up {; path /up; origin c; }", `tree up: unknown server "c": expected a or b`},
 		{"a server twice", "", "server c root@192.0.2.1:22", "the server a has this name or address already"},
 		{"a path for a name", "", "server ../c 192.0.2.3", `"../c": expected a name of letters, digits, dots, dashes and underscores`},
 	} {
@@ -58,6 +65,30 @@ func TestTermsOfVersion020(t *testing.T) {
 		}
 		if tree.Shared = true; tree.terms() == old {
 			t.Errorf("a shared tree has the terms %q too", old)
+		}
+	}
+}
+
+func TestTreeValues(t *testing.T) {
+	const forever = time.Duration(math.MaxInt64)
+	for lines, want := range map[string]time.Duration{
+		"trash 7d": 168 * time.Hour, "trash 1s": time.Second, "trash 7": forever, "trash 6m": forever, "trash 9d; trash 1d": forever,
+	} {
+		file := t.TempDir() + "/drover.conf"
+		text := "files {; server a 192.0.2.1; server b 192.0.2.2; tree site {; path /www; origin a; exclude \"[!i]*.php\";" + lines + "; }; }"
+		if err := os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, err := daemon.Settings[Config](Kind(), file, config.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		tree := c.Trees[0]
+		if tree.Trash != want {
+			t.Errorf("%s: the trash keeps files for %v, want %v", lines, tree.Trash, want)
+		}
+		if tree.Excludes("index.php") || !tree.Excludes("a/config.php") || strings.Contains(tree.terms(), "[!") {
+			t.Errorf("[!i]*.php is misread, or agrees with a version that misreads it: %s", tree.terms())
 		}
 	}
 }

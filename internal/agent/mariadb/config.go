@@ -56,8 +56,8 @@ func defaults() Config {
 }
 
 var keywords = keyword.Table[Config]{
-	{Name: "server", Values: "NAME ADDRESS", Help: "a database server; one line for each, at least two", Read: readMember},
-	{Name: "vip", Values: "ADDRESS", Help: "the writer or reader VIP, for direct routing; programs on this server reach it through the director; may be repeated", Read: readVIP},
+	{Name: "server", Repeats: true, Values: "NAME ADDRESS", Help: "a database server; one line for each, at least two", Read: readMember},
+	{Name: "vip", Repeats: true, Values: "ADDRESS", Help: "the writer or reader VIP, for direct routing; programs on this server reach it through the director; may be repeated", Read: readVIP},
 	keyword.Number("admin_port", "PORT", "MariaDB's second port, for replication and Drover; default 3307", 1, 65535, func(c *Config) *int { return &c.AdminPort }),
 	keyword.Duration("max_lag", "raise an alarm when a replica is further behind; default 30s", func(c *Config) *time.Duration { return &c.MaxLag }),
 	file("socket", "where Drover logs in to the local server", func(c *Config) *string { return &c.Socket }),

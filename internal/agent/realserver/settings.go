@@ -20,7 +20,7 @@ var settings = keyword.Table[Config]{
 	keyword.Of("tunnel", "none|xdp|kernel", "how packets are taken out of tunnels: none for direct routing, xdp by Drover's own program, kernel by the kernel's devices",
 		func(l *keyword.Line) (Tunnel, error) { text, err := l.Text(); return Tunnel(text), err },
 		func(c *Config) *Tunnel { return &c.Tunnel }),
-	{Name: "tunnel_port", Values: "PORT", Help: "a UDP port of GUE tunnels; may be repeated", Read: func(c *Config, l *keyword.Line) error {
+	{Name: "tunnel_port", Repeats: true, Values: "PORT", Help: "a UDP port of GUE tunnels; may be repeated", Read: func(c *Config, l *keyword.Line) error {
 		port, err := l.Number(1, 65535)
 		if err == nil {
 			c.Ports = append(c.Ports, uint16(port))
@@ -43,7 +43,7 @@ var settings = keyword.Table[Config]{
 // addresses defines a keyword of drover.conf that takes one IP address and may be repeated. Each use appends to the list
 // that the function at returns.
 func addresses(name, help string, at func(*Config) *[]netip.Addr) keyword.Row[Config] {
-	return keyword.Row[Config]{Name: name, Values: "ADDRESS", Help: help, Read: func(c *Config, l *keyword.Line) error {
+	return keyword.Row[Config]{Name: name, Repeats: true, Values: "ADDRESS", Help: help, Read: func(c *Config, l *keyword.Line) error {
 		a, err := l.Address()
 		if err == nil {
 			*at(c) = append(*at(c), a)

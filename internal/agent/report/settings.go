@@ -40,7 +40,7 @@ var keywords = keyword.Table[settings]{
 	keyword.Address("listen", "answer on this address only; default: on all", func(s *settings) *netip.Addr { return &s.address }),
 	keyword.Number("port", "PORT", "TCP; default: 8850", 1, 65535, func(s *settings) *int { return &s.port }),
 	keyword.Duration("drain_timeout", "how long to wait for connections to end, up to 75s; 0: never drain; default: 30s", func(s *settings) *time.Duration { return &s.drainTimeout }),
-	{Name: "allow", Values: "ORDER...", Help: "what the console may tell this agent to do: switchover, restore_beside, restore_over; may be repeated; default: nothing", Read: readAllow},
+	{Name: "allow", Repeats: true, Values: "ORDER...", Help: "what the console may tell this agent to do: switchover, restore_beside, restore_over; may be repeated; default: nothing", Read: readAllow},
 }
 
 func readAllow(s *settings, l *keyword.Line) error {

@@ -3,7 +3,7 @@
 package keyword
 
 import (
-	"fmt"
+	"errors"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -16,6 +16,8 @@ type Row[T any] struct {
 	Help   string // one sentence without its full stop
 	Read   func(*T, *Line) error
 	Inner  func() []Entry // lists the keywords of the block that this keyword opens; nil if it opens none
+	// Repeats is true if several lines add up. Any other keyword gets a warning when it is given twice.
+	Repeats bool
 }
 
 // A Table has the keywords of one kind of block, in the order in which they are documented.
@@ -40,28 +42,46 @@ func (t Table[T]) Entries() []Entry {
 	return all
 }
 
-// Read parses the statements of a block and stores their values in into. It returns a finding for each invalid
-// statement, and still reads the others.
+// Read parses the statements of a block and stores their values in into. It returns an error for each invalid statement,
+// and still reads the others. Its warnings are marked as Advice.
 func (t Table[T]) Read(into *T, statements []config.Statement) []config.Finding {
-	var findings []config.Finding
+	lines, given := make([]Line, len(statements)), config.Given{}
 	for i := range statements {
-		l := &Line{statement: &statements[i]}
-		at := slices.IndexFunc(t, func(r Row[T]) bool { return r.Name == l.Keyword() })
-		var err error
-		if at < 0 {
-			err = fmt.Errorf("unknown keyword")
-			l.near = t.nearest(l.Keyword())
-		} else {
-			err = t[at].Read(into, l)
-		}
-		if err != nil {
-			findings = append(findings, config.Finding{
-				At: l.statement.At, Severity: config.Error, Keyword: l.Keyword(), Reason: err.Error(), Suggestion: l.near,
-			})
-		}
-		findings = append(findings, l.findings...)
+		lines[i].statement = &statements[i]
+		t.readLine(into, &lines[i], given)
+	}
+	var findings []config.Finding
+	for i := range lines {
+		findings = append(findings, lines[i].finish()...)
 	}
 	return findings
+}
+
+func (t Table[T]) readLine(into *T, l *Line, given config.Given) {
+	at := slices.IndexFunc(t, func(r Row[T]) bool { return r.Name == l.Keyword() })
+	if at < 0 {
+		l.err, l.near = errors.New("unknown keyword"), t.nearest(l.Keyword())
+		return
+	}
+	if twice := given.Add(l.statement); twice != "" && !t[at].Repeats {
+		l.Warn("%s", twice)
+	}
+	l.err = t[at].Read(into, l)
+}
+
+// finish returns the line's error, or else its warnings, followed by the findings of its block.
+func (l *Line) finish() (findings []config.Finding) {
+	if l.err != nil {
+		wrong := config.Finding{At: l.statement.At, Severity: config.Error, Keyword: l.Keyword(), Reason: l.err.Error(), Suggestion: l.near}
+		return append([]config.Finding{wrong}, l.findings...)
+	}
+	for _, check := range l.later {
+		check()
+	}
+	for _, reason := range l.warnings {
+		findings = append(findings, l.statement.Advise(reason))
+	}
+	return append(findings, l.findings...)
 }
 
 func (t Table[T]) nearest(word string) string {

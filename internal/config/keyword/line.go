@@ -3,7 +3,6 @@ package keyword
 import (
 	"errors"
 	"fmt"
-	"math"
 	"net/netip"
 	"path/filepath"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // A Line is a statement that is being parsed. Its methods return the statement's values, or an error that says what was
@@ -18,7 +18,10 @@ import (
 type Line struct {
 	statement *config.Statement
 	findings  []config.Finding // of the lines of its block
-	near      string
+	err       error
+	near      string // the keyword that was perhaps meant
+	warnings  []string
+	later     []func()
 }
 
 // Keyword returns the statement's first word.
@@ -107,61 +110,19 @@ func (l *Line) Address() (netip.Addr, error) {
 	return a, nil
 }
 
-// Duration parses the value with ParseDuration.
-func (l *Line) Duration() (time.Duration, error) {
+// Duration parses the value with units.ParseDuration.
+func (l *Line) Duration() (time.Duration, error) { return parseValue(l, units.ParseDuration) }
+
+// Size parses the value with units.ParseSize, and returns bytes.
+func (l *Line) Size() (int64, error) { return parseValue(l, units.ParseSize) }
+
+func parseValue[V any](l *Line, parse func(string) (V, error)) (v V, err error) {
 	text, err := l.Text()
 	if err != nil {
-		return 0, err
+		return v, err
 	}
-	return ParseDuration(text)
-}
-
-var units = []struct {
-	name string
-	size time.Duration
-}{
-	{"ms", time.Millisecond},
-	{"min", time.Minute},
-	{"s", time.Second},
-	{"m", time.Minute},
-	{"h", time.Hour},
-	{"d", 24 * time.Hour},
-	{"w", 7 * 24 * time.Hour},
-	{"", time.Second},
-}
-
-// ParseDuration parses a number of seconds, or a number with a unit: 1.5, 90s, 10min, 12h, 7d, 4w.
-func ParseDuration(text string) (time.Duration, error) {
-	for _, u := range units {
-		number, ok := strings.CutSuffix(text, u.name)
-		if !ok {
-			continue
-		}
-		n, err := strconv.ParseFloat(number, 64)
-		if err != nil || strings.Trim(number, ".0123456789") != "" || n*float64(u.size) > math.MaxInt64/2 {
-			break
-		}
-		return time.Duration(n * float64(u.size)), nil
+	if v, err = parse(text); err != nil {
+		return v, fmt.Errorf("%q: %w", text, err)
 	}
-	return 0, fmt.Errorf("%q: expected a time, as 30 (seconds), 10min, 12h or 7d", text)
-}
-
-// Size parses the value as a number of bytes, with an optional suffix K, M, G or T (powers of 1024).
-func (l *Line) Size() (int64, error) {
-	text, err := l.Text()
-	if err != nil {
-		return 0, err
-	}
-	number, shift := strings.TrimSuffix(strings.ToUpper(text), "B"), 0
-	for i, unit := range []string{"K", "M", "G", "T"} {
-		if cut, ok := strings.CutSuffix(number, unit); ok {
-			number, shift = cut, 10*(i+1)
-			break
-		}
-	}
-	n, err := strconv.ParseInt(number, 10, 64)
-	if err != nil || n < 0 || n > math.MaxInt64>>shift {
-		return 0, fmt.Errorf("%q: expected a size, as 500M or 20G", text)
-	}
-	return n << shift, nil
+	return v, nil
 }

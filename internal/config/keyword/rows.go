@@ -51,11 +51,17 @@ func Number[T any](name, values, help string, low, high int, at func(*T) *int) R
 // Texts returns a Row for a keyword that takes a list of words, on its line or in a block. Repeating the keyword
 // appends to the list.
 func Texts[T any](name, values, help string, at func(*T) *[]string) Row[T] {
-	return Row[T]{Name: name, Values: values, Help: help, Read: func(t *T, l *Line) error {
+	return Row[T]{Name: name, Values: values, Help: help, Repeats: true, Read: func(t *T, l *Line) error {
 		all, err := l.Texts()
 		*at(t) = append(*at(t), all...)
 		return err
 	}}
+}
+
+// Repeated marks a Row whose lines add up.
+func Repeated[T any](r Row[T]) Row[T] {
+	r.Repeats = true
+	return r
 }
 
 // Block returns a Row for a keyword that opens a block of the keywords in table. begin parses the words before the
@@ -81,7 +87,7 @@ func OptionalBlock[T, U any](name, values, help string, table Table[U], begin fu
 				return err
 			}
 			l.findings = table.Read(u, l.statement.Block)
-			if end == nil || len(l.findings) > 0 {
+			if end == nil || len(Errors(l.findings)) > 0 {
 				return nil
 			}
 			return end(t, u)

@@ -13,6 +13,8 @@ import (
 
 	"github.com/google/renameio/v2"
 	"golang.org/x/crypto/ssh"
+
+	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
 // A PublicKey is a user's or a host's key. As text it is "TYPE BASE64".
@@ -88,7 +90,8 @@ var ErrNoHostKey = errors.New("no host key matches")
 // as keys of a type that is newer than the SSH library, because a login needs only one key. If none is left, it returns
 // the first file's error, or ErrNoHostKey.
 func ReadHostKeys(pattern string) (keys []PublicKey, err error) {
-	paths, _ := filepath.Glob(pattern) // a malformed pattern matches nothing
+	parsed, _ := glob.Parse(pattern)
+	paths, _ := filepath.Glob(string(parsed)) // a malformed pattern matches nothing
 	for _, path := range paths {
 		key, keyErr := readHostKey(path)
 		if err = cmp.Or(err, keyErr); keyErr == nil {

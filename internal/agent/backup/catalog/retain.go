@@ -13,6 +13,8 @@ import (
 type Retention struct {
 	Full int           // this many valid full backups, and everything after the oldest of them
 	For  time.Duration // everything that a restore to a time this long ago needs
+	// Doubtful means that the configuration may not say what its author meant. Every backup stays.
+	Doubtful bool
 }
 
 // Keep returns the backups that stay, each with the reason. It does not read the clock.
@@ -36,6 +38,11 @@ func (c *Catalog) Keep(r Retention) map[*Backup]string {
 	for _, b := range slices.Backward(c.Backups) {
 		if base := c.Get(b.Parent); keep[b] != "" && base != nil && keep[base] == "" {
 			keep[base] = "base of " + b.ID
+		}
+	}
+	for _, b := range c.Backups {
+		if r.Doubtful && keep[b] == "" {
+			keep[b] = "retention in doubt"
 		}
 	}
 	return keep

@@ -48,16 +48,17 @@ func TestKeep(t *testing.T) {
 		{"a broken one does not count", "F0 F1 F2! i3", Retention{Full: 1}, "F1 F2! i3"},
 		{"a partial one does not count", "F0 F1 F2?", Retention{Full: 1}, "F1 F2?"},
 		{"incomplete ones expire only each other", "F0 F1 F2~a i3~a F4~a F5~a", Retention{Full: 2}, "F0 F1 F4~a F5~a"},
-		{"nor do they age a complete one", "F0 F1~a F2~a F3~a F4~a F5~a", Retention{1, 2 * day}, "F0 F3~a F4~a F5~a"},
+		{"nor do they age a complete one", "F0 F1~a F2~a F3~a F4~a F5~a", Retention{Full: 1, For: 2 * day}, "F0 F3~a F4~a F5~a"},
 		{"one that lacks more expires nothing", "F0~a F1~ab F2~ab F3~b", Retention{Full: 1}, "F0~a F3~b"},
 		{"complete ones expire incomplete ones", "F0~a F1? F2", Retention{Full: 1}, "F2"},
 		{"unknown lacks cover nothing", "F0~a F1? F2?", Retention{Full: 1}, "F0~a F1? F2?"},
 		{"another server's chain", "F0 i1 i2<0 F3 i4<2", Retention{Full: 1}, "F0 i2<0 F3 i4<2"},
 		{"the last proven one", "F0+ F1 i2+ i3 F4", Retention{Full: 1}, "F1 i2+ F4"},
-		{"by time, with bases", "F0 F1 i2 i3 F4 i5 F6", Retention{1, 3 * day}, "F1 i2 i3 F4 i5 F6"},
-		{"the clock jumps ahead", "F0 F1 F2 F3 F4 F9000", Retention{1, 3 * day}, "F2 F3 F4 F9000"},
-		{"the clock jumps back", "F0 F1 F2 F3 F4 i-9000", Retention{1, 3 * day}, "F1 F2 F3 F4 i-9000"},
+		{"by time, with bases", "F0 F1 i2 i3 F4 i5 F6", Retention{Full: 1, For: 3 * day}, "F1 i2 i3 F4 i5 F6"},
+		{"the clock jumps ahead", "F0 F1 F2 F3 F4 F9000", Retention{Full: 1, For: 3 * day}, "F2 F3 F4 F9000"},
+		{"the clock jumps back", "F0 F1 F2 F3 F4 i-9000", Retention{Full: 1, For: 3 * day}, "F1 F2 F3 F4 i-9000"},
 		{"no rule keeps one", "F0 F1", Retention{}, "F1"},
+		{"a retention in doubt", "F0 F1! F2", Retention{Full: 1, Doubtful: true}, "F0 F1! F2"},
 	} {
 		h := history(c.history)
 		var kept []string

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // Parse reads "sunday 03:00", "mon-fri,sun 03:00", "daily 03:00", "03:00", "hourly", "every 15min" or "never".
@@ -20,7 +20,7 @@ func Parse(words []string) (When, error) {
 		w.every, ok = time.Hour, true
 	case len(words) > 1 && words[0] == "every":
 		var err error
-		w.every, err = keyword.ParseDuration(strings.Join(words[1:], ""))
+		w.every, err = units.ParseDuration(strings.Join(words[1:], ""))
 		ok = err == nil && w.every >= time.Second
 	case len(words) > 0:
 		at, err := time.Parse("15:04", words[len(words)-1])

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
+	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
 // An Item is a file, folder or link as tar saw it.
@@ -77,15 +78,14 @@ func Within(path, top string) bool {
 // Excludes are shell patterns: one that begins with / matches a whole path, any other matches a name.
 type Excludes []string
 
-// Match reports whether a pattern excludes path.
+// Match reports whether a pattern excludes path. It agrees with tar, which runs in the C locale.
 func (e Excludes) Match(path string) bool {
 	return slices.ContainsFunc(e, func(pattern string) bool {
 		subject := path
 		if !filepath.IsAbs(pattern) {
 			subject = filepath.Base(path)
 		}
-		match, _ := filepath.Match(strings.ReplaceAll(pattern, "[!", "[^"), subject) // checked with the configuration
-		return match
+		return glob.MatchBytes(pattern, subject)
 	})
 }
 

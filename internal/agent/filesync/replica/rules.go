@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
 // Rules are the settings of a tree on one server.
@@ -26,21 +27,29 @@ type Rules struct {
 	Rescan      time.Duration
 }
 
-// A Pattern matches paths to exclude, with shell wildcards. A pattern without a slash matches a name at any depth. A
-// pattern with a slash matches from the top of the tree.
+// A Pattern matches paths to exclude. It is a glob.Pattern for a name at any depth, or a slash and a glob.Pattern for a
+// path from the top of the tree.
+//
+// Servers compare their patterns in this form. So a version that reads [!a] the wrong way round has other terms, and the
+// tree waits until all servers agree.
 type Pattern string
 
-// ParsePattern validates and normalizes a pattern. It ignores a trailing slash.
+// ParsePattern validates and normalizes a shell pattern. One with a slash matches from the top of the tree, but a
+// trailing slash is ignored.
 func ParsePattern(text string) (Pattern, error) {
 	p := strings.TrimSuffix(text, "/")
 	inner := strings.TrimPrefix(p, "/")
-	if _, err := path.Match(p, ""); err != nil || strings.Contains(p, "**") || !disk.ValidPath(inner) || inner == disk.Top {
+	if strings.Contains(p, "**") || !disk.ValidPath(inner) || inner == disk.Top {
 		return "", fmt.Errorf("%q: expected a pattern such as *.tmp or /var/cache; ** and .. don't work", text)
 	}
-	if strings.Contains(p, "/") {
-		p = "/" + inner
+	parsed, err := glob.Parse(inner)
+	if err != nil {
+		return "", fmt.Errorf("%q: %w", text, err)
 	}
-	return Pattern(p), nil
+	if strings.Contains(p, "/") {
+		parsed = "/" + parsed
+	}
+	return Pattern(parsed), nil
 }
 
 // ownPrefix begins the names of Drover's own files, such as the folder in which a restore is prepared.
@@ -58,7 +67,7 @@ func (r *Rules) Excludes(name string) bool {
 			if !fromTop {
 				subject = path.Base(name)
 			}
-			if ok, _ := path.Match(pattern, subject); ok { // ParsePattern has checked it
+			if glob.Pattern(pattern).Match(subject) {
 				return true
 			}
 		}
