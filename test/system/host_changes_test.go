@@ -110,7 +110,7 @@ var linkChanges = []hostChange{
 	{"add a route that drops", func(h *changingHost, _ lab.Port) func() {
 		route := "blackhole " + h.Topology.Addr(oneOf(h.random, lab.Servers...), h.Config.Family).String()
 		h.ip("route add " + route)
-		return func() { h.ip("route del " + route) }
+		return func() { h.ip("route flush type blackhole") } // an IPv6 one is gone already if lo was down
 	}},
 	{"delete the default route", (*changingHost).deleteDefaultRoute},
 	{"add a rule that drops", func(h *changingHost, _ lab.Port) func() {
