@@ -132,11 +132,18 @@ test-console: root setup-browser web-tools ## test the console in Chromium; FILE
 	$(gotest) -v ./test/console $(if $(FILES),-files '$(FILES)')
 
 .PHONY: soak
-soak: soak-data soak-race ## run the random tests for hours, and the combinations that test-all leaves out (root)
+soak: soak-fuzz soak-data soak-race ## run the random tests for hours, and the combinations that test-all leaves out (root)
 	go test -v -count=1 -timeout=2h -run "UnderChurn|Modelled|States|Mutated" ./internal/datapath -fresh-seeds -churn=10m -rapid.checks=2000
 	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood|Rush" ./test/system -soak=10
 	go test -v -count=1 -timeout=2h -run TestSlowHostChanges ./test/system -host-seed=0 -host-steps=500
 	$(MAKE) --no-print-directory test-twin
+
+.PHONY: soak-fuzz
+FUZZ_TIME ?= 2m
+soak-fuzz: ## the part of soak that runs each fuzz test for FUZZ_TIME
+	git grep -oE '^func Fuzz\w+' -- '*_test.go' | sed -E 's|/[^/]*:func||' | while read -r package name; do \
+		go test -vet=off -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZ_TIME) ./$$package || exit; \
+	done
 
 .PHONY: soak-race
 soak-race: root setup-test-race ## the part of soak in which director, agent and console detect races (root)

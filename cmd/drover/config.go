@@ -2,13 +2,13 @@ package main
 
 import (
 	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // newConfigCommand returns `drover config`, which checks, shows, formats or applies a keepalived.conf.
@@ -104,6 +104,8 @@ func drawFindings(p *printer, c *config.Config, findings []config.Finding) error
 	counts := map[config.Severity]int{}
 	for _, f := range findings {
 		counts[f.Severity]++
+	}
+	for _, f := range config.Shown(findings) {
 		if err := p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f); err != nil {
 			return err
 		}
@@ -149,7 +151,7 @@ func loadToShow(env *environment, file, id string) (*config.Config, error) {
 	if err != nil {
 		return nil, &exitError{config.StatusUnreadable, err}
 	}
-	for _, f := range findings {
+	for _, f := range config.Shown(findings) {
 		if f.Severity > config.Note {
 			fmt.Fprintf(env.stderr, "%s: %s\n", severityWords[f.Severity], f)
 		}
@@ -168,11 +170,14 @@ blanks. Comments, variables and conditions stay as they are. Included files are
 not changed.`,
 		Args: fileArgument,
 		RunE: func(*cobra.Command, []string) error {
-			text, err := os.ReadFile(file)
+			text, err := input.ReadFile(file, config.MaxText)
 			if err != nil {
 				return &exitError{config.StatusUnreadable, err}
 			}
-			formatted := config.Format(text)
+			formatted, err := config.Format(text)
+			if err != nil {
+				return &exitError{config.StatusUnreadable, fmt.Errorf("%s: %w", file, err)}
+			}
 			if !write {
 				_, err := env.stdout.Write(formatted)
 				return err

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -15,6 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/units"
 )
 
@@ -63,16 +63,17 @@ connections would end and --accept is missing; 4 if FILE can't be read.`,
 }
 
 func readDraft(file string) (string, error) {
-	f, err := os.Open(file)
+	text, err := input.ReadFile(file, configfile.LargestText)
 	if err != nil {
 		return "", err
 	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, configfile.LargestText+1))
-	if len(text) > configfile.LargestText || !utf8.Valid(text) {
-		return "", fmt.Errorf("%s: expected at most %s of text in UTF-8", file, bytesText(configfile.LargestText))
+	if !utf8.ValidString(text) {
+		text, _ = charset.Decode(text)
 	}
-	return string(text), err
+	if !utf8.ValidString(text) {
+		return "", fmt.Errorf("%s: expected text in UTF-8", file)
+	}
+	return text, nil
 }
 
 func (a *applier) run(ctx context.Context, file string) error {

@@ -6,7 +6,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/lvs/ipvsadm"
-	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
 // servicesFile names the ports of well-known services, services(5).
@@ -43,8 +42,10 @@ func runByName(env *environment, args []string) (status int, ok bool) {
 }
 
 func runIpvsadm(env *environment, name string, args []string) int {
+	args = splitWide(args)
+	warnOfPasted(env.stderr, name, args)
 	return ipvsadm.Run(ipvsadm.Env{
-		Stdin:  charset.NewReader(env.stdin),
+		Stdin:  env.stdin,
 		Stdout: env.stdout,
 		Stderr: env.stderr,
 		Open:   func(mode ipvsadm.Mode) (ipvsadm.Table, error) { return openTable(env, mode) },

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
@@ -53,7 +55,11 @@ func run(env *environment, args []string) int {
 		fmt.Fprintf(env.stderr, "warning: %v\n", errTimeZone)
 	}
 	root := newRootCommand(env)
-	root.SetArgs(args[1:])
+	args = splitPasted(root, args[1:])
+	if len(args) > 0 && args[0] != "ipvsadm" && !strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // ipvsadm warns itself
+		warnOfPasted(env.stderr, "drover", args)
+	}
+	root.SetArgs(args)
 	cmd, err := root.ExecuteC()
 	if err == nil {
 		return 0
@@ -63,7 +69,7 @@ func run(env *environment, args []string) int {
 		status, err = exit.status, exit.err
 	}
 	if err != nil {
-		fmt.Fprintf(env.stderr, "drover: %v\n", withAdvice(cmd, err, os.Geteuid() == 0))
+		fmt.Fprintf(env.stderr, "drover: %s\n", input.ClipLines(withAdvice(cmd, err, os.Geteuid() == 0).Error()))
 	}
 	return status
 }

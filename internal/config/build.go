@@ -21,6 +21,9 @@ func Load(file string, o Options) (*Config, []Finding, error) {
 	b.config.VRRP.Defaults = defaultVRRP()
 	b.config.written = makeNamesReadable(statements)
 	b.walk(rootBlock, statements)
+	if err := b.tally.err(b.findings); err != nil {
+		return nil, nil, err
+	}
 	b.finish()
 	b.warnInsecure()
 	b.warnMissingInterfaces(o.HasInterface)
@@ -43,6 +46,7 @@ func Load(file string, o Options) (*Config, []Finding, error) {
 type builder struct {
 	config   *Config
 	findings []Finding
+	tally    tally
 
 	virtual     *virtualBuild
 	real        *realBuild
@@ -71,7 +75,7 @@ func (b *builder) walk(kind *blockKind, statements []Statement) {
 	b.at = kind
 	defer func() { b.at = was }()
 	given := b.givenIn(kind)
-	for i := range statements {
+	for i := 0; i < len(statements) && b.tally.errors <= maxErrors; i++ {
 		s := &statements[i]
 		row := kind.find(s.Keyword())
 		if row == nil && kind.word != nil {
@@ -79,7 +83,11 @@ func (b *builder) walk(kind *blockKind, statements []Statement) {
 			continue
 		}
 		if row == nil {
-			b.report(s, Error, "unknown keyword"+b.where(), kind.suggest(s.Keyword()))
+			suggestion := ""
+			if b.tally.errors < MaxShown {
+				suggestion = kind.suggest(s.Keyword())
+			}
+			b.report(s, Error, "unknown keyword"+b.where(), suggestion)
 			continue
 		}
 		b.warnTwice(kind, given, s)
@@ -115,7 +123,7 @@ func (b *builder) where() string {
 }
 
 func (b *builder) report(s *Statement, severity Severity, reason, suggestion string) {
-	b.findings = append(b.findings, Finding{At: s.At, Severity: severity, Keyword: s.Keyword(), Reason: reason, Suggestion: suggestion})
+	b.findings = b.tally.add(b.findings, Finding{At: s.At, Severity: severity, Keyword: s.Keyword(), Reason: reason, Suggestion: suggestion})
 }
 
 // errorf reports an error in a statement.
@@ -125,7 +133,7 @@ func (b *builder) errorf(s *Statement, format string, args ...any) {
 
 // warn reports a warning, where keepalived would give one.
 func (b *builder) warn(at Position, keyword, format string, args ...any) {
-	b.findings = append(b.findings, Finding{At: at, Severity: Warning, Keyword: keyword, Reason: fmt.Sprintf(format, args...)})
+	b.findings = b.tally.add(b.findings, Finding{At: at, Severity: Warning, Keyword: keyword, Reason: fmt.Sprintf(format, args...)})
 }
 
 // opens returns a readFunc that reads a statement's block as the given kind.

@@ -1,24 +1,36 @@
 package config
 
 import (
+	"bytes"
+	"fmt"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const indent = "    "
 
 // Format reformats a configuration: one statement per line, blocks indented by four spaces, and at most one empty line
 // in a row. Comments, variables, conditions and sequences are kept, and Read gives the same result as before. UTF-16
-// becomes UTF-8, and a byte-order mark is removed. A file that Read rejects as not being text is returned unchanged.
-func Format(source []byte) []byte {
-	if checkText(string(source)) != nil {
-		return source
+// becomes UTF-8, line ends become LF, and a byte-order mark is removed. It returns an error if source is not text, or if
+// the result would be too large to read.
+func Format(source string) ([]byte, error) {
+	if err := checkText(source); err != nil {
+		return nil, err
 	}
-	text, _ := charset.Decode(string(source))
+	text := input.Text(source)
+	if strings.Count(text, "\n") > maxLines {
+		return nil, fmt.Errorf("too large: expected at most %d lines", maxLines)
+	}
 	f := &formatter{}
+	if len(text) > maxLine/16 { // growing step by step would take twice the memory
+		f.out.Grow(MaxText + 2*maxLine)
+	}
 	continues := false
 	for line := range strings.Lines(text) {
+		if len(line) > maxLine {
+			return nil, fmt.Errorf("a line is too long: expected at most %d MiB", maxLine>>20)
+		}
 		line = strings.TrimRight(line, " \t\r\n")
 		_, begins := beginsDefinition(decomment(line))
 		switch {
@@ -28,15 +40,20 @@ func Format(source []byte) []byte {
 		default:
 			f.line(line)
 		}
+		if f.full() {
+			break
+		}
 	}
-	f.end()
-	return []byte(f.out.String())
+	if f.end(); f.full() {
+		return nil, &input.TooLargeError{Limit: MaxText}
+	}
+	return f.out.Bytes(), nil
 }
 
 // A formatter writes formatted lines. It holds back the last line, because an opening brace may still be appended to
 // it.
 type formatter struct {
-	out   strings.Builder
+	out   bytes.Buffer
 	depth int
 	empty bool // an empty line is pending
 	open  bool // an opening brace may be appended to last
@@ -44,6 +61,8 @@ type formatter struct {
 	note  string // the comment of last
 	some  bool   // last holds a line
 }
+
+func (f *formatter) full() bool { return f.out.Len() > MaxText }
 
 // line formats one line of the source.
 func (f *formatter) line(line string) {
@@ -96,7 +115,7 @@ func (f *formatter) part(text, note string) {
 
 // put writes a line at the current indentation.
 func (f *formatter) put(text, note string, open bool) {
-	f.write(strings.Repeat(indent, f.depth)+text, note)
+	f.write(strings.Repeat(indent, min(f.depth, maxDepth))+text, note)
 	f.open = open
 }
 
@@ -113,7 +132,7 @@ func (f *formatter) write(text, note string) {
 
 // end flushes the last line, which is buffered because a "{" may still be appended to it.
 func (f *formatter) end() {
-	if !f.some {
+	if !f.some || f.full() {
 		return
 	}
 	f.out.WriteString(f.last)

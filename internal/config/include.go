@@ -17,7 +17,7 @@ var includes = map[string]bool{"include": false, "includer": false, "includem": 
 
 // include processes an include directive. done is false if the line is not one.
 func (r *reader) include(line string) (done bool, err error) {
-	keyword, pattern, _ := strings.Cut(strings.ReplaceAll(line, "\t", " "), " ")
+	keyword, pattern := cutWord(line)
 	some, ok := includes[keyword]
 	if !ok {
 		return false, nil
@@ -33,9 +33,17 @@ func (r *reader) include(line string) (done bool, err error) {
 	if err := r.options.Watch.Include(r.at, words[0]); err != nil {
 		return true, err
 	}
+	r.warnOfPasted(keyword, pattern)
+	names, ok := braces(words[0])
+	if !ok {
+		return true, r.tooMany(maxBraceNames, fmt.Sprintf("names and %d bytes in the pattern of an include", maxPattern))
+	}
 	found := false
 	var missing []error
-	for _, name := range braces(words[0]) {
+	for _, name := range names {
+		if err := r.spend(name); err != nil {
+			return true, err
+		}
 		files, err := r.matching(name)
 		switch {
 		case errors.As(err, new(missingError)):
@@ -75,6 +83,21 @@ func (r *reader) matching(name string) ([]string, error) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(r.folder(), path)
 	}
+	m, known := r.matches[path]
+	if !known {
+		m.files, m.err = findFiles(name, path)
+		r.matches[path] = m
+	}
+	return m.files, m.err
+}
+
+// A match is the result of looking for the files of an include.
+type match struct {
+	files []string
+	err   error
+}
+
+func findFiles(name, path string) ([]string, error) {
 	if !isPattern(name) {
 		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 			return nil, missingError("no file is named " + name + ": create it, or remove the line that includes it")
@@ -114,58 +137,24 @@ const maxLoops = 20
 // includeFile reads an included file. If it can't be read, that is reported and the file is skipped.
 func (r *reader) includeFile(file, keyword string) error {
 	wrong := func(reason string) { r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: reason}) }
-	if slices.ContainsFunc(r.included, func(other string) bool { return sameFile(file, other) }) {
+	if err := r.spend(file); err != nil {
+		return err
+	}
+	s := r.sources[file]
+	if s == nil {
+		s = readIncluded(file)
+		r.sources[file] = s
+	}
+	if s.err != nil {
+		wrong(s.err.Error())
+		return nil
+	}
+	if slices.ContainsFunc(r.included, func(other fs.FileInfo) bool { return os.SameFile(s.info, other) }) {
 		if r.loops++; r.loops > maxLoops {
 			return fmt.Errorf("%s:%d: %s: files include each other endlessly: include each of them once", r.at.File, r.at.Line, keyword)
 		}
 		wrong(file + " includes itself: this line is ignored")
 		return nil
 	}
-	text, err := readIncluded(file)
-	if err != nil {
-		wrong(err.Error())
-		return nil
-	}
-	return r.file(file, text)
-}
-
-func sameFile(a, b string) bool {
-	if a == b {
-		return true
-	}
-	x, err1 := os.Stat(a)
-	y, err2 := os.Stat(b)
-	return err1 == nil && err2 == nil && os.SameFile(x, y)
-}
-
-// braces expands csh-style braces: a{b,c}d becomes abd and acd.
-func braces(pattern string) []string {
-	begin := strings.IndexByte(pattern, '{')
-	if begin < 0 {
-		return []string{pattern}
-	}
-	var parts []string
-	depth, from := 0, begin+1
-	for i := begin; i < len(pattern); i++ {
-		switch pattern[i] {
-		case '{':
-			depth++
-		case ',':
-			if depth == 1 {
-				parts = append(parts, pattern[from:i])
-				from = i + 1
-			}
-		case '}':
-			if depth--; depth > 0 {
-				continue
-			}
-			parts = append(parts, pattern[from:i])
-			var names []string
-			for _, part := range parts {
-				names = append(names, braces(pattern[:begin]+part+pattern[i+1:])...)
-			}
-			return names
-		}
-	}
-	return []string{pattern}
+	return r.file(file, s)
 }

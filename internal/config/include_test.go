@@ -138,7 +138,7 @@ func TestReadPipe(t *testing.T) {
 	if diff := cmp.Diff("1: a 1\n", dump(statements, 0)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if _, _, err := Read("/dev/zero", Options{}); err == nil || err.Error() != "/dev/zero: more than 64 MB: expected a keepalived.conf" {
+	if _, _, err := Read("/dev/zero", Options{}); err == nil || err.Error() != "/dev/zero: too large: expected at most 32 MiB" {
 		t.Errorf("/dev/zero: %v", err)
 	}
 }

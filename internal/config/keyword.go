@@ -72,6 +72,9 @@ func (k *blockKind) suggest(word string) string {
 func Nearest(word string, names []string) string {
 	best, distance := "", len(word)/3+1
 	for _, name := range names {
+		if len(word)-len(name) >= distance { // spares a long word the comparison
+			continue
+		}
 		if d := english.TypoDistance(word, name); d < distance {
 			best, distance = name, d
 		}

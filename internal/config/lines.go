@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // scanOutside calls visit with the index of each byte outside of quotes, and continues after the index that visit
@@ -52,7 +54,7 @@ func (r *reader) emit(line string) error {
 		if failed == nil {
 			failed = r.statement(line[begin:i], line[i] == '{')
 		}
-		if line[i] == '}' {
+		if failed == nil && line[i] == '}' {
 			r.close(r.at)
 		}
 		begin = i + 1
@@ -69,10 +71,11 @@ func (r *reader) emit(line string) error {
 // scanBraces calls brace with the index of each brace that opens or closes a block. It returns false if a quote is not
 // closed.
 func scanBraces(line string, brace func(i int)) (closed bool) {
+	lastClosing := strings.LastIndexByte(line, '}')
 	return scanOutside(line, func(i int) int {
 		switch c := line[i]; {
-		case c == '$' && strings.HasPrefix(line[i+1:], "{"): // a parameter that is not defined stays as it is
-			return i + max(strings.IndexByte(line[i:], '}'), 0)
+		case c == '$' && i < lastClosing && strings.HasPrefix(line[i+1:], "{"): // a parameter that is not defined stays as it is
+			return i + strings.IndexByte(line[i:], '}')
 		case (c == '{' || c == '}') && isBrace(line, i):
 			brace(i)
 		}
@@ -83,12 +86,15 @@ func scanBraces(line string, brace func(i int)) (closed bool) {
 // isBrace reports whether the brace at index i delimits a block, and is not part of a word. It does if it is next to a
 // blank, another brace or an end of the line.
 func isBrace(line string, i int) bool {
-	edge := func(i int) bool { return i < 0 || i >= len(line) || strings.IndexByte(" \t\r{}", line[i]) >= 0 }
-	return edge(i-1) || edge(i+1)
+	edge := func(c rune, size int) bool { return size == 0 || c == '{' || c == '}' || unicode.IsSpace(c) }
+	return edge(utf8.DecodeLastRuneInString(line[:i])) || edge(utf8.DecodeRuneInString(line[i+1:]))
 }
 
 // statement adds a statement to the current block. If opens is true, the statement opens a block of its own.
 func (r *reader) statement(text string, opens bool) error {
+	if opens && len(r.blocks) > maxDepth {
+		return fmt.Errorf("%s:%d: more than %d blocks are open: expected } to close them", r.at.File, r.at.Line, maxDepth)
+	}
 	words := splitWords(text)
 	block := r.blocks[len(r.blocks)-1]
 	if len(words) == 0 {
@@ -101,21 +107,25 @@ func (r *reader) statement(text string, opens bool) error {
 			r.blocks = append(r.blocks, &openBlock{statement: Statement{At: r.at, Words: []string{""}, HasBlock: true}})
 			return nil
 		}
-		last := block.statements[n-1]
+		last := *block.statements[n-1]
 		block.statements = block.statements[:n-1]
 		last.HasBlock = true
 		r.blocks = append(r.blocks, &openBlock{statement: last})
 		return nil
 	}
-	if r.statements++; r.statements > maxStatements {
-		return fmt.Errorf("%s:%d: more than %d statements", r.at.File, r.at.Line, maxStatements)
+	if r.statements++; r.statements > r.options.MaxStatements {
+		return r.tooMany(r.options.MaxStatements, "statements")
 	}
+	if r.words += len(words); r.words > maxWords {
+		return r.tooMany(maxWords, "words")
+	}
+	r.warnOfPasted(words[0], text)
 	s := Statement{At: r.at, Words: words, Text: text, HasBlock: opens, Conditional: r.conditional}
 	if opens {
 		r.blocks = append(r.blocks, &openBlock{statement: s})
 		return nil
 	}
-	block.statements = append(block.statements, s)
+	block.statements = append(block.statements, new(s))
 	return nil
 }
 
@@ -131,7 +141,7 @@ func (r *reader) close(at Position) {
 	if closed.statement.Words[0] == "" {
 		return // a block without a keyword is dropped
 	}
-	closed.statement.Block = closed.statements
+	closed.statement.Block = closed.content()
 	around := r.blocks[n-2]
-	around.statements = append(around.statements, closed.statement)
+	around.statements = append(around.statements, new(closed.statement))
 }

@@ -96,12 +96,11 @@ func TestNoText(t *testing.T) {
 	for file, want := range map[string]string{
 		"a\x00 \x00\n\x00":              "UTF-16 without",
 		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
-		"! a\rb\r":                      "CR alone",
 	} {
 		if _, _, err := Read(writeFile(t, file), Options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %s", file, err, want)
 		}
-		if got := string(Format([]byte(file))); got != file {
+		if got, err := Format(file); err == nil {
 			t.Errorf("%q is formatted to %q", file, got)
 		}
 	}

@@ -3,20 +3,16 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/text/charset"
-)
-
-// Limits on how far includes, variables and sequences may expand a file. A file that exceeds them is rejected, so that
-// it can't fill the memory.
-const (
-	maxDepth      = 64        // of includes, and of variables in variables
-	maxLine       = 1 << 20   // bytes, after substitution
-	maxStatements = 4_000_000 // of a whole configuration
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // Read parses a file and its includes into statements, without interpreting the keywords. The findings report syntax
@@ -28,13 +24,15 @@ func Read(file string, o Options) ([]Statement, []Finding, error) {
 	if o.Watch == nil {
 		o.Watch = Unwatched{}
 	}
-	r := &reader{options: o, variables: map[string]*variable{}}
+	o.MaxStatements = cmp.Or(o.MaxStatements, maxStatements)
+	r := &reader{options: o, variables: map[string]*variable{}, sources: map[string]*source{}, matches: map[string]match{}}
 	r.blocks = []*openBlock{{}}
-	text, err := readFile(file)
-	if err == nil {
-		err = r.file(file, text)
+	main := &source{}
+	if main.text, main.err = readFile(file); main.err != nil {
+		return nil, nil, main.err
 	}
-	if err != nil {
+	main.info, _ = os.Stat(file) // without it, an include cycle is found one round later
+	if err := cmp.Or(r.file(file, main), r.tally.err(r.findings)); err != nil {
 		return nil, nil, err
 	}
 	for len(r.blocks) > 1 {
@@ -42,48 +40,61 @@ func Read(file string, o Options) ([]Statement, []Finding, error) {
 		r.report(Finding{At: at, Severity: Error, Keyword: r.blocks[len(r.blocks)-1].statement.Keyword(), Reason: "its block is not closed: expected } before the end of the file"})
 		r.close(Position{})
 	}
-	return r.blocks[0].statements, r.findings, nil
+	return r.blocks[0].content(), r.findings, nil
 }
 
 // A reader holds the state of Read.
 type reader struct {
-	options    Options
-	variables  map[string]*variable
-	blocks     []*openBlock // the outermost first
-	findings   []Finding
-	statements int
-	depth      int
-	included   []string // the files being read, outermost first
-	loops      int      // how many include cycles were found
-	at         Position
+	options   Options
+	variables map[string]*variable
+	blocks    []*openBlock // the outermost first
+	findings  []Finding
+	included  []fs.FileInfo      // the files being read, outermost first
+	sources   map[string]*source // included files by path, so that each is read once
+	matches   map[string]match   // by the path or pattern of an include
+	at        Position
 
 	conditional bool // the current line has an "@ID" condition, or comes from a line with one
+
+	// What counts against the limits.
+	tally                                           tally
+	size, steps, expanded, statements, words, depth int
+	loops                                           int // include cycles
 }
 
 // An openBlock is a block whose closing brace has not been read yet.
 type openBlock struct {
 	statement  Statement
-	statements []Statement
+	statements []*Statement // pointers, so that growing a huge block copies little
 }
 
-func (r *reader) report(f Finding) { r.findings = append(r.findings, f) }
+func (b *openBlock) content() []Statement {
+	statements := slices.Grow([]Statement(nil), len(b.statements))
+	for _, s := range b.statements {
+		statements = append(statements, *s)
+	}
+	return statements
+}
+
+func (r *reader) report(f Finding) { r.findings = r.tally.add(r.findings, f) }
 
 func (r *reader) warn(format string, args ...any) {
 	r.report(Finding{At: r.at, Severity: Warning, Reason: fmt.Sprintf(format, args...)})
 }
 
 // file parses the text of one file. Its variables and open blocks stay in effect after it ends.
-func (r *reader) file(path, text string) error {
+func (r *reader) file(path string, file *source) error {
 	was := r.at
-	r.included = append(r.included, path)
+	r.included = append(r.included, file.info)
 	defer func() {
 		r.at = was
 		r.included = r.included[:len(r.included)-1]
 	}()
-	rest, form := charset.Decode(r.options.Watch.Text(path, text))
-	if form != "" {
-		r.report(Finding{At: Position{File: path, Line: 1}, Severity: Note, Reason: "the file is " + form + ": Drover reads that, keepalived needs plain UTF-8"})
+	text := r.options.Watch.Text(path, file.text)
+	if r.size += len(text); r.size > MaxText {
+		return r.tooMany(MaxText>>20, "MiB in all files")
 	}
+	rest := r.decode(path, text)
 	for number := 1; rest != ""; number++ {
 		var line string
 		line, rest, _ = strings.Cut(rest, "\n")
@@ -93,9 +104,9 @@ func (r *reader) file(path, text string) error {
 			if err := r.options.Watch.Line(r.at, line); err != nil {
 				return err
 			}
-			left, lines := r.definition(name, line, rest)
-			if lines == 0 {
-				return r.endless()
+			left, lines, err := r.definition(name, line, rest)
+			if err != nil {
+				return err
 			}
 			rest, number = left, number+lines-1
 			continue
@@ -107,16 +118,35 @@ func (r *reader) file(path, text string) error {
 	return nil
 }
 
+// decode returns the text of a file as UTF-8 with LF or CRLF line ends. It notes the forms that keepalived can't read.
+func (r *reader) decode(path, file string) string {
+	note := func(reason string) {
+		r.report(Finding{At: Position{File: path, Line: 1}, Severity: Note, Reason: reason})
+	}
+	decoded, form := charset.Decode(file)
+	if form != "" {
+		note("the file is " + form + ": Drover reads that, keepalived needs plain UTF-8")
+	}
+	text := input.LineEnds(decoded)
+	if text != decoded {
+		note("its lines end with CR alone: Drover reads that, keepalived needs LF or CRLF")
+	}
+	return text
+}
+
 func (r *reader) endless() error {
 	return fmt.Errorf("%s:%d: the configuration becomes too large here: look for includes or variables that contain each other", r.at.File, r.at.Line)
 }
 
-// line expands one line (conditions, definitions, includes, sequences, variables) and adds its statements.
+// line expands one line (conditions, definitions, sequences, variables, includes) and adds its statements.
 func (r *reader) line(line string) error {
-	if r.depth++; r.depth > maxDepth || len(line) > maxLine {
+	if r.depth++; r.depth > maxDepth {
 		return r.endless()
 	}
 	defer func() { r.depth-- }()
+	if err := r.spend(line); err != nil {
+		return err
+	}
 	line = strings.TrimSpace(decomment(line))
 	if err := r.options.Watch.Line(r.at, line); err != nil {
 		return err
@@ -133,12 +163,7 @@ func (r *reader) line(line string) error {
 		r.variables[name] = &variable{text: value}
 		return nil
 	}
-	switch line[0] {
-	case 'i':
-		if done, err := r.include(line); done {
-			return err
-		}
-	case '~':
+	if line[0] == '~' {
 		if done, err := r.repeat(line); done {
 			return err
 		}
@@ -147,6 +172,11 @@ func (r *reader) line(line string) error {
 		expanded, changed := r.substitute(line)
 		if changed {
 			return r.lines(expanded)
+		}
+	}
+	if line[0] == 'i' {
+		if done, err := r.include(line); done {
+			return err
 		}
 	}
 	return r.emit(line)
@@ -167,12 +197,13 @@ func (r *reader) lines(text string) error {
 // condition strips any leading "@ID" and "@^ID" conditions from a line, and reports whether they all hold.
 func (r *reader) condition(line string) (rest string, applies bool) {
 	for strings.HasPrefix(line, "@") {
-		id, rest, _ := strings.Cut(strings.ReplaceAll(line[1:], "\t", " "), " ")
+		id, rest := cutWord(line[1:])
+		r.warnOfPasted("@"+id, id)
 		id, not := strings.CutPrefix(id, "^")
 		if (id == r.configID()) == not {
 			return "", false
 		}
-		line = strings.TrimSpace(rest)
+		line = rest
 	}
 	return line, true
 }

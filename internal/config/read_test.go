@@ -106,7 +106,7 @@ func TestInclude(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	for name, text := range map[string]string{
-		"main.conf":    "$V=7\ninclude conf.d/*.conf\nincluder {one,two}.inc\nincludea none.conf\ninclude none*\nend\ninclude none.conf\n",
+		"main.conf":    "$V=7\n~LST(D, conf.d) include ${D}/*.conf\nincluder {one,two}.inc\nincludea none.conf\ninclude none*\nend\ninclude none.conf\n",
 		"conf.d/a.inc": "not read\n", "conf.d/b.conf": "b $V\ninclude sub/c.conf\n", "conf.d/sub/c.conf": "c\ninclude c.conf\n",
 		"one.inc": "one\n", "two.inc": "v {\n two\n}\n",
 	} {
@@ -182,13 +182,22 @@ func layout(statements []Statement) string {
 	return out.String()
 }
 
+func formatted(t *testing.T, text string) string {
+	t.Helper()
+	result, err := Format(text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(result)
+}
+
 func TestFormat(t *testing.T) {
 	t.Parallel()
 	const ugly = "! first\n\n\nvirtual_server   192.0.2.1 80\n{ # of the web\ndelay_loop\t6\n\n quorum_up \"a  b\"   # up\n real_server 198.51.100.11 80 { weight 1 }\n" +
 		"}\n$A= \\\n   x { \\\n }\n~SEQ(N,1,2)   a ${N}\n@one b {\n c}\n"
 	const want = "! first\n\nvirtual_server 192.0.2.1 80 { # of the web\n    delay_loop 6\n\n    quorum_up \"a  b\" # up\n    real_server 198.51.100.11 80 {\n        weight 1\n    }\n" +
 		"}\n$A= \\\n   x { \\\n }\n~SEQ(N,1,2)   a ${N}\n@one b {\n    c\n}\n"
-	if diff := cmp.Diff(want, string(Format([]byte(ugly)))); diff != "" {
+	if diff := cmp.Diff(want, formatted(t, ugly)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	texts := map[string]string{"ugly": ugly}
@@ -204,15 +213,15 @@ func TestFormat(t *testing.T) {
 		texts[file] = string(text)
 	}
 	for name, text := range texts {
-		once := Format([]byte(text))
-		if again := Format(once); string(again) != string(once) {
-			t.Errorf("%s: formatted twice it is another (-once +twice):\n%s", name, cmp.Diff(string(once), string(again)))
+		once := formatted(t, text)
+		if again := formatted(t, once); again != once {
+			t.Errorf("%s: formatted twice it is another (-once +twice):\n%s", name, cmp.Diff(once, again))
 		}
 		before, _, err := Read(writeFile(t, text), Options{ID: "one"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		after, _, err := Read(writeFile(t, string(once)), Options{ID: "one"})
+		after, _, err := Read(writeFile(t, once), Options{ID: "one"})
 		if err != nil {
 			t.Fatal(err)
 		}

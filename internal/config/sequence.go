@@ -24,10 +24,16 @@ func (r *reader) repeat(line string) (done bool, err error) {
 		rest := strings.TrimSpace(arguments[end+1:])
 		inside := arguments[:end]
 		for depth, changed := 0, true; changed; depth++ {
-			if depth > maxDepth || len(inside) > maxLine {
+			if depth > maxDepth {
 				return true, r.endless()
 			}
+			if err := r.spend(inside); err != nil {
+				return true, err
+			}
 			inside, changed = r.substitute(inside)
+		}
+		if strings.Count(inside, ",") > maxListValues {
+			return true, r.tooMany(maxListValues, "values in "+kind.prefix+"...)")
 		}
 		if kind.base == 0 {
 			return true, r.list(inside, rest)
@@ -72,11 +78,14 @@ func (r *reader) sequence(arguments string, base int, rest string) error {
 	if len(numbers) == 3 {
 		step = numbers[1]
 	}
-	if step == 0 || (end-start)/step < 0 || (end-start)/step > maxStatements {
+	if step == 0 || (end-start)/step < 0 {
 		r.warn("~SEQ(%s): the steps never reach the end: the line is skipped", arguments)
 		return nil
 	}
 	defer r.unset(words[0])
+	if (end-start)/step > maxLines {
+		return r.tooMany(maxLines, "lines after expansion")
+	}
 	for n := start; (step > 0 && n <= end) || (step < 0 && n >= end); n += step {
 		r.variables[words[0]] = &variable{strconv.FormatInt(n, base)}
 		if err := r.line(rest); err != nil {

@@ -14,8 +14,8 @@ type Statement struct {
 	At       Position
 	Words    []string // the keyword first; quotes are removed, escapes are not resolved
 	Text     string   // the text that Words was split from
-	HasBlock bool
 	Block    []Statement
+	HasBlock bool
 	// Conditional is true if an "@ID" condition has selected the line.
 	Conditional bool
 }
@@ -76,6 +76,8 @@ type Options struct {
 	Instance string              // the value of ${_INSTANCE}, unless the file sets it
 	Getenv   func(string) string // resolves ${_ENV NAME}; nil: os.Getenv
 	Watch    Watcher             // may be nil
+	// MaxStatements lowers the limit on the number of statements, unless it is 0.
+	MaxStatements int
 	// HasInterface reports whether the machine has an interface. If it is nil, Load does not check interface names.
 	HasInterface func(name string) bool
 }

@@ -1,10 +1,11 @@
 package config
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // A variable is the value of a $NAME= definition. A multi-line value contains newlines.
@@ -44,16 +45,18 @@ func beginsDefinition(line string) (name string, ok bool) {
 	}
 	body := line
 	for strings.HasPrefix(body, "@") { // a condition may stand before it
-		_, body, _ = strings.Cut(body, " ")
-		body = strings.TrimSpace(body)
+		_, body = cutWord(body)
 	}
 	name, _, ok = cutDefinition(body)
 	return name, ok
 }
 
 // definition reads a multi-line definition: the lines that end with a backslash, and the one after them. It returns the
-// rest of the file and the number of lines consumed, which is 0 if the value is too long.
-func (r *reader) definition(name, line, rest string) (left string, lines int) {
+// rest of the file and the number of lines consumed.
+func (r *reader) definition(name, line, rest string) (left string, lines int, err error) {
+	if err := r.spend(line); err != nil {
+		return "", 0, err
+	}
 	var value strings.Builder
 	applies := true
 	if body, ok := r.condition(strings.TrimSpace(line)); ok {
@@ -65,6 +68,9 @@ func (r *reader) definition(name, line, rest string) (left string, lines int) {
 	lines = 1
 	for more := true; more && rest != ""; lines++ {
 		line, rest, _ = strings.Cut(rest, "\n")
+		if err := r.spend(line); err != nil {
+			return "", 0, err
+		}
 		text := strings.TrimSpace(line)
 		text, more = strings.CutSuffix(text, "\\")
 		if value.Len() > 0 {
@@ -72,13 +78,13 @@ func (r *reader) definition(name, line, rest string) (left string, lines int) {
 		}
 		value.WriteString(strings.TrimSpace(text))
 		if value.Len() > maxLine {
-			return "", 0
+			return "", 0, r.tooMany(maxLine>>20, "MiB in a variable")
 		}
 	}
 	if applies {
 		r.variables[name] = &variable{text: value.String()}
 	}
-	return rest, lines
+	return rest, lines, nil
 }
 
 // substitute replaces the variables in a line with their values, in one pass. Variables inside the values are expanded
@@ -111,8 +117,8 @@ func (r *reader) substitute(line string) (expanded string, changed bool) {
 // parenthesis or the end.
 func (r *reader) parameter(text string) (value string, length int, ok bool) {
 	if strings.HasPrefix(text, "${") {
-		end := strings.IndexByte(text, '}')
-		if end < 0 {
+		end := 2 + strings.IndexAny(text[2:], "}$")
+		if end < 2 || text[end] == '$' {
 			return "", 0, false
 		}
 		inside := text[2:end]
@@ -123,7 +129,8 @@ func (r *reader) parameter(text string) (value string, length int, ok bool) {
 		return value, end + 1, ok
 	}
 	n := nameLength(text[1:])
-	if n == 0 || n+1 < len(text) && strings.IndexByte(" \t\r,)", text[n+1]) < 0 {
+	next, size := utf8.DecodeRuneInString(text[n+1:])
+	if n == 0 || size > 0 && next != ',' && next != ')' && !unicode.IsSpace(next) {
 		return "", 0, false
 	}
 	v, ok := r.variables[text[1:n+1]]
@@ -136,10 +143,10 @@ func (r *reader) parameter(text string) (value string, length int, ok bool) {
 
 // predefined returns the value of a built-in variable, such as _PWD or _RANDOM.
 func (r *reader) predefined(name string) (string, bool) {
-	words := strings.Fields(name)
-	if len(words) == 0 {
+	if !strings.HasPrefix(strings.TrimSpace(name), "_") {
 		return "", false
 	}
+	words := strings.Fields(name)
 	switch words[0] {
 	case "_PWD":
 		return r.folder(), true
@@ -178,5 +185,5 @@ func random(bounds []string) (string, bool) {
 	if high < low {
 		return "", false
 	}
-	return fmt.Sprint(low + rand.IntN(high-low+1)), true
+	return strconv.Itoa(low + int(rand.UintN(uint(high-low)+1))), true
 }

@@ -59,6 +59,6 @@ func (b *builder) warnTwice(kind *blockKind, given Given, s *Statement) {
 		return
 	}
 	if reason := given.Add(s); reason != "" {
-		b.findings = append(b.findings, s.Advise(reason))
+		b.findings = b.tally.add(b.findings, s.Advise(reason))
 	}
 }

@@ -123,7 +123,7 @@ func duration(least, most time.Duration, at func(*builder) **time.Duration) read
 func (b *builder) ownTimer(s *Statement, least time.Duration) (time.Duration, bool) {
 	if len(s.Words) < 2 || strings.Trim(s.Words[1], "+-.0123456789") == "" {
 		if len(s.Words) > 2 {
-			b.findings = append(b.findings, s.Advise(fmt.Sprintf("%q is read as seconds: write a unit without a blank, as in 2min", s.Words[1])))
+			b.findings = b.tally.add(b.findings, s.Advise(fmt.Sprintf("%q is read as seconds: write a unit without a blank, as in 2min", s.Words[1])))
 		}
 		return b.timer(s, least, maxTimer)
 	}

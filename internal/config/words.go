@@ -3,6 +3,10 @@ package config
 import (
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // splitWords splits text at blanks outside of quotes, and removes the quotes.
@@ -10,12 +14,53 @@ func splitWords(text string) []string {
 	if strings.IndexByte(text, '"') < 0 && strings.IndexByte(text, '\'') < 0 {
 		return strings.Fields(text)
 	}
-	return scanWords(text, false)
+	return scanWords(plainBlanks(text), false)
+}
+
+// cutWord splits text at its first run of blanks.
+func cutWord(text string) (word, rest string) {
+	i := strings.IndexFunc(text, unicode.IsSpace)
+	if i < 0 {
+		return text, ""
+	}
+	return text[:i], strings.TrimSpace(text[i:])
+}
+
+// plainBlanks replaces each non-breaking or full-width blank outside of quotes with a space.
+func plainBlanks(text string) string {
+	if !strings.ContainsFunc(text, input.IsWideBlank) || !utf8.ValidString(text) { // GBK can look like such a blank
+		return text
+	}
+	var out strings.Builder
+	from := 0
+	scanOutside(text, func(i int) int {
+		c, size := utf8.DecodeRuneInString(text[i:])
+		if input.IsWideBlank(c) {
+			out.WriteString(text[from:i] + " ")
+			from = i + size
+		}
+		return i + size - 1
+	})
+	return out.String() + text[from:]
+}
+
+// warnOfPasted warns of the first character in text that only looks plain. The text keeps its meaning.
+func (r *reader) warnOfPasted(keyword, text string) {
+	if _, found := input.FindInValue(text); !found {
+		return
+	}
+	if l, found := input.FindInValue(plainBlanks(text)); found {
+		r.report(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: l.String(), Advice: true})
+	}
 }
 
 // Escaped returns the statement's words with their escapes resolved: \a \b \E \f \n \r \t \v, up to three octal digits,
-// \xHH, and \cC for a control character. Before any other character, the backslash is dropped.
-func (s *Statement) Escaped() []string { return scanWords(s.Text, true) }
+// \xHH, and \cC for a control character. Before any other character, the backslash is dropped. A wide blank in the
+// middle of the value belongs to it, as in a Chinese text to look for.
+func (s *Statement) Escaped() []string {
+	keyword, value := cutWord(strings.TrimSpace(s.Text))
+	return scanWords(strings.TrimSpace(keyword+" "+value), true)
+}
 
 func scanWords(text string, escapes bool) []string {
 	var words []string

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const (
@@ -36,7 +38,7 @@ func (c *certificate) refresh(now time.Time) error {
 	_, err := os.Stat(c.Cert)
 	if errors.Is(err, fs.ErrNotExist) {
 		next, err = c.selfSigned(now)
-	} else if next, err = tls.LoadX509KeyPair(c.Cert, c.Key); err != nil {
+	} else if next, err = loadKeyPair(c.Cert, c.Key); err != nil {
 		err = fmt.Errorf("%s with %s: %w", c.Cert, c.Key, err)
 	}
 	if err != nil && err.Error() != c.complaint {
@@ -56,6 +58,18 @@ func (c *certificate) refresh(now time.Time) error {
 		}
 	}
 	return nil
+}
+
+func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, err := input.ReadKeys(certFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	key, err := input.ReadKeys(keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
 }
 
 // fingerprint is the SHA-256 of the certificate, as browsers and openssl show it.

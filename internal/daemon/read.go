@@ -18,7 +18,11 @@ type block struct {
 	settings any // nil if the block is absent or has errors
 }
 
+// maxStatements is the limit for a drover.conf, which is far smaller than a director's configuration can be.
+const maxStatements = 100_000
+
 func statementsOf(file string, o config.Options) ([]config.Statement, []config.Finding, error) {
+	o.MaxStatements = maxStatements
 	statements, findings, err := config.Read(file, o)
 	return statements, slices.DeleteFunc(findings, func(f config.Finding) bool { return f.Severity == config.Note }), err
 }
@@ -60,7 +64,7 @@ func read(kinds []Kind, file string, o config.Options) (map[string]block, []conf
 			})
 		}
 	}
-	return blocks, findings, nil
+	return blocks, config.Shown(findings), nil
 }
 
 // Check returns the parts that a configuration names, with its errors and warnings. It fails only if the file can't be read.
@@ -102,7 +106,7 @@ func Settings[C any](k Kind, file string, o config.Options, warn ...func(config.
 // joined combines the mistakes found in a configuration file into one error, with a line for each.
 func joined(findings []config.Finding) error {
 	var all []error
-	for _, f := range findings {
+	for _, f := range config.Shown(findings) {
 		all = append(all, errors.New(f.String()))
 	}
 	return errors.Join(all...)

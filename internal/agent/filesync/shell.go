@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"regexp"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/remote"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // This file finds Drover's output in that of an SSH session, where the login shell may have printed before it.
@@ -91,18 +91,16 @@ var cardStart = regexp.MustCompile(`\{\s*"(server|key|host_keys|made)"`)
 // ReadCards reads the output of one or more runs of drover files key. It skips the text around the cards, and returns an
 // error if a card is damaged or there is none.
 func ReadCards(r io.Reader) (cards []Card, _ error) {
-	text, err := io.ReadAll(io.LimitReader(r, maxCards+1))
+	data, err := input.ReadAll(r, maxCards)
 	if err != nil {
 		return nil, err
 	}
-	if len(text) > maxCards {
-		return nil, fmt.Errorf("more than %d MiB", maxCards>>20)
-	}
+	text := []byte(input.Blanks(input.Text(data)))
 	for at := cardStart.FindIndex(text); at != nil; at = cardStart.FindIndex(text) {
 		var card Card
 		in := json.NewDecoder(bytes.NewReader(text[at[0]:]))
 		if err := in.Decode(&card); err != nil {
-			return nil, err
+			return nil, input.Explain(err, string(text[at[0]:]))
 		}
 		cards, text = append(cards, card), text[at[0]+int(in.InputOffset()):]
 	}

@@ -7,14 +7,14 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // A login is an account and its password.
@@ -66,7 +66,7 @@ func (c *Config) configuredLogin(ctx context.Context) (login, error) {
 	case c.DefaultsFile != "":
 		return readLogin(ctx, c.DefaultsFile, c.User)
 	case c.PasswordFile != "":
-		password, err := charset.ReadPassword(c.PasswordFile)
+		password, err := input.ReadPassword(c.PasswordFile)
 		if err != nil {
 			return login{}, fmt.Errorf("read password_file: %w", err)
 		}

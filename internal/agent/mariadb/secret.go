@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // A secret is the key that all servers share. Each account's password is an HMAC under it, so a leaked password reveals
@@ -27,7 +28,7 @@ var errNoSecret = errors.New("copy it from the primary with scp -p, or begin wit
 func newSecret() secret { return secret(secretVersion + rand.Text()) }
 
 func readSecret(path string) (secret, error) {
-	text, err := os.ReadFile(path)
+	s, err := input.ReadToken(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("%s is missing: %w", path, errNoSecret)
 	}
@@ -37,7 +38,6 @@ func readSecret(path string) (secret, error) {
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o077 != 0 {
 		return "", fmt.Errorf("other users can access the secret: run chmod 600 %s", path)
 	}
-	s := strings.TrimSpace(string(text))
 	if !strings.HasPrefix(s, secretVersion) || len(s) < len(secretVersion)+26 {
 		return "", fmt.Errorf("%s is damaged or from a newer Drover: copy it from the primary again", path)
 	}

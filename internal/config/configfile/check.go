@@ -44,7 +44,11 @@ func (e *Editor) check(h *history, old, sent string, role control.Role) (*Candid
 			return c.refuse(err), nil
 		}
 	}
-	c.secret = e.variables(d.text)
+	r := &reading{text: d.text}
+	if err := r.read(e.Loader.File, e.Loader.ID); err != nil {
+		return c.refuse(err), nil
+	}
+	c.secret = r.variables()
 	if line := d.exposed(c.secret); line > 0 {
 		c.Findings = []config.Finding{{
 			At: config.Position{File: e.Loader.File, Line: line}, Severity: config.Error,

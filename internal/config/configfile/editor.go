@@ -10,7 +10,9 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // An Editor shows and changes the configuration file for the API. Included files are read, but never shown or written.
@@ -60,8 +62,7 @@ func (e *Editor) fileText() (string, error) {
 	if info, err := os.Stat(e.Loader.File); err == nil && !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s is not a regular file, so it has no versions", e.Loader.File)
 	}
-	text, err := os.ReadFile(e.Loader.File)
-	return string(text), err
+	return input.ReadFile(e.Loader.File, config.MaxText)
 }
 
 // variables returns the names of the variables that hold secrets in a configuration text. It follows includes without

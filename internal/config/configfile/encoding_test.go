@@ -10,11 +10,29 @@ func TestSecretsInOtherEncodings(t *testing.T) {
 	const line = "auth_pass secret\n"
 	for name, text := range map[string]string{
 		"joined files": "\n\ufeff" + line,
+		"CR":           "# keys\r" + strings.ReplaceAll(line, "\n", "\r"),
+		"wide blanks":  "\u3000auth_pass \u00a0secret\n",
 		"UTF-16":       "\xff\xfe" + strings.ReplaceAll(line, "", "\x00")[1:],
 	} {
 		r := &reading{hide: variables{}, included: map[string]string{}}
-		if got := r.Text("included.conf", text); !strings.Contains(got, "auth_pass ***") {
+		if got := r.Text("included.conf", text); !strings.Contains(got, "***0.1***") || strings.Contains(got, "secret") {
 			t.Errorf("%s: %q is not masked", name, got)
 		}
+	}
+}
+
+func TestPastedSecretLeavesFileEditable(t *testing.T) {
+	e := newEditor(t, "vrrp_instance V {\nauthentication {\nauth_pass\u00a0“hidden”\n}\n}\n"+goodConfig)
+	h, _, err := e.look()
+	must(t, err)
+	masked, _, err := e.masked(h, 1)
+	must(t, err)
+	if strings.Contains(masked, "hidden") {
+		t.Errorf("the secret is shown: %s", masked)
+	}
+	c, err := e.Check(strings.Replace(masked, " rr", " wlc", 1), alice.Role)
+	must(t, err)
+	if c.Refusal != nil && c.Refusal.Status == 403 {
+		t.Error(c.Refusal)
 	}
 }

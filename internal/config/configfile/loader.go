@@ -143,7 +143,7 @@ func (l *Loader) read(main *mainFile) (*config.Config, []config.Finding, error) 
 
 // logFindings logs the findings of an accepted file. It skips notes unless l.Notes is set.
 func (l *Loader) logFindings(findings []config.Finding) {
-	for _, f := range findings {
+	for _, f := range config.Shown(findings) {
 		if f.Severity > config.Note || l.Notes {
 			l.Log.Warn(f.String())
 		}

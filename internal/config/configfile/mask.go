@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // placeholder matches the text that replaces a secret: ***7.2*** is the second secret of version 7. It reveals nothing
@@ -15,6 +16,9 @@ var placeholder = regexp.MustCompile(`\*\*\*(\d{1,9})\.(\d{1,9})\*\*\*`)
 
 // LargestText is the maximum size of a submitted configuration text, in bytes.
 const LargestText = 8 << 20
+
+// mostSecrets is the maximum number of placeholders in a submitted text.
+const mostSecrets = 200_000
 
 // mask replaces the secrets in a version's text with placeholders. It returns the masked text, and the secrets in
 // order.
@@ -41,7 +45,11 @@ func unmask(sent string, secretsOf func(version int) []string) (draft, error) {
 	d, at := draft{sent: sent}, 0
 	known := map[int][]string{}
 	var out strings.Builder
-	for _, m := range placeholder.FindAllStringSubmatchIndex(sent, -1) {
+	found := placeholder.FindAllStringSubmatchIndex(sent, mostSecrets+1)
+	if len(found) > mostSecrets {
+		return d, control.Invalid("text", "the text is too large: expected at most %d placeholders for secrets", mostSecrets)
+	}
+	for _, m := range found {
 		version, _ := strconv.Atoi(sent[m[2]:m[3]]) // nine digits at most
 		n, _ := strconv.Atoi(sent[m[4]:m[5]])
 		if known[version] == nil {
@@ -79,4 +87,6 @@ func (d *draft) exposed(v variables) int {
 	return 0
 }
 
-func lineAt(text string, offset int) int { return strings.Count(text[:offset], "\n") + 1 }
+func lineAt(text string, offset int) int {
+	return strings.Count(input.LineEnds(text)[:offset], "\n") + 1
+}

@@ -40,6 +40,7 @@ func (r *reading) read(file, id string) (err error) {
 		o.Getenv = func(string) string { return "***" }
 	}
 	r.statements, r.findings, err = config.Read(file, o)
+	r.findings = slices.DeleteFunc(r.findings, func(f config.Finding) bool { return f.Advice }) // it may be about a secret, which masking removes
 	return err
 }
 

@@ -4,7 +4,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
+	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/redact"
 )
 
@@ -57,13 +60,13 @@ const deepestVariable = 64
 func (v variables) secrets(text string) []span {
 	var all []span
 	at, continued := 0, false
-	for line := range strings.Lines(text) {
-		var found []span
-		found, continued = v.defined(line, continued)
-		found = append(found, afterKeywords(line)...)
-		for _, s := range redact.Find(line) {
-			found = append(found, span{s.From, s.To})
+	for line := range strings.Lines(input.LineEnds(text)) {
+		found, continues := v.inLine(line, continued)
+		if plain := withSpaces(line); plain != line { // such a blank may separate words, or be part of a secret
+			more, goesOn := v.inLine(plain, continued)
+			found, continues = append(found, more...), continues || goesOn
 		}
+		continued = continues
 		slices.SortFunc(found, func(a, b span) int { return a.from - b.from })
 		for _, s := range found {
 			if n := len(all); n > 0 && at+s.from <= all[n-1].to {
@@ -75,6 +78,33 @@ func (v variables) secrets(text string) []span {
 		at += len(line)
 	}
 	return all
+}
+
+// inLine returns the positions of the secrets in a line. See defined for continued and continues.
+func (v variables) inLine(line string, continued bool) (found []span, continues bool) {
+	found, continues = v.defined(line, continued)
+	found = append(found, afterKeywords(line)...)
+	for _, s := range redact.Find(line) {
+		found = append(found, span{s.From, s.To})
+	}
+	return found, continues
+}
+
+// withSpaces replaces each blank that the patterns don't know with as many spaces as it has bytes, so positions stay.
+func withSpaces(line string) string {
+	var plain []byte
+	for i, c := range strings.TrimRight(line, "\r\n") {
+		if c != ' ' && c != '\t' && unicode.IsSpace(c) {
+			if plain == nil {
+				plain = []byte(line)
+			}
+			copy(plain[i:i+utf8.RuneLen(c)], "   ")
+		}
+	}
+	if plain == nil {
+		return line
+	}
+	return string(plain)
 }
 
 // afterKeywords returns the positions of the values that follow secret keywords, such as auth_pass, in a line.

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"bufio"
 	"fmt"
 	"io"
 	"strings"
@@ -11,7 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/control"
-	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/units"
 	"github.com/drover-lvs/drover/internal/text/walltime"
 )
@@ -56,21 +55,27 @@ func (f *AccessFlags) Rule(action, source string, now time.Time) (lvs.AccessRule
 func ReadAccess(name string, text io.Reader) ([]lvs.AccessRule, error) {
 	set := accessSet{}
 	now := time.Now()
-	lines := bufio.NewScanner(charset.NewReader(text))
-	for number := 1; lines.Scan(); number++ {
-		line := strings.TrimSpace(lines.Text())
+	plain, err := input.ReadRules(text)
+	if err != nil {
+		return nil, control.Invalid("rules", "%s: %v", name, err)
+	}
+	for number, line := range input.Lines(plain) {
+		if err := input.CheckLine(line); err != nil {
+			return nil, control.Invalid("rules", "%s:%d: %v", name, number, err)
+		}
+		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		r, err := parseAccess(line, now)
 		if err != nil {
-			return nil, control.Invalid("rules", "%s:%d: %v", name, number, err)
+			return nil, control.Invalid("rules", "%s:%d: %v", name, number, input.Explain(err, line))
 		}
 		if err := set.add(r); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", name, number, err)
 		}
 	}
-	return set.list(), lines.Err()
+	return set.list(), nil
 }
 
 // parseAccess parses one line of an access file. A reason of several words must be in quotation marks.

@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/control"
-	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // Saved is a text of "drover save" or "drover save --boot" whose lines have been checked.
@@ -36,18 +36,15 @@ type savedLine struct {
 // limit, and names that line.
 func ReadSaved(name string, text io.Reader) (*Saved, error) {
 	s := &Saved{name: name, access: accessSet{}, standby: map[netip.Addr]bool{}}
-	scanner := bufio.NewScanner(charset.NewReader(text))
-	number := 1
-	for ; scanner.Scan(); number++ {
-		if err := s.readLine(number, scanner.Text()); err != nil {
-			return nil, s.errorAt(number, err)
+	plain, err := input.ReadRules(text)
+	if err != nil {
+		return nil, control.Invalid("text", "%s: %v", cmp.Or(name, "the text"), err)
+	}
+	for number, line := range input.Lines(plain) {
+		if err := s.readLine(number, line); err != nil {
+			return nil, s.errorAt(number, input.Explain(err, line))
 		}
 		s.text.WriteByte('\n')
-	}
-	if err := scanner.Err(); errors.Is(err, bufio.ErrTooLong) {
-		return nil, s.errorAt(number, fmt.Errorf("expected a line of at most %d bytes", bufio.MaxScanTokenSize))
-	} else if err != nil {
-		return nil, control.Invalid("text", "%v", err)
 	}
 	return s, nil
 }
@@ -59,6 +56,9 @@ func (s *Saved) Text() SavedText { return SavedText{s.text.String(), s.name} }
 func (s *Saved) Empty() bool { return s.rules == 0 }
 
 func (s *Saved) readLine(number int, line string) error {
+	if err := input.CheckLine(line); err != nil {
+		return err
+	}
 	words := strings.Fields(line)
 	if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 		return nil

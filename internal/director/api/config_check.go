@@ -46,7 +46,7 @@ var severities = map[config.Severity]string{config.Note: "note", config.Warning:
 // Findings converts the parser's findings to their JSON form.
 func Findings(findings []config.Finding) []Finding {
 	list := []Finding{}
-	for _, f := range findings {
+	for _, f := range config.Shown(findings) {
 		list = append(list, Finding{f.At.File, f.At.Line, severities[f.Severity], f.Keyword, f.Reason, f.Suggestion})
 	}
 	return list

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // A session is one run of the program: one command, or the lines of a restore. It opens the table
@@ -20,6 +21,7 @@ type session struct {
 	script        bool // ipvsadm-restore, which allows comments
 	line          int  // of a restore, counted from 1; 0 outside of its lines
 	overflow      int  // lines of a restore that did not fit
+	messages      int  // errors in the lines of a restore that it went on after
 	inTransaction bool // commands form one transaction until finish
 	// unsupported records that a line of a restore used a feature that the data path lacks, so that later lines don't
 	// hide it in the exit status.
@@ -119,6 +121,9 @@ func (s *session) close() error {
 	return table.Close()
 }
 
+// mostMessages is how many errors a restore prints, apart from the one that ends it.
+const mostMessages = 1000
+
 // failed prints err, if it is not nil, and returns the matching outcome.
 func (s *session) failed(err error) outcome {
 	if err == nil {
@@ -127,9 +132,15 @@ func (s *session) failed(err error) outcome {
 	if s.overflows(err) {
 		return s.skip(err)
 	}
-	s.printError(err.Error())
 	var r *refusal
 	var unsupported *lvs.UnsupportedError
+	counted := s.line > 0 && (!errors.As(err, &r) || r.nonFatal)
+	if counted {
+		s.messages++
+	}
+	if !counted || s.messages <= mostMessages {
+		s.printError(err.Error())
+	}
 	switch {
 	case errors.As(err, &r):
 		return outcome{r.status, !r.nonFatal}
@@ -146,7 +157,7 @@ func (s *session) printError(text string) {
 		text += fmt.Sprintf(" (line %d)", s.line)
 	}
 	s.out.Flush() //nolint:errcheck // bufio keeps the error, and Run reports it
-	fmt.Fprintln(s.env.Stderr, text)
+	fmt.Fprintln(s.env.Stderr, input.ClipLines(text))
 }
 
 func (s *session) print(format string, args ...any) { fmt.Fprintf(s.out, format, args...) }

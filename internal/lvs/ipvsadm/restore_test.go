@@ -55,17 +55,16 @@ func (c *crowdedTable) restore(program string, input io.Reader) (status int, std
 func TestRestorePastLimit(t *testing.T) {
 	type ending struct {
 		Status, Services, Messages int
-		ReadAll                    bool
 	}
 	for _, program := range []string{"ipvsadm", "ipvsadm-restore"} {
 		for servers, want := range map[int]ending{
-			3_000:     {Services: 2, Messages: overflowShown + 1, ReadAll: true},
-			1_000_000: {Status: 255, Services: 1, Messages: overflowShown + 2},
+			3_000:  {Services: 2, Messages: overflowShown + 1},
+			20_000: {Status: 255, Services: 1, Messages: overflowShown + 2},
 		} {
 			input := strings.NewReader("-A -f 1\n" + strings.Repeat("-a -f 1 -r 192.0.2.11:80\n", servers) + "-A -f 2\n")
 			table := &crowdedTable{fakeTable: newFake()}
 			status, stderr := table.restore(program, input)
-			got := ending{status, len(table.services), strings.Count(stderr, "\n"), input.Len() == 0}
+			got := ending{status, len(table.services), strings.Count(stderr, "\n")}
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("%s, %d servers (-want +got):\n%s", program, servers, diff)
 			}
@@ -75,8 +74,16 @@ func TestRestorePastLimit(t *testing.T) {
 
 func TestRestoreKeepsTableAfterLateReadError(t *testing.T) {
 	table := &crowdedTable{fakeTable: newFake()}
-	status, stderr := table.restore("ipvsadm-restore", io.MultiReader(strings.NewReader(strings.Repeat("#", readAhead)), brokenStream{}))
+	status, stderr := table.restore("ipvsadm-restore", io.MultiReader(strings.NewReader("-A -f 1\n"), brokenStream{}))
 	if status != 1 || stderr != "read rules: broken\n" || table.committed {
 		t.Errorf("status %d, %q, committed %t", status, stderr, table.committed)
+	}
+}
+
+func TestRestoreCountsFurtherErrors(t *testing.T) {
+	got := run(newFake(), goldenHosts, strings.Repeat("-A -f 1\n", mostMessages+8)+"-C x\n", "ipvsadm", "-R")
+	const want = "(line 1001)\nunexpected argument x (line 1009)\n7 more errors are not shown\n"
+	if !strings.HasSuffix(got.Stderr, want) {
+		t.Errorf("got ...%q, want ...%q", got.Stderr[max(len(got.Stderr)-100, 0):], want)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // A Role makes a MYSQL_CHECK pick the writer or the readers among servers that `drover mariadb` manages.
@@ -164,7 +164,7 @@ func (d *Dialog) password() (string, error) {
 	if d.PasswordFile == "" {
 		return d.Password, nil
 	}
-	password, err := charset.ReadPassword(d.PasswordFile)
+	password, err := input.ReadPassword(d.PasswordFile)
 	if err != nil {
 		return "", fmt.Errorf("read the password: %w", err)
 	}

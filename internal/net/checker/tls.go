@@ -8,8 +8,9 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // LoadTLS reads the client key, the certificate and the CA of SSL_GET from PEM files. Each path may be empty. The
@@ -17,7 +18,7 @@ import (
 func LoadTLS(key, certificate, ca, password string) (*TLS, error) {
 	t := &TLS{}
 	if ca != "" {
-		text, err := os.ReadFile(ca)
+		text, err := input.ReadKeys(ca)
 		if err != nil {
 			return nil, err
 		}
@@ -32,11 +33,11 @@ func LoadTLS(key, certificate, ca, password string) (*TLS, error) {
 	if key == "" || certificate == "" {
 		return nil, errors.New("expected both key and certificate, or neither")
 	}
-	certText, err := os.ReadFile(certificate)
+	certText, err := input.ReadKeys(certificate)
 	if err != nil {
 		return nil, err
 	}
-	keyText, err := os.ReadFile(key)
+	keyText, err := input.ReadKeys(key)
 	if err != nil {
 		return nil, err
 	}

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const minKeySize = 16
 
-// ReadKey reads the cluster's shared key from a file, and trims the white space around it. It refuses a file that anyone
-// but its owner has access to.
+// ReadKey reads the cluster's shared key from a file, and trims the white space around it. All other bytes count, a
+// byte-order mark too, because the key may be binary. It refuses a file that anyone but its owner has access to.
 func ReadKey(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -18,11 +20,11 @@ func ReadKey(path string) ([]byte, error) {
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
 		return nil, fmt.Errorf("key file %s: mode %04o lets others read it, expected 0600", path, mode)
 	}
-	key, err := os.ReadFile(path)
+	data, err := input.ReadFile(path, input.MaxPEM)
 	if err != nil {
 		return nil, fmt.Errorf("key file: %w", err)
 	}
-	key = bytes.TrimSpace(key)
+	key := bytes.TrimSpace([]byte(data))
 	if len(key) < minKeySize {
 		return nil, fmt.Errorf("key file %s: %d bytes, expected at least %d", path, len(key), minKeySize)
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // An Error says why a request was refused.
@@ -30,7 +32,7 @@ var codes = map[int]string{
 
 // Refuse returns an Error with an HTTP status and the Code that belongs to that status.
 func Refuse(status int, message string) *Error {
-	return &Error{Status: status, Message: message, Code: cmp.Or(codes[status], "internal")}
+	return &Error{Status: status, Message: input.ClipLines(message), Code: cmp.Or(codes[status], "internal")}
 }
 
 // At sets the request field that the error is about, and returns e.

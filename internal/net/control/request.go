@@ -12,6 +12,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // largestRequest is the default limit for the size of a request body, in bytes.
@@ -48,7 +50,7 @@ func HasBody(method string) bool {
 
 // Read decodes a request's JSON body into v. It rejects unknown fields, and reads at most 1 MiB.
 func Read(w http.ResponseWriter, r *http.Request, v any) error {
-	if err := decode(http.MaxBytesReader(w, r.Body, largestRequest), v); err != nil {
+	if err := decode(input.NewReader(http.MaxBytesReader(w, r.Body, largestRequest)), v); err != nil {
 		return Invalid("", "expected JSON: %v", err)
 	}
 	return nil
@@ -72,7 +74,7 @@ func readRequest(w http.ResponseWriter, r *http.Request, limit int64, in any) er
 		return Read(w, r, in)
 	}
 	var given map[string]json.RawMessage
-	err := decode(http.MaxBytesReader(w, r.Body, cmp.Or(limit, largestRequest)), &given)
+	err := decode(input.NewReader(http.MaxBytesReader(w, r.Body, cmp.Or(limit, largestRequest))), &given)
 	if large, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return Refuse(http.StatusRequestEntityTooLarge, fmt.Sprintf("the request is too large: expected at most %d bytes", large.Limit))
 	}

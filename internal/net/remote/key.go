@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/google/renameio/v2"
 	"golang.org/x/crypto/ssh"
 
 	"github.com/drover-lvs/drover/internal/text/glob"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // A PublicKey is a user's or a host's key. As text it is "TYPE BASE64".
@@ -47,7 +47,7 @@ func (k Key) Public() PublicKey { return PublicKey{k.signer.PublicKey()} }
 
 // ReadKey reads a key in OpenSSH's format. Its error wraps fs.ErrNotExist if there is none.
 func ReadKey(path string) (Key, error) {
-	text, err := os.ReadFile(path)
+	text, err := input.ReadKeys(path)
 	if err != nil {
 		return Key{}, err
 	}
@@ -105,7 +105,7 @@ func ReadHostKeys(pattern string) (keys []PublicKey, err error) {
 }
 
 func readHostKey(path string) (key PublicKey, err error) {
-	text, err := os.ReadFile(path)
+	text, err := input.ReadKeys(path)
 	if err == nil && key.UnmarshalText(text) != nil {
 		err = fmt.Errorf("%s: expected a public key of type Ed25519, ECDSA or RSA", path)
 	}

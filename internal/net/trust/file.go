@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"github.com/google/renameio/v2"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // Folder is the default directory of the key files.
@@ -32,13 +34,13 @@ func ReadKey(path string, role Role) (*Key, error) {
 	case info.Mode().Perm()&0o077 != 0:
 		return nil, fmt.Errorf("%s is open to other users: run chmod 600 on it", path)
 	}
-	text, err := os.ReadFile(path)
+	text, err := input.ReadText(path, largestFile)
 	if err != nil {
 		return nil, err
 	}
-	k, err := parseKey(string(text), role)
+	k, err := parseKey(text, role)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, input.Explain(err, text))
 	}
 	return k, nil
 }

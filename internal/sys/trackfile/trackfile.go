@@ -9,6 +9,8 @@ import (
 	"strconv"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // maxLength is how many bytes at the start of a track_file are read. The rest is ignored.
@@ -33,11 +35,11 @@ func Read(path string) (number int, empty bool, err error) {
 	if err != nil {
 		return 0, false, &fs.PathError{Op: "read", Path: path, Err: err}
 	}
-	found := leadingNumber.FindSubmatch(text[:n])
+	found := leadingNumber.FindStringSubmatch(input.Blanks(input.Text(string(text[:n]))))
 	if found == nil {
 		return 0, n == 0, nil
 	}
-	value, err := strconv.ParseInt(string(found[1]), 0, 32)
+	value, err := strconv.ParseInt(found[1], 0, 32)
 	if err != nil {
 		return 0, false, fmt.Errorf("%s: %s is out of range", path, found[1])
 	}

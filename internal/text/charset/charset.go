@@ -27,6 +27,9 @@ func Decode(file string) (text, form string) {
 	if text, ok := strings.CutPrefix(file, BOM); ok {
 		return text, "UTF-8 with a byte-order mark"
 	}
+	if !strings.HasPrefix(file, "\xff\xfe") && !strings.HasPrefix(file, "\xfe\xff") {
+		return file, ""
+	}
 	text, _, err := transform.String(utf.BOMOverride(transform.Nop), file)
 	if err != nil || text == file {
 		return file, ""

@@ -11,11 +11,25 @@ import (
 // put them into text. Readers name them and never replace them, because a value may contain one on purpose.
 type Lookalike rune
 
-// Find returns the first curly quote, long dash, full-width punctuation mark or invisible character in text.
-func Find(text string) (Lookalike, bool) {
+// Find returns the first curly quote, long dash, full-width punctuation mark or invisible character in text. It skips
+// punctuation that follows a letter outside of ASCII in its word, because that is how Chinese is written. It also skips
+// text that is not UTF-8.
+func Find(text string) (Lookalike, bool) { return find(text, false) }
+
+// FindInValue is Find for a value that keeps its bytes, such as a quoted one. It finds wide blanks too.
+func FindInValue(text string) (Lookalike, bool) { return find(text, true) }
+
+func find(text string, blanks bool) (Lookalike, bool) {
+	prose := false
 	for _, c := range text {
-		if c >= utf8.RuneSelf && Lookalike(c).name() != "" {
-			return Lookalike(c), true
+		switch l := Lookalike(c); {
+		case c < utf8.RuneSelf:
+			prose = prose && c != ' ' && c != '\t'
+		case unicode.IsLetter(c) && l.name() == "":
+			prose = true
+		case prose && (l.Plain() != "" || unicode.Is(unicode.Join_Control, c)):
+		case l.name() != "", blanks && IsWideBlank(c):
+			return l, utf8.ValidString(text)
 		}
 	}
 	return 0, false
@@ -81,9 +95,9 @@ func Explain(err error, text string) error {
 }
 
 // MaxMessage is the limit for a message that quotes input, in bytes.
-const MaxMessage = 1000
+const MaxMessage = 2000
 
-// Clip shortens a message to MaxMessage bytes. It cuts out the middle, because the start says where the problem is, and
+// Clip shortens a message of more than MaxMessage bytes. It cuts out the middle, because the start says where the problem is, and
 // the end says what was expected.
 func Clip(message string) string {
 	if len(message) <= MaxMessage {
@@ -98,4 +112,17 @@ func Clip(message string) string {
 		tail++
 	}
 	return message[:head] + gap + message[tail:]
+}
+
+// ClipLines clips each line of a message, and drops the lines after the thousandth.
+func ClipLines(message string) string {
+	const most = 1000
+	lines := strings.SplitN(message, "\n", most+1)
+	if len(lines) > most {
+		lines[most] = "..."
+	}
+	for i, line := range lines {
+		lines[i] = Clip(line)
+	}
+	return strings.Join(lines, "\n")
 }

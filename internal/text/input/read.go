@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
 // A TooLargeError reports input beyond its reader's limit.
@@ -58,12 +60,33 @@ func ReadFile(path string, limit int) (string, error) {
 		return "", err
 	}
 	defer file.Close()
-	data, err := ReadAll(file, limit)
+	data, err := readOpen(file, limit)
 	if _, large := errors.AsType[*TooLargeError](err); large {
 		return "", &fs.PathError{Op: "read", Path: path, Err: err}
 	}
 	return data, err
 }
+
+// readOpen reads a regular file into a buffer of its size, or refuses it without reading.
+func readOpen(file *os.File, limit int) (string, error) {
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Size() == 0 { // files in /proc have no size
+		return ReadAll(file, limit)
+	}
+	if info.Size() > int64(limit) {
+		return "", &TooLargeError{limit}
+	}
+	var data strings.Builder
+	data.Grow(int(info.Size()))
+	n, err := io.Copy(&data, io.LimitReader(file, int64(limit)+1))
+	if n > int64(limit) {
+		return "", &TooLargeError{limit}
+	}
+	return data.String(), err
+}
+
+// NewReader skips a byte-order mark and converts UTF-16, for a parser that bounds its own input, such as that of JSON.
+func NewReader(r io.Reader) io.Reader { return charset.NewReader(r) }
 
 // ReadText reads a file of at most limit bytes, and returns its Text.
 func ReadText(path string, limit int) (string, error) {

@@ -37,7 +37,7 @@ func ReadKeys(path string) ([]byte, error) {
 		return nil, err
 	}
 	plain := make([]byte, 0, len(text)+1)
-	for _, line := range Lines(text) {
+	for _, line := range Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)) {
 		plain = append(append(plain, strings.TrimSpace(Blanks(line))...), '\n')
 	}
 	return plain, nil

@@ -1,7 +1,6 @@
 package input
 
 import (
-	"errors"
 	"iter"
 	"strings"
 	"unicode"
@@ -9,9 +8,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
-
-// MaxLine is the limit for a line of rules or addresses, in bytes.
-const MaxLine = 64 << 10
 
 // Text returns the content of a file as UTF-8 with LF line ends, and without byte-order marks at the start of lines.
 // All other bytes stay, so it is safe for text that holds secrets.
@@ -32,12 +28,14 @@ func LineEnds(text string) string {
 	if !strings.Contains(text, "\n") {
 		return strings.ReplaceAll(text, "\r", "\n")
 	}
+	plain := strings.TrimSpace(text)
+	oneComment := !strings.Contains(plain, "\n") && strings.IndexAny(plain, "#!") == 0 // unless CR ends its lines
 	var out strings.Builder
 	out.Grow(len(text))
 	for line := range strings.Lines(text) {
 		body := strings.TrimRight(line, "\r\n")
 		end := line[len(body):]
-		if joinsLines(body) {
+		if oneComment || joinsLines(body) {
 			body = strings.ReplaceAll(body, "\r", "\n")
 		}
 		out.WriteString(body)
@@ -72,20 +70,6 @@ func Lines(text string) iter.Seq2[int, string] {
 		}
 	}
 }
-
-// CheckLine returns an error for a line that is longer than MaxLine, or that is not text.
-func CheckLine(line string) error {
-	if len(line) > MaxLine {
-		return errors.New("the line is too long: expected at most " + sizeText(MaxLine))
-	}
-	if strings.IndexByte(line, 0) >= 0 {
-		return ErrBinary
-	}
-	return nil
-}
-
-// ErrBinary reports input with NUL bytes.
-var ErrBinary = errors.New("the file is binary, UTF-32, or UTF-16 without a byte-order mark: save it as UTF-8")
 
 // IsWideBlank reports whether c is a blank outside of ASCII, such as the non-breaking or the full-width one.
 // [strings.Fields] and [strings.TrimSpace] take these for blanks too.

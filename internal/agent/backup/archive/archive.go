@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // A Repository is the storage that holds the backups, with the age keys that encrypt and decrypt its files.
@@ -164,13 +165,18 @@ func (r *Repository) identities(f File) ([]age.Identity, error) {
 	if r.Identity == "" {
 		return nil, ErrNoIdentity
 	}
-	text, err := os.ReadFile(r.Identity)
+	return ReadIdentities(r.Identity)
+}
+
+// ReadIdentities reads the secret keys in a file that age-keygen wrote.
+func ReadIdentities(path string) ([]age.Identity, error) {
+	text, err := input.ReadKeys(path)
 	if err != nil {
 		return nil, fmt.Errorf("%w (%v)", ErrNoIdentity, err)
 	}
 	all, err := age.ParseIdentities(strings.NewReader(string(text)))
 	if err != nil { // not wrapped: it may quote the key
-		return nil, fmt.Errorf("%s: expected a key as age-keygen writes it", r.Identity)
+		return nil, fmt.Errorf("%s: expected a key as age-keygen writes it", path)
 	}
 	return all, nil
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/text/charset"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // Account says how to log in to the server on this machine.
@@ -34,7 +34,7 @@ func (a Account) password() (string, error) {
 	if a.PasswordFile == "" {
 		return "", nil
 	}
-	password, err := charset.ReadPassword(a.PasswordFile)
+	password, err := input.ReadPassword(a.PasswordFile)
 	if err != nil {
 		return "", fmt.Errorf("read password_file: %w", err)
 	}

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
-	"os"
 	"strings"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"gopkg.in/ini.v1"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // The values of the keyword bucket_lookup.
@@ -93,13 +95,23 @@ func s3Error(err error) minio.ErrorResponse {
 
 // readCredentials reads the file that the configuration names, and looks nowhere else.
 func readCredentials(file string) (*credentials.Credentials, error) {
-	if _, err := os.Stat(file); err != nil {
+	text, err := input.ReadKeys(file)
+	if err != nil {
 		return nil, fmt.Errorf("credentials: %w", err)
 	}
-	keys := credentials.NewFileAWSCredentials(file, "default")
-	if v, err := keys.GetWithContext(nil); err != nil || v.AccessKeyID == "" || v.SecretAccessKey == "" {
+	keys := credentials.NewFileAWSCredentials(file, "default") // it follows changes of the file, but needs plain text
+	if profiles, err := ini.Load(text); err == nil && !complete(keys) {
+		value := func(name string) string { return profiles.Section("default").Key(name).String() }
+		keys = credentials.NewStaticV4(value("aws_access_key_id"), value("aws_secret_access_key"), value("aws_session_token"))
+	}
+	if !complete(keys) {
 		// The parser's own error would quote the line, and the secret in it.
 		return nil, fmt.Errorf("%s: expected the lines [default], aws_access_key_id = ... and aws_secret_access_key = ... in it", file)
 	}
 	return keys, nil
+}
+
+func complete(keys *credentials.Credentials) bool {
+	v, err := keys.GetWithContext(nil)
+	return err == nil && v.AccessKeyID != "" && v.SecretAccessKey != ""
 }

@@ -1,4 +1,4 @@
-package charset
+package input
 
 import (
 	"os"
@@ -12,7 +12,7 @@ func TestReadPassword(t *testing.T) {
 	for text, want := range map[string]string{
 		" a#b \n":                        " a#b ",
 		"\xd6\xd0\n":                     "\xd6\xd0",
-		BOM + "pw\r\n":                   "pw",
+		"\ufeffpw\r\n":                   "pw",
 		"\xff\xfep\x00w\x00\r\x00\n\x00": "pw",
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -22,7 +22,7 @@ func TestReadPassword(t *testing.T) {
 			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
 		}
 	}
-	if _, err := ReadPassword("/dev/zero"); err == nil || !strings.Contains(err.Error(), "larger than 64 KiB") {
+	if _, err := ReadPassword("/dev/zero"); err == nil || !strings.Contains(err.Error(), "at most 64 KiB") {
 		t.Errorf("an endless file: got %v", err)
 	}
 }
