@@ -19,7 +19,7 @@ import (
 // newDemoLAMP returns `drover demo lamp`, in which the guide's LAMP site takes orders while its parts fail.
 func newDemoLAMP(env *environment) *cobra.Command {
 	var options demoOptions
-	var server string
+	site := lamp.Config{LAMP: lab.LAMP{Servers: 3}}
 	cmd := &cobra.Command{
 		Use:   "lamp",
 		Short: "Watch a whole LAMP site take orders while its parts fail",
@@ -33,16 +33,17 @@ confirmed order on every server, and removes the lab.
 It takes under three minutes. The first run also downloads and installs Debian
 into ~/.cache/drover/roots, which takes about two more.`,
 		Args: noArgs,
-		RunE: func(*cobra.Command, []string) error { return runDemoLAMP(env, options, lab.Server(server)) },
+		RunE: func(*cobra.Command, []string) error { return runDemoLAMP(env, options, site) },
 	}
 	cmd.Flags().StringVar(&options.name, "name", "demo-lamp", "name of the lab")
-	cmd.Flags().StringVar(&server, "server", string(lab.Apache), "web server: apache or nginx")
+	cmd.Flags().StringVar((*string)(&site.Web), "server", string(lab.Apache), "web server: apache or nginx")
+	cmd.Flags().IntVar((*int)(&site.Debian), "debian", int(site.Release()), "release of Debian: 12 or 13")
 	cmd.Flags().BoolVar(&options.keep, "keep", false, "keep the lab at the end")
 	cmd.Flags().BoolVar(&options.json, "json", false, "print only the requests and the checks, as JSON")
 	return cmd
 }
 
-func runDemoLAMP(env *environment, options demoOptions, web lab.Server) error {
+func runDemoLAMP(env *environment, options demoOptions, config lamp.Config) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
 	screen := &lampScreen{demoScreen: newDemoScreen(env)}
@@ -51,7 +52,8 @@ func runDemoLAMP(env *environment, options demoOptions, web lab.Server) error {
 	}
 	began := time.Now()
 	var report lamp.Report
-	site, err := screen.build(ctx, lamp.Config{LAMP: lab.LAMP{Servers: 3}, Name: options.name, Web: web})
+	config.Name = options.name
+	site, err := screen.build(ctx, config)
 	if err == nil {
 		screen.legend()
 		report, err = site.Play(ctx, screen)

@@ -25,11 +25,13 @@ func (f *lampFlags) add(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&f.Servers, "servers", 3, "with --lamp: number of servers, 2 or 3")
 	cmd.Flags().BoolVar(&f.Combined, "combined", false, "with --lamp: rs1 and rs2 are the directors too")
 	cmd.Flags().StringVar((*string)(&f.App), "app", string(lab.Shop), "with --lamp: shop, or wordpress beside it")
+	cmd.Flags().IntVar((*int)(&f.Debian), "debian", int(f.Release()), "with --lamp: release of Debian, 12 or 13")
 }
 
-// check refuses --servers, --combined and --app without --lamp. With --lamp, it refuses the flags that conflict with it.
+// check refuses --servers, --combined, --app and --debian without --lamp. With --lamp, it refuses the flags that
+// conflict with it.
 func (f *lampFlags) check(cmd *cobra.Command) error {
-	others, reason := []string{"servers", "combined", "app"}, "needs --lamp"
+	others, reason := []string{"servers", "combined", "app", "debian"}, "needs --lamp"
 	if f.wanted {
 		others = []string{"mode", "layout", "family", "mtu", "config", "directors"}
 		reason = "does not go with --lamp, which takes --server, --servers and --combined"

@@ -103,7 +103,7 @@ func (s Status) drawProcesses(w io.Writer) {
 func (s Status) program(node string) string {
 	switch {
 	case s.LAMP != nil:
-		return "Debian 12"
+		return s.LAMP.Release().String()
 	case slices.Contains(s.directors, node):
 		return "drover"
 	}

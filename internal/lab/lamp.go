@@ -1,8 +1,11 @@
 package lab
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
+
+	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
 // LAMP configures a lab of Debian machines that serve a web site with MariaDB. Such a lab always forwards by DR, uses IPv4,
@@ -11,7 +14,12 @@ type LAMP struct {
 	Servers  int  `json:"servers"`  // 2 or 3
 	Combined bool `json:"combined"` // the first two servers are the directors too
 	App      App  `json:"app,omitempty"`
+
+	Debian debian.Release `json:"debian,omitempty"` // 0 means 12
 }
+
+// Release returns the Debian that the machines run.
+func (s LAMP) Release() debian.Release { return cmp.Or(s.Debian, debian.Bookworm) }
 
 // An App is what a LAMP lab serves. The zero value means Shop.
 type App string
@@ -43,6 +51,9 @@ func (c Config) completeLAMP() (Config, error) {
 	}
 	if app := c.LAMP.App; app != "" && app != Shop && app != WordPress {
 		return c, fmt.Errorf("%w: app %q: expected shop or wordpress", ErrConfig, app)
+	}
+	if !c.LAMP.Release().Known() {
+		return c, fmt.Errorf("%w: %s: expected 12 or 13", ErrConfig, c.LAMP.Debian)
 	}
 	return c, CheckName(c.Name)
 }

@@ -19,11 +19,9 @@ import (
 
 // TestConsole reads the site's data from the BACKUP's console, gives orders there, and cuts the MASTER's power.
 func TestConsole(t *testing.T) {
-	s, err := lamp.Up(t.Context(), lamp.Config{
+	s := buildSite(t, lamp.Config{
 		LAMP: lab.LAMP{Servers: 2, Combined: true}, Name: leftover.Prefix() + "con", Web: lab.Nginx, Program: program, Console: true,
-	}, func(string) {})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Down()) })
+	})
 	defer logsOnFailure(t, s)
 
 	console := s.Consoles(t.Context())[1]

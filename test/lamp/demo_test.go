@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -25,7 +26,7 @@ import (
 // TestDemo plays the demo, and then uses the site that has been through it.
 func TestDemo(t *testing.T) {
 	name := leftover.Prefix() + "demo"
-	out, failed := exec.Command(program, "demo", "lamp", "--keep", "--name", name).CombinedOutput()
+	out, failed := demoCommand(name, "--keep").CombinedOutput()
 	t.Logf("\n%s", out)
 	l, err := lab.Open(name)
 	must(t, err)
@@ -50,6 +51,11 @@ func TestDemo(t *testing.T) {
 	useShop(t, s)
 	t.Run("the backup restores", func(t *testing.T) { run(t, s, "rs3", "drover backup verify") })
 	t.Run("the site returns after a blackout", func(t *testing.T) { blackout(t, s) })
+}
+
+func demoCommand(name string, args ...string) *exec.Cmd {
+	release := strconv.Itoa(int(releaseFor(lab.Apache)))
+	return exec.Command(program, append([]string{"demo", "lamp", "--name", name, "--debian", release}, args...)...)
 }
 
 // blackout uses a process for each machine, all at once, so it also tests that they keep each other's records.
@@ -89,7 +95,7 @@ func labCommands(t *testing.T, name string) {
 
 func TestInterruptedDemo(t *testing.T) {
 	name := leftover.Prefix() + "stop"
-	cmd := exec.Command(program, "demo", "lamp", "--name", name)
+	cmd := demoCommand(name)
 	cmd.Stderr = t.Output()
 	out, err := cmd.StdoutPipe()
 	must(t, err)

@@ -3,17 +3,29 @@
 package lamp
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 )
 
 // program is the drover under test.
 var program = os.Getenv("DROVER")
+
+var swap = flag.Bool("swap-releases", false, "run the Apache tests on Debian 13, and the nginx tests on 12")
+
+// releaseFor returns the Debian of a site. Each web server runs on one release, so both are tested with no further root.
+func releaseFor(web lab.Server) debian.Release {
+	if (web == lab.Nginx) != *swap {
+		return debian.Trixie
+	}
+	return debian.Bookworm
+}
 
 func TestMain(m *testing.M) {
 	if program == "" || os.Geteuid() != 0 {
@@ -38,9 +50,11 @@ func newSite(t *testing.T, name string, web lab.Server, machines lab.LAMP) lamp.
 
 func buildSite(t *testing.T, c lamp.Config) lamp.Site {
 	t.Helper()
+	c.Debian = releaseFor(c.Web)
 	s, err := lamp.Up(t.Context(), c, func(string) {})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Down()) })
+	run(t, s, "rs1", fmt.Sprintf("grep '^%d[.]' /etc/debian_version", c.Debian))
 	return s
 }
 

@@ -1,4 +1,4 @@
-// Package debian boots Debian 12 in namespaces, with systemd as the first process. The LAMP lab and the tests of the
+// Package debian boots Debian 12 and 13 in namespaces, with systemd as the first process. The LAMP lab and the tests of the
 // packages use such machines to run real units and real commands.
 package debian
 
@@ -20,18 +20,47 @@ import (
 //go:embed root.sh
 var rootScript string
 
+// A Release is a major version of Debian.
+type Release int
+
+// The releases that machines can run.
+const (
+	Bookworm Release = 12
+	Trixie   Release = 13
+)
+
+var suites = map[Release]string{Bookworm: "bookworm", Trixie: "trixie"}
+
+// Known reports whether machines can run the release.
+func (r Release) Known() bool { return suites[r] != "" }
+
+// String returns the release's name, such as "Debian 13".
+func (r Release) String() string { return fmt.Sprintf("Debian %d", int(r)) }
+
 // A Root is the file tree that machines start from. It is made once and kept in the user's cache. Machines never write to it.
 type Root struct {
 	Name     string
-	Base     *Root // what Packages are added to; nil for a minimal Debian
-	Packages []string
+	release  Release
+	base     *Root // what packages are added to; nil for a minimal Debian
+	packages []string
 }
 
-// id returns the name of r's folder in the cache. It includes a hash of the build script (root.sh), r.Packages and r.Base.
+// Minimal returns a Debian with systemd, an SSH server and a few tools. All other roots of the release are copies of it, so
+// debootstrap runs once.
+func Minimal(r Release) Root {
+	return Root{Name: suites[r], release: r, packages: strings.Fields("systemd-sysv dbus iproute2 procps curl openssh-server")}
+}
+
+// With returns r with one or more packages added.
+func (r Root) With(packages ...string) Root {
+	return Root{Name: packages[0], release: r.release, base: &r, packages: packages}
+}
+
+// id returns the name of r's folder in the cache. It includes a hash of the build script (root.sh) and its inputs.
 func (r Root) id() string {
-	recipe := rootScript + strings.Join(r.Packages, " ")
-	if r.Base != nil {
-		recipe += r.Base.id()
+	recipe := rootScript + suites[r.release] + strings.Join(r.packages, " ")
+	if r.base != nil {
+		recipe += r.base.id()
 	}
 	sum := sha256.Sum256([]byte(recipe))
 	return fmt.Sprintf("%s-%x", r.Name, sum[:4])
@@ -54,8 +83,8 @@ func (r Root) Folder(ctx context.Context, making func(Root)) (string, error) {
 		return folder, nil
 	}
 	var base string
-	if r.Base != nil {
-		if base, err = r.Base.Folder(ctx, making); err != nil {
+	if r.base != nil {
+		if base, err = r.base.Folder(ctx, making); err != nil {
 			return "", err
 		}
 	}
@@ -71,8 +100,8 @@ func (r Root) make(ctx context.Context, folder, base string) error {
 	if err := os.RemoveAll(unfinished); err != nil {
 		return err
 	}
-	args := []string{"--mount", "--pid", "--mount-proc", "--kill-child", "bash", "-c", rootScript, "root.sh", unfinished, base}
-	out, err := exec.CommandContext(ctx, "unshare", append(args, r.Packages...)...).CombinedOutput()
+	args := []string{"--mount", "--pid", "--mount-proc", "--kill-child", "bash", "-c", rootScript, "root.sh", unfinished, base, suites[r.release]}
+	out, err := exec.CommandContext(ctx, "unshare", append(args, r.packages...)...).CombinedOutput()
 	if err == nil {
 		return os.Rename(unfinished, folder)
 	}
@@ -80,7 +109,7 @@ func (r Root) make(ctx context.Context, folder, base string) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return fmt.Errorf("install Debian: %w (if deb.debian.org is out of reach, set DEBIAN_MIRROR)\n%s", err, tail(string(out), 10))
+	return fmt.Errorf("install %s: %w (if deb.debian.org is out of reach, set DEBIAN_MIRROR)\n%s", r.release, err, tail(string(out), 10))
 }
 
 func lock(ctx context.Context, path string) (unlock func(), err error) {

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# root.sh FOLDER BASE PACKAGE... : make a Debian 12 in FOLDER, as a copy of BASE with more packages, or from nothing if BASE is
+# root.sh FOLDER BASE SUITE PACKAGE... : make a Debian in FOLDER, as a copy of BASE with more packages, or from SUITE if BASE is
 # empty. It runs in mount and PID namespaces of its own: the packages' scripts see no process of the host.
 set -euo pipefail
-folder=$1 base=$2
-shift 2
+folder=$1 base=$2 suite=$3
+shift 3
 export LC_ALL=C DEBIAN_FRONTEND=noninteractive PATH=$PATH:/usr/sbin:/sbin
 unset TMPDIR
 umask 022
 
 if [ -z "$base" ]; then
-  debootstrap --variant=minbase --include="$(IFS=,; echo "$*")" bookworm "$folder" ${DEBIAN_MIRROR:+"$DEBIAN_MIRROR"}
+  debootstrap --variant=minbase --include="$(IFS=,; echo "$*")" "$suite" "$folder" ${DEBIAN_MIRROR:+"$DEBIAN_MIRROR"}
   echo force-unsafe-io >"$folder/etc/dpkg/dpkg.cfg.d/lab" # its disk does not outlive the lab
 else
   cp -a --reflink=auto "$base" "$folder"

@@ -26,9 +26,6 @@ var installedAt = strings.NewReplacer("shop/", "/usr/share/drover/shop/", "sysus
 // oldRepository is the folder on the first real server in which docs/guide/recovery.md expects the backups of a lost site.
 const oldRepository = "/srv/old-backups"
 
-// bare is a minimal Debian, with the packages of a fresh installation that the guide relies on.
-var bare = debian.Root{Name: "debian", Packages: strings.Fields("systemd-sysv dbus iproute2 procps curl openssh-server")}
-
 // hostKeys is a systemd drop-in that makes a machine generate its SSH host key at first boot.
 const hostKeys = `[Service]
 ExecStartPre=
@@ -36,21 +33,22 @@ ExecStartPre=-/usr/bin/ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed255
 `
 
 // rootOf returns the Debian file tree for a node: a minimal system, plus the packages that the guide's steps install there.
-func rootOf(node string, steps []Step) debian.Root {
-	root := &bare
+func rootOf(release debian.Release, node string, steps []Step) debian.Root {
+	root := debian.Minimal(release)
 	for _, s := range steps {
 		if packages := s.packages(); packages != nil && slices.Contains(s.Nodes, node) {
-			root = &debian.Root{Name: packages[0], Base: root, Packages: packages}
+			root = root.With(packages...)
 		}
 	}
-	return *root
+	return root
 }
 
 // boot creates and boots the machines, with Drover and the steps' packages installed, and sets up root's SSH login from
 // rs1.
 func (s Site) boot(ctx context.Context, steps []Step, repository fs.FS, begin func(string)) error {
+	making := func(r debian.Root) { begin("Download and install " + r.Name + " (only the first time)") }
 	for _, node := range s.Machines() {
-		root, err := rootOf(node, steps).Folder(ctx, func(r debian.Root) { begin("Download and install " + r.Name + " (only the first time)") })
+		root, err := rootOf(s.Config.LAMP.Release(), node, steps).Folder(ctx, making)
 		if err != nil {
 			return err
 		}
