@@ -156,6 +156,7 @@ soak-data: root setup-test setup-demo-lamp build ## the part of soak for files, 
 	go test -v -count=1 -timeout=2h -run TestFaults ./test/mariadb -runs=50
 	scripts/debian13.sh $(gotest) -run '^TestSlow' $(database_packages)
 	DROVER=$(CURDIR)/bin/drover $(gotest) -tags lamp -run TestWordPress ./test/lamp -blog-server nginx
+	DROVER=$(CURDIR)/bin/drover $(gotest) -tags lamp -skip TestConsole ./test/lamp -swap-releases
 
 .PHONY: test-s3
 test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds first (root)
@@ -239,7 +240,7 @@ packages: ## write .deb and .rpm for amd64 and arm64 into bin/packages
 	deploy/packages.sh $(VERSION) amd64 arm64
 
 .PHONY: test-packages
-test-packages: root setup-test-packages packages ## install, reboot, upgrade and remove them on a Debian of their own (root)
+test-packages: root setup-test-packages packages ## install, reboot, upgrade and remove them on Debian 12 and 13 (root)
 	go test -tags packages -v -count=1 -timeout 20m ./test/packages
 
 .PHONY: install

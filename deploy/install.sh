@@ -45,15 +45,16 @@ install_drover() {
 }
 
 install_drover-ipvsadm() {
+  local name unit=$to/lib/systemd/system/ipvsadm.service
   mkdir -p "$to/sbin"
   for name in ipvsadm ipvsadm-save ipvsadm-restore; do
-    # Another ipvsadm stays, under the name that the packages give it too.
+    # Another ipvsadm stays, and so does its unit.
     if [ -f "$to/sbin/$name" ] && [ ! -L "$to/sbin/$name" ]; then mv "$to/sbin/$name" "$to/sbin/$name.distrib"; fi
     ln -sf drover "$to/sbin/$name"
   done
   install -D -m 755 "$here/ipvsadm-service" "$to/lib/drover/ipvsadm-service"
+  if [ -f "$unit" ] && ! grep -q /drover/ipvsadm-service "$unit"; then mv "$unit" "$unit.distrib"; fi
   units ipvsadm.service
-  wanted ipvsadm.service
 }
 
 for package in "$@"; do "install_$package"; done

@@ -7,7 +7,7 @@ maintainer: The Drover authors <drover@localhost>
 description: |-
   ipvsadm for Drover
   The commands ipvsadm, ipvsadm-save and ipvsadm-restore administer Drover's
-  data path. Those of the package ipvsadm stay beside them, as ipvsadm.distrib.
+  data path. Those of the package ipvsadm stay beside them, as ipvsadm.distrib*.
 license: Apache-2.0
 depends: [drover]
 contents:
@@ -23,3 +23,4 @@ overrides:
     conflicts: [ipvsadm]
     scripts:
       postinstall: scripts/ipvsadm-postinstall.sh
+      preremove: scripts/ipvsadm-preremove.sh

@@ -9,18 +9,26 @@ description: |-
   A layer-4 load balancer with an XDP data plane of its own. It is driven by
   ipvsadm and an unchanged keepalived.conf, and needs no ip_vs module.
 license: Apache-2.0
-recommends: [drover-ipvsadm]
-suggests: [rsync, openssh-server, mariadb-backup]
 contents:
   - {src: files, dst: /, type: tree}
   - {dst: /etc/drover, type: dir}
+# Every director may run ip. The recommended packages serve keywords of a keepalived.conf and the tunnels; the suggested ones
+# serve file sync, the database, backups, the firewall import and the lab. TestProgramsAreDeclared compares them with the code.
 overrides:
   deb:
+    depends: [iproute2, mount]
+    recommends: [drover-ipvsadm, ca-certificates, kmod, nftables]
+    suggests: [acl, age, curl, debootstrap, iptables, mariadb-backup, mariadb-client, mariadb-server, nginx, openssh-client,
+      openssh-server, rsync, zstd]
     scripts:
       postinstall: scripts/postinstall.sh
       preremove: scripts/preremove.sh
       postremove: scripts/postremove.sh
   rpm:
+    depends: [iproute, util-linux]
+    recommends: [drover-ipvsadm, ca-certificates, kmod, nftables, tar]
+    suggests: [acl, age, curl, debootstrap, iptables, mariadb-backup, mariadb, mariadb-server, nginx, openssh-clients,
+      openssh-server, rsync, zstd]
     scripts:
       postinstall: scripts/postinstall.sh
       preremove: scripts/preremove.sh

@@ -1,15 +1,28 @@
 #!/bin/sh
-# After our files have gone, those of the package ipvsadm come back to their names.
+# Gives the files of the package ipvsadm their names back, after a removal or a failed installation (Debian Policy 6.5).
+# It can run again after an interruption.
 set -e
-if [ "$1" = remove ]; then
-  for path in /sbin/ipvsadm /sbin/ipvsadm-save /sbin/ipvsadm-restore; do
-    for at in "$path" "/usr$path"; do
-      rename=--no-rename
-      if dpkg-query --listfiles ipvsadm 2>/dev/null | grep -qx "$at"; then rename=--rename; fi
-      dpkg-divert --quiet --package drover-ipvsadm --remove "$rename" "$at"
+unit=/lib/systemd/system/ipvsadm.service
+
+undivert() { # undivert PATH...
+  for path in "$@"; do
+    for name in "$path" "/usr$path"; do
+      [ "$(dpkg-divert --listpackage "$name")" = drover-ipvsadm ] || continue
+      copy=$(dpkg-divert --truename "$name")
+      if [ -e "$copy" ] || [ -L "$copy" ]; then mv -f "$copy" "$name"; fi
+      dpkg-divert --quiet --package drover-ipvsadm --remove --no-rename "$name"
     done
   done
-fi
+}
+
+case $1 in
+  remove | abort-install | disappear) undivert /sbin/ipvsadm /sbin/ipvsadm-save /sbin/ipvsadm-restore $unit ;;
+  upgrade | abort-upgrade)
+    # $2 is the version that stays. Before 0.3.0 the unit was not diverted, so such a version would never undo that.
+    if dpkg --compare-versions "$2" lt-nl 0.3.0~ && [ ! -e "$unit.distrib-usr" ]; then undivert $unit; fi
+    ;;
+  purge) [ -e $unit ] || rm -f /etc/systemd/system/multi-user.target.wants/ipvsadm.service ;;
+esac
 if [ -d /run/systemd/system ]; then
-  systemctl daemon-reload
+  systemctl daemon-reload || true
 fi

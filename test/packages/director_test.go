@@ -5,13 +5,13 @@ package packages
 import (
 	"fmt"
 	"io"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
 // vip is in the configuration, and typed is added by hand.
@@ -48,17 +48,16 @@ virtual_server 192.0.2.100 80 {
 `
 
 // TestDirector follows a director's life from installation to purge.
-func TestDirector(t *testing.T) {
-	t.Parallel()
-	n := newNetwork(t, "d")
-	n.connect("client", "192.0.2.10")
-	t.Cleanup(func() { n.disconnect("client") })
+func TestDirector(t *testing.T) { onEachRelease(t, "d", testDirector) }
+
+func testDirector(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip, typed)
 	m := newMachine(t, n, "lvs1", "192.0.2.1")
 	m.booted()
 	before := m.traces()
 	m.steps([]step{
 		{"installing starts nothing", install},
+		{"systemd accepts the units", checkUnits},
 		{"the rules that ip_vs was given at boot are loaded", loadsRules},
 		{"without a configuration the unit is skipped", skipped},
 		{"it starts and serves", starts},
@@ -66,6 +65,7 @@ func TestDirector(t *testing.T) {
 		{"a reboot brings all back", reboots},
 		{"an upgrade loses nothing", upgrades},
 		{"the console has kept its users", consoleSurvives},
+		{"an upgrade of keepalived leaves the director alone", outlastsKeepalived},
 		{"Debian's ipvsadm service clears nothing", keepsTable},
 		{"what an ended director has left can be cleared", clears},
 		{"removing leaves nothing", func(t *testing.T, m *machine) { removes(t, m, before) }},
@@ -157,7 +157,7 @@ func (m *machine) table() []string {
 }
 
 func upgrades(t *testing.T, m *machine) {
-	m.copyIn(newer(t, packageFile(t, "drover_*_amd64.deb")))
+	m.copyIn(newer(t))
 	before, pid := m.table(), m.run("systemctl show -P MainPID drover")
 	l, long := m.net.begin(vip), m.net.begin(typed)
 	l.readOn(t, m.net, vip)
@@ -176,17 +176,6 @@ func upgrades(t *testing.T, m *machine) {
 	if diff := cmp.Diff(before, m.table()); diff != "" {
 		t.Errorf("what is configured, before and after (-want +got):\n%s", diff)
 	}
-}
-
-// newer returns a copy of a package with a higher version.
-func newer(t *testing.T, file string) string {
-	t.Helper()
-	folder, result := filepath.Join(t.TempDir(), "p"), filepath.Join(t.TempDir(), "drover_9.deb")
-	script := `dpkg-deb -R "$1" "$2" && sed -i 's/^Version:.*/Version: 9/' "$2/DEBIAN/control" && dpkg-deb -Zgzip -z1 -b "$2" "$3"`
-	if out, err := exec.Command("sh", "-c", script, "sh", file, folder, result).CombinedOutput(); err != nil {
-		t.Fatalf("make a newer package: %v\n%s", err, out)
-	}
-	return result
 }
 
 // traces lists the state that a package could leave behind.
@@ -208,6 +197,10 @@ sed -i 's/^Version:.*/Version: 1:2/' moved/DEBIAN/control && sed -i 's: sbin/: u
 func keepsTable(t *testing.T, m *machine) {
 	before := m.table()
 	m.run("sed -i 's/AUTO=.*/AUTO=true/' /etc/default/ipvsadm")
+	upgrade := "dpkg -i /var/cache/apt/archives/ipvsadm_*.deb"
+	if m.net.release == debian.Bookworm {
+		upgrade = movedIpvsadm + "dpkg -i moved.deb"
+	}
 	for _, line := range []string{
 		"systemctl restart ipvsadm",
 		"service ipvsadm restart",
@@ -217,8 +210,8 @@ func keepsTable(t *testing.T, m *machine) {
 		"cd /var/cache/apt/archives && apt-get install -y ./ipvsadm_*.deb",
 		"apt-get remove -y drover-ipvsadm",
 		"apt-get install -y ./drover-ipvsadm_*.deb",
-		movedIpvsadm + "dpkg -i moved.deb",
-		"apt-get remove -y drover-ipvsadm && test -x /usr/sbin/ipvsadm && dpkg --verify ipvsadm",
+		upgrade,
+		`apt-get remove -y drover-ipvsadm && test -x /usr/sbin/ipvsadm && test -z "$(dpkg --verify ipvsadm | grep -v ' c ')"`,
 		"apt-get install -y ./drover-ipvsadm_*.deb",
 	} {
 		m.run(line)
@@ -261,7 +254,7 @@ func removes(t *testing.T, m *machine, before string) {
 
 func purges(t *testing.T, m *machine) {
 	m.run("apt-get purge -y drover drover-ipvsadm")
-	if out, err := m.try("ls -d /etc/drover /var/lib/drover* /etc/systemd/system/*/drover* 2>/dev/null"); err == nil || out != "" {
+	if out, err := m.try("ls -d /etc/drover /var/lib/drover* /etc/systemd/system/*/drover* /run/drover* 2>/dev/null"); err == nil || out != "" {
 		t.Errorf("left on the disk:\n%s", out)
 	}
 }

@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
@@ -37,11 +39,16 @@ type machine struct {
 func newMachine(t *testing.T, n *network, name, address string) *machine {
 	t.Helper()
 	m := &machine{t: t, net: n, name: name, address: address, debian: debian.Machine{Name: name, Folder: filepath.Join(work, n.prefix+name)}}
-	if err := m.debian.Create(base); err != nil {
+	root, err := debian.Minimal(n.release).With("keepalived", "ipvsadm", "nftables", "kmod", "rpm").Folder(t.Context(), func(debian.Root) {})
+	if err == nil {
+		err = m.debian.Create(root)
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	// The link goes with the machine: systemd runs this as the last thing before the power is off.
-	if err := m.debian.Put("/usr/lib/systemd/system-shutdown/link", []byte("#!/bin/sh\nip link set eth0 down\n"), 0o755); err != nil {
+	err = m.debian.Put("/usr/lib/systemd/system-shutdown/link", []byte("#!/bin/sh\nip link set eth0 down\n"), 0o755)
+	if err = errors.Join(err, m.debian.Put("/etc/ssh/sshd_not_to_be_run", nil, 0o644)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -139,6 +146,15 @@ func (m *machine) run(line string) string {
 		m.t.Fatalf("%s# %s: %v\n%s", m.name, line, err, out)
 	}
 	return out
+}
+
+// equals compares the output of a shell command, whatever its exit status.
+func (m *machine) equals(line, want string) {
+	m.t.Helper()
+	got, _ := m.try(line)
+	if diff := cmp.Diff(want, got); diff != "" {
+		m.t.Errorf("%s (-want +got):\n%s", line, diff)
+	}
 }
 
 // write puts a file on the machine.

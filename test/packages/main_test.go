@@ -4,7 +4,6 @@ package packages
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -12,7 +11,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -21,8 +19,7 @@ import (
 )
 
 var (
-	base string // the Debian that all machines begin with
-	work string // their disks
+	work string // the machines' disks
 	made string // the packages that `make packages` wrote
 )
 
@@ -34,7 +31,7 @@ func processPrefix() string { return "pk" + os.Getenv(inner) + "-" }
 
 func TestMain(m *testing.M) {
 	if os.Getenv(inner) != "" {
-		made, base, work = os.Getenv("DROVER_PACKAGES"), os.Getenv("DROVER_DEBIAN"), os.Getenv("DROVER_WORK")
+		made, work = os.Getenv("DROVER_PACKAGES"), os.Getenv("DROVER_WORK")
 		os.Exit(m.Run())
 	}
 	status, err := runTests()
@@ -52,10 +49,6 @@ func runTests() (status int, err error) {
 	if made, err = filepath.Abs(cmp.Or(os.Getenv("DROVER_PACKAGES"), "../../bin/packages")); err != nil {
 		return 1, err
 	}
-	root := debian.Root{Name: "packages", Packages: strings.Fields("systemd-sysv dbus iproute2 keepalived ipvsadm curl procps kmod rpm")}
-	if base, err = root.Folder(context.Background(), func(debian.Root) {}); err != nil {
-		return 1, err
-	}
 	if work, err = os.MkdirTemp("", "drover-packages-"); err != nil {
 		return 1, err
 	}
@@ -63,7 +56,7 @@ func runTests() (status int, err error) {
 		return 1, err
 	}
 	tests := exec.Command(os.Args[0], os.Args[1:]...)
-	tests.Env = append(os.Environ(), "DROVER_PACKAGES="+made, "DROVER_DEBIAN="+base, "DROVER_WORK="+work)
+	tests.Env = append(os.Environ(), "DROVER_PACKAGES="+made, "DROVER_WORK="+work)
 	tests.Stdout, tests.Stderr = os.Stdout, os.Stderr
 	signal.Notify(make(chan os.Signal, 1), unix.SIGINT, unix.SIGTERM) // they are for the tests; what is below comes after them
 	err = tests.Run()
@@ -81,6 +74,21 @@ func tidy() error {
 	}
 	// The machines end with the tests, and their disks can be removed when they have.
 	return errors.Join(err, poll(func() error { return os.RemoveAll(work) }))
+}
+
+// onEachRelease runs a test on Debian 12 and on 13, each time with a new network that has a client.
+func onEachRelease(t *testing.T, name string, test func(*testing.T, *network)) {
+	t.Parallel()
+	for _, release := range []debian.Release{debian.Bookworm, debian.Trixie} {
+		t.Run(release.String(), func(t *testing.T) {
+			t.Parallel()
+			n := newNetwork(t, fmt.Sprintf("%s%d", name, release))
+			n.release = release
+			n.connect("client", "192.0.2.10")
+			t.Cleanup(func() { n.disconnect("client") })
+			test(t, n)
+		})
+	}
 }
 
 // packageFile returns the path of a package from make packages.

@@ -16,15 +16,17 @@ import (
 
 	"github.com/vishvananda/netns"
 
+	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 )
 
 // A network is one Ethernet segment, 192.0.2.0/24, with a namespace for each machine.
 type network struct {
-	t      *testing.T
-	prefix string
-	ending chan struct{} // closed when long answers are to end
-	finish func()        // closes it
+	t       *testing.T
+	prefix  string
+	release debian.Release // of its machines
+	ending  chan struct{}  // closed when long answers are to end
+	finish  func()         // closes it
 }
 
 func newNetwork(t *testing.T, name string) *network {

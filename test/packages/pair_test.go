@@ -8,15 +8,13 @@ import (
 )
 
 // TestPair upgrades two directors under load, the backup first. In between, they have different versions.
-func TestPair(t *testing.T) {
-	t.Parallel()
-	n := newNetwork(t, "p")
-	n.connect("client", "192.0.2.10")
-	t.Cleanup(func() { n.disconnect("client") })
+func TestPair(t *testing.T) { onEachRelease(t, "p", testPair) }
+
+func testPair(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip)
 	lvs1, lvs2 := newMachine(t, n, "lvs1", "192.0.2.1"), newMachine(t, n, "lvs2", "192.0.2.2")
 	old := packageFile(t, "drover_*_amd64.deb")
-	fresh := newer(t, old)
+	fresh := newer(t)
 	for m, priority := range map[*machine]string{lvs1: "150", lvs2: "100"} {
 		m.booted()
 		m.copyIn(old)

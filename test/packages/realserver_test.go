@@ -5,14 +5,14 @@ package packages
 import (
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
 // TestRealServer checks that a real server has its VIP after a reboot, and never answers ARP for it. It also tests the .rpm.
-func TestRealServer(t *testing.T) {
-	t.Parallel()
-	n := newNetwork(t, "r")
-	n.connect("client", "192.0.2.10")
-	t.Cleanup(func() { n.disconnect("client") })
+func TestRealServer(t *testing.T) { onEachRelease(t, "r", testRealServer) }
+
+func testRealServer(t *testing.T, n *network) {
 	m := newMachine(t, n, "rs2", "192.0.2.12")
 	m.booted()
 	before := m.traces()
@@ -56,7 +56,7 @@ cat /etc/drover/realserver.saved`)
 }
 
 func upgradesServer(t *testing.T, m *machine) {
-	m.copyIn(newer(t, packageFile(t, "drover_*_amd64.deb")))
+	m.copyIn(newer(t))
 	before := m.server()
 	// After the boot, the end of duplicate address detection would look like a new address.
 	m.wait("no address is tentative", func() error { _, err := m.try(`test -z "$(ip address show tentative)"`); return err })
@@ -85,12 +85,18 @@ func lacksBPF(t *testing.T, m *machine) {
 // rpm installs the .rpm on Debian. rpm runs its scripts as usual there, but knows no other package.
 func rpm(t *testing.T, m *machine, before string) {
 	m.copyIn(packageFile(t, "drover-[0-9]*.x86_64.rpm"))
-	const options = " --nodeps --force-debian "
+	options := " --nodeps --noplugins " // Debian 13's plugin unshare runs the scripts in an empty network namespace
+	if m.net.release == debian.Bookworm {
+		options += "--force-debian "
+	}
 	m.copyIn(packageFile(t, "drover-ipvsadm-*.rpm"))
 	m.run("dpkg --purge ipvsadm") // whose place drover-ipvsadm takes
+	m.write(redHatRules, "-A -t 192.0.2.102:80 -s rr")
 	m.run("rpm --install" + options + "drover-*.rpm && ipvsadm -Ln")
+	m.prints("rpm -q --requires drover", "iproute")
 	m.write("/etc/keepalived/keepalived.conf", site)
 	m.run("systemctl start drover && drover datapath status && drover realserver up --vip 192.0.2.101")
+	savesRules(m)
 	pid := m.run("systemctl show -P MainPID drover")
 	m.run("rpm --upgrade --force" + options + "drover-*.rpm")
 	if now := m.run("systemctl is-active drover; systemctl show -P MainPID drover"); now == "active\n"+pid || !strings.HasPrefix(now, "active") {
@@ -98,4 +104,20 @@ func rpm(t *testing.T, m *machine, before string) {
 	}
 	m.run("rpm --erase" + options + "drover drover-ipvsadm")
 	m.left(t, before)
+	m.run("test ! -L /etc/systemd/system/multi-user.target.wants/ipvsadm.service")
+}
+
+const redHatRules = "/etc/sysconfig/ipvsadm"
+
+// savesRules uses ipvsadm.service as on Red Hat, beside a director.
+func savesRules(m *machine) {
+	const first, second = "-A -t 192.0.2.102:80 -s rr\n", "-A -t 192.0.2.103:80 -s rr\n"
+	m.equals("systemctl show -P WantedBy ipvsadm | xargs; systemctl is-enabled ipvsadm", "\ndisabled\n")
+	m.wait("the director has recorded its service", func() error { _, err := m.try("grep " + vip + " /var/lib/drover/*.json"); return err })
+	m.run("systemctl enable --now ipvsadm && ipvsadm " + second + "systemctl stop ipvsadm")
+	m.equals("sort "+redHatRules, first+second)
+	m.equals("cat "+redHatRules+".save", first)
+	m.run("systemctl start ipvsadm && systemctl stop drover && drover datapath unload && systemctl stop ipvsadm")
+	m.equals("systemctl start ipvsadm && ipvsadm -Sn | sort", first+second)
+	m.run("systemctl start drover")
 }

@@ -1,0 +1,7 @@
+#!/bin/sh
+# For RPM, which passes the number of versions that will be left. Stopping the unit saves the rules.
+if [ "$1" = 0 ]; then
+  systemctl --quiet disable ipvsadm.service 2>/dev/null
+  [ ! -d /run/systemd/system ] || systemctl stop ipvsadm.service
+fi
+exit 0

@@ -1,0 +1,43 @@
+//go:build packages
+
+package packages
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// TestReadme types README's commands for a server, on a machine where Debian's keepalived holds the VIP.
+func TestReadme(t *testing.T) { onEachRelease(t, "m", testReadme) }
+
+func testReadme(t *testing.T, n *network) {
+	n.realServer("rs1", "192.0.2.11", vip)
+	m := newMachine(t, n, "lvs1", "192.0.2.1")
+	m.booted()
+	m.steps([]step{
+		{"the commands replace keepalived", typesReadme},
+		{"one stops before the other starts", replacesKeepalived},
+	})
+}
+
+func typesReadme(t *testing.T, m *machine) {
+	text, err := os.ReadFile("../../README.md")
+	block := regexp.MustCompile("(?s)## On a server\n.*?```\n(.*?)```").FindSubmatch(text)
+	if block == nil {
+		t.Fatalf("README.md has no commands for a server (%v)", err)
+	}
+	// keepalived runs only VRRP here, because its checkers would load ip_vs into the host's kernel.
+	m.write("/etc/keepalived/keepalived.conf", site)
+	m.write("/etc/systemd/system/keepalived.service.d/vrrp.conf", "[Service]\nExecStart=\nExecStart=/usr/sbin/keepalived --dont-fork --vrrp")
+	m.run("systemctl daemon-reload && systemctl start keepalived")
+	m.wait("keepalived has the VIP", func() error { _, err := m.try("ip address | grep " + vip); return err })
+	m.copyIn(packageFile(t, "drover_*_amd64.deb"))
+	m.copyIn(packageFile(t, "drover-ipvsadm_*.deb"))
+	for line := range strings.Lines(string(block[1])) {
+		m.run(line)
+	}
+	m.net.answers(t, vip, "rs1")
+	m.equals("systemctl is-active keepalived drover; ipvsadm -Sn | grep -c "+vip, "inactive\nactive\n2\n")
+}
