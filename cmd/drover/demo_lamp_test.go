@@ -38,6 +38,8 @@ func TestLAMPTimeline(t *testing.T) {
 
 func TestLAMPWrongFlags(t *testing.T) {
 	for args, want := range map[string]string{
+		"--debian 13":            "--debian needs --lamp",
+		"--lamp --debian 11":     "Debian 11: expected 12 or 13",
 		"--servers 2":            "--servers needs --lamp",
 		"--lamp --mode nat":      "--mode does not go with --lamp",
 		"--lamp --servers 4":     "4 servers: expected 2 or 3",
