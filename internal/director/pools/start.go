@@ -37,6 +37,7 @@ func (d *Director) start(c *config.Config) {
 	d.setTimeouts()
 	d.reconcile()
 	d.shareOverrides()
+	d.save() // "drover save --boot" tells our services from typed ones by the file
 	d.host.Log.Info("the director has started", "config", c.File, "virtual_servers", len(d.pools), "checks", len(d.byCheck))
 }
 
