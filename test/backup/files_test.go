@@ -92,6 +92,8 @@ func TestRetention(t *testing.T) {
 	}
 	s.order("after")
 	want := s.dump()
+	s.lines = "keep_full 9\nkeep_full 1"
+	says(t, s.drover("prune"), "removed 0 backups and 0 binary logs")
 	s.lines = "keep_full 1"
 	says(t, s.drover("prune", "--dry-run"), "would remove 2 backups and 2 binary logs")
 	first := s.list()[0].ID

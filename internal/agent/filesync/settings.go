@@ -47,15 +47,14 @@ var treeSettings = keyword.Table[Tree]{
 		func(t *Tree) *int { return &t.MaxDelete }),
 	keyword.Number("free_deletes", "COUNT", "max_delete does not apply up to this many files; default: 10", 0, 1e9,
 		func(t *Tree) *int { return &t.FreeDeletes }),
-	keyword.Of("trash", "TIME", "how long deleted and overwritten files are kept; default: 7d", readTrash,
-		func(t *Tree) *time.Duration { return &t.Trash }),
+	{Name: "trash", Values: "TIME", Help: "how long deleted and overwritten files are kept; default: 7d", Read: readTrash},
 	keyword.Of("trash_size", "SIZE", "the most that the trash may hold; default: a tenth of its file system", readTrashSize,
 		func(t *Tree) *int64 { return &t.TrashSize }),
 	keyword.Path("work_folder", "for the trash and unfinished files, best on the tree's file system; default: the agent's state folder",
 		func(t *Tree) *string { return &t.Work }),
 	keyword.Of("rescan", "TIME", "the longest time between two scans for changes that inotify does not report; default: 1h", readInterval,
 		func(t *Tree) *time.Duration { return &t.Rescan }),
-	keyword.Of("releases", "COUNT", "allow drover files release, and keep this many releases", readReleases, func(t *Tree) *int { return &t.Releases }),
+	{Name: "releases", Values: "COUNT", Help: "allow drover files release, and keep this many releases", Read: readReleases},
 }
 
 func readServer(c *Config, l *keyword.Line) error {
@@ -138,24 +137,31 @@ func readInterval(l *keyword.Line) (time.Duration, error) {
 	return d, err
 }
 
-func readTrash(l *keyword.Line) (time.Duration, error) {
+// While a retention is in doubt, it has its largest value. No later line lowers that.
+const (
+	forever      = time.Duration(math.MaxInt64)
+	mostReleases = 1000
+)
+
+func readTrash(t *Tree, l *keyword.Line) error {
 	if _, err := readInterval(l); err != nil {
-		return 0, err
+		return err
 	}
 	d, doubtful, err := l.Retention("nothing in the trash expires")
-	if doubtful {
-		d = math.MaxInt64
+	if doubtful || t.Trash == forever {
+		d = forever
 	}
-	return d, err
+	t.Trash = d
+	return err
 }
 
-func readReleases(l *keyword.Line) (int, error) {
-	const most = 1000
-	n, err := l.Number(2, most)
-	if l.Doubtful("old releases stay") {
-		n = most
+func readReleases(t *Tree, l *keyword.Line) error {
+	n, err := l.Number(2, mostReleases)
+	if l.Doubtful("old releases stay") || t.Releases == mostReleases {
+		n = mostReleases
 	}
-	return n, err
+	t.Releases = n
+	return err
 }
 
 func readTrashSize(l *keyword.Line) (int64, error) {

@@ -2,7 +2,6 @@ package filesync
 
 import (
 	"fmt"
-	"math"
 	"os"
 	"strings"
 	"testing"
@@ -70,9 +69,9 @@ func TestTermsOfVersion020(t *testing.T) {
 }
 
 func TestTreeValues(t *testing.T) {
-	const forever = time.Duration(math.MaxInt64)
 	for lines, want := range map[string]time.Duration{
 		"trash 7d": 168 * time.Hour, "trash 1s": time.Second, "trash 7": forever, "trash 6m": forever, "trash 9d; trash 1d": forever,
+		"trash 9d; trash 1d; trash 1d": forever,
 	} {
 		file := t.TempDir() + "/drover.conf"
 		text := "files {; server a 192.0.2.1; server b 192.0.2.2; tree site {; path /www; origin a; exclude \"[!i]*.php\";" + lines + "; }; }"
