@@ -87,3 +87,20 @@ func FuzzFormat(f *testing.F) {
 		}
 	})
 }
+
+func TestPastedExitStatus(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]int{
+		"path “/health”":           StatusFindings,
+		"path /health\u200b":       StatusFindings,
+		`misc_path "test –d /etc"`: StatusFindings,
+		`regex "it’s up"`:          StatusFine,
+		`regex "shop – open"`:      StatusFine,
+		`regex "we are “open”"`:    StatusFine,
+	} {
+		_, findings, err := Read(writeFile(t, text), Options{})
+		if got := ExitStatus(&Config{}, findings, false); err != nil || len(findings) != 1 || got != want {
+			t.Errorf("%s: status %d with %v, %v; want %d with one warning", text, got, findings, err, want)
+		}
+	}
+}

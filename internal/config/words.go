@@ -44,16 +44,6 @@ func plainBlanks(text string) string {
 	return out.String() + text[from:]
 }
 
-// warnOfPasted warns of the first character in text that only looks plain. The text keeps its meaning.
-func (r *reader) warnOfPasted(keyword, text string) {
-	if _, found := input.FindInValue(text); !found {
-		return
-	}
-	if l, found := input.FindInValue(plainBlanks(text)); found {
-		r.report(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: l.String(), Advice: true})
-	}
-}
-
 // Escaped returns the statement's words with their escapes resolved: \a \b \E \f \n \r \t \v, up to three octal digits,
 // \xHH, and \cC for a control character. Before any other character, the backslash is dropped. A wide blank in the
 // middle of the value belongs to it, as in a Chinese text to look for.
