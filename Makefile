@@ -20,6 +20,7 @@ needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd
 	mariadb-backup=mariadb-backup
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
 	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool
+needs_test-slow := $(needs_test) ipset=ipset unshare=util-linux dbus-daemon=dbus-daemon dbus-send=dbus-bin python3-dbus python3-gi
 needs_test-race := $(needs_test) gcc=gcc libc6-dev
 needs_bench := ip=iproute2
 needs_bench-data := $(needs_test) lsyncd=lsyncd
@@ -87,7 +88,7 @@ test-all: root ## run the tests that make test leaves out: slow ones, browser, D
 
 # A test that costs more than a few seconds is named TestSlow..., and skips itself under -short.
 .PHONY: test-slow
-test-slow: root setup-test ## run the tests named TestSlow (root)
+test-slow: root setup-test-slow ## run the tests named TestSlow (root)
 	$(gotest) -run '^TestSlow' $$(git grep -l '^func TestSlow' -- '*_test.go' ':!test/system/failover' | sed 's|/[^/]*$$||; s|^|./|' | sort -u)
 	$(gotest) -run '^TestSlow' ./test/system/failover
 
@@ -136,6 +137,8 @@ soak: soak-fuzz soak-data soak-race ## run the random tests for hours, and the c
 	go test -v -count=1 -timeout=2h -run "UnderChurn|Modelled|States|Mutated" ./internal/datapath -fresh-seeds -churn=10m -rapid.checks=2000
 	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood|Rush" ./test/system -soak=10
 	go test -v -count=1 -timeout=2h -run TestSlowHostChanges ./test/system -host-seed=0 -host-steps=500
+	go test -v -count=1 -timeout=2h -run TestSlowRandomRulesets ./internal/lvs/firewall -first-seed=0 -seeds=3000
+	go test -run ^$$ -fuzz FuzzImport -fuzztime=5m ./internal/lvs/firewall
 	$(MAKE) --no-print-directory test-twin
 
 .PHONY: soak-fuzz
@@ -256,7 +259,7 @@ clean: ## remove what build made
 # setup-X installs what target X needs; setup-all is for a machine that will run them all.
 .PHONY: setup-all
 setup-all:
-	@$(setup) $(needs_demo) $(needs_test) $(needs_bench) $(needs_bench-kernel) \
+	@$(setup) $(needs_demo) $(needs_test-slow) $(needs_bench) $(needs_bench-kernel) \
 		$(needs_bench-http) $(needs_generate) $(needs_kernel) $(needs_test-packages) $(needs_lint) $(needs_browser)
 
 setup-%:

@@ -4,14 +4,16 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
+	"net/netip"
 
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/internal/director/api"
-	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
+	"github.com/drover-lvs/drover/internal/text/english"
 )
 
 // importFlags are common to `drover mark import` and `drover acl import`.
@@ -35,11 +37,18 @@ func newMarkImport(env *environment) *cobra.Command {
 		Long:  "Import the rules that mark packets in netfilter: MARK in the mangle table of\niptables, and \"meta mark set\" of nft.\n\n" + importHelp,
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			chains, err := firewall.Read(cmd.Context())
+			ruleset, err := firewall.Read(cmd.Context())
 			if err != nil {
 				return err
 			}
-			found, left := firewall.Marks(chains)
+			host, err := thisHost()
+			if err != nil {
+				return err
+			}
+			found, report, err := ruleset.Marks(host.Interfaces)
+			if err != nil {
+				return err
+			}
 			for _, r := range found {
 				if _, err := fmt.Fprintln(env.stdout, "mark add", rules.FormatMark(r)); err != nil {
 					return err
@@ -51,7 +60,7 @@ func newMarkImport(env *environment) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return reportSkipped(env.stderr, left)
+			return printImportReport(env.stderr, report)
 		},
 	}
 	f.addTo(cmd)
@@ -64,33 +73,32 @@ func newACLImport(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import",
 		Short: "Import netfilter's rules for access to the services",
-		Long: `Import the netfilter rules that allow or deny clients of your services. Drover
-reads the chains at input and prerouting, and takes the rules that match the
-address and port of an existing service. It leaves out rules for established
-connections, because access rules apply to those too.
+		Long: `Import the netfilter rules that allow or deny clients of your services, also
+those of ufw and firewalld. For each service, Drover works out what netfilter
+does with the first packet of a connection, and adds access rules that allow
+and deny the same clients.
 
-The import never allows a client that netfilter denies. If a chain has a rule
-that may deny clients and can't be imported, nothing of that chain is imported,
-unless its other rules deny the same clients.
+If the answer depends on a rule that access rules can't express, such as a rate
+limit, Drover changes nothing for that service, and names the rule.
 
 ` + importHelp,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			chains, err := firewall.Read(cmd.Context())
+			ruleset, err := firewall.Read(cmd.Context())
 			if err != nil {
 				return err
 			}
-			services, err := serviceKeys()
+			host, err := thisHost()
 			if err != nil {
 				return err
 			}
-			found, left := firewall.Access(chains, services)
-			present, err := currentAccessRules()
+			if err := addServices(&host); err != nil {
+				return err
+			}
+			found, report, err := ruleset.Access(host)
 			if err != nil {
 				return err
 			}
-			found, respected := firewall.Respect(present, found)
-			left = append(left, respected...)
 			for i := range found {
 				if _, err := fmt.Fprintln(env.stdout, "acl add", rules.FormatAccess(found[i])); err != nil {
 					return err
@@ -102,64 +110,86 @@ unless its other rules deny the same clients.
 			if err != nil {
 				return err
 			}
-			return reportSkipped(env.stderr, left)
+			return printImportReport(env.stderr, report)
 		},
 	}
 	f.addTo(cmd)
 	return withReasonFlag(cmd)
 }
 
-func currentAccessRules() (found []lvs.AccessRule, err error) {
-	err = withTable(false, func(table *datapath.Table) error {
-		found, err = table.AccessRules()
-		return err
-	})
-	return found, err
+// thisHost returns the host's interfaces and addresses.
+func thisHost() (host firewall.Host, err error) {
+	interfaces, err := net.Interfaces()
+	if err != nil {
+		return host, fmt.Errorf("list interfaces: %w", err)
+	}
+	for _, i := range interfaces {
+		host.Interfaces = append(host.Interfaces, i.Name)
+	}
+	addresses, err := net.InterfaceAddrs()
+	if err != nil {
+		return host, fmt.Errorf("list addresses: %w", err)
+	}
+	for _, a := range addresses {
+		if p, err := netip.ParsePrefix(a.String()); err == nil {
+			host.Addresses = append(host.Addresses, p.Addr())
+		}
+	}
+	return host, nil
 }
 
-func serviceKeys() (keys []lvs.ServiceKey, err error) {
-	err = withTable(false, func(table *datapath.Table) error {
+// addServices adds the data path's services and access rules to host.
+func addServices(host *firewall.Host) error {
+	return withTable(false, func(table *datapath.Table) error {
 		states, err := table.Services()
-		for _, s := range states {
-			keys = append(keys, s.ServiceKey)
+		if err != nil {
+			return err
 		}
+		for _, s := range states {
+			host.Services = append(host.Services, s.ServiceKey)
+		}
+		host.Present, err = table.AccessRules()
 		return err
 	})
-	return keys, err
 }
 
-func reportSkipped(out io.Writer, left []firewall.Finding) error {
-	what := "%d of the rules"
-	for _, l := range left {
-		line := l.Rule.Name() + ": " + l.Reason
-		if l.Rule.Text != "" {
-			line += ": " + l.Rule.Text
-		}
-		fmt.Fprintln(out, line)
-		if l.Rule.Number == 0 {
-			what = "%d of the rules and chains"
-		}
+// printImportReport prints what an import lacks. It returns an error if something was skipped.
+func printImportReport(out io.Writer, report firewall.Report) error {
+	printFindings(out, "drover: warning: ", report.Notes)
+	printFindings(out, "", report.Skipped)
+	if report.Skipped.Count == 0 {
+		return nil
 	}
-	if len(left) > 0 {
-		return &exitError{1, fmt.Errorf("not imported: "+what, len(left))}
+	if report.Unchanged > 0 {
+		return &exitError{1, fmt.Errorf("not imported: the rules for %s", english.Count(report.Unchanged, "service"))}
 	}
-	return nil
+	return &exitError{1, fmt.Errorf("not imported: %d of the rules", report.Skipped.Count)}
+}
+
+func printFindings(out io.Writer, prefix string, found firewall.Findings) {
+	for _, f := range found.List {
+		fmt.Fprintln(out, prefix+f.String())
+	}
+	if more := found.Count - len(found.List); more > 0 {
+		fmt.Fprintf(out, "%sand %d more\n", prefix, more)
+	}
 }
 
 const warnedRules = 20 // the most rules that warnBypassed prints
 
 // warnBypassed warns about netfilter rules that don't apply to the packets that the data path forwards.
 func warnBypassed(ctx context.Context, out io.Writer) {
-	chains, err := firewall.Read(ctx)
+	ruleset, err := firewall.Read(ctx)
 	if err != nil {
 		fmt.Fprintf(out, "drover: warning: can't read netfilter's rules, which do not apply to forwarded packets: %v\n", err)
+		return
 	}
-	found := firewall.Bypassed(chains)
-	for i, b := range found {
+	found := ruleset.Bypassed()
+	for i, b := range found.List {
 		if i == warnedRules {
-			fmt.Fprintf(out, "drover: warning: and %d more\n", len(found)-warnedRules)
+			fmt.Fprintf(out, "drover: warning: and %d more\n", found.Count-warnedRules)
 			return
 		}
-		fmt.Fprintf(out, "drover: warning: does not apply to forwarded packets: %s: %s: %s\n", b.Rule.Name(), b.Rule.Text, b.Reason)
+		fmt.Fprintf(out, "drover: warning: does not apply to forwarded packets: %s: %s: %s\n", b.Name(), b.Text, b.Reason)
 	}
 }

@@ -76,14 +76,17 @@ func TestFirewallImport(t *testing.T) {
 	c.addServer(f, "rs1")
 	check(t, "who answers though the firewall would not let it", []string{"rs1"}, c.servers(f, 1))
 	before := c.run(lab.Director, "drover acl list")
-	text, err := c.try(lab.Director, "drover acl import --dry-run")
-	if err == nil || !strings.Contains(err.Error(), "conntrack") || !strings.Contains(text+err.Error(), "deny "+client) {
-		t.Errorf("import --dry-run: %v\n%s", err, text)
+	if text := c.run(lab.Director, "drover acl import --dry-run"); !strings.Contains(text, "deny "+client) {
+		t.Errorf("import --dry-run:\n%s", text)
 	}
 	check(t, "rules after a dry run", before, c.run(lab.Director, "drover acl list"))
-	if _, err := c.try(lab.Director, "drover acl import"); err == nil || !strings.Contains(err.Error(), "not imported: 1 of the rules") {
-		t.Errorf("import: %v", err)
+	c.run(lab.Director, "iptables-nft -I INPUT -m limit --limit 5/s -j ACCEPT")
+	if _, err := c.try(lab.Director, "drover acl import"); err == nil || !strings.Contains(err.Error(), "INPUT rule 1: it matches what Drover can't (limit)") {
+		t.Errorf("import with a rate limit: %v", err)
 	}
+	check(t, "rules after an import that can't read a rule", before, c.run(lab.Director, "drover acl list"))
+	c.run(lab.Director, "iptables-nft -D INPUT 1")
+	c.run(lab.Director, "drover acl import")
 	if _, err := c.try(lab.Client, "curl -s -m 0.5 "+c.url(f, "/")); err == nil {
 		t.Error("the client is let in after the import")
 	}

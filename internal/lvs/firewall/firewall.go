@@ -3,138 +3,151 @@
 package firewall
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A Hook is the netfilter hook that a chain is attached to.
-type Hook int
+// A Ruleset holds the chains that a packet for a VIP can pass.
+type Ruleset struct {
+	base []*chain // in the order in which a packet passes them
+}
+
+// A hook is the netfilter hook that a base chain is attached to.
+type hook int
 
 // The hooks that a packet for a VIP passes on a director with ip_vs, in order.
 const (
-	Ingress Hook = iota
-	Prerouting
-	Input
+	noHook  hook = iota
+	ingress      // or a hook of the bridge family: both see a device below the one that IP sees
+	prerouting
+	localIn
 )
 
-// A Chain is a base chain that a packet for a VIP passes.
-type Chain struct {
-	Where    string     // "iptables filter INPUT", "nft inet site input"
-	Family   lvs.Family // 0: both
-	Hook     Hook
-	Priority int
-	Drops    bool   // its policy is drop
-	Rules    []Rule // including those of the chains that they jump to
-	Own      int    // how many rules the chain itself has
-	Problem  string // why the chain can't be imported; empty: it can
+// The priorities at which the kernel tracks connections and runs all chains of type nat (linux/netfilter_ipv4.h).
+const (
+	conntrackPriority = -200
+	dnatPriority      = -100
+	snatPriority      = 100
+)
+
+// A chain is a list of rules. The fields from family on apply to base chains only.
+type chain struct {
+	where    string // "iptables filter INPUT", "nft inet site input"
+	rules    []*rule
+	count    int        // netfilter's number of rules; a verdict map, for example, becomes several of ours
+	family   lvs.Family // 0: both
+	hook     hook
+	priority int
+	nat      bool
+	drops    bool // the policy is drop
 }
 
-// A Rule is one netfilter rule, as far as this package understands it.
-type Rule struct {
-	Where   string // its chain
-	Number  int    // in the chain, from 1
-	Text    string
-	Match   Match
-	Marks   bool // it sets mark = (mark &^ Mask) ^ Value
-	Value   uint32
-	Mask    uint32
-	End     End
-	To      string // the chain that it jumps to, named as in Chain.Where; empty: none
-	Goto    bool   // the jump is a goto, which does not return
-	New     bool   // it matches the conntrack state NEW; access rules treat every packet as new
-	Stray   bool   // it matches only the conntrack state INVALID, which the data path does not forward either
-	Problem string // why Match or End does not fully describe the rule; empty: they do
+// A rule is a netfilter rule, or a part of one. If all conditions hold, it sets the mark and applies the verdict.
+type rule struct {
+	Place
+	conditions []condition
+	mark       *markChange
+	notrack    bool
+	verdict    verdict
+	to         *chain // for jump and goTo
+	problem    string // for leave: where the packet goes
 }
 
-// An End is a rule's verdict: what happens next to a packet that matches it.
-type End int
+// A markChange sets mark = (mark &^ mask) ^ value. If it has a problem, the new mark is unknown.
+type markChange struct {
+	value, mask uint32
+	problem     string
+}
+
+// A verdict says what happens next to a packet that matches a rule.
+type verdict int
 
 const (
-	Continues End = iota // to the next rule
-	Accepts
-	Denies
-	Leaves  // to another chain, or to a target that we don't know
-	Returns // from its chain; in a base chain it becomes the policy's verdict
+	next verdict = iota
+	accept
+	deny
+	back // return from the chain; in a base chain, the policy applies
+	jump
+	goTo
+	leave // the packet goes where we can't follow it
 )
 
-// A Finding is a remark about a rule, a chain's policy, or a whole chain (rule number 0).
-type Finding struct {
-	Rule   Rule
-	Reason string
+// A Place identifies a rule, a chain's policy, or a whole chain (number 0).
+type Place struct {
+	Where  string // the chain
+	Number int    // in the chain, from 1
+	Text   string
 }
 
-// InOrder sorts chains into the order in which a packet passes them.
-func InOrder(chains []Chain) {
-	slices.SortStableFunc(chains, func(a, b Chain) int {
-		if a.Hook != b.Hook {
-			return int(a.Hook) - int(b.Hook)
-		}
-		return a.Priority - b.Priority
+// Name identifies the rule in messages, such as "iptables filter INPUT rule 3".
+func (p Place) Name() string {
+	if p.Number == 0 {
+		return p.Where
+	}
+	return fmt.Sprintf("%s rule %d", p.Where, p.Number)
+}
+
+// policy returns the chain's policy as a final rule that matches everything.
+func (c *chain) policy() *rule {
+	r := &rule{Place: Place{c.where, c.count + 1, "policy accept"}, verdict: accept}
+	if c.drops {
+		r.Text, r.verdict = "policy drop", deny
+	}
+	return r
+}
+
+// order returns the priority at which the kernel runs the chain.
+func (c *chain) order() int {
+	switch {
+	case c.nat && c.hook == prerouting:
+		return dnatPriority
+	case c.nat:
+		return snatPriority
+	}
+	return c.priority
+}
+
+func newRuleset(chains []*chain) *Ruleset {
+	base := slices.DeleteFunc(slices.Clone(chains), func(c *chain) bool { return c.hook == noHook })
+	slices.SortStableFunc(base, func(a, b *chain) int {
+		return cmp.Or(cmp.Compare(a.hook, b.hook), cmp.Compare(a.order(), b.order()), cmp.Compare(a.priority, b.priority))
 	})
+	return &Ruleset{base}
+}
+
+// reachable returns the rules of the chains and of all chains that they lead to, each once.
+func reachable(chains ...*chain) (rules []*rule) {
+	seen := map[*chain]bool{}
+	for queue := slices.Clone(chains); len(queue) > 0; queue = queue[1:] {
+		for _, r := range queue[0].rules {
+			rules = append(rules, r)
+			if r.to != nil && !seen[r.to] {
+				seen[r.to] = true
+				queue = append(queue, r.to)
+			}
+		}
+	}
+	return rules
 }
 
 // Bypassed returns the netfilter rules that deny or mark packets, and the chain policies that deny. The data path runs
 // before netfilter, so none of them applies to the packets that it forwards.
-func Bypassed(chains []Chain) []Finding {
-	var out findings
-	for _, c := range chains {
-		for _, r := range c.Rules {
-			switch {
-			case r.Marks:
-				out.add(r, "use drover mark import")
-			case r.End == Denies:
-				out.add(r, "use drover acl import")
-			}
-		}
-		if c.Drops {
-			out.add(c.policy(), "use drover acl import")
+func (rs *Ruleset) Bypassed() (found Findings) {
+	for _, r := range reachable(rs.base...) {
+		switch {
+		case r.mark != nil:
+			found.add(r.Place, "use drover mark import")
+		case r.verdict == deny:
+			found.add(r.Place, "use drover acl import")
 		}
 	}
-	return out.all
-}
-
-// Name identifies the rule in messages, such as "iptables filter INPUT rule 3".
-func (r Rule) Name() string {
-	if r.Number == 0 {
-		return r.Where
+	for _, c := range rs.base {
+		if c.drops {
+			found.add(c.policy().Place, "use drover acl import")
+		}
 	}
-	return fmt.Sprintf("%s rule %d", r.Where, r.Number)
-}
-
-// in returns the rule's name for a message about the given chain: just "rule 3" if the rule is in that chain, and else
-// its full Name.
-func (r Rule) in(chain string) string {
-	if r.Where == chain {
-		return fmt.Sprintf("rule %d", r.Number)
-	}
-	return r.Name()
-}
-
-// findings collects Findings without duplicates, which arise when many rules jump to one chain.
-type findings struct {
-	all  []Finding
-	seen map[string]bool
-}
-
-func (f *findings) add(r Rule, reason string) {
-	key := r.Name() + ": " + reason
-	if f.seen[key] {
-		return
-	}
-	if f.seen == nil {
-		f.seen = map[string]bool{}
-	}
-	f.seen[key] = true
-	f.all = append(f.all, Finding{r, reason})
-}
-
-// policy returns the chain's policy as a final rule that matches everything.
-func (c Chain) policy() Rule {
-	r := Rule{Where: c.Where, Number: c.Own + 1, Text: "policy accept", End: Accepts}
-	if c.Drops {
-		r.Text, r.End = "policy drop", Denies
-	}
-	return r
+	return found
 }

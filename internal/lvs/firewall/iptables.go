@@ -1,287 +1,187 @@
 package firewall
 
 import (
+	"errors"
 	"fmt"
-	"net/netip"
-	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
-// iptablesChains are the chains that a packet for a VIP passes, by table, with their priorities in the kernel
-// (linux/netfilter_ipv4.h).
-var iptablesChains = map[string]map[string]struct {
-	hook     Hook
+// iptablesHooks are the chains that a packet for a VIP passes, with their priorities (linux/netfilter_ipv4.h).
+var iptablesHooks = map[string]struct {
+	hook     hook
 	priority int
 }{
-	"raw":      {"PREROUTING": {Prerouting, -300}},
-	"mangle":   {"PREROUTING": {Prerouting, -150}, "INPUT": {Input, -150}},
-	"filter":   {"INPUT": {Input, 0}},
-	"security": {"INPUT": {Input, 50}},
+	"raw PREROUTING":    {prerouting, -300},
+	"mangle PREROUTING": {prerouting, -150},
+	"nat PREROUTING":    {prerouting, dnatPriority},
+	"mangle INPUT":      {localIn, -150},
+	"filter INPUT":      {localIn, 0},
+	"security INPUT":    {localIn, 50},
+	"nat INPUT":         {localIn, snatPriority},
 }
 
-// ParseIPTables parses the output of iptables-save or ip6tables-save. program is the name to use in findings.
-func ParseIPTables(program string, family lvs.Family, text string) ([]Chain, error) {
-	var chains []Chain
-	user := userChains{}
+// An iptablesDump is what one of the iptables-save programs printed.
+type iptablesDump struct {
+	program string // the name in findings, such as "iptables-nft"
+	family  lvs.Family
+	text    string
+}
+
+// iptablesChains holds the parsed chains of a dump.
+type iptablesChains struct {
+	iptablesDump
+	all    []*chain
+	byName map[string]*chain // "TABLE CHAIN"
+	hidden string            // a table that the program could not print
+}
+
+// parse parses the dump. It charges the rules' values to left.
+func (d iptablesDump) parse(sets ipsets, left *budget) (*iptablesChains, error) {
+	if strings.Count(d.text, "\n-A ")+strings.Count(d.text, "\n:") > maxRules {
+		return nil, fmt.Errorf("%s: %w", d.program, errTooManyRules)
+	}
+	p := &iptablesChains{iptablesDump: d, byName: map[string]*chain{}}
 	table := ""
-	for n, line := range slices.Collect(strings.Lines(text)) {
-		line = strings.TrimSpace(line)
-		switch {
+	for n, line := range input.Lines(d.text) {
+		var err error
+		switch line = strings.TrimSpace(line); {
+		case len(line) > maxLine:
+			err = fmt.Errorf("longer than %d bytes, which is the limit", maxLine)
+		case strings.HasPrefix(line, "# Table `"):
+			p.hidden, _, _ = strings.Cut(strings.TrimPrefix(line, "# Table `"), "'")
 		case line == "" || line[0] == '#' || line == "COMMIT":
 		case line[0] == '*':
 			table = line[1:]
 		case line[0] == ':':
-			words := strings.Fields(line[1:])
-			if len(words) < 2 {
-				return nil, fmt.Errorf("%s: line %d: %q: expected a chain and its policy", program, n+1, line)
-			}
-			if at, ok := iptablesChains[table][words[0]]; ok {
-				chains = append(chains, Chain{
-					Where: program + " " + table + " " + words[0], Family: family, Hook: at.hook, Priority: at.priority,
-					Drops: words[1] == "DROP",
-				})
-			} else {
-				user[program+" "+table+" "+words[0]] = nil
-			}
+			err = p.addChain(table, line)
 		case strings.HasPrefix(line, "-A "):
-			words, err := quotedWords(line)
-			if err != nil {
-				return nil, fmt.Errorf("%s: line %d: %w", program, n+1, err)
-			}
-			where := program + " " + table + " " + words[1]
-			r := Rule{Where: where, Text: line, Match: Match{Families: []lvs.Family{family}}}
-			(&iptablesRule{Rule: &r, words: words[2:]}).read()
-			if r.To != "" {
-				r.To = program + " " + table + " " + r.To
-			}
-			i := slices.IndexFunc(chains, func(c Chain) bool { return c.Where == where })
-			if i < 0 {
-				r.Number = len(user[where]) + 1
-				user[where] = append(user[where], r)
-				continue
-			}
-			chains[i].Own++
-			r.Number = chains[i].Own
-			chains[i].Rules = append(chains[i].Rules, r)
+			err = p.addRule(table, line, sets, left)
 		default:
-			return nil, fmt.Errorf("%s: line %d: %q: expected what iptables-save prints", program, n+1, line)
+			err = fmt.Errorf("%q: expected what iptables-save prints", clip(line))
+		}
+		if err == nil && !left.spend(0) {
+			err = errTooManyValues
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s: line %d: %w", d.program, n, err)
 		}
 	}
-	user.follow(chains)
-	return chains, nil
+	return p, nil
 }
 
-// quotedWords splits a line at spaces; what is in quotation marks is one word.
-func quotedWords(line string) (words []string, err error) {
-	for line = strings.TrimSpace(line); line != ""; line = strings.TrimSpace(line) {
+func (p *iptablesChains) addChain(table, line string) error {
+	words := strings.Fields(line[1:])
+	if len(words) < 2 {
+		return fmt.Errorf("%q: expected a chain and its policy", clip(line))
+	}
+	name := table + " " + words[0]
+	at := iptablesHooks[name]
+	c := &chain{
+		where: p.program + " " + name, family: p.family,
+		hook: at.hook, priority: at.priority, nat: table == "nat", drops: words[1] == "DROP",
+	}
+	p.all, p.byName[name] = append(p.all, c), c
+	return nil
+}
+
+func (p *iptablesChains) addRule(table, line string, sets ipsets, left *budget) error {
+	words, err := splitWords(line)
+	if err != nil {
+		return err
+	}
+	c := p.byName[table+" "+words[1].text]
+	if c == nil {
+		return fmt.Errorf("chain %q is not declared", clip(words[1].text))
+	}
+	c.count++
+	r := &rule{Place: Place{c.where, c.count, line}}
+	matches, target := cutAt(words[2:], "-j", "-g")
+	r.conditions = iptablesConditions(matches, sets)
+	for _, c := range r.conditions {
+		left.spend(1 + min(c.size(), 256)) // larger lists are ipsets, which are counted already
+	}
+	if len(target) > 0 {
+		r.setTarget(target, func(name string) *chain { return p.byName[table+" "+name] })
+	}
+	c.rules = append(c.rules, r)
+	return nil
+}
+
+// A word is a word of a rule. A literal one is text, even if it looks like an option.
+type word struct {
+	text    string
+	literal bool
+}
+
+func (w word) is(text string) bool { return !w.literal && w.text == text }
+
+var unescape = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
+
+// splitWords splits a line at spaces. Text in quotation marks is one word.
+func splitWords(line string) (words []word, err error) {
+	for ; line != ""; line = strings.TrimLeft(line, " ") {
 		if line[0] != '"' {
-			word, rest, _ := strings.Cut(line, " ")
-			words, line = append(words, word), rest
+			text, rest, _ := strings.Cut(line, " ")
+			isComment := len(words) > 0 && words[len(words)-1].is("--comment")
+			words, line = append(words, word{text, isComment}), rest
 			continue
 		}
 		end := 1
-		for end < len(line) && line[end] != '"' {
+		for ; end < len(line) && line[end] != '"'; end++ {
 			if line[end] == '\\' {
 				end++
 			}
-			end++
 		}
 		if end >= len(line) {
-			return nil, fmt.Errorf("%q: a quotation mark is missing", line)
+			return nil, errors.New("a quotation mark is missing")
 		}
-		words, line = append(words, strings.NewReplacer(`\"`, `"`, `\\`, `\`).Replace(line[1:end])), line[end+1:]
+		words, line = append(words, word{unescape.Replace(line[1:end]), true}), line[end+1:]
 	}
 	return words, nil
 }
 
-// An iptablesRule parses the words of one line of iptables-save into a Rule.
-type iptablesRule struct {
-	*Rule
-	words []string
-}
-
-func (r *iptablesRule) next() string {
-	if len(r.words) == 0 {
-		r.setProblem("the rule ends too early")
-		return ""
-	}
-	word := r.words[0]
-	r.words = r.words[1:]
-	return word
-}
-
-// setProblem records why the rule can't be converted exactly. Only the first reason is kept.
-func (r *Rule) setProblem(format string, args ...any) {
-	if r.Problem == "" {
-		r.Problem = fmt.Sprintf(format, args...)
-	}
-}
-
-// harmlessModules are the iptables match modules for which "-m NAME" adds no condition by itself; only their options do.
-var harmlessModules = []string{"tcp", "udp", "multiport", "comment"}
-
-func (r *iptablesRule) read() {
-	for len(r.words) > 0 {
-		option := r.next()
-		if option == "!" {
-			r.setProblem("it matches everything that is not %s", strings.Join(r.words[:min(2, len(r.words))], " "))
-			r.skip()
-			continue
+// cutAt splits words before the first of the options.
+func cutAt(words []word, options ...string) (before, rest []word) {
+	for i, w := range words {
+		for _, option := range options {
+			if w.is(option) {
+				return words[:i], words[i:]
+			}
 		}
-		switch option {
-		case "-p":
-			r.protocol(r.next())
-		case "-s":
-			r.prefix(&r.Match.Sources, r.next())
-		case "-d":
-			r.prefix(&r.Match.Destinations, r.next())
-		case "-i":
-			if name := r.next(); strings.HasSuffix(name, "+") {
-				r.setProblem("it matches all interfaces whose names begin with %s", strings.TrimSuffix(name, "+"))
-			} else {
-				r.Match.Interfaces = append(r.Match.Interfaces, name)
-			}
-		case "--dport", "--dports":
-			r.also(Match{Ports: r.ports(r.next())})
-		case "--sport", "--sports":
-			r.also(Match{SourcePorts: r.ports(r.next())})
-		case "--comment":
-			r.next()
-		case "-m":
-			module := r.next()
-			if r.state(module) || slices.Contains(harmlessModules, module) {
-				continue
-			}
-			r.setProblem("it matches what Drover can't (-m %s)", module)
-			r.skip()
-		case "-j", "-g":
-			r.Goto = option == "-g"
-			r.target(r.next())
-			return
+	}
+	return words, nil
+}
+
+// An option is "[!] NAME ARGUMENT...".
+type option struct {
+	not  bool
+	name string
+	args []string
+}
+
+// arg returns the i-th argument, or "".
+func (o option) arg(i int) string {
+	if i < len(o.args) {
+		return o.args[i]
+	}
+	return ""
+}
+
+func parseOptions(words []word) (options []option) {
+	not := false
+	for _, w := range words {
+		switch {
+		case w.is("!"):
+			not = true
+		case len(options) == 0 || !w.literal && strings.HasPrefix(w.text, "-"):
+			options, not = append(options, option{not: not, name: w.text}), false
 		default:
-			r.setProblem("%s is not known", option)
-			r.skip()
+			last := &options[len(options)-1]
+			last.args = append(last.args, w.text)
 		}
 	}
-}
-
-// state parses a conntrack state match, and reports whether it includes NEW. If so, it consumes the match.
-func (r *iptablesRule) state(module string) bool {
-	option := map[string]string{"conntrack": "--ctstate", "state": "--state"}[module]
-	if option == "" || len(r.words) < 3 || r.words[0] != option || !slices.Contains([]string{"-j", "-g", "-m"}, r.words[2]) {
-		return false
-	}
-	states := strings.Split(r.words[1], ",")
-	r.Stray = r.Stray || slices.Equal(states, []string{"INVALID"})
-	if !slices.Contains(states, "NEW") {
-		return false
-	}
-	r.New, r.words = true, r.words[2:]
-	return true
-}
-
-// skip skips the arguments of an unknown option, up to the next match or target.
-func (r *iptablesRule) skip() {
-	for len(r.words) > 0 && r.words[0] != "-j" && r.words[0] != "-g" && r.words[0] != "-m" {
-		r.words = r.words[1:]
-	}
-}
-
-func (r *iptablesRule) protocol(name string) {
-	known := map[string]lvs.Protocol{"tcp": lvs.TCP, "udp": lvs.UDP, "icmp": 1, "ipv6-icmp": 58, "sctp": lvs.SCTP}
-	if p, ok := known[name]; ok {
-		r.Match.Protocols = append(r.Match.Protocols, p)
-	} else if n, err := strconv.ParseUint(name, 10, 8); err == nil && n > 0 {
-		r.Match.Protocols = append(r.Match.Protocols, lvs.Protocol(n))
-	} else if name != "all" && name != "0" {
-		r.setProblem("protocol %s is not known", name)
-	}
-}
-
-func (r *Rule) prefix(to *[]netip.Prefix, text string) {
-	p, err := netip.ParsePrefix(text)
-	if a, errAddr := netip.ParseAddr(text); errAddr == nil {
-		p, err = netip.PrefixFrom(a, a.BitLen()), nil
-	}
-	if err != nil {
-		r.setProblem("%s is no prefix", text) // a mask with holes
-		return
-	}
-	*to = append(*to, p.Masked())
-}
-
-func (r *iptablesRule) ports(list string) (ports []lvs.PortRange) {
-	for text := range strings.SplitSeq(list, ",") {
-		first, last, ranged := strings.Cut(text, ":")
-		if !ranged {
-			last = first
-		}
-		a, errA := strconv.ParseUint(first, 10, 16)
-		b, errB := strconv.ParseUint(last, 10, 16)
-		if errA != nil || errB != nil || a > b {
-			r.setProblem("ports %s: not numbers", text)
-			return nil
-		}
-		ports = append(ports, lvs.PortRange{First: uint16(a), Last: uint16(b)})
-	}
-	return merged(ports)
-}
-
-// nonTerminating lists the targets after which a packet continues with the next rule.
-var nonTerminating = []string{
-	"AUDIT", "CHECKSUM", "CLASSIFY", "CONNSECMARK", "CT", "DSCP", "ECN", "HL", "LOG", "NFLOG", "NOTRACK", "RATEEST", "SECMARK", "SET", "TCPMSS",
-	"TCPOPTSTRIP", "TEE", "TOS", "TRACE", "TTL",
-}
-
-// target parses the target of -j or -g, with its options.
-func (r *iptablesRule) target(name string) {
-	switch name {
-	case "ACCEPT":
-		r.End = Accepts
-	case "RETURN":
-		r.End = Returns
-	case "DROP", "REJECT":
-		r.End = Denies
-	case "MARK":
-		r.mark()
-	case "CONNMARK":
-		r.setProblem("it uses the connection's mark (CONNMARK)")
-		r.Marks = true
-	default:
-		if !slices.Contains(nonTerminating, name) {
-			r.End, r.To = Leaves, name
-		}
-	}
-}
-
-func (r *iptablesRule) mark() {
-	r.Marks = true
-	option, argument := r.next(), r.next()
-	valueText, maskText, masked := strings.Cut(argument, "/")
-	value, err := strconv.ParseUint(valueText, 0, 32)
-	mask := uint64(0xffffffff)
-	if masked && err == nil {
-		mask, err = strconv.ParseUint(maskText, 0, 32)
-	}
-	if err != nil {
-		r.setProblem("mark %s: not a number", argument)
-		return
-	}
-	r.Value, r.Mask = uint32(value), uint32(mask)
-	switch option {
-	case "--set-xmark":
-	case "--set-mark":
-		r.Mask |= r.Value
-	case "--or-mark":
-		r.Mask = r.Value
-	case "--and-mark":
-		r.Value, r.Mask = 0, ^r.Value
-	case "--xor-mark":
-		r.Mask = 0
-	default:
-		r.setProblem("MARK %s is not known", option)
-	}
+	return options
 }

@@ -2,91 +2,186 @@ package firewall
 
 import (
 	"cmp"
-	"fmt"
 	"net/netip"
+	"slices"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// Marks converts the chains' marking rules to mark rules, in order. It also returns those that it could not convert,
-// with the reason.
-func Marks(chains []Chain) (rules []lvs.MarkRule, left []Finding) {
-	var out findings
-	for _, c := range chains {
-		var ends []Rule
-		for _, r := range c.Rules {
-			if r.Marks {
-				made, reason := markRules(c, r, ends)
-				rules = append(rules, made...)
-				if reason != "" {
-					out.add(r, reason)
-				}
-			}
-			if r.End != Continues {
-				ends = append(ends, r)
-			}
-		}
-	}
-	return rules, out.all
+// A visit is a rule, with the packets that match it on one path through the chains.
+type visit struct {
+	*rule
+	selection selection
 }
 
-// markRules converts one netfilter rule to a mark rule for each combination of the values in its Match, or returns why
-// it can't.
-func markRules(c Chain, r Rule, ends []Rule) (rules []lvs.MarkRule, reason string) {
-	if reason := cmp.Or(c.Problem, r.Problem); reason != "" {
-		return nil, reason
+// A markImporter lists the marking rules in the order in which a packet meets them.
+type markImporter struct {
+	marking []visit
+	ends    []visit // the earlier rules of the base chain that may have ended it
+	left    budget
+	tooDeep bool
+}
+
+// Marks converts the marking rules to mark rules, in order. It leaves out and reports a rule that it can't convert, and
+// every rule that would then give a packet another mark than netfilter does. The host has the given interfaces.
+func (rs *Ruleset) Marks(interfaces []string) (rules []lvs.MarkRule, report Report, err error) {
+	im := &markImporter{left: maxServiceSteps}
+	for _, c := range rs.base {
+		all := reachable(c)
+		if !im.left.spend(8*len(all)) || !slices.ContainsFunc(all, func(r *rule) bool { return r.mark != nil }) {
+			continue
+		}
+		var start selection
+		if c.family != 0 {
+			start.Families = []lvs.Family{c.family}
+		}
+		switch {
+		case c.hook == ingress:
+			start.problem = ingressDoubt
+		case c.nat:
+			start.problem = "its chain sees only the first packet of a connection"
+		}
+		im.ends = nil
+		im.follow(c, start, nil, 0)
 	}
-	if r.New {
-		return nil, "it matches only new connections"
+	im.spreadProblems()
+	switch {
+	case im.tooDeep:
+		return nil, report, errTooDeep
+	case im.left < 0:
+		return nil, report, errTooComplex
 	}
-	for _, e := range ends {
-		if !e.Match.disjoint(r.Match) {
-			return nil, e.in(r.Where) + " may end the chain before it"
+	for _, v := range im.marking {
+		if v.selection.problem != "" {
+			report.Skipped.add(v.Place, v.selection.problem)
+		} else if rules = v.appendRules(rules, interfaces, &report); len(rules) > maxImported {
+			return nil, Report{}, errTooManyMade
 		}
 	}
-	for _, p := range r.Match.Protocols {
-		if p != lvs.TCP && p != lvs.UDP {
-			return nil, fmt.Sprintf("protocol %v: services of marks are TCP's and UDP's", p)
+	return rules, report, nil
+}
+
+// follow visits the rules of a chain for the selected packets. returns holds the rules that may have left a calling chain.
+func (im *markImporter) follow(c *chain, s selection, returns []visit, depth int) {
+	im.tooDeep = im.tooDeep || depth > maxDepth
+	returns = slices.Clip(returns)
+	for _, r := range c.rules {
+		if im.tooDeep || !im.left.spend(16*allocationSteps) {
+			return
+		}
+		matching, possible := s.narrow(r.conditions, &im.left)
+		if !possible {
+			continue
+		}
+		v := visit{r, matching}
+		if r.mark != nil {
+			im.addMarking(v, returns)
+		}
+		if r.to != nil {
+			im.follow(r.to, matching, returns, depth+1)
+		}
+		switch {
+		case r.verdict == back || r.verdict == goTo:
+			im.left.spend(len(returns) / 8)
+			returns = append(returns, v)
+		case r.verdict != next && r.verdict != jump:
+			im.ends = append(im.ends, v)
+		}
+		if r.verdict != next && r.verdict != jump && r.verdict != leave && len(r.conditions) == 0 {
+			return
 		}
 	}
-	family := c.Family
-	if len(r.Match.Families) == 1 {
-		family = r.Match.Families[0]
+}
+
+func (im *markImporter) addMarking(v visit, returns []visit) {
+	s := &v.selection
+	s.problem = cmp.Or(s.problem, v.mark.problem)
+	for _, earlier := range [][]visit{im.ends, returns} {
+		if i := slices.IndexFunc(earlier, func(e visit) bool { return im.overlap(e, v) }); i >= 0 {
+			s.problem = cmp.Or(s.problem, earlier[i].in(v.Where)+" may end the chain before it")
+		}
 	}
-	for _, protocol := range orNone(r.Match.Protocols) {
-		for _, source := range orNone(r.Match.Sources) {
-			for _, destination := range orNone(r.Match.Destinations) {
-				for _, from := range orNone(r.Match.SourcePorts) {
-					for _, to := range orNone(r.Match.Ports) {
-						for _, in := range orNone(r.Match.Interfaces) {
-							rules = append(rules, lvs.MarkRule{
-								Value: r.Value, Mask: r.Mask, Protocol: protocol, Only: only(family, source, destination),
-								Source: source, Destination: destination, SourcePorts: from, Ports: to, Interface: in,
-							})
-						}
-					}
-				}
+	if len(s.Protocols) > 0 {
+		s.Protocols = slices.DeleteFunc(slices.Clone(s.Protocols), func(p lvs.Protocol) bool { return p != lvs.TCP && p != lvs.UDP })
+		if len(s.Protocols) == 0 {
+			s.Protocols, s.problem = []lvs.Protocol{otherProtocol}, "its protocol is neither TCP nor UDP"
+		}
+	}
+	im.marking = append(im.marking, v)
+}
+
+func (im *markImporter) overlap(a, b visit) bool {
+	return im.left.spend(a.selection.size()*b.selection.size()/2) && !a.selection.disjoint(b.selection.match)
+}
+
+// spreadProblems leaves out each rule whose packets may get their final mark from a rule that is left out.
+func (im *markImporter) spreadProblems() {
+	var queue []int
+	for i, v := range im.marking {
+		if v.selection.problem != "" && !slices.Equal(v.selection.Protocols, []lvs.Protocol{otherProtocol}) {
+			queue = append(queue, i)
+		}
+	}
+	for ; len(queue) > 0 && im.left.spend(len(im.marking)); queue = queue[1:] {
+		lost := im.marking[queue[0]]
+		for i := range im.marking {
+			v := &im.marking[i]
+			decides := v.mark.mask == allBits && (i > queue[0] || *v.mark == *lost.mark)
+			if v.selection.problem == "" && !decides && im.overlap(lost, *v) {
+				v.selection.problem = "its packets may get another mark because of " + lost.in(v.Where)
+				queue = append(queue, i)
 			}
 		}
 	}
-	return rules, ""
 }
 
-// orNone returns list, or a list of one zero value, which matches anything, if it is empty.
-func orNone[T any](list []T) []T {
-	if len(list) == 0 {
-		return make([]T, 1)
+// in returns the rule's name for a message about the given chain: just "rule 3" if the rule is in that chain.
+func (p Place) in(chain string) string {
+	if p.Where == chain {
+		return p.Name()[len(chain)+1:]
 	}
-	return list
+	return p.Name()
 }
 
-// only returns the address family to which a mark rule must be restricted (MarkRule.Only). It returns 0, for no restriction,
-// if one of the rule's prefixes is set, because a prefix implies its family.
-func only(family lvs.Family, prefixes ...netip.Prefix) lvs.Family {
-	for _, p := range prefixes {
-		if p.IsValid() {
-			return 0
+// appendRules appends a mark rule for each combination of the selected values.
+func (v visit) appendRules(rules []lvs.MarkRule, interfaces []string, report *Report) []lvs.MarkRule {
+	m := v.selection.match
+	made := []lvs.MarkRule{{Value: v.mark.value, Mask: v.mark.mask}}
+	made = multiply(made, m.Protocols, func(r *lvs.MarkRule, p lvs.Protocol) { r.Protocol = p })
+	made = multiply(made, m.Sources, func(r *lvs.MarkRule, p netip.Prefix) { r.Source = p })
+	made = multiply(made, m.Destinations, func(r *lvs.MarkRule, p netip.Prefix) { r.Destination = p })
+	made = multiply(made, m.SourcePorts, func(r *lvs.MarkRule, p lvs.PortRange) { r.SourcePorts = p })
+	made = multiply(made, m.Ports, func(r *lvs.MarkRule, p lvs.PortRange) { r.Ports = p })
+	made = multiply(made, m.Interfaces, func(r *lvs.MarkRule, name string) { r.Interface = name })
+	if len(made) > maxImported {
+		return append(rules, made...) // the caller refuses them
+	}
+	for _, r := range made {
+		if len(m.Families) == 1 && r.Family() == 0 {
+			r.Only = m.Families[0]
+		}
+		if r.Interface != "" && !slices.Contains(interfaces, r.Interface) {
+			report.Notes.add(Place{Where: "interface " + r.Interface}, absentInterface)
+			continue
+		}
+		rules = append(rules, r)
+	}
+	return rules
+}
+
+// multiply returns a copy of each rule for each of the values, or the rules themselves if there are no values. It stops
+// once it has more than maxImported.
+func multiply[T any](rules []lvs.MarkRule, values []T, set func(*lvs.MarkRule, T)) (all []lvs.MarkRule) {
+	if len(values) == 0 || len(rules) > maxImported {
+		return rules
+	}
+	for _, r := range rules {
+		for _, v := range values {
+			set(&r, v)
+			if all = append(all, r); len(all) > maxImported {
+				return all
+			}
 		}
 	}
-	return family
+	return all
 }

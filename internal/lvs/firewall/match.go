@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A Match holds a rule's conditions. A packet must match one item of each list, and an empty list matches everything.
-type Match struct {
+// A match holds conditions in the form that mark rules have. A packet must match one item of each list, and an empty list matches everything.
+type match struct {
 	Families     []lvs.Family
 	Protocols    []lvs.Protocol
 	Sources      []netip.Prefix
@@ -19,17 +19,16 @@ type Match struct {
 }
 
 // disjoint reports whether no packet can match both m and o.
-func (m Match) disjoint(o Match) bool {
+func (m match) disjoint(o match) bool {
 	return apart(m.Families, o.Families, same) || apart(m.Protocols, o.Protocols, same) ||
 		apart(m.Sources, o.Sources, netip.Prefix.Overlaps) || apart(m.Destinations, o.Destinations, netip.Prefix.Overlaps) ||
 		apart(m.SourcePorts, o.SourcePorts, overlap) || apart(m.Ports, o.Ports, overlap) ||
 		apart(m.Interfaces, o.Interfaces, same)
 }
 
-func (m Match) equal(o Match) bool {
-	return slices.Equal(m.Families, o.Families) && slices.Equal(m.Protocols, o.Protocols) && slices.Equal(m.Sources, o.Sources) &&
-		slices.Equal(m.Destinations, o.Destinations) && slices.Equal(m.SourcePorts, o.SourcePorts) && slices.Equal(m.Ports, o.Ports) &&
-		slices.Equal(m.Interfaces, o.Interfaces)
+// size returns about how many comparisons disjoint needs for each value of the other match.
+func (m match) size() int {
+	return 1 + len(m.Sources) + len(m.Destinations) + len(m.SourcePorts) + len(m.Ports) + len(m.Interfaces) + len(m.Protocols)
 }
 
 func same[T comparable](a, b T) bool { return a == b }
@@ -47,20 +46,16 @@ func apart[T any](a, b []T, meet func(T, T) bool) bool {
 	return len(a) > 0 && len(b) > 0
 }
 
-// also narrows the rule's Match to the packets that also match m.
-func (r *Rule) also(m Match) {
-	if r.Match.disjoint(m) {
-		r.setProblem("no packet can match it")
-		return
-	}
-	r.Match = Match{
-		Families:     common(r.Match.Families, m.Families, same, first),
-		Protocols:    common(r.Match.Protocols, m.Protocols, same, first),
-		Sources:      common(r.Match.Sources, m.Sources, netip.Prefix.Overlaps, longer),
-		Destinations: common(r.Match.Destinations, m.Destinations, netip.Prefix.Overlaps, longer),
-		SourcePorts:  merged(common(r.Match.SourcePorts, m.SourcePorts, overlap, inBoth)),
-		Ports:        merged(common(r.Match.Ports, m.Ports, overlap, inBoth)),
-		Interfaces:   common(r.Match.Interfaces, m.Interfaces, same, first),
+// and returns the packets that match both m and o, which must not be disjoint.
+func (m match) and(o match) match {
+	return match{
+		Families:     common(m.Families, o.Families, same, first),
+		Protocols:    common(m.Protocols, o.Protocols, same, first),
+		Sources:      common(m.Sources, o.Sources, netip.Prefix.Overlaps, longer),
+		Destinations: common(m.Destinations, o.Destinations, netip.Prefix.Overlaps, longer),
+		SourcePorts:  merged(common(m.SourcePorts, o.SourcePorts, overlap, inBoth)),
+		Ports:        merged(common(m.Ports, o.Ports, overlap, inBoth)),
+		Interfaces:   common(m.Interfaces, o.Interfaces, same, first),
 	}
 }
 

@@ -1,9 +1,10 @@
 package firewall
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -15,116 +16,170 @@ type nftObject struct {
 		Family, Table, Name, Type, Hook, Policy string
 		Prio                                    int
 	}
-	Rule *struct {
-		Family, Table, Chain string
-		Expr                 []map[string]json.RawMessage
-	}
+	Rule     *nftRule
+	Set, Map *nftSet
 }
 
-// ownTable is the nftables table that package announce creates for VRRP's no_accept. ParseNFT skips it, because it does not
-// block traffic to virtual services.
+type nftRule struct {
+	Family, Table, Chain string
+	Handle               int
+	Expr                 json.RawMessage
+}
+
+type nftSet struct {
+	Family, Table, Name string
+	Flags, Stmt, Elem   json.RawMessage
+	changing            bool // a rule adds or deletes elements
+	parsed              map[string]condition
+}
+
+// An nftName identifies a chain or a set, or a table if name is empty.
+type nftName struct{ family, table, name string }
+
+// ownTable is the nftables table that package announce creates for VRRP's no_accept. It does not block traffic to virtual
+// services.
 const ownTable = "drover_vrrp"
 
 var (
-	nftFamilies = map[string]lvs.Family{"ip": lvs.IPv4, "ip6": lvs.IPv6, "inet": 0, "netdev": 0}
-	nftHooks    = map[string]Hook{"ingress": Ingress, "prerouting": Prerouting, "input": Input}
+	nftFamilies = map[string]lvs.Family{"ip": lvs.IPv4, "ip6": lvs.IPv6}
+	nftHooks    = map[string]hook{"ingress": ingress, "prerouting": prerouting, "input": localIn}
 )
 
-// ParseNFT parses the output of "nft -j list ruleset". It skips the chains that were already read from iptables-save
-// (known), because nft can't show all of their rules.
-func ParseNFT(text []byte, known []Chain) ([]Chain, error) {
-	var ruleset struct{ Nftables []nftObject }
-	if err := json.Unmarshal(text, &ruleset); err != nil {
-		return nil, fmt.Errorf("nft -j list ruleset: %w", err)
-	}
-	var chains []Chain
-	user := userChains{}
-	for _, o := range ruleset.Nftables {
-		if c := o.Chain; c != nil {
-			if c.Hook == "" { // a regular chain, which rules can jump to
-				user["nft "+c.Family+" "+c.Table+" "+c.Name] = nil
-			}
-			family, supported := nftFamilies[c.Family]
-			hook, hooked := nftHooks[c.Hook]
-			if c.Table == ownTable || !supported || !hooked || c.Type != "filter" || seenByIPTables(known, family, c.Table, c.Name) {
-				continue
-			}
-			made := Chain{
-				Where: "nft " + c.Family + " " + c.Table + " " + c.Name, Family: family, Hook: hook, Priority: c.Prio,
-				Drops: c.Policy == "drop",
-			}
-			if hook == Ingress {
-				made.Problem = "it is for some interfaces, which nft does not tell" // not before nft 1.0.7
-			}
-			chains = append(chains, made)
-		}
-		if o.Rule == nil {
-			continue
-		}
-		where := "nft " + o.Rule.Family + " " + o.Rule.Table + " " + o.Rule.Chain
-		r := Rule{Where: where}
-		if family := nftFamilies[o.Rule.Family]; family != 0 {
-			r.Match.Families = []lvs.Family{family}
-		}
-		var words []string
-		for _, expr := range o.Rule.Expr {
-			for kind, body := range expr {
-				words = append(words, string(body))
-				r.nftStatement(kind, body)
-			}
-		}
-		r.Text = strings.Join(words, " ")
-		if r.To != "" {
-			r.To = "nft " + o.Rule.Family + " " + o.Rule.Table + " " + r.To
-		}
-		i := slices.IndexFunc(chains, func(c Chain) bool { return c.Where == where })
-		if i < 0 {
-			r.Number = len(user[where]) + 1
-			user[where] = append(user[where], r)
-			continue
-		}
-		chains[i].Own++
-		r.Number = chains[i].Own
-		chains[i].Rules = append(chains[i].Rules, r)
-	}
-	user.follow(chains)
-	return chains, nil
+// An nftParser turns nft's objects into chains.
+type nftParser struct {
+	outline nftOutline
+	left    *budget
+	all     []*chain
+	chains  map[nftName]*chain
+	rules   map[*chain][]*nftRule
+	sets    map[nftName]*nftSet
 }
 
-// seenByIPTables reports whether an nftables chain is among the chains already read from iptables-save (known). It may be
-// missing because iptables-save prints nothing for a table with rules that only nft can create.
-func seenByIPTables(known []Chain, family lvs.Family, table, name string) bool {
-	return slices.ContainsFunc(known, func(c Chain) bool {
-		return c.Family == family && strings.HasSuffix(c.Where, " "+table+" "+name) && !strings.Contains(c.Where, "-legacy ")
-	})
+// parseNFT parses the output of "nft -j list ruleset".
+//
+// The tables of iptables-nft are in there too, and neither program shows all rules correctly: nft hides the options of
+// iptables' extensions, and iptables-save drops what only nft can write, sometimes silently. So a rule is taken from the
+// twins, which iptables-nft-save printed, only if it has such an extension.
+func parseNFT(text string, outline nftOutline, twins []*iptablesChains, left *budget) ([]*chain, error) {
+	if strings.Count(text, `{"rule":`)+strings.Count(text, `{"chain":`) > maxRules {
+		return nil, errTooManyRules
+	}
+	if strings.Count(text, ",") > maxParts {
+		return nil, errTooManyValues
+	}
+	p := &nftParser{
+		outline: outline, left: left,
+		chains: map[nftName]*chain{}, rules: map[*chain][]*nftRule{}, sets: map[nftName]*nftSet{},
+	}
+	if err := p.decode(text); err != nil {
+		return nil, err
+	}
+	twinOf, original := map[*chain]*chain{}, map[*chain]*chain{}
+	for name, c := range p.chains {
+		for _, t := range twins {
+			if twin := t.byName[name.table+" "+name.name]; twin != nil && t.family == nftFamilies[name.family] {
+				original[twin] = c
+				if twin.count == len(p.rules[c]) {
+					twinOf[c], c.where = twin, twin.where
+				}
+			}
+		}
+	}
+	for _, c := range p.all {
+		for _, r := range p.rules[c] {
+			p.addRule(c, r, twinOf[c], original)
+			if !left.spend(0) {
+				return nil, errTooManyValues
+			}
+		}
+	}
+	return p.all, nil
 }
 
-func (r *Rule) nftStatement(kind string, body json.RawMessage) {
-	switch kind {
-	case "match":
-		r.nftMatch(body)
-	case "mangle":
-		r.nftMangle(body)
-	case "accept":
-		r.End = Accepts
-	case "return":
-		r.End = Returns
-	case "drop", "reject":
-		r.End = Denies
-	case "counter", "log", "comment":
-	case "jump", "goto":
-		var to struct{ Target string }
-		_ = json.Unmarshal(body, &to) // even without a name, the packet leaves the chain
-		r.End, r.To, r.Goto = Leaves, to.Target, kind == "goto"
-	case "queue", "fwd", "synproxy":
-		r.End = Leaves
-	case "xt": // an iptables extension that nft can't show; a verdict may follow
-		r.setProblem("it has a part of iptables that nft cannot tell")
-		r.End = Leaves
-	case "vmap":
-		r.setProblem("it has a verdict map")
-		r.End = Leaves
-	default:
-		r.setProblem("it has %s, which Drover does not support", kind)
+// decode reads the objects one at a time, and leaves rules and elements as text.
+func (p *nftParser) decode(text string) error {
+	d := json.NewDecoder(strings.NewReader(text))
+	for _, want := range []json.Token{json.Delim('{'), "nftables", json.Delim('[')} {
+		if got, err := d.Token(); err != nil || got != want {
+			return errors.New("expected a ruleset in JSON")
+		}
 	}
+	for n := 0; d.More(); n++ {
+		var o nftObject
+		if err := d.Decode(&o); err != nil {
+			return err
+		}
+		if n > 2*maxRules { // tables, sets and counters are objects too
+			return errTooManyRules
+		}
+		if err := p.add(o); err != nil {
+			return err
+		}
+	}
+	_, err := d.Token() // fails if the text was cut off
+	return err
+}
+
+func (p *nftParser) add(o nftObject) error {
+	for _, s := range []*nftSet{o.Set, o.Map} {
+		if s != nil {
+			p.sets[nftName{s.Family, s.Table, s.Name}] = s
+		}
+	}
+	if c := o.Chain; c != nil {
+		made := &chain{
+			where: "nft " + c.Family + " " + c.Table + " " + c.Name, family: nftFamilies[c.Family],
+			hook: nftHooks[c.Hook], priority: c.Prio, nat: c.Type == "nat", drops: c.Policy == "drop",
+		}
+		switch {
+		case c.Table == ownTable || c.Family == "arp" || p.outline.dormant[nftName{c.Family, c.Table, ""}]:
+			made.hook = noHook
+		case c.Family == "bridge" && made.hook != noHook:
+			made.hook = ingress
+		}
+		p.all, p.chains[nftName{c.Family, c.Table, c.Name}] = append(p.all, made), made
+	}
+	if r := o.Rule; r != nil {
+		c := p.chains[nftName{r.Family, r.Table, r.Chain}]
+		if c == nil {
+			return fmt.Errorf("chain %q is not declared", clip(r.Chain))
+		}
+		p.rules[c] = append(p.rules[c], r)
+		p.noteChangedSets(r)
+	}
+	return nil
+}
+
+// noteChangedSets marks the sets that a rule changes, as in "add @seen { ip saddr }".
+func (p *nftParser) noteChangedSets(r *nftRule) {
+	if !bytes.Contains(r.Expr, []byte(`"elem"`)) && !bytes.Contains(r.Expr, []byte(`"meter"`)) {
+		return
+	}
+	for _, statement := range list(p.tree(r.Expr)) {
+		_, body := only(statement)
+		for _, key := range []string{"set", "map", "name"} {
+			if s := p.set(r, str(get(body, key))); s != nil {
+				s.changing = true
+			}
+		}
+	}
+}
+
+// addRule parses a rule and appends it to c. twin is the same chain as iptables printed it, or nil.
+func (p *nftParser) addRule(c *chain, r *nftRule, twin *chain, original map[*chain]*chain) {
+	c.count++
+	at := Place{c.where, c.count, p.outline.text[nftHandle{r.Family, r.Table, r.Handle}]}
+	if twin != nil {
+		t := twin.rules[c.count-1]
+		if bytes.Contains(r.Expr, []byte(`{"xt":`)) && (t.to == nil || original[t.to] != nil) {
+			t.to = original[t.to]
+			c.rules = append(c.rules, t)
+			return
+		}
+		if bytes.Contains(r.Expr, []byte(`{"counter":`)) { // iptables adds one to each rule
+			at.Text = t.Text
+		}
+	}
+	b := nftBuilder{nftParser: p, from: r, rule: &rule{Place: at}}
+	c.rules = append(c.rules, b.build()...)
 }

@@ -1,195 +1,145 @@
 package firewall
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
-
-	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// nftMatch parses one match expression and adds it to the rule's conditions. A packet must meet all of them.
-func (r *Rule) nftMatch(body json.RawMessage) {
-	before := r.Match
-	r.Match = Match{}
-	r.nftCondition(body)
-	m := r.Match
-	r.Match = before
-	r.also(m)
+// nftFields maps the left side of a match to the field that it reads.
+var nftFields = map[string]field{
+	"ip saddr": source, "ip6 saddr": source, "ip daddr": destination, "ip6 daddr": destination,
+	"tcp sport": sourcePort, "udp sport": sourcePort, "sctp sport": sourcePort, "th sport": sourcePort,
+	"tcp dport": port, "udp dport": port, "sctp dport": port, "th dport": port,
+	"meta l4proto": protocol, "ip protocol": protocol, "ip6 nexthdr": protocol,
+	"meta nfproto": family, "meta protocol": family,
+	"meta iifname": inInterface, "meta iif": inInterface,
+	"meta mark": mark, "ct state": ctState, "ct status": ctStatus, "tcp flags": tcpFlags, "ip frag-off": fragment,
 }
 
-func (r *Rule) nftCondition(body json.RawMessage) {
-	var m struct {
-		Op   string
-		Left struct {
-			Payload  *struct{ Protocol, Field string }
-			Meta, CT *struct{ Key string }
-		}
-		Right json.RawMessage
-	}
-	if err := json.Unmarshal(body, &m); err != nil || m.Left.Payload == nil && m.Left.Meta == nil {
-		if err == nil && m.Left.CT != nil && m.Left.CT.Key == "state" && m.Op != "!=" && r.nftState(m.Right) {
-			return
-		}
-		r.setProblem("it matches what Drover can't: %s", body)
-		return
-	}
-	what := ""
-	if m.Left.Meta != nil {
-		what = "meta " + m.Left.Meta.Key
-	} else {
-		what = m.Left.Payload.Protocol + " " + m.Left.Payload.Field
-		// A field of one family's header says which family it is.
-		if f := nftFamilies[m.Left.Payload.Protocol]; f != 0 && !slices.Contains(r.Match.Families, f) {
-			r.Match.Families = append(r.Match.Families, f)
-		}
-	}
-	if m.Op != "==" && m.Op != "in" {
-		r.setProblem("it matches %s %s", what, m.Op)
-		return
-	}
-	values, err := nftValues(m.Right)
-	if err == nil && len(values) == 0 {
-		err = errors.New("an empty set")
-	}
-	if err != nil {
-		r.setProblem("%s: %v", what, err)
-		return
-	}
-	for _, v := range values {
-		r.nftAddValue(what, v)
-	}
+// nftConstants maps the left side of a match to the value that it has for every packet to a VIP.
+var nftConstants = map[string]string{"meta pkttype": "host", "fib daddr type": "local", "meta oifname": "", "meta oif": ""}
+
+// An nftKey is the left side of a match.
+type nftKey struct {
+	name    string // as nft prints it, such as "ip saddr"
+	field   field
+	mask    uint32
+	implied []condition // "tcp dport" matches TCP only, also if the match is negated
 }
 
-// nftState parses a "ct state" match, and reports whether it includes "new".
-func (r *Rule) nftState(body json.RawMessage) bool {
-	var states []string
-	var set struct{ Set []string }
-	if json.Unmarshal(body, &states) != nil {
-		states = make([]string, 1)
-		if json.Unmarshal(body, &states[0]) != nil && json.Unmarshal(body, &set) == nil {
-			states = set.Set
+func parseKey(v any) nftKey {
+	kind, body := only(v)
+	k := nftKey{name: kind, mask: allBits}
+	switch kind {
+	case "&":
+		sides := list(body)
+		if len(sides) != 2 {
+			return k
 		}
+		k = parseKey(sides[0])
+		mask, ok := nftBits(k.field, sides[1])
+		if k.mask &= mask; !ok || k.field < sourcePort {
+			k.name, k.field = "a part of "+strings.TrimPrefix(k.name, "a part of "), unknownField
+		}
+		return k
+	case "payload":
+		header := str(get(body, "protocol"))
+		k.name, k.implied = header+" "+str(get(body, "field")), impliedBy(header)
+	case "meta", "ct":
+		k.name += " " + str(get(body, "key"))
+		if k.name == "ct status" {
+			k.implied = []condition{equals(ctState, stateNew)}
+		}
+	case "exthdr":
+		if get(body, "field") != nil {
+			k.implied = []condition{always(false)}
+		}
+	case "fib":
+		for _, flag := range list(get(body, "flags")) {
+			k.name += " " + str(flag)
+		}
+		k.name += " " + str(get(body, "result"))
 	}
-	r.Stray = r.Stray || slices.Equal(states, []string{"invalid"})
-	r.New = r.New || slices.Contains(states, "new")
-	return slices.Contains(states, "new")
+	k.field = nftFields[k.name]
+	return k
 }
 
-// An nftValue is a number, a word, a prefix or a range of numbers.
-type nftValue struct {
-	number      *uint32
-	word        string
-	prefix      string
-	first, last uint32
+// impliedBy returns the conditions under which a packet has the header.
+func impliedBy(header string) []condition {
+	if n, ok := symbols[family][header]; ok {
+		return []condition{equals(family, n)}
+	}
+	if slices.Contains([]string{"tcp", "udp", "sctp", "icmp", "icmpv6", "igmp", "udplite", "dccp", "ah", "esp", "comp", "gre"}, header) {
+		n, _ := protocol.number(header)
+		return []condition{equals(protocol, n)}
+	}
+	return nil
 }
 
-// nftValues parses the right side of a match: a single value, or the elements of an anonymous set.
-func nftValues(body json.RawMessage) ([]nftValue, error) {
-	var n uint32
-	if json.Unmarshal(body, &n) == nil {
-		return []nftValue{{number: &n, first: n, last: n}}, nil
+// match returns the conditions of "LEFT OP RIGHT".
+func (b *nftBuilder) match(op string, left, right any) (all []condition) {
+	parts := []any{left}
+	if kind, body := only(left); kind == "concat" {
+		parts = list(body)
 	}
-	var word string
-	if json.Unmarshal(body, &word) == nil {
-		if strings.HasPrefix(word, "@") {
-			return nil, fmt.Errorf("a named set (%s)", word)
+	var keys []nftKey
+	for _, part := range parts {
+		k := parseKey(part)
+		keys, all = append(keys, k), append(all, k.implied...)
+	}
+	b.left.spend(len(keys))
+	if len(keys) == 1 {
+		if c, ok := keys[0].special(op, right); ok {
+			return append(all, c)
 		}
-		return []nftValue{{word: word}}, nil
 	}
-	var compound struct {
-		Set    []json.RawMessage
-		Prefix *struct {
-			Addr string
-			Len  int
-		}
-		Range []json.RawMessage
+	if len(keys) == 0 || op != "==" && op != "!=" && op != "in" {
+		return append(all, unknown("it compares in a way that Drover can't (%s)", op))
 	}
-	if err := json.Unmarshal(body, &compound); err != nil {
-		return nil, fmt.Errorf("%s is not read", body)
-	}
-	switch {
-	case compound.Prefix != nil:
-		return []nftValue{{prefix: fmt.Sprintf("%s/%d", compound.Prefix.Addr, compound.Prefix.Len)}}, nil
-	case len(compound.Range) == 2:
-		var v nftValue
-		if json.Unmarshal(compound.Range[0], &v.first) == nil && json.Unmarshal(compound.Range[1], &v.last) == nil {
-			return []nftValue{v}, nil
-		}
-	case compound.Set != nil:
-		var all []nftValue
-		for _, element := range compound.Set {
-			values, err := nftValues(element)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, values...)
-		}
-		return all, nil
-	}
-	return nil, fmt.Errorf("%s is not read", body)
+	return append(all, b.lookup(keys, right).negated(op == "!="))
 }
 
-// nftAddValue adds v to the values that the rule matches in one packet field. what names the field, such as "ip saddr".
-func (r *Rule) nftAddValue(what string, v nftValue) {
-	switch what {
-	case "ip saddr", "ip6 saddr":
-		r.nftAddress(&r.Match.Sources, v)
-	case "ip daddr", "ip6 daddr":
-		r.nftAddress(&r.Match.Destinations, v)
-	case "tcp dport", "udp dport", "th dport", "tcp sport", "udp sport", "th sport":
-		r.nftPorts(what, v)
-	case "meta l4proto", "ip protocol", "ip6 nexthdr":
-		p, known := map[string]lvs.Protocol{"tcp": lvs.TCP, "udp": lvs.UDP, "icmp": 1, "ipv6-icmp": 58, "sctp": lvs.SCTP}[v.word]
-		if v.number != nil && *v.number < 256 {
-			p, known = lvs.Protocol(*v.number), true
-		}
-		if !known {
-			r.setProblem("protocol %s is not known", v.word)
-		}
-		r.Match.Protocols = append(r.Match.Protocols, p)
-	case "meta iifname", "meta iif":
-		if v.word == "" || strings.HasSuffix(v.word, "*") {
-			r.setProblem("it matches interfaces by more than a name")
-			return
-		}
-		r.Match.Interfaces = append(r.Match.Interfaces, v.word)
-	case "meta nfproto", "meta protocol":
-		family, known := map[string]lvs.Family{"ipv4": lvs.IPv4, "ip": lvs.IPv4, "ipv6": lvs.IPv6, "ip6": lvs.IPv6}[v.word]
-		if !known {
-			r.setProblem("%s %s is not known", what, v.word)
-			return
-		}
-		r.Match.Families = append(r.Match.Families, family)
-	default:
-		r.setProblem("it matches %s, which Drover can't", what)
+// special handles the matches that are not a lookup among values: flags, order, and the route back to the source.
+func (k nftKey) special(op string, right any) (condition, bool) {
+	if strings.HasPrefix(k.name, "fib saddr ") && (strings.HasSuffix(k.name, " oif") || strings.HasSuffix(k.name, " check")) {
+		exists, ok := right.(bool)
+		ok = (ok || str(right) == "0") && (op == "==" || op == "!=")
+		return condition{field: returnPath, not: exists == (op == "!=")}, ok
 	}
+	n, ok := nftBits(k.field, right)
+	if !ok || k.field < sourcePort {
+		return condition{}, false
+	}
+	above := condition{field: k.field, mask: k.mask, values: &values{spans: []span{{n, allBits}}}}
+	below := condition{field: k.field, mask: k.mask, values: &values{spans: []span{{0, n}}}}
+	switch op {
+	case "in":
+		return hasAny(k.field, k.mask&n), k.field == ctState || k.field == ctStatus || k.field == tcpFlags
+	case "!":
+		return masked(k.field, k.mask&n, 0), true
+	case ">=", "<":
+		return above.negated(op == "<"), true
+	case "<=", ">":
+		return below.negated(op == ">"), true
+	}
+	return condition{}, false
 }
 
-func (r *Rule) nftAddress(to *[]netip.Prefix, v nftValue) {
-	if v.prefix == "" && v.word == "" {
-		r.setProblem("a range of addresses")
-		return
+// nftBits parses a number, a name, or a list of flags.
+func nftBits(f field, v any) (bits uint32, ok bool) {
+	parts, isList := v.([]any)
+	if kind, body := only(v); kind == "|" {
+		parts, isList = body.([]any)
 	}
-	r.prefix(to, v.prefix+v.word)
-}
-
-// nftPorts adds a port or a range to the rule's Match, with the protocol that "tcp dport" implies.
-func (r *Rule) nftPorts(what string, v nftValue) {
-	protocol, field, _ := strings.Cut(what, " ")
-	if p, ok := map[string]lvs.Protocol{"tcp": lvs.TCP, "udp": lvs.UDP}[protocol]; ok && !slices.Contains(r.Match.Protocols, p) {
-		r.Match.Protocols = append(r.Match.Protocols, p)
+	if !isList {
+		return f.number(str(v))
 	}
-	if v.word != "" || v.prefix != "" || v.last > 65535 {
-		r.setProblem("ports %s%s: not numbers", v.word, v.prefix)
-		return
+	for _, part := range parts {
+		bit, ok := nftBits(f, part)
+		if !ok {
+			return 0, false
+		}
+		bits |= bit
 	}
-	to := &r.Match.Ports
-	if field == "sport" {
-		to = &r.Match.SourcePorts
-	}
-	*to = append(*to, lvs.PortRange{First: uint16(v.first), Last: uint16(v.last)})
+	return bits, len(parts) > 0
 }
