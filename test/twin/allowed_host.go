@@ -65,8 +65,8 @@ func vmacSysctl(m *moment, d difference) bool {
 		return m.history.has("all/rp_filter 1") && (untouched || isVMAC(link) && d.drover == "2")
 	case name == "disable_ipv6": // keepalived leaves IPv6 on if the instance has an IPv6 address, wherever that is
 		return isVMAC(link) && d.keepalived == "0" && m.history.has("virtual_ipaddress_excluded > 2001:")
-	case isVMAC(link): // one for IPv6, which has no IPv4 address to answer for
-		return name == "arp_ignore" && d.keepalived == "1" && strings.HasPrefix(m.drover["vmac "+link], "00:00:5e:00:02:")
+	case isVMAC(link): // one for IPv6, on which keepalived 2.2.7 answers ARP for the host
+		return name == "arp_ignore" && d.drover == "1" && strings.HasPrefix(m.drover["vmac "+link], "00:00:5e:00:02:")
 	case !slices.Contains(links, link):
 		return false
 	case name == "arp_filter":

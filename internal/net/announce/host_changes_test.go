@@ -12,6 +12,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
 )
 
@@ -125,6 +126,25 @@ func TestHostKeepsOwnAddress(t *testing.T) {
 		}
 		if after := links.Addresses(t); !slices.Equal(after, before) {
 			t.Errorf("addresses %v, want %v", after, before)
+		}
+	}, eth0)
+}
+
+// TestIPv6VMAC: it holds its VIPs even if new interfaces have IPv6 disabled. It answers no ARP request for the host's IPv4
+// addresses, and takes no address or route from a router advertisement.
+func TestIPv6VMAC(t *testing.T) {
+	t.Parallel()
+	links.Within(t, func() {
+		var h Host
+		err := sysctl.Set("net/ipv6/conf/default/disable_ipv6", "1")
+		_, vmacs := h.SetVMACs(nil, []VMAC{{Name: "v0", Base: "eth0", MAC: [6]byte{0, 0, 0x5e, 0, 2, 51}, IPv6: true}})
+		if err := errors.Join(err, errorOf(vmacs), errorOf(h.Add([]Lease{leaseOn("v0", "2001:db8::100/64")}))); err != nil {
+			t.Error(err)
+		}
+		for name, want := range map[string]string{"net/ipv4/conf/v0/arp_ignore": "1", "net/ipv6/conf/v0/accept_ra": "0"} {
+			if got, err := sysctl.Get(name); got != want {
+				t.Errorf("%s = %q, %v, want %s", name, got, err, want)
+			}
 		}
 	}, eth0)
 }

@@ -46,11 +46,7 @@ const nl6AddrGenModeNone = 1
 // configure sets up a VMAC and its parent, so that the kernel answers for each address only on the interface that has it.
 func (h *Host) configure(v *VMAC, link netlink.Link) error {
 	if v.IPv6 {
-		err := h.setAlias(link, aliasMark)
-		if err == nil && link.Attrs().Flags&net.FlagUp == 0 { // suppress the automatic link-local address
-			err = netlink.LinkSetIP6AddrGenMode(link, nl6AddrGenModeNone)
-		}
-		return err
+		return h.configureIPv6(v.Name, link)
 	}
 	if err := h.configureParent(v.Base, link); err != nil {
 		return err
@@ -73,6 +69,22 @@ func (h *Host) configure(v *VMAC, link netlink.Link) error {
 		return err
 	}
 	return nil
+}
+
+// configureIPv6 sets up an IPv6 VMAC to have its VIPs and nothing else. The MAC moves to another director, so it must not
+// answer ARP for the host's IPv4 addresses, nor make addresses of its own (RFC 9568, Section 7.4).
+func (h *Host) configureIPv6(name string, link netlink.Link) error {
+	err := h.setAlias(link, aliasMark)
+	if err == nil && link.Attrs().Flags&net.FlagUp == 0 { // suppress the automatic link-local address
+		err = netlink.LinkSetIP6AddrGenMode(link, nl6AddrGenModeNone)
+	}
+	ipv6 := "net/ipv6/conf/" + name
+	for _, s := range [][2]string{{ipv4Setting(name, "arp_ignore"), "1"}, {ipv6 + "/accept_ra", "0"}, {ipv6 + "/disable_ipv6", "0"}} {
+		if err == nil {
+			_, err = ensureSetting(s[0], s[1])
+		}
+	}
+	return err
 }
 
 // configureParent applies parentSysctls, after it has recorded their old values in the VMAC's alias.
