@@ -1,10 +1,13 @@
 package notify
 
 import (
+	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"mime"
 	"mime/quotedprintable"
+	"net"
 	"net/mail"
 	"os"
 	"slices"
@@ -40,8 +43,18 @@ func sender(g *config.Global) string {
 	if g.EmailFrom != "" {
 		return g.EmailFrom
 	}
+	return "keepalived@" + fullHostName()
+}
+
+// fullHostName returns this host's name, with its domain if /etc/hosts has that. SMTP requires the domain (RFC 5321, Section
+// 2.3.5). It doesn't ask DNS, which may be part of the failure that the mail reports.
+func fullHostName() string {
 	host, _ := os.Hostname()
-	return "keepalived@" + host
+	hostsOnly := &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported }}
+	if full, err := hostsOnly.LookupCNAME(context.Background(), host); err == nil && strings.HasPrefix(full, host+".") {
+		return strings.TrimSuffix(full, ".")
+	}
+	return host
 }
 
 // formatMail returns one mail (RFC 5322) that reports a batch of events. Its subject is that of the most severe event.
@@ -56,7 +69,6 @@ func formatMail(g *config.Global, batch []*notice) string {
 		to = append(to, formatAddress(address))
 	}
 	body, encoding := encodeBody(mailBody(batch))
-	host, _ := os.Hostname()
 	var out strings.Builder
 	for _, header := range [][2]string{
 		{"Date", batch[0].Time.Format(time.RFC1123Z)},
@@ -64,12 +76,12 @@ func formatMail(g *config.Global, batch []*notice) string {
 		{"To", strings.Join(to, ", ")},
 		{"Subject", strings.ReplaceAll(mime.BEncoding.Encode("utf-8", oneLine(title)), "?= =?", "?=\r\n =?")},
 		{"X-Mailer", "Drover"},
-		{"Message-ID", "<" + rand.Text() + "@" + host + ">"},
+		{"Message-ID", "<" + rand.Text() + "@" + fullHostName() + ">"},
 		{"MIME-Version", "1.0"},
 		{"Content-Type", "text/plain; charset=utf-8"},
 		{"Content-Transfer-Encoding", encoding},
 	} {
-		out.WriteString(header[0] + ": " + header[1] + "\r\n")
+		out.WriteString(fold(header[0]+": "+header[1]) + "\r\n")
 	}
 	return out.String() + "\r\n" + body
 }
@@ -91,6 +103,26 @@ func mailBody(batch []*notice) string {
 
 // maxLineLength is the length of the longest line that a mail may have, in bytes without the CRLF (RFC 5322, Section 2.1.1).
 const maxLineLength = 998
+
+// fold breaks a header's lines at spaces, where they are longer than maxLineLength (RFC 5322, Section 2.2.3).
+func fold(header string) string {
+	var out strings.Builder
+	length := 0
+	for i, word := range strings.Split(header, " ") {
+		if i > 0 {
+			word = " " + word
+		}
+		if i > 1 && length+len(word) > maxLineLength {
+			out.WriteString("\r\n")
+			length = 0
+		}
+		out.WriteString(word)
+		if length += len(word); strings.HasSuffix(word, "\n") { // already folded here
+			length = 0
+		}
+	}
+	return out.String()
+}
 
 // encodeBody returns text and the name of its transfer encoding. It leaves short lines of ASCII as they are.
 func encodeBody(text string) (body, encoding string) {

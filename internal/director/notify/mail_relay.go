@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/smtp"
 	"net/textproto"
-	"os"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -71,7 +70,7 @@ func greet(conn net.Conn, g *config.Global) (*smtp.Client, error) {
 	}
 	name := g.SMTPHelo
 	if name == "" {
-		name, _ = os.Hostname()
+		name = fullHostName()
 	}
 	if err := client.Hello(name); err != nil {
 		return nil, fmt.Errorf("HELO: %w", err)

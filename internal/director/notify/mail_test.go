@@ -8,6 +8,7 @@ import (
 	"net/mail"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -139,5 +140,25 @@ func TestOneBadRecipient(t *testing.T) {
 	}
 	if first, second := <-messages, <-messages; !strings.Contains(first, "TO:<root>") || strings.Count(second, "RCPT") != 1 || !strings.Contains(second, "TO:<greylisted@") {
 		t.Errorf("the mails:\n%s\n%s", first, second)
+	}
+}
+
+// TestLongHeaders: no line is longer than RFC 5322 allows, and folding loses nothing.
+func TestLongHeaders(t *testing.T) {
+	t.Parallel()
+	g := &config.Global{NotificationEmail: slices.Repeat([]string{"operations-team@example.com"}, 80)}
+	title := strings.Repeat("the disk is full, ", 100) + "really"
+	text := formatMail(g, []*notice{{Event: status.Event{Message: title}, router: "lvs1"}})
+	for line := range strings.SplitSeq(text, "\r\n") {
+		if len(line) > maxLineLength {
+			t.Errorf("a line has %d bytes: %.20s", len(line), line)
+		}
+	}
+	m, err := mail.ReadMessage(strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if to, err := m.Header.AddressList("To"); len(to) != 80 || m.Header.Get("Subject") != "[lvs1] "+title {
+		t.Errorf("%d recipients, %v; subject %q", len(to), err, m.Header.Get("Subject"))
 	}
 }

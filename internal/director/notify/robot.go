@@ -121,10 +121,14 @@ func robotError(answer []byte) error {
 		ErrMsg  string
 		Code    json.Number // Feishu
 		Msg     string
+		Punish  string // DingTalk, in place of an error code
 	}
 	_ = json.Unmarshal(answer, &result) // a relay may answer in plain text; the HTTP status decides then
 	if code := cmp.Or(result.ErrCode, result.Code, "0"); code != "0" {
 		return fmt.Errorf("error %s: %s", code, cmp.Or(result.ErrMsg, result.Msg))
+	}
+	if result.Punish != "" {
+		return errors.New("DingTalk blocks this IP address for 5 minutes: it has made too many calls")
 	}
 	return nil
 }

@@ -20,6 +20,8 @@ import (
 const (
 	// hookTimeout is the timeout of one call to a web hook.
 	hookTimeout = 10 * time.Second
+	// drainTimeout is how long the body of a generic hook's answer may take, once the status has reported success.
+	drainTimeout = 100 * time.Millisecond
 	// maxRedirects is how many redirects one call follows.
 	maxRedirects = 10
 )
@@ -70,7 +72,7 @@ func (h *webhook) send(ctx context.Context, waiting []*notice, _ bool) (int, err
 	return n, err
 }
 
-// post sends body as JSON, and returns the start of the answer. Its errors have no secrets.
+// post sends body as JSON, and returns the start of a robot's answer. Its errors have no secrets.
 func (h *webhook) post(ctx context.Context, address string, body any) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, hookTimeout)
 	defer cancel()
@@ -88,8 +90,14 @@ func (h *webhook) post(ctx context.Context, address string, body any) ([]byte, e
 		return nil, h.masked(err)
 	}
 	defer response.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(response.Body, 4096))
-	if response.StatusCode/100 == 2 {
+	accepted, rest := response.StatusCode/100 == 2, io.LimitReader(response.Body, 4096)
+	if accepted && !isRobot(h.Webhook) { // the status decides; the body is only read to reuse the connection
+		defer time.AfterFunc(drainTimeout, cancel).Stop()
+		_, _ = io.Copy(io.Discard, rest)
+		return nil, nil
+	}
+	answer, err := io.ReadAll(rest)
+	if accepted {
 		return answer, h.masked(err)
 	}
 	err = h.masked(fmt.Errorf("%s: %s", response.Status, oneLine(string(answer))))

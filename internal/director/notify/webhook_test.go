@@ -2,6 +2,7 @@ package notify
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -20,6 +21,7 @@ func TestRobotRefuses(t *testing.T) {
 		calls                      int32
 	}{
 		{"dingtalk", `{"errcode":310000,"errmsg":"sign not match"}`, `{"errcode":0,"errmsg":"ok"}`, "error 310000: sign not match", 2},
+		{"dingtalk", `{"status":1111,"wait":5,"source":"x5","punish":"deny"}`, `{"errcode":0,"errmsg":"ok"}`, "too many calls", 2},
 		{"wecom", `{"errcode":93000,"errmsg":"invalid SECRET-KEY"}`, `{"errcode":0,"errmsg":"ok"}`, "error 93000: invalid ***", 2},
 		{"feishu", `{"code":11232,"data":{},"msg":"frequency limited"}`, `{"StatusCode":0,"code":0,"msg":"success"}`, "error 11232: frequency limited", 2},
 		{"generic", `{"code":200}`, "", "", 1},
@@ -42,5 +44,25 @@ func TestRobotRefuses(t *testing.T) {
 				t.Errorf("%d calls, want %d and %q in the log:\n%s", calls.Load(), c.calls, c.logged, log.text())
 			}
 		})
+	}
+}
+
+// TestStatusDecides: a generic hook that answers 200 has the event, even if the rest of its answer never comes.
+func TestStatusDecides(t *testing.T) {
+	t.Parallel()
+	for name, handler := range map[string]http.HandlerFunc{
+		"cut short": func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Content-Length", "10") },
+		"endless": func(w http.ResponseWriter, r *http.Request) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			_ = http.NewResponseController(w).Flush()
+			<-r.Context().Done()
+		},
+	} {
+		server := httptest.NewServer(handler)
+		t.Cleanup(server.Close)
+		hook := &webhook{config.Webhook{Kind: "generic", URL: server.URL}, server.Client().Transport}
+		if _, err := hook.send(t.Context(), []*notice{{}}, false); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
