@@ -111,7 +111,8 @@ func (b *builder) finishBFD(s *Statement) bool {
 	if !x.ForVRRP && !x.ForServers {
 		x.ForVRRP, x.ForServers = true, true
 	}
-	if x.TTL == 0 {
+	defaultTTL := x.TTL == 0
+	if defaultTTL {
 		x.TTL = 255
 		if x.Neighbour.Is6() {
 			x.TTL = 64
@@ -132,6 +133,9 @@ func (b *builder) finishBFD(s *Statement) bool {
 		if x.MaxHops > x.TTL {
 			b.errorf(s, "%s: max_hops %d is more than the TTL %d: it is set to the TTL", x.Name, x.MaxHops, x.TTL)
 			x.MaxHops = x.TTL
+		}
+		if defaultTTL && x.Neighbour.Is6() && !x.Multihop { // RFC 5881, Section 5
+			b.report(s, Note, x.Name+" sends with hop limit 64, which routers refuse: set hoplimit 255, also on a keepalived or Drover neighbour", "")
 		}
 		if x.Multihop && x.MaxHops == 0 {
 			b.report(s, Note, x.Name+" has multihop, but refuses packets that have passed a router: set max_hops", "")

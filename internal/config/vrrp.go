@@ -38,6 +38,7 @@ type VRRPDefaults struct {
 	LowerPrioNoAdvert  bool
 	HigherPrioSend     bool
 	SkipCheckAddr      bool
+	ChecksumAsV2       bool // v3_checksum_as_v2
 	CheckUnicastSource bool
 	NotifyPriority     bool // vrrp_notify_priority_changes
 	DynamicInterfaces  bool

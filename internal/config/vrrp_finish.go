@@ -54,6 +54,7 @@ func (b *builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 	i.LowerNoAdvert = *orElse(i.lower, ptr(d.LowerPrioNoAdvert || i.Strict))
 	i.HigherSend = *orElse(i.higher, &d.HigherPrioSend)
 	i.SkipCheckAddr = *orElse(i.skip, &d.SkipCheckAddr)
+	i.ChecksumAsV2 = *orElse(i.checksumAsV2, &d.ChecksumAsV2)
 	i.CheckSource = i.CheckSource || d.CheckUnicastSource
 	i.DownTimerAdverts = *orElse(i.down, &d.DownTimerAdverts)
 	i.GARP = i.garp.or(d.GARP)

@@ -29,6 +29,7 @@ var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
 	{"vrrp_gna_interval", Acted, "seconds between neighbour advertisements", vrrpTime(func(b *builder) *time.Duration { return &defaults(b).GNAInterval })},
 	{"vrrp_startup_delay vrrp_delay_after_boot", Acted, "seconds before VRRP starts", vrrpTime(func(b *builder) *time.Duration { return &global(b).StartupDelay })},
 	{"vrrp_skip_check_adv_addr", Acted, "", storeBool(func(b *builder) *bool { return &defaults(b).SkipCheckAddr })},
+	{"v3_checksum_as_v2", Acted, "of version 2.3: the default for all instances", storeBool(func(b *builder) *bool { return &defaults(b).ChecksumAsV2 })},
 	{"vrrp_check_unicast_src", Acted, "", setTrue(func(b *builder) *bool { return &defaults(b).CheckUnicastSource })},
 	{"vrrp_lower_prio_no_advert", Acted, "", storeBool(func(b *builder) *bool { return &defaults(b).LowerPrioNoAdvert })},
 	{"vrrp_higher_prio_send_advert", Acted, "", storeBool(func(b *builder) *bool { return &defaults(b).HigherPrioSend })},

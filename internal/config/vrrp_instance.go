@@ -11,6 +11,7 @@ import (
 // An instanceBuild is a VRRP instance that is still being parsed. A nil pointer means the default.
 type instanceBuild struct {
 	Instance
+	checksumAsV2                                *bool
 	version                                     *int
 	priority                                    *int
 	advert                                      *time.Duration
@@ -61,7 +62,8 @@ var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 		{"native_ipv6", Acted, "the virtual router is for IPv6", func(b *builder, s *Statement) { b.sameFamily(s, lvs.IPv6, "the instance") }},
 		{"promote_secondaries", Acted, "secondary addresses stay when the primary one is removed; this is always so", setTrue(func(b *builder) *bool { return &instance(b).Promote })},
 		{"owner_ignore_adverts", Acted, "of version 2.4: with priority 255, ignore the adverts of others", setTrue(func(b *builder) *bool { return &instance(b).IgnoreAdverts })},
-		{"v3_checksum_as_v2", Acted, "of version 2.4: compute the checksum without the pseudo-header", setTrue(func(b *builder) *bool { return &instance(b).ChecksumAsV2 })},
+		{"v3_checksum_as_v2", Acted, "of version 2.3: compute the checksum without the pseudo-header", storeOptionalBool(func(b *builder) **bool { return &instance(b).checksumAsV2 })},
+		{"timer_expired_backup thread_timer_expired", Noted, "of version 2.3: a MASTER that has stalled always yields if another director has taken over", nil},
 		{"smtp_alert", Acted, "", storeOptionalBool(func(b *builder) **bool { return &instance(b).alerts })},
 		{"kernel_rx_buf_size", Noted, "Drover sizes its buffers itself", nil},
 		{"linkbeat_use_polling", Noted, "links are watched by netlink", func(b *builder, s *Statement) {

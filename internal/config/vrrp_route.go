@@ -3,6 +3,7 @@ package config
 import (
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -36,6 +37,9 @@ var routeNumbers = strings.Fields("priority metric preference mtu advmss hoplimi
 // routeWords are the options of a route that take one non-numeric value. encap is handled separately: it takes the rest
 // of the line.
 var routeWords = strings.Fields("table tos dsfield protocol proto realms rtt rttvar rto_min expires features congctl pref scope vrf ttl-propagate track_group")
+
+// routeLockable are the routeWords whose value may be preceded by "lock".
+var routeLockable = strings.Fields("rtt rttvar rto_min congctl")
 
 // oldRouteWords maps outdated words, which keepalived accepts with a warning, to their replacements. "or" introduces
 // another next hop.
@@ -109,8 +113,14 @@ func (b *builder) routeWord(s *Statement, r *routeBuild, rest []string) (used in
 		if value == "lock" && len(rest) > 2 {
 			value, used = rest[2], 3
 		}
-		if _, ok := b.numberIn(s, value, 0, 1<<32-1); !ok {
+		n, ok := b.numberIn(s, value, 0, 1<<32-1)
+		if !ok {
 			return 0, false
+		}
+		rest = append(slices.Clone(rest[:used-1]), strconv.Itoa(n)) // ip would read 010 as octal
+	case slices.Contains(routeLockable, word) && value == "lock" && len(rest) > 2:
+		if used = 3; word == "rto_min" { // ip always locks it, and refuses the word
+			rest = []string{word, rest[2]}
 		}
 	case slices.Contains(routeWords, word):
 	case word == "encap":

@@ -51,8 +51,8 @@ var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
 			}
 		}
 	}},
-	{"interval", Acted, "seconds, 1 by default", wholeSeconds(func(b *builder) *time.Duration { return &script(b).Interval })},
-	{"timeout", Acted, "seconds, by default the interval", wholeSeconds(func(b *builder) *time.Duration { return &script(b).Timeout })},
+	{"interval", Acted, "seconds, such as 0.5; 1 by default", scriptTime(func(b *builder) *time.Duration { return &script(b).Interval })},
+	{"timeout", Acted, "seconds, by default the interval", scriptTime(func(b *builder) *time.Duration { return &script(b).Timeout })},
 	{"weight", Acted, "N [reverse]", func(b *builder, s *Statement) {
 		if n, reverse, ok := b.weight(s, s.Values(), 253); ok {
 			script(b).Weight, script(b).Reverse = n, reverse
@@ -64,10 +64,11 @@ var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
 	{"init_fail", Acted, "down until its first run", setTrue(func(b *builder) *bool { return &script(b).InitFail })},
 }}
 
-func wholeSeconds(at func(*builder) *time.Duration) readFunc {
+// scriptTime returns a readFunc for a vrrp_script's interval or timeout. keepalived takes fractions since version 2.3.
+func scriptTime(at func(*builder) *time.Duration) readFunc {
 	return func(b *builder, s *Statement) {
-		if n, ok := b.number(s, 1, 4294); ok {
-			*at(b) = time.Duration(n) * time.Second
+		if d, ok := b.timer(s, time.Millisecond, 4294*time.Second); ok {
+			*at(b) = d
 		}
 	}
 }

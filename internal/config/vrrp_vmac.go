@@ -10,7 +10,7 @@ import (
 // vmacRows are the keywords that give a VRRP instance a virtual interface, such as use_vmac and use_ipvlan, or name its
 // VRF.
 var vmacRows = []row{
-	{"use_vmac", Acted, "[NAME] [MAC]: an interface with the virtual router's MAC address", (*builder).readVMAC},
+	{"use_vmac", Acted, "[[name] NAME] [MAC]: an interface with the virtual router's MAC address", (*builder).readVMAC},
 	{"use_vmac_addr", Acted, "also for addresses on other interfaces", setTrue(func(b *builder) *bool { return &instance(b).VMACAddresses })},
 	{"vmac_xmit_base", Acted, "adverts use the underlying interface", setTrue(func(b *builder) *bool { return &instance(b).xmitBase })},
 	{"use_ipvlan", Noted, "the addresses are on the interface itself, with its MAC address; adverts come from ADDRESS, which the interface must have if there is a unicast_peer", (*builder).readIPVLAN},
@@ -23,9 +23,32 @@ var vmacRows = []row{
 	}},
 }
 
+// linkOptions reads the options that use_vmac and use_ipvlan have had since keepalived 2.3, and returns the other words. An
+// option without its value is the interface's name, as it was before.
+func (b *builder) linkOptions(s *Statement, v *VMAC) (others []string) {
+	for rest := s.Values(); len(rest) > 0; rest = rest[1:] {
+		switch word, hasValue := rest[0], len(rest) > 1 && !isMAC(rest[1]); {
+		case word == "netlink_notify_msg":
+			b.report(s, Note, word+" does nothing", "")
+		case word == "group" && hasValue:
+			b.report(s, Note, "group "+rest[1]+" does nothing: the interface is in the default group", "")
+			rest = rest[1:]
+		case word == "name" && hasValue && isInterfaceName(rest[1]):
+			v.Name, rest = rest[1], rest[1:]
+		default:
+			others = append(others, word)
+		}
+	}
+	return others
+}
+
+func isInterfaceName(word string) bool {
+	return len(word) <= maxInterface && !strings.ContainsAny(word, "/:")
+}
+
 func (b *builder) readVMAC(s *Statement) {
 	v := &VMAC{At: s.At}
-	for _, word := range s.Values() {
+	for _, word := range b.linkOptions(s, v) {
 		switch {
 		case isMAC(word):
 			if strings.HasPrefix(strings.ToLower(word), "00:00:5e:00:0") {
@@ -36,7 +59,7 @@ func (b *builder) readVMAC(s *Statement) {
 			v.MAC = word
 		case v.Name != "":
 			b.errorf(s, "%q: expected [NAME] [MAC]", word)
-		case len(word) > maxInterface || strings.ContainsAny(word, "/:"):
+		case !isInterfaceName(word):
 			b.errorf(s, "%q: expected the name of an interface, %d letters at most", word, maxInterface)
 		default:
 			v.Name = word
@@ -56,7 +79,7 @@ func isMAC(word string) bool {
 
 func (b *builder) readIPVLAN(s *Statement) {
 	v := &VMAC{At: s.At, IPVLAN: true, Mode: "bridge"}
-	for _, word := range s.Values() {
+	for _, word := range b.linkOptions(s, v) {
 		text := word
 		if !strings.Contains(text, "/") && strings.ContainsAny(text, ".:") {
 			text += choose(strings.Contains(text, ":"), "/128", "/32")

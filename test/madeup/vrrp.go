@@ -9,7 +9,7 @@ import (
 func (m *fileMaker) vrrp(n int) {
 	m.block("vrrp_script S1", func() {
 		m.line("script %s", m.pick("/bin/true /bin/nosuch"))
-		m.some(3, m.say("interval", "2|0 0.5 x"), m.say("timeout", "3|0"), m.say("weight", "10 -10|300 x"), m.say("rise", "2|0 x"), m.say("fall", "2|x"), m.flag("init_fail"))
+		m.some(3, m.say("interval", "2|0 -1 x"), m.say("timeout", "3|0"), m.say("weight", "10 -10|300 x"), m.say("rise", "2|0 x"), m.say("fall", "2|x"), m.flag("init_fail"))
 	})
 	m.block("vrrp_track_process P1", func() {
 		m.line("process %s", m.pick("nginx haproxy"))
