@@ -24,6 +24,7 @@ func TestKeepalived23(t *testing.T) {
 			"vrrp_script s {\nscript /bin/true\ninterval 0.25\ntimeout 1.5\n}", "track_script {\ns\n}",
 			func(v *VRRP) any { return fmt.Sprint(v.Scripts[0].Interval, v.Scripts[0].Timeout) }, "250ms 1.5s",
 		},
+		{"", `notify "/bin/true \x41BC"`, func(v *VRRP) any { return v.Instances[0].Notify.Any.Command[1] }, "ABC"},
 		{global, "", checksum, "true"},
 		{global, "v3_checksum_as_v2 off", checksum, "false"},
 		{"", "v3_checksum_as_v2", checksum, "true"},

@@ -108,12 +108,12 @@ func resolveEscape(word *strings.Builder, text string) int {
 		value, _ := strconv.ParseUint(text[:n], 8, 16)
 		word.WriteByte(byte(value))
 		return n
-	case c == 'x':
-		for n < len(text)-1 && strings.IndexByte("0123456789abcdefABCDEF", text[n+1]) >= 0 {
+	case c == 'x': // two digits at most, as since keepalived 2.3
+		for n < min(2, len(text)-1) && strings.IndexByte("0123456789abcdefABCDEF", text[n+1]) >= 0 {
 			n++
 		}
 		if n > 0 {
-			value, _ := strconv.ParseUint(text[1:min(n, 15)+1], 16, 64)
+			value, _ := strconv.ParseUint(text[1:n+1], 16, 8)
 			word.WriteByte(byte(value))
 			return n + 1
 		}
