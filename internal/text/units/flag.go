@@ -18,7 +18,7 @@ func Duration(d *time.Duration, value time.Duration) *DurationFlag {
 // Set parses the value. It accepts a minus sign, so that each command can name its own range.
 func (f *DurationFlag) Set(text string) error {
 	text, negative := strings.CutPrefix(text, "-")
-	d, err := ParseDuration(text)
+	d, err := ParseDuration(decimal(text))
 	if err != nil {
 		return err
 	}
@@ -40,12 +40,21 @@ func (f *DurationFlag) String() string {
 // Type returns the name of the value in the help.
 func (f *DurationFlag) Type() string { return "duration" }
 
+// decimal rewrites a whole number such as 0x100 in decimal, and returns any other text as it is. Options that take numbers
+// accept Go's notations, so those that take units do too.
+func decimal(text string) string {
+	if n, err := strconv.ParseUint(text, 0, 63); err == nil {
+		return strconv.FormatUint(n, 10)
+	}
+	return text
+}
+
 // A SizeFlag is an option whose value ParseSize reads. It implements pflag.Value.
 type SizeFlag int64
 
 // Set parses the value.
 func (f *SizeFlag) Set(text string) error {
-	n, err := ParseSize(text)
+	n, err := ParseSize(decimal(text))
 	if err == nil {
 		*f = SizeFlag(n)
 	}

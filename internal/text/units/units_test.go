@@ -70,3 +70,14 @@ func FuzzSize(f *testing.F) {
 		}
 	})
 }
+
+func TestFlagsTakeGoNumbers(t *testing.T) {
+	var size SizeFlag
+	if err := size.Set("0x100"); err != nil || size != 256 {
+		t.Errorf("size 0x100: got %d, %v", size, err)
+	}
+	var timeout DurationFlag
+	if err := timeout.Set("0x10"); err != nil || time.Duration(timeout) != 16*time.Second {
+		t.Errorf("duration 0x10: got %v, %v", &timeout, err)
+	}
+}
