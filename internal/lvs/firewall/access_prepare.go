@@ -79,3 +79,10 @@ func (im *importer) groupInterfaces() {
 		}
 	}
 }
+
+// testsMark reports whether a condition of one of the rules depends on the packet's mark.
+func testsMark(rules ...*rule) bool {
+	return slices.ContainsFunc(rules, func(r *rule) bool {
+		return slices.ContainsFunc(r.conditions, func(c condition) bool { return c.tests(mark) })
+	})
+}

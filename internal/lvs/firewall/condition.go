@@ -102,6 +102,12 @@ func (c condition) negated(not bool) condition {
 	return c
 }
 
+// tests reports whether the condition reads the field. All alternatives of nft's concatenations read the same fields.
+func (c condition) tests(f field) bool {
+	return c.field == f || c.field == anyOf && len(c.alternatives) > 0 &&
+		slices.ContainsFunc(c.alternatives[0], func(part condition) bool { return part.field == f })
+}
+
 // number parses a number or a name for one.
 func (f field) number(text string) (uint32, bool) {
 	if n, ok := symbols[f][strings.ToLower(text)]; ok {

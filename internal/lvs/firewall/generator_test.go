@@ -115,8 +115,12 @@ func (g generator) nftRules(family string, chains int) (rules string) {
 			continue
 		}
 		matches := g.matches(nftMatches(header), []string{"meta length > 45", "th sport < 30000", "numgen inc mod 2 == 0", "limit rate 1/hour"})
+		then := "‹;; accept; iifname \"in0\" drop›"
+		if !g.opaque && strings.Contains(strings.Join(matches, " "), "meta mark") {
+			then = "" // the import does not follow a rule that tests the mark, changes it, and tests more
+		}
 		rules += g.fill(strings.Join(matches, " ")+" "+g.pick(verdict, verdict, verdict, verdict, "counter", "notrack",
-			"meta mark set ‹1;2;meta mark or 2;meta mark xor 1›‹;; accept; iifname \"in0\" drop›", "meta mark set ‹1;3›",
+			"meta mark set ‹1;2;meta mark or 2;meta mark xor 1›"+then, "meta mark set ‹1;3›",
 			`iifname vmap { "in0" : `+verdict+`, "dmz0" : `+verdict+" }", "ct state vmap { established : accept, new : "+verdict+" }")) + "\n"
 	}
 	return rules

@@ -21,7 +21,7 @@ func TestParseErrors(t *testing.T) {
 		"can't show the":      rules("# Table `filter' is incompatible, use 'nft' tool.\n"),
 		"a ruleset in JSON":   {nft: "nonsense"},
 		"nft: unexpected EOF": {nft: `{"nftables": [{"table": {}}, {"chain": {`},
-		"nft: EOF":            {nft: `{"nftables": [{"table": {}}`},
+		"breaks off":          {nft: `{"nftables": [{"table": {}}`},
 	} {
 		if _, err := d.parse(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

@@ -2,7 +2,6 @@ package firewall
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -18,6 +17,7 @@ type visit struct {
 type markImporter struct {
 	marking []visit
 	ends    []visit // the earlier rules of the base chain that may have ended it
+	rivals  []visit // the marking rules of the earlier base chains with the same priority
 	left    budget
 	tooDeep bool
 }
@@ -26,7 +26,11 @@ type markImporter struct {
 // every rule that would then give a packet another mark than netfilter does. The host has the given interfaces.
 func (rs *Ruleset) Marks(interfaces []string) (rules []lvs.MarkRule, report Report, err error) {
 	im := &markImporter{left: maxServiceSteps}
-	for _, c := range rs.base {
+	sameSince := 0
+	for i, c := range rs.base {
+		if i > 0 && (c.hook != rs.base[i-1].hook || c.order() != rs.base[i-1].order()) {
+			sameSince = len(im.marking)
+		}
 		all := reachable(c)
 		if !im.left.spend(8*len(all)) || !slices.ContainsFunc(all, func(r *rule) bool { return r.mark != nil }) {
 			continue
@@ -41,7 +45,7 @@ func (rs *Ruleset) Marks(interfaces []string) (rules []lvs.MarkRule, report Repo
 		case c.nat:
 			start.problem = "its chain sees only the first packet of a connection"
 		}
-		im.ends = nil
+		im.ends, im.rivals = nil, im.marking[sameSince:]
 		im.follow(c, start, nil, 0)
 	}
 	im.spreadProblems()
@@ -101,6 +105,9 @@ func (im *markImporter) addMarking(v visit, returns []visit) {
 			s.problem = cmp.Or(s.problem, earlier[i].in(v.Where)+" may end the chain before it")
 		}
 	}
+	if i := slices.IndexFunc(im.rivals, func(o visit) bool { return im.overlap(o, v) && *o.mark != *v.mark }); i >= 0 {
+		s.problem = cmp.Or(s.problem, "it may run before or after "+im.rivals[i].Name()+", which has the same priority")
+	}
 	if len(s.Protocols) > 0 {
 		s.Protocols = slices.DeleteFunc(slices.Clone(s.Protocols), func(p lvs.Protocol) bool { return p != lvs.TCP && p != lvs.UDP })
 		if len(s.Protocols) == 0 {
@@ -111,7 +118,7 @@ func (im *markImporter) addMarking(v visit, returns []visit) {
 }
 
 func (im *markImporter) overlap(a, b visit) bool {
-	return im.left.spend(a.selection.size()*b.selection.size()/2) && !a.selection.disjoint(b.selection.match)
+	return im.left.spend(1+a.selection.size()*b.selection.size()/2) && !a.selection.disjoint(b.selection.match)
 }
 
 // spreadProblems leaves out each rule whose packets may get their final mark from a rule that is left out.
@@ -141,47 +148,4 @@ func (p Place) in(chain string) string {
 		return p.Name()[len(chain)+1:]
 	}
 	return p.Name()
-}
-
-// appendRules appends a mark rule for each combination of the selected values.
-func (v visit) appendRules(rules []lvs.MarkRule, interfaces []string, report *Report) []lvs.MarkRule {
-	m := v.selection.match
-	made := []lvs.MarkRule{{Value: v.mark.value, Mask: v.mark.mask}}
-	made = multiply(made, m.Protocols, func(r *lvs.MarkRule, p lvs.Protocol) { r.Protocol = p })
-	made = multiply(made, m.Sources, func(r *lvs.MarkRule, p netip.Prefix) { r.Source = p })
-	made = multiply(made, m.Destinations, func(r *lvs.MarkRule, p netip.Prefix) { r.Destination = p })
-	made = multiply(made, m.SourcePorts, func(r *lvs.MarkRule, p lvs.PortRange) { r.SourcePorts = p })
-	made = multiply(made, m.Ports, func(r *lvs.MarkRule, p lvs.PortRange) { r.Ports = p })
-	made = multiply(made, m.Interfaces, func(r *lvs.MarkRule, name string) { r.Interface = name })
-	if len(made) > maxImported {
-		return append(rules, made...) // the caller refuses them
-	}
-	for _, r := range made {
-		if len(m.Families) == 1 && r.Family() == 0 {
-			r.Only = m.Families[0]
-		}
-		if r.Interface != "" && !slices.Contains(interfaces, r.Interface) {
-			report.Notes.add(Place{Where: "interface " + r.Interface}, absentInterface)
-			continue
-		}
-		rules = append(rules, r)
-	}
-	return rules
-}
-
-// multiply returns a copy of each rule for each of the values, or the rules themselves if there are no values. It stops
-// once it has more than maxImported.
-func multiply[T any](rules []lvs.MarkRule, values []T, set func(*lvs.MarkRule, T)) (all []lvs.MarkRule) {
-	if len(values) == 0 || len(rules) > maxImported {
-		return rules
-	}
-	for _, r := range rules {
-		for _, v := range values {
-			set(&r, v)
-			if all = append(all, r); len(all) > maxImported {
-				return all
-			}
-		}
-	}
-	return all
 }

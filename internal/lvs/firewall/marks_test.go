@@ -43,6 +43,18 @@ func TestMarks(t *testing.T) {
 	}
 }
 
+// TestMarksOfEqualPriority: no program shows which of two such chains runs last.
+func TestMarksOfEqualPriority(t *testing.T) {
+	d := filter("ACCEPT", "-j MARK --set-mark 1")
+	d.iptables = append(d.iptables, iptablesDump{"other", lvs.IPv4, "*filter\n:INPUT ACCEPT\n-A INPUT -j MARK --set-mark 2\n"})
+	ruleset, err := d.parse()
+	must(t, err)
+	rules, report, err := ruleset.Marks(nil)
+	if err != nil || len(rules) > 0 || report.Skipped.Count != 2 {
+		t.Errorf("got %v, %q, %v, want both rules left out", rules, lines(report.Skipped), err)
+	}
+}
+
 // TestMarksOfKernel: each of twenty rules is imported or refused with a reason, and the imported ones mark packets as the
 // kernel does.
 func TestMarksOfKernel(t *testing.T) {

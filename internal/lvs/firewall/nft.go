@@ -47,20 +47,20 @@ var (
 
 // An nftParser turns nft's objects into chains.
 type nftParser struct {
-	outline nftOutline
-	left    *budget
-	all     []*chain
-	chains  map[nftName]*chain
-	rules   map[*chain][]*nftRule
-	sets    map[nftName]*nftSet
+	texts  map[nftHandle]string
+	left   *budget
+	all    []*chain
+	chains map[nftName]*chain
+	rules  map[*chain][]*nftRule
+	sets   map[nftName]*nftSet
 }
 
-// parseNFT parses the output of "nft -j list ruleset".
+// parseNFT parses the output of "nft -j list ruleset", or of several "nft -j list table".
 //
 // The tables of iptables-nft are in there too, and neither program shows all rules correctly: nft hides the options of
 // iptables' extensions, and iptables-save drops what only nft can write, sometimes silently. So a rule is taken from the
 // twins, which iptables-nft-save printed, only if it has such an extension.
-func parseNFT(text string, outline nftOutline, twins []*iptablesChains, left *budget) ([]*chain, error) {
+func parseNFT(text string, texts map[nftHandle]string, twins []*iptablesChains, left *budget) ([]*chain, error) {
 	if strings.Count(text, `{"rule":`)+strings.Count(text, `{"chain":`) > maxRules {
 		return nil, errTooManyRules
 	}
@@ -68,11 +68,13 @@ func parseNFT(text string, outline nftOutline, twins []*iptablesChains, left *bu
 		return nil, errTooManyValues
 	}
 	p := &nftParser{
-		outline: outline, left: left,
+		texts: texts, left: left,
 		chains: map[nftName]*chain{}, rules: map[*chain][]*nftRule{}, sets: map[nftName]*nftSet{},
 	}
-	if err := p.decode(text); err != nil {
-		return nil, err
+	for d := json.NewDecoder(strings.NewReader(text)); d.More(); {
+		if err := p.decode(d); err != nil {
+			return nil, err
+		}
 	}
 	twinOf, original := map[*chain]*chain{}, map[*chain]*chain{}
 	for name, c := range p.chains {
@@ -96,9 +98,8 @@ func parseNFT(text string, outline nftOutline, twins []*iptablesChains, left *bu
 	return p.all, nil
 }
 
-// decode reads the objects one at a time, and leaves rules and elements as text.
-func (p *nftParser) decode(text string) error {
-	d := json.NewDecoder(strings.NewReader(text))
+// decode reads the objects of one listing, one at a time, and leaves rules and elements as text.
+func (p *nftParser) decode(d *json.Decoder) error {
 	for _, want := range []json.Token{json.Delim('{'), "nftables", json.Delim('[')} {
 		if got, err := d.Token(); err != nil || got != want {
 			return errors.New("expected a ruleset in JSON")
@@ -116,8 +117,12 @@ func (p *nftParser) decode(text string) error {
 			return err
 		}
 	}
-	_, err := d.Token() // fails if the text was cut off
-	return err
+	for _, want := range []json.Delim{']', '}'} {
+		if got, err := d.Token(); err != nil || got != want {
+			return errors.New("the JSON breaks off")
+		}
+	}
+	return nil
 }
 
 func (p *nftParser) add(o nftObject) error {
@@ -132,7 +137,7 @@ func (p *nftParser) add(o nftObject) error {
 			hook: nftHooks[c.Hook], priority: c.Prio, nat: c.Type == "nat", drops: c.Policy == "drop",
 		}
 		switch {
-		case c.Table == ownTable || c.Family == "arp" || p.outline.dormant[nftName{c.Family, c.Table, ""}]:
+		case c.Table == ownTable || c.Family == "arp":
 			made.hook = noHook
 		case c.Family == "bridge" && made.hook != noHook:
 			made.hook = ingress
@@ -168,7 +173,7 @@ func (p *nftParser) noteChangedSets(r *nftRule) {
 // addRule parses a rule and appends it to c. twin is the same chain as iptables printed it, or nil.
 func (p *nftParser) addRule(c *chain, r *nftRule, twin *chain, original map[*chain]*chain) {
 	c.count++
-	at := Place{c.where, c.count, p.outline.text[nftHandle{r.Family, r.Table, r.Handle}]}
+	at := Place{c.where, c.count, p.texts[nftHandle{nftName{r.Family, r.Table, ""}, r.Handle}]}
 	if twin != nil {
 		t := twin.rules[c.count-1]
 		if bytes.Contains(r.Expr, []byte(`{"xt":`)) && (t.to == nil || original[t.to] != nil) {

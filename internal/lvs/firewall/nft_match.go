@@ -19,6 +19,9 @@ var nftFields = map[string]field{
 // nftConstants maps the left side of a match to the value that it has for every packet to a VIP.
 var nftConstants = map[string]string{"meta pkttype": "host", "fib daddr type": "local", "meta oifname": "", "meta oif": ""}
 
+// maxKeys is the most fields that the kernel can concatenate.
+const maxKeys = 16
+
 // An nftKey is the left side of a match.
 type nftKey struct {
 	name    string // as nft prints it, such as "ip saddr"
@@ -55,10 +58,11 @@ func parseKey(v any) nftKey {
 			k.implied = []condition{always(false)}
 		}
 	case "fib":
+		words := []string{kind}
 		for _, flag := range list(get(body, "flags")) {
-			k.name += " " + str(flag)
+			words = append(words, str(flag))
 		}
-		k.name += " " + str(get(body, "result"))
+		k.name = strings.Join(append(words, str(get(body, "result"))), " ")
 	}
 	k.field = nftFields[k.name]
 	return k
@@ -93,7 +97,7 @@ func (b *nftBuilder) match(op string, left, right any) (all []condition) {
 			return append(all, c)
 		}
 	}
-	if len(keys) == 0 || op != "==" && op != "!=" && op != "in" {
+	if len(keys) == 0 || len(keys) > maxKeys || op != "==" && op != "!=" && op != "in" {
 		return append(all, unknown("it compares in a way that Drover can't (%s)", op))
 	}
 	return append(all, b.lookup(keys, right).negated(op == "!="))

@@ -5,34 +5,50 @@ import (
 	"strings"
 )
 
-// An nftOutline holds what nft's JSON lacks: the rules as users write them, and the dormant tables. nft 1.0.6 prints
-// garbage for a table's flags in JSON.
-type nftOutline struct {
-	text    map[nftHandle]string
-	dormant map[nftName]bool
-}
+// This file reads the outline, which "nft --handle --terse list ruleset" prints.
 
+// An nftHandle identifies a rule.
 type nftHandle struct {
-	family, table string
-	handle        int
+	table  nftName
+	handle int
 }
 
-// parseOutline parses the output of "nft --handle --terse list ruleset".
-func parseOutline(text string) nftOutline {
-	o := nftOutline{map[nftHandle]string{}, map[nftName]bool{}}
+// tableOf parses the line that begins a table.
+func tableOf(line string) (table nftName, ok bool) {
+	if !strings.HasPrefix(line, "table ") {
+		return table, false
+	}
+	family, rest, _ := strings.Cut(line[len("table "):], " ")
+	name, _, ok := strings.Cut(rest, " {")
+	return nftName{family, strings.Trim(name, `"`), ""}, ok
+}
+
+// outlineTables returns the tables that are in force, and reports whether there are dormant ones too.
+func outlineTables(outline string) (tables []nftName, dormant bool) {
+	open := false // the last table may still turn out to be dormant
+	for line := range strings.Lines(outline) {
+		if table, ok := tableOf(line); ok && len(tables) <= maxRules {
+			tables, open = append(tables, table), true
+		} else if open && strings.HasPrefix(line, "\tflags ") && strings.Contains(line, "dormant") {
+			tables, open, dormant = tables[:len(tables)-1], false, true
+		}
+	}
+	return tables, dormant
+}
+
+// ruleTexts returns the rules as users write them.
+func ruleTexts(outline string) map[nftHandle]string {
+	const before = " # handle "
+	texts := map[nftHandle]string{}
 	var table nftName
-	for line := range strings.Lines(text) {
-		if strings.HasPrefix(line, "table ") {
-			if words := strings.SplitN(line, " ", 4); len(words) == 4 {
-				table = nftName{words[1], strings.Trim(words[2], `"`), ""}
-			}
-		} else if strings.HasPrefix(line, "\tflags ") && strings.Contains(line, "dormant") && len(o.dormant) < maxRules {
-			o.dormant[table] = true
-		} else if i := strings.LastIndex(line, " # handle "); i >= 0 && len(o.text) < 2*maxRules {
-			if n, err := strconv.Atoi(strings.TrimSpace(line[i+len(" # handle "):])); err == nil {
-				o.text[nftHandle{table.family, table.table, n}] = strings.TrimSpace(line[:i])
+	for line := range strings.Lines(outline) {
+		if t, ok := tableOf(line); ok {
+			table = t
+		} else if i := strings.LastIndex(line, before); i >= 0 && len(texts) < 2*maxRules {
+			if n, err := strconv.Atoi(strings.TrimSpace(line[i+len(before):])); err == nil {
+				texts[nftHandle{table, n}] = strings.TrimSpace(line[:i])
 			}
 		}
 	}
-	return o
+	return texts
 }

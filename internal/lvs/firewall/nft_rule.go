@@ -104,11 +104,11 @@ func (b *nftBuilder) split() {
 	if b.rule.mark == nil && !b.rule.notrack {
 		return
 	}
-	b.done = append(b.done, b.rule)
-	b.rule = &rule{Place: b.rule.Place, conditions: slices.Clone(b.rule.conditions)}
+	first := b.rule
+	b.done, b.rule = append(b.done, first), &rule{Place: first.Place, conditions: slices.Clone(first.conditions)}
 	b.left.spend(len(b.rule.conditions))
 	for i, c := range b.rule.conditions {
-		if c.field == mark || c.field == ctState || c.field == anyOf {
+		if first.mark != nil && c.tests(mark) || first.notrack && c.tests(ctState) {
 			b.rule.conditions[i] = unknown("it changes what it has tested")
 		}
 	}
@@ -127,81 +127,4 @@ func (b *nftBuilder) mangle(key, value any) {
 	case !slices.Contains([]string{"priority", "nftrace", "secmark", "dscp", "ecn", "ttl", "hoplimit", "flowlabel"}, name):
 		b.rule.verdict, b.rule.problem = leave, "it rewrites the packet"
 	}
-}
-
-// verdictMap adds a rule for each verdict of the map. A packet has one key, so it matches at most one of them.
-func (b *nftBuilder) verdictMap(body any) {
-	b.split()
-	key := get(body, "key")
-	elements, problem := b.elements(get(body, "data"))
-	type target struct{ kind, chain string }
-	var order []target
-	keys, bodies := map[target][]any{}, map[target]any{}
-	for _, e := range elements {
-		pair := list(e)
-		if len(pair) != 2 || str(pair[0]) == "*" {
-			problem = "its verdict map has an element that Drover can't read"
-			break
-		}
-		kind, body := only(pair[1])
-		t := target{kind, str(get(body, "target"))}
-		if keys[t] == nil {
-			order = append(order, t)
-		}
-		keys[t], bodies[t] = append(keys[t], pair[0]), body
-	}
-	var rules []*rule
-	for _, t := range order {
-		r := &rule{Place: b.rule.Place}
-		own := b.match("==", key, map[string]any{"set": keys[t]})
-		r.conditions = slices.Concat(b.rule.conditions, own)
-		b.setVerdict(r, t.kind, bodies[t])
-		if r.verdict == jump && len(order) > 1 && testsMark(&rule{conditions: own}) {
-			problem = "it jumps by the mark, which the chain may change"
-		}
-		if rules = append(rules, r); !b.left.spend(len(r.conditions)) {
-			break
-		}
-	}
-	if problem != "" {
-		b.rule.verdict, b.rule.problem = leave, problem
-		return
-	}
-	b.done = append(b.done, rules...)
-}
-
-// testsMark reports whether a condition of one of the rules depends on the packet's mark.
-func testsMark(rules ...*rule) (found bool) {
-	eachCondition(rules, func(c condition) { found = found || c.field == mark })
-	return found
-}
-
-// nftMark reduces an nft expression on the old mark to the form (mark & keep) ^ value.
-func nftMark(v any) (keep, value uint32, ok bool) {
-	if value, ok = mark.number(str(v)); ok {
-		return 0, value, true
-	}
-	op, body := only(v)
-	if op == "meta" {
-		return allBits, 0, get(body, "key") == "mark"
-	}
-	sides := list(body)
-	if len(sides) < 2 {
-		return 0, 0, false
-	}
-	keep, value, ok = nftMark(sides[0])
-	for _, side := range sides[1:] {
-		n, isNumber := mark.number(str(side))
-		switch ok = ok && isNumber; op {
-		case "&":
-			keep, value = keep&n, value&n
-		case "|":
-			keep, value = keep&^n, value|n
-		case "^":
-			value ^= n
-		default:
-			ok = false
-		}
-	}
-	return keep, value, ok
 }

@@ -17,6 +17,7 @@ func TestNFT(t *testing.T) {
 	}{
 		{"a named set", "table inet t { set web { type inet_service; elements = { 80 } }\n" + in + "policy drop; tcp dport @web accept; }; }", nil},
 		{"a dormant table", "table inet t { flags dormant\n" + in + "policy drop; }; }", nil},
+		{"one beside another", "table inet d { flags dormant\n" + in + "policy drop; }; }\ntable ip a { }\ntable ip t { " + in + "ip saddr 203.0.113.66 drop; }; }", []string{deny66}},
 		{"a named verdict map", "table ip t { map m { type ipv4_addr : verdict; elements = { 203.0.113.66 : drop } }\n" + in + "ip saddr vmap @m; }; }", []string{deny66}},
 		{"a reject for one family", "table inet t { " + in + "reject with icmpv6 type no-route; }; }", nil},
 		{

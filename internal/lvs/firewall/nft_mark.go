@@ -1,0 +1,31 @@
+package firewall
+
+// nftMark reduces an nft expression on the old mark to the form (mark & keep) ^ value.
+func nftMark(v any) (keep, value uint32, ok bool) {
+	if value, ok = mark.number(str(v)); ok {
+		return 0, value, true
+	}
+	op, body := only(v)
+	if op == "meta" {
+		return allBits, 0, get(body, "key") == "mark"
+	}
+	sides := list(body)
+	if len(sides) < 2 {
+		return 0, 0, false
+	}
+	keep, value, ok = nftMark(sides[0])
+	for _, side := range sides[1:] {
+		n, isNumber := mark.number(str(side))
+		switch ok = ok && isNumber; op {
+		case "&":
+			keep, value = keep&n, value&n
+		case "|":
+			keep, value = keep&^n, value|n
+		case "^":
+			value ^= n
+		default:
+			ok = false
+		}
+	}
+	return keep, value, ok
+}

@@ -1,0 +1,50 @@
+package firewall
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os/exec"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/text/input"
+)
+
+func installed(name string) bool {
+	_, err := exec.LookPath(name)
+	return err == nil
+}
+
+// run returns a program's output. It kills a program that prints more than maxDump bytes.
+func run(ctx context.Context, name string, args ...string) (string, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, name, args...)
+	var stderr firstBytes
+	cmd.Stderr, cmd.WaitDelay = &stderr, time.Second
+	stdout, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", name, err)
+	}
+	text, err := input.ReadAll(stdout, maxDump)
+	if err != nil {
+		cancel()
+		_ = cmd.Wait() // it was killed
+		return "", fmt.Errorf("output of %s: %w", name, err)
+	}
+	if err := cmd.Wait(); err != nil {
+		return "", fmt.Errorf("%s: %w: %s", name, err, bytes.TrimSpace(stderr))
+	}
+	return text, nil
+}
+
+// firstBytes is a writer that keeps the first maxText bytes.
+type firstBytes []byte
+
+func (b *firstBytes) Write(p []byte) (int, error) {
+	*b = append(*b, p[:min(len(p), maxText-len(*b))]...)
+	return len(p), nil
+}
