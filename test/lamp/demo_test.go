@@ -77,7 +77,7 @@ func labCommands(t *testing.T, name string) {
 	}{
 		{"status", "192.0.2.100  192.0.2.101  192.0.2.102", 0},
 		{"exec client -- curl -s shop.example.test", "Wool blanket", 0},
-		{"exec rs2 -- systemctl is-active nothing", "inactive", 3},
+		{"exec rs2 -- systemctl is-active rescue", "inactive", 3},
 		{"exec rs2 -- nothing", "not found", 127},
 		{"curl --count 6", "rs3", 0},
 		{"up --lamp", "already up", 1},

@@ -149,10 +149,10 @@ func checkBlog(t *testing.T, s lamp.Site, posts map[string]string, kept, deleted
 	}))
 }
 
-// listFiles prints the blog's files without Drover's help.
+// listFiles prints the blog's files without Drover's help. It skips the folders for upgrades, which the guide excludes.
 const listFiles = `cd /var/www/blog; export LC_ALL=C
-find . -path ./wp-content/upgrade -prune -o -printf '%y %m %u %p\n' | sort
-find . -type f -exec sha256sum {} + | sort -k 2`
+find . -path './wp-content/upgrade*' -prune -o -printf '%y %m %u %p\n' | sort
+find . -path './wp-content/upgrade*' -prune -o -type f -exec sha256sum {} + | sort -k 2`
 
 // sameFiles checks that all servers have the same files and that no guard has paused sync, and returns the list.
 func sameFiles(t *testing.T, s lamp.Site) string {
