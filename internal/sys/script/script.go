@@ -36,6 +36,7 @@ type Exit struct {
 	Signal   string // the signal's name, such as "killed", or empty
 	TimedOut bool
 	Output   string // the start of its output, on one line
+	Flaw     string // what is wrong with the file of a script that has failed, such as its line ends; usually empty
 }
 
 // String describes the exit in a few words, for the log.
@@ -48,6 +49,9 @@ func (e Exit) String() string {
 		text = "ended by signal: " + e.Signal
 	default:
 		text = fmt.Sprintf("exit status %d", e.Status)
+	}
+	if e.Flaw != "" {
+		text += " (" + e.Flaw + ")"
 	}
 	if e.Output != "" {
 		text += ", it said: " + e.Output
@@ -81,6 +85,11 @@ func Run(ctx context.Context, c Command) (Exit, error) {
 	exit := Exit{Status: cmd.ProcessState.ExitCode(), TimedOut: <-stopped, Output: output.finish()}
 	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		exit.Signal = status.Signal().String()
+	}
+	if exit.Status > 0 {
+		if err := Check(c.Args[0]); err != nil {
+			exit.Flaw = err.Error()
+		}
 	}
 	var e *exec.ExitError
 	if waitErr != nil && !errors.As(waitErr, &e) {

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -33,6 +34,9 @@ func (c *Command) start(adjust func(*exec.Cmd)) (*exec.Cmd, error) {
 		return cmd, cmd.Start()
 	}
 	cmd, err := try(c.Args[0], c.Args[1:])
+	if errors.Is(err, syscall.ENOENT) {
+		return nil, cmp.Or(flaw(cmd.Path), unwrapPath(err))
+	}
 	if errors.Is(err, syscall.ENOEXEC) {
 		cmd, err = try("/bin/sh", append([]string{cmd.Path}, c.Args[1:]...))
 	}

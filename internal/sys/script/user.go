@@ -127,17 +127,3 @@ func secureAt(path string) error {
 	}
 	return nil
 }
-
-// Find returns an error if the program at path is missing or not executable.
-func Find(path string) error {
-	info, err := os.Stat(path)
-	switch {
-	case err != nil:
-		return unwrapPath(err)
-	case info.IsDir():
-		return fmt.Errorf("%s is a folder", path)
-	case info.Mode()&0o111 == 0:
-		return fmt.Errorf("%s is not executable", path)
-	}
-	return nil
-}
