@@ -26,6 +26,7 @@ func Load(file string, o Options) (*Config, []Finding, error) {
 	}
 	b.finish()
 	b.warnInsecure()
+	b.warnFlawedScripts()
 	b.warnMissingInterfaces(o.HasInterface)
 	files := map[string]int{}
 	for i := range b.findings {

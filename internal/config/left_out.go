@@ -7,10 +7,10 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A LeftOut is a real server or virtual server that can never work. It is skipped, and the rest of the file is used.
+// A LeftOut is a real server, virtual server or vrrp_script that can never work. It is skipped, and the rest of the file is used.
 type LeftOut struct {
 	Finding
-	VirtualServer, RealServer string // their names in the model
+	VirtualServer, RealServer string // their names in the model; both are empty for a script
 }
 
 // leaveOut warns that the named real server is skipped, and adds it to Config.LeftOut. An empty name (server) means that the

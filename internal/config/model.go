@@ -17,7 +17,7 @@ type Config struct {
 	BFD            []BFD
 	Files          []InitFile // track files to create when the director starts
 	Drover         Drover     // Drover's own settings
-	LeftOut        []LeftOut  // servers in the file that can never work
+	LeftOut        []LeftOut  // servers and scripts in the file that can never work
 
 	written        map[string]string // see Written
 	lacksInterface bool              // Load has warned of a missing interface

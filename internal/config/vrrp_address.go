@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"net/netip"
 	"strconv"
 	"time"
@@ -116,6 +117,11 @@ func (b *builder) vipOption(s *Statement, v *VIP, name, value string) bool {
 			b.errorf(s, "scope %q: expected global, site, link, host, nowhere or a number to 255", value)
 		}
 	case "label":
+		if len(value) > maxInterface { // the kernel would refuse the address
+			reason := fmt.Sprintf("label %q: expected at most %d bytes: the address gets no label", value, maxInterface)
+			b.findings = append(b.findings, s.Advise(reason))
+			break
+		}
 		v.Label = value
 	case "peer":
 		peer, ok := b.prefix(s, value)

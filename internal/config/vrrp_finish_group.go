@@ -96,6 +96,10 @@ func (b *builder) dropScripts() {
 			continue
 		}
 		gone := func(t Tracked) bool { return t.Name == s.Name }
+		if slices.ContainsFunc(b.vrrp.instances, func(i *instanceBuild) bool { return slices.ContainsFunc(i.Track.Scripts, gone) }) ||
+			slices.ContainsFunc(b.vrrp.groups, func(g *groupBuild) bool { return slices.ContainsFunc(g.Track.Scripts, gone) }) {
+			b.leaveOutScript(&s, insecure)
+		}
 		for _, i := range b.vrrp.instances {
 			i.Track.Scripts = slices.DeleteFunc(i.Track.Scripts, gone)
 		}

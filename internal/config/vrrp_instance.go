@@ -137,6 +137,9 @@ var authenticationBlock = &blockKind{name: "authentication", rows: []row{
 func (b *builder) readInstance(s *Statement) {
 	name := b.text(s)
 	if name == "" {
+		if len(s.Words) > 1 {
+			b.findings = append(b.findings, s.Advise("its name is empty: it is ignored"))
+		}
 		return
 	}
 	i := &instanceBuild{}
