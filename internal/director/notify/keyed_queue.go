@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// queueLength is how many scripts can wait in one keyedQueue.
-const queueLength = 1024
+// queueLength is how many scripts can wait in one keyedQueue. When a director starts, each instance can queue four.
+const queueLength = 16384
 
 // maxParallelScripts is how many scripts of one keyedQueue run at once. Virtual routers and servers have separate queues,
 // so that hundreds of failing servers can't delay the scripts of a takeover.

@@ -64,7 +64,7 @@ func greet(conn net.Conn, g *config.Global) (*smtp.Client, error) {
 		return nil, err
 	}
 	host, _, _ := net.SplitHostPort(g.SMTPHost)
-	client, err := smtp.NewClient(conn, host)
+	client, err := smtp.NewClient(&limitedConn{Conn: conn}, host)
 	if err != nil {
 		return nil, fmt.Errorf("greeting: %w", err)
 	}
@@ -115,7 +115,7 @@ func (r *relay) transfer(client *smtp.Client, g *config.Global, batch []*notice)
 		n.served = served
 	}
 	if rejected != nil {
-		r.log.Error("the mail server rejects a recipient: the others got the mail", "error", rejected)
+		r.log.Error("the mail server rejects a recipient: the others got the mail", "error", brief(rejected))
 	}
 	if deferred != nil {
 		return refusal{deferred}

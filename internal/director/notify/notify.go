@@ -36,6 +36,8 @@ type Notifier struct {
 	transport http.RoundTripper
 	results   *prometheus.CounterVec
 
+	scriptFailures, pipeFailures, sendFailures failures
+
 	mu     sync.Mutex // protects what follows
 	config *config.Config
 	mail   *outbox // nil without a mail server or recipients
@@ -62,6 +64,9 @@ func (n *Notifier) Set(c *config.Config) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.config = c
+	n.scriptFailures.clear()
+	n.pipeFailures.clear()
+	n.sendFailures.clear()
 	n.setMail()
 	n.setHooks()
 	n.setPipes()
@@ -103,9 +108,10 @@ func (n *Notifier) openOutbox(name string, r receiver, limiter *rate.Limiter, ba
 	ctx, cancel := context.WithCancel(n.ctx)
 	o := &outbox{
 		name: name, receiver: r, limiter: limiter, batches: batches, log: n.log, counters: n.countersOf(name),
-		incoming: make(chan *notice, outboxLength), closing: make(chan struct{}), cancel: cancel,
+		incoming: make(chan *notice, outboxLength), closing: make(chan struct{}), cancel: cancel, failures: &n.sendFailures,
 	}
 	n.receivers.Go(func() {
+		defer n.sendFailures.record(name, nil)
 		defer cancel()
 		o.run(ctx)
 	})
@@ -132,9 +138,6 @@ func (n *Notifier) Run(ctx context.Context) error {
 	n.Close(shutdownTimeout)
 	return nil
 }
-
-// Status returns nil: the Notifier has no section in the status snapshot.
-func (n *Notifier) Status() any { return nil }
 
 // Close waits up to timeout for queued events to be delivered, and then stops all receivers.
 func (n *Notifier) Close(timeout time.Duration) {

@@ -59,6 +59,7 @@ type outbox struct {
 	batches  bool
 	log      *slog.Logger
 	counters counters
+	failures *failures
 
 	incoming chan *notice
 	closing  chan struct{} // closed after the last notice

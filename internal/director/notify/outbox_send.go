@@ -25,8 +25,9 @@ func (o *outbox) sendPending(ctx context.Context) (failure error) {
 			continue
 		}
 		if !o.failing {
-			o.log.Warn("a notification was not delivered: retrying for 10 minutes", "receiver", o.name, "error", err)
+			o.log.Warn("a notification was not delivered: retrying for 10 minutes", "receiver", o.name, "error", brief(err))
 		}
+		o.failures.record(o.name, brief(err))
 		o.failing, failure = true, err
 		_, refused := errors.AsType[refusal](err)
 		again := refused && o.pending[next].refused
@@ -58,6 +59,7 @@ func (o *outbox) attempt(ctx context.Context, waiting []*notice) (n int, err err
 func (o *outbox) delivered(n int) {
 	o.waiting.Add(int64(-n))
 	o.counters.delivered.Add(float64(n))
+	o.failures.record(o.name, nil)
 	if o.failing && !slices.ContainsFunc(o.pending, func(n *notice) bool { return n.refused }) {
 		o.failing = false
 		o.log.Info("notifications are delivered again", "receiver", o.name)
@@ -71,7 +73,7 @@ func (o *outbox) expire(n int, began time.Time, err error) (expired int) {
 		expired++
 	}
 	if expired > 0 {
-		o.log.Error("gave up on notifications after 10 minutes", "receiver", o.name, "events", expired, "first", o.pending[0].Message, "error", err)
+		o.log.Error("gave up on notifications after 10 minutes", "receiver", o.name, "events", expired, "first", o.pending[0].Message, "error", brief(err))
 		o.pending = slices.Delete(o.pending, 0, expired)
 		o.waiting.Add(int64(-expired))
 		o.counters.lost.Add(float64(expired))

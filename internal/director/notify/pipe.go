@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,9 +19,9 @@ import (
 // A pipe is an open FIFO that receives a line for each event, such as notify_fifo or lvs_notify_fifo.
 type pipe struct {
 	file    *os.File
-	created bool // we created it, so we remove it on close
-	lost    bool // the last line was dropped, and that was logged
-	reader  *exec.Cmd
+	created bool           // we created it, so we remove it on close
+	lost    bool           // the last line was dropped, and that was logged
+	reader  *reader        // nil if there is none, or it could not be started
 	command script.Command // of the reader; without arguments if there is none
 }
 
@@ -46,7 +45,8 @@ func fifoLine(e status.Event) string {
 	return ""
 }
 
-// setPipes opens the configured FIFOs and closes all others. An unchanged FIFO stays open.
+// setPipes opens the configured FIFOs and closes all others. An unchanged FIFO stays open, and its reader script
+// starts again if it has failed.
 func (n *Notifier) setPipes() {
 	wanted := map[string]*config.FIFO{}
 	for _, f := range []*config.FIFO{n.config.Global.NotifyFIFO, n.config.Global.LVSNotifyFIFO, n.config.Global.VRRPNotifyFIFO} {
@@ -60,12 +60,16 @@ func (n *Notifier) setPipes() {
 		}
 	}
 	for path, f := range wanted {
-		if n.pipes[path] != nil {
+		if p := n.pipes[path]; p != nil {
+			if f.Script != nil && (p.reader == nil || p.reader.failed.Load()) {
+				n.startReader(p, f)
+			}
 			continue
 		}
 		p, err := n.openPipe(f)
 		if err != nil {
 			n.log.Error("can't use the FIFO: no events are written to it", "pipe", path, "error", err)
+			n.pipeFailures.record("FIFO "+path, err)
 			continue
 		}
 		n.pipes[path] = p
@@ -135,19 +139,6 @@ func (n *Notifier) chownPipe(p *pipe, f *config.FIFO) error {
 	return p.file.Chown(int(uid), int(gid))
 }
 
-// startReader starts a FIFO's reader script, with the FIFO's path as its last argument.
-func (n *Notifier) startReader(p *pipe, f *config.FIFO) {
-	c := p.command
-	c.Args = append(slices.Clone(c.Args), f.Path)
-	cmd, err := script.Start(c)
-	if err != nil {
-		n.log.Error("can't run the script that reads the FIFO", "script", f.Script.Command[0], "error", err)
-		return
-	}
-	p.reader = cmd
-	n.receivers.Go(func() { _ = cmd.Wait() })
-}
-
 // writePipes writes an event's line to the FIFOs for its kind. A FIFO that is full loses the line.
 func (n *Notifier) writePipes(e status.Event) {
 	text := fifoLine(n.asWritten(e))
@@ -195,7 +186,7 @@ func (n *Notifier) closePipes() {
 func (n *Notifier) closePipe(path string, p *pipe) {
 	p.file.Close()
 	if p.reader != nil {
-		_ = unix.Kill(-p.reader.Process.Pid, unix.SIGTERM)
+		p.reader.stop()
 	}
 	if p.created {
 		_ = os.Remove(path)

@@ -35,6 +35,7 @@ func (n *Notifier) run(ctx context.Context, s *config.Script, g *config.Global) 
 	name := charset.Readable(redact.Command(s.Command))
 	n.runInOrder(ctx, name, func(ctx context.Context) {
 		exit, err := script.Run(ctx, command(s, g))
+		n.scriptFailures.record("script "+charset.Readable(s.Command[0]), startError(exit, err))
 		switch {
 		case errors.Is(err, script.ErrInsecure):
 			n.log.Error("did not run a script: enable_script_security forbids it", "script", name, "error", err)
@@ -46,6 +47,14 @@ func (n *Notifier) run(ctx context.Context, s *config.Script, g *config.Global) 
 			n.log.Info("Executed ["+name+"]", "exit", exit.String())
 		}
 	})
+}
+
+// startError returns why a script did not get to do its job, or nil if it did, whatever its exit status.
+func startError(exit script.Exit, err error) error {
+	if err == nil && exit.Flaw != "" {
+		return errors.New(exit.Flaw)
+	}
+	return err
 }
 
 // runInOrder runs a script's job in a goroutine, and waits up to orderTimeout so that scripts keep their order. After that
