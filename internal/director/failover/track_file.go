@@ -34,9 +34,13 @@ func fileState(path string, n int) trackState {
 }
 
 // readFiles reads the tracked files. An empty file keeps its last value, because a program may be about to write to it. The
-// argument is the path of a file that its writer has just closed, if any: that file counts even if it is empty.
+// argument is the path of a file that its writer has just closed, if any: then only that file is read, and it counts even if it
+// is empty.
 func (t *trackers) readFiles(closed string) {
 	for _, f := range t.config.VRRP.Files {
+		if closed != "" && f.Path != closed {
+			continue
+		}
 		if _, used := t.files[f.Name]; !used {
 			continue
 		}

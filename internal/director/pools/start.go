@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"syscall"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -62,7 +63,7 @@ func (d *Director) initFiles() {
 		if f.Overwrite {
 			mode = os.O_WRONLY | os.O_CREATE | os.O_TRUNC
 		}
-		file, err := os.OpenFile(f.Path, mode, 0o644)
+		file, err := os.OpenFile(f.Path, mode|syscall.O_NONBLOCK, 0o644) // a FIFO must not block the start
 		if errors.Is(err, fs.ErrExist) {
 			continue
 		}
