@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -53,7 +54,7 @@ func (b *Filter) rules() string {
 		case addr.Is4():
 			sets[0].add(addr.String())
 		case addr.IsLinkLocalUnicast():
-			sets[2].add(fmt.Sprintf("%s . %q", addr, a.Device))
+			sets[2].add(fmt.Sprintf("%s . %s", addr, nftInterface(a.Device)))
 		default:
 			sets[1].add(addr.String())
 		}
@@ -75,6 +76,18 @@ func (b *Filter) rules() string {
 	}
 	out.WriteString(filterChains + "}\n")
 	return out.String()
+}
+
+// nftInterface quotes an interface's name for nft. Its strings have no escapes, except that a final * is a wildcard unless a
+// backslash precedes it. They can't hold a double quote: nft refuses such a name.
+func nftInterface(name string) string {
+	if strings.Contains(name, `"`) {
+		return strconv.Quote(name)
+	}
+	if start, found := strings.CutSuffix(name, "*"); found {
+		name = start + `\*`
+	}
+	return `"` + name + `"`
 }
 
 // An nftSet is a named nftables set with its elements.

@@ -30,3 +30,13 @@ func TestFilterRules(t *testing.T) {
 		t.Errorf("nft: %v: %s\n%s", err, out, text)
 	}
 }
+
+func TestFilterInterfaceNames(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]string{"a*": `"a\*"`, `b\x`: `"b\x"`, "g\xb2\xe2": "\"g\xb2\xe2\""} {
+		f := Filter{Addresses: []Address{{Prefix: netip.MustParsePrefix("fe80::100/64"), Device: name}}}
+		if got := f.rules(); !strings.Contains(got, "fe80::100 . "+want) {
+			t.Errorf("%q is not written as %s in\n%s", name, want, got)
+		}
+	}
+}
