@@ -100,6 +100,8 @@ func TestSlowLimits(t *testing.T) {
 		{"a set", parse(nftWithSet(repeated(maxValues, `"10.%d.%d.%d",`))), errTooManyValues},
 		{"a huge set", parse(nftWithSet(strings.Repeat("1,", 15<<20))), errTooManyValues},
 		{"wide ranges", parse(nftWithSet(strings.Repeat(`{"range": ["0.0.0.1", "255.255.255.254"]},`, 20_000))), errTooManyValues},
+		{"many ranges", parse(nftWithSet(strings.Repeat(`{"range": ["10.0.0.1", "10.0.0.4"]},`, 245_000))), errTooManyValues},
+		{"nft matches", parse(&dump{nft: strings.Repeat(`{"match": {}},`, maxValues/2)}), errTooManyValues},
 		{"nested JSON", parse(nftWithSet(strings.Repeat("[", 8<<20))), errors.New("exceeded max depth")},
 		{"an ipset", parse(&dump{ipsets: strings.Repeat("add s 10.0.0.1\n", maxValues+1)}), errTooManyValues},
 		{"fan-out", access(fanOut(50)), errTooComplex},

@@ -64,7 +64,8 @@ func parseNFT(text string, texts map[nftHandle]string, twins []*iptablesChains, 
 	if strings.Count(text, `{"rule":`)+strings.Count(text, `{"chain":`) > maxRules {
 		return nil, errTooManyRules
 	}
-	if strings.Count(text, ",") > maxParts {
+	const valuesPerMatch = 3 // at least: the statement, its key and its value
+	if strings.Count(text, ",") > maxParts || valuesPerMatch*strings.Count(text, `{"match":`) > maxValues {
 		return nil, errTooManyValues
 	}
 	p := &nftParser{

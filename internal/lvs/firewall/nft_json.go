@@ -9,7 +9,8 @@ import (
 
 // tree decodes JSON into maps and lists. It returns nil, and exhausts the budget, if the text has too many parts.
 func (p *nftParser) tree(text json.RawMessage) (v any) {
-	if parts := bytes.Count(text, []byte(",")) + 2*bytes.Count(text, []byte("{")); parts > 2*maxValues {
+	containers := bytes.Count(text, []byte("{")) + bytes.Count(text, []byte("["))
+	if parts := bytes.Count(text, []byte(",")) + 2*containers; parts > 2*maxValues {
 		p.left.spend(parts)
 		return nil
 	}
