@@ -10,7 +10,7 @@ import (
 // tree decodes JSON into maps and lists. It returns nil, and exhausts the budget, if the text has too many parts.
 func (p *nftParser) tree(text json.RawMessage) (v any) {
 	containers := bytes.Count(text, []byte("{")) + bytes.Count(text, []byte("["))
-	if parts := bytes.Count(text, []byte(",")) + 2*containers; parts > 2*maxValues {
+	if parts := bytes.Count(text, []byte(",")) + containers; parts > maxValues+maxValues/10 {
 		p.left.spend(parts)
 		return nil
 	}
