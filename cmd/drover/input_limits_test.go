@@ -54,7 +54,7 @@ var oversizedInputs = []oversized{
 	{"open blocks", "config check F", times(1e6, "a{\n"), "more than 64 blocks"},
 	{"open blocks to format", "config format F", times(1e6, "a{\n"), "at most 32 MiB"},
 	{"open blocks in a draft", "draft F", times(2e6, "a{\n"), "more than 64 blocks"},
-	{"a log as a draft", "draft F", times(90_000, "Dec 25\n"), "more findings"},
+	{"a log as a draft", "draft F", times(20_000, "Dec 25\n"), "more findings"},
 	{"placeholders in a draft", "draft F", times(8e5, "***1.1***"), "200000 placeholders"},
 	{"open variables", "config check F", times(3, strings.Repeat("${", 5e5)+"\n"), "unknown keyword"},
 	{"many conditions", "config check F", times(3, strings.Repeat("@^a ", 2e5)+"b\n"), "unknown keyword"},

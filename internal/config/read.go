@@ -79,6 +79,9 @@ func (b *openBlock) content() []Statement {
 func (r *reader) report(f Finding) { r.findings = r.tally.add(r.findings, f) }
 
 func (r *reader) warn(format string, args ...any) {
+	if r.tally.remarks >= maxRemarks { // it would be dropped
+		return
+	}
 	r.report(Finding{At: r.at, Severity: Warning, Reason: fmt.Sprintf(format, args...)})
 }
 

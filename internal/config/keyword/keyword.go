@@ -43,12 +43,16 @@ func (t Table[T]) Entries() []Entry {
 }
 
 // Read parses the statements of a block and stores their values in into. It returns an error for each invalid statement,
-// and still reads the others. Its warnings are marked as Advice.
+// and still reads the others, until it has more errors than are shown. Its warnings are marked as Advice.
 func (t Table[T]) Read(into *T, statements []config.Statement) []config.Finding {
-	lines, given := make([]Line, len(statements)), config.Given{}
-	for i := range statements {
-		lines[i].statement = &statements[i]
-		t.readLine(into, &lines[i], given)
+	var lines []*Line
+	given := config.Given{}
+	for i, wrong := 0, 0; i < len(statements) && wrong <= config.MaxShown; i++ {
+		l := &Line{statement: &statements[i]}
+		if t.readLine(into, l, given); l.err != nil {
+			wrong++
+		}
+		lines = append(lines, l)
 	}
 	var findings []config.Finding
 	for i := range lines {
