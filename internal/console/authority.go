@@ -28,16 +28,23 @@ const (
 
 const authorityYears = 30
 
+// authorityTemplate describes an authority that can sign only server certificates, and only for this machine's names and
+// those below them (RFC 5280, Section 4.2.1.10). It may sign any address, because a director's addresses change.
+func authorityTemplate(now time.Time) *x509.Certificate {
+	return &x509.Certificate{
+		Subject:   pkix.Name{CommonName: "Drover console CA " + rand.Text()[:8]}, // clients find an issuer by its name
+		NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(authorityYears, 0, 0),
+		KeyUsage: x509.KeyUsageCertSign, BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
+		ExtKeyUsage:         []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		PermittedDNSDomains: hostNames(), PermittedDNSDomainsCritical: true,
+	}
+}
+
 // publish writes the certificates that a client needs to trust this console through its renewals: the authority's, and
 // the served one if that signs itself. If authority is nil, publish creates it.
 func (c *certificate) publish(authority *tls.Certificate, served *x509.Certificate, now time.Time) (err error) {
 	if authority == nil {
-		authority, err = c.writePair(authorityFile, &x509.Certificate{
-			Subject:   pkix.Name{CommonName: "Drover console CA " + rand.Text()[:8]}, // clients find an issuer by its name
-			NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(authorityYears, 0, 0),
-			KeyUsage: x509.KeyUsageCertSign, BasicConstraintsValid: true, IsCA: true, MaxPathLenZero: true,
-		}, nil)
-		if err != nil {
+		if authority, err = c.writePair(authorityFile, authorityTemplate(now), nil); err != nil {
 			return err
 		}
 	}

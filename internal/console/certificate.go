@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -86,7 +87,11 @@ func (c *certificate) selfSigned(now time.Time) (tls.Certificate, error) {
 	}
 	authority, authorityErr := c.readPair(authorityFile, now)
 	if cert == nil {
-		if cert, err = c.writePair(selfSignedFile, serverTemplate(now), authority); err != nil {
+		template := serverTemplate(now)
+		if authority != nil && len(authority.Leaf.PermittedDNSDomains) > 0 {
+			template.DNSNames = authority.Leaf.PermittedDNSDomains // a new host name would make the whole certificate invalid
+		}
+		if cert, err = c.writePair(selfSignedFile, template, authority); err != nil {
 			return tls.Certificate{}, err
 		}
 	}
@@ -103,13 +108,10 @@ func (c *certificate) selfSigned(now time.Time) (tls.Certificate, error) {
 // serverTemplate describes a certificate for this machine's name and addresses.
 func serverTemplate(now time.Time) *x509.Certificate {
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "Drover console"}, DNSNames: []string{"localhost"},
+		Subject: pkix.Name{CommonName: "Drover console"}, DNSNames: hostNames(),
 		NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(0, 0, selfSignedDays),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 		BasicConstraintsValid: true,
-	}
-	if host, err := os.Hostname(); err == nil {
-		template.DNSNames = append(template.DNSNames, host)
 	}
 	addresses, _ := net.InterfaceAddrs() // without them, clients go by the name
 	for _, a := range addresses {
@@ -118,4 +120,15 @@ func serverTemplate(now time.Time) *x509.Certificate {
 		}
 	}
 	return template
+}
+
+var domainName = regexp.MustCompile(`^[\w-]+(\.[\w-]+)*$`)
+
+// hostNames returns localhost, and the machine's name if a certificate can hold it.
+func hostNames() []string {
+	host, _ := os.Hostname()
+	if host = strings.TrimSuffix(host, "."); !domainName.MatchString(host) {
+		return []string{"localhost"}
+	}
+	return []string{"localhost", host}
 }

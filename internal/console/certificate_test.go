@@ -81,3 +81,40 @@ func TestClientsTrustRenewals(t *testing.T) {
 		})
 	}
 }
+
+func TestAuthorityIsLimited(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.DiscardHandler)}}
+	must(t, c.refresh(now))
+	authority, err := c.readPair(authorityFile, now)
+	must(t, err)
+	roots := x509.NewCertPool()
+	roots.AddCert(authority.Leaf)
+	trusted := func(name string, usage x509.ExtKeyUsage) bool {
+		template := serverTemplate(now)
+		template.DNSNames, template.ExtKeyUsage = []string{name}, []x509.ExtKeyUsage{usage}
+		pair, err := c.writePair("other.pem", template, authority)
+		must(t, err)
+		_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: template.ExtKeyUsage})
+		return err == nil
+	}
+	equal(t, "its own name", true, trusted("localhost", x509.ExtKeyUsageServerAuth))
+	equal(t, "another site", false, trusted("www.example.com", x509.ExtKeyUsageServerAuth))
+	equal(t, "a client", false, trusted("localhost", x509.ExtKeyUsageClientAuth))
+}
+
+func TestRenewalAfterRename(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.DiscardHandler)}}
+	template := authorityTemplate(now)
+	template.PermittedDNSDomains = []string{"old.example.com"}
+	authority, err := c.writePair(authorityFile, template, nil)
+	must(t, err)
+	must(t, c.refresh(now))
+	roots := x509.NewCertPool()
+	roots.AddCert(authority.Leaf)
+	_, err = c.current.Load().Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: "old.example.com"})
+	must(t, err)
+}
