@@ -50,7 +50,8 @@ func (c Config) server() remote.Address { return remote.Address{User: c.User, Ho
 func (c Config) sshArguments() []string {
 	args := []string{
 		"-oBatchMode=yes", "-oStrictHostKeyChecking=yes", "-oConnectTimeout=30", "-oServerAliveInterval=5",
-		"-oServerAliveCountMax=5", "-oClearAllForwardings=yes", "-oControlPath=none", "-oLogLevel=ERROR", "-axT",
+		"-oServerAliveCountMax=5", "-oClearAllForwardings=yes", "-oControlPath=none", "-oRemoteCommand=none",
+		"-oLogLevel=ERROR", "-axT",
 	}
 	quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%").Replace // as ssh_config(5) reads a path
 	if c.Key != "" {

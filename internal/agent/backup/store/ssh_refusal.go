@@ -41,7 +41,7 @@ func (c Config) refusal(stderr string, err error) error {
 		return temporaryError{errors.New(err.Error())} // not wrapped: it may hold io.EOF
 	case strings.Contains(last, "Host key verification failed"):
 		return refusedError{c.hostKeyError(stderr, last), remote.ErrHostKey}
-	case strings.Contains(last, "Permission denied"):
+	case strings.Contains(last, "Permission denied ("): // without the list of methods, it is the system's EACCES
 		return refusedError{c.loginError(stderr, last), remote.ErrDenied}
 	case strings.Contains(stderr, "Too many authentication failures"):
 		return refusedError{errTooManyKeys, remote.ErrDenied}

@@ -3,6 +3,7 @@ package store
 import (
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -27,6 +28,8 @@ func TestRefusal(t *testing.T) {
 		"no known_hosts":     {Config{KnownHosts: missing}, "Host key verification failed.\r\n", missing + " does not exist", false},
 		"no SFTP":            {Config{}, "subsystem request failed on channel 0\r\n", "offers no SFTP", false},
 		"a penalty":          {Config{}, "kex_exchange_identification: read: Connection reset by peer\r\n", "PerSourcePenalties", true},
+		"a prohibited route": {Config{}, "ssh: connect to host 192.0.2.1 port 22: Permission denied\r\n", "port 22: Permission denied", true},
+		"a locked program":   {Config{}, "bash: line 1: /usr/lib/openssh/sftp-server: Permission denied\n", "sftp-server", true},
 		"a closed port":      {Config{}, "ssh: connect to host 192.0.2.1 port 22: Connection refused\r\n", "Connection refused", true},
 	} {
 		if err := c.config.refusal(c.stderr, io.EOF); !strings.Contains(err.Error(), c.want) || isTemporary(err) != c.temporary {
@@ -52,7 +55,7 @@ func TestLoginShellPrints(t *testing.T) {
 
 func TestRefusedLoginIsNotRepeated(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "log")
-	c := fakeSSH(t, "echo login >>"+log+"; echo Permission denied >&2; exit 255").PacedBy(new(remote.Dialer))
+	c := fakeSSH(t, "echo login >>"+log+"; echo 'Permission denied (publickey).' >&2; exit 255").PacedBy(new(remote.Dialer))
 	var stores sync.WaitGroup
 	for range 3 {
 		stores.Go(func() { refused(t, c, "authorized_keys") })
@@ -60,5 +63,15 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 	stores.Wait()
 	if got, err := os.ReadFile(log); string(got) != "login\n" {
 		t.Errorf("got %q, %v; want one login", got, err)
+	}
+}
+
+// TestRemoteCommandIsIgnored: ssh refuses to start SFTP if its configuration names a command for logins.
+func TestRemoteCommandIsIgnored(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "config")
+	must(t, os.WriteFile(file, []byte("RemoteCommand tmux attach\n"), 0o600))
+	args := append([]string{"-G", "-F", file}, Config{Host: "192.0.2.1"}.sshArguments()...) // -G only prints the settings
+	if out, err := exec.Command("ssh", args...).CombinedOutput(); err != nil || strings.Contains(string(out), "tmux") {
+		t.Errorf("%v: %s", err, out)
 	}
 }
