@@ -75,6 +75,7 @@ func TestReadRESP(t *testing.T) {
 		{"an empty string", "$0\r\n\r\n", ""},
 		{"a string that looks like a reply", "$6\r\n*9\r\n$9\r\n", "*9\n$9"},
 		{"ROLE", "*3\r\n$6\r\nmaster\r\n:0\r\n*1\r\n*1\r\n$1\r\na\r\n+next\r\n", "*3\nmaster\n:0\n*1\n*1\na"},
+		{"HELLO 3", "%1\r\n$4\r\nrole\r\n$6\r\nmaster\r\n+next\r\n", "%1\nrole\nmaster"},
 		{"half a string", "$20\r\nrole:master\r\n", "unexpected EOF"},
 		{"half an array", "*2\r\n:1\r\n", "EOF"},
 		{"a wrong length", "$1\r\nab\r\n", "the answer is not Redis"},

@@ -54,7 +54,7 @@ func readRESP(r *bufio.Reader) (string, error) {
 			return "", err
 		}
 		room -= len(line) + len("\r\n")
-		if strings.HasPrefix(line, "$") || strings.HasPrefix(line, "*") {
+		if strings.IndexAny(line, "$*%") == 0 {
 			n, err := strconv.ParseInt(line[1:], 10, 32)
 			switch {
 			case err != nil:
@@ -62,6 +62,8 @@ func readRESP(r *bufio.Reader) (string, error) {
 			case n < 0: // null
 			case line[0] == '*':
 				pending += int(n)
+			case line[0] == '%': // a map of RESP3, which answers HELLO 3
+				pending += 2 * int(n)
 			default:
 				if line, err = readBulk(r, int(n), max(room, 0)); err != nil {
 					return "", err
