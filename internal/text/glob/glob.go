@@ -8,6 +8,7 @@ import (
 	"errors"
 	"path"
 	"strings"
+	"unicode/utf8"
 )
 
 // maxLength is the length of the longest pattern, in bytes. It is that of the longest path.
@@ -48,8 +49,50 @@ func next(text string) (token, rest string, err error) {
 
 // Match reports whether the whole name matches. No wildcard matches a slash.
 func (p Pattern) Match(name string) bool {
-	match, _ := path.Match(string(p), name)                 // Parse has checked the syntax
-	return match && strings.Count(name, "/") == p.slashes() // path.Match lets [^a] match a slash
+	match, _ := path.Match(string(p), name)                  // Parse has checked the syntax
+	match = match && strings.Count(name, "/") == p.slashes() // path.Match lets [^a] match a slash
+	if match && !isASCII(name) && strings.ContainsAny(string(p), "?[") {
+		return p.matchCharacters(name)
+	}
+	return match
+}
+
+// matchCharacters is a slower Match in which * takes only whole characters. In path.Match it can take a part of one, and
+// leave the other bytes to ? or a set.
+func (p Pattern) matchCharacters(name string) bool {
+	pattern, afterStar, retry := string(p), "", "" // retry is where the last * ends in name
+	for pattern != "" || name != "" {
+		if rest, ok := strings.CutPrefix(pattern, "*"); ok {
+			pattern, afterStar, retry = rest, rest, name
+		} else if rest, size := matchFirst(pattern, name); size > 0 {
+			pattern, name = rest, name[size:]
+		} else if c, size := utf8.DecodeRuneInString(retry); size > 0 && c != '/' {
+			retry = retry[size:]
+			pattern, name = afterStar, retry
+		} else {
+			return false
+		}
+	}
+	return true
+}
+
+// matchFirst returns the pattern after its first token, and how many bytes at the start of name that token matches.
+func matchFirst(pattern, name string) (rest string, size int) {
+	if pattern == "" || name == "" {
+		return "", 0
+	}
+	_, rest, _ = next(pattern)
+	token := pattern[:len(pattern)-len(rest)] // it is translated already
+	if size = 1; token[0] == '?' || token[0] == '[' {
+		if name[0] == '/' {
+			return "", 0
+		}
+		_, size = utf8.DecodeRuneInString(name)
+	}
+	if match, _ := path.Match(token, name[:size]); !match {
+		return "", 0
+	}
+	return rest, size
 }
 
 // slashes counts the slashes outside sets.

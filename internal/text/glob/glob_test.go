@@ -21,6 +21,10 @@ var matches = []struct{ pattern, yes, no string }{
 	{"a[!x]b", "a-b", "a/b"},
 	{"cache/[^/]*", "cache/a", "cache/a/b"},
 	{"?.txt", "图.txt", "ab.txt"},
+	{"*??.txt", "图片.txt", "图.txt"},
+	{"图[[:punct:]]", "图_", "图a"},
+	{"*[!片]", "片图", "图片"},
+	{"*/*[!片]*", "图/片图片", "图/片片"},
 	{strings.Repeat("*a", 100) + "b", strings.Repeat("a", 254) + "b", strings.Repeat("a", 255)},
 }
 
@@ -86,7 +90,9 @@ func FuzzParse(f *testing.F) {
 		if _, err := path.Match(string(p), name); err != nil {
 			t.Errorf("%q: %v", p, err)
 		}
-		p.Match(name)
+		if match := p.Match(name); err == nil && isASCII(name) && match != p.matchCharacters(name) {
+			t.Errorf("%q and %q: Match returns %t, and matchCharacters does not", p, name, match)
+		}
 		MatchBytes(text, name)
 		DoubtBytes(text)
 	})
