@@ -28,7 +28,17 @@ func Zone(tz string) (*time.Location, error) {
 			return zone, nil
 		}
 	}
-	return unknownZone, fmt.Errorf("TZ=%q is unknown, so times are in UTC: correct it, or install tzdata", tz)
+	return unknownZone, fmt.Errorf("TZ=%q is unknown, so times are in UTC: correct it, or install %s", tz, zonePackage())
+}
+
+// zonePackage names the package that may have a missing zone. Debian 13 has moved old names such as PRC and US/Eastern
+// out of tzdata.
+func zonePackage() string {
+	_, current := time.LoadLocation("America/New_York")
+	if _, old := time.LoadLocation("US/Eastern"); current == nil && old != nil {
+		return "tzdata-legacy"
+	}
+	return "tzdata"
 }
 
 // maxZoneFile is the size of the largest zone file that is read. Those of tzdata have a few kilobytes.
