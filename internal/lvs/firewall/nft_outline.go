@@ -45,8 +45,9 @@ func ruleTexts(outline string) map[nftHandle]string {
 		if t, ok := tableOf(line); ok {
 			table = t
 		} else if i := strings.LastIndex(line, before); i >= 0 && len(texts) < 2*maxRules {
-			if n, err := strconv.Atoi(strings.TrimSpace(line[i+len(before):])); err == nil {
-				texts[nftHandle{table, n}] = strings.TrimSpace(line[:i])
+			text := strings.TrimSpace(line[:i]) // only "}" for a rule of several lines
+			if n, err := strconv.Atoi(strings.TrimSpace(line[i+len(before):])); err == nil && text != "}" {
+				texts[nftHandle{table, n}] = text
 			}
 		}
 	}

@@ -59,6 +59,9 @@ func (b *nftBuilder) statement(kind string, body any) {
 	}
 }
 
+// notInJSON is the problem of a statement that nft prints as plain text.
+const notInJSON = "nft's JSON lacks a part of it, such as a chain without a name"
+
 func (b *nftBuilder) setVerdict(r *rule, kind string, body any) {
 	r.to = b.chains[nftName{b.from.Family, b.from.Table, str(get(body, "target"))}]
 	switch {
@@ -73,6 +76,8 @@ func (b *nftBuilder) setVerdict(r *rule, kind string, body any) {
 		r.verdict = jump
 	case kind == "goto" && r.to != nil:
 		r.verdict = goTo
+	case kind == "":
+		r.verdict, r.problem = leave, notInJSON
 	default:
 		r.verdict, r.to, r.problem = leave, nil, "it hands the packet to "+kind
 	}

@@ -30,6 +30,11 @@ func TestNFT(t *testing.T) {
 			[]string{dependsOn + "nft ip t in rule 2", "nft ip t in rule 2: the set @seen changes by itself"},
 		},
 		{
+			"a chain without a name",
+			"table ip t { " + in + "tcp dport 80 jump { ip saddr 203.0.113.66 drop; }; }; }",
+			[]string{dependsOn + "nft ip t in rule 1", "nft ip t in rule 1: " + notInJSON},
+		},
+		{
 			"at ingress",
 			"table netdev t { chain in { type filter hook ingress device in0 priority 0; ip saddr 203.0.113.66 drop; }; }",
 			[]string{dependsOn + "nft netdev t in", "nft netdev t in: " + ingressDoubt},
@@ -69,12 +74,35 @@ func TestWithoutNFT(t *testing.T) {
 		k.run("", "iptables-nft", "-P", "INPUT", "DROP")
 		folder := t.TempDir()
 		must(t, os.Symlink(save, filepath.Join(folder, "iptables-nft-save")))
-		t.Setenv("PATH", folder)
+		onlyProgramsIn(t, folder)
 		d, err := readDump(t.Context())
 		must(t, err)
 		check(t, []string{denyAll}, describe(importAccess(t, d, testHost("tcp 192.0.2.10:80"))))
 		k.run("", nft, "add table inet firewalld")
 		if _, err := Read(t.Context()); err == nil || !strings.Contains(err.Error(), "table firewalld: install nftables") {
+			t.Errorf("got %v, want an error that names the table", err)
+		}
+	})
+}
+
+// onlyProgramsIn hides all programs outside folder until the test ends.
+func onlyProgramsIn(t *testing.T, folder string) {
+	t.Setenv("PATH", folder)
+	before := systemFolders
+	systemFolders = nil
+	t.Cleanup(func() { systemFolders = before })
+}
+
+// TestLegacyRulesAreNeverMissed: they are read even if PATH lacks the program, and are an error without it.
+func TestLegacyRulesAreNeverMissed(t *testing.T) {
+	inNamespace(t, func(k *kernel) {
+		k.run("", "iptables-legacy", "-P", "INPUT", "DROP")
+		t.Setenv("PATH", t.TempDir())
+		d, err := readDump(t.Context())
+		must(t, err)
+		check(t, []string{denyAll}, describe(importAccess(t, d, testHost("tcp 192.0.2.10:80"))))
+		onlyProgramsIn(t, t.TempDir())
+		if _, err := Read(t.Context()); err == nil || !strings.Contains(err.Error(), "table filter: install iptables-legacy-save") {
 			t.Errorf("got %v, want an error that names the table", err)
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -50,6 +51,7 @@ func readDump(ctx context.Context) (*dump, error) {
 }
 
 func (d *dump) readIPTables(ctx context.Context, prefix string, family lvs.Family) error {
+	legacy, _ := os.ReadFile(legacyTables[family]) // missing unless the kernel's module is loaded
 	programs := []string{prefix + "-nft", prefix + "-legacy"}
 	if !installed(programs[0]+"-save") && !installed(programs[1]+"-save") {
 		programs = []string{prefix}
@@ -64,7 +66,23 @@ func (d *dump) readIPTables(ctx context.Context, prefix string, family lvs.Famil
 		}
 		d.iptables = append(d.iptables, iptablesDump{program, family, text})
 	}
+	for table := range strings.FieldsSeq(string(legacy)) {
+		if !slices.ContainsFunc(d.iptables, func(d iptablesDump) bool { return !d.usesNFT() && d.has(family, table) }) {
+			return fmt.Errorf("can't read the legacy table %s: install %s-legacy-save", table, prefix)
+		}
+	}
 	return nil
+}
+
+// legacyTables names the files in which the kernel lists the tables of iptables-legacy.
+var legacyTables = map[lvs.Family]string{
+	lvs.IPv4: "/proc/thread-self/net/ip_tables_names",
+	lvs.IPv6: "/proc/thread-self/net/ip6_tables_names",
+}
+
+// has reports whether the dump has a table.
+func (d iptablesDump) has(family lvs.Family, table string) bool {
+	return d.family == family && strings.Contains(d.text, "\n*"+table+"\n")
 }
 
 // usesNFT reports whether the dump is of nftables' tables.

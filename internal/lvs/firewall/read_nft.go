@@ -60,6 +60,6 @@ func (d *dump) addJSON(ctx context.Context, what ...string) error {
 // shows reports whether iptables-save has printed an nftables table, or the table does not matter.
 func (d *dump) shows(t nftTable) bool {
 	return t.name == ownTable || slices.ContainsFunc(d.iptables, func(d iptablesDump) bool {
-		return d.usesNFT() && d.family == t.family && strings.Contains(d.text, "\n*"+t.name+"\n")
+		return d.usesNFT() && d.has(t.family, t.name)
 	})
 }

@@ -5,21 +5,35 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
-func installed(name string) bool {
-	_, err := exec.LookPath(name)
-	return err == nil
+// systemFolders are searched after PATH, which lacks them under cron, and on Debian after su.
+var systemFolders = []string{"/usr/local/sbin", "/usr/sbin", "/sbin"}
+
+// locate returns the path of a program, or "" if it is not installed.
+func locate(name string) string {
+	if path, err := exec.LookPath(name); err == nil {
+		return path
+	}
+	for _, folder := range systemFolders {
+		if path, err := exec.LookPath(filepath.Join(folder, name)); err == nil {
+			return path
+		}
+	}
+	return ""
 }
+
+func installed(name string) bool { return locate(name) != "" }
 
 // run returns a program's output. It kills a program that prints more than maxDump bytes.
 func run(ctx context.Context, name string, args ...string) (string, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, name, args...)
+	cmd := exec.CommandContext(ctx, locate(name), args...)
 	var stderr firstBytes
 	cmd.Stderr, cmd.WaitDelay = &stderr, time.Second
 	stdout, err := cmd.StdoutPipe()
