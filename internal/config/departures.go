@@ -22,9 +22,18 @@ func (c *Config) Departures() []Finding {
 			if t.Reverse {
 				d.add(t.At, "track_script", "reverse still applies after a reload")
 			}
-			if t.Weight < 0 && slices.ContainsFunc(v.Scripts, func(s TrackScript) bool { return s.Name == t.Name && s.InitFail }) {
-				d.add(t.At, "track_script", "init_fail applies the weight before the first result")
+			if slices.ContainsFunc(v.Scripts, func(s TrackScript) bool { return s.Name == t.Name && s.InitFail }) {
+				d.add(t.At, "track_script", "init_fail counts until the first result")
 			}
+		}
+		if in.DontTrackDevice {
+			d.add(in.At, "dont_track_primary", "a missing interface is still a fault")
+		}
+		if len(in.Peers) > 0 && in.Source.IsValid() && !in.TrackSource {
+			d.add(in.At, "unicast_src_ip", "the instance waits in FAULT until the host has this address")
+		}
+		if in.Notify.Priority {
+			d.add(in.At, "notify_priority_changes", "a reload does not repeat the priority")
 		}
 		if in.Priority == 255 {
 			d.add(in.At, "vrrp_instance", "priority 255 goes from FAULT straight to MASTER")

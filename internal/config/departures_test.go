@@ -11,7 +11,7 @@ import (
 func TestDepartures(t *testing.T) {
 	t.Parallel()
 	const (
-		trackers = "vrrp_script s {;script /bin/true;init_fail;};vrrp_track_process p {;process nginx;};"
+		trackers = "vrrp_script s {;script /bin/true;};vrrp_script f {;script /bin/true;init_fail;};vrrp_track_process p {;process nginx;};"
 		instance = "vrrp_instance V {;interface eth0;virtual_router_id 1;"
 		vip      = "virtual_ipaddress {;192.0.2.100;};"
 	)
@@ -27,7 +27,11 @@ func TestDepartures(t *testing.T) {
 		{"no_accept", vip + "no_accept", []string{"-2 pass"}},
 		{"routes", vip + "virtual_routes {;203.0.113.0/25 via 192.0.2.9 dev eth0;203.0.113.128/25 dev eth0;}", []string{"5 18", "6 link"}},
 		{"routes that say it all", vip + "virtual_routes {;203.0.113.0/24 dev eth0 scope global protocol 18;}", nil},
-		{"init_fail", vip + "track_script {;s weight -5;}", []string{"5 result"}},
+		{"init_fail", vip + "track_script {;f;}", []string{"5 result"}},
+		{"dont_track_primary", vip + "dont_track_primary", []string{"-2 fault"}},
+		{"unicast", vip + "unicast_src_ip 192.0.2.1;unicast_peer {;192.0.2.2;}", []string{"-2 address"}},
+		{"unicast with track_src_ip", vip + "unicast_src_ip 192.0.2.1;unicast_peer {;192.0.2.2;};track_src_ip", nil},
+		{"priority changes", vip + "notify_priority_changes", []string{"-2 priority"}},
 		{"owner", vip + "priority 255", []string{"-2 MASTER"}},
 		{"rule", vip + "virtual_rules {;table 7 priority 7;}", []string{"5 18"}},
 		{"trackers", vip + "track_script {;s weight 5 reverse;};track_process {;p;}", []string{"5 reload", "8 second"}},

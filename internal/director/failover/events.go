@@ -89,8 +89,12 @@ func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) statu
 // noticeEvent returns the event for VRRP news that leaves a virtual router's state unchanged: its effective priority has
 // changed, or it has received an advert of lower priority.
 func noticeEvent(c vrrp.Change, in *config.Instance) status.Event {
+	state := vrrp.Backup // keepalived's word for every state but MASTER
+	if c.To == vrrp.Master {
+		state = c.To
+	}
 	e := status.Event{
-		Kind: status.KindVRRPNews, State: c.To.String() + "_" + string(c.Notice), Instance: c.Name, Priority: c.Priority,
+		Kind: status.KindVRRPNews, State: state.String() + "_" + string(c.Notice), Instance: c.Name, Priority: c.Priority,
 		Origin: status.Origin{Instance: in}, Message: fmt.Sprintf("(%s) Changing effective priority %s", c.Name, c.Why),
 	}
 	if c.Notice == vrrp.LowerPriority {

@@ -46,7 +46,7 @@ func tracking(t *testing.T, text string) *trackers {
 	runner := vrrp.NewRunner(vrrp.Options{})
 	go runner.Run(t.Context())
 	track := newTrackers(runner, slog.New(slog.DiscardHandler))
-	track.set(load(t, text), nil, nil)
+	track.set(load(t, text), nil, func(vrrp.Inputs) {})
 	return track
 }
 

@@ -122,9 +122,15 @@ func (r *Manager) Set(c *config.Config) {
 		r.runner.DelayStart(c.Global.StartupDelay)
 	}
 	r.announcer.SetRateLimits(rateLimitsOf(&c.VRRP))
-	r.announcer.Set(append(resources, staticOf(&c.VRRP)))
-	r.announcer.SetOwned(map[string]bool{staticName: true})
-	r.trackers.set(c, instances, vips)
+	resources = append(resources, staticOf(&c.VRRP))
+	r.trackers.set(c, vips, func(in vrrp.Inputs) {
+		// A MASTER that this reload restarts or puts into FAULT must not get the new file's VIPs, not even for a moment.
+		r.announcer.Batch(func() {
+			r.announcer.Set(resources)
+			r.announcer.SetOwned(map[string]bool{staticName: true})
+			r.runner.Set(instances, in)
+		})
+	})
 }
 
 // renewLeases extends a MASTER's leases on its VIPs, in the kernel and in the data path. It is called after each advert.

@@ -63,6 +63,18 @@ func TestSharedResources(t *testing.T) {
 	})
 }
 
+// TestUntrackedIPv6: an IPv6 VIP with no_track survives while its interface is down, as an IPv4 one does.
+func TestUntrackedIPv6(t *testing.T) {
+	withHost(t, func(h *testHost) {
+		const vips = "ip -o address show to 2001:db8:1::200 | awk '{print $2}'"
+		h.load(vrrpInstance("1", "virtual_ipaddress_excluded {;2001:db8:1::200 dev eth1 no_track;}"), "VI_1")
+		h.start()
+		h.await("at first", vips, "eth1")
+		h.sh("ip link set eth1 down")
+		h.await("while it is down", vips, "eth1")
+	})
+}
+
 // TestRestoredResources: what is deleted comes back, except with no_track.
 func TestRestoredResources(t *testing.T) {
 	withHost(t, func(h *testHost) {

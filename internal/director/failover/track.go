@@ -55,9 +55,9 @@ func newTrackers(runner *vrrp.Runner, log *slog.Logger) *trackers {
 	}
 }
 
-// set applies a configuration. It reads the states that are available without waiting, and passes them to the VRRP
-// runner together with the instances.
-func (t *trackers) set(c *config.Config, instances []vrrp.Instance, vips map[netip.Addr]bool) {
+// set applies a configuration. It reads the states that are available without waiting, and calls apply, which must pass
+// them to the VRRP runner together with the instances.
+func (t *trackers) set(c *config.Config, vips map[netip.Addr]bool, apply func(vrrp.Inputs)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.stop()
@@ -67,7 +67,7 @@ func (t *trackers) set(c *config.Config, instances []vrrp.Instance, vips map[net
 	t.setFiles()
 	t.setProcesses()
 	t.sent = t.inputs()
-	t.runner.Set(instances, t.sent)
+	apply(t.sent)
 	select {
 	case t.reloaded <- struct{}{}:
 	default:

@@ -18,14 +18,15 @@ type scriptState struct {
 	why     string
 }
 
-// setScripts keeps the states of the scripts that are still tracked, and adds the new ones.
+// setScripts keeps the states of the scripts that are still tracked, and adds the new ones. init_fail applies only when the
+// director starts: a reload that adds a script must not cost a MASTER its VIPs.
 func (t *trackers) setScripts() {
 	before := t.scripts
 	t.scripts = map[string]*scriptState{}
 	used := t.used(func(track *config.Track) []config.Tracked { return track.Scripts })
 	for _, s := range t.config.VRRP.Scripts {
 		if used[s.Name] {
-			t.scripts[s.Name] = cmp.Or(before[s.Name], &scriptState{unknown: !s.InitFail, why: "it has not run yet"})
+			t.scripts[s.Name] = cmp.Or(before[s.Name], &scriptState{unknown: !s.InitFail || before != nil, why: "it has not run yet"})
 		}
 	}
 }

@@ -72,6 +72,18 @@ func TestScript(t *testing.T) {
 	}
 }
 
+// TestInitFail: init_fail makes a script count as failed at the start, but not when a reload adds it.
+func TestInitFail(t *testing.T) {
+	t.Parallel()
+	file := "vrrp_script s {\nscript /bin/true\ninit_fail\n}\n" + instanceWith("track_script {\ns\n}")
+	tracking(t, file).await(t, 100, "script s: it has not run yet")
+	tracking(t, instanceWith("")).set(load(t, file), nil, func(in vrrp.Inputs) {
+		if diff := cmp.Diff(vrrp.Tracked{Priority: 100, Waiting: true}, in.Tracked["VI_1"]); diff != "" {
+			t.Errorf("after a reload (-want +got):\n%s", diff)
+		}
+	})
+}
+
 func TestMatches(t *testing.T) {
 	t.Parallel()
 	titled := process{name: "nginx", args: []string{"nginx: master process /usr/sbin/nginx"}}

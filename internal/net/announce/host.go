@@ -55,6 +55,12 @@ func (h *Host) TakeChanges() bool {
 	return h.watcher == nil || kinds != 0
 }
 
+// IsDown implements Kernel.
+func (h *Host) IsDown(device string) bool {
+	link, err := h.link(device)
+	return err == nil && link.Attrs().RawFlags&unix.IFF_UP == 0
+}
+
 // Close releases the sockets.
 func (h *Host) Close() {
 	h.watcher.Close()

@@ -13,6 +13,8 @@ type Kernel interface {
 	Watch() (<-chan struct{}, error)
 	// TakeChanges reports whether something may have been removed from the host since the last call.
 	TakeChanges() bool
+	// IsDown reports whether an interface is known to be administratively down.
+	IsDown(device string) bool
 	Close()
 
 	// Sweep removes all routes and rules that carry Drover's mark, and the marked addresses and VMACs that are not listed.

@@ -91,6 +91,8 @@ func (k *fakeKernel) Add(all []Lease) []Result {
 	return each(k, all, func(a Lease) Result { return k.put(a.Prefix.String(), "add %s", a.Prefix) })
 }
 
+func (*fakeKernel) IsDown(string) bool { return false }
+
 // Renew records the renewal of each address that exists.
 func (k *fakeKernel) Renew(all []Lease) error {
 	k.mu.Lock()

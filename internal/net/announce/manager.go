@@ -30,6 +30,7 @@ type Manager struct {
 	options Options
 	changed chan struct{}
 
+	batch       sync.Mutex // held during Batch, and while a pass takes the desired state
 	mu          sync.Mutex // protects the fields up to problems
 	desired     []*desiredState
 	byName      map[string]*desiredState // nil before the first Set
@@ -88,6 +89,14 @@ func (k *Manager) Set(all []Resources) {
 		k.desired, k.byName[h.Name] = append(k.desired, w), w
 	}
 	k.touch()
+}
+
+// Batch calls change, and applies its calls of Set and SetOwned together: the kernel never gets a state in between. The
+// Manager waits meanwhile, so change must be quick.
+func (k *Manager) Batch(change func()) {
+	k.batch.Lock()
+	defer k.batch.Unlock()
+	change()
 }
 
 // SetRateLimits sets the minimum gaps between announcements. An interface uses the last limit that names it or that names

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -162,6 +163,26 @@ func TestManager(t *testing.T) {
 				h.Addresses = slices.Clone(h.Addresses)
 				h.Addresses[0].Prefix = netip.MustParsePrefix("192.0.2.101/32")
 				k.Set([]Resources{h})
+				wait(1)
+			},
+		},
+		{
+			"a reload that ends a MASTER never adds its new address", "0.0 " + left + entered +
+				"2.0 delete 192.0.2.100/32\ntold VI_1 false\n2.0 route false [default]",
+			func(k *Manager, _ *fakeKernel) {
+				k.Set([]Resources{holding()})
+				wait(1.5)
+				k.SetOwned(map[string]bool{"VI_1": true})
+				wait(0.5)
+				h := holding()
+				h.Addresses = []Address{{Prefix: netip.MustParsePrefix("192.0.2.101/32"), Device: "eth0"}}
+				k.Batch(func() {
+					k.Set([]Resources{h})
+					for range 100 { // the clock stands still while the Manager waits for a mutex
+						runtime.Gosched()
+					}
+					k.SetOwned(map[string]bool{"VI_1": false})
+				})
 				wait(1)
 			},
 		},

@@ -22,6 +22,8 @@ type router struct {
 // whether one has. forceNotify reports that the data path must be sent the addresses that this host holds (OnOwnership),
 // even if they are the same as before.
 func (k *Manager) snapshot() (all []desiredState, dirty, forceNotify bool) {
+	k.batch.Lock()
+	defer k.batch.Unlock()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	dirty, forceNotify = k.dirty, k.forceNotify

@@ -123,6 +123,13 @@ func (k *Manager) notifyOwnership(changed bool, now time.Time) {
 // reconcileAddresses adds the missing addresses. It schedules an announcement for each address that it adds or that has a
 // new MAC, unless one is already due.
 func (k *Manager) reconcileAddresses(now time.Time) {
+	// An interface that goes down loses its IPv6 addresses that expire, even with keep_addr_on_down. That is our lease's
+	// doing, so no_track does not apply.
+	for _, it := range k.addresses.wanted {
+		if !it.tracked && it.value.Prefix.Addr().Is6() && k.options.Kernel.IsDown(it.value.Device) {
+			it.placed = false
+		}
+	}
 	due := k.addresses.due()
 	if len(due) == 0 {
 		return

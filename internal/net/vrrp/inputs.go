@@ -73,7 +73,7 @@ func (r *Runner) apply(in Inputs, reloaded bool) {
 func (r *Runner) setPriority(x *router, priority int) {
 	was, state := x.machine.Priority(), x.machine.State()
 	x.machine.SetPriority(priority)
-	if now := x.machine.Priority(); now != was && state != Init {
+	if now := x.machine.Priority(); now != was {
 		r.options.OnChange(Change{At: time.Now(), Name: x.Name, From: state, To: state, Priority: now, Notice: NewPriority, Why: fmt.Sprintf("from %d to %d", was, now)})
 	}
 }

@@ -44,6 +44,10 @@ func TestInputs(t *testing.T) {
 		{"a group of owners starts as MASTER", func(h, _ *host) {
 			h.set(member(1, 255, "G"), member(2, 255, "G"))
 		}, "0 VI_1 MASTER, 0 VI_2 MASTER, 0 G MASTER"},
+		{"an owner leaves FAULT although its group is not ready", func(h, _ *host) {
+			h.setTracked(map[string]Tracked{"VI_2": {Priority: 100, Faults: []string{"dead"}}}, member(1, 255, "G"), two)
+			h.Update(Inputs{Tracked: map[string]Tracked{"VI_2": {Priority: 100}}})
+		}, "0 VI_1 FAULT, 0 VI_2 FAULT, 0 G FAULT, 0 VI_1 BACKUP, 0 VI_2 BACKUP, 0 G BACKUP"},
 		{"a group waits for a script's first result", func(h, _ *host) {
 			h.setTracked(waiting("VI_1"), one, two)
 			time.Sleep(5 * time.Second)
@@ -67,6 +71,10 @@ func TestInputs(t *testing.T) {
 			time.Sleep(5 * time.Second)
 			h.set(one, two)
 		}, strings.Replace(alone, "0 G", "0 VI_2 BACKUP, 0 G", 1) + "5000 VI_1 BACKUP, 5000 G BACKUP"},
+		{"a new group of MASTERs has no transition", func(h, _ *host) {
+			h.set(member(1, 255, ""))
+			h.set(member(1, 255, "G"))
+		}, "0 VI_1 MASTER"},
 		{"a new VRID deletes the router and starts another", func(h, _ *host) {
 			other := instance(100)
 			other.VRID++
@@ -99,6 +107,21 @@ func TestInputs(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestFirstPriority: a weight that applies from the start is reported like a later change.
+func TestFirstPriority(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var events []string
+		s := &segment{}
+		h := newHost(s, "h", 1, time.Now(), &events)
+		h.setTracked(map[string]Tracked{"VI_1": {Priority: 115}}, instance(100))
+		h.stop()
+		if diff := cmp.Diff([]string{"0 h PRIORITY 115 from 100 to 115"}, s.news); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
+		}
+	})
 }
 
 // TestRecreatedInterface: a socket is bound to an interface's index, so a new interface of the same name needs a new one.

@@ -258,7 +258,7 @@ func (m *Machine) Tick(now time.Time) {
 // tryMaster makes the whole group MASTER if every member is ready. Otherwise it tries again after one interval.
 func (m *Machine) tryMaster(now time.Time, why string) {
 	if !m.group.allReady() {
-		if m.state == Init {
+		if m.state != Backup { // an owner that starts, or whose fault is over
 			m.become(Backup, "its group is not ready")
 		}
 		m.due = now.Add(m.lastAdvert.Interval + m.settings.Interval/256)

@@ -77,7 +77,11 @@ func (r *Runner) regroup() {
 	}
 	r.groups = nil
 	for _, name := range slices.Sorted(maps.Keys(members)) {
-		r.groups = append(r.groups, &syncGroup{NewGroup(members[name]...), name, states[name]})
+		g := &syncGroup{NewGroup(members[name]...), name, states[name]}
+		if g.state == Init && !g.has(func(m *Machine) bool { return m.state != Master }) {
+			g.state = Master // as in keepalived, grouping MASTERs runs no script
+		}
+		r.groups = append(r.groups, g)
 	}
 }
 
