@@ -80,7 +80,7 @@ test: root setup-test ## run the tests on this machine, network namespaces inclu
 	$(MAKE) --no-print-directory test-failover || failed=1; \
 	[ -z "$$failed" ] || { echo "make test: FAILED, see above" >&2; exit 1; }
 
-slow_targets := test-slow test-race test-debian13 test-console test-lamp test-packages test-s3 test-client test-kernel
+slow_targets := test-slow test-race test-debian13 test-twin test-console test-lamp test-packages test-s3 test-client test-kernel
 
 .PHONY: test-all
 test-all: root ## run the tests that make test leaves out: slow ones, browser, Debian machines, ip_vs (root)
@@ -106,13 +106,16 @@ database_packages := ./test/mariadb ./test/backup ./internal/agent/mariadb ./int
 test-debian13: root setup-test-debian13 ## test database and backups with Debian 13's MariaDB 11.8 (root)
 	scripts/debian13.sh $(gotest) -short $(database_packages)
 
-.PHONY: test-twin soak-twin
-test-twin: root setup-test setup-test-debian13 build ## compare VRRP with keepalived 2.2.7 and 2.3, step by step (root)
-	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags twin -run TestFixed ./test/twin
-	DROVER=$(CURDIR)/bin/drover scripts/debian13.sh $(gotest) -v -tags twin -run TestFixed ./test/twin
+twin := $(gotest) -v -tags twin ./test/twin
 
-soak-twin: root setup-test build ## search 5,000 fresh steps for differences from keepalived (root)
-	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags twin -run TestFresh ./test/twin -steps=5000
+.PHONY: test-twin soak-twin
+test-twin: root setup-test setup-test-debian13 build ## compare VRRP with keepalived 2.2.7 and 2.3, on a few fixed seeds (root)
+	DROVER=$(CURDIR)/bin/drover $(twin) -run TestFixed
+	DROVER=$(CURDIR)/bin/drover scripts/debian13.sh $(twin) -run TestFixed
+
+soak-twin: root setup-test setup-test-debian13 build ## the same on the kept scenarios, and on 5,000 fresh steps (root)
+	DROVER=$(CURDIR)/bin/drover $(twin) -run 'TestKept|TestFresh' -steps=2500
+	DROVER=$(CURDIR)/bin/drover scripts/debian13.sh $(twin) -run 'TestKept|TestFresh' -steps=2500
 
 .PHONY: test-others test-data test-system test-failover
 test-others: root
@@ -139,7 +142,7 @@ soak: soak-fuzz soak-data soak-race ## run the random tests for hours, and the c
 	go test -v -count=1 -timeout=2h -run TestSlowHostChanges ./test/system -host-seed=0 -host-steps=500
 	go test -v -count=1 -timeout=2h -run TestSlowRandomRulesets ./internal/lvs/firewall -first-seed=0 -seeds=3000
 	go test -run ^$$ -fuzz FuzzImport -fuzztime=5m ./internal/lvs/firewall
-	$(MAKE) --no-print-directory test-twin
+	$(MAKE) --no-print-directory soak-twin
 
 .PHONY: soak-fuzz
 FUZZ_TIME ?= 2m

@@ -6,25 +6,29 @@ import "slices"
 type allowance struct {
 	entry  string // the words in bold of its entry in docs/features.md
 	covers func(*moment, difference) bool
-	parts  bool // the twins are in different states from here on, so the scenario ends
+	parts  bool // keepalived does not get over it, so the scenario ends
 }
 
 // A ruling sorts the differences after a step.
 type ruling struct {
 	unlisted []difference
 	entries  []string // of the others
-	parted   bool
+	parted   bool     // the twins go separate ways from here on
 }
 
 func (m *moment) rule() ruling {
-	var r ruling
-	for _, d := range compare(m.keepalived, m.drover) {
-		i := slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(m, d) })
-		if i < 0 {
+	r := ruling{unlisted: m.violations()}
+	renamed := *m
+	if renamed.keepalived = m.withDroversNames(); len(compare(m.keepalived, renamed.keepalived)) > 0 {
+		r.entries = append(r.entries, vmacNames)
+	}
+	for _, d := range compare(renamed.keepalived, m.drover) {
+		i := slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(&renamed, d) })
+		if i < 0 || m.isNeedlessMove(d) {
 			r.unlisted = append(r.unlisted, d)
 			continue
 		}
-		r.parted = r.parted || allowances[i].parts
+		r.parted = r.parted || allowances[i].parts || d.kind() == "state" || d.kind() == "priority"
 		if !slices.Contains(r.entries, allowances[i].entry) {
 			r.entries = append(r.entries, allowances[i].entry)
 		}
@@ -32,21 +36,44 @@ func (m *moment) rule() ruling {
 	return r
 }
 
+const vmacNames = "A VMAC's name depends only on the file"
+
 var allowances = []allowance{
 	{entry: "A VMAC exists only on the MASTER", covers: absentVMAC},
 	{entry: "A VMAC changes other sysctls", covers: vmacSysctl},
 	{entry: "A VMAC gets no second route to its network", covers: vmacSubnet},
 	{entry: "`promote_secondaries` follows the VIPs", covers: promotion},
+	{entry: "`promote_secondaries` follows the VIPs", covers: lostOwnAddress, parts: true},
 	{entry: "An IPv4 route without a gateway has scope link", covers: linkScope},
-	{entry: "IPv6 routes leave with their instance", covers: leftRoute},
-	{entry: "A deleted VIP, route, rule or VMAC is restored, and the instance stays MASTER", covers: restored, parts: true},
-	{entry: "A reload that turns unicast or `use_vmac` on or off keeps the instance running", covers: keptRunning},
-	{entry: "A script's `reverse` still applies after a reload", covers: forgottenReverse, parts: true},
-	{entry: "A tracker of both an instance and its sync group counts once", covers: countedTwice, parts: true},
-	{entry: "A unicast instance recovers when its interface is created again", covers: stuckUnicast, parts: true},
-	{entry: "An instance stays in FAULT until all its interfaces work", covers: earlyRecovery, parts: true},
-	{entry: "An address owner goes from FAULT straight to MASTER", covers: ownerRecovers},
-	{entry: "`init_fail` applies a negative weight before the script's first result", covers: initialWeight},
-	{entry: "Deleting an instance notifies FAULT even if it is in FAULT", covers: secondFault},
+	{entry: "Routes leave with their instance, or with the director", covers: leftRoute},
+	{entry: "A deleted VIP, route, rule or VMAC is restored, and the instance stays MASTER", covers: restored},
+	{entry: "An IPv6 VIP is gone for a moment when its interface is set down", covers: leaseOnDownLink},
+
 	{entry: "A FIFO's script keeps running through a reload", covers: keptReader},
+	{entry: "A reload writes a priority to the FIFO only if a tracker has changed it", covers: repeatedPriority},
+	{entry: "A reload that turns unicast or `use_vmac` on or off keeps the instance running", covers: keptRunning},
+	{entry: "A reload that adds a script or a member of a sync group keeps the MASTER's VIPs", covers: keptMaster},
+	{entry: "A route that a reload adds is there whenever its instance is MASTER", covers: lostNewRoute, parts: true},
+	{entry: "An instance that a reload adds waits for the first results of its scripts", covers: awaitedScript},
+	{entry: "A reload that changes a VIP's prefix length keeps the instance MASTER", covers: newLength},
+	{entry: "A reload that renames a VMAC moves the VIPs to it", covers: renamedVMAC, parts: true},
+	{entry: "A script's `reverse` still applies after a reload", covers: forgottenReverse},
+	{entry: "A tracker of both an instance and its sync group counts once", covers: countedTwice},
+	{entry: "A reload that replaces an instance ends the old one first", covers: replaced},
+	{entry: "A reload that ends a MASTER does not add its new VIPs", covers: strayVIP},
+	{entry: "Deleting an instance notifies FAULT even if it is in FAULT", covers: secondFault},
+
+	{entry: "An address owner goes from FAULT straight to MASTER", covers: ownerRecovers},
+	{entry: "`init_fail` makes a script count as failed when the director starts", covers: initFail},
+	{entry: "A state that changes together with the priority may be notified with the old or the new one", covers: eitherPriority},
+	{entry: "A second fault does not notify FAULT again", covers: repeatedFault},
+	{entry: "An instance that trades one fault for another stays in FAULT", covers: tradedFault},
+	{entry: "A `track_file` that causes FAULT has no weight meanwhile", covers: faultyFile},
+	{entry: "Each member of a sync group notifies FAULT if a script fails at the start", covers: silentFault},
+
+	{entry: "An instance is in FAULT while its interface is missing", covers: missingLink},
+	{entry: "An instance recovers when its interface is created again", covers: stuckAfterPlug},
+	{entry: "An instance stays in FAULT until all its interfaces work", covers: earlyRecovery},
+	{entry: "Adverts can come from a `static_ipaddress`", covers: staticSource},
+	{entry: "A unicast instance waits in FAULT until the host has its `unicast_src_ip`", covers: missingSource},
 }

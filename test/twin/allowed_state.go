@@ -1,147 +1,50 @@
 package twin
 
 import (
+	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config"
 )
 
-// This file has the allowances about states, priorities and calls.
+// This file has the allowances about the calls and FIFO lines for states and priorities.
+
+type tracked = config.Tracked
 
 // isEvent reports whether the difference is in what has happened during the step, not in its result.
 func (d difference) isEvent() bool {
 	return d.kind() == "calls" || d.kind() == "fifo" || d.kind() == "moves"
 }
 
-// concerns reports whether a difference is about an instance, its sync group or another member of that, or one of their
-// addresses, routes or rules.
-func (m *moment) concerns(d difference, instance string) bool {
-	for _, f := range []File{m.oldFile, m.file} {
-		for _, name := range f.withGroup(instance) {
-			object, _, _ := strings.Cut(d.object(), "/")
-			if object == name || strings.HasSuffix(d.key, `"`+name+`"`) || f.instance(name).has(" "+object) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// about reports whether a difference concerns an instance for which is returns true.
-func (m *moment) about(d difference, is func(name string) bool) bool {
-	return slices.ContainsFunc(m.file.instances(), func(name string) bool { return is(name) && m.concerns(d, name) })
-}
-
-// sinceStart returns the steps since the programs last started.
-func (m *moment) sinceStart() Scenario {
-	steps := m.history.Steps
-	for i, step := range slices.Backward(steps) {
-		if step.Line == "start" {
-			return Scenario{Steps: steps[i:]}
-		}
-	}
-	return Scenario{}
-}
-
-// restored covers keepalived's way through BACKUP after someone has deleted what a MASTER holds, and the routes and
-// rules that it does not restore.
-func restored(m *moment, d difference) bool {
-	line := m.step.Line
-	deletes := strings.HasPrefix(line, "ip address flush") || strings.Contains(line, " route del ") || strings.Contains(line, " rule del ")
-	lost := (d.kind() == "route" || d.kind() == "rule") && d.keepalived == "" && d.drover == m.before[1][d.key]
-	return deletes && (lost || d.isEvent() && len(d.drover) < len(d.keepalived))
-}
-
-// keptRunning covers the events of an instance that keepalived deletes and starts again. The result must be the same.
-func keptRunning(m *moment, d difference) bool {
-	return m.step.Line == "reload" && d.isEvent() && m.about(d, func(name string) bool {
-		was, is := m.oldFile.instance(name), m.file.instance(name)
-		return len(was) > 0 && (was.has("unicast_peer") != is.has("unicast_peer") || was.has("use_vmac") != is.has("use_vmac"))
-	})
-}
-
-// trackers returns the lines of a block such as track_script, of an instance and of its sync group.
-func (f File) trackers(instance, block string) (own, ofGroup File) {
-	own = f.instance(instance).block(block)
-	if names := f.withGroup(instance); len(names) > 1 {
-		ofGroup = f.block("vrrp_sync_group " + names[0]).block(block)
-	}
-	return own, ofGroup
-}
-
-func trackerName(line string) string { return strings.Fields(line)[0] }
-
-// forgottenReverse covers a reload after which keepalived applies a script's weight without reverse.
-func forgottenReverse(m *moment, d difference) bool {
-	return m.step.Line == "reload" && m.about(d, func(name string) bool {
-		own, ofGroup := m.file.trackers(name, "track_script")
-		return slices.ContainsFunc(slices.Concat(own, ofGroup), func(line string) bool {
-			return strings.HasSuffix(line, " reverse") || m.file.block("vrrp_script "+trackerName(line)).has(" reverse")
-		})
-	})
-}
-
-// countedTwice covers a start or reload at which keepalived counts a script or BFD session for the instance and for its
-// group. Afterwards it counts changes only once, so the error stays.
-func countedTwice(m *moment, d difference) bool {
-	return m.step.File != nil && m.about(d, func(name string) bool {
-		return slices.ContainsFunc([]string{"track_script", "track_bfd"}, func(block string) bool {
-			own, ofGroup := m.file.trackers(name, block)
-			return slices.ContainsFunc(own, func(line string) bool { return ofGroup.has(trackerName(line)) })
-		})
-	})
-}
-
-// stuckUnicast covers an instance with unicast_src_ip that keepalived 2.2.7 leaves in BACKUP for good, after its interface
-// was deleted and created again.
-func stuckUnicast(m *moment, d difference) bool {
-	return m.version == "v2.2.7" && m.about(d, func(name string) bool {
-		in := m.file.instance(name)
-		return in.has("unicast_src_ip") && m.sinceStart().has("plug "+in.value("interface")) &&
-			m.keepalived["state "+name] == "BACKUP" && m.drover["state "+name] == "MASTER"
-	})
-}
-
-// earlyRecovery covers an instance that keepalived 2.3.3 takes out of FAULT when one of two failed interfaces returns.
-func earlyRecovery(m *moment, d difference) bool {
-	if line := m.step.Line; m.version != "v2.3.3" || !strings.HasSuffix(line, " up") && m.step.verb() != "plug" {
-		return false
-	}
-	return m.about(d, func(name string) bool {
-		return m.drover["state "+name] == "FAULT" && m.keepalived["state "+name] != "FAULT" &&
-			slices.ContainsFunc(links, func(link string) bool { return m.file.instance(name).has(" "+link) && m.isDown(link) })
-	})
-}
-
-// isDown reports whether the steps so far have left a link deleted, down or without carrier.
-func (m *moment) isDown(link string) bool {
-	var near, far bool
-	for _, step := range m.history.Steps {
-		switch step.Line {
-		case "ip link set " + link + " down", "ip link del " + link:
-			near = true
-		case "ip link set " + link + " up":
-			near = false
-		case "far ip link set " + link + " down":
-			far = true
-		case "far ip link set " + link + " up":
-			far = false
-		case "plug " + link:
-			near, far = false, false
-		}
-	}
-	return near || far
-}
-
 // events returns the calls or FIFO lines in a value, without those that have one of the texts.
 func events(value string, without ...string) []string {
-	return slices.DeleteFunc(strings.Split(value, ", "), func(event string) bool {
-		return event == "" || slices.ContainsFunc(without, func(text string) bool { return strings.Contains(event, text) })
+	return slices.DeleteFunc(values(value), func(event string) bool {
+		return slices.ContainsFunc(without, func(text string) bool { return strings.Contains(event, text) })
 	})
 }
 
 // agreesWithout reports whether the events are the same, apart from those that have one of the texts.
 func (d difference) agreesWithout(texts ...string) bool {
 	return d.isEvent() && slices.Equal(events(d.keepalived, texts...), events(d.drover, texts...))
+}
+
+// keepalivedDoesMore reports whether keepalived's events are Drover's and some more.
+func (d difference) keepalivedDoesMore() bool {
+	theirs := values(d.keepalived)
+	for _, event := range values(d.drover) {
+		i := slices.Index(theirs, event)
+		if i < 0 {
+			return false
+		}
+		theirs = theirs[i+1:]
+	}
+	return d.isEvent()
+}
+
+// hasParted reports whether the twins disagree on an instance's state or priority.
+func (m *moment) hasParted(name string) bool {
+	return m.keepalived["state "+name] != m.drover["state "+name] || m.keepalived["priority "+name] != m.drover["priority "+name]
 }
 
 // ownerRecovers covers the BACKUP through which keepalived takes an owner after a fault.
@@ -151,27 +54,75 @@ func ownerRecovers(m *moment, d difference) bool {
 	})
 }
 
-// initialWeight covers the priority that an instance reports with its first state, and its change at the first result.
-func initialWeight(m *moment, d difference) bool {
-	return m.step.File != nil && d.agreesWithout("BACKUP ", "FAULT ", "_PRIORITY ") && m.about(d, func(name string) bool {
-		own, ofGroup := m.file.trackers(name, "track_script")
-		return slices.ContainsFunc(slices.Concat(own, ofGroup), func(line string) bool {
-			script := m.file.block("vrrp_script " + trackerName(line))
-			return script.has("init_fail") && (strings.Contains(line, "weight -") || script.has("weight -"))
+// initFail covers the first FAULT or priority of an instance whose script has init_fail. keepalived forgets that keyword when
+// it reads the track_script line.
+func initFail(m *moment, d difference) bool {
+	withoutFault := difference{d.key, d.keepalived, strings.Join(events(d.drover, "FAULT ", "notify_fault"), ", ")}
+	return m.step.Line == "start" && m.about(d, func(name string) bool {
+		return slices.ContainsFunc(m.config.VRRP.Tracks()[name].Scripts, func(t tracked) bool {
+			return m.file.block("vrrp_script "+t.Name).has("init_fail") &&
+				(t.Weight != 0 && d.differsInPriorities() || t.Weight == 0 && withoutFault.differsInPriorities())
 		})
 	})
 }
 
-// secondFault covers the FAULT for an instance that a reload deletes or replaces while it is in FAULT.
-func secondFault(m *moment, d difference) bool {
-	return m.step.Line == "reload" && len(d.drover) > len(d.keepalived) && d.agreesWithout("FAULT ") &&
-		slices.ContainsFunc(m.oldFile.instances(), func(name string) bool {
-			const id = "virtual_router_id"
-			return m.before[1]["state "+name] == "FAULT" && m.oldFile.instance(name).value(id) != m.file.instance(name).value(id) && m.concerns(d, name)
+var lastNumber = regexp.MustCompile(`(?m) \d+$`)
+
+// differsInPriorities reports whether the events have the same states, and differ only in the priorities.
+func (d difference) differsInPriorities() bool {
+	states := func(value string) string {
+		return lastNumber.ReplaceAllString(strings.Join(events(value, "_PRIORITY "), "\n"), "")
+	}
+	return d.isEvent() && states(d.keepalived) == states(d.drover)
+}
+
+// eitherPriority covers the order in which a change of the state and one of the priority are notified, if the same step
+// causes both. Each program runs scripts and BFD sessions at its own pace.
+func eitherPriority(m *moment, d difference) bool {
+	hasState := len(events(d.drover, "_PRIORITY ")) > 0
+	return hasState && d.differsInPriorities() && m.about(d, func(name string) bool {
+		return m.before[1]["priority "+name] != m.drover["priority "+name] && m.hasWeights(name)
+	})
+}
+
+func (m *moment) hasWeights(name string) bool {
+	t := m.config.VRRP.Tracks()[name]
+	return slices.ContainsFunc(slices.Concat(t.Interfaces, t.Scripts, t.Files, t.BFD), func(t tracked) bool { return t.Weight != 0 })
+}
+
+// repeatedFault covers the FAULT that keepalived notifies for a member's first own fault, although its sync group has
+// already put it into FAULT.
+func repeatedFault(m *moment, d difference) bool {
+	return d.keepalivedDoesMore() && d.agreesWithout("FAULT ", "notify_fault") && m.about(d, func(name string) bool {
+		notified := m.before[1]["state "+name] == "FAULT" || d.drover != ""
+		return m.drover["state "+name] == "FAULT" && notified && (len(m.file.withGroup(name)) > 1 || m.file.instance(name).has("unicast_src_ip"))
+	})
+}
+
+// silentFault covers the members that keepalived has held in FAULT without a notification, while it waited for the first
+// result of another member's script.
+func silentFault(m *moment, d difference) bool {
+	return m.step.File != nil && len(d.drover) > len(d.keepalived) && d.agreesWithout("FAULT ", "notify_fault") && m.about(d, func(name string) bool {
+		return m.drover["state "+name] == "FAULT" && m.before[1]["state "+name] != "FAULT" && len(m.file.withGroup(name)) > 2 &&
+			slices.ContainsFunc(m.config.VRRP.Tracks()[name].Scripts, func(t tracked) bool { return t.Weight == 0 })
+	})
+}
+
+// tradedFault covers keepalived's moment in BACKUP when one result ends a member's fault, and begins another member's.
+func tradedFault(m *moment, d difference) bool {
+	return m.step.verb() != "reload" && d.keepalivedDoesMore() && d.agreesWithout("BACKUP ", "notify_backup", "FAULT ", "notify_fault") &&
+		m.about(d, func(name string) bool {
+			t := m.config.VRRP.Tracks()[name]
+			return m.before[1]["state "+name] == "FAULT" && m.drover["state "+name] == "FAULT" && len(m.file.withGroup(name)) > 2 &&
+				slices.ContainsFunc(slices.Concat(t.Scripts, t.Files, t.BFD), func(t tracked) bool { return t.Reverse })
 		})
 }
 
-// keptReader covers keepalived's restart of a notify_fifo_script that a reload has not changed.
-func keptReader(m *moment, d difference) bool {
-	return m.step.Line == "reload" && d.keepalived == "reader" && d.drover == "" && m.oldFile.has("fifo_script") && m.oldFile.has(d.object())
+// faultyFile covers the weight of a file's last harmless value, which keepalived keeps while the file causes a fault.
+func faultyFile(m *moment, d difference) bool {
+	return (d.kind() == "priority" || d.differsInPriorities()) && m.about(d, func(name string) bool {
+		return m.drover["state "+name] == "FAULT" && slices.ContainsFunc(m.config.VRRP.Tracks()[name].Files, func(t tracked) bool {
+			return t.Weight != 0 && strings.HasPrefix(m.step.Line, "write "+t.Name+" ") && m.before[1]["priority "+name] != m.drover["priority "+name]
+		})
+	})
 }

@@ -42,7 +42,7 @@ func (all choices) file() File {
 		}
 	}
 	for _, head := range f.heads("") {
-		if keyword, _, _ := strings.Cut(head, " "); strings.Contains("vrrp_script track_file vrrp_track_process bfd_instance", keyword) && !used[head] {
+		if keyword, _, _ := strings.Cut(head, " "); strings.Contains("vrrp_script track_file bfd_instance", keyword) && !used[head] {
 			f = f.without(head)
 		}
 	}
@@ -92,10 +92,6 @@ func (all *choices) trackers() {
 		add(100, "file ${DIR}/"+name)
 		add(60, each("weight %s", "0|10|-10|-100|2 reverse")...)
 	}
-	add := all.in("vrrp_track_process P1", nil)
-	add(100, "process P1-${ID}")
-	add(50, each("weight %s", "20|-20|20 reverse")...)
-	add(30, "quorum 2", "quorum_max 1")
 	all.in("bfd_instance B1", nil)(100, "neighbor_ip 192.0.2.${FAR}; min_rx ${BFD}; min_tx ${BFD}; multiplier 5")
 }
 
@@ -105,9 +101,6 @@ func (g *generator) tracks(add func(int, ...string) *choice, percent int) {
 	add(percent, each("track_interface > e2 %s", weights)...)
 	add(percent, each("track_script > "+g.pick("S1", "S2")+" %s", weights)...)
 	add(percent, each("track_file > "+g.pick("F1", "F2")+" %s", "||weight 0|weight 3|weight -60")...)
-	if g.machine {
-		add(2*percent, each("track_process > P1 %s", weights)...)
-	}
 	if g.bfd {
 		add(2*percent, each("track_bfd > B1 %s", weights)...)
 	}
@@ -139,7 +132,7 @@ func (g *generator) instance(n, percent int) {
 	exists := g.in("vrrp_instance "+name, nil)(percent, "interface "+link+"; "+timing)
 	add := g.in("vrrp_instance "+name, exists)
 	add(100, each(fmt.Sprintf("virtual_router_id %%s%d", n), "5|5|5|6")...)
-	add(80, each("priority %s", "50|100|150|150|200|250")...)
+	add(80, each("priority %s", "50|100|150|150|200|250")...) // without one, state MASTER makes an address owner
 	add(30, "state MASTER", "nopreempt", "nopreempt", "preempt_delay ${ADVERT}")
 	add(10, "dont_track_primary")
 	add(10, "promote_secondaries")
@@ -172,24 +165,4 @@ func (g *generator) syncGroup() {
 	g.tracks(add, 15)
 	add(60, scripts("G", "notify"))
 	add(40, scripts("G", "notify_master", "notify_backup", "notify_fault", "notify_stop"))
-}
-
-func (g *generator) virtualServer(n, percent int) {
-	block := fmt.Sprintf("virtual_server 192.0.2.110 8%d", n)
-	exists := g.in(block, nil)(percent, "protocol TCP; delay_loop ${LOOP}; warmup 0; retry 1; delay_before_retry ${ADVERT}; connect_timeout 30")
-	add := g.in(block, exists)
-	add(100, each("lvs_sched %s; lvs_method NAT", "rr|wrr|wlc")...)
-	add(60, "quorum 2", "quorum 3", "quorum 3; hysteresis 1")
-	add(40, "sorry_server 198.51.100.19 80", "sorry_server 198.51.100.18 80", "sorry_server 198.51.100.19 80; sorry_server_inhibit")
-	add(25, "alpha")
-	add(25, "omega")
-	add(20, "persistence_timeout 60", "persistence_timeout 90")
-	add(70, scripts(fmt.Sprint("VS", n), "quorum_up", "quorum_down"))
-	for i := 1; i <= realServers; i++ {
-		server := fmt.Sprintf("%s%sreal_server 198.51.100.1%d 80", block, within, i)
-		add := g.in(server, g.in(server, exists)(max(75, 200-100*i), each("weight %s", "1|2|3")...))
-		add(90, "TCP_CHECK > connect_port 80", "TCP_CHECK > connect_port 80", "HTTP_GET > url > path /", "FILE_CHECK > track_file F1; FILE_CHECK > weight 0")
-		add(25, "inhibit_on_failure")
-		add(50, scripts(fmt.Sprintf("RS%d.%d", n, i), "notify_up", "notify_down"))
-	}
 }

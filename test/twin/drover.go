@@ -13,12 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/datapath"
-	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/director/api"
-	"github.com/drover-lvs/drover/internal/lvs/ipvsadm"
-	"github.com/drover-lvs/drover/internal/net/syncdaemon"
 )
 
 type drover struct {
@@ -28,17 +24,14 @@ type drover struct {
 	systemd net.PacketConn // receives READY=1 after a start or reload
 }
 
-// prepare opens the sockets, and loads a data path with a small table if the scenario needs one.
+// prepare opens the sockets.
 func (d *drover) prepare() (err error) {
 	if d.systemd, err = net.ListenPacket("unixgram", d.path("systemd")); err != nil {
 		return err
 	}
 	return d.netns.run(func() error {
 		socket, err := director.RunFile(".sock")
-		if d.client = api.NewClient(socket); err != nil || !d.pools {
-			return err
-		}
-		_, err = datapath.Load(datapath.Options{Interfaces: links, Connections: 1 << 12})
+		d.client = api.NewClient(socket)
 		return err
 	})
 }
@@ -78,18 +71,10 @@ func (d *drover) close() error {
 	if d.systemd != nil {
 		err = errors.Join(err, d.systemd.Close())
 	}
-	if d.pools && d.client != nil {
-		err = errors.Join(err, d.netns.run(datapath.Unload))
-	}
 	return err
 }
 
 func (d *drover) observe(o observation) error {
-	if d.pools && d.client != nil {
-		if err := d.netns.run(func() error { return saveTable(o) }); err != nil {
-			return err
-		}
-	}
 	if d.process.ended() {
 		return nil
 	}
@@ -104,24 +89,5 @@ func (d *drover) observe(o observation) error {
 		o["state "+in.Name] = in.State
 		o["priority "+in.Name] = strconv.Itoa(in.Priority)
 	}
-	return nil
-}
-
-// saveTable runs Drover's ipvsadm -Sn in this process. An emulated machine takes long to start a Go program.
-func saveTable(o observation) error {
-	var out strings.Builder
-	env := ipvsadm.Env{Stdout: &out, Stderr: &out, Hosts: ipvsadm.NewHosts(), Ports: ipvsadm.NewPorts("/etc/services")}
-	env.Open = func(ipvsadm.Mode) (ipvsadm.Table, error) {
-		table, err := datapath.Open(false)
-		if err != nil {
-			return nil, err
-		}
-		host, err := syncdaemon.Here(pins.RunFolder())
-		return syncdaemon.Table{Store: table, Host: host}, err
-	}
-	if ipvsadm.Run(env, "ipvsadm", []string{"-Sn"}) != 0 {
-		return fmt.Errorf("list Drover's services: %s", &out)
-	}
-	observePools(o, out.String())
 	return nil
 }

@@ -113,8 +113,7 @@ func (f File) without(path string) File {
 
 // definitions maps each block of references to the keyword that defines what they name.
 var definitions = map[string]string{
-	"track_script": "vrrp_script", "track_file": "track_file", "track_process": "vrrp_track_process", "track_bfd": "bfd_instance",
-	"group": "vrrp_instance",
+	"track_script": "vrrp_script", "track_file": "track_file", "track_bfd": "bfd_instance", "group": "vrrp_instance",
 }
 
 // reference returns the head of the block that a line refers to, or "".
@@ -126,9 +125,6 @@ func reference(path string) string {
 	words := strings.Fields(parts[len(parts)-1])
 	if keyword := definitions[parts[len(parts)-2]]; keyword != "" {
 		return keyword + " " + words[0]
-	}
-	if words[0] == "track_file" { // of a FILE_CHECK
-		return "track_file " + words[1]
 	}
 	return ""
 }

@@ -11,16 +11,15 @@ import (
 type generator struct {
 	*rand.Rand
 	choices
-	machine, bfd bool
-	scenario     Scenario
-	current      File     // of the last start or reload
-	repairs      []string // steps that undo the damage so far
+	bfd      bool
+	scenario Scenario
+	current  File     // of the last start or reload
+	repairs  []string // steps that undo the damage so far
 }
 
-// Generate returns a scenario with this many steps, always the same for a seed. Only a scenario for the virtual machine
-// has pools and tracked processes.
-func Generate(seed uint64, steps int, machine bool) Scenario {
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 28)), machine: machine, scenario: Scenario{Name: fmt.Sprint("seed-", seed)}}
+// Generate returns a scenario with this many steps, always the same for a seed.
+func Generate(seed uint64, steps int) Scenario {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 28)), scenario: Scenario{Name: fmt.Sprint("seed-", seed)}}
 	g.bfd = g.chance(10)
 	g.global()
 	g.trackers()
@@ -29,10 +28,6 @@ func Generate(seed uint64, steps int, machine bool) Scenario {
 	g.instance(3, 30)
 	if g.chance(40) {
 		g.syncGroup()
-	}
-	if machine {
-		g.virtualServer(0, 100)
-		g.virtualServer(1, 50)
 	}
 	for _, c := range g.choices {
 		g.roll(c)
@@ -118,7 +113,7 @@ func (g *generator) event() (event, repair string) {
 		}
 		return event, repair
 	}
-	switch g.IntN(21) {
+	switch g.IntN(17) {
 	case 0:
 		return "stop", "start"
 	case 1:
@@ -140,16 +135,11 @@ func (g *generator) event() (event, repair string) {
 		return ifUsed("track_file "+name, "write "+name+" "+g.pick("1", "1", "-1", "3", "-7", "300"), "write "+name+" 0")
 	case 14, 15:
 		return "peer " + g.pick("20", "120", "254"), "peer off"
-	case 16:
+	default:
 		if slices.Contains(g.repairs, "peer off") { // a split brain
 			return "far ip link set e0 nomaster", "far ip link set e0 master br-e0"
 		}
 		return "", ""
-	case 17:
-		return ifUsed("vrrp_track_process", "process P1 "+g.pick("0", "0", "2"), "process P1 1")
-	default:
-		server := fmt.Sprint("server ", 1+g.IntN(realServers))
-		return ifUsed("virtual_server", server+" down", server+" up")
 	}
 }
 

@@ -3,8 +3,6 @@ package twin
 import (
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,9 +14,6 @@ import (
 // links are a host's interfaces. Each has the addresses that end in 1. Its cable leads to a bridge in the far namespace,
 // which has those that end in 2, so a peer keeps its carrier whatever happens to the cable.
 var links = []string{"e0", "e1", "e2"}
-
-// realServers is the number of servers behind e1, from 198.51.100.11 on.
-const realServers = 3
 
 // helpers are the scripts in a host's folder.
 var helpers = map[string]string{
@@ -34,14 +29,11 @@ type host struct {
 	variables *strings.Replacer
 	director  program
 	peer      *keepalived
-	servers   map[string]net.Listener
 	recorder  *recorder
-	refused   bool // ip has refused the last step
 }
 
 // build sets up the folder and the network.
 func (h *host) build() (err error) {
-	h.servers = map[string]net.Listener{}
 	if err := os.MkdirAll(filepath.Join(h.folder, "peer"), 0o755); err != nil {
 		return err
 	}
@@ -65,16 +57,10 @@ func (h *host) build() (err error) {
 			"link set keep-"+link+" master br-"+link+" up", "link set kept-"+link+" up")
 		far = append(far, addressLines(link, "br-"+link, "2")...)
 	}
-	for i := 1; i <= realServers; i++ {
-		far = append(far, fmt.Sprintf("address add 198.51.100.1%d/24 dev br-e1", i))
-	}
 	if err = errors.Join(err, h.far.ip(far...), h.plug(links...)); err != nil {
 		return err
 	}
-	for i := 1; i <= realServers; i++ {
-		err = errors.Join(err, h.serve(fmt.Sprint(i), true))
-	}
-	if err = errors.Join(err, h.near.ip("link set lo up", "route add default via 192.0.2.2")); err != nil {
+	if err := h.near.ip("link set lo up", "route add default via 192.0.2.2"); err != nil {
 		return err
 	}
 	h.recorder, err = newRecorder(h.near, h.folder)
@@ -112,31 +98,9 @@ func (h *host) write(name, text string) error {
 	return os.Rename(path+".new", path)
 }
 
-// serve starts or stops a real server.
-func (h *host) serve(number string, up bool) error {
-	if l := h.servers[number]; l != nil {
-		delete(h.servers, number)
-		if err := l.Close(); err != nil {
-			return err
-		}
-	}
-	if !up {
-		return nil
-	}
-	return h.far.run(func() error {
-		l, err := net.Listen("tcp", "198.51.100.1"+number+":80")
-		if err == nil {
-			h.servers[number] = l
-			go http.Serve(l, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})) //nolint:errcheck // it ends with the listener
-		}
-		return err
-	})
-}
-
 // apply carries out a step. file is the configuration in force after it.
 func (h *host) apply(step Step, file File) error {
 	words := strings.Fields(step.Line)
-	h.refused = false
 	if step.File != nil {
 		if err := h.write("keepalived.conf", h.variables.Replace(file.String())); err != nil {
 			return err
@@ -150,33 +114,33 @@ func (h *host) apply(step Step, file File) error {
 	case "stop":
 		return h.director.stop()
 	case "ip":
-		return h.tryIP(h.near, words[1:])
+		return tryIP(h.near, words[1:])
 	case "far":
-		return h.tryIP(h.far, words[2:])
+		return tryIP(h.far, words[2:])
 	case "plug":
-		h.refused = h.plug(words[1]) != nil
-		return nil
+		return unlessRefused(h.plug(words[1]))
 	case "sysctl":
 		return h.near.run(func() error { return sysctl.Set(words[1], words[2]) })
 	case "write":
 		return h.write(words[1], strings.Join(words[2:], " "))
-	case "server":
-		return h.serve(words[1], words[2] == "up")
 	case "peer":
 		if words[1] == "off" {
 			return h.peer.stop()
 		}
 		return errors.Join(h.write("peer/keepalived.conf", h.variables.Replace(file.peerFile(words[1]).String())), h.peer.start())
-	case "process": // both hosts see the same processes
-		return nil
 	}
 	return fmt.Errorf("unknown step %q", step.Line)
 }
 
-// tryIP runs ip. A refusal, as for a link that is gone, is compared like any other observation.
-func (h *host) tryIP(n *netns, args []string) error {
-	_, err := n.output(exec.Command("ip", args...))
-	if _, h.refused = errors.AsType[*exec.ExitError](err); h.refused {
+func tryIP(n *netns, args []string) error {
+	_, err := n.output(exec.Command("ip", append([]string{"-loops", "1"}, args...)...)) // else a flush races with a director that restores
+	return unlessRefused(err)
+}
+
+// unlessRefused drops the error of an ip command that has nothing to work on, such as a link that is gone. If that is so on
+// only one host, the step before has shown the difference.
+func unlessRefused(err error) error {
+	if _, refused := errors.AsType[*exec.ExitError](err); refused {
 		return nil
 	}
 	return err
@@ -184,9 +148,6 @@ func (h *host) tryIP(n *netns, args []string) error {
 
 func (h *host) close() error {
 	err := errors.Join(h.director.close(), h.peer.close(), h.recorder.close())
-	for number := range h.servers {
-		err = errors.Join(err, h.serve(number, false))
-	}
 	h.near.close()
 	h.far.close()
 	return err

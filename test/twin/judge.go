@@ -15,8 +15,8 @@ import (
 //go:embed testdata
 var testdata embed.FS
 
-// Kept returns the scenarios of testdata: those that need the virtual machine, or the others.
-func Kept(t *testing.T, machine bool) []Scenario {
+// Kept returns the scenarios of testdata.
+func Kept(t *testing.T) []Scenario {
 	t.Helper()
 	entries, err := testdata.ReadDir("testdata")
 	if err != nil {
@@ -28,9 +28,7 @@ func Kept(t *testing.T, machine bool) []Scenario {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s := Parse(strings.TrimSuffix(entry.Name(), ".txt"), string(text)); s.NeedsMachine() == machine {
-			all = append(all, s)
-		}
+		all = append(all, Parse(strings.TrimSuffix(entry.Name(), ".txt"), string(text)))
 	}
 	return all
 }
@@ -50,7 +48,7 @@ type Judge struct {
 
 	mu      sync.Mutex // protects what follows
 	steps   int
-	reruns  int
+	noise   []string // differences that did not repeat
 	shrunk  int
 	allowed map[string]int
 }
@@ -84,7 +82,10 @@ func (j *Judge) Run(t *testing.T, next func(steps int) (Scenario, bool)) {
 	for _, entry := range slices.Sorted(maps.Keys(j.allowed)) {
 		t.Logf("%5d steps: %s", j.allowed[entry], entry)
 	}
-	t.Logf("compared %d steps with keepalived %s in %.0f s; %d runs were repeated", j.steps, j.version, time.Since(begin).Seconds(), j.reruns)
+	for _, line := range j.noise {
+		t.Log("did not repeat:", line)
+	}
+	t.Logf("compared %d steps with keepalived %s in %.0f s; %d differences did not repeat", j.steps, j.version, time.Since(begin).Seconds(), len(j.noise))
 	if j.steps == 0 {
 		t.Error("no step was compared")
 	}
@@ -101,10 +102,10 @@ func All(scenarios []Scenario) func(int) (Scenario, bool) {
 }
 
 // Fresh returns a function for Run that generates scenarios from seed on, until this many steps are compared.
-func Fresh(seed uint64, steps int, machine bool) func(int) (Scenario, bool) {
+func Fresh(seed uint64, steps int) func(int) (Scenario, bool) {
 	return func(compared int) (Scenario, bool) {
 		seed++
-		return Generate(seed-1, Length, machine), compared < steps
+		return Generate(seed-1, Length), compared < steps
 	}
 }
 
@@ -117,22 +118,26 @@ func (j *Judge) play(s Scenario, advert time.Duration) (outcome, error) {
 	return play(s, j.Drover, j.version, advert)
 }
 
-// try plays a scenario until a run finds no unlisted difference, or all have found one.
+// try plays a scenario until a run finds no unlisted difference, or all have found one. What a later run gets past is timing
+// noise.
 func (j *Judge) try(t *testing.T, s Scenario) {
 	var out outcome
 	var err error
+	var earlier []string
 	for run := 0; run <= j.Repeats; run++ {
 		if out, err = j.play(s, j.Advert<<run); err == nil && len(out.differences) == 0 {
 			break
 		}
-		if run < j.Repeats {
-			t.Logf("%s: step %d differs, so the scenario runs again: %v %v", s.Name, out.steps, out.differences, err)
-			j.mu.Lock()
-			j.reruns++
-			j.mu.Unlock()
+		found := fmt.Sprint(out.differences)
+		if err != nil {
+			found, _, _ = strings.Cut(err.Error(), "\n")
 		}
+		earlier = append(earlier, fmt.Sprintf("%s, step %d (%s): %s", s.Name, out.steps, s.Steps[max(out.steps, 1)-1].Line, found))
 	}
 	j.mu.Lock()
+	if len(earlier) <= j.Repeats {
+		j.noise = append(j.noise, earlier...)
+	}
 	j.steps += max(out.steps, 1)
 	for entry, n := range out.allowed {
 		j.allowed[entry] += n

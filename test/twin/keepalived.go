@@ -19,7 +19,7 @@ type program interface {
 	reload() error
 	stop() error
 	close() error
-	// observe adds the state and priority of each instance, and the pools.
+	// observe adds the state and priority of each instance.
 	observe(observation) error
 }
 
@@ -27,7 +27,6 @@ type program interface {
 type daemon struct {
 	netns   *netns
 	folder  string
-	pools   bool // the scenario has virtual servers
 	process *process
 }
 
@@ -83,13 +82,6 @@ func (k *keepalived) reload() error {
 func (k *keepalived) close() error { return k.stop() }
 
 func (k *keepalived) observe(o observation) error {
-	if k.pools {
-		saved, err := k.netns.output(exec.Command("ipvsadm", "-Sn"))
-		if err != nil {
-			return err
-		}
-		observePools(o, saved)
-	}
 	instances, err := k.dump()
 	if k.process.ended() {
 		return nil

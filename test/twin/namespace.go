@@ -66,7 +66,8 @@ func (n *netns) output(cmd *exec.Cmd) (text string, err error) {
 	return text, err
 }
 
-// A process is a program that runs in a process group of its own.
+// A process is a program that runs in a session of its own, as a daemon does. Linux shares the CPU between sessions, so a
+// director's adverts don't wait for all the other programs of the test.
 type process struct {
 	*os.Process
 	done chan struct{}
@@ -74,7 +75,7 @@ type process struct {
 
 // start starts a program, which is killed if the test dies.
 func (n *netns) start(cmd *exec.Cmd) (*process, error) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: unix.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: unix.SIGKILL}
 	if err := n.run(cmd.Start); err != nil {
 		return nil, err
 	}

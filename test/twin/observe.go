@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 
@@ -11,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
-	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
 // An observation is what a host shows after a step, such as "state V1": "MASTER". A key begins with its kind.
@@ -41,6 +41,9 @@ func (d difference) object() string {
 }
 
 func (d difference) String() string {
+	if key, ok := strings.CutPrefix(d.key, expected); ok {
+		return fmt.Sprintf("%s: expected %q, Drover %q", key, d.keepalived, d.drover)
+	}
 	return fmt.Sprintf("%s: keepalived %q, Drover %q", d.key, d.keepalived, d.drover)
 }
 
@@ -58,9 +61,6 @@ func compare(keepalived, drover observation) []difference {
 
 func (h *host) observe() (observation, error) {
 	o := observation{}
-	if h.refused {
-		o["step"] = "refused"
-	}
 	// The director answers first, so it has worked off what the step has caused.
 	return o, errors.Join(h.director.observe(o), h.near.run(func() error { return observeKernel(o) }), h.recorder.observe(o))
 }
@@ -84,23 +84,50 @@ func observeKernel(o observation) error {
 	for _, link := range all {
 		if a := link.Attrs(); link.Type() == "macvlan" {
 			o["vmac "+a.Name] = fmt.Sprint(a.HardwareAddr, " on ", names[a.ParentIndex])
+		} else if slices.Contains(links, a.Name) {
+			o["link "+a.Name] = linkState(a.Flags)
 		}
 	}
 	for _, name := range names {
-		for _, setting := range settings {
-			path := fmt.Sprintf(setting, name)
-			if value, err := sysctl.Get(path); err == nil && name != "lo" { // a VMAC may have gone meanwhile
-				o["sysctl "+path] = value
-			}
+		if name != "lo" {
+			observeSettings(o, name)
 		}
 	}
 	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
 	for _, a := range addresses {
 		if !a.IP.IsLinkLocalUnicast() {
 			o.add("address "+a.IPNet.String(), fmt.Sprintf("dev %s scope %d", names[a.LinkIndex], a.Scope))
+		} else if slices.Contains(links, names[a.LinkIndex]) {
+			o["link-local "+names[a.LinkIndex]] = "yes"
 		}
 	}
 	return errors.Join(err, observeRouting(o, netlink.FAMILY_V4, names), observeRouting(o, netlink.FAMILY_V6, names))
+}
+
+func linkState(flags net.Flags) string {
+	switch {
+	case flags&net.FlagUp == 0:
+		return "down"
+	case flags&net.FlagRunning == 0:
+		return "no carrier"
+	}
+	return "up"
+}
+
+// observeSettings adds an interface's sysctls. A step reads hundreds, so it makes only the three system calls that each needs.
+func observeSettings(o observation, link string) {
+	var value [16]byte
+	for _, setting := range settings {
+		path := fmt.Sprintf(setting, link)
+		fd, err := unix.Open("/proc/sys/"+path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			continue // a VMAC may have gone meanwhile
+		}
+		if n, err := unix.Read(fd, value[:]); err == nil {
+			o["sysctl "+path] = strings.TrimSpace(string(value[:n]))
+		}
+		unix.Close(fd)
+	}
 }
 
 // observeRouting leaves out who has added a route or rule, as each program has its own protocol number.
@@ -127,15 +154,4 @@ func observeRouting(o observation, family int, names map[int]string) error {
 		o.add(fmt.Sprintf("rule from %s", r.Src), fmt.Sprintf("table %d priority %d", r.Table, r.Priority))
 	}
 	return err
-}
-
-// observePools adds the lines of ipvsadm -Sn to o.
-func observePools(o observation, saved string) {
-	for line := range strings.Lines(saved) {
-		words, object := strings.Fields(line), 3 // -A -t VIP:PORT
-		if words[0] == "-a" {
-			object = 5 // and -r SERVER:PORT
-		}
-		o["pool "+strings.Join(words[2:object], " ")] = strings.Join(words[object:], " ")
-	}
 }

@@ -4,26 +4,23 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strconv"
+	"regexp"
 	"strings"
 	"time"
 )
 
 // A pair is the twins for one run of a scenario: keepalived's host first, then Drover's.
 type pair struct {
-	hosts     []*host
-	folder    string
-	id        string
-	advert    time.Duration
-	processes []*process
+	hosts  []*host
+	folder string
+	advert time.Duration
 }
 
 // newPair builds the twins. Close the pair even after an error.
-func newPair(s Scenario, binary string, advert time.Duration) (*pair, error) {
+func newPair(binary string, advert time.Duration) (*pair, error) {
 	folder, err := os.MkdirTemp("", "twin")
-	p := &pair{folder: folder, id: strings.TrimPrefix(filepath.Base(folder), "twin"), advert: advert}
+	p := &pair{folder: folder, advert: advert}
 	if err != nil {
 		return p, err
 	}
@@ -38,25 +35,21 @@ func newPair(s Scenario, binary string, advert time.Duration) (*pair, error) {
 		}
 		h.variables = p.variables(h.folder)
 		h.peer = &keepalived{daemon{netns: h.far, folder: filepath.Join(h.folder, "peer")}}
-		d := daemon{netns: h.near, folder: h.folder, pools: s.has("virtual_server ")}
+		d := daemon{netns: h.near, folder: h.folder}
 		if h.director = (&keepalived{d}); name == "drover" {
 			h.director = &drover{daemon: d, binary: binary}
 		}
 		p.hosts = append(p.hosts, h)
 	}
-	if err := p.both(func(_ int, h *host) error { return h.build() }); err != nil || !s.has("vrrp_track_process") {
-		return p, err
-	}
-	sleep, err := exec.LookPath("sleep")
-	return p, errors.Join(err, os.Symlink(sleep, filepath.Join(folder, "P1-"+p.id)), p.setProcesses(1))
+	return p, p.both(func(_ int, h *host) error { return h.build() })
 }
 
 func (p *pair) variables(folder string) *strings.Replacer {
 	// keepalived 2.3 does not run /bin/sh, which is a symbolic link.
 	script := func(name string) string { return "/usr/bin/dash " + filepath.Join(folder, name) }
 	return strings.NewReplacer("${DIR}", folder, "${CALL}", script("call"), "${EXIT}", script("exit"), "${READER}", script("reader"),
-		"${ADVERT}", fmt.Sprint(p.advert.Seconds()), "${LOOP}", fmt.Sprint((2 * p.advert).Seconds()), "${BFD}", fmt.Sprint(min(p.advert.Milliseconds(), 1000)),
-		"${ID}", p.id, "${NEAR}", "1", "${FAR}", "2")
+		"${ADVERT}", fmt.Sprint(p.advert.Seconds()), "${BFD}", fmt.Sprint(min(p.advert.Milliseconds(), 1000)),
+		"${NEAR}", "1", "${FAR}", "2")
 }
 
 // both calls f for both hosts at once.
@@ -73,35 +66,13 @@ func (p *pair) both(f func(int, *host) error) error {
 }
 
 func (p *pair) apply(step Step, file File) error {
-	if count, ok := strings.CutPrefix(step.Line, "process P1 "); ok {
-		n, err := strconv.Atoi(count)
-		if err = errors.Join(err, p.setProcesses(n)); err != nil {
-			return err
-		}
-	}
 	return p.both(func(_ int, h *host) error {
 		h.recorder.reset()
 		return h.apply(step, file)
 	})
 }
 
-// setProcesses starts or ends tracked processes until count of them run.
-func (p *pair) setProcesses(count int) error {
-	for len(p.processes) > count {
-		if err := p.processes[0].stop(); err != nil {
-			return err
-		}
-		p.processes = p.processes[1:]
-	}
-	for len(p.processes) < count {
-		started, err := p.hosts[0].far.start(&exec.Cmd{Path: filepath.Join(p.folder, "P1-"+p.id), Args: []string{"sleep", "3600"}})
-		if err != nil {
-			return err
-		}
-		p.processes = append(p.processes, started)
-	}
-	return nil
-}
+var chatter = regexp.MustCompile(`gratuitous ARP|Neighbour Advert|Printing VRRP as json|Executed \[|discarding`)
 
 // logs returns the last lines that both programs have logged.
 func (p *pair) logs() string {
@@ -111,7 +82,7 @@ func (p *pair) logs() string {
 		lines := strings.SplitAfter(string(text), "\n")
 		var kept []string
 		for _, line := range lines {
-			if !strings.Contains(line, "gratuitous ARP") && !strings.Contains(line, "Neighbour Advert") {
+			if !chatter.MatchString(line) {
 				kept = append(kept, line)
 			}
 		}
@@ -121,5 +92,5 @@ func (p *pair) logs() string {
 }
 
 func (p *pair) close() error {
-	return errors.Join(p.setProcesses(0), p.both(func(_ int, h *host) error { return h.close() }), os.RemoveAll(p.folder))
+	return errors.Join(p.both(func(_ int, h *host) error { return h.close() }), os.RemoveAll(p.folder))
 }

@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
 )
 
 // timeout bounds each wait for something that must happen.
@@ -43,7 +46,7 @@ func (o *outcome) kinds() string {
 
 // play runs a scenario until its end, its first unlisted difference, or a listed one after which the twins go separate ways.
 func play(s Scenario, binary, version string, advert time.Duration) (out outcome, err error) {
-	p, err := newPair(s, binary, advert)
+	p, err := newPair(binary, advert)
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("%w\n%s", err, p.logs())
@@ -59,6 +62,11 @@ func play(s Scenario, binary, version string, advert time.Duration) (out outcome
 		m.advance(Scenario{Steps: s.Steps[:i+1]})
 		if err := p.apply(step, m.file); err != nil {
 			return out, fmt.Errorf("step %d, %s: %w", i+1, step.Line, err)
+		}
+		if step.File != nil {
+			if m.config, _, err = config.Load(filepath.Join(p.hosts[1].folder, "keepalived.conf"), config.Options{}); err != nil {
+				return out, fmt.Errorf("step %d, %s: %w", i+1, step.Line, err)
+			}
 		}
 		r, err := p.settle(m)
 		if err != nil {
@@ -106,24 +114,6 @@ func (p *pair) settle(m *moment) (ruling, error) {
 			r.parted = true
 			return r, nil
 		}
-	}
-}
-
-// A moment is a step with what has led to it, and what both hosts show after it.
-type moment struct {
-	version            string   // keepalived's, such as "v2.2.7"
-	history            Scenario // ends with the step
-	step               Step
-	file, oldFile      File // in force after and before the step
-	keepalived, drover observation
-	before             [2]observation // keepalived's and Drover's, before the step
-}
-
-func (m *moment) advance(history Scenario) {
-	m.history, m.step, m.oldFile = history, history.Steps[len(history.Steps)-1], m.file
-	m.before, m.keepalived, m.drover = [2]observation{m.keepalived, m.drover}, nil, nil
-	if m.step.File != nil {
-		m.file = m.step.File
 	}
 }
 

@@ -140,11 +140,8 @@ func (r *recorder) calls() error {
 // fifoLines records lines by the object that they are about. Only the lines of one object have an order.
 func (r *recorder) fifoLines(name, text string) {
 	for line := range strings.Lines(text) {
-		words, object := strings.Fields(line), 2
-		if strings.HasPrefix(line, "RS ") {
-			object = 3
-		}
-		object = min(object, len(words))
+		words := strings.Fields(line)
+		object := min(2, len(words))
 		r.add("fifo "+name+" "+strings.Join(words[:object], " "), strings.Join(words[object:], " "))
 	}
 }

@@ -13,12 +13,10 @@ import (
 //	plug LINK              creates a deleted link again, with its addresses
 //	sysctl NAME VALUE      writes a file below /proc/sys
 //	write NAME VALUE       sets the exit status of a script, or the content of a tracked file
-//	process NAME COUNT     starts or ends tracked processes
-//	server NUMBER up|down  has a real server listen or not
 //	peer PRIORITY|off      starts or stops a keepalived with the same virtual routers at the far end
 //
 // A file can use ${DIR} for the host's folder, ${CALL} for a script that records its arguments, ${ADVERT} for a short
-// interval, ${ID} to make a process name unique, and ${NEAR} and ${FAR} for the last number of an address.
+// interval, and ${NEAR} and ${FAR} for the last number of an address.
 type Step struct {
 	Line string
 	File File
@@ -63,11 +61,6 @@ func (s Scenario) String() string {
 // has reports whether a step or one of the files contains text.
 func (s Scenario) has(text string) bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool { return strings.Contains(step.Line, text) || step.File.has(text) })
-}
-
-// NeedsMachine reports whether keepalived can play the scenario only in the virtual machine.
-func (s Scenario) NeedsMachine() bool {
-	return s.has("virtual_server ") || s.has("vrrp_track_process ")
 }
 
 // playable reports whether each step is possible after those before it.

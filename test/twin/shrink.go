@@ -10,9 +10,8 @@ type cut func(Scenario) Scenario
 
 // essential are the keywords without which a block is invalid, or takes too long.
 var essential = []string{
-	"interface", "version", "advert_int", "virtual_router_id", "auth_type", "auth_pass", "script", "interval", "timeout", "file", "process",
-	"neighbor_ip", "min_rx", "min_tx", "multiplier", "global_defs", "script_user", "dynamic_interfaces", "unicast_src_ip", "protocol", "delay_loop", "warmup",
-	"retry", "delay_before_retry", "connect_timeout", "lvs_sched", "lvs_method",
+	"interface", "version", "advert_int", "virtual_router_id", "auth_type", "auth_pass", "script", "interval", "timeout", "file",
+	"neighbor_ip", "min_rx", "min_tx", "multiplier", "global_defs", "script_user", "dynamic_interfaces", "unicast_src_ip",
 }
 
 // shrink returns a smaller scenario for which differs still reports true. It tries all cuts of a round side by side,
@@ -107,11 +106,6 @@ func (s Scenario) sound() bool {
 	for _, step := range s.Steps {
 		for _, head := range step.File.heads("vrrp_instance ") {
 			if in := step.File.block(head); len(in.block("virtual_ipaddress")) == 0 || in.has("unicast_src_ip") != in.has("unicast_peer") {
-				return false
-			}
-		}
-		for _, head := range step.File.heads("virtual_server ") {
-			if !step.File.block(head).has("real_server") {
 				return false
 			}
 		}

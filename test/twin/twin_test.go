@@ -3,17 +3,22 @@
 package twin
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 )
 
@@ -26,7 +31,10 @@ var (
 	repeats  = flag.Int("repeats", 3, "how often a difference must show again, at a slower pace each time")
 )
 
-func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // each look at a host leaves netlink buffers behind, and little else lives
+	os.Exit(leftover.Tests(m))
+}
 
 // newJudge uses the program that DROVER names, or builds it.
 func newJudge(t *testing.T) *Judge {
@@ -38,17 +46,36 @@ func newJudge(t *testing.T) *Judge {
 			t.Fatalf("build drover: %v\n%s", err, out)
 		}
 	}
+	mountPins(t)
 	return &Judge{Drover: binary, Advert: 100 * time.Millisecond, Parallel: *parallel, Shrink: *shrinks, Repeats: *repeats}
+}
+
+// mountPins mounts the folder in which directors look for a data path. They don't do that themselves in a mount namespace such
+// as Debian 13's.
+func mountPins(t *testing.T) {
+	t.Helper()
+	folder := pins.Root()
+	if err := errors.Join(os.MkdirAll(folder, 0o700), unix.Mount("bpf", folder, "bpf", 0, "mode=0700")); err != nil {
+		t.Fatalf("mount %s: %v", folder, err)
+	}
+	t.Cleanup(func() {
+		if err := unix.Unmount(folder, unix.MNT_DETACH); err != nil {
+			t.Errorf("unmount %s: %v", folder, err)
+		}
+	})
 }
 
 // fixedSeeds have no unlisted difference with either version of keepalived.
 var fixedSeeds = []uint64{6}
 
-// TestFixed plays the kept scenarios and the fixed seeds.
+// TestKept plays the scenarios of testdata.
+func TestKept(t *testing.T) { newJudge(t).Run(t, All(Kept(t))) }
+
+// TestFixed plays the fixed seeds.
 func TestFixed(t *testing.T) {
-	scenarios := Kept(t, false)
+	var scenarios []Scenario
 	for _, seed := range fixedSeeds {
-		scenarios = append(scenarios, Generate(seed, Length, false))
+		scenarios = append(scenarios, Generate(seed, Length))
 	}
 	if *only != "" {
 		scenarios = nil
@@ -63,7 +90,7 @@ func TestFixed(t *testing.T) {
 func named(t *testing.T, name string) Scenario {
 	t.Helper()
 	if seed, err := strconv.ParseUint(name, 10, 64); err == nil {
-		return Generate(seed, Length, false)
+		return Generate(seed, Length)
 	}
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -78,5 +105,5 @@ func TestFresh(t *testing.T) {
 		t.Skip("runs in make soak-twin")
 	}
 	fmt.Println("the first seed is", *seed)
-	newJudge(t).Run(t, Fresh(*seed, *steps, false))
+	newJudge(t).Run(t, Fresh(*seed, *steps))
 }

@@ -1,0 +1,123 @@
+package twin
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config"
+)
+
+// This file has the allowances about links, addresses, routes and rules that go away.
+
+// restored covers keepalived's detour after someone has deleted what a MASTER holds, and what it does not restore.
+func restored(m *moment, d difference) bool {
+	lost := slices.ContainsFunc(slices.Concat(m.oldFile.resources(), m.file.resources()), func(r resource) bool {
+		if !r.explains(d) || !slices.ContainsFunc(m.history.Steps, r.isHitBy) {
+			return false
+		}
+		lacks, lacked := r.isOn(m.drover) && !r.isOn(m.keepalived), r.isOn(m.before[1]) && !r.isOn(m.before[0])
+		return lacks || d.isEvent() && (lacked || r.owner == "" && r.isHitBy(m.step))
+	})
+	return lost || m.isDetour(d) && m.about(d, func(name string) bool {
+		return slices.ContainsFunc(m.file.resources(), func(r resource) bool { return r.owner == name && r.isOn(m.before[0]) && r.isHitBy(m.step) })
+	})
+}
+
+// leaseOnDownLink covers the moment until Drover restores an IPv6 VIP. keep_addr_on_down keeps only permanent addresses.
+func leaseOnDownLink(m *moment, d difference) bool {
+	return d.kind() == "moves" && d.drover == "removed, added" && slices.ContainsFunc(m.file.resources(), func(r resource) bool {
+		return r.explains(d) && r.prefix.Addr().Is6() && m.step.Line == "ip link set "+r.device+" down"
+	})
+}
+
+// missingLink covers an instance with dont_track_primary that keepalived keeps out of FAULT although its interface is gone.
+func missingLink(m *moment, d difference) bool {
+	return m.about(d, func(name string) bool {
+		in := m.file.instance(name)
+		keepalived, drover := m.states(name)
+		return in.has("dont_track_primary") && m.drover["link "+in.value("interface")] == "" && drover == "FAULT" && keepalived != drover
+	})
+}
+
+// stuckAfterPlug covers an instance that stays in BACKUP or FAULT after its interface was created again. keepalived 2.2.7
+// opens no new socket for an instance that has any of its flags set, and both versions lose count of a VMAC's faults.
+// An instance that was deaf since then finds the other MASTER when a reload opens new sockets.
+func stuckAfterPlug(m *moment, d difference) bool {
+	if d.keepalivedDoesMore() && d.agreesWithout("RX_LOWER_PRI", "rx_lower_pri") {
+		earlier := Scenario{Steps: m.history.Steps[:len(m.history.Steps)-1]}.since("start", "reload")
+		return m.atReload(d, func(_ string, was, _ File) bool { return earlier.has("plug " + was.value("interface")) })
+	}
+	return m.about(d, func(name string) bool {
+		in := m.file.instance(name)
+		keepalived, drover := m.states(name)
+		hasFlag := slices.ContainsFunc([]string{"nopreempt", "promote_secondaries", "dont_track_primary", "unicast_peer"}, in.has)
+		return m.sinceLoad().has("plug "+in.value("interface")) && slices.Index(ranks, keepalived) < slices.Index(ranks, drover) &&
+			(in.has("use_vmac") || hasFlag && m.version == "v2.2.7")
+	})
+}
+
+// earlyRecovery covers an instance that keepalived 2.3.3 takes out of FAULT when one of two failed interfaces returns.
+func earlyRecovery(m *moment, d difference) bool {
+	if line := m.step.Line; m.version != "v2.3.3" || !strings.HasSuffix(line, " up") && m.step.verb() != "plug" {
+		return false
+	}
+	return m.about(d, func(name string) bool {
+		keepalived, drover := m.states(name)
+		return drover == "FAULT" && keepalived != drover &&
+			slices.ContainsFunc(links, func(link string) bool { return m.file.instance(name).has(" "+link) && m.drover["link "+link] != "up" })
+	})
+}
+
+// lacksOwnAddress reports whether the host's own IPv4 address is missing from a link.
+func (m *moment) lacksOwnAddress(link string) bool {
+	return m.drover["address "+networks4[link].prefix+"1"+networks4[link].length] == ""
+}
+
+// staticSource covers an instance that keepalived puts into FAULT when the only IPv4 address left on its interface is a
+// static_ipaddress. keepalived does not see the addresses that it adds itself.
+func staticSource(m *moment, d difference) bool {
+	return m.about(d, func(name string) bool {
+		link := m.file.instance(name).value("interface")
+		keepalived, drover := m.states(name)
+		return keepalived == "FAULT" && drover != keepalived && m.lacksOwnAddress(link) && m.file.block("static_ipaddress").has(networks4[link].prefix)
+	})
+}
+
+// missingSource covers an instance whose unicast_src_ip was missing when keepalived 2.2.7 opened its socket. It stays in FAULT
+// until the next reload; if it was MASTER, keepalived crashes. 2.3.3 does not look for the address.
+func missingSource(m *moment, d difference) bool {
+	lacks := func(name string) bool {
+		return slices.ContainsFunc(m.config.VRRP.Instances, func(in config.Instance) bool { return in.Name == name && m.lacksSourceOf(&in) })
+	}
+	if m.version != "v2.2.7" {
+		return m.about(d, func(name string) bool {
+			keepalived, drover := m.states(name)
+			return lacks(name) && drover == "FAULT" && keepalived != drover
+		})
+	}
+	if m.step.Line == "reload" && m.before[0]["running"] != m.keepalived["running"] {
+		return slices.ContainsFunc(m.file.instances(), lacks)
+	}
+	return m.about(d, func(name string) bool {
+		in := m.file.instance(name)
+		link := in.value("interface")
+		keepalived, drover := m.states(name)
+		returned := m.sinceLoad().has("ip address add "+networks4[link].prefix) || m.sinceLoad().has("plug "+link)
+		return in.has("unicast_src_ip") && (lacks(name) || returned) && keepalived == "FAULT" && drover != keepalived
+	})
+}
+
+// lostOwnAddress covers the host's own address, which keepalived deletes together with an address of the file that has come
+// first in its subnet, and all that depends on it.
+func lostOwnAddress(m *moment, d difference) bool {
+	return slices.ContainsFunc(links, func(link string) bool {
+		own := resource{kind: "address", prefix: parsePrefix(networks4[link].prefix + "1" + networks4[link].length)}
+		own.key = "address " + own.prefix.String()
+		if m.keepalived[own.key] != "" || m.drover[own.key] == "" || !m.history.has("ip address add "+own.prefix.String()) {
+			return false
+		}
+		return own.explains(d) || d.key == defaultRoute && d.keepalived == "" ||
+			slices.ContainsFunc(m.file.resources(), func(r resource) bool { return r.device == link && r.explains(d) }) ||
+			m.about(d, func(name string) bool { return m.file.instance(name).value("interface") == link })
+	})
+}
