@@ -23,7 +23,7 @@ func (m *moment) rule() ruling {
 		r.entries = append(r.entries, vmacNames)
 	}
 	for _, d := range compare(renamed.keepalived, m.drover) {
-		i := slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(&renamed, d) })
+		i := renamed.findAllowance(d)
 		if i < 0 || m.isNeedlessMove(d) {
 			r.unlisted = append(r.unlisted, d)
 			continue
@@ -34,6 +34,16 @@ func (m *moment) rule() ruling {
 		}
 	}
 	return r
+}
+
+// findAllowance returns the index of the allowance that covers a difference, or -1. In a step that sets a priority, the events
+// can differ in their states for one reason and in their priorities for another.
+func (m *moment) findAllowance(d difference) int {
+	i := slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(m, d) })
+	if states := d.withoutPriorities(); i < 0 && d.isEvent() && states.keepalived != states.drover && m.about(d, m.setsPriority) {
+		return slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(m, states) })
+	}
+	return i
 }
 
 const vmacNames = "A VMAC's name depends only on the file"
@@ -73,6 +83,8 @@ var allowances = []allowance{
 
 	{entry: "An instance is in FAULT while its interface is missing", covers: missingLink},
 	{entry: "An instance recovers when its interface is created again", covers: stuckAfterPlug},
+	{entry: "An instance recovers when its interface is created again", covers: deafAfterPlug},
+	{entry: "An instance recovers when its interface is created again", covers: repeatedAtPlug},
 	{entry: "An instance stays in FAULT until all its interfaces work", covers: earlyRecovery},
 	{entry: "Adverts can come from a `static_ipaddress`", covers: staticSource},
 	{entry: "A unicast instance waits in FAULT until the host has its `unicast_src_ip`", covers: missingSource},

@@ -41,12 +41,7 @@ func missingLink(m *moment, d difference) bool {
 
 // stuckAfterPlug covers an instance that stays in BACKUP or FAULT after its interface was created again. keepalived 2.2.7
 // opens no new socket for an instance that has any of its flags set, and both versions lose count of a VMAC's faults.
-// An instance that was deaf since then finds the other MASTER when a reload opens new sockets.
 func stuckAfterPlug(m *moment, d difference) bool {
-	if d.keepalivedDoesMore() && d.agreesWithout("RX_LOWER_PRI", "rx_lower_pri") {
-		earlier := Scenario{Steps: m.history.Steps[:len(m.history.Steps)-1]}.since("start", "reload")
-		return m.atReload(d, func(_ string, was, _ File) bool { return earlier.has("plug " + was.value("interface")) })
-	}
 	return m.about(d, func(name string) bool {
 		in := m.file.instance(name)
 		keepalived, drover := m.states(name)
@@ -54,6 +49,20 @@ func stuckAfterPlug(m *moment, d difference) bool {
 		return m.sinceLoad().has("plug "+in.value("interface")) && slices.Index(ranks, keepalived) < slices.Index(ranks, drover) &&
 			(in.has("use_vmac") || hasFlag && m.version == "v2.2.7")
 	})
+}
+
+// deafAfterPlug covers an instance that has received nothing since its interface was created again, and finds the other MASTER
+// when a reload opens new sockets.
+func deafAfterPlug(m *moment, d difference) bool {
+	earlier := Scenario{Steps: m.history.Steps[:len(m.history.Steps)-1]}.since("start", "reload")
+	return d.keepalivedDoesMore() && d.agreesWithout("RX_LOWER_PRI", "rx_lower_pri") &&
+		m.atReload(d, func(_ string, was, _ File) bool { return earlier.has("plug " + was.value("interface")) })
+}
+
+// repeatedAtPlug covers a state that keepalived notifies once for the new interface, and again for its address.
+func repeatedAtPlug(m *moment, d difference) bool {
+	return d.keepalivedDoesMore() && d.agreesWithout("BACKUP ", "notify_backup", "FAULT ", "notify_fault") &&
+		m.about(d, func(name string) bool { return m.step.Line == "plug "+m.file.instance(name).value("interface") })
 }
 
 // earlyRecovery covers an instance that keepalived 2.3.3 takes out of FAULT when one of two failed interfaces returns.

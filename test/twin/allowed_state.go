@@ -47,10 +47,11 @@ func (m *moment) hasParted(name string) bool {
 	return m.keepalived["state "+name] != m.drover["state "+name] || m.keepalived["priority "+name] != m.drover["priority "+name]
 }
 
-// ownerRecovers covers the BACKUP through which keepalived takes an owner after a fault.
+// ownerRecovers covers the BACKUP through which keepalived takes an owner after a fault, or when it starts in a sync group.
 func ownerRecovers(m *moment, d difference) bool {
 	return d.agreesWithout("BACKUP", "notify_backup") && m.about(d, func(name string) bool {
-		return m.drover["priority "+name] == "255" && m.before[1]["state "+name] == "FAULT"
+		startsInGroup := m.step.File != nil && len(m.file.withGroup(name)) > 1
+		return m.drover["priority "+name] == "255" && (m.before[1]["state "+name] == "FAULT" || startsInGroup)
 	})
 }
 
@@ -61,19 +62,35 @@ func initFail(m *moment, d difference) bool {
 	return m.step.Line == "start" && m.about(d, func(name string) bool {
 		return slices.ContainsFunc(m.config.VRRP.Tracks()[name].Scripts, func(t tracked) bool {
 			return m.file.block("vrrp_script "+t.Name).has("init_fail") &&
-				(t.Weight != 0 && d.differsInPriorities() || t.Weight == 0 && withoutFault.differsInPriorities())
+				(t.Weight != 0 && d.differsInPriorities() || t.Weight == 0 && withoutFault.differsInPriorities() ||
+					t.Weight == 0 && t.Reverse && d.agreesWithout("BACKUP ", "notify_backup", "FAULT ", "notify_fault", "_PRIORITY "))
 		})
 	})
 }
 
-var lastNumber = regexp.MustCompile(`(?m) \d+$`)
+var lastNumber = regexp.MustCompile(` \d+$`)
+
+// withoutPriorities returns a difference in events with only their states.
+func (d difference) withoutPriorities() difference {
+	states := func(value string) string {
+		all := events(value, "_PRIORITY ")
+		for i := range all {
+			all[i] = lastNumber.ReplaceAllString(all[i], " N")
+		}
+		return strings.Join(all, ", ")
+	}
+	return difference{d.key, states(d.keepalived), states(d.drover)}
+}
 
 // differsInPriorities reports whether the events have the same states, and differ only in the priorities.
 func (d difference) differsInPriorities() bool {
-	states := func(value string) string {
-		return lastNumber.ReplaceAllString(strings.Join(events(value, "_PRIORITY "), "\n"), "")
-	}
-	return d.isEvent() && states(d.keepalived) == states(d.drover)
+	states := d.withoutPriorities()
+	return d.isEvent() && states.keepalived == states.drover
+}
+
+// setsPriority reports whether the step has changed an instance's priority, or has had keepalived add up its weights again.
+func (m *moment) setsPriority(name string) bool {
+	return m.before[1]["priority "+name] != m.drover["priority "+name] || m.step.File != nil && m.hasWeights(name)
 }
 
 // eitherPriority covers the order in which a change of the state and one of the priority are notified, if the same step

@@ -66,7 +66,10 @@ func mountPins(t *testing.T) {
 }
 
 // fixedSeeds have no unlisted difference with either version of keepalived.
-var fixedSeeds = []uint64{6}
+var fixedSeeds = []uint64{1, 3, 6, 10, 16, 17, 22}
+
+// fixedLength keeps TestFixed short: the seeds run side by side, and a step takes about a second.
+const fixedLength = 12
 
 // TestKept plays the scenarios of testdata.
 func TestKept(t *testing.T) { newJudge(t).Run(t, All(Kept(t))) }
@@ -75,7 +78,7 @@ func TestKept(t *testing.T) { newJudge(t).Run(t, All(Kept(t))) }
 func TestFixed(t *testing.T) {
 	var scenarios []Scenario
 	for _, seed := range fixedSeeds {
-		scenarios = append(scenarios, Generate(seed, Length))
+		scenarios = append(scenarios, Generate(seed, fixedLength))
 	}
 	if *only != "" {
 		scenarios = nil
