@@ -247,7 +247,7 @@ packages: ## write .deb and .rpm for amd64 and arm64 into bin/packages
 
 .PHONY: test-packages
 test-packages: root setup-test-packages packages ## install, reboot, upgrade and remove them on Debian 12 and 13 (root)
-	go test -tags packages -v -count=1 -timeout 20m ./test/packages
+	go test -tags packages -v -count=1 -parallel 4 -timeout 20m ./test/packages
 
 .PHONY: install
 install: build ## install what the packages have, below DESTDIR and PREFIX (/usr); ipvsadm too with IPVSADM=yes
