@@ -82,6 +82,23 @@ func TestAccessAsModelled(t *testing.T) {
 	})
 }
 
+// TestAccessOfManyServices: each service has its own rule for all clients, so a packet meets hundreds of rules.
+func TestAccessOfManyServices(t *testing.T) {
+	r := newRig(t, 64)
+	vip := netip.MustParseAddr("192.0.2.100")
+	var rules []lvs.AccessRule
+	for port := uint16(1); port <= 300; port++ {
+		rules = append(rules, lvs.AccessRule{Deny: port%3 != 0, Source: netip.MustParsePrefix("0.0.0.0/0"), VIP: vip, Protocol: lvs.TCP, Port: port})
+	}
+	must(t, r.table.setAccessRules(rules))
+	for port := uint16(1); port <= 301; port++ {
+		p := lvs.MarkedPacket{Protocol: lvs.TCP, From: netip.MustParseAddrPort("203.0.113.1:1024"), To: netip.AddrPortFrom(vip, port)}
+		if got, want := r.denied(t, p, r.front), port%3 != 0 && port <= 300; got != want {
+			t.Fatalf("port %d is denied: %t, want %t", port, got, want)
+		}
+	}
+}
+
 // manyAccessRules returns n rules with prefixes of all lengths, half of them IPv4 and half IPv6.
 func manyAccessRules(n int) []lvs.AccessRule {
 	random := rand.New(rand.NewPCG(1, 2))

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x4f679b9d
+	directorCRC = 0xfc6f2d6c
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x5442b7d0a20e1ad4
+	directorSum = 0xc495c0c2500a1045
 )

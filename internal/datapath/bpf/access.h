@@ -173,6 +173,24 @@ __noinline __u32 apply_access_rule(__u32 row, const struct packet *p, __u32 ifin
 	return RULE_MATCHED | (r->flags & ACCESS_DENY);
 }
 
+struct rule_walk {
+	const struct packet *packet;
+	__u32 ifindex;
+	__u32 first_row; /* of the active half */
+	__u32 found;     /* the last result of apply_access_rule */
+};
+
+static __always_inline bool is_decided(__u32 found)
+{
+	return !found || found & RULE_MATCHED;
+}
+
+static long try_next_rule(__u32 step, struct rule_walk *w)
+{
+	w->found = apply_access_rule(w->first_row + w->found, w->packet, w->ifindex);
+	return is_decided(w->found) ? 1 : 0;
+}
+
 /* is_denied reports whether the rules deny a packet to a service. */
 __noinline int is_denied(const struct packet *p, __u32 ifindex)
 {
@@ -183,10 +201,13 @@ __noinline int is_denied(const struct packet *p, __u32 ifindex)
 		return 0;
 	half = READ(k->access) & 1;
 	found = rule_of(&p->source, p->family, half);
-	for (int i = 0; i < ACCESS_CANDIDATES; i++) {
-		if (!found || found & RULE_MATCHED)
-			break;
+	for (int i = 0; i < ACCESS_QUICK_TRIES && !is_decided(found); i++)
 		found = apply_access_rule(half * MAX_ACCESS_RULES + found, p, ifindex);
+	if (!is_decided(found)) {
+		struct rule_walk w = { p, ifindex, half * MAX_ACCESS_RULES, found };
+
+		bpf_loop(MAX_ACCESS_RULES, try_next_rule, &w, 0);
+		found = w.found;
 	}
 	return found & RULE_MATCHED && found & ACCESS_DENY;
 }

@@ -351,7 +351,7 @@ struct watch {
 #define MAX_ACCESS_REASONS 4096
 #define ACCESS_KEYS 8
 #define ACCESS_LAYERS 7       /* 8 to this power exceeds the possible number of intervals */
-#define ACCESS_CANDIDATES 64  /* rules that are looked at for one packet */
+#define ACCESS_QUICK_TRIES 8  /* rules that are tried before bpf_loop, whose call costs more, takes over */
 #define ACCESS_TREE 0x80000000u
 struct access_node {
 	__u64 key[ACCESS_KEYS]; /* ascending; what is not used: all ones */

@@ -62,7 +62,6 @@ func (rs *Ruleset) Access(h Host) ([]lvs.AccessRule, Report, error) {
 			return nil, Report{}, errTooManyMade
 		}
 	}
-	im.fit(made)
 	im.mergeAllPorts(made)
 	var all []lvs.AccessRule
 	for _, s := range h.Services {

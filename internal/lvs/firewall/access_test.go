@@ -142,21 +142,6 @@ func TestAccessOfAllPorts(t *testing.T) {
 	}, describe(importAccess(t, filter("DROP", ""), host)))
 }
 
-// TestAccessBeyondCandidates: the data path must reach every rule, or it would allow clients that they deny.
-func TestAccessBeyondCandidates(t *testing.T) {
-	var services []string
-	for i := range maxCandidates {
-		services = append(services, fmt.Sprint("tcp 192.0.2.10:", 1+i))
-	}
-	host := testHost(services...)
-	host.Present = []lvs.AccessRule{{Deny: true, Source: netip.MustParsePrefix("203.0.0.0/16")}}
-	rules, report := importAccess(t, filter("ACCEPT", "-s 203.0.113.66/32 -j DROP"), host)
-	check(t, []string{"service TCP 192.0.2.10:64: left unchanged: more than 64 access rules would cover one client, which is the limit"}, lines(report.Skipped))
-	if len(rules) != maxCandidates-1 {
-		t.Errorf("%d rules, want %d", len(rules), maxCandidates-1)
-	}
-}
-
 // TestAccessBesidePresentRules: an import never allows a client that the operator has denied, nor denies others for that.
 func TestAccessBesidePresentRules(t *testing.T) {
 	wide := netip.MustParsePrefix("203.0.113.0/24")
