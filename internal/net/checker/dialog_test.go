@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -30,6 +31,11 @@ func TestDialogs(t *testing.T) {
 		{"redis", Dialog{Protocol: "redis"}, serveLines(t, "", "+PONG\r\n"), "ok"},
 		{"redis that wants a password", Dialog{Protocol: "redis"}, serveLines(t, "", "-NOAUTH Authentication required.\r\n"), `PING: the answer is "-NOAUTH Authentication required."`},
 		{"redis with a password", Dialog{Protocol: "redis", Password: "s", Request: "GET x", Receive: "^1$"}, serveLines(t, "", "+OK\r\n", "$1\r\n1\r\n"), "ok"},
+		{"redis with a user who has no password", Dialog{Protocol: "redis", User: "u", Receive: "PONG"}, serveRedis(t, "*3;$4;AUTH;$1;u;$0;;", "+OK", "PING;", "+PONG"), "ok"},
+		{"redis that needs no user", Dialog{Protocol: "redis", User: "u"}, serveRedis(t, "*3;$4;AUTH;$1;u;$0;;", "-WRONGPASS", "PING;", "+PONG"), "ok"},
+		{"redis with a database", Dialog{Protocol: "redis", Database: "2", Request: "DBSIZE", Receive: "^7$"}, serveRedis(t, "SELECT 2;", "+OK", "DBSIZE;", ":7"), "ok"},
+		{"redis without that database", Dialog{Protocol: "redis", Database: "99"}, serveRedis(t, "SELECT 99;", "-ERR"), `SELECT 99: the answer is "-ERR"`},
+		{"redis as redis-cli prints it", Dialog{Protocol: "redis", Receive: "^PONG$"}, serveLines(t, "", "+PONG\r\n"), "ok"},
 		{"redis master", Dialog{Protocol: "redis", Request: "INFO", Receive: "^role:master$"}, serveLines(t, "", "$28\r\n# Replication\r\nrole:master\r\n\r\n"), "ok"},
 		{"redis replica", Dialog{Protocol: "redis", Request: "INFO", Receive: "role:master"}, serveLines(t, "", "$12\r\nrole:slave\r\n\r\n"), `the answer "role:slave\n" does not match "role:master"`},
 		{"ftp, the first line of a banner", Dialog{Protocol: "ftp", Receive: "vsFTPd"}, serveLines(t, "120 soon\r\n220-vsFTPd\r\n220 b\r\n"), "ok"},
@@ -61,6 +67,22 @@ func TestDialogs(t *testing.T) {
 			}
 		})
 	}
+}
+
+// serveRedis takes pairs of a request, with a semicolon for each CRLF, and its reply. It hangs up on any other request.
+func serveRedis(t *testing.T, pairs ...string) net.Listener {
+	t.Helper()
+	return serveTCP(t, func(c net.Conn) {
+		for pair := range slices.Chunk(pairs, 2) {
+			for _, want := range []byte(strings.ReplaceAll(pair[0], ";", "\r\n")) {
+				var got [1]byte
+				if _, err := c.Read(got[:]); err != nil || got[0] != want {
+					return
+				}
+			}
+			_, _ = io.WriteString(c, pair[1]+"\r\n")
+		}
+	})
 }
 
 func trickle(text string) *bufio.Reader {

@@ -10,27 +10,50 @@ import (
 	"strings"
 )
 
-// redisDialog sends AUTH if there is a password, and then the request as an inline RESP command. The default is PING.
-// It returns the whole reply, and each of its lines.
+// redisDialog logs in, and sends the request as an inline RESP command. The default is PING. It returns the whole
+// reply and each of its lines, and a status or a number also without the sign of its type.
 func redisDialog(d *Dialog, r *bufio.Reader, w io.Writer) (answer, error) {
-	if d.Password != "" {
-		if _, err := io.WriteString(w, redisAuth(d)); err != nil {
-			return nil, err
-		}
-		if line, err := readLine(r); err != nil || !strings.HasPrefix(line, "+OK") {
-			return nil, replyError("AUTH", line, err)
-		}
+	if err := redisLogin(d, r, w); err != nil {
+		return nil, err
 	}
 	request := cmp.Or(d.Request, "PING")
 	if err := sendLine(w, request); err != nil {
 		return nil, err
 	}
-	if kind, _ := r.Peek(1); string(kind) == "-" {
+	first, _ := r.Peek(1)
+	kind := string(first)
+	if kind == "-" {
 		line, err := readLine(r)
 		return nil, replyError(request, line, err)
 	}
 	text, err := readRESP(r)
+	if kind == "+" || kind == ":" {
+		return answer{text, strings.TrimPrefix(text, kind)}, err
+	}
 	return append(answer{text}, strings.Split(text, "\n")...), err
+}
+
+// redisLogin sends AUTH if there is a user or a password, and SELECT if the database is a number other than 0. If the
+// server refuses a user without a password, the check goes on as the default user.
+func redisLogin(d *Dialog, r *bufio.Reader, w io.Writer) error {
+	if d.User != "" || d.Password != "" {
+		if _, err := io.WriteString(w, redisAuth(d)); err != nil {
+			return err
+		}
+		if line, err := readLine(r); err != nil || d.Password != "" && !strings.HasPrefix(line, "+OK") {
+			return replyError("AUTH", line, err)
+		}
+	}
+	if n, err := strconv.ParseUint(d.Database, 10, 31); err == nil && n > 0 {
+		request := fmt.Sprintf("SELECT %d", n)
+		if err := sendLine(w, request); err != nil {
+			return err
+		}
+		if line, err := readLine(r); err != nil || !strings.HasPrefix(line, "+OK") {
+			return replyError(request, line, err)
+		}
+	}
+	return nil
 }
 
 // redisAuth encodes AUTH as an array of bulk strings, which can hold any byte.
