@@ -123,6 +123,9 @@ func (b *builder) readCheck(s *Statement, c *checkBuild, block *blockKind) {
 	if !b.complete(s, c) {
 		return
 	}
+	if c.Dialog != nil {
+		b.warnDialog(s, c.Dialog)
+	}
 	b.real.checks = append(b.real.checks, c)
 	for _, h := range c.hosts {
 		h.settings = h.settings.or(c.settings)
