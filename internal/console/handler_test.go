@@ -78,6 +78,21 @@ func TestTokens(t *testing.T) {
 	scoped.reads("unauthorized")
 }
 
+// TestTokenOfAProxy: a single sign-on proxy adds its own bearer token to each request of a browser.
+func TestTokenOfAProxy(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	admin, stranger := s.admin(), s.browser()
+	admin.header = http.Header{"Authorization": {"Bearer eyJ.proxy"}, "Content-Type": {"application/json"}}
+	stranger.header = admin.header.Clone()
+	admin.reads("ok")
+	stranger.reads("unauthorized")
+	admin.header.Set("Content-Type", "text/plain")
+	admin.want("invalid", "POST /console/logout", nil)
+	admin.header.Set("Authorization", "Bearer drover_revoked")
+	admin.reads("unauthorized")
+}
+
 func TestCrossSiteRequests(t *testing.T) {
 	t.Parallel()
 	admin := newSite(t).admin()

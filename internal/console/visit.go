@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/control"
@@ -30,9 +31,12 @@ func addressOf(remote string) netip.Addr {
 
 func (v *visit) sessionID() string { return digest(v.cookie(sessionCookie)) }
 
+// bearer returns the token that authenticates the request. Beside a session cookie, only a token in the console's own form
+// counts, because single sign-on proxies add theirs to a browser's requests.
 func bearer(r *http.Request) (token string, ok bool) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	return token, strings.EqualFold(scheme, "Bearer")
+	hasSession := slices.ContainsFunc(r.Cookies(), func(c *http.Cookie) bool { return strings.HasPrefix(c.Name, sessionCookie) })
+	return token, strings.EqualFold(scheme, "Bearer") && (!hasSession || strings.HasPrefix(token, tokenPrefix))
 }
 
 // loggedIn wraps next so that only requests with a valid session or token reach it. It puts the caller into the
