@@ -47,3 +47,23 @@ func TestWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestRepositoryInAHomeFolder(t *testing.T) {
+	const advice = ", not a folder in the user's home: write the whole path"
+	file := t.TempDir() + "/conf"
+	for place, want := range map[string]string{
+		"ssh://nas/~/shop":    `"ssh://nas/~/shop" means /~/shop` + advice,
+		"ssh://nas:23/./shop": `"ssh://nas:23/./shop" means /shop` + advice,
+		"ssh://nas/.shop/~":   "",
+		"/./shop":             "",
+	} {
+		if err := os.WriteFile(file, []byte("backup {\nfolder /www\nrepository "+place+"\n}\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		_, err := daemon.Settings[Config](Kind(), file, config.Options{}, func(f config.Finding) { got += f.Reason })
+		if err != nil || got != want {
+			t.Errorf("%s: got %q, %v; want %q", place, got, err, want)
+		}
+	}
+}

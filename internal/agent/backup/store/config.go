@@ -90,10 +90,18 @@ func Keyword[T any](at func(*T) *Config) keyword.Row[T] {
 		if err == nil {
 			*at(t), err = Parse(text)
 		}
+		if _, folder, _ := strings.Cut(strings.TrimPrefix(text, "ssh://"), "/"); err == nil && at(t).Scheme == "ssh" && looksRelative(folder) {
+			l.Warn("%q means %s, not a folder in the user's home: write the whole path", text, at(t).Path)
+		}
 		return at(t), err
 	}
 	return keyword.OptionalBlock("repository", "PLACE [{ ... }]", "where backups go: /FOLDER, ssh://USER@HOST:PORT/FOLDER or s3://BUCKET/PREFIX",
 		keywords, begin, func(_ *T, c *Config) error { return c.check() })
+}
+
+// looksRelative reports whether the folder of an SSH address begins as borg and git write one in the user's home.
+func looksRelative(folder string) bool {
+	return strings.HasPrefix(folder, "~") || strings.HasPrefix(folder+"/", "./")
 }
 
 func (c Config) check() error {
