@@ -82,7 +82,7 @@ func DeleteAccess(c AccessChoice) (Count, error) {
 	return changeAccess(func(all []lvs.AccessRule) ([]lvs.AccessRule, error) {
 		before, field := len(all), "number"
 		if n := c.Number; n == nil {
-			all, field = slices.DeleteFunc(all, func(r lvs.AccessRule) bool { return r.Source == source }), "source"
+			all, field = slices.DeleteFunc(all, func(r lvs.AccessRule) bool { return unmapClient(r.Source) == unmapClient(source) }), "source"
 		} else if 1 <= *n && *n <= before {
 			all = slices.Delete(all, *n-1, *n)
 		}

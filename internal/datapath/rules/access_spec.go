@@ -37,10 +37,25 @@ func (s AccessSpec) Rule() (lvs.AccessRule, error) {
 	if err := s.destination(&r); err != nil {
 		return r, err
 	}
+	if !r.VIP.Is6() {
+		r.Source = unmapClient(r.Source)
+	}
+	if r.VIP.IsValid() && r.VIP.Is4() != r.Source.Addr().Is4() {
+		return r, control.Invalid("service", "--service %s: its family is not that of the source %s", s.Service, r.Source)
+	}
 	if len(r.Reason) > lvs.MaxReason || strings.ContainsAny(r.Reason, "\"\n\x00") {
 		return r, control.Invalid("reason", "--reason: expected at most %d bytes, without quotation marks", lvs.MaxReason)
 	}
 	return r, nil
+}
+
+// unmapClient returns the IPv4 client that a dual-stack server logs as ::ffff:192.0.2.1. Networks stay as they are: lists of
+// IPv6 bogons have ::ffff:0:0/96, which must not deny all of IPv4.
+func unmapClient(p netip.Prefix) netip.Prefix {
+	if p.IsSingleIP() && p.Addr().Is4In6() {
+		return netip.PrefixFrom(p.Addr().Unmap(), 32)
+	}
+	return p
 }
 
 func (s AccessSpec) destination(r *lvs.AccessRule) error {
@@ -55,9 +70,6 @@ func (s AccessSpec) destination(r *lvs.AccessRule) error {
 			return control.Invalid("service", "--service %s: expected tcp/VIP:PORT, udp/VIP:PORT or VIP", s.Service)
 		}
 		r.VIP, r.Protocol, r.Port = k.Addr.Addr(), k.Protocol, k.Addr.Port()
-	}
-	if r.VIP.Is4() != r.Source.Addr().Is4() {
-		return control.Invalid("service", "--service %s: its family is not that of the source %s", s.Service, r.Source)
 	}
 	return nil
 }
