@@ -2,7 +2,6 @@ package twin
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
 )
@@ -45,6 +44,9 @@ func stuckAfterPlug(m *moment, d difference) bool {
 	return m.about(d, func(name string) bool {
 		in := m.file.instance(name)
 		keepalived, drover := m.states(name)
+		if d.key == "state "+name && keepalived == "BACKUP" && drover == "FAULT" { // a new socket hides the sync group's fault
+			return m.step.Line == "plug "+in.value("interface") && len(m.file.withGroup(name)) > 2
+		}
 		hasFlag := slices.ContainsFunc([]string{"nopreempt", "promote_secondaries", "dont_track_primary", "unicast_peer"}, in.has)
 		return m.sinceLoad().has("plug "+in.value("interface")) && slices.Index(ranks, keepalived) < slices.Index(ranks, drover) &&
 			(in.has("use_vmac") || hasFlag && m.version == "v2.2.7")
@@ -65,15 +67,18 @@ func repeatedAtPlug(m *moment, d difference) bool {
 		m.about(d, func(name string) bool { return m.step.Line == "plug "+m.file.instance(name).value("interface") })
 }
 
-// earlyRecovery covers an instance that keepalived 2.3.3 takes out of FAULT when one of two failed interfaces returns.
+// earlyRecovery covers an instance that keepalived 2.3.3 takes out of FAULT when one of two failed interfaces has returned. It
+// has one flag for all interfaces. Another fault can hide the error until a later step.
 func earlyRecovery(m *moment, d difference) bool {
-	if line := m.step.Line; m.version != "v2.3.3" || !strings.HasSuffix(line, " up") && m.step.verb() != "plug" {
-		return false
-	}
-	return m.about(d, func(name string) bool {
+	return m.version == "v2.3.3" && m.about(d, func(name string) bool {
 		keepalived, drover := m.states(name)
-		return drover == "FAULT" && keepalived != drover &&
-			slices.ContainsFunc(links, func(link string) bool { return m.file.instance(name).has(" "+link) && m.drover["link "+link] != "up" })
+		used := []string{m.file.instance(name).value("interface")}
+		for _, t := range m.config.VRRP.Tracks()[name].Interfaces {
+			used = append(used, t.Name)
+		}
+		hasReturned := func(link string) bool { return m.sinceLoad().has("set "+link+" up") || m.sinceLoad().has("plug "+link) }
+		return drover == "FAULT" && keepalived != drover && slices.ContainsFunc(used, hasReturned) &&
+			slices.ContainsFunc(used, func(link string) bool { return m.drover["link "+link] != "up" })
 	})
 }
 

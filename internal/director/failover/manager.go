@@ -57,9 +57,10 @@ func New(host daemon.DirectorHost, path DataPath, pools Pools, connSync Sync, ne
 			r.await()
 			r.announcer.Reannounce(name)
 		},
-		Behind:     connSync.Behind,
-		RenewLease: r.renewLeases,
-		OnChange:   r.queueChange,
+		AnnounceSource: r.announcer.AnnounceOnce,
+		Behind:         connSync.Behind,
+		RenewLease:     r.renewLeases,
+		OnChange:       r.queueChange,
 		Log: func(name, text string) {
 			if name != "" {
 				text = "(" + name + ") " + text

@@ -5,6 +5,8 @@ package announce
 
 import (
 	"context"
+	"net/netip"
+	"slices"
 	"sync"
 	"time"
 )
@@ -37,6 +39,7 @@ type Manager struct {
 	dirty       bool                     // desired has changed since the last pass
 	forceNotify bool                     // call OnOwnership even if nothing has changed
 	limits      []RateLimit
+	once        []Address            // see AnnounceOnce
 	lastAdvert  map[string]time.Time // when each virtual router last sent an advert
 	problems    []Problem
 
@@ -128,6 +131,16 @@ func (k *Manager) Reannounce(name string) {
 		w.reannounce = true
 		k.touch()
 	}
+}
+
+// AnnounceOnce sends one gratuitous ARP or neighbour advertisement for an address that the host has by itself.
+func (k *Manager) AnnounceOnce(device string, addr netip.Addr) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if a := (Address{Prefix: netip.PrefixFrom(addr, addr.BitLen()), Device: device}); !slices.Contains(k.once, a) {
+		k.once = append(k.once, a)
+	}
+	k.wake()
 }
 
 // Refresh makes the Manager call the callback Options.OnOwnership soon with changed = true, even if nothing has changed. Use

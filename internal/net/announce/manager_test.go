@@ -70,6 +70,12 @@ func TestManager(t *testing.T) {
 			k.Set([]Resources{holding()})
 			wait(3)
 		}},
+		{"the host's own address is announced once", "0.0 " + left + "1.5 announce 192.0.2.1/32", func(k *Manager, _ *fakeKernel) {
+			k.Set([]Resources{holding()})
+			wait(1.5)
+			k.AnnounceOnce("eth0", netip.MustParseAddr("192.0.2.1"))
+			wait(3)
+		}},
 		{
 			"it comes, is told twice, and goes", "0.0 " + left + entered + "6.5 announce 192.0.2.100/32\n6.5 announce 192.0.2.100/32\n" +
 				"8.5 delete 192.0.2.100/32\ntold VI_1 false\n8.5 route false [default]",

@@ -43,6 +43,13 @@ func newSchedule(t *Timing, now time.Time) []announcement {
 // announce sends the gratuitous ARP and neighbour advertisements that are due, for all virtual routers. It returns when
 // the caller must wake up: at the next announcement, or at the time passed as next, whichever is earlier.
 func (k *Manager) announce(now, next time.Time) time.Time {
+	k.mu.Lock()
+	once := k.once
+	k.once = nil
+	k.mu.Unlock()
+	for _, a := range once {
+		_ = k.options.Kernel.Announce(a) // it only saves the neighbours a request
+	}
 	for _, h := range k.routers {
 		if !h.owned || !k.isAlive(h, now) {
 			continue // after a stall, first find out whether another host has taken over

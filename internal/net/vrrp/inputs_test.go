@@ -124,6 +124,27 @@ func TestFirstPriority(t *testing.T) {
 	})
 }
 
+// TestAnnouncedSource: a unicast router announces its own address when it leaves FAULT, and a multicast one does not.
+func TestAnnouncedSource(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var got []string
+		r := NewRunner(Options{
+			SetOwned: func(map[string]bool) {}, OnChange: func(Change) {},
+			Open:           func(SocketKey) (Conn, error) { return new(segment).end(addr("192.0.2.1")), nil },
+			AnnounceSource: func(device string, source netip.Addr) { got = append(got, device+" "+source.String()) },
+		})
+		go r.Run(t.Context())
+		unicast := member(1, 100, "")
+		unicast.Peers = []Peer{{Addr: addr("192.0.2.2")}}
+		r.Set([]Instance{unicast, member(2, 100, "")}, Inputs{Links: map[string]Link{"eth0": {Index: 2, Reason: "is down"}}})
+		r.Update(Inputs{Links: map[string]Link{"eth0": {Index: 2, Up: true, IPv4: addr("192.0.2.1")}}})
+		if diff := cmp.Diff([]string{"eth0 192.0.2.1"}, got); diff != "" {
+			t.Errorf("(-want +got):\n%s", diff)
+		}
+	})
+}
+
 // TestRecreatedInterface: a socket is bound to an interface's index, so a new interface of the same name needs a new one.
 func TestRecreatedInterface(t *testing.T) {
 	t.Parallel()

@@ -81,6 +81,8 @@ type Options struct {
 	// in one call. Reannounce asks for a router's VIPs to be announced again.
 	SetOwned   func(own map[string]bool)
 	Reannounce func(name string)
+	// AnnounceSource asks for a gratuitous ARP or neighbour advertisement for the source of a router's adverts. It may be nil.
+	AnnounceSource func(device string, source netip.Addr)
 	// Behind reports whether a router that has been BACKUP for the given time should put off preempting a lower-priority
 	// master. If Behind is nil, it never does.
 	Behind func(time.Duration) bool
@@ -278,6 +280,11 @@ func (r *Runner) become(x *router, action Action) {
 		x.stats.ReleasedMaster++
 	}
 	r.owned[x.Name] = action.To == Master
+	// During the fault, a unicast MASTER may have lost our MAC address. It asks only once a second, and until it has an answer
+	// we get no adverts, and could take over.
+	if action.From == Failed && action.To == Backup && len(x.Peers) > 0 && x.Interface != "" && r.options.AnnounceSource != nil {
+		r.options.AnnounceSource(x.Interface, r.source(x))
+	}
 	r.options.OnChange(Change{At: x.since, Name: x.Name, From: action.From, To: action.To, Priority: x.machine.Priority(), Why: action.Why, Deleted: x.deleted})
 }
 
