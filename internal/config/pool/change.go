@@ -12,6 +12,7 @@ const (
 	QuorumDown
 	SorryIn
 	SorryOut
+	QuorumMissing // a sorry server begins to serve in a pool that had no quorum to lose
 )
 
 // A Change is one difference between two successive states of a pool.
@@ -19,6 +20,6 @@ type Change struct {
 	Kind               ChangeKind
 	Server             int   // index of the real server, or -1
 	From, To           int32 // old and new weight, for WeightChanged
-	Sum                int   // total weight of the live servers, for QuorumUp and QuorumDown
+	Sum                int   // total weight of the live servers, for changes of the quorum
 	Quorum, Hysteresis int
 }

@@ -75,6 +75,8 @@ func Next(vs *config.VirtualServer, was State, verdicts []Verdict) (State, []Cha
 	case is.Quorum && (is.Sum == 0 || is.Sum < quorum-hysteresis):
 		is.Quorum = false
 		changes = append(changes, Change{Kind: QuorumDown, Server: -1, Sum: is.Sum, Quorum: quorum, Hysteresis: hysteresis})
+	case !is.Quorum && vs.Sorry != nil && !was.Sorry: // as keepalived, only if there is a sorry server
+		changes = append(changes, Change{Kind: QuorumMissing, Server: -1, Sum: is.Sum, Quorum: quorum, Hysteresis: hysteresis})
 	}
 	is.Sorry = vs.Sorry != nil && !is.Quorum
 	if is.Sorry != was.Sorry {

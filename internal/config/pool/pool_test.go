@@ -41,7 +41,7 @@ func text(services []lvs.ServiceState) string {
 func (c Change) text() string {
 	name := map[ChangeKind]string{
 		ServerUp: "up", ServerDown: "down", WeightChanged: "weight", QuorumUp: "QUORUM", QuorumDown: "no quorum",
-		SorryIn: "sorry", SorryOut: "not sorry",
+		SorryIn: "sorry", SorryOut: "not sorry", QuorumMissing: "never a quorum",
 	}[c.Kind]
 	if c.Server >= 0 {
 		name += fmt.Sprint(c.Server)
@@ -138,7 +138,7 @@ func TestPool(t *testing.T) {
 			vs.QuorumPercent, vs.HysteresisPercent, vs.Sorry = 60, 30, &sorry // 2 and 1
 			return vs
 		}, []step{
-			{"++-", "99=1", "sorry"},
+			{"++-", "99=1", "never a quorum sorry"},
 			{"+++", "11=1 12=1 13=1", "up2 QUORUM not sorry"},
 			{"+--", "11=1", "down1 down2"},
 			{"---", "99=1", "down0 no quorum sorry"},

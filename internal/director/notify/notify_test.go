@@ -127,13 +127,15 @@ func TestPipe(t *testing.T) {
 	quorum.Kind = status.KindVirtual
 	n.Set(c) // a reload leaves it open
 	n.Emit(quorum)
+	quorum.VirtualServer, quorum.Origin.Virtual = "[web]:tcp", &config.VirtualServer{Group: "web"}
+	n.Emit(quorum)
 	reader, err := os.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer reader.Close()
 	lines := bufio.NewReader(reader)
-	for _, want := range []string{"RS [198.51.100.11]:tcp:80 [192.0.2.1]:tcp:80 DOWN\n", "VS [192.0.2.1]:tcp:80 UP\n"} {
+	for _, want := range []string{"RS [198.51.100.11]:tcp:80 [192.0.2.1]:tcp:80 DOWN\n", "VS [192.0.2.1]:tcp:80 UP\n", "VS [web]:0 UP\n"} {
 		if got, err := lines.ReadString('\n'); got != want || err != nil {
 			t.Errorf("%q, %v; want %q", got, err, want)
 		}

@@ -27,6 +27,9 @@ type pipe struct {
 
 // fifoLine returns the line that keepalived writes to a FIFO for an event, or "" if it writes none.
 func fifoLine(e status.Event) string {
+	if vs := e.Origin.Virtual; vs != nil && vs.Group != "" { // keepalived has port 0 where our name has the protocol
+		e.VirtualServer = e.VirtualServer[:strings.LastIndex(e.VirtualServer, ":")+1] + "0"
+	}
 	switch e.Kind {
 	case status.KindVirtual:
 		return fmt.Sprintf("VS %s %s\n", e.VirtualServer, e.State)

@@ -172,6 +172,9 @@ func (d *Director) handleReport(r checker.Report) {
 	for _, at := range refs {
 		p := d.pools[at.pool]
 		d.emitCheck(p, at, was, r)
+		if !r.State.Up {
+			d.emitStaysDown(p, at)
+		}
 		p.dirty = p.dirty || r.Changed
 	}
 	d.unsaved = d.unsaved || r.Changed

@@ -84,7 +84,8 @@ func TestReload(t *testing.T) {
 		if diff := cmp.Diff(want, s.table.log); diff != "" {
 			t.Errorf("changes (-want +got):\n%s", diff)
 		}
-		s.wantsEvents("after the reload", "The configuration is in force: 1 virtual server, 0 new, 1 gone")
+		s.wantsEvents("after the reload", "Removing service [198.51.100.11]:tcp:80 from VS [192.0.2.2]:tcp:80",
+			"Removing Virtual Server [192.0.2.2]:tcp:80", "The configuration is in force: 1 virtual server, 0 new, 1 gone")
 		s.report("198.51.100.12", true)
 		s.wants("it came back", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.13:80=1 198.51.100.12:80=1")
 		s.end()

@@ -44,6 +44,20 @@ func (d *Director) emitCheck(p *poolState, at checkRef, was checker.State, r che
 	d.emit(level, e)
 }
 
+// emitStaysDown emits a DOWN event when a new server with alpha first fails a check. The server was never up, but
+// keepalived runs its notify_down. A database with another role has not failed.
+func (d *Director) emitStaysDown(p *poolState, at checkRef) {
+	rs := &p.vs.RealServers[at.server]
+	if !p.undecided[at.server] || !rs.Checks[at.check].StartDown || rs.HasRole() {
+		return
+	}
+	p.undecided[at.server] = false
+	d.emit(slog.LevelWarn, status.Event{
+		Kind: status.KindServer, State: "DOWN", VirtualServer: p.vs.Name, RealServer: rs.Name, Origin: status.Origin{Virtual: p.vs, Real: rs},
+		Message: fmt.Sprintf("Not adding service %s to VS %s", rs.Name, p.vs.Name), Reason: d.downReason(p, at.server, nil),
+	})
+}
+
 // successMessage returns keepalived's log message for a check that has come up.
 func successMessage(c *checker.Check, rs *config.RealServer, vs *config.VirtualServer) string {
 	switch c.Kind {
@@ -98,6 +112,9 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 	case pool.QuorumDown:
 		e.Kind, e.State, level = status.KindVirtual, "DOWN", slog.LevelWarn
 		e.Message = fmt.Sprintf("Lost quorum %d-%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum-c.Hysteresis, c.Sum, e.VirtualServer)
+	case pool.QuorumMissing:
+		e.Kind, e.State, level = status.KindVirtual, "DOWN", slog.LevelWarn
+		e.Message = fmt.Sprintf("Starting with quorum down %d+%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.SorryIn, pool.SorryOut:
 		e.Kind, e.State = status.KindSorry, either(c.Kind == pool.SorryIn, "UP", "DOWN")
 		e.RealServer = p.vs.Sorry.Name

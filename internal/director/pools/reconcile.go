@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/pool"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
 // guardWindow is the period within which real servers must fail to count as failing at once. The mass failure guard keeps
@@ -11,8 +12,8 @@ import (
 const guardWindow = 30 * time.Second
 
 // reconcile recomputes the dirty pools from check results and overrides, updates the data path, and emits events for what
-// changed.
-func (d *Director) reconcile() {
+// changed. It emits the removals of a reload first.
+func (d *Director) reconcile(removals ...status.Event) {
 	var dirty []*poolState
 	for _, p := range d.pools {
 		if p.dirty {
@@ -38,6 +39,9 @@ func (d *Director) reconcile() {
 	// Update the data path first, so that notify scripts find the change already made, as with keepalived.
 	d.apply(dirty)
 	d.shareUnserved()
+	for _, e := range removals {
+		d.host.Emit(e)
+	}
 	for i, p := range dirty {
 		for _, change := range changes[i] {
 			d.resetClients(p, change)

@@ -37,6 +37,7 @@ func (d *Director) reload(c *config.Config) {
 	for _, p := range d.pools {
 		was[p.vs.Name] = true
 	}
+	removals := removalEvents(d.pools, c)
 	d.useConfig(c)
 	d.added = 0
 	for _, p := range d.pools {
@@ -49,7 +50,7 @@ func (d *Director) reload(c *config.Config) {
 	d.setTimeouts()
 	d.updateSuspended()
 	d.startChecks()
-	d.reconcile()
+	d.reconcile(removals...)
 	d.undoManualChanges()
 	d.save()
 }
@@ -100,13 +101,14 @@ func (p *poolState) inherit(old *poolState) {
 	for i := range p.vs.RealServers {
 		if j, ok := index[p.vs.RealServers[i].Name]; ok {
 			p.state.Servers[i] = old.state.Servers[j]
-			p.rampStart[i] = old.rampStart[j]
+			p.rampStart[i], p.undecided[i] = old.rampStart[j], old.undecided[j]
 		}
 	}
 }
 
 // initialCheckState returns the state that a check has after a start or reload. An unchanged check keeps its state. A new
-// check on a server that was down starts down, so that only a successful probe, not a reload, brings the server back.
+// check on a server that was down starts down, so that only a successful probe, not a reload, brings the server back. A new
+// FILE_CHECK reads its file at once, as in keepalived, so a server that the file takes out never gets a connection.
 func (d *Director) initialCheckState(p *poolState, server, check int) checker.State {
 	key := p.checks[server][check]
 	if state, ok := d.checkStates[key]; ok {
@@ -115,7 +117,11 @@ func (d *Director) initialCheckState(p *poolState, server, check int) checker.St
 	if state, ok := d.restored.checkState(key); ok {
 		return state
 	}
-	state := checker.State{Up: !p.vs.RealServers[server].Checks[check].StartDown}
+	c := &p.vs.RealServers[server].Checks[check]
+	if c.Kind == checker.KindFile {
+		return checker.FileState(c, d.options.Now())
+	}
+	state := checker.State{Up: !c.StartDown}
 	if standing := p.state.Servers[server]; standing.Known {
 		state.Up = standing.Alive
 	}

@@ -28,13 +28,13 @@ func (d *Director) start(c *config.Config) {
 	}
 	stored.renameOverrides(c)
 	d.restore(stored)
+	d.initFiles(c)
 	d.useConfig(c)
 	if c.Global.Flush {
 		if err := d.flush(); err != nil {
 			d.dataPathFailed(err)
 		}
 	}
-	d.initFiles()
 	d.setTimeouts()
 	d.reconcile()
 	d.shareOverrides()
@@ -57,8 +57,8 @@ func (d *Director) setTimeouts() {
 }
 
 // initFiles writes the initial value of each track_file that has init_file.
-func (d *Director) initFiles() {
-	for _, f := range d.config.Files {
+func (d *Director) initFiles(c *config.Config) {
+	for _, f := range c.Files {
 		mode := os.O_WRONLY | os.O_CREATE | os.O_EXCL
 		if f.Overwrite {
 			mode = os.O_WRONLY | os.O_CREATE | os.O_TRUNC

@@ -23,7 +23,7 @@ func TestInitFileIsFIFO(t *testing.T) {
 	d := &Director{config: &config.Config{Files: []config.InitFile{{Path: path, Overwrite: true}}}}
 	d.host.Log = slog.New(slog.NewTextHandler(&log, nil))
 	done := make(chan struct{})
-	go func() { d.initFiles(); close(done) }()
+	go func() { d.initFiles(d.config); close(done) }()
 	select {
 	case <-done:
 	case <-time.After(30 * time.Second):

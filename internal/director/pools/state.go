@@ -23,6 +23,7 @@ type poolState struct {
 	verdicts  []pool.Verdict
 	since     []time.Time // when each server's checks last changed state; zero if they never have
 	rampStart []time.Time // when each server's slow start began; zero if it is not in slow start
+	undecided []bool      // each server that started down, and has neither come up nor failed a check
 	ramping   bool        // at least one server is in slow start
 	checks    [][]checker.Key
 	dirty     bool // the verdicts may have changed, or the data path is out of date
@@ -36,7 +37,7 @@ type poolState struct {
 func newPoolState(vs *config.VirtualServer) *poolState {
 	n := len(vs.RealServers)
 	p := &poolState{
-		vs: vs, state: pool.NewState(vs), dirty: true,
+		vs: vs, state: pool.NewState(vs), dirty: true, undecided: make([]bool, n),
 		verdicts: make([]pool.Verdict, n), since: make([]time.Time, n), rampStart: make([]time.Time, n), checks: make([][]checker.Key, n),
 	}
 	for i := range vs.RealServers {
@@ -71,6 +72,7 @@ func (p *poolState) updateVerdicts(now time.Time, states map[checker.Key]checker
 			addWeight(&v, &p.vs.RealServers[i].Checks[j], state)
 		}
 		p.since[i] = since
+		p.undecided[i] = !v.Alive && (p.undecided[i] || !p.state.Servers[i].Known)
 		v.Ramp = p.ramp(i, now, v.Alive)
 		p.verdicts[i] = v
 	}

@@ -3,6 +3,7 @@ package checker
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/sys/trackfile"
 )
@@ -24,4 +25,15 @@ func (a *fileProber) probe(context.Context) (weight int, sets bool, err error) {
 		return 0, false, nil
 	}
 	return number * f.Weight, false, nil
+}
+
+// FileState returns the state of a FILE_CHECK after a first probe, which it makes at once.
+func FileState(c *Check, now time.Time) State {
+	weight, _, err := (&fileProber{c}).probe(context.Background())
+	r := Result{At: now, OK: err == nil, Weight: weight}
+	if err != nil {
+		r.Reason = err.Error()
+	}
+	state, _, _ := step(State{Up: true}, r, &c.Timing)
+	return state
 }

@@ -1,0 +1,109 @@
+package pools
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/net/checker"
+)
+
+// wantsNotified compares the events that run scripts and go to the FIFOs, since the last call.
+func (s *scene) wantsNotified(when string, want ...string) {
+	s.t.Helper()
+	var got []string
+	for _, e := range s.reported {
+		switch e.Kind {
+		case status.KindServer:
+			got = append(got, fmt.Sprint(e.Origin.Real.Destination.Addr, " of ", e.Origin.Virtual.Services[0].Addr, " ", e.State))
+		case status.KindVirtual:
+			got = append(got, fmt.Sprint(e.Origin.Virtual.Services[0].Addr, " ", e.State))
+		}
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		s.t.Errorf("%s: notifications (-want +got):\n%s", when, diff)
+	}
+	s.reported = nil
+}
+
+func (s *scene) reload(virtuals ...config.VirtualServer) {
+	s.t.Helper()
+	s.config = &config.Config{File: "test.conf", VirtualServers: virtuals}
+	if err := s.daemon.Reload(s.t.Context(), status.Cause{}); err != nil {
+		s.t.Error(err)
+	}
+}
+
+// TestRemovalNotifies: what a reload removes goes down first, unless it is down already.
+func TestRemovalNotifies(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, virtual(1, 11, 12, 13), virtual(2, 11, 12), virtual(3, 12))
+		s.run()
+		s.report("198.51.100.12", false)
+		s.reported = nil
+		s.reload(virtual(1, 11), virtual(4, 11))
+		s.wantsNotified("after the reload",
+			"198.51.100.13:80 of 192.0.2.1:80 DOWN", "198.51.100.11:80 of 192.0.2.2:80 DOWN", "192.0.2.2:80 DOWN", "192.0.2.4:80 UP")
+		s.end()
+	})
+}
+
+// TestAlphaNotifies: a pool that starts with its sorry server is down, and so is a server that fails its first check.
+func TestAlphaNotifies(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		alpha := func(retry int) config.VirtualServer {
+			vs := virtual(1, 11, 12)
+			first := &vs.RealServers[0]
+			vs.Sorry = &virtual(1, 19).RealServers[0]
+			first.Checks[0].StartDown, vs.RealServers[1].Checks[0].StartDown = true, true
+			first.Checks = append(first.Checks, first.Checks[0])
+			first.Checks[1].Retry = retry
+			return vs
+		}
+		s := newScene(t, alpha(1))
+		s.run()
+		s.wantsNotified("at the start", "192.0.2.1:80 DOWN")
+		s.report("198.51.100.11", false)
+		s.wantsNotified("both checks of a server fail", "198.51.100.11:80 of 192.0.2.1:80 DOWN")
+		s.report("198.51.100.11", false)
+		s.reload(alpha(2))
+		s.report("198.51.100.11", false)
+		s.wantsNotified("they fail again, also after a reload that changes one")
+		s.report("198.51.100.12", true)
+		s.wantsNotified("the other answers", "198.51.100.12:80 of 192.0.2.1:80 UP", "192.0.2.1:80 UP")
+		s.end()
+	})
+}
+
+// TestFileCountsAtOnce: files decide a pool's first state, with or without alpha, and cause no notification.
+func TestFileCountsAtOnce(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		vs := virtual(1, 11, 12, 13)
+		folder := t.TempDir()
+		for i, row := range []struct {
+			number, weight int
+			alpha          bool
+		}{{1, 0, false}, {0, 0, true}, {3, 2, false}} {
+			check := &vs.RealServers[i].Checks[0]
+			check.Kind, check.Misc, check.StartDown = checker.KindFile, nil, row.alpha
+			check.File = &checker.File{Path: filepath.Join(folder, fmt.Sprint(i)), Weight: row.weight}
+			if err := os.WriteFile(check.File.Path, fmt.Appendln(nil, row.number), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := newScene(t, vs)
+		s.run()
+		s.wants("at the start", "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1 198.51.100.13:80=7")
+		s.wantsNotified("at the start", "192.0.2.1:80 UP")
+		s.end()
+	})
+}
