@@ -142,7 +142,7 @@ soak: soak-fuzz soak-data soak-race ## run the random tests for hours, and the c
 	go test -v -count=1 -timeout=2h -run TestSlowHostChanges ./test/system -host-seed=0 -host-steps=500
 	go test -v -count=1 -timeout=2h -run TestSlowRandomRulesets ./internal/lvs/firewall -first-seed=0 -seeds=3000
 	go test -run ^$$ -fuzz FuzzImport -fuzztime=5m ./internal/lvs/firewall
-	$(MAKE) --no-print-directory soak-twin
+	$(MAKE) --no-print-directory soak-twin soak-kernel
 
 .PHONY: soak-fuzz
 FUZZ_TIME ?= 2m
@@ -177,9 +177,12 @@ test-client: root setup-test ## generate a client from openapi.json, and drain a
 test-lamp: root setup-demo-lamp setup-browser web-tools build ## follow the LAMP and WordPress guides on Debian machines, and play the demo (root)
 	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp ./test/lamp
 
-.PHONY: test-kernel
+.PHONY: test-kernel soak-kernel
 test-kernel: setup-kernel ## hold the data path against ip_vs on Linux 6.1, in a virtual machine
 	test/kernel/run.sh
+
+soak-kernel: setup-kernel ## the part of soak on Linux 6.1: all combinations, and fresh seeds
+	DROVER_KERNEL_TIMEOUT=14400 test/kernel/run.sh -soak
 
 .PHONY: bench
 bench: root setup-bench ## measure the data path, as ratios in one run (root)

@@ -51,9 +51,9 @@ func (s *Site) services(row int) (all []service) {
 			add("DR "+string(f), "-g", f, f, sample)
 			continue
 		}
-		add("NAT "+string(f), "-m", f, f, bulk)
-		add("DR "+string(f), "-g", f, f, bulk)
-		add("TUN "+string(f), "-i", f, f, bulk)
+		add("NAT "+string(f), "-m", f, f, s.Bulk)
+		add("DR "+string(f), "-g", f, f, s.Bulk)
+		add("TUN "+string(f), "-i", f, f, s.Bulk)
 	}
 	if !s.rows[row].Tunnels {
 		return all

@@ -32,6 +32,7 @@ func (r Row) String() string { return fmt.Sprintf("%s to %s", r.In, r.Out) }
 // A Site is a client, a director and a server, with the links for some rows.
 type Site struct {
 	Director Host
+	Bulk     int // bytes that the main services move each way: 10 MiB, or a smaller number of MiB
 
 	client, server Host
 	wires          Host   // the switch
@@ -48,7 +49,7 @@ func NewSite(t *testing.T, program, prefix string, rows []Row) *Site {
 	s := &Site{
 		Director: newHost(t, prefix+"-director"), client: newHost(t, prefix+"-client"),
 		server: newHost(t, prefix+"-server"), wires: newHost(t, prefix+"-switch"),
-		program: program, rows: rows, front: map[Kind]link{}, back: map[Kind]link{},
+		Bulk: bulk, program: program, rows: rows, front: map[Kind]link{}, back: map[Kind]link{},
 	}
 	s.wires.run(t, "sysctl -w net.ipv6.conf.default.disable_ipv6=1")
 	for _, h := range []Host{s.client, s.server} { // requests and replies take different links

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,15 +25,16 @@ const labTimeout = 10 * time.Minute
 
 // TestConnections sends real HTTP through the data path, and once more after its upgrade.
 func TestConnections(t *testing.T) {
-	for _, row := range []struct {
+	rows := []struct {
 		name  string
 		mode  lab.Mode
 		how   string // ipvsadm's option
 		print string // ipvsadm's word
 	}{
-		{"direct routing", lab.DR, "-g", "Route"},
 		{"NAT", lab.NAT, "-m", "Masq"},
-	} {
+		{"direct routing", lab.DR, "-g", "Route"},
+	}
+	for _, row := range amount(rows[:1], rows) {
 		t.Run(row.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), labTimeout)
 			defer cancel()
@@ -97,9 +99,10 @@ func ask(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr) ma
 	t.Helper()
 	url := "http://" + netip.AddrPortFrom(vip, 80).String() + "/"
 	answers := map[string]int{}
-	for range requests {
-		text := run(ctx, t, cluster, lab.Client, "curl", "-sS", "-g", "--noproxy", "*", "--max-time", "60", url)
-		server, _, _ := strings.Cut(text, ":") // "rs1: client 203.0.113.10:49152, ..."
+	// One curl makes all connections, because it is slow to start.
+	curl := []string{"curl", "-sS", "-g", "--noproxy", "*", "--max-time", "60", "-H", "Connection: close"}
+	for line := range strings.Lines(run(ctx, t, cluster, lab.Client, append(curl, slices.Repeat([]string{url}, requests)...)...)) {
+		server, _, _ := strings.Cut(line, ":") // "rs1: client 203.0.113.10:49152, ..."
 		answers[server]++
 	}
 	return answers

@@ -16,7 +16,9 @@ func TestDevices(t *testing.T) {
 	if out, err := exec.Command("modprobe", "-a", "tun", "virtio_net", "e1000").CombinedOutput(); err != nil {
 		t.Fatalf("modprobe: %v: %s", err, out)
 	}
-	site := devices.NewSite(t, os.Getenv("DROVER"), "devices", slices.Concat(devices.Virtual, []devices.Row{
+	// make test has the virtual devices, on the host's kernel.
+	virtual := amount([]devices.Row{{In: devices.Veth, Out: devices.Veth, Tunnels: true}}, devices.Virtual)
+	site := devices.NewSite(t, os.Getenv("DROVER"), "devices", slices.Concat(virtual, []devices.Row{
 		{In: devices.VLAN, Out: devices.VLAN},
 		{In: devices.Bond, Out: devices.Bond},
 		{In: devices.Virtio, Out: devices.Virtio, Tunnels: true},
@@ -24,6 +26,7 @@ func TestDevices(t *testing.T) {
 		{In: devices.Virtio, Out: devices.E1000},
 		{In: devices.VirtioBond, Out: devices.VirtioVLAN},
 	}))
+	site.Bulk = amount(1<<20, site.Bulk)
 	site.Load(t)
 	t.Run("a device that comes later", func(t *testing.T) { site.CheckLateDevice(t, devices.Virtio, devices.Macvlan) })
 	site.Check(t)

@@ -52,12 +52,12 @@ func newKernel(t *testing.T) *director {
 
 // newDrover makes a director of Drover with a table for so many connections. Its single lines are run by this
 // process, in the namespace; its commands by the program.
-func newDrover(t *testing.T, connections uint32) *director {
+func newDrover(t *testing.T, hook pins.Hook, connections uint32) *director {
 	t.Helper()
 	d := &director{namespace: newNamespace(t), name: "drover"}
 	d.ports = wire(t, d.namespace, "drover")
 	must(t, d.run(func() error {
-		loaded, err := datapath.Load(datapath.Options{Interfaces: []string{"front", "back"}, Connections: connections, Hook: "xdp"})
+		loaded, err := datapath.Load(datapath.Options{Interfaces: []string{"front", "back"}, Connections: connections, Hook: hook})
 		if err == nil && len(loaded.Warnings) > 0 {
 			err = errors.New(strings.Join(loaded.Warnings, "\n"))
 		}

@@ -8,6 +8,12 @@
 // send on and list is compared after each (compare.go, seen.go); a case that differs is cut short (shrink.go)
 // and printed as a file to keep. What Drover does not have yet is in one list (notyet.go).
 //
+// The director is compared with keepalived in the same way. A seed generates scenarios for pools and tracked processes
+// (scenario.go, scenario_generate.go). After each step both must have the same services, states and priorities, and must
+// have called the same scripts, apart from the differences that we mean (scenario_allowances.go).
+//
+// By default each kind of test runs once. The flag -soak adds the other combinations, and searches with fresh seeds.
+//
 // The tests are built with the tag kernel61 and run in a virtual machine; make test-kernel does both.
 // On another kernel they say nothing about 6.1, so nothing else runs them.
 package kernel

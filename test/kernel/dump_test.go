@@ -83,17 +83,16 @@ func runningConfig() string {
 	return out.String()
 }
 
-// TestRunningDumps compares what both write at SIGUSR1 while a server is gone.
-func TestRunningDumps(t *testing.T) {
-	kernel, drover := newKernel(t), newDrover(t, 1<<16)
-	for _, n := range []*namespace{kernel.namespace, drover.namespace} {
-		must(t, newFarm(t, n, selfSigned(t)).set(0, false))
+// compareRunningDumps compares what both write at SIGUSR1 while a server is gone.
+func compareRunningDumps(t *testing.T, kernel, drover *director, farms [2]*farm) {
+	for _, f := range farms {
+		must(t, f.set(0, false))
 	}
 	folder := t.TempDir()
 	file, checkers, director := filepath.Join(folder, "keepalived.conf"), filepath.Join(folder, "checkers"), filepath.Join(folder, "director")
 	must(t, os.WriteFile(file, []byte(runningConfig()), 0o644))
 	kernel.start(t, "keepalived", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", checkers)
-	drover.start(t, program, "director", "-l", "-f", file, "-p", director)
+	drover.startDirector(t, "-f", file, "-p", director)
 	awaitSamePools(t, "the first server is gone", kernel, drover, func(pools string) bool { return strings.Contains(pools, sorryServer) })
 	if lines := compareDumps(t, signalled(t, checkers), signalled(t, director)); lines < 300 {
 		t.Errorf("%d lines: want 300 or more", lines)

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	madeUpFiles = 200 // that are compared
+	madeUpFiles = 200 // that the soak compares
 	together    = 25  // of them in one, because keepalived takes seconds to begin here
 )
 
@@ -41,10 +41,14 @@ func TestModels(t *testing.T) {
 		if err != nil || len(samples) < 20 {
 			t.Fatalf("%d samples, %v", len(samples), err)
 		}
+		compared := 0
 		for _, file := range samples {
 			text, err := os.ReadFile(file)
 			must(t, err)
 			if !strings.Contains(string(text), "virtual_server") { // keepalived has no checks to dump, and ends
+				continue
+			}
+			if compared++; compared%amount(5, 1) != 0 {
 				continue
 			}
 			if _, ok := compareModels(t, kernel, folder, filepath.Base(file), string(text)); !ok {
@@ -52,7 +56,7 @@ func TestModels(t *testing.T) {
 			}
 		}
 	})
-	for from := 0; from < madeUpFiles; from += together {
+	for from := 0; from < amount(together, madeUpFiles); from += together {
 		t.Run(fmt.Sprintf("made up from %d", from), func(t *testing.T) {
 			if facts := compareMadeUp(t, kernel, folder, from, from+together); facts < 300 {
 				t.Errorf("keepalived dumps %d facts: want 300 or more", facts)

@@ -40,8 +40,11 @@ func newNamespace(t *testing.T) *namespace {
 	return n
 }
 
-// run runs f in the namespace.
+// run runs f in the namespace. A nil namespace is the test's own.
 func (n *namespace) run(f func() error) error {
+	if n == nil {
+		return f()
+	}
 	done := make(chan error)
 	n.do <- func() { done <- f() }
 	return <-done

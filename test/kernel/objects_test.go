@@ -12,14 +12,14 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/datapath/loader"
 )
 
 // maxVerified bounds the instructions that the verifier walks through for one program. It gives up at
 // 1,000,000 (BPF_COMPLEXITY_LIMIT_INSNS, linux/bpf.h), and what a compiler's next version adds must fit.
 const maxVerified = 300_000
 
-// TestObjects loads every program of every object and reports how hard it is to verify. Each is loaded
-// alone, so that one that fails does not hide the others; TestConnections loads them together.
+// TestObjects loads every program of every object and reports how hard it is to verify.
 func TestObjects(t *testing.T) {
 	specs, err := datapath.Specs()
 	if err != nil {
@@ -37,39 +37,36 @@ func TestObjects(t *testing.T) {
 		if len(specs[object].Programs) == 0 {
 			t.Errorf("object %s has no programs", object)
 		}
-		for _, program := range slices.Sorted(maps.Keys(specs[object].Programs)) {
-			t.Run(object+"/"+program, func(t *testing.T) { testProgram(t, specs[object], program) })
+		t.Run(object, func(t *testing.T) { testObject(t, specs[object]) })
+	}
+}
+
+func testObject(t *testing.T, object *ebpf.CollectionSpec) {
+	loaded, err := loader.Load(unpinned(object), nil)
+	if verifier := (*ebpf.VerifierError)(nil); errors.As(err, &verifier) {
+		t.Fatalf("%v\n%-20v", err, verifier)
+	}
+	must(t, err)
+	defer loaded.Close()
+	for _, name := range slices.Sorted(maps.Keys(object.Programs)) {
+		verified := verifiedInstructions(t, loaded.Programs[name])
+		t.Logf("%7d verified instructions: %s", verified, name)
+		if verified >= maxVerified {
+			t.Errorf("%s: %d verified instructions, want fewer than %d", name, verified, maxVerified)
 		}
 	}
 }
 
-func testProgram(t *testing.T, object *ebpf.CollectionSpec, name string) {
-	loaded, err := ebpf.NewCollection(alone(object, name))
-	if verifier := (*ebpf.VerifierError)(nil); errors.As(err, &verifier) {
-		t.Fatalf("%v\n%-20v", err, verifier)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer loaded.Close()
-	verified := verifiedInstructions(t, loaded.Programs[name])
-	t.Logf("%7d verified instructions", verified)
-	if verified >= maxVerified {
-		t.Errorf("%d verified instructions, want fewer than %d", verified, maxVerified)
-	}
-}
-
-// alone is the object with one of its programs, and with nothing that outlives the test.
-func alone(object *ebpf.CollectionSpec, program string) *ebpf.CollectionSpec {
+// unpinned returns a copy of the object with nothing that outlives the test.
+func unpinned(object *ebpf.CollectionSpec) *ebpf.CollectionSpec {
 	spec := object.Copy()
-	spec.Programs = map[string]*ebpf.ProgramSpec{program: spec.Programs[program]}
 	for _, m := range spec.Maps {
 		m.Pinning = ebpf.PinNone
 		if m.Type == ebpf.Array { // clearing the memory takes longer than verifying
 			m.MaxEntries = min(m.MaxEntries, 1<<12)
 		}
 		if m.Type == ebpf.ProgramArray {
-			m.Contents = nil // the programs that are left out
+			m.Contents = nil // the loader takes none, and nothing runs
 		}
 	}
 	return spec

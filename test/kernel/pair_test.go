@@ -29,7 +29,7 @@ type pair struct {
 // newPair makes both, with a table for so many connections in Drover.
 func newPair(t *testing.T, connections uint32) *pair {
 	t.Helper()
-	p := &pair{kernel: newKernel(t), drover: newDrover(t, connections), connections: connections, base: 1000, firstWait: waitForAny}
+	p := &pair{kernel: newKernel(t), drover: newDrover(t, "xdp", connections), connections: connections, base: 1000, firstWait: waitForAny}
 	must(t, p.drover.must("drover", []string{"tune", "set", "reschedule_conn", "0"}, "")) // ip_vs has nothing like it
 	t.Cleanup(func() { must(t, p.stopDaemons()) })
 	return p

@@ -26,11 +26,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// poolServers are real servers that keepalived and Drover check in their namespaces.
-var poolServers = []string{"203.0.113.211", "203.0.113.212", "203.0.113.213"}
-
-const sorryServer = "203.0.113.219"
-
 // A farm is the real servers of one namespace: they listen or not, and answer with a status.
 type farm struct {
 	*namespace
@@ -221,13 +216,11 @@ var poolSteps = []poolStep{
 	{"the others are back", func(p *pools) error { return firstError(p.serve(0, true), p.serve(1, true)) }},
 }
 
-// TestPools: keepalived with ip_vs and Drover, with the same file and the same servers failing and returning, come to the same pools
-// after each step.
-func TestPools(t *testing.T) {
-	kernel, drover := newKernel(t), newDrover(t, 1<<16)
+// comparePools gives keepalived and Drover the same file, with every kind of check. They must come to the same pools after
+// each step. The scenarios cover most of this, so all but the first steps are left to the soak.
+func comparePools(t *testing.T, kernel, drover *director, farms [2]*farm) {
 	folder := t.TempDir()
-	identity := selfSigned(t)
-	p := &pools{folder: folder, farms: [2]*farm{newFarm(t, kernel.namespace, identity), newFarm(t, drover.namespace, identity)}}
+	p := &pools{folder: folder, farms: farms}
 	for i := range poolServers {
 		must(t, firstError(p.exit(i, 0), p.number(i, 0)))
 		program := fmt.Sprintf("#!/bin/sh\nexit $(cat %s/status%d)\n", folder, i)
@@ -236,9 +229,9 @@ func TestPools(t *testing.T) {
 	file := filepath.Join(folder, "keepalived.conf")
 	must(t, os.WriteFile(file, []byte(poolsConfig(folder)), 0o644))
 	kernel.start(t, "keepalived", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", filepath.Join(folder, "checkers"))
-	drover.start(t, os.Getenv("DROVER"), "director", "-l", "-f", file)
+	drover.startDirector(t, "-f", file)
 	var before string
-	for _, step := range poolSteps {
+	for _, step := range poolSteps[:amount(2, len(poolSteps))] {
 		must(t, step.change(p))
 		before = awaitSamePools(t, step.name, kernel, drover, func(pools string) bool { return pools != before })
 	}
@@ -274,13 +267,8 @@ func settled(t *testing.T, directors ...*director) (texts [2]string) {
 	since := time.Now()
 	for begin := since; time.Since(begin) < waitTimeout && time.Since(since) < settleTime; time.Sleep(200 * time.Millisecond) {
 		for i, d := range directors {
-			var r result
-			must(t, d.run(func() (err error) {
-				r, err = d.command("ipvsadm", []string{"-Sn"}, "")
-				return err
-			}))
-			if r.Stdout != texts[i] || r.Stdout == "" { // the table is empty while its director starts
-				texts[i], since = r.Stdout, time.Now()
+			if saved := d.saved(t); saved != texts[i] || saved == "" { // the table is empty while its director starts
+				texts[i], since = saved, time.Now()
 			}
 		}
 	}

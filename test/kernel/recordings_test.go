@@ -20,7 +20,7 @@ func (p *pair) repeatRuns(file string, d time.Duration) func(t *testing.T) {
 		text, err := os.ReadFile("testdata/recordings/" + file)
 		must(t, err)
 		all := strings.Split(strings.TrimSpace(string(text)), "\n")
-		begin, budget, repeated := time.Now(), budgetOf(t, d), 0
+		begin, budget, repeated := time.Now(), budgetOf(t, searchTime(d)), 0
 		for _, i := range rand.New(rand.NewPCG(seedOf(t), 3)).Perm(len(all)) {
 			if budget.over() && repeated >= leastRuns || t.Failed() {
 				break

@@ -4,6 +4,7 @@ package kernel
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -23,6 +24,16 @@ func seedOf(t *testing.T) uint64 {
 	seed, err := strconv.ParseUint(text, 0, 64)
 	must(t, err)
 	return seed
+}
+
+var soak = flag.Bool("soak", false, "run all combinations and the long random runs, as make soak does")
+
+// amount returns how much of something a test does: usually little, and with -soak all.
+func amount[T any](usual, all T) T {
+	if *soak {
+		return all
+	}
+	return usual
 }
 
 // stepsDone counts the steps of all phases.
@@ -80,13 +91,16 @@ func (p *pair) each(base int, all []string, f func(step) error) error {
 	return nil
 }
 
-// How long the phases go on with new cases; how much each does at least, however slow the machine; and after
+// searchTime returns how long a phase goes on with new cases.
+func searchTime(usual time.Duration) time.Duration { return amount(usual, 20*usual) }
+
+// How long the phases usually go on with new cases; how much each does at least, however slow the machine; and after
 // how many failures it ends.
 const (
-	commandsTime   = 50 * time.Second
-	trafficTime    = 70 * time.Second
-	recordingsTime = 25 * time.Second
-	marksTime      = 10 * time.Second
+	commandsTime   = 15 * time.Second
+	trafficTime    = 25 * time.Second
+	recordingsTime = 8 * time.Second
+	marksTime      = 3 * time.Second
 	leastSteps     = 150
 	leastRuns      = 3 // each has hundreds of steps
 	maxFailures    = 2

@@ -97,7 +97,7 @@ func TestSyncPair(t *testing.T) {
 	must(t, p.kernel.setSync("threshold", "1 3"))
 	t.Run("recorded datagrams", p.replayDatagrams)
 	t.Run("another's datagrams", p.ignoreOthers)
-	for _, row := range []struct {
+	rows := []struct {
 		name           string
 		master, backup *director
 		version        string // that ip_vs sends
@@ -108,7 +108,8 @@ func TestSyncPair(t *testing.T) {
 		{"version 0", p.kernel, p.drover, "0", "224.0.0.81"},
 		{"IPv6 from ip_vs", p.kernel, p.drover, "1", "ff02::51"},
 		{"IPv6 to ip_vs", p.drover, p.kernel, "1", "ff02::51"},
-	} {
+	}
+	for _, row := range amount(rows[:2], rows) {
 		t.Run(row.name, func(t *testing.T) {
 			must(t, p.kernel.setSync("version", row.version))
 			must(t, p.flush())

@@ -1,0 +1,124 @@
+package kernel
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+var allowances = []allowance{
+	{entry: "The services stay in the data path when the director ends,", covers: func(m *moment, key string) bool {
+		return m.step() == "stop" && inTable(key)
+	}},
+	{entry: "Each change of a server or a quorum is notified once.", covers: repeatsNotice},
+	{entry: "With `alpha`, any check that fails first causes `notify_down`.", covers: func(m *moment, key string) bool {
+		return m.loads() && m.file.has("alpha") && m.file.has("HTTP_GET") && m.onlyDroverSaysDown(key)
+	}},
+	{entry: "A live server gets `notify_down` when it leaves, even while the sorry server serves.", covers: func(m *moment, key string) bool {
+		return (m.step() == "stop" || m.step() == "reload") && m.oldFile.has("sorry_server") && m.onlyDroverSaysDown(key)
+	}},
+	{entry: "A reload writes a priority to the FIFO only if a tracker has changed it.", covers: ownPriorityLines},
+	{entry: "A reload applies `inhibit_on_failure` to every server.", covers: func(m *moment, key string) bool {
+		since := m.history[slices.Index(m.history, "start"):]
+		return firstWord(key) == "server" && (m.keepalived[key] == "" || m.drover[key] == "") && isIdle(m.keepalived[key]) && isIdle(m.drover[key]) &&
+			slices.ContainsFunc(since, func(line string) bool { return strings.HasSuffix(line, "inhibit_on_failure") })
+	}},
+	{entry: "A server that a reload adds waits for the quorum while the sorry server serves.", lasts: true, covers: func(m *moment, key string) bool {
+		if firstWord(key) != "server" || !m.file.has("sorry_server") {
+			return false
+		}
+		address, _, _ := strings.Cut(strings.Fields(key)[2], ":")
+		return m.step() == "reload" && m.keepalived[key] != "" && isIdle(m.drover[key]) && !m.oldFile.has(address) && m.file.has("real_server "+address)
+	}},
+	{entry: "A server that a FILE_CHECK has taken out stays out through a reload.", covers: func(m *moment, key string) bool {
+		cycle := strings.HasSuffix(m.keepalived[key], "UP, DOWN") || strings.HasSuffix(m.keepalived[key], "_up") && strings.Contains(m.keepalived[key], "_down")
+		return m.step() == "reload" && m.oldFile.has("FILE_CHECK") && isNotice(key) && cycle && m.drover[key] == ""
+	}},
+	{entry: "A group's address loses its service with the reload that removes it.", lasts: true, covers: func(m *moment, key string) bool {
+		return inTable(key) && m.drover[key] == "" && m.oldFile.has("sorry_server") &&
+			slices.ContainsFunc(m.oldFile, func(e entry) bool { return e.block == groupBlock && !slices.Contains(m.file, e) })
+	}},
+	{entry: "A reload keeps the weight of a server with `misc_dynamic`.", lasts: true, covers: func(m *moment, _ string) bool {
+		return m.reloadedWithoutWeight()
+	}},
+	{entry: "A hysteresis that is too large counts as 0.", lasts: true, covers: func(m *moment, _ string) bool {
+		quorum, total := max(m.file.sum("quorum"), 1), m.file.sum("weight")
+		return m.file.has("real_server") && m.file.sum("hysteresis") >= min(quorum, total)
+	}},
+}
+
+func inTable(key string) bool { return firstWord(key) == "service" || firstWord(key) == "server" }
+
+// isIdle reports whether a server with these options is absent, or has weight 0.
+func isIdle(options string) bool { return options == "" || strings.Contains(options+" ", "-w 0 ") }
+
+// isNotice reports whether a key has the notifications of a real or virtual server.
+func isNotice(key string) bool { return strings.Contains(key, " RS") || strings.Contains(key, " VS") }
+
+func events(value string) []string {
+	if value == "" {
+		return nil
+	}
+	return strings.Split(value, ", ")
+}
+
+// repeatsNotice covers a notification that keepalived sends twice in a step, or again for a new check with alpha.
+func repeatsNotice(m *moment, key string) bool {
+	once := slices.Compact(events(m.keepalived[key]))
+	newCheck := slices.ContainsFunc(m.file, func(e entry) bool {
+		isCheck := strings.HasSuffix(e.word(), "_CHECK") || e.word() == "HTTP_GET"
+		return isCheck && m.oldFile.has(e.block) && !slices.Contains(m.oldFile, e)
+	})
+	if newCheck && m.file.has("alpha") && strings.Contains(key, " RS") && len(once) == 1 && m.drover[key] == "" {
+		return true
+	}
+	return isNotice(key) && slices.Equal(once, events(m.drover[key]))
+}
+
+// ownPriorityLines covers the lines that keepalived writes or leaves out because it computes each priority anew, from the
+// configured one. Drover's only line must be about a change.
+func ownPriorityLines(m *moment, key string) bool {
+	states := slices.DeleteFunc(events(m.keepalived[key]), func(e string) bool { return strings.HasPrefix(e, "BACKUP_PRIORITY ") })
+	got := events(m.drover[key])
+	if m.step() == "reload" && m.oldPriority != m.drover["priority"] {
+		got = slices.DeleteFunc(got, func(e string) bool { return strings.HasSuffix(e, "_PRIORITY "+m.drover["priority"]) })
+	}
+	return m.loads() && strings.HasPrefix(key, "fifo INSTANCE") && slices.Equal(states, got)
+}
+
+// loads reports whether the step has the daemons read their file.
+func (m *moment) loads() bool { return m.step() == "start" || m.step() == "reload" }
+
+func (m *moment) onlyDroverSaysDown(key string) bool {
+	return strings.Contains(key, " RS") && m.keepalived[key] == "" && (m.drover[key] == "DOWN" || m.drover[key] == "notify_down")
+}
+
+var dynamicStatus = regexp.MustCompile(`^write (D\d) (\d+)$`)
+
+// reloadedWithoutWeight reports whether a reload has come while a script with misc_dynamic named no weight.
+func (m *moment) reloadedWithoutWeight() bool {
+	without := map[string]bool{}
+	for _, line := range m.history {
+		if found := dynamicStatus.FindStringSubmatch(line); found != nil {
+			without[found[1]] = found[2] == "0" || found[2] == "1"
+		}
+		if line == "reload" && (without["D1"] || without["D2"] || without["D3"]) {
+			return true
+		}
+	}
+	return false
+}
+
+// sum adds up the values of a keyword in the blocks of a virtual server and its real servers.
+func (d draft) sum(keyword string) (sum int) {
+	for _, e := range d {
+		for line := range strings.SplitSeq(e.lines, "; ") {
+			if value, ok := strings.CutPrefix(line, keyword+" "); ok {
+				n, _ := strconv.Atoi(value) // 0 if it is no number
+				sum += n
+			}
+		}
+	}
+	return sum
+}
