@@ -22,7 +22,7 @@ func newRestoreCommand(env *environment) *cobra.Command {
 save", read from FILE or from the standard input. Drover checks all lines first
 and applies them as one transaction: after any error nothing has changed.
 Connections of servers that are still there go on. If no data path is loaded,
-this command loads it. A text without any rule is refused.
+this command loads it. It refuses a text that is cut off or has no rule.
 
 With --boot, as in the units, a data path that is already loaded stays as it is.`,
 		Args: cobra.MaximumNArgs(1),

@@ -14,6 +14,13 @@ const savedHeading = `# Configuration for "drover restore": one drover command a
 # begin with # are skipped.
 `
 
+// The first and last line of "drover save". A text that has the first without the last is cut off. Older versions take
+// both for comments.
+const (
+	savedStart = `# drover save: this text is complete only if it has the line "` + savedEnd + `".`
+	savedEnd   = "# The end"
+)
+
 // SavedText is the whole configuration of the data path, as "drover save" prints it.
 type SavedText struct {
 	Text string `json:"text" jsonschema:"example=ipvsadm -A -t 192.0.2.101:80 -s rr"`
@@ -24,11 +31,21 @@ type SavedText struct {
 func Save() (SavedText, error) {
 	var text strings.Builder
 	// Take the lock, so that all sections show the same state.
-	err := datapath.With(true, func(t *datapath.Table) error { return save(&text, t) })
+	err := datapath.With(true, func(t *datapath.Table) error { return saveMarked(&text, t) })
 	if errors.Is(err, datapath.ErrNotLoaded) {
-		err = save(&text, datapath.EmptyTable{})
+		err = saveMarked(&text, datapath.EmptyTable{})
 	}
 	return SavedText{Text: text.String()}, err
+}
+
+// saveMarked is save between the lines savedStart and savedEnd.
+func saveMarked(text *strings.Builder, t savedTable) error {
+	text.WriteString(savedStart + "\n")
+	if err := save(text, t); err != nil {
+		return err
+	}
+	text.WriteString("\n" + savedEnd + "\n")
+	return nil
 }
 
 // save writes the configuration, one titled section after the other.

@@ -33,12 +33,15 @@ type savedLine struct {
 }
 
 // ReadSaved parses and validates the text of "drover save". It stops at the first line that is invalid or exceeds a
-// limit, and names that line.
+// limit, and names that line. It refuses a text that is cut off.
 func ReadSaved(name string, text io.Reader) (*Saved, error) {
 	s := &Saved{name: name, access: accessSet{}, standby: map[netip.Addr]bool{}}
 	plain, err := input.ReadRules(text)
 	if err != nil {
 		return nil, control.Invalid("text", "%s: %v", cmp.Or(name, "the text"), err)
+	}
+	if cutOff(plain) {
+		return nil, control.Invalid("text", "%s is cut off: copy it again, or add the line %q if it is complete", cmp.Or(name, "the text"), savedEnd)
 	}
 	for number, line := range input.Lines(plain) {
 		if err := s.readLine(number, line); err != nil {
@@ -47,6 +50,19 @@ func ReadSaved(name string, text io.Reader) (*Saved, error) {
 		s.text.WriteByte('\n')
 	}
 	return s, nil
+}
+
+// cutOff reports whether text has a line savedStart that no line savedEnd follows.
+func cutOff(text string) (open bool) {
+	for line := range strings.Lines(text) {
+		switch strings.TrimSpace(input.Blanks(line)) {
+		case savedStart:
+			open = true
+		case savedEnd:
+			open = false
+		}
+	}
+	return open
 }
 
 // Text returns the input for Restore: the saved text without the extra lines of "drover save --boot".
