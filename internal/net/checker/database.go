@@ -5,10 +5,14 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"net"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // databases maps a protocol to a probe that uses its client library. Each logs in, sends the request if there is one,
@@ -121,6 +125,9 @@ func openMySQL(c *Check) (*sql.DB, error) {
 	return sql.OpenDB(connector), nil
 }
 
+// maxRow is the size of the largest message that we take from PostgreSQL, in bytes. The library allocates it at once.
+const maxRow = 16 << 20
+
 func queryPostgreSQL(ctx context.Context, c *Check) (answer, error) {
 	d := c.Dialog
 	config, err := pgconn.ParseConfig("")
@@ -136,7 +143,7 @@ func queryPostgreSQL(ctx context.Context, c *Check) (answer, error) {
 	if d.TLS {
 		config.TLSConfig = (*TLS)(nil).config("")
 	}
-	config.ConnectTimeout = c.Timing.Timeout
+	config.ConnectTimeout, config.MaxProtocolMessageBodyLen = c.Timing.Timeout, maxRow
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return c.dial(ctx, "tcp") }
 	config.LookupFunc = func(context.Context, string) ([]string, error) { return []string{c.Addr.Addr().String()}, nil }
 	ctx, cancel := context.WithTimeout(ctx, 3*c.Timing.Timeout)
@@ -149,15 +156,21 @@ func queryPostgreSQL(ctx context.Context, c *Check) (answer, error) {
 	if d.Request == "" {
 		return nil, nil
 	}
-	results, err := conn.Exec(ctx, d.Request).ReadAll()
-	if err != nil {
-		return nil, innermost(err)
-	}
+	return readResults(conn.Exec(ctx, d.Request))
+}
+
+// readResults reads PostgreSQL's results row by row, and drops the rows that don't fit into a table.
+func readResults(results *pgconn.MultiResultReader) (answer, error) {
 	var t table
-	for _, result := range results {
-		for _, row := range result.Rows {
-			t.add(row)
+	for results.NextResult() {
+		rows := results.ResultReader()
+		for rows.NextRow() {
+			t.add(rows.Values())
 		}
+		_, _ = rows.Close() // results.Close returns the error too
+	}
+	if err := results.Close(); err != nil {
+		return nil, innermost(err)
 	}
 	return t.answer(), nil
 }
@@ -168,6 +181,9 @@ func innermost(err error) error {
 	var e *pgconn.PgError
 	if errors.As(err, &e) {
 		return errors.New(e.Message)
+	}
+	if _, large := errors.AsType[*pgproto3.ExceededMaxBodyLenErr](err); large {
+		return fmt.Errorf("a row or message is %w", &input.TooLargeError{Limit: maxRow})
 	}
 	for {
 		next := errors.Unwrap(err)

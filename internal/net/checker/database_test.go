@@ -124,7 +124,16 @@ func TestPostgreSQL(t *testing.T) {
 				}
 				row := "\x00\x01\x00\x00\x00" + string(byte(len(answer))) + answer
 				column := "\x00\x01a\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x19\xff\xff\xff\xff\xff\xff\x00\x00"
-				_, _ = c.Write([]byte(message('T', column) + message('D', row) + message('C', "SELECT 1\x00") + ready))
+				rows := message('D', row)
+				switch answer {
+				case "many":
+					rows = strings.Repeat(message('D', "\x00\x01\x00\x01\x00\x00"+strings.Repeat("x", 1<<16)), 20) + rows
+				case "huge":
+					rows = "D\x02\x00\x00\x00"
+				case "late":
+					rows += message('E', "SERROR\x00C22012\x00Mdivision by zero\x00\x00")
+				}
+				_, _ = c.Write([]byte(message('T', column) + rows + message('C', "SELECT 1\x00") + ready))
 			}
 		})
 	}
@@ -137,6 +146,9 @@ func TestPostgreSQL(t *testing.T) {
 		{"a login", serve("1"), Dialog{}, "ok"},
 		{"a query", serve("42"), Dialog{Request: "SELECT 42", Receive: "^42$"}, "ok"},
 		{"another answer", serve("41"), Dialog{Request: "SELECT 42", Receive: "^42$"}, `the answer "41" does not match "^42$"`},
+		{"more rows than are kept", serve("many"), Dialog{Request: "SELECT", Receive: "^x+$"}, "ok"},
+		{"a row of 32 MiB", serve("huge"), Dialog{Request: "SELECT"}, "a row or message is too large: expected at most 16 MiB"},
+		{"an error after a row", serve("late"), Dialog{Request: "SELECT"}, "division by zero"},
 		{"a refusal", serve(""), Dialog{}, "no entry for this host"},
 	} {
 		c.dialog.Protocol = "pgsql"
