@@ -81,8 +81,7 @@ func typedReaders(t *testing.T) []typedReader {
 		{"ipvsadm -R", "-A‿-f‿1\n-A‿^-f‿2\n", restoredBy("ipvsadm")},
 		{"ipvsadm-restore", "# saved\n-A‿-f‿1\n-A‿^-f‿2\n", restoredBy("ipvsadm-restore")},
 		{"track file", "‿-7‿down\n", func(_ *testing.T, file string) (any, error) {
-			number, _, err := trackfile.Read(file)
-			return number, err
+			return trackfile.Read(file)
 		}},
 		{"password", " a\u00a0“b” \n", func(_ *testing.T, file string) (any, error) { return input.ReadPassword(file) }},
 		{"token", "‿v1:abc‿\n", func(_ *testing.T, file string) (any, error) { return input.ReadToken(file) }},

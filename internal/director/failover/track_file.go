@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -44,10 +45,16 @@ func (t *trackers) readFiles(closed string) {
 		if _, used := t.files[f.Name]; !used {
 			continue
 		}
-		n, empty, err := trackfile.Read(f.Path)
-		if !t.failed("track_file "+f.Name, err) && (!empty || f.Path == closed) {
-			t.files[f.Name] = fileState(f.Path, n)
+		value, err := trackfile.Read(f.Path)
+		if t.failed("track_file "+f.Name, err) || value.Empty && f.Path != closed {
+			continue
 		}
+		s := fileState(f.Path, value.Number)
+		s.reason = cmp.Or(value.Doubt, s.reason)
+		if value.Doubt != "" && s.reason != t.files[f.Name].reason {
+			t.log.Warn("track_file " + f.Name + ": " + value.Doubt)
+		}
+		t.files[f.Name] = s
 	}
 }
 

@@ -10,14 +10,20 @@ import (
 
 // fileProber runs FILE_CHECK. The number in the file, times the check's weight, is added to the server's weight. With
 // weight 0, the server is up while the number is 0. A missing file counts as 0.
-type fileProber struct{ check *Check }
+type fileProber struct {
+	check *Check
+	doubt string // of the last probe
+}
+
+func (a *fileProber) note() string { return a.doubt }
 
 func (a *fileProber) probe(context.Context) (weight int, sets bool, err error) {
 	f := a.check.File
-	number, _, err := trackfile.Read(f.Path)
-	if err != nil {
+	value, err := trackfile.Read(f.Path)
+	if a.doubt = value.Doubt; err != nil {
 		return 0, false, err
 	}
+	number := value.Number
 	if f.Weight == 0 {
 		if (number != 0) != f.Reverse {
 			return 0, false, fmt.Errorf("%s: the number is %d", f.Path, number)

@@ -33,3 +33,15 @@ func TestFile(t *testing.T) {
 		}
 	}
 }
+
+func TestFileWithLongDash(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "number")
+	if err := os.WriteFile(path, []byte("–7"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	r := runProbe(t.Context(), newProber(&Check{Kind: KindFile, File: &File{Path: path}}))
+	if !r.OK || !strings.Contains(r.Note, "long dash") {
+		t.Errorf("got %+v, want a pass with a note", r)
+	}
+}

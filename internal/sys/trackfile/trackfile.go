@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -19,29 +20,44 @@ const maxLength = 127
 // leadingNumber matches what strtol(3) reads with base 0: a hexadecimal, octal or decimal number.
 var leadingNumber = regexp.MustCompile(`^[\s\v]*([-+]?(?:0[xX][[:xdigit:]]+|0[0-7]*|[0-9]+))`)
 
-// Read returns the number at the start of a file. That is 0 if the file is missing or starts with something else. empty
-// reports whether it exists but has no bytes, as is the case for a moment while a shell rewrites it.
-func Read(path string) (number int, empty bool, err error) {
+// A Value is what a track_file says.
+type Value struct {
+	Number int    // at the start of the file; 0 if the file is missing or starts with something else
+	Empty  bool   // the file exists but has no bytes, as is the case for a moment while a shell rewrites it
+	Doubt  string // a warning if a character that only looks plain hides another number, or ""
+}
+
+// Read returns the value of a file.
+func Read(path string) (Value, error) {
 	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_NONBLOCK|unix.O_CLOEXEC, 0) // a FIFO must not block us
 	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ENOTDIR) {
-		return 0, false, nil
+		return Value{}, nil
 	}
 	if err != nil {
-		return 0, false, &fs.PathError{Op: "open", Path: path, Err: err}
+		return Value{}, &fs.PathError{Op: "open", Path: path, Err: err}
 	}
 	defer unix.Close(fd)
-	text := make([]byte, maxLength)
-	n, err := unix.Read(fd, text)
+	data := make([]byte, maxLength)
+	n, err := unix.Read(fd, data)
 	if err != nil {
-		return 0, false, &fs.PathError{Op: "read", Path: path, Err: err}
+		return Value{}, &fs.PathError{Op: "read", Path: path, Err: err}
 	}
-	found := leadingNumber.FindStringSubmatch(input.Blanks(input.Text(string(text[:n]))))
-	if found == nil {
-		return 0, n == 0, nil
-	}
-	value, err := strconv.ParseInt(found[1], 0, 32)
+	text := input.Blanks(input.Text(string(data[:n])))
+	number, err := strconv.ParseInt(numberIn(text), 0, 32)
 	if err != nil {
-		return 0, false, fmt.Errorf("%s: %s is out of range", path, found[1])
+		return Value{}, fmt.Errorf("%s: %s is out of range", path, numberIn(text))
 	}
-	return int(value), false, nil
+	v := Value{Number: int(number), Empty: n == 0}
+	if l, found := input.Find(text); found && numberIn(strings.ReplaceAll(text, string(rune(l)), l.Plain())) != numberIn(text) {
+		v.Doubt = fmt.Sprintf("%s counts as %d: %v", path, number, l)
+	}
+	return v, nil
+}
+
+// numberIn returns the number at the start of text as it is written, or "0".
+func numberIn(text string) string {
+	if found := leadingNumber.FindStringSubmatch(text); found != nil {
+		return found[1]
+	}
+	return "0"
 }

@@ -11,8 +11,8 @@ import (
 func TestRead(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "value")
-	if n, empty, err := Read(path); n != 0 || empty || err != nil {
-		t.Errorf("a missing file: %d, %v, %v", n, empty, err)
+	if got, err := Read(path); got != (Value{}) || err != nil {
+		t.Errorf("a missing file: %+v, %v", got, err)
 	}
 	for text, want := range map[string]int{
 		"1\n1\n": 1, "1 new kernel\n": 1, "1.0": 1, " \n-20\r\n": -20, "+3": 3, "0x1f": 31, "010": 8, "09": 0, "0b1": 0, "1_0": 1, "down": 0, "": 0,
@@ -20,8 +20,26 @@ func TestRead(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if n, empty, err := Read(path); n != want || empty != (text == "") || err != nil {
-			t.Errorf("%q: %d, %v, %v; want %d", text, n, empty, err, want)
+		if got, err := Read(path); got != (Value{Number: want, Empty: text == ""}) || err != nil {
+			t.Errorf("%q: %+v, %v; want %d", text, got, err, want)
+		}
+	}
+}
+
+func TestDoubt(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "value")
+	for text, want := range map[string]string{
+		"–7\n":       path + " counts as 0: U+2013 (–) is a long dash: type - instead",
+		"1０":         path + " counts as 1: U+FF10 (０) is a full-width character: type 0 instead",
+		"\u200b1":    path + " counts as 0: U+200B is a zero-width space: delete it",
+		"1 – “down”": "",
+	} {
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := Read(path); got.Doubt != want || err != nil {
+			t.Errorf("%q: %+v, %v; want %q", text, got, err, want)
 		}
 	}
 }
