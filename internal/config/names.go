@@ -2,8 +2,11 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/text/charset"
@@ -13,13 +16,14 @@ import (
 // and FIFOs get the original, as they do from keepalived.
 func (c *Config) Written(name string) string { return cmp.Or(c.written[name], name) }
 
-// makeNamesReadable replaces user-defined names, such as a VRRP instance's, that are not UTF-8 with readable ones, wherever
-// they are defined or used. Different names stay different. It returns a map from the new names to the old.
+// makeNamesReadable replaces user-defined names, such as a VRRP instance's, that are not UTF-8 or have control characters
+// with readable ones, wherever they are defined or used. Different names stay different.
+// It returns a map from the new names to the old.
 func makeNamesReadable(statements []Statement) (written map[string]string) {
 	taken := map[string]bool{}
 	places := map[string][]*string{}
 	eachName("", statements, func(name *string) {
-		if utf8.ValidString(*name) {
+		if utf8.ValidString(*name) && !strings.ContainsFunc(*name, steersTerminal) {
 			taken[*name] = true
 		} else {
 			places[*name] = append(places[*name], name)
@@ -27,9 +31,9 @@ func makeNamesReadable(statements []Statement) (written map[string]string) {
 	})
 	written = map[string]string{}
 	for _, old := range slices.Sorted(maps.Keys(places)) {
-		name := charset.Readable(old)
+		name := escapeControls(charset.Readable(old))
 		if taken[name] {
-			name = charset.Escape(old)
+			name = escapeControls(charset.Escape(old))
 		}
 		for taken[name] {
 			name += "~"
@@ -40,6 +44,21 @@ func makeNamesReadable(statements []Statement) (written map[string]string) {
 		}
 	}
 	return written
+}
+
+func steersTerminal(c rune) bool { return unicode.IsControl(c) && c != '\t' }
+
+// escapeControls writes each control character but the tab as \xNN.
+func escapeControls(name string) string {
+	var out strings.Builder
+	for _, c := range name {
+		if steersTerminal(c) {
+			fmt.Fprintf(&out, `\x%02x`, c)
+		} else {
+			out.WriteRune(c)
+		}
+	}
+	return out.String()
 }
 
 func eachName(block string, statements []Statement, visit func(name *string)) {

@@ -105,3 +105,14 @@ func TestNoText(t *testing.T) {
 		}
 	}
 }
+
+// TestControlCharacterInName: a name can't steer the terminal, but scripts get it as it was written.
+func TestControlCharacterInName(t *testing.T) {
+	t.Parallel()
+	for written, want := range map[string]string{"a\x1b[2J": `a\x1b[2J`, "网\u009b": `网\x9b`, "\xe9\a": `\xe9\x07`} {
+		c, _ := loadText(t, "global_defs {\nrouter_id "+written+"\n}\n")
+		if got := c.Global.RouterID; got != want || c.Written(got) != written {
+			t.Errorf("%q: shown as %q and written as %q, want %q", written, got, c.Written(got), want)
+		}
+	}
+}
