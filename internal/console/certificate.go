@@ -70,7 +70,8 @@ func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return tls.X509KeyPair(cert, key)
+	pair, err := tls.X509KeyPair(cert, key)
+	return pair, input.Explain(err, string(cert)+string(key))
 }
 
 // fingerprint is the SHA-256 of the certificate, as browsers and openssl show it.

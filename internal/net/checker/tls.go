@@ -23,7 +23,7 @@ func LoadTLS(key, certificate, ca, password string) (*TLS, error) {
 			return nil, err
 		}
 		if !x509.NewCertPool().AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("%s: no certificate in PEM", ca)
+			return nil, input.Explain(fmt.Errorf("%s: no certificate in PEM", ca), string(text))
 		}
 		t.CA = text
 	}
@@ -46,7 +46,7 @@ func LoadTLS(key, certificate, ca, password string) (*TLS, error) {
 	}
 	pair, err := tls.X509KeyPair(certText, keyText)
 	if err != nil {
-		return nil, fmt.Errorf("%s and %s: %w", certificate, key, err)
+		return nil, fmt.Errorf("%s and %s: %w", certificate, key, input.Explain(err, string(certText)))
 	}
 	t.Certificates = []tls.Certificate{pair}
 	sum := sha256.Sum256(append(certText, keyText...))
@@ -57,7 +57,7 @@ func LoadTLS(key, certificate, ca, password string) (*TLS, error) {
 func decrypt(text []byte, password string) ([]byte, error) {
 	block, _ := pem.Decode(text)
 	if block == nil {
-		return nil, errors.New("no key in PEM")
+		return nil, input.Explain(errors.New("no key in PEM"), string(text))
 	}
 	//nolint:staticcheck // keepalived's users have such keys; file permissions are the real protection
 	if !x509.IsEncryptedPEMBlock(block) {

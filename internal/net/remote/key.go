@@ -53,7 +53,7 @@ func ReadKey(path string) (Key, error) {
 	}
 	signer, err := ssh.ParsePrivateKey(text)
 	if err != nil {
-		return Key{}, fmt.Errorf("read %s: %w", path, err)
+		return Key{}, fmt.Errorf("read %s: %w", path, input.Explain(err, string(text)))
 	}
 	return Key{signer}, nil
 }

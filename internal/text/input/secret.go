@@ -1,6 +1,7 @@
 package input
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/text/charset"
@@ -29,6 +30,9 @@ func ReadToken(path string) (string, error) {
 	return strings.TrimSpace(text), err
 }
 
+// joinedPEM matches where one PEM block ends and the next begins in the same line. A parser would skip both.
+var joinedPEM = regexp.MustCompile(`-----[ \x{feff}]*-----BEGIN `)
+
 // ReadKeys reads a file of keys or certificates in a text format: PEM, OpenSSH's or age's. It returns the plain form,
 // with LF after every line, plain blanks, and no blanks around lines.
 func ReadKeys(path string) ([]byte, error) {
@@ -36,6 +40,7 @@ func ReadKeys(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	text = joinedPEM.ReplaceAllLiteralString(text, "-----\n-----BEGIN ")
 	plain := make([]byte, 0, len(text)+1)
 	for _, line := range Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)) {
 		plain = append(append(plain, strings.TrimSpace(Blanks(line))...), '\n')

@@ -26,3 +26,17 @@ func TestReadPassword(t *testing.T) {
 		t.Errorf("an endless file: got %v", err)
 	}
 }
+
+// TestJoinedKeys: cat joins two lines if the first file lacks its last line end.
+func TestJoinedKeys(t *testing.T) {
+	const one = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"
+	path := filepath.Join(t.TempDir(), "chain")
+	for _, between := range []string{"", " ", "\ufeff"} {
+		if err := os.WriteFile(path, []byte(one+between+one), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := ReadKeys(path); err != nil || string(got) != one+"\n"+one+"\n" {
+			t.Errorf("joined by %q: got %q, %v", between, got, err)
+		}
+	}
+}

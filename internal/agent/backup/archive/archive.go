@@ -176,7 +176,7 @@ func ReadIdentities(path string) ([]age.Identity, error) {
 	}
 	all, err := age.ParseIdentities(strings.NewReader(string(text)))
 	if err != nil { // not wrapped: it may quote the key
-		return nil, fmt.Errorf("%s: expected a key as age-keygen writes it", path)
+		return nil, input.Explain(fmt.Errorf("%s: expected a key as age-keygen writes it", path), string(text))
 	}
 	return all, nil
 }
