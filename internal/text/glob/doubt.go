@@ -35,7 +35,7 @@ func Doubt(text string) string {
 		if hasReversedRange(set) {
 			return "a range that runs backwards matches nothing: put the lower end first"
 		}
-		if strings.Contains(set, "[.") || strings.Contains(set, "[=") || className.MatchString(set) {
+		if strings.Contains(set, "[.") || strings.Contains(set, "[=") || strings.Contains(set[1:], "[:") || className.MatchString(set) {
 			return "expected characters, ranges or a class such as [[:digit:]] in the brackets"
 		}
 	}

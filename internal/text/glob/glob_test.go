@@ -17,6 +17,7 @@ var matches = []struct{ pattern, yes, no string }{
 	{"[a-]", "-", "b"},
 	{"[-a]", "-", "b"},
 	{"log.[[:digit:]]", "log.1", "log.d]"},
+	{"[[:digits:]]", "d]", "1"},
 	{"[![:upper:][:punct:]]", "a", "_"},
 	{"a[!x]b", "a-b", "a/b"},
 	{"cache/[^/]*", "cache/a", "cache/a/b"},
@@ -41,7 +42,7 @@ func TestMatch(t *testing.T) {
 }
 
 func TestMalformed(t *testing.T) {
-	for _, text := range []string{"[", "a[b", "[]", "[!]", "[a-", `a\`, `[a\`, "[[:digits:]]", "[\xd6]", strings.Repeat("a", 4097)} {
+	for _, text := range []string{"[", "a[b", "[]", "[!]", "[a-", `a\`, `[a\`, "[\xd6]", strings.Repeat("a", 4097)} {
 		if p, err := Parse(text); err == nil {
 			t.Errorf("%q: got %q, want an error", text, p)
 		}
@@ -61,7 +62,7 @@ func TestDoubt(t *testing.T) {
 		"only":       {"--exclude=a", "="},
 		"one folder": {"/a/**/b"},
 		"backwards":  {"[9-0]"},
-		"class":      {"[:digit:]", "[[=a=]]"},
+		"class":      {"[:digit:]", "[[=a=]]", "[[:digits:]]", "[[:Digit:]]"},
 		"":           {"*,v", "*~", "~$*", "My Files", "Copy of *.doc", "it's", `a\,`, `\“a\”`, "*[,;]", "[a-]", "[[:punct:]]", "缓存"},
 	} {
 		for _, text := range texts {

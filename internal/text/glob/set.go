@@ -2,7 +2,6 @@ package glob
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -38,10 +37,7 @@ func parseSet(text string) (set, rest string, err error) {
 
 // parseMembers translates the class, range or character at the start of text.
 func parseMembers(text string) (members, rest string, err error) {
-	if m := className.FindStringSubmatch(text); m != nil {
-		if classes[m[1]] == "" {
-			return "", "", fmt.Errorf("%s: expected a class such as [:digit:] or [:alpha:]", m[0])
-		}
+	if m := className.FindStringSubmatch(text); m != nil && classes[m[1]] != "" { // Doubt warns of other names
 		return classes[m[1]], text[len(m[0]):], nil
 	}
 	low, rest, err := parseMember(text)
