@@ -41,6 +41,7 @@ type Finding struct {
 	Missing    bool   // an included file is missing: keepalived -t accepts that, but a reload is refused
 	Advice     bool   // a warning of Drover's own about a file that works: checks pass, and a reload accepts it
 	Misread    bool   // advice about a value that can hardly be meant: "drover config check" fails all the same
+	KeepsAll   bool   // advice about a retention: nothing expires until the line is corrected
 }
 
 // Severity is how bad a finding is.

@@ -50,6 +50,8 @@ type Snapshot struct {
 	Findings []string     `json:"findings"`           // errors in the configuration, as FILE:LINE: KEYWORD: REASON
 	Warnings []string     `json:"warnings,omitempty"` // lines that are in force but probably misread, in the same form
 	Parts    []PartStatus `json:"parts"`
+	// RetentionInDoubt is true if one of the warnings keeps backups, releases or a trash from expiring.
+	RetentionInDoubt bool `json:"retention_in_doubt,omitempty"`
 }
 
 // ErrRefused means that a configuration can't be used. The previous one stays in effect.
@@ -200,6 +202,7 @@ func (d *Daemon) Snapshot() Snapshot {
 	for _, f := range findings {
 		if f.Advice {
 			s.Warnings = append(s.Warnings, f.String())
+			s.RetentionInDoubt = s.RetentionInDoubt || f.KeepsAll
 		} else {
 			s.Findings = append(s.Findings, f.String())
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
@@ -279,7 +280,7 @@ func TestWarnings(t *testing.T) {
 				t.Error(err)
 			}
 			want := r.file + ":3: size: it is given twice, so line 2 is ignored: remove one of them"
-			if s := r.Snapshot(); len(s.Findings) > 0 || !cmp.Equal(s.Warnings, []string{want}) {
+			if s := r.Snapshot(); len(s.Findings) > 0 || !cmp.Equal(s.Warnings, []string{want}) || s.RetentionInDoubt {
 				t.Errorf("errors %q, warnings %q", s.Findings, s.Warnings)
 			}
 			var logged []string
@@ -296,4 +297,20 @@ func TestWarnings(t *testing.T) {
 			t.Errorf("the parts noted: %s", got)
 		}
 	})
+}
+
+func TestRetentionInDoubt(t *testing.T) {
+	t.Parallel()
+	table := keyword.Table[int]{{Name: "keep", Read: func(_ *int, l *keyword.Line) error {
+		_, _, err := l.Retention("nothing expires")
+		return err
+	}}}
+	for value, want := range map[string]bool{"6m": true, "30min": false, "30d": false} {
+		var d Daemon
+		findings := table.Read(new(int), []config.Statement{{Words: []string{"keep", value}}})
+		d.findings.Store(&findings)
+		if got := d.Snapshot().RetentionInDoubt; got != want {
+			t.Errorf("%s: got %v", value, got)
+		}
+	}
 }

@@ -83,6 +83,9 @@ func (r *draft) addAgent(now time.Time, s daemon.Snapshot) {
 	if len(s.Findings) > 0 {
 		r.fault(status.AgentConfig, "", status.Values{"file": s.Config}) // a finding may quote a secret
 	}
+	if s.RetentionInDoubt {
+		r.fault(status.RetentionInDoubt, "", status.Values{"file": s.Config})
+	}
 	for _, part := range s.Parts {
 		if part.State == "off" {
 			continue

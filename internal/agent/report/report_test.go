@@ -114,3 +114,17 @@ func TestFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestRetentionInDoubt(t *testing.T) {
+	var r draft
+	r.addAgent(time.Now(), daemon.Snapshot{Config: "drover.conf", Warnings: []string{"given twice"}})
+	if len(r.Faults) > 0 {
+		t.Errorf("a warning that holds nothing up: got %v", r.Faults)
+	}
+	r.addAgent(time.Now(), daemon.Snapshot{Config: "drover.conf", RetentionInDoubt: true})
+	m := status.Machine{Name: "rs1", Contact: status.Contact{State: status.Answers}, Health: r.Health}
+	got := verdict.Of(&status.Snapshot{Machines: []status.Machine{m}}).Problems
+	if len(got) != 1 || got[0].Level != status.Warning || got[0].What != "Old backups or files on rs1 don't expire" {
+		t.Errorf("got %+v", got)
+	}
+}

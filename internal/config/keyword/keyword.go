@@ -83,7 +83,9 @@ func (l *Line) finish() (findings []config.Finding) {
 		check()
 	}
 	for _, reason := range l.warnings {
-		findings = append(findings, l.statement.Advise(reason))
+		advice := l.statement.Advise(reason)
+		advice.KeepsAll = l.keepsAll
+		findings = append(findings, advice)
 	}
 	return append(findings, l.findings...)
 }

@@ -21,6 +21,7 @@ type Line struct {
 	err       error
 	near      string // the keyword that was perhaps meant
 	warnings  []string
+	keepsAll  bool // see Doubtful
 	later     []func()
 }
 

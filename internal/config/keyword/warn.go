@@ -17,12 +17,14 @@ func (l *Line) Warn(format string, args ...any) {
 // Later runs check once all lines of the block are read, for a warning that depends on other keywords.
 func (l *Line) Later(check func()) { l.later = append(l.later, check) }
 
-// Doubtful reports whether the line has a warning so far. If so, it adds to the warning what Drover does meanwhile.
+// Doubtful reports whether a retention's line has a warning so far. If so, the caller must delete nothing, and Doubtful adds
+// meanwhile to the warning.
 func (l *Line) Doubtful(meanwhile string) bool {
 	if len(l.warnings) == 0 {
 		return false
 	}
 	l.warnings[len(l.warnings)-1] += "; until then, " + meanwhile
+	l.keepsAll = true
 	return true
 }
 

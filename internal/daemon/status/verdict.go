@@ -47,6 +47,7 @@ const (
 	MemoryLow        Code = "memory_low"
 	DiskFull         Code = "disk_full"
 	AgentConfig      Code = "agent_config"
+	RetentionInDoubt Code = "retention_in_doubt"
 	AgentPartFailed  Code = "agent_part_failed"
 	FilesStopped     Code = "files_stopped"
 	FilesPaused      Code = "files_paused"

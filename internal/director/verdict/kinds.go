@@ -97,6 +97,7 @@ var kinds = []kind{
 	{status.DiskFull, status.Warning, agent, "The disk with $path on $machine is nearly full", `"$command" shows $percent% in use`, "delete what you don't need, or grow the disk"},
 	{status.MemoryLow, status.Warning, agent, "$machine is low on memory", "$percent% is in use", "find what uses it, or lower the server's weight"},
 	{status.AgentConfig, status.Warning, agent, "$file on $machine has errors", "", `run "drover agent check" there`},
+	{status.RetentionInDoubt, status.Warning, agent, "Old backups or files on $machine don't expire", "a retention in $file is in doubt", `run "drover agent check" there`},
 	{status.AgentPartFailed, status.Warning, agent, "The agent's part $part has failed on $machine", "$reason", `run "drover agent status" there`},
 	{status.FilesStopped, status.Warning, agent, "$machine does not sync the files of $tree", "$reason", `run "drover files status" there`},
 	{status.FilesPaused, status.Warning, agent, "$machine holds back deletions in $tree", "$reason", `run "drover files status" there`},
