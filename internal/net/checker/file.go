@@ -35,7 +35,7 @@ func (a *fileProber) probe(context.Context) (weight int, sets bool, err error) {
 
 // FileState returns the state of a FILE_CHECK after a first probe, which it makes at once.
 func FileState(c *Check, now time.Time) State {
-	weight, _, err := (&fileProber{c}).probe(context.Background())
+	weight, _, err := (&fileProber{check: c}).probe(context.Background())
 	r := Result{At: now, OK: err == nil, Weight: weight}
 	if err != nil {
 		r.Reason = err.Error()
