@@ -63,7 +63,7 @@ var allowances = []allowance{
 	{entry: "A reload writes a priority to the FIFO only if a tracker has changed it", covers: repeatedPriority},
 	{entry: "A reload that turns unicast or `use_vmac` on or off keeps the instance running", covers: keptRunning},
 	{entry: "A reload that adds a script or a member of a sync group keeps the MASTER's VIPs", covers: keptMaster},
-	{entry: "A route that a reload adds is there whenever its instance is MASTER", covers: lostNewRoute, parts: true},
+	{entry: "A route is there whenever its instance is MASTER", covers: lostAtReload, parts: true},
 	{entry: "An instance that a reload adds waits for the first results of its scripts", covers: awaitedScript},
 	{entry: "A reload that changes a VIP's prefix length keeps the instance MASTER", covers: newLength},
 	{entry: "A reload that renames a VMAC moves the VIPs to it", covers: renamedVMAC, parts: true},

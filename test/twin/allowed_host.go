@@ -77,8 +77,12 @@ func absentVMAC(m *moment, d difference) bool {
 
 // ownValue returns the value that the scenario itself has given to a sysctl.
 func (m *moment) ownValue(d difference) string {
+	link, _ := d.setting()
 	value := "0"
 	for _, step := range m.history.Steps {
+		if step.Line == "plug "+link {
+			value = "0"
+		}
 		if set, ok := strings.CutPrefix(step.Line, d.key+" "); ok {
 			value = set
 		}

@@ -42,9 +42,9 @@ func (m *moment) joinsGroup(name string, was, is File) bool {
 // keptMaster covers keepalived's detour when a sync group gets a member that is not MASTER yet.
 func keptMaster(m *moment, d difference) bool { return m.isDetour(d) && m.atReload(d, m.joinsGroup) }
 
-// lostNewRoute covers a route that keepalived adds at a reload, deletes because the same reload ends its MASTER or starts a
-// detour, and from then on believes to be there.
-func lostNewRoute(m *moment, d difference) bool {
+// lostAtReload covers a route that keepalived adds or replaces at a reload, deletes because the same reload ends its MASTER or
+// starts a detour, and from then on believes to be there.
+func lostAtReload(m *moment, d difference) bool {
 	if d.kind() != "route" || strings.Count(d.keepalived, "type") >= strings.Count(d.drover, "type") {
 		return false
 	}
@@ -53,7 +53,7 @@ func lostNewRoute(m *moment, d difference) bool {
 		return m.joinsGroup(name, was, is) || isToggled(was, is) && len(m.file.withGroup(name)) > 2
 	}) || load+1 < len(m.past) && slices.ContainsFunc(m.file.resources(), func(r resource) bool {
 		was, is := m.past[load], m.past[load+1]
-		return r.key == d.key && !r.isOn(was) && was["state "+r.owner] == "MASTER" && is["state "+r.owner] != "MASTER"
+		return r.key == d.key && was["state "+r.owner] == "MASTER" && is["state "+r.owner] != "MASTER"
 	})
 }
 
