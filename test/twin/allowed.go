@@ -57,6 +57,7 @@ var allowances = []allowance{
 	{entry: "An IPv4 route without a gateway has scope link", covers: linkScope},
 	{entry: "Routes leave with their instance, or with the director", covers: leftRoute},
 	{entry: "A deleted VIP, route, rule or VMAC is restored, and the instance stays MASTER", covers: restored},
+	{entry: "A deleted VIP, route, rule or VMAC is restored, and the instance stays MASTER", covers: backByDetour, parts: true},
 	{entry: "An IPv6 VIP is gone for a moment when its interface is set down", covers: leaseOnDownLink},
 
 	{entry: "A FIFO's script keeps running through a reload", covers: keptReader},

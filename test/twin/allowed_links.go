@@ -22,6 +22,11 @@ func restored(m *moment, d difference) bool {
 	})
 }
 
+// backByDetour covers a deleted resource with no_track, which keepalived adds again at the end of its detour for another.
+func backByDetour(m *moment, d difference) bool {
+	return slices.ContainsFunc(m.file.resources(), func(r resource) bool { return r.explains(d) && m.staysDeleted(r) && r.isOn(m.keepalived) })
+}
+
 // leaseOnDownLink covers the moment until Drover restores an IPv6 VIP. keep_addr_on_down keeps only permanent addresses.
 func leaseOnDownLink(m *moment, d difference) bool {
 	return d.kind() == "moves" && d.drover == "removed, added" && slices.ContainsFunc(m.file.resources(), func(r resource) bool {

@@ -34,7 +34,7 @@ func (m *moment) wrongResources() (wrong []difference) {
 		return m.drover["running"] == "" || r.owner != "" && m.drover["state "+r.owner] != "MASTER"
 	})
 	for _, r := range wanted {
-		mayStayLost := r.noTrack && slices.ContainsFunc(m.history.Steps, r.isHitBy) && !r.isOn(m.keepalived)
+		mayStayLost := r.noTrack && slices.ContainsFunc(m.history.Steps, r.isHitBy) && !r.isOn(m.keepalived) || m.staysDeleted(r)
 		if !r.isOn(m.drover) && r.fits(m.drover) && !mayStayLost {
 			wrong = append(wrong, difference{expected + r.key, "held", m.drover[r.key]})
 		}
@@ -48,6 +48,16 @@ func (m *moment) wrongResources() (wrong []difference) {
 		}
 	}
 	return wrong
+}
+
+// staysDeleted reports whether an administrator has deleted a resource with no_track since the last reload, both hosts have
+// lacked it before the step, and its instance has stayed MASTER.
+func (m *moment) staysDeleted(r resource) bool {
+	deletes := func(s Step) bool {
+		return r.isHitBy(s) && !strings.HasPrefix(s.Line, "ip link ") && !strings.HasPrefix(s.Line, "ip address del ")
+	}
+	return r.noTrack && slices.ContainsFunc(m.sinceLoad().Steps, deletes) && !r.isOn(m.before[0]) && !r.isOn(m.before[1]) &&
+		m.before[1]["state "+r.owner] == "MASTER"
 }
 
 // isDirectors reports whether a key is an address, route or rule that the host does not have by itself.
