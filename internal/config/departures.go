@@ -27,7 +27,7 @@ func (c *Config) Departures() []Finding {
 			}
 		}
 		if in.DontTrackDevice {
-			d.add(in.At, "dont_track_primary", "a missing interface is still a fault")
+			d.add(in.At, "dont_track_primary", "a missing interface, or for IPv6 one that is down, is still a fault")
 		}
 		if len(in.Peers) > 0 && in.Source.IsValid() && !in.TrackSource {
 			d.add(in.At, "unicast_src_ip", "the instance waits in FAULT until the host has this address")

@@ -83,6 +83,7 @@ var allowances = []allowance{
 	{entry: "Each member of a sync group notifies FAULT if a script fails at the start", covers: silentFault},
 
 	{entry: "An instance is in FAULT while its interface is missing", covers: missingLink},
+	{entry: "An IPv6 instance is in FAULT while its interface is set down", covers: noLinkLocal},
 	{entry: "An instance recovers when its interface is created again", covers: stuckAfterPlug},
 	{entry: "An instance recovers when its interface is created again", covers: deafAfterPlug},
 	{entry: "An instance recovers when its interface is created again", covers: repeatedAtPlug},

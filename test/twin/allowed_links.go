@@ -43,6 +43,17 @@ func missingLink(m *moment, d difference) bool {
 	})
 }
 
+// noLinkLocal covers an IPv6 instance with dont_track_primary and a VMAC, whose interface is down. keepalived keeps the VMAC's
+// link-local address and stays as it is, although it can't send adverts.
+func noLinkLocal(m *moment, d difference) bool {
+	return m.about(d, func(name string) bool {
+		in := m.file.instance(name)
+		keepalived, drover := m.states(name)
+		return in.has("dont_track_primary") && in.has("use_vmac") && in.block("virtual_ipaddress").has(":") &&
+			m.drover["link "+in.value("interface")] == "down" && drover == "FAULT" && keepalived != drover
+	})
+}
+
 // stuckAfterPlug covers an instance that stays in BACKUP or FAULT after its interface was created again. keepalived 2.2.7
 // opens no new socket for an instance that has any of its flags set, and both versions lose count of a VMAC's faults.
 func stuckAfterPlug(m *moment, d difference) bool {
