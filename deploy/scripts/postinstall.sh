@@ -37,7 +37,7 @@ esac
 
 # The console's user. Without systemd there is no unit that needs it.
 if command -v systemd-sysusers >/dev/null; then systemd-sysusers drover.conf; fi
-if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
+if [ -d /run/systemd/system ]; then systemctl daemon-reload || true; fi
 
 apply reload drover-realserver
 apply restart drover-agent
