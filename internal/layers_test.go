@@ -216,6 +216,8 @@ func checkImport(importer string, at int, imported string) (fault string) {
 	switch {
 	case fault != "":
 		return "" // told where that package is listed itself
+	case strings.HasPrefix(importer, module+"/test/") && strings.HasPrefix(imported, module+"/test/"): // tests share helpers
+		return ""
 	case below == len(layers):
 		return fmt.Sprintf("%s imports %s: nothing imports a program or a test", importer, imported)
 	case at == len(layers), at == below:
