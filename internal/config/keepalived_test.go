@@ -168,7 +168,7 @@ func runDrover(t *testing.T, file string) (said, int) {
 	}
 	all := said{}
 	for _, f := range findings {
-		if f.Severity > Note {
+		if f.Severity > Note && !f.Advice { // advice is Drover's own, and leaves the exit status alone
 			all[f.At.Line] = append(all[f.At.Line], f.Keyword+": "+f.Reason)
 		}
 	}
