@@ -36,7 +36,11 @@ export const chinese: Record<string, [what: string, why: string, advice: string]
   disk_full: ['{machine} 上 {path} 所在的磁盘快满了', '"{command}" 显示已用 {percent}%', '请清理或扩容'],
   memory_low: ['{machine} 内存不足', '已用 {percent}%', '请找出占用内存的进程，或调低它的权重'],
   agent_config: ['{machine} 上的 {file} 有错误', '', '请在该机器上运行 "drover agent check"'],
-  retention_in_doubt: ['{machine} 上的旧备份或旧文件不会过期', '{file} 中的保留设置有疑问', '请在该机器上运行 "drover agent check"'],
+  retention_in_doubt: [
+    '{machine} 上的旧备份或旧文件不会过期',
+    '{file} 中的保留设置有疑问',
+    '请在该机器上运行 "drover agent check"',
+  ],
   agent_part_failed: ['{machine} 上 agent 的 {part} 模块出错', '{reason}', '请在该机器上运行 "drover agent status"'],
   files_stopped: ['{machine} 已停止同步 {tree}', '{reason}', '请在该机器上运行 "drover files status"'],
   files_paused: ['{machine} 暂缓了 {tree} 中的删除', '{reason}', '请在该机器上运行 "drover files status"'],
