@@ -37,9 +37,9 @@ unpack() {
 enter() {
   mount -t tmpfs -o mode=755 none /run
   for folder in etc usr var; do
-    mkdir -p /run/upper/$folder /run/work/$folder
+    mkdir -p /run/upper/$folder /run/overlay/$folder
     [ ! -d "$root/$folder" ] || cp -a "$root/$folder" /run/upper/
-    mount -t overlay -o "lowerdir=/$folder,upperdir=/run/upper/$folder,workdir=/run/work/$folder" none /$folder
+    mount -t overlay -o "lowerdir=/$folder,upperdir=/run/upper/$folder,workdir=/run/overlay/$folder" none /$folder
   done
   mount --bind -o ro /proc/sys /proc/sys # most of these settings are the host's
   sed -i 's/^IPT_SYSCTL=.*/IPT_SYSCTL=/; s/^IPT_MODULES=.*/IPT_MODULES=/' /etc/default/ufw

@@ -69,7 +69,7 @@ var oversizedInputs = []oversized{
 	{"includes in includes", "config check F", times(1, "include 0\n"), "too large"},
 }
 
-// TestSlowOversizedInput gives each input to a process of its own, whose memory is capped.
+// TestSlowOversizedInput reads each input in a process of its own, whose memory is capped.
 func TestSlowOversizedInput(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it takes about ten seconds")

@@ -216,7 +216,7 @@ var poolSteps = []poolStep{
 	{"the others are back", func(p *pools) error { return firstError(p.serve(0, true), p.serve(1, true)) }},
 }
 
-// comparePools gives keepalived and Drover the same file, with every kind of check. They must come to the same pools after
+// comparePools runs keepalived and Drover on the same file, with every kind of check. They must come to the same pools after
 // each step. The scenarios cover most of this, so all but the first steps are left to the soak.
 func comparePools(t *testing.T, kernel, drover *director, farms [2]*farm) {
 	folder := t.TempDir()
