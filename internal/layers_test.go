@@ -20,7 +20,7 @@ import (
 const module = "github.com/drover-lvs/drover"
 
 // groups are the folders of internal. A package imports only from its own group and from those before it.
-var groups = []string{"text", "sys", "lvs", "net", "datapath", "config", "daemon", "agent", "director", "console", "lab"}
+var groups = []string{"text", "sys", "lvs", "net", "datapath", "config", "daemon", "doctor", "proxy", "agent", "director", "console", "lab"}
 
 // A layer is a folder below internal and the layers that it may import. A package belongs to the layer with the
 // longest matching path.
@@ -92,6 +92,14 @@ var layers = []layer{
 	{"daemon/logging", nil},
 	{"daemon/audit", []string{"net/control"}},
 	{"daemon", []string{"sys/script", "net/control", "config", "config/keyword", "daemon/status", "daemon/audit"}},
+
+	{"doctor", above},
+
+	{"proxy/model", []string{"net/checker", "config"}},
+	{"proxy", []string{
+		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
+		"config/keyword", "config/pool", "daemon/status", "daemon/audit", "daemon", "proxy/model",
+	}},
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},
 	{"agent/realserver", agentPart("sys/namespace", "lvs", "datapath/pins")},

@@ -1,0 +1,78 @@
+package model
+
+import (
+	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/net/checker"
+)
+
+// A Pool is a set of servers that answer the same requests.
+type Pool struct {
+	At        config.Position
+	Name      string
+	Scheduler Scheduler
+	HashOn    HashKey // for ConsistentHash
+	Servers   []Server
+
+	Sorry      *Server // serves while the pool has no quorum
+	SorryPage  string  // file that is sent with 503 when no server can take a request
+	Quorum     int     // sum of weights, at least 1
+	Hysteresis int
+
+	Cookie         string // name of the cookie that keeps a client on its server; empty for none
+	Protocol       Protocol
+	TLS            *ServerTLS // nil for plain text
+	SendProxy      int        // version of the PROXY protocol header, 1 or 2; 0 for none
+	ConnectTimeout time.Duration
+	Retries        int   // attempts after the first
+	RetryOn        []int // statuses on which a GET or HEAD goes to another server
+	Queue          int   // requests that may wait while all servers are at MaxConn
+	QueueTimeout   time.Duration
+}
+
+// A Server is a real_server block of a pool.
+type Server struct {
+	At        config.Position
+	Host      string // an IP address, or a DNS name: each of its addresses is a server
+	Port      uint16
+	Weight    int
+	MaxConn   int  // requests at once; 0 means no limit
+	Backup    bool // serves only while no other server can
+	SlowStart time.Duration
+	// Checks are the director's. For a DNS name, an address that is not valid in Endpoint.Addr stands for each of the name's.
+	Checks []checker.Check
+}
+
+// A Scheduler picks the server for each request.
+type Scheduler string
+
+// The schedulers. All respect weights.
+const (
+	RoundRobin     Scheduler = "rr"
+	Random         Scheduler = "random"
+	LeastActive    Scheduler = "lc"
+	ConsistentHash Scheduler = "hash"
+)
+
+// A HashKey is the part of a request that ConsistentHash hashes.
+type HashKey struct {
+	On   Property // Source, Path, Query (the path with its query), Header or Cookie
+	Name string   // of the header or cookie
+}
+
+// A Protocol is the version of HTTP that a pool's servers speak.
+type Protocol string
+
+// The protocols. gRPC needs HTTP2.
+const (
+	HTTP1 Protocol = "http1"
+	HTTP2 Protocol = "http2"
+)
+
+// ServerTLS says how a server's certificate is verified.
+type ServerTLS struct {
+	Name     string // sent by SNI and verified; empty means the server's Host
+	CAFile   string // empty means the system's roots
+	Insecure bool   // accept any certificate
+}
