@@ -31,6 +31,9 @@ type Problem struct {
 	What     string    `json:"what"`
 	Why      string    `json:"why,omitempty"`
 	Advice   string    `json:"advice"`
+	Evidence string    `json:"evidence,omitempty"` // what was observed
+	Command  string    `json:"command,omitempty"`  // the command that cures it, if there is one
+	Machine  string    `json:"machine,omitempty"`  // the machine on which to follow the advice
 }
 
 // Values fill the placeholders in the description of a problem.
