@@ -34,7 +34,7 @@ var above = []string{"*"}
 
 // directorPart returns the layers that every part of the director may use, followed by more.
 func directorPart(more ...string) []string {
-	return append([]string{"text/charset", "text/redact", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "daemon/status", "daemon"}, more...)
+	return append([]string{"text/charset", "text/redact", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "daemon/status", "daemon/problem", "daemon"}, more...)
 }
 
 // agentPart returns the layers that every part of the agent may use, followed by more.
@@ -89,6 +89,7 @@ var layers = []layer{
 	{"config/pool", above},
 
 	{"daemon/status", []string{"lvs", "net/checker", "net/vrrp", "config"}},
+	{"daemon/problem", []string{"daemon/status"}},
 	{"daemon/logging", nil},
 	{"daemon/audit", []string{"net/control"}},
 	{"daemon", []string{"sys/script", "net/control", "config", "config/keyword", "daemon/status", "daemon/audit"}},
@@ -98,7 +99,7 @@ var layers = []layer{
 	{"proxy/model", []string{"net/checker", "config"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
-		"config/keyword", "config/pool", "daemon/status", "daemon/audit", "daemon", "proxy/model",
+		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "proxy/model",
 	}},
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},

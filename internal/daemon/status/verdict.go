@@ -34,6 +34,15 @@ type Problem struct {
 	Evidence string    `json:"evidence,omitempty"` // what was observed
 	Command  string    `json:"command,omitempty"`  // the command that cures it, if there is one
 	Machine  string    `json:"machine,omitempty"`  // the machine on which to follow the advice
+	Chinese  Words     `json:"zh,omitzero"`        // the same words in Chinese
+}
+
+// Words describe a problem in one language.
+type Words struct {
+	What     string `json:"what"`
+	Why      string `json:"why,omitempty"`
+	Advice   string `json:"advice"`
+	Evidence string `json:"evidence,omitempty"`
 }
 
 // Values fill the placeholders in the description of a problem.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -24,47 +25,47 @@ var unknown time.Time
 
 func (j *judge) director() {
 	if j.Frozen() {
-		j.add(dataPathFrozen, unknown, status.Values{"reason": j.DataPathError})
+		j.add(problem.DataPathFrozen, unknown, status.Values{"reason": j.DataPathError})
 	}
 	if j.Hooks.Error != "" && !j.Frozen() {
-		j.add(notForwarding, unknown, status.Values{"reason": j.Hooks.Error})
+		j.add(problem.NotForwarding, unknown, status.Values{"reason": j.Hooks.Error})
 	}
 	for _, name := range j.Hooks.Lost {
-		j.add(hookLost, unknown, status.Values{"interface": name})
+		j.add(problem.HookLost, unknown, status.Values{"interface": name})
 	}
 	for _, family := range j.Hooks.NoDefaultRoute {
-		j.add(noDefaultRoute, unknown, status.Values{"family": family})
+		j.add(problem.NoDefaultRoute, unknown, status.Values{"family": family})
 	}
 	if j.Hooks.Deleted > 0 {
-		j.add(deviceDeleted, unknown, nil)
+		j.add(problem.DeviceDeleted, unknown, nil)
 	}
 	j.setup()
 	for _, l := range j.LeftOut {
-		j.add(leftOut, unknown, status.Values{"item": l.String()})
+		j.add(problem.LeftOut, unknown, status.Values{"item": l.String()})
 	}
 	if j.Reload.Error != "" {
-		j.add(reloadRefused, j.Reload.At, status.Values{"reason": j.Reload.Error})
+		j.add(problem.ReloadRefused, j.Reload.At, status.Values{"reason": j.Reload.Error})
 	}
 	if j.StateFileError != "" {
-		j.add(stateUnsaved, unknown, status.Values{"reason": j.StateFileError})
+		j.add(problem.StateUnsaved, unknown, status.Values{"reason": j.StateFileError})
 	}
 	if j.Holding {
-		j.add(massFailure, unknown, nil)
+		j.add(problem.MassFailure, unknown, nil)
 	}
 	for _, p := range j.Parts {
 		if p.State == "failed" || p.State == "stuck" {
-			j.add(partFailed, p.Since, status.Values{"part": p.Name, "reason": cmp.Or(p.Error, "it is "+p.State)})
+			j.add(problem.PartFailed, p.Since, status.Values{"part": p.Name, "reason": cmp.Or(p.Error, "it is "+p.State)})
 		}
 	}
 	for _, n := range j.BFD {
 		if !n.Reached {
-			j.add(bfdDown, n.Since, status.Values{"instance": n.Name, "address": n.Neighbour.String(), "reason": cmp.Or(n.Fault, n.DownReason)})
+			j.add(problem.BFDDown, n.Since, status.Values{"instance": n.Name, "address": n.Neighbour.String(), "reason": cmp.Or(n.Fault, n.DownReason)})
 		}
 	}
 }
 
 var alarmCodes = map[vrrp.Problem]status.Code{
-	vrrp.SplitBrain: twoMasters, vrrp.NoMaster: noMaster, vrrp.OtherAddresses: otherAddresses, vrrp.DataPath: vipMisplaced,
+	vrrp.SplitBrain: problem.TwoMasters, vrrp.NoMaster: problem.NoMaster, vrrp.OtherAddresses: problem.OtherAddresses, vrrp.DataPath: problem.VipMisplaced,
 }
 
 func routerValues(r *status.RouterStatus, reason string) status.Values {
@@ -78,10 +79,10 @@ func (j *judge) routers() {
 			j.add(alarmCodes[a.Problem], a.Since, routerValues(r, strings.TrimPrefix(a.What, "two are MASTER, ")))
 		}
 		if r.State == "FAULT" {
-			j.add(routerFault, r.Since, routerValues(r, strings.Join(r.Faults, ", ")))
+			j.add(problem.RouterFault, r.Since, routerValues(r, strings.Join(r.Faults, ", ")))
 		}
 		if r.Handover != nil {
-			j.add(standsBack, r.Since, status.Values{"instance": r.Name})
+			j.add(problem.StandsBack, r.Since, status.Values{"instance": r.Name})
 		}
 		j.compare(r)
 	}
@@ -103,13 +104,13 @@ func (j *judge) compare(r *status.RouterStatus) {
 		switch {
 		case peer.LastSeen.Sub(since) < settling: // the peer's response may predate a takeover
 		case r.State == "MASTER":
-			j.add(twoMasters, since, routerValues(r, "this host and "+peer.Name))
+			j.add(problem.TwoMasters, since, routerValues(r, "this host and "+peer.Name))
 		case r.State == "FAULT":
 			faulty++
 		}
 	}
 	if faulty > 0 && faulty == len(j.Peers) {
-		j.add(noMaster, since, routerValues(r, ""))
+		j.add(problem.NoMaster, since, routerValues(r, ""))
 	}
 }
 
@@ -123,18 +124,18 @@ func sameRouter(r *status.RouterStatus, o status.PeerRouter) bool {
 
 func (j *judge) sync() {
 	if j.Unsynced {
-		j.add(syncOff, unknown, nil)
+		j.add(problem.SyncOff, unknown, nil)
 	}
 	if j.Sync == nil || j.At.Sub(j.Started) < syncGrace {
 		return
 	}
 	if len(j.Sync.Peers) == 0 && j.Sync.Counters != nil { // only our own protocol has peers, and these counters
-		j.add(syncAlone, unknown, nil)
+		j.add(problem.SyncAlone, unknown, nil)
 	}
 	for _, p := range j.Sync.Peers {
 		incomplete := (!p.Synced || !p.HasOurs) && j.At.Sub(p.Since) > syncGrace
 		if incomplete || max(p.Lag.Seconds, p.Behind.Seconds) > syncGrace.Seconds() {
-			j.add(syncBehind, unknown, status.Values{"address": p.Address.Addr().String()})
+			j.add(problem.SyncBehind, unknown, status.Values{"address": p.Address.Addr().String()})
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -39,7 +40,7 @@ type problemKey struct {
 
 func keyOf(p *status.Problem) problemKey {
 	key := problemKey{identityOf(p), p.Code, p.Director}
-	if p.Code == agentMissing {
+	if p.Code == problem.AgentMissing {
 		key.what = "" // the text contains a count, which changes
 	}
 	if name, address, named := strings.Cut(p.Values["server"], " at "); named && name != "" { // its agent may answer only later
@@ -106,7 +107,7 @@ func hiddenIn(s *status.Snapshot) func(*status.Problem) bool {
 		machines[s.Machines[i].Name] = s.Machines[i].State != status.Answers
 	}
 	for i := range s.Peers {
-		directors[oneLine(s.Peers[i].Name)] = s.Peers[i].State != status.Answers
+		directors[problem.OneLine(s.Peers[i].Name)] = s.Peers[i].State != status.Answers
 	}
 	for i := range s.VirtualServers {
 		v := &s.VirtualServers[i]
@@ -120,10 +121,10 @@ func hiddenIn(s *status.Snapshot) func(*status.Problem) bool {
 		if p.Director != "" {
 			return directors[p.Director]
 		}
-		if p.Code == serverDown {
+		if p.Code == problem.ServerDown {
 			return down[[2]string{p.Values["service"], p.Values["address"]}]
 		}
-		return agent.mayReport(p.Code) && machines[p.Values["machine"]]
+		return problem.Agent.MayReport(p.Code) && machines[p.Values["machine"]]
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -115,20 +116,20 @@ func TestRepeatFilterKnowsTheCodes(t *testing.T) {
 	t.Parallel()
 	values := status.Values{"address": "192.0.2.11", "service": "web", "instance": "VI_1", "part": "monitor"}
 	for kind, codes := range map[status.Kind][]status.Code{
-		status.KindServer:    {serverDown, serviceDown, sorryServes, quorumLost, noWriter},
-		status.KindVirtual:   {serviceDown, sorryServes, quorumLost, noWriter, serviceEmpty},
-		status.KindOverride:  {serverDisabled},
-		status.KindVRRP:      {routerFault},
-		status.KindVRRPAlarm: {twoMasters, noMaster, otherAddresses, vipMisplaced},
-		status.KindBFD:       {bfdDown},
-		status.KindPart:      {partFailed},
-		status.KindGuard:     {massFailure},
-		status.KindReload:    {reloadRefused},
-		status.KindDataPath:  {dataPathFrozen},
+		status.KindServer:    {problem.ServerDown, problem.ServiceDown, problem.SorryServes, problem.QuorumLost, problem.NoWriter},
+		status.KindVirtual:   {problem.ServiceDown, problem.SorryServes, problem.QuorumLost, problem.NoWriter, problem.ServiceEmpty},
+		status.KindOverride:  {problem.ServerDisabled},
+		status.KindVRRP:      {problem.RouterFault},
+		status.KindVRRPAlarm: {problem.TwoMasters, problem.NoMaster, problem.OtherAddresses, problem.VipMisplaced},
+		status.KindBFD:       {problem.BFDDown},
+		status.KindPart:      {problem.PartFailed},
+		status.KindGuard:     {problem.MassFailure},
+		status.KindReload:    {problem.ReloadRefused},
+		status.KindDataPath:  {problem.DataPathFrozen},
 	} {
 		for _, code := range codes {
 			var filter status.RepeatFilter
-			e := raisedEvent(describe(code, unknown, values))
+			e := raisedEvent(problem.Describe(code, unknown, values))
 			before := filter.Repeats(&e)
 			filter.Repeats(&status.Event{Kind: kind, State: "FAILED", RealServer: "[192.0.2.11]:tcp:80", VirtualServer: "web", Instance: "VI_1", Part: "monitor"})
 			if after := filter.Repeats(&e); before || !after {

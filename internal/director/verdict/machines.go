@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -16,22 +17,22 @@ func (j *judge) machines() {
 		case status.Answers:
 			j.faults(m)
 		case status.Silent:
-			j.add(agentSilent, m.LastSeen, status.Values{"machine": m.Name, "reason": m.Error})
+			j.add(problem.AgentSilent, m.LastSeen, status.Values{"machine": m.Name, "reason": m.Error})
 		case status.Refused:
-			j.add(peerRefused, m.Since, status.Values{"machine": m.Name, "reason": m.Error, "file": "agent.key"})
+			j.add(problem.PeerRefused, m.Since, status.Values{"machine": m.Name, "reason": m.Error, "file": "agent.key"})
 		case status.Unheard:
 			missing = append(missing, m)
 		}
 	}
 	if len(missing) > 0 { // one line, as a site may have many servers without an agent
 		m := missing[0]
-		j.add(agentMissing, m.Since, status.Values{"count": strconv.Itoa(len(missing)), "total": strconv.Itoa(len(j.Machines))})
+		j.add(problem.AgentMissing, m.Since, status.Values{"count": strconv.Itoa(len(missing)), "total": strconv.Itoa(len(j.Machines))})
 	}
 }
 
 func (j *judge) faults(m *status.Machine) {
 	for _, f := range m.Faults {
-		if agent.mayReport(f.Code) {
+		if problem.Agent.MayReport(f.Code) {
 			values := status.Values{}
 			maps.Copy(values, f.Values)
 			values["machine"] = m.Name
@@ -46,9 +47,9 @@ func (j *judge) peers() {
 		case status.Answers:
 			j.adopt(p)
 		case status.Silent, status.Unheard:
-			j.add(directorSilent, cmp.Or(p.LastSeen, p.Since), status.Values{"machine": p.Name, "reason": p.Error})
+			j.add(problem.DirectorSilent, cmp.Or(p.LastSeen, p.Since), status.Values{"machine": p.Name, "reason": p.Error})
 		case status.Refused:
-			j.add(peerRefused, p.Since, status.Values{"machine": p.Name, "reason": p.Error, "file": "director.key"})
+			j.add(problem.PeerRefused, p.Since, status.Values{"machine": p.Name, "reason": p.Error, "file": "director.key"})
 		}
 	}
 }
@@ -58,11 +59,11 @@ func (j *judge) peers() {
 func (j *judge) adopt(peer *status.Peer) {
 	idle := len(peer.VRRP) > 0 && !slices.ContainsFunc(peer.VRRP, func(r status.PeerRouter) bool { return r.State == "MASTER" })
 	for _, theirs := range peer.Problems {
-		if theirs.Director != "" || !anyDirector.mayReport(theirs.Code) {
+		if theirs.Director != "" || !problem.AnyDirector.MayReport(theirs.Code) {
 			continue
 		}
-		p := describe(theirs.Code, theirs.Since, theirs.Values)
-		if p.Director = oneLine(peer.Name); idle && p.Level == status.Critical {
+		p := problem.Describe(theirs.Code, theirs.Since, onDirector(peer.Name, theirs.Values))
+		if p.Director = problem.OneLine(peer.Name); idle && p.Level == status.Critical {
 			p.Level = status.Warning
 		}
 		j.keep(p)

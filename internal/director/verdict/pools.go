@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -65,18 +66,18 @@ func (j *judge) lostQuorum(v *status.VirtualStatus) *status.ServerStatus {
 	weights := status.Values{"service": v.Name, "weight": strconv.Itoa(v.Sum), "quorum": strconv.Itoa(v.Needed)}
 	switch {
 	case v.Sum > 0 && v.Sorry == nil:
-		j.add(quorumLost, since, weights)
+		j.add(problem.QuorumLost, since, weights)
 	case last != nil:
-		code, values := serviceDown, j.names.values(v, last)
+		code, values := problem.ServiceDown, j.names.values(v, last)
 		if values["reason"] = whyDown(last); v.Sorry != nil {
-			code = sorryServes
+			code = problem.SorryServes
 		}
 		j.add(code, cmp.Or(since, j.Started), values)
 		return last
 	case len(v.Servers) > 0 && !slices.ContainsFunc(v.Servers, func(rs status.ServerStatus) bool { return !rs.Standby }):
-		j.add(noWriter, since, status.Values{"service": v.Name})
+		j.add(problem.NoWriter, since, status.Values{"service": v.Name})
 	default:
-		j.add(serviceEmpty, since, weights)
+		j.add(problem.ServiceEmpty, since, weights)
 	}
 	return nil
 }
@@ -104,15 +105,15 @@ func (j *judge) server(v *status.VirtualStatus, rs *status.ServerStatus) {
 	case rs.Override != nil && rs.Override.Disabled: // it may well be down during its maintenance
 		values := j.names.values(v, rs)
 		values["by"], values["reason"] = rs.Override.By, rs.Override.Reason
-		j.add(serverDisabled, rs.Override.At, values)
+		j.add(problem.ServerDisabled, rs.Override.At, values)
 	case isDown(rs):
 		values := j.names.values(v, rs)
 		values["reason"] = whyDown(rs)
-		j.add(serverDown, cmp.Or(rs.Since, j.Started), values)
+		j.add(problem.ServerDown, cmp.Or(rs.Since, j.Started), values)
 	case m == nil || m.LeavingSince.IsZero() || rs.Standby:
 	case rs.Leaving:
-		j.add(serverLeaving, m.LeavingSince, j.names.values(v, rs))
+		j.add(problem.ServerLeaving, m.LeavingSince, j.names.values(v, rs))
 	case j.At.Sub(m.LeavingSince) > settling:
-		j.add(serverNeeded, m.LeavingSince, j.names.values(v, rs))
+		j.add(problem.ServerNeeded, m.LeavingSince, j.names.values(v, rs))
 	}
 }

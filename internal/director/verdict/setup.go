@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -26,5 +27,5 @@ func (j *judge) setup() {
 	if len(failed) > 1 {
 		reason += fmt.Sprintf(" (and %d more)", len(failed)-1)
 	}
-	j.add(setupFailed, failed[0].Since, status.Values{"reason": reason})
+	j.add(problem.SetupFailed, failed[0].Since, status.Values{"reason": reason})
 }

@@ -2,11 +2,12 @@
 package verdict
 
 import (
-	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -36,13 +37,9 @@ func problemsOf(s *status.Snapshot) []status.Problem {
 	j.sync()
 	j.machines()
 	j.peers()
-	slices.SortStableFunc(j.problems, func(a, b status.Problem) int {
-		return cmp.Or(slices.Index(levels, a.Level)-slices.Index(levels, b.Level), rank[a.Code]-rank[b.Code])
-	})
+	slices.SortStableFunc(j.problems, problem.Compare)
 	return j.problems
 }
-
-var levels = []status.Level{status.Critical, status.Warning, status.Notice}
 
 // A judge collects the problems of a snapshot.
 type judge struct {
@@ -55,8 +52,20 @@ type judge struct {
 // An identity is the key for removing duplicates: a problem is listed once, however many machines report it.
 type identity struct{ what, detail string }
 
+// add records a problem that this director has found. It supplies the value $director.
 func (j *judge) add(code status.Code, since time.Time, values status.Values) {
-	j.keep(describe(code, since, values))
+	j.keep(problem.Describe(code, since, onDirector(j.Router, values)))
+}
+
+// onDirector returns a copy of values in which $director is the named director, or this one if name is empty.
+func onDirector(name string, values status.Values) status.Values {
+	all := status.Values{}
+	maps.Copy(all, values)
+	delete(all, "director"+problem.InChinese)
+	if all["director"] = name; name == "" {
+		all["director"], all["director"+problem.InChinese] = "this director", "本调度器"
+	}
+	return all
 }
 
 func identityOf(p *status.Problem) identity {

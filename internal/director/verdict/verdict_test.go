@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
@@ -114,15 +115,15 @@ var cases = []struct {
 	},
 	{"old faults", func(s site) { s.fault(1, status.AnswersARP, arp); s.Machines[1].State = status.Silent }, "warning agent_silent", ""},
 	{"no contact", func(s site) { s.Machines[0].State, s.Machines[1].State = status.Unheard, status.Refused }, "warning machine_refused agent_missing", ""},
-	{"codes that are not an agent's", func(s site) { s.fault(0, twoMasters, nil); s.fault(0, "later", nil) }, "ok", ""},
+	{"codes that are not an agent's", func(s site) { s.fault(0, problem.TwoMasters, nil); s.fault(0, "later", nil) }, "ok", ""},
 	{"two agents see one fault", func(s site) {
 		s.fault(0, status.DatabaseAtRisk, lagging)
 		s.fault(1, status.DatabaseAtRisk, lagging)
 	}, "warning database_at_risk", ""},
 	{"both directors see one fault", func(s site) { s.down(0); s.peer.Problems = Of(s.Snapshot).Problems }, "warning server_down", ""},
-	{"our own problem comes back", func(s site) { s.peer.Problems = []status.Problem{{Code: massFailure, Director: "lvs1"}} }, "ok", ""},
+	{"our own problem comes back", func(s site) { s.peer.Problems = []status.Problem{{Code: problem.MassFailure, Director: "lvs1"}} }, "ok", ""},
 	{"the BACKUP's problem, with odd text", func(s site) {
-		s.peer.Problems = []status.Problem{{Code: dataPathFrozen, Values: status.Values{"reason": "a\n\x1b[2J$reason"}}}
+		s.peer.Problems = []status.Problem{{Code: problem.DataPathFrozen, Values: status.Values{"reason": "a\n\x1b[2J$reason"}}}
 	}, "warning datapath_frozen", `On lvs2: The data path can't be changed: a [2J$reason; run "drover datapath status".`},
 }
 
@@ -135,8 +136,8 @@ func TestOf(t *testing.T) {
 			codes := []string{string(v.Level)}
 			for _, p := range v.Problems {
 				codes = append(codes, string(p.Code))
-				k := kinds[rank[p.Code]]
-				os.Expand(k.what+" "+k.why+" "+k.advice, func(name string) string {
+				k, _ := problem.Lookup(p.Code)
+				os.Expand(k.English.What+" "+k.English.Why+" "+k.English.Advice, func(name string) string {
 					if _, has := p.Values[name]; !has {
 						t.Errorf("%s lacks the value %s", p.Code, name)
 					}

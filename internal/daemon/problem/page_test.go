@@ -1,4 +1,4 @@
-package verdict
+package problem
 
 import (
 	"flag"
@@ -18,8 +18,8 @@ func TestPageListsEveryCode(t *testing.T) {
 	}
 	want, _, _ := strings.Cut(string(page), heading)
 	want += heading
-	for _, k := range kinds {
-		row := fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n", k.code, k.level, k.what, k.why, k.advice)
+	for _, k := range All() {
+		row := fmt.Sprintf("| `%s` | %s | %s | %s | %s |\n", k.Code, k.Level, k.English.What, k.English.Why, k.English.Advice)
 		want += os.Expand(row, func(name string) string { return "{" + name + "}" })
 	}
 	if *update {
@@ -27,6 +27,6 @@ func TestPageListsEveryCode(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if string(page) != want {
-		t.Error("docs/problems.md is out of date: run go test ./internal/director/verdict -update")
+		t.Error("docs/problems.md is out of date: run go test ./internal/daemon/problem -update")
 	}
 }

@@ -1,0 +1,42 @@
+package problem
+
+import "github.com/drover-lvs/drover/internal/daemon/status"
+
+// The notices are states that are worth knowing, and probably intended.
+var _ = extend("", []Kind{
+	{
+		ServerLeaving, status.Notice, Here,
+		Text{"$server takes no new connections", "its agent asked for a drain", `to end that, start the agent or run "drover agent drain --cancel" there`},
+		Text{"$server 不接新连接", "它的 agent 请求了排空", `如需恢复，请启动 agent，或在该机器上运行 "drover agent drain --cancel"`},
+	},
+	{
+		ServerDisabled, status.Notice, AnyDirector,
+		Text{"$server is disabled by $by", "$reason", `to end that, run "drover server enable $address"`},
+		Text{"$server 已被 $by 停用", "$reason", `如需恢复，请运行 "drover server enable $address"`},
+	},
+	{
+		StandsBack, status.Notice, AnyDirector,
+		Text{"$instance was moved to another director by hand", "", `to end that, run "drover failover $instance --back"`},
+		Text{"$instance 已手动切到另一台调度器", "", `如需切回，请运行 "drover failover $instance --back"`},
+	},
+	{
+		status.SettingsDrifted, status.Notice, Agent,
+		Text{"The agent of $machine had to repair its settings", "$reason", "find what changes them"},
+		Text{"$machine 的 agent 修复了被改动的设置", "$reason", "请查明是什么改动了这些设置"},
+	},
+	{
+		status.BackupUnproven, status.Notice, Agent,
+		Text{"No backup in $repository has passed a test restore", "", `run "drover backup verify" on $machine`},
+		Text{"$repository 中还没有通过恢复演练的备份", "", `请在 $machine 上运行 "drover backup verify"`},
+	},
+	{
+		SyncOff, status.Notice, Here,
+		Text{"There is no connection sync", "a failover breaks open connections", "add connection_sync to the drover block"},
+		Text{"未启用连接同步", "主备切换会中断现有连接", "请在 drover 块中添加 connection_sync"},
+	},
+	{
+		AgentMissing, status.Notice, Here,
+		Text{"No agent answers on $count of $total real servers", "", `see "drover machines"`},
+		Text{"$total 台真实服务器中有 $count 台没有 agent 应答", "", `请查看 "drover machines"`},
+	},
+})

@@ -1,0 +1,62 @@
+package problem
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+)
+
+var (
+	quoted  = regexp.MustCompile(`"[^"]+"`)
+	chinese = regexp.MustCompile(`\p{Han}`)
+)
+
+// marks returns the placeholders and the quoted commands of a text, which a translation must keep.
+func marks(t Text) []string {
+	all := t.What + " " + t.Why + " " + t.Advice
+	found := quoted.FindAllString(all, -1)
+	os.Expand(all, func(name string) string {
+		found = append(found, "$"+name)
+		return ""
+	})
+	slices.Sort(found)
+	return slices.Compact(found)
+}
+
+func TestEveryKindHasBothLanguages(t *testing.T) {
+	seen := map[status.Code]bool{}
+	for _, k := range All() {
+		if seen[k.Code] {
+			t.Errorf("%s is listed twice", k.Code)
+		}
+		seen[k.Code] = true
+		en, zh := k.English, k.Chinese
+		if en.What == "" || en.Advice == "" || zh.Advice == "" || !chinese.MatchString(zh.What) || (en.Why == "") != (zh.Why == "") {
+			t.Errorf("%s lacks a text: %q, %q", k.Code, en, zh)
+		}
+		en.Why, zh.Why = en.Why+" "+evidence[k.Code].English, zh.Why+" "+evidence[k.Code].Chinese
+		if diff := cmp.Diff(marks(en), marks(zh)); diff != "" {
+			t.Errorf("%s: placeholders and commands (-English +Chinese):\n%s", k.Code, diff)
+		}
+	}
+}
+
+func TestDescribe(t *testing.T) {
+	got := Describe(status.DatabaseStopped, time.Time{}, status.Values{"reason": "a\nb", "advice": "wait", "advice_zh": "请稍候"})
+	want := status.Problem{
+		Code: status.DatabaseStopped, Level: status.Critical, Values: status.Values{"reason": "a b", "advice": "wait", "advice_zh": "请稍候"},
+		What: "The database takes no writes", Why: "a b", Advice: "wait", Chinese: status.Words{What: "数据库无法写入", Why: "a b", Advice: "请稍候"},
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+	if got := Describe("later", time.Time{}, nil); got.What != "later" || got.Level != status.Warning {
+		t.Errorf("an unknown code: %+v", got)
+	}
+}
