@@ -1,26 +1,46 @@
 #!/usr/bin/env bash
-# kernel.sh: print the folder that holds Debian's kernel 6.1 and its modules. The package is fetched once.
+# kernel.sh [VERSION]: print the folder that holds one of Debian's kernels and its modules: 6.1 (Debian 12, the default)
+# or 5.10 (Debian 11). The package is fetched once.
 set -euo pipefail
-export LC_ALL=C
+export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
 
+version=${1:-6.1}
 cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/drover-machine
+case $version in
+  6.1) kernel=$cache/kernel ;;
+  5.10) kernel=$cache/kernel-5.10 ;;
+  *) echo "virtual machine: kernel $version: want 6.1 or 5.10" >&2; exit 1 ;;
+esac
+
+apt=(-o APT::Sandbox::User=root)
+use_debian11() { # give apt a source list and state of its own, so that the host's stay as they are
+  local mirror own=$cache/package/apt
+  # shellcheck disable=SC2016 # apt expands it
+  mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' | grep -m1 '/debian/$' || true)
+  mkdir -p "$own"/{parts,lists/partial,cache}
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-http://deb.debian.org/debian} bullseye main" >"$own/sources.list"
+  apt+=(-o "Dir::Etc::sourcelist=$own/sources.list" -o "Dir::Etc::sourceparts=$own/parts" -o "Dir::State::lists=$own/lists"
+    -o "Dir::Cache=$own/cache" -o Dir::State::status=/dev/null -o Acquire::Languages=none)
+}
+
 mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
-if [ ! -e "$cache/kernel/.whole" ]; then
-  echo "virtual machine: fetching Debian's kernel 6.1 once (70 MB)" >&2
-  rm -rf "$cache/kernel" "$cache/package"
-  mkdir -p "$cache/kernel" "$cache/package"
+if [ ! -e "$kernel/.whole" ]; then
+  echo "virtual machine: fetching Debian's kernel $version once (up to 70 MB)" >&2
+  rm -rf "$kernel" "$cache/package"
+  mkdir -p "$kernel" "$cache/package"
+  [ "$version" = 6.1 ] || use_debian11
   # apt has to know the package's present version.
-  [ "$(id -u)" != 0 ] || apt-get update -qq >/dev/null 2>&1 || true
-  package=$(apt-cache depends linux-image-amd64 | sed -n 's/^ *Depends: \(linux-image-6\.1[^ ]*\)$/\1/p')
-  if [ -z "$package" ] || ! (cd "$cache/package" && apt-get -qq -o APT::Sandbox::User=root download "$package" >/dev/null); then
-    echo "virtual machine: Debian 12's package linux-image-amd64 can't be fetched: look at apt's sources" >&2
+  if [ "$(id -u)" = 0 ] || [ "$version" != 6.1 ]; then apt-get "${apt[@]}" update -qq >/dev/null 2>&1 || true; fi
+  package=$(apt-cache "${apt[@]}" depends linux-image-amd64 | sed -n "s/^ *Depends: \(linux-image-$version\.[^ ]*\)$/\1/p" || true)
+  if [ -z "$package" ] || ! (cd "$cache/package" && apt-get -qq "${apt[@]}" download "$package" >/dev/null); then
+    echo "virtual machine: Debian's package of Linux $version can't be fetched: look at apt's sources" >&2
     exit 1
   fi
-  dpkg-deb -x "$cache/package/"*.deb "$cache/kernel"
-  depmod -b "$cache/kernel" "$(ls "$cache/kernel/lib/modules")"
+  dpkg-deb -x "$cache/package/"*.deb "$kernel"
+  depmod -b "$kernel" "$(ls "$kernel/lib/modules")"
   rm -rf "$cache/package"
-  touch "$cache/kernel/.whole"
+  touch "$kernel/.whole"
 fi
-echo "$cache/kernel"
+echo "$kernel"

@@ -7,6 +7,7 @@
 #   --share-ro DIR    the same, read-only
 #   --with FILE       have a program of this host there too, at the same path, with its libraries; repeatable
 #   --cable MODEL     two network cards, virtio or e1000, joined to each other and to nothing else; repeatable
+#   --kernel VERSION  6.1, or Debian 11's 5.10
 #   --mem MB          its memory (1024)
 #   --timeout SECONDS end it then (600)
 #
@@ -39,7 +40,7 @@ cable() { # cable MODEL: the cards' addresses are 02:d0:00:MODEL:CABLE:END. They
   done
 }
 
-share='' read_only='' memory=1024 timeout=600 with=()
+version=6.1 share='' read_only='' memory=1024 timeout=600 with=()
 while [[ ${1:-} == --* ]]; do
   [ $# -ge 2 ] || fail 126 "$1: want a value"
   case $1 in
@@ -47,6 +48,7 @@ while [[ ${1:-} == --* ]]; do
     --share-ro) share=$2 read_only=,readonly=on ;;
     --with) with+=("$2") ;;
     --cable) cable "$2" ;;
+    --kernel) version=$2 ;;
     --mem) memory=$2 ;;
     --timeout) timeout=$2 ;;
     *) fail 126 "unknown option $1" ;;
@@ -58,7 +60,7 @@ done
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-kernel=$("$here/kernel.sh") || exit 126
+kernel=$("$here/kernel.sh" "$version") || exit 126
 "$here/image.sh" "$kernel" "$work/image" "${with[@]}" -- "$@" || exit 126
 
 # QEMU's emulation of AVX computes wrong results in Debian 12: Nehalem has none.
