@@ -20,7 +20,7 @@ import (
 const module = "github.com/drover-lvs/drover"
 
 // groups are the folders of internal. A package imports only from its own group and from those before it.
-var groups = []string{"text", "sys", "lvs", "net", "datapath", "config", "daemon", "doctor", "proxy", "agent", "director", "console", "lab"}
+var groups = []string{"text", "sys", "lvs", "net", "datapath", "ipvs", "config", "daemon", "doctor", "proxy", "agent", "director", "console", "lab"}
 
 // A layer is a folder below internal and the layers that it may import. A package belongs to the layer with the
 // longest matching path.
@@ -82,6 +82,8 @@ var layers = []layer{
 	{"datapath", []string{"text/english", "sys/atomicfile", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs", "lvs/schedule", "datapath/pins", "datapath/loader"}},
 	{"datapath/drain", []string{"lvs", "datapath"}},
 	{"datapath/rules", []string{"text/charset", "sys/rtnl", "lvs", "lvs/ipvsadm", "lvs/schedule", "net/control", "datapath"}},
+
+	{"ipvs", []string{"lvs"}},
 
 	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/checker", "net/vrrp"}},
 	{"config/keyword", []string{"config"}},
