@@ -1,0 +1,123 @@
+package route
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// An Explanation is a Match with its reasons.
+type Explanation struct {
+	Match
+	Host      string // the site's name or pattern that matched
+	Canonical bool   // the request is redirected to the site's origin before any rule is tried
+	Rules     []RuleStep
+	Guards    []GuardStep
+}
+
+// A RuleStep is a rule that was tried for the actions. Only the last step can have matched.
+type RuleStep struct {
+	Rule   *model.Rule
+	Failed *model.Condition // the first that does not hold; nil if the rule matched
+}
+
+// A GuardStep is a block whose guards apply.
+type GuardStep struct {
+	At      config.Position
+	Rule    *model.Rule // nil for the site
+	Guards  *model.Guards
+	Refuses bool
+	// Reading is set if the rule does not match as it is written, but covers the request. It is the path that it covers.
+	Reading string
+}
+
+// Explain is Lookup with reasons.
+func (t *Table) Explain(r *Request) Explanation {
+	e := Explanation{Match: t.Lookup(r)}
+	if e.Site == nil {
+		return e
+	}
+	v := newView(r)
+	if _, e.Host = t.listeners[r.Listener].find(v.host); strings.HasPrefix(e.Host, ".") {
+		e.Host = "*" + e.Host
+	}
+	if v.path = e.Path; v.path == "" {
+		return e
+	}
+	if e.Canonical = e.Site.canonical.redirect(&v) != nil; !e.Canonical {
+		e.Rules = e.Site.ruleSteps(&v)
+	}
+	e.Guards = e.Site.guardSteps(&v)
+	return e
+}
+
+func (s *Site) ruleSteps(v *view) (steps []RuleStep) {
+	for i := range s.rules {
+		step := RuleStep{Rule: &s.Rules[i]}
+		for j := range s.rules[i].when {
+			if step.Failed == nil && !s.rules[i].when[j].holds(v) {
+				step.Failed = &step.Rule.When[j]
+			}
+		}
+		if steps = append(steps, step); step.Failed == nil {
+			break
+		}
+	}
+	return steps
+}
+
+func (s *Site) guardSteps(v *view) (steps []GuardStep) {
+	if s.guard != nil {
+		steps = append(steps, GuardStep{At: s.At, Guards: &s.Guards, Refuses: s.guard.refuses(v.client)})
+	}
+	others := otherReadings(v.Path, v.path)
+	for _, r := range s.guarded {
+		path, ok := r.mayHold(v, others)
+		if !ok {
+			continue
+		}
+		if r.holds(v) {
+			path = ""
+		}
+		from := r.actions.Rule
+		steps = append(steps, GuardStep{At: from.At, Rule: from, Guards: &from.Guards, Refuses: r.guard.refuses(v.client), Reading: path})
+	}
+	return steps
+}
+
+// Describe returns conditions in the words of the configuration file, for people to read.
+func Describe(conditions []model.Condition) string {
+	var all []string
+	for _, c := range conditions {
+		words := []string{string(c.On)}
+		if c.Not {
+			words = append(words, "not")
+		}
+		if c.IgnoreCase {
+			words = append(words, "ignore_case")
+		}
+		if c.Name != "" {
+			words = append(words, c.Name)
+		}
+		words = append(words, c.Patterns...)
+		all = append(all, strings.Join(append(words, NetworkWords(c.Networks)...), " "))
+	}
+	return strings.Join(all, " and ")
+}
+
+// NetworkWords returns networks as people write them: a single address has no prefix length.
+func NetworkWords(networks []netip.Prefix) (words []string) {
+	for _, n := range networks {
+		if n.IsSingleIP() {
+			words = append(words, n.Addr().String())
+		} else {
+			words = append(words, n.String())
+		}
+	}
+	return words
+}
+
+func place(at config.Position) string { return fmt.Sprintf("%s:%d", at.File, at.Line) }

@@ -1,0 +1,85 @@
+package route
+
+import (
+	"fmt"
+	"net/netip"
+
+	"go4.org/netipx"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// A Limit is the rate limit of one block.
+type Limit struct {
+	model.Limit
+	// Key is unique in its table. It stays the same over a reload that leaves the block's conditions and limit alone.
+	Key string
+}
+
+// A guard is a compiled model.Guards.
+type guard struct {
+	allow, deny *netipx.IPSet // nil if not set
+	limits      []*Limit      // none or one
+	maxBody     int64
+}
+
+// limitKeys counts the uses of each key, to tell equal blocks apart.
+type limitKeys map[string]int
+
+// compileGuard compiles the guards of a rule, or of the site if r is nil. It returns nil if there are none.
+func compileGuard(from *model.Guards, s *Site, r *model.Rule, keys limitKeys) *guard {
+	if len(from.Allow)+len(from.Deny) == 0 && from.Limit == nil && from.MaxBody == 0 {
+		return nil
+	}
+	g := &guard{maxBody: from.MaxBody}
+	if len(from.Allow) > 0 {
+		g.allow = networkSet(from.Allow)
+	}
+	if len(from.Deny) > 0 {
+		g.deny = networkSet(from.Deny)
+	}
+	if from.Limit != nil {
+		key := fmt.Sprint(s.Name, " ", *from.Limit)
+		if r != nil {
+			key += " " + Describe(r.When)
+		}
+		keys[key]++
+		g.limits = []*Limit{{Limit: *from.Limit, Key: fmt.Sprint(key, " ", keys[key])}}
+	}
+	return g
+}
+
+func networkSet(networks []netip.Prefix) *netipx.IPSet {
+	var b netipx.IPSetBuilder
+	for _, n := range networks {
+		if n.Addr().Is4In6() && n.Bits() >= 96 {
+			n = netip.PrefixFrom(n.Addr().Unmap(), n.Bits()-96)
+		}
+		b.AddPrefix(n)
+	}
+	set, _ := b.IPSet() // it skips an invalid prefix, which contains no address
+	return set
+}
+
+// refuses reports whether the guard's networks keep a client out.
+func (g *guard) refuses(client netip.Addr) bool {
+	return g.allow != nil && !g.allow.Contains(client) || g.deny != nil && g.deny.Contains(client)
+}
+
+// apply adds the guard's networks and rate limit to a match.
+func (g *guard) apply(m *Match, client netip.Addr) {
+	m.Forbidden = m.Forbidden || g.refuses(client)
+	if m.Limits == nil {
+		m.Limits = g.limits // it has no spare capacity, so a second limit copies it
+	} else {
+		m.Limits = append(m.Limits, g.limits...)
+	}
+}
+
+// smaller returns the stricter of two size limits, where 0 means none.
+func smaller(a, b int64) int64 {
+	if a == 0 || b != 0 && b < a {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,56 @@
+package route
+
+import (
+	"net/url"
+	"strings"
+)
+
+// ServerPath returns the raw path to send to the server: the request's, with ReplacePrefix applied. The rest of the path
+// keeps its escapes, unless it has dot segments or repeated slashes.
+func (a *Actions) ServerPath(r *Request) string {
+	if a.ReplacePrefix == nil {
+		return r.Path
+	}
+	clean, _ := cleanPath(r.Path)
+	path, _ := a.replacePrefix(r.Path, clean)
+	return path
+}
+
+// replacePrefix returns the path for the server, and reports whether the prefix was replaced.
+func (a *Actions) replacePrefix(raw, clean string) (string, bool) {
+	from := a.ReplacePrefix.From
+	if !strings.HasPrefix(clean, "/") || len(clean) < len(from) {
+		return raw, false
+	}
+	if head := clean[:len(from)]; head != from && (!a.foldsPath || !equalFold(head, from)) {
+		return raw, false
+	}
+	rest := raw
+	if decode(raw) != clean {
+		rest = (&url.URL{Path: clean}).EscapedPath()
+	}
+	for range len(from) {
+		if rest[0] == '%' {
+			rest = rest[2:]
+		}
+		rest = rest[1:]
+	}
+	path := a.ReplacePrefix.To + rest
+	if !strings.HasPrefix(path, "/") {
+		path = "/" + path
+	}
+	return path, true
+}
+
+// leavesPrefix reports whether a server could read the replaced path as one outside the new prefix. With /app replaced
+// by /v1/, that is so for /app../x and /app/..;/x.
+func (a *Actions) leavesPrefix(raw, clean string) bool {
+	if !strings.Contains(clean, ".") {
+		return false
+	}
+	path, replaced := a.replacePrefix(raw, clean)
+	if !replaced || isPlain(path) {
+		return false
+	}
+	return strings.Contains(withoutParameters(backslashesToo.Replace(decode(path)))+"/", "/../")
+}

@@ -1,0 +1,59 @@
+package route
+
+import (
+	"net/netip"
+	"strings"
+)
+
+// A Request is what rules and templates can see of an HTTP request.
+type Request struct {
+	Listener       string // the Address of the listener that it came to
+	Scheme, Method string
+	Host           string // the Host header as it came
+	Path, Query    string // as they came, without the question mark between them
+	ForceQuery     bool   // a question mark came with an empty query
+
+	Header        map[string][]string // with canonical names, as in http.Header
+	Client, Local netip.AddrPort
+
+	ForwardedFor, ID string // only for the variables forwarded_for and request_id
+}
+
+// Cookie returns the value of the first cookie with this name.
+func (r *Request) Cookie(name string) (string, bool) {
+	cookies := cookieScanner{lines: r.Header["Cookie"]}
+	return cookies.next(name)
+}
+
+// A cookieScanner reads Cookie headers. Unlike net/http, it keeps values with odd characters, because servers do.
+type cookieScanner struct {
+	lines []string
+	rest  string
+}
+
+// next returns the next value of a cookie, without its quotes.
+func (c *cookieScanner) next(name string) (string, bool) {
+	for c.rest != "" || len(c.lines) > 0 {
+		if c.rest == "" {
+			c.rest, c.lines = c.lines[0], c.lines[1:]
+		}
+		var pair string
+		pair, c.rest, _ = strings.Cut(c.rest, ";")
+		key, value, _ := strings.Cut(pair, "=")
+		if strings.TrimSpace(key) != name {
+			continue
+		}
+		if value = strings.TrimSpace(value); len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
+			value = value[1 : len(value)-1]
+		}
+		return value, true
+	}
+	return "", false
+}
+
+// A view is a request with the values that a lookup derives from it.
+type view struct {
+	*Request
+	host, path string
+	client     netip.Addr
+}
