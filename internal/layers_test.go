@@ -102,6 +102,7 @@ var layers = []layer{
 	{"proxy/route", []string{"config", "proxy/model"}},
 	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/keyword", "proxy/model", "proxy/route"}},
 	{"proxy/cache", []string{"proxy/model", "proxy/route"}},
+	{"proxy/upstream", []string{"sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
 		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "proxy/model",

@@ -62,3 +62,11 @@ type CheckStatus struct {
 	Weight   int            `json:"weight,omitempty"`
 	SharedBy int            `json:"shared_by"` // how many real servers share this check
 }
+
+// NewCheckStatus returns the status of a check that the given number of servers share.
+func NewCheckStatus(c *checker.Check, s checker.State, sharedBy int) CheckStatus {
+	return CheckStatus{
+		Kind: c.Kind, Target: c.Addr, What: c.Detail(), Up: s.Up, HasRun: s.HasRun, Failures: s.Failures,
+		Since: s.Since, At: s.Last.At, Took: s.Last.Took, Reason: s.Last.Reason, Weight: s.Weight, SharedBy: sharedBy,
+	}
+}

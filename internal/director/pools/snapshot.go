@@ -5,8 +5,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/checker"
-	"github.com/drover-lvs/drover/internal/text/charset"
-	"github.com/drover-lvs/drover/internal/text/redact"
 )
 
 // Status returns the pools' section of the status snapshot, with the latest result of each check.
@@ -78,31 +76,7 @@ func (d *Director) serverStatus(p *poolState, i int, states map[checker.Key]chec
 	}
 	for j := range rs.Checks {
 		key := p.checks[i][j]
-		state := d.checkState(key, states)
-		s.Checks[j] = status.CheckStatus{
-			Kind: rs.Checks[j].Kind, Target: rs.Checks[j].Addr, What: charset.Readable(checkDetail(&rs.Checks[j])), Up: state.Up, HasRun: state.HasRun, Failures: state.Failures,
-			Since: state.Since, At: state.Last.At, Took: state.Last.Took, Reason: state.Last.Reason, Weight: state.Weight,
-			SharedBy: len(d.byCheck[key]),
-		}
+		s.Checks[j] = status.NewCheckStatus(&rs.Checks[j], d.checkState(key, states), len(d.byCheck[key]))
 	}
 	return s
-}
-
-// checkDetail returns what a check probes beyond its kind and address, such as a URL path or a command.
-func checkDetail(c *checker.Check) string {
-	switch {
-	case c.HTTP != nil && len(c.HTTP.URLs) > 0:
-		return redact.URL(c.HTTP.URLs[0].Path)
-	case c.Misc != nil:
-		return c.Misc.Command[0]
-	case c.File != nil:
-		return c.File.Path
-	case c.BFD != nil:
-		return c.BFD.Name
-	case c.DNS != nil:
-		return c.DNS.Type + " " + c.DNS.Name
-	case c.Dialog != nil:
-		return c.Dialog.Protocol
-	}
-	return ""
 }

@@ -63,58 +63,15 @@ func (p *poolState) updateVerdicts(now time.Time, states map[checker.Key]checker
 		var since time.Time
 		for j, key := range p.checks[i] {
 			state := states[key]
-			if !state.Up {
-				v.Alive = false
-			}
 			if state.Since.After(since) {
 				since = state.Since
 			}
-			addWeight(&v, &p.vs.RealServers[i].Checks[j], state)
+			v.AddCheck(&p.vs.RealServers[i].Checks[j], state)
 		}
 		p.since[i] = since
 		p.undecided[i] = !v.Alive && (p.undecided[i] || !p.state.Servers[i].Known)
-		v.Ramp = p.ramp(i, now, v.Alive)
+		v.Ramp, p.rampStart[i] = pool.Ramp(now, p.rampStart[i], p.vs.RealServers[i].SlowStart, p.state.Servers[i], v.Alive)
+		p.ramping = p.ramping || v.Ramp > 0
 		p.verdicts[i] = v
 	}
-}
-
-// addWeight applies the weight that a check reports to v, the combined check results of a real server. A MISC_CHECK with
-// misc_dynamic replaces the configured weight. Any other check's weight is an offset to it.
-func addWeight(v *pool.Verdict, c *checker.Check, state checker.State) {
-	if !state.HasRun {
-		return
-	}
-	switch {
-	case c.Kind == checker.KindMisc && c.Misc.Dynamic:
-		if state.Last.SetsWeight {
-			weight := state.Weight
-			v.Absolute = &weight
-		}
-	default:
-		v.Delta += state.Weight
-	}
-}
-
-// ramp advances a server's slow start, and returns the share of its weight that it gets now, in thousandths. 0 means the
-// full weight.
-func (p *poolState) ramp(server int, now time.Time, alive bool) int {
-	over := p.vs.RealServers[server].SlowStart
-	if over <= 0 || !alive {
-		p.rampStart[server] = time.Time{}
-		return 0
-	}
-	was := p.state.Servers[server]
-	if was.Known && !was.Alive {
-		p.rampStart[server] = now
-	}
-	if p.rampStart[server].IsZero() {
-		return 0
-	}
-	part := int(now.Sub(p.rampStart[server]) * 1000 / over)
-	if part >= 1000 {
-		p.rampStart[server] = time.Time{}
-		return 0
-	}
-	p.ramping = true
-	return max(part, 1)
 }

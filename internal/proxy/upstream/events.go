@@ -1,0 +1,63 @@
+package upstream
+
+import (
+	"fmt"
+	"log/slog"
+
+	"github.com/drover-lvs/drover/internal/config/pool"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+)
+
+// KindName is the kind of the events about a server's DNS name. Their states are RESOLVED and FAILED.
+const KindName status.Kind = "name"
+
+// emitChange emits the event for a change in a pool. The caller holds s.mu.
+func (s *Set) emitChange(p *Pool, c pool.Change) {
+	e := status.Event{VirtualServer: p.name}
+	if c.Server >= 0 {
+		e.RealServer = p.servers[c.Server].address
+	}
+	switch c.Kind {
+	case pool.ServerUp:
+		e.Kind, e.State, e.Message = status.KindServer, "UP", fmt.Sprintf("Server %s of pool %s is up", e.RealServer, p.name)
+	case pool.ServerDown:
+		e.Kind, e.State, e.Message = status.KindServer, "DOWN", fmt.Sprintf("Server %s of pool %s is down", e.RealServer, p.name)
+		e.Reason = downReason(p.servers[c.Server], s.states)
+	case pool.WeightChanged:
+		e.Kind, e.State = status.KindWeight, fmt.Sprint(c.To)
+		e.Message = fmt.Sprintf("The weight of server %s of pool %s changes from %d to %d", e.RealServer, p.name, c.From, c.To)
+	case pool.QuorumUp:
+		e.Kind, e.State, e.Message = status.KindVirtual, "UP", fmt.Sprintf("Pool %s has its quorum, with a weight of %d", p.name, c.Sum)
+	case pool.QuorumDown, pool.QuorumMissing:
+		e.Kind, e.State, e.Message = status.KindVirtual, "DOWN", fmt.Sprintf("Pool %s has no quorum, with a weight of %d", p.name, c.Sum)
+	case pool.SorryIn:
+		e.Kind, e.State, e.Message = status.KindSorry, "UP", fmt.Sprintf("The sorry server of pool %s serves", p.name)
+	case pool.SorryOut:
+		e.Kind, e.State, e.Message = status.KindSorry, "DOWN", fmt.Sprintf("The sorry server of pool %s stops serving", p.name)
+	}
+	if e.State == "DOWN" && e.Kind != status.KindSorry {
+		e.Level = slog.LevelWarn
+	}
+	p.emit(e)
+}
+
+// refusingReason is why a server is out although no check has failed.
+const refusingReason = "connections to it fail"
+
+func (s *Server) emitRefusing(refuses bool) {
+	e := status.Event{Kind: status.KindServer, State: "UP", VirtualServer: s.pool.name, RealServer: s.address}
+	e.Message = fmt.Sprintf("Server %s of pool %s accepts connections again", s.address, s.pool.name)
+	if refuses {
+		e.State, e.Level, e.Reason = "DOWN", slog.LevelWarn, refusingReason
+		e.Message = fmt.Sprintf("Server %s of pool %s is avoided", s.address, s.pool.name)
+	}
+	s.pool.emit(e)
+}
+
+func (s *Set) emitName(host string, n *name) {
+	e := status.Event{Kind: KindName, State: "RESOLVED", RealServer: host, Message: fmt.Sprintf("%s has the addresses %v", host, n.addrs)}
+	if n.err != nil {
+		e.State, e.Level, e.Reason, e.Message = "FAILED", slog.LevelWarn, n.err.Error(), "Can't resolve "+host
+	}
+	s.options.Emit(e)
+}

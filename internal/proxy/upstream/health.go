@@ -1,0 +1,122 @@
+package upstream
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/pool"
+	"github.com/drover-lvs/drover/internal/net/checker"
+)
+
+// fullShare is the share of a server with weight 1 that is not in slow start.
+const fullShare = 1000
+
+// runChecks passes the checks of all servers to the runner. The caller holds s.mu.
+func (s *Set) runChecks() {
+	if s.runner == nil {
+		return
+	}
+	var checks []checker.Check
+	for _, p := range s.pools {
+		for _, server := range p.servers {
+			checks = append(checks, server.checks...)
+		}
+	}
+	s.runner.Set(checks, s.states)
+}
+
+// report receives the result of a check.
+func (s *Set) report(r checker.Report) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if _, ok := s.states[r.Key]; !ok {
+		return // a reload has removed the check
+	}
+	s.states[r.Key] = r.State
+	for _, p := range s.pools {
+		if slices.ContainsFunc(p.servers, func(server *Server) bool { return slices.Contains(server.keys, r.Key) }) {
+			s.evaluatePool(p, p.servers, p.sorry)
+		}
+	}
+}
+
+// evaluate recomputes all pools. The caller holds s.mu.
+func (s *Set) evaluate() {
+	s.ramping = false
+	for _, p := range s.pools {
+		s.evaluatePool(p, p.servers, p.sorry)
+	}
+}
+
+// evaluatePool computes the health and weight of the given servers, and makes them the pool's in one step.
+func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
+	now := time.Now()
+	was := pool.State{Quorum: p.quorum, Sorry: p.sorryServes, Servers: make([]pool.ServerState, len(servers))}
+	verdicts, ramps := make([]pool.Verdict, len(servers)), make([]int, len(servers))
+	for i, server := range servers {
+		o := s.override(server)
+		verdicts[i] = pool.Verdict{Alive: true, Override: pool.Override{Disabled: o.Disabled, Weight: o.Weight}}
+		for j, key := range server.keys {
+			verdicts[i].AddCheck(&server.checks[j], s.states[key])
+		}
+		was.Servers[i] = server.state
+		ramps[i], server.rampStart = pool.Ramp(now, server.rampStart, server.settings.SlowStart, server.state, verdicts[i].Alive)
+		s.ramping = s.ramping || ramps[i] > 0
+	}
+	if p.virtual.Sorry = nil; sorry != nil {
+		p.virtual.Sorry = &config.RealServer{}
+	}
+	is, changes := pool.Next(&p.virtual, was, verdicts)
+	if is.Quorum != p.quorum || p.since.IsZero() {
+		p.since = now
+	}
+	p.quorum, p.sum = is.Quorum, is.Sum
+
+	p.mu.Lock()
+	p.setServers(servers, sorry)
+	p.sorryServes = is.Sorry
+	for i, server := range servers {
+		server.state, server.backup = is.Servers[i], server.settings.Backup
+		server.takesCookies = server.state.Alive && !Out(s.override(server))
+		if server.share = int64(server.state.Weight) * int64(cmp.Or(ramps[i], fullShare)); !server.state.Alive || server.share == 0 {
+			server.share, server.credit = 0, 0
+		}
+	}
+	p.dispatch(true)
+	p.mu.Unlock()
+
+	for _, c := range changes {
+		s.emitChange(p, c)
+	}
+}
+
+// setServers replaces the pool's servers. The caller holds Set.mu and p.mu.
+func (p *Pool) setServers(servers []*Server, sorry *Server) {
+	all := servers
+	if sorry != nil {
+		all = append(slices.Clip(servers), sorry)
+	}
+	for _, s := range all {
+		s.maxConn = s.settings.MaxConn
+	}
+	if !slices.Equal(all, p.all) {
+		for _, s := range p.all {
+			if !slices.Contains(all, s) {
+				close(s.gone)
+			}
+		}
+	}
+	p.servers, p.sorry, p.all = servers, sorry, all
+}
+
+// downReason returns why the first of a server's failing checks fails.
+func downReason(server *Server, states map[checker.Key]checker.State) string {
+	for i, key := range server.keys {
+		if state := states[key]; !state.Up {
+			return string(server.checks[i].Kind) + ": " + cmp.Or(state.Last.Reason, "no result yet")
+		}
+	}
+	return ""
+}

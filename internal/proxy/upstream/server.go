@@ -1,0 +1,93 @@
+package upstream
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"net/netip"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/drover-lvs/drover/internal/config/pool"
+	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// A Server is one address of a pool. It keeps its identity over reloads.
+type Server struct {
+	Addr netip.AddrPort
+	Host string // as the configuration has it: an address or a DNS name
+
+	pool    *Pool
+	address string
+	cookie  string
+	seed    uint64 // for consistent hashing
+	gone    chan struct{}
+
+	// Set.mu protects these.
+	settings  *model.Server
+	checks    []checker.Check
+	keys      []checker.Key // of checks
+	state     pool.ServerState
+	rampStart time.Time
+
+	// Pool.mu protects these.
+	backup             bool
+	takesCookies       bool  // clients with its cookie stay, even if its share is 0
+	share              int64 // its weight in thousandths, so that slow start works for weight 1
+	maxConn, active    int
+	credit             int64 // for smooth round robin
+	requests, failures uint64
+	refusing           time.Time // since when it refuses connections; zero if it accepts them
+	avoidUntil         time.Time
+}
+
+func newServer(p *Pool, host string, addr netip.AddrPort) *Server {
+	s := &Server{Addr: addr, Host: host, pool: p, address: addr.String(), gone: make(chan struct{})}
+	s.seed = xxhash.Sum64String(s.address)
+	return s
+}
+
+// cookieOf returns the value of the persistence cookie for a server. Every node computes the same one.
+func cookieOf(pool string, addr netip.AddrPort) string {
+	sum := sha256.Sum256([]byte(pool + " " + addr.String()))
+	return base64.RawURLEncoding.EncodeToString(sum[:12])
+}
+
+// Address returns Addr as text.
+func (s *Server) Address() string { return s.address }
+
+// Cookie returns the value of the persistence cookie that leads to this server. It is empty for a sorry server.
+func (s *Server) Cookie() string { return s.cookie }
+
+// Gone returns a channel that is closed when the server has left its pool.
+func (s *Server) Gone() <-chan struct{} { return s.gone }
+
+func (s *Server) full() bool { return s.maxConn > 0 && s.active >= s.maxConn }
+
+// An Outcome is how a request to a server ended.
+type Outcome int
+
+// The outcomes.
+const (
+	Answered Outcome = iota // with any status
+	Refused                 // the connection or its TLS handshake failed
+	Failed                  // the connection broke or timed out later
+	Canceled                // the client left
+)
+
+// Release ends a request. Call it exactly once for each server that Pick returned.
+func (s *Server) Release(o Outcome) {
+	p := s.pool
+	p.mu.Lock()
+	s.active--
+	if o == Refused || o == Failed {
+		s.failures++
+	}
+	changed := (o == Answered || o == Refused) && s.setRefusing(o == Refused)
+	p.dispatch(changed)
+	p.mu.Unlock()
+	if changed {
+		s.emitRefusing(o == Refused)
+	}
+}

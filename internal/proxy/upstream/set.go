@@ -1,0 +1,161 @@
+// Package upstream holds the pools of the layer-7 proxy, and picks a server for each request. Health checks, weights,
+// quorum and slow start are the director's (packages checker and pool).
+package upstream
+
+import (
+	"context"
+	"maps"
+	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
+)
+
+// tick is how often slow starts advance and overrides expire.
+const tick = 250 * time.Millisecond
+
+// Options configure a Set. The zero value is usable.
+type Options struct {
+	Emit   func(status.Event) // must not block, or call the Set
+	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
+	Memory Memory // what an earlier process knew
+}
+
+// Memory is what a Set has learned, for the process that replaces this one.
+type Memory struct {
+	Checks    map[checker.Key]checker.State `json:"checks,omitempty"`
+	Addresses map[string][]netip.Addr       `json:"addresses,omitempty"`
+}
+
+// A Set is the pools of a proxy. Any goroutine may call its methods.
+type Set struct {
+	options Options
+	byName  atomic.Pointer[map[string]*Pool]
+
+	mu        sync.Mutex // protects what follows; taken before a Pool's
+	pools     []*Pool
+	names     map[string]*name
+	states    map[checker.Key]checker.State
+	overrides map[status.ServerID]status.Override
+	runner    *checker.Runner // nil unless Run runs
+	ramping   bool            // a server may be in slow start
+}
+
+// New returns a Set without pools.
+func New(o Options) *Set {
+	if o.Emit == nil {
+		o.Emit = func(status.Event) {}
+	}
+	if o.Lookup == nil {
+		o.Lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {
+			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		}
+	}
+	s := &Set{options: o, names: map[string]*name{}, states: map[checker.Key]checker.State{}, overrides: map[status.ServerID]status.Override{}}
+	maps.Copy(s.states, o.Memory.Checks)
+	for host, addrs := range o.Memory.Addresses {
+		s.names[host] = &name{addrs: addrs}
+	}
+	s.byName.Store(&map[string]*Pool{})
+	return s
+}
+
+// Pool returns the pool with the given name, or nil.
+func (s *Set) Pool(name string) *Pool { return (*s.byName.Load())[name] }
+
+// Set replaces the pools. Pools and servers that stay keep their state. It waits up to two seconds for the addresses of new
+// names.
+func (s *Set) Set(pools []model.Pool) { s.Prepare(pools).Commit() }
+
+// A Change is a new list of pools that is not in effect yet.
+type Change struct {
+	set      *Set
+	settings []model.Pool
+	byName   map[string]*Pool
+	found    map[string]answer
+}
+
+// Prepare does the slow part of Set, and changes nothing. Don't prepare a change while another is yet to be committed.
+func (s *Set) Prepare(pools []model.Pool) *Change {
+	c := &Change{set: s, settings: pools, byName: make(map[string]*Pool, len(pools))}
+	for i := range pools {
+		p := s.Pool(pools[i].Name)
+		if p == nil {
+			p = &Pool{name: pools[i].Name, emit: s.options.Emit}
+			p.settings.Store(&pools[i])
+		}
+		c.byName[p.name] = p
+	}
+	c.found = s.lookUp(context.Background(), s.unknown(hostNames(pools)))
+	return c
+}
+
+// Pool returns the pool that will have the given name, or nil.
+func (c *Change) Pool(name string) *Pool { return c.byName[name] }
+
+// Commit puts the change into effect. A pool that is removed keeps its servers for the requests that still use it.
+func (c *Change) Commit() {
+	s := c.set
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.pools {
+		if c.byName[p.name] == nil {
+			for _, server := range p.all {
+				close(server.gone)
+			}
+		}
+	}
+	s.pools = make([]*Pool, len(c.settings))
+	for i := range c.settings {
+		s.pools[i] = c.byName[c.settings[i].Name]
+		s.pools[i].settings.Store(&c.settings[i])
+	}
+	s.keepNames(hostNames(c.settings), c.found)
+	s.rebuild()
+	s.byName.Store(&c.byName)
+}
+
+// Run checks the servers and resolves their names until ctx ends.
+func (s *Set) Run(ctx context.Context) {
+	runner := checker.New(s.report)
+	s.mu.Lock()
+	s.runner = runner
+	s.runChecks()
+	s.mu.Unlock()
+
+	var loops sync.WaitGroup
+	loops.Go(func() { s.resolve(ctx) })
+	loops.Go(func() { s.probeRefusing(ctx) })
+	for sleep.For(ctx, tick) == nil {
+		s.mu.Lock()
+		if expired := s.expireOverrides(time.Now()); expired || s.ramping {
+			s.evaluate()
+		}
+		s.mu.Unlock()
+	}
+	loops.Wait()
+
+	s.mu.Lock()
+	s.runner = nil
+	s.mu.Unlock()
+	runner.Close()
+}
+
+// Memory returns what the Set has learned.
+func (s *Set) Memory() Memory {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	m := Memory{Checks: maps.Clone(s.states), Addresses: map[string][]netip.Addr{}}
+	for host, n := range s.names {
+		if n.err == nil || len(n.addrs) > 0 {
+			m.Addresses[host] = n.addrs
+		}
+	}
+	return m
+}

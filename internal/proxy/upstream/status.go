@@ -1,0 +1,136 @@
+package upstream
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/net/checker"
+)
+
+// A PoolStatus is the status of a pool. Its JSON is a stable interface.
+type PoolStatus struct {
+	Name      string              `json:"name"`
+	Scheduler string              `json:"scheduler"`
+	Quorum    bool                `json:"quorum"` // by checks and overrides
+	Since     time.Time           `json:"since"`  // when Quorum last changed
+	Sum       int                 `json:"weight_sum"`
+	Needed    int                 `json:"quorum_needed"`
+	Queued    int                 `json:"queued"`             // requests that wait for a server
+	LastFull  time.Time           `json:"last_full,omitzero"` // when a request last found no room
+	Sorry     *status.SorryStatus `json:"sorry_server,omitempty"`
+	Servers   []ServerStatus      `json:"real_servers"`
+	// SorryRefuses is true if connections to the sorry server fail.
+	SorryRefuses bool `json:"sorry_refuses,omitempty"`
+}
+
+// A ServerStatus is the status of one server of a pool. Alive is false if a check fails or the server refuses connections.
+type ServerStatus struct {
+	status.ServerStatus
+	Host      string `json:"host"` // HOST:PORT as the configuration has it
+	Backup    bool   `json:"backup,omitempty"`
+	Refusing  bool   `json:"refusing,omitempty"`
+	SlowStart bool   `json:"slow_start,omitempty"`
+	Share     int64  `json:"share"`  // its weight in thousandths
+	Active    int    `json:"active"` // requests in progress
+	Requests  uint64 `json:"requests"`
+	Failures  uint64 `json:"failures"` // requests that it has not answered
+}
+
+// Serves reports whether the server takes new clients.
+func (s *ServerStatus) Serves() bool { return s.Alive && s.Share > 0 }
+
+// A NameStatus is a DNS name whose last lookup has failed.
+type NameStatus struct {
+	Name      string    `json:"name"`
+	Error     string    `json:"error"`
+	Since     time.Time `json:"since"`
+	Addresses int       `json:"addresses"` // how many of an earlier lookup are still in use
+}
+
+// Status returns the status of all pools, and the names that can't be resolved.
+func (s *Set) Status() ([]PoolStatus, []NameStatus) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	states := maps.Clone(s.states)
+	if s.runner != nil { // it has the results that changed nothing too
+		maps.Copy(states, s.runner.States())
+	}
+	shared := map[checker.Key]int{}
+	for _, p := range s.pools {
+		for _, server := range p.servers {
+			for _, key := range server.keys {
+				shared[key]++
+			}
+		}
+	}
+	pools := make([]PoolStatus, len(s.pools))
+	for i, p := range s.pools {
+		pools[i] = s.poolStatus(p, states, shared)
+	}
+	var names []NameStatus
+	for _, host := range slices.Sorted(maps.Keys(s.names)) {
+		if n := s.names[host]; n.err != nil {
+			names = append(names, NameStatus{Name: host, Error: n.err.Error(), Since: n.since, Addresses: len(n.addrs)})
+		}
+	}
+	return pools, names
+}
+
+// PoolStatus returns the status of one pool without the details of its checks, and whether the pool exists.
+func (s *Set) PoolStatus(name string) (PoolStatus, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.Pool(name); p != nil {
+		return s.poolStatus(p, s.states, nil), true
+	}
+	return PoolStatus{}, false
+}
+
+func (s *Set) poolStatus(p *Pool, states map[checker.Key]checker.State, shared map[checker.Key]int) PoolStatus {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	ps := PoolStatus{
+		Name: p.name, Scheduler: string(p.Config().Scheduler), Quorum: p.quorum, Since: p.since, Sum: p.sum, Needed: max(p.Config().Quorum, 1),
+		Queued: p.queue.Len(), LastFull: p.lastFull, Servers: make([]ServerStatus, len(p.servers)),
+	}
+	serving := false
+	for i, server := range p.servers {
+		ps.Servers[i] = s.serverStatus(server, states, shared)
+		serving = serving || ps.Servers[i].Serves()
+	}
+	if p.sorry != nil {
+		ps.Sorry = &status.SorryStatus{Name: p.sorry.address, Serves: p.sorryServes || !serving}
+		ps.SorryRefuses = !p.sorry.refusing.IsZero()
+	}
+	return ps
+}
+
+func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State, shared map[checker.Key]int) ServerStatus {
+	ss := ServerStatus{
+		Host: written(server.settings), Backup: server.backup, Refusing: !server.refusing.IsZero(), SlowStart: !server.rampStart.IsZero(),
+		Share: server.share, Active: server.active, Requests: server.requests, Failures: server.failures,
+	}
+	ss.ServerStatus = status.ServerStatus{
+		Name: server.address, Address: server.Addr, Forwarding: "Proxy", Alive: server.state.Alive, Configured: int32(server.settings.Weight),
+		Weight: int32((server.share + fullShare - 1) / fullShare), Checks: make([]status.CheckStatus, len(server.keys)),
+	}
+	for i, key := range server.keys {
+		ss.Checks[i] = status.NewCheckStatus(&server.checks[i], states[key], shared[key])
+		if states[key].Since.After(ss.Since) {
+			ss.Since = states[key].Since
+		}
+	}
+	switch {
+	case !ss.Alive:
+		ss.Reason = cmp.Or(downReason(server, states), downReason(server, s.states))
+	case ss.Refusing:
+		ss.Alive, ss.Weight, ss.Reason, ss.Since = false, 0, refusingReason, server.refusing
+	}
+	if o := s.override(server); !o.Empty() {
+		ss.Override = &o
+	}
+	return ss
+}
