@@ -30,7 +30,7 @@ func newLabCommand(env *environment) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newLabUp(env), newLabDown(env), newLabStatus(env), newLabExec(env), newLabCurl(env), newLabStop(), newLabStart(), newLabServe())
-	cmd.AddCommand(newLabConsole(env), newLabRelay(), newLabVisit())
+	cmd.AddCommand(newLabConsole(env), newLabRelay(), newLabVisit(), newLabBreak(env), newLabMend(env))
 	return cmd
 }
 
@@ -85,7 +85,9 @@ Layouts of mode tun:
 The lab starts without virtual services. Add them as on any director:
   drover lab exec director -- ipvsadm -A -t 192.0.2.100:80 -s rr
 Or give the lab a keepalived.conf with --config. Its director then runs "drover
-director" with this file, which also sets the default of --mode.
+director" with this file, which also sets the default of --mode. With
+--services, the lab writes that file itself: a service on port 80 with health
+checks, in which "drover lab break" makes common mistakes.
 
 With --directors 2, the lab has director1 and director2. Both run "drover
 director", and share the VIPs by VRRP, and with NAT also the servers' gateway
@@ -139,6 +141,7 @@ this machine reaches it through the VIP at the address that is printed.`,
 	cmd.Flags().IntVar(&cfg.MTU, "mtu", 1500, "MTU of the links, up to 9000 bytes")
 	cmd.Flags().StringVar(&server, "server", "drover", "program on the real servers: drover or nginx; with --lamp, apache or nginx")
 	cmd.Flags().StringVar(&file, "config", "", "keepalived.conf for the director")
+	cmd.Flags().BoolVar(&cfg.Services, "services", false, "run the director with a service on port 80 and health checks")
 	cmd.Flags().IntVar(&cfg.Directors, "directors", 1, "number of directors: 1, or 2 that share the VIPs")
 	cmd.Flags().BoolVar(&cfg.Console, "console", false, "add the monitor for your browser, agents and some traffic")
 	site.add(cmd)
@@ -221,7 +224,7 @@ func newLabStatus(env *environment) *cobra.Command {
 // newLabServe returns the hidden command that `lab up` runs on the real servers.
 func newLabServe() *cobra.Command {
 	return &cobra.Command{
-		Use:    "serve NAME",
+		Use:    "serve NAME [ADDRESS:PORT...]",
 		Hidden: true,
 		RunE:   func(_ *cobra.Command, args []string) error { return labError(lab.ServeCommand(args)) },
 	}

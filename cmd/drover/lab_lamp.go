@@ -33,7 +33,7 @@ func (f *lampFlags) add(cmd *cobra.Command) {
 func (f *lampFlags) check(cmd *cobra.Command) error {
 	others, reason := []string{"servers", "combined", "app", "debian"}, "needs --lamp"
 	if f.wanted {
-		others = []string{"mode", "layout", "family", "mtu", "config", "directors"}
+		others = []string{"mode", "layout", "family", "mtu", "config", "services", "directors"}
 		reason = "does not go with --lamp, which takes --server, --servers and --combined"
 	}
 	for _, name := range others {

@@ -48,6 +48,10 @@ func TestLabWrongInput(t *testing.T) {
 		{"lab exec director --", `lab exec: expected NODE -- COMMAND, such as director -- ipvsadm -Ln`},
 		{"lab curl --count 0", `--count 0: expected 1 or more`},
 		{"lab curl / /x", `lab curl: expected at most one path, got "/ /x"`},
+		{"lab break no-vpi", `unknown mistake "no-vpi" (did you mean no-vip?)`},
+		{"lab break everything", `unknown mistake "everything": drover lab break lists them`},
+		{"lab break no-vip no-tunnel", `lab break: expected at most one mistake, got "no-vip no-tunnel"`},
+		{"lab mend no-vip", `drover lab mend takes no arguments, got "no-vip"`},
 		{"lab serve", `wrong lab configuration: lab serve: expected one name`},
 	} {
 		t.Run(test.line, func(t *testing.T) {
@@ -67,6 +71,8 @@ func TestLabNotUp(t *testing.T) {
 		{"lab down", "0 lab \"nolab\" is not up\n"},
 		{"lab status", "1 drover: lab \"nolab\" is not up\n"},
 		{"lab exec --name nolab rs1 true", "1 drover: lab \"nolab\" is not up\n"},
+		{"lab mend", "1 drover: lab \"nolab\" is not up\n"},
+		{"lab break nat-ftp", "1 drover: lab \"nolab\" is not up; build it with:\n  drover lab up --name nolab --services --mode nat\n"},
 		{"lab curl", "1 drover: lab \"nolab\" is not up\n"},
 	} {
 		t.Run(test.line, func(t *testing.T) {

@@ -107,6 +107,9 @@ type Config struct {
 	Keepalived string `json:"keepalived,omitempty"`
 	// OwnVRRP says that Keepalived has the virtual routers of two directors. Without, the lab makes them.
 	OwnVRRP bool `json:"own_vrrp,omitempty"`
+	// Services makes each director run a keepalived.conf that the lab writes: a service on port 80 of each VIP, with
+	// all real servers and their health checks.
+	Services bool `json:"services,omitempty"`
 	// Console gives each director a console that the host can reach, each server an agent, and the client some traffic.
 	Console bool `json:"console,omitempty"`
 	// LAMP makes the nodes Debian machines, for package lamp to set up.
@@ -165,6 +168,9 @@ func (c Config) complete() (Config, error) {
 	}
 	if c.Directors < 1 || c.Directors > len(Directors) {
 		return c, fmt.Errorf("%w: %d directors: expected 1 or %d", ErrConfig, c.Directors, len(Directors))
+	}
+	if c.Services && c.Keepalived != "" {
+		return c, fmt.Errorf("%w: expected the lab's services or a keepalived.conf, not both", ErrConfig)
 	}
 	return c, nil
 }

@@ -91,6 +91,8 @@ func (l *Lab) firstFamily() Family {
 // include of Config.Keepalived or else two example services.
 func (l *Lab) siteBody() (text string) {
 	switch c := l.Config; {
+	case c.Services:
+		return c.services()
 	case c.Directors > 1 && !c.OwnVRRP:
 		text = c.vrrp()
 	case c.Keepalived != "":

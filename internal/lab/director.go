@@ -20,14 +20,14 @@ import (
 const directorLimit = 90 * time.Second
 
 // startDirectors runs `drover director` on each director node, if the lab has a configuration file for directors. For two
-// directors, it first writes their VRRP configuration, unless Config.OwnVRRP or Config.Console is set.
+// directors, it first writes their VRRP configuration, unless their own files have it.
 func (l *Lab) startDirectors(ctx context.Context) error {
-	if l.Config.Directors > 1 && !l.Config.OwnVRRP && !l.Config.Console {
+	if l.Config.Directors > 1 && !l.Config.OwnVRRP && !l.Config.Console && !l.Config.Services {
 		if err := os.WriteFile(l.vrrpFile(), []byte(l.Config.vrrp()), 0o644); err != nil {
 			return fmt.Errorf("write the virtual routers: %w", err)
 		}
 	}
-	if l.directorFile(Director) == "" {
+	if l.DirectorFile(Director) == "" {
 		return nil
 	}
 	for _, director := range l.Topology.directors {
@@ -40,9 +40,9 @@ func (l *Lab) startDirectors(ctx context.Context) error {
 
 func (l *Lab) vrrpFile() string { return filepath.Join(l.folder, "vrrp.conf") }
 
-// directorFile returns the path of a director's configuration file, or "" if the lab runs no director.
-func (l *Lab) directorFile(node string) string {
-	if l.Config.Console {
+// DirectorFile returns the path of a director's configuration file, or "" if the lab runs no director.
+func (l *Lab) DirectorFile(node string) string {
+	if l.Config.Console || l.Config.Services {
 		return l.nodeFile(node, "conf")
 	}
 	if l.Config.Directors > 1 && !l.Config.OwnVRRP {
@@ -53,6 +53,10 @@ func (l *Lab) directorFile(node string) string {
 
 // startDirector starts a director, and waits until it sends READY=1 as it would to systemd (sd_notify(3)).
 func (l *Lab) startDirector(ctx context.Context, director string) error {
+	return l.startDirectorWith(ctx, director, l.DirectorFile(director))
+}
+
+func (l *Lab) startDirectorWith(ctx context.Context, director, file string) error {
 	path := filepath.Join(l.folder, director+".notify")
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) { // left by an earlier director
 		return err
@@ -62,7 +66,7 @@ func (l *Lab) startDirector(ctx context.Context, director string) error {
 		return err
 	}
 	defer socket.Close()
-	cmd := exec.Command(l.Config.Program, "director", "-l", "-f", l.directorFile(director))
+	cmd := exec.Command(l.Config.Program, "director", "-l", "-f", file)
 	if l.Config.Directors > 1 {
 		cmd.Args = append(cmd.Args, "-i", director)
 	}

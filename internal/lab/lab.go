@@ -37,8 +37,8 @@ type Lab struct {
 // Up builds a lab: namespaces, links, addresses, VIPs, and a server process on each real server. The director gets the
 // VIPs, and in modes DR and TUN the servers do too.
 //
-// `drover director` runs only if the lab has a keepalived.conf, consoles, or two directors, which need VRRP for the
-// VIPs. Otherwise Up loads no data path and adds no services.
+// `drover director` runs only if the lab has a keepalived.conf, services, consoles, or two directors, which need VRRP for
+// the VIPs. Otherwise Up loads no data path and adds no services.
 //
 // If Up fails or ctx ends, it removes what it has made. Its errors may wrap ErrConfig and ErrUp.
 func Up(ctx context.Context, cfg Config) (_ *Lab, err error) {
@@ -113,6 +113,8 @@ func (l *Lab) build(ctx context.Context) error {
 		steps = append(steps, l.makeDisks, l.startSiteRelay)
 	case l.Config.Console:
 		steps = append(steps, l.placeVIPs, l.startServers, l.writeSite, l.startAgents, l.startDirectors, l.startConsoles)
+	case l.Config.Services:
+		steps = append(steps, l.placeVIPs, l.startServers, l.writeServices, l.startDirectors)
 	default:
 		steps = append(steps, l.placeVIPs, l.startServers, l.startDirectors)
 	}
@@ -168,6 +170,9 @@ func (l *Lab) createNode(ctx context.Context, node string) error {
 	l.namespaces[l.Namespace(node)] = cookie
 	return l.save(ctx)
 }
+
+// Folder returns the folder of the lab's state, which Down removes.
+func (l *Lab) Folder() string { return l.folder }
 
 // Namespace returns the name of a node's network namespace.
 func (l *Lab) Namespace(node string) string { return l.Config.Name + "-" + node }

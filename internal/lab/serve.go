@@ -30,14 +30,15 @@ const ServerHeader = "X-Server"
 // maxBytes bounds what /bytes/N sends.
 const maxBytes = 1 << 30
 
-// ServeCommand is the program behind `drover lab serve NAME`: it serves until SIGTERM.
+// ServeCommand is the program behind `drover lab serve NAME [ADDRESS:PORT...]`: it serves until SIGTERM. The
+// addresses replace the default TCP ports.
 func ServeCommand(args []string) error {
-	if len(args) != 1 {
+	if len(args) == 0 {
 		return fmt.Errorf("%w: lab serve: expected one name", ErrConfig)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
-	return serve(ctx, args[0], func() {
+	return serve(ctx, args[0], args[1:], func() {
 		var file syscall.Stat_t
 		if syscall.Fstat(readyFD, &file) != nil || file.Mode&syscall.S_IFMT != syscall.S_IFIFO {
 			return // started by hand: that descriptor is one of our own
@@ -48,17 +49,27 @@ func ServeCommand(args []string) error {
 	})
 }
 
-// serve answers HTTP on tcpPorts and echoes UDP on udpPort, on all addresses, until ctx ends. ready
-// is called once everything listens.
-func serve(ctx context.Context, name string, ready func()) error {
+// serve answers HTTP on addresses, or else on tcpPorts, and echoes UDP on udpPort, until ctx ends. An address with port
+// 21 answers FTP. ready is called once everything listens.
+func serve(ctx context.Context, name string, addresses []string, ready func()) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	server := &http.Server{Handler: Handler(name), ReadHeaderTimeout: 10 * time.Second}
 	defer server.Close()
-	for _, port := range tcpPorts {
-		listener, err := net.Listen("tcp", ":"+strconv.Itoa(port))
+	if len(addresses) == 0 {
+		for _, port := range tcpPorts {
+			addresses = append(addresses, ":"+strconv.Itoa(port))
+		}
+	}
+	for _, address := range addresses {
+		listener, err := net.Listen("tcp", address)
 		if err != nil {
 			return fmt.Errorf("serve HTTP: %w", err)
+		}
+		defer listener.Close()
+		if listener.Addr().(*net.TCPAddr).Port == ftpPort {
+			go func() { cancel(serveFTP(listener, name)) }()
+			continue
 		}
 		go func() { cancel(server.Serve(listener)) }()
 	}

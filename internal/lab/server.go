@@ -34,12 +34,16 @@ func (l *Lab) startServers(ctx context.Context) error {
 
 // startBuiltin runs `drover lab serve` on rs, and waits until it reports on file descriptor 3, a pipe, that it listens.
 func (l *Lab) startBuiltin(ctx context.Context, rs string) error {
+	return l.startBuiltinOn(ctx, rs, nil)
+}
+
+func (l *Lab) startBuiltinOn(ctx context.Context, rs string, addresses []string) error {
 	ready, readyPipe, err := os.Pipe()
 	if err != nil {
 		return err
 	}
 	defer ready.Close()
-	cmd := exec.Command(l.Config.Program, "lab", "serve", rs)
+	cmd := exec.Command(l.Config.Program, append([]string{"lab", "serve", rs}, addresses...)...)
 	cmd.ExtraFiles = []*os.File{readyPipe}
 	err = l.startProcess(ctx, rs, cmd)
 	readyPipe.Close()
@@ -108,18 +112,22 @@ func (l *Lab) StopServer(ctx context.Context, node string) error {
 		if l.Config.LAMP != nil {
 			return l.powerOff(node)
 		}
-		var failed error
-		for _, p := range l.processes {
-			if p.Node == node {
-				failed = errors.Join(failed, p.stop())
-			}
-		}
-		if failed != nil {
-			return failed
-		}
-		l.forget(node)
-		return l.save(ctx)
+		return l.stopProcesses(ctx, node)
 	})
+}
+
+func (l *Lab) stopProcesses(ctx context.Context, node string) error {
+	var failed error
+	for _, p := range l.processes {
+		if p.Node == node {
+			failed = errors.Join(failed, p.stop())
+		}
+	}
+	if failed != nil {
+		return failed
+	}
+	l.forget(node)
+	return l.save(ctx)
 }
 
 // StartServer starts the process of a real server or of a director, unless it runs already. In a LAMP lab, it begins to
@@ -152,7 +160,7 @@ func (l *Lab) Stoppable() []string {
 	switch {
 	case l.Config.LAMP != nil:
 		return l.Machines()
-	case l.directorFile(Director) != "":
+	case l.DirectorFile(Director) != "":
 		return slices.Concat(Servers, l.Topology.directors)
 	}
 	return Servers
@@ -162,6 +170,11 @@ func (l *Lab) changeServer(node string, change func() error) error {
 	if known := l.Stoppable(); !slices.Contains(known, node) {
 		return fmt.Errorf("%w: server %q: expected %s", ErrConfig, node, join(known))
 	}
+	return l.locked(change)
+}
+
+// locked calls change under the lab's lock, with the current state.
+func (l *Lab) locked(change func() error) error {
 	unlock, err := l.lock()
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 )
 
 // The nodes. Node N of lab L is the network namespace L-N. Segment holds the networks' bridges.
@@ -171,6 +172,9 @@ func (t *Topology) Port(node, network string) (Port, bool) {
 	}
 	return Port{}, false
 }
+
+// DirectorNodes returns the nodes that balance.
+func (t *Topology) DirectorNodes() []string { return slices.Clone(t.directors) }
 
 // VIP returns the virtual address of family f, V4 or V6, or the zero Addr if the lab has none.
 func (t *Topology) VIP(f Family) netip.Addr {

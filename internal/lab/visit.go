@@ -29,7 +29,7 @@ func (l *Lab) Visit(ctx context.Context) {
 	var all sync.WaitGroup
 	for i := range visitors {
 		port := tcpPorts[0]
-		if i%4 == 0 && l.Config.LAMP == nil && l.Config.Keepalived == "" {
+		if i%4 == 0 && l.Config.LAMP == nil && l.Config.Keepalived == "" && !l.Config.Services {
 			port = tcpPorts[1]
 		}
 		all.Go(func() { l.visit(ctx, netip.AddrPortFrom(l.Topology.VIPs[0], uint16(port)).String()) })

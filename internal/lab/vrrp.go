@@ -13,7 +13,7 @@ vrrp_instance VI_%[1]s {
     interface eth0
     virtual_router_id %[2]d
     version 3
-    advert_int 0.1
+    advert_int %[5]s
     @director1 priority 150
     @director2 priority 100
     virtual_ipaddress {
@@ -36,6 +36,10 @@ func (c Config) vrrp() string {
 		fmt.Fprintf(&text, "include %s\n", c.Keepalived)
 	}
 	t := plan(c)
+	interval := "0.1"
+	if c.Services { // people study this lab, so a busy machine must not move its VIPs
+		interval = "0.5"
+	}
 	var members []string
 	for i, vip := range t.VIPs {
 		name, addresses := "4", fmt.Sprintf("        %v\n", vip)
@@ -46,8 +50,11 @@ func (c Config) vrrp() string {
 		if i < len(t.Gateways) && t.Gateways[i] != vip {
 			back = fmt.Sprintf(vrrpBack, t.Gateways[i])
 		}
-		fmt.Fprintf(&text, vrrpInstance, name, 51+i, addresses, back)
+		fmt.Fprintf(&text, vrrpInstance, name, 51+i, addresses, back, interval)
 		members = append(members, "VI_"+name)
+	}
+	if c.Services && len(members) == 1 { // a sync group would ignore the weights of trackers
+		return text.String()
 	}
 	fmt.Fprintf(&text, "\nvrrp_sync_group VIPS {\n    group {\n        %s\n    }\n}\n", strings.Join(members, "\n        "))
 	return text.String()

@@ -1,0 +1,38 @@
+package lab
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+)
+
+// writeServices writes the keepalived.conf of each director of a lab with Config.Services.
+func (l *Lab) writeServices(context.Context) error {
+	for _, node := range l.Topology.directors {
+		text := fmt.Sprintf("global_defs {\n    router_id %s\n}\n%s", node, l.Config.services())
+		if err := os.WriteFile(l.DirectorFile(node), []byte(text), 0o644); err != nil {
+			return fmt.Errorf("write the services: %w", err)
+		}
+	}
+	return nil
+}
+
+// services returns the VRRP instances of two directors, and a virtual server for each VIP.
+func (c Config) services() (text string) {
+	if c.Directors > 1 {
+		text = c.vrrp()
+	}
+	t := plan(c)
+	for _, family := range []Family{V4, V6} {
+		if !t.VIP(family).IsValid() {
+			continue
+		}
+		var servers strings.Builder
+		for _, rs := range Servers {
+			fmt.Fprintf(&servers, siteServer, t.Addr(rs, family), tcpPorts[0], 1)
+		}
+		text += fmt.Sprintf(siteService, t.VIP(family), tcpPorts[0], strings.ToUpper(string(c.Mode)), "rr", &servers)
+	}
+	return text
+}
