@@ -103,6 +103,8 @@ var layers = []layer{
 	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/keyword", "proxy/model", "proxy/route"}},
 	{"proxy/cache", []string{"proxy/model", "proxy/route"}},
 	{"proxy/upstream", []string{"sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
+	{"proxy/http1", nil},
+	{"proxy/forward", []string{"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
 		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "proxy/model",

@@ -1,0 +1,64 @@
+package forward
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// identifyClient finds the client's address and scheme. Only a trusted proxy can name others than the connection's.
+func (x *exchange) identifyClient() {
+	q, header := &x.request, x.Request.Header
+	q.Client, q.ForwardedFor, q.Scheme = x.peer.remote, x.peer.ip, "http"
+	if x.Request.TLS != nil {
+		q.Scheme = "https"
+	}
+	if x.trusted = x.config.trusts(q.Client.Addr()); x.trusted {
+		if chain := strings.Join(header["X-Forwarded-For"], ", "); chain != "" {
+			q.Client, q.ForwardedFor = x.config.clientIn(chain, q.Client), chain+", "+x.peer.ip
+		}
+		// The last value is the trusted proxy's own, if it appends to what a client sent.
+		if values := header["X-Forwarded-Proto"]; len(values) > 0 {
+			_, last := cutLast(values[len(values)-1])
+			if scheme := strings.ToLower(last); scheme == "http" || scheme == "https" {
+				q.Scheme = scheme
+			}
+		}
+	}
+	x.Client = q.Client
+}
+
+func (c *Config) trusts(addr netip.Addr) bool {
+	return slices.ContainsFunc(c.trusted, func(p netip.Prefix) bool { return p.Contains(addr) })
+}
+
+// clientIn returns the last address of an X-Forwarded-For list that is no trusted proxy. The client may have made up
+// everything before it.
+func (c *Config) clientIn(chain string, client netip.AddrPort) netip.AddrPort {
+	for chain != "" && c.trusts(client.Addr()) {
+		var last string
+		chain, last = cutLast(chain)
+		hop := parseAddrPort(last)
+		if !hop.IsValid() {
+			break
+		}
+		client = hop
+	}
+	return client
+}
+
+// cutLast splits the last element off a list with commas.
+func cutLast(list string) (rest, last string) {
+	comma := strings.LastIndexByte(list, ',')
+	return list[:max(comma, 0)], strings.TrimSpace(list[comma+1:])
+}
+
+// parseAddrPort reads an address with or without a port. It returns the zero value for anything else.
+func parseAddrPort(text string) netip.AddrPort {
+	a, err := netip.ParseAddrPort(text)
+	if err != nil {
+		addr, _ := netip.ParseAddr(text)
+		a = netip.AddrPortFrom(addr, 0)
+	}
+	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())
+}

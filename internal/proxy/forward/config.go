@@ -1,0 +1,134 @@
+package forward
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+const (
+	defaultTimeout        = time.Minute
+	defaultConnectTimeout = 5 * time.Second
+	maxPage               = 4 << 20 // bytes of a file that is kept in memory
+)
+
+// A Config is a model.Config that is ready to serve.
+type Config struct {
+	table   *route.Table
+	trusted []netip.Prefix
+	pages   map[string]page // by file name
+	pools   map[string]*pool
+	needsID bool
+}
+
+// A page is a fixed body.
+type page struct{ body, contentType string }
+
+// A pool has what it takes to talk to a pool's servers.
+type pool struct {
+	*model.Pool
+	hashHeader string          // canonical
+	tls        *tls.Config     // nil for plain text
+	http2      *http.Transport // nil for HTTP/1.1
+}
+
+// Prepare compiles c, and reads the pages and CA files that it names. It changes nothing.
+func (h *Handler) Prepare(c *model.Config) (*Config, error) {
+	table, err := route.Compile(c)
+	if err != nil {
+		return nil, err
+	}
+	ready := &Config{
+		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"),
+		pages: map[string]page{}, pools: map[string]*pool{},
+	}
+	for _, actions := range table.Actions() {
+		if actions.Answer != nil {
+			if err := ready.readPage(actions.Answer.File); err != nil {
+				return nil, err
+			}
+		}
+		for _, p := range actions.ErrorPages {
+			if err := ready.readPage(p.File); err != nil {
+				return nil, err
+			}
+		}
+	}
+	for i := range c.Pools {
+		if err := ready.addPool(&c.Pools[i]); err != nil {
+			return nil, fmt.Errorf("pool %s: %w", c.Pools[i].Name, err)
+		}
+	}
+	return ready, nil
+}
+
+func (c *Config) readPage(name string) error {
+	if _, ok := c.pages[name]; ok || name == "" {
+		return nil
+	}
+	body, err := readFile(name)
+	if err != nil {
+		return fmt.Errorf("read page: %w", err)
+	}
+	c.pages[name] = page{string(body), cmp.Or(mime.TypeByExtension(filepath.Ext(name)), plainText)}
+	return nil
+}
+
+// readFile reads a regular file of at most maxPage bytes.
+func readFile(name string) ([]byte, error) {
+	file, err := os.OpenFile(name, openFlags, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() || info.Size() > maxPage {
+		return nil, fmt.Errorf("%s: expected a regular file of at most %d MiB", name, maxPage>>20)
+	}
+	return io.ReadAll(io.LimitReader(file, maxPage))
+}
+
+func (c *Config) addPool(m *model.Pool) error {
+	p := &pool{Pool: m, hashHeader: http.CanonicalHeaderKey(m.HashOn.Name)}
+	if m.TLS != nil {
+		p.tls = &tls.Config{
+			ServerName: m.TLS.Name, InsecureSkipVerify: m.TLS.Insecure, NextProtos: []string{"http/1.1"},
+			ClientSessionCache: tls.NewLRUClientSessionCache(0),
+		}
+		if m.Protocol == model.HTTP2 {
+			p.tls.NextProtos = []string{"h2"}
+		}
+		if m.TLS.CAFile != "" {
+			roots, err := readFile(m.TLS.CAFile)
+			if err != nil {
+				return fmt.Errorf("read CA file: %w", err)
+			}
+			if p.tls.RootCAs = x509.NewCertPool(); !p.tls.RootCAs.AppendCertsFromPEM(roots) {
+				return fmt.Errorf("%s: expected certificates in PEM format", m.TLS.CAFile)
+			}
+		}
+	}
+	if m.Protocol == model.HTTP2 {
+		p.http2 = newTransport(m)
+	}
+	c.pools[m.Name] = p
+	return c.readPage(m.SorryPage)
+}
+
+func (c *Config) closeIdle() {
+	for _, p := range c.pools {
+		if p.http2 != nil {
+			p.http2.CloseIdleConnections()
+		}
+	}
+}

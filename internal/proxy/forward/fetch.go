@@ -1,0 +1,186 @@
+package forward
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/upstream"
+)
+
+// An attempt sends the request to one server.
+type attempt struct {
+	w       http.ResponseWriter
+	r       *http.Request
+	pool    *pool
+	servers *upstream.Pool
+	pick    upstream.Request
+	server  *upstream.Server
+	next    *upstream.Server // holds a slot for the following attempt
+
+	outcome  upstream.Outcome
+	received bool // the server has sent something
+}
+
+// errRetryStatus ends an attempt whose response has a status of the pool's RetryOn.
+var errRetryStatus = errors.New("the server's status asks for a retry")
+
+// fetch sends r to the rule's pool, and writes the response to w.
+func (x *exchange) fetch(w http.ResponseWriter, r *http.Request) {
+	a := &x.attempt
+	*a = attempt{w: w, r: r, pool: x.config.pools[x.Pool], servers: x.handler.options.Pools.Pool(x.Pool)}
+	if a.pool == nil || a.servers == nil { // a reload has just removed the pool
+		x.fail(upstream.ErrNoServer)
+		return
+	}
+	x.prepare(r)
+	if x.in.duplex = a.pool.http2 != nil && strings.HasPrefix(firstValue(r.Header, "Content-Type"), "application/grpc"); x.in.duplex {
+		x.in.setDeadline(time.Time{})
+	} else if err := x.in.collect(); err != nil {
+		x.fail(err)
+		return
+	}
+	a.pick.Key = x.hashKey(a.pool)
+	if a.pool.Cookie != "" {
+		a.pick.Cookie, _ = x.request.Cookie(a.pool.Cookie)
+	}
+	var err error
+	for a.next, err = a.servers.Pick(r.Context(), a.pick); a.next != nil; {
+		if err = x.try(); err == nil {
+			return
+		}
+		clear(w.Header())
+		if a.next == nil && x.mayRetry() {
+			x.pickAnother(a.outcome != upstream.Refused)
+		}
+		if a.next != nil {
+			x.Retries++
+		}
+	}
+	x.fail(err)
+}
+
+// try sends the request to the next server. It returns an error only if it has written no final response.
+func (x *exchange) try() (err error) {
+	a := &x.attempt
+	a.server, a.next, a.received, a.outcome = a.next, nil, false, upstream.Failed
+	x.Server = a.server.Addr
+	defer func() {
+		if _, bodyErr := x.in.state(); a.outcome == upstream.Failed && (bodyErr != nil || x.out.err != nil || a.r.Context().Err() != nil) {
+			a.outcome = upstream.Canceled
+		}
+		a.server.Release(a.outcome)
+	}()
+	if a.pool.http2 != nil {
+		err = x.tryHTTP2()
+	} else {
+		err = x.tryHTTP1()
+	}
+	if err == nil || errors.Is(err, errRetryStatus) {
+		a.outcome = upstream.Answered
+	} else if errors.As(err, new(connectError)) {
+		a.outcome = upstream.Refused
+	}
+	return err
+}
+
+// repeatable reports whether the request may be sent again although a server may have got it.
+func (x *exchange) repeatable() bool {
+	method := x.attempt.r.Method
+	return (method == http.MethodGet || method == http.MethodHead) && !x.in.streamed
+}
+
+func (x *exchange) mayRetry() bool {
+	a := &x.attempt
+	return a.outcome == upstream.Refused && !x.in.streamed || a.outcome == upstream.Failed && x.repeatable() && !a.received
+}
+
+// pickAnother reports whether the pool has another server and another attempt for the request, and takes a slot there.
+func (x *exchange) pickAnother(fromBudget bool) bool {
+	a := &x.attempt
+	if x.Retries >= a.pool.Retries || a.r.Context().Err() != nil {
+		return false
+	}
+	a.pick.Tried = append(a.pick.Tried, a.server)
+	a.next, _ = a.servers.Pick(a.r.Context(), a.pick)
+	if a.next != nil && fromBudget && !a.servers.Retry() {
+		a.next.Release(upstream.Canceled)
+		a.next = nil
+	}
+	return a.next != nil
+}
+
+// accept decides on a server's final response, whose headers are in the attempt's writer. It reports false if another
+// server gets the request instead.
+func (x *exchange) accept(status int) bool {
+	a := &x.attempt
+	x.FirstByte = time.Since(x.Start)
+	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.pickAnother(true) {
+		return false
+	}
+	if a.pool.Cookie != "" {
+		if value := a.server.Cookie(); value != "" && value != a.pick.Cookie {
+			if x.out.cookie = a.pool.Cookie + "=" + value + "; Path=/; HttpOnly"; x.request.Scheme == "https" {
+				x.out.cookie += "; Secure"
+			}
+		}
+	}
+	return true
+}
+
+// fail answers a request for which no server has a response.
+func (x *exchange) fail(err error) {
+	a := &x.attempt
+	status, file := http.StatusBadGateway, ""
+	switch _, bodyErr := x.in.state(); {
+	case bodyErr != nil:
+		status, err = statusOfBody(bodyErr), bodyErr
+		if status == StatusClientLeft || status == http.StatusBadRequest && x.Request.Context().Err() != nil {
+			// The client may have closed only its half of the connection, and still read.
+			defer func() { x.Status = StatusClientLeft }()
+			status = http.StatusBadRequest
+		}
+	case a.r.Context().Err() != nil:
+		x.abort(context.Canceled)
+	case !x.Server.IsValid() || a.outcome == upstream.Refused && a.pool.SorryPage != "":
+		status = http.StatusServiceUnavailable
+		a.w.Header().Set("Retry-After", retryAfter)
+		if a.pool != nil {
+			file = a.pool.SorryPage
+		}
+	case errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded):
+		status = http.StatusGatewayTimeout
+	}
+	x.Err = err
+	x.sendError(a.w, status, file)
+}
+
+// hashKey returns the text that picks the server in a pool with a consistent hash.
+func (x *exchange) hashKey(p *pool) string {
+	if p.Scheduler != model.ConsistentHash {
+		return ""
+	}
+	switch p.HashOn.On {
+	case model.Path:
+		return x.Path
+	case model.Query:
+		return x.Path + "?" + x.request.Query
+	case model.Header:
+		if p.hashHeader == "Host" {
+			return x.Request.Host
+		}
+		return firstValue(x.Request.Header, p.hashHeader)
+	case model.Cookie:
+		value, _ := x.request.Cookie(p.HashOn.Name)
+		return value
+	}
+	if !x.trusted {
+		return x.peer.ip
+	}
+	return x.Client.Addr().String()
+}

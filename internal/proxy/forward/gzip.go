@@ -1,0 +1,91 @@
+package forward
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/klauspost/compress/gzip"
+	"golang.org/x/net/http/httpguts"
+)
+
+const minGzip = 256 // bytes; a shorter body gains nothing
+
+// compressors bounds the responses that are compressed at once. Each holds about 1 MB for as long as its client takes,
+// so further responses go out uncompressed.
+var compressors = make(chan struct{}, 64)
+
+var gzipWriters = sync.Pool{New: func() any {
+	w, _ := gzip.NewWriterLevel(nil, 3) // the level is valid
+	return w
+}}
+
+// startGzip compresses the response if it is text and the client accepts gzip.
+func (w *responseWriter) startGzip(status int, h http.Header) {
+	if !hasBody(status) || status == http.StatusPartialContent || !isText(firstValue(h, "Content-Type")) ||
+		len(h["Content-Encoding"]) > 0 || httpguts.HeaderValuesContainsToken(h["Cache-Control"], "no-transform") {
+		return
+	}
+	if length, err := strconv.Atoi(firstValue(h, "Content-Length")); err == nil && length < minGzip {
+		return
+	}
+	if !httpguts.HeaderValuesContainsToken(h["Vary"], "Accept-Encoding") {
+		addHeader(h, "Vary", "Accept-Encoding")
+	}
+	if r := w.x.Request; r.Method == http.MethodHead || !acceptsGzip(r.Header["Accept-Encoding"]) {
+		return
+	}
+	select {
+	case compressors <- struct{}{}:
+	default:
+		return
+	}
+	delete(h, "Content-Length")
+	delete(h, "Accept-Ranges")
+	h["Content-Encoding"] = []string{"gzip"}
+	if tag := firstValue(h, "Etag"); strings.HasPrefix(tag, `"`) {
+		h["Etag"] = []string{"W/" + tag} // the bytes differ: RFC 9110, Section 8.8.1
+	}
+	w.gzip = gzipWriters.Get().(*gzip.Writer)
+	w.gzip.Reset(toClient{w})
+}
+
+func (w *responseWriter) endGzip() {
+	if w.gzip != nil {
+		_ = w.gzip.Close() // the error is in w.err
+	}
+}
+
+func (w *responseWriter) releaseGzip() {
+	if w.gzip != nil {
+		gzipWriters.Put(w.gzip)
+		<-compressors
+	}
+}
+
+// isText reports whether a media type is worth compressing. Event streams are not: they would hold a compressor for hours.
+func isText(contentType string) bool {
+	media, _, _ := strings.Cut(contentType, ";")
+	switch media = strings.ToLower(strings.TrimSpace(media)); media {
+	case "text/event-stream":
+		return false
+	case "application/json", "application/javascript", "application/x-javascript", "application/xml", "application/wasm":
+		return true
+	}
+	return strings.HasPrefix(media, "text/") || strings.HasSuffix(media, "+xml") || strings.HasSuffix(media, "+json")
+}
+
+// acceptsGzip reads Accept-Encoding (RFC 9110, Section 12.5.3).
+func acceptsGzip(values []string) bool {
+	for _, value := range values {
+		for element := range strings.SplitSeq(value, ",") {
+			coding, parameter, _ := strings.Cut(element, ";")
+			if strings.EqualFold(strings.TrimSpace(coding), "gzip") {
+				_, weight, weighted := strings.Cut(parameter, "=")
+				return !weighted || strings.Trim(weight, "0. ") != ""
+			}
+		}
+	}
+	return false
+}

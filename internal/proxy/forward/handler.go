@@ -1,0 +1,151 @@
+// Package forward answers the proxy's requests: it applies the guards and actions of the matching rules, and carries
+// each request to a server and the response back (RFC 9110, Section 7.6).
+package forward
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/http1"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/upstream"
+)
+
+// Options are what a Handler keeps for its whole life.
+type Options struct {
+	Pools *upstream.Set
+	Log   *slog.Logger // nil for no log
+	// Observe is called on each request's goroutine when the request has ended. It must not keep the Record.
+	Observe func(*Record)
+	Cache   Cache // nil for no cache
+	// Dial connects to a server. Nil means by TCP.
+	Dial func(context.Context, netip.AddrPort) (net.Conn, error)
+}
+
+// A Handler serves all listeners of a proxy. Its idle connections and its clients' rates outlive reloads.
+type Handler struct {
+	options Options
+	config  atomic.Pointer[Config]
+	idle    http1.Idle
+	limiter *limiter
+	tunnels atomic.Int64
+	logged  atomic.Int64 // the second of the last logged failure
+
+	closing context.Context
+	close   context.CancelFunc
+}
+
+// New returns a Handler. Call Set before it serves.
+func New(options Options) *Handler {
+	if options.Log == nil {
+		options.Log = slog.New(slog.DiscardHandler)
+	}
+	if options.Dial == nil {
+		options.Dial = func(ctx context.Context, server netip.AddrPort) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", server.String())
+		}
+	}
+	h := &Handler{options: options, limiter: newLimiter()}
+	h.closing, h.close = context.WithCancel(context.Background())
+	return h
+}
+
+// Set makes c the configuration of new requests. Requests in progress keep theirs.
+func (h *Handler) Set(c *Config) {
+	if old := h.config.Swap(c); old != nil {
+		old.closeIdle()
+	}
+}
+
+// Listener returns the http.Handler for one address. Its server should have ConnContext, and neither a ReadTimeout nor
+// a WriteTimeout. ServeHTTP returns only when an upgraded connection has ended.
+func (h *Handler) Listener(l model.Listener) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		x := exchanges.Get().(*exchange)
+		defer x.end()
+		x.begin(h, w, r)
+		x.serve(l.Address)
+		x.out.finish()
+	})
+}
+
+// Tunnels returns the number of upgraded connections, such as WebSockets, that are open.
+func (h *Handler) Tunnels() int { return int(h.tunnels.Load()) }
+
+// Close closes the upgraded connections, and the idle connections to servers.
+func (h *Handler) Close() {
+	h.close()
+	h.idle.Close()
+	if c := h.config.Load(); c != nil {
+		c.closeIdle()
+	}
+}
+
+// logFailure logs at most one failed request a second. The access log and the metrics count them all.
+func (h *Handler) logFailure(r *Record) {
+	if now := time.Now().Unix(); h.logged.Swap(now) == now {
+		return
+	}
+	attributes := []any{"status", r.Status, "host", r.Request.Host, "path", r.Path}
+	if r.Server.IsValid() {
+		attributes = append(attributes, "pool", r.Pool, "server", r.Server)
+	}
+	h.options.Log.Warn("request failed", append(attributes, "error", r.Err)...)
+}
+
+// A peer is what the requests of one client connection share.
+type peer struct {
+	conn          net.Conn // nil without ConnContext
+	remote, local netip.AddrPort
+	ip            string // of remote
+}
+
+type peerKey struct{}
+
+// ConnContext is the http.Server's ConnContext. It does not wait for the connection.
+func ConnContext(ctx context.Context, conn net.Conn) context.Context {
+	return context.WithValue(ctx, peerKey{}, &lazyPeer{conn: conn})
+}
+
+// A lazyPeer reads the addresses with the first request, as they may come from a PROXY protocol header.
+type lazyPeer struct {
+	conn net.Conn
+	peer atomic.Pointer[peer]
+}
+
+func peerOf(r *http.Request) *peer {
+	lazy, _ := r.Context().Value(peerKey{}).(*lazyPeer)
+	if lazy == nil {
+		lazy = new(lazyPeer)
+	}
+	if p := lazy.peer.Load(); p != nil {
+		return p
+	}
+	p := &peer{conn: lazy.conn, remote: parseAddrPort(r.RemoteAddr)}
+	if local, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr); ok {
+		p.local = parseAddrPort(local.String())
+	}
+	p.ip = p.remote.Addr().String()
+	lazy.peer.Store(p)
+	return p
+}
+
+// reset closes the connection so that the client sees an error, not an end.
+func (p *peer) reset() {
+	conn := p.conn
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	if tcp, ok := conn.(interface{ SetLinger(int) error }); ok {
+		_ = tcp.SetLinger(0)
+	}
+	if conn != nil {
+		conn.Close()
+	}
+}

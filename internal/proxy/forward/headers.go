@@ -1,0 +1,149 @@
+package forward
+
+import (
+	"cmp"
+	"net/http"
+	"net/textproto"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// A field is one header line.
+type field struct{ name, value string }
+
+// hopByHop reports whether a header is about one connection (RFC 9110, Section 7.6.1).
+func hopByHop(name string) bool {
+	switch name {
+	case "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Proxy-Authorization", "Te",
+		"Transfer-Encoding", "Upgrade", "Http2-Settings":
+		return true
+	}
+	return false
+}
+
+// writtenAnew reports whether the proxy alone decides a request header, as it says where the request ends.
+func writtenAnew(name string) bool {
+	return name == "Content-Length" || name == "Expect" || name == "Trailer" || name == "Transfer-Encoding" ||
+		name == "Connection" || name == "Upgrade"
+}
+
+// passes reports whether a client's header or trailer goes on to the server.
+func (x *exchange) passes(name string) bool {
+	// PHP and CGI read X_Forwarded_For and X.Forwarded.For as X-Forwarded-For.
+	for _, c := range []byte(name) {
+		if c != '-' && (c < '0' || c > '9') && (c|0x20 < 'a' || c|0x20 > 'z') {
+			return false
+		}
+	}
+	switch name {
+	case "Host", "X-Forwarded-For", "X-Forwarded-Proto":
+		return false
+	case "Proxy": // CGI makes it HTTP_PROXY, which many HTTP clients obey
+		return false
+	case "Forwarded", "X-Real-Ip":
+		return x.trusted
+	}
+	return !hopByHop(name) && !writtenAnew(name) && (x.trusted || !strings.HasPrefix(name, "X-Forwarded-"))
+}
+
+// prepare sets the host, the target and the headers that the server gets.
+func (x *exchange) prepare(r *http.Request) {
+	q := &x.request
+	x.host, x.target, x.fields = r.Host, x.Request.RequestURI, x.fields[:0]
+	if x.actions.ReplacePrefix != nil || !strings.HasPrefix(x.target, "/") {
+		if x.target = x.actions.ServerPath(q); q.Query != "" || q.ForceQuery {
+			x.target += "?" + q.Query
+		}
+	}
+
+	connection := r.Header["Connection"]
+	for name, values := range r.Header {
+		if x.passes(name) && !httpguts.HeaderValuesContainsToken(connection, name) {
+			for _, value := range values {
+				x.fields = append(x.fields, field{name, value})
+			}
+		}
+	}
+	x.fields = append(x.fields, field{"X-Forwarded-For", q.ForwardedFor}, field{"X-Forwarded-Proto", q.Scheme})
+	if r.Host != "" && (!x.trusted || r.Header["X-Forwarded-Host"] == nil) {
+		x.fields = append(x.fields, field{"X-Forwarded-Host", r.Host})
+	}
+	x.editRequest()
+}
+
+func (x *exchange) editRequest() {
+	for i := range x.actions.RequestEdits {
+		edit := &x.actions.RequestEdits[i]
+		if edit.Op != model.Add {
+			x.fields = slices.DeleteFunc(x.fields, func(f field) bool { return f.name == edit.Name })
+		}
+		if edit.Op == model.Remove || writtenAnew(edit.Name) {
+			continue
+		}
+		switch value := fieldValue(edit.Value.Expand(&x.request)); {
+		case edit.Name == "Host":
+			x.host = cmp.Or(value, x.host)
+		case value != "":
+			x.fields = append(x.fields, field{edit.Name, value})
+		}
+	}
+}
+
+func (x *exchange) editResponse(h http.Header) {
+	for i := range x.actions.ResponseEdits {
+		edit := &x.actions.ResponseEdits[i]
+		if edit.Name == "Content-Length" || edit.Name == "Transfer-Encoding" {
+			continue
+		}
+		if edit.Op != model.Add {
+			h[edit.Name] = nil // unlike delete, this also keeps net/http from adding its own
+		}
+		if value := fieldValue(edit.Value.Expand(&x.request)); edit.Op != model.Remove && value != "" {
+			addHeader(h, edit.Name, value)
+		}
+	}
+}
+
+// addHeader never writes into the array of the earlier values, which a cache may share between responses.
+func addHeader(h http.Header, name, value string) { h[name] = append(slices.Clip(h[name]), value) }
+
+// fieldValue replaces control characters with spaces.
+func fieldValue(value string) string {
+	if httpguts.ValidHeaderFieldValue(value) {
+		return value
+	}
+	return strings.Map(func(r rune) rune {
+		if r < ' ' || r == 0x7f {
+			return ' '
+		}
+		return r
+	}, value)
+}
+
+// dropHopByHop removes a response's headers that are about the server's connection.
+func dropHopByHop(h http.Header) {
+	for _, value := range h["Connection"] {
+		for name := range strings.SplitSeq(value, ",") {
+			if name = textproto.TrimString(name); name != "keep-alive" && name != "close" {
+				h.Del(name)
+			}
+		}
+	}
+	for name := range h {
+		if hopByHop(name) {
+			delete(h, name)
+		}
+	}
+}
+
+// firstValue is h.Get for a canonical name.
+func firstValue(h http.Header, name string) string {
+	if values := h[name]; len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}

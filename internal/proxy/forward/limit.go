@@ -1,0 +1,79 @@
+package forward
+
+import (
+	"cmp"
+	"hash/maphash"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// The limiter's table has 262,144 entries of 16 bytes. Its memory is touched only where clients are counted.
+const (
+	limiterSets = 1 << 15
+	limiterWays = 8
+)
+
+// A limiter counts each client's requests, by the generic cell rate algorithm, in a table of fixed size. When a set is
+// full, it forgets the client that has used the least of its allowance, so a flood of addresses frees no heavy user.
+type limiter struct {
+	seed  maphash.Seed
+	epoch time.Time
+	sets  func() *[limiterSets][limiterWays]allowance
+	locks [64]sync.Mutex // each guards the sets whose number leaves its index as the remainder
+}
+
+type allowance struct {
+	key  uint64
+	full time.Duration // when the client has its whole burst again, since the epoch
+}
+
+func newLimiter() *limiter {
+	return &limiter{
+		seed: maphash.MakeSeed(), epoch: time.Now(),
+		sets: sync.OnceValue(func() *[limiterSets][limiterWays]allowance { return new([limiterSets][limiterWays]allowance) }),
+	}
+}
+
+// take counts a request against the limit with this name. If the request is above the limit, take does not count it,
+// and returns how long the client has to wait.
+func (l *limiter) take(name string, limit model.Limit, client netip.Addr, at time.Time) time.Duration {
+	type identity struct {
+		name    string
+		network [16]byte
+	}
+	id := identity{name, client.As16()}
+	if client.Is6() {
+		clear(id.network[8:]) // one subscriber has a whole /64
+	}
+	key := maphash.Comparable(l.seed, id)
+	number := key % limiterSets
+	set, lock := &l.sets()[number], &l.locks[number%uint64(len(l.locks))]
+	now := at.Sub(l.epoch)
+	interval := limit.Per / time.Duration(max(limit.Requests, 1))
+	burst := float64(cmp.Or(limit.Burst, limit.Requests))
+
+	lock.Lock()
+	defer lock.Unlock()
+	entry := &set[0]
+	for i := range set {
+		if set[i].key == key {
+			entry = &set[i]
+			break
+		}
+		if set[i].full < entry.full {
+			entry = &set[i]
+		}
+	}
+	if entry.key != key {
+		*entry = allowance{key: key}
+	}
+	used := max(entry.full-now, 0)
+	if wait := float64(used) - (burst-1)*float64(interval); wait > 0 {
+		return time.Duration(wait)
+	}
+	entry.full = now + used + interval
+	return 0
+}

@@ -1,0 +1,60 @@
+package forward
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// rewriteLocation turns a server's redirect into the client's terms.
+func (x *exchange) rewriteLocation(h http.Header) {
+	if x.actions.ReplacePrefix == nil && len(x.actions.Locations) == 0 {
+		return
+	}
+	if location := firstValue(h, "Location"); location != "" {
+		h["Location"] = []string{x.publicLocation(location)}
+	}
+}
+
+func (x *exchange) publicLocation(location string) string {
+	for _, p := range x.actions.Locations {
+		if rest, ok := strings.CutPrefix(location, p.From); ok {
+			if strings.HasPrefix(p.To, "//") {
+				return p.To + rest
+			}
+			return oneLeadingSlash(p.To + rest)
+		}
+	}
+	p := x.actions.ReplacePrefix
+	if p == nil {
+		return location
+	}
+	origin, path := "", location
+	if scheme, rest, ok := strings.Cut(location, "://"); ok && (scheme == "http" || scheme == "https") {
+		host, _, _ := strings.Cut(rest, "/")
+		path = rest[len(host):]
+		switch route.HostName(host) {
+		case route.HostName(x.Request.Host):
+			origin = scheme + "://" + host
+		case route.HostName(x.host), route.HostName(x.Server.String()):
+			origin = x.request.Scheme + "://" + x.Request.Host
+		default:
+			return location
+		}
+	} else if strings.HasPrefix(location, "//") {
+		return location
+	}
+	from, to := escapePath(p.From), p.To
+	rest, ok := strings.CutPrefix(path, to)
+	if !ok || !strings.HasPrefix(path, "/") {
+		return location
+	}
+	if strings.HasSuffix(to, "/") && !strings.HasSuffix(from, "/") || to == "" && strings.HasSuffix(from, "/") {
+		from, rest = strings.TrimSuffix(from, "/")+"/", strings.TrimPrefix(rest, "/")
+	}
+	return origin + oneLeadingSlash(from+rest)
+}
+
+func escapePath(path string) string { return (&url.URL{Path: path}).EscapedPath() }

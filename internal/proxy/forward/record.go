@@ -1,0 +1,49 @@
+package forward
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"math/rand/v2"
+	"net/http"
+	"net/netip"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// StatusClientLeft is recorded when the client left before its response began. The number is nginx's.
+const StatusClientLeft = 499
+
+// A Record describes a finished request.
+type Record struct {
+	Request *http.Request
+	Start   time.Time
+	Client  netip.AddrPort // behind trusted proxies, the address that they name; its port may be 0
+	Site    *model.Site    // nil if no site has the host
+	Rule    *model.Rule    // nil if the site's own actions applied
+	Path    string         // decoded and cleaned
+
+	Pool    string
+	Server  netip.AddrPort // the last one that was tried
+	Retries int
+	Cache   string // the cache's outcome; empty if it was not asked
+
+	Status            int
+	BytesIn, BytesOut int64 // of the bodies; BytesOut is counted after gzip
+	// Connect and FirstByte run from Start until there was a connection to Server, and until its response began.
+	Connect, FirstByte, Total time.Duration
+	Err                       error // why the request failed or its response was cut
+
+	id string
+}
+
+// ID returns the request's ID, the value of {request_id}: 32 random hex digits.
+func (r *Record) ID() string {
+	if r.id == "" {
+		var random [16]byte
+		binary.LittleEndian.PutUint64(random[:], rand.Uint64())
+		binary.LittleEndian.PutUint64(random[8:], rand.Uint64())
+		r.id = hex.EncodeToString(random[:])
+	}
+	return r.id
+}

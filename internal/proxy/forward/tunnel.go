@@ -1,0 +1,134 @@
+package forward
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/drover-lvs/drover/internal/proxy/http1"
+)
+
+// minTunnelTimeout lets a WebSocket without pings stay open under the default timeout.
+const minTunnelTimeout = time.Hour
+
+// upgradeOf returns the protocols that a request may switch to (RFC 9110, Section 7.8). Those that carry further HTTP
+// requests are refused, because those requests would pass no guard.
+func upgradeOf(r *http.Request) string {
+	if r.ProtoMajor != 1 || r.ProtoMinor < 1 || r.ContentLength != 0 ||
+		!httpguts.HeaderValuesContainsToken(r.Header["Connection"], "upgrade") {
+		return ""
+	}
+	protocols := strings.Join(r.Header["Upgrade"], ", ")
+	for _, word := range strings.FieldsFunc(strings.ToLower(protocols), func(r rune) bool { return !httpguts.IsTokenRune(r) }) {
+		if strings.HasPrefix(word, "h2") || word == "http" || word == "tls" {
+			return ""
+		}
+	}
+	return protocols
+}
+
+// tunnel passes on a 101 response, and then copies in both directions until the connections end.
+func (x *exchange) tunnel(conn *http1.Conn) error {
+	h := x.out.Header()
+	protocol := firstValue(h, "Upgrade")
+	if x.upgrade == "" || protocol == "" || !httpguts.HeaderValuesContainsToken([]string{x.upgrade}, protocol) {
+		return fmt.Errorf("the server switched to %.40q, which the client did not ask for", protocol)
+	}
+	x.handler.tunnels.Add(1)
+	defer x.handler.tunnels.Add(-1)
+	client, buffered, err := http.NewResponseController(x.out.client).Hijack()
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	x.Status, x.out.hijacked = http.StatusSwitchingProtocols, true
+	server, fromServer := conn.Hijack()
+	fromClient, _ := buffered.Peek(buffered.Reader.Buffered())
+
+	dropHopByHop(h)
+	x.out.edit(h)
+	delete(h, "Content-Length")
+	h["Connection"], h["Upgrade"] = []string{"Upgrade"}, []string{protocol}
+	head := bytes.NewBufferString("HTTP/1.1 101 Switching Protocols\r\n")
+	_ = h.Write(head) // a Buffer has no errors
+	head.WriteString("\r\n")
+	head.Write(fromServer)
+
+	t := &tunnel{timeout: x.timeout, close: func() { conn.Abort(); client.Close() }}
+	defer context.AfterFunc(x.handler.closing, t.close)()
+	received := make(chan int64)
+	go func() { received <- t.copy(server, client, fromClient) }()
+	x.BytesOut = int64(len(fromServer)) + t.copy(client, server, head.Bytes())
+	x.BytesIn = int64(len(fromClient)) + <-received
+	return nil
+}
+
+// A tunnel ends when both sides have closed, when one fails, or when both are silent.
+type tunnel struct {
+	timeout    time.Duration
+	close      func()
+	moves      atomic.Uint64 // counts reads in both directions
+	halfClosed atomic.Bool
+}
+
+// copy writes first, and then all that it reads. It returns the number of bytes read.
+func (t *tunnel) copy(to, from net.Conn, first []byte) (total int64) {
+	err := t.write(to, first)
+	// A quiet connection waits with a small buffer, and a busy one borrows a large one.
+	small := make([]byte, 2<<10)
+	for n := 0; err == nil; total += int64(n) {
+		if n < len(small) {
+			n, err = t.move(to, from, small)
+			continue
+		}
+		large := copyBuffers.Get().(*[copySize]byte)
+		n, err = t.move(to, from, large[:])
+		copyBuffers.Put(large)
+	}
+	half, ok := to.(interface{ CloseWrite() error })
+	if err != io.EOF || !ok || half.CloseWrite() != nil {
+		t.close()
+		return total
+	}
+	t.halfClosed.Store(true)
+	_ = to.SetReadDeadline(time.Now().Add(t.timeout))
+	return total
+}
+
+func (t *tunnel) move(to, from net.Conn, buffer []byte) (int, error) {
+	timeout, moves := t.timeout, t.moves.Load()
+	if !t.halfClosed.Load() {
+		timeout = max(timeout, minTunnelTimeout)
+	}
+	_ = from.SetReadDeadline(time.Now().Add(timeout))
+	n, err := from.Read(buffer)
+	if n > 0 {
+		t.moves.Add(1)
+		if err := t.write(to, buffer[:n]); err != nil {
+			return n, err
+		}
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) && t.moves.Load() != moves {
+		return n, nil
+	}
+	return n, err
+}
+
+func (t *tunnel) write(to net.Conn, p []byte) error {
+	if len(p) == 0 {
+		return nil
+	}
+	_ = to.SetWriteDeadline(time.Now().Add(t.timeout))
+	_, err := to.Write(p)
+	return err
+}

@@ -1,0 +1,124 @@
+package http1
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"time"
+)
+
+const (
+	minSplice   = 16 << 10  // below this, the extra system calls cost more than the copy
+	splicePiece = 128 << 10 // a client must take this much within each timeout
+	spliceWait  = time.Second
+)
+
+// body is the state of a response's body.
+type body struct {
+	left    int64     // -1 if the body ends with the connection
+	chunks  io.Reader // nil unless chunked
+	trailer http.Header
+	done    bool
+}
+
+// Read reads the response's body. It returns io.EOF together with the last bytes where it can, and
+// io.ErrUnexpectedEOF if the body is cut.
+func (c *Conn) Read(p []byte) (n int, err error) {
+	b := &c.body
+	switch {
+	case b.done:
+		return 0, io.EOF
+	case b.chunks != nil:
+		if n, err = b.chunks.Read(p); err == io.EOF {
+			err = c.readTrailer()
+		}
+	case b.left < 0:
+		n, err = c.in.Read(p)
+	default:
+		n, err = c.in.Read(p[:min(int64(len(p)), b.left)])
+		if b.left -= int64(n); b.left == 0 {
+			err = io.EOF
+		} else if err == io.EOF {
+			err = io.ErrUnexpectedEOF
+		}
+	}
+	b.done = err == io.EOF
+	return n, err
+}
+
+// readTrailer returns io.EOF after a good trailer section.
+func (c *Conn) readTrailer() error {
+	if end, _ := c.in.Peek(2); string(end) == "\r\n" {
+		_, _ = c.in.Discard(2)
+		return io.EOF
+	}
+	text, err := c.readHead()
+	if err != nil {
+		return err
+	}
+	if len(text) < 4 || text[len(text)-4:] != "\r\n\r\n" {
+		return errors.New("trailers don't end with CRLF")
+	}
+	c.body.trailer = http.Header{}
+	if err := parseFields(text, c.body.trailer); err != nil {
+		return err
+	}
+	return io.EOF
+}
+
+// Trailer returns the response's trailers once Read has returned io.EOF.
+func (c *Conn) Trailer() http.Header { return c.body.trailer }
+
+// Buffered returns the number of bytes that have arrived and are not yet read.
+func (c *Conn) Buffered() int { return c.in.Buffered() }
+
+// CanSplice reports whether the rest of the body is worth a call of Splice.
+func (c *Conn) CanSplice() bool {
+	_, plain := c.conn.(*net.TCPConn)
+	return plain && c.body.left >= minSplice && c.in.Buffered() == 0 && !c.uploading.Load()
+}
+
+// A Sink is a client's connection that can take bytes straight from a socket.
+type Sink interface {
+	io.ReaderFrom
+	SetWriteDeadline(time.Time) error
+}
+
+// ErrSink is returned by Splice when the client takes nothing within the timeout.
+var ErrSink = errors.New("the client does not read")
+
+// Splice lets the kernel copy the rest of the body to w. It returns the number of bytes that w took.
+func (c *Conn) Splice(w Sink) (total int64, err error) {
+	piece := &io.LimitedReader{R: c.conn}
+	progress := time.Now()
+	for now := progress; c.body.left > 0; {
+		// A write that times out loses bytes, and a read does not. Both return the same error, so the deadlines differ.
+		wait := min(spliceWait, c.timeout)
+		writeBy := now.Add(wait + c.timeout)
+		_ = c.conn.SetReadDeadline(now.Add(wait))
+		_ = w.SetWriteDeadline(writeBy)
+		piece.N = min(c.body.left, splicePiece)
+		n, err := w.ReadFrom(piece)
+		total, c.body.left, now = total+n, c.body.left-n, time.Now()
+		if n > 0 {
+			progress = now
+		}
+		switch {
+		case err == nil && piece.N > 0:
+			return total, io.ErrUnexpectedEOF
+		case err == nil:
+		case !errors.Is(err, os.ErrDeadlineExceeded):
+			return total, err
+		case !now.Before(writeBy):
+			return total, ErrSink
+		case now.Sub(progress) >= c.timeout:
+			return total, err
+		case c.ctx.Err() != nil:
+			return total, c.ctx.Err()
+		}
+	}
+	c.body.done = true
+	return total, nil
+}

@@ -1,0 +1,140 @@
+// Package http1 is the proxy's HTTP/1.1 client (RFC 9112). Unlike net/http's Transport, it writes and reads on the
+// caller's goroutine, and it lets the kernel copy large bodies.
+package http1
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"net"
+	"os"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	bufferSize = 4 << 10
+	// watchAfter is how long a read waits before it watches the request's context. Most responses come sooner, and
+	// save the allocations of context.AfterFunc.
+	watchAfter = 200 * time.Millisecond
+)
+
+// A Conn is a connection to a server. It carries one request at a time: Begin, Write, ReadResponse, Read, Release.
+// One other goroutine may write the request's body between BeginUpload and EndUpload.
+type Conn struct {
+	conn   net.Conn
+	socket net.Conn // conn without TLS
+	probe  probe
+	in     *bufio.Reader
+	head   []byte // scratch space for a response's header
+
+	idle    *Idle
+	key     Key
+	expires time.Time // while idle
+	reused  bool
+
+	ctx       context.Context
+	unwatch   func() bool
+	timeout   time.Duration
+	received  bool
+	uploading atomic.Bool
+	spoiled   atomic.Bool // must not carry another request
+
+	body      body
+	keepAlive time.Duration // 0 if the last response forbids reuse
+}
+
+// Begin starts a request. Reads end when ctx does, and a read or write fails after timeout without progress.
+func (c *Conn) Begin(ctx context.Context, timeout time.Duration) {
+	c.ctx, c.timeout = ctx, timeout
+	c.received, c.keepAlive, c.body = false, 0, body{}
+}
+
+// Reused reports whether the connection has carried an earlier request.
+func (c *Conn) Reused() bool { return c.reused }
+
+// Received reports whether any byte has arrived since Begin.
+func (c *Conn) Received() bool { return c.received }
+
+// Write sends a part of the request. After an error, the server's response may still be there to read.
+func (c *Conn) Write(p []byte) (int, error) {
+	_ = c.conn.SetWriteDeadline(time.Now().Add(c.timeout)) // fails only where Write does
+	n, err := c.conn.Write(p)
+	if err != nil {
+		c.spoiled.Store(true)
+	}
+	return n, err
+}
+
+// BeginUpload suspends the timeout of reads: a server may be silent while it receives a body.
+func (c *Conn) BeginUpload() { c.uploading.Store(true) }
+
+// EndUpload starts the timeout of reads again.
+func (c *Conn) EndUpload() {
+	c.uploading.Store(false)
+	_ = c.conn.SetReadDeadline(time.Now()) // wakes the reader, which sets its own deadline
+}
+
+// Abort closes the connection, which ends any read or write. Any goroutine may call it.
+func (c *Conn) Abort() {
+	c.spoiled.Store(true)
+	c.socket.Close()
+}
+
+// Release ends the request. It keeps the connection for another one if the response was read to its end.
+func (c *Conn) Release() {
+	aborted := c.unwatch != nil && !c.unwatch()
+	c.ctx, c.unwatch = nil, nil
+	if aborted || c.spoiled.Load() || !c.body.done || c.keepAlive <= 0 || c.in.Buffered() > 0 {
+		c.socket.Close()
+		return
+	}
+	c.idle.put(c)
+}
+
+// Hijack returns the connection after a 101 response, and the bytes that came with that response. The caller still
+// calls Release, which closes the connection.
+func (c *Conn) Hijack() (net.Conn, []byte) {
+	if c.unwatch != nil {
+		c.unwatch()
+	}
+	c.spoiled.Store(true)
+	early, _ := c.in.Peek(c.in.Buffered())
+	return c.conn, early
+}
+
+// source reads from the server, with the timeout and the context of the current request.
+type source struct{ *Conn }
+
+func (s source) Read(p []byte) (int, error) {
+	c := s.Conn
+	now := time.Now()
+	since := now
+	for {
+		// A read that saw an upload in progress counts the server's silence from the moment at which it wakes.
+		uploading := c.uploading.Load()
+		deadline := since.Add(c.timeout)
+		if soon := now.Add(watchAfter); c.unwatch == nil && soon.Before(deadline) {
+			deadline = soon
+		}
+		_ = c.conn.SetReadDeadline(deadline) // fails only where Read does
+		n, err := c.conn.Read(p)
+		if n > 0 {
+			c.received = true
+		}
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			return n, err
+		}
+		if n > 0 {
+			return n, nil
+		}
+		if now = time.Now(); uploading {
+			since = now
+		} else if now.Sub(since) >= c.timeout {
+			return 0, err
+		}
+		if c.unwatch == nil {
+			c.unwatch = context.AfterFunc(c.ctx, c.Abort)
+		}
+	}
+}

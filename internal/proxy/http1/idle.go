@@ -1,0 +1,126 @@
+package http1
+
+import (
+	"bufio"
+	"crypto/tls"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// maxIdleTime is below the 5 s after which Apache and Node.js close an idle connection. A request that crosses the
+	// server's FIN is lost, and a POST cannot be repeated.
+	maxIdleTime = 4 * time.Second
+	maxIdle     = 1024 // connections for one Key
+	sweepEvery  = time.Second
+)
+
+// A Key says which requests may share a connection.
+type Key struct {
+	Server netip.AddrPort
+	TLS    *tls.Config // nil for plain text
+	Name   string      // that TLS has verified
+	// Preface is what was sent before the first request. A PROXY protocol header ties a connection to one client.
+	Preface string
+}
+
+// Idle keeps connections between requests. The zero value is ready to use.
+type Idle struct {
+	mu     sync.Mutex      // guards the fields below
+	conns  map[Key][]*Conn // the most recently used last
+	sweep  *time.Timer     // nil while conns is empty
+	closed bool
+}
+
+// NewConn wraps a new connection, which Release later adds to i.
+func (i *Idle) NewConn(key Key, conn net.Conn) *Conn {
+	c := &Conn{conn: conn, socket: conn, idle: i, key: key, head: make([]byte, 0, 512)}
+	if secure, ok := conn.(*tls.Conn); ok {
+		c.socket = secure.NetConn()
+	}
+	c.probe.init(c.socket)
+	c.in = bufio.NewReaderSize(source{c}, bufferSize)
+	return c
+}
+
+// Get returns an idle connection that is still open, or nil.
+func (i *Idle) Get(key Key) *Conn {
+	for {
+		c := i.pop(key)
+		if c == nil || time.Until(c.expires) > 0 && c.quiet() {
+			return c
+		}
+		c.socket.Close()
+	}
+}
+
+func (i *Idle) pop(key Key) *Conn {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	list := i.conns[key]
+	last := len(list) - 1
+	if last < 0 {
+		return nil
+	}
+	c := list[last]
+	list[last] = nil
+	i.conns[key] = list[:last]
+	return c
+}
+
+func (i *Idle) put(c *Conn) {
+	c.expires, c.reused = time.Now().Add(c.keepAlive), true
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	list := i.conns[c.key]
+	if i.closed || len(list) >= maxIdle {
+		c.socket.Close()
+		return
+	}
+	if i.sweep == nil {
+		i.conns = map[Key][]*Conn{}
+		i.sweep = time.AfterFunc(sweepEvery, i.closeExpired)
+	}
+	i.conns[c.key] = append(list, c)
+}
+
+func (i *Idle) closeExpired() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	now := time.Now()
+	for key, list := range i.conns {
+		i.conns[key] = slices.DeleteFunc(list, func(c *Conn) bool {
+			if now.Before(c.expires) {
+				return false
+			}
+			c.socket.Close()
+			return true
+		})
+		if len(i.conns[key]) == 0 {
+			delete(i.conns, key)
+		}
+	}
+	if len(i.conns) == 0 {
+		i.sweep = nil
+		return
+	}
+	i.sweep.Reset(sweepEvery)
+}
+
+// Close closes the idle connections, and all that are released later.
+func (i *Idle) Close() {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	for _, list := range i.conns {
+		for _, c := range list {
+			c.socket.Close()
+		}
+	}
+	if i.sweep != nil {
+		i.sweep.Stop()
+	}
+	i.conns, i.closed = nil, true
+}
