@@ -91,7 +91,7 @@ var layers = []layer{
 	{"config/pool", above},
 
 	{"daemon/status", []string{"lvs", "net/checker", "net/vrrp", "config"}},
-	{"daemon/problem", []string{"daemon/status"}},
+	{"daemon/problem", []string{"net/vrrp", "daemon/status"}},
 	{"daemon/logging", nil},
 	{"daemon/audit", []string{"net/control"}},
 	{"daemon", []string{"sys/script", "net/control", "config", "config/keyword", "daemon/status", "daemon/audit"}},

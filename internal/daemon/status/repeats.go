@@ -95,7 +95,7 @@ func problemTopics(p *Problem) []topic {
 		return []topic{{KindOverride, server.name}}
 	case "vrrp_fault":
 		return []topic{{KindVRRP, p.Values["instance"]}}
-	case "two_masters", "no_master", "other_addresses", "vip_misplaced":
+	case "two_masters", "no_master", "other_addresses", "router_id_taken", "vip_misplaced":
 		return []topic{{KindVRRPAlarm, p.Values["instance"]}}
 	case "bfd_down":
 		return []topic{{KindBFD, p.Values["instance"]}}

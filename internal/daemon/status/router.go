@@ -37,6 +37,8 @@ type AlarmStatus struct {
 	Since   time.Time    `json:"since"`
 	What    string       `json:"what"`
 	Advice  string       `json:"advice"`
+	// Mismatch is the difference in settings that causes the alarm, if the adverts show one.
+	Mismatch vrrp.Mismatch `json:"mismatch,omitzero"`
 }
 
 // A SetupError reports that the director failed to change the host's network, for example to add a VIP. The director

@@ -36,7 +36,7 @@ func routerStatus(r *vrrp.Status) status.RouterStatus {
 		s.Counters["wrong_"+strings.ReplaceAll(string(kind), " ", "_")] = n
 	}
 	for _, a := range r.Alarms {
-		s.Alarms = append(s.Alarms, status.AlarmStatus{Problem: a.Problem, Since: a.Since, What: a.What, Advice: a.Advice})
+		s.Alarms = append(s.Alarms, status.AlarmStatus{Problem: a.Problem, Since: a.Since, What: a.What, Advice: a.Advice, Mismatch: a.Mismatch})
 	}
 	if r.Handover.Active {
 		s.Handover = &status.StandStatus{Until: r.Handover.Until}

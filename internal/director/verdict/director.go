@@ -76,7 +76,7 @@ func (j *judge) routers() {
 	for i := range j.VRRP {
 		r := &j.VRRP[i]
 		for _, a := range r.Alarms {
-			j.add(alarmCodes[a.Problem], a.Since, routerValues(r, strings.TrimPrefix(a.What, "two are MASTER, ")))
+			j.alarm(r, &a)
 		}
 		if r.State == "FAULT" {
 			j.add(problem.RouterFault, r.Since, routerValues(r, strings.Join(r.Faults, ", ")))

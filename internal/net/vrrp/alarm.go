@@ -28,6 +28,8 @@ type Alarm struct {
 	Since   time.Time
 	What    string // the problem, in one sentence
 	Advice  string // what the operator should check
+	// Mismatch is the difference in settings that causes the problem, if the adverts show one.
+	Mismatch Mismatch
 }
 
 // A detector raises and clears the alarms of one virtual router, based on the adverts that it sees. The caller supplies the
@@ -45,6 +47,7 @@ type sender struct {
 	priority     uint8
 	refused      string // why we reject its adverts; empty if we accept them
 	addressError string // how its VIPs differ from ours; empty if they match
+	mismatch     Mismatch
 }
 
 // maxSenders limits the memory that forged adverts can use.
@@ -52,7 +55,7 @@ const maxSenders = 16
 
 // observe records another router's advert, even a rejected one. The string refused says why it was rejected, and the
 // string addresses says how its list of VIPs differs from ours. Each is empty if there is no such fault.
-func (w *detector) observe(now time.Time, source netip.Addr, a *Advert, refused, addresses string) {
+func (w *detector) observe(now time.Time, source netip.Addr, a *Advert, refused, addresses string, mismatch Mismatch) {
 	s := w.senders[source]
 	if a.Priority == 0 {
 		delete(w.senders, source)
@@ -67,6 +70,7 @@ func (w *detector) observe(now time.Time, source netip.Addr, a *Advert, refused,
 		w.senders[source] = s
 	}
 	s.last, s.interval, s.priority, s.refused, s.addressError = now, a.Interval, a.Priority, refused, addresses
+	s.mismatch = mismatch
 }
 
 // timeout returns how long another router may send no advert and still count as MASTER: 3.5 of its advert intervals.
@@ -120,7 +124,10 @@ func (w *detector) diagnose(p Problem, now time.Time, m *Machine, since time.Tim
 	case p == OtherAddresses:
 		for _, addr := range w.sorted() {
 			if s := w.senders[addr]; s.addressError != "" && s.refused == "" {
-				return fmt.Sprintf("%s is MASTER with different addresses: %s", addr, s.addressError), "make virtual_ipaddress the same on all directors"
+				if advice = "make virtual_ipaddress the same on all directors"; s.mismatch.Foreign {
+					advice = "if it belongs to another cluster, give ours another virtual_router_id; otherwise " + advice
+				}
+				return fmt.Sprintf("%s is MASTER with different addresses: %s", addr, s.addressError), advice
 			}
 		}
 	}
@@ -170,11 +177,26 @@ func (w *detector) sorted() []netip.Addr {
 	return all
 }
 
+// cause returns the mismatch of the first sender that explains problem p. A peer's goes before another cluster's.
+func (w *detector) cause(p Problem) (found Mismatch) {
+	for _, addr := range w.sorted() {
+		switch m := w.senders[addr].mismatch; {
+		case m.Setting == "":
+		case p == SplitBrain && !m.Foreign:
+			return m
+		case m.Foreign && !found.Foreign && (p == SplitBrain || p == OtherAddresses):
+			found = m
+		}
+	}
+	return found
+}
+
 // list returns the active alarms.
 func (w *detector) list() []Alarm {
 	var all []Alarm
 	for _, p := range Problems {
 		if a, ok := w.raised[p]; ok {
+			a.Mismatch = w.cause(p)
 			all = append(all, a)
 		}
 	}

@@ -45,7 +45,7 @@ func TestAlarms(t *testing.T) {
 		},
 		{
 			"other addresses", "5414 low advert from 192.0.2.1: address list: the address 192.0.2.100 is not in our virtual_ipaddress\n" +
-				"5414 low VI_1 other_addresses: 192.0.2.1 is MASTER with different addresses: the address 192.0.2.100 is not in our virtual_ipaddress; make virtual_ipaddress the same on all directors\n" +
+				"5414 low VI_1 other_addresses: 192.0.2.1 is MASTER with different addresses: the address 192.0.2.100 is not in our virtual_ipaddress; if it belongs to another cluster, give ours another virtual_router_id; otherwise make virtual_ipaddress the same on all directors\n" +
 				"10414 low VI_1 over: other_addresses\n" + ended("15000"),
 			func(_, low *host) {
 				time.Sleep(5 * time.Second)

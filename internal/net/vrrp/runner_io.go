@@ -98,7 +98,7 @@ func (r *Runner) receiveUnknown(here []*router, d *Datagram) {
 		}
 		x.stats.count(FaultVRID)
 		if err == nil && slices.ContainsFunc(a.Addresses, func(vip netip.Addr) bool { return slices.Contains(x.Addresses, vip) }) {
-			x.detector.observe(d.At, d.Source, a, fmt.Sprintf("it has virtual_router_id %d, ours is %d", vrid, x.VRID), "")
+			x.detector.observe(d.At, d.Source, a, fmt.Sprintf("it has virtual_router_id %d, ours is %d", vrid, x.VRID), "", x.Mismatch(d, a))
 			r.checkAlarms(x)
 		}
 	}
@@ -158,7 +158,7 @@ func (r *Runner) observe(x *router, d *Datagram, a *Advert, fault *ParseError) {
 		}
 		refused = fmt.Sprintf("%s: %s", fault.Kind, fault.Reason)
 	}
-	x.detector.observe(d.At, d.Source, a, refused, addresses)
+	x.detector.observe(d.At, d.Source, a, refused, addresses, x.Mismatch(d, a))
 	r.checkAlarms(x)
 }
 
