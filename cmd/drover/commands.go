@@ -33,6 +33,7 @@ func commands(env *environment) []*cobra.Command {
 		newMarkCommand(env),
 		newPagesCommand(env),
 		newPlanCommand(env),
+		newProxyCommand(env),
 		newRealserverCommand(env),
 		newReloadCommand(env),
 		newRestoreCommand(env),

@@ -11,6 +11,7 @@ import (
 var commandGroups = []struct{ title, commands string }{
 	{"Try it on this machine", "demo lab"},
 	{"Run a director from a keepalived.conf", "api config director genhash plan reload"},
+	{"Dispatch requests by content", "proxy"},
 	{"Set up services by hand", "acl datapath ipvsadm mark restore save timeouts tune"},
 	{"See how the site is doing", "bfd changes checks console logs machines status sync vrrp"},
 	{"Take a machine out, and bring it back", "drain failover server slowstart"},

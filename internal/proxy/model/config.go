@@ -18,12 +18,14 @@ type Config struct {
 	AccessLog      AccessLog
 	ACME           ACME
 	Peers          Peers
-	CacheSize      int64         // bytes of memory for all cached responses
-	MaxConnections int           // open client connections; 0 means the default
-	MaxHeader      int           // bytes of a request's line and headers
-	HeaderTimeout  time.Duration // for a client to send its request headers
-	IdleTimeout    time.Duration // for a client's connection between two requests
-	Metrics        string        // HOST:PORT of the Prometheus endpoint; empty for none
+	Access         []config.Access // api_user and api_group: roles on the control socket
+	CacheSize      int64           // bytes of memory for all cached responses
+	MaxConnections int             // open client connections; 0 means the default
+	MaxHeader      int             // bytes of a request's line and headers
+	HeaderTimeout  time.Duration   // for a client to send its request headers
+	IdleTimeout    time.Duration   // for a client's connection between two requests
+	Metrics        string          // HOST:PORT of the Prometheus endpoint; empty for none
+	AgentCheck     string          // HOST:PORT at which HAProxy's agent-check is answered; empty for none
 }
 
 // A Site is a set of host names, and the rules for their requests.
