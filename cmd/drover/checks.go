@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
@@ -112,8 +113,8 @@ func checkRow(now time.Time, virtual string, server *status.ServerStatus, c *sta
 	name := strings.TrimSpace(string(c.Kind) + " " + path.Base(c.What))
 	if strings.HasPrefix(c.What, "/") && (c.Kind == "HTTP_GET" || c.Kind == "SSL_GET") {
 		name = string(c.Kind) + " " + c.What
-	} else if c.What == "" {
-		name = string(c.Kind)
+	} else if c.What == "" || c.Kind == "DIALOG_CHECK" && c.Keyword != "" {
+		name = cmp.Or(c.Keyword, string(c.Kind))
 	}
 	return []cell{{text: virtual}, {text: server.Name}, {text: name}, state, {text: took, right: true}, {text: last}, reason}
 }

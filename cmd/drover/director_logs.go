@@ -115,6 +115,9 @@ func withReason(message, reason string) (string, string) {
 }
 
 func eventStyle(e *status.Event) style {
+	if e.Standby {
+		return plain
+	}
 	switch e.State {
 	case "DOWN":
 		return red

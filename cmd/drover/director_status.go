@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -96,14 +97,33 @@ func (out *screen) verdict(s *status.Snapshot) {
 	if v.Level == status.OK || v.Level == status.Notice {
 		out.line(cell{text: v.Sentence, style: green})
 	}
+	effects := map[string][]string{}
+	v.Problems = slices.DeleteFunc(slices.Clone(v.Problems), func(p status.Problem) bool {
+		effects[p.Cause] = append(effects[p.Cause], p.What)
+		return p.Cause != ""
+	})
 	if more := len(v.Problems) - mostShown; more > 0 && !out.wide {
 		v.Problems, v.More = v.Problems[:mostShown], v.More+more
 	}
 	for _, p := range v.Problems {
 		out.line(cell{text: verdict.Sentence(s.At, &p), style: verdictStyles[p.Level]})
+		out.effects(effects[p.What])
 	}
 	if v.More > 0 {
 		out.line(cell{text: fmt.Sprintf("And %d more; --wide shows up to 100.", v.More)})
+	}
+}
+
+// effects prints what follows from a problem, below it.
+func (out *screen) effects(list []string) {
+	const mostShown = 4
+	list = slices.Compact(list)
+	if more := len(list) - mostShown; more > 1 && !out.wide {
+		list = append(list[:mostShown], fmt.Sprintf("and %d more", more))
+	}
+	if len(list) > 0 {
+		out.put(cell{text: "Effects: " + strings.Join(list, "; ") + ".", style: faint}, 2, 4)
+		out.endLine()
 	}
 }
 

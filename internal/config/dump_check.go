@@ -55,7 +55,7 @@ func (d *dumper) check(k *checker.Check, state *checker.State, c *Config, raw *c
 	case k.Dialog != nil:
 		d.line("   Keepalive method = %s_CHECK", strings.ToUpper(k.Dialog.Protocol))
 	default:
-		d.line("   Keepalive method = %s", k.Kind)
+		d.line("   Keepalive method = %s", k.Keyword())
 		d.kind(k, c, raw)
 	}
 }

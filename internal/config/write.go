@@ -250,11 +250,7 @@ func (p *sectionWriter) server(kind string, r *RealServer) {
 }
 
 func (p *sectionWriter) check(c *checker.Check) {
-	name := string(c.Kind)
-	if c.Dialog != nil {
-		name = strings.ToUpper(c.Dialog.Protocol) + "_CHECK"
-	}
-	p.block("check", name, func() {
+	p.block("check", c.Keyword(), func() {
 		if c.BFD != nil {
 			p.value("BFD", c.BFD.Name)
 			p.value("alpha", c.StartDown)

@@ -152,7 +152,11 @@ func (r *draft) addDatabase(s *wire.DatabaseStatus) {
 		if p.Server == "this server" {
 			p.Server, p.Text = r.Name, strings.Replace(p.Text, p.Server, r.Name, 1)
 		}
-		r.fault(code, p.Server+" "+p.Kind, status.Values{"server": p.Server, "kind": p.Kind, "reason": p.Text, "advice": p.Cure})
+		values := status.Values{"server": p.Server, "kind": p.Kind, "reason": p.Text, "advice": p.Cure}
+		if at := slices.IndexFunc(s.Servers, func(m wire.DatabaseServer) bool { return m.Name == p.Server }); at >= 0 && s.Servers[at].Address.IsValid() {
+			values["address"] = s.Servers[at].Address.String()
+		}
+		r.fault(code, p.Server+" "+p.Kind, values)
 	}
 }
 

@@ -16,23 +16,23 @@ var critical = []Kind{
 	},
 	{
 		DataPathFrozen, status.Critical, AnyDirector,
-		Text{"The data path can't be changed", "$reason", `run "drover datapath status"`},
-		Text{"无法修改数据面", "$reason", `请运行 "drover datapath status"`},
+		Text{"The data path can't be changed", "$reason", `run "drover datapath status" on $director`},
+		Text{"无法修改数据面", "$reason", `请在 $director 上运行 "drover datapath status"`},
 	},
 	{
 		NotForwarding, status.Critical, AnyDirector,
-		Text{"The data path does not work", "$reason", `run "drover datapath load"`},
-		Text{"数据面无法工作", "$reason", `请运行 "drover datapath load"`},
+		Text{"The data path does not work", "$reason", `run "drover datapath load" on $director`},
+		Text{"数据面无法工作", "$reason", `请在 $director 上运行 "drover datapath load"`},
 	},
 	{
 		HookLost, status.Critical, AnyDirector,
-		Text{"$interface has lost its hook", "its packets bypass the data path", `run "drover datapath load"`},
-		Text{"$interface 上的数据面程序已被移除", "报文不再经过数据面", `请运行 "drover datapath load"`},
+		Text{"$interface has lost its hook", "its packets bypass the data path", `run "drover datapath load" on $director`},
+		Text{"$interface 上的数据面程序已被移除", "报文不再经过数据面", `请在 $director 上运行 "drover datapath load"`},
 	},
 	{
 		VipMisplaced, status.Critical, AnyDirector,
-		Text{"$instance is out of step", "$reason", `run "drover vrrp $instance"`},
-		Text{"$instance 的状态与数据面不一致", "$reason", `请运行 "drover vrrp $instance"`},
+		Text{"$instance is out of step", "$reason", `run "drover vrrp $instance" on $director`},
+		Text{"$instance 的状态与数据面不一致", "$reason", `请在 $director 上运行 "drover vrrp $instance"`},
 	},
 	{
 		SetupFailed, status.Critical, AnyDirector,
@@ -51,18 +51,18 @@ var critical = []Kind{
 	},
 	{
 		ServiceDown, status.Critical, AnyDirector,
-		Text{"$service has no real server left", "$server is down ($reason)", `run "drover checks --why $address"`},
-		Text{"$service 已没有可用的真实服务器", "$server 故障（$reason）", `请运行 "drover checks --why $address"`},
+		Text{"$service has no real server left", "$server is down ($reason)", `run "drover checks --why $address" on $director`},
+		Text{"$service 已没有可用的真实服务器", "$server 故障（$reason）", `请在 $director 上运行 "drover checks --why $address"`},
 	},
 	{
 		SorryServes, status.Critical, AnyDirector,
-		Text{"$service is on its sorry server", "$server is down ($reason)", `run "drover checks --why $address"`},
-		Text{"$service 正由 sorry server 顶替", "$server 故障（$reason）", `请运行 "drover checks --why $address"`},
+		Text{"$service is on its sorry server", "$server is down ($reason)", `run "drover checks --why $address" on $director`},
+		Text{"$service 正由 sorry server 顶替", "$server 故障（$reason）", `请在 $director 上运行 "drover checks --why $address"`},
 	},
 	{
 		NoWriter, status.Critical, AnyDirector,
-		Text{"$service has no primary", "all its servers are replicas", `run "drover mariadb status" on one of them`},
-		Text{"$service 没有主库", "所有服务器都是从库", `请在其中一台上运行 "drover mariadb status"`},
+		Text{"$service has no primary", "all its servers are replicas", `run "drover mariadb status" on $address`},
+		Text{"$service 没有主库", "所有服务器都是从库", `请在 $address 上运行 "drover mariadb status"`},
 	},
 	{
 		ServiceEmpty, status.Critical, AnyDirector,
@@ -71,7 +71,7 @@ var critical = []Kind{
 	},
 	{
 		status.AnswersARP, status.Critical, Agent,
-		Text{"$machine answers ARP for the VIP $vip", "clients can bypass the director", `run "$command" there`},
-		Text{"$machine 在应答 VIP $vip 的 ARP 请求", "客户端可能绕过调度器", `请在该机器上运行 "$command"`},
+		Text{"$machine answers ARP for the VIP $vip", "clients can bypass the director", `run "$command" on $machine`},
+		Text{"$machine 在应答 VIP $vip 的 ARP 请求", "客户端可能绕过调度器", `请在 $machine 上运行 "$command"`},
 	},
 }

@@ -6,18 +6,18 @@ import "github.com/drover-lvs/drover/internal/daemon/status"
 var _ = extend("", []Kind{
 	{
 		ServerLeaving, status.Notice, Here,
-		Text{"$server takes no new connections", "its agent asked for a drain", `to end that, start the agent or run "drover agent drain --cancel" there`},
-		Text{"$server 不接新连接", "它的 agent 请求了排空", `如需恢复，请启动 agent，或在该机器上运行 "drover agent drain --cancel"`},
+		Text{"$server takes no new connections", "its agent asked for a drain", `to end that, start the agent or run "drover agent drain --cancel" on $machine`},
+		Text{"$server 不接新连接", "它的 agent 请求了排空", `如需恢复，请启动 agent，或在 $machine 上运行 "drover agent drain --cancel"`},
 	},
 	{
 		ServerDisabled, status.Notice, AnyDirector,
-		Text{"$server is disabled by $by", "$reason", `to end that, run "drover server enable $address"`},
-		Text{"$server 已被 $by 停用", "$reason", `如需恢复，请运行 "drover server enable $address"`},
+		Text{"$server is disabled by $by", "$reason", `to end that, run "drover server enable $address" on $director`},
+		Text{"$server 已被 $by 停用", "$reason", `如需恢复，请在 $director 上运行 "drover server enable $address"`},
 	},
 	{
 		StandsBack, status.Notice, AnyDirector,
-		Text{"$instance was moved to another director by hand", "", `to end that, run "drover failover $instance --back"`},
-		Text{"$instance 已手动切到另一台调度器", "", `如需切回，请运行 "drover failover $instance --back"`},
+		Text{"$instance was moved to another director by hand", "", `to end that, run "drover failover $instance --back" on $director`},
+		Text{"$instance 已手动切到另一台调度器", "", `如需切回，请在 $director 上运行 "drover failover $instance --back"`},
 	},
 	{
 		status.SettingsDrifted, status.Notice, Agent,
@@ -36,7 +36,7 @@ var _ = extend("", []Kind{
 	},
 	{
 		AgentMissing, status.Notice, Here,
-		Text{"No agent answers on $count of $total real servers", "", `see "drover machines"`},
-		Text{"$total 台真实服务器中有 $count 台没有 agent 应答", "", `请查看 "drover machines"`},
+		Text{"No agent answers on $count of $total real servers", "", `see "drover machines" on $director`},
+		Text{"$total 台真实服务器中有 $count 台没有 agent 应答", "", `请在 $director 上查看 "drover machines"`},
 	},
 })

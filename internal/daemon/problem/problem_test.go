@@ -47,6 +47,15 @@ func TestEveryKindHasBothLanguages(t *testing.T) {
 	}
 }
 
+func TestAdviceNamesTheMachine(t *testing.T) {
+	command, place := regexp.MustCompile(`\b(run|see) "`), regexp.MustCompile(`\b[Oo]n (\$\{?\w+|each|both|every)`)
+	for _, k := range All() {
+		if command.MatchString(k.English.Advice) && !place.MatchString(k.English.Advice) {
+			t.Errorf("%s: %q names no machine", k.Code, k.English.Advice)
+		}
+	}
+}
+
 func TestDescribe(t *testing.T) {
 	got := Describe(status.DatabaseStopped, time.Time{}, status.Values{"reason": "a\nb", "advice": "wait", "advice_zh": "请稍候"})
 	want := status.Problem{

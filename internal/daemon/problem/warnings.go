@@ -11,8 +11,8 @@ var warnings = []Kind{
 	},
 	{
 		DeviceDeleted, status.Warning, AnyDirector,
-		Text{"An interface of the data path is missing", "", `bring it back, or run "drover datapath load" if it is gone for good`},
-		Text{"数据面缺少一个接口", "", `请恢复该接口；若不再使用，请运行 "drover datapath load"`},
+		Text{"An interface of the data path is missing", "", `bring it back, or run "drover datapath load" on $director if it is gone for good`},
+		Text{"数据面缺少一个接口", "", `请恢复该接口；若不再使用，请在 $director 上运行 "drover datapath load"`},
 	},
 	{
 		ServerNeeded, status.Warning, Here,
@@ -21,8 +21,8 @@ var warnings = []Kind{
 	},
 	{
 		ServerDown, status.Warning, AnyDirector,
-		Text{"$server is down", "$reason", `run "drover checks --why $address"`},
-		Text{"$server 故障", "$reason", `请运行 "drover checks --why $address"`},
+		Text{"$server is down", "$reason", `run "drover checks --why $address" on $director`},
+		Text{"$server 故障", "$reason", `请在 $director 上运行 "drover checks --why $address"`},
 	},
 	{
 		QuorumLost, status.Warning, AnyDirector,
@@ -36,8 +36,8 @@ var warnings = []Kind{
 	},
 	{
 		RouterFault, status.Warning, AnyDirector,
-		Text{"$instance is in FAULT and can't take over", "$reason", `run "drover vrrp $instance"`},
-		Text{"$instance 处于 FAULT，无法接管", "$reason", `请运行 "drover vrrp $instance"`},
+		Text{"$instance is in FAULT and can't take over", "$reason", `run "drover vrrp $instance" on $director`},
+		Text{"$instance 处于 FAULT，无法接管", "$reason", `请在 $director 上运行 "drover vrrp $instance"`},
 	},
 	{
 		OtherAddresses, status.Warning, Here,
@@ -51,8 +51,8 @@ var warnings = []Kind{
 	},
 	{
 		status.AnnouncesARP, status.Warning, Agent,
-		Text{"$machine can announce the VIP $vip in its ARP requests", "", `run "$command" there`},
-		Text{"$machine 的 ARP 请求可能通告 VIP $vip", "", `请在该机器上运行 "$command"`},
+		Text{"$machine can announce the VIP $vip in its ARP requests", "", `run "$command" on $machine`},
+		Text{"$machine 的 ARP 请求可能通告 VIP $vip", "", `请在 $machine 上运行 "$command"`},
 	},
 	{
 		status.DatabaseAtRisk, status.Warning, Agent,
@@ -61,18 +61,18 @@ var warnings = []Kind{
 	},
 	{
 		PartFailed, status.Warning, AnyDirector,
-		Text{"The director's part $part has failed", "$reason", `see "drover logs"`},
-		Text{"调度器的 $part 模块出错", "$reason", `请查看 "drover logs"`},
+		Text{"The director's part $part has failed", "$reason", `see "drover logs" on $director`},
+		Text{"调度器的 $part 模块出错", "$reason", `请在 $director 上查看 "drover logs"`},
 	},
 	{
 		ReloadRefused, status.Warning, AnyDirector,
-		Text{"The last reload was refused", "$reason", `fix the file and run "drover reload"`},
-		Text{"上次重载被拒绝", "$reason", `请修正配置后运行 "drover reload"`},
+		Text{"The last reload was refused", "$reason", `fix the file and run "drover reload" on $director`},
+		Text{"上次重载被拒绝", "$reason", `请修正配置后在 $director 上运行 "drover reload"`},
 	},
 	{
 		LeftOut, status.Warning, AnyDirector,
-		Text{"Left out: $item", "", `fix the file and run "drover reload"`},
-		Text{"未生效：$item", "", `请修正配置后运行 "drover reload"`},
+		Text{"Left out: $item", "", `fix the file and run "drover reload" on $director`},
+		Text{"未生效：$item", "", `请修正配置后在 $director 上运行 "drover reload"`},
 	},
 	{
 		StateUnsaved, status.Warning, AnyDirector,
@@ -86,8 +86,8 @@ var warnings = []Kind{
 	},
 	{
 		SyncBehind, status.Warning, Here,
-		Text{"Connection sync with $address is behind", "a failover would break some connections", `run "drover sync"`},
-		Text{"与 $address 的连接同步有延迟", "主备切换会中断部分连接", `请运行 "drover sync"`},
+		Text{"Connection sync with $address is behind", "a failover would break some connections", `run "drover sync" on $director`},
+		Text{"与 $address 的连接同步有延迟", "主备切换会中断部分连接", `请在 $director 上运行 "drover sync"`},
 	},
 	{
 		PeerRefused, status.Warning, Here,
@@ -96,7 +96,7 @@ var warnings = []Kind{
 	},
 	{
 		AgentSilent, status.Warning, Here,
-		Text{"The agent of $machine is silent", "$reason", `run "systemctl status drover-agent" there`},
-		Text{"$machine 的 agent 失联", "$reason", `请在该机器上运行 "systemctl status drover-agent"`},
+		Text{"The agent of $machine is silent", "$reason", `run "systemctl status drover-agent" on $machine`},
+		Text{"$machine 的 agent 失联", "$reason", `请在 $machine 上运行 "systemctl status drover-agent"`},
 	},
 }

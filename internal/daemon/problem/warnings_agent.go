@@ -16,28 +16,28 @@ var agentWarnings = []Kind{
 	},
 	{
 		status.AgentConfig, status.Warning, Agent,
-		Text{"$file on $machine has errors", "", `run "drover agent check" there`},
-		Text{"$machine 上的 $file 有错误", "", `请在该机器上运行 "drover agent check"`},
+		Text{"$file on $machine has errors", "", `run "drover agent check" on $machine`},
+		Text{"$machine 上的 $file 有错误", "", `请在 $machine 上运行 "drover agent check"`},
 	},
 	{
 		status.RetentionInDoubt, status.Warning, Agent,
-		Text{"Old backups or files on $machine don't expire", "a retention in $file is in doubt", `run "drover agent check" there`},
-		Text{"$machine 上的旧备份或旧文件不会过期", "$file 中的保留设置有疑问", `请在该机器上运行 "drover agent check"`},
+		Text{"Old backups or files on $machine don't expire", "a retention in $file is in doubt", `run "drover agent check" on $machine`},
+		Text{"$machine 上的旧备份或旧文件不会过期", "$file 中的保留设置有疑问", `请在 $machine 上运行 "drover agent check"`},
 	},
 	{
 		status.AgentPartFailed, status.Warning, Agent,
-		Text{"The agent's part $part has failed on $machine", "$reason", `run "drover agent status" there`},
-		Text{"$machine 上 agent 的 $part 模块出错", "$reason", `请在该机器上运行 "drover agent status"`},
+		Text{"The agent's part $part has failed on $machine", "$reason", `run "drover agent status" on $machine`},
+		Text{"$machine 上 agent 的 $part 模块出错", "$reason", `请在 $machine 上运行 "drover agent status"`},
 	},
 	{
 		status.FilesStopped, status.Warning, Agent,
-		Text{"$machine does not sync the files of $tree", "$reason", `run "drover files status" there`},
-		Text{"$machine 已停止同步 $tree", "$reason", `请在该机器上运行 "drover files status"`},
+		Text{"$machine does not sync the files of $tree", "$reason", `run "drover files status" on $machine`},
+		Text{"$machine 已停止同步 $tree", "$reason", `请在 $machine 上运行 "drover files status"`},
 	},
 	{
 		status.FilesPaused, status.Warning, Agent,
-		Text{"$machine holds back deletions in $tree", "$reason", `run "drover files status" there`},
-		Text{"$machine 暂缓了 $tree 中的删除", "$reason", `请在该机器上运行 "drover files status"`},
+		Text{"$machine holds back deletions in $tree", "$reason", "$advice"},
+		Text{"$machine 暂缓了 $tree 中的删除", "$reason", "$advice"},
 	},
 	{
 		status.FilesBehind, status.Warning, Agent,
@@ -46,8 +46,8 @@ var agentWarnings = []Kind{
 	},
 	{
 		status.FilesChanged, status.Warning, Agent,
-		Text{"$machine has local changes in $tree", "$count in all", `run "drover files diff $tree" there`},
-		Text{"$machine 的 $tree 有本地改动", "共 $count 处", `请在该机器上运行 "drover files diff $tree"`},
+		Text{"$machine has local changes in $tree", "$count in all", `run "drover files diff $tree" on $machine`},
+		Text{"$machine 的 $tree 有本地改动", "共 $count 处", `请在 $machine 上运行 "drover files diff $tree"`},
 	},
 	{
 		status.FilesUndone, status.Warning, Agent,
@@ -56,18 +56,18 @@ var agentWarnings = []Kind{
 	},
 	{
 		status.FilesConflict, status.Warning, Agent,
-		Text{"Files of $tree on $machine lost a conflict", "$count in all, the last is $path", `run "drover files trash $tree" there`},
-		Text{"$machine 的 $tree 有文件冲突", "共 $count 个，最近是 $path", `请在该机器上运行 "drover files trash $tree"`},
+		Text{"Files of $tree on $machine lost a conflict", "$count in all, the last is $path", `run "drover files trash $tree" on $machine`},
+		Text{"$machine 的 $tree 有文件冲突", "共 $count 个，最近是 $path", `请在 $machine 上运行 "drover files trash $tree"`},
 	},
 	{
 		status.FilesFailed, status.Warning, Agent,
-		Text{"File sync has trouble with $tree on $machine", "$reason", `run "drover files status" there`},
-		Text{"$machine 同步 $tree 时出错", "$reason", `请在该机器上运行 "drover files status"`},
+		Text{"File sync has trouble with $tree on $machine", "$reason", `run "drover files status" on $machine`},
+		Text{"$machine 同步 $tree 时出错", "$reason", `请在 $machine 上运行 "drover files status"`},
 	},
 	{
 		status.BackupFailed, status.Warning, Agent,
-		Text{"Backups fail on $machine", "$task: $reason", `run "drover backup status" there`},
-		Text{"$machine 备份失败", "$task：$reason", `请在该机器上运行 "drover backup status"`},
+		Text{"Backups fail on $machine", "$task: $reason", `run "drover backup status" on $machine`},
+		Text{"$machine 备份失败", "$task：$reason", `请在 $machine 上运行 "drover backup status"`},
 	},
 	{
 		status.BackupBroken, status.Warning, Agent,

@@ -54,6 +54,7 @@ type Event struct {
 	By            string    `json:"by,omitempty"`       // who asked for the change
 	From          string    `json:"from,omitempty"`     // where the request for the change came from
 	Director      string    `json:"director,omitempty"` // the director where it happened, if not this one
+	Standby       bool      `json:"standby,omitempty"`  // a database server is DOWN only because another one has its role
 
 	Part    string   `json:"part,omitempty"`    // the part that has failed
 	Problem *Problem `json:"problem,omitempty"` // the problem that has entered or left the verdict
@@ -76,4 +77,7 @@ type Origin struct {
 }
 
 // A Cause says who asked for a change, from where, and why. It is zero if a signal caused the change.
-type Cause struct{ By, From, Reason string }
+type Cause struct {
+	By, From, Reason string
+	Drain            bool // the change is part of a drain
+}

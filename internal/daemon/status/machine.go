@@ -78,7 +78,30 @@ type Peer struct {
 	Contact
 	VRRP     []PeerRouter `json:"vrrp,omitempty"`
 	Problems []Problem    `json:"problems,omitempty"` // the problems in that director's own verdict
+	// Differences lists the services that it has configured differently from this director.
+	Differences []Difference `json:"differences,omitempty"`
+	Configured  time.Time    `json:"configured,omitzero"` // when it started or last reloaded, by this director's clock
 }
+
+// A Difference is the first way in which one service differs between this director and another.
+type Difference struct {
+	Service  string  `json:"service"`            // "tcp/192.0.2.1:80"
+	Instance string  `json:"instance,omitempty"` // this director's virtual router with the VIP; absent for a firewall mark
+	Setting  Setting `json:"setting" jsonschema:"enum=virtual_server,enum=real_server,enum=lvs_sched,enum=lvs_method"`
+	Here     string  `json:"here,omitempty"`  // this director's value; absent if it lacks the service or the server
+	There    string  `json:"there,omitempty"` // the same for the other director
+}
+
+// A Setting is the keyword of keepalived.conf that a Difference is about.
+type Setting string
+
+// The values of Setting.
+const (
+	SettingService   Setting = "virtual_server"
+	SettingServer    Setting = "real_server"
+	SettingScheduler Setting = "lvs_sched"
+	SettingMethod    Setting = "lvs_method"
+)
 
 // A PeerRouter is a virtual router of another director.
 type PeerRouter struct {

@@ -21,7 +21,8 @@ type VirtualStatus struct {
 	Needed     int              `json:"quorum_needed"`
 	Sorry      *SorryStatus     `json:"sorry_server,omitempty"`
 	Servers    []ServerStatus   `json:"real_servers"`
-	Suspended  bool             `json:"suspended,omitempty"` // ha_suspend has paused its health checks
+	Role       string           `json:"role,omitempty" jsonschema:"enum=writer,enum=reader"` // of a pool that follows a database's replication
+	Suspended  bool             `json:"suspended,omitempty"`                                 // ha_suspend has paused its health checks
 }
 
 // A SorryStatus is the status of a sorry server, which serves while its virtual server has no quorum.
@@ -39,7 +40,7 @@ type ServerStatus struct {
 	Configured int32          `json:"weight_configured"`
 	Weight     int32          `json:"weight"` // the weight in the data path; 0 if it is not serving
 	Inhibit    bool           `json:"inhibit_on_failure,omitempty"`
-	Since      time.Time      `json:"since,omitzero"`   // when Alive last changed; absent if it never has
+	Since      time.Time      `json:"since,omitzero"`   // when Alive last changed, or it failed while it stood by; absent if neither has happened
 	Reason     string         `json:"reason,omitempty"` // why it is not alive
 	Override   *Override      `json:"override,omitempty"`
 	Leaving    bool           `json:"leaving,omitempty"` // it is drained because its agent asked
@@ -50,6 +51,7 @@ type ServerStatus struct {
 // A CheckStatus is the state and latest result of a health check.
 type CheckStatus struct {
 	Kind     checker.Kind   `json:"kind"`
+	Keyword  string         `json:"keyword,omitempty"` // as in keepalived.conf: MYSQL_CHECK, where kind is DIALOG_CHECK
 	Target   netip.AddrPort `json:"target"`
 	What     string         `json:"what,omitempty"` // the URL, program or name that is checked
 	Up       bool           `json:"up"`
@@ -67,6 +69,6 @@ type CheckStatus struct {
 func NewCheckStatus(c *checker.Check, s checker.State, sharedBy int) CheckStatus {
 	return CheckStatus{
 		Kind: c.Kind, Target: c.Addr, What: c.Detail(), Up: s.Up, HasRun: s.HasRun, Failures: s.Failures,
-		Since: s.Since, At: s.Last.At, Took: s.Last.Took, Reason: s.Last.Reason, Weight: s.Weight, SharedBy: sharedBy,
+		Since: s.Since, At: s.Last.At, Took: s.Last.Took, Reason: s.Last.Reason, Weight: s.Weight, SharedBy: sharedBy, Keyword: c.Keyword(),
 	}
 }

@@ -34,6 +34,7 @@ type Problem struct {
 	Evidence string    `json:"evidence,omitempty"` // what was observed
 	Command  string    `json:"command,omitempty"`  // the command that cures it, if there is one
 	Machine  string    `json:"machine,omitempty"`  // the machine on which to follow the advice
+	Cause    string    `json:"cause,omitempty"`    // if this is an effect of another problem: what that problem says in "what"
 	Chinese  Words     `json:"zh,omitzero"`        // the same words in Chinese
 }
 

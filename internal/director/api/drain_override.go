@@ -21,8 +21,9 @@ func (s *Server) drainAndDisable(ctx context.Context, in DrainRequest) (drain.St
 	if err != nil || in.NoOverride {
 		return state, err
 	}
-	caller := control.CallerOf(ctx)
-	return state, s.overrideIfConfigured(ctx, in.ServerName, func(o status.Override) status.Override {
+	caller, cause := control.CallerOf(ctx), causeOf(ctx)
+	cause.Drain = true
+	return state, s.overrideIfConfigured(ctx, in.ServerName, cause, func(o status.Override) status.Override {
 		o.Disabled, o.Reason, o.By, o.Until = true, caller.Reason, caller.Name, time.Time{}
 		return o
 	})
@@ -35,7 +36,7 @@ func (s *Server) undrain(ctx context.Context, in rules.ServerName) (drain.State,
 		return drain.State{}, err
 	}
 	disabled := false
-	err = s.overrideIfConfigured(ctx, in, func(o status.Override) status.Override {
+	err = s.overrideIfConfigured(ctx, in, causeOf(ctx), func(o status.Override) status.Override {
 		disabled, o.Disabled = o.Disabled, false
 		return o
 	})
@@ -56,7 +57,7 @@ func (s *Server) undrain(ctx context.Context, in rules.ServerName) (drain.State,
 
 // overrideIfConfigured applies change to a server's override. It does nothing if the server is not in the configuration,
 // because it was added by hand.
-func (s *Server) overrideIfConfigured(ctx context.Context, n rules.ServerName, change func(status.Override) status.Override) error {
+func (s *Server) overrideIfConfigured(ctx context.Context, n rules.ServerName, cause status.Cause, change func(status.Override) status.Override) error {
 	key, addr, err := n.Parse()
 	if err != nil {
 		return err
@@ -72,7 +73,7 @@ func (s *Server) overrideIfConfigured(ctx context.Context, n rules.ServerName, c
 		}
 		for j := range all[i].RealServers {
 			if rs := &all[i].RealServers[j]; pool.Address(rs, key) == addr {
-				_, err := s.Pools.Override(ctx, status.ServerQuery{VirtualServer: key.Text(), RealServer: rs.Name}, causeOf(ctx), change)
+				_, err := s.Pools.Override(ctx, status.ServerQuery{VirtualServer: key.Text(), RealServer: rs.Name}, cause, change)
 				return err
 			}
 		}

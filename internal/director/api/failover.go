@@ -1,9 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
@@ -53,20 +55,53 @@ func (s *Server) failover(ctx context.Context, f FailoverRequest) (moved *status
 
 // preflight returns an error if the director that would become MASTER could not serve.
 func (s *Server) preflight(ctx context.Context, f *FailoverRequest) error {
-	if !f.Back {
-		if s.Preflight == nil {
-			return nil
+	if !f.Back && s.Preflight != nil {
+		if err := s.Preflight(ctx, f.Instance); err != nil {
+			return err
 		}
-		return s.Preflight(ctx, f.Instance)
 	}
 	snapshot, err := s.Director.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
 	for i := range snapshot.VirtualServers {
-		if v := &snapshot.VirtualServers[i]; !v.Quorum {
+		if v := &snapshot.VirtualServers[i]; f.Back && !v.Quorum {
 			return fmt.Errorf("%s has no quorum here: this director could not serve it", v.Name)
 		}
 	}
+	return checkServices(snapshot, f)
+}
+
+// checkServices returns an error if the director that would become MASTER lacks a service of the VIPs that move. A
+// firewall mark may belong to any VIP, so it always counts.
+func checkServices(s *status.Snapshot, f *FailoverRequest) error {
+	moving := movesWith(s, f.Instance)
+	for i := range s.Peers {
+		peer := &s.Peers[i]
+		for _, d := range peer.Differences {
+			switch {
+			case d.Setting != status.SettingService || !moving[cmp.Or(d.Instance, f.Instance)]:
+			case f.Back && d.Here == "":
+				return fmt.Errorf("this director lacks the service %s that %s has: add it here, or use --force", d.Service, peer.Name)
+			case !f.Back && d.There == "":
+				return fmt.Errorf("%s lacks the service %s: add it there, or use --force", peer.Name, d.Service)
+			}
+		}
+	}
 	return nil
+}
+
+// movesWith returns the names of a virtual router and the rest of its sync group. It is empty for an unknown name.
+func movesWith(s *status.Snapshot, instance string) map[string]bool {
+	at := slices.IndexFunc(s.VRRP, func(r status.RouterStatus) bool { return r.Name == instance })
+	if at < 0 {
+		return nil
+	}
+	names := map[string]bool{instance: true}
+	for i := range s.VRRP {
+		if group := s.VRRP[i].SyncGroup; group != "" && group == s.VRRP[at].SyncGroup {
+			names[s.VRRP[i].Name] = true
+		}
+	}
+	return names
 }

@@ -85,6 +85,9 @@ func (d *peer) summary(ownName string) status.Peer {
 		out.Name = s.Router
 	}
 	skew := d.LastSeen.Sub(s.At).Round(time.Second)
+	if out.Configured = s.Started.Add(skew); s.Reload.At.After(s.Started) {
+		out.Configured = s.Reload.At.Add(skew)
+	}
 	for i := range s.VRRP {
 		r := &s.VRRP[i]
 		out.VRRP = append(out.VRRP, status.PeerRouter{Name: r.Name, State: r.State, Since: r.Since.Add(skew), Addresses: r.Addresses})

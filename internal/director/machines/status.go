@@ -13,7 +13,11 @@ func (p *Part) Status() any {
 	return status.Section(func(s *status.Snapshot) {
 		s.Machines = machines
 		for i := range peers {
-			s.Peers = append(s.Peers, peers[i].summary(s.Router))
+			peer := peers[i].summary(s.Router)
+			if peer.State == status.Answers && peers[i].snapshot != nil {
+				peer.Differences = differences(s, peers[i].snapshot)
+			}
+			s.Peers = append(s.Peers, peer)
 		}
 	})
 }

@@ -44,6 +44,7 @@ type Director struct {
 	managed      map[lvs.ServiceKey][]destinationAddr // the services and servers that we added to the data path
 	restored     storedState                          // the previous director's state, until the first configuration is applied
 	leaving      []netip.Addr                         // see SetLeaving
+	stoodBy      map[status.ServerID]time.Time        // see dateFailures
 	holding      pool.GuardState
 	dataPathErr  error         // why the last update of the data path failed, or nil
 	retryAt      time.Time     // when to retry a failed update or refused entries

@@ -21,9 +21,10 @@ func (d *Director) emitCheck(p *poolState, at checkRef, was checker.State, r che
 	rs := &p.vs.RealServers[at.server]
 	check := &rs.Checks[at.check]
 	e := status.Event{Kind: status.KindCheck, VirtualServer: p.vs.Name, RealServer: rs.Name, Reason: r.State.Last.Reason}
+	e.Standby = r.State.Last.ChangesRole()
 	level := slog.LevelInfo
 	if r.State.Note != was.Note {
-		d.host.Log.Info(fmt.Sprintf("%s on service %s: %s", check.Kind, rs.Name, r.State.Note), "service", p.vs.Name, "rs", rs.Name)
+		d.host.Log.Info(fmt.Sprintf("%s on service %s: %s", check.Keyword(), rs.Name, r.State.Note), "service", p.vs.Name, "rs", rs.Name)
 	}
 	switch {
 	case r.State.Up && (!was.Up || !was.HasRun):
@@ -70,7 +71,7 @@ func successMessage(c *checker.Check, rs *config.RealServer, vs *config.VirtualS
 	case checker.KindTCP:
 		return fmt.Sprintf("TCP connection to %s success.", rs.Name)
 	}
-	return fmt.Sprintf("%s on service %s success.", c.Kind, rs.Name)
+	return fmt.Sprintf("%s on service %s success.", c.Keyword(), rs.Name)
 }
 
 // failureMessage returns keepalived's log message for a check that has failed.
@@ -83,7 +84,7 @@ func failureMessage(c *checker.Check, rs *config.RealServer, vs *config.VirtualS
 	case checker.KindBFD:
 		return fmt.Sprintf("BFD check of [%s] RS(%s) is DOWN", c.BFD.Name, rs.Name)
 	}
-	return fmt.Sprintf("%s on service %s failed", c.Kind, rs.Name)
+	return fmt.Sprintf("%s on service %s failed", c.Keyword(), rs.Name)
 }
 
 // emitChange emits the event for a change in a pool.
@@ -102,6 +103,7 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 		e.Reason = ""
 	case pool.ServerDown:
 		e.Kind, e.State, level = status.KindServer, "DOWN", slog.LevelWarn
+		e.Standby = d.failsOnlyBy(checker.Result.ChangesRole, p, c.Server, nil)
 		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Disabling service "+e.RealServer+" of", "Removing service "+e.RealServer+" from"), e.VirtualServer)
 	case pool.WeightChanged:
 		e.Kind, e.State = status.KindWeight, fmt.Sprint(c.To)
@@ -135,7 +137,7 @@ func (d *Director) downReason(p *poolState, server int, states map[checker.Key]c
 			if state.Last.Final { // the server works, but has another role
 				return state.Last.Reason
 			}
-			return fmt.Sprintf("%s: %s", p.vs.RealServers[server].Checks[j].Kind, state.Last.Reason)
+			return fmt.Sprintf("%s: %s", p.vs.RealServers[server].Checks[j].Keyword(), state.Last.Reason)
 		}
 	}
 	return ""

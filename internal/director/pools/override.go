@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
@@ -51,6 +52,9 @@ func (d *Director) override(p *poolState, server int, cause status.Cause, change
 	is.At, is.Director = later(d.options.Now(), was.At.Add(1)), ""
 	e := status.Event{Kind: status.KindOverride, VirtualServer: id.VirtualServer, RealServer: id.RealServer, Reason: cause.Reason, By: cause.By, From: cause.From}
 	e.State, e.Message = "SET", fmt.Sprintf("Override of service %s of VS %s: %s", id.RealServer, id.VirtualServer, is.Text())
+	if cause.Drain {
+		e.Message = strings.Replace(e.Message, ": disabled", ": drained", 1)
+	}
 	if is.Empty() {
 		is.unknown, is.Until = nil, time.Time{}
 		e.State, e.Message = "CLEARED", fmt.Sprintf("Override of service %s of VS %s is cleared, it was: %s", id.RealServer, id.VirtualServer, was.Text())

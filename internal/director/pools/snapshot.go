@@ -30,6 +30,7 @@ func (d *Director) section() status.Section {
 	for i, p := range d.pools {
 		virtuals[i] = d.virtualStatus(p, states)
 	}
+	d.dateFailures(virtuals)
 	return func(s *status.Snapshot) {
 		s.VirtualServers, s.LeftOut = virtuals, leftOut
 		s.Holding, s.ChecksRun = holding, checks
@@ -39,7 +40,7 @@ func (d *Director) section() status.Section {
 
 func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.State) status.VirtualStatus {
 	v := status.VirtualStatus{
-		Name: p.vs.Name, Group: p.vs.Group, Services: p.vs.Services, Scheduler: p.vs.Template.Scheduler, Suspended: p.suspended,
+		Name: p.vs.Name, Group: p.vs.Group, Services: p.vs.Services, Scheduler: p.vs.Template.Scheduler, Suspended: p.suspended, Role: roleOf(p.vs),
 		Quorum: p.state.Quorum, Sum: p.state.Sum, Needed: p.vs.Quorum, Servers: make([]status.ServerStatus, len(p.vs.RealServers)),
 	}
 	for _, key := range p.vs.Services {

@@ -36,6 +36,7 @@ func (j *judge) faults(m *status.Machine) {
 			values := status.Values{}
 			maps.Copy(values, f.Values)
 			values["machine"] = m.Name
+			reword(f.Code, values)
 			j.add(f.Code, f.Since, values)
 		}
 	}
@@ -46,6 +47,7 @@ func (j *judge) peers() {
 		switch p := &j.Peers[i]; p.State {
 		case status.Answers:
 			j.adopt(p)
+			j.differences(p)
 		case status.Silent, status.Unheard:
 			j.add(problem.DirectorSilent, cmp.Or(p.LastSeen, p.Since), status.Values{"machine": p.Name, "reason": p.Error})
 		case status.Refused:

@@ -75,7 +75,7 @@ func (j *judge) lostQuorum(v *status.VirtualStatus) *status.ServerStatus {
 		j.add(code, cmp.Or(since, j.Started), values)
 		return last
 	case len(v.Servers) > 0 && !slices.ContainsFunc(v.Servers, func(rs status.ServerStatus) bool { return !rs.Standby }):
-		j.add(problem.NoWriter, since, status.Values{"service": v.Name})
+		j.add(problem.NoWriter, since, status.Values{"service": v.Name, "address": v.Servers[0].Address.Addr().String()})
 	default:
 		j.add(problem.ServiceEmpty, since, weights)
 	}
@@ -112,7 +112,9 @@ func (j *judge) server(v *status.VirtualStatus, rs *status.ServerStatus) {
 		j.add(problem.ServerDown, cmp.Or(rs.Since, j.Started), values)
 	case m == nil || m.LeavingSince.IsZero() || rs.Standby:
 	case rs.Leaving:
-		j.add(problem.ServerLeaving, m.LeavingSince, j.names.values(v, rs))
+		values := j.names.values(v, rs)
+		values["machine"] = m.Name
+		j.add(problem.ServerLeaving, m.LeavingSince, values)
 	case j.At.Sub(m.LeavingSince) > settling:
 		j.add(problem.ServerNeeded, m.LeavingSince, j.names.values(v, rs))
 	}

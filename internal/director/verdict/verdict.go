@@ -18,9 +18,10 @@ const mostProblems = 100
 // sums them up.
 func Of(s *status.Snapshot) status.Verdict {
 	problems := problemsOf(s)
-	kept := min(len(problems), mostProblems)
-	v := status.Verdict{Level: status.OK, Sentence: allWell(s), Problems: problems[:kept], More: len(problems) - kept}
-	if kept > 0 {
+	all := len(problems)
+	problems = shorten(problems)
+	v := status.Verdict{Level: status.OK, Sentence: allWell(s), Problems: problems, More: all - len(problems)}
+	if all > 0 {
 		if v.Level = v.Problems[0].Level; v.Level != status.Notice {
 			v.Sentence = Sentence(s.At, &v.Problems[0])
 		}
@@ -38,6 +39,8 @@ func problemsOf(s *status.Snapshot) []status.Problem {
 	j.machines()
 	j.peers()
 	slices.SortStableFunc(j.problems, problem.Compare)
+	j.causes()
+	slices.SortStableFunc(j.problems, causesFirst)
 	return j.problems
 }
 

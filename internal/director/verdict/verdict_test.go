@@ -75,11 +75,11 @@ var cases = []struct {
 	{"only replicas", func(s site) { s.down(0).Standby, s.down(1).Standby = true, true }, "critical no_writer", ""},
 	{
 		"one server down in two pools", func(s site) { s.down(0); s.VirtualServers = append(s.VirtualServers, *s.web) }, "warning server_down",
-		`rs1 at 192.0.2.11:80 is down (since 02:59:00): refused; run "drover checks --why 192.0.2.11".`,
+		`rs1 at 192.0.2.11:80 is down (since 02:59:00): refused; run "drover checks --why 192.0.2.11" on this director.`,
 	},
 	{
 		"all down", func(s site) { s.down(0); s.down(1); s.Machines = nil }, "critical service_down server_down",
-		`web has no real server left (since 02:59:01): 192.0.2.12:80 is down (refused); run "drover checks --why 192.0.2.12".`,
+		`web has no real server left (since 02:59:01): 192.0.2.12:80 is down (refused); run "drover checks --why 192.0.2.12" on this director.`,
 	},
 	{"ha_suspend", func(s site) { s.down(0); s.down(1); s.web.Suspended = true }, "ok", ""},
 	{"no quorum", func(s site) { s.web.Needed = 2; s.down(0) }, "warning server_down quorum_lost", ""},
@@ -111,7 +111,7 @@ var cases = []struct {
 	{"sync behind", func(s site) { s.Sync = &status.SyncStatus{Peers: []status.SyncPeer{{Synced: true}}} }, "warning sync_behind", ""},
 	{
 		"ARP", func(s site) { s.down(0); s.fault(1, status.AnswersARP, arp) }, "critical answers_arp server_down",
-		`rs2 answers ARP for the VIP 192.0.2.100 (since 02:59:00): clients can bypass the director; run "sysctl" there.`,
+		`rs2 answers ARP for the VIP 192.0.2.100 (since 02:59:00): clients can bypass the director; run "sysctl" on rs2.`,
 	},
 	{"old faults", func(s site) { s.fault(1, status.AnswersARP, arp); s.Machines[1].State = status.Silent }, "warning agent_silent", ""},
 	{"no contact", func(s site) { s.Machines[0].State, s.Machines[1].State = status.Unheard, status.Refused }, "warning machine_refused agent_missing", ""},
@@ -124,7 +124,7 @@ var cases = []struct {
 	{"our own problem comes back", func(s site) { s.peer.Problems = []status.Problem{{Code: problem.MassFailure, Director: "lvs1"}} }, "ok", ""},
 	{"the BACKUP's problem, with odd text", func(s site) {
 		s.peer.Problems = []status.Problem{{Code: problem.DataPathFrozen, Values: status.Values{"reason": "a\n\x1b[2J$reason"}}}
-	}, "warning datapath_frozen", `On lvs2: The data path can't be changed: a [2J$reason; run "drover datapath status".`},
+	}, "warning datapath_frozen", `On lvs2: The data path can't be changed: a [2J$reason; run "drover datapath status" on lvs2.`},
 }
 
 func TestOf(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -246,4 +247,12 @@ type Report struct {
 	Key     Key
 	State   State
 	Changed bool // Up or Weight has changed
+}
+
+// Keyword returns the check's name in keepalived.conf, such as MYSQL_CHECK. It differs from Kind for a dialog check.
+func (c *Check) Keyword() string {
+	if c.Kind == KindDialog && c.Dialog != nil {
+		return strings.ToUpper(c.Dialog.Protocol) + "_CHECK"
+	}
+	return string(c.Kind)
 }

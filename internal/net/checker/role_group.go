@@ -126,11 +126,18 @@ func (g *roleGroups) setServing(m *roleMember, serving bool) {
 const (
 	isReplica    = "it is a replica"
 	replicaReads = "a replica takes the reads"
+	replaced     = "it is no longer the primary"
+	readOnly     = "it is read-only"
 )
 
 // StandsBy reports whether the server is healthy, but has a different role from the one that the check requires.
 func (r Result) StandsBy() bool {
 	return r.Final && (r.Reason == isReplica || r.Reason == replicaReads)
+}
+
+// ChangesRole reports whether the server answers, and stands by or is handing over to another primary.
+func (r Result) ChangesRole() bool {
+	return r.StandsBy() || r.Final && (r.Reason == replaced || r.Reason == readOnly)
 }
 
 func (m *roleMember) claimsPrimary() bool { return m.epoch > 0 && m.id == m.primaryID }
@@ -142,13 +149,13 @@ func (m *roleMember) outdated(peers []*roleMember) bool {
 func (m *roleMember) asWriter(peers []*roleMember) error {
 	switch {
 	case m.claimsPrimary() && m.outdated(peers):
-		return wrongRole("it is no longer the primary")
+		return wrongRole(replaced)
 	case m.err != nil:
 		return m.err
 	case !m.claimsPrimary():
 		return wrongRole(isReplica)
 	case !m.writable:
-		return wrongRole("it is read-only")
+		return wrongRole(readOnly)
 	case !m.serving && !m.canCommit:
 		return wrongRole("no replica acknowledges")
 	}
