@@ -122,7 +122,7 @@ var layers = []layer{
 	{"director/bfd", directorPart("sys/loop")},
 	{"director/failover", directorPart("sys/loop", "sys/rtnl", "sys/trackfile", "sys/script", "net/vrrp", "net/announce")},
 	{"director/peersync", directorPart("net/vrrp", "net/connsync")},
-	{"director/monitor", directorPart()},
+	{"director/monitor", directorPart("sys/atomicfile")},
 	{"director/machines", directorPart("sys/sleep", "net/trust", "agent/wire")},
 	{"director/exporter", directorPart("datapath")},
 	{"director/hookwatch", directorPart("datapath")},
@@ -135,7 +135,7 @@ var layers = []layer{
 	}},
 	{"director", above},
 
-	{"console", []string{"net/control", "daemon/status", "daemon/audit", "director/api"}},
+	{"console", []string{"sys/atomicfile", "net/control", "daemon/status", "daemon/audit", "director/api"}},
 
 	{"lab", []string{"sys/atomicfile", "sys/sleep", "sys/namespace", "sys/process", "sys/rtnl", "sys/sysctl", "lvs", "net/syncdaemon", "net/trust", "datapath/pins", "datapath", "agent/realserver"}},
 }

@@ -18,28 +18,29 @@ import (
 
 // newLogsCommand returns `drover logs`, which shows the director's events, such as failed servers and reloads.
 func newLogsCommand(env *environment) *cobra.Command {
-	var follow, asJSON bool
+	var follow, asJSON, earlier bool
 	var since time.Duration
 	cmd := &cobra.Command{
 		Use:   "logs",
 		Short: "Show the director's events, such as failed servers and reloads",
 		Long: `Show the events since the director started: real servers that left or joined a
 pool and why, lost quorums, sorry servers, overrides and reloads. The director
-keeps the last 4,096 events.`,
+keeps the last 4,096 events, and the last 1,000 across a restart or a reboot.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
-			return runLogs(ctx, env, since, follow, asJSON)
+			return runLogs(ctx, env, since, follow, asJSON, earlier)
 		},
 	}
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep running, and show new events")
 	cmd.Flags().Var(units.Duration(&since, 0), "since", "only events of the last period, such as 5m")
+	cmd.Flags().BoolVar(&earlier, "earlier", false, "also show events from before the director started")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print each event as a line of JSON")
 	return cmd
 }
 
-func runLogs(ctx context.Context, env *environment, since time.Duration, follow, asJSON bool) error {
+func runLogs(ctx context.Context, env *environment, since time.Duration, follow, asJSON, earlier bool) error {
 	client, err := directorClient()
 	if err != nil {
 		return err
@@ -57,6 +58,13 @@ func runLogs(ctx context.Context, env *environment, since time.Duration, follow,
 		}
 		if len(events) > 0 {
 			seq = events[len(events)-1].Seq
+		}
+		if first && earlier {
+			old, err := client.EarlierEvents(ctx)
+			if err != nil {
+				return err
+			}
+			events = append(old, events...)
 		}
 		if first && since > 0 {
 			events = eventsAfter(events, time.Now().Add(-since))

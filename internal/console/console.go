@@ -76,6 +76,7 @@ func Open(o Options) (*Console, error) {
 	if err != nil {
 		return nil, errors.Join(err, shell.Close())
 	}
+	c.sessions.load(filepath.Join(o.State, "sessions.json"), o.Log)
 	return c, nil
 }
 

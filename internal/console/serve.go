@@ -81,10 +81,13 @@ func tcpOf(conn net.Conn) net.Conn { return conn.(*tls.Conn).NetConn() }
 // upkeep periodically reloads the TLS certificate, fetches the director's VIPs, and drops expired sessions and counts of
 // failed logins. It runs until ctx ends.
 func (c *Console) upkeep(ctx context.Context) {
-	for tick := time.Tick(upkeepInterval); ; {
+	defer c.sessions.save()
+	for tick, save := time.Tick(upkeepInterval), time.Tick(activitySaved); ; {
 		select {
 		case <-ctx.Done():
 			return
+		case <-save:
+			c.sessions.save()
 		case <-tick:
 		}
 		_ = c.certificate.refresh(c.now()) // it fails only while there is no certificate at all

@@ -29,14 +29,14 @@ type Session struct {
 
 type session struct {
 	Session
-	password passwordHash // the session ends when this is no longer the user's
+	password string // the passwordMark at the login; the session ends when the user's differs
 	previous Use
 	totpKey  string // offered, but not confirmed yet
 }
 
 func (c *Console) alive(s *session) bool {
 	now := c.now()
-	return now.Sub(s.Active) < sessionIdle && now.Sub(s.Started) < sessionLife && c.store.user(s.User).Password == s.password
+	return now.Sub(s.Active) < sessionIdle && now.Sub(s.Started) < sessionLife && passwordMark(c.store.user(s.User).Password) == s.password
 }
 
 // startSession creates a login session for the user and sets the browser's cookies. It ends the browser's previous session,
@@ -44,22 +44,24 @@ func (c *Console) alive(s *session) bool {
 func (c *Console) startSession(v *visit, user string, password passwordHash, previous Use) {
 	secret, now, old := rand.Text(), c.now(), v.sessionID()
 	c.sessions.end(func(s *session) bool { return s.ID == old })
-	c.sessions.add(&session{password: password, previous: previous, Session: Session{
+	c.sessions.add(&session{password: passwordMark(password), previous: previous, Session: Session{
 		ID: digest(secret), User: user, From: v.from.String(), Agent: fmt.Sprintf("%.200s", v.r.UserAgent()), Started: now, Active: now,
 	}})
 	v.setCookie(sessionCookie, secret, 0)
 	v.setCookie(deviceCookie, signDevice(rand.Text(), password), deviceLife)
 }
 
-// sessions holds the login sessions of all browsers. They are kept in memory only.
+// sessions holds the login sessions of all browsers.
 type sessions struct {
 	mu   sync.Mutex // protects byID and its sessions
 	byID map[string]*session
+	file sessionFile
 }
 
 // add stores a login session. If the user already has the most sessions allowed (sessionsPerUser), it ends the one that has
 // been idle longest.
 func (t *sessions) add(s *session) {
+	defer t.save()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.byID == nil {
@@ -94,8 +96,14 @@ func (t *sessions) list(match func(*session) bool) (found []Session) {
 	return found
 }
 
+// end deletes the sessions that match. When it returns, a restart can't bring them back.
 func (t *sessions) end(match func(*session) bool) {
 	t.mu.Lock()
-	defer t.mu.Unlock()
+	before := len(t.byID)
 	maps.DeleteFunc(t.byID, func(_ string, s *session) bool { return match(s) })
+	ended := len(t.byID) < before
+	t.mu.Unlock()
+	if ended {
+		t.save()
+	}
 }

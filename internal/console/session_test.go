@@ -97,3 +97,34 @@ func TestTwoConsolesOnOneHost(t *testing.T) {
 	first.want("ok", "POST /console/logout", nil).reads("unauthorized")
 	second.reads("ok")
 }
+
+func TestSessionsOutliveTheConsole(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	admin := s.admin()
+	wall, gone, reset, idle := admin.add("wall", control.Reader), s.browser(), admin.add("reset", control.Reader), admin.add("idle", control.Operator)
+	secret := gone.logIn("ok", "wall", password).last.Cookies()[0].Value
+	equal(t, "the cookie is stored", false, strings.Contains(s.text("sessions.json"), secret))
+	gone.want("ok", "POST /console/logout", nil)
+	gone.header.Set("Cookie", sessionCookie+"="+secret)
+	equal(t, "the ended session is stored", false, strings.Contains(s.text("sessions.json"), digest(secret)))
+	s.pass(20 * time.Minute)
+	wall.reads("ok")
+	reset.reads("ok")
+	admin.want("ok", "PUT /console/users", UserChange{"reset", control.Reader, "another long password", false})
+	s.stop()
+	s.start()
+	s.pass(20 * time.Minute)
+	wall.reads("ok")
+	for _, b := range []*browser{gone, reset, idle} {
+		b.reads("unauthorized")
+	}
+	info, err := os.Stat(s.file("sessions.json"))
+	must(t, err)
+	equal(t, "mode", 0o600, info.Mode())
+
+	s.stop()
+	must(t, os.WriteFile(s.file("sessions.json"), []byte("{"), 0o600))
+	s.start()
+	wall.reads("unauthorized")
+}

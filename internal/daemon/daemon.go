@@ -72,7 +72,7 @@ func New(o Options) (*Daemon, error) {
 			return nil, err
 		}
 		emit := func(e Event) { d.emit(k.Name, e) }
-		p := k.make(Host{Log: o.Log.With("part", k.Name), State: folder, Emit: emit, Snapshot: d.Snapshot, Settings: d.settings, Audit: d.audit})
+		p := k.make(Host{Log: o.Log.With("part", k.Name), State: folder, Emit: emit, Snapshot: d.Snapshot, Settings: d.settings, Part: d.partNamed, Audit: d.audit})
 		d.runners = append(d.runners, newRunner(k, p, emit))
 	}
 	return d, nil
@@ -184,6 +184,15 @@ func (d *Daemon) apply(blocks map[string]block) error {
 		}
 	}
 	return errors.Join(failed...)
+}
+
+func (d *Daemon) partNamed(name string) any {
+	for _, r := range d.runners {
+		if r.kind.Name == name {
+			return r.part.self()
+		}
+	}
+	return nil
 }
 
 func (d *Daemon) settings(part string) any {

@@ -42,6 +42,8 @@ type Host struct {
 	Snapshot func() Snapshot
 	// Settings returns the settings that a part runs with, or nil. Never call it from Set or Status.
 	Settings func(part string) any
+	// Part returns another part, or nil. The caller declares the small interface that it needs from it.
+	Part func(name string) any
 	// Audit records a change that did not come through the daemon's socket.
 	Audit func(control.Change)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -26,9 +25,12 @@ func NewEditor(loader *configfile.Loader, getenv func(string) string) (*configfi
 	if err != nil {
 		return nil, err
 	}
-	e := &configfile.Editor{Loader: loader, Folder: strings.TrimSuffix(state.Path, ".json") + ".changes"}
+	e := &configfile.Editor{Loader: loader, Folder: besideState(state.Path, changesSuffix)}
 	if c, err := net.DialTimeout("unix", socket, time.Second); err == nil {
 		return e, c.Close() // a director is still running, which Run will report
+	}
+	if err := adoptChanges(state); err != nil {
+		loader.Log.Error("the earlier versions and audit trail are not shown: move their folder by hand", "to", e.Folder, "error", err)
 	}
 	e.Recover()
 	return e, nil

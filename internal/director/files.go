@@ -3,6 +3,7 @@ package director
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -47,6 +48,29 @@ func stateFile(folders string) (pools.Store, error) {
 		s.LegacyGlob = filepath.Join(folder, "director_[0-9]*.json")
 	}
 	return s, nil
+}
+
+// The suffixes of the folders beside the state file.
+const (
+	changesSuffix = ".changes" // versions of the configuration, and the audit trail
+	pastSuffix    = ".past"    // the last hour's history, and the events of earlier runs
+)
+
+// besideState returns the path of a state file with another suffix.
+func besideState(path, suffix string) string { return strings.TrimSuffix(path, ".json") + suffix }
+
+// adoptChanges gives a container's folder of changes its stable name. Version 0.2.0 names that folder after the network
+// namespace's cookie, and so starts a new one at each boot. The newest is the one to continue.
+func adoptChanges(state pools.Store) error {
+	folder := besideState(state.Path, changesSuffix)
+	if filepath.Base(folder) != "director_"+namespace.Container+changesSuffix || !modTime(folder).IsZero() {
+		return nil
+	}
+	old, _ := filepath.Glob(besideState(state.LegacyGlob, changesSuffix)) // the pattern is valid
+	if len(old) == 0 {
+		return nil
+	}
+	return os.Rename(slices.MaxFunc(old, func(a, b string) int { return modTime(a).Compare(modTime(b)) }), folder)
 }
 
 // unitStateFolder is the StateDirectory of drover.service, for commands run from a shell, where STATE_DIRECTORY is not set.

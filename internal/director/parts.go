@@ -40,7 +40,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	daemon.AddVital(d, hooks.Gate())
 	p.routers = daemon.AddVital(d, failover.New(host, path.forRouters(o.Loader.VRRPOnly), p.pools, p.sync, p.bfd))
 	others := daemon.Add(d, "machines", machines.New(host, p.pools, readServices))
-	daemon.Add(d, "monitor", monitor.New(d, readServices, others))
+	daemon.Add(d, "monitor", monitor.New(d, readServices, others)).KeepIn(besideState(state.Path, pastSuffix), host.Log)
 	daemon.Add(d, "exporter", exporter.New(host, readServices))
 	daemon.Add(d, "hookwatch", hooks)
 	daemon.Add(d, "verdict", verdict.New(host)) // last, because it reads the status of the others

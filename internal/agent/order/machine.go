@@ -26,6 +26,8 @@ type Machine struct {
 	Backups  backup.PartState
 	Files    filesync.Status
 	Unused   wire.Unused
+
+	Trees Trees // nil without file sync
 }
 
 // Offer returns what the agent tells directors about orders: the kinds that it accepts, and the folders that it can restore.
@@ -72,6 +74,8 @@ func (m *Machine) Admit(q wire.Request) error {
 		return fmt.Errorf(`this order is not allowed: add "allow %s" to the directors block of drover.conf, and run "drover agent reload"`, kind)
 	case q.Caller.Name == "" || q.Caller.Role < kind.Role():
 		return fmt.Errorf("expected a user with the role %q", kind.Role())
+	case q.Deletions != nil:
+		return m.checkPaused(q.Deletions.Tree)
 	case q.Switchover != nil && m.MariaDB == nil:
 		return errors.New("drover.conf has no mariadb block: send the order to the primary")
 	case q.Switchover != nil:

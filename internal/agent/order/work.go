@@ -13,6 +13,9 @@ import (
 // Preflight returns what a switchover or restore that Admit has allowed would do, or why it can't work. It changes none of
 // the site's data.
 func (m *Machine) Preflight(ctx context.Context, o wire.Order) (p wire.Plan, err error) {
+	if o.Deletions != nil {
+		return p, nil
+	}
 	if o.Switchover != nil {
 		c, err := mariadb.Open(*m.MariaDB, nil)
 		if err != nil {
@@ -37,6 +40,9 @@ func (m *Machine) Do(ctx context.Context, o wire.Order, meter *progress.Meter) (
 	meter.Begin("checking", 0, "")
 	if _, err := m.Preflight(ctx, o); err != nil {
 		return wire.Result{}, err
+	}
+	if o.Deletions != nil {
+		return wire.Result{}, m.Trees.EndPause(ctx, *o.Deletions, meter)
 	}
 	if o.Switchover != nil {
 		return m.switchover(context.WithoutCancel(ctx), o.Switchover, meter) // half a switchover leaves no primary

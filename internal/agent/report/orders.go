@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/internal/agent/filesync"
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
 	"github.com/drover-lvs/drover/internal/agent/order"
 	"github.com/drover-lvs/drover/internal/agent/wire"
@@ -49,6 +50,9 @@ func (p *part) machine(s daemon.Snapshot) *order.Machine {
 func (p *part) machineFor(q wire.Request) *order.Machine {
 	m := p.machine(p.host.Snapshot())
 	m.Unused = p.drain.status().unused(strings.TrimPrefix(q.Caller.Via, viaDirector))
+	if q.Deletions != nil {
+		m.Trees, _ = p.host.Part(filesync.Kind().Name).(order.Trees)
+	}
 	return m
 }
 

@@ -20,10 +20,12 @@ const (
 	KindSwitchover    Kind = "switchover"
 	KindRestoreBeside Kind = "restore_beside"
 	KindRestoreOver   Kind = "restore_over"
+	KindFilesHeal     Kind = "files_heal"
+	KindFilesConfirm  Kind = "files_confirm"
 )
 
 // Kinds lists all kinds of orders.
-var Kinds = []Kind{KindSwitchover, KindRestoreBeside, KindRestoreOver}
+var Kinds = []Kind{KindSwitchover, KindRestoreBeside, KindRestoreOver, KindFilesHeal, KindFilesConfirm}
 
 // Role returns the lowest API role that a user needs to send an order of this kind.
 func (k Kind) Role() control.Role {
@@ -33,10 +35,17 @@ func (k Kind) Role() control.Role {
 	return control.Administrator
 }
 
-// An Order asks an agent to run a database switchover or a restore. Exactly one of its fields is set.
+// An Order asks an agent to run a database switchover or a restore, or to end a pause of deletions. Exactly one of its fields is set.
 type Order struct {
 	Switchover *Switchover `json:"switchover,omitempty"`
 	Restore    *Restore    `json:"restore,omitempty"`
+	Deletions  *Deletions  `json:"deletions,omitempty"`
+}
+
+// Deletions says what happens to the deletions that file sync has paused on the agent's machine.
+type Deletions struct {
+	Tree    string `json:"tree"`
+	Confirm bool   `json:"confirm,omitempty"` // delete the files on all servers; default: bring them back
 }
 
 // A Switchover moves the database's primary away from the agent's machine.
@@ -59,6 +68,10 @@ func (o Order) Kind() Kind {
 	switch {
 	case o.Switchover != nil:
 		return KindSwitchover
+	case o.Deletions != nil && o.Deletions.Confirm:
+		return KindFilesConfirm
+	case o.Deletions != nil:
+		return KindFilesHeal
 	case o.Restore.Over:
 		return KindRestoreOver
 	}
@@ -69,6 +82,11 @@ func (o Order) Kind() Kind {
 func (o Order) String() string {
 	if o.Switchover != nil {
 		return "switch the database over to " + o.Switchover.To
+	}
+	if d := o.Deletions; d != nil && d.Confirm {
+		return fmt.Sprintf("confirm the deletions in %q", d.Tree)
+	} else if d != nil {
+		return fmt.Sprintf("bring back the deleted files of %q", d.Tree)
 	}
 	r := o.Restore
 	text := fmt.Sprintf("restore database %q", r.Database)
@@ -92,6 +110,12 @@ func (o Order) String() string {
 // Validate checks the form of an order. Its error is a *control.Error.
 func (o Order) Validate() error {
 	switch {
+	case o.Deletions != nil && (o.Switchover != nil || o.Restore != nil):
+		return control.Invalid("", "expected only one order")
+	case o.Deletions != nil && o.Deletions.Tree == "":
+		return control.Invalid("tree", "tree: expected the name of a tree")
+	case o.Deletions != nil:
+		return validName("tree", o.Deletions.Tree)
 	case (o.Switchover == nil) == (o.Restore == nil):
 		return control.Invalid("", "expected either a switchover or a restore")
 	case o.Restore != nil:

@@ -80,7 +80,7 @@ type Result struct {
 
 // An Offer says which orders (switchovers and restores) an agent accepts, and lists the ones that it accepted last.
 type Offer struct {
-	Allowed    []Kind     `json:"allowed,omitempty"`    // switchover, restore_beside, restore_over
+	Allowed    []Kind     `json:"allowed,omitempty"`    // switchover, restore_beside, restore_over, files_heal, files_confirm
 	Member     netip.Addr `json:"member,omitzero"`      // its address in the mariadb block
 	Primary    bool       `json:"primary"`              // orders about the database go to this machine
 	Repository string     `json:"repository,omitempty"` // of its backups

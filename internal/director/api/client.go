@@ -62,3 +62,9 @@ func (c *Client) Failover(ctx context.Context, f FailoverRequest) (*status.Move,
 	err := c.control.Do(ctx, "POST", "/v1/failover", f, moved)
 	return moved, err
 }
+
+// EarlierEvents returns the last events from before the director started, oldest first.
+func (c *Client) EarlierEvents(ctx context.Context) (events []status.Event, err error) {
+	err = c.control.Do(ctx, "GET", "/v1/events/earlier", nil, &events)
+	return events, err
+}

@@ -39,6 +39,13 @@ type RestoreOrder struct {
 	RestoreCheck
 }
 
+// A DeletionsOrder is the API request that ends a pause of deletions in a synced tree.
+type DeletionsOrder struct {
+	ID      string `json:"id"`      // of your choice, such as a UUID; the same order with the same ID runs once
+	Machine string `json:"machine"` // the name or address of the machine on which the files were deleted
+	wire.Deletions
+}
+
 func (p *Part) listOrders(context.Context, control.None) ([]OrdersView, error) {
 	list := []OrdersView{}
 	for _, m := range p.machines() {
@@ -81,6 +88,12 @@ func (p *Part) orderRoutes() []control.Route {
 			Summary: "Tell an agent to restore a table, a database or a folder",
 		}, func(ctx context.Context, q RestoreOrder) (wire.Record, error) {
 			return p.give(ctx, q.Machine, wire.Request{ID: q.ID, Order: wire.Order{Restore: &q.Restore}})
+		}),
+		control.Typed(control.Op{
+			Pattern: "POST /v1/orders/deletions", Name: "endPausedDeletions", Role: wire.KindFilesConfirm.Role(),
+			Summary: "Tell an agent to confirm paused deletions, or to bring the files back",
+		}, func(ctx context.Context, q DeletionsOrder) (wire.Record, error) {
+			return p.give(ctx, q.Machine, wire.Request{ID: q.ID, Order: wire.Order{Deletions: &q.Deletions}})
 		}),
 	}
 }

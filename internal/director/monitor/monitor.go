@@ -33,6 +33,7 @@ type Monitor struct {
 	history  *history
 	feed     *feed
 	events   []status.Event // the most recent events; only Run uses them
+	past     *past          // nil: nothing is stored
 }
 
 // New returns the part that collects traffic for the API's stream and for the last hour's history. The function services
@@ -58,11 +59,18 @@ func (m *Monitor) Routes() []control.Route {
 			Pattern: "GET /v1/history", Name: "getHistory", Role: control.Reader,
 			Summary: "Get the last hour of services, servers and machines, in steps of 10 s",
 		}, m.history.query),
+		control.Typed(control.Op{
+			Pattern: "GET /v1/events/earlier", Name: "listEarlierEvents", Role: control.Reader,
+			Summary: "List the last events from before the director started, oldest first",
+		}, m.earlierEvents),
 	}
 }
 
 // Run collects status, traffic and events for the stream and the history, until ctx ends.
 func (m *Monitor) Run(ctx context.Context) error {
+	if m.past != nil {
+		defer m.keep(ctx)()
+	}
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for {

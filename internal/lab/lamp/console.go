@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	reportToDirectors = `printf 'directors {\n    allow switchover restore_beside restore_over\n}\n' >>/etc/drover/drover.conf
+	reportToDirectors = `printf 'directors {\n    allow switchover restore_beside restore_over files_heal files_confirm\n}\n' >>/etc/drover/drover.conf
 drover agent reload`
 
 	startConsole = `systemd-sysusers

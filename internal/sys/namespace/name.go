@@ -8,8 +8,11 @@ import (
 // Host is the name of the machine's own network namespace.
 const Host = "host"
 
-// Name returns a name for the calling thread's network namespace that is stable across reboots: "host", or "netns-NAME"
-// for a namespace of ip netns. It returns "" if there is no such name, as in a container.
+// Container is the name of the network namespace in which a container's first process runs.
+const Container = "container"
+
+// Name returns a name for the calling thread's network namespace that is stable across reboots: "host", "netns-NAME"
+// for a namespace of ip netns, or "container". It returns "" if there is no such name, as after unshare.
 func Name() string {
 	// This sysctl exists only in the initial network namespace.
 	if _, err := os.Stat("/proc/sys/net/core/netdev_budget"); err == nil {
@@ -25,5 +28,19 @@ func Name() string {
 			return "netns-" + filepath.Base(name)
 		}
 	}
+	if sharedWithInit() {
+		return Container
+	}
 	return ""
+}
+
+// sharedWithInit reports whether process 1 is in the calling thread's network namespace. It compares a file that each
+// namespace has its own copy of, because reading /proc/1/ns/net takes a capability that a service may lack.
+func sharedWithInit() bool {
+	own, err := os.Stat("/proc/thread-self/net/dev")
+	if err != nil {
+		return false
+	}
+	first, err := os.Stat("/proc/1/net/dev")
+	return err == nil && os.SameFile(own, first)
 }
