@@ -26,7 +26,7 @@ func newRealserverCommand(env *environment) *cobra.Command {
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newRealserverUp(env), newRealserverDown(env), newRealserverStatus(env))
+	cmd.AddCommand(newRealserverUp(env), newRealserverDown(env), newRealserverStatus(env), newRealserverBoot())
 	return cmd
 }
 

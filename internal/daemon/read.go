@@ -79,6 +79,9 @@ func Check(kinds []Kind, file string, o config.Options) (parts []string, finding
 	return parts, findings, err
 }
 
+// ErrNoBlock is wrapped by the error of Settings if the file lacks the block.
+var ErrNoBlock = errors.New("expected a block")
+
 // Settings reads the block of one part, for commands that work without a daemon. Mistakes in other blocks do not count.
 // It passes each warning to the functions in warn.
 func Settings[C any](k Kind, file string, o config.Options, warn ...func(config.Finding)) (C, error) {
@@ -93,7 +96,7 @@ func Settings[C any](k Kind, file string, o config.Options, warn ...func(config.
 		return none, joined(wrong)
 	}
 	if !b.present {
-		return none, fmt.Errorf("%s: expected a block %s { ... }: drover agent keywords lists what goes in it", file, k.Name)
+		return none, fmt.Errorf("%s: %w %s { ... }: drover agent keywords lists what goes in it", file, ErrNoBlock, k.Name)
 	}
 	for _, report := range warn {
 		for _, f := range findings {

@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
-	"strconv"
 )
 
 // drift returns one sentence for each ARP sysctl or VIP that no longer matches the Config. It checks nothing else,
@@ -18,9 +17,8 @@ func drift(h host, cfg Config) ([]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			// A greater value is stricter, and was set on purpose.
-			if is, err := strconv.Atoi(value); err != nil || is < s.least {
-				found = append(found, fmt.Sprintf("%s was %s, and is %d again", filepath.Base(s.name), value, s.least))
+			if !slices.Contains(s.safe, value) {
+				found = append(found, fmt.Sprintf("%s was %s, and is %s again", filepath.Base(s.name), value, s.safe[0]))
 			}
 		}
 	}

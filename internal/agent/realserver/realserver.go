@@ -15,16 +15,15 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 )
 
 // arpSysctls are set while the server holds IPv4 VIPs, in this order.
 var arpSysctls = []struct {
-	name  string
-	least int // a greater one is stricter
+	name string
+	safe []string // the first is set, unless the host has another: those are stricter, and were set on purpose
 }{
-	{"net/ipv4/conf/all/arp_ignore", 1},
-	{"net/ipv4/conf/all/arp_announce", 2},
+	{"net/ipv4/conf/all/arp_ignore", []string{"1", "2", "8"}}, // with 3 to 7, the kernel answers for the VIP
+	{"net/ipv4/conf/all/arp_announce", []string{"2"}},
 }
 
 // Up applies the Config, and is idempotent. It sets up the tunnel first, because that may be refused. It then
@@ -59,6 +58,20 @@ func Up(cfg Config) (warnings []string, err error) {
 		err = errors.Join(err, undo(cfg, rec.Devices, present))
 	}
 	return warnings, err
+}
+
+// UpEarly suppresses ARP and adds the VIPs, which needs no interface but lo. A later Up does the rest. UpEarly does
+// nothing if Up has run already.
+func UpEarly(cfg Config) error { return upEarly(kernel{}, cfg) }
+
+func upEarly(h host, cfg Config) error {
+	if err := cfg.Check(); err != nil {
+		return err
+	}
+	if rec, err := readRecord(cfg.Record); err != nil || len(rec.VIPs) > 0 {
+		return err
+	}
+	return up(h, cfg)
 }
 
 // undo reverts the changes of a first Up that failed. VIPs that were already on lo stay.
@@ -177,10 +190,15 @@ func up(h host, cfg Config) error {
 // suppressARP sets the ARP sysctls, after saving their old values in the file at path, for Down to restore. A value that an
 // earlier Up saved is kept, because that is the one from before Drover.
 func suppressARP(h host, rec *record, path string) error {
+	wanted := map[string]string{}
 	for _, s := range arpSysctls {
 		old, err := h.sysctl(s.name)
 		if err != nil {
 			return err
+		}
+		wanted[s.name] = s.safe[0]
+		if slices.Contains(s.safe, old) {
+			wanted[s.name] = old
 		}
 		if _, known := rec.Sysctls[s.name]; !known {
 			rec.Sysctls[s.name] = old
@@ -190,7 +208,7 @@ func suppressARP(h host, rec *record, path string) error {
 		return err
 	}
 	for _, s := range arpSysctls {
-		if err := h.setSysctl(s.name, strconv.Itoa(s.least)); err != nil {
+		if err := h.setSysctl(s.name, wanted[s.name]); err != nil {
 			return err
 		}
 	}

@@ -116,12 +116,37 @@ func TestUpAgainReplacesVIPsAndKeepsTheFirstValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(t, "second up", []string{
-		"arp_ignore=1", "arp_announce=2", "delete 192.0.2.100", "add 192.0.2.101",
+		"arp_ignore=2", "arp_announce=2", "delete 192.0.2.100", "add 192.0.2.101",
 	}, h.taken())
 	if err := down(h, Config{Record: cfg.Record}); err != nil {
 		t.Fatal(err)
 	}
 	check(t, "down", []string{"delete 192.0.2.101", "arp_announce=0", "arp_ignore=2"}, h.taken())
+}
+
+func TestUpKeepsStricterARPSettings(t *testing.T) {
+	const name = "net/ipv4/conf/all/arp_ignore"
+	for before, want := range map[string]string{"0": "1", "1": "1", "2": "2", "3": "1", "8": "8"} {
+		h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
+		h.values[name] = before
+		if err := up(h, cfg); err != nil {
+			t.Fatal(err)
+		}
+		check(t, "arp_ignore after "+before, want, h.values[name])
+	}
+}
+
+func TestUpEarlyLeavesARunningServerAlone(t *testing.T) {
+	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
+	if err := upEarly(h, cfg); err != nil {
+		t.Fatal(err)
+	}
+	check(t, "at boot", []string{"arp_ignore=1", "arp_announce=2", "add 192.0.2.100"}, h.taken())
+	cfg.VIPs = []netip.Addr{other}
+	if err := upEarly(h, cfg); err != nil {
+		t.Fatal(err)
+	}
+	check(t, "later", []string(nil), h.taken())
 }
 
 func TestDownKeepsARPSuppressedWhileAVIPStays(t *testing.T) {
