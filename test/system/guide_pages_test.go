@@ -17,6 +17,7 @@ var typedPages = []string{
 	"health-checks.md",
 	"tour.md",
 	"questions.md",
+	"troubleshooting.md",
 	"forwarding.md",
 	"sessions.md",
 	"access.md",

@@ -19,7 +19,7 @@ import (
 )
 
 var (
-	labCommand = regexp.MustCompile(`drover lab (up|down|status|exec|curl|stop|start)\b`)
+	labCommand = regexp.MustCompile(`drover lab (up|down|status|exec|curl|stop|start|break|mend)\b`)
 	wraps      = regexp.MustCompile(`drover (checks|status)`) // on a terminal
 	// repeatable commands are typed again until they print what the page says, as a reader would wait.
 	repeatable = regexp.MustCompile(`drover (\w+ )?(status|checks|logs|plan|vrrp|sync|machines|failover|audit|explain|list|__complete)\b|` +

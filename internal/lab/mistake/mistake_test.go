@@ -2,6 +2,8 @@ package mistake
 
 import (
 	"errors"
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -43,6 +45,20 @@ func TestFits(t *testing.T) {
 				t.Errorf("Break: %v, want ErrLab", err)
 			}
 		})
+	}
+}
+
+func TestGuideNamesEachMistake(t *testing.T) {
+	for _, page := range []string{"troubleshooting.md", "zh/troubleshooting.md"} {
+		text, err := os.ReadFile("../../../docs/guide/" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range All() {
+			if !strings.Contains(string(text), "| `"+m.Name+"` |\n") {
+				t.Errorf("%s has no row for %s", page, m.Name)
+			}
+		}
 	}
 }
 
