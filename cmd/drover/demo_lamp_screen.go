@@ -78,6 +78,11 @@ func (s *lampScreen) hints(site lamp.Site) {
 	} {
 		s.write("  %s lab %s\n", os.Args[0], line)
 	}
+	if site.Config.LAMP.App == lab.WordPress {
+		s.write("\nWordPress     %s (open it in your browser to install)\n", site.SiteURL())
+	} else {
+		s.write("\nShop          %s (open it in your browser)\n", site.SiteURL())
+	}
 }
 
 func (s *lampScreen) Begin(title, story string) {

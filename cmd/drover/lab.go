@@ -30,7 +30,7 @@ func newLabCommand(env *environment) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newLabUp(env), newLabDown(env), newLabStatus(env), newLabExec(env), newLabCurl(env), newLabStop(), newLabStart(), newLabServe())
-	cmd.AddCommand(newLabConsole(env), newLabRelay(), newLabVisit(), newLabBreak(env), newLabMend(env))
+	cmd.AddCommand(newLabConsole(env), newLabRelay(), newLabReboot(), newLabVisit(), newLabBreak(env), newLabMend(env))
 	return cmd
 }
 
@@ -101,9 +101,9 @@ reaches at the address that is printed. It also works with --config or --lamp.
 With --lamp, the nodes are Debian machines, and the lab sets up the site of the
 guide on them: two directors, Apache or nginx, PHP, MariaDB, DNS, file sync and
 backups. The first time, it downloads Debian into ~/.cache/drover/roots.
-"lab stop" cuts the power of such a machine, and "lab start" boots it.
-With --app wordpress, the site also runs Debian's WordPress, and a browser on
-this machine reaches it through the VIP at the address that is printed.`,
+"lab stop" cuts the power of such a machine, and "lab start" boots it; "reboot"
+works too. A browser on this machine reaches the shop through the VIP at the
+address that is printed. With --app wordpress, it reaches Debian's WordPress.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := site.check(cmd); err != nil {

@@ -59,8 +59,5 @@ func (f *lampFlags) up(env *environment, cmd *cobra.Command, cfg lab.Config, ser
 		return labError(err)
 	}
 	screen.hints(site)
-	if url := site.SiteURL(); url != "" {
-		screen.write("\nWordPress     %s (open it in your browser to install)\n", url)
-	}
 	return errors.Join(screen.failed, printConsoles(ctx, env, site.Lab, "\n"))
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -24,6 +25,24 @@ func startNode(l *lab.Lab, ctx context.Context, node string) error {
 		return err
 	}
 	return l.AwaitBoot(ctx, node)
+}
+
+// newLabReboot returns the hidden command that a lab's Debian machine runs when it has shut down for a reboot.
+func newLabReboot() *cobra.Command {
+	return &cobra.Command{
+		Use: "reboot NAME NODE PID", Hidden: true, Args: exactArgs("NAME NODE PID", 3),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			pid, err := strconv.Atoi(args[2])
+			if err != nil {
+				return usageError("PID %q: expected a number", args[2])
+			}
+			l, err := lab.Open(args[0])
+			if err != nil {
+				return labError(err)
+			}
+			return labError(l.Reboot(cmd.Context(), args[1], pid))
+		},
+	}
 }
 
 func labServerCommand(use, short string, change func(*lab.Lab, context.Context, string) error) *cobra.Command {

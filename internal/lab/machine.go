@@ -87,7 +87,9 @@ func (l *Lab) powerOn(ctx context.Context, node string) error {
 			return fmt.Errorf("connect %s: %w", node, err)
 		}
 	}
-	return l.startProcess(ctx, node, l.Machine(node).Boot(debian.Free))
+	boot := l.Machine(node).Boot(debian.Free)
+	boot.Env = append(boot.Env, l.rebootHook(node))
+	return l.startProcess(ctx, node, boot)
 }
 
 // AwaitBoot waits until a machine has started all its units.

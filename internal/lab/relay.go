@@ -24,17 +24,15 @@ func (l *Lab) startRelays(ctx context.Context) error {
 	return nil
 }
 
-// startSiteRelay starts a TCP relay on 127.0.0.1, so that a browser on the host can reach the lab's WordPress, if it has
-// one. The relay connects to the VIP from the client node.
+// startSiteRelay starts a TCP relay on 127.0.0.1, so that a browser on the host can reach the lab's site. The
+// relay connects to the VIP from the client node.
 func (l *Lab) startSiteRelay(ctx context.Context) error {
-	if l.Config.LAMP.App != WordPress {
-		return nil
-	}
 	record := func(h *helper, at net.Addr) { h.SiteURL = "http://" + at.String() + "/" }
 	return l.startRelay(ctx, net.IPv4(127, 0, 0, 1), Client, netip.AddrPortFrom(l.Topology.VIP(V4), 80).String(), record)
 }
 
-// SiteURL returns where a browser on the host reaches WordPress, or "" in other labs.
+// SiteURL returns where a browser on the host reaches the site of a LAMP lab: WordPress if it has that, or else the shop.
+// It returns "" in other labs.
 func (l *Lab) SiteURL() string {
 	for _, h := range l.helpers {
 		if h.SiteURL != "" {

@@ -49,7 +49,9 @@ func TestDemo(t *testing.T) {
 		run(t, s, "rs1", "test ! -w /proc/sys/kernel/pid_max; test ! -w /sys/kernel; test -w /proc/sys/net/ipv4/ip_forward")
 	})
 	useShop(t, s)
+	t.Run("a server reboots", func(t *testing.T) { reboot(t, s, "rs2") })
 	t.Run("the backup restores", func(t *testing.T) { run(t, s, "rs3", "drover backup verify") })
+	t.Run("a browser on the host opens the shop", func(t *testing.T) { openShop(t, s, string(out)) })
 	t.Run("the site returns after a blackout", func(t *testing.T) { blackout(t, s) })
 }
 

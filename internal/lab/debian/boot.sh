@@ -3,13 +3,14 @@
 # writes goes to "upper" and is there at the next boot. Call this in the machine's network namespace. It makes the other
 # namespaces, and all mounts go with them.
 # SIGTERM cuts the power. So does the end of the standard input, for a machine that is tied.
+# After `reboot`, it runs the command in ON_REBOOT, if set: one word on each line, to which it adds its own PID.
 set -euo pipefail
 folder=$(dirname "$0") name=$1 mode=$2
 PATH=$PATH:/usr/sbin:/sbin
 
 power_off() {
   trap '' TERM INT HUP
-  if [ -n "$(jobs -rp)" ]; then kill -KILL "$machine" || true; fi
+  if [ -n "$machine" ] && [ -n "$(jobs -rp)" ]; then kill -KILL "$machine" || true; fi
   ( # goes on if the caller times out and kills this script
     for _ in $(seq 600); do
       find "$group" -depth -type d -exec rmdir {} + 2>/dev/null && break
@@ -24,6 +25,7 @@ if [ "$mode" != inside ]; then
     { echo "systemd needs cgroup2, which is not mounted on this host" >&2; exit 1; }
   group=$groups/drover-$name-$$
   mkdir -p "$group"
+  machine=
   trap power_off EXIT
   trap exit TERM INT HUP
   (
@@ -34,8 +36,16 @@ if [ "$mode" != inside ]; then
   while [ "$mode" = tied ] && [ -d "/proc/$machine" ]; do
     read -r -t 0.2 || [ $? -gt 128 ] || exit # above 128: timed out
   done
-  wait
-  exit
+  status=0
+  wait "$machine" || status=$?
+  machine=
+  # The kernel ends the first process of a PID namespace with SIGHUP for a reboot, and with SIGINT otherwise: reboot(2).
+  if [ "$status" = 129 ] && [ -n "${ON_REBOOT:-}" ]; then
+    mapfile -t hook <<<"$ON_REBOOT"
+    "${hook[@]}" $$ &
+    wait # in the background, so that SIGTERM still ends this script
+  fi
+  exit 0
 fi
 
 read -r -a stat </proc/self/stat # still the host's /proc

@@ -40,10 +40,8 @@ func Up(ctx context.Context, c Config, begin func(stage string)) (Site, error) {
 	if err != nil {
 		return Site{}, err
 	}
-	s, steps := Site{l}, c.steps()
-	if c.App == lab.WordPress {
-		steps = append(steps, s.relayStep())
-	}
+	s := Site{l}
+	steps := append(c.steps(), s.relaySteps()...)
 	if c.Console {
 		steps = append(steps, s.consoleSteps()...)
 	}

@@ -1,14 +1,30 @@
 package lamp
 
-import "github.com/drover-lvs/drover/internal/lab"
+import (
+	"strings"
 
-// relayStep returns the step that makes the blog answer to 127.0.0.1, where a browser on the host reaches the lab.
-func (s Site) relayStep() Step {
-	commands := `sed -i '/ServerName/a\    ServerAlias 127.0.0.1' /etc/apache2/sites-available/blog.conf
-systemctl reload apache2`
-	if s.Config.Server == lab.Nginx {
-		commands = `sed -i 's/server_name /&127.0.0.1 /' /etc/nginx/conf.d/blog.conf
-systemctl reload nginx`
+	"github.com/drover-lvs/drover/internal/lab"
+)
+
+// relaySteps returns the steps that make the site work at 127.0.0.1, where a browser on the host reaches the lab.
+func (s Site) relaySteps() []Step {
+	servers := s.Config.LAMP.ServerNodes()
+	if s.Config.LAMP.App == lab.WordPress {
+		return []Step{{Chapter: "Open WordPress to this machine's browser", Nodes: servers, Commands: s.alias("blog", "", "127.0.0.1")}}
 	}
-	return Step{Chapter: "Open WordPress to this machine's browser", Nodes: s.Config.LAMP.ServerNodes(), Commands: commands}
+	// The shop is the default site. Its pictures need a name of their own, and browsers resolve *.localhost to loopback.
+	const chapter, uploads = "Open the shop to this machine's browser", "uploads.localhost"
+	address := strings.TrimSuffix(strings.Replace(s.SiteURL(), "http://127.0.0.1", uploads, 1), "/")
+	return []Step{
+		{Chapter: chapter, Nodes: servers, Commands: s.alias("shop", "uploads", uploads)},
+		{Chapter: chapter, Nodes: servers[:1], Commands: "sed -i 's|^uploads = .*|uploads = //" + address + "|' /var/www/shop/shop.ini\ndrover files sync"},
+	}
+}
+
+// alias returns the commands that give another name to the virtual hosts of a site whose names begin with prefix.
+func (s Site) alias(site, prefix, name string) string {
+	if s.Config.Server == lab.Nginx {
+		return "sed -i 's/server_name \\(" + prefix + "[^;]*\\)/server_name \\1 " + name + "/' /etc/nginx/conf.d/" + site + ".conf\nsystemctl reload nginx"
+	}
+	return "sed -i '/ServerName " + prefix + "/a\\    ServerAlias " + name + "' /etc/apache2/sites-available/" + site + ".conf\nsystemctl reload apache2"
 }
