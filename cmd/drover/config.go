@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -79,7 +80,7 @@ var severityWords = map[config.Severity]string{config.Note: "note", config.Warni
 var severityStyles = map[config.Severity]style{config.Note: faint, config.Warning: yellow, config.Error: red}
 
 func checkConfig(env *environment, file string, o config.Options, strict, asJSON bool) error {
-	o.HasInterface = config.HostInterfaces()
+	o.HasInterface, o.CheckProxy = config.HostInterfaces(), proxyconf.Check
 	c, findings, err := config.Load(file, o)
 	if err != nil {
 		return &exitError{config.StatusUnreadable, err}

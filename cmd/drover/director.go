@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/director"
+	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 )
 
 // defaultConfig is keepalived's default path.
@@ -86,6 +87,7 @@ func runDirector(ctx context.Context, env *environment, f *directorFlags) error 
 	logger, closeLog := openLog(env, f)
 	defer closeLog()
 	loader := &configfile.Loader{File: f.file, ID: f.id, VRRPOnly: f.vrrpOnly, CheckOnly: f.checkOnly, Notes: f.detail, Log: logger}
+	loader.CheckProxy = proxyconf.Check
 	editor, err := director.NewEditor(loader, env.getenv)
 	if err != nil {
 		return err

@@ -25,6 +25,11 @@ func Load(file string, o Options) (*Config, []Finding, error) {
 		return nil, nil, err
 	}
 	b.finish()
+	if o.CheckProxy != nil && len(b.proxy) > 0 {
+		for _, f := range o.CheckProxy(b.proxy) {
+			b.findings = b.tally.add(b.findings, f)
+		}
+	}
 	b.warnInsecure()
 	b.warnFlawedScripts()
 	b.warnMissingInterfaces(o.HasInterface)
@@ -68,6 +73,7 @@ type builder struct {
 	sslReported bool             // an error in the SSL block was reported
 	at          *blockKind       // the kind of the current block
 	merged      map[string]Given // see givenIn
+	proxy       []Statement      // the blocks of "drover proxy"
 }
 
 // walk reads the statements of a block.

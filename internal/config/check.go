@@ -51,7 +51,7 @@ var connectRows = slices.Concat([]row{
 		if !to.IsValid() {
 			to = b.real.addr.Addr()
 		}
-		if ok && to.Is4() != a.Is4() {
+		if ok && to.IsValid() && to.Is4() != a.Is4() {
 			b.errorf(s, "%s: it is of another family than the address to connect to: it is ignored", a)
 		} else if ok {
 			check(b).bind = a

@@ -14,7 +14,7 @@ var droverRootRows = []row{
 
 func drover(b *builder) *Drover { return &b.config.Drover }
 
-var droverBlock = &blockKind{name: "drover", rows: []row{
+var droverBlock = &blockKind{name: "drover", rows: slices.Concat([]row{
 	{"mass_failure_guard", Acted, "if this percentage of all real servers fails at once, the pools stay unchanged", func(b *builder, s *Statement) {
 		var unused int
 		b.weightOrPercent(s, 1, &unused, &drover(b).MassFailureGuard)
@@ -47,7 +47,7 @@ var droverBlock = &blockKind{name: "drover", rows: []row{
 	}},
 	{"connection_sync", Acted, "sends connections to the other directors, so that they survive a failover", (*builder).readConnectionSync},
 	{"machines", Acted, "asks the agents of the real servers, and the other directors, how they are", (*builder).readMachines},
-}}
+}, proxyRows)}
 
 var webhookKinds = []string{"generic", "dingtalk", "wecom", "feishu"}
 

@@ -82,4 +82,6 @@ type Options struct {
 	MaxStatements int
 	// HasInterface reports whether the machine has an interface. If it is nil, Load does not check interface names.
 	HasInterface func(name string) bool
+	// CheckProxy returns the findings of the blocks of "drover proxy". If it is nil, Load accepts them unread.
+	CheckProxy func(blocks []Statement) []Finding
 }

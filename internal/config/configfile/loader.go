@@ -20,6 +20,8 @@ type Loader struct {
 	VRRPOnly, CheckOnly bool   // -P, -C
 	Notes               bool   // log notes too
 	Log                 *slog.Logger
+	// CheckProxy checks the proxy's blocks in a draft. A mistake in them never keeps the director from loading a file.
+	CheckProxy func([]config.Statement) []config.Finding
 
 	mu       sync.Mutex     // protects what follows
 	first    *config.Config // the result of Begin, until Load returns it
@@ -129,7 +131,7 @@ func (m *mainFile) Text(_, text string) string {
 func (l *Loader) read(main *mainFile) (*config.Config, []config.Finding, error) {
 	o := config.Options{ID: l.ID, Watch: main}
 	if main.text != nil { // a draft gets the warnings of "drover config check"
-		o.HasInterface = config.HostInterfaces()
+		o.HasInterface, o.CheckProxy = config.HostInterfaces(), l.CheckProxy
 	}
 	c, findings, err := config.Load(l.File, o)
 	if err == nil && l.VRRPOnly {

@@ -29,12 +29,39 @@ func privileged(parents []*config.Statement, s *config.Statement) bool {
 	switch n := len(parents); {
 	case slices.Contains(harmless, s.Keyword()), n == 2 && slices.Contains(nameLists, parents[1].Keyword()):
 		return false
+	case inSites(append(parents[:n:n], s)):
+		if n > 1 && parents[1].Keyword() == "site" {
+			return privilegedInSite(parents[n-1], s)
+		}
+		if s.Keyword() == "sorry_page" {
+			return true
+		}
 	case n > 0 && (parents[0].Keyword() == "drover" || parents[0].Keyword() == "SSL"):
 		return true
 	}
 	return rootKeyword.MatchString(s.Keyword()) || slices.ContainsFunc(s.Words, func(word string) bool {
 		return strings.HasPrefix(word, "/") || word == "encap" // "ip route ... encap bpf" loads a program
 	})
+}
+
+// inSites reports whether nested statements, the outermost first, lead into a site or pool of the proxy.
+func inSites(nested []*config.Statement) bool {
+	return len(nested) > 1 && nested[0].Keyword() == "drover" && (nested[1].Keyword() == "site" || nested[1].Keyword() == "pool")
+}
+
+// privilegedInSite reports whether a line of a site names a file, or peers to trust. Its other words that begin with a
+// slash are paths of URLs.
+func privilegedInSite(parent, s *config.Statement) bool {
+	values := s.Values()
+	switch s.Keyword() {
+	case "certificate":
+		return !slices.Equal(values, []string{"auto"})
+	case "listen": // an escape can spell any word
+		return slices.Contains(values, "accept_proxy") || strings.Contains(s.Text, `\`)
+	case "status":
+		return len(values) > 0 && strings.Trim(values[0], "0123456789") != "" || len(values) > 1 && values[1] != "text"
+	}
+	return s.Keyword() == "files" || s.Keyword() == "error_page" || parent.Keyword() == "files"
 }
 
 // A claim is a statement that only root may add or change. Its key hashes the statement and its context, such as the
@@ -89,7 +116,7 @@ func (c *claims) collect(parents []*config.Statement, place, sentTo string, bloc
 	}
 	switch {
 	case first == nil:
-	case len(parents) == 0 || slices.Contains([]string{"global_defs", "drover", "SSL"}, parents[0].Keyword()):
+	case len(parents) == 0 || slices.Contains([]string{"global_defs", "drover", "SSL"}, parents[0].Keyword()) && !inSites(parents):
 		c.global = digest(c.global + own.String())
 	case parents[len(parents)-1].Keyword() == "MYSQL_CHECK": // it sends what a file holds
 		c.blocks = append(c.blocks, claim{own.String() + sentTo, first})

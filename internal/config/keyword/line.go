@@ -28,6 +28,9 @@ type Line struct {
 // Keyword returns the statement's first word.
 func (l *Line) Keyword() string { return l.statement.Keyword() }
 
+// Statement returns the statement that is being parsed.
+func (l *Line) Statement() *config.Statement { return l.statement }
+
 // HasValue reports whether any value follows the keyword.
 func (l *Line) HasValue() bool { return len(l.statement.Values()) > 0 }
 

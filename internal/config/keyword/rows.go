@@ -94,3 +94,10 @@ func OptionalBlock[T, U any](name, values, help string, table Table[U], begin fu
 		},
 	}
 }
+
+// ReadBlock reads the line's block into a value, and reports whether it has no errors. It serves a Row whose table can't be
+// passed to Block, such as one that contains itself.
+func ReadBlock[U any](l *Line, table Table[U], into *U) bool {
+	l.findings = append(l.findings, table.Read(into, l.statement.Block)...)
+	return len(Errors(l.findings)) == 0
+}

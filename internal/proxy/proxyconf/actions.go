@@ -1,0 +1,119 @@
+package proxyconf
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+var actionRows = slices.Concat(answerRows, keyword.Table[block]{
+	{Name: "replace_prefix", Values: "FROM TO", Help: "Replaces the beginning of the path that the server gets, and undoes that in its Location header", Read: readReplacePrefix},
+	{Name: "replace_location", Values: "FROM TO", Help: "Replaces the beginning of a server's Location header", Repeats: true, Read: readReplaceLocation},
+	headerRow("header", model.Set, "Sets a response header", responseHeaders),
+	headerRow("add_header", model.Add, "Adds a value to a response header", responseHeaders),
+	headerRow("remove_header", model.Remove, "Removes a response header", responseHeaders),
+	headerRow("request_header", model.Set, "Sets a header for the server. That may be Host", requestHeaders),
+	headerRow("add_request_header", model.Add, "Adds a value to a header for the server", requestHeaders),
+	headerRow("remove_request_header", model.Remove, "Keeps a header from the server", requestHeaders),
+	{
+		Name: "error_page", Values: "STATUS... FILE [intercept]", Repeats: true, Read: readErrorPage,
+		Help: "The body of the proxy's own errors. With `intercept`, also of the servers' responses with these statuses",
+	},
+	keyword.Of("timeout", "TIME", "The longest silence of a server, or of a client within a body. Default: 60s", timeout,
+		func(b *block) *time.Duration { return &b.Actions.Timeout }),
+	{
+		Name: "cache", Values: "[TIME|off]", Read: readCache,
+		Help: "Keeps the responses that the server marks as cacheable. TIME is the lifetime of those that state none: see [the cache](#the-cache)",
+	},
+	keyword.Of("compress", "[on|off]", "Compresses text with gzip. Default: off", func(l *line) (*bool, error) {
+		on, err := l.Switch()
+		return &on, err
+	}, func(b *block) **bool { return &b.Actions.Compress }),
+})
+
+func requestHeaders(a *model.Actions) *[]model.HeaderEdit  { return &a.RequestHeaders }
+func responseHeaders(a *model.Actions) *[]model.HeaderEdit { return &a.ResponseHeaders }
+
+func headerRow(name string, op model.HeaderOp, help string, at func(*model.Actions) *[]model.HeaderEdit) keyword.Row[block] {
+	count, shown, usage := 2, "NAME TEMPLATE", `a name and a value; put " around a value with blanks`
+	if op == model.Remove {
+		count, shown, usage = 1, "NAME", "one name"
+	}
+	return keyword.Row[block]{Name: name, Values: shown, Help: help, Repeats: true, Read: func(b *block, l *line) error {
+		words, err := values(l, count, count, usage)
+		if err != nil {
+			return err
+		}
+		e := model.HeaderEdit{Op: op, Name: words[0]}
+		if err := token(e.Name, "header"); err != nil {
+			return err
+		}
+		if strings.EqualFold(e.Name, "Content-Length") || strings.EqualFold(e.Name, "Transfer-Encoding") {
+			return fmt.Errorf("%s says where a message ends: only the proxy sets it", e.Name)
+		}
+		if op != model.Remove {
+			e.Value, err = template(words[1])
+		}
+		*at(&b.Actions) = append(*at(&b.Actions), e)
+		return err
+	}}
+}
+
+func readReplacePrefix(b *block, l *line) error {
+	words, err := values(l, 2, 2, "two paths, such as /app/ /")
+	if err != nil {
+		return err
+	}
+	if !strings.HasPrefix(words[0], "/") {
+		return fmt.Errorf("%q: expected a path that begins with /", words[0])
+	}
+	if to := words[1]; to != "" && to[0] != '/' || strings.ContainsFunc(to, func(c rune) bool { return c <= ' ' || c == 0x7f || c == '?' || c == '#' }) {
+		return fmt.Errorf("%q: expected a path that begins with /, escaped as in a URL", to)
+	}
+	b.Actions.ReplacePrefix = &model.Prefix{From: words[0], To: words[1]}
+	return nil
+}
+
+func readReplaceLocation(b *block, l *line) error {
+	words, err := values(l, 2, 2, "two beginnings of URLs, such as http://app:8080/ /")
+	if err != nil {
+		return err
+	}
+	if words[0] == "" || strings.ContainsFunc(words[1], func(c rune) bool { return c < ' ' || c == 0x7f }) {
+		return errors.New("expected two beginnings of URLs")
+	}
+	b.Actions.Locations = append(b.Actions.Locations, model.Prefix{From: words[0], To: words[1]})
+	return nil
+}
+
+func readErrorPage(b *block, l *line) (err error) {
+	var page model.ErrorPage
+	words := l.Statement().Values()
+	if page.Intercept = len(words) > 0 && words[len(words)-1] == "intercept"; page.Intercept {
+		words = words[:len(words)-1]
+	}
+	if len(words) < 2 {
+		return errors.New("expected statuses and a file, such as 502 504 /etc/drover/sorry.html")
+	}
+	if page.Statuses, err = statuses(words[:len(words)-1], 300); err == nil {
+		page.File, err = absolutePath(words[len(words)-1])
+	}
+	b.Actions.ErrorPages = append(b.Actions.ErrorPages, page)
+	return err
+}
+
+func readCache(b *block, l *line) (err error) {
+	c := &model.Cache{}
+	if on, notSwitch := l.Switch(); notSwitch == nil {
+		c.Off = !on
+	} else {
+		c.TTL, err = l.Duration()
+	}
+	b.Actions.Cache = c
+	return err
+}

@@ -1,0 +1,138 @@
+package proxyconf
+
+import (
+	"errors"
+	"fmt"
+	"mime"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// answerRows say who answers a request. A block has at most one of them.
+var answerRows = keyword.Table[block]{
+	{Name: "pool", Values: "NAME", Help: "Sends the request to a server of this pool", Read: readPoolUse},
+	{
+		Name: "redirect", Values: "TEMPLATE [STATUS] [exact]", Repeats: true, Read: readRedirect,
+		Help: "Redirects, by default with 302. A bare origin such as `https://example.com` keeps the path and query, unless `exact` follows. " +
+			"Directly in a site and without a status, it redirects only the requests for another scheme or host, with 301 or 308",
+	},
+	{Name: "status", Values: "STATUS [FILE|text TEXT] [type MEDIA_TYPE]", Help: "Answers with a fixed response", Read: readAnswer},
+	keyword.OptionalBlock("files", "FOLDER [{ ... }]", "Serves a local folder", filesTable, beginFiles, nil),
+}
+
+var filesTable = strict(keyword.Table[model.Files]{
+	keyword.Texts("index", "NAME...", "The files to try for a folder. Default: index.html", func(f *model.Files) *[]string { return &f.Index }),
+	keyword.Text("fallback", "PATH", "The file below the folder that replaces a missing one. Default: none, which is 404",
+		func(f *model.Files) *string { return &f.Fallback }),
+})
+
+// claimAnswer records the line that says who answers. It fails if a line of another kind has said so.
+func (b *block) claimAnswer(l *line) error {
+	s := l.Statement()
+	if other := b.answer; other != nil && (other.Keyword() != s.Keyword() || s.Keyword() == "redirect" && !s.Conditional) {
+		return fmt.Errorf("%s at %s already answers these requests: remove one of them", other.Keyword(), place(other.At, s.At))
+	}
+	b.answer = s
+	return nil
+}
+
+// A poolUse is a line that names a pool, which may be defined after it.
+type poolUse struct {
+	at   config.Position
+	name string
+}
+
+func readPoolUse(b *block, l *line) (err error) {
+	if b.Actions.Pool, err = l.Text(); err != nil {
+		return err
+	}
+	b.file.poolUses = append(b.file.poolUses, poolUse{l.Statement().At, b.Actions.Pool})
+	return b.claimAnswer(l)
+}
+
+// isOrigin reports whether a text is a scheme and a host, with nothing after them.
+func isOrigin(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && text == u.Scheme+"://"+u.Host
+}
+
+func readRedirect(b *block, l *line) error {
+	words, err := values(l, 1, 3, "a URL, and optionally a status")
+	if err != nil {
+		return err
+	}
+	if b.site != nil && len(words) == 1 && isOrigin(strings.TrimSuffix(words[0], "/")) {
+		return b.site.setCanonical(strings.TrimSuffix(words[0], "/"))
+	}
+	r, rest := &model.Redirect{Status: 302}, words[1:]
+	if r.To, err = template(words[0]); err != nil {
+		return err
+	}
+	if first, _, _ := strings.Cut(words[0], "/"); words[0] == "" || first != "" && !strings.ContainsAny(first, ":{?") {
+		return fmt.Errorf("%q: expected a URL that begins with https://, http:// or /", words[0])
+	}
+	if len(rest) > 0 && rest[len(rest)-1] == "exact" {
+		rest = rest[:len(rest)-1]
+	} else if isOrigin(words[0]) {
+		r.To += "{uri}"
+	}
+	if len(rest) > 0 {
+		r.Status, _ = number(rest[0], 301, 308, "")
+	}
+	if len(rest) > 1 || !slices.Contains([]int{301, 302, 303, 307, 308}, r.Status) {
+		return fmt.Errorf("%q: expected the status 301, 302, 303, 307 or 308", strings.Join(rest, " "))
+	}
+	b.Actions.Redirect = r
+	return b.claimAnswer(l)
+}
+
+func (s *site) setCanonical(origin string) error {
+	if s.Canonical != "" {
+		return fmt.Errorf("the site already redirects to %s: remove one of them", s.Canonical)
+	}
+	s.Canonical = origin
+	return nil
+}
+
+func readAnswer(b *block, l *line) error {
+	const usage = "a status, then optionally a file or text TEXT, then type MEDIA_TYPE"
+	words, err := values(l, 1, 5, usage)
+	if err != nil {
+		return err
+	}
+	a, rest := &model.Answer{}, words[1:]
+	if a.Status, err = number(words[0], 200, 599, "a status"); err != nil {
+		return err
+	}
+	if len(rest) > 1 && rest[0] == "text" {
+		a.Text, rest = rest[1], rest[2:]
+	} else if len(rest) > 0 && strings.HasPrefix(rest[0], "/") {
+		a.File, _ = absolutePath(rest[0])
+		rest = rest[1:]
+	}
+	if len(rest) == 2 && rest[0] == "type" {
+		a.ContentType, rest = rest[1], nil
+		if _, _, err := mime.ParseMediaType(a.ContentType); err != nil || strings.ContainsAny(a.ContentType, "\r\n") {
+			return fmt.Errorf("%q: expected a media type, such as text/html", a.ContentType)
+		}
+	}
+	if len(rest) > 0 {
+		return errors.New("expected " + usage)
+	}
+	b.Actions.Answer = a
+	return b.claimAnswer(l)
+}
+
+func beginFiles(b *block, l *line) (*model.Files, error) {
+	root, err := l.Path()
+	if err != nil {
+		return nil, err
+	}
+	b.Actions.Files = &model.Files{Root: root}
+	return b.Actions.Files, b.claimAnswer(l)
+}

@@ -1,0 +1,57 @@
+package proxyconf
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/text/units"
+)
+
+var guardRows = keyword.Table[block]{
+	networksRow("allow", "Other clients get 403", func(b *block) *[]netip.Prefix { return &b.Guards.Allow }),
+	networksRow("deny", "These clients get 403, even if `allow` has them. `all` is everyone", func(b *block) *[]netip.Prefix { return &b.Guards.Deny }),
+	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429", Read: readLimit},
+	{Name: "max_body", Values: "SIZE", Help: "Larger requests get 413. A block's size replaces the site's; of several blocks, the smallest counts", Read: readMaxBody},
+}
+
+// errTwice refuses a second guard of a kind. Other keywords only warn, and the last line counts.
+var errTwice = errors.New("the block already has one: remove one of them")
+
+func readLimit(b *block, l *line) (err error) {
+	const usage = "a rate such as 5/s or 100/10min, and optionally burst NUMBER"
+	words := l.Statement().Values()
+	if len(words) != 1 && (len(words) != 3 || words[1] != "burst") {
+		return errors.New("expected " + usage)
+	}
+	if b.Guards.Limit != nil {
+		return errTwice
+	}
+	count, period, _ := strings.Cut(words[0], "/")
+	if period != "" && !strings.ContainsAny(period[:1], ".0123456789") {
+		period = "1" + period
+	}
+	limit := &model.Limit{}
+	limit.Per, _ = units.ParseDuration(period)
+	if limit.Requests, err = number(count, 1, 1<<30, ""); err != nil || limit.Per == 0 {
+		return fmt.Errorf("%q: expected %s", words[0], usage)
+	}
+	if len(words) == 3 {
+		limit.Burst, err = number(words[2], 1, 1<<30, "a burst")
+	}
+	b.Guards.Limit = limit
+	return err
+}
+
+func readMaxBody(b *block, l *line) (err error) {
+	if b.Guards.MaxBody != 0 {
+		return errTwice
+	}
+	if b.Guards.MaxBody, err = l.Size(); err == nil && b.Guards.MaxBody == 0 {
+		err = errors.New("expected a size above 0; without the line there is no limit")
+	}
+	return err
+}

@@ -1,0 +1,236 @@
+package proxyconf
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// A pool is a pool block that is being read.
+type pool struct {
+	model.Pool
+	serverDefaults
+	servers            []*server
+	impliedHash        model.HashKey // by the scheduler's name
+	quorum, hysteresis amount
+}
+
+// An amount is a sum of weights, or a percentage of the pool's.
+type amount struct {
+	n       int
+	percent bool
+}
+
+func readPool(f *file, l *line) error {
+	name, err := l.Text()
+	if err != nil || !isPoolName(name) {
+		return errors.New("expected one name, of letters, digits and . _ - :")
+	}
+	at := l.Statement().At
+	if other, ok := f.pools[name]; ok {
+		return fmt.Errorf("%s is already defined at %s", name, place(other, at))
+	}
+	if f.pools[name] = at; !l.Statement().HasBlock {
+		return errNoBlock
+	}
+	p := &pool{Pool: NewPool(name), quorum: amount{n: 1}}
+	p.At = at
+	ok := keyword.ReadBlock(l, poolTable, p)
+	if f.finishServers(p); !ok {
+		return nil
+	}
+	err = p.finish()
+	f.Pools = append(f.Pools, p.Pool)
+	return err
+}
+
+func isPoolName(name string) bool {
+	return strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789._-:") == ""
+}
+
+// place names a position for a message about the line at from.
+func place(at, from config.Position) string {
+	if at.File == from.File {
+		return fmt.Sprint("line ", at.Line)
+	}
+	return fmt.Sprintf("%s:%d", at.File, at.Line)
+}
+
+// finish applies the settings that depend on each other.
+func (p *pool) finish() error {
+	total := 0
+	for _, s := range p.Servers {
+		total += s.Weight
+	}
+	p.Quorum, p.Hysteresis = max(1, p.quorum.of(total)), p.hysteresis.of(total)
+	switch {
+	case len(p.Servers) == 0 && p.Sorry == nil && p.SorryPage == "":
+		return errors.New("expected a real_server in its block")
+	case p.Quorum > max(total, 1) && !slices.ContainsFunc(p.Servers, func(s model.Server) bool { return isDNSName(s.Host) }):
+		return fmt.Errorf("quorum %d is more than the sum of all weights, %d", p.Quorum, total)
+	case p.Hysteresis >= p.Quorum:
+		return fmt.Errorf("hysteresis %d is not less than quorum %d", p.Hysteresis, p.Quorum)
+	case p.Scheduler != model.ConsistentHash && p.HashOn.On != "":
+		return errors.New("hash_on needs lb_algo hash")
+	case p.HashOn.On == "":
+		p.HashOn = p.impliedHash
+	}
+	return nil
+}
+
+func (a amount) of(total int) int {
+	if a.percent {
+		return (a.n*total + 99) / 100
+	}
+	return a.n
+}
+
+var poolTable = strict(slices.Concat(keyword.Table[pool]{
+	{Name: "real_server", Values: "HOST PORT [{ ... }]", Repeats: true, Read: readServer, Help: "A server. Each address of a DNS name is a server"},
+	{
+		Name: "lb_algo", Values: "SCHEDULER", Read: readScheduler,
+		Help: "Picks the server for each request, by weight: `rr` (the default; also `wrr`, `roundrobin`), `random`, " +
+			"`lc` (also `wlc`, `leastconn`, `leastactive`) or `hash` (also `sh`, `mh`, `consistenthash`; `dh` hashes the path)",
+	},
+	{Name: "lvs_sched", Values: "SCHEDULER", Read: readScheduler, Help: "The same as `lb_algo`"},
+	{Name: "hash_on", Values: "source|path|uri|header NAME|cookie NAME", Read: readHashKey, Help: "What `hash` hashes. Default: source, the client's address"},
+	keyword.Of("persistence_cookie", "NAME", "Keeps a client on its server with this cookie", cookieName, func(p *pool) *string { return &p.Cookie }),
+	{Name: "sorry_server", Values: "HOST PORT", Help: "Serves while the pool has no quorum", Read: func(p *pool, l *line) error {
+		s, err := serverOf(l)
+		p.Sorry = &s
+		return err
+	}},
+	keyword.Path("sorry_page", "The page that is sent with 503 when no server can take a request", func(p *pool) *string { return &p.SorryPage }),
+	keyword.Of("quorum", "WEIGHT|PERCENT%", "The least weight of healthy servers with which the pool serves. Default: 1", amountFrom(1),
+		func(p *pool) *amount { return &p.quorum }),
+	keyword.Of("hysteresis", "WEIGHT|PERCENT%", "The margin around the quorum, as in a virtual_server. Default: 0", amountFrom(0),
+		func(p *pool) *amount { return &p.hysteresis }),
+	keyword.Of("protocol", "http1|http2", "What the servers speak. gRPC needs http2. Default: http1", protocol,
+		func(p *pool) *model.Protocol { return &p.Protocol }),
+	keyword.OptionalBlock("tls", "[{ ... }]", "Connects to the servers by TLS, and verifies their certificates", tlsTable,
+		func(p *pool, l *line) (*model.ServerTLS, error) {
+			p.TLS = &model.ServerTLS{}
+			return p.TLS, noValues(l)
+		}, nil),
+	{Name: "send_proxy", Values: "[1|2]", Help: "Begins each connection with a PROXY protocol header of this version. Default: 1", Read: func(p *pool, l *line) (err error) {
+		if p.SendProxy = 1; l.HasValue() {
+			p.SendProxy, err = l.Number(1, 2)
+		}
+		return err
+	}},
+	{Name: "connect_timeout", Values: "TIME", Help: "How long a connection to a server may take, for requests and checks. Default: 5s", Read: readConnectTimeout},
+	keyword.Number("request_retries", "NUMBER", "How many other servers a failed request may try, if that is safe. Default: 1", 0, 100,
+		func(p *pool) *int { return &p.Retries }),
+	{Name: "retry_on", Values: "STATUS...", Help: "Statuses on which a GET or HEAD goes to another server", Repeats: true, Read: func(p *pool, l *line) error {
+		words, err := l.Texts()
+		if err != nil {
+			return err
+		}
+		list, err := statuses(words, 400)
+		p.RetryOn = append(p.RetryOn, list...)
+		return err
+	}},
+	keyword.Number("queue", "NUMBER", "Requests that may wait while all servers are at `max_conn`. Default: 1000", 0, 1<<24, func(p *pool) *int { return &p.Queue }),
+	keyword.Of("queue_timeout", "TIME", "How long they may wait. Default: 10s", timeout, func(p *pool) *time.Duration { return &p.QueueTimeout }),
+}, slices.DeleteFunc(serverRows(func(p *pool) *serverDefaults { return &p.serverDefaults }), func(r keyword.Row[pool]) bool {
+	return r.Name == "connect_timeout"
+})))
+
+var tlsTable = strict(keyword.Table[model.ServerTLS]{
+	keyword.Text("name", "NAME", "The name to send and verify. Default: the server's HOST", func(t *model.ServerTLS) *string { return &t.Name }),
+	keyword.Path("ca_file", "Roots that verify the servers. Default: the system's", func(t *model.ServerTLS) *string { return &t.CAFile }),
+	keyword.Switch("insecure", "Accepts any certificate", func(t *model.ServerTLS) *bool { return &t.Insecure }),
+})
+
+var (
+	schedulerNames = strings.Fields("rr random lc hash wrr roundrobin wlc leastconn leastactive sh mh dh consistenthash")
+	schedulers     = map[string]model.Scheduler{
+		"rr": model.RoundRobin, "wrr": model.RoundRobin, "roundrobin": model.RoundRobin, "random": model.Random,
+		"lc": model.LeastActive, "wlc": model.LeastActive, "leastconn": model.LeastActive, "leastactive": model.LeastActive,
+		"hash": model.ConsistentHash, "sh": model.ConsistentHash, "mh": model.ConsistentHash, "dh": model.ConsistentHash,
+		"consistenthash": model.ConsistentHash,
+	}
+)
+
+func readScheduler(p *pool, l *line) error {
+	name, err := l.Text()
+	if err != nil {
+		return err
+	}
+	p.Scheduler, err = choice(name, schedulerNames, schedulers)
+	switch p.impliedHash = (model.HashKey{}); {
+	case name == "dh":
+		p.impliedHash.On = model.Path
+	case p.Scheduler == model.ConsistentHash:
+		p.impliedHash.On = model.Source
+	}
+	return err
+}
+
+var hashKeys = map[string]model.Property{"source": model.Source, "path": model.Path, "uri": model.Query, "header": model.Header, "cookie": model.Cookie}
+
+func readHashKey(p *pool, l *line) error {
+	const usage = "source, path, uri, header NAME or cookie NAME"
+	words, err := values(l, 1, 2, usage)
+	if err != nil {
+		return err
+	}
+	p.HashOn = model.HashKey{On: hashKeys[words[0]]}
+	named := p.HashOn.On == model.Header || p.HashOn.On == model.Cookie
+	if p.HashOn.On == "" || named != (len(words) == 2) {
+		return errors.New("expected " + usage)
+	}
+	if !named {
+		return nil
+	}
+	p.HashOn.Name = words[1]
+	return token(words[1], words[0])
+}
+
+func cookieName(l *line) (string, error) {
+	name, err := l.Text()
+	if err == nil {
+		err = token(name, "cookie")
+	}
+	return name, err
+}
+
+func protocol(l *line) (model.Protocol, error) {
+	name, err := l.Text()
+	if err != nil {
+		return "", err
+	}
+	return choice(name, []string{"http1", "http2"}, map[string]model.Protocol{"http1": model.HTTP1, "http2": model.HTTP2})
+}
+
+func amountFrom(least int) func(*line) (amount, error) {
+	return func(l *line) (a amount, err error) {
+		word, err := l.Text()
+		if err != nil {
+			return a, err
+		}
+		if word, a.percent = strings.CutSuffix(word, "%"); a.percent {
+			a.n, err = number(word, least, 100, "a percentage")
+		} else {
+			a.n, err = number(word, least, math.MaxInt32, "a weight")
+		}
+		return a, err
+	}
+}
+
+// readConnectTimeout stores the timeout for requests, and passes it on to the checks in their own unit.
+func readConnectTimeout(p *pool, l *line) (err error) {
+	if p.ConnectTimeout, err = timeout(l); err == nil {
+		s := *l.Statement()
+		s.Words = []string{s.Keyword(), seconds(p.ConnectTimeout)}
+		p.checks = append(p.checks, s)
+	}
+	return err
+}

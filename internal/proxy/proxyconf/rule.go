@@ -1,0 +1,156 @@
+package proxyconf
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/text/glob"
+)
+
+// A block is a site's block, or a block with a condition, that is being read.
+type block struct {
+	model.Rule
+	file   *file
+	site   *site // nil in a block with a condition
+	blocks []*block
+	isRule bool              // it has more than blocks in it, or nothing at all
+	answer *config.Statement // the line that says who answers
+}
+
+// appendRules flattens the block. The blocks in it come first, and take its conditions and actions. They need not take
+// its guards, because it matches whenever they do.
+func (b *block) appendRules(rules []model.Rule, parent model.Rule) []model.Rule {
+	r := b.Rule
+	r.When = slices.Concat(parent.When, r.When)
+	r.Actions = route.Merge(parent.Actions, b.Actions)
+	r.Actions.Cache = cmp.Or(b.Actions.Cache, parent.Actions.Cache) // "cache off" must still override the site
+	for _, inner := range b.blocks {
+		rules = inner.appendRules(rules, r)
+	}
+	if b.isRule {
+		rules = append(rules, r)
+	}
+	return rules
+}
+
+func conditionRows() (table keyword.Table[block]) {
+	for _, c := range []struct {
+		on           model.Property
+		values, help string
+	}{
+		{model.Path, "PATTERN...", "Matches the decoded path, without dot segments, repeated slashes and query"},
+		{model.Host, "PATTERN...", "Matches the host name, without its port"},
+		{model.Method, "METHOD...", "Matches the method"},
+		{model.Header, "NAME [PATTERN...]", "Matches any value of a request header. Without a pattern, the header must be present"},
+		{model.Cookie, "NAME [PATTERN...]", "The same for a cookie. `NAME=PATTERN` works too"},
+		{model.Query, "[PATTERN...]", "Matches the query string as it came. Without a pattern, there must be one"},
+		{model.Source, "NETWORK...", "Matches the client's address"},
+		{model.Scheme, "http|https", "Matches the scheme"},
+	} {
+		table = append(table, keyword.Row[block]{Name: string(c.on), Values: c.values + " { ... }", Help: c.help, Repeats: true, Read: readRule})
+	}
+	return table
+}
+
+func isCondition(s config.Statement) bool {
+	return s.HasBlock && s.Keyword() != "files"
+}
+
+func readRule(parent *block, l *line) error {
+	s := l.Statement()
+	c, err := parseCondition(model.Property(s.Keyword()), s.Values())
+	if err != nil {
+		return err
+	}
+	if !s.HasBlock {
+		return errNoBlock
+	}
+	b := &block{Rule: model.Rule{At: s.At, When: []model.Condition{c}}, file: parent.file}
+	b.isRule = len(s.Block) == 0 || slices.ContainsFunc(s.Block, func(inner config.Statement) bool { return !isCondition(inner) })
+	parent.blocks = append(parent.blocks, b)
+	keyword.ReadBlock(l, ruleTable, b)
+	if c.On == model.Path {
+		warnOfPaths(l, c.Patterns)
+	}
+	return nil
+}
+
+// modifiers are the words that may stand before a condition's values. The last ends them.
+var modifiers = []string{"not", "ignore_case", "--"}
+
+func parseCondition(on model.Property, words []string) (c model.Condition, err error) {
+	c.On = on
+	for done := false; !done && len(words) > 0 && slices.Contains(modifiers, words[0]); words = words[1:] {
+		c.Not, c.IgnoreCase, done = c.Not != (words[0] == "not"), c.IgnoreCase || words[0] == "ignore_case", words[0] == "--"
+	}
+	if len(words) == 0 && on != model.Query {
+		return c, errors.New(`expected what to match; ! begins a comment, so write "not" for the opposite`)
+	}
+	switch on {
+	case model.Source:
+		c.Networks, err = networks(words)
+		return c, err
+	case model.Host:
+		c.Patterns, err = hostPatterns(words)
+		return c, err
+	case model.Header, model.Cookie:
+		c.Name, words = words[0], words[1:]
+		if name, value, ok := strings.Cut(c.Name, "="); ok {
+			c.Name, words = name, append([]string{value}, words...)
+		}
+		if err := token(c.Name, strings.TrimPrefix(string(on), "when_")); err != nil {
+			return c, err
+		}
+	}
+	for _, word := range words {
+		if err := checkPattern(on, word); err != nil {
+			return c, fmt.Errorf("%q: %w", word, err)
+		}
+		c.Patterns = append(c.Patterns, word)
+	}
+	return c, nil
+}
+
+// checkPattern refuses a pattern that no request can match, because its block's guards would never apply.
+func checkPattern(on model.Property, word string) error {
+	if _, err := glob.Parse(word); err != nil {
+		return err
+	}
+	switch {
+	case on == model.Path && (word == "" || !strings.ContainsRune("/*", rune(word[0]))):
+		return errors.New("expected a pattern that begins with / or *, such as /images/* or *.css")
+	case on == model.Path && (strings.Contains(word, "//") || strings.Contains(word+"/", "/../") || strings.Contains(word+"/", "/./")):
+		return errors.New("paths are matched without //, /./ and /../: remove them")
+	case on == model.Scheme && word != "http" && word != "https":
+		return errors.New("expected http or https")
+	case on == model.Method && token(word, "") != nil:
+		return errors.New("expected a method, such as GET; put blanks between several")
+	}
+	return nil
+}
+
+// warnOfPaths warns of patterns that are written for another kind of matching.
+func warnOfPaths(l *line, patterns []string) {
+	for _, p := range patterns {
+		switch {
+		case escapedByte.MatchString(p):
+			l.Warn("%q: paths are matched after decoding: write the character itself", p)
+		case strings.Contains(p, "?") && strings.Contains(p, "="):
+			l.Warn("%q: a path has no query: match it with a query block", p)
+		case strings.HasSuffix(p, "$"), strings.HasSuffix(p, "/.*") && p != "/.*" && p != "*/.*", strings.ContainsRune(p, '|'):
+			l.Warn("%q: it is a shell pattern, not a regular expression: * matches any text", p)
+		case strings.HasSuffix(p, ",") || strings.HasSuffix(p, ";"):
+			l.Warn("%q: its last character is part of the pattern: put only blanks between patterns", p)
+		}
+	}
+}
+
+var escapedByte = regexp.MustCompile(`%[[:xdigit:]]{2}`)

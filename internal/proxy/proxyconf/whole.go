@@ -1,0 +1,98 @@
+package proxyconf
+
+import (
+	"errors"
+	"maps"
+	"net"
+	"net/netip"
+	"reflect"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+func (f *file) checkPoolUses() {
+	names, unknown := slices.Sorted(maps.Keys(f.pools)), 0
+	for _, use := range f.poolUses {
+		if _, ok := f.pools[use.name]; ok {
+			continue
+		}
+		f.errorf(use.at, "pool", "%q: no such pool is defined", use.name)
+		if unknown++; unknown <= 20 { // a suggestion costs a pass over all names
+			f.findings[len(f.findings)-1].Suggestion = config.Nearest(use.name, names)
+		}
+	}
+}
+
+// checkWhole checks the blocks against each other, once each of them is valid.
+func (f *file) checkWhole() {
+	f.checkListeners()
+	if _, err := route.Compile(f.Config); err != nil {
+		if e, ok := errors.AsType[*route.Error](err); ok {
+			f.errorf(e.At, "site", "%v", e.Err)
+		}
+		return
+	}
+	for i := range f.Sites {
+		s := &f.Sites[i]
+		f.warnOfGuards(s.At, "site", &s.Guards)
+		for j := range s.Rules {
+			f.warnOfGuards(s.Rules[j].At, keywordOf(&s.Rules[j]), &s.Rules[j].Guards)
+		}
+		f.warnOfUnreachable(s)
+		if s.Canonical == "" && !answers(&s.Default) && !slices.ContainsFunc(s.Rules, func(r model.Rule) bool { return answers(&r.Actions) }) {
+			f.warnf(s.At, "site", "all its requests get 404: add pool, redirect, status or files")
+		}
+	}
+}
+
+func answers(a *model.Actions) bool {
+	return a.Pool != "" || a.Redirect != nil || a.Answer != nil || a.Files != nil
+}
+
+// keywordOf returns the keyword of a rule's own block.
+func keywordOf(r *model.Rule) string { return string(r.When[len(r.When)-1].On) }
+
+// checkListeners checks that the sites agree on each address, and that all addresses can be bound together.
+func (f *file) checkListeners() {
+	type use struct {
+		model.Listener
+		at          config.Position
+		certificate bool
+	}
+	var all []*use
+	byAddress := map[string]*use{}
+	for i := range f.Sites {
+		s := &f.Sites[i]
+		for _, l := range s.Listen {
+			first := byAddress[l.Address]
+			if first == nil {
+				first = &use{Listener: l, at: s.At}
+				byAddress[l.Address], all = first, append(all, first)
+			} else if !reflect.DeepEqual(first.Listener, l) {
+				f.errorf(s.At, "site", "listen %s: tls and accept_proxy must be as in the site at %s", l.Address, place(first.at, s.At))
+			}
+			first.certificate = first.certificate || len(s.Certificates) > 0
+		}
+	}
+	for _, u := range all {
+		if u.TLS && !u.certificate {
+			f.errorf(u.at, "site", "listen %s has tls, but none of its sites has a certificate", u.Address)
+		}
+		host, port, _ := net.SplitHostPort(u.Address)
+		if wide := byAddress[":"+port]; wide != nil && host != "" && port != "0" {
+			f.errorf(u.at, "site", "listen %s: the site at %s has this port on all addresses: write both alike", u.Address, place(wide.at, u.at))
+		}
+	}
+}
+
+func (f *file) warnOfGuards(at config.Position, word string, g *model.Guards) {
+	denied := func(allowed netip.Prefix) bool {
+		return slices.ContainsFunc(g.Deny, func(n netip.Prefix) bool { return n.Bits() <= allowed.Bits() && n.Contains(allowed.Addr()) })
+	}
+	if len(g.Allow) > 0 && !slices.ContainsFunc(g.Allow, func(n netip.Prefix) bool { return !denied(n) }) {
+		f.warnf(at, word, "deny refuses all that allow admits: remove it, since allow refuses the others")
+	}
+}

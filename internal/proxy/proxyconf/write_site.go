@@ -1,0 +1,134 @@
+package proxyconf
+
+import (
+	"fmt"
+	"net/netip"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+func (p *printer) site(s *model.Site) {
+	p.block("site", s.Hosts, func() {
+		if !reflect.DeepEqual(s.Listen, defaultListeners(s)) {
+			for _, l := range s.Listen {
+				words := appendIf([]string{strings.TrimPrefix(l.Address, ":")}, l.TLS, "tls")
+				words = appendIf(words, !l.TLS && tlsByDefault(s, l.Address), "plain")
+				words = appendIf(words, len(l.AcceptProxy) > 0, "accept_proxy")
+				p.line("listen", append(words, networkWords(l.AcceptProxy)...)...)
+			}
+		}
+		for _, c := range s.Certificates {
+			p.lineIf(c.Auto, "certificate", "auto")
+			p.lineIf(!c.Auto, "certificate", appendIf([]string{c.File}, c.KeyFile != "", c.KeyFile)...)
+		}
+		p.list("redirect", s.Canonical)
+		p.guards(&s.Guards)
+		p.actions(&s.Default)
+		for i := range s.Rules {
+			if r := &s.Rules[i]; len(r.When) > 0 {
+				p.rule(r, r.When)
+			} else {
+				p.rule(r, []model.Condition{{On: model.Path, Patterns: []string{"*"}}})
+			}
+		}
+	})
+}
+
+// rule adds one block for each condition, each inside the one before.
+func (p *printer) rule(r *model.Rule, when []model.Condition) {
+	if len(when) == 0 {
+		p.guards(&r.Guards)
+		p.actions(&r.Actions)
+		return
+	}
+	c := when[0]
+	values := slices.Concat(appendIf(nil, c.Name != "", c.Name), c.Patterns, networkWords(c.Networks))
+	words := appendIf(appendIf(nil, c.Not, "not"), c.IgnoreCase, "ignore_case")
+	words = appendIf(words, len(values) > 0 && slices.Contains(modifiers, values[0]), "--")
+	p.block(string(c.On), append(words, values...), func() { p.rule(r, when[1:]) })
+}
+
+func networkWords(list []netip.Prefix) []string {
+	if slices.Equal(list, everyone) {
+		return []string{"all"}
+	}
+	return route.NetworkWords(list)
+}
+
+// DescribeGuards returns guards as the lines of a file.
+func DescribeGuards(g *model.Guards) []string { return lines(func(p *printer) { p.guards(g) }) }
+
+// DescribeActions returns actions as the lines of a file.
+func DescribeActions(a *model.Actions) []string { return lines(func(p *printer) { p.actions(a) }) }
+
+func lines(fill func(*printer)) []string {
+	p := &printer{}
+	fill(p)
+	return strings.FieldsFunc(string(p.out), func(c rune) bool { return c == '\n' })
+}
+
+func (p *printer) guards(g *model.Guards) {
+	p.list("allow", networkWords(g.Allow)...)
+	p.list("deny", networkWords(g.Deny)...)
+	if l := g.Limit; l != nil {
+		period := formatDuration(l.Per)
+		if period[0] == '1' && period[1] > '9' {
+			period = period[1:]
+		}
+		p.line("limit", appendIf([]string{fmt.Sprintf("%d/%s", l.Requests, period)}, l.Burst != 0, "burst", strconv.Itoa(l.Burst))...)
+	}
+	p.lineIf(g.MaxBody != 0, "max_body", FormatSize(g.MaxBody))
+}
+
+func (p *printer) actions(a *model.Actions) {
+	p.answer(a)
+	if r := a.ReplacePrefix; r != nil {
+		p.line("replace_prefix", r.From, r.To)
+	}
+	for _, r := range a.Locations {
+		p.line("replace_location", r.From, r.To)
+	}
+	p.edits("request_header", a.RequestHeaders)
+	p.edits("header", a.ResponseHeaders)
+	for _, page := range a.ErrorPages {
+		p.line("error_page", appendIf(append(texts(page.Statuses), page.File), page.Intercept, "intercept")...)
+	}
+	p.duration("timeout", a.Timeout, 0)
+	if c := a.Cache; c != nil {
+		p.line("cache", appendIf(appendIf(nil, c.Off, "off"), !c.Off && c.TTL != 0, formatDuration(c.TTL))...)
+	}
+	if a.Compress != nil {
+		p.line("compress", appendIf(nil, !*a.Compress, "off")...)
+	}
+}
+
+func (p *printer) answer(a *model.Actions) {
+	p.list("pool", a.Pool)
+	if r := a.Redirect; r != nil {
+		p.line("redirect", appendIf([]string{string(r.To), strconv.Itoa(r.Status)}, isOrigin(string(r.To)), "exact")...)
+	}
+	if fixed := a.Answer; fixed != nil {
+		words := appendIf([]string{strconv.Itoa(fixed.Status)}, fixed.File != "", fixed.File)
+		words = appendIf(words, fixed.Text != "", "text", fixed.Text)
+		p.line("status", appendIf(words, fixed.ContentType != "", "type", fixed.ContentType)...)
+	}
+	if f := a.Files; f != nil {
+		p.lineOrBlock("files", []string{f.Root}, func() {
+			p.list("index", f.Index...)
+			p.list("fallback", f.Fallback)
+		})
+	}
+}
+
+func (p *printer) edits(keyword string, list []model.HeaderEdit) {
+	for _, e := range list {
+		p.lineIf(e.Op == model.Set, keyword, e.Name, string(e.Value))
+		p.lineIf(e.Op == model.Add, "add_"+keyword, e.Name, string(e.Value))
+		p.lineIf(e.Op == model.Remove, "remove_"+keyword, e.Name)
+	}
+}
