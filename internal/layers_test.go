@@ -107,7 +107,8 @@ var layers = []layer{
 	{"proxy/forward", []string{"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
-		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "proxy/model",
+		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "sys/namespace",
+		"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/forward",
 	}},
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},

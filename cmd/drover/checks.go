@@ -23,7 +23,7 @@ func newChecksCommand(env *environment) *cobra.Command {
 		Example: "  drover checks --why 198.51.100.11",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := directorSnapshot(cmd.Context())
+			s, err := snapshotWithPools(cmd.Context(), env)
 			if err != nil {
 				return err
 			}
@@ -121,11 +121,7 @@ func checkRow(now time.Time, virtual string, server *status.ServerStatus, c *sta
 
 // serverEvents prints the last 20 events of the real servers in the snapshot.
 func (out *screen) serverEvents(ctx context.Context, s *status.Snapshot) error {
-	client, err := directorClient()
-	if err != nil {
-		return err
-	}
-	events, err := client.Events(ctx, 0, false)
+	events, err := allEvents(ctx)
 	if err != nil {
 		return err
 	}
@@ -141,11 +137,15 @@ func (out *screen) serverEvents(ctx context.Context, s *status.Snapshot) error {
 			of = append(of, e)
 		}
 	}
+	daemon := "director"
+	if s.Started.IsZero() {
+		daemon = "proxy"
+	}
 	if out.gap(); len(of) == 0 {
-		out.line(cell{text: "Nothing has happened to it since the director began."})
+		out.line(cell{text: "Nothing has happened to it since the " + daemon + " began."})
 		return out.err
 	}
-	out.line(cell{text: "Since the director began:"})
+	out.line(cell{text: "Since the " + daemon + " began:"})
 	for _, e := range of[max(0, len(of)-20):] {
 		const clock = "15:04:05.000"
 		message, reason := withReason(e.Message, e.Reason)

@@ -25,11 +25,15 @@ func newLogsCommand(env *environment) *cobra.Command {
 		Short: "Show the director's events, such as failed servers and reloads",
 		Long: `Show the events since the director started: real servers that left or joined a
 pool and why, lost quorums, sorry servers, overrides and reloads. The director
-keeps the last 4,096 events, and the last 1,000 across a restart or a reboot.`,
+keeps the last 4,096 events, and the last 1,000 across a restart or a reboot.
+The events of the machine's proxies are shown too.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+			if proxies := runningProxies(ctx); len(proxies) > 0 && !earlier {
+				return logsWithProxies(ctx, env, proxies, since, follow, asJSON)
+			}
 			return runLogs(ctx, env, since, follow, asJSON, earlier)
 		},
 	}

@@ -43,6 +43,9 @@ func newStatusCommand(env *environment) *cobra.Command {
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := directorSnapshot(cmd.Context())
+			if proxies := runningProxies(cmd.Context()); len(proxies) > 0 {
+				return statusWithProxies(env, newScreen(env, cmd, wide), asJSON, s, err, proxies)
+			}
 			if err != nil {
 				return err
 			}

@@ -32,12 +32,17 @@ again to go on waiting, or bring the server back with "drover slowstart".
 SERVICE is tcp/VIP:PORT, udp/VIP:PORT, mark/N or mark6/N; VIP:PORT alone means
 TCP. SERVER is RIP:PORT.
 
+SERVICE may also be a pool of a proxy. The command then waits for the server's
+requests, and in a pool with a cookie for a minute without one. After that, or
+at the deadline, clients with its cookie move too. No request is reset.
+
 Exit status: 0 when no connection is left, 1 if some are, or on an error, 2 for
 wrong usage.`,
 		Example: "  drover drain 192.0.2.10:80 198.51.100.11:80 --deadline 60s",
 		Args:    exactArgs("SERVICE SERVER", 2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if c.Service, c.Server, err = serverArguments(args[0], args[1]); err != nil {
+			pooled := inPools(cmd, args[0], args[1])
+			if c.Service, c.Server, err = serverArguments(args[0], args[1]); err != nil && pooled == nil {
 				return err
 			}
 			if c.Deadline < 0 {
@@ -45,6 +50,9 @@ wrong usage.`,
 			}
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+			if pooled != nil {
+				return pooled.drain(ctx, newPrinter(env), c.Deadline, c.Last)
+			}
 			c.Steps = dataPath(cmd, env)
 			return runDrain(ctx, newPrinter(env), c)
 		},
@@ -94,7 +102,8 @@ SERVICE and SERVER are as for "drover drain".`,
 		Example: "  drover slowstart 192.0.2.10:80 198.51.100.11:80 --weight 100 --over 30s",
 		Args:    exactArgs("SERVICE SERVER", 2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if s.Service, s.Server, err = serverArguments(args[0], args[1]); err != nil {
+			pooled := inPools(cmd, args[0], args[1])
+			if s.Service, s.Server, err = serverArguments(args[0], args[1]); err != nil && pooled == nil {
 				return err
 			}
 			if s.Weight < 0 || s.Over < 0 {
@@ -102,6 +111,9 @@ SERVICE and SERVER are as for "drover drain".`,
 			}
 			ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 			defer stop()
+			if pooled != nil {
+				return pooled.slowstart(ctx, newPrinter(env), s.Weight, s.Over)
+			}
 			s.Steps = dataPath(cmd, env)
 			return runSlowstart(ctx, newPrinter(env), s)
 		},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -18,38 +19,45 @@ func newReloadCommand(env *environment) *cobra.Command {
 		Long: `Tell the director to read its configuration again, as SIGHUP does, and wait
 until the new one is in force. A configuration that can't be used is refused,
 and the old one stays in force. If only some entries can't be used, such as a
-real server with a multicast address, they are left out and reported.
+real server with a multicast address, they are left out and reported. The
+machine's proxies read their files too.
 
 Exit status: 0 if the new configuration is in force, even if entries were left
-out; 1 if it was refused, the data path can't be changed, or no director runs.`,
+out; 1 if it was refused, the data path can't be changed, or neither a director
+nor a proxy runs.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			client, err := directorClient()
-			if err != nil {
-				return err
-			}
-			if err := client.Reload(control.WithReason(cmd.Context(), reason)); err != nil {
-				return err
-			}
-			s, err := client.Status(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if s.Frozen() {
-				return fmt.Errorf("%s is read, but not in force: the data path can't be changed; the director keeps trying: %s", s.Config, s.DataPathError)
-			}
-			but := ""
-			if n := len(s.LeftOut); n > 0 {
-				but = ", except for " + plural(n, "item")
-			}
-			_, err = fmt.Fprintf(env.stdout, "%s is in force%s: %s, %d new, %d gone, after %v\n", s.Config, but,
-				plural(len(s.VirtualServers), "virtual server"), s.Reload.Added, s.Reload.Removed, s.Reload.Took.Round(1000000))
-			for _, line := range leftOut(s) {
-				fmt.Fprintln(env.stdout, line)
-			}
-			return err
+			ctx := control.WithReason(cmd.Context(), reason)
+			return reloadProxies(ctx, env, reloadDirector(ctx, env))
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "reason, shown by drover changes")
 	return cmd
+}
+
+func reloadDirector(ctx context.Context, env *environment) error {
+	client, err := directorClient()
+	if err != nil {
+		return err
+	}
+	if err := client.Reload(ctx); err != nil {
+		return err
+	}
+	s, err := client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if s.Frozen() {
+		return fmt.Errorf("%s is read, but not in force: the data path can't be changed; the director keeps trying: %s", s.Config, s.DataPathError)
+	}
+	but := ""
+	if n := len(s.LeftOut); n > 0 {
+		but = ", except for " + plural(n, "item")
+	}
+	_, err = fmt.Fprintf(env.stdout, "%s is in force%s: %s, %d new, %d gone, after %v\n", s.Config, but,
+		plural(len(s.VirtualServers), "virtual server"), s.Reload.Added, s.Reload.Removed, s.Reload.Took.Round(1000000))
+	for _, line := range leftOut(s) {
+		fmt.Fprintln(env.stdout, line)
+	}
+	return err
 }

@@ -27,7 +27,11 @@ reloads until you clear it with "drover server enable", or its time is up.
 without, run the command on each of them.
 
 SERVER is RIP or RIP:PORT, in all virtual servers, or with --service in one:
-VIP:PORT, tcp/VIP:PORT, udp/VIP:PORT, mark/N.`,
+VIP:PORT, tcp/VIP:PORT, udp/VIP:PORT, mark/N.
+
+The pools of this machine's proxies count too. There, SERVER may be a DNS name,
+and --service takes the name of a pool. A disabled server keeps the clients that
+have its cookie; "drover drain POOL SERVER" moves them too.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return usageError("unknown command %q for server", args[0])
@@ -47,7 +51,7 @@ type overrideFlags struct {
 }
 
 func (f *overrideFlags) add(cmd *cobra.Command, lasting bool) {
-	cmd.Flags().StringVar(&f.service, "service", "", "only in this virtual server (default: in all)")
+	cmd.Flags().StringVar(&f.service, "service", "", "only in this virtual server or pool (default: in all)")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "reason, shown by drover status")
 	if lasting {
 		cmd.Flags().Var(units.Duration(&f.lasts, 0), "for", "how long it stays in force, such as 2h (default: until cleared)")
@@ -127,11 +131,8 @@ func override(ctx context.Context, env *environment, r api.OverrideRequest, what
 		return err
 	}
 	servers, err := client.Override(ctx, r)
-	if err != nil {
-		return err
-	}
 	for _, s := range servers {
 		fmt.Fprintf(env.stdout, "%s of %s: %s\n", s.RealServer, s.VirtualServer, what)
 	}
-	return nil
+	return overrideInProxies(ctx, env, r, what, err)
 }

@@ -55,17 +55,9 @@ func missingVerdict(parts []PartStatus) status.Verdict {
 
 // Emit logs an event, stores it, and passes it to the listeners.
 func (d *Director) Emit(e status.Event) {
-	values := []any{"event", string(e.Kind), "state", e.State}
-	for _, v := range [...]struct{ name, value string }{
-		{"service", e.VirtualServer}, {"rs", e.RealServer}, {"instance", e.Instance}, {"reason", e.Reason}, {"by", e.By}, {"from", e.From},
-	} {
-		if v.value != "" {
-			values = append(values, v.name, v.value)
-		}
-	}
 	d.emitting.Lock()
 	defer d.emitting.Unlock()
-	d.options.Log.Log(context.Background(), e.Level, e.Message, values...)
+	logEvent(d.options.Log, &e)
 	e.Time = time.Now()
 	d.journal.add(func(seq uint64) status.Event { e.Seq = seq; return e })
 	for _, l := range partsThatAre[Listener](d) {

@@ -39,6 +39,9 @@ func (s *Supervisor) Reloading() {
 	}
 }
 
+// HandOver reports that another process is the daemon's main process from here on.
+func (s *Supervisor) HandOver(pid int) { s.send("MAINPID=" + strconv.Itoa(pid)) }
+
 // Stopping reports that the daemon is about to stop.
 func (s *Supervisor) Stopping() { s.send("STOPPING=1") }
 

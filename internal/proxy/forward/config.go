@@ -32,6 +32,9 @@ type Config struct {
 	needsID bool
 }
 
+// Table returns the compiled rules.
+func (c *Config) Table() *route.Table { return c.table }
+
 // A page is a fixed body.
 type page struct{ body, contentType string }
 

@@ -14,6 +14,7 @@ type responseWriter struct {
 	x      *exchange
 	client http.ResponseWriter
 
+	last     bool   // the listener is draining, and has asked for "Connection: close"
 	own      bool   // the response is the proxy's, not a server's
 	cookie   string // Set-Cookie for persistence
 	replaced bool   // an error page was sent, and the body is dropped
@@ -42,6 +43,9 @@ func (w *responseWriter) WriteHeader(status int) {
 		}
 	}
 	w.edit(h)
+	if w.last {
+		h.Set("Connection", "close")
+	}
 	if _, ok := h["Content-Type"]; !ok {
 		h["Content-Type"] = nil // or net/http would guess one
 	}

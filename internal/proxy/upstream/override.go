@@ -48,7 +48,7 @@ func (s *Set) Restore(overrides Overrides) {
 func (s *Set) Override(q status.ServerQuery, cause status.Cause, change func(status.Override) status.Override, save func(Overrides) error) ([]status.ServerID, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if q.VirtualServer != "" && s.Pool(q.VirtualServer) == nil {
+	if q.VirtualServer != "" && s.current(q.VirtualServer) == nil {
 		return nil, fmt.Errorf("%s: %w", q.VirtualServer, status.ErrNoVirtualServer)
 	}
 	next := maps.Clone(s.overrides)

@@ -38,6 +38,7 @@ type Server struct {
 	maxConn, active    int
 	credit             int64 // for smooth round robin
 	requests, failures uint64
+	unanswered         int       // requests in a row that it has accepted and not answered
 	refusing           time.Time // since when it refuses connections; zero if it accepts them
 	avoidUntil         time.Time
 }
@@ -81,7 +82,13 @@ func (s *Server) Release(o Outcome) {
 	p := s.pool
 	p.mu.Lock()
 	s.active--
-	if o == Refused || o == Failed {
+	switch o {
+	case Answered:
+		s.unanswered = 0
+	case Failed:
+		s.unanswered++
+		s.failures++
+	case Refused:
 		s.failures++
 	}
 	changed := (o == Answered || o == Refused) && s.setRefusing(o == Refused)

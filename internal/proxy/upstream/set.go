@@ -35,8 +35,9 @@ type Memory struct {
 
 // A Set is the pools of a proxy. Any goroutine may call its methods.
 type Set struct {
-	options Options
-	byName  atomic.Pointer[map[string]*Pool]
+	options  Options
+	byName   atomic.Pointer[map[string]*Pool]
+	previous atomic.Pointer[map[string]*Pool]
 
 	mu        sync.Mutex // protects what follows; taken before a Pool's
 	pools     []*Pool
@@ -63,62 +64,50 @@ func New(o Options) *Set {
 		s.names[host] = &name{addrs: addrs}
 	}
 	s.byName.Store(&map[string]*Pool{})
+	s.previous.Store(s.byName.Load())
 	return s
 }
 
-// Pool returns the pool with the given name, or nil.
-func (s *Set) Pool(name string) *Pool { return (*s.byName.Load())[name] }
+// Pool returns the pool with the given name, or nil. A pool that the last call of Set has removed is still found, for the
+// requests that the old rules have routed.
+func (s *Set) Pool(name string) *Pool {
+	if p := s.current(name); p != nil {
+		return p
+	}
+	return (*s.previous.Load())[name]
+}
+
+func (s *Set) current(name string) *Pool { return (*s.byName.Load())[name] }
 
 // Set replaces the pools. Pools and servers that stay keep their state. It waits up to two seconds for the addresses of new
 // names.
-func (s *Set) Set(pools []model.Pool) { s.Prepare(pools).Commit() }
+func (s *Set) Set(pools []model.Pool) {
+	hosts := hostNames(pools)
+	found := s.lookUp(context.Background(), s.unknown(hosts))
 
-// A Change is a new list of pools that is not in effect yet.
-type Change struct {
-	set      *Set
-	settings []model.Pool
-	byName   map[string]*Pool
-	found    map[string]answer
-}
-
-// Prepare does the slow part of Set, and changes nothing. Don't prepare a change while another is yet to be committed.
-func (s *Set) Prepare(pools []model.Pool) *Change {
-	c := &Change{set: s, settings: pools, byName: make(map[string]*Pool, len(pools))}
-	for i := range pools {
-		p := s.Pool(pools[i].Name)
-		if p == nil {
-			p = &Pool{name: pools[i].Name, emit: s.options.Emit}
-			p.settings.Store(&pools[i])
-		}
-		c.byName[p.name] = p
-	}
-	c.found = s.lookUp(context.Background(), s.unknown(hostNames(pools)))
-	return c
-}
-
-// Pool returns the pool that will have the given name, or nil.
-func (c *Change) Pool(name string) *Pool { return c.byName[name] }
-
-// Commit puts the change into effect. A pool that is removed keeps its servers for the requests that still use it.
-func (c *Change) Commit() {
-	s := c.set
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, p := range s.pools {
-		if c.byName[p.name] == nil {
+	old, byName := s.pools, make(map[string]*Pool, len(pools))
+	s.pools = make([]*Pool, len(pools))
+	for i := range pools {
+		p := s.current(pools[i].Name)
+		if p == nil {
+			p = &Pool{name: pools[i].Name, emit: s.options.Emit}
+		}
+		p.settings.Store(&pools[i])
+		s.pools[i], byName[p.name] = p, p
+	}
+	s.keepNames(hosts, found)
+	s.rebuild()
+	s.previous.Store(s.byName.Load())
+	s.byName.Store(&byName)
+	for _, p := range old {
+		if byName[p.name] == nil {
 			for _, server := range p.all {
 				close(server.gone)
 			}
 		}
 	}
-	s.pools = make([]*Pool, len(c.settings))
-	for i := range c.settings {
-		s.pools[i] = c.byName[c.settings[i].Name]
-		s.pools[i].settings.Store(&c.settings[i])
-	}
-	s.keepNames(hostNames(c.settings), c.found)
-	s.rebuild()
-	s.byName.Store(&c.byName)
 }
 
 // Run checks the servers and resolves their names until ctx ends.

@@ -14,6 +14,7 @@ import (
 type PoolStatus struct {
 	Name      string              `json:"name"`
 	Scheduler string              `json:"scheduler"`
+	Cookie    string              `json:"persistence_cookie,omitempty"`
 	Quorum    bool                `json:"quorum"` // by checks and overrides
 	Since     time.Time           `json:"since"`  // when Quorum last changed
 	Sum       int                 `json:"weight_sum"`
@@ -29,14 +30,15 @@ type PoolStatus struct {
 // A ServerStatus is the status of one server of a pool. Alive is false if a check fails or the server refuses connections.
 type ServerStatus struct {
 	status.ServerStatus
-	Host      string `json:"host"` // HOST:PORT as the configuration has it
-	Backup    bool   `json:"backup,omitempty"`
-	Refusing  bool   `json:"refusing,omitempty"`
-	SlowStart bool   `json:"slow_start,omitempty"`
-	Share     int64  `json:"share"`  // its weight in thousandths
-	Active    int    `json:"active"` // requests in progress
-	Requests  uint64 `json:"requests"`
-	Failures  uint64 `json:"failures"` // requests that it has not answered
+	Host       string `json:"host"` // HOST:PORT as the configuration has it
+	Backup     bool   `json:"backup,omitempty"`
+	Refusing   bool   `json:"refusing,omitempty"`
+	SlowStart  bool   `json:"slow_start,omitempty"`
+	Share      int64  `json:"share"`  // its weight in thousandths
+	Active     int    `json:"active"` // requests in progress
+	Requests   uint64 `json:"requests"`
+	Failures   uint64 `json:"failures"`             // requests that it has not answered
+	Unanswered int    `json:"unanswered,omitempty"` // requests in a row that it has accepted and not answered
 }
 
 // Serves reports whether the server takes new clients.
@@ -83,7 +85,7 @@ func (s *Set) Status() ([]PoolStatus, []NameStatus) {
 func (s *Set) PoolStatus(name string) (PoolStatus, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if p := s.Pool(name); p != nil {
+	if p := s.current(name); p != nil {
 		return s.poolStatus(p, s.states, nil), true
 	}
 	return PoolStatus{}, false
@@ -94,7 +96,7 @@ func (s *Set) poolStatus(p *Pool, states map[checker.Key]checker.State, shared m
 	defer p.mu.Unlock()
 	ps := PoolStatus{
 		Name: p.name, Scheduler: string(p.Config().Scheduler), Quorum: p.quorum, Since: p.since, Sum: p.sum, Needed: max(p.Config().Quorum, 1),
-		Queued: p.queue.Len(), LastFull: p.lastFull, Servers: make([]ServerStatus, len(p.servers)),
+		Cookie: p.Config().Cookie, Queued: p.queue.Len(), LastFull: p.lastFull, Servers: make([]ServerStatus, len(p.servers)),
 	}
 	serving := false
 	for i, server := range p.servers {
@@ -111,7 +113,7 @@ func (s *Set) poolStatus(p *Pool, states map[checker.Key]checker.State, shared m
 func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State, shared map[checker.Key]int) ServerStatus {
 	ss := ServerStatus{
 		Host: written(server.settings), Backup: server.backup, Refusing: !server.refusing.IsZero(), SlowStart: !server.rampStart.IsZero(),
-		Share: server.share, Active: server.active, Requests: server.requests, Failures: server.failures,
+		Share: server.share, Active: server.active, Requests: server.requests, Failures: server.failures, Unanswered: server.unanswered,
 	}
 	ss.ServerStatus = status.ServerStatus{
 		Name: server.address, Address: server.Addr, Forwarding: "Proxy", Alive: server.state.Alive, Configured: int32(server.settings.Weight),
@@ -133,4 +135,9 @@ func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State,
 		ss.Override = &o
 	}
 	return ss
+}
+
+// Untried reports whether the server has had neither a check nor a request, so that Alive is only assumed.
+func (s *ServerStatus) Untried() bool {
+	return s.Requests == 0 && !slices.ContainsFunc(s.Checks, func(c status.CheckStatus) bool { return c.HasRun })
 }

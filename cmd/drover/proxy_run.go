@@ -1,0 +1,137 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"runtime/debug"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/proxy"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+)
+
+func proxyPlaces() proxy.Places { return proxy.Places{Getenv: os.Getenv, UID: os.Geteuid()} }
+
+func runProxy(ctx context.Context, env *environment, f *proxyFlags) error {
+	predecessor, err := proxy.Inherit()
+	if err != nil {
+		return err
+	}
+	signals := make(chan os.Signal, 2) // before the start, because their default action ends the process
+	signal.Notify(signals, unix.SIGHUP, unix.SIGUSR2)
+	defer signal.Stop(signals)
+	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT, unix.SIGTERM)
+	defer stop()
+	logger, closeLog := openLog(env, &directorFlags{console: f.console, detail: f.detail})
+	defer closeLog()
+
+	o, err := proxyOptions(f, logger)
+	if err != nil {
+		predecessor.Refuse(err)
+		return err
+	}
+	o.Predecessor, o.Supervisor = predecessor, daemon.NewSupervisor(env.getenv)
+	if env.getenv("GOMEMLIMIT") == "" {
+		o.LimitMemory = func(bytes int64) { debug.SetMemoryLimit(bytes) }
+	}
+	p, err := proxy.Start(o)
+	if errors.Is(err, proxy.ErrConfig) {
+		return &exitError{2, err}
+	} else if err != nil {
+		return err
+	}
+	go func() {
+		for {
+			select { // both log their errors, and show them in the verdict
+			case s := <-signals:
+				if s == unix.SIGHUP {
+					_ = p.Reload(status.Cause{})
+				} else {
+					_, _ = p.Upgrade(status.Cause{})
+				}
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	p.Run(ctx)
+	return nil
+}
+
+// proxyOptions checks the flags, and creates the proxy's folders.
+func proxyOptions(f *proxyFlags, log *slog.Logger) (o proxy.Options, err error) {
+	o = proxy.Options{Version: programVersion(), Log: log, State: f.state, DrainTimeout: f.drain, StopTimeout: f.stop}
+	if f.drain < 0 || f.stop < 0 {
+		return o, usageError("--drain-timeout and --stop-timeout: expected 0 or more")
+	}
+	if f.listen != "" || f.to != nil {
+		c, err := quickProxy(f.listen, f.to)
+		if err != nil {
+			return o, err
+		}
+		address := c.Sites[0].Listen[0].Address
+		o.Name, o.Load = proxy.NameFor(address, fmt.Sprint(address, f.to)), func() (*model.Config, error) { return c, nil }
+	} else {
+		if o.File, err = filepath.Abs(f.file); err != nil {
+			return o, err
+		}
+		o.Name = proxy.NameFor(strings.TrimSuffix(filepath.Base(o.File), ".conf"), o.File+" "+f.id)
+		o.Load = func() (*model.Config, error) { return loadProxy(o.File, f.id, log) }
+	}
+	o.Name = cmp.Or(f.name, o.Name)
+	if err := proxy.CheckName(o.Name); err != nil {
+		return o, usageError("--name %v", err)
+	}
+	if o.Command, err = ownCommand(); err != nil {
+		return o, err
+	}
+	if o.Socket, err = proxyPlaces().Socket(o.Name); err != nil {
+		return o, err
+	}
+	if o.State != "" {
+		return o, os.MkdirAll(o.State, 0o700)
+	}
+	o.State, err = proxyPlaces().State(o.Name)
+	return o, err
+}
+
+func loadProxy(file, id string, log *slog.Logger) (*model.Config, error) {
+	c, warnings, err := proxyconf.Load(file, config.Options{ID: id})
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range warnings {
+		log.Warn(w.String())
+	}
+	return c, nil
+}
+
+// ownCommand returns the command line of this process. It keeps symbolic links in the program's path, because an
+// installation may change where they point.
+func ownCommand() ([]string, error) {
+	program, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	if typed, err := exec.LookPath(os.Args[0]); err == nil {
+		if typed, err = filepath.Abs(typed); err == nil {
+			if target, _ := filepath.EvalSymlinks(typed); target == program {
+				program = typed
+			}
+		}
+	}
+	return append([]string{program}, os.Args[1:]...), nil
+}

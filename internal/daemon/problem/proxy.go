@@ -1,0 +1,94 @@
+package problem
+
+import "github.com/drover-lvs/drover/internal/daemon/status"
+
+// The codes of the layer-7 proxy's problems.
+const (
+	ProxyPoolDown        status.Code = "proxy_pool_down"
+	ProxySorryServes     status.Code = "proxy_sorry_serves"
+	ProxyPoolFull        status.Code = "proxy_pool_full"
+	ProxyConnectionsFull status.Code = "proxy_connections_full"
+	ProxyNameUnresolved  status.Code = "proxy_name_unresolved"
+	ProxyServerDown      status.Code = "proxy_server_down"
+	ProxyServerSilent    status.Code = "proxy_server_silent"
+	ProxyQuorumLost      status.Code = "proxy_quorum_lost"
+	ProxyReloadRefused   status.Code = "proxy_reload_refused"
+	ProxyUpgradeFailed   status.Code = "proxy_upgrade_failed"
+	ProxyStateLost       status.Code = "proxy_state_lost"
+	ProxyUnreachable     status.Code = "proxy_unreachable"
+	ProxyOverride        status.Code = "proxy_override"
+	ProxyAddressAbsent   status.Code = "proxy_address_absent"
+)
+
+var _ = extend("", []Kind{
+	{
+		ProxyPoolDown, status.Critical, Here,
+		Text{"The pool $pool has no server that can answer", "its requests fail", `run "drover proxy status" on $machine`},
+		Text{"服务器池 $pool 没有可用的服务器", "它的请求都会失败", `请在 $machine 上运行 "drover proxy status"`},
+	},
+	{
+		ProxySorryServes, status.Critical, Here,
+		Text{"The sorry server of pool $pool serves", "too few of its servers are up", `run "drover proxy status" on $machine`},
+		Text{"服务器池 $pool 正由 sorry server 应答", "可用的服务器太少", `请在 $machine 上运行 "drover proxy status"`},
+	},
+	{
+		ProxyPoolFull, status.Critical, Here,
+		Text{"The pool $pool has turned requests away in the last minute", "its servers are at max_conn", "add a server, or raise max_conn or queue"},
+		Text{"服务器池 $pool 在最近一分钟内拒绝过请求", "服务器都已达到 max_conn", "请增加服务器，或调大 max_conn 或 queue"},
+	},
+	{
+		ProxyConnectionsFull, status.Critical, Here,
+		Text{"Clients have waited for the proxy in the last minute", "it has reached its limit of $limit connections", "raise max_connections, or add a node"},
+		Text{"最近一分钟内有客户端在等待代理", "连接数已达上限 $limit", "请调大 max_connections，或增加节点"},
+	},
+	{
+		ProxyNameUnresolved, status.Warning, Here,
+		Text{"The proxy can't resolve $name", "$reason; earlier addresses in use: $addresses", `run "getent ahosts $name" on $machine`},
+		Text{"代理无法解析 $name", "$reason；仍在使用的旧地址：$addresses 个", `请在 $machine 上运行 "getent ahosts $name"`},
+	},
+	{
+		ProxyServerDown, status.Warning, Here,
+		Text{"$server of pool $pool is down", "$reason", `run "drover checks --why $server" on $machine`},
+		Text{"服务器池 $pool 中的 $server 故障", "$reason", `请在 $machine 上运行 "drover checks --why $server"`},
+	},
+	{
+		ProxyServerSilent, status.Warning, Here,
+		Text{"$server of pool $pool doesn't answer", "its last $count requests broke or timed out", "read its log, and give it an HTTP_GET check"},
+		Text{"服务器池 $pool 中的 $server 没有应答", "最近 $count 个请求中断或超时", "请查看它的日志，并为它配置 HTTP_GET 检查"},
+	},
+	{
+		ProxyQuorumLost, status.Warning, Here,
+		Text{"The pool $pool has lost its quorum", "the weights add up to $weight, and the quorum is $quorum", "bring a server back"},
+		Text{"服务器池 $pool 未达到 quorum", "权重之和为 $weight，quorum 为 $quorum", "请恢复一台服务器"},
+	},
+	{
+		ProxyReloadRefused, status.Warning, Here,
+		Text{"The proxy has refused its new configuration, and runs the old one", "$reason", `correct that, then run "drover proxy reload" on $machine`},
+		Text{"代理拒绝了新配置，仍在使用旧配置", "$reason", `请改正后在 $machine 上运行 "drover proxy reload"`},
+	},
+	{
+		ProxyUpgradeFailed, status.Warning, Here,
+		Text{"The proxy's upgrade has failed, and the old program serves", "$reason", `correct that, then run "drover proxy upgrade" on $machine`},
+		Text{"代理升级失败，仍由旧程序提供服务", "$reason", `请改正后在 $machine 上运行 "drover proxy upgrade"`},
+	},
+	{
+		ProxyStateLost, status.Warning, Here,
+		Text{"The proxy can't read its stored overrides", "$reason", `set them again with "drover server" on $machine`},
+		Text{"代理无法读取已保存的手动设置", "$reason", `请在 $machine 上用 "drover server" 重新设置`},
+	},
+	{
+		ProxyUnreachable, status.Warning, Here,
+		Text{"The proxy $name doesn't report its status", "$reason", `run "drover proxy status" as root on $machine`},
+		Text{"无法获取代理 $name 的状态", "$reason", `请在 $machine 上以 root 运行 "drover proxy status"`},
+	},
+	{
+		ProxyOverride, status.Notice, Here,
+		Text{"$server of pool $pool has an override", "$override, by $by", `to clear it, run "drover server enable $server" on $machine`},
+		Text{"服务器池 $pool 中的 $server 有手动设置", "$override，操作者 $by", `如需清除，请在 $machine 上运行 "drover server enable $server"`},
+	},
+	{
+		ProxyAddressAbsent, status.Notice, Here,
+		Text{"The proxy listens on $address, which $machine doesn't have", "", "unless it is a VIP that another node holds, correct the listen line"},
+		Text{"代理监听的 $address 不在 $machine 上", "", "若它不是其他节点持有的 VIP，请改正 listen 配置"},
+	},
+})

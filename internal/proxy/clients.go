@@ -1,0 +1,78 @@
+package proxy
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	proxyproto "github.com/pires/go-proxyproto"
+)
+
+// A clientListener counts its connections against the proxy's limit, and reads their PROXY protocol headers.
+type clientListener struct {
+	net.Listener
+	limiter *limiter
+	senders []netip.Prefix // peers that must send a header
+	timeout time.Duration  // for that header
+	closed  chan struct{}
+	once    sync.Once
+}
+
+func (l *clientListener) Accept() (net.Conn, error) {
+	accepted, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	l.limiter.acquire(l.closed)
+	c := &clientConn{TCPConn: accepted.(*net.TCPConn), limiter: l.limiter}
+	if len(l.senders) == 0 {
+		return c, nil
+	}
+	peer := c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
+	if !slices.ContainsFunc(l.senders, func(p netip.Prefix) bool { return p.Contains(peer) }) {
+		return c, nil
+	}
+	return proxiedConn{proxyproto.NewConn(c, proxyproto.WithPolicy(proxyproto.REQUIRE), proxyproto.SetReadHeaderTimeout(l.timeout)), c}, nil
+}
+
+func (l *clientListener) Close() error {
+	l.once.Do(func() { close(l.closed) })
+	return l.Listener.Close()
+}
+
+// A clientConn gives its place back when it is closed. It keeps the methods of a TCPConn that splice needs.
+type clientConn struct {
+	*net.TCPConn
+	limiter *limiter
+	closed  atomic.Bool
+}
+
+func (c *clientConn) Close() error {
+	if !c.closed.Swap(true) {
+		c.limiter.release()
+	}
+	return c.TCPConn.Close()
+}
+
+// A proxiedConn has the addresses of its PROXY protocol header, which it reads when it is first used.
+type proxiedConn struct {
+	*proxyproto.Conn
+	tcp *clientConn
+}
+
+func (c proxiedConn) CloseWrite() error           { return c.tcp.CloseWrite() }
+func (c proxiedConn) SetLinger(seconds int) error { return c.tcp.SetLinger(seconds) }
+
+// RemoteAddr ignores a header's addresses unless they are TCP's.
+func (c proxiedConn) RemoteAddr() net.Addr { return tcpOr(c.Conn.RemoteAddr(), c.tcp.RemoteAddr()) }
+func (c proxiedConn) LocalAddr() net.Addr  { return tcpOr(c.Conn.LocalAddr(), c.tcp.LocalAddr()) }
+
+func tcpOr(a, fallback net.Addr) net.Addr {
+	if _, ok := a.(*net.TCPAddr); ok {
+		return a
+	}
+	return fallback
+}

@@ -1,0 +1,151 @@
+package proxy
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/forward"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// How long a front that has stopped accepting leaves idle connections open. Closing one races with the client's next
+// request, so a busy client should first get a response that says "Connection: close".
+const (
+	idleGrace     = 10 * time.Second
+	idleGraceStop = 500 * time.Millisecond // if no successor would take the next connection anyway
+)
+
+// frontSettings are the settings that an http.Server can't change once it runs.
+type frontSettings struct {
+	tls                        bool
+	acceptProxy                string
+	maxHeader                  int
+	headerTimeout, idleTimeout time.Duration
+}
+
+// A front is the HTTP server of one listener.
+type front struct {
+	server   http.Server
+	next     http.Handler
+	open     sync.WaitGroup // the accept loop, and the connections that are not tunnels
+	draining atomic.Bool
+}
+
+func (p *Proxy) webService(c *model.Config, site *model.Site, l model.Listener) service {
+	s := service{address: l.Address, protocol: "http", where: position(site)}
+	s.settings = frontSettings{l.TLS, fmt.Sprint(l.AcceptProxy), c.MaxHeader, c.HeaderTimeout, c.IdleTimeout}
+	if l.TLS {
+		s.protocol = "https"
+	}
+	s.serve = func(listener net.Listener) func() {
+		f := p.newFront(c, l)
+		clients := &clientListener{Listener: listener, limiter: &p.clients, senders: l.AcceptProxy, timeout: c.HeaderTimeout, closed: make(chan struct{})}
+		f.open.Go(func() {
+			if l.TLS { // both return when the listener is closed, and retry after other errors of accept
+				_ = f.server.ServeTLS(clients, "", "")
+			} else {
+				_ = f.server.Serve(clients)
+			}
+		})
+		return func() {
+			clients.Close()
+			f.draining.Store(true)
+			grace := idleGrace
+			if p.stopping() {
+				grace = idleGraceStop
+			}
+			p.retiring.Go(func() { f.drain(p.hurry, grace, p.options.DrainTimeout) })
+		}
+	}
+	return s
+}
+
+// position returns FILE:LINE of a site, or the flag that has made it.
+func position(site *model.Site) string {
+	if site.At.File == "" {
+		return "--listen"
+	}
+	return fmt.Sprintf("%s:%d", site.At.File, site.At.Line)
+}
+
+// stopping reports whether the proxy ends without a successor. The caller holds p.changing.
+func (p *Proxy) stopping() bool {
+	select {
+	case <-p.replaced:
+		return false
+	default:
+		return p.ended
+	}
+}
+
+func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
+	f := &front{next: p.handler.Listener(l)}
+	f.server = http.Server{
+		Handler: f, ConnContext: forward.ConnContext, ConnState: f.count, Protocols: new(http.Protocols),
+		MaxHeaderBytes: c.MaxHeader, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout,
+		ErrorLog: slog.NewLogLogger(serverLog{p.options.Log.Handler()}, slog.LevelError),
+		HTTP2:    &http.HTTP2Config{WriteByteTimeout: max(c.IdleTimeout, time.Minute)},
+	}
+	f.server.Protocols.SetHTTP1(true)
+	f.server.Protocols.SetHTTP2(l.TLS)
+	f.server.Protocols.SetUnencryptedHTTP2(!l.TLS)
+	if l.TLS {
+		f.server.TLSConfig = &tls.Config{GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+			return p.certs.Load().choose(l.Address, hello)
+		}}
+	}
+	return f
+}
+
+func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if f.draining.Load() && r.Header["Upgrade"] == nil {
+		w.Header().Set("Connection", "close") // HTTP/2 sends GOAWAY for it
+	}
+	f.next.ServeHTTP(w, r)
+}
+
+func (f *front) count(_ net.Conn, state http.ConnState) {
+	switch state {
+	case http.StateNew:
+		f.open.Add(1)
+	case http.StateHijacked, http.StateClosed:
+		f.open.Done()
+	}
+}
+
+// drain waits until the front's connections have ended. It closes the idle ones after grace, and the rest after timeout or
+// when ctx ends. Shutdown alone would drop the requests that are on their way.
+func (f *front) drain(ctx context.Context, grace, timeout time.Duration) {
+	ctx, done := context.WithTimeout(ctx, max(timeout, grace))
+	defer done()
+	go func() {
+		f.open.Wait()
+		done()
+	}()
+	select {
+	case <-ctx.Done():
+	case <-time.After(grace):
+		_ = f.server.Shutdown(ctx) // Close ends what is left
+	}
+	f.server.Close()
+}
+
+// A serverLog lowers the level of what net/http says of clients, because anyone can cause those lines.
+type serverLog struct{ slog.Handler }
+
+func (l serverLog) Handle(ctx context.Context, r slog.Record) error {
+	if !strings.Contains(r.Message, "panic serving") && !strings.Contains(r.Message, "Accept error") {
+		if r.Level = slog.LevelDebug; !l.Enabled(ctx, r.Level) {
+			return nil
+		}
+	}
+	return l.Handler.Handle(ctx, r)
+}

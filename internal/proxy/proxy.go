@@ -1,0 +1,234 @@
+// Package proxy is the process of the layer-7 proxy: its listeners, reloads, upgrades, control socket and verdict. Package
+// forward handles the requests, and package upstream has the pools.
+package proxy
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/proxy/forward"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/upstream"
+)
+
+// Options configure a Proxy.
+type Options struct {
+	Name    string // tells it from the machine's other proxies
+	File    string // the configuration, for the status; empty if there is none
+	Version string
+	// Load reads the configuration, at the start and at each reload.
+	Load       func() (*model.Config, error)
+	Socket     string // the path of the control socket
+	State      string // the folder for overrides and the audit
+	Log        *slog.Logger
+	Supervisor *daemon.Supervisor // nil: there is none
+
+	Command      []string      // starts the process that an upgrade hands over to
+	Predecessor  *Predecessor  // the process that this one takes over from, or nil
+	DrainTimeout time.Duration // for requests and tunnels to end after an upgrade, or on a listener that a reload removes
+	StopTimeout  time.Duration // for requests to end when the proxy stops
+	// LimitMemory, if not nil, receives the memory in bytes that the configuration should need at most.
+	LimitMemory func(bytes int64)
+}
+
+// ErrConfig marks the error of a configuration that can't be used, however often it is tried.
+var ErrConfig = errors.New("the configuration is refused")
+
+// A Proxy serves the sites of one configuration. Any goroutine may call its methods.
+type Proxy struct {
+	options  Options
+	started  time.Time
+	events   *daemon.EventLog
+	pools    *upstream.Set
+	handler  *forward.Handler
+	clients  limiter
+	access   control.Access
+	certs    atomic.Pointer[certificates]
+	control  *socket
+	calls    sync.RWMutex  // each call of the API holds it for reading
+	replaced chan struct{} // closed when a successor serves
+	// abandoned is closed when the successor has ended without a successor of its own.
+	abandoned chan struct{}
+	retiring  sync.WaitGroup     // fronts that accept no connections, and still have some
+	hurry     context.Context    // ends when those must close their connections
+	cut       context.CancelFunc // ends hurry
+
+	changing sync.Mutex // one reload, upgrade or override at a time; protects what follows
+	sockets  map[string]*socket
+	ended    bool
+
+	mu    sync.Mutex // protects facts
+	facts facts
+}
+
+// facts are what the status says of the process itself.
+type facts struct {
+	config    *model.Config
+	listeners []ListenerStatus
+	reload    status.Reloaded
+	upgrade   failure
+	state     failure // of reading the overrides
+}
+
+// A failure is an error with its time. The zero value is none.
+type failure struct {
+	at     time.Time
+	reason string
+}
+
+func (p *Proxy) update(change func(*facts)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change(&p.facts)
+}
+
+// Start loads the configuration, and serves it. The caller must call Run, unless there is an error.
+func Start(o Options) (p *Proxy, err error) {
+	if o.Supervisor == nil {
+		o.Supervisor = &daemon.Supervisor{}
+	}
+	p = &Proxy{
+		options: o, started: time.Now(), events: daemon.NewEventLog(o.Log), access: control.Access{Socket: o.Socket},
+		sockets: map[string]*socket{}, replaced: make(chan struct{}), abandoned: make(chan struct{}),
+	}
+	p.hurry, p.cut = context.WithCancel(context.Background())
+	var memory upstream.Memory
+	if o.Predecessor != nil {
+		memory, p.control, p.sockets = o.Predecessor.memory, o.Predecessor.control, o.Predecessor.sockets
+	}
+	p.pools = upstream.New(upstream.Options{Emit: p.emit, Memory: memory})
+	p.handler = forward.New(forward.Options{Pools: p.pools, Log: o.Log})
+	if err = p.start(); err != nil {
+		p.handler.Close()
+		p.closeSockets(o.Predecessor == nil)
+		o.Predecessor.Refuse(err)
+		return nil, err
+	}
+	o.Predecessor.takeOver(o.Version)
+	o.Supervisor.Ready()
+	return p, nil
+}
+
+func (p *Proxy) start() (err error) {
+	p.changing.Lock()
+	defer p.changing.Unlock()
+	c, err := p.options.Load()
+	if err != nil {
+		return refusal{AdviseOnAccess(err)}
+	}
+	if p.control == nil {
+		if p.control, err = listenControl(p.options.Socket); err != nil {
+			return err
+		}
+	}
+	p.restoreOverrides()
+	if err := p.apply(c); err != nil {
+		return err
+	}
+	return p.serveControl()
+}
+
+// A refusal is an error that matches ErrConfig, and keeps its own text.
+type refusal struct{ error }
+
+func (r refusal) Unwrap() []error { return []error{r.error, ErrConfig} }
+
+// emit publishes an event, unless a successor does that.
+func (p *Proxy) emit(e status.Event) {
+	select {
+	case <-p.replaced:
+	default:
+		p.events.Emit(e)
+	}
+}
+
+// Run checks the servers until ctx ends or a successor has taken over. Then it lets the requests in progress end.
+func (p *Proxy) Run(ctx context.Context) {
+	checking, stopChecking := context.WithCancel(context.Background())
+	var background sync.WaitGroup
+	background.Go(func() { p.pools.Run(checking) })
+	defer background.Wait()
+	defer stopChecking()
+
+	p.watch(ctx)
+
+	p.changing.Lock() // waits for an upgrade that is under way
+	replaced := p.ended
+	p.ended = true
+	if !replaced {
+		p.options.Supervisor.Stopping()
+	}
+	p.closeSockets(!replaced)
+	p.changing.Unlock()
+	p.finish(ctx, replaced)
+}
+
+// watch feeds the watchdog and emits the verdict's changes, until ctx ends or a successor has taken over.
+func (p *Proxy) watch(ctx context.Context) {
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	var announced announcer
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-p.replaced:
+			return
+		case <-ticker.C:
+			announced.update(p.Status().problems, p.emit) // a deadlock in the pools stops the feeding
+			p.options.Supervisor.Beat()
+		}
+	}
+}
+
+// finish waits for the connections of a proxy that accepts none. After an upgrade, that includes the tunnels.
+func (p *Proxy) finish(ctx context.Context, replaced bool) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		p.retiring.Wait()
+		if replaced {
+			p.clients.waitUntilEmpty(p.hurry) // Close ends the tunnels that are left
+		}
+	}()
+	if replaced {
+		select {
+		case <-done:
+		case <-ctx.Done():
+		case <-p.abandoned: // the supervisor learns of the successor's end only once its parent is gone
+		case <-time.After(p.options.DrainTimeout):
+			p.cut()
+		}
+	}
+	select {
+	case <-done:
+	case <-time.After(p.options.StopTimeout):
+	}
+	p.cut()
+	<-done
+	p.handler.Close()
+	p.calls.Lock() // waits until the answer to "upgrade" is sent
+	defer p.calls.Unlock()
+}
+
+// closeSockets stops accepting connections. The caller holds p.changing, or is the only user of p.
+func (p *Proxy) closeSockets(unlink bool) {
+	for address, s := range p.sockets {
+		s.close()
+		delete(p.sockets, address)
+	}
+	if p.control != nil {
+		if unlink {
+			_ = os.Remove(p.options.Socket) // the next start replaces a stale one
+		}
+		p.control.close()
+	}
+}

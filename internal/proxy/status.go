@@ -1,0 +1,87 @@
+package proxy
+
+import (
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/proxy/upstream"
+)
+
+// A Status is a proxy's complete status at one moment. Its JSON is a stable interface.
+type Status struct {
+	Name        string                `json:"name"`
+	Machine     string                `json:"machine"`
+	PID         int                   `json:"pid"`
+	Version     string                `json:"version"`
+	At          time.Time             `json:"at"`
+	Started     time.Time             `json:"started"`
+	Config      string                `json:"config,omitempty"` // absent if flags configure the proxy
+	Reload      status.Reloaded       `json:"reload"`
+	Verdict     status.Verdict        `json:"verdict"`
+	Listeners   []ListenerStatus      `json:"listeners"`
+	Connections ConnectionStatus      `json:"connections"`
+	Sites       int                   `json:"sites"`
+	Pools       []upstream.PoolStatus `json:"pools"`
+	Unresolved  []upstream.NameStatus `json:"unresolved,omitempty"`
+
+	problems []status.Problem // all, also those that the verdict has no room for
+}
+
+// A ListenerStatus is an address that the proxy listens on.
+type ListenerStatus struct {
+	Address  string `json:"address"`
+	Protocol string `json:"protocol"`         // http, https or agent-check
+	Absent   bool   `json:"absent,omitempty"` // the machine doesn't have the address
+}
+
+// A ConnectionStatus counts the connections of clients.
+type ConnectionStatus struct {
+	Open     int       `json:"open"`
+	Limit    int       `json:"limit"`
+	LastFull time.Time `json:"last_full,omitzero"` // when a client last had to wait
+}
+
+func (p *Proxy) currentFacts() facts {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.facts
+}
+
+// Status returns the proxy's status.
+func (p *Proxy) Status() *Status {
+	f, now := p.currentFacts(), time.Now()
+	s := &Status{
+		Name: p.options.Name, PID: os.Getpid(), Version: p.options.Version, At: now, Started: p.started, Config: p.options.File,
+		Reload: f.reload, Listeners: markAbsent(f.listeners), Connections: p.clients.status(now), Sites: len(f.config.Sites),
+	}
+	s.Machine, _ = os.Hostname() // it only labels the advice
+	s.Pools, s.Unresolved = p.pools.Status()
+	judge(s, &f)
+	return s
+}
+
+// markAbsent returns a copy of the listeners with Absent set.
+func markAbsent(listeners []ListenerStatus) []ListenerStatus {
+	listeners = slices.Clone(listeners)
+	var local []net.Addr
+	for i := range listeners {
+		at, err := netip.ParseAddrPort(listeners[i].Address)
+		if err != nil || at.Addr().IsUnspecified() || at.Addr().IsLoopback() {
+			continue
+		}
+		if local == nil {
+			if local, err = net.InterfaceAddrs(); err != nil {
+				break
+			}
+		}
+		listeners[i].Absent = !slices.ContainsFunc(local, func(a net.Addr) bool {
+			network, ok := a.(*net.IPNet)
+			return ok && network.IP.Equal(at.Addr().AsSlice())
+		})
+	}
+	return listeners
+}

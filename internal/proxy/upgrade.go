@@ -1,0 +1,147 @@
+package proxy
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/proxy/upstream"
+)
+
+// An upgrade is a dialog of JSON values on a socket pair. Each version must be able to take over from all earlier ones.
+//
+//	old                                        new (descriptor 3: the pair; 4: the control socket; 5...: listeners)
+//	offer ---------------------------------->  loads the configuration, and accepts connections
+//	      <---------------------------- reply  an error ends the new process, and the old one goes on
+//	tells systemd the new PID
+//	{} ------------------------------------->  tells systemd that it is ready
+//	stops accepting, and drains
+//	      <------------------------------- {}  only if the new process is replaced in turn
+const (
+	upgradeVariable = "DROVER_PROXY_UPGRADE"
+	firstDescriptor = 3
+	upgradeTimeout  = time.Minute // for the reply
+)
+
+// KindUpgrade is the kind of the events about upgrades. Their states are DONE and FAILED.
+const KindUpgrade status.Kind = "upgrade"
+
+type offer struct {
+	Addresses []string        `json:"addresses"` // of the listeners, as the configuration has them
+	Memory    upstream.Memory `json:"memory"`
+}
+
+type reply struct {
+	Version string `json:"version,omitempty"`
+	Error   string `json:"error,omitempty"`
+}
+
+// A Successor is the process that has taken over.
+type Successor struct {
+	PID     int    `json:"pid"`
+	Version string `json:"version"`
+}
+
+// Upgrade starts Options.Command, and hands the listening sockets to it. Then Run ends, once the requests and tunnels of
+// this process have. If the new process fails, this one goes on.
+func (p *Proxy) Upgrade(cause status.Cause) (Successor, error) {
+	p.changing.Lock()
+	defer p.changing.Unlock()
+	if p.ended {
+		return Successor{}, errEnded
+	}
+	e := status.Event{Kind: KindUpgrade, By: cause.By, From: cause.From, Reason: cause.Reason}
+	next, err := p.handOver()
+	if err != nil {
+		p.update(func(f *facts) { f.upgrade = failure{time.Now(), err.Error()} })
+		e.State, e.Level, e.Reason, e.Message = "FAILED", slog.LevelError, err.Error(), "The upgrade has failed, the old program goes on"
+		p.emit(e)
+		return next, err
+	}
+	e.State, e.Message = "DONE", fmt.Sprintf("Process %d has taken over; this one finishes its requests", next.PID)
+	p.emit(e)
+	p.ended = true
+	close(p.replaced)
+	p.closeSockets(false)
+	p.options.Predecessor.release()
+	return next, nil
+}
+
+func (p *Proxy) handOver() (Successor, error) {
+	if os.Getpid() == 1 {
+		return Successor{}, errors.New("the proxy is the first process of a container, which would end with it: replace the container")
+	}
+	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	if err != nil {
+		return Successor{}, err
+	}
+	ours, theirs := os.NewFile(uintptr(pair[0]), "successor"), os.NewFile(uintptr(pair[1]), "predecessor")
+	cmd, o := p.successorCommand(theirs)
+	err = cmd.Start()
+	theirs.Close()
+	if err != nil {
+		ours.Close()
+		return Successor{}, fmt.Errorf("start the new program: %w", err)
+	}
+	var r reply
+	out, in := json.NewEncoder(ours), json.NewDecoder(ours)
+	_ = ours.SetDeadline(time.Now().Add(upgradeTimeout))
+	if err = out.Encode(o); err == nil {
+		err = in.Decode(&r)
+	}
+	if err != nil || r.Error != "" {
+		ours.Close()
+		return Successor{}, abort(cmd, r, err)
+	}
+	_ = ours.SetDeadline(time.Time{})
+	p.options.Supervisor.HandOver(cmd.Process.Pid)
+	_ = out.Encode(struct{}{}) // the read reports a successor that has died
+	go func() {
+		defer ours.Close()
+		if in.Decode(&struct{}{}) != nil {
+			close(p.abandoned)
+			return
+		}
+		_ = cmd.Wait() // it is not the main process any more
+	}()
+	return Successor{cmd.Process.Pid, r.Version}, nil
+}
+
+func (p *Proxy) successorCommand(channel *os.File) (*exec.Cmd, offer) {
+	cmd := exec.Command(p.options.Command[0], p.options.Command[1:]...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "WATCHDOG_PID=") })
+	cmd.Env = append(cmd.Env, upgradeVariable+"=1")
+	cmd.ExtraFiles = []*os.File{channel, p.control.file}
+	o := offer{Memory: p.pools.Memory()}
+	for address, s := range p.sockets {
+		o.Addresses, cmd.ExtraFiles = append(o.Addresses, address), append(cmd.ExtraFiles, s.file)
+	}
+	return cmd, o
+}
+
+// abort ends a new process that has not taken over, and returns why.
+func abort(cmd *exec.Cmd, r reply, err error) error {
+	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // it is ending, and its status says why
+		defer time.AfterFunc(time.Second, func() { _ = cmd.Process.Kill() }).Stop()
+	} else {
+		_ = cmd.Process.Kill()
+	}
+	_ = cmd.Wait()
+	switch {
+	case r.Error != "":
+		return errors.New(r.Error)
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return fmt.Errorf("%s was not ready after %v", cmd.Path, upgradeTimeout)
+	}
+	return fmt.Errorf("%s has ended before it took over (%v)", cmd.Path, cmd.ProcessState)
+}
