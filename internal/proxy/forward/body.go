@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -30,6 +31,8 @@ type requestBody struct {
 	collected []byte
 	pooled    *[]byte
 	streamed  bool // a server has got bytes that are not in collected
+	// interrupted is set if stop found the client still there. net/http cancels the request's context after any failed read.
+	interrupted atomic.Bool
 
 	mu      sync.Mutex // guards the fields below while another goroutine reads
 	size    int64
@@ -119,6 +122,7 @@ func (b *requestBody) stop() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.stopped = true; !b.ended {
+		b.interrupted.Store(b.x.Request.Context().Err() == nil)
 		b.setDeadline(time.Unix(1, 0))
 	}
 }

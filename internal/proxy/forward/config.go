@@ -122,7 +122,7 @@ func (c *Config) addPool(m *model.Pool) error {
 		}
 	}
 	if m.Protocol == model.HTTP2 {
-		p.http2 = newTransport(m)
+		p.http2 = newTransport()
 	}
 	c.pools[m.Name] = p
 	return c.readPage(m.SorryPage)

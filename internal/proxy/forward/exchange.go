@@ -115,12 +115,12 @@ func (x *exchange) describe(listener string) bool {
 	}
 	// A server would end the path at a #, and so see another path than the guards.
 	return httpguts.ValidHeaderFieldName(r.Method) && httpguts.ValidHostHeader(r.Host) &&
-		!strings.Contains(r.RequestURI, " ") && !strings.Contains(q.Path, "#")
+		!strings.Contains(r.RequestURI, " ") && !strings.Contains(q.Path, "#") && (q.Path != "*" || r.Method == http.MethodOptions)
 }
 
 func (x *exchange) withinLimits(limits []*route.Limit) bool {
 	for _, limit := range limits {
-		if wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr(), x.Start); wait > 0 {
+		if wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr()); wait > 0 {
 			x.out.Header().Set("Retry-After", strconv.Itoa(int((wait+time.Second-1)/time.Second)))
 			return false
 		}
@@ -147,16 +147,20 @@ func (x *exchange) act() {
 	}
 }
 
+func (x *exchange) clientLeft() bool {
+	return x.Request.Context().Err() != nil && !x.in.interrupted.Load()
+}
+
 // abort ends the response so that the client cannot take it for complete. It does not return.
 func (x *exchange) abort(err error) {
 	x.Err = err
 	if x.Status == 0 {
 		x.Status = http.StatusBadGateway
-		if x.Request.Context().Err() != nil {
+		if x.clientLeft() {
 			x.Status = StatusClientLeft
 		}
 	} else if x.out.err == nil {
-		x.out.cut = x.Request.Context().Err() == nil
+		x.out.cut = !x.clientLeft()
 		x.out.Flush()
 	}
 	if !x.Request.ProtoAtLeast(1, 1) { // such a body may end with the connection

@@ -71,7 +71,7 @@ func (x *exchange) try() (err error) {
 	a.server, a.next, a.received, a.outcome = a.next, nil, false, upstream.Failed
 	x.Server = a.server.Addr
 	defer func() {
-		if _, bodyErr := x.in.state(); a.outcome == upstream.Failed && (bodyErr != nil || x.out.err != nil || a.r.Context().Err() != nil) {
+		if _, bodyErr := x.in.state(); a.outcome == upstream.Failed && (bodyErr != nil || x.out.err != nil || x.clientLeft()) {
 			a.outcome = upstream.Canceled
 		}
 		a.server.Release(a.outcome)
@@ -103,15 +103,11 @@ func (x *exchange) mayRetry() bool {
 // pickAnother reports whether the pool has another server and another attempt for the request, and takes a slot there.
 func (x *exchange) pickAnother(fromBudget bool) bool {
 	a := &x.attempt
-	if x.Retries >= a.pool.Retries || a.r.Context().Err() != nil {
+	if x.Retries >= a.pool.Retries || a.r.Context().Err() != nil || fromBudget && !a.servers.Retry() {
 		return false
 	}
 	a.pick.Tried = append(a.pick.Tried, a.server)
 	a.next, _ = a.servers.Pick(a.r.Context(), a.pick)
-	if a.next != nil && fromBudget && !a.servers.Retry() {
-		a.next.Release(upstream.Canceled)
-		a.next = nil
-	}
 	return a.next != nil
 }
 
@@ -140,12 +136,12 @@ func (x *exchange) fail(err error) {
 	switch _, bodyErr := x.in.state(); {
 	case bodyErr != nil:
 		status, err = statusOfBody(bodyErr), bodyErr
-		if status == StatusClientLeft || status == http.StatusBadRequest && x.Request.Context().Err() != nil {
+		if status == StatusClientLeft || status == http.StatusBadRequest && x.clientLeft() {
 			// The client may have closed only its half of the connection, and still read.
 			defer func() { x.Status = StatusClientLeft }()
 			status = http.StatusBadRequest
 		}
-	case a.r.Context().Err() != nil:
+	case x.clientLeft():
 		x.abort(context.Canceled)
 	case !x.Server.IsValid() || a.outcome == upstream.Refused && a.pool.SorryPage != "":
 		status = http.StatusServiceUnavailable

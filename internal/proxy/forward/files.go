@@ -27,8 +27,8 @@ func (x *exchange) serveFile(files *model.Files) {
 		return
 	}
 	name := x.Path
-	if p := x.actions.ReplacePrefix; p != nil && strings.HasPrefix(name, p.From) {
-		name = "/" + p.To + name[len(p.From):]
+	if x.actions.ReplacePrefix != nil {
+		name, _ = url.PathUnescape(x.actions.ServerPath(&x.request)) // the lookup has refused bad escapes
 	}
 	if hidden(name) {
 		x.refuse(http.StatusNotFound)

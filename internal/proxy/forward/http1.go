@@ -13,11 +13,6 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/http1"
 )
 
-// maxInterim limits the 1xx responses to one request.
-const maxInterim = 32
-
-var errInterim = errors.New("too many 1xx responses")
-
 func (x *exchange) tryHTTP1() error {
 	a, key := &x.attempt, x.key()
 	x.upgrade = upgradeOf(x.Request)

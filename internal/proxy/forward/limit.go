@@ -39,7 +39,7 @@ func newLimiter() *limiter {
 
 // take counts a request against the limit with this name. If the request is above the limit, take does not count it,
 // and returns how long the client has to wait.
-func (l *limiter) take(name string, limit model.Limit, client netip.Addr, at time.Time) time.Duration {
+func (l *limiter) take(name string, limit model.Limit, client netip.Addr) time.Duration {
 	type identity struct {
 		name    string
 		network [16]byte
@@ -51,13 +51,12 @@ func (l *limiter) take(name string, limit model.Limit, client netip.Addr, at tim
 	key := maphash.Comparable(l.seed, id)
 	number := key % limiterSets
 	set, lock := &l.sets()[number], &l.locks[number%uint64(len(l.locks))]
-	now := at.Sub(l.epoch)
 	interval := limit.Per / time.Duration(max(limit.Requests, 1))
 	burst := float64(cmp.Or(limit.Burst, limit.Requests))
 
 	lock.Lock()
 	defer lock.Unlock()
-	entry := &set[0]
+	now, entry := time.Since(l.epoch), &set[0]
 	for i := range set {
 		if set[i].key == key {
 			entry = &set[i]

@@ -30,7 +30,10 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	h := w.Header()
 	dropHopByHop(h)
 	w.WriteHeader(status)
-	if length != 0 && !x.out.replaced {
+	if x.out.replaced && x.direct() {
+		return
+	}
+	if length != 0 {
 		if err := x.copyBody(w, length, body); err != nil {
 			x.abort(err)
 		}

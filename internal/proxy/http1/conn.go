@@ -31,7 +31,6 @@ type Conn struct {
 	idle    *Idle
 	key     Key
 	expires time.Time // while idle
-	reused  bool
 
 	ctx       context.Context
 	unwatch   func() bool
@@ -49,9 +48,6 @@ func (c *Conn) Begin(ctx context.Context, timeout time.Duration) {
 	c.ctx, c.timeout = ctx, timeout
 	c.received, c.keepAlive, c.body = false, 0, body{}
 }
-
-// Reused reports whether the connection has carried an earlier request.
-func (c *Conn) Reused() bool { return c.reused }
 
 // Received reports whether any byte has arrived since Begin.
 func (c *Conn) Received() bool { return c.received }

@@ -72,7 +72,7 @@ func (i *Idle) pop(key Key) *Conn {
 }
 
 func (i *Idle) put(c *Conn) {
-	c.expires, c.reused = time.Now().Add(c.keepAlive), true
+	c.expires = time.Now().Add(c.keepAlive)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	list := i.conns[c.key]

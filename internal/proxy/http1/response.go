@@ -48,6 +48,8 @@ func (c *Conn) ReadResponse(method string, h http.Header) (Response, error) {
 	switch {
 	case status < 200:
 		c.keepAlive, length = 0, 0
+	case status == http.StatusNoContent && (length > 0 || chunked): // the server may send the body all the same
+		c.keepAlive, length = 0, 0
 	case method == http.MethodHead || status == http.StatusNoContent || status == http.StatusNotModified:
 		length = 0
 	case chunked:
