@@ -30,6 +30,7 @@ install_drover() {
   install -D -m 755 "$PROGRAM" "$to/sbin/drover"
   units drover.service drover-agent.service drover-console.service drover-drain.service drover-saved.service drover-realserver.service
   units drover-vip@.service
+  units drover-proxy.service
   install -D -m 644 -t "$to/lib/sysusers.d" "$here/sysusers/drover.conf"
   wanted drover-saved.service drover-realserver.service
   install -D -m 644 "$here/systemd/run-drover-bpf.mount.conf" "$to/lib/systemd/system/run-drover-bpf.mount.d/drover.conf"

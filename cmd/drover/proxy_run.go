@@ -48,6 +48,9 @@ func runProxy(ctx context.Context, env *environment, f *proxyFlags) error {
 		o.LimitMemory = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	}
 	p, err := proxy.Start(o)
+	if err != nil && f.state == "" {
+		_ = os.Remove(o.State) // only if it is empty
+	}
 	if errors.Is(err, proxy.ErrConfig) {
 		return &exitError{2, err}
 	} else if err != nil {

@@ -7,7 +7,8 @@ maintainer: The Drover authors <drover@localhost>
 description: |-
   Linux Virtual Server cluster in one program
   A layer-4 load balancer with an XDP data plane of its own. It is driven by
-  ipvsadm and an unchanged keepalived.conf, and needs no ip_vs module.
+  ipvsadm and an unchanged keepalived.conf, and needs no ip_vs module. A
+  layer-7 proxy dispatches HTTP and HTTPS by host, path and cookie.
 license: Apache-2.0
 contents:
   - {src: files, dst: /, type: tree}

@@ -35,7 +35,7 @@ case $1 in
   *) exit 0 ;; # the old files are back, and nothing was stopped
 esac
 
-# The console's user. Without systemd there is no unit that needs it.
+# The users of console and proxy. Without systemd there is no unit that needs them.
 if command -v systemd-sysusers >/dev/null; then systemd-sysusers drover.conf; fi
 if [ -d /run/systemd/system ]; then systemctl daemon-reload || true; fi
 
@@ -53,3 +53,7 @@ else
   echo "drover: see \"drover config check\", then install the package again." >&2
 fi
 apply restart drover-console
+# The new program takes over the listening sockets. If it can't start, the command says why, and the old one goes on.
+if [ -d /run/systemd/system ] && systemctl --quiet is-active drover-proxy; then
+  /usr/sbin/drover proxy upgrade --name main --reason "package upgrade" >/dev/null || true
+fi

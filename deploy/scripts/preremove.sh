@@ -7,7 +7,7 @@ case $1 in
   remove | 0) ;;
   *) exit 0 ;;
 esac
-units='drover-saved drover-realserver drover-agent drover drover-console'
+units='drover-saved drover-realserver drover-agent drover drover-console drover-proxy'
 
 # If the removal is interrupted, postinstall.sh brings back what this folder lists.
 undo=/run/drover-removal
@@ -20,7 +20,7 @@ if [ ! -e $undo/units ] && mkdir -p $undo; then
 fi
 
 if [ -d /run/systemd/system ]; then
-  systemctl stop drover.service drover-agent.service drover-console.service
+  systemctl stop drover.service drover-agent.service drover-console.service drover-proxy.service
   systemctl stop drover-drain.service drover-realserver.service drover-saved.service
 fi
 # The VIPs that were restored at boot: without services they would only refuse their clients.

@@ -199,18 +199,20 @@ func (p *Proxy) finish(ctx context.Context, replaced bool) {
 			p.clients.waitUntilEmpty(p.hurry) // Close ends the tunnels that are left
 		}
 	}()
+	timeout := p.options.StopTimeout
 	if replaced {
 		select {
 		case <-done:
 		case <-ctx.Done():
 		case <-p.abandoned: // the supervisor learns of the successor's end only once its parent is gone
+			timeout = min(timeout, time.Second)
 		case <-time.After(p.options.DrainTimeout):
 			p.cut()
 		}
 	}
 	select {
 	case <-done:
-	case <-time.After(p.options.StopTimeout):
+	case <-time.After(timeout):
 	}
 	p.cut()
 	<-done

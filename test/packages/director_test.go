@@ -62,9 +62,11 @@ func testDirector(t *testing.T, n *network) {
 		{"without a configuration the unit is skipped", skipped},
 		{"it starts and serves", starts},
 		{"the console runs in its sandbox", consoleStarts},
+		{"the proxy runs in its sandbox", proxyStarts},
 		{"a reboot brings all back", reboots},
 		{"an upgrade loses nothing", upgrades},
 		{"the console has kept its users", consoleSurvives},
+		{"the proxy is supervised after its upgrade", proxySurvives},
 		{"an upgrade of keepalived leaves the director alone", outlastsKeepalived},
 		{"Debian's ipvsadm service clears nothing", keepsTable},
 		{"what an ended director has left can be cleared", clears},
@@ -161,9 +163,11 @@ func upgrades(t *testing.T, m *machine) {
 	before, pid := m.table(), m.run("systemctl show -P MainPID drover")
 	l, long := m.net.begin(vip), m.net.begin(typed)
 	l.readOn(t, m.net, vip)
+	proxyUpgraded := watchProxy(t, m)
 	m.run("apt-get install -y ./drover_9.deb")
 	m.net.answers(t, vip, "rs1")
 	m.net.finish()
+	proxyUpgraded()
 	seen, seenTyped := l.end(), long.end()
 	t.Logf("%s: %s", vip, seen)
 	t.Logf("%s: %s", typed, seenTyped)

@@ -44,7 +44,7 @@ func (s *Set) members(p *Pool, states map[checker.Key]checker.State) []*Server {
 			seen[addr] = true
 			server := known[addr]
 			if server == nil || server.Host != block.Host {
-				server = newServer(p, block.Host, addr)
+				server = s.newServer(p, block.Host, addr)
 				server.cookie = cookieOf(p.name, addr)
 			}
 			server.settings = block
@@ -87,7 +87,7 @@ func (s *Set) sorry(p *Pool) *Server {
 	addr := netip.AddrPortFrom(s.addresses(block.Host)[0], block.Port)
 	server := p.sorry
 	if server == nil || server.Addr != addr || server.Host != block.Host {
-		server = newServer(p, block.Host, addr)
+		server = s.newServer(p, block.Host, addr)
 	}
 	server.settings = block
 	return server

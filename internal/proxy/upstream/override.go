@@ -62,7 +62,7 @@ func (s *Set) Override(q status.ServerQuery, cause status.Cause, change func(sta
 			was := next[id]
 			is := change(was)
 			is.By, is.Reason, is.At = cause.By, cause.Reason, time.Now()
-			e := overrideEvent(id, "SET", "is "+is.Text())
+			e := overrideEvent(id, "SET", "is set: "+is.Text())
 			if next[id] = is; is.Empty() {
 				delete(next, id)
 				e = overrideEvent(id, "CLEARED", "is cleared, it was: "+was.Text())

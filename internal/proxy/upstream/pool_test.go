@@ -126,6 +126,9 @@ func TestOrderOfLastResorts(t *testing.T) {
 		expect(t, "both have answered badly", picks(p, 1, Request{Tried: p.servers}), "-")
 		pick(t, p, Request{}).Release(Refused)
 		expect(t, "a refuses", picks(p, 2, Request{}), "bb")
+		successor := New(Options{Memory: s.Memory()})
+		successor.Set([]model.Pool{settings})
+		expect(t, "after an upgrade", picks(successor.Pool("web"), 2, Request{}), "bb")
 		pick(t, p, Request{}).Release(Refused)
 		expect(t, "both refuse", picks(p, 2, Request{}), "zz")
 		if pools, _ := s.Status(); pools[0].Servers[0].Alive || !pools[0].Sorry.Serves {

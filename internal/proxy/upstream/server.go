@@ -43,10 +43,13 @@ type Server struct {
 	avoidUntil         time.Time
 }
 
-func newServer(p *Pool, host string, addr netip.AddrPort) *Server {
-	s := &Server{Addr: addr, Host: host, pool: p, address: addr.String(), gone: make(chan struct{})}
-	s.seed = xxhash.Sum64String(s.address)
-	return s
+func (s *Set) newServer(p *Pool, host string, addr netip.AddrPort) *Server {
+	server := &Server{Addr: addr, Host: host, pool: p, address: addr.String(), gone: make(chan struct{})}
+	server.seed = xxhash.Sum64String(server.address)
+	if since, ok := s.options.Memory.Refusing[p.name+" "+server.address]; ok {
+		server.refusing, server.avoidUntil = since, time.Now().Add(avoidFor)
+	}
+	return server
 }
 
 // cookieOf returns the value of the persistence cookie for a server. Every node computes the same one.

@@ -31,6 +31,7 @@ type Options struct {
 type Memory struct {
 	Checks    map[checker.Key]checker.State `json:"checks,omitempty"`
 	Addresses map[string][]netip.Addr       `json:"addresses,omitempty"`
+	Refusing  map[string]time.Time          `json:"refusing,omitempty"` // since when, by pool and address
 }
 
 // A Set is the pools of a proxy. Any goroutine may call its methods.
@@ -99,6 +100,7 @@ func (s *Set) Set(pools []model.Pool) {
 	}
 	s.keepNames(hosts, found)
 	s.rebuild()
+	s.options.Memory = Memory{} // it describes only the first servers
 	s.previous.Store(s.byName.Load())
 	s.byName.Store(&byName)
 	for _, p := range old {
@@ -140,7 +142,16 @@ func (s *Set) Run(ctx context.Context) {
 func (s *Set) Memory() Memory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	m := Memory{Checks: maps.Clone(s.states), Addresses: map[string][]netip.Addr{}}
+	m := Memory{Checks: maps.Clone(s.states), Addresses: map[string][]netip.Addr{}, Refusing: map[string]time.Time{}}
+	for _, p := range s.pools {
+		p.mu.Lock()
+		for _, server := range p.all {
+			if !server.refusing.IsZero() {
+				m.Refusing[p.name+" "+server.address] = server.refusing
+			}
+		}
+		p.mu.Unlock()
+	}
 	for host, n := range s.names {
 		if n.err == nil || len(n.addrs) > 0 {
 			m.Addresses[host] = n.addrs
