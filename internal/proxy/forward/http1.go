@@ -2,13 +2,9 @@ package forward
 
 import (
 	"errors"
-	"io"
 	"net/http"
 	"os"
-	"strconv"
 	"time"
-
-	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
 )
@@ -78,108 +74,3 @@ func (x *exchange) readResponse(conn *http1.Conn) (http1.Response, error) {
 
 // direct reports whether the response goes straight to the client, not through the cache.
 func (x *exchange) direct() bool { return x.attempt.w == http.ResponseWriter(&x.out) }
-
-// appendHead writes the request anew, with one length, whatever the client's framing was.
-func (x *exchange) appendHead(b []byte, chunked bool) []byte {
-	r, host := x.attempt.r, x.host
-	if host == "" {
-		host = x.Server.String()
-	}
-	b = append(append(append(append(b, r.Method...), ' '), x.target...), " HTTP/1.1\r\n"...)
-	b = appendField(b, "Host", host)
-	for _, f := range x.fields {
-		b = appendField(b, f.name, f.value)
-	}
-	length := r.ContentLength
-	if length < 0 {
-		length = int64(len(x.in.collected))
-	}
-	switch {
-	case chunked:
-		b = appendField(b, "Transfer-Encoding", "chunked")
-		for name := range x.trailers() {
-			b = appendField(b, "Trailer", name)
-		}
-	case length > 0 || r.Header["Content-Length"] != nil || r.Method == http.MethodPost || r.Method == http.MethodPut || r.Method == http.MethodPatch:
-		b = append(strconv.AppendInt(append(b, "Content-Length: "...), length, 10), "\r\n"...)
-	}
-	if x.upgrade != "" {
-		b = appendField(appendField(b, "Connection", "Upgrade"), "Upgrade", x.upgrade)
-	}
-	return append(b, "\r\n"...)
-}
-
-func appendField(b []byte, name, value string) []byte {
-	return append(append(append(append(b, name...), ": "...), value...), "\r\n"...)
-}
-
-// appendBody appends a part of the request's body.
-func (x *exchange) appendBody(b, part []byte, chunked, last bool) []byte {
-	if !chunked {
-		return append(b, part...)
-	}
-	if len(part) > 0 {
-		b = append(strconv.AppendInt(b, int64(len(part)), 16), "\r\n"...)
-		b = append(append(b, part...), "\r\n"...)
-	}
-	if !last {
-		return b
-	}
-	b = append(b, "0\r\n"...)
-	for name, values := range x.trailers() {
-		for _, value := range values {
-			b = appendField(b, name, value)
-		}
-	}
-	return append(b, "\r\n"...)
-}
-
-// trailers returns the client's trailers that may go on. Their values are known once the body has ended.
-func (x *exchange) trailers() (h http.Header) {
-	for name, values := range x.Request.Trailer {
-		if x.passes(name) && httpguts.ValidTrailerHeader(name) {
-			if h == nil {
-				h = http.Header{}
-			}
-			h[name] = values
-		}
-	}
-	return h
-}
-
-// upload sends x.wire and the rest of a large body on another goroutine, as the server may answer at any time. The
-// returned function ends the upload and waits for it.
-func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
-	x.in.streamed = true
-	conn.BeginUpload()
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		defer conn.EndUpload()
-		buffer := copyBuffers.Get().(*[copySize]byte)
-		defer copyBuffers.Put(buffer)
-		for part, last := x.wire, false; ; {
-			if _, err := conn.Write(part); err != nil || last {
-				return
-			}
-			n, err := x.in.Read(buffer[:])
-			if last = err == io.EOF; err != nil && !last {
-				conn.Abort() // the server must not take the body for complete
-				return
-			}
-			if part = buffer[:n]; chunked {
-				x.wire = x.appendBody(x.wire[:0], part, true, last)
-				part = x.wire
-			}
-		}
-	}()
-	return func() {
-		select {
-		case <-done:
-		default:
-			conn.Abort()
-			x.in.stop()
-			<-done
-		}
-	}
-}

@@ -74,13 +74,27 @@ func (x *exchange) copyBody(w http.ResponseWriter, length int64, body responseBo
 			flush(w)
 		}
 		if conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice() {
-			_, err := conn.Splice(toSocket{&x.out})
-			if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
-				x.out.err = err
+			select {
+			case splices <- struct{}{}:
+				return x.splice(conn)
+			default:
 			}
-			return err
 		}
 	}
+}
+
+// splices bounds the bodies that the kernel copies at once. Each holds a pipe, with its memory and two file descriptors,
+// for as long as the client takes.
+var splices = make(chan struct{}, 64)
+
+// splice lets the kernel copy the rest of a body, and frees its place in splices.
+func (x *exchange) splice(conn *http1.Conn) error {
+	defer func() { <-splices }()
+	_, err := conn.Splice(toSocket{&x.out})
+	if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
+		x.out.err = err
+	}
+	return err
 }
 
 func flush(w http.ResponseWriter) {

@@ -210,8 +210,8 @@ func TestSplice(t *testing.T) {
 		fmt.Fprintln(&text, i)
 	}
 	r.addRawServer(func(w *wire) {
-		for n := 0; w.head() != ""; n++ {
-			w.send(fmt.Sprintf("HTTP/1.1 200 OK|N: %d|Content-Length: %d||%s", n, text.Len(), &text))
+		for w.head() != "" {
+			w.send(fmt.Sprintf("HTTP/1.1 200 OK|Content-Length: %d||%s", text.Len(), &text))
 		}
 	})
 	w := r.connect()
@@ -219,6 +219,24 @@ func TestSplice(t *testing.T) {
 		w.send("GET / HTTP/1.1|Host: a||")
 		r.check("the body is whole", w.reply("GET").body == text.String(), true)
 		r.check("bytes", (<-r.records).BytesOut, int64(text.Len()))
+	}
+}
+
+func TestSpliceTimesOut(t *testing.T) {
+	for name, size := range map[string]int{"silent server": 100_000, "client that reads nothing": 1 << 30} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t, true)
+			r.site.Default.Timeout = 50 * time.Millisecond
+			r.addRawServer(func(w *wire) {
+				w.head()
+				w.send("HTTP/1.1 200 OK|Content-Length: 2000000000||")
+				_, _ = io.CopyN(w, zeros{}, int64(size))
+				w.head()
+			})
+			r.connect().send(get)
+			r.check("the response was cut", (<-r.records).Err != nil, true)
+			r.check("splices in use", len(splices), 0)
+		})
 	}
 }
 

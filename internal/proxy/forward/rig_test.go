@@ -89,7 +89,7 @@ func (r *rig) serveHTTP(l net.Listener, h http.Handler) {
 	server := &http.Server{Handler: h, ConnContext: ConnContext, Protocols: new(http.Protocols)}
 	server.Protocols.SetHTTP1(true)
 	server.Protocols.SetUnencryptedHTTP2(true)
-	go server.Serve(l) //nolint:errcheck // ends with Close
+	go func() { _ = server.Serve(l) }()
 	r.Cleanup(func() { server.Close() })
 }
 
