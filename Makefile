@@ -80,7 +80,7 @@ test: root setup-test ## run the tests on this machine, network namespaces inclu
 	$(MAKE) --no-print-directory test-failover || failed=1; \
 	[ -z "$$failed" ] || { echo "make test: FAILED, see above" >&2; exit 1; }
 
-slow_targets := test-slow test-race test-debian13 test-twin test-console test-lamp test-packages test-s3 test-client test-kernel
+slow_targets := test-slow test-race test-debian13 test-twin test-console test-lamp test-packages test-s3 test-client test-proxy test-kernel
 
 .PHONY: test-all
 test-all: root ## run the tests that make test leaves out: slow ones, browser, Debian machines, ip_vs (root)
@@ -168,6 +168,11 @@ soak-data: root setup-test setup-demo-lamp build ## the part of soak for files, 
 test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds first (root)
 	GOBIN=$(CURDIR)/bin/tools go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
 	PATH="$(CURDIR)/bin/tools:$$PATH" $(gotest) -tags s3 -run S3 ./internal/agent/backup/store
+
+.PHONY: test-proxy
+test-proxy: root setup-demo build ## test the proxy with h2spec, gRPC's interop cases and a WebSocket library (root)
+	go -C test/proxy/judges build -o $(CURDIR)/bin/tools/judges/ tool
+	cd test/proxy/judges && DROVER=$(CURDIR)/bin/drover JUDGES=$(CURDIR)/bin/tools/judges $(gotest) -parallel 3 .
 
 .PHONY: test-client
 test-client: root setup-test ## generate a client from openapi.json, and drain a server with it (root)
