@@ -17,6 +17,8 @@ type Actions struct {
 	model.Actions
 	Rule  *model.Rule // nil for the site's own actions
 	Index int         // in Table.Actions
+	// Key is the same for the actions of two tables if their site, conditions, pool and cache are. It is empty without a cache.
+	Key string
 
 	RedirectTo                  Template
 	RequestEdits, ResponseEdits []Edit
@@ -54,6 +56,11 @@ func (t *Table) compileActions(s *Site, r *model.Rule, own model.Actions) (a *Ac
 	a = &Actions{Actions: Merge(s.Default, own), Rule: r, Index: len(t.actions)}
 	t.actions = append(t.actions, a)
 	a.foldsPath = r != nil && slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Path && c.IgnoreCase })
+	if a.Cache != nil {
+		if a.Key = fmt.Sprint(s.Name, " ", a.Pool, " ", a.Cache.TTL); r != nil {
+			a.Key += " " + Describe(r.When)
+		}
+	}
 	if a.Redirect != nil {
 		if a.RedirectTo, err = t.compileTemplate(a.Redirect.To); err != nil {
 			return nil, err

@@ -19,7 +19,7 @@ func (t *Table) Lookup(r *Request) Match {
 	if site == nil {
 		return Match{}
 	}
-	path, ok := cleanPath(r.Path)
+	path, ok := CleanPath(r.Path)
 	if !ok {
 		return Match{Site: site, Actions: site.fallback, BadPath: true}
 	}

@@ -35,8 +35,8 @@ func isPlain(raw string) bool {
 	return true
 }
 
-// cleanPath returns our reading of a raw path. It returns false for a path that servers can't be trusted with.
-func cleanPath(raw string) (string, bool) {
+// CleanPath returns our reading of a raw path. It returns false for a path that servers can't be trusted with.
+func CleanPath(raw string) (string, bool) {
 	if raw == "*" {
 		return raw, true
 	}

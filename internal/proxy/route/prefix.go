@@ -11,7 +11,7 @@ func (a *Actions) ServerPath(r *Request) string {
 	if a.ReplacePrefix == nil {
 		return r.Path
 	}
-	clean, _ := cleanPath(r.Path)
+	clean, _ := CleanPath(r.Path)
 	path, _ := a.replacePrefix(r.Path, clean)
 	return path
 }

@@ -90,6 +90,9 @@ func (t Template) Uses(variable string) bool {
 	return slices.ContainsFunc(t.parts, func(p part) bool { return p.variable == variable })
 }
 
+// Is reports whether the template is the variable and nothing else.
+func (t Template) Is(variable string) bool { return len(t.parts) == 1 && t.Uses(variable) }
+
 // Expand returns the template's text for a request.
 func (t Template) Expand(r *Request) string {
 	var text string

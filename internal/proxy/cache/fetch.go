@@ -1,0 +1,128 @@
+package cache
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A fetch is a request on its way to the server, whose response may be stored.
+type fetch struct {
+	cache *Cache
+	lookup
+	visitor   identity
+	selecting []Field // the values that a request must have to wait for it
+	stale     *entry  // that it validates; the fetch holds its body
+	whole     bool    // it asks for the whole response, whatever the client has
+	sent      time.Time
+
+	// Protected by the cache's lock.
+	awaitable bool
+	void      bool          // its address was invalidated after it began
+	unusable  bool          // its response serves no waiter; set before decided is closed
+	decided   chan struct{} // closed when its response is stored, or will not be
+}
+
+// begin registers a fetch. The caller holds the lock.
+func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary []Field, shared bool) *fetch {
+	f := &fetch{cache: c, lookup: *l, visitor: visitor, whole: shared, awaitable: shared, decided: make(chan struct{}), sent: time.Now()}
+	f.address = address{strings.Clone(l.address.host), strings.Clone(l.address.path), strings.Clone(l.address.query)}
+	for _, field := range vary {
+		f.selecting = append(f.selecting, l.selecting([]string{field.Name})...)
+	}
+	if stored != nil && stored.hasValidator() && stored.status == http.StatusOK && !isPartial(l.Header) {
+		f.stale, f.whole = stored, true
+		stored.body.holders++
+	}
+	r := c.resource(f.address)
+	r.fetches = append(r.fetches, f)
+	return f
+}
+
+// run asks the server, answers the client, and returns the outcome.
+func (f *fetch) run(w http.ResponseWriter, origin http.Handler) string {
+	fill := &fill{fetch: f, client: w}
+	defer func() { f.end(fill.body) }()
+	origin.ServeHTTP(fill, f.serverRequest())
+	fill.finish()
+	if fill.confirmed {
+		return Revalidated
+	}
+	return Miss
+}
+
+// serverRequest returns the request with the cache's conditions in place of the client's.
+func (f *fetch) serverRequest() *http.Request {
+	r := f.Request.Request
+	if !f.whole || f.stale == nil && r.Header["If-None-Match"] == nil && r.Header["If-Modified-Since"] == nil {
+		return r
+	}
+	r = r.WithContext(r.Context())
+	r.Header = r.Header.Clone()
+	for condition, validator := range map[string]string{"If-None-Match": "Etag", "If-Modified-Since": "Last-Modified"} {
+		if delete(r.Header, condition); f.stale != nil && f.stale.header[validator] != nil {
+			r.Header[condition] = f.stale.header[validator][:1:1]
+		}
+	}
+	return r
+}
+
+// newEntry returns an entry with the fetch's keys.
+func (f *fetch) newEntry() *entry {
+	return &entry{address: f.address, variant: f.variant, site: slices.Clone(f.Site.Hosts), audience: f.visitor}
+}
+
+// store replaces the request's stored responses with e, and wakes the waiters.
+func (f *fetch) store(e *entry) {
+	e.measure()
+	c := f.cache
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !f.void {
+		c.removeWhere(f.address, f.matches)
+		c.add(e)
+	}
+	f.wake(!e.fresh(time.Now()))
+}
+
+// pass records that the response can't be stored, and sends the waiters to the server. An error, or the answer to a range
+// or a condition, says nothing about the stored response or the next one.
+func (f *fetch) pass(status int) {
+	marker := f.newEntry()
+	marker.born, marker.lifetime = time.Now(), passTime
+	marker.measure()
+	c := f.cache
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if status < 500 && status != http.StatusPartialContent && status != http.StatusNotModified && !isPartial(f.Header) {
+		c.removeWhere(f.address, func(e *entry) bool {
+			return f.matches(e) && (e.body == nil && e.audience == f.visitor || e.body != nil && (f.visitor == anonymous || e == f.stale))
+		})
+		c.add(marker)
+	}
+	f.wake(true)
+}
+
+// wake ends the wait for this fetch. The caller holds the lock.
+func (f *fetch) wake(unusable bool) {
+	if f.awaitable {
+		f.awaitable, f.unusable = false, unusable
+		close(f.decided)
+	}
+}
+
+// end releases all that the fetch holds. It also runs after a cut response, when a waiter takes over.
+func (f *fetch) end(filled *body) {
+	c := f.cache
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	f.wake(false)
+	c.drop(filled)
+	if f.stale != nil {
+		c.drop(f.stale.body)
+	}
+	r := c.resources[f.address]
+	r.fetches = slices.DeleteFunc(r.fetches, func(other *fetch) bool { return other == f })
+	c.tidy(f.address)
+}

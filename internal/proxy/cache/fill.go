@@ -1,0 +1,141 @@
+package cache
+
+import (
+	"maps"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// A fill receives the response of a fetch. It collects a storable body of known length before the client gets any of it,
+// so a slow client delays no waiter. Any other response may be a stream, and goes on to the client at once.
+type fill struct {
+	*fetch
+	client http.ResponseWriter
+
+	status    int
+	entry     *entry // nil if the response is not kept
+	body      *body  // that is being filled
+	length    int64  // of a body that is collected
+	collects  bool   // the client has got nothing so far
+	confirmed bool   // the response is a 304 for the stale entry
+}
+
+func (f *fill) Header() http.Header { return f.client.Header() }
+
+func (f *fill) WriteHeader(status int) {
+	if f.status != 0 {
+		return
+	}
+	f.status = status
+	if f.confirmed = status == http.StatusNotModified && f.stale != nil; f.confirmed {
+		f.collects = true
+		f.refresh()
+		return
+	}
+	e := f.newEntry()
+	e.status, e.header = status, f.copyHeader()
+	length, err := strconv.ParseInt(e.header.Get("Content-Length"), 10, 64)
+	if err != nil || length < 0 || status == http.StatusNoContent {
+		length = -1
+	}
+	f.body = &body{holders: 1}
+	if !e.describe(f.Request, f.sent) || !f.cache.grow(f.body, max(length, 0), 0) {
+		f.pass(status)
+	} else {
+		e.body, f.entry, f.length, f.collects = f.body, e, length, length >= 0
+	}
+	if !f.collects {
+		f.client.WriteHeader(status)
+	}
+}
+
+// copyHeader returns the server's headers. Connection, if it is there, is the proxy's.
+func (f *fill) copyHeader() http.Header {
+	h := f.Header().Clone()
+	delete(h, "Connection")
+	return h
+}
+
+// refresh updates the stale entry with the headers of a 304 (RFC 9111, Section 3.2). They may forbid storing it again.
+func (f *fill) refresh() {
+	e, update := f.newEntry(), f.copyHeader()
+	e.status, e.header, e.body = f.stale.status, maps.Clone(f.stale.header), f.stale.body
+	for _, name := range []string{"Content-Length", "Content-Encoding", "Content-Range"} { // the body stays as it is
+		delete(update, name)
+	}
+	delete(e.header, "Age")
+	delete(e.header, "Date")
+	maps.Copy(e.header, update)
+	if f.entry = e; e.describe(f.Request, f.sent) {
+		f.store(e)
+	} else {
+		f.pass(e.status)
+	}
+}
+
+func (f *fill) Write(p []byte) (int, error) {
+	f.WriteHeader(http.StatusOK)
+	if f.collects {
+		if f.confirmed || int64(len(f.body.data)+len(p)) > f.length {
+			return 0, http.ErrContentLength
+		}
+		f.body.data = append(f.body.data, p...)
+		return len(p), nil
+	}
+	if f.entry != nil {
+		f.keep(p)
+	}
+	return f.client.Write(p)
+}
+
+// keep adds to a body of unknown length, and gives it up when it finds no room.
+func (f *fill) keep(p []byte) {
+	have := len(f.body.data)
+	if have+len(p) <= cap(f.body.data) || f.cache.grow(f.body, int64(have+len(p)), int64(have/2)) {
+		f.body.data = append(f.body.data, p...)
+		return
+	}
+	f.cache.release(f.body)
+	f.entry, f.body = nil, nil
+	f.pass(f.status)
+}
+
+// Flush implements http.Flusher.
+func (f *fill) Flush() {
+	f.WriteHeader(http.StatusOK)
+	if flusher, ok := f.client.(http.Flusher); ok && !f.collects {
+		flusher.Flush()
+	}
+}
+
+// finish stores a complete response, and answers a client that has got nothing so far.
+func (f *fill) finish() {
+	f.WriteHeader(http.StatusOK)
+	e := f.entry
+	switch {
+	case e == nil || f.confirmed:
+	case f.collects && int64(len(f.body.data)) != f.length:
+		panic(http.ErrAbortHandler)
+	case hasTrailer(f.Header()):
+		f.pass(f.status)
+	default:
+		if e.status != http.StatusNoContent {
+			e.header["Content-Length"] = []string{strconv.Itoa(len(f.body.data))}
+		}
+		f.store(e)
+	}
+	if f.collects {
+		maps.DeleteFunc(f.Header(), func(name string, _ []string) bool { return name != "Connection" })
+		e.send(f.client, f.Request.Request)
+	}
+}
+
+func hasTrailer(h http.Header) bool {
+	for name := range h {
+		if strings.HasPrefix(name, http.TrailerPrefix) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,175 @@
+package cache
+
+import (
+	"container/list"
+	"net/http"
+	"net/textproto"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// An entry is a stored response. Without a body, it records that the last response could not be stored, so that requests
+// don't wait for each other. Only place changes once it is stored.
+type entry struct {
+	address   address
+	variant   string
+	selecting []Field
+	site      []string // the names of its site
+	size      int64    // without the body
+	place     *list.Element
+
+	status   int
+	header   http.Header
+	body     *body
+	born     time.Time // when its age was 0
+	lifetime time.Duration
+	audience identity // the most that a request may tell about its visitor, and still get it
+}
+
+// Memory that an entry and each of its header lines take besides their texts, in bytes.
+const (
+	entryOverhead = 768
+	lineOverhead  = 96
+)
+
+func (e *entry) age(now time.Time) time.Duration { return max(0, now.Sub(e.born)) }
+
+func (e *entry) fresh(now time.Time) bool { return e.age(now) < e.lifetime }
+
+func (e *entry) hasValidator() bool { return e.header["Etag"] != nil || e.header["Last-Modified"] != nil }
+
+// describe completes an entry that has its status and header, and reports whether it may be stored. sent is when its
+// request was sent.
+func (e *entry) describe(r *Request, sent time.Time) bool {
+	now := time.Now()
+	date, err := http.ParseTime(e.header.Get("Date"))
+	if err != nil {
+		date = now
+		e.header["Date"] = []string{now.UTC().Format(http.TimeFormat)}
+	}
+	// The whole seconds of Date make each response seem up to a second old.
+	e.born = now.Add(-max(min(now.Sub(date), longest)-time.Second, statedAge(e.header)+now.Sub(sent)))
+
+	d := parseDirectives(e.header["Cache-Control"])
+	vary, ok := varyOf(e.header)
+	if !ok || !storable(e.status, e.header, d) || intercepts(r, e.status) {
+		return false
+	}
+	lifetime := statedLifetime(e.header, d, date)
+	e.audience = audienceOf(d, lifetime)
+	if r.identity() > e.audience {
+		return false
+	}
+	if lifetime == unset {
+		if e.status != http.StatusOK && e.status != http.StatusMovedPermanently || r.Actions.Cache.TTL == 0 {
+			return false
+		}
+		lifetime = r.Actions.Cache.TTL
+		if e.status == http.StatusOK && isStatic(e.header.Get("Content-Type")) {
+			e.audience = max(e.audience, known) // an anonymous visitor got it, and browsers send their cookies with everything
+		}
+	}
+	e.lifetime, e.selecting = lifetime, r.selecting(vary)
+	return e.fresh(now) || e.hasValidator()
+}
+
+// audienceOf returns the visitors among whom the server has agreed to share a response. Without a lifetime it has agreed
+// to nothing: /account/x.css may be a visitor's own page, and a date that two visitors' pages share would validate either.
+// RFC 9111 lets must-revalidate share an authorized response too, but many private pages have it.
+func audienceOf(d directives, lifetime time.Duration) identity {
+	switch {
+	case lifetime != 0 && (d.public || d.sharedMaxAge > 0):
+		return authorized
+	case lifetime > 0:
+		return known
+	}
+	return anonymous
+}
+
+// storable applies the rules of RFC 9111, Section 3, that do not depend on the request or the lifetime.
+func storable(status int, h http.Header, d directives) bool {
+	switch status {
+	case http.StatusPartialContent, http.StatusNotModified, http.StatusUnauthorized, http.StatusPreconditionFailed,
+		http.StatusRequestedRangeNotSatisfiable, http.StatusTooManyRequests: // these answer one request
+		return false
+	}
+	return !d.noStore && !d.private && (!d.mustUnderstand || http.StatusText(status) != "") &&
+		h["Set-Cookie"] == nil && h["Trailer"] == nil && !strings.HasPrefix(h.Get("Content-Type"), "text/event-stream")
+}
+
+// intercepts reports whether an error page replaces the response, whose body is then not read.
+func intercepts(r *Request, status int) bool {
+	return slices.ContainsFunc(r.Actions.ErrorPages, func(p model.ErrorPage) bool { return p.Intercept && slices.Contains(p.Statuses, status) })
+}
+
+// statedLifetime returns how long the server lets a response be reused, or unset (RFC 9111, Section 4.2.1).
+func statedLifetime(h http.Header, d directives, date time.Time) time.Duration {
+	switch {
+	case d.noCache:
+		return 0
+	case d.sharedMaxAge != unset:
+		return d.sharedMaxAge
+	case d.maxAge != unset:
+		return d.maxAge
+	case h["Expires"] != nil:
+		expires, err := http.ParseTime(h.Get("Expires"))
+		if err != nil || len(h["Expires"]) > 1 {
+			return 0
+		}
+		return max(0, min(expires.Sub(date), longest))
+	case parseDirectives(h["Pragma"]).noCache:
+		return 0
+	}
+	return unset
+}
+
+// statedAge returns the Age header. A malformed one makes the response stale.
+func statedAge(h http.Header) time.Duration {
+	lines := h["Age"]
+	if lines == nil {
+		return 0
+	}
+	if age, ok := parseSeconds(strings.Join(lines, ",")); ok {
+		return age
+	}
+	return longest
+}
+
+// varyOf returns the headers that select a response. It reports false if no other request can match.
+func varyOf(h http.Header) (names []string, ok bool) {
+	for name := range strings.SplitSeq(strings.Join(h["Vary"], ","), ",") {
+		if name = textproto.TrimString(name); strings.ContainsAny(name, "* \t;") {
+			return nil, false
+		} else if name != "" {
+			names = append(names, textproto.CanonicalMIMEHeaderKey(name))
+		}
+	}
+	if h["Content-Encoding"] != nil { // some servers compress without saying that it varies
+		names = append(names, "Accept-Encoding")
+	}
+	slices.Sort(names)
+	return slices.Compact(names), true
+}
+
+func isStatic(contentType string) bool {
+	return slices.ContainsFunc([]string{
+		"image/", "font/", "audio/", "video/", "text/css", "text/javascript", "application/javascript", "application/x-javascript", "application/wasm",
+	}, func(prefix string) bool { return strings.HasPrefix(contentType, prefix) })
+}
+
+// measure sets the entry's size.
+func (e *entry) measure() {
+	n := entryOverhead + len(e.address.host) + len(e.address.path) + len(e.address.query) + len(e.variant)
+	for _, f := range e.selecting {
+		n += lineOverhead + len(f.Name) + len(f.Value)
+	}
+	for name, values := range e.header {
+		for _, value := range values {
+			n += lineOverhead + len(name) + len(value)
+		}
+	}
+	e.size = int64(n)
+}

@@ -1,0 +1,150 @@
+package cache
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// A Field is one header line, with its canonical name.
+type Field struct{ Name, Value string }
+
+// A Request is a GET or HEAD that has passed its guards.
+type Request struct {
+	*http.Request // as the client sent it
+
+	Route     *route.Request
+	Site      *model.Site
+	Actions   *route.Actions // with a Cache
+	Path      string         // as in route.Match
+	OwnCookie string         // the name of the pool's persistence cookie, which identifies no visitor
+
+	// The request as the server gets it, after the rule's edits. These decide the response, so they decide its reuse.
+	ServerHost, ServerTarget string
+	Fields                   []Field
+}
+
+func (r *Request) address() address { return address{route.HostName(r.Host), r.Path, r.Route.Query} }
+
+// variant returns all that must be equal for two requests to share a response, apart from the response's Vary.
+func (r *Request) variant() string {
+	key := make([]byte, 0, 512)
+	add := func(text string) { key = append(append(key, text...), 0) }
+	for _, part := range [...]string{r.Actions.Key, r.Route.Listener, r.Route.Scheme, r.Host, r.ServerHost, r.ServerTarget} {
+		add(part)
+	}
+	var names []string
+	for _, f := range r.Fields {
+		if r.isKeyed(f.Name) {
+			names = append(names, f.Name)
+		}
+	}
+	slices.Sort(names) // the fields come in a map's order
+	for _, name := range slices.Compact(names) {
+		add(name)
+		add(r.field(name))
+	}
+	return string(key)
+}
+
+// isKeyed reports whether a header is part of the key. Those are the headers that change the URL or the method that an
+// application sees, and those that the rule sets. The client's address and a request's ID are not: each request has its own.
+func (r *Request) isKeyed(name string) bool {
+	switch name {
+	case "X-Forwarded-For", "X-Real-Ip":
+		return false
+	case "Forwarded", "X-Host", "X-Original-Url", "X-Rewrite-Url", "X-Http-Method", "X-Http-Method-Override", "X-Method-Override":
+		return true
+	}
+	return strings.HasPrefix(name, "X-Forwarded-") || slices.ContainsFunc(r.Actions.RequestEdits, func(e route.Edit) bool {
+		return e.Name == name && !e.Value.Is("request_id")
+	})
+}
+
+// field returns all values of a header that the server gets. The result for an absent header differs from that for an
+// empty one.
+func (r *Request) field(name string) (value string) {
+	found := false
+	for _, f := range r.Fields {
+		switch {
+		case f.Name != name:
+		case found:
+			value += ", " + f.Value
+		default:
+			value, found = f.Value, true
+		}
+	}
+	if !found {
+		return absent
+	}
+	return value
+}
+
+// absent is no valid value of a header.
+const absent = "\n"
+
+// selecting returns the request's values of the headers that a response varies on.
+func (r *Request) selecting(vary []string) (fields []Field) {
+	for _, name := range vary {
+		fields = append(fields, Field{name, strings.Clone(r.field(name))})
+	}
+	return fields
+}
+
+// selects reports whether the request has the same values (RFC 9111, Section 4.1).
+func (r *Request) selects(fields []Field) bool {
+	for _, f := range fields {
+		if r.field(f.Name) != f.Value {
+			return false
+		}
+	}
+	return true
+}
+
+// An identity is what a request tells the server about its visitor.
+type identity int
+
+const (
+	anonymous  identity = iota
+	known               // by a cookie, or by a header that looks like a credential
+	authorized          // by the Authorization header
+)
+
+var credentialWords = []string{"auth", "token", "key", "session", "secret", "jwt", "cert", "assertion", "-user"}
+
+func (r *Request) identity() identity {
+	id := anonymous
+	for _, f := range r.Fields {
+		switch {
+		case f.Name == "Authorization":
+			return authorized
+		case id == known:
+		case f.Name == "Cookie" && hasOtherCookie(f.Value, r.OwnCookie), looksLikeCredential(f.Name):
+			id = known
+		}
+	}
+	return id
+}
+
+func hasOtherCookie(line, own string) bool {
+	for pair := range strings.SplitSeq(line, ";") {
+		pair = strings.TrimSpace(pair)
+		if name, _, _ := strings.Cut(pair, "="); pair != "" && (own == "" || name != own) {
+			return true
+		}
+	}
+	return false
+}
+
+func looksLikeCredential(name string) bool {
+	for _, prefix := range [...]string{"Accept", "Sec-", "If-", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "User-Agent", "Referer", "Cookie"} {
+		if strings.HasPrefix(name, prefix) { // what each browser sends
+			return false
+		}
+	}
+	name = strings.ToLower(name)
+	return slices.ContainsFunc(credentialWords, func(word string) bool { return strings.Contains(name, word) })
+}

@@ -1,0 +1,27 @@
+package route
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+
+	"golang.org/x/net/idna"
+)
+
+// ParseURL returns the GET that a client sends for a typed URL. Without a scheme, that is http. Unlike url.Parse, it keeps
+// the path and the query as they are, even if they are malformed.
+func ParseURL(text string) (Request, error) {
+	scheme, rest, found := strings.Cut(text, "://")
+	if !found || strings.ContainsAny(scheme, "/?") {
+		scheme, rest = "http", text
+	}
+	rest, _, _ = strings.Cut(rest, "#")
+	rest, query, hasQuery := strings.Cut(rest, "?")
+	host, path, _ := strings.Cut(rest, "/")
+	r := Request{Scheme: strings.ToLower(scheme), Method: "GET", Path: "/" + path, Query: query, ForceQuery: hasQuery && query == ""}
+	r.Host, _ = idna.Punycode.ToASCII(strings.ToLower(host))
+	if u, err := url.Parse("//" + r.Host); err != nil || u.Hostname() == "" || u.User != nil || r.Scheme != "http" && r.Scheme != "https" {
+		return Request{}, fmt.Errorf("%q: expected a URL such as https://www.example.com/path", text)
+	}
+	return r, nil
+}
