@@ -20,7 +20,7 @@ needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd
 	mariadb-backup=mariadb-backup
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
 	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool
-needs_test-slow := $(needs_test) ipset=ipset unshare=util-linux dbus-daemon=dbus-daemon dbus-send=dbus-bin python3-dbus python3-gi
+needs_test-slow := $(needs_test) node=nodejs npm=npm ipset=ipset unshare=util-linux dbus-daemon=dbus-daemon dbus-send=dbus-bin python3-dbus python3-gi
 needs_test-race := $(needs_test) gcc=gcc libc6-dev
 needs_bench := ip=iproute2
 needs_bench-data := $(needs_test) lsyncd=lsyncd

@@ -48,20 +48,17 @@ func (d *directives) set(name, value string) {
 		d.maxAge = shorter(d.maxAge, value)
 	case "s-maxage":
 		d.sharedMaxAge = shorter(d.sharedMaxAge, value)
-	default:
-		// Servers write "private; max-age=60" and "no-store max-age=0" too. What forbids sharing still counts.
-		if item := name + "=" + strings.ToLower(value); !strings.Contains(item, `"`) {
-			d.private = d.private || strings.Contains(item, "private")
-			d.noStore = d.noStore || strings.Contains(item, "no-store")
-			d.noCache = d.noCache || strings.Contains(item, "no-cache")
-		}
 	}
-	if strings.ContainsAny(value, "; ") && !strings.Contains(value, `"`) && name != "" {
-		d.set("", value)
+	// Servers write "private; max-age=60" and "max-age=0 no-store" too. What forbids sharing still counts.
+	if item := name + "=" + strings.ToLower(value); !strings.Contains(item, `"`) {
+		d.private = d.private || strings.Contains(item, "private")
+		d.noStore = d.noStore || strings.Contains(item, "no-store")
+		d.noCache = d.noCache || strings.Contains(item, "no-cache")
 	}
 }
 
-// cutItem splits a list at its first comma outside a quoted string. A quote that is not closed hides nothing.
+// cutItem splits a list at its first comma outside a quoted string. A quote that is not closed hides nothing: the rest of the
+// list is one item without quotes.
 func cutItem(list string) (item, rest string) {
 	quoted := false
 	for i := 0; i < len(list); i++ {
@@ -75,8 +72,7 @@ func cutItem(list string) (item, rest string) {
 		}
 	}
 	if quoted {
-		item, rest, _ = strings.Cut(list, ",")
-		return item, rest
+		return strings.ReplaceAll(list, `"`, " "), ""
 	}
 	return strings.TrimSpace(list), ""
 }

@@ -61,7 +61,7 @@ func (f *fill) copyHeader() http.Header {
 func (f *fill) refresh() {
 	e, update := f.newEntry(), f.copyHeader()
 	e.status, e.header, e.body = f.stale.status, maps.Clone(f.stale.header), f.stale.body
-	for _, name := range []string{"Content-Length", "Content-Encoding", "Content-Range"} { // the body stays as it is
+	for _, name := range []string{"Content-Length", "Content-Encoding", "Content-Range", "Content-Md5", "Etag"} { // the body stays as it is
 		delete(update, name)
 	}
 	delete(e.header, "Age")

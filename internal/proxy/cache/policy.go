@@ -39,7 +39,9 @@ func (e *entry) age(now time.Time) time.Duration { return max(0, now.Sub(e.born)
 
 func (e *entry) fresh(now time.Time) bool { return e.age(now) < e.lifetime }
 
-func (e *entry) hasValidator() bool { return e.header["Etag"] != nil || e.header["Last-Modified"] != nil }
+func (e *entry) hasValidator() bool {
+	return e.header["Etag"] != nil || e.header["Last-Modified"] != nil
+}
 
 // describe completes an entry that has its status and header, and reports whether it may be stored. sent is when its
 // request was sent.

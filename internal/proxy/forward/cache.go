@@ -3,16 +3,34 @@ package forward
 import (
 	"net/http"
 
-	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/cache"
 )
 
-// A Cache answers requests from memory. It sees every request that has passed the guards of a rule with a cache,
-// whatever its method.
-type Cache interface {
-	// Serve answers r on w, and returns a word for the log, such as "hit". It may call origin, on the same goroutine,
-	// with r or with a copy that has other headers. origin panics with http.ErrAbortHandler if the response is cut.
-	// Header edits, error pages, gzip and the persistence cookie are applied behind w, so the cache never stores them.
-	Serve(w http.ResponseWriter, r *http.Request, site *model.Site, pool string, c *model.Cache, origin http.Handler) string
+// Cache returns the handler's cache, which outlives reloads.
+func (h *Handler) Cache() *cache.Cache { return &h.cache }
+
+// cacheable reports whether the cache may answer the request.
+func (x *exchange) cacheable() bool {
+	r := x.Request
+	return x.actions.Cache != nil && (r.Method == http.MethodGet || r.Method == http.MethodHead) && upgradeOf(r) == ""
+}
+
+// serveCached answers through the cache. Header edits, error pages, gzip and the persistence cookie are applied behind it,
+// so it never stores them.
+func (x *exchange) serveCached() {
+	x.prepare(x.Request)
+	fields := make([]cache.Field, len(x.fields)) // a fetch prepares x.fields again
+	for i, f := range x.fields {
+		fields[i] = cache.Field{Name: f.name, Value: f.value}
+	}
+	r := &cache.Request{
+		Request: x.Request, Route: &x.request, Site: x.Site, Actions: x.actions, Path: x.Path,
+		ServerHost: x.host, ServerTarget: x.target, Fields: fields,
+	}
+	if p := x.config.pools[x.Pool]; p != nil {
+		r.OwnCookie = p.Cookie
+	}
+	x.Cache = x.handler.cache.Serve(&x.out, r, (*origin)(x))
 }
 
 // origin is an exchange as the cache sees it.

@@ -30,6 +30,8 @@ type Config struct {
 	pages   map[string]page // by file name
 	pools   map[string]*pool
 	needsID bool
+
+	cacheSize int64
 }
 
 // Table returns the compiled rules.
@@ -53,7 +55,7 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 		return nil, err
 	}
 	ready := &Config{
-		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"),
+		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), cacheSize: c.CacheSize,
 		pages: map[string]page{}, pools: map[string]*pool{},
 	}
 	for _, actions := range table.Actions() {

@@ -129,7 +129,7 @@ func (x *exchange) withinLimits(limits []*route.Limit) bool {
 }
 
 func (x *exchange) act() {
-	switch a, cache := x.actions, x.handler.options.Cache; {
+	switch a := x.actions; {
 	case a.Redirect != nil:
 		x.redirect(safeLocation(a.Redirect.To, a.RedirectTo.Expand(&x.request)), cmp.Or(a.Redirect.Status, http.StatusFound))
 	case a.Answer != nil:
@@ -138,9 +138,9 @@ func (x *exchange) act() {
 		x.serveFile(a.Files)
 	case a.Pool == "":
 		x.refuse(http.StatusNotFound)
-	case a.Cache != nil && cache != nil && upgradeOf(x.Request) == "":
+	case x.cacheable():
 		x.Pool = a.Pool
-		x.Cache = cache.Serve(&x.out, x.Request, x.Site, a.Pool, a.Cache, (*origin)(x))
+		x.serveCached()
 	default:
 		x.Pool = a.Pool
 		x.fetch(&x.out, x.Request)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/cache"
 	"github.com/drover-lvs/drover/internal/proxy/http1"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
@@ -22,7 +23,6 @@ type Options struct {
 	Log   *slog.Logger // nil for no log
 	// Observe is called on each request's goroutine when the request has ended. It must not keep the Record.
 	Observe func(*Record)
-	Cache   Cache // nil for no cache
 	// Dial connects to a server. Nil means by TCP.
 	Dial func(context.Context, netip.AddrPort) (net.Conn, error)
 }
@@ -33,6 +33,7 @@ type Handler struct {
 	config  atomic.Pointer[Config]
 	idle    http1.Idle
 	limiter *limiter
+	cache   cache.Cache
 	tunnels atomic.Int64
 	logged  atomic.Int64 // the second of the last logged failure
 
@@ -57,6 +58,7 @@ func New(options Options) *Handler {
 
 // Set makes c the configuration of new requests. Requests in progress keep theirs.
 func (h *Handler) Set(c *Config) {
+	h.cache.Resize(c.cacheSize)
 	if old := h.config.Swap(c); old != nil {
 		old.closeIdle()
 	}

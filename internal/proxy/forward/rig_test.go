@@ -31,7 +31,6 @@ type rig struct {
 	site    *model.Site
 	pool    *model.Pool
 	from    string // the address of the next client in memory
-	cache   Cache
 	handler *Handler
 	pools   *upstream.Set
 	records chan Record
@@ -132,7 +131,7 @@ func (r *rig) addMirror() {
 func (r *rig) load() {
 	r.Helper()
 	if r.handler == nil {
-		options := Options{Pools: r.pools, Cache: r.cache, Observe: func(record *Record) {
+		options := Options{Pools: r.pools, Observe: func(record *Record) {
 			select {
 			case r.records <- *record:
 			default:

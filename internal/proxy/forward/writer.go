@@ -69,6 +69,7 @@ func (w *responseWriter) edit(h http.Header) {
 	}
 	if !w.own {
 		w.x.rewriteLocation(h)
+		w.x.handler.cache.Invalidate(&w.x.request, w.x.Path, w.x.Status, h) // also where this rule has no cache
 	}
 	w.x.editResponse(h)
 	if w.cookie != "" {
