@@ -3,6 +3,7 @@ package datapath
 import (
 	"math"
 	"sync/atomic"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -35,6 +36,15 @@ func (t *Table) ScanConnections(s Scan, yield func(lvs.Connection) bool) (next u
 		}
 		return yield(t.connection(&entry, now))
 	})
+}
+
+// EachIdle calls yield for each connection and persistence template, with the time since its last packet, until yield
+// returns false.
+func (t *Table) EachIdle(yield func(c lvs.Connection, idle time.Duration) bool) error {
+	_, err := t.scan(0, math.MaxUint32, func(_ *directorConn, entry directorConn, now uint32) bool {
+		return yield(t.connection(&entry, now), time.Duration(max(int32(now-entry.Seen), 0))*time.Millisecond)
+	})
+	return err
 }
 
 // eachConnection calls f for each live entry of the connection table. f gets a pointer to the entry, which the BPF programs

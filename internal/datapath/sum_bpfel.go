@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xfc6f2d6c
+	directorCRC = 0xf365e70e
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xc495c0c2500a1045
+	directorSum = 0x61b23471d268d7b6
 )

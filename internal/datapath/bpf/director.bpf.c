@@ -223,6 +223,9 @@ STAGE(answer_error)
 		return finish(OUTCOME_DROP_RATE_LIMIT, XDP_DROP);
 	if (!make_error(ctx, s, 0))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+	/* Recorded here and not by is_recorded, which forwarded packets pass too. */
+	if (s->answer == ANSWER_TOO_BIG)
+		note_packet(&s->packet, OUTCOME_ANSWER_TOO_BIG, s->packet.in);
 	return answer_by(ctx, s->packet.in, answered(s->answer));
 }
 
