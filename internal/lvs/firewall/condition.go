@@ -45,7 +45,7 @@ const allBits = ^uint32(0)
 
 // symbols holds the names that nft and iptables print for a field's values, in lower case.
 var symbols = map[field]map[string]uint32{
-	protocol: {"tcp": uint32(lvs.TCP), "udp": uint32(lvs.UDP), "sctp": uint32(lvs.SCTP), "icmp": 1, "ipv6-icmp": 58},
+	protocol: {"tcp": uint32(lvs.TCP), "udp": uint32(lvs.UDP), "sctp": uint32(lvs.SCTP), "icmp": 1, "ipv6-icmp": 58, "vrrp": VRRP},
 	family:   {"ipv4": uint32(lvs.IPv4), "ip": uint32(lvs.IPv4), "ipv6": uint32(lvs.IPv6), "ip6": uint32(lvs.IPv6), "arp": 0},
 	ctState:  {"invalid": stateInvalid, "established": 2, "related": 4, "new": stateNew, "untracked": stateUntracked, "snat": 128, "dnat": 256},
 	ctStatus: {"expected": 1, "seen-reply": 2, "assured": 4, "confirmed": 8, "snat": 16, "dnat": 32, "dying": 512},
@@ -59,9 +59,10 @@ const otherProtocol = 255
 type condition struct {
 	field   field
 	not     bool
-	mask    uint32 // applied to a number before the comparison
-	*values        // rules share the values of a named set
-	problem string // for unknownField
+	mask    uint32  // applied to a number before the comparison
+	*values         // rules share the values of a named set
+	problem string  // for unknownField
+	out     *values // for a constant that tests the outgoing interface, which an incoming packet lacks: the names
 }
 
 // values holds what a condition compares with. Its field decides which list is used.

@@ -12,7 +12,8 @@ import (
 
 // A Ruleset holds the chains that a packet for a VIP can pass.
 type Ruleset struct {
-	base []*chain // in the order in which a packet passes them
+	base      []*chain // in the order in which a packet passes them
+	sourceNAT []*chain // the chains of type nat at postrouting, in the same order
 }
 
 // A hook is the netfilter hook that a base chain is attached to.
@@ -24,6 +25,7 @@ const (
 	ingress      // or a hook of the bridge family: both see a device below the one that IP sees
 	prerouting
 	localIn
+	postrouting // only on the way to a real server
 )
 
 // The priorities at which the kernel tracks connections and runs all chains of type nat (linux/netfilter_ipv4.h).
@@ -54,6 +56,7 @@ type rule struct {
 	verdict    verdict
 	to         *chain // for jump and goTo
 	problem    string // for leave: where the packet goes
+	target     string // for leave: the name of the target or statement, if there is one
 }
 
 // A markChange sets mark = (mark &^ mask) ^ value. If it has a problem, the new mark is unknown.
@@ -115,7 +118,11 @@ func newRuleset(chains []*chain) *Ruleset {
 	slices.SortStableFunc(base, func(a, b *chain) int {
 		return cmp.Or(cmp.Compare(a.hook, b.hook), cmp.Compare(a.order(), b.order()), cmp.Compare(a.priority, b.priority))
 	})
-	return &Ruleset{base}
+	end := slices.IndexFunc(base, func(c *chain) bool { return c.hook == postrouting })
+	if end < 0 {
+		end = len(base)
+	}
+	return &Ruleset{base[:end:end], slices.DeleteFunc(base[end:], func(c *chain) bool { return !c.nat })}
 }
 
 // reachable returns the rules of the chains and of all chains that they lead to, each once.

@@ -21,6 +21,7 @@ var iptablesHooks = map[string]struct {
 	"filter INPUT":      {localIn, 0},
 	"security INPUT":    {localIn, 50},
 	"nat INPUT":         {localIn, snatPriority},
+	"nat POSTROUTING":   {postrouting, snatPriority},
 }
 
 // An iptablesDump is what one of the iptables-save programs printed.

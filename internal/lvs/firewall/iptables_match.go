@@ -79,6 +79,7 @@ func optionCondition(o option, module string) condition {
 		c = condition{field: inInterface, values: &values{names: []string{arg}}}
 	case "-o": // an incoming packet has no such interface
 		c, ok = always(arg == "+"), true
+		c.out = &values{names: []string{strings.Replace(arg, "+", "*", 1)}}
 	case "-f":
 		c, ok = hasAny(fragment, 0x1fff), true
 	case "--dport", "--dports":

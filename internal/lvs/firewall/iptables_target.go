@@ -42,7 +42,7 @@ func (r *rule) setTarget(words []word, find func(name string) *chain) {
 		case r.to != nil:
 			r.verdict = jump
 		case !slices.Contains(harmlessTargets, name):
-			r.verdict, r.problem = leave, "it hands the packet to "+name
+			r.verdict, r.problem, r.target = leave, "it hands the packet to "+name, name
 		}
 	}
 }

@@ -42,7 +42,7 @@ const ownTable = "drover_vrrp"
 
 var (
 	nftFamilies = map[string]lvs.Family{"ip": lvs.IPv4, "ip6": lvs.IPv6}
-	nftHooks    = map[string]hook{"ingress": ingress, "prerouting": prerouting, "input": localIn}
+	nftHooks    = map[string]hook{"ingress": ingress, "prerouting": prerouting, "input": localIn, "postrouting": postrouting}
 )
 
 // An nftParser turns nft's objects into chains.
@@ -138,7 +138,7 @@ func (p *nftParser) add(o nftObject) error {
 			hook: nftHooks[c.Hook], priority: c.Prio, nat: c.Type == "nat", drops: c.Policy == "drop",
 		}
 		switch {
-		case c.Table == ownTable || c.Family == "arp":
+		case c.Table == ownTable || c.Family == "arp" || c.Family == "bridge" && made.hook == postrouting:
 			made.hook = noHook
 		case c.Family == "bridge" && made.hook != noHook:
 			made.hook = ingress

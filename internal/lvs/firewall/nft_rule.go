@@ -79,7 +79,7 @@ func (b *nftBuilder) setVerdict(r *rule, kind string, body any) {
 	case kind == "":
 		r.verdict, r.problem = leave, notInJSON
 	default:
-		r.verdict, r.to, r.problem = leave, nil, "it hands the packet to "+kind
+		r.verdict, r.to, r.problem, r.target = leave, nil, "it hands the packet to "+kind, kind
 	}
 }
 
@@ -93,7 +93,7 @@ func (b *nftBuilder) extension(kind, name string) {
 	case name == "REJECT":
 		b.rule.verdict = deny
 	default:
-		b.rule.verdict, b.rule.problem = leave, problem
+		b.rule.verdict, b.rule.problem, b.rule.target = leave, problem, name
 	}
 }
 

@@ -94,7 +94,11 @@ func (b *nftBuilder) among(k nftKey, elements []any) condition {
 	}
 	switch {
 	case isConstant:
-		return always(c.hasName(fixed))
+		result := always(c.hasName(fixed))
+		if strings.HasPrefix(k.name, "meta oif") {
+			result.out = c.values
+		}
+		return result
 	case len(elements) == 0:
 		return always(false)
 	}
