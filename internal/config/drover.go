@@ -41,6 +41,13 @@ var droverBlock = &blockKind{name: "drover", rows: slices.Concat([]row{
 		}
 		drover(b).MetricsCompatible = true
 	}},
+	{"no_probes", Acted, "the director sends no SYN, ARP or NDP probes for its verdict, which then finds fewer mistakes", func(b *builder, s *Statement) {
+		if len(s.Values()) > 0 {
+			b.errorf(s, "expected no value")
+			return
+		}
+		drover(b).NoProbes = true
+	}},
 	{"webhook", Acted, "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*builder).readWebhook},
 	{"interface", Acted, "interfaces for the data path; without it Drover chooses them", func(b *builder, s *Statement) {
 		drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)

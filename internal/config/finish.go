@@ -231,6 +231,7 @@ func (b *builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at Posi
 	}
 	if by.forwarding != lvs.Masquerade && addr.Port() != port {
 		b.warn(at, keyword, "%s: with DR and TUN, packets keep the service's port: it is set to %d", addr, port)
+		b.config.pitfalls = append(b.config.pitfalls, Pitfall{At: at, Service: v.key.Addr, Server: addr})
 		return netip.AddrPortFrom(addr.Addr(), port)
 	}
 	return addr

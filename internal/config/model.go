@@ -20,7 +20,8 @@ type Config struct {
 	LeftOut        []LeftOut  // servers and scripts in the file that can never work
 
 	written        map[string]string // see Written
-	lacksInterface bool              // Load has warned of a missing interface
+	pitfalls       []Pitfall
+	lacksInterface bool // Load has warned of a missing interface
 
 	Redacted bool // set by Masked: its text and JSON hide the secrets in commands and URLs
 }
@@ -166,6 +167,7 @@ const (
 type Drover struct {
 	MassFailureGuard  int    // percent of all servers that must fail at once for the guard to act; 0: off
 	MetricsAddress    string // host:port on loopback, or empty
+	NoProbes          bool   // the director sends no probes for its verdict
 	MetricsCompatible bool   // the metrics also have the names of other exporters
 	Access            []Access
 	Webhooks          []Webhook

@@ -132,6 +132,7 @@ func (b *builder) resolvePriority(i *instanceBuild) {
 	}
 	if i.NoPreempt && i.Master {
 		b.warn(i.At, "nopreempt", "%s: it has no effect with state MASTER: this director takes over again when it returns; to prevent that, set state BACKUP on all directors", i.Name)
+		b.config.pitfalls = append(b.config.pitfalls, Pitfall{At: i.At, Instance: i.Name})
 		i.NoPreempt = false
 	}
 	if i.NoPreempt && i.Priority == 255 {

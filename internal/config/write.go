@@ -150,6 +150,9 @@ func (p *sectionWriter) drover(d *Drover) {
 	if d.MetricsCompatible {
 		p.value("metrics compatible", "yes")
 	}
+	if d.NoProbes {
+		p.value("probes", "no")
+	}
 	p.value("interfaces", strings.Join(d.Interfaces, " "))
 	for _, a := range d.Access {
 		p.each("api role", a.String())
