@@ -127,6 +127,7 @@ var layers = []layer{
 	{"director/machines", directorPart("sys/sleep", "net/trust", "agent/wire")},
 	{"director/exporter", directorPart("datapath")},
 	{"director/hookwatch", directorPart("datapath")},
+	{"director/examiner", directorPart("sys/sleep", "datapath", "doctor")},
 	{"director/verdict", directorPart("net/vrrp")},
 	{"director/notify", directorPart("sys/script")},
 	{"director/plan", []string{"text/english", "lvs", "datapath", "config", "daemon/status"}},

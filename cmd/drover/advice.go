@@ -26,7 +26,7 @@ func withAdvice(cmd *cobra.Command, err error, isRoot bool) error {
 		if !isRoot {
 			list += " as root"
 		}
-		return fmt.Errorf("%w; to see services made by hand, run drover %s", err, list)
+		return fmt.Errorf("%w; to see services made by hand, run drover %s, and to examine them, drover doctor", err, list)
 	}
 	return err
 }

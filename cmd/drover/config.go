@@ -1,12 +1,15 @@
 package main
 
 import (
+	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 	"github.com/drover-lvs/drover/internal/text/input"
@@ -59,14 +62,16 @@ files change the exit status only with --strict. "drover reload" refuses a
 configuration if a file is missing that the old one included.
 
 Notes that begin with "unlike in keepalived" say where Drover handles this file
-differently on purpose. They never change the exit status.
+differently on purpose. They never change the exit status. Nor do warnings about
+what Drover bypasses: FTP by NAT and, if you run the check as root, this host's
+netfilter rules for SNAT, MASQUERADE, DNAT and denying clients.
 
 Exit status, as with keepalived -t: 0 if there is no problem, 4 if the file
 can't be read, 5 for any error or warning, 6 for scripts without
 enable_script_security.`,
 		Args: fileArgument,
-		RunE: func(*cobra.Command, []string) error {
-			return checkConfig(env, file, config.Options{ID: id}, strict, asJSON)
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return checkConfig(cmd.Context(), env, file, config.Options{ID: id}, strict, asJSON)
 		},
 	}
 	configFlags(cmd, &file, &id)
@@ -79,14 +84,14 @@ var severityWords = map[config.Severity]string{config.Note: "note", config.Warni
 
 var severityStyles = map[config.Severity]style{config.Note: faint, config.Warning: yellow, config.Error: red}
 
-func checkConfig(env *environment, file string, o config.Options, strict, asJSON bool) error {
+func checkConfig(ctx context.Context, env *environment, file string, o config.Options, strict, asJSON bool) error {
 	o.HasInterface, o.CheckProxy = config.HostInterfaces(), proxyconf.Check
 	c, findings, err := config.Load(file, o)
 	if err != nil {
 		return &exitError{config.StatusUnreadable, err}
 	}
 	status := config.ExitStatus(c, findings, strict)
-	findings = append(findings, c.Departures()...)
+	findings = slices.Concat(findings, c.Departures(), doctor.Advise(ctx, c)) // these never change the exit status
 	if asJSON {
 		err = writeJSON(env.stdout, api.Findings(findings))
 	} else {

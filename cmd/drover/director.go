@@ -82,7 +82,7 @@ configuration that can't be used. With -t it is that of "drover config check".`,
 
 func runDirector(ctx context.Context, env *environment, f *directorFlags) error {
 	if f.test {
-		return checkConfig(env, f.file, config.Options{ID: f.id}, false, false)
+		return checkConfig(ctx, env, f.file, config.Options{ID: f.id}, false, false)
 	}
 	logger, closeLog := openLog(env, f)
 	defer closeLog()

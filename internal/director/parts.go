@@ -5,6 +5,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/director/bfd"
+	"github.com/drover-lvs/drover/internal/director/examiner"
 	"github.com/drover-lvs/drover/internal/director/exporter"
 	"github.com/drover-lvs/drover/internal/director/failover"
 	"github.com/drover-lvs/drover/internal/director/hookwatch"
@@ -43,6 +44,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	daemon.Add(d, "monitor", monitor.New(d, readServices, others)).KeepIn(besideState(state.Path, pastSuffix), host.Log)
 	daemon.Add(d, "exporter", exporter.New(host, readServices))
 	daemon.Add(d, "hookwatch", hooks)
+	daemon.Add(d, "examiner", examiner.New(host, o.Loader.VRRPOnly))
 	daemon.Add(d, "verdict", verdict.New(host)) // last, because it reads the status of the others
 
 	return p

@@ -7,15 +7,17 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
 )
 
 // A Source reads a director's state, from Drover's data path or from the kernel's ip_vs. It changes nothing.
 type Source interface {
 	// Read returns the current state. The caller owns the result.
 	Read(ctx context.Context) (*Director, error)
-	// Connections calls yield for each connection and persistence template, until yield returns false. If yield stops
-	// it, the next call may continue from there.
+	// Connections calls yield for each connection and persistence template, until yield returns false. The doctor
+	// reads only the start of a large table, so the order must not depend on the server.
 	Connections(yield func(lvs.Connection) bool) error
 }
 
@@ -26,8 +28,12 @@ type Director struct {
 	Services []lvs.ServiceState // with their counters
 	Marks    []lvs.MarkRule     // Drover's mark rules
 	Standby  []netip.Addr       // the VIPs that Drover's data path leaves to another director
-	// SynRecvTimeout is the timeout of a connection in SYN_RECV, from which its age follows. Zero means ip_vs's default.
-	SynRecvTimeout time.Duration
+	// Access returns Drover's access rules. The doctor calls it only if netfilter denies some clients.
+	Access func() ([]lvs.AccessRule, error)
+	// Timeouts are those from which a connection's Expires counts down. Zero means ip_vs's default.
+	Timeouts lvs.Timeouts
+	// Incidents returns the packets that the data path has lately refused, oldest first.
+	Incidents func() ([]Incident, error)
 
 	Config   *config.Config   // keepalived.conf, or nil
 	Findings []config.Finding // of loading Config
@@ -37,31 +43,27 @@ type Director struct {
 	Names   map[netip.Addr]string  // the real servers' host names, where they are known
 }
 
+// An Incident is a client's packet that did not get through a tunnel.
+type Incident struct {
+	At       time.Time
+	TooBig   bool // it did not fit; otherwise an ICMP error about it came back
+	From, To netip.AddrPort
+}
+
 // Facts are all that the checks see: the director's state, its host's, and the answers to probes.
 type Facts struct {
 	Director
-	At   time.Time
-	Host Host
-}
+	At       time.Time
+	Host     Host
+	Firewall *firewall.Ruleset // nil if it has no rules, or is unknown
 
-// A Host is the machine that the doctor runs on.
-type Host struct {
-	Name      string
-	Addresses []Address
-}
-
-// An Address is one of the host's own.
-type Address struct {
-	Prefix    netip.Prefix // the address, with its network's length
-	Interface string
-}
-
-// Holds reports whether the host has the address.
-func (h *Host) Holds(addr netip.Addr) bool {
-	for _, a := range h.Addresses {
-		if a.Prefix.Addr() == addr {
-			return true
-		}
-	}
-	return false
+	probing   bool // probes are allowed and possible
+	watched   bool // a Watch has made them, and can wait for more evidence
+	vips      map[netip.Addr]vipState
+	servers   []*server
+	incidents []Incident
+	// owners has the other machines that answer ARP or NDP for a VIP. A VIP that was not probed is missing.
+	owners   map[netip.Addr][]probe.MAC
+	macs     map[netip.Addr]probe.MAC // of the real servers
+	bypassed []status.Problem         // the result of Bypassed, which can be costly
 }

@@ -3,7 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"math"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -15,7 +15,7 @@ type DataPath struct{}
 
 // Read returns the services, the mark rules and the standby VIPs.
 func (*DataPath) Read(context.Context) (*Director, error) {
-	d := &Director{}
+	d := &Director{Access: accessRules, Incidents: tunnelIncidents}
 	err := datapath.With(false, func(t *datapath.Table) (err error) {
 		if d.Services, err = t.Services(); err != nil {
 			return err
@@ -23,11 +23,8 @@ func (*DataPath) Read(context.Context) (*Director, error) {
 		if d.Marks, err = t.Marks(); err != nil {
 			return fmt.Errorf("list mark rules: %w", err)
 		}
-		if d.Standby, err = t.Standby(); err != nil {
-			return fmt.Errorf("list standby VIPs: %w", err)
-		}
-		d.SynRecvTimeout = t.CommonTimeouts().TCP[lvs.StateSynRecv]
-		return nil
+		d.Standby, err = t.Standby()
+		return err
 	})
 	if err != nil {
 		return nil, err
@@ -35,10 +32,34 @@ func (*DataPath) Read(context.Context) (*Director, error) {
 	return d, nil
 }
 
-// Connections implements Source.
+// Connections yields the connections. Because each service can have its own timeouts, it makes Expires count down
+// from the default ones.
 func (*DataPath) Connections(yield func(lvs.Connection) bool) error {
 	return datapath.With(false, func(t *datapath.Table) error {
-		_, err := t.ScanConnections(datapath.Scan{Slots: math.MaxUint32}, yield)
+		return t.EachIdle(func(c lvs.Connection, idle time.Duration) bool {
+			c.Expires = timeoutOf(c.State, lvs.Timeouts{}) - idle
+			return yield(c)
+		})
+	})
+}
+
+func accessRules() (rules []lvs.AccessRule, err error) {
+	err = datapath.With(false, func(t *datapath.Table) (err error) {
+		rules, err = t.AccessRules()
 		return err
 	})
+	return rules, err
+}
+
+func tunnelIncidents() (found []Incident, err error) {
+	err = datapath.With(false, func(t *datapath.Table) error {
+		events, _, err := t.Incidents()
+		for _, e := range events {
+			if tooBig := e.Outcome.Name == "too_big"; tooBig || e.Outcome.Name == "tunnel_error" {
+				found = append(found, Incident{e.At, tooBig, e.From, e.To})
+			}
+		}
+		return err
+	})
+	return found, err
 }

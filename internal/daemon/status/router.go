@@ -26,6 +26,15 @@ type RouterStatus struct {
 	Handover   *StandStatus      `json:"stands_back,omitempty"`
 	LastAdvert *RivalStatus      `json:"last_advert,omitempty"`
 	Counters   map[string]uint64 `json:"counters"`
+	// FailingScripts lists the tracked scripts that fail, and only lower the priority.
+	FailingScripts []FailingScript `json:"failing_scripts,omitempty"`
+}
+
+// A FailingScript is a tracked vrrp_script with a weight that fails.
+type FailingScript struct {
+	Name   string `json:"name"`
+	Weight int    `json:"weight"`
+	Reason string `json:"reason"`
 }
 
 // Problems lists every problem that a VRRP alarm can report.

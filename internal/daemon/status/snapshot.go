@@ -32,6 +32,8 @@ type Snapshot struct {
 	Peers    []Peer    `json:"directors,omitempty"` // the other directors
 	Hooks    Hooks     `json:"hooks,omitzero"`
 	Verdict  Verdict   `json:"verdict,omitzero"`
+	// Diagnosis has the problems that the doctor's checks have found. They are reported in the verdict.
+	Diagnosis []Problem `json:"-"`
 	// Parts lists the components that can fail without stopping the director.
 	Parts []PartStatus `json:"parts,omitempty"`
 }

@@ -12,6 +12,7 @@ func (r *Manager) Status() any {
 	var all []status.RouterStatus
 	for _, s := range r.vipState.withAlarms(r.runner.Status()) {
 		all = append(all, routerStatus(&s))
+		all[len(all)-1].FailingScripts = r.trackers.failingScripts(s.Name)
 	}
 	failed := setupErrors(r.announcer.Problems())
 	return status.Section(func(s *status.Snapshot) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/sys/script"
 )
 
@@ -107,4 +108,19 @@ func (s *scriptState) record(healthy bool, why string, rise, fall int) (changed 
 	}
 	s.healthy, s.count, s.why = healthy, 0, why
 	return true
+}
+
+// failingScripts returns the scripts whose failure lowers an instance's priority.
+func (t *trackers) failingScripts(instance string) (failing []status.FailingScript) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.tracks[instance] == nil {
+		return nil
+	}
+	for _, tracked := range t.tracks[instance].Scripts {
+		if s := t.scripts[tracked.Name]; s != nil && !s.healthy && !s.unknown && tracked.Weight != 0 && !tracked.Reverse {
+			failing = append(failing, status.FailingScript{Name: tracked.Name, Weight: tracked.Weight, Reason: s.why})
+		}
+	}
+	return failing
 }

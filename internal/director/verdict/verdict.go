@@ -37,6 +37,7 @@ func problemsOf(s *status.Snapshot) []status.Problem {
 	j.routers()
 	j.sync()
 	j.machines()
+	j.diagnosis()
 	j.peers()
 	slices.SortStableFunc(j.problems, problem.Compare)
 	j.causes()

@@ -1,0 +1,36 @@
+package problem
+
+import "github.com/drover-lvs/drover/internal/daemon/status"
+
+// The codes for what Drover's data path bypasses, because it runs before netfilter.
+const (
+	SNATIgnored  status.Code = "snat_ignored"
+	DNATBypassed status.Code = "dnat_bypassed"
+	DropBypassed status.Code = "drop_bypassed"
+	NATFTP       status.Code = "nat_ftp"
+)
+
+var _ = extend(QuorumLost, []Kind{{
+	SNATIgnored, status.Warning, AnyDirector,
+	Text{"Source NAT does not apply to $service", "Drover forwards its packets before $rule sees them", "make the director the default gateway of its real servers"},
+	Text{"源地址转换对 $service 不起作用", "报文到达 $rule 之前就被 Drover 转发了", "请把调度器设为这些真实服务器的默认网关"},
+}, {
+	DNATBypassed, status.Warning, AnyDirector,
+	Text{"Destination NAT does not apply to $service", "Drover forwards its packets before $rule sees them", "remove the rule or the service on $director"},
+	Text{"目的地址转换对 $service 不起作用", "报文到达 $rule 之前就被 Drover 转发了", "请在 $director 上删除这条规则或这个服务"},
+}, {
+	DropBypassed, status.Warning, AnyDirector,
+	Text{"The firewall does not protect $service", "$rule denies $clients, but Drover forwards before netfilter", `run "$command" on $director, or allow the service in the firewall`},
+	Text{"防火墙没有保护 $service", "$rule 拒绝 $clients，但 Drover 先于 netfilter 转发", `请在 $director 上运行 "$command"，或在防火墙中放行该服务`},
+}, {
+	NATFTP, status.Warning, AnyDirector,
+	Text{"FTP transfers through $service fail", "with NAT they need a helper like ip_vs_ftp, and Drover has none", "on $director, use DR, or add the servers' passive ports to a persistent service"},
+	Text{"经 $service 的 FTP 传输会失败", "NAT 模式需要 ip_vs_ftp 这样的辅助模块，而 Drover 没有", "请在 $director 上改用 DR，或把服务器的被动端口加入一个带会话保持的服务"},
+}})
+
+var _ = withEvidence(map[status.Code]Evidence{
+	SNATIgnored:  {`"$text" matches its packets`, `"$text" 匹配它的报文`},
+	DNATBypassed: {`"$text" matches its packets`, `"$text" 匹配它的报文`},
+	DropBypassed: {"no access rule denies $clients", "没有访问规则拒绝 $clients"},
+	NATFTP:       {"the service has port 21 and NAT servers", "该服务使用 21 端口和 NAT 服务器"},
+})

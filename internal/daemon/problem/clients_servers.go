@@ -1,0 +1,90 @@
+package problem
+
+import "github.com/drover-lvs/drover/internal/daemon/status"
+
+// The codes for real servers at which clients' handshakes don't finish.
+const (
+	ServerLacksVIP      status.Code = "server_lacks_vip"
+	ServerVIPNetmask    status.Code = "server_vip_netmask"
+	ServerNotListening  status.Code = "server_not_listening"
+	ServerRefuses       status.Code = "server_refuses"
+	ServerUnreachable   status.Code = "server_unreachable"
+	ServerBehindRouter  status.Code = "server_behind_router"
+	ServerNoReturnRoute status.Code = "server_no_return_route"
+	PortNotTranslated   status.Code = "port_not_translated"
+	NATGateway          status.Code = "nat_gateway"
+	SNATBypassed        status.Code = "snat_bypassed"
+	TunnelNoEnd         status.Code = "tunnel_no_end"
+	TunnelSilent        status.Code = "tunnel_silent"
+	HandshakesStuck     status.Code = "handshakes_stuck"
+)
+
+var _ = extend(ServiceDown, []Kind{{
+	ServerLacksVIP, status.Critical, AnyDirector,
+	Text{"$server lacks the VIP $vip", "it drops its clients' packets", `on $machine, run "$command", or add "vip $vip" to the realserver block of its agent`},
+	Text{"$server 上没有 VIP $vip", "它会丢弃客户端的报文", `请在 $machine 上运行 "$command"，或在其 agent 的 realserver 块中加上 "vip $vip"`},
+}, {
+	ServerVIPNetmask, status.Critical, AnyDirector,
+	Text{"$server takes its whole network for local", "a VIP on lo has the network's mask instead of /32", `run "$command" on $machine`},
+	Text{"$server 把整个网段都当成了本机地址", "lo 上的 VIP 用了网段的掩码，而不是 /32", `请在 $machine 上运行 "$command"`},
+}, {
+	ServerNotListening, status.Critical, AnyDirector,
+	Text{"$server refuses connections to $service", "its program listens only on the server's own address", "on $machine, make it listen on all addresses, or on $vip too"},
+	Text{"$server 拒绝发往 $service 的连接", "它的程序只监听了服务器自己的地址", "请在 $machine 上让程序监听所有地址，或同时监听 $vip"},
+}, {
+	PortNotTranslated, status.Critical, AnyDirector,
+	Text{"$service does not reach its servers' port $written", "DR and TUN can't change the port, so packets arrive at port $port", "make the servers listen on port $port, or use lb_kind NAT on $director"},
+	Text{"$service 的报文到不了服务器的 $written 端口", "DR 和 TUN 不能改端口，报文仍然发到 $port 端口", "请让服务器监听 $port 端口，或在 $director 上改用 lb_kind NAT"},
+}, {
+	ServerBehindRouter, status.Critical, AnyDirector,
+	Text{"Direct routing can't reach $server", "it is behind the router $gateway, and DR changes only the MAC address", "on $director, use TUN for it, or move it to the director's network"},
+	Text{"DR 模式到不了 $server", "它在路由器 $gateway 后面，而 DR 只改 MAC 地址", "请在 $director 上对它改用 TUN，或把它移到调度器所在的网段"},
+}, {
+	ServerNoReturnRoute, status.Critical, AnyDirector,
+	Text{"Replies of $server don't reach the clients of $vip", "it has no route back to them, or a filter drops its replies", `run "ip route get $client from $vip" on $machine, and add a default route if it has none`},
+	Text{"$server 的响应到不了 $vip 的客户端", "它没有回程路由，或者响应被过滤掉了", `请在 $machine 上运行 "ip route get $client from $vip"，如果没有默认路由就加上`},
+}, {
+	SNATBypassed, status.Critical, AnyDirector,
+	Text{"$service relies on source NAT, which Drover bypasses", "$rule never sees its packets, so the servers reply through another gateway", `run "$command" on $machine and the other servers`},
+	Text{"$service 依赖源地址转换，而 Drover 不经过它", "$rule 看不到这些报文，服务器的响应走了别的网关", `请在 $machine 和其他服务器上运行 "$command"`},
+}, {
+	NATGateway, status.Critical, AnyDirector,
+	Text{"Replies of $server don't pass the director", "with NAT, its default gateway must be the director", `run "$command" on $machine`},
+	Text{"$server 的响应没有经过调度器", "NAT 模式下，它的默认网关必须是调度器", `请在 $machine 上运行 "$command"`},
+}, {
+	TunnelNoEnd, status.Critical, AnyDirector,
+	Text{"$server can't unpack the tunnel for $vip", "it has no tunnel end for that VIP", `run "$command" on $machine`},
+	Text{"$server 无法解开 $vip 的隧道报文", "它没有这个 VIP 的隧道端点", `请在 $machine 上运行 "$command"`},
+}, {
+	TunnelSilent, status.Critical, AnyDirector,
+	Text{"$server drops tunnelled packets for $vip", "it lacks the VIP, or rp_filter or a firewall drops them", `run "drover doctor --vip $service --mode tun" on $machine`},
+	Text{"$server 丢弃了 $vip 的隧道报文", "它没有这个 VIP，或者报文被 rp_filter 或防火墙丢弃", `请在 $machine 上运行 "drover doctor --vip $service --mode tun"`},
+}, {
+	ServerRefuses, status.Critical, AnyDirector,
+	Text{"$server refuses the clients of $service", "nothing listens on its port $port, and it still gets connections", "start the program on $machine, and check that port with a health check"},
+	Text{"$server 拒绝 $service 的客户端", "它的 $port 端口没有程序监听，却仍在接收连接", "请在 $machine 上启动程序，并为该端口配置健康检查"},
+}, {
+	ServerUnreachable, status.Critical, AnyDirector,
+	Text{"$server does not answer the clients of $service", "it is off or firewalled, and still gets connections", "check $machine and its firewall, and check port $port with a health check"},
+	Text{"$server 不响应 $service 的客户端", "它已关机或被防火墙挡住，却仍在接收连接", "请检查 $machine 及其防火墙，并为 $port 端口配置健康检查"},
+}, {
+	HandshakesStuck, status.Warning, AnyDirector,
+	Text{"Handshakes with $server at $service don't finish", "the cause is unknown without probes", `run "drover doctor" on $director`},
+	Text{"$service 与 $server 的握手无法完成", "没有探测就无法确定原因", `请在 $director 上运行 "drover doctor"`},
+}})
+
+var _ = withEvidence(map[status.Code]Evidence{
+	ServerLacksVIP:      {"it answers a SYN to $address, and none to $vip", "发往 $address 的 SYN 有响应，发往 $vip 的没有"},
+	ServerVIPNetmask:    {"it ignores ARP from $source, and answers ARP from outside its network", "它不应答来自 $source 的 ARP，却应答来自其他网段的 ARP"},
+	ServerNotListening:  {"it accepts a SYN to $address, and resets one to $vip", "它接受发往 $address 的 SYN，对发往 $vip 的回复 RST"},
+	PortNotTranslated:   {"$where names port $written", "$where 写的是 $written 端口"},
+	ServerBehindRouter:  {"the route to $address goes via $gateway", "到 $address 的路由经过 $gateway"},
+	ServerNoReturnRoute: {"it answers the director's SYN to $vip; stuck handshakes: $count, for example from $client", "它响应调度器发往 $vip 的 SYN；卡住的握手有 $count 个，例如来自 $client 的"},
+	SNATBypassed:        {`no reply of $address passes the director, and "$text" matches its packets`, `$address 的响应都不经过调度器，而 "$text" 匹配发给它的报文`},
+	NATGateway:          {"it answers a SYN from its own network, and no reply to another network arrives here", "它响应本网段的 SYN，但发往其他网段的响应没有到达这里"},
+	TunnelNoEnd:         {"it answers a tunnelled SYN with an ICMP error", "它对隧道中的 SYN 回复了 ICMP 差错"},
+	TunnelSilent:        {"it answers a SYN to $address, and no tunnelled one to $vip", "发往 $address 的 SYN 有响应，经隧道发往 $vip 的没有"},
+	ServerRefuses:       {"it resets a SYN to port $port of $address", "它对发往 $address 的 $port 端口的 SYN 回复 RST"},
+	ServerUnreachable:   {"it answers no probe to $address", "发往 $address 的探测都没有响应"},
+	HandshakesStuck:     {"stuck handshakes: $count, for example from $client", "卡住的握手有 $count 个，例如来自 $client 的"},
+})

@@ -1,0 +1,101 @@
+// Package examiner is the part of a director that looks at what its clients get. It runs the doctor's checks about once
+// a second, and passes their problems to the verdict.
+package examiner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/doctor"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
+)
+
+// A Part keeps a doctor.Watch running.
+type Part struct {
+	host     daemon.DirectorHost
+	vrrpOnly bool
+	config   atomic.Pointer[config.Config]
+	problems atomic.Pointer[[]status.Problem]
+}
+
+// New returns the part. With vrrpOnly, it leaves the data path alone.
+func New(host daemon.DirectorHost, vrrpOnly bool) *Part { return &Part{host: host, vrrpOnly: vrrpOnly} }
+
+// Set records the configuration for the next poll.
+func (p *Part) Set(c *config.Config) { p.config.Store(c) }
+
+// Run polls until ctx ends. Where polls are slow it makes fewer, so that they take at most a twentieth of one CPU.
+func (p *Part) Run(ctx context.Context) error {
+	defer p.problems.Store(nil)
+	watch, blind := doctor.NewWatch(&source{Part: p}), ""
+	for pause := time.Second; sleep.For(ctx, pause) == nil; {
+		c := p.config.Load()
+		if c == nil {
+			continue
+		}
+		began := time.Now()
+		result, err := watch.Poll(ctx, c.Drover.NoProbes)
+		switch {
+		case ctx.Err() != nil:
+			return nil
+		case err != nil: // another part reports a data path that can't be read
+			result.Blind = err
+		}
+		if text := fmt.Sprint(result.Blind); result.Blind != nil && text != blind {
+			p.host.Log.Warn("can't examine all that clients get: the verdict may miss problems", "error", result.Blind)
+			blind = text
+		}
+		p.problems.Store(&result.Problems)
+		pause = max(time.Second-time.Since(began), 20*result.Work)
+	}
+	return nil
+}
+
+// Status returns a status.Section that adds the last poll's problems to the snapshot.
+func (p *Part) Status() any {
+	problems := p.problems.Load()
+	return status.Section(func(s *status.Snapshot) {
+		if problems != nil {
+			s.Diagnosis = *problems
+		}
+	})
+}
+
+// A source adds what the director knows to the data path's state.
+type source struct {
+	*Part
+	doctor.DataPath
+}
+
+func (s *source) Read(ctx context.Context) (*doctor.Director, error) {
+	d := &doctor.Director{}
+	if !s.vrrpOnly {
+		loaded, err := s.DataPath.Read(ctx)
+		if err == nil {
+			d = loaded
+		} else if !errors.Is(err, datapath.ErrNotLoaded) {
+			return nil, err
+		}
+	}
+	snapshot, err := s.host.Snapshot(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("take a snapshot: %w", err)
+	}
+	d.Config, d.Routers, d.Pools, d.Names = s.config.Load(), snapshot.VRRP, snapshot.VirtualServers, map[netip.Addr]string{}
+	for i := range snapshot.Machines {
+		for _, a := range snapshot.Machines[i].Addresses {
+			if m := &snapshot.Machines[i]; m.Name != m.Addresses[0].String() {
+				d.Names[a] = m.Name
+			}
+		}
+	}
+	return d, nil
+}

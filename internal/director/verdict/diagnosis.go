@@ -1,0 +1,37 @@
+package verdict
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+)
+
+// diagnosis adds the problems that the doctor's checks have found, unless an agent or VRRP has reported the same. Call
+// it after those have been added.
+func (j *judge) diagnosis() {
+	for i := range j.Diagnosis {
+		p := &j.Diagnosis[i]
+		if slices.ContainsFunc(j.problems, func(other status.Problem) bool { return repeats(p, &other) }) {
+			continue
+		}
+		values := maps.Clone(p.Values)
+		if values["machine"] == values["director"] { // the verdict has its own name for this host
+			delete(values, "machine")
+		}
+		j.add(p.Code, p.Since, values)
+	}
+}
+
+func repeats(p, other *status.Problem) bool {
+	sameVIP := slices.Contains(strings.Fields(other.Values["vip"]), p.Values["vip"])
+	switch p.Code {
+	case problem.ServerAnswersARP:
+		return sameVIP && (other.Code == problem.TwoMasters || other.Code == status.AnswersARP && other.Values["machine"] == p.Values["machine"])
+	case problem.VIPDuplicate:
+		return sameVIP && (other.Code == problem.TwoMasters || other.Code == status.AnswersARP)
+	}
+	return false
+}

@@ -1,0 +1,172 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/probe"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// checkServers names, for each real server, why its clients' handshakes don't finish or would not.
+func checkServers(f *Facts) (problems []status.Problem) {
+	for _, s := range f.servers {
+		if !f.remote(s) {
+			continue
+		}
+		values := status.Values{}
+		code := f.probedCause(s)
+		if code == "" && s.serving() {
+			code = f.inferredCause(s, values)
+		}
+		if code != "" {
+			problems = append(problems, f.aboutServer(code, s, values))
+		}
+	}
+	return problems
+}
+
+// probedCause returns the cause that a server's probes or its route show, or "".
+func (f *Facts) probedCause(s *server) status.Code {
+	p := s.probed
+	switch {
+	case p.ignoresOur:
+		return problem.ServerVIPNetmask
+	case !s.serving(), s.passed(), f.acquitted(s):
+		return ""
+	case f.behindRouter(s):
+		return problem.ServerBehindRouter
+	case f.writtenPort(s) != nil && (s.failures > 0 || p.at.IsZero() && !f.watched):
+		return problem.PortNotTranslated
+	case p.forwarded == probe.NoTunnel:
+		return problem.TunnelNoEnd
+	case p.absent, p.direct == probe.Silent && !answered(p.forwarded), p.direct == probe.Refused && s.hasTCPPort():
+		return f.outage(s)
+	case !answered(p.direct), p.forwarded == probe.NotSent:
+		return ""
+	case s.protocol != lvs.TCP && p.direct != probe.Refused: // a firewall may allow TCP only for a health check
+		return ""
+	case p.forwarded == probe.Refused:
+		return problem.ServerNotListening
+	case s.forwarding == lvs.Masquerade:
+		return problem.NATGateway
+	case s.forwarding == lvs.Tunnel:
+		return problem.TunnelSilent
+	}
+	return problem.ServerLacksVIP
+}
+
+// outage returns the code for a server that fails at its own address too. It returns "" if that is for a health check to
+// report, or if the server may merely firewall the director.
+func (f *Facts) outage(s *server) status.Code {
+	if s.health != nil && len(s.health.Checks) > 0 {
+		passedSince := func(c status.CheckStatus) bool {
+			return c.Up && c.Failures == 0 && (!f.watched || c.At.After(s.failing.Add(c.Took)))
+		}
+		if !s.health.Alive || slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return !passedSince(c) }) {
+			return ""
+		}
+	}
+	switch {
+	case s.probed.direct == probe.Refused && (!f.watched || s.dest.Stats.Conns > 0):
+		return problem.ServerRefuses
+	case s.probed.direct != probe.Refused && f.hung(s), s.probed.absent && !f.watched:
+		return problem.ServerUnreachable
+	}
+	return ""
+}
+
+// acquitted reports whether clients were served while probes failed that have never worked. Then the server treats the
+// director differently from its clients.
+func (f *Facts) acquitted(s *server) bool {
+	const slack = 2 * time.Second
+	return !s.everPassed && s.history.servedAt.After(cmp.Or(s.failing, f.At).Add(-slack)) && !f.hung(s)
+}
+
+// hung reports whether the server's latest handshakes are stuck, in numbers that don't suggest a flood.
+func (f *Facts) hung(s *server) bool {
+	return len(s.far.stuck(f.At, s.history.servedAt))+len(s.near.stuck(f.At, s.history.servedAt)) > 0 && !s.flooded()
+}
+
+// stuck returns the stuck handshakes of far clients that no failed probe explains.
+func (f *Facts) stuck(s *server) []handshake { return s.far.stuck(f.At, s.since) }
+
+// probedAfter reports whether the last probe was sent after one of the handshakes had begun.
+func (s *server) probedAfter(handshakes []handshake) bool {
+	return slices.ContainsFunc(handshakes, func(h handshake) bool { return s.probed.at.After(h.first) })
+}
+
+// inferredCause returns the cause of stuck handshakes at a server whose probes show nothing wrong, or "".
+func (f *Facts) inferredCause(s *server, values status.Values) status.Code {
+	stuck := f.stuck(s)
+	if len(stuck) == 0 {
+		return ""
+	}
+	values["count"], values["client"] = strconv.Itoa(len(stuck)), stuck[0].client.String()
+	unanswered := slices.DeleteFunc(slices.Clone(stuck), func(h handshake) bool { return !s.unanswered(h) })
+	switch nat := s.forwarding == lvs.Masquerade; {
+	case s.probed.at.IsZero() && !f.probing && s.looksReal(stuck):
+		return problem.HandshakesStuck
+	case !s.passed():
+	case nat && s.probed.forwarded == probe.NotSent && s.probedAfter(unanswered): // a server answers even forged SYNs
+		return problem.NATGateway
+	case !nat && s.probedAfter(stuck) && s.looksReal(stuck):
+		return problem.ServerNoReturnRoute
+	}
+	return ""
+}
+
+// looksReal reports whether stuck handshakes are those of real clients. A flood does not repeat its SYNs, and the
+// scheduler spreads it over all servers.
+func (s *server) looksReal(stuck []handshake) bool {
+	const outnumber = 20
+	repeated, severalClients := 0, false
+	for _, h := range stuck {
+		if h.repeated() {
+			repeated++
+		}
+		severalClients = severalClients || h.client != stuck[0].client
+	}
+	siblingServes := slices.ContainsFunc(*s.siblings, func(other *server) bool {
+		return other != s && other.far.servedAt.After(s.far.servedAt) && other.halfOpen()*outnumber <= len(stuck)
+	})
+	spreads := severalClients || s.service.Flags&lvs.Persistent == 0 && slices.Contains(spreadingSchedulers, s.service.Scheduler)
+	if siblingServes && spreads && len(stuck) >= 2 {
+		return true
+	}
+	return !s.flooded() && (repeated >= 2 || repeated == 1 && siblingServes)
+}
+
+// spreadingSchedulers send the connections of one client to different servers.
+var spreadingSchedulers = []string{"rr", "wrr", "lc", "wlc", "sed", "nq", "twos"}
+
+// unproven returns a line for each server that was neither blamed nor shown to work.
+func (f *Facts) unproven() (lines []string) {
+	const most = 10
+	for _, s := range f.servers {
+		if !s.serving() || !f.remote(s) || f.probedCause(s) != "" || f.inferredCause(s, status.Values{}) != "" || !s.history.servedAt.IsZero() {
+			continue
+		}
+		switch about := fmt.Sprintf("%v of %v: no client has connected, and ", s.to.Addr(), s.vip); {
+		case s.probed.at.IsZero() || s.probed.answers == answers{}:
+			lines = append(lines, about+"it was not probed")
+		case !s.passed():
+			lines = append(lines, about+"it does not answer probes")
+		case s.forwarding == lvs.Masquerade && s.probed.forwarded == probe.NotSent:
+			lines = append(lines, about+"no probe can test its gateway")
+		}
+	}
+	if len(lines) > most {
+		lines = append(lines[:most], fmt.Sprintf("and %d more real servers", len(lines)-most))
+	}
+	return lines
+}
+
+// name returns a server's host name, or else its address.
+func (f *Facts) name(server netip.Addr) string { return cmp.Or(f.Names[server], server.String()) }

@@ -1,0 +1,102 @@
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/probe"
+	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
+)
+
+// checkVIPs finds VIPs that no machine has, and VIPs that a machine has without being their director.
+func checkVIPs(f *Facts) (problems []status.Problem) {
+	for _, vip := range slices.SortedFunc(maps.Keys(f.vips), netip.Addr.Compare) {
+		values := status.Values{"vip": vip.String(), "address_line": netip.PrefixFrom(vip, vip.BitLen()).String()}
+		if code := f.placement(vip, values); code != "" {
+			problems = append(problems, f.describe(code, values))
+		}
+		for _, mac := range f.owners[vip] {
+			values := status.Values{"vip": vip.String(), "mac": mac.String()}
+			if code := f.rival(vip, mac, values); code != "" {
+				problems = append(problems, f.describe(code, values))
+			}
+		}
+	}
+	return problems
+}
+
+// placement returns the code for a VIP that this host should have and lacks, or has and should not; or "".
+func (f *Facts) placement(vip netip.Addr, values status.Values) status.Code {
+	state := f.vips[vip]
+	if r := state.router; r != nil && (r.State == "BACKUP" || r.State == "FAULT") && r.Base != 255 && f.Host.announces(vip) != "" {
+		values["instance"], values["state"], values["interface"] = r.Name, r.State, f.Host.announces(vip)
+		values["command"] = fmt.Sprintf("ip address flush dev %s to %s", values["interface"], values["address_line"])
+		return problem.VIPOnBackup
+	}
+	if !state.served || state.configured || f.Host.Holds(vip) || f.Host.routes[vip].local {
+		return ""
+	}
+	owners, probed := f.owners[vip]
+	values["interface"] = cmp.Or(f.Host.networkOf(vip).Interface, f.Host.routes[vip].device, "lo")
+	values["command"] = fmt.Sprintf("ip address add %s dev %s", values["address_line"], values["interface"])
+	switch {
+	case len(owners) > 0, state.routed: // another director has it, or a router sends it here
+		return ""
+	case probed, f.IPVS && !state.packets: // ip_vs sees only packets for the host's own addresses
+		return problem.VIPNotHeld
+	case !state.packets && (!f.probing || !f.Host.networkOf(vip).Prefix.IsValid()):
+		return problem.VIPUnused
+	}
+	return ""
+}
+
+// rival returns the code for another machine that answers ARP or NDP for a VIP, or "".
+func (f *Facts) rival(vip netip.Addr, mac probe.MAC, values status.Values) status.Code {
+	state := f.vips[vip]
+	for _, s := range f.servers {
+		if s.vip.Addr() == vip && s.forwarding != lvs.Masquerade && f.macs[s.to.Addr()] == mac && f.Host.Holds(vip) {
+			if state.instance != nil && f.filtersVRRP(vip, values) { // the other director is a real server too
+				break
+			}
+			f.serverValues(s.to.Addr(), values)
+			values["command"] = f.realServerCommand(s.to.Addr())
+			return problem.ServerAnswersARP
+		}
+	}
+	switch {
+	case !f.Host.Holds(vip):
+		return ""
+	case state.instance != nil && f.filtersVRRP(vip, values):
+		return problem.VRRPFiltered
+	case state.router != nil && len(state.router.Alarms) > 0: // VRRP knows, and can say more
+		return ""
+	}
+	return problem.VIPDuplicate
+}
+
+// filtersVRRP reports whether the host's firewall drops the adverts for a VIP's instance, and then adds the rule to values.
+func (f *Facts) filtersVRRP(vip netip.Addr, values status.Values) bool {
+	in := f.vips[vip].instance
+	if f.Firewall == nil {
+		return false
+	}
+	advert := firewall.Packet{Protocol: firewall.VRRP, From: vip.Next(), To: netip.AddrPortFrom(in.Multicast, 0), In: in.Interface}
+	if in.Family == lvs.IPv6 {
+		advert.From = netip.MustParseAddr("fe80::1")
+	}
+	if len(in.Peers) > 0 {
+		advert.From = in.Peers[0].Addr
+		advert.To = netip.AddrPortFrom(cmp.Or(in.Source, f.sender(in.Interface, netip.Addr{}, advert.From)), 0)
+	}
+	rule, denied := f.Firewall.Denies(advert)
+	if denied {
+		values["instance"], values["rule"], values["text"] = in.Name, rule.Name(), rule.Text
+	}
+	return denied
+}

@@ -1,0 +1,127 @@
+package doctor
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/doctor/probe"
+	"github.com/drover-lvs/drover/internal/sys/rtnl"
+)
+
+// A Host is the machine that the doctor runs on.
+type Host struct {
+	Name      string
+	Addresses []Address
+
+	links  map[string]link
+	held   map[netip.Addr]bool
+	routes map[netip.Addr]route // to VIPs and real servers; missing if there is none
+}
+
+// An Address is one of the host's own.
+type Address struct {
+	Prefix    netip.Prefix // the address, with its network's length
+	Interface string
+}
+
+type link struct {
+	probe.Link
+	arp bool // it is up, and resolves neighbours by ARP and NDP
+}
+
+// A route says how the host reaches an address.
+type route struct {
+	device          string
+	gateway, source netip.Addr
+	local           bool // the host takes the address for its own
+}
+
+// Holds reports whether the host has the address.
+func (h *Host) Holds(addr netip.Addr) bool {
+	if h.held != nil {
+		return h.held[addr]
+	}
+	return slices.ContainsFunc(h.Addresses, func(a Address) bool { return a.Prefix.Addr() == addr })
+}
+
+// announces returns the interface on which the host has an address and answers ARP or NDP for it, or "".
+func (h *Host) announces(addr netip.Addr) string {
+	for _, a := range h.Addresses {
+		if a.Prefix.Addr() == addr && h.links[a.Interface].arp {
+			return a.Interface
+		}
+	}
+	return ""
+}
+
+// networkOf returns the host's first address on a network that contains addr, or the zero value.
+func (h *Host) networkOf(addr netip.Addr) Address {
+	for _, a := range h.Addresses {
+		if !a.Prefix.IsSingleIP() && a.Prefix.Contains(addr) && h.links[a.Interface].arp {
+			return a
+		}
+	}
+	return Address{}
+}
+
+// readHost returns the links and the usable addresses of the calling thread's network namespace.
+func readHost() (Host, error) {
+	h := Host{links: map[string]link{}, held: map[netip.Addr]bool{}, routes: map[netip.Addr]route{}}
+	h.Name, _ = os.Hostname() // the texts can do without it
+	links, err := rtnl.Links()
+	if err != nil {
+		return h, fmt.Errorf("list interfaces: %w", err)
+	}
+	names := map[int]string{}
+	for _, l := range links {
+		a := l.Attrs()
+		found := link{Link: probe.Link{Index: a.Index}}
+		if len(a.HardwareAddr) == len(found.MAC) {
+			found.MAC = probe.MAC(a.HardwareAddr)
+			found.arp = a.Flags&net.FlagUp != 0 && a.RawFlags&(unix.IFF_NOARP|unix.IFF_LOOPBACK) == 0
+		}
+		names[a.Index], h.links[a.Name] = a.Name, found
+	}
+	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
+	if err != nil {
+		return h, fmt.Errorf("list addresses: %w", err)
+	}
+	for _, a := range addresses {
+		if a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 { // an answer to a probe would make DAD fail
+			bits, _ := a.Mask.Size()
+			h.Addresses = append(h.Addresses, Address{netip.PrefixFrom(addrOf(a.IP), bits), names[a.LinkIndex]})
+			h.held[addrOf(a.IP)] = true
+		}
+	}
+	return h, nil
+}
+
+// readRoutes asks the kernel for its route to each address.
+func (h *Host) readRoutes(to []netip.Addr) {
+	names := map[int]string{}
+	for name, l := range h.links {
+		names[l.Index] = name
+	}
+	slices.SortFunc(to, netip.Addr.Compare)
+	for _, addr := range slices.Compact(to) {
+		if found, err := netlink.RouteGet(addr.AsSlice()); err == nil && len(found) > 0 {
+			r := &found[0]
+			gateway := r.Gw
+			if via, ok := r.Via.(*netlink.Via); ok {
+				gateway = via.Addr
+			}
+			h.routes[addr] = route{names[r.LinkIndex], addrOf(gateway), addrOf(r.Src), r.Type == unix.RTN_LOCAL}
+		}
+	}
+}
+
+func addrOf(ip net.IP) netip.Addr {
+	a, _ := netip.AddrFromSlice(ip)
+	return a.Unmap()
+}

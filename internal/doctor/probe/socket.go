@@ -1,0 +1,92 @@
+package probe
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"golang.org/x/net/bpf"
+	"golang.org/x/sys/unix"
+)
+
+// snapLength is how many bytes of a packet we read: enough for an ICMP error that quotes a tunnelled SYN.
+const snapLength = 256
+
+const socketFlags = unix.SOCK_NONBLOCK | unix.SOCK_CLOEXEC
+
+func networkOrder(n uint16) uint16 {
+	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, n))
+}
+
+// reservePort returns a TCP socket that listens on a free port and discards all packets. So no connection of the host
+// gets that port, and the host does not answer a probe's SYN-ACK with a reset to the VIP.
+func reservePort() (fd int, port uint16, err error) {
+	var wildcard unix.Sockaddr = &unix.SockaddrInet6{}
+	if fd, err = unix.Socket(unix.AF_INET6, unix.SOCK_STREAM|socketFlags, 0); err == nil {
+		err = unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 0)
+	} else { // the kernel has no IPv6
+		wildcard = &unix.SockaddrInet4{}
+		if fd, err = unix.Socket(unix.AF_INET, unix.SOCK_STREAM|socketFlags, 0); err != nil {
+			return 0, 0, err
+		}
+	}
+	if err = errors.Join(err, attach(fd, []bpf.Instruction{bpf.RetConstant{}})); err == nil {
+		err = errors.Join(unix.Bind(fd, wildcard), unix.Listen(fd, 0))
+	}
+	bound, nameErr := unix.Getsockname(fd)
+	if err = errors.Join(err, nameErr); err != nil {
+		return 0, 0, errors.Join(err, unix.Close(fd))
+	}
+	if v4, ok := bound.(*unix.SockaddrInet4); ok {
+		return fd, uint16(v4.Port), nil
+	}
+	return fd, uint16(bound.(*unix.SockaddrInet6).Port), nil
+}
+
+// listen returns a packet socket that receives possible answers of one EtherType, on all interfaces.
+func listen(etherType, port uint16) (int, error) {
+	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|socketFlags, 0) // it receives nothing until it is bound
+	if err != nil {
+		return 0, err
+	}
+	if err = attach(fd, filter(etherType, port)); err == nil {
+		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: networkOrder(etherType)})
+	}
+	if err != nil {
+		return 0, errors.Join(err, unix.Close(fd))
+	}
+	return fd, nil
+}
+
+// filter returns a program that keeps ARP replies, ICMP, and TCP to the port.
+func filter(etherType, port uint16) []bpf.Instruction {
+	keep, drop := bpf.RetConstant{Val: snapLength}, bpf.RetConstant{}
+	if etherType == unix.ETH_P_ARP {
+		const operation, reply = 6, 2
+		return []bpf.Instruction{bpf.LoadAbsolute{Off: operation, Size: 2}, bpf.JumpIf{Val: reply, SkipFalse: 1}, keep, drop}
+	}
+	protocolAt, icmp, header := uint32(9), uint32(unix.IPPROTO_ICMP), uint32(20)
+	if etherType == unix.ETH_P_IPV6 {
+		protocolAt, icmp, header = 6, unix.IPPROTO_ICMPV6, 40
+	}
+	return []bpf.Instruction{
+		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
+		bpf.JumpIf{Val: icmp, SkipTrue: 3},
+		bpf.JumpIf{Val: unix.IPPROTO_TCP, SkipFalse: 3},
+		bpf.LoadAbsolute{Off: header + 2, Size: 2},
+		bpf.JumpIf{Val: uint32(port), SkipFalse: 1},
+		keep,
+		drop,
+	}
+}
+
+func attach(fd int, program []bpf.Instruction) error {
+	raw, err := bpf.Assemble(program)
+	if err != nil {
+		return err
+	}
+	code := make([]unix.SockFilter, len(raw))
+	for i, r := range raw {
+		code[i] = unix.SockFilter{Code: r.Op, Jt: r.Jt, Jf: r.Jf, K: r.K}
+	}
+	return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(code)), Filter: &code[0]})
+}

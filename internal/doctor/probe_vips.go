@@ -1,0 +1,67 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"net/netip"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/doctor/probe"
+)
+
+// vipQuery returns the query that finds a VIP's other owners. It reports false if they don't matter: another director
+// has the VIP, or it is routed, so that no router resolves it.
+func (f *Facts) vipQuery(vip netip.Addr) (probe.Query, bool) {
+	state, network, held := f.vips[vip], f.Host.networkOf(vip), f.Host.Holds(vip)
+	switch {
+	case state.standby, !network.Prefix.IsValid(), vip.IsLinkLocalUnicast():
+		return probe.Query{}, false
+	case held && f.Host.announces(vip) == "": // on lo, as on each of several directors behind a router
+		return probe.Query{}, false
+	case !held && (state.configured || f.Host.routes[vip].local):
+		return probe.Query{}, false
+	}
+	q := probe.Query{Link: f.Host.links[network.Interface].Link, Target: vip, Ours: held}
+	q.Sender = f.sender(network.Interface, network.Prefix.Addr(), vip)
+	if vip.Is4() {
+		q.Sender = cmp.Or(q.Sender, probe.Stranger)
+	}
+	return q, q.Sender.IsValid()
+}
+
+// proxyQuery returns a query that only a machine that answers for every address answers: it asks for our own.
+func (f *Facts) proxyQuery(q probe.Query) probe.Query {
+	control := probe.Query{Link: q.Link, Sender: probe.Stranger, Target: q.Sender, Ours: true}
+	for _, a := range f.Host.Addresses {
+		if addr := a.Prefix.Addr(); q.Target.Is6() && addr.Is6() && addr.IsLinkLocalUnicast() && f.Host.links[a.Interface].Link == q.Link {
+			control.Sender = addr
+		}
+	}
+	return control
+}
+
+// probeVIPs asks who else has the VIPs, and updates f.owners.
+func (f *Facts) probeVIPs(ctx context.Context, n network, vips []netip.Addr) {
+	var queries, controls []probe.Query
+	for _, vip := range vips {
+		if q, ok := f.vipQuery(vip); ok {
+			queries = append(queries, q)
+		}
+	}
+	ours := map[probe.MAC]bool{}
+	for _, l := range f.Host.links {
+		ours[l.MAC] = true
+	}
+	owners := n.Resolve(ctx, queries)
+	for q := range owners {
+		if owners[q] = slices.DeleteFunc(owners[q], func(m probe.MAC) bool { return ours[m] }); len(owners[q]) > 0 && q.Ours {
+			controls = append(controls, f.proxyQuery(q))
+		}
+	}
+	proxies := n.Resolve(ctx, controls)
+	for q, macs := range owners {
+		if ctx.Err() == nil {
+			f.owners[q.Target] = slices.DeleteFunc(macs, func(m probe.MAC) bool { return q.Ours && slices.Contains(proxies[f.proxyQuery(q)], m) })
+		}
+	}
+}

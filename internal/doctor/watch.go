@@ -1,0 +1,141 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/netip"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/probe"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
+)
+
+// holds says how long a problem must last before a Watch reports it, so that a change in progress raises no alarm.
+// Problems that rest on a server's probes need two failures instead.
+var holds = map[status.Code]time.Duration{
+	problem.VIPNotHeld: 3 * time.Second, problem.VIPUnused: time.Minute, problem.VIPOnBackup: 2 * time.Second,
+	problem.ServerAnswersARP: 2 * time.Second, problem.VIPDuplicate: 3 * time.Second, problem.VRRPFiltered: time.Second,
+	problem.ServerNoReturnRoute: 2 * time.Second, problem.MarkUnset: 3 * time.Second, problem.SNATIgnored: 3 * time.Second,
+	problem.TrackScriptFailing: 5 * time.Second,
+}
+
+// A Watch examines a running director again and again. It remembers what it has seen, and so needs few probes. It is
+// not safe for concurrent use.
+type Watch struct {
+	source   Source
+	readHost func() (Host, error)
+	open     func() (network, error)
+	rules    ruleCache
+
+	histories map[path]*history
+	vips      map[netip.Addr]*vipHistory
+	macs      map[netip.Addr]probe.MAC
+	syns      firstSYNs
+	since     map[[2]string]time.Time // when each current problem was first seen
+}
+
+type vipHistory struct {
+	probedAt time.Time
+	rightAt  time.Time // the last poll at which its owners were not wrong
+	owners   []probe.MAC
+	known    bool // owners is the result of a probe
+	held     bool // at the last poll
+	everHeld bool
+}
+
+// NewWatch returns a Watch of the director in this process's network namespace.
+func NewWatch(source Source) *Watch {
+	rules := ruleCache{generation: firewall.ReadGeneration, read: firewall.Read}
+	return &Watch{source: source, readHost: readHost, open: openNetwork, rules: rules}
+}
+
+// A Result is the outcome of one poll.
+type Result struct {
+	Problems []status.Problem
+	Blind    error         // why the poll has missed connections, probes or netfilter's rules; the problems stand
+	Work     time.Duration // how long it took, without waiting for answers
+}
+
+// Poll returns the current problems. Call it about once a second; it waits up to four seconds for probes.
+func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
+	began := time.Now()
+	f, err := readFacts(ctx, w.source, w.readHost)
+	if err != nil {
+		return Result{}, err
+	}
+	f.derive()
+	w.recall(f, noProbes)
+	var lookErr, probeErr error
+	w.syns, lookErr = f.look(w.source, time.Now(), w.syns)
+	f.readIncidents()
+	work := time.Since(began)
+	rulesErr := w.rules.update(ctx, f)
+	if !noProbes {
+		vips := w.dueVIPs(f)
+		probeErr = f.probe(ctx, w.open, dueServers(f), vips)
+		for _, vip := range vips {
+			h := w.vips[vip]
+			h.owners, h.known = f.owners[vip]
+			h.probedAt = f.At
+		}
+	}
+	for _, s := range f.servers {
+		if s.failures == 1 { // one lost probe proves nothing
+			unconfirmed := *s.history
+			unconfirmed.probed.answers, unconfirmed.failures = answers{}, 0
+			s.history = &unconfirmed
+		}
+	}
+	return Result{w.lasting(f.At, f.judge()), errors.Join(lookErr, probeErr, rulesErr), work}, nil
+}
+
+// recall adds what earlier polls have shown to the facts. It forgets the servers and VIPs that are gone or on standby.
+func (w *Watch) recall(f *Facts, noProbes bool) {
+	histories, vips := map[path]*history{}, map[netip.Addr]*vipHistory{}
+	f.watched = true
+	for _, s := range f.servers {
+		h := w.histories[s.path]
+		if h == nil || s.serving() && !h.inService {
+			h = &history{since: f.At, everPassed: h != nil && h.everPassed}
+		}
+		if h.inService = s.serving(); noProbes || !s.worthProbing() {
+			h.probed, h.failures = result{}, 0
+		}
+		if mac, known := w.macs[s.to.Addr()]; known {
+			f.macs[s.to.Addr()] = mac
+		}
+		if s.history = h; f.remote(s) {
+			histories[s.path] = h
+			s.countReplies(f.At)
+		}
+	}
+	for vip, state := range f.vips {
+		h, held := cmp.Or(w.vips[vip], &vipHistory{}), f.Host.Holds(vip)
+		if _, probed := f.vipQuery(vip); held != h.held || !probed || noProbes {
+			*h = vipHistory{held: held, everHeld: h.everHeld || held}
+		}
+		if h.known {
+			f.owners[vip] = h.owners
+		}
+		state.routed = state.packets && !h.everHeld
+		f.vips[vip], vips[vip] = state, h
+	}
+	w.histories, w.vips, w.macs = histories, vips, f.macs
+}
+
+// lasting sets the problems' start times, and returns those that have lasted long enough.
+func (w *Watch) lasting(now time.Time, problems []status.Problem) (kept []status.Problem) {
+	since := map[[2]string]time.Time{}
+	for _, p := range problems {
+		id := [2]string{string(p.Code), p.What}
+		since[id] = cmp.Or(w.since[id], now)
+		if p.Since = since[id]; now.Sub(p.Since) >= holds[p.Code] {
+			kept = append(kept, p)
+		}
+	}
+	w.since = since
+	return kept
+}

@@ -1,0 +1,67 @@
+package doctor
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// The limits of a Watch's probes.
+const (
+	probesPerPoll   = 32               // servers, and as many VIPs
+	routineInterval = 30 * time.Second // for a server without a sign of trouble
+	suspectInterval = 4 * time.Second  // for one that has failed or has stuck handshakes, and for each VIP
+)
+
+func (s *server) failsCheck() bool {
+	return s.health != nil && !s.health.Standby && slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return c.Failures > 0 })
+}
+
+// worthProbing reports whether a server gets connections, or is down for a reason that a probe may find.
+func (s *server) worthProbing() bool {
+	return s.serving() || s.health != nil && !s.health.Alive && !s.health.Standby && s.forwarding != lvs.Masquerade
+}
+
+// dueServers returns the servers whose next probe is due, those in doubt first.
+func dueServers(f *Facts) []*server {
+	var urgent, routine []*server
+	for _, s := range f.servers {
+		age, stuck := f.At.Sub(s.probed.at), f.stuck(s)
+		switch {
+		case !f.remote(s), !s.worthProbing():
+		case s.failsCheck() && s.failures == 0 && age >= suspectInterval:
+			urgent = append(urgent, s)
+		case s.failures == 1, age >= suspectInterval && (s.failures > 0 || len(stuck) > 0):
+			urgent = append(urgent, s)
+		case len(stuck) > 0 && !s.probedAfter(stuck):
+			urgent = append(urgent, s)
+		case age >= routineInterval:
+			routine = append(routine, s)
+		}
+	}
+	for _, list := range [][]*server{urgent, routine} {
+		slices.SortStableFunc(list, func(a, b *server) int { return a.probed.at.Compare(b.probed.at) })
+	}
+	due := append(urgent, routine...)
+	return due[:min(len(due), probesPerPoll)]
+}
+
+// dueVIPs returns the VIPs whose next probe is due. A VIP with the wrong owners is due at each poll until that is reported.
+func (w *Watch) dueVIPs(f *Facts) []netip.Addr {
+	due := slices.DeleteFunc(slices.Collect(maps.Keys(w.vips)), func(vip netip.Addr) bool {
+		h := w.vips[vip]
+		_, probed := f.vipQuery(vip)
+		wrong := h.known && h.held == (len(h.owners) > 0)
+		if !wrong {
+			h.rightAt = f.At
+		}
+		return !probed || f.At.Sub(h.probedAt) < suspectInterval && (!wrong || f.At.Sub(h.rightAt) > suspectInterval)
+	})
+	slices.SortFunc(due, func(a, b netip.Addr) int { return cmp.Or(w.vips[a].probedAt.Compare(w.vips[b].probedAt), a.Compare(b)) })
+	return due[:min(len(due), probesPerPoll)]
+}

@@ -1,0 +1,48 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
+)
+
+const (
+	rulesInterval  = 3 * time.Second // the least time between two comparisons of netfilter with the services
+	legacyInterval = time.Minute     // between two reads of iptables-legacy, which signals no changes
+	rulesShare     = 50              // a comparison is followed by a pause of this many times its duration
+)
+
+// A ruleCache keeps netfilter's rules for a Watch, because reading them runs several programs.
+type ruleCache struct {
+	generation func() firewall.Generation
+	read       func(context.Context) (*firewall.Ruleset, error)
+
+	seen         firewall.Generation
+	readAt, next time.Time
+	ruleset      *firewall.Ruleset
+	bypassed     []status.Problem
+	err          error
+}
+
+// update gives the facts the rules and the problems that follow from them. It returns the error of the last read.
+func (c *ruleCache) update(ctx context.Context, f *Facts) error {
+	if began := time.Now(); began.After(c.next) {
+		switch g := c.generation(); {
+		case g.Empty:
+			c.seen, c.ruleset, c.err = g, nil, nil
+		case g != c.seen || c.readAt.IsZero() || (g.Legacy || c.err != nil) && began.Sub(c.readAt) > legacyInterval:
+			c.seen, c.readAt = g, began
+			if c.ruleset, c.err = c.read(ctx); c.err != nil {
+				c.err = fmt.Errorf("read netfilter's rules: %w", c.err)
+			}
+		}
+		f.Firewall = c.ruleset
+		c.bypassed = Bypassed(f)
+		c.next = began.Add(min(max(rulesInterval, rulesShare*time.Since(began)), 5*time.Minute))
+	}
+	f.Firewall, f.bypassed = c.ruleset, c.bypassed
+	return c.err
+}

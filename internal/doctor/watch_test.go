@@ -1,0 +1,183 @@
+package doctor
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/probe"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+func dr() *site         { return newSite(lvs.DirectRoute, "192.0.2.") }
+func tun() *site        { return newSite(lvs.Tunnel, "198.51.100.") }
+func nat() *site        { return newSite(lvs.Masquerade, "198.51.100.") }
+func oneNetwork() *site { return newSite(lvs.Masquerade, "192.0.2.") }
+
+// Each of these sends one second's traffic.
+func idle(*site) {}
+
+func from(client netip.Addr) func(*site) {
+	return func(s *site) {
+		for range 3 {
+			s.connect(client, false)
+		}
+	}
+}
+
+func flood(rate int) func(*site) {
+	return func(s *site) {
+		for i := range rate {
+			s.connect(netip.AddrFrom4([4]byte{203, 0, 113, byte(i)}), true)
+		}
+	}
+}
+
+func dropVIP(s *site) { s.host.Addresses = s.host.Addresses[:2] }
+
+// run polls as the director does, and returns every problem that was reported, as "code address".
+func run(t *testing.T, w *Watch, s *site, traffic func(*site), d time.Duration, noProbes bool) (seen, last []string) {
+	t.Helper()
+	for end, next := time.Now().Add(d), time.Now(); time.Now().Before(end); {
+		for ; !next.After(time.Now()); next = next.Add(time.Second) {
+			traffic(s)
+		}
+		time.Sleep(10 * time.Millisecond)
+		began := time.Now()
+		result, err := w.Poll(t.Context(), noProbes)
+		if err != nil || result.Blind != nil {
+			t.Fatal(err, result.Blind)
+		}
+		if time.Now().After(end) {
+			break
+		}
+		last = nil
+		for _, p := range result.Problems {
+			last = append(last, strings.TrimSpace(string(p.Code)+" "+p.Values["address"]))
+		}
+		seen = append(seen, last...)
+		time.Sleep(time.Second - time.Since(began))
+	}
+	slices.Sort(seen)
+	return slices.Compact(seen), last
+}
+
+// TestWatchNamesTheCause: within 10 s a Watch names the cause of a new fault, and nothing else.
+func TestWatchNamesTheCause(t *testing.T) {
+	clients := from(farAway)
+	second := func(edit func(*machine)) func(*site) { return func(s *site) { edit(s.machines[1]) } }
+	noRouteBack := second(func(m *machine) { m.noRouteBack = true })
+	lacksVIP := second(func(m *machine) { m.lacksVIP = true })
+	for _, row := range []struct {
+		name    string
+		site    func() *site
+		fault   func(*site)
+		traffic func(*site)
+		want    string
+	}{
+		{"no VIP", dr, lacksVIP, clients, "server_lacks_vip 192.0.2.12"},
+		{"no VIP in a flood", dr, lacksVIP, flood(50), "server_lacks_vip 192.0.2.12"},
+		{"ARP", dr, second(func(m *machine) { m.answersARP = true }), idle, "server_answers_arp 192.0.2.12"},
+		{"netmask", dr, second(func(m *machine) { m.wideMask, m.noRouteBack = true, true }), clients, "server_vip_netmask 192.0.2.12"},
+		{"listens on its own address", dr, second(func(m *machine) { m.ownAddressOnly = true }), clients, "server_not_listening 192.0.2.12"},
+		{"off, without a check", dr, second(func(m *machine) { m.off = true }), clients, "server_unreachable 192.0.2.12"},
+		{"no route back", dr, noRouteBack, clients, "server_no_return_route 192.0.2.12"},
+		{"gateway", nat, noRouteBack, clients, "nat_gateway 198.51.100.12"},
+		{"gateway with one network", oneNetwork, noRouteBack, clients, "nat_gateway 192.0.2.12"},
+		{"client beside the servers", nat, idle, from(netip.MustParseAddr("198.51.100.50")), "nat_client_on_server_network"},
+		{"client on the director", dr, idle, from(vip.Addr()), "client_on_director"},
+		{"no tunnel end", tun, second(func(m *machine) { m.noTunnel = true }), clients, "tunnel_no_end 198.51.100.12"},
+		{"silent tunnel", tun, lacksVIP, clients, "tunnel_silent 198.51.100.12"},
+		{"VIP removed", dr, dropVIP, idle, "vip_not_held"},
+		{"second owner", dr, func(s *site) { s.others = []probe.MAC{{2, 5: 99}} }, idle, "vip_duplicate"},
+		{"behind a router", dr, func(s *site) {
+			s.machines[1].off, s.host.routes[s.machines[1].addr] = true, route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
+		}, clients, "server_behind_router 192.0.2.12"},
+		{"new UDP service", dr, func(s *site) { s.Services[0].Protocol = lvs.UDP; lacksVIP(s) }, idle, "server_lacks_vip 192.0.2.12"},
+		{"mark without a rule", dr, func(s *site) { s.Services[0].ServiceKey = lvs.ServiceKey{Mark: 1, Family: lvs.IPv4} }, idle, "mark_unset"},
+		{"failing script", dr, func(s *site) {
+			s.Routers = []status.RouterStatus{{Name: "VI_1", State: "MASTER", FailingScripts: []status.FailingScript{{Name: "app", Weight: -20}}}}
+		}, idle, "track_script_failing"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := row.site()
+				w := s.watch()
+				before, _ := run(t, w, s, clients, 7*time.Second, false)
+				row.fault(s)
+				seen, last := run(t, w, s, row.traffic, 10*time.Second, false)
+				if diff := cmp.Diff([][]string{nil, {row.want}, {row.want}}, [][]string{before, seen, last}); diff != "" {
+					t.Errorf("before, during and at the end (-want +got):\n%s", diff)
+				}
+			})
+		})
+	}
+}
+
+// TestWatchRaisesNoFalseAlarm runs sound sites that look like broken ones.
+func TestWatchRaisesNoFalseAlarm(t *testing.T) {
+	both := func(s *site) { flood(15)(s); s.connect(farAway, false) }
+	broken := func(s *site) { s.machines[1].lacksVIP = true }
+	for _, row := range []struct {
+		name    string
+		site    func() *site
+		setUp   func(*site)
+		traffic func(*site)
+	}{
+		{"flood", dr, idle, flood(15)},
+		{"slow flood", dr, idle, flood(1)},
+		{"flood and few clients", dr, idle, both},
+		{"flood of NAT", oneNetwork, idle, flood(15)},
+		{"flood of tunnels", tun, idle, both},
+		{"server firewalls the director", dr, func(s *site) { s.machines[1].ignoresDirector = true }, from(farAway)},
+		{"proxy ARP", dr, func(s *site) { s.proxy = true }, idle},
+		{"standby", dr, func(s *site) { dropVIP(s); broken(s); s.Standby = []netip.Addr{vip.Addr()} }, idle},
+		{"another director has the VIP", dr, func(s *site) { dropVIP(s); s.others = []probe.MAC{{2, 5: 99}} }, idle},
+		{"routed VIP", dr, func(s *site) { dropVIP(s); s.Services[0].Stats.InPkts = 1 }, from(farAway)},
+		{"VIP on lo of several directors", dr, func(s *site) { s.host.Addresses[2].Interface, s.others = "lo", []probe.MAC{{2, 5: 99}} }, idle},
+		{"weight 0", dr, func(s *site) { broken(s); s.Services[0].Destinations[1].Weight = 0 }, idle},
+		{"the director is the server", dr, func(s *site) {
+			broken(s)
+			s.host.Addresses = append(s.host.Addresses, Address{netip.PrefixFrom(s.machines[1].addr, 24), "eth0"})
+		}, idle},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := row.site()
+				row.setUp(s)
+				w := s.watch()
+				during, _ := run(t, w, s, row.traffic, 35*time.Second, false)
+				if after, _ := run(t, w, s, idle, 65*time.Second, false); len(during)+len(after) > 0 {
+					t.Errorf("reported %q, and after the traffic %q", during, after)
+				}
+			})
+		})
+	}
+}
+
+func TestWatchProbes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		w := s.watch()
+		if run(t, w, s, from(farAway), 59*time.Second, false); s.syns != 2*2*3 {
+			t.Errorf("%d SYNs in a minute, want two for each server every 30 s", s.syns)
+		}
+		s.machines[1].lacksVIP, s.syns = true, 0
+		_, last := run(t, w, s, from(farAway), 10*time.Second, true)
+		if diff := cmp.Diff([]string{"handshakes_stuck 192.0.2.12"}, last); diff != "" || s.syns > 0 {
+			t.Errorf("with no_probes: %d SYNs, and (-want +got):\n%s", s.syns, diff)
+		}
+		run(t, w, s, from(farAway), 10*time.Second, false)
+		s.machines[1].lacksVIP = false
+		seen, last := run(t, w, s, idle, 10*time.Second, false)
+		if diff := cmp.Diff([][]string{{"server_lacks_vip 192.0.2.12"}, nil}, [][]string{seen, last}); diff != "" {
+			t.Errorf("after the repair (-want +got):\n%s", diff)
+		}
+	})
+}
