@@ -101,6 +101,7 @@ var layers = []layer{
 	{"proxy/model", []string{"net/checker", "config"}},
 	{"proxy/route", []string{"config", "proxy/model"}},
 	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/keyword", "proxy/model", "proxy/route"}},
+	{"proxy/explain", []string{"config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/cache", []string{"proxy/model", "proxy/route"}},
 	{"proxy/upstream", []string{"sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
 	{"proxy/http1", nil},

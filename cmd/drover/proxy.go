@@ -11,6 +11,10 @@ import (
 // proxyCommands lists the subcommands of `drover proxy`.
 func proxyCommands(env *environment) []*cobra.Command {
 	return []*cobra.Command{
+		newProxyCheck(env),
+		newProxyExplain(env),
+		newProxyKeywords(env),
+		newProxyPurge(env),
 		newProxyReload(env),
 		newProxyStatus(env),
 		newProxyUpgrade(env),

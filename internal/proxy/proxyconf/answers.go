@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // answerRows say who answers a request. A block has at most one of them.
@@ -35,7 +36,7 @@ var filesTable = strict(keyword.Table[model.Files]{
 func (b *block) claimAnswer(l *line) error {
 	s := l.Statement()
 	if other := b.answer; other != nil && (other.Keyword() != s.Keyword() || s.Keyword() == "redirect" && !s.Conditional) {
-		return fmt.Errorf("%s at %s already answers these requests: remove one of them", other.Keyword(), place(other.At, s.At))
+		return fmt.Errorf("%s at %s already answers these requests: remove one of them", other.Keyword(), route.Place(other.At, s.At))
 	}
 	b.answer = s
 	return nil

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // A pool is a pool block that is being read.
@@ -35,7 +35,7 @@ func readPool(f *file, l *line) error {
 	}
 	at := l.Statement().At
 	if other, ok := f.pools[name]; ok {
-		return fmt.Errorf("%s is already defined at %s", name, place(other, at))
+		return fmt.Errorf("%s is already defined at %s", name, route.Place(other, at))
 	}
 	if f.pools[name] = at; !l.Statement().HasBlock {
 		return errNoBlock
@@ -53,14 +53,6 @@ func readPool(f *file, l *line) error {
 
 func isPoolName(name string) bool {
 	return strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789._-:") == ""
-}
-
-// place names a position for a message about the line at from.
-func place(at, from config.Position) string {
-	if at.File == from.File {
-		return fmt.Sprint("line ", at.Line)
-	}
-	return fmt.Sprintf("%s:%d", at.File, at.Line)
 }
 
 // finish applies the settings that depend on each other.

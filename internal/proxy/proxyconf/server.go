@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // The keywords that the director's code reads.
@@ -76,7 +77,7 @@ func readServer(p *pool, l *line) error {
 		return err
 	}
 	if i := slices.IndexFunc(p.servers, func(s *server) bool { return s.Host == found.Host && s.Port == found.Port }); i >= 0 {
-		return fmt.Errorf("it is already defined at %s", place(p.servers[i].At, found.At))
+		return fmt.Errorf("it is already defined at %s", route.Place(p.servers[i].At, found.At))
 	}
 	s := &server{Server: found}
 	p.servers = append(p.servers, s)

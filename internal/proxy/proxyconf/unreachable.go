@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // mostCompared is how many earlier rules each rule is compared with, so that a huge site still loads quickly.
@@ -24,7 +25,7 @@ func (f *file) warnOfUnreachable(s *model.Site) {
 		}
 		for j := range min(i, mostCompared) {
 			if earlier := &s.Rules[j]; shadows(earlier, r) {
-				f.warnf(r.At, keywordOf(r), "the block at %s matches all its requests first, so only its guards apply: move it up", place(earlier.At, r.At))
+				f.warnf(r.At, keywordOf(r), "the block at %s matches all its requests first, so only its guards apply: move it up", route.Place(earlier.At, r.At))
 				break
 			}
 		}

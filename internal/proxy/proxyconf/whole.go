@@ -72,7 +72,7 @@ func (f *file) checkListeners() {
 				first = &use{Listener: l, at: s.At}
 				byAddress[l.Address], all = first, append(all, first)
 			} else if !reflect.DeepEqual(first.Listener, l) {
-				f.errorf(s.At, "site", "listen %s: tls and accept_proxy must be as in the site at %s", l.Address, place(first.at, s.At))
+				f.errorf(s.At, "site", "listen %s: tls and accept_proxy must be as in the site at %s", l.Address, route.Place(first.at, s.At))
 			}
 			first.certificate = first.certificate || len(s.Certificates) > 0
 		}
@@ -83,7 +83,7 @@ func (f *file) checkListeners() {
 		}
 		host, port, _ := net.SplitHostPort(u.Address)
 		if wide := byAddress[":"+port]; wide != nil && host != "" && port != "0" {
-			f.errorf(u.at, "site", "listen %s: the site at %s has this port on all addresses: write both alike", u.Address, place(wide.at, u.at))
+			f.errorf(u.at, "site", "listen %s: the site at %s has this port on all addresses: write both alike", u.Address, route.Place(wide.at, u.at))
 		}
 	}
 }

@@ -120,4 +120,10 @@ func NetworkWords(networks []netip.Prefix) (words []string) {
 	return words
 }
 
-func place(at config.Position) string { return fmt.Sprintf("%s:%d", at.File, at.Line) }
+// Place names a position for a message about the line at from.
+func Place(at, from config.Position) string {
+	if at.File == from.File {
+		return fmt.Sprint("line ", at.Line)
+	}
+	return fmt.Sprintf("%s:%d", at.File, at.Line)
+}

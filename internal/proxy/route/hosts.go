@@ -76,7 +76,7 @@ func (t *Table) addHosts(s *Site) error {
 				return err
 			}
 			if other != nil && other != s {
-				return fmt.Errorf("%s on %s already belongs to the site at %s", name, l.Address, place(other.At))
+				return fmt.Errorf("%s on %s already belongs to the site at %s", name, l.Address, Place(other.At, s.At))
 			}
 		}
 	}

@@ -1,0 +1,83 @@
+package main
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/proxy"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+)
+
+func newProxyCheck(env *environment) *cobra.Command {
+	var file, id string
+	var strict, asJSON bool
+	cmd := &cobra.Command{
+		Use:   "check [FILE]",
+		Short: "Check the proxy's configuration for errors",
+		Long: `Check the proxy, pool and site blocks of a file, and read the certificates and
+pages that they name. Each problem is printed as FILE:LINE: KEYWORD: REASON. It
+opens no port, and contacts no server.
+
+Exit status, as with "drover config check": 0 if the proxy accepts the file, 4
+if it can't be read, 5 for any error, and with --strict for any warning.`,
+		Args: fileArgument,
+		RunE: func(*cobra.Command, []string) error { return checkProxy(env, file, id, strict, asJSON) },
+	}
+	configFlags(cmd, &file, &id)
+	cmd.Flags().BoolVar(&strict, "strict", false, "warnings also change the exit status")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
+}
+
+func checkProxy(env *environment, file, id string, strict, asJSON bool) error {
+	c, findings, invalid := proxyconf.Load(file, config.Options{ID: id})
+	if invalid != nil && !errors.Is(invalid, proxyconf.ErrInvalid) {
+		return &exitError{config.StatusUnreadable, invalid}
+	}
+	if c != nil {
+		if invalid = proxy.CheckFiles(c); invalid != nil {
+			findings = append(findings, config.Finding{At: config.Position{File: file, Line: 1}, Severity: config.Error, Reason: invalid.Error()})
+		}
+	}
+	var err error
+	if asJSON {
+		err = writeJSON(env.stdout, api.Findings(findings))
+	} else {
+		err = drawProxyFindings(newPrinter(env), file, c, findings)
+	}
+	if err == nil && (invalid != nil || strict && len(findings) > 0) {
+		return &exitError{status: config.StatusFindings}
+	}
+	return err
+}
+
+// drawProxyFindings prints the findings and a summary. c is nil if the file has errors.
+func drawProxyFindings(p *printer, file string, c *model.Config, findings []config.Finding) error {
+	counts := map[config.Severity]int{}
+	for _, f := range findings {
+		counts[f.Severity]++
+	}
+	for _, f := range config.Shown(findings) {
+		if err := p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f); err != nil {
+			return err
+		}
+	}
+	content := ""
+	if c != nil {
+		content = plural(len(c.Sites), "site") + ", " + plural(len(c.Pools), "pool") + "; "
+	}
+	return p.printf("%s: %s%s, %s\n", file, content, plural(counts[config.Error], "error"), plural(counts[config.Warning], "warning"))
+}
+
+func newProxyKeywords(env *environment) *cobra.Command {
+	return &cobra.Command{
+		Use:   "keywords",
+		Short: "List the keywords of the proxy's configuration",
+		Args:  noArgs,
+		RunE:  func(*cobra.Command, []string) error { return proxyconf.WriteKeywords(env.stdout) },
+	}
+}

@@ -1,0 +1,184 @@
+// Package explain reports what the proxy would do with a request, and which lines of the configuration decide that.
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// A Report says how a request is answered.
+type Report struct {
+	Listener string `json:"listener"`
+	Site     *Block `json:"site,omitempty"` // its Match is the name that matched
+	Path     string `json:"path,omitempty"` // as the rules see it
+	// Rules are the blocks that were tried. Only the last can have matched; if none has, the site's actions apply.
+	Rules   []Rule   `json:"rules"`
+	Guards  []Guard  `json:"guards"`
+	Actions []string `json:"actions"` // as lines of the file
+
+	Result     string   `json:"result"`           // in words
+	Status     int      `json:"status,omitempty"` // if the proxy answers by itself, and the status is certain
+	Location   string   `json:"location,omitempty"`
+	Pool       string   `json:"pool,omitempty"`
+	Servers    []string `json:"servers,omitempty"`
+	ServerPath string   `json:"server_path,omitempty"`
+	// NeedsClient is true if the result depends on the client's address, and the request has none.
+	NeedsClient bool `json:"needs_client,omitempty"`
+}
+
+// A Block is a block of the configuration.
+type Block struct {
+	File  string `json:"file"`
+	Line  int    `json:"line"`
+	Match string `json:"match"`
+}
+
+// A Rule is a block that was tried for the actions.
+type Rule struct {
+	Block
+	Matches bool   `json:"matches"`
+	Failed  string `json:"failed,omitempty"` // the condition that does not hold
+}
+
+// A Guard is a block whose guards apply.
+type Guard struct {
+	Block
+	Guards  []string `json:"guards"`
+	Refuses bool     `json:"refuses"`
+	Covers  string   `json:"covers,omitempty"` // the path that it covers, if the block does not match as it is written
+}
+
+func block(at config.Position, match string) Block { return Block{at.File, at.Line, match} }
+
+// Request explains a request. If it names no listener, its scheme and port choose one. It returns an error if none fits.
+func Request(c *model.Config, r route.Request) (*Report, error) {
+	table, err := route.Compile(c)
+	if err != nil {
+		return nil, err
+	}
+	if r.Listener, err = chooseListener(c, table, &r); err != nil {
+		return nil, err
+	}
+	report := &Report{Listener: r.Listener, Rules: []Rule{}, Guards: []Guard{}, Actions: []string{}}
+	e := table.Explain(&r)
+	if e.Site == nil {
+		report.answer(http.StatusNotFound, "no site on this address has the host "+route.HostName(r.Host))
+		return report, nil
+	}
+	report.Site, report.Path = new(block(e.Site.At, e.Host)), e.Path
+	report.addSteps(&e, r.Client.IsValid())
+	switch {
+	case e.BadPath:
+		report.answer(http.StatusBadRequest, "the path is malformed, or leaves the prefix of replace_prefix")
+	case e.Forbidden && r.Client.IsValid(), slices.ContainsFunc(report.Guards, func(g Guard) bool { return g.Refuses }):
+		report.answer(http.StatusForbidden, "a guard refuses the client")
+		report.NeedsClient = false
+	default:
+		report.addActions(c, &e, &r)
+	}
+	return report, nil
+}
+
+func (p *Report) answer(status int, reason string) {
+	p.Status, p.Result = status, fmt.Sprintf("%d %s: %s", status, http.StatusText(status), reason)
+}
+
+func (p *Report) addSteps(e *route.Explanation, hasClient bool) {
+	bySource := func(r model.Rule) bool {
+		return slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Source })
+	}
+	p.NeedsClient = !hasClient && slices.ContainsFunc(e.Site.Rules, bySource)
+	for _, step := range e.Rules {
+		rule := Rule{Block: block(step.Rule.At, route.Describe(step.Rule.When)), Matches: step.Failed == nil}
+		if step.Failed != nil {
+			rule.Failed = route.Describe([]model.Condition{*step.Failed})
+		}
+		p.Rules = append(p.Rules, rule)
+	}
+	for _, step := range e.Guards {
+		g := Guard{Block: block(step.At, "site"), Guards: proxyconf.DescribeGuards(step.Guards), Refuses: step.Refuses, Covers: step.Reading}
+		if step.Rule != nil {
+			g.Match = route.Describe(step.Rule.When)
+		}
+		if !hasClient {
+			g.Refuses = slices.Contains(g.Guards, "deny all") && (step.Rule == nil || !bySource(*step.Rule))
+			p.NeedsClient = p.NeedsClient || len(step.Guards.Allow)+len(step.Guards.Deny) > 0
+		}
+		p.Guards = append(p.Guards, g)
+	}
+}
+
+func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Request) {
+	a := e.Actions
+	if !e.Canonical {
+		p.Actions = append(p.Actions, proxyconf.DescribeActions(&a.Actions)...)
+	}
+	switch {
+	case a.Redirect != nil:
+		p.Location = a.RedirectTo.Expand(r)
+		p.answer(a.Redirect.Status, "to "+p.Location)
+	case a.Answer != nil:
+		p.answer(a.Answer.Status, "a fixed response")
+	case a.Files != nil:
+		p.Result = "the file " + strings.TrimSuffix(a.Files.Root, "/") + e.Path
+	case a.Pool == "":
+		p.answer(http.StatusNotFound, "no pool, redirect, status or files applies")
+	default:
+		p.Pool, p.ServerPath = a.Pool, a.ServerPath(r)
+		p.Result = "pool " + p.Pool + " gets " + p.ServerPath
+		for i := range c.Pools {
+			for _, s := range c.Pools[i].Servers {
+				if c.Pools[i].Name == p.Pool {
+					p.Servers = append(p.Servers, net.JoinHostPort(s.Host, fmt.Sprint(s.Port)))
+				}
+			}
+		}
+	}
+}
+
+// chooseListener returns the address that a request arrives at. A URL without a port may also mean another port with its
+// scheme, because a director in front may change the port.
+func chooseListener(c *model.Config, table *route.Table, r *route.Request) (string, error) {
+	_, typed, _ := net.SplitHostPort(r.Host)
+	var all []string
+	best, bestScore := "", 0
+	for i := range c.Sites {
+		for _, l := range c.Sites[i].Listen {
+			if slices.Contains(all, l.Address) {
+				continue
+			}
+			all = append(all, l.Address)
+			if r.Listener == l.Address || ":"+r.Listener == l.Address {
+				return l.Address, nil
+			}
+			host, port, _ := net.SplitHostPort(l.Address)
+			if r.Listener != "" || l.TLS != (r.Scheme == "https") || typed != "" && typed != port {
+				continue
+			}
+			score := 0
+			for _, better := range []bool{port == cmp.Or(typed, usualPorts[r.Scheme]), host == route.HostName(r.Host), table.Site(l.Address, r.Host) != nil, true} {
+				if score *= 2; better {
+					score++
+				}
+			}
+			if score > bestScore {
+				best, bestScore = l.Address, score
+			}
+		}
+	}
+	if best == "" {
+		return "", fmt.Errorf("no site listens for %s: choose with --listen from %s", cmp.Or(r.Listener, r.Scheme+"://"+r.Host), strings.Join(all, " "))
+	}
+	return best, nil
+}
+
+var usualPorts = map[string]string{"http": "80", "https": "443"}
