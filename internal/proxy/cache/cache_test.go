@@ -170,6 +170,17 @@ func TestWhoSharesAResponse(t *testing.T) {
 	}
 }
 
+func TestStatuses(t *testing.T) {
+	for status, want := range map[int]string{404: "hit", 301: "hit", 400: "miss", 403: "miss", 206: "miss", 410: "miss"} {
+		run(t, fmt.Sprint(status), func(r *rig) {
+			r.actions.ErrorPages = []model.ErrorPage{{Statuses: []int{410}, Intercept: true}}
+			r.server = func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }
+			r.fetch(page, "")
+			r.expect("", fmt.Sprint(want, " ", status, " "))
+		})
+	}
+}
+
 func TestKeys(t *testing.T) {
 	run(t, "each part", func(r *rig) {
 		for _, url := range []string{page, page + "?a", "https://a.example/page", "http://b.example/page", "http://a.example:81/page", "http://a.example//page"} {

@@ -94,8 +94,9 @@ func audienceOf(d directives, lifetime time.Duration) identity {
 // storable applies the rules of RFC 9111, Section 3, that do not depend on the request or the lifetime.
 func storable(status int, h http.Header, d directives) bool {
 	switch status {
-	case http.StatusPartialContent, http.StatusNotModified, http.StatusUnauthorized, http.StatusPreconditionFailed,
-		http.StatusRequestedRangeNotSatisfiable, http.StatusTooManyRequests: // these answer one request
+	case http.StatusPartialContent, http.StatusNotModified, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden,
+		http.StatusPreconditionFailed, http.StatusRequestedRangeNotSatisfiable, http.StatusTooManyRequests,
+		http.StatusRequestHeaderFieldsTooLarge: // these answer one request, and must not lock out others
 		return false
 	}
 	return !d.noStore && !d.private && (!d.mustUnderstand || http.StatusText(status) != "") &&

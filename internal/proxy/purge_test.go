@@ -1,0 +1,22 @@
+package proxy
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/proxy/cache"
+)
+
+func TestPurge(t *testing.T) {
+	a, b, listen := addressOf(backend(t, "a")), addressOf(backend(t, "b")), freePort(t)
+	f := start(t, site(listen+"\ncache 1h", a))
+	expect(t, "a miss", once(listen, plainGet), "a")
+	f.reload(site(listen+"\ncache 1h", b))
+	expect(t, "a hit after a reload", once(listen, plainGet), "a")
+	if _, err := f.api.Purge(t.Context(), cache.Filter{URL: "/x"}); err == nil || !strings.Contains(err.Error(), "expected a URL") {
+		t.Errorf("a path without a host: got %v", err)
+	}
+	expect(t, "another site", must(f.api.Purge(t.Context(), cache.Filter{Site: "other.example"})), Purged{})
+	expect(t, "its site", must(f.api.Purge(t.Context(), cache.Filter{Site: "*"})), Purged{1})
+	expect(t, "after the purge", once(listen, plainGet), "b")
+}
