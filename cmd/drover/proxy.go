@@ -27,6 +27,7 @@ type proxyFlags struct {
 	listen                string
 	to                    []string
 	console, detail       bool
+	checksOnly            bool
 	drain, stop           time.Duration
 }
 
@@ -55,7 +56,7 @@ a configuration that can't be used.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flags().Changed("use-file") && (f.listen != "" || f.to != nil) {
+			if (cmd.Flags().Changed("use-file") || f.checksOnly) && (f.listen != "" || f.to != nil) {
 				return usageError("expected either -f FILE, or --listen with --to")
 			}
 			return runProxy(cmd.Context(), env, &f)
@@ -66,6 +67,7 @@ a configuration that can't be used.`,
 	flags.StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @ID")
 	flags.StringVar(&f.listen, "listen", "", "serve at `[HOST:]PORT`, without a file")
 	flags.StringSliceVar(&f.to, "to", nil, "the servers for --listen: `HOST:PORT,...`")
+	flags.BoolVar(&f.checksOnly, "checks-only", false, "serve no site: only check the servers, and answer HAProxy at agent_check")
 	flags.StringVar(&f.name, "name", "", "name by which commands find this proxy (default: from its file or address)")
 	flags.StringVar(&f.state, "state", "", "`FOLDER` for overrides and the audit (default: below $STATE_DIRECTORY, /var/lib/drover or ~/.local/state)")
 	flags.Var(units.Duration(&f.drain, time.Hour), "drain-timeout", "how long requests and WebSockets may go on after an upgrade")

@@ -92,7 +92,7 @@ func proxyOptions(f *proxyFlags, log *slog.Logger) (o proxy.Options, err error) 
 			return o, err
 		}
 		o.Name = proxy.NameFor(strings.TrimSuffix(filepath.Base(o.File), ".conf"), o.File+" "+f.id)
-		o.Load = func() (*model.Config, error) { return loadProxy(o.File, f.id, log) }
+		o.Load = func() (*model.Config, error) { return loadProxy(o.File, f, log) }
 	}
 	o.Name = cmp.Or(f.name, o.Name)
 	if err := proxy.CheckName(o.Name); err != nil {
@@ -111,10 +111,15 @@ func proxyOptions(f *proxyFlags, log *slog.Logger) (o proxy.Options, err error) 
 	return o, err
 }
 
-func loadProxy(file, id string, log *slog.Logger) (*model.Config, error) {
-	c, warnings, err := proxyconf.Load(file, config.Options{ID: id})
+func loadProxy(file string, f *proxyFlags, log *slog.Logger) (*model.Config, error) {
+	c, warnings, err := proxyconf.Load(file, config.Options{ID: f.id})
 	if err != nil {
 		return nil, err
+	}
+	if f.checksOnly {
+		if c.Sites = nil; c.AgentCheck == "" {
+			return nil, fmt.Errorf("%s: --checks-only expects agent_check HOST:PORT in the block proxy", file)
+		}
 	}
 	for _, w := range warnings {
 		log.Warn(w.String())

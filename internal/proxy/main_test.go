@@ -229,7 +229,7 @@ func once(address, request string) string {
 	return c.send(request)
 }
 
-// A load is four clients that keep their connections, and two that don't.
+// A load is four clients that keep their connections, two that don't, and one that speaks HTTP/2.
 type load struct {
 	t       *testing.T
 	answers atomic.Int64
@@ -246,7 +246,22 @@ func startLoad(t *testing.T, address string) *load {
 			}
 		})
 	}
+	l.clients.Go(func() { l.http2(address) })
 	return l
+}
+
+func (l *load) http2(address string) {
+	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	defer transport.CloseIdleConnections()
+	for !l.stopped.Load() {
+		r, err := transport.RoundTrip(must(http.NewRequest("GET", "http://"+address, nil)))
+		if err != nil || r.StatusCode != http.StatusOK {
+			l.t.Errorf("an HTTP/2 request has failed: %v, %v", r, err)
+			return
+		}
+		r.Body.Close()
+	}
 }
 
 func (l *load) connection(address string, keep bool) bool {

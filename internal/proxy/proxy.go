@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
@@ -130,6 +132,13 @@ func (p *Proxy) start() (err error) {
 		}
 	}
 	p.restoreOverrides()
+	if p.options.Predecessor != nil && len(c.Access) == 0 { // the socket may have the ACL of an earlier file
+		defer func() {
+			if err == nil {
+				_ = unix.Removexattr(p.options.Socket, "system.posix_acl_access")
+			}
+		}()
+	}
 	if err := p.apply(c); err != nil {
 		return err
 	}

@@ -26,10 +26,10 @@ const (
 
 // proxyStarts follows the advice about a file that only root can read.
 func proxyStarts(t *testing.T, m *machine) {
-	m.write("/etc/drover/proxy.conf", proxySite)
-	m.write("/etc/default/drover-proxy", `PROXY_ARGS="-f /etc/drover/proxy.conf"`)
-	m.prints("chmod 600 /etc/drover/proxy.conf; systemctl start drover-proxy; journalctl --sync; journalctl -u drover-proxy", "chgrp drover-proxy")
-	m.run("chgrp drover-proxy /etc/drover/proxy.conf && chmod g+r /etc/drover/proxy.conf && systemctl enable --now drover-proxy")
+	m.write("/etc/proxy.conf", proxySite)
+	m.write("/etc/default/drover-proxy", `PROXY_ARGS="-f /etc/proxy.conf"`)
+	m.prints("chmod 600 /etc/proxy.conf; systemctl start drover-proxy; journalctl --sync; journalctl -u drover-proxy", "chgrp drover-proxy")
+	m.run("chgrp drover-proxy /etc/proxy.conf && chmod g+r /etc/proxy.conf && systemctl enable --now drover-proxy")
 	m.equals("drover server disable 192.0.2.12 --service web", "192.0.2.12:80 of pool web: disabled\n")
 	m.run("systemctl reload drover-proxy")
 	m.net.answers(t, proxyAddress, "rs1")

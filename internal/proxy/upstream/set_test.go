@@ -40,7 +40,7 @@ func setOverride(t *testing.T, s *Set, server string, o status.Override) {
 func TestCookie(t *testing.T) {
 	_, otherNode := start(web(model.RoundRobin, 1, 1))
 	r := Request{Cookie: otherNode.servers[1].Cookie()}
-	expect(t, "the value, which clients store", fmt.Sprint(len(r.Cookie), strings.Contains(r.Cookie, "192")), "16 false")
+	expect(t, "the value, which clients store", r.Cookie, "lmYHugKJnWrntkDr")
 	s, p := start(checked(web(model.RoundRobin, 1, 1), time.Second))
 	expect(t, "a known cookie", picks(p, 3, r), "bbb")
 	expect(t, "an unknown cookie", picks(p, 2, Request{Cookie: "x"}), "ab")

@@ -59,8 +59,12 @@ func lookup(name, group string) (u *user.User, uid, gid uint32, err error) {
 	return u, uint32(n), uint32(m), err
 }
 
-// credentials returns the credentials for running as a user and group, or nil if this process already has them.
+// credentials returns the credentials for running as a user and group, or nil if this process already has them. Only
+// root can become the default user, so another process stays what it is.
 func credentials(name, group string) (*syscall.Credential, error) {
+	if name == "" && group == "" && os.Geteuid() != 0 {
+		return nil, nil
+	}
 	u, uid, gid, err := lookup(name, group)
 	if err != nil {
 		return nil, err
