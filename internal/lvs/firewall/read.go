@@ -47,6 +47,9 @@ func readDump(ctx context.Context) (*dump, error) {
 		}
 		d.ipsets = text
 	}
+	if nftUnloaded() {
+		return &d, nil
+	}
 	return &d, d.readNFT(ctx)
 }
 
@@ -55,6 +58,11 @@ func (d *dump) readIPTables(ctx context.Context, prefix string, family lvs.Famil
 	programs := []string{prefix + "-nft", prefix + "-legacy"}
 	if !installed(programs[0]+"-save") && !installed(programs[1]+"-save") {
 		programs = []string{prefix}
+	}
+	if nftUnloaded() { // the last program may be the legacy variant
+		if programs = programs[len(programs)-1:]; len(legacy) == 0 {
+			return nil
+		}
 	}
 	for _, program := range programs {
 		if !installed(program + "-save") {
