@@ -114,6 +114,7 @@ var layers = []layer{
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},
 	{"agent/realserver", agentPart("sys/namespace", "lvs", "datapath/pins")},
+	{"agent/checkup", agentPart("daemon/status", "daemon/problem", "doctor", "agent/realserver")},
 	{"agent/filesync", agentPart("net/remote")},
 	{"agent/mariadb", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/remote")},
 	{"agent/backup", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/remote")},
@@ -134,7 +135,7 @@ var layers = []layer{
 	{"director/plan", []string{"text/english", "lvs", "datapath", "config", "daemon/status"}},
 	{"director/api", []string{
 		"lvs", "net/control", "datapath/pins", "datapath", "datapath/drain", "datapath/rules", "config", "config/configfile",
-		"config/pool", "daemon/status", "daemon/audit", "daemon", "director/plan",
+		"config/pool", "daemon/status", "daemon/audit", "daemon", "doctor", "director/plan",
 	}},
 	{"director", above},
 

@@ -19,6 +19,7 @@ func commands(env *environment) []*cobra.Command {
 		newDatapathCommand(env),
 		newDemoCommand(env),
 		newDirectorCommand(env),
+		newDoctorCommand(env),
 		newDrainCommand(env),
 		newExplainCommand(env),
 		newFailoverCommand(env),

@@ -21,7 +21,7 @@ func newServer(d *daemon.Director, p *parts, o *Options) *api.Server {
 		Director:  d,
 		Pools:     p.pools,
 		Routers:   p.routers,
-		Parts:     d.Routes(),
+		Parts:     append(d.Routes(), doctorRoute(d)),
 		Version:   o.Version,
 		Auditor:   &api.Auditor{Count: countConnections},
 		Preflight: func(context.Context, string) error { return p.sync.CanTakeOver() },
@@ -33,7 +33,7 @@ func Routes() []control.Route {
 	o := &Options{Loader: &configfile.Loader{}, Log: slog.New(slog.DiscardHandler)}
 	d := daemon.NewDirector(daemon.DirectorOptions{Log: o.Log})
 	addParts(context.Background(), d, o, pools.Store{})
-	return (&api.Server{Parts: d.Routes()}).Routes()
+	return (&api.Server{Parts: append(d.Routes(), doctorRoute(d))}).Routes()
 }
 
 // listen opens the API socket. It fails if a director is already running in this network namespace.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/examine"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -67,4 +68,11 @@ func (c *Client) Failover(ctx context.Context, f FailoverRequest) (*status.Move,
 func (c *Client) EarlierEvents(ctx context.Context) (events []status.Event, err error) {
 	err = c.control.Do(ctx, "GET", "/v1/events/earlier", nil, &events)
 	return events, err
+}
+
+// Doctor has the director examine itself and its real servers. It takes up to examine.Timeout.
+func (c *Client) Doctor(ctx context.Context) (*examine.Report, error) {
+	r := &examine.Report{}
+	err := c.control.Do(ctx, "POST", "/v1/doctor", struct{}{}, r)
+	return r, err
 }

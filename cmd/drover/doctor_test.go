@@ -1,0 +1,123 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/examine"
+)
+
+func TestDoctorRefusesWrongUsage(t *testing.T) {
+	for line, want := range map[string]string{
+		"--lang fr":             "expected en or zh",
+		"--vip 192.0.2.300":     "expected VIP or VIP:PORT",
+		"--vip 224.0.0.18":      "unicast",
+		"--mode masq":           "expected dr, nat or tun",
+		"--mode nat":            "expected --vip",
+		"--gateway 192.0.2.1":   "expected --mode nat",
+		"--yes":                 "expected --fix",
+		"--fix --json":          "add --yes",
+		"--vip 192.0.2.1:99999": "expected VIP or VIP:PORT",
+	} {
+		if stdout, stderr, status := typed(t, strings.Fields("doctor "+line)...); status != 2 || stdout != "" || !strings.Contains(stderr, want) {
+			t.Errorf("%s: status %d, %q, %q; want 2 and %q", line, status, stdout, stderr, want)
+		}
+	}
+}
+
+func TestDoctorFix(t *testing.T) {
+	for _, row := range []struct {
+		name           string
+		flags          doctorFlags
+		answer         string
+		failure        error
+		applied, looks int
+		well           bool
+	}{
+		{"without --fix", doctorFlags{}, "y\n", nil, 0, 1, false},
+		{"no answer", doctorFlags{fix: true}, "", nil, 0, 1, false},
+		{"no", doctorFlags{fix: true}, "n\n", nil, 0, 1, false},
+		{"yes", doctorFlags{fix: true}, "y\n", nil, 2, 2, true},
+		{"--yes and --json", doctorFlags{fix: true, yes: true, asJSON: true}, "", nil, 2, 2, true},
+		{"a failure stops the rest", doctorFlags{fix: true, yes: true}, "", errors.New("read-only"), 1, 1, false},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			var stdout, stderr bytes.Buffer
+			env := &environment{stdin: strings.NewReader(row.answer), stdout: &stdout, stderr: &stderr, getenv: func(string) string { return "" }}
+			applied, looks := 0, 0
+			apply := func() error {
+				if applied++; !strings.Contains(stdout.String()+stderr.String(), "second repair") {
+					t.Error("a repair ran before all were shown")
+				}
+				return row.failure
+			}
+			err := runDoctor(env, &row.flags, func() (*examine.Report, error) {
+				r := examine.NewReport()
+				if looks++; applied < 2 {
+					r.Add(problem.VIPMissing, nil)
+					r.Offer("first repair", apply)
+					r.Offer("second repair", apply)
+				}
+				r.Finish()
+				return r, nil
+			})
+			if applied != row.applied || looks != row.looks || (err == nil) != row.well {
+				t.Errorf("%d repairs, %d examinations, error %v:\n%s", applied, looks, err, &stdout)
+			}
+			if row.flags.asJSON && !json.Valid(stdout.Bytes()) {
+				t.Errorf("not one JSON value: %s", &stdout)
+			}
+		})
+	}
+}
+
+func TestDoctorPageFits(t *testing.T) {
+	r := examine.NewReport()
+	long := strings.Repeat("2001:db8::100 ", 9) + strings.Repeat("x", 90)
+	for _, k := range problem.All() {
+		r.Findings = append(r.Findings, problem.Describe(k.Code, r.At, status.Values{"command": long, "vip": long, "reason": "中文" + long}))
+	}
+	r.Moving = r.Findings
+	for _, chinese := range []bool{false, true} {
+		var out bytes.Buffer
+		(&doctorPage{p: &printer{w: &out}, chinese: chinese}).report(r, false)
+		for line := range strings.Lines(out.String()) {
+			if columnsOf(strings.TrimSuffix(line, "\n")) > 80 {
+				t.Errorf("too wide: %s", line)
+			}
+		}
+	}
+}
+
+func TestWrapMixed(t *testing.T) {
+	for text, want := range map[string][]string{
+		`please do run "ip link set up" there`:    {"please do run", `"ip link set up"`, "there"},
+		`run "ip address add 192.0.2.100 dev lo"`: {`run "ip address \`, `add 192.0.2.100 \`, `dev lo"`},
+		"一二三四五六七八九，十 VIP":                         {"一二三四五六七八", "九，十 VIP"},
+		"a\x1b[2J\nb":                             {"a [2J b"},
+	} {
+		if diff := cmp.Diff(want, wrapMixed(text, 18)); diff != "" {
+			t.Errorf("%q (-want +got):\n%s", text, diff)
+		}
+	}
+}
+
+func TestDoctorLanguage(t *testing.T) {
+	for _, row := range []struct {
+		flag, all, lang string
+		chinese         bool
+	}{{"", "", "zh_CN.UTF-8", true}, {"", "C", "zh_CN.UTF-8", false}, {"en", "zh_CN.UTF-8", "", false}, {"zh", "C", "", true}} {
+		f := doctorFlags{lang: row.flag}
+		err := f.parse(&environment{getenv: func(name string) string { return map[string]string{"LC_ALL": row.all, "LANG": row.lang}[name] }})
+		if err != nil || f.chinese != row.chinese {
+			t.Errorf("%+v: Chinese is %v, error %v", row, f.chinese, err)
+		}
+	}
+}

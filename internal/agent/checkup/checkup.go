@@ -1,0 +1,148 @@
+package checkup
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/agent/realserver"
+	"github.com/drover-lvs/drover/internal/doctor/examine"
+)
+
+// A Mode is the way in which the director forwards to this server.
+type Mode string
+
+// The modes.
+const (
+	DR  Mode = "dr"
+	NAT Mode = "nat"
+	TUN Mode = "tun"
+)
+
+// Options say what the server is meant to be. Examine finds out what it can of the rest.
+type Options struct {
+	VIPs    []netip.AddrPort // port 0: not known
+	Mode    Mode             // "": TUN if a tunnel is set up, and otherwise DR
+	Gateway netip.Addr       // for NAT, the director's address that must be the default gateway
+	// Guess takes the addresses on lo, dummy and tunnel devices for VIPs, if neither VIPs nor Drover's record has any.
+	Guess bool
+}
+
+// A checkup is one examination.
+type checkup struct {
+	Options
+	facts   *facts
+	report  *examine.Report
+	guessed bool // no operator has said that these are VIPs, so nothing is repaired
+	unpacks bool // Drover's program takes packets out of tunnels
+	refused int  // how many ports lack a listener
+}
+
+// Examine adds the role, findings and repairs of a real server to the report. It adds nothing if there is no sign that
+// this machine is one.
+func Examine(r *examine.Report, o Options) error {
+	f, err := readFacts()
+	if err != nil {
+		return err
+	}
+	c := &checkup{Options: o, facts: f, report: r}
+	c.readRecord()
+	if c.complete(); len(c.VIPs) == 0 {
+		return nil
+	}
+	var leaks []realserver.Leak
+	if c.Mode != NAT && !c.onDirector() { // a director has to answer ARP
+		if leaks, err = realserver.Leaks(c.addresses()); err != nil {
+			return err
+		}
+	}
+	c.run(leaks)
+	return nil
+}
+
+// readRecord adds what the agent or "drover realserver" has set up. Without them, or on a kernel that is too old for
+// them, there is no record.
+func (c *checkup) readRecord() {
+	path, err := realserver.DefaultRecord()
+	if err != nil {
+		return
+	}
+	saved, err := realserver.SavedConfig(path)
+	if err != nil {
+		return
+	}
+	if len(c.VIPs) == 0 {
+		for _, vip := range saved.VIPs {
+			c.VIPs = append(c.VIPs, netip.AddrPortFrom(vip, 0))
+		}
+	}
+	if saved.Tunnel == realserver.XDP || saved.Tunnel == realserver.Kernel {
+		c.Mode = cmp.Or(c.Mode, TUN)
+	}
+	if saved.Tunnel == realserver.XDP {
+		s, err := realserver.ReadStatus(path)
+		if c.unpacks = err != nil || s.Tunnel == realserver.XDP; err != nil {
+			c.report.Skip("Drover's tunnel program: "+err.Error(), "Drover 的隧道程序："+err.Error())
+		}
+	}
+}
+
+// complete guesses the VIPs and the mode from the devices, where they are not known.
+func (c *checkup) complete() {
+	c.guessed = len(c.VIPs) == 0
+	for _, d := range c.facts.devices {
+		for _, p := range d.addresses {
+			if c.guessed && c.Guess && d.hides() && !slices.Contains(c.addresses(), p.Addr()) {
+				c.VIPs = append(c.VIPs, netip.AddrPortFrom(p.Addr(), 0))
+			}
+			if d.tunnel && slices.Contains(c.addresses(), p.Addr()) {
+				c.Mode = cmp.Or(c.Mode, TUN)
+			}
+		}
+	}
+}
+
+// addresses returns the VIPs without their ports, each once.
+func (c *checkup) addresses() (all []netip.Addr) {
+	for _, vip := range c.VIPs {
+		if !slices.Contains(all, vip.Addr()) {
+			all = append(all, vip.Addr())
+		}
+	}
+	return all
+}
+
+func (c *checkup) run(leaks []realserver.Leak) {
+	c.report.Roles = append(c.report.Roles, examine.RealServer)
+	c.report.VIPs = c.addresses()
+	if c.Mode != NAT {
+		c.arp(leaks)
+		for _, vip := range c.addresses() {
+			c.address(vip)
+		}
+	}
+	for _, vip := range c.VIPs {
+		c.listeners(vip)
+	}
+	switch c.Mode {
+	case TUN:
+		c.tunnel()
+	case "":
+		c.report.Skip("the tunnel end: if the director forwards by TUN, add --mode tun", "隧道端点：如果调度器使用 TUN 转发，请加上 --mode tun")
+	}
+	c.routes()
+	if c.guessed && len(c.report.Findings) > 0 {
+		c.report.Skip("whether these addresses are VIPs: --fix repairs only those that you name with --vip", "这些地址是否确为 VIP：--fix 只修复用 --vip 指定的地址")
+	}
+}
+
+func (c *checkup) onDirector() bool {
+	return slices.ContainsFunc([]examine.Role{examine.DroverDirector, examine.DataPath, examine.IPVS}, c.report.Has)
+}
+
+// offer adds a repair, unless the VIPs are only a guess. A director gets none: there, VRRP adds the VIPs.
+func (c *checkup) offer(command string, apply func() error) {
+	if !c.guessed && !c.onDirector() {
+		c.report.Offer(command, apply)
+	}
+}

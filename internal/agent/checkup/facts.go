@@ -1,0 +1,114 @@
+// Package checkup examines a real server for "drover doctor": its VIPs, ARP settings, listeners, tunnel end and routes.
+// It needs no agent, and changes nothing unless the caller applies the repairs that it offers.
+package checkup
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/sys/rtnl"
+	"github.com/drover-lvs/drover/internal/sys/sysctl"
+)
+
+// facts are the state of a real server's network namespace.
+type facts struct {
+	devices   []device
+	defaults  []defaultRoute
+	listeners []listener
+	rpFilter  int // of net.ipv4.conf.all
+}
+
+type device struct {
+	name      string
+	up        bool
+	loopback  bool
+	noARP     bool
+	tunnel    bool
+	rpFilter  int
+	addresses []netip.Prefix // the global ones
+}
+
+type defaultRoute struct {
+	ipv6    bool
+	gateway netip.Addr // invalid if the route names only a device
+}
+
+// hides reports whether the device is one on which real servers keep a VIP.
+func (d *device) hides() bool { return d.loopback || d.noARP }
+
+func (d *device) has(addr netip.Addr) bool {
+	return slices.ContainsFunc(d.addresses, func(p netip.Prefix) bool { return p.Addr() == addr })
+}
+
+var tunnelKinds = []string{"ipip", "gre", "ip6tnl", "ip6gre", "sit"}
+
+func readFacts() (*facts, error) {
+	f := &facts{rpFilter: rpFilterOf("all")}
+	links, err := rtnl.Links()
+	if err != nil {
+		return nil, fmt.Errorf("list interfaces: %w", err)
+	}
+	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
+	if err != nil {
+		return nil, fmt.Errorf("list addresses: %w", err)
+	}
+	for _, l := range links {
+		a := l.Attrs()
+		d := device{
+			name: a.Name, up: a.Flags&net.FlagUp != 0, loopback: a.RawFlags&unix.IFF_LOOPBACK != 0, noARP: a.RawFlags&unix.IFF_NOARP != 0,
+			tunnel: slices.Contains(tunnelKinds, l.Type()), rpFilter: rpFilterOf(a.Name),
+		}
+		if d.noARP && !d.tunnel && l.Type() != "dummy" { // a VPN's address is no VIP
+			d.noARP = false
+		}
+		for _, own := range addresses {
+			addr, _ := netip.AddrFromSlice(own.IP)
+			if bits, _ := own.Mask.Size(); own.LinkIndex == a.Index && addr.Unmap().IsGlobalUnicast() {
+				d.addresses = append(d.addresses, netip.PrefixFrom(addr.Unmap(), bits))
+			}
+		}
+		f.devices = append(f.devices, d)
+	}
+	if f.defaults, err = readDefaultRoutes(); err != nil {
+		return nil, err
+	}
+	f.listeners, err = readListeners()
+	return f, err
+}
+
+// rpFilterOf returns 0 for an interface without the setting.
+func rpFilterOf(name string) int {
+	text, _ := sysctl.Get("net/ipv4/conf/" + name + "/rp_filter")
+	n, _ := strconv.Atoi(text)
+	return n
+}
+
+// readDefaultRoutes lists those of all routing tables, because a rule may route the VIP's replies by another table.
+func readDefaultRoutes() (all []defaultRoute, err error) {
+	for _, family := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
+		routes, err := rtnl.Routes(family, &netlink.Route{Table: unix.RT_TABLE_UNSPEC}, netlink.RT_FILTER_TABLE)
+		if err != nil {
+			return nil, fmt.Errorf("list routes: %w", err)
+		}
+		for _, r := range routes {
+			if r.Type != unix.RTN_UNICAST || r.Dst != nil && slices.Max(r.Dst.Mask) != 0 {
+				continue
+			}
+			gateways := []net.IP{r.Gw}
+			for _, hop := range r.MultiPath {
+				gateways = append(gateways, hop.Gw)
+			}
+			for _, ip := range gateways {
+				gateway, _ := netip.AddrFromSlice(ip)
+				all = append(all, defaultRoute{family == netlink.FAMILY_V6, gateway.Unmap()})
+			}
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,91 @@
+package checkup
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+)
+
+// tunnel checks that something unpacks the director's packets, and that the reverse-path filter lets them in.
+func (c *checkup) tunnel() {
+	if c.unpacks {
+		return
+	}
+	tunnels := slices.DeleteFunc(slices.Clone(c.facts.devices), func(d device) bool { return !d.tunnel || !d.up })
+	if len(tunnels) == 0 {
+		command := "drover realserver up --tunnel kernel"
+		for _, vip := range c.addresses() {
+			command += " --vip " + vip.String()
+		}
+		c.report.Add(problem.TunnelMissing, status.Values{"command": command})
+	}
+	vips := c.addresses()
+	at := slices.IndexFunc(vips, netip.Addr.Is4)
+	if at < 0 { // IPv6 has no such filter
+		return
+	}
+	if own := slices.DeleteFunc(slices.Clone(tunnels), func(d device) bool { return !slices.ContainsFunc(vips, d.has) }); len(own) > 0 {
+		tunnels = own // the others may serve something else
+	}
+	for _, d := range tunnels {
+		c.reversePath(&d, vips[at])
+	}
+}
+
+// reversePath applies the kernel's rule: the higher of the two settings counts, and on a device without an address the
+// loose filter is as strict as the strict one. The cure makes it loose on this device, and leaves the others protected.
+func (c *checkup) reversePath(d *device, vip netip.Addr) {
+	const strict = 1
+	addressed := slices.ContainsFunc(d.addresses, func(p netip.Prefix) bool { return p.Addr().Is4() })
+	if effective := max(d.rpFilter, c.facts.rpFilter); effective == 0 || effective != strict && addressed {
+		return
+	}
+	setting, single := "net/ipv4/conf/"+d.name+"/rp_filter=2", netip.PrefixFrom(vip, 32)
+	commands := []string{"sysctl -w " + setting}
+	c.offer(commands[0], func() error { return setAll([]string{setting}) })
+	if !addressed {
+		commands = append(commands, fmt.Sprintf("ip address add %v dev %s", single, d.name))
+		c.offer(commands[1], func() error { return changeAddress(netlink.AddrReplace, d.name, single) })
+	}
+	c.report.Add(problem.TunnelRPFilter, status.Values{
+		"interface": d.name, "own": strconv.Itoa(d.rpFilter), "all": strconv.Itoa(c.facts.rpFilter), "command": strings.Join(commands, " && "),
+	})
+}
+
+// routes checks that replies can reach far clients, and with NAT that they pass the director.
+func (c *checkup) routes() {
+	for _, family := range []struct {
+		name, ip string
+		ipv6     bool
+	}{{"IPv4", "ip", false}, {"IPv6", "ip -6", true}} {
+		if !slices.ContainsFunc(c.addresses(), func(a netip.Addr) bool { return a.Is6() == family.ipv6 }) {
+			continue
+		}
+		var gateways []string
+		routes := slices.DeleteFunc(slices.Clone(c.facts.defaults), func(r defaultRoute) bool { return r.ipv6 != family.ipv6 })
+		for _, r := range routes {
+			if r.gateway.IsValid() {
+				gateways = append(gateways, r.gateway.String())
+			}
+		}
+		switch named := c.Gateway.IsValid() && c.Gateway.Is6() == family.ipv6; {
+		case named && !slices.Contains(gateways, c.Gateway.String()):
+			v := status.Values{"gateway": c.Gateway.String(), "actual": strings.Join(gateways, ", "), "command": family.ip + " route replace default via " + c.Gateway.String()}
+			if len(gateways) == 0 {
+				v["actual"], v["actual"+problem.InChinese] = "no gateway", "空"
+			}
+			c.report.Add(problem.WrongGateway, v)
+		case len(routes) == 0:
+			c.report.Add(problem.NoRouteBack, status.Values{"family": family.name, "command": family.ip + " route add default via GATEWAY"})
+		case !named && c.Mode == NAT:
+			c.report.Skip("whether the default gateway is the director: name it with --gateway", "默认网关是否为调度器：请用 --gateway 指定调度器的地址")
+		}
+	}
+}

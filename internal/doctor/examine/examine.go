@@ -1,0 +1,175 @@
+package examine
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor"
+	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/net/checker"
+)
+
+// Timeout is the longest time that Director takes. A part that has not finished by then becomes a finding.
+const Timeout = 8500 * time.Millisecond
+
+// Options say what the caller knows of the director.
+type Options struct {
+	File, ID string           // keepalived.conf and its --config-id; by default those of the running daemon
+	Snapshot *status.Snapshot // of the running Drover director, or nil
+	Config   *config.Config   // the configuration that this director has loaded, or nil
+}
+
+// Director adds the roles and findings of the director in the process's network namespace to the report. It adds nothing
+// if there is no director, and changes nothing. It returns an error only if Options.File can't be read, or the host's
+// interfaces can't be listed.
+func Director(ctx context.Context, r *Report, o Options) error {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	h, err := readHost()
+	if err != nil {
+		return err
+	}
+	s := findSource(ctx, r, &o)
+	if err := s.readFile(r, &o); err != nil || len(r.Roles) == 0 {
+		return err
+	}
+	switch {
+	case o.Snapshot != nil:
+		s.useSnapshot(r, o.Snapshot)
+	case r.Has(Keepalived) && s.Config != nil:
+		s.watchKeepalived(ctx, r, h)
+	}
+	s.count(r)
+	facts := s.examineClients(ctx, r)
+	if o.Snapshot == nil {
+		examineTable(r, s.Services, s.Pools)
+		s.examineHost(r, h)
+	}
+	examineURLs(r, s.Config, s.Pools)
+	if s.Config != nil {
+		examineFile(r, h, &s.Director, facts)
+	}
+	if s.IPVS && (r.Has(IPVS) || r.Has(Keepalived)) {
+		examineMove(r, h, &s.Director, facts)
+	}
+	r.Finish()
+	return nil
+}
+
+// useSnapshot takes over what a running Drover director knows: its verdict, routers and checks.
+func (s *source) useSnapshot(r *Report, snapshot *status.Snapshot) {
+	s.Routers, s.Pools = snapshot.VRRP, slices.Clone(snapshot.VirtualServers)
+	for i := range s.Pools {
+		v := &s.Pools[i]
+		for _, text := range v.Service[min(len(v.Services), len(v.Service)):] { // JSON has only the texts
+			if key, err := lvs.ParseServiceKey(text); err == nil {
+				v.Services = append(v.Services, key)
+			}
+		}
+	}
+	s.Names = map[netip.Addr]string{}
+	for i := range snapshot.Machines {
+		for _, a := range snapshot.Machines[i].Addresses {
+			if m := &snapshot.Machines[i]; m.Name != m.Addresses[0].String() {
+				s.Names[a] = m.Name
+			}
+		}
+	}
+	for _, p := range snapshot.Verdict.Problems {
+		if p.Cause != "" { // an effect of another problem
+			continue
+		}
+		if p.Code == problem.TwoMasters && p.Values["setting"] != "" && p.Director == "" {
+			since := p.Since
+			p = r.describe(problem.SettingDiffers, p.Values)
+			p.Since = since
+		}
+		r.Findings = append(r.Findings, p)
+	}
+	if n := snapshot.Verdict.More; n > 0 {
+		r.Skip(fmt.Sprintf("%d more problems that did not fit into the director's verdict", n), fmt.Sprintf("调度器的结论中还有 %d 个问题未列出", n))
+	}
+}
+
+// watchKeepalived finds out from outside what keepalived knows: it listens to VRRP, and meanwhile runs the checks.
+func (s *source) watchKeepalived(ctx context.Context, r *Report, h *host) {
+	var results map[checker.Key]checker.Result
+	var checks sync.WaitGroup
+	checks.Go(func() { results = runChecks(ctx, s.Config) })
+	if len(s.Config.VRRP.Instances) > 0 {
+		s.watchRouters(ctx, r, h)
+	}
+	checks.Wait()
+	s.Pools = poolsOf(r, s.Config, s.Services, results)
+	examinePools(r, s.Pools)
+}
+
+func (s *source) watchRouters(ctx context.Context, r *Report, h *host) {
+	adverts, err := listen(ctx)
+	if err != nil {
+		r.Add(problem.Incomplete, status.Values{"reason": err.Error()})
+		return
+	}
+	if now, err := readHost(); err == nil { // a VIP may have moved meanwhile
+		*h = *now
+	}
+	tracks := s.Config.VRRP.Tracks()
+	for i := range s.Config.VRRP.Instances {
+		in := &s.Config.VRRP.Instances[i]
+		router := newRouter(in, h, adverts)
+		s.Routers = append(s.Routers, router.status())
+		if in.Interface == "" || h.link(in.Interface).index != 0 {
+			router.examine(r, tracks[in.Name])
+		}
+	}
+	if len(s.Config.VRRP.Scripts) > 0 {
+		r.Skip("the scripts of vrrp_script: the doctor runs none, and sees only their effect on the priority",
+			"vrrp_script 的脚本：诊断不会运行它们，只能看到它们对优先级的影响")
+	}
+	if len(s.Routers) > 0 && !slices.ContainsFunc(s.Routers, func(o status.RouterStatus) bool { return o.State != "MASTER" }) {
+		r.Skip("the other directors: a BACKUP is silent, so run the doctor there too", "其他调度器：BACKUP 不发送通告，请在那里也运行一次诊断")
+	}
+}
+
+func (s *source) count(r *Report) {
+	servers := map[string]bool{}
+	for _, service := range s.Services {
+		for _, d := range service.Destinations {
+			servers[d.Addr.Addr().String()] = true
+		}
+	}
+	for i := range s.Pools {
+		for k := range s.Pools[i].Servers {
+			servers[s.Pools[i].Servers[k].Address.Addr().String()] = true
+		}
+	}
+	if r.Services, r.Servers = len(s.Services), len(servers); s.Config != nil {
+		r.Instances = len(s.Config.VRRP.Instances)
+	}
+}
+
+// examineClients runs the checks of package doctor. It returns their facts, which are empty if they could not run.
+func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
+	found, err := doctor.Examine(ctx, s, doctor.Options{NoProbes: len(s.Services) == 0})
+	if err == nil {
+		err = ctx.Err()
+	}
+	if err != nil {
+		r.Add(problem.Incomplete, status.Values{"reason": err.Error()})
+	}
+	if found == nil {
+		return &doctor.Facts{}
+	}
+	r.Findings = append(r.Findings, found.Problems...)
+	for _, line := range found.Unknown {
+		r.Skip(line, "")
+	}
+	return found.Facts
+}

@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# run.sh KERNEL...: test "drover doctor" beside ip_vs and keepalived in a virtual machine, on each kernel: 5.10 or 6.1.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+export PATH="$PATH:/usr/sbin:/sbin"
+
+share=$(mktemp -d)
+trap 'rm -rf "$share"' EXIT
+CGO_ENABLED=0 go build -trimpath -ldflags=-w -o "$share/drover" ./cmd/drover
+CGO_ENABLED=0 go test -c -trimpath -vet=off -tags kernel61 -o "$share/doctor.test" ./test/doctor
+cat >"$share/guest.sh" <<'END'
+#!/bin/sh
+cp /host/drover /host/doctor.test /usr/bin/
+exec doctor.test -test.v -test.timeout=570s
+END
+for kernel in "$@"; do
+  echo "drover doctor on Linux $kernel"
+  test/machine/run.sh --kernel "$kernel" --share-ro "$share" --with "$(command -v keepalived)" --with "$(command -v nft)" "$share/guest.sh"
+done

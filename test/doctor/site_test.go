@@ -1,0 +1,189 @@
+//go:build kernel61
+
+package doctor
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/vishvananda/netns"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/examine"
+	"github.com/drover-lvs/drover/internal/sys/namespace"
+)
+
+// A site has two directors and two DR servers on 192.0.2.0/24, and a NAT server behind lvs1. The router is the client.
+type site struct {
+	*testing.T
+	name string
+}
+
+var nodes = map[string]int{"lvs1": 1, "lvs2": 2, "rs1": 11, "rs2": 12}
+
+func newSite(t *testing.T, name string) *site {
+	s := &site{t, name}
+	add, router := "netns add @router\nnetns add @rs3\n", "link add br0 up type bridge\naddress add 192.0.2.254/24 dev br0\n"
+	for node := range nodes {
+		add += "netns add @" + node + "\n"
+		router += fmt.Sprintf("link add %s up master br0 type veth peer name eth0 netns @%[1]s\n", node)
+	}
+	s.ip("", add)
+	s.ip("router", router)
+	for node, n := range nodes {
+		s.ip(node, fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add 192.0.2.%d/24 dev eth0\nroute add default via 192.0.2.254\n", n))
+	}
+	s.ip("lvs1", "link add eth1 up type veth peer name eth0 netns @rs3\naddress add 198.51.100.1/24 dev eth1\n")
+	s.ip("rs3", "link set eth0 up\naddress add 198.51.100.13/24 dev eth0\nroute add default via 198.51.100.1\n")
+	s.set("lvs1", "ip_forward", "1")
+	for _, node := range []string{"rs1", "rs2"} {
+		s.set(node, "conf/all/arp_ignore", "1")
+		s.set(node, "conf/all/arp_announce", "2")
+		s.ip(node, "address add 192.0.2.100/32 dev lo\n")
+	}
+	for _, node := range []string{"rs1", "rs2", "rs3"} {
+		s.serve(node)
+	}
+	return s
+}
+
+// in runs f on a thread in a node's namespace. The processes that f starts are there too.
+func (s *site) in(node string, f func() error) {
+	s.Helper()
+	err := namespace.OnOwnThread(func() error {
+		if node == "" {
+			return f()
+		}
+		handle, err := netns.GetFromName(s.name + node)
+		if err != nil {
+			return err
+		}
+		defer handle.Close()
+		if err := netns.Set(handle); err != nil {
+			return err
+		}
+		return f()
+	})
+	if err != nil {
+		s.Fatalf("%s: %v", node, err)
+	}
+}
+
+func (s *site) run(node, stdin string, args ...string) (output string, exit int) {
+	s.Helper()
+	s.in(node, func() error {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Stdin = strings.NewReader(stdin)
+		out, err := cmd.CombinedOutput()
+		if output, exit = string(out), cmd.ProcessState.ExitCode(); errors.As(err, new(*exec.ExitError)) {
+			return nil
+		}
+		return err
+	})
+	return output, exit
+}
+
+func (s *site) must(node, stdin string, args ...string) string {
+	s.Helper()
+	output, exit := s.run(node, stdin, args...)
+	if exit != 0 {
+		s.Fatalf("%s: %q: status %d: %s", node, args, exit, output)
+	}
+	return output
+}
+
+// ip runs lines of iproute2, in which @ stands for the site's name.
+func (s *site) ip(node, lines string) {
+	s.Helper()
+	s.must(node, strings.ReplaceAll(lines, "@", s.name), "ip", "-batch", "-")
+}
+
+func (s *site) set(node, setting, value string) {
+	s.Helper()
+	s.in(node, func() error { return os.WriteFile("/proc/sys/net/ipv4/"+setting, []byte(value), 0o644) })
+}
+
+func (s *site) serve(node string) {
+	pages := http.NewServeMux()
+	pages.HandleFunc("/{$}", func(http.ResponseWriter, *http.Request) {})
+	s.in(node, func() error {
+		l, err := net.Listen("tcp4", ":80")
+		if err == nil {
+			s.Cleanup(func() { l.Close() })
+			go http.Serve(l, pages) //nolint:errcheck // it ends with the listener
+		}
+		return err
+	})
+}
+
+func (s *site) keepalived(node, text string) {
+	base := "/run/" + s.name + node
+	cmd := exec.Command("keepalived", "-nf", base+".conf", "-p", base+".pid", "-r", base+".vrrp", "-c", base+".check")
+	s.in(node, func() error {
+		if err := os.WriteFile(base+".conf", []byte(text), 0o644); err != nil {
+			return err
+		}
+		return cmd.Start()
+	})
+	s.Cleanup(func() {
+		_ = cmd.Process.Signal(syscall.SIGTERM)
+		_ = cmd.Wait()
+	})
+}
+
+// await polls until a command's output on a node contains a text.
+func (s *site) await(node, text string, args ...string) {
+	s.Helper()
+	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(500 * time.Millisecond) {
+		if output, _ := s.run(node, "", args...); strings.Contains(output, text) {
+			return
+		} else if time.Now().After(end) {
+			s.Fatalf("%s: %q does not show %q: %s", node, args, text, output)
+		}
+	}
+}
+
+func (s *site) awaitVIP(node, vip string) {
+	s.Helper()
+	s.await(node, vip+"/", "ip", "-4", "-o", "address")
+}
+
+// expect runs the doctor until it finds exactly these codes, in alphabetical order. A busy machine may delay an advert
+// or an answer, so it tries three times.
+func (s *site) expect(node, want string, flags ...string) *examine.Report {
+	s.Helper()
+	for attempt := 1; ; attempt++ {
+		began, r := time.Now(), &examine.Report{}
+		output, exit := s.run(node, "", append([]string{"drover", "doctor", "--json"}, flags...)...)
+		if err := json.Unmarshal([]byte(output), r); err != nil {
+			s.Fatalf("%s: status %d: %v: %s", node, exit, err, output)
+		}
+		got := codes(r.Findings)
+		s.Logf("%s: status %d after %.1f s: %s", node, exit, time.Since(began).Seconds(), got)
+		if got == want && exit == min(len(want), 1) {
+			return r
+		} else if attempt == 3 {
+			s.Errorf("%s: want %q: %s", node, want, output)
+			return r
+		}
+	}
+}
+
+func codes(problems []status.Problem) string {
+	var all []string
+	for _, p := range problems {
+		all = append(all, string(p.Code))
+	}
+	slices.Sort(all)
+	return strings.Join(slices.Compact(all), " ")
+}
