@@ -6,26 +6,66 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 )
 
+const dist = "../../internal/console/dist"
+
+// staticImport matches an import that loads with its script, but not import(), which loads on demand.
+var staticImport = regexp.MustCompile(`\b(?:from|import) ?["']\./([^"']+)["']`)
+
+// TestPageSize limits what the first screen loads, and each script that loads later. The sizes are with gzip.
 func TestPageSize(t *testing.T) {
-	const budget = 120_000
-	names, err := filepath.Glob("../../internal/console/dist/*")
-	if err != nil || len(names) == 0 {
+	const firstBudget, laterBudget = 120_000, 30_000
+	files, err := os.ReadDir(dist)
+	if err != nil {
 		t.Fatalf("no built page: %v", err)
 	}
-	var packed bytes.Buffer
-	for _, name := range names {
-		content, errRead := os.ReadFile(name)
-		w := gzip.NewWriter(&packed)
-		_, errWrite := w.Write(content)
-		if err := errors.Join(errRead, errWrite, w.Close()); err != nil {
-			t.Fatal(err)
+	first, total := map[string]bool{}, 0
+	addImports(t, "app.js", first)
+	for _, f := range files {
+		size := packedSize(t, readBuilt(t, f.Name()))
+		if first[f.Name()] || !strings.HasSuffix(f.Name(), ".js") {
+			total += size
+		} else if size > laterBudget {
+			t.Errorf("%s has %d bytes, and the budget is %d", f.Name(), size, laterBudget)
 		}
 	}
-	t.Logf("the page has %d bytes with gzip", packed.Len())
-	if packed.Len() > budget {
-		t.Errorf("the budget is %d", budget)
+	t.Logf("the first screen loads %d bytes with gzip", total)
+	if total > firstBudget {
+		t.Errorf("the budget is %d", firstBudget)
 	}
+}
+
+// addImports adds a script to names, with all scripts that load with it.
+func addImports(t *testing.T, name string, names map[string]bool) {
+	t.Helper()
+	names[name] = true
+	for _, found := range staticImport.FindAllSubmatch(readBuilt(t, name), -1) {
+		if next := string(found[1]); !names[next] {
+			addImports(t, next, names)
+		}
+	}
+}
+
+func readBuilt(t *testing.T, name string) []byte {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(dist, name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
+func packedSize(t *testing.T, content []byte) int {
+	t.Helper()
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, err := w.Write(content)
+	if err := errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return packed.Len()
 }

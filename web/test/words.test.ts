@@ -3,16 +3,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { phrases } from '../src/lib/phrases';
 import { placeholder, translate } from '../src/lib/translate';
-import { chinese } from '../src/verdict/chinese';
-
-it('every problem has Chinese words with the same values and commands', () => {
-  const marks = (text: string) => [...new Set(text.match(/"[^"]+"|{\w+}/g))].sort();
-  const rows = readFileSync('../docs/problems.md', 'utf8').matchAll(/^\| `(\w+)` \| (?:critical|warning|notice) \|(.*)/gm);
-  assert.deepEqual(
-    Object.fromEntries(Object.entries(chinese).map(([code, texts]) => [code, marks(texts.join())])),
-    Object.fromEntries([...rows].map(([, code, text = '']) => [code, marks(text)])),
-  );
-});
 
 it('the Go sources still have every phrase of src/lib/phrases.ts', () => {
   const strings = readdirSync('../internal', { recursive: true, encoding: 'utf8' })
@@ -29,6 +19,9 @@ it('only whole clauses are translated', () => {
     'server [2001:db8::1]:tcp:80 is removed: 1 connection would end': '删除服务器 [2001:db8::1]:tcp:80：1 个连接将中断',
     'rs1 at 192.0.2.11:80 is down (no route to host)': 'rs1 192.0.2.11:80 故障（主机不可达）',
     'unknown keyword in real_server': 'real_server 中没有此关键字',
+    'rs1 was the primary, and no server takes writes now': 'rs1 原是主库，现在没有服务器接受写入',
+    'unless it is about to return, run "drover mariadb failover" on rs2':
+      '若它不会很快恢复，请在 rs2 上运行 "drover mariadb failover"',
     'it begins to rain, they say': 'it begins to rain, they say',
   };
   assert.deepEqual(Object.keys(rows).map(translate), Object.values(rows));

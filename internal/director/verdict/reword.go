@@ -13,7 +13,7 @@ import (
 // agents of every release send.
 var (
 	bareCommand = regexp.MustCompile(`(?:run:|needs:|see) (drover [^;]+)$`)
-	placed      = regexp.MustCompile(`\bon \S+, run: `)
+	placed      = regexp.MustCompile(`\bon (\S+), run: (drover mariadb \w+(?: --\w+)?)`)
 	deletions   = regexp.MustCompile(`^(\d+) of (\d+) files were deleted on \S+ The other servers still have (\d+) of them`)
 )
 
@@ -33,8 +33,11 @@ func placeCure(values status.Values) string {
 	if values["kind"] == noPrimary { // that server is gone
 		machine = values["machine"]
 	}
+	if placed.MatchString(cure) {
+		return placed.ReplaceAllString(cure, `run "$2" on $1`)
+	}
 	at := bareCommand.FindStringSubmatchIndex(cure)
-	if at == nil || placed.MatchString(cure) {
+	if at == nil {
 		return cure
 	}
 	return fmt.Sprintf(`%s "%s" on %s`, strings.TrimRight(cure[:at[2]], ": "), cure[at[2]:], machine)

@@ -6,8 +6,10 @@ import { t } from './words';
 export function preflight(router: Schemas['RouterStatus'], back: boolean): { ok: boolean; text?: string }[] {
   const check = (name: 'backup' | 'synced' | 'serves', ok = false) => ({ ok, text: t[name][Number(ok)] });
   const { sync, virtual_servers: virtuals, directors } = live.status ?? {};
+  const missing = lacking(router, back);
   if (back)
     return [
+      ...missing,
       check('synced', sync?.in_step),
       check(
         'serves',
@@ -21,12 +23,13 @@ export function preflight(router: Schemas['RouterStatus'], back: boolean): { ok:
     ({ state, addresses }) => state === 'BACKUP' && addresses?.some((vip) => router.addresses?.includes(vip)),
   );
   return [
+    ...missing,
     ...(directors ? [check('backup', hasBackup)] : []),
     check(
       'synced',
       peers.some((peer) => peer.has_ours),
     ),
-    ...(peers.length
+    ...(peers.length && !missing.length
       ? [
           check(
             'serves',
@@ -35,4 +38,22 @@ export function preflight(router: Schemas['RouterStatus'], back: boolean): { ok:
         ]
       : []),
   ];
+}
+
+const mostLacking = 3;
+
+/** The services of the VIPs that move, and the firewall marks, that the next MASTER lacks. */
+function lacking(router: Schemas['RouterStatus'], back: boolean) {
+  const { vrrp = [], directors = [] } = live.status ?? {};
+  const moves = (instance = router.name) =>
+    vrrp.some(
+      ({ name, sync_group }) => name === instance && (name === router.name || (sync_group && sync_group === router.sync_group)),
+    );
+  return directors
+    .flatMap(({ name, differences = [] }) =>
+      differences
+        .filter(({ setting, instance, here, there }) => setting === 'virtual_server' && !(back ? here : there) && moves(instance))
+        .map(({ service }) => ({ ok: false, text: t.lacks(back ? live.name : name, service) })),
+    )
+    .slice(0, mostLacking);
 }

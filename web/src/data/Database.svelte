@@ -1,10 +1,12 @@
 <script lang="ts">
   import type { Schemas } from '../lib/api';
   import { count } from '../lib/format';
+  import { reasonText } from '../lib/reasons';
   import { narrow } from '../lib/settings.svelte';
   import Switchover from '../orders/Switchover.svelte';
   import Shape from '../ui/Shape.svelte';
   import Text from '../ui/Text.svelte';
+  import { healthOf, problems, wordsOf } from '../verdict/problems';
   import Replication from './Replication.svelte';
   import { lag, memberHealth } from './reports';
   import { t, terms } from './words';
@@ -12,6 +14,9 @@
   let { database }: { database: Schemas['MariadbStatus'] } = $props();
 
   const servers = $derived(database.servers ?? []);
+  const faults = $derived(
+    problems().filter(({ code, values }) => code.startsWith('database_') && servers.some(({ name }) => name === values?.server)),
+  );
 </script>
 
 <div class="split">
@@ -48,10 +53,13 @@
         {/each}
       </tbody>
     </table>
-    {#each database.problems ?? [] as { server, text, cure }, i (i)}<p class="gap">
-        <Shape health="risk" /> <b>{server}</b>
-        {text} <span class="muted"><Text text={cure} /></span>
-      </p>{/each}
+    {#each faults as problem, i (i)}
+      <p class="gap">
+        <Shape health={healthOf(problem)} />
+        <Text text={reasonText(problem.why)} />
+        {#if !problem.cause}<span class="muted"><Text text={wordsOf(problem).advice} /></span>{/if}
+      </p>
+    {/each}
   </section>
   <Switchover {database} />
 </div>

@@ -22,12 +22,14 @@
   );
   const changed = $derived(copies.filter(({ copy }) => copy?.drift));
 
+  // The verdict has the commands that end a pause.
+  const pause = (text?: string) => text?.replace(/\. To .*/, '');
   const about = (subject: string, reasons: (string | undefined)[]) =>
     reasons.filter(Boolean).map((reason) => withReason(subject, reason));
   const warnings = $derived([
-    ...trees.flatMap(({ name, problem, paused, warnings = [] }) => about(name, [problem, paused, ...warnings])),
+    ...trees.flatMap(({ name, problem, paused, warnings = [] }) => about(name, [problem, pause(paused), ...warnings])),
     ...copies.flatMap(({ tree, name, state, last_error, copy }) =>
-      about(t.on(tree, name), [shapes[state] === 'down' ? last_error : copy?.paused]),
+      about(t.on(tree, name), [shapes[state] === 'down' ? last_error : pause(copy?.paused)]),
     ),
   ]);
 </script>

@@ -31,10 +31,10 @@ const shapes: Record<string, Health> = {
 
 export const timeOf = (event: Event) => Date.parse(event.time);
 export const keyOf = ({ director, seq, time }: Event) => [director, seq, time].join();
-export const leftPool = (event: Event) => event.kind === 'server' && event.state === 'DOWN';
+export const leftPool = (event: Event) => event.kind === 'server' && event.state === 'DOWN' && !event.standby;
 /** As in keepalived, an instance that leaves the configuration reports FAULT. */
 const isStop = (event: Event) => event.kind === 'vrrp' && event.reason === 'stopped';
-const shapeOf = (event: Event) => (event.kind === 'sorry' || isStop(event) ? undefined : shapes[event.state]);
+const shapeOf = (event: Event) => (event.kind === 'sorry' || event.standby || isStop(event) ? undefined : shapes[event.state]);
 
 /** The address of the machine that an event is about, or "". */
 export function machineOf(event: Event): string {
@@ -46,7 +46,7 @@ export function sentenceOf(event: Event, pools = 1): string {
   const { kind, message, instance = '', by = 'root', virtual_server: service = '' } = event;
   const [state, reason] = isStop(event) ? ['STOP'] : [event.state, event.reason];
   const server = (pools === 1 && event.real_server) || machineOf(event);
-  const sentence = sentences[`${kind} ${state}`] ?? sentences[kind];
+  const sentence = event.standby ? sentences.standby : (sentences[`${kind} ${state}`] ?? sentences[kind]);
   const director = event.director ?? live.name;
   const text = sentence?.({ server, service, instance, state, by, pools, message, director }) ?? message;
   return withReason(plainNames(text), reason);

@@ -13,11 +13,14 @@ export interface Names {
   message: string;
 }
 
+const verbOf = ({ message }: Names) => /: (disabled|drained)/.exec(message)?.[1];
+
 /** Sentences by "kind STATE", or by kind. Other events keep the director's own message. */
 export const sentences = words<Record<string, (names: Names) => string>>(
   {
     'server UP': (e) => `${e.server} is up${e.pools > 1 ? ` in ${e.pools} pools` : ''}`,
     'server DOWN': (e) => `${e.server} left ${e.pools > 1 ? `${e.pools} pools` : 'its pool'}`,
+    standby: (e) => `${e.server} stands by`,
     'quorum UP': (e) => (e.pools > 1 ? `${e.pools} services have their quorum` : `${e.service} has its quorum`),
     'quorum DOWN': (e) => (e.pools > 1 ? `${e.pools} services lost their quorum` : `${e.service} lost its quorum`),
     'sorry UP': (e) => `The sorry server took over ${e.service}`,
@@ -25,7 +28,7 @@ export const sentences = words<Record<string, (names: Names) => string>>(
     'check UP': (e) => `${e.server} passed a check`,
     check: (e) => `${e.server} failed a check`,
     weight: (e) => `${e.server} has weight ${e.state}`,
-    'override SET': (e) => `${e.by} ${e.message.includes(': disabled') ? 'disabled' : 'changed the weight of'} ${e.server}`,
+    'override SET': (e) => `${e.by} ${verbOf(e) ?? 'changed the weight of'} ${e.server}`,
     'override CLEARED': (e) => `${e.by} put ${e.server} back as configured`,
     'override EXPIRED': (e) => `The override of ${e.server} expired`,
     'reload DONE': (e) => `${e.by} reloaded the configuration`,
@@ -35,6 +38,7 @@ export const sentences = words<Record<string, (names: Names) => string>>(
   {
     'server UP': (e) => `${e.server} 已加入${e.pools > 1 ? ` ${e.pools} 个` : ''}服务器池`,
     'server DOWN': (e) => `${e.server} 被移出${e.pools > 1 ? ` ${e.pools} 个` : ''}服务器池`,
+    standby: (e) => `${e.server} 转为待命`,
     'quorum UP': (e) => `${e.pools > 1 ? `${e.pools} 个服务` : `${e.service} `}已达到 quorum`,
     'quorum DOWN': (e) => `${e.pools > 1 ? `${e.pools} 个服务` : `${e.service} `}未达到 quorum`,
     'sorry UP': (e) => `sorry server 开始顶替 ${e.service}`,
@@ -43,7 +47,7 @@ export const sentences = words<Record<string, (names: Names) => string>>(
     check: (e) => `${e.server} 检查失败`,
     weight: (e) => `${e.server} 的权重变为 ${e.state}`,
     'override SET': (e) =>
-      e.message.includes(': disabled') ? `${e.by} 停用了 ${e.server}` : `${e.by} 调整了 ${e.server} 的权重`,
+      verbOf(e) ? `${e.by} ${verbOf(e) === 'drained' ? '排空' : '停用'}了 ${e.server}` : `${e.by} 调整了 ${e.server} 的权重`,
     'override CLEARED': (e) => `${e.by} 撤销了对 ${e.server} 的手动调整`,
     'override EXPIRED': (e) => `${e.server} 的手动调整已到期`,
     'reload DONE': (e) => `${e.by} 重载了配置`,

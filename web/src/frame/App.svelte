@@ -1,5 +1,6 @@
 <script lang="ts">
   import Door from '../access/Door.svelte';
+  import { loadCatalogue } from '../lib/catalogue.svelte';
   import { session } from '../lib/session.svelte';
   import { settings } from '../lib/settings.svelte';
   import Loading from '../ui/Loading.svelte';
@@ -9,6 +10,10 @@
   $effect(() => {
     document.documentElement.dataset.theme = settings.theme;
     document.documentElement.lang = settings.locale;
+  });
+
+  $effect(() => {
+    if (settings.language === 'zh') void loadCatalogue();
   });
 
   $effect(() => {

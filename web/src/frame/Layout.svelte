@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { onDestroy, onMount } from 'svelte';
+  import { onDestroy, onMount, untrack } from 'svelte';
   import { pending } from '../actions/order.svelte';
   import OrderDialog from '../actions/OrderDialog.svelte';
   import { messageOf } from '../lib/api';
@@ -8,15 +8,19 @@
   import Empty from '../ui/Empty.svelte';
   import Loading from '../ui/Loading.svelte';
   import Bar from './Bar.svelte';
+  import { load, loadAllSoon, loaded } from './loaded.svelte';
   import NoWord from './NoWord.svelte';
   import { screens } from './screens';
   import { t } from './words';
 
   const screen = $derived(screens.find(({ path }) => path === route.screen));
+  const code = $derived(screen && loaded.get(screen));
   let content: HTMLElement;
   let shown = route.screen;
 
   onMount(() => live.start());
+  onMount(loadAllSoon);
+  $effect.pre(() => void (screen && untrack(() => load(screen))));
   onDestroy(() => (pending.order = undefined));
 
   // Another screen starts at its top, also for the keyboard and screen readers.
@@ -33,10 +37,16 @@
 <div class={['content', { stale: live.stale && !screen?.standalone }]} tabindex="-1" bind:this={content}>
   {#if !screen}
     <main><Empty title={t.noScreen} /></main>
-  {:else if live.status || screen.standalone}
+  {:else if code?.error}
+    <main>
+      <Empty title={t.broken} hint={messageOf(code.error)} /><button class="btn gap" onclick={() => location.reload()}>
+        {t.retry}
+      </button>
+    </main>
+  {:else if code?.component && (live.status || screen.standalone)}
     {#key screen}
       <svelte:boundary onerror={(error) => reportError(error)}>
-        <screen.component />
+        <code.component />
         {#snippet failed(error, reset)}
           <main>
             <Empty title={t.broken} hint={messageOf(error)} /><button class="btn gap" onclick={reset}>{t.retry}</button>

@@ -1,5 +1,5 @@
+import { catalogue } from './catalogue.svelte';
 import { settings } from './settings.svelte';
-import { translate } from './translate';
 
 /** Turns keepalived's "[192.0.2.1]:tcp:80" into "192.0.2.1:80". */
 export const plainNames = (text: string) =>
@@ -10,7 +10,7 @@ export const plainNames = (text: string) =>
   );
 
 /** A message from the director or an agent, in the chosen language. */
-export const reasonText = (reason = '') => (settings.language === 'zh' ? translate(reason) : reason);
+export const reasonText = (reason = '') => (settings.language === 'zh' ? catalogue.translate(reason) : reason);
 
 /** Appends a reason to a sentence. The kind of check that found it is left to the service's screen. */
 export function withReason(sentence: string, reason?: string): string {

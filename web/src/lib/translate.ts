@@ -6,7 +6,7 @@ const values: Record<string, string> = { '%d': '(\\d+)', '%q': '(".*?")', '%s': 
 /** A phrase matches only a whole clause, so that no clause ends up in two languages. */
 function patternOf(english: string): RegExp {
   const pattern = english.replace(/[.*+?^${}()|[\]\\]/g, '\\$&').replace(placeholder, (verb) => values[verb] ?? verb);
-  return new RegExp(`(?<=^|[:,;] |[(（])${pattern}(?=$|[:,;] |[)）])`, 'g');
+  return new RegExp(`(?<=^|[:,;] |[(（：])${pattern}(?=$|[:,;] |[)）])`, 'g');
 }
 
 const rules = Object.entries({ ...phrases, ...systemPhrases })

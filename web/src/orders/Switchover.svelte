@@ -18,6 +18,9 @@
   const working = $derived(servers.filter(({ role, replicating }) => role === 'replica' && replicating).map(({ name }) => name));
   const unused = $derived((agent ?? orders.answering()[0])?.unused?.filter(({ server }) => working.includes(server)) ?? []);
   const replicas = $derived(working.filter((name) => !unused.some(({ server }) => server === name)));
+  // Without a primary there is nothing to switch over from.
+  const lost = $derived(database.primary && !servers.some(({ role }) => role === 'primary') ? database.primary : '');
+  const survivor = $derived(servers.find(({ role }) => role === 'replica' || role === 'detached'));
   let picked = $state('');
   const to = $derived(replicas.includes(picked) ? picked : (replicas[0] ?? ''));
   // The dialog keeps its subject, whatever happens meanwhile.
@@ -25,8 +28,11 @@
 </script>
 
 <section class="panel">
-  <h2>{t.switchTitle}</h2>
-  {#if to}
+  <h2>{lost ? t.failoverTitle : t.switchTitle}</h2>
+  {#if lost}
+    <p>{survivor ? t.failover(lost, survivor.name) : t.startOne}</p>
+    {#if survivor}<p class="shell">drover mariadb failover</p>{/if}
+  {:else if to}
     <Select
       label={t.newPrimary}
       options={Object.fromEntries(replicas.map((name) => [name, name]))}
@@ -40,7 +46,7 @@
       </button>
     {/if}
   {:else}<p class="muted">{t.noReplica}</p>{/if}
-  {#each unused as { server, reason } (server)}<p class="muted">{withReason(t.unused(server), reason)}</p>{/each}
+  {#each lost ? [] : unused as { server, reason } (server)}<p class="muted">{withReason(t.unused(server), reason)}</p>{/each}
   <Records list={orders.latest()} />
 </section>
 {#if asked}<SwitchoverDialog {...asked} onsent={orders.add} onclose={() => (asked = undefined)} />{/if}

@@ -11,6 +11,14 @@ export interface Taken {
   record: OrderRecord;
 }
 
+/** Paused deletions, and what the user wants to do about them. */
+export interface Pause {
+  machine: string;
+  tree: string;
+  files: number;
+  confirm: boolean;
+}
+
 export const allows = (agent: Agent | undefined, kind: string) => !!agent?.allowed?.includes(kind);
 export const nameOf = ({ folder, database, table }: Restore) => folder ?? (table ? `${database}.${table}` : (database ?? ''));
 
@@ -23,7 +31,7 @@ export const restoreCommand = ({ backup, folder, database, table, time, over }: 
   });
 
 /** Follows the agents that a panel is about, and their orders of one kind. */
-export function follow(kind: 'switchover' | 'restore', concerns: (agent: Agent) => boolean) {
+export function follow(kind: 'switchover' | 'restore' | 'deletions', concerns: (agent: Agent) => boolean) {
   const reports = poll(() => answer(api.GET('/v1/orders')), 1);
   const agents = $derived(reports.value?.filter(concerns) ?? []);
   const answering = $derived(agents.filter(({ state }) => state === 'answers'));

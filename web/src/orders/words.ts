@@ -8,6 +8,10 @@ export const t = words(
   {
     switchTitle: 'Switch the primary',
     newPrimary: 'New primary',
+    failoverTitle: 'There is no primary',
+    failover: (lost: string, survivor: string) =>
+      `Bring ${lost} back. If that takes too long, run this as root on ${survivor}. It promotes the replica that has the most:`,
+    startOne: 'No database server is running. Start them.',
     noReplica: 'No replica can take over.',
     unused: (name: string) => `${name} would get no writes as the primary`,
     switchButton: 'Switch over',
@@ -60,6 +64,10 @@ export const t = words(
   {
     switchTitle: '切换主库',
     newPrimary: '新主库',
+    failoverTitle: '当前没有主库',
+    failover: (lost, survivor) =>
+      `请恢复 ${lost}。如果等不及，请在 ${survivor} 上以 root 运行下面的命令，它会提升数据最全的从库：`,
+    startOne: '没有正在运行的数据库服务器，请先启动它们。',
     noReplica: '没有可接管的从库。',
     unused: (name) => `${name} 成为主库后收不到写请求`,
     switchButton: '切换',

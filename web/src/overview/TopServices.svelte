@@ -6,6 +6,7 @@
   import { worstFirst, type Service } from '../lib/services';
   import { steady } from '../lib/table.svelte';
   import Pool from '../services/Pool.svelte';
+  import Role from '../services/Role.svelte';
   import { t } from '../services/words';
   import Spark from '../ui/Spark.svelte';
 
@@ -36,7 +37,7 @@
     {#each rows as service (service.key)}
       <tr>
         <td>{service.protocol}</td>
-        <td><a class="addr" href={href('service', { key: service.key })}>{service.address}</a></td>
+        <td><a class="addr" href={href('service', { key: service.key })}>{service.address}</a> <Role {service} /></td>
         <td class="only-widest">{service.virtual?.scheduler}</td>
         <td><Pool {service} /></td>
         <td class="n only-wide">{count(service.traffic?.active)}</td>

@@ -1,6 +1,7 @@
 import { holderOf, type Director } from '../lib/directors';
 import { href } from '../lib/route.svelte';
 import { isSmall, sum, troubled, worst, worstFirst, type Health, type Server, type Service } from '../lib/services';
+import { t as serviceWords } from '../services/words';
 import { t } from './words';
 
 /** A line of the drawing: one VIP. On a small site it is one service, on a large site several VIPs of one director. */
@@ -42,8 +43,9 @@ export function wiresOf(services: Service[], directors: Director[]): Wire[] {
 export const bytesOf = (wires: Wire[]) => wires.reduce((total, wire) => total + (wire.bytesIn ?? 0), 0);
 
 function serviceWire(service: Service, directors: Director[]): Wire {
-  const { address, protocol, servers } = service;
-  return { ...wireOf(vipsOf([service], directors)), name: address, note: protocol, servers };
+  const { address, protocol, servers, virtual } = service;
+  const note = virtual?.role ? serviceWords.roles[virtual.role] : protocol;
+  return { ...wireOf(vipsOf([service], directors)), name: address, note, servers };
 }
 
 function vipsOf(services: Service[], directors: Director[]): Vip[] {

@@ -21,7 +21,11 @@
   const servers = $derived(host.places.map((place) => place.server));
   const down = $derived(servers.find(troubled));
   const changed = $derived(servers.find(({ status }) => status?.override || status?.leaving));
-  const text = $derived(fault && !down ? wordsOf(fault).what : withReason(healthWords[host.health], down?.status?.reason));
+  const text = $derived(
+    fault && (!down || fault.code.endsWith('_off'))
+      ? wordsOf(fault).what
+      : withReason(healthWords[host.health], down?.status?.reason),
+  );
 </script>
 
 <td title={host.key}><a class="addr" href={href('servers', { q: route.query.get('q') ?? '', host: host.key })}>{host.key}</a></td>

@@ -3,6 +3,7 @@
   import HostActions from '../actions/HostActions.svelte';
   import { count, size } from '../lib/format';
   import type { Host } from '../lib/hosts';
+  import { reasonText } from '../lib/reasons';
   import { href, route } from '../lib/route.svelte';
   import { t as serviceWords } from '../services/words';
   import Shape from '../ui/Shape.svelte';
@@ -33,7 +34,7 @@
       <dd>{size(machine.load.memory_used_bytes)} / {size(machine.load.memory_total_bytes)}</dd>
     {:else}
       <dt>{t.agent}</dt>
-      <dd>{machine?.error ?? t.noAgent}</dd>
+      <dd>{machine?.error ? reasonText(machine.error) : t.noAgent}</dd>
     {/if}
   </dl>
   <table class="fixed">

@@ -9,16 +9,21 @@
   import Find from '../ui/Find.svelte';
   import Gap from '../ui/Gap.svelte';
   import { healthWords } from '../ui/words';
-  import { healthOf, problems, screenOf, urgent } from '../verdict/problems';
+  import { healthOf, problems, screenOf, subjectOf, urgent } from '../verdict/problems';
   import Verdict from '../verdict/Verdict.svelte';
   import HostCells from './HostCells.svelte';
   import HostPanel from './HostPanel.svelte';
   import { t } from './words';
 
-  const faults = $derived(Map.groupBy(problems().filter(urgent), (problem) => problem.values?.machine));
+  const faults = $derived(
+    Map.groupBy(
+      problems().filter((problem) => urgent(problem) && !problem.cause),
+      subjectOf,
+    ),
+  );
   const hosts = $derived(
     live.hosts.map((host) => {
-      const fault = faults.get(host.name)?.[0];
+      const fault = [host.name, ...(host.machine?.addresses ?? [])].flatMap((name) => faults.get(name) ?? [])[0];
       return { ...host, fault, health: fault ? worst([host.health, healthOf(fault)]) : host.health };
     }),
   );

@@ -47,7 +47,9 @@
           <td title={check?.reason}>
             {#if check?.last}
               {check.up && !check.failures ? t.passed : reasonText(check.reason ?? '')}
-              <span class="muted">{t.took(check.kind, (check.took_ns / 1e6).toFixed(1), age(check.last, live.now))}</span>
+              <span class="muted">
+                {t.took(check.keyword ?? check.kind, (check.took_ns / 1e6).toFixed(1), age(check.last, live.now))}
+              </span>
             {:else}
               <span class="muted">{check ? healthWords.unknown : t.noCheck}</span>
             {/if}

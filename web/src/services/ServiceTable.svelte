@@ -16,6 +16,7 @@
   import ByHand from './ByHand.svelte';
   import { figures, weightOf } from './columns';
   import Pool from './Pool.svelte';
+  import Role from './Role.svelte';
   import { t } from './words';
 
   let { services }: { services: Service[] } = $props();
@@ -46,7 +47,7 @@
       onclick={() => open.delete(key) || open.add(key)}
     ></button>{service.protocol}
   </td>
-  <td><a class="addr" href={href('service', { key })}>{address}</a></td>
+  <td><a class="addr" href={href('service', { key })}>{address}</a> <Role {service} /></td>
   <td class="muted only-widest">{holderOf(live.directors, service.vip)?.name ?? unknown}</td>
   <td class="only-wider">{virtual?.scheduler ?? unknown}</td>
   <td class="only-widest">{virtual?.forwarding ?? unknown}</td>

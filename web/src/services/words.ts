@@ -4,6 +4,7 @@ import { words } from '../lib/words';
 export const t = words(
   {
     title: 'Services',
+    roles: { writer: 'writer', reader: 'readers' },
     summary: (n: number, vips: number, hosts: number) =>
       `${count(n)} on ${plural(vips, 'VIP')}, with ${plural(hosts, 'server')}.`,
     none: 'There is no service yet',
@@ -67,6 +68,7 @@ export const t = words(
   },
   {
     title: '服务',
+    roles: { writer: '写', reader: '读' },
     summary: (n, vips, hosts) => `共 ${count(n)} 个，${count(vips)} 个 VIP，${count(hosts)} 台服务器。`,
     none: '还没有服务',
     noneHint: '请在配置中添加 virtual_server 块。',

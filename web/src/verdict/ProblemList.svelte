@@ -3,7 +3,7 @@
   import Dialog from '../ui/Dialog.svelte';
   import Shape from '../ui/Shape.svelte';
   import Text from '../ui/Text.svelte';
-  import { healthOf, linkTo, wordsOf, type Problem } from './problems';
+  import { effectsOf, healthOf, linkTo, wordsOf, type Problem } from './problems';
   import { t } from './words';
 
   let { problems, onclose }: { problems: Problem[]; onclose: () => void } = $props();
@@ -13,11 +13,20 @@
   <ul class="checks">
     {#each problems as problem, i (i)}
       {const { sentence, advice } = $derived(wordsOf(problem))}
+      {const effects = $derived(effectsOf(problem))}
       <li>
         <Shape health={healthOf(problem)} />
         <div>
           <a href={linkTo(problem)} onclick={onclose}><Text text={sentence} /></a>
           <p class="muted"><Text text={advice} /></p>
+          {#if effects.length}
+            <details open={problems.length === 1}>
+              <summary>{t.effects(effects.length)}</summary>
+              {#each effects as effect, i (i)}
+                <p><a href={linkTo(effect)} onclick={onclose}><Text text={wordsOf(effect).what} /></a></p>
+              {/each}
+            </details>
+          {/if}
         </div>
       </li>
     {/each}
@@ -29,5 +38,11 @@
 <style>
   a {
     color: inherit;
+  }
+  details {
+    margin-top: var(--s1);
+  }
+  details p {
+    padding-left: var(--s4);
   }
 </style>

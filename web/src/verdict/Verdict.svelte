@@ -4,25 +4,29 @@
   import { live } from '../lib/live.svelte';
   import { href, route } from '../lib/route.svelte';
   import type { Health } from '../lib/services';
+  import PausedDeletions from '../orders/PausedDeletions.svelte';
   import Banner from '../ui/Banner.svelte';
   import Text from '../ui/Text.svelte';
   import ProblemList from './ProblemList.svelte';
-  import { healthOf, linkTo, urgent, wordsOf, type Problem } from './problems';
+  import { effectsOf, findingsOf, healthOf, linkTo, urgent, wordsOf, type Problem } from './problems';
   import { t } from './words';
 
   let {
-    problems,
+    problems: all,
     calm,
     summary,
     health = 'up',
   }: { problems: Problem[]; calm: string; summary: string; health?: Health } = $props();
 
   const longestTitle = 150;
+  const problems = $derived(findingsOf(all));
   const first = $derived(problems[0]);
   const worst = $derived(problems.find(urgent));
   const title = $derived(worst ? wordsOf(worst).sentence : calm);
   const clipped = $derived(title.length > longestTitle);
   const service = $derived(worst && live.services.find(({ virtual }) => virtual && virtual.name === worst.values?.service));
+  const effects = $derived(first ? effectsOf(first).length : 0);
+  const paused = $derived(worst?.code === 'files_paused' && worst.values?.count ? worst : undefined);
   let listed = $state(false);
 </script>
 
@@ -31,13 +35,16 @@
   {#if first}<p><Text text={worst ? wordsOf(worst).advice : wordsOf(first).sentence + t.stop} /></p>{/if}
   {#snippet actions()}
     {#if first}<ProblemActions problem={first} />{/if}
+    {#if paused}<PausedDeletions problem={paused} />{/if}
     {#if service && route.screen !== 'service'}
       <a class="btn" href={href('service', { key: service.key })}>{t.openService}</a>
     {:else if worst && route.screen === 'overview'}
       <a class="btn" href={linkTo(worst)}>{t.open}</a>
     {/if}
-    {#if problems.length > 1 || clipped}
-      <button class="btn" onclick={() => (listed = true)}>{problems.length > 1 ? t.all(problems.length) : t.open}</button>
+    {#if problems.length > 1 || clipped || effects}
+      <button class="btn" onclick={() => (listed = true)}>
+        {problems.length > 1 ? t.all(problems.length) : effects ? t.effects(effects) : t.open}
+      </button>
     {/if}
   {/snippet}
 </Banner>

@@ -1,0 +1,1 @@
+import{Bn as e,Q as t,Vn as n,en as r,gn as i,kn as a,mt as o,nn as s,tn as c,vn as l}from"./app.js";var u=l(`<input class="find" type="search"/>`);function d(l,d){n(d,!0);var f=u();c(f),a(()=>{s(f,`aria-label`,o.filter),s(f,`placeholder`,d.placeholder)}),r(f,()=>t.query.get(`q`)??``,e=>t.set(`q`,e)),i(l,f),e()}export{d as t};

@@ -1,0 +1,1 @@
+import{Un as e,gn as t,jn as n,kn as r,ln as i,nn as a,vn as o}from"./app.js";var s=o(`<div class="scroll" role="group" tabindex="0"><!></div>`);function c(o,c){var l=s(),u=n(l);i(u,()=>c.children),e(l),r(()=>a(l,`aria-label`,c.label)),t(o,l)}export{c as t};
