@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 import { accessible, go, open, picture, shows, test } from './harness';
-import { atEnd, eventually, firewall, lab, on, pidOf, replyWith, stop } from './lab';
+import { atEnd, configure, eventually, firewall, lab, on, pidOf, replyWith, stop } from './lab';
 
 const minuteOf = (time: number) => new Date(time).toTimeString().slice(0, 5);
 
@@ -94,4 +94,15 @@ test('the MASTER dies: its page shows old figures as old, the other page says so
   await lab('start', 'director1');
   for (const page of [own, other]) await shows(page.locator('.verdict'), /^Both services are up.*director1 is MASTER/);
   await shows(rate, /^\d+$/);
+});
+
+test('a move to a director that lacks a service must be forced', async () => {
+  const page = await open('failover');
+  await configure('director2', (text) => text.replace(/^virtual_server \S+ 8080[^]*/m, ''));
+  await shows(page.locator('.panel'), 'director2 lacks the service tcp/192.0.2.100:8080');
+  const refused = await page.request.post('/v1/failover', { data: { instance: 'VI_4' } });
+  assert.match(await refused.text(), /director2 lacks the service/);
+  await page.getByRole('button', { name: 'Move the VIPs…' }).click();
+  await shows(page.getByRole('dialog'), /lacks the service.*type VI_4/);
+  await picture(page, 'failover-differ');
 });

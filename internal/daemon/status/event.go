@@ -54,7 +54,7 @@ type Event struct {
 	By            string    `json:"by,omitempty"`       // who asked for the change
 	From          string    `json:"from,omitempty"`     // where the request for the change came from
 	Director      string    `json:"director,omitempty"` // the director where it happened, if not this one
-	Standby       bool      `json:"standby,omitempty"`  // a database server is DOWN only because another one has its role
+	Standby       bool      `json:"standby,omitempty"`  // a database server or its pool is DOWN only because of the replication roles
 
 	Part    string   `json:"part,omitempty"`    // the part that has failed
 	Problem *Problem `json:"problem,omitempty"` // the problem that has entered or left the verdict

@@ -113,6 +113,7 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 		e.Message = fmt.Sprintf("Gained quorum %d+%d=%d <= %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.QuorumDown:
 		e.Kind, e.State, level = status.KindVirtual, "DOWN", slog.LevelWarn
+		e.Standby = d.awaitsPrimary(p)
 		e.Message = fmt.Sprintf("Lost quorum %d-%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum-c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.QuorumMissing:
 		e.Kind, e.State, level = status.KindVirtual, "DOWN", slog.LevelWarn

@@ -24,6 +24,16 @@ func (d *Director) failsOnlyBy(harmless func(checker.Result) bool, p *poolState,
 	return !p.state.Servers[server].Alive
 }
 
+// awaitsPrimary reports whether all servers of a writers' pool answer, but none has the role, as during a switchover.
+func (d *Director) awaitsPrimary(p *poolState) bool {
+	for server := range p.vs.RealServers {
+		if !d.failsOnlyBy(checker.Result.ChangesRole, p, server, nil) {
+			return false
+		}
+	}
+	return roleOf(p.vs) == "writer"
+}
+
 // dateFailures corrects the Since of each server that has failed while it stood by: it left its pool earlier, but is down
 // only since it was last seen healthy. A check that is already down reports no new failure, so this runs with each snapshot.
 func (d *Director) dateFailures(virtuals []status.VirtualStatus) {

@@ -46,7 +46,9 @@ export function sentenceOf(event: Event, pools = 1): string {
   const { kind, message, instance = '', by = 'root', virtual_server: service = '' } = event;
   const [state, reason] = isStop(event) ? ['STOP'] : [event.state, event.reason];
   const server = (pools === 1 && event.real_server) || machineOf(event);
-  const sentence = event.standby ? sentences.standby : (sentences[`${kind} ${state}`] ?? sentences[kind]);
+  const sentence = event.standby
+    ? sentences[kind === 'quorum' ? 'noPrimary' : 'standby']
+    : (sentences[`${kind} ${state}`] ?? sentences[kind]);
   const director = event.director ?? live.name;
   const text = sentence?.({ server, service, instance, state, by, pools, message, director }) ?? message;
   return withReason(plainNames(text), reason);

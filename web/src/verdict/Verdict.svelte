@@ -4,6 +4,8 @@
   import { live } from '../lib/live.svelte';
   import { href, route } from '../lib/route.svelte';
   import type { Health } from '../lib/services';
+  import DeletionsDialog from '../orders/DeletionsDialog.svelte';
+  import type { Pause } from '../orders/orders.svelte';
   import PausedDeletions from '../orders/PausedDeletions.svelte';
   import Banner from '../ui/Banner.svelte';
   import Text from '../ui/Text.svelte';
@@ -28,6 +30,8 @@
   const effects = $derived(first ? effectsOf(first).length : 0);
   const paused = $derived(worst?.code === 'files_paused' && worst.values?.count ? worst : undefined);
   let listed = $state(false);
+  // The dialog keeps its subject, whatever happens meanwhile.
+  let asked = $state.raw<Pause>();
 </script>
 
 <Banner health={worst ? healthOf(worst) : health} title={clipped ? `${title.slice(0, longestTitle)}…` : title}>
@@ -35,7 +39,7 @@
   {#if first}<p><Text text={worst ? wordsOf(worst).advice : wordsOf(first).sentence + t.stop} /></p>{/if}
   {#snippet actions()}
     {#if first}<ProblemActions problem={first} />{/if}
-    {#if paused}<PausedDeletions problem={paused} />{/if}
+    {#if paused}<PausedDeletions problem={paused} onask={(pause) => (asked = pause)} />{/if}
     {#if service && route.screen !== 'service'}
       <a class="btn" href={href('service', { key: service.key })}>{t.openService}</a>
     {:else if worst && route.screen === 'overview'}
@@ -49,3 +53,4 @@
   {/snippet}
 </Banner>
 {#if listed}<ProblemList {problems} onclose={() => (listed = false)} />{/if}
+{#if asked}<DeletionsDialog pause={asked} onclose={() => (asked = undefined)} />{/if}
