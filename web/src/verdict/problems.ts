@@ -16,11 +16,12 @@ export const healthOf = (problem: Problem): Health =>
   (({ critical: 'down', warning: 'risk', notice: 'idle' }) as const)[problem.level];
 
 const screenCodes = {
-  config: /^(reload_|left_out|service_missing|server_missing|services_differ)/,
+  failover:
+    /^(vrrp_|vip_|sync_|bfd_|director_|router_id_|other_addresses|service_missing|server_missing|services_differ)|_masters?$/,
   services: /^(server_|service_|sorry_|quorum_|mass_|no_writer)/,
   servers: /^(agent_|machine_|memory_|disk_|settings_)|_arp$/,
   data: /^(database_|primary_|files_|backup_)/,
-  failover: /^(vrrp_|vip_|sync_|bfd_|director_|other_addresses)|_masters?$/,
+  config: /^(reload_|left_out)/,
 };
 
 /** The screen that shows more about a problem. */
