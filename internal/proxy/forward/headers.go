@@ -93,10 +93,10 @@ func (x *exchange) editRequest() {
 	}
 }
 
-func (x *exchange) editResponse(h http.Header) {
+func (x *exchange) editResponse(h http.Header, status int) {
 	for i := range x.actions.ResponseEdits {
 		edit := &x.actions.ResponseEdits[i]
-		if edit.Name == "Content-Length" || edit.Name == "Transfer-Encoding" {
+		if edit.Name == "Content-Length" || edit.Name == "Transfer-Encoding" || edit.OnSuccess && status >= 400 {
 			continue
 		}
 		if edit.Op != model.Add {

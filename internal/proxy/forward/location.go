@@ -28,7 +28,7 @@ func (x *exchange) publicLocation(location string) string {
 		}
 	}
 	p := x.actions.ReplacePrefix
-	if p == nil {
+	if p == nil || p.OneWay {
 		return location
 	}
 	origin, path := "", location

@@ -56,7 +56,7 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	fromClient, _ := buffered.Peek(buffered.Reader.Buffered())
 
 	dropHopByHop(h)
-	x.out.edit(h)
+	x.out.edit(h, http.StatusSwitchingProtocols)
 	delete(h, "Content-Length")
 	h["Connection"], h["Upgrade"] = []string{"Upgrade"}, []string{protocol}
 	head := bytes.NewBufferString("HTTP/1.1 101 Switching Protocols\r\n")

@@ -42,7 +42,7 @@ func (w *responseWriter) WriteHeader(status int) {
 			replacement.describe(h)
 		}
 	}
-	w.edit(h)
+	w.edit(h, status)
 	if w.last {
 		h.Set("Connection", "close")
 	}
@@ -63,7 +63,7 @@ func (w *responseWriter) WriteHeader(status int) {
 	}
 }
 
-func (w *responseWriter) edit(h http.Header) {
+func (w *responseWriter) edit(h http.Header, status int) {
 	if w.x.actions == nil {
 		return
 	}
@@ -71,7 +71,7 @@ func (w *responseWriter) edit(h http.Header) {
 		w.x.rewriteLocation(h)
 		w.x.handler.cache.Invalidate(&w.x.request, w.x.Path, w.x.Status, h) // also where this rule has no cache
 	}
-	w.x.editResponse(h)
+	w.x.editResponse(h, status)
 	if w.cookie != "" {
 		addHeader(h, "Set-Cookie", w.cookie)
 	}

@@ -79,10 +79,11 @@ type Actions struct {
 type Template string
 
 // Variables are the names that a Template may use. uri is the path and query as they came, path and query are its
-// parts, host has no port, and http_host is the Host header as it came. {header.NAME} is a request header.
+// parts, host has no port, and http_host is the Host header as it came. query_suffix is the query with its ?, if there is one.
+// {header.NAME} is a request header.
 var Variables = []string{
 	"client_ip", "client_port", "forwarded_for", "host", "http_host", "local_ip", "local_port",
-	"method", "path", "query", "request_id", "scheme", "uri",
+	"method", "path", "query", "query_suffix", "request_id", "scheme", "uri",
 }
 
 // A Redirect sends the client to another URL.
@@ -106,13 +107,18 @@ type Files struct {
 }
 
 // A Prefix replaces the beginning of a path or URL.
-type Prefix struct{ From, To string }
+type Prefix struct {
+	From, To string
+	OneWay   bool // for ReplacePrefix: the Location header stays as it is
+}
 
 // A HeaderEdit sets, adds or removes a header.
 type HeaderEdit struct {
 	Op    HeaderOp
 	Name  string
 	Value Template
+	// OnSuccess limits an edit of a response to the statuses below 400.
+	OnSuccess bool
 }
 
 // A HeaderOp says what a HeaderEdit does.

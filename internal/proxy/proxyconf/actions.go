@@ -12,7 +12,7 @@ import (
 )
 
 var actionRows = slices.Concat(answerRows, keyword.Table[block]{
-	{Name: "replace_prefix", Values: "FROM TO", Help: "Replaces the beginning of the path that the server gets, and undoes that in its Location header", Read: readReplacePrefix},
+	{Name: "replace_prefix", Values: "FROM TO [keep_location]", Help: "Replaces the beginning of the path that the server gets, and undoes that in its Location header unless `keep_location` follows", Read: readReplacePrefix},
 	{Name: "replace_location", Values: "FROM TO", Help: "Replaces the beginning of a server's Location header", Repeats: true, Read: readReplaceLocation},
 	headerRow("header", model.Set, "Sets a response header", responseHeaders),
 	headerRow("add_header", model.Add, "Adds a value to a response header", responseHeaders),
@@ -44,12 +44,20 @@ func headerRow(name string, op model.HeaderOp, help string, at func(*model.Actio
 	if op == model.Remove {
 		count, shown, usage = 1, "NAME", "one name"
 	}
+	conditional := op != model.Remove && !strings.Contains(name, "request")
+	if conditional {
+		shown, help = shown+" [on_success]", help+". With `on_success`, only if the status is below 400"
+	}
 	return keyword.Row[block]{Name: name, Values: shown, Help: help, Repeats: true, Read: func(b *block, l *line) error {
-		words, err := values(l, count, count, usage)
+		most := count
+		if words := l.Statement().Values(); conditional && len(words) == 3 && words[2] == "on_success" {
+			most++
+		}
+		words, err := values(l, count, most, usage)
 		if err != nil {
 			return err
 		}
-		e := model.HeaderEdit{Op: op, Name: words[0]}
+		e := model.HeaderEdit{Op: op, Name: words[0], OnSuccess: most > count}
 		if err := token(e.Name, "header"); err != nil {
 			return err
 		}
@@ -65,7 +73,11 @@ func headerRow(name string, op model.HeaderOp, help string, at func(*model.Actio
 }
 
 func readReplacePrefix(b *block, l *line) error {
-	words, err := values(l, 2, 2, "two paths, such as /app/ /")
+	most := 2
+	if words := l.Statement().Values(); len(words) == 3 && words[2] == "keep_location" {
+		most++
+	}
+	words, err := values(l, 2, most, "two paths, such as /app/ /")
 	if err != nil {
 		return err
 	}
@@ -75,7 +87,7 @@ func readReplacePrefix(b *block, l *line) error {
 	if to := words[1]; to != "" && to[0] != '/' || strings.ContainsFunc(to, func(c rune) bool { return c <= ' ' || c == 0x7f || c == '?' || c == '#' }) {
 		return fmt.Errorf("%q: expected a path that begins with /, escaped as in a URL", to)
 	}
-	b.Actions.ReplacePrefix = &model.Prefix{From: words[0], To: words[1]}
+	b.Actions.ReplacePrefix = &model.Prefix{From: words[0], To: words[1], OneWay: most == 3}
 	return nil
 }
 

@@ -88,7 +88,7 @@ func (p *printer) guards(g *model.Guards) {
 func (p *printer) actions(a *model.Actions) {
 	p.answer(a)
 	if r := a.ReplacePrefix; r != nil {
-		p.line("replace_prefix", r.From, r.To)
+		p.line("replace_prefix", appendIf([]string{r.From, r.To}, r.OneWay, "keep_location")...)
 	}
 	for _, r := range a.Locations {
 		p.line("replace_location", r.From, r.To)
@@ -127,8 +127,9 @@ func (p *printer) answer(a *model.Actions) {
 
 func (p *printer) edits(keyword string, list []model.HeaderEdit) {
 	for _, e := range list {
-		p.lineIf(e.Op == model.Set, keyword, e.Name, string(e.Value))
-		p.lineIf(e.Op == model.Add, "add_"+keyword, e.Name, string(e.Value))
+		words := appendIf([]string{e.Name, string(e.Value)}, e.OnSuccess, "on_success")
+		p.lineIf(e.Op == model.Set, keyword, words...)
+		p.lineIf(e.Op == model.Add, "add_"+keyword, words...)
 		p.lineIf(e.Op == model.Remove, "remove_"+keyword, e.Name)
 	}
 }

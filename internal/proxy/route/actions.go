@@ -31,6 +31,8 @@ type Edit struct {
 	Op    model.HeaderOp
 	Name  string // canonical
 	Value Template
+
+	OnSuccess bool
 }
 
 // Merge returns a rule's actions, completed by the site's.
@@ -80,7 +82,7 @@ func (t *Table) compileEdits(list []model.HeaderEdit) (edits []Edit, err error) 
 		if err != nil {
 			return nil, err
 		}
-		edits = append(edits, Edit{Op: e.Op, Name: textproto.CanonicalMIMEHeaderKey(e.Name), Value: value})
+		edits = append(edits, Edit{Op: e.Op, Name: textproto.CanonicalMIMEHeaderKey(e.Name), Value: value, OnSuccess: e.OnSuccess})
 	}
 	return edits, nil
 }

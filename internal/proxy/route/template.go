@@ -138,6 +138,11 @@ func (p part) expand(r *Request) string {
 		return r.Path
 	case "query":
 		return r.Query
+	case "query_suffix":
+		if r.Query == "" {
+			return ""
+		}
+		return "?" + r.Query
 	case "request_id":
 		return r.ID
 	case "scheme":
