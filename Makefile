@@ -19,7 +19,7 @@ needs_demo := ip=iproute2 curl=curl
 needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd=openssh-server mariadbd=mariadb-server \
 	mariadb-backup=mariadb-backup
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
-	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool
+	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool haproxy=haproxy
 needs_test-slow := $(needs_test) node=nodejs npm=npm ipset=ipset unshare=util-linux dbus-daemon=dbus-daemon dbus-send=dbus-bin python3-dbus python3-gi
 needs_test-race := $(needs_test) gcc=gcc libc6-dev
 needs_bench := ip=iproute2
@@ -141,6 +141,7 @@ soak: soak-fuzz soak-data soak-race ## run the random tests for hours, and the c
 	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood|Rush" ./test/system -soak=10
 	go test -v -count=1 -timeout=2h -run TestSlowHostChanges ./test/system -host-seed=0 -host-steps=500
 	go test -v -count=1 -timeout=2h -run TestSlowRandomRulesets ./internal/lvs/firewall -first-seed=0 -seeds=3000
+	go test -v -count=1 -timeout=2h -run TestSlowGenerated ./test/convert -first-seed=0 -seeds=2000
 	go test -run ^$$ -fuzz FuzzImport -fuzztime=5m ./internal/lvs/firewall
 	$(MAKE) --no-print-directory soak-twin soak-kernel
 

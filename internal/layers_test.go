@@ -104,6 +104,7 @@ var layers = []layer{
 	{"proxy/explain", []string{"config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/cache", []string{"proxy/model", "proxy/route"}},
 	{"proxy/upstream", []string{"sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
+	{"proxy/convert", []string{"net/checker", "config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/http1", nil},
 	{"proxy/forward", []string{"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1"}},
 	{"proxy", []string{

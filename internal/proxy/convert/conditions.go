@@ -1,0 +1,146 @@
+package convert
+
+import (
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// Everyone is all addresses.
+var Everyone = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
+
+// Network parses an address or a network.
+func Network(text string) (netip.Prefix, bool) {
+	if addr, err := netip.ParseAddr(text); err == nil && addr.Zone() == "" {
+		return netip.PrefixFrom(addr, addr.BitLen()), true
+	}
+	network, err := netip.ParsePrefix(text)
+	return network.Masked(), err == nil
+}
+
+// Path returns a condition on the path. It leaves out the globs that no path matches, and returns false if none is left.
+func Path(ignoreCase bool, globs ...string) (model.Condition, bool) {
+	c := model.Condition{On: model.Path, IgnoreCase: ignoreCase}
+	for _, g := range globs {
+		if strings.HasPrefix(g, "?") {
+			g = "/" + g[1:]
+		}
+		if g != "" && strings.Contains("/*[", g[:1]) {
+			c.Patterns = append(c.Patterns, g)
+		}
+	}
+	return c, len(c.Patterns) > 0
+}
+
+// Not returns the opposite of a condition.
+func Not(c model.Condition) model.Condition {
+	c.Not = !c.Not
+	return c
+}
+
+// And returns the conditions of both lists, without those that another implies. It returns false if it can prove that no
+// request meets them all.
+func And(a []model.Condition, b ...model.Condition) ([]model.Condition, bool) {
+	all := slices.Clone(a)
+	for _, c := range b {
+		switch {
+		case always(Not(c)) || slices.ContainsFunc(all, func(have model.Condition) bool { return implies(have, Not(c)) }):
+			return nil, false
+		case !always(c) && !slices.ContainsFunc(all, func(have model.Condition) bool { return implies(have, c) }):
+			all = append(slices.DeleteFunc(all, func(have model.Condition) bool { return implies(c, have) }), c)
+		}
+	}
+	return all, true
+}
+
+// Implies reports whether it can prove that each request that meets a also meets b.
+func Implies(a, b []model.Condition) bool {
+	return !slices.ContainsFunc(b, func(c model.Condition) bool { return !impliedBy(a, c) })
+}
+
+func impliedBy(list []model.Condition, c model.Condition) bool {
+	return always(c) || slices.ContainsFunc(list, func(have model.Condition) bool { return implies(have, c) })
+}
+
+func always(c model.Condition) bool {
+	return c.On == model.Path && !c.Not && (slices.Contains(c.Patterns, "/*") || slices.Contains(c.Patterns, "*"))
+}
+
+func implies(a, b model.Condition) bool {
+	switch {
+	case a.On != b.On || !strings.EqualFold(a.Name, b.Name) || a.On == model.Cookie && a.Name != b.Name:
+		return false
+	case a.Not && b.Not:
+		return implies(Not(b), Not(a))
+	case a.Not:
+		return false
+	case a.On == model.Source:
+		return !b.Not && slices.Equal(a.Networks, b.Networks)
+	case len(a.Patterns) == 0 || len(b.Patterns) == 0:
+		return !b.Not && len(b.Patterns) == 0
+	case b.Not && (a.On == model.Cookie || a.On == model.Header && a.Name != "Host"):
+		return false // there may be several values
+	}
+	for _, p := range a.Patterns {
+		if b.Not && slices.ContainsFunc(b.Patterns, func(q string) bool { return !disjoint(p, q) }) {
+			return false
+		}
+		if !b.Not && (a.IgnoreCase && !b.IgnoreCase || !slices.ContainsFunc(b.Patterns, func(q string) bool { return within(p, q) })) {
+			return false
+		}
+	}
+	return true
+}
+
+const special = `*?[]\`
+
+// head returns the literal text that a glob begins with, and tail the text that it ends with.
+func head(glob string) string {
+	if i := strings.IndexAny(glob, special); i >= 0 {
+		return glob[:i]
+	}
+	return glob
+}
+
+func tail(glob string) string { return glob[strings.LastIndexAny(glob, special)+1:] }
+
+func within(p, q string) bool {
+	return p == q || q == head(q)+"*" && strings.HasPrefix(head(p), head(q))
+}
+
+// disjoint reports whether it can prove that no text matches both globs, in any case.
+func disjoint(p, q string) bool {
+	p, q = strings.ToLower(p), strings.ToLower(q)
+	if head(q) == q {
+		p, q = q, p
+	}
+	if head(p) == p && head(q) == q {
+		return p != q
+	}
+	if head(p) == p {
+		return !strings.HasPrefix(p, head(q)) || !strings.HasSuffix(p, tail(q))
+	}
+	return !strings.HasPrefix(head(p), head(q)) && !strings.HasPrefix(head(q), head(p)) ||
+		!strings.HasSuffix(tail(p), tail(q)) && !strings.HasSuffix(tail(q), tail(p))
+}
+
+// MatchesPath reports whether all conditions are on the path, and hold for this one.
+func MatchesPath(when []model.Condition, path string) bool {
+	for _, c := range when {
+		flags := "(?s)"
+		if c.IgnoreCase {
+			flags = "(?is)"
+		}
+		found := slices.ContainsFunc(c.Patterns, func(glob string) bool {
+			ok, _ := regexp.MatchString(flags+"^"+Regexp(glob)+"$", path)
+			return ok
+		})
+		if c.On != model.Path || found == c.Not {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,113 @@
+package haproxy
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// maxWords is how many patterns one test gets. A line of HAProxy has at most 64 words.
+const maxWords = 4
+
+// source returns the test for the client's address. For a long list, it first adds the lines of an ACL.
+func (e *exporter) source(networks []netip.Prefix) string {
+	words := make([]string, len(networks))
+	for i, n := range networks {
+		words[i] = n.String()
+	}
+	if len(words) <= maxWords {
+		return "{ src " + strings.Join(words, " ") + " }"
+	}
+	e.lists++
+	for some := range slices.Chunk(words, 2*maxWords) {
+		e.line("acl networks%d src %s", e.lists, strings.Join(some, " "))
+	}
+	return fmt.Sprint("networks", e.lists)
+}
+
+// match returns the test of a fetch against globs. No globs mean that the value is present.
+func match(fetch string, globs []string, ignoreCase bool) string {
+	if len(globs) == 0 {
+		return "{ " + fetch + " -m found }"
+	}
+	if ignoreCase {
+		fetch += " -i"
+	}
+	for _, method := range []string{"str", "beg", "end", "sub"} {
+		before, after, _ := strings.Cut(shapes[method], "%")
+		var words []string
+		for _, glob := range globs {
+			text := strings.TrimSuffix(strings.TrimPrefix(glob, before), after)
+			if text != "" && before+route.QuoteGlob(text)+after == glob && text[0] != '-' && text != "}" {
+				words = append(words, quote(text))
+			}
+		}
+		if len(words) == len(globs) && len(words) <= maxWords {
+			return fmt.Sprintf("{ %s -m %s %s }", fetch, method, strings.Join(words, " "))
+		}
+	}
+	expressions := make([]string, len(globs))
+	for i, glob := range globs {
+		expressions[i] = convert.Regexp(glob)
+	}
+	return fmt.Sprintf("{ %s -m reg %s }", fetch, quote(`(?s)^(`+strings.Join(expressions, "|")+`)\z`))
+}
+
+// tests returns conditions as HAProxy's tests, with the path in a variable. With covering, a path also stands for what a
+// guard on it covers.
+func (e *exporter) tests(when []model.Condition, path string, covering bool) string {
+	var words []string
+	for _, c := range when {
+		var test string
+		switch c.On {
+		case model.Source:
+			test = e.source(c.Networks)
+		case model.Path:
+			globs := c.Patterns
+			if covering && !c.Not {
+				globs = covered(globs)
+			}
+			test = match("var("+path+")", globs, c.IgnoreCase)
+		case model.Host, model.Scheme:
+			test = match("var(txn."+string(c.On)+")", c.Patterns, true)
+		case model.Method:
+			test = match("method,concat()", c.Patterns, true)
+		case model.Query:
+			if test = match("var(txn.query)", c.Patterns, c.IgnoreCase); c.Patterns == nil {
+				test = match("var(txn.query)", []string{"?*"}, false)
+			}
+		case model.Cookie:
+			test = match(quote("req.cook("+c.Name+")"), c.Patterns, c.IgnoreCase)
+		default:
+			test = match(quote("req.fhdr("+c.Name+")"), c.Patterns, c.IgnoreCase)
+		}
+		if c.Not {
+			test = "!" + test
+		}
+		words = append(words, test)
+	}
+	return strings.Join(words, " ")
+}
+
+// covered adds what lies below each path, and a folder's name without its slash.
+func covered(globs []string) []string {
+	all := slices.Clone(globs)
+	for _, glob := range globs {
+		if !strings.HasSuffix(glob, "/") && !strings.HasSuffix(glob, "*") {
+			all = append(all, glob+"/*")
+		} else if folder, ok := strings.CutSuffix(strings.TrimSuffix(glob, "*"), "/"); ok && folder != "" && !strings.HasSuffix(folder, "*") {
+			all = append(all, folder)
+		}
+	}
+	return all
+}
+
+// guarded returns the tests for the requests that a block's guards apply to, one for each reading of the path.
+func (e *exporter) guarded(when []model.Condition) []string {
+	return slices.Compact([]string{e.tests(when, "txn.path", true), e.tests(when, "txn.loose", true)})
+}

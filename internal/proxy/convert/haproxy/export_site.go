@@ -1,0 +1,210 @@
+package haproxy
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// A block is a rule with its site's actions merged in. The last block of a site has no conditions, and the site's guards.
+type block struct {
+	model.Rule
+	site *model.Site
+	id   int
+}
+
+// chosen returns the test for the requests that the block answers.
+func (b *block) chosen() string { return fmt.Sprintf("{ var(txn.rule) -m int %d }", b.id) }
+
+func (e *exporter) addBlocks(s *model.Site) {
+	for _, r := range append(slices.Clone(s.Rules), model.Rule{At: s.At, Guards: s.Guards}) {
+		r.Actions = route.Merge(s.Default, r.Actions)
+		e.blocks = append(e.blocks, &block{r, s, len(e.blocks) + 1})
+	}
+}
+
+// readRequest stores what the rules test and the templates use, before any rule changes it. txn.loose is the path as
+// servers on Windows, in Java or in PHP may read it. HAProxy can't resolve dot segments, so it refuses them.
+const readRequest = `http-request del-header '[^A-Za-z0-9-]' -m reg
+http-request del-header Proxy
+http-request set-var(txn.http_host) req.fhdr(host)
+http-request set-var(txn.host) 'req.fhdr(host),lower,regsub("\.*(:[0-9]*)?$","")'
+http-request set-var(txn.uri) pathq
+http-request set-var(txn.raw_path) path
+http-request set-var(txn.query) query
+http-request set-var(txn.path) 'path,url_dec,regsub(/+,/,g)'
+http-request set-var(txn.loose) 'var(txn.path),regsub("\x5c",/,g),regsub(";[^/]*","",g),regsub(/+,/,g)'
+http-request deny deny_status 400 if !{ var(txn.path) -m found } || { path -m sub -i %00 '#' } || { var(txn.loose) -m reg '/\.\.?(/|$)' }
+http-request set-var(txn.loose) 'var(txn.loose),regsub("\.php/.*",.php,i)'
+http-request set-var(txn.scheme) ssl_fc,iif(https,http)
+http-request set-var(txn.forwarded_for) src`
+
+func (e *exporter) frontend(l model.Listener) {
+	var sites []*model.Site
+	for i := range e.Sites {
+		if slices.ContainsFunc(e.Sites[i].Listen, func(own model.Listener) bool { return own.Address == l.Address }) {
+			sites = append(sites, &e.Sites[i])
+		}
+	}
+	if !e.bind(l, sites) {
+		return
+	}
+	for line := range strings.Lines(readRequest) {
+		e.line("%s", line)
+	}
+	e.trust()
+	e.chooseSite(sites)
+	var blocks []*block
+	for i, s := range sites {
+		own := slices.DeleteFunc(slices.Clone(e.blocks), func(b *block) bool { return b.site != s })
+		e.line("# site %s", strings.Join(s.Hosts, " "))
+		e.site(fmt.Sprintf("{ var(txn.site) -m int %d }", i+1), own)
+		blocks = append(blocks, own...)
+	}
+	e.line("# the actions of each rule")
+	e.keepVariables(blocks)
+	e.line("http-request set-header X-Forwarded-For %%[var(txn.forwarded_for)]")
+	e.line("http-request set-header X-Forwarded-Proto %%[var(txn.scheme)]")
+	e.line("http-request set-header X-Forwarded-Host %%[var(txn.http_host)] unless { req.fhdr(x-forwarded-host) -m found }")
+	for _, b := range blocks {
+		e.actions(b)
+	}
+	for _, b := range blocks {
+		if b.Actions.Pool != "" {
+			e.line("use_backend %s if %s", b.Actions.Pool, b.chosen())
+		}
+	}
+}
+
+// trust removes the forwarded headers of all peers but the trusted proxies.
+func (e *exporter) trust() {
+	unless := ""
+	if e.TrustedProxies != nil {
+		unless = "unless " + e.source(e.TrustedProxies)
+	}
+	e.line("http-request del-header x-forwarded- -m beg %s", unless)
+	e.line("http-request del-header Forwarded %s", unless)
+	e.line("http-request del-header X-Real-IP %s", unless)
+	if unless == "" {
+		return
+	}
+	e.line("http-request set-var(txn.scheme) req.hdr(x-forwarded-proto),lower if { req.hdr(x-forwarded-proto,-1) -i http https }")
+	e.line("http-request set-var-fmt(txn.forwarded_for) '%%[req.fhdr(x-forwarded-for)], %%[src]' if { req.fhdr(x-forwarded-for) -m found }")
+	for i := 1; i <= 4; i++ {
+		e.line("http-request set-src req.hdr_ip(x-forwarded-for,-%d) if %s", i, e.source(e.TrustedProxies))
+	}
+	e.line("http-request deny if %s { req.hdr_cnt(x-forwarded-for) gt 4 }", e.source(e.TrustedProxies))
+}
+
+// chooseSite tries exact names, then *.suffix from the longest, then other globs, and then *.
+func (e *exporter) chooseSite(sites []*model.Site) {
+	type name struct {
+		glob       string
+		site, rank int
+	}
+	var names []name
+	for i, s := range sites {
+		for _, glob := range s.Hosts {
+			n := name{glob, i + 1, 0}
+			if suffix := strings.TrimPrefix(glob, "*."); glob == "*" {
+				n.rank = 1
+			} else if suffix == route.QuoteGlob(suffix) && suffix == glob {
+				n.rank = -1000
+			} else if suffix == route.QuoteGlob(suffix) {
+				n.rank = -len(glob)
+			}
+			names = append(names, n)
+		}
+	}
+	slices.SortStableFunc(names, func(a, b name) int { return a.rank - b.rank })
+	for _, n := range names {
+		test := ""
+		if n.glob != "*" {
+			test = match("var(txn.host)", []string{n.glob}, false)
+		}
+		e.line("http-request set-var(txn.site) int(%d) if !{ var(txn.site) -m found } %s", n.site, test)
+	}
+	e.line("http-request return status 404 if !{ var(txn.site) -m found }")
+}
+
+// site adds the guards of all blocks, and then picks the first block that matches.
+func (e *exporter) site(in string, blocks []*block) {
+	counters := 0
+	for _, b := range blocks {
+		for _, when := range e.guarded(b.When) {
+			if b.Guards.Allow != nil {
+				e.line("http-request deny if %s %s", both(in, when), "!"+e.source(b.Guards.Allow))
+			}
+			if b.Guards.Deny != nil {
+				e.line("http-request deny if %s %s", both(in, when), e.source(b.Guards.Deny))
+			}
+		}
+	}
+	var raised string
+	for _, b := range blocks {
+		if b.Guards.Limit != nil {
+			e.limit(b, in, counters)
+			counters++
+		}
+		if b.Guards.MaxBody > 0 {
+			e.maxBody(b, in, raised)
+			raised = "!{ var(txn.own_limit) -m found }"
+		}
+	}
+	if u, err := url.Parse(blocks[0].site.Canonical); err == nil && u.Host != "" {
+		to := quote(format(route.QuoteTemplate(strings.TrimSuffix(u.String(), "/")) + "{uri}"))
+		for _, other := range []string{"!{ var(txn.scheme) -m str " + u.Scheme + " }", "!" + match("var(txn.host)", []string{route.HostName(u.Host)}, false)} {
+			e.line("http-request redirect location %s code 301 if %s %s METH_GET", to, in, other)
+			e.line("http-request redirect location %s code 308 if %s %s", to, in, other)
+		}
+	}
+	for _, b := range blocks {
+		e.line("http-request set-var(txn.rule) int(%d) if %s !{ var(txn.rule) -m found } %s", b.id, in, e.tests(b.When, "txn.path", false))
+	}
+}
+
+func both(a, b string) string { return strings.TrimSpace(a + " " + b) }
+
+// window returns a limit as a number of requests in a sliding period.
+func window(l *model.Limit) (int, time.Duration) {
+	burst := cmp.Or(l.Burst, l.Requests)
+	return burst, time.Duration(float64(l.Per) * float64(burst) / float64(l.Requests))
+}
+
+func (e *exporter) limit(b *block, in string, counter int) {
+	if !slices.Contains(e.tables, b.Guards.Limit) {
+		e.tables = append(e.tables, b.Guards.Limit)
+	}
+	most, _ := window(b.Guards.Limit)
+	for _, when := range e.guarded(b.When) {
+		if counter > 2 {
+			e.lacks(b.At, "limit", "HAProxy counts three limits in a site; the requests of this one get 403")
+			e.line("http-request deny if %s", both(in, when))
+			continue
+		}
+		e.line("http-request track-sc%d src table limit:%d if %s", counter, slices.Index(e.tables, b.Guards.Limit), both(in, when))
+		e.line("http-request deny deny_status 429 if %s { sc_http_req_rate(%d) gt %d }", both(in, when), counter, most)
+	}
+}
+
+// maxBody adds a body limit. That of a rule replaces the site's, which is tested last and with the test raised.
+func (e *exporter) maxBody(b *block, in, raised string) {
+	e.lacks(b.At, "max_body", "HAProxy can't count a body, so a request with a body of unknown length gets 411")
+	for _, when := range e.guarded(b.When) {
+		if when = both(in, when); len(b.When) == 0 {
+			when = both(when, raised)
+		}
+		e.line("http-request deny deny_status 413 if %s { req.hdr_val(content-length) gt %d }", when, b.Guards.MaxBody)
+		e.line("http-request return status 411 if %s { req.hdr(transfer-encoding) -m found }", when)
+		e.line("http-request return status 411 if %s { req.ver 2.0 } !METH_GET !METH_OPTIONS !{ req.hdr(content-length) -m found }", when)
+	}
+	if len(b.When) > 0 {
+		e.line("http-request set-var(txn.own_limit) int(1) if %s %s %s", in, e.tests(b.When, "txn.path", false), e.tests(b.When, "txn.loose", false))
+	}
+}

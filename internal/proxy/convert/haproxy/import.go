@@ -1,0 +1,148 @@
+package haproxy
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+)
+
+// An importer holds what the sections of a file share.
+type importer struct {
+	*convert.Result
+	getenv   func(string) string
+	folder   string // that relative paths start from
+	crtBase  string
+	caBase   string
+	tlsGuard *line // a refused global line that restricts TLS
+	noVerify bool  // ssl-server-verify none
+	backends map[string]*proxy
+}
+
+// Import translates the text of a haproxy.cfg. getenv supplies its variables. It returns an error for a file whose
+// structure can't be read.
+func Import(file, text string, getenv func(string) string) (*convert.Result, error) {
+	im := &importer{Result: convert.NewResult(), getenv: getenv, backends: map[string]*proxy{}}
+	im.folder, _ = filepath.Abs(filepath.Dir(file)) // without it, relative paths are refused
+	sections, err := parse(&im.Report, file, text, getenv)
+	if err != nil {
+		return nil, err
+	}
+	var proxies []*proxy
+	for _, s := range sections {
+		if s.kind() == "global" {
+			im.global(s)
+		}
+	}
+	for _, s := range sections {
+		switch s.kind() {
+		case "global":
+		case "defaults":
+			s.head.Translate()
+		case "frontend", "backend", "listen":
+			p := im.readProxy(s)
+			if proxies = append(proxies, p); s.kind() != "frontend" {
+				im.backends[s.name()] = p
+			}
+		case "resolvers":
+			s.settle("Drover resolves names with the system's resolver")
+		default:
+			s.settle("the section counts only where it is used")
+		}
+	}
+	for _, p := range proxies {
+		if p.kind() != "backend" {
+			im.addSite(p)
+		}
+	}
+	for _, s := range sections {
+		s.settle("no request gets this far")
+	}
+	return im.Result, nil
+}
+
+// settle marks the lines of a section that have no outcome as ignored.
+func (s *section) settle(reason string) {
+	s.head.Ignore(reason)
+	for _, l := range s.lines {
+		l.Ignore(reason)
+	}
+}
+
+// The reasons why a line is ignored.
+const (
+	ownProcess = "a setting of HAProxy's own process"
+	ownLog     = "logs are set by access_log in Drover's proxy block"
+	tuning     = "it tunes buffers or connections"
+	ownTLS     = "Drover uses TLS 1.2 and 1.3 with Go's ciphers and sessions"
+	ownStats   = "drover proxy status and the console replace the statistics page"
+)
+
+var errUnknown = errors.New("the proxy has nothing like it")
+
+// has reports whether a list has a word. An entry that ends in * stands for all words that begin with it.
+func has(list, word string) bool {
+	for entry := range strings.FieldsSeq(list) {
+		if start, open := strings.CutSuffix(entry, "*"); entry == word || open && strings.HasPrefix(word, start) {
+			return true
+		}
+	}
+	return false
+}
+
+const processWords = `chroot user group uid gid daemon pidfile master-worker nbproc nbthread cpu-map ulimit-n stats tune.* debug quiet node description
+	spread-checks hard-stop-after server-state-* maxpipes maxsslconn nosplice noepoll external-check insecure-fork-wanted set-dumpable
+	mworker-max-reloads strict-limits localpeer thread-groups expose-experimental-directives zero-warning`
+
+func (im *importer) global(s *section) {
+	s.head.Translate()
+	for _, l := range s.lines {
+		err := l.err
+		switch word := l.word(0); {
+		case has(processWords, word):
+			l.Ignore(ownProcess)
+			continue
+		case has("log log-*", word):
+			l.Ignore(ownLog)
+			continue
+		case word == "ssl-default-bind-options" && onlyTLS13(l.words):
+			l.Close("Drover always accepts TLS 1.2")
+			im.tlsGuard = l
+		case has("ssl-default-* ssl-dh-param-file", word):
+			l.Ignore(ownTLS)
+			continue
+		case err != nil:
+		case word == "maxconn":
+			im.Config.MaxConnections, err = number(l.word(1), 1, 10_000_000)
+		case word == "crt-base":
+			im.crtBase = l.word(1)
+		case word == "ca-base":
+			im.caBase = l.word(1)
+		case word == "ssl-server-verify":
+			im.noVerify = l.word(1) == "none"
+		default:
+			err = errUnknown
+		}
+		if l.Translate(); err != nil {
+			l.Refuse("%v", err)
+		}
+	}
+}
+
+func onlyTLS13(words []string) bool {
+	return slices.Contains(words, "force-tlsv13") || slices.Contains(words, "no-tlsv12") ||
+		slices.Contains(words, "ssl-min-ver") && at(words, slices.Index(words, "ssl-min-ver")+1) == "TLSv1.3"
+}
+
+// path returns a file name as an absolute path.
+func (im *importer) path(base, name string) string {
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(base, name)
+	}
+	if !filepath.IsAbs(name) {
+		name = filepath.Join(im.folder, name)
+	}
+	return name
+}

@@ -1,0 +1,209 @@
+package nginx
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// A server is a server block.
+type server struct {
+	*importer
+	block    *directive
+	settings settings
+	listens  []*listen
+	names    []string
+	script   []*directive // if, return and rewrite
+	top      []*location
+
+	entries []entry
+	limits  map[*zone]*model.Limit
+	zoneOf  map[*model.Limit]*zone
+	others  map[*zone]bool // the zones of earlier servers
+}
+
+// A listen is a listen directive.
+type listen struct {
+	*convert.Line
+	model.Listener
+	isDefault bool
+}
+
+func (im *importer) readServer(block *directive, parent settings) *server {
+	sv := &server{importer: im, block: block, limits: map[*zone]*model.Limit{}, zoneOf: map[*model.Limit]*zone{}}
+	block.Translate()
+	var rest, locations []*directive
+	listens, allTLS, unsure, first := false, false, false, ""
+	for _, d := range block.block {
+		switch d.name {
+		case "listen":
+			sv.readListen(d)
+			listens = true
+		case "ssl":
+			allTLS = d.arg(0) == "on"
+			d.Translate()
+		case "server_name":
+			first = cmp.Or(first, d.arg(0))
+			unsure = !sv.readNames(d) || unsure
+		case "location":
+			locations = append(locations, d)
+		case "if", "return", "rewrite":
+			sv.script = append(sv.script, d)
+		case "try_files":
+			d.Close("move it into location /")
+			unsure = true
+		default:
+			rest = append(rest, d)
+		}
+	}
+	if !listens {
+		sv.listens = []*listen{{Line: block.Line, Listener: model.Listener{Address: "0.0.0.0:80"}}}
+	}
+	for _, l := range sv.listens {
+		l.TLS = l.TLS || allTLS
+	}
+	sv.settings = im.settings(parent, rest)
+	sv.settings.closed = sv.settings.closed || unsure
+	sv.settings.vars["server_name"] = string(route.QuoteTemplate(first))
+	sv.top = sv.readLocations(locations, sv.settings)
+	return sv
+}
+
+func (sv *server) readListen(d *directive) {
+	address := d.arg(0)
+	if strings.Trim(address, "0123456789") == "" {
+		address = ":" + address
+	}
+	l := &listen{Line: d.Line}
+	host, port, err := convert.SplitAddress(address)
+	if err == nil {
+		l.Address, err = convert.ListenAddress(host, cmp.Or(port, 80))
+	}
+	if err != nil {
+		d.Refuse("%v", err)
+		return
+	}
+	for _, arg := range d.args[1:] {
+		switch key, _, _ := strings.Cut(arg, "="); key {
+		case "ssl":
+			l.TLS = true
+		case "default_server", "default":
+			l.isDefault = true
+		case "proxy_protocol":
+			l.AcceptProxy = convert.Everyone
+			d.Refuse("name the balancers after accept_proxy")
+			return
+		case "http2", "reuseport", "backlog", "deferred", "ipv6only", "so_keepalive", "rcvbuf", "sndbuf", "fastopen", "bind":
+		default:
+			d.Refuse("the proxy has nothing like %q", arg)
+			return
+		}
+	}
+	d.Translate()
+	sv.listens = append(sv.listens, l)
+}
+
+// readNames adds the names of a server_name. It returns false if its globs match more hosts than nginx does.
+func (sv *server) readNames(d *directive) (exact bool) {
+	exact = true
+	for _, name := range d.args {
+		switch lower := strings.ToLower(strings.TrimSuffix(name, ".")); {
+		case name == "" || name == "_":
+		case strings.HasPrefix(name, "~"):
+			globs, ok := convert.Globs(lower[1:])
+			sv.names, exact = append(sv.names, globs...), exact && ok && lower == name
+		case strings.ContainsAny(name, "$:/ {}[?\\") || name == "*":
+			d.Refuse("%q: expected a host name", name)
+		case strings.HasPrefix(name, "."):
+			sv.names = append(sv.names, lower[1:], "*"+lower)
+		default:
+			sv.names = append(sv.names, lower)
+		}
+	}
+	if d.Translate(); !exact {
+		d.Close("globs can't say this regular expression")
+	}
+	return exact
+}
+
+// joinListeners makes one listener of the IPv4 and IPv6 wildcards of a port, and spreads ssl to all servers of an address.
+// It removes the listeners that Drover can't open.
+func (im *importer) joinListeners(servers []*server) {
+	dual, tls := map[string]bool{}, map[string]bool{}
+	var all []*listen
+	for _, sv := range servers {
+		all = append(all, sv.listens...)
+	}
+	for _, l := range all {
+		if host, port, _ := net.SplitHostPort(l.Address); host == "::" {
+			dual[port] = true
+		}
+	}
+	for _, l := range all {
+		if host, port, _ := net.SplitHostPort(l.Address); dual[port] && (host == "::" || host == "0.0.0.0") {
+			l.Address = ":" + port
+		}
+		tls[l.Address] = tls[l.Address] || l.TLS
+	}
+	for _, sv := range servers {
+		sv.listens = slices.DeleteFunc(sv.listens, func(l *listen) bool {
+			if l.TLS = tls[l.Address]; l.TLS && (len(sv.settings.keys) == 0 || len(sv.settings.keys) != len(sv.settings.certificates)) {
+				l.Refuse("this address has TLS, but the server lacks a certificate or a key")
+			} else if err := im.Claim(l.Listener); err != nil {
+				l.Refuse("%v", err)
+			}
+			return l.Outcome == convert.Refused
+		})
+	}
+}
+
+// addSites adds a site for each server, or several if it has other hosts on one address than on another.
+func (im *importer) addSites(servers []*server) {
+	fallback, marked := map[string]*server{}, map[string]bool{}
+	for _, sv := range servers {
+		for _, l := range sv.listens {
+			if fallback[l.Address] == nil || l.isDefault && !marked[l.Address] {
+				fallback[l.Address], marked[l.Address] = sv, l.isDefault
+			}
+		}
+	}
+	taken, zones := map[[2]string]bool{}, map[*zone]bool{}
+	for _, sv := range servers {
+		sv.others = zones
+		base := model.Site{At: sv.block.At(), Guards: model.Guards{MaxBody: sv.settings.maxBody}}
+		im.SetRules(&base, sv.rules())
+		first := len(im.Config.Sites)
+		for _, l := range sv.listens {
+			var hosts []string
+			for _, name := range append(slices.Clone(sv.names), "*") {
+				if key := [2]string{l.Address, name}; !taken[key] && (name != "*" || fallback[l.Address] == sv) {
+					taken[key], hosts = true, append(hosts, name)
+				}
+			}
+			if hosts != nil {
+				sv.addListener(base, first, hosts, l.Listener)
+			}
+		}
+	}
+}
+
+// addListener adds a listener to the server's site with these hosts. The server's sites begin at index first.
+func (sv *server) addListener(base model.Site, first int, hosts []string, l model.Listener) {
+	i := slices.IndexFunc(sv.Config.Sites[first:], func(s model.Site) bool { return slices.Equal(s.Hosts, hosts) })
+	if i < 0 {
+		base.Hosts, i = hosts, len(sv.Config.Sites)-first
+		sv.Config.Sites = append(sv.Config.Sites, base)
+	}
+	site := &sv.Config.Sites[first+i]
+	site.Listen = append(site.Listen, l)
+	if l.TLS && site.Certificates == nil {
+		for i, file := range sv.settings.certificates {
+			site.Certificates = append(site.Certificates, model.Certificate{File: file, KeyFile: sv.settings.keys[i]})
+		}
+	}
+}

@@ -1,0 +1,216 @@
+package nginx
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// settings are what a block says or inherits.
+type settings struct {
+	// lists has the directives of which a block may have several. A block that has one inherits none of that kind.
+	lists map[string][]*directive
+	vars  map[string]string // templates of the variables with a known value
+
+	closed       bool            // a refused line may be a guard
+	guards       map[string]bool // refused guards that an inner block can switch off
+	maxBody      int64
+	limitStatus  string
+	read, send   time.Duration
+	pool         poolKey
+	gzip         bool
+	intercept    bool
+	expires      string // the value of Cache-Control
+	defaultType  string
+	root         *directive // root or alias
+	certificates []string
+	keys         []string
+}
+
+func defaults() settings {
+	return settings{
+		lists: map[string][]*directive{}, vars: map[string]string{}, guards: map[string]bool{},
+		maxBody: 1 << 20, limitStatus: "503", defaultType: "text/plain",
+	}
+}
+
+// listOf names the list that a directive belongs to.
+var listOf = map[string]string{
+	"allow": "access", "deny": "access", "limit_req": "limit_req", "proxy_set_header": "proxy_set_header", "grpc_set_header": "grpc_set_header",
+	"add_header": "add_header", "proxy_hide_header": "proxy_hide_header", "proxy_redirect": "proxy_redirect", "index": "index",
+	"error_page": "error_page",
+}
+
+// settings applies the directives of a block to a copy of its parent's settings.
+func (im *importer) settings(parent settings, list []*directive) settings {
+	s := parent
+	s.lists, s.vars, s.guards = maps.Clone(s.lists), maps.Clone(s.vars), maps.Clone(s.guards)
+	s.certificates, s.keys = nil, nil
+	own := map[string][]*directive{}
+	for _, d := range list {
+		if kind := listOf[d.name]; kind != "" {
+			own[kind] = append(own[kind], d)
+			d.Ignore("it applies to no request")
+		} else if reason := ignored(d.name); reason != "" {
+			d.Ignore(reason)
+		} else if err := im.set(&s, d); err == nil {
+			d.Translate()
+		} else if isHarmless(d.name) {
+			d.Refuse("%v", err)
+		} else {
+			d.Close("%v", err)
+			s.closed = true
+		}
+	}
+	maps.Copy(s.lists, own)
+	if s.certificates == nil {
+		s.certificates = parent.certificates
+	}
+	if s.keys == nil {
+		s.keys = parent.keys
+	}
+	return s
+}
+
+var errUnknown = errors.New("the proxy has nothing like it")
+
+// set applies one directive.
+func (im *importer) set(s *settings, d *directive) (err error) {
+	value := d.arg(0)
+	if len(d.args) == 0 && d.name != "types" {
+		return fmt.Errorf("%w, or its argument is missing", errUnknown)
+	}
+	switch d.name {
+	case "auth_basic", "auth_request", "ssl_verify_client", "limit_conn":
+		if s.guards[d.name] = value != "off"; value != "off" {
+			d.Close("Drover lacks this guard")
+		}
+	case "client_max_body_size":
+		s.maxBody, err = size(value)
+	case "limit_req_status":
+		s.limitStatus = value
+	case "proxy_read_timeout", "grpc_read_timeout":
+		s.read, err = duration(value)
+	case "proxy_send_timeout", "grpc_send_timeout":
+		s.send, err = duration(value)
+	case "keepalive_timeout":
+		im.Config.IdleTimeout, err = positive(value, im.Config.IdleTimeout)
+	case "client_header_timeout":
+		im.Config.HeaderTimeout, err = positive(value, im.Config.HeaderTimeout)
+	case "gzip":
+		s.gzip = value == "on"
+	case "proxy_intercept_errors":
+		s.intercept = value == "on"
+	case "default_type":
+		s.defaultType = value
+	case "expires":
+		s.setExpires(d)
+	case "root", "alias":
+		s.root = d
+	case "ssl_certificate":
+		s.certificates = append(s.certificates, im.path(value))
+	case "ssl_certificate_key":
+		s.keys = append(s.keys, im.path(value))
+	case "ssl_protocols":
+		if !slices.Contains(d.args, "TLSv1.2") {
+			return errors.New("the proxy always accepts TLS 1.2")
+		}
+		d.Note(ownTLS)
+	case "set":
+		if name := strings.TrimPrefix(value, "$"); strings.Contains(d.arg(1), "$") || variables[name] != "" || name == "limit_rate" {
+			return errors.New("only a variable of your own with a fixed text can be translated")
+		}
+		s.vars[value[min(1, len(value)):]] = string(route.QuoteTemplate(d.arg(1)))
+	case "set_real_ip_from":
+		network, ok := convert.Network(value)
+		if !ok {
+			return fmt.Errorf("%q: expected a network", value)
+		}
+		im.Config.TrustedProxies = append(im.Config.TrustedProxies, network)
+		d.Note("all sites trust the X-Forwarded-For of this network")
+	case "real_ip_header", "real_ip_recursive":
+		if d.name == "real_ip_header" && !strings.EqualFold(value, "X-Forwarded-For") {
+			return errors.New("the proxy reads the client's address only from X-Forwarded-For")
+		}
+	case "proxy_cache", "autoindex", "underscores_in_headers":
+		if value != "off" {
+			return errUnknown
+		}
+	default:
+		return im.setPool(&s.pool, d)
+	}
+	return err
+}
+
+// positive parses a time, and returns otherwise for zero.
+func positive(text string, otherwise time.Duration) (time.Duration, error) {
+	t, err := duration(text)
+	if t == 0 {
+		t = otherwise
+	}
+	return t, err
+}
+
+func (s *settings) setExpires(d *directive) {
+	switch value := d.arg(0); {
+	case value == "off":
+		s.expires = ""
+	case value == "epoch" || strings.HasPrefix(value, "-"):
+		s.expires = "no-cache"
+	case value == "max":
+		s.expires = "max-age=315360000"
+	default:
+		t, err := duration(value)
+		if err != nil {
+			d.Refuse("%v", err)
+			return
+		}
+		s.expires = fmt.Sprint("max-age=", int64(t.Seconds()))
+	}
+	d.Note("Drover sends Cache-Control alone, which overrides Expires")
+}
+
+func (im *importer) path(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(im.folder, name)
+}
+
+// isClosed reports whether a guard that Drover lacks may apply.
+func (s *settings) isClosed() bool {
+	return s.closed || slices.Contains(slices.Collect(maps.Values(s.guards)), true)
+}
+
+// responseActions adds what applies to every response of a block.
+func (s *settings) responseActions(a *model.Actions) {
+	if s.gzip {
+		a.Compress = new(true)
+	}
+	if s.expires != "" {
+		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Set, Name: "Cache-Control", Value: model.Template(s.expires), OnSuccess: true})
+	}
+	for _, d := range s.lists["add_header"] {
+		e, err := s.edit(d, model.Add)
+		switch {
+		case err != nil:
+			d.Refuse("%v", err)
+		case framing(e.Name):
+			d.Note("Drover says itself where a message ends")
+		case a.Answer != nil && strings.EqualFold(e.Name, "Content-Type") && !strings.Contains(d.arg(1), "$"):
+			a.Answer.ContentType = d.arg(1)
+		case e.Value != "":
+			e.OnSuccess = d.arg(2) != "always"
+			a.ResponseHeaders = append(a.ResponseHeaders, e)
+		}
+		d.Translate()
+	}
+}

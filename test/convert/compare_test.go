@@ -1,0 +1,152 @@
+package convert
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
+	"github.com/drover-lvs/drover/internal/proxy/convert/nginx"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+)
+
+var (
+	firstSeed = flag.Uint64("first-seed", 100, "the first seed of TestSlowGenerated; 0 picks a fresh one")
+	seeds     = flag.Uint64("seeds", 15, "how many files of each kind TestSlowGenerated compares")
+)
+
+func TestWritten(t *testing.T) {
+	startServers(t)
+	root, err := filepath.Abs("testdata/www")
+	must(t, err)
+	for _, program := range []string{"nginx", "haproxy", "drover"} {
+		t.Run(program, func(t *testing.T) {
+			data, err := os.ReadFile("testdata/" + program + ".conf")
+			must(t, err)
+			text, requests := strings.ReplaceAll(string(data), "/WWW", root), randomRequests(rand.New(rand.NewPCG(1, 1)), 200)
+			if program == "drover" {
+				compareExport(t, text, append(requests, disguised()...))
+			} else {
+				compareImport(t, program, text, requests)
+			}
+		})
+	}
+}
+
+func TestGenerated(t *testing.T) { compareGenerated(t, 1, 2) }
+
+func TestSlowGenerated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow")
+	}
+	if *firstSeed == 0 {
+		*firstSeed = uint64(rand.Uint32())
+	}
+	compareGenerated(t, *firstSeed, *seeds)
+}
+
+func compareGenerated(t *testing.T, first, count uint64) {
+	startServers(t)
+	for seed := first; seed < first+count; seed++ {
+		for program, generate := range map[string]func(*rand.Rand) string{"nginx": randomNginx, "haproxy": randomHAProxy} {
+			t.Run(fmt.Sprint(program, "/", seed), func(t *testing.T) {
+				r := rand.New(rand.NewPCG(seed, 0))
+				compareImport(t, program, generate(r), randomRequests(r, 100))
+			})
+		}
+	}
+}
+
+func load(t *testing.T, text string) *model.Config {
+	c, _, err := proxyconf.Parse("imported.conf", text)
+	must(t, err)
+	return c
+}
+
+// compareImport compares a program with the import of its file, and that with its export.
+func compareImport(t *testing.T, program, text string, requests []request) {
+	result, err := nginx.Import("/nowhere/file", text)
+	if program == "haproxy" {
+		result, err = haproxy.Import("/nowhere/file", text, func(string) string { return "" })
+	}
+	must(t, err)
+	for _, l := range result.Lines {
+		if strings.Contains(l.Reason, "requests of an earlier block") {
+			t.Log("the import has refused a limit, so there is nothing to compare")
+			return
+		} else if l.Outcome == convert.Refused {
+			t.Fatalf("%+v\n%s", *l, text)
+		}
+	}
+	imported, err := result.Text()
+	must(t, err)
+	got := throughDrover(t, load(t, imported), requests)
+	stop := start(t, program, text)
+	for i, r := range requests {
+		want := send(t, r)
+		if want.Seen+got[i].Seen == "" && (want.Status == 413 || got[i].Status == 413) {
+			continue // no server gets the request; which answer comes first differs
+		}
+		if diff := cmp.Diff(want, got[i]); diff != "" && !widerGuard(t, r, got[i].Status) {
+			t.Fatalf("%+v (-%s +Drover):\n%s\n%s\n%s", r, program, diff, text, imported)
+		}
+	}
+	stop()
+	if !strings.Contains(imported, " files ") {
+		compareExport(t, imported, requests)
+	}
+}
+
+// widerGuard reports whether a refusal is the documented difference: a guard also covers a folder without its slash, and
+// what lies below a path.
+func widerGuard(t *testing.T, r request, status int) bool {
+	path, query, _ := strings.Cut(r.URI, "?")
+	others := []string{path + "/"}
+	for i := 1; i < len(path); i++ {
+		if path[i] == '/' {
+			others = append(others, path[:i])
+		}
+	}
+	for _, other := range others {
+		if r.URI = other + "?" + query; (status == 403 || status == 413) && send(t, r).Status == status {
+			return true
+		}
+	}
+	return false
+}
+
+func compareExport(t *testing.T, text string, requests []request) {
+	c := load(t, text)
+	exported, report := haproxy.Export(c)
+	for _, l := range report.Lines {
+		if l.Keyword != "max_body" { // all requests here have a length
+			t.Fatalf("%+v", *l)
+		}
+	}
+	want := throughDrover(t, c, requests)
+	defer start(t, "haproxy", exported)()
+	for i, r := range requests {
+		got := send(t, r)
+		if diff := cmp.Diff(want[i], got); diff != "" && (got.Status != 400 || !strings.Contains(r.URI, "..")) {
+			t.Fatalf("%+v (-Drover +export):\n%s\n%s\n%s", r, diff, text, exported)
+		}
+	}
+}
+
+// disguised returns requests for a guarded path that only some servers read as such.
+func disguised() (requests []request) {
+	for _, uri := range []string{"//b/a/x", "/%62/a/x", "/x/../b/a/x", "/b;p/a/x", `/b\a/x`, "/b/a", "/x.php/more", "/x.php/a.css", "/b%2fa/x"} {
+		for _, from := range []string{"127.0.0.2", "127.0.0.3"} {
+			requests = append(requests, request{From: from, Method: "GET", Host: "one.example", URI: uri, Header: "Cookie: beta=1"})
+		}
+	}
+	return requests
+}
