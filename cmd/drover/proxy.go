@@ -13,6 +13,8 @@ func proxyCommands(env *environment) []*cobra.Command {
 	return []*cobra.Command{
 		newProxyCheck(env),
 		newProxyExplain(env),
+		newProxyExport(env),
+		newProxyImport(env),
 		newProxyKeywords(env),
 		newProxyPurge(env),
 		newProxyReload(env),

@@ -27,6 +27,7 @@ var typedPages = []string{
 	"devices.md",
 	"director-as-server.md",
 	"first-director.md",
+	"proxy-import.md",
 	"schedulers.md",
 	"storage.md",
 }

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
+	"github.com/drover-lvs/drover/internal/proxy/convert/nginx"
+	"github.com/drover-lvs/drover/internal/text/input"
+)
+
+// newProxyImport returns `drover proxy import`.
+func newProxyImport(env *environment) *cobra.Command {
+	var asJSON, all bool
+	cmd := &cobra.Command{
+		Use:   "import haproxy|nginx FILE",
+		Short: "Translate a file of HAProxy or nginx",
+		Long: `Print the sites and pools that do what the file does. Each of its lines is
+translated, ignored with a reason, or refused; the report goes to standard
+error. Where a refused line may be a guard, the result answers 403.
+
+Exit status: 0 if no line was refused, 1 if one was, 2 for wrong usage or a file
+that can't be read.`,
+		Example: "  drover proxy import nginx /etc/nginx/nginx.conf > sites.conf",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 2 || args[0] != "haproxy" && args[0] != "nginx" {
+				return usageError("expected haproxy or nginx, and a file")
+			}
+			return nil
+		},
+		RunE: func(_ *cobra.Command, args []string) error {
+			result, err := importFile(env, args[0], args[1])
+			if err != nil {
+				return &exitError{status: 2, err: err}
+			}
+			text, failed := result.Text()
+			if err := printConversion(env, text, &result.Report, asJSON, all); err != nil || failed != nil {
+				return cmp.Or(err, failed)
+			}
+			return refusedStatus(&result.Report)
+		},
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the result and the report as JSON")
+	cmd.Flags().BoolVar(&all, "all", false, "also list the lines that were translated exactly")
+	return cmd
+}
+
+func importFile(env *environment, kind, file string) (*convert.Result, error) {
+	text, err := input.ReadText(file, convert.MaxInput)
+	if err != nil {
+		return nil, err
+	}
+	if kind == "nginx" {
+		return nginx.Import(file, text)
+	}
+	return haproxy.Import(file, text, env.getenv)
+}
+
+func refusedStatus(report *convert.Report) error {
+	if report.Whole() {
+		return nil
+	}
+	return &exitError{status: 1}
+}
+
+// printConversion prints the result of an import or export, and its report.
+func printConversion(env *environment, text string, report *convert.Report, asJSON, all bool) error {
+	if asJSON {
+		return writeJSON(env.stdout, struct {
+			Whole  bool            `json:"whole"`
+			Config string          `json:"config"`
+			Lines  []*convert.Line `json:"lines"`
+		}{report.Whole() && text != "", text, append([]*convert.Line{}, report.Lines...)})
+	}
+	if _, err := io.WriteString(env.stdout, text); err != nil {
+		return err
+	}
+	counts := map[convert.Outcome]int{}
+	for _, outcome := range []convert.Outcome{convert.Ignored, convert.Translated, convert.Refused} {
+		for _, l := range report.Lines {
+			if l.Outcome != outcome {
+				continue
+			}
+			if counts[outcome]++; all || l.Reason != "" {
+				printConvertedLine(env.stderr, l)
+			}
+		}
+	}
+	if counts[convert.Translated] > 0 {
+		fmt.Fprintf(env.stderr, "%d translated, %d ignored, %d refused\n", counts[convert.Translated], counts[convert.Ignored], counts[convert.Refused])
+	}
+	return nil
+}
+
+// printConvertedLine prints a line's outcome, and the reason beside it or wrapped below it.
+func printConvertedLine(w io.Writer, l *convert.Line) {
+	line := fmt.Sprintf("%s: %s", l.Outcome, strings.Trim(strconv.Quote(l.Keyword), `"`))
+	if l.File != "" {
+		line = fmt.Sprintf("%s:%d: %s", l.File, l.Line, line)
+	}
+	reason := l.Reason
+	if l.Closed {
+		reason += "; its requests get 403"
+	}
+	if reason != "" {
+		line += ":"
+	}
+	for word := range strings.FieldsSeq(reason) {
+		if len(line)+1+len(word) > 80 {
+			fmt.Fprintln(w, line)
+			line = "   "
+		}
+		line += " " + word
+	}
+	fmt.Fprintln(w, line)
+}
