@@ -165,6 +165,6 @@ func repair(env *environment, f *doctorFlags, page *doctorPage, repairs []examin
 			return false, fmt.Errorf("%s: %w; %d of the repairs before it were applied, and none after it", r.Command, err, i)
 		}
 	}
-	page.text(green, page.say("Applied. They last until the next boot, so add them to this machine's setup too.", "已执行。这些修改重启后失效，请同时写入本机的配置。"))
+	page.text(green, page.say("Applied. They last until the next boot: make them permanent.", "已执行。这些修改重启后失效，请同时写入本机的配置。"))
 	return true, nil
 }

@@ -150,6 +150,10 @@ func (d *doctorPage) moveNote(_ *status.Problem, w status.Words) {
 }
 
 func (d *doctorPage) summary(r *examine.Report, fixing bool) {
+	if !r.Wrong() && len(r.NotExamined) > 0 {
+		d.text(green, d.say("Nothing is wrong with what was examined.", "已检查的部分未发现问题。"))
+		return
+	}
 	if !r.Wrong() {
 		d.text(green, d.say("Nothing is wrong.", "未发现问题。"))
 		return
@@ -175,6 +179,8 @@ func (d *doctorPage) repairs(repairs []examine.Repair) {
 	}
 	d.text(bold, d.say("These repairs are safe:", "以下修复是安全的："))
 	for _, r := range repairs {
-		d.labelled(cell{}, 2, cell{text: r.Command})
+		for _, line := range wrapMixed(`"`+r.Command+`"`, screenWidth-2) { // the quotes make it wrap as a command
+			d.labelled(cell{}, 2, cell{text: strings.Trim(line, `"`)})
+		}
 	}
 }

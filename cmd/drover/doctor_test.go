@@ -101,6 +101,7 @@ func TestWrapMixed(t *testing.T) {
 		`please do run "ip link set up" there`:    {"please do run", `"ip link set up"`, "there"},
 		`run "ip address add 192.0.2.100 dev lo"`: {`run "ip address \`, `add 192.0.2.100 \`, `dev lo"`},
 		"一二三四五六七八九，十 VIP":                         {"一二三四五六七八", "九，十 VIP"},
+		`"first a && do b c d e"`:                 {`"first a && \`, `do b c d e"`},
 		"a\x1b[2J\nb":                             {"a [2J b"},
 	} {
 		if diff := cmp.Diff(want, wrapMixed(text, 18)); diff != "" {

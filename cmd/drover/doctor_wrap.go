@@ -47,6 +47,11 @@ func unbreakables(text string, width int) (words []string) {
 				keepUntil = i + end + 2
 			}
 		}
+		if rest, next := text[i:], strings.HasSuffix(text[:i], "&& "); next && i >= keepUntil { // the next command of a list
+			if end := strings.IndexAny(rest, `&"`); end >= 0 && columnsOf(rest[:end])+4 <= width {
+				keepUntil = i + end + 1
+			}
+		}
 		previous = c
 	}
 	return append(words, text[begin:])

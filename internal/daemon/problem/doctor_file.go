@@ -71,6 +71,6 @@ var _ = withEvidence(map[status.Code]Evidence{
 	CheckWrong:    {"$server: $reason", "$server：$reason"},
 	NoServer:      {"the table lists $count servers for it", "转发表中它有 $count 台服务器"},
 	ForwardingOff: {"$service forwards by NAT", "$service 使用 NAT 转发"},
-	CheckFails:    {"the doctor ran its $check from this host", "诊断时从本机执行了它的 $check"},
+	CheckFails:    {"its $check from this host has just failed", "从本机发起的 $check 刚刚失败"},
 	NotInTable:    {"ip_vs does not list it, or lists it with weight 0", "ip_vs 中没有它，或者它的权重为 0"},
 })

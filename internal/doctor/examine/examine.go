@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -155,6 +156,12 @@ func (s *source) count(r *Report) {
 	}
 }
 
+// inChinese translates the fixed parts of the lines in doctor.Report.Unknown.
+var inChinese = strings.NewReplacer(
+	": no client has connected, and ", "：还没有客户端连上，而且", "it was not probed", "没有探测它", "it does not answer probes", "它不响应探测",
+	"no probe can test its gateway", "探测无法验证它的网关", "netfilter's rules: ", "netfilter 规则：", "the connections: ", "连接表：",
+)
+
 // examineClients runs the checks of package doctor. It returns their facts, which are empty if they could not run.
 func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
 	found, err := doctor.Examine(ctx, s, doctor.Options{NoProbes: len(s.Services) == 0})
@@ -169,7 +176,8 @@ func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
 	}
 	r.Findings = append(r.Findings, found.Problems...)
 	for _, line := range found.Unknown {
-		r.Skip(line, "")
+		r.Skip(line, inChinese.Replace(line))
 	}
+	examineRetries(r, s.Pools, found.Unknown)
 	return found.Facts
 }

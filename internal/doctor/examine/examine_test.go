@@ -173,3 +173,15 @@ func TestVerdictGivesOneFindingForEachCause(t *testing.T) {
 		t.Errorf("got %s %q, want %q", r.Level, codes(r.Findings, "service"), want)
 	}
 }
+
+func TestRetriesCountWithSilentProbes(t *testing.T) {
+	server := func(address string, failures int) status.ServerStatus {
+		return status.ServerStatus{Address: netip.MustParseAddrPort(address), Alive: true, Checks: []status.CheckStatus{{Up: true, Failures: failures}}}
+	}
+	r := NewReport()
+	pool := status.VirtualStatus{Servers: []status.ServerStatus{server("192.0.2.1:80", 1), server("192.0.2.12:80", 1), server("192.0.2.13:80", 0)}}
+	examineRetries(r, []status.VirtualStatus{pool}, []string{"192.0.2.12 of 192.0.2.100:80: ...", "192.0.2.13 of 192.0.2.100:80: ..."})
+	if got := codes(r.Findings, "address"); got != "check_fails 192.0.2.12" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
@@ -55,6 +56,23 @@ func examinePools(r *Report, pools []status.VirtualStatus) {
 			} else if rs.Weight == 0 && rs.Configured > 0 {
 				values["item"] = rs.Address.String() + " (" + v.Name + ")"
 				r.Add(problem.NotInTable, values)
+			}
+		}
+	}
+}
+
+// examineRetries reports the servers that a director still counts as up while it retries their check, if the doctor
+// could not reach them either. The lines of unproven begin with those servers' addresses.
+func examineRetries(r *Report, pools []status.VirtualStatus, unproven []string) {
+	for i := range pools {
+		for _, rs := range pools[i].Servers {
+			address := rs.Address.Addr().String()
+			at := slices.IndexFunc(rs.Checks, func(c status.CheckStatus) bool { return c.Up && c.Failures > 0 })
+			if at >= 0 && rs.Alive && slices.ContainsFunc(unproven, func(line string) bool { return strings.HasPrefix(line, address+" of ") }) {
+				r.Add(problem.CheckFails, status.Values{
+					"service": pools[i].Name, "server": rs.Address.String(), "address": address,
+					"reason": rs.Checks[at].Reason, "check": string(rs.Checks[at].Kind),
+				})
 			}
 		}
 	}
