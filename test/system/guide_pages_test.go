@@ -18,6 +18,7 @@ var typedPages = []string{
 	"tour.md",
 	"questions.md",
 	"troubleshooting.md",
+	"doctor.md",
 	"forwarding.md",
 	"sessions.md",
 	"access.md",
