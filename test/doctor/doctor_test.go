@@ -82,7 +82,6 @@ func TestHealthy(t *testing.T) {
 }
 
 func TestMistakesOnServers(t *testing.T) {
-	t.Parallel()
 	s := newSite(t, "b")
 	s.ip("rs1", "address delete 192.0.2.100/32 dev lo\n")
 	s.set("rs2", "conf/all/arp_ignore", "0")
@@ -92,14 +91,17 @@ func TestMistakesOnServers(t *testing.T) {
 	s.keepalived("lvs2", instance(51, 100, "192.0.2.101", password("two")))
 	s.awaitVIP("lvs1", "192.0.2.100")
 	s.awaitVIP("lvs2", "192.0.2.101")
-	s.expect("lvs1", "check_wrong server_answers_arp server_lacks_vip vrrp_setting_differs")
+	s.expect("lvs1", "check_wrong nat_gateway server_answers_arp server_lacks_vip vrrp_setting_differs")
+	text, _ := s.run("lvs1", "", "drover", "doctor")
+	if t.Log(text); !strings.Contains(text, "On a move to Drover") {
+		t.Error("the page says nothing of a move")
+	}
 	s.expect("rs2", "answers_arp")
 	s.must("rs1", "y\n", "drover", "doctor", "--vip", "192.0.2.100:80", "--fix")
 	s.awaitVIP("rs1", "192.0.2.100")
 }
 
 func TestMistakesInVRRP(t *testing.T) {
-	t.Parallel()
 	const script = "vrrp_script web {\nscript /bin/false\ninterval 5\nweight -5\ninit_fail\nuser root\n}\n"
 	s := newSite(t, "c")
 	s.must("lvs2", "table ip site {\nchain in {\ntype filter hook input priority 0\nip protocol 112 drop\n}\n}\n", "nft", "-f", "-")

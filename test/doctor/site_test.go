@@ -159,10 +159,10 @@ func (s *site) awaitVIP(node, vip string) {
 }
 
 // expect runs the doctor until it finds exactly these codes, in alphabetical order. A busy machine may delay an advert
-// or an answer, so it tries three times.
+// or an answer, so it tries for two minutes.
 func (s *site) expect(node, want string, flags ...string) *examine.Report {
 	s.Helper()
-	for attempt := 1; ; attempt++ {
+	for end := time.Now().Add(2 * time.Minute); ; {
 		began, r := time.Now(), &examine.Report{}
 		output, exit := s.run(node, "", append([]string{"drover", "doctor", "--json"}, flags...)...)
 		if err := json.Unmarshal([]byte(output), r); err != nil {
@@ -172,8 +172,8 @@ func (s *site) expect(node, want string, flags ...string) *examine.Report {
 		s.Logf("%s: status %d after %.1f s: %s", node, exit, time.Since(began).Seconds(), got)
 		if got == want && exit == min(len(want), 1) {
 			return r
-		} else if attempt == 3 {
-			s.Errorf("%s: want %q: %s", node, want, output)
+		} else if time.Now().After(end) {
+			s.Errorf("%s: want %q; not examined: %v", node, want, r.NotExamined)
 			return r
 		}
 	}

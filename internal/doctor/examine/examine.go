@@ -2,11 +2,11 @@ package examine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -14,7 +14,6 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/lvs"
-	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // Timeout is the longest time that Director takes. A part that has not finished by then becomes a finding.
@@ -41,14 +40,18 @@ func Director(ctx context.Context, r *Report, o Options) error {
 	if err := s.readFile(r, &o); err != nil || len(r.Roles) == 0 {
 		return err
 	}
+	examineAdverts := func() {}
 	switch {
 	case o.Snapshot != nil:
 		s.useSnapshot(r, o.Snapshot)
 	case r.Has(Keepalived) && s.Config != nil:
-		s.watchKeepalived(ctx, r, h)
+		examineAdverts = watchRouters(ctx, r, &s.Config.VRRP)
+		s.Pools = poolsOf(r, s.Config, s.Services, runChecks(ctx, s.Config))
+		examinePools(r, s.Pools)
 	}
 	s.count(r)
 	facts := s.examineClients(ctx, r)
+	examineAdverts()
 	if o.Snapshot == nil {
 		examineTable(r, s.Services, s.Pools)
 		s.examineHost(r, h)
@@ -99,46 +102,6 @@ func (s *source) useSnapshot(r *Report, snapshot *status.Snapshot) {
 	}
 }
 
-// watchKeepalived finds out from outside what keepalived knows: it listens to VRRP, and meanwhile runs the checks.
-func (s *source) watchKeepalived(ctx context.Context, r *Report, h *host) {
-	var results map[checker.Key]checker.Result
-	var checks sync.WaitGroup
-	checks.Go(func() { results = runChecks(ctx, s.Config) })
-	if len(s.Config.VRRP.Instances) > 0 {
-		s.watchRouters(ctx, r, h)
-	}
-	checks.Wait()
-	s.Pools = poolsOf(r, s.Config, s.Services, results)
-	examinePools(r, s.Pools)
-}
-
-func (s *source) watchRouters(ctx context.Context, r *Report, h *host) {
-	adverts, err := listen(ctx)
-	if err != nil {
-		r.Add(problem.Incomplete, status.Values{"reason": err.Error()})
-		return
-	}
-	if now, err := readHost(); err == nil { // a VIP may have moved meanwhile
-		*h = *now
-	}
-	tracks := s.Config.VRRP.Tracks()
-	for i := range s.Config.VRRP.Instances {
-		in := &s.Config.VRRP.Instances[i]
-		router := newRouter(in, h, adverts)
-		s.Routers = append(s.Routers, router.status())
-		if in.Interface == "" || h.link(in.Interface).index != 0 {
-			router.examine(r, tracks[in.Name])
-		}
-	}
-	if len(s.Config.VRRP.Scripts) > 0 {
-		r.Skip("the scripts of vrrp_script: the doctor runs none, and sees only their effect on the priority",
-			"vrrp_script 的脚本：诊断不会运行它们，只能看到它们对优先级的影响")
-	}
-	if len(s.Routers) > 0 && !slices.ContainsFunc(s.Routers, func(o status.RouterStatus) bool { return o.State != "MASTER" }) {
-		r.Skip("the other directors: a BACKUP is silent, so run the doctor there too", "其他调度器：BACKUP 不发送通告，请在那里也运行一次诊断")
-	}
-}
-
 func (s *source) count(r *Report) {
 	servers := map[string]bool{}
 	for _, service := range s.Services {
@@ -156,6 +119,15 @@ func (s *source) count(r *Report) {
 	}
 }
 
+// incomplete adds the finding that a part of the examination has failed.
+func (r *Report) incomplete(err error) {
+	values := status.Values{"reason": err.Error()}
+	if errors.Is(err, context.DeadlineExceeded) {
+		values["reason"], values["reason"+problem.InChinese] = "it ran out of time, so this machine may be overloaded", "诊断超时，本机可能负载过高"
+	}
+	r.Add(problem.Incomplete, values)
+}
+
 // inChinese translates the fixed parts of the lines in doctor.Report.Unknown.
 var inChinese = strings.NewReplacer(
 	": no client has connected, and ", "：还没有客户端连上，而且", "it was not probed", "没有探测它", "it does not answer probes", "它不响应探测",
@@ -169,12 +141,18 @@ func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
 		err = ctx.Err()
 	}
 	if err != nil {
-		r.Add(problem.Incomplete, status.Values{"reason": err.Error()})
+		r.incomplete(err)
 	}
 	if found == nil {
 		return &doctor.Facts{}
 	}
-	r.Findings = append(r.Findings, found.Problems...)
+	for _, p := range found.Problems {
+		if s.IPVS && (p.Code == problem.ServerLacksVIP || p.Code == problem.ServerAnswersARP) { // "drover realserver" needs a recent kernel
+			p.Values["command"] = "drover doctor --vip " + p.Values["vip"] + " --fix"
+			p = problem.Describe(p.Code, p.Since, p.Values)
+		}
+		r.Findings = append(r.Findings, p)
+	}
 	for _, line := range found.Unknown {
 		r.Skip(line, inChinese.Replace(line))
 	}

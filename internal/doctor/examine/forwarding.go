@@ -30,7 +30,7 @@ func examineHooks(r *Report) {
 	const command = "drover datapath load"
 	unhooked, sysctlsSet, err := datapath.Inspect()
 	if err != nil {
-		r.Add(problem.Incomplete, status.Values{"reason": err.Error()})
+		r.incomplete(err)
 		return
 	}
 	for _, name := range unhooked {

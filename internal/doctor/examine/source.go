@@ -60,7 +60,7 @@ func findSource(ctx context.Context, r *Report, o *Options) *source {
 	s := &source{}
 	kernel, err := kernelTable{}.Read(ctx)
 	if err != nil && !errors.Is(err, ipvs.ErrNotLoaded) {
-		r.Add(problem.Incomplete, status.Values{"reason": err.Error()})
+		r.incomplete(err)
 	}
 	if o.Snapshot != nil {
 		r.Roles = append(r.Roles, DroverDirector)
@@ -90,7 +90,7 @@ func (s *source) readDataPath(ctx context.Context, r *Report) {
 	table := &doctor.DataPath{}
 	d, err := table.Read(ctx)
 	if err != nil {
-		r.Add(problem.Incomplete, status.Values{"reason": err.Error()})
+		r.incomplete(err)
 	} else if len(d.Services) == 0 {
 		return
 	} else {
@@ -135,7 +135,7 @@ func (s *source) readFile(r *Report, o *Options) error {
 	case err != nil && o.File != "":
 		return err
 	case err != nil:
-		r.Add(problem.Incomplete, status.Values{"reason": err.Error()})
+		r.incomplete(err)
 		return nil
 	}
 	if s.daemon != nil && s.daemon.vrrpOnly {

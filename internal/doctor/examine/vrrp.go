@@ -1,6 +1,7 @@
 package examine
 
 import (
+	"context"
 	"maps"
 	"net/netip"
 	"slices"
@@ -14,6 +15,49 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
+
+// watchRouters starts to listen to keepalived's VRRP. The function that it returns waits for the end of that, and adds
+// the findings.
+func watchRouters(ctx context.Context, r *Report, c *config.VRRP) (finish func()) {
+	if len(c.Instances) == 0 {
+		return func() {}
+	}
+	var adverts []heard
+	var h *host
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		if adverts, err = listen(ctx); err == nil {
+			h, err = readHost() // a VIP may have moved meanwhile
+		}
+		done <- err
+	}()
+	return func() {
+		if err := <-done; err != nil {
+			r.incomplete(err)
+			return
+		}
+		examineRouters(r, c, h, adverts)
+	}
+}
+
+func examineRouters(r *Report, c *config.VRRP, h *host, adverts []heard) {
+	tracks := c.Tracks()
+	for i := range c.Instances {
+		in := &c.Instances[i]
+		if in.Interface != "" && h.link(in.Interface).index == 0 { // examineFile reports that
+			continue
+		}
+		router := newRouter(in, h, adverts)
+		if router.examine(r, tracks[in.Name]); router.holds && len(router.theirs) == 0 {
+			r.Skip("the other directors: a BACKUP is silent, so run the doctor there too", "其他调度器：BACKUP 不发送通告，请在那里也运行一次诊断")
+		}
+	}
+	if len(c.Scripts) > 0 {
+		r.Skip("the scripts of vrrp_script: the doctor runs none, and sees only their effect on the priority",
+			"vrrp_script 的脚本：诊断不会运行它们，只能看到它们对优先级的影响")
+	}
+}
 
 // A router is one of keepalived's VRRP instances, with the adverts that concern it.
 type router struct {
@@ -57,18 +101,6 @@ func expectedOf(in *config.Instance) vrrp.Expected {
 		copy(e.Password[:], in.Auth.Password)
 	}
 	return e
-}
-
-// status returns the state that the adverts and the host's addresses suggest.
-func (r *router) status() status.RouterStatus {
-	s := status.RouterStatus{
-		Name: r.Name, Interface: r.Interface, VRID: r.expected.VRID, Version: r.Version, State: "BACKUP",
-		Base: r.Priority, Priority: r.Priority, Advert: r.Advert.Seconds(), Addresses: r.expected.Addresses,
-	}
-	if r.holds {
-		s.State = "MASTER"
-	}
-	return s
 }
 
 func (r *router) values(more status.Values) status.Values {
