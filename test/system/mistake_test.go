@@ -1,11 +1,14 @@
 package system
 
 import (
+	"errors"
+	"maps"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -64,9 +67,11 @@ func TestEveryMistakeHasARow(t *testing.T) {
 		got = append(got, row.name)
 	}
 	check(t, "rows", slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(got)))
+	check(t, "diagnoses", slices.Sorted(slices.Values(want)), slices.Sorted(maps.Keys(diagnoses)))
 }
 
-// TestMistakes makes each mistake, and checks its symptom. It then mends the lab, which must be as it was.
+// TestMistakes makes each mistake, and checks its symptom and its diagnosis. It then mends the lab, which must be as it
+// was.
 func TestMistakes(t *testing.T) {
 	t.Parallel()
 	// The groups mostly wait, so they don't queue for the few slots of t.Parallel.
@@ -77,6 +82,9 @@ func TestMistakes(t *testing.T) {
 				Combination(t, i == 0)
 				m, _ := mistake.Find(rows[0].name)
 				l := newCluster(t, m.Lab.Config()).Lab
+				if i == 0 {
+					(&cluster{l, t}).failToBreak()
+				}
 				for _, row := range rows {
 					t.Run(row.name, func(t *testing.T) { (&cluster{l, t}).breakAndMend(row) })
 				}
@@ -99,15 +107,39 @@ func (c *cluster) breakAndMend(row mistakeRow) {
 	if _, err := mistake.Break(t.Context(), c.Lab, m); err != nil {
 		t.Fatal(err)
 	}
+	made := time.Now()
+	if _, err := mistake.Break(t.Context(), c.Lab, m); !errors.Is(err, mistake.ErrBroken) {
+		t.Errorf("a second mistake: %v, want ErrBroken", err)
+	}
 	t.Run("broken", func(t *testing.T) {
 		c := &cluster{c.Lab, t}
 		c.await(row.look, row.broken)
+		c.diagnose(row, made)
 	})
 	if _, err := mistake.Mend(t.Context(), c.Lab); err != nil {
 		t.Fatal(err)
 	}
 	c.await(row.look, row.mended)
 	eventually(t, limit, func() string { return cmp.Diff(before, c.setup()) })
+	c.awaitHealth()
+}
+
+// failToBreak checks that a mistake whose second step fails takes its first step back.
+func (c *cluster) failToBreak() {
+	file := c.DirectorFile(lab.Director)
+	text, err := os.ReadFile(file)
+	if err == nil { // the edit then misses its line
+		err = os.WriteFile(file, []byte(strings.ReplaceAll(string(text), "100 80 {", "100 80  {")), 0o644)
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	before := c.setup()
+	m, _ := mistake.Find("no-mark-rule")
+	if _, err := mistake.Break(c.t.Context(), c.Lab, m); err == nil || c.mistake() != "" {
+		c.t.Fatalf("Break returns %v, and the lab has the mistake %q", err, c.mistake())
+	}
+	check(c.t, "after a failed Break", before, c.setup())
 }
 
 func (c *cluster) mistake() string { return mistake.Current(c.Lab) }
