@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -62,7 +63,11 @@ func serve(ctx context.Context, name string, addresses []string, ready func()) e
 		}
 	}
 	for _, address := range addresses {
-		listener, err := net.Listen("tcp", address)
+		network := "tcp"
+		if strings.HasPrefix(address, "[") { // "[::]:80" must leave IPv4 alone
+			network = "tcp6"
+		}
+		listener, err := net.Listen(network, address)
 		if err != nil {
 			return fmt.Errorf("serve HTTP: %w", err)
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/lab"
@@ -85,7 +86,11 @@ type listen []string
 func (listen) fits(c lab.Config) bool { return c.Server == lab.Builtin }
 
 func (a listen) do(ctx context.Context, l *lab.Lab, node string) ([]string, error) {
-	return []string{"# restart the server, listening on " + strings.Join(a, " and ")}, l.Listen(ctx, node, a...)
+	addresses := slices.Clone(a)
+	if l.Config.Family == lab.Both && !slices.Contains(a, ":80") { // the IPv6 service goes on
+		addresses = append(addresses, "[::]:80")
+	}
+	return []string{"# restart the server, listening on " + strings.Join(addresses, " and ")}, l.Listen(ctx, node, addresses...)
 }
 
 func (listen) undo(ctx context.Context, l *lab.Lab, node string) error { return l.Listen(ctx, node) }
