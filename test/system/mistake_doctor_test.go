@@ -16,8 +16,7 @@ import (
 // A diagnosis is what `drover doctor` must say about a mistake.
 type diagnosis struct {
 	code  status.Code
-	about string        // the finding's text names this: the machine at fault, or the wrong setting
-	also  []status.Code // effects of the mistake that may be warnings of their own
+	about string // the finding's text names this: the machine at fault, or the wrong setting
 	// harmless means that clients are served as they should be, so the verdict may be "All is well".
 	harmless bool
 }
@@ -74,7 +73,7 @@ func (d diagnosis) complaint(findings []status.Problem) string {
 		return f.Code == d.code && strings.Contains(describeFindings([]status.Problem{f}), d.about)
 	}
 	unrelated := func(f status.Problem) bool {
-		return f.Code != d.code && f.Level != status.Notice && !slices.Contains(d.also, f.Code)
+		return f.Code != d.code && f.Level != status.Notice
 	}
 	if !slices.ContainsFunc(findings, named) || slices.ContainsFunc(findings, unrelated) {
 		return fmt.Sprintf("want only %s about %s, got:%s", d.code, d.about, describeFindings(findings))
@@ -138,21 +137,24 @@ const (
 	floodRate = 500 // SYNs a second
 )
 
-// TestSlowHealthyLabs checks that neither the doctor nor the verdict warns of a sound cluster: when it is idle, when it
-// serves clients, and when all that it gets is a SYN flood.
-func TestSlowHealthyLabs(t *testing.T) {
+// TestSlowHealthyIdleOrFlooded checks that neither the doctor nor the verdict warns of a sound cluster: when it is idle,
+// when it serves clients, and when all that it gets is a SYN flood. `make soak` adds more labs.
+func TestSlowHealthyIdleOrFlooded(t *testing.T) {
 	Slow(t)
 	t.Parallel()
 	var all sync.WaitGroup
-	for name, cfg := range map[string]lab.Config{
-		"DR":            {Mode: lab.DR, Services: true},
+	labs := map[string]lab.Config{
 		"NAT":           {Mode: lab.NAT, Services: true},
-		"TUN":           {Mode: lab.TUN, Services: true},
-		"IPv6":          {Mode: lab.DR, Services: true, Family: lab.V6},
 		"two directors": {Mode: lab.DR, Services: true, Directors: 2},
 		"ipvsadm alone": {Mode: lab.DR},
-	} {
-		all.Go(func() { t.Run(name, func(t *testing.T) { newCluster(t, cfg).staysHealthy() }) })
+	}
+	if *soak > 1 {
+		labs["DR"] = lab.Config{Mode: lab.DR, Services: true}
+		labs["TUN"] = lab.Config{Mode: lab.TUN, Services: true}
+		labs["IPv6 alone"] = lab.Config{Mode: lab.DR, Services: true, Family: lab.V6}
+	}
+	for name, cfg := range labs {
+		all.Go(func() { t.Run(name, func(t *testing.T) { newClusterInTurn(t, cfg).staysHealthy() }) })
 	}
 	all.Wait()
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/mistake"
 )
 
@@ -81,7 +82,7 @@ func TestMistakes(t *testing.T) {
 			t.Run("from "+rows[0].name, func(t *testing.T) {
 				Combination(t, i == 0)
 				m, _ := mistake.Find(rows[0].name)
-				l := newCluster(t, m.Lab.Config()).Lab
+				l := newClusterInTurn(t, m.Lab.Config()).Lab
 				if i == 0 {
 					(&cluster{l, t}).failToBreak()
 				}
@@ -92,6 +93,16 @@ func TestMistakes(t *testing.T) {
 		})
 	}
 	all.Wait()
+}
+
+// starting has a token for each lab of these tests that is loading its data paths. Many at once would starve other tests.
+var starting = make(chan struct{}, 2)
+
+func newClusterInTurn(t *testing.T, cfg lab.Config) *cluster {
+	t.Helper()
+	starting <- struct{}{}
+	defer func() { <-starting }()
+	return newCluster(t, cfg)
 }
 
 func TestSlowMistakes(t *testing.T) {
@@ -146,7 +157,7 @@ func (c *cluster) mistake() string { return mistake.Current(c.Lab) }
 
 // setup returns all that a mistake may change, as sorted lines for each node.
 func (c *cluster) setup() map[string][]string {
-	const script = `ip -o -4 address; ip route; nft list ruleset; ss -Hltn; cd /proc/sys/net/ipv4/conf/all; grep . arp_*`
+	const script = `ip -o -4 address; ip route; nft list ruleset; ss -Hltn "sport < :10000"; cd /proc/sys/net/ipv4/conf; grep . all/arp_* eth0/rp_filter`
 	setup := map[string][]string{}
 	for _, node := range c.Topology.Nodes {
 		out, err := c.Exec(c.t.Context(), node, "sh", "-c", script)
