@@ -36,7 +36,7 @@ func checkServers(f *Facts) (problems []status.Problem) {
 func (f *Facts) probedCause(s *server) status.Code {
 	p := s.probed
 	switch {
-	case p.ignoresOur:
+	case p.cutOff:
 		return problem.ServerVIPNetmask
 	case !s.serving(), s.passed(), f.acquitted(s):
 		return ""

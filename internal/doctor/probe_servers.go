@@ -26,9 +26,10 @@ type result struct {
 }
 
 type answers struct {
-	absent     bool          // it does not answer our ARP or NDP
-	ignoresOur bool          // but it answers ARP from a sender outside its network
-	direct     probe.Outcome // of a SYN to its own address
+	absent bool // it does not answer our ARP or NDP
+	// cutOff means that it is up, and sends us no IP packet. With rp_filter it then answers only a stranger's ARP.
+	cutOff bool
+	direct probe.Outcome // of a SYN to its own address
 	// forwarded is the outcome of a SYN like a client's. For DR and TUN it goes to the VIP. For NAT it comes from the
 	// VIP, if that is on another network, so that the reply takes the server's default route.
 	forwarded probe.Outcome
@@ -111,7 +112,7 @@ func (f *Facts) resolveServers(ctx context.Context, n network, results map[*serv
 		_, sent := owners[q]
 		macs := slices.Concat(owners[q], second[q])
 		if len(macs) == 0 {
-			results[s].absent, results[s].ignoresOur = sent, len(second[asStranger(q)]) > 0
+			results[s].absent, results[s].cutOff = sent, len(second[asStranger(q)]) > 0
 			continue
 		}
 		if hops[s] = macs[0]; q.Target == s.to.Addr() {
@@ -136,7 +137,7 @@ func (f *Facts) syns(s *server, hop probe.MAC) (direct, forwarded probe.SYN) {
 		forwarded.Tunnel = probe.Tunnel{From: direct.From, To: s.to.Addr(), Type: s.dest.TunnelType, Port: s.dest.TunnelPort, Flags: s.dest.TunnelFlags}
 		fallthrough
 	default:
-		forwarded.From, forwarded.To = f.sender(r.device, r.source, vip), withPort(s.vip)
+		forwarded.From, forwarded.To, forwarded.ToVIP = f.sender(r.device, r.source, vip), withPort(s.vip), true
 	}
 	if !direct.From.IsValid() {
 		return probe.SYN{}, probe.SYN{}
@@ -154,24 +155,37 @@ func (f *Facts) twoNetworks(s *server) bool {
 	return front != "" && front != r.device && f.Host.Holds(vip) && !r.gateway.IsValid() && vip.Is4() == s.to.Addr().Is4()
 }
 
-// probeServers probes servers, and records the results. It sends no SYN to one that gets no new connections.
+// mayHaveWideMask reports whether a server's failing checks could be due to a VIP on lo that covers the director too.
+func (f *Facts) mayHaveWideMask(s *server) bool {
+	return s.forwarding != lvs.Masquerade && s.to.Addr().Is4() && (s.failsCheck() || s.down()) &&
+		f.Host.networkOf(s.to.Addr()).Prefix.Contains(s.vip.Addr())
+}
+
+// probeServers probes servers, and records the results.
 func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) {
 	results := map[*server]*result{}
 	for _, s := range servers {
 		results[s] = &result{at: time.Now()}
 	}
-	pairs := map[*server][2]probe.SYN{}
+	type probes struct{ direct, forwarded, ping probe.SYN }
+	sent := map[*server]probes{}
 	var all []probe.SYN
 	for s, hop := range f.resolveServers(ctx, n, results) {
-		if s.serving() {
-			direct, forwarded := f.syns(s, hop)
-			pairs[s], all = [2]probe.SYN{direct, forwarded}, append(all, direct, forwarded)
+		var p probes
+		if p.direct, p.forwarded = f.syns(s, hop); f.mayHaveWideMask(s) && p.direct.From.IsValid() {
+			p.ping = p.direct
+			p.ping.Ping = true
+		} else if !s.serving() {
+			continue
 		}
+		sent[s], all = p, append(all, p.direct, p.forwarded, p.ping)
 	}
 	got := n.Knock(ctx, slices.DeleteFunc(all, func(p probe.SYN) bool { return p == probe.SYN{} }))
 	f.readIncidents()
-	for s, pair := range pairs {
-		results[s].direct, results[s].forwarded = got[pair[0]].Outcome, f.outcome(s, pair[1], got[pair[1]], n.Port())
+	for s, p := range sent {
+		r := results[s]
+		r.direct, r.forwarded = got[p.direct].Outcome, f.outcome(s, p.forwarded, got[p.forwarded], n.Port())
+		r.cutOff = got[p.ping].Outcome == probe.Silent && r.direct == probe.Silent && r.forwarded == probe.Silent
 	}
 	for s, r := range results {
 		if ctx.Err() == nil {

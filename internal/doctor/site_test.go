@@ -23,6 +23,7 @@ type machine struct {
 	mac  probe.MAC
 
 	off, lacksVIP, answersARP, wideMask, ownAddressOnly, noRouteBack, noTunnel bool
+	silent                                                                     bool // it answers only ARP
 	ignoresDirector                                                            bool // its firewall lets the director in only at its own address
 }
 
@@ -80,6 +81,7 @@ func (s *site) watch() *Watch {
 // connect sends a client's SYN to the next server. A forged one never finishes, and is never repeated.
 func (s *site) connect(client netip.Addr, forged bool) {
 	s.turn++
+	s.Services[0].Stats.InPkts++
 	m, d := s.machines[s.turn%3], &s.Services[0].Destinations[s.turn%3]
 	c := &connection{last: time.Now(), Connection: lvs.Connection{
 		Protocol: lvs.TCP, Client: netip.AddrPortFrom(client, uint16(s.turn)), Virtual: vip, Destination: d.Addr, Forwarding: d.Forwarding, State: lvs.StateSynRecv,
@@ -147,7 +149,7 @@ func (s *site) Knock(_ context.Context, syns []probe.SYN) map[probe.SYN]probe.An
 		switch toVIP := p.To.Addr() == vip.Addr(); {
 		case toVIP && m.noTunnel:
 			a.Outcome = probe.NoTunnel
-		case toVIP && (m.lacksVIP || m.ignoresDirector), p.From == vip.Addr() && m.noRouteBack:
+		case m.silent, toVIP && (m.lacksVIP || m.ignoresDirector), p.From == vip.Addr() && m.noRouteBack:
 			a, wait = probe.Answer{Outcome: probe.Silent}, 1200*time.Millisecond
 		case toVIP && m.ownAddressOnly, s.Services[0].Protocol == lvs.UDP:
 			a.Outcome = probe.Refused

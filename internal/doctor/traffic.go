@@ -11,7 +11,7 @@ import (
 
 const (
 	// sampleSize is how many entries of the connection table one look reads at most.
-	sampleSize = 16384
+	sampleSize = 8192
 	// handshakeTime is the age from which a handshake counts as stuck. A client repeats its SYN after that time.
 	handshakeTime = time.Second
 	// floodSize is the number of half-open connections of one service from which they may be a SYN flood.

@@ -34,6 +34,8 @@ type Watch struct {
 	vips      map[netip.Addr]*vipHistory
 	macs      map[netip.Addr]probe.MAC
 	syns      firstSYNs
+	packets   uint64                  // of all services
+	packetAt  time.Time               // when that number last changed
 	since     map[[2]string]time.Time // when each current problem was first seen
 }
 
@@ -46,7 +48,7 @@ type vipHistory struct {
 	everHeld bool
 }
 
-// NewWatch returns a Watch of the director in this process's network namespace.
+// NewWatch returns a Watch of the director in the network namespace of the thread that calls Poll.
 func NewWatch(source Source) *Watch {
 	rules := ruleCache{generation: firewall.ReadGeneration, read: firewall.Read}
 	return &Watch{source: source, readHost: readHost, open: openNetwork, rules: rules}
@@ -69,8 +71,10 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	f.derive()
 	w.recall(f, noProbes)
 	var lookErr, probeErr error
-	w.syns, lookErr = f.look(w.source, time.Now(), w.syns)
-	f.readIncidents()
+	if w.hasNews(f) {
+		w.syns, lookErr = f.look(w.source, time.Now(), w.syns)
+		f.readIncidents()
+	}
 	work := time.Since(began)
 	rulesErr := w.rules.update(ctx, f)
 	if !noProbes {
@@ -89,7 +93,21 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 			s.history = &unconfirmed
 		}
 	}
-	return Result{w.lasting(f.At, f.judge()), errors.Join(lookErr, probeErr, rulesErr), work}, nil
+	began = time.Now()
+	problems := w.lasting(f.At, f.judge())
+	return Result{problems, errors.Join(lookErr, probeErr, rulesErr), work + time.Since(began)}, nil
+}
+
+// hasNews reports whether it is worth reading the connections: a packet has come lately, or a handshake is open.
+func (w *Watch) hasNews(f *Facts) bool {
+	var packets uint64
+	for i := range f.Services {
+		packets += f.Services[i].Stats.InPkts
+	}
+	if packets != w.packets || w.packetAt.IsZero() {
+		w.packets, w.packetAt = packets, f.At
+	}
+	return len(w.syns) > 0 || f.At.Sub(w.packetAt) < recently
 }
 
 // recall adds what earlier polls have shown to the facts. It forgets the servers and VIPs that are gone or on standby.

@@ -24,8 +24,10 @@ func (s *server) failsCheck() bool {
 
 // worthProbing reports whether a server gets connections, or is down for a reason that a probe may find.
 func (s *server) worthProbing() bool {
-	return s.serving() || s.health != nil && !s.health.Alive && !s.health.Standby && s.forwarding != lvs.Masquerade
+	return s.serving() || s.down() && s.forwarding != lvs.Masquerade
 }
+
+func (s *server) down() bool { return s.health != nil && !s.health.Alive && !s.health.Standby }
 
 // dueServers returns the servers whose next probe is due, those in doubt first.
 func dueServers(f *Facts) []*server {
@@ -34,7 +36,7 @@ func dueServers(f *Facts) []*server {
 		age, stuck := f.At.Sub(s.probed.at), f.stuck(s)
 		switch {
 		case !f.remote(s), !s.worthProbing():
-		case s.failsCheck() && s.failures == 0 && age >= suspectInterval:
+		case (s.failsCheck() || s.down()) && s.failures == 0 && age >= suspectInterval:
 			urgent = append(urgent, s)
 		case s.failures == 1, age >= suspectInterval && (s.failures > 0 || len(stuck) > 0):
 			urgent = append(urgent, s)

@@ -85,6 +85,12 @@ func TestWatchNamesTheCause(t *testing.T) {
 		{"no VIP in a flood", dr, lacksVIP, flood(50), "server_lacks_vip 192.0.2.12"},
 		{"ARP", dr, second(func(m *machine) { m.answersARP = true }), idle, "server_answers_arp 192.0.2.12"},
 		{"netmask", dr, second(func(m *machine) { m.wideMask, m.noRouteBack = true, true }), clients, "server_vip_netmask 192.0.2.12"},
+		{"netmask without rp_filter", dr, func(s *site) {
+			s.machines[1].silent = true
+			down := status.ServerStatus{Address: s.Services[0].Destinations[1].Addr, Forwarding: "Route"}
+			s.Pools = []status.VirtualStatus{{Service: []string{"tcp/" + vip.String()}, Servers: []status.ServerStatus{down}}}
+			s.Services[0].Destinations[1].Weight = 0
+		}, idle, "server_vip_netmask 192.0.2.12"},
 		{"listens on its own address", dr, second(func(m *machine) { m.ownAddressOnly = true }), clients, "server_not_listening 192.0.2.12"},
 		{"off, without a check", dr, second(func(m *machine) { m.off = true }), clients, "server_unreachable 192.0.2.12"},
 		{"no route back", dr, noRouteBack, clients, "server_no_return_route 192.0.2.12"},
@@ -136,6 +142,7 @@ func TestWatchRaisesNoFalseAlarm(t *testing.T) {
 		{"flood of NAT", oneNetwork, idle, flood(15)},
 		{"flood of tunnels", tun, idle, both},
 		{"server firewalls the director", dr, func(s *site) { s.machines[1].ignoresDirector = true }, from(farAway)},
+		{"idle server firewalls all of the director", dr, func(s *site) { s.machines[1].silent = true }, idle},
 		{"proxy ARP", dr, func(s *site) { s.proxy = true }, idle},
 		{"standby", dr, func(s *site) { dropVIP(s); broken(s); s.Standby = []netip.Addr{vip.Addr()} }, idle},
 		{"another director has the VIP", dr, func(s *site) { dropVIP(s); s.others = []probe.MAC{{2, 5: 99}} }, idle},

@@ -24,9 +24,9 @@ var _ = extend(ServiceDown, []Kind{{
 	Text{"$server lacks the VIP $vip", "it drops its clients' packets", `on $machine, run "$command", or add "vip $vip" to the realserver block of its agent`},
 	Text{"$server 上没有 VIP $vip", "它会丢弃客户端的报文", `请在 $machine 上运行 "$command"，或在其 agent 的 realserver 块中加上 "vip $vip"`},
 }, {
-	ServerVIPNetmask, status.Critical, AnyDirector,
-	Text{"$server takes its whole network for local", "a VIP on lo has the network's mask instead of /32", `run "$command" on $machine`},
-	Text{"$server 把整个网段都当成了本机地址", "lo 上的 VIP 用了网段的掩码，而不是 /32", `请在 $machine 上运行 "$command"`},
+	ServerVIPNetmask, status.Warning, AnyDirector,
+	Text{"$server is up, but sends the director nothing", "a VIP on lo has the network's mask instead of /32, unless a firewall drops everything", `run "ip address show lo" on $machine; for a wrong mask, run "$command"`},
+	Text{"$server 在线，却不给调度器发任何报文", "lo 上的 VIP 用了网段的掩码而不是 /32，除非是防火墙丢弃了所有报文", `请在 $machine 上运行 "ip address show lo"；如果掩码不对，请运行 "$command"`},
 }, {
 	ServerNotListening, status.Critical, AnyDirector,
 	Text{"$server refuses connections to $service", "its program listens only on the server's own address", "on $machine, make it listen on all addresses, or on $vip too"},
@@ -75,7 +75,7 @@ var _ = extend(ServiceDown, []Kind{{
 
 var _ = withEvidence(map[status.Code]Evidence{
 	ServerLacksVIP:      {"it answers a SYN to $address, and none to $vip", "发往 $address 的 SYN 有响应，发往 $vip 的没有"},
-	ServerVIPNetmask:    {"it ignores ARP from $source, and answers ARP from outside its network", "它不应答来自 $source 的 ARP，却应答来自其他网段的 ARP"},
+	ServerVIPNetmask:    {"it answers ARP, and no IP packet from $source", "它应答 ARP，却不响应来自 $source 的任何 IP 报文"},
 	ServerNotListening:  {"it accepts a SYN to $address, and resets one to $vip", "它接受发往 $address 的 SYN，对发往 $vip 的回复 RST"},
 	PortNotTranslated:   {"$where names port $written", "$where 写的是 $written 端口"},
 	ServerBehindRouter:  {"the route to $address goes via $gateway", "到 $address 的路由经过 $gateway"},

@@ -32,7 +32,7 @@ func New(host daemon.DirectorHost, vrrpOnly bool) *Part { return &Part{host: hos
 // Set records the configuration for the next poll.
 func (p *Part) Set(c *config.Config) { p.config.Store(c) }
 
-// Run polls until ctx ends. Where polls are slow it makes fewer, so that they take at most a twentieth of one CPU.
+// Run polls until ctx ends. Where polls are slow it makes fewer, so that they take at most a tenth of one CPU.
 func (p *Part) Run(ctx context.Context) error {
 	defer p.problems.Store(nil)
 	watch, blind := doctor.NewWatch(&source{Part: p}), ""
@@ -54,7 +54,7 @@ func (p *Part) Run(ctx context.Context) error {
 			blind = text
 		}
 		p.problems.Store(&result.Problems)
-		pause = max(time.Second-time.Since(began), 20*result.Work)
+		pause = max(time.Second-time.Since(began), 10*result.Work)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"encoding/binary"
 	"net/netip"
 
 	"github.com/gopacket/gopacket"
@@ -32,8 +33,13 @@ func ipHeader(from, to netip.Addr, protocol layers.IPProtocol) ipLayer {
 	return &layers.IPv6{Version: 6, HopLimit: hops, NextHeader: protocol, SrcIP: from.AsSlice(), DstIP: to.AsSlice()}
 }
 
-// frame returns a TCP segment on the SYN's way, in its tunnel if it has one.
+// frame returns a TCP segment on the SYN's way, in its tunnel if it has one. A ping only carries its numbers.
 func (p SYN) frame(tcp *layers.TCP) frame {
+	if p.Ping {
+		echo := &layers.ICMPv4{TypeCode: layers.CreateICMPv4TypeCode(layers.ICMPv4TypeEchoRequest, 0), Id: uint16(tcp.SrcPort)}
+		number := gopacket.Payload(binary.BigEndian.AppendUint32(nil, tcp.Seq))
+		return frame{p.Link, p.NextHop, unix.ETH_P_IP, serialize(ipHeader(p.From, p.To.Addr(), layers.IPProtocolICMPv4), echo, number)}
+	}
 	ip := ipHeader(p.From, p.To.Addr(), layers.IPProtocolTCP)
 	tcp.DstPort = layers.TCPPort(p.To.Port())
 	_ = tcp.SetNetworkLayerForChecksum(ip) // fails only for a layer that is not IP

@@ -32,10 +32,11 @@ func TestFrames(t *testing.T) {
 		return SYN{From: addr("192.0.2.1"), To: netip.MustParseAddrPort("192.0.2.100:80"), Tunnel: t}.frame(&layers.TCP{SrcPort: port, SYN: true})
 	}
 	from, to := addr("2001:db8::1"), addr("2001:db8::11")
-	want := []string{"[IPv4 TCP]", "[IPv6 IPv4 TCP]", "[IPv6 GRE IPv4 TCP]", "[IPv6 UDP Payload]", "[ARP]", "[IPv6 ICMPv6 ICMPv6NeighborSolicitation]"}
+	want := []string{"[IPv4 TCP]", "[IPv6 IPv4 TCP]", "[IPv6 GRE IPv4 TCP]", "[IPv6 UDP Payload]", "[IPv4 ICMPv4 Payload]", "[ARP]", "[IPv6 ICMPv6 ICMPv6NeighborSolicitation]"}
 	got := []string{
 		layersOf(syn(Tunnel{})), layersOf(syn(Tunnel{From: from, To: to})), layersOf(syn(Tunnel{From: from, To: to, Type: lvs.GRE})),
 		layersOf(syn(Tunnel{From: from, To: to, Type: lvs.GUE, Port: 6080})),
+		layersOf(SYN{From: Stranger, To: netip.AddrPortFrom(addr("192.0.2.11"), 0), Ping: true}.frame(&layers.TCP{})),
 		layersOf(Query{Sender: Stranger, Target: addr("192.0.2.11")}.frame()), layersOf(Query{Sender: from, Target: to}.frame()),
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -3,6 +3,7 @@ package probe
 import (
 	"encoding/binary"
 	"errors"
+	"net/netip"
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
@@ -17,8 +18,7 @@ func networkOrder(n uint16) uint16 {
 	return binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, n))
 }
 
-// reservePort returns a TCP socket that listens on a free port and discards all packets. So no connection of the host
-// gets that port, and the host does not answer a probe's SYN-ACK with a reset to the VIP.
+// reservePort returns a TCP socket that is bound to a free port, so that no connection of the host gets that port.
 func reservePort() (fd int, port uint16, err error) {
 	var wildcard unix.Sockaddr = &unix.SockaddrInet6{}
 	if fd, err = unix.Socket(unix.AF_INET6, unix.SOCK_STREAM|socketFlags, 0); err == nil {
@@ -29,8 +29,8 @@ func reservePort() (fd int, port uint16, err error) {
 			return 0, 0, err
 		}
 	}
-	if err = errors.Join(err, attach(fd, []bpf.Instruction{bpf.RetConstant{}})); err == nil {
-		err = errors.Join(unix.Bind(fd, wildcard), unix.Listen(fd, 0))
+	if err == nil {
+		err = unix.Bind(fd, wildcard)
 	}
 	bound, nameErr := unix.Getsockname(fd)
 	if err = errors.Join(err, nameErr); err != nil {
@@ -40,6 +40,37 @@ func reservePort() (fd int, port uint16, err error) {
 		return fd, uint16(v4.Port), nil
 	}
 	return fd, uint16(bound.(*unix.SockaddrInet6).Port), nil
+}
+
+// mute returns a TCP socket that discards the packets of one connection. Otherwise the host would answer a SYN-ACK from
+// the VIP with a reset, which the load balancer would count. In repair mode, connect and close send nothing.
+func mute(from, to netip.AddrPort) (int, error) {
+	family := unix.AF_INET6
+	if to.Addr().Is4() {
+		family = unix.AF_INET
+	}
+	fd, err := unix.Socket(family, unix.SOCK_STREAM|socketFlags, 0)
+	if err != nil {
+		return 0, err
+	}
+	err = errors.Join(unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_REPAIR, 1), attach(fd, []bpf.Instruction{bpf.RetConstant{}}))
+	if err == nil {
+		err = unix.Bind(fd, sockaddr(from))
+	}
+	if err == nil {
+		err = unix.Connect(fd, sockaddr(to))
+	}
+	if err != nil {
+		return 0, errors.Join(err, unix.Close(fd))
+	}
+	return fd, nil
+}
+
+func sockaddr(a netip.AddrPort) unix.Sockaddr {
+	if a.Addr().Is4() {
+		return &unix.SockaddrInet4{Addr: a.Addr().As4(), Port: int(a.Port())}
+	}
+	return &unix.SockaddrInet6{Addr: a.Addr().As16(), Port: int(a.Port())}
 }
 
 // listen returns a packet socket that receives possible answers of one EtherType, on all interfaces.

@@ -20,6 +20,8 @@ type SYN struct {
 	NextHop MAC
 	From    netip.Addr // an address of this host
 	To      netip.AddrPort
+	ToVIP   bool
+	Ping    bool   // send an ICMP echo request instead; its reply counts as Accepted. IPv4 only
 	Tunnel  Tunnel // the zero value: none
 }
 
@@ -62,13 +64,22 @@ func (s *Session) Knock(ctx context.Context, syns []SYN) map[SYN]Answer {
 			answers[p], open[first+uint32(i)<<16] = Answer{}, p
 		}
 	}
+	muted := map[[2]netip.AddrPort]bool{}
+	for p := range answers {
+		if ends := [2]netip.AddrPort{netip.AddrPortFrom(p.From, s.port), p.To}; p.ToVIP && !muted[ends] {
+			muted[ends] = true
+			if fd, err := mute(ends[0], ends[1]); err == nil { // the probe works without it
+				defer unix.Close(fd)
+			}
+		}
+	}
 	handle := func(f frame) {
 		p, ok := parseIP(f.data)
 		if !ok {
 			return
 		}
 		if seq, outcome := s.match(p, open); outcome != NotSent {
-			if outcome == Accepted { // if this gets lost, the server's half-open connection times out
+			if outcome == Accepted && !open[seq].Ping { // if this gets lost, the server's half-open connection times out
 				_ = s.send(open[seq].frame(&layers.TCP{SrcPort: layers.TCPPort(s.port), Seq: seq + 1, RST: true}))
 			}
 			answers[open[seq]] = Answer{outcome, f.link, f.peer, p.hops}
@@ -91,7 +102,7 @@ func (s *Session) Knock(ctx context.Context, syns []SYN) map[SYN]Answer {
 func (s *Session) match(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 	const tcpHeader, flagsAt, syn, rst, ack = 20, 13, 0x02, 0x04, 0x10
 	if p.protocol != unix.IPPROTO_TCP {
-		return s.matchError(p, open)
+		return s.matchICMP(p, open)
 	}
 	if len(p.payload) < tcpHeader {
 		return 0, NotSent
@@ -108,9 +119,14 @@ func (s *Session) match(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 	return 0, NotSent
 }
 
-// matchError is match for the ICMP errors with which a server rejects a tunnel's protocol or port.
-func (s *Session) matchError(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
+// matchICMP is match for echo replies, and for the errors with which a server rejects a tunnel's protocol or port.
+func (s *Session) matchICMP(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 	const icmpHeader = 8
+	if len(p.payload) >= icmpHeader+4 && p.protocol == unix.IPPROTO_ICMP && p.payload[0] == layers.ICMPv4TypeEchoReply {
+		if seq := binary.BigEndian.Uint32(p.payload[icmpHeader:]); open[seq].Ping && open[seq].To.Addr() == p.from {
+			return seq, Accepted
+		}
+	}
 	if len(p.payload) < icmpHeader || !rejectsTunnel(p.protocol, p.payload[0], p.payload[1]) {
 		return 0, NotSent
 	}
