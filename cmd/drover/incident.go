@@ -23,8 +23,8 @@ func newIncidentCommand(env *environment) *cobra.Command {
 		Use:   "incident",
 		Short: "Show the last drops and refused connections, as a timeline",
 		Long: `Show the last packets that were dropped or refused, as a timeline. It includes
-packets of unknown connections, and new connections for which the connection
-table had no room. Repeated events are one line.
+packets of unknown connections, packets that were too big, and new connections
+for which the connection table had no room. Repeated events are one line.
 
 The data path records up to 64 events of each kind per second and CPU, and keeps
 the last 8,192. They stay until "drover datapath unload" or the next boot.`,

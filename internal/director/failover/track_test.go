@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 )
 
@@ -164,5 +165,19 @@ func TestEvaluate(t *testing.T) {
 		if diff := cmp.Diff(c.want, track.evaluate(&conf.VRRP.Instances[0])); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}
+	}
+}
+
+// TestFailingScripts: a script without a weight causes a FAULT instead, and a reversed one is meant to fail.
+func TestFailingScripts(t *testing.T) {
+	t.Parallel()
+	text, states := "", map[string]*scriptState{"light": {why: "exit status 1"}, "good": {healthy: true}, "new": {unknown: true}, "vital": {}, "reversed": {}}
+	for name := range states {
+		text += "vrrp_script " + name + " {\nscript /bin/false\n}\n"
+	}
+	conf := load(t, text+instanceWith("track_script {\nlight weight -20\ngood weight -20\nnew weight -20\nvital\nreversed weight 5 reverse\n}"))
+	got := (&trackers{tracks: conf.VRRP.Tracks(), scripts: states}).failingScripts("VI_1")
+	if diff := cmp.Diff([]status.FailingScript{{Name: "light", Weight: -20, Reason: "exit status 1"}}, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

@@ -1,0 +1,35 @@
+package verdict
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+)
+
+// TestDiagnosis: the doctor's problems enter the verdict, unless an agent or VRRP has reported the same.
+func TestDiagnosis(t *testing.T) {
+	for _, row := range []struct {
+		name  string
+		found status.Code
+		also  func(site)
+		want  status.Code
+	}{
+		{"alone", problem.ServerAnswersARP, func(site) {}, problem.ServerAnswersARP},
+		{"the agent knows", problem.ServerAnswersARP, func(s site) { s.fault(0, status.AnswersARP, arp) }, status.AnswersARP},
+		{"the peer is MASTER", problem.VIPDuplicate, func(s site) { s.peer.VRRP[0].State = "MASTER" }, problem.TwoMasters},
+	} {
+		s := newSite()
+		s.Diagnosis = []status.Problem{problem.Describe(row.found, lately, status.Values{"vip": "192.0.2.100", "machine": "rs1", "server": "rs1 at 192.0.2.11"})}
+		row.also(s)
+		var got []status.Code
+		for _, p := range Of(s.Snapshot).Problems {
+			got = append(got, p.Code)
+		}
+		if diff := cmp.Diff([]status.Code{row.want}, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", row.name, diff)
+		}
+	}
+}
