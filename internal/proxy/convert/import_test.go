@@ -73,6 +73,7 @@ func TestRefusedGuardsFailClosed(t *testing.T) {
 		{"basic auth", "nginx", "location /admin/ { auth_basic on;" + pass, "/admin/x"},
 		{"basic auth that a location switches off", "nginx", "auth_basic x; location /admin/ { auth_basic off;" + pass, "/ /x.php"},
 		{"client certificates", "nginx", "ssl_verify_client on;", all},
+		{"client certificates before a return", "nginx", "ssl_verify_client on; location /admin/ { return 200 secret; }", all},
 		{"unknown directive", "nginx", "location /admin/ { access_by_lua_file x;" + pass, "/admin/x"},
 		{"missing include", "nginx", "location /admin/ { include allowed.conf;" + pass, "/admin/x"},
 		{"missing folder of includes", "nginx", "include rules/*.conf;", all},
@@ -100,6 +101,22 @@ func TestRefusedGuardsFailClosed(t *testing.T) {
 				t.Errorf("refused lines and forbidden paths (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestRateLimits(t *testing.T) {
+	const zone = "limit_req_zone $binary_remote_addr zone=z:1m rate=5r/m; "
+	const own = "location /admin/ { limit_req zone=z burst=2 nodelay; proxy_pass http://192.0.2.2; }"
+	result, err := nginx.Import("/nowhere/file", zone+around("nginx", own))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := result.Text(); !result.Whole() || !strings.Contains(text, "limit 5/min burst 3") {
+		t.Errorf("want a whole result with the limit, got (error: %v)\n%s", err, text)
+	}
+	shared := zone + around("nginx", own+" location /x { limit_req zone=z; proxy_pass http://192.0.2.2; }")
+	if refused, forbidden := outcome(t, "nginx", "/nowhere/file", shared); refused == nil || forbidden != "/admin/x /x.php" {
+		t.Errorf("a shared zone: refused lines %v and forbade %q", refused, forbidden)
 	}
 }
 

@@ -29,6 +29,7 @@ func (sv *server) readLocations(list []*directive, parent settings) (locations [
 			continue
 		}
 		var rest, nested []*directive
+		internal := parent.internal
 		for _, child := range d.block {
 			switch child.name {
 			case "proxy_pass", "grpc_pass":
@@ -41,12 +42,15 @@ func (sv *server) readLocations(list []*directive, parent settings) (locations [
 				l.script = append(l.script, child)
 			case "internal":
 				child.Translate()
-				l.script = slices.Insert(l.script, 0, child)
+				internal = child
 			default:
 				rest = append(rest, child)
 			}
 		}
 		l.settings = sv.importer.settings(parent, rest)
+		if l.settings.internal = internal; internal != nil {
+			l.script = slices.Insert(l.script, 0, internal)
+		}
 		l.nested = sv.readLocations(nested, l.settings)
 		unordered := slices.ContainsFunc(l.nested, func(n *location) bool { return n.kind == "^~" || l.kind == "~" })
 		if d.Translate(); !exact || unordered {

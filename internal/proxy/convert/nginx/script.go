@@ -55,7 +55,7 @@ func (sv *server) scriptRules(script []*directive, when []model.Condition, s *se
 		case err != nil:
 			d.walk(func(d *directive) { d.Close("%v", err) })
 			rules = append(rules, convert.Forbidden(d.At(), all))
-		case s.closed:
+		case s.closed || s.guards["ssl_verify_client"]: // nginx checks the certificate before the script
 			rules = append(rules, convert.Forbidden(d.At(), all))
 		default:
 			own.responseActions(&a)

@@ -30,6 +30,7 @@ type settings struct {
 	intercept    bool
 	expires      string // the value of Cache-Control
 	defaultType  string
+	internal     *directive
 	root         *directive // root or alias
 	certificates []string
 	keys         []string
