@@ -185,3 +185,13 @@ func TestRetriesCountWithSilentProbes(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestDeadMachineIsOneFinding(t *testing.T) {
+	r := NewReport()
+	for _, service := range []string{"192.0.2.100:80", "192.0.2.100:443"} {
+		r.Add("server_unreachable", status.Values{"address": "192.0.2.11", "service": service})
+	}
+	if r.Finish(); len(r.Findings) != 1 {
+		t.Errorf("got %q", codes(r.Findings, "service"))
+	}
+}
