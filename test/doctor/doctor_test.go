@@ -92,10 +92,15 @@ func TestMistakesOnServers(t *testing.T) {
 	s.awaitVIP("lvs1", "192.0.2.100")
 	s.awaitVIP("lvs2", "192.0.2.101")
 	s.expect("lvs1", "check_wrong nat_gateway server_answers_arp server_lacks_vip vrrp_setting_differs")
-	text, _ := s.run("lvs1", "", "drover", "doctor")
-	if t.Log(text); !strings.Contains(text, "On a move to Drover") {
-		t.Error("the page says nothing of a move")
+
+	// Source NAT cures rs3 under ip_vs, and would not under Drover.
+	s.set("lvs1", "vs/conntrack", "1")
+	s.must("lvs1", "table ip nat {\nchain out {\ntype nat hook postrouting priority 100\nip daddr 198.51.100.0/24 masquerade\n}\n}\n", "nft", "-f", "-")
+	r := s.expect("lvs1", "check_wrong server_answers_arp server_lacks_vip vrrp_setting_differs")
+	if got := codes(r.Moving); !strings.Contains(got, "move_firewall") || !strings.Contains(got, "move_sysctl") {
+		t.Errorf("on a move: %s", got)
 	}
+
 	s.expect("rs2", "answers_arp")
 	s.must("rs1", "y\n", "drover", "doctor", "--vip", "192.0.2.100:80", "--fix")
 	s.awaitVIP("rs1", "192.0.2.100")

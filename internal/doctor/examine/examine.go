@@ -146,13 +146,10 @@ func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
 	if found == nil {
 		return &doctor.Facts{}
 	}
-	for _, p := range found.Problems {
-		if s.IPVS && (p.Code == problem.ServerLacksVIP || p.Code == problem.ServerAnswersARP) { // "drover realserver" needs a recent kernel
-			p.Values["command"] = "drover doctor --vip " + p.Values["vip"] + " --fix"
-			p = problem.Describe(p.Code, p.Since, p.Values)
-		}
-		r.Findings = append(r.Findings, p)
+	if s.IPVS {
+		found.Problems = underIPVS(r, found)
 	}
+	r.Findings = append(r.Findings, found.Problems...)
 	for _, line := range found.Unknown {
 		r.Skip(line, inChinese.Replace(line))
 	}

@@ -121,9 +121,7 @@ func moveFirewall(r *Report, d *doctor.Director, facts *doctor.Facts) {
 			"advice": `if it concerns a VIP, copy it with "` + command + `"`, "advice" + problem.InChinese: `如果它与 VIP 有关，请用 "` + command + `" 导入`,
 		})
 	}
-	asDrover := *facts
-	asDrover.IPVS = false
-	for _, p := range doctor.Bypassed(&asDrover) {
+	for _, p := range bypassedByDrover(facts) {
 		if p.Code == problem.SNATIgnored || p.Code == problem.DNATBypassed {
 			r.move(problem.MoveFirewall, status.Values{
 				"rule": p.Values["rule"], "evidence": p.Values["text"],
