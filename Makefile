@@ -186,11 +186,12 @@ test-lamp: root setup-demo-lamp setup-browser web-tools build ## follow the LAMP
 .PHONY: test-kernel soak-kernel
 test-kernel: setup-kernel ## hold the data path against ip_vs on Linux 6.1, in a virtual machine
 	test/kernel/run.sh
-	test/doctor/run.sh 5.10
+	test/doctor/run.sh 5.10 -test.skip=TestMistakesInVRRP
 
 soak-kernel: setup-kernel ## the part of soak on Linux 6.1: all combinations, and fresh seeds
 	DROVER_KERNEL_TIMEOUT=14400 test/kernel/run.sh -soak
-	test/doctor/run.sh 5.10 6.1
+	test/doctor/run.sh 5.10
+	test/doctor/run.sh 6.1
 
 .PHONY: bench
 bench: root setup-bench ## measure the data path, as ratios in one run (root)

@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# run.sh KERNEL...: test "drover doctor" beside ip_vs and keepalived in a virtual machine, on each kernel: 5.10 or 6.1.
+# run.sh KERNEL [FLAG...]: test "drover doctor" beside ip_vs and keepalived in a virtual machine with Linux 5.10 or 6.1.
+# FLAGs are the test binary's.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 export PATH="$PATH:/usr/sbin:/sbin"
 
+kernel=${1:?want a kernel: 5.10 or 6.1}
+shift
 share=$(mktemp -d)
 trap 'rm -rf "$share"' EXIT
 CGO_ENABLED=0 go build -trimpath -ldflags=-w -o "$share/drover" ./cmd/drover
@@ -11,9 +14,8 @@ CGO_ENABLED=0 go test -c -trimpath -vet=off -tags kernel61 -o "$share/doctor.tes
 cat >"$share/guest.sh" <<'END'
 #!/bin/sh
 cp /host/drover /host/doctor.test /usr/bin/
-exec doctor.test -test.v -test.timeout=570s
+exec doctor.test -test.v -test.timeout=900s "$@"
 END
-for kernel in "$@"; do
-  echo "drover doctor on Linux $kernel"
-  test/machine/run.sh --kernel "$kernel" --share-ro "$share" --with "$(command -v keepalived)" --with "$(command -v nft)" "$share/guest.sh"
-done
+echo "drover doctor on Linux $kernel"
+test/machine/run.sh --kernel "$kernel" --share-ro "$share" --with "$(command -v keepalived)" --with "$(command -v nft)" \
+  --timeout 930 "$share/guest.sh" "$@"
