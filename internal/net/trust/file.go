@@ -21,17 +21,22 @@ const largestFile = 4096
 // FileName is the usual name of the role's key file.
 func (r Role) FileName() string { return string(r) + ".key" }
 
-// ReadKey reads the key of a role from a file that only its owner can open. The error may wrap fs.ErrNotExist.
+// ReadKey reads the key of a role from a file that only its owner can open. The proxies' key may be readable for a
+// group, as they don't run as root. The error may wrap fs.ErrNotExist.
 func ReadKey(path string, role Role) (*Key, error) {
 	info, err := os.Stat(path)
 	switch {
+	case errors.Is(err, fs.ErrNotExist) && role == Proxy:
+		return nil, fmt.Errorf("%s: %w: run %s on one node, and copy the file here", path, fs.ErrNotExist, role.maker())
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("%s: %w: run drover machines key on one director, and copy its %s here", path, fs.ErrNotExist, role.FileName())
 	case err != nil:
 		return nil, err
 	case !info.Mode().IsRegular() || info.Size() > largestFile:
-		return nil, fmt.Errorf("%s: expected a key made by drover machines key", path)
-	case info.Mode().Perm()&0o077 != 0:
+		return nil, fmt.Errorf("%s: expected a key made by %s", path, role.maker())
+	case role == Proxy && info.Mode().Perm()&0o037 != 0:
+		return nil, fmt.Errorf("%s is open to other users: run chmod 640 on it", path)
+	case role != Proxy && info.Mode().Perm()&0o077 != 0:
 		return nil, fmt.Errorf("%s is open to other users: run chmod 600 on it", path)
 	}
 	text, err := input.ReadText(path, largestFile)

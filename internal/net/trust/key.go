@@ -14,13 +14,14 @@ import (
 	"strings"
 )
 
-// A Role says whether a machine is a director or an agent, and so which key it holds.
+// A Role says whether a machine is a director, an agent or a proxy, and so which key it holds.
 type Role string
 
 // The roles.
 const (
 	Director Role = "director"
 	Agent    Role = "agent"
+	Proxy    Role = "proxy"
 )
 
 // keyVersion is the version of a key's text: "drover-ROLE-key VERSION BASE64".
@@ -35,10 +36,12 @@ type Key struct {
 }
 
 // NewKey makes the directors' key of a new cluster.
-func NewKey() *Key {
+func NewKey() *Key { return directorKey(newSeed()) }
+
+func newSeed() []byte {
 	seed := make([]byte, ed25519.SeedSize)
 	_, _ = rand.Read(seed) // it never fails
-	return directorKey(seed)
+	return seed
 }
 
 func publicOf(k ed25519.PrivateKey) ed25519.PublicKey { return k.Public().(ed25519.PublicKey) }
@@ -73,13 +76,23 @@ func (k *Key) text() string {
 
 func (r Role) label() string { return "drover-" + string(r) + "-key" }
 
+// maker returns the command that makes the role's key.
+func (r Role) maker() string {
+	if r == Proxy {
+		return "drover proxy key"
+	}
+	return "drover machines key"
+}
+
 // parseKey parses the content of a key file, which must hold the key of role. Its errors never quote the text, which is
 // secret.
 func parseKey(text string, role Role) (*Key, error) {
 	words := strings.Fields(text)
 	switch {
-	case len(words) < 3 || words[0] != Director.label() && words[0] != Agent.label():
-		return nil, errors.New("expected a key made by drover machines key")
+	case len(words) < 3 || !slices.Contains([]string{Director.label(), Agent.label(), Proxy.label()}, words[0]):
+		return nil, errors.New("expected a key made by " + role.maker())
+	case words[0] != role.label() && role == Proxy:
+		return nil, errors.New("a proxy must not hold this key: expected one made by " + role.maker())
 	case words[0] != role.label():
 		return nil, fmt.Errorf("this is the other key: expected a copy of %s", role.FileName())
 	case words[1] != keyVersion:
@@ -89,6 +102,8 @@ func parseKey(text string, role Role) (*Key, error) {
 	switch {
 	case err == nil && role == Director && len(data) == ed25519.SeedSize:
 		return directorKey(data), nil
+	case err == nil && role == Proxy && len(data) == ed25519.SeedSize:
+		return proxyKey(data), nil
 	case err == nil && role == Agent && len(data) == ed25519.SeedSize+ed25519.PublicKeySize:
 		return agentKey(data[:ed25519.SeedSize], data[ed25519.SeedSize:]), nil
 	}

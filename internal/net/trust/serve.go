@@ -24,13 +24,18 @@ const (
 // Serve serves h over TLS until ctx ends, and accepts only clients that hold the directors' key. It closes the
 // listener.
 func Serve(ctx context.Context, l net.Listener, c Credentials, h http.Handler, log *slog.Logger) error {
+	return ServeTo(ctx, l, c, Director, h, log)
+}
+
+// ServeTo is Serve for clients of the given role.
+func ServeTo(ctx context.Context, l net.Listener, c Credentials, clients Role, h http.Handler, log *slog.Logger) error {
 	server := &http.Server{
 		Handler: h, ReadTimeout: Timeout, WriteTimeout: Timeout, IdleTimeout: idleTimeout,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug), // anybody can cause a failed handshake
 	}
 	defer server.Close()
 	defer context.AfterFunc(ctx, func() { server.Close() })()
-	settings := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.TLS(Director) }}
+	settings := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.TLS(clients) }}
 	err := server.Serve(tls.NewListener(netutil.LimitListener(l, mostConnections), settings))
 	if ctx.Err() != nil {
 		return nil
