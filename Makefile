@@ -19,7 +19,7 @@ needs_demo := ip=iproute2 curl=curl
 needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd=openssh-server mariadbd=mariadb-server \
 	mariadb-backup=mariadb-backup
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
-	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool haproxy=haproxy
+	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool haproxy=haproxy openssl=openssl
 needs_test-slow := $(needs_test) node=nodejs npm=npm ipset=ipset unshare=util-linux dbus-daemon=dbus-daemon dbus-send=dbus-bin python3-dbus python3-gi
 needs_test-race := $(needs_test) gcc=gcc libc6-dev
 needs_bench := ip=iproute2
@@ -171,7 +171,7 @@ test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds f
 	PATH="$(CURDIR)/bin/tools:$$PATH" $(gotest) -tags s3 -run S3 ./internal/agent/backup/store
 
 .PHONY: test-proxy
-test-proxy: root setup-demo build ## test the proxy with h2spec, gRPC's interop cases and a WebSocket library (root)
+test-proxy: root setup-demo build ## test the proxy with h2spec, gRPC's interop cases, a WebSocket library and pebble (root)
 	go -C test/proxy/judges build -o $(CURDIR)/bin/tools/judges/ tool
 	cd test/proxy/judges && DROVER=$(CURDIR)/bin/drover JUDGES=$(CURDIR)/bin/tools/judges $(gotest) -parallel 3 .
 

@@ -11,10 +11,12 @@ import (
 // proxyCommands lists the subcommands of `drover proxy`.
 func proxyCommands(env *environment) []*cobra.Command {
 	return []*cobra.Command{
+		newProxyCertificates(env),
 		newProxyCheck(env),
 		newProxyExplain(env),
 		newProxyExport(env),
 		newProxyImport(env),
+		newProxyKey(env),
 		newProxyKeywords(env),
 		newProxyPurge(env),
 		newProxyReload(env),
@@ -71,7 +73,7 @@ a configuration that can't be used.`,
 	flags.StringSliceVar(&f.to, "to", nil, "the servers for --listen: `HOST:PORT,...`")
 	flags.BoolVar(&f.checksOnly, "checks-only", false, "serve no site: only check the servers, and answer HAProxy at agent_check")
 	flags.StringVar(&f.name, "name", "", "name by which commands find this proxy (default: from its file or address)")
-	flags.StringVar(&f.state, "state", "", "`FOLDER` for overrides and the audit (default: below $STATE_DIRECTORY, /var/lib/drover or ~/.local/state)")
+	flags.StringVar(&f.state, "state", "", "`FOLDER` for overrides, certificates and the audit (default: below $STATE_DIRECTORY, /var/lib/drover or ~/.local/state)")
 	flags.Var(units.Duration(&f.drain, time.Hour), "drain-timeout", "how long requests and WebSockets may go on after an upgrade")
 	flags.Var(units.Duration(&f.stop, 10*time.Second), "stop-timeout", "how long requests may go on after SIGTERM")
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")

@@ -2,62 +2,72 @@ package proxy
 
 import (
 	"cmp"
-	"crypto/tls"
-	"errors"
-	"fmt"
+	"net"
+	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/model"
-	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// certificates holds the certificates of one configuration.
-type certificates struct {
-	table      *route.Table
-	bySite     [][]*tls.Certificate
-	byListener map[string][]*tls.Certificate // of the listener's first site, for clients that name no site
+// certificatesFolder is the store of automatic certificates, in the state folder.
+const certificatesFolder = "certificates"
+
+// peerService answers the other nodes behind the VIP.
+func (p *Proxy) peerService(peers model.Peers) service {
+	return service{address: peers.Listen.String(), protocol: "peers", where: "peers", settings: certs.KeyOf(peers), serve: func(l net.Listener) func() {
+		go p.certs.ServePeers(l, peers)
+		return nil
+	}}
 }
 
-// loadCertificates reads the certificate files of all sites.
-func loadCertificates(c *model.Config, table *route.Table) (*certificates, error) {
-	all := &certificates{table: table, bySite: make([][]*tls.Certificate, len(c.Sites)), byListener: map[string][]*tls.Certificate{}}
-	loaded := map[model.Certificate]*tls.Certificate{}
-	for i := range c.Sites {
-		site := &c.Sites[i]
-		for _, files := range site.Certificates {
-			if files.Auto {
-				return nil, fmt.Errorf("%s: certificate auto: expected a certificate file and a key file", position(site))
-			}
-			if loaded[files] == nil {
-				pair, err := tls.LoadX509KeyPair(files.File, cmp.Or(files.KeyFile, files.File))
-				if err != nil {
-					return nil, fmt.Errorf("%s: certificate %s: %w", position(site), files.File, AdviseOnAccess(err))
-				}
-				loaded[files] = &pair
-			}
-			all.bySite[i] = append(all.bySite[i], loaded[files])
-		}
-		for _, l := range site.Listen {
-			if all.byListener[l.Address] == nil {
-				all.byListener[l.Address] = all.bySite[i]
-			}
+func judgeCertificates(s *Status, _ *facts) {
+	for i := range s.Certificates {
+		judgeCertificate(s, &s.Certificates[i])
+	}
+	for _, u := range s.Uncovered {
+		s.add(problem.ProxyNameUncovered, time.Time{}, status.Values{"name": u.Name, "site": u.Site})
+	}
+	for _, peer := range s.Peers {
+		if peer.Error != "" {
+			s.add(problem.ProxyPeerFails, peer.ErrorSince, status.Values{"peer": peer.Address, "reason": peer.Error})
 		}
 	}
-	return all, nil
 }
 
-// choose returns the certificate for a client: the first of its site's that it supports, or else the first.
-func (c *certificates) choose(listener string, hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	candidates := c.byListener[listener]
-	if site := c.table.Site(listener, hello.ServerName); site != nil && c.bySite[site.Index] != nil {
-		candidates = c.bySite[site.Index]
+func judgeCertificate(s *Status, c *certs.Status) {
+	name := c.File
+	if name == "" {
+		name = c.Names[0]
 	}
-	if len(candidates) == 0 {
-		return nil, errors.New("the listener has no certificate")
-	}
-	for _, candidate := range candidates {
-		if len(candidates) == 1 || hello.SupportsCertificate(candidate) == nil {
-			return candidate, nil
+	add := func(code status.Code, since time.Time, key string, date time.Time) {
+		values := status.Values{"name": name, "reason": cmp.Or(c.Error, c.StoreError)}
+		if key != "" {
+			values[key] = certs.Date(date)
 		}
+		s.add(code, since, values)
 	}
-	return candidates[0], nil
+	switch c.State {
+	case certs.Expired:
+		add(problem.ProxyCertificateExpired, c.NotAfter, "date", c.NotAfter)
+	case certs.Ending:
+		add(problem.ProxyCertificateEnding, time.Time{}, "date", c.NotAfter)
+	case certs.Expiring:
+		add(problem.ProxyCertificateExpiring, time.Time{}, "date", c.NotAfter)
+	case certs.Early:
+		add(problem.ProxyCertificateEarly, time.Time{}, "date", c.NotBefore)
+	}
+	switch {
+	case c.State == certs.Missing && c.Error == "":
+		add(problem.ProxyCertificatePending, time.Time{}, "", time.Time{})
+	case c.State == certs.Missing:
+		add(problem.ProxyCertificateMissing, c.ErrorSince, "retry", c.NextOrder)
+	case c.Error != "" && c.File != "":
+		add(problem.ProxyCertificateUnusable, c.ErrorSince, "", time.Time{})
+	case c.Error != "":
+		add(problem.ProxyRenewalFails, c.ErrorSince, "retry", c.NextOrder)
+	case c.StoreError != "":
+		add(problem.ProxyCertificateUnsaved, time.Time{}, "", time.Time{})
+	}
 }

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
@@ -13,6 +14,6 @@ func CheckFiles(c *model.Config) error {
 	if err != nil {
 		return AdviseOnAccess(err)
 	}
-	_, err = loadCertificates(c, rules.Table())
+	_, err = certs.New(certs.Options{Advise: AdviseOnAccess}).Prepare(c, rules.Table())
 	return err
 }

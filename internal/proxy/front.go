@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"net"
@@ -12,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
@@ -35,6 +35,7 @@ type frontSettings struct {
 type front struct {
 	server   http.Server
 	next     http.Handler
+	certs    *certs.Manager
 	open     sync.WaitGroup // the accept loop, and the connections that are not tunnels
 	draining atomic.Bool
 }
@@ -87,7 +88,7 @@ func (p *Proxy) stopping() bool {
 }
 
 func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
-	f := &front{next: p.handler.Listener(l)}
+	f := &front{certs: p.certs, next: p.handler.Listener(l)}
 	f.server = http.Server{
 		Handler: f, ConnContext: forward.ConnContext, ConnState: f.count, Protocols: new(http.Protocols),
 		MaxHeaderBytes: c.MaxHeader, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout,
@@ -98,9 +99,7 @@ func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 	f.server.Protocols.SetHTTP2(l.TLS)
 	f.server.Protocols.SetUnencryptedHTTP2(!l.TLS)
 	if l.TLS {
-		f.server.TLSConfig = &tls.Config{GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return p.certs.Load().choose(l.Address, hello)
-		}}
+		f.server.TLSConfig = p.certs.TLS(l.Address)
 	}
 	return f
 }
@@ -109,7 +108,9 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if f.draining.Load() && r.Header["Upgrade"] == nil {
 		w.Header().Set("Connection", "close") // HTTP/2 sends GOAWAY for it
 	}
-	f.next.ServeHTTP(w, r)
+	if !f.certs.ServeChallenge(w, r) { // ahead of all guards and redirects
+		f.next.ServeHTTP(w, r)
+	}
 }
 
 func (f *front) count(_ net.Conn, state http.ConnState) {

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
@@ -29,7 +30,7 @@ type Options struct {
 	// Load reads the configuration, at the start and at each reload.
 	Load       func() (*model.Config, error)
 	Socket     string // the path of the control socket
-	State      string // the folder for overrides and the audit
+	State      string // the folder for overrides, certificates and the audit
 	Log        *slog.Logger
 	Supervisor *daemon.Supervisor // nil: there is none
 
@@ -53,7 +54,7 @@ type Proxy struct {
 	handler  *forward.Handler
 	clients  limiter
 	access   control.Access
-	certs    atomic.Pointer[certificates]
+	certs    *certs.Manager
 	control  *socket
 	calls    sync.RWMutex  // each call of the API holds it for reading
 	replaced chan struct{} // closed when a successor serves
@@ -108,6 +109,7 @@ func Start(o Options) (p *Proxy, err error) {
 	}
 	p.pools = upstream.New(upstream.Options{Emit: p.emit, Memory: memory})
 	p.handler = forward.New(forward.Options{Pools: p.pools, Log: o.Log})
+	p.certs = certs.New(certs.Options{Folder: filepath.Join(o.State, certificatesFolder), Log: o.Log, Advise: AdviseOnAccess})
 	if err = p.start(); err != nil {
 		p.handler.Close()
 		p.closeSockets(o.Predecessor == nil)
@@ -164,8 +166,11 @@ func (p *Proxy) Run(ctx context.Context) {
 	checking, stopChecking := context.WithCancel(context.Background())
 	var background sync.WaitGroup
 	background.Go(func() { p.pools.Run(checking) })
+	ordering, stopOrdering := context.WithCancel(ctx) // a proxy that stops answers no challenge
+	background.Go(func() { p.certs.Run(ordering) })
 	defer background.Wait()
 	defer stopChecking()
+	defer stopOrdering()
 
 	p.watch(ctx)
 
@@ -177,6 +182,7 @@ func (p *Proxy) Run(ctx context.Context) {
 	}
 	p.closeSockets(!replaced)
 	p.changing.Unlock()
+	p.certs.Finish(ctx, p.options.StopTimeout)
 	p.finish(ctx, replaced)
 }
 

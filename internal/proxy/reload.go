@@ -69,6 +69,9 @@ func (p *Proxy) services(c *model.Config) (all []service) {
 			}
 		}
 	}
+	if c.Peers.Listen.IsValid() {
+		all = append(all, p.peerService(c.Peers))
+	}
 	if c.AgentCheck != "" {
 		all = append(all, service{address: c.AgentCheck, protocol: "agent-check", where: "agent_check", settings: "agent", serve: p.serveAgentCheck})
 	}
@@ -81,7 +84,7 @@ func (p *Proxy) apply(c *model.Config) error {
 	if err != nil {
 		return refusal{AdviseOnAccess(err)}
 	}
-	certs, err := loadCertificates(c, rules.Table())
+	certificates, err := p.certs.Prepare(c, rules.Table())
 	if err != nil {
 		return refusal{err}
 	}
@@ -93,7 +96,7 @@ func (p *Proxy) apply(c *model.Config) error {
 
 	// Nothing fails from here on.
 	p.pools.Set(c.Pools)
-	p.certs.Store(certs)
+	p.certs.Set(certificates)
 	p.handler.Set(rules)
 	p.setLimits(c)
 	p.setAccess(c)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
@@ -27,6 +28,7 @@ type Status struct {
 	Sites       int                   `json:"sites"`
 	Pools       []upstream.PoolStatus `json:"pools"`
 	Unresolved  []upstream.NameStatus `json:"unresolved,omitempty"`
+	certs.Report
 
 	problems []status.Problem // all, also those that the verdict has no room for
 }
@@ -34,7 +36,7 @@ type Status struct {
 // A ListenerStatus is an address that the proxy listens on.
 type ListenerStatus struct {
 	Address  string `json:"address"`
-	Protocol string `json:"protocol"`         // http, https or agent-check
+	Protocol string `json:"protocol"`         // http, https, peers or agent-check
 	Absent   bool   `json:"absent,omitempty"` // the machine doesn't have the address
 }
 
@@ -60,6 +62,7 @@ func (p *Proxy) Status() *Status {
 	}
 	s.Machine, _ = os.Hostname() // it only labels the advice
 	s.Pools, s.Unresolved = p.pools.Status()
+	s.Report = p.certs.Report(now)
 	judge(s, &f)
 	return s
 }

@@ -16,7 +16,9 @@ func readSettings(f *file, l *line) error {
 	if l.HasValue() || !l.Statement().HasBlock {
 		return errors.New("expected only a block { ... } after it")
 	}
-	keyword.ReadBlock(l, settingsTable, f.Config)
+	if p := &f.Peers; keyword.ReadBlock(l, settingsTable, f.Config) && p.Listen.IsValid() != (len(p.Nodes) > 0) {
+		return errors.New("peers: expected both listen and node")
+	}
 	return nil
 }
 
@@ -67,7 +69,7 @@ var peersTable = strict(keyword.Table[model.Peers]{
 		}
 		return err
 	}},
-	keyword.Path("key_file", "The key that all nodes share", func(p *model.Peers) *string { return &p.KeyFile }),
+	keyword.Path("key_file", "The key that all nodes share, made by `drover proxy key`. Default: /etc/drover/proxy.key", func(p *model.Peers) *string { return &p.KeyFile }),
 })
 
 func noValues(l *line) error {
