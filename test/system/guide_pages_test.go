@@ -29,6 +29,7 @@ var typedPages = []string{
 	"director-as-server.md",
 	"first-director.md",
 	"proxy-import.md",
+	"https.md",
 	"schedulers.md",
 	"storage.md",
 }
