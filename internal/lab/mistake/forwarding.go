@@ -49,12 +49,8 @@ func directRouting() []Mistake {
 			"with its neighbours.",
 		Try: []string{"exec director -- curl -m 3 192.0.2.12", "exec rs2 -- ip route get 192.0.2.1"},
 		steps: []step{on("rs2", shell{
-			make: []string{
-				"sysctl -w net.ipv4.conf.eth0.rp_filter=2 # as systemd sets it",
-				"ip address del 192.0.2.100/32 dev lo",
-				"ip address add 192.0.2.100/24 dev lo",
-			},
-			mend: []string{"ip address flush dev lo to 192.0.2.100/32", serverUp, "sysctl -w net.ipv4.conf.eth0.rp_filter=0"},
+			make: []string{"ip address del 192.0.2.100/32 dev lo", "ip address add 192.0.2.100/24 dev lo"},
+			mend: []string{"ip address flush dev lo to 192.0.2.100/32", serverUp},
 		})},
 	}, {
 		Name: "listen-address", Lab: DR, Symptom: "some clients are refused, and all checks pass",
