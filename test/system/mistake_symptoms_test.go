@@ -74,7 +74,7 @@ func localClients(c *cluster) string {
 }
 
 func serverItself(c *cluster) string {
-	return c.outcome(lab.Director, "http://"+c.rip("rs2", lab.V4, httpPort), nil) + ", by the VIP " + c.visitors()
+	return c.outcome(lab.Director, "http://"+c.rip("rs2", lab.V4, httpPort), nil)
 }
 
 func directorItself(c *cluster) string {

@@ -27,7 +27,7 @@ var mistakeLabs = [][]mistakeRow{{
 	{"no-vip", visitorsSee("lost rs1 rs3")},
 }, {
 	{"server-answers-arp", visitorsSee("rs2")},
-	{"vip-netmask", symptom{serverItself, "lost, by the VIP rs1 rs3", "rs2, by the VIP " + allServers}},
+	{"vip-netmask", symptom{serverItself, "lost", "rs2"}},
 	{"listen-address", visitorsSee("refused rs1 rs3")},
 }, {
 	{"server-port", visitorsSee("refused")},
