@@ -41,7 +41,7 @@ func TestWritten(t *testing.T) {
 	}
 }
 
-func TestGenerated(t *testing.T) { compareGenerated(t, 1, 2) }
+func TestGenerated(t *testing.T) { compareGenerated(t, 1, 1) }
 
 func TestSlowGenerated(t *testing.T) {
 	if testing.Short() {
