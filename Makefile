@@ -28,6 +28,7 @@ needs_bench-kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpi
 	ipvsadm=ipvsadm ip=iproute2
 needs_bench-http := ip=iproute2 curl=curl wrk=wrk nft=nftables haproxy=haproxy nginx=nginx \
 	/usr/lib/nginx/modules/ngx_stream_module.so=libnginx-mod-stream
+needs_bench-proxy := ip=iproute2 unshare=util-linux haproxy=haproxy nginx=nginx h2load=nghttp2-client
 needs_generate := clang-$(llvm)=clang-$(llvm) llvm-strip-$(llvm)=llvm-$(llvm) \
 	/usr/include/linux/bpf.h=linux-libc-dev
 needs_kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \
@@ -222,6 +223,11 @@ bench-kernel: setup-bench-kernel ## measure Drover beside ip_vs, in a virtual ma
 bench-http: root setup-bench-http build ## measure HTTP through Drover and through others (root)
 	DROVER=$(CURDIR)/bin/drover go test -v -tags bench -count=1 -timeout 10m -run "^TestBench$$" ./test/bench/http
 
+.PHONY: bench-proxy
+bench-proxy: root setup-bench-proxy build ## measure the layer-7 proxy beside nginx and HAProxy (root)
+	go test -c -vet=off -tags bench -o bin/bench-proxy.test ./test/bench/layer7
+	DROVER=$(CURDIR)/bin/drover unshare --net --pid --kill-child --mount-proc bin/bench-proxy.test -test.timeout 30m
+
 .PHONY: bench-lamp
 bench-lamp: root setup-bench-lamp build ## measure the LAMP site with one, two and three web servers (root)
 	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp,bench -run "^TestBench$$" ./test/lamp
@@ -275,7 +281,7 @@ clean: ## remove what build made
 .PHONY: setup-all
 setup-all:
 	@$(setup) $(needs_demo) $(needs_test-slow) $(needs_bench) $(needs_bench-kernel) \
-		$(needs_bench-http) $(needs_generate) $(needs_kernel) $(needs_test-packages) $(needs_lint) $(needs_browser)
+		$(needs_bench-http) $(needs_bench-proxy) $(needs_generate) $(needs_kernel) $(needs_test-packages) $(needs_lint) $(needs_browser)
 
 setup-%:
 	@$(setup) $(needs_$*)

@@ -1,0 +1,137 @@
+//go:build bench
+
+package layer7
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"math/big"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// A bench has the web server, and the files that all proxies share.
+type bench struct {
+	dir               string
+	proxyCPU, loadCPU string // the server shares loadCPU with h2load
+	tls               *tls.Config
+	started           int // processes
+}
+
+// A process is a running way.
+type process struct {
+	pid     int
+	address string
+}
+
+func newBench(t *testing.T) *bench {
+	if links := must(net.Interfaces()); len(links) != 1 || links[0].Flags&net.FlagUp != 0 || os.Getenv("DROVER") == "" {
+		t.Fatal("this needs DROVER and a new network namespace: run make bench-proxy")
+	}
+	for _, args := range []string{"link set lo up", "address add 192.0.2.0/24 dev lo"} {
+		if output, err := exec.Command("ip", strings.Fields(args)...).CombinedOutput(); err != nil {
+			t.Fatalf("ip %s: %v: %s", args, err, output)
+		}
+	}
+	b := &bench{dir: t.TempDir()}
+	var allowed unix.CPUSet
+	check(unix.SchedGetaffinity(0, &allowed))
+	for cpu, found := 0, 0; found < min(2, allowed.Count()); cpu++ {
+		if allowed.IsSet(cpu) {
+			b.loadCPU, b.proxyCPU, found = cmp.Or(b.loadCPU, strconv.Itoa(cpu)), strconv.Itoa(cpu), found+1
+		}
+	}
+	for _, l := range []load{plain, large, cached} {
+		file := filepath.Join(b.dir, "www", l.path)
+		check(os.MkdirAll(filepath.Dir(file), 0o755))
+		check(os.WriteFile(file, bytes.Repeat([]byte("x"), l.size), 0o644))
+	}
+	b.writeCertificate()
+	b.startAt(t, server, serverAddress, b.loadCPU)
+	return b
+}
+
+func (b *bench) writeCertificate() {
+	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{host}, NotBefore: time.Now(), NotAfter: time.Now().AddDate(1, 0, 0)}
+	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))})
+	b.tls = &tls.Config{ServerName: host, RootCAs: x509.NewCertPool(), CurvePreferences: []tls.CurveID{tls.X25519}}
+	b.tls.RootCAs.AppendCertsFromPEM(text)
+	text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})...)
+	check(os.WriteFile(filepath.Join(b.dir, "site.pem"), text, 0o600))
+}
+
+// start runs a proxy at an address of its own, until the test ends.
+func (b *bench) start(t *testing.T, w way) *process {
+	b.started++
+	return b.startAt(t, w, fmt.Sprint("192.0.2.", b.started), b.proxyCPU)
+}
+
+func (b *bench) startAt(t *testing.T, w way, address, cpu string) *process {
+	file := filepath.Join(b.dir, address+".conf")
+	expand := strings.NewReplacer("$DIR", b.dir, "$FILE", file, "$ADDRESS", address, "$DROVER", os.Getenv("DROVER"), "$SELF", must(os.Executable())).Replace
+	check(os.WriteFile(file, []byte(expand(w.config)), 0o644))
+	var args []string
+	if !w.unpinned {
+		args = []string{"taskset", "-c", cpu}
+	}
+	for _, arg := range w.command {
+		args = append(args, expand(arg))
+	}
+	log := must(os.Create(file + ".log"))
+	defer log.Close()
+	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), "DROVER_RUN="+b.dir), log, log
+	check(cmd.Start())
+	t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
+		conn, err := net.Dial("tcp", address+":80")
+		if err == nil {
+			conn.Close()
+			return &process{cmd.Process.Pid, address}
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("start %s: %v\n%s", w.name, err, must(os.ReadFile(log.Name())))
+		}
+	}
+}
+
+// cpuTime returns the time that all threads have run, in the program and in the kernel.
+func (p *process) cpuTime() time.Duration {
+	var now unix.Timespec
+	check(unix.ClockGettime(int32(^p.pid<<3|2), &now)) // the ID that clock_getcpuclockid(3) returns
+	return time.Duration(now.Nano())
+}
+
+// memory returns the resident bytes that no file backs.
+func (p *process) memory() (bytes int) {
+	_, rest, _ := strings.Cut(string(must(os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", p.pid)))), "\nAnonymous:")
+	must(fmt.Sscan(rest, &bytes))
+	return bytes << 10
+}
+
+func check(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func must[T any](value T, err error) T {
+	check(err)
+	return value
+}
