@@ -117,7 +117,8 @@ func loadProxy(file string, f *proxyFlags, log *slog.Logger) (*model.Config, err
 		return nil, err
 	}
 	if f.checksOnly {
-		if c.Sites = nil; c.AgentCheck == "" {
+		c.Sites, c.Peers = nil, model.Peers{}
+		if c.AgentCheck == "" {
 			return nil, fmt.Errorf("%s: --checks-only expects agent_check HOST:PORT in the block proxy", file)
 		}
 	}

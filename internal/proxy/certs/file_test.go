@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -49,7 +50,9 @@ func TestBadFiles(t *testing.T) {
 		_, err := readPair(write(t, filepath.Join(folder, "chain"), row.chain), write(t, filepath.Join(folder, "key"), row.key))
 		expectError(t, row.name, err, row.want)
 	}
-	_, err := readPair(folder, "")
+	_, err := readPair(write(t, filepath.Join(folder, "windows"), "\ufeff"+strings.ReplaceAll(chain+key, "\n", "\r\n")), "")
+	expect(t, "saved on Windows", err, nil)
+	_, err = readPair(folder, "")
 	expectError(t, "a folder", err, "expected a regular file")
 	_, err = readPair(filepath.Join(folder, "absent"), "")
 	expectError(t, "no file", err, "absent: no such file")

@@ -19,13 +19,13 @@ import (
 // largestFile is the maximum size of a PEM file or a stored record, in bytes.
 const largestFile = 1 << 20
 
-// readFile reads a regular file. A pipe would block the caller.
+// readFile reads a regular file as text. A pipe would block the caller.
 func readFile(path string) (string, error) {
 	info, err := os.Stat(path)
 	if err == nil && !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s: expected a regular file", path)
 	}
-	text, err := input.ReadFile(path, largestFile)
+	text, err := input.ReadText(path, largestFile)
 	if e, ok := errors.AsType[*fs.PathError](err); ok {
 		return "", fmt.Errorf("%s: %w", path, e.Err)
 	}

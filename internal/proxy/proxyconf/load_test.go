@@ -27,6 +27,7 @@ func inPool(lines string) string {
 
 func TestFindings(t *testing.T) {
 	for text, want := range map[string]string{
+		"drover {\nproxy {\npeers {\nlisten 192.0.2.1:1\n}\n}\n}": "error f:2: proxy: peers: expected both listen and node",
 		inSite("alow 192.0.2.1"):                                  "error f:3: alow: unknown keyword (did you mean allow?)",
 		inSite("path /a { listen 80 }"):                           "error f:3: listen: unknown keyword",
 		inSite("allow 192.0.2.1, 192.0.2.2"):                      `error f:3: allow: "192.0.2.1,": expected an address, a network such as 192.0.2.0/24, or all`,
