@@ -71,6 +71,9 @@ func runTests(m *testing.M) (status int, err error) {
 // leftBehind returns an error that names the remaining pins. The last lab to go down should have removed their mount
 // and its folder.
 func leftBehind() error {
+	if os.Remove(filepath.Join(runFolder, "proxy")) == nil { // proxies share this folder, and leave it empty
+		_ = os.Remove(runFolder) // what else is in it is reported below
+	}
 	if _, err := os.Stat(runFolder); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
