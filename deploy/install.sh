@@ -31,6 +31,7 @@ install_drover() {
   units drover.service drover-agent.service drover-console.service drover-drain.service drover-saved.service drover-realserver.service
   units drover-vip@.service
   units drover-proxy.service
+  install -D -m 644 -t "$to/share/drover/logrotate" "$here/logrotate/drover-proxy" # the packages copy it to /etc
   install -D -m 644 -t "$to/lib/sysusers.d" "$here/sysusers/drover.conf"
   wanted drover-saved.service drover-realserver.service
   install -D -m 644 "$here/systemd/run-drover-bpf.mount.conf" "$to/lib/systemd/system/run-drover-bpf.mount.d/drover.conf"

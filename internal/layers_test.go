@@ -108,10 +108,11 @@ var layers = []layer{
 	{"proxy/certs", []string{"sys/atomicfile", "sys/sleep", "net/trust", "proxy/model", "proxy/route"}},
 	{"proxy/http1", nil},
 	{"proxy/forward", []string{"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1"}},
+	{"proxy/traffic", []string{"daemon/status", "proxy/model", "proxy/forward"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
 		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "sys/namespace",
-		"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/certs", "proxy/forward",
+		"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/certs", "proxy/forward", "proxy/traffic",
 	}},
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},
@@ -121,14 +122,14 @@ var layers = []layer{
 	{"agent/mariadb", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/remote")},
 	{"agent/backup", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/remote")},
 	{"agent/order", agentPart("agent/filesync", "agent/mariadb", "agent/backup")},
-	{"agent/report", agentPart("net/trust", "daemon/status", "agent/realserver", "agent/filesync", "agent/mariadb", "agent/backup", "agent/order")},
+	{"agent/report", agentPart("sys/sleep", "net/trust", "proxy", "daemon/status", "agent/realserver", "agent/filesync", "agent/mariadb", "agent/backup", "agent/order")},
 
 	{"director/pools", directorPart("text/english", "net/checker", "net/connsync", "config/pool")},
 	{"director/bfd", directorPart("sys/loop")},
 	{"director/failover", directorPart("sys/loop", "sys/rtnl", "sys/trackfile", "sys/script", "net/vrrp", "net/announce")},
 	{"director/peersync", directorPart("net/vrrp", "net/connsync")},
 	{"director/monitor", directorPart("sys/atomicfile")},
-	{"director/machines", directorPart("sys/sleep", "net/trust", "agent/wire")},
+	{"director/machines", directorPart("sys/sleep", "daemon/problem", "net/trust", "agent/wire")},
 	{"director/exporter", directorPart("datapath")},
 	{"director/hookwatch", directorPart("datapath")},
 	{"director/examiner", directorPart("sys/sleep", "datapath", "doctor")},
@@ -141,7 +142,7 @@ var layers = []layer{
 	}},
 	{"director", above},
 
-	{"console", []string{"sys/atomicfile", "net/control", "daemon/status", "daemon/audit", "director/api"}},
+	{"console", []string{"sys/atomicfile", "net/control", "daemon/status", "daemon/audit", "proxy/traffic", "proxy", "director/api"}},
 
 	{"lab", []string{"sys/atomicfile", "sys/sleep", "sys/namespace", "sys/process", "sys/rtnl", "sys/sysctl", "lvs", "net/syncdaemon", "net/trust", "datapath/pins", "datapath", "agent/realserver"}},
 }

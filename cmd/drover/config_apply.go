@@ -32,7 +32,8 @@ func newConfigApply(env *environment) *cobra.Command {
 		Use:   "apply FILE",
 		Short: "Replace the running director's keepalived.conf",
 		Long: `Check FILE, show what it changes, write it over the director's keepalived.conf
-and put it in force. If FILE has new errors, nothing changes.
+and put it in force, also in a proxy that reads the same file. If FILE has new
+errors, or the proxy refuses it, nothing changes.
 
 With --confirm, the director goes back to the old configuration unless you run
 "drover config confirm" in time. It also does so if it restarts before that.

@@ -72,6 +72,7 @@ func runConsole(ctx context.Context, env *environment, o console.Options, listen
 	if o.Name == "" {
 		o.Name, _ = os.Hostname() // it is only shown
 	}
+	o.Proxies = proxyPlaces().FindAll
 	if o.Director == "" {
 		if o.Director, err = director.RunFile(".sock"); err != nil {
 			return err

@@ -20,6 +20,7 @@ func proxyCommands(env *environment) []*cobra.Command {
 		newProxyKeywords(env),
 		newProxyPurge(env),
 		newProxyReload(env),
+		newProxySites(env),
 		newProxyStatus(env),
 		newProxyUpgrade(env),
 	}
@@ -48,6 +49,7 @@ needs neither root nor a director, and stays in the foreground.
 SIGHUP reloads the file and the certificates. If any of it can't be used,
 nothing changes. SIGUSR2 hands over to the installed program, as "drover proxy
 upgrade" does. SIGTERM lets the requests in progress finish, and ends the proxy.
+SIGUSR1 reopens the access log.
 
 Exit status: 0 after SIGTERM or an upgrade, 1 on an error, 2 for wrong usage or
 a configuration that can't be used.`,

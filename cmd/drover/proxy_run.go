@@ -30,8 +30,8 @@ func runProxy(ctx context.Context, env *environment, f *proxyFlags) error {
 	if err != nil {
 		return err
 	}
-	signals := make(chan os.Signal, 2) // before the start, because their default action ends the process
-	signal.Notify(signals, unix.SIGHUP, unix.SIGUSR2)
+	signals := make(chan os.Signal, 3) // before the start, because their default action ends the process
+	signal.Notify(signals, unix.SIGHUP, unix.SIGUSR1, unix.SIGUSR2)
 	defer signal.Stop(signals)
 	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT, unix.SIGTERM)
 	defer stop()
@@ -58,11 +58,14 @@ func runProxy(ctx context.Context, env *environment, f *proxyFlags) error {
 	}
 	go func() {
 		for {
-			select { // both log their errors, and show them in the verdict
+			select { // all log their errors, and show them in the verdict
 			case s := <-signals:
-				if s == unix.SIGHUP {
+				switch s {
+				case unix.SIGHUP:
 					_ = p.Reload(status.Cause{})
-				} else {
+				case unix.SIGUSR1:
+					p.ReopenLog()
+				default:
 					_, _ = p.Upgrade(status.Cause{})
 				}
 			case <-ctx.Done():

@@ -119,6 +119,7 @@ func (out *screen) proxies(proxies []runningProxy) {
 			listeners = append(listeners, l.Address+" ("+l.Protocol+")")
 		}
 		out.line(cell{text: "Listens on " + strings.Join(listeners, ", ")})
+		out.line(cell{text: ratesText(s.Recent)})
 		for i := range s.Pools {
 			out.proxyPool(s.At, &s.Pools[i])
 		}

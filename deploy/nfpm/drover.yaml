@@ -13,6 +13,7 @@ license: Apache-2.0
 contents:
   - {src: files, dst: /, type: tree}
   - {dst: /etc/drover, type: dir}
+  - {src: files/usr/share/drover/logrotate/drover-proxy, dst: /etc/logrotate.d/drover-proxy, type: config|noreplace}
 # Every director may run ip. The recommended packages serve keywords of a keepalived.conf and the tunnels; the suggested ones
 # serve file sync, the database, backups, the firewall import and the lab. TestProgramsAreDeclared compares them with the code.
 overrides:

@@ -17,6 +17,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/audit"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/proxy"
 )
 
 // Options configure a console.
@@ -27,6 +28,8 @@ type Options struct {
 	Cert, Key string // PEM files that replace the self-signed certificate once they exist
 	OnVIPs    bool   // also answer on the addresses of VRRP
 	Log       *slog.Logger
+	// Proxies, unless nil, finds the layer-7 proxies of this machine.
+	Proxies func() []*proxy.Client
 }
 
 // A Console is the web server of one director.

@@ -49,7 +49,7 @@ func (c *Console) publicRoutes() []control.Route {
 }
 
 func (c *Console) privateRoutes() []control.Route {
-	return slices.Concat(c.sessionRoutes(), c.userRoutes(), c.passwordRoutes(), c.totpRoutes(), c.tokenRoutes(), c.auditRoutes())
+	return slices.Concat(c.sessionRoutes(), c.userRoutes(), c.passwordRoutes(), c.totpRoutes(), c.tokenRoutes(), c.auditRoutes(), c.siteRoutes())
 }
 
 func (c *Console) handler() http.Handler {

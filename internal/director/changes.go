@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -12,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/proxy"
 )
 
 // NewEditor returns an editor for the loader's configuration file, and rolls back any change that the previous director
@@ -26,6 +29,10 @@ func NewEditor(loader *configfile.Loader, getenv func(string) string) (*configfi
 		return nil, err
 	}
 	e := &configfile.Editor{Loader: loader, Folder: besideState(state.Path, changesSuffix)}
+	e.ReloadOthers = func(ctx context.Context, by control.Caller) error {
+		ctx = control.WithReason(ctx, strings.TrimSuffix(by.Name+" changed the file: "+by.Reason, ": "))
+		return proxy.ReloadReaders(ctx, proxy.Places{Getenv: getenv, UID: os.Geteuid()}.Find(), loader.File)
+	}
 	if c, err := net.DialTimeout("unix", socket, time.Second); err == nil {
 		return e, c.Close() // a director is still running, which Run will report
 	}

@@ -32,6 +32,8 @@ func (p *Proxy) routes() []control.Route {
 	return []control.Route{
 		control.Typed(control.Op{Pattern: getStatus, Name: "getStatus", Role: control.Reader, Summary: "Show the proxy and its pools"},
 			func(context.Context, control.None) (*Status, error) { return p.Status(), nil }),
+		control.Typed(control.Op{Pattern: getSummary, Name: "getSummary", Role: control.Reader, Summary: "Show the proxy's problems and rates"}, p.getSummary),
+		control.Typed(control.Op{Pattern: getSites, Name: "getSites", Role: control.Reader, Summary: "Show the statistics of the sites"}, p.getSites),
 		control.Typed(control.Op{Pattern: getEvents, Name: "listEvents", Role: control.Reader, Summary: "List the proxy's events"}, p.getEvents),
 		control.Typed(control.Op{Pattern: postReload, Name: "reloadConfig", Role: control.Administrator, Summary: "Read the configuration again"}, p.postReload),
 		control.Typed(control.Op{Pattern: postUpgrade, Name: "upgrade", Role: control.Administrator, Summary: "Hand over to the installed program"}, p.postUpgrade),

@@ -47,7 +47,7 @@ func TestMain(m *testing.M) {
 
 func optionsIn(folder string) Options {
 	return Options{
-		Name: "test", Socket: filepath.Join(folder, "sock"), State: folder, Log: slog.New(slog.DiscardHandler),
+		Name: "test", File: filepath.Join(folder, "conf"), Socket: filepath.Join(folder, "sock"), State: folder, Log: slog.New(slog.DiscardHandler),
 		Command: []string{os.Args[0], "proxy", folder}, DrainTimeout: time.Minute, StopTimeout: time.Minute,
 		Load: func() (*model.Config, error) {
 			c, _, err := proxyconf.Load(filepath.Join(folder, "conf"), config.Options{})

@@ -20,6 +20,9 @@ import (
 // unitFolder is the RuntimeDirectory of drover-proxy.service.
 const unitFolder = "/run/drover-proxy"
 
+// rootFolder has the sockets of the proxies that root starts.
+const rootFolder = "/run/drover/proxy"
+
 // Places knows where a user's proxies have their sockets and their state.
 type Places struct {
 	Getenv func(string) string
@@ -54,7 +57,7 @@ func (p Places) runFolders() []string {
 	case slices.Contains(filepath.SplitList(p.Getenv("RUNTIME_DIRECTORY")), unitFolder):
 		return []string{unitFolder}
 	case p.UID == 0:
-		return []string{"/run/drover/proxy", unitFolder}
+		return []string{rootFolder, unitFolder}
 	}
 	folders := []string{p.tmpFolder(), unitFolder}
 	if session := p.Getenv("XDG_RUNTIME_DIR"); p.owns(session) {
@@ -118,12 +121,14 @@ func (p Places) State(name string) (string, error) {
 }
 
 // Find returns a client for each proxy that the user may see in this network namespace. Some may have died.
-func (p Places) Find() (found []*Client) {
+func (p Places) Find() []*Client { return p.findIn(p.runFolders()) }
+
+func (p Places) findIn(folders []string) (found []*Client) {
 	prefix, err := socketPrefix()
 	if err != nil {
 		return nil // no proxy could have started
 	}
-	for _, folder := range p.runFolders() {
+	for _, folder := range folders {
 		if folder == p.tmpFolder() && !p.owns(folder) {
 			continue
 		}
@@ -135,6 +140,14 @@ func (p Places) Find() (found []*Client) {
 		}
 	}
 	return found
+}
+
+// FindAll is Find, and also finds root's proxies, which let other users in by api_user.
+func (p Places) FindAll() []*Client {
+	if p.UID == 0 || p.Getenv("DROVER_RUN") != "" {
+		return p.Find()
+	}
+	return p.findIn(append(p.runFolders(), rootFolder))
 }
 
 // AdviseOnAccess adds the remedy to an error about a file that this process may not read. Other errors stay as they are.

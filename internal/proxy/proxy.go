@@ -19,6 +19,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/traffic"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
@@ -47,17 +48,19 @@ var ErrConfig = errors.New("the configuration is refused")
 
 // A Proxy serves the sites of one configuration. Any goroutine may call its methods.
 type Proxy struct {
-	options  Options
-	started  time.Time
-	events   *daemon.EventLog
-	pools    *upstream.Set
-	handler  *forward.Handler
-	clients  limiter
-	access   control.Access
-	certs    *certs.Manager
-	control  *socket
-	calls    sync.RWMutex  // each call of the API holds it for reading
-	replaced chan struct{} // closed when a successor serves
+	options   Options
+	started   time.Time
+	events    *daemon.EventLog
+	pools     *upstream.Set
+	handler   *forward.Handler
+	meter     *traffic.Meter
+	accessLog traffic.Log
+	clients   limiter
+	access    control.Access
+	certs     *certs.Manager
+	control   *socket
+	calls     sync.RWMutex  // each call of the API holds it for reading
+	replaced  chan struct{} // closed when a successor serves
 	// abandoned is closed when the successor has ended without a successor of its own.
 	abandoned chan struct{}
 	retiring  sync.WaitGroup     // fronts that accept no connections, and still have some
@@ -108,10 +111,12 @@ func Start(o Options) (p *Proxy, err error) {
 		memory, p.control, p.sockets = o.Predecessor.memory, o.Predecessor.control, o.Predecessor.sockets
 	}
 	p.pools = upstream.New(upstream.Options{Emit: p.emit, Memory: memory})
-	p.handler = forward.New(forward.Options{Pools: p.pools, Log: o.Log})
+	p.meter = traffic.NewMeter(p.started)
+	p.handler = forward.New(forward.Options{Pools: p.pools, Log: o.Log, Observe: p.observe})
 	p.certs = certs.New(certs.Options{Folder: filepath.Join(o.State, certificatesFolder), Log: o.Log, Advise: AdviseOnAccess})
 	if err = p.start(); err != nil {
 		p.handler.Close()
+		p.accessLog.Set(nil)
 		p.closeSockets(o.Predecessor == nil)
 		o.Predecessor.Refuse(err)
 		return nil, err
@@ -198,7 +203,9 @@ func (p *Proxy) watch(ctx context.Context) {
 		case <-p.replaced:
 			return
 		case <-ticker.C:
-			announced.update(p.Status().problems, p.emit) // a deadlock in the pools stops the feeding
+			s := p.Status() // a deadlock in the pools stops the feeding
+			announced.update(s.problems, p.emit)
+			p.forgetServers(s)
 			p.options.Supervisor.Beat()
 		}
 	}
@@ -232,6 +239,7 @@ func (p *Proxy) finish(ctx context.Context, replaced bool) {
 	p.cut()
 	<-done
 	p.handler.Close()
+	p.accessLog.Set(nil)
 	p.calls.Lock() // waits until the answer to "upgrade" is sent
 	defer p.calls.Unlock()
 }

@@ -72,6 +72,9 @@ func (p *Proxy) services(c *model.Config) (all []service) {
 	if c.Peers.Listen.IsValid() {
 		all = append(all, p.peerService(c.Peers))
 	}
+	if c.Metrics != "" {
+		all = append(all, service{address: c.Metrics, protocol: "metrics", where: "metrics", settings: "metrics", serve: p.serveMetrics})
+	}
 	if c.AgentCheck != "" {
 		all = append(all, service{address: c.AgentCheck, protocol: "agent-check", where: "agent_check", settings: "agent", serve: p.serveAgentCheck})
 	}
@@ -89,14 +92,21 @@ func (p *Proxy) apply(c *model.Config) error {
 		return refusal{err}
 	}
 	services := p.services(c)
+	logFile, err := openAccessLog(c.AccessLog)
+	if err != nil {
+		return refusal{err}
+	}
 	sockets, listeners, err := p.bind(services)
 	if err != nil {
+		logFile.Close()
 		return err
 	}
 
 	// Nothing fails from here on.
 	p.pools.Set(c.Pools)
 	p.certs.Set(certificates)
+	p.meter.Set(c.Sites)
+	p.accessLog.Set(logFile)
 	p.handler.Set(rules)
 	p.setLimits(c)
 	p.setAccess(c)

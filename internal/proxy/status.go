@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy/certs"
+	"github.com/drover-lvs/drover/internal/proxy/traffic"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
@@ -26,17 +27,20 @@ type Status struct {
 	Listeners   []ListenerStatus      `json:"listeners"`
 	Connections ConnectionStatus      `json:"connections"`
 	Sites       int                   `json:"sites"`
+	Recent      status.RequestRates   `json:"last_minute"`
+	AccessLog   traffic.LogStatus     `json:"access_log"`
 	Pools       []upstream.PoolStatus `json:"pools"`
 	Unresolved  []upstream.NameStatus `json:"unresolved,omitempty"`
 	certs.Report
 
+	failures []traffic.Failure
 	problems []status.Problem // all, also those that the verdict has no room for
 }
 
 // A ListenerStatus is an address that the proxy listens on.
 type ListenerStatus struct {
 	Address  string `json:"address"`
-	Protocol string `json:"protocol"`         // http, https, peers or agent-check
+	Protocol string `json:"protocol"`         // http, https, metrics, peers or agent-check
 	Absent   bool   `json:"absent,omitempty"` // the machine doesn't have the address
 }
 
@@ -63,6 +67,8 @@ func (p *Proxy) Status() *Status {
 	s.Machine, _ = os.Hostname() // it only labels the advice
 	s.Pools, s.Unresolved = p.pools.Status()
 	s.Report = p.certs.Report(now)
+	s.Recent, s.failures = p.meter.Recent(now)
+	s.AccessLog = p.accessLog.Status()
 	judge(s, &f)
 	return s
 }

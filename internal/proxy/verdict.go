@@ -21,7 +21,7 @@ const (
 )
 
 // judges find the problems in a status. A new kind of problem needs a function here, and its words in package problem.
-var judges = []func(*Status, *facts){judgeProcess, judgePools, judgeCertificates}
+var judges = []func(*Status, *facts){judgeProcess, judgePools, judgeCertificates, judgeTraffic}
 
 // judge sets the verdict.
 func judge(s *Status, f *facts) {

@@ -19,6 +19,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/net/trust"
+	"github.com/drover-lvs/drover/internal/proxy"
 )
 
 type part struct {
@@ -27,6 +28,8 @@ type part struct {
 	meter meter
 	disks disks
 	drain drain
+
+	proxies atomic.Pointer[[]*proxy.Summary]
 
 	orders     *order.Runner
 	preflights atomic.Int32
@@ -60,6 +63,11 @@ func (p *part) Status() any { return p.drain.status() }
 
 // Run answers directors until ctx ends.
 func (p *part) Run(ctx context.Context) (err error) {
+	watching, stopWatching := context.WithCancel(ctx)
+	var watcher sync.WaitGroup
+	watcher.Go(func() { p.watchProxies(watching) })
+	defer watcher.Wait()
+	defer stopWatching()
 	for err == nil && ctx.Err() == nil {
 		serving, stop := context.WithCancel(ctx)
 		p.mu.Lock()
@@ -111,6 +119,9 @@ func (p *part) report(name string, vips []netip.Addr) *wire.Report {
 	r.addAgent(time.Now(), s)
 	m := p.machine(s)
 	r.addDisks(p.disks.read(m))
+	if summaries := p.proxies.Load(); summaries != nil {
+		r.addProxies(*summaries)
+	}
 	r.Orders = m.Offer()
 	r.Orders.Records = p.orders.Records()
 	r.DrainID = p.drain.current()

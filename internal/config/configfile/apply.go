@@ -52,16 +52,36 @@ func (e *Editor) Apply(ctx context.Context, by control.Caller, text string, base
 	return e.state(h), nil
 }
 
-// swap writes text to the configuration file and reloads the director. If the reload fails, it writes old back.
+// swap writes text to the configuration file and reloads its readers. If one refuses, it writes old back. The director is
+// last, so that it never has to undo a change to the data path.
 func (e *Editor) swap(ctx context.Context, by control.Caller, old, text string) error {
 	if err := atomicfile.Update(e.Loader.File, []byte(text)); err != nil {
 		return fmt.Errorf("can't write %s: %w", e.Loader.File, err)
 	}
-	// The new configuration may well cut the caller off.
-	if err := e.Reload(context.WithoutCancel(ctx), by); err != nil {
-		return errors.Join(err, atomicfile.Update(e.Loader.File, []byte(old)))
+	ctx = context.WithoutCancel(ctx) // the new configuration may well cut the caller off
+	var err error
+	if e.ReloadOthers != nil {
+		err = e.ReloadOthers(ctx, by)
 	}
-	return nil
+	if err == nil {
+		err = e.Reload(ctx, by)
+	}
+	if err != nil {
+		err = errors.Join(err, atomicfile.Update(e.Loader.File, []byte(old)))
+		e.restoreOthers(by)
+	}
+	return err
+}
+
+// restoreOthers reloads the other readers after the file was restored. A refusal stops no rollback: the reader's own verdict
+// shows it.
+func (e *Editor) restoreOthers(by control.Caller) {
+	if e.ReloadOthers == nil {
+		return
+	}
+	if err := e.ReloadOthers(context.Background(), by); err != nil {
+		e.Loader.Log.Error("can't roll back another reader of the configuration", "error", err)
+	}
 }
 
 // Confirm makes the unconfirmed version permanent, which cancels its automatic rollback.

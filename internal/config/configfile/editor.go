@@ -21,6 +21,8 @@ type Editor struct {
 	Folder string // of the history
 	// Reload makes the director call Loader.Load, and puts the result in force.
 	Reload func(context.Context, control.Caller) error
+	// ReloadOthers, unless nil, reloads the other programs that read the file, such as the proxy.
+	ReloadOthers func(context.Context, control.Caller) error
 	// Record receives the rollbacks that the Editor makes on its own, without an API request.
 	Record func(control.Change)
 

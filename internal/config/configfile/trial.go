@@ -101,6 +101,7 @@ func (e *Editor) goBack(h *history, by control.Caller, reload func() error) erro
 			return err
 		}
 	}
+	e.restoreOthers(by)
 	h.Trial = nil
 	if err := h.add(good, "rolled back", by, version.Secret); err != nil {
 		return err

@@ -41,6 +41,8 @@ type Health struct {
 	Parts   []AgentPart `json:"parts,omitempty"`
 	Faults  []Fault     `json:"faults,omitempty"`
 	Repairs int         `json:"repairs,omitempty"` // how often the agent has repaired VIPs, ARP settings or tunnels since it started
+	// Proxies are the layer-7 proxies on the machine. Their problems are among the faults.
+	Proxies []ProxySummary `json:"proxies,omitempty"`
 }
 
 // Usage is a machine's load over the last second.

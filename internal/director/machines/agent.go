@@ -67,6 +67,7 @@ func (a *agent) take(now time.Time, r wire.Report) {
 	if o := r.Orders; o != nil {
 		o.Records = o.Records[:min(len(o.Records), wire.MaxRecords)]
 	}
+	r.Proxies = boundProxies(r.Proxies)
 	r.Parts = r.Parts[:min(len(r.Parts), wire.MaxFaults)]
 	r.Faults = r.Faults[:min(len(r.Faults), wire.MaxFaults)]
 	for i := range r.Faults {

@@ -38,8 +38,22 @@ func (j *judge) faults(m *status.Machine) {
 			values["machine"] = m.Name
 			reword(f.Code, values)
 			j.add(f.Code, f.Since, values)
+		} else if problem.OfProxy(f.Code) {
+			j.proxyFault(m, f)
 		}
 	}
+}
+
+// proxyFault adds a problem of a layer-7 proxy on a real server. It names the machine first, because a proxy's words don't.
+func (j *judge) proxyFault(m *status.Machine, f status.Fault) {
+	values := status.Values{}
+	maps.Copy(values, f.Values)
+	values["machine"] = m.Name
+	delete(values, "machine"+problem.InChinese)
+	delete(values, "command") // a proxy's problems have none, so it is forged
+	p := problem.Describe(f.Code, f.Since, values)
+	p.What, p.Chinese.What = m.Name+": "+p.What, m.Name+"："+p.Chinese.What
+	j.keep(p)
 }
 
 func (j *judge) peers() {

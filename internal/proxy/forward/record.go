@@ -40,10 +40,18 @@ type Record struct {
 // ID returns the request's ID, the value of {request_id}: 32 random hex digits.
 func (r *Record) ID() string {
 	if r.id == "" {
-		var random [16]byte
-		binary.LittleEndian.PutUint64(random[:], rand.Uint64())
-		binary.LittleEndian.PutUint64(random[8:], rand.Uint64())
-		r.id = hex.EncodeToString(random[:])
+		r.id = string(r.AppendID(make([]byte, 0, 32)))
 	}
 	return r.id
+}
+
+// AppendID appends the request's ID without allocating. If nothing has called ID, it appends a new one, and doesn't keep it.
+func (r *Record) AppendID(b []byte) []byte {
+	if r.id != "" {
+		return append(b, r.id...)
+	}
+	var random [16]byte
+	binary.LittleEndian.PutUint64(random[:], rand.Uint64())
+	binary.LittleEndian.PutUint64(random[8:], rand.Uint64())
+	return hex.AppendEncode(b, random[:])
 }

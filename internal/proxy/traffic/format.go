@@ -1,0 +1,158 @@
+package traffic
+
+import (
+	"net/netip"
+	"strconv"
+	"sync/atomic"
+	"time"
+	"unicode/utf8"
+
+	"github.com/drover-lvs/drover/internal/proxy/forward"
+)
+
+// longestField bounds each text of a client in a line, in bytes before escaping.
+const longestField = 2048
+
+const hexDigits = "0123456789ABCDEF"
+
+// A stamp is one second in the forms of both formats. A time takes longer to format than the rest of a line.
+type stamp struct {
+	second               int64
+	combined, date, zone string
+}
+
+var lastStamp atomic.Pointer[stamp]
+
+func stampOf(t time.Time) *stamp {
+	s := lastStamp.Load()
+	if s == nil || s.second != t.Unix() {
+		s = &stamp{t.Unix(), t.Format("02/Jan/2006:15:04:05 -0700"), t.Format("2006-01-02T15:04:05"), t.Format("Z07:00")}
+		lastStamp.Store(s)
+	}
+	return s
+}
+
+func header(r *forward.Record, name string) string {
+	if values := r.Request.Header[name]; len(values) > 0 {
+		return values[0]
+	}
+	return ""
+}
+
+func appendAddr(b []byte, a netip.Addr) []byte {
+	if !a.IsValid() {
+		return append(b, '-')
+	}
+	return a.Unmap().WithZone("").AppendTo(b)
+}
+
+// appendCombined appends a line in the combined format, as nginx writes it: with the time at which the request ended, so that
+// the lines are in order. The user is always "-", because the proxy has not verified it.
+func appendCombined(b []byte, r *forward.Record) []byte {
+	b = append(appendAddr(b, r.Client.Addr()), " - - ["...)
+	b = append(append(b, stampOf(r.Start.Add(r.Total)).combined...), `] "`...)
+	b = append(appendEscaped(b, r.Request.Method), ' ')
+	b = append(appendEscaped(b, r.Request.RequestURI), ' ')
+	b = append(appendEscaped(b, r.Request.Proto), `" `...)
+	b = append(strconv.AppendInt(b, int64(r.Status), 10), ' ')
+	b = append(strconv.AppendInt(b, r.BytesOut, 10), ` "`...)
+	b = append(appendEscaped(b, header(r, "Referer")), `" "`...)
+	return append(appendEscaped(b, header(r, "User-Agent")), "\"\n"...)
+}
+
+// plain holds the bytes that neither format escapes.
+var plain = func() (table [256]bool) {
+	for c := ' '; c <= '~'; c++ {
+		table[c] = c != '"' && c != '\\'
+	}
+	return table
+}()
+
+func plainPrefix(text string) (n int) {
+	for n < len(text) && plain[text[n]] {
+		n++
+	}
+	return n
+}
+
+// appendEscaped appends text with \xHH for quotes, backslashes and all that is not printable ASCII, or "-" if it is empty.
+func appendEscaped(b []byte, text string) []byte {
+	if text == "" {
+		return append(b, '-')
+	}
+	for text = text[:min(len(text), longestField)]; ; {
+		n := plainPrefix(text)
+		if b = append(b, text[:n]...); n == len(text) {
+			return b
+		}
+		b, text = append(b, '\\', 'x', hexDigits[text[n]>>4], hexDigits[text[n]&15]), text[n+1:]
+	}
+}
+
+// appendJSON appends a line with one JSON object. Fields that don't apply to the request are left out.
+func appendJSON(b []byte, r *forward.Record) []byte {
+	end := r.Start.Add(r.Total)
+	s := stampOf(end)
+	b = append(append(append(b, `{"time":"`...), s.date...), '.')
+	b = append(appendThreeDigits(b, end.Nanosecond()/1e6), s.zone...)
+	b = r.AppendID(append(b, `","id":"`...))
+	b = append(appendAddr(append(b, `","client":"`...), r.Client.Addr()), '"')
+	if r.Site != nil {
+		b = appendText(b, `,"site":"`, siteName(r.Site))
+	}
+	b = appendText(b, `,"host":"`, r.Request.Host)
+	b = appendText(b, `,"method":"`, r.Request.Method)
+	b = appendText(b, `,"uri":"`, r.Request.RequestURI)
+	b = appendText(b, `,"protocol":"`, r.Request.Proto)
+	b = strconv.AppendBool(append(b, `,"tls":`...), r.Request.TLS != nil)
+	b = strconv.AppendInt(append(b, `,"status":`...), int64(r.Status), 10)
+	b = strconv.AppendInt(append(b, `,"bytes_in":`...), r.BytesIn, 10)
+	b = strconv.AppendInt(append(b, `,"bytes_out":`...), r.BytesOut, 10)
+	b = appendText(b, `,"pool":"`, r.Pool)
+	if r.Server.IsValid() {
+		b = append(r.Server.AppendTo(append(b, `,"server":"`...)), '"')
+	}
+	b = strconv.AppendInt(append(b, `,"retries":`...), int64(r.Retries), 10)
+	b = appendText(b, `,"cache":"`, r.Cache)
+	if r.Connect > 0 {
+		b = appendMilliseconds(append(b, `,"connect_ms":`...), r.Connect)
+	}
+	if r.FirstByte > 0 {
+		b = appendMilliseconds(append(b, `,"first_byte_ms":`...), r.FirstByte)
+	}
+	b = appendMilliseconds(append(b, `,"total_ms":`...), r.Total)
+	b = appendText(b, `,"referer":"`, header(r, "Referer"))
+	b = appendText(b, `,"user_agent":"`, header(r, "User-Agent"))
+	if r.Err != nil {
+		b = appendText(b, `,"error":"`, r.Err.Error())
+	}
+	return append(b, "}\n"...)
+}
+
+func appendThreeDigits(b []byte, n int) []byte {
+	return append(b, byte('0'+n/100), byte('0'+n/10%10), byte('0'+n%10))
+}
+
+func appendMilliseconds(b []byte, d time.Duration) []byte {
+	return appendThreeDigits(append(strconv.AppendInt(b, d.Milliseconds(), 10), '.'), int(d.Microseconds()%1000))
+}
+
+// appendText appends opening, text as the rest of a JSON string, and the closing quote, unless text is empty. Control
+// characters are escaped, and bytes that are not UTF-8 become U+FFFD.
+func appendText(b []byte, opening, text string) []byte {
+	if text == "" {
+		return b
+	}
+	for b, text = append(b, opening...), text[:min(len(text), longestField)]; ; {
+		n := plainPrefix(text)
+		if b = append(b, text[:n]...); n == len(text) {
+			return append(b, '"')
+		}
+		r, size := utf8.DecodeRuneInString(text[n:])
+		if text = text[n+size:]; r < 0xa0 || r == '\u2028' || r == '\u2029' {
+			b = append(b, '\\', 'u', hexDigits[r>>12], hexDigits[r>>8&15], hexDigits[r>>4&15], hexDigits[r&15])
+		} else {
+			b = utf8.AppendRune(b, r)
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package proxy
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/proxy/traffic"
+)
+
+func scrape(address string) string {
+	r := must(http.Get("http://" + address + "/metrics"))
+	defer r.Body.Close()
+	return string(must(io.ReadAll(r.Body)))
+}
+
+func (f *fixture) visit(n int, target string) {
+	for range n {
+		r := must(http.Get("http://" + f.address + target))
+		r.Body.Close()
+	}
+}
+
+func TestTrafficIsRecorded(t *testing.T) {
+	broken := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(500) }))
+	defer broken.Close()
+	metrics, log := freePort(t), filepath.Join(t.TempDir(), "access.log")
+	f := start(t, site(freePort(t), addressOf(broken))+"proxy {\nmetrics "+metrics+"\naccess_log "+log+"\n}\n")
+	f.visit(10, "/cart?secret=1")
+	eventually(t, "the site fails", func() bool { return f.codes() == "critical proxy_site_failing" })
+
+	r := must(f.api.Sites(t.Context(), traffic.Query{Site: "*"}))
+	expect(t, "path", r.Busiest[0].Path, "/cart")
+	expect(t, "summary", f.api.Summary(t.Context()).Sites[0].Failing, true)
+	text := scrape(metrics)
+	for _, line := range []string{
+		`requests_total{code="5xx",site="*"} 10`, `latency_seconds_count{site="*"} 10`, `problems{code="proxy_site_failing",level="critical"} 1`,
+		`server_responses_total{code="5xx",pool="web",server="` + addressOf(broken) + `"} 10`, `pool_quorum{pool="web"} 1`,
+	} {
+		expect(t, line, strings.Contains(text, "\ndrover_proxy_"+line+"\n"), true)
+	}
+	f.ReopenLog()
+	f.visit(1, "/cart?secret=1")
+	f.stop()
+	expect(t, "lines", strings.Count(string(must(os.ReadFile(log))), `"GET /cart?secret=1 HTTP/1.1" 500 0`), 11)
+}
+
+func TestLogThatCannotBeWritten(t *testing.T) {
+	blocks := site(freePort(t), addressOf(backend(t, "a")))
+	f := start(t, blocks+"proxy {\naccess_log /dev/full\n}\n")
+	f.visit(1, "/")
+	eventually(t, "the loss is a problem", func() bool { return f.codes() == "warning proxy_log_lost" })
+
+	f.write(blocks + "proxy {\naccess_log " + f.folder + "/missing/access.log\n}\n")
+	_, err := f.api.Reload(t.Context())
+	expect(t, "refused", err != nil && strings.Contains(err.Error(), "access_log: open "), true)
+}
+
+func TestMetricsSurviveAnUpgrade(t *testing.T) {
+	metrics := freePort(t)
+	f := start(t, site(freePort(t), addressOf(backend(t, "a")))+"proxy {\nmetrics "+metrics+"\n}\n")
+	f.upgrade()
+	<-f.ended
+	expect(t, "scraped", strings.Contains(scrape(metrics), "drover_proxy_connections 0"), true)
+}
+
+func TestReloadReaders(t *testing.T) {
+	blocks := site(freePort(t), addressOf(backend(t, "a")))
+	f := start(t, blocks)
+	file, clients := filepath.Join(f.folder, "conf"), []*Client{NewClient("dead", f.folder+"/none"), f.api}
+	f.write(blocks + "nonsense\n")
+	expect(t, "another file", ReloadReaders(t.Context(), clients, os.Args[0]), nil)
+	expect(t, "refused", ReloadReaders(t.Context(), clients, file) != nil, true)
+	f.write(blocks)
+	expect(t, "taken", ReloadReaders(t.Context(), clients, file), nil)
+	expect(t, "problems", f.codes(), "ok")
+}
