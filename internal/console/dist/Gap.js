@@ -1,1 +1,1 @@
-import{cn as e,gn as t,vn as n}from"./app.js";var r=n(`<tr aria-hidden="true"></tr>`);function i(n,i){var a=r();e(a,()=>e=>void(e.style.height=`${i.height}px`)),t(n,a)}export{i as t};
+import{_n as e,ln as t,yn as n}from"./app.js";var r=n(`<tr aria-hidden="true"></tr>`);function i(n,i){var a=r();t(a,()=>e=>void(e.style.height=`${i.height}px`)),e(n,a)}export{i as t};

@@ -1,1 +1,1 @@
-import{Un as e,gn as t,jn as n,kn as r,ln as i,nn as a,vn as o}from"./app.js";var s=o(`<div class="scroll" role="group" tabindex="0"><!></div>`);function c(o,c){var l=s(),u=n(l);i(u,()=>c.children),e(l),r(()=>a(l,`aria-label`,c.label)),t(o,l)}export{c as t};
+import{An as e,Mn as t,Wn as n,_n as r,rn as i,un as a,yn as o}from"./app.js";var s=o(`<div class="scroll" role="group" tabindex="0"><!></div>`);function c(o,c){var l=s(),u=t(l);a(u,()=>c.children),n(l),e(()=>i(l,`aria-label`,c.label)),r(o,l)}export{c as t};

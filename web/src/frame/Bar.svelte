@@ -2,6 +2,7 @@
   import { onDestroy } from 'svelte';
   import { clock } from '../lib/format';
   import { live } from '../lib/live.svelte';
+  import { proxies } from '../lib/proxies.svelte';
   import { href } from '../lib/route.svelte';
   import { session } from '../lib/session.svelte';
   import { settings } from '../lib/settings.svelte';
@@ -14,7 +15,7 @@
 
   let { screen }: { screen?: Screen } = $props();
   const current = (path: string) => (path === (screen?.under ?? screen?.path) ? 'page' : undefined);
-  const alarms = $derived(live.stale ? [] : problems().filter(urgent));
+  const alarms = $derived((live.stale ? proxies.problems : problems()).filter(urgent));
 
   // The browser's tab tells the verdict too.
   const [title, icon] = $derived.by(() => {

@@ -4,7 +4,8 @@
   import OrderDialog from '../actions/OrderDialog.svelte';
   import { messageOf } from '../lib/api';
   import { live } from '../lib/live.svelte';
-  import { route } from '../lib/route.svelte';
+  import { proxies } from '../lib/proxies.svelte';
+  import { href, route } from '../lib/route.svelte';
   import Empty from '../ui/Empty.svelte';
   import Loading from '../ui/Loading.svelte';
   import Bar from './Bar.svelte';
@@ -19,9 +20,15 @@
   let shown = route.screen;
 
   onMount(() => live.start());
+  onMount(() => proxies.start());
   onMount(loadAllSoon);
   $effect.pre(() => void (screen && untrack(() => load(screen))));
   onDestroy(() => (pending.order = undefined));
+
+  // A machine with a proxy and no director opens on its sites.
+  $effect(() => {
+    if (live.stale && !live.status && proxies.list?.length && location.hash.length <= 2) location.replace(href('sites'));
+  });
 
   // Another screen starts at its top, also for the keyboard and screen readers.
   $effect(() => {

@@ -16,11 +16,13 @@ export const screens: Screen[] = [
   { path: 'overview', load: async () => ({ default: Overview }), en: 'Overview', zh: '总览' },
   { path: 'services', load: () => import('../services/Services.svelte'), en: 'Services', zh: '服务' },
   { path: 'service', load: () => import('../services/Service.svelte'), en: 'Service', zh: '服务', under: 'services' },
+  { path: 'sites', load: () => import('../sites/Sites.svelte'), en: 'Sites', zh: '站点', standalone: true },
   { path: 'servers', load: () => import('../servers/Servers.svelte'), en: 'Servers', zh: '服务器' },
   { path: 'data', load: () => import('../data/Data.svelte'), en: 'Data', zh: '数据' },
   { path: 'failover', load: () => import('../failover/Failover.svelte'), en: 'Failover', zh: '主备切换' },
   { path: 'connections', load: () => import('../connections/Connections.svelte'), en: 'Connections', zh: '连接' },
   { path: 'config', load: () => import('../config/Config.svelte'), en: 'Configuration', zh: '配置' },
+  { path: 'doctor', load: () => import('../doctor/Doctor.svelte'), en: 'Doctor', zh: '诊断' },
   { path: 'events', load: () => import('../events/Events.svelte'), en: 'Events', zh: '事件' },
   {
     path: 'access',

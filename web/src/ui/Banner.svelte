@@ -9,17 +9,26 @@
   import Text from './Text.svelte';
   import { healthWords, silence } from './words';
 
-  let { health, title, children, actions }: { health: Health; title: string; children?: Snippet; actions?: Snippet } = $props();
+  interface Props {
+    health: Health;
+    title: string;
+    /** Its subject doesn't depend on the director. */
+    standalone?: boolean;
+    children?: Snippet;
+    actions?: Snippet;
+  }
+  let { health, title, standalone = false, children, actions }: Props = $props();
+  const stale = $derived(live.stale && !standalone);
   const id = $props.id();
 </script>
 
-<section class="verdict is-{live.stale ? 'down' : health}" aria-labelledby={id} {@attach holdHeight}>
+<section class="verdict is-{stale ? 'down' : health}" aria-labelledby={id} {@attach holdHeight}>
   <div class="verdict-in">
-    <Shape health={live.stale ? 'unknown' : health} label={live.stale ? undefined : healthWords[health]} />
+    <Shape health={stale ? 'unknown' : health} label={stale ? undefined : healthWords[health]} />
     <h1 {id} aria-live="polite" aria-atomic="true">
-      <Text text={live.stale ? silence.title(live.name, clock(live.now)) : title} />
+      <Text text={stale ? silence.title(live.name, clock(live.now)) : title} />
     </h1>
-    {#if live.stale}
+    {#if stale}
       <p><Text text={silence.last(title)} /></p>
       <p><Text text={live.refusal || silence.advice} /></p>
     {:else}

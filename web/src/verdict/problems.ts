@@ -1,6 +1,7 @@
 import type { Schemas } from '../lib/api';
 import { moment } from '../lib/format';
 import { live } from '../lib/live.svelte';
+import { proxies } from '../lib/proxies.svelte';
 import { plainNames, reasonText, withReason } from '../lib/reasons';
 import { href } from '../lib/route.svelte';
 import type { Health } from '../lib/services';
@@ -9,13 +10,19 @@ import { t } from './words';
 
 export type Problem = Schemas['Problem'];
 
-/** All problems, the worst first. */
-export const problems = (): Problem[] => live.status?.verdict?.problems ?? [];
+const levels = ['critical', 'warning', 'notice'];
+
+/** All problems of the cluster and of this machine's proxies, the worst first. */
+export const problems = (): Problem[] =>
+  [...(live.status?.verdict?.problems ?? []), ...proxies.problems].sort(
+    (a, b) => levels.indexOf(a.level) - levels.indexOf(b.level),
+  );
 export const urgent = (problem: Problem) => problem.level !== 'notice';
 export const healthOf = (problem: Problem): Health =>
   (({ critical: 'down', warning: 'risk', notice: 'idle' }) as const)[problem.level];
 
 const screenCodes = {
+  sites: /^proxy_/,
   failover:
     /^(vrrp_|vip_|sync_|bfd_|director_|router_id_|other_addresses|service_missing|server_missing|services_differ)|_masters?$/,
   services: /^(server_|service_|sorry_|quorum_|mass_|no_writer)/,

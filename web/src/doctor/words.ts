@@ -1,0 +1,53 @@
+import { count, plural } from '../lib/format';
+import { words } from '../lib/words';
+
+export const t = words(
+  {
+    title: 'Find out why clients are not served',
+    about: 'The doctor probes the real servers, and examines this director. It changes nothing, and takes up to 10 seconds.',
+    run: 'Run the doctor',
+    again: 'Run again',
+    running: 'Examining…',
+    needsRole: 'Running it needs the role "operate".',
+    failed: (reason: string) => `The doctor could not run: ${reason}`,
+    well: 'The doctor has found nothing wrong',
+    found: (n: number) => `The doctor has found ${plural(n, 'problem')}`,
+    examined: (machine: string, time: string, services: number, servers: number) =>
+      `Examined on ${machine} at ${time}: ${plural(services, 'service')} and ${plural(servers, 'real server')}.`,
+    gaps: (n: number) => ` It lists ${plural(n, 'thing')} that it could not examine.`,
+    findings: 'Findings',
+    moving: 'What would stop working after a move to Drover',
+    notExamined: 'Not examined',
+    evidence: 'Evidence',
+    cause: 'Cause',
+    cure: 'What to do',
+    on: (machine: string) => `On ${machine}`,
+    command: 'Command',
+    copy: 'Copy',
+    copied: 'Copied',
+  },
+  {
+    title: '找出客户端无法访问的原因',
+    about: '诊断会探测真实服务器并检查本调度器，不做任何改动，最多需要 10 秒。',
+    run: '开始诊断',
+    again: '重新诊断',
+    running: '诊断中…',
+    needsRole: '运行诊断需要 operate 角色。',
+    failed: (reason) => `无法运行诊断：${reason}`,
+    well: '诊断未发现问题',
+    found: (n) => `诊断发现 ${count(n)} 个问题`,
+    examined: (machine, time, services, servers) =>
+      `${time} 在 ${machine} 上检查了 ${count(services)} 个服务和 ${count(servers)} 台真实服务器。`,
+    gaps: (n) => `另有 ${count(n)} 项未能检查。`,
+    findings: '诊断结果',
+    moving: '迁移到 Drover 后会失效的功能',
+    notExamined: '未检查的项目',
+    evidence: '依据',
+    cause: '原因',
+    cure: '处理方法',
+    on: (machine) => `在 ${machine} 上`,
+    command: '命令',
+    copy: '复制',
+    copied: '已复制',
+  },
+);
