@@ -18,9 +18,10 @@ llvm := 19
 needs_demo := ip=iproute2 curl=curl
 needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd=openssh-server mariadbd=mariadb-server \
 	mariadb-backup=mariadb-backup
+needs_demo-proxy := ip=iproute2 nginx=nginx php-cgi=php-cgi
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
 	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool haproxy=haproxy openssl=openssl
-needs_test-slow := $(needs_test) node=nodejs npm=npm ipset=ipset unshare=util-linux dbus-daemon=dbus-daemon dbus-send=dbus-bin python3-dbus python3-gi
+needs_test-slow := $(needs_test) php-cgi=php-cgi node=nodejs npm=npm ipset=ipset unshare=util-linux dbus-daemon=dbus-daemon dbus-send=dbus-bin python3-dbus python3-gi
 needs_test-race := $(needs_test) gcc=gcc libc6-dev
 needs_bench := ip=iproute2
 needs_bench-data := $(needs_test) lsyncd=lsyncd
@@ -64,6 +65,10 @@ demo-ha: root setup-demo build ## show a server die under load, then the active 
 .PHONY: demo-data
 demo-data: root setup-demo-data build ## show files kept in step, and a lost table and folder brought back (root)
 	bin/drover demo data
+
+.PHONY: demo-proxy
+demo-proxy: root setup-demo-proxy build ## show two proxies dispatch HTTPS by path and cookie while a server dies (root)
+	bin/drover demo proxy
 
 .PHONY: demo-lamp
 demo-lamp: root setup-demo-lamp build ## show a whole LAMP site take orders while its parts fail (root)

@@ -43,7 +43,7 @@ removes the lab at the end.`,
 	flags.StringVar(&options.family, "family", "v4", "addresses: v4 or v6")
 	flags.BoolVar(&options.keep, "keep", false, "keep the labs at the end")
 	flags.BoolVar(&options.json, "json", false, "print only the result of the checks, as JSON")
-	cmd.AddCommand(newDemoHA(env), newDemoData(env), newDemoLAMP(env))
+	cmd.AddCommand(newDemoHA(env), newDemoData(env), newDemoProxy(env), newDemoLAMP(env))
 	return cmd
 }
 

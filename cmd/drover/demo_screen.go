@@ -43,6 +43,10 @@ func (s *demoScreen) show(event demo.Event) {
 	case demo.Heading:
 		s.node = ""
 		s.title(string(e) + "\n" + strings.Repeat("─", len(e)))
+	case demo.Text:
+		s.write("%s", e)
+	case demo.Table:
+		s.observations(e)
 	case demo.Command:
 		s.command(e)
 	case demo.Answers:
@@ -177,6 +181,19 @@ func (s *demoScreen) command(c demo.Command) {
 	for line := range strings.Lines(c.Output) {
 		s.write("%s\n", strings.TrimRight(line, " \n"))
 	}
+}
+
+func (s *demoScreen) observations(t demo.Table) {
+	s.node = ""
+	rows := [][]cell{header(t.Columns...)}
+	for _, texts := range t.Rows {
+		var row []cell
+		for _, text := range texts {
+			row = append(row, cell{text: text})
+		}
+		rows = append(rows, row)
+	}
+	s.rows(rows)
 }
 
 // answers draws a bar chart of the answers from each server.

@@ -8,18 +8,33 @@ import (
 	"unicode/utf8"
 )
 
-// TestDemoData: files and backups work together, the screen fits a terminal, and no file is left.
+// TestDemoData: files and backups work together.
 func TestDemoData(t *testing.T) {
 	t.Parallel()
+	playDemo(t, "data", "All 3 checks hold.")
+}
+
+// TestSlowDemoProxy: two proxies behind a VIP dispatch by path, cookie and network, and hide a server's death.
+func TestSlowDemoProxy(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: run make test-slow")
+	}
+	t.Parallel()
+	playDemo(t, "proxy", "All 7 checks hold.")
+}
+
+// playDemo runs a demo, and checks its summary, that its screen fits a terminal, and that no file is left.
+func playDemo(t *testing.T, name, summary string) {
+	t.Helper()
 	folder, err := os.MkdirTemp("", "") // short, for the sockets in it
 	if err != nil {
 		t.Fatal(err)
 	}
-	demo := exec.CommandContext(t.Context(), program, "demo", "data", "--name", labPrefix()+"data")
+	demo := exec.CommandContext(t.Context(), program, "demo", name, "--name", labPrefix()+name)
 	demo.Env = append(os.Environ(), "TMPDIR="+folder)
 	out, err := demo.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "All 3 checks hold.") {
-		t.Fatalf("drover demo data: %v\n%s", err, out)
+	if err != nil || !strings.Contains(string(out), summary) {
+		t.Fatalf("drover demo %s: %v\n%s", name, err, out)
 	}
 	for line := range strings.SplitSeq(string(out), "\n") {
 		if utf8.RuneCountInString(line) > 80 {

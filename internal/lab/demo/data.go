@@ -1,14 +1,10 @@
 package demo
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,15 +15,10 @@ import (
 // origin is the server on which pages are edited.
 const origin = "rs1"
 
-// A dataStage holds the state of the demo of file sync and backups (RunData). After the first error, its steps do
-// nothing.
+// A dataStage holds the state of the demo of file sync and backups (RunData).
 type dataStage struct {
-	stage
-	folder string // has a disk for each server
-	db     *database.Server
-	stops  []func()
-	checks []Check
-	err    error
+	diskStage
+	db *database.Server
 }
 
 // RunData edits a page on one server and reads it from the others. Then it destroys a folder and a table, and brings them back.
@@ -38,31 +29,8 @@ func RunData(ctx context.Context, cfg Config, show func(Event)) (result Result, 
 			return result, fmt.Errorf("%s is missing: apt install curl nginx rsync openssh-server mariadb-server mariadb-backup", program)
 		}
 	}
-	s := &dataStage{stage: stage{family: lab.V4, show: show}}
-	if s.folder, err = os.MkdirTemp("", "drover-demo-"); err != nil {
-		return result, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(s.folder)) }()
-	show(Waiting{Text: "bringing the lab up"})
-	program := filepath.Join(s.folder, "drover") // a copy: the servers' own disks may hide this one
-	if out, err := exec.Command("cp", fmt.Sprintf("/proc/%d/exe", os.Getpid()), program).CombinedOutput(); err != nil {
-		return result, fmt.Errorf("copy drover: %w: %s", err, out)
-	}
-	if s.lab, err = lab.Up(ctx, lab.Config{Name: cfg.Name, Mode: lab.DR, Family: lab.V4, Program: program}); err != nil {
-		return result, err
-	}
-	for _, act := range []func(context.Context){s.setUp, s.editPage, s.backUp, s.loseAndRestore} {
-		act(ctx)
-	}
-	show(Waiting{Text: "taking the lab down"})
-	for _, stop := range slices.Backward(s.stops) {
-		stop()
-	}
-	err = errors.Join(cmp.Or(ctx.Err(), s.err), s.lab.Down())
-	for _, c := range s.checks {
-		show(c)
-	}
-	return Result{Lab: cfg.Name, Mode: lab.DR, Family: lab.V4, Checks: s.checks}, err
+	s := &dataStage{diskStage: diskStage{stage: stage{family: lab.V4, show: show}}}
+	return s.perform(ctx, cfg.Name, s.setUp, s.editPage, s.backUp, s.loseAndRestore)
 }
 
 func (s *dataStage) setUp(ctx context.Context) {
@@ -112,31 +80,6 @@ func (s *dataStage) loseAndRestore(ctx context.Context) {
 	took = s.enter(ctx, "drover backup restore --folder /srv/www/shop"+to) + s.everywhere(ctx, "shop/cake.html", cake)
 	s.check("the folder is back on all servers", cake, s.visit(ctx, "rs2", "shop/cake.html"), fmt.Sprintf("after %.1f s", took.Seconds()))
 	s.enter(ctx, "drover backup status")
-}
-
-func (s *dataStage) heading(text string) {
-	if s.err == nil {
-		s.show(Heading(text))
-	}
-}
-
-func (s *dataStage) check(name, want, got, detail string) {
-	if want != got {
-		detail = fmt.Sprintf("got %q, want %q", got, want)
-	}
-	if s.err == nil {
-		s.checks = append(s.checks, Check{Name: name, OK: want == got, Detail: detail})
-	}
-}
-
-// step runs a command, and shows it with its output.
-func (s *dataStage) step(node, line string, run func() (string, error)) (output string) {
-	if s.err == nil {
-		s.show(Waiting{Text: line})
-		output, s.err = run()
-		s.show(Command{Node: node, Line: line, Output: output})
-	}
-	return output
 }
 
 // enter runs a shell command on the server where pages are edited (origin), shows it, and returns how long it took.

@@ -7,21 +7,11 @@ import (
 	"net/netip"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"strings"
-	"syscall"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/database"
 	"github.com/drover-lvs/drover/internal/lab/sshd"
 )
-
-// disk is the mount point at which each server sees its own folder. So all servers use the same paths, as real servers
-// do.
-const disk = "/srv"
 
 const dataConfig = `files {
     server rs1 192.0.2.11
@@ -57,41 +47,6 @@ http {
   server { listen 80; root www; }
 }
 `
-
-// dataTimeout is the timeout of each wait in the data demo. It allows for a slow machine.
-const dataTimeout = 2 * time.Minute
-
-func (s *dataStage) path(node, name string) string { return filepath.Join(s.folder, node, name) }
-
-// start starts cmd on a server, in a new mount namespace that has the server's folder at /srv.
-func (s *dataStage) start(node string, cmd *exec.Cmd) error {
-	return s.lab.Do(node, func() error { // on a thread that ends afterwards
-		if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
-			return err
-		}
-		if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil {
-			return err
-		}
-		if err := unix.Mount(s.path(node, ""), disk, "", unix.MS_BIND, ""); err != nil {
-			return fmt.Errorf("give %s its own %s: %w", node, disk, err)
-		}
-		return cmd.Start()
-	})
-}
-
-// daemon runs a program on a server until the demo ends.
-func (s *dataStage) daemon(node, line string) error {
-	ctx, stop := context.WithCancel(context.Background())
-	words := strings.Fields(line)
-	cmd := s.lab.Command(ctx, words[0], words[1:]...)
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, 10*time.Second
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	s.stops = append(s.stops, func() {
-		stop()
-		_ = cmd.Wait() // it was told to end
-	})
-	return s.start(node, cmd)
-}
 
 // startServers starts nginx, sshd and an agent on each real server, and MariaDB on the one that the files are synced from.
 func (s *dataStage) startServers(ctx context.Context) (err error) {
@@ -133,34 +88,4 @@ func (s *dataStage) startServer(ctx context.Context, node string) error {
 		_, err := s.shell(ctx, node, "drover files status --json | grep site && curl -sS http://127.0.0.1/")
 		return err
 	})
-}
-
-// shell runs a bash command line on a server, and returns its combined output.
-func (s *dataStage) shell(ctx context.Context, node, line string) (string, error) {
-	cmd := s.lab.Command(ctx, "bash", "-c", line)
-	var output strings.Builder
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(cmd.Env, "no_proxy=*"), &output, &output
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, 10*time.Second
-	err := s.start(node, cmd)
-	if err == nil {
-		err = cmd.Wait()
-	}
-	if err != nil {
-		err = fmt.Errorf("run %s on %s: %w: %s", line, node, err, strings.TrimSpace(output.String()))
-	}
-	return output.String(), err
-}
-
-// until calls try until it succeeds. After dataTimeout, it returns try's last error.
-func until(ctx context.Context, try func() error) error {
-	for begin := time.Now(); ; {
-		if err := try(); err == nil || time.Since(begin) > dataTimeout {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(time.Millisecond + time.Since(begin)/20):
-		}
-	}
 }

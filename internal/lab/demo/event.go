@@ -6,8 +6,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// An Event is one step of a demo, sent in display order. It is a Scene, Heading, Command, Waiting, Answers, Crossing,
-// Sightings, Outage or Check.
+// An Event is one step of a demo, sent in display order. It is a Scene, Heading, Text, Table, Command, Waiting, Answers,
+// Crossing, Sightings, Outage or Check.
 type Event interface{ event() }
 
 // A Scene is the event that shows the lab's nodes and networks once the lab is up.
@@ -15,6 +15,15 @@ type Scene struct{ Lab lab.Status }
 
 // A Heading is the title of the next part of a demo.
 type Heading string
+
+// Text is an explanation or a drawing, with its line ends.
+type Text string
+
+// A Table is a list of observations. Each row has one cell for each column.
+type Table struct {
+	Columns []string
+	Rows    [][]string
+}
 
 // Command is a command line that ran on a node, with its output.
 type Command struct{ Node, Line, Output string }
@@ -80,6 +89,8 @@ type Check struct {
 
 func (Scene) event()     {}
 func (Heading) event()   {}
+func (Text) event()      {}
+func (Table) event()     {}
 func (Command) event()   {}
 func (Waiting) event()   {}
 func (Answers) event()   {}
