@@ -24,11 +24,12 @@ type author struct {
 	*testing.T
 	site    lamp.Site
 	browser lamp.Browser
+	origin  string // the blog's scheme and host
 }
 
 // installBlog fills in WordPress's installer, and returns the administrator's password.
 func installBlog(t *testing.T, s lamp.Site) (password string) {
-	a, password := author{t, s, s.Browser()}, rand.Text()
+	a, password := author{t, s, s.Browser(), lamp.Blog}, rand.Text()
 	a.expect(a.post("/wp-admin/install.php?step=2", url.Values{
 		"weblog_title": {"Sheep"}, "user_name": {"shepherd"}, "admin_email": {"shepherd@example.test"},
 		"admin_password": {password}, "admin_password2": {password},
@@ -37,10 +38,13 @@ func installBlog(t *testing.T, s lamp.Site) (password string) {
 }
 
 func logIn(t *testing.T, s lamp.Site, password string) author {
-	a := author{t, s, s.Browser()}
+	return author{t, s, s.Browser(), lamp.Blog}.logIn(password)
+}
+
+func (a author) logIn(password string) author {
 	a.get("/wp-login.php") // sets the test cookie
 	if page := a.post("/wp-login.php", url.Values{"log": {"shepherd"}, "pwd": {password}}); page.Status != http.StatusFound {
-		t.Fatalf("log in: status %d:\n%s", page.Status, page.Body)
+		a.Fatalf("log in: status %d:\n%s", page.Status, page.Body)
 	}
 	return a
 }
@@ -57,12 +61,12 @@ func tail(body string) string { return body[max(0, len(body)-4000):] }
 
 func (a author) get(path string) lamp.Page {
 	a.Helper()
-	return a.checked(a.browser.Get(a.Context(), lamp.Blog+path))
+	return a.checked(a.browser.Get(a.Context(), a.origin+path))
 }
 
 func (a author) post(path string, form url.Values) lamp.Page {
 	a.Helper()
-	return a.checked(a.browser.Post(a.Context(), lamp.Blog+path, form))
+	return a.checked(a.browser.Post(a.Context(), a.origin+path, form))
 }
 
 // upload sends a form with one file.
@@ -78,7 +82,7 @@ func (a author) upload(path string, fields map[string]string, field, name string
 	_, err = file.Write(content)
 	must(a.T, err)
 	must(a.T, form.Close())
-	return a.checked(a.browser.Send(a.Context(), http.MethodPost, lamp.Blog+path, form.FormDataContentType(), body.String()))
+	return a.checked(a.browser.Send(a.Context(), http.MethodPost, a.origin+path, form.FormDataContentType(), body.String()))
 }
 
 // expect fails unless the page matches, and returns the text of the pattern's last group.
@@ -141,7 +145,7 @@ func (a author) addPicture(name string, content []byte) picture {
 
 func (a author) deletePicture(p picture) {
 	path := a.rest(fmt.Sprint("media/", p.ID), url.Values{"force": {"true"}})
-	a.expect(a.checked(a.browser.Send(a.Context(), http.MethodDelete, lamp.Blog+path, "", "")), `"deleted":true`)
+	a.expect(a.checked(a.browser.Send(a.Context(), http.MethodDelete, a.origin+path, "", "")), `"deleted":true`)
 }
 
 // onAllServers waits until each server, asked at its own address, answers with this status and a page that contains want.

@@ -30,7 +30,7 @@ var blogServer = flag.String("blog-server", string(lab.Apache), "web server of T
 const pluginRounds = 20
 
 // TestWordPress follows wordpress.md, and works in WordPress through the VIP, with rr and no persistence. Then it destroys all
-// machines, and follows recovery.md.
+// machines, and follows recovery.md. Last, it adds HTTPS.
 func TestWordPress(t *testing.T) {
 	machines, web := lab.LAMP{Servers: 3, App: lab.WordPress}, lab.Server(*blogServer)
 	s := newSite(t, "blog", web, machines)
@@ -67,6 +67,7 @@ func TestWordPress(t *testing.T) {
 	a.removePlugin()
 	order(t, s.Browser())
 	must(t, s.Until(t.Context(), "rs1", "drover mariadb status; drover files diff; drover backup verify"))
+	checkHTTPS(t, s, password)
 }
 
 // checkRelay opens the address that lab up prints.
@@ -85,14 +86,19 @@ func checkRelay(t *testing.T, s lamp.Site) {
 	}))
 }
 
+// randomPicture returns a PNG file that is large enough to get thumbnails.
+func randomPicture(t *testing.T) []byte {
+	noise := image.NewGray(image.Rect(0, 0, 400, 320))
+	_, _ = rand.Read(noise.Pix) // never fails
+	var content bytes.Buffer
+	must(t, png.Encode(&content, noise))
+	return content.Bytes()
+}
+
 // usePictures uploads pictures, and deletes every other one.
 func usePictures(a author) (kept, deleted []picture) {
 	for i := range 8 {
-		noise := image.NewGray(image.Rect(0, 0, 400, 320))
-		_, _ = rand.Read(noise.Pix) // never fails
-		var content bytes.Buffer
-		must(a.T, png.Encode(&content, noise))
-		p := a.addPicture(fmt.Sprintf("羊 %d.png", i), content.Bytes())
+		p := a.addPicture(fmt.Sprintf("羊 %d.png", i), randomPicture(a.T))
 		for _, size := range p.Details.Sizes {
 			onAllServers(a.T, a.site, size.URL, http.StatusOK, "PNG")
 		}

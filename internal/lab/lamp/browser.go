@@ -3,6 +3,8 @@ package lamp
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
@@ -39,9 +41,10 @@ func (s Site) Browser() Browser { return s.BrowserAt(s.Topology.VIP(lab.V4)) }
 
 // BrowserAt returns a Browser that connects to address, whatever the host in the URL.
 func (s Site) BrowserAt(address netip.Addr) Browser {
-	dial := func(ctx context.Context, network, _ string) (c net.Conn, err error) {
+	dial := func(ctx context.Context, network, target string) (c net.Conn, err error) {
+		_, port, _ := net.SplitHostPort(target) // net/http always gives one
 		err = s.Do(lab.Client, func() (err error) {
-			c, err = new(net.Dialer).DialContext(ctx, network, netip.AddrPortFrom(address, 80).String())
+			c, err = new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(address.String(), port))
 			return err
 		})
 		return c, err
@@ -53,6 +56,11 @@ func (s Site) BrowserAt(address netip.Addr) Browser {
 		Transport:     &http.Transport{DialContext: dial, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
+}
+
+// Trust makes b verify HTTPS servers by these roots alone. Call it before the first request.
+func (b Browser) Trust(roots *x509.CertPool) {
+	b.client.Transport.(*http.Transport).TLSClientConfig = &tls.Config{RootCAs: roots}
 }
 
 // Send makes a request. A status of 400 or more is an error, and comes with its page.

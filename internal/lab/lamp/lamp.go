@@ -54,6 +54,11 @@ func Up(ctx context.Context, c Config, begin func(stage string)) (Site, error) {
 	return s, nil
 }
 
+// AddHTTPS puts drover-proxy in front of the web servers of a site with WordPress, as docs/guide/wordpress.md describes.
+func (s Site) AddHTTPS(ctx context.Context) error {
+	return s.follow(ctx, Config{LAMP: *s.Config.LAMP, Web: s.Config.Server}.adapt(https), func(string) {})
+}
+
 // follow runs the steps in order, each on all its machines in parallel. It skips the steps that install packages.
 func (s Site) follow(ctx context.Context, steps []Step, begin func(string)) error {
 	var chapter string

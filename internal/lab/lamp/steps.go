@@ -16,6 +16,8 @@ var (
 	setup string
 	//go:embed wordpress.txt
 	wordPress string
+	//go:embed https.txt
+	https string
 	//go:embed recovery.txt
 	recovery string
 )
@@ -66,10 +68,15 @@ var thirdServer = regexp.MustCompile(`(?m)^    real_server 192\.0\.2\.13 (?s:.*?
 
 // steps returns the guide's steps, adapted to the machines and options of c.
 func (c Config) steps() []Step {
-	text, layout, content := setup, "separate", newSite
 	if c.App == lab.WordPress {
-		text += chapters(wordPress)
+		return c.adapt(setup + chapters(wordPress))
 	}
+	return c.adapt(setup)
+}
+
+// adapt returns the steps of a text of guide commands that the site of c needs.
+func (c Config) adapt(text string) []Step {
+	layout, content := "separate", newSite
 	if c.Repository != nil {
 		text, content = recovering.Replace(text), ""
 	}

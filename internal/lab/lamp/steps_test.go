@@ -20,7 +20,7 @@ import (
 func TestGuide(t *testing.T) {
 	for page, commands := range map[string]string{
 		"lamp.md": setup, "zh/lamp.md": setup,
-		"wordpress.md": wordPress, "zh/wordpress.md": wordPress,
+		"wordpress.md": wordPress + chapters(https), "zh/wordpress.md": wordPress + chapters(https),
 		"recovery.md": recovery, "zh/recovery.md": recovery,
 	} {
 		text, err := os.ReadFile("../../../docs/guide/" + page)
