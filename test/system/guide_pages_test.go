@@ -30,6 +30,7 @@ var typedPages = []string{
 	"first-director.md",
 	"proxy-import.md",
 	"https.md",
+	"proxy.md",
 	"schedulers.md",
 	"storage.md",
 }

@@ -126,6 +126,9 @@ func (r *reader) shell(ctx context.Context, c typed) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Dir = r.folder
 	cmd.Env = append(os.Environ(), "LC_ALL=C", "no_proxy=*", "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
+	if strings.Contains(line, "drover proxy") { // its state outlives the lab
+		cmd.Env = append(cmd.Env, "STATE_DIRECTORY="+r.folder)
+	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd
