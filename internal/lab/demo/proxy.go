@@ -65,19 +65,19 @@ func (s *proxyStage) splitByPath(ctx context.Context) {
 	s.heading("The path picks the pool")
 	v := s.newVisitor(lab.Client)
 	table := Table{Columns: []string{"URL", "status", "proxy", "server"}}
-	var want, got []string
+	var wrong string
 	var p page
 	for _, path := range append(slices.Sorted(maps.Keys(staticFiles)), "/index.php") {
 		if p, s.err = v.get(ctx, path); s.err != nil {
 			return
 		}
 		table.Rows = append(table.Rows, []string{siteURL + path, strconv.Itoa(p.status), p.proxy, p.server})
-		if content, ok := staticFiles[path]; ok {
-			want, got = append(want, "200 static "+content), append(got, fmt.Sprint(p.status, " ", p.pool(), " ", p.body))
+		if content, ok := staticFiles[path]; ok && (p.status != http.StatusOK || p.pool() != "static" || p.body != content) {
+			wrong = fmt.Sprintf("%s: status %d and %d bytes from %q", path, p.status, len(p.body), p.server)
 		}
 	}
 	s.show(table)
-	s.check("static servers send pictures, CSS and JS", fmt.Sprint(want), fmt.Sprint(got), fmt.Sprintf("%d files, byte for byte", len(got)))
+	s.checks = append(s.checks, verdict("static servers send pictures, CSS and JS", wrong, fmt.Sprintf("%d files, byte for byte", len(staticFiles))))
 	s.check("the client verifies the certificate", "true", strconv.FormatBool(len(p.tls.VerifiedChains) > 0), tls.VersionName(p.tls.Version))
 	s.check("PHP sees HTTPS and the client's address", s.phpPage(1), p.body, s.lab.Topology.Addr(lab.Client, lab.V4).String())
 }
@@ -93,7 +93,7 @@ func (s *proxyStage) keepByCookie(ctx context.Context) {
 	v := s.newVisitor(lab.Client)
 	table := Table{Columns: []string{"proxy", "server", "page"}}
 	proxies, servers := map[string]bool{}, map[string]bool{}
-	var want, got string
+	counted := 0 // visits that the session has counted right
 	for n := range visits {
 		p, err := v.get(ctx, "/index.php")
 		if s.err = err; err != nil {
@@ -101,11 +101,13 @@ func (s *proxyStage) keepByCookie(ctx context.Context) {
 		}
 		table.Rows = append(table.Rows, []string{p.proxy, p.server, strings.TrimSpace(p.body)})
 		proxies[p.proxy], servers[p.server] = true, true
-		want, got = want+s.phpPage(n+1), got+p.body
+		if p.body == s.phpPage(n+1) {
+			counted++
+		}
 	}
 	s.show(table)
-	const summary = "%d proxies, %d server, %s"
-	s.check("the session holds across both proxies", fmt.Sprintf(summary, len(proxyNodes), 1, want), fmt.Sprintf(summary, len(proxies), len(servers), got),
+	const summary = "proxies %d, servers %d, visits %d"
+	s.check("the session holds across both proxies", fmt.Sprintf(summary, len(proxyNodes), 1, visits), fmt.Sprintf(summary, len(proxies), len(servers), counted),
 		fmt.Sprintf("%d visits, all on %s", visits, table.Rows[0][1]))
 }
 
