@@ -16,6 +16,7 @@ func TestRoles(t *testing.T) {
 	t.Parallel()
 	public := strings.Fields("getState setUp logIn")
 	personal := strings.Fields("logOut touchSession listSessions endSession endOtherSessions changePassword offerTOTPKey enableTOTP disableTOTP")
+	proxies := map[string]string{"viewer": "listProxies getProxy", "operator": "listProxies getProxy setProxyOverride"}
 	s := newSite(t)
 	admin := s.admin()
 	callers := map[string]*browser{
@@ -28,7 +29,8 @@ func TestRoles(t *testing.T) {
 			if user && b.call("GET /v1/whoami", nil) != "ok" {
 				b.logIn("ok", name, password)
 			}
-			want := name == "admin" || slices.Contains(public, route.Op.Name) || user && slices.Contains(personal, route.Op.Name)
+			want := name == "admin" || slices.Contains(public, route.Op.Name) || user && slices.Contains(personal, route.Op.Name) ||
+				slices.Contains(strings.Fields(proxies[name]), route.Op.Name)
 			if code := b.call(route.Pattern, nil); want == (code == "unauthorized" || code == "forbidden") || code == "internal" {
 				t.Errorf("%s as %s: %s", route.Pattern, name, code)
 			}
