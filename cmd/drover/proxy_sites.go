@@ -83,6 +83,8 @@ func latencyText(seconds float64) string {
 	switch {
 	case seconds == 0:
 		return "-"
+	case seconds < 0.0001:
+		return "<0.1ms"
 	case seconds < 0.01:
 		return fmt.Sprintf("%.1fms", seconds*1000)
 	case seconds < 1:

@@ -19,12 +19,12 @@ status 500
 }
 `;
 
-/** Starts a proxy on a node until the test ends, and sends it some requests. */
+/** Starts a proxy on a node until the test ends, and keeps a site failing. */
 async function proxy(node: string, file: string) {
   run(node, process.env.DROVER ?? '', 'proxy', '-f', file, '--name', 'main', '--state', `${folder}/proxy-${node}`);
   const get = (host: string, path: string) => on(node, `curl -gs -o /dev/null -H Host:${host}`, `http://127.0.0.1:8070${path}`);
   await eventually(() => get('shop.example', '/cart/%3Cb%3E?secret'));
-  await on(node, 'curl -s -H Host:blog.example', 'http://127.0.0.1:8070/feed?[1-12]');
+  run(node, 'sh', '-c', 'while curl -s -H Host:blog.example "http://127.0.0.1:8070/feed?[1-12]"; do sleep 1; done');
 }
 
 test('the Sites screen shows proxies here and on real servers, and drains a server', async () => {
@@ -32,10 +32,20 @@ test('the Sites screen shows proxies here and on real servers, and drains a serv
   await configure('director1', (text) => text + blocks);
   await Promise.all([proxy('director1', configFile('director1')), proxy('rs3', `${folder}/proxy.conf`)]);
 
+  const sites = (name: string) => on('director1', 'drover proxy sites', name);
+  writeFileSync(
+    `${folder}/new.conf`,
+    (await on('director1', 'drover config get')).replace('site shop.example', '$& new.example'),
+  );
+  await on('director1', `drover config apply ${folder}/new.conf --confirm 10m`);
+  assert.match(await sites('new.example'), /\n +shop.example .*BUSIEST PATHS\n.* \/cart\/<b>\n/s);
+  await on('director1', 'drover config rollback');
+  await assert.rejects(sites('new.example'), /there is no site/);
+
   const page = await open('overview', { role: 'operate' });
   await shows(page.locator('h1'), 'Most requests for the site blog.example fail');
   await page.getByRole('link', { name: 'Sites' }).click();
-  await shows(page.getByRole('region', { name: 'Busiest paths' }), /blog.example\/feed 12 12 .*shop.example\/cart\/<b> 1 0/);
+  await shows(page.getByRole('region', { name: 'Busiest paths' }), /blog.example\/feed (\d+) \1 .*shop.example\/cart\/<b> 1 0/);
   await shows(page.locator('main'), /Proxy main on rs3 .*blog.example/);
   await shows(page.locator('body'), 'rs3: Most requests for the site blog.example fail');
 
@@ -50,6 +60,8 @@ test('the Sites screen shows proxies here and on real servers, and drains a serv
   await page.keyboard.press('Escape');
   await accessible(page);
   await picture(page, 'proxy-light');
+  await page.setViewportSize({ width: 1200, height: 800 });
+  await eventually(async () => assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth)));
   await page.setViewportSize(phone);
   await picture(page, 'proxy-phone');
   await eventually(async () => assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth)));

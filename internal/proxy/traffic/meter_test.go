@@ -157,6 +157,10 @@ func BenchmarkObserve(b *testing.B) {
 		b.Run(fmt.Sprint(n, " sites"), func(b *testing.B) {
 			m, r := newMeter(), record()
 			sites := manySites(m)
+			for i := range n { // the first request allocates
+				r.Site = &sites[i]
+				m.Observe(r)
+			}
 			for i := 0; b.Loop(); i++ {
 				r.Site = &sites[i%n]
 				m.Observe(r)

@@ -19,7 +19,8 @@
 
   // The browser's tab tells the verdict too.
   const [title, icon] = $derived.by(() => {
-    if (live.stale) return [silence.title(live.name, clock(live.now)), '-down'];
+    const onlyProxies = !live.status && proxies.list?.length;
+    if (live.stale && !onlyProxies) return [silence.title(live.name, clock(live.now)), '-down'];
     return alarms[0] ? [wordsOf(alarms[0]).what, `-${healthOf(alarms[0])}`] : [screen?.[settings.language] ?? t.noScreen, ''];
   });
 

@@ -33,7 +33,7 @@
 </section>
 <section>
   <div class="head"><h2>{t.codes} <small>{t.lastMinute}</small></h2></div>
-  <table class="top">
+  <table class="top fixed">
     <tbody>
       {#each codes as [name, n], i (i)}
         <tr>

@@ -8,6 +8,7 @@ export type PoolServer = OwnSchemas['UpstreamServerStatus'];
 /** A latency of 0 means that there was no request. */
 export function latency(seconds: number): string {
   if (!seconds) return unknown;
+  if (seconds < 0.0001) return '<0.1 ms';
   return seconds < 1 ? `${(seconds * 1000).toFixed(seconds < 0.01 ? 1 : 0)} ms` : `${seconds.toFixed(1)} s`;
 }
 
