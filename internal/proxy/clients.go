@@ -9,6 +9,8 @@ import (
 	"time"
 
 	proxyproto "github.com/pires/go-proxyproto"
+
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
 // A clientListener counts its connections against the proxy's limit, and reads their PROXY protocol headers.
@@ -27,7 +29,7 @@ func (l *clientListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	l.limiter.acquire(l.closed)
-	c := &clientConn{TCPConn: accepted.(*net.TCPConn), limiter: l.limiter}
+	c := &clientConn{Conn: tcp.New(accepted.(*net.TCPConn)), limiter: l.limiter}
 	if len(l.senders) == 0 {
 		return c, nil
 	}
@@ -45,9 +47,10 @@ func (l *clientListener) Close() error {
 
 // A clientConn gives its place back when it is closed. It keeps the methods of a TCPConn that splice needs.
 type clientConn struct {
-	*net.TCPConn
+	*tcp.Conn
 	limiter *limiter
 	closed  atomic.Bool
+	streams atomic.Int32 // HTTP/2 requests whose handlers run
 }
 
 func (c *clientConn) Close() error {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/certs"
-	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -90,7 +89,7 @@ func (p *Proxy) stopping() bool {
 func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 	f := &front{certs: p.certs, next: p.handler.Listener(l)}
 	f.server = http.Server{
-		Handler: f, ConnContext: forward.ConnContext, ConnState: f.count, Protocols: new(http.Protocols),
+		Handler: f, ConnContext: connContext, ConnState: f.count, Protocols: new(http.Protocols),
 		MaxHeaderBytes: c.MaxHeader, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout,
 		ErrorLog: slog.NewLogLogger(serverLog{p.options.Log.Handler()}, slog.LevelError),
 		HTTP2:    &http.HTTP2Config{WriteByteTimeout: max(c.IdleTimeout, time.Minute)},
@@ -105,6 +104,9 @@ func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 }
 
 func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.ProtoMajor == 2 {
+		defer beginStream(r).streams.Add(-1)
+	}
 	if f.draining.Load() && r.Header["Upgrade"] == nil {
 		w.Header().Set("Connection", "close") // HTTP/2 sends GOAWAY for it
 	}

@@ -70,8 +70,6 @@ func (x *exchange) copyBody(w http.ResponseWriter, length int64, body responseBo
 			return nil
 		case err != nil:
 			return err
-		case length < 0 || length > 0 && x.out.gzip == nil:
-			flush(w)
 		}
 		if conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice() {
 			select {
@@ -79,6 +77,9 @@ func (x *exchange) copyBody(w http.ResponseWriter, length int64, body responseBo
 				return x.splice(conn)
 			default:
 			}
+		}
+		if length < 0 || length > 0 && x.out.gzip == nil {
+			flush(w)
 		}
 	}
 }
@@ -90,6 +91,14 @@ var splices = make(chan struct{}, 64)
 // splice lets the kernel copy the rest of a body, and frees its place in splices.
 func (x *exchange) splice(conn *http1.Conn) error {
 	defer func() { <-splices }()
+	// The headers leave with the first spliced bytes, if those have arrived.
+	if client, ok := x.peer.conn.(interface{ Hold(bool) }); ok && conn.Arrived() {
+		client.Hold(true)
+		x.out.Flush()
+		client.Hold(false)
+	} else {
+		x.out.Flush()
+	}
 	_, err := conn.Splice(toSocket{&x.out})
 	if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
 		x.out.err = err

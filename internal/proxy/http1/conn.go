@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"io"
 	"net"
 	"os"
 	"sync/atomic"
@@ -23,7 +24,8 @@ const (
 // One other goroutine may write the request's body between BeginUpload and EndUpload.
 type Conn struct {
 	conn   net.Conn
-	socket net.Conn // conn without TLS
+	socket net.Conn      // conn without TLS
+	stream io.ReadWriter // conn, or a cheaper way to its bytes
 	probe  probe
 	in     *bufio.Reader
 	head   []byte // scratch space for a response's header
@@ -55,7 +57,7 @@ func (c *Conn) Received() bool { return c.received }
 // Write sends a part of the request. After an error, the server's response may still be there to read.
 func (c *Conn) Write(p []byte) (int, error) {
 	_ = c.conn.SetWriteDeadline(time.Now().Add(c.timeout)) // fails only where Write does
-	n, err := c.conn.Write(p)
+	n, err := c.stream.Write(p)
 	if err != nil {
 		c.spoiled.Store(true)
 	}
@@ -114,7 +116,7 @@ func (s source) Read(p []byte) (int, error) {
 			deadline = soon
 		}
 		_ = c.conn.SetReadDeadline(deadline) // fails only where Read does
-		n, err := c.conn.Read(p)
+		n, err := c.stream.Read(p)
 		if n > 0 {
 			c.received = true
 		}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
 const (
@@ -37,9 +39,12 @@ type Idle struct {
 
 // NewConn wraps a new connection, which Release later adds to i.
 func (i *Idle) NewConn(key Key, conn net.Conn) *Conn {
-	c := &Conn{conn: conn, socket: conn, idle: i, key: key, head: make([]byte, 0, 512)}
-	if secure, ok := conn.(*tls.Conn); ok {
-		c.socket = secure.NetConn()
+	c := &Conn{conn: conn, socket: conn, stream: conn, idle: i, key: key, head: make([]byte, 0, 512)}
+	switch conn := conn.(type) {
+	case *tls.Conn:
+		c.socket = conn.NetConn()
+	case *net.TCPConn:
+		c.stream = tcp.New(conn)
 	}
 	c.probe.init(c.socket)
 	c.in = bufio.NewReaderSize(source{c}, bufferSize)

@@ -7,6 +7,7 @@ import (
 	"os"
 	"syscall"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -26,8 +27,9 @@ func (p *probe) init(conn net.Conn) {
 	p.raw, _ = socket.SyscallConn()
 	p.peek = func(fd uintptr) {
 		fds := [1]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}
-		n, err := unix.Poll(fds[:], 0)
-		p.empty = n == 0 && err == nil
+		var noWait unix.Timespec // so the scheduler need not know: see package tcp
+		n, _, errno := unix.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&fds)), 1, uintptr(unsafe.Pointer(&noWait)), 0, 0, 0)
+		p.empty = n == 0 && errno == 0
 	}
 }
 

@@ -1,0 +1,6 @@
+//go:build race
+
+package tcp
+
+// raceDetector leaves reads and writes to package net, which tells the detector what they touch and what they order.
+const raceDetector = true
