@@ -47,6 +47,9 @@ func runProxy(ctx context.Context, env *environment, f *proxyFlags) error {
 	if env.getenv("GOMEMLIMIT") == "" {
 		o.LimitMemory = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	}
+	if env.getenv("GOGC") == "" {
+		proxy.PaceCollector()
+	}
 	p, err := proxy.Start(o)
 	if err != nil && f.state == "" {
 		_ = os.Remove(o.State) // only if it is empty

@@ -36,7 +36,7 @@ func (r *Request) variant() string {
 	for _, part := range [...]string{r.Actions.Key, r.Route.Listener, r.Route.Scheme, r.Host, r.ServerHost, r.ServerTarget} {
 		add(part)
 	}
-	var names []string
+	names := make([]string, 0, 8)
 	for _, f := range r.Fields {
 		if r.isKeyed(f.Name) {
 			names = append(names, f.Name)
@@ -140,6 +140,9 @@ func hasOtherCookie(line, own string) bool {
 }
 
 func looksLikeCredential(name string) bool {
+	if name == "Priority" || name == "Upgrade-Insecure-Requests" {
+		return false
+	}
 	for _, prefix := range [...]string{"Accept", "Sec-", "If-", "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "User-Agent", "Referer", "Cookie"} {
 		if strings.HasPrefix(name, prefix) { // what each browser sends
 			return false
