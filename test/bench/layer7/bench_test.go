@@ -31,7 +31,7 @@ func all(l load) []entry { return []entry{{nginx, l}, {haproxy, l}, {drover, l}}
 var rows = []row{
 	{"plain", 2.5, all(plain)},
 	{"TLS", 2.0, all(secure)},
-	{"HTTP/2", 2.5, all(http2)},
+	{"HTTP/2", 2.5, []entry{{nginx, http2}, {haproxy, http2}, {bare, http2}, {drover, http2}}},
 	{"100 KB", 1.3, all(large)},
 	{"cache hit", 1.0, []entry{{nginx, plain}, {bare, plain}, {drover, cached}}},
 	{"10,000 sites", 1.1, []entry{{drover, plain}, {droverSites, plain}}},

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -97,12 +98,12 @@ func droverConfig(sites int) string {
 	return b.String()
 }
 
-// bare is the floor of any proxy that is built on net/http: a handler that only writes the server's response, with
-// Drover's timeouts and hardly any garbage collection.
-var bare = way{name: "bare net/http", command: []string{"env", "GOGC=1600", "$SELF", "bare", "$ADDRESS:80"}}
+// bare shows what net/http alone costs: its handler only writes a copy of the server's response. It has Drover's
+// timeouts, and collects garbage as often.
+var bare = way{name: "bare net/http", command: []string{"env", "GOGC=400", "$SELF", "bare", "$ADDRESS", "$DIR/site.pem"}}
 
 func TestMain(m *testing.M) {
-	if len(os.Args) != 3 || os.Args[1] != "bare" {
+	if len(os.Args) != 4 || os.Args[1] != "bare" {
 		os.Exit(m.Run())
 	}
 	body := bytes.Repeat([]byte("x"), plain.size)
@@ -111,11 +112,14 @@ func TestMain(m *testing.M) {
 		"Server": {"nginx"}, "Date": date, "Content-Type": {"text/css"}, "Content-Length": {fmt.Sprint(len(body))},
 		"Last-Modified": date, "Etag": {`"6b2fa1c0-400"`}, "Expires": date, "Cache-Control": {"max-age=3600"}, "Accept-Ranges": {"bytes"},
 	}
-	s := http.Server{Addr: os.Args[2], ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 75 * time.Second}
-	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		maps.Copy(w.Header(), header)
 		_, _ = w.Write(body) // h2load counts the failures
 	})
-	fmt.Fprintln(os.Stderr, s.ListenAndServe())
-	os.Exit(1)
+	newServer := func() *http.Server {
+		return &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 75 * time.Second}
+	}
+	secure := must(net.Listen("tcp", os.Args[2]+":443"))
+	go func() { check(newServer().ServeTLS(secure, os.Args[3], os.Args[3])) }()
+	check(newServer().Serve(must(net.Listen("tcp", os.Args[2]+":80"))))
 }
