@@ -108,7 +108,12 @@ func (s *site) Connections(yield func(lvs.Connection) bool) error {
 		for ; c.repeats > 0 && time.Since(c.last) >= time.Second; c.repeats-- {
 			c.last = c.last.Add(time.Second)
 		}
-		if c.Expires = lvs.DefaultTCPTimeouts[c.State] - time.Since(c.last); c.Expires > 0 && !yield(c.Connection) {
+		c.Expires = lvs.DefaultTCPTimeouts[c.State] - time.Since(c.last)
+		listed := c.Connection
+		if s.IPVS { // as in /proc/net/ip_vs_conn
+			listed.Forwarding, listed.Expires = 0, c.Expires.Truncate(time.Second)
+		}
+		if c.Expires > 0 && !yield(listed) {
 			break
 		}
 	}

@@ -118,10 +118,7 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 	seen, left := firstSYNs{}, sampleSize
 	err := source.Connections(func(c lvs.Connection) bool {
 		left--
-		s := byPath[pathOf(c.Protocol, c.Virtual, c.Destination, c.Forwarding)]
-		if s == nil {
-			s = byPath[pathOf(c.Protocol, netip.AddrPortFrom(c.Virtual.Addr(), 0), c.Destination, c.Forwarding)]
-		}
+		s := f.serverOf(&c, byPath)
 		if s != nil && c.Template {
 			s.persistent = c.Client.Addr()
 		}
@@ -138,7 +135,9 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		switch c.State {
 		case lvs.StateSynRecv, lvs.StateSynAck:
 			id := [2]netip.AddrPort{c.Client, c.Virtual}
-			seen[id] = cmp.Or(before[id], last)
+			if seen[id] = cmp.Or(before[id], last); f.IPVS && last.Sub(seen[id]) < time.Second {
+				last = seen[id] // ip_vs lists whole seconds, so this need not be another SYN
+			}
 			group.halfOpen = append(group.halfOpen, handshake{client, seen[id], last})
 		case lvs.StateEstablished, lvs.StateFinWait, lvs.StateTimeWait, lvs.StateCloseWait, lvs.StateLastAck:
 			if group.servedAt = later(group.servedAt, last); group != &s.local { // a local one may be a health check
@@ -148,6 +147,22 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		return left > 0
 	})
 	return seen, err
+}
+
+// serverOf returns the server of a connection, or nil. ip_vs does not list a connection's forwarding method.
+func (f *Facts) serverOf(c *lvs.Connection, byPath map[path]*server) *server {
+	methods := []lvs.Forwarding{c.Forwarding}
+	if f.IPVS {
+		methods = []lvs.Forwarding{lvs.Masquerade, lvs.DirectRoute, lvs.Tunnel}
+	}
+	for _, vip := range []netip.AddrPort{c.Virtual, netip.AddrPortFrom(c.Virtual.Addr(), 0)} {
+		for _, method := range methods {
+			if s := byPath[pathOf(c.Protocol, vip, c.Destination, method)]; s != nil {
+				return s
+			}
+		}
+	}
+	return nil
 }
 
 func later(a, b time.Time) time.Time {
