@@ -117,7 +117,7 @@ var layers = []layer{
 	}},
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},
-	{"agent/realserver", agentPart("sys/namespace", "lvs", "datapath/pins")},
+	{"agent/realserver", agentPart("sys/namespace", "lvs", "lvs/firewall", "datapath/pins")},
 	{"agent/checkup", agentPart("daemon/status", "daemon/problem", "doctor", "agent/realserver")},
 	{"agent/filesync", agentPart("net/remote")},
 	{"agent/mariadb", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/remote")},

@@ -39,7 +39,7 @@ func examineMachine(ctx context.Context, f *doctorFlags) (*examine.Report, error
 		err = examine.Director(ctx, r, examine.Options{File: file, ID: f.id})
 	}
 	if r.Finish(); err == nil && len(r.Roles) == 0 && !r.Wrong() {
-		err = f.nothingFound(ipvs.Loaded())
+		err = f.nothingFound(ipvs.Loaded(), r.NotExamined)
 	}
 	if err != nil {
 		return nil, &exitError{doctorNotExamined, err}
@@ -93,8 +93,8 @@ func (f *doctorFlags) needsRoot() error {
 }
 
 // nothingFound explains why the machine looks like neither a director nor a real server. loaded says whether the
-// kernel has ip_vs.
-func (f *doctorFlags) nothingFound(loaded bool) error {
+// kernel has ip_vs, and skipped lists what the doctor has left out.
+func (f *doctorFlags) nothingFound(loaded bool, skipped []examine.Note) error {
 	english := `/proc/net/ip_vs is missing, so the ip_vs module is not loaded. ipvsadm and
   keepalived need it, and "modprobe ip_vs" loads it. Drover does not need it.`
 	chinese := `没有 /proc/net/ip_vs，说明 ip_vs 模块未加载。ipvsadm 和 keepalived 需要它，
@@ -104,6 +104,9 @@ func (f *doctorFlags) nothingFound(loaded bool) error {
   has no service. Start keepalived, or add one with ipvsadm.`
 		chinese = `/proc/net/ip_vs 是空的：模块已加载，但当前网络命名空间里没有服务。
   请启动 keepalived，或用 ipvsadm 添加服务。`
+	}
+	if len(skipped) > 0 {
+		english, chinese = "Left out: "+skipped[0].Text+".", "已跳过："+skipped[0].Chinese+"。"
 	}
 	if f.chinese {
 		return errors.New("未做任何检查：本机没有服务，没有调度器进程，也没有 VIP。\n  " + chinese +

@@ -31,17 +31,21 @@ func Loaded() bool {
 // Services returns all services with their real servers and counters. It returns ErrNotLoaded without the module, and
 // an error that matches fs.ErrPermission without CAP_NET_ADMIN.
 func Services() ([]lvs.ServiceState, error) {
+	return withClient(func(client netlinkipvs.Client) ([]lvs.ServiceState, error) { return readServices(client) })
+}
+
+func withClient[T any](read func(netlinkipvs.Client) (T, error)) (none T, _ error) {
 	if !Loaded() { // asking for the netlink family would load it
-		return nil, ErrNotLoaded
+		return none, ErrNotLoaded
 	}
 	client, err := netlinkipvs.New()
 	if err != nil {
-		return nil, fmt.Errorf("connect to ip_vs: %w", err)
+		return none, fmt.Errorf("connect to ip_vs: %w", err)
 	}
 	if closer, ok := client.(io.Closer); ok {
 		defer closer.Close()
 	}
-	return readServices(client)
+	return read(client)
 }
 
 // A lister is the part of the library's client that lists the table. It reports an empty list as fs.ErrNotExist.

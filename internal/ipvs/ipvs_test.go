@@ -101,3 +101,10 @@ func TestReadServices(t *testing.T) {
 		t.Errorf("without root: got %v", err)
 	}
 }
+
+func TestParseFTPPorts(t *testing.T) {
+	const table = "prot port    usecnt name\nTCP  21      0      ftp              \nTCP  2121    3      ftp              \n"
+	if diff := cmp.Diff([]uint16{21, 2121}, parseFTPPorts(table)); diff != "" {
+		t.Errorf("ports (-want +got):\n%s", diff)
+	}
+}

@@ -52,7 +52,7 @@ func Examine(r *examine.Report, o Options) error {
 	}
 	var leaks []realserver.Leak
 	if c.Mode != NAT && !c.onDirector() { // a director has to answer ARP
-		if leaks, err = realserver.Leaks(c.addresses()); err != nil {
+		if leaks, err = new(realserver.LeakFinder).Leaks(c.addresses()); err != nil {
 			return err
 		}
 	}
@@ -92,7 +92,7 @@ func (c *checkup) complete() {
 	c.guessed = len(c.VIPs) == 0
 	for _, d := range c.facts.devices {
 		for _, p := range d.addresses {
-			if c.guessed && c.Guess && d.hides() && !slices.Contains(c.addresses(), p.Addr()) {
+			if c.guessed && c.Guess && d.hides() && !d.forKubernetes() && !slices.Contains(c.addresses(), p.Addr()) {
 				c.VIPs = append(c.VIPs, netip.AddrPortFrom(p.Addr(), 0))
 			}
 			if d.tunnel && slices.Contains(c.addresses(), p.Addr()) {

@@ -3,6 +3,7 @@
 package checkup
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/netip"
@@ -12,6 +13,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/doctor/examine"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
@@ -26,6 +28,7 @@ type facts struct {
 
 type device struct {
 	name      string
+	kind      string // as "ip link" names it
 	up        bool
 	loopback  bool
 	noARP     bool
@@ -41,6 +44,16 @@ type defaultRoute struct {
 
 // hides reports whether the device is one on which real servers keep a VIP.
 func (d *device) hides() bool { return d.loopback || d.noARP }
+
+// forKubernetes reports whether the device has the addresses of a cluster's Services, or of a node's DNS cache.
+func (d *device) forKubernetes() bool {
+	return slices.Contains(examine.KubernetesDevices, d.name) || d.name == "nodelocaldns"
+}
+
+// unpacks reports whether a tunnel device can take a VIP's packets out of their tunnel.
+func (d *device) unpacks(vip netip.Addr) bool {
+	return d.tunnel && d.up && (d.kind != "ipip" || vip.Is4()) && (d.name != "sit0" || vip.Is6())
+}
 
 func (d *device) has(addr netip.Addr) bool {
 	return slices.ContainsFunc(d.addresses, func(p netip.Prefix) bool { return p.Addr() == addr })
@@ -61,7 +74,7 @@ func readFacts() (*facts, error) {
 	for _, l := range links {
 		a := l.Attrs()
 		d := device{
-			name: a.Name, up: a.Flags&net.FlagUp != 0, loopback: a.RawFlags&unix.IFF_LOOPBACK != 0, noARP: a.RawFlags&unix.IFF_NOARP != 0,
+			name: a.Name, kind: l.Type(), up: a.Flags&net.FlagUp != 0, loopback: a.RawFlags&unix.IFF_LOOPBACK != 0, noARP: a.RawFlags&unix.IFF_NOARP != 0,
 			tunnel: slices.Contains(tunnelKinds, l.Type()), rpFilter: rpFilterOf(a.Name),
 		}
 		if d.noARP && !d.tunnel && l.Type() != "dummy" { // a VPN's address is no VIP
@@ -96,10 +109,7 @@ func readDefaultRoutes() (all []defaultRoute, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("list routes: %w", err)
 		}
-		for _, r := range routes {
-			if r.Type != unix.RTN_UNICAST || r.Dst != nil && slices.Max(r.Dst.Mask) != 0 {
-				continue
-			}
+		for _, r := range defaultsInForce(routes) {
 			gateways := []net.IP{r.Gw}
 			for _, hop := range r.MultiPath {
 				gateways = append(gateways, hop.Gw)
@@ -111,4 +121,21 @@ func readDefaultRoutes() (all []defaultRoute, err error) {
 		}
 	}
 	return all, nil
+}
+
+// defaultsInForce returns the default routes that the kernel prefers in each table: those with the lowest metric. Routes
+// for half of all addresses, with which VPNs override a default route, go first.
+func defaultsInForce(routes []netlink.Route) []netlink.Route {
+	length := func(r netlink.Route) (bits int) {
+		if r.Dst != nil {
+			bits, _ = r.Dst.Mask.Size()
+		}
+		return bits
+	}
+	defaults := slices.DeleteFunc(routes, func(r netlink.Route) bool { return r.Type != unix.RTN_UNICAST || length(r) > 1 })
+	return slices.DeleteFunc(slices.Clone(defaults), func(r netlink.Route) bool {
+		return slices.ContainsFunc(defaults, func(o netlink.Route) bool {
+			return o.Table == r.Table && cmp.Or(length(r)-length(o), cmp.Compare(o.Priority, r.Priority)) < 0
+		})
+	})
 }

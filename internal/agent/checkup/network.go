@@ -18,19 +18,22 @@ func (c *checkup) tunnel() {
 	if c.unpacks {
 		return
 	}
-	tunnels := slices.DeleteFunc(slices.Clone(c.facts.devices), func(d device) bool { return !d.tunnel || !d.up })
-	if len(tunnels) == 0 {
+	vips := c.addresses()
+	ends := func(vip netip.Addr) []device {
+		return slices.DeleteFunc(slices.Clone(c.facts.devices), func(d device) bool { return !d.unpacks(vip) })
+	}
+	if slices.ContainsFunc(vips, func(vip netip.Addr) bool { return len(ends(vip)) == 0 }) {
 		command := "drover realserver up --tunnel kernel"
-		for _, vip := range c.addresses() {
+		for _, vip := range vips {
 			command += " --vip " + vip.String()
 		}
 		c.report.Add(problem.TunnelMissing, status.Values{"command": command})
 	}
-	vips := c.addresses()
 	at := slices.IndexFunc(vips, netip.Addr.Is4)
 	if at < 0 { // IPv6 has no such filter
 		return
 	}
+	tunnels := ends(vips[at])
 	if own := slices.DeleteFunc(slices.Clone(tunnels), func(d device) bool { return !slices.ContainsFunc(vips, d.has) }); len(own) > 0 {
 		tunnels = own // the others may serve something else
 	}

@@ -1,14 +1,18 @@
 package realserver
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync"
+	"time"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
@@ -27,13 +31,55 @@ func sentences(leaks []Leak) (all []string) {
 	return all
 }
 
+// A LeakFinder finds leaks. It keeps the firewall's ARP rules for a while, because reading them runs a program. The zero
+// value is ready to use, also concurrently.
+type LeakFinder struct {
+	mu    sync.Mutex // protects the fields below
+	rules firewall.ARPRules
+	read  time.Time
+}
+
 // Leaks returns the ways in which this machine exposes any of the VIPs by ARP, whether or not Drover set them up.
-func Leaks(vips []netip.Addr) ([]Leak, error) {
+func (f *LeakFinder) Leaks(vips []netip.Addr) ([]Leak, error) {
+	found, err := leaksDespite(nil, vips)
+	if err != nil || len(found) == 0 {
+		return found, err
+	}
+	if rules := f.arpRules(); len(rules) > 0 {
+		return leaksDespite(rules, vips)
+	}
+	return found, nil
+}
+
+func (f *LeakFinder) arpRules() firewall.ARPRules {
+	const keep, timeout = 15 * time.Second, 3 * time.Second
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if time.Since(f.read) > keep {
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
+		defer cancel()
+		if rules := firewall.ReadARP(ctx); ctx.Err() == nil { // a busy machine keeps the last ones
+			f.rules = rules
+		}
+		f.read = time.Now()
+	}
+	return f.rules
+}
+
+func leaksDespite(rules firewall.ARPRules, vips []netip.Addr) ([]Leak, error) {
 	hidden, exposed, err := locate(vips, nil)
 	if err != nil {
 		return nil, err
 	}
-	leaks, err := arpProblems(hidden)
+	exposed = slices.DeleteFunc(exposed, func(l Leak) bool {
+		vip := netip.MustParseAddr(l.VIPs) // locate names one
+		filtered, _ := rules.Hide(vip, l.Interfaces)
+		if filtered && !slices.Contains(hidden, vip) { // requests may still give it away
+			hidden = append(hidden, vip)
+		}
+		return filtered
+	})
+	leaks, err := arpProblems(hidden, rules)
 	return append(exposed, leaks...), err
 }
 

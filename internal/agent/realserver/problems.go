@@ -13,6 +13,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
@@ -27,7 +28,7 @@ func Problems(recordPath string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	leaks, err := arpProblems(vips)
+	leaks, err := arpProblems(vips, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -51,20 +52,25 @@ var arpLeaks = []struct {
 	{"arp_announce", []int{2}, "this server's ARP requests can announce %s on %s, so clients can bypass the director"},
 }
 
-func arpProblems(vips []netip.Addr) ([]Leak, error) {
-	var exposed []string
-	var found []Leak
+// unfiltered returns the IPv4 VIPs that the rules let a device give away: in its answers, or else in its requests.
+func unfiltered(vips []netip.Addr, rules firewall.ARPRules, device string, inAnswers bool) (exposed []string) {
 	for _, vip := range vips {
-		if vip.Is4() {
+		if answers, requests := rules.Hide(vip, device); vip.Is4() && !requests && (!inAnswers || !answers) {
 			exposed = append(exposed, vip.String())
 		}
 	}
+	return exposed
+}
+
+func arpProblems(vips []netip.Addr, rules firewall.ARPRules) ([]Leak, error) {
+	var found []Leak
 	interfaces, err := arpInterfaces()
-	if err != nil || len(exposed) == 0 {
+	if err != nil || !slices.ContainsFunc(vips, netip.Addr.Is4) {
 		return nil, err
 	}
 	for _, leak := range arpLeaks {
-		var where []string
+		var where, exposed []string
+		answers := leak.sysctl == "arp_ignore"
 		fix := fmt.Sprintf("sysctl -w net.ipv4.conf.all.%s=%d", leak.sysctl, leak.safe[0])
 		all, err := interfaceSysctl("all", leak.sysctl)
 		if err != nil {
@@ -77,16 +83,18 @@ func arpProblems(vips []netip.Addr) ([]Leak, error) {
 			} else if err != nil {
 				return nil, err
 			}
-			if slices.Contains(leak.safe, max(all, own)) {
+			open := unfiltered(vips, rules, name, answers)
+			if len(open) == 0 || slices.Contains(leak.safe, max(all, own)) {
 				continue
 			}
+			exposed = append(exposed, slices.DeleteFunc(open, func(vip string) bool { return slices.Contains(exposed, vip) })...)
 			where = append(where, name)
 			if own > leak.safe[0] { // it would win over "all"
 				fix += fmt.Sprintf(" net/ipv4/conf/%s/%s=%d", name, leak.sysctl, leak.safe[0])
 			}
 		}
 		if len(where) > 0 {
-			l := Leak{VIPs: strings.Join(exposed, ", "), Interfaces: strings.Join(where, ", "), Answers: leak.sysctl == "arp_ignore", Fix: fix}
+			l := Leak{VIPs: strings.Join(exposed, ", "), Interfaces: strings.Join(where, ", "), Answers: answers, Fix: fix}
 			l.what = fmt.Sprintf(leak.effect, l.VIPs, l.Interfaces)
 			found = append(found, l)
 		}

@@ -51,8 +51,8 @@ func ownVIPs(s daemon.Snapshot) []netip.Addr {
 	return nil
 }
 
-func (r *draft) addLeaks(vips []netip.Addr) {
-	leaks, err := realserver.Leaks(vips)
+func (r *draft) addLeaks(finder *realserver.LeakFinder, vips []netip.Addr) {
+	leaks, err := finder.Leaks(vips)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		r.failed("directors", "read the ARP settings: "+err.Error())
 	}

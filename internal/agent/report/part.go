@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/order"
+	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/control"
@@ -28,6 +29,7 @@ type part struct {
 	meter meter
 	disks disks
 	drain drain
+	leaks realserver.LeakFinder
 
 	proxies atomic.Pointer[[]*proxy.Summary]
 
@@ -114,7 +116,7 @@ func (p *part) handler(life context.Context, name string) http.Handler {
 func (p *part) report(name string, vips []netip.Addr) *wire.Report {
 	r := &draft{ID: p.id, Name: name}
 	s := p.host.Snapshot()
-	r.addLeaks(append(vips, ownVIPs(s)...))
+	r.addLeaks(&p.leaks, append(vips, ownVIPs(s)...))
 	r.addUsage(p.meter.read())
 	r.addAgent(time.Now(), s)
 	m := p.machine(s)

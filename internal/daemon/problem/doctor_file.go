@@ -4,15 +4,16 @@ import "github.com/drover-lvs/drover/internal/daemon/status"
 
 // The codes of what "drover doctor" finds in a director's file, checks and host.
 const (
-	DaemonStopped status.Code = "daemon_stopped"
-	CheckWrong    status.Code = "check_wrong"
-	NoServer      status.Code = "no_server"
-	ForwardingOff status.Code = "forwarding_off"
-	CheckFails    status.Code = "check_fails"
-	NotInTable    status.Code = "not_in_table"
-	FileError     status.Code = "file_error"
-	FileRemark    status.Code = "file_remark"
-	Incomplete    status.Code = "examination_incomplete"
+	DaemonStopped    status.Code = "daemon_stopped"
+	CheckWrong       status.Code = "check_wrong"
+	NoServer         status.Code = "no_server"
+	ForwardingOff    status.Code = "forwarding_off"
+	FTPHelperMissing status.Code = "ftp_helper_missing"
+	CheckFails       status.Code = "check_fails"
+	NotInTable       status.Code = "not_in_table"
+	FileError        status.Code = "file_error"
+	FileRemark       status.Code = "file_remark"
+	Incomplete       status.Code = "examination_incomplete"
 )
 
 var _ = extend(ServiceDown, []Kind{
@@ -35,6 +36,11 @@ var _ = extend(ServiceDown, []Kind{
 		ForwardingOff, status.Critical, Here,
 		Text{"$machine does not forward packets", "$setting is 0, so the replies of NAT servers are dropped", `run "$command" on $machine, and add the setting to /etc/sysctl.d`},
 		Text{"$machine 不转发报文", "$setting 为 0，NAT 服务器的响应会被丢弃", `请在 $machine 上运行 "$command"，并把该设置写入 /etc/sysctl.d`},
+	},
+	{
+		FTPHelperMissing, status.Warning, Here,
+		Text{"Passive FTP transfers through $service fail", "with NAT, ip_vs needs the module ip_vs_ftp for them", `run "$command" on $machine, and add the module to /etc/modules-load.d`},
+		Text{"经 $service 的被动模式 FTP 传输会失败", "NAT 模式下 ip_vs 需要 ip_vs_ftp 模块", `请在 $machine 上运行 "$command"，并把该模块写入 /etc/modules-load.d`},
 	},
 })
 
@@ -67,10 +73,11 @@ var _ = extend(ServerDown, []Kind{
 })
 
 var _ = withEvidence(map[status.Code]Evidence{
-	DaemonStopped: {"neither keepalived nor a Drover director runs in this network namespace", "当前网络命名空间里既没有 keepalived，也没有 Drover 调度器进程"},
-	CheckWrong:    {"$server: $reason", "$server：$reason"},
-	NoServer:      {"the table lists $count servers for it", "转发表中它有 $count 台服务器"},
-	ForwardingOff: {"$service forwards by NAT", "$service 使用 NAT 转发"},
-	CheckFails:    {"its $check from this host has just failed", "从本机发起的 $check 刚刚失败"},
-	NotInTable:    {"ip_vs does not list it, or lists it with weight 0", "ip_vs 中没有它，或者它的权重为 0"},
+	DaemonStopped:    {"neither keepalived nor a Drover director runs in this network namespace", "当前网络命名空间里既没有 keepalived，也没有 Drover 调度器进程"},
+	CheckWrong:       {"$server: $reason", "$server：$reason"},
+	NoServer:         {"the table lists $count servers for it", "转发表中它有 $count 台服务器"},
+	ForwardingOff:    {"$service forwards by NAT", "$service 使用 NAT 转发"},
+	FTPHelperMissing: {"/proc/net/ip_vs_app lists no helper for port 21", "/proc/net/ip_vs_app 中没有 21 端口的辅助模块"},
+	CheckFails:       {"its $check from this host has just failed", "从本机发起的 $check 刚刚失败"},
+	NotInTable:       {"ip_vs does not list it, or lists it with weight 0", "ip_vs 中没有它，或者它的权重为 0"},
 })

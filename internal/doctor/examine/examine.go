@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor"
+	"github.com/drover-lvs/drover/internal/ipvs"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -37,8 +38,11 @@ func Director(ctx context.Context, r *Report, o Options) error {
 		return err
 	}
 	s := findSource(ctx, r, &o)
-	if err := s.readFile(r, &o); err != nil || len(r.Roles) == 0 {
+	if err := s.readFile(r, &o); err != nil {
 		return err
+	}
+	if s.leaveOutKubernetes(r, h); len(r.Roles) == 0 {
+		return nil
 	}
 	examineAdverts := func() {}
 	switch {
@@ -148,6 +152,7 @@ func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
 	}
 	if s.IPVS {
 		found.Problems = underIPVS(r, found)
+		examineFTP(r, found.Facts, ipvs.FTPPorts)
 	}
 	r.Findings = append(r.Findings, found.Problems...)
 	for _, line := range found.Unknown {

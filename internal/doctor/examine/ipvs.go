@@ -38,3 +38,18 @@ func underIPVS(r *Report, found *doctor.Report) (problems []status.Problem) {
 	}
 	return problems
 }
+
+// examineFTP reports FTP by NAT on a port for which ip_vs has no helper. helped returns the ports that have one.
+func examineFTP(r *Report, facts *doctor.Facts, helped func() ([]uint16, error)) {
+	servicesOnly := &doctor.Facts{Director: doctor.Director{Services: facts.Services}, Host: facts.Host}
+	for _, p := range doctor.Bypassed(servicesOnly) {
+		if p.Code != problem.NATFTP {
+			continue
+		}
+		if ports, err := helped(); err != nil {
+			r.incomplete(err)
+		} else if !slices.Contains(ports, ftpPort) {
+			r.Add(problem.FTPHelperMissing, status.Values{"service": p.Values["service"], "command": "modprobe ip_vs_ftp"})
+		}
+	}
+}

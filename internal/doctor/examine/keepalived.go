@@ -3,6 +3,7 @@ package examine
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -13,10 +14,11 @@ var defaultFiles = []string{"/etc/keepalived/keepalived.conf", "/usr/local/etc/k
 type keepalived struct {
 	file, id            string
 	vrrpOnly, checkOnly bool
+	others              []string // the files of further daemons
 }
 
 // findKeepalived returns the keepalived of the calling thread's network namespace, or nil.
-func findKeepalived() *keepalived {
+func findKeepalived() (first *keepalived) {
 	own, err := os.Readlink("/proc/thread-self/ns/net")
 	if err != nil {
 		return nil
@@ -33,9 +35,37 @@ func findKeepalived() *keepalived {
 		}
 		k := parseKeepalived(strings.Split(string(line), "\x00")[1:])
 		k.file = locate(process, k.file)
-		return k
+		first = first.join(k)
 	}
-	return nil
+	return first
+}
+
+// join adds another process to the first one, which may be nil. One file may be run by a process for VRRP and one for
+// the checks.
+func (k *keepalived) join(other *keepalived) *keepalived {
+	switch {
+	case k == nil:
+		return other
+	case other.file == k.file:
+		k.vrrpOnly, k.checkOnly = k.vrrpOnly && other.vrrpOnly, k.checkOnly && other.checkOnly
+	case !slices.Contains(k.others, other.file):
+		k.others = append(k.others, other.file)
+	}
+	return k
+}
+
+// startFolders returns the folders in which a process may have started. A daemon has moved to /, but keeps its PWD.
+func startFolders(process string) (folders []string) {
+	if folder, err := os.Readlink(process + "/cwd"); err == nil {
+		folders = append(folders, folder)
+	}
+	environment, _ := os.ReadFile(process + "/environ") // it only adds a candidate
+	for variable := range strings.SplitSeq(string(environment), "\x00") {
+		if folder, found := strings.CutPrefix(variable, "PWD="); found {
+			folders = append(folders, folder)
+		}
+	}
+	return folders
 }
 
 // locate returns the path at which we can read a process's configuration file, which may be in a container.
@@ -43,8 +73,11 @@ func locate(process, file string) string {
 	candidates := []string{file}
 	if file == "" {
 		candidates = defaultFiles
-	} else if folder, err := os.Readlink(process + "/cwd"); err == nil && !filepath.IsAbs(file) {
-		candidates[0] = filepath.Join(folder, file)
+	} else if folders := startFolders(process); len(folders) > 0 && !filepath.IsAbs(file) {
+		candidates = nil
+		for _, folder := range folders {
+			candidates = append(candidates, filepath.Join(folder, file))
+		}
 	}
 	for _, path := range candidates {
 		theirs, err := os.Stat(process + "/root" + path)

@@ -21,6 +21,8 @@ type source struct {
 	doctor.Director
 	table  doctor.Source // nil if nothing forwards
 	daemon *keepalived   // nil if it does not run
+
+	kubernetes bool // it has services in ip_vs too
 }
 
 // Read implements doctor.Source. It reads the table again, because the caller may compare counters.
@@ -31,7 +33,7 @@ func (s *source) Read(ctx context.Context) (*doctor.Director, error) {
 		if err != nil {
 			return nil, err
 		}
-		d.Services = now.Services
+		d.Services = s.own(now.Services)
 	}
 	return &d, nil
 }
@@ -49,7 +51,11 @@ type kernelTable struct{}
 
 func (kernelTable) Read(context.Context) (*doctor.Director, error) {
 	services, err := ipvs.Services()
-	return &doctor.Director{IPVS: true, Services: services}, err
+	d := &doctor.Director{IPVS: true, Services: services}
+	if err == nil {
+		d.Timeouts, err = ipvs.Timeouts()
+	}
+	return d, err
 }
 
 func (kernelTable) Connections(yield func(lvs.Connection) bool) error { return ipvs.Connections(yield) }
@@ -82,6 +88,11 @@ func findSource(ctx context.Context, r *Report, o *Options) *source {
 	}
 	if s.daemon != nil {
 		r.Roles = append(r.Roles, Keepalived)
+		for _, file := range s.daemon.others {
+			if file != o.File {
+				r.Skip("another keepalived runs here: examine it with -f "+file, "本机还运行着另一个 keepalived：请用 -f "+file+" 检查它")
+			}
+		}
 	}
 	return s
 }

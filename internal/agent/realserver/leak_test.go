@@ -1,0 +1,40 @@
+package realserver
+
+import (
+	"fmt"
+	"net/netip"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+func TestLeaksHeedARPRules(t *testing.T) {
+	inNewNamespace(t)
+	run := func(stdin, program string, args ...string) {
+		t.Helper()
+		cmd := exec.Command(program, args...)
+		cmd.Stdin = strings.NewReader(stdin)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v: %s", program, err, out)
+		}
+	}
+	run("link add eth0 up type veth\naddress add 192.0.2.11/24 dev eth0\naddress add 192.0.2.100/32 dev eth0\n", "ip", "-batch", "-")
+	if err := (kernel{}).setSysctl("net/ipv4/conf/all/arp_announce", "0"); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct{ hook, rule, answers string }{
+		{"input", "arp daddr ip 192.0.2.101 drop", "[true]"},
+		{"input", "arp daddr ip 192.0.2.100 drop", "[false]"},
+		{"output", "arp saddr ip 192.0.2.100 arp saddr ip set 192.0.2.11", "[]"},
+	} {
+		run(fmt.Sprintf("table arp t {\nchain on_%s {\ntype filter hook %[1]s priority 0\n%s\n}\n}\n", step.hook, step.rule), "/usr/sbin/nft", "-f", "-")
+		leaks, err := new(LeakFinder).Leaks([]netip.Addr{vip4})
+		var answers []bool
+		for _, l := range leaks {
+			answers = append(answers, l.Answers)
+		}
+		if err != nil || fmt.Sprint(answers) != step.answers {
+			t.Errorf("after %q: got %v and %v, want leaks whose Answers are %s", step.rule, leaks, err, step.answers)
+		}
+	}
+}
