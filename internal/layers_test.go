@@ -52,6 +52,7 @@ var layers = []layer{
 	{"text/units", nil},
 	{"text/glob", nil},
 	{"text/walltime", nil},
+	{"text/shell", nil},
 
 	{"sys/atomicfile", nil},
 	{"sys/sleep", nil},
@@ -249,7 +250,7 @@ func checkImport(importer string, at int, imported string) (fault string) {
 		return ""
 	case below > at:
 		return fmt.Sprintf("%s imports %s, which comes after it in the layers", importer, imported)
-	case slices.Contains([]string{"text/input", "text/units", "text/glob", "text/walltime"}, layers[below].name): // every reader of typed text uses them
+	case slices.Contains([]string{"text/input", "text/units", "text/glob", "text/walltime", "text/shell"}, layers[below].name): // every reader of typed text uses them
 		return ""
 	case !slices.Equal(layers[at].uses, above) && !slices.Contains(layers[at].uses, layers[below].name):
 		return fmt.Sprintf("%s imports %s: layer %s may use only %v of ours", importer, imported, layers[at].name, layers[at].uses)

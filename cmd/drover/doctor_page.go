@@ -180,7 +180,7 @@ func (d *doctorPage) repairs(repairs []examine.Repair) {
 	d.text(bold, d.say("These repairs are safe:", "以下修复是安全的："))
 	for _, r := range repairs {
 		for _, line := range wrapMixed(`"`+r.Command+`"`, screenWidth-2) { // the quotes make it wrap as a command
-			d.labelled(cell{}, 2, cell{text: strings.Trim(line, `"`)})
+			d.err = cmp.Or(d.err, d.p.printf("  %s\n", strings.Trim(line, `"`)))
 		}
 	}
 }

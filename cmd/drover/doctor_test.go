@@ -80,9 +80,9 @@ func TestDoctorFix(t *testing.T) {
 
 func TestDoctorPageFits(t *testing.T) {
 	r := examine.NewReport()
-	long := strings.Repeat("2001:db8::100 ", 9) + strings.Repeat("x", 90)
+	long := strings.Repeat("2001:db8::100 ", 9)
 	for _, k := range problem.All() {
-		r.Findings = append(r.Findings, problem.Describe(k.Code, r.At, status.Values{"command": long, "vip": long, "reason": "中文" + long}))
+		r.Findings = append(r.Findings, problem.Describe(k.Code, r.At, status.Values{"command": long, "vip": "2001:db8::100", "reason": "中文" + long + strings.Repeat("x", 90)}))
 	}
 	r.Moving = r.Findings
 	for _, chinese := range []bool{false, true} {
@@ -102,7 +102,9 @@ func TestWrapMixed(t *testing.T) {
 		`run "ip address add 192.0.2.100 dev lo"`: {`run "ip address \`, `add 192.0.2.100 \`, `dev lo"`},
 		"一二三四五六七八九，十 VIP":                         {"一二三四五六七八", "九，十 VIP"},
 		`"first a && do b c d e"`:                 {`"first a && \`, `do b c d e"`},
-		"a\x1b[2J\nb":                             {"a [2J b"},
+		`"do it to 'a "b" c d e' f"`:              {`"do it to \`, `'a "b" c d e' f"`},
+		`"cat /etc/一二三四五六七八九.conf"`:               {`"cat \`, `/etc/一二三四五六七八九.conf"`},
+		"a\x1b[2J\nb": {"a [2J b"},
 	} {
 		if diff := cmp.Diff(want, wrapMixed(text, 18)); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", text, diff)

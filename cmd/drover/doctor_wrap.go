@@ -1,28 +1,47 @@
 package main
 
 import (
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
 
+const shellLiteral = ` '[^']*'(?:\\''[^']*')*` // a blank, and a word in single quotes
+
+var (
+	literalWord   = regexp.MustCompile(shellLiteral)
+	quotedCommand = regexp.MustCompile(`"(?:` + shellLiteral + `|[^"])*"`)
+)
+
+// A wrapRule says whether a line may end before a byte of a text.
+type wrapRule int
+
+const (
+	inProse   wrapRule = iota
+	inCommand          // only after a blank, and with a backslash
+	unbroken
+)
+
 // wrapMixed wraps English and Chinese text into lines of at most width columns. A quoted command stays on one line if
-// it fits on one. Otherwise its lines end with a backslash, so that it can be pasted into a shell.
+// it fits on one. Otherwise its lines end with a backslash, so that it can be pasted into a shell. For the same reason,
+// a command's word is never split, even if it is too wide.
 func wrapMixed(text string, width int) (lines []string) {
 	text = strings.Join(strings.FieldsFunc(text, func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }), " ")
-	line := ""
-	for _, word := range unbreakables(text, width) {
-		room := width
-		if strings.Count(strings.Join(lines, "")+line+word, `"`)%2 == 1 { // for the backslash
+	rules, line, at := wrapRules(text, width), "", 0
+	for _, word := range unbreakables(text, rules) {
+		begin, room := at, width
+		if at += len(word); rules[at] == inCommand { // for the backslash
 			room -= 2
 		}
 		if line != "" && columnsOf(line+strings.TrimRight(word, " ")) > room {
-			if line = strings.TrimRight(line, " "); strings.Count(strings.Join(lines, "")+line, `"`)%2 == 1 {
+			if line = strings.TrimRight(line, " "); rules[begin] == inCommand {
 				line += ` \`
 			}
 			lines, line = append(lines, line), ""
 		}
-		for line += word; columnsOf(strings.TrimRight(line, " ")) > width; {
+		splittable := rules[begin] == inProse && !strings.Contains(word, `"`)
+		for line += word; splittable && columnsOf(strings.TrimRight(line, " ")) > width; {
 			head := firstColumns(line, width)
 			lines, line = append(lines, head), line[len(head):]
 		}
@@ -33,24 +52,42 @@ func wrapMixed(text string, width int) (lines []string) {
 	return lines
 }
 
+// wrapRules returns the rule for each byte of a text, and for its end.
+func wrapRules(text string, width int) []wrapRule {
+	rules := make([]wrapRule, len(text)+1)
+	mark := func(from, to int, rule wrapRule) {
+		for i := from + 1; i < to; i++ {
+			rules[i] = rule
+		}
+	}
+	for _, at := range quotedCommand.FindAllStringIndex(text, -1) {
+		begin, command := at[0], text[at[0]:at[1]]
+		if columnsOf(command)+2 <= width {
+			mark(begin, at[1], unbroken)
+			continue
+		}
+		mark(begin, at[1], inCommand)
+		for _, word := range literalWord.FindAllStringIndex(command, -1) {
+			mark(begin+word[0]+1, begin+word[1], unbroken)
+		}
+		for part := range strings.SplitAfterSeq(command, "&& ") { // the commands of a list
+			if columnsOf(part)+1 <= width {
+				mark(begin, begin+len(part), unbroken)
+			}
+			begin += len(part)
+		}
+	}
+	return rules
+}
+
 // unbreakables splits a text where a line may end: after a blank, and around a Chinese character, but not before a
 // closing mark or after an opening one.
-func unbreakables(text string, width int) (words []string) {
-	begin, previous, keepUntil := 0, ' ', 0
+func unbreakables(text string, rules []wrapRule) (words []string) {
+	begin, previous := 0, ' '
 	for i, c := range text {
-		wide := columnsOf(string(c)) > 1 || columnsOf(string(previous)) > 1
-		if i > begin && i >= keepUntil && c != ' ' && (previous == ' ' || wide) && !strings.ContainsRune("，。；：、）？！,.;:)", c) && previous != '（' {
+		wide := rules[i] == inProse && (columnsOf(string(c)) > 1 || columnsOf(string(previous)) > 1)
+		if i > begin && rules[i] != unbroken && c != ' ' && (previous == ' ' || wide) && !strings.ContainsRune("，。；：、）？！,.;:)", c) && previous != '（' {
 			words, begin = append(words, text[begin:i]), i
-		}
-		if opens := c == '"' && strings.Count(text[:i], `"`)%2 == 0; opens {
-			if end := strings.IndexByte(text[i+1:], '"'); end >= 0 && columnsOf(text[i:i+end+2])+2 <= width {
-				keepUntil = i + end + 2
-			}
-		}
-		if rest, next := text[i:], strings.HasSuffix(text[:i], "&& "); next && i >= keepUntil { // the next command of a list
-			if end := strings.IndexAny(rest, `&"`); end >= 0 && columnsOf(rest[:end])+4 <= width {
-				keepUntil = i + end + 1
-			}
 		}
 		previous = c
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // checkVIPs finds VIPs that no machine has, and VIPs that a machine has without being their director.
@@ -36,7 +37,7 @@ func (f *Facts) placement(vip netip.Addr, values status.Values) status.Code {
 	state := f.vips[vip]
 	if r := state.router; r != nil && (r.State == "BACKUP" || r.State == "FAULT") && r.Base != 255 && f.Host.announces(vip) != "" {
 		values["instance"], values["state"], values["interface"] = r.Name, r.State, f.Host.announces(vip)
-		values["command"] = fmt.Sprintf("ip address flush dev %s to %s", values["interface"], values["address_line"])
+		values["command"] = fmt.Sprintf("ip address flush dev %s to %s", shell.Quote(values["interface"]), values["address_line"])
 		return problem.VIPOnBackup
 	}
 	if !state.served || state.configured || f.Host.Holds(vip) || f.Host.routes[vip].local {
@@ -44,7 +45,7 @@ func (f *Facts) placement(vip netip.Addr, values status.Values) status.Code {
 	}
 	owners, probed := f.owners[vip]
 	values["interface"] = cmp.Or(f.Host.networkOf(vip).Interface, f.Host.routes[vip].device, "lo")
-	values["command"] = fmt.Sprintf("ip address add %s dev %s", values["address_line"], values["interface"])
+	values["command"] = fmt.Sprintf("ip address add %s dev %s", values["address_line"], shell.Quote(values["interface"]))
 	switch {
 	case len(owners) > 0, state.routed: // another director has it, or a router sends it here
 		return ""

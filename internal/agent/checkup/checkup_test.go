@@ -56,7 +56,7 @@ func TestFindingsAndRepairs(t *testing.T) {
 		{"a guessed VIP is not repaired", func(c *checkup) {
 			c.VIPs, c.Guess, c.facts.devices[0].addresses = nil, true, prefixes("192.0.2.100/24")
 		}, nil, []string{"vip_prefix"}},
-		{"both ARP settings", func(*checkup) {}, []realserver.Leak{{Answers: true, Fix: "sysctl -w a=1"}, {Fix: "sysctl -w b=2"}}, []string{"answers_arp", "sysctl -w a=1 b=2"}},
+		{"both ARP settings", func(*checkup) {}, []realserver.Leak{{Answers: true, Settings: []string{"a=1"}}, {Settings: []string{"b;c=2"}}}, []string{"answers_arp", "sysctl -w a=1 'b;c'=2"}},
 		{"the VIP on eth0", func(*checkup) {}, []realserver.Leak{{Answers: true, Fix: "ip address delete"}}, []string{"answers_arp"}},
 		{"its own address only", func(c *checkup) { c.facts.listeners = listening("192.0.2.11:80") }, nil, []string{"vip_no_listener"}},
 		{"the same without a port", func(c *checkup) { c.VIPs, c.Guess, c.facts.listeners = nil, true, listening("192.0.2.11:80") }, nil, []string{"vip_no_listener"}},

@@ -9,8 +9,10 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // tunnel checks that something unpacks the director's packets, and that the reverse-path filter lets them in.
@@ -50,11 +52,11 @@ func (c *checkup) reversePath(d *device, vip netip.Addr) {
 	if effective := max(d.rpFilter, c.facts.rpFilter); effective == 0 || effective != strict && addressed {
 		return
 	}
-	setting, single := "net/ipv4/conf/"+d.name+"/rp_filter=2", netip.PrefixFrom(vip, 32)
-	commands := []string{"sysctl -w " + setting}
-	c.offer(commands[0], func() error { return setAll([]string{setting}) })
+	settings, single := []string{"net/ipv4/conf/" + d.name + "/rp_filter=2"}, netip.PrefixFrom(vip, 32)
+	commands := []string{realserver.SysctlCommand(settings)}
+	c.offer(commands[0], func() error { return setAll(settings) })
 	if !addressed {
-		commands = append(commands, fmt.Sprintf("ip address add %v dev %s", single, d.name))
+		commands = append(commands, fmt.Sprintf("ip address add %v dev %s", single, shell.Quote(d.name)))
 		c.offer(commands[1], func() error { return changeAddress(netlink.AddrReplace, d.name, single) })
 	}
 	c.report.Add(problem.TunnelRPFilter, status.Values{

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 const hideFromARP = "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2"
@@ -24,16 +25,16 @@ func (c *checkup) arp(leaks []realserver.Leak) {
 	var settings []string
 	var first *realserver.Leak
 	for _, leak := range leaks {
-		if list, isSysctl := strings.CutPrefix(leak.Fix, "sysctl -w "); !isSysctl {
+		if len(leak.Settings) == 0 {
 			c.report.Add(status.AnswersARP, leakValues(&leak, leak.Fix, leak.VIPs+" is on "+leak.Interfaces, leak.VIPs+" 配置在 "+leak.Interfaces+" 上"))
-		} else if settings = append(settings, strings.Fields(list)...); first == nil {
+		} else if settings = append(settings, leak.Settings...); first == nil {
 			first = &leak
 		}
 	}
 	if first == nil {
 		return
 	}
-	code, name, command := status.AnnouncesARP, "arp_announce", "sysctl -w "+strings.Join(settings, " ")
+	code, name, command := status.AnnouncesARP, "arp_announce", realserver.SysctlCommand(settings)
 	if first.Answers {
 		code, name = status.AnswersARP, "arp_ignore"
 	}
@@ -70,7 +71,7 @@ func (c *checkup) address(vip netip.Addr) {
 				continue
 			}
 			if found = true; p != single && d.hides() && c.coversNeighbours(p) {
-				command := fmt.Sprintf("ip address delete %v dev %s && ip address add %v dev %[2]s", p, d.name, single)
+				command := fmt.Sprintf("ip address delete %v dev %s && ip address add %v dev %[2]s", p, shell.Quote(d.name), single)
 				c.report.Add(problem.VIPPrefix, status.Values{
 					"vip": vip.String(), "prefix": p.String(), "network": p.Masked().String(), "interface": d.name, "command": command,
 				})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,13 +15,15 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // A Leak is a way in which neighbours learn a VIP from this machine instead of the director.
 type Leak struct {
 	VIPs, Interfaces string
-	Answers          bool   // it answers ARP requests; otherwise its own requests give the VIP away
-	Fix              string // a command
+	Answers          bool     // it answers ARP requests; otherwise its own requests give the VIP away
+	Fix              string   // a command
+	Settings         []string // the NAME=VALUE pairs that Fix sets, if it is a sysctl command
 	what             string
 }
 
@@ -106,7 +109,7 @@ func locate(vips []netip.Addr, ours []string) (hidden []netip.Addr, exposed []Le
 			case !slices.Contains(vips, ip):
 			case link.Attrs().RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) == 0 && !slices.Contains(ours, name):
 				exposed = append(exposed, Leak{
-					VIPs: ip.String(), Interfaces: name, Answers: true, Fix: fmt.Sprintf("ip address delete %v dev %s", a.IPNet, name),
+					VIPs: ip.String(), Interfaces: name, Answers: true, Fix: fmt.Sprintf("ip address delete %v dev %s", a.IPNet, shell.Quote(name)),
 					what: fmt.Sprintf("%v is on %s too: this machine answers ARP for it, and takes the director's clients away", ip, name),
 				})
 			case !slices.Contains(hidden, ip):
@@ -118,4 +121,14 @@ func locate(vips []netip.Addr, ours []string) (hidden []netip.Addr, exposed []Le
 		exposed = nil
 	}
 	return hidden, exposed, nil
+}
+
+// SysctlCommand returns the shell command that applies settings of the form NAME=VALUE.
+func SysctlCommand(settings []string) string {
+	command := "sysctl -w"
+	for _, setting := range settings {
+		at := strings.LastIndexByte(setting, '=')
+		command += " " + shell.Quote(setting[:at]) + setting[at:]
+	}
+	return command
 }

@@ -71,7 +71,7 @@ func arpProblems(vips []netip.Addr, rules firewall.ARPRules) ([]Leak, error) {
 	for _, leak := range arpLeaks {
 		var where, exposed []string
 		answers := leak.sysctl == "arp_ignore"
-		fix := fmt.Sprintf("sysctl -w net.ipv4.conf.all.%s=%d", leak.sysctl, leak.safe[0])
+		settings := []string{fmt.Sprintf("net.ipv4.conf.all.%s=%d", leak.sysctl, leak.safe[0])}
 		all, err := interfaceSysctl("all", leak.sysctl)
 		if err != nil {
 			return nil, err
@@ -90,11 +90,12 @@ func arpProblems(vips []netip.Addr, rules firewall.ARPRules) ([]Leak, error) {
 			exposed = append(exposed, slices.DeleteFunc(open, func(vip string) bool { return slices.Contains(exposed, vip) })...)
 			where = append(where, name)
 			if own > leak.safe[0] { // it would win over "all"
-				fix += fmt.Sprintf(" net/ipv4/conf/%s/%s=%d", name, leak.sysctl, leak.safe[0])
+				settings = append(settings, fmt.Sprintf("net/ipv4/conf/%s/%s=%d", name, leak.sysctl, leak.safe[0]))
 			}
 		}
 		if len(where) > 0 {
-			l := Leak{VIPs: strings.Join(exposed, ", "), Interfaces: strings.Join(where, ", "), Answers: answers, Fix: fix}
+			l := Leak{VIPs: strings.Join(exposed, ", "), Interfaces: strings.Join(where, ", "), Answers: answers}
+			l.Fix, l.Settings = SysctlCommand(settings), settings
 			l.what = fmt.Sprintf(leak.effect, l.VIPs, l.Interfaces)
 			found = append(found, l)
 		}

@@ -3,11 +3,13 @@ package problem
 import (
 	"cmp"
 	"os"
+	"regexp"
 	"strings"
 	"time"
 	"unicode"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // InChinese is the suffix of a value's Chinese twin: the Chinese templates take "reason_zh" for $reason if it is there.
@@ -24,7 +26,9 @@ func Describe(code status.Code, since time.Time, values status.Values) status.Pr
 	}
 	clean := status.Values{}
 	for name, value := range values {
-		clean[name] = OneLine(value)
+		if clean[name] = OneLine(value); name == "command" {
+			clean[name] = oneLine(value, longestCommand)
+		}
 	}
 	proof := cmp.Or(evidence[code], Evidence{"$evidence", "$evidence"})
 	english := k.English.fill(proof.English, func(name string) string { return clean[name] })
@@ -37,18 +41,38 @@ func Describe(code status.Code, since time.Time, values status.Values) status.Pr
 
 func (t Text) fill(evidence string, value func(name string) string) status.Words {
 	return status.Words{
-		What: os.Expand(t.What, value), Why: os.Expand(t.Why, value), Advice: os.Expand(t.Advice, value), Evidence: os.Expand(evidence, value),
+		What: os.Expand(t.What, value), Why: os.Expand(t.Why, value), Advice: expandAdvice(t.Advice, value), Evidence: os.Expand(evidence, value),
 	}
 }
 
-// longestValue is the length in bytes at which OneLine truncates a text.
-const longestValue = 400
+// spelledOut matches a command that a template spells out. The producer of a $command quotes its words itself.
+var spelledOut = regexp.MustCompile(`"(?:drover|ip) [^"]*"`)
+
+// expandAdvice fills a template, and quotes the values in its commands, so that they can be pasted into a shell.
+func expandAdvice(template string, value func(name string) string) string {
+	var text strings.Builder
+	done := 0
+	for _, at := range spelledOut.FindAllStringIndex(template, -1) {
+		text.WriteString(os.Expand(template[done:at[0]], value))
+		text.WriteString(os.Expand(template[at[0]:at[1]], func(name string) string { return shell.Quote(value(name)) }))
+		done = at[1]
+	}
+	return text.String() + os.Expand(template[done:], value)
+}
+
+// The lengths in bytes at which values are truncated. A command is useless unless it is whole.
+const (
+	longestValue   = 400
+	longestCommand = 16 << 10
+)
 
 // OneLine sanitizes text from another machine for use in a sentence. It truncates the text, and replaces each run of
 // spaces and unprintable characters with one space.
-func OneLine(text string) string {
-	if len(text) > longestValue {
-		text = strings.ToValidUTF8(text[:longestValue], "") + "..."
+func OneLine(text string) string { return oneLine(text, longestValue) }
+
+func oneLine(text string, longest int) string {
+	if len(text) > longest {
+		text = strings.ToValidUTF8(text[:longest], "") + "..."
 	}
 	return strings.Join(strings.FieldsFunc(text, func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }), " ")
 }

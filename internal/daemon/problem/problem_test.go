@@ -4,6 +4,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -67,5 +68,17 @@ func TestDescribe(t *testing.T) {
 	}
 	if got := Describe("later", time.Time{}, nil); got.What != "later" || got.Level != status.Warning {
 		t.Errorf("an unknown code: %+v", got)
+	}
+}
+
+func TestCommandsCanBePasted(t *testing.T) {
+	p := Describe(StandsBack, time.Time{}, status.Values{"instance": "Bob's $(web)", "director": "lvs 1"})
+	const command = `"drover failover 'Bob'\''s $(web)' --back"`
+	if p.Advice != "to end that, run "+command+" on lvs 1" || !strings.HasSuffix(p.Chinese.Advice, command) {
+		t.Errorf("got %s and %s", p.Advice, p.Chinese.Advice)
+	}
+	long := "drover realserver up" + strings.Repeat(" --vip 192.0.2.100", 300)
+	if p := Describe(TunnelMissing, time.Time{}, status.Values{"command": long}); p.Command != long {
+		t.Errorf("the command was cut to %d bytes", len(p.Command))
 	}
 }

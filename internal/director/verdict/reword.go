@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // An agent words its faults for an operator who is logged in on its machine. These patterns match those words, which
@@ -55,11 +56,11 @@ func splitPause(values status.Values) {
 	if n == nil {
 		values["reason"], _, _ = strings.Cut(values["reason"], ". To ")
 		set("advice", `to move them to the trash, run "drover files heal %s" on %s`,
-			`如需移入回收站，请在 %[2]s 上运行 "drover files heal %[1]s"`, values["tree"], values["machine"])
+			`如需移入回收站，请在 %[2]s 上运行 "drover files heal %[1]s"`, shell.Quote(values["tree"]), values["machine"])
 		return
 	}
 	values["count"] = n[3]
 	set("reason", "%s of %s files were deleted there", "%[2]s 个文件中有 %[1]s 个被删除", n[1], n[2])
 	set("advice", `on %s, run "drover files heal %s" to bring them back, or "drover files confirm %[2]s" to delete them everywhere`,
-		`请在 %s 上运行 "drover files heal %s" 找回它们，或运行 "drover files confirm %[2]s" 在所有服务器上删除`, values["machine"], values["tree"])
+		`请在 %s 上运行 "drover files heal %s" 找回它们，或运行 "drover files confirm %[2]s" 在所有服务器上删除`, values["machine"], shell.Quote(values["tree"]))
 }

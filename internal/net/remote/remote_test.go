@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 func TestParseAddress(t *testing.T) {
@@ -51,7 +53,7 @@ func TestAuthorizeKeepsOtherLines(t *testing.T) {
 
 func TestQuote(t *testing.T) {
 	words := []string{"plain", "", "it's", "$HOME *", `a\"`, "\xd6\n"}
-	got, err := exec.Command("sh", "-c", "printf '%s|' "+Quote(words...)).Output()
+	got, err := exec.Command("sh", "-c", "printf '%s|' "+shell.Quote(words...)).Output()
 	if want := strings.Join(words, "|") + "|"; string(got) != want || err != nil {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}

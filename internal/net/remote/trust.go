@@ -6,15 +6,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // Authorize adds a line to the authorized_keys file at path that lets key run one command, without a terminal or
 // forwarding. The line ends with label, and replaces earlier lines with that label. All other lines stay as they are.
 func Authorize(path, label string, key PublicKey, command []string) (changed bool, err error) {
-	text := Quote(command...)
+	text := shell.Quote(command...)
 	if strings.ContainsFunc(text+label, unicode.IsControl) {
 		return false, fmt.Errorf("%q: authorized_keys can't hold a control character", text)
 	}
@@ -78,18 +79,4 @@ func replaceLines(path, lines string, ours func(string) bool) (changed bool, err
 		return false, err
 	}
 	return true, replace(path, []byte(text.String()))
-}
-
-var plainWord = regexp.MustCompile(`^[\w./:@-]+$`)
-
-// Quote joins words into a command line that a POSIX shell splits into the same words.
-func Quote(words ...string) string {
-	quoted := make([]string, len(words))
-	for i, w := range words {
-		quoted[i] = w
-		if !plainWord.MatchString(w) {
-			quoted[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
 }
