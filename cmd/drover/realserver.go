@@ -83,13 +83,14 @@ func addresses(flag string, texts []string) ([]netip.Addr, error) {
 
 func newRealserverUp(env *environment) *cobra.Command {
 	var options realserverOptions
+	var keep bool
 	cmd := &cobra.Command{
 		Use:   "up --vip ADDRESS ...",
 		Short: "Add VIPs without answering ARP, and unpack tunnels",
 		Long: `Add VIPs to the loopback interface, keep this machine from answering ARP for
 them, and unpack the packets that a director sends through tunnels. Run the
 command again to change the settings: VIPs and tunnels that you no longer name
-are removed.
+are removed, unless you add --keep.
 
 Tunnels:
   none    for direct routing, which needs no tunnel (default)
@@ -113,6 +114,11 @@ or is the one given by --clamp-mss=BYTES.`,
 			if cfg.Record, err = realserver.DefaultRecord(); err != nil {
 				return err
 			}
+			if keep {
+				if cfg, err = cfg.Keeping(); err != nil {
+					return err
+				}
+			}
 			warnings, err := realserver.Up(cfg)
 			for _, warning := range warnings {
 				fmt.Fprintf(env.stderr, "drover: warning: %s\n", warning)
@@ -131,6 +137,7 @@ or is the one given by --clamp-mss=BYTES.`,
 	flags.StringSliceVar(&options.sources, "source", nil, "accept tunnels only from the director at `ADDRESS` (default any; xdp only); may be repeated")
 	flags.StringSliceVarP(&options.interfaces, "interface", "i", nil, "`INTERFACE` for tunnels and clients (default as for datapath load); may be repeated")
 	flags.StringVar(&options.clamp, "clamp-mss", "", "lower the MSS in SYN-ACKs to what fits, or to =`BYTES`")
+	flags.BoolVar(&keep, "keep", false, "add to the present VIPs and settings, and remove none")
 	flags.Lookup("clamp-mss").NoOptDefVal = "auto"
 	return cmd
 }

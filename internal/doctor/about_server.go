@@ -2,9 +2,7 @@ package doctor
 
 import (
 	"net/netip"
-	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
@@ -27,10 +25,10 @@ func (f *Facts) aboutServer(code status.Code, s *server, values status.Values) s
 	values["vip"], values["service"], values["port"] = s.vip.Addr().String(), s.vip.String(), strconv.Itoa(int(s.to.Port()))
 	switch code {
 	case problem.ServerLacksVIP, problem.TunnelNoEnd, problem.TunnelSilent:
-		values["command"] = f.realServerCommand(addr)
+		values["command"] = s.realServerCommand()
 	case problem.ServerVIPNetmask:
 		values["source"] = f.sender(r.device, r.source, addr).String()
-		values["command"] = "ip address flush dev lo to " + values["vip"] + "/32 && " + f.realServerCommand(addr)
+		values["command"] = "ip address flush dev lo to " + values["vip"] + "/32 && " + s.realServerCommand()
 	case problem.ServerBehindRouter:
 		values["gateway"], values["machine"] = r.gateway.String(), ""
 	case problem.PortNotTranslated:
@@ -74,26 +72,15 @@ func (f *Facts) gatewayFor(s *server) netip.Addr {
 	return f.sender(r.device, r.source, s.to.Addr())
 }
 
-// realServerCommand returns the command that sets a server up for all its DR and TUN services, because that command
-// removes what it does not name.
-func (f *Facts) realServerCommand(addr netip.Addr) string {
-	words := []string{"drover realserver up"}
-	add := func(flag string) {
-		if !slices.Contains(words, flag) {
-			words = append(words, flag)
-		}
+// realServerCommand returns the command that sets a server up for a service. It needs --keep, because the machine may
+// serve more than the director can tell: under another address, as with IPv4 and IPv6, or for another director.
+func (s *server) realServerCommand() string {
+	command := "drover realserver up --keep --vip " + s.vip.Addr().String()
+	if s.forwarding == lvs.Tunnel {
+		command += " --tunnel xdp"
 	}
-	for _, s := range f.servers {
-		if s.to.Addr() != addr || s.forwarding == lvs.Masquerade {
-			continue
-		}
-		add("--vip " + s.vip.Addr().String())
-		if s.forwarding == lvs.Tunnel {
-			add("--tunnel xdp")
-		}
-		if s.forwarding == lvs.Tunnel && s.dest.TunnelType == lvs.GUE {
-			add("--tunnel-port " + strconv.Itoa(int(s.dest.TunnelPort)))
-		}
+	if s.forwarding == lvs.Tunnel && s.dest.TunnelType == lvs.GUE {
+		command += " --tunnel-port " + strconv.Itoa(int(s.dest.TunnelPort))
 	}
-	return strings.Join(words, " ")
+	return command
 }

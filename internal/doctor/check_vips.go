@@ -66,7 +66,7 @@ func (f *Facts) rival(vip netip.Addr, mac probe.MAC, values status.Values) statu
 				break
 			}
 			f.serverValues(s.to.Addr(), values)
-			values["command"] = f.realServerCommand(s.to.Addr())
+			values["command"] = s.realServerCommand()
 			return problem.ServerAnswersARP
 		}
 	}

@@ -25,7 +25,7 @@ func (c *checkup) tunnel() {
 		return slices.DeleteFunc(slices.Clone(c.facts.devices), func(d device) bool { return !d.unpacks(vip) })
 	}
 	if slices.ContainsFunc(vips, func(vip netip.Addr) bool { return len(ends(vip)) == 0 }) {
-		command := "drover realserver up --tunnel kernel"
+		command := "drover realserver up --keep --tunnel kernel"
 		for _, vip := range vips {
 			command += " --vip " + vip.String()
 		}

@@ -1,6 +1,9 @@
 package realserver
 
-import "errors"
+import (
+	"errors"
+	"slices"
+)
 
 // ErrNoSavedConfig means that this machine is not set up as a real server, or that an older version, which saved no
 // Config, set it up.
@@ -29,4 +32,38 @@ func saveConfig(cfg Config) error {
 	}
 	rec.Config = &cfg
 	return rec.write(cfg.Record)
+}
+
+// Keeping returns c with all that the last Up has set up and c does not name. c.Record must be set.
+func (c Config) Keeping() (Config, error) {
+	rec, err := readRecord(c.Record)
+	if err != nil {
+		return c, err
+	}
+	if rec.Config == nil { // an older version has recorded only its changes
+		return c.over(Config{VIPs: rec.VIPs, Tunnel: rec.Tunnel}), nil
+	}
+	return c.over(*rec.Config), nil
+}
+
+// over adds c's lists to those of old. Its other settings win where they are set.
+func (c Config) over(old Config) Config {
+	if c.Tunnel == "" || c.Tunnel == None {
+		c.Tunnel = old.Tunnel
+	}
+	if !c.ClampMSS {
+		c.ClampMSS, c.MSS = old.ClampMSS, old.MSS
+	}
+	c.VIPs, c.Ports = union(old.VIPs, c.VIPs), union(old.Ports, c.Ports)
+	c.Sources, c.Interfaces = union(old.Sources, c.Sources), union(old.Interfaces, c.Interfaces)
+	return c
+}
+
+func union[T comparable](a, b []T) (all []T) {
+	for _, item := range slices.Concat(a, b) {
+		if !slices.Contains(all, item) {
+			all = append(all, item)
+		}
+	}
+	return all
 }
