@@ -63,6 +63,10 @@ func examineDirector(ctx context.Context, f *doctorFlags) (*examine.Report, erro
 		if o.Snapshot != nil && f.file == "" {
 			if own, err := client.Doctor(ctx); err == nil {
 				return own, nil
+			} else if ctx.Err() != nil { // no time is left to do the work here
+				r.Roles = append(r.Roles, examine.DroverDirector)
+				r.Add(problem.Incomplete, status.Values{"reason": "the director has not answered in time", "reason" + problem.InChinese: "调度器没有及时响应"})
+				return r, nil
 			}
 		}
 	}

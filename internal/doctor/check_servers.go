@@ -146,26 +146,29 @@ func (s *server) looksReal(stuck []handshake) bool {
 // spreadingSchedulers send the connections of one client to different servers.
 var spreadingSchedulers = []string{"rr", "wrr", "lc", "wlc", "sed", "nq", "twos"}
 
-// unproven returns a line for each server that was neither blamed nor shown to work.
-func (f *Facts) unproven() (lines []string) {
-	const most = 10
+// unproven returns a gap for each server that was neither blamed nor shown to work.
+func (f *Facts) unproven() (gaps []Gap) {
 	for _, s := range f.servers {
 		if !s.serving() || !f.remote(s) || f.probedCause(s) != "" || f.inferredCause(s, status.Values{}) != "" || !s.history.servedAt.IsZero() {
 			continue
 		}
-		switch about := fmt.Sprintf("%v of %v: no client has connected, and ", s.to.Addr(), s.vip); {
+		add := func(english, chinese string) {
+			gaps = append(gaps, Gap{
+				English: fmt.Sprintf("%v of %v: no client has connected, and %s", s.to.Addr(), s.vip, english),
+				Chinese: fmt.Sprintf("%v 的服务器 %v：还没有客户端连上，而且%s", s.vip, s.to.Addr(), chinese),
+				Server:  s.to.Addr(),
+			})
+		}
+		switch {
 		case s.probed.at.IsZero() || s.probed.answers == answers{}:
-			lines = append(lines, about+"it was not probed")
+			add("it was not probed", "没有探测它")
 		case !s.passed():
-			lines = append(lines, about+"it does not answer probes")
+			add("it does not answer probes", "它不响应探测")
 		case s.forwarding == lvs.Masquerade && s.probed.forwarded == probe.NotSent:
-			lines = append(lines, about+"no probe can test its gateway")
+			add("no probe can test its gateway", "探测无法验证它的网关")
 		}
 	}
-	if len(lines) > most {
-		lines = append(lines[:most], fmt.Sprintf("and %d more real servers", len(lines)-most))
-	}
-	return lines
+	return gaps
 }
 
 // name returns a server's host name, or else its address.

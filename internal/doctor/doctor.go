@@ -36,13 +36,22 @@ type Options struct {
 // A Report is the result of an examination.
 type Report struct {
 	Problems []status.Problem // the worst first
-	Unknown  []string         // what could not be examined, and why; one line each
+	Unknown  []Gap
 	Facts    *Facts
+}
+
+// A Gap says what could not be examined, and why.
+type Gap struct {
+	English, Chinese string     // one line each
+	Server           netip.Addr // the real server that it concerns, if any
+	Unfinished       bool       // a limit of the doctor is the reason, so a fault may hide there
 }
 
 const (
 	// mostProbed is how many servers, and how many VIPs, Examine probes.
-	mostProbed = 1024
+	mostProbed = 16384
+	// rulesTimeout limits the reading of netfilter's rules, so that a huge firewall leaves time for the probes.
+	rulesTimeout = 4 * time.Second
 	// secondLook is when Examine looks at half-open connections again, to see whether their clients repeat the SYN.
 	secondLook = 2200 * time.Millisecond
 )
@@ -55,13 +64,18 @@ func Examine(ctx context.Context, source Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	r := &Report{Facts: f}
-	note := func(what string, err error) {
+	note := func(english, chinese string, err error) {
 		if err != nil {
-			r.Unknown = append(r.Unknown, fmt.Sprintf("%s: %v", what, err))
+			r.Unknown = append(r.Unknown, Gap{English: english + ": " + err.Error(), Chinese: chinese + "：" + err.Error()})
 		}
 	}
-	f.Firewall, err = firewall.Read(ctx)
-	note("netfilter's rules", err)
+	soon, cancel := context.WithTimeout(ctx, rulesTimeout)
+	defer cancel()
+	if f.Firewall, err = firewall.Read(soon); err != nil && soon.Err() != nil {
+		r.Unknown = append(r.Unknown, Gap{English: "netfilter's rules took too long to read", Chinese: "读取 netfilter 规则超时", Unfinished: true})
+	} else {
+		note("netfilter's rules", "netfilter 规则", err)
+	}
 	if f.IPVS && f.Firewall != nil && f.Marks == nil {
 		f.Marks, _, _ = f.Firewall.Marks(slices.Collect(maps.Keys(f.Host.links))) // without them, marked services are unknown
 	}
@@ -72,21 +86,34 @@ func Examine(ctx context.Context, source Source, o Options) (*Report, error) {
 		s.countReplies(f.At)
 	}
 	seen, err := f.look(source, began, nil)
-	note("the connections", err)
+	note("the connections", "连接表", err)
 	if !o.NoProbes {
 		vips := slices.SortedFunc(maps.Keys(f.vips), netip.Addr.Compare)
-		note("probes", f.probe(ctx, openNetwork, f.servers[:min(len(f.servers), mostProbed)], vips[:min(len(vips), mostProbed)]))
+		note("probes", "探测", f.probe(ctx, openNetwork, f.servers[:min(len(f.servers), mostProbed)], vips[:min(len(vips), mostProbed)]))
+		r.Unknown = append(r.Unknown, beyondLimit(len(f.servers), len(vips))...)
 	}
 	if len(seen) > 0 {
 		_ = sleep.For(ctx, secondLook-time.Since(began)) // we return ctx.Err() below
 	}
 	if f.At = time.Now(); err == nil {
 		_, err = f.look(source, f.At, seen)
-		note("the connections", err)
+		note("the connections", "连接表", err)
 	}
 	f.readIncidents()
 	r.Problems, r.Unknown = f.judge(o.Checks...), append(r.Unknown, f.unproven()...)
 	return r, ctx.Err()
+}
+
+// beyondLimit returns a gap if there are more servers or VIPs than Examine probes.
+func beyondLimit(servers, vips int) []Gap {
+	if max(servers, vips) <= mostProbed {
+		return nil
+	}
+	return []Gap{{
+		English:    fmt.Sprintf("it probes at most %d real servers and as many VIPs, and the services have %d and %d", mostProbed, servers, vips),
+		Chinese:    fmt.Sprintf("真实服务器和 VIP 各最多探测 %d 个，而这些服务分别有 %d 个和 %d 个", mostProbed, servers, vips),
+		Unfinished: true,
+	}}
 }
 
 func readFacts(ctx context.Context, source Source, readHost func() (Host, error)) (*Facts, error) {

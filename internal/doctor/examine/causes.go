@@ -24,6 +24,7 @@ var explanations = []explanation{
 	{"server_vip_netmask", "server_down check_fails", "address"},
 	{"nopreempt_ignored", "file_remark:nopreempt", ""},
 	{"machine_off primary_off", "server_unreachable", "address"},
+	{"server_answers_arp", "server_no_return_route", "vip"}, // the rest of a handshake bypasses the director
 	{"forwarding_off", "nat_gateway", ""},
 	{"daemon_stopped", "vip_not_held", ""},
 }

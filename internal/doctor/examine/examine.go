@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -132,11 +131,25 @@ func (r *Report) incomplete(err error) {
 	r.Add(problem.Incomplete, values)
 }
 
-// inChinese translates the fixed parts of the lines in doctor.Report.Unknown.
-var inChinese = strings.NewReplacer(
-	": no client has connected, and ", "：还没有客户端连上，而且", "it was not probed", "没有探测它", "it does not answer probes", "它不响应探测",
-	"no probe can test its gateway", "探测无法验证它的网关", "netfilter's rules: ", "netfilter 规则：", "the connections: ", "连接表：",
-)
+// addGaps lists what was not examined, with at most ten of the servers. A gap that is due to a limit of the doctor
+// becomes a finding, so that the exit status is not 0.
+func (r *Report) addGaps(gaps []doctor.Gap) {
+	const mostServers = 10
+	servers := 0
+	for _, g := range gaps {
+		if g.Server.IsValid() {
+			servers++
+		}
+		if g.Unfinished {
+			r.Add(problem.Incomplete, status.Values{"reason": g.English, "reason" + problem.InChinese: g.Chinese})
+		} else if !g.Server.IsValid() || servers <= mostServers {
+			r.Skip(g.English, g.Chinese)
+		}
+	}
+	if more := servers - mostServers; more > 0 {
+		r.Skip(fmt.Sprintf("and %d more real servers", more), fmt.Sprintf("还有 %d 台真实服务器", more))
+	}
+}
 
 // examineClients runs the checks of package doctor. It returns their facts, which are empty if they could not run.
 func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
@@ -155,9 +168,7 @@ func (s *source) examineClients(ctx context.Context, r *Report) *doctor.Facts {
 		examineFTP(r, found.Facts, ipvs.FTPPorts)
 	}
 	r.Findings = append(r.Findings, found.Problems...)
-	for _, line := range found.Unknown {
-		r.Skip(line, inChinese.Replace(line))
-	}
+	r.addGaps(found.Unknown)
 	examineRetries(r, s.Pools, found.Unknown)
 	return found.Facts
 }

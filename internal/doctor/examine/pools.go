@@ -5,11 +5,11 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -62,13 +62,13 @@ func examinePools(r *Report, pools []status.VirtualStatus) {
 }
 
 // examineRetries reports the servers that a director still counts as up while it retries their check, if the doctor
-// could not reach them either. The lines of unproven begin with those servers' addresses.
-func examineRetries(r *Report, pools []status.VirtualStatus, unproven []string) {
+// could not reach them either.
+func examineRetries(r *Report, pools []status.VirtualStatus, unproven []doctor.Gap) {
 	for i := range pools {
 		for _, rs := range pools[i].Servers {
 			address := rs.Address.Addr().String()
 			at := slices.IndexFunc(rs.Checks, func(c status.CheckStatus) bool { return c.Up && c.Failures > 0 })
-			if at >= 0 && rs.Alive && slices.ContainsFunc(unproven, func(line string) bool { return strings.HasPrefix(line, address+" of ") }) {
+			if at >= 0 && rs.Alive && slices.ContainsFunc(unproven, func(g doctor.Gap) bool { return g.Server == rs.Address.Addr() }) {
 				r.Add(problem.CheckFails, status.Values{
 					"service": pools[i].Name, "server": rs.Address.String(), "address": address,
 					"reason": rs.Checks[at].Reason, "check": string(rs.Checks[at].Kind),
