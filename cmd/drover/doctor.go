@@ -91,6 +91,7 @@ func (f *doctorFlags) parse(env *environment) error {
 	}
 	f.chinese = strings.HasPrefix(cmp.Or(f.lang, env.getenv("LC_ALL"), env.getenv("LC_MESSAGES"), env.getenv("LANG")), "zh")
 	for _, text := range f.vips {
+		text = strings.TrimSpace(text)
 		vip, err := netip.ParseAddrPort(text)
 		if addr, errAddr := netip.ParseAddr(text); errAddr == nil {
 			vip, err = netip.AddrPortFrom(addr, 0), nil
@@ -102,8 +103,13 @@ func (f *doctorFlags) parse(env *environment) error {
 	}
 	if f.gateway != "" {
 		var err error
-		if f.server.Gateway, err = netip.ParseAddr(f.gateway); err != nil {
-			return usageError("--gateway %q: expected an IP address", f.gateway)
+		f.server.Gateway, err = netip.ParseAddr(f.gateway)
+		a := f.server.Gateway
+		if err != nil || a.Zone() != "" || !a.IsGlobalUnicast() && !a.IsLinkLocalUnicast() {
+			return usageError("--gateway %q: expected a unicast IP address, without a zone", f.gateway)
+		}
+		if !slices.ContainsFunc(f.server.VIPs, func(vip netip.AddrPort) bool { return vip.Addr().Is4() == a.Is4() }) {
+			return usageError("--gateway %q: expected the IP version of a --vip", f.gateway)
 		}
 	}
 	return nil

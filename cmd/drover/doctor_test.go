@@ -16,12 +16,14 @@ import (
 
 func TestDoctorRefusesWrongUsage(t *testing.T) {
 	for line, want := range map[string]string{
-		"--lang fr":             "expected en or zh",
-		"--vip 192.0.2.300":     "expected VIP or VIP:PORT",
-		"--vip 224.0.0.18":      "unicast",
-		"--mode masq":           "expected dr, nat or tun",
-		"--mode nat":            "expected --vip",
-		"--gateway 192.0.2.1":   "expected --mode nat",
+		"--lang fr":           "expected en or zh",
+		"--vip 192.0.2.300":   "expected VIP or VIP:PORT",
+		"--vip 224.0.0.18":    "unicast",
+		"--mode masq":         "expected dr, nat or tun",
+		"--mode nat":          "expected --vip",
+		"--gateway 192.0.2.1": "expected --mode nat",
+		"--vip 192.0.2.1 --mode nat --gateway 2001:db8::1": "IP version",
+		"--vip 192.0.2.1 --mode nat --gateway 0.0.0.0":     "unicast",
 		"--yes":                 "expected --fix",
 		"--fix --json":          "add --yes",
 		"--vip 192.0.2.1:99999": "expected VIP or VIP:PORT",

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"os"
 	"slices"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/doctor/probe"
+	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
@@ -73,7 +73,7 @@ func (h *Host) networkOf(addr netip.Addr) Address {
 // readHost returns the links and the usable addresses of the calling thread's network namespace.
 func readHost() (Host, error) {
 	h := Host{links: map[string]link{}, held: map[netip.Addr]bool{}, routes: map[netip.Addr]route{}}
-	h.Name, _ = os.Hostname() // the texts can do without it
+	h.Name = namespace.Machine()
 	links, err := rtnl.Links()
 	if err != nil {
 		return h, fmt.Errorf("list interfaces: %w", err)

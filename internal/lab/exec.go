@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/sys/namespace"
 )
 
 // Do runs fn on a thread inside a node's network namespace. Sockets that fn makes stay in it;
@@ -56,6 +58,7 @@ func (l *Lab) Start(node string, cmd *exec.Cmd) error {
 		if err := ownSysfs(); err != nil {
 			return err
 		}
+		cmd.Env = append(cmd.Environ(), namespace.NodeVariable+"="+node)
 		return cmd.Start()
 	})
 }

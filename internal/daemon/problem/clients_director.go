@@ -35,8 +35,8 @@ var _ = extend(ServiceDown, []Kind{{
 	Text{"$instance 处于 $state，$interface 上却有 VIP $vip", "它不是 VRRP 添加的，会把客户端从 MASTER 引走", `请在 $director 上运行 "$command"`},
 }, {
 	ServerAnswersARP, status.Critical, AnyDirector,
-	Text{"$server answers ARP for the VIP $vip", "clients can bypass the director", `run "$command" on $machine`},
-	Text{"$server 在应答 VIP $vip 的 ARP", "客户端可能绕过调度器", `请在 $machine 上运行 "$command"`},
+	Text{"$server answers ARP for the VIP $vip", "its ARP settings don't hide the VIP, so clients can bypass the director", `run "$command" on $machine`},
+	Text{"$server 在应答 VIP $vip 的 ARP", "它的 ARP 设置没有隐藏 VIP，客户端可能绕过调度器", `请在 $machine 上运行 "$command"`},
 }, {
 	VIPDuplicate, status.Critical, AnyDirector,
 	Text{"The machine with the MAC $mac has the VIP $vip too", "it is a second MASTER that gets no adverts, or another host with that address", "on that machine, allow VRRP (IP protocol 112), or remove the address"},

@@ -33,8 +33,8 @@ var _ = extend("", []Kind{
 	},
 	{
 		MoveMark, status.Notice, Here,
-		Text{"$service would get no packets", "Drover does not see the firewall's marks", `copy the rules with "drover mark import"`},
-		Text{"$service 将收不到报文", "Drover 看不到防火墙打的标记", `请用 "drover mark import" 导入这些规则`},
+		Text{"$service would get no packets", "Drover does not see the firewall's marks", `copy the rules with "drover mark import" on $machine`},
+		Text{"$service 将收不到报文", "Drover 看不到防火墙打的标记", `请在 $machine 上用 "drover mark import" 导入这些规则`},
 	},
 	{
 		MoveFirewall, status.Notice, Here,
@@ -53,8 +53,8 @@ var _ = extend("", []Kind{
 	},
 	{
 		MoveTune, status.Notice, Here,
-		Text{"Drover does not read net.ipv4.vs.$name", "", `after the move, run "$command"`},
-		Text{"Drover 不读取 net.ipv4.vs.$name", "", `迁移后请运行 "$command"`},
+		Text{"Drover does not read net.ipv4.vs.$name", "", `after the move, run "$command" on $machine`},
+		Text{"Drover 不读取 net.ipv4.vs.$name", "", `迁移后请在 $machine 上运行 "$command"`},
 	},
 	{
 		MoveKeyword, status.Notice, Here,

@@ -53,7 +53,7 @@ var _ = extend(NoMaster, []Kind{
 	},
 	{
 		SettingDiffers, status.Critical, Here,
-		Text{"The directors of $instance ignore each other, so each becomes MASTER", "their $setting differs", `give $machine and $peer the same $setting, and run "$reload" where you changed it`},
+		Text{"The directors of $instance ignore each other, so each becomes MASTER", "their $setting differs", `give $machine and $peer the same $setting, and run "$reload" on each that you changed`},
 		Text{"$instance 的调度器互不认可，各自成为 MASTER", "双方的 $setting 不一致", `请把 $machine 和 $peer 的 $setting 改成一致，并在修改过的机器上运行 "$reload"`},
 	},
 	{

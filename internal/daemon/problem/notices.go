@@ -31,8 +31,8 @@ var _ = extend("", []Kind{
 	},
 	{
 		SyncOff, status.Notice, Here,
-		Text{"There is no connection sync", "a failover breaks open connections", "add connection_sync to the drover block"},
-		Text{"未启用连接同步", "主备切换会中断现有连接", "请在 drover 块中添加 connection_sync"},
+		Text{"There is no connection sync", "a failover breaks open connections", "add connection_sync to the drover block on each director"},
+		Text{"未启用连接同步", "主备切换会中断现有连接", "请在每台调度器的 drover 块中添加 connection_sync"},
 	},
 	{
 		AgentMissing, status.Notice, Here,

@@ -50,7 +50,7 @@ func TestEveryKindHasBothLanguages(t *testing.T) {
 
 func TestAdviceNamesTheMachine(t *testing.T) {
 	command, place := regexp.MustCompile(`\b(run|see) "`), regexp.MustCompile(`\b[Oo]n (\$\{?\w+|each|both|every)`)
-	for _, k := range slices.Concat(critical, warnings, agentWarnings) {
+	for _, k := range All() {
 		if command.MatchString(k.English.Advice) && !place.MatchString(k.English.Advice) {
 			t.Errorf("%s: %q names no machine", k.Code, k.English.Advice)
 		}

@@ -118,7 +118,7 @@ func moveFirewall(r *Report, d *doctor.Director, facts *doctor.Facts) {
 		command := strings.TrimPrefix(f.Reason, "use ")
 		r.move(problem.MoveFirewall, status.Values{
 			"rule": f.Name(), "evidence": f.Text, "command": command,
-			"advice": `if it concerns a VIP, copy it with "` + command + `"`, "advice" + problem.InChinese: `如果它与 VIP 有关，请用 "` + command + `" 导入`,
+			"advice": `if it concerns a VIP, copy it with "` + command + `" on ` + r.Machine, "advice" + problem.InChinese: `如果它与 VIP 有关，请在 ` + r.Machine + ` 上用 "` + command + `" 导入`,
 		})
 	}
 	for _, p := range bypassedByDrover(facts) {

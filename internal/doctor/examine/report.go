@@ -6,13 +6,13 @@ import (
 	"cmp"
 	"maps"
 	"net/netip"
-	"os"
 	"os/exec"
 	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/sys/namespace"
 )
 
 // A Role is a job that the doctor has found a machine to have.
@@ -63,9 +63,8 @@ type Repair struct {
 
 // NewReport returns an empty report about this machine.
 func NewReport() *Report {
-	name, _ := os.Hostname()
 	return &Report{
-		At: time.Now(), Machine: cmp.Or(name, "localhost"), Level: status.OK,
+		At: time.Now(), Machine: cmp.Or(namespace.Machine(), "localhost"), Level: status.OK,
 		Roles: []Role{}, Findings: []status.Problem{}, Moving: []status.Problem{}, NotExamined: []Note{}, Repairs: []Repair{},
 	}
 }

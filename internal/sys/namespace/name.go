@@ -1,6 +1,7 @@
 package namespace
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 )
@@ -43,4 +44,14 @@ func sharedWithInit() bool {
 	}
 	first, err := os.Stat("/proc/1/net/dev")
 	return err == nil && os.SameFile(own, first)
+}
+
+// NodeVariable is the environment variable in which a lab passes a program the name of its node.
+const NodeVariable = "DROVER_LAB_NODE"
+
+// Machine returns the name by which an operator knows this machine, or "". The nodes of a lab share the host's name, so
+// there it returns the node's.
+func Machine() string {
+	host, _ := os.Hostname()
+	return cmp.Or(os.Getenv(NodeVariable), host)
 }
