@@ -25,6 +25,9 @@ func Describe(code status.Code, since time.Time, values status.Values) status.Pr
 		k = Kind{Level: status.Warning, English: bare, Chinese: bare}
 	}
 	clean := status.Values{}
+	if code == ServerDisabled && values["state"] == "" { // only a drain sets it
+		clean["state"], clean["state"+InChinese] = "disabled", "停用"
+	}
 	for name, value := range values {
 		if clean[name] = OneLine(value); name == "command" {
 			clean[name] = oneLine(value, longestCommand)

@@ -11,8 +11,8 @@ var _ = extend("", []Kind{
 	},
 	{
 		ServerDisabled, status.Notice, AnyDirector,
-		Text{"$server is disabled by $by", "$reason", `to end that, run "drover server enable $address" on $director`},
-		Text{"$server 已被 $by 停用", "$reason", `如需恢复，请在 $director 上运行 "drover server enable $address"`},
+		Text{"$server is $state by $by", "$reason", `to end that, run "drover server enable $address" on $director`},
+		Text{"$server 已被 $by $state", "$reason", `如需恢复，请在 $director 上运行 "drover server enable $address"`},
 	},
 	{
 		StandsBack, status.Notice, AnyDirector,

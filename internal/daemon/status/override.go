@@ -14,6 +14,7 @@ import (
 // is cleared or expires.
 type Override struct {
 	Disabled bool      `json:"disabled,omitempty"`
+	Drained  bool      `json:"drained,omitempty"` // a drain has disabled it
 	Weight   *int32    `json:"weight,omitempty"`
 	Reason   string    `json:"reason,omitempty"`
 	By       string    `json:"by,omitempty"` // the user who set it
@@ -31,7 +32,7 @@ func (o Override) Expired(now time.Time) bool { return !o.Until.IsZero() && !now
 
 // Cleared returns the override without its effect. Who set it, when and why is kept.
 func (o Override) Cleared() Override {
-	o.Disabled, o.Weight = false, nil
+	o.Disabled, o.Drained, o.Weight = false, false, nil
 	return o
 }
 
@@ -45,6 +46,14 @@ func (o Override) Text() string {
 		parts = append(parts, fmt.Sprintf("weight %d", *o.Weight))
 	}
 	return strings.Join(parts, ", ")
+}
+
+// LogText is like Text, but says "drained" after a drain.
+func (o Override) LogText() string {
+	if o.Drained {
+		return strings.Replace(o.Text(), "disabled", "drained", 1)
+	}
+	return o.Text()
 }
 
 // ServerID identifies a real server in a virtual server, by the names that keepalived uses for both.

@@ -260,3 +260,25 @@ func TestFlushOnStop(t *testing.T) {
 		s.wants("after the end", "")
 	})
 }
+
+func TestDrainIsRemembered(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, virtual(1, 11, 12))
+		s.run()
+		defer s.end()
+		var was []string
+		for _, step := range []struct{ drain, disabled bool }{{true, true}, {false, false}, {false, true}, {false, false}} {
+			_, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, status.Cause{Drain: step.drain}, func(o status.Override) status.Override {
+				was, o.Disabled = append(was, o.LogText()), step.disabled
+				return o
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if was[1] != "drained" || was[3] != "disabled" {
+			t.Errorf("got %q", was)
+		}
+	})
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
@@ -48,16 +47,14 @@ func (d *Director) override(p *poolState, server int, cause status.Cause, change
 	was := d.overrides[id]
 	is := overrideEntry{change(was.Override), was.unknown}
 	is.By, is.Reason = cause.By, cause.Reason
+	is.Drained = is.Disabled && (cause.Drain || is.Drained)
 	// The new override must win even if the old one came from a director whose clock is ahead.
 	is.At, is.Director = later(d.options.Now(), was.At.Add(1)), ""
 	e := status.Event{Kind: status.KindOverride, VirtualServer: id.VirtualServer, RealServer: id.RealServer, Reason: cause.Reason, By: cause.By, From: cause.From}
-	e.State, e.Message = "SET", fmt.Sprintf("Override of service %s of VS %s: %s", id.RealServer, id.VirtualServer, is.Text())
-	if cause.Drain {
-		e.Message = strings.Replace(e.Message, ": disabled", ": drained", 1)
-	}
+	e.State, e.Message = "SET", fmt.Sprintf("Override of service %s of VS %s: %s", id.RealServer, id.VirtualServer, is.LogText())
 	if is.Empty() {
 		is.unknown, is.Until = nil, time.Time{}
-		e.State, e.Message = "CLEARED", fmt.Sprintf("Override of service %s of VS %s is cleared, it was: %s", id.RealServer, id.VirtualServer, was.Text())
+		e.State, e.Message = "CLEARED", fmt.Sprintf("Override of service %s of VS %s is cleared, it was: %s", id.RealServer, id.VirtualServer, was.LogText())
 	}
 	d.overrides[id] = is
 	p.dirty, d.unsaved = true, true
@@ -78,7 +75,7 @@ func (d *Director) expireOverrides(now time.Time) {
 		d.overrides[id] = overrideEntry{Override: w.Cleared()}
 		d.emit(slog.LevelInfo, status.Event{
 			Kind: status.KindOverride, State: "EXPIRED", VirtualServer: id.VirtualServer, RealServer: id.RealServer, Reason: w.Reason,
-			Message: fmt.Sprintf("Override of service %s of VS %s has expired, it was: %s", id.RealServer, id.VirtualServer, w.Text()),
+			Message: fmt.Sprintf("Override of service %s of VS %s has expired, it was: %s", id.RealServer, id.VirtualServer, w.LogText()),
 		})
 		d.unsaved = true
 		for _, p := range d.pools {

@@ -105,6 +105,9 @@ func (j *judge) server(v *status.VirtualStatus, rs *status.ServerStatus) {
 	case rs.Override != nil && rs.Override.Disabled: // it may well be down during its maintenance
 		values := j.names.values(v, rs)
 		values["by"], values["reason"] = rs.Override.By, rs.Override.Reason
+		if rs.Override.Drained {
+			values["state"], values["state"+problem.InChinese] = "drained", "排空"
+		}
 		j.add(problem.ServerDisabled, rs.Override.At, values)
 	case isDown(rs):
 		values := j.names.values(v, rs)
