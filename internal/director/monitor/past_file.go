@@ -15,7 +15,11 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
-const pastVersion = 1
+const (
+	pastVersion = 1
+	// largestPast limits what load unpacks. A full history has about 100 MB.
+	largestPast = 128 << 20
+)
 
 // A pastFile is the content of a file in the folder of KeepIn, as JSON in gzip.
 type pastFile[T any] struct {
@@ -45,7 +49,7 @@ func load[T any](path string) (none T, err error) {
 	var content pastFile[T]
 	plain, err := gzip.NewReader(f)
 	if err == nil {
-		err = json.NewDecoder(plain).Decode(&content)
+		err = json.NewDecoder(io.LimitReader(plain, largestPast)).Decode(&content)
 	}
 	if err == nil && content.Version != pastVersion {
 		err = fmt.Errorf("version %d: expected %d", content.Version, pastVersion)
