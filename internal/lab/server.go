@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/namespace"
 )
 
 // startLimit is how long a server process may take to start listening.
@@ -78,7 +80,7 @@ func (l *Lab) spawn(node, logFile string, cmd *exec.Cmd) (Process, error) {
 	}
 	defer log.Close()
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.Dir = "/"
+	cmd.Dir, cmd.Env = "/", append(cmd.Environ(), namespace.NodeVariable+"="+node)
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
 	cmd.SysProcAttr.Setsid = true
 	if err := l.Do(node, cmd.Start); err != nil {

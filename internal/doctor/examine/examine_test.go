@@ -180,7 +180,7 @@ func TestRetriesCountWithSilentProbes(t *testing.T) {
 	}
 	r := NewReport()
 	pool := status.VirtualStatus{Servers: []status.ServerStatus{server("192.0.2.1:80", 1), server("192.0.2.12:80", 1), server("192.0.2.13:80", 0)}}
-	examineRetries(r, []status.VirtualStatus{pool}, []string{"192.0.2.12 of 192.0.2.100:80: ...", "192.0.2.13 of 192.0.2.100:80: ..."})
+	examineRetries(r, []status.VirtualStatus{pool}, []doctor.Gap{{Server: netip.MustParseAddr("192.0.2.12")}, {Server: netip.MustParseAddr("192.0.2.13")}})
 	if got := codes(r.Findings, "address"); got != "check_fails 192.0.2.12" {
 		t.Errorf("got %q", got)
 	}
