@@ -80,7 +80,6 @@ func Examine(ctx context.Context, source Source, o Options) (*Report, error) {
 		f.Marks, _, _ = f.Firewall.Marks(slices.Collect(maps.Keys(f.Host.links))) // without them, marked services are unknown
 	}
 	f.derive()
-	f.bypassed = Bypassed(f)
 	began := time.Now()
 	for _, s := range f.servers {
 		s.countReplies(f.At)
@@ -92,6 +91,7 @@ func Examine(ctx context.Context, source Source, o Options) (*Report, error) {
 		note("probes", "探测", f.probe(ctx, openNetwork, f.servers[:min(len(f.servers), mostProbed)], vips[:min(len(vips), mostProbed)]))
 		r.Unknown = append(r.Unknown, beyondLimit(len(f.servers), len(vips))...)
 	}
+	f.bypassed = Bypassed(f) // after the probes, because it is slow with a large firewall
 	if len(seen) > 0 {
 		_ = sleep.For(ctx, secondLook-time.Since(began)) // we return ctx.Err() below
 	}
