@@ -36,7 +36,8 @@ type session struct {
 
 func (c *Console) alive(s *session) bool {
 	now := c.now()
-	return now.Sub(s.Active) < sessionIdle && now.Sub(s.Started) < sessionLife && passwordMark(c.store.user(s.User).Password) == s.password
+	// After the clock was set back, a stored session can be active in the future. It must not last until then.
+	return now.Sub(s.Active).Abs() < sessionIdle && now.Sub(s.Started) < sessionLife && passwordMark(c.store.user(s.User).Password) == s.password
 }
 
 // startSession creates a login session for the user and sets the browser's cookies. It ends the browser's previous session,

@@ -128,3 +128,13 @@ func TestSessionsOutliveTheConsole(t *testing.T) {
 	s.start()
 	wall.reads("unauthorized")
 }
+
+func TestSessionFromTheFuture(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	admin := s.admin()
+	s.stop()
+	s.pass(-24 * time.Hour)
+	s.start()
+	admin.reads("unauthorized")
+}
