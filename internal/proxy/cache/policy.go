@@ -61,7 +61,8 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 		return false
 	}
 	lifetime := statedLifetime(e.header, d, date)
-	e.audience = audienceOf(d, lifetime)
+	static := e.status == http.StatusOK && isStatic(e.header.Get("Content-Type"))
+	e.audience = audienceOf(d, lifetime, static)
 	if r.identity() > e.audience {
 		return false
 	}
@@ -70,7 +71,7 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 			return false
 		}
 		lifetime = r.Actions.Cache.TTL
-		if e.status == http.StatusOK && isStatic(e.header.Get("Content-Type")) {
+		if static {
 			e.audience = max(e.audience, known) // an anonymous visitor got it, and browsers send their cookies with everything
 		}
 	}
@@ -80,12 +81,13 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 
 // audienceOf returns the visitors among whom the server has agreed to share a response. Without a lifetime it has agreed
 // to nothing: /account/x.css may be a visitor's own page, and a date that two visitors' pages share would validate either.
+// A lifetime alone is no consent either, unless the type is static: Apache's ExpiresDefault adds one to every PHP page.
 // RFC 9111 lets must-revalidate share an authorized response too, but many private pages have it.
-func audienceOf(d directives, lifetime time.Duration) identity {
+func audienceOf(d directives, lifetime time.Duration, static bool) identity {
 	switch {
 	case lifetime != 0 && (d.public || d.sharedMaxAge > 0):
 		return authorized
-	case lifetime > 0:
+	case lifetime > 0 && static:
 		return known
 	}
 	return anonymous

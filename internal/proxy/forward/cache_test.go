@@ -74,7 +74,7 @@ func BenchmarkCacheHit(b *testing.B) {
 	r := newRig(b, true)
 	r.config.CacheSize, r.site.Default.Cache = 1<<20, &model.Cache{}
 	r.addServer(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Cache-Control", "max-age=3600")
+		w.Header().Set("Cache-Control", "public, max-age=3600")
 		w.Header().Set("Etag", `"1"`)
 		fmt.Fprint(w, strings.Repeat("x", 1000))
 	})
