@@ -167,3 +167,16 @@ func TestReference(t *testing.T) {
 		}
 	}
 }
+
+func TestPoolsShareACookie(t *testing.T) {
+	const pool = "pool %s {\npersistence_cookie %s\nreal_server 192.0.2.1 80\n}\n"
+	for name, want := range map[string]string{
+		"SRV":   "[f:10: site: the pools a and b overwrite each other's persistence_cookie SRV: give each its own name]",
+		"OTHER": "[]",
+	} {
+		_, findings, err := Parse("f", fmt.Sprintf("drover {\n"+pool+pool+"site * {\npool a\npath /b { pool b }\npath /c { pool b }\n}\n}", "a", "SRV", "b", name))
+		if got := fmt.Sprint(findings); err != nil || got != want {
+			t.Errorf("got %s and %v, want %s", got, err, want)
+		}
+	}
+}

@@ -35,6 +35,10 @@ func (f *file) checkWhole() {
 		}
 		return
 	}
+	cookies := map[string]string{}
+	for i := range f.Pools {
+		cookies[f.Pools[i].Name] = f.Pools[i].Cookie
+	}
 	for i := range f.Sites {
 		s := &f.Sites[i]
 		f.warnOfGuards(s.At, "site", &s.Guards)
@@ -42,9 +46,24 @@ func (f *file) checkWhole() {
 			f.warnOfGuards(s.Rules[j].At, keywordOf(&s.Rules[j]), &s.Rules[j].Guards)
 		}
 		f.warnOfUnreachable(s)
+		f.warnOfSharedCookies(s, cookies)
 		if s.Canonical == "" && !answers(&s.Default) && !slices.ContainsFunc(s.Rules, func(r model.Rule) bool { return answers(&r.Actions) }) {
 			f.warnf(s.At, "site", "all its requests get 404: add pool, redirect, status or files")
 		}
+	}
+}
+
+// warnOfSharedCookies warns of two pools of a site with the same cookie. cookies has each pool's.
+func (f *file) warnOfSharedCookies(s *model.Site, cookies map[string]string) {
+	owners := map[string]string{cookies[s.Default.Pool]: s.Default.Pool}
+	for i := range s.Rules {
+		pool := s.Rules[i].Actions.Pool
+		cookie := cookies[pool]
+		if owner, ok := owners[cookie]; ok && cookie != "" && owner != pool {
+			f.warnf(s.At, "site", "the pools %s and %s overwrite each other's persistence_cookie %s: give each its own name", owner, pool, cookie)
+			return
+		}
+		owners[cookie] = pool
 	}
 }
 
