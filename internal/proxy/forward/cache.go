@@ -12,7 +12,7 @@ func (h *Handler) Cache() *cache.Cache { return &h.cache }
 // cacheable reports whether the cache may answer the request.
 func (x *exchange) cacheable() bool {
 	r := x.Request
-	return x.actions.Cache != nil && (r.Method == http.MethodGet || r.Method == http.MethodHead) && upgradeOf(r) == ""
+	return x.actions.Cache != nil && (r.Method == http.MethodGet || r.Method == http.MethodHead) && upgradeOf(r) == "" && !x.peer.isPrivate()
 }
 
 // serveCached answers through the cache. Header edits, error pages, gzip and the persistence cookie are applied behind it,

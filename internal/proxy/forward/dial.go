@@ -21,7 +21,7 @@ func (e connectError) Unwrap() error { return e.error }
 // key describes the connection that the attempt needs.
 func (x *exchange) key() http1.Key {
 	a := &x.attempt
-	key := http1.Key{Server: a.server.Addr, TLS: a.pool.tls}
+	key := http1.Key{Server: a.server.Addr, TLS: a.pool.tls, Owner: x.peer.owner.Load()}
 	if key.TLS != nil {
 		key.Name = cmp.Or(key.TLS.ServerName, a.server.Host)
 	}

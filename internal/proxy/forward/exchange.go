@@ -40,6 +40,7 @@ var exchanges = sync.Pool{New: func() any { return new(exchange) }}
 func (x *exchange) begin(h *Handler, w http.ResponseWriter, r *http.Request) {
 	x.Request, x.Start = r, time.Now()
 	x.handler, x.config, x.peer, x.timeout = h, h.config.Load(), peerOf(r), defaultTimeout
+	x.peer.notice(r.Header["Authorization"])
 	x.out.x, x.out.client, x.out.last = x, w, w.Header()["Connection"] != nil
 	x.in.x, x.in.ended = x, r.ContentLength == 0
 }

@@ -25,6 +25,9 @@ type attempt struct {
 
 	outcome  upstream.Outcome
 	received bool // the server has sent something
+
+	repeats      int // earlier attempts that reached a server
+	firstRefusal time.Time
 }
 
 // errRetryStatus ends an attempt whose response has a status of the pool's RetryOn.
@@ -49,14 +52,17 @@ func (x *exchange) fetch(w http.ResponseWriter, r *http.Request) {
 	if a.pool.Cookie != "" {
 		a.pick.Cookie, _ = x.request.Cookie(a.pool.Cookie)
 	}
+	if last := x.peer.server.Load(); last != nil && a.pick.Cookie == "" {
+		a.pick.Cookie = last.Cookie()
+	}
 	var err error
 	for a.next, err = a.servers.Pick(r.Context(), a.pick); a.next != nil; {
 		if err = x.try(); err == nil {
 			return
 		}
 		clear(w.Header())
-		if a.next == nil && x.mayRetry() {
-			x.pickAnother(a.outcome != upstream.Refused)
+		if a.next == nil {
+			x.retry(err)
 		}
 		if a.next != nil {
 			x.Retries++
@@ -71,7 +77,8 @@ func (x *exchange) try() (err error) {
 	a.server, a.next, a.received, a.outcome = a.next, nil, false, upstream.Failed
 	x.Server = a.server.Addr
 	defer func() {
-		if _, bodyErr := x.in.state(); a.outcome == upstream.Failed && (bodyErr != nil || x.out.err != nil || x.clientLeft()) {
+		failed := a.outcome == upstream.Failed || a.outcome == upstream.Lost
+		if _, bodyErr := x.in.state(); failed && (bodyErr != nil || x.out.err != nil || x.clientLeft()) {
 			a.outcome = upstream.Canceled
 		}
 		a.server.Release(a.outcome)
@@ -81,34 +88,8 @@ func (x *exchange) try() (err error) {
 	} else {
 		err = x.tryHTTP1()
 	}
-	if err == nil || errors.Is(err, errRetryStatus) {
-		a.outcome = upstream.Answered
-	} else if errors.As(err, new(connectError)) {
-		a.outcome = upstream.Refused
-	}
+	a.outcome = outcomeOf(err)
 	return err
-}
-
-// repeatable reports whether the request may be sent again although a server may have got it.
-func (x *exchange) repeatable() bool {
-	method := x.attempt.r.Method
-	return (method == http.MethodGet || method == http.MethodHead) && !x.in.streamed
-}
-
-func (x *exchange) mayRetry() bool {
-	a := &x.attempt
-	return a.outcome == upstream.Refused && !x.in.streamed || a.outcome == upstream.Failed && x.repeatable() && !a.received
-}
-
-// pickAnother reports whether the pool has another server and another attempt for the request, and takes a slot there.
-func (x *exchange) pickAnother(fromBudget bool) bool {
-	a := &x.attempt
-	if x.Retries >= a.pool.Retries || a.r.Context().Err() != nil || fromBudget && !a.servers.Retry() {
-		return false
-	}
-	a.pick.Tried = append(a.pick.Tried, a.server)
-	a.next, _ = a.servers.Pick(a.r.Context(), a.pick)
-	return a.next != nil
 }
 
 // accept decides on a server's final response, whose headers are in the attempt's writer. It reports false if another
@@ -116,8 +97,11 @@ func (x *exchange) pickAnother(fromBudget bool) bool {
 func (x *exchange) accept(status int) bool {
 	a := &x.attempt
 	x.FirstByte = time.Since(x.Start)
-	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.pickAnother(true) {
+	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.repeat(a.servers.Retry) {
 		return false
+	}
+	if x.peer.isPrivate() {
+		x.peer.server.Store(a.server)
 	}
 	if a.pool.Cookie != "" {
 		if value := a.server.Cookie(); value != "" && value != a.pick.Cookie {

@@ -64,8 +64,8 @@ func TestRetries(t *testing.T) {
 		r.addServer(busy)
 		r.check("body", r.get("/").body, "busy\n")
 	})
-	inMemory(t, "a begun response is not repeated", func(r *rig) {
-		r.answerWith("HTTP/1.1 200")
+	inMemory(t, "a malformed response is not repeated", func(r *rig) {
+		r.answerWith("HTTP/1.1 2||")
 		r.addServer(saying("second"))
 		r.check("status", r.get("/").status, 502)
 	})

@@ -43,6 +43,9 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	}
 
 	response, err := x.readResponse(conn)
+	if err == nil && response.Length > 0 && x.repeatable() {
+		err = conn.AwaitBody() // the header leaves with the first byte, so until then another server can take over
+	}
 	a.received = conn.Received()
 	switch {
 	case err != nil:

@@ -51,10 +51,23 @@ func (x *exchange) publicLocation(location string) string {
 	if !ok || !strings.HasPrefix(path, "/") {
 		return location
 	}
+	if x.knowsPrefix(path, from, to) {
+		return origin + path
+	}
 	if strings.HasSuffix(to, "/") && !strings.HasSuffix(from, "/") || to == "" && strings.HasSuffix(from, "/") {
 		from, rest = strings.TrimSuffix(from, "/")+"/", strings.TrimPrefix(rest, "/")
 	}
 	return origin + oneLeadingSlash(from+rest)
+}
+
+// knowsPrefix reports whether the server has put the public prefix into a path itself, as an application does that is
+// told its public URL. It has not if its own paths begin in that way.
+func (x *exchange) knowsPrefix(path, from, to string) bool {
+	below := func(path string) bool {
+		rest, ok := strings.CutPrefix(path, strings.TrimSuffix(from, "/"))
+		return ok && (rest == "" || strings.Contains("/?#", rest[:1]))
+	}
+	return below(path) && !below(to) && !below(x.target)
 }
 
 func escapePath(path string) string { return (&url.URL{Path: path}).EscapedPath() }

@@ -14,6 +14,7 @@ type peer struct {
 	conn          net.Conn // nil without ConnContext
 	remote, local netip.AddrPort
 	ip            string // of remote
+	private
 }
 
 type peerKey struct{}

@@ -78,7 +78,7 @@ func (x *exchange) copyBody(w http.ResponseWriter, length int64, body responseBo
 			default:
 			}
 		}
-		if length < 0 || length > 0 && x.out.gzip == nil {
+		if length != 0 {
 			flush(w)
 		}
 	}

@@ -119,6 +119,22 @@ func TestLocation(t *testing.T) {
 	}
 }
 
+func TestLocationWithThePrefix(t *testing.T) {
+	for _, row := range []struct{ from, to, path, location, want string }{
+		{"/app/", "/", "/app/", "/app/graph", "/app/graph"},
+		{"/app", "/", "/app", "https://example.com/app?a", "https://example.com/app?a"},
+		{"/app", "/", "/app", "/apples", "/app/apples"},
+		{"/app/", "/", "/app/app/x", "/app/x/", "/app/app/x/"},
+		{"/app/", "/app/v1/", "/app/", "/app/v1/x", "/app/x"},
+	} {
+		inMemory(t, row.location, func(r *rig) {
+			r.site.Default.ReplacePrefix = &model.Prefix{From: row.from, To: row.to}
+			r.answerWith("HTTP/1.1 302 Found|Location: " + row.location + "||")
+			r.check("Location", r.get(row.path).header.Get("Location"), row.want)
+		})
+	}
+}
+
 func TestStreams(t *testing.T) {
 	events := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain")
@@ -149,6 +165,20 @@ func TestStreams(t *testing.T) {
 		body, err := gzip.NewReader(response.Body)
 		r.must(err)
 		r.check("arrivals", arrivals(start, body), want)
+	})
+	bothProtocols(t, "parts of a known length with gzip", func(r *rig) {
+		r.site.Default.Compress = new(true)
+		r.addServer(func(w http.ResponseWriter, q *http.Request) {
+			w.Header().Set("Content-Length", "1000")
+			events(w, q)
+		})
+		w, start := r.connect(), time.Now()
+		w.send("GET / HTTP/1.1|Host: a|Accept-Encoding: gzip||")
+		response, err := http.ReadResponse(w.in, nil)
+		r.must(err)
+		body, err := gzip.NewReader(response.Body)
+		r.must(err)
+		r.check("arrivals", arrivals(start, body)[1:], want[1:])
 	})
 	bothProtocols(t, "events by HTTP/2", func(r *rig) {
 		r.addServer(events)

@@ -48,6 +48,15 @@ func (c *Conn) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
+// AwaitBody waits for the first byte of a body whose length is known and not 0.
+func (c *Conn) AwaitBody() error {
+	_, err := c.in.Peek(1)
+	if err == io.EOF {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}
+
 // readTrailer returns io.EOF after a good trailer section.
 func (c *Conn) readTrailer() error {
 	if end, _ := c.in.Peek(2); string(end) == "\r\n" {

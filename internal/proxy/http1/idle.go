@@ -27,6 +27,7 @@ type Key struct {
 	Name   string      // that TLS has verified
 	// Preface is what was sent before the first request. A PROXY protocol header ties a connection to one client.
 	Preface string
+	Owner   uint64 // the only client that may use the connection; 0 for all
 }
 
 // Idle keeps connections between requests. The zero value is ready to use.

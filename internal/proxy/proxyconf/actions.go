@@ -12,7 +12,7 @@ import (
 )
 
 var actionRows = slices.Concat(answerRows, keyword.Table[block]{
-	{Name: "replace_prefix", Values: "FROM TO [keep_location]", Help: "Replaces the beginning of the path that the server gets, and undoes that in its Location header unless `keep_location` follows", Read: readReplacePrefix},
+	{Name: "replace_prefix", Values: "FROM TO [keep_location]", Help: "Replaces the beginning of the path that the server gets, and undoes that in its Location header, unless that has FROM already or `keep_location` follows", Read: readReplacePrefix},
 	{Name: "replace_location", Values: "FROM TO", Help: "Replaces the beginning of a server's Location header", Repeats: true, Read: readReplaceLocation},
 	headerRow("header", model.Set, "Sets a response header", responseHeaders),
 	headerRow("add_header", model.Add, "Adds a value to a response header", responseHeaders),

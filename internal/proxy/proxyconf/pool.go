@@ -118,7 +118,7 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 		return err
 	}},
 	{Name: "connect_timeout", Values: "TIME", Help: "How long a connection to a server may take, for requests and checks. Default: 5s", Read: readConnectTimeout},
-	keyword.Number("request_retries", "NUMBER", "How many other servers a failed request may try, if that is safe. Default: 1", 0, 100,
+	keyword.Number("request_retries", "NUMBER", "How many other servers a GET or HEAD may try after one has failed it. A failed connect moves any request on without counting, unless this is 0. Default: 1", 0, 100,
 		func(p *pool) *int { return &p.Retries }),
 	{Name: "retry_on", Values: "STATUS...", Help: "Statuses on which a GET or HEAD goes to another server", Repeats: true, Read: func(p *pool, l *line) error {
 		words, err := l.Texts()

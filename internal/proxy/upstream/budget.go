@@ -50,3 +50,28 @@ func (p *Pool) Retry() bool {
 	defer p.mu.Unlock()
 	return p.budget.retry(time.Now())
 }
+
+// A crash is a server's allowance beyond the budget. A server that dies loses all its requests at once, however quiet the
+// site is, so within budgetSeconds it may pass on as many as it had in progress.
+type crash struct {
+	since            time.Time
+	allowed, retries int
+}
+
+func (c *crash) lose(now time.Time, active int) {
+	if now.Sub(c.since) >= budgetSeconds*time.Second {
+		*c = crash{since: now}
+	}
+	c.allowed = max(c.allowed, active)
+}
+
+// RetryLost is Pool.Retry for a request that was released as Lost.
+func (s *Server) RetryLost() bool {
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	if s.crash.retries < s.crash.allowed {
+		s.crash.retries++
+		return true
+	}
+	return s.pool.budget.retry(time.Now())
+}

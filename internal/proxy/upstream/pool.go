@@ -48,6 +48,8 @@ type Request struct {
 	Key    string    // the text to hash for ConsistentHash; without one, the servers take turns
 	Cookie string    // the value of the pool's persistence cookie
 	Tried  []*Server // these are not picked again
+	// OnlyAccepting leaves out the servers that have just refused a connection.
+	OnlyAccepting bool
 }
 
 // Config returns the pool's settings. The caller must not change them.
@@ -110,6 +112,9 @@ func (p *Pool) choose(r *Request, now time.Time) (*Server, error) {
 		if s, err := p.chooseSorry(r); err == nil {
 			return s, nil
 		}
+	}
+	if r.OnlyAccepting {
+		return nil, ErrNoServer
 	}
 	return p.chooseAmong(r, func(*Server) bool { return true })
 }

@@ -41,6 +41,7 @@ type Server struct {
 	unanswered         int       // requests in a row that it has accepted and not answered
 	refusing           time.Time // since when it refuses connections; zero if it accepts them
 	avoidUntil         time.Time
+	crash              crash
 }
 
 func (s *Set) newServer(p *Pool, host string, addr netip.AddrPort) *Server {
@@ -76,19 +77,23 @@ type Outcome int
 const (
 	Answered Outcome = iota // with any status
 	Refused                 // the connection or its TLS handshake failed
-	Failed                  // the connection broke or timed out later
+	Failed                  // the response timed out, was malformed, or broke off on its way to the client
 	Canceled                // the client left
+	Lost                    // the connection broke before the client got any of the response
 )
 
 // Release ends a request. Call it exactly once for each server that Pick returned.
 func (s *Server) Release(o Outcome) {
 	p := s.pool
 	p.mu.Lock()
+	if o == Lost {
+		s.crash.lose(time.Now(), s.active)
+	}
 	s.active--
 	switch o {
 	case Answered:
 		s.unanswered = 0
-	case Failed:
+	case Failed, Lost:
 		s.unanswered++
 		s.failures++
 	case Refused:

@@ -1,0 +1,28 @@
+package forward
+
+import (
+	"strings"
+	"sync/atomic"
+
+	"github.com/drover-lvs/drover/internal/proxy/upstream"
+)
+
+// NTLM and Negotiate authenticate a connection, not a request (RFC 4559, Section 6). A client that uses them keeps its
+// server, and shares neither its connections to servers nor the cache.
+type private struct {
+	owner  atomic.Uint64 // the Owner of its connections; 0 if it shares them
+	server atomic.Pointer[upstream.Server]
+}
+
+var lastOwner atomic.Uint64
+
+// notice makes the client's connection private if one of these Authorization values needs that.
+func (p *private) notice(authorization []string) {
+	for _, value := range authorization {
+		if scheme, _, _ := strings.Cut(value, " "); strings.EqualFold(scheme, "NTLM") || strings.EqualFold(scheme, "Negotiate") {
+			p.owner.CompareAndSwap(0, lastOwner.Add(1))
+		}
+	}
+}
+
+func (p *private) isPrivate() bool { return p.owner.Load() != 0 }
