@@ -81,7 +81,11 @@ func judgeTraffic(s *Status, _ *facts) {
 		}
 	}
 	for _, failure := range s.failures {
-		s.add(problem.ProxySiteFailing, time.Time{}, status.Values{
+		code := problem.ProxySiteFailing
+		if failure.Partial {
+			code = problem.ProxySiteUnanswered
+		}
+		s.add(code, time.Time{}, status.Values{
 			"site": failure.Site, "errors": strconv.FormatUint(failure.Errors, 10), "requests": strconv.FormatUint(failure.Requests, 10),
 		})
 		s.problems[len(s.problems)-1].Cause = causes[failure.Pool]

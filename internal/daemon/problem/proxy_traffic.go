@@ -8,9 +8,10 @@ import (
 
 // The codes of the problems with a proxy's traffic and its reports.
 const (
-	ProxySiteFailing status.Code = "proxy_site_failing"
-	ProxyLogLost     status.Code = "proxy_log_lost"
-	ProxyClosed      status.Code = "proxy_closed"
+	ProxySiteFailing    status.Code = "proxy_site_failing"
+	ProxySiteUnanswered status.Code = "proxy_site_unanswered"
+	ProxyLogLost        status.Code = "proxy_log_lost"
+	ProxyClosed         status.Code = "proxy_closed"
 )
 
 // OfProxy reports whether code is a known problem of a layer-7 proxy. An agent may pass those on.
@@ -24,6 +25,11 @@ var _ = extend("", []Kind{
 		ProxySiteFailing, status.Critical, Here,
 		Text{"Most requests for the site $site fail", "$errors of $requests in the last minute got a status of 5xx", `run "drover proxy sites" on $machine, and read the servers' logs`},
 		Text{"站点 $site 的大部分请求失败", "最近一分钟的 $requests 个请求中有 $errors 个返回 5xx", `请在 $machine 上运行 "drover proxy sites"，并查看服务器的日志`},
+	},
+	{
+		ProxySiteUnanswered, status.Warning, Here,
+		Text{"Some requests for the site $site get no answer", "$errors of $requests in the last minute broke or timed out at a server", "read the proxy's log on $machine, and the servers' logs"},
+		Text{"站点 $site 的部分请求没有得到应答", "最近一分钟的 $requests 个请求中有 $errors 个在服务器上中断或超时", "请查看 $machine 上代理的日志和服务器的日志"},
 	},
 	{
 		ProxyLogLost, status.Warning, Here,

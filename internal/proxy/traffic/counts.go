@@ -36,11 +36,13 @@ type sample struct {
 	at, latency   time.Duration // at is when the request ended, since the Meter's start
 	class, bucket int
 	in, out       int64
+	unanswered    bool // a server accepted it, and the client got the proxy's 502 or 504
 }
 
 func sampleOf(r *forward.Record, started time.Time) sample {
 	// A long download or a WebSocket is no slow answer, so the time of a server's first byte counts if there is one.
 	s := sample{at: max(r.Start.Sub(started)+r.Total, 0), latency: r.FirstByte, class: classOf(r.Status), in: r.BytesIn, out: r.BytesOut}
+	s.unanswered = s.class == class5xx && r.Err != nil && r.Connect > 0
 	if s.latency == 0 {
 		s.latency = r.Total
 	}
@@ -53,6 +55,8 @@ type counts[N uint32 | uint64] struct {
 	classes [len(Classes)]N
 	buckets [len(bounds) + 1]N
 	in, out int64
+
+	unanswered N
 }
 
 func (c *counts[N]) add(s *sample) {
@@ -60,6 +64,9 @@ func (c *counts[N]) add(s *sample) {
 	c.buckets[s.bucket]++
 	c.in += s.in
 	c.out += s.out
+	if s.unanswered {
+		c.unanswered++
+	}
 }
 
 func merge[N uint32 | uint64](sum *counts[uint64], c *counts[N]) {
@@ -71,6 +78,7 @@ func merge[N uint32 | uint64](sum *counts[uint64], c *counts[N]) {
 	}
 	sum.in += c.in
 	sum.out += c.out
+	sum.unanswered += uint64(c.unanswered)
 }
 
 func (c *counts[N]) requests() (sum N) {

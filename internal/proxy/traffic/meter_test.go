@@ -97,6 +97,29 @@ func TestFailingSite(t *testing.T) {
 	}
 }
 
+func TestUnansweredRequests(t *testing.T) {
+	for name, row := range map[string]struct {
+		good, bad int
+		connect   time.Duration
+		want      string
+	}{
+		"half":    {20, 20, 1, "[{shop.example web 20 40 true}]"},
+		"5 %":     {190, 10, 1, "[{shop.example web 10 200 true}]"},
+		"rare":    {191, 10, 1, "[]"},
+		"too few": {20, 9, 1, "[]"},
+		"refused": {20, 20, 0, "[]"}, // the pool reports that server
+	} {
+		m, r := newMeter(), record()
+		r.Status, r.Err, r.Connect = 502, http.ErrAbortHandler, row.connect
+		for range row.bad {
+			m.Observe(r)
+		}
+		observe(m, row.good, 0, "/", 200, 1)
+		_, failures := m.Recent(epoch)
+		expect(t, name, fmt.Sprint(failures), row.want)
+	}
+}
+
 func TestPathsSurviveAScan(t *testing.T) {
 	m := newMeter()
 	observe(m, 300, 0, "/busy", 200, time.Millisecond)

@@ -14,6 +14,9 @@ const (
 	// recovery other responses in a row.
 	leastErrors = 10
 	recovery    = 10
+	// Short of that, a site is reported if its servers leave this share unanswered, and at least leastErrors.
+	unansweredPercent = 5
+
 	listedSites = 100
 )
 
@@ -43,11 +46,12 @@ type Query struct {
 	Filter string `json:"filter,omitempty"` // list only the sites whose name contains this; the sums stay whole
 }
 
-// A Failure is a site whose clients mostly get 5xx.
+// A Failure is a site whose clients mostly get 5xx, or whose servers often don't answer.
 type Failure struct {
 	Site             string
 	Pool             string // of the last failed request; empty if it had none
 	Errors, Requests uint64
+	Partial          bool // most requests succeed, and Errors counts only the unanswered ones
 }
 
 // recent returns the sum of the last minute, and whether the site fails. The caller holds s.mu.
@@ -81,7 +85,9 @@ func (m *Meter) Recent(at time.Time) (rates status.RequestRates, failures []Fail
 		if s.activity != nil {
 			sum, failing := s.recent(now)
 			if merge(&all, &sum); failing {
-				failures = append(failures, Failure{s.name, s.errorPool, sum.classes[class5xx], sum.requests()})
+				failures = append(failures, Failure{s.name, s.errorPool, sum.classes[class5xx], sum.requests(), false})
+			} else if sum.unanswered >= leastErrors && 100*sum.unanswered >= unansweredPercent*sum.requests() {
+				failures = append(failures, Failure{s.name, s.errorPool, sum.unanswered, sum.requests(), true})
 			}
 		}
 		s.mu.Unlock()
