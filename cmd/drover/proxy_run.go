@@ -48,7 +48,7 @@ func runProxy(ctx context.Context, env *environment, f *proxyFlags) error {
 		o.LimitMemory = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	}
 	if env.getenv("GOGC") == "" {
-		proxy.PaceCollector()
+		o.Pacer = proxy.StartPacer()
 	}
 	p, err := proxy.Start(o)
 	if err != nil && f.state == "" {

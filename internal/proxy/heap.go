@@ -4,24 +4,42 @@ import (
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync/atomic"
 )
 
-// leastGarbage is how many bytes may be allocated between two garbage collections, however small the heap is. With Go's
-// default, a proxy that has few connections collects every few hundred requests.
-const leastGarbage = 16 << 20
+// The bytes that may be allocated between two garbage collections, at least. With Go's default, a proxy that has few
+// connections collects every few hundred requests, and each collection reads all sites.
+const (
+	baseGarbage = 16 << 20
+	siteGarbage = 8 << 10
+)
 
-// PaceCollector adjusts the process's GOGC after each collection, so that a small heap is collected less often. A large
-// heap keeps Go's default, and the memory limit still applies.
-func PaceCollector() {
+// leastGCPercent applies to a large heap, which consists of connections and the cache. It is below Go's 100 because TLS
+// handshakes leave much garbage.
+const leastGCPercent = 75
+
+// A Pacer sets the process's GOGC after each garbage collection. The memory limit still applies.
+type Pacer struct{ sites atomic.Int64 }
+
+// StartPacer returns a Pacer that works until the process ends.
+func StartPacer() *Pacer {
+	p := new(Pacer)
+	p.adjust()
+	return p
+}
+
+func (p *Pacer) adjust() {
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(samples)
-	var live uint64
+	var live int64
 	for _, s := range samples {
-		live += s.Value.Uint64()
+		live += int64(s.Value.Uint64())
 	}
-	debug.SetGCPercent(gcPercent(live))
-	runtime.AddCleanup(new(*byte), func(struct{}) { PaceCollector() }, struct{}{})
+	debug.SetGCPercent(gcPercent(live, p.sites.Load()))
+	runtime.AddCleanup(new(*byte), (*Pacer).adjust, p) // runs after the next collection
 }
 
 // gcPercent returns the GOGC for so many bytes in use. Go lets any heap grow to 4 MiB times GOGC/100.
-func gcPercent(live uint64) int { return int(max(100, 100*leastGarbage/max(live, 4<<20))) }
+func gcPercent(live, sites int64) int {
+	return int(max(leastGCPercent, 100*(baseGarbage+sites*siteGarbage)/max(live, 4<<20)))
+}

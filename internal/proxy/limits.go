@@ -16,6 +16,7 @@ const (
 	defaultConnections = 20_000
 	spareFiles         = 256      // for listeners, checks, logs and pages
 	baseMemory         = 64 << 20 // bytes
+	siteMemory         = 12 << 10 // bytes, with its share of garbage
 	connectionMemory   = 40 << 10 // bytes, besides the request's header
 )
 
@@ -32,8 +33,11 @@ func (p *Proxy) setLimits(c *model.Config) {
 		}
 	}
 	p.clients.setLimit(connections)
+	if p.options.Pacer != nil {
+		p.options.Pacer.sites.Store(int64(len(c.Sites)))
+	}
 	if p.options.LimitMemory != nil {
-		p.options.LimitMemory(baseMemory + c.CacheSize*3/2 + int64(connections)*int64(connectionMemory+c.MaxHeader))
+		p.options.LimitMemory(baseMemory + int64(len(c.Sites))*siteMemory + c.CacheSize*3/2 + int64(connections)*int64(connectionMemory+c.MaxHeader))
 	}
 }
 

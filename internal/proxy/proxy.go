@@ -41,6 +41,7 @@ type Options struct {
 	StopTimeout  time.Duration // for requests to end when the proxy stops
 	// LimitMemory, if not nil, receives the memory in bytes that the configuration should need at most.
 	LimitMemory func(bytes int64)
+	Pacer       *Pacer // nil leaves the garbage collector alone
 }
 
 // ErrConfig marks the error of a configuration that can't be used, however often it is tried.
