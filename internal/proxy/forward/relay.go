@@ -70,6 +70,8 @@ func (x *exchange) copyBody(w http.ResponseWriter, length int64, body responseBo
 			return nil
 		case err != nil:
 			return err
+		case length != 0:
+			flush(w)
 		}
 		if conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice() {
 			select {
@@ -77,9 +79,6 @@ func (x *exchange) copyBody(w http.ResponseWriter, length int64, body responseBo
 				return x.splice(conn)
 			default:
 			}
-		}
-		if length != 0 {
-			flush(w)
 		}
 	}
 }
@@ -91,14 +90,6 @@ var splices = make(chan struct{}, 64)
 // splice lets the kernel copy the rest of a body, and frees its place in splices.
 func (x *exchange) splice(conn *http1.Conn) error {
 	defer func() { <-splices }()
-	// The headers leave with the first spliced bytes, if those have arrived.
-	if client, ok := x.peer.conn.(interface{ Hold(bool) }); ok && conn.Arrived() {
-		client.Hold(true)
-		x.out.Flush()
-		client.Hold(false)
-	} else {
-		x.out.Flush()
-	}
 	_, err := conn.Splice(toSocket{&x.out})
 	if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
 		x.out.err = err

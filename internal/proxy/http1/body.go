@@ -89,9 +89,6 @@ func (c *Conn) CanSplice() bool {
 	return plain && c.body.left >= minSplice && c.in.Buffered() == 0 && !c.uploading.Load()
 }
 
-// Arrived reports whether Splice would begin without waiting for the server.
-func (c *Conn) Arrived() bool { return !c.quiet() }
-
 // A Sink is a client's connection that can take bytes straight from a socket.
 type Sink interface {
 	io.ReaderFrom

@@ -10,7 +10,6 @@ import (
 	"net"
 	"os"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"unsafe"
 
@@ -25,7 +24,6 @@ type Conn struct {
 	*net.TCPConn
 	raw     syscall.RawConn
 	in, out transfer
-	more    atomic.Bool
 }
 
 // A transfer is the Read or the Write in progress. It lives in the Conn, so that neither allocates.
@@ -45,10 +43,6 @@ func New(conn *net.TCPConn) *Conn {
 	c.in.step, c.out.step = c.receive, c.send
 	return c
 }
-
-// Hold says whether more data follows the next writes at once. If so, the kernel keeps their last, partial packet until
-// that data comes, or for 200 ms.
-func (c *Conn) Hold(more bool) { c.more.Store(more) }
 
 func (c *Conn) Read(p []byte) (int, error) {
 	if len(p) == 0 || raceDetector {
@@ -86,12 +80,9 @@ func (c *Conn) run(t *transfer, op string, p []byte, poll func(syscall.RawConn, 
 func (c *Conn) receive(fd uintptr) bool { return c.in.call(unix.SYS_RECVFROM, fd, 0) }
 
 func (c *Conn) send(fd uintptr) bool {
-	t, flags := &c.out, uintptr(unix.MSG_NOSIGNAL)
-	if c.more.Load() {
-		flags |= unix.MSG_MORE
-	}
+	t := &c.out
 	for t.n < len(t.data) && t.errno == 0 {
-		if !t.call(unix.SYS_SENDTO, fd, flags) {
+		if !t.call(unix.SYS_SENDTO, fd, unix.MSG_NOSIGNAL) {
 			return false
 		}
 	}

@@ -38,9 +38,7 @@ func TestLargeWrite(t *testing.T) {
 	rand.Read(want)
 	go func() {
 		defer near.Close()
-		c := New(near)
-		c.Hold(true)
-		if n, err := c.Write(want); n != len(want) || err != nil {
+		if n, err := New(near).Write(want); n != len(want) || err != nil {
 			t.Errorf("wrote %d of %d bytes: %v", n, len(want), err)
 		}
 	}()
