@@ -32,7 +32,7 @@ var rows = []row{
 	{"plain", 2.5, all(plain)},
 	{"TLS", 2.0, all(secure)},
 	{"HTTP/2", 2.5, []entry{{nginx, http2}, {haproxy, http2}, {bare, http2}, {drover, http2}}},
-	{"100 KB", 1.3, all(large)},
+	{"100 KB", 1.3, []entry{{nginx, large}, {nginxDefault, large}, {haproxy, large}, {drover, large}}},
 	{"cache hit", 1.0, []entry{{nginx, plain}, {bare, plain}, {drover, cached}}},
 	{"10,000 sites", 1.1, []entry{{drover, plain}, {droverSites, plain}}},
 	{"all CPUs", 0, []entry{{nginx, plain}, {droverFree, plain}}},

@@ -58,6 +58,9 @@ var nginx = way{name: "nginx", command: nginxCommand, config: fmt.Sprintf(nginxF
 		}
 	}`)}
 
+// nginxDefault has nginx's default buffers, which only matter for large responses.
+var nginxDefault = way{name: "nginx, 4 kB", command: nginxCommand, config: strings.Replace(nginx.config, "proxy_buffers 4 32k;", "", 1)}
+
 var haproxy = way{name: "HAProxy", command: []string{"haproxy", "-db", "-f", "$FILE"}, config: `global
 	nbthread 1
 	maxconn 8000
