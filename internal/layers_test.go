@@ -119,7 +119,7 @@ var layers = []layer{
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},
 	{"agent/realserver", agentPart("sys/namespace", "lvs", "lvs/firewall", "datapath/pins")},
-	{"agent/checkup", agentPart("daemon/status", "daemon/problem", "doctor", "agent/realserver")},
+	{"agent/checkup", agentPart("daemon/status", "daemon/problem", "doctor", "agent/realserver", "lvs", "lvs/firewall")},
 	{"agent/filesync", agentPart("net/remote")},
 	{"agent/mariadb", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/remote")},
 	{"agent/backup", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/remote")},

@@ -28,10 +28,13 @@ func examineMachine(ctx context.Context, f *doctorFlags) (*examine.Report, error
 	if err != nil {
 		return nil, &exitError{doctorNotExamined, err}
 	}
+	if len(r.Roles) == 0 && len(f.server.VIPs) > 0 {
+		r = stoppedDirector(ctx, f, r)
+	}
 	server := f.server
 	server.Guess = len(r.Roles) == 0
 	if administersNetwork() {
-		err = checkup.Examine(r, server)
+		err = checkup.Examine(ctx, r, server)
 	} else if len(server.VIPs) > 0 {
 		err = f.needsRoot()
 	}
@@ -45,6 +48,20 @@ func examineMachine(ctx context.Context, f *doctorFlags) (*examine.Report, error
 		return nil, &exitError{doctorNotExamined, err}
 	}
 	return r, nil
+}
+
+// stoppedDirector returns the report on the default keepalived.conf if that file directs one of the VIPs of --vip, so
+// that a director whose daemon is stopped is not taken for a real server. Otherwise it returns r.
+func stoppedDirector(ctx context.Context, f *doctorFlags, r *examine.Report) *examine.Report {
+	own := examine.NewReport()
+	if file := examine.DefaultFile(); file != "" && examine.Director(ctx, own, examine.Options{File: file, ID: f.id}) == nil {
+		for _, vip := range f.server.VIPs {
+			if serves, directs := own.Directs[vip.Addr().String()]; directs && !serves {
+				return own
+			}
+		}
+	}
+	return r
 }
 
 // examineDirector has a running Drover director examine itself, because only it knows the configuration in force. In

@@ -120,6 +120,9 @@ or is the one given by --clamp-mss=BYTES.`,
 				}
 			}
 			warnings, err := realserver.Up(cfg)
+			if err == nil {
+				warnings = append(warnings, realserver.Exposed(cfg.VIPs)...)
+			}
 			for _, warning := range warnings {
 				fmt.Fprintf(env.stderr, "drover: warning: %s\n", warning)
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -25,7 +26,9 @@ func checkLocalClients(f *Facts) (problems []status.Problem) {
 		switch {
 		case !s.serving():
 		case s.forwarding != lvs.Masquerade:
-			stuck = slices.DeleteFunc(s.local.stuck(f.At, since), func(h handshake) bool { return checksViaVIP && h.client != s.vip.Addr() })
+			// A server that lacks the VIP and forwards IP returns our probe, which then looks like a request.
+			own := checksViaVIP || slices.ContainsFunc(*s.siblings, func(other *server) bool { return other.probed.forwarded == probe.Silent })
+			stuck = slices.DeleteFunc(s.local.stuck(f.At, since), func(h handshake) bool { return own && h.client != s.vip.Addr() })
 		case s.failures == 0 && !s.flooded():
 			stuck, code = s.near.stuck(f.At, since), problem.NATClientOnServerNetwork
 			// With one network, near clients are usual, and the servers may have routes for them.

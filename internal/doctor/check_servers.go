@@ -38,6 +38,8 @@ func (f *Facts) probedCause(s *server) status.Code {
 	switch {
 	case p.cutOff:
 		return problem.ServerVIPNetmask
+	case s.down() && f.behindRouter(s): // it would fail its clients even if its checks passed
+		return problem.ServerBehindRouter
 	case !s.serving(), s.passed(), f.acquitted(s):
 		return ""
 	case f.behindRouter(s):
@@ -74,6 +76,7 @@ func (f *Facts) outage(s *server) status.Code {
 		}
 	}
 	switch {
+	case s.probed.direct == probe.Refused && s.service.Mark != 0 && !s.requested: // a mark may include ports that are not in use
 	case s.probed.direct == probe.Refused && (!f.watched || s.dest.Stats.Conns > 0):
 		return problem.ServerRefuses
 	case s.probed.direct != probe.Refused && f.hung(s), s.probed.absent && !f.watched:
@@ -83,10 +86,14 @@ func (f *Facts) outage(s *server) status.Code {
 }
 
 // acquitted reports whether clients were served while probes failed that have never worked. Then the server treats the
-// director differently from its clients.
+// director differently from its clients. It stays acquitted until real clients hang.
 func (f *Facts) acquitted(s *server) bool {
 	const slack = 2 * time.Second
-	return !s.everPassed && s.history.servedAt.After(cmp.Or(s.failing, f.At).Add(-slack)) && !f.hung(s)
+	served := s.history.servedAt.After(cmp.Or(s.failing, f.At).Add(-slack))
+	if s.everPassed || !served && !slices.Contains(f.Acquitted, s.key()) {
+		return false
+	}
+	return !f.hung(s) || !s.looksReal(slices.Concat(s.far.stuck(f.At, s.history.servedAt), s.near.stuck(f.At, s.history.servedAt)))
 }
 
 // hung reports whether the server's latest handshakes are stuck, in numbers that don't suggest a flood.
@@ -116,10 +123,23 @@ func (f *Facts) inferredCause(s *server, values status.Values) status.Code {
 	case !s.passed():
 	case nat && s.probed.forwarded == probe.NotSent && s.probedAfter(unanswered): // a server answers even forged SYNs
 		return problem.NATGateway
-	case !nat && s.probedAfter(stuck) && s.looksReal(stuck):
+	case !nat && s.probedAfter(stuck) && s.looksReal(stuck) && (!f.watched || !s.mayBeScan(stuck)):
 		return problem.ServerNoReturnRoute
 	}
 	return ""
+}
+
+// mayBeScan reports whether the repeated SYNs are one short burst at a service that was working, and that has had no
+// other client since. A scanner repeats its SYNs once or twice; real clients keep trying, or keep coming.
+func (s *server) mayBeScan(stuck []handshake) bool {
+	const burst = 2500 * time.Millisecond
+	if stuck = slices.DeleteFunc(slices.Clone(stuck), func(h handshake) bool { return !h.repeated() }); len(stuck) == 0 {
+		return false
+	}
+	first := slices.MinFunc(stuck, func(a, b handshake) int { return a.first.Compare(b.first) }).first
+	last := slices.MaxFunc(stuck, func(a, b handshake) int { return a.last.Compare(b.last) }).last
+	allStuck := !slices.ContainsFunc(*s.siblings, func(other *server) bool { return other.serving() && other.halfOpen() == 0 })
+	return !s.history.servedAt.IsZero() && allStuck && last.Sub(first) < burst
 }
 
 // looksReal reports whether stuck handshakes are those of real clients. A flood does not repeat its SYNs, and the

@@ -41,6 +41,8 @@ type Director struct {
 	Routers []status.RouterStatus  // the VRRP instances, or nil if their states are unknown
 	Pools   []status.VirtualStatus // the health checks' results, or nil if they are unknown
 	Names   map[netip.Addr]string  // the real servers' host names, where they are known
+	// Acquitted is what a Watch of this director has last returned as Result.Acquitted. One look can't find that out.
+	Acquitted []string
 }
 
 // An Incident is a client's packet that did not get through a tunnel.

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"cmp"
+	"fmt"
 	"net/netip"
 	"slices"
 
@@ -23,6 +24,9 @@ func pathOf(protocol lvs.Protocol, vip, to netip.AddrPort, forwarding lvs.Forwar
 	}
 	return path{protocol, vip, to, forwarding}
 }
+
+// key returns the path as text, for Director.Acquitted.
+func (p path) key() string { return fmt.Sprint(p.protocol, " ", p.vip, " ", p.to) }
 
 // A server is a real server of one service, with what was observed of it.
 type server struct {

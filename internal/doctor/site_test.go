@@ -23,6 +23,7 @@ type machine struct {
 	mac  probe.MAC
 
 	off, lacksVIP, answersARP, wideMask, ownAddressOnly, noRouteBack, noTunnel bool
+	closed                                                                     bool // no program listens
 	silent                                                                     bool // it answers only ARP
 	ignoresDirector                                                            bool // its firewall lets the director in only at its own address
 }
@@ -156,7 +157,7 @@ func (s *site) Knock(_ context.Context, syns []probe.SYN) map[probe.SYN]probe.An
 			a.Outcome = probe.NoTunnel
 		case m.silent, toVIP && (m.lacksVIP || m.ignoresDirector), p.From == vip.Addr() && m.noRouteBack:
 			a, wait = probe.Answer{Outcome: probe.Silent}, 1200*time.Millisecond
-		case toVIP && m.ownAddressOnly, s.Services[0].Protocol == lvs.UDP:
+		case m.closed, toVIP && m.ownAddressOnly, s.Services[0].Protocol == lvs.UDP:
 			a.Outcome = probe.Refused
 		}
 		answers[p] = a

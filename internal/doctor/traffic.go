@@ -37,6 +37,7 @@ type history struct {
 // server's network) or far.
 type traffic struct {
 	local, near, far clients
+	requested        bool       // it has a connection, in any state
 	persistent       netip.Addr // the client of one of its persistence templates
 }
 
@@ -125,6 +126,7 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		if s == nil || c.Template {
 			return left > 0
 		}
+		s.requested = true
 		group, client := &s.far, c.Client.Addr()
 		if f.Host.Holds(client) {
 			group = &s.local

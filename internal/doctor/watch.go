@@ -19,7 +19,7 @@ var holds = map[status.Code]time.Duration{
 	problem.VIPNotHeld: 3 * time.Second, problem.VIPUnused: time.Minute, problem.VIPOnBackup: 2 * time.Second,
 	problem.ServerAnswersARP: 2 * time.Second, problem.VIPDuplicate: 3 * time.Second, problem.VRRPFiltered: time.Second,
 	problem.ServerNoReturnRoute: 2 * time.Second, problem.MarkUnset: 3 * time.Second, problem.SNATIgnored: 3 * time.Second,
-	problem.TrackScriptFailing: 5 * time.Second,
+	problem.TrackScriptFailing: 5 * time.Second, problem.VerdictIncomplete: 5 * time.Second,
 }
 
 // A Watch examines a running director again and again. It remembers what it has seen, and so needs few probes. It is
@@ -57,16 +57,20 @@ func NewWatch(source Source) *Watch {
 // A Result is the outcome of one poll.
 type Result struct {
 	Problems []status.Problem
-	Blind    error         // why the poll has missed connections, probes or netfilter's rules; the problems stand
-	Work     time.Duration // how long it took, without waiting for answers
+	// Acquitted identifies the servers that serve their clients and ignore the probes.
+	Acquitted []string
+	Blind     error         // why the poll has missed connections, probes or netfilter's rules; the problems stand
+	Work      time.Duration // how long it took, without waiting for answers
 }
 
-// Poll returns the current problems. Call it about once a second; it waits up to four seconds for probes.
+// Poll returns the current problems. Call it about once a second; it waits up to four seconds for probes. If it
+// keeps failing, or keeps missing something, that becomes one of the problems, also beside an error.
 func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	began := time.Now()
 	f, err := readFacts(ctx, w.source, w.readHost)
 	if err != nil {
-		return Result{}, err
+		f = &Facts{At: time.Now()}
+		return Result{Problems: w.lasting(f.At, f.incomplete(err))}, err
 	}
 	f.derive()
 	w.recall(f, noProbes)
@@ -79,7 +83,9 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	rulesErr := w.rules.update(ctx, f)
 	if !noProbes {
 		vips := w.dueVIPs(f)
-		probeErr = f.probe(ctx, w.open, dueServers(f), vips)
+		if probeErr = f.probe(ctx, w.open, dueServers(f), vips); probeErr != nil {
+			vips = nil // they stay due, so that the error lasts
+		}
 		for _, vip := range vips {
 			h := w.vips[vip]
 			h.owners, h.known = f.owners[vip]
@@ -94,8 +100,23 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 		}
 	}
 	began = time.Now()
-	problems := w.lasting(f.At, f.judge())
-	return Result{problems, errors.Join(lookErr, probeErr, rulesErr), work + time.Since(began)}, nil
+	r := Result{Blind: errors.Join(lookErr, probeErr, rulesErr)}
+	r.Problems = w.lasting(f.At, append(f.judge(), f.incomplete(r.Blind)...))
+	for _, s := range f.servers {
+		if s.failures > 0 && f.acquitted(s) {
+			r.Acquitted = append(r.Acquitted, s.key())
+		}
+	}
+	r.Work = work + time.Since(began)
+	return r, nil
+}
+
+// incomplete returns the problem that err has kept a poll from seeing everything, or nil if err is nil.
+func (f *Facts) incomplete(err error) []status.Problem {
+	if err == nil {
+		return nil
+	}
+	return []status.Problem{f.describe(problem.VerdictIncomplete, status.Values{"reason": err.Error()})}
 }
 
 // hasNews reports whether it is worth reading the connections: a packet has come lately, or a handshake is open.

@@ -25,18 +25,22 @@ type ruleCache struct {
 	ruleset      *firewall.Ruleset
 	bypassed     []status.Problem
 	err          error
+	failures     int // consecutive reads
 }
 
-// update gives the facts the rules and the problems that follow from them. It returns the error of the last read.
+// update gives the facts the rules and the problems that follow from them. It returns an error if the last two
+// reads have failed: one may time out on a busy host.
 func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 	if began := time.Now(); began.After(c.next) {
 		switch g := c.generation(); {
 		case g.Empty:
-			c.seen, c.ruleset, c.err = g, nil, nil
-		case g != c.seen || c.readAt.IsZero() || (g.Legacy || c.err != nil) && began.Sub(c.readAt) > legacyInterval:
+			c.seen, c.ruleset, c.err, c.failures = g, nil, nil, 0
+		case g != c.seen || c.readAt.IsZero() || c.failures == 1 || (g.Legacy || c.err != nil) && began.Sub(c.readAt) > legacyInterval:
 			c.seen, c.readAt = g, began
 			if c.ruleset, c.err = c.read(ctx); c.err != nil {
-				c.err = fmt.Errorf("read netfilter's rules: %w", c.err)
+				c.err, c.failures = fmt.Errorf("read netfilter's rules: %w", c.err), c.failures+1
+			} else {
+				c.failures = 0
 			}
 		}
 		f.Firewall = c.ruleset
@@ -44,5 +48,8 @@ func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 		c.next = began.Add(min(max(rulesInterval, rulesShare*time.Since(began)), 5*time.Minute))
 	}
 	f.Firewall, f.bypassed = c.ruleset, c.bypassed
+	if c.failures < 2 {
+		return nil
+	}
 	return c.err
 }

@@ -1,6 +1,8 @@
 package doctor
 
 import (
+	"context"
+	"errors"
 	"net/netip"
 	"slices"
 	"strings"
@@ -10,9 +12,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
 )
 
 func dr() *site         { return newSite(lvs.DirectRoute, "192.0.2.") }
@@ -35,6 +39,25 @@ func flood(rate int) func(*site) {
 	return func(s *site) {
 		for i := range rate {
 			s.connect(netip.AddrFrom4([4]byte{203, 0, 113, byte(i)}), true)
+		}
+	}
+}
+
+// scan sends SYNs that are repeated once, and never followed up.
+func scan(s *site) {
+	flood(6)(s)
+	for _, c := range s.conns[len(s.conns)-6:] {
+		c.repeats = 1
+	}
+}
+
+// after returns traffic that has real clients for some seconds, then one second of other, and then nothing.
+func after(seconds int, other func(*site)) func(*site) {
+	return func(s *site) {
+		if seconds--; seconds >= 0 {
+			from(farAway)(s)
+		} else if seconds == -2 {
+			other(s)
 		}
 	}
 }
@@ -105,6 +128,12 @@ func TestWatchNamesTheCause(t *testing.T) {
 		{"behind a router", dr, func(s *site) {
 			s.machines[1].off, s.host.routes[s.machines[1].addr] = true, route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
 		}, clients, "server_behind_router 192.0.2.12"},
+		{"down and behind a router", dr, func(s *site) {
+			down := status.ServerStatus{Address: s.Services[0].Destinations[1].Addr, Forwarding: "Route"}
+			s.Pools = []status.VirtualStatus{{Service: []string{"tcp/" + vip.String()}, Servers: []status.ServerStatus{down}}}
+			s.Services[0].Destinations[1].Weight = 0
+			s.host.routes[s.machines[1].addr] = route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
+		}, idle, "server_behind_router 192.0.2.12"},
 		{"new UDP service", dr, func(s *site) { s.Services[0].Protocol = lvs.UDP; lacksVIP(s) }, idle, "server_lacks_vip 192.0.2.12"},
 		{"mark without a rule", dr, func(s *site) { s.Services[0].ServiceKey = lvs.ServiceKey{Mark: 1, Family: lvs.IPv4} }, idle, "mark_unset"},
 		{"failing script", dr, func(s *site) {
@@ -143,6 +172,22 @@ func TestWatchRaisesNoFalseAlarm(t *testing.T) {
 		{"flood of tunnels", tun, idle, both},
 		{"server firewalls the director", dr, func(s *site) { s.machines[1].ignoresDirector = true }, from(farAway)},
 		{"idle server firewalls all of the director", dr, func(s *site) { s.machines[1].silent = true }, idle},
+		{"firewalled director and lost SYNs", dr, func(s *site) { s.machines[1].ignoresDirector = true }, after(8, flood(3))},
+		{"scan with a retry", dr, idle, after(8, scan)},
+		{"two scans", dr, idle, func() func(*site) {
+			first, second := after(3, flood(6)), 0
+			return func(s *site) {
+				first(s)
+				if second++; second == 12 {
+					scan(s)
+				}
+			}
+		}()},
+		{"unused port of a mark", dr, func(s *site) {
+			s.Services[0].ServiceKey, s.Services[0].Destinations[1].Stats.Conns = lvs.ServiceKey{Mark: 1, Family: lvs.IPv4}, 1
+			s.Marks = []lvs.MarkRule{{Value: 1, Mask: 1, Protocol: lvs.TCP, Destination: netip.PrefixFrom(vip.Addr(), 32)}}
+			s.Marks[0].Ports.First, s.Marks[0].Ports.Last, s.machines[1].closed = 20, 20, true
+		}, idle},
 		{"proxy ARP", dr, func(s *site) { s.proxy = true }, idle},
 		{"standby", dr, func(s *site) { dropVIP(s); broken(s); s.Standby = []netip.Addr{vip.Addr()} }, idle},
 		{"another director has the VIP", dr, func(s *site) { dropVIP(s); s.others = []probe.MAC{{2, 5: 99}} }, idle},
@@ -187,4 +232,65 @@ func TestWatchProbes(t *testing.T) {
 			t.Errorf("after the repair (-want +got):\n%s", diff)
 		}
 	})
+}
+
+// TestWatchTellsClientsFromAScan: if all servers lose their route at once, clients that keep trying are reported.
+func TestWatchTellsClientsFromAScan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		w := s.watch()
+		run(t, w, s, from(farAway), 5*time.Second, false)
+		for _, m := range s.machines {
+			m.noRouteBack = true
+		}
+		if _, last := run(t, w, s, from(farAway), 10*time.Second, false); len(last) != 3 {
+			t.Errorf("got %q, want a problem for each server", last)
+		}
+	})
+}
+
+// TestOneLookUsesTheWatchsAcquittal: one look at an idle site agrees with the Watch that has seen its clients.
+func TestOneLookUsesTheWatchsAcquittal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		s.machines[1].ignoresDirector = true
+		w := s.watch()
+		run(t, w, s, from(farAway), 8*time.Second, false)
+		result, _ := w.Poll(t.Context(), false)
+		for want, acquitted := range [][]string{result.Acquitted, nil} {
+			f := &Facts{Director: s.Director, Host: s.host, At: time.Now(), macs: map[netip.Addr]probe.MAC{}}
+			f.Acquitted = acquitted
+			f.derive()
+			f.probeServers(t.Context(), s, f.servers)
+			if got := checkServers(f); len(got) != want {
+				t.Errorf("with %q acquitted: got %v, want %d problems", acquitted, got, want)
+			}
+		}
+	})
+}
+
+func TestWatchReportsWhatItCannotSee(t *testing.T) {
+	broken := errors.New("broken")
+	for name, blind := range map[string]func(*Watch){
+		"host":   func(w *Watch) { w.readHost = func() (Host, error) { return Host{}, broken } },
+		"probes": func(w *Watch) { w.open = func() (network, error) { return nil, broken } },
+		"rules": func(w *Watch) {
+			w.rules.generation = func() firewall.Generation { return firewall.Generation{} }
+			w.rules.read = func(context.Context) (*firewall.Ruleset, error) { return nil, broken }
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := dr().watch()
+			blind(w)
+			var polls []Result
+			for range 11 {
+				time.Sleep(time.Second)
+				result, _ := w.Poll(t.Context(), false)
+				polls = append(polls, result)
+			}
+			if early, last := polls[2].Problems, polls[10].Problems; len(early) > 0 || len(last) != 1 || last[0].Code != problem.VerdictIncomplete {
+				t.Errorf("%s: got %v after 3 s, and %v after 11 s; want none, and then verdict_incomplete", name, early, last)
+			}
+		})
+	}
 }

@@ -2,11 +2,13 @@ package checkup
 
 import (
 	"cmp"
+	"context"
 	"net/netip"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/doctor/examine"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
 )
 
 // A Mode is the way in which the director forwards to this server.
@@ -31,16 +33,17 @@ type Options struct {
 // A checkup is one examination.
 type checkup struct {
 	Options
-	facts   *facts
-	report  *examine.Report
-	guessed bool // no operator has said that these are VIPs, so nothing is repaired
-	unpacks bool // Drover's program takes packets out of tunnels
-	refused int  // how many ports lack a listener
+	facts    *facts
+	report   *examine.Report
+	guessed  bool // no operator has said that these are VIPs, so nothing is repaired
+	recorded bool // the VIPs are those that the agent or "drover realserver" has set up
+	unpacks  bool // Drover's program takes packets out of tunnels
+	refused  int  // how many ports lack a listener
 }
 
 // Examine adds the role, findings and repairs of a real server to the report. It adds nothing if there is no sign that
 // this machine is one.
-func Examine(r *examine.Report, o Options) error {
+func Examine(ctx context.Context, r *examine.Report, o Options) error {
 	f, err := readFacts()
 	if err != nil {
 		return err
@@ -49,6 +52,13 @@ func Examine(r *examine.Report, o Options) error {
 	c.readRecord()
 	if c.complete(); len(c.VIPs) == 0 {
 		return nil
+	}
+	if !firewall.ReadGeneration().Empty {
+		if rules, err := firewall.Read(ctx); err != nil {
+			r.Skip("the firewall: "+err.Error(), "防火墙："+err.Error())
+		} else if rules != nil {
+			f.firewall = rules
+		}
 	}
 	var leaks []realserver.Leak
 	if c.Mode != NAT && !c.onDirector() { // a director has to answer ARP
@@ -72,6 +82,7 @@ func (c *checkup) readRecord() {
 		return
 	}
 	if len(c.VIPs) == 0 {
+		c.recorded = true
 		for _, vip := range saved.VIPs {
 			c.VIPs = append(c.VIPs, netip.AddrPortFrom(vip, 0))
 		}
@@ -87,7 +98,8 @@ func (c *checkup) readRecord() {
 	}
 }
 
-// complete guesses the VIPs and the mode from the devices, where they are not known.
+// complete guesses the VIPs and the mode from the devices, where they are not known. It leaves out the VIPs of which this
+// machine is only the director: a real server's cures would break it.
 func (c *checkup) complete() {
 	c.guessed = len(c.VIPs) == 0
 	for _, d := range c.facts.devices {
@@ -100,6 +112,15 @@ func (c *checkup) complete() {
 			}
 		}
 	}
+	c.VIPs = slices.DeleteFunc(slices.Clone(c.VIPs), func(vip netip.AddrPort) bool {
+		name := vip.Addr().String()
+		serves, directs := c.report.Directs[name]
+		if directs && !serves && !c.recorded {
+			c.report.Skip("--vip "+name+": this machine is its director; use --vip on the real servers", "--vip "+name+"：本机是它的调度器，--vip 应在真实服务器上使用")
+			return true
+		}
+		return false
+	})
 }
 
 // addresses returns the VIPs without their ports, each once.
@@ -118,11 +139,18 @@ func (c *checkup) run(leaks []realserver.Leak) {
 	if c.Mode != NAT {
 		c.arp(leaks)
 		for _, vip := range c.addresses() {
-			c.address(vip)
+			if !slices.ContainsFunc(c.VIPs, func(at netip.AddrPort) bool { return at.Addr() == vip && c.redirected(at) }) || c.facts.has(vip) {
+				c.address(vip)
+			}
 		}
 	}
 	for _, vip := range c.VIPs {
+		if c.redirected(vip) {
+			c.report.Skip("the program for "+vip.Addr().String()+": a NAT rule redirects its packets", vip.Addr().String()+" 的服务程序：NAT 规则重定向了它的报文")
+			continue
+		}
 		c.listeners(vip)
+		c.filter(vip)
 	}
 	switch c.Mode {
 	case TUN:
@@ -140,9 +168,10 @@ func (c *checkup) onDirector() bool {
 	return slices.ContainsFunc([]examine.Role{examine.DroverDirector, examine.DataPath, examine.IPVS}, c.report.Has)
 }
 
-// offer adds a repair, unless the VIPs are only a guess. A director gets none: there, VRRP adds the VIPs.
+// offer adds a repair, unless the VIPs are only a guess. A director, or any machine with VRRP, gets none: there, VRRP adds
+// the VIPs.
 func (c *checkup) offer(command string, apply func() error) {
-	if !c.guessed && !c.onDirector() {
+	if !c.guessed && !c.onDirector() && !c.report.Has(examine.Keepalived) {
 		c.report.Offer(command, apply)
 	}
 }

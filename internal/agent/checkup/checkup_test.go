@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/doctor/examine"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
 )
 
 func prefixes(text string) []netip.Prefix { return []netip.Prefix{netip.MustParsePrefix(text)} }
@@ -36,6 +37,29 @@ func withTunnel(c *checkup, all int, addresses []netip.Prefix) {
 	c.facts.devices = append(c.facts.devices, device{name: "tunl0", up: true, noARP: true, tunnel: true, addresses: addresses})
 }
 
+type fakeRules struct {
+	redirects bool
+	denied    netip.Prefix // the destinations
+}
+
+func (f fakeRules) DestinationNAT(firewall.Packet) (firewall.Place, bool) {
+	return firewall.Place{}, f.redirects
+}
+
+func (f fakeRules) Denies(p firewall.Packet) (firewall.Place, bool) {
+	return firewall.Place{}, f.denied.Contains(p.To.Addr())
+}
+
+func TestDirectorIsNoRealServer(t *testing.T) {
+	for _, serves := range []bool{false, true} {
+		c := healthy()
+		c.report.Directs = map[string]bool{"192.0.2.100": serves}
+		if c.complete(); (len(c.VIPs) == 1) != serves || (len(c.report.NotExamined) == 1) == serves {
+			t.Errorf("a real server too: %v; got the VIPs %v and the notes %v", serves, c.VIPs, c.report.NotExamined)
+		}
+	}
+}
+
 func TestFindingsAndRepairs(t *testing.T) {
 	const loosen = "sysctl -w net/ipv4/conf/tunl0/rp_filter=2"
 	vip := prefixes("192.0.2.100/32")
@@ -50,6 +74,14 @@ func TestFindingsAndRepairs(t *testing.T) {
 		{"no VIP on a director", func(c *checkup) {
 			c.facts.devices[0].addresses, c.report.Roles = nil, []examine.Role{examine.IPVS}
 		}, nil, []string{"vip_missing"}},
+		{"no VIP beside keepalived", func(c *checkup) {
+			c.facts.devices[0].addresses, c.report.Roles = nil, []examine.Role{examine.Keepalived}
+		}, nil, []string{"vip_missing"}},
+		{"REDIRECT needs no VIP", func(c *checkup) {
+			c.facts.devices[0].addresses, c.facts.listeners, c.facts.firewall = nil, listening("192.0.2.11:80"), fakeRules{redirects: true}
+		}, nil, nil},
+		{"the firewall denies the VIP", func(c *checkup) { c.facts.firewall = fakeRules{denied: vip[0]} }, nil, []string{"vip_filtered"}},
+		{"the firewall denies far clients", func(c *checkup) { c.facts.firewall = fakeRules{denied: prefixes("0.0.0.0/0")[0]} }, nil, nil},
 		{"the network's prefix", func(c *checkup) { c.facts.devices[0].addresses = prefixes("192.0.2.100/24") }, nil, []string{
 			"vip_prefix", "ip address delete 192.0.2.100/24 dev lo && ip address add 192.0.2.100/32 dev lo",
 		}},

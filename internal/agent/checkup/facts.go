@@ -23,7 +23,12 @@ type facts struct {
 	devices   []device
 	defaults  []defaultRoute
 	listeners []listener
-	rpFilter  int // of net.ipv4.conf.all
+	rpFilter  int   // of net.ipv4.conf.all
+	firewall  rules // nil if it has none, or they are unknown
+}
+
+func (f *facts) has(addr netip.Addr) bool {
+	return slices.ContainsFunc(f.devices, func(d device) bool { return d.has(addr) })
 }
 
 type device struct {

@@ -86,6 +86,13 @@ func leaksDespite(rules firewall.ARPRules, vips []netip.Addr) ([]Leak, error) {
 	return append(exposed, leaks...), err
 }
 
+// Exposed returns a sentence with a cure for each VIP that is on an interface that uses ARP, which Up can't hide. It
+// returns none if it can't list the interfaces.
+func Exposed(vips []netip.Addr) []string {
+	found, _ := exposedVIPs(vips, nil)
+	return found
+}
+
 // exposedVIPs returns one sentence for each VIP on an interface that uses ARP. It skips Drover's tunnel devices, which the
 // argument ours names.
 func exposedVIPs(vips []netip.Addr, ours []string) ([]string, error) {

@@ -15,6 +15,7 @@ const (
 	NoPreemptIgnored         status.Code = "nopreempt_ignored"
 	NATClientOnServerNetwork status.Code = "nat_client_on_server_network"
 	TunnelICMPFiltered       status.Code = "tunnel_icmp_filtered"
+	VerdictIncomplete        status.Code = "verdict_incomplete"
 	ClientOnDirector         status.Code = "client_on_director"
 	PersistenceOneClient     status.Code = "persistence_one_client"
 )
@@ -45,6 +46,12 @@ var _ = extend(ServiceDown, []Kind{{
 	MarkUnset, status.Critical, AnyDirector,
 	Text{"The service of firewall mark $mark gets no packets", "Drover runs before netfilter, and none of its own rules sets that mark", `run "$command" or "drover mark add" on $director`},
 	Text{"防火墙标记 $mark 的服务收不到报文", "Drover 先于 netfilter 运行，而它自己没有设置该标记的规则", `请在 $director 上运行 "$command" 或 "drover mark add"`},
+}})
+
+var _ = extend(PartFailed, []Kind{{
+	VerdictIncomplete, status.Warning, AnyDirector,
+	Text{"The director can't check what its clients get", "$reason", "remove that cause on $director; until then, the verdict may miss problems"},
+	Text{"调度器无法检查客户端是否得到服务", "$reason", "请在 $director 上排除该原因；在此之前，结论可能遗漏问题"},
 }})
 
 var _ = extend(QuorumLost, []Kind{{

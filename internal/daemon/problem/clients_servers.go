@@ -21,8 +21,8 @@ const (
 
 var _ = extend(ServiceDown, []Kind{{
 	ServerLacksVIP, status.Critical, AnyDirector,
-	Text{"$server lacks the VIP $vip", "it drops its clients' packets", `on $machine, run "$command", or add "vip $vip" to the realserver block of its agent`},
-	Text{"$server 上没有 VIP $vip", "它会丢弃客户端的报文", `请在 $machine 上运行 "$command"，或在其 agent 的 realserver 块中加上 "vip $vip"`},
+	Text{"$server does not answer for the VIP $vip", "it lacks the VIP, or its firewall drops the packets", `on $machine, run "$command", or add "vip $vip" to the realserver block of its agent; if it has the VIP, run "drover doctor --vip $service" there`},
+	Text{"$server 不响应发往 VIP $vip 的报文", "它没有这个 VIP，或者报文被它的防火墙丢弃", `请在 $machine 上运行 "$command"，或在其 agent 的 realserver 块中加上 "vip $vip"；如果它已有 VIP，请在该机运行 "drover doctor --vip $service"`},
 }, {
 	ServerVIPNetmask, status.Warning, AnyDirector,
 	Text{"$server is up, but sends the director nothing", "a VIP on lo has the network's mask instead of /32, unless a firewall drops everything", `run "ip address show lo" on $machine; for a wrong mask, run "$command"`},
@@ -41,8 +41,8 @@ var _ = extend(ServiceDown, []Kind{{
 	Text{"DR 模式到不了 $server", "它在路由器 $gateway 后面，而 DR 只改 MAC 地址", "请在 $director 上对它改用 TUN，或把它移到调度器所在的网段"},
 }, {
 	ServerNoReturnRoute, status.Critical, AnyDirector,
-	Text{"Replies of $server don't reach the clients of $vip", "it has no route back to them, or a filter drops its replies", `run "ip route get $client from $vip" on $machine, and add a default route if it has none`},
-	Text{"$server 的响应到不了 $vip 的客户端", "它没有回程路由，或者响应被过滤掉了", `请在 $machine 上运行 "ip route get $client from $vip"，如果没有默认路由就加上`},
+	Text{"Replies of $server don't reach the clients of $vip", "it has no route back to them, or a firewall drops their packets or its replies", `run "ip route get $client from $vip" on $machine, and add a default route if it has none`},
+	Text{"$server 的响应到不了 $vip 的客户端", "它没有回程路由，或者防火墙丢弃了请求或响应", `请在 $machine 上运行 "ip route get $client from $vip"，如果没有默认路由就加上`},
 }, {
 	SNATBypassed, status.Critical, AnyDirector,
 	Text{"$service relies on source NAT, which Drover bypasses", "$rule never sees its packets, so the servers reply through another gateway", `run "$command" on $machine and the other servers`},

@@ -7,6 +7,7 @@ const (
 	VIPMissing     status.Code = "vip_missing"
 	VIPPrefix      status.Code = "vip_prefix"
 	VIPNoListener  status.Code = "vip_no_listener"
+	VIPFiltered    status.Code = "vip_filtered"
 	TunnelMissing  status.Code = "tunnel_missing"
 	TunnelRPFilter status.Code = "tunnel_rp_filter"
 	WrongGateway   status.Code = "wrong_gateway"
@@ -28,6 +29,11 @@ var _ = extend(status.AnswersARP, []Kind{
 		VIPNoListener, status.Critical, Here,
 		Text{"$machine refuses the clients of $service", "no program listens on $wanted", "on $machine, start the program, and have it listen on $wanted or on all addresses"},
 		Text{"$machine 拒绝访问 $service 的客户端", "没有程序监听 $wanted", "请在 $machine 上启动程序，并让它监听 $wanted 或所有地址"},
+	},
+	{
+		VIPFiltered, status.Critical, Here,
+		Text{"The firewall of $machine denies the clients of $service", "it allows that port only at the server's own address", "on $machine, accept TCP to $service before $rule"},
+		Text{"$machine 的防火墙拒绝了 $service 的客户端", "它只对服务器自己的地址放行了该端口", "请在 $machine 上于 $rule 之前放行发往 $service 的 TCP 连接"},
 	},
 	{
 		TunnelMissing, status.Critical, Here,
@@ -55,6 +61,7 @@ var _ = withEvidence(map[status.Code]Evidence{
 	VIPMissing:     {"no interface has $vip", "所有网卡上都没有 $vip"},
 	VIPPrefix:      {"$interface has $prefix", "$interface 上配置的是 $prefix"},
 	VIPNoListener:  {"listening sockets: $listeners", "正在监听的套接字：$listeners"},
+	VIPFiltered:    {`"$text" matches their packets`, `"$text" 匹配它们的报文`},
 	TunnelMissing:  {"no tunnel device is up, and Drover's program is not attached", "没有已启用的隧道设备，也没有挂载 Drover 的程序"},
 	TunnelRPFilter: {"rp_filter is $own on $interface, and $all for all interfaces", "$interface 的 rp_filter 为 $own，all 的为 $all"},
 	WrongGateway:   {"the default route leads to $actual", "默认路由指向 $actual"},

@@ -34,6 +34,8 @@ type Snapshot struct {
 	Verdict  Verdict   `json:"verdict,omitzero"`
 	// Diagnosis has the problems that the doctor's checks have found. They are reported in the verdict.
 	Diagnosis []Problem `json:"-"`
+	// Acquitted identifies, for the doctor, the real servers that serve their clients and ignore its probes.
+	Acquitted []string `json:"-"`
 	// Parts lists the components that can fail without stopping the director.
 	Parts []PartStatus `json:"parts,omitempty"`
 }

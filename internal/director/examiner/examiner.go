@@ -23,7 +23,7 @@ type Part struct {
 	host     daemon.DirectorHost
 	vrrpOnly bool
 	config   atomic.Pointer[config.Config]
-	problems atomic.Pointer[[]status.Problem]
+	last     atomic.Pointer[doctor.Result]
 }
 
 // New returns the part. With vrrpOnly, it leaves the data path alone.
@@ -34,7 +34,7 @@ func (p *Part) Set(c *config.Config) { p.config.Store(c) }
 
 // Run polls until ctx ends. Where polls are slow it makes fewer, so that they take at most a tenth of one CPU.
 func (p *Part) Run(ctx context.Context) error {
-	defer p.problems.Store(nil)
+	defer p.last.Store(nil)
 	watch, blind := doctor.NewWatch(&source{Part: p}), ""
 	for pause := time.Second; sleep.For(ctx, pause) == nil; {
 		c := p.config.Load()
@@ -46,14 +46,14 @@ func (p *Part) Run(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case err != nil: // another part reports a data path that can't be read
+		case err != nil:
 			result.Blind = err
 		}
 		if text := fmt.Sprint(result.Blind); result.Blind != nil && text != blind {
 			p.host.Log.Warn("can't examine all that clients get: the verdict may miss problems", "error", result.Blind)
 			blind = text
 		}
-		p.problems.Store(&result.Problems)
+		p.last.Store(&result)
 		pause = max(time.Second-time.Since(began), 10*result.Work)
 	}
 	return nil
@@ -61,10 +61,10 @@ func (p *Part) Run(ctx context.Context) error {
 
 // Status returns a status.Section that adds the last poll's problems to the snapshot.
 func (p *Part) Status() any {
-	problems := p.problems.Load()
+	last := p.last.Load()
 	return status.Section(func(s *status.Snapshot) {
-		if problems != nil {
-			s.Diagnosis = *problems
+		if last != nil {
+			s.Diagnosis, s.Acquitted = last.Problems, last.Acquitted
 		}
 	})
 }

@@ -16,6 +16,10 @@ func (j *judge) causes() {
 		switch p := &j.problems[i]; p.Code {
 		case problem.DirectorSilent:
 			j.blame(p, j.aboutDirector(p.Values["machine"]))
+		case problem.ServerVIPNetmask, problem.ServerBehindRouter:
+			j.blame(p, func(other *status.Problem) bool {
+				return other.Code == problem.ServerDown && other.Values["address"] == p.Values["address"]
+			})
 		case status.DatabaseStopped:
 			j.blame(p, j.aboutDatabase(p))
 		}

@@ -9,6 +9,19 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
+func TestDiagnosisExplainsAServerThatIsDown(t *testing.T) {
+	for _, code := range []status.Code{problem.ServerVIPNetmask, problem.ServerBehindRouter} {
+		at := func(code status.Code, address string) status.Problem {
+			return problem.Describe(code, lately, status.Values{"server": address, "address": address})
+		}
+		j := &judge{Snapshot: newSite().Snapshot}
+		j.problems = []status.Problem{at(code, "192.0.2.11"), at(problem.ServerDown, "192.0.2.11"), at(problem.ServerDown, "192.0.2.12")}
+		if j.causes(); j.problems[1].Cause != j.problems[0].What || j.problems[2].Cause != "" {
+			t.Errorf("%s: got the causes %q and %q", code, j.problems[1].Cause, j.problems[2].Cause)
+		}
+	}
+}
+
 // TestDiagnosis: the doctor's problems enter the verdict, unless an agent or VRRP has reported the same.
 func TestDiagnosis(t *testing.T) {
 	for _, row := range []struct {

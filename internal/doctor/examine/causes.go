@@ -21,7 +21,7 @@ var explanations = []explanation{
 	{"track_script_failing", "track_weight_too_small", "instance"},
 	{"check_wrong", "service_down sorry_serves service_empty quorum_lost server_down check_fails no_server", "service"},
 	{"check_wrong", "mass_failure", ""},
-	{"server_vip_netmask", "server_down check_fails", "address"},
+	{"server_vip_netmask server_behind_router", "server_down check_fails", "address"},
 	{"nopreempt_ignored", "file_remark:nopreempt", ""},
 	{"machine_off primary_off", "server_unreachable", "address"},
 	{"server_answers_arp", "server_no_return_route", "vip"}, // the rest of a handshake bypasses the director

@@ -53,6 +53,7 @@ func Director(ctx context.Context, r *Report, o Options) error {
 		examinePools(r, s.Pools)
 	}
 	s.count(r)
+	r.Directs = s.directs(h)
 	facts := s.examineClients(ctx, r)
 	examineAdverts()
 	if o.Snapshot == nil {
@@ -72,7 +73,7 @@ func Director(ctx context.Context, r *Report, o Options) error {
 
 // useSnapshot takes over what a running Drover director knows: its verdict, routers and checks.
 func (s *source) useSnapshot(r *Report, snapshot *status.Snapshot) {
-	s.Routers, s.Pools = snapshot.VRRP, slices.Clone(snapshot.VirtualServers)
+	s.Routers, s.Pools, s.Acquitted = snapshot.VRRP, slices.Clone(snapshot.VirtualServers), snapshot.Acquitted
 	for i := range s.Pools {
 		v := &s.Pools[i]
 		for _, text := range v.Service[min(len(v.Services), len(v.Service)):] { // JSON has only the texts

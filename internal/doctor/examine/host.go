@@ -7,6 +7,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
@@ -69,4 +70,37 @@ func (h *host) find(matches func(link) bool) link {
 		return h.links[i]
 	}
 	return link{}
+}
+
+// directs returns the value for Report.Directs.
+func (s *source) directs(h *host) map[string]bool {
+	vips := map[string]bool{}
+	add := func(k lvs.ServiceKey, server netip.Addr) {
+		if vip := k.Addr.Addr().String(); k.Mark == 0 {
+			vips[vip] = vips[vip] || h.holds(server) || server.IsLoopback()
+		}
+	}
+	for i := range s.Services {
+		add(s.Services[i].ServiceKey, netip.Addr{})
+		for _, d := range s.Services[i].Destinations {
+			add(s.Services[i].ServiceKey, d.Addr.Addr())
+		}
+	}
+	if s.Config == nil {
+		return vips
+	}
+	for i := range s.Config.VirtualServers {
+		v := &s.Config.VirtualServers[i]
+		for _, k := range v.Services {
+			for n := range v.RealServers {
+				add(k, v.RealServers[n].Destination.Addr.Addr())
+			}
+		}
+	}
+	for i := range s.Config.VRRP.Instances {
+		for _, a := range slices.Concat(s.Config.VRRP.Instances[i].VIPs, s.Config.VRRP.Instances[i].Excluded) {
+			add(lvs.ServiceKey{Addr: netip.AddrPortFrom(a.Prefix.Addr(), 0)}, netip.Addr{})
+		}
+	}
+	return vips
 }

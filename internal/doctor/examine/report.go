@@ -47,6 +47,10 @@ type Report struct {
 	Moving      []status.Problem `json:"moving"`
 	NotExamined []Note           `json:"not_examined"`
 	Repairs     []Repair         `json:"repairs"` // the cures that "drover doctor --fix" would apply
+
+	// Directs has the VIPs of this machine's services and VRRP instances. A value is true if the machine is a real server
+	// of that VIP too.
+	Directs map[string]bool `json:"directs,omitempty"`
 }
 
 // A Note is a remark in both languages.
