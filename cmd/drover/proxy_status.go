@@ -176,8 +176,6 @@ func proxyServerRow(now time.Time, s *upstream.ServerStatus) []cell {
 	if s.SlowStart {
 		remarks = append(remarks, "slow start")
 	}
-	return []cell{
-		row[0], row[1], row[2], {text: fmt.Sprint(s.Active), right: true}, {text: countText(s.Requests), right: true}, row[3],
-		row[4], {text: strings.Join(remarks, ", "), style: faint},
-	}
+	active, requests := cell{text: fmt.Sprint(s.Active), right: true}, cell{text: countText(s.Requests), right: true}
+	return []cell{row[0], row[1], row[2], active, requests, row[3], row[4], {text: strings.Join(remarks, ", "), style: faint}}
 }

@@ -40,7 +40,7 @@ func TestCommandsActOnProxies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { os.RemoveAll(folder) })
+	t.Cleanup(func() { _ = os.RemoveAll(folder) })
 	t.Setenv("DROVER_RUN", folder)
 	file := filepath.Join(folder, "two.conf")
 	text := "drover {\nproxy {\nagent_check 127.0.0.1:17000\n}\npool web {\nreal_server 192.0.2.12 80\n}\nsite * {\npool web\n}\n}\n"

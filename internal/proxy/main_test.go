@@ -95,7 +95,7 @@ func freePort(t *testing.T) string {
 
 func start(t *testing.T, blocks string) *fixture {
 	f := &fixture{t: t, folder: must(os.MkdirTemp("", "proxy"))} // short, for the socket
-	t.Cleanup(func() { os.RemoveAll(f.folder) })
+	t.Cleanup(func() { _ = os.RemoveAll(f.folder) })
 	f.write(blocks)
 	f.run()
 	return f

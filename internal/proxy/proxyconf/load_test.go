@@ -34,7 +34,7 @@ func TestFindings(t *testing.T) {
 		inSite("allow"):                                           "error f:3: allow: expected addresses or networks, such as 192.0.2.0/24",
 		inSite("allow 192.0.2.1 { deny all }"):                    `error f:3: allow: expected no block after it; put " around a value with braces`,
 		inSite("header X {client_ip}"):                            `error f:3: header: expected no block after it; put " around a value with braces`,
-		inSite("path /a;;deny all"):                               `error f:3: path: expected a block { ... } after it; put " around a value with # or !`,
+		inSite("path /a;;deny all"):                               `error f:3: path: expected a block { ... } after it; put " around a value that has # or ! in it`,
 		inSite("path admin/* { deny all }"):                       `error f:3: path: "admin/*": expected a pattern that begins with / or *, such as /images/* or *.css`,
 		inSite("path /a//b { deny all }"):                         `error f:3: path: "/a//b": paths are matched without //, /./ and /../: remove them`,
 		inSite("method GET,PUT { deny all }"):                     `error f:3: method: "GET,PUT": expected a method, such as GET; put blanks between several`,

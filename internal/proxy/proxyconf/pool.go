@@ -31,7 +31,7 @@ type amount struct {
 func readPool(f *file, l *line) error {
 	name, err := l.Text()
 	if err != nil || !isPoolName(name) {
-		return errors.New("expected one name, of letters, digits and . _ - :")
+		return errors.New("expected one name, of letters, digits, dots, dashes, colons and underscores")
 	}
 	at := l.Statement().At
 	if other, ok := f.pools[name]; ok {

@@ -37,7 +37,7 @@ func strict[T any](table keyword.Table[T]) keyword.Table[T] {
 	return table
 }
 
-var errNoBlock = errors.New(`expected a block { ... } after it; put " around a value with # or !`)
+var errNoBlock = errors.New(`expected a block { ... } after it; put " around a value that has # or ! in it`)
 
 // values returns the line's values. It fails unless there are from least to most; usage says what they are.
 func values(l *line, least, most int, usage string) ([]string, error) {
