@@ -30,7 +30,9 @@ func (c *cluster) awaitFindings(want ...string) {
 			for _, p := range report.Problems {
 				got = append(got, strings.TrimSpace(string(p.Code)+" "+p.Values["address"]))
 			}
-			got = append(got, report.Unknown...)
+			for _, gap := range report.Unknown {
+				got = append(got, gap.English)
+			}
 			return nil
 		})
 		if err != nil {
