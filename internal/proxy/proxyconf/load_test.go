@@ -36,6 +36,7 @@ func TestFindings(t *testing.T) {
 		inSite("header X {client_ip}"):                            `error f:3: header: expected no block after it; put " around a value with braces`,
 		inSite("path /a;;deny all"):                               `error f:3: path: expected a block { ... } after it; put " around a value that has # or ! in it`,
 		inSite("path admin/* { deny all }"):                       `error f:3: path: "admin/*": expected a pattern that begins with / or *, such as /images/* or *.css`,
+		inSite("method GET not { deny all }"):                     `error f:3: method: "not": write it before the values, or after -- if it is a value`,
 		inSite("path /a//b { deny all }"):                         `error f:3: path: "/a//b": paths are matched without //, /./ and /../: remove them`,
 		inSite("method GET,PUT { deny all }"):                     `error f:3: method: "GET,PUT": expected a method, such as GET; put blanks between several`,
 		inSite("path /a { deny all"):                              "error f:1: drover: its block is not closed: expected } before the end of the file",
@@ -101,15 +102,17 @@ func mustParse(t *testing.T, text string) *model.Config {
 // TestSpellings holds short and other forms against those that Write prints.
 func TestSpellings(t *testing.T) {
 	for short, long := range map[string]string{
-		inSite("cookie beta=1 { cache on }"):                inSite("cookie beta 1 { cache }"),
-		inSite("path /a { redirect https://b }"):            inSite(`path /a { redirect "https://b{uri}" 302 }`),
-		inSite("certificate /a;;listen *:80;;listen 443"):   inSite("certificate /a"),
-		inSite("allow 192.0.2.9/24;;allow 192.0.2.9"):       inSite("allow 192.0.2.0/24 192.0.2.9/32"),
-		inSite("};;site Bücher.example { pool web"):         inSite("};;site xn--bcher-kva.example { pool web"),
-		inPool("lvs_sched consistenthash"):                  inPool("lb_algo hash;;hash_on source"),
-		inPool("lb_algo leastactive"):                       inPool("lb_algo lc"),
-		inPool("real_server a 80;;weight 5;;quorum 51%"):    inPool("weight 5;;real_server a 80 { weight 5 };;quorum 6"),
-		inPool("real_server a 80 { TCP_CHECK { } };;alpha"): inPool("real_server a 80 { TCP_CHECK { alpha } }"),
+		inSite("cookie beta=1 { cache on }"):                   inSite("cookie beta 1 { cache }"),
+		inSite("path /a { redirect https://b }"):               inSite(`path /a { redirect "https://b{uri}" 302 }`),
+		inSite("certificate /a;;listen *:80;;listen 443"):      inSite("certificate /a"),
+		inSite("allow 192.0.2.9/24;;allow 192.0.2.9"):          inSite("allow 192.0.2.0/24 192.0.2.9/32"),
+		inSite("};;site Bücher.example { pool web"):            inSite("};;site xn--bcher-kva.example { pool web"),
+		inSite("when_header A not ignore_case b { deny all }"): inSite("when_header not ignore_case A b { deny all }"),
+		inSite("cookie a=b -- not { deny all }"):               inSite("cookie -- a b not { deny all }"),
+		inPool("lvs_sched consistenthash"):                     inPool("lb_algo hash;;hash_on source"),
+		inPool("lb_algo leastactive"):                          inPool("lb_algo lc"),
+		inPool("real_server a 80;;weight 5;;quorum 51%"):       inPool("weight 5;;real_server a 80 { weight 5 };;quorum 6"),
+		inPool("real_server a 80 { TCP_CHECK { } };;alpha"):    inPool("real_server a 80 { TCP_CHECK { alpha } }"),
 
 		inSite("path /a/* { timeout 5;;deny all;;header A 1;;method PUT { header B 2 } }"): inSite(
 			"path /a/* { method PUT { timeout 5;;header A 1;;header B 2 } };;path /a/* { timeout 5;;deny all;;header A 1 }"),

@@ -86,10 +86,29 @@ func readRule(parent *block, l *line) error {
 // modifiers are the words that may stand before a condition's values. The last ends them.
 var modifiers = []string{"not", "ignore_case", "--"}
 
+// readModifiers applies the modifiers to c, and returns the other words. They may follow the name of a header or cookie.
+// A later one is an error, because as a pattern it would turn a guard around unnoticed.
+func readModifiers(c *model.Condition, words []string) (rest []string, err error) {
+	for i, word := range words {
+		afterName := len(rest) == 1 && (c.On == model.Header || c.On == model.Cookie) && !strings.Contains(rest[0], "=")
+		switch {
+		case !slices.Contains(modifiers, word):
+			rest = append(rest, word)
+		case word == "--":
+			return append(rest, words[i+1:]...), nil
+		case len(rest) > 0 && !afterName:
+			return nil, fmt.Errorf("%q: write it before the values, or after -- if it is a value", word)
+		default:
+			c.Not, c.IgnoreCase = c.Not != (word == "not"), c.IgnoreCase || word == "ignore_case"
+		}
+	}
+	return rest, nil
+}
+
 func parseCondition(on model.Property, words []string) (c model.Condition, err error) {
 	c.On = on
-	for done := false; !done && len(words) > 0 && slices.Contains(modifiers, words[0]); words = words[1:] {
-		c.Not, c.IgnoreCase, done = c.Not != (words[0] == "not"), c.IgnoreCase || words[0] == "ignore_case", words[0] == "--"
+	if words, err = readModifiers(&c, words); err != nil {
+		return c, err
 	}
 	if len(words) == 0 && on != model.Query {
 		return c, errors.New(`expected what to match; ! begins a comment, so write "not" for the opposite`)

@@ -49,7 +49,7 @@ func (p *printer) rule(r *model.Rule, when []model.Condition) {
 	c := when[0]
 	values := slices.Concat(appendIf(nil, c.Name != "", c.Name), c.Patterns, networkWords(c.Networks))
 	words := appendIf(appendIf(nil, c.Not, "not"), c.IgnoreCase, "ignore_case")
-	words = appendIf(words, len(values) > 0 && slices.Contains(modifiers, values[0]), "--")
+	words = appendIf(words, slices.ContainsFunc(values, func(v string) bool { return slices.Contains(modifiers, v) }), "--")
 	p.block(string(c.On), append(words, values...), func() { p.rule(r, when[1:]) })
 }
 
