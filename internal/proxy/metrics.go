@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"golang.org/x/net/netutil"
 
+	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
 )
 
@@ -25,6 +26,7 @@ var (
 	openConnections = traffic.Metric("connections", "Open connections of clients.")
 	connectionLimit = traffic.Metric("connections_limit", "Connections of clients that may be open at once.")
 	lostLines       = traffic.Metric("access_log_lost_lines_total", "Lines that could not be written to the access log.")
+	certificateEnd  = traffic.Metric("certificate_expiry_timestamp_seconds", "When the certificate expires; 0 if none is issued yet.", "name", "file")
 	poolQuorum      = traffic.Metric("pool_quorum", "1 if the pool has its quorum.", "pool")
 	poolQueued      = traffic.Metric("pool_queued_requests", "Requests that wait for a server.", "pool")
 	serverUp        = traffic.Metric("server_up", "1 if the server passes its checks and accepts connections.", "pool", "server")
@@ -73,6 +75,9 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	for labels, n := range problems {
 		gauge(problemCount, n, labels[:]...)
 	}
+	for labels, end := range expiries(s.Certificates) {
+		traffic.Send(out, certificateEnd, prometheus.GaugeValue, float64(end), labels[:]...)
+	}
 	for i := range s.Pools {
 		pool := &s.Pools[i]
 		gauge(poolQuorum, oneIf(pool.Quorum), pool.Name)
@@ -87,6 +92,20 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 		}
 	}
 	c.meter.Collect(out)
+}
+
+// expiries returns the Unix time at which each certificate expires, by its first name and its file. A file that is in
+// use with several key files is there once.
+func expiries(list []certs.Status) map[[2]string]int64 {
+	ends := map[[2]string]int64{}
+	for i := range list {
+		c, name := &list[i], ""
+		if len(c.Names) > 0 {
+			name = c.Names[0]
+		}
+		ends[[2]string{name, c.File}] = max(c.NotAfter.Unix(), 0)
+	}
+	return ends
 }
 
 // statusOnceStarted waits if a scrape comes before the first configuration is in force.

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -8,7 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
 )
 
@@ -66,6 +69,17 @@ func TestMetricsSurviveAnUpgrade(t *testing.T) {
 	f.upgrade()
 	<-f.ended
 	expect(t, "scraped", strings.Contains(scrape(metrics), "drover_proxy_connections 0"), true)
+}
+
+func TestExpiryIsAMetric(t *testing.T) {
+	metrics, file := freePort(t), filepath.Join(t.TempDir(), "a.pem")
+	writeCertificate(t, file, "a.example")
+	start(t, site(freePort(t), addressOf(backend(t, "a")))+"site a.example {\nlisten "+freePort(t)+" tls\ncertificate "+file+"\npool web\n}\n"+
+		"proxy {\nmetrics "+metrics+"\n}\n")
+	expect(t, "scraped", strings.Contains(scrape(metrics), `certificate_expiry_timestamp_seconds{file="`+file+`",name="a.example"} `), true)
+
+	ends := expiries([]certs.Status{{Names: []string{"a", "b"}, NotAfter: time.Unix(1e9, 0)}, {Names: []string{"pending"}}})
+	expect(t, "times", fmt.Sprint(ends), "map[[a ]:1000000000 [pending ]:0]")
 }
 
 func TestReloadReaders(t *testing.T) {
