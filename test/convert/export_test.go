@@ -57,3 +57,25 @@ func TestExportedLimit(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestExportedGuardsReadAsServersDo(t *testing.T) {
+	startServers(t)
+	const text = `drover {
+		pool app { real_server 127.0.0.1 9001 }
+		site * {
+			listen 127.0.0.1:8080
+			pool app
+			query *debug=1* { deny all }
+			cookie role admin { deny all }
+			path /key { cookie key not good { deny all } }
+		}
+	}`
+	var requests []request
+	for _, r := range [][2]string{
+		{"/?debug=0&x=%zz", "role=guest"}, {"/?%64ebug=1", "a=b"}, {"/?%64ebug=1&x=%zz", "a=b"}, {"/?x=%00&%64ebug=1", "a=b"},
+		{"/", "role=%61dmin"}, {"/", `role="admin"`}, {"/key", "key=good"}, {"/key", "key=bad; key=good"},
+	} {
+		requests = append(requests, request{From: "127.0.0.2", Method: "GET", Host: "one.example", URI: r[0], Header: "Cookie: " + r[1]})
+	}
+	compareExport(t, text, requests)
+}

@@ -83,6 +83,13 @@ func TestRefusedGuardsFailClosed(t *testing.T) {
 		{"PHP source", "nginx", `root /www; location ~ \.php$ { fastcgi_pass app:9000; }`, "/x.php"},
 		{"malformed network", "nginx", "location /admin/ { allow 10.0.0.0/33;" + pass, "/admin/x"},
 		{"limit without a zone", "nginx", "location /admin/ { limit_req zone=z;" + pass, "/admin/x"},
+		{"client's address from X-Real-IP", "nginx", "set_real_ip_from 192.0.2.9;", all},
+		{"trust of another block", "nginx", "location /x { set_real_ip_from 192.0.2.9; real_ip_header X-Forwarded-For;" + pass +
+			"\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
+		{"trust in everyone", "nginx", "set_real_ip_from 0.0.0.0/0; real_ip_header X-Forwarded-For;\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
+		{"X-Accel-Redirect", "nginx", "location /files/ { internal; root /www; }", ""},
+		{"path after a rewrite", "nginx", "location /a/ { rewrite ^/a/(.*) /$1 break; proxy_set_header X-A $uri;" + pass, ""},
+		{"name that nginx tries later", "nginx", "}\nserver { server_name example.*; return 204; } server { server_name example.com.*; return 404;", all},
 		{"no guard", "nginx", "sub_filter a b;", ""},
 		{"auth", "haproxy", "http-request auth if { path_beg /admin/ } !{ http_auth(users) }", "/admin/x"},
 		{"unknown fetch", "haproxy", "http-request deny if { path_end .php } { sc_http_req_rate(0) gt 9 }", "/x.php"},
@@ -92,6 +99,8 @@ func TestRefusedGuardsFailClosed(t *testing.T) {
 		{"old deny", "haproxy", "reqideny ^User-Agent:.bad", all},
 		{"unset variable", "haproxy", `http-request deny unless { src "$OFFICE" }`, all},
 		{"changed before it is tested", "haproxy", "http-request set-header X-A 1\nhttp-request deny if { hdr(x-a) 1 }", all},
+		{"balancer's address", "haproxy", "bind :80 accept-proxy\ntcp-request connection reject unless { src 203.0.113.7 }", all},
+		{"copy of a changed path", "haproxy", "http-request set-path /a%[path]\nhttp-request set-header X-A %[path]", ""},
 		{"no guard", "haproxy", "balance first", ""},
 	} {
 		t.Run(row.kind+"/"+row.name, func(t *testing.T) {
@@ -156,6 +165,44 @@ server a 192.0.2.1 check inter 5s fall 2 cookie a weight 3
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q (error: %v) in\n%s", want, err, text)
+		}
+	}
+}
+
+func TestMeaningThatIsEasyToLose(t *testing.T) {
+	const check = "option httpchk\nserver t 192.0.2.2:80 check port 443 check-ssl"
+	const stats = "maxconn 500\ntimeout client 40s\nmode http\nbind :81\nserver s 192.0.2.1:80\nlisten stats\nmode http\nbind :82\nstats enable\n" +
+		"maxconn 2\ntimeout client 1s\nlisten more\nmaxconn 100"
+	for _, row := range []struct{ kind, lines, want, not string }{
+		{"nginx", "large_client_header_buffers 2 64k;", "max_header 128K", ""},
+		{"nginx", "}\nupstream api.example { server 192.0.2.2:443; }\nserver { listen 81; proxy_ssl_server_name on; location / { proxy_pass https://api.example; }",
+			"name api.example", ""},
+		{"nginx", "root /www; error_page 502 /e.html; location = /e.html { internal; }", "error_page 502 /www/e.html", ""},
+		{"nginx", "set_real_ip_from 192.0.2.9; real_ip_header X-Forwarded-For; deny 192.0.2.7;", "deny 192.0.2.7", "deny all"},
+		{"haproxy", "http-request set-header X-A %[src]\nhttp-request set-header X-B %[hdr(x-a)]", `X-B "{client_ip}"`, "{header."},
+		{"haproxy", "http-request del-header X-A\nhttp-request set-header X-B %[hdr(x-a)]", "remove_request_header X-B", "{header."},
+		{"haproxy", "http-after-response set-header X-A 1\nredirect location /new", "header X-A 1", ""},
+		{"haproxy", check, "SSL_GET", ""},
+		{"haproxy", "default-server disabled\ndefault-server enabled", "real_server", "weight 0"},
+		{"haproxy", stats, "max_connections 600", "idle_timeout 1s"},
+	} {
+		result, err := read(row.kind, "/nowhere/file", around(row.kind, row.lines))
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := result.Text()
+		if !result.Whole() || !strings.Contains(text, row.want) || row.not != "" && strings.Contains(text, row.not) {
+			t.Errorf("%s\nwant a whole result with %q and without %q, got (whole: %v, error: %v)\n%s", row.lines, row.want, row.not, result.Whole(), err, text)
+		}
+	}
+}
+
+// HAProxy verifies a server's name only with verifyhost or sni.
+func TestVerifiedServerNeedsAName(t *testing.T) {
+	for options, whole := range map[string]bool{"ca-file /ca": false, "ca-file /ca verifyhost a.example": true, "verify none": true} {
+		result, err := read("haproxy", "/nowhere/file", around("haproxy", "default-server ssl "+options))
+		if err != nil || result.Whole() != whole {
+			t.Errorf("%s: want whole to be %v (error: %v)", options, whole, err)
 		}
 	}
 }

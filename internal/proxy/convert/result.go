@@ -46,6 +46,14 @@ func (r *Result) AddPool(p model.Pool) string {
 	return p.Name
 }
 
+// AllowHeader raises the limit on a request's headers to size bytes, as far as the proxy can. It reports whether that has
+// changed the limit.
+func (r *Result) AllowHeader(size int64) bool {
+	before := r.Config.MaxHeader
+	r.Config.MaxHeader = max(before, int(min(size, 1<<20)))
+	return r.Config.MaxHeader > before
+}
+
 // SplitAddress parses HOST, HOST:PORT or :PORT. The port is 0 if there is none.
 func SplitAddress(text string) (host string, port uint16, err error) {
 	host = text
@@ -77,6 +85,9 @@ func ListenAddress(host string, port uint16) (string, error) {
 	}
 	return netip.AddrPortFrom(addr, port).String(), nil
 }
+
+// BothFamilies is the remark on a listener that was for only IPv4 or only IPv6.
+const BothFamilies = "Drover serves the site on this port by both IPv4 and IPv6"
 
 // Claim records a listener. It returns an error if the listener can't be bound beside an earlier one.
 func (r *Result) Claim(l model.Listener) error {

@@ -76,7 +76,7 @@ func (c *httpCheck) read(l *line) error {
 // build returns the check of one server.
 func (c *httpCheck) build(s *server) checker.Check {
 	kind := checker.KindTCP
-	if c.on && s.tls && s.checkPort == 0 {
+	if c.on && (s.checkTLS || s.tls && s.checkPort == 0) {
 		kind = checker.KindSSL
 	} else if c.on && !s.h2 && s.sendProxy == 0 {
 		kind = checker.KindHTTP

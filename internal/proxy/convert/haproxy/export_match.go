@@ -58,31 +58,55 @@ func match(fetch string, globs []string, ignoreCase bool) string {
 	return fmt.Sprintf("{ %s -m reg %s }", fetch, quote(`(?s)^(`+strings.Join(expressions, "|")+`)\z`))
 }
 
-// tests returns conditions as HAProxy's tests, with the path in a variable. With covering, a path also stands for what a
-// guard on it covers.
-func (e *exporter) tests(when []model.Condition, path string, covering bool) string {
+// A reading says how tests see a request.
+type reading struct {
+	path     string // the variable that has it
+	covering bool   // a path also stands for what a guard on it covers
+	loose    bool   // queries and cookies are decoded as in PHP, and a repeated header or cookie may have any value
+}
+
+// Converters of HAProxy. url_dec fails on a malformed escape, so decodeForm first escapes its percent sign.
+const (
+	unquote    = `,regsub("^\x22(.*)\x22$","\1")`
+	decodeForm = `,regsub("%(?![0-9A-Fa-f]{2})",%25,g),url_dec(1)`
+)
+
+// tests returns conditions as HAProxy's tests.
+func (e *exporter) tests(when []model.Condition, r reading) string {
 	var words []string
 	for _, c := range when {
 		var test string
+		if counter := map[model.Property]string{model.Header: "req.fhdr_cnt", model.Cookie: "req.cook_cnt"}[c.On]; r.loose && c.Not && counter != "" && c.Patterns != nil {
+			words = append(words, fmt.Sprintf("{ %s gt 1 }", quote(counter+"("+c.Name+")")))
+			continue
+		}
 		switch c.On {
 		case model.Source:
 			test = e.source(c.Networks)
 		case model.Path:
 			globs := c.Patterns
-			if covering && !c.Not {
+			if r.covering && !c.Not {
 				globs = covered(globs)
 			}
-			test = match("var("+path+")", globs, c.IgnoreCase)
+			test = match("var("+r.path+")", globs, c.IgnoreCase)
 		case model.Host, model.Scheme:
 			test = match("var(txn."+string(c.On)+")", c.Patterns, true)
 		case model.Method:
 			test = match("method,concat()", c.Patterns, true)
 		case model.Query:
-			if test = match("var(txn.query)", c.Patterns, c.IgnoreCase); c.Patterns == nil {
+			fetch := "var(txn.query)"
+			if r.loose {
+				fetch += decodeForm
+			}
+			if test = match(quote(fetch), c.Patterns, c.IgnoreCase); c.Patterns == nil {
 				test = match("var(txn.query)", []string{"?*"}, false)
 			}
 		case model.Cookie:
-			test = match(quote("req.cook("+c.Name+")"), c.Patterns, c.IgnoreCase)
+			fetch := "req.cook(" + c.Name + ")" + unquote
+			if r.loose {
+				fetch += decodeForm
+			}
+			test = match(quote(fetch), c.Patterns, c.IgnoreCase)
 		default:
 			test = match(quote("req.fhdr("+c.Name+")"), c.Patterns, c.IgnoreCase)
 		}
@@ -107,7 +131,15 @@ func covered(globs []string) []string {
 	return all
 }
 
-// guarded returns the tests for the requests that a block's guards apply to, one for each reading of the path.
-func (e *exporter) guarded(when []model.Condition) []string {
-	return slices.Compact([]string{e.tests(when, "txn.path", true), e.tests(when, "txn.loose", true)})
+// guarded returns the tests for the requests that a block's guards apply to, one for each reading.
+func (e *exporter) guarded(when []model.Condition) (all []string) {
+	ambiguous := slices.ContainsFunc(when, func(c model.Condition) bool {
+		return c.On == model.Query || c.On == model.Cookie || c.On == model.Header && c.Not && c.Name != "Host"
+	})
+	for _, loose := range slices.Compact([]bool{false, ambiguous}) {
+		for _, path := range []string{"txn.path", "txn.loose"} {
+			all = append(all, e.tests(when, reading{path: path, covering: true, loose: loose}))
+		}
+	}
+	return slices.Compact(all)
 }

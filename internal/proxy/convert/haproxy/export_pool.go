@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -24,6 +25,7 @@ func (e *exporter) backend(p *model.Pool) {
 	e.retryOn(p)
 	if p.Cookie != "" {
 		e.line("cookie %s insert indirect nocache httponly", quote(p.Cookie))
+		e.line(`http-after-response replace-header Set-Cookie %s '\1; Secure' if { var(txn.scheme) -m str https }`, quote("^("+regexp.QuoteMeta(p.Cookie)+"=.*)"))
 	}
 	if p.SorryPage != "" {
 		e.line("http-error status 503%s hdr Retry-After 5", content(&model.Answer{File: p.SorryPage}))

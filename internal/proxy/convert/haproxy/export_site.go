@@ -165,7 +165,7 @@ func (e *exporter) site(in string, blocks []*block) {
 		}
 	}
 	for _, b := range blocks {
-		e.line("http-request set-var(txn.rule) int(%d) if %s !{ var(txn.rule) -m found } %s", b.id, in, e.tests(b.When, "txn.path", false))
+		e.line("http-request set-var(txn.rule) int(%d) if %s !{ var(txn.rule) -m found } %s", b.id, in, e.tests(b.When, reading{path: "txn.path"}))
 	}
 }
 
@@ -205,6 +205,6 @@ func (e *exporter) maxBody(b *block, in, raised string) {
 		e.line("http-request return status 411 if %s { req.ver 2.0 } !METH_GET !METH_OPTIONS !{ req.hdr(content-length) -m found }", when)
 	}
 	if len(b.When) > 0 {
-		e.line("http-request set-var(txn.own_limit) int(1) if %s %s %s", in, e.tests(b.When, "txn.path", false), e.tests(b.When, "txn.loose", false))
+		e.line("http-request set-var(txn.own_limit) int(1) if %s %s %s", in, e.tests(b.When, reading{path: "txn.path"}), e.tests(b.When, reading{path: "txn.loose"}))
 	}
 }

@@ -62,7 +62,13 @@ func (s scope) step(l *line, phase int, earlier []step) (st step, ok bool) {
 	if unsure == nil && slices.ContainsFunc(earlier, st.readsChangeOf) {
 		st.when, unsure = yes, errors.New("its condition tests what an earlier rule changes")
 	}
+	if s.testsPeer(st) {
+		st.when, unsure = yes, errors.New("it tests the balancer's address: name the balancers after accept_proxy")
+	}
 	err := s.action(&st, l.words[:n])
+	if err == nil && slices.ContainsFunc(l.words[:n], copiesLastValue) {
+		l.Note("Drover copies all values of the header, not only the last")
+	}
 	if phase == responding && err == nil && st.readsResponse() {
 		err = errors.New("the proxy's rules and variables can't read the response")
 	}
@@ -145,6 +151,12 @@ func (s scope) take(st step, rest []step, r model.Rule) {
 		if st.actions.Redirect != nil && changes(a, []model.Condition{{On: model.Path}, {On: model.Host}}) {
 			st.Refuse("Drover's redirect uses the host and path that the client sent")
 		}
+		if to := st.actions.Redirect; to != nil {
+			if resolved, _ := st.resolve(to.To, a); resolved != to.To {
+				st.Refuse("Drover's redirect uses the headers that the client sent")
+			}
+		}
+		st.actions.ResponseHeaders = s.afterResponse(r.When)
 		s.out = append(s.out, model.Rule{At: r.At, When: r.When, Actions: st.actions})
 	case st.allow:
 		s.follow(slices.DeleteFunc(slices.Clone(rest), func(next step) bool {
@@ -153,8 +165,8 @@ func (s scope) take(st step, rest []step, r model.Rule) {
 	case st.backend != nil:
 		s.enter(st.backend, r)
 	default:
+		a.RequestHeaders = slices.Concat(a.RequestHeaders, st.requestEdits(a))
 		a.ReplacePrefix = cmp.Or(st.actions.ReplacePrefix, a.ReplacePrefix)
-		a.RequestHeaders = slices.Concat(a.RequestHeaders, st.actions.RequestHeaders)
 		a.ResponseHeaders = slices.Concat(a.ResponseHeaders, st.actions.ResponseHeaders)
 		s.follow(rest, r)
 	}

@@ -19,6 +19,7 @@ type importer struct {
 	tlsGuard *line // a refused global line that restricts TLS
 	noVerify bool  // ssl-server-verify none
 	backends map[string]*proxy
+	served   []*proxy // the frontends that have become sites
 }
 
 // Import translates the text of a haproxy.cfg. getenv supplies its variables. It returns an error for a file whose
@@ -42,7 +43,7 @@ func Import(file, text string, getenv func(string) string) (*convert.Result, err
 		case "defaults":
 			s.head.Translate()
 		case "frontend", "backend", "listen":
-			p := im.readProxy(s)
+			p := readProxy(s)
 			if proxies = append(proxies, p); s.kind() != "frontend" {
 				im.backends[s.name()] = p
 			}
@@ -57,6 +58,7 @@ func Import(file, text string, getenv func(string) string) (*convert.Result, err
 			im.addSite(p)
 		}
 	}
+	im.limitClients()
 	for _, s := range sections {
 		s.settle("no request gets this far")
 	}
@@ -100,7 +102,9 @@ func (im *importer) global(s *section) {
 	s.head.Translate()
 	for _, l := range s.lines {
 		err := l.err
+		size, _ := number(l.word(1), 1, 1<<30)
 		switch word := l.word(0); {
+		case word == "tune.bufsize" && im.AllowHeader(int64(size)):
 		case has(processWords, word):
 			l.Ignore(ownProcess)
 			continue
@@ -115,7 +119,7 @@ func (im *importer) global(s *section) {
 			continue
 		case err != nil:
 		case word == "maxconn":
-			im.Config.MaxConnections, err = number(l.word(1), 1, 10_000_000)
+			im.Config.MaxConnections, err = number(l.word(1), 1, maxConnections)
 		case word == "crt-base":
 			im.crtBase = l.word(1)
 		case word == "ca-base":

@@ -82,10 +82,11 @@ func (p *proxy) setBalance(l *line) error {
 type server struct {
 	model.Server
 	transport
-	check, cookie bool
-	checkPort     int
-	inter         time.Duration
-	fall          int
+	check, cookie      bool
+	checkTLS, disabled bool
+	checkPort          int
+	inter              time.Duration
+	fall               int
 }
 
 type transport struct {
@@ -173,11 +174,15 @@ func (im *importer) readServer(l *line, options []string, clientPort uint16) (*s
 			i++
 		}
 	}
-	if slices.Contains(options, "disabled") {
+	if s.disabled {
 		s.Weight = 0
 	}
 	if !s.tls || s.verify.Insecure {
 		s.verify.CAFile = ""
+	} else if _, notAnAddress := netip.ParseAddr(host); s.verify.Name == "" && notAnAddress == nil && err == nil {
+		l.Refuse("Drover also verifies the certificate's name: write it in tls { name }")
+	} else if s.verify.Name == "" {
+		l.Note("Drover also verifies that the certificate has the server's name")
 	}
 	return s, err
 }
@@ -195,8 +200,13 @@ func (s *server) setFlag(option string) bool {
 		if s.sendProxy = 1 + strings.Count(name, "v2"); off {
 			s.sendProxy = 0
 		}
+	case "check-ssl":
+		s.checkTLS = !off
+		return !off
+	case "disabled", "enabled":
+		s.disabled = name == "disabled"
 	default:
-		return has("disabled enabled tfo check-ssl no-sslv3 no-tlsv10 no-tlsv11 no-tls-tickets", option)
+		return has("tfo no-sslv3 no-tlsv10 no-tlsv11 no-tls-tickets", option)
 	}
 	return true
 }
@@ -222,7 +232,9 @@ func (im *importer) setServer(l *line, s *server, option, value string) (err err
 	case "verify":
 		s.verify.Insecure = value == "none"
 	case "ca-file":
-		s.verify.CAFile = im.path(im.caBase, value)
+		if s.verify.CAFile = ""; value != "@system-ca" {
+			s.verify.CAFile = im.path(im.caBase, value)
+		}
 	case "verifyhost":
 		s.verify.Name = value
 	case "sni":

@@ -29,6 +29,9 @@ type proxy struct {
 	compress       bool
 	timeout        time.Duration
 
+	maxConn                                   int
+	headerTimeout, idleTimeout, clientTimeout time.Duration
+
 	pool       model.Pool
 	servers    [][]string // the words of each server, after those of default-server
 	serverAt   []*line
@@ -58,7 +61,7 @@ var phaseOf = map[string]int{
 	"http-response": responding, "http-after-response": responding, "rspadd": responding, "rspdel": responding, "rspidel": responding,
 }
 
-func (im *importer) readProxy(s *section) *proxy {
+func readProxy(s *section) *proxy {
 	p := &proxy{section: s, acls: map[string][]*line{}, pool: proxyconf.NewPool(s.name()), pools: map[uint16]string{}}
 	p.pool.At = s.head.At()
 	for _, l := range s.all() {
@@ -81,7 +84,7 @@ func (im *importer) readProxy(s *section) *proxy {
 			l.Ignore(reason)
 		} else if l.Keyword == "option persist" && !slices.ContainsFunc(s.all(), func(l *line) bool { return has("cookie stick", l.word(0)) }) {
 			l.Ignore("it has no effect without a cookie")
-		} else if err := im.read(p, l); err != nil && (has(harmless, l.word(0)) || l.word(0) == "option" && l.word(1) != "http_proxy") {
+		} else if err := p.read(l); err != nil && (has(harmless, l.word(0)) || l.word(0) == "option" && l.word(1) != "http_proxy") {
 			l.Refuse("%v", err)
 		} else if err != nil {
 			l.Close("%v", input.Explain(err, strings.Join(l.words, " ")))
@@ -139,7 +142,7 @@ func isStockPage(file string) bool {
 }
 
 // read applies one line to a proxy. Rules, binds and servers get their outcomes when they are used.
-func (im *importer) read(p *proxy, l *line) (err error) {
+func (p *proxy) read(l *line) (err error) {
 	if phase, ok := phaseOf[l.word(0)]; ok && l.err == nil {
 		p.rules[phase] = append(p.rules[phase], l)
 		return nil
@@ -161,13 +164,13 @@ func (im *importer) read(p *proxy, l *line) (err error) {
 		l.Ignore(ownStats)
 		return nil
 	}
-	if err = cmp.Or(l.err, im.set(p, l)); err == nil {
+	if err = cmp.Or(l.err, p.set(l)); err == nil {
 		l.Translate()
 	}
 	return err
 }
 
-func (im *importer) set(p *proxy, l *line) (err error) {
+func (p *proxy) set(l *line) (err error) {
 	switch l.word(0) {
 	case "mode":
 	case "disabled":
@@ -178,13 +181,11 @@ func (im *importer) set(p *proxy, l *line) (err error) {
 		p.template = slices.Concat(p.template, l.words[1:])
 	case "maxconn":
 		l.Note("Drover has one limit for all sites: max_connections")
-		if im.Config.MaxConnections == 0 {
-			im.Config.MaxConnections, err = number(l.word(1), 0, 10_000_000)
-		}
+		p.maxConn, err = number(l.word(1), 0, maxConnections)
 	case "timeout":
-		return im.setTimeout(p, l.word(1), l.word(2))
+		return p.setTimeout(l.word(1), l.word(2))
 	case "contimeout", "clitimeout", "srvtimeout":
-		return im.setTimeout(p, map[byte]string{'o': "connect", 'l': "client", 'r': "server"}[l.word(0)[1]], l.word(1))
+		return p.setTimeout(map[byte]string{'o': "connect", 'l': "client", 'r': "server"}[l.word(0)[1]], l.word(1))
 	case "compression":
 		if p.compress = l.word(1) == "algo" && slices.Contains(l.words, "gzip"); !p.compress {
 			return errors.New("the proxy compresses only responses, with gzip")
@@ -199,7 +200,7 @@ func (im *importer) set(p *proxy, l *line) (err error) {
 	return err
 }
 
-func (im *importer) setTimeout(p *proxy, name, value string) error {
+func (p *proxy) setTimeout(name, value string) error {
 	t, err := duration(value)
 	if err != nil || t == 0 {
 		return cmp.Or(err, errors.New("the proxy has no unlimited timeouts"))
@@ -214,13 +215,11 @@ func (im *importer) setTimeout(p *proxy, name, value string) error {
 	case "check":
 		p.check.timeout = t
 	case "http-request":
-		im.Config.HeaderTimeout = t
+		p.headerTimeout = t
 	case "client":
-		if !slices.ContainsFunc(p.all(), func(l *line) bool { return l.Keyword == "timeout http-keep-alive" }) {
-			im.Config.IdleTimeout = t
-		}
+		p.clientTimeout = t
 	case "http-keep-alive":
-		im.Config.IdleTimeout = t
+		p.idleTimeout = t
 	default:
 		return fmt.Errorf("the proxy has no timeout like %q", name)
 	}

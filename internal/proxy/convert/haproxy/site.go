@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -16,6 +17,7 @@ import (
 // A frontend is a site while it is built.
 type frontend struct {
 	site  model.Site
+	own   *proxy // its section
 	port  uint16 // 0 if it has several
 	steps map[*proxy][]step
 	out   []model.Rule
@@ -46,7 +48,7 @@ func (im *importer) addSite(p *proxy) {
 		p.settle(ownStats)
 		return
 	}
-	f := &frontend{site: model.Site{At: p.head.At(), Hosts: []string{"*"}}, steps: map[*proxy][]step{}}
+	f := &frontend{own: p, site: model.Site{At: p.head.At(), Hosts: []string{"*"}}, steps: map[*proxy][]step{}}
 	s := scope{im, p, f, false}
 	for _, l := range p.binds {
 		if err := s.bind(l); err != nil {
@@ -62,9 +64,26 @@ func (im *importer) addSite(p *proxy) {
 		f.out = []model.Rule{convert.Forbidden(p.head.At(), nil)}
 	}
 	if im.SetRules(&f.site, f.out); f.site.Listen != nil {
-		im.Config.Sites = append(im.Config.Sites, f.site)
+		im.Config.Sites, im.served = append(im.Config.Sites, f.site), append(im.served, p)
 	}
 }
+
+// limitClients sets what HAProxy has for each frontend and Drover once, so that no site gets less than it had.
+func (im *importer) limitClients() {
+	var header, idle time.Duration
+	connections, limited := 0, true
+	for _, p := range im.served {
+		header, idle = max(header, p.headerTimeout), max(idle, cmp.Or(p.idleTimeout, p.clientTimeout))
+		connections, limited = connections+p.maxConn, limited && p.maxConn > 0
+	}
+	c := im.Config
+	c.HeaderTimeout, c.IdleTimeout = cmp.Or(header, c.HeaderTimeout), cmp.Or(idle, c.IdleTimeout)
+	if limited {
+		c.MaxConnections = cmp.Or(c.MaxConnections, min(connections, maxConnections))
+	}
+}
+
+const maxConnections = 10_000_000
 
 // bind adds the listeners of a bind line. It adds none if an option is refused, because that may be a guard.
 func (s scope) bind(l *line) error {
@@ -80,8 +99,11 @@ func (s scope) bind(l *line) error {
 		if listener.Address, err = convert.ListenAddress(host, port); err != nil {
 			return err
 		}
-		if both := fmt.Sprint(":", port); host == "::" || strings.HasPrefix(listener.Address, "0.0.0.0:") && s.bindsIPv6(both) {
+		if both := fmt.Sprint(":", port); host == "::" || strings.HasPrefix(listener.Address, "0.0.0.0:") && s.bindsPort(both, "::", "[::]") {
 			listener.Address = both
+			if slices.Contains(l.words, "v6only") && !s.bindsPort(both, "", "*", "0.0.0.0") {
+				l.Note(convert.BothFamilies)
+			}
 		}
 		same := func(have model.Listener) bool { return have.Address == listener.Address }
 		if slices.ContainsFunc(s.site.Listen, same) {
@@ -106,11 +128,10 @@ func (s scope) bind(l *line) error {
 	return nil
 }
 
-// bindsIPv6 reports whether the frontend binds a port, given as ":80", on all IPv6 addresses.
-func (s scope) bindsIPv6(port string) bool {
+// bindsPort reports whether the frontend binds a port, given as ":80", on one of these hosts.
+func (s scope) bindsPort(port string, hosts ...string) bool {
 	return slices.ContainsFunc(s.binds, func(l *line) bool {
-		addresses := strings.ReplaceAll(l.word(1), ",", " ")
-		return slices.Contains(strings.Fields(addresses), "::"+port) || slices.Contains(strings.Fields(addresses), "[::]"+port)
+		return slices.ContainsFunc(hosts, func(host string) bool { return slices.Contains(strings.Split(l.word(1), ","), host+port) })
 	})
 }
 

@@ -56,6 +56,7 @@ func (sv *server) tryFiles(l *location, f *model.Files) bool {
 	if ok = ok && args[0] == "$uri"; ok && args[len(args)-1] != "=404" {
 		f.Fallback = args[len(args)-1]
 		target := sv.find(f.Fallback)
+		sv.entered[target.settings.internal] = true
 		ok = path.IsAbs(f.Fallback) && !strings.ContainsAny(f.Fallback, "$?") && l.settings.root.name == "root" && target.servesFiles(l.settings.root) &&
 			slices.Equal(target.settings.lists["access"], l.settings.lists["access"])
 	}
@@ -90,6 +91,7 @@ func (sv *server) errorPages(s *settings, a *model.Actions) {
 			}
 		}
 		target := sv.find(uri)
+		sv.entered[target.settings.internal] = true
 		root := target.settings.root
 		if !path.IsAbs(uri) || page.Statuses == nil || root == nil || root.name != "root" || !target.servesFiles(root) ||
 			!path.IsAbs(root.arg(0)) || strings.Contains(root.arg(0)+uri, "$") {

@@ -93,6 +93,7 @@ func (im *importer) http(list []*directive) {
 		servers = append(servers, im.readServer(d, s))
 	}
 	im.joinListeners(servers)
+	closeUsurpers(servers)
 	im.addSites(servers)
 }
 
@@ -112,12 +113,12 @@ var ignorable = [][2]string{
 	{ownLog, "access_log error_log log_format log_not_found log_subrequest rewrite_log open_log_file_cache limit_req_log_level"},
 	{tuning, `sendfile sendfile_max_chunk tcp_nopush tcp_nodelay aio directio types_hash_ server_names_hash_ variables_hash_ map_hash_
 		proxy_headers_hash_ keepalive keepalive_requests keepalive_time keepalive_disable send_timeout client_body_timeout
-		client_body_buffer_size client_header_buffer_size large_client_header_buffers client_body_temp_path proxy_temp_
+		client_body_buffer_size client_header_buffer_size client_body_temp_path proxy_temp_
 		fastcgi_temp_path uwsgi_temp_path scgi_temp_path proxy_buffering proxy_buffers proxy_buffer_size proxy_busy_buffers_size
 		proxy_max_temp_file_size proxy_request_buffering proxy_socket_keepalive proxy_http_version open_file_ output_buffers
 		reset_timedout_connection lingering_ zone chunked_transfer_encoding http2 http2_ proxy_next_upstream_timeout`},
 	{ownTLS, `ssl_ciphers ssl_prefer_server_ciphers ssl_session_ ssl_dhparam ssl_ecdh_curve ssl_stapling ssl_stapling_verify
-		ssl_buffer_size ssl_trusted_certificate proxy_ssl_session_reuse proxy_ssl_protocols proxy_ssl_server_name`},
+		ssl_buffer_size ssl_trusted_certificate proxy_ssl_session_reuse proxy_ssl_protocols`},
 	{ownGzip, "gzip_ gunzip"},
 	{noCache, "proxy_cache_ proxy_no_cache"},
 	{"Drover resolves names with the system's resolver", "resolver resolver_timeout"},

@@ -150,6 +150,10 @@ func (sv *server) rules() []model.Rule {
 		sv.block.Close("expected at most %d directives in a server", convert.MaxRules)
 		return []model.Rule{convert.Forbidden(sv.block.At(), nil)}
 	}
+	if sv.usurps {
+		sv.block.walk(func(d *directive) { d.Ignore("no request gets this far") })
+		return []model.Rule{convert.Forbidden(sv.block.At(), nil)}
+	}
 	final, others := order(sv.top, nil)
 	rest := entry{location: &location{directive: sv.block, text: "/", settings: sv.settings}}
 	sv.entries = slices.Concat(final, others, []entry{rest})
@@ -166,7 +170,20 @@ func (sv *server) rules() []model.Rule {
 		}
 	}
 	sv.closeSharedLimits(rules)
+	sv.refuseAccelTargets()
 	return rules
+}
+
+// refuseAccelTargets refuses the internal locations that only a server's X-Accel-Redirect header can lead to.
+func (sv *server) refuseAccelTargets() {
+	if !slices.ContainsFunc(sv.entries, func(e entry) bool { return e.pass != nil }) {
+		return
+	}
+	for _, e := range sv.entries {
+		if d := e.settings.internal; d != nil && !sv.entered[d] {
+			d.Refuse("Drover does not follow X-Accel-Redirect: let the server send the response itself")
+		}
+	}
 }
 
 // entryRules returns the rules of one location.
@@ -188,6 +205,7 @@ func (sv *server) entryRules(e entry) []model.Rule {
 		}
 	}
 	ok := access(s.lists["access"], &r.Guards) && sv.limit(s, &r.Guards)
+	ok = sv.knowsClient(s) && ok
 	if e.pass != nil {
 		ok = sv.proxy(e.location, &r.Actions) && ok
 	} else {

@@ -33,6 +33,7 @@ func (sv *server) pass(l *location, a *model.Actions) (err error) {
 	url := variable.ReplaceAllStringFunc(l.pass.arg(0), func(name string) string { return cmp.Or(s.vars[strings.Trim(name, "${}")], name) })
 	url, whole := strings.CutSuffix(url, "$request_uri")
 	dynamic := strings.Contains(l.pass.arg(0), "$")
+	rewritten := a.ReplacePrefix != nil
 	key, list := s.pool, "proxy_set_header"
 	if key.grpc = l.pass.name == "grpc_pass"; key.grpc {
 		url, list = "http"+strings.TrimPrefix(url, "grpc"), "grpc_set_header"
@@ -64,6 +65,11 @@ func (sv *server) pass(l *location, a *model.Actions) (err error) {
 	s.vars = maps.Clone(s.vars)
 	s.vars["proxy_host"] = string(route.QuoteTemplate(host))
 	ownHost := s.requestHeaders(s.lists[list], a)
+	for _, d := range s.lists[list] {
+		if rewritten && slices.ContainsFunc(variable.FindAllString(d.arg(1), -1), func(name string) bool { return strings.Trim(name, "${}") == "uri" }) {
+			d.Refuse("the proxy has no variable for the path after a rewrite")
+		}
+	}
 	for _, d := range s.lists["proxy_hide_header"] {
 		if d.Translate(); framing(d.arg(0)) || !httpguts.ValidHeaderFieldName(d.arg(0)) {
 			d.Refuse("%q: expected the name of a header that may be removed", d.arg(0))

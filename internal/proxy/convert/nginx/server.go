@@ -17,11 +17,13 @@ type server struct {
 	block    *directive
 	settings settings
 	listens  []*listen
-	names    []string
+	names    []hostName
+	usurps   bool         // Drover would prefer one of its names to that of another server
 	script   []*directive // if, return and rewrite
 	top      []*location
 
 	entries []entry
+	entered map[*directive]bool // the internal lines of locations that error_page or try_files lead to
 	limits  map[*zone]*model.Limit
 	zoneOf  map[*model.Limit]*zone
 	others  map[*zone]bool // the zones of earlier servers
@@ -31,11 +33,12 @@ type server struct {
 type listen struct {
 	*convert.Line
 	model.Listener
-	isDefault bool
+	isDefault    bool
+	bothFamilies bool // ipv6only=off
 }
 
 func (im *importer) readServer(block *directive, parent settings) *server {
-	sv := &server{importer: im, block: block, limits: map[*zone]*model.Limit{}, zoneOf: map[*model.Limit]*zone{}}
+	sv := &server{importer: im, block: block, limits: map[*zone]*model.Limit{}, zoneOf: map[*model.Limit]*zone{}, entered: map[*directive]bool{}}
 	block.Translate()
 	var rest, locations []*directive
 	listens, allTLS, unsure, first := false, false, false, ""
@@ -98,7 +101,9 @@ func (sv *server) readListen(d *directive) {
 			l.AcceptProxy = convert.Everyone
 			d.Refuse("name the balancers after accept_proxy")
 			return
-		case "http2", "reuseport", "backlog", "deferred", "ipv6only", "so_keepalive", "rcvbuf", "sndbuf", "fastopen", "bind":
+		case "ipv6only":
+			l.bothFamilies = arg == "ipv6only=off"
+		case "http2", "reuseport", "backlog", "deferred", "so_keepalive", "rcvbuf", "sndbuf", "fastopen", "bind":
 		default:
 			d.Refuse("the proxy has nothing like %q", arg)
 			return
@@ -111,18 +116,24 @@ func (sv *server) readListen(d *directive) {
 // readNames adds the names of a server_name. It returns false if its globs match more hosts than nginx does.
 func (sv *server) readNames(d *directive) (exact bool) {
 	exact = true
+	add := func(regexp bool, globs ...string) {
+		for _, glob := range globs {
+			sv.names = append(sv.names, hostName{d, glob, regexp})
+		}
+	}
 	for _, name := range d.args {
 		switch lower := strings.ToLower(strings.TrimSuffix(name, ".")); {
 		case name == "" || name == "_":
 		case strings.HasPrefix(name, "~"):
 			globs, ok := convert.Globs(lower[1:])
-			sv.names, exact = append(sv.names, globs...), exact && ok && lower == name
+			add(true, globs...)
+			exact = exact && ok && lower == name
 		case strings.ContainsAny(name, "$:/ {}[?\\") || name == "*":
 			d.Refuse("%q: expected a host name", name)
 		case strings.HasPrefix(name, "."):
-			sv.names = append(sv.names, lower[1:], "*"+lower)
+			add(false, lower[1:], "*"+lower)
 		default:
-			sv.names = append(sv.names, lower)
+			add(false, lower)
 		}
 	}
 	if d.Translate(); !exact {
@@ -151,6 +162,7 @@ func (im *importer) joinListeners(servers []*server) {
 		tls[l.Address] = tls[l.Address] || l.TLS
 	}
 	for _, sv := range servers {
+		sv.noteFamilies()
 		sv.listens = slices.DeleteFunc(sv.listens, func(l *listen) bool {
 			if l.TLS = tls[l.Address]; l.TLS && (len(sv.settings.keys) == 0 || len(sv.settings.keys) != len(sv.settings.certificates)) {
 				l.Refuse("this address has TLS, but the server lacks a certificate or a key")
@@ -159,6 +171,16 @@ func (im *importer) joinListeners(servers []*server) {
 			}
 			return l.Outcome == convert.Refused
 		})
+	}
+}
+
+// noteFamilies remarks on each joined listener that the server had for only one of IPv4 and IPv6.
+func (sv *server) noteFamilies() {
+	for _, l := range sv.listens {
+		twin := func(other *listen) bool { return other != l && other.Address == l.Address }
+		if strings.HasPrefix(l.Address, ":") && !l.bothFamilies && !slices.ContainsFunc(sv.listens, twin) {
+			l.Note(convert.BothFamilies)
+		}
 	}
 }
 
@@ -180,7 +202,8 @@ func (im *importer) addSites(servers []*server) {
 		first := len(im.Config.Sites)
 		for _, l := range sv.listens {
 			var hosts []string
-			for _, name := range append(slices.Clone(sv.names), "*") {
+			for _, n := range append(slices.Clone(sv.names), hostName{glob: "*"}) {
+				name := n.glob
 				if key := [2]string{l.Address, name}; !taken[key] && (name != "*" || fallback[l.Address] == sv) {
 					taken[key], hosts = true, append(hosts, name)
 				}

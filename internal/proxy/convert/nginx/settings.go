@@ -26,6 +26,7 @@ type settings struct {
 	limitStatus  string
 	read, send   time.Duration
 	pool         poolKey
+	realIP       realIP
 	gzip         bool
 	intercept    bool
 	expires      string // the value of Cache-Control
@@ -54,7 +55,7 @@ var listOf = map[string]string{
 func (im *importer) settings(parent settings, list []*directive) settings {
 	s := parent
 	s.lists, s.vars, s.guards = maps.Clone(s.lists), maps.Clone(s.vars), maps.Clone(s.guards)
-	s.certificates, s.keys = nil, nil
+	s.certificates, s.keys, s.realIP.from = nil, nil, nil
 	own := map[string][]*directive{}
 	for _, d := range list {
 		if kind := listOf[d.name]; kind != "" {
@@ -74,6 +75,9 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 	maps.Copy(s.lists, own)
 	if s.certificates == nil {
 		s.certificates = parent.certificates
+	}
+	if s.realIP.from == nil {
+		s.realIP.from = parent.realIP.from
 	}
 	if s.keys == nil {
 		s.keys = parent.keys
@@ -106,6 +110,10 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 		im.Config.IdleTimeout, err = positive(value, im.Config.IdleTimeout)
 	case "client_header_timeout":
 		im.Config.HeaderTimeout, err = positive(value, im.Config.HeaderTimeout)
+	case "large_client_header_buffers":
+		count, _ := number(value, 1, 1000)
+		each, _ := size(d.arg(1))
+		im.AllowHeader(int64(count) * min(each, 1<<20))
 	case "gzip":
 		s.gzip = value == "on"
 	case "proxy_intercept_errors":
@@ -135,10 +143,12 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 		if !ok {
 			return fmt.Errorf("%q: expected a network", value)
 		}
-		im.Config.TrustedProxies = append(im.Config.TrustedProxies, network)
-		d.Note("all sites trust the X-Forwarded-For of this network")
-	case "real_ip_header", "real_ip_recursive":
-		if d.name == "real_ip_header" && !strings.EqualFold(value, "X-Forwarded-For") {
+		s.realIP.from = append(s.realIP.from, d)
+		im.trust(d, network)
+	case "real_ip_recursive":
+		s.realIP.recursive = value == "on"
+	case "real_ip_header":
+		if s.realIP.forwardedFor = strings.EqualFold(value, "X-Forwarded-For"); !s.realIP.forwardedFor {
 			return errors.New("the proxy reads the client's address only from X-Forwarded-For")
 		}
 	case "proxy_cache", "autoindex", "underscores_in_headers":

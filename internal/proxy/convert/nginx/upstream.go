@@ -20,7 +20,7 @@ type upstream struct{ model.Pool }
 type poolKey struct {
 	target          string
 	tls, grpc       bool
-	verify          bool
+	verify, sni     bool
 	tlsName, caFile string
 	connect         time.Duration
 	retryOn         string // the statuses, or "off"
@@ -124,6 +124,8 @@ func (im *importer) setPool(k *poolKey, d *directive) (err error) {
 		k.tries, err = number(value, 0, 100)
 	case "proxy_ssl_verify":
 		k.verify = value == "on"
+	case "proxy_ssl_server_name":
+		k.sni = value == "on"
 	case "proxy_ssl_trusted_certificate":
 		k.caFile = im.path(value)
 	case "proxy_ssl_name":
@@ -138,6 +140,7 @@ func (im *importer) setPool(k *poolKey, d *directive) (err error) {
 
 // pool returns the name of the pool for a key, and adds the pool at its first use.
 func (im *importer) pool(k poolKey) (string, error) {
+	k.sni = k.sni && k.tls
 	if name, ok := im.pools[k]; ok {
 		return name, nil
 	}
@@ -161,6 +164,8 @@ func (im *importer) pool(k poolKey) (string, error) {
 		p.TLS = &model.ServerTLS{Insecure: !k.verify, Name: k.tlsName}
 		if k.verify {
 			p.TLS.Name, p.TLS.CAFile = cmp.Or(k.tlsName, name), k.caFile
+		} else if k.sni && im.upstreams[k.target] != nil {
+			p.TLS.Name = cmp.Or(k.tlsName, name)
 		}
 	}
 	if k.grpc {

@@ -1,0 +1,77 @@
+package nginx
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// A hostName is one glob of a server_name.
+type hostName struct {
+	*directive
+	glob   string
+	regexp bool
+}
+
+// The kinds of names, in the order in which nginx tries them.
+const (
+	exactName = iota
+	leadingStar
+	trailingStar
+	expression
+)
+
+// ranks returns the name's place in the searches of nginx and of Drover. Among equal ranks, the file's order decides.
+func (n hostName) ranks() (nginx, drover []int) {
+	switch suffix := strings.TrimPrefix(n.glob, "*."); {
+	case strings.ContainsAny(suffix, `*?[\`):
+		nginx, drover = []int{trailingStar, -len(n.glob)}, []int{trailingStar}
+	case suffix != n.glob:
+		nginx = []int{leadingStar, -len(n.glob)}
+		drover = nginx
+	default:
+		nginx, drover = []int{exactName}, []int{exactName}
+	}
+	if n.regexp {
+		nginx = []int{expression}
+	}
+	return nginx, drover
+}
+
+func (n hostName) overlaps(other hostName) bool {
+	_, both := convert.And([]model.Condition{{On: model.Host, Patterns: []string{n.glob}}}, model.Condition{On: model.Host, Patterns: []string{other.glob}})
+	return both
+}
+
+// closeUsurpers closes each server that in Drover would take hosts from another, and with them bypass its guards.
+func closeUsurpers(servers []*server) {
+	for i, sv := range servers {
+		for _, n := range sv.names {
+			nginx, drover := n.ranks()
+			if nginx[0] < trailingStar {
+				continue
+			}
+			for j, rival := range servers {
+				if i == j || !sv.sharesAddress(rival) {
+					continue
+				}
+				for _, other := range rival.names {
+					otherNginx, otherDrover := other.ranks()
+					if cmp.Or(slices.Compare(nginx, otherNginx), i-j) > 0 && cmp.Or(slices.Compare(drover, otherDrover), i-j) < 0 && n.overlaps(other) {
+						n.Close("Drover would try this name before %s in line %d", other.glob, other.Line.Line)
+						sv.usurps = true
+					}
+				}
+			}
+		}
+	}
+}
+
+func (sv *server) sharesAddress(other *server) bool {
+	return slices.ContainsFunc(sv.listens, func(a *listen) bool {
+		return slices.ContainsFunc(other.listens, func(b *listen) bool { return a.Address == b.Address })
+	})
+}

@@ -1,0 +1,57 @@
+package nginx
+
+import (
+	"net/netip"
+	"slices"
+
+	"go4.org/netipx"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+)
+
+// realIP has the settings of nginx's realip module. Drover has one list of trusted proxies for all sites, and always
+// reads X-Forwarded-For recursively.
+type realIP struct {
+	from         []*directive // set_real_ip_from
+	forwardedFor bool         // nginx's default header is X-Real-IP
+	recursive    bool
+}
+
+// knowsClient reports whether Drover finds the client's address as nginx does, where a block depends on it. Otherwise it
+// refuses the lines that would mean something else.
+func (im *importer) knowsClient(s *settings) bool {
+	var own, all netipx.IPSetBuilder
+	everyone := false
+	for _, d := range s.realIP.from {
+		if !s.realIP.forwardedFor {
+			d.Close("nginx reads X-Real-IP by default, and the proxy only X-Forwarded-For")
+			return false
+		}
+		if network, ok := convert.Network(d.arg(0)); ok {
+			own.AddPrefix(network)
+			everyone = everyone || network.Bits() == 0
+		}
+	}
+	for _, network := range im.Config.TrustedProxies {
+		all.AddPrefix(network)
+	}
+	reason := "another block has a set_real_ip_from, which Drover would apply here too"
+	if everyone && !s.realIP.recursive {
+		reason = "Drover skips all trusted addresses in X-Forwarded-For, so any client could forge its own"
+	} else if slices.Equal(prefixes(&own), prefixes(&all)) {
+		return true
+	}
+	guards := slices.DeleteFunc(slices.Concat(s.lists["access"], s.lists["limit_req"]), func(d *directive) bool { return d.arg(0) == "all" })
+	for _, d := range guards {
+		d.Close("%s", reason)
+	}
+	return len(guards) == 0
+}
+
+// trust adds the network of a set_real_ip_from to the trusted proxies.
+func (im *importer) trust(d *directive, network netip.Prefix) {
+	if !slices.Contains(im.Config.TrustedProxies, network) {
+		im.Config.TrustedProxies = append(im.Config.TrustedProxies, network)
+	}
+	d.Note("all sites trust the X-Forwarded-For of this network, as with real_ip_recursive")
+}
