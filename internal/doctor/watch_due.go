@@ -14,6 +14,7 @@ import (
 // The limits of a Watch's probes.
 const (
 	probesPerPoll   = 32               // servers, and as many VIPs
+	pollsPerRound   = 10               // a large site gets more probes, so that this many polls reach all servers
 	routineInterval = 30 * time.Second // for a server without a sign of trouble
 	suspectInterval = 4 * time.Second  // for one that has failed or has stuck handshakes, and for each VIP
 )
@@ -50,7 +51,7 @@ func dueServers(f *Facts) []*server {
 		slices.SortStableFunc(list, func(a, b *server) int { return a.probed.at.Compare(b.probed.at) })
 	}
 	due := append(urgent, routine...)
-	return due[:min(len(due), probesPerPoll)]
+	return due[:min(len(due), max(probesPerPoll, len(f.servers)/pollsPerRound))]
 }
 
 // dueVIPs returns the VIPs whose next probe is due. A VIP with the wrong owners is due at each poll until that is reported.
