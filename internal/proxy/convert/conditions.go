@@ -135,6 +135,9 @@ func MatchesPath(when []model.Condition, path string) bool {
 			flags = "(?is)"
 		}
 		found := slices.ContainsFunc(c.Patterns, func(glob string) bool {
+			if !c.IgnoreCase && !strings.HasPrefix(path, head(glob)) { // spares compiling most expressions
+				return false
+			}
 			ok, _ := regexp.MatchString(flags+"^"+Regexp(glob)+"$", path)
 			return ok
 		})

@@ -87,6 +87,8 @@ func TestRefusedGuardsFailClosed(t *testing.T) {
 		{"trust of another block", "nginx", "location /x { set_real_ip_from 192.0.2.9; real_ip_header X-Forwarded-For;" + pass +
 			"\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
 		{"trust in everyone", "nginx", "set_real_ip_from 0.0.0.0/0; real_ip_header X-Forwarded-For;\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
+		{"guard on an index", "nginx", "root /www; location /admin/ { } location = /admin/a/index.html { deny all; }", "/admin/x"},
+		{"index that a server runs", "nginx", `root /www; location /admin/ { index index.php; } location ~ /blog/.*\.php$ {` + pass, "/admin/x"},
 		{"X-Accel-Redirect", "nginx", "location /files/ { internal; root /www; }", ""},
 		{"path after a rewrite", "nginx", "location /a/ { rewrite ^/a/(.*) /$1 break; proxy_set_header X-A $uri;" + pass, ""},
 		{"name that nginx tries later", "nginx", "}\nserver { server_name example.*; return 204; } server { server_name example.com.*; return 404;", all},
@@ -174,6 +176,7 @@ func TestMeaningThatIsEasyToLose(t *testing.T) {
 	const stats = "maxconn 500\ntimeout client 40s\nmode http\nbind :81\nserver s 192.0.2.1:80\nlisten stats\nmode http\nbind :82\nstats enable\n" +
 		"maxconn 2\ntimeout client 1s\nlisten more\nmaxconn 100"
 	for _, row := range []struct{ kind, lines, want, not string }{
+		{"nginx", `root /www; location /a/ { } location /a/api { return 404; } location ~ /\. { deny all; }`, "files /www", ""},
 		{"nginx", "large_client_header_buffers 2 64k;", "max_header 128K", ""},
 		{"nginx", "}\nupstream api.example { server 192.0.2.2:443; }\nserver { listen 81; proxy_ssl_server_name on; location / { proxy_pass https://api.example; }",
 			"name api.example", ""},

@@ -43,6 +43,9 @@ func (p *proxy) setPool(l *line) (err error) {
 			}
 		}
 		p.cookie = l
+		if slices.Contains(l.words, "secure") {
+			l.Note("the cookie is Secure only over HTTPS; its values differ, so each client is placed anew once")
+		}
 		l.Note("the cookie's values differ, so each client is placed anew once")
 	case "dynamic-cookie-key":
 	case "http-check":

@@ -33,19 +33,9 @@ func (sv *server) files(l *location, a *model.Actions) bool {
 			root.Note("paths that only begin like the prefix stay inside the folder")
 		}
 	}
-	for _, d := range l.settings.lists["index"] {
-		for _, name := range d.args {
-			reached := l.kind != "~" && sv.find(path.Join(l.text, "x")) == l
-			if strings.ContainsAny(name, "$/") || reached && !sv.find(path.Join(l.text, name)).servesFiles(root) {
-				d.Close("%q is not served from the same folder", name)
-				return false
-			}
-			a.Files.Index = append(a.Files.Index, name)
-		}
-		d.Translate()
-	}
-	if slices.Equal(a.Files.Index, []string{"index.html"}) {
-		a.Files.Index = nil
+	var ok bool
+	if a.Files.Index, ok = sv.index(l); !ok {
+		return false
 	}
 	return l.try == nil || sv.tryFiles(l, a.Files)
 }
@@ -57,8 +47,7 @@ func (sv *server) tryFiles(l *location, f *model.Files) bool {
 		f.Fallback = args[len(args)-1]
 		target := sv.find(f.Fallback)
 		sv.entered[target.settings.internal] = true
-		ok = path.IsAbs(f.Fallback) && !strings.ContainsAny(f.Fallback, "$?") && l.settings.root.name == "root" && target.servesFiles(l.settings.root) &&
-			slices.Equal(target.settings.lists["access"], l.settings.lists["access"])
+		ok = path.IsAbs(f.Fallback) && !strings.ContainsAny(f.Fallback, "$?") && l.settings.root.name == "root" && l.handsOver(target)
 	}
 	if l.try.Translate(); !ok {
 		l.try.Close("expected $uri [$uri/], and then =404 or a file of the same folder")
