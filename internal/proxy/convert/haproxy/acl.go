@@ -231,8 +231,11 @@ func readList(file string) (list []string, err error) {
 		return nil, fmt.Errorf("%s is not a regular file", file)
 	}
 	text, err := input.ReadText(file, convert.MaxInput)
-	for _, line := range input.Lines(text) {
+	for number, line := range input.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			if err := convert.CheckPasted(line, true); err != nil {
+				return nil, fmt.Errorf("%s:%d: %w", file, number, err)
+			}
 			list = append(list, line)
 		}
 	}

@@ -2,6 +2,7 @@
 package haproxy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -67,7 +68,7 @@ func parse(report *convert.Report, file, text string, getenv func(string) string
 	var defaults *section
 	named := map[string]*section{}
 	for number, raw := range input.Lines(text) {
-		if err := input.CheckLine(raw); err != nil {
+		if err := cmp.Or(input.CheckLine(raw), checkPasted(raw)); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 		}
 		words, err := split(raw, getenv)
@@ -106,6 +107,19 @@ func parse(report *convert.Report, file, text string, getenv func(string) string
 		}
 	}
 	return sections, nil
+}
+
+// piece matches a quoted text, a comment, or the bare part of a word.
+var piece = regexp.MustCompile(`"(?:\\.|[^"\\])*"|'[^']*'|#.*|(?:\\.|[^\s"'#\\])+`)
+
+// checkPasted applies convert.CheckPasted to a line, without its comment.
+func checkPasted(line string) error {
+	for _, p := range piece.FindAllString(line, -1) {
+		if err := convert.CheckPasted(p, p[0] == '"' || p[0] == '\''); err != nil && p[0] != '#' {
+			return err
+		}
+	}
+	return nil
 }
 
 // split returns the words of a line, without quotes, escapes and comment. With an error, they are incomplete.

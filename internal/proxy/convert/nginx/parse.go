@@ -106,6 +106,9 @@ func (s *scanner) next() (word string, mark byte, err error) {
 	}
 	i = min(i, len(s.text))
 	word = escapes.Replace(s.text[start:i])
+	if err := convert.CheckPasted(word, start == 1); err != nil {
+		return "", 0, s.errorf("%v", err)
+	}
 	s.skip(i + start)
 	return word, 0, nil
 }
@@ -133,7 +136,7 @@ func (p *parser) block(s *scanner, depth int, last byte) (list []*directive, err
 			return nil, s.errorf("expected a directive before %c", mark)
 		case mark == '}' || mark == '$':
 			s.line = d.Line.Line
-			return nil, input.Explain(s.errorf("expected ; after %q", d.Keyword), d.name+strings.Join(d.args, " "))
+			return nil, s.errorf("expected ; after %q", d.Keyword)
 		case mark == ';' && d.name == "include":
 			included, err := p.include(d, depth)
 			if err != nil {
