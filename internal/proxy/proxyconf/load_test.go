@@ -31,6 +31,7 @@ func TestFindings(t *testing.T) {
 		inSite("alow 192.0.2.1"):                                  "error f:3: alow: unknown keyword (did you mean allow?)",
 		inSite("path /a { listen 80 }"):                           "error f:3: listen: unknown keyword",
 		inSite("allow 192.0.2.1, 192.0.2.2"):                      `error f:3: allow: "192.0.2.1,": expected an address, a network such as 192.0.2.0/24, or all`,
+		inSite("path /\xb9\xdc\xc0\xed/* { deny all }"):           "error f:3: path: the line is not UTF-8: save the file as UTF-8, or write other bytes as \"\\xHH\"",
 		inSite("allow"):                                           "error f:3: allow: expected addresses or networks, such as 192.0.2.0/24",
 		inSite("allow 192.0.2.1 { deny all }"):                    `error f:3: allow: expected no block after it; put " around a value with braces`,
 		inSite("header X {client_ip}"):                            `error f:3: header: expected no block after it; put " around a value with braces`,

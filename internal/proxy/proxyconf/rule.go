@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
@@ -66,6 +67,9 @@ func isCondition(s config.Statement) bool {
 
 func readRule(parent *block, l *line) error {
 	s := l.Statement()
+	if !utf8.ValidString(s.Text) { // browsers send UTF-8, so the block's guards would never apply
+		return errors.New(`the line is not UTF-8: save the file as UTF-8, or write other bytes as "\xHH"`)
+	}
 	c, err := parseCondition(model.Property(s.Keyword()), s.Values())
 	if err != nil {
 		return err
