@@ -2,7 +2,6 @@ package verdict
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -33,9 +32,7 @@ func (j *judge) machines() {
 func (j *judge) faults(m *status.Machine) {
 	for _, f := range m.Faults {
 		if problem.Agent.MayReport(f.Code) {
-			values := status.Values{}
-			maps.Copy(values, f.Values)
-			values["machine"] = m.Name
+			values := fromAgent(m, f)
 			reword(f.Code, values)
 			j.add(f.Code, f.Since, values)
 		} else if problem.OfProxy(f.Code) {
@@ -46,12 +43,7 @@ func (j *judge) faults(m *status.Machine) {
 
 // proxyFault adds a problem of a layer-7 proxy on a real server. It names the machine first, because a proxy's words don't.
 func (j *judge) proxyFault(m *status.Machine, f status.Fault) {
-	values := status.Values{}
-	maps.Copy(values, f.Values)
-	values["machine"] = m.Name
-	delete(values, "machine"+problem.InChinese)
-	delete(values, "command") // a proxy's problems have none, so it is forged
-	p := problem.Describe(f.Code, f.Since, values)
+	p := problem.Describe(f.Code, f.Since, fromAgent(m, f))
 	p.What, p.Chinese.What = m.Name+": "+p.What, m.Name+"："+p.Chinese.What
 	j.keep(p)
 }

@@ -59,7 +59,7 @@ func (s site) fault(i int, code status.Code, values status.Values) {
 }
 
 var (
-	arp      = status.Values{"vip": "192.0.2.100", "command": "sysctl", "machine": "somebody else"}
+	arp      = status.Values{"vip": "192.0.2.100", "command": "sysctl -w net.ipv4.conf.all.arp_ignore=1", "machine": "somebody else"}
 	lagging  = status.Values{"server": "db2", "kind": "LAGGING", "reason": "db2 lags", "advice": "look"}
 	disabled = &status.Override{Disabled: true, By: "ann", At: lately}
 )
@@ -111,7 +111,7 @@ var cases = []struct {
 	{"sync behind", func(s site) { s.Sync = &status.SyncStatus{Peers: []status.SyncPeer{{Synced: true}}} }, "warning sync_behind", ""},
 	{
 		"ARP", func(s site) { s.down(0); s.fault(1, status.AnswersARP, arp) }, "critical answers_arp server_down",
-		`rs2 answers ARP for the VIP 192.0.2.100 (since 02:59:00): clients can bypass the director; run "sysctl" on rs2.`,
+		`rs2 answers ARP for the VIP 192.0.2.100 (since 02:59:00): clients can bypass the director; run "sysctl -w net.ipv4.conf.all.arp_ignore=1" on rs2.`,
 	},
 	{"old faults", func(s site) { s.fault(1, status.AnswersARP, arp); s.Machines[1].State = status.Silent }, "warning agent_silent", ""},
 	{"no contact", func(s site) { s.Machines[0].State, s.Machines[1].State = status.Unheard, status.Refused }, "warning machine_refused agent_missing", ""},
