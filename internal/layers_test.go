@@ -109,8 +109,8 @@ var layers = []layer{
 	{"proxy/certs", []string{"sys/atomicfile", "sys/sleep", "net/trust", "proxy/model", "proxy/route"}},
 	{"proxy/tcp", nil},
 	{"proxy/http1", []string{"proxy/tcp"}},
-	{"proxy/forward", []string{"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1"}},
-	{"proxy/traffic", []string{"daemon/status", "proxy/model", "proxy/forward"}},
+	{"proxy/forward", []string{"config", "proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1"}},
+	{"proxy/traffic", []string{"daemon/status", "proxy/model", "proxy/route", "proxy/forward"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
 		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "sys/namespace",

@@ -39,8 +39,8 @@ func checkProxy(env *environment, file, id string, strict, asJSON bool) error {
 		return &exitError{config.StatusUnreadable, invalid}
 	}
 	if c != nil {
-		if invalid = proxy.CheckFiles(c); invalid != nil {
-			findings = append(findings, config.Finding{At: config.Position{File: file, Line: 1}, Severity: config.Error, Reason: invalid.Error()})
+		if bad := proxy.CheckFiles(file, c); bad != nil {
+			findings, invalid = append(findings, bad...), proxyconf.ErrInvalid
 		}
 	}
 	var err error

@@ -1,19 +1,36 @@
 package proxy
 
 import (
+	"errors"
+
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// CheckFiles reads the pages and certificates that a configuration names, as a start or reload does. It opens no port.
-func CheckFiles(c *model.Config) error {
+// CheckFiles reads the pages and certificates that a configuration names, as a start or reload does, and returns an error
+// for each that can't be used. An error that belongs to no block is placed in line 1 of file. It opens no port.
+func CheckFiles(file string, c *model.Config) []config.Finding {
+	table, err := route.Compile(c)
+	if err != nil {
+		return findingsOf(file, err)
+	}
 	handler := forward.New(forward.Options{})
 	defer handler.Close()
-	rules, err := handler.Prepare(c)
-	if err != nil {
-		return AdviseOnAccess(err)
+	_, pages := handler.Prepare(c)
+	_, certificates := certs.New(certs.Options{Advise: func(err error) error { return err }}).Prepare(c, table)
+	return append(findingsOf(file, pages), findingsOf(file, certificates)...)
+}
+
+func findingsOf(file string, err error) (findings []config.Finding) {
+	list, ok := errors.AsType[model.FileErrors](err)
+	if !ok && err != nil {
+		list = model.FileErrors{{At: config.Position{File: file, Line: 1}, Err: err}}
 	}
-	_, err = certs.New(certs.Options{Advise: AdviseOnAccess}).Prepare(c, rules.Table())
-	return err
+	for _, e := range list {
+		findings = append(findings, config.Finding{At: e.At, Severity: config.Error, Reason: AdviseOnAccess(e.Err).Error()})
+	}
+	return findings
 }

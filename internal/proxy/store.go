@@ -14,11 +14,13 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const (
 	stateFile    = "overrides.json"
 	stateVersion = 1
+	largestState = 64 << 20 // bytes
 )
 
 // stored is the content of the state file.
@@ -43,14 +45,14 @@ func (p *Proxy) restoreOverrides() {
 }
 
 func readOverrides(path string) (upstream.Overrides, error) {
-	text, err := os.ReadFile(path)
+	text, err := input.ReadText(path, largestState)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
 	var s stored
-	if err := json.Unmarshal(text, &s); err != nil {
+	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if s.Version != stateVersion {

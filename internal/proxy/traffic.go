@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -18,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
 )
 
@@ -101,7 +101,7 @@ func (p *Proxy) getSites(_ context.Context, q traffic.Query) (*traffic.Report, e
 		return r, nil
 	}
 	for _, site := range p.currentFacts().config.Sites {
-		if slices.Contains(site.Hosts, strings.ToLower(q.Site)) {
+		if slices.Contains(site.Hosts, route.ASCIIHost(q.Site)) {
 			if r := p.meter.Report(time.Now(), traffic.Query{Site: site.Hosts[0]}); r != nil {
 				return r, nil
 			}

@@ -40,6 +40,7 @@ func (m *Manager) prepareAuthority(settings model.ACME) (*authority, error) {
 		if ca.caText, err = readFile(settings.CAFile); err != nil {
 			return nil, err
 		}
+		ca.caText = string(input.PlainKeys(ca.caText))
 		if _, err := parseChain(ca.caText); err != nil {
 			return nil, fmt.Errorf("%s: %w", settings.CAFile, err)
 		}

@@ -33,6 +33,7 @@ type Config struct {
 func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, err error) {
 	c = &Config{model: from, table: table, autoNamed: map[string]*auto{}, bySite: make([][]*slot, len(from.Sites)), sitesAt: map[string][]int{}}
 	files, roots := map[model.Certificate]*file{}, servedRoots(table)
+	var bad model.FileErrors
 	for i := range from.Sites {
 		site := &from.Sites[i]
 		for _, wanted := range site.Certificates {
@@ -47,7 +48,7 @@ func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, er
 					err = roots.refuse(cmp.Or(f.KeyFile, f.File))
 				}
 				if err != nil {
-					return nil, fmt.Errorf("%s:%d: certificate %w", site.At.File, site.At.Line, m.options.Advise(err))
+					bad = append(bad, model.FileError{At: site.At, Err: fmt.Errorf("certificate %w", m.options.Advise(err))})
 				}
 				files[wanted], c.files = f, append(c.files, f)
 			}
@@ -58,6 +59,9 @@ func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, er
 				c.sitesAt[l.Address] = append(c.sitesAt[l.Address], i)
 			}
 		}
+	}
+	if bad != nil {
+		return nil, bad
 	}
 	if len(c.autos) > 0 {
 		if c.authority, err = m.prepareAuthority(from.ACME); err != nil {

@@ -52,6 +52,9 @@ func TestBadFiles(t *testing.T) {
 	}
 	_, err := readPair(write(t, filepath.Join(folder, "windows"), "\ufeff"+strings.ReplaceAll(chain+key, "\n", "\r\n")), "")
 	expect(t, "saved on Windows", err, nil)
+	pasted := strings.NewReplacer(" ", "\u00a0", "\n", "\n    ").Replace(strings.TrimSpace(chain) + key)
+	_, err = readPair(write(t, filepath.Join(folder, "pasted"), pasted), "")
+	expect(t, "pasted from a web page", err, nil)
 	_, err = readPair(folder, "")
 	expectError(t, "a folder", err, "expected a regular file")
 	_, err = readPair(filepath.Join(folder, "absent"), "")

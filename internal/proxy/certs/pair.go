@@ -42,7 +42,7 @@ func readPair(file, keyFile string) (*tls.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	return parsePair(file, chain, cmp.Or(keyFile, file), key)
+	return parsePair(file, string(input.PlainKeys(chain)), cmp.Or(keyFile, file), string(input.PlainKeys(key)))
 }
 
 // parsePair parses PEM texts. Its errors begin with the name of the text that is wrong, and never quote a key.

@@ -119,9 +119,24 @@ func TestPrepareRefusesBadFiles(t *testing.T) {
 		"pool web: " + text + ": expected certificates in PEM format":                   {TLS: &model.ServerTLS{CAFile: text}},
 	} {
 		*r.pool, r.pool.Name = pool, "web"
+		r.pool.At.File, r.pool.At.Line = "f", 7
 		_, err := New(Options{}).Prepare(&r.config)
-		r.check("error", fmt.Sprint(err), want)
+		r.check("error", fmt.Sprint(err), "f:7: "+want)
 	}
+}
+
+func TestPagesKeepTheirEncoding(t *testing.T) {
+	inMemory(t, "all", func(r *rig) {
+		gbk := r.file("gbk.html", "<meta charset=gbk>\xc4\xe3")
+		r.site.Default = model.Actions{Files: &model.Files{Root: filepath.Dir(gbk)}}
+		r.site.Rules = []model.Rule{
+			{When: onPath("/gbk"), Actions: model.Actions{Answer: &model.Answer{File: gbk}}},
+			{When: onPath("/utf8"), Actions: model.Actions{Answer: &model.Answer{File: r.file("utf8.html", "你")}}},
+		}
+		for path, want := range map[string]string{"/gbk.html": "text/html", "/gbk": "text/html", "/utf8": "text/html; charset=utf-8"} {
+			r.check(path, r.get(path).header.Get("Content-Type"), want)
+		}
+	})
 }
 
 func TestFiles(t *testing.T) {

@@ -12,9 +12,12 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+	"unicode/utf8"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const (
@@ -58,24 +61,39 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), cacheSize: c.CacheSize,
 		pages: map[string]page{}, pools: map[string]*pool{},
 	}
-	for _, actions := range table.Actions() {
-		if actions.Answer != nil {
-			if err := ready.readPage(actions.Answer.File); err != nil {
-				return nil, err
-			}
-		}
-		for _, p := range actions.ErrorPages {
-			if err := ready.readPage(p.File); err != nil {
-				return nil, err
-			}
+	var bad model.FileErrors
+	for i := range c.Sites {
+		site := &c.Sites[i]
+		bad = append(bad, ready.readPages(site.At, &site.Default)...)
+		for j := range site.Rules {
+			bad = append(bad, ready.readPages(site.Rules[j].At, &site.Rules[j].Actions)...)
 		}
 	}
 	for i := range c.Pools {
 		if err := ready.addPool(&c.Pools[i]); err != nil {
-			return nil, fmt.Errorf("pool %s: %w", c.Pools[i].Name, err)
+			bad = append(bad, model.FileError{At: c.Pools[i].At, Err: fmt.Errorf("pool %s: %w", c.Pools[i].Name, err)})
 		}
 	}
+	if bad != nil {
+		return nil, bad
+	}
 	return ready, nil
+}
+
+// readPages reads the pages of the block at a position.
+func (c *Config) readPages(at config.Position, actions *model.Actions) (bad model.FileErrors) {
+	read := func(name string) {
+		if err := c.readPage(name); err != nil {
+			bad = append(bad, model.FileError{At: at, Err: err})
+		}
+	}
+	if actions.Answer != nil {
+		read(actions.Answer.File)
+	}
+	for _, p := range actions.ErrorPages {
+		read(p.File)
+	}
+	return bad
 }
 
 func (c *Config) readPage(name string) error {
@@ -84,9 +102,14 @@ func (c *Config) readPage(name string) error {
 	}
 	body, err := readFile(name)
 	if err != nil {
+		c.pages[name] = page{} // one error for each file
 		return fmt.Errorf("read page: %w", err)
 	}
-	c.pages[name] = page{string(body), cmp.Or(mime.TypeByExtension(filepath.Ext(name)), plainText)}
+	contentType := cmp.Or(mime.TypeByExtension(filepath.Ext(name)), plainText)
+	if !utf8.Valid(body) {
+		contentType = withoutCharset(contentType)
+	}
+	c.pages[name] = page{string(body), contentType}
 	return nil
 }
 
@@ -118,7 +141,7 @@ func (c *Config) addPool(m *model.Pool) error {
 			if err != nil {
 				return fmt.Errorf("read CA file: %w", err)
 			}
-			if p.tls.RootCAs = x509.NewCertPool(); !p.tls.RootCAs.AppendCertsFromPEM(roots) {
+			if p.tls.RootCAs = x509.NewCertPool(); !p.tls.RootCAs.AppendCertsFromPEM(input.PlainKeys(input.Text(string(roots)))) {
 				return fmt.Errorf("%s: expected certificates in PEM format", m.TLS.CAFile)
 			}
 		}

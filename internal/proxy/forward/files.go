@@ -3,6 +3,7 @@ package forward
 import (
 	"errors"
 	"io/fs"
+	"mime"
 	"net/http"
 	"net/url"
 	"os"
@@ -66,9 +67,17 @@ func (x *exchange) serveFile(files *model.Files) {
 	default:
 		defer file.Close()
 		x.out.Header().Set("Etag", `"`+strconv.FormatInt(info.ModTime().Unix(), 16)+"-"+strconv.FormatInt(info.Size(), 16)+`"`)
+		if t := mime.TypeByExtension(path.Ext(info.Name())); t != "" && t != plainText { // plain text can't name its encoding
+			x.out.Header().Set("Content-Type", withoutCharset(t))
+		}
 		x.out.own = true
 		http.ServeContent(&x.out, x.Request, info.Name(), info.ModTime(), file)
 	}
+}
+
+// withoutCharset removes the charset that package mime adds to text. Browsers would prefer it to the file's own, such as GBK.
+func withoutCharset(contentType string) string {
+	return strings.TrimSuffix(contentType, "; charset=utf-8")
 }
 
 // hidden reports whether a part of the path begins with a dot, apart from .well-known (RFC 8615).

@@ -8,6 +8,12 @@ import (
 	"golang.org/x/net/idna"
 )
 
+// ASCIIHost returns a typed host name as a client sends it: in lower case, and with xn-- for labels outside of ASCII.
+func ASCIIHost(name string) string {
+	name, _ = idna.Punycode.ToASCII(strings.ToLower(name)) // a bad label stays, and matches no site
+	return name
+}
+
 // ParseURL returns the GET that a client sends for a typed URL. Without a scheme, that is http. Unlike url.Parse, it keeps
 // the path and the query as they are, even if they are malformed.
 func ParseURL(text string) (Request, error) {
@@ -19,7 +25,7 @@ func ParseURL(text string) (Request, error) {
 	rest, query, hasQuery := strings.Cut(rest, "?")
 	host, path, _ := strings.Cut(rest, "/")
 	r := Request{Scheme: strings.ToLower(scheme), Method: "GET", Path: "/" + path, Query: query, ForceQuery: hasQuery && query == ""}
-	r.Host, _ = idna.Punycode.ToASCII(strings.ToLower(host))
+	r.Host = ASCIIHost(host)
 	if u, err := url.Parse("//" + r.Host); err != nil || u.Hostname() == "" || u.User != nil || r.Scheme != "http" && r.Scheme != "https" {
 		return Request{}, fmt.Errorf("%q: expected a URL such as https://www.example.com/path", text)
 	}

@@ -142,6 +142,12 @@ func manySites(m *Meter) []model.Site {
 	return sites
 }
 
+func TestFilterInChinese(t *testing.T) {
+	m := NewMeter(epoch)
+	m.Set([]model.Site{{Hosts: []string{"xn--fsqu00a.example"}}, {Hosts: []string{"a.example"}}})
+	expect(t, "sites", len(m.Report(epoch, Query{Filter: "例子"}).Sites), 1)
+}
+
 func TestManySitesAreBounded(t *testing.T) {
 	m, r := newMeter(), record()
 	sites := manySites(m)

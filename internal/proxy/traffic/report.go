@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 const (
@@ -97,7 +98,7 @@ func (m *Meter) Recent(at time.Time) (rates status.RequestRates, failures []Fail
 
 // Sites returns the rates of at most limit sites, the failing ones and then the busiest, and how many it has left out.
 func (m *Meter) Sites(at time.Time, q Query, limit int) (list []status.SiteRates, more int) {
-	now, filter := at.Sub(m.started), strings.ToLower(q.Filter)
+	now, filter := at.Sub(m.started), route.ASCIIHost(q.Filter)
 	list = []status.SiteRates{}
 	for _, s := range m.selected(q) {
 		if !strings.Contains(s.name, filter) {

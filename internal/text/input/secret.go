@@ -40,10 +40,15 @@ func ReadKeys(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text = joinedPEM.ReplaceAllLiteralString(text, "-----\n-----BEGIN ")
+	return PlainKeys(text), nil
+}
+
+// PlainKeys is ReadKeys for a Text.
+func PlainKeys(text string) []byte {
+	text = joinedPEM.ReplaceAllLiteralString(Blanks(text), "-----\n-----BEGIN ")
 	plain := make([]byte, 0, len(text)+1)
 	for _, line := range Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)) {
-		plain = append(append(plain, strings.TrimSpace(Blanks(line))...), '\n')
+		plain = append(append(plain, strings.TrimSpace(line)...), '\n')
 	}
-	return plain, nil
+	return plain
 }
