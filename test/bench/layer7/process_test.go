@@ -16,6 +16,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -49,6 +50,13 @@ func newBench(t *testing.T) *bench {
 		}
 	}
 	b := &bench{dir: t.TempDir()}
+	interrupt := make(chan os.Signal, 1)
+	signal.Notify(interrupt, os.Interrupt, unix.SIGTERM)
+	go func() {
+		<-interrupt
+		_ = os.RemoveAll(filepath.Dir(b.dir))
+		os.Exit(1) // the other processes end with the PID namespace
+	}()
 	var allowed unix.CPUSet
 	check(unix.SchedGetaffinity(0, &allowed))
 	for cpu, found := 0, 0; found < min(2, allowed.Count()); cpu++ {
