@@ -27,11 +27,13 @@ func inPool(lines string) string {
 
 func TestFindings(t *testing.T) {
 	for text, want := range map[string]string{
-		"drover {\nproxy {\npeers {\nlisten 192.0.2.1:1\n}\n}\n}": "error f:2: proxy: peers: expected both listen and node",
-		inSite("alow 192.0.2.1"):                                  "error f:3: alow: unknown keyword (did you mean allow?)",
-		inSite("path /a { listen 80 }"):                           "error f:3: listen: unknown keyword",
-		inSite("allow 192.0.2.1, 192.0.2.2"):                      `error f:3: allow: "192.0.2.1,": expected an address, a network such as 192.0.2.0/24, or all`,
-		inSite("path /\xb9\xdc\xc0\xed/* { deny all }"):           "error f:3: path: the line is not UTF-8: save the file as UTF-8, or write other bytes as \"\\xHH\"",
+		"drover {\nproxy {\npeers {\nlisten 192.0.2.1:1\n}\n}\n}":   "error f:2: proxy: peers: expected both listen and node",
+		inSite("alow 192.0.2.1"):                                    "error f:3: alow: unknown keyword (did you mean allow?)",
+		inSite("path /a { listen 80 }"):                             "error f:3: listen: unknown keyword",
+		inSite("allow 192.0.2.1, 192.0.2.2"):                        `error f:3: allow: "192.0.2.1,": expected an address, a network such as 192.0.2.0/24, or all`,
+		inSite("path /\xb9\xdc\xc0\xed/* { deny all }"):             "error f:3: path: the line is not UTF-8: save the file as UTF-8, or write other bytes as \"\\xHH\"",
+		inSite("};;site a\xa0b {"):                                  `error f:4: site: "a\xa0b": it is not UTF-8: save the file as UTF-8`,
+		inSite("};;site 例子.cn { pool web };;site 例子。cn { pool web"): "error f:5: site: xn--fsqu00a.cn on :80 already belongs to the site at line 4",
 		inSite("allow"):                                           "error f:3: allow: expected addresses or networks, such as 192.0.2.0/24",
 		inSite("allow 192.0.2.1 { deny all }"):                    `error f:3: allow: expected no block after it; put " around a value with braces`,
 		inSite("header X {client_ip}"):                            `error f:3: header: expected no block after it; put " around a value with braces`,

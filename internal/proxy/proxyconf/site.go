@@ -6,11 +6,11 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-
-	"golang.org/x/net/idna"
+	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
@@ -77,13 +77,15 @@ func tlsByDefault(s *model.Site, address string) bool {
 // hostPatterns returns names and patterns as a Host header has them: in lower case and ASCII, without a final dot.
 func hostPatterns(words []string) (patterns []string, err error) {
 	for _, word := range words {
-		name := strings.TrimSuffix(strings.ToLower(word), ".")
+		if !utf8.ValidString(word) {
+			return nil, fmt.Errorf("%q: it is not UTF-8: save the file as UTF-8", word)
+		}
+		name := strings.TrimSuffix(route.ASCIIHost(word), ".")
 		if a, err := netip.ParseAddr(strings.Trim(name, "[]")); err == nil {
 			patterns = append(patterns, a.String())
 			continue
 		}
-		name, err = idna.Punycode.ToASCII(name)
-		if _, bad := glob.Parse(name); err != nil || bad != nil || name == "" || name[0] == '.' || strings.Trim(name, `abcdefghijklmnopqrstuvwxyz0123456789-_.*?[]!^\`) != "" {
+		if _, bad := glob.Parse(name); bad != nil || name == "" || name[0] == '.' || strings.Trim(name, `abcdefghijklmnopqrstuvwxyz0123456789-_.*?[]!^\`) != "" {
 			return nil, fmt.Errorf("%q: expected a host name or a pattern such as *.example.com, without scheme or port", word)
 		}
 		patterns = append(patterns, name)

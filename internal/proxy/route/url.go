@@ -8,9 +8,12 @@ import (
 	"golang.org/x/net/idna"
 )
 
+// wideDots replaces the dots that a Chinese or Japanese keyboard types, as browsers do (RFC 3490, Section 3.1).
+var wideDots = strings.NewReplacer("。", ".", "．", ".", "｡", ".")
+
 // ASCIIHost returns a typed host name as a client sends it: in lower case, and with xn-- for labels outside of ASCII.
 func ASCIIHost(name string) string {
-	name, _ = idna.Punycode.ToASCII(strings.ToLower(name)) // a bad label stays, and matches no site
+	name, _ = idna.Punycode.ToASCII(wideDots.Replace(strings.ToLower(name))) // a bad label stays, and matches no site
 	return name
 }
 
