@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"maps"
 	"net/netip"
-	"os/exec"
 	"slices"
 	"time"
 
@@ -98,7 +97,7 @@ func (r *Report) describe(code status.Code, values status.Values) status.Problem
 // unit returns the name of the systemd unit that runs, or should run, the file.
 func (r *Report) unit() string {
 	if r.Has(FileOnly) && !r.Has(DataPath) && !r.Has(IPVS) {
-		if _, err := exec.LookPath("/usr/sbin/keepalived"); err == nil {
+		if _, err := os.Stat("/usr/sbin/keepalived"); err == nil {
 			return "keepalived"
 		}
 	}
