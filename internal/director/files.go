@@ -59,7 +59,7 @@ const (
 // besideState returns the path of a state file with another suffix.
 func besideState(path, suffix string) string { return strings.TrimSuffix(path, ".json") + suffix }
 
-// adoptChanges gives a container's folder of changes its stable name. Version 0.2.0 names that folder after the network
+// adoptChanges renames a container's folder of changes to its stable name. Version 0.2.0 names that folder after the network
 // namespace's cookie, and so starts a new one at each boot. The newest is the one to continue.
 func adoptChanges(state pools.Store) error {
 	folder := besideState(state.Path, changesSuffix)

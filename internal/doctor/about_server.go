@@ -47,7 +47,7 @@ func (f *Facts) aboutServer(code status.Code, s *server, values status.Values) s
 
 func where(at config.Position) string { return at.File + ":" + strconv.Itoa(at.Line) }
 
-// writtenPort returns the line that gives a DR or TUN server another port than its service's, or nil.
+// writtenPort returns the line that sets a DR or TUN server's port to other than its service's, or nil.
 func (f *Facts) writtenPort(s *server) *config.Pitfall {
 	if f.Config == nil {
 		return nil

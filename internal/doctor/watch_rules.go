@@ -28,7 +28,7 @@ type ruleCache struct {
 	failures     int // consecutive reads
 }
 
-// update gives the facts the rules and the problems that follow from them. It returns an error if the last two
+// update adds the rules, and the problems that follow from them, to the facts. It returns an error if the last two
 // reads have failed: one may time out on a busy host.
 func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 	if began := time.Now(); began.After(c.next) {

@@ -45,7 +45,7 @@ func (l *clientListener) Close() error {
 	return l.Listener.Close()
 }
 
-// A clientConn gives its place back when it is closed. It keeps the methods of a TCPConn that splice needs.
+// A clientConn releases its slot when it is closed. It keeps the methods of a TCPConn that splice needs.
 type clientConn struct {
 	*tcp.Conn
 	limiter *limiter

@@ -42,7 +42,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// NameFor returns the default name of a proxy: a label for people, and a hash of all that tells it from other proxies.
+// NameFor returns the default name of a proxy: a label for people, and a hash of all that distinguishes it from others.
 func NameFor(label, identity string) string {
 	label = strings.Trim(notInName.ReplaceAllString(label, "-"), "-.")
 	sum := sha256.Sum256([]byte(identity))

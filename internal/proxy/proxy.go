@@ -25,7 +25,7 @@ import (
 
 // Options configure a Proxy.
 type Options struct {
-	Name    string // tells it from the machine's other proxies
+	Name    string // unique among the machine's proxies
 	File    string // the configuration, for the status; empty if there is none
 	Version string
 	// Load reads the configuration, at the start and at each reload.

@@ -171,7 +171,7 @@ func (p *Proxy) bind(services []service) (map[string]*socket, map[string]net.Lis
 	return sockets, listeners, nil
 }
 
-// setAccess gives the users and groups of api_user and api_group their roles.
+// setAccess grants the roles of api_user and api_group.
 func (p *Proxy) setAccess(c *model.Config) {
 	var grants []control.Grant
 	for _, a := range c.Access {

@@ -22,8 +22,8 @@ import (
 //	old                                        new (descriptor 3: the pair; 4: the control socket; 5...: listeners)
 //	offer ---------------------------------->  loads the configuration, and accepts connections
 //	      <---------------------------- reply  an error ends the new process, and the old one goes on
-//	tells systemd the new PID
-//	{} ------------------------------------->  tells systemd that it is ready
+//	sends systemd the new PID
+//	{} ------------------------------------->  notifies systemd that it is ready
 //	stops accepting, and drains
 //	      <------------------------------- {}  only if the new process is replaced in turn
 const (

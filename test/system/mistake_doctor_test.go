@@ -83,7 +83,7 @@ func (d diagnosis) complaint(findings []status.Problem) string {
 
 // verdict returns the first line of `drover status`.
 func (c *cluster) verdict(node string) string {
-	out, _ := c.try(node, "drover status") // the text tells
+	out, _ := c.try(node, "drover status") // only the text matters
 	line, _, _ := strings.Cut(out, "\n")
 	return line
 }

@@ -45,7 +45,7 @@ func (c *cluster) outcome(node, url string, body io.Reader) string {
 		response.Body.Close()
 		return response.Header.Get(lab.ServerHeader)
 	case os.IsTimeout(err), errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENOPROTOOPT):
-		return "lost" // ICMP is rate-limited, so one cause gives both errors and timeouts
+		return "lost" // ICMP is rate-limited, so one cause produces both errors and timeouts
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "refused"
 	}
@@ -68,7 +68,7 @@ func (c *cluster) visitors() string { return c.outcomes(lab.Client, lab.V4, 24) 
 // visitorsSee is the symptom of a mistake that changes the results of ordinary requests.
 func visitorsSee(broken string) symptom { return symptom{(*cluster).visitors, broken, allServers} }
 
-// localClients tells the client, on the servers' network, from the router, which is not on it.
+// localClients compares the client, on the servers' network, with the router, which is not on it.
 func localClients(c *cluster) string {
 	return c.visitors() + ", from afar " + c.outcomes(lab.Gate, lab.V4, 3)
 }
@@ -102,7 +102,7 @@ func uploads(c *cluster) string {
 // ftpSession lists the server's folder directly and through the VIP, and returns how far each got.
 func ftpSession(c *cluster) string {
 	list := func(node, address string) string {
-		out, _ := c.try(node, "curl -s -m 3 --noproxy * --stderr - -v ftp://"+address+"/") // the output tells
+		out, _ := c.try(node, "curl -s -m 3 --noproxy * --stderr - -v ftp://"+address+"/") // only the output matters
 		switch {
 		case strings.Contains(out, "< 226 "):
 			return "lists"

@@ -13,7 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// wrongPage matches the reasons of HTTP checks that point to the check, not to the server: a server that is ill gives 5xx.
+// wrongPage matches the reasons of HTTP checks that point to the check, not to the server: a broken server returns 5xx.
 var wrongPage = regexp.MustCompile(`HTTP status [234]\d\d|the body's MD5|the body does not match`)
 
 func failedCheck(rs *status.ServerStatus) status.CheckStatus {

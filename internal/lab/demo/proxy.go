@@ -82,7 +82,7 @@ func (s *proxyStage) splitByPath(ctx context.Context) {
 	s.check("PHP sees HTTPS and the client's address", s.phpPage(1), p.body, s.lab.Topology.Addr(lab.Client, lab.V4).String())
 }
 
-// phpPage returns what PHP tells the client on its nth visit.
+// phpPage returns what PHP sends the client on its nth visit.
 func (s *proxyStage) phpPage(n int) string {
 	return fmt.Sprintf("visit %d of %v by https\n", n, s.lab.Topology.Addr(lab.Client, lab.V4))
 }

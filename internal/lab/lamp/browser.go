@@ -42,7 +42,7 @@ func (s Site) Browser() Browser { return s.BrowserAt(s.Topology.VIP(lab.V4)) }
 // BrowserAt returns a Browser that connects to address, whatever the host in the URL.
 func (s Site) BrowserAt(address netip.Addr) Browser {
 	dial := func(ctx context.Context, network, target string) (c net.Conn, err error) {
-		_, port, _ := net.SplitHostPort(target) // net/http always gives one
+		_, port, _ := net.SplitHostPort(target) // net/http always sets one
 		err = s.Do(lab.Client, func() (err error) {
 			c, err = new(net.Dialer).DialContext(ctx, network, net.JoinHostPort(address.String(), port))
 			return err

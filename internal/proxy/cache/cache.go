@@ -72,7 +72,7 @@ func (c *Cache) reserve(n int64) bool {
 	return true
 }
 
-// grow gives a new body room for size bytes, and for up to spare more. It reports false if the body is too large, or
+// grow allocates room in a new body for size bytes, and for up to spare more. It reports false if the body is too large, or
 // the memory is in use.
 func (c *Cache) grow(b *body, size, spare int64) bool {
 	c.mu.Lock()

@@ -9,7 +9,7 @@ import (
 // longest caps each age and lifetime (RFC 9111, Section 1.2.2).
 const longest = (1 << 31) * time.Second
 
-// unset is the value of a time that no directive gives.
+// unset is the value of a time that no directive sets.
 const unset time.Duration = -1
 
 // directives are those of Cache-Control (RFC 9111, Section 5.2). A list of fields after private or no-cache is ignored,

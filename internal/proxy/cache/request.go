@@ -104,7 +104,7 @@ func (r *Request) selects(fields []Field) bool {
 	return true
 }
 
-// An identity is what a request tells the server about its visitor.
+// An identity is what a request reveals to the server about its visitor.
 type identity int
 
 const (

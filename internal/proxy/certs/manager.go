@@ -26,7 +26,7 @@ type Options struct {
 // A Manager has the certificates of one process. Any goroutine may call its methods.
 type Manager struct {
 	options Options
-	id      string // tells this process from its peers
+	id      string // identifies this process among its peers
 	store   store
 	config  atomic.Pointer[Config]
 	wake    chan struct{}

@@ -66,8 +66,8 @@ func (m *Manager) preparePeers(settings model.Peers, served roots) (peers []*pee
 	return peers, nil
 }
 
-// ask sends a message to a peer, and returns its answer. The answer is empty if the peer is this node.
-func (m *Manager) ask(ctx context.Context, c *Config, p *peer, question message) (answer message, err error) {
+// call sends a message to a peer, and returns its answer. The answer is empty if the peer is this node.
+func (m *Manager) call(ctx context.Context, c *Config, p *peer, question message) (answer message, err error) {
 	question.Node, question.Directory = m.id, c.directory()
 	began := time.Now()
 	err = p.client.Ask(ctx, peerPath, question, &answer)
@@ -85,11 +85,11 @@ func (m *Manager) ask(ctx context.Context, c *Config, p *peer, question message)
 	return answer, nil
 }
 
-// tell sends a message to all peers. One that misses it catches up with its next sync.
-func (m *Manager) tell(ctx context.Context, c *Config, news message) {
+// broadcast sends a message to all peers. One that misses it catches up with its next sync.
+func (m *Manager) broadcast(ctx context.Context, c *Config, news message) {
 	var all sync.WaitGroup
 	for _, p := range c.peers {
-		all.Go(func() { _, _ = m.ask(ctx, c, p, news) })
+		all.Go(func() { _, _ = m.call(ctx, c, p, news) })
 	}
 	all.Wait()
 }
@@ -103,8 +103,8 @@ func (m *Manager) claim(ctx context.Context, c *Config, a *auto) bool {
 	var all sync.WaitGroup
 	for _, p := range c.peers {
 		all.Go(func() {
-			answer, _ := m.ask(ctx, c, p, question) // a node that is down blocks nothing
-			_ = m.receive(c, answer)                // the next sync reports it
+			answer, _ := m.call(ctx, c, p, question) // a node that is down blocks nothing
+			_ = m.receive(c, answer)                 // the next sync reports it
 			if answer.Busy {
 				yield()
 			}
@@ -131,7 +131,7 @@ func (m *Manager) sync(ctx context.Context, c *Config, p *peer) {
 	for _, a := range c.autos {
 		question.Have[a.name] = a.have(c.directory())
 	}
-	answer, err := m.ask(ctx, c, p, question)
+	answer, err := m.call(ctx, c, p, question)
 	if err == nil {
 		err = m.receive(c, answer)
 	}

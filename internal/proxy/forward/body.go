@@ -43,7 +43,7 @@ type requestBody struct {
 
 var collectBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// renew gives the client another timeout. After the body, net/http watches the connection, and a deadline would end that.
+// renew restarts the client's timeout. After the body, net/http watches the connection, and a deadline would end that.
 func (b *requestBody) renew() {
 	if !b.ended {
 		b.setDeadline(time.Now().Add(b.x.timeout))

@@ -108,7 +108,7 @@ func serverOf(l *line) (s model.Server, err error) {
 	return s, err
 }
 
-// finishServers gives each server the pool's defaults, which may stand after it, and builds its checks.
+// finishServers applies the pool's defaults, which may stand after a server, and builds the checks.
 func (f *file) finishServers(p *pool) {
 	for _, s := range p.servers {
 		s.Weight = *cmp.Or(s.weight, p.weight, &s.Weight)

@@ -2,5 +2,5 @@
 
 package tcp
 
-// raceDetector leaves reads and writes to package net, which tells the detector what they touch and what they order.
+// raceDetector leaves reads and writes to package net, which reports to the detector what they touch and what they order.
 const raceDetector = true

@@ -109,7 +109,7 @@ func (q *queue) add(line []byte) bool {
 	return true
 }
 
-// take returns the queued lines, and gives the queue another buffer.
+// take returns the queued lines, and replaces the queue's buffer.
 func (q *queue) take(spare []byte) (lines []byte, closed bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

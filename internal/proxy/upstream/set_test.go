@@ -17,7 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// checked gives each server a check, which does not run without Set.Run.
+// checked adds a check to each server, which does not run without Set.Run.
 func checked(p model.Pool, delay time.Duration) model.Pool {
 	for i := range p.Servers {
 		p.Servers[i].Checks = []checker.Check{{Kind: checker.KindTCP, Timing: checker.Timing{Delay: delay}}}
