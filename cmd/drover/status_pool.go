@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
@@ -33,7 +34,7 @@ func (out *screen) pool(s *status.Snapshot, v *status.VirtualStatus) {
 	out.line(cell{text: title, style: bold}, cell{text: v.Scheduler + " " + v.Forwarding}, cell{text: quorum, style: shade})
 	rows := [][]cell{{{text: "SERVER", style: faint}, {text: "STATE", style: faint}, {text: "WEIGHT", style: faint, right: true}, {text: "SINCE", style: faint}, {text: "", style: faint}}}
 	for i := range v.Servers {
-		rows = append(rows, serverRow(s, &v.Servers[i]))
+		rows = append(rows, markDrained(serverRow(s, &v.Servers[i]), s, v, &v.Servers[i]))
 	}
 	if v.Sorry != nil {
 		state := cell{text: "stands by", style: faint}
@@ -70,6 +71,24 @@ func serverRow(s *status.Snapshot, rs *status.ServerStatus) []cell {
 		weight = fmt.Sprintf("%d of %d", rs.Weight, rs.Configured)
 	}
 	return []cell{{text: rs.Name}, state, {text: weight, right: true}, {text: since(s.At, rs.Since)}, note}
+}
+
+// markDrained corrects a server's row if the verdict says that it is drained in the data path, which its pool can't know.
+func markDrained(row []cell, s *status.Snapshot, v *status.VirtualStatus, rs *status.ServerStatus) []cell {
+	services := 0
+	for i := range s.Verdict.Problems {
+		if p := &s.Verdict.Problems[i]; p.Code == problem.ServerDrained && p.Director == "" && p.Values["service"] == v.Name && p.Values["name"] == rs.Name {
+			services++
+		}
+	}
+	switch {
+	case services == 0 || rs.Weight == 0:
+	case services < len(v.Service):
+		row[1] = cell{text: "partly drained", style: yellow}
+	default:
+		row[1], row[2].text = cell{text: "drained", style: yellow}, fmt.Sprintf("0 of %d", rs.Configured)
+	}
+	return row
 }
 
 // neverChecked reports whether the server has checks, and none of them has run yet.

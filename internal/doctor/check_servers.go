@@ -169,7 +169,18 @@ var spreadingSchedulers = []string{"rr", "wrr", "lc", "wlc", "sed", "nq", "twos"
 // unproven returns a gap for each server that was neither blamed nor shown to work.
 func (f *Facts) unproven() (gaps []Gap) {
 	for _, s := range f.servers {
-		if !s.serving() || !f.remote(s) || f.probedCause(s) != "" || f.inferredCause(s, status.Values{}) != "" || !s.history.servedAt.IsZero() {
+		if !s.serving() || !f.remote(s) || f.probedCause(s) != "" || f.inferredCause(s, status.Values{}) != "" {
+			continue
+		}
+		if n := len(f.stuck(s)); n > 0 {
+			gaps = append(gaps, Gap{
+				English: fmt.Sprintf("%v of %v: its latest handshakes are stuck (%d), but that proves no fault; run the doctor again while clients connect", s.to.Addr(), s.vip, n),
+				Chinese: fmt.Sprintf("%v 的服务器 %v：最近有 %d 次握手未完成，但还不足以判定故障；请在有客户端连接时再诊断一次", s.vip, s.to.Addr(), n),
+				Server:  s.to.Addr(),
+			})
+			continue
+		}
+		if !s.history.servedAt.IsZero() {
 			continue
 		}
 		add := func(english, chinese string) {

@@ -20,6 +20,7 @@ var holds = map[status.Code]time.Duration{
 	problem.ServerAnswersARP: 2 * time.Second, problem.VIPDuplicate: 3 * time.Second, problem.VRRPFiltered: time.Second,
 	problem.ServerNoReturnRoute: 2 * time.Second, problem.MarkUnset: 3 * time.Second, problem.SNATIgnored: 3 * time.Second,
 	problem.TrackScriptFailing: 5 * time.Second, problem.VerdictIncomplete: 5 * time.Second,
+	problem.NoServer: 3 * time.Second, problem.ServerDrained: 3 * time.Second,
 }
 
 // A Watch examines a running director again and again. It remembers what it has seen, and so needs few probes. It is
@@ -101,7 +102,7 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	}
 	began = time.Now()
 	r := Result{Blind: errors.Join(lookErr, probeErr, rulesErr)}
-	r.Problems = w.lasting(f.At, append(f.judge(), f.incomplete(r.Blind)...))
+	r.Problems = w.lasting(f.At, append(f.judge(checkWeights), f.incomplete(r.Blind)...))
 	for _, s := range f.servers {
 		if s.failures > 0 && f.acquitted(s) {
 			r.Acquitted = append(r.Acquitted, s.key())

@@ -29,6 +29,7 @@ const (
 	QuorumLost     status.Code = "quorum_lost"
 	ServerDown     status.Code = "server_down"
 	ServerDisabled status.Code = "server_disabled"
+	ServerDrained  status.Code = "server_drained"
 	ServerLeaving  status.Code = "server_leaving"
 	ServerNeeded   status.Code = "server_needed"
 	SyncOff        status.Code = "sync_off"

@@ -28,9 +28,9 @@ var _ = extend(ServiceDown, []Kind{
 		Text{"$service 已没有可用的真实服务器", "服务器都有响应，但都不符合对 $path 的检查要求，通常是检查配置照抄了示例", `请在 $machine 上修正 $at 处虚拟服务器的 url（path、status_code、digest、virtualhost），再运行 "$reload"`},
 	},
 	{
-		NoServer, status.Critical, Here,
-		Text{"$service refuses all new clients", "it has no real server with a weight above 0", "on $machine, add a server or raise a weight; if health checks took the servers out, cure those first"},
-		Text{"$service 拒绝所有新客户端", "它没有权重大于 0 的真实服务器", "请在 $machine 上添加服务器或调高权重；如果服务器是被健康检查摘除的，请先排除检查故障"},
+		NoServer, status.Critical, AnyDirector,
+		Text{"$service refuses all new clients", "it has no real server with a weight above 0", "on $director, add a server or raise a weight; if health checks took the servers out, cure those first"},
+		Text{"$service 拒绝所有新客户端", "它没有权重大于 0 的真实服务器", "请在 $director 上添加服务器或调高权重；如果服务器是被健康检查摘除的，请先排除检查故障"},
 	},
 	{
 		ForwardingOff, status.Critical, Here,

@@ -15,6 +15,11 @@ var _ = extend("", []Kind{
 		Text{"$server 已被 $by $state", "$reason", `如需恢复，请在 $director 上运行 "drover server enable $address"`},
 	},
 	{
+		ServerDrained, status.Notice, AnyDirector,
+		Text{"$server is drained of $key", "it gets no new connections", `to end that, run "drover slowstart $key $server" on $director`},
+		Text{"$server 已从 $key 排空", "它不接新连接", `如需恢复，请在 $director 上运行 "drover slowstart $key $server"`},
+	},
+	{
 		StandsBack, status.Notice, AnyDirector,
 		Text{"$instance was moved to another director by hand", "", `to end that, run "drover failover $instance --back" on $director`},
 		Text{"$instance 已手动切到另一台调度器", "", `如需切回，请在 $director 上运行 "drover failover $instance --back"`},

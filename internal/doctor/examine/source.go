@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 
@@ -139,7 +140,7 @@ func (s *source) readFile(r *Report, o *Options) error {
 	if file = cmp.Or(file, DefaultFile()); file == "" || guessed && len(s.Services) == 0 {
 		return nil
 	}
-	c, findings, err := config.Load(file, config.Options{ID: id})
+	c, findings, err := loadRegular(file, id)
 	switch {
 	case guessed && (err != nil || !s.sharesService(c)):
 		return nil
@@ -159,6 +160,14 @@ func (s *source) readFile(r *Report, o *Options) error {
 		s.daemonStopped(r)
 	}
 	return nil
+}
+
+// loadRegular loads a configuration. It refuses a pipe or a device, because reading one may never end.
+func loadRegular(file, id string) (*config.Config, []config.Finding, error) {
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return nil, nil, fmt.Errorf("%s: expected a regular file", file)
+	}
+	return config.Load(file, config.Options{ID: id})
 }
 
 func (s *source) sharesService(c *config.Config) bool {
