@@ -45,7 +45,7 @@ test('NAT, IPv6, UDP, marks and services made by ipvsadm are shown', async () =>
   await page.getByLabel('type 192.0.2.11').fill('192.0.2.11');
   await press('Drain');
   await weighs(0);
-  await shows(page.locator('.verdict'), 'refuses all new clients');
+  await shows(page.locator('.verdict'), '0 of its 1');
   await press('Enable…');
   await press('Enable');
   await weighs(1);
