@@ -72,8 +72,14 @@ func TestExportedGuardsReadAsServersDo(t *testing.T) {
 	}`
 	var requests []request
 	for _, r := range [][2]string{
-		{"/?debug=0&x=%zz", "role=guest"}, {"/?%64ebug=1", "a=b"}, {"/?%64ebug=1&x=%zz", "a=b"}, {"/?x=%00&%64ebug=1", "a=b"},
-		{"/", "role=%61dmin"}, {"/", `role="admin"`}, {"/key", "key=good"}, {"/key", "key=bad; key=good"},
+		{"/?debug=0&x=%zz", "role=guest"},
+		{"/?%64ebug=1", "a=b"},
+		{"/?%64ebug=1&x=%zz", "a=b"},
+		{"/?x=%00&%64ebug=1", "a=b"},
+		{"/", "role=%61dmin"},
+		{"/", `role="admin"`},
+		{"/key", "key=good"},
+		{"/key", "key=bad; key=good"},
 	} {
 		requests = append(requests, request{From: "127.0.0.2", Method: "GET", Host: "one.example", URI: r[0], Header: "Cookie: " + r[1]})
 	}

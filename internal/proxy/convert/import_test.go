@@ -178,8 +178,10 @@ func TestMeaningThatIsEasyToLose(t *testing.T) {
 	for _, row := range []struct{ kind, lines, want, not string }{
 		{"nginx", `root /www; location /a/ { } location /a/api { return 404; } location ~ /\. { deny all; }`, "files /www", ""},
 		{"nginx", "large_client_header_buffers 2 64k;", "max_header 128K", ""},
-		{"nginx", "}\nupstream api.example { server 192.0.2.2:443; }\nserver { listen 81; proxy_ssl_server_name on; location / { proxy_pass https://api.example; }",
-			"name api.example", ""},
+		{
+			"nginx", "}\nupstream api.example { server 192.0.2.2:443; }\nserver { listen 81; proxy_ssl_server_name on; location / { proxy_pass https://api.example; }",
+			"name api.example", "",
+		},
 		{"nginx", "root /www; error_page 502 /e.html; location = /e.html { internal; }", "error_page 502 /www/e.html", ""},
 		{"nginx", "set_real_ip_from 192.0.2.9; real_ip_header X-Forwarded-For; deny 192.0.2.7;", "deny 192.0.2.7", "deny all"},
 		{"haproxy", "http-request set-header X-A %[src]\nhttp-request set-header X-B %[hdr(x-a)]", `X-B "{client_ip}"`, "{header."},
