@@ -86,12 +86,15 @@ func (f *Facts) outage(s *server) status.Code {
 }
 
 // acquitted reports whether clients were served while probes failed that have never worked. Then the server treats the
-// director differently from its clients. It stays acquitted until real clients hang.
+// director differently from its clients. It stays acquitted until real clients hang, or are refused like the probes.
 func (f *Facts) acquitted(s *server) bool {
 	const slack = 2 * time.Second
 	served := s.history.servedAt.After(cmp.Or(s.failing, f.At).Add(-slack))
 	if s.everPassed || !served && !slices.Contains(f.Acquitted, s.key()) {
 		return false
+	}
+	if s.probed.forwarded == probe.Refused { // a refused client does not repeat its SYN, so it looks like a scan
+		return !f.hung(s)
 	}
 	return !f.hung(s) || !s.looksReal(slices.Concat(s.far.stuck(f.At, s.history.servedAt), s.near.stuck(f.At, s.history.servedAt)))
 }

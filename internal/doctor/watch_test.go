@@ -249,6 +249,25 @@ func TestWatchTellsClientsFromAScan(t *testing.T) {
 	})
 }
 
+// TestRefusedClientsEndAnAcquittal: the server stops listening on the VIP between its last client and the first probe.
+// A refused client does not repeat its SYN.
+func TestRefusedClientsEndAnAcquittal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		for range s.machines {
+			s.connect(farAway, false)
+		}
+		for _, m := range s.machines {
+			m.ownAddressOnly = true
+		}
+		refused := func(s *site) { s.connect(farAway, true) }
+		_, last := run(t, s.watch(), s, refused, 10*time.Second, false)
+		if len(last) != len(s.machines) || !strings.Contains(last[0], "server_not_listening") {
+			t.Errorf("got %q, want server_not_listening for each server", last)
+		}
+	})
+}
+
 // TestOneLookUsesTheWatchsAcquittal: one look at an idle site agrees with the Watch that has seen its clients.
 func TestOneLookUsesTheWatchsAcquittal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
