@@ -93,10 +93,13 @@ const allIsWell = "All is well"
 // diagnose waits until the doctor and the verdict report a mistake whose symptom is there. It logs how long each took.
 func (c *cluster) diagnose(row mistakeRow, made time.Time) {
 	want, director := diagnoses[row.name], c.Topology.DirectorNodes()[0]
-	runs := 0
+	runs, traffic := 0, row.look
+	if want.code == "nopreempt_ignored" { // its look restarts the director, which would never get to its first examination
+		traffic = (*cluster).visitors
+	}
 	eventually(c.t, limit, func() string {
 		if runs++; runs > 1 {
-			row.look(c) // clients keep coming
+			traffic(c) // clients keep coming
 		}
 		findings, _ := c.examine(director)
 		return want.complaint(findings)
@@ -107,7 +110,7 @@ func (c *cluster) diagnose(row mistakeRow, made time.Time) {
 	}
 	eventually(c.t, limit, func() string {
 		if line := c.verdict(director); line == "" || strings.HasPrefix(line, allIsWell) {
-			row.look(c)
+			traffic(c)
 			return fmt.Sprintf("the verdict is %q", line)
 		}
 		return ""
