@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"flag"
-	"fmt"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -17,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lab/database"
+	"github.com/drover-lvs/drover/test/binary"
 	"github.com/drover-lvs/drover/test/links"
 )
 
@@ -36,8 +36,6 @@ var shared = sync.OnceValues(func() (string, error) {
 	if err := database.UseMySQL(); err != nil {
 		return "", err
 	}
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", folder, "github.com/drover-lvs/drover/cmd/drover")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	ssh, err := exec.LookPath("ssh")
 	if err == nil {
 		err = os.WriteFile(folder+"/ssh", []byte("#!/bin/sh\nexec "+ssh+" -F none -oGlobalKnownHostsFile=none \"$@\"\n"), 0o755)
@@ -45,8 +43,8 @@ var shared = sync.OnceValues(func() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build drover: %w\n%s", err, out)
+	if err := binary.Install(folder + "/drover"); err != nil {
+		return "", err
 	}
 	return folder, database.Install(context.Background(), folder+"/data")
 })

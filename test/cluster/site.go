@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/binary"
 )
 
 // limit bounds each command and each wait.
@@ -37,14 +37,9 @@ func (b building) Run() int {
 	if flag.Parse(); testing.Short() { // every test with a Site is slow
 		return b.M.Run()
 	}
-	if Program = os.Getenv("DROVER_TEST_PROGRAM"); Program != "" {
-		return b.M.Run()
-	}
 	Program = filepath.Join(os.TempDir(), "drover")
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", Program, "github.com/drover-lvs/drover/cmd/drover")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "build drover: %v\n%s", err, out)
+	if err := binary.Install(Program); err != nil {
+		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
 	return b.M.Run()

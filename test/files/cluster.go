@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/lab/sshd"
+	"github.com/drover-lvs/drover/test/binary"
 )
 
 // limit bounds each command and each wait.
@@ -37,10 +38,8 @@ type building struct{ *testing.M }
 
 func (b building) Run() int {
 	program = filepath.Join(os.TempDir(), "drover")
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", program, "github.com/drover-lvs/drover/cmd/drover")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "build drover: %v\n%s", err, out)
+	if err := binary.Install(program); err != nil {
+		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
 	return b.M.Run()

@@ -8,13 +8,13 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/database"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/binary"
 )
 
 var (
@@ -39,10 +39,8 @@ func runTests(m *testing.M) (status int, err error) {
 	}
 	defer func() { err = errors.Join(err, run.End()) }()
 	program, emptyData = filepath.Join(run.Folder(), "drover"), filepath.Join(run.Folder(), "empty")
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", program, "github.com/drover-lvs/drover/cmd/drover")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return 1, fmt.Errorf("build drover: %w\n%s", err, out)
+	if err := binary.Install(program); err != nil {
+		return 1, err
 	}
 	// The tests wait more than they work.
 	if err := errors.Join(database.UseMySQL(), database.Install(context.Background(), emptyData), flag.Set("test.parallel", "5")); err != nil {

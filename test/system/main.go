@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/binary"
 )
 
 var (
@@ -47,17 +47,17 @@ func runTests(m *testing.M) (status int, err error) {
 	}
 	defer func() { err = errors.Join(err, leftBehind(), run.End()) }()
 	program, runFolder = filepath.Join(run.Folder(), "drover"), run.RunFolder()
-	build := exec.Command("go", "build", "-ldflags=-w", "-o", program, "github.com/drover-lvs/drover/cmd/drover")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	install := binary.Install
 	if *race {
-		check, errRace := detectRaces(build)
+		install = binary.InstallWithRaceDetector
+		check, errRace := collectRaces()
 		if errRace != nil {
 			return 1, errRace
 		}
 		defer func() { err = errors.Join(err, check()) }()
 	}
-	if out, err := build.CombinedOutput(); err != nil {
-		return 1, fmt.Errorf("build drover: %w\n%s", err, out)
+	if err := install(program); err != nil {
+		return 1, err
 	}
 	// Most of the tests wait for timeouts, not for a CPU.
 	if n, ok := flag.Lookup("test.parallel").Value.(flag.Getter).Get().(int); ok && n < 4 {

@@ -5,18 +5,14 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 )
 
 var race = flag.Bool("race-program", false, "build drover with the race detector, and fail if it reports a race")
 
-// detectRaces changes the command that builds drover, and has all its processes write their reports into one folder. The function that
-// it returns removes the folder, and returns the reports as an error.
-func detectRaces(build *exec.Cmd) (check func() error, err error) {
-	build.Args = slices.Insert(build.Args, 2, "-race")
-	build.Env = append(build.Env, "CGO_ENABLED=1")
+// collectRaces has all drover processes write the race detector's reports into one folder. The function that it returns
+// removes the folder, and returns the reports as an error.
+func collectRaces() (check func() error, err error) {
 	folder, err := os.MkdirTemp("", "drover-races-")
 	if err != nil {
 		return nil, err

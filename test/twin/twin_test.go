@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime/debug"
 	"strconv"
@@ -20,6 +19,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/binary"
 )
 
 var (
@@ -39,15 +39,12 @@ func TestMain(m *testing.M) {
 // newJudge uses the program that DROVER names, or builds it.
 func newJudge(t *testing.T) *Judge {
 	t.Helper()
-	binary := os.Getenv("DROVER")
-	if binary == "" {
-		binary = filepath.Join(t.TempDir(), "drover")
-		if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", binary, "../../cmd/drover").CombinedOutput(); err != nil {
-			t.Fatalf("build drover: %v\n%s", err, out)
-		}
+	program := filepath.Join(t.TempDir(), "drover")
+	if err := binary.Install(program); err != nil {
+		t.Fatal(err)
 	}
 	mountPins(t)
-	return &Judge{Drover: binary, Advert: 100 * time.Millisecond, Parallel: *parallel, Shrink: *shrinks, Repeats: *repeats}
+	return &Judge{Drover: program, Advert: 100 * time.Millisecond, Parallel: *parallel, Shrink: *shrinks, Repeats: *repeats}
 }
 
 // mountPins mounts the folder in which directors look for a data path. They don't do that themselves in a mount namespace such
