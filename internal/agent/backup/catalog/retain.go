@@ -77,18 +77,25 @@ func (c *Catalog) keepPeers(r Retention, one *Backup) map[*Backup]string {
 }
 
 // A span measures a backup's age for retention, by adding up the gaps between backups from the newest back. The longest gap
-// counts only as much as the second longest: it may be a clock that jumped, or a month without backups.
+// counts only as much as the second longest: it may be a clock that jumped, or a month without backups. The age is at most
+// the range of the times: when two servers take turns, the gaps count the difference between their clocks at each turn.
 type span struct {
-	last                 time.Time
-	sum, longest, second time.Duration
+	last, earliest, latest time.Time
+	sum, longest, second   time.Duration
 }
 
 func (s *span) add(t time.Time) time.Duration {
 	if gap := s.last.Sub(t); gap > 0 {
 		s.sum, s.longest, s.second = s.sum+min(gap, s.longest), max(s.longest, gap), max(s.second, min(gap, s.longest))
 	}
+	if s.earliest.IsZero() || t.Before(s.earliest) {
+		s.earliest = t
+	}
+	if t.After(s.latest) {
+		s.latest = t
+	}
 	s.last = t
-	return s.sum + s.second
+	return min(s.sum+s.second, s.latest.Sub(s.earliest))
 }
 
 // RemoveFolder deletes the folder of a backup or a binary log. It deletes the JSON records first, so a crash can't

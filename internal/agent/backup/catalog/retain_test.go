@@ -57,6 +57,10 @@ func TestKeep(t *testing.T) {
 		{"by time, with bases", "F0 F1 i2 i3 F4 i5 F6", Retention{Full: 1, For: 3 * day}, "F1 i2 i3 F4 i5 F6"},
 		{"the clock jumps ahead", "F0 F1 F2 F3 F4 F9000", Retention{Full: 1, For: 3 * day}, "F2 F3 F4 F9000"},
 		{"the clock jumps back", "F0 F1 F2 F3 F4 i-9000", Retention{Full: 1, For: 3 * day}, "F1 F2 F3 F4 i-9000"},
+		{"the clock was ahead once", "F0 F1 F2 F3 F9000 F5", Retention{Full: 1, For: 3 * day}, "F1 F2 F3 F9000 F5"},
+		{"the clock was behind once", "F0 F1 F2 F3 F-9000 F5", Retention{Full: 1, For: 3 * day}, "F1 F2 F3 F-9000 F5"},
+		{"the clock stands still", "F0 F0 F0", Retention{Full: 1, For: day}, "F0 F0 F0"},
+		{"two servers whose clocks differ", "F0 F2 F1 F3 F2 F4 F3 F5 F4 F6", Retention{Full: 1, For: 7 * day}, "F0 F2 F1 F3 F2 F4 F3 F5 F4 F6"},
 		{"no rule keeps one", "F0 F1", Retention{}, "F1"},
 		{"a retention in doubt", "F0 F1! F2", Retention{Full: 1, Doubtful: true}, "F0 F1! F2"},
 	} {
