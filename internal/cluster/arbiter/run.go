@@ -1,6 +1,7 @@
 package arbiter
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -62,7 +63,8 @@ func serve(ctx context.Context, session *cluster.Session, path string) error {
 		}
 		if next := cast.hear(session, s); !maps.Equal(next.Groups, cast.Groups) {
 			if err := atomicfile.Write(path, encode(next), 0o600); err != nil {
-				return err
+				// Leave out the random name of the temporary file, or Run would log each attempt.
+				return fmt.Errorf("write %s: %w", path, cmp.Or(errors.Unwrap(err), err))
 			}
 			cast = next
 		}
