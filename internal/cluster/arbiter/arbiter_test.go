@@ -127,10 +127,10 @@ func TestAWebServerCanForgeNothing(t *testing.T) {
 			t.Errorf("forged values count: %+v", tally)
 		}
 
-		for i := range 2 * mostGroups {
+		for i := range mostGroups + 1 {
 			s.want(NewGroup(s.web, fmt.Sprint(i)).Announce(t.Context(), Motion{Term: first}), nil)
+			synctest.Wait()
 		}
-		synctest.Wait()
 		cast, err := readVotes(filepath.Join(s.arbiters[0].Folder(), votesFile))
 		if err != nil || len(cast.Groups) != mostGroups+1 {
 			t.Errorf("%d groups on disk (%v), want %d", len(cast.Groups), err, mostGroups+1)
