@@ -21,7 +21,7 @@ import (
 var now = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // censusOf builds a census from words. A word's first letter is the role: d, w or s. Its marks are * for a voter, - for
-// away, > for leaving, ! for lost data, and ~ for a slow disk.
+// away, > for leaving, ! for lost data, and ~ for a slow disk. A voter with ? is a learner, one with _ has no seat yet.
 func censusOf(machines string) *Census {
 	c := &Census{Seen: Seen{At: now, Present: map[string]Presence{}}}
 	for i, word := range strings.Fields(machines) {
@@ -43,8 +43,9 @@ func censusOf(machines string) *Census {
 		if !has("-") {
 			c.Seen.Present[m.ID], h.Err = p, nil
 		}
-		if m.Voter {
-			c.Members, c.Health = append(c.Members, etcd.Member{ID: uint64(i + 1), Address: m.EtcdAddress()}), append(c.Health, h)
+		if m.Voter && !has("_") {
+			c.Members = append(c.Members, etcd.Member{ID: uint64(i + 1), Address: m.EtcdAddress(), Learner: has("?")})
+			c.Health = append(c.Health, h)
 		}
 	}
 	return c
@@ -94,6 +95,10 @@ func TestVoters(t *testing.T) {
 		{"the only voter hands over", "d1*> d2", 0, "+d2 -d1"},
 		{"the last machine keeps its seat", "d1*>", 0, ""},
 		{"down to one voter that runs", "d1*- d2* s1*>", 0, "-d1 -s1"},
+		{"a learner that is away makes room", "d1* d2* s1*?- s2", 0, "-s1 +s2"},
+		{"a learner that is not needed goes", "d1* s1*?", 0, "-s1"},
+		{"so does a voter that never took its seat", "d1* d2* s1*_- s2", 0, "+s2"},
+		{"a leaving voter does not wait for one that is away", "d1* d2*- s1* s2*>", 0, "-s2"},
 		{"lost data", "d1* d2*! s1*", 0, "-d2 +d2"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
@@ -126,6 +131,7 @@ func TestReport(t *testing.T) {
 		{"not settled", "d1* s1 s2", nil, status.Warning, []string{"The cluster's voters are changing"}},
 		{"away", "d1* d2* s1*-", nil, status.Warning, []string{"s1 is away from the cluster"}},
 		{"slow disk", "d1*~", nil, status.Notice, []string{"The voter d1 has a slow disk"}},
+		{"a slow disk without a vote", "d1* d2* s1* s2~", nil, status.OK, nil},
 		{"paused", "d1*", func(c *Census) { c.Roster.Paused = true }, status.Warning, []string{"The cluster is paused"}},
 		{
 			"an outside etcd is full", "d1*", func(c *Census) {
