@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,15 +17,18 @@ func TestCheckAddress(t *testing.T) {
 	for _, row := range []struct {
 		address string
 		role    Role
+		others  int // directors
 		want    string
 	}{
-		{"192.0.2.1:7420", Server, ""},
-		{"[2001:db8::1]:7420", Server, ""},
-		{"192.0.2.2:7420", Server, "is a copy of m1 or has moved"},
-		{"192.0.2.2:7420", Director, "is only a copy of m1"},
+		{"192.0.2.1:7420", Server, 1, ""},
+		{"[2001:db8::1]:7420", Server, 1, ""},
+		{"192.0.2.2:7420", Server, 1, "is a copy of m1 or has moved"},
+		{"192.0.2.2:7420", Director, 0, "is only a copy of m1"},
+		{"192.0.2.2:7420", Director, 1, "is a copy of m1 or has moved"},
 	} {
 		self := Machine{Name: "m1", Address: netip.MustParseAddrPort(row.address), Roles: []Role{row.role}}
-		err := checkAddress(self, Roster{Machines: []Machine{self}}, own)
+		others := slices.Repeat([]Machine{{Roles: []Role{Director}}}, row.others)
+		err := checkAddress(self, Roster{Machines: append(others, self)}, own)
 		if errors.Is(err, ErrElsewhere) != (row.want != "") || (err != nil && !strings.Contains(err.Error(), row.want)) {
 			t.Errorf("%s at %s: got %v, want %q", row.role, row.address, err, row.want)
 		}

@@ -38,7 +38,6 @@ func (c *Credentials) member() *Session {
 	if c.session == nil || !c.session.stillMember() {
 		var err error
 		if c.session, err = load(c.folder); err != nil { // the agent reports a damaged folder
-			c.session = nil
 			return nil
 		}
 	}

@@ -56,6 +56,7 @@ func TestCredentials(t *testing.T) {
 		{"an agent of 0.2.0", of(d1, directorKey), agentKey, true},
 		{"a director of 0.2.0", directorKey, of(rs1, agentKey), true},
 		{"two clusters with one key", of(other.Director().Folder(), directorKey), of(rs1, agentKey), true},
+		{"a server with the directors' key", of(rs1, directorKey), of(rs1, agentKey), true},
 		{"another cluster", of(other.Director().Folder(), noDirectorKey), of(rs1, noAgentKey), false},
 		{"a key that the agent lacks", directorKey, of(rs1, noAgentKey), false},
 		{"a key that the director lacks", of(d1, noDirectorKey), agentKey, false},

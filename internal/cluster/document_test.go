@@ -120,3 +120,32 @@ func TestOpensFolderOfVersion1(t *testing.T) {
 	must(t, err)
 	must(t, s.Install(certificate))
 }
+
+func TestWriteLimits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d1, err := cluster.OpenOn(found(t), &lagging{Store: memory.New().Client()})
+		must(t, err)
+		defer d1.Close()
+		for i := range 98 { // besides the roster and the CA's key
+			write(t, d1, fmt.Sprint(i), "x")
+		}
+		for _, row := range []struct {
+			name, document string
+			size           int
+			previous       cluster.Document
+			want           string
+		}{
+			{"the roster", "roster", 1, cluster.Document{Serial: 1}, "belongs to the cluster"},
+			{"the CA's key", "ca", 1, cluster.Document{Serial: 1}, "belongs to the cluster"},
+			{"a bad name", "../x", 1, cluster.Document{}, "expected a name"},
+			{"one too many", "98", 1, cluster.Document{}, "at most 100 documents"},
+			{"an older serial", "0", 1, cluster.Document{}, "in the meantime"},
+			{"another era", "0", 1, cluster.Document{Serial: 1, Era: 1}, "in the meantime"},
+			{"too large", "0", 1<<20 + 1, cluster.Document{Serial: 1}, "at most 1048576"},
+			{"the largest", "0", 1 << 20, cluster.Document{Serial: 1}, ""},
+		} {
+			_, err := d1.Write(t.Context(), row.document, make([]byte, row.size), row.previous)
+			wantText(t, row.name, err, row.want)
+		}
+	})
+}

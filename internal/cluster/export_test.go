@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"filippo.io/age"
+
+	"github.com/drover-lvs/drover/internal/cluster/store/etcd"
 )
 
 func got[T any](value T, err error) func(*testing.T) T {
@@ -44,3 +46,6 @@ func ExportQuickly(t *testing.T, s *Session, passphrase string) []byte {
 	recipient.SetWorkFactor(1)
 	return got(s.export(recipient))(t)
 }
+
+// EtcdOptions returns how Open would reach etcd.
+func EtcdOptions(s *Session) etcd.Options { return s.etcdOptions() }

@@ -3,10 +3,12 @@ package cluster_test
 import (
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"net"
 	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -46,6 +48,8 @@ func TestRefusalsChangeNothing(t *testing.T) {
 			{"does not know", func(r *request) { r.Token = r.Token[:56] + foreign.String()[56:] }},
 			{"damaged", func(r *request) { r.Token = r.Token[:81] }},
 			{"3h0m0s behind", func(r *request) { r.Time = r.Time.Add(-3 * time.Hour) }},
+			{"no member has the ID", func(r *request) { r.Replace = "m-1" }},
+			{"made this token", func(r *request) { r.Name, r.Replace = "d1", d1.Self().ID }},
 			{"6m0s ahead", func(r *request) { r.Time = r.Time.Add(6 * time.Minute) }},
 			{"--replace " + rs1.Self().ID, func(r *request) { r.Name = "RS1" }},
 			{"has the address", func(r *request) { r.Address = rs1.Self().Address }},
@@ -78,14 +82,17 @@ func TestTokenWorksOnce(t *testing.T) {
 		token, err := cluster.ParseToken(" " + strings.ToUpper(invite(t, d1, time.Hour).String()) + "\n")
 		must(t, err)
 		unused, candidate, folder := raw(t, d1, "roster"), cluster.NewCandidate(), t.TempDir()
+		must(t, os.WriteFile(filepath.Join(d1.Folder(), "documents", ".roster123"), nil, 0o600)) // left by a crash
 		var welcome cluster.Welcome
 		for range 2 { // the first answer is lost
 			welcome, err = d1.Admit(t.Context(), candidate.Request(token, "rs1", newAddress, ""))
 			must(t, err)
 		}
-		if cluster.NewCandidate().Save(folder, token, welcome) == nil {
-			t.Error("Save takes another machine's welcome")
-		}
+		wantText(t, "another machine's welcome", cluster.NewCandidate().Save(folder, token, welcome), "does not match")
+		wantText(t, "another token's welcome", candidate.Save(folder, cluster.Token{}, welcome), "does not match")
+		renamed := welcome
+		renamed.Documents = [][]byte{bytes.Replace(welcome.Documents[0], []byte(`"name":"roster"`), []byte(`"name":"other"`), 1)}
+		wantText(t, "a welcome without a roster", candidate.Save(folder, token, renamed), "does not match")
 		must(t, candidate.Save(folder, token, welcome))
 		wantError(t, "a second Save", candidate.Save(folder, token, welcome), cluster.ErrMember)
 
@@ -93,6 +100,32 @@ func TestTokenWorksOnce(t *testing.T) {
 		_, err = c.Reopen(d1).Admit(t.Context(), cluster.NewCandidate().Request(token, "rs2", netip.MustParseAddrPort("192.0.2.98:7420"), ""))
 		if err == nil || !strings.Contains(err.Error(), "has been used") || len(d1.Roster().Machines) != 2 {
 			t.Errorf("after a rollback: %v", err)
+		}
+	})
+}
+
+func TestTokenLimits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d1 := openOn(t, found(t), memory.New())
+		for _, row := range []struct {
+			name         string
+			ttl, expired time.Duration // expired: since when the other tokens are
+			others       int
+			want         string
+		}{
+			{"no time", 0, 0, 0, "can't last"},
+			{"30 days", 30 * day, 0, 0, ""},
+			{"longer", 30*day + 1, 0, 0, "can't last"},
+			{"records stay for a day", time.Hour, day, 1000, "has 1000 tokens"},
+			{"older records make room", time.Hour, day + 1, 1000, ""},
+		} {
+			_, err := d1.ChangeRosterOffline(func(r *cluster.Roster) error {
+				r.Invitations = slices.Repeat([]cluster.Invitation{{Expires: time.Now().Add(-row.expired)}}, row.others)
+				return nil
+			})
+			must(t, err)
+			_, err = d1.Invite(t.Context(), founder.Roles, row.ttl)
+			wantText(t, row.name, err, row.want)
 		}
 	})
 }
@@ -123,7 +156,6 @@ func TestTokenPinsItsDirector(t *testing.T) {
 }
 
 func TestCertificatesAge(t *testing.T) {
-	const day = 24 * time.Hour
 	synctest.Test(t, func(t *testing.T) {
 		folder := t.TempDir()
 		must(t, cluster.Init(folder, cluster.Machine{Name: "d1", Address: newAddress, Roles: []cluster.Role{cluster.Director}}, nil))
@@ -139,7 +171,7 @@ func TestCertificatesAge(t *testing.T) {
 		} {
 			time.Sleep(row.wait)
 			s := openOn(t, folder, memory.New())
-			state := tls.ConnectionState{PeerCertificates: []*x509.Certificate{s.Certificate()}}
+			state := connectionOf(s)
 			_, err := s.Peer(state)
 			wantError(t, "Peer", err, row.peer)
 			_, err = s.PeerInGrace(state)
