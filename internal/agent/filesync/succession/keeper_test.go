@@ -1,149 +1,19 @@
 package succession
 
 import (
-	"context"
 	"errors"
-	"fmt"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
-	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 )
 
-// A site is the servers a, b and c with one tree, whose origin is a. Each second, every origin sends a proof to the servers
-// that it reaches.
-type site struct {
-	*clustertest.Cluster
-	t       *testing.T
-	a, b, c *server
-
-	mu     sync.Mutex // protects what follows, and the servers
-	broken map[string]bool
-}
-
-type server struct {
-	*site
-	name     string
-	session  *cluster.Session
-	keeper   *Keeper
-	stop     func()
-	dead     bool
-	lagging  bool // it hears the origin, and gets no proof
-	claim    wire.Claim
-	evidence Evidence
-}
-
-func (s *site) all() []*server { return []*server{s.a, s.b, s.c} }
-
-func (s *site) change(f func()) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	f()
-}
-
-func (s *site) cut(pairs ...string) {
-	s.change(func() {
-		for _, pair := range pairs {
-			s.broken[pair] = true
-		}
-	})
-}
-
-// meet reports whether two servers can talk. If so, both take the newer claim.
-func (s *site) meet(x, y *server) bool {
-	if x == y || x.dead || y.dead || s.broken[x.name+y.name] || s.broken[y.name+x.name] {
-		return false
-	}
-	if x.claim.Epoch > y.claim.Epoch {
-		x, y = y, x
-	}
-	if x.claim.Epoch < y.claim.Epoch {
-		x.claim, x.evidence = y.claim, Evidence{}
-	}
-	return true
-}
-
-func (s *site) send() {
-	for _, from := range s.all() {
-		for _, to := range s.all() {
-			if s.meet(from, to) && to.claim.Origin == from.name {
-				if to.evidence.Heard = time.Now(); !to.lagging {
-					to.evidence.Complete = time.Now()
-				}
-			}
-		}
-	}
-}
-
-func (s *server) Claim() (c wire.Claim) {
-	s.change(func() { c = s.claim })
-	return c
-}
-
-func (s *server) Evidence(wire.Claim) (e Evidence) {
-	s.change(func() { e = s.evidence })
-	return e
-}
-
-func (s *server) Poll(context.Context, wire.Claim) map[string]Opinion {
-	opinions := map[string]Opinion{}
-	for _, other := range s.all() {
-		var reached bool
-		if s.change(func() { reached = s.meet(s, other) }); reached {
-			opinions[other.name] = other.keeper.Opinion(other.Claim())
-		}
-	}
-	return opinions
-}
-
-func (s *server) Succeed(from wire.Claim, epoch uint64) (err error) {
-	s.change(func() {
-		if s.claim != from {
-			err = errors.New("moved")
-		} else {
-			s.claim, s.evidence = wire.Claim{Epoch: epoch, Origin: s.name}, Evidence{}
-		}
-	})
-	return err
-}
-
-func (s *server) start() {
-	ctx, cancel := context.WithCancel(s.t.Context())
-	var running sync.WaitGroup
-	running.Go(func() { s.keeper.Run(ctx, s.session) })
-	s.change(func() { s.dead = false })
-	s.stop = func() { cancel(); running.Wait(); s.change(func() { s.dead = true }) }
-	s.t.Cleanup(s.stop)
-}
-
-func (s *site) wait(seconds int) {
-	for range seconds {
-		time.Sleep(time.Second)
-		s.change(s.send)
-	}
-}
-
-// want lets some seconds pass, and checks each running server's origin and reason.
-func (s *site) want(seconds int, want string) {
-	s.t.Helper()
-	s.wait(seconds)
-	var got []string
-	for _, x := range s.all() {
-		if !x.dead {
-			got = append(got, strings.TrimSpace(fmt.Sprintf("%s>%s %s", x.name, x.Claim().Origin, x.keeper.Reason())))
-		}
-	}
-	if strings.Join(got, "; ") != want {
-		s.t.Fatalf("\n got %s\nwant %s", strings.Join(got, "; "), want)
-	}
-}
-
 func TestSuccession(t *testing.T) {
+	const limit = "the origin has moved by itself within the last 10 minutes"
 	for name, story := range map[string]func(*site){
 		"the origin dies and returns": func(s *site) {
 			s.a.stop()
@@ -154,6 +24,8 @@ func TestSuccession(t *testing.T) {
 		"its agent restarts": func(s *site) {
 			s.a.stop()
 			s.wait(2)
+			s.equal("holders", []string{"a"}, s.holders())
+			s.equal("a and b are active", []bool{false, true}, []bool{s.a.keeper.Active(), s.b.keeper.Active()})
 			s.a.start()
 			s.want(20, "a>a; b>a; c>a")
 		},
@@ -202,8 +74,11 @@ func TestSuccession(t *testing.T) {
 			s.Change(func(r *cluster.Roster) { r.Paused = true })
 			s.a.stop()
 			s.want(40, "b>a the cluster is paused; c>a the cluster is paused")
+			s.equal("a and b are paused", []bool{false, true}, []bool{s.a.keeper.Paused(), s.b.keeper.Paused()})
 			s.Change(func(r *cluster.Roster) { r.Paused = false })
 			s.want(5, "b>b; c>b")
+			s.equal("b is paused", false, s.b.keeper.Paused())
+			s.change(func() { s.equal("announced", []string{"the cluster is paused"}, s.b.waits) })
 		},
 		"twice in a row": func(s *site) {
 			s.a.stop()
@@ -211,7 +86,6 @@ func TestSuccession(t *testing.T) {
 			s.a.start()
 			s.wait(5)
 			s.b.stop()
-			const limit = "the origin has moved by itself within the last 10 minutes"
 			s.want(10, "a>b "+limit+"; c>b "+limit)
 			for _, x := range s.all() { // waiting that long would take seconds
 				x.keeper.mu.Lock()
@@ -220,22 +94,71 @@ func TestSuccession(t *testing.T) {
 			}
 			s.want(5, "a>a; c>a")
 		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				s := &site{Cluster: clustertest.New(t), t: t, broken: map[string]bool{}}
-				add := func(name string, role cluster.Role) *server {
-					x := &server{site: s, name: name, session: s.Add(name, role), claim: wire.Claim{Epoch: 1, Origin: "a"}}
-					x.keeper = New(Options{Name: "site", Self: name, Servers: []string{"a", "b", "c"}, Tree: x})
-					return x
-				}
-				s.a, s.b, s.c = add("a", cluster.Server), add("b", cluster.Server), add("c", cluster.Server)
-				for _, x := range s.all() {
-					x.start()
-				}
-				s.want(3, "a>a; b>a; c>a")
-				story(s)
+		"the first receiver asks once, skips an epoch and holds the lease": func(s *site) {
+			polls := 0
+			s.change(func() { s.b.polled = func() { polls++ } })
+			s.a.stop()
+			for i := 0; i < 10 && s.b.Claim().Origin == "a"; i++ {
+				s.wait(1)
+			}
+			s.equal("claim", wire.Claim{Epoch: 3, Origin: "b"}, s.b.Claim())
+			s.equal("holders", []string{"b"}, s.holders())
+			s.change(func() { s.equal("polls", 1, polls) })
+		},
+		"the first receiver is fit a moment after the second": func(s *site) {
+			heal := func() { s.change(func() { s.b.evidence.Unfit = "" }) }
+			s.change(func() {
+				s.b.evidence.Unfit, s.c.polled = "not yet", func() { time.AfterFunc(100*time.Millisecond, heal) }
 			})
-		})
+			s.a.stop()
+			s.want(12, "b>b; c>b")
+		},
+		"the lease follows a handover": func(s *site) {
+			s.change(func() { s.a.claim = wire.Claim{Epoch: 2, Origin: "c"} })
+			s.want(2, "a>c; b>c; c>c")
+			s.equal("holders", []string{"c"}, s.holders())
+		},
+		"the new origin dies before its first proof": func(s *site) {
+			s.wait(15)
+			s.c.stop()
+			s.change(func() { s.a.claim = wire.Claim{Epoch: 2, Origin: "c"} })
+			s.want(10, "a>c; b>c")
+			const unproved = " has no proof from c that its copy is complete"
+			s.want(10, "a>c a"+unproved+"; b>c b"+unproved)
+		},
+		"another server has the lease": func(s *site) {
+			s.cut("ac", "bc")
+			s.change(func() { s.c.claim = wire.Claim{Epoch: 2, Origin: "c"} })
+			s.a.stop()
+			s.want(10, "b>a only 1 of 2 receivers can be asked; c>c")
+		},
+		"the copy changes during the poll": func(s *site) {
+			s.change(func() { s.b.polled = func() { s.b.evidence.Unfit = "b has local changes" } })
+			s.a.stop()
+			s.want(15, "b>c; c>c")
+		},
+		"the last scan finds a change": func(s *site) {
+			s.change(func() { s.b.refusal = errors.New("b has local changes") })
+			s.a.stop()
+			s.wait(10)
+			s.change(func() { s.equal("announced", true, slices.Contains(s.b.waits, "b has local changes")) })
+			s.equal("origin", "a", s.b.Claim().Origin)
+		},
+		"the store goes back to an older move": func(s *site) {
+			s.record(s.c, 5, time.Minute)
+			s.record(s.c, 3, time.Hour)
+			s.a.stop()
+			s.want(10, "b>a "+limit+"; c>a "+limit)
+		},
+		"only a signed move of a near epoch counts": func(s *site) {
+			s.record(s.c, 7, time.Hour)
+			s.record(nil, 9, 0)
+			s.record(s.c, 1000, 0)
+			s.a.stop()
+			s.want(10, "b>b; c>b")
+			s.equal("claim", wire.Claim{Epoch: 8, Origin: "b"}, s.b.Claim())
+		},
+	} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { story(newSite(t)) }) })
 	}
 }
