@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"crypto/rand"
 	"maps"
 	"strings"
@@ -77,10 +78,11 @@ func (a *accounts) editMember(id string, change func(*account) error) error {
 // overtaken.
 func (a *accounts) applyLookup(id string, u directory.User, at, now time.Time) {
 	m, known := a.Members[id]
-	if m.Checked.After(at) && !m.Checked.After(now) {
+	if last := cmp.Or(m.Checked, a.left[id]); last.After(at) && !last.After(now) {
 		return
 	}
 	if u.Role == 0 {
+		a.left[id] = at
 		if delete(a.Members, id); known && a.Factors[id].Key != "" {
 			a.Members[id] = member{Name: m.Name, Checked: at, LastLogin: m.LastLogin}
 		}

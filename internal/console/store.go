@@ -31,11 +31,13 @@ type accounts struct {
 	// These are by the directory's ID of a user. Consoles share the second factors, but each looks roles up itself.
 	Members map[string]member       `json:"directory_users,omitempty"`
 	Factors map[string]secondFactor `json:"directory_totp,omitempty"`
+
+	left map[string]time.Time // by ID: when a lookup last found no role; only logins under way need it, so it is not stored
 }
 
 // clone returns a copy that can be changed. None of its maps is nil.
 func (a *accounts) clone() *accounts {
-	return &accounts{accountsFormat, cloneMap(a.Users), cloneMap(a.Tokens), a.Shared, cloneMap(a.Members), cloneMap(a.Factors)}
+	return &accounts{accountsFormat, cloneMap(a.Users), cloneMap(a.Tokens), a.Shared, cloneMap(a.Members), cloneMap(a.Factors), cloneMap(a.left)}
 }
 
 func cloneMap[V any](m map[string]V) map[string]V {
