@@ -68,9 +68,6 @@ func (t *sessions) add(s *session) {
 	defer t.save()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.byID == nil {
-		t.byID = map[string]*session{}
-	}
 	own := slices.DeleteFunc(slices.Collect(maps.Values(t.byID)), func(o *session) bool { return o.User != s.User })
 	if len(own) >= sessionsPerUser {
 		delete(t.byID, slices.MinFunc(own, func(a, b *session) int { return a.Active.Compare(b.Active) }).ID)

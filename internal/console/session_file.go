@@ -73,7 +73,7 @@ func (t *sessions) save() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	text, err := json.Marshal(t.stored())
-	if f.path == "" || bytes.Equal(text, f.saved) {
+	if bytes.Equal(text, f.saved) {
 		return
 	}
 	if err == nil {
