@@ -64,7 +64,7 @@ func (c *Console) handler() http.Handler {
 	mux.Handle("/console/", c.loggedIn(control.Gate{Routes: c.privateRoutes(), Record: c.record}.Handler()))
 	mux.Handle("/v1/", c.loggedIn(c.proxy()))
 	mux.Handle("/metrics", c.loggedIn(c.proxy()))
-	mux.Handle("/", newPage())
+	mux.Handle("/", builtPage())
 	suffix := cookieSuffix(c.options)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		for name, value := range securityHeaders {

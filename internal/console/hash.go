@@ -39,10 +39,11 @@ var errBusy = control.Refuse(http.StatusTooManyRequests, "too many people are lo
 type lane struct {
 	waiting, working chan struct{}
 	shares           quota
+	freeMemory       func()
 }
 
 func newLane() *lane {
-	return &lane{make(chan struct{}, laneLength), make(chan struct{}, 1), quota{each: laneShare}}
+	return &lane{make(chan struct{}, laneLength), make(chan struct{}, 1), quota{each: laneShare}, debug.FreeOSMemory}
 }
 
 // A place is a password-hashing queue (a lane) together with the client that waits in it. The client is a user name, or
@@ -72,6 +73,6 @@ func (l place) hash(ctx context.Context, password, salt string, c cost) (passwor
 		return passwordHash{}, errBusy
 	}
 	sum := argon2.IDKey([]byte(password), []byte(salt), c.Passes, c.Memory, 1, 32)
-	debug.FreeOSMemory() // or the collector lets several of these blocks pile up
+	l.freeMemory() // or the collector lets several of these blocks pile up
 	return passwordHash{c, salt, hex.EncodeToString(sum)}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/control"
@@ -26,6 +27,9 @@ type file struct {
 	media, etag   string
 	plain, packed []byte
 }
+
+// builtPage returns the page, which all consoles of a process share.
+var builtPage = sync.OnceValue(newPage)
 
 // newPage loads the embedded files and compresses each once. It works in memory only, so nothing can fail.
 func newPage() page {
