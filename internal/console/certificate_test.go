@@ -118,3 +118,14 @@ func TestRenewalAfterRename(t *testing.T) {
 	_, err = c.current.Load().Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: "old.example.com"})
 	must(t, err)
 }
+
+func TestBrowsersNeedNoTrustFile(t *testing.T) {
+	t.Parallel()
+	var log strings.Builder
+	c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}}
+	must(t, os.Mkdir(filepath.Join(c.State, trustFile), 0o700))
+	for range 3 {
+		must(t, c.refresh(time.Now()))
+		equal(t, "errors in the log", 1, strings.Count(log.String(), "level=ERROR"))
+	}
+}

@@ -2,7 +2,9 @@ package console
 
 import (
 	"io"
+	"maps"
 	"net"
+	"slices"
 	"testing"
 )
 
@@ -24,4 +26,16 @@ func TestIdleConnectionsKeepNobodyOut(t *testing.T) {
 	defer s.connections.mu.Unlock()
 	equal(t, "connections of the first browser", 1, s.connections.bySource["127.0.1.1/32"])
 	equal(t, "within the limit", true, len(s.connections.open) <= maxConnections)
+}
+
+func TestClosedConnectionsAreForgotten(t *testing.T) {
+	t.Parallel()
+	cs := newConnections()
+	a, b := net.Pipe()
+	equal(t, "admitted", true, cs.admit(a) && cs.admit(b))
+	cs.closed(a)
+	cs.closed(a) // the server reports an evicted connection too
+	equal(t, "counts by source", []int{1}, slices.Collect(maps.Values(cs.bySource)))
+	cs.closed(b)
+	equal(t, "entries", 0, len(cs.open)+len(cs.bySource))
 }

@@ -76,6 +76,9 @@ func TestTokens(t *testing.T) {
 	revoked.reads("unauthorized")
 	orphan.reads("unauthorized")
 	scoped.reads("ok")
+	equal(t, "tokens", []Token{{
+		Name: "scoped", Role: control.Reader, Paths: []string{"/v1/whoami"}, By: "admin", Expires: s.now().AddDate(0, 0, 1), LastUsed: Use{s.now(), "127.0.1.2"},
+	}}, get[[]Token](admin, "GET /console/tokens", nil))
 	s.pass(25 * time.Hour)
 	scoped.reads("unauthorized")
 }

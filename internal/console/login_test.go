@@ -119,6 +119,11 @@ func TestTOTP(t *testing.T) {
 	try("wrong_code", "guess")
 	try("too_many_tries", app(30*time.Second))
 	try("ok", recovery[1])
+	fresh, err := NewShell(s.folder).Reset(t.Context(), Reset{User: "admin"}) // lifts the limit
+	must(t, err)
+	other.want("ok", "POST /console/login", Login{"admin", fresh, app(30 * time.Second)})
+	other.want("wrong_password", "POST /console/totp/off", TOTPOff{password}).logIn("code_needed", "admin", fresh)
+	other.want("ok", "POST /console/totp/off", TOTPOff{fresh}).logIn("ok", "admin", fresh)
 }
 
 func TestLostPhone(t *testing.T) {

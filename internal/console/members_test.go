@@ -1,11 +1,15 @@
 package console
 
 import (
+	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/console/directory"
+	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -51,4 +55,32 @@ func TestConsolesShareAMembersFactorAndTokens(t *testing.T) {
 	admin.want("ok", "DELETE /console/users?name=ldap:ann", nil)
 	equal(t, "members after the removal", 0, len(a.store.read().Members))
 	b.learns("the removal", func(all *accounts) bool { return len(all.Factors)+len(all.Tokens) == 0 })
+}
+
+func TestTheNextOwnerOfANameInheritsNothing(t *testing.T) {
+	t.Parallel()
+	s := newStillSite(t)
+	server, first := s.withDirectory(""), s.admin().logIn("ok", "ann", password)
+	_, recovery := first.enroll()
+	server.SetMembers(directorytest.Admins, server.SetPerson(ann.ID, "ann.lee"), server.SetPerson("uuid-2", "ann"))
+	second := s.browser().logIn("ok", "ann", password)
+	equal(t, "members", []string{"uuid-2"}, slices.Collect(maps.Keys(s.store.read().Members)))
+	first.reads("unauthorized")
+	login := Login{"ann.lee", password, recovery[0]}
+	first.logIn("code_needed", "ann.lee", password).want("ok", "POST /console/login", login).want("wrong_code", "POST /console/login", login)
+	second.want("ok", "PUT /console/users", UserChange{Name: "ldap:ann.lee", ResetTOTP: true})
+	first.logIn("ok", "ann.lee", password)
+}
+
+func TestRoomForMembers(t *testing.T) {
+	t.Parallel()
+	s := newStillSite(t)
+	server, b := s.withDirectory(""), s.admin().logIn("ok", "ann", password)
+	server.SetMembers(directorytest.Viewers, server.SetPerson("uuid-2", "vic"))
+	s.edit(func(a *accounts) {
+		for i := range 499 {
+			a.Members[fmt.Sprint(i)] = member{}
+		}
+	})
+	b.logIn("conflict", "vic", password).logIn("ok", "ann", password)
 }

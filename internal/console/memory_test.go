@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // These tests measure the whole process, so they don't run in parallel.
@@ -22,8 +23,9 @@ func memory() (m runtime.MemStats) {
 	return m
 }
 
-// TestHashMemory checks that unknown users cost a whole hash each, and that their hashes don't overlap.
-func TestHashMemory(t *testing.T) {
+// TestSlowHashMemory checks that unknown users cost a whole hash each, and that their hashes don't overlap.
+func TestSlowHashMemory(t *testing.T) {
+	tier.Slow(t)
 	const logins, block = 5, 64 << 20
 	c, l, before := &Console{now: time.Now, cost: defaultCost}, newLane(), memory()
 	var all sync.WaitGroup
@@ -42,8 +44,9 @@ func TestHashMemory(t *testing.T) {
 	}
 }
 
-// TestAnHourLeaksNothing has one reader follow 3,600 updates, while others come and go every 10 of them.
-func TestAnHourLeaksNothing(t *testing.T) {
+// TestSlowAnHourLeaksNothing has one reader follow 3,600 updates, while others come and go every 10 of them.
+func TestSlowAnHourLeaksNothing(t *testing.T) {
+	tier.Slow(t)
 	s := newSite(t)
 	wall := s.admin().add("wall", control.Reader)
 	stream := wall.open("GET /v1/stream", nil)

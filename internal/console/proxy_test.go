@@ -5,7 +5,10 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
+	"os/user"
+	"strings"
 	"testing"
 )
 
@@ -30,4 +33,13 @@ func TestBehindNginx(t *testing.T) {
 	equal(t, "X-Accel-Buffering", "no", stream.Header.Get("X-Accel-Buffering"))
 	_, err := io.CopyN(io.Discard, stream.Body, 3000)
 	must(t, err)
+}
+
+func TestAClosedDirectorIsExplained(t *testing.T) {
+	t.Parallel()
+	me, err := user.Current()
+	must(t, err)
+	if e := unreachable(fs.ErrPermission); e.Code != "director_closed" || !strings.Contains(e.Message, `"api_user `+me.Username+` administer delegate"`) {
+		t.Errorf("%s: %s", e.Code, e.Message)
+	}
 }

@@ -138,3 +138,26 @@ func TestSessionFromTheFuture(t *testing.T) {
 	s.start()
 	admin.reads("unauthorized")
 }
+
+func TestOneSessionTooManyEndsTheIdlest(t *testing.T) {
+	t.Parallel()
+	s := newStillSite(t)
+	admin := s.admin()
+	s.pass(time.Second)
+	oldest, idlest, script := admin.add("wall", control.Reader), s.browser(), s.browser()
+	s.pass(time.Second)
+	idlest.logIn("ok", "wall", password)
+	s.pass(time.Second)
+	oldest.reads("ok")
+	script.Jar = nil
+	for range 19 {
+		script.logIn("ok", "wall", password)
+	}
+	idlest.reads("unauthorized")
+	admin.reads("ok")
+	var current []bool
+	for _, session := range get[[]Session](oldest, "GET /console/sessions", nil) {
+		current = append(current, session.Current)
+	}
+	equal(t, "which session is the caller's", []bool{0: true, 19: false}, current)
+}

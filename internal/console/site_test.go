@@ -20,10 +20,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
+	"github.com/drover-lvs/drover/internal/daemon/audit"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/proxy"
 )
 
-const password = "correct horse battery"
+const password = directorytest.Password
 
 type object = map[string]any
 
@@ -34,22 +37,41 @@ type site struct {
 	t            *testing.T
 	folder, host string
 	elapsed      atomic.Int64
+	serve        func(*Console, context.Context, net.Listener) error
+	findProxies  func() []*proxy.Client
 	stop         func()
 	browsers     byte
 	streams      atomic.Int32
 }
 
 func newSite(t *testing.T, more ...control.Route) *site {
-	t.Helper()
+	return startSite(t, (*Console).Serve, more)
+}
+
+// newStillSite returns a console that only answers requests. The test runs each recheck, sync and sweep itself.
+func newStillSite(t *testing.T, more ...control.Route) *site {
+	return startSite(t, func(c *Console, ctx context.Context, l net.Listener) error {
+		server := c.server()
+		defer server.Close()
+		go func() { _ = server.ServeTLS(l, "", "") }()
+		return control.Serve(ctx, c.shell, control.Handler(c.shellRoutes(), nil))
+	}, more)
+}
+
+func startSite(t *testing.T, serve func(*Console, context.Context, net.Listener) error, more []control.Route) *site {
 	folder, err := os.MkdirTemp("", "console") // t.TempDir may be too long for a socket
 	must(t, err)
 	t.Cleanup(func() { must(t, os.RemoveAll(folder)) })
-	s := &site{t: t, folder: folder}
-	l, err := control.Listen(s.file("director.sock"))
-	must(t, err)
-	go func() { _ = control.Serve(t.Context(), l, control.Handler(append(s.directorRoutes(), more...), nil)) }()
+	s := &site{t: t, folder: folder, serve: serve}
+	s.listen("director.sock", append(s.directorRoutes(), more...)...)
 	s.start()
 	return s
+}
+
+func (s *site) listen(socket string, routes ...control.Route) {
+	l, err := control.Listen(s.file(socket))
+	must(s.t, err)
+	go func() { _ = control.Serve(s.t.Context(), l, control.Handler(routes, nil)) }()
 }
 
 func (s *site) file(name string) string { return filepath.Join(s.folder, name) }
@@ -78,16 +100,17 @@ func (s *site) start() {
 	must(s.t, err)
 	c, err := Open(Options{
 		Name: "lvs1", State: s.folder, Director: s.file("director.sock"), Cert: s.file("own.crt"), Key: s.file("own.key"),
-		Log: slog.New(slog.NewTextHandler(log, nil)),
+		Logins: s.file("logins.conf"), Proxies: s.findProxies, Log: slog.New(slog.NewTextHandler(log, nil)),
 	})
 	must(s.t, err)
 	began := time.Now()
 	c.now, c.cost = func() time.Time { return began.Add(time.Duration(s.elapsed.Load())) }, cost{1, 8}
+	c.strangers.freeMemory, c.known.freeMemory = func() {}, func() {}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(s.t, err)
 	ctx, cancel := context.WithCancel(s.t.Context())
 	done := make(chan error)
-	go func() { done <- c.Serve(ctx, l) }()
+	go func() { done <- s.serve(c, ctx, l) }()
 	s.Console, s.host, s.stop = c, l.Addr().String(), sync.OnceFunc(func() {
 		cancel()
 		must(s.t, <-done)
@@ -109,7 +132,8 @@ func (s *site) browser() *browser {
 	s.browsers++
 	jar, _ := cookiejar.New(nil)
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, s.browsers)}}
-	transport := &http.Transport{DialContext: dialer.DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: s.browsers%2 == 1}
+	cheap := &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
+	transport := &http.Transport{DialContext: dialer.DialContext, TLSClientConfig: cheap, ForceAttemptHTTP2: s.browsers%2 == 1}
 	return &browser{Client: &http.Client{Jar: jar, Transport: transport, Timeout: 2 * time.Minute}, site: s, header: http.Header{"Content-Type": {"application/json"}}}
 }
 
@@ -177,6 +201,13 @@ func (b *browser) reads(code string) {
 	b.want(code, "GET /v1/whoami", nil)
 }
 
+// is checks the user and role that the director sees.
+func (b *browser) is(want string) {
+	b.site.t.Helper()
+	seen := get[http.Header](b, "GET /v1/whoami", nil)
+	equal(b.site.t, "caller", want, seen.Get(control.HeaderUser)+" "+seen.Get(control.HeaderRole))
+}
+
 func get[T any](b *browser, route string, body any) (out T) {
 	b.site.t.Helper()
 	must(b.site.t, json.Unmarshal(b.want("ok", route, body).body, &out))
@@ -192,7 +223,7 @@ func must(t *testing.T, err error) {
 
 func equal[T any](t *testing.T, what string, want, got T) {
 	t.Helper()
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, got, cmp.AllowUnexported(account{}, passwordHash{})); diff != "" {
 		t.Errorf("%s (-want +got):\n%s", what, diff)
 	}
 }
@@ -210,4 +241,20 @@ func (s *site) text(name string) string {
 	text, err := os.ReadFile(s.file(name))
 	must(s.t, err)
 	return string(text)
+}
+
+func (s *site) edit(change func(*accounts)) {
+	must(s.t, s.store.update(func(a *accounts) error { change(a); return nil }))
+}
+
+// trail returns the audit entries of one operation.
+func (s *site) trail(file *audit.Log, operation string) (lines []string) {
+	trail, err := file.Read()
+	must(s.t, err)
+	for _, e := range trail.Entries {
+		if e.Operation == operation {
+			lines = append(lines, strings.TrimSuffix(e.Name+" "+e.What+": "+e.Error, ": "))
+		}
+	}
+	return lines
 }
