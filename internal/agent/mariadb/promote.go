@@ -108,6 +108,7 @@ func (c *Cluster) finish(ctx context.Context, p *server) (Move, error) {
 // followers are done.
 func (c *Cluster) gather(ctx context.Context, followers servers, next *server) (mode aloneMode, wait func(), err error) {
 	var all sync.WaitGroup
+	next = new(*next) // the caller may refresh its facts while followers still read them
 	results := make(chan error, len(followers))
 	for _, s := range followers {
 		all.Go(func() {
