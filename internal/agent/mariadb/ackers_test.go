@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"context"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -22,6 +23,7 @@ func TestNextAckers(t *testing.T) {
 		{"mariadb-binlog and an asynchronous replica", clean, audience{pair, []reader{db2, dump, other}, 1}, false, clean},
 		{"the same while the replica is silent", clean, audience{pair, []reader{db2, other}, 1}, true, clean},
 		{"the replica has connected twice", clean, audience{pair, []reader{db2, db2, other}, 2}, false, clean},
+		{"a stranger beside both connections", clean, audience{pair, []reader{db2, db2, other}, 3}, false, marked},
 		{"a stranger", clean, audience{pair, []reader{db2, other}, 2}, false, marked},
 		{"a stranger in place of the replica", clean, audience{pair, []reader{other}, 1}, true, marked},
 		{"the stranger has left", marked, audience{pair, []reader{db2}, 1}, false, marked},
@@ -42,5 +44,33 @@ func TestNextAckers(t *testing.T) {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestOwnReplicaIsKnownByItsName(t *testing.T) {
+	a := audience{accounts: []string{"127.0.0.1"}}
+	if got := a.address(t.Context(), reader{user: replicaAccount, host: "localhost:40000"}); got != "127.0.0.1" {
+		t.Errorf("got %s, want 127.0.0.1", got)
+	}
+}
+
+// db2 acknowledges under the site's old account. That is expected only until init has turned semi-sync on.
+func TestMemberWithAnotherAccount(t *testing.T) {
+	play(t, func(ctx context.Context, s *site) (any, error) {
+		s.mocks[0].strangers = result("user", "repl", "host", "127.0.1.1:40000")
+		s.survey(ctx)
+		a, err := s.observeAckers(ctx, s.self)
+		return a.Strangers, err
+	}, []scenario{
+		{"db1 of 2", "db2 detaches, db1 goes alone", "[]", ""},
+		{"db1 of 2", "db2 detaches", "[repl@127.0.1.1]", ""},
+	})
+}
+
+func TestOutsidersAreProblems(t *testing.T) {
+	l := healthy(2)
+	got := l.ackerProblems(l[0], ackers{[]string{"192.0.2.3"}, []string{"repl@192.0.2.9"}})
+	if len(got) != 2 || got[0].Kind != "UNLISTED" || got[1].Kind != "STRANGER" {
+		t.Errorf("got %v, want UNLISTED and STRANGER", got)
 	}
 }

@@ -98,6 +98,11 @@ func TestDecide(t *testing.T) {
 		{"the store is empty", 2, 0, changes{func(v *view) { v.tally = arbiter.Tally{} }}, doTerm, ""},
 		{"a lost quorum changes nothing", 2, 0, changes{losesQuorum, leaseEnds}, doNothing, ""},
 
+		{"it is alone, and has said so", 2, 0, changes{wasAlone, votedAlone, replicaDies}, doNothing, ""},
+		{"it restarts while alone, beside its replica", 2, 0, changes{wasAlone, votedAlone, restarts}, doNothing, ""},
+		{"it waits in a term that it has not announced", 2, 0, changes{replicaDies, func(v *view) { v.tally.Motion.Round = 0 }}, doNothing, "has not told"},
+		{"a primary that answers needs no vote", 2, 1, changes{restarts, votedAlone, func(v *view) { v.closed = closedLimit }}, doFailover, ""},
+		{"a replica has yet to apply the promotion", 3, 2, changes{replaced, func(v *view) { v.self.source.host = "192.0.2.2" }}, doNothing, ""},
 		{"the old primary returns", 2, 0, changes{replaced}, doRejoin, ""},
 		{"it returns while paused", 2, 0, changes{replaced, pauses}, doNothing, "paused"},
 	} {

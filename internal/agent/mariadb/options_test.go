@@ -49,3 +49,10 @@ func TestReadLoginNamesTheCause(t *testing.T) {
 	wantError(t, read(path), "chmod 600")
 	wantError(t, read(filepath.Dir(path)), "is not a file")
 }
+
+func TestTLSIsVerifiedOnlyIfBothCan(t *testing.T) {
+	old, current := &server{}, &server{facts: facts{verified: true}}
+	if got := [3]bool{current.verifies(current), current.verifies(old), old.verifies(current)}; got != [3]bool{true} {
+		t.Errorf("got %v, want only the first", got)
+	}
+}

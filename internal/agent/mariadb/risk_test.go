@@ -138,3 +138,58 @@ func TestOwnAfterRestore(t *testing.T) {
 		t.Errorf("own transactions: %q", got)
 	}
 }
+
+// db1 is dead. The heartbeat shows whose record a failover trusts.
+func TestFinalRecord(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(db2, db3 *server)
+		want   time.Duration
+	}{
+		{"db2 has applied more", func(a, _ *server) { a.at(101) }, 2},
+		{"db3 has applied more", func(_, b *server) { b.at(101) }, 3},
+		{"db2 is ahead but broken", func(a, _ *server) { a.at(101); a.source.sqlError = "Duplicate entry" }, 3},
+		{"db3 is ahead but broken", func(_, b *server) { b.at(101); b.source.sqlError = "Duplicate entry" }, 2},
+		{"db3 is a former primary", func(_, b *server) { b.at(101); b.record.epoch, b.record.serverID = 4, 3 }, 2},
+		{"a relay log has more", func(a, _ *server) { a.source.received = gtids{{server: 1, seq: 101}} }, 0},
+	} {
+		l, got := healthy(3), time.Duration(0)
+		l[0].die()
+		l[1].record.heartbeat, l[2].record.heartbeat = 2, 3
+		c.change(l[1], l[2])
+		if r := l.finalRecord(); r != nil {
+			got = r.heartbeat
+		}
+		if got != c.want {
+			t.Errorf("%s: got db%d, want db%d", c.name, got, c.want)
+		}
+	}
+}
+
+func TestNeedsVote(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(servers)
+		want   bool
+	}{
+		{"the primary is read-only", func(servers) {}, false},
+		{"it is writable", func(l servers) { l[0].writable = true }, true},
+		{"it has more", func(l servers) { l[0].at(101) }, true},
+		{"a replica follows a silent server", func(l servers) { l[2].die(); l[1].source.host = "192.0.2.3" }, true},
+	} {
+		v := ready(3, 1)
+		restarts(v)
+		if c.change(v.servers); v.servers.needsVote(v.self, &v.self.record) != c.want {
+			t.Errorf("%s: got %t", c.name, !c.want)
+		}
+	}
+}
+
+// A replica's history can name a primary of long ago, which a cloned primary has never heard of.
+func TestOwnLeavesOutForgottenPrimaries(t *testing.T) {
+	s := healthy(2)[1]
+	s.history = set(t, "0-9-10,0-2-50,0-1-100")
+	if got := s.own(s.applied).String(); got != "0-2-50" {
+		t.Errorf("own transactions: %q", got)
+	}
+}

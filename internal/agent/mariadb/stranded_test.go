@@ -2,6 +2,7 @@ package mariadb
 
 import (
 	"context"
+	"fmt"
 	"net/netip"
 	"testing"
 )
@@ -43,5 +44,24 @@ func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 	}
 	if next, err := l.successor(primary, ""); next != replica {
 		t.Errorf("the replica can't take over: %v", err)
+	}
+}
+
+func TestReplicaThatWasReadLaterIsNotAstray(t *testing.T) {
+	play(t, func(ctx context.Context, s *site) (any, error) {
+		s.survey(ctx)
+		s.tell("db1 commits")
+		s.visit(ctx, s.self)
+		s.inspect(ctx)
+		return s.seen.astray, nil
+	}, []scenario{{"db2 of 2", "", "false", ""}})
+}
+
+func TestMySQLReplicaAheadOfItsPrimary(t *testing.T) {
+	l := healthyMySQL(t)
+	l[0].writable = true
+	must(t, l[1].setPosition(set(t, "A:1-101,B:1-11,C:1"), ""))
+	if got, want := fmt.Sprint(l[1].aheadOf(l[0]), l[1].foreign(l[0])), fmt.Sprint(true, set(t, "C:1")); got != want {
+		t.Errorf("ahead and foreign: got %s, want %s", got, want)
 	}
 }

@@ -1,0 +1,115 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/drover-lvs/drover/internal/cluster"
+	"github.com/drover-lvs/drover/internal/cluster/arbiter"
+)
+
+// faults are what can happen to a mock, in the words of a scenario.
+var faults = map[string]func(*mock){
+	"dies":               func(m *mock) { m.down, m.dialErr = true, errors.New("connection refused") },
+	"is silent":          func(m *mock) { m.dialErr = context.DeadlineExceeded }, // only to Drover
+	"has another secret": func(m *mock) { m.dialErr = &mysql.MySQLError{Number: errAccessDenied} },
+	"hangs":              func(m *mock) { m.hung = true },
+	"restarts": func(m *mock) {
+		m.down, m.dialErr, m.source.received = false, nil, m.slavePos
+		m.writable, m.semiSync, m.waiting, m.witness, m.acking = false, false, false, false, false
+	},
+
+	"commits":        (*mock).insert,
+	"beats":          (*mock).beat,
+	"is busy":        func(m *mock) { m.busy = true },
+	"runs DELETE":    func(m *mock) { m.commit("Query", "DELETE FROM orders") },
+	"runs FLUSH":     func(m *mock) { m.commit("Query", "FLUSH PRIVILEGES") },
+	"rotates":        func(m *mock) { m.log("Gtid_list", m.history.String()) },
+	"purges":         func(m *mock) { m.logs, m.expired = nil, true; m.log("Gtid_list", m.history.String()) },
+	"resets its log": func(m *mock) { m.history, m.applied, m.slavePos = nil, nil, nil; m.insert() },
+	"misses an ack":  func(m *mock) { m.waiting = true },
+	"gets the ack":   func(m *mock) { m.waiting = false },
+	"stops waiting":  func(m *mock) { m.semiSync = false },
+	"goes alone":     func(m *mock) { m.semiSync, m.record.alone = false, alone; m.beat() },
+	"plans alone":    func(m *mock) { m.semiSync, m.record.alone = false, alonePlanned; m.beat() },
+	"has a stranger": func(m *mock) { m.strangers = result("user", "repl", "host", "192.0.2.9:40000") },
+	"has no notes":   func(m *mock) { m.record.notes = nil },
+	"takes over": func(m *mock) {
+		m.source, m.witness, m.acking, m.writable = source{}, false, false, true
+		m.record = record{epoch: m.record.epoch + 1, name: m.Name, serverID: m.id, alone: alone, fork: m.history, notes: m.record.notes}
+		m.insert()
+	},
+	"imports a domain": func(m *mock) {
+		g := gtids{{domain: 7, server: 9, seq: 1}}
+		m.history, m.applied = slices.Concat(m.history, g), slices.Concat(m.applied, g)
+	},
+	"protects": func(m *mock) { m.semiSync, m.record.alone = true, notAlone; m.beat() },
+
+	"lags":            func(m *mock) { m.lagging = true },
+	"stalls":          func(m *mock) { m.stalled = true },
+	"catches up":      func(m *mock) { m.lagging, m.stalled = false, false },
+	"stops receiving": func(m *mock) { m.source.io, m.acking = "No", false },
+	"stops applying":  func(m *mock) { m.source.applying = false },
+	"breaks":          func(m *mock) { m.source.applying, m.source.sqlError = false, "Duplicate entry" },
+	"detaches":        func(m *mock) { m.source, m.witness, m.acking = source{}, false, false },
+	"follows db2":     func(m *mock) { m.follow(m.site.mocks[1]) },
+	"follows db3":     func(m *mock) { m.follow(m.site.mocks[2]) },
+	"filters":         func(m *mock) { m.source.filter = "shop" },
+	"is writable":     func(m *mock) { m.writable = true },
+	"is stranded":     func(m *mock) { m.marked, m.witness = true, false },
+	"is half cloned":  func(m *mock) { m.cloning, m.source, m.witness = true, source{}, false },
+
+	"is new":            func(m *mock) { m.record, m.semiSync, m.witness = record{}, false, false },
+	"is unsafe":         func(m *mock) { m.variables["sync_binlog"] = "0" },
+	"has server_id 1":   func(m *mock) { m.variables["server_id"] = "1" },
+	"is empty":          answers("schema_name name", nil),
+	"is locked":         answers("GET_LOCK", result("locked", 0)),
+	"is being restored": answers("IS_FREE_LOCK", result("free", 0)),
+	"runs 11.8":         answers("@@version", result("version", "11.8.3-MariaDB")),
+	"has MEMORY tables": answers("engine='MEMORY'", result("name", "shop.carts")),
+	"uses RocksDB":      answers("DISTINCT engine", result("name", "ROCKSDB")),
+	"has an event":      answers("FROM mysql.event", result("db", "shop", "name", "nightly", "status", eventEnabled)),
+
+	// These are about the site, not one server.
+	"automatic":    func(m *mock) { m.site.automate() },
+	"manual again": func(m *mock) { m.site.config.AutoFailover = false },
+	"never alone":  func(m *mock) { m.site.config.NeverAlone = true },
+	"paused":       func(m *mock) { m.site.machines.Change(func(r *cluster.Roster) { r.Paused = true }) },
+	"no quorum":    func(m *mock) { m.site.machines.Server.Down(true) },
+	"voted alone":  func(m *mock) { m.site.propose(5, 1, arbiter.Alone) },
+	"voted out":    func(m *mock) { m.site.propose(5, 1, arbiter.Replace) },
+	"later round":  func(m *mock) { m.site.propose(5, 7, arbiter.Open) },
+	"later epoch":  func(m *mock) { m.site.propose(6, 1, arbiter.Open) },
+}
+
+func answers(query string, rows []row) func(*mock) { return func(m *mock) { m.answers[query] = rows } }
+
+// inject runs one step of a story: "[SERVER] FAULT", "SERVER FAULT at SQL", "SERVER FAULT after TIME" or "SERVER refuses SQL".
+func (s *site) inject(step string) {
+	m := s.mocks[0]
+	if name, rest, _ := strings.Cut(step, " "); s.at(name) != nil {
+		m, step = s.at(name), rest
+	}
+	step, statement, triggered := strings.Cut(step, " at ")
+	step, delay, delayed := strings.Cut(step, " after ")
+	switch fault := faults[step]; {
+	case strings.HasPrefix(step, "refuses "):
+		m.refuses = strings.TrimPrefix(step, "refuses ")
+	case fault == nil:
+		s.t.Fatalf("%q is no fault", step)
+	case triggered:
+		m.triggers[statement] = func() { fault(m) }
+	case delayed:
+		d, err := time.ParseDuration(delay)
+		must(s.t, err)
+		time.AfterFunc(d, func() { s.mu.Lock(); defer s.mu.Unlock(); fault(m) })
+	default:
+		fault(m)
+	}
+	s.advance()
+}

@@ -1,0 +1,73 @@
+package mariadb
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/go-sql-driver/mysql"
+)
+
+// greeting is a server's first packet: protocol 10, without TLS.
+const greeting = "\x0amock\x00\x01\x00\x00\x00saltsalt\x00\x01\x82\x21\x02\x00\x08\x00\x15\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" +
+	"saltsaltsalt\x00mysql_native_password\x00"
+
+// serveSQL speaks the text protocol of MySQL, and accepts any login. An error other than a MySQLError ends the connection.
+func serveSQL(conn net.Conn, answer func(query string) ([]row, error)) {
+	defer conn.Close()
+	packets, head := []string{greeting}, []byte{0, 0, 0, 255} // the last byte numbers the packets
+	for {
+		var out []byte
+		for _, p := range packets {
+			head[3]++
+			out = append(append(out, byte(len(p)), byte(len(p)>>8), 0, head[3]), p...)
+		}
+		if _, err := conn.Write(out); err != nil {
+			return
+		}
+		if _, err := io.ReadFull(conn, head); err != nil {
+			return
+		}
+		request := make([]byte, binary.LittleEndian.Uint16(head))
+		if _, err := io.ReadFull(conn, request); err != nil {
+			return
+		}
+		query, ok := strings.CutPrefix(string(request), "\x03")
+		if !ok { // a login or a ping
+			query = "DO 0"
+		}
+		rows, err := answer(query)
+		packets = resultPackets(rows)
+		if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
+			packets = []string{string([]byte{255, byte(e.Number), byte(e.Number >> 8)}) + "refused"}
+		} else if err != nil {
+			return
+		}
+	}
+}
+
+func resultPackets(rows []row) []string {
+	const ok, end, textColumn = "\x00\x00\x00\x02\x00\x00\x00", "\xfe\x00\x00\x02\x00", "\x00\x0c\x21\x00\xff\x00\x00\x00\xfd\x00\x00\x00\x00\x00"
+	if len(rows) == 0 {
+		return []string{ok}
+	}
+	sized := func(text string) string { return string([]byte{252, byte(len(text)), byte(len(text) >> 8)}) + text }
+	names := slices.Collect(maps.Keys(rows[0]))
+	packets := []string{string(rune(len(names)))}
+	for _, name := range names {
+		packets = append(packets, "\x00\x00\x00\x00"+sized(name)+textColumn)
+	}
+	packets = append(packets, end)
+	for _, r := range rows {
+		var values strings.Builder
+		for _, name := range names {
+			values.WriteString(sized(r[name]))
+		}
+		packets = append(packets, values.String())
+	}
+	return append(packets, end)
+}

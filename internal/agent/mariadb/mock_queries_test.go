@@ -1,0 +1,101 @@
+package mariadb
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// query answers a SELECT or a SHOW. A query that it does not know finds no rows.
+func (m *mock) query(text string) (rows []row) {
+	has := func(part string) bool { return strings.Contains(text, part) }
+	switch s, r := m.source, m.record; {
+	case has("SHOW SLAVE STATUS") && s.host != "":
+		return result("Master_Host", s.host, "Master_Port", s.port, "Master_Server_Id", s.id, "Gtid_IO_Pos", s.received,
+			"Slave_IO_Running", s.io, "Slave_SQL_Running", when(s.applying, "Yes"), "Using_Gtid", when(s.byGTID, "Slave_Pos"),
+			"Last_IO_Errno", s.ioErrno, "Last_SQL_Error", s.sqlError, "Replicate_Do_DB", s.filter,
+			"Read_Master_Log_Pos", s.received.last(0), "Exec_Master_Log_Pos", m.slavePos.last(0))
+	case has("@@gtid_binlog_state"):
+		return result("id", m.id, "writable", when(m.writable, "1"), "semi", when(m.semiSync, "1"), "witness", when(m.witness, "1"),
+			"binlog", m.applied, "slave", m.slavePos, "state", m.history, "cloning", when(m.cloning, "1"))
+	case has("SHOW GLOBAL STATUS"):
+		return pairs("Variable_name", "Value", row{
+			"Rpl_semi_sync_master_status": when(m.semiSync, "ON"), "Rpl_semi_sync_master_clients": fmt.Sprint(m.clients()),
+			"Rpl_semi_sync_slave_status": when(m.acking, "ON"), "Rpl_semi_sync_master_wait_sessions": when(m.waiting, "1"),
+		})
+	case has("SHOW GLOBAL VARIABLES"):
+		return pairs("Variable_name", "Value", m.variables)
+	case has("FROM drover.state"):
+		return result("epoch", r.epoch, "name", r.name, "server_id", r.serverID, "alone", r.alone, "fork", r.fork, "ms", r.heartbeat.Milliseconds())
+	case has("FROM drover.notes"):
+		return append(pairs("name", "value", r.notes), row{"name": strandedNote, "value": when(m.marked, "1")})
+	case has("SELECT host FROM"):
+		for _, peer := range m.site.mocks {
+			rows = append(rows, result("host", peer.Address)...)
+		}
+	case has("acking FROM"), has("SHOW SLAVE HOSTS"):
+		for _, peer := range m.replicas() {
+			rows = append(rows, result("user", replicaAccount, "host", peer.Address.String()+":40000", "Server_id", peer.id, "acking", m.clients())...)
+		}
+		for _, peer := range m.strangers {
+			rows = append(rows, result("user", peer["user"], "host", peer["host"], "acking", m.clients())...)
+		}
+	case has("SHOW BINARY LOGS"):
+		for i := range m.logs {
+			rows = append(rows, result("Log_name", i)...)
+		}
+	case has("SHOW MASTER STATUS"):
+		return result("File", len(m.logs)-1, "Position", firstEvent+len(m.logs[len(m.logs)-1]))
+	case has("BINLOG_GTID_POS('',"): // of a snapshot
+		m.site.dumped = r
+		return result("position", m.applied)
+	case has("BINLOG"):
+		return m.events(text)
+	}
+	for part, answer := range m.answers {
+		if has(part) {
+			return answer
+		}
+	}
+	return rows
+}
+
+func (m *mock) events(query string) []row {
+	values := literals(query)
+	file := m.logs[values.number("0")]
+	switch {
+	case strings.HasSuffix(query, "LIMIT 1, 1"):
+		return file[1:2]
+	case strings.HasSuffix(query, "LIMIT 3"):
+		return file[:min(3, len(file))]
+	}
+	file = slices.DeleteFunc(slices.Clone(file), func(event row) bool { return event.number("Pos") < values.number("1") })
+	if strings.Contains(query, "GTID_POS") {
+		return file[:1]
+	}
+	return file
+}
+
+// result returns one row. Its arguments are column names and values in turn.
+func result(columns ...any) []row {
+	r := row{}
+	for pair := range slices.Chunk(columns, 2) {
+		r[fmt.Sprint(pair[0])] = fmt.Sprint(pair[1])
+	}
+	return []row{r}
+}
+
+func pairs(key, value string, all map[string]string) (rows []row) {
+	for k, v := range all {
+		rows = append(rows, row{key: k, value: v})
+	}
+	return rows
+}
+
+// when returns word if holds is true, and otherwise "".
+func when(holds bool, word string) string {
+	if holds {
+		return word
+	}
+	return ""
+}

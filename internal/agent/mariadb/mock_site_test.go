@@ -1,0 +1,153 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+
+	"github.com/drover-lvs/drover/internal/cluster/clustertest"
+)
+
+// A site is a Cluster whose servers are mocks. At first db1 is the primary, and the others are its witnesses.
+type site struct {
+	*Cluster
+	t        *testing.T
+	machines *clustertest.Cluster // with failover auto
+
+	mu        sync.Mutex // guards the mocks and the fields below
+	mocks     []*mock
+	confirmed gtid   // the last commit that an application has seen succeed
+	dumped    record // in the last dump
+}
+
+// isolate returns a configuration that reaches nothing of this machine. MariaDB's client programs succeed and do nothing.
+func isolate(t *testing.T) Config {
+	folder, config := t.TempDir(), defaults()
+	for _, program := range []string{"mariadb", "mariadb-dump", "mariadb-binlog"} {
+		must(t, os.Symlink("/bin/true", filepath.Join(folder, program)))
+	}
+	t.Setenv("PATH", folder)
+	t.Setenv("DROVER_CLUSTER_DIR", folder)
+	port, err := net.Listen("tcp", "127.0.0.1:0") // for checkPort
+	must(t, err)
+	t.Cleanup(func() { port.Close() })
+	config.AdminPort, config.Restart = int(netip.MustParseAddrPort(port.Addr().String()).Port()), []string{"no-restart"}
+	config.Socket, config.SettingsFile, config.SecretFile, config.RescueFolder = folder+"/socket", folder+"/settings", folder+"/secret", folder
+	must(t, os.WriteFile(config.SecretFile, []byte(newSecret()), 0o600))
+	return config
+}
+
+// newSite takes a layout such as "db2 of 3": the local server, and the number of servers. Sessions use no sockets.
+func newSite(t *testing.T, config Config, layout string) *site {
+	var self, n int
+	_, err := fmt.Sscanf(layout, "db%d of %d", &self, &n)
+	must(t, err)
+	s, l := &site{t: t, confirmed: gtid{server: 1, seq: 100}}, healthy(n)
+	for i := range l { // only the local server has an address of this machine, 127.0.0.1
+		l[i].Address = netip.AddrFrom4([4]byte{127, 0, byte(i + 1 - self), 1})
+	}
+	var known ackers
+	for _, from := range l {
+		config.Members, known.Servers = append(config.Members, from.Member), append(known.Servers, from.Address.String())
+		s.mocks = append(s.mocks, &mock{Member: from.Member, facts: from.facts, site: s, beatAt: time.Now(), triggers: map[string]func(){}})
+	}
+	s.Cluster, err = Open(config, nil)
+	must(t, err)
+	t.Cleanup(s.Close)
+	for _, m := range s.mocks {
+		m.setUp(known)
+	}
+	for _, network := range []string{"tcp", "unix"} {
+		mysql.RegisterDialContext(network, s.dial)
+		t.Cleanup(func() { mysql.DeregisterDialContext(network) })
+	}
+	s.advance()
+	return s
+}
+
+func (m *mock) setUp(known ackers) {
+	if m.writable, m.semiSync = !m.witness, !m.witness; m.witness {
+		m.follow(m.site.mocks[0])
+	}
+	m.note(ackersNote, encode(known))
+	m.log("Gtid_list", m.history.String())
+	m.variables = row{"server_id": fmt.Sprint(m.id), "log_bin_basename": "bin", "relay_log_basename": "relay", "skip_name_resolve": "ON"}
+	for _, s := range (mariaDB{}).settings(m.site.Cluster, m.variables) {
+		m.variables[s.name] = s.value
+	}
+	m.answers = map[string][]row{
+		"@@version": result("version", "10.11.9-MariaDB"), "GET_LOCK": result("locked", 1), "IS_FREE_LOCK": result("free", 1),
+		"COUNT(*) n": result("n", 0), "schema_name name": result("name", "shop"),
+	}
+}
+
+func (m *mock) follow(p *mock) {
+	m.source = source{host: p.Address.String(), port: m.site.config.AdminPort, io: "No", byGTID: true}
+	m.start(true, true)
+}
+
+func (s *site) at(host string) *mock {
+	for _, m := range s.mocks {
+		if m.Address.String() == host || m.Name == host {
+			return m
+		}
+	}
+	return nil
+}
+
+func (s *site) dial(ctx context.Context, address string) (net.Conn, error) {
+	host, _, remote := strings.Cut(address, ":")
+	if !remote {
+		host = s.self.Name
+	}
+	s.mu.Lock()
+	m := s.at(host)
+	err := m.dialErr
+	s.mu.Unlock()
+	if errors.Is(err, context.DeadlineExceeded) {
+		<-ctx.Done()
+	}
+	if err != nil {
+		return nil, err
+	}
+	client, server := net.Pipe()
+	go serveSQL(server, m.answer)
+	return client, nil
+}
+
+// advance lets replication, the applications and the heartbeat go on.
+func (s *site) advance() {
+	replicate := func() {
+		for _, m := range s.mocks {
+			m.replicate()
+		}
+	}
+	replicate()
+	for _, m := range s.mocks {
+		switch {
+		case m.down || !m.writable || m.blocked():
+		case m.record.serverID == m.id && time.Since(m.beatAt) >= beatEvery:
+			m.beat()
+		case m.busy:
+			m.insert()
+		}
+	}
+	replicate()
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
