@@ -100,5 +100,8 @@ func directorCannotServe(e *Error) bool {
 }
 
 // garbled reports whether JSON text has lost data, because encoding/json has replaced bytes that are not UTF-8. That
-// happens, for example, if the reason given for an access rule is in GBK.
-func garbled(text []byte) bool { return bytes.Contains(text, []byte(`\ufffd`)) }
+// happens, for example, if the reason given for an access rule is in GBK. Go 1.26 escapes the replacement character, and
+// Go 1.27 does not.
+func garbled(text []byte) bool {
+	return bytes.Contains(text, []byte(`\ufffd`)) || bytes.Contains(text, []byte("\ufffd"))
+}
