@@ -92,9 +92,7 @@ func beforeCurl(t *testing.T, line string) (folder string) {
 func TestDemo(t *testing.T) {
 	for _, family := range []string{"v4", "v6"} {
 		t.Run(family, func(t *testing.T) {
-			if family == "v6" {
-				tier.Soak(t)
-			}
+			tier.Case(t, family == "v4")
 			var stdout bytes.Buffer
 			cmd, stderr := startDemo(t, &stdout, "", "--json", "--name", demoName(t), "--family", family)
 			if err := cmd.Wait(); err != nil {
@@ -117,9 +115,15 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// TestDemoSabotaged deletes the service before the first request. The demo must finish, name the failed checks, and
+func TestSlowDemo(t *testing.T) {
+	tier.Slow(t)
+	TestDemo(t)
+}
+
+// TestSlowDemoSabotaged deletes the service before the first request. The demo must finish, name the failed checks, and
 // leave nothing behind.
-func TestDemoSabotaged(t *testing.T) {
+func TestSlowDemoSabotaged(t *testing.T) {
+	tier.Slow(t)
 	own, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -141,8 +145,9 @@ func TestDemoSabotaged(t *testing.T) {
 	}
 }
 
-// TestDemoInterrupted ends the demo midway, by Ctrl-C and by closing its pipe.
-func TestDemoInterrupted(t *testing.T) {
+// TestSlowDemoInterrupted ends the demo midway, by Ctrl-C and by closing its pipe.
+func TestSlowDemoInterrupted(t *testing.T) {
+	tier.Slow(t)
 	for name, end := range map[string]func(*exec.Cmd, *os.File) error{
 		"ctrl-C":           func(cmd *exec.Cmd, _ *os.File) error { return cmd.Process.Signal(os.Interrupt) },
 		"reader that left": func(_ *exec.Cmd, reader *os.File) error { return reader.Close() },
@@ -179,8 +184,9 @@ func TestDemoInterrupted(t *testing.T) {
 	}
 }
 
-// TestDemoKeep leaves the lab up, and says how to remove it.
-func TestDemoKeep(t *testing.T) {
+// TestSlowDemoKeep leaves the lab up, and says how to remove it.
+func TestSlowDemoKeep(t *testing.T) {
+	tier.Slow(t)
 	name := demoName(t)
 	var stdout bytes.Buffer
 	cmd, stderr := startDemo(t, &stdout, "", "--name", name, "--mode", "nat", "--keep")

@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // An oversized input is a command, and the text of the file F. The standard input never ends.
@@ -71,9 +72,7 @@ var oversizedInputs = []oversized{
 
 // TestSlowOversizedInput reads each input in a process of its own, whose memory is capped.
 func TestSlowOversizedInput(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes about ten seconds")
-	}
+	tier.Slow(t)
 	if command := os.Getenv("DROVER_TEST_CAPPED"); command != "" {
 		runCapped(t, strings.Fields(command))
 	}

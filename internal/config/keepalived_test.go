@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/madeup"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // samples are keepalived's own, which its Debian package installs. They are read where they are: they are GPL.
@@ -208,9 +209,7 @@ var generatedFiles = flags.Uint64("made-up", 250, "number of made-up files to co
 
 // TestSlowAgainstKeepalived compares Drover's findings with those of keepalived -t, line by line.
 func TestSlowAgainstKeepalived(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	used := map[int]int{}
 	files, err := filepath.Glob(filepath.Join(samples, "keepalived.conf*"))

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // denied reports whether the BPF access rules deny a packet.
@@ -123,7 +124,7 @@ func manyAccessRules(n int) []lvs.AccessRule {
 
 // TestSlowAccessOfManyPrefixes checks that lookups stay correct with 100,000 prefixes.
 func TestSlowAccessOfManyPrefixes(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	r := newRig(t, 64)
 	rules := manyAccessRules(100_000)
 	must(t, r.table.setAccessRules(rules))

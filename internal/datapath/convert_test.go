@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // pretend replaces a pinned map, as if another version had created it.
@@ -60,7 +61,7 @@ func (d *installed) refusesToChange() {
 
 // TestSlowUpgradeConvertsDevices: next hops point to rows, so each keeps its own.
 func TestSlowUpgradeConvertsDevices(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	d := install(t)
 	index := uint32(links.Device(t, backName+"_peer").Attrs().Index)
 	before := d.spec()
@@ -94,7 +95,7 @@ func TestSlowUpgradeConvertsDevices(t *testing.T) {
 
 // TestSlowUpgradeConvertsOutcomes: counters are found by their names, where the numbers have changed.
 func TestSlowUpgradeConvertsOutcomes(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	d := install(t)
 	d.pretendOutcomes(func(e *btf.Enum) {
 		e.Values[2].Name, e.Values[3].Name = e.Values[3].Name, e.Values[2].Name
@@ -132,7 +133,7 @@ func TestSlowUpgradeConvertsOutcomes(t *testing.T) {
 
 // TestSlowUpgradeWithMoreOutcomes: if a version only adds outcomes, the upgrade keeps the counters' map and loses no count.
 func TestSlowUpgradeWithMoreOutcomes(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	d := install(t)
 	d.pretendOutcomes(func(e *btf.Enum) {
 		e.Values = append(e.Values[:5:5], btf.EnumValue{Name: "OUTCOMES", Value: 5})
@@ -172,7 +173,7 @@ func (d *installed) change(name string, f func(*ebpf.Map)) {
 // TestSlowUpgradeMakesAndRemoves: an upgrade creates new maps, removes obsolete ones, and recreates those whose contents
 // may be lost.
 func TestSlowUpgradeMakesAndRemoves(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	d := install(t)
 	plain := &ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 8, MaxEntries: 1}
 	d.pretend("bygone", plain, nil)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // A growing data path has a service with one server, and counts the packets that it sends there.
@@ -81,7 +82,7 @@ func (g *growing) counted(reader *Table, service int, packets uint64) {
 
 // TestSlowGrowServers: one transaction adds more servers than fit at first, while packets come and readers have the maps open.
 func TestSlowGrowServers(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	g := newGrowing(t)
 	finder, lister, scanner, auditor, mirror := g.reader(), g.reader(), g.reader(), g.reader(), NewMirror()
 	defer mirror.Close()
@@ -125,7 +126,7 @@ func TestSlowGrowServers(t *testing.T) {
 
 // TestSlowGrowKilled: a command is killed after it has renamed only some of the larger maps' pins.
 func TestSlowGrowKilled(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	g := newGrowing(t)
 	g.send(0)
 	func() {
@@ -153,8 +154,9 @@ func TestSlowGrowKilled(t *testing.T) {
 	g.counted(reader, largeLists, 1)
 }
 
-// TestGrowOnFirstUse: each group of maps grows when it is needed and not before, and the next upgrade keeps its size.
-func TestGrowOnFirstUse(t *testing.T) {
+// TestSlowGrowOnFirstUse: each group of maps grows when it is needed and not before, and the next upgrade keeps its size.
+func TestSlowGrowOnFirstUse(t *testing.T) {
+	tier.Slow(t)
 	g := newGrowing(t)
 	reader := g.reader()
 	rules := []lvs.AccessRule{{Source: netip.MustParsePrefix("203.0.113.0/24")}}

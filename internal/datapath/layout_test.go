@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 var u32 = &btf.Int{Name: "unsigned int", Size: 4}
@@ -129,8 +130,9 @@ func swap(spec *ebpf.CollectionSpec, name, a, b string) {
 	spec.Maps[name].Value = value
 }
 
-// TestUpgradeRefused: a layout that can't be taken over is named in one line, and nothing is changed.
-func TestUpgradeRefused(t *testing.T) {
+// TestSlowUpgradeRefused: a layout that can't be taken over is named in one line, and nothing is changed.
+func TestSlowUpgradeRefused(t *testing.T) {
+	tier.Slow(t)
 	d := install(t)
 	tests := []struct {
 		name    string

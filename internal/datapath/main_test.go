@@ -49,11 +49,3 @@ func mountedFolder(t *testing.T) folder {
 	must(t, err)
 	return f
 }
-
-// slow begins a test that is too costly for make test. The test's name must begin with TestSlow.
-func slow(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
-}

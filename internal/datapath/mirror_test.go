@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // mirror returns a Mirror over the rig's maps and programs.
@@ -217,7 +218,7 @@ func TestAdoptStale(t *testing.T) {
 // TestSlowChangesOfLargeTable: when the sets are scanned in turns, the next scan still finds a new connection, and a full
 // round finds its close.
 func TestSlowChangesOfLargeTable(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	r := newRig(t, 1024)
 	m, client := r.mirror(), fullService(r, lvs.DirectRoute)
 	scan := func(times int) (reported int) {

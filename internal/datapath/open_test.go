@@ -7,6 +7,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestOpenSettles: opening for a change repairs outside changes, and finds nothing to do the next time.
@@ -54,7 +55,7 @@ func TestOpenSettles(t *testing.T) {
 
 // TestSlowViewGoesStale: a command opens the maps before it has the lock, and must notice an upgrade in between.
 func TestSlowViewGoesStale(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	d := install(t)
 	table, err := Open(false)
 	must(t, err)

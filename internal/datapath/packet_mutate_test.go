@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	mutatedFrames = 500_000 // at each hook
+	mutatedFrames = 500_000 // at each hook; a tenth under -short
 	unknownPort   = 83      // of a service whose server's MAC is unknown
 )
 
@@ -118,7 +118,11 @@ func TestMutatedFrames(t *testing.T) {
 	before := r.verdicts()
 	got := map[string]uint64{}
 	in := make([]byte, 0, mutatedLength)
-	for i := range mutatedFrames {
+	frames := mutatedFrames
+	if testing.Short() {
+		frames /= 10
+	}
+	for i := range frames {
 		if i%1000 == 0 {
 			r.turn(150) // connections expire meanwhile, and next hops are asked for again
 		}

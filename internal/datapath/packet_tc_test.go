@@ -6,12 +6,14 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowAtTC runs the packet tests again, with rigs whose packets come in by TC. Add a new one here, unless it is about
 // XDP alone, or only about the tables.
 func TestSlowAtTC(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	for _, test := range []func(*testing.T){
 		TestTimeExceeded, TestNoServer, TestQuoteOfShortPacket, TestTooBig, TestReplyTooBig, TestMTUFollowsTheRoute,
 		TestAnswerRate,

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // wantReconciled reconciles, and compares the attached interfaces and what is still wrong.
@@ -129,9 +130,7 @@ func TestReconcile(t *testing.T) {
 // TestSlowReconcileXDP: an interface comes back at the hook that the user chose, although the programs for XDP went
 // with it. Interfaces that nobody named get their hook with their address.
 func TestSlowReconcileXDP(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	f := mountedFolder(t)
 	rigLink(t, frontName, frontMAC, "192.0.2.1/24")
 	_, err := Load(Options{Connections: minConnections, Hook: pins.XDP})

@@ -11,10 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestBorrowedAsNew: objects that an earlier rig has used have the same contents as fresh ones, in every map.
-func TestBorrowedAsNew(t *testing.T) {
+// TestSlowBorrowedAsNew: objects that an earlier rig has used have the same contents as fresh ones, in every map.
+func TestSlowBorrowedAsNew(t *testing.T) {
+	tier.Slow(t)
 	var used *directorObjects
 	t.Run("used", func(t *testing.T) {
 		r := newScene(t)

@@ -65,12 +65,7 @@ func newRig(t *testing.T, connections uint32) *rig {
 	permanent(t, r.front, "2001:db8:2::fe", routerMAC)
 	links.AddRoute(t, "203.0.113.0/24", "192.0.2.254")
 	links.AddRoute(t, "2001:db8:1::/64", "2001:db8:2::fe")
-	for host := byte(2); host <= 250; host++ {
-		permanent(t, r.back, net.IPv4(198, 51, 100, host).String(), serverMAC(host))
-		v6 := net.ParseIP("2001:db8:3::")
-		v6[15] = host
-		permanent(t, r.back, v6.String(), serverMAC(host))
-	}
+	addServerNeighbours(t, r.back)
 	must(t, writeSettings(map[string]string{forwardingSettings[0]: "1", forwardingSettings[1]: "1"}))
 	r.borrowed = borrowObjects(t, connections)
 	r.objects = r.borrowed.directorObjects
@@ -96,6 +91,21 @@ func rigLink(t *testing.T, name string, mac net.HardwareAddr, cidrs ...string) i
 		links.AddAddress(t, name, cidr)
 	}
 	return link.Attrs().Index
+}
+
+// addServerNeighbours uses one socket: opening one for each entry takes longer than most tests.
+func addServerNeighbours(t *testing.T, index int) {
+	t.Helper()
+	handle, err := netlink.NewHandle(unix.NETLINK_ROUTE)
+	must(t, err)
+	defer handle.Close()
+	for host := byte(2); host <= 250; host++ {
+		for _, f := range families {
+			must(t, handle.NeighSet(&netlink.Neigh{
+				LinkIndex: index, IP: f.host(host).AsSlice(), HardwareAddr: serverMAC(host), State: unix.NUD_PERMANENT,
+			}))
+		}
+	}
 }
 
 func permanent(t *testing.T, index int, addr string, mac net.HardwareAddr) {

@@ -9,7 +9,7 @@ import (
 
 // After an upgrade, the programs meet the first release's blocks: groups of 16, and one round.
 func TestLeastWithReleasedBlock(t *testing.T) {
-	r := newRig(t, 1<<14)
+	r := newRig(t, 1<<15)
 	key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.100:80"), Family: lvs.IPv4}
 	w := serviceTwin(r, t, lvs.Service{ServiceKey: key, Scheduler: "wlc"})
 	for i := range 100 {

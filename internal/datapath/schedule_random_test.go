@@ -271,7 +271,7 @@ func (w *twin) step(t *rapid.T) {
 // TestScheduleAsModelled: the programs pick the same servers as the models, for random lists, weights, flags, edits and
 // connections.
 func TestScheduleAsModelled(t *testing.T) {
-	r := newRig(t, 1<<14)
+	r := newRig(t, 1<<15)
 	serial := uint32(0)
 	for _, name := range schedule.Names() {
 		rapid.Check(t, func(t *rapid.T) {
@@ -296,8 +296,8 @@ func TestScheduleAsModelled(t *testing.T) {
 
 // TestSlowScheduleOfAThousand: the same with 1,000 servers, each scheduler in turn.
 func TestSlowScheduleOfAThousand(t *testing.T) {
-	tier.Soak(t)
-	r := newRig(t, 1<<14)
+	tier.Slow(t)
+	r := newRig(t, 1<<15)
 	r.tune("half_open_max", "100") // no client finishes its handshake
 	vip := netip.MustParseAddrPort("192.0.2.100:80")
 	w := serviceTwin(r, t, lvs.Service{

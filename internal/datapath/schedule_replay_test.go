@@ -193,7 +193,7 @@ func usesMaglev(lines []string) bool {
 // replayRecordings replays sections: a name, then lines.
 func replayRecordings(t *testing.T, sections [][]string) {
 	t.Helper()
-	r := newRig(t, 1<<14)
+	r := newRig(t, 1<<15)
 	links.AddRoute(t, "0.0.0.0/0", "192.0.2.254")
 	for host := 2; host < 10; host++ {
 		permanent(t, r.front, fmt.Sprintf("2001:db8:2::%d", host), routerMAC)

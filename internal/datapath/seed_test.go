@@ -2,26 +2,20 @@ package datapath
 
 import (
 	"flag"
-	"math/rand/v2"
+	"strconv"
 )
 
-var freshSeeds = flag.Bool("fresh-seeds", false, "give the random tests new seeds, as make soak does")
+var runSeed = flag.Uint64("seed", 1, "the seed of the random tests")
 
-// newSeed returns the seed for a random test. Without -fresh-seeds it is always the same, so that the result depends on
-// the code alone.
-func newSeed() uint64 {
-	if !*freshSeeds {
-		return 0x9e3779b97f4a7c15
-	}
-	return rand.Uint64()
-}
+// newSeed returns the seed for a random test.
+func newSeed() uint64 { return *runSeed * 0x9e3779b97f4a7c15 }
 
-// seedRapid does the same for the tests that use rapid, unless -rapid.seed is set. Call it before the tests run.
+// seedRapid passes -seed on to the tests that use rapid, unless -rapid.seed is set. Call it before the tests run.
 func seedRapid() error {
 	flag.Parse()
 	seed := flag.Lookup("rapid.seed").Value
-	if *freshSeeds || seed.String() != "0" {
+	if seed.String() != "0" {
 		return nil
 	}
-	return seed.Set("1")
+	return seed.Set(strconv.FormatUint(*runSeed, 10))
 }

@@ -15,7 +15,7 @@ var cookieAge = flag.Bool("cookie-age", false, "run TestSoakCookieAge, which wai
 // TestSoakCookieAge: a cookie is valid in the kernel's next minute, and not in the one after. No test can set that clock.
 func TestSoakCookieAge(t *testing.T) {
 	if !*cookieAge {
-		t.Skip("runs in make soak")
+		t.Skip("needs -cookie-age")
 	}
 	const clients = 100
 	r := newRig(t, spliceConnections)

@@ -12,12 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowSynFlood: under a flood of ten times the table's size, 99 % of the real clients connect at their first try,
 // and the flood takes no entry. Without the SYN proxy, they don't.
 func TestSlowSynFlood(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	const clients, flood = 200, 10 * spliceConnections
 	eachHook(t, func(t *testing.T, s *site) {
 		vip := s.addPool(splicePools[0], lvs.SynProxy)

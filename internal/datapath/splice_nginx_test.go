@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // startNginx runs nginx on the server. On those ports it expects the PROXY protocol, and answers with the header's addresses.
@@ -66,7 +67,7 @@ func (s *site) askNginx(vip netip.AddrPort) error {
 
 // TestSlowProxyHeaderAtNginx: nginx reads the client's address, also if the header is lost once or three times.
 func TestSlowProxyHeaderAtNginx(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	eachHook(t, func(t *testing.T, s *site) {
 		var ports []uint16
 		var rules []string

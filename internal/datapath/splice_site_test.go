@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 var spliceModes = map[string]lvs.ServiceFlags{
@@ -100,7 +101,7 @@ var losses = map[string]loss{
 // TestSlowSplicedSockets: Linux's TCP talks through each kind of splice, whatever is lost. All connections run at once,
 // because most wait for a retransmission.
 func TestSlowSplicedSockets(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	eachHook(t, func(t *testing.T, s *site) {
 		s.server(func() { shell(t, "echo 4096 65536 1000000 > /proc/sys/net/ipv4/tcp_rmem") }) // another window scale
 		var atServer, atClient []string
@@ -164,7 +165,7 @@ func (s *site) together(t *testing.T, clients map[string]func() error) {
 
 // TestSlowSplicedOddServers: the server has no TCP options, uses SYN cookies itself, refuses, or is behind a narrow path.
 func TestSlowSplicedOddServers(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	const settings = "cd /proc/sys/net/ipv4; "
 	eachHook(t, func(t *testing.T, s *site) {
 		for _, step := range []struct {
@@ -213,7 +214,7 @@ func TestSlowSplicedOddServers(t *testing.T) {
 
 // TestSlowSynProxyDeadServer: the server gets five SYNs for a silent client, which is then reset.
 func TestSlowSynProxyDeadServer(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	eachHook(t, func(t *testing.T, s *site) {
 		vip := s.addPool(splicePools[len(splicePools)-1], lvs.SynProxy)
 		s.server(func() { filter(t, []string{"tcp flags syn counter drop"}) })

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowQuickProbeSockets: Linux's TCP gets past a closed port once that server is deleted, also a client of the SYN
 // proxy that waits for a greeting. If the server stays, as without a director, the client is refused.
 func TestSlowQuickProbeSockets(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	const closedPort = 20000 // added to the service's
 	eachHook(t, func(t *testing.T, s *site) {
 		var once []string // a closed port refuses only its first SYN, so the test has no deadline for deleting it

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/lvs/schedule"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 var churn = flag.Duration("churn", 10*time.Second, "how long TestSlowTableUnderChurn runs")
@@ -121,7 +122,7 @@ var churnOutcomes = []string{
 // again the same few hundred connections while the timer ends and frees them within milliseconds. No packet
 // may follow a wrong entry; each second the table is looked through. `make soak` has it run for long.
 func TestSlowTableUnderChurn(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	r := newRig(t, 256)
 	r.shortTimeouts()
 	r.now = ^uint32(0) - 30_000 // the clock wraps under way

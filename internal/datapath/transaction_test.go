@@ -11,12 +11,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowTransactionIsItsCommands: commands in one transaction are answered as the same ones by themselves, and
 // leave the same services, the same counters, and schedulers that go on with the same servers.
 func TestSlowTransactionIsItsCommands(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	single, together := newRig(t, 4096), newRig(t, 4096)
 	seed := uint64(time.Now().UnixNano())
 	commands, flows := rand.New(rand.NewPCG(seed, 0)), rand.New(rand.NewPCG(seed, 1))

@@ -29,7 +29,7 @@ func (d *installed) kill(after string) {
 // TestSlowUpgradeKilled ends an upgrade in each of its phases. The data path works on, and each of the
 // commands that come next mends it.
 func TestSlowUpgradeKilled(t *testing.T) {
-	tier.Soak(t)
+	tier.Slow(t)
 	commands := []struct {
 		name string
 		run  func(d *installed) error
@@ -87,8 +87,9 @@ func TestSlowUpgradeKilled(t *testing.T) {
 	}
 }
 
-// TestUpgradeKilledAtEachStep kills whoever carries on, each time one step later, with one interface at each door.
-func TestUpgradeKilledAtEachStep(t *testing.T) {
+// TestSlowUpgradeKilledAtEachStep kills whoever carries on, each time one step later, with one interface at each door.
+func TestSlowUpgradeKilledAtEachStep(t *testing.T) {
+	tier.Slow(t)
 	d := install(t)
 	d.move(pins.XDP, frontName)
 	d.kill("pin all")

@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // installed is a data path that is loaded, attached to front and back, and has a service without servers.
@@ -214,7 +215,8 @@ func noneExists(ids []ebpf.ProgramID) bool {
 	return true
 }
 
-func TestUpgradeOfThisVersion(t *testing.T) {
+func TestSlowUpgradeOfThisVersion(t *testing.T) {
+	tier.Slow(t)
 	d := install(t)
 	before := d.entryOn(frontName)
 	done, err := Upgrade(false)
@@ -234,7 +236,7 @@ func TestUpgradeOfNothing(t *testing.T) {
 
 // TestSlowUpgradeKeepsHash: the buckets are filled by a hash that begins with the load's seed.
 func TestSlowUpgradeKeepsHash(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	d := install(t)
 	before := d.constants()
 	if before.seed == 0 || before.capacity != 100 {
@@ -292,7 +294,7 @@ func (d *installed) constants() (c constants) {
 
 // TestSlowUpgradeThatCannotAttach: an interface refuses the new program, and all is as before.
 func TestSlowUpgradeThatCannotAttach(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	d := install(t)
 	d.move(pins.XDP, frontName, backName)
 	for _, name := range []string{frontName, frontName + "_peer"} { // front comes second, after back

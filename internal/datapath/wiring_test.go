@@ -11,10 +11,12 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestHooks takes one data path through all changes of hooks, as loading is slow.
-func TestHooks(t *testing.T) {
+// TestSlowHooks takes one data path through all changes of hooks, as loading is slow.
+func TestSlowHooks(t *testing.T) {
+	tier.Slow(t)
 	d := install(t)
 	if d.hasXDP() {
 		t.Error("the programs for XDP are loaded, and no interface uses them")

@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // writeCertificate writes a certificate and its key to one file.
@@ -102,9 +104,7 @@ func TestAddressThatIsNotLocal(t *testing.T) {
 }
 
 func TestSlowClientsStayUnderMemoryCap(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it opens 5,000 connections")
-	}
+	tier.Slow(t)
 	const clients, limit = 5000, 256 << 10 // kB
 	f := start(t, site(freePort(t), addressOf(backend(t, "a")))+"proxy {\nheader_timeout 10m\n}\n")
 	pid := f.upgrade() // so that it has a process to itself

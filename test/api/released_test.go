@@ -20,14 +20,13 @@ import (
 	"github.com/drover-lvs/drover/internal/net/trust"
 	"github.com/drover-lvs/drover/test/release"
 	"github.com/drover-lvs/drover/test/system"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowRollingUpgrade: on a site of 0.2.0, one director and its console get this version. They open the users, tokens, certificate,
 // audit and history that the release has stored, and work beside its other director and its agents, with keys that it has made.
 func TestSlowRollingUpgrade(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	const password = "correct horse battery"
 	c := system.NewCluster(t, lab.Config{Console: true, Directors: 2, Family: lab.V4, Program: release.Program(t, release.V020)})

@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowDamagedTables: each kind of damage costs only its own table the backup, and a restore replaces that table.
 func TestSlowDamagedTables(t *testing.T) {
 	onlyOn(t, "MariaDB")
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	replica := s.replica()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 //go:embed testdata/everything.sql
@@ -57,7 +58,7 @@ func TestRestoreThroughSQL(t *testing.T) { restoreThroughSQL(t, true) }
 
 // TestSlowRestoreByRefill: the replica has no agent, so the primary must assume that it has filters.
 func TestSlowRestoreByRefill(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	restoreThroughSQL(t, false)
 }
 
@@ -155,8 +156,9 @@ func TestPointInTime(t *testing.T) {
 	}
 }
 
-// TestProofUnderLoad: the notes are of the backup's own moment, though rows and files change all the time.
-func TestProofUnderLoad(t *testing.T) {
+// TestSlowProofUnderLoad: the notes are of the backup's own moment, though rows and files change all the time.
+func TestSlowProofUnderLoad(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	s.sql("USE shop; CREATE TABLE hits (n INT) ENGINE=MyISAM; CREATE TABLE aria (n INT) ENGINE=" + either("Aria", "ARCHIVE") + "; CREATE TABLE x SELECT 1 n; CREATE TABLE y SELECT 2 n")

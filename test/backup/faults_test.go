@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	runs      = flag.Int("runs", 5, "how many runs TestFaults makes")
+	runs      = flag.Int("runs", 1, "how many runs TestFaults makes")
 	firstSeed = flag.Int("seed", 0, "the seed of its first run")
 )
 

@@ -7,11 +7,12 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowReplicasWithFilters: whatever a replica leaves out, it gets the rest of a restore and goes on following.
 func TestSlowReplicasWithFilters(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t).startDatabase(1)
 	byDatabase := s.replica("--replicate-do-db=shop", "--binlog-format=STATEMENT")
@@ -53,7 +54,7 @@ func TestSlowReplicasWithFilters(t *testing.T) {
 
 // TestSlowFilteredLogs: the server logs shop, but neither forum nor the databases that a restore creates.
 func TestSlowFilteredLogs(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t, "--binlog-do-db=shop")
 	replica := s.replica()
@@ -105,7 +106,7 @@ func (s *site) whileRunning(statements string, work func()) {
 
 // TestSlowCrashInRefill: the server dies between taking the old tables away and filling the new ones.
 func TestSlowCrashInRefill(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t, "--binlog-do-db=shop")
 	s.run("full")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // incomplete takes a backup that must lack exactly these things, each written as "kind path" with the path from the site's folder.
@@ -122,9 +123,7 @@ func TestUnreadableFile(t *testing.T) {
 }
 
 func TestSlowDatabaseLacks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	complete := s.run("full").ID

@@ -62,13 +62,6 @@ func freePort() netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(address), uint16(2000+ports.Add(1)))
 }
 
-// slow begins a test that is too costly for make test.
-func slow(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
-}
-
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {

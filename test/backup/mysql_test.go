@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestMySQLAsInstalled: no GTIDs, a server that is not root, and at first no clone plugin. A clone leaves MyISAM and CSV tables empty.
@@ -47,7 +48,7 @@ func TestMySQLAsInstalled(t *testing.T) {
 // TestSlowMySQLWithoutLogs: nothing can lead the clone to a snapshot, and the backup says so.
 func TestSlowMySQLWithoutLogs(t *testing.T) {
 	onlyOn(t, "MySQL")
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t, "--skip-log-bin")
 	s.sql("CREATE TABLE shop.hits (n INT) ENGINE=MyISAM; INSERT shop.hits VALUES (1)")
@@ -61,7 +62,7 @@ func TestSlowMySQLWithoutLogs(t *testing.T) {
 // TestSlowMySQLDamagedTables: MySQL crashes when it reads a corrupt page, so no backup may read that table.
 func TestSlowMySQLDamagedTables(t *testing.T) {
 	onlyOn(t, "MySQL")
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t, "--innodb-buffer-pool-load-at-startup=0")
 	s.sql("USE shop; CREATE TABLE `no-file` SELECT 1 n; CREATE TABLE packed (n INT) ROW_FORMAT=COMPRESSED; INSERT packed VALUES (1)")
@@ -77,7 +78,7 @@ func TestSlowMySQLDamagedTables(t *testing.T) {
 
 // TestSlowBackupOfAnotherServer gives a backup the version of another flavor or series.
 func TestSlowBackupOfAnotherServer(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	e := s.run("full").Entry

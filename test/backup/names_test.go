@@ -1,10 +1,14 @@
 package backup
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
+)
 
 // TestSlowAwkwardTableNames: a line break in one table's name stops no replay, and --table takes a database with a dot.
 func TestSlowAwkwardTableNames(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	s.sql("CREATE DATABASE `example.com`; CREATE TABLE `example.com`.`a\nb` (id INT PRIMARY KEY)")

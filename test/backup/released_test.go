@@ -4,13 +4,12 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/release"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowReleasedRepository goes on with the repository and the state of 0.2.0. That version then reads what this one has added.
 func TestSlowReleasedRepository(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s, old := newShop(t), release.Program(t, release.V020)
 	if s.sql("SELECT VERSION() LIKE '10.%'") != "1" {

@@ -1,6 +1,10 @@
 package backup
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
+)
 
 // TestRestoreKeepsThePrimary: the database drover says who is the primary. Yesterday's would take the writer VIP away.
 func TestRestoreKeepsThePrimary(t *testing.T) {
@@ -15,7 +19,7 @@ func TestRestoreKeepsThePrimary(t *testing.T) {
 
 // TestSlowEventsFromAReplica: a replica has all events as SLAVESIDE_DISABLED. One that was disabled must not begin to run.
 func TestSlowEventsFromAReplica(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	replica := s.replica()

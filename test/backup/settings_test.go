@@ -8,11 +8,12 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab/database"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowUnusualServer: the configuration repeats none of the server's settings, and a restore to a time is exact all the same.
 func TestSlowUnusualServer(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	sharedPath(t, "")
 	t.Setenv("TZ", "XST-8") // for the server alone; this is why the test is not parallel
 	s := newSite(t)
@@ -77,7 +78,7 @@ func TestRootWithPassword(t *testing.T) {
 
 // TestSlowRefusals: what would not come back exactly is refused before anything changes.
 func TestSlowRefusals(t *testing.T) {
-	slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t, "--binlog-format=STATEMENT")
 	s.sql(`CREATE DATABASE crm; USE crm; CREATE TABLE people (id CHAR(36) DEFAULT (UUID())); SET GLOBAL log_bin_trust_function_creators=1;

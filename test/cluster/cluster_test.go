@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestMain(m *testing.M) { Main(m) }
@@ -111,7 +110,6 @@ func TestSlowLeaderDies(t *testing.T) {
 }
 
 func TestSlowFiveVoters(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	s := Up(t, "lvs1:director", "rs1:server", "rs2:server", "rs3:server", "rs4:server")
 	lvs1, rs1 := s.Machines[0], s.Machines[1]

@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/binary"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // limit bounds each command and each wait.
@@ -56,9 +57,7 @@ type Site struct {
 // New returns a site without machines. With -short, it skips the test.
 func New(t testing.TB) *Site {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("waits for etcd")
-	}
+	tier.Slow(t)
 	s := &Site{t: t, folder: t.TempDir()}
 	s.network = s.newNamespace(func() error {
 		bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "switch"}}

@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert/nginx"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 var (
@@ -44,9 +45,7 @@ func TestWritten(t *testing.T) {
 func TestGenerated(t *testing.T) { compareGenerated(t, 1, 1) }
 
 func TestSlowGenerated(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	tier.Slow(t)
 	if *firstSeed == 0 {
 		*firstSeed = uint64(rand.Uint32())
 	}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 const oddFiles = `cd site; mkdir -p a/b/c empty $'\xd6\xd0\xce\xc4'
@@ -83,7 +85,8 @@ func TestFileThatStaysOpen(t *testing.T) {
 	rs2.Await("head -1 site/log", "first")
 }
 
-func TestRenamesAndSwaps(t *testing.T) {
+func TestSlowRenamesAndSwaps(t *testing.T) {
+	tier.Slow(t)
 	c, rs1, rs2 := pair(t)
 	rs1.fill("site/big/inner", 200)
 	rs1.Run("head -c 5M /dev/urandom > site/big/video")

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestSlowOriginMovesByItself(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for etcd and a lease")
-	}
+	tier.Slow(t)
 	c, rs1, rs2, rs3 := trio(t, "failover auto")
 	rs1.Run("echo 'cluster { }' >> ../drover.conf")
 	rs1.fill("site", 3)

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	runs      = flag.Int("runs", 5, "how many runs TestFaults makes")
+	runs      = flag.Int("runs", 1, "how many runs TestFaults makes")
 	firstSeed = flag.Int("seed", 1, "the seed of the first run of TestFaults; the others follow it")
 )
 

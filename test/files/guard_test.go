@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestDeletionGuard(t *testing.T) {
@@ -38,7 +40,8 @@ func TestDeletionGuard(t *testing.T) {
 	rs2.Await("drover files trash site", "nothing found")
 }
 
-func TestSlowDeletionAcrossCrashes(t *testing.T) {
+func TestSlowGradualDeletionAcrossCrashes(t *testing.T) {
+	tier.Slow(t)
 	c, rs1, rs2 := pair(t)
 	rs1.fill("site", 100)
 	c.Start()
@@ -69,7 +72,8 @@ func TestEmptyOrigin(t *testing.T) {
 }
 
 // A reinstalled origin has no memory of the site, and only the web server's default page.
-func TestReinstalledOrigin(t *testing.T) {
+func TestSlowReinstalledOrigin(t *testing.T) {
+	tier.Slow(t)
 	c, rs1, rs2 := pair(t)
 	rs1.fill("site/shop", 50)
 	c.Start()
@@ -108,7 +112,8 @@ func TestMissingMount(t *testing.T) {
 	}
 }
 
-func TestDrift(t *testing.T) {
+func TestSlowDrift(t *testing.T) {
+	tier.Slow(t)
 	const vandalize = "cd site; echo wrong > 1; rm 2; chmod 777 3; echo own > $'\\xd6\\n'; rm -r lib"
 	c, rs1, rs2 := pair(t, "local_changes keep")
 	rs1.fill("site", 3)

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // serveUploads serves the tree on port 81, and stores what is PUT.
@@ -36,7 +37,8 @@ func (s *Server) serveUploads() *atomic.Int32 {
 	return &stored
 }
 
-func TestUploadsThroughTheVIP(t *testing.T) {
+func TestSlowUploadsThroughTheVIP(t *testing.T) {
+	tier.Slow(t)
 	c, rs1, _, _ := trio(t, "merge")
 	c.Start()
 	run := func(node, line string) string {

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestMoveOrigin(t *testing.T) {
@@ -29,7 +31,8 @@ func TestMoveOrigin(t *testing.T) {
 	rs3.Run("cat site/2", "second")
 }
 
-func TestOldOriginReturns(t *testing.T) {
+func TestSlowOldOriginReturns(t *testing.T) {
+	tier.Slow(t)
 	c, rs1, rs2, rs3 := trio(t)
 	rs1.fill("site", 3)
 	c.Start()

@@ -6,13 +6,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/release"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowReleasedTree upgrades the servers of a merging tree from 0.2.0, one after the other.
 func TestSlowReleasedTree(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	c, rs1, rs2, rs3 := trio(t, "merge")
 	old := release.Program(t, release.V020)
 	rs1.Program, rs2.Program, rs3.Program = old, old, old

@@ -3,6 +3,8 @@ package files
 import (
 	"fmt"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // update is what WordPress does to install or update a plugin.
@@ -10,9 +12,7 @@ const update = `cd site; mkdir -p upgrade/p/{lib/deep,v%[1]d}; for i in {1..10};
 touch .maintenance; rm -rf plugins/p; cp -r upgrade/p plugins; sleep 0.1; rm -r upgrade/p .maintenance`
 
 func TestSlowSharedUpdates(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	c, rs1, _, _ := trio(t, "shared")
 	rs1.fill("site/plugins/p", 12)
 	rs1.fill("site/core", 100)

@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-func TestSlowServerDelaysNobody(t *testing.T) {
+func TestSlowLaggingServerDelaysNobody(t *testing.T) {
+	tier.Slow(t)
 	c, rs1, rs2, rs3 := trio(t)
 	rs1.Run("printf 'agent {\nmetrics_address 127.0.0.1:9100\n}\n' >> ../drover.conf")
 	c.Start()
@@ -33,7 +36,8 @@ func TestSlowServerDelaysNobody(t *testing.T) {
 	c.Same()
 }
 
-func TestTransferResumes(t *testing.T) {
+func TestSlowTransferResumes(t *testing.T) {
+	tier.Slow(t)
 	c, rs1, rs2 := pair(t)
 	c.Start()
 	rs1.Run("tc qdisc add dev eth0 root tbf rate 8mbit burst 32k latency 100ms; head -c 32M /dev/urandom > video; mv video site")

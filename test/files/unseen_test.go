@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // inotify reports none of these changes.
 func TestSlowUnseenChanges(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	c, rs1, rs2 := pair(t, "shared")
 	rs1.fill("site/media", 3)
 	rs1.Run("echo old | tee site/mapped site/linked")

@@ -159,8 +159,8 @@ func TestMigrate(t *testing.T) {
 // TestMigrateByHand moves a table that ipvsadm has made, with a firewall and persistent clients. One move is killed, and
 // one stops the traffic.
 func TestMigrateByHand(t *testing.T) {
-	if !*soak || oldKernel() {
-		t.Skip("needs -soak and BPF")
+	if oldKernel() {
+		t.Skip("needs BPF")
 	}
 	vips := []string{"192.0.2.100", "192.0.2.101"}
 	s := newCluster(t)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # run.sh KERNEL [FLAG...]: test Drover on ip_vs beside keepalived, in a virtual machine with Linux 5.10 or 6.1.
-# FLAGs are the test binary's; -soak adds fresh seeds and the benchmark.
+# FLAGs are the test binary's. TAGS=bench in the environment adds the benchmark.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 export PATH="$PATH:/usr/sbin:/sbin"
@@ -10,7 +10,7 @@ shift
 share=$(mktemp -d)
 trap 'rm -rf "$share"' EXIT
 CGO_ENABLED=0 go build -trimpath -ldflags=-w -o "$share/drover" ./cmd/drover
-CGO_ENABLED=0 go test -c -trimpath -vet=off -tags kernel61 -o "$share/ipvs.test" ./test/ipvs
+CGO_ENABLED=0 go test -c -trimpath -vet=off -tags "kernel61,${TAGS:-}" -o "$share/ipvs.test" ./test/ipvs
 cat >"$share/guest.sh" <<'END'
 #!/bin/sh
 cp /host/drover /host/ipvs.test /usr/bin/

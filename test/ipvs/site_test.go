@@ -23,7 +23,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 )
 
-var soak = flag.Bool("soak", false, "use fresh seeds, and run the benchmark")
+var firstSeed = flag.Uint64("seed", 1, "the seed of TestSameTable")
 
 // A site is a set of network namespaces. Its fields name the files of one test.
 type site struct {

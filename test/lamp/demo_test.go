@@ -21,12 +21,10 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
-	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestDemo plays the demo, and then uses the site that has been through it.
 func TestDemo(t *testing.T) {
-	tier.Soak(t)
 	name := leftover.Prefix() + "demo"
 	out, failed := demoCommand(name, "--keep").CombinedOutput()
 	t.Logf("\n%s", out)

@@ -16,7 +16,6 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
-	"github.com/drover-lvs/drover/test/tier"
 )
 
 const (
@@ -27,14 +26,18 @@ const (
 
 var preinstalled = flag.Bool("preinstalled", false, "give TestDeploy machines that have Debian's packages")
 
-// TestDeploy types README's two commands against bare machines, and then works in WordPress. In the soak, a fourth machine then
-// replaces the first.
-func TestDeploy(t *testing.T) {
-	machines := 3
-	if tier.Soaking() {
-		machines++
-	}
-	s := bareMachines(t, "deploy", machines, releaseFor(lab.Apache), *preinstalled)
+// TestDeploy types README's two commands against bare machines, and then works in WordPress.
+func TestDeploy(t *testing.T) { deployByReadme(t, 3, *preinstalled) }
+
+// TestSoakDeployReplace changes such a site, and has a fourth machine replace the first.
+func TestSoakDeployReplace(t *testing.T) {
+	s := deployByReadme(t, 4, true)
+	defer logsOnFailure(t, s)
+	changeDeployed(t, s)
+}
+
+func deployByReadme(t *testing.T, machines int, preinstalled bool) lamp.Site {
+	s := bareMachines(t, "deploy", machines, releaseFor(lab.Apache), preinstalled)
 	defer logsOnFailure(t, s)
 	run(t, s, "rs1", "! command -v drover")
 
@@ -58,9 +61,7 @@ func TestDeploy(t *testing.T) {
 	expectText(t, run(t, s, "rs2", "drover mariadb status --check"), "If rs1 dies, a replica takes over by itself")
 
 	expectUnchanged(t, s, "rs1", "rs2", "rs3")
-	if tier.Soaking() {
-		changeDeployed(t, s)
-	}
+	return s
 }
 
 // bareMachines boots servers that have nothing but SSH, or also Debian's packages for WordPress.

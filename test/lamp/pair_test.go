@@ -9,13 +9,11 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
-	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestTwoMachines takes every choice of the guide that the demo does not. Then it follows "When a machine dies" for the
 // one that is primary, active director and origin at once, and for the only replica.
 func TestTwoMachines(t *testing.T) {
-	tier.Soak(t)
 	s, ctx := newSite(t, "pair", lab.Nginx, lab.LAMP{Servers: 2, Combined: true}), t.Context()
 	defer logsOnFailure(t, s)
 	useShop(t, s)

@@ -85,7 +85,7 @@ func (r *readership) during(what string, do func()) {
 // fail, and no post may be lost.
 func TestRebootInTurn(t *testing.T) {
 	if *reboots == 0 {
-		t.Skip("runs in make soak")
+		t.Skip("needs -reboots")
 	}
 	s := newSite(t, "turn", lab.Server(*blogServer), lab.LAMP{Servers: 3, App: lab.WordPress})
 	defer logsOnFailure(t, s)

@@ -23,7 +23,6 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
-	"github.com/drover-lvs/drover/test/tier"
 )
 
 var blogServer = flag.String("blog-server", string(lab.Apache), "web server of TestWordPress: apache or nginx")
@@ -33,7 +32,6 @@ const pluginRounds = 20
 // TestWordPress follows wordpress.md, and works in WordPress through the VIP, with rr and no persistence. Then it destroys all
 // machines, and follows recovery.md. Last, it adds HTTPS.
 func TestWordPress(t *testing.T) {
-	tier.Soak(t)
 	machines, web := lab.LAMP{Servers: 3, App: lab.WordPress}, lab.Server(*blogServer)
 	s := newSite(t, "blog", web, machines)
 	defer func() { logsOnFailure(t, s) }()

@@ -7,12 +7,11 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func slowSite(t *testing.T, servers int) *site {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	return newSite(t, options{servers: servers})
 }

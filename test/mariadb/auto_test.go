@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowAutoFailover runs each main fault once on a pair. Nobody types a command.
 func TestSlowAutoFailover(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newAutoSite(t, 2, "failover_limit 1000 10s")
 	for i, f := range singleFaults {
@@ -22,9 +22,7 @@ func TestSlowAutoFailover(t *testing.T) {
 
 // TestSlowAutoFailoverWaits runs the cases in which Drover must not replace the primary.
 func TestSlowAutoFailoverWaits(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newAutoSite(t, 2, "failover_limit 1 1h")
 	db1, db2 := s.healthy(), s.nodes[1]

@@ -5,12 +5,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func slow(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 }
 

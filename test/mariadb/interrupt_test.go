@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // changing matches the statements that are steps of a command.
@@ -70,7 +72,8 @@ func (n *node) killedAt(step int, args ...string) bool {
 	return n.interrupt(step, func(kill func()) { kill() }, args...)
 }
 
-func TestInterruptedCommands(t *testing.T) {
+func TestSlowInterruptedCommands(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t, options{servers: 3})
 	old, next, third := s.nodes[0], s.nodes[1], s.nodes[2]

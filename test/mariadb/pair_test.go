@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestPair has two servers, neither of which can tell a dead peer from a cut cable. It runs over IPv6.
-func TestPair(t *testing.T) {
+// TestSlowPair has two servers, neither of which can tell a dead peer from a cut cable. It runs over IPv6.
+func TestSlowPair(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t, options{servers: 2, ipv6: true})
 	db1, db2 := s.nodes[0], s.nodes[1]

@@ -4,14 +4,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/release"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowReleasedCluster upgrades the servers of a cluster that 0.2.0 has set up, one after the other, while clients write.
 func TestSlowReleasedCluster(t *testing.T) {
 	onlyMariaDB(t, "no release has managed MySQL")
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t, options{servers: 3, release: release.Program(t, release.V020)})
 	db1, db2, db3 := s.nodes[0], s.nodes[1], s.nodes[2]

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowUpkeep types statements on replicas that MariaDB logs, although they change no row.
@@ -46,9 +47,7 @@ func TestSlowUpkeep(t *testing.T) {
 
 // Without gtid_strict_mode a replica goes on after its upkeep, which stays in its history.
 func TestSlowTakeOverAfterUpkeep(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := bareSite(t, options{servers: 2})
 	db1, db2 := s.nodes[0], s.nodes[1]

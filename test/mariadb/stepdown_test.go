@@ -4,13 +4,13 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowStepDown checks the ways in which a primary moves before it stops.
 func TestSlowStepDown(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newAutoSite(t, 2, "")
 	db1, db2 := s.nodes[0], s.nodes[1]

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // tutorialPair replicates by file and position, as the tutorials set it up. MySQL has no GTIDs then.
@@ -52,7 +54,8 @@ var readEveryKind = either("CHECKSUM TABLE t; SELECT *, row_start, row_end FROM 
 	SELECT * FROM past;`) + `SELECT trigger_name FROM information_schema.triggers ORDER BY 1;
 	SELECT event_name FROM information_schema.events ORDER BY 1; CALL p()`
 
-func TestTakeOver(t *testing.T) {
+func TestSlowTakeOver(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := tutorialPair(t)
 	db1, db2 := s.nodes[0], s.nodes[1]

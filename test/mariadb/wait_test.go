@@ -14,6 +14,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // request acts like a page of WordPress: it connects once, writes, works, writes again, and never retries.
@@ -49,9 +50,7 @@ func (s *site) request(host string) error {
 
 // TestSlowNoRequestFails moves the primary under clients that don't retry, also on the database servers.
 func TestSlowNoRequestFails(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t, options{servers: 2, drainTimeout: "10s"})
 	db1, db2 := s.nodes[0], s.nodes[1]

@@ -6,12 +6,10 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab/debian"
-	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestDebian11 installs the packages with Debian 11's dpkg, and starts each unit under its systemd 247. The kernel is the host's.
 func TestDebian11(t *testing.T) {
-	tier.Soak(t)
 	t.Parallel()
 	n := newNetwork(t, "o11")
 	n.release = debian.Bullseye

@@ -48,7 +48,7 @@ virtual_server 192.0.2.100 80 {
 `
 
 // TestDirector follows a director's life from installation to purge.
-func TestDirector(t *testing.T) { onEachRelease(t, "d", debian.Bookworm, testDirector) }
+func TestDirector(t *testing.T) { onEachRelease(t, "d", testDirector) }
 
 func testDirector(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip, typed)

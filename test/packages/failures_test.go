@@ -10,7 +10,7 @@ import (
 )
 
 // TestFailures makes installations, upgrades and removals fail, and kills dpkg in the middle of them.
-func TestFailures(t *testing.T) { onEachRelease(t, "f", debian.Bookworm, testFailures) }
+func TestFailures(t *testing.T) { onEachRelease(t, "f", testFailures) }
 
 func testFailures(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip, typed)

@@ -16,7 +16,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab/debian"
-	"github.com/drover-lvs/drover/test/tier"
 )
 
 var (
@@ -77,15 +76,11 @@ func tidy() error {
 	return errors.Join(err, poll(func() error { return os.RemoveAll(work) }))
 }
 
-// onEachRelease runs a test on Debian 12 and on 13, each time with a new network that has a client. Only make soak runs the
-// release that is not usual.
-func onEachRelease(t *testing.T, name string, usual debian.Release, test func(*testing.T, *network)) {
+// onEachRelease runs a test on Debian 12 and on 13, each time with a new network that has a client.
+func onEachRelease(t *testing.T, name string, test func(*testing.T, *network)) {
 	t.Parallel()
 	for _, release := range []debian.Release{debian.Bookworm, debian.Trixie} {
 		t.Run(release.String(), func(t *testing.T) {
-			if release != usual {
-				tier.Soak(t)
-			}
 			t.Parallel()
 			n := newNetwork(t, fmt.Sprintf("%s%d", name, release))
 			n.release = release

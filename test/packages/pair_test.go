@@ -5,12 +5,10 @@ package packages
 import (
 	"strings"
 	"testing"
-
-	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
 // TestPair joins two directors into a cluster under load, and upgrades them, the backup first. In between, they have different versions.
-func TestPair(t *testing.T) { onEachRelease(t, "p", debian.Trixie, testPair) }
+func TestPair(t *testing.T) { onEachRelease(t, "p", testPair) }
 
 func testPair(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip)

@@ -7,12 +7,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
 // TestReadme types README's commands for a server, on a machine where Debian's keepalived holds the VIP.
-func TestReadme(t *testing.T) { onEachRelease(t, "m", debian.Trixie, testReadme) }
+func TestReadme(t *testing.T) { onEachRelease(t, "m", testReadme) }
 
 func testReadme(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip)

@@ -10,7 +10,7 @@ import (
 )
 
 // TestRealServer checks that a real server has its VIP after a reboot, and never answers ARP for it. It also tests the .rpm.
-func TestRealServer(t *testing.T) { onEachRelease(t, "r", debian.Trixie, testRealServer) }
+func TestRealServer(t *testing.T) { onEachRelease(t, "r", testRealServer) }
 
 func testRealServer(t *testing.T, n *network) {
 	m := newMachine(t, n, "rs2", "192.0.2.12")

@@ -14,6 +14,7 @@ import (
 const (
 	V010 = "a01042e"
 	V020 = "2d296ec"
+	V030 = "7b0bdf57"
 )
 
 // build makes bin/releases/COMMIT/drover unless it exists. The lock lets the tests of several packages share one build.
@@ -25,7 +26,7 @@ flock 9
 if [ ! -x "$folder/drover" ]; then
 	source=$(mktemp -d)
 	trap 'rm -rf "$source"' EXIT
-	git archive "$1" go.mod go.sum cmd internal | tar x -C "$source"
+	git archive "$1" | tar x -C "$source"
 	go build -C "$source" -trimpath -buildvcs=false -ldflags='-s -w' -o "$folder/new" ./cmd/drover
 	mv "$folder/new" "$folder/drover"
 fi

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // play types a transcript, written as in the guide.
@@ -49,7 +50,8 @@ rs3# drover realserver status
 ...`)
 }
 
-func TestAdviceWithoutDirector(t *testing.T) {
+func TestSlowAdviceWithoutDirector(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	r := newReader(t)
 	r.play(`
@@ -76,9 +78,10 @@ Maps
   forward  masq_in  0  to a server by NAT`)
 }
 
-// TestLostHook: the director puts a hook back by itself. If it can't, the checks still pass, so only the verdict can say why
+// TestSlowLostHook: the director puts a hook back by itself. If it can't, the checks still pass, so only the verdict can say why
 // clients get no answer.
-func TestLostHook(t *testing.T) {
+func TestSlowLostHook(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	r := newReader(t)
 	r.play("# drover lab up --family v4")
@@ -138,8 +141,9 @@ func TestLabDownRemovesFilesOfDaemons(t *testing.T) {
 	}
 }
 
-// TestPairAtTheShell checks what needs running directors: completion, a user who is not root, and the lab's status.
-func TestPairAtTheShell(t *testing.T) {
+// TestSlowPairAtTheShell checks what needs running directors: completion, a user who is not root, and the lab's status.
+func TestSlowPairAtTheShell(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	r := newReader(t)
 	r.save("pool.conf", []string{"virtual_server 192.0.2.100 80 {", "protocol TCP", "lb_algo rr", "lb_kind DR", "protocol TCP", "real_server 192.0.2.11 80 {", "}", "}"})

@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // explained has the fields of `drover explain --json` that these tests read.
@@ -79,6 +80,9 @@ func TestExplain(t *testing.T) {
 			c.servers(f, 6)                                             // so that the ways are known
 			port := map[lab.Family]int{lab.V4: 20000, lab.V6: 21000}[f] // one socket has both families
 			for i, scheduler := range []string{"rr", "wlc", "mh"} {
+				if testing.Short() && i > 0 { // each question loads the programs
+					break
+				}
 				c.ipvsadm("-E -t " + c.vip(f, 80) + " -s " + scheduler)
 				c.explainOne(f, port+i)
 			}
@@ -91,7 +95,7 @@ func TestExplain(t *testing.T) {
 }
 
 func TestSlowExplain(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestExplain(t)
 }
 
@@ -136,8 +140,9 @@ func (c *cluster) macBehind(server string) (macs []string) {
 	return macs
 }
 
-// TestExplainDevice: explain names the way out of a reply, and the way to a server that has never answered.
-func TestExplainDevice(t *testing.T) {
+// TestSlowExplainDevice: explain names the way out of a reply, and the way to a server that has never answered.
+func TestSlowExplainDevice(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.NAT, Family: lab.V4})
 	f := lab.V4
@@ -160,8 +165,9 @@ func TestExplainDevice(t *testing.T) {
 	}
 }
 
-// TestExplainRefusals: explain names the rule that denies, the mark and its service, and what is no service.
-func TestExplainRefusals(t *testing.T) {
+// TestSlowExplainRefusals: explain names the rule that denies, the mark and its service, and what is no service.
+func TestSlowExplainRefusals(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	f := lab.V4
@@ -280,8 +286,9 @@ func (c *cluster) whileAsking(line string, port int) string {
 	return text
 }
 
-// TestIncident checks that the flight recorder has drops and refusals, and keeps them through an upgrade.
-func TestIncident(t *testing.T) {
+// TestSlowIncident checks that the flight recorder has drops and refusals, and keeps them through an upgrade.
+func TestSlowIncident(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	f := lab.V4

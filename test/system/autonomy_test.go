@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestNoProcess loads the data path with commands under `ip netns exec`, which have ended, and leaves it
@@ -93,10 +94,11 @@ func (c *cluster) wantNoProcess() {
 	}
 }
 
-// TestNamespaceMadeAgain deletes the director's namespace without unloading, and makes one of the same
+// TestSlowNamespaceMadeAgain deletes the director's namespace without unloading, and makes one of the same
 // name: by hand, and then with a whole lab around it. It runs alone, because any other load would
 // collect the old folder too.
-func TestNamespaceMadeAgain(t *testing.T) {
+func TestSlowNamespaceMadeAgain(t *testing.T) {
+	tier.Slow(t)
 	c := newCluster(t, lab.Config{Family: lab.V4})
 	c.balance(lab.V4, lab.Servers...)
 	check(t, "servers", lab.Servers, c.servers(lab.V4, 3))

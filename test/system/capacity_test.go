@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 const loggingNginx = `daemon off; master_process off; user root; pid nginx.pid; events {}
@@ -19,7 +20,7 @@ http { access_log access.log; client_body_temp_path b; proxy_temp_path p; fastcg
 // TestSlowLoadAgreesWithLogs compares the counts of drover load with nginx's access logs. The client has to reuse its ports,
 // which a director in DR mode counts only if their last connection has ended with a reset.
 func TestSlowLoadAgreesWithLogs(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	conf := "virtual_server 192.0.2.100 8090 {\nlb_algo wrr\nlb_kind DR\nprotocol TCP\n"
 	for i := range lab.Servers {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // limit bounds every single command and request of a test.
@@ -56,7 +57,7 @@ func newCluster(t *testing.T, cfg lab.Config) *cluster {
 func inModes(t *testing.T, everyday lab.Mode, test func(*cluster)) {
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == everyday)
+			tier.Case(t, mode == everyday)
 			t.Parallel()
 			test(newCluster(t, lab.Config{Mode: mode}))
 		})

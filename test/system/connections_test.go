@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestParallelConnections holds 200 connections at once: each gets its own answers, ActiveConn counts
@@ -17,7 +18,7 @@ func TestParallelConnections(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == lab.NAT)
+			tier.Case(t, mode == lab.NAT)
 			t.Parallel()
 			c := newCluster(t, lab.Config{Mode: mode})
 			for _, f := range families {
@@ -30,7 +31,7 @@ func TestParallelConnections(t *testing.T) {
 }
 
 func TestSlowParallelConnections(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestParallelConnections(t)
 }
 

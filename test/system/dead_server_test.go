@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowNewConnectionsSurvive: with quick_probe, no connection fails that begins after rs2 has died. The checks run once
 // an hour, so only the probe can take rs2 out. A flood of SYNs that never complete takes no server out.
 func TestSlowNewConnectionsSurvive(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	kill := func(c *cluster) error { return c.KillServer(c.t.Context(), "rs2") }
 	cut := func(c *cluster) error { return c.Unplug("rs2") }

@@ -6,19 +6,20 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestDemoData: files and backups work together.
-func TestDemoData(t *testing.T) {
+// TestSlowDemoData: files and backups work together.
+func TestSlowDemoData(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	playDemo(t, "data", "All 3 checks hold.")
 }
 
 // TestSlowDemoProxy: two proxies behind a VIP dispatch by path, cookie and network, and hide a server's death.
 func TestSlowDemoProxy(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow: run make test-slow")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	playDemo(t, "proxy", "All 7 checks hold.")
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/devices"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func newSite(t *testing.T, rows ...devices.Row) *devices.Site {
@@ -13,8 +14,9 @@ func newSite(t *testing.T, rows ...devices.Row) *devices.Site {
 	return devices.NewSite(t, program, labPrefix()+strconv.Itoa(int(labsMade.Add(1))), rows)
 }
 
-// TestDevices runs the device matrix. test/kernel has it too, with cards, and always with VLANs and bonds.
-func TestDevices(t *testing.T) {
+// TestSlowDevices runs the device matrix. test/kernel has it too, with cards, and always with VLANs and bonds.
+func TestSlowDevices(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	rows := slices.Concat(devices.Virtual, []devices.Row{
 		{In: devices.Prepared, Out: devices.Prepared},

@@ -18,6 +18,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // stopServer ends a real server's web server.
@@ -121,7 +122,7 @@ func TestDirector(t *testing.T) {
 	}
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == lab.NAT)
+			tier.Case(t, mode == lab.NAT)
 			t.Parallel()
 			cfg := lab.Config{Mode: mode, Family: lab.Both}
 			c, _ := directed(t, cfg, poolOf(cfg, lab.V4, "", 1, 2, 3)+poolOf(cfg, lab.V6, "", 1, 2, 3))
@@ -151,7 +152,7 @@ func TestDirector(t *testing.T) {
 }
 
 func TestSlowDirector(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestDirector(t)
 }
 
@@ -267,9 +268,10 @@ func TestDirectorReload(t *testing.T) {
 	}
 }
 
-// TestReloadUnderLoad: with ten thousand SYNs a second, and the file in force changed twenty times (scheduler, weight, another virtual
+// TestSlowReloadUnderLoad: with ten thousand SYNs a second, and the file in force changed twenty times (scheduler, weight, another virtual
 // server), every packet goes to a server. Only what a deleted server's clients send is lost, as with ip_vs.
-func TestReloadUnderLoad(t *testing.T) {
+func TestSlowReloadUnderLoad(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Mode: lab.DR}
 	c, file := directed(t, cfg, pool(cfg, "", 1, 2, 3))
@@ -319,12 +321,13 @@ func awaitSent(t *testing.T, sent *atomic.Int64, want int) {
 	})
 }
 
-// flips is how often the quorum is lost and won in TestSorryServer.
+// flips is how often the quorum is lost and won in TestSlowSorryServer.
 const flips = 100
 
-// TestSorryServer checks that the service always has a server while the quorum flips: none of up to ten thousand SYNs a
+// TestSlowSorryServer checks that the service always has a server while the quorum flips: none of up to ten thousand SYNs a
 // second is refused.
-func TestSorryServer(t *testing.T) {
+func TestSlowSorryServer(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Mode: lab.DR}
 	c, _ := directed(t, cfg, pool(cfg, "quorum 2\n sorry_server 192.0.2.13 80", 1, 2))
@@ -365,7 +368,7 @@ func TestCheckViaVIP(t *testing.T) {
 	}
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == lab.DR)
+			tier.Case(t, mode == lab.DR)
 			t.Parallel()
 			cfg := lab.Config{Mode: mode}
 			c, _ := directed(t, cfg, strings.ReplaceAll(pool(cfg, "check_via vip", 1, 2, 3), "connect_timeout 1", "connect_timeout 0.5"))
@@ -387,6 +390,6 @@ func TestCheckViaVIP(t *testing.T) {
 }
 
 func TestSlowCheckViaVIP(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestCheckViaVIP(t)
 }

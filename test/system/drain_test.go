@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestDrain: open connections of a drained server go on and new ones go elsewhere; at the deadline what is left is
@@ -22,7 +23,7 @@ func TestDrain(t *testing.T) {
 }
 
 func TestSlowDrain(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestDrain(t)
 }
 
@@ -62,8 +63,9 @@ func (c *cluster) drainOne(f lab.Family) {
 	check(c.t, string(f)+": who gets new ones again", []string{"rs1", "rs2"}, c.servers(f, 4))
 }
 
-// TestDrainWaits: without a deadline a drain ends when the last connection does; persistent clients move then.
-func TestDrainWaits(t *testing.T) {
+// TestSlowDrainWaits: without a deadline a drain ends when the last connection does; persistent clients move then.
+func TestSlowDrainWaits(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.NAT})
 	c.balance(lab.V4, "rs1", "rs2")

@@ -14,6 +14,7 @@ import (
 	"github.com/mdlayher/packet"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 const (
@@ -21,10 +22,11 @@ const (
 	floodCapacity = 1 << 16          // connections: few, so that the flood fills its share within seconds
 )
 
-// TestFlood: SYNs of forged clients as fast as one thread makes them. None of a thousand
+// TestSlowFlood: SYNs of forged clients as fast as one thread makes them. None of a thousand
 // established connections is lost, new ones are served meanwhile, and half-open ones keep to their share of the
 // table. It runs alone.
-func TestFlood(t *testing.T) {
+func TestSlowFlood(t *testing.T) {
+	tier.Slow(t)
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	f := lab.V4
 	c.run(lab.Director, fmt.Sprintf("drover datapath load --connections %d", floodCapacity))

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestForward sends what users send through every mode and layout, in both families.
@@ -21,7 +22,7 @@ func TestForward(t *testing.T) {
 		{lab.NAT, lab.OneArm},
 	} {
 		t.Run(fmt.Sprintf("%s %s", row.mode, row.layout), func(t *testing.T) {
-			Combination(t, row.layout == row.mode.Layouts()[0])
+			tier.Case(t, row.layout == row.mode.Layouts()[0])
 			t.Parallel()
 			c := newCluster(t, lab.Config{Mode: row.mode, Layout: row.layout})
 			for _, family := range families {
@@ -42,7 +43,7 @@ func TestForward(t *testing.T) {
 }
 
 func TestSlowForward(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestForward(t)
 }
 

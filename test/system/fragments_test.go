@@ -13,6 +13,7 @@ import (
 	"github.com/mdlayher/packet"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 const largeDatagram = 4096 // bytes: three fragments of a link with an MTU of 1500
@@ -46,7 +47,7 @@ func TestFragments(t *testing.T) {
 }
 
 func TestSlowFragments(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestFragments(t)
 }
 

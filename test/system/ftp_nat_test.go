@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowFTPByNAT: a plain NAT service on port 21 carries every kind of data connection. vsftpd accepts data only from
 // the control connection's client, and the client only from the VIP.
 func TestSlowFTPByNAT(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.NAT})
 	servers := []string{"rs1", "rs2", "rs3"}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // serveFTP runs vsftpd on a node, with files for anonymous clients: "who" has the node's name.
@@ -82,7 +83,7 @@ func TestFTP(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []lab.Mode{lab.DR, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == lab.DR)
+			tier.Case(t, mode == lab.DR)
 			t.Parallel()
 			c := newCluster(t, lab.Config{Mode: mode})
 			for _, rs := range []string{"rs1", "rs2", "rs3"} {
@@ -105,7 +106,7 @@ func TestFTP(t *testing.T) {
 }
 
 func TestSlowFTP(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestFTP(t)
 }
 

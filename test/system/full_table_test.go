@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestFullTable: far more NAT requests than the table has entries all get their answers, because closed connections
+// TestSlowFullTable: far more NAT requests than the table has entries all get their answers, because closed connections
 // give way. Open ones stay, although they are the oldest.
-func TestFullTable(t *testing.T) {
+func TestSlowFullTable(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.NAT, Family: lab.V4})
 	c.run(lab.Director, "drover datapath load --connections 1000")

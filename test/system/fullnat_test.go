@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 const localGroup = "local_address_group local {\n 192.0.2.200\n 2001:db8:2::200 dpdk0\n}\n"
@@ -52,7 +53,7 @@ func TestFullNAT(t *testing.T) {
 		lab.OneArm: {"192.0.2.11", "2001:db8:2::11"},
 	} {
 		t.Run(string(layout), func(t *testing.T) {
-			Combination(t, layout == lab.OneArm)
+			tier.Case(t, layout == lab.OneArm)
 			t.Parallel()
 			const grouped, tcpCheck = "laddr_group_name local", "TCP_CHECK {\n }"
 			own := fullNATService("192.0.2.100 81", "TCP", "", servers[0]+" 8080", tcpCheck)
@@ -106,13 +107,13 @@ func TestFullNAT(t *testing.T) {
 }
 
 func TestSlowFullNAT(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestFullNAT(t)
 }
 
 // TestSlowFullNATPortsRunOut leaves FULLNAT 4,096 ports, and opens more flows than that.
 func TestSlowFullNATPortsRunOut(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	const metrics = "drover {\n metrics 127.0.0.1:9650\n}\n"
 	c, file := directed(t, lab.Config{Mode: lab.FNAT}, metrics)
@@ -156,7 +157,7 @@ func TestSlowFullNATPortsRunOut(t *testing.T) {
 
 // TestSlowFullNATProxyProtocol puts an nginx that demands a PROXY header behind a director that checks it by HTTP.
 func TestSlowFullNATProxyProtocol(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	const lines, httpCheck = "alpha\n warmup 0\n syn_proxy\n proxy_protocol v2\n laddr_group_name local", "HTTP_GET {\n url {\n path /\n }\n }"
 	c, _ := directed(t, lab.Config{Mode: lab.FNAT, Family: lab.Both}, localGroup+

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 var update = flag.Bool("update", false, "write what the guide's commands print into its pages, where it differs")
@@ -27,10 +29,16 @@ func TestGuide(t *testing.T) {
 	}
 	for _, page := range typedPages {
 		t.Run(page, func(t *testing.T) {
+			tier.Case(t, page == "first-director.md" || page == "proxy.md")
 			t.Parallel()
 			follow(t, page)
 		})
 	}
+}
+
+func TestSlowGuide(t *testing.T) {
+	tier.Slow(t)
+	TestGuide(t)
 }
 
 func follow(t *testing.T, page string) {

@@ -26,7 +26,7 @@ var (
 // TestSlowHostChanges changes a director's host at random, under traffic. After each step clients are served, or the verdict
 // is not ok. Once the host has all that they need again, both must be well.
 func TestSlowHostChanges(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	seed := *hostSeed
 	if seed == 0 {
@@ -35,9 +35,6 @@ func TestSlowHostChanges(t *testing.T) {
 	for i, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		for j, hook := range []pins.Hook{pins.TC, pins.XDP} {
 			t.Run(fmt.Sprint(mode, " at ", hook), func(t *testing.T) {
-				if i != j {
-					tier.Soak(t)
-				}
 				t.Parallel()
 				t.Logf("-host-seed=%d", seed)
 				newChangingHost(t, mode, families[(seed+uint64(i+j))%2], hook, 4*seed+uint64(2*i+j)).change(*hostSteps)
@@ -94,7 +91,7 @@ func (h *changingHost) change(steps int) {
 	for range steps {
 		port := oneOf(h.random, h.ports()...)
 		c := oneOf(h.random, slices.Concat(linkChanges, harmlessChanges)...)
-		h.t.Log(c.name, port.Interface)
+		h.t.Log(time.Now().Format(time.TimeOnly), c.name, port.Interface)
 		if undo := c.do(h, port); undo != nil {
 			h.awaitHonest(c.name)
 			if meanwhile := oneOf(h.random, harmlessChanges...); h.random.IntN(2) == 0 {

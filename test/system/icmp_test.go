@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/ipv6"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // icmpOf is what differs between the families.
@@ -90,7 +91,7 @@ func TestTraceroute(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == lab.NAT)
+			tier.Case(t, mode == lab.NAT)
 			c := newCluster(t, lab.Config{Mode: mode})
 			for _, f := range families {
 				c.ipvsadm("-A -u " + c.vip(f, echoPort))
@@ -112,7 +113,7 @@ func TestTraceroute(t *testing.T) {
 }
 
 func TestSlowTraceroute(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestTraceroute(t)
 }
 

@@ -13,7 +13,7 @@ import (
 // TestSlowGoInstall runs go install with an empty module cache, from a clone that git's url.insteadOf names, and checks
 // that the program works outside a checkout.
 func TestSlowGoInstall(t *testing.T) {
-	tier.Soak(t)
+	tier.Slow(t)
 	t.Parallel()
 	folder := t.TempDir()
 	output := func(dir, name string, arguments ...string) string {

@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSaveRestore: what drover save prints makes the same again after an unload, to the byte: services with thresholds
+// TestSlowSaveRestore: what drover save prints makes the same again after an unload, to the byte: services with thresholds
 // and persistence, timeouts, marks, tunes, access rules, standby.
-func TestSaveRestore(t *testing.T) {
+func TestSlowSaveRestore(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.DR})
 	vip := c.Topology.VIP(lab.V4).String()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // stormTime is how long commands are killed under load.
@@ -24,15 +25,15 @@ const stormTime = 6 * time.Second
 // time for that.
 const fates = 10
 
-// TestKill kills commands that read and change the table at random moments, under load. The director
-// has no process that lasts, so these are all that can be killed. It runs alone, as TestNextHops does.
-func TestKill(t *testing.T) {
+// TestSlowKill kills commands that read and change the table at random moments, under load. The director
+// has no process that lasts, so these are all that can be killed. It runs alone, as TestSlowNextHops does.
+func TestSlowKill(t *testing.T) {
+	tier.Slow(t)
 	for _, row := range []struct {
 		mode   lab.Mode
 		family lab.Family
 	}{{lab.DR, lab.V4}, {lab.NAT, lab.V6}} {
 		t.Run(fmt.Sprintf("%s %s", row.mode, row.family), func(t *testing.T) {
-			Combination(t, row.mode == lab.DR)
 			c := newCluster(t, lab.Config{Mode: row.mode, Family: row.family})
 			c.balance(row.family, lab.Servers...)
 			before := c.saved()
@@ -71,11 +72,6 @@ func TestKill(t *testing.T) {
 				killed, finished, loop, len(sessions), took.Round(time.Millisecond))
 		})
 	}
-}
-
-func TestSlowKill(t *testing.T) {
-	Slow(t)
-	TestKill(t)
 }
 
 // saved returns the lines of ipvsadm -Sn.

@@ -18,6 +18,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // An outcome is a command's exit status and output.
@@ -142,8 +143,9 @@ func TestLoadAndUnload(t *testing.T) {
 	t.Logf("loaded by the first -A alone; while loaded: %+v", working)
 }
 
-// TestLoadRefused: what cannot be loaded is refused in one line, and nothing is half-loaded.
-func TestLoadRefused(t *testing.T) {
+// TestSlowLoadRefused: what cannot be loaded is refused in one line, and nothing is half-loaded.
+func TestSlowLoadRefused(t *testing.T) {
+	tier.Slow(t)
 	c := newCluster(t, lab.Config{Layout: lab.TwoInterface, Family: lab.V4})
 	c.stopForwarding()
 	c.run(lab.Director, "ip tuntap add tun0 mode tun")

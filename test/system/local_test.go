@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // serveOn answers HTTP in a node as the lab's servers do, by its name, until the test ends.
@@ -83,7 +84,7 @@ func TestLocalServer(t *testing.T) {
 		{"loopback, NAT", 8099, loopback(8099), "-m", false}, // as with ip_vs
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			Combination(t, test.how == "-m" && test.remote || test.name == "loopback, direct routing")
+			tier.Case(t, test.how == "-m" && test.remote || test.name == "loopback, direct routing")
 			c := newCluster(t, lab.Config{Mode: lab.DR})
 			c.serveOn(lab.Director, test.port)
 			for _, f := range families {
@@ -111,7 +112,7 @@ func TestLocalServer(t *testing.T) {
 }
 
 func TestSlowLocalServer(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestLocalServer(t)
 }
 
@@ -128,9 +129,10 @@ func loopback(port uint16) func(*cluster, lab.Family) string {
 	}
 }
 
-// TestLocalClient checks that a client on the director reaches other servers by NAT, also with strict reverse path
+// TestSlowLocalClient checks that a client on the director reaches other servers by NAT, also with strict reverse path
 // filtering. A service without servers refuses it, and unloading leaves nothing behind.
-func TestLocalClient(t *testing.T) {
+func TestSlowLocalClient(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	t.Run("replies by TC", func(t *testing.T) { localClient(t, false) })
 	t.Run("replies by XDP", func(t *testing.T) { localClient(t, true) })

@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/director/machines"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // A fleet is two directors, and two real servers with agents.
@@ -141,7 +142,8 @@ func (f *fleet) get(path string, answer any) {
 	f.must(client.Do(f.t.Context(), "GET", path, nil, answer))
 }
 
-func TestMachines(t *testing.T) {
+func TestSlowMachines(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	f := newFleet(t)
 	f.meet()

@@ -142,20 +142,18 @@ const (
 )
 
 // TestSlowHealthyIdleOrFlooded checks that neither the doctor nor the verdict warns of a sound cluster: when it is idle,
-// when it serves clients, and when all that it gets is a SYN flood. `make soak` adds more labs.
+// when it serves clients, and when all that it gets is a SYN flood.
 func TestSlowHealthyIdleOrFlooded(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	var all sync.WaitGroup
 	labs := map[string]lab.Config{
 		"two directors": {Mode: lab.DR, Services: true, Directors: 2},
-	}
-	if tier.Soaking() {
-		labs["NAT"] = lab.Config{Mode: lab.NAT, Services: true}
-		labs["ipvsadm alone"] = lab.Config{Mode: lab.DR}
-		labs["DR"] = lab.Config{Mode: lab.DR, Services: true}
-		labs["TUN"] = lab.Config{Mode: lab.TUN, Services: true}
-		labs["IPv6 alone"] = lab.Config{Mode: lab.DR, Services: true, Family: lab.V6}
+		"NAT":           {Mode: lab.NAT, Services: true},
+		"ipvsadm alone": {Mode: lab.DR},
+		"DR":            {Mode: lab.DR, Services: true},
+		"TUN":           {Mode: lab.TUN, Services: true},
+		"IPv6 alone":    {Mode: lab.DR, Services: true, Family: lab.V6},
 	}
 	for name, cfg := range labs {
 		all.Go(func() { t.Run(name, func(t *testing.T) { newClusterInTurn(t, cfg).staysHealthy() }) })

@@ -14,6 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/mistake"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // A mistakeRow says what clients see of a mistake.
@@ -80,7 +81,7 @@ func TestMistakes(t *testing.T) {
 	for i, rows := range mistakeLabs {
 		all.Go(func() {
 			t.Run("from "+rows[0].name, func(t *testing.T) {
-				Case(t, i == 0)
+				tier.Case(t, i == 0)
 				m, _ := mistake.Find(rows[0].name)
 				l := newClusterInTurn(t, m.Lab.Config()).Lab
 				if i == 0 {
@@ -106,7 +107,7 @@ func newClusterInTurn(t *testing.T, cfg lab.Config) *cluster {
 }
 
 func TestSlowMistakes(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestMistakes(t)
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // header is Ethernet's, which an MTU does not count.
@@ -50,7 +51,7 @@ func TestSmallMTU(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == lab.NAT)
+			tier.Case(t, mode == lab.NAT)
 			t.Parallel()
 			c := newCluster(t, lab.Config{Mode: mode, Tuned: true}) // so that no frames are joined at the server
 			for _, place := range places {
@@ -86,7 +87,7 @@ func TestSmallMTU(t *testing.T) {
 }
 
 func TestSlowSmallMTU(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestSmallMTU(t)
 }
 
@@ -96,7 +97,7 @@ func TestJumbo(t *testing.T) {
 	const mtu = 9000
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == lab.DR)
+			tier.Case(t, mode == lab.DR)
 			t.Parallel()
 			c := newCluster(t, lab.Config{Mode: mode, MTU: mtu, Tuned: true})
 			c.run(lab.Director, "drover datapath load --native")
@@ -120,6 +121,6 @@ func TestJumbo(t *testing.T) {
 }
 
 func TestSlowJumbo(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestJumbo(t)
 }

@@ -9,12 +9,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowNAT64: an IPv6 client reaches an IPv4 server behind a router. Each end learns a narrow link on the other's side
 // from a translated ICMP error.
 func TestSlowNAT64(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	for name, load := range map[string]string{"TC": "drover datapath load", "XDP": "drover datapath load --native"} {
 		t.Run(name, func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // hopLoss is what a change of a next hop may cost, apart from a link's own down time.
@@ -33,10 +34,11 @@ var (
 	replaced = event{"a route replaced", replaceRoute}
 )
 
-// TestNextHops changes the way to the server under a loop of 100 requests a second in each family, with
+// TestSlowNextHops changes the way to the server under a loop of 100 requests a second in each family, with
 // ip_forward=0 and no process of Drover alive. make test runs it alone: what loads a data path
 // keeps a CPU from the packets, now and then for longer than a request may take.
-func TestNextHops(t *testing.T) {
+func TestSlowNextHops(t *testing.T) {
+	tier.Slow(t)
 	for _, row := range []struct {
 		mode   lab.Mode
 		events []event
@@ -168,11 +170,12 @@ func (c *cluster) remembered(what, iface string) []string {
 	return lines
 }
 
-// TestSilentMACChange changes a server's MAC address without announcing it. The kernel's probes find the new one. The
+// TestSlowSilentMACChange changes a server's MAC address without announcing it. The kernel's probes find the new one. The
 // entry goes stale at most 1.5 times base_reachable_time after its last confirmation. A managed entry is used up to 5 s
 // later. After another 5 s (delay_first_probe_time), three probes go to the old address, one a second. Up to 5 s after
 // that, the kernel resolves it again.
-func TestSilentMACChange(t *testing.T) {
+func TestSlowSilentMACChange(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const most = 65 * time.Second
 	c := newCluster(t, lab.Config{})
@@ -212,7 +215,7 @@ func TestColdStart(t *testing.T) {
 	const most = 100 * time.Millisecond
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT} {
 		t.Run(string(mode), func(t *testing.T) {
-			Combination(t, mode == lab.DR)
+			tier.Case(t, mode == lab.DR)
 			c := newCluster(t, lab.Config{Mode: mode})
 			c.stopForwarding()
 			for _, f := range families {
@@ -235,7 +238,7 @@ func TestColdStart(t *testing.T) {
 }
 
 func TestSlowColdStart(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestColdStart(t)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/release"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // older are versions whose data paths are upgraded: the releases, and one whose maps are laid out otherwise.
@@ -50,7 +51,7 @@ func (c *cluster) answers(when string) time.Duration {
 // lost, and no request to a service that needs no VIP. If another version loads the data path while the director runs,
 // the director reports that, and recovers after a manual upgrade.
 func TestSlowOlderDataPath(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	for _, row := range older {
 		t.Run(row.name, func(t *testing.T) {

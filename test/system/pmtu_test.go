@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // leastMTU is IPv6's (RFC 8200, Section 5): the narrowest link that both families must cross.
@@ -26,7 +27,7 @@ func TestPathMTU(t *testing.T) {
 		{lab.TUN, lab.Router, true},
 	} {
 		t.Run(fmt.Sprintf("%s %s", row.mode, row.layout), func(t *testing.T) {
-			Combination(t, row.layout == lab.Remote)
+			tier.Case(t, row.layout == lab.Remote)
 			t.Parallel()
 			c := newCluster(t, lab.Config{Mode: row.mode, Layout: row.layout, Tuned: true})
 			c.run(lab.Director, "drover datapath load --native")
@@ -51,7 +52,7 @@ func TestPathMTU(t *testing.T) {
 }
 
 func TestSlowPathMTU(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestPathMTU(t)
 }
 

@@ -46,7 +46,7 @@ func (c *cluster) awaitFindings(want ...string) {
 // TestSlowProbes: in both families, probes find a broken server, pass the others, and leave the table and its counters
 // as they were.
 func TestSlowProbes(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	noVIP := []string{"ip address flush dev lo scope global"}
 	noTunnel := []string{"drover realserver up --vip 192.0.2.100 --vip 2001:db8:2::100"}
@@ -64,9 +64,6 @@ func TestSlowProbes(t *testing.T) {
 	} {
 		all.Go(func() {
 			t.Run(name, func(t *testing.T) {
-				if name == "GUE" || name == "GRE" {
-					tier.Soak(t)
-				}
 				c := newCluster(t, lab.Config{Mode: row.mode})
 				var want []string
 				for _, f := range families {
@@ -93,7 +90,7 @@ func TestSlowProbes(t *testing.T) {
 
 // TestSlowBypassedRules: the doctor and config check name netfilter's rules that don't apply to a service.
 func TestSlowBypassedRules(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.NAT})
 	c.balance(lab.V4, lab.Servers...)
@@ -131,7 +128,7 @@ func TestSlowBypassedRules(t *testing.T) {
 
 // TestSlowWatchOfLargeTable: a table full of forged handshakes blames no server. It logs what a poll costs.
 func TestSlowWatchOfLargeTable(t *testing.T) {
-	tier.Soak(t)
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{})
 	c.balance(lab.V4, lab.Servers...)

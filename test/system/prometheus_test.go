@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 const monitoring = "../../deploy/monitoring/"
@@ -27,8 +28,9 @@ func TestAlertRules(t *testing.T) {
 	}
 }
 
-// TestPrometheus has Debian's Prometheus scrape a director: every panel has data, every rule its metrics, and a fault raises an alert.
-func TestPrometheus(t *testing.T) {
+// TestSlowPrometheus has Debian's Prometheus scrape a director: every panel has data, every rule its metrics, and a fault raises an alert.
+func TestSlowPrometheus(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const block = "drover {\n metrics 127.0.0.1:9650\n connection_sync {\n interface eth0\n no_key\n }\n %s\n}\n"
 	// The second director never becomes MASTER, however busy the machine is.

@@ -9,20 +9,27 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/release"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowReleased010 takes over a site that a release set up. Its overrides, its manual rules and its saved text must mean
 // the same to this version.
 func TestSlowReleased010(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	takeOver(t, release.Program(t, release.V010))
 }
 
 func TestSlowReleased020(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	takeOver(t, release.Program(t, release.V020))
+}
+
+func TestSlowReleased030(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	takeOver(t, release.Program(t, release.V030))
 }
 
 func takeOver(t *testing.T, old string) {

@@ -18,7 +18,7 @@ import (
 // beside a loop that lists. A restore is one transaction: whoever lists finds the table before or the table
 // after, and the service under load, which is in both, is never without its servers.
 func TestSlowKillRestore(t *testing.T) {
-	tier.Soak(t)
+	tier.Slow(t)
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	c.balance(lab.V4, lab.Servers...)
 	underLoad := strings.Join(c.saved(), "\n") + "\n"

@@ -10,10 +10,12 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestRulesBothWays types the same commands with a director and without one.
-func TestRulesBothWays(t *testing.T) {
+// TestSlowRulesBothWays types the same commands with a director and without one.
+func TestSlowRulesBothWays(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c, _ := directed(t, lab.Config{}, steadyPool)
 	c.serves("11=1 12=1")

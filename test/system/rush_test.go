@@ -11,11 +11,12 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowRush starts many commands at once while clients ask: each gets its turn, and the table has what all of them asked for.
 func TestSlowRush(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	rush := min(*soak*200, 1000)
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	c.balance(lab.V4, lab.Servers...)

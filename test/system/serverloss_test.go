@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // streamSize is more than the windows of both ends take in, so that a transfer which nobody reads is
@@ -31,7 +32,7 @@ func TestServerLoss(t *testing.T) {
 		{"deleted, NAT", lab.NAT, deleteServer},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			Case(t, row.name == "killed, DR" || row.name == "deleted, NAT")
+			tier.Case(t, row.name == "killed, DR" || row.name == "deleted, NAT")
 			t.Parallel()
 			c := newCluster(t, lab.Config{Mode: row.mode, Family: lab.V4})
 			c.balance(lab.V4, lab.Servers...)
@@ -50,7 +51,7 @@ func TestServerLoss(t *testing.T) {
 }
 
 func TestSlowServerLoss(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestServerLoss(t)
 }
 

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSuccessor: after a director was killed, or was killed, started again and stopped, keepalived takes its place on the same host,
@@ -21,7 +22,7 @@ func TestSuccessor(t *testing.T) {
 	instance := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n version 3\n advert_int 0.2\n virtual_ipaddress {\n 192.0.2.100/32\n }\n}\n"
 	for _, again := range []bool{false, true} {
 		t.Run(map[bool]string{false: "killed", true: "killed, started again and stopped"}[again], func(t *testing.T) {
-			Case(t, !again)
+			tier.Case(t, !again)
 			t.Parallel()
 			cfg := lab.Config{Mode: lab.DR}
 			c, file := directed(t, cfg, instance+pool(cfg, "", 1, 2, 3))
@@ -69,7 +70,7 @@ func TestSuccessor(t *testing.T) {
 }
 
 func TestSlowSuccessor(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestSuccessor(t)
 }
 

@@ -15,11 +15,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestTrouble runs a director with a full disk for its log and state, a dead mail server, and scripts that never end.
+// TestSlowTrouble runs a director with a full disk for its log and state, a dead mail server, and scripts that never end.
 // It must keep checking servers and notifying systemd.
-func TestTrouble(t *testing.T) {
+func TestSlowTrouble(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Mode: lab.DR}
 	const global = "global_defs {\n notification_email {\n  ops@example.com\n }\n smtp_server 192.0.2.250\n smtp_alert\n script_user root\n}\n"

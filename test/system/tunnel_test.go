@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // tunnels are ipvsadm's options, and what the servers count the packets as.
@@ -25,7 +26,7 @@ func TestTunnel(t *testing.T) {
 	t.Parallel()
 	for _, layout := range []lab.Layout{lab.Remote, lab.Router} {
 		t.Run(string(layout), func(t *testing.T) {
-			Combination(t, layout == lab.Remote)
+			tier.Case(t, layout == lab.Remote)
 			t.Parallel()
 			c := newCluster(t, lab.Config{Mode: lab.TUN, Layout: layout})
 			for _, rs := range lab.Servers {
@@ -49,7 +50,7 @@ func TestTunnel(t *testing.T) {
 }
 
 func TestSlowTunnel(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	TestTunnel(t)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // A twin is one of two machines that are director and server at once.
@@ -59,10 +60,11 @@ func (c *cluster) streamFrom(f lab.Family, server string, first int) *stream {
 	}
 }
 
-// TestTwins moves a VIP back and forth under load between two machines that are each director and server. The machine
+// TestSlowTwins moves a VIP back and forth under load between two machines that are each director and server. The machine
 // with the VIP balances. The other passes what it gets to its own server, so no frame is forwarded twice. A download
 // survives the moves that don't change its server.
-func TestTwins(t *testing.T) {
+func TestSlowTwins(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.DR})
 	f := lab.V4

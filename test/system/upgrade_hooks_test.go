@@ -13,7 +13,7 @@ import (
 // TestSlowUpgradeToTC upgrades versions that had only XDP, under load. No packet is lost, their links and their pair of veth
 // devices go, and a rule that names the pair still holds.
 func TestSlowUpgradeToTC(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	for _, row := range []struct {
 		name, commit, load string
@@ -23,9 +23,6 @@ func TestSlowUpgradeToTC(t *testing.T) {
 		{"every packet through the pair", "9bfdcbd", "datapath load", false},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			if row.commit != release.V010 { // no release, and one more program to compile
-				tier.Soak(t)
-			}
 			t.Parallel()
 			old := release.Program(t, row.commit)
 			c := newCluster(t, lab.Config{Mode: lab.NAT, Family: lab.V4, Tuned: row.tuned})

@@ -6,11 +6,12 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/release"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowOlderRealServer takes over the XDP program of the first release, while tunnels carry traffic.
 func TestSlowOlderRealServer(t *testing.T) {
-	Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	old := release.Program(t, release.V010)
 	c := newCluster(t, lab.Config{Mode: lab.TUN, Family: lab.V4, Tuned: true}) // as that version needs its links

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // upgradeKills is how many upgrades are killed in each mode, if the machine is quick enough.
@@ -21,15 +22,15 @@ const upgradeKills = 8
 // upgradeStorm bounds the time for it.
 const upgradeStorm = 20 * time.Second
 
-// TestUpgrade upgrades under load, and kills upgrades at random moments: no connection, no datagram and no
-// count is lost. It runs alone, as TestKill does.
-func TestUpgrade(t *testing.T) {
+// TestSlowUpgrade upgrades under load, and kills upgrades at random moments: no connection, no datagram and no
+// count is lost. It runs alone, as TestSlowKill does.
+func TestSlowUpgrade(t *testing.T) {
+	tier.Slow(t)
 	for _, row := range []struct {
 		mode   lab.Mode
 		family lab.Family
 	}{{lab.DR, lab.V4}, {lab.NAT, lab.V6}} {
 		t.Run(fmt.Sprintf("%s %s", row.mode, row.family), func(t *testing.T) {
-			Combination(t, row.mode == lab.NAT)
 			c := newCluster(t, lab.Config{Mode: row.mode, Family: row.family})
 			c.balance(row.family, lab.Servers...)
 			c.balanceEcho(row.family, lab.Servers...)
@@ -84,11 +85,6 @@ func TestUpgrade(t *testing.T) {
 				killed, life.Round(time.Millisecond), loop, sent, took.Round(time.Millisecond))
 		})
 	}
-}
-
-func TestSlowUpgrade(t *testing.T) {
-	Slow(t)
-	TestUpgrade(t)
 }
 
 // portSet records the source ports of a client's connections.

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // hangs suspends a director. After a down interval, ARP for its VIP gets no answer, but packets that arrive are still
@@ -38,8 +39,9 @@ func (c *cluster) hangs(p lab.Process) {
 	})
 }
 
-// TestVIPByVRRP: a director with a virtual router has the VIP, and balances its packets, only while it is MASTER.
-func TestVIPByVRRP(t *testing.T) {
+// TestSlowVIPByVRRP: a director with a virtual router has the VIP, and balances its packets, only while it is MASTER.
+func TestSlowVIPByVRRP(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Mode: lab.DR}
 	instance := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 150\n version 3\n advert_int 0.2\n" +

@@ -1,18 +1,19 @@
-// Package tier keeps long runs and further combinations out of make test and make test-all.
+// Package tier keeps costly tests and rows out of make test. The slices of test/suite run them.
 package tier
 
 import (
-	"os"
+	"strings"
 	"testing"
 )
 
-// Soaking reports whether make soak-matrix runs the tests.
-func Soaking() bool { return os.Getenv("DROVER_TEST_MATRIX") != "" }
-
-// Soak skips the test, except in make soak-matrix.
-func Soak(t testing.TB) {
+// Slow begins a test that is too costly for make test, and skips it under -short. Slices find such a test by its name, so
+// that must begin with TestSlow or TestSoak.
+func Slow(t testing.TB) {
 	t.Helper()
-	if !Soaking() {
-		t.Skip("runs in make soak-matrix")
+	if !strings.HasPrefix(t.Name(), "TestSlow") && !strings.HasPrefix(t.Name(), "TestSoak") {
+		t.Fatal("no slice would run this test: begin its name with TestSlow")
+	}
+	if testing.Short() {
+		t.Skip("slow")
 	}
 }

@@ -7,13 +7,13 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowGuidesPHP runs the guide's PHP, and then a script that dies with a lock.
 func TestSlowGuidesPHP(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs PHP")
-	}
+	tier.Slow(t)
 	socket, _ := serve(t.Context(), t, Limits{Locks: 10, Rate: 1000})
 	guide, err := os.ReadFile("../../../docs/guide/locks.md")
 	check(t, err)

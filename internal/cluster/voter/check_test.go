@@ -12,12 +12,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/cluster/voter"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestSlowDamagedDataIsAnError(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd twice")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	o := s.options()

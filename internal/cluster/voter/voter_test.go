@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/store/storetest"
 	"github.com/drover-lvs/drover/internal/cluster/voter"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func put(t *testing.T, s store.Store, key string) (version store.Version) {
@@ -85,9 +86,7 @@ func TestRestore(t *testing.T) {
 }
 
 func TestSlowRevokedClientIsCutOff(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for a timeout")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	v, c := s.start(s.options()), s.client()
@@ -102,9 +101,7 @@ func TestSlowRevokedClientIsCutOff(t *testing.T) {
 }
 
 func TestSlowVotersDie(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for elections")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	first, c := s.start(s.options()), s.client()
@@ -146,9 +143,7 @@ func TestSlowVotersDie(t *testing.T) {
 }
 
 func TestSlowRemovedVoterIsAskedForItsStatus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for etcd to stop")
-	}
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	first, c := s.start(s.options()), s.client()

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/deploy/host"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // A bench is an engine whose machines a and b are the test's working directory.
@@ -201,9 +202,7 @@ func TestLockWaitsForKilledRun(t *testing.T) {
 }
 
 func TestSlowLockKeepsSecondRunOut(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits two seconds for the lock")
-	}
+	tier.Slow(t)
 	dir := t.TempDir()
 	for range 2 {
 		unlock, err := Lock(t.Context(), host.Local(), dir, nil)

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // fakeClient answers adopt.php as a server with the databases forum and bob's, its account bb, and root.
@@ -23,9 +25,7 @@ esac
 
 // TestSlowAdopt gives adopt.php the settings of common applications. In a row, HOST marks what must become the writer VIP.
 func TestSlowAdopt(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs PHP")
-	}
+	tier.Slow(t)
 	const writer = "192.0.2.101"
 	for name, row := range map[string]struct{ file, host, text, refusal string }{
 		"WordPress": {"wp-config.php", "localhost", `define( 'DB_NAME', 'forum' );

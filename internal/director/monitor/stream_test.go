@@ -128,7 +128,7 @@ func TestUpdatesHaveOnlyChanges(t *testing.T) {
 	})
 }
 
-func TestSlowReaderGetsSnapshot(t *testing.T) {
+func TestLaggingReaderGetsSnapshot(t *testing.T) {
 	onSite(t, func(t *testing.T, s *site) {
 		quick, slow := s.connect(t), s.connect(t)
 		quick.expect("snapshot")

@@ -15,8 +15,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-// TestSlowScript: a real server's slow script doesn't delay a virtual router's.
-func TestSlowScript(t *testing.T) {
+// TestLongRunningScript: a real server's slow script doesn't delay a virtual router's.
+func TestLongRunningScript(t *testing.T) {
 	t.Parallel()
 	master := filepath.Join(t.TempDir(), "master")
 	slow := &config.Script{Command: []string{"/bin/sh", "-c", "until [ -e " + master + " ]; do sleep 0.05; done"}, User: "root"}

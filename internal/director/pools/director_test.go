@@ -174,8 +174,8 @@ func TestOverride(t *testing.T) {
 	})
 }
 
-// TestSlowStart: a recovered server regains its weight in steps.
-func TestSlowStart(t *testing.T) {
+// TestWeightInSlowStart: a recovered server regains its weight in steps.
+func TestWeightInSlowStart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		vs := virtual(1, 11)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/configfile"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestAChangeReachesAllDirectorsWithItsAuthor(t *testing.T) {
@@ -95,9 +96,7 @@ func TestWithoutQuorumOnlyALocalChangeWorks(t *testing.T) {
 }
 
 func TestSlowAChangeThatNeedsConfirmation(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many minutes")
-	}
+	tier.Slow(t)
 	version := func(d *director) int {
 		h, err := d.editor.History()
 		must(d.t, err)
@@ -152,9 +151,7 @@ func TestSlowAChangeThatNeedsConfirmation(t *testing.T) {
 }
 
 func TestSlowADirectorThatDiesMidwayLeavesAllOrNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates many minutes")
-	}
+	tier.Slow(t)
 	for _, row := range []struct {
 		name, want string
 		committed  bool

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestParseErrors(t *testing.T) {
@@ -65,9 +66,7 @@ func allocated(f func()) uint64 {
 
 // TestSlowLimits: what is beyond a limit is refused, before it has taken 200 MB.
 func TestSlowLimits(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	tier.Slow(t)
 	endless := func() error { _, err := run(t.Context(), "yes"); return err }
 	parse := func(d *dump) func() error { return func() error { _, err := d.parse(); return err } }
 	access := func(d *dump) func() error {
@@ -122,9 +121,7 @@ func TestSlowLimits(t *testing.T) {
 
 // TestSlowLargeSites: long block lists and many services are within the limits.
 func TestSlowLargeSites(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	tier.Slow(t)
 	var services []string
 	for i := range 1000 {
 		services = append(services, fmt.Sprintf("tcp 192.0.2.10:%d", 1000+i))

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 var (
@@ -22,9 +23,7 @@ var liveHost = testHost("tcp 192.0.2.10:80", "tcp 192.0.2.10:443", "udp 192.0.2.
 
 // TestSlowRandomRulesets sends the same probes through netfilter and through the imported rules.
 func TestSlowRandomRulesets(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	tier.Slow(t)
 	first := *firstSeed
 	if first == 0 {
 		first = rand.Uint64N(1 << 40)
@@ -86,9 +85,7 @@ const (
 
 // TestSlowRealFirewalls compares the import with netfilter, for the rules that the real ufw and firewalld write.
 func TestSlowRealFirewalls(t *testing.T) {
-	if testing.Short() {
-		t.Skip("slow")
-	}
+	tier.Slow(t)
 	const script = "../../../scripts/firewalls.sh"
 	(&kernel{t: t}).run("", script, "--unpack")
 	host := testHost("tcp 192.0.2.10:22", "tcp 192.0.2.10:8080")

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"runtime"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 type zeros struct{}
@@ -43,9 +45,7 @@ func TestLargeBodiesAreStreamed(t *testing.T) {
 }
 
 func TestSlowClientsStayUnderACap(t *testing.T) {
-	if testing.Short() {
-		t.Skip("opens 5,000 connections")
-	}
+	tier.Slow(t)
 	const clients, bytesEach = 5000, 40 << 10
 	r := newRig(t, true)
 	r.addRawServer(func(*wire) { t.Error("a slow client has reached the server") })

@@ -81,7 +81,7 @@ func TestQuorumAndReload(t *testing.T) {
 	}
 }
 
-func TestSlowStartWithWeightOne(t *testing.T) {
+func TestWeightOneInSlowStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		settings := checked(web(model.RoundRobin, 1, 1), time.Second)
 		settings.Servers[1].SlowStart = 100 * time.Second

@@ -3,6 +3,7 @@
 package bgp
 
 import (
+	"flag"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,14 +13,15 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/fleet"
 	"github.com/drover-lvs/drover/internal/lab/transfer"
-	"github.com/drover-lvs/drover/test/fleet/harness"
 )
 
 // A load is what clients do while directors come and go. Half of it is of each address family.
 type load struct{ open, perSecond int }
 
-// The full load takes two cores, so only -soak runs it.
+// The full load takes two cores, so only -full-load runs it.
 var full, medium, light = load{1000, 200}, load{200, 40}, load{40, 20}
+
+var fullLoad = flag.Bool("full-load", false, "give each row of TestNoConnectionBreaks the full load")
 
 var problemCode = regexp.MustCompile(`"code": ?"([a-z]+)\w*"`)
 
@@ -29,20 +31,17 @@ func TestNoConnectionBreaks(t *testing.T) {
 		name   string
 		router fleet.Router
 		mode   lab.Mode
-		load   load // without -soak
+		load   load // without -full-load
 	}{
 		{"bird-dr", fleet.Bird, lab.DR, medium},
 		{"frr-tun", fleet.FRR, lab.TUN, light},
-		{"bird-tun", fleet.Bird, lab.TUN, load{}},
-		{"frr-dr", fleet.FRR, lab.DR, load{}},
+		{"bird-tun", fleet.Bird, lab.TUN, light},
+		{"frr-dr", fleet.FRR, lab.DR, light},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			switch {
-			case *harness.Soak:
+			if *fullLoad {
 				row.load = full
-			case row.load == load{}:
-				t.Skip("runs with -soak")
-			default:
+			} else {
 				t.Parallel()
 			}
 			changeDirectors(up(t, row.name, &fleet.Config{Router: row.router, Lab: lab.Config{Mode: row.mode}, Password: "for-the-test"}), row.load)

@@ -6,7 +6,6 @@ package dns
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net"
 	"net/http"
@@ -25,8 +24,6 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/links"
 )
-
-var soak = flag.Bool("soak", false, "also follow a silent site with the default TTL and check times")
 
 const (
 	zone    = "sites.example.com"

@@ -133,9 +133,6 @@ func TestBehindResolvers(t *testing.T) {
 }
 
 func TestDefaultTimes(t *testing.T) {
-	if !*soak {
-		t.Skip("needs -soak")
-	}
 	eastSite := startSite(t, east, east6)
 	startSite(t, west)
 	startDirector(t, zoneFile("", ""))

@@ -22,10 +22,8 @@ func TestECMP(t *testing.T) {
 			s.subtest("young connections", (*site).young)
 			s.subtest("path MTU", (*site).pathMTU)
 			s.subtest("fragments", (*site).fragments)
-			if mode == lab.DR || *harness.Soak {
-				s.subtest("persistence", (*site).persistence)
-				s.subtest("a server that one director has lost", (*site).lostServer)
-			}
+			s.subtest("persistence", (*site).persistence)
+			s.subtest("a server that one director has lost", (*site).lostServer)
 		})
 	}
 }
@@ -140,9 +138,6 @@ func (s *site) lostServer() {
 // TestSoakEightDirectors hands busy connections from one director to the next, and leaves them at each for longer than a
 // bystander's copy would last.
 func TestSoakEightDirectors(t *testing.T) {
-	if !*harness.Soak {
-		t.Skip("needs -soak")
-	}
 	const established = 12 * time.Second
 	s := newSite(t, lab.DR, 8, variant{more: "global_defs {\nlvs_timeouts tcp 12\n}\n"})
 	s.via(s.Directors...)

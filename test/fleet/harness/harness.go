@@ -2,7 +2,6 @@
 package harness
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"testing"
@@ -14,12 +13,8 @@ import (
 // Timeout is how long a test waits for anything. It is far away, for slow machines.
 const Timeout = 2 * time.Minute
 
-var (
-	// Program is the drover under test.
-	Program = os.Getenv("DROVER")
-	// Soak is set by `make soak-fleet`.
-	Soak = flag.Bool("soak", false, "run all combinations, and the long waits")
-)
+// Program is the drover under test.
+var Program = os.Getenv("DROVER")
 
 // Main runs a package's tests, and then removes whatever they have left.
 func Main(m *testing.M) {

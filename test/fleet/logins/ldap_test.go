@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/test/fleet/harness"
 	"github.com/drover-lvs/drover/test/fleet/logins/company"
 )
 
@@ -128,9 +127,6 @@ func testLeaving(t *testing.T, c *company.Company) {
 
 // testDefaultTimes waits for the default recheck of a minute.
 func testDefaultTimes(t *testing.T, c *company.Company) {
-	if !*harness.Soak {
-		t.Skip("runs with -soak")
-	}
 	s := newSite(t, c, []string{c.Directory.LDAPS}, "recheck 1min")
 	c.Directory.Change(t, hire("sam", "sam"))
 	sam := s.browser().logIn("200", "sam", password)

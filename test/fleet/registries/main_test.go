@@ -7,7 +7,6 @@ package registries
 import (
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -23,8 +22,6 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/proxy"
 )
-
-var soak = flag.Bool("soak", false, "also measure changes among 5,000 servers")
 
 const (
 	limit   = 2 * time.Minute // of every wait

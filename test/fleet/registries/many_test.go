@@ -1,4 +1,4 @@
-//go:build fleet
+//go:build fleet && bench
 
 package registries
 
@@ -28,9 +28,6 @@ const (
 // TestMany measures the time from the change of a file until a client reaches the server that it adds. The other 5,000
 // servers pass their checks and have weight 0, except for one in each pool.
 func TestMany(t *testing.T) {
-	if !*soak {
-		t.Skip("a benchmark: make bench-registries")
-	}
 	s := newSite(t)
 	crowd := make([]string, blocks*perBlock)
 	for i := range crowd {

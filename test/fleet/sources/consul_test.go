@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
-	"github.com/drover-lvs/drover/test/fleet/harness"
 )
 
 type consul struct {
@@ -86,11 +85,9 @@ func TestConsul(t *testing.T) {
 	const pool = "11:80=9 12:80=2 13:80=9"
 	s.awaitPool("web", pool)
 
-	if *harness.Soak {
-		s.step("frozen")
-		c.signal(syscall.SIGSTOP)
-		s.keeps("web", "does not answer in time", pool)
-	}
+	s.step("frozen")
+	c.signal(syscall.SIGSTOP)
+	s.keeps("web", "does not answer in time", pool)
 
 	s.step("down, while the director restarts")
 	c.kill()

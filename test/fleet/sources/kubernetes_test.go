@@ -14,7 +14,6 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
-	"github.com/drover-lvs/drover/test/fleet/harness"
 )
 
 const (
@@ -135,11 +134,9 @@ func TestKubernetes(t *testing.T) {
 	apiserver.signal(syscall.SIGSTOP)
 	s.keeps("web", "the EndpointSlices of shop/web", pool)
 	apiserver.signal(syscall.SIGCONT)
-	if *harness.Soak {
-		s.step("a restarting server answers 403")
-		apiserver.kill()
-		startAPIServer()
-	}
+	s.step("a restarting server answers 403")
+	apiserver.kill()
+	startAPIServer()
 	s.keeps("web", "no error\nlisted 2.", pool)
 
 	s.step("many")

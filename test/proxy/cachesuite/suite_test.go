@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // packages are the suite and its HTTP client. The suite's other dependencies serve only its web pages.
@@ -32,9 +33,7 @@ const leastRequired = 95
 var wholeSuites = []string{"cc-response", "auth", "vary", "invalidation"}
 
 func TestSlowCacheSuite(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the suite waits for responses to expire")
-	}
+	tier.Slow(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	suite := exec.CommandContext(ctx, "node", "--no-warnings", "run.mjs", unpack(t))

@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/system"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // The files of two machines that are director and database server at once. The second has the primary.
@@ -51,7 +52,7 @@ virtual_server 192.0.2.100 3306 {
 // TestSlowHandoverOfWriterVIP moves the writer VIP to the other director and back, while both directors and a third machine
 // open short connections to it. Each must reach the primary, and none may be reset.
 func TestSlowHandoverOfWriterVIP(t *testing.T) {
-	system.Slow(t)
+	tier.Slow(t)
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	if err := os.WriteFile(file, []byte(writerDirector), 0o644); err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/transfer"
-	"github.com/drover-lvs/drover/test/system"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // inStep turns on connection sync, with no tuning. mass_failure_guard makes a director that was cut off keep its pools,
@@ -49,7 +49,7 @@ var failures = []struct {
 func TestFailoverTransfers(t *testing.T) {
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN, lab.FNAT} {
 		t.Run(string(mode), func(t *testing.T) {
-			system.Combination(t, mode == lab.DR)
+			tier.Case(t, mode == lab.DR)
 			p := newPair(t, mode, "")
 			services := []netip.AddrPort{netip.AddrPortFrom(p.Topology.VIP(lab.V4), httpPort), netip.AddrPortFrom(p.Topology.VIP(lab.V6), httpPort)}
 			transfers := transfer.New(p.Lab, openTransfers/2, services...)
@@ -67,7 +67,7 @@ func TestFailoverTransfers(t *testing.T) {
 }
 
 func TestSlowFailoverTransfers(t *testing.T) {
-	system.Slow(t)
+	tier.Slow(t)
 	TestFailoverTransfers(t)
 }
 

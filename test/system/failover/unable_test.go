@@ -11,12 +11,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/system"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowUnableDirectorGivesWay: a director that can't get its hook back leaves the VIP to a peer with nopreempt, and keeps
 // it if that can't forward either.
 func TestSlowUnableDirectorGivesWay(t *testing.T) {
-	system.Slow(t)
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Family: lab.V4, Mode: lab.DR, Directors: 2, OwnVRRP: true, Keepalived: filepath.Join(t.TempDir(), "keepalived.conf")}
 	const router = "vrrp_instance VI {\ninterface eth0\nvirtual_router_id 51\nversion 3\nadvert_int 1\n" +

@@ -11,9 +11,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/test/system"
-
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/system"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // A duo is two hosts for virtual routers on one segment. Each is a network namespace.
@@ -212,7 +213,7 @@ func TestVRRPPairs(t *testing.T) {
 		}
 		for _, pair := range pairs {
 			t.Run(form.name+" "+pair[0]+" "+pair[1], func(t *testing.T) {
-				system.Combination(t, pair == pairs[0])
+				tier.Case(t, pair == pairs[0])
 				t.Parallel()
 				d := newDuo(t)
 				more := map[string]string{high: form.more, low: form.more}
@@ -245,7 +246,7 @@ func TestVRRPPairs(t *testing.T) {
 }
 
 func TestSlowVRRPPairs(t *testing.T) {
-	system.Slow(t)
+	tier.Slow(t)
 	TestVRRPPairs(t)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func (s *site) says(out string, wants ...string) {
@@ -135,9 +136,7 @@ func TestACLsByNumber(t *testing.T) {
 }
 
 func TestSlowDatabaseTrouble(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	s := newSite(t, true)
 	s.sh(www, "touch page")
 	var tables strings.Builder // more than the script's soft limit of open files

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // week is what happens to a site, and the backup that follows it.
@@ -38,7 +39,8 @@ func (s *site) live(engine string, backUp func(catalog.Kind)) {
 	}
 }
 
-func TestOwn(t *testing.T) {
+func TestSlowOwn(t *testing.T) {
+	tier.Slow(t)
 	s := newSite(t, true)
 	backUp := func(kind catalog.Kind) { s.script(string(kind)) }
 	if !onMySQL {
@@ -62,7 +64,8 @@ func TestDrovers(t *testing.T) {
 	})
 }
 
-func TestRenamedAndDamaged(t *testing.T) {
+func TestSlowRenamedAndDamaged(t *testing.T) {
+	tier.Slow(t)
 	s := newSite(t, false)
 	s.sh(www, week[0].files+"; mkdir a/c")
 	s.script("full")

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestS3Resumes(t *testing.T) {
@@ -24,9 +26,7 @@ func TestS3Resumes(t *testing.T) {
 }
 
 func TestSlowS3RepeatsOnlyOnePart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	c, p := new(mockS3).start(t)
 	s := opened(t, c)
 	const size = partSize + smallFile

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/sshd"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // An sshServer is OpenSSH behind a proxy.
@@ -48,9 +49,7 @@ func TestSSH(t *testing.T) {
 }
 
 func TestSlowSSHResumes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	server := newSSHServer(t, "")
 	resumes(t, openedWith(t, server.config, quick), server.proxy, chunkSize+window)
 }

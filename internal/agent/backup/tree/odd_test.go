@@ -3,13 +3,13 @@ package tree
 import (
 	"os"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // A map of 80,000 holes is over 1 MiB. Here they lie far out, so that each takes more digits and fewer are enough.
 func TestSlowManyHoles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
+	tier.Slow(t)
 	s := newSeries(t)
 	f, err := os.Create(s.folder + "/disk.img")
 	s.must(err)

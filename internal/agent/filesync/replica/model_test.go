@@ -147,6 +147,6 @@ func runModel(t *testing.T, first, seeds uint64) {
 func TestSharedModel(t *testing.T) { runModel(t, 0, 3) }
 
 func TestSlowSharedModel(t *testing.T) {
-	tier.Soak(t)
+	tier.Slow(t)
 	runModel(t, 3, 40)
 }

@@ -1,29 +1,11 @@
-package system
+package tier
 
 import (
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/drover-lvs/drover/test/tier"
 )
-
-// Slow begins a test that is too costly for make test. The test's name must begin with TestSlow.
-func Slow(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("runs in make test-all")
-	}
-}
-
-// Combination begins a row of a matrix. It is like Case, but only make soak runs the other rows.
-func Combination(t *testing.T, everyday bool) {
-	t.Helper()
-	if Case(t, everyday); !everyday {
-		tier.Soak(t)
-	}
-}
 
 // Case begins a row of a table. TestX runs the everyday rows. TestSlowX calls Slow and then TestX, and runs the
 // other rows. It fails if TestSlowX is missing, because those rows would never run.
