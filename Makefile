@@ -1,10 +1,12 @@
 # Every target that needs programs installs them first: scripts/setup.sh names what is missing, needs
 # root only for that, and is silent where nothing is.
 
+# Go 1.26's library has known vulnerabilities. An older go command fetches this version by itself.
+export GOTOOLCHAIN := go1.27.3
 export CGO_ENABLED := 0
 # As the program is built, so that the tests do not compile every library a second time.
 export GOFLAGS := $(shell go env GOFLAGS) -trimpath
-export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin
+export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin:$(CURDIR)/bin/tools
 
 # of the packages: the program's own, without a commit
 VERSION ?= $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/drover/version.go)
@@ -14,6 +16,8 @@ setup := scripts/setup.sh
 golangci_lint := go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 versitygw := github.com/versity/versitygw/cmd/versitygw@v1.8.0
 llvm := 19
+# Pinned, so that a new entry fails the soak, which takes the latest, and not an unrelated change.
+VULNDB ?= v0.0.0-20261105234957-e22db6528018
 
 # PROGRAM=PACKAGE, or a PACKAGE alone
 needs_demo := ip=iproute2 curl=curl
@@ -45,18 +49,19 @@ needs_test-fleet := ip=iproute2 curl=curl nginx=nginx bird=bird2 /usr/lib/frr/bg
 needs_test-packages := ip=iproute2 debootstrap=debootstrap nsenter=util-linux qemu-aarch64=qemu-user
 needs_demo-lamp := $(needs_demo) debootstrap=debootstrap nsenter=util-linux
 needs_bench-lamp := $(needs_demo-lamp) wrk=wrk
-needs_test-debian13 := debootstrap=debootstrap unshare=util-linux
-needs_lint := git=git
+needs_debian13 := debootstrap=debootstrap unshare=util-linux
+needs_lint := git=git jq=jq
 needs_web := node=nodejs npm=npm
 needs_browser := $(needs_web) ip=iproute2 nft=nftables sysctl=procps chromium=chromium fonts-inter fonts-noto-cjk \
 	curl=curl slapd=slapd krb5kdc=krb5-kdc kadmin.local=krb5-admin-server kinit=krb5-user
+needs_ci := $(needs_test) $(needs_generate) $(needs_lint) $(needs_web) $(needs_demo-lamp)
 
 # what bpf2go writes
 generated := '*_bpfel.go' '*_bpfel.o'
 
 .PHONY: help
 help: ## list the targets
-	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 16
+	@sed -n 's/^\([a-z%-]*\):.*## /\1\t/p' Makefile | expand -t 16
 
 .PHONY: build
 build: ## build bin/drover, one static binary
@@ -87,180 +92,50 @@ demo-fleet: root setup-demo-fleet build ## show three active directors behind a 
 demo-lamp: root setup-demo-lamp build ## show a whole LAMP site take orders while its parts fail (root)
 	bin/drover demo lamp
 
-# The system and data tests wait more than they work, so they run beside the others. Failover is decided in milliseconds: its
-# tests come last, alone, and so does TestNextHops, which gives each request a second. One that fails stops none of the others.
-# The limit is for a slow machine that has other work too.
 gotest := go test -vet=off -count=1 -timeout=40m
 
-.PHONY: test
-test: root setup-test ## run the tests on this machine, network namespaces included (root)
-	@failed=; \
-	$(MAKE) --no-print-directory -k -j3 test-system test-data test-others || failed=1; \
-	$(MAKE) --no-print-directory test-failover || failed=1; \
-	[ -z "$$failed" ] || { echo "make test: FAILED, see above" >&2; exit 1; }
+# test/suite/slices.go lists what these targets run. The tests take the program from DROVER, so that it is linked once.
+suite = DROVER=$(CURDIR)/bin/drover JUDGES=$(CURDIR)/bin/tools/judges exec bin/tools/suite $(if $(SEED),-seed=$(SEED)) $(if $(RESUME),-resume)
 
-# Those that compile much come last, so that make precompile has had its time.
-slow_targets := test-console test-twin test-fleet test-lamp test-kernel test-slow test-mysql test-debian13 test-race test-s3 test-client test-proxy test-packages
+.PHONY: test test-all soak slices ci suite
+test: root setup-test build suite ## run the everyday tests, with real packets (root)
+	@$(suite) test
 
-.PHONY: test-all
-test-all: root ## run the tests that make test leaves out: slow ones, browser, Debian machines, ip_vs (root)
-	@scripts/steps.sh $(slow_targets)
+test-all: root suite ## run all slices that CI chooses from (root)
+	@$(suite) slow
 
-# .ci/run gives it the CPU time that the tests leave idle. It writes only to Go's caches, and no result depends on it.
-.PHONY: precompile
-precompile: ## compile ahead what lint and the last targets of test-all need
-	-$(golangci_lint) run --allow-parallel-runners --timeout=0
-	-CGO_ENABLED=1 go list -race -export -deps -test $(race_packages)
-	-go run $(versitygw) --version
-	-go -C test/proxy/judges list -export -deps tool
-	-go run $$(sed -n 's/^nfpm="go run \(.*\)"$$/\1/p' deploy/packages.sh) --version
-	-GOARCH=arm64 go list -export -deps ./cmd/drover
+test-%: root suite ## run one of them, or a group: test-lamp (root)
+	@$(suite) slow $*
 
-# A test that costs more than a few seconds is named TestSlow..., and skips itself under -short.
-.PHONY: test-slow
-test-slow: root setup-test-slow ## run the tests named TestSlow (root)
-	$(gotest) -run '^TestSlow' $$(git grep -l '^func TestSlow' -- '*_test.go' ':!test/system/failover' | sed 's|/[^/]*$$||; s|^|./|' | sort -u)
-	$(gotest) -run '^TestSlow' ./test/system/failover
+soak: root suite ## run all slices with a fresh seed; RESUME=1 goes on (root)
+	@$(suite) soak $(SLICES)
 
-# The packages that start goroutines, apart from the lab's. The commands' tests play whole demos: they are in soak-race.
-race_packages = $(shell git grep -lE '^\s+go [a-z]|\.Go\b' -- 'internal/*.go' ':!*_test.go' ':!internal/lab' | \
-	sed 's|/[^/]*$$||; s|^|./|' | sort -u)
+soak-%: root suite ## run one of them, or a group; SEED=N repeats a run (root)
+	@$(suite) soak $*
 
-.PHONY: test-race
-test-race: root setup-test-race ## run the tests of packages that have goroutines with the race detector (root)
-	CGO_ENABLED=1 $(gotest) -race -short $(race_packages)
+slices: suite ## list the slices; with SLICES=NAME also their commands
+	@$(suite) list $(SLICES)
 
-database_packages := ./test/mariadb ./test/backup ./internal/agent/mariadb ./internal/agent/backup/...
+ci: root suite
+	@$(suite) -spent=$(or $(SPENT),0s) ci
 
-.PHONY: test-debian13
-test-debian13: root setup-test-debian13 ## test database and backups with Debian 13's MariaDB 11.8 (root)
-	scripts/debian13.sh $(gotest) -run '^Test(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$$' $(database_packages)
+suite:
+	@go build -buildvcs=false -o bin/tools/suite ./test/suite
 
-.PHONY: test-mysql soak-mysql
-test-mysql: root setup-test ## test database and backups with MySQL 8.4; needs micromamba or DROVER_TEST_MYSQL (root)
-	scripts/mysql.sh 8.4 $(gotest) -run '^Test(MySQLTraps|TakeOver|Faults)$$' ./test/mariadb
-	scripts/mysql.sh 8.4 $(gotest) -run '^Test(MySQLAsInstalled|PointInTime|RestoreThroughSQL|SlowRestoreByRefill)$$' ./test/backup
+ifdef FILES
+test-console: root setup-browser web-tools
+	$(gotest) -v ./test/console -files '$(FILES)'
+endif
 
-soak-mysql: root setup-test ## the part of soak for MySQL: all database tests on 8.4 and 8.0, and 50 seeded faults (root)
-	scripts/mysql.sh 8.4 go test -v -count=1 -timeout=2h ./test/mariadb -runs=50
-	scripts/mysql.sh 8.0 go test -v -count=1 -timeout=2h ./test/mariadb -runs=20
-	scripts/mysql.sh 8.4 go test -v -count=1 -timeout=2h ./test/backup ./internal/agent/backup/shell
-	scripts/mysql.sh 8.0 go test -v -count=1 -timeout=2h ./test/backup ./internal/agent/backup/shell
-	scripts/mysql.sh 8.4 go test -v -count=1 -timeout=2h -run TestFaults ./test/backup -runs=52
-
-twin := $(gotest) -v -tags twin ./test/twin
-
-.PHONY: test-twin soak-twin
-test-twin: root setup-test setup-test-debian13 build ## compare VRRP with keepalived 2.2.7 and 2.3, on a few fixed seeds (root)
-	DROVER=$(CURDIR)/bin/drover $(twin) -run TestFixed
-	DROVER=$(CURDIR)/bin/drover scripts/debian13.sh $(twin) -run TestFixed
-
-soak-twin: root setup-test setup-test-debian13 build ## the same on the kept scenarios, and on 5,000 fresh steps (root)
-	DROVER=$(CURDIR)/bin/drover $(twin) -run 'TestKept|TestFresh' -steps=2500
-	DROVER=$(CURDIR)/bin/drover scripts/debian13.sh $(twin) -run 'TestKept|TestFresh' -steps=2500
-
-.PHONY: test-others test-data test-system test-failover
-test-others: root
-	$(gotest) -short $$(go list ./... | grep -vE '/test/(console|files|mariadb|backup|system(/failover)?)$$')
-
-test-data: root
-	$(gotest) -short -p 1 ./test/files ./test/mariadb ./test/backup
-
-test-system: root
-	$(gotest) -short -skip '^TestNextHops$$' ./test/system
-
-test-failover: root
-	$(gotest) -short ./test/system/failover
-	$(gotest) -run '^TestNextHops$$' ./test/system
-
-.PHONY: test-console
-test-console: root setup-browser web-tools ## test the console in Chromium; FILES=REGEXP picks from web/test (root)
-	$(gotest) -v ./test/console $(if $(FILES),-files '$(FILES)')
-
-soak soak-matrix soak-data soak-deploy: export DROVER_TEST_MATRIX := all
-
-.PHONY: soak
-soak: soak-matrix soak-fuzz soak-data soak-deploy soak-mysql soak-fleet soak-race ## run the random tests for hours, and the combinations that test-all leaves out (root)
-	go test -v -count=1 -timeout=2h -run "UnderChurn|Modelled|States|Mutated" ./internal/datapath -fresh-seeds -churn=10m -rapid.checks=2000
-	go test -v -count=1 -run TestSoakCookieAge ./internal/datapath -cookie-age
-	go test -count=1 -run TestSimulation ./internal/director/weights -seeds=100
-	go test -v -count=1 -timeout=2h -run "Kill|Upgrade|Flood|Rush" ./test/system -soak=10
-	go test -v -count=1 -timeout=2h -run TestSlowHostChanges ./test/system -host-seed=0 -host-steps=500
-	go test -v -count=1 -timeout=3h -run TestSoakLocks ./test/cluster -faults=200
-	go test -v -count=1 -timeout=2h -run TestSlowRandomRulesets ./internal/lvs/firewall -first-seed=0 -seeds=3000
-	go test -v -count=1 -timeout=2h -run TestSlowGenerated ./test/convert -first-seed=0 -seeds=2000
-	go test -run ^$$ -fuzz FuzzImport -fuzztime=5m ./internal/lvs/firewall
-	$(MAKE) --no-print-directory soak-twin soak-kernel
-
-.PHONY: soak-matrix
-soak-matrix: root ## the part of soak with every mode, layout, peer and Debian, and the long tests (root)
-	@scripts/steps.sh test-slow test-lamp test-packages
-	$(gotest) -run '^TestDemo$$' ./cmd/drover
-
-.PHONY: soak-fuzz
-FUZZ_TIME ?= 2m
-soak-fuzz: ## the part of soak that runs each fuzz test for FUZZ_TIME
-	git grep -oE '^func Fuzz\w+' -- '*_test.go' | sed -E 's|/[^/]*:func||' | while read -r package name; do \
-		go test -vet=off -run '^$$' -fuzz "^$$name$$" -fuzztime $(FUZZ_TIME) ./$$package || exit; \
-	done
-
-.PHONY: soak-race
-soak-race: root setup-test-race ## the part of soak in which director, agent and console detect races (root)
-	go test -vet=off -count=1 -timeout=2h -p 1 -short ./test/api ./test/system ./test/system/failover -race-program
-	CGO_ENABLED=1 $(gotest) -race -short ./cmd/drover
-
-.PHONY: soak-data
-soak-data: root setup-test setup-demo-lamp build ## the part of soak for files, backups and the database (root)
-	go test -v -count=1 -timeout=2h -run TestFaults ./test/files -runs=100
-	go test -v -count=1 -timeout=2h -run TestFaults ./test/backup -runs=104
-	go test -v -count=1 -timeout=2h -run TestFaults ./test/mariadb -runs=50
-	go test -v -count=1 -timeout=3h -run TestSoakAutoFailover ./test/mariadb -faults=200
-	scripts/debian13.sh $(gotest) $(database_packages)
-	DROVER=$(CURDIR)/bin/drover $(gotest) -tags lamp -run TestWordPress ./test/lamp -blog-server nginx
-	DROVER=$(CURDIR)/bin/drover $(gotest) -tags lamp -skip 'TestConsole|^TestSoak' ./test/lamp -swap-releases
-	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp -run TestRebootInTurn ./test/lamp -reboots=3
-
-.PHONY: test-s3
-test-s3: root setup-test ## keep backups in a real S3 gateway, which it builds first (root)
-	GOBIN=$(CURDIR)/bin/tools go install $(versitygw)
-	PATH="$(CURDIR)/bin/tools:$$PATH" $(gotest) -tags s3 -run S3 ./internal/agent/backup/store
-
-.PHONY: test-proxy
-test-proxy: root setup-demo build ## test the proxy with h2spec, gRPC's interop cases, a WebSocket library and pebble (root)
+.PHONY: tool-judges tool-oldkernel tool-versitygw
+tool-judges:
 	go -C test/proxy/judges build -o $(CURDIR)/bin/tools/judges/ tool
-	cd test/proxy/judges && DROVER=$(CURDIR)/bin/drover JUDGES=$(CURDIR)/bin/tools/judges $(gotest) -parallel 3 .
 
-.PHONY: test-fleet soak-fleet
-test-fleet: root setup-test-fleet build ## test with real routers, registries, resolvers, directories and runc (root)
-	DROVER=$(CURDIR)/bin/drover $(gotest) -p 1 -tags fleet ./test/fleet/...
+tool-oldkernel:
+	go build -o bin/tools/oldkernel ./test/oldkernel/run
 
-soak-fleet: root setup-test-fleet build ## the part of soak with those peers: all combinations, and long waits (root)
-	DROVER=$(CURDIR)/bin/drover go test -v -vet=off -count=1 -timeout=2h -p 1 -tags fleet ./test/fleet/... -soak
-
-.PHONY: test-client
-test-client: root setup-test ## generate a client from openapi.json, and drain a server with it (root)
-	$(gotest) -tags client -run TestGeneratedClient ./test/api
-
-.PHONY: test-lamp
-test-lamp: root setup-demo-lamp setup-browser web-tools build ## follow the LAMP guide on Debian machines, and deploy a site (root)
-	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp -skip '^TestSoak' ./test/lamp
-
-.PHONY: soak-deploy
-soak-deploy: root setup-demo-lamp build ## the part of soak for drover deploy: other apps, sizes and releases, HTTPS, MySQL (root)
-	DROVER=$(CURDIR)/bin/drover scripts/mysql.sh 8.4 go test -v -count=1 -timeout=2h -tags lamp -run '^TestSoakDeploy' ./test/lamp
-
-.PHONY: test-kernel soak-kernel
-test-kernel: setup-kernel ## hold the data path against ip_vs on Linux 6.1, in a virtual machine
-	test/kernel/run.sh
-	test/ipvs/run.sh 5.10
-
-soak-kernel: root setup-kernel setup-test ## the part of soak on Linux 6.1: all combinations, and fresh seeds
-	DROVER_KERNEL_TIMEOUT=14400 test/kernel/run.sh -soak
-	test/doctor/run.sh 5.10
-	test/doctor/run.sh 6.1
-	test/ipvs/run.sh 5.10 -soak
-	test/ipvs/run.sh 6.1 -soak
-	test/oldkernel/soak.sh
+tool-versitygw:
+	GOBIN=$(CURDIR)/bin/tools go install $(versitygw)
 
 .PHONY: bench
 bench: root setup-bench ## measure the data path, as ratios in one run (root)
@@ -289,7 +164,7 @@ bench-dns: root setup-bench-dns build ## measure the name server's answers per C
 
 .PHONY: bench-registries
 bench-registries: root setup-test-fleet build ## measure how soon a registry's change is in force among 5,000 servers (root)
-	DROVER=$(CURDIR)/bin/drover go test -v -vet=off -count=1 -tags fleet ./test/fleet/registries -run TestMany -soak
+	DROVER=$(CURDIR)/bin/drover go test -v -vet=off -count=1 -tags fleet,bench ./test/fleet/registries -run TestMany
 
 .PHONY: bench-sync
 bench-sync: root setup-test build ## measure connection sync with 2 to 8 active directors (root)
@@ -343,9 +218,12 @@ web-check: web ## lint the page, and fail if its committed build differs
 web-tools: setup-web
 	@scripts/web-setup.sh
 
-.PHONY: lint
-lint: setup-lint ## check style, layers and common mistakes
+.PHONY: lint vulnerabilities
+lint: setup-lint vulnerabilities ## check style, layers, common mistakes and vulnerabilities
 	$(golangci_lint) run
+
+vulnerabilities: setup-lint build
+	scripts/vulnerabilities.sh bin/drover $(VULNDB)
 
 .PHONY: packages
 packages: ## write .deb and .rpm for amd64 and arm64 into bin/packages
@@ -354,10 +232,6 @@ packages: ## write .deb and .rpm for amd64 and arm64 into bin/packages
 .PHONY: image
 image: ## write an OCI image to bin/drover-image.tar; ARCH=arm64 for that CPU
 	deploy/image.sh $(VERSION) $(or $(ARCH),$(shell go env GOARCH)) bin/drover-image.tar
-
-.PHONY: test-packages
-test-packages: root setup-test-packages packages ## install, reboot, upgrade and remove them on Debian 12 and 13 (root)
-	go test -tags packages -v -count=1 -parallel 4 -timeout 20m ./test/packages
 
 .PHONY: install
 install: build ## install what the packages have, below DESTDIR and PREFIX (/usr); ipvsadm too with IPVSADM=yes

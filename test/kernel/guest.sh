@@ -17,5 +17,3 @@ export DROVER=/opt/drover/drover DROVER_KERNEL_SEED="$seed"
 # The tests of the test's own parts say nothing about this kernel: they run on the host, in make test.
 ./kernel.test -test.v -test.count=1 -test.timeout="$((timeout - 30))s" \
 	-test.skip='^Test(Generators|LeftOut|Shrink|Steps|Runs|Differences|Scenario.*)$' "$@"
-# The move between ip_vs and BPF shares this boot.
-[ "$#" != 0 ] || PATH="/opt/drover:$PATH" ./ipvs.test -test.v -test.timeout=600s -test.run='^TestMigrate$'

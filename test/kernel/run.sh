@@ -20,7 +20,6 @@ share=$(mktemp -d)
 trap 'rm -rf "$share"' EXIT
 CGO_ENABLED=0 go build -trimpath -ldflags=-w -o "$share/drover" ./cmd/drover
 CGO_ENABLED=0 go test -c -trimpath -vet=off -tags kernel61 -o "$share/kernel.test" ./test/kernel
-CGO_ENABLED=0 go test -c -trimpath -vet=off -tags kernel61 -o "$share/ipvs.test" ./test/ipvs
 cp -r test/kernel/testdata "$share/testdata"
 cp -r internal/lvs/ipvsadm/testdata/{40-golden.txt,50-errors.txt,state} internal/lvs/schedule/testdata/fwmark.txt \
   internal/net/connsync/testdata/*.hex "$share/testdata/recordings/"

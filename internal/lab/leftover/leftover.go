@@ -30,8 +30,8 @@ type Run struct {
 
 // Begin removes what killed runs have left, and gives this process a folder of its own for temporary files.
 func Begin() (Run, error) {
-	if err := sweep(os.TempDir()); err != nil {
-		return Run{}, fmt.Errorf("remove what a killed run has left: %w", err)
+	if err := Sweep(); err != nil {
+		return Run{}, err
 	}
 	r := Run{pid: os.Getpid()}
 	var err error
@@ -87,6 +87,14 @@ func (r Run) End() error {
 		left = append(left, fmt.Errorf("left behind: mounts %q", found), err)
 	}
 	return errors.Join(errors.Join(left...), r.clear())
+}
+
+// Sweep removes what killed runs have left.
+func Sweep() error {
+	if err := sweep(os.TempDir()); err != nil {
+		return fmt.Errorf("remove what a killed run has left: %w", err)
+	}
+	return nil
 }
 
 var folderName = lazy.Compile(`^drover-(\d+)-(\d+)$`)

@@ -1,0 +1,297 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// plan lists everything that runs. TestEveryTestRuns fails if a test of the tree is not in it.
+var plan = slices.Concat(always, directorSlices, peerSlices, dataSlices, siteSlices, otherSlices, fuzzSlices)
+
+// releasedTests take over what an older version has stored or loaded.
+const releasedTests = "^TestSlow(Released|Older|RollingUpgrade)"
+
+// The beginnings of commands.
+const (
+	quickOnly = "-short -skip=^Test(Slow|Soak) "
+	quick     = "go test " + quickOnly
+	slow      = "go test -run=^TestSlow -skip=" + releasedTests + " "
+	race      = "env CGO_ENABLED=1 go test -race " + quickOnly
+	lamp      = "go test -tags=lamp ./test/lamp "
+	fleet     = "go test -p=1 -tags=fleet "
+	twin      = "go test -tags=twin ./test/twin "
+	kernel    = "env DROVER_KERNEL_SEED=$SEED test/kernel/run.sh "
+	mysql80   = "scripts/mysql.sh 8.0 "
+	mysql84   = "scripts/mysql.sh 8.4 "
+	debian13  = "scripts/debian13.sh "
+)
+
+// The areas of the code, for the paths of slices.
+const (
+	packets  = "internal/datapath/ internal/lvs/ internal/ipvs/ internal/agent/realserver/ "
+	director = "internal/config/ internal/net/ internal/director/ internal/daemon/ internal/sys/ "
+	database = "internal/agent/mariadb/ internal/lab/database/ "
+	backups  = "internal/agent/backup/ "
+	deploy   = "internal/deploy/ deploy/ internal/lab/debian/ docs/guide/deploy.md "
+	site     = "internal/agent/ internal/cluster/ internal/lab/lamp/ "
+)
+
+// What most slices need.
+const (
+	labs     = "setup-test build"
+	slowLabs = "setup-test-slow build"
+	machines = "setup-demo-lamp build"
+)
+
+func run(commands ...command) []command { return commands }
+
+var always = []slice{
+	{name: "build", tier: check, seconds: 10, commands: run("make -s -j2 setup-ci build")},
+	{name: "demo", tier: check, seconds: 15, commands: run("make -s demo")},
+	{name: "test", tier: check, seconds: 340, commands: run("make -s test")},
+	{name: "generate", tier: check, seconds: 60, commands: run("make -s -j2 -O generate-check web-check")},
+	{name: "lint", tier: check, seconds: 60, commands: run("make -s lint")},
+
+	{name: "everyday", tier: everyday, seconds: 300, atOnce: 3, commands: run(
+		quick+"./test/system",
+		"go test -short -skip=^Test(Slow|Soak|MySQL) -p=1 ./test/mariadb ./test/backup ./test/files",
+		quick+"./cmd/... ./internal/... ./test/api/... ./test/bench/... ./test/cluster ./test/convert ./test/kernel "+
+			"./test/oldkernel ./test/suite ./test/twin",
+	)},
+	// Milliseconds decide these, so nothing runs beside them.
+	{name: "takeovers", tier: everyday, seconds: 40, commands: run(quick + "./test/system/failover")},
+
+	{name: "released", tier: required, seconds: 90, needs: labs, commands: run(
+		"go test -run=" + releasedTests + " ./test/system ./test/api ./test/files ./test/mariadb ./test/backup",
+	)},
+	{name: "deploy-readme", tier: required, seconds: 180, needs: machines, commands: run(lamp + "-run=^TestDeploy$")},
+}
+
+var directorSlices = []slice{
+	{name: "datapath-slow", tier: rotating, seconds: 300, needs: slowLabs, paths: packets, commands: run(
+		slow + "./internal/datapath/... ./internal/lvs/...",
+	)},
+	{name: "datapath-search", tier: soakOnly, seconds: 300, needs: slowLabs, atOnce: 2, commands: run(
+		"go test -run=^TestSoak ./internal/datapath -cookie-age",
+		"go test -run=UnderChurn|Modelled|States|Mutated ./internal/datapath -seed=$SEED -churn=1m -rapid.checks=500",
+		"go test -run=^TestSlowRandomRulesets$ ./internal/lvs/firewall -first-seed=$SEED -seeds=300",
+		"go test -run=^TestSimulation ./internal/director/weights -seeds=30",
+	)},
+	{name: "system-guide", tier: rotating, seconds: 180, needs: slowLabs, paths: "docs/guide/ cmd/", commands: run(
+		"go test -run=^TestSlowGuide$ ./test/system",
+	)},
+	{name: "system-a-l", tier: rotating, seconds: 400, needs: slowLabs, paths: packets + director + "internal/lab/", commands: run(
+		"go test -run=^TestSlow[A-L] -skip=^TestSlow(Guide|GoInstall)$ ./test/system",
+	)},
+	{name: "system-m-z", tier: rotating, seconds: 400, needs: slowLabs, paths: packets + director + "internal/doctor/", commands: run(
+		"go test -run=^TestSlow[^A-L] -skip=" + releasedTests + " ./test/system",
+	)},
+	{name: "system-failover", tier: rotating, seconds: 200, needs: labs, paths: director, commands: run(slow + "./test/system/failover")},
+	{name: "system-storms", tier: soakOnly, seconds: 300, needs: labs, commands: run(
+		"go test -run=^TestSlow(Kill|Upgrade|Flood|Rush|KillRestore)$ ./test/system -soak=3",
+	)},
+	{name: "system-host", tier: soakOnly, seconds: 300, needs: labs, commands: run(
+		"go test -run=^TestSlowHostChanges$ ./test/system -host-seed=$SEED -host-steps=150",
+	)},
+}
+
+// peerSlices compare Drover with keepalived and ip_vs, and run it with routers, registries and directories.
+var peerSlices = []slice{
+	{name: "twin-fixed", tier: rotating, seconds: 60, needs: labs + " setup-debian13", paths: director, commands: run(
+		twin+"-run=^TestFixed$",
+		debian13+twin+"-run=^TestFixed$",
+	)},
+	{name: "twin-search", tier: soakOnly, seconds: 600, needs: labs + " setup-debian13", commands: run(
+		twin+"-run=^Test(Kept|Fresh)$ -steps=1500 -seed=$SEED",
+		debian13+twin+"-run=^Test(Kept|Fresh)$ -steps=1500 -seed=$SEED+1000",
+	)},
+
+	{name: "kernel-fixed", tier: rotating, seconds: 400, needs: "setup-kernel", paths: packets + director + "test/machine/", commands: run(kernel)},
+	{name: "kernel-5.10", tier: rotating, seconds: 200, needs: "setup-kernel", paths: "internal/ipvs/ internal/doctor/ internal/sys/", commands: run(
+		"test/ipvs/run.sh 5.10 -seed=$SEED -test.skip=^TestMigrateByHand$",
+		"test/doctor/run.sh 5.10",
+		"test/oldkernel/machine.sh",
+	)},
+	{name: "kernel-6.1", tier: rotating, seconds: 300, needs: "setup-kernel", paths: "internal/ipvs/ internal/datapath/migrate/", commands: run(
+		"test/ipvs/run.sh 6.1 -seed=$SEED",
+		"test/doctor/run.sh 6.1",
+	)},
+	{name: "kernel-rows", tier: soakOnly, seconds: 600, needs: "setup-kernel", commands: run(
+		kernel + "-soak -test.run=^Test(BondFailover|Connections|Devices|SyncPair)$",
+	)},
+	{name: "kernel-search", tier: soakOnly, seconds: 600, needs: "setup-kernel", commands: run(
+		kernel + "-soak -test.run=^Test(Commands|Director|Models)$ -scenario-steps=400",
+	)},
+	{name: "kernel-traffic", tier: soakOnly, seconds: 800, needs: "setup-kernel", commands: run(
+		kernel + "-soak -test.run=^TestTraffic$ -traffic-steps=10000",
+	)},
+	{name: "kernel-4.18", tier: soakOnly, seconds: 200, needs: labs + " tool-oldkernel", commands: run(
+		"go test -short -skip=^Test(Slow|Soak|MySQL) -exec=oldkernel ./internal/sys/... ./internal/net/announce ./internal/net/checker " +
+			"./internal/net/control ./internal/net/vrrp ./internal/agent/filesync/... ./internal/agent/backup/... " +
+			"./internal/cluster/... ./internal/proxy ./internal/console ./test/files ./test/backup ./test/mariadb",
+	)},
+
+	{name: "fleet-bgp", tier: rotating, seconds: 200, needs: "setup-test-fleet build", paths: packets + director, commands: run(
+		fleet + "-skip=^TestSoak ./test/fleet/bgp ./test/fleet/ecmp",
+	)},
+	{name: "fleet-large", tier: soakOnly, seconds: 400, needs: "setup-test-fleet build", commands: run(
+		fleet+"-run=^TestSoak ./test/fleet/ecmp",
+		fleet+"-run=^TestNoConnectionBreaks$ ./test/fleet/bgp -full-load",
+	)},
+	{name: "fleet-registries", tier: rotating, seconds: 200, needs: "setup-test-fleet build", paths: "internal/discovery/", commands: run(
+		fleet + "./test/fleet/registries ./test/fleet/sources",
+	)},
+	{name: "fleet-dns", tier: rotating, seconds: 90, needs: "setup-test-fleet build", paths: "internal/director/nameserver/", commands: run(
+		fleet + "./test/fleet/dns",
+	)},
+	{name: "fleet-logins", tier: rotating, seconds: 90, needs: "setup-test-fleet build", paths: "internal/console/", commands: run(
+		fleet + "./test/fleet/logins",
+	)},
+	{name: "fleet-image", tier: rotating, seconds: 60, needs: "setup-test-fleet build", paths: "deploy/", commands: run(
+		fleet + "./test/fleet/image",
+	)},
+}
+
+// These leave out the long runs, and the tests for the other kind of server.
+const (
+	onMariaDB = "go test -p=1 -skip=^TestSoak|MySQL|NewerReplica|Released "
+	onMySQL   = "go test -p=1 -skip=^TestSoak|^TestSlowDamagedTables|NewerReplica|Released "
+)
+
+var dataSlices = []slice{
+	{name: "files-slow", tier: rotating, seconds: 120, needs: labs, commands: run(
+		slow+"./test/files ./internal/agent/filesync/...",
+		"go test -run=^TestFaults$ ./test/files -seed=2 -runs=4",
+	)},
+	{name: "files-faults", tier: soakOnly, seconds: 200, needs: labs, commands: run("go test -run=^TestFaults$ ./test/files -seed=$SEED -runs=50")},
+
+	{name: "backup-slow", tier: rotating, seconds: 200, needs: labs, commands: run(
+		"go test -run=^TestSlow -skip=MySQL|Released ./test/backup ./internal/agent/backup/...",
+		"go test -run=^TestFaults$ ./test/backup -seed=1 -runs=4",
+	)},
+	{name: "backup-s3", tier: rotating, seconds: 15, needs: "setup-test tool-versitygw", commands: run(
+		"go test -tags=s3 -run=^TestS3$ ./internal/agent/backup/store",
+	)},
+	{name: "backup-faults", tier: soakOnly, seconds: 300, needs: labs, commands: run("go test -run=^TestFaults$ ./test/backup -seed=$SEED -runs=39")},
+
+	{name: "mariadb-slow", tier: rotating, seconds: 300, needs: labs + " setup-debian13", paths: database + "internal/cluster/", commands: run(
+		slow+"./test/mariadb",
+		"go test -run=^TestFaults$ ./test/mariadb -seed=2 -runs=4",
+	)},
+	{name: "mariadb-faults", tier: soakOnly, seconds: 600, needs: labs, atOnce: 2, commands: run(
+		"go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=20",
+		"go test -run=^TestSoak ./test/mariadb -fault-seed=$SEED -faults=40",
+	)},
+	{name: "debian13-main", tier: rotating, seconds: 90, needs: "setup-debian13 build", paths: database + backups, commands: run(
+		debian13 + onMariaDB + "-run=^Test(Slow)?(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$ " +
+			"./test/mariadb ./test/backup ./internal/agent/backup/shell",
+	)},
+	{name: "debian13-all", tier: soakOnly, seconds: 600, needs: "setup-debian13 build", commands: run(
+		debian13 + onMariaDB + "./test/mariadb ./test/backup ./internal/agent/backup/...",
+	)},
+	{name: "mysql-main", tier: rotating, seconds: 200, needs: labs, paths: database + backups, commands: run(
+		mysql84 + onMySQL + "-run=MySQL|^Test(Slow)?(TakeOver|PointInTime|RestoreThroughSQL|RestoreByRefill)$ ./test/mariadb ./test/backup",
+	)},
+	{name: "mysql-cluster", tier: soakOnly, seconds: 600, needs: labs, commands: run(mysql84 + onMySQL + "./test/mariadb")},
+	{name: "mysql-backup", tier: soakOnly, seconds: 600, needs: labs, commands: run(mysql84 + onMySQL + "./test/backup ./internal/agent/backup/shell")},
+	{name: "mysql-faults", tier: soakOnly, seconds: 400, needs: labs, commands: run(
+		mysql84 + "go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=50",
+	)},
+	{name: "mysql-8.0", tier: soakOnly, seconds: 300, needs: labs, commands: run(
+		mysql80 + onMySQL + "-run=MySQL|^Test(Slow)?(TakeOver|Faults|PointInTime|RestoreThroughSQL|RestoreByRefill)$ ./test/mariadb ./test/backup",
+	)},
+
+	{name: "cluster-slow", tier: rotating, seconds: 200, needs: slowLabs, paths: "internal/agent/member/ internal/director/sharedconfig/", commands: run(
+		slow + "./test/cluster ./internal/cluster/...",
+	)},
+	{name: "cluster-locks", tier: soakOnly, seconds: 700, needs: labs, atOnce: 4, commands: run(
+		"go test -run=^TestSoak ./test/cluster -faults=50 -fault-seed=$SEED",
+		"go test -run=^TestSoak ./test/cluster -faults=50 -fault-seed=$SEED+50",
+		"go test -run=^TestSoak ./test/cluster -faults=50 -fault-seed=$SEED+100",
+		"go test -run=^TestSoak ./test/cluster -faults=50 -fault-seed=$SEED+150",
+	)},
+}
+
+// siteSlices boot Debian machines.
+var siteSlices = []slice{
+	{name: "lamp-wordpress", tier: rotating, seconds: 300, needs: machines, paths: site + "docs/guide/wordpress.md docs/guide/recovery.md", commands: run(
+		lamp + "-run=^TestWordPress$",
+	)},
+	{name: "lamp-guide", tier: rotating, seconds: 300, needs: machines, paths: site + "docs/guide/lamp.md", commands: run(
+		lamp + "-run=^Test(Demo|InterruptedDemo|TwoMachines)$",
+	)},
+	{name: "lamp-console", tier: rotating, seconds: 150, needs: machines + " setup-browser web-tools", paths: "web/ internal/agent/order/", commands: run(
+		lamp + "-run=^TestConsole$",
+	)},
+	{name: "lamp-nginx", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestWordPress$ -blog-server=nginx")},
+	{name: "lamp-reboots", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestRebootInTurn$ -reboots=1 -swap-releases")},
+
+	{name: "deploy-existing", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(
+		mysql84 + lamp + "-run=^Test(DeployExisting|SoakDeployMySQL)$",
+	)},
+	{name: "deploy-apps", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy(Shop|Folder|None)$")},
+	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
+	{name: "deploy-changes", tier: soakOnly, seconds: 600, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Changes|Pair|Replace)$")},
+
+	{name: "packages", tier: rotating, seconds: 400, needs: "setup-test-packages packages", paths: "deploy/ README.md docs/guide/installing.md", commands: run(
+		"go test -tags=packages -parallel=4 ./test/packages",
+	)},
+	{name: "install", tier: soakOnly, seconds: 200, needs: labs, commands: run("go test -run=^TestSlowGoInstall$ ./test/system")},
+}
+
+var otherSlices = []slice{
+	{name: "commands", tier: rotating, seconds: 90, needs: slowLabs, paths: "internal/lab/demo/", commands: run(
+		slow + "./cmd/drover ./internal/config ./internal/console ./internal/deploy/... ./internal/director/sharedconfig",
+	)},
+	{name: "console", tier: rotating, seconds: 200, needs: "setup-browser web-tools build", paths: "web/ internal/console/ internal/director/api/", commands: run(
+		"go test ./test/console",
+	)},
+	{name: "client", tier: rotating, seconds: 30, needs: labs, paths: "internal/director/api/", commands: run(
+		"go test -tags=client -run=^Test(GeneratedClient|Slow) -skip=" + releasedTests + " ./test/api",
+	)},
+	{name: "proxy-suites", tier: rotating, seconds: 150, needs: slowLabs + " tool-judges", commands: run(
+		slow+"./internal/proxy/... ./test/proxy/... ./test/convert",
+		"go test -C=test/proxy/judges -parallel=3 ./...",
+	)},
+	{name: "proxy-imports", tier: soakOnly, seconds: 300, needs: "setup-test", commands: run(
+		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=500",
+	)},
+
+	{name: "race-director", tier: rotating, seconds: 200, needs: "setup-test-race", commands: run(
+		race + "./internal/datapath/... ./internal/config/configfile ./internal/net/... ./internal/director/... ./internal/daemon/... " +
+			"./internal/discovery/... ./internal/doctor/... ./internal/sys/...",
+	)},
+	{name: "race-others", tier: rotating, seconds: 200, needs: "setup-test-race", commands: run(
+		race + "./internal/agent/... ./internal/cluster/... ./internal/proxy/... ./internal/console/... ./internal/load/... ./internal/deploy/...",
+	)},
+	{name: "race-program", tier: soakOnly, seconds: 400, needs: "setup-test-race", commands: run(
+		quick+"-p=1 ./test/api ./test/system ./test/system/failover -race-program",
+		race+"./cmd/drover",
+	)},
+	{name: "vulnerabilities", tier: soakOnly, seconds: 20, commands: run("make -s vulnerabilities VULNDB=latest")},
+}
+
+// A fuzzer whose input comes from the network gets ten minutes, and one that reads files or arguments half a minute.
+var fuzzSlices = []slice{
+	fuzz("fuzz-directors", 600, "net/vrrp:Parse doctor/examine:ParseAdvert net/connsync:Parse net/connsync:Bodies director/bfd:Parse"),
+	fuzz("fuzz-http", 600, "proxy/http1:Response proxy/cache:Directives proxy/route:Readings proxy/route:Lookup proxy/traffic:Lines"),
+	fuzz("fuzz-services", 600, "director/nameserver/answer:Respond console/directory:Token discovery/prometheus:Parse "+
+		"discovery/zookeeper:Record proxy/route:Patterns"),
+	fuzz("fuzz-files", 30, "config:Format config:Load config/configfile:Mask datapath/rules:ReadSaved datapath/rules:ReadAccess "+
+		"lvs/firewall:Import lvs/ipvsadm:Parse lvs/ipvsadm:Restore proxy/convert:Import proxy/convert:Globs proxy/proxyconf:Load "+
+		"text/charset:Readable text/glob:Parse text/input:Text text/units:Duration text/units:Size text/walltime:Format"),
+}
+
+// fuzz returns a slice that runs each target for some seconds, five at a time. A target is a folder of internal and the name
+// after "Fuzz".
+func fuzz(name string, seconds int, targets string) slice {
+	s := slice{name: name, tier: soakOnly, atOnce: 5}
+	for i, target := range strings.Fields(targets) {
+		folder, function, _ := strings.Cut(target, ":")
+		text := fmt.Sprintf("go test -run=^$ -fuzz=^Fuzz%s$ -fuzztime=%ds -parallel=1 ./internal/%s", function, seconds, folder)
+		s.commands = append(s.commands, command(text))
+		s.seconds = (1 + i/s.atOnce) * (seconds + 15)
+	}
+	return s
+}

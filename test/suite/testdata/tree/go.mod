@@ -1,0 +1,3 @@
+module github.com/drover-lvs/drover
+
+go 1.26.0
