@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"io"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -114,6 +116,23 @@ func TestFind(t *testing.T) {
 func TestPositionsSkipBackupsOfFiles(t *testing.T) {
 	at := binlog.Position{Log: "a"}
 	if diff := cmp.Diff([]binlog.Position{at}, Positions([]*Backup{{}, {Entry: Entry{Database: &Database{Position: at}}}})); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+// An early store lists the files as they were before the backup had its notes and its entry.
+type early struct{ store.Store }
+
+func (e early) List(ctx context.Context, folder string) ([]store.File, error) {
+	files, err := e.Store.List(ctx, folder)
+	return slices.DeleteFunc(files, func(f store.File) bool { return path.Base(f.Name) != "data" }), err
+}
+
+func TestBackupThatEndsDuringLoadIsNotBroken(t *testing.T) {
+	h := history("F0")
+	c, err := Load(t.Context(), &archive.Repository{Store: early{stored(t, h).Store}})
+	must(t, err)
+	if diff := cmp.Diff(&Catalog{Backups: []*Backup{}, Unfinished: []string{h.Backups[0].ID}}, c); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
