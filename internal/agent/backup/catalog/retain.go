@@ -52,7 +52,7 @@ func (c *Catalog) Keep(r Retention) map[*Backup]string {
 // the reason to keep each, or "" if it expires.
 func (c *Catalog) keepPeers(r Retention, one *Backup) map[*Backup]string {
 	reasons := map[*Backup]string{}
-	fulls, covered := 0, r.For == 0
+	fulls, covered := 0, false
 	var age span
 	for _, b := range slices.Backward(c.Backups) {
 		if !b.Covers(one.Missing()) {
