@@ -43,7 +43,7 @@ var allowances = []allowance{
 		return m.reloadedWithoutWeight()
 	}},
 	{entry: "A hysteresis that is too large counts as 0.", lasts: true, covers: func(m *moment, _ string) bool {
-		quorum, total := max(m.file.sum("quorum"), 1), m.file.sum("weight")
+		quorum, total := max(m.file.sum("quorum"), 1), m.file.totalWeight()
 		return m.file.has("real_server") && m.file.sum("hysteresis") >= min(quorum, total)
 	}},
 }
@@ -108,6 +108,17 @@ func (m *moment) reloadedWithoutWeight() bool {
 		}
 	}
 	return false
+}
+
+// totalWeight adds up the weights of the real servers. One that names none has 1.
+func (d draft) totalWeight() int {
+	total := d.sum("weight")
+	for _, server := range poolServers {
+		if block := "real_server " + server + " ${ID}"; d.has(block) && !d.has(block+within+"weight ") {
+			total++
+		}
+	}
+	return total
 }
 
 // sum adds up the values of a keyword in the blocks of a virtual server and its real servers.

@@ -77,3 +77,23 @@ func TestScenarioAllowances(t *testing.T) {
 		}
 	}
 }
+
+// TestScenarioNothingHidden: no allowance covers a missing call in a kept scenario.
+func TestScenarioNothingHidden(t *testing.T) {
+	kept, err := readCases("testdata/scenarios")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range kept {
+		start := slices.Index(s.lines, "start")
+		m := moment{history: s.lines[:start+1], keepalived: observation{"calls VS": "quorum_down"}}
+		for _, line := range m.history {
+			if isEdit(line) {
+				m.file = m.file.edited(line)
+			}
+		}
+		if r := m.rule(); len(r.unlisted) == 0 {
+			t.Errorf("%s: %q covers it", s.name, r.entries)
+		}
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 var (
 	freshSteps = flag.Int("scenario-steps", 0, "compare this many steps of fresh scenarios with keepalived (with -soak: 5000)")
+	replay     = flag.String("scenario", "", "play only the fixed and kept scenarios whose names begin with this")
 	recheck    = flag.Int("recheck", 3, "how many scenarios that differ from keepalived are played again and shrunk; the others are printed whole")
 )
 
@@ -56,7 +57,11 @@ func compareScenarios(t *testing.T, kernel, drover *director) {
 	if *freshSteps == 0 {
 		kept, err := readCases("testdata/scenarios")
 		must(t, err)
-		r.judge(t, append(generateScenarios(fixedSeed, fixedScenarios, scenarioSteps), kept...))
+		all := append(generateScenarios(fixedSeed, fixedScenarios, scenarioSteps), kept...)
+		if all = slices.DeleteFunc(all, func(s scenario) bool { return !strings.HasPrefix(s.name, *replay) }); len(all) == 0 {
+			t.Fatalf("no scenario's name begins with %q", *replay)
+		}
+		r.judge(t, all)
 	}
 	for seed := seedOf(t); r.steps < *freshSteps; seed++ {
 		r.judge(t, generateScenarios(seed, scenariosAtOnce, scenarioSteps))
