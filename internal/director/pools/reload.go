@@ -92,7 +92,7 @@ func (d *Director) useConfig(c *config.Config) {
 
 // inherit copies the state that the same virtual server had before a reload.
 func (p *poolState) inherit(old *poolState) {
-	p.state.Quorum, p.state.Sorry = old.state.Quorum, old.state.Sorry && p.vs.Sorry != nil
+	p.state.Quorum, p.state.Sorry = old.state.Quorum, old.state.Sorry && sameSorryServer(old.vs, p.vs)
 	p.desired, p.applied, p.refused, p.suspended = old.desired, old.applied, old.refused, old.suspended && p.vs.HASuspend
 	p.removals, p.returns = old.removals, old.returns
 	if p.vs.WeightByLoad {

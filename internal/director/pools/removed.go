@@ -12,14 +12,13 @@ const removedReason = "removed from the configuration"
 
 // removalEvents returns a DOWN event for each live server that a new configuration no longer has, and for each such virtual
 // server that had its quorum. As in keepalived, they run the old notify_down and quorum_down scripts, with or without omega,
-// so that these can undo what the up scripts did. A serving sorry server gets an event too, if its pool has none left.
+// so that these can undo what the up scripts did. A serving sorry server gets an event too, if it is removed or replaced.
 func removalEvents(pools []*poolState, c *config.Config) []status.Event {
-	kept := map[status.ServerID]bool{} // without a real server: the virtual server itself
-	hasSorry := map[string]bool{}
+	kept := map[status.ServerID]bool{}
+	virtuals := map[string]*config.VirtualServer{}
 	for i := range c.VirtualServers {
 		vs := &c.VirtualServers[i]
-		kept[status.ServerID{VirtualServer: vs.Name}] = true
-		hasSorry[vs.Name] = vs.Sorry != nil
+		virtuals[vs.Name] = vs
 		for j := range vs.RealServers {
 			kept[status.ServerID{VirtualServer: vs.Name, RealServer: vs.RealServers[j].Name}] = true
 		}
@@ -35,16 +34,22 @@ func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 				events = append(events, e)
 			}
 		}
-		if p.state.Sorry && !hasSorry[p.vs.Name] {
+		next := virtuals[p.vs.Name]
+		if p.state.Sorry && (next == nil || !sameSorryServer(p.vs, next)) {
 			e := down
 			e.Kind, e.RealServer = status.KindSorry, p.vs.Sorry.Name
 			e.Message = fmt.Sprintf("Removing sorry server %s from VS %s", e.RealServer, p.vs.Name)
 			events = append(events, e)
 		}
-		if p.state.Quorum && !kept[status.ServerID{VirtualServer: p.vs.Name}] {
+		if p.state.Quorum && next == nil {
 			down.Kind, down.Message = status.KindVirtual, "Removing Virtual Server "+p.vs.Name
 			events = append(events, down)
 		}
 	}
 	return events
+}
+
+// sameSorryServer reports whether both virtual servers have a sorry server, with the same address and port.
+func sameSorryServer(a, b *config.VirtualServer) bool {
+	return a.Sorry != nil && b.Sorry != nil && a.Sorry.Destination.Addr == b.Sorry.Destination.Addr
 }
