@@ -84,6 +84,7 @@ var allowances = []allowance{
 
 	{entry: "An instance is in FAULT while its interface is missing", covers: missingLink},
 	{entry: "An IPv6 instance is in FAULT while its interface is set down", covers: noLinkLocal},
+	{entry: "An IPv6 instance with a VMAC recovers when its interface comes up", covers: lateLinkLocal},
 	{entry: "An instance recovers when its interface is created again", covers: stuckAfterPlug},
 	{entry: "An instance recovers when its interface is created again", covers: deafAfterPlug},
 	{entry: "An instance recovers when its interface is created again", covers: repeatedAtPlug},

@@ -54,6 +54,28 @@ func noLinkLocal(m *moment, d difference) bool {
 	})
 }
 
+// lateLinkLocal covers an IPv6 instance with a VMAC, whose interface had no link-local address when keepalived read its file.
+// keepalived counts that as a fault, and does not take it back when the address arrives. 2.3.3 does, unless vmac_xmit_base is set.
+func lateLinkLocal(m *moment, d difference) bool {
+	return m.about(d, func(name string) bool {
+		in := m.file.instance(name)
+		keepalived, drover := m.states(name)
+		return in.has("use_vmac") && in.block("virtual_ipaddress").has(":") && (in.has("vmac_xmit_base") || m.version == "v2.2.7") &&
+			keepalived == "FAULT" && drover != keepalived && m.loadedWithoutLinkLocal(in.value("interface"))
+	})
+}
+
+// loadedWithoutLinkLocal reports whether a link lacked its link-local address at the last start or reload. Linux removes that
+// address when the link is set down, and adds it with the next carrier.
+func (m *moment) loadedWithoutLinkLocal(link string) bool {
+	for i := m.history.last("start", "reload"); i > 0; i-- {
+		if state := m.past[i]["link "+link]; state != "no carrier" {
+			return state != "up"
+		}
+	}
+	return false
+}
+
 // stuckAfterPlug covers an instance that stays in BACKUP or FAULT after its interface was created again. keepalived 2.2.7
 // opens no new socket for an instance that has any of its flags set, and both versions lose count of a VMAC's faults.
 func stuckAfterPlug(m *moment, d difference) bool {
@@ -148,6 +170,15 @@ func lostOwnAddress(m *moment, d difference) bool {
 		}
 		return own.explains(d) || d.key == defaultRoute && d.keepalived == "" ||
 			slices.ContainsFunc(m.file.resources(), func(r resource) bool { return r.device == link && r.explains(d) }) ||
-			m.about(d, func(name string) bool { return m.file.instance(name).value("interface") == link })
+			m.about(d, func(name string) bool {
+				return m.file.instance(name).value("interface") == link || m.tracksBFDOver(name, link)
+			})
+	})
+}
+
+// tracksBFDOver reports whether an instance tracks a BFD session whose neighbour is on a link.
+func (m *moment) tracksBFDOver(name, link string) bool {
+	return slices.ContainsFunc(m.config.VRRP.Tracks()[name].BFD, func(t tracked) bool {
+		return m.file.block("bfd_instance " + t.Name).has("neighbor_ip " + networks4[link].prefix)
 	})
 }

@@ -10,7 +10,7 @@
 // file for testdata. One that does not repeat is timing noise, and is only printed.
 //
 // make test-twin runs a few fixed seeds against Debian 12's and Debian 13's keepalived. make soak-twin runs testdata and
-// fresh seeds. About one in 5,000 steps differs in a way that is not listed, as in seed 12112 with keepalived 2.2.7.
+// fresh seeds.
 //
 // keepalived needs ip_vs for pools and the first network namespace for tracked processes, so test/kernel
 // compares those in the virtual machine.
