@@ -50,7 +50,7 @@ virtual_server 192.0.2.100 80 {
 // haDirector is the active director, which the demo kills. haOther takes over.
 var haDirector, haOther = lab.Directors[0], lab.Directors[1]
 
-// haQuiet is how long the load runs between steps. haTimeout is the timeout for a director to log an event.
+// haQuiet is how long the load runs between steps. haTimeout is the timeout for a director to react.
 const (
 	haQuiet   = 2 * time.Second
 	haTimeout = 15 * time.Second
@@ -207,15 +207,21 @@ func (s *haStage) pass(ctx context.Context, text string, d time.Duration) error 
 
 // event waits until the director's log contains text, and returns the time at which it saw that.
 func (s *haStage) event(ctx context.Context, director, text string) (time.Time, error) {
-	s.show(Waiting{Text: "waiting for the director: " + text})
-	begin := time.Now()
-	for time.Since(begin) < haTimeout {
+	return s.await(ctx, "the director: "+text, func() (bool, error) {
 		output, err := s.run(ctx, director, "drover logs")
 		if err != nil {
-			return time.Time{}, fmt.Errorf("drover logs: %w: %s", err, strings.TrimSpace(output))
+			return false, fmt.Errorf("drover logs: %w: %s", err, strings.TrimSpace(output))
 		}
-		if strings.Contains(output, text) {
-			return time.Now(), nil
+		return strings.Contains(output, text), nil
+	})
+}
+
+// await polls until done reports true, and returns that time.
+func (s *haStage) await(ctx context.Context, what string, done func() (bool, error)) (time.Time, error) {
+	s.show(Waiting{Text: "waiting for " + what})
+	for begin := time.Now(); time.Since(begin) < haTimeout; {
+		if ok, err := done(); ok || err != nil {
+			return time.Now(), err
 		}
 		select {
 		case <-ctx.Done():
@@ -223,5 +229,5 @@ func (s *haStage) event(ctx context.Context, director, text string) (time.Time, 
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-	return time.Time{}, fmt.Errorf("the director has not said %q within %v", text, haTimeout)
+	return time.Time{}, fmt.Errorf("wait for %s: timeout after %v", what, haTimeout)
 }

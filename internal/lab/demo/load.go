@@ -21,7 +21,8 @@ const loadTimeout = 3 * time.Second
 
 // A load sends requests from the client to the VIP at a steady rate, and records their results.
 type load struct {
-	stop func()
+	stop   func() // abandons the open requests
+	finish func() // sends no more requests, and waits for the open ones, which are in no tally until they end
 
 	mu       sync.Mutex // protects requests
 	requests []request
@@ -36,14 +37,15 @@ type request struct {
 }
 
 // startLoad starts sending HTTP requests from the client to the VIP in the background, loadRate per second. They go on until
-// ctx ends or the caller calls the result's stop function.
+// ctx ends or the caller calls the result's stop or finish function.
 func startLoad(ctx context.Context, l *lab.Lab) *load {
 	ctx, cancel := context.WithCancel(ctx)
+	sending, enough := context.WithCancel(ctx)
 	var asking sync.WaitGroup
-	lo := &load{stop: func() {
-		cancel()
-		asking.Wait()
-	}}
+	lo := &load{
+		stop:   func() { cancel(); asking.Wait() },
+		finish: func() { enough(); asking.Wait() },
+	}
 	client := &http.Client{Timeout: loadTimeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, network, address string) (conn net.Conn, err error) {
@@ -61,7 +63,7 @@ func startLoad(ctx context.Context, l *lab.Lab) *load {
 		defer ticker.Stop()
 		for {
 			select {
-			case <-ctx.Done():
+			case <-sending.Done():
 				return
 			case <-ticker.C:
 				asking.Go(func() { lo.ask(ctx, client, url) })
