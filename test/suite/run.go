@@ -90,7 +90,10 @@ func (r *runner) runCommands(ctx context.Context, s slice, timeout time.Duration
 	}
 	defer log.Close()
 	if s.needs != "" {
-		if res.add(r.execute(ctx, command("make -s "+s.needs), timeout, log)); len(res.failures) > 0 {
+		s.prepare = append(run(command("make -s "+s.needs)), s.prepare...)
+	}
+	for _, c := range s.prepare {
+		if res.add(r.execute(ctx, c, timeout, log)); len(res.failures) > 0 {
 			return nil
 		}
 	}
@@ -119,23 +122,21 @@ func (r *runner) execute(ctx context.Context, c command, timeout time.Duration, 
 		defer input.Close()
 		err = runGroup(limited, c.argv(r.seed, timeout), untilDone{ctx, input})
 	}()
-	switch t := count(output, log, r.out); {
-	case ctx.Err() != nil:
-		return t
+	t := count(output, log, r.out)
+	switch {
+	case ctx.Err() != nil: // stopped, which is no failure
 	case limited.Err() != nil:
 		t.exited(c, fmt.Errorf("timed out after %s", minutes(timeout)))
-		return t
 	case err != nil:
 		t.exited(c, err)
-		return t
 	default:
 		for _, test := range r.tests {
 			if !t.ended[test.String()] && c.selects(test) {
 				t.skipped = append(t.skipped, test.String())
 			}
 		}
-		return t
 	}
+	return t
 }
 
 // runGroup runs a program in a process group of its own. When ctx ends, it interrupts the group, and later kills it.

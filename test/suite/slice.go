@@ -22,10 +22,11 @@ const (
 type slice struct {
 	name     string
 	tier     tier
-	seconds  int    // its usual time on two cores, once all is installed and compiled
-	needs    string // make targets to make first
-	paths    string // prefixes of the files that it tests, besides its own packages
-	atOnce   int    // how many commands run at a time; 0 means one
+	seconds  int       // its usual time on two cores, once all is installed and compiled
+	needs    string    // make targets to make first
+	paths    string    // prefixes of the files that it tests, besides its own packages
+	atOnce   int       // how many commands run at a time; 0 means one
+	prepare  []command // these run first, in turn; a failure ends the slice
 	commands []command
 }
 

@@ -289,8 +289,9 @@ func fuzz(name string, seconds int, targets string) slice {
 	s := slice{name: name, tier: soakOnly, atOnce: 5}
 	for i, target := range strings.Fields(targets) {
 		folder, function, _ := strings.Cut(target, ":")
-		text := fmt.Sprintf("go test -run=^$ -fuzz=^Fuzz%s$ -fuzztime=%ds -parallel=1 ./internal/%s", function, seconds, folder)
-		s.commands = append(s.commands, command(text))
+		const format = "go test -run=^$ -fuzz=^Fuzz%s$ -fuzztime=%d%s -parallel=1 ./internal/%s"
+		s.prepare = append(s.prepare, command(fmt.Sprintf(format, function, 1, "x", folder))) // or all five compile the same libraries
+		s.commands = append(s.commands, command(fmt.Sprintf(format, function, seconds, "s", folder)))
 		s.seconds = (1 + i/s.atOnce) * (seconds + 15)
 	}
 	return s
