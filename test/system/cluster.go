@@ -53,7 +53,7 @@ func newCluster(t *testing.T, cfg lab.Config) *cluster {
 	return &cluster{Lab: l, t: t}
 }
 
-// inModes runs a test in a cluster of each forwarding mode. Only one is an everyday Combination.
+// inModes runs a test in a cluster of each forwarding mode. Only one is an everyday row.
 func inModes(t *testing.T, everyday lab.Mode, test func(*cluster)) {
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN} {
 		t.Run(string(mode), func(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowGoInstall runs go install with an empty module cache, from a clone that git's url.insteadOf names, and checks
-// that the program works outside a checkout.
+// TestSlowGoInstall runs Go 1.26's go install with an empty module cache, from a clone that git's url.insteadOf names, and
+// checks that the program works outside a checkout.
 func TestSlowGoInstall(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -31,9 +31,11 @@ func TestSlowGoInstall(t *testing.T) {
 	output(".", "git", "clone", "--quiet", "--bare", output(".", "git", "rev-parse", "--git-common-dir"), clone)
 	output(clone, "git", "branch", "--force", "installed", commit)
 
-	install := exec.CommandContext(t.Context(), "go", "install", module+"/cmd/drover@"+commit)
+	oldest := output(".", "env", "-u", "GOROOT", "GOTOOLCHAIN=go1.26.8", "go", "env", "GOROOT")
+	install := exec.CommandContext(t.Context(), oldest+"/bin/go", "install", module+"/cmd/drover@"+commit)
 	install.Dir = folder
 	install.Env = append(os.Environ(), "HOME="+folder, "GOBIN="+folder, "CGO_ENABLED=0", "GOFLAGS=-trimpath", "GOPRIVATE="+module,
+		"GOROOT="+oldest, "GOTOOLCHAIN=local",
 		"GOCACHE="+output(".", "go", "env", "GOCACHE"), "GOMODCACHE="+filepath.Join(folder, "modules"),
 		"GOPROXY=file://"+output(".", "go", "env", "GOMODCACHE")+"/cache/download", "GOSUMDB=off", // what the test was built of is there
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+module)
@@ -41,7 +43,7 @@ func TestSlowGoInstall(t *testing.T) {
 		t.Fatalf("go install: %v\n%s", err, out)
 	}
 	t.Cleanup(func() { // its files can't be written to
-		clean := exec.Command("go", "clean", "-modcache")
+		clean := exec.Command(install.Path, "clean", "-modcache")
 		clean.Dir, clean.Env = folder, install.Env
 		if out, err := clean.CombinedOutput(); err != nil {
 			t.Errorf("%v\n%s", err, out)
