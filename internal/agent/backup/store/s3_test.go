@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// TestS3 needs versitygw, an S3 gateway over a folder: make test-s3 builds it.
+// TestS3 needs versitygw, an S3 gateway over a folder: make test-backup-s3 builds it.
 func TestS3(t *testing.T) {
 	const address = "192.0.2.1:7070"
 	folder := t.TempDir()
