@@ -43,11 +43,18 @@ var (
 // whatever is not from a test to progress.
 func count(output io.Reader, log, progress io.Writer) *tally {
 	t := &tally{ended: map[string]bool{}, running: map[string]*failure{}}
+	var current string // the test whose output the log got last
 	for lines := bufio.NewReader(output); ; {
 		line, err := lines.ReadString('\n')
 		var e event
 		if json.Unmarshal([]byte(line), &e) != nil || e.Action == "" {
 			e = event{Output: line}
+		}
+		if e.Output != "" && e.Test != "" {
+			if e.Test != current && !frame.MatchString(e.Output) {
+				fmt.Fprintln(log, "=== NAME ", e.Test)
+			}
+			current = e.Test
 		}
 		fmt.Fprint(log, e.Output)
 		if e.Package == "" || strings.HasPrefix(e.Output, "FAIL\t") ||

@@ -205,12 +205,17 @@ var dataSlices = []slice{
 	{name: "cluster-slow", tier: rotating, seconds: 200, needs: slowLabs, paths: "internal/agent/member/ internal/director/sharedconfig/", commands: run(
 		slow + "./test/cluster ./internal/cluster/...",
 	)},
-	{name: "cluster-locks", tier: soakOnly, seconds: 700, needs: labs, atOnce: 4, commands: run(
-		"go test -run=^TestSoak ./test/cluster -faults=50 -fault-seed=$SEED",
-		"go test -run=^TestSoak ./test/cluster -faults=50 -fault-seed=$SEED+50",
-		"go test -run=^TestSoak ./test/cluster -faults=50 -fault-seed=$SEED+100",
-		"go test -run=^TestSoak ./test/cluster -faults=50 -fault-seed=$SEED+150",
-	)},
+	lockFaults("cluster-locks-1", 0),
+	lockFaults("cluster-locks-2", 102),
+}
+
+// lockFaults injects 102 faults. Half of them outlast a lease, so three sites wait side by side.
+func lockFaults(name string, first int) slice {
+	s := slice{name: name, tier: soakOnly, seconds: 700, needs: labs, atOnce: 3}
+	for i := range s.atOnce {
+		s.commands = append(s.commands, command(fmt.Sprint("go test -run=^TestSoak ./test/cluster -faults=34 -fault-seed=$SEED+", first+34*i)))
+	}
+	return s
 }
 
 // siteSlices boot Debian machines.
