@@ -35,3 +35,12 @@ func TestEndAlone(t *testing.T) {
 		{"db1 of 2", "db1 restarts", "error: no primary", ""},
 	})
 }
+
+// Its session has ended, and with it the lock.
+func TestServerCountsAsDownAfterAFailedWrite(t *testing.T) {
+	play(t, func(ctx context.Context, s *site) (any, error) {
+		s.survey(ctx)
+		wantError(s.t, s.self.markAlone(ctx, alone), "refused")
+		return s.servers.silent(), nil
+	}, []scenario{{"db1 of 2", "db1 refuses SET alone", "db1", ""}})
+}
