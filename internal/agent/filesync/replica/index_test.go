@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
@@ -20,5 +21,14 @@ func TestContentOutlivesOneOfItsNames(t *testing.T) {
 		if x.setDisk(x.node(stays), disk.Entry{}, disk.Stamp{}); len(x.contents) != 0 {
 			t.Errorf("no file is left, but the index has %v", x.contents)
 		}
+	}
+}
+
+func TestIndexKeepsNothingOfAFileWithoutARecord(t *testing.T) {
+	x := newIndex()
+	x.setDisk(x.node("d/f"), disk.Entry{Kind: disk.File}, disk.Stamp{})
+	x.setDisk(x.node("d/f"), disk.Entry{}, disk.Stamp{})
+	if clear(x.unsaved); !reflect.DeepEqual(x, newIndex()) {
+		t.Errorf("got %+v, want an empty index", x)
 	}
 }

@@ -144,9 +144,9 @@ func runModel(t *testing.T, first, seeds uint64) {
 	}
 }
 
-func TestSharedModel(t *testing.T) { runModel(t, 0, 3) }
+func TestSharedModel(t *testing.T) { runModel(t, 0, 1) }
 
 func TestSlowSharedModel(t *testing.T) {
 	tier.Slow(t)
-	runModel(t, 3, 40)
+	runModel(t, 1, 42)
 }

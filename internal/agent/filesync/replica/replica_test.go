@@ -47,8 +47,11 @@ func run(t *testing.T, r *Replica, script string) {
 
 func shell(t *testing.T, folder, script string) {
 	t.Helper()
+	if script == "" {
+		return
+	}
 	cmd := exec.Command("bash", "-ec", script)
-	cmd.Dir = folder
+	cmd.Dir, cmd.Env = folder, append(os.Environ(), "LC_ALL=C")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", script, err, out)
 	}
@@ -66,10 +69,19 @@ func fetch(t *testing.T, from, to *Replica) *Delivery {
 	return d
 }
 
+// dropStamps makes the next scan read all files. A test may write to a file in the clock tick in which it arrived, and
+// only inotify would report that.
+func dropStamps(r *Replica) {
+	for _, n := range r.all {
+		n.stamp.Ctime = 0
+	}
+}
+
 func commit(t *testing.T, d *Delivery, want ...Failure) {
 	t.Helper()
 	got, err := d.Commit(nil)
 	must(t, err)
+	dropStamps(d.replica)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("failures (-want +got):\n%s", diff)
 	}

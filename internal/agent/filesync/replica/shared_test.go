@@ -20,6 +20,7 @@ func TestSharedRules(t *testing.T) {
 		{"a new file keeps its folder after a chmod", "rm -r d f", "chmod 700 d; echo 2 > d/new", files{"keep": "0", "d": "/", "d/new": "2"}},
 		{"a rename and an edit", "mv f g; rm -r d", "echo 2 > f", files{"keep": "0", "f": "2", "g": "0"}},
 		{"a folder beats a file", "rm -r d f; echo 1 > d", "echo 2 > d/new", files{"keep": "0", "d": "/", "d/new": "2"}},
+		{"a folder beats a newer hard link", "rm -r d; touch -d 1hour f; ln f g", "mkdir g", files{"keep": "0", "f": "0", "g": "/"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			all := peers(t, 2)
@@ -91,4 +92,43 @@ func TestMergingTreeBecomesShared(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	wantTrash(t, all[0].Replica, "deleted b", "overwritten c")
+}
+
+// These scripts copy the state of a running agent, and put it back after the agent has stopped.
+const (
+	beforeCrash = "cp ../state/state.json ../running"
+	crash       = "cp ../running ../state/state.json"
+)
+
+func TestEditWhileStoppedBeatsADeletionUnlessTheAgentCrashed(t *testing.T) {
+	for script, want := range map[string]string{"true": "f keep", crash: "keep"} {
+		a, b := pair(t, shared, "echo 0 | tee f keep")
+		b.away(func() {})
+		b.shell(beforeCrash)
+		a.run("touch -d '1 hour' f")
+		a.run("rm f")
+		b.away(func() { b.shell("echo 1 > f; " + script) })
+		converge(t, a, b)
+		a.wantNames(want)
+	}
+}
+
+// A folder's time says nothing about its age: any file that comes or goes changes it.
+func TestFoundFolderLosesToADeletion(t *testing.T) {
+	for name, mishap := range map[string]string{"lost state": "rm -r ../state", "crash": crash} {
+		a, b := pair(t, shared, "touch keep")
+		a.shell(beforeCrash)
+		b.run("mkdir d")
+		b.run("rmdir d")
+		a.away(func() { a.shell("mkdir d; touch -d '1 hour' d; " + mishap) })
+		equal(t, name, map[string]string{"keep": ""}, converge(t, a, b))
+	}
+}
+
+func TestFileThatLosesToAKeptFolderIsAConflict(t *testing.T) {
+	a, b := pair(t, shared, "mkdir d")
+	a.run("rmdir d; echo 1 > d")
+	b.run("echo 2 > d/new")
+	converge(t, a, b)
+	wantTrash(t, a.Replica, "conflict d")
 }

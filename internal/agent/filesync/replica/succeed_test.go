@@ -44,3 +44,29 @@ func TestChangedCopyDoesNotSucceed(t *testing.T) {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }
+
+func TestWhatADeposedOriginRescues(t *testing.T) {
+	for kind, want := range map[string][]string{
+		oneWay:  {"rescued both", "rescued one"},
+		merging: {"rescued both", "overwritten one"},
+		shared:  {"conflict both", "overwritten one"},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			a, b := pair(t, kind, "echo 0 | tee both one")
+			a.rules.Failover = true
+			a.run("echo 1 > both")
+			must(t, b.Succeed(origin.Claim, 3))
+			wantError(t, b.Succeed(origin.Claim, 5), "the origin has moved to web2")
+			b.run("echo 2 | tee both one; touch -d '1 hour' both")
+			must(t, a.Meet(b.sender()))
+			must(t, a.Rejoined(b.sender())) // too early
+			b.sync(a)
+			wantTrash(t, a.Replica, want...)
+			must(t, a.Rejoined(Sender{"web3", b.claim()}))
+			must(t, a.Rejoined(origin))
+			equal(t, "it waits for the new origin", kind != shared, a.state.Deposed)
+			must(t, a.Seize())
+			equal(t, "deposed, as the origin", false, a.state.Deposed)
+		})
+	}
+}

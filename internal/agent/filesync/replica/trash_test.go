@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 )
 
 // trashed lists a trash as "REASON PATH", the oldest first.
@@ -29,6 +31,10 @@ func wantTrash(t *testing.T, r *Replica, want ...string) {
 
 const random = "random() { for name; do head -c 300K /dev/urandom > $name; done; }; random "
 
+func full(name disk.Text, r *Replica) Failure {
+	return Failure{name, "the trash on web2 is full: raise trash_size, or delete folders in " + r.trashFolder()}
+}
+
 func TestTrashLimit(t *testing.T) {
 	from, to := server(t, "web1", "touch lock; "+random+"a b c d e big"), server(t, "web2", "")
 	from.rules.MaxDelete, to.rules.TrashSize = 100, 1<<20
@@ -48,8 +54,10 @@ func TestTrashLimit(t *testing.T) {
 	step("rm b c")
 	step(random + "d; mv big moved")
 	wantTrash(t, to, "deleted a", "deleted b", "deleted c")
-	step("rm e lock", Failure{"e", "the trash on web2 is full: raise trash_size, or delete folders in " + to.trashFolder()})
+	step("rm e lock", full("e", to))
 	run(t, to, "test -e e -a ! -e lock -a ! -e big; cmp d "+from.rules.Path+"/d; rm ../work/trash/*/a")
+	to.recountAt = time.Now().Add(time.Hour) // a large trash is measured seldom
+	step("", full("e", to))
 	to.recountAt = time.Time{}
 	step("true")
 	wantTrash(t, to, "deleted b", "deleted c", "deleted lock", "deleted e")
@@ -69,6 +77,7 @@ func TestConflictsAreKeptAndReported(t *testing.T) {
 			a.send(b, 9)
 			wantTrash(t, a.Replica)
 			wantTrash(t, b.Replica, "conflict both", "overwritten one")
+			b.wantEvents("CONFLICT 1 file changed on two servers at once, such as both")
 			run(t, b.Replica, "grep winner both; grep loser ../work/trash/*-conflict/both")
 			b.away(func() {})
 			b.emptyTrash()
@@ -103,4 +112,25 @@ func TestMovedFolderWithADeletedFile(t *testing.T) {
 	must(t, err)
 	commit(t, d)
 	wantTrash(t, to, "deleted a/1", "deleted a/2", "overwritten b/3")
+}
+
+func TestOldReleaseMayLeaveTheTrashEarlyUnlessEdited(t *testing.T) {
+	a, b := pair(t, oneWay, "mkdir -p {1,2}/d; echo 1 | tee {1,2}/d/f")
+	b.run("echo local > 2/d/f")
+	for _, release := range []string{"1", "2"} {
+		must(t, a.Drop(release))
+		offers, err := a.Offers(func() []string { return []string{release, release + "/d", release + "/d/f"} })
+		must(t, err)
+		commit(t, a.transfer(b, offers))
+	}
+	wantTrash(t, a.Replica, "overwritten 1/d/f", "overwritten 2/d/f")
+	wantTrash(t, b.Replica, "overwritten 1/d/f", "deleted 2/d/f")
+}
+
+func TestDeletingOneOfTwoHardLinksLosesNothing(t *testing.T) {
+	a, b := pair(t, oneWay, smallSite)
+	a.rules.MaxDelete, a.rules.FreeDeletes = 0, 0
+	a.run("rm h")
+	a.sync(b)
+	wantTrash(t, b.Replica, "overwritten h")
 }
