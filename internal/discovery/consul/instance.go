@@ -46,6 +46,8 @@ func (r *Registry) listing(body []byte) (l discovery.Listing, _ error) {
 		err := decoder.Decode(&i)
 		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 			l.Skipped = append(l.Skipped, fmt.Sprintf("%s: unexpected %s in %s", i.name(), wrong.Value, cmp.Or(wrong.Field, "the list")))
+		} else if err != nil && len(bytes.TrimSpace(body[decoder.InputOffset():])) == 0 {
+			break // since Go 1.27, More is true at the end of a list that was cut off
 		} else if err != nil {
 			return l, err
 		} else if !i.hasAll(r.source.Tags) {

@@ -109,6 +109,9 @@ func (p *nftParser) decode(d *json.Decoder) error {
 	for n := 0; d.More(); n++ {
 		var o nftObject
 		if err := d.Decode(&o); err != nil {
+			if _, syntax := errors.AsType[*json.SyntaxError](err); syntax { // since Go 1.27, also for a list without its end
+				return fmt.Errorf("the JSON breaks off: %w", err)
+			}
 			return err
 		}
 		if n > 2*maxRules { // tables, sets and counters are objects too
