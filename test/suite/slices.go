@@ -56,7 +56,7 @@ var always = []slice{
 	{name: "everyday", tier: everyday, seconds: 300, atOnce: 3, commands: run(
 		quick+"./test/system",
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -p=1 ./test/mariadb ./test/backup ./test/files",
-		quick+"./cmd/... ./internal/... ./test/api/... ./test/bench/... ./test/cluster ./test/convert ./test/kernel "+
+		quick+"-p=4 ./cmd/... ./internal/... ./test/api/... ./test/bench/... ./test/cluster ./test/convert ./test/kernel "+
 			"./test/oldkernel ./test/suite ./test/twin",
 	)},
 	// Milliseconds decide these, so nothing runs beside them.
@@ -252,7 +252,7 @@ var otherSlices = []slice{
 	{name: "console", tier: rotating, seconds: 200, needs: "setup-browser web-tools build", paths: "web/ internal/console/ internal/director/api/", commands: run(
 		"go test ./test/console",
 	)},
-	{name: "client", tier: rotating, seconds: 30, needs: labs, paths: "internal/director/api/", commands: run(
+	{name: "api", tier: rotating, seconds: 30, needs: labs, paths: "internal/director/api/", commands: run(
 		"go test -tags=client -run=^Test(GeneratedClient|Slow) -skip=" + releasedTests + " ./test/api",
 	)},
 	{name: "proxy-suites", tier: rotating, seconds: 150, needs: slowLabs + " tool-judges", commands: run(
@@ -294,7 +294,8 @@ func fuzz(name string, seconds int, targets string) slice {
 	s := slice{name: name, tier: soakOnly, atOnce: 5}
 	for i, target := range strings.Fields(targets) {
 		folder, function, _ := strings.Cut(target, ":")
-		const format = "go test -run=^$ -fuzz=^Fuzz%s$ -fuzztime=%d%s -parallel=1 ./internal/%s"
+		// By default a fuzzer spends up to a minute on shrinking each new input.
+		const format = "go test -run=^$ -fuzz=^Fuzz%s$ -fuzztime=%d%s -fuzzminimizetime=100x -parallel=1 ./internal/%s"
 		s.prepare = append(s.prepare, command(fmt.Sprintf(format, function, 1, "x", folder))) // or all five compile the same libraries
 		s.commands = append(s.commands, command(fmt.Sprintf(format, function, seconds, "s", folder)))
 		s.seconds = (1 + i/s.atOnce) * (seconds + 15)
