@@ -11,13 +11,15 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 var rounds = flag.Int("rounds", 8, "how many made-up requests each route gets")
 
-// TestMadeUp calls every route with values made up from the description: fitting ones first, then odd ones too. call
+// TestSlowMadeUp calls every route with values made up from the description: fitting ones first, then odd ones too. call
 // judges the answers. A refused change must leave everything as it was.
-func TestMadeUp(t *testing.T) {
+func TestSlowMadeUp(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	_, err := s.Ask(lab.V4) // a connection, for the routes that list them

@@ -268,7 +268,8 @@ func (s *site) settle() {
 	same(s.t, "the lock", "1", s.sql("SELECT GET_LOCK('drover_restore', 100)"))
 }
 
-func TestDeadMachine(t *testing.T) {
+func TestSlowDeadMachine(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	s.encrypt()

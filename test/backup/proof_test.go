@@ -12,10 +12,12 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestProofFindsOtherData gives a backup the notes of an earlier one. All hashes are right, so only the deepest verify can tell.
-func TestProofFindsOtherData(t *testing.T) {
+// TestSlowProofFindsOtherData gives a backup the notes of an earlier one. All hashes are right, so only the deepest verify can tell.
+func TestSlowProofFindsOtherData(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	s := newShop(t)
 	earlier := s.run("full")

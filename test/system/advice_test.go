@@ -106,8 +106,9 @@ director# drover datapath load > /dev/null
 []`, fmt.Sprint("/run/drover/bpf/", r.cookie(lab.Director)), verdict))
 }
 
-// TestIpvsadmRepairs: without a director, even a listing gives an interface its hook back.
-func TestIpvsadmRepairs(t *testing.T) {
+// TestSlowIpvsadmRepairs: without a director, even a listing gives an interface its hook back.
+func TestSlowIpvsadmRepairs(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	newReader(t).play(`
 # drover lab up --family v4

@@ -16,9 +16,10 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestNoProcess loads the data path with commands under `ip netns exec`, which have ended, and leaves it
+// TestSlowNoProcess loads the data path with commands under `ip netns exec`, which have ended, and leaves it
 // alone: it forwards, and connections expire.
-func TestNoProcess(t *testing.T) {
+func TestSlowNoProcess(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{})
 	for _, f := range families {

@@ -13,11 +13,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestBFDCheck checks that a server leaves its pool when its BFD session goes down, with no check of its port, and
+// TestSlowBFDCheck checks that a server leaves its pool when its BFD session goes down, with no check of its port, and
 // comes back. A restart of the director removes no server.
-func TestBFDCheck(t *testing.T) {
+func TestSlowBFDCheck(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	session := func(name, to string) string {
 		return fmt.Sprintf("bfd_instance %s {\n neighbor_ip %s\n min_rx 500\n min_tx 500\n}\n", name, to) // a busy machine is not silent for 2.5 s

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/devices"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // containerStart does what a container's runtime does, and runs its arguments as the first process.
@@ -19,9 +20,10 @@ mount -t sysfs -o ro sysfs /sys
 mount -t tmpfs -o mode=755 tmpfs /run
 exec env -i "$@"`
 
-// TestContainer starts a director with veth links, processes and mounts of its own, and an empty /run.
+// TestSlowContainer starts a director with veth links, processes and mounts of its own, and an empty /run.
 // Its configuration is all it gets.
-func TestContainer(t *testing.T) {
+func TestSlowContainer(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	site := newSite(t, devices.Row{In: devices.Veth, Out: devices.Veth})
 	file := filepath.Join(t.TempDir(), "keepalived.conf")

@@ -156,9 +156,10 @@ func TestSlowDirector(t *testing.T) {
 	TestDirector(t)
 }
 
-// TestDirectorRestart kills a director and starts it again. No connection is lost, a server that was down stays down
+// TestSlowDirectorRestart kills a director and starts it again. No connection is lost, a server that was down stays down
 // until a check passes, and overrides stay.
-func TestDirectorRestart(t *testing.T) {
+func TestSlowDirectorRestart(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c, file := directed(t, lab.Config{Mode: lab.DR}, pool(lab.Config{Mode: lab.DR}, "", 1, 2, 3))
 	sessions := c.openAll(lab.V4, 30)

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // fileInGBK has % for a word in GBK.
@@ -32,9 +33,10 @@ virtual_server group % {
 }
 `
 
-// TestEncodings: people and Prometheus can read the names of a file in GBK, and scripts get its bytes. Rules may begin
+// TestSlowEncodings: people and Prometheus can read the names of a file in GBK, and scripts get its bytes. Rules may begin
 // with a byte-order mark.
-func TestEncodings(t *testing.T) {
+func TestSlowEncodings(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	const gbk = "\xcd\xf8\xd5\xbe"
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})

@@ -55,9 +55,10 @@ func TestSlowSaveRestore(t *testing.T) {
 	check(t, "save after a restore that was refused", first, c.run(lab.Director, "drover save"))
 }
 
-// TestFirewallImport: a firewall that let in some is warned about when the data path is loaded, and its rules hold
+// TestSlowFirewallImport: a firewall that let in some is warned about when the data path is loaded, and its rules hold
 // again when they are imported.
-func TestFirewallImport(t *testing.T) {
+func TestSlowFirewallImport(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	f := lab.V4

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestNames types names of hosts and services, which the machine's own files give, and lists them.
-func TestNames(t *testing.T) {
+// TestSlowNames types names of hosts and services, which the machine's own files give, and lists them.
+func TestSlowNames(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Family: lab.V4})
 	hosts := filepath.Join(t.TempDir(), "hosts")

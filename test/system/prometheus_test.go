@@ -18,8 +18,9 @@ import (
 
 const monitoring = "../../deploy/monitoring/"
 
-// TestAlertRules has promtool check the rules, and run them on made-up series.
-func TestAlertRules(t *testing.T) {
+// TestSlowAlertRules has promtool check the rules, and run them on made-up series.
+func TestSlowAlertRules(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	for _, line := range []string{"check rules " + monitoring + "alerts.yml", "test rules testdata/alerts_test.yml testdata/alerts_vrrp_test.yml"} {
 		if out, err := exec.CommandContext(t.Context(), "promtool", strings.Fields(line)...).CombinedOutput(); err != nil {

@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestLeftOut: a configuration with servers that can't be, and with more than a service has room for, is in force without these; reload says
+// TestSlowLeftOut: a configuration with servers that can't be, and with more than a service has room for, is in force without these; reload says
 // so, and the other pools follow their checks.
-func TestLeftOut(t *testing.T) {
+func TestSlowLeftOut(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Mode: lab.DR}
 	text := pool(cfg, "", 1, 2, 3)

@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestReloadWithoutInclude checks that a reload is refused if an included file is missing, and that the file's services
+// TestSlowReloadWithoutInclude checks that a reload is refused if an included file is missing, and that the file's services
 // stay. A pattern may lose its last match.
-func TestReloadWithoutInclude(t *testing.T) {
+func TestSlowReloadWithoutInclude(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Mode: lab.DR}
 	folder := t.TempDir()

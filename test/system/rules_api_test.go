@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 type fields = map[string]any
@@ -47,7 +48,8 @@ func (c *cluster) refuses(pattern, in, want string) {
 	check(c.t, pattern+" "+in, want, got)
 }
 
-func TestDataPathRoutes(t *testing.T) {
+func TestSlowDataPathRoutes(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c, _ := directed(t, lab.Config{}, steadyPool)
 	c.serves("11=1 12=1")

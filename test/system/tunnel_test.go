@@ -54,8 +54,9 @@ func TestSlowTunnel(t *testing.T) {
 	TestTunnel(t)
 }
 
-// TestMixedPool: the servers of an IPv4 service are reached by IPv6, and those of an IPv6 service by IPv4.
-func TestMixedPool(t *testing.T) {
+// TestSlowMixedPool: the servers of an IPv4 service are reached by IPv6, and those of an IPv6 service by IPv4.
+func TestSlowMixedPool(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	c := newCluster(t, lab.Config{Mode: lab.TUN})
 	other := map[lab.Family]lab.Family{lab.V4: lab.V6, lab.V6: lab.V4}

@@ -107,8 +107,9 @@ func TestSlowVIPByVRRP(t *testing.T) {
 	})
 }
 
-// TestNoAcceptBalances: what is balanced is served all the same, to clients on the director too.
-func TestNoAcceptBalances(t *testing.T) {
+// TestSlowNoAcceptBalances: what is balanced is served all the same, to clients on the director too.
+func TestSlowNoAcceptBalances(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Mode: lab.NAT} // by direct routing a client on the director can't be served
 	instance := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 150\n version 3\n advert_int 0.2\n strict_mode\n" +
@@ -135,8 +136,9 @@ func TestNoAcceptBalances(t *testing.T) {
 	}
 }
 
-// TestVMACBalances: the data path takes frames for the virtual router's MAC address, those of connections too.
-func TestVMACBalances(t *testing.T) {
+// TestSlowVMACBalances: the data path takes frames for the virtual router's MAC address, those of connections too.
+func TestSlowVMACBalances(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	cfg := lab.Config{Mode: lab.DR}
 	instance := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 150\n version 3\n advert_int 0.2\n use_vmac\n" +

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // asked counts the responses by server, and collects the errors, while requests are running.
@@ -61,10 +62,11 @@ func (p *pair) keepAsking(f lab.Family) (a *asked, end func()) {
 	return a, sync.OnceFunc(func() { close(stop); clients.Wait() })
 }
 
-// TestDisabledServerAfterTakeover checks that a disabled server gets no request from the director that takes over. The
+// TestSlowDisabledServerAfterTakeover checks that a disabled server gets no request from the director that takes over. The
 // server is then enabled there. When the first director returns, it must use the server too, because its own override is
 // older.
-func TestDisabledServerAfterTakeover(t *testing.T) {
+func TestSlowDisabledServerAfterTakeover(t *testing.T) {
+	tier.Slow(t)
 	t.Parallel()
 	p := newPair(t, lab.DR, steadyRouters)
 	first, other := lab.Directors[0], lab.Directors[1]

@@ -213,7 +213,7 @@ func TestVRRPPairs(t *testing.T) {
 		}
 		for _, pair := range pairs {
 			t.Run(form.name+" "+pair[0]+" "+pair[1], func(t *testing.T) {
-				tier.Case(t, pair == pairs[0])
+				tier.Case(t, pair == pairs[0] && (form.name == "v2" || strings.Contains(form.more, "version 3"))) // version 2 waits whole seconds
 				t.Parallel()
 				d := newDuo(t)
 				more := map[string]string{high: form.more, low: form.more}
