@@ -1,11 +1,15 @@
 package bgp
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"reflect"
+	"time"
 
+	"github.com/osrg/gobgp/v4/api"
 	"github.com/osrg/gobgp/v4/pkg/apiutil"
 	wire "github.com/osrg/gobgp/v4/pkg/packet/bgp"
 )
@@ -20,6 +24,11 @@ type Attributes struct {
 // Announce makes these host routes the session's only ones, and sends the differences. After an error, the next call tries
 // again what has failed.
 func (s *Session) Announce(routes map[netip.Addr]Attributes) (failed error) {
+	if !maps.EqualFunc(s.routes, routes, func(a, b Attributes) bool { return reflect.DeepEqual(a, b) }) {
+		if err := s.awaitEstablished(); err != nil {
+			return err
+		}
+	}
 	for addr, was := range s.routes {
 		if _, stays := routes[addr]; stays {
 			continue
@@ -49,6 +58,24 @@ func (s *Session) Announce(routes map[netip.Addr]Attributes) (failed error) {
 		s.routes[addr] = attributes
 	}
 	return failed
+}
+
+// awaitEstablished waits until GoBGP sends changes on a session that it has reported as up. It sends its table and the report
+// before it stores the new state, and never sends a route that is added in between.
+func (s *Session) awaitEstablished() error {
+	for deadline := time.Now().Add(time.Second); s.State().Up; time.Sleep(time.Millisecond) {
+		var state api.PeerState_SessionState
+		err := s.speaker.ListPeer(context.Background(), &api.ListPeerRequest{}, func(p *api.Peer) { state = p.GetState().GetSessionState() })
+		switch {
+		case err != nil:
+			return fmt.Errorf("read the session's state: %w", err)
+		case state != api.PeerState_SESSION_STATE_OPENCONFIRM:
+			return nil
+		case time.Now().After(deadline):
+			return errors.New("the session is not established yet")
+		}
+	}
+	return nil
 }
 
 func pathOf(addr netip.Addr, a Attributes) ([]*apiutil.Path, error) {
