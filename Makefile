@@ -225,9 +225,12 @@ lint: setup-lint vulnerabilities ## check style, layers, common mistakes and vul
 vulnerabilities: setup-lint build
 	scripts/vulnerabilities.sh bin/drover $(VULNDB)
 
-.PHONY: packages
+.PHONY: packages packages-amd64
 packages: ## write .deb and .rpm for amd64 and arm64 into bin/packages
 	deploy/packages.sh $(VERSION) amd64 arm64
+
+packages-amd64:
+	deploy/packages.sh $(VERSION) amd64
 
 .PHONY: image
 image: ## write an OCI image to bin/drover-image.tar; ARCH=arm64 for that CPU

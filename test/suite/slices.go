@@ -239,8 +239,11 @@ var siteSlices = []slice{
 	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
 	{name: "deploy-changes", tier: soakOnly, seconds: 600, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Changes|Pair|Replace)$")},
 
-	{name: "packages", tier: rotating, seconds: 400, needs: "setup-test-packages packages", paths: "deploy/ README.md docs/guide/installing.md", commands: run(
-		"go test -tags=packages -parallel=4 ./test/packages",
+	{name: "packages-main", tier: rotating, seconds: 300, needs: "setup-test-packages packages-amd64", paths: "deploy/ README.md docs/guide/installing.md", commands: run(
+		"go test -tags=packages -parallel=4 -skip=^Test(ARM64|Debian11)$ ./test/packages",
+	)},
+	{name: "packages-others", tier: soakOnly, seconds: 90, needs: "setup-test-packages packages", commands: run(
+		"go test -tags=packages -run=^Test(ARM64|Debian11)$ ./test/packages",
 	)},
 	{name: "install", tier: soakOnly, seconds: 200, needs: labs, commands: run("go test -run=^TestSlowGoInstall$ ./test/system")},
 }
