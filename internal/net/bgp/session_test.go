@@ -17,10 +17,14 @@ import (
 // TestRouteRightAfterUp announces a route as soon as a session is up. The moment in which GoBGP would drop it is short, so the
 // test takes many sessions.
 func TestRouteRightAfterUp(t *testing.T) {
+	var links []link
+	for range 20 { // in turn and before any traffic, because GoBGP writes package variables at each start
+		links = append(links, newLink(t))
+	}
 	var all sync.WaitGroup
-	for range 20 {
+	for _, l := range links {
 		all.Go(func() {
-			if err := announceAtOnce(time.Now().Add(time.Minute)); err != nil {
+			if err := l.announceAtOnce(time.Now().Add(time.Minute)); err != nil {
 				t.Error(err)
 			}
 		})
@@ -28,39 +32,51 @@ func TestRouteRightAfterUp(t *testing.T) {
 	all.Wait()
 }
 
-func announceAtOnce(deadline time.Time) error {
-	l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IP{127, 0, 0, 1}})
+// A link is a session and its router's socket.
+type link struct {
+	*Session
+	router *net.TCPListener
+	events chan struct{}
+}
+
+func newLink(t *testing.T) link {
+	router, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IP{127, 0, 0, 1}})
 	if err != nil {
-		return err
+		t.Fatal(err)
 	}
-	defer l.Close()
-	received, changed := make(chan error, 1), make(chan struct{}, 1)
-	go func() {
-		err := receiveUpdate(l, deadline)
-		for err != nil && !errors.Is(err, net.ErrClosed) && time.Now().Before(deadline) { // on a busy machine, GoBGP dials again
-			err = receiveUpdate(l, deadline)
-		}
-		received <- err
-	}()
-	settings := Settings{Neighbor: l.Addr().(*net.TCPAddr).AddrPort(), LocalAS: 64497, RemoteAS: 64496, HoldTime: 180 * time.Second, IPv4: true}
+	t.Cleanup(func() { router.Close() })
+	events := make(chan struct{}, 1)
+	settings := Settings{Neighbor: router.Addr().(*net.TCPAddr).AddrPort(), LocalAS: 64497, RemoteAS: 64496, HoldTime: 180 * time.Second, IPv4: true}
 	s, err := Open(settings, func() {
 		select {
-		case changed <- struct{}{}:
+		case events <- struct{}{}:
 		default:
 		}
 	})
 	if err != nil {
-		return err
+		t.Fatal(err)
 	}
-	defer s.Close(false)
-	for !s.State().Up {
+	t.Cleanup(func() { s.Close(false) })
+	return link{s, router, events}
+}
+
+func (l link) announceAtOnce(deadline time.Time) error {
+	received := make(chan error, 1)
+	go func() {
+		err := receiveUpdate(l.router, deadline)
+		for err != nil && time.Now().Before(deadline) { // on a busy machine, GoBGP dials again
+			err = receiveUpdate(l.router, deadline)
+		}
+		received <- err
+	}()
+	for !l.State().Up {
 		select {
-		case <-changed:
+		case <-l.events:
 		case err := <-received:
 			return fmt.Errorf("the session is not up: %w", err)
 		}
 	}
-	return errors.Join(s.Announce(map[netip.Addr]Attributes{netip.MustParseAddr("198.51.100.100"): {}}), <-received)
+	return errors.Join(l.Announce(map[netip.Addr]Attributes{netip.MustParseAddr("198.51.100.100"): {}}), <-received)
 }
 
 // receiveUpdate plays a router until it gets a route (RFC 4271, Section 4).
