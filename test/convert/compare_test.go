@@ -44,6 +44,9 @@ func TestWritten(t *testing.T) {
 
 func TestGenerated(t *testing.T) { compareGenerated(t, 1, 1) }
 
+// This seed gives a rule with more words than a line of HAProxy can have.
+func TestLongRule(t *testing.T) { compareGenerated(t, 365468091, 1) }
+
 func TestSlowGenerated(t *testing.T) {
 	tier.Slow(t)
 	if *firstSeed == 0 {

@@ -60,7 +60,7 @@ func (e *exporter) section(format string, args ...any) {
 }
 
 func (e *exporter) line(format string, args ...any) {
-	fmt.Fprintln(&e.out, "   ", strings.TrimSpace(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(&e.out, "   ", e.shorten(strings.TrimSpace(fmt.Sprintf(format, args...))))
 }
 
 // lacks reports a setting that the result lacks, once for each place.
