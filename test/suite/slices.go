@@ -62,14 +62,14 @@ var always = []slice{
 	// Milliseconds decide these, so nothing runs beside them.
 	{name: "takeovers", tier: everyday, seconds: 40, commands: run(quick + "./test/system/failover")},
 
-	{name: "released", tier: required, seconds: 90, needs: labs, commands: run(
+	{name: "released", tier: required, seconds: 50, needs: labs, commands: run(
 		"go test -run=" + releasedTests + " ./test/system ./test/api ./test/files ./test/mariadb ./test/backup",
 	)},
 	{name: "deploy-readme", tier: required, seconds: 180, needs: machines, commands: run(lamp + "-run=^TestDeploy$")},
 }
 
 var directorSlices = []slice{
-	{name: "datapath-slow", tier: rotating, seconds: 300, needs: slowLabs, paths: packets, commands: run(
+	{name: "datapath-slow", tier: rotating, seconds: 160, needs: slowLabs, paths: packets, commands: run(
 		slow + "./internal/datapath/... ./internal/lvs/...",
 	)},
 	{name: "datapath-search", tier: soakOnly, seconds: 300, needs: slowLabs, atOnce: 2, commands: run(
@@ -78,13 +78,13 @@ var directorSlices = []slice{
 		"go test -run=^TestSlowRandomRulesets$ ./internal/lvs/firewall -first-seed=$SEED -seeds=300",
 		"go test -run=^TestSimulation ./internal/director/weights -seeds=30",
 	)},
-	{name: "system-guide", tier: rotating, seconds: 180, needs: slowLabs, paths: "docs/guide/ cmd/", commands: run(
+	{name: "system-guide", tier: rotating, seconds: 80, needs: slowLabs, paths: "docs/guide/ cmd/", commands: run(
 		"go test -run=^TestSlowGuide$ ./test/system",
 	)},
-	{name: "system-a-l", tier: rotating, seconds: 400, needs: slowLabs, paths: packets + director + "internal/lab/", commands: run(
+	{name: "system-a-l", tier: rotating, seconds: 200, needs: slowLabs, paths: packets + director + "internal/lab/", commands: run(
 		"go test -run=^TestSlow[A-L] -skip=^TestSlow(Guide|GoInstall)$ ./test/system",
 	)},
-	{name: "system-m-z", tier: rotating, seconds: 400, needs: slowLabs, paths: packets + director + "internal/doctor/", commands: run(
+	{name: "system-m-z", tier: rotating, seconds: 280, needs: slowLabs, paths: packets + director + "internal/doctor/", commands: run(
 		"go test -run=^TestSlow[^A-L] -skip=" + releasedTests + " ./test/system",
 	)},
 	{name: "system-failover", tier: rotating, seconds: 200, needs: labs, paths: director, commands: run(slow + "./test/system/failover")},
@@ -98,7 +98,7 @@ var directorSlices = []slice{
 
 // peerSlices compare Drover with keepalived and ip_vs, and run it with routers, registries and directories.
 var peerSlices = []slice{
-	{name: "twin-fixed", tier: rotating, seconds: 60, needs: labs + " setup-debian13", paths: director, commands: run(
+	{name: "twin-fixed", tier: rotating, seconds: 50, needs: labs + " setup-debian13", paths: director, commands: run(
 		twin+"-run=^TestFixed$",
 		debian13+twin+"-run=^TestFixed$",
 	)},
@@ -126,29 +126,29 @@ var peerSlices = []slice{
 	{name: "kernel-traffic", tier: soakOnly, seconds: 800, needs: "setup-kernel", commands: run(
 		kernel + "-soak -test.run=^TestTraffic$ -traffic-steps=10000",
 	)},
-	{name: "kernel-4.18", tier: soakOnly, seconds: 200, needs: labs + " tool-oldkernel", commands: run(
+	{name: "kernel-4.18", tier: soakOnly, seconds: 150, needs: labs + " tool-oldkernel", commands: run(
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -exec=oldkernel ./internal/sys/... ./internal/net/announce ./internal/net/checker " +
 			"./internal/net/control ./internal/net/vrrp ./internal/agent/filesync/... ./internal/agent/backup/... " +
 			"./internal/cluster/... ./internal/proxy ./internal/console ./test/files ./test/backup ./test/mariadb",
 	)},
 
-	{name: "fleet-bgp", tier: rotating, seconds: 200, needs: "setup-test-fleet build", paths: packets + director, commands: run(
+	{name: "fleet-bgp", tier: rotating, seconds: 130, needs: "setup-test-fleet build", paths: packets + director, commands: run(
 		fleet + "-skip=^TestSoak ./test/fleet/bgp ./test/fleet/ecmp",
 	)},
 	{name: "fleet-large", tier: soakOnly, seconds: 400, needs: "setup-test-fleet build", commands: run(
 		fleet+"-run=^TestSoak ./test/fleet/ecmp",
 		fleet+"-run=^TestNoConnectionBreaks$ ./test/fleet/bgp -full-load",
 	)},
-	{name: "fleet-registries", tier: rotating, seconds: 200, needs: "setup-test-fleet build", paths: "internal/discovery/", commands: run(
+	{name: "fleet-registries", tier: rotating, seconds: 110, needs: "setup-test-fleet build", paths: "internal/discovery/", commands: run(
 		fleet + "./test/fleet/registries ./test/fleet/sources",
 	)},
-	{name: "fleet-dns", tier: rotating, seconds: 90, needs: "setup-test-fleet build", paths: "internal/director/nameserver/", commands: run(
+	{name: "fleet-dns", tier: rotating, seconds: 60, needs: "setup-test-fleet build", paths: "internal/director/nameserver/", commands: run(
 		fleet + "./test/fleet/dns",
 	)},
-	{name: "fleet-logins", tier: rotating, seconds: 90, needs: "setup-test-fleet build", paths: "internal/console/", commands: run(
+	{name: "fleet-logins", tier: rotating, seconds: 70, needs: "setup-test-fleet build", paths: "internal/console/", commands: run(
 		fleet + "./test/fleet/logins",
 	)},
-	{name: "fleet-image", tier: rotating, seconds: 60, needs: "setup-test-fleet build", paths: "deploy/", commands: run(
+	{name: "fleet-image", tier: rotating, seconds: 30, needs: "setup-test-fleet build", paths: "deploy/", commands: run(
 		fleet + "./test/fleet/image",
 	)},
 }
@@ -160,22 +160,22 @@ const (
 )
 
 var dataSlices = []slice{
-	{name: "files-slow", tier: rotating, seconds: 120, needs: labs, commands: run(
+	{name: "files-slow", tier: rotating, seconds: 60, needs: labs, commands: run(
 		slow+"./test/files ./internal/agent/filesync/...",
 		"go test -run=^TestFaults$ ./test/files -seed=2 -runs=4",
 	)},
-	{name: "files-faults", tier: soakOnly, seconds: 200, needs: labs, commands: run("go test -run=^TestFaults$ ./test/files -seed=$SEED -runs=50")},
+	{name: "files-faults", tier: soakOnly, seconds: 150, needs: labs, commands: run("go test -run=^TestFaults$ ./test/files -seed=$SEED -runs=50")},
 
-	{name: "backup-slow", tier: rotating, seconds: 200, needs: labs, commands: run(
+	{name: "backup-slow", tier: rotating, seconds: 100, needs: labs, commands: run(
 		"go test -run=^TestSlow -skip=MySQL|Released ./test/backup ./internal/agent/backup/...",
 		"go test -run=^TestFaults$ ./test/backup -seed=1 -runs=4",
 	)},
 	{name: "backup-s3", tier: rotating, seconds: 15, needs: "setup-test tool-versitygw", commands: run(
 		"go test -tags=s3 -run=^TestS3$ ./internal/agent/backup/store",
 	)},
-	{name: "backup-faults", tier: soakOnly, seconds: 300, needs: labs, commands: run("go test -run=^TestFaults$ ./test/backup -seed=$SEED -runs=39")},
+	{name: "backup-faults", tier: soakOnly, seconds: 200, needs: labs, commands: run("go test -run=^TestFaults$ ./test/backup -seed=$SEED -runs=39")},
 
-	{name: "mariadb-slow", tier: rotating, seconds: 300, needs: labs + " setup-debian13", paths: database + "internal/cluster/", commands: run(
+	{name: "mariadb-slow", tier: rotating, seconds: 170, needs: labs + " setup-debian13", paths: database + "internal/cluster/", commands: run(
 		slow+"./test/mariadb",
 		"go test -run=^TestFaults$ ./test/mariadb -seed=2 -runs=4",
 	)},
@@ -187,22 +187,22 @@ var dataSlices = []slice{
 		debian13 + onMariaDB + "-run=^Test(Slow)?(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$ " +
 			"./test/mariadb ./test/backup ./internal/agent/backup/shell",
 	)},
-	{name: "debian13-all", tier: soakOnly, seconds: 600, needs: "setup-debian13 build", commands: run(
+	{name: "debian13-all", tier: soakOnly, seconds: 380, needs: "setup-debian13 build", commands: run(
 		debian13 + onMariaDB + "./test/mariadb ./test/backup ./internal/agent/backup/...",
 	)},
-	{name: "mysql-main", tier: rotating, seconds: 200, needs: labs, paths: database + backups, commands: run(
+	{name: "mysql-main", tier: rotating, seconds: 90, needs: labs, paths: database + backups, commands: run(
 		mysql84 + onMySQL + "-run=MySQL|^Test(Slow)?(TakeOver|PointInTime|RestoreThroughSQL|RestoreByRefill)$ ./test/mariadb ./test/backup",
 	)},
-	{name: "mysql-cluster", tier: soakOnly, seconds: 600, needs: labs, commands: run(mysql84 + onMySQL + "./test/mariadb")},
-	{name: "mysql-backup", tier: soakOnly, seconds: 600, needs: labs, commands: run(mysql84 + onMySQL + "./test/backup ./internal/agent/backup/shell")},
+	{name: "mysql-cluster", tier: soakOnly, seconds: 320, needs: labs, commands: run(mysql84 + onMySQL + "./test/mariadb")},
+	{name: "mysql-backup", tier: soakOnly, seconds: 260, needs: labs, commands: run(mysql84 + onMySQL + "./test/backup ./internal/agent/backup/shell")},
 	{name: "mysql-faults", tier: soakOnly, seconds: 400, needs: labs, commands: run(
 		mysql84 + "go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=50",
 	)},
-	{name: "mysql-8.0", tier: soakOnly, seconds: 300, needs: labs, commands: run(
+	{name: "mysql-8.0", tier: soakOnly, seconds: 130, needs: labs, commands: run(
 		mysql80 + onMySQL + "-run=MySQL|^Test(Slow)?(TakeOver|Faults|PointInTime|RestoreThroughSQL|RestoreByRefill)$ ./test/mariadb ./test/backup",
 	)},
 
-	{name: "cluster-slow", tier: rotating, seconds: 200, needs: slowLabs, paths: "internal/agent/member/ internal/director/sharedconfig/", commands: run(
+	{name: "cluster-slow", tier: rotating, seconds: 80, needs: slowLabs, paths: "internal/agent/member/ internal/director/sharedconfig/", commands: run(
 		slow + "./test/cluster ./internal/cluster/...",
 	)},
 	lockFaults("cluster-locks-1", 0),
@@ -220,7 +220,7 @@ func lockFaults(name string, first int) slice {
 
 // siteSlices boot Debian machines.
 var siteSlices = []slice{
-	{name: "lamp-wordpress", tier: rotating, seconds: 300, needs: machines, paths: site + "docs/guide/wordpress.md docs/guide/recovery.md", commands: run(
+	{name: "lamp-wordpress", tier: rotating, seconds: 240, needs: machines, paths: site + "docs/guide/wordpress.md docs/guide/recovery.md", commands: run(
 		lamp + "-run=^TestWordPress$",
 	)},
 	{name: "lamp-guide", tier: rotating, seconds: 300, needs: machines, paths: site + "docs/guide/lamp.md", commands: run(
@@ -229,7 +229,7 @@ var siteSlices = []slice{
 	{name: "lamp-console", tier: rotating, seconds: 150, needs: machines + " setup-browser web-tools", paths: "web/ internal/agent/order/", commands: run(
 		lamp + "-run=^TestConsole$",
 	)},
-	{name: "lamp-nginx", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestWordPress$ -blog-server=nginx")},
+	{name: "lamp-nginx", tier: soakOnly, seconds: 240, needs: machines, commands: run(lamp + "-run=^TestWordPress$ -blog-server=nginx")},
 	{name: "lamp-reboots", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestRebootInTurn$ -reboots=1 -swap-releases")},
 
 	{name: "deploy-existing", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(
@@ -239,7 +239,7 @@ var siteSlices = []slice{
 	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
 	{name: "deploy-changes", tier: soakOnly, seconds: 600, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Changes|Pair|Replace)$")},
 
-	{name: "packages-main", tier: rotating, seconds: 300, needs: "setup-test-packages packages-amd64", paths: "deploy/ README.md docs/guide/installing.md", commands: run(
+	{name: "packages-main", tier: rotating, seconds: 240, needs: "setup-test-packages packages-amd64", paths: "deploy/ README.md docs/guide/installing.md", commands: run(
 		"go test -tags=packages -parallel=4 -skip=^Test(ARM64|Debian11)$ ./test/packages",
 	)},
 	{name: "packages-others", tier: soakOnly, seconds: 90, needs: "setup-test-packages packages", commands: run(
@@ -249,16 +249,16 @@ var siteSlices = []slice{
 }
 
 var otherSlices = []slice{
-	{name: "commands", tier: rotating, seconds: 90, needs: slowLabs, paths: "internal/lab/demo/", commands: run(
+	{name: "commands", tier: rotating, seconds: 60, needs: slowLabs, paths: "internal/lab/demo/", commands: run(
 		slow + "./cmd/drover ./internal/config ./internal/console ./internal/deploy/... ./internal/director/sharedconfig",
 	)},
-	{name: "console", tier: rotating, seconds: 200, needs: "setup-browser web-tools build", paths: "web/ internal/console/ internal/director/api/", commands: run(
+	{name: "console", tier: rotating, seconds: 400, needs: "setup-browser web-tools build", paths: "web/ internal/console/ internal/director/api/", commands: run(
 		"go test ./test/console",
 	)},
-	{name: "api", tier: rotating, seconds: 30, needs: labs, paths: "internal/director/api/", commands: run(
+	{name: "api", tier: rotating, seconds: 40, needs: labs, paths: "internal/director/api/", commands: run(
 		"go test -tags=client -run=^Test(GeneratedClient|Slow) -skip=" + releasedTests + " ./test/api",
 	)},
-	{name: "proxy-suites", tier: rotating, seconds: 150, needs: slowLabs + " tool-judges", commands: run(
+	{name: "proxy-suites", tier: rotating, seconds: 90, needs: slowLabs + " tool-judges", commands: run(
 		slow+"./internal/proxy/... ./test/proxy/... ./test/convert",
 		"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
@@ -266,11 +266,11 @@ var otherSlices = []slice{
 		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=500",
 	)},
 
-	{name: "race-director", tier: rotating, seconds: 200, needs: "setup-test-race", commands: run(
+	{name: "race-director", tier: rotating, seconds: 160, needs: "setup-test-race", commands: run(
 		race + "./internal/datapath/... ./internal/config/configfile ./internal/net/... ./internal/director/... ./internal/daemon/... " +
 			"./internal/discovery/... ./internal/doctor/... ./internal/sys/...",
 	)},
-	{name: "race-others", tier: rotating, seconds: 200, needs: "setup-test-race", commands: run(
+	{name: "race-others", tier: rotating, seconds: 140, needs: "setup-test-race", commands: run(
 		race + "./internal/agent/... ./internal/cluster/... ./internal/proxy/... ./internal/console/... ./internal/load/... ./internal/deploy/...",
 	)},
 	{name: "race-program", tier: soakOnly, seconds: 400, needs: "setup-test-race", commands: run(
