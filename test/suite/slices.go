@@ -50,8 +50,8 @@ var always = []slice{
 	{name: "build", tier: check, seconds: 10, commands: run("make -s -j2 setup-ci build")},
 	{name: "demo", tier: check, seconds: 15, commands: run("make -s demo")},
 	{name: "test", tier: check, seconds: 340, commands: run("make -s test")},
-	{name: "generate", tier: check, seconds: 60, commands: run("make -s -j2 -O generate-check web-check")},
-	{name: "lint", tier: check, seconds: 60, commands: run("make -s lint")},
+	{name: "generate", tier: check, seconds: 120, commands: run("make -s -k generate-check web-check")},
+	{name: "lint", tier: check, seconds: 180, commands: run("make -s lint")},
 
 	{name: "everyday", tier: everyday, seconds: 300, atOnce: 3, commands: run(
 		quick+"./test/system",
@@ -87,7 +87,7 @@ var directorSlices = []slice{
 	{name: "system-m-z", tier: rotating, seconds: 280, needs: slowLabs, paths: packets + director + "internal/doctor/", commands: run(
 		"go test -run=^TestSlow[^A-L] -skip=" + releasedTests + " ./test/system",
 	)},
-	{name: "system-failover", tier: rotating, seconds: 200, needs: labs, paths: director, commands: run(slow + "./test/system/failover")},
+	{name: "system-failover", tier: rotating, seconds: 150, needs: labs, paths: director, commands: run(slow + "./test/system/failover")},
 	{name: "system-storms", tier: soakOnly, seconds: 300, needs: labs, commands: run(
 		"go test -run=^TestSlow(Kill|Upgrade|Flood|Rush|KillRestore)$ ./test/system -soak=3",
 	)},
@@ -107,7 +107,7 @@ var peerSlices = []slice{
 		debian13+twin+"-run=^Test(Kept|Fresh)$ -steps=1500 -seed=$SEED+1000",
 	)},
 
-	{name: "kernel-fixed", tier: rotating, seconds: 400, needs: "setup-kernel", paths: packets + director + "test/machine/", commands: run(kernel)},
+	{name: "kernel-fixed", tier: rotating, seconds: 660, needs: "setup-kernel", paths: packets + director + "test/machine/", commands: run(kernel)},
 	{name: "kernel-5.10", tier: rotating, seconds: 200, needs: "setup-kernel", paths: "internal/ipvs/ internal/doctor/ internal/sys/", commands: run(
 		"test/ipvs/run.sh 5.10 -seed=$SEED -test.skip=^TestMigrateByHand$",
 		"test/doctor/run.sh 5.10",
@@ -123,7 +123,7 @@ var peerSlices = []slice{
 	{name: "kernel-search", tier: soakOnly, seconds: 600, needs: "setup-kernel", commands: run(
 		kernel + "-soak -test.run=^Test(Commands|Director|Models)$ -scenario-steps=400",
 	)},
-	{name: "kernel-traffic", tier: soakOnly, seconds: 800, needs: "setup-kernel", commands: run(
+	{name: "kernel-traffic", tier: soakOnly, seconds: 700, needs: "setup-kernel", commands: run(
 		kernel + "-soak -test.run=^TestTraffic$ -traffic-steps=10000",
 	)},
 	{name: "kernel-4.18", tier: soakOnly, seconds: 150, needs: labs + " tool-oldkernel", commands: run(
@@ -183,7 +183,7 @@ var dataSlices = []slice{
 		"go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=20",
 		"go test -run=^TestSoak ./test/mariadb -fault-seed=$SEED -faults=40",
 	)},
-	{name: "debian13-main", tier: rotating, seconds: 90, needs: "setup-debian13 build", paths: database + backups, commands: run(
+	{name: "debian13-main", tier: rotating, seconds: 60, needs: "setup-debian13 build", paths: database + backups, commands: run(
 		debian13 + onMariaDB + "-run=^Test(Slow)?(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$ " +
 			"./test/mariadb ./test/backup ./internal/agent/backup/shell",
 	)},
@@ -277,7 +277,7 @@ var otherSlices = []slice{
 		quick+"-p=1 ./test/api ./test/system ./test/system/failover -race-program",
 		race+"./cmd/drover",
 	)},
-	{name: "vulnerabilities", tier: soakOnly, seconds: 20, commands: run("make -s vulnerabilities VULNDB=latest")},
+	{name: "vulnerabilities", tier: soakOnly, seconds: 10, commands: run("make -s vulnerabilities VULNDB=latest")},
 }
 
 // A fuzzer whose input comes from the network gets ten minutes, and one that reads files or arguments half a minute.
