@@ -52,7 +52,9 @@ func TestTheConsoleRechecksByItself(t *testing.T) {
 	server.SetMembers(directorytest.Admins)
 	s.serve = (*Console).Serve
 	s.start()
-	eventually(t, "the session ends", func() bool { return b.call("GET /v1/whoami", nil) == "unauthorized" })
+	// Don't poll with requests: the console cuts off one that is under way when its session ends.
+	eventually(t, "the access ends", func() bool { return len(s.store.read().Members) == 0 })
+	b.reads("unauthorized")
 }
 
 func TestAccessEndsWithTheGraceTime(t *testing.T) {
