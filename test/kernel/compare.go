@@ -100,8 +100,11 @@ type connection struct {
 func connections(listing string, keep func(line string) bool) []connection {
 	var all []connection
 	for line := range strings.Lines(listing) {
+		if !keep(line) {
+			continue
+		}
 		m := connectionLine.FindStringSubmatch(strings.TrimSpace(line))
-		if m == nil || !keep(line) {
+		if m == nil {
 			continue
 		}
 		minutes, _ := strconv.Atoi(m[2])

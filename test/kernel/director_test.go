@@ -27,6 +27,7 @@ type director struct {
 	ports   map[side]*port
 	command func(program string, args []string, stdin string) (result, error)
 	line    func(line string) (result, error) // of a restore
+	table   *keptTable                        // only Drover has it
 
 	seen      []seen           // frames that came since the last comparison
 	delivered map[string]place // by client and VIP
@@ -66,6 +67,7 @@ func newDrover(t *testing.T, hook pins.Hook, connections uint32) *director {
 	t.Cleanup(func() { must(t, d.run(datapath.Unload)) })
 	links := programLinks(t, program)
 	kept := &keptTable{}
+	d.table = kept
 	t.Cleanup(func() { must(t, d.run(kept.end)) })
 	d.command = func(program string, args []string, stdin string) (result, error) {
 		if err := kept.end(); err != nil { // it holds the lock
@@ -106,15 +108,29 @@ type keptTable struct{ *datapath.Table }
 var program = os.Getenv("DROVER")
 
 func (k *keptTable) open(ipvsadm.Mode) (ipvsadm.Table, error) {
-	if k.Table == nil {
-		table, err := datapath.Open(true)
-		if err != nil {
-			return nil, err
-		}
-		k.Table = table
+	if err := k.begin(); err != nil {
+		return nil, err
 	}
 	host, err := syncdaemon.Here(pins.RunFolder())
 	return syncdaemon.Table{Store: k, Host: host, Program: program}, err
+}
+
+// change calls f with Drover's table. Under emulation that is much quicker than a command.
+func (d *director) change(f func(*datapath.Table) error) error {
+	return d.run(func() error {
+		if err := d.table.begin(); err != nil {
+			return err
+		}
+		return f(d.table.Table)
+	})
+}
+
+// begin opens it, unless it is open.
+func (k *keptTable) begin() (err error) {
+	if k.Table == nil {
+		k.Table, err = datapath.Open(true)
+	}
+	return err
 }
 
 // Close keeps it open.

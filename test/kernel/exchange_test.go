@@ -3,9 +3,10 @@
 package kernel
 
 import (
+	"bytes"
 	"fmt"
 	"net/netip"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -38,7 +39,7 @@ func (p *pair) exchange(packet *packet) error {
 				return err
 			}
 		}
-		same := texts(p.kernel.seen) == texts(p.drover.seen)
+		same := sameFrames(p.kernel.seen, p.drover.seen)
 		if same && (len(p.kernel.seen) > 0 || wait == 0) || time.Now().After(deadline) {
 			break
 		}
@@ -48,8 +49,8 @@ func (p *pair) exchange(packet *packet) error {
 	for _, d := range []*director{p.kernel, p.drover} {
 		d.remember(packet)
 	}
-	if diff := cmp.Diff(lines(p.kernel.seen), lines(p.drover.seen)); diff != "" {
-		return differ("frames sent on (-ip_vs +drover):\n%s", diff)
+	if !sameFrames(p.kernel.seen, p.drover.seen) {
+		return differ("frames sent on (-ip_vs +drover):\n%s", cmp.Diff(lines(p.kernel.seen), lines(p.drover.seen)))
 	}
 	return nil
 }
@@ -62,7 +63,12 @@ func lines(all []seen) []string {
 	return text
 }
 
-func texts(all []seen) string { return strings.Join(lines(all), "\n") }
+// sameFrames decodes only frames whose bytes differ, which few do.
+func sameFrames(kernel, drover []seen) bool {
+	return slices.EqualFunc(kernel, drover, func(a, b seen) bool {
+		return a.side == b.side && bytes.Equal(a.frame, b.frame) || a.String() == b.String()
+	})
+}
 
 func (p *packet) flow() string { return p.client.String() + " " + p.vip.String() + p.protocol }
 

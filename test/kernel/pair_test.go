@@ -24,6 +24,8 @@ type pair struct {
 	settings       []*setting
 	last           result        // what the last command gave in Drover
 	firstWait      time.Duration // for the first frame of an exchange
+	lasted         time.Duration // from the start of the last case of traffic to its last packet or change
+	linesOnly      bool          // no program is started for a command that can be a line of a restore
 }
 
 // newPair makes both, with a table for so many connections in Drover.
@@ -119,7 +121,7 @@ func (p *pair) compare(s step) error {
 		text += fmt.Sprintf(" < %q", s.stdin)
 	}
 	run := func(d *director) (result, error) { return d.command(s.program, s.args, s.stdin) }
-	if isLine(s) && p.steps%spawnEvery != 0 {
+	if isLine(s) && (p.linesOnly || p.steps%spawnEvery != 0) {
 		line := strings.Join(s.args, " ")
 		run = func(d *director) (result, error) { return d.line(line) }
 	}

@@ -112,12 +112,15 @@ const (
 	shrinkTime = 20 * time.Second
 )
 
-// again is how often a case that differed is run once more: a difference of rules comes again in most runs. One that does not
-// depends on where ip_vs's timers stand, and is printed.
+// again is how often a case that differed is run once more: a difference of rules comes again in most runs.
 const again = 3
 
-// comesAgain tells whether a case differs in most of its further runs, and prints what it was if not.
-func (p *pair) comesAgain(t *testing.T, c testCase, err error, try func([]string) error) bool {
+// firstExpiry is how soon a connection can expire in one director: CLOSE and "-p 10" last ten seconds.
+const firstExpiry = (10 - secondsOff) * time.Second
+
+// comesAgain reports whether a case differs in most of its further runs. If not, the test still fails, unless the first run
+// lasted so long that a step could fall between the two directors' expiries of a connection.
+func (p *pair) comesAgain(t *testing.T, c testCase, lasted time.Duration, err error, try func([]string) error) bool {
 	t.Helper()
 	var found *difference
 	if !errors.As(err, &found) {
@@ -132,7 +135,10 @@ func (p *pair) comesAgain(t *testing.T, c testCase, err error, try func([]string
 	if differs*2 > again {
 		return true
 	}
-	fmt.Printf("%s differed once, and in %d of %d further runs: not counted\n%v\n", c.name, differs, again, err)
+	t.Logf("%s differed after %.1f s, and in %d of %d further runs:\n%v", c.name, lasted.Seconds(), differs, again, err)
+	if lasted < firstExpiry {
+		t.Errorf("no timer explains that. The case:\n%s", indent(c.file()))
+	}
 	return false
 }
 

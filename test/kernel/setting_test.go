@@ -4,8 +4,13 @@ package kernel
 
 import (
 	"fmt"
+	"math"
 	"os"
+	"strconv"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 // nftMarks is where the kernel's mark rules are: it has none besides.
@@ -26,9 +31,21 @@ func (p *pair) set(s *setting) error {
 	if err := p.kernel.must("nft", []string{"-f", "-"}, nftMarks+rule); err != nil {
 		return err
 	}
-	return p.drover.must("drover", []string{
-		"mark", "add", "--mark", s.value, "--proto", s.protocol, "--dst", s.vips.String(), "--dport", fmt.Sprint(s.port),
-	}, "")
+	mark, err := strconv.ParseUint(s.value, 10, 32)
+	if err != nil {
+		return err
+	}
+	protocols := map[string]lvs.Protocol{"tcp": lvs.TCP, "udp": lvs.UDP, "sctp": lvs.SCTP}
+	return p.drover.change(func(t *datapath.Table) error {
+		all, err := t.Marks()
+		if err != nil {
+			return err
+		}
+		return t.SetMarks(append(all, lvs.MarkRule{
+			Value: uint32(mark), Mask: math.MaxUint32, Protocol: protocols[s.protocol],
+			Destination: s.vips, Ports: lvs.PortRange{First: s.port, Last: s.port},
+		}))
+	})
 }
 
 func (p *pair) tune(name, value string) error {
@@ -36,7 +53,11 @@ func (p *pair) tune(name, value string) error {
 	if err != nil {
 		return err
 	}
-	return p.drover.must("drover", []string{"tune", "set", name, value}, "")
+	tune, err := datapath.ParseTune(name, value)
+	if err != nil {
+		return err
+	}
+	return p.drover.change(func(t *datapath.Table) error { return t.SetTunes(tune) })
 }
 
 // unset takes back what set has set.
@@ -55,7 +76,8 @@ func (p *pair) unset() error {
 	if !marked {
 		return nil
 	}
-	return firstError(p.kernel.must("nft", []string{"flush", "ruleset"}, ""), p.drover.must("drover", []string{"mark", "flush"}, ""))
+	return firstError(p.kernel.must("nft", []string{"flush", "ruleset"}, ""),
+		p.drover.change(func(t *datapath.Table) error { return t.SetMarks(nil) }))
 }
 
 // must runs a program that is to say nothing.

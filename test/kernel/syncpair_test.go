@@ -140,7 +140,7 @@ func TestSyncPair(t *testing.T) {
 // ofSync tells of a line whether it is a connection or template of the services with that port and mark.
 func ofSync(base int) func(line string) bool {
 	mark := fmt.Sprintf(" 0.0.%d.%d:0 ", base>>8, base&0xff)
-	return func(line string) bool { return hasPort(line, base) || strings.Contains(line, mark) }
+	return func(line string) bool { return namesPort(base)(line) || strings.Contains(line, mark) }
 }
 
 func (d *director) setSync(name, value string) error {

@@ -26,6 +26,7 @@ const batch = 8
 // is sent on, and the connections, states and counters that are left.
 func TestTraffic(t *testing.T) {
 	p := newPair(t, manyConnections)
+	p.linesOnly = true // TestCommands compares exit statuses
 	t.Run("kept cases", p.replayCases)
 	t.Run("recorded schedulers", p.repeatRuns("60-sched.txt", recordingsTime))
 	t.Run("recorded marks", p.repeatRuns("fwmark.txt", marksTime))
@@ -39,15 +40,16 @@ func (p *pair) makeUpTraffic(t *testing.T) {
 	least := amount(2*leastSteps, *soakSteps)
 	for budget := budgetOf(t, trafficTime); failures < maxFailures && (!budget.over() || p.steps < least); {
 		must(t, p.flush())
-		bases := map[int]testCase{}
+		bases, lasted := map[int]testCase{}, map[int]time.Duration{}
 		for len(bases) < batch && failures < maxFailures {
 			c := testCase{caseName("traffic", seed+uint64(cases)), traffic(seed + uint64(cases))}
 			cases++
 			base := p.freshPorts()
 			err := p.converse(base, c.lines)
+			lasted[base] = p.lasted
 			must(t, p.unset()) // the next case's connections would feel it
 			if err != nil {
-				if p.comesAgain(t, c, err, p.trafficAlone) {
+				if p.comesAgain(t, c, lasted[base], err, p.trafficAlone) {
 					p.report(t, c, err, p.trafficAlone)
 					failures++
 				}
@@ -62,7 +64,7 @@ func (p *pair) makeUpTraffic(t *testing.T) {
 			if err == nil {
 				continue
 			}
-			if p.comesAgain(t, c, err, p.trafficAlone) {
+			if p.comesAgain(t, c, lasted[base], err, p.trafficAlone) {
 				p.report(t, c, err, p.trafficAlone)
 				failures++
 			}
@@ -87,11 +89,13 @@ func (p *pair) trafficAlone(all []string) error {
 
 // converse runs the steps of a case with ports from base on, and compares its servers and connections.
 func (p *pair) converse(base int, all []string) error {
+	begin := time.Now()
 	err := p.each(base, all, func(s step) error {
 		if form := strings.Join(s.args, " "); strings.HasPrefix(form, servicesForm) {
 			p.steps++
 			return p.compareServices(base, form)
 		}
+		defer func() { p.lasted = time.Since(begin) }()
 		return p.do(s)
 	})
 	if err != nil {
@@ -102,7 +106,7 @@ func (p *pair) converse(base int, all []string) error {
 
 // compareConnections compares the lines of -Lnc of a case, by its ports.
 func (p *pair) compareConnections(base int) error {
-	return p.sameConnections(func(line string) bool { return hasPort(line, base) }, secondsOff, 0)
+	return p.sameConnections(namesPort(base), secondsOff, 0)
 }
 
 // sameConnections compares the lines of -Lnc that have keep. There are to be so many at least, and their timers so many
@@ -126,9 +130,12 @@ func (p *pair) sameConnections(keep func(line string) bool, apart, least int) er
 	}
 }
 
-// hasPort tells whether a line names a port of a case.
-func hasPort(line string, base int) bool {
-	return strings.HasPrefix(line, fmt.Sprintf("FWM  %d ", base)) || strings.Contains(line, fmt.Sprintf(":%d ", base)) || strings.Contains(line, fmt.Sprintf(":%d ", base+2))
+// namesPort returns a function that reports whether a line names a port of a case.
+func namesPort(base int) func(line string) bool {
+	mark, service, server := fmt.Sprintf("FWM  %d ", base), fmt.Sprintf(":%d ", base), fmt.Sprintf(":%d ", base+2)
+	return func(line string) bool {
+		return strings.HasPrefix(line, mark) || strings.Contains(line, service) || strings.Contains(line, server)
+	}
 }
 
 // countersTime is how long ip_vs may take to show what it has counted: it adds up every two seconds.
@@ -185,7 +192,7 @@ func (p *pair) directPort(listing, form string, base int) (int, error) {
 func ofCase(listing string, base int) []string {
 	return slices.DeleteFunc(blocks(listing), func(b string) bool {
 		first, _, _ := strings.Cut(b, "\n")
-		return !isService(b) || !hasPort(first+" ", base)
+		return !isService(b) || !namesPort(base)(first+" ")
 	})
 }
 
