@@ -127,12 +127,15 @@ test-console: root setup-browser web-tools
 	$(gotest) -v ./test/console -files '$(FILES)'
 endif
 
-.PHONY: tool-judges tool-oldkernel tool-versitygw
+.PHONY: tool-judges tool-oldkernel tool-versitygw tool-wrongclock
 tool-judges:
 	go -C test/proxy/judges build -o $(CURDIR)/bin/tools/judges/ tool
 
 tool-oldkernel:
 	go build -o bin/tools/oldkernel ./test/oldkernel/run
+
+tool-wrongclock:
+	go build -tags wrongclock -o bin/tools/wrongclock ./cmd/drover
 
 tool-versitygw:
 	GOBIN=$(CURDIR)/bin/tools go install $(versitygw)

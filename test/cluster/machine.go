@@ -11,6 +11,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
+
+	"github.com/drover-lvs/drover/test/binary/clock"
 )
 
 // A Machine is one network namespace of a Site, with an agent.
@@ -37,6 +39,7 @@ func (s *Site) Add(name string, lines ...string) *Machine {
 	s.Machines = append(s.Machines, m)
 	s.Must(os.MkdirAll(home, 0o755))
 	s.Must(os.WriteFile(m.Config, []byte("agent { }\n"+strings.Join(append(lines, ""), "\n")), 0o644))
+	s.Must(clock.Shift(m.clockFile(), 0))
 	m.network = s.newNamespace(m.plugIn)
 	m.Cut(false)
 	s.t.Cleanup(func() {
@@ -49,6 +52,8 @@ func (s *Site) Add(name string, lines ...string) *Machine {
 	m.StartAgent()
 	return m
 }
+
+func (m *Machine) clockFile() string { return m.Home + ".clock" }
 
 func (m *Machine) plugIn() error {
 	eth0 := &netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "eth0"}, PeerName: "to-" + m.Name, PeerNamespace: netlink.NsFd(m.site.network)}
@@ -81,7 +86,8 @@ func (m *Machine) Do(f func() error) error { return within(m.network, f) }
 
 // Start starts a command on the machine, with the machine's environment.
 func (m *Machine) Start(cmd *exec.Cmd) error {
-	cmd.Env = append(cmd.Environ(), "DROVER_CLUSTER_DIR="+m.Folder, "NO_PROXY=*", "PATH="+filepath.Dir(Program)+":"+os.Getenv("PATH"))
+	cmd.Env = append(cmd.Environ(), "DROVER_CLUSTER_DIR="+m.Folder, "NO_PROXY=*", "PATH="+filepath.Dir(Program)+":"+os.Getenv("PATH"),
+		clock.Variable+"="+m.clockFile())
 	if cmd.Dir == "" {
 		cmd.Dir = m.Home
 	}
