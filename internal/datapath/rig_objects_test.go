@@ -118,8 +118,9 @@ func (o *rigObjects) reset() error {
 
 // clearWords zeroes only the non-zero chunks, so that untouched pages stay untouched.
 func clearWords(words []uint64) {
-	for chunk := range slices.Chunk(words, 512) {
-		if slices.ContainsFunc(chunk, func(word uint64) bool { return word != 0 }) {
+	var zero [512]uint64 // whole arrays are compared with vector instructions
+	for chunk := range slices.Chunk(words, len(zero)) {
+		if *(*[len(zero)]uint64)(chunk) != zero {
 			clear(chunk)
 		}
 	}

@@ -173,7 +173,13 @@ func TestUpgradeForced(t *testing.T) {
 	d := install(t)
 	d.whole("loaded")
 	before, old := d.entryOn(frontName), d.programIDs()
-	done, err := Upgrade(true)
+	done, err := Upgrade(false)
+	must(t, err)
+	if !done.Already || d.entryOn(frontName) != before {
+		t.Errorf("without force: already %v, program %d, before %d", done.Already, d.entryOn(frontName), before)
+	}
+	d.whole("not upgraded")
+	done, err = Upgrade(true)
 	must(t, err)
 	d.whole("upgraded")
 	// The timer too would hold its program.
@@ -213,18 +219,6 @@ func noneExists(ids []ebpf.ProgramID) bool {
 		}
 	}
 	return true
-}
-
-func TestSlowUpgradeOfThisVersion(t *testing.T) {
-	tier.Slow(t)
-	d := install(t)
-	before := d.entryOn(frontName)
-	done, err := Upgrade(false)
-	must(t, err)
-	if !done.Already || d.entryOn(frontName) != before {
-		t.Errorf("already %v, program %d, before %d", done.Already, d.entryOn(frontName), before)
-	}
-	d.whole("not upgraded")
 }
 
 func TestUpgradeOfNothing(t *testing.T) {

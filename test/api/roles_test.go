@@ -47,7 +47,11 @@ func (s *site) everyRouteWithEveryRole() {
 			s.t.Errorf("%s changes something with the role %s", o.Name, o.Role)
 		}
 		try := func(who account, role string, headers ...string) {
-			code, body := s.call(who, o.Name, m.value("", o.request()), append(headers, control.HeaderReason, "table")...)
+			request := m.value("", o.request())
+			if o.Name == "explainPacket" && who != accounts["read"] {
+				request = object{} // each valid request loads the BPF programs, and the role is checked first
+			}
+			code, body := s.call(who, o.Name, request, append(headers, control.HeaderReason, "table")...)
 			allowed := slices.Index(roles, role) >= slices.Index(roles, o.Role)
 			if o.path == "/v1/accounts" { // it also needs a delegate that acts for no user
 				allowed = role == "root"

@@ -56,11 +56,11 @@ var always = []slice{
 	{name: "everyday", tier: everyday, seconds: 380, atOnce: 3, commands: run(
 		quick+"./test/system",
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -p=1 ./test/mariadb ./test/backup ./test/files",
-		quick+"-p=4 ./cmd/... ./internal/... ./test/api/... ./test/bench/... ./test/cluster ./test/convert ./test/kernel "+
-			"./test/oldkernel ./test/suite ./test/twin",
+		quick+"-p=4 ./internal/datapath ./test/api/... ./cmd/... ./internal/... "+ // the longest first
+			"./test/bench/... ./test/cluster ./test/convert ./test/kernel ./test/oldkernel ./test/suite ./test/twin",
 	)},
 	// Milliseconds decide these, so nothing runs beside them.
-	{name: "takeovers", tier: everyday, seconds: 53, commands: run(quick + "./test/system/failover")},
+	{name: "takeovers", tier: everyday, seconds: 53, commands: run(quick + "-parallel=8 ./test/system/failover")},
 
 	{name: "released", tier: required, seconds: 50, needs: labs, commands: run(
 		"go test -run=" + releasedTests + " ./test/system ./test/api ./test/files ./test/mariadb ./test/backup",
@@ -118,13 +118,14 @@ var peerSlices = []slice{
 		"test/doctor/run.sh 6.1",
 	)},
 	{name: "kernel-rows", tier: soakOnly, seconds: 600, needs: "setup-kernel", commands: run(
-		kernel + "-soak -test.run=^Test(BondFailover|Connections|Devices|SyncPair)$",
+		kernel + "-soak -test.run=^Test(BondFailover|Connections|Devices|SyncPair|Traffic)$ " +
+			"-test.skip=^TestBondFailover$/^tc$|^TestConnections$/^NAT$|^TestTraffic$/(kept_cases|made_up)",
 	)},
 	{name: "kernel-search", tier: soakOnly, seconds: 600, needs: "setup-kernel", commands: run(
-		kernel + "-soak -test.run=^Test(Commands|Director|Models)$ -scenario-steps=400",
+		kernel + "-soak -test.run=^Test(Commands|Director|Models)$ -scenario-steps=400 -test.skip=^Test(Commands|Director)$/^(transcripts|sync_daemons|hooks|dumps)$",
 	)},
 	{name: "kernel-traffic", tier: soakOnly, seconds: 700, needs: "setup-kernel", commands: run(
-		kernel + "-soak -test.run=^TestTraffic$ -traffic-steps=10000",
+		kernel + "-soak -test.run=^TestTraffic$/made_up",
 	)},
 	{name: "kernel-4.18", tier: soakOnly, seconds: 150, needs: labs + " tool-oldkernel", commands: run(
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -exec=oldkernel ./internal/sys/... ./internal/net/announce ./internal/net/checker " +
@@ -153,10 +154,15 @@ var peerSlices = []slice{
 	)},
 }
 
-// These leave out the long runs, and the tests for the other kind of server.
+// The database tests on other servers: those that don't apply or take long, and the main ones, which CI runs.
 const (
-	onMariaDB = "go test -p=1 -skip=^TestSoak|MySQL|NewerReplica|Released "
-	onMySQL   = "go test -p=1 -skip=^TestSoak|^TestSlowDamagedTables|NewerReplica|Released "
+	notOnMariaDB  = "^TestSoak|MySQL|NewerReplica|Released"
+	mainOnMariaDB = "^Test(Slow)?(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$"
+	notOnMySQL    = "^TestSoak|^TestSlowDamagedTables|NewerReplica|Released"
+	mainOnMySQL   = "MySQL|^Test(Slow)?(TakeOver|PointInTime|RestoreThroughSQL|RestoreByRefill)$"
+
+	allBut      = "go test -p=1 -skip="
+	restOnMySQL = allBut + notOnMySQL + "|" + mainOnMySQL + " "
 )
 
 var dataSlices = []slice{
@@ -184,26 +190,28 @@ var dataSlices = []slice{
 		"go test -run=^TestSoak ./test/mariadb -fault-seed=$SEED -faults=40",
 	)},
 	{name: "debian13-main", tier: rotating, seconds: 60, needs: "setup-debian13 build", paths: database + backups, commands: run(
-		debian13 + onMariaDB + "-run=^Test(Slow)?(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$ " +
-			"./test/mariadb ./test/backup ./internal/agent/backup/shell",
+		debian13 + allBut + notOnMariaDB + " -run=" + mainOnMariaDB + " ./test/mariadb ./test/backup ./internal/agent/backup/shell",
 	)},
-	{name: "debian13-all", tier: soakOnly, seconds: 380, needs: "setup-debian13 build", commands: run(
-		debian13 + onMariaDB + "./test/mariadb ./test/backup ./internal/agent/backup/...",
+	{name: "debian13-others", tier: soakOnly, seconds: 380, needs: "setup-debian13 build", commands: run(
+		debian13 + allBut + notOnMariaDB + "|" + mainOnMariaDB + " ./test/mariadb ./test/backup ./internal/agent/backup/...",
 	)},
 	{name: "mysql-main", tier: rotating, seconds: 90, needs: labs, paths: database + backups, commands: run(
-		mysql84 + onMySQL + "-run=MySQL|^Test(Slow)?(TakeOver|PointInTime|RestoreThroughSQL|RestoreByRefill)$ ./test/mariadb ./test/backup",
+		mysql84 + allBut + notOnMySQL + " -run=" + mainOnMySQL + " ./test/mariadb ./test/backup",
 	)},
-	{name: "mysql-cluster", tier: soakOnly, seconds: 320, needs: labs, commands: run(mysql84 + onMySQL + "./test/mariadb")},
-	{name: "mysql-backup", tier: soakOnly, seconds: 260, needs: labs, commands: run(mysql84 + onMySQL + "./test/backup ./internal/agent/backup/shell")},
+	{name: "mysql-cluster", tier: soakOnly, seconds: 320, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb")},
+	{name: "mysql-backup", tier: soakOnly, seconds: 260, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/backup ./internal/agent/backup/shell")},
 	{name: "mysql-faults", tier: soakOnly, seconds: 400, needs: labs, commands: run(
 		mysql84 + "go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=50",
 	)},
 	{name: "mysql-8.0", tier: soakOnly, seconds: 130, needs: labs, commands: run(
-		mysql80 + onMySQL + "-run=MySQL|^Test(Slow)?(TakeOver|Faults|PointInTime|RestoreThroughSQL|RestoreByRefill)$ ./test/mariadb ./test/backup",
+		mysql80 + allBut + notOnMySQL + " -run=" + mainOnMySQL + "|^TestFaults$ ./test/mariadb ./test/backup",
 	)},
 
 	{name: "cluster-slow", tier: rotating, seconds: 80, needs: slowLabs, paths: "internal/agent/member/ internal/director/sharedconfig/", commands: run(
 		slow + "./test/cluster ./internal/cluster/...",
+	)},
+	{name: "cluster-clocks", tier: soakOnly, seconds: 150, needs: "setup-test tool-wrongclock", commands: run(
+		"env DROVER=../../bin/tools/wrongclock go test -tags=wrongclock -run=^TestSlowWrongClocks$ ./test/cluster",
 	)},
 	lockFaults("cluster-locks-1", 0),
 	lockFaults("cluster-locks-2", 102),

@@ -21,7 +21,7 @@ import (
 func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
 
 // makeRoot copies the only programs that the script may need, with their libraries. Drover is not among them.
-const makeRoot = `mkdir -p root/bin root/etc root/dev root/proc root/tmp "root$PWD/site"
+const makeRoot = `mkdir -p root/bin root/etc root/dev root/proc root/tmp
 for name in bash tar zstd age "$@" flock findmnt find xargs setfacl sed grep cmp \
     basename cat comm cp cut date dirname ls mkdir mktemp mv realpath rm sha256sum sort stat sync tail tr uniq; do
   cp "$(command -v $name)" root/bin
@@ -31,6 +31,17 @@ if [ "$1" = mysql ]; then # its libraries are relative to the program
   mkdir -p root/lib; ldd "$(realpath "$(command -v mysql)")" | grep -o '\s/[^ ]*/\.\./[^ ]*' | xargs -r cp -t root/lib
 fi
 touch root/dev/null; ln -s /proc/self/fd root/dev/fd`
+
+// sharedRoot runs makeRoot once, and returns the root's path. Sites link to its files.
+var sharedRoot = sync.OnceValues(func() (string, error) {
+	programs := []string{"mariadb", "mariadb-backup", "mbstream"}
+	if onMySQL {
+		programs = []string{"mysql", "chown", "dd", "split", "truncate", "sh"}
+	}
+	cmd := exec.Command("bash", append([]string{"-ec", makeRoot, "-"}, programs...)...)
+	cmd.Dir, cmd.Stderr = os.TempDir(), os.Stderr
+	return filepath.Join(cmd.Dir, "root"), cmd.Run()
+})
 
 // enterRoot runs the script. It reads the files mounted, which says where site/disk is, and accept.
 const enterRoot = `[ ! -f mounted ] || mount --bind site/disk "$(cat mounted)"
@@ -75,12 +86,12 @@ func (s *site) path(name string) string { return filepath.Join(s.folder, name) }
 func newSite(t *testing.T, withDatabase bool) *site {
 	t.Parallel()
 	s := &site{T: t, folder: t.TempDir(), config: backup.Defaults()}
-	programs := []string{"mariadb", "mariadb-backup", "mbstream"}
 	if onMySQL {
 		s.must(useMySQL())
-		programs = []string{"mysql", "chown", "dd", "split", "truncate", "sh"}
 	}
-	s.sh(".", makeRoot, programs...)
+	root, err := sharedRoot()
+	s.must(err)
+	s.sh(".", `cp -al "$1" root; mkdir -p "root$PWD/site"`, root)
 	s.must(os.MkdirAll(s.path(www), 0o755))
 	s.config.Repository, s.config.Folders, s.config.Exclude = store.Config{Path: s.path("site/my backups")}, []string{s.path(www)}, []string{"*.log"}
 	if withDatabase {
