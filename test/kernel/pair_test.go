@@ -138,8 +138,8 @@ func (p *pair) compare(s step) error {
 	o := orderingOf(text)
 	kernel.Stdout, drover.Stdout = ordered(kernel.Stdout, o), ordered(drover.Stdout, o)
 	p.last = drover
-	if diff := cmp.Diff(kernel, drover); diff != "" {
-		return differ("%s (-ip_vs +drover):\n%s", text, diff)
+	if kernel != drover {
+		return differ("%s (-ip_vs +drover):\n%s", text, cmp.Diff(kernel, drover))
 	}
 	return nil
 }

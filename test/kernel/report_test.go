@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"runtime/debug"
 	"strconv"
 	"strings"
 	"testing"
@@ -41,6 +42,7 @@ var stepsDone int
 
 // TestMain says at the end how much was compared, and how to do it again.
 func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // collections are slow under emulation
 	status := m.Run()
 	fmt.Printf("%d steps, seed %s\n", stepsDone, os.Getenv("DROVER_KERNEL_SEED"))
 	os.Exit(status)

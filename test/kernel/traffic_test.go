@@ -89,19 +89,43 @@ func (p *pair) trafficAlone(all []string) error {
 
 // converse runs the steps of a case with ports from base on, and compares its servers and connections.
 func (p *pair) converse(base int, all []string) error {
-	begin := time.Now()
+	begin, used := time.Now(), usedFlows{}
 	err := p.each(base, all, func(s step) error {
 		if form := strings.Join(s.args, " "); strings.HasPrefix(form, servicesForm) {
 			p.steps++
 			return p.compareServices(base, form)
 		}
-		defer func() { p.lasted = time.Since(begin) }()
-		return p.do(s)
+		err := p.do(s)
+		p.lasted = time.Since(begin)
+		if err != nil || !used.reopens(s.packet) {
+			return err
+		}
+		// ip_vs leaves the old connection to a timer. Until that fires, its schedulers and thresholds still count it.
+		time.Sleep(2 * jiffy)
+		return p.compareServices(base, servicesForm)
 	})
 	if err != nil {
 		return err
 	}
 	return p.compareConnections(base)
+}
+
+// jiffy is the tick of the timers in Debian's kernel.
+const jiffy = 4 * time.Millisecond
+
+// usedFlows has the last packet of each flow.
+type usedFlows map[string]*packet
+
+// reopens records a step's packet, if it has one. It reports whether that is a SYN or INIT that may replace a connection.
+func (u usedFlows) reopens(p *packet) bool {
+	if p == nil {
+		return false
+	}
+	// Each INIT is sent twice, and the second finds a connection that has just begun.
+	last, known := u[p.flow()]
+	u[p.flow()] = p
+	repeated := known && !last.answer && last.flags == "INIT"
+	return known && !repeated && !p.answer && (p.flags == "INIT" || p.protocol == "tcp" && strings.Contains(p.flags, "S"))
 }
 
 // compareConnections compares the lines of -Lnc of a case, by its ports.
@@ -165,12 +189,12 @@ func (p *pair) compareServices(base int, form string) error {
 		if err != nil {
 			return err
 		}
-		diff := cmp.Diff(withoutDirect(ofCase(kernel.Stdout, base), form, port), withoutDirect(ofCase(drover.Stdout, base), form, port))
-		if diff == "" {
+		want, got := withoutDirect(ofCase(kernel.Stdout, base), form, port), withoutDirect(ofCase(drover.Stdout, base), form, port)
+		if slices.Equal(want, got) {
 			return nil
 		}
 		if time.Since(begin) > countersTime {
-			return differ("%s (-ip_vs +drover):\n%s", form, diff)
+			return differ("%s (-ip_vs +drover):\n%s", form, cmp.Diff(want, got))
 		}
 	}
 }

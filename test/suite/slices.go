@@ -124,9 +124,8 @@ var peerSlices = []slice{
 	{name: "kernel-search", tier: soakOnly, seconds: 600, needs: "setup-kernel", commands: run(
 		kernel + "-soak -test.run=^Test(Commands|Director|Models)$ -scenario-steps=400 -test.skip=^Test(Commands|Director)$/^(transcripts|sync_daemons|hooks|dumps)$",
 	)},
-	{name: "kernel-traffic", tier: soakOnly, seconds: 700, needs: "setup-kernel", commands: run(
-		kernel + "-soak -test.run=^TestTraffic$/made_up",
-	)},
+	traffic("kernel-traffic-1", "$SEED"),
+	traffic("kernel-traffic-2", "$SEED+1000"),
 	{name: "kernel-4.18", tier: soakOnly, seconds: 150, needs: labs + " tool-oldkernel", commands: run(
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -exec=oldkernel ./internal/sys/... ./internal/net/announce ./internal/net/checker " +
 			"./internal/net/control ./internal/net/vrrp ./internal/agent/filesync/... ./internal/agent/backup/... " +
@@ -152,6 +151,13 @@ var peerSlices = []slice{
 	{name: "fleet-image", tier: rotating, seconds: 30, needs: "setup-test-fleet build", paths: "deploy/", commands: run(
 		fleet + "./test/fleet/image",
 	)},
+}
+
+// traffic compares 50,000 steps with ip_vs. They take about 450 seeds.
+func traffic(name string, seed command) slice {
+	return slice{name: name, tier: soakOnly, seconds: 400, needs: "setup-kernel", commands: run(
+		"env DROVER_KERNEL_SEED=" + seed + " test/kernel/run.sh -soak -test.run=^TestTraffic$/made_up -traffic-steps=50000",
+	)}
 }
 
 // The database tests on other servers: those that don't apply or take long, and the main ones, which CI runs.
