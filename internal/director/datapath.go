@@ -148,3 +148,13 @@ func readServices() ([]lvs.ServiceState, error) {
 	defer t.Close()
 	return t.Services()
 }
+
+// readStandby returns the VIPs that another director holds.
+func readStandby() ([]netip.Addr, error) {
+	t, err := active.Open(false)
+	if err != nil {
+		return nil, unlessNotLoaded(err)
+	}
+	defer t.Close()
+	return t.Standby()
+}

@@ -2,6 +2,7 @@ package machines
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -46,7 +47,8 @@ func (p *Part) drain(ctx context.Context) {
 		return
 	}
 	services, err := p.services()
-	if err != nil { // the agents wait until their time is up, and say that we did not confirm
+	standby, errStandby := p.standby()
+	if err = errors.Join(err, errStandby); err != nil { // the agents wait until their time is up, and say that we did not confirm
 		p.host.Log.Debug("can't count the connections of draining servers", "error", err)
 		return
 	}
@@ -57,13 +59,13 @@ func (p *Part) drain(ctx context.Context) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, a := range leaving {
-		a.progress = a.progressIn(servers)
+		a.progress = a.progressIn(servers, standby)
 	}
 }
 
 // progressIn returns how far the drain of the agent's machine is: its open connections, and the services in which it still
 // has a weight. The given servers come from the data path, so the result never confirms a drain that is not in effect.
-func (a *agent) progressIn(servers map[lvs.ServiceKey][]lvs.Destination) *wire.DrainProgress {
+func (a *agent) progressIn(servers map[lvs.ServiceKey][]lvs.Destination, standby []netip.Addr) *wire.DrainProgress {
 	progress := &wire.DrainProgress{ID: a.report.DrainID}
 	for _, key := range a.services {
 		for _, d := range servers[key] {
@@ -71,6 +73,8 @@ func (a *agent) progressIn(servers map[lvs.ServiceKey][]lvs.Destination) *wire.D
 			case d.Addr.Addr() != a.address:
 			case d.Weight > 0:
 				progress.Kept = append(progress.Kept, key.Text())
+			case slices.Contains(standby, key.Addr.Addr()):
+				// The VIP's director counts these. A synced copy can stay open for 15 minutes after its connection has ended.
 			default:
 				progress.Connections += int(d.ActiveConns)
 			}

@@ -27,6 +27,7 @@ type Part struct {
 	host     daemon.DirectorHost
 	pools    Pools
 	services func() ([]lvs.ServiceState, error)
+	standby  func() ([]netip.Addr, error)
 
 	mu       sync.Mutex // protects what follows, and the agents and peers themselves
 	config   *config.Config
@@ -39,9 +40,10 @@ type Part struct {
 	usage    *status.Usage // of this machine; never modified
 }
 
-// New returns the part that polls agents and peer directors. The given function reads the services from the data path.
-func New(host daemon.DirectorHost, pools Pools, services func() ([]lvs.ServiceState, error)) *Part {
-	return &Part{host: host, pools: pools, services: services, restart: func() {}}
+// New returns the part that polls agents and peer directors. The given functions read the services and the VIPs on standby
+// from the data path.
+func New(host daemon.DirectorHost, pools Pools, services func() ([]lvs.ServiceState, error), standby func() ([]netip.Addr, error)) *Part {
+	return &Part{host: host, pools: pools, services: services, standby: standby, restart: func() {}}
 }
 
 // Set stores the configuration and restarts all connections, so a reload also applies a new key.

@@ -1,0 +1,27 @@
+package machines
+
+import (
+	"net/netip"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+func TestDrainIgnoresConnectionsOnStandby(t *testing.T) {
+	a, servers := agentAt(11), map[lvs.ServiceKey][]lvs.Destination{}
+	add := func(service string, d lvs.Destination) {
+		key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort(service)}
+		d.Addr = netip.AddrPortFrom(a.address, 80)
+		a.services, servers[key] = append(a.services, key), []lvs.Destination{d}
+	}
+	add("192.0.2.100:80", lvs.Destination{ActiveConns: 2})
+	add("192.0.2.101:80", lvs.Destination{ActiveConns: 5})
+	add("192.0.2.101:443", lvs.Destination{Weight: 1}) // after a takeover it would get connections
+	want := &wire.DrainProgress{Connections: 2, Kept: []string{a.services[2].Text()}}
+	if diff := cmp.Diff(want, a.progressIn(servers, []netip.Addr{netip.MustParseAddr("192.0.2.101")})); diff != "" {
+		t.Errorf("progress (-want +got):\n%s", diff)
+	}
+}
