@@ -39,7 +39,7 @@ func (s *site) catchUp(primary *site) {
 	s.t.Helper()
 	position := primary.sql(either("SELECT @@gtid_binlog_pos", "SELECT @@gtid_executed"))
 	if s.sql("SELECT "+either("MASTER_GTID_WAIT", "WAIT_FOR_EXECUTED_GTID_SET")+"('"+position+"', 60)") != "0" {
-		s.t.Fatalf("the replica does not follow: %s", s.sql("SHOW REPLICA STATUS")+s.sh("tail -n 4 db/log"))
+		s.t.Fatalf("the replica does not follow: %s", s.sql("SHOW REPLICA STATUS")+s.sh("tail -n 4 db/log.err"))
 	}
 }
 

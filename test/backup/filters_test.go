@@ -15,7 +15,7 @@ func TestSlowReplicasWithFilters(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t).startDatabase(1)
-	byDatabase := s.replica("--replicate-do-db=shop", "--binlog-format=STATEMENT")
+	byDatabase := s.replica("--replicate-do-db=shop", "--binlog-format="+either("STATEMENT", "MIXED")) // with STATEMENT, MySQL applies no rows
 	byPattern := s.replica("--replicate-wild-do-table=shop.%", "--replicate-ignore-table=shop.cache")
 	byTable := s.replica("--replicate-do-table=shop.orders")
 	renamed := s.replica("--replicate-rewrite-db=shop->store")

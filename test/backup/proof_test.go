@@ -15,7 +15,7 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowProofFindsOtherData gives a backup the notes of an earlier one. All hashes are right, so only the deepest verify can tell.
+// TestSlowProofFindsOtherData swaps in the notes of an earlier backup. All hashes are right, so only the deepest verify notices.
 func TestSlowProofFindsOtherData(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()

@@ -12,7 +12,8 @@ import (
 	"time"
 )
 
-func (s *Server) log() string { return filepath.Join(s.options.Folder, "log") }
+// log returns the path of the error log. The server would add ".err" to a name without it.
+func (s *Server) log() string { return filepath.Join(s.options.Folder, "log.err") }
 
 func (s *Server) command() *exec.Cmd {
 	o := s.options
