@@ -15,7 +15,7 @@ import (
 
 const annDN = "cn=uuid-1,ou=people"
 
-// withDirectory gives the console a directory in which ann is an administrator. more follows the ldap block.
+// withDirectory connects the console to a directory in which ann is an administrator. more follows the ldap block.
 func (s *site) withDirectory(more string) *directorytest.Server {
 	server := directorytest.NewServer(s.t)
 	server.SetMembers(directorytest.Admins, server.SetPerson(ann.ID, "ann"))

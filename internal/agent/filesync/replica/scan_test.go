@@ -70,3 +70,12 @@ func TestScanChecksAFileWhoseFolderHasNoRecord(t *testing.T) {
 	b.away(func() { b.shell("rm -r d") })
 	equal(t, "drift", []Difference{{Path: "d/g", What: "missing"}}, b.Status().Examples)
 }
+
+func TestRecheckRemembersANewMount(t *testing.T) {
+	a := newPeer(t, oneWay, "web1", "mkdir d")
+	at := a.rules.Path + "/d"
+	unmount := mount(t, at)
+	must(t, a.visit(func(v *visit) error { v.recheck(); return nil }))
+	unmount()
+	wantError(t, a.Scan(), at+" is not mounted on web1")
+}
