@@ -251,7 +251,8 @@ var siteSlices = []slice{
 	)},
 	{name: "deploy-apps", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy(Shop|Folder|None)$")},
 	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
-	{name: "deploy-changes", tier: soakOnly, seconds: 600, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Changes|Pair|Replace)$")},
+	{name: "deploy-changes", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeployChanges$")},
+	{name: "deploy-replace", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
 
 	{name: "packages-main", tier: rotating, seconds: 240, needs: "setup-test-packages packages-amd64", paths: "deploy/ README.md docs/guide/installing.md", commands: run(
 		"go test -tags=packages -parallel=4 -skip=^Test(ARM64|Debian11)$ ./test/packages",
