@@ -25,11 +25,9 @@ const (
 
 // exchange sends a packet to both directors and compares what comes out of them.
 func (p *pair) exchange(packet *packet) error {
-	for _, d := range []*director{p.kernel, p.drover} {
-		d.seen = nil
-		if err := d.send(packet); err != nil {
-			return err
-		}
+	p.kernel.seen, p.drover.seen = nil, nil
+	if err := onThisCPU(func() error { return firstError(p.kernel.send(packet), p.drover.send(packet)) }); err != nil {
+		return err
 	}
 	deadline := time.Now().Add(waitForBoth)
 	wait := p.firstWait

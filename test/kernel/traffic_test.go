@@ -27,6 +27,7 @@ const batch = 8
 func TestTraffic(t *testing.T) {
 	p := newPair(t, manyConnections)
 	p.linesOnly = true // TestCommands compares exit statuses
+	preferSoftIRQs(t)
 	t.Run("kept cases", p.replayCases)
 	t.Run("recorded schedulers", p.repeatRuns("60-sched.txt", recordingsTime))
 	t.Run("recorded marks", p.repeatRuns("fwmark.txt", marksTime))
