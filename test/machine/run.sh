@@ -75,7 +75,8 @@ machine=(-nodefaults -no-user-config -no-reboot -display none -machine "pc,usb=o
 mkfifo "$work/out"
 cat "$work/out" &
 ended=0
-timeout --kill-after=5 "$timeout" qemu-system-x86_64 "${machine[@]}" </dev/null 2>"$work/errors" || ended=$?
+# Without --foreground, QEMU gets a process group of its own and survives an interrupt.
+timeout --foreground --kill-after=5 "$timeout" qemu-system-x86_64 "${machine[@]}" </dev/null 2>"$work/errors" || ended=$?
 (exec 8<>"$work/out") # cat ends also where QEMU never opened it
 wait
 status=$(tr -dc 0-9 2>/dev/null <"$work/status" || true)
