@@ -110,7 +110,11 @@ func (s *lockSite) try(seed uint64, fault func()) {
 	for i, c := range s.contenders {
 		running.Go(func() { histories[i] = c.contend(ctx, i, rand.New(rand.NewPCG(seed, uint64(i+1))), start) })
 	}
-	s.awaitGrants(s.contenders...)
+	if s.token == 0 {
+		s.awaitGrants(s.contenders...)
+	} else { // each has had the lock, so it is enough that they contend again
+		s.awaitGrants(s.contenders[0])
+	}
 	fault()
 	stop()
 
