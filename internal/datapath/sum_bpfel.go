@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x6195c9d6
+	directorCRC = 0xf37d6591
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x3eabb46ff8ec3a35
+	directorSum = 0xbdc811678db62e00
 )

@@ -260,25 +260,24 @@ static __always_inline bool is_ftp_data(const struct conn *c, const struct dest 
 #define REUSE_FIN_WAIT 2 /* of conn_reuse_mode */
 
 /* allows_reuse reports whether a SYN or INIT on an existing connection starts a new one: the client is reusing its port
- * (conn_reuse_mode), or the server has weight 0 (expire_nodest_conn, reschedule_conn). In ip_vs a connection with a
- * template continues; with reschedule_conn the template is consulted again. A repeated SYN also leaves a server that
+ * (conn_reuse_mode), or the server has weight 0 (expire_nodest_conn, reschedule_conn). As in ip_vs, only the weight
+ * ends a connection with a template, which is then consulted again. A repeated SYN also leaves a server that
  * quick_probe has taken out. */
 static __always_inline bool allows_reuse(const struct conn *c, __u64 state, const struct control *k)
 {
 	__u32 mode = tuned(k, TUNE_CONN_REUSE_MODE);
-	bool controlled = state & STATE_FLAG_CONTROLLED;
 
 	if (c->protocol == IPPROTO_UDP)
 		return false;
 	if (needs_other_server(c, state))
 		return true;
-	if (tuned(k, TUNE_RESCHEDULE_CONN) || (!controlled && tuned(k, TUNE_EXPIRE_NODEST_CONN))) {
+	if (tuned(k, TUNE_RESCHEDULE_CONN) || tuned(k, TUNE_EXPIRE_NODEST_CONN)) {
 		struct dest *d = dest_at(READ(c->dest));
 
 		if (d && !READ(d->weight) && !is_ftp_data(c, d, state))
 			return true;
 	}
-	if (controlled)
+	if (state & STATE_FLAG_CONTROLLED)
 		return false;
 	switch (state & STATE_MASK) {
 	case TCP_TIME_WAIT:
