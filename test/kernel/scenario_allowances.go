@@ -35,6 +35,7 @@ var allowances = []allowance{
 		cycle := strings.HasSuffix(m.keepalived[key], "UP, DOWN") || strings.HasSuffix(m.keepalived[key], "_up") && strings.Contains(m.keepalived[key], "_down")
 		return m.step() == "reload" && m.oldFile.has("FILE_CHECK") && isNotice(key) && cycle && m.drover[key] == ""
 	}},
+	{entry: "A reload that leaves a quorum met does not report it as lost.", lasts: true, covers: falseQuorumLoss},
 	{entry: "A group's address loses its service with the reload that removes it.", lasts: true, covers: func(m *moment, key string) bool {
 		return inTable(key) && m.drover[key] == "" && m.oldFile.has("sorry_server") &&
 			slices.ContainsFunc(m.oldFile, func(e entry) bool { return e.block == groupBlock && !slices.Contains(m.file, e) })
@@ -74,6 +75,28 @@ func repeatsNotice(m *moment, key string) bool {
 		return true
 	}
 	return isNotice(key) && slices.Equal(once, events(m.drover[key]))
+}
+
+// falseQuorumLoss covers a loss that keepalived reports in the middle of a reload, and the sorry server that it then leaves in.
+// It judges the remaining servers by the old quorum, and a FILE_CHECK's failure before it has counted the live servers.
+func falseQuorumLoss(m *moment, key string) bool {
+	var lost, back bool
+	for key, value := range m.keepalived {
+		if strings.HasPrefix(key, "fifo VS") && m.drover[key] == "" {
+			lost, back = value == "DOWN", value == "DOWN, UP"
+		}
+	}
+	if m.step() != "reload" || m.drover[key] != "" {
+		return false
+	}
+	if back && m.oldFile.has("FILE_CHECK") {
+		if firstWord(key) == "server" {
+			address, _, _ := strings.Cut(strings.Fields(key)[2], ":")
+			return m.file.has("sorry_server " + address)
+		}
+		return strings.Contains(key, " VS")
+	}
+	return lost && strings.Contains(key, " VS") && m.file.totalWeight() < min(m.oldFile.sum("quorum"), m.oldFile.totalWeight())
 }
 
 // ownPriorityLines covers the lines that keepalived writes or leaves out because it computes each priority anew, from the

@@ -17,6 +17,7 @@ type trafficker struct {
 	v6       bool
 	forward  []string // ways that servers are added with
 	weight   func() int
+	uneven   bool  // one weight can be thousands of times another
 	marked   bool  // the service is of a firewall mark
 	settings int   // lines before the service's
 	added    []int // numbers of servers
@@ -32,10 +33,12 @@ func traffic(seed uint64) []string {
 	t.nextPort = 1024 + c.IntN(60000)
 	t.sources = []int{1, 4, 100}[c.IntN(3)]
 	t.forward = [][]string{{"-m"}, {"-m"}, {"-g"}, {"-g"}, {"-i"}, {"-m", "-g", "-i"}}[c.IntN(6)]
+	kind := c.IntN(5)
+	t.uneven = kind == 4
 	t.weight = []func() int{
 		func() int { return 1 }, func() int { return c.IntN(6) }, func() int { return 1 + c.IntN(4) },
 		func() int { return c.IntN(3) * 50 }, func() int { return 1 << c.IntN(16) },
-	}[c.IntN(5)]
+	}[kind]
 	t.name()
 	t.set()
 	for t.begin(); len(t.added) == 0; t.begin() { // all may be left out
@@ -92,6 +95,9 @@ func (t *trafficker) begin() {
 
 func (t *trafficker) anyScheduler() string {
 	name := t.one(schedulers...)
+	if t.uneven && (name == "wlc" || name == "lblc" || name == "lblcr") {
+		name = "sed" // an active connection costs 256 in some releases of Linux 6.1 and 257 in others, and such weights show that
+	}
 	flags := ""
 	if name == "sh" || name == "mh" {
 		flags = t.one("", " -b "+name+"-port", " -b "+name+"-fallback", " -b "+name+"-port,"+name+"-fallback")
