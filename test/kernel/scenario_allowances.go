@@ -28,7 +28,7 @@ var allowances = []allowance{
 		if firstWord(key) != "server" || !m.file.has("sorry_server") {
 			return false
 		}
-		address, _, _ := strings.Cut(strings.Fields(key)[2], ":")
+		address := serverOf(key)
 		return m.step() == "reload" && m.keepalived[key] != "" && isIdle(m.drover[key]) && !m.oldFile.has(address) && m.file.has("real_server "+address)
 	}},
 	{entry: "A server that a FILE_CHECK has taken out stays out through a reload.", covers: func(m *moment, key string) bool {
@@ -36,6 +36,12 @@ var allowances = []allowance{
 		return m.step() == "reload" && m.oldFile.has("FILE_CHECK") && isNotice(key) && cycle && m.drover[key] == ""
 	}},
 	{entry: "A reload that leaves a quorum met does not report it as lost.", lasts: true, covers: falseQuorumLoss},
+	{entry: "A server that is down stays out when a reload changes `lvs_method`.", lasts: true, covers: func(m *moment, key string) bool {
+		changed := slices.ContainsFunc(slices.Concat(m.file, m.oldFile), func(e entry) bool {
+			return e.word() == "lvs_method" && slices.Contains(m.file, e) != slices.Contains(m.oldFile, e)
+		})
+		return changed && firstWord(key) == "server" && m.drover[key] == "" && m.isDown(serverOf(key))
+	}},
 	{entry: "A group's address loses its service with the reload that removes it.", lasts: true, covers: func(m *moment, key string) bool {
 		return inTable(key) && m.drover[key] == "" && m.oldFile.has("sorry_server") &&
 			slices.ContainsFunc(m.oldFile, func(e entry) bool { return e.block == groupBlock && !slices.Contains(m.file, e) })
@@ -50,6 +56,23 @@ var allowances = []allowance{
 }
 
 func inTable(key string) bool { return firstWord(key) == "service" || firstWord(key) == "server" }
+
+// serverOf returns the address in the key of a real server.
+func serverOf(key string) string {
+	address, _, _ := strings.Cut(strings.Fields(key)[2], ":")
+	return address
+}
+
+// isDown reports whether the scenario has stopped the real server with this address.
+func (m *moment) isDown(address string) (down bool) {
+	prefix := "server " + strconv.Itoa(1+slices.Index(poolServers, address)) + " "
+	for _, line := range m.history {
+		if state, ok := strings.CutPrefix(line, prefix); ok {
+			down = state == "down"
+		}
+	}
+	return down
+}
 
 // isIdle reports whether a server with these options is absent, or has weight 0.
 func isIdle(options string) bool { return options == "" || strings.Contains(options+" ", "-w 0 ") }
@@ -91,8 +114,7 @@ func falseQuorumLoss(m *moment, key string) bool {
 	}
 	if back && m.oldFile.has("FILE_CHECK") {
 		if firstWord(key) == "server" {
-			address, _, _ := strings.Cut(strings.Fields(key)[2], ":")
-			return m.file.has("sorry_server " + address)
+			return m.file.has("sorry_server " + serverOf(key))
 		}
 		return strings.Contains(key, " VS")
 	}
