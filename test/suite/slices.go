@@ -117,12 +117,14 @@ var peerSlices = []slice{
 		"test/ipvs/run.sh 6.1 -seed=$SEED",
 		"test/doctor/run.sh 6.1",
 	)},
-	{name: "kernel-rows", tier: soakOnly, seconds: 600, needs: "setup-kernel", commands: run(
+	{name: "kernel-rows", tier: soakOnly, seconds: 400, needs: "setup-kernel", commands: run(
 		kernel + "-soak -test.run=^Test(BondFailover|Connections|Devices|SyncPair|Traffic)$ " +
 			"-test.skip=^TestBondFailover$/^tc$|^TestConnections$/^NAT$|^TestTraffic$/(kept_cases|made_up)",
 	)},
-	{name: "kernel-search", tier: soakOnly, seconds: 600, needs: "setup-kernel", commands: run(
-		kernel + "-soak -test.run=^Test(Commands|Director|Models)$ -scenario-steps=400 -test.skip=^Test(Commands|Director)$/^(transcripts|sync_daemons|hooks|dumps)$",
+	{name: "kernel-commands", tier: soakOnly, seconds: 340, needs: "setup-kernel", commands: run(kernel + "-soak -test.run=^TestCommands$/made_up")},
+	{name: "kernel-files", tier: soakOnly, seconds: 200, needs: "setup-kernel", commands: run(kernel + "-soak -test.run=^TestModels$")},
+	{name: "kernel-pools", tier: soakOnly, seconds: 500, needs: "setup-kernel", commands: run(
+		kernel + "-soak -test.run=^TestDirector$/^(scenarios|pools)$ -scenario-steps=400",
 	)},
 	traffic("kernel-traffic-1", "$SEED"),
 	traffic("kernel-traffic-2", "$SEED+1000"),
@@ -135,7 +137,7 @@ var peerSlices = []slice{
 	{name: "fleet-bgp", tier: rotating, seconds: 130, needs: "setup-test-fleet build", paths: packets + director, commands: run(
 		fleet + "-skip=^TestSoak ./test/fleet/bgp ./test/fleet/ecmp",
 	)},
-	{name: "fleet-large", tier: soakOnly, seconds: 400, needs: "setup-test-fleet build", commands: run(
+	{name: "fleet-large", tier: soakOnly, seconds: 330, needs: "setup-test-fleet build", commands: run(
 		fleet+"-run=^TestSoak ./test/fleet/ecmp",
 		fleet+"-run=^TestNoConnectionBreaks$ ./test/fleet/bgp -full-load",
 	)},
@@ -155,7 +157,7 @@ var peerSlices = []slice{
 
 // traffic compares 50,000 steps with ip_vs. They take about 450 seeds.
 func traffic(name string, seed command) slice {
-	return slice{name: name, tier: soakOnly, seconds: 400, needs: "setup-kernel", commands: run(
+	return slice{name: name, tier: soakOnly, seconds: 550, needs: "setup-kernel", commands: run(
 		"env DROVER_KERNEL_SEED=" + seed + " test/kernel/run.sh -soak -test.run=^TestTraffic$/made_up -traffic-steps=50000",
 	)}
 }
@@ -176,7 +178,7 @@ var dataSlices = []slice{
 		slow+"./test/files ./internal/agent/filesync/...",
 		"go test -run=^TestFaults$ ./test/files -seed=2 -runs=4",
 	)},
-	{name: "files-faults", tier: soakOnly, seconds: 150, needs: labs, commands: run("go test -run=^TestFaults$ ./test/files -seed=$SEED -runs=50")},
+	{name: "files-faults", tier: soakOnly, seconds: 110, needs: labs, commands: run("go test -run=^TestFaults$ ./test/files -seed=$SEED -runs=50")},
 
 	{name: "backup-slow", tier: rotating, seconds: 100, needs: labs, commands: run(
 		"go test -run=^TestSlow -skip=MySQL|Released ./test/backup ./internal/agent/backup/...",
@@ -191,22 +193,22 @@ var dataSlices = []slice{
 		slow+"./test/mariadb",
 		"go test -run=^TestFaults$ ./test/mariadb -seed=2 -runs=4",
 	)},
-	{name: "mariadb-faults", tier: soakOnly, seconds: 600, needs: labs, atOnce: 2, commands: run(
+	{name: "mariadb-faults", tier: soakOnly, seconds: 330, needs: labs, atOnce: 2, commands: run(
 		"go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=20",
 		"go test -run=^TestSoak ./test/mariadb -fault-seed=$SEED -faults=40",
 	)},
 	{name: "debian13-main", tier: rotating, seconds: 60, needs: "setup-debian13 build", paths: database + backups, commands: run(
 		debian13 + allBut + notOnMariaDB + " -run=" + mainOnMariaDB + " ./test/mariadb ./test/backup ./internal/agent/backup/shell",
 	)},
-	{name: "debian13-others", tier: soakOnly, seconds: 380, needs: "setup-debian13 build", commands: run(
+	{name: "debian13-others", tier: soakOnly, seconds: 300, needs: "setup-debian13 build", commands: run(
 		debian13 + allBut + notOnMariaDB + "|" + mainOnMariaDB + " ./test/mariadb ./test/backup ./internal/agent/backup/...",
 	)},
 	{name: "mysql-main", tier: rotating, seconds: 90, needs: labs, paths: database + backups, commands: run(
 		mysql84 + allBut + notOnMySQL + " -run=" + mainOnMySQL + " ./test/mariadb ./test/backup",
 	)},
-	{name: "mysql-cluster", tier: soakOnly, seconds: 320, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb")},
-	{name: "mysql-backup", tier: soakOnly, seconds: 260, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/backup ./internal/agent/backup/shell")},
-	{name: "mysql-faults", tier: soakOnly, seconds: 400, needs: labs, commands: run(
+	{name: "mysql-cluster", tier: soakOnly, seconds: 180, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb")},
+	{name: "mysql-backup", tier: soakOnly, seconds: 200, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/backup ./internal/agent/backup/shell")},
+	{name: "mysql-faults", tier: soakOnly, seconds: 150, needs: labs, commands: run(
 		mysql84 + "go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=50",
 	)},
 	{name: "mysql-8.0", tier: soakOnly, seconds: 130, needs: labs, commands: run(
@@ -216,7 +218,7 @@ var dataSlices = []slice{
 	{name: "cluster-slow", tier: rotating, seconds: 80, needs: slowLabs, paths: "internal/agent/member/ internal/director/sharedconfig/", commands: run(
 		slow + "./test/cluster ./internal/cluster/...",
 	)},
-	{name: "cluster-clocks", tier: soakOnly, seconds: 150, needs: "setup-test tool-wrongclock", commands: run(
+	{name: "cluster-clocks", tier: soakOnly, seconds: 110, needs: "setup-test tool-wrongclock", commands: run(
 		"env DROVER=../../bin/tools/wrongclock go test -tags=wrongclock -run=^TestSlowWrongClocks$ ./test/cluster",
 	)},
 	lockFaults("cluster-locks-1", 0),
@@ -244,12 +246,12 @@ var siteSlices = []slice{
 		lamp + "-run=^TestConsole$",
 	)},
 	{name: "lamp-nginx", tier: soakOnly, seconds: 240, needs: machines, commands: run(lamp + "-run=^TestWordPress$ -blog-server=nginx")},
-	{name: "lamp-reboots", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestRebootInTurn$ -reboots=1 -swap-releases")},
+	{name: "lamp-reboots", tier: soakOnly, seconds: 220, needs: machines, commands: run(lamp + "-run=^TestRebootInTurn$ -reboots=1 -swap-releases")},
 
-	{name: "deploy-existing", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(
+	{name: "deploy-existing", tier: rotating, seconds: 250, needs: machines, paths: deploy, commands: run(
 		mysql84 + lamp + "-run=^Test(DeployExisting|SoakDeployMySQL)$",
 	)},
-	{name: "deploy-apps", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy(Shop|Folder|None)$")},
+	{name: "deploy-apps", tier: rotating, seconds: 200, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy(Shop|Folder|None)$")},
 	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
 	{name: "deploy-changes", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeployChanges$")},
 	{name: "deploy-replace", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
