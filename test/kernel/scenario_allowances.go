@@ -42,6 +42,10 @@ var allowances = []allowance{
 		})
 		return changed && firstWord(key) == "server" && m.drover[key] == "" && m.isDown(serverOf(key))
 	}},
+	{entry: "The live servers return when a reload removes a serving sorry server.", lasts: true, covers: func(m *moment, key string) bool {
+		return firstWord(key) == "server" && m.oldFile.has("sorry_server") && !m.file.has("sorry_server") &&
+			isIdle(m.keepalived[key]) && !isIdle(m.drover[key]) && m.file.has("real_server "+serverOf(key)) && !m.isDown(serverOf(key))
+	}},
 	{entry: "A group's address loses its service with the reload that removes it.", lasts: true, covers: func(m *moment, key string) bool {
 		return inTable(key) && m.drover[key] == "" && m.oldFile.has("sorry_server") &&
 			slices.ContainsFunc(m.oldFile, func(e entry) bool { return e.block == groupBlock && !slices.Contains(m.file, e) })
