@@ -146,10 +146,20 @@ func live(t *testing.T, want string, what func(high, low *host)) {
 		low.stop()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if diff := cmp.Diff(strings.TrimSpace(want), strings.Join(events, "\n")); diff != "" {
+		if diff := cmp.Diff(byHost(strings.Split(strings.TrimSpace(want), "\n")), byHost(events)); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
 	})
+}
+
+// byHost groups events by host. Each has its time, and what two hosts report at the same time comes in any order.
+func byHost(events []string) map[string][]string {
+	groups := map[string][]string{}
+	for _, e := range events {
+		name := strings.Fields(e)[1]
+		groups[name] = append(groups[name], e)
+	}
+	return groups
 }
 
 const elected = "0 high VI_1 BACKUP\n0 low VI_1 BACKUP\n3414 high VI_1 MASTER\n"
