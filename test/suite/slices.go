@@ -49,18 +49,18 @@ func run(commands ...command) []command { return commands }
 var always = []slice{
 	{name: "build", tier: check, seconds: 10, commands: run("make -s -j2 setup-ci build")},
 	{name: "demo", tier: check, seconds: 15, commands: run("make -s demo")},
-	{name: "test", tier: check, seconds: 435, commands: run("make -s test")},
+	{name: "test", tier: check, seconds: 290, commands: run("make -s test")},
 	{name: "generate", tier: check, seconds: 120, commands: run("make -s -k generate-check web-check")},
 	{name: "lint", tier: check, seconds: 180, commands: run("make -s lint")},
 
-	{name: "everyday", tier: everyday, seconds: 380, atOnce: 3, commands: run(
+	{name: "everyday", tier: everyday, seconds: 255, atOnce: 3, commands: run(
 		quick+"./test/system",
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -p=1 ./test/mariadb ./test/backup ./test/files",
 		quick+"-p=4 ./internal/datapath ./test/api/... ./cmd/... ./internal/... "+ // the longest first
 			"./test/bench/... ./test/cluster ./test/convert ./test/kernel ./test/oldkernel ./test/suite ./test/twin",
 	)},
 	// Milliseconds decide these, so nothing runs beside them.
-	{name: "takeovers", tier: everyday, seconds: 53, commands: run(quick + "-parallel=8 ./test/system/failover")},
+	{name: "takeovers", tier: everyday, seconds: 35, commands: run(quick + "-parallel=8 ./test/system/failover")},
 
 	{name: "released", tier: required, seconds: 50, needs: labs, commands: run(
 		"go test -run=" + releasedTests + " ./test/system ./test/api ./test/files ./test/mariadb ./test/backup",

@@ -67,6 +67,9 @@ func TestBudgets(t *testing.T) {
 			t.Errorf("%s takes %v, want less than %v", s.name, s.usual(), maxSlice)
 		}
 	}
+	if took := total(everyday); took > 6*time.Minute {
+		t.Errorf("make test takes %v, want at most 6 minutes", took)
+	}
 	if took := total(required, rotating, soakOnly); took > 5*time.Hour {
 		t.Errorf("the soak takes %v, want at most 5 hours", took)
 	}
