@@ -111,14 +111,33 @@ func (d *drain) status() DrainStatus {
 	defer d.mu.Unlock()
 	maps.DeleteFunc(d.askers, func(_ route, a Asker) bool { return time.Since(a.LastSeen) > forgetAfter })
 	s := DrainStatus{Leaving: d.id != "", Directors: []Asker{}}
-	for _, a := range d.askers {
-		if a.Drain != nil && a.Drain.ID != d.id {
-			a.Drain = nil
-		}
+	for r, a := range d.askers {
+		a.Drain = d.progress(r)
 		s.Directors = append(s.Directors, a)
 	}
 	slices.SortFunc(s.Directors, func(a, b Asker) int { return cmp.Compare(a.Address, b.Address) })
 	return s
+}
+
+func (d *drain) confirmedBy(a Asker) bool { return a.Drain != nil && a.Drain.ID == d.id }
+
+// progress returns how far a director is with the current drain, or nil if it has not confirmed it. A synced copy can stay open
+// for 15 minutes after its connection has ended, so copies count only until the director that forwards them has reported.
+func (d *drain) progress(r route) *wire.DrainProgress {
+	if !d.confirmedBy(d.askers[r]) {
+		return nil
+	}
+	reported := d.askers[r].Drain
+	progress := &wire.DrainProgress{ID: reported.ID, Connections: reported.Connections, Kept: reported.Kept}
+	for vip, copies := range reported.Copies {
+		for other, a := range d.askers {
+			if other.to == r.to && d.confirmedBy(a) && slices.Contains(a.Drain.Forwards, vip) {
+				progress.Connections -= copies
+				break
+			}
+		}
+	}
+	return progress
 }
 
 // wait returns the status once every director has drained the server, the drain is cancelled, or its deadline has

@@ -31,6 +31,10 @@ type DrainProgress struct {
 	ID          string   `json:"id"`             // from the Report
 	Connections int      `json:"connections"`    // active, in the virtual servers that drain the machine
 	Kept        []string `json:"kept,omitempty"` // virtual servers that can't spare it
+
+	Forwards []netip.Addr `json:"forwards,omitempty"` // the machine's VIPs whose packets this director forwards
+	// Copies says how many of Connections belong to each VIP that another director forwards.
+	Copies map[netip.Addr]int `json:"copies,omitempty"`
 }
 
 // A Report is an agent's answer to a director's poll: the state of its machine, files, database and backups.

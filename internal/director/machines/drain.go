@@ -66,17 +66,22 @@ func (p *Part) drain(ctx context.Context) {
 // progressIn returns how far the drain of the agent's machine is: its open connections, and the services in which it still
 // has a weight. The given servers come from the data path, so the result never confirms a drain that is not in effect.
 func (a *agent) progressIn(servers map[lvs.ServiceKey][]lvs.Destination, standby []netip.Addr) *wire.DrainProgress {
-	progress := &wire.DrainProgress{ID: a.report.DrainID}
+	progress := &wire.DrainProgress{ID: a.report.DrainID, Copies: map[netip.Addr]int{}}
 	for _, key := range a.services {
+		vip := key.Addr.Addr()
 		for _, d := range servers[key] {
 			switch {
 			case d.Addr.Addr() != a.address:
 			case d.Weight > 0:
 				progress.Kept = append(progress.Kept, key.Text())
-			case slices.Contains(standby, key.Addr.Addr()):
-				// The VIP's director counts these. A synced copy can stay open for 15 minutes after its connection has ended.
+			case slices.Contains(standby, vip):
+				progress.Connections += int(d.ActiveConns)
+				progress.Copies[vip] += int(d.ActiveConns)
 			default:
 				progress.Connections += int(d.ActiveConns)
+				if key.Mark == 0 && !slices.Contains(progress.Forwards, vip) {
+					progress.Forwards = append(progress.Forwards, vip)
+				}
 			}
 		}
 	}

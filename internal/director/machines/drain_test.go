@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-func TestDrainIgnoresConnectionsOnStandby(t *testing.T) {
+func TestDrainCountsCopies(t *testing.T) {
 	a, servers := agentAt(11), map[lvs.ServiceKey][]lvs.Destination{}
 	add := func(service string, d lvs.Destination) {
 		key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort(service)}
@@ -20,8 +21,10 @@ func TestDrainIgnoresConnectionsOnStandby(t *testing.T) {
 	add("192.0.2.100:80", lvs.Destination{ActiveConns: 2})
 	add("192.0.2.101:80", lvs.Destination{ActiveConns: 5})
 	add("192.0.2.101:443", lvs.Destination{Weight: 1}) // after a takeover it would get connections
-	want := &wire.DrainProgress{Connections: 2, Kept: []string{a.services[2].Text()}}
-	if diff := cmp.Diff(want, a.progressIn(servers, []netip.Addr{netip.MustParseAddr("192.0.2.101")})); diff != "" {
+	add("192.0.2.100:443", lvs.Destination{ActiveConns: 1})
+	own, standby := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("192.0.2.101")
+	want := &wire.DrainProgress{Connections: 8, Forwards: []netip.Addr{own}, Copies: map[netip.Addr]int{standby: 5}, Kept: []string{a.services[2].Text()}}
+	if diff := cmp.Diff(want, a.progressIn(servers, []netip.Addr{standby}), cmpopts.EquateComparable(own)); diff != "" {
 		t.Errorf("progress (-want +got):\n%s", diff)
 	}
 }
