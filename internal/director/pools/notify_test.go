@@ -83,6 +83,21 @@ func TestAlphaNotifies(t *testing.T) {
 	})
 }
 
+// TestOmegaNotifies: at a stop the live servers go down, and the pool does with or without its quorum.
+func TestOmegaNotifies(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		serving, lost := virtual(1, 11, 12), virtual(2, 12)
+		serving.Omega, lost.Omega = true, true
+		s := newScene(t, serving, lost, virtual(3, 11))
+		s.run()
+		s.report("198.51.100.12", false)
+		s.reported = nil
+		s.end()
+		s.wantsNotified("at the stop", "198.51.100.11:80 of 192.0.2.1:80 DOWN", "192.0.2.1:80 DOWN", "192.0.2.2:80 DOWN")
+	})
+}
+
 // TestFileCountsAtOnce: files decide a pool's first state, with or without alpha, and cause no notification.
 func TestFileCountsAtOnce(t *testing.T) {
 	t.Parallel()

@@ -64,8 +64,7 @@ func (d *Director) notifyOmega() {
 				d.emitChange(p, pool.Change{Kind: pool.ServerDown, Server: i})
 			}
 		}
-		if p.state.Quorum {
-			d.emitChange(p, pool.Change{Kind: pool.QuorumDown, Server: -1, Sum: p.state.Sum, Quorum: p.vs.Quorum, Hysteresis: p.vs.Hysteresis})
-		}
+		// As in keepalived, also if the quorum is already lost.
+		d.emitChange(p, pool.Change{Kind: pool.QuorumDown, Server: -1, Sum: p.state.Sum, Quorum: p.vs.Quorum, Hysteresis: p.vs.Hysteresis})
 	}
 }
