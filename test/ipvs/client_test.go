@@ -17,6 +17,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
@@ -27,9 +28,12 @@ import (
 type visitor struct {
 	net.Conn
 	server string
+	mu     sync.Mutex // one request at a time, or one reader could take both responses
 }
 
 func (v *visitor) get() (string, error) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
 	_ = v.SetDeadline(time.Now().Add(time.Minute))
 	if _, err := io.WriteString(v, "GET / HTTP/1.1\r\nHost: site\r\n\r\n"); err != nil {
 		return "", err
