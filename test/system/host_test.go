@@ -55,6 +55,8 @@ func newChangingHost(t *testing.T, mode lab.Mode, family lab.Family, hook pins.H
 	vips := map[lab.Family]string{lab.V4: "192.0.2.100", lab.V6: "fe80::100/64\n2001:db8:2::100"}[family]
 	router := "vrrp_instance VI {\ninterface eth0\nvirtual_router_id 51\nversion 3\nadvert_int 0.1\nvirtual_ipaddress {\n" + vips + "\n}\n}\n"
 	c, _ := directed(t, cfg, router+poolOf(cfg, family, "", 1, 2, 3))
+	// Without this, Linux announces no new MAC address, and NAT's servers can use their gateway's old one for 50 seconds.
+	c.run(lab.Director, "sysctl -w net.ipv6.conf.all.ndisc_notify=1")
 	if hook == pins.XDP {
 		c.run(lab.Director, "drover datapath load --hook xdp")
 	}
