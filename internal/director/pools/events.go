@@ -53,10 +53,15 @@ func (d *Director) emitStaysDown(p *poolState, at checkRef) {
 		return
 	}
 	p.undecided[at.server] = false
-	d.emit(slog.LevelWarn, status.Event{
+	d.host.Emit(d.notAddedEvent(p, at.server))
+}
+
+func (d *Director) notAddedEvent(p *poolState, server int) status.Event {
+	rs := &p.vs.RealServers[server]
+	return status.Event{
 		Kind: status.KindServer, State: "DOWN", VirtualServer: p.vs.Name, RealServer: rs.Name, Origin: status.Origin{Virtual: p.vs, Real: rs},
-		Message: fmt.Sprintf("Not adding service %s to VS %s", rs.Name, p.vs.Name), Reason: d.downReason(p, at.server, nil),
-	})
+		Message: fmt.Sprintf("Not adding service %s to VS %s", rs.Name, p.vs.Name), Reason: d.downReason(p, server, nil), Level: slog.LevelWarn,
+	}
 }
 
 // successMessage returns keepalived's log message for a check that has come up.

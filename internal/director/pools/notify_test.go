@@ -83,6 +83,33 @@ func TestAlphaNotifies(t *testing.T) {
 	})
 }
 
+// TestKnownResultsNotify: a reload adds servers whose checks already run for another virtual server.
+func TestKnownResultsNotify(t *testing.T) {
+	t.Parallel()
+	const up, down, quorum = "198.51.100.11:80 of 192.0.2.2:80 UP", "198.51.100.12:80 of 192.0.2.2:80 DOWN", "192.0.2.2:80 UP"
+	for alpha, want := range map[bool][]string{true: {down, up, quorum}, false: {down, quorum}} {
+		synctest.Test(t, func(t *testing.T) {
+			first, second := virtual(1, 11, 12, 13), virtual(2, 11, 12, 13)
+			for i := range first.RealServers {
+				first.RealServers[i].Checks[0].StartDown, second.RealServers[i].Checks[0].StartDown = alpha, alpha
+			}
+			s := newScene(t, first)
+			s.run()
+			s.report("198.51.100.11", true)
+			s.report("198.51.100.12", false)
+			s.reported = nil
+			s.reload(first, second)
+			s.wantsNotified("after the reload", want...)
+			s.report("198.51.100.12", false)
+			s.reload(first, second)
+			s.wantsNotified("after another failure and reload")
+			s.report("198.51.100.13", false)
+			s.wantsNotified("a first result", "198.51.100.13:80 of 192.0.2.1:80 DOWN", "198.51.100.13:80 of 192.0.2.2:80 DOWN")
+			s.end()
+		})
+	}
+}
+
 // TestOmegaNotifies: at a stop the live servers go down, and the pool does with or without its quorum.
 func TestOmegaNotifies(t *testing.T) {
 	t.Parallel()

@@ -12,8 +12,8 @@ import (
 const guardWindow = 30 * time.Second
 
 // reconcile recomputes the dirty pools from check results and overrides, updates the data path, and emits events for what
-// changed. It emits the removals of a reload first.
-func (d *Director) reconcile(removals ...status.Event) {
+// changed. It emits the given events of a reload first.
+func (d *Director) reconcile(first ...status.Event) {
 	var dirty []*poolState
 	for _, p := range d.pools {
 		if p.dirty {
@@ -41,7 +41,7 @@ func (d *Director) reconcile(removals ...status.Event) {
 	// Update the data path first, so that notify scripts find the change already made, as with keepalived.
 	d.apply(dirty)
 	d.shareUnserved()
-	for _, e := range removals {
+	for _, e := range first {
 		d.host.Emit(e)
 	}
 	for i, p := range dirty {

@@ -50,7 +50,7 @@ func (d *Director) reload(c *config.Config) {
 	d.setTimeouts()
 	d.updateSuspended()
 	d.startChecks()
-	d.reconcile(removals...)
+	d.reconcile(append(removals, d.useKnownResults()...)...)
 	d.undoManualChanges()
 	d.save()
 }
