@@ -19,10 +19,14 @@ var allowances = []allowance{
 		return (m.step() == "stop" || m.step() == "reload") && m.oldFile.has("sorry_server") && m.onlyDroverSaysDown(key)
 	}},
 	{entry: "A reload writes a priority to the FIFO only if a tracker has changed it.", covers: ownPriorityLines},
-	{entry: "A reload applies `inhibit_on_failure` to every server.", covers: func(m *moment, key string) bool {
+	{entry: "A reload applies `inhibit_on_failure` to every server.", lasts: true, covers: func(m *moment, key string) bool {
 		since := m.history[slices.Index(m.history, "start"):]
 		return firstWord(key) == "server" && (m.keepalived[key] == "" || m.drover[key] == "") && isIdle(m.keepalived[key]) && isIdle(m.drover[key]) &&
 			slices.ContainsFunc(since, func(line string) bool { return strings.HasSuffix(line, "inhibit_on_failure") })
+	}},
+	{entry: "An idle sorry server leaves with the reload that removes `sorry_server_inhibit`.", lasts: true, covers: func(m *moment, key string) bool {
+		return firstWord(key) == "server" && m.oldFile.has("sorry_server "+serverOf(key)) && m.drover[key] == "" && isIdle(m.keepalived[key]) &&
+			m.oldFile.has("sorry_server_inhibit") && !m.file.has("sorry_server_inhibit")
 	}},
 	{entry: "A server that a reload adds waits for the quorum while the sorry server serves.", lasts: true, covers: func(m *moment, key string) bool {
 		if firstWord(key) != "server" || !m.file.has("sorry_server") {
@@ -36,19 +40,20 @@ var allowances = []allowance{
 		return m.step() == "reload" && m.oldFile.has("FILE_CHECK") && isNotice(key) && cycle && m.drover[key] == ""
 	}},
 	{entry: "A reload that leaves a quorum met does not report it as lost.", lasts: true, covers: falseQuorumLoss},
+	{entry: "A server that a reload adds takes the result of the same check on another.", lasts: true, covers: func(m *moment, key string) bool {
+		// A new lvs_method replaces all servers of a mark, because it changes their ports.
+		return m.file.has("fwmark") && m.changes("lvs_method") && strings.Contains(key, " VS") && len(events(m.keepalived[key])) > len(events(m.drover[key]))
+	}},
+	{entry: "After a reload, the quorum alone decides whether the sorry server serves.", lasts: true, covers: sorryServerStays},
 	{entry: "A server that is down stays out when a reload changes `lvs_method`.", lasts: true, covers: func(m *moment, key string) bool {
-		changed := slices.ContainsFunc(slices.Concat(m.file, m.oldFile), func(e entry) bool {
-			return e.word() == "lvs_method" && slices.Contains(m.file, e) != slices.Contains(m.oldFile, e)
-		})
-		return changed && firstWord(key) == "server" && m.drover[key] == "" && m.isDown(serverOf(key))
+		return m.changes("lvs_method") && firstWord(key) == "server" && isIdle(m.before[key]) && isIdle(m.drover[key]) && m.keepalived[key] != ""
 	}},
 	{entry: "The live servers return when a reload removes a serving sorry server.", lasts: true, covers: func(m *moment, key string) bool {
 		return firstWord(key) == "server" && m.oldFile.has("sorry_server") && !m.file.has("sorry_server") &&
 			isIdle(m.keepalived[key]) && !isIdle(m.drover[key]) && m.file.has("real_server "+serverOf(key)) && !m.isDown(serverOf(key))
 	}},
 	{entry: "A group's address loses its service with the reload that removes it.", lasts: true, covers: func(m *moment, key string) bool {
-		return inTable(key) && m.drover[key] == "" && m.oldFile.has("sorry_server") &&
-			slices.ContainsFunc(m.oldFile, func(e entry) bool { return e.block == groupBlock && !slices.Contains(m.file, e) })
+		return inTable(key) && m.drover[key] == "" && m.oldFile.groupHas(key) && !m.file.groupHas(key)
 	}},
 	{entry: "A reload keeps the weight of a server with `misc_dynamic`.", lasts: true, covers: func(m *moment, _ string) bool {
 		return m.reloadedWithoutWeight()
@@ -65,6 +70,54 @@ func inTable(key string) bool { return firstWord(key) == "service" || firstWord(
 func serverOf(key string) string {
 	address, _, _ := strings.Cut(strings.Fields(key)[2], ":")
 	return address
+}
+
+// groupHas reports whether one of the group's optional lines has the VIP of a key.
+func (d draft) groupHas(key string) bool {
+	vip, _, _ := strings.Cut(strings.Fields(key)[1], ":")
+	if vip == "192.0.2.2" || vip == "192.0.2.3" {
+		vip = "192.0.2.2-3"
+	}
+	return d.has(groupBlock + within + vip + " ")
+}
+
+// changes reports whether the step adds, changes or removes a keyword.
+func (m *moment) changes(keyword string) bool {
+	return m.step() == "reload" && slices.ContainsFunc(slices.Concat(m.file, m.oldFile), func(e entry) bool {
+		return e.word() == keyword && slices.Contains(m.file, e) != slices.Contains(m.oldFile, e)
+	})
+}
+
+// revives reports whether keepalived has brought a server back in the middle of a reload: its failed check is gone, or is a
+// FILE_CHECK. It then judges the quorum before it has carried over the state of later servers and of the sorry server.
+func (m *moment) revives() bool {
+	for key, value := range m.keepalived {
+		if strings.HasPrefix(key, "fifo RS") && strings.HasPrefix(value, "UP") {
+			return m.step() == "reload"
+		}
+	}
+	return false
+}
+
+// quorumEvents returns the FIFO's lines about the virtual server.
+func (o observation) quorumEvents() string {
+	for key, value := range o {
+		if strings.HasPrefix(key, "fifo VS") {
+			return value
+		}
+	}
+	return ""
+}
+
+// serving reports whether the sorry server of a file gets traffic, and whether a real server does.
+func (o observation) serving(file draft) (sorry, live bool) {
+	for key, options := range o {
+		if firstWord(key) == "server" && !isIdle(options) {
+			isSorry := file.has("sorry_server " + serverOf(key))
+			sorry, live = sorry || isSorry, live || !isSorry
+		}
+	}
+	return sorry, live
 }
 
 // isDown reports whether the scenario has stopped the real server with this address.
@@ -104,25 +157,27 @@ func repeatsNotice(m *moment, key string) bool {
 	return isNotice(key) && slices.Equal(once, events(m.drover[key]))
 }
 
-// falseQuorumLoss covers a loss that keepalived reports in the middle of a reload, and the sorry server that it then leaves in.
-// It judges the remaining servers by the old quorum, and a FILE_CHECK's failure before it has counted the live servers.
+// falseQuorumLoss covers a loss that keepalived reports in the middle of a reload. It judges the remaining servers by the old
+// quorum.
 func falseQuorumLoss(m *moment, key string) bool {
-	var lost, back bool
-	for key, value := range m.keepalived {
-		if strings.HasPrefix(key, "fifo VS") && m.drover[key] == "" {
-			lost, back = value == "DOWN", value == "DOWN, UP"
-		}
-	}
-	if m.step() != "reload" || m.drover[key] != "" {
+	if m.step() != "reload" || m.drover[key] != "" || !strings.Contains(key, " VS") {
 		return false
 	}
-	if back && m.oldFile.has("FILE_CHECK") {
-		if firstWord(key) == "server" {
-			return m.file.has("sorry_server " + serverOf(key))
-		}
-		return strings.Contains(key, " VS")
+	switch m.keepalived.quorumEvents() {
+	case "DOWN, UP":
+		return m.revives()
+	case "DOWN":
+		return m.file.totalWeight() < min(m.oldFile.sum("quorum"), m.oldFile.totalWeight())
 	}
-	return lost && strings.Contains(key, " VS") && m.file.totalWeight() < min(m.oldFile.sum("quorum"), m.oldFile.totalWeight())
+	return false
+}
+
+// sorryServerStays covers a pool in which keepalived's sorry server serves beside a real server, or in spite of the quorum.
+// In Drover's pool only one kind may serve.
+func sorryServerStays(m *moment, key string) bool {
+	stays, beside := m.keepalived.serving(m.file)
+	sorry, live := m.drover.serving(m.file)
+	return firstWord(key) == "server" && m.revives() && stays && sorry != live && (beside || live && strings.HasSuffix(m.keepalived.quorumEvents(), "UP"))
 }
 
 // ownPriorityLines covers the lines that keepalived writes or leaves out because it computes each priority anew, from the
@@ -130,7 +185,7 @@ func falseQuorumLoss(m *moment, key string) bool {
 func ownPriorityLines(m *moment, key string) bool {
 	states := slices.DeleteFunc(events(m.keepalived[key]), func(e string) bool { return strings.HasPrefix(e, "BACKUP_PRIORITY ") })
 	got := events(m.drover[key])
-	if m.step() == "reload" && m.oldPriority != m.drover["priority"] {
+	if m.step() == "reload" && m.before["priority"] != m.drover["priority"] {
 		got = slices.DeleteFunc(got, func(e string) bool { return strings.HasSuffix(e, "_PRIORITY "+m.drover["priority"]) })
 	}
 	return m.loads() && strings.HasPrefix(key, "fifo INSTANCE") && slices.Equal(states, got)

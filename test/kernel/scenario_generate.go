@@ -59,7 +59,9 @@ func generateScenarios(seed uint64, count, steps int) []scenario {
 		for _, c := range w.choices {
 			w.roll(c)
 		}
-		if w.chance(50) {
+		early := w.chance(50)
+		w.pinWeights(early)
+		if early {
 			event()
 		}
 		w.lines = append(w.lines, "start")
@@ -73,6 +75,21 @@ func generateScenarios(seed uint64, count, steps int) []scenario {
 		all[i] = scenario{fmt.Sprintf("seed-%d-%d", seed, i), append(w.lines, "stop")}
 	}
 	return all
+}
+
+// pinWeights has the scripts with misc_dynamic name the configured weights: all of them, or all but the first. With two changes
+// at the start, the quorum would depend on the order in which checks finish.
+func (w *writer) pinWeights(all bool) {
+	for n := 1; n <= len(poolServers); n++ {
+		server := slices.DeleteFunc(slices.Clone(w.draft), func(e entry) bool { return !strings.HasSuffix(e.block, serverBlock(n)) })
+		if !server.has("misc_dynamic") {
+			continue
+		}
+		if all {
+			w.lines = append(w.lines, fmt.Sprintf("write D%d %d", n, server.sum("weight")+2))
+		}
+		all = true
+	}
 }
 
 func (w *writer) offer(block string, percent int, options ...string) {

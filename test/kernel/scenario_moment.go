@@ -16,9 +16,9 @@ type observation map[string]string
 
 // A moment is a step of a scenario, and what both daemons show after it.
 type moment struct {
-	history            []string // ends with the step
-	file, oldFile      draft    // in force after and before the step
-	oldPriority        string   // Drover's, before the step
+	history            []string    // ends with the step
+	file, oldFile      draft       // in force after and before the step
+	before             observation // Drover's, before the step
 	keepalived, drover observation
 }
 

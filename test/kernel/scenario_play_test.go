@@ -190,7 +190,7 @@ func (m *match) compare(moved []*player) {
 	m.t.Logf("compared %d scenarios after %q", len(moved), moved[0].step())
 	for _, p := range moved {
 		p.steps++
-		p.oldPriority = p.drover["priority"]
+		p.before = p.drover
 		p.allowed = append(p.allowed, p.entries...)
 		for _, r := range m.rivals {
 			delete(r.events, p.n)

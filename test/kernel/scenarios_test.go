@@ -15,7 +15,8 @@ import (
 var (
 	freshSteps = flag.Int("scenario-steps", 0, "compare this many steps of fresh scenarios with keepalived (with -soak: 5000)")
 	replay     = flag.String("scenario", "", "play only the fixed and kept scenarios whose names begin with this")
-	recheck    = flag.Int("recheck", 3, "how many scenarios that differ from keepalived are played again and shrunk; the others are printed whole")
+	recheck    = flag.Int("recheck", 3, "how many scenarios that differ from keepalived are played again at a slower pace")
+	shrinking  = flag.Bool("shrink-scenarios", false, "shrink the scenarios that still differ, which takes minutes for each")
 )
 
 // The scenarios of one seed.
@@ -100,7 +101,7 @@ func (r *referee) judge(t *testing.T, scenarios []scenario) {
 	}
 }
 
-// report fails the test with a shrunk scenario, unless the difference is gone at a slower pace. A busy machine can delay
+// report fails the test with the scenario, unless the difference is gone at a slower pace. A busy machine can delay
 // both daemons' reactions until the next step, and the two events then race.
 func (r *referee) report(t *testing.T, name string, p *player) {
 	if r.rechecked < *recheck {
@@ -110,7 +111,9 @@ func (r *referee) report(t *testing.T, name string, p *player) {
 			return
 		}
 		r.rechecked++
-		p = r.shrink(t, name, p)
+		if *shrinking {
+			p = r.shrink(t, name, p)
+		}
 	}
 	t.Errorf("a scenario to keep as test/kernel/testdata/scenarios/%s.txt:\n%s\n%s%s",
 		name, indent(strings.Join(p.history, "\n")), p.describe(p.unlisted), p.logs)

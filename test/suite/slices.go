@@ -124,7 +124,7 @@ var peerSlices = []slice{
 	{name: "kernel-commands", tier: soakOnly, seconds: 340, needs: "setup-kernel", commands: run(kernel + "-soak -test.run=^TestCommands$/made_up")},
 	{name: "kernel-files", tier: soakOnly, seconds: 200, needs: "setup-kernel", commands: run(kernel + "-soak -test.run=^TestModels$")},
 	{name: "kernel-pools", tier: soakOnly, seconds: 500, needs: "setup-kernel", commands: run(
-		kernel + "-soak -test.run=^TestDirector$/^(scenarios|pools)$ -scenario-steps=400",
+		kernel + "-soak -test.run=^TestDirector$/^(scenarios|pools)$ -scenario-steps=1200",
 	)},
 	traffic("kernel-traffic-1", "$SEED"),
 	traffic("kernel-traffic-2", "$SEED+1000"),
