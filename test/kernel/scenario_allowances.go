@@ -36,7 +36,8 @@ var allowances = []allowance{
 		return m.step() == "reload" && m.keepalived[key] != "" && isIdle(m.drover[key]) && !m.oldFile.has(address) && m.file.has("real_server "+address)
 	}},
 	{entry: "A server that a FILE_CHECK has taken out stays out through a reload.", covers: func(m *moment, key string) bool {
-		cycle := strings.HasSuffix(m.keepalived[key], "UP, DOWN") || strings.HasSuffix(m.keepalived[key], "_up") && strings.Contains(m.keepalived[key], "_down")
+		cycle := strings.HasSuffix(strings.Join(slices.Compact(events(m.keepalived[key])), ", "), "UP, DOWN") ||
+			strings.HasSuffix(m.keepalived[key], "_up") && strings.Contains(m.keepalived[key], "_down")
 		return m.step() == "reload" && m.oldFile.has("FILE_CHECK") && isNotice(key) && cycle && m.drover[key] == ""
 	}},
 	{entry: "A reload that leaves a quorum met does not report it as lost.", lasts: true, covers: falseQuorumLoss},

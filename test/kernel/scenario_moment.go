@@ -56,6 +56,26 @@ func (m *moment) rule() (r ruling) {
 	return r
 }
 
+// restartEntry is the entry of docs/features.md for a table that keepalived itself corrects when it restarts.
+const restartEntry = "A reload gives the same pools as a fresh start,"
+
+// restart returns a scenario that starts with the moment's file and servers. It returns nil if that says nothing about the keys:
+// notifications depend on the past, and with hysteresis so does the sorry server.
+func (m *moment) restart(keys []string) []string {
+	if !slices.Contains(m.history, "reload") || m.file.has("hysteresis") && m.file.has("sorry_server") ||
+		slices.ContainsFunc(keys, func(key string) bool { return !inTable(key) }) {
+		return nil
+	}
+	return append(slices.DeleteFunc(slices.Clone(m.history), func(line string) bool { return line == "start" || line == "reload" }), "start")
+}
+
+// table returns the services and their servers.
+func (o observation) table() observation {
+	table := maps.Clone(o)
+	maps.DeleteFunc(table, func(key, _ string) bool { return !inTable(key) })
+	return table
+}
+
 // describe returns a line for each of the keys, with what both daemons show.
 func (m *moment) describe(keys []string) string {
 	var out strings.Builder

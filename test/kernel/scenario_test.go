@@ -71,9 +71,24 @@ func TestScenarioAllowances(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, a := range allowances {
+	for _, a := range append([]allowance{{entry: restartEntry}}, allowances...) {
 		if !strings.Contains(string(page), "- **"+a.entry) {
 			t.Errorf("docs/features.md does not list %q", a.entry)
+		}
+	}
+}
+
+func TestScenarioRestart(t *testing.T) {
+	const story = "set, start, server 1 down, unset, reload"
+	for name, c := range map[string]struct{ history, file, key, want string }{
+		"a server":       {story, "sorry_server", "server", "set, server 1 down, unset, start"},
+		"a notification": {story, "", "calls VS", ""},
+		"hysteresis":     {story, "sorry_server; hysteresis", "server", ""},
+		"no reload":      {"set, start, server 1 down", "", "server", ""},
+	} {
+		m := moment{history: strings.Split(c.history, ", "), file: draft{{lines: c.file}}}
+		if got := strings.Join(m.restart([]string{"service", c.key}), ", "); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

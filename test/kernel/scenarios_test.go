@@ -95,10 +95,29 @@ func (r *referee) judge(t *testing.T, scenarios []scenario) {
 		for _, entry := range p.allowed {
 			r.allowed[entry]++
 		}
-		if len(p.unlisted) > 0 {
+		switch {
+		case len(p.unlisted) == 0:
+		case r.restartAgrees(t, scenarios[i].name, p):
+			r.allowed[restartEntry]++
+		default:
 			r.report(t, scenarios[i].name, p)
 		}
 	}
+}
+
+// restartAgrees reports whether keepalived has Drover's table when it starts with the scenario's last file and servers. The
+// difference then comes from keepalived's reloads.
+func (r *referee) restartAgrees(t *testing.T, name string, p *player) bool {
+	lines := p.restart(p.unlisted)
+	if lines == nil {
+		return false
+	}
+	fresh := r.play(t, name+" restarted", [][]string{lines}, checkLoop)
+	if fresh == nil || !maps.Equal(fresh[0].keepalived.table(), p.drover.table()) {
+		return false
+	}
+	t.Logf("%s differs only until keepalived restarts:\n%s", name, p.describe(p.unlisted))
+	return true
 }
 
 // report fails the test with the scenario, unless the difference is gone at a slower pace. A busy machine can delay
