@@ -82,6 +82,17 @@ func TestOnlyTheOriginUndoesChanges(t *testing.T) {
 	}
 }
 
+// A deletion waits for further ones, so that the check against mass deletions sees them together.
+func TestPeerDoesNotHurryADeletion(t *testing.T) {
+	a, b := pair(t, oneWay, smallSite)
+	a.shell("rm f")
+	must(t, a.visit(func(v *visit) error { v.scan(); return nil }))
+	_, err := a.Wanted(b.sender())
+	must(t, err)
+	a.sync(b)
+	b.wantNames("d d/g f h i")
+}
+
 func TestForgottenFileWaitsUntilTheOriginHasSentAll(t *testing.T) {
 	_, b := pair(t, oneWay, smallSite)
 	must(t, b.Forget(origin, []string{".", "f", "unknown"}))

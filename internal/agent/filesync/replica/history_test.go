@@ -50,3 +50,12 @@ func TestJoin(t *testing.T) {
 		equal(t, row.name, row.want, join(row.ours, row.theirs))
 	}
 }
+
+func TestReplaces(t *testing.T) {
+	for seen, want := range map[[2]Vector]bool{
+		{"a:1 b:1", "b:1"}: true, {"a:1", "a:1 b:1"}: false, {"a:1", "b:1"}: false, {"a:1 b:1", "a:1 b:1"}: false,
+	} {
+		a, b := Record{Write: Write{"a", 1}, Seen: seen[0]}, Record{Write: Write{"b", 1}, Seen: seen[1]}
+		equal(t, string(seen[0]+" and "+seen[1]), want, a.replaces(b))
+	}
+}

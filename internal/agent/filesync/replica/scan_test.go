@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
@@ -74,8 +75,23 @@ func TestScanChecksAFileWhoseFolderHasNoRecord(t *testing.T) {
 func TestRecheckRemembersANewMount(t *testing.T) {
 	a := newPeer(t, oneWay, "web1", "mkdir d")
 	at := a.rules.Path + "/d"
-	unmount := mount(t, at)
-	must(t, a.visit(func(v *visit) error { v.recheck(); return nil }))
-	unmount()
+	must(t, a.visit(func(v *visit) error { // an earlier mount would cause a scan
+		unmount := mount(t, at)
+		v.recheck()
+		unmount()
+		return nil
+	}))
 	wantError(t, a.Scan(), at+" is not mounted on web1")
+}
+
+func TestWalkReadsAPathOnce(t *testing.T) {
+	a := newPeer(t, oneWay, "web1", "echo 1 > f")
+	must(t, a.visit(func(v *visit) error {
+		w := walk{visit: v, seen: map[string]bool{}}
+		w.enter("f", watch.Touched)
+		a.shell("echo 22 > f")
+		w.enter("f", watch.Touched)
+		equal(t, "size", 2, v.node("f").have.Size)
+		return nil
+	}))
 }
