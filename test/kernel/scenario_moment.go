@@ -60,10 +60,9 @@ func (m *moment) rule() (r ruling) {
 const restartEntry = "A reload gives the same pools as a fresh start,"
 
 // restart returns a scenario that starts with the moment's file and servers. It returns nil if that says nothing about the keys:
-// notifications depend on the past, and with hysteresis so does the sorry server.
+// notifications depend on the past. They also show if the daemons disagree about a quorum.
 func (m *moment) restart(keys []string) []string {
-	if !slices.Contains(m.history, "reload") || m.file.has("hysteresis") && m.file.has("sorry_server") ||
-		slices.ContainsFunc(keys, func(key string) bool { return !inTable(key) }) {
+	if !slices.Contains(m.history, "reload") || slices.ContainsFunc(keys, func(key string) bool { return !inTable(key) }) {
 		return nil
 	}
 	return append(slices.DeleteFunc(slices.Clone(m.history), func(line string) bool { return line == "start" || line == "reload" }), "start")

@@ -80,13 +80,12 @@ func TestScenarioAllowances(t *testing.T) {
 
 func TestScenarioRestart(t *testing.T) {
 	const story = "set, start, server 1 down, unset, reload"
-	for name, c := range map[string]struct{ history, file, key, want string }{
-		"a server":       {story, "sorry_server", "server", "set, server 1 down, unset, start"},
-		"a notification": {story, "", "calls VS", ""},
-		"hysteresis":     {story, "sorry_server; hysteresis", "server", ""},
-		"no reload":      {"set, start, server 1 down", "", "server", ""},
+	for name, c := range map[string]struct{ history, key, want string }{
+		"a server":       {story, "server", "set, server 1 down, unset, start"},
+		"a notification": {story, "calls VS", ""},
+		"no reload":      {"set, start, server 1 down", "server", ""},
 	} {
-		m := moment{history: strings.Split(c.history, ", "), file: draft{{lines: c.file}}}
+		m := moment{history: strings.Split(c.history, ", ")}
 		if got := strings.Join(m.restart([]string{"service", c.key}), ", "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
