@@ -84,7 +84,7 @@ var directorSlices = []slice{
 	{name: "system-a-l", tier: rotating, seconds: 200, needs: slowLabs, paths: packets + director + "internal/lab/", commands: run(
 		"go test -run=^TestSlow[A-L] -skip=^TestSlow(Guide|GoInstall)$ ./test/system",
 	)},
-	{name: "system-m-z", tier: rotating, seconds: 280, needs: slowLabs, paths: packets + director + "internal/doctor/", commands: run(
+	{name: "system-m-z", tier: rotating, seconds: 250, needs: slowLabs, paths: packets + director + "internal/doctor/", commands: run(
 		"go test -run=^TestSlow[^A-L] -skip=" + releasedTests + " ./test/system",
 	)},
 	{name: "system-failover", tier: rotating, seconds: 150, needs: labs, paths: director, commands: run(slow + "./test/system/failover")},
@@ -123,7 +123,7 @@ var peerSlices = []slice{
 	)},
 	{name: "kernel-commands", tier: soakOnly, seconds: 340, needs: "setup-kernel", commands: run(kernel + "-soak -test.run=^TestCommands$/made_up")},
 	{name: "kernel-files", tier: soakOnly, seconds: 200, needs: "setup-kernel", commands: run(kernel + "-soak -test.run=^TestModels$")},
-	{name: "kernel-pools", tier: soakOnly, seconds: 500, needs: "setup-kernel", commands: run(
+	{name: "kernel-pools", tier: soakOnly, seconds: 540, needs: "setup-kernel", commands: run(
 		kernel + "-soak -test.run=^TestDirector$/^(scenarios|pools)$ -scenario-steps=1200",
 	)},
 	traffic("kernel-traffic-1", "$SEED"),
@@ -157,7 +157,7 @@ var peerSlices = []slice{
 
 // traffic compares 50,000 steps with ip_vs. They take about 450 seeds.
 func traffic(name string, seed command) slice {
-	return slice{name: name, tier: soakOnly, seconds: 550, needs: "setup-kernel", commands: run(
+	return slice{name: name, tier: soakOnly, seconds: 650, needs: "setup-kernel", commands: run(
 		"env DROVER_KERNEL_SEED=" + seed + " test/kernel/run.sh -soak -test.run=^TestTraffic$/made_up -traffic-steps=50000",
 	)}
 }
@@ -227,7 +227,7 @@ var dataSlices = []slice{
 
 // lockFaults injects 102 faults. Half of them outlast a lease, so three sites wait side by side.
 func lockFaults(name string, first int) slice {
-	s := slice{name: name, tier: soakOnly, seconds: 700, needs: labs, atOnce: 3}
+	s := slice{name: name, tier: soakOnly, seconds: 600, needs: labs, atOnce: 3}
 	for i := range s.atOnce {
 		s.commands = append(s.commands, command(fmt.Sprint("go test -run=^TestSoak ./test/cluster -faults=34 -fault-seed=$SEED+", first+34*i)))
 	}
@@ -239,7 +239,7 @@ var siteSlices = []slice{
 	{name: "lamp-wordpress", tier: rotating, seconds: 240, needs: machines, paths: site + "docs/guide/wordpress.md docs/guide/recovery.md", commands: run(
 		lamp + "-run=^TestWordPress$",
 	)},
-	{name: "lamp-guide", tier: rotating, seconds: 300, needs: machines, paths: site + "docs/guide/lamp.md", commands: run(
+	{name: "lamp-guide", tier: rotating, seconds: 210, needs: machines, paths: site + "docs/guide/lamp.md", commands: run(
 		lamp + "-run=^Test(Demo|InterruptedDemo|TwoMachines)$",
 	)},
 	{name: "lamp-console", tier: rotating, seconds: 150, needs: machines + " setup-browser web-tools", paths: "web/ internal/agent/order/", commands: run(
@@ -254,7 +254,7 @@ var siteSlices = []slice{
 	{name: "deploy-apps", tier: rotating, seconds: 200, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy(Shop|Folder|None)$")},
 	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
 	{name: "deploy-changes", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeployChanges$")},
-	{name: "deploy-replace", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
+	{name: "deploy-replace", tier: soakOnly, seconds: 250, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
 
 	{name: "packages-main", tier: rotating, seconds: 240, needs: "setup-test-packages packages-amd64", paths: "deploy/ README.md docs/guide/installing.md", commands: run(
 		"go test -tags=packages -parallel=4 -skip=^Test(ARM64|Debian11)$ ./test/packages",
@@ -269,7 +269,7 @@ var otherSlices = []slice{
 	{name: "commands", tier: rotating, seconds: 60, needs: slowLabs, paths: "internal/lab/demo/", commands: run(
 		slow + "./cmd/drover ./internal/config ./internal/console ./internal/deploy/... ./internal/director/sharedconfig",
 	)},
-	{name: "console", tier: rotating, seconds: 400, needs: "setup-browser web-tools build", paths: "web/ internal/console/ internal/director/api/", commands: run(
+	{name: "console", tier: rotating, seconds: 360, needs: "setup-browser web-tools build", paths: "web/ internal/console/ internal/director/api/", commands: run(
 		"go test ./test/console",
 	)},
 	{name: "api", tier: rotating, seconds: 40, needs: labs, paths: "internal/director/api/", commands: run(
@@ -279,7 +279,7 @@ var otherSlices = []slice{
 		slow+"./internal/proxy/... ./test/proxy/... ./test/convert",
 		"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
-	{name: "proxy-imports", tier: soakOnly, seconds: 300, needs: "setup-test", commands: run(
+	{name: "proxy-imports", tier: soakOnly, seconds: 400, needs: "setup-test", commands: run(
 		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=500",
 	)},
 
