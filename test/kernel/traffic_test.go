@@ -3,6 +3,7 @@
 package kernel
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"regexp"
@@ -103,12 +104,34 @@ func (p *pair) converse(base int, all []string) error {
 		}
 		// ip_vs leaves the old connection to a timer. Until that fires, its schedulers and thresholds still count it.
 		time.Sleep(2 * jiffy)
-		return p.compareServices(base, servicesForm)
+		if err := p.compareServices(base, servicesForm); err != nil || !strings.Contains(strings.Join(all, ""), " -x ") {
+			return err
+		}
+		return p.checkThresholds(base)
 	})
-	if err != nil {
+	if err != nil && !errors.Is(err, errCountedTwice) {
 		return err
 	}
 	return p.compareConnections(base)
+}
+
+// errCountedTwice ends a case early, because the directors may choose different servers from then on. See docs/features.md.
+var errCountedTwice = errors.New("a reused port may have taken a server of ip_vs to its upper threshold")
+
+// checkThresholds returns errCountedTwice if one more connection would have overloaded a server, and it would still be so.
+func (p *pair) checkThresholds(base int) error {
+	kernel, _, err := p.ask(func(d *director) (result, error) { return d.line("-Ln --thresholds") })
+	for line := range strings.Lines(strings.Join(ofCase(kernel.Stdout, base), "\n")) {
+		var server string
+		var upper, lower, active, inactive int
+		if n, _ := fmt.Sscanf(strings.TrimSpace(line), "-> %s %d %d %d %d", &server, &upper, &lower, &active, &inactive); n < 5 {
+			continue // a service
+		}
+		if total := active + inactive; total == upper-1 && (lower > 0 && total >= lower || lower == 0 && 4*total >= 3*upper) {
+			return errCountedTwice
+		}
+	}
+	return err
 }
 
 // jiffy is the tick of the timers in Debian's kernel.
@@ -129,9 +152,13 @@ func (u usedFlows) reopens(p *packet) bool {
 	return known && !repeated && !p.answer && (p.flags == "INIT" || p.protocol == "tcp" && strings.Contains(p.flags, "S"))
 }
 
-// compareConnections compares the lines of -Lnc of a case, by its ports.
+// compareConnections compares the lines of -Lnc of a case, by its ports. Another case's client may have used one of them.
 func (p *pair) compareConnections(base int) error {
-	return p.sameConnections(namesPort(base), secondsOff, 0)
+	const virtualColumn = 4
+	return p.sameConnections(func(line string) bool {
+		columns := strings.Fields(line)
+		return len(columns) > virtualColumn && namesPort(base)(columns[virtualColumn]+" ")
+	}, secondsOff, 0)
 }
 
 // sameConnections compares the lines of -Lnc that have keep. There are to be so many at least, and their timers so many
