@@ -10,42 +10,59 @@ import (
 // position.
 const cloningMark = "drover_cloning"
 
-// clone replaces all data of the local server with a copy of p's. It changes no data before the whole copy is on the local disk.
+// clone replaces all data of the local server with a copy of p's. It changes no data before the whole copy is on the local disk,
+// and leaves cloningMark in place until it has compared the copy. After an error, the caller must call undoClone.
 func (c *Cluster) clone(ctx context.Context, p *server, j *Joined) error {
 	s := c.self
 	upgrade, err := c.checkClone(ctx, p)
 	if err != nil {
 		return err
 	}
-	var copied, old image
-	defer copied.close()
-	defer old.close()
-	err = c.beside(ctx, p, func() error {
-		if err := c.spoolImage(ctx, p, &copied); err != nil {
+	sql, err := newSpool(c.config.RescueFolder)
+	if err != nil {
+		return err
+	}
+	defer sql.close()
+	var copied image
+	var old *journal
+	err = c.beside(ctx, p, func() (err error) {
+		if copied, err = c.copyPrimary(ctx, p, sql); err != nil {
 			return err
 		}
-		c.keepOld(ctx, j, &old)
+		old = c.keepOld(ctx, j)
 		return ctx.Err()
 	})
-	if err != nil {
-		return fmt.Errorf("%w; the data of %s is unchanged", err, s.Name)
+	if err == nil && old != nil {
+		err = c.writeJournal(ctx, old)
 	}
-	before := s.facts
-	if err := s.dialect.prepareClone(ctx, c, copied.position); err != nil {
+	if err == nil {
+		err = s.dialect.prepareClone(ctx, c, copied.position)
+	}
+	if err != nil {
 		return fmt.Errorf("%w; the data of %s is unchanged", err, s.Name)
 	}
 	j.replaced = true
-	if err = c.replaceData(ctx, copied.write); err == nil && upgrade {
+	if err = c.replaceData(ctx, sql.copyTo); err == nil && upgrade {
 		err = c.runClient(ctx, s, nil, nil, "mariadb-upgrade", "--force", "--upgrade-system-tables", "--skip-write-binlog")
 	}
+	if err == nil {
+		err = c.checkCopy(ctx, copied.manifest)
+	}
+	if err != nil && !c.hasJournal() {
+		return fmt.Errorf("%w; fix that and run the command again", err)
+	}
 	if err != nil {
-		return c.undoClone(ctx, p, before, old, j, err)
+		return err
 	}
 	// The primary runs the events, and their rows replicate.
 	if err := s.dialect.parkLoadedEvents(ctx, s); err != nil {
 		return err
 	}
-	return s.dialect.setHistory(ctx, s, p.history, copied.position)
+	if err := s.dialect.setHistory(ctx, s, p.history, copied.position); err != nil {
+		return err
+	}
+	c.removeJournal()
+	return nil
 }
 
 func (mariaDB) prepareClone(context.Context, *Cluster, gtids) error { return nil }
@@ -94,30 +111,6 @@ func (c *Cluster) beside(ctx context.Context, p *server, job func() error) error
 		return err
 	}
 	return unchanged()
-}
-
-// undoClone reloads the old data after a failed clone. It returns cause, with the outcome appended.
-func (c *Cluster) undoClone(ctx context.Context, p *server, before facts, old image, j *Joined, cause error) error {
-	s := c.self
-	if old.write == nil || ctx.Err() != nil {
-		return fmt.Errorf("%w; fix that and run the command again", cause)
-	}
-	err := c.replaceData(ctx, old.write)
-	if err != nil {
-		return fmt.Errorf("%w; loading the old data failed too: %w", cause, err)
-	}
-	if before.source.host != "" && before.source.port != c.config.AdminPort { // its own binary log does not show its position
-		return fmt.Errorf("%w; %s has its old data again, but replicates only after a clone", cause, s.Name)
-	}
-	err = s.dialect.setHistory(ctx, s, before.history, old.position)
-	j.replaced = err != nil
-	if err == nil && before.source.running() && before.source.id == p.id {
-		err = c.follow(ctx, p)
-	}
-	if err != nil {
-		return fmt.Errorf("%w; %s has its old data again, but: %w", cause, s.Name, err)
-	}
-	return fmt.Errorf("%w; %s has its old data again", cause, s.Name)
 }
 
 func (s *server) forgetHistory(ctx context.Context) error {

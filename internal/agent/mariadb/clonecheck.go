@@ -17,6 +17,14 @@ func (c *Cluster) checkClone(ctx context.Context, p *server) (upgrade bool, err 
 	if err := s.checkEngines(ctx, p); err != nil {
 		return false, err
 	}
+	if err := awaitXA(ctx, func() error { return p.refusePrepared(ctx) }); err != nil {
+		return false, err
+	}
+	if !s.usable() && !s.cloning { // in the cluster, the primary has decided what becomes of them
+		if err := s.refusePrepared(ctx); err != nil {
+			return false, err
+		}
+	}
 	if silent := c.servers.silent(); len(silent) > 0 && c.soleWitness(p) {
 		return false, errSoleWitness(s, fmt.Errorf("%s can't be reached", silent))
 	}

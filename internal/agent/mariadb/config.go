@@ -23,6 +23,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/text/glob"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -45,6 +46,9 @@ type Config struct {
 	AutoFailover  bool
 	NeverAlone    bool // with AutoFailover: writes wait for a replica, however long
 	FailoverLimit Limit
+
+	VerifyEvery time.Duration // 0: never
+	VerifySkip  []glob.Pattern
 
 	installed flavor.Flavor // see Flavor
 }
@@ -78,6 +82,8 @@ var keywords = keyword.Table[Config]{
 	keyword.Duration("max_lag", "raise an alarm when a replica is further behind; default 30s", func(c *Config) *time.Duration { return &c.MaxLag }),
 	keyword.Of("drain_timeout", "TIME", "how long a switchover lets open connections finish, while new ones wait; at most 10s; default 5s",
 		readDrainTimeout, func(c *Config) *time.Duration { return &c.DrainTimeout }),
+	keyword.Duration("verify_every", "how often the primary's agent compares the replicas with it, such as 24h; default never", func(c *Config) *time.Duration { return &c.VerifyEvery }),
+	{Name: "verify_skip", Repeats: true, Values: "PATTERN...", Help: "what verify and clones don't compare: DATABASE.NAME, a database's settings, or USER@HOST; * matches any text; may be repeated", Read: readSkip},
 	file("socket", "where Drover logs in to the local server", func(c *Config) *string { return &c.Socket }),
 	keyword.Text("user", "NAME", "the account to log in with there; it needs all privileges; default root", func(c *Config) *string { return &c.User }),
 	keyword.Path("password_file", "a file that holds the account's password; default: none, then that in ~/.my.cnf or /etc/mysql/debian.cnf", func(c *Config) *string { return &c.PasswordFile }),
@@ -124,6 +130,18 @@ func readVIP(c *Config, l *keyword.Line) error {
 	}
 	c.VIPs = append(c.VIPs, a.Unmap())
 	return nil
+}
+
+func readSkip(c *Config, l *keyword.Line) error {
+	words, err := l.Texts()
+	for _, word := range words {
+		pattern, err := glob.Parse(word)
+		if err != nil {
+			return fmt.Errorf("%q: %w", word, err)
+		}
+		c.VerifySkip = append(c.VerifySkip, pattern)
+	}
+	return err
 }
 
 func (c *Config) check() error {

@@ -81,8 +81,8 @@ type binlogDialect interface {
 type cloneDialect interface {
 	// checkCopy returns an error unless s can load a copy of p. upgrade reports whether the copy needs mariadb-upgrade.
 	checkCopy(s, p *server) (upgrade bool, err error)
-	// dump writes all data of s to w as SQL, and returns the GTID position of the rows.
-	dump(ctx context.Context, c *Cluster, s *server, lockedRows spool, w io.Writer) (gtids, error)
+	// dump writes all data of s to w as SQL, and describes it in i.
+	dump(ctx context.Context, c *Cluster, s *server, i *image, w io.Writer) error
 	// rowsPreamble returns the statement that prepares a session for the rows of a dump.
 	rowsPreamble() string
 	// loader returns the client program that loads a dump, with its arguments.

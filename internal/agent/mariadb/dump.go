@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
@@ -18,29 +19,27 @@ var dumpOptions = []string{
 	"--default-character-set=utf8mb4", "--ignore-table=mysql.gtid_slave_pos",
 }
 
-// dump writes all data of s to w as SQL. It returns the GTID position of the rows.
-func (c *Cluster) dump(ctx context.Context, s *server, w io.Writer) (position gtids, err error) {
+// dump writes all data of s to w as SQL, and describes it in i.
+func (c *Cluster) dump(ctx context.Context, s *server, i *image, w io.Writer) (err error) {
 	c.meter.Begin("copying "+s.Name, 0, progress.Bytes)
-	w = io.MultiWriter(w, c.meter)
-	lockedRows, err := newSpool(c.config.RescueFolder)
-	if err != nil {
-		return nil, err
+	if i.lockedRows, err = newSpool(c.config.RescueFolder); err != nil {
+		return err
 	}
-	defer lockedRows.close()
-	return s.dialect.dump(ctx, c, s, lockedRows, w)
+	defer i.lockedRows.close()
+	return s.dialect.dump(ctx, c, s, i, io.MultiWriter(w, c.meter))
 }
 
 // dump writes accounts, definitions, rows, and last the triggers.
-func (mariaDB) dump(ctx context.Context, c *Cluster, s *server, lockedRows spool, w io.Writer) (position gtids, err error) {
+func (mariaDB) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.Writer) error {
 	part := func(options ...string) error {
 		return c.runClient(ctx, s, nil, w, "mariadb-dump", slices.Concat(dumpOptions, options)...)
 	}
-	err = c.aside(ctx, s, func(reader *server) error {
-		tables, err := c.snapshot(ctx, s, reader, lockedRows, func() error { return nil })
-		if err != nil {
+	err := c.aside(ctx, s, func(reader *server) error {
+		tables, err := c.snapshot(ctx, s, reader, i, func() (err error) {
+			i.position, err = reader.snapshotPosition(ctx)
 			return err
-		}
-		if position, err = reader.snapshotPosition(ctx); err != nil {
+		})
+		if err != nil {
 			return err
 		}
 		if err := part("--databases", "mysql", "--events"); err != nil { // its tables hold the routines and events too
@@ -49,34 +48,37 @@ func (mariaDB) dump(ctx context.Context, c *Cluster, s *server, lockedRows spool
 		if err := part("--all-databases", "--ignore-database=mysql", "--no-data", "--skip-triggers"); err != nil {
 			return err
 		}
-		if err := lockedRows.copyTo(w); err != nil {
+		if err := i.lockedRows.copyTo(w); err != nil {
 			return err
 		}
-		return reader.writeRows(ctx, w, tables)
+		return reader.writeRows(ctx, w, tables, i.manifest)
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return position, part("--all-databases", "--ignore-database=mysql", "--no-data", "--no-create-info", "--no-create-db")
+	return part("--all-databases", "--ignore-database=mysql", "--no-data", "--no-create-info", "--no-create-db")
 }
 
 // snapshot begins a consistent snapshot in reader, a session with s, and returns the tables that the snapshot covers.
 // Engines such as MyISAM, Aria and MEMORY have no snapshots, so their tables are locked first, until their rows are
-// copied to lockedRows. snapshot calls begun before it copies them.
-func (c *Cluster) snapshot(ctx context.Context, s, reader *server, lockedRows spool, begun func() error) (covered []row, err error) {
+// copied to i.lockedRows. snapshot calls begun before it copies them.
+func (c *Cluster) snapshot(ctx context.Context, s, reader *server, i *image, begun func() error) (covered []row, err error) {
 	err = c.aside(ctx, s, func(locker *server) error {
 		_, locked, err := reader.tables(ctx)
 		if err != nil {
 			return err
 		}
-		if len(locked) > 0 && s.writable {
-			c.notify("Writes to the tables that are not InnoDB wait while they are copied.")
-		}
 		if err := locker.lockTables(ctx, locked, s.writable); err != nil {
 			return err
 		}
-		if err := reader.beginSnapshot(ctx); err != nil {
+		if i.lacksXA, err = reader.watchXA(ctx, func() error { return reader.beginSnapshot(ctx) }); err != nil {
 			return err
+		}
+		if i.lacksXA && i.manifest != nil {
+			return fmt.Errorf("%s %w", s.Name, errPrepared)
+		}
+		if len(locked) > 0 && s.writable {
+			c.notify("Writes to the tables that are not InnoDB wait while they are copied.")
 		}
 		var now []row
 		if covered, now, err = reader.tables(ctx); err != nil {
@@ -88,7 +90,12 @@ func (c *Cluster) snapshot(ctx context.Context, s, reader *server, lockedRows sp
 		if err := begun(); err != nil {
 			return err
 		}
-		return lockedRows.fill(func(w io.Writer) error { return locker.writeRows(ctx, w, locked) })
+		if i.manifest != nil {
+			if err := i.manifest.ReadDefinitions(ctx, comparer{reader.session}); err != nil {
+				return err
+			}
+		}
+		return i.lockedRows.fill(func(w io.Writer) error { return locker.writeRows(ctx, w, locked, i.manifest) })
 	})
 	return covered, err
 }
@@ -106,5 +113,5 @@ func (s *server) lockTables(ctx context.Context, tables []row, primary bool) err
 	}
 	// A machine that vanishes must not keep the locks for long.
 	return s.do(ctx, "lock the tables that are not InnoDB",
-		fmt.Sprintf("%s, net_write_timeout=30, sql_log_bin=%t; LOCK TABLES %s", s.spell(exactValues), primary, strings.Join(locks, ", ")))
+		fmt.Sprintf("%s; SET net_write_timeout=30, sql_log_bin=%t; LOCK TABLES %s", compare.Settings, primary, strings.Join(locks, ", ")))
 }

@@ -2,58 +2,97 @@ package mariadb
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
-	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
-// An image is an SQL dump of all data of a server, stored on the local disk.
+// An image describes an SQL dump of all data of a server.
 type image struct {
-	write    func(io.Writer) error // nil: there is no image
 	position gtids
-	spool    spool
+	lacksXA  bool              // an XA transaction may have been prepared, whose rows are before the position but not in the dump
+	manifest *compare.Manifest // only of a clone's source
+
+	lockedRows spool // while the dump runs
 }
 
-func (i *image) close() {
-	if i.spool.file != nil {
-		i.spool.close()
+// copyPrimary dumps all data of p into the spool, and describes that data in the image's manifest.
+func (c *Cluster) copyPrimary(ctx context.Context, p *server, to spool) (i image, err error) {
+	scope, err := c.scope(ctx, servers{c.self, p})
+	if err != nil {
+		return i, err
 	}
-}
-
-// spoolImage dumps all data of the server s to the local disk, and makes the image i refer to that dump. The caller must
-// close i, even after an error.
-func (c *Cluster) spoolImage(ctx context.Context, s *server, i *image) (err error) {
-	if i.spool, err = newSpool(c.config.RescueFolder); err != nil {
-		return err
-	}
-	err = i.spool.fill(func(w io.Writer) (err error) {
-		i.position, err = c.dump(ctx, s, w)
-		return err
+	i.manifest = &compare.Manifest{Scope: scope}
+	err = to.fill(func(w io.Writer) error {
+		return awaitXA(ctx, func() error { return c.dump(ctx, p, &i, w) }) // it finds them before it writes
 	})
-	if err == nil {
-		i.write = i.spool.copyTo
-	}
-	return err
+	return i, err
 }
 
-// keepOld saves a dump of the local server before a clone, to be loaded again if the clone fails. The argument old receives
-// the dump. It reuses a full dump that Cluster.rescue has made. If dumping fails, as it may after a crash, the clone goes
-// on: Cluster.rescue has saved the data that only this server has.
-func (c *Cluster) keepOld(ctx context.Context, j *Joined, old *image) {
-	switch {
-	case c.self.cloning:
-	case j.Rescued != "" && j.Transactions == 0:
-		old.position, old.write = j.position, func(w io.Writer) error {
-			f, err := os.Open(j.Rescued)
-			if err != nil {
-				return err
-			}
-			defer f.Close()
-			_, err = io.Copy(w, f)
-			return err
-		}
-	default:
-		if err := c.spoolImage(ctx, c.self, old); err != nil && ctx.Err() == nil {
-			c.notify("If the load fails, %s can't get its old data back: %v", c.self.Name, err)
-		}
-	}
+// scope returns what a comparison of the given servers covers.
+func (c *Cluster) scope(ctx context.Context, l servers) (compare.Scope, error) {
+	login, err := c.self.one(ctx, "SELECT CURRENT_USER() name")
+	return compare.Scope{
+		MySQL: c.self.uuid != "", Schemas: userSchemas, Login: login["name"], Start: time.Now(), Skip: c.config.skips,
+		Mixed: slices.ContainsFunc(l, func(s *server) bool { return s.version.Series() != l[0].version.Series() }),
+	}, err
 }
+
+func (c *Config) skips(o compare.Object) bool { return matches(c.VerifySkip, o) }
+
+func matches(patterns []glob.Pattern, o compare.Object) bool {
+	return slices.ContainsFunc(patterns, func(p glob.Pattern) bool { return p.Match(o.Path()) })
+}
+
+// checkCopy returns an error unless the local server has exactly the data of the manifest.
+func (c *Cluster) checkCopy(ctx context.Context, m *compare.Manifest) error {
+	c.meter.Begin("comparing the copy", 0, "tables")
+	return c.aside(ctx, c.self, func(s *server) error {
+		var found []compare.Finding
+		err := s.exec(ctx, compare.Settings)
+		if err == nil {
+			found, err = m.Check(ctx, comparer{s.session}, c.meter.Set)
+		}
+		if err != nil {
+			return fmt.Errorf("compare the copy: %w", err)
+		}
+		if len(found) > 0 {
+			c.notify("If a table or an account was changed during the copy, try again. To accept a difference, add verify_skip %q to drover.conf.", found[0].Path())
+			return errors.New("the copy differs: " + summarize(found, len(found)))
+		}
+		return nil
+	})
+}
+
+// summarize names the first of total findings.
+func summarize(found []compare.Finding, total int) string {
+	var texts []string
+	for _, f := range found[:min(len(found), 3)] {
+		texts = append(texts, f.String())
+	}
+	if more := total - len(texts); more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(texts, "; ")
+}
+
+// A comparer is a session as package compare needs it.
+type comparer struct{ *session }
+
+// scanLimit ends a query to a server that has frozen. A checksum of a large table takes long.
+const scanLimit = 12 * time.Hour
+
+func (c comparer) Query(ctx context.Context, query string, args ...any) (rows []compare.Row, err error) {
+	ctx, cancel := context.WithTimeout(ctx, scanLimit)
+	defer cancel()
+	err = c.each(ctx, func(r row) { rows = append(rows, r) }, query, args...)
+	return rows, err
+}
+
+func (c comparer) Exec(ctx context.Context, statements string) error { return c.exec(ctx, statements) }

@@ -81,8 +81,16 @@ func (c *Cluster) carryOut(ctx context.Context, plan *Plan, before *original) er
 	if plan.Primary == plan.Server {
 		return c.lead(ctx)
 	}
+	done, err := c.config.lockRejoin(ctx, lockWait)
+	if err != nil {
+		return err
+	}
+	defer done()
 	j, err := c.join(ctx, plan.Clone)
-	plan.Rescued, before.replaced = j.Rescued, j.replaced
+	unfinished := c.hasJournal()
+	err = c.undoAfter(ctx, err)
+	undone := unfinished && c.self.err == nil && !c.self.cloning
+	plan.Rescued, before.replaced = j.Rescued, j.replaced && !undone
 	return err
 }
 

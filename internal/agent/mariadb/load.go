@@ -28,6 +28,9 @@ func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error) e
 		return err
 	}
 	s.dropClients(ctx)
+	if err := s.rollBackPrepared(ctx); err != nil {
+		return err
+	}
 	databases, err := s.databases(ctx)
 	if err != nil {
 		return err
@@ -45,6 +48,9 @@ func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error) e
 
 func (mariaDB) readLogins(ctx context.Context, c *Cluster) (func(context.Context) error, error) {
 	account, err := c.self.one(ctx, "SELECT Host, User, Priv FROM mysql.global_priv WHERE CONCAT(User, '@', Host)=CURRENT_USER()")
+	if isError(err, errNoTable) { // a load was killed
+		err = nil
+	}
 	return func(ctx context.Context) error { return c.loadAccounts(ctx, account) }, err
 }
 
@@ -76,12 +82,17 @@ func (c *Cluster) loadAccounts(ctx context.Context, account row) error {
 		account["Host"], account["User"], account["Priv"])
 }
 
+const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_bin_trust_function_creators trust"
+
 // load runs the SQL that dump writes on the local server, outside the binary log.
 func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error) error {
 	c.meter.Begin("loading "+c.self.Name, 0, progress.Bytes)
-	limit, err := c.self.one(ctx, "SELECT @@global.max_allowed_packet bytes, @@global.log_bin_trust_function_creators trust")
+	limit, err := c.self.one(ctx, readLoadLimits)
 	if err != nil {
 		return err
+	}
+	if old, _, _, err := c.readJournal(); err == nil && old.Limits != nil { // a killed load has not set them back
+		limit = old.Limits
 	}
 	// A row is longer as SQL than it was when the primary accepted it. And MySQL refuses a function that is not declared
 	// deterministic, even in a session without the binary log.

@@ -40,9 +40,9 @@ var systemTables = []string{
 }
 
 // dump writes definitions, rows, accounts, and last the triggers and events.
-func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, lockedRows spool, w io.Writer) (position gtids, err error) {
+func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.Writer) error {
 	if err := s.checkKeysShown(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	var databases []string
 	definitions := func(w io.Writer, databases []string, options ...string) error {
@@ -54,14 +54,14 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, lockedRows spool
 			"--default-character-set=utf8mb4", "--databases", "--",
 		}, databases)...)
 	}
-	err = c.aside(ctx, s, func(reader *server) error {
+	err := c.aside(ctx, s, func(reader *server) error {
 		var tables []row
 		err := c.aside(ctx, s, func(freezer *server) (err error) {
 			if err := freezer.freeze(ctx); err != nil {
 				return err
 			}
-			tables, err = c.snapshot(ctx, s, reader, lockedRows, func() (err error) {
-				if position, err = freezer.executed(ctx); err == nil {
+			tables, err = c.snapshot(ctx, s, reader, i, func() (err error) {
+				if i.position, err = freezer.executed(ctx); err == nil {
 					databases, err = freezer.databases(ctx)
 				}
 				return errors.Join(err, freezer.do(ctx, "let commits go on", "UNLOCK TABLES"))
@@ -82,23 +82,23 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, lockedRows spool
 		if err := definitions(w, databases, "--skip-triggers"); err != nil {
 			return err
 		}
-		if err := lockedRows.copyTo(w); err != nil {
+		if err := i.lockedRows.copyTo(w); err != nil {
 			return err
 		}
-		if err := reader.writeRows(ctx, w, tables); err != nil {
+		if err := reader.writeRows(ctx, w, tables, i.manifest); err != nil {
 			return err
 		}
 		return reader.writeSystemTables(ctx, w)
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	var last bytes.Buffer
 	if err := definitions(&last, databases, "--no-create-info", "--no-create-db", "--events"); err != nil {
-		return nil, err
+		return err
 	}
 	_, err = w.Write(straySemicolon.ReplaceAll(last.Bytes(), []byte("$1")))
-	return position, err
+	return err
 }
 
 // checkKeysShown returns an error if s hides the primary keys that it has generated. A dump would then lack those columns.

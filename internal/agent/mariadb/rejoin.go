@@ -20,7 +20,7 @@ type Joined struct {
 	Rescued      string `json:"rescued,omitempty"`      // the file with what only this server had
 	Transactions int    `json:"transactions,omitempty"` // in that file; 0: it is a dump of all data
 
-	position gtids // of that dump
+	saved    image // that dump
 	replaced bool  // the old data is gone
 }
 
@@ -36,7 +36,8 @@ func (c *Cluster) Rejoin(ctx context.Context, clone bool) (Joined, error) {
 		return Joined{}, err
 	}
 	defer done()
-	return c.rejoin(ctx, clone)
+	j, err := c.rejoin(ctx, clone)
+	return j, c.undoAfter(ctx, err)
 }
 
 // lockRejoin keeps a command and the agent from rejoining at the same time, and returns the function that unlocks. MariaDB's

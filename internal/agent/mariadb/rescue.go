@@ -50,10 +50,9 @@ func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) 
 }
 
 // save writes the transactions of t to w as SQL. If t has no files, it writes a dump of all data.
-func (c *Cluster) save(ctx context.Context, t tail, j *Joined, w io.Writer) (err error) {
+func (c *Cluster) save(ctx context.Context, t tail, j *Joined, w io.Writer) error {
 	if len(t.files) == 0 {
-		j.position, err = c.dump(ctx, c.self, w)
-		return err
+		return c.dump(ctx, c.self, &j.saved, w)
 	}
 	return c.self.dialect.saveTail(ctx, c, t, w)
 }

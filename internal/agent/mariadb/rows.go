@@ -7,8 +7,9 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 )
 
 // A clone copies rows by itself, because mariadb-dump and mysqldump round FLOAT values to six digits.
@@ -19,16 +20,15 @@ const insertSize = 512 << 10
 func (mariaDB) rowsPreamble() string {
 	return `SET NAMES utf8mb4, time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', autocommit=1, foreign_key_checks=0,
 	check_constraint_checks=0, system_versioning_insert_history=1, max_statement_time=0;
-`
+SET @current_end=` + currentEnd + ";\n"
 }
 
-// exactValues is the statement that makes a session return values as they are stored, with no time limit on queries.
-const exactValues = "SET time_zone='+00:00', character_set_results=binary, max_statement_time=0"
+// currentEnd is where the current rows of a versioned table end on this server: in 2038 or, from MariaDB 11.5 on, in 2106.
+const currentEnd = "COALESCE(FROM_UNIXTIME(4294967295.999999), FROM_UNIXTIME(2147483647.999999))"
 
 // beginSnapshot starts a transaction with a consistent snapshot.
 func (s *session) beginSnapshot(ctx context.Context) error {
-	return s.exec(ctx, s.spell(exactValues)+`, net_write_timeout=3600, wait_timeout=3600;
-		SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT`)
+	return s.exec(ctx, compare.Settings+"; SET net_write_timeout=3600, wait_timeout=3600; START TRANSACTION WITH CONSISTENT SNAPSHOT")
 }
 
 // snapshotPosition returns the GTID position of the session's snapshot. MariaDB passes it through variables that all sessions
@@ -74,20 +74,27 @@ func (s *session) tables(ctx context.Context) (covered, others []row, err error)
 			others = append(others, r)
 		}
 	}, `SELECT table_schema db, table_name name, table_type type, engine engine FROM information_schema.tables
-		WHERE table_type<>'VIEW' AND IFNULL(engine, '') NOT IN ('MRG_MyISAM', 'FEDERATED', 'CONNECT', 'SPIDER', 'OQGRAPH') AND table_schema `+userSchemas+`
+		WHERE `+compare.HasRows+` AND table_schema `+userSchemas+`
 		ORDER BY BINARY table_schema, BINARY table_name`)
 	return covered, others, err
 }
 
 func tableName(table row) string { return quoteName(table["db"]) + "." + quoteName(table["name"]) }
 
-// writeRows writes the rows of tables as SQL.
-func (s *session) writeRows(ctx context.Context, w io.Writer, tables []row) error {
+// writeRows writes the rows of tables as SQL, and adds their checksums to m unless that is nil.
+func (s *session) writeRows(ctx context.Context, w io.Writer, tables []row, m *compare.Manifest) error {
 	if _, err := io.WriteString(w, s.dialect.rowsPreamble()); err != nil {
 		return err
 	}
 	for _, t := range tables {
-		if err := s.writeTable(ctx, w, t); err != nil {
+		write := func() error { return s.writeTable(ctx, w, t) }
+		var err error
+		if m == nil {
+			err = write()
+		} else {
+			err = m.ReadRows(ctx, comparer{s}, t["db"], t["name"], write)
+		}
+		if err != nil {
 			return fmt.Errorf("copy the table %q: %w", t["db"]+"."+t["name"], err)
 		}
 	}
@@ -98,12 +105,13 @@ func (s *session) writeRows(ctx context.Context, w io.Writer, tables []row) erro
 type column struct {
 	name, read string
 	quote      string // around a value that is plain text
+	null       string // the SQL for a value that is read as NULL
 	raw        bool   // its bytes go as a hexadecimal literal
 	json       bool   // MySQL's type, which takes no binary string
 }
 
 func newColumn(name, dataType string) column {
-	c := column{name: quoteName(name), read: quoteName(name)}
+	c := column{name: quoteName(name), read: quoteName(name), null: "NULL"}
 	switch dataType {
 	case "tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "year":
 	case "float", "double":
@@ -120,12 +128,19 @@ func newColumn(name, dataType string) column {
 	return c
 }
 
+// rowEnd returns the column that ends a row's period. A current row stays current on a server of another series.
+func rowEnd(name string) column {
+	c := newColumn(name, "timestamp")
+	c.read, c.null = "NULLIF("+c.name+", "+currentEnd+")", "@current_end"
+	return c
+}
+
 func (c column) appendValue(b []byte, value string, present bool) []byte {
 	switch {
 	case !present:
-		return append(b, "NULL"...)
+		return append(b, c.null...)
 	case c.json:
-		return append(hex.AppendEncode(append(b, "_utf8mb4 x'"...), []byte(value)), '\'')
+		return appendJSON(b, value)
 	case c.raw:
 		return append(hex.AppendEncode(append(b, "x'"...), []byte(value)), '\'')
 	}
@@ -135,15 +150,26 @@ func (c column) appendValue(b []byte, value string, present bool) []byte {
 // columns returns the columns of table that an INSERT can set.
 func (s *session) columns(ctx context.Context, table row) (list []column, err error) {
 	hiddenPeriod := table["type"] == "SYSTEM VERSIONED"
+	var transactionEnd string
 	err = s.each(ctx, func(r row) {
-		if slices.Contains([]string{"", "ROW START", "ROW END"}, r["formula"]) {
+		switch formula, timed := r["formula"], r["type"] == "timestamp"; {
+		case formula == "", formula == "ROW START" && timed:
 			list = append(list, newColumn(r["name"], r["type"]))
-			hiddenPeriod = hiddenPeriod && r["formula"] == ""
+		case formula == "ROW END" && timed:
+			list, hiddenPeriod = append(list, rowEnd(r["name"])), false
+		case formula == "ROW END":
+			transactionEnd, hiddenPeriod = r["name"], false
 		}
 	}, `SELECT column_name name, data_type type, generation_expression formula FROM information_schema.columns
 		WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, table["db"], table["name"])
 	if hiddenPeriod {
-		list = append(list, newColumn("row_start", "timestamp"), newColumn("row_end", "timestamp"))
+		list = append(list, newColumn("row_start", "timestamp"), rowEnd("row_end"))
+	}
+	if err == nil && transactionEnd != "" {
+		var old row
+		if old, err = s.one(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+quoteName(transactionEnd)+" < ~0 LIMIT 1"); old != nil {
+			return nil, errors.New("its history has transaction IDs, which no other server can load: run DELETE HISTORY, or version it by time")
+		}
 	}
 	return list, err
 }

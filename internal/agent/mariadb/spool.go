@@ -40,6 +40,15 @@ func (s spool) fill(write func(io.Writer) error) error {
 	return w.Close()
 }
 
+// writeCompressed stores the output of write in a new file, in the format of a spool.
+func writeCompressed(path string, write func(io.Writer) error) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(spool{f}.fill(write), f.Sync(), f.Close())
+}
+
 // copyTo decompresses the SQL in the spool's temporary file, and writes it to w.
 func (s spool) copyTo(w io.Writer) error {
 	_, seekErr := s.file.Seek(0, io.SeekStart)

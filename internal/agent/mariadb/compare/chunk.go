@@ -1,0 +1,117 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+)
+
+// A chunk has as many rows as the primary reads in chunkTime, within these limits.
+const (
+	chunkTime  = 50 * time.Millisecond
+	firstChunk = 500
+	maxChunk   = 20_000
+)
+
+// A chunk is a range of a table's key. Without a key, it is the whole table.
+type chunk struct {
+	*rowSet
+	key   *key
+	where string
+}
+
+// query returns a SELECT of the chunk that ends with its condition.
+func (c chunk) query(columns string) string {
+	switch {
+	case c.key != nil:
+		return "SELECT " + columns + c.from() + " FORCE INDEX (" + quoteName(c.key.index) + ") WHERE " + c.where
+	case c.transactional():
+		return "SELECT " + columns + c.from() + " WHERE " + c.where
+	}
+	// Writes wait for the whole query.
+	return "/*M! SET STATEMENT max_statement_time=2 FOR */ SELECT /*+ MAX_EXECUTION_TIME(2000) */ " + columns + c.from() + " WHERE " + c.where
+}
+
+func (c chunk) checksum(ctx context.Context, s Session) (checksum, error) {
+	return readChecksum(ctx, s, c.query(c.checksumColumns()))
+}
+
+// split returns the first n rows of c, and the rest or nil. The first and the last chunk of a table are open, so they also
+// cover rows that only a replica has.
+func (c chunk) split(ctx context.Context, s Session, n int) (head chunk, rest *chunk, err error) {
+	if c.key == nil {
+		return c, nil, nil
+	}
+	order := c.key.join(", ", func(_ int, col column) string { return c.sql() + "." + quoteName(col.name) })
+	rows, err := s.Query(ctx, fmt.Sprintf("%s ORDER BY %s LIMIT %d, 1", c.query(c.key.id()+" id"), order, n-1))
+	if len(rows) == 0 {
+		return c, nil, err
+	}
+	last := rows[0]["id"]
+	if rest = (&chunk{c.rowSet, c.key, c.key.beyond(">", last)}); rest.where == c.where { // the index and the collation disagree
+		return c, nil, err
+	}
+	c.where += " AND " + c.key.beyond("<=", last)
+	return c, rest, err
+}
+
+func nextSize(n int, took time.Duration) int {
+	return max(1, min(int(time.Duration(n)*chunkTime/max(took, 1)), 4*n, maxChunk), n/2)
+}
+
+func (l *Live) compareRows(ctx context.Context, t table, replicas []*Replica) error {
+	sets, err := t.rowSets(ctx, l.Primary)
+	if err != nil {
+		return err
+	}
+	for _, rs := range sets {
+		k, err := rs.findKey(ctx, l.Primary)
+		if err != nil {
+			return err
+		}
+		for rest, size := (&chunk{&rs, k, "TRUE"}), firstChunk; rest != nil && len(pending(replicas, t.Object)) > 0; {
+			var c chunk
+			if c, rest, err = rest.split(ctx, l.Primary, size); err != nil {
+				return err
+			}
+			took, err := l.compareChunk(ctx, c, pending(replicas, t.Object))
+			if err != nil {
+				return err
+			}
+			size = nextSize(size, took)
+		}
+	}
+	return nil
+}
+
+// compareChunk returns how long the primary took for its checksum.
+func (l *Live) compareChunk(ctx context.Context, c chunk, replicas []*Replica) (time.Duration, error) {
+	begin := time.Now()
+	want, err := c.checksum(ctx, l.Primary)
+	if err != nil {
+		return 0, err
+	}
+	took := time.Since(begin)
+	if n, _ := strconv.ParseInt(want.rows, 10, 64); !c.history {
+		l.Rows += n
+	}
+	var unequal []*Replica
+	for _, r := range replicas {
+		var got checksum
+		err := r.CatchUp(ctx, l.Wait)
+		if err == nil {
+			got, err = c.checksum(ctx, r)
+		}
+		if r.note(c.Object, err); err == nil && got != want {
+			unequal = append(unequal, r)
+		}
+	}
+	for _, r := range unequal {
+		text, err := l.narrow(ctx, r, c)
+		if r.note(c.Object, err); text != "" {
+			r.Differences = append(r.Differences, Finding{c.Object, text})
+		}
+	}
+	return took, l.Rest(ctx)
+}

@@ -1,0 +1,81 @@
+package compare
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/sleep"
+)
+
+const (
+	holdLimit = time.Second     // for a replica to catch up while the primary has a lock
+	lockLimit = 6 * time.Second // for all that happens under a lock; a session that takes longer is closed
+)
+
+// confirm returns the checksums of c at one GTID on both servers. c is one row, or a table without a key. They are unequal only
+// if they were so twice.
+func (l *Live) confirm(ctx context.Context, r *Replica, c chunk) (p pair[checksum], err error) {
+	deadline := time.Now().Add(l.Wait)
+	for unequal := 0; unequal < 2; {
+		if err := l.Rest(ctx); err != nil {
+			return p, err
+		}
+		if err = r.CatchUp(ctx, holdLimit/2); err == nil { // writers must not wait for a replica that is known to lag
+			p, err = l.lockAndRead(ctx, r, c)
+		}
+		switch {
+		case errors.Is(err, ErrLagging) && time.Now().Before(deadline):
+			_ = sleep.For(ctx, min(holdLimit, time.Until(deadline))) // Rest returns the error
+		case err != nil || p.source == p.copied:
+			return p, err
+		default:
+			unequal++
+		}
+	}
+	return p, nil
+}
+
+// lockAndRead keeps writers off c until the replica has caught up. The primary's rows are then the same at every position that
+// the replica can be at.
+func (l *Live) lockAndRead(ctx context.Context, r *Replica, c chunk) (p pair[checksum], err error) {
+	read := func(ctx context.Context, primary Session) (err error) {
+		if p.source, err = c.checksum(ctx, primary); err == nil {
+			p.copied, err = c.checksum(ctx, r)
+		}
+		return err
+	}
+	lock := "LOCK TABLES " + c.sql() + " READ"
+	job := func(ctx context.Context) error { return read(ctx, l.Locker) }
+	switch {
+	case !c.transactional():
+	case c.key != nil:
+		lock = c.query(c.checksumColumns()) + " LOCK IN SHARE MODE"
+	default: // the table may be large, so it is read from snapshots; the SELECT keeps it from being renamed
+		begin := "START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT 1" + c.from() + " LIMIT 1"
+		err = l.locked(ctx, r, lock, func(ctx context.Context) error { return errors.Join(l.Primary.Exec(ctx, begin), r.Exec(ctx, begin)) })
+		if err == nil {
+			err = read(ctx, l.Primary)
+		}
+		return p, errors.Join(err, l.Primary.Exec(ctx, "ROLLBACK"), r.Exec(ctx, "ROLLBACK"))
+	}
+	err = l.locked(ctx, r, lock, job)
+	return p, err
+}
+
+// locked takes a lock on the primary, lets the replica catch up, and runs job. If unlocking succeeds, the lock has held all along.
+func (l *Live) locked(ctx context.Context, r *Replica, lock string, job func(context.Context) error) error {
+	brief, cancel := context.WithTimeout(ctx, lockLimit)
+	defer cancel()
+	err := l.Locker.Exec(brief, "SET autocommit=0; "+lock) // with autocommit, LOCK TABLES would not wait for InnoDB's transactions
+	if err == nil {
+		err = r.CatchUp(brief, holdLimit)
+	}
+	if err == nil {
+		err = job(brief)
+	}
+	if unlock := l.Locker.Exec(ctx, "ROLLBACK; UNLOCK TABLES"); unlock != nil {
+		return unlock
+	}
+	return err
+}

@@ -1,0 +1,73 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/text/lazy"
+)
+
+// definition is the reader of the table o.
+func (o Object) definition(ctx context.Context, s Session) (catalog, error) {
+	rows, err := s.Query(ctx, "SHOW CREATE TABLE "+o.sql())
+	if n := errorNumber(err); n == errNoTable || n == errNoDatabase {
+		return nil, nil
+	}
+	if err != nil || len(rows) == 0 {
+		return nil, err
+	}
+	return catalog{o: normalize(rows[0]["Create Table"])}, nil
+}
+
+var (
+	// incidental matches what depends on a table's past: the next ID, the character set of the client that wrote an expression,
+	// an old storage format, and words that only repeat a default. The groups stay. The first skips names and strings.
+	incidental = lazy.Compile("(`[^`]*`)|(?:\\b_(?:utf8\\w*|latin1|ascii|gbk))?('(?:[^'\\\\]|\\\\.)*')|(int)\\(\\d+\\)| CHARACTER SET \\w+( COLLATE )|" +
+		` AUTO_INCREMENT=\d+| /\* mariadb-5\.3 \*/| ON (?:DELETE|UPDATE) (?:RESTRICT|NO ACTION)| USING BTREE| PAGE_CHECKSUM=\d`)
+	tableCollation = lazy.Compile(`(?m)^\).*? COLLATE=(\w+)`)
+)
+
+// normalize returns the output of SHOW CREATE TABLE in a form that a dump and a load don't change: the columns in their order,
+// and then the other lines sorted.
+func normalize(create string) string {
+	create = incidental.ReplaceAllString(create, "$1$2$3$4")
+	var columns, others []string
+	var inherited string
+	if found := tableCollation.FindStringSubmatch(create); found != nil {
+		inherited = found[1]
+	}
+	for line := range strings.Lines(create) {
+		if line = strings.Trim(line, " ,\n"); strings.HasPrefix(line, "`") {
+			columns = append(columns, strings.TrimSpace(strings.Replace(line+" ", " COLLATE "+inherited+" ", " ", 1)))
+		} else {
+			others = append(others, line)
+		}
+	}
+	slices.Sort(others)
+	return strings.Join(append(columns, others...), "\n")
+}
+
+// explainDefinition names a line that only one of two definitions has.
+func explainDefinition(source, copied string) string {
+	onlyIn := func(a, b string) string {
+		others := strings.Split(b, "\n")
+		for line := range strings.SplitSeq(a, "\n") {
+			if !slices.Contains(others, line) {
+				line, _, _ = strings.Cut(strings.TrimPrefix(line, ") "), " CONNECTION=") // which has a password
+				return fmt.Sprintf("%.120q", line)
+			}
+		}
+		return ""
+	}
+	switch missing, extra := onlyIn(source, copied), onlyIn(copied, source); {
+	case missing != "" && extra != "":
+		return "has " + extra + " instead of " + missing
+	case missing != "":
+		return "lacks " + missing
+	case extra != "":
+		return "has an extra " + extra
+	}
+	return "has its columns in another order"
+}

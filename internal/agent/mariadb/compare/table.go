@@ -1,0 +1,154 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+)
+
+// HasRows is the condition on information_schema.tables that leaves out views, and engines whose rows are in other tables.
+const HasRows = `table_type<>'VIEW' AND IFNULL(engine, '') NOT IN ('MRG_MyISAM', 'FEDERATED', 'CONNECT', 'SPIDER', 'OQGRAPH', 'SPHINX')`
+
+type table struct {
+	Object
+	kind, engine string // as in information_schema.tables
+	hasRows      bool
+}
+
+func (sc *Scope) tables(ctx context.Context, s Session) (map[Object]table, error) {
+	rows, err := s.Query(ctx, `SELECT table_schema db, table_name name, table_type type, engine engine, `+HasRows+` filled
+		FROM information_schema.tables WHERE table_type<>'VIEW' AND table_schema `+sc.Schemas)
+	all := map[Object]table{}
+	for _, r := range rows {
+		if o := (Object{KindTable, r["db"], r["name"]}); !sc.Skip(o) {
+			all[o] = table{o, r["type"], r["engine"], r["filled"] == "1"}
+		}
+	}
+	return all, err
+}
+
+// transactional reports whether t has snapshots and row locks.
+func (t *table) transactional() bool { return t.engine == "InnoDB" && t.kind != "SEQUENCE" }
+
+type column struct{ name, dataType, charset string }
+
+// The data types whose values are exact as text.
+var (
+	numberTypes = []string{"tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "year"}
+	quotedTypes = []string{"date", "time", "datetime", "timestamp", "inet4", "inet6", "uuid"}
+	shortTypes  = []string{"char", "varchar", "binary", "varbinary"}
+)
+
+// text returns an expression for a short ASCII text, without commas, that differs for different values.
+func (c column) text() string {
+	switch name := quoteName(c.name); {
+	case slices.Contains(numberTypes, c.dataType), slices.Contains(quotedTypes, c.dataType):
+		return "CAST(" + name + " AS CHAR)"
+	case slices.Contains(shortTypes, c.dataType):
+		return "HEX(" + name + ")"
+	case c.dataType == "float", c.dataType == "double":
+		return "CAST(CAST(" + name + " AS DOUBLE) AS CHAR)"
+	case c.dataType == "enum", c.dataType == "set":
+		return "CONCAT(CAST(" + name + " AS UNSIGNED), ':', SHA1(" + name + "))"
+	case strings.HasSuffix(c.dataType, "text"), strings.HasSuffix(c.dataType, "blob"), c.dataType == "json":
+		return "SHA1(" + name + ")" // CAST would return NULL beyond max_allowed_packet
+	default:
+		return "SHA1(CAST(" + name + " AS BINARY))"
+	}
+}
+
+// A rowSet is the current rows of a table, or all versions of its rows.
+type rowSet struct {
+	table
+	columns []column // without virtual ones, and without the period of a versioned table
+	period  []string // the names of that period's columns
+	history bool
+}
+
+// rowSets reads the columns of t. The history of a table is a second set, because only the server knows which rows are current.
+func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
+	if !t.hasRows {
+		return nil, nil
+	}
+	rows, err := s.Query(ctx, `SELECT column_name name, data_type type, character_set_name charset, generation_expression formula, extra extra
+		FROM information_schema.columns WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, t.Database, t.Name)
+	if err != nil {
+		return nil, err
+	}
+	if len(rows) == 0 { // information_schema does not say why
+		return nil, cmp.Or(s.Exec(ctx, "SHOW COLUMNS FROM "+t.sql()), errChanging)
+	}
+	current, timed := rowSet{table: *t}, t.kind == "SYSTEM VERSIONED"
+	for _, r := range rows {
+		switch {
+		case r["formula"] == "ROW START", r["formula"] == "ROW END":
+			current.period, timed = append(current.period, r["name"]), r["type"] == "timestamp" // transaction IDs are each server's own
+		case !strings.Contains(r["extra"], "VIRTUAL"):
+			current.columns = append(current.columns, column{r["name"], r["type"], r["charset"]})
+		}
+	}
+	if !timed {
+		return []rowSet{current}, nil
+	}
+	if current.period == nil {
+		current.period = []string{"row_start", "row_end"}
+	}
+	all := current
+	all.history = true
+	return []rowSet{current, all}, nil
+}
+
+var errChanging = errors.New("its definition keeps changing")
+
+func (rs *rowSet) from() string {
+	if rs.history {
+		return " FROM " + rs.sql() + " FOR SYSTEM_TIME ALL"
+	}
+	return " FROM " + rs.sql()
+}
+
+// hash returns an expression for 60 bits of a row's SHA-1.
+func (rs *rowSet) hash() string {
+	texts := []string{"''"}
+	for _, c := range rs.columns {
+		texts = append(texts, "IFNULL("+c.text()+", 'N')")
+	}
+	if rs.history {
+		for _, name := range rs.period { // a current row ends in 2038 or, from MariaDB 11.5 on, in 2106
+			texts = append(texts, "REPLACE(CAST("+quoteName(name)+" AS CHAR), '2106-02-07 06:28:15', '2038-01-19 03:14:07')")
+		}
+	}
+	return "CAST(CONV(LEFT(SHA1(CONCAT_WS(',', " + strings.Join(texts, ", ") + ")), 15), 16, 10) AS UNSIGNED)"
+}
+
+// A checksum has the number of rows and the sum of their hashes. With XOR, two equal rows would cancel out.
+type checksum struct{ rows, sum string }
+
+// checksumColumns returns the columns of a query for readChecksum.
+func (rs *rowSet) checksumColumns() string { return "COUNT(*) n, SUM(" + rs.hash() + ") sum" }
+
+func readChecksum(ctx context.Context, s Session, query string) (checksum, error) {
+	rows, err := s.Query(ctx, query)
+	if err != nil {
+		return checksum{}, err
+	}
+	if len(rows) != 1 {
+		return checksum{}, errors.New("the server sent no checksum")
+	}
+	return checksum{rows[0]["n"], rows[0]["sum"]}, nil
+}
+
+// explain describes two different checksums of the whole set.
+func (rs *rowSet) explain(p pair[checksum]) string {
+	switch {
+	case rs.history:
+		return "has another history"
+	case p.source.rows == p.copied.rows:
+		return "has other values in its rows"
+	case p.copied.rows == "1":
+		return "has 1 row instead of " + p.source.rows
+	}
+	return "has " + p.copied.rows + " rows instead of " + p.source.rows
+}

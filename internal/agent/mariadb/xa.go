@@ -1,0 +1,69 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+)
+
+// A server logs the rows of an XA transaction at XA PREPARE, but no snapshot shows them before XA COMMIT. A copy from in
+// between would never get them.
+var errPrepared = errors.New("has a prepared XA transaction, which a copy would miss: see XA RECOVER, and try again when it has ended")
+
+// xaLimit is how long a clone waits for a moment without prepared transactions.
+const xaLimit = 10 * time.Second
+
+// awaitXA repeats job while it returns errPrepared.
+func awaitXA(ctx context.Context, job func() error) (err error) {
+	_ = poll(ctx, xaLimit, func() (bool, error) { // err has the reason
+		err = job()
+		return !errors.Is(err, errPrepared), nil
+	})
+	return err
+}
+
+// prepared returns the IDs of the prepared XA transactions, as SQL.
+func (s *session) prepared(ctx context.Context) (ids []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
+	defer cancel()
+	err = s.each(ctx, func(r row) {
+		n := min(int(r.number("gtrid_length")), len(r["data"]))
+		ids = append(ids, fmt.Sprintf("x'%x', x'%x', %d", r["data"][:n], r["data"][n:], r.number("formatID")))
+	}, "XA RECOVER")
+	return ids, err
+}
+
+func (s *server) refusePrepared(ctx context.Context) error {
+	ids, err := s.prepared(ctx)
+	if len(ids) > 0 {
+		return fmt.Errorf("%s %w", s.Name, errPrepared)
+	}
+	return err
+}
+
+// watchXA runs job, and reports whether a transaction may have been in the prepared state meanwhile.
+func (s *session) watchXA(ctx context.Context, job func() error) (bool, error) {
+	const counters = "SHOW GLOBAL STATUS WHERE variable_name IN ('Com_xa_commit', 'Com_xa_rollback')"
+	before, err1 := s.variables(ctx, counters)
+	first, err2 := s.prepared(ctx)
+	if err := errors.Join(err1, err2, job()); err != nil {
+		return false, err
+	}
+	last, err1 := s.prepared(ctx)
+	after, err2 := s.variables(ctx, counters)
+	return len(first)+len(last) > 0 || !maps.Equal(before, after), errors.Join(err1, err2)
+}
+
+// rollBackPrepared frees the tables of a server whose data is about to be replaced. Such a transaction outlives its session.
+func (s *server) rollBackPrepared(ctx context.Context) error {
+	const errRolledBack = 1402 // MariaDB's answer if the transaction has changed nothing
+	ids, err := s.prepared(ctx)
+	for _, id := range ids {
+		if err := s.do(ctx, "roll back the XA transaction "+id, "XA ROLLBACK "+id); err != nil && !isError(err, errRolledBack) {
+			return err
+		}
+	}
+	return err
+}
