@@ -51,7 +51,7 @@ root on one of them. They need no agent. If one is interrupted, run it again.
 	flags.StringVarP(&m.id, "config-id", "i", "", "also read the lines that begin with @ID")
 	flags.BoolVar(&m.asJSON, "json", false, "print JSON")
 	cmd.AddCommand(m.initCommand(), m.statusCommand(), m.switchoverCommand(), m.failoverCommand(), m.rejoinCommand(), m.aloneCommand())
-	cmd.AddCommand(m.stepDownCommand())
+	cmd.AddCommand(m.stepDownCommand(), m.verifyCommand())
 	return cmd
 }
 
@@ -63,6 +63,7 @@ func (m *mariadbCommands) run(job func(context.Context, *progress.Meter) error) 
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)
 		defer stop()
+		context.AfterFunc(ctx, stop) // undoing a clone takes long, so a second Ctrl-C kills
 		m.line, m.flavor = newProgressLine(m.env), m.config.Flavor()
 		defer m.line.clear()
 		if err = job(ctx, progress.NewMeter(m.line.show)); err != nil && ctx.Err() != nil {

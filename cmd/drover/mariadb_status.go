@@ -71,13 +71,17 @@ func (g *mariadbPage) status(s *mariadb.Status) {
 	for _, p := range s.Problems {
 		g.paragraphf(plain, "")
 		g.paragraphf(red, "%s", p.Text)
-		if words, command, ok := strings.Cut(p.Cure, ": drover "); ok && len(p.Cure) > 78 { // keep the command in one piece
-			g.paragraphf(plain, "  %s:", words)
-			g.paragraphf(plain, "  drover %s", command)
-		} else {
-			g.paragraphf(plain, "  %s", p.Cure)
-		}
+		g.cure(p.Cure)
 	}
+}
+
+// cure prints advice, and keeps its command in one piece.
+func (g *mariadbPage) cure(text string) {
+	if words, command, ok := strings.Cut(text, ": drover "); ok && len(text) > 78 {
+		g.paragraphf(plain, "  %s:", words)
+		text = "drover " + command
+	}
+	g.paragraphf(plain, "  %s", text)
 }
 
 // positionText returns a GTID position for a table. Of MySQL's sets, which are too long for that, it returns the size.

@@ -128,6 +128,9 @@ func (p *pilot) rejoin(ctx context.Context, c *Cluster, v *view) error {
 	if (errors.Is(err, errNeedsClone) || errors.Is(err, errNotApplying)) && !j.Cloned {
 		j, err = c.rejoin(ctx, true)
 	}
+	if ctx.Err() == nil { // an agent that stops must not wait for that
+		err = c.undoAfter(ctx, err)
+	}
 	if j.Rescued != "" {
 		p.report("RESCUED", "%s has saved what only it had in %s", v.self.Name, j.Rescued)
 	}

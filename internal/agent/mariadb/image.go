@@ -44,10 +44,10 @@ func (c *Cluster) scope(ctx context.Context, l servers) (compare.Scope, error) {
 	}, err
 }
 
-func (c *Config) skips(o compare.Object) bool { return matches(c.VerifySkip, o) }
+func (c *Config) skips(o compare.Object) bool { return matches(c.VerifySkip, o.Path()) }
 
-func matches(patterns []glob.Pattern, o compare.Object) bool {
-	return slices.ContainsFunc(patterns, func(p glob.Pattern) bool { return p.Match(o.Path()) })
+func matches(patterns []glob.Pattern, name string) bool {
+	return slices.ContainsFunc(patterns, func(p glob.Pattern) bool { return p.Match(name) })
 }
 
 // checkCopy returns an error unless the local server has exactly the data of the manifest.

@@ -18,6 +18,7 @@ const (
 	ackersNote   = "ackers"
 	eventsNote   = "events"
 	termsNote    = "terms"
+	verifiedNote = "verified"
 	strandedNote = "stranded" // a replica writes this one about itself, outside the binary log
 )
 

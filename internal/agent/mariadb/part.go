@@ -25,10 +25,12 @@ type part struct {
 	status atomic.Pointer[Status]
 	vipErr atomic.Pointer[error]
 	alarms alarms
+
+	started time.Time
 }
 
 func newPart(h daemon.Host) daemon.Part[Config] {
-	p := &part{host: h, alarms: alarms{emit: h.Emit}}
+	p := &part{host: h, alarms: alarms{emit: h.Emit}, started: time.Now()}
 	p.status.Store(&Status{})
 	p.vipErr.Store(new(error))
 	return p
@@ -96,6 +98,8 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 	if config.AutoFailover {
 		heart.Go(func() { auto.run(ctx) })
 	}
+	long := jobs{emit: p.host.Emit, started: p.started}
+	defer func() { stop(); long.running.Wait() }()
 	var beat time.Duration
 	var beatAt time.Time
 	for ok := true; ok && p.config.Load() == config; ok = sleep.For(ctx, watchEvery) == nil {
@@ -110,6 +114,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 		status := c.describe(time.Since(beatAt) < heartbeatLimit)
 		c.explainFailover(ctx, &status, *auto.failure.Load(), func(*quorum) store.State { return *auto.state.Load() })
 		c.inspectSelf(ctx)
+		long.startDue(ctx, c)
 		name := c.self.Name
 		if done, err := c.tend(ctx); err != nil {
 			status.Problems = append(status.Problems, problem(name, "FAILED", "see drover mariadb status", "needs a step that fails: %v", err)...)

@@ -151,6 +151,9 @@ func (c *Cluster) join(ctx context.Context, clone bool) (Joined, error) {
 	if errors.Is(err, errNeedsClone) || errors.Is(err, errNotApplying) {
 		err = fmt.Errorf("%w; drover mariadb rejoin --clone starts from a new copy", err)
 	}
+	if err == nil && j.Cloned {
+		err = c.clearDifference(ctx, p)
+	}
 	return j, err
 }
 

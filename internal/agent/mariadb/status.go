@@ -85,7 +85,7 @@ func (c *Cluster) describe(beating bool) Status {
 		status.Servers = append(status.Servers, line)
 		status.Problems = append(status.Problems, c.serverProblems(s, &line)...)
 	}
-	status.Problems = append(status.Problems, c.seen.problems...)
+	status.Problems = append(append(status.Problems, c.verifyProblems()...), c.seen.problems...)
 	return status
 }
 

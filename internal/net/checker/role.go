@@ -3,6 +3,7 @@ package checker
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -44,6 +45,7 @@ type roleSample struct {
 	isReplica     bool
 	sourceID      uint32        // 0 unless both replication threads run
 	behind        time.Duration // Seconds_Behind_Master
+	differs       bool          // drover mariadb verify has found that its data is wrong
 }
 
 // roleProber runs a MYSQL_CHECK that has a Role. It keeps its connection open, because it probes many times a second.
@@ -129,7 +131,9 @@ func (a *roleProber) sample(ctx context.Context, serving bool) (s roleSample, er
 	case format > 1:
 		err = errors.New("a newer Drover manages this server: upgrade the director")
 	case !a.member.Writer:
-		err = a.sampleReplication(ctx, &s)
+		if err = a.sampleReplication(ctx, &s); err == nil && s.isReplica {
+			err = a.sampleVerified(ctx, &s)
+		}
 	case s.writable && !s.canCommit && !serving:
 		var replicas int // MariaDB has the word master in the name, and MySQL has source
 		err = a.db.QueryRowContext(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_%_clients'").Scan(new(string), &replicas)
@@ -169,6 +173,35 @@ func (a *roleProber) sampleReplication(ctx context.Context, s *roleSample) error
 		s.sourceID, s.behind = uint32(id), time.Duration(seconds)*time.Second
 	}
 	return nil
+}
+
+// sampleVerified reads the result of the last comparison. It is void once a server that differs has become the primary.
+func (a *roleProber) sampleVerified(ctx context.Context, s *roleSample) error {
+	const errNoTable = 1146 // before the first note
+	var text []byte
+	err := a.db.QueryRowContext(ctx, "SELECT value FROM drover.notes WHERE name='verified'").Scan(&text)
+	if errors.Is(err, sql.ErrNoRows) || errors.Is(err, &mysql.MySQLError{Number: errNoTable}) {
+		return nil
+	}
+	s.differs = differs(text, s.id, s.primaryID)
+	return err
+}
+
+func differs(note []byte, id, primaryID uint32) (found bool) {
+	var verified struct {
+		Differing map[string]struct {
+			ID        uint32 `json:"id"`
+			Confirmed bool   `json:"confirmed"`
+		} `json:"differing"`
+	}
+	_ = json.Unmarshal(note, &verified) // a damaged note counts as missing
+	for _, d := range verified.Differing {
+		if d.ID == primaryID {
+			return false
+		}
+		found = found || d.ID == id && d.Confirmed
+	}
+	return found
 }
 
 // password returns the configured password. It reads the file at each login, so the file may appear after the director

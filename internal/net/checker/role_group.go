@@ -205,6 +205,9 @@ func (m *roleMember) asReplica(primary *roleMember, peers []*roleMember) error {
 	if !m.isReplica || primary != nil && primary.writable && m.sourceID != primary.id {
 		return wrongRole("it is not replicating")
 	}
+	if m.differs && (primary != nil || slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh && !p.differs })) {
+		return wrongRole("its data differs")
+	}
 	var lag time.Duration
 	for _, p := range peers {
 		if !p.outdated(peers) {

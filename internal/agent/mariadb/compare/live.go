@@ -48,6 +48,9 @@ func (l *Live) Run(ctx context.Context) error {
 	}
 	all := map[Object]table{}
 	for _, r := range l.Replicas {
+		if r.Err != nil {
+			continue
+		}
 		theirs, err := l.tables(ctx, r)
 		maps.Copy(all, theirs)
 		if r.Err = errors.Join(err, r.Exec(ctx, yield)); r.Err == nil && !l.TablesOnly {
@@ -59,6 +62,11 @@ func (l *Live) Run(ctx context.Context) error {
 		l.Progress(int64(i), int64(len(all)))
 		if err := l.retryTable(ctx, all[o]); err != nil {
 			return err
+		}
+	}
+	for _, r := range l.Replicas {
+		if r.Err == nil { // it must have been a replica to the end
+			r.Err = r.CatchUp(ctx, l.Wait)
 		}
 	}
 	l.Tables = int64(len(tables))

@@ -1,0 +1,179 @@
+package mariadb
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+)
+
+// verified is the note with the results of comparisons. The director's role checks read Differing's ID and Confirmed.
+type verified struct {
+	At        time.Time             `json:"at,omitzero"`         // when the last comparison of all data ended
+	Failures  int                   `json:"failures,omitempty"`  // how many of those in a row were incomplete
+	Failure   string                `json:"failure,omitempty"`   // why
+	Differing map[string]difference `json:"differing,omitempty"` // by server
+}
+
+// A difference stays until the server is cloned, or a comparison of all data finds it equal.
+type difference struct {
+	ID        uint32            `json:"id"`
+	From      string            `json:"from"`      // the primary at that time
+	Confirmed bool              `json:"confirmed"` // another replica was equal to the primary, so this one is wrong
+	Findings  []compare.Finding `json:"findings"`  // the first maxFindings
+	Total     int               `json:"total"`
+}
+
+const maxFindings = 10
+
+func (r *record) verified() (v verified) {
+	r.notes.get(verifiedNote, &v)
+	return v
+}
+
+// verified returns the newest note. Without a primary, that is the note of the server that has applied the most.
+func (l servers) verified() verified {
+	best := l.primary()
+	if best == nil {
+		best = &server{}
+		for _, s := range l.usable() {
+			if s.record.epoch == l.latest().epoch && best.applied.behind(s.applied) > 0 {
+				best = s
+			}
+		}
+	}
+	return best.record.verified()
+}
+
+// differs reports whether s is known to have wrong data. That is void once such a server has become the primary.
+func (l servers) differs(s *server) bool {
+	all := l.verified().Differing
+	_, void := all[l.latest().name]
+	return all[s.Name].Confirmed && !void
+}
+
+// clears reports whether the replica is equal to the primary in the objects of the findings.
+func (r *ComparedReplica) clears(findings []compare.Finding) bool {
+	return r.Error == "" && len(r.Differences) == 0 &&
+		!slices.ContainsFunc(findings, func(f compare.Finding) bool { return compare.Names(r.Unchecked, f.Object) })
+}
+
+// merge adds the result of a comparison. One that is partial, of some tables only, can't clear a server.
+func (v *verified) merge(c *Comparison, partial bool, now time.Time) {
+	next := map[string]difference{}
+	old, primaryDiffered := v.Differing[c.Primary]
+	if primaryDiffered && (partial || !slices.ContainsFunc(c.Replicas, func(r ComparedReplica) bool { return r.Error == "" })) {
+		next[c.Primary] = old
+	}
+	for _, r := range c.Replicas {
+		switch old, marked := v.Differing[r.Name]; {
+		case len(r.Differences) > 0 && !r.left && (!partial || !marked):
+			n := len(r.Differences)
+			next[r.Name] = difference{r.id, c.Primary, old.Confirmed && !primaryDiffered, r.Differences[:min(n, maxFindings)], n}
+		case marked && (partial || !r.clears(old.Findings)):
+			next[r.Name] = old
+		}
+	}
+	equal := slices.DeleteFunc(slices.Clone(c.Replicas), func(r ComparedReplica) bool { return next[r.Name].Total > 0 })
+	for _, r := range c.Replicas {
+		if d, marked := next[r.Name]; marked {
+			outvoted := len(r.Differences) > 0 && slices.ContainsFunc(equal, func(other ComparedReplica) bool { return other.clears(r.Differences) })
+			d.Confirmed = outvoted || d.Confirmed && len(equal) > 0
+			next[r.Name] = d
+		}
+	}
+	if v.Differing = next; !partial {
+		v.finish(now, c.gap())
+	}
+}
+
+// finish records the end of a comparison of all data, and why it was incomplete, or "".
+func (v *verified) finish(now time.Time, failure string) {
+	if v.At, v.Failure, v.Failures = now.UTC().Truncate(time.Second), failure, v.Failures+1; failure == "" {
+		v.Failures = 0
+	}
+}
+
+// gap returns the first thing that was not compared, or "".
+func (c *Comparison) gap() string {
+	for _, r := range c.Replicas {
+		if r.Error != "" {
+			return r.Name + ": " + r.Error
+		}
+		if len(r.Unchecked) > 0 {
+			return r.Name + ": " + r.Unchecked[0].String()
+		}
+	}
+	return ""
+}
+
+// updateVerified changes the note under the advisory lock of p, if that is still the primary of the epoch.
+func (c *Cluster) updateVerified(ctx context.Context, p *server, epoch uint64, change func(*verified)) error {
+	c.visit(ctx, p)
+	if p.err == nil {
+		if err := (servers{p}).lock(ctx, lockWait); err != nil {
+			return err
+		}
+		defer p.unlock(ctx) //nolint:errcheck // a failed session has no lock
+	}
+	if !p.leads(epoch) {
+		return cmp.Or(p.look(ctx), errPrimaryMoved)
+	}
+	v := p.record.verified()
+	before := encode(v)
+	if change(&v); encode(v) == before {
+		return nil
+	}
+	if !p.canCommit() {
+		return fmt.Errorf("%s can't store the result, because no replica acknowledges: see drover mariadb status", p.Name)
+	}
+	return c.writeNote(ctx, p, verifiedNote, v)
+}
+
+// clearDifference records that the local server is a fresh clone of p.
+func (c *Cluster) clearDifference(ctx context.Context, p *server) error {
+	if _, marked := p.record.verified().Differing[c.self.Name]; !marked {
+		return nil
+	}
+	err := c.updateVerified(ctx, p, p.record.epoch, func(v *verified) {
+		delete(v.Differing, c.self.Name)
+		for name, d := range maps.Clone(v.Differing) { // the operator has decided for the primary's data
+			d.Confirmed = d.Confirmed || d.From == p.Name
+			v.Differing[name] = d
+		}
+	})
+	if err != nil {
+		return fmt.Errorf("the clone is done, but still counts as different (%w): run drover mariadb verify", err)
+	}
+	return nil
+}
+
+func (v *verified) cure(name, primary string) string {
+	clone := "on " + name + ", run: drover mariadb rejoin --clone"
+	switch {
+	case name == primary:
+		return "check that data; then run: drover mariadb verify"
+	case v.Differing[name].Confirmed:
+		return clone
+	}
+	return "no replica is known to be equal, so " + primary + " may be the wrong one; if its data is right, then " + clone
+}
+
+// verifyProblems returns the known differences, and says if the scheduled comparisons keep failing.
+func (c *Cluster) verifyProblems() (list []Problem) {
+	v, primary := c.servers.verified(), c.servers.latest().name
+	for _, s := range c.servers.usable() {
+		if d, marked := v.Differing[s.Name]; marked {
+			list = append(list, problem(s.Name, "DIFFERS", v.cure(s.Name, primary), "differs from %s: %s", d.From, summarize(d.Findings, d.Total))...)
+		}
+	}
+	if c.config.VerifyEvery > 0 && v.Failures > 1 {
+		list = append(list, problem(primary, "UNVERIFIED", "fix that, or see verify_skip; then run: drover mariadb verify",
+			"was not fully compared with its replicas (%s)", v.Failure)...)
+	}
+	return list
+}

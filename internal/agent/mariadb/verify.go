@@ -1,0 +1,164 @@
+package mariadb
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/text/glob"
+)
+
+// DefaultVerifyWait is how long a comparison waits for a replica that lags, unless the user chooses.
+const DefaultVerifyWait = 5 * time.Minute
+
+// VerifyOptions are the options of drover mariadb verify.
+type VerifyOptions struct {
+	Tables []glob.Pattern // only these, as DATABASE.TABLE
+	Wait   time.Duration
+
+	memory []string // only these tables, by name
+}
+
+func (o *VerifyOptions) partial() bool { return len(o.Tables)+len(o.memory) > 0 }
+
+// A Comparison is the result of Verify.
+type Comparison struct {
+	Primary  string            `json:"primary"`
+	Tables   int64             `json:"tables"`
+	Rows     int64             `json:"rows"`
+	Seconds  float64           `json:"seconds"`
+	Skipped  []glob.Pattern    `json:"skipped,omitempty"` // by verify_skip
+	Replicas []ComparedReplica `json:"replicas"`
+}
+
+// Equal reports whether all was compared, and nothing differs.
+func (c *Comparison) Equal() bool {
+	return !slices.ContainsFunc(c.Replicas, func(r ComparedReplica) bool { return !r.Equal })
+}
+
+// A ComparedReplica is the result for one replica.
+type ComparedReplica struct {
+	Name        string            `json:"name"`
+	Equal       bool              `json:"equal"`                 // all was compared, and nothing differs
+	Differences []compare.Finding `json:"differences,omitempty"` // the first of each object
+	Unchecked   []compare.Finding `json:"unchecked,omitempty"`
+	Reworded    []compare.Object  `json:"reworded_views,omitempty"`
+	Error       string            `json:"error,omitempty"` // why its comparison did not finish
+	Avoided     bool              `json:"avoided"`         // it takes no reads, and is not promoted while an equal replica remains
+	Cure        string            `json:"cure,omitempty"`
+
+	id   uint32
+	left bool // it has stopped replicating, and may have been cloned since
+}
+
+// Verify compares the replicas with the primary, and stores the result there. It holds no advisory lock meanwhile.
+func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, error) {
+	begin := time.Now()
+	c.survey(ctx)
+	if err := c.needSelf(); err != nil {
+		return Comparison{}, err
+	}
+	p := c.servers.writer()
+	if p == nil {
+		return Comparison{}, errors.New("found no primary to compare with: see drover mariadb status")
+	}
+	if err := c.checkTables(ctx, p, o.Tables); err != nil {
+		return Comparison{}, err
+	}
+	epoch := p.record.epoch
+	live, err := c.compareLive(ctx, p, o)
+	if err != nil {
+		return Comparison{}, fmt.Errorf("compare with %s: %w", p.Name, err)
+	}
+	result := Comparison{Primary: p.Name, Tables: live.Tables, Rows: live.Rows, Seconds: time.Since(begin).Seconds(), Skipped: c.config.VerifySkip}
+	for i, s := range c.servers.without(p) {
+		result.Replicas = append(result.Replicas, compared(s, live.Replicas[i]))
+	}
+	err = c.updateVerified(ctx, p, epoch, func(v *verified) {
+		v.merge(&result, o.partial(), time.Now())
+		for i, r := range result.Replicas {
+			if len(r.Differences) > 0 {
+				result.Replicas[i].Avoided, result.Replicas[i].Cure = v.Differing[r.Name].Confirmed, v.cure(r.Name, p.Name)
+			}
+		}
+	})
+	return result, err
+}
+
+// checkTables returns an error if a pattern matches no table that would be compared.
+func (c *Cluster) checkTables(ctx context.Context, p *server, patterns []glob.Pattern) error {
+	if len(patterns) == 0 {
+		return nil
+	}
+	names, err := p.column(ctx, "name", `SELECT CONCAT(table_schema, '.', table_name) name FROM information_schema.tables
+		WHERE table_type<>'VIEW' AND table_schema<>'drover' AND table_schema `+userSchemas)
+	if err != nil {
+		return fmt.Errorf("%s: list its tables: %w", p.Name, err)
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return matches(c.config.VerifySkip, name) })
+	for _, pattern := range patterns {
+		if !slices.ContainsFunc(names, pattern.Match) {
+			return fmt.Errorf("%s has no table %q to compare: expected DATABASE.TABLE, outside verify_skip", p.Name, pattern)
+		}
+	}
+	return nil
+}
+
+func compared(s *server, r *compare.Replica) ComparedReplica {
+	result := ComparedReplica{Name: s.Name, Differences: r.Differences, Unchecked: r.Unchecked, Reworded: r.Reworded, id: s.id}
+	if r.Err != nil {
+		result.Error, result.left = oneLine(r.Err), !errors.Is(r.Err, compare.ErrLagging)
+	}
+	result.Equal = r.Err == nil && len(r.Differences)+len(r.Unchecked) == 0
+	return result
+}
+
+// compareLive runs the comparison in sessions of its own. The result has a replica for each server but p.
+func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions) (*compare.Live, error) {
+	scope, err := c.scope(ctx, c.servers.usable())
+	scope.Skip = func(object compare.Object) bool {
+		chosen := !o.partial() || matches(o.Tables, object.Path()) || slices.Contains(o.memory, object.Path())
+		return !chosen || object.Database == "drover" || object.Path() == "drover" || c.config.skips(object)
+	}
+	var sessions servers
+	defer func() { sessions.atOnce(func(s *server) { s.drop(errNotAsked) }) }()
+	open := func(s *server) (comparer, error) {
+		second := &server{Member: s.Member}
+		if err := c.connect(ctx, second); err != nil {
+			return comparer{}, err
+		}
+		sessions = append(sessions, second)
+		return comparer{second.session}, second.exec(ctx, fmt.Sprint(compare.Settings, "; SET sql_log_bin=", s == p)) // see lockTables
+	}
+	reader, err1 := open(p)
+	locker, err2 := open(p)
+	if err := cmp.Or(err, err1, err2); err != nil {
+		return nil, err
+	}
+	pace := newPacer(p)
+	live := &compare.Live{Scope: scope, Primary: reader, Locker: locker, Wait: o.Wait, TablesOnly: o.partial(), Rest: pace.rest, Progress: c.meter.Set}
+	for _, s := range c.servers.without(p) {
+		r := &compare.Replica{CatchUp: func(ctx context.Context, limit time.Duration) error { return pace.catchUp(ctx, s, limit) }}
+		if r.Err = s.checkApplies(p); r.Err == nil {
+			r.Session, r.Err = open(s)
+		}
+		live.Replicas = append(live.Replicas, r)
+	}
+	c.meter.Begin("comparing with "+p.Name, 0, "tables")
+	return live, live.Run(ctx)
+}
+
+// checkApplies returns why the replica s does not apply the transactions of p, or nil. It may be reconnecting.
+func (s *server) checkApplies(p *server) error {
+	switch {
+	case s.err != nil:
+		return errors.New(brief(s.err))
+	case !s.usable() || !s.follows(p) || !s.source.applying:
+		return fmt.Errorf("it does not replicate from %s", p.Name)
+	}
+	return nil
+}

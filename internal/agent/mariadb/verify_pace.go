@@ -1,0 +1,79 @@
+package mariadb
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
+)
+
+const (
+	restFactor = 12 // while applications write, a comparison rests this many times as long as it has worked
+	minWork    = 20 * time.Millisecond
+	maxRest    = 30 * time.Second
+	idleRate   = 10 // commits a second, heartbeats included, up to which it does not rest
+)
+
+var errPrimaryMoved = errors.New("the primary has moved meanwhile: run drover mariadb verify again")
+
+// A pacer makes a comparison give way to the applications and to the replicas.
+type pacer struct {
+	primary *server
+	epoch   uint64
+	working time.Time // since then
+
+	busy     bool // in the last period
+	period   time.Time
+	position gtids // when that began
+}
+
+func newPacer(p *server) *pacer {
+	return &pacer{primary: p, epoch: p.record.epoch, working: time.Now(), period: time.Now(), position: p.applied}
+}
+
+func (p *pacer) rest(ctx context.Context) error {
+	commits, passed := p.position.behind(p.primary.applied), time.Since(p.period)
+	busy := float64(commits) > idleRate*max(passed.Seconds(), 1)
+	if passed >= time.Second {
+		p.busy, p.period, p.position = busy, time.Now(), p.primary.applied
+	}
+	worked := time.Since(p.working)
+	if worked < minWork {
+		return ctx.Err()
+	}
+	if busy || p.busy {
+		_ = sleep.For(ctx, min(restFactor*worked, maxRest))
+	}
+	p.working = time.Now()
+	return ctx.Err()
+}
+
+// catchUp waits until the replica s has committed all that the primary has logged so far. The wait does not count as work.
+func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) error {
+	if err := p.primary.look(ctx); err != nil {
+		return err
+	}
+	if !p.primary.leads(p.epoch) {
+		return errPrimaryMoved
+	}
+	for begin := time.Now(); ; {
+		_ = s.look(ctx) // checkApplies reports it
+		// s.applied includes a transaction that is logged, but not visible yet.
+		if err := s.checkApplies(p.primary); err != nil || s.slavePos.behind(p.primary.applied) == 0 {
+			return err
+		}
+		if time.Since(begin) >= limit {
+			return compare.ErrLagging
+		}
+		pause := min(2*time.Millisecond+time.Since(begin)/4, time.Second)
+		if err := sleep.For(ctx, pause); err != nil {
+			return err
+		}
+		p.working = p.working.Add(pause)
+	}
+}
+
+// leads reports whether s is still the writable primary of an epoch.
+func (s *server) leads(epoch uint64) bool { return s.writable && s.record.epoch == epoch }
