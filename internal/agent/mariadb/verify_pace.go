@@ -33,21 +33,21 @@ func newPacer(p *server) *pacer {
 	return &pacer{primary: p, epoch: p.record.epoch, working: time.Now(), period: time.Now(), position: p.applied}
 }
 
-func (p *pacer) rest(ctx context.Context) error {
+func (p *pacer) rest(ctx context.Context, pause time.Duration) error {
 	commits, passed := p.position.behind(p.primary.applied), time.Since(p.period)
 	busy := float64(commits) > idleRate*max(passed.Seconds(), 1)
 	if passed >= time.Second {
 		p.busy, p.period, p.position = busy, time.Now(), p.primary.applied
 	}
 	worked := time.Since(p.working)
-	if worked < minWork {
+	if worked < minWork && pause == 0 {
 		return ctx.Err()
 	}
 	if busy || p.busy {
-		_ = sleep.For(ctx, min(restFactor*worked, maxRest))
+		pause = max(pause, min(restFactor*worked, maxRest))
 	}
-	p.working = time.Now()
-	return ctx.Err()
+	p.working = time.Now().Add(pause)
+	return sleep.For(ctx, pause)
 }
 
 // catchUp waits until the replica s has committed all that the primary has logged so far. The wait does not count as work.

@@ -113,5 +113,5 @@ func (l *Live) compareChunk(ctx context.Context, c chunk, replicas []*Replica) (
 			r.Differences = append(r.Differences, Finding{c.Object, text})
 		}
 	}
-	return took, l.Rest(ctx)
+	return took, l.Rest(ctx, 0)
 }

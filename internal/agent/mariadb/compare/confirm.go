@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"time"
-
-	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
@@ -18,7 +16,7 @@ const (
 func (l *Live) confirm(ctx context.Context, r *Replica, c chunk) (p pair[checksum], err error) {
 	deadline := time.Now().Add(l.Wait)
 	for unequal := 0; unequal < 2; {
-		if err := l.Rest(ctx); err != nil {
+		if err := l.Rest(ctx, 0); err != nil {
 			return p, err
 		}
 		if err = r.CatchUp(ctx, holdLimit/2); err == nil { // writers must not wait for a replica that is known to lag
@@ -26,7 +24,7 @@ func (l *Live) confirm(ctx context.Context, r *Replica, c chunk) (p pair[checksu
 		}
 		switch {
 		case errors.Is(err, ErrLagging) && time.Now().Before(deadline):
-			_ = sleep.For(ctx, min(holdLimit, time.Until(deadline))) // Rest returns the error
+			_ = l.Rest(ctx, 2*holdLimit) // the next call returns the error
 		case err != nil || p.source == p.copied:
 			return p, err
 		default:

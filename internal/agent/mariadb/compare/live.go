@@ -7,8 +7,6 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // A Live compares running replicas with their primary.
@@ -18,8 +16,8 @@ type Live struct {
 	Replicas        []*Replica
 	Wait            time.Duration // how long a replica may lag before the comparison goes on without it
 	TablesOnly      bool
-	Rest            func(context.Context) error // is called between steps, while nothing is locked
-	Progress        func(done, total int64)     // of the tables
+	Rest            func(ctx context.Context, atLeast time.Duration) error // pauses between steps, while nothing is locked
+	Progress        func(done, total int64)                                // of the tables
 
 	Tables, Rows int64 // that Run has read on the primary
 }
@@ -135,7 +133,7 @@ func (l *Live) compareDefinitions(ctx context.Context, r *Replica, read reader) 
 
 // sample reads on the primary, and on the replica once that has caught up. A mismatch may come from a write in between.
 func sample[K, V comparable](ctx context.Context, l *Live, r *Replica, round int, read func(context.Context, Session) (map[K]V, error)) (map[K]pair[V], error) {
-	if err := errors.Join(l.Rest(ctx), sleep.For(ctx, time.Duration(round)*roundPause)); err != nil {
+	if err := l.Rest(ctx, time.Duration(round)*roundPause); err != nil {
 		return nil, err
 	}
 	source, err := read(ctx, l.Primary)

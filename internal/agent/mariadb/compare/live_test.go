@@ -1,0 +1,171 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-sql-driver/mysql"
+)
+
+// The chunks must cover each row once, whatever the key is.
+func TestChunks(t *testing.T) {
+	for _, c := range []struct {
+		columns, values string
+		chunks          int
+	}{
+		{"a BIGINT UNSIGNED PRIMARY KEY", "(~0), (~1), (~2)", 4},
+		{"a DECIMAL(40,30) PRIMARY KEY", "(-1.000000000000000000000000000001), (-1), (0)", 4},
+		{"a VARCHAR(3) CHARSET gbk PRIMARY KEY", `(''), ('中'''), ('\\')`, 4},
+		{"a TIME(1) NOT NULL UNIQUE", "('-1:00:00.5'), (0), (1)", 4},
+		{"id INT, b ENUM('z', 'a'), c BINARY(1), PRIMARY KEY (id, b, c)", "(9, 'z', 0xff), (9, 'a', 0), (10, 'z', 0)", 4},
+		{"a INT UNIQUE", "(1), (NULL), (NULL)", 1},
+		{"a INT NOT NULL, KEY (a)", "(1), (1), (2)", 1},
+		{"a FLOAT, b INT, PRIMARY KEY (b, a)", "(0.1, 1), (0.2, 1), (0.3, 1)", 1},
+		{"a ENUM('a', 'b', 'c') PRIMARY KEY", "(1), (2), (3)", 1},
+	} {
+		t.Run(c.columns, func(t *testing.T) {
+			reset(t, "CREATE TABLE t ("+c.columns+"); INSERT INTO t VALUES "+c.values)
+			ctx, s := t.Context(), connect(t, source)
+			sets, err := (&table{Object: Object{KindTable, "d", "t"}, hasRows: true}).rowSets(ctx, s)
+			must(t, err)
+			k, err := sets[0].findKey(ctx, s)
+			must(t, err)
+			var counts string
+			for rest := (&chunk{&sets[0], k, "TRUE"}); rest != nil; {
+				var head chunk
+				head, rest, err = rest.split(ctx, s, 1)
+				must(t, err)
+				sum, err := head.checksum(ctx, s)
+				must(t, err)
+				counts += sum.rows
+			}
+			if len(counts) != c.chunks || counts != "1110" && counts != "3" {
+				t.Errorf("the chunks have %s rows, want 3 rows in %d", counts, c.chunks)
+			}
+		})
+	}
+}
+
+func TestLiteralStaysText(t *testing.T) {
+	for text, want := range map[string]string{"-1.5": "-1.5", "1-- 1": "'1-- 1'", "1'1": "x'312731'"} {
+		if got := (column{dataType: "int"}).literal([]byte(text)); got != want {
+			t.Errorf("%q: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+// An application writes between any two reads, unless a lock keeps it off.
+func TestWritesRaiseNoAlarm(t *testing.T) {
+	const count = "UPDATE t SET a=a+1 WHERE id=1"
+	for _, c := range []struct {
+		name, alter, write string
+		locks              int
+	}{
+		{"counter", "", count, 1},
+		{"MyISAM", "ENGINE=MyISAM", count, 1},
+		{"flag without a key", "DROP PRIMARY KEY", "UPDATE t SET a=1-a", 1},
+		{"log", "", "INSERT INTO t (id) SELECT MAX(id)+1 FROM t", 0},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			reset(t, twoRows+"; ALTER TABLE t "+c.alter)
+			l, r := newLive(t)
+			locks := 0
+			r.CatchUp = func(ctx context.Context, limit time.Duration) error {
+				var hurry string
+				if limit == holdLimit {
+					hurry = "SET lock_wait_timeout=0, innodb_lock_wait_timeout=0 /*M! , max_statement_time=0.05 */;"
+				}
+				if _, err := source.SQL(ctx, "USE d;"+hurry+c.write); err != nil {
+					locks++
+				} else {
+					run(t, c.write, copied)
+				}
+				return nil
+			}
+			if want(t, l, ""); locks != c.locks || l.Tables != 1 || l.Rows < 2 {
+				t.Errorf("%d locks, want %d; %d rows of %d tables", locks, c.locks, l.Rows, l.Tables)
+			}
+		})
+	}
+}
+
+func TestLastChunkDiffers(t *testing.T) {
+	reset(t, "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO t VALUES ()"+strings.Repeat(",()", firstChunk))
+	run(t, "INSERT INTO t VALUES (9999)", copied)
+	l, _ := newLive(t)
+	if want(t, l, "table d.t has the extra row id=9999"); l.Rows != firstChunk+1 {
+		t.Errorf("%d rows, want %d", l.Rows, firstChunk+1)
+	}
+}
+
+func TestDefinitionKeepsChanging(t *testing.T) {
+	reset(t, twoRows)
+	l, r := newLive(t)
+	n := 0
+	r.CatchUp = func(context.Context, time.Duration) error {
+		n++
+		run(t, fmt.Sprint("ALTER TABLE t ALTER a SET DEFAULT ", n), source, copied)
+		return nil
+	}
+	want(t, l, "table d.t was not compared: its definition keeps changing")
+}
+
+func TestFailures(t *testing.T) {
+	const next = "table d.u has 0 rows instead of 1"
+	lockWait := &mysql.MySQLError{Number: 1205, Message: "wait"}
+	for _, c := range []struct {
+		name      string
+		onPrimary bool
+		times     int
+		err       error
+		want      string
+		rows      int64
+	}{
+		{"a lock passes", false, tableAttempts - 1, lockWait, next, 3},
+		{"a lock stays", false, tableAttempts, lockWait, next + "][table d.t was not compared: Error 1205: wait", 3},
+		{"too large", true, 1, &mysql.MySQLError{Number: errQueryTimeout}, next + "][table d.t " + tooLarge, 1},
+		{"dropped", true, tableAttempts, &mysql.MySQLError{Number: errNoTable}, next, 1},
+		{"the replica dies", false, 1, io.EOF, "EOF", 2},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			reset(t, twoRows+"; CREATE TABLE u SELECT 1 a")
+			run(t, "DELETE FROM u", copied)
+			l, r := newLive(t)
+			s := r.Session
+			if c.onPrimary {
+				s = l.Primary
+			}
+			s.(*session).before = func(query string) error {
+				if c.times == 0 || !strings.Contains(query, "sum FROM `d`.`t`") {
+					return nil
+				}
+				c.times--
+				return c.err
+			}
+			if want(t, l, c.want); l.Rows != c.rows {
+				t.Errorf("%d rows, want %d", l.Rows, c.rows)
+			}
+		})
+	}
+}
+
+func TestLagUnderLock(t *testing.T) {
+	reset(t, twoRows)
+	run(t, "DELETE FROM t", copied)
+	for wait, text := range map[time.Duration]string{0: ErrLagging.Error(), time.Hour: "table d.t lacks the row id=1"} {
+		l, r := newLive(t)
+		lag := ErrLagging
+		l.Wait, r.CatchUp = wait, func(_ context.Context, limit time.Duration) (err error) {
+			if limit == holdLimit {
+				err, lag = lag, nil
+			}
+			return err
+		}
+		want(t, l, text)
+		run(t, "UPDATE t SET a=a+1", source) // no lock is left
+	}
+}
