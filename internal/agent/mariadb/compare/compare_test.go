@@ -118,3 +118,16 @@ func TestChangesDuringDump(t *testing.T) {
 		wantClone(t, func(*Manifest) { run(t, "DO NEXTVAL(t)", source, copied) }, "nothing")
 	}
 }
+
+func TestNormalize(t *testing.T) {
+	for create, want := range map[string]string{
+		"`a` int(11) INVISIBLE DEFAULT 1,":                        "`a` int DEFAULT 1 INVISIBLE",
+		"`int(1)` text DEFAULT (_latin1' AUTO_INCREMENT=1')":      "`int(1)` text DEFAULT (' AUTO_INCREMENT=1')",
+		"`a` text CHARACTER SET x COLLATE x_bin\n) COLLATE=x_bin": "`a` text\n) COLLATE=x_bin",
+		"`a` text CHARACTER SET x COLLATE x_bin\n) COLLATE=x":     "`a` text COLLATE x_bin\n) COLLATE=x",
+	} {
+		if got := normalize(create); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -40,13 +40,24 @@ func normalize(create string) string {
 	}
 	for line := range strings.Lines(create) {
 		if line = strings.Trim(line, " ,\n"); strings.HasPrefix(line, "`") {
-			columns = append(columns, strings.TrimSpace(strings.Replace(line+" ", " COLLATE "+inherited+" ", " ", 1)))
+			columns = append(columns, normalizeColumn(line, inherited))
 		} else {
 			others = append(others, line)
 		}
 	}
 	slices.Sort(others)
 	return strings.Join(append(columns, others...), "\n")
+}
+
+// normalizeColumn drops the table's own collation, and moves to the end what the series print in different places.
+func normalizeColumn(line, inherited string) string {
+	line = strings.Replace(line+" ", " COLLATE "+inherited+" ", " ", 1)
+	for _, flag := range []string{" INVISIBLE ", " WITHOUT SYSTEM VERSIONING "} {
+		if before, after, found := strings.Cut(line, flag); found {
+			line = before + " " + after + flag[1:]
+		}
+	}
+	return strings.TrimSpace(line)
 }
 
 // explainDefinition names a line that only one of two definitions has.
