@@ -22,7 +22,7 @@ var mysqlWords = []string{
 	"semi_sync_master", "semi_sync_source", "semi_sync_slave", "semi_sync_replica", "slave_skip_errors", "replica_skip_errors",
 	"GLOBAL read_only=1", "GLOBAL super_read_only=1", "@@read_only IN ('0', 'OFF')", "@@read_only=0",
 	"mysql.global_priv", "mysql.user", "information_schema.global_status", "performance_schema.global_status",
-	"max_statement_time", "max_execution_time", "time_ms", "time*1000",
+	"max_statement_time", "max_execution_time", "time_ms", "time*1000", "MASTER_GTID_WAIT", "WAIT_FOR_EXECUTED_GTID_SET",
 }
 
 var (

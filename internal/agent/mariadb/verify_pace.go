@@ -58,21 +58,29 @@ func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) err
 	if !p.primary.leads(p.epoch) {
 		return errPrimaryMoved
 	}
-	for begin := time.Now(); ; {
+	for deadline := time.Now().Add(limit); ; {
+		begin := time.Now()
+		s.awaitPosition(ctx, p.primary.applied, min(time.Until(deadline), time.Second))
+		p.working = p.working.Add(time.Since(begin))
 		_ = s.look(ctx) // checkApplies reports it
 		// s.applied includes a transaction that is logged, but not visible yet.
 		if err := s.checkApplies(p.primary); err != nil || s.slavePos.behind(p.primary.applied) == 0 {
 			return err
 		}
-		if time.Since(begin) >= limit {
+		if time.Until(deadline) <= 0 {
 			return compare.ErrLagging
 		}
-		pause := min(2*time.Millisecond+time.Since(begin)/4, time.Second)
-		if err := sleep.For(ctx, pause); err != nil {
+		if err := sleep.For(ctx, 10*time.Millisecond); err != nil {
 			return err
 		}
-		p.working = p.working.Add(pause)
 	}
+}
+
+// awaitPosition only spares the server some polls. The caller must check the position.
+func (s *server) awaitPosition(ctx context.Context, position gtids, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit+answerTimeout)
+	defer cancel()
+	_ = s.exec(ctx, s.spell("DO MASTER_GTID_WAIT(?, ?)"), position.String(), max(limit.Seconds(), 0.001)) // for MySQL, 0 is no limit
 }
 
 // leads reports whether s is still the writable primary of an epoch.

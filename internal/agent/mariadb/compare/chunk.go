@@ -9,9 +9,9 @@ import (
 
 // A chunk has as many rows as the primary reads in chunkTime, within these limits.
 const (
-	chunkTime  = 50 * time.Millisecond
-	firstChunk = 500
-	maxChunk   = 20_000
+	chunkTime  = 100 * time.Millisecond
+	firstChunk = 1000
+	maxChunk   = 50_000
 )
 
 // A chunk is a range of a table's key. Without a key, it is the whole table.

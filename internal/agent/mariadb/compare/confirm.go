@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	holdLimit = time.Second     // for a replica to catch up while the primary has a lock
-	lockLimit = 6 * time.Second // for all that happens under a lock; a session that takes longer is closed
+	holdLimit  = time.Second     // for a replica to catch up while the primary has a lock
+	lockLimit  = 6 * time.Second // for all that happens under a lock; a session that takes longer is closed
+	freeFactor = 10              // after a lock, writers have the rows for this many times as long
 )
 
 // confirm returns the checksums of c at one GTID on both servers. c is one row, or a table without a key. They are unequal only
@@ -16,15 +17,15 @@ const (
 func (l *Live) confirm(ctx context.Context, r *Replica, c chunk) (p pair[checksum], err error) {
 	deadline := time.Now().Add(l.Wait)
 	for unequal := 0; unequal < 2; {
-		if err := l.Rest(ctx, 0); err != nil {
-			return p, err
-		}
+		l.held = 0
 		if err = r.CatchUp(ctx, holdLimit/2); err == nil { // writers must not wait for a replica that is known to lag
 			p, err = l.lockAndRead(ctx, r, c)
 		}
+		if err := l.Rest(ctx, freeFactor*l.held); err != nil {
+			return p, err
+		}
 		switch {
 		case errors.Is(err, ErrLagging) && time.Now().Before(deadline):
-			_ = l.Rest(ctx, 2*holdLimit) // the next call returns the error
 		case err != nil || p.source == p.copied:
 			return p, err
 		default:
@@ -65,6 +66,7 @@ func (l *Live) lockAndRead(ctx context.Context, r *Replica, c chunk) (p pair[che
 func (l *Live) locked(ctx context.Context, r *Replica, lock string, job func(context.Context) error) error {
 	brief, cancel := context.WithTimeout(ctx, lockLimit)
 	defer cancel()
+	begin := time.Now()
 	err := l.Locker.Exec(brief, "SET autocommit=0; "+lock) // with autocommit, LOCK TABLES would not wait for InnoDB's transactions
 	if err == nil {
 		err = r.CatchUp(brief, holdLimit)
@@ -75,5 +77,6 @@ func (l *Live) locked(ctx context.Context, r *Replica, lock string, job func(con
 	if unlock := l.Locker.Exec(ctx, "ROLLBACK; UNLOCK TABLES"); unlock != nil {
 		return unlock
 	}
+	l.held = time.Since(begin)
 	return err
 }

@@ -20,6 +20,8 @@ type Live struct {
 	Progress        func(done, total int64)                                // of the tables
 
 	Tables, Rows int64 // that Run has read on the primary
+
+	held time.Duration // the last lock
 }
 
 // A Replica is one server of a comparison, and its result.

@@ -14,7 +14,7 @@ const (
 	freeRounds = 3   // of reading without a lock
 	maxRounds  = 6   // in all
 	maxLocks   = 200 // rows in each of the other rounds
-	maxParts   = 5 * maxChunk
+	maxParts   = 3 * maxChunk
 	maxFilter  = 1000 // IDs in a query
 )
 
