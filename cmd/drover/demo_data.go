@@ -13,7 +13,8 @@ func newDemoData(env *environment) *cobra.Command {
 		Use:   "data",
 		Short: "Watch files stay in step, and a lost table come back",
 		Long: `Watch a page that is edited on one server appear on the others. Then the demo
-destroys a folder and a table, and brings both back from its backups.
+destroys a folder and a table, and brings both back from its backups. Last it
+changes a row on a replica, finds it, and repairs it.
 
 It builds a lab with nginx, sshd, rsync and MariaDB, and removes it at the end.`,
 		Args: noArgs,

@@ -22,7 +22,7 @@ type dataStage struct {
 }
 
 // RunData edits a page on one server and reads it from the others. Then it destroys a folder and a table, and brings them back.
-// It removes everything at the end.
+// Last it finds and repairs a row that differs on a replica. It removes everything at the end.
 func RunData(ctx context.Context, cfg Config, show func(Event)) (result Result, err error) {
 	for _, program := range []string{"curl", "nginx", "rsync", "sshd", "mariadbd", "mariadb-backup"} {
 		if _, err := exec.LookPath(program); err != nil {
@@ -30,7 +30,7 @@ func RunData(ctx context.Context, cfg Config, show func(Event)) (result Result, 
 		}
 	}
 	s := &dataStage{diskStage: diskStage{stage: stage{family: lab.V4, show: show}}}
-	return s.perform(ctx, cfg.Name, s.setUp, s.editPage, s.backUp, s.loseAndRestore)
+	return s.perform(ctx, cfg.Name, s.setUp, s.editPage, s.backUp, s.loseAndRestore, s.findAndRepair)
 }
 
 func (s *dataStage) setUp(ctx context.Context) {
