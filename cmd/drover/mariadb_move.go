@@ -58,6 +58,7 @@ If an acknowledged commit could be lost, failover says why and promotes nobody.
 Before you add --accept-loss, make sure that the old primary is really down.`,
 		Args: noArgs,
 		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) error {
+			c.Unused = m.unused(ctx)
 			move, err := c.Failover(ctx, o)
 			if err != nil {
 				return err
@@ -83,6 +84,9 @@ func (g *mariadbPage) move(move *mariadb.Move) {
 		return
 	}
 	g.paragraphf(green, "%s is the primary now, after %s.", move.To, tookText(time.Duration(move.Seconds*float64(time.Second))))
+	if move.Warning != "" {
+		g.paragraphf(red, "But %s.", move.Warning)
+	}
 	for _, risk := range move.Risks {
 		g.paragraphf(red, "Commits may be lost: %s.", risk)
 	}

@@ -42,6 +42,8 @@ func (g *mariadbPage) status(s *mariadb.Status) {
 		g.paragraphf(red, "Writes on %s wait for a replica.", s.Primary)
 	case mariadb.WritesStopped:
 		g.paragraphf(red, "No server takes writes.")
+	case mariadb.WritesUnknown:
+		g.paragraphf(yellow, "Drover can't log in to %s, so it doesn't know who takes writes.", unseenServers(s))
 	}
 	if s.Failover != nil && s.Failover.Ready {
 		g.paragraphf(green, "If %s dies, a replica takes over by itself.", s.Primary)
@@ -54,7 +56,7 @@ func (g *mariadbPage) status(s *mariadb.Status) {
 		}
 		if server.SemiSync {
 			semiSync = "on"
-		} else if server.Role == mariadb.RoleDown {
+		} else if server.Role == mariadb.RoleDown || server.Role == mariadb.RoleUnknown {
 			semiSync = "-"
 		}
 		if server.Behind != nil {
@@ -82,6 +84,16 @@ func (g *mariadbPage) cure(text string) {
 		text = "drover " + command
 	}
 	g.paragraphf(plain, "  %s", text)
+}
+
+func unseenServers(s *mariadb.Status) string {
+	var names []string
+	for i := range s.Servers {
+		if s.Servers[i].Role == mariadb.RoleUnknown {
+			names = append(names, s.Servers[i].Name)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 // positionText returns a GTID position for a table. Of MySQL's sets, which are too long for that, it returns the size.

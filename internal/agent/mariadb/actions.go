@@ -90,6 +90,7 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *view) error {
 	if err := p.lease.take(ctx); err != nil {
 		return err
 	}
+	c.Unused = p.unused()
 	move, err := c.Failover(ctx, Operator{})
 	p.lease.giveBack(ctx, store.State{})
 	if err != nil || !move.Changed {
@@ -101,6 +102,9 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *view) error {
 		return nil
 	}
 	p.report("FAILOVER", "%s has taken over from %s, with every acknowledged commit", move.To, move.From)
+	if move.Warning != "" {
+		p.report("UNUSED", "%s is the primary, but %s", move.To, move.Warning)
+	}
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
 	// The store's clock ends the period, so the machines' clocks need not agree.

@@ -46,7 +46,7 @@ func (a *alarms) update(now time.Time, s *Status) {
 		}
 	}
 	a.open = open
-	if s.Writes != WritesStopped && s.Primary != a.primary {
+	if s.Writes != WritesStopped && s.Writes != WritesUnknown && s.Primary != a.primary {
 		if a.primary != "" {
 			a.emit(daemon.Event{State: "PRIMARY", Subject: s.Primary, Level: slog.LevelWarn, Message: s.Primary + " has replaced " + a.primary + " as the primary"})
 		}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
@@ -29,6 +30,10 @@ type Cluster struct {
 	stalls   map[string]stall // by server
 	stallsAt time.Time        // when they were last tracked
 	upkeep   upkeepWatch
+	loginsAt time.Time // of the last tryLogins
+
+	// Unused lists the servers that a director would send no writes to. A failover avoids them.
+	Unused wire.Unused
 
 	// Notify, if set, receives a sentence before a step that affects the site's writes.
 	Notify func(string)
@@ -78,7 +83,7 @@ func (s *server) drop(why error) {
 	if s.session != nil {
 		s.close()
 	}
-	s.facts, s.err = facts{}, why
+	s.facts, s.err, s.nextLogin = facts{}, why, nil
 }
 
 func (c *Cluster) connect(ctx context.Context, s *server) error {
@@ -86,7 +91,7 @@ func (c *Cluster) connect(ctx context.Context, s *server) error {
 	defer cancel()
 	session, err := c.login(ctx, s.Member)
 	if err != nil {
-		return err
+		return markRefusal(err)
 	}
 	s.session = session
 	return nil
@@ -120,7 +125,9 @@ func (c *Cluster) login(ctx context.Context, m Member) (*session, error) {
 func (c *Cluster) aside(ctx context.Context, s *server, job func(*server) error) error {
 	second := &server{Member: s.Member}
 	if err := c.connect(ctx, second); err != nil {
-		second.drop(err)
+		if isRefusal(err) {
+			return fmt.Errorf("%s: %w", s.Name, err)
+		}
 		return fmt.Errorf("%s: %s", s.Name, brief(err))
 	}
 	defer second.close()
@@ -150,6 +157,9 @@ func (c *Cluster) needSelf() error {
 	}
 	if isError(err, errTooManyConnections) {
 		return fmt.Errorf("clients use up max_connections, and Drover can't log in on port %d: close some connections", c.config.AdminPort)
+	}
+	if isRefusal(err) {
+		return c.unseen(c.self, err)
 	}
 	return fmt.Errorf("can't reach %s at %s (%s): start it first", c.Flavor(), c.config.Socket, brief(err))
 }
@@ -247,12 +257,15 @@ func (l servers) lock(ctx context.Context, wait time.Duration) error {
 }
 
 // lockAll takes the advisory lock of each server that answers and is set up. It fails if another command has promoted a
-// server since their state was last read.
+// server since their state was last read, or if the primary refuses the login.
 func (c *Cluster) lockAll(ctx context.Context) error {
 	for _, s := range c.servers {
 		if _, ok := errors.AsType[unsupportedError](s.err); ok {
 			return fmt.Errorf("%s: %w", s.Name, s.err)
 		}
+	}
+	if err := c.seePrimary(); err != nil {
+		return err
 	}
 	before := c.servers.latest().epoch
 	if before == 0 {
@@ -264,5 +277,5 @@ func (c *Cluster) lockAll(ctx context.Context) error {
 	if now := c.servers.latest(); now.epoch > before {
 		return fmt.Errorf("another command has just made %s the primary: see drover mariadb status", now.name)
 	}
-	return nil
+	return c.seePrimary()
 }

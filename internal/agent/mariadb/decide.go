@@ -157,6 +157,9 @@ func (v *view) failoverObstacle() string {
 	if _, why := v.byVote(doFailover, nil); why != "" {
 		return why
 	}
+	if p := v.servers.unseenPrimary(); p != nil {
+		return p.Name + " refuses the login"
+	}
 	l := v.servers.withoutWriter()
 	candidates, last := l.candidates(), l.latest()
 	if len(candidates) == 0 {

@@ -28,15 +28,22 @@ func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 	if p := c.servers.writer(); p != nil {
 		probe, cancel := context.WithTimeout(ctx, commitLimit)
 		defer cancel()
-		if c.aside(probe, p, func(p *server) error { return p.replicate(probe, "commit", advanceHeartbeat, 1) }) == nil {
+		switch err := c.aside(probe, p, func(p *server) error { return p.replicate(probe, "commit", advanceHeartbeat, 1) }); {
+		case err == nil:
 			return c.finish(ctx, p)
+		case isRefusal(err):
+			return Move{}, c.unseen(p, err)
 		}
 		if err := c.servers.strandAhead(ctx, p); err != nil && p.err == nil {
 			return Move{}, err
 		}
 		p.drop(errCantCommit)
 	}
-	return c.replace(ctx, e, begin)
+	move, err := c.replace(ctx, e, begin)
+	if err != nil {
+		return Move{}, err
+	}
+	return c.passOn(ctx, e, move, begin)
 }
 
 // surveyWitnesses rereads the state of all servers. Once all but one have answered as semi-sync replicas (witnesses), it
@@ -134,7 +141,7 @@ func (c *Cluster) prepare(ctx context.Context, e Election) (*server, []string, e
 }
 
 func (c *Cluster) elect(ctx context.Context, e Election) (*server, []string, error) {
-	candidates := c.servers.candidates()
+	candidates := c.preferUsed(c.servers.candidates())
 	if len(candidates) == 0 {
 		return nil, nil, errors.New("no replica can take over: see drover mariadb status")
 	}

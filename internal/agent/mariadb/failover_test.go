@@ -89,3 +89,19 @@ func TestOnlyWitnessesShortenTheWaitForThePrimary(t *testing.T) {
 		{"db2 of 3", "db1 is silent, db3 restarts", "3s", ""},
 	})
 }
+
+func TestFailoverAvoidsAnUnusedServer(t *testing.T) {
+	const warned = ", the director would send no writes to db2: it is disabled; enable it"
+	play(t, failover(Operator{}), []scenario{
+		{"db2 of 3", "db2 is unused, db1 dies, db2 refuses RESET SLAVE ALL", "db1 to db3, replicas db2, left db1", db3Leads},
+		{"db2 of 3", "db2 is unused, db3 stops receiving, db1 commits, db1 dies", "db1 to db3, replicas db2, left db1", db3Leads},
+		{"db2 of 3", "db2 is unused, db3 stops receiving, db3 lags, db1 commits, db1 dies", "db1 to db2, replicas db3, left db1" + warned, db2Leads + " behind"},
+		{"db2 of 2", "db2 is unused, db1 dies", "db1 to db2, left db1" + warned, db2Alone},
+	})
+	play(t, failover(Operator{To: "db2"}), []scenario{
+		{"db2 of 3", "db2 is unused, db1 dies", "db1 to db2, replicas db3, left db1" + warned, db2Leads},
+	})
+	play(t, steer(5*time.Second), []scenario{
+		{"db2 of 2", "automatic, db2 is unused, db1 dies", "[FAILOVER UNUSED] lease db2 counted", db2Alone + ", new epoch round 1 alone"},
+	})
+}

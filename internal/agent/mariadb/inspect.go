@@ -106,7 +106,7 @@ func (c *Cluster) awaitStalls(ctx context.Context) {
 // hosts or scheduled events than are stored, and a commit on p is likely to finish.
 func (c *Cluster) notesDue(p *server) bool {
 	_, changed := p.nextSchedule(c.seen.events)
-	return c.seen.complete && p.canCommit() && (changed || !p.record.notes.has(ackersNote, c.seen.ackers))
+	return c.seen.complete && p.canCommit() && (changed || p.originsDue() || !p.record.notes.has(ackersNote, c.seen.ackers))
 }
 
 // takeNotes stores in drover.notes which hosts may acknowledge commits, and the state of the event scheduler and its events.
@@ -117,6 +117,9 @@ func (c *Cluster) takeNotes(ctx context.Context, p *server) error {
 		return err
 	}
 	if err := c.writeNote(ctx, p, ackersNote, a); err != nil {
+		return err
+	}
+	if err := c.noteOrigins(ctx, p); err != nil {
 		return err
 	}
 	return c.noteEvents(ctx, p)

@@ -45,7 +45,7 @@ func (c *Config) dialLocal(ctx context.Context) (*session, login, error) {
 	for i, file := range clientFiles() {
 		switch l, err := readLogin(ctx, file, c.User); {
 		case err == nil && l.password != "":
-			if s, err := dial(ctx, "unix", c.Socket, l.user, l.password); !isDenied(err) {
+			if s, err := dial(ctx, "unix", c.Socket, l.user, l.password); err == nil || !isDenied(err) && ctx.Err() == nil {
 				return s, l, err
 			}
 		case err != nil && i == 0 && !errors.Is(err, os.ErrNotExist):

@@ -7,7 +7,7 @@ func metric(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	writesMetric      = metric("writes", "1 for what happens to commits: protected, unproven, alone, waiting or stopped.", "state")
+	writesMetric      = metric("writes", "1 for what happens to commits: protected, unproven, alone, waiting, stopped or unknown.", "state")
 	problemsMetric    = metric("problems", "How many problems the agent sees.")
 	upMetric          = metric("up", "Whether the server answers.", "server")
 	primaryMetric     = metric("primary", "Whether the server is the primary.", "server")
@@ -32,7 +32,7 @@ func (p *part) Collect(all chan<- prometheus.Metric) {
 	oneIf := map[bool]float64{true: 1}
 	status := p.status.Load()
 	gauge(problemsMetric, float64(len(status.Problems)))
-	for _, w := range []Writes{WritesProtected, WritesUnproven, WritesAlone, WritesWaiting, WritesStopped} {
+	for _, w := range []Writes{WritesProtected, WritesUnproven, WritesAlone, WritesWaiting, WritesStopped, WritesUnknown} {
 		gauge(writesMetric, oneIf[status.Writes == w], string(w))
 	}
 	for _, s := range status.Servers {

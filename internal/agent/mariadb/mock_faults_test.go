@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 )
@@ -18,7 +19,12 @@ var faults = map[string]func(*mock){
 	"dies":               func(m *mock) { m.down, m.dialErr = true, errors.New("connection refused") },
 	"is silent":          func(m *mock) { m.dialErr = context.DeadlineExceeded }, // only to Drover
 	"has another secret": func(m *mock) { m.dialErr = &mysql.MySQLError{Number: errAccessDenied} },
-	"hangs":              func(m *mock) { m.hung = true },
+	"is full":            func(m *mock) { m.dialErr = &mysql.MySQLError{Number: errTooManyConnections, Message: "full"} },
+	"locks the account":  func(m *mock) { m.dialErr = &mysql.MySQLError{Number: 4151, Message: "locked"} },
+	"is unused": func(m *mock) {
+		m.site.Unused = wire.Unused{{Server: m.Name, Reason: "it is disabled", Advice: "enable it"}}
+	},
+	"hangs": func(m *mock) { m.hung = true },
 	"restarts": func(m *mock) {
 		m.down, m.dialErr, m.source.received = false, nil, m.slavePos
 		m.writable, m.semiSync, m.waiting, m.witness, m.acking = false, false, false, false, false

@@ -10,7 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
-var uuids = strings.NewReplacer("A", "aaaaaaaa-0000-0000-0000-000000000000", "B", "bbbbbbbb-0000-0000-0000-000000000000", "C", "cccccccc-0000-0000-0000-000000000000")
+var uuids = strings.NewReplacer("A", "aaaaaaaa-0000-0000-0000-000000000000", "B", "bbbbbbbb-0000-0000-0000-000000000000",
+	"C", "cccccccc-0000-0000-0000-000000000000", "D", "dddddddd-0000-0000-0000-000000000000")
 
 func set(t *testing.T, text string) gtids {
 	t.Helper()
@@ -129,5 +130,36 @@ func TestMySQLBlock(t *testing.T) {
 	wantError(t, writeText(path, 0o600, "mysql {\nserver a 192.0.2.1\nserver b 192.0.2.2\n}\n"), "<nil>")
 	if parts, findings, err := daemon.Check([]daemon.Kind{Kind()}, path, config.Options{}); fmt.Sprint(parts, findings, err) != "[mariadb] [] <nil>" {
 		t.Errorf("got %v, %v, %v", parts, findings, err)
+	}
+}
+
+// In each row db2 has D:1, and the primary dies.
+func TestFailoverAndAThirdUUID(t *testing.T) {
+	const legitimate = "[{db2 []} {db3 [db3 lacks 1 transaction that db2 has, up to D:1]}] true"
+	for _, c := range []struct {
+		name, noted, received string
+		epoch                 uint64
+		want                  string
+	}{
+		{"it was written on db2", "", "", 5, "[{db3 []} {db2 [db2 has transactions that did not come from db1: D:1]}] false"},
+		{"the primary had it", ",D:1", "", 5, legitimate},
+		{"the primary has just sent it", "", "D:1", 5, legitimate},
+		{"the note is of an earlier primary", "", "", 4, legitimate},
+	} {
+		l := healthyMySQL(t)
+		must(t, l[0].setPosition(set(t, "A:1-90,B:1-10"+c.noted), ""))
+		must(t, l[1].setPosition(set(t, "A:1-100,B:1-10,D:1"), ""))
+		l[0].record.epoch, l[1].source.received = c.epoch, set(t, c.received)
+		due := l[0].originsDue()
+		for _, s := range l {
+			s.record.notes = notes{originsNote: encode(l[0].origins())}
+		}
+		if must(t, l[0].setPosition(set(t, "A:1-100,B:1-10"+c.noted), "")); !due || l[0].originsDue() {
+			t.Errorf("%s: the note must be due once", c.name)
+		}
+		l[0].die()
+		if got := fmt.Sprint(l.candidates(), l.finalRecord() == &l[1].record); got != uuids.Replace(c.want) {
+			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
+		}
 	}
 }

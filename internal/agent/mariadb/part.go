@@ -95,6 +95,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 	defer stop()
 	heart.Go(func() { c.beat(ctx) })
 	auto := newPilot(c, p.host.Emit)
+	auto.unused = p.lastUnused
 	if config.AutoFailover {
 		heart.Go(func() { auto.run(ctx) })
 	}
@@ -111,6 +112,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 			beat, beatAt = now, time.Now()
 		}
 		c.inspect(ctx)
+		c.tryLogins(ctx)
 		status := c.describe(time.Since(beatAt) < heartbeatLimit)
 		c.explainFailover(ctx, &status, *auto.failure.Load(), func(*quorum) store.State { return *auto.state.Load() })
 		c.inspectSelf(ctx)

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/daemon"
@@ -26,6 +27,7 @@ type pilot struct {
 	config Config
 	secret secret
 	emit   func(daemon.Event)
+	unused func() wire.Unused
 
 	state   atomic.Pointer[store.State] // the database's keys
 	failure atomic.Pointer[string]      // of the last action, until that is no longer due
@@ -38,7 +40,7 @@ type pilot struct {
 }
 
 func newPilot(c *Cluster, emit func(daemon.Event)) *pilot {
-	p := &pilot{config: c.config, secret: c.secret, emit: emit}
+	p := &pilot{config: c.config, secret: c.secret, emit: emit, unused: func() wire.Unused { return c.Unused }}
 	p.state.Store(&store.State{Err: store.ErrUnavailable})
 	p.failure.Store(new(string))
 	return p

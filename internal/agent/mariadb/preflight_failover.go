@@ -15,6 +15,9 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 		return nil, err
 	}
 	c.surveyWitnesses(ctx)
+	if err := c.seePrimary(); err != nil {
+		return nil, err
+	}
 	if p := c.servers.writer(); p != nil {
 		before := p.record.heartbeat
 		if poll(ctx, commitLimit, func() (bool, error) { err := p.look(ctx); return p.record.heartbeat != before, err }) == nil {

@@ -105,6 +105,9 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 	if len(c.servers.silent()) > 0 && c.outdated(ctx, p) { // the operator may not know of an automatic failover
 		return "", fmt.Errorf("%s can't go on alone: %s", p.Name, outdatedCure)
 	}
+	if l := c.servers.refusing(); len(l) > 0 && !force {
+		return "", c.unseen(l[0], l[0].err)
+	}
 	if silent := c.servers.silent(); len(silent) > 0 && !force {
 		return "", fmt.Errorf("can't reach %s: make sure that %s is down there and was not promoted, then add --force", silent, c.Flavor())
 	}

@@ -23,7 +23,7 @@ func (c *Cluster) loginCure(s *server) string {
 func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
 	p, name := c.servers.primary(), c.servers.latest().name
 	switch {
-	case name == "":
+	case name == "", writes == WritesUnknown:
 	case p == nil:
 		return problem(name, "NO_PRIMARY", "unless it is about to return, run: drover mariadb failover", "was the primary, and no server takes writes now")
 	case writes == WritesStopped:
@@ -55,10 +55,8 @@ func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
 	switch {
 	case unsupported:
 		return problem(s.Name, "UNSUPPORTED", "install a version that fits", "can't be managed: %v", s.err)
-	case isLoginError(s.err):
-		return problem(s.Name, "DOWN", s.err.Error(), "refuses the login")
-	case isDenied(s.err):
-		return problem(s.Name, "DOWN", c.loginCure(s), "refuses the login")
+	case line.Role == RoleUnknown: // see loginProblems
+		return nil
 	case line.Role == RoleDown:
 		cure := fmt.Sprintf("start %s there and check port %d; a new server needs: drover mariadb init", c.Flavor(), c.config.AdminPort)
 		return problem(s.Name, "DOWN", cure, "can't be reached: %s", brief(s.err))

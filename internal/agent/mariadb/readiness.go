@@ -37,6 +37,9 @@ func (v *view) readiness() (why, cure string) {
 	case !p.protected():
 		return p.Name + " has no replica that has all commits", ""
 	}
+	if l := v.servers.where(func(s *server) bool { return isRefusal(s.err) || isRefusal(s.nextLogin) }); len(l) > 0 {
+		return l[0].Name + " refuses the login", ""
+	}
 	if len(v.servers.witnesses(p)) < len(v.servers)-1 {
 		return "not all replicas acknowledge commits", ""
 	}

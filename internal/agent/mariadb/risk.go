@@ -38,6 +38,9 @@ func (l servers) risks(next *server) (risks []string) {
 			risks = append(risks, fmt.Sprintf("%s can't apply %s that it has received", next.Name, transactions(n)))
 		}
 	}
+	if extra := next.injected(); len(extra) > 0 {
+		risks = append(risks, fmt.Sprintf("%s has transactions that did not come from %s: %s", next.Name, next.record.name, extra))
+	}
 	if next.stranded() {
 		risks = append(risks, next.Name+" has missed transactions since its primary's binary log was reset or bypassed")
 	}
@@ -65,7 +68,7 @@ func (l servers) risks(next *server) (risks []string) {
 
 // lacking returns a sentence about the transactions that other has and s lacks, or nil if there are none.
 func (s *server) lacking(other *server) []string {
-	missing := s.holds().lacks(other.reach())
+	missing := slices.Concat(s.holds(), other.injected()).lacks(other.reach())
 	if len(missing) == 0 && s.record.epoch == other.record.epoch && other.applied.behind(s.applied) > 0 && !s.errant() &&
 		other.record.heartbeat-s.record.heartbeat > heartbeatLimit { // sequence numbers were used twice
 		return []string{fmt.Sprintf("%s has older data than %s, although its position is higher", s.Name, other.Name)}
@@ -119,9 +122,10 @@ func (l servers) wasAlone() bool {
 // the elected server has applied everything.
 func (l servers) finalRecord() *record {
 	var best *server
+	odd := func(s *server) bool { return s.broken() || len(s.injected()) > 0 }
 	for _, s := range l.usable() {
-		if s.record.epoch == l.latest().epoch && (best == nil || best.broken() && !s.broken() ||
-			best.broken() == s.broken() && best.applied.behind(s.applied) > 0) {
+		if s.record.epoch == l.latest().epoch && (best == nil || odd(best) && !odd(s) ||
+			odd(best) == odd(s) && best.applied.behind(s.applied) > 0) {
 			best = s
 		}
 	}

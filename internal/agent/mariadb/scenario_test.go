@@ -111,7 +111,7 @@ func moved(m Move, err error) (any, error) {
 	if m.Changed {
 		text = m.From + " to " + m.To
 	}
-	return text + listed("replicas", m.Replicas) + listed("left", m.Left) + listed("risks", m.Risks), err
+	return text + listed("replicas", m.Replicas) + listed("left", m.Left) + listed("risks", m.Risks) + when(m.Warning != "", ", "+m.Warning), err
 }
 
 func listed(name string, list []string) string {

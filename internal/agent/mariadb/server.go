@@ -15,6 +15,8 @@ type server struct {
 	*session
 	facts
 	err error // why it can't be used; nil: it answers
+
+	nextLogin error // why a new session fails while this one works; see tryLogins
 }
 
 type facts struct {

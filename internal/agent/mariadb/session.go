@@ -25,15 +25,21 @@ const (
 
 // The error numbers of MariaDB and MySQL.
 const (
+	errDatabaseDenied   = 1044
 	errAccessDenied     = 1045
 	errNoDatabase       = 1049
+	errShutdown         = 1053
 	errHostNotAllowed   = 1130
+	errTableDenied      = 1142
 	errNoTable          = 1146
 	errUnknownVariable  = 1193
 	errLockWait         = 1205
+	errUserLimit        = 1226
+	errNeedsPrivilege   = 1227
 	errBinlogGone       = 1236
 	errOptionPrevents   = 1290
 	errNoPasswordDenied = 1698
+	errConnectionKilled = 1927
 )
 
 // A session is one connection. It never reconnects: a lock ends with its connection, and so must the work done under it.

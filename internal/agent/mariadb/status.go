@@ -23,6 +23,7 @@ const (
 	WritesAlone     Writes = "alone"     // it succeeds without a replica
 	WritesWaiting   Writes = "waiting"   // no replica can acknowledge it
 	WritesStopped   Writes = "stopped"   // no primary takes it
+	WritesUnknown   Writes = "unknown"   // a server that refuses the login may take it
 )
 
 // A Role is a server's current role in the database cluster, such as primary, replica or down.
@@ -36,6 +37,7 @@ const (
 	RoleCloning  Role = "cloning"
 	RoleNew      Role = "new" // it is not set up
 	RoleDown     Role = "down"
+	RoleUnknown  Role = "unknown" // it refuses the login
 )
 
 // ServerStatus is the status of one database server.
@@ -71,6 +73,11 @@ func (c *Cluster) describe(beating bool) Status {
 	p := c.servers.primary()
 	status := Status{Primary: c.servers.latest().name, Writes: c.writes(), Problems: []Problem{}, Self: c.self.Member}
 	status.Problems = append(status.Problems, c.primaryProblems(status.Writes, beating)...)
+	at := 0
+	if status.Writes == WritesStopped || status.Writes == WritesWaiting { // the report takes the first problem for the cause
+		at = len(status.Problems)
+	}
+	status.Problems = slices.Insert(status.Problems, at, c.loginProblems()...)
 	for _, s := range c.servers {
 		line := ServerStatus{
 			Member: s.Member, Role: c.servers.role(s), Writable: s.writable, Replicating: s.source.running(),
@@ -90,7 +97,10 @@ func (c *Cluster) describe(beating bool) Status {
 }
 
 func (c *Cluster) writes() Writes {
-	p := c.servers.writer()
+	p, unseen := c.servers.writer(), len(c.servers.refusing()) > 0
+	if p == nil && unseen {
+		return WritesUnknown
+	}
 	if p == nil {
 		return WritesStopped
 	}
@@ -103,6 +113,8 @@ func (c *Cluster) writes() Writes {
 		return WritesAlone
 	case outsiders && p.ackers > 0 || slices.ContainsFunc(acking, func(s *server) bool { return !s.keepsAll(p) }):
 		return WritesUnproven
+	case len(acking) == 0 && unseen && p.ackers > 0:
+		return WritesUnproven
 	case len(acking) == 0:
 		return WritesWaiting
 	}
@@ -111,6 +123,8 @@ func (c *Cluster) writes() Writes {
 
 func (l servers) role(s *server) Role {
 	switch {
+	case isRefusal(s.err):
+		return RoleUnknown
 	case s.err != nil:
 		return RoleDown
 	case s.cloning:

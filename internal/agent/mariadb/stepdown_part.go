@@ -13,6 +13,15 @@ import (
 type directors interface {
 	// Unused returns the database servers that a director would send no writes to.
 	Unused(context.Context) (wire.Unused, error)
+	// LastUnused is Unused without the wait for each director's next poll.
+	LastUnused() wire.Unused
+}
+
+func (p *part) lastUnused() wire.Unused {
+	if d, ok := p.host.Part("directors").(directors); ok {
+		return d.LastUnused()
+	}
+	return nil
 }
 
 func (p *part) stepDownRoute() control.Route {

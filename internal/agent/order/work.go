@@ -23,6 +23,7 @@ func (m *Machine) Preflight(ctx context.Context, o wire.Order) (p wire.Plan, err
 		}
 		defer c.Close()
 		if o.Failover != nil {
+			c.Unused = m.Unused
 			p.Failover, err = c.PreflightFailover(ctx, o.Failover.To)
 		} else {
 			p.Switchover, err = c.Preflight(ctx, o.Switchover.To)
@@ -62,6 +63,7 @@ func (m *Machine) move(ctx context.Context, o wire.Order, meter *progress.Meter)
 	defer c.Close()
 	var move wire.Move
 	if o.Failover != nil {
+		c.Unused = m.Unused
 		move, err = c.Failover(ctx, mariadb.Operator{To: o.Failover.To})
 	} else {
 		move, err = c.Switchover(ctx, o.Switchover.To, mariadb.DefaultCatchUpTimeout)

@@ -45,11 +45,14 @@ func (p *part) machine(s daemon.Snapshot) *order.Machine {
 }
 
 // machineFor returns the settings and status needed to check and run the order in q. They include the database servers
-// that other directors would send no writes to. The director that sent q is skipped, because it has just checked its own
-// pools.
+// that other directors would send no writes to. The director that sent a switchover is skipped, because it has just checked
+// its own pools.
 func (p *part) machineFor(q wire.Request) *order.Machine {
 	m := p.machine(p.host.Snapshot())
 	m.Unused = p.drain.status().unused(strings.TrimPrefix(q.Caller.Via, viaDirector))
+	if q.Failover != nil {
+		m.Unused = p.LastUnused()
+	}
 	if q.Deletions != nil {
 		m.Trees, _ = p.host.Part(filesync.Kind().Name).(order.Trees)
 	}

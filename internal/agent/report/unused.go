@@ -28,6 +28,9 @@ func (p *part) listUnused(ctx context.Context, _ control.None) (wire.Unused, err
 	return p.Unused(ctx)
 }
 
+// LastUnused is Unused as of the last polls. A failover can't wait for the next.
+func (p *part) LastUnused() wire.Unused { return p.drain.status().unused("") }
+
 // Unused returns the database servers that some director would send no writes to. It first waits for each
 // director's next poll, so the list reflects a server that was disabled or enabled a moment ago.
 func (p *part) Unused(ctx context.Context) (wire.Unused, error) {

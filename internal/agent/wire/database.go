@@ -83,4 +83,5 @@ type Move struct {
 	Replicas []string `json:"replicas,omitempty"` // that were turned to it
 	Left     []string `json:"left,omitempty"`     // the servers that have to rejoin
 	Risks    []string `json:"risks,omitempty"`    // of lost commits, which the operator has accepted
+	Warning  string   `json:"warning,omitempty"`  // why a director sends no writes to To
 }

@@ -20,15 +20,23 @@ type Unused []UnusedServer
 
 // Check returns why the named server must not become the primary, or nil.
 func (list Unused) Check(name string) error {
+	if why := list.Explain(name); why != "" {
+		return fmt.Errorf("%s, or choose another server", why)
+	}
+	return nil
+}
+
+// Explain returns why the named server would get no writes and what to do about it, or "".
+func (list Unused) Explain(name string) string {
 	i := slices.IndexFunc(list, func(u UnusedServer) bool { return u.Server == name })
 	if i < 0 {
-		return nil
+		return ""
 	}
 	u, director := list[i], "the director"
 	if u.Director != "" {
 		director = u.Director
 	}
-	return fmt.Errorf("%s would send no writes to %s: %s; %s, or choose another server", director, name, u.Reason, u.Advice)
+	return fmt.Sprintf("%s would send no writes to %s: %s; %s", director, name, u.Reason, u.Advice)
 }
 
 // Target returns the database server to switch over to, or an error if a director would send it no writes. to is the
