@@ -65,3 +65,11 @@ func TestNoFailoverIsPromisedWithoutALogin(t *testing.T) {
 		t.Errorf("got the reason %q", why)
 	}
 }
+
+func TestAdminLogin(t *testing.T) {
+	s := newSite(t, isolate(t), "db2 of 2")
+	want := fmt.Sprintln(fmt.Sprint("127.0.0.1:", s.config.AdminPort), adminAccount, s.secret.password(adminAccount), nil)
+	if got := fmt.Sprintln(s.config.AdminLogin()); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
