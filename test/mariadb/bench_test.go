@@ -59,3 +59,40 @@ func (s *site) measure(fault func(*node) func()) (took time.Duration, rate float
 	l.verify()
 	return took, rate
 }
+
+// TestBenchVerify compares the rate of writers that are as fast as the replicas allow, with and without a comparison. They change the rows that it reads.
+func TestBenchVerify(t *testing.T) {
+	o, err := rounds.FromEnvironment(5)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := newSite(t, options{servers: 3, onDisk: true})
+	db1 := s.nodes[0]
+	db1.createVerifiedTables()
+	db1.sql("USE shop; INSERT INTO plain SELECT a.id+1200*b.id, a.name, 0, a.f, SHA1(a.id) FROM keyless a, keyless b WHERE b.id BETWEEN 1 AND 100")
+	s.healthy()
+	commits, stop := s.churn(0, "plain", "named", "keyless")
+	defer stop()
+	rate := func(during func()) float64 {
+		begin, first := time.Now(), commits.Load()
+		during()
+		return float64(commits.Load()-first) / time.Since(begin).Seconds()
+	}
+	idle := func() { time.Sleep(10 * time.Second) }
+	var ratios, rates, seconds rounds.Values
+	before := rate(idle)
+	for range o.Rounds {
+		begin := time.Now()
+		with := rate(func() {
+			if found := db1.compared(); found != "" {
+				t.Fatal(found)
+			}
+		})
+		seconds = append(seconds, time.Since(begin).Seconds())
+		after := rate(idle)
+		ratios, rates, before = append(ratios, 2*with/(before+after)), append(rates, after), after
+	}
+	table := rounds.Table{Title: "Writers during verify", Columns: []string{"case", "share of their rate", "commits/s without", "seconds"}}
+	table.Row(map[string]any{"case": "verify", "ratio": ratios}, "124,800 rows", ratios.Text(2), rates.Text(0), seconds.Text(0))
+	s.must(table.Print(os.Stdout))
+}

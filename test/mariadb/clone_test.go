@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -112,20 +113,18 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 	s.healthy()
 	s.await("the same rows", func() bool { return db1.sql(tables) == db2.sql(tables) })
 
-	for _, first := range []struct {
-		on        *node
-		statement string
-	}{{db1, "UPDATE shop.sessions SET n=-1"}, {db2, "SELECT * FROM shop.sessions"}} {
-		t.Logf("a restart empties the replica's MEMORY table, and %s is the first to use it", first.on.name)
+	for _, write := range []string{"UPDATE shop.sessions SET n=-1", ""} {
+		t.Logf("a restart empties the replica's MEMORY table; then: %q", write)
 		db2.start()
-		s.healthy()
-		first.on.sql(first.statement)
-		if onMySQL { // which goes on applying after a transaction of its own
-			s.await("a problem", func() bool { return len(db2.status().Problems) > 0 })
-		} else {
-			db2.awaitSQL("SELECT variable_value FROM information_schema.global_status WHERE variable_name='Slave_running'", "OFF")
+		s.await("an alarm", func() bool {
+			return slices.ContainsFunc(db2.status().Problems, func(p mariadb.Problem) bool { return p.Kind == either("DIFFERS", "DIVERGED") })
+		})
+		cure := []string{"rejoin", "--clone"}
+		if write != "" { // which stops replication
+			db1.sql(write)
+			cure = cure[:1]
 		}
-		s.contains(db2.ok("rejoin"), "Copied all data")
+		s.contains(db2.ok(cure...), "Copied all data")
 		s.healthy()
 		db2.wantSQL(tables, db1.sql(tables))
 	}

@@ -29,6 +29,7 @@ func TestSlowNewerReplica(t *testing.T) {
 	db1.ok("init", "--primary")
 	db1.startAgent()
 	db1.sql(shop + "; CREATE DATABASE " + odd + "; USE " + odd + ";" + everyKind)
+	db1.sql("USE shop; CREATE TABLE prices WITH SYSTEM VERSIONING SELECT seq n FROM seq_1_to_100; UPDATE prices SET n=0 WHERE n<8")
 	debian13("sh", db2.path("restart"))
 	s.await("db2 to start", func() bool { return db2.root.Ping() == nil })
 	debian13("mariadb-upgrade", "--no-defaults", "--socket="+db2.path("socket"), "--upgrade-system-tables")
@@ -42,6 +43,9 @@ func TestSlowNewerReplica(t *testing.T) {
 	db2.wantSQL(systemColumns, columns)
 	db2.wantSQL("SELECT "+odd+".f()", "7")
 	db1.sql("CREATE USER later IDENTIFIED BY 'later'; CREATE PROCEDURE shop.later() DO 1")
+	db2.wantSQL("SELECT COUNT(*) FROM shop.prices UNION SELECT COUNT(*) FROM shop.prices FOR SYSTEM_TIME ALL", "100\n107")
+	db1.sql("UPDATE shop.prices SET n=0 WHERE n=9")
+	db1.ok("verify")
 
 	t.Log("the older server follows the newer one, but can't load a copy of it")
 	db2.startAgent()

@@ -79,6 +79,7 @@ func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Mov
 		})
 		return Move{}, err
 	}
+	next = c.passToEqual(ctx, e, next)
 	move, err := c.promote(ctx, next, nil)
 	if err != nil {
 		return Move{}, fmt.Errorf("%w; run the command again", err)
@@ -144,6 +145,10 @@ func (c *Cluster) elect(ctx context.Context, e Election) (*server, []string, err
 	candidates := c.preferUsed(c.servers.candidates())
 	if len(candidates) == 0 {
 		return nil, nil, errors.New("no replica can take over: see drover mariadb status")
+	}
+	e, err := c.checkChoice(e, candidates[0])
+	if err != nil {
+		return nil, nil, err
 	}
 	name, err := e.Elect(ctx, candidates)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
+	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
 // faults are what can happen to a mock, in the words of a scenario.
@@ -81,7 +82,19 @@ var faults = map[string]func(*mock){
 	"uses RocksDB":      answers("DISTINCT engine", result("name", "ROCKSDB")),
 	"has an event":      answers("FROM mysql.event", result("db", "shop", "name", "nightly", "status", eventEnabled)),
 
+	"has carts":       hasTable("`a` int"),
+	"has other carts": hasTable("`b` int"),
+	"differs":         markDiffering(true),
+	"may differ":      markDiffering(false),
+	"prepares":        answers("XA RECOVER", result("data", "pay")),
+	"ends XA":         answers("XA RECOVER", nil),
+	"has a routine":   answers("mysql.proc ", result("kind", "function", "db", "shop", "name", "tax")),
+
+	"was killed while loading": killedWhileLoading,
+
 	// These are about the site, not one server.
+	"scheduled":    func(m *mock) { m.site.config.VerifyEvery = 15 * time.Second },
+	"skip carts":   func(m *mock) { m.site.config.VerifySkip = []glob.Pattern{"*.carts"} },
 	"automatic":    func(m *mock) { m.site.automate() },
 	"manual again": func(m *mock) { m.site.config.AutoFailover = false },
 	"never alone":  func(m *mock) { m.site.config.NeverAlone = true },

@@ -64,6 +64,7 @@ func newSite(t *testing.T, config Config, layout string) *site {
 	s.Cluster, err = Open(config, nil)
 	must(t, err)
 	t.Cleanup(s.Close)
+	t.Cleanup(s.removeJournal)
 	for _, m := range s.mocks {
 		m.setUp(known)
 	}

@@ -28,7 +28,7 @@ func (m *mock) answer(request string) (rows []row, err error) {
 		return nil, &mysql.MySQLError{Number: errLockWait}
 	case m.record.notes == nil && strings.HasSuffix(request, "FROM drover.notes"):
 		return nil, &mysql.MySQLError{Number: errNoTable}
-	case strings.HasPrefix(request, "SELECT"), strings.HasPrefix(request, "SHOW"):
+	case strings.HasPrefix(request, "SELECT"), strings.HasPrefix(request, "SHOW"), request == "XA RECOVER":
 		return m.query(request), nil
 	case m.source.applying && strings.HasPrefix(request, "CHANGE MASTER"):
 		return nil, &mysql.MySQLError{Number: 1198} // ER_SLAVE_MUST_STOP
@@ -53,7 +53,7 @@ var (
 func literals(statement string) row {
 	all := row{}
 	for i, text := range literal.FindAllString(statement, -1) {
-		all[fmt.Sprint(i)] = strings.ReplaceAll(strings.Trim(text, "'"), `\`, "")
+		all[fmt.Sprint(i)] = strings.NewReplacer(`\\`, `\`, `\`, "").Replace(strings.Trim(text, "'"))
 	}
 	return all
 }

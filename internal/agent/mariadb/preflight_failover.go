@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -34,9 +35,11 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 			return nil, &LossError{Candidate{next.Name, []string{mayBeAlone(r.name, err)}}}
 		}
 	}
-	replicas := c.servers.usable().without(next).where(func(s *server) bool { return !s.broken() && len(s.own(next.holds())) == 0 })
+	newest := next
+	next = cmp.Or(c.standIn(next), next)
+	replicas := c.servers.usable().without(next).where(func(s *server) bool { return !s.broken() && len(s.own(newest.holds())) == 0 })
 	return &wire.FailoverPreflight{
-		From: c.servers.latest().name, To: next.Name, Behind: next.applied.behind(next.reach()),
+		From: c.servers.latest().name, To: next.Name, Behind: next.applied.behind(newest.reach()),
 		Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
 	}, nil
 }

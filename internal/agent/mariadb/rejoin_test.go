@@ -3,6 +3,7 @@ package mariadb
 import (
 	"context"
 	"fmt"
+	"io"
 	"testing"
 )
 
@@ -77,5 +78,23 @@ func TestClone(t *testing.T) {
 		{"db2 of 3", "db2 runs 11.8", "error: mariadb-upgrade is missing", ""},
 		{"db2 of 3", "db1 uses RocksDB", "error: the engine ROCKSDB", ""},
 		{"db2 of 3", "db2 runs DELETE at RELEASE_ALL_LOCKS", "error: written on db2 during the copy", ""},
+		{"db2 of 3", "db1 has a routine", "error: the copy differs: function shop.tax is missing; db2 has its old data again", cloned},
+		{"db2 of 3", "db1 has a routine, db2 stops receiving", "error: db2 has its old data again", "db2 detached cloned"},
+		{"db2 of 3", "db1 has a routine, db2 prepares", "error: but replicates only after a clone", "db2 detached cloned behind"},
+		{"db2 of 3", "db1 has a routine, db2 is half cloned", "error: is missing; fix that and run the command again", "db2 detached cloned behind"},
+		{"db2 of 3", "db1 prepares", "error: db1 has a prepared XA transaction", ""},
+		{"db2 of 3", "db1 prepares at CONSISTENT SNAPSHOT", "error: when it has ended; the data of db2 is unchanged", ""},
+		{"db2 of 3", "db1 prepares, db1 ends XA after 2s, db2 prepares", "Saved all.", cloned},
+		{"db2 of 3", "db2 is new, db2 prepares", "error: db2 has a prepared XA transaction", ""},
+		{"db2 of 3", "db2 prepares, db2 refuses XA ROLLBACK", "error: loading the old data failed too", "db2 detached behind"},
+		{"db2 of 3", "db2 was killed while loading, db1 dies", "error: db2 has its old data again", "db2 detached cloned"},
 	})
+}
+
+// killedWhileLoading leaves a journal of format 1.
+func killedWhileLoading(m *mock) {
+	s := m.site
+	s.dumped, m.cloning, m.source, m.witness = m.record, true, source{}, false
+	must(s.t, writeCompressed(s.oldDataFile(), func(io.Writer) error { return nil }))
+	must(s.t, writeText(s.journalFile(), 0o600, `{"format":1,"history":"0-1-100","position":"0-1-100","source":1,"limits":{"bytes":"1024","trust":"0"}}`))
 }

@@ -86,9 +86,17 @@ func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
 }
 
 func (l servers) successor(old *server, to string) (best *server, err error) {
-	for _, s := range l.usable() {
-		fit := s.follows(old) && s.source.running() && !s.broken() && !s.astray(old) && len(s.foreign(old)) == 0 && s.source.filter == "" && !s.writable
-		if fit && (s.Name == to || to == "" && (best == nil || best.applied.behind(s.applied) > 0)) {
+	fit := l.usable().where(func(s *server) bool {
+		return s.follows(old) && s.source.running() && !s.broken() && !s.astray(old) && len(s.foreign(old)) == 0 && s.source.filter == "" && !s.writable
+	})
+	if equal := fit.where(l.equal); len(equal) > 0 {
+		if s, err := fit.named(to); err == nil && l.differs(s) {
+			return nil, errDiffers(s, equal[0])
+		}
+		fit = fit.without(fit.where(l.differs)...)
+	}
+	for _, s := range fit {
+		if s.Name == to || to == "" && (best == nil || best.applied.behind(s.applied) > 0) {
 			best = s
 		}
 	}

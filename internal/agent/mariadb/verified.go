@@ -24,11 +24,17 @@ type difference struct {
 	ID        uint32            `json:"id"`
 	From      string            `json:"from"`      // the primary at that time
 	Confirmed bool              `json:"confirmed"` // another replica was equal to the primary, so this one is wrong
-	Findings  []compare.Finding `json:"findings"`  // the first maxFindings
+	Findings  []compare.Finding `json:"findings"`  // an excerpt
 	Total     int               `json:"total"`
 }
 
-const maxFindings = 10
+// excerpt returns the first findings, without their keys. A key may be a secret, such as a session's, and alarms travel far.
+func excerpt(all []compare.Finding) (first []compare.Finding) {
+	for _, f := range all[:min(len(all), 10)] {
+		first = append(first, compare.Finding{Object: f.Object, Text: f.Text})
+	}
+	return first
+}
 
 func (r *record) verified() (v verified) {
 	r.notes.get(verifiedNote, &v)
@@ -56,6 +62,9 @@ func (l servers) differs(s *server) bool {
 	return all[s.Name].Confirmed && !void
 }
 
+// equal reports whether no comparison has found a difference on s.
+func (l servers) equal(s *server) bool { return l.verified().Differing[s.Name].Total == 0 }
+
 // clears reports whether the replica is equal to the primary in the objects of the findings.
 func (r *ComparedReplica) clears(findings []compare.Finding) bool {
 	return r.Error == "" && len(r.Differences) == 0 &&
@@ -72,8 +81,7 @@ func (v *verified) merge(c *Comparison, partial bool, now time.Time) {
 	for _, r := range c.Replicas {
 		switch old, marked := v.Differing[r.Name]; {
 		case len(r.Differences) > 0 && !r.left && (!partial || !marked):
-			n := len(r.Differences)
-			next[r.Name] = difference{r.id, c.Primary, old.Confirmed && !primaryDiffered, r.Differences[:min(n, maxFindings)], n}
+			next[r.Name] = difference{r.id, c.Primary, old.Confirmed && !primaryDiffered, excerpt(r.Differences), len(r.Differences)}
 		case marked && (partial || !r.clears(old.Findings)):
 			next[r.Name] = old
 		}

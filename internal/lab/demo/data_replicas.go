@@ -49,7 +49,7 @@ func (s *dataStage) findAndRepair(ctx context.Context) {
 	s.mariadb(ctx, origin, "verify")
 	s.queryOn(ctx, "rs3", "SET sql_log_bin=0; UPDATE shop.prices SET cents=1 WHERE id=42")
 	found := s.mariadb(ctx, origin, "verify || echo exit status $?")
-	s.check("verify finds the changed row", "true", fmt.Sprint(strings.Contains(found, "row id=42")), "on rs3")
+	s.check("verify finds the changed row", "true", fmt.Sprint(strings.Contains(found, "row: id=42")), "on rs3")
 
 	s.heading("A new copy repairs it")
 	s.mariadb(ctx, "rs3", "rejoin --clone")

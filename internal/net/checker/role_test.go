@@ -62,6 +62,30 @@ func TestRoles(t *testing.T) {
 	}
 }
 
+func TestDifferingReplicaTakesNoReads(t *testing.T) {
+	for _, c := range []struct {
+		name, note     string
+		primary, equal bool // are up
+		serves         bool
+	}{
+		{"beside the primary", `"db2":{"id":2,"confirmed":true}`, true, false, false},
+		{"beside an equal replica", `"db2":{"id":2,"confirmed":true}`, false, true, false},
+		{"the last server", `"db2":{"id":2,"confirmed":true}`, false, false, true},
+		{"not confirmed", `"db2":{"id":2},"db4":{"id":4,"confirmed":true}`, true, true, true},
+		{"the primary differs too", `"db2":{"id":2,"confirmed":true},"db1":{"id":1}`, true, true, true},
+	} {
+		var g roleGroups
+		serves := func(id uint32) bool {
+			m := g.join(&Role{}, netip.Addr{}, false)
+			g.record(m, roleSample{id: id, primaryID: 1, epoch: 1, isReplica: true, differs: differs([]byte(`{"differing":{`+c.note+"}}"), id, 1)}, nil)
+			return g.judge(m) == nil
+		}
+		if c.primary && !serves(1) || c.equal && !serves(3) || serves(2) != c.serves {
+			t.Errorf("%s: the wrong servers take reads", c.name)
+		}
+	}
+}
+
 func TestPrimaryRelievesDrainingReplica(t *testing.T) {
 	var r Runner
 	g, role, address := &r.roles, &Role{MaxLag: time.Second}, netip.MustParseAddr("192.0.2.12")

@@ -122,7 +122,7 @@ func explain(found map[Object]pair[string]) (list []Finding) {
 		case o.Kind == "account":
 			text = "has another password or other privileges"
 		}
-		list = append(list, Finding{o, text})
+		list = append(list, Finding{Object: o, Text: text})
 	}
 	return list
 }

@@ -108,9 +108,9 @@ func (l *Live) compareChunk(ctx context.Context, c chunk, replicas []*Replica) (
 		}
 	}
 	for _, r := range unequal {
-		text, err := l.narrow(ctx, r, c)
-		if r.note(c.Object, err); text != "" {
-			r.Differences = append(r.Differences, Finding{c.Object, text})
+		f, err := l.narrow(ctx, r, c)
+		if r.note(c.Object, err); f != nil {
+			r.Differences = append(r.Differences, *f)
 		}
 	}
 	return took, l.Rest(ctx, 0)

@@ -77,10 +77,16 @@ func sorted[V any](objects map[Object]V) []Object {
 // A Finding says how the copy of an object differs, or why it was not compared.
 type Finding struct {
 	Object
-	Text string `json:"text"` // continues a sentence whose subject is the object
+	Text string `json:"text"`          // continues a sentence whose subject is the object
+	Key  string `json:"key,omitempty"` // of the row that Text is about
 }
 
-func (f Finding) String() string { return f.Object.String() + " " + f.Text }
+func (f Finding) String() string {
+	if f.Key != "" {
+		return f.Object.String() + " " + f.Text + ": " + f.Key
+	}
+	return f.Object.String() + " " + f.Text
+}
 
 // A pair has what the source and the copy say about one thing. The zero value of V means that it does not exist.
 type pair[V comparable] struct{ source, copied V }

@@ -24,7 +24,7 @@ const (
 func valueChange(dataType, from, to string) change {
 	return change{
 		dataType, fmt.Sprintf("CREATE TABLE t (id INT PRIMARY KEY, v %s); INSERT INTO t VALUES (1, %s)", dataType, from), "UPDATE t SET v=" + to,
-		"table d.t has other values in the row id=1", otherValues,
+		"table d.t has other values in a row: id=1", otherValues,
 	}
 }
 
@@ -38,13 +38,13 @@ var changes = []change{
 	valueChange("TIMESTAMP(6)", "'2020-01-01'", "'2020-01-01 00:00:00.000001'"),
 	valueChange("POINT", "POINT(1, 2)", "POINT(2, 1)"),
 	valueChange("JSON", "'[1]'", `'["1"]'`),
-	{"NULL moves", twoRows, "UPDATE t SET a=NULL, b=1 WHERE id=1", "table d.t has other values in the row id=1", otherValues},
-	{"missing row", twoRows, "DELETE FROM t WHERE id=2", "table d.t lacks the row id=2", "table d.t has 1 row instead of 2"},
-	{"extra row", twoRows + "; ALTER TABLE t ENGINE=MyISAM", "INSERT INTO t (id) VALUES (-1)", "table d.t has the extra row id=-1", "table d.t has 3 rows instead of 2"},
+	{"NULL moves", twoRows, "UPDATE t SET a=NULL, b=1 WHERE id=1", "table d.t has other values in a row: id=1", otherValues},
+	{"missing row", twoRows, "DELETE FROM t WHERE id=2", "table d.t lacks a row: id=2", "table d.t has 1 row instead of 2"},
+	{"extra row", twoRows + "; ALTER TABLE t ENGINE=MyISAM", "INSERT INTO t (id) VALUES (-1)", "table d.t has an extra row: id=-1", "table d.t has 3 rows instead of 2"},
 	{"twins", "CREATE TABLE t (a INT); INSERT INTO t VALUES (1), (1)", "UPDATE t SET a=2", otherValues, ""},
 	{"MEMORY", twoRows + "; ALTER TABLE t ENGINE=MEMORY", "DELETE FROM t", "table d.t has 0 rows instead of 2", ""},
 	{"odd names", "CREATE TABLE `a``? b` (`n` BINARY(1), `é` CHAR(3), UNIQUE (é), PRIMARY KEY (n, é)) SELECT 'a' n, '\\n' é", "DELETE FROM `a``? b`",
-		"table \"d.a`? b\" lacks the row n=0x61, é=\"\\n\"", "table \"d.a`? b\" has 0 rows instead of 1"},
+		"table \"d.a`? b\" lacks a row: n=0x61, é=\"\\n\"", "table \"d.a`? b\" has 0 rows instead of 1"},
 
 	{"column", twoRows, "ALTER TABLE t MODIFY a BIGINT", "table d.t has \"`a` bigint DEFAULT NULL\" instead of \"`a` int DEFAULT NULL\"", ""},
 	{"missing column", twoRows, "ALTER TABLE t DROP a", "table d.t lacks \"`a` int DEFAULT NULL\"", ""},
@@ -69,11 +69,11 @@ var changes = []change{
 }
 
 var mariaDBChanges = []change{
-	{"current row", versioned, "SET timestamp=12e8; DELETE FROM t", "table d.t lacks the row id=1", "table d.t has 0 rows instead of 1"},
-	{"history", versioned, "DELETE HISTORY FROM t", "table d.t has another history of the row id=2", "table d.t has another history"},
+	{"current row", versioned, "SET timestamp=12e8; DELETE FROM t", "table d.t lacks a row: id=1", "table d.t has 0 rows instead of 1"},
+	{"history", versioned, "DELETE HISTORY FROM t", "table d.t has another history of a row: id=2", "table d.t has another history"},
 	{"period", `CREATE TABLE t (id INT PRIMARY KEY, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END, PERIOD FOR SYSTEM_TIME (s, e))
 		WITH SYSTEM VERSIONING; SET timestamp=1e9+CRC32(@@datadir)%1e6; INSERT INTO t (id) VALUES (1)`, "",
-		"table d.t has another history of the row id=1", "table d.t has another history"},
+		"table d.t has another history of a row: id=1", "table d.t has another history"},
 	{"sequence", "CREATE SEQUENCE t", "DO NEXTVAL(t)", otherValues, ""},
 	{"virtual", "CREATE TABLE t (a INT, b DOUBLE AS (RAND())); INSERT INTO t (a) VALUES (1)", "", "", ""},
 }

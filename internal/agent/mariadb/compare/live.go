@@ -168,9 +168,9 @@ const tooLarge = "has no usable key, and reading it at once would block writes: 
 func (r *Replica) note(o Object, err error) {
 	switch n := errorNumber(err); {
 	case n == errStatementTimeout, n == errQueryTimeout:
-		r.Unchecked = append(r.Unchecked, Finding{o, tooLarge})
+		r.Unchecked = append(r.Unchecked, Finding{Object: o, Text: tooLarge})
 	case ofObject(err):
-		r.Unchecked = append(r.Unchecked, Finding{o, fmt.Sprint("was not compared: ", err)})
+		r.Unchecked = append(r.Unchecked, Finding{Object: o, Text: fmt.Sprint("was not compared: ", err)})
 	case err != nil:
 		r.Err = err
 	}

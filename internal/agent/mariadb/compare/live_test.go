@@ -97,7 +97,7 @@ func TestLastChunkDiffers(t *testing.T) {
 	reset(t, "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO t VALUES ()"+strings.Repeat(",()", firstChunk))
 	run(t, "INSERT INTO t VALUES (9999)", copied)
 	l, _ := newLive(t)
-	if want(t, l, "table d.t has the extra row id=9999"); l.Rows != firstChunk+1 {
+	if want(t, l, "table d.t has an extra row: id=9999"); l.Rows != firstChunk+1 {
 		t.Errorf("%d rows, want %d", l.Rows, firstChunk+1)
 	}
 }
@@ -156,7 +156,7 @@ func TestFailures(t *testing.T) {
 func TestLagUnderLock(t *testing.T) {
 	reset(t, twoRows)
 	run(t, "DELETE FROM t", copied)
-	for wait, text := range map[time.Duration]string{0: ErrLagging.Error(), time.Hour: "table d.t lacks the row id=1"} {
+	for wait, text := range map[time.Duration]string{0: ErrLagging.Error(), time.Hour: "table d.t lacks a row: id=1"} {
 		l, r := newLive(t)
 		lag := ErrLagging
 		l.Wait, r.CatchUp = wait, func(_ context.Context, limit time.Duration) (err error) {

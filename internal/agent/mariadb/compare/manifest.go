@@ -93,7 +93,7 @@ func (m *Manifest) Check(ctx context.Context, s Session, progress func(done, tot
 func (m *Manifest) checkRows(ctx context.Context, s Session, o Object) ([]Finding, error) {
 	sums, read := m.sums[o]
 	if !read && m.listed[o].hasRows {
-		return []Finding{{o, "was created during the copy"}}, nil
+		return []Finding{{Object: o, Text: "was created during the copy"}}, nil
 	}
 	for _, want := range sums {
 		got, err := want.total(ctx, s)
@@ -101,7 +101,7 @@ func (m *Manifest) checkRows(ctx context.Context, s Session, o Object) ([]Findin
 			return nil, err
 		}
 		if got != want.checksum {
-			return []Finding{{o, want.explain(pair[checksum]{want.checksum, got})}}, nil
+			return []Finding{{Object: o, Text: want.explain(pair[checksum]{want.checksum, got})}}, nil
 		}
 	}
 	return nil, nil

@@ -20,9 +20,9 @@ const (
 
 var errBusy = errors.New("writes or lag kept its rows from being read at one position")
 
-// narrow returns how a chunk with unequal checksums differs, or "" if only writes have caused that. It reads the chunk's parts
+// narrow returns how a chunk with unequal checksums differs, or nil if only writes have caused that. It reads the chunk's parts
 // again and again, and locks only those that are never equal.
-func (l *Live) narrow(ctx context.Context, r *Replica, c chunk) (string, error) {
+func (l *Live) narrow(ctx context.Context, r *Replica, c chunk) (*Finding, error) {
 	var suspects map[string]pair[uint64]
 	var incomplete error
 	read := func(ctx context.Context, s Session) (map[string]uint64, error) {
@@ -40,21 +40,21 @@ func (l *Live) narrow(ctx context.Context, r *Replica, c chunk) (string, error) 
 	for round := range maxRounds {
 		found, err := sample(ctx, l, r, round, read)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		if round == 0 {
 			suspects = found
 		}
 		if intersect(suspects, found); len(suspects) > 0 && round+1 >= freeRounds {
-			if text, err := l.settle(ctx, r, c, suspects); text != "" || err != nil {
-				return text, err
+			if f, err := l.settle(ctx, r, c, suspects); f != nil || err != nil {
+				return f, err
 			}
 		}
 		if len(suspects) == 0 {
-			return "", incomplete
+			return nil, incomplete
 		}
 	}
-	return "", errBusy
+	return nil, errBusy
 }
 
 // partsQuery returns the query for the ID and the hash of each row, or at least of those with the given IDs. Without a key, a
@@ -72,37 +72,37 @@ func (c chunk) partsQuery(ids []string) string {
 	return fmt.Sprint(c.query(c.key.id()+" id, "+c.hash()+" sum"), " LIMIT ", maxParts)
 }
 
-// settle compares suspects under a lock, and removes the equal ones. It returns the first difference, or "".
-func (l *Live) settle(ctx context.Context, r *Replica, c chunk, suspects map[string]pair[uint64]) (string, error) {
+// settle compares suspects under a lock, and removes the equal ones. It returns the first difference, or nil.
+func (l *Live) settle(ctx context.Context, r *Replica, c chunk, suspects map[string]pair[uint64]) (*Finding, error) {
 	if c.key == nil {
 		p, err := l.confirm(ctx, r, c)
 		if clear(suspects); err != nil || p.source == p.copied {
-			return "", err
+			return nil, err
 		}
-		return c.explain(p), nil
+		return &Finding{Object: c.Object, Text: c.explain(p)}, nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(suspects))[:min(len(suspects), maxLocks)] {
 		c.where = c.key.is(id)
 		switch p, err := l.confirm(ctx, r, c); {
 		case err != nil:
-			return "", err
+			return nil, err
 		case p.source != p.copied:
-			return c.explainRow(p) + " " + c.key.show(id), nil
+			return &Finding{c.Object, c.explainRow(p), c.key.show(id)}, nil
 		case p.source.rows != "0": // otherwise the next round shows whether the row is really gone
 			delete(suspects, id)
 		}
 	}
-	return "", nil
+	return nil, nil
 }
 
 func (c chunk) explainRow(p pair[checksum]) string {
 	switch {
 	case c.history:
-		return "has another history of the row"
+		return "has another history of a row"
 	case p.copied.rows == "0":
-		return "lacks the row"
+		return "lacks a row"
 	case p.source.rows == "0":
-		return "has the extra row"
+		return "has an extra row"
 	}
-	return "has other values in the row"
+	return "has other values in a row"
 }
