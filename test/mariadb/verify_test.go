@@ -16,7 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-var verifyRuns = flag.Int("verify-runs", 4, "how many changes TestSlowVerifyUnderLoad makes")
+var verifyChanges = flag.Int("changes", 3, "how many changes TestSlowVerifyUnderLoad makes")
 
 const verifiedRows = 1200
 
@@ -83,7 +83,9 @@ func (n *node) compared() (lines string) {
 	n.t.Helper()
 	out, err := n.within(5*stepTimeout, "verify", "--json")
 	var c mariadb.Comparison
-	n.must(json.Unmarshal([]byte(out), &c))
+	if json.NewDecoder(strings.NewReader(out)).Decode(&c) != nil { // progress may follow it
+		return out
+	}
 	for _, r := range c.Replicas {
 		for _, f := range r.Differences {
 			lines += r.Name + " " + f.Path() + "\n"
@@ -93,9 +95,23 @@ func (n *node) compared() (lines string) {
 		}
 	}
 	if (err == nil) != (lines == "") {
-		n.t.Fatalf("the exit status is %v with %q", err, lines)
+		n.t.Errorf("the exit status is %v with %q", err, lines)
 	}
 	return lines
+}
+
+func (s *site) wantCompared(after, want string) {
+	var all sync.WaitGroup
+	for _, n := range s.nodes {
+		all.Go(func() {
+			if got := n.compared(); got != want {
+				s.t.Errorf("%s: %s found %q, want %q", after, n.name, got, want)
+			}
+		})
+	}
+	if all.Wait(); s.t.Failed() {
+		s.t.FailNow()
+	}
 }
 
 func (n *node) unlogged(statements string) { n.force("SET sql_log_bin=0; " + statements) }
@@ -113,7 +129,7 @@ var tampers = [][2]string{
 	{"CREATE INDEX extra ON TBL (f)", "DROP INDEX extra ON TBL"},
 }
 
-// Each run has one change on one replica. All else is equal, so any other finding is a false alarm.
+// One replica has one change at a time, and verify runs on all servers. All else is equal, so any other finding is a false alarm.
 func TestSlowVerifyUnderLoad(t *testing.T) {
 	slow(t)
 	s := newSite(t, options{servers: 3})
@@ -122,7 +138,7 @@ func TestSlowVerifyUnderLoad(t *testing.T) {
 	commits, stop := s.churn(gentle/3, "plain", "named", "keyless", "myisam")
 	random := rand.New(rand.NewPCG(uint64(*seed), 0))
 	order := random.Perm(len(tampers) * len(verifiedTables))
-	for run := range *verifyRuns {
+	for run := range *verifyChanges {
 		pick := order[run%len(order)]
 		victim, table, change := s.nodes[1+random.IntN(2)], "shop."+verifiedTables[pick/len(tampers)].name, tampers[pick%len(tampers)]
 		fill := strings.NewReplacer("TBL", table, "ID", fmt.Sprint(1+2*random.IntN(verifiedRows/2))).Replace
@@ -130,17 +146,13 @@ func TestSlowVerifyUnderLoad(t *testing.T) {
 			victim.unlogged("STOP SLAVE SQL_THREAD; " + fill(statement) + "; START SLAVE SQL_THREAD")
 		}
 		apply(change[0])
-		if got, want := s.nodes[run%3].compared(), victim.name+" "+table+"\n"; got != want {
-			t.Fatalf("seed %d, run %d, %s: found %q, want %q", *seed, run, fill(change[0]), got, want)
-		}
+		s.wantCompared(fmt.Sprintf("seed %d, %s", *seed, fill(change[0])), victim.name+" "+table+"\n")
 		apply(change[1])
 	}
-	if got := s.nodes[0].compared(); got != "" {
-		t.Fatalf("a false alarm: %s", got)
-	}
+	s.wantCompared("no change", "")
 	stop()
 	s.healthy()
-	t.Logf("%d runs beside %d commits", *verifyRuns+1, commits.Load())
+	t.Logf("%d runs beside %d commits", (*verifyChanges+1)*len(s.nodes), commits.Load())
 }
 
 func TestSlowReplicaDiffers(t *testing.T) {

@@ -81,8 +81,8 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 	s, p := c.self, c.servers.writer()
 	if p == nil {
 		for _, other := range c.servers {
-			if isDenied(other.err) {
-				return nil, fmt.Errorf("%s refuses the login: %s", other.Name, c.loginCure(other))
+			if isRefusal(other.err) {
+				return nil, fmt.Errorf("%s refuses the login: %s", other.Name, c.refusalCure(other, other.err))
 			}
 		}
 		if silent := c.servers.silent(); len(silent) > 0 {

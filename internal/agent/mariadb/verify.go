@@ -59,7 +59,7 @@ type ComparedReplica struct {
 func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, error) {
 	begin := time.Now()
 	c.survey(ctx)
-	if err := c.needSelf(); err != nil {
+	if err := cmp.Or(c.needSelf(), c.seePrimary()); err != nil {
 		return Comparison{}, err
 	}
 	p := c.servers.writer()

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -106,6 +107,11 @@ const (
 )
 
 func (l *Live) compareDefinitions(ctx context.Context, r *Replica, read reader) error {
+	source, err1 := read(ctx, l.Primary)
+	copied, err2 := read(ctx, r)
+	if err := cmp.Or(err1, err2, l.Rest(ctx, 0)); err != nil || maps.Equal(source, copied) { // as usual, which needs no wait
+		return err
+	}
 	var first map[Object]pair[string]
 	changed := map[Object]bool{}
 	for round := range definitionRounds {

@@ -106,7 +106,7 @@ func TestDefinitionKeepsChanging(t *testing.T) {
 	reset(t, twoRows)
 	l, r := newLive(t)
 	n := 0
-	r.CatchUp = func(context.Context, time.Duration) error {
+	r.Session.(*session).before = func(string) error {
 		n++
 		run(t, fmt.Sprint("ALTER TABLE t ALTER a SET DEFAULT ", n), source, copied)
 		return nil
