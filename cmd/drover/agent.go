@@ -38,7 +38,7 @@ func agentKinds() []daemon.Kind {
 		realserver.Kind(),
 		filesync.Kind(),
 		mariadb.Kind(),
-		backup.KindWith(agentTrees), // after file sync, because it reads those settings when it starts
+		backup.KindWith(agentTrees, agentAdminPort), // after file sync, because it reads those settings when it starts
 		locks.Kind(),
 		report.Kind(),
 		offer.Kind(),

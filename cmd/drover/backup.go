@@ -141,7 +141,7 @@ func backupJob[R any](cmd *cobra.Command, f *backupFlags, job func(context.Conte
 		return err
 	}
 	defer site.Close()
-	site.Trees = f.trees
+	site.Trees, site.AdminPort = f.trees, f.adminPort
 	line := newProgressLine(f.env)
 	site.Meter = progress.NewMeter(line.show)
 	result, err := job(ctx, site)

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
@@ -19,24 +20,35 @@ func (s *scheduler) dueKind(info mariadb.Info, lacks catalog.Lacks) catalog.Kind
 		return next.Kind
 	case last != nil && last.Server == s.Name && last.Database != nil && info.Timeline != "" && last.Database.Timeline != info.Timeline:
 		return catalog.Full // the data directory was replaced, and no backup leads to its binary logs
-	case last != nil && s.logsHaveEnded(last, info):
+	case last != nil && last.Database != nil && s.hasCurrentLogs(info) && (promotedSince(last, info) || s.logsHaveEnded(last)):
 		return catalog.Incremental // or full, if this server has no backup to build on
 	}
 	return ""
 }
 
-// logsHaveEnded reports whether the binary logs that follow another server's backup (last) have stopped growing, while
-// this server (info) could go on with its own. That happens after a failover, or when that server dies: without a new
-// backup, no later commit could be restored.
-func (s *scheduler) logsHaveEnded(last *catalog.Backup, info mariadb.Info) bool {
-	if s.MariaDB == nil || s.MariaDB.LogsEvery == 0 || last.Server == s.Name || last.Database == nil {
-		return false
-	}
-	if info.Logs == "" || info.Closed || info.Replica && !s.fresh(info) {
-		return false
-	}
+// hasCurrentLogs reports whether this server (info) archives binary logs that have the site's newest commits.
+func (s *scheduler) hasCurrentLogs(info mariadb.Info) bool {
+	return s.MariaDB != nil && s.MariaDB.LogsEvery != 0 && info.Logs != "" && !info.Closed && (!info.Replica || s.fresh(info))
+}
+
+// promotedSince reports whether there was a failover or a switchover after a backup of the database (last). The binary logs
+// that follow that backup may have ended, or may end with a rejoin.
+func promotedSince(last *catalog.Backup, info mariadb.Info) bool {
+	return info.Epoch > cmp.Or(last.Database.Epoch, last.Started.UnixMilli())
+}
+
+// hasReplaced reports whether this server (me) is the only one left after a failover, while the last record of the dead
+// primary still ranks first.
+func (s *scheduler) hasReplaced(me, first Server, info mariadb.Info) bool {
+	last := s.catalog.Newest(func(b *catalog.Backup) bool { return b.Valid() && b.Database != nil })
+	return me.Role == Primary && first.Role == Primary && !me.StaleFiles && info.Replicas == 0 && last != nil && promotedSince(last, info)
+}
+
+// logsHaveEnded reports whether the binary logs that follow another server's backup (last) have stopped growing, as when that
+// server has died. Without a new backup, no later commit could be restored.
+func (s *scheduler) logsHaveEnded(last *catalog.Backup) bool {
 	limit := max(s.Takeover, time.Minute+2*s.MariaDB.LogsEvery)
-	return s.read.Sub(s.started) > limit && s.read.Sub(s.logsEnd) > limit && s.read.Sub(last.Time) > limit
+	return last.Server != s.Name && s.read.Sub(s.started) > limit && s.read.Sub(s.logsEnd) > limit && s.read.Sub(last.Time) > limit
 }
 
 // leavesToFirst reports whether this server should leave a due backup to the server that ranks first for taking backups.

@@ -64,3 +64,51 @@ func TestDueAfterFailover(t *testing.T) {
 		}
 	}
 }
+
+func TestDueAfterPromotion(t *testing.T) {
+	night := time.Date(2026, 12, 21, 3, 5, 0, 0, time.UTC)
+	for _, row := range []struct {
+		name  string
+		epoch int64 // of the last backup
+		info  mariadb.Info
+		want  catalog.Kind
+	}{
+		{"the same primary", 5, mariadb.Info{Logs: "/logs", Epoch: 5}, ""},
+		{"a new primary", 5, mariadb.Info{Logs: "/logs", Epoch: 6}, catalog.Incremental},
+		{"on its replica", 5, mariadb.Info{Logs: "/logs", Epoch: 6, Replica: true, Following: true}, catalog.Incremental},
+		{"on a stopped replica", 5, mariadb.Info{Logs: "/logs", Epoch: 6, Replica: true}, ""},
+		{"on a server that has missed it", 6, mariadb.Info{Logs: "/logs", Epoch: 5}, ""},
+		{"a backup without an epoch came later", 0, mariadb.Info{Logs: "/logs", Epoch: night.UnixMilli() - 1}, ""},
+		{"it came earlier", 0, mariadb.Info{Logs: "/logs", Epoch: night.UnixMilli() + 1}, catalog.Incremental},
+	} {
+		last := &catalog.Backup{Entry: catalog.Entry{Kind: catalog.Full, Started: night, Time: night, Database: &catalog.Database{Epoch: row.epoch}}}
+		site := &Site{Config: Defaults(), Now: func() time.Time { return night.Add(time.Hour) }}
+		site.MariaDB = &MariaDB{LogsEvery: time.Second}
+		s := &scheduler{Site: site, catalog: &catalog.Catalog{Backups: []*catalog.Backup{last}}}
+		if got := s.dueKind(row.info, nil); got != row.want {
+			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+func TestNewPrimaryDoesNotWaitForTheDeadOne(t *testing.T) {
+	primary, promoted := Server{Role: Primary}, mariadb.Info{Epoch: 6}
+	last := &catalog.Backup{Entry: catalog.Entry{Database: &catalog.Database{Epoch: 5}}}
+	s := &scheduler{catalog: &catalog.Catalog{Backups: []*catalog.Backup{last}}}
+	for _, row := range []struct {
+		name      string
+		me, first Server
+		info      mariadb.Info
+		want      bool
+	}{
+		{"a failover", primary, primary, promoted, true},
+		{"a switchover", primary, primary, mariadb.Info{Epoch: 6, Replicas: 1}, false},
+		{"no promotion", primary, primary, mariadb.Info{Epoch: 5}, false},
+		{"a replica is first", primary, Server{Role: FreshReplica}, promoted, false},
+		{"its files are stale", Server{Role: Primary, StaleFiles: true}, primary, promoted, false},
+	} {
+		if got := s.hasReplaced(row.me, row.first, row.info); got != row.want {
+			t.Errorf("%s: got %v", row.name, got)
+		}
+	}
+}

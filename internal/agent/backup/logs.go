@@ -37,7 +37,7 @@ func (s *Site) ship(ctx context.Context, shipper *binlog.Shipper) error {
 		return err
 	}
 	defer lock.Close()
-	c, err := s.MariaDB.Connect(ctx)
+	c, err := s.account().ConnectToRead(ctx)
 	if errors.Is(err, mariadb.ErrDown) {
 		return cmp.Or(shipper.ShipStopped(ctx, s.repo), err)
 	}

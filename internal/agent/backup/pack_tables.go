@@ -22,7 +22,7 @@ const maxExcluded = 20
 // without the damaged table.
 func (r *run) packServer(ctx context.Context, size int64) (p mariadb.Packed, err error) {
 	job := mariadb.Job{
-		Account: r.MariaDB.Account, Data: r.server.Data, Work: r.work, Noting: r.step("noting checksums", "tables"), Since: r.since,
+		Account: r.account(), Data: r.server.Data, Work: r.work, Noting: r.step("noting checksums", "tables"), Since: r.since,
 		Base: r.blocks, CloneFolder: r.MariaDB.CloneFolder, Options: r.MariaDB.ServerOptions, Packing: func() { r.step("packing the copy", progress.Bytes)(size) },
 	}
 	name := string(r.server.Flavor)

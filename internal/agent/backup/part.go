@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/backup/mariadb"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/remote"
@@ -17,10 +18,11 @@ import (
 // part is the agent's backup service. It runs three loops, so a long backup delays neither the copying of binary logs
 // nor this server's heartbeat in the repository.
 type part struct {
-	host   daemon.Host
-	trees  func(daemon.Host) []SyncedTree
-	meter  progress.Meter
-	dialer remote.Dialer // paces the SSH logins of all three loops
+	host      daemon.Host
+	trees     func(daemon.Host) []SyncedTree
+	adminPort func(daemon.Host) *mariadb.AdminPort
+	meter     progress.Meter
+	dialer    remote.Dialer // paces the SSH logins of all three loops
 
 	mu      sync.Mutex // protects what follows
 	config  Config
@@ -41,9 +43,9 @@ const (
 	taskAnnounce = "repository"
 )
 
-func newPart(h daemon.Host, trees func(daemon.Host) []SyncedTree) daemon.Part[Config] {
+func newPart(h daemon.Host, trees func(daemon.Host) []SyncedTree, adminPort func(daemon.Host) *mariadb.AdminPort) daemon.Part[Config] {
 	folder, _ := os.Getwd() // without one, no relative path works
-	return &part{host: h, trees: trees, ended: map[string]time.Time{}, changed: make(chan struct{}), state: PartState{State: h.State, Folder: folder, Problems: map[string]string{}}}
+	return &part{host: h, trees: trees, adminPort: adminPort, ended: map[string]time.Time{}, changed: make(chan struct{}), state: PartState{State: h.State, Folder: folder, Problems: map[string]string{}}}
 }
 
 // Set takes new settings. A running job finishes with the old ones.
@@ -114,6 +116,7 @@ func (p *part) loop(ctx context.Context, task string, begin func(*Site) turn) {
 			continue
 		}
 		site.Trees = func() []SyncedTree { return p.trees(p.host) }
+		site.AdminPort = func() *mariadb.AdminPort { return p.adminPort(p.host) }
 		for do, goOn := begin(site), true; goOn; {
 			goOn = wait(do(ctx))
 		}

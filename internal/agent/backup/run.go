@@ -111,7 +111,7 @@ func (r *run) look(ctx context.Context) {
 		if r.server, err = r.serverInfo(ctx); err != nil {
 			r.lose(catalog.NoDatabase, "", "the database is not backed up", err)
 		} else {
-			m.Database = &catalog.Database{Version: r.server.Version, Data: archive.Text(r.server.Data), Timeline: r.server.Timeline, Layout: r.server.Layout}
+			m.Database = &catalog.Database{Version: r.server.Version, Data: archive.Text(r.server.Data), Timeline: r.server.Timeline, Layout: r.server.Layout, Epoch: r.server.Epoch}
 		}
 	}
 	r.checkFreshness()
@@ -135,8 +135,14 @@ func (r *run) folders() (all []string) {
 	return all
 }
 
+func (s *Site) account() mariadb.Account {
+	a := s.MariaDB.Account
+	a.AdminPort = s.AdminPort
+	return a
+}
+
 func (s *Site) serverInfo(ctx context.Context) (mariadb.Info, error) {
-	c, err := s.MariaDB.Connect(ctx)
+	c, err := s.account().ConnectToRead(ctx)
 	if err != nil {
 		return mariadb.Info{}, err
 	}

@@ -76,7 +76,7 @@ func (s *scheduler) turn(ctx context.Context) error {
 		return nil
 	}
 	mine := servers[0].Name == me.Name || me.Failing && servers[0].Failing && (!me.StaleFiles || servers[0].StaleFiles)
-	if s.dueKind(info, nil) != "" && s.backups.ready() && mine {
+	if s.dueKind(info, nil) != "" && s.backups.ready() && (mine || s.hasReplaced(me, servers[0], info)) {
 		s.backups.note(s.do(ctx, taskBackup, func() error { return s.backUp(ctx, info, servers[0].Name == me.Name) }), s.Takeover, time.Hour)
 	}
 	if err := s.refresh(ctx, false); err != nil {

@@ -53,13 +53,15 @@ type MariaDB struct {
 }
 
 // Kind returns the daemon.Kind that runs backups in an agent.
-func Kind() daemon.Kind { return KindWith(func(daemon.Host) []SyncedTree { return nil }) }
+func Kind() daemon.Kind {
+	return KindWith(func(daemon.Host) []SyncedTree { return nil }, func(daemon.Host) *mariadb.AdminPort { return nil })
+}
 
 // KindWith returns the daemon.Kind that runs backups in an agent that may also sync files. The callback trees returns the
-// folders that the agent syncs.
-func KindWith(trees func(daemon.Host) []SyncedTree) daemon.Kind {
+// folders that the agent syncs, and adminPort the port of the database that it manages, or nil.
+func KindWith(trees func(daemon.Host) []SyncedTree, adminPort func(daemon.Host) *mariadb.AdminPort) daemon.Kind {
 	return daemon.NewKind("backup", "back up folders and MariaDB, and prove that the backups restore", settings, Defaults, (*Config).check,
-		func(h daemon.Host) daemon.Part[Config] { return newPart(h, trees) })
+		func(h daemon.Host) daemon.Part[Config] { return newPart(h, trees, adminPort) })
 }
 
 // Defaults returns the settings of an empty backup block.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
+	"github.com/drover-lvs/drover/internal/agent/backup/mariadb"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
 	"github.com/drover-lvs/drover/internal/agent/wire"
@@ -27,6 +28,8 @@ type Site struct {
 	Meter *progress.Meter     // may be nil
 	Now   func() time.Time    // the clock
 	Trees func() []SyncedTree // the folders that file sync keeps on this server; may be nil
+
+	AdminPort func() *mariadb.AdminPort // may be nil
 
 	state string
 	repo  *archive.Repository

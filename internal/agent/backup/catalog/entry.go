@@ -78,6 +78,7 @@ type Database struct {
 
 	Damaged  int               `json:"damaged_tables,omitempty"` // how many more are in Notes, but not in the backup
 	Settings *mariadb.Settings `json:"settings,omitempty"`       // nil in a backup of Drover 0.2.0
+	Epoch    int64             `json:"epoch,omitempty"`          // see mariadb.Info; 0 up to Drover 0.3.0
 }
 
 // Server returns the flavor and release of the server that was backed up.

@@ -57,7 +57,7 @@ func ArchiveName(f flavor.Flavor) string {
 // Pack writes the server's archive. MariaDB blocks commits near the end, so w must not stall. The error may be ErrRenamed or a
 // *DamageError.
 func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
-	c, err := j.Account.Connect(ctx)
+	c, err := j.Account.ConnectToRead(ctx)
 	if err != nil {
 		return p, err
 	}
@@ -107,24 +107,38 @@ var checkpoint = `BEGIN NOT ATOMIC
 	END IF;
 END`
 
+// A connectError says that mariadb-backup could not log in, and so has written nothing.
+type connectError struct{ error }
+
+// run runs mariadb-backup. That needs a connection of its own, and ours may have been the last one at the socket.
 func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
 	password, err := j.Account.password()
 	if err != nil {
 		return err
 	}
+	err = j.runAs(ctx, login{"unix", j.Account.Socket, j.Account.User, password}, w, locked)
+	if _, failed := errors.AsType[connectError](err); failed {
+		if l, ok := j.Account.adminLogin(); ok {
+			return j.runAs(ctx, l, w, locked)
+		}
+	}
+	return err
+}
+
+func (j Job) runAs(ctx context.Context, l login, w io.Writer, locked func()) error {
 	work, err := os.Open(j.Work)
 	if err != nil {
 		return err
 	}
 	defer work.Close()
 	socket := socketIn(work, "relay")
-	stop, err := relay(ctx, socket, j.Account.Socket, locked)
+	stop, err := relay(ctx, socket, l, locked)
 	if err != nil {
 		return err
 	}
 	defer stop()
 	cmd := tool.Command(ctx, "mariadb-backup", "--no-defaults", "--backup", "--stream=mbstream", "--host=localhost", "--socket="+socket, "--skip-ssl",
-		"--skip-ssl-verify-server-cert", "--user="+j.Account.User, "--extra-lsndir="+j.Work, "--target-dir="+filepath.Join(j.Work, "target"), "--tmpdir="+j.Work,
+		"--skip-ssl-verify-server-cert", "--user="+l.user, "--extra-lsndir="+j.Work, "--target-dir="+filepath.Join(j.Work, "target"), "--tmpdir="+j.Work,
 		"--log-copy-interval=100", openFiles())
 	if j.Since > 0 {
 		cmd.Args = append(cmd.Args, fmt.Sprint("--incremental-lsn=", j.Since))
@@ -132,11 +146,13 @@ func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
 	if len(j.Exclude) > 0 {
 		cmd.Args = append(cmd.Args, exclude(j.Exclude))
 	}
-	cmd.Stdout, cmd.Env = w, append(cmd.Env, "MYSQL_PWD="+password)
+	cmd.Stdout, cmd.Env = w, append(cmd.Env, "MYSQL_PWD="+l.password)
 	renames := &watcher{text: ".ren\n"} // mariadb-backup logs such a file for each renamed table
 	cmd.Stderr = io.MultiWriter(cmd.Stderr, renames)
 	started := time.Now()
 	switch err = completed(cmd); {
+	case err != nil && strings.Contains(cmd.Log(), "Failed to connect to "):
+		return connectError{err}
 	case err != nil:
 		return explainFailure(cmd.Log(), j.Data, started, err)
 	case renames.seen && j.Since > 0:

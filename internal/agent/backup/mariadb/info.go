@@ -34,6 +34,8 @@ type Info struct {
 	// Closed is true for a server of drover mariadb that is read-only and no replica, such as a replaced primary that has yet
 	// to rejoin. Another server may have later commits.
 	Closed bool
+	// Epoch grows with each promotion by drover mariadb, and is at least its Unix time in milliseconds. Other servers have 0.
+	Epoch int64
 }
 
 // Layout holds the settings without which a server can't open a data directory.
@@ -62,8 +64,8 @@ func (c *Conn) sources(ctx context.Context) ([]row, error) {
 func (c *Conn) Info(ctx context.Context) (Info, error) {
 	v, err := c.row(ctx, `SELECT @@version version, @@server_id id, @@datadir data, @@innodb_data_home_dir home, @@innodb_page_size page,
 		@@innodb_data_file_path files, @@innodb_undo_tablespaces spaces, @@lower_case_table_names lower, @@log_bin_basename base, @@log_bin_index list,
-		@@log_bin AND NOT `+c.sql.encryptedLogs+` logs, @@log_slave_updates updates, @@read_only NOT IN ('0', 'OFF') AND
-		EXISTS (SELECT 1 FROM information_schema.tables WHERE table_schema='drover' AND table_name='state') closed, `+c.sql.connected+" replicas")
+		@@log_bin AND NOT `+c.sql.encryptedLogs+` logs, @@log_slave_updates updates, @@read_only NOT IN ('0', 'OFF') closed,
+		EXISTS (SELECT 1 FROM information_schema.tables WHERE table_schema='drover' AND table_name='state') managed, `+c.sql.connected+" replicas")
 	if err != nil {
 		return Info{}, err
 	}
@@ -78,7 +80,10 @@ func (c *Conn) Info(ctx context.Context) (Info, error) {
 		Replica: source != nil, Following: source["slave_io_running"] == "Yes" && source["slave_sql_running"] == "Yes",
 		Lag: time.Duration(source.number("seconds_behind_master")) * time.Second, PrimaryID: uint32(source.number("master_server_id")),
 	}
-	i.Closed = !i.Replica && v["closed"] == "1"
+	if v["managed"] == "1" {
+		state, _ := c.row(ctx, "SELECT epoch FROM drover.state") // a clone may be replacing the table
+		i.Closed, i.Epoch = !i.Replica && v["closed"] == "1", state.number("epoch")
+	}
 	if v["logs"] == "1" && (!i.Replica || v["updates"] == "1") {
 		i.Logs, i.LogIndex = filepath.Dir(from(i.Data, v["base"])), from(i.Data, v["list"])
 	}

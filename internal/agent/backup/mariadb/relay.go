@@ -15,7 +15,7 @@ const unlock = "\x03BACKUP STAGE END"
 
 // relay proxies mariadb-backup's connections to the server, and calls locked just before it forwards the unlock query.
 // At that point the backup is complete and commits are still blocked. mariadb-backup has no hook for that moment.
-func relay(ctx context.Context, listen, server string, locked func()) (stop func(), err error) {
+func relay(ctx context.Context, listen string, server login, locked func()) (stop func(), err error) {
 	l, err := net.Listen("unix", listen)
 	if err != nil {
 		return nil, err
@@ -39,9 +39,9 @@ func relay(ctx context.Context, listen, server string, locked func()) (stop func
 }
 
 // relayOne proxies one connection. It reports no errors: mariadb-backup does, when its connection closes.
-func relayOne(ctx context.Context, client net.Conn, socket string, locked func()) {
+func relayOne(ctx context.Context, client net.Conn, to login, locked func()) {
 	defer client.Close()
-	server, err := net.Dial("unix", socket)
+	server, err := net.Dial(to.network, to.address)
 	if err != nil {
 		return
 	}
@@ -80,7 +80,7 @@ func readPacket(r io.Reader) ([]byte, error) {
 }
 
 // hideTLS clears CLIENT_SSL in a server's greeting. Since 11.4, mariadb-backup takes up the offer in spite of --skip-ssl, and the relay
-// could not read its statements. Both ends are Unix sockets. MariaDB's documentation, "Initial Handshake Packet".
+// could not read its statements. Both ends are on this machine. MariaDB's documentation, "Initial Handshake Packet".
 func hideTLS(greeting []byte) {
 	const protocol, clientSSL = 10, 0x0800
 	version := bytes.IndexByte(greeting, 0)

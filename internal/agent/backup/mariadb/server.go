@@ -25,6 +25,8 @@ import (
 type Account struct {
 	Socket, User, PasswordFile string
 	Called                     flavor.Flavor // what messages call a server that does not answer; "" is MariaDB
+
+	AdminPort func() *AdminPort // may be nil, or return nil
 }
 
 // Name returns what messages call a server that does not answer.
@@ -69,6 +71,8 @@ func (a Account) Connect(ctx context.Context) (*Conn, error) {
 	switch {
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ECONNREFUSED):
 		return nil, fmt.Errorf("%s is %w at %s", a.Name(), ErrDown, a.Socket)
+	case isError(err, tooManyConnections):
+		return nil, fmt.Errorf("log in to %s: %w: close some, or raise max_connections", a.Name(), err)
 	case refused(err):
 		return nil, fmt.Errorf("log in to %s: %w: check user and password_file", a.Name(), err)
 	case err != nil:
@@ -78,16 +82,23 @@ func (a Account) Connect(ctx context.Context) (*Conn, error) {
 }
 
 func connect(ctx context.Context, socket, user, password string) (*Conn, error) {
+	return login{"unix", socket, user, password}.connect(ctx)
+}
+
+func (l login) connect(ctx context.Context) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	config := mysql.NewConfig()
-	config.Net, config.Addr, config.User, config.Passwd = "unix", socket, user, password
+	config.Net, config.Addr, config.User, config.Passwd = l.network, l.address, l.user, l.password
+	if l.network == "tcp" {
+		config.TLSConfig = "preferred"
+	}
 	config.Logger, config.MaxAllowedPacket = &mysql.NopLogger{}, 0 // 0 asks the server
 	connector, err := mysql.NewConnector(config)
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{db: sql.OpenDB(connector), socket: socket, user: user, password: password}
+	c := &Conn{db: sql.OpenDB(connector), socket: l.address, user: l.user, password: l.password}
 	if c.conn, err = c.db.Conn(ctx); err != nil {
 		c.db.Close()
 		return nil, err
@@ -129,10 +140,11 @@ func refused(err error) bool {
 
 // The numbers of the server's errors, in both dialects.
 const (
-	cantDrop        = 1091
-	noSuchTable     = 1146
-	lockWaitTimeout = 1205
-	deadlock        = 1213
+	tooManyConnections = 1040
+	cantDrop           = 1091
+	noSuchTable        = 1146
+	lockWaitTimeout    = 1205
+	deadlock           = 1213
 )
 
 // isError reports whether err is an error response with one of the numbers.
