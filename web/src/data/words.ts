@@ -9,6 +9,7 @@ export const terms = words<Record<string, string>>(
     alone: 'Writes succeed without a replica.',
     waiting: 'Writes wait for a replica.',
     stopped: 'No primary takes writes.',
+    unknown: 'unknown',
   },
   {
     protected: '写入在从库确认后才算成功。',
@@ -16,6 +17,7 @@ export const terms = words<Record<string, string>>(
     alone: '写入不等待从库确认。',
     waiting: '写入正在等待从库。',
     stopped: '没有主库接受写入。',
+    unknown: '未知',
     'in step': '已同步',
     syncing: '同步中',
     unchecked: '未核对',

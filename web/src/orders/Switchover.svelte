@@ -19,8 +19,8 @@
   const working = $derived(servers.filter(({ role, replicating }) => role === 'replica' && replicating).map(({ name }) => name));
   const unused = $derived((agent ?? orders.answering()[0])?.unused?.filter(({ server }) => working.includes(server)) ?? []);
   const replicas = $derived(working.filter((name) => !unused.some(({ server }) => server === name)));
-  // Without a primary there is nothing to switch over from.
-  const lost = $derived(database.primary && !servers.some(({ role }) => role === 'primary') ? database.primary : '');
+  // Without a primary there is nothing to switch over from. A server that refuses the login may be the primary.
+  const lost = $derived(servers.some(({ role }) => role === 'primary' || role === 'unknown') ? '' : database.primary);
   const survivors = $derived(servers.filter(({ role }) => role === 'replica' || role === 'detached'));
   const rescuers = $derived(orders.answering().filter(({ member }) => survivors.some(({ address }) => address === member)));
   const rescuer = $derived(rescuers.find((agent) => allows(agent, 'failover')));
