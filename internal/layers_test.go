@@ -78,8 +78,8 @@ var layers = []layer{
 	{"net/flavor", nil},
 	{"net/checker", []string{"text/charset", "text/redact", "sys/trackfile", "sys/script", "sys/rtnl", "lvs"}},
 	{"net/control", []string{"text/progress"}},
-	{"net/trust", nil},
-	{"net/remote", []string{"sys/process", "sys/script"}},
+	{"net/trust", []string{"sys/atomicfile"}},
+	{"net/remote", []string{"sys/atomicfile", "sys/process", "sys/script"}},
 
 	{"ipvs", []string{"sys/atomicfile", "sys/sysctl", "lvs", "net/connsync"}},
 
@@ -130,13 +130,13 @@ var layers = []layer{
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},
 	{"agent/realserver", agentPart("sys/namespace", "lvs", "lvs/firewall", "datapath/pins", "doctor")},
 	{"agent/checkup", agentPart("daemon/status", "daemon/problem", "doctor", "agent/realserver", "lvs", "lvs/firewall")},
-	{"agent/filesync", agentPart("sys/sleep", "net/remote")},
+	{"agent/filesync", agentPart("sys/atomicfile", "sys/sleep", "net/remote")},
 	{"agent/mariadb", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/flavor", "net/remote")},
 	{"agent/backup", agentPart("sys/atomicfile", "sys/sleep", "text/charset", "net/flavor", "net/remote")},
 	{"agent/locks", agentPart("sys/sleep")},
 	{"agent/member", agentPart("sys/atomicfile", "sys/sleep", "daemon/status")},
 	{"agent/offer", agentPart("sys/sleep", "discovery")},
-	{"agent/order", agentPart("agent/filesync", "agent/mariadb", "agent/backup")},
+	{"agent/order", agentPart("sys/atomicfile", "agent/filesync", "agent/mariadb", "agent/backup")},
 	{"agent/report", agentPart("daemon/usage", "agent/offer", "sys/sleep", "net/trust", "proxy", "daemon/status", "agent/realserver", "agent/filesync", "agent/mariadb", "agent/backup", "agent/order")},
 
 	{"director/pools", directorPart("text/english", "sys/sleep", "net/checker", "net/connsync", "config/pool")},

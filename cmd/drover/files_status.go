@@ -137,7 +137,7 @@ func (p filesPage) undoneChanges(server string, s replica.Status) {
 			server, plural(n.Count, "local change"), shortDuration(time.Since(n.Time)), n.Path)
 	}
 	if n := s.Rescued; n.Count > 0 {
-		p.paragraphf(yellow, "  ", "%s: rescued %s from its time as the origin, such as %s. See drover files trash there.",
+		p.paragraphf(yellow, "  ", "%s: rescued %s that the other servers lack, such as %s. See drover files trash there.",
 			server, plural(n.Count, "file"), n.Path)
 	}
 	if n := s.Conflicts; n.Count > 0 {

@@ -60,3 +60,26 @@ func TestSharedWhileAway(t *testing.T) {
 	c.Same()
 	rs1.has(34)
 }
+
+func TestSlowTombstonesExpire(t *testing.T) {
+	tier.Slow(t)
+	c, rs1, rs2, rs3 := trio(t, "shared", "rescan 1s")
+	rs1.fill("site", 5)
+	c.Start()
+	c.Same()
+	const dropped = "grep dropped state/files/trees/site/state.json"
+	rs3.away(func() {
+		rs3.Run("mkdir image; cp -a site state image")
+		rs2.Run("rm site/[12]")
+		c.Same(rs1, rs2)
+		rs1.Run("sleep 3; ! " + dropped)
+	})
+	for _, s := range c.Servers {
+		s.Await(dropped)
+	}
+	rs3.away(func() { rs3.Run("rm -r site state; mv image/* .; echo new >site/new") })
+	c.Same()
+	rs1.Run("echo $(ls site).", "3 4 5 new.")
+	rs1.has(4)
+	rs3.Run("ls state/files/trees/site/trash/*-rescued", "1 2")
+}

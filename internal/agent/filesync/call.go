@@ -18,7 +18,8 @@ import (
 type call struct {
 	*codec
 	link   *link
-	broken bool // a read failed, so the session is over; it survives all other errors
+	expiry replica.Expiry // the peer's, at the last list
+	broken bool           // a read failed, so the session is over; it survives all other errors
 }
 
 // greetingTimeout is how long we wait for the first reply of a session.
@@ -96,6 +97,7 @@ func (c *call) list(what op) (map[string]replica.Offer, error) {
 			all[o.Path] = o
 		}
 		if !r.More {
+			c.expiry = r.Expiry
 			break
 		}
 	}

@@ -30,6 +30,7 @@ type link struct {
 	mu        sync.Mutex // protects what follows
 	queue     map[string]bool
 	sending   int               // names that have left the queue and have not arrived
+	takes     int               // how often the queue was emptied
 	failed    map[string]string // names to try again, with the reason
 	connected bool
 	canary    time.Time     // send time of the newest canary (see watch.SendCanary) whose changes are queued

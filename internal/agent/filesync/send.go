@@ -100,6 +100,9 @@ func (s *sender) compare() error {
 	}
 	s.meter.Begin("comparing", 0, "")
 	theirs, err := s.call.list(opRecords)
+	if err == nil && s.tree.Shared {
+		err = s.tree.replica.CatchUp(s.call.expiry, theirs)
+	}
 	if err != nil {
 		return err
 	}
@@ -152,6 +155,7 @@ func (s *sender) take() []string {
 		delete(s.failed, name)
 	}
 	s.queue, s.sending = map[string]bool{}, len(paths)
+	s.takes++
 	return paths
 }
 

@@ -89,7 +89,18 @@ func (g *guest) answer(r request) (reply, error) {
 	}
 	switch {
 	case r.Op == opRecords:
-		return g.list(here.Records())
+		before := here.Expiry()
+		all, err := here.Records()
+		if here.Expiry() != before { // the two must belong together
+			return g.answer(r)
+		}
+		last, err := g.list(all, err)
+		last.Expiry = before
+		return last, err
+	case r.Op == opPrepare:
+		return reply{}, g.tree.prepareExpiry(r.Round)
+	case r.Op == opExpire:
+		return reply{}, here.Expire(r.Round, r.Offers)
 	case r.Op == opOnDisk:
 		if err := here.Reread(g.tree.ctx, nil); err != nil {
 			return reply{}, err
@@ -113,6 +124,8 @@ func (g *guest) answer(r request) (reply, error) {
 		return reply{Paths: wanted}, err
 	case r.Op == opForget:
 		return reply{}, here.Forget(from, r.Paths)
+	case r.Op == opOffer && r.Expiry.Missed(here.Expiry()):
+		return reply{}, fmt.Errorf("%s may have files that were deleted while it was away; if this lasts, upgrade Drover there", from.Name)
 	case r.Op == opOffer:
 		return g.take(from, r.Offers)
 	}

@@ -74,6 +74,9 @@ func startTree(ctx context.Context, host daemon.Host, dialer *remote.Dialer, p p
 		t.keeper = t.newKeeper()
 		running.Go(func() { t.keep(ctx) })
 	}
+	if t.Shared && len(t.links) > 0 {
+		running.Go(func() { t.keepExpiring(ctx) })
+	}
 	running.Go(t.replica.Run)
 	for _, l := range t.links {
 		running.Go(func() { l.run(ctx) })

@@ -36,6 +36,8 @@ const (
 	opOffer                 // Offers; if the reply has Paths, rsync sends them and a second reply follows
 	opMove                  // hand the origin over to Server
 	opOpinion               // the reply has an Opinion
+	opPrepare               // a Round of expiry
+	opExpire                // drop the tombstones in Offers, in that Round
 )
 
 type request struct {
@@ -44,8 +46,10 @@ type request struct {
 	Offers []replica.Offer
 	Paths  []string
 	Server string
-	Link   *ServerStatus // for opCanary: the sender's view of the receiver
-	Proof  proof         // for opCanary
+	Link   *ServerStatus  // for opCanary: the sender's view of the receiver
+	Proof  proof          // for opCanary
+	Expiry replica.Expiry // the caller's
+	Round  replica.Expiry
 }
 
 type reply struct {
@@ -56,6 +60,7 @@ type reply struct {
 	More     bool // another reply follows with more Offers
 	Failures []replica.Failure
 	Opinion  succession.Opinion
+	Expiry   replica.Expiry // for opRecords
 }
 
 // A codec is one end of a session. One goroutine may send while another receives.

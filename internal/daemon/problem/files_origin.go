@@ -10,7 +10,7 @@ var _ = extend(status.FilesConflict, []Kind{
 	},
 	{
 		status.FilesRescued, status.Warning, Agent,
-		Text{"$machine has rescued files of $tree", "$count from its time as the origin, such as $path", `run "drover files trash $tree" on $machine, take what you need, and delete the folder`},
-		Text{"$machine 保留了 $tree 的文件", "共 $count 个，来自它担任源站期间，例如 $path", `请在 $machine 上运行 "drover files trash $tree"，取回所需文件后删除该目录`},
+		Text{"$machine has rescued files of $tree", "$count that the other servers lack, such as $path", `run "drover files trash $tree" on $machine, take what you need, and delete the folder`},
+		Text{"$machine 保留了 $tree 的文件", "共 $count 个，其他服务器上都没有，例如 $path", `请在 $machine 上运行 "drover files trash $tree"，取回所需文件后删除该目录`},
 	},
 })

@@ -19,7 +19,7 @@ const (
 	Deleted     Reason = "deleted"
 	Overwritten Reason = "overwritten"
 	Conflict    Reason = "conflict"
-	Rescued     Reason = "rescued" // from a former origin; it never expires
+	Rescued     Reason = "rescued" // from a former origin, or from a server that has missed an Expiry; it never expires
 )
 
 // trashLayout is the format of the time that names a folder in the trash (bin). For any Reason but Deleted, a dash and the

@@ -61,6 +61,7 @@ func (p *peer) sync(to *peer, want ...Failure) string {
 
 // send offers the records that differ, in a sender's order. It stops after most offers, and returns how many differed.
 func (p *peer) send(to *peer, most int) int {
+	must(p.t, p.catchUp(to))
 	ours, err := p.Records()
 	must(p.t, err)
 	theirs, err := to.Records()

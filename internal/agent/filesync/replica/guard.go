@@ -19,7 +19,7 @@ const (
 	guardMinutes = 60
 	// updateTime is how long an updater may take to put back the files that it has deleted.
 	updateTime = 2 * time.Minute
-	// tombstoneLife is how long a one-way tree keeps the record of a deletion. A merging tree keeps it forever.
+	// tombstoneLife is how long a one-way tree keeps the record of a deletion. A merging tree keeps it forever, and a shared one until its Expiry.
 	tombstoneLife = 30 * 24 * time.Hour
 )
 

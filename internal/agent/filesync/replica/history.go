@@ -52,7 +52,7 @@ func (w Write) vector() Vector { return Vector(w.Writer + ":" + strconv.FormatIn
 // returns the result.
 func (r *Replica) sign(record Record) Record {
 	writer := r.state.Writer
-	record.Write = Write{writer, max(r.now().UnixMilli(), record.Seen.numbers()[writer]+1)}
+	record.Write = Write{writer, max(r.now().UnixMilli(), record.Seen.numbers()[writer]+1, r.state.Expiry.Seen.numbers()[writer]+1)}
 	record.Seen = record.Seen.union(record.Write.vector())
 	return record
 }

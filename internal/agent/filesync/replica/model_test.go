@@ -95,6 +95,8 @@ func (m *model) partitions(peers []*peer, steps int) {
 			cut = m.IntN(len(peers) + 1)
 		case 1:
 			p.away(func() { m.change(p) })
+		case 11:
+			expire(m.peers...)
 		case 2, 3, 4, 5, 6:
 			m.change(p)
 			must(m.t, p.Scan())
@@ -117,6 +119,9 @@ func (m *model) absence() {
 	want := converge(m.t, others...)
 	for _, o := range others {
 		o.age()
+	}
+	if m.IntN(3) > 0 { // it was removed from the configuration
+		expire(others...)
 	}
 	mishaps := []string{
 		"true", "rm -r state", "rm state/index.db", "rm -r site", "find site -mindepth 1 -delete", "rm -r site state",

@@ -50,6 +50,7 @@ type Replica struct {
 	watcher    *watch.Watcher
 	mountTable disk.MountTable
 	status     atomic.Pointer[Status]
+	expiry     atomic.Pointer[Expiry]
 	meter      progress.Meter
 	saving     sync.Mutex // keeps saves of the index in order; taken before mu
 	writing    sync.Mutex // held from collecting rows until they are written; taken after mu

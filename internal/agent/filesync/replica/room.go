@@ -39,7 +39,7 @@ func (v *visit) makeRoom(size int64, device uint64, reason Reason) error {
 	if size > smallFile {
 		limit -= limit / 16
 	}
-	fits := func() bool { return v.trashed+size <= limit }
+	fits := func() bool { return v.trashed-v.inherited()+size <= limit }
 	if size > limit || !v.evict(fits) && (reason == Overwritten || !v.recountTrash() || !v.evict(fits)) {
 		return fmt.Errorf("the trash on %s is full: raise trash_size, or delete folders in %s", v.self, v.trashFolder())
 	}
@@ -47,6 +47,18 @@ func (v *visit) makeRoom(size int64, device uint64, reason Reason) error {
 		return fmt.Errorf("the disk of the trash on %s is full: make room for %s", v.self, v.trashFolder())
 	}
 	return nil
+}
+
+// inherited returns the size of the deleted files that an older Drover has left in the trash. They don't count against its limit,
+// because 0.2.0 had none, and did not tell them from overwritten versions.
+func (r *Replica) inherited() (bytes int64) {
+	for _, b := range r.bins[Deleted] {
+		if b.time.UnixMicro() >= r.state.TrashSince {
+			break
+		}
+		bytes += b.bytes
+	}
+	return bytes
 }
 
 // recountTrash measures the trash's size again, in case an operator has deleted files there, and reports whether it

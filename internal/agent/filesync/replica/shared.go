@@ -84,8 +84,6 @@ func (v *visit) doubt() string {
 		return ""
 	case v.state.Folder == "" || v.state.Writer == "":
 		return "the tree was not shared before"
-	case v.state.Running != "" && v.state.Running != bootID():
-		return "the machine did not shut down"
 	case (starting && v.files > 0 || v.state.Folder != v.root.ID()) && v.holdsNoFile(disk.Top):
 		return v.rules.Path + " is empty"
 	case v.state.Folder != v.root.ID() && (starting || v.root.Inode.Device != v.node(disk.Top).stamp.Device):
@@ -98,8 +96,13 @@ func (v *visit) doubt() string {
 			return "another file system is mounted at " + disk.Text(name).String()
 		}
 	}
+	if v.state.Running != "" && v.state.Running != bootID() {
+		return powerCut
+	}
 	return ""
 }
+
+const powerCut = "the machine did not shut down"
 
 // holdsNoFile reports whether only folders are below a folder.
 func (v *visit) holdsNoFile(folder string) bool {
@@ -122,6 +125,11 @@ func (v *visit) scanNewFolder() error {
 	if v.rules.Merge && (first || doubt != "" || v.state.Writer == "") {
 		// Take a new writer ID, so that new writes don't appear to supersede writes that we have forgotten.
 		if err := v.store(func(s *state) { s.Writer = rand.Text()[:8] }); err != nil {
+			return err
+		}
+	}
+	if v.state.Expiry != (Expiry{}) && (first || doubt != "" && doubt != powerCut || !v.rules.Shared) { // the files may be from a backup
+		if err := v.store(func(s *state) { s.Expiry = Expiry{} }); err != nil {
 			return err
 		}
 	}

@@ -36,6 +36,7 @@ func (r *Replica) publish() {
 		s.Paused, s.Examples = r.paused, r.examples
 	}
 	r.status.Store(s)
+	r.expiry.Store(new(r.state.Expiry))
 }
 
 const mostWarnings = 10

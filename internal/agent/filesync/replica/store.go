@@ -12,10 +12,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/google/renameio/v2"
 	"go.etcd.io/bbolt"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
 // format is the version of state.json, and of the index.db beside it.
@@ -33,6 +33,10 @@ type state struct {
 	Folder  string      `json:"folder,omitempty"`  // the ID of a shared tree's folder
 	Running string      `json:"running,omitempty"` // the boot in which a shared tree was started and not stopped
 	Deposed bool        `json:"deposed,omitempty"` // see noteDeposed
+	Expiry  Expiry      `json:"expiry,omitzero"`
+
+	// TrashSince is when this version first ran, in microseconds since 1970, or 1 if no other ran before. See inherited.
+	TrashSince int64 `json:"trash_since,omitempty"`
 }
 
 func (r *Replica) loadState() error {
@@ -46,7 +50,12 @@ func (r *Replica) loadState() error {
 		return fmt.Errorf("%s has version %d, and this Drover reads version %d: upgrade it", file, r.state.Version, format)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("read %s: %w", file, err)
-	case r.state.Path == disk.Text(r.rules.Path):
+	case err != nil:
+		r.state.TrashSince = 1
+	case r.state.TrashSince == 0:
+		_ = r.store(func(s *state) { s.TrashSince = r.now().UnixMicro() }) // else the next start does that
+	}
+	if r.state.Path == disk.Text(r.rules.Path) {
 		return nil
 	}
 	return r.store(func(s *state) { s.Version, s.Path, s.Mounts = format, disk.Text(r.rules.Path), nil })
@@ -59,13 +68,13 @@ func (r *Replica) store(change func(*state)) error {
 	change(&s)
 	text, err := json.Marshal(s)
 	if err == nil {
-		err = renameio.WriteFile(filepath.Join(r.folder, "state.json"), text, 0o600, renameio.WithTempDir(r.folder))
+		err = atomicfile.Write(filepath.Join(r.folder, "state.json"), text, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("save the state: %w", err)
 	}
 	r.state = s
-	return syncFile(r.folder)
+	return nil
 }
 
 func syncFile(path string) error {

@@ -95,7 +95,7 @@ func (r *Replica) emptyTrash() {
 	defer r.mu.Unlock()
 	r.warn(emptying, errors.Join(err, r.readTrash(false)))
 	if work, err := disk.SpaceAt(r.rules.Work); err == nil {
-		r.evict(func() bool { return r.trashed <= r.trashLimit(work) && r.workSpare() >= 0 })
+		r.evict(func() bool { return r.trashed-r.inherited() <= r.trashLimit(work) && r.workSpare() >= 0 })
 	}
 	r.dropAbandoned()
 }
