@@ -47,6 +47,12 @@ linters:
           deny:
             - pkg: github.com/cilium/ebpf
               desc: internal/datapath is the one owner of the director's BPF, internal/agent/realserver of the server's
+        flushed:
+          list-mode: lax
+          files: ["!**/internal/sys/atomicfile/**"]
+          deny:
+            - pkg: github.com/google/renameio
+              desc: internal/sys/atomicfile also flushes the folder
         chosen:
           list-mode: lax
           files: ["$all"]

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/google/renameio/v2"
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
 // Files in the state folder.
@@ -56,7 +56,7 @@ func (c *certificate) publish(authority *tls.Certificate, served *x509.Certifica
 	if old, _ := os.ReadFile(path); bytes.Equal(old, text) {
 		return nil
 	}
-	return renameio.WriteFile(path, text, 0o644, renameio.WithTempDir(c.State))
+	return atomicfile.Write(path, text, 0o644)
 }
 
 // readPair reads a certificate and its key from the state folder. It returns nil if they are missing, damaged or about
@@ -78,7 +78,7 @@ func (c *certificate) writePair(name string, template *x509.Certificate, issuer 
 	if err != nil {
 		return nil, err
 	}
-	if err := renameio.WriteFile(filepath.Join(c.State, name), text, 0o600, renameio.WithTempDir(c.State)); err != nil {
+	if err := atomicfile.Update(filepath.Join(c.State, name), text); err != nil {
 		return nil, err
 	}
 	pair, err := tls.X509KeyPair(text, text)

@@ -9,14 +9,12 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
 const accountsFormat = 1
@@ -135,7 +133,7 @@ func (s *store) swap(change func(*accounts) error) error {
 func (s *store) save(a *accounts) error {
 	text, err := json.MarshalIndent(a, "", "  ")
 	if err == nil {
-		err = renameio.WriteFile(s.path, append(text, '\n'), 0o600, renameio.WithTempDir(filepath.Dir(s.path)))
+		err = atomicfile.Update(s.path, append(text, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("save the accounts: %w", err)

@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 
-	"github.com/google/renameio/v2"
-
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
 const (
@@ -56,15 +54,7 @@ func writeLedger(path string, records []wire.Record) error {
 	if err != nil {
 		return err
 	}
-	folder, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	defer folder.Close()
-	if err := renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(folder.Name())); err != nil {
-		return err
-	}
-	return folder.Sync()
+	return atomicfile.Write(path, text, 0o600)
 }
 
 func short(text string) string {

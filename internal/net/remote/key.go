@@ -10,9 +10,9 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
 	"golang.org/x/crypto/ssh"
 
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 	"github.com/drover-lvs/drover/internal/text/glob"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -80,7 +80,7 @@ func EnsureKey(path string) (key Key, made bool, err error) {
 
 // replace writes a file atomically. A new file gets mode 0600; an existing file keeps its mode.
 func replace(path string, text []byte) error {
-	return renameio.WriteFile(path, text, 0o600, renameio.WithTempDir(filepath.Dir(path)))
+	return atomicfile.Update(path, text)
 }
 
 // ErrNoHostKey means that no file matches the pattern of ReadHostKeys.

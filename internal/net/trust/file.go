@@ -7,8 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/google/renameio/v2"
-
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -78,5 +77,5 @@ func MakeKeys(folder string) (fresh bool, err error) {
 }
 
 func (k *Key) write(path string) error {
-	return renameio.WriteFile(path, []byte(k.Text()), 0o600, renameio.WithTempDir(filepath.Dir(path)))
+	return atomicfile.Update(path, []byte(k.Text()))
 }
