@@ -31,10 +31,10 @@ func (s *Session) CheckAddress() error {
 	if err != nil {
 		return fmt.Errorf("list this machine's addresses: %w", err)
 	}
-	return checkAddress(s.Self(), s.Roster(), own)
+	return checkAddress(s.Self(), own)
 }
 
-func checkAddress(self Machine, r Roster, own []net.Addr) error {
+func checkAddress(self Machine, own []net.Addr) error {
 	want := self.Address.Addr().WithZone("")
 	if want.IsLoopback() || slices.ContainsFunc(own, func(a net.Addr) bool {
 		p, err := netip.ParsePrefix(a.String())
@@ -42,9 +42,6 @@ func checkAddress(self Machine, r Roster, own []net.Addr) error {
 	}) {
 		return nil
 	}
-	when := "is a copy of " + self.Name + " or has moved"
-	if self.Has(Director) && len(r.With(Director)) == 1 { // leaving would delete the only key that can sign
-		when = "is only a copy of " + self.Name
-	}
-	return fmt.Errorf("%w, %v: give it that address again. If it %s, run drover cluster leave --force, and join again", ErrElsewhere, want, when)
+	return fmt.Errorf("%w, %v: if it has moved, run drover cluster move. If it is only a copy of %s, run drover cluster leave --force, and join again",
+		ErrElsewhere, want, self.Name)
 }

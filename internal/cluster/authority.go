@@ -22,9 +22,7 @@ const (
 
 	day = 24 * time.Hour
 	// Lifetime is how long a machine's certificate is valid.
-	Lifetime = 30 * day
-	// Grace is how long after its certificate has expired a machine can still renew it.
-	Grace      = 90 * day
+	Lifetime   = 30 * day
 	renewAfter = 10 * day
 	backdate   = day // for clocks that are behind
 )

@@ -73,8 +73,8 @@ func TestJoinWithWrongClocks(t *testing.T) {
 
 // A machine with a wrong clock judges a certificate that was issued just now.
 func TestCertificateWithWrongClocks(t *testing.T) {
-	type verdict struct{ Peer, PeerInGrace, Agent, Installs, RenewalDue bool }
-	folder, usual := foundOnTime(t), verdict{Peer: true, PeerInGrace: true, Agent: true, Installs: true}
+	type verdict struct{ Peer, Identify, Agent, Installs, RenewalDue bool }
+	folder, usual := foundOnTime(t), verdict{Peer: true, Identify: true, Agent: true, Installs: true}
 	for _, row := range []struct {
 		name string
 		skew time.Duration
@@ -82,15 +82,15 @@ func TestCertificateWithWrongClocks(t *testing.T) {
 	}{
 		{"hours ahead", 14 * time.Hour, usual},
 		{"a day behind", -day, usual},
-		{"25 hours behind", -25 * time.Hour, verdict{Agent: true, RenewalDue: true}},
-		{"a month ahead", 31 * day, verdict{PeerInGrace: true, Agent: true, RenewalDue: true}},
-		{"a year ahead", 365 * day, verdict{Agent: true, RenewalDue: true}},
+		{"25 hours behind", -25 * time.Hour, verdict{Identify: true, Agent: true, RenewalDue: true}},
+		{"a month ahead", 31 * day, verdict{Identify: true, Agent: true, RenewalDue: true}},
+		{"a year ahead", 365 * day, verdict{Identify: true, Agent: true, RenewalDue: true}},
 	} {
 		onMember(t, folder, row.skew, func(t *testing.T, s *cluster.Session) {
 			_, peer := s.Peer(connectionOf(s))
-			_, inGrace := s.PeerInGrace(connectionOf(s))
+			_, known := s.Identify(connectionOf(s))
 			agent := cluster.NewCredentials(folder, trust.KeyFile{Role: trust.Agent}).Recheck(trust.Director, connectionOf(s))
-			wantEqual(t, row.name, verdict{peer == nil, inGrace == nil, agent == nil, s.Install(s.Certificate().Raw) == nil, s.RenewalDue()}, row.want)
+			wantEqual(t, row.name, verdict{peer == nil, known == nil, agent == nil, s.Install(s.Certificate().Raw) == nil, s.RenewalDue()}, row.want)
 		})
 	}
 }

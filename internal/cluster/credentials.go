@@ -67,7 +67,7 @@ func (c *Credentials) ClientTLS(peer trust.Role, address netip.Addr) (*tls.Confi
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil }
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		there := slices.DeleteFunc(s.Roster().Machines, func(m Machine) bool { return m.Address.Addr() != address })
-		if m, _ := s.identify(state); len(there) > 0 && !slices.ContainsFunc(there, func(o Machine) bool { return o.ID == m.ID }) {
+		if m, _ := s.Identify(state); len(there) > 0 && !slices.ContainsFunc(there, func(o Machine) bool { return o.ID == m.ID }) {
 			return untrusted{fmt.Errorf("it lacks the certificate of %s, which has this address", there[0].Name)}
 		}
 		if s.certifies(state) {
@@ -122,7 +122,7 @@ func (s *Session) certifies(state tls.ConnectionState) bool {
 
 // checkRole checks that the peer is a member that may act in the role. Every member runs an agent.
 func (s *Session) checkRole(peer trust.Role, state tls.ConnectionState) error {
-	m, err := s.identify(state)
+	m, err := s.Identify(state)
 	if err == nil && peer != trust.Agent && !m.Has(Role(peer)) {
 		err = errors.New(m.Name + " is not a " + string(peer))
 	}

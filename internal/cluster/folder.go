@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"filippo.io/age"
@@ -146,4 +147,10 @@ func Wipe(folder string) error {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(folder, entry.Name())))
 	}
 	return err
+}
+
+// EtcdFolder returns the folder of etcd's data for a generation of the cluster. Only that of the roster's generation is used, so
+// a machine that was away during a recovery never runs its old data.
+func EtcdFolder(folder string, generation int) string {
+	return filepath.Join(folder, "etcd", strconv.Itoa(generation))
 }

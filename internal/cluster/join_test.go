@@ -160,22 +160,22 @@ func TestCertificatesAge(t *testing.T) {
 		folder := t.TempDir()
 		must(t, cluster.Init(folder, cluster.Machine{Name: "d1", Address: newAddress, Roles: []cluster.Role{cluster.Director}}, nil))
 		for _, row := range []struct {
-			wait         time.Duration
-			due          bool
-			peer, lapsed error
+			wait time.Duration
+			due  bool
+			peer error
 		}{
-			{9 * day, false, nil, nil},
-			{11 * day, true, nil, nil},
-			{31 * day, true, cluster.ErrExpired, nil},
-			{121 * day, true, cluster.ErrExpired, cluster.ErrExpired},
+			{9 * day, false, nil},
+			{11 * day, true, nil},
+			{31 * day, true, cluster.ErrExpired},
+			{1000 * day, true, cluster.ErrExpired},
 		} {
 			time.Sleep(row.wait)
 			s := openOn(t, folder, memory.New())
 			state := connectionOf(s)
 			_, err := s.Peer(state)
 			wantError(t, "Peer", err, row.peer)
-			_, err = s.PeerInGrace(state)
-			wantError(t, "PeerInGrace", err, row.lapsed)
+			_, err = s.Identify(state)
+			wantError(t, "Identify", err, nil)
 			if s.RenewalDue() != row.due {
 				t.Errorf("after %v: RenewalDue = %t", row.wait, !row.due)
 			}

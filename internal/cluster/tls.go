@@ -44,7 +44,7 @@ func (s *Session) ClientTLS(id string) (*tls.Config, error) {
 	}
 	config.InsecureSkipVerify = true // VerifyConnection checks the CA and the roster, not a host name
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		m, err := s.PeerInGrace(state)
+		m, err := s.Identify(state)
 		if err == nil && id != "" && m.ID != id {
 			return fmt.Errorf("%s has answered in place of %s", m.Name, id)
 		}
@@ -55,26 +55,19 @@ func (s *Session) ClientTLS(id string) (*tls.Config, error) {
 
 // Peer returns the member at the other end of a connection, by the current roster. It may return ErrStranger,
 // ErrRevoked or ErrExpired.
-func (s *Session) Peer(state tls.ConnectionState) (Machine, error) { return s.peerWithin(state, 0) }
-
-// PeerInGrace is Peer, but accepts a certificate for the time of Grace after it has expired.
-func (s *Session) PeerInGrace(state tls.ConnectionState) (Machine, error) {
-	return s.peerWithin(state, Grace)
-}
-
-func (s *Session) peerWithin(state tls.ConnectionState, grace time.Duration) (Machine, error) {
-	m, err := s.identify(state)
+func (s *Session) Peer(state tls.ConnectionState) (Machine, error) {
+	m, err := s.Identify(state)
 	if err != nil {
 		return Machine{}, err
 	}
-	if c, now := state.PeerCertificates[0], time.Now(); now.Before(c.NotBefore) || now.After(c.NotAfter.Add(grace)) {
+	if c, now := state.PeerCertificates[0], time.Now(); now.Before(c.NotBefore) || now.After(c.NotAfter) {
 		return Machine{}, fmt.Errorf("%s: %w", m.Name, ErrExpired)
 	}
 	return m, nil
 }
 
-// identify is Peer without the dates.
-func (s *Session) identify(state tls.ConnectionState) (Machine, error) {
+// Identify is Peer without the dates. A machine that was off for long can thus renew its certificate, unless it was removed.
+func (s *Session) Identify(state tls.ConnectionState) (Machine, error) {
 	if len(state.PeerCertificates) == 0 || state.PeerCertificates[0].CheckSignatureFrom(s.authority) != nil {
 		return Machine{}, ErrStranger
 	}

@@ -13,6 +13,7 @@ func TestSlowCopyIsNoMember(t *testing.T) {
 	join := copied.JoinCommand(lvs, lvs.Token("server"))
 	copied.Fails(join, elsewhere)
 	copied.Fails("drover cluster leave", elsewhere)
+	copied.Fails("drover cluster move", "this is a copy")
 	copied.Run("drover cluster leave --force", "still lists rs1")
 	copied.Run(join)
 	lvs.Run("drover cluster status", "rs1", "rs2")

@@ -64,7 +64,7 @@ func (p *pilot) run(ctx context.Context) {
 	}
 }
 
-// steer acts until ctx ends, or the machine leaves the cluster.
+// steer acts until ctx ends, or the machine leaves the cluster or its address.
 func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 	c, err := p.open()
 	if err != nil {
@@ -100,6 +100,9 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 			return
 		case <-ticks:
 		case <-wake:
+		}
+		if p.watch.still >= aloneAfter && session.CheckAddress() != nil { // a primary at another address must let its lease run out
+			return
 		}
 		p.step(ctx, slices.Index(c.servers, c.self))
 	}

@@ -99,7 +99,7 @@ func (n Newcomer) Found(roles []cluster.Role) (undo func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if data := dataFolder(n.Folder, 0); len(n.Settings.Endpoints) > 0 {
+	if data := cluster.EtcdFolder(n.Folder, 0); len(n.Settings.Endpoints) > 0 {
 		err = files.store(n.Folder)
 	} else if err = os.MkdirAll(data, 0o700); err == nil {
 		err = os.WriteFile(filepath.Join(data, seedFile), nil, 0o600)

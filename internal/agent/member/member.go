@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -64,7 +65,7 @@ func newMember(p *part, s *cluster.Session) *member {
 	return m
 }
 
-// run does the tasks until ctx ends, or the machine is out of the cluster. It then deletes the machine's identity.
+// run does the tasks until ctx ends, or the machine loses its address or is out of the cluster. In the last case it deletes the machine's identity.
 func (m *member) run(ctx context.Context) error {
 	defer close(m.ended)
 	m.current.Store(m)
@@ -74,6 +75,7 @@ func (m *member) run(ctx context.Context) error {
 	start := func(name string, pause time.Duration, round func(context.Context) error) {
 		tasks.Go(func() { m.repeat(working, name, pause, round) })
 	}
+	home := m.session.Self().Address
 	start(servingTask, regularly, m.serve)
 	_ = m.followRoster(working) // the cluster may have been recovered without this machine
 	start("run etcd", quickly, m.vote)
@@ -87,9 +89,11 @@ func (m *member) run(ctx context.Context) error {
 	start("back up the state", seldom, m.backUp)
 	start("install the secrets", 2*regularly, m.installSecrets)
 	start("keep its certificates", seldom, m.keepCertificates)
+	start("call absent machines", seldom, m.callAbsent)
+	tasks.Go(func() { m.whileAtHome(working, home); stop() })
 	tasks.Go(func() { arbiter.Run(working, m.session, m.folder, m.host.Log) })
 	select {
-	case <-ctx.Done():
+	case <-working.Done():
 	case <-m.session.Done():
 	case <-m.left:
 	}
@@ -109,6 +113,15 @@ func (m *member) run(ctx context.Context) error {
 	}
 	m.host.Emit(daemon.Event{State: "LEFT", Level: slog.LevelWarn, Message: "this machine is out of the cluster, and forgets its keys and data"})
 	return cluster.Wipe(m.folder)
+}
+
+// whileAtHome returns when the machine has moved away from home, or has lacked that address three times in a row.
+func (m *member) whileAtHome(ctx context.Context, home netip.AddrPort) {
+	for misses := 0; misses < 3 && m.session.Self().Address == home && sleep.For(ctx, regularly) == nil; {
+		if misses++; !errors.Is(m.session.CheckAddress(), cluster.ErrElsewhere) {
+			misses = 0
+		}
+	}
 }
 
 // repeat runs the rounds of a task until ctx ends, and reports a failure that lasts. A missing quorum is not the task's

@@ -66,21 +66,17 @@ func TestRenewal(t *testing.T) {
 		name    string
 		days    int
 		renewed bool
-		want    string
 	}{
-		{"not due", 5, false, ""},
-		{"due", 11, true, ""},
-		{"expired", 60, true, ""},
-		{"after the grace", 130, false, "expired"},
+		{"not due", 5, false},
+		{"due", 11, true},
+		{"expired", 60, true},
+		{"after years", 1000, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			director, server := oldPair(t, row.days)
 			check(t, director.renew(t.Context()))
 			before := server.session.Certificate().NotAfter
-			err := server.renew(t.Context())
-			if (err == nil) != (row.want == "") || (err != nil && !strings.Contains(err.Error(), row.want)) {
-				t.Errorf("got the error %v, want %q", err, row.want)
-			}
+			check(t, server.renew(t.Context()))
 			if renewed := server.session.Certificate().NotAfter.After(before); renewed != row.renewed {
 				t.Errorf("renewed: %t, want %t", renewed, row.renewed)
 			}
@@ -89,7 +85,7 @@ func TestRenewal(t *testing.T) {
 }
 
 func TestRemovedMachineGetsOnlyTheRoster(t *testing.T) {
-	director, server := oldPair(t, 11)
+	director, server := oldPair(t, 150)
 	_, err := director.session.ChangeRosterOffline(func(r *cluster.Roster) error { r.Remove(server.session.Self().ID); return nil })
 	check(t, err)
 	for _, path := range []string{"/v1/renew", "/v1/etcd-files", "/v1/leave"} {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -38,6 +39,7 @@ type part struct {
 	settings        atomic.Pointer[Settings]
 	current         atomic.Pointer[member]         // nil while the machine is in no cluster
 	elsewhere       atomic.Pointer[daemon.Failure] // set while the machine lacks its address
+	moving          sync.Mutex                     // one move at a time
 }
 
 func (p *part) Set(s Settings) { p.settings.Store(&s) }

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"golang.org/x/net/netutil"
@@ -44,6 +45,8 @@ func (m *member) serveOn(ctx context.Context, l net.Listener) error {
 	handle(routes, "/v1/renew", m.issue)
 	handle(routes, "/v1/etcd-files", m.sendEtcdFiles)
 	handle(routes, "/v1/leave", m.letGo)
+	handle(routes, "/v1/move", m.letMove)
+	handle(routes, "/v1/moved", m.followDirector)
 	server := &http.Server{
 		Handler: routes, ReadTimeout: requestTimeout, WriteTimeout: answerTimeout, MaxHeaderBytes: maxRequest,
 		BaseContext: func(net.Listener) context.Context { return ctx },
@@ -63,7 +66,7 @@ func handle[In, Out any](routes *http.ServeMux, path string, do func(context.Con
 			control.Answer(w, http.StatusBadRequest, control.Refuse(http.StatusBadRequest, "expected a request in JSON"))
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), answerTimeout)
+		ctx, cancel := context.WithTimeout(context.WithValue(r.Context(), sourceKey{}, r.RemoteAddr), answerTimeout)
 		defer cancel()
 		out, err := do(ctx, *r.TLS, in)
 		switch {
@@ -75,6 +78,14 @@ func handle[In, Out any](routes *http.ServeMux, path string, do func(context.Con
 			control.Answer(w, http.StatusServiceUnavailable, control.Refuse(http.StatusServiceUnavailable, err.Error()))
 		}
 	})
+}
+
+type sourceKey struct{}
+
+// sourceOf returns the address that a handler's request came from.
+func sourceOf(ctx context.Context) netip.Addr {
+	from, _ := netip.ParseAddrPort(fmt.Sprint(ctx.Value(sourceKey{})))
+	return from.Addr().Unmap()
 }
 
 // A welcome is the answer to a machine that joins.
@@ -97,7 +108,7 @@ func (m *member) admitCandidate(ctx context.Context, _ tls.ConnectionState, requ
 // sendRoster returns the signed roster, or nothing if it has the hash that the asker has. A removed machine gets it too:
 // that is how it learns to stop.
 func (m *member) sendRoster(_ context.Context, cs tls.ConnectionState, have []byte) ([]byte, error) {
-	if _, err := m.session.PeerInGrace(cs); err != nil && !errors.Is(err, cluster.ErrRevoked) {
+	if _, err := m.session.Identify(cs); err != nil && !errors.Is(err, cluster.ErrRevoked) {
 		return nil, err
 	}
 	if roster := m.session.SignedRoster(); string(hashOf(roster)) != string(have) {
@@ -112,7 +123,7 @@ func hashOf(data []byte) []byte {
 }
 
 func (m *member) issue(_ context.Context, cs tls.ConnectionState, _ control.None) ([]byte, error) {
-	peer, err := m.session.PeerInGrace(cs)
+	peer, err := m.session.Identify(cs)
 	if err != nil {
 		return nil, err
 	}

@@ -58,7 +58,7 @@ func (m *member) recoverCluster(ctx context.Context, request RecoverRequest) (Re
 	case quorum:
 		m.backUpBeforeChange(ctx)
 	}
-	if err := m.rebuild(ctx, request.Snapshot, quorum); err != nil {
+	if err := m.rebuild(ctx, rebuilding{m.session.Self(), request.Snapshot, quorum, true}); err != nil {
 		return "", err
 	}
 	m.host.Emit(daemon.Event{State: "RECOVERED", Level: slog.LevelWarn, Message: "etcd begins anew with this director as its only voter, and the cluster is paused"})
@@ -69,34 +69,42 @@ func (m *member) recoverCluster(ctx context.Context, request RecoverRequest) (Re
 	return Rebuilt, nil
 }
 
+type rebuilding struct {
+	self     cluster.Machine // with the address that it will have
+	snapshot string
+	quorum   bool
+	pause    bool // the data may lack the last decisions about the database
+}
+
 // rebuild fills the next generation's data folder, and then moves the roster to that generation. Until the roster is
 // written, nothing has changed.
-//
-// It pauses the cluster, because the data may lack the last decisions about the database.
-func (m *member) rebuild(ctx context.Context, snapshot string, quorum bool) error {
+func (m *member) rebuild(ctx context.Context, how rebuilding) error {
 	m.seat.mu.Lock()
 	defer m.seat.mu.Unlock()
-	generation := m.session.Roster().Generation
+	generation, snapshot := m.session.Roster().Generation, how.snapshot
 	if snapshot == "" {
 		m.seat.stop() // after an error, vote starts it again
 		snapshot = filepath.Join(m.folder, "recovery.db")
 		defer os.Remove(snapshot) //nolint:errcheck // a leftover is replaced next time
-		if err := snapshotOf(dataFolder(m.folder, generation), snapshot); err != nil {
+		if err := snapshotOf(cluster.EtcdFolder(m.folder, generation), snapshot); err != nil {
 			return fmt.Errorf("this director has no usable etcd data (%w): run drover cluster restore", err)
 		}
 	}
 	o := m.voterOptions(generation + 1)
+	o.Address = how.self.EtcdAddress()
 	if err := voter.Restore(snapshot, o); err != nil {
 		return fmt.Errorf("%w; drover cluster backup --list shows the backups", err)
 	}
 	change := func(r *cluster.Roster) error {
-		r.Generation, r.Paused = generation+1, true
+		r.Generation, r.Paused = generation+1, r.Paused || how.pause
 		for i := range r.Machines {
-			r.Machines[i].Voter = r.Machines[i].ID == o.Name
+			if r.Machines[i].Voter = r.Machines[i].ID == o.Name; r.Machines[i].Voter {
+				r.Machines[i].Address = how.self.Address
+			}
 		}
 		return nil
 	}
-	if quorum { // through the old etcd, all members learn at once that they must stop using it
+	if how.quorum { // through the old etcd, all members learn at once that they must stop using it
 		_, _ = m.session.ChangeRoster(ctx, change) // the change on disk decides
 	}
 	if _, err := m.session.ChangeRosterOffline(change); err != nil {

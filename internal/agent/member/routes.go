@@ -11,6 +11,7 @@ import (
 const (
 	LeaveRoute   = "POST /v1/cluster/leave"
 	RecoverRoute = "POST /v1/cluster/recover"
+	MoveRoute    = "POST /v1/cluster/move"
 )
 
 // Routes implements daemon.Router.
@@ -20,6 +21,7 @@ func (p *part) Routes() []control.Route {
 			alone(p, "left the cluster", (*member).leaveCluster)),
 		control.Typed(control.Op{Pattern: RecoverRoute, Name: "recoverCluster", Role: control.Root, Summary: "Rebuild etcd on this director"},
 			alone(p, "asked to recover the cluster", (*member).recoverCluster)),
+		control.Typed(control.Op{Pattern: MoveRoute, Name: "moveInCluster", Role: control.Root, Summary: "Tell the cluster this machine's new address"}, p.move),
 	}
 }
 

@@ -21,9 +21,6 @@ import (
 )
 
 const (
-	// etcdFolder has a folder of data for each generation of the cluster. Only that of the roster's generation is used,
-	// so a machine that was away during a recovery never runs its old data.
-	etcdFolder = "etcd"
 	// formerFolder keeps the data that was last given up. One voter can tell the others that they were removed.
 	formerFolder = "etcd.former"
 	// seedFile marks the data folder of a new cluster. Without it, a voter that has no data waits to be added.
@@ -41,10 +38,6 @@ type seat struct {
 	// damage is why etcd can't start in damagedFolder. A start that has failed may still hold the locks of its files.
 	damage        error
 	damagedFolder string
-}
-
-func dataFolder(folder string, generation int) string {
-	return filepath.Join(folder, etcdFolder, strconv.Itoa(generation))
 }
 
 func (s *seat) stop() {
@@ -89,18 +82,18 @@ func (m *member) vote(ctx context.Context) error {
 	m.seat.mu.Lock()
 	defer m.seat.mu.Unlock()
 	self, generation := m.session.Self(), m.session.Roster().Generation
-	data := dataFolder(m.folder, generation)
+	data := cluster.EtcdFolder(m.folder, generation)
 	if v := m.seat.running.Load(); v != nil {
 		if self.Voter && generation == m.seat.generation && !closed(v.Done()) {
 			v.Recheck()
 			return m.seat.stopIfFull(ctx, data)
 		}
 		m.seat.stop()
-		if err := m.giveUp(dataFolder(m.folder, m.seat.generation)); err != nil {
+		if err := m.giveUp(cluster.EtcdFolder(m.folder, m.seat.generation)); err != nil {
 			return err
 		}
 	}
-	folders, _ := filepath.Glob(filepath.Join(m.folder, etcdFolder, "*")) // the pattern is valid
+	folders, _ := filepath.Glob(filepath.Join(filepath.Dir(data), "*")) // the pattern is valid
 	for _, f := range folders {
 		if f != data || !self.Voter {
 			if err := m.giveUp(f); err != nil {
@@ -132,13 +125,15 @@ func (m *member) startVoter(ctx context.Context, o voter.Options, generation int
 			return err
 		}
 	}
+	if voter.HadIOError(o.Folder) && m.othersHaveQuorum(ctx) {
+		return m.refetch(o.Folder, "etcd's data has had an I/O error")
+	}
 	v, err := m.seat.start(o)
 	if errors.Is(err, voter.ErrDamaged) {
 		if !m.othersHaveQuorum(ctx) {
 			return fmt.Errorf("%w; start the other voters, or run drover cluster restore on a director", err)
 		}
-		m.host.Emit(daemon.Event{State: "DAMAGED", Level: slog.LevelWarn, Message: err.Error() + "; it is fetched from the other voters"})
-		return m.giveUp(o.Folder)
+		return m.refetch(o.Folder, err.Error())
 	}
 	if err != nil {
 		return err
@@ -149,6 +144,11 @@ func (m *member) startVoter(ctx context.Context, o voter.Options, generation int
 		return err
 	}
 	return nil
+}
+
+func (m *member) refetch(data, why string) error {
+	m.host.Emit(daemon.Event{State: "DAMAGED", Level: slog.LevelWarn, Message: why + "; it is fetched from the other voters"})
+	return m.giveUp(data)
 }
 
 func (m *member) othersHaveQuorum(ctx context.Context) bool {
@@ -181,7 +181,7 @@ func (m *member) voterOptions(generation int) voter.Options {
 	self := m.session.Self()
 	certificate, ca := cluster.CertificateFile(m.folder), cluster.AuthorityFile(m.folder)
 	return voter.Options{
-		Folder: dataFolder(m.folder, generation), Name: self.ID, Address: self.EtcdAddress(), Log: m.host.Log,
+		Folder: cluster.EtcdFolder(m.folder, generation), Name: self.ID, Address: self.EtcdAddress(), Log: m.host.Log,
 		TLS: m.session.ServerTLS, Admit: m.admit, CertFile: certificate, KeyFile: certificate, CAFile: ca,
 	}
 }

@@ -3,6 +3,7 @@ package census
 import (
 	"cmp"
 	"errors"
+	"io/fs"
 	"maps"
 	"slices"
 	"strconv"
@@ -55,11 +56,23 @@ func (c *Census) Report(now time.Time) status.Cluster {
 	if s.Paused {
 		r.add(problem.ClusterPaused, nil)
 	}
+	r.self()
 	slices.SortStableFunc(r.problems, problem.Compare)
 	if s.Level, s.Problems = status.OK, r.problems; len(s.Problems) > 0 {
 		s.Level = s.Problems[0].Level
 	}
 	return s
+}
+
+// self adds the faults that only this machine knows.
+func (r *reporter) self() {
+	switch m, _ := r.Roster.Find(r.Self); {
+	case r.Elsewhere:
+		r.problems = nil // they may follow from it, and their advice would mislead
+		r.add(problem.ClusterMoved, status.Values{"machine": m.Name, "address": m.Address.Addr().String()})
+	case r.Disk != nil && !errors.Is(r.Disk, fs.ErrNotExist) && r.vote(m) == status.VoteSilent:
+		r.add(problem.ClusterDiskFails, status.Values{"machine": m.Name, "reason": r.Disk.Error()})
+	}
 }
 
 func (r *reporter) add(code status.Code, values status.Values) {

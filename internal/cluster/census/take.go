@@ -3,6 +3,7 @@ package census
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"sync"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/store/etcd"
+	"github.com/drover-lvs/drover/internal/cluster/voter"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
@@ -22,6 +24,9 @@ type Census struct {
 	Health  []etcd.Health
 	Faults  map[string]error // by document
 	Err     error            // why the state can't be read; Seen is then the last known
+
+	Elsewhere bool  // this machine lacks its address
+	Disk      error // why this voter's etcd can't start; only without a quorum, when no presence says so
 }
 
 // Seen has the machines that were present at one time.
@@ -60,6 +65,10 @@ func Take(ctx context.Context, s *cluster.Session) Census {
 		c = Census{Self: s.Self().ID, Roster: s.Roster(), Seen: lastSeen(s.Folder()), Err: err}
 	}
 	c.Health, c.Faults = health, s.Faults()
+	c.Elsewhere = errors.Is(s.CheckAddress(), cluster.ErrElsewhere)
+	if err != nil && s.Self().Voter {
+		c.Disk = voter.CheckDisk(cluster.EtcdFolder(s.Folder(), c.Roster.Generation))
+	}
 	return c
 }
 

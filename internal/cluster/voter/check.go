@@ -40,7 +40,7 @@ func init() {
 		os.Exit(0)
 	}
 	fmt.Fprintln(os.Stderr, err)
-	if _, system := errors.AsType[syscall.Errno](err); system || errors.Is(err, bolterrors.ErrTimeout) {
+	if errno, system := errors.AsType[syscall.Errno](err); system && errno != syscall.EIO || errors.Is(err, bolterrors.ErrTimeout) {
 		os.Exit(exitUnreadable)
 	}
 	os.Exit(exitDamaged)

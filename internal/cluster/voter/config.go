@@ -21,7 +21,7 @@ func configure(o Options) *embed.Config {
 	c.AdvertiseClientUrls = c.AdvertisePeerUrls
 	c.PeerTLSInfo = transport.TLSInfo{CertFile: o.CertFile, KeyFile: o.KeyFile, TrustedCAFile: o.CAFile}
 	c.TlsMinVersion = "TLS1.3"
-	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(newLogger(o.Log))
+	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(newLogger(o.Log).WithOptions(onCrash(o.Folder)...))
 	c.EnableGRPCGateway = false
 
 	c.InitialCluster = c.InitialClusterFromName(o.Name)

@@ -1,6 +1,8 @@
 package voter
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"os"
 
@@ -20,12 +22,24 @@ const (
 // close the voter: etcd ends the whole process when a write fails.
 func CheckSpace(folder string) error { return needSpace(folder, minSpace) }
 
-func checkSpaceToStart(folder string) error {
+// CheckDisk returns an error unless a voter can start in the folder. On a disk that fails, etcd would end the process again and again.
+func CheckDisk(folder string) error {
 	need := uint64(minSpace + startMargin + logFileSize)
 	if !HasData(folder) {
 		need += logFileSize
 	}
-	return needSpace(folder, need)
+	if err := needSpace(folder, need); err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(folder, "probe")
+	if err == nil {
+		_, err = f.WriteString("probe")
+		err = cmp.Or(err, unix.Fdatasync(int(f.Fd())), f.Close(), os.Remove(f.Name()))
+	}
+	if errno, ok := errors.AsType[unix.Errno](err); ok {
+		return fmt.Errorf("the disk fails: %w", errno)
+	}
+	return err
 }
 
 func needSpace(folder string, need uint64) error {

@@ -17,6 +17,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/storage/wal"
@@ -113,7 +114,7 @@ func startEtcd(o Options) (e *embed.Etcd, err error) {
 	if err := os.MkdirAll(o.Folder, 0o700); err != nil {
 		return nil, err
 	}
-	if err := checkSpaceToStart(o.Folder); err != nil {
+	if err := CheckDisk(o.Folder); err != nil {
 		return nil, err
 	}
 	if err := checkDatabase(filepath.Join(o.Folder, "member", "snap", "db")); err != nil {
@@ -127,7 +128,7 @@ func startEtcd(o Options) (e *embed.Etcd, err error) {
 }
 
 // logDamage has the errors with which etcd reports a damaged log.
-var logDamage = []error{wal.ErrCRCMismatch, wal.ErrMetadataConflict, wal.ErrSnapshotMismatch, wal.ErrSnapshotNotFound, proto.Error}
+var logDamage = []error{wal.ErrCRCMismatch, wal.ErrMetadataConflict, wal.ErrSnapshotMismatch, wal.ErrSnapshotNotFound, proto.Error, syscall.EIO}
 
 // ErrDamaged means that etcd can't read its data. The member must be removed, and added again with an empty folder.
 var ErrDamaged = errors.New("its data is damaged")

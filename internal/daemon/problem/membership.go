@@ -18,9 +18,21 @@ const (
 	ClusterPaused         status.Code = "cluster_paused"
 	ClusterNeedsWitness   status.Code = "cluster_needs_witness"
 	ClusterSlowDisk       status.Code = "cluster_slow_disk"
+	ClusterMoved          status.Code = "cluster_moved"
+	ClusterDiskFails      status.Code = "cluster_disk_fails"
 )
 
 var _ = extend("", []Kind{
+	{
+		ClusterMoved, status.Warning, Here,
+		Text{"$machine takes no part in the cluster", "it lacks its address, $address", `if it has moved, run "drover cluster move" on $machine; on a copy, run "drover cluster leave --force"`},
+		Text{"$machine 没有参与集群", "它已没有原来的地址 $address", `如果改了地址，请在 $machine 上运行 "drover cluster move"；如果是克隆出来的机器，请运行 "drover cluster leave --force"`},
+	},
+	{
+		ClusterDiskFails, status.Warning, Here,
+		Text{"$machine can't run etcd", "$reason", "free or repair the disk of the cluster's folder; etcd then starts by itself"},
+		Text{"$machine 无法运行 etcd", "$reason", "请清理或修复集群目录所在的磁盘，之后 etcd 会自动启动"},
+	},
 	{
 		ClusterNoQuorum, status.Warning, Here,
 		Text{
@@ -41,8 +53,8 @@ var _ = extend("", []Kind{
 	},
 	{
 		ClusterMemberAway, status.Warning, Here,
-		Text{"$machine is away from the cluster", "its agent is stopped, or can't reach the voters", `start its agent; if it is gone for good, run "drover cluster remove $machine" on $director`},
-		Text{"$machine 与集群失去联系", "它的 agent 已停止，或连不上投票成员", `请启动它的 agent；如果它无法恢复，请在 $director 上运行 "drover cluster remove $machine"`},
+		Text{"$machine is away from the cluster", "its agent is stopped, or can't reach the voters", `start its agent, or run "drover cluster move" there if its address has changed; if it is gone for good, run "drover cluster remove $machine" on $director`},
+		Text{"$machine 与集群失去联系", "它的 agent 已停止，或连不上投票成员", `请启动它的 agent；改过地址的话，在它上面运行 "drover cluster move"；如果它无法恢复，请在 $director 上运行 "drover cluster remove $machine"`},
 	},
 	{
 		ClusterVoterSilent, status.Warning, Here,
