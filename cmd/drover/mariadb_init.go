@@ -15,6 +15,7 @@ import (
 
 func (m *mariadbCommands) initCommand() *cobra.Command {
 	var o mariadb.InitOptions
+	var accounts bool
 	cmd := &cobra.Command{
 		Use:   "init",
 		Short: "Set this server up as the primary or as a replica",
@@ -27,6 +28,9 @@ On a server with data, init only shows what it would change until you add --yes.
 If init fails, it restores the old settings.`,
 		Args: noArgs,
 		RunE: m.run(func(ctx context.Context, meter *progress.Meter) error {
+			if accounts {
+				return m.initAccounts(ctx)
+			}
 			o.Notify = m.notify
 			plan, err := mariadb.Init(ctx, m.config, o, meter)
 			m.flavor = cmp.Or(plan.Flavor, m.flavor)
@@ -46,7 +50,23 @@ If init fails, it restores the old settings.`,
 	cmd.Flags().BoolVar(&o.Clone, "clone", false, "dump this server's data to a file, then copy the primary's")
 	cmd.Flags().BoolVarP(&o.Yes, "yes", "y", false, "go ahead on a server that has data")
 	cmd.Flags().BoolVarP(&o.DryRun, "dry-run", "n", false, "only show what would change")
+	cmd.Flags().BoolVar(&accounts, "accounts", false, "only let the servers log in, after an address has changed")
+	for _, other := range []string{"primary", "clone", "dry-run"} {
+		cmd.MarkFlagsMutuallyExclusive("accounts", other)
+	}
 	return cmd
+}
+
+func (m *mariadbCommands) initAccounts(ctx context.Context) error {
+	c, err := mariadb.Open(m.config, nil)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	if err := c.CreateAccounts(ctx); err != nil {
+		return err
+	}
+	return m.print(m.config.Members, func(g *mariadbPage) { g.paragraphf(plain, "All servers of drover.conf may log in here.") })
 }
 
 func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {

@@ -100,6 +100,7 @@ func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error)
 		return err
 	}
 	r.before, r.Site.Machines = latest(r.contacts), name(r.contacts)
+	r.before = findMoved(r.Site, r.before, r.contacts)
 	placeBackups(&r.Site, r.before)
 	if err := r.Site.Validate(); err != nil {
 		return err

@@ -37,6 +37,8 @@ func checkHistory(s, before site.Site, facts survey.Machines) (found []survey.Fi
 			found = append(found, stop(m.Name, "history", "it is in a cluster that deploy has not set up. Keep managing that by hand, or: drover cluster leave"))
 		case own.VIP != s.VIP:
 			found = append(found, stop(m.Name, "history", "it belongs to the site with the VIP %s, and deploy does not change a site's VIP.", own.VIP))
+		case !listed && !slices.ContainsFunc(own.Machines, func(o site.Machine) bool { return o.Address == m.Address }):
+			found = append(found, stop(m.Name, "history", "it is a member with another address. If it has moved, put the new address into its old line, with its name. If it is a copy, reinstall it."))
 		case !listed:
 			found = append(found, stop(m.Name, "history", "it was removed from the site while it was off, and its data is old. Reinstall it."))
 		case was.Name != m.Name || !sameRoles(was, m):

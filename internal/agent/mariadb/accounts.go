@@ -71,3 +71,12 @@ func (c *Cluster) grantAll(ctx context.Context) error {
 	}
 	return nil
 }
+
+// CreateAccounts lets all configured servers log in to the local one. Unlike Init, it needs no other server.
+func (c *Cluster) CreateAccounts(ctx context.Context) error {
+	c.visit(ctx, c.self)
+	if err := c.lockSelf(ctx); err != nil {
+		return err
+	}
+	return c.self.dialect.createAccounts(ctx, c)
+}

@@ -75,7 +75,12 @@ func (r *recipe) database() plan.Plan {
 		if r.isOld(m) {
 			phase = &old
 		}
-		phase.Tasks = append(phase.Tasks, on(m, r.initDatabase(""))...)
+		task := r.initDatabase("")
+		if r.hasMoved(m) { // it may be an old primary, and MySQL has the address in its settings
+			task = r.initDatabase(fmt.Sprintf(" --yes || { drover %s rejoin; drover %[1]s init --yes; }", r.Engine()))
+			task.Retry = settleTime
+		}
+		phase.Tasks = append(phase.Tasks, on(m, task)...)
 	}
 	return plan.Plan{old, fresh}
 }

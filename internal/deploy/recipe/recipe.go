@@ -21,11 +21,13 @@ func Build(s site.Site, facts survey.Machines) (plan.Plan, error) {
 	}
 	phases := slices.Concat(
 		r.packages(),
+		r.moveMembers(),
 		r.cluster(),
 		r.webServers(),
 		r.backupStore(),
 		r.rootPassword(),
 		r.agents(),
+		r.moveDatabases(),
 		r.database(),
 		r.app(),
 		r.files(),
@@ -68,7 +70,8 @@ func newRecipe(s site.Site, facts survey.Machines) *recipe {
 		}
 	}
 	r.origin = prefer(r.Web, r.isSource, r.isOld)
-	r.primary = prefer(r.Databases, r.isPrimary, r.isManaged, r.isSource)
+	stayed := func(m site.Machine) bool { return r.isPrimary(m) && !r.hasMoved(m) } // one that has moved may have been replaced
+	r.primary = prefer(r.Databases, stayed, r.isPrimary, r.isManaged, r.isSource)
 	return r
 }
 

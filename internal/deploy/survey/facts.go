@@ -23,6 +23,7 @@ type Facts struct {
 	Interface string       // has the address of the machine's line; empty if none has
 	Prefix    netip.Prefix // that address, with its prefix length
 	Addresses []Address    // of all interfaces
+	MovedFrom netip.Addr   // its address in the last complete run, if that was another
 	Listeners []Listener
 	// Neighbors has the MAC address that answers for each address that the survey asked about. An address that no
 	// machine on the segment answers for is absent.
