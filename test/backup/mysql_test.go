@@ -110,3 +110,15 @@ func TestSlowBackupOfAnotherServer(t *testing.T) {
 	s.db.Kill()
 	says(t, s.exits(1, "restore", "--mariadb"), either("the data is of MySQL 8.4.2", "has the data of MySQL"))
 }
+
+func TestMySQLWithoutMyISAM(t *testing.T) {
+	onlyOn(t, "MySQL")
+	t.Parallel()
+	s := newShop(t, "--disabled-storage-engines=MyISAM,MEMORY")
+	s.sql("CREATE USER follower; GRANT REPLICATION SLAVE ON *.* TO follower")
+	want := s.dump()
+	s.run("full")
+	s.sql("DELETE FROM shop.orders")
+	s.drover("restore", "--table=shop.orders")
+	same(t, "the database", want, s.dump())
+}

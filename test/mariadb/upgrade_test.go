@@ -14,25 +14,11 @@ func TestSlowNewerReplica(t *testing.T) {
 	s := bareSite(t, options{servers: 2})
 	db1, db2 := s.nodes[0], s.nodes[1]
 	db1.start()
-	if version := db1.sql("SELECT @@version"); !strings.HasPrefix(version, "10.11.") {
-		t.Skipf("needs MariaDB 10.11 on this machine, not %s", version)
-	}
-	script, err := filepath.Abs("../../scripts/debian13.sh")
-	s.must(err)
-	if out, err := exec.Command(script, "--root").CombinedOutput(); err != nil { // the lab's hosts can't reach a mirror
-		t.Fatalf("install Debian 13: %v\n%s", err, out)
-	}
-	debian13 := func(args ...string) string { return s.in(db2.host, append([]string{script}, args...)...) }
-	drover13 := func(args ...string) string {
-		return debian13(append([]string{program, "mariadb", "-f", db2.path("drover.conf")}, args...)...)
-	}
 	db1.ok("init", "--primary")
 	db1.startAgent()
 	db1.sql(shop + "; CREATE DATABASE " + odd + "; USE " + odd + ";" + everyKind)
 	db1.sql("USE shop; CREATE TABLE prices WITH SYSTEM VERSIONING SELECT seq n FROM seq_1_to_100; UPDATE prices SET n=0 WHERE n<8")
-	debian13("sh", db2.path("restart"))
-	s.await("db2 to start", func() bool { return db2.root.Ping() == nil })
-	debian13("mariadb-upgrade", "--no-defaults", "--socket="+db2.path("socket"), "--upgrade-system-tables")
+	drover13 := db2.startNewer()
 	const systemColumns = "SELECT COUNT(*) FROM information_schema.columns WHERE table_schema='mysql'"
 	columns := db2.sql(systemColumns)
 	db2.copySecret()
@@ -53,4 +39,23 @@ func TestSlowNewerReplica(t *testing.T) {
 	db1.ok("switchover")
 	db1.refuses("upgrade db1 first", "rejoin", "--clone")
 	l.verify()
+}
+
+// startNewer starts the node with MariaDB 11.8, and returns a function that runs drover mariadb there.
+func (n *node) startNewer() func(...string) string {
+	if version := n.nodes[0].sql("SELECT @@version"); !strings.HasPrefix(version, "10.11.") {
+		n.t.Skipf("needs MariaDB 10.11 on this machine, not %s", version)
+	}
+	script, err := filepath.Abs("../../scripts/debian13.sh")
+	n.must(err)
+	if out, err := exec.Command(script, "--root").CombinedOutput(); err != nil { // the lab's hosts can't reach a mirror
+		n.t.Fatalf("install Debian 13: %v\n%s", err, out)
+	}
+	debian13 := func(args ...string) string { return n.in(n.host, append([]string{script}, args...)...) }
+	debian13("sh", n.path("restart"))
+	n.await("db2 to start", func() bool { return n.root.Ping() == nil })
+	debian13("mariadb-upgrade", "--no-defaults", "--socket="+n.path("socket"), "--upgrade-system-tables")
+	return func(args ...string) string {
+		return debian13(append([]string{program, "mariadb", "-f", n.path("drover.conf")}, args...)...)
+	}
 }

@@ -160,9 +160,6 @@ func (r *restore) noteRoute(l *mariadb.Load) {
 	for _, name := range l.Guessed {
 		r.result.Notes.Add("event %q is enabled; a replica's backup does not say whether it was", l.Database+"."+name)
 	}
-	for _, t := range l.Rounded {
-		r.result.Notes.Add("table %q has JSON numbers that MySQL rewrites as it reads them, such as 1.50 as 1.5; a restore of the data directory keeps them", t)
-	}
 	for _, t := range l.Damaged {
 		r.result.Notes.Add("%s could not open the old table %q: %s has only a placeholder, and its files are kept in %s", r.flavor(), t, l.Old, r.tables.Salvage)
 	}

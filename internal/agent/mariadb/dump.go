@@ -22,6 +22,9 @@ var dumpOptions = []string{
 // dump writes all data of s to w as SQL, and describes it in i.
 func (c *Cluster) dump(ctx context.Context, s *server, i *image, w io.Writer) (err error) {
 	c.meter.Begin("copying "+s.Name, 0, progress.Bytes)
+	if err := s.checkSelectLimit(ctx); err != nil {
+		return err
+	}
 	if i.lockedRows, err = newSpool(c.config.RescueFolder); err != nil {
 		return err
 	}
@@ -46,6 +49,9 @@ func (mariaDB) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 			return err
 		}
 		if err := part("--all-databases", "--ignore-database=mysql", "--no-data", "--skip-triggers"); err != nil {
+			return err
+		}
+		if err := c.redefine(ctx, s, w); err != nil {
 			return err
 		}
 		if err := i.lockedRows.copyTo(w); err != nil {

@@ -10,7 +10,12 @@ import (
 
 var loadOptions = []string{"--default-character-set=utf8mb4", "--binary-mode", "--comments", "--max-allowed-packet=1G"}
 
-func (mariaDB) loader() []string { return []string{"mariadb", "--init-command=SET sql_log_bin=0"} }
+// loadSettings let a dump create all that its server had, whatever the site's defaults are by now.
+const loadSettings = "--init-command=SET sql_log_bin=0, autocommit=1, completion_type=0, sql_safe_updates=0, explicit_defaults_for_timestamp=1, innodb_strict_mode=0"
+
+func (mariaDB) loader() []string {
+	return []string{"mariadb", loadSettings + ", enforce_storage_engine=NULL"}
+}
 
 // replaceData drops all data of the local server, and loads the SQL that dump writes. It leaves the database
 // cloningMark in place, for setHistory to drop.

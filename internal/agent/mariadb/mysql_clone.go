@@ -29,7 +29,7 @@ func (mySQL) rowsPreamble() string {
 }
 
 func (mySQL) loader() []string {
-	return []string{"mysql", "--init-command=SET sql_log_bin=0, sql_safe_updates=0, sql_require_primary_key=0" +
+	return []string{"mysql", loadSettings + ", sql_require_primary_key=0" +
 		" /*!80030 , sql_generate_invisible_primary_key=0 */ /*!80400 , restrict_fk_on_non_standard_key=0 */"}
 }
 
@@ -80,6 +80,9 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 			return err
 		}
 		if err := definitions(w, databases, "--skip-triggers"); err != nil {
+			return err
+		}
+		if err := c.redefine(ctx, s, w); err != nil {
 			return err
 		}
 		if err := i.lockedRows.copyTo(w); err != nil {

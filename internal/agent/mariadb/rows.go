@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/tabledef"
 )
 
 // A clone copies rows by itself, because mariadb-dump and mysqldump round FLOAT values to six digits.
@@ -140,7 +141,10 @@ func (c column) appendValue(b []byte, value string, present bool) []byte {
 	case !present:
 		return append(b, c.null...)
 	case c.json:
-		return appendJSON(b, value)
+		if built := tabledef.JSON(value); built != "" {
+			return append(b, built...)
+		}
+		return fmt.Appendf(b, "_utf8mb4 x'%x'", value)
 	case c.raw:
 		return append(hex.AppendEncode(append(b, "x'"...), []byte(value)), '\'')
 	}

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
+	"github.com/drover-lvs/drover/internal/agent/tabledef"
 )
 
 // batch is the approximate size of one INSERT, in bytes. Small transactions keep the replication lag low.
@@ -125,6 +127,8 @@ func (c column) constant(value sql.RawBytes) string {
 		return "_binary" + literal(string(value))
 	case c.form == asNumber:
 		return string(value)
+	case c.form == asJSON:
+		return cmp.Or(tabledef.JSON(string(value)), literal(string(value)))
 	}
 	return literal(string(value))
 }

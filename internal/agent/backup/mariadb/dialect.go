@@ -70,7 +70,7 @@ type phrases struct {
 
 // commonSession is the part of phrases.session that both dialects have.
 const commonSession = `SET NAMES utf8mb4, ` + exactValues + `,
-	autocommit=1, wait_timeout=604800, net_write_timeout=3600, sql_quote_show_create=1, lock_wait_timeout=10,
+	autocommit=1, completion_type=0, wait_timeout=604800, net_write_timeout=3600, sql_quote_show_create=1, lock_wait_timeout=10,
 	sql_select_limit=18446744073709551615, max_join_size=18446744073709551615, sql_safe_updates=0, group_concat_max_len=1048576`
 
 const exactValues = `time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES,NO_ENGINE_SUBSTITUTION'`

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -23,7 +24,19 @@ const placeholderColumn = "drover_is_restoring_this_table"
 // placeholder returns the statement that creates a dummy table. The table reserves the name, and the site's statements
 // fail on it.
 func (c *Conn) placeholder(name string) statement {
-	return plain("CREATE %sTABLE %s (%s INT, CHECK (FALSE)) ENGINE=MyISAM", c.sql.orReplace, name, placeholderColumn)
+	return plain("CREATE %sTABLE %s (%s INT, CHECK (FALSE)) ENGINE=%s", c.sql.orReplace, name, placeholderColumn, cmp.Or(c.spareEngine, "MyISAM"))
+}
+
+// chooseEngine finds another engine for placeholders if MySQL has MyISAM disabled. InnoDB comes last, because it refuses a table
+// that does not fit the foreign keys of others.
+func (c *Conn) chooseEngine(ctx context.Context) error {
+	r, err := c.row(ctx, "SHOW GLOBAL VARIABLES LIKE 'disabled_storage_engines'")
+	for _, c.spareEngine = range []string{"MYISAM", "MEMORY", "INNODB"} {
+		if !strings.Contains(strings.ToUpper(r["value"]), c.spareEngine) {
+			break
+		}
+	}
+	return err
 }
 
 // planRefill has dummy tables stand in for the live tables, and replaces them under LOCK TABLES.

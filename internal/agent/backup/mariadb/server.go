@@ -37,6 +37,8 @@ var ErrDown = errors.New("not running")
 
 // A Conn is one session.
 type Conn struct {
+	spareEngine string // see chooseEngine
+
 	db   *sql.DB
 	conn *sql.Conn
 

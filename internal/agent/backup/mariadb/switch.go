@@ -47,7 +47,7 @@ func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []stat
 	tables, err1 := l.tablesIn(ctx, c)
 	objects, err2 := l.objectsIn(ctx, c)
 	keys, err3 := c.foreignKeys(ctx)
-	if err := errors.Join(err1, err2, err3, l.setAside(ctx, c, tables, salvage)); err != nil {
+	if err := errors.Join(err1, err2, err3, c.chooseEngine(ctx), l.setAside(ctx, c, tables, salvage)); err != nil {
 		return nil, err
 	}
 	drops, unlink, err := l.replaceDamaged(ctx, c)

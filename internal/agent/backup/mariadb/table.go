@@ -92,7 +92,7 @@ const (
 	asBytes form = iota // as they are
 	asText              // for the server to parse
 	asNumber
-	asJSON // as text; the server may round a number in it
+	asJSON // as text, unless the server would round a number in it
 )
 
 // columns returns a table's columns, without the generated ones. source is the text to put after FROM to read all rows,
@@ -144,28 +144,6 @@ func (c *Conn) measure(ctx context.Context, t Table) (Table, error) {
 	if err != nil {
 		return t, err
 	}
-	return c.sum(ctx, t, columns, source)
-}
-
-// measureCopy measures a table as copyRows will deliver it, and reports whether that differs from the table.
-func (c *Conn) measureCopy(ctx context.Context, t Table) (copied Table, rounded bool, err error) {
-	columns, source, err := c.columns(ctx, t)
-	if err == nil {
-		t, err = c.sum(ctx, t, columns, source)
-	}
-	if err != nil || !slices.ContainsFunc(columns, func(c column) bool { return c.form == asJSON }) {
-		return t, false, err
-	}
-	for i, col := range columns {
-		if col.form == asJSON {
-			columns[i].hash = "CAST(CAST(" + col.read + " AS JSON) AS CHAR)"
-		}
-	}
-	copied, err = c.sum(ctx, t, columns, source)
-	return copied, copied.Sum != t.Sum, err
-}
-
-func (c *Conn) sum(ctx context.Context, t Table, columns []column, source string) (Table, error) {
 	values := []string{"''"}
 	for _, col := range columns {
 		values = append(values, "IFNULL(CRC32("+col.hash+"),'')")

@@ -45,7 +45,6 @@ type Load struct {
 	Problem  string  `json:"-"` // the tables are in force, but one of After failed
 
 	Guessed []string `json:"-"` // events that are enabled, although the backup does not say whether they were
-	Rounded []Table  `json:"-"` // tables in whose JSON values the server has rounded a number
 
 	options  string   // of CREATE DATABASE
 	creates  []string // the definition of each of Tables
@@ -159,12 +158,8 @@ func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
 			return 0, fmt.Errorf("read table %q: %w", t, err)
 		}
 		if l.creates = append(l.creates, create); t.stored() {
-			var rounded bool
-			if l.Tables[i], rounded, err = from.measureCopy(ctx, t); err != nil {
+			if l.Tables[i], err = from.measure(ctx, t); err != nil {
 				return 0, fmt.Errorf("read table %q: %w", t, err)
-			}
-			if rounded {
-				l.Rounded = append(l.Rounded, t)
 			}
 			rows += l.Tables[i].Rows
 		}

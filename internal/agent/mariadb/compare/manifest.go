@@ -26,11 +26,14 @@ func (m *Manifest) ReadDefinitions(ctx context.Context, s Session) (err error) {
 	if m.listed, err = m.tables(ctx, s); err != nil {
 		return err
 	}
-	readers := m.readers()
 	for o := range m.listed {
-		readers = append(readers, o.definition)
+		part, err := o.definition(ctx, s)
+		if err != nil {
+			return fmt.Errorf("read the definition of the %s: %w", o, err)
+		}
+		maps.Copy(m.catalog, part)
 	}
-	for _, read := range readers {
+	for _, read := range m.readers() {
 		part, err := read(ctx, s)
 		if err != nil {
 			return fmt.Errorf("read the definitions: %w", err)

@@ -1,4 +1,4 @@
-package mariadb
+package tabledef
 
 import (
 	"encoding/json"
@@ -14,16 +14,16 @@ import (
 // miss the last digit of a long double. Its SQL parser is exact.
 var inexactNumber = lazy.Compile(`(^|[ \[])-?([\d.]{16,}|[\d.]+e[-+]?\d+|\d+\.\d+0)($|[,\]}])`)
 
-// appendJSON appends the SQL for a value of MySQL's type JSON.
-func appendJSON(b []byte, text string) []byte {
+// JSON returns the SQL for a value of MySQL's type JSON, or "" if its text will do.
+func JSON(text string) string {
 	if inexactNumber.MatchString(text) {
 		var document any
 		d := json.NewDecoder(strings.NewReader(text))
 		if d.UseNumber(); d.Decode(&document) == nil {
-			return fmt.Appendf(b, "JSON_EXTRACT(%s, '$[0]')", buildJSON([]any{document}))
+			return fmt.Sprintf("JSON_EXTRACT(%s, '$[0]')", buildJSON([]any{document}))
 		}
 	}
-	return fmt.Appendf(b, "_utf8mb4 x'%x'", text)
+	return ""
 }
 
 func buildJSON(value any) string {

@@ -1,0 +1,34 @@
+package backup
+
+import (
+	"database/sql"
+	"testing"
+
+	"github.com/drover-lvs/drover/test/schemas"
+	"github.com/drover-lvs/drover/test/tier"
+)
+
+// TestSlowGeneratedRestores restores generated databases through SQL, and as a data directory. An XA transaction is prepared during the
+// backup. In every second round the server has an account for a replica, so that the tables are filled in place.
+func TestSlowGeneratedRestores(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := newSite(t).startDatabase(1, either([]string{"--plugin-load-add=ha_archive;ha_blackhole"}, nil)...)
+	s.dbLines = either(`server_option "--plugin-load-add=ha_archive;ha_blackhole"`, "")
+	schemas.Rounds(t, s.db.DB, []*sql.DB{}, func(g *schemas.Generator) {
+		if g.Run("DROP USER IF EXISTS follower"); g.IntN(2) == 0 {
+			g.Run("CREATE USER follower; GRANT REPLICATION SLAVE ON *.* TO follower")
+		}
+		before, commit := schemas.Read(t, s.db.DB, false), g.Prepare()
+		s.run("full")
+		commit()
+		after, committed := schemas.Read(t, s.db.DB, false), mark()
+		s.drover("restore", "--mariadb")
+		before.Expect(t, "restored through SQL", schemas.Read(t, s.db.DB, false))
+		s.db.Kill()
+		s.drover("restore", "--mariadb", "--to", committed)
+		must(t, s.db.Restart(t.Context()))
+		after.Expect(t, "the restored data directory", schemas.Read(t, s.db.DB, false))
+		s.sh("rm -rf repo db/.drover-restore-*")
+	})
+}
