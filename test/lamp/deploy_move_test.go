@@ -19,5 +19,8 @@ func TestSoakDeployMove(t *testing.T) {
 	awaitSuccess(t, s, "rs2", `drover mariadb status --json | grep '"primary": "rs[23]"'`)
 	deploy(t, s, "ssh-keyscan 192.0.2.21 >>.ssh/known_hosts; sed -i 's/192.0.2.11/192.0.2.21/g' site.conf\n"+apply)
 	awaitSuccess(t, s, "rs1", "drover cluster status --check; drover mariadb status --check; drover mariadb verify")
+	t.Log("systemd restarts an agent whose etcd can't write")
+	run(t, s, "rs2", "prlimit --fsize=1 --pid $(systemctl show -P MainPID drover-agent)")
+	awaitSuccess(t, s, "rs2", "timeout 9 drover lock job -- true; [ $(systemctl show -P NRestarts drover-agent) -gt 0 ]; drover cluster status --check")
 	expectUnchanged(t, s, "rs1", "rs2", "rs3")
 }
