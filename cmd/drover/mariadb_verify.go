@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -60,8 +60,12 @@ const shownFindings = 20
 func (g *mariadbPage) comparison(c *mariadb.Comparison) {
 	g.paragraphf(plain, "Read %s %s of %s on %s, in %s.", countText(uint64(c.Rows)), english.Plural(int(c.Rows), "row"),
 		english.Count(int(c.Tables), "table"), c.Primary, tookText(time.Duration(c.Seconds*float64(time.Second))))
-	if len(c.Skipped) > 0 {
-		g.paragraphf(yellow, "verify_skip leaves out %s.", strings.Trim(fmt.Sprintf("%q", c.Skipped), "[]"))
+	for _, pattern := range slices.Sorted(maps.Keys(c.Skipped)) {
+		if c.Skipped[pattern] {
+			g.paragraphf(yellow, "verify_skip leaves out %q.", pattern)
+		} else {
+			g.paragraphf(yellow, "verify_skip %q matches nothing.", pattern)
+		}
 	}
 	for _, r := range c.Replicas {
 		g.paragraphf(plain, "")

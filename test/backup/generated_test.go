@@ -1,7 +1,7 @@
 package backup
 
 import (
-	"database/sql"
+	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/test/schemas"
@@ -9,13 +9,12 @@ import (
 )
 
 // TestSlowGeneratedRestores restores generated databases through SQL, and as a data directory. An XA transaction is prepared during the
-// backup. In every second round the server has an account for a replica, so that the tables are filled in place.
+// backup. In some rounds the server has an account for a replica, so that the tables are filled in place.
 func TestSlowGeneratedRestores(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t).startDatabase(1, either([]string{"--plugin-load-add=ha_archive;ha_blackhole"}, nil)...)
-	s.dbLines = either(`server_option "--plugin-load-add=ha_archive;ha_blackhole"`, "")
-	schemas.Rounds(t, s.db.DB, []*sql.DB{}, func(g *schemas.Generator) {
+	schemas.Rounds(t, s.db.DB, nil, func(g *schemas.Generator) {
 		if g.Run("DROP USER IF EXISTS follower"); g.IntN(2) == 0 {
 			g.Run("CREATE USER follower; GRANT REPLICATION SLAVE ON *.* TO follower")
 		}
@@ -23,6 +22,9 @@ func TestSlowGeneratedRestores(t *testing.T) {
 		s.run("full")
 		commit()
 		after, committed := schemas.Read(t, s.db.DB, false), mark()
+		for _, name := range g.Databases[1+len(g.Databases)/3:] {
+			g.Run("SET foreign_key_checks=0; DROP DATABASE `" + strings.ReplaceAll(name, "`", "``") + "`")
+		}
 		s.drover("restore", "--mariadb")
 		before.Expect(t, "restored through SQL", schemas.Read(t, s.db.DB, false))
 		s.db.Kill()

@@ -1,6 +1,7 @@
 package mariadb_test
 
 import (
+	"errors"
 	"os"
 	"regexp"
 	"testing"
@@ -49,4 +50,29 @@ func TestSlowCloneIsUndone(t *testing.T) {
 	db2.ok("rejoin", "--clone")
 	db2.wantSQL("SELECT COUNT(*) FROM shop.orders", "4")
 	db2.wantSQL("XA RECOVER", "")
+}
+
+// A plain dump of these can't be loaded, or gives other rows.
+func TestSlowCloneOfAwkwardData(t *testing.T) {
+	slow(t)
+	s := newSite(t, options{servers: 2})
+	db1, db2 := s.nodes[0], s.nodes[1]
+	db1.sql(`USE shop; SET time_zone='+02:00'; CREATE TABLE days (at TIMESTAMP, day CHAR(9) AS (CONCAT('0', DAY(at))) STORED);
+		INSERT INTO days (at) VALUES ('2020-01-01 01:00'); CREATE USER gone; GRANT ALL ON shop.* TO gone;
+		CREATE DEFINER=gone VIEW v AS SELECT id FROM orders; CREATE VIEW w AS SELECT id FROM v; DROP USER gone`)
+	db1.ok("verify")
+	s.must(errors.Join(os.Mkdir(db1.path("data/.cache"), 0o700), os.Mkdir(db2.path("data/lost+found"), 0o700)))
+	db2.write("data/shop/export.txt", "")
+	db2.ok("rejoin", "--clone")
+	db2.wantSQL("SELECT day, (SELECT COUNT(*) FROM mysql.user WHERE User='gone') FROM shop.days", "01\t0")
+
+	db1.sql("USE shop; CREATE TABLE t (a INT, b LONGBLOB); CREATE TRIGGER stale BEFORE DELETE ON t FOR EACH ROW DO OLD.a; ALTER TABLE t DROP a")
+	db1.ok("verify", "shop.t")
+	db2.refuses("db2 has its old data again except for trigger shop.stale", "rejoin", "--clone")
+	s.healthy()
+	if !onMySQL {
+		db1.sql("USE shop; DROP TRIGGER IF EXISTS stale; INSERT INTO t VALUES (REPEAT('x', 900000)); UPDATE t SET b=REPEAT('y', 900000); ALTER TABLE t ADD p POINT NOT NULL")
+		db1.sql("SET GLOBAL max_allowed_packet=1048576") // less than the event of the UPDATE
+		db2.refuses("empty geometry", "rejoin", "--clone")
+	}
 }

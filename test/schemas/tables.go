@@ -70,6 +70,9 @@ func (g *Generator) table() bool {
 	if engine == "CSV" || engine == "ARCHIVE" {
 		features[0] = ""
 	}
+	if engine != "InnoDB" && strings.Contains(quote(g.Databases[len(g.Databases)-1])+"."+name, "``") { // mariadb-backup and MySQL's clone fail on it
+		return false
+	}
 	var names, definitions []string
 	var values [][]string
 	for range 1 + g.IntN(5) {

@@ -46,7 +46,7 @@ func (c *Cluster) clone(ctx context.Context, p *server, j *Joined) error {
 		err = c.runClient(ctx, s, nil, nil, "mariadb-upgrade", "--force", "--upgrade-system-tables", "--skip-write-binlog")
 	}
 	if err == nil {
-		err = c.checkCopy(ctx, copied.manifest)
+		err = c.checkCopy(ctx, &copied.manifest)
 	}
 	if err != nil && !c.hasJournal() {
 		return fmt.Errorf("%w; fix that and run the command again", err)

@@ -9,6 +9,10 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 )
 
 const journalFormat = 1
@@ -23,6 +27,8 @@ type journal struct {
 	Unplaced bool   `json:"unplaced,omitempty"` // replication can't continue from that data
 	Source   uint32 `json:"source,omitempty"`   // the server_id that it was replicating from
 	Limits   row    `json:"limits,omitempty"`   // the variables that a load changes
+
+	Digest compare.Digest `json:"digest"` // of the old data
 }
 
 func (c *Cluster) journalFile() string {
@@ -61,7 +67,7 @@ func (c *Cluster) keepOld(ctx context.Context, j *Joined) *journal {
 			return nil
 		}
 	}
-	return &journal{Format: journalFormat, Rescued: file, Position: old.position.String(), Unplaced: old.lacksXA}
+	return &journal{Format: journalFormat, Rescued: file, Position: old.position.String(), Unplaced: old.lacksXA, Digest: old.manifest.Digest()}
 }
 
 // writeJournal adds the local server's state to old, and stores it.
@@ -110,8 +116,12 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 		return "", nil
 	}
 	old, history, position, err := c.readJournal()
+	var lost []string
 	if err == nil {
-		err = c.reload(ctx, &old)
+		lost, err = c.reload(ctx, &old)
+	}
+	if slices.ContainsFunc(lost, func(name string) bool { return strings.HasPrefix(name, compare.KindTable) }) {
+		old.Unplaced = true
 	}
 	if err == nil && !old.Unplaced {
 		err = s.dialect.setHistory(ctx, s, history, position)
@@ -121,6 +131,9 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 	}
 	c.removeJournal()
 	outcome := s.Name + " has its old data again"
+	if len(lost) > 0 {
+		outcome += fmt.Sprintf(" except for %.300s", strings.Join(lost, ", "))
+	}
 	if old.Unplaced {
 		return outcome + ", but replicates only after a clone", nil
 	}
@@ -133,20 +146,36 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 	return outcome, nil
 }
 
-func (c *Cluster) reload(ctx context.Context, old *journal) error {
+// reload loads the old data, and returns the objects that are not as they were. It goes on after an error, because the object that
+// has stopped the clone is likely to be there too.
+func (c *Cluster) reload(ctx context.Context, old *journal) (lost []string, err error) {
 	f, err := os.Open(cmp.Or(old.Rescued, c.oldDataFile()))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer f.Close()
 	c.notify("The clone is unfinished, so %s loads its old data again.", c.self.Name)
-	return c.replaceData(ctx, func(w io.Writer) error {
+	err = c.replaceData(ctx, func(w io.Writer) error {
 		if old.Rescued == "" {
 			return spool{f}.copyTo(w)
 		}
 		_, err := io.Copy(w, f)
 		return err
-	})
+	}, "--force")
+	if err != nil {
+		return nil, err
+	}
+	scope, err := c.scope(ctx, nil)
+	if err == nil {
+		scope.Skip = func(compare.Object) bool { return false } // verify_skip may have changed
+		err = c.aside(ctx, c.self, func(s *server) error {
+			if err = s.exec(ctx, compare.Settings); err == nil {
+				lost, err = old.Digest.Check(ctx, comparer{s.session}, scope)
+			}
+			return err
+		})
+	}
+	return lost, err
 }
 
 // undoAfter undoes an unfinished clone after a command has failed or was interrupted. It returns cause, with the outcome appended.

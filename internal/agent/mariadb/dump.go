@@ -25,19 +25,34 @@ func (c *Cluster) dump(ctx context.Context, s *server, i *image, w io.Writer) (e
 	if err := s.checkSelectLimit(ctx); err != nil {
 		return err
 	}
+	if i.manifest.Scope, err = c.scope(ctx, servers{c.self, s}); err != nil {
+		return err
+	}
 	if i.lockedRows, err = newSpool(c.config.RescueFolder); err != nil {
 		return err
 	}
 	defer i.lockedRows.close()
-	return s.dialect.dump(ctx, c, s, i, io.MultiWriter(w, c.meter))
+	w = io.MultiWriter(w, c.meter)
+	if err = s.dialect.dump(ctx, c, s, i, w); !errors.Is(err, errNoPosition) {
+		return err
+	}
+	if err := s.do(ctx, "begin a new binary log", "FLUSH LOCAL BINARY LOGS"); err != nil {
+		return err
+	}
+	return s.dialect.dump(ctx, c, s, i, w)
 }
 
 // dump writes accounts, definitions, rows, and last the triggers.
 func (mariaDB) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.Writer) error {
-	part := func(options ...string) error {
+	strays, err := s.column(ctx, "flag", "SELECT CONCAT('--ignore-database=', schema_name) flag FROM information_schema.schemata WHERE schema_name LIKE '#mysql50#%'")
+	if err != nil {
+		return err
+	}
+	all := append(strays, "--all-databases", "--ignore-database=mysql", "--no-data")
+	part := func(w io.Writer, options ...string) error {
 		return c.runClient(ctx, s, nil, w, "mariadb-dump", slices.Concat(dumpOptions, options)...)
 	}
-	err := c.aside(ctx, s, func(reader *server) error {
+	err = c.aside(ctx, s, func(reader *server) error {
 		tables, err := c.snapshot(ctx, s, reader, i, func() (err error) {
 			i.position, err = reader.snapshotPosition(ctx)
 			return err
@@ -45,24 +60,27 @@ func (mariaDB) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 		if err != nil {
 			return err
 		}
-		if err := part("--databases", "mysql", "--events"); err != nil { // its tables hold the routines and events too
+		if err := reader.writeDefiners(ctx, w, "IDENTIFIED VIA unix_socket"); err != nil {
 			return err
 		}
-		if err := part("--all-databases", "--ignore-database=mysql", "--no-data", "--skip-triggers"); err != nil {
+		if err := part(w, "--databases", "mysql", "--events"); err != nil { // its tables hold the routines and events too
 			return err
 		}
-		if err := c.redefine(ctx, s, w); err != nil {
+		err = c.dumpTables(ctx, s, w, func(w io.Writer) error {
+			return part(w, append(all, "--skip-triggers")...)
+		})
+		if err != nil {
 			return err
 		}
 		if err := i.lockedRows.copyTo(w); err != nil {
 			return err
 		}
-		return reader.writeRows(ctx, w, tables, i.manifest)
+		return reader.writeRows(ctx, w, tables, i)
 	})
 	if err != nil {
 		return err
 	}
-	return part("--all-databases", "--ignore-database=mysql", "--no-data", "--no-create-info", "--no-create-db")
+	return part(w, append(all, "--no-create-info", "--no-create-db")...)
 }
 
 // snapshot begins a consistent snapshot in reader, a session with s, and returns the tables that the snapshot covers.
@@ -80,7 +98,7 @@ func (c *Cluster) snapshot(ctx context.Context, s, reader *server, i *image, beg
 		if i.lacksXA, err = reader.watchXA(ctx, func() error { return reader.beginSnapshot(ctx) }); err != nil {
 			return err
 		}
-		if i.lacksXA && i.manifest != nil {
+		if i.lacksXA && i.exact {
 			return fmt.Errorf("%s %w", s.Name, errPrepared)
 		}
 		if len(locked) > 0 && s.writable {
@@ -96,12 +114,10 @@ func (c *Cluster) snapshot(ctx context.Context, s, reader *server, i *image, beg
 		if err := begun(); err != nil {
 			return err
 		}
-		if i.manifest != nil {
-			if err := i.manifest.ReadDefinitions(ctx, comparer{reader.session}); err != nil {
-				return err
-			}
+		if err := i.manifest.ReadDefinitions(ctx, comparer{reader.session}); err != nil {
+			return err
 		}
-		return i.lockedRows.fill(func(w io.Writer) error { return locker.writeRows(ctx, w, locked, i.manifest) })
+		return i.lockedRows.fill(func(w io.Writer) error { return locker.writeRows(ctx, w, locked, i) })
 	})
 	return covered, err
 }

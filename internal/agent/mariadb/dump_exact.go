@@ -2,12 +2,28 @@ package mariadb
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
 )
+
+// dumpTables runs a dump of definitions, and repairs it. The dump's own sql_mode would refuse a default such as 31 February.
+func (c *Cluster) dumpTables(ctx context.Context, s *server, w io.Writer, dump func(io.Writer) error) error {
+	var text strings.Builder
+	if err := dump(&text); err != nil {
+		return err
+	}
+	const mode = "SQL_MODE='NO_AUTO_VALUE_ON_ZERO"
+	if _, err := io.WriteString(w, strings.Replace(text.String(), mode, mode+",ALLOW_INVALID_DATES", 1)); err != nil {
+		return err
+	}
+	return c.redefine(ctx, s, w)
+}
 
 // redefine writes SQL that replaces the empty tables whose definitions a dump program gets wrong.
 func (c *Cluster) redefine(ctx context.Context, s *server, w io.Writer) error {
@@ -47,4 +63,30 @@ func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, co
 	}
 	_, err = fmt.Fprintf(w, "%sUSE %s;\nDROP TABLE %s;\n%s;\n", s.dialect.rowsPreamble(), quoteName(t.Database), name, create)
 	return err
+}
+
+// writeDefiners lets a view be built on another before the dump's accounts are in force: the other's definer must exist, and be able
+// to read the databases that it names. The dump's accounts then replace these.
+func (s *server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
+	var views []row
+	databases, err1 := s.databases(ctx)
+	err2 := s.each(ctx, func(r row) { views = append(views, r) },
+		"SELECT table_schema db, table_name name, definer definer, view_definition body FROM information_schema.views WHERE table_schema "+userSchemas)
+	var text strings.Builder
+	for _, v := range views {
+		at := strings.LastIndexByte(v["definer"], '@')
+		user, host := v["definer"][:max(at, 0)], v["definer"][at+1:] // a role has no host
+		if host == "" || v["definer"] == "root@localhost" || !slices.ContainsFunc(views, func(o row) bool { return strings.Contains(o["body"], tableName(v)) }) {
+			continue
+		}
+		account := quoteName(user) + "@" + quoteName(host)
+		fmt.Fprintf(&text, "CREATE USER IF NOT EXISTS %s %s ACCOUNT LOCK;\n", account, login)
+		for _, name := range databases {
+			if name == v["db"] || strings.Contains(v["body"], quoteName(name)+".") {
+				fmt.Fprintf(&text, "GRANT SELECT, EXECUTE, SHOW VIEW ON %s.* TO %s;\n", quoteName(name), account)
+			}
+		}
+	}
+	_, err := io.WriteString(w, text.String())
+	return errors.Join(err1, err2, err)
 }

@@ -16,19 +16,16 @@ import (
 // An image describes an SQL dump of all data of a server.
 type image struct {
 	position gtids
-	lacksXA  bool              // an XA transaction may have been prepared, whose rows are before the position but not in the dump
-	manifest *compare.Manifest // only of a clone's source
+	lacksXA  bool // an XA transaction may have been prepared, whose rows are before the position but not in the dump
+	manifest compare.Manifest
+	exact    bool // the dump fails if a load would not give the same data
 
 	lockedRows spool // while the dump runs
 }
 
 // copyPrimary dumps all data of p into the spool, and describes that data in the image's manifest.
 func (c *Cluster) copyPrimary(ctx context.Context, p *server, to spool) (i image, err error) {
-	scope, err := c.scope(ctx, servers{c.self, p})
-	if err != nil {
-		return i, err
-	}
-	i.manifest = &compare.Manifest{Scope: scope}
+	i.exact = true
 	err = to.fill(func(w io.Writer) error {
 		return awaitXA(ctx, func() error { return c.dump(ctx, p, &i, w) }) // it finds them before it writes
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
@@ -19,11 +20,11 @@ func (mariaDB) loader() []string {
 
 // replaceData drops all data of the local server, and loads the SQL that dump writes. It leaves the database
 // cloningMark in place, for setHistory to drop.
-func (c *Cluster) replaceData(ctx context.Context, dump func(io.Writer) error) error {
-	return c.self.dialect.override(ctx, c.self, func() error { return c.dropAndLoad(ctx, dump) })
+func (c *Cluster) replaceData(ctx context.Context, dump func(io.Writer) error, options ...string) error {
+	return c.self.dialect.override(ctx, c.self, func() error { return c.dropAndLoad(ctx, dump, options...) })
 }
 
-func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error) error {
+func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	s := c.self
 	loadAccounts, err := s.dialect.readLogins(ctx, c)
 	if err != nil {
@@ -41,14 +42,27 @@ func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error) e
 		return err
 	}
 	for _, name := range databases {
-		if err := s.do(ctx, "drop the old data", "SET foreign_key_checks=0; DROP DATABASE "+quoteName(name)); err != nil {
+		if err := s.dropDatabase(ctx, name); err != nil {
 			return err
 		}
 	}
-	if err := c.load(ctx, dump); err != nil {
+	if err := c.load(ctx, dump, options...); err != nil {
 		return err
 	}
 	return loadAccounts(context.WithoutCancel(ctx))
+}
+
+// dropDatabase leaves the database in place if its folder has other files, as from SELECT INTO OUTFILE. A dump replaces its tables.
+func (s *server) dropDatabase(ctx context.Context, name string) error {
+	const errNotEmpty = 1010
+	was, err := s.one(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name=?", name)
+	if err == nil {
+		err = s.do(ctx, "drop the old data", "SET foreign_key_checks=0; DROP DATABASE "+quoteName(name))
+	}
+	if isError(err, errNotEmpty) {
+		return s.do(ctx, "keep the database", "ALTER DATABASE "+quoteName(name)+" COLLATE "+quoteName(was["c"]))
+	}
+	return err
 }
 
 func (mariaDB) readLogins(ctx context.Context, c *Cluster) (func(context.Context) error, error) {
@@ -90,7 +104,7 @@ func (c *Cluster) loadAccounts(ctx context.Context, account row) error {
 const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_bin_trust_function_creators trust"
 
 // load runs the SQL that dump writes on the local server, outside the binary log.
-func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error) error {
+func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	c.meter.Begin("loading "+c.self.Name, 0, progress.Bytes)
 	limit, err := c.self.one(ctx, readLoadLimits)
 	if err != nil {
@@ -118,7 +132,7 @@ func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error) error {
 		w.Close()
 	}()
 	loader := c.self.dialect.loader()
-	if err := c.runClient(ctx, c.self, r, nil, loader[0], append(loader[1:], loadOptions...)...); err != nil {
+	if err := c.runClient(ctx, c.self, r, nil, loader[0], slices.Concat(loader[1:], loadOptions, options)...); err != nil {
 		fail(err)
 	}
 	r.Close()

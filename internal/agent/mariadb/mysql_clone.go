@@ -71,6 +71,9 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 		if err != nil {
 			return err
 		}
+		if err := reader.writeDefiners(ctx, w, "IDENTIFIED BY RANDOM PASSWORD"); err != nil {
+			return err
+		}
 		// With --routines, mysqldump fails on a database whose name has a quote or a backslash, even if it has none.
 		withRoutines, err := reader.column(ctx, "name", "SELECT DISTINCT routine_schema name FROM information_schema.routines WHERE routine_schema "+userSchemas)
 		if err != nil {
@@ -79,16 +82,13 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 		if err := definitions(w, withRoutines, "--skip-triggers", "--no-create-info", "--routines"); err != nil { // views may call them
 			return err
 		}
-		if err := definitions(w, databases, "--skip-triggers"); err != nil {
-			return err
-		}
-		if err := c.redefine(ctx, s, w); err != nil {
+		if err := c.dumpTables(ctx, s, w, func(w io.Writer) error { return definitions(w, databases, "--skip-triggers") }); err != nil {
 			return err
 		}
 		if err := i.lockedRows.copyTo(w); err != nil {
 			return err
 		}
-		if err := reader.writeRows(ctx, w, tables, i.manifest); err != nil {
+		if err := reader.writeRows(ctx, w, tables, i); err != nil {
 			return err
 		}
 		return reader.writeSystemTables(ctx, w)
@@ -100,7 +100,7 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 	if err := definitions(&last, databases, "--no-create-info", "--no-create-db", "--events"); err != nil {
 		return err
 	}
-	_, err = w.Write(straySemicolon.ReplaceAll(last.Bytes(), []byte("$1")))
+	_, err = w.Write(endOfBody.ReplaceAll(last.Bytes(), []byte("\n$1")))
 	return err
 }
 
@@ -114,9 +114,9 @@ func (s *server) checkKeysShown(ctx context.Context) error {
 	return err
 }
 
-// straySemicolon matches the end of a trigger or event whose body was stored with its semicolon, as happens when a client
-// sends several statements at once. MySQL can't load what mysqldump makes of it.
-var straySemicolon = lazy.Compile(`(?m);(\s*\*/ ?;;)$`)
+// endOfBody matches the end of a trigger or event. MySQL can't load what mysqldump makes of a body that ends with a comment, or
+// that was stored with its semicolon, as happens when a client sends several statements at once.
+var endOfBody = lazy.Compile(`(?m);?\s*(\*/ ?;;)$`)
 
 // freeze blocks all commits until UNLOCK TABLES, because MySQL does not report the position of a snapshot. It first waits
 // for long statements to end: all other statements would queue behind the lock while it waits for them.
@@ -150,7 +150,7 @@ func (s *session) writeSystemTables(ctx context.Context, w io.Writer) error {
 		if _, err := fmt.Fprintf(w, "DELETE FROM %s;\n", tableName(table)); err != nil {
 			return err
 		}
-		if err := s.writeTable(ctx, w, table); err != nil {
+		if err := s.writeTable(ctx, w, table, true); err != nil {
 			return fmt.Errorf("copy the table mysql.%s: %w", name, err)
 		}
 	}

@@ -179,7 +179,8 @@ func (c *Cluster) checkReplica(ctx context.Context, clone bool) (skipNames bool,
 	return r["skip"] == "1", err
 }
 
-const userSchemas = "NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys', '#mysql50#lost+found', '" + cloningMark + "')"
+// MariaDB lists a stray folder of its data directory, such as lost+found, with the prefix #mysql50#.
+const userSchemas = "NOT RLIKE '^(mysql|information_schema|performance_schema|sys|#mysql50#.*|" + cloningMark + ")$'"
 
 func (s *server) databases(ctx context.Context) ([]string, error) {
 	return s.column(ctx, "name", "SELECT schema_name name FROM information_schema.schemata WHERE schema_name "+userSchemas)

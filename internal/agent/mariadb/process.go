@@ -31,9 +31,17 @@ func run(cmd *exec.Cmd) error {
 	cmd.Stderr, cmd.SysProcAttr = &complaints, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Run(); err != nil {
 		text := strings.TrimSpace(complaints.String())
-		return fmt.Errorf("%s: %w: %.300q", cmd.Args[0], err, text[strings.LastIndexByte(text, '\n')+1:])
+		return fmt.Errorf("%s: %w: %.300q", cmd.Args[0], err, lastError(text))
 	}
 	return nil
+}
+
+// lastError returns the last line of a program's complaints, or its last SQL error, which may have several lines.
+func lastError(text string) string {
+	if at := strings.LastIndex("\n"+text, "\nERROR "); at >= 0 {
+		return text[at:]
+	}
+	return text[strings.LastIndexByte(text, '\n')+1:]
 }
 
 // socketUnit is the systemd unit for MariaDB's socket activation. While it is in use, MariaDB ignores extra_port.

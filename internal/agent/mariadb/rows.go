@@ -54,13 +54,16 @@ func (s *session) snapshotPosition(ctx context.Context) (gtids, error) {
 	return nil, errors.New("the position of the snapshot keeps changing: try again")
 }
 
+// MariaDB finds no position behind an event that is larger than max_allowed_packet.
+var errNoPosition = errors.New("no GTID position")
+
 func (s *session) positionAt(ctx context.Context, file string, offset uint64) (gtids, error) {
 	r, err := s.one(ctx, "SELECT BINLOG_GTID_POS(?, ?) position", file, offset)
 	if err != nil {
 		return nil, err
 	}
 	if _, known := r["position"]; !known {
-		return nil, fmt.Errorf("%s has no GTID position at byte %d", file, offset)
+		return nil, fmt.Errorf("%s has %w at byte %d", file, errNoPosition, offset)
 	}
 	return parseGTIDs(r["position"])
 }
@@ -82,20 +85,14 @@ func (s *session) tables(ctx context.Context) (covered, others []row, err error)
 
 func tableName(table row) string { return quoteName(table["db"]) + "." + quoteName(table["name"]) }
 
-// writeRows writes the rows of tables as SQL, and adds their checksums to m unless that is nil.
-func (s *session) writeRows(ctx context.Context, w io.Writer, tables []row, m *compare.Manifest) error {
+// writeRows writes the rows of tables as SQL, and adds their checksums to the image.
+func (s *session) writeRows(ctx context.Context, w io.Writer, tables []row, i *image) error {
 	if _, err := io.WriteString(w, s.dialect.rowsPreamble()); err != nil {
 		return err
 	}
 	for _, t := range tables {
-		write := func() error { return s.writeTable(ctx, w, t) }
-		var err error
-		if m == nil {
-			err = write()
-		} else {
-			err = m.ReadRows(ctx, comparer{s}, t["db"], t["name"], write)
-		}
-		if err != nil {
+		exact := i.exact && !i.manifest.Skip(compare.Object{Database: t["db"], Name: t["name"]})
+		if err := i.manifest.ReadRows(ctx, comparer{s}, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) }); err != nil {
 			return fmt.Errorf("copy the table %q: %w", t["db"]+"."+t["name"], err)
 		}
 	}
@@ -108,6 +105,7 @@ type column struct {
 	quote      string // around a value that is plain text
 	null       string // the SQL for a value that is read as NULL
 	raw        bool   // its bytes go as a hexadecimal literal
+	shape      bool   // ALTER TABLE can leave an empty value, which no INSERT accepts
 	json       bool   // MySQL's type, which takes no binary string
 }
 
@@ -123,6 +121,8 @@ func newColumn(name, dataType string) column {
 		c.quote = "'"
 	case "json":
 		c.json = true
+	case "geometry", "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon", "geometrycollection", "geomcollection":
+		c.raw, c.shape = true, true
 	default:
 		c.raw = true
 	}
@@ -130,9 +130,9 @@ func newColumn(name, dataType string) column {
 }
 
 // rowEnd returns the column that ends a row's period. A current row stays current on a server of another series.
-func rowEnd(name string) column {
+func rowEnd(start, name string) column {
 	c := newColumn(name, "timestamp")
-	c.read, c.null = "NULLIF("+c.name+", "+currentEnd+")", "@current_end"
+	c.read, c.null = "NULLIF("+compare.RowEnd(start, name)+", "+currentEnd+")", "@current_end"
 	return c
 }
 
@@ -152,34 +152,33 @@ func (c column) appendValue(b []byte, value string, present bool) []byte {
 }
 
 // columns returns the columns of table that an INSERT can set.
-func (s *session) columns(ctx context.Context, table row) (list []column, err error) {
-	hiddenPeriod := table["type"] == "SYSTEM VERSIONED"
-	var transactionEnd string
+func (s *session) columns(ctx context.Context, table row, exact bool) (list []column, err error) {
+	start, end, timed := "row_start", "row_end", true
 	err = s.each(ctx, func(r row) {
-		switch formula, timed := r["formula"], r["type"] == "timestamp"; {
-		case formula == "", formula == "ROW START" && timed:
+		switch r["formula"] {
+		case "":
 			list = append(list, newColumn(r["name"], r["type"]))
-		case formula == "ROW END" && timed:
-			list, hiddenPeriod = append(list, rowEnd(r["name"])), false
-		case formula == "ROW END":
-			transactionEnd, hiddenPeriod = r["name"], false
+		case "ROW START":
+			start = r["name"]
+		case "ROW END":
+			end, timed = r["name"], r["type"] == "timestamp"
 		}
 	}, `SELECT column_name name, data_type type, generation_expression formula FROM information_schema.columns
 		WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, table["db"], table["name"])
-	if hiddenPeriod {
-		list = append(list, newColumn("row_start", "timestamp"), rowEnd("row_end"))
+	if table["type"] == "SYSTEM VERSIONED" && timed {
+		list = append(list, newColumn(start, "timestamp"), rowEnd(start, end))
 	}
-	if err == nil && transactionEnd != "" {
+	if err == nil && exact && !timed {
 		var old row
-		if old, err = s.one(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+quoteName(transactionEnd)+" < ~0 LIMIT 1"); old != nil {
+		if old, err = s.one(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+quoteName(end)+" < ~0 LIMIT 1"); old != nil {
 			return nil, errors.New("its history has transaction IDs, which no other server can load: run DELETE HISTORY, or version it by time")
 		}
 	}
 	return list, err
 }
 
-func (s *session) writeTable(ctx context.Context, w io.Writer, table row) error {
-	columns, err := s.columns(ctx, table)
+func (s *session) writeTable(ctx context.Context, w io.Writer, table row, exact bool) error {
+	columns, err := s.columns(ctx, table, exact)
 	if err != nil {
 		return err
 	}
@@ -205,6 +204,9 @@ func (s *session) writeTable(ctx context.Context, w io.Writer, table row) error 
 		values = append(values, '(')
 		for i, c := range columns {
 			value, present := r[aliases[i]]
+			if exact && c.shape && present && value == "" {
+				failed = fmt.Errorf("%s has an empty geometry, which no server can load: set a value where its LENGTH is 0", c.name)
+			}
 			values = append(c.appendValue(values, value, present), ',')
 		}
 		if values = append(values[:len(values)-1], "),"...); len(values) > insertSize {

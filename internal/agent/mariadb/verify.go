@@ -27,12 +27,12 @@ func (o *VerifyOptions) partial() bool { return len(o.Tables)+len(o.memory) > 0 
 
 // A Comparison is the result of Verify.
 type Comparison struct {
-	Primary  string            `json:"primary"`
-	Tables   int64             `json:"tables"`
-	Rows     int64             `json:"rows"`
-	Seconds  float64           `json:"seconds"`
-	Skipped  []glob.Pattern    `json:"skipped,omitempty"` // by verify_skip
-	Replicas []ComparedReplica `json:"replicas"`
+	Primary  string                `json:"primary"`
+	Tables   int64                 `json:"tables"`
+	Rows     int64                 `json:"rows"`
+	Seconds  float64               `json:"seconds"`
+	Skipped  map[glob.Pattern]bool `json:"skipped,omitempty"` // whether each pattern of verify_skip has matched
+	Replicas []ComparedReplica     `json:"replicas"`
 }
 
 // Equal reports whether all was compared, and nothing differs.
@@ -70,11 +70,12 @@ func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, erro
 		return Comparison{}, err
 	}
 	epoch := p.record.epoch
-	live, err := c.compareLive(ctx, p, o)
+	skipped := map[glob.Pattern]bool{}
+	live, err := c.compareLive(ctx, p, o, skipped)
 	if err != nil {
 		return Comparison{}, fmt.Errorf("compare with %s: %w", p.Name, err)
 	}
-	result := Comparison{Primary: p.Name, Tables: live.Tables, Rows: live.Rows, Seconds: time.Since(begin).Seconds(), Skipped: c.config.VerifySkip}
+	result := Comparison{Primary: p.Name, Tables: live.Tables, Rows: live.Rows, Seconds: time.Since(begin).Seconds(), Skipped: skipped}
 	for i, s := range c.servers.without(p) {
 		result.Replicas = append(result.Replicas, compared(s, live.Replicas[i]))
 	}
@@ -118,10 +119,15 @@ func compared(s *server, r *compare.Replica) ComparedReplica {
 }
 
 // compareLive runs the comparison in sessions of its own. The result has a replica for each server but p.
-func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions) (*compare.Live, error) {
+func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, skipped map[glob.Pattern]bool) (*compare.Live, error) {
 	scope, err := c.scope(ctx, c.servers.usable())
 	scope.Skip = func(object compare.Object) bool {
 		chosen := !o.partial() || matches(o.Tables, object.Path()) || slices.Contains(o.memory, object.Path())
+		for _, pattern := range c.config.VerifySkip {
+			if match := chosen && pattern.Match(object.Path()); match || !o.partial() {
+				skipped[pattern] = skipped[pattern] || match
+			}
+		}
 		return !chosen || object.Database == "drover" || object.Path() == "drover" || c.config.skips(object)
 	}
 	var sessions servers

@@ -50,7 +50,7 @@ func (s *site) marks(ctx context.Context) string {
 func verify(tables ...glob.Pattern) func(context.Context, *site) (any, error) {
 	return func(ctx context.Context, s *site) (any, error) {
 		c, err := s.Verify(ctx, VerifyOptions{Tables: tables, Wait: time.Second})
-		return when(c.Equal(), "equal ") + s.marks(ctx), err
+		return when(c.Equal(), "equal ") + when(len(c.Skipped) > 0, fmt.Sprint(c.Skipped)) + s.marks(ctx), err
 	}
 }
 
@@ -62,7 +62,8 @@ func TestVerify(t *testing.T) {
 		{"db2 of 3", allHaveCarts + ", db3 has other carts", "[db3]", ""},
 		{"db2 of 3", "db1 has carts", "[db2? db3?]", ""},
 		{"db2 of 3", "db1 has carts, db2 differs", "[db2? db3?]", ""},
-		{"db2 of 3", "db1 has carts, skip carts", "equal []", ""},
+		{"db2 of 3", "db1 has carts, skip carts", "equal map[*.carts:true][]", ""},
+		{"db2 of 3", "skip carts", "equal map[*.carts:false][]", ""},
 		{"db2 of 3", "db2 differs, db1 may differ", "equal []", ""},
 		{"db2 of 3", "db2 has carts, db3 dies", "[db2?] db3: connection refused", ""},
 		{"db2 of 3", "db2 has carts, db2 differs, db3 dies", "[db2] db3: connection refused", ""},

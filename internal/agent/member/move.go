@@ -41,6 +41,8 @@ func (p *part) move(ctx context.Context, request MoveRequest) (netip.Addr, error
 	case err != nil:
 	case s.CheckAddress() != nil:
 		err = m.moveSelf(ctx, request)
+	case request.Force:
+		err = errors.New("this machine has not moved: if the cluster has no quorum, run drover cluster recover")
 	case cmp.Or(request.Address, old) != old:
 		err = fmt.Errorf("this machine still has %v: take that address away first", old)
 	}
@@ -143,7 +145,7 @@ func readdress(r *cluster.Roster, id string, to netip.Addr) error {
 		case other.ID == id:
 			r.Machines[i].Address, r.Machines[i].Voter = netip.AddrPortFrom(to, other.Address.Port()), false
 		case other.Address.Addr() == to:
-			return fmt.Errorf("%s has the address %v: move or remove that machine first", other.Name, to)
+			return fmt.Errorf("%s has the address %v: move that machine first, if need be by way of a spare address", other.Name, to)
 		}
 	}
 	return nil

@@ -14,12 +14,15 @@ import (
 // replica would skip the second, with the rows in it.
 func (mysqlDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey) ([]string, error) {
 	var others, innoDB round
+	var merges []statement
 	for i, t := range l.Tables {
 		r := &innoDB
 		if t.Engine != "InnoDB" {
 			r = &others
 		}
-		if err := r.add(ctx, c, l, i); err != nil {
+		if strings.EqualFold(t.Engine, "MRG_MyISAM") { // it has no rows, and can't be locked before its parts are there
+			merges = append(merges, exact("CREATE "+l.creates[i]))
+		} else if err := r.add(ctx, c, l, i); err != nil {
 			return nil, err
 		}
 		l.Names, l.Close = append(l.Names, t.Name), append(l.Close, plain("DROP TABLE IF EXISTS %s", quote(t.Name)))
@@ -29,7 +32,7 @@ func (mysqlDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 			innoDB.locks = append(innoDB.locks, lock)
 		}
 	}
-	l.Fill = slices.Concat(l.beginFill(live, objects), l.Close, others.statements(), innoDB.statements())
+	l.Fill = slices.Concat(l.beginFill(live, objects), l.Close, merges, others.statements(), innoDB.statements())
 	if len(innoDB.names) > 0 {
 		l.released = others.names
 	}

@@ -56,7 +56,8 @@ func (sc *Scope) accounts() (queries []string) {
 	if sc.MySQL {
 		tables = append(tables, "mysql.default_roles", "(SELECT to_user User, to_host Host, from_user, from_host, with_admin_option FROM mysql.role_edges)")
 	} else {
-		tables = append(tables, "mysql.roles_mapping", "(SELECT User, Host FROM mysql.global_priv WHERE Priv RLIKE '\"account_locked\": ?true')")
+		tables = append(tables, "mysql.roles_mapping", `(SELECT User, Host, Priv RLIKE '"account_locked": ?true' locked,
+			IFNULL(JSON_VALUE(Priv, '$.password_lifetime'), -1) lifetime FROM mysql.global_priv)`)
 		global = "(SELECT User, Host, CAST(JSON_VALUE(Priv, '$.access') AS UNSIGNED) % (1<<39) access FROM mysql.global_priv)" // those of 10.11
 	}
 	if !sc.Mixed {

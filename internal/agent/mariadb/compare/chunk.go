@@ -70,6 +70,7 @@ func (l *Live) compareRows(ctx context.Context, t table, replicas []*Replica) er
 		if err != nil {
 			return err
 		}
+		rs.period = nil // a cascade gives each server times of its own
 		for rest, size := (&chunk{&rs, k, "TRUE"}), firstChunk; rest != nil && len(pending(replicas, t.Object)) > 0; {
 			var c chunk
 			if c, rest, err = rest.split(ctx, l.Primary, size); err != nil {

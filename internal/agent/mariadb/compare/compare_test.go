@@ -73,7 +73,7 @@ var mariaDBChanges = []change{
 	{"history", versioned, "DELETE HISTORY FROM t", "table d.t has another history of a row: id=2", "table d.t has another history"},
 	{"period", `CREATE TABLE t (id INT PRIMARY KEY, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END, PERIOD FOR SYSTEM_TIME (s, e))
 		WITH SYSTEM VERSIONING; SET timestamp=1e9+CRC32(@@datadir)%1e6; INSERT INTO t (id) VALUES (1)`, "",
-		"table d.t has another history of a row: id=1", "table d.t has another history"},
+		"", "table d.t has another history"},
 	{"sequence", "CREATE SEQUENCE t", "DO NEXTVAL(t)", otherValues, ""},
 	{"virtual", "CREATE TABLE t (a INT, b DOUBLE AS (RAND())); INSERT INTO t (a) VALUES (1)", "", "", ""},
 }
@@ -104,6 +104,10 @@ func wantClone(t *testing.T, duringDump func(*Manifest), text string) {
 	}
 	found, err := m.Check(t.Context(), connect(t, copied), func(_, _ int64) {})
 	must(t, err)
+	names, err := m.Digest().Check(t.Context(), connect(t, copied), scope())
+	if must(t, err); (len(names) == 0) != (len(found) == 0) && !strings.HasSuffix(t.Name(), "sequence") {
+		t.Errorf("the digest finds %q, and the manifest %v", names, found)
+	}
 	if got := cmp.Or(strings.Trim(fmt.Sprint(found), "[]"), "nothing"); got != text {
 		t.Errorf("clone: got %s\nwant %s", got, text)
 	}
@@ -121,6 +125,8 @@ func TestChangesDuringDump(t *testing.T) {
 
 func TestNormalize(t *testing.T) {
 	for create, want := range map[string]string{
+		"`a` binary(2) DEFAULT x'ff27'":                           "`a` binary(2) DEFAULT \"'\"",
+		"`a` binary(2) DEFAULT '?'''":                             "`a` binary(2) DEFAULT \"'\"",
 		"`a` int(11) INVISIBLE DEFAULT 1,":                        "`a` int DEFAULT 1 INVISIBLE",
 		"`int(1)` text DEFAULT (_latin1' AUTO_INCREMENT=1')":      "`int(1)` text DEFAULT (' AUTO_INCREMENT=1')",
 		"`a` text CHARACTER SET x COLLATE x_bin\n) COLLATE=x_bin": "`a` text\n) COLLATE=x_bin",

@@ -2,9 +2,11 @@ package compare
 
 import (
 	"context"
+	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
@@ -26,6 +28,7 @@ var (
 	// an old storage format, and words that only repeat a default. The groups stay. The first skips names and strings.
 	incidental = lazy.Compile("(`[^`]*`)|(?:\\b_(?:utf8\\w*|latin1|ascii|gbk))?('(?:[^'\\\\]|\\\\.)*')|(int)\\(\\d+\\)| CHARACTER SET \\w+( COLLATE )|" +
 		` AUTO_INCREMENT=\d+| /\* mariadb-5\.3 \*/| ON (?:DELETE|UPDATE) (?:RESTRICT|NO ACTION)| USING BTREE| PAGE_CHECKSUM=\d`)
+	binaryDefault  = lazy.Compile(`^(.* (?:binary|varbinary|enum|set)\(.*\)[^']* DEFAULT )(x?)'((?:[^']|'')*)'(.*)`)
 	tableCollation = lazy.Compile(`(?m)^\).*? COLLATE=(\w+)`)
 )
 
@@ -51,13 +54,33 @@ func normalize(create string) string {
 
 // normalizeColumn drops the table's own collation, and moves to the end what the series print in different places.
 func normalizeColumn(line, inherited string) string {
-	line = strings.Replace(line+" ", " COLLATE "+inherited+" ", " ", 1)
+	line = strings.Replace(normalizeBytes(line)+" ", " COLLATE "+inherited+" ", " ", 1)
 	for _, flag := range []string{" INVISIBLE ", " WITHOUT SYSTEM VERSIONING "} {
 		if before, after, found := strings.Cut(line, flag); found {
 			line = before + " " + after + flag[1:]
 		}
 	}
 	return strings.TrimSpace(line)
+}
+
+// normalizeBytes rewrites the default of a binary column. MariaDB 11.8 prints it in hexadecimal, and 10.11 as text, with
+// question marks for what is no utf8mb3.
+func normalizeBytes(line string) string {
+	found := binaryDefault.FindStringSubmatch(line)
+	if found == nil {
+		return line
+	}
+	value := []byte(strings.NewReplacer(`''`, "'", `\\`, `\`, `\0`, "\x00", `\n`, "\n", `\r`, "\r").Replace(found[3]))
+	if found[2] != "" {
+		value, _ = hex.DecodeString(found[3]) // the server has encoded it
+	}
+	printed := strings.Map(func(r rune) rune {
+		if r == '?' || r >= unicode.ReplacementChar {
+			return -1
+		}
+		return r
+	}, string(value))
+	return fmt.Sprintf("%s%q%s", found[1], printed, found[4])
 }
 
 // explainDefinition names a line that only one of two definitions has.

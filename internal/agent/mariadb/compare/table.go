@@ -63,7 +63,7 @@ func (c column) text() string {
 type rowSet struct {
 	table
 	columns []column // without virtual ones, and without the period of a versioned table
-	period  []string // the names of that period's columns
+	period  []string // the names of that period's start and end
 	history bool
 }
 
@@ -83,7 +83,9 @@ func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
 	current, timed := rowSet{table: *t}, t.kind == "SYSTEM VERSIONED"
 	for _, r := range rows {
 		switch {
-		case r["formula"] == "ROW START", r["formula"] == "ROW END":
+		case r["formula"] == "ROW START":
+			current.period = slices.Insert(current.period, 0, r["name"])
+		case r["formula"] == "ROW END":
 			current.period, timed = append(current.period, r["name"]), r["type"] == "timestamp" // transaction IDs are each server's own
 		case !strings.Contains(r["extra"], "VIRTUAL"):
 			current.columns = append(current.columns, column{r["name"], r["type"], r["charset"]})
@@ -115,12 +117,17 @@ func (rs *rowSet) hash() string {
 	for _, c := range rs.columns {
 		texts = append(texts, "IFNULL("+c.text()+", 'N')")
 	}
-	if rs.history {
-		for _, name := range rs.period { // a current row ends in 2038 or, from MariaDB 11.5 on, in 2106
-			texts = append(texts, "REPLACE(CAST("+quoteName(name)+" AS CHAR), '2106-02-07 06:28:15', '2038-01-19 03:14:07')")
-		}
+	if rs.history && rs.period != nil { // a current row ends in 2038 or, from MariaDB 11.5 on, in 2106
+		texts = append(texts, "CAST("+quoteName(rs.period[0])+" AS CHAR)",
+			"REPLACE(CAST("+RowEnd(rs.period[0], rs.period[1])+" AS CHAR), '2106-02-07 06:28:15', '2038-01-19 03:14:07')")
 	}
 	return "CAST(CONV(LEFT(SHA1(CONCAT_WS(',', " + strings.Join(texts, ", ") + ")), 15), 16, 10) AS UNSIGNED)"
+}
+
+// RowEnd returns the expression for the end of a row's period, as a copy has it. A cascade on a replica can end a row before its
+// start, and no server loads that.
+func RowEnd(start, end string) string {
+	return "GREATEST(" + quoteName(end) + ", " + quoteName(start) + " + INTERVAL 1 MICROSECOND)"
 }
 
 // A checksum has the number of rows and the sum of their hashes. With XOR, two equal rows would cancel out.

@@ -1,0 +1,81 @@
+package mariadb
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/net/flavor"
+)
+
+const utc = "+00:00"
+
+// writeInZone writes a table's rows in the time zone in which a load computes their generated columns as they are stored.
+func (s *session) writeInZone(ctx context.Context, w io.Writer, table row, exact bool) error {
+	zone, err := s.findZone(ctx, table)
+	switch {
+	case err != nil:
+		return err
+	case zone == "" && exact:
+		return errors.New("its STORED columns were computed in several time zones, and a copy would change them: make them VIRTUAL, or see verify_skip")
+	case zone == "", zone == utc:
+		return s.writeTable(ctx, w, table, exact)
+	}
+	enter := func(zone string) error {
+		_, err := fmt.Fprintf(w, "SET time_zone=_utf8mb4 x'%x';\n", zone)
+		return errors.Join(err, s.exec(ctx, "SET time_zone=?", zone))
+	}
+	return cmp.Or(enter(zone), s.writeTable(ctx, w, table, exact), enter(utc))
+}
+
+// findZone tries UTC, the server's zone, and then each offset. It returns "" if none fits.
+func (s *session) findZone(ctx context.Context, table row) (found string, err error) {
+	var columns []row
+	err = s.each(ctx, func(r row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
+		@@global.time_zone zone FROM information_schema.columns WHERE table_schema=? AND table_name=?`, table["db"], table["name"])
+	tests := zoneTests(columns, s.version.Flavor == flavor.MySQL)
+	if tests == "" {
+		return utc, err
+	}
+	defer func() { err = errors.Join(err, s.exec(ctx, "SET time_zone=?", utc)) }()
+	zones := []string{utc, columns[0]["zone"]}
+	for offset := -12 * 3600; offset <= 13*3600; offset += 1800 {
+		zones = append(zones, time.Time{}.In(time.FixedZone("", offset)).Format("-07:00"))
+	}
+	for _, zone := range zones {
+		fits := true
+		err := errors.Join(s.exec(ctx, "SET time_zone=?", zone),
+			s.each(ctx, func(row) { fits = false }, "SELECT 1 FROM "+tableName(table)+" WHERE NOT ("+tests+") LIMIT 1"))
+		if fits || err != nil {
+			return zone, err
+		}
+	}
+	return "", nil
+}
+
+// zoneTests returns the condition that the stored columns which may depend on the time zone are as their formulas say.
+func zoneTests(columns []row, escaped bool) string {
+	var tests []string
+	for _, c := range columns {
+		formula := c["formula"]
+		if escaped {
+			formula = strings.NewReplacer(`\'`, `'`, `\\`, `\`).Replace(formula)
+		}
+		zoned := strings.Contains(formula, "from_unixtime(") || slices.ContainsFunc(columns, func(other row) bool {
+			return other["type"] == "timestamp" && strings.Contains(formula, quoteName(other["name"]))
+		})
+		if c["type"] == "date" {
+			formula = "DATE(" + formula + ")"
+		}
+		// A rounded fraction would fit in no zone.
+		if zoned && strings.Contains(c["extra"], "STORED") && !slices.Contains([]string{"float", "double", "decimal"}, c["type"]) {
+			tests = append(tests, quoteName(c["name"])+" <=> ("+formula+")")
+		}
+	}
+	return strings.Join(tests, " AND ")
+}
