@@ -155,3 +155,29 @@ func TestBackupsOnAMachineAsTyped(t *testing.T) {
 		}
 	}
 }
+
+func TestFindMoved(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		other, last int // the addresses of the other line, and of rs11 in the newest record
+		member      bool
+		moved       bool
+	}{
+		{"moved", 12, 11, true, true},
+		{"the run was interrupted", 12, 21, true, true},
+		{"reinstalled", 12, 11, false, false},
+		{"replaced while it was off", 12, 31, true, false},
+		{"the old address has a line", 11, 11, true, false},
+	} {
+		s, facts := running(11, 12)
+		before, _ := running(11, 12)
+		s.Machines[0].Address, s.Machines[1].Address, before.Machines[0].Address = address(21), address(c.other), address(c.last)
+		m := &contact{Machine: s.Machines[0], facts: facts["rs11"]}
+		m.facts.Drover.Member = c.member
+		before = findMoved(s, before, []*contact{m})
+		found := fmt.Sprint(checkHistory(s, before, facts))
+		if (m.facts.MovedFrom == address(11)) != c.moved || strings.Contains(found, "with another address") == c.moved {
+			t.Errorf("%s: moved from %v, with %s", c.name, m.facts.MovedFrom, found)
+		}
+	}
+}

@@ -162,7 +162,7 @@ var settings = []string{
 	"time_zone='+05:45'", "autocommit=0", "sql_select_limit=1000", "sql_safe_updates=1", "sql_quote_show_create=0", "completion_type=1",
 	"explicit_defaults_for_timestamp=0", "default_storage_engine=MyISAM", "collation_server=gbk_bin", "max_allowed_packet=1048576", "group_concat_max_len=4",
 	"tx_isolation='SERIALIZABLE'", "transaction_isolation='READ-UNCOMMITTED'", "auto_increment_increment=7", "innodb_default_row_format=compact",
-	"sql_require_primary_key=1", "sql_generate_invisible_primary_key=1", "enforce_storage_engine=InnoDB", "innodb_file_per_table=0", "old_mode=''",
+	"sql_require_primary_key=1", "sql_generate_invisible_primary_key=1", "enforce_storage_engine=InnoDB", "old_mode=''",
 	"binlog_row_image=MINIMAL", "div_precision_increment=0",
 }
 

@@ -12,7 +12,8 @@ import (
 var loadOptions = []string{"--default-character-set=utf8mb4", "--binary-mode", "--comments", "--max-allowed-packet=1G"}
 
 // loadSettings let a dump create all that its server had, whatever the site's defaults are by now.
-const loadSettings = "--init-command=SET sql_log_bin=0, autocommit=1, completion_type=0, sql_safe_updates=0, explicit_defaults_for_timestamp=1, innodb_strict_mode=0"
+const loadSettings = "--init-command=SET sql_log_bin=0, autocommit=1, completion_type=0, sql_safe_updates=0, sql_quote_show_create=1, " +
+	"explicit_defaults_for_timestamp=1, innodb_strict_mode=0"
 
 func (mariaDB) loader() []string {
 	return []string{"mariadb", loadSettings + ", enforce_storage_engine=NULL"}

@@ -35,7 +35,7 @@ func (p *part) move(ctx context.Context, request MoveRequest) (netip.Addr, error
 	defer s.Close()
 	m, old := newMember(p, s), s.Self().Address.Addr()
 	if request.Director.IsValid() {
-		err = m.findDirector(ctx, request.Director)
+		err = retry(ctx, func() error { return m.findDirector(ctx, request.Director) }) // it may have moved a moment ago
 	}
 	switch {
 	case err != nil:

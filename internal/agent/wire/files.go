@@ -73,7 +73,7 @@ type ReplicaStatus struct {
 	Scan      progress.Report `json:"scan,omitzero"`
 	Undone    Notice          `json:"undone,omitzero"`    // local changes, until an hour has passed without one
 	Conflicts Notice          `json:"conflicts,omitzero"` // that this copy lost in the last day
-	Rescued   Notice          `json:"rescued,omitzero"`   // kept from its time as the origin
+	Rescued   Notice          `json:"rescued,omitzero"`   // kept because the other servers lack them
 	Trash     int64           `json:"trash_bytes"`
 	Checked   time.Time       `json:"checked,omitzero"`    // when all files were last compared with their records
 	Unchecked string          `json:"unchecked,omitempty"` // why a part may have changed unseen

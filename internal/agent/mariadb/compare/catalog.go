@@ -104,6 +104,11 @@ func describeRow(r Row) string {
 	return fmt.Sprintf("%q", r)
 }
 
+// tableNames finds many missing tables faster than their definitions would.
+func (sc *Scope) tableNames() reader {
+	return sc.list(`SELECT 'table' kind, table_schema db, table_name name FROM information_schema.tables WHERE table_type<>'VIEW' AND table_schema ` + sc.Schemas)
+}
+
 // viewTexts reads the queries of the views. A server rewrites a query when it loads it, so equal views may have other texts.
 func (sc *Scope) viewTexts() reader {
 	return sc.list(`SELECT 'view' kind, table_schema db, table_name name, view_definition body FROM information_schema.views WHERE table_schema ` + sc.Schemas)

@@ -67,14 +67,15 @@ func (l *Live) locked(ctx context.Context, r *Replica, lock string, job func(con
 	brief, cancel := context.WithTimeout(ctx, lockLimit)
 	defer cancel()
 	begin := time.Now()
-	err := l.Locker.Exec(brief, "SET autocommit=0; "+lock) // with autocommit, LOCK TABLES would not wait for InnoDB's transactions
+	// With autocommit, LOCK TABLES would not wait for InnoDB's transactions. The timeout ends the lock of a process that is suspended.
+	err := l.Locker.Exec(brief, "SET autocommit=0, @idle=@@wait_timeout, wait_timeout=4; "+lock)
 	if err == nil {
 		err = r.CatchUp(brief, holdLimit)
 	}
 	if err == nil {
 		err = job(brief)
 	}
-	if unlock := l.Locker.Exec(ctx, "ROLLBACK; UNLOCK TABLES"); unlock != nil {
+	if unlock := l.Locker.Exec(ctx, "ROLLBACK; UNLOCK TABLES; SET wait_timeout=@idle"); unlock != nil {
 		return unlock
 	}
 	l.held = time.Since(begin)

@@ -75,7 +75,7 @@ func (l *Live) Run(ctx context.Context) error {
 }
 
 func (l *Live) compareCatalogs(ctx context.Context, r *Replica) error {
-	for _, read := range l.readers() {
+	for _, read := range append(l.readers(), l.tableNames()) {
 		if err := l.compareDefinitions(ctx, r, read); err != nil {
 			return err
 		}

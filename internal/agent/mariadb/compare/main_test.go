@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"log"
 	"os"
 	"strings"
 	"testing"
@@ -19,7 +18,7 @@ var source, copied *database.Server
 
 func TestMain(m *testing.M) {
 	if err := runTests(m); err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 }
 
