@@ -77,7 +77,7 @@ demo-ha: root setup-demo build ## show a server die under load, then the active 
 	bin/drover demo ha
 
 .PHONY: demo-data
-demo-data: root setup-demo-data build ## show files kept in step, and a lost table and folder brought back (root)
+demo-data: root setup-demo-data build ## show files kept in step, a lost table brought back, and a replica repaired (root)
 	bin/drover demo data
 
 .PHONY: demo-proxy
