@@ -32,7 +32,7 @@ const (
 	packets  = "internal/datapath/ internal/lvs/ internal/ipvs/ internal/agent/realserver/ "
 	director = "internal/config/ internal/net/ internal/director/ internal/daemon/ internal/sys/ "
 	database = "internal/agent/mariadb/ internal/lab/database/ "
-	backups  = "internal/agent/backup/ "
+	backups  = "internal/agent/backup/ internal/agent/tabledef/ "
 	deploy   = "internal/deploy/ deploy/ internal/lab/debian/ docs/guide/deploy.md "
 	site     = "internal/agent/ internal/cluster/ internal/lab/lamp/ "
 )
@@ -164,11 +164,12 @@ func traffic(name string, seed command) slice {
 
 // The database tests on other servers: those that don't apply or take long, and the main ones, which CI runs.
 const (
-	notOnMariaDB  = "^TestSoak|MySQL|NewerReplica|Released"
+	notOnMariaDB  = "^TestSoak|MySQL|NewerReplica|Released|Generated"
 	mainOnMariaDB = "^Test(Slow)?(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$"
-	notOnMySQL    = "^TestSoak|^TestSlowDamagedTables|NewerReplica|Released"
+	notOnMySQL    = "^TestSoak|^TestSlowDamagedTables|NewerReplica|Released|Generated"
 	mainOnMySQL   = "MySQL|^Test(Slow)?(TakeOver|PointInTime|RestoreThroughSQL|RestoreByRefill)$"
 
+	generated   = "go test -p=1 -run=^TestSlowGenerated(Clones|Restores)$ "
 	allBut      = "go test -p=1 -skip="
 	restOnMySQL = allBut + notOnMySQL + "|" + mainOnMySQL + " "
 )
@@ -197,6 +198,12 @@ var dataSlices = []slice{
 		"go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=20",
 		"go test -run=^TestSoak ./test/mariadb -fault-seed=$SEED -faults=40",
 	)},
+	{name: "mariadb-copies", tier: soakOnly, seconds: 560, needs: labs + " setup-debian13", atOnce: 3, prepare: run(mysql84+"true", debian13+"true"), commands: run(
+		"go test -run=^TestSlowVerifyUnderLoad$ ./test/mariadb -seed=$SEED -changes=36",
+		mysql84+generated+"./test/mariadb ./test/backup -schemas=100 -schema-seed=$SEED",
+		debian13+generated+"./test/mariadb ./test/backup -schemas=100 -schema-seed=$SEED+100",
+		"go test -p=1 -run=^TestSlowGenerated(On|Restores) ./test/mariadb ./test/backup -schemas=100 -schema-seed=$SEED+200",
+	)},
 	{name: "debian13-main", tier: rotating, seconds: 60, needs: "setup-debian13 build", paths: database + backups, commands: run(
 		debian13 + allBut + notOnMariaDB + " -run=" + mainOnMariaDB + " ./test/mariadb ./test/backup ./internal/agent/backup/shell",
 	)},
@@ -206,7 +213,7 @@ var dataSlices = []slice{
 	{name: "mysql-main", tier: rotating, seconds: 90, needs: labs, paths: database + backups, commands: run(
 		mysql84 + allBut + notOnMySQL + " -run=" + mainOnMySQL + " ./test/mariadb ./test/backup",
 	)},
-	{name: "mysql-cluster", tier: soakOnly, seconds: 180, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb")},
+	{name: "mysql-cluster", tier: soakOnly, seconds: 180, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb ./internal/agent/mariadb/compare")},
 	{name: "mysql-backup", tier: soakOnly, seconds: 200, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/backup ./internal/agent/backup/shell")},
 	{name: "mysql-faults", tier: soakOnly, seconds: 150, needs: labs, commands: run(
 		mysql84 + "go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=50",
@@ -221,15 +228,14 @@ var dataSlices = []slice{
 	{name: "cluster-clocks", tier: soakOnly, seconds: 110, needs: "setup-test tool-wrongclock", commands: run(
 		"env DROVER=../../bin/tools/wrongclock go test -tags=wrongclock -run=^TestSlowWrongClocks$ ./test/cluster",
 	)},
-	lockFaults("cluster-locks-1", 0),
-	lockFaults("cluster-locks-2", 102),
+	lockFaults(),
 }
 
-// lockFaults injects 102 faults. Half of them outlast a lease, so three sites wait side by side.
-func lockFaults(name string, first int) slice {
-	s := slice{name: name, tier: soakOnly, seconds: 600, needs: labs, atOnce: 3}
+// lockFaults injects 204 faults. Half of them outlast a lease, so six sites wait side by side.
+func lockFaults() slice {
+	s := slice{name: "cluster-locks", tier: soakOnly, seconds: 600, needs: labs, atOnce: 6}
 	for i := range s.atOnce {
-		s.commands = append(s.commands, command(fmt.Sprint("go test -run=^TestSoak ./test/cluster -faults=34 -fault-seed=$SEED+", first+34*i)))
+		s.commands = append(s.commands, command(fmt.Sprint("go test -run=^TestSoak ./test/cluster -faults=34 -fault-seed=$SEED+", 34*i)))
 	}
 	return s
 }
@@ -253,6 +259,7 @@ var siteSlices = []slice{
 	)},
 	{name: "deploy-apps", tier: rotating, seconds: 200, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy(Shop|Folder|None)$")},
 	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
+	{name: "deploy-move", tier: soakOnly, seconds: 130, needs: machines, commands: run(lamp + "-run=^TestSoakDeployMove$")},
 	{name: "deploy-changes", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeployChanges$")},
 	{name: "deploy-replace", tier: soakOnly, seconds: 250, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
 

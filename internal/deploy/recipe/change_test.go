@@ -123,3 +123,22 @@ func TestUpgradeOrder(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+// The moved primary still says that it takes writes, but rs2 has replaced it.
+func TestMovedPrimary(t *testing.T) {
+	s := newScene(site.WordPress, 3)
+	s.deployed("rs2")
+	f := s.facts["rs1"]
+	f.MovedFrom, f.Database.Writable = s.VIP.Prev(), true
+	s.facts["rs1"] = f
+	r := newRecipe(s.Site, s.facts)
+	var got []string
+	for _, phase := range slices.Concat(r.moveMembers(), r.moveDatabases(), r.database()) {
+		for _, task := range phase.Tasks {
+			got = append(got, task.Machine+" "+strings.Fields(task.Title)[0]+strings.Repeat(" rejoin", strings.Count(task.Script, "rejoin")))
+		}
+	}
+	if diff := cmp.Diff("rs1 move, rs1 let, rs2 let, rs3 let, rs2 see, rs2 set, rs1 set rejoin, rs3 set", strings.Join(got, ", ")); diff != "" {
+		t.Error(diff)
+	}
+}
