@@ -1,6 +1,8 @@
 package mariadb
 
 import (
+	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +34,9 @@ func (c *Cluster) dump(ctx context.Context, s *server, i *image, w io.Writer) (e
 		return err
 	}
 	defer i.lockedRows.close()
-	w = io.MultiWriter(w, c.meter)
+	buffer := bufio.NewWriter(w)
+	defer func() { err = cmp.Or(buffer.Flush(), err) }() // a dump program reports a full disk only as a broken pipe
+	w = io.MultiWriter(buffer, c.meter)
 	if err = s.dialect.dump(ctx, c, s, i, w); !errors.Is(err, errNoPosition) {
 		return err
 	}

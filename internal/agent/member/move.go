@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster"
@@ -103,8 +104,12 @@ func chooseAddress(named netip.Addr, self cluster.Machine, r cluster.Roster) (ne
 		named = route.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
 		route.Close()
 	}
-	if !named.IsGlobalUnicast() {
-		return named, fmt.Errorf("no other machine can reach %v: choose another --address", named)
+	own, err := net.InterfaceAddrs()
+	if err != nil {
+		return named, err
+	}
+	if !named.IsGlobalUnicast() || !slices.ContainsFunc(own, func(a net.Addr) bool { return strings.HasPrefix(a.String(), named.String()+"/") }) {
+		return named, fmt.Errorf("%v: expected an --address of this machine that the others can reach", named)
 	}
 	return named, checkPorts(netip.AddrPortFrom(named, self.Address.Port()))
 }
