@@ -51,7 +51,7 @@ func (s *site) churn(pause time.Duration, tables ...string) (commits *atomic.Int
 		all.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
 				statement := []string{
-					"UPDATE shop.%s SET n=n+1 WHERE id=0", fmt.Sprint("UPDATE shop.%s SET n=1-n WHERE id=", 2*rand.N(verifiedRows/2)),
+					"UPDATE shop.%s SET n=n+1 WHERE id=0", "UPDATE shop.%s SET n=1-n WHERE id=" + fmt.Sprint(2*rand.N(verifiedRows/2)),
 					"INSERT INTO shop.%s (id, name) VALUES (-2, 'queued')", "UPDATE shop.%s SET n=n+1 WHERE id=0", "DELETE FROM shop.%s WHERE id=-2",
 				}[i%5]
 				if _, err := db.Exec(fmt.Sprintf(statement, table)); err != nil {

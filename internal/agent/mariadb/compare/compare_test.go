@@ -43,8 +43,10 @@ var changes = []change{
 	{"extra row", twoRows + "; ALTER TABLE t ENGINE=MyISAM", "INSERT INTO t (id) VALUES (-1)", "table d.t has an extra row: id=-1", "table d.t has 3 rows instead of 2"},
 	{"twins", "CREATE TABLE t (a INT); INSERT INTO t VALUES (1), (1)", "UPDATE t SET a=2", otherValues, ""},
 	{"MEMORY", twoRows + "; ALTER TABLE t ENGINE=MEMORY", "DELETE FROM t", "table d.t has 0 rows instead of 2", ""},
-	{"odd names", "CREATE TABLE `a``? b` (`n` BINARY(1), `é` CHAR(3), UNIQUE (é), PRIMARY KEY (n, é)) SELECT 'a' n, '\\n' é", "DELETE FROM `a``? b`",
-		"table \"d.a`? b\" lacks a row: n=0x61, é=\"\\n\"", "table \"d.a`? b\" has 0 rows instead of 1"},
+	{
+		"odd names", "CREATE TABLE `a``? b` (`n` BINARY(1), `é` CHAR(3), UNIQUE (é), PRIMARY KEY (n, é)) SELECT 'a' n, '\\n' é", "DELETE FROM `a``? b`",
+		"table \"d.a`? b\" lacks a row: n=0x61, é=\"\\n\"", "table \"d.a`? b\" has 0 rows instead of 1",
+	},
 
 	{"column", twoRows, "ALTER TABLE t MODIFY a BIGINT", "table d.t has \"`a` bigint DEFAULT NULL\" instead of \"`a` int DEFAULT NULL\"", ""},
 	{"missing column", twoRows, "ALTER TABLE t DROP a", "table d.t lacks \"`a` int DEFAULT NULL\"", ""},
@@ -61,19 +63,23 @@ var changes = []change{
 	{"lock", "CREATE USER u", "ALTER USER u ACCOUNT LOCK", "account u@% has another password or other privileges", ""},
 	{"grant", "CREATE USER u", "GRANT /*M! BINLOG ADMIN */ /*!80000 BINLOG_ADMIN */ ON *.* TO u", "account u@% has another password or other privileges", ""},
 
-	{"harmless", `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a CHAR(1), KEY x (a), KEY y (a, id)); CREATE USER u; GRANT SELECT ON t TO u;
+	{
+		"harmless", `CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a CHAR(1), KEY x (a), KEY y (a, id)); CREATE USER u; GRANT SELECT ON t TO u;
 		CREATE EVENT e ON SCHEDULE EVERY 1 YEAR DO DO 1`,
 		`ALTER TABLE t AUTO_INCREMENT=9, DROP KEY x, MODIFY a CHAR(1) CHARSET utf8mb4 COLLATE utf8mb4_general_ci; CREATE INDEX x ON t (a);
 		CREATE TABLE skipped (a INT); CREATE PROCEDURE skipped() DO 1; ALTER EVENT e DISABLE; CREATE USER IF NOT EXISTS own, drover_x;
-		SET timestamp=11e8; DROP USER u; CREATE USER u; GRANT SELECT ON t TO u`, "", ""},
+		SET timestamp=11e8; DROP USER u; CREATE USER u; GRANT SELECT ON t TO u`, "", "",
+	},
 }
 
 var mariaDBChanges = []change{
 	{"current row", versioned, "SET timestamp=12e8; DELETE FROM t", "table d.t lacks a row: id=1", "table d.t has 0 rows instead of 1"},
 	{"history", versioned, "DELETE HISTORY FROM t", "table d.t has another history of a row: id=2", "table d.t has another history"},
-	{"period", `CREATE TABLE t (id INT PRIMARY KEY, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END, PERIOD FOR SYSTEM_TIME (s, e))
+	{
+		"period", `CREATE TABLE t (id INT PRIMARY KEY, s TIMESTAMP(6) AS ROW START, e TIMESTAMP(6) AS ROW END, PERIOD FOR SYSTEM_TIME (s, e))
 		WITH SYSTEM VERSIONING; SET timestamp=1e9+CRC32(@@datadir)%1e6; INSERT INTO t (id) VALUES (1)`, "",
-		"", "table d.t has another history"},
+		"", "table d.t has another history",
+	},
 	{"sequence", "CREATE SEQUENCE t", "DO NEXTVAL(t)", otherValues, ""},
 	{"virtual", "CREATE TABLE t (a INT, b DOUBLE AS (RAND())); INSERT INTO t (a) VALUES (1)", "", "", ""},
 }

@@ -27,7 +27,7 @@ func runTests(m *testing.M) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(folder)
+	defer func() { _ = os.RemoveAll(folder) }()
 	ctx := context.Background()
 	if err := errors.Join(database.UseMySQL(), os.Mkdir(folder+"/0", 0o700), database.Install(ctx, folder+"/0/data"), os.CopyFS(folder+"/1", os.DirFS(folder+"/0"))); err != nil {
 		return err
