@@ -49,7 +49,7 @@ root "/var/www/my site"
 		Database:      Database{Kind: "mariadb", Version: "10.11.6", Running: true, Writable: true, Databases: []string{"my?shop"}},
 		DocumentRoots: []string{"/var/www/my site"},
 	}
-	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{})); diff != "" || err != nil {
+	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{})); diff != "" || err != nil {
 		t.Errorf("%v: %s", err, diff)
 	}
 }
