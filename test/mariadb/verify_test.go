@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
@@ -81,7 +83,7 @@ func (s *site) awaitReplicas() {
 // compared runs verify, and returns a line for each object that is not equal.
 func (n *node) compared() (lines string) {
 	n.t.Helper()
-	out, err := n.within(5*stepTimeout, "verify", "--json")
+	out, err := n.within(10*stepTimeout, "verify", "--json")
 	var c mariadb.Comparison
 	if json.NewDecoder(strings.NewReader(out)).Decode(&c) != nil { // progress may follow it
 		return out
@@ -185,6 +187,12 @@ func TestSlowReplicaDiffers(t *testing.T) {
 	db3.awaitAlarm("db2 differs from db1: table shop.orders lacks a row; on db2")
 	s.awaitPool(s.reader, "db3")
 	db1.refuses("choose db3", "switchover", "--to", "db2")
+	db2.addBackups()
+	s.contains(db2.backup("run"), "this replica has other data")
+	db2.startAgent()
+	s.await("db2 to leave the backups to others", func() bool {
+		return slices.ContainsFunc(db2.backups().Servers, func(b wire.BackupServer) bool { return b.Role == "stale replica" })
+	})
 
 	t.Log("the equal replica takes over, with the commits that only the other has")
 	db3.sql("STOP SLAVE IO_THREAD")

@@ -65,7 +65,7 @@ func (s *Site) self(ctx context.Context) (Server, mariadb.Info) {
 		me.Role = NoDatabase
 	case !info.Replica && !info.Closed:
 		me.Role = Primary
-	case s.fresh(info):
+	case s.fresh(info) && !info.Differs:
 		me.Role = FreshReplica
 	default:
 		me.Role = StaleReplica

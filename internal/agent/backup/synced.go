@@ -49,4 +49,7 @@ func (r *run) checkFreshness() {
 	if r.made.Database != nil && r.server.Replica && !r.fresh(r.server) {
 		r.lack(catalog.Stale, "", "this replica is stopped or behind, so the backup lacks the primary's latest changes")
 	}
+	if r.made.Database != nil && r.server.Differs {
+		r.made.Warnings.Add("this replica has other data than its primary: see drover mariadb status")
+	}
 }

@@ -31,6 +31,7 @@ type Info struct {
 	Following bool          // both threads of the replica run
 	Lag       time.Duration // while Following
 	PrimaryID uint32
+	Differs   bool // drover mariadb verify has found other data here than on the primary
 	// Closed is true for a server of drover mariadb that is read-only and no replica, such as a replaced primary that has yet
 	// to rejoin. Another server may have later commits.
 	Closed bool
@@ -83,6 +84,9 @@ func (c *Conn) Info(ctx context.Context) (Info, error) {
 	if v["managed"] == "1" {
 		state, _ := c.row(ctx, "SELECT epoch FROM drover.state") // a clone may be replacing the table
 		i.Closed, i.Epoch = !i.Replica && v["closed"] == "1", state.number("epoch")
+		listed, _ := c.row(ctx, `SELECT 1 FROM drover.notes WHERE name='verified'
+			AND JSON_CONTAINS(JSON_EXTRACT(CONVERT(value USING utf8mb4), '$.differing.*.id'), CONCAT(@@server_id))`) // the table may not exist
+		i.Differs = i.Replica && listed != nil
 	}
 	if v["logs"] == "1" && (!i.Replica || v["updates"] == "1") {
 		i.Logs, i.LogIndex = filepath.Dir(from(i.Data, v["base"])), from(i.Data, v["list"])
