@@ -70,10 +70,13 @@ func tryQuery(t *testing.T, conn *sql.Conn, text string) (lines []string, err er
 // MariaDB's series print a default of bytes in different ways. Read compares its value.
 const printedDefault = "IF(IFNULL(collation_name, 'binary')='binary' AND CONVERT(column_default USING latin1) RLIKE '^x?''', 'bytes', column_default)"
 
+// A restore may spell out the row format that a table had by default.
+const printedOptions = "IF(engine='Aria', '', TRIM(REPLACE(REPLACE(create_options, 'row_format=DYNAMIC', ''), '  ', ' ')))"
+
 // views are tables of information_schema, with the columns for the database, the object's name, and its properties.
 var views = map[string]string{
 	"schemata":   "schema_name, '', default_collation_name",
-	"tables":     "table_schema, table_name, table_type, engine, table_collation, IF(engine='Aria', '', create_options), table_comment",
+	"tables":     "table_schema, table_name, table_type, engine, table_collation, table_comment, " + printedOptions,
 	"columns":    "table_schema, table_name, ordinal_position, column_name, column_type, is_nullable, " + printedDefault + ", collation_name, extra, column_comment, generation_expression",
 	"statistics": "table_schema, table_name, index_name, seq_in_index, column_name, non_unique, collation, sub_part, index_type IN ('BTREE', 'HASH'), index_comment /*M! , ignored */ /*!80000 , is_visible, expression */",
 	"partitions": "table_schema, table_name, partition_name, subpartition_name, partition_method, partition_expression, partition_description",

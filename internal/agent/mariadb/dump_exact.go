@@ -19,7 +19,7 @@ func (c *Cluster) dumpTables(ctx context.Context, s *server, w io.Writer, dump f
 		return err
 	}
 	const mode = "SQL_MODE='NO_AUTO_VALUE_ON_ZERO"
-	if _, err := io.WriteString(w, strings.Replace(text.String(), mode, mode+",ALLOW_INVALID_DATES", 1)); err != nil {
+	if _, err := io.WriteString(w, strings.Replace(tabledef.Fillable(text.String()), mode, mode+",ALLOW_INVALID_DATES", 1)); err != nil {
 		return err
 	}
 	return c.redefine(ctx, s, w)
@@ -49,7 +49,7 @@ func (c *Cluster) redefine(ctx context.Context, s *server, w io.Writer) error {
 
 func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, columns []row) error {
 	shown, err := s.one(ctx, "SHOW CREATE TABLE "+name)
-	create := shown["Create Table"]
+	create := tabledef.Fillable(shown["Create Table"])
 	if create == "" { // a view
 		return err
 	}

@@ -102,7 +102,8 @@ func (c *Cluster) loadAccounts(ctx context.Context, account row) error {
 		account["Host"], account["User"], account["Priv"])
 }
 
-const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_bin_trust_function_creators trust"
+const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_bin_trust_function_creators trust, " +
+	"@@global.innodb_default_row_format format"
 
 // load runs the SQL that dump writes on the local server, outside the binary log.
 func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error, options ...string) error {
@@ -114,13 +115,13 @@ func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error, options 
 	if old, _, _, err := c.readJournal(); err == nil && old.Limits != nil { // a killed load has not set them back
 		limit = old.Limits
 	}
-	// A row is longer as SQL than it was when the primary accepted it. And MySQL refuses a function that is not declared
-	// deterministic, even in a session without the binary log.
-	const set = "SET GLOBAL max_allowed_packet=?, GLOBAL log_bin_trust_function_creators=?"
-	if err := c.self.do(ctx, "allow long rows and all functions", set, 1<<30, 1); err != nil {
+	// A row is longer as SQL than it was when the primary accepted it. MySQL refuses a function that is not declared
+	// deterministic, even in a session without the binary log. And a table may be too wide for an older row format.
+	const set = "SET GLOBAL max_allowed_packet=?, GLOBAL log_bin_trust_function_creators=?, GLOBAL innodb_default_row_format=?"
+	if err := c.self.do(ctx, "allow long rows and all functions", set, 1<<30, 1, "dynamic"); err != nil {
 		return err
 	}
-	defer c.self.exec(context.WithoutCancel(ctx), set, limit.number("bytes"), limit.number("trust")) //nolint:errcheck // a restart sets them back too
+	defer c.self.exec(context.WithoutCancel(ctx), set, limit.number("bytes"), limit.number("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	r, w := io.Pipe()

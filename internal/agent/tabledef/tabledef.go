@@ -28,6 +28,11 @@ var (
 	columnHead = lazy.Compile(`^(\w+(?:\((?:x?` + quotedText + `|[\d,])*\))?)([^'\n]*? DEFAULT )?(` + quotedText + `|0x[0-9A-F]+|[-+.\de]+)?`)
 )
 
+var archiveCounter = lazy.Compile(`(?m)^(\) ENGINE=ARCHIVE) AUTO_INCREMENT=\d+`)
+
+// Fillable drops the next ID from the definitions of ARCHIVE tables, which refuse each row with a lower ID.
+func Fillable(definitions string) string { return archiveCounter.ReplaceAllString(definitions, "$1") }
+
 // Correct corrects one column in the output of SHOW CREATE TABLE. The server prints defaults and the members of an ENUM or
 // SET in utf8mb3, with a question mark for an emoji or a binary byte, and rounds the default of a FLOAT.
 func (t Table) Correct(ctx context.Context, column map[string]string, create string) (_ string, err error) {

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+
+	"github.com/go-sql-driver/mysql"
 
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
 )
@@ -28,7 +31,7 @@ func (l *Load) definition(ctx context.Context, from *Conn, t Table) (string, err
 		}
 		return all, err
 	}}
-	create := shown["create table"]
+	create := tabledef.Fillable(shown["create table"])
 	for _, r := range columns {
 		if value := r["value"]; strings.Contains(value, "nextval(`") {
 			local := strings.ReplaceAll(value, "nextval("+quote(t.Database)+".", "nextval(")
@@ -39,6 +42,19 @@ func (l *Load) definition(ctx context.Context, from *Conn, t Table) (string, err
 		}
 	}
 	return strings.TrimPrefix(create, "CREATE "), nil
+}
+
+// create creates the table l.Tables[i]. A table that is too wide for the server's default row format gets DYNAMIC, which it must
+// have had when it was made.
+func (l *Load) create(ctx context.Context, c *Conn, i int) error {
+	const keyTooLong, rowTooLarge, indexTooLarge = 1071, 1118, 1709
+	err := c.exec(ctx, c.sql.lenient+"CREATE "+l.creates[i])
+	if e, ok := errors.AsType[*mysql.MySQLError](err); !ok || !slices.Contains([]uint16{keyTooLong, rowTooLarge, indexTooLarge}, e.Number) {
+		return err
+	}
+	const engine = "\n) ENGINE=InnoDB"
+	l.creates[i] = strings.Replace(l.creates[i], engine, engine+" ROW_FORMAT=DYNAMIC", 1)
+	return c.exec(ctx, c.sql.lenient+"CREATE "+l.creates[i])
 }
 
 func (c *Conn) showCreate(ctx context.Context, t Table) (row, error) {

@@ -111,7 +111,7 @@ func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string
 	count := begin(rows)
 	var copies []Table
 	for i, table := range l.Tables {
-		if err = t.Live.exec(ctx, t.Live.sql.lenient+"CREATE "+l.creates[i]); err == nil && table.stored() {
+		if err = l.create(ctx, t.Live, i); err == nil && table.stored() {
 			err = copyRows(ctx, from, t.Live, table, count)
 		}
 		if err != nil {
