@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -113,11 +112,13 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 	s.healthy()
 	s.await("the same rows", func() bool { return db1.sql(tables) == db2.sql(tables) })
 
+	db2.write("conf.d/60-watch.cnf", "[mysqld]\n"+either("", "performance-schema=ON\n"))
 	for _, write := range []string{"UPDATE shop.sessions SET n=-1", ""} {
 		t.Logf("a restart empties the replica's MEMORY table; then: %q", write)
 		db2.start()
 		s.await("an alarm", func() bool {
-			return slices.ContainsFunc(db2.status().Problems, func(p mariadb.Problem) bool { return p.Kind == either("DIFFERS", "DIVERGED") })
+			problems := db2.status().Problems
+			return len(problems) == 1 && problems[0].Kind == "DIFFERS"
 		})
 		cure := []string{"rejoin", "--clone"}
 		if write != "" { // which stops replication
@@ -127,6 +128,8 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 		s.contains(db2.ok(cure...), "Copied all data")
 		s.healthy()
 		db2.wantSQL(tables, db1.sql(tables))
+		db2.sql("FLUSH LOCAL TABLES")
+		db1.ok("verify", "shop.sessions")
 	}
 	l.verify()
 

@@ -97,5 +97,19 @@ func (s *server) lostMemoryRows(ctx context.Context) (bool, error) {
 	return len(names) > 0, err
 }
 
+// openMemoryTables has a restarted MySQL log that they are empty. If a dump caused that, it would look like a write during the clone.
+func (s *server) openMemoryTables(ctx context.Context) error {
+	if s.uuid == "" {
+		return nil
+	}
+	_, tables, _ := s.tables(ctx) // the dump reports errors
+	for _, t := range tables {
+		if t["engine"] == "MEMORY" {
+			_, _ = s.one(ctx, "SELECT 1 FROM "+tableName(t)+" LIMIT 1")
+		}
+	}
+	return s.look(ctx)
+}
+
 const memoryTables = `SELECT CONCAT(table_schema, '.', table_name) name FROM information_schema.tables
 	WHERE engine='MEMORY' AND table_schema ` + userSchemas

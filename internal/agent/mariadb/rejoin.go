@@ -131,6 +131,9 @@ func (c *Cluster) join(ctx context.Context, clone bool) (Joined, error) {
 		if _, err := c.checkClone(ctx, p); err != nil {
 			return j, err
 		}
+		if err := s.openMemoryTables(ctx); err != nil {
+			return j, err
+		}
 	}
 	if !s.cloning && (j.Cloned || len(s.own(s.shared(p))) > 0) {
 		if err := c.rescue(ctx, p, &j); err != nil {

@@ -211,10 +211,10 @@ func pending(replicas []*Replica, o Object) []*Replica {
 
 // compareTable returns the primary's errors, and notes those of the replicas.
 func (l *Live) compareTable(ctx context.Context, t table, replicas []*Replica) error {
-	// A restarted MySQL replica logs a transaction of its own when it first opens a MEMORY table. That is worth it only for lost rows.
 	if l.MySQL && t.engine == "MEMORY" {
-		if rows, err := l.Primary.Query(ctx, "SELECT 1 FROM "+t.sql()+" LIMIT 1"); err == nil && len(rows) == 0 {
-			return nil
+		var err error
+		if replicas, err = l.compareUnopened(ctx, t.Object, replicas); err != nil {
+			return err
 		}
 	}
 	for _, r := range pending(replicas, t.Object) {
