@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/drover-lvs/drover/test/bench/rounds"
 )
 
@@ -66,10 +68,13 @@ func TestBenchVerify(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newSite(t, options{servers: 3, onDisk: true})
+	s := newSite(t, options{servers: 3}) // in memory, so that the writers compete for the CPUs
+	for _, n := range s.nodes {
+		s.must(unix.Mount("", n.path("data"), "", unix.MS_REMOUNT, "size=2G"))
+	}
 	db1 := s.nodes[0]
 	db1.createVerifiedTables()
-	db1.sql("USE shop; INSERT INTO plain SELECT a.id+1200*b.id, a.name, 0, a.f, SHA1(a.id) FROM keyless a, keyless b WHERE b.id BETWEEN 1 AND 100")
+	db1.sql("USE shop; INSERT INTO plain SELECT a.id+1200*b.id, a.name, 0, a.f, SHA1(a.id) FROM keyless a, keyless b WHERE b.id BETWEEN 1 AND 46")
 	s.healthy()
 	commits, stop := s.churn(0, "plain", "named", "keyless")
 	defer stop()
@@ -93,6 +98,6 @@ func TestBenchVerify(t *testing.T) {
 		ratios, rates, before = append(ratios, 2*with/(before+after)), append(rates, after), after
 	}
 	table := rounds.Table{Title: "Writers during verify", Columns: []string{"case", "share of their rate", "commits/s without", "seconds"}}
-	table.Row(map[string]any{"case": "verify", "ratio": ratios}, "124,800 rows", ratios.Text(2), rates.Text(0), seconds.Text(0))
+	table.Row(map[string]any{"case": "verify", "ratio": ratios}, "60,000 rows", ratios.Text(2), rates.Text(0), seconds.Text(0))
 	s.must(table.Print(os.Stdout))
 }

@@ -63,7 +63,7 @@ func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value a
 	err := c.aside(ctx, p, func(p *server) error {
 		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
-		return p.replicate(ctx, "record its "+name, statements+"REPLACE INTO drover.notes VALUES (?, ?)", name, encode(value))
+		return p.replicate(ctx, "write the note "+name, statements+"REPLACE INTO drover.notes VALUES (?, ?)", name, encode(value))
 	})
 	if errors.Is(err, context.DeadlineExceeded) || isError(err, errLockWait) {
 		return fmt.Errorf("%s: record its %s: %w", p.Name, name, errTooSlow)
