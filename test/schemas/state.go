@@ -25,7 +25,7 @@ func open(t *testing.T, db *sql.DB) *sql.Conn {
 	return conn
 }
 
-const tab = "\t"
+const separator = "\x1f"
 
 func query(t *testing.T, conn *sql.Conn, text string) []string {
 	t.Helper()
@@ -62,7 +62,7 @@ func tryQuery(t *testing.T, conn *sql.Conn, text string) (lines []string, err er
 				fields[i] = "<null>"
 			}
 		}
-		lines = append(lines, strings.Join(fields, tab))
+		lines = append(lines, strings.Join(fields, separator))
 	}
 	return lines, rows.Err()
 }
@@ -106,9 +106,12 @@ func Read(t *testing.T, db *sql.DB, memory bool) State {
 	for view, selected := range views {
 		database, _, _ := strings.Cut(selected, ",")
 		for _, line := range query(t, conn, fmt.Sprintf("SELECT %s FROM information_schema.%s WHERE %s LIKE 'gen%%' ORDER BY 3", selected, view, database)) {
-			f := strings.Split(line, tab)
+			f := strings.Split(line, separator)
+			if view == "columns" {
+				f[6] = strings.ReplaceAll(f[6], "\t", `\t`) // as MariaDB 11.8 prints a default
+			}
 			name := quote(f[0]) + "." + quote(f[1])
-			switch state[name] = append(state[name], view+" "+strings.Join(f[2:], tab)); {
+			switch state[name] = append(state[name], view+" "+strings.Join(f[2:], separator)); {
 			case view == "tables" && (memory || f[3] != "MEMORY"):
 				tables = append(tables, []string{name, f[2]})
 			case view == "columns":

@@ -66,7 +66,7 @@ func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value a
 		return p.replicate(ctx, "write the note "+name, statements+"REPLACE INTO drover.notes VALUES (?, ?)", name, encode(value))
 	})
 	if errors.Is(err, context.DeadlineExceeded) || isError(err, errLockWait) {
-		return fmt.Errorf("%s: record its %s: %w", p.Name, name, errTooSlow)
+		return fmt.Errorf("%s: write the note %s: %w", p.Name, name, errTooSlow)
 	}
 	if err != nil {
 		return err

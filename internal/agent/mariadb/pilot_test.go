@@ -65,7 +65,7 @@ func TestTermBeginsOnlyIfStillDue(t *testing.T) {
 	}, []scenario{
 		{"db1 of 2", "automatic, db1 goes alone", "error: not needed", ""},
 		{"db1 of 2", "automatic, later epoch", "error: newer state", ""},
-		{"db1 of 2", "automatic, db1 misses an ack", "error: record its terms", ""},
+		{"db1 of 2", "automatic, db1 misses an ack", "error: write the note terms", ""},
 	})
 }
 

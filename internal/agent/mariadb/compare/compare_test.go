@@ -133,6 +133,7 @@ func TestNormalize(t *testing.T) {
 	for create, want := range map[string]string{
 		"`a` binary(2) DEFAULT x'ff27'":                           "`a` binary(2) DEFAULT \"'\"",
 		"`a` binary(2) DEFAULT '?'''":                             "`a` binary(2) DEFAULT \"'\"",
+		`CHECK (a<>'\t\\t\'')`:                                    "CHECK (a<>'\t\\\\t''')",
 		"`a` int(11) INVISIBLE DEFAULT 1,":                        "`a` int DEFAULT 1 INVISIBLE",
 		"`int(1)` text DEFAULT (_latin1' AUTO_INCREMENT=1')":      "`int(1)` text DEFAULT (' AUTO_INCREMENT=1')",
 		"`a` text CHARACTER SET x COLLATE x_bin\n) COLLATE=x_bin": "`a` text\n) COLLATE=x_bin",

@@ -36,6 +36,7 @@ var (
 // and then the other lines sorted.
 func normalize(create string) string {
 	create = incidental.ReplaceAllString(create, "$1$2$3$4")
+	create = strings.NewReplacer(`\\`, `\\`, `\t`, "\t", `\b`, "\b", `\Z`, "\x1a", `\'`, `''`).Replace(create) // only some series escape these
 	var columns, others []string
 	var inherited string
 	if found := tableCollation.FindStringSubmatch(create); found != nil {
