@@ -190,7 +190,7 @@ var dataSlices = []slice{
 	)},
 	{name: "backup-faults", tier: soakOnly, seconds: 200, needs: labs, commands: run("go test -run=^TestFaults$ ./test/backup -seed=$SEED -runs=39")},
 
-	{name: "mariadb-slow", tier: rotating, seconds: 170, needs: labs + " setup-debian13", paths: database + "internal/cluster/", commands: run(
+	{name: "mariadb-slow", tier: rotating, seconds: 260, needs: labs + " setup-debian13", paths: database + "internal/cluster/", commands: run(
 		slow+"./test/mariadb",
 		"go test -run=^TestFaults$ ./test/mariadb -seed=2 -runs=4",
 	)},
@@ -198,7 +198,7 @@ var dataSlices = []slice{
 		"go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=20",
 		"go test -run=^TestSoak ./test/mariadb -fault-seed=$SEED -faults=40",
 	)},
-	{name: "mariadb-copies", tier: soakOnly, seconds: 560, needs: labs + " setup-debian13", atOnce: 3, prepare: run(mysql84+"true", debian13+"true"), commands: run(
+	{name: "mariadb-copies", tier: soakOnly, seconds: 260, needs: labs + " setup-debian13", atOnce: 3, prepare: run(mysql84+"true", debian13+"true"), commands: run(
 		"go test -run=^TestSlowVerifyUnderLoad$ ./test/mariadb -seed=$SEED -changes=36",
 		mysql84+generated+"./test/mariadb ./test/backup -schemas=100 -schema-seed=$SEED",
 		debian13+generated+"./test/mariadb ./test/backup -schemas=100 -schema-seed=$SEED+100",
@@ -213,8 +213,8 @@ var dataSlices = []slice{
 	{name: "mysql-main", tier: rotating, seconds: 90, needs: labs, paths: database + backups, commands: run(
 		mysql84 + allBut + notOnMySQL + " -run=" + mainOnMySQL + " ./test/mariadb ./test/backup",
 	)},
-	{name: "mysql-cluster", tier: soakOnly, seconds: 180, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb ./internal/agent/mariadb/compare")},
-	{name: "mysql-backup", tier: soakOnly, seconds: 200, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/backup ./internal/agent/backup/shell")},
+	{name: "mysql-cluster", tier: soakOnly, seconds: 240, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb ./internal/agent/mariadb/compare")},
+	{name: "mysql-backup", tier: soakOnly, seconds: 110, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/backup ./internal/agent/backup/shell")},
 	{name: "mysql-faults", tier: soakOnly, seconds: 150, needs: labs, commands: run(
 		mysql84 + "go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=50",
 	)},
@@ -228,14 +228,15 @@ var dataSlices = []slice{
 	{name: "cluster-clocks", tier: soakOnly, seconds: 110, needs: "setup-test tool-wrongclock", commands: run(
 		"env DROVER=../../bin/tools/wrongclock go test -tags=wrongclock -run=^TestSlowWrongClocks$ ./test/cluster",
 	)},
-	lockFaults(),
+	lockFaults("cluster-locks-1", 0),
+	lockFaults("cluster-locks-2", 102),
 }
 
-// lockFaults injects 204 faults. Half of them outlast a lease, so six sites wait side by side.
-func lockFaults() slice {
-	s := slice{name: "cluster-locks", tier: soakOnly, seconds: 600, needs: labs, atOnce: 6}
+// lockFaults injects 102 faults. Half of them outlast a lease, so three sites wait side by side.
+func lockFaults(name string, first int) slice {
+	s := slice{name: name, tier: soakOnly, seconds: 600, needs: labs, atOnce: 3}
 	for i := range s.atOnce {
-		s.commands = append(s.commands, command(fmt.Sprint("go test -run=^TestSoak ./test/cluster -faults=34 -fault-seed=$SEED+", 34*i)))
+		s.commands = append(s.commands, command(fmt.Sprint("go test -run=^TestSoak ./test/cluster -faults=34 -fault-seed=$SEED+", first+34*i)))
 	}
 	return s
 }
