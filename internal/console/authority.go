@@ -78,7 +78,7 @@ func (c *certificate) writePair(name string, template *x509.Certificate, issuer 
 	if err != nil {
 		return nil, err
 	}
-	if err := atomicfile.Update(filepath.Join(c.State, name), text); err != nil {
+	if err := atomicfile.Write(filepath.Join(c.State, name), text, 0o600); err != nil {
 		return nil, err
 	}
 	pair, err := tls.X509KeyPair(text, text)

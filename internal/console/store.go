@@ -133,7 +133,7 @@ func (s *store) swap(change func(*accounts) error) error {
 func (s *store) save(a *accounts) error {
 	text, err := json.MarshalIndent(a, "", "  ")
 	if err == nil {
-		err = atomicfile.Update(s.path, append(text, '\n'))
+		err = atomicfile.Write(s.path, append(text, '\n'), 0o600) // the console's unit forbids the chown of Update
 	}
 	if err != nil {
 		return fmt.Errorf("save the accounts: %w", err)
