@@ -139,6 +139,20 @@ func TestPagesKeepTheirEncoding(t *testing.T) {
 	})
 }
 
+func TestFileTypeIsNeverGuessed(t *testing.T) {
+	for _, row := range []struct{ name, defaultType, want string }{
+		{"4f2a", "", "application/octet-stream"},
+		{"note.upload", "text/plain", "text/plain"},
+		{"a.CSS", "text/plain", "text/css"},
+		{"a.txt", "", plainText},
+	} {
+		inMemory(t, row.name, func(r *rig) {
+			r.site.Default = model.Actions{Files: &model.Files{Root: filepath.Dir(r.file(row.name, "<html>")), DefaultType: row.defaultType}}
+			r.check("type", r.get("/"+row.name).header.Get("Content-Type"), row.want)
+		})
+	}
+}
+
 func TestFiles(t *testing.T) {
 	inMemory(t, "all", func(r *rig) {
 		root := r.TempDir()

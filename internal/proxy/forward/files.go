@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"mime"
@@ -67,12 +68,19 @@ func (x *exchange) serveFile(files *model.Files) {
 	default:
 		defer file.Close()
 		x.out.Header().Set("Etag", `"`+strconv.FormatInt(info.ModTime().Unix(), 16)+"-"+strconv.FormatInt(info.Size(), 16)+`"`)
-		if t := mime.TypeByExtension(path.Ext(info.Name())); t != "" && t != plainText { // plain text can't name its encoding
-			x.out.Header().Set("Content-Type", withoutCharset(t))
-		}
+		x.out.Header().Set("Content-Type", fileType(info.Name(), files))
 		x.out.own = true
 		http.ServeContent(&x.out, x.Request, info.Name(), info.ModTime(), file)
 	}
+}
+
+// fileType returns the media type for a file's name. A guess from the content would turn an upload into a page of the site.
+func fileType(name string, files *model.Files) string {
+	known := mime.TypeByExtension(path.Ext(name))
+	if known != plainText { // plain text can't name its encoding
+		known = withoutCharset(known)
+	}
+	return cmp.Or(known, files.DefaultType, "application/octet-stream")
 }
 
 // withoutCharset removes the charset that package mime adds to text. Browsers would prefer it to the file's own, such as GBK.

@@ -104,6 +104,8 @@ type Files struct {
 	Root     string
 	Index    []string // file names to try for a folder; none means index.html
 	Fallback string   // path below Root that is served in place of a missing file; empty means 404
+	// DefaultType is the media type of a file whose extension is unknown. Empty means application/octet-stream.
+	DefaultType string
 }
 
 // A Prefix replaces the beginning of a path or URL.

@@ -30,7 +30,27 @@ var filesTable = strict(keyword.Table[model.Files]{
 	keyword.Texts("index", "NAME...", "The files to try for a folder. Default: index.html", func(f *model.Files) *[]string { return &f.Index }),
 	keyword.Text("fallback", "PATH", "The file below the folder that replaces a missing one. Default: none, which is 404",
 		func(f *model.Files) *string { return &f.Fallback }),
+	keyword.Of("default_type", "MEDIA_TYPE", "The type of a file whose extension is unknown. The content decides nothing. Default: application/octet-stream",
+		mediaType, func(f *model.Files) *string { return &f.DefaultType }),
 })
+
+func mediaType(l *line) (string, error) {
+	text, err := l.Text()
+	if err != nil {
+		return "", err
+	}
+	if !strings.Contains(text, "/") { // browsers would guess
+		return "", fmt.Errorf("%q: expected a type and a subtype, such as text/plain", text)
+	}
+	return text, checkMediaType(text)
+}
+
+func checkMediaType(text string) error {
+	if _, _, err := mime.ParseMediaType(text); err != nil || strings.ContainsAny(text, "\r\n") {
+		return fmt.Errorf("%q: expected a media type, such as text/html", text)
+	}
+	return nil
+}
 
 // claimAnswer records the line that says who answers. It fails if a line of another kind has said so.
 func (b *block) claimAnswer(l *line) error {
@@ -118,8 +138,8 @@ func readAnswer(b *block, l *line) error {
 	}
 	if len(rest) == 2 && rest[0] == "type" {
 		a.ContentType, rest = rest[1], nil
-		if _, _, err := mime.ParseMediaType(a.ContentType); err != nil || strings.ContainsAny(a.ContentType, "\r\n") {
-			return fmt.Errorf("%q: expected a media type, such as text/html", a.ContentType)
+		if err := checkMediaType(a.ContentType); err != nil {
+			return err
 		}
 	}
 	if len(rest) > 0 {

@@ -121,6 +121,7 @@ func (p *printer) answer(a *model.Actions) {
 		p.lineOrBlock("files", []string{f.Root}, func() {
 			p.list("index", f.Index...)
 			p.list("fallback", f.Fallback)
+			p.list("default_type", f.DefaultType)
 		})
 	}
 }
