@@ -13,7 +13,7 @@ import (
 )
 
 func newConsoleCheckLogin(env *environment) *cobra.Command {
-	var state, passwordFile string
+	var state, passwordFile, file string
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "check-login [USER]",
@@ -24,6 +24,8 @@ starts. The exit status is 1 if a step fails.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || len(args) == 0 && passwordFile != "" {
 				return usageError("expected one USER")
+			} else if len(args) > 0 && file != "" {
+				return usageError("expected USER or --file, not both")
 			}
 			return nil
 		},
@@ -36,8 +38,10 @@ starts. The exit status is 1 if a step fails.`,
 					return fmt.Errorf("%s is empty: expected a password", passwordFile)
 				}
 			}
-			steps, err := console.NewShell(state).CheckLogin(cmd.Context(), check)
-			if err != nil {
+			var steps []directory.Step
+			if file != "" {
+				steps = append(steps, directory.CheckFile(file))
+			} else if steps, err = console.NewShell(state).CheckLogin(cmd.Context(), check); err != nil {
 				return consoleError(err)
 			}
 			if asJSON {
@@ -55,6 +59,7 @@ starts. The exit status is 1 if a step fails.`,
 	}
 	consoleStateFlag(cmd, &state)
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "also try the user's password in this `FILE`")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "only read this `FILE`, without a console")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return cmd
 }
@@ -70,6 +75,8 @@ func printLoginSteps(p *printer, steps []directory.Step) error {
 		text := s.Detail + s.Error
 		if s.Detail != "" && s.Error != "" {
 			text = s.Detail + ": " + s.Error
+		} else if s.Warning != "" {
+			result, text = cell{text: "WARN", style: yellow}, s.Warning
 		}
 		for _, line := range wrapWords(text, width) {
 			rows = append(rows, []cell{result, name, {text: line}})

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"sync"
 	"testing"
 	"time"
 
@@ -82,10 +83,10 @@ func TestARecheckBringsNoRemovedMemberBack(t *testing.T) {
 	s := newStillSite(t)
 	server, admin := s.withDirectory(""), s.admin()
 	s.browser().logIn("ok", "ann", password)
-	server.Hook(directorytest.People, func() uint16 {
+	server.Hook(directorytest.People, sync.OnceValue(func() uint16 {
 		equal(t, "removal", "ok", admin.call("DELETE /console/users?name=ldap:ann", nil))
 		return 0
-	})
+	}))
 	s.recheckMembers(t.Context())
 	equal(t, "members", map[string]member{}, s.store.read().Members)
 }

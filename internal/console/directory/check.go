@@ -11,16 +11,31 @@ import (
 
 // A Step is one stage of a login, as drover console check-login shows it.
 type Step struct {
-	Name   string `json:"step"`
-	Detail string `json:"detail,omitempty"`
-	Error  string `json:"error,omitempty"`
+	Name    string `json:"step"`
+	Detail  string `json:"detail,omitempty"`
+	Error   string `json:"error,omitempty"`
+	Warning string `json:"warning,omitempty"`
 }
 
 func step(name, detail string, err error) Step {
 	if err != nil && name != "server" {
 		detail = ""
 	}
-	return Step{name, control.OneLine(detail), textOf(err)}
+	return Step{Name: name, Detail: control.OneLine(detail), Error: textOf(err)}
+}
+
+func settingsStep(file string, s *settings, err error) Step {
+	result := step("settings", file, err)
+	if err == nil {
+		result.Warning = control.OneLine(s.warnings)
+	}
+	return result
+}
+
+// CheckFile reads a logins.conf, and contacts no server.
+func CheckFile(file string) Step {
+	s, err := readSettings(file)
+	return settingsStep(file, s, err)
 }
 
 // probe returns err if the server is of no use, and missing if it lacks some groups.
@@ -53,7 +68,7 @@ func (d *Directory) Check(ctx context.Context, name, password string) []Step {
 	if err == nil && s == nil {
 		err = fmt.Errorf("%s does not exist, so only local users can log in", d.file)
 	}
-	steps := []Step{step("settings", d.file, err)}
+	steps := []Step{settingsStep(d.file, s, err)}
 	if err != nil {
 		return steps
 	}

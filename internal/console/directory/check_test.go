@@ -13,23 +13,23 @@ func TestCheck(t *testing.T) {
 	server.SetPerson("2", "out")
 	d := open(t, server.Settings("server "+server.StartTLS)+kdc.Settings())
 	first := []Step{
-		{"settings", d.file, ""},
-		{"server", server.LDAPS, ""},
-		{"server", server.StartTLS, ""},
-		{"groups", "all exist", ""},
-		{"keytab", "HTTP/lvs1@EXAMPLE.TEST (version 1)", ""},
+		{"settings", d.file, "", ""},
+		{"server", server.LDAPS, "", ""},
+		{"server", server.StartTLS, "", ""},
+		{"groups", "all exist", "", ""},
+		{"keytab", "HTTP/lvs1@EXAMPLE.TEST (version 1)", "", ""},
 	}
-	user, role := Step{"user", annDN, ""}, Step{"role", "administer, from cn=admins", ""}
+	user, role := Step{"user", annDN, "", ""}, Step{"role", "administer, from cn=admins", "", ""}
 	for name, row := range map[string]struct {
 		user, password string
 		want           []Step
 	}{
 		"no name":        {},
 		"no password":    {"ann", "", []Step{user, role}},
-		"right password": {"ann", directorytest.Password, []Step{user, role, {"password", "the directory accepts it", ""}}},
-		"wrong password": {"ann", "x", []Step{user, role, {"password", "", "the password is wrong, or the directory has locked the account"}}},
-		"no role":        {"out", "x", []Step{{"user", "cn=2,ou=people", ""}, {"role", "", "the user is in no group that has a role"}}},
-		"unknown":        {"a*", "x", []Step{{"user", "", `the directory has no such user: (&(uid=a\2a)) below ou=people`}}},
+		"right password": {"ann", directorytest.Password, []Step{user, role, {"password", "the directory accepts it", "", ""}}},
+		"wrong password": {"ann", "x", []Step{user, role, {"password", "", "the password is wrong, or the directory has locked the account", ""}}},
+		"no role":        {"out", "x", []Step{{"user", "cn=2,ou=people", "", ""}, {"role", "", "the user is in no group that has a role", ""}}},
+		"unknown":        {"a*", "x", []Step{{"user", "", `the directory has no such user: (&(uid=a\2a)) below ou=people`, ""}}},
 	} {
 		equal(t, name, slices.Concat(first, row.want), d.Check(t.Context(), row.user, row.password))
 	}

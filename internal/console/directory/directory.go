@@ -51,7 +51,11 @@ func (d *Directory) Reload() error {
 	} else {
 		next, err = readSettings(d.file)
 	}
-	d.setProblem(topicFile, err)
+	if next != nil && next.warnings != "" {
+		d.setProblem(topicFile, errors.New(next.warnings))
+	} else {
+		d.setProblem(topicFile, err)
+	}
 	if err == nil && !reflect.DeepEqual(next, d.settings.Load()) {
 		d.settings.Store(next)
 		d.log.Info("The settings of directory logins have changed", "file", d.file, "on", next != nil)

@@ -64,7 +64,7 @@ func TestReload(t *testing.T) {
 	equal(t, "a lookup without the file", ErrDown.Error(), textOf(err))
 	equal(t, "on, by Kerberos, valid, due", make([]bool, 4), []bool{d.On(), d.Kerberos(), d.Valid(0), d.Due()})
 	equal(t, "status", Status{}, d.Status())
-	equal(t, "check", []Step{{"settings", "", d.file + " does not exist, so only local users can log in"}}, d.Check(t.Context(), "", ""))
+	equal(t, "check", []Step{{"settings", "", d.file + " does not exist, so only local users can log in", ""}}, d.Check(t.Context(), "", ""))
 }
 
 func TestGrace(t *testing.T) {

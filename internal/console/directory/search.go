@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-ldap/ldap/v3"
 
@@ -20,6 +20,8 @@ const (
 	noAttributes  = "1.1" // RFC 4511, Section 4.5.1.8
 )
 
+const ambiguous = "several entries of the directory have this name"
+
 // A User is the result of a lookup.
 type User struct {
 	ID   string       // entryUUID, or objectGUID in hex; it survives a rename, and is never reused. Empty: no such user
@@ -30,6 +32,7 @@ type User struct {
 
 	dn, group string
 	names     []string // all values of the name's attribute
+	ownName   string   // the value that Name is from, if no other entry has it
 }
 
 func (s *settings) nameAttribute() string {
@@ -68,8 +71,8 @@ func (s *settings) memberFilter(u User) string {
 		return equals(nestedMember, u.dn)
 	}
 	filter := "(|" + equals("member", u.dn) + equals("uniqueMember", u.dn)
-	if strings.EqualFold(s.nameAttribute(), "uid") { // another attribute's value could be another user's uid
-		filter += equals("memberUid", slices.Min(u.names))
+	if u.ownName != "" && strings.EqualFold(s.nameAttribute(), "uid") { // another attribute's value could be another user's uid
+		filter += equals("memberUid", u.ownName)
 	}
 	return filter + ")"
 }
@@ -95,11 +98,12 @@ func (c *conn) search(base string, scope int, filter string, attributes ...strin
 	return entries, err
 }
 
-// matches reports whether an entry exists and matches a filter. A DN that the server refuses names no entry, so one mistyped
-// group does not lock the members of the others out.
+// matches reports whether an entry exists and matches a filter. A DN that the server refuses, or refers to another server,
+// names no entry. So one such group does not lock the members of the others out.
 func (c *conn) matches(dn, filter string) (bool, error) {
 	entries, err := c.search(dn, ldap.ScopeBaseObject, filter, noAttributes)
-	if err != nil && !ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax) {
+	if err != nil && !ldap.IsErrorAnyOf(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax, ldap.LDAPResultReferral,
+		ldap.LDAPResultInsufficientAccessRights) {
 		return false, fmt.Errorf("search %s: %w", dn, err)
 	}
 	return len(entries) > 0, nil
@@ -108,17 +112,30 @@ func (c *conn) matches(dn, filter string) (bool, error) {
 // lookUp returns the user that a filter finds. An error is the server's fault. That includes a missing base, so a
 // replica that is still empty removes no user.
 func (c *conn) lookUp(filter string) (User, error) {
-	entries, err := c.search(c.base, ldap.ScopeWholeSubtree, filter, c.nameAttribute(), c.idAttribute())
+	attributes := []string{c.nameAttribute(), c.idAttribute()}
+	for _, end := range accountEnds {
+		attributes = append(attributes, end.attribute)
+	}
+	entries, err := c.search(c.base, ldap.ScopeWholeSubtree, filter, attributes...)
 	switch {
 	case err != nil:
 		return User{}, fmt.Errorf("search %s: %w", c.base, err)
 	case len(entries) == 0:
 		return User{Refusal: "the directory has no such user"}, nil
 	case len(entries) > 1:
-		return User{Refusal: "several entries of the directory have this name"}, nil
+		return User{Refusal: ambiguous}, nil
 	}
 	u := c.userOf(entries[0])
 	if u.ID == "" {
+		return u, nil
+	}
+	if err := c.chooseName(&u); err != nil {
+		return User{}, err
+	} else if u.Name == "" {
+		return User{Refusal: ambiguous}, nil
+	}
+	if attribute := endedBy(entries[0], time.Now()); attribute != "" {
+		u.Refusal = "the account has expired or is disabled: see its " + attribute
 		return u, nil
 	}
 	// Plain slapd has no memberOf, so ask each group.
@@ -144,7 +161,7 @@ func (s *settings) userOf(e *ldap.Entry) User {
 	if s.activeDirectory {
 		id = hex.EncodeToString([]byte(id))
 	}
-	return User{ID: id, Name: control.OneLine(strings.ToLower(slices.Min(names))), dn: e.DN, names: names}
+	return User{ID: id, dn: e.DN, names: names}
 }
 
 // verify reports whether password is the user's. A server that refuses the bind for any reason of the account, such as

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
@@ -36,6 +37,8 @@ type settings struct {
 	recheck, grace       time.Duration
 
 	realm, keytab string
+
+	warnings string // about lines that are used all the same
 }
 
 // A group gives its members a role.
@@ -80,13 +83,35 @@ func readSettings(file string) (*settings, error) {
 		return nil, err
 	}
 	s := &settings{timeout: 5 * time.Second, recheck: time.Minute, grace: 15 * time.Minute}
-	if wrong := keyword.Errors(append(findings, fileTable.Read(s, statements)...)); len(wrong) > 0 {
-		return nil, errors.New(wrong[0].String())
+	if err := s.review(findings, fileTable.Read(s, statements)); err != nil {
+		return nil, err
 	}
 	if len(s.servers) == 0 {
 		return nil, fmt.Errorf("%s: expected a block ldap { ... }, because roles come from its groups", file)
 	}
 	return s, nil
+}
+
+// admission has the keywords that decide who is a user.
+var admission = []string{"user_base", "user_attribute", "user_filter", "active_directory", "realm"}
+
+// review returns the first finding that refuses the file: an error, or a warning about a line that might let more people in.
+// It keeps the other warnings.
+func (s *settings) review(ofCharacters, ofKeywords []config.Finding) error {
+	all := slices.Concat(ofCharacters, ofKeywords)
+	if wrong := keyword.Errors(all); len(wrong) > 0 {
+		return errors.New(wrong[0].String())
+	}
+	var warnings []string
+	for i, f := range all {
+		// A wrong character makes a value match nobody, and so its negation everybody.
+		if f.Keyword == "user_filter" && strings.Contains(s.filter, "(!") || i >= len(ofCharacters) && slices.Contains(admission, f.Keyword) {
+			return fmt.Errorf("%s; that might let more people in, so the file is not used", f)
+		}
+		warnings = append(warnings, f.String())
+	}
+	s.warnings = strings.Join(warnings, "; ")
+	return nil
 }
 
 func (s *settings) finishLDAP() error {
