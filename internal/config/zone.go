@@ -163,6 +163,9 @@ func (b *builder) readZoneServer(s *Statement) {
 		b.errorf(s, "%s is outside the zone: expected no address, or a full name that ends in %s", name, z.Name)
 	case b.hasRoom(s, len(z.NameServers), maxNameServers, "name servers"):
 		z.NameServers = append(z.NameServers, server)
+		if !strings.Contains(name, ".") || z.cutShortIn(strings.ToLower(s.Words[1])) {
+			b.findings = b.tally.add(b.findings, s.Advise("no zone is appended to "+name+", so resolvers can't find it: write the full name"))
+		}
 	}
 }
 

@@ -54,6 +54,9 @@ func (b *builder) readZoneName(s *Statement) {
 		name, ok = b.domainName(s, text)
 	} else if text != "@" {
 		name, ok = b.domainName(s, text+"."+z.Name)
+		if ok && (z.cutShortIn(text) || z.hasParentIn(text)) {
+			b.findings = b.tally.add(b.findings, s.Advise("the zone is appended, which gives "+name+": write the full name that you mean"))
+		}
 	}
 	switch {
 	case !ok:
@@ -70,6 +73,21 @@ func (b *builder) readZoneName(s *Statement) {
 			lastName(b).badPolicy = true
 		}
 	}
+}
+
+// cutShortIn reports whether name ends in the first labels of the zone's name, as shop.sites does for sites.example.com.
+func (z *Zone) cutShortIn(name string) bool {
+	for i, c := range z.Name {
+		if c == '.' && strings.HasSuffix("."+name, "."+z.Name[:i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasParentIn reports whether name ends in the zone's top-level domain, as shop.example.com does for sites.example.com.
+func (z *Zone) hasParentIn(name string) bool {
+	return strings.HasSuffix(name, "."+z.Name[strings.LastIndexByte(z.Name, '.')+1:])
 }
 
 func (b *builder) readPolicy(s *Statement) {

@@ -116,3 +116,20 @@ func TestZonePlanShowsOrder(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestZoneNamesThatCannotBeMeant(t *testing.T) {
+	t.Parallel()
+	for line, warnings := range map[string]int{
+		"nameserver ns1": 1, "nameserver NS1.": 1, "nameserver ns1.Sites": 1, "nameserver ns1.sites.": 0, "nameserver ns1.example.net": 0,
+		"name shop.sites": 1, "name sites": 1, "name shop.sites.example": 1, "name shop.example.com": 1,
+		"name websites": 0, "name shop.east": 0, "name telecom": 0, "name shop.sites.sites.example.com": 0,
+	} {
+		if strings.HasPrefix(line, "name ") {
+			line += " {\nsite east\n}"
+		}
+		c, reasons := loadDiscover(t, zoneFile(line))
+		if z := c.Drover.Zone; len(reasons) != warnings || len(z.Names)+len(z.NameServers) != 3 {
+			t.Errorf("%s: got %q, want %d warnings and the line in use", line, reasons, warnings)
+		}
+	}
+}
