@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/internal/text/shell"
 	"github.com/drover-lvs/drover/internal/text/units"
 	"github.com/drover-lvs/drover/internal/text/walltime"
 )
@@ -67,7 +69,7 @@ func ReadAccess(name string, text io.Reader) ([]lvs.AccessRule, error) {
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
-		r, err := parseAccess(line, now)
+		r, err := parseAccess(line, now, shell.Split, savedWords)
 		if err != nil {
 			return nil, control.Invalid("rules", "%s:%d: %v", name, number, input.Explain(err, line))
 		}
@@ -78,27 +80,42 @@ func ReadAccess(name string, text io.Reader) ([]lvs.AccessRule, error) {
 	return set.list(), nil
 }
 
-// parseAccess parses one line of an access file. A reason of several words must be in quotation marks.
-func parseAccess(line string, now time.Time) (lvs.AccessRule, error) {
+// A splitter returns the words of a line.
+type splitter func(line string) ([]string, error)
+
+// parseAccess parses the arguments of "drover acl add". It tries the fallback only on a line that is invalid otherwise.
+func parseAccess(line string, now time.Time, split, fallback splitter) (lvs.AccessRule, error) {
+	r, err := parseAccessWith(split, line, now)
+	if err != nil {
+		if other, failed := parseAccessWith(fallback, line, now); failed == nil {
+			return other, nil
+		}
+	}
+	return r, err
+}
+
+func parseAccessWith(split splitter, line string, now time.Time) (lvs.AccessRule, error) {
 	var f AccessFlags
 	set := pflag.NewFlagSet("acl add", pflag.ContinueOnError)
 	set.SetOutput(io.Discard)
 	f.AddTo(set)
-	words, err := quotedWords(line)
-	if err == nil {
-		err = set.Parse(words)
-	}
+	words, err := split(line)
 	if err != nil {
+		return lvs.AccessRule{}, fmt.Errorf("%q: %w", line, err)
+	}
+	if err := set.Parse(words); err != nil {
 		return lvs.AccessRule{}, err
 	}
-	if set.NArg() != 2 {
+	if set.NArg() > 2 {
+		return lvs.AccessRule{}, fmt.Errorf("%q: expected allow or deny and a source, but %q follows", line, set.Arg(2))
+	} else if set.NArg() < 2 {
 		return lvs.AccessRule{}, fmt.Errorf("%q: expected allow or deny and a source", line)
 	}
 	return f.Rule(set.Arg(0), set.Arg(1), now)
 }
 
-// quotedWords splits a line at spaces, except inside quotation marks.
-func quotedWords(line string) ([]string, error) {
+// savedWords splits a line of FormatAccess: at spaces, except inside double quotes. All other characters are plain.
+func savedWords(line string) ([]string, error) {
 	var words []string
 	for i, part := range strings.Split(line, `"`) {
 		if i%2 == 0 {
@@ -108,7 +125,7 @@ func quotedWords(line string) ([]string, error) {
 		}
 	}
 	if strings.Count(line, `"`)%2 != 0 {
-		return nil, fmt.Errorf("%q: a quotation mark is missing", line)
+		return nil, errors.New("a quotation mark is missing")
 	}
 	return words, nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // savedAccess is the section of the "drover save" text for the access rules and the rate limit.
@@ -45,7 +46,7 @@ func (savedAccess) reset(r *restoration) error {
 func (savedAccess) read(s *Saved, words []string) (func(*restoration) error, error) {
 	line := strings.Join(words, " ")
 	if rest, ok := strings.CutPrefix(line, "add "); ok {
-		rule, err := parseAccess(rest, time.Now())
+		rule, err := parseAccess(rest, time.Now(), savedWords, shell.Split)
 		if err != nil {
 			return nil, err
 		}

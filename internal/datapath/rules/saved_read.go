@@ -12,6 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/active"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/internal/text/lazy"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // Saved is a text of "drover save" or "drover save --boot" whose lines have been checked.
@@ -73,6 +75,9 @@ func (s *Saved) Text() SavedText { return SavedText{s.text.String(), s.name} }
 // Empty reports whether the saved text contains no rules.
 func (s *Saved) Empty() bool { return s.rules == 0 }
 
+// oddName matches what may be part of an interface's name, which "drover save" writes without quotes.
+var oddName = lazy.Compile(`^[^#]*(\\|\s#\S)`)
+
 func (s *Saved) readLine(number int, line string) error {
 	if err := input.CheckLine(line); err != nil {
 		return err
@@ -80,6 +85,9 @@ func (s *Saved) readLine(number int, line string) error {
 	words := strings.Fields(line)
 	if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 		return nil
+	}
+	if typed, err := shell.Split(line); err == nil && words[0] != "acl" && !oddName.MatchString(line) { // acl splits its own lines
+		words = typed
 	}
 	if taken, err := s.Boot.read(words); taken {
 		return err

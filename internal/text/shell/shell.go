@@ -1,4 +1,4 @@
-// Package shell writes words for a POSIX shell.
+// Package shell quotes and splits words as a POSIX shell does.
 package shell
 
 import (
