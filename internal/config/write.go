@@ -331,7 +331,7 @@ func (p *sectionWriter) kind(c *checker.Check) {
 			p.value("max lag", role.MaxLag)
 		}
 		p.value("database", c.Dialog.Database)
-		p.value("request", c.Dialog.Request)
+		p.value("request", choose(p.redacted, redact.Request(c.Dialog.Request), c.Dialog.Request))
 		p.value("receive", c.Dialog.Receive)
 	}
 }

@@ -14,7 +14,7 @@ import (
 // These patterns find secrets in the raw text, not in the parsed statements, because comments and lines for other hosts
 // can hold secrets too.
 var (
-	secretKeyword = lazy.Compile(`(?:^|[\s{}#!=)\x{feff}])["']?(auth_pass|passwd|password|key|webhook)["']?[ \t]+`)
+	secretKeyword = lazy.Compile(keywordStart + `(auth_pass|passwd|password|key|webhook)["']?[ \t]+`)
 	// values matches words up to a brace, a comment or the backslash that continues a definition.
 	values = lazy.Compile(`^` + word + `(?:[ \t]+` + word + `)*`)
 	// hookPlace matches what is not secret in a web hook: its kind and its host.
@@ -83,7 +83,7 @@ func (v variables) secrets(text string) []span {
 // inLine returns the positions of the secrets in a line. See defined for continued and continues.
 func (v variables) inLine(line string, continued bool) (found []span, continues bool) {
 	found, continues = v.defined(line, continued)
-	found = append(found, afterKeywords(line)...)
+	found = slices.Concat(found, afterKeywords(line), inHeaders(line), inRequests(line))
 	for _, s := range redact.Find(line) {
 		found = append(found, span{s.From, s.To})
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	name = `(?i:[\w.-]*(?:password|passwd|pwd|secret|token|apikey|signature)|(?:[\w.-]*[_.-])?(?:pass|key|auth|sig|sign))`
+	name = `(?i:[\w.-]*(?:password|passwd|passphrase|pwd|secret|token|apikey|accesskey|secretkey|signature|credentials?)|(?:[\w.-]*[_.-])?(?:pass|key|auth|sig|sign))`
 	// bare matches an unquoted value. It stops before a quote or brace that closes the surrounding text.
 	bare  = `((?:\$\{[^}]*\}|\\[^"'\n]|\}+[^\s"'}]|[^\s"'}\\])+)`
 	value = `(?:'([^'\n]+)'|\\"([^"\n]+)\\"|"([^"\n]+)"|['"]?` + bare + `)`
@@ -29,10 +29,16 @@ var patterns = []struct {
 	{"=", lazy.Compile(`(?:^|[\s"'=])` + name + `=` + value)},
 	{"--", lazy.Compile(`[ \t]--` + name + gap + value)},
 	{"://", lazy.Compile(`://[^\s/:@"']*:([^\s/"']+)@`)},
-	{":", lazy.Compile(`(?i:authorization:[ \t]*\w+` + gap + `|\bx-` + name + `:[ \t]*)` + bare)},
+	{"://", lazy.Compile(`(?:hooks\.slack\.com/\w+/|api\.telegram\.org/bot|/api/webhooks/|/bot/v2/hook/)` + bare)},
+	{":", lazy.Compile(`(?i:authorization:[ \t]*(?:\w+` + gap + `)?|(?:\b|\\n)x-` + name + `:[ \t]*|(?:["']|\\n|\n)` + name + `:` + gap + `)` + bare)},
+	{":", lazy.Compile(`(?i:cookie:)` + gap + `([^"'\\\r\n]+)`)},
+	{`"`, lazy.Compile(`"` + name + `\\?"[ \t]*:[ \t]*\\?"((?:[^"\\\n]|\\[^"\n])+)`)}, // JSON
 	{"-p", lazy.Compile(`(?:mysql|mariadb)\w*` + options + `-p` + value)},
-	{"-p", lazy.Compile(`(?:sshpass|check_mysql)` + options + `-p[ \t]*` + value)},
+	{"-p", lazy.Compile(`(?:sshpass|check_mysql|check_pgsql|mongo|mongosh)` + options + `-p[ \t]*` + value)},
 	{"-a", lazy.Compile(`redis-cli` + options + `-a` + gap + value)},
+	{"-a", lazy.Compile(`check_(?:http|curl)` + options + `(?:-a|--authorization=?)[ \t]*[^\s:]*:` + value)},
+	{"-w", lazy.Compile(`ldap(?:search|whoami|compare)` + options + `-w[ \t]*` + value)},
+	{"snmp", lazy.Compile(`snmp(?:get|walk|trap)` + options + `-c[ \t]*` + value)},
 	{"-u", lazy.Compile(`curl` + options + `(?:-u|--user)[ \t]*[^\s:]*:` + value)},
 }
 
@@ -59,6 +65,24 @@ func Find(line string) (found []Span) {
 
 // URL returns a URL or its path with each secret replaced by ***.
 func URL(text string) string { return hide(text, Find(text)) }
+
+// login matches the commands by which Redis, SMTP, POP3, FTP and IMAP log in. A line ends as in a file, or as it is sent.
+var login = lazy.Compile(`(?i:(?:^|[\s"']|\\n)(?:auth|pass|login))` + gap)
+
+// Request returns the text that a check sends to a server, with *** from its first secret on.
+func Request(text string) string {
+	end := len(text)
+	if m := login.FindStringIndex(text); m != nil {
+		end = m[1]
+	}
+	if found := Find(text); len(found) > 0 {
+		end = min(end, found[0].From)
+	}
+	if end < len(text) {
+		return text[:end] + "***"
+	}
+	return text
+}
 
 // Command joins a program's arguments with spaces, and replaces each secret with ***. It hides the rest of the argument
 // too, because a secret may contain spaces.

@@ -1,0 +1,53 @@
+package configfile
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+)
+
+// In these lines, < and > enclose what must be masked.
+func TestSecretsInHeadersAndRequests(t *testing.T) {
+	inSite := func(line string) string { return strings.Replace(withSites, "path /soon", line+"\npath /soon", 1) }
+	inCheck := func(line string) string {
+		return strings.Replace(withSites, ".21 80", ".21 80 { SIMPLE_CHECK {\n"+line+"\nreceive OK\n} }", 1)
+	}
+	for _, marked := range []string{
+		inSite(`request_header Authorization <"Bearer a b">`),
+		inSite(`add_request_header "X-From-CDN" <abc> # why`),
+		inSite(`# request_header X-Old <abc>`),
+		inSite(`request_header X-Signed <"{host}:abc">`),
+		inSite(`path /a { request_header X-Key <abc> }`),
+		inSite(`when_header X-Auth not <abc def> { status 403 }`),
+		inSite(`when_header not ignore_case X-Auth <abc> { cookie preview <abc> { status 403 } }`),
+		inSite(`cookie preview=<abc> { status 204 }`),
+		inSite(`cookie "preview=<abc>" { status 204 }`),
+		inSite(`query token=<abc> { status 204 }`),
+		inSite(`add_header Set-Cookie <"preview=abc; Secure">`),
+		"$K=<abc>\n" + inSite(`request_header X-Key <$K>`),
+		inSite("request_header Host a.example\nrequest_header X-Client \"{client_ip}\"\nheader X-Frame-Options DENY\nremove_header X-Key"),
+		inSite(`when_header X-Debug not { status 204 }`),
+		inCheck(`request <"AUTH abc\r\n">`),
+		inCheck(`request <"GET / HTTP/1.0\r\nX-Token: abc\r\n\r\n">`),
+		inCheck(`request "PING\r\n"`),
+	} {
+		text := strings.NewReplacer("<", "", ">", "").Replace(marked)
+		masked, secrets := secretVariables(text).mask(text, 1)
+		got := placeholder.ReplaceAllStringFunc(masked, func(string) string {
+			secret := secrets[0]
+			secrets = secrets[1:]
+			return "<" + secret + ">"
+		})
+		if got != marked {
+			t.Errorf("got\n%s\nwant\n%s", got, marked)
+		}
+		e := newEditor(t, text)
+		e.Loader.CheckProxy = proxyconf.Check
+		c, err := e.Check(masked+"# edited\n", control.Administrator)
+		if must(t, err); c.Refusal != nil {
+			t.Errorf("an administrator can't edit\n%s%v", masked, c.Refusal)
+		}
+	}
+}
