@@ -78,7 +78,7 @@ func (c *Client) Open(ctx context.Context, address string, header http.Header) (
 	return response, nil
 }
 
-// Get is Open for a whole answer of at most discovery.MaxBytes. It returns the body and the header.
+// Get is Open for a whole answer in JSON, within the limits of discovery. It returns the body and the header.
 func (c *Client) Get(ctx context.Context, address string, header http.Header) ([]byte, http.Header, error) {
 	response, err := c.Open(ctx, address, header)
 	if err != nil {
@@ -91,7 +91,7 @@ func (c *Client) Get(ctx context.Context, address string, header http.Header) ([
 	} else if len(body) > discovery.MaxBytes {
 		return nil, nil, fmt.Errorf("the answer has more than %d MiB", discovery.MaxBytes>>20)
 	}
-	return body, response.Header, nil
+	return body, response.Header, discovery.CheckJSON(body)
 }
 
 func withoutURL(err error) error {

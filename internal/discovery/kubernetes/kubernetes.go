@@ -102,7 +102,9 @@ func (r *Registry) list(ctx context.Context, client *fetch.Client, address strin
 		return "", errors.New("expected an EndpointSliceList in JSON")
 	}
 	for _, item := range list.Items {
-		svc.put(item)
+		if err := svc.put(item); err != nil {
+			return "", err
+		}
 	}
 	return list.Metadata.ResourceVersion, nil
 }

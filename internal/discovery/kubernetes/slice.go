@@ -63,6 +63,7 @@ type endpoints struct {
 	list     []endpoint
 	skipped  []string
 	unwanted bool // it is of the other family
+	bytes    int  // of its JSON
 }
 
 // A service is the slices of one Service.
@@ -72,12 +73,14 @@ type service struct {
 	slices map[string]endpoints
 	// otherFamily is the address type whose slices count only if there are no others: then their refusal explains the empty pool.
 	otherFamily string
+
+	records, bytes int // of all slices
 }
 
-// put adds or replaces a slice.
-func (s *service) put(object []byte) {
+// put adds or replaces a slice. It fails if the service grows beyond the limits of a list.
+func (s *service) put(object []byte) error {
 	var slice endpointSlice
-	var found endpoints
+	found := endpoints{bytes: len(object)}
 	skip := func(err error) {
 		found.skipped = append(found.skipped, fmt.Sprintf("slice %.64q: %v", slice.Metadata.Name, err))
 	}
@@ -99,12 +102,24 @@ func (s *service) put(object []byte) {
 		}
 	}
 	found.unwanted = s.otherFamily != "" && slice.AddressType == s.otherFamily
+	s.count(s.slices[slice.Metadata.Name], -1)
+	s.count(found, 1)
 	s.slices[slice.Metadata.Name] = found
+	if s.records+len(s.slices) > discovery.MaxRecords || s.bytes > discovery.MaxBytes {
+		return discovery.ErrTooMany
+	}
+	return nil
+}
+
+func (s *service) count(e endpoints, sign int) {
+	s.records += sign * (len(e.list) + len(e.skipped))
+	s.bytes += sign * e.bytes
 }
 
 func (s *service) delete(object []byte) {
 	var slice endpointSlice
 	_ = json.Unmarshal(object, &slice) // only the name matters, which put has read the same way
+	s.count(s.slices[slice.Metadata.Name], -1)
 	delete(s.slices, slice.Metadata.Name)
 }
 

@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -26,7 +27,9 @@ func pod(n int, conditions string) string {
 func listingOf(port string, slices ...string) discovery.Listing {
 	s := service{name: "shop/web", port: port, slices: map[string]endpoints{}}
 	for _, text := range slices {
-		s.put([]byte(text))
+		if err := s.put([]byte(text)); err != nil {
+			panic(err)
+		}
 	}
 	return s.listing()
 }
@@ -63,9 +66,25 @@ func TestDualStack(t *testing.T) {
 		{"IPv6", "2001:db8::1", "[2001:db8::1]:80"},
 		{"IPv4", "192.0.2.1", "192.0.2.1:80"},
 	} {
-		s.put(fmt.Appendf(nil, `{"metadata":{"name":%q},"addressType":%[1]q,"ports":[%s],"endpoints":[{"addresses":[%q]}]}`, step.family, port80, step.address))
+		if err := s.put(fmt.Appendf(nil, `{"metadata":{"name":%q},"addressType":%[1]q,"ports":[%s],"endpoints":[{"addresses":[%q]}]}`, step.family, port80, step.address)); err != nil {
+			t.Fatal(err)
+		}
 		if got := discoverytest.Text(s.listing()); got != step.want {
 			t.Errorf("with a slice of %s: want %s, got %s", step.family, step.want, got)
+		}
+	}
+}
+
+func TestWatchStaysBounded(t *testing.T) {
+	s := &service{slices: map[string]endpoints{}}
+	list := strings.Repeat("{},", discovery.MaxRecords/2) + "{}"
+	for i, step := range []struct {
+		kind, name string
+		want       error
+	}{{"ADDED", "a", nil}, {"MODIFIED", "a", nil}, {"DELETED", "a", nil}, {"ADDED", "b", nil}, {"ADDED", "c", discovery.ErrTooMany}} {
+		object := fmt.Appendf(nil, `{"metadata": {"name": %q}, "endpoints": [%s]}`, step.name, list)
+		if err := s.apply(event{Type: step.kind, Object: object}); !errors.Is(err, step.want) {
+			t.Errorf("step %d: got %v, want %v", i, err, step.want)
 		}
 	}
 }

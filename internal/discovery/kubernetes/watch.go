@@ -15,7 +15,7 @@ import (
 
 const (
 	maxEvent  = 4 << 20 // bytes; etcd stores objects of up to 1.5 MiB
-	maxQueued = 64      // events
+	maxQueued = 16      // events
 )
 
 // An event is a line of a watch.
@@ -77,6 +77,8 @@ func read(body io.ReadCloser, events chan<- event) {
 		var e event
 		if json.Unmarshal(lines.Bytes(), &e) != nil {
 			e.err = errors.New("expected an event in JSON")
+		} else {
+			e.err = discovery.CheckJSON(lines.Bytes())
 		}
 		events <- e
 	}
@@ -94,7 +96,7 @@ func (s *service) apply(e event) error {
 	}
 	switch e.Type {
 	case "ADDED", "MODIFIED":
-		s.put(e.Object)
+		return s.put(e.Object)
 	case "DELETED":
 		s.delete(e.Object)
 	case "ERROR":

@@ -19,26 +19,68 @@ import (
 // weightLabel is the label that sets the weight of a group's targets.
 const weightLabel = "weight"
 
-// A group is a target group. Prometheus takes only text as a label's value, but a weight is easily written as a number.
+// A group is a target group.
 type group struct {
-	Targets []string         `json:"targets" yaml:"targets"`
-	Labels  map[string]label `json:"labels" yaml:"labels"`
+	Targets []string `json:"targets" yaml:"targets"`
+	Labels  labels   `json:"labels" yaml:"labels"`
 }
 
-// A label is a label's value as it is written, so 010 is ten. YAML's own rules would make it eight.
-type label struct{ value any }
+// labels keeps the one label that counts. Prometheus takes only text as its value, but a weight is easily written as a number.
+type labels struct{ weight string }
 
-func (l *label) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &l.value) }
+func (l *labels) UnmarshalJSON(data []byte) error {
+	var all map[string]json.RawMessage
+	if json.Unmarshal(data, &all) != nil {
+		return errLabels
+	}
+	var number float64
+	if value := all[weightLabel]; json.Unmarshal(value, &l.weight) != nil {
+		if l.weight = string(value); json.Unmarshal(value, &number) == nil {
+			l.weight = fmt.Sprint(number)
+		}
+	}
+	l.weight = clip(l.weight)
+	return nil
+}
+
+// UnmarshalYAML takes the value as it is written, so 010 is ten. YAML's own rules would make it eight.
+func (l *labels) UnmarshalYAML(n *yaml.Node) error {
+	var all map[string]label
+	err := n.Decode(&all)
+	l.weight = clip(string(all[weightLabel]))
+	return err
+}
+
+type label string
 
 func (l *label) UnmarshalYAML(n *yaml.Node) error {
-	if l.value = n.Value; n.Kind != yaml.ScalarNode {
-		l.value = "[...]"
+	if *l = label(n.Value); n.Kind != yaml.ScalarNode {
+		*l = "[...]"
 	}
 	return nil
 }
 
-// maxYAML is the size of the largest list in YAML, whose parser needs 40 times as much memory, or more.
-const maxYAML = 4 << 20
+var errLabels = errors.New(`expected labels like {"weight": "2"}`)
+
+const (
+	// maxYAML is the size of the largest list in YAML, whose parser needs 40 times as much memory, or more.
+	maxYAML = 4 << 20
+	// maxIndicators bounds that parser's nodes: each needs an indicator, such as a comma, or is a key before one.
+	maxIndicators = 400_000
+)
+
+// clip shortens a text that is too long for an address or a weight, because each skipped target keeps a message with it.
+func clip(text string) string { return text[:min(len(text), 100)] }
+
+// indicators returns at least the number of YAML's indicators in text.
+func indicators(text string) (n int) {
+	for i, c := range []byte(text) {
+		if c == ',' || c == '[' || c == '{' || (c == '-' || c == ':' || c == '?') && (i+1 == len(text) || text[i+1] <= ' ' || text[i+1] > '~') {
+			n++
+		}
+	}
+	return n
+}
 
 const expected = `expected a list like [{"targets": ["192.0.2.11:80"]}]`
 
@@ -64,7 +106,11 @@ func parse(data string, isYAML bool) (l discovery.Listing, err error) {
 			l.Skipped = append(l.Skipped, fmt.Sprintf("group %d: expected targets", i+1))
 			continue
 		}
+		if len(l.Servers)+len(l.Skipped)+len(g.Targets) > discovery.MaxRecords {
+			return discovery.Listing{}, discovery.ErrTooMany
+		}
 		for _, target := range g.Targets {
+			target = clip(target)
 			if s, err := g.server(strings.TrimSpace(target)); err != nil {
 				l.Skipped = append(l.Skipped, fmt.Sprintf("%q: %v", target, err))
 			} else {
@@ -81,10 +127,10 @@ func (g *group) server(target string) (s discovery.Server, err error) {
 	} else if s.Address, err = netip.ParseAddr(strings.Trim(target, "[]")); err != nil {
 		return s, input.Explain(errors.New("expected an IP address, and perhaps a port"), target)
 	}
-	if label := g.Labels[weightLabel].value; label != nil && label != "" { // an empty label is none, as in Prometheus
-		weight, err := strconv.ParseUint(strings.TrimSpace(fmt.Sprint(label)), 10, 16)
+	if label := g.Labels.weight; label != "" { // an empty label is none, as in Prometheus
+		weight, err := strconv.ParseUint(strings.TrimSpace(label), 10, 16)
 		if err != nil {
-			return s, fmt.Errorf("weight %q: expected a number from 0 to 65535", fmt.Sprint(label))
+			return s, fmt.Errorf("weight %q: expected a number from 0 to 65535", label)
 		}
 		s.Weight, s.HasWeight = int32(weight), true
 	}
@@ -93,6 +139,9 @@ func (g *group) server(target string) (s discovery.Server, err error) {
 
 // decodeJSON refuses unknown fields, as Prometheus does: a misspelt "targets" would drop servers without a word.
 func decodeJSON(text string, groups *[]*group) error {
+	if err := discovery.CheckJSON(text); err != nil {
+		return err
+	}
 	decoder := json.NewDecoder(strings.NewReader(text))
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(groups)
@@ -103,6 +152,8 @@ func decodeJSON(text string, groups *[]*group) error {
 		return at(e.Offset, e.Error())
 	} else if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return at(e.Offset, expected)
+	} else if errors.Is(err, errLabels) {
+		return errLabels
 	} else if errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("it ends in the middle of the list")
 	} else if err != nil {
@@ -117,6 +168,8 @@ func decodeJSON(text string, groups *[]*group) error {
 func decodeYAML(text string, groups *[]*group) error {
 	if len(text) > maxYAML {
 		return fmt.Errorf("expected at most %d MiB of YAML: write a longer list in JSON", maxYAML>>20)
+	} else if indicators(text) > maxIndicators {
+		return discovery.ErrTooMany
 	}
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	decoder.KnownFields(true)

@@ -1,0 +1,49 @@
+package discovery
+
+import "fmt"
+
+// A decoded record takes far more memory than its shortest text, so MaxBytes alone is no bound.
+const (
+	// MaxRecords is the most records that a source reads, with those that it skips or does not select.
+	MaxRecords  = 100_000
+	maxElements = 1_000_000 // in all lists of a JSON text
+	maxDepth    = 100
+)
+
+// ErrTooMany refuses a list before it is read to its end.
+var ErrTooMany = fmt.Errorf("it has too many entries: expected at most %d servers", MaxListed)
+
+// CheckJSON returns an error if decoding text might take too much memory. It leaves the syntax to the decoder.
+func CheckJSON[T string | []byte](text T) error {
+	type level struct {
+		list    bool
+		members int
+	}
+	open, elements := make([]level, 1, maxDepth), 0
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; c {
+		case '"':
+			for i++; i < len(text) && text[i] != '"'; i++ {
+				if text[i] == '\\' {
+					i++
+				}
+			}
+		case ']', '}':
+			open = open[:max(len(open)-1, 1)]
+		case '[', '{':
+			if open = append(open, level{list: c == '['}); len(open) > maxDepth {
+				return fmt.Errorf("expected fewer than %d levels of JSON", maxDepth)
+			}
+			fallthrough
+		case ',':
+			inner := &open[len(open)-1]
+			if inner.list {
+				elements++
+			}
+			if inner.members++; inner.members > MaxRecords || elements > maxElements {
+				return ErrTooMany
+			}
+		}
+	}
+	return nil
+}
