@@ -82,7 +82,9 @@ func certificateRows(now time.Time, c *certs.Status) [][]cell {
 	state := cell{text: strings.ReplaceAll(string(c.State), "_", " "), style: red}
 	switch c.State {
 	case certs.Valid:
-		state.style = green
+		if state.style = green; c.ChainError != "" {
+			state = cell{text: "bad chain", style: yellow}
+		}
 	case certs.Expiring:
 		state.style = yellow
 	}

@@ -39,8 +39,10 @@ func checkProxy(env *environment, file, id string, strict, asJSON bool) error {
 		return &exitError{config.StatusUnreadable, invalid}
 	}
 	if c != nil {
-		if bad := proxy.CheckFiles(file, c); bad != nil {
-			findings, invalid = append(findings, bad...), proxyconf.ErrInvalid
+		for _, f := range proxy.CheckFiles(file, c) {
+			if findings = append(findings, f); !f.Advice {
+				invalid = proxyconf.ErrInvalid
+			}
 		}
 	}
 	var err error

@@ -48,6 +48,9 @@ func judgeCertificate(s *Status, c *certs.Status) {
 		}
 		s.add(code, since, values)
 	}
+	if c.ChainError != "" {
+		s.add(problem.ProxyChainBroken, time.Time{}, status.Values{"name": name, "reason": c.ChainError})
+	}
 	switch c.State {
 	case certs.Expired:
 		add(problem.ProxyCertificateExpired, c.NotAfter, "date", c.NotAfter)

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"errors"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/certs"
@@ -11,7 +12,8 @@ import (
 )
 
 // CheckFiles reads the pages and certificates that a configuration names, as a start or reload does, and returns an error
-// for each that can't be used. An error that belongs to no block is placed in line 1 of file. It opens no port.
+// for each that can't be used, and a warning for each doubtful chain.
+// An error that belongs to no block is placed in line 1 of file. It opens no port.
 func CheckFiles(file string, c *model.Config) []config.Finding {
 	table, err := route.Compile(c)
 	if err != nil {
@@ -20,7 +22,10 @@ func CheckFiles(file string, c *model.Config) []config.Finding {
 	handler := forward.New(forward.Options{})
 	defer handler.Close()
 	_, pages := handler.Prepare(c)
-	_, certificates := certs.New(certs.Options{Advise: func(err error) error { return err }}).Prepare(c, table)
+	prepared, certificates := certs.New(certs.Options{Advise: func(err error) error { return err }}).Prepare(c, table)
+	if certificates == nil {
+		return append(findingsOf(file, pages), prepared.ChainWarnings(time.Now())...)
+	}
 	return append(findingsOf(file, pages), findingsOf(file, certificates)...)
 }
 

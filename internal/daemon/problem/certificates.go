@@ -13,6 +13,7 @@ const (
 	ProxyCertificateExpiring status.Code = "proxy_certificate_expiring"
 	ProxyCertificatePending  status.Code = "proxy_certificate_pending"
 	ProxyCertificateUnsaved  status.Code = "proxy_certificate_unsaved"
+	ProxyChainBroken         status.Code = "proxy_chain_broken"
 	ProxyNameUncovered       status.Code = "proxy_name_uncovered"
 	ProxyPeerFails           status.Code = "proxy_peer_fails"
 )
@@ -69,6 +70,11 @@ var _ = extend("", []Kind{
 		ProxyCertificateUnsaved, status.Warning, Here,
 		Text{"The proxy can't store the certificate $name", "$reason", "make its state folder on $machine writable, or a restart loses the certificate"},
 		Text{"代理无法保存证书 $name", "$reason", "请确保 $machine 上的状态目录可写，否则重启后证书会丢失"},
+	},
+	{
+		ProxyChainBroken, status.Warning, Here,
+		Text{"Clients may refuse the certificate $name", "$reason", "put the authority's full chain into that file on $machine"},
+		Text{"客户端可能拒绝证书 $name", "$reason", "请在 $machine 上把 CA 提供的完整证书链写入该文件"},
 	},
 	{
 		ProxyNameUncovered, status.Warning, Here,

@@ -125,11 +125,7 @@ func explain(err error, now time.Time) (reason string, refused bool, limit time.
 		if _, limited := acme.RateLimit(e); limited || e.StatusCode == http.StatusTooManyRequests {
 			limit = time.Hour
 		}
-		if seconds, err := strconv.ParseUint(e.Header.Get("Retry-After"), 10, 31); err == nil {
-			limit = time.Duration(seconds) * time.Second
-		} else if at, err := http.ParseTime(e.Header.Get("Retry-After")); err == nil {
-			limit = at.Sub(now)
-		}
+		limit = retryAfter(e.Header, now, limit)
 		refused = refused || e.ProblemType != "" // without a type, a proxy on the way has answered
 	} else if e, ok := errors.AsType[*url.Error](err); ok {
 		reason = "can't reach the authority: " + e.Err.Error()
@@ -137,6 +133,15 @@ func explain(err error, now time.Time) (reason string, refused bool, limit time.
 		reason = fmt.Sprint("the authority has not finished the order in ", orderTimeout)
 	}
 	return oneLine(reason), refused, limit
+}
+
+func retryAfter(h http.Header, now time.Time, otherwise time.Duration) time.Duration {
+	if seconds, err := strconv.ParseUint(h.Get("Retry-After"), 10, 31); err == nil {
+		return time.Duration(seconds) * time.Second
+	} else if at, err := http.ParseTime(h.Get("Retry-After")); err == nil {
+		return at.Sub(now)
+	}
+	return otherwise
 }
 
 // oneLine makes another machine's text safe to print.

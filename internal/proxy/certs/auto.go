@@ -27,6 +27,7 @@ type auto struct {
 	record    record
 	unsaved   *trouble // the store lacks record
 	challenge challenge
+	info      renewalInfo
 	working   bool      // renew is running
 	hurried   bool      // a reload has cut the wait, so a peer's wait doesn't count
 	resume    time.Time // renew doesn't run before this
@@ -63,7 +64,7 @@ func (r *record) failed(directory string) failure {
 // due reports whether the name needs a new certificate from the directory. The caller holds a.mu.
 func (a *auto) due(directory string, now time.Time) bool {
 	pair := a.slot.Load()
-	return pair == nil || a.record.Directory != directory || !now.Before(renewalTime(pair.Leaf))
+	return pair == nil || a.record.Directory != directory || !now.Before(a.renewsAt(pair.Leaf))
 }
 
 // mayOrder reports whether the name is due, and waits for no retry.
@@ -95,10 +96,11 @@ func (a *auto) end(now time.Time) {
 	}
 }
 
-// hurry cuts the wait after a failure, as far as the authority's limits allow.
+// hurry cuts the wait after a failure, as far as the authority's limits allow. It also has the window asked for again.
 func (a *auto) hurry(now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.info.nextPoll = now
 	f := &a.record.Failure
 	if a.resume = now; f.Count == 0 || f.Limited {
 		return

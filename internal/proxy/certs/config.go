@@ -43,7 +43,7 @@ func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, er
 			}
 			f := files[wanted]
 			if f == nil {
-				f = &file{Certificate: wanted}
+				f = &file{Certificate: wanted, at: site.At}
 				if _, err = f.refresh(time.Now()); err == nil {
 					err = roots.refuse(cmp.Or(f.KeyFile, f.File))
 				}

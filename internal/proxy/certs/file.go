@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -26,6 +27,8 @@ type file struct {
 	slot    slot
 	stamps  [2]stamp // of the files that slot was read from
 	trouble atomic.Pointer[trouble]
+	at      config.Position        // of the first site that names it
+	fault   atomic.Pointer[string] // of the chain in slot
 }
 
 // A trouble is an error that has lasted since some time.
@@ -62,6 +65,7 @@ func (f *file) refresh(now time.Time) (changed bool, err error) {
 	}
 	f.stamps = stamps
 	f.slot.Store(pair)
+	f.fault.Store(new(chainOf(pair).fault(now)))
 	return old == nil || !old.Leaf.Equal(pair.Leaf), nil
 }
 

@@ -114,6 +114,9 @@ func manager(t *testing.T, folder string, c *model.Config) *Manager {
 	t.Helper()
 	m := New(Options{Folder: folder})
 	m.order = func(context.Context, *Config, *auto) (string, error) { return "", errors.New("no order was expected") }
+	m.window = func(context.Context, *authority, *x509.Certificate) (window, time.Duration, error) {
+		return window{}, 0, nil
+	}
 	if err := m.load(c); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/x509"
 	"log/slog"
 	"slices"
 	"sync"
@@ -31,7 +32,9 @@ type Manager struct {
 	config  atomic.Pointer[Config]
 	wake    chan struct{}
 	orders  sync.WaitGroup
-	order   func(ctx context.Context, c *Config, a *auto) (pem string, err error) // tests replace it
+	order   func(ctx context.Context, c *Config, a *auto) (pem string, err error)               // tests replace it
+	window  func(context.Context, *authority, *x509.Certificate) (window, time.Duration, error) // and this
+	polling atomic.Bool
 
 	mu       sync.Mutex // protects what follows
 	running  int        // orders
@@ -45,7 +48,7 @@ func New(o Options) *Manager {
 		o.Advise = func(err error) error { return err }
 	}
 	m := &Manager{options: o, id: rand.Text(), store: store(o.Folder), wake: make(chan struct{}, 1)}
-	m.order = m.orderByACME
+	m.order, m.window = m.orderByACME, askWindow
 	m.config.Store(&Config{})
 	return m
 }
@@ -85,6 +88,12 @@ func (m *Manager) Run(ctx context.Context) {
 			if p.beginSync(time.Now()) {
 				background.Go(func() { m.sync(ctx, c, p) })
 			}
+		}
+		if len(c.autos) > 0 && !m.polling.Swap(true) {
+			background.Go(func() {
+				defer m.polling.Store(false)
+				m.pollRenewals(ctx, c)
+			})
 		}
 		m.beginOrders(ctx, c)
 		select {

@@ -47,7 +47,8 @@ func readPair(file, keyFile string) (*tls.Certificate, error) {
 
 // parsePair parses PEM texts. Its errors begin with the name of the text that is wrong, and never quote a key.
 func parsePair(chainName, chain, keyName, key string) (*tls.Certificate, error) {
-	if _, err := parseChain(chain); err != nil {
+	all, err := parseChain(chain)
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", chainName, err)
 	}
 	switch {
@@ -61,6 +62,11 @@ func parsePair(chainName, chain, keyName, key string) (*tls.Certificate, error) 
 	case err == nil:
 		return &pair, nil
 	case strings.Contains(err.Error(), "does not match"): // crypto/tls has no error value for it
+		for i, c := range all {
+			if _, err := tls.X509KeyPair(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw}), []byte(key)); err == nil {
+				return nil, fmt.Errorf("%s: the chain is in the wrong order: certificate %d belongs to the key, so put it first", chainName, i+1)
+			}
+		}
 		return nil, fmt.Errorf("%s: the key does not belong to the first certificate in %s", keyName, chainName)
 	}
 	return nil, fmt.Errorf("%s: the key is damaged, or is not RSA, ECDSA or Ed25519", keyName)

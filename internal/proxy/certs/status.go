@@ -43,6 +43,7 @@ type Status struct {
 	Error      string    `json:"error,omitempty"`
 	ErrorSince time.Time `json:"error_since,omitzero"`
 	StoreError string    `json:"store_error,omitempty"` // the certificate is only in memory
+	ChainError string    `json:"chain_error,omitempty"` // the file has a missing, wrong or expired intermediate
 }
 
 // Uncovered is a site's name for which a TLS listener has no certificate.
@@ -68,7 +69,7 @@ func (m *Manager) Report(now time.Time) Report {
 	}
 	for _, f := range c.files {
 		s := describe(f.slot.Load(), now)
-		s.File = f.File
+		s.File, s.ChainError = f.File, *f.fault.Load()
 		if t := f.trouble.Load(); t != nil {
 			s.Error, s.ErrorSince = t.reason, t.since
 		}
@@ -94,7 +95,7 @@ func (a *auto) status(directory string, now time.Time) Status {
 	if f := a.record.failed(directory); f.Count > 0 {
 		s.Error, s.ErrorSince, s.NextOrder = f.Reason, f.Since, f.Retry
 	} else if !a.due(directory, now) {
-		s.NextOrder = renewalTime(pair.Leaf)
+		s.NextOrder = a.renewsAt(pair.Leaf)
 	}
 	if a.unsaved != nil && pair != nil {
 		s.StoreError = a.unsaved.reason

@@ -1,6 +1,8 @@
 package judges
 
 import (
+	"crypto"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -14,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"golang.org/x/crypto/acme"
 )
 
 // A node is a proxy with automatic certificates.
@@ -177,4 +181,23 @@ func TestACMEUpgradeDuringOrder(t *testing.T) {
 	if got := strings.Count(read(t, ca.log), "Added order"); got != 1 {
 		t.Errorf("got %d orders, want 1", got)
 	}
+}
+
+func TestACMERevoked(t *testing.T) {
+	t.Parallel()
+	p := startPebble(t, 14100, 90*24*time.Hour)
+	n := newNode(t, p.block(p.caFile), "www.example", p.httpPort, p.tlsPort).start()
+	first := p.await(p.tlsPort, "www.example")
+	var record struct{ PEM string }
+	eventually(t, "the certificate is stored", func() bool {
+		text, _ := os.ReadFile(filepath.Join(n.folder, "certificates", "www.example.json"))
+		return json.Unmarshal(text, &record) == nil && record.PEM != ""
+	})
+	pair, err := tls.X509KeyPair([]byte(record.PEM), []byte(record.PEM))
+	must(t, err)
+	owner := acme.Client{DirectoryURL: "https://" + local(p.port) + "/dir", HTTPClient: p.client}
+	must(t, owner.RevokeCert(t.Context(), pair.PrivateKey.(crypto.Signer), pair.Leaf.Raw, acme.CRLReasonKeyCompromise))
+	must(t, n.command("reload").Run())
+	eventually(t, "another certificate serves", func() bool { return p.await(p.tlsPort, "www.example") != first })
+	p.expectIssued(2)
 }

@@ -25,6 +25,7 @@ type pebble struct {
 	port              int // of the directory; the next nine are reserved too
 	httpPort, tlsPort int
 	caFile, log       string
+	client            *http.Client
 	roots             *x509.CertPool // of the certificates that it issues
 }
 
@@ -44,9 +45,9 @@ func startPebble(t *testing.T, port int, lifetime time.Duration) *pebble {
 
 	own := x509.NewCertPool()
 	own.AppendCertsFromPEM([]byte(read(t, p.caFile)))
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: own}, DisableKeepAlives: true}}
+	p.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: own}, DisableKeepAlives: true}}
 	eventually(t, "pebble has a root", func() bool {
-		r, err := client.Get("https://" + local(port+1) + "/roots/0")
+		r, err := p.client.Get("https://" + local(port+1) + "/roots/0")
 		if err != nil {
 			return false
 		}
