@@ -7,6 +7,7 @@ const (
 	// MaxRecords is the most records that a source reads, with those that it skips or does not select.
 	MaxRecords  = 100_000
 	maxElements = 1_000_000 // in all lists of a JSON text
+	maxString   = 2 << 20   // bytes; an error message may quote it
 	maxDepth    = 100
 )
 
@@ -23,10 +24,14 @@ func CheckJSON[T string | []byte](text T) error {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {
 		case '"':
+			start := i
 			for i++; i < len(text) && text[i] != '"'; i++ {
 				if text[i] == '\\' {
 					i++
 				}
+			}
+			if i-start > maxString {
+				return fmt.Errorf("expected strings of at most %d MiB", maxString>>20)
 			}
 		case ']', '}':
 			open = open[:max(len(open)-1, 1)]

@@ -18,6 +18,7 @@ func TestCheckJSON(t *testing.T) {
 		"many short lists":   {list(list("1", 1000), 1000), false},
 		"commas in a string": {`["\"` + list("1", 2*MaxRecords) + `"]`, true},
 		"after a backslash":  {`["\\",` + list("1", 2*MaxRecords) + `]`, false},
+		"a long string":      {`"` + strings.Repeat("a", maxString) + `"`, false},
 		"deep":               {strings.Repeat("[", maxDepth), false},
 		"wrong syntax":       {`]],"\`, true},
 	} {

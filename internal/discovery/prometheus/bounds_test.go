@@ -2,6 +2,7 @@ package prometheus
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -21,6 +22,19 @@ func TestReadingStopsAtTheLimit(t *testing.T) {
 	} {
 		if _, err := parse(row.text, row.isYAML); !errors.Is(err, discovery.ErrTooMany) {
 			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestKeysOfYAML(t *testing.T) {
+	var most strings.Builder
+	for i := range maxKeys {
+		fmt.Fprintf(&most, "k%d: v, ", i)
+	}
+	for keys, refused := range map[string]bool{most.String(): false, most.String() + "a": true, "a, a": true} {
+		_, err := parse("- labels: {"+keys+"}\n---\n", true)
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "each key once") {
+			t.Errorf("%.20s: got %v", keys, err)
 		}
 	}
 }

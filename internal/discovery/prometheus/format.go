@@ -10,8 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/drover-lvs/drover/internal/discovery"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -43,44 +41,10 @@ func (l *labels) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// UnmarshalYAML takes the value as it is written, so 010 is ten. YAML's own rules would make it eight.
-func (l *labels) UnmarshalYAML(n *yaml.Node) error {
-	var all map[string]label
-	err := n.Decode(&all)
-	l.weight = clip(string(all[weightLabel]))
-	return err
-}
-
-type label string
-
-func (l *label) UnmarshalYAML(n *yaml.Node) error {
-	if *l = label(n.Value); n.Kind != yaml.ScalarNode {
-		*l = "[...]"
-	}
-	return nil
-}
-
 var errLabels = errors.New(`expected labels like {"weight": "2"}`)
-
-const (
-	// maxYAML is the size of the largest list in YAML, whose parser needs 40 times as much memory, or more.
-	maxYAML = 4 << 20
-	// maxIndicators bounds that parser's nodes: each needs an indicator, such as a comma, or is a key before one.
-	maxIndicators = 400_000
-)
 
 // clip shortens a text that is too long for an address or a weight, because each skipped target keeps a message with it.
 func clip(text string) string { return text[:min(len(text), 100)] }
-
-// indicators returns at least the number of YAML's indicators in text.
-func indicators(text string) (n int) {
-	for i, c := range []byte(text) {
-		if c == ',' || c == '[' || c == '{' || (c == '-' || c == ':' || c == '?') && (i+1 == len(text) || text[i+1] <= ' ' || text[i+1] > '~') {
-			n++
-		}
-	}
-	return n
-}
 
 const expected = `expected a list like [{"targets": ["192.0.2.11:80"]}]`
 
@@ -161,30 +125,6 @@ func decodeJSON(text string, groups *[]*group) error {
 	}
 	if end := decoder.InputOffset(); strings.TrimSpace(text[end:]) != "" {
 		return at(end, "expected nothing after the list")
-	}
-	return nil
-}
-
-func decodeYAML(text string, groups *[]*group) error {
-	if len(text) > maxYAML {
-		return fmt.Errorf("expected at most %d MiB of YAML: write a longer list in JSON", maxYAML>>20)
-	} else if indicators(text) > maxIndicators {
-		return discovery.ErrTooMany
-	}
-	decoder := yaml.NewDecoder(strings.NewReader(text))
-	decoder.KnownFields(true)
-	err := decoder.Decode(groups)
-	if e, ok := errors.AsType[*yaml.TypeError](err); ok {
-		line, _, _ := strings.Cut(e.Errors[0], ":")
-		return fmt.Errorf("%s: expected a list of groups, each with a list of targets and perhaps labels", line)
-	} else if errors.Is(err, io.EOF) {
-		return nil // only comments
-	} else if err != nil {
-		return errors.New(strings.TrimPrefix(err.Error(), "yaml: "))
-	}
-	var more any
-	if err := decoder.Decode(&more); more != nil || err != nil && !errors.Is(err, io.EOF) {
-		return errors.New("expected one YAML document")
 	}
 	return nil
 }
