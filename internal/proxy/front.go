@@ -89,7 +89,7 @@ func (p *Proxy) stopping() bool {
 func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 	f := &front{certs: p.certs, next: p.handler.Listener(l)}
 	f.server = http.Server{
-		Handler: f, ConnContext: connContext, ConnState: f.count, Protocols: new(http.Protocols),
+		Handler: f, ConnContext: connContext, ConnState: f.count, Protocols: new(http.Protocols), DisableGeneralOptionsHandler: true,
 		MaxHeaderBytes: c.MaxHeader, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout,
 		ErrorLog: slog.NewLogLogger(serverLog{p.options.Log.Handler()}, slog.LevelError),
 		HTTP2:    &http.HTTP2Config{WriteByteTimeout: max(c.IdleTimeout, time.Minute)},
@@ -107,10 +107,12 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ProtoMajor == 2 {
 		defer beginStream(r).streams.Add(-1)
 	}
-	if f.draining.Load() && r.Header["Upgrade"] == nil {
+	if f.draining.Load() && r.Header["Upgrade"] == nil || mayHaveTwoFramings(r) {
 		w.Header().Set("Connection", "close") // HTTP/2 sends GOAWAY for it
 	}
-	if !f.certs.ServeChallenge(w, r) { // ahead of all guards and redirects
+	if r.RequestURI == "*" && r.Method == http.MethodOptions {
+		answerOptions(w, r)
+	} else if !f.certs.ServeChallenge(w, r) { // ahead of all guards and redirects
 		f.next.ServeHTTP(w, r)
 	}
 }
