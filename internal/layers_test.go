@@ -118,13 +118,14 @@ var layers = []layer{
 	{"proxy/convert", []string{"net/checker", "config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/certs", []string{"sys/atomicfile", "sys/sleep", "net/trust", "config", "proxy/model", "proxy/route"}},
 	{"proxy/tcp", nil},
+	{"proxy/slots", nil},
 	{"proxy/http1", []string{"proxy/tcp"}},
 	{"proxy/forward", []string{"config", "proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1"}},
 	{"proxy/traffic", []string{"daemon/status", "proxy/model", "proxy/route", "proxy/forward"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
 		"config/keyword", "config/pool", "daemon/status", "daemon/problem", "daemon/audit", "daemon", "sys/namespace", "discovery",
-		"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/certs", "proxy/tcp", "proxy/forward", "proxy/traffic",
+		"proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/certs", "proxy/tcp", "proxy/slots", "proxy/forward", "proxy/traffic",
 	}},
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},

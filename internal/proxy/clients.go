@@ -10,13 +10,14 @@ import (
 
 	proxyproto "github.com/pires/go-proxyproto"
 
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
 // A clientListener counts its connections against the proxy's limit, and reads their PROXY protocol headers.
 type clientListener struct {
 	net.Listener
-	limiter *limiter
+	limiter *slots.Limiter
 	senders []netip.Prefix // peers that must send a header
 	timeout time.Duration  // for that header
 	closed  chan struct{}
@@ -28,12 +29,10 @@ func (l *clientListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.limiter.acquire(l.closed)
 	c := &clientConn{Conn: tcp.New(accepted.(*net.TCPConn)), limiter: l.limiter}
-	if len(l.senders) == 0 {
-		return c, nil
-	}
 	peer := c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
+	c.slot.SetClient(peer)
+	l.limiter.Acquire(&c.slot, c, l.closed)
 	if !slices.ContainsFunc(l.senders, func(p netip.Prefix) bool { return p.Contains(peer) }) {
 		return c, nil
 	}
@@ -48,15 +47,13 @@ func (l *clientListener) Close() error {
 // A clientConn releases its slot when it is closed. It keeps the methods of a TCPConn that splice needs.
 type clientConn struct {
 	*tcp.Conn
-	limiter *limiter
-	closed  atomic.Bool
+	limiter *slots.Limiter
+	slot slots.Slot
 	streams atomic.Int32 // HTTP/2 requests whose handlers run
 }
 
 func (c *clientConn) Close() error {
-	if !c.closed.Swap(true) {
-		c.limiter.release()
-	}
+	c.limiter.Release(&c.slot)
 	return c.TCPConn.Close()
 }
 
@@ -69,8 +66,14 @@ type proxiedConn struct {
 func (c proxiedConn) CloseWrite() error           { return c.tcp.CloseWrite() }
 func (c proxiedConn) SetLinger(seconds int) error { return c.tcp.SetLinger(seconds) }
 
-// RemoteAddr ignores a header's addresses unless they are TCP's.
-func (c proxiedConn) RemoteAddr() net.Addr { return tcpOr(c.Conn.RemoteAddr(), c.tcp.RemoteAddr()) }
+// RemoteAddr ignores a header's addresses unless they are TCP's. The server calls it first, and from then on the
+// connection counts for the client, not for the sender.
+func (c proxiedConn) RemoteAddr() net.Addr {
+	client := tcpOr(c.Conn.RemoteAddr(), c.tcp.RemoteAddr())
+	c.tcp.slot.SetClient(client.(*net.TCPAddr).AddrPort().Addr())
+	return client
+}
+
 func (c proxiedConn) LocalAddr() net.Addr  { return tcpOr(c.Conn.LocalAddr(), c.tcp.LocalAddr()) }
 
 func tcpOr(a, fallback net.Addr) net.Addr {

@@ -89,7 +89,7 @@ func (p *Proxy) stopping() bool {
 func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 	f := &front{certs: p.certs, next: p.handler.Listener(l)}
 	f.server = http.Server{
-		Handler: f, ConnContext: connContext, ConnState: f.count, Protocols: new(http.Protocols), DisableGeneralOptionsHandler: true,
+		Handler: f, ConnContext: connContext, ConnState: f.track, Protocols: new(http.Protocols), DisableGeneralOptionsHandler: true,
 		MaxHeaderBytes: c.MaxHeader, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout,
 		ErrorLog: slog.NewLogLogger(serverLog{p.options.Log.Handler()}, slog.LevelError),
 		HTTP2:    &http.HTTP2Config{WriteByteTimeout: max(c.IdleTimeout, time.Minute)},
@@ -104,10 +104,15 @@ func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 }
 
 func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	c := r.Context().Value(clientKey{}).(*clientConn)
 	if r.ProtoMajor == 2 {
-		defer beginStream(r).streams.Add(-1)
+		growStack(0)
+		c.streams.Add(1)
+		defer c.streams.Add(-1)
+	} else {
+		c.slot.SetBusy() // a pipelined request gets no StateActive
 	}
-	if f.draining.Load() && r.Header["Upgrade"] == nil || mayHaveTwoFramings(r) {
+	if (f.draining.Load() || c.limiter.MustYield(&c.slot)) && r.Header["Upgrade"] == nil || mayHaveTwoFramings(r) {
 		w.Header().Set("Connection", "close") // HTTP/2 sends GOAWAY for it
 	}
 	if r.RequestURI == "*" && r.Method == http.MethodOptions {
@@ -117,10 +122,14 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (f *front) count(_ net.Conn, state http.ConnState) {
+func (f *front) track(conn net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
 		f.open.Add(1)
+	case http.StateActive:
+		clientOf(conn).slot.SetBusy()
+	case http.StateIdle:
+		clientOf(conn).slot.SetIdle()
 	case http.StateHijacked, http.StateClosed:
 		f.open.Done()
 	}

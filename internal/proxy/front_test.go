@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -80,15 +81,13 @@ func TestLimits(t *testing.T) {
 	f := start(t, site(listen, a)+"proxy {\nmax_connections 1\nmax_header 8K\n}\n")
 	expect(t, "a long header", once(listen, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 13<<10)+"\r\n\r\n"), "431 <nil>")
 	first := must(dial(listen))
-	expect(t, "the first client", first.send(plainGet), "a")
-	second := make(chan string)
+	expect(t, "the first client", first.send("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n"), "100 <nil>")
+	second, began := make(chan string), time.Now()
 	go func() { second <- once(listen, plainGet) }()
-	eventually(t, "the second client waits", func() bool {
-		f.clients.mu.Lock()
-		defer f.clients.mu.Unlock()
-		return f.clients.waiting == 1
-	})
+	eventually(t, "the second client waits", func() bool { return f.Status().Connections.LastFull.After(began) })
 	expect(t, "verdict", f.codes(), "critical proxy_connections_full")
+	expect(t, "the busy client", first.send("x"), "a")
+	eventually(t, "the first client has to yield", func() bool { return first.closes || first.send(plainGet) != "a" })
 	first.Close()
 	expect(t, "the second client", <-second, "a")
 

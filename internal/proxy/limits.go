@@ -3,7 +3,6 @@ package proxy
 import (
 	"cmp"
 	"context"
-	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -32,7 +31,7 @@ func (p *Proxy) setLimits(c *model.Config) {
 			}
 		}
 	}
-	p.clients.setLimit(connections)
+	p.clients.SetLimit(connections)
 	if p.options.Pacer != nil {
 		p.options.Pacer.sites.Store(int64(len(c.Sites)))
 	}
@@ -41,70 +40,8 @@ func (p *Proxy) setLimits(c *model.Config) {
 	}
 }
 
-// A limiter bounds the number of open client connections. Further clients wait in the kernel's backlog.
-type limiter struct {
-	mu          sync.Mutex // protects what follows
-	open, limit int
-	waiting     int
-	room        chan struct{} // closed when there may be room; nil if nothing waits
-	lastFull    time.Time
-}
-
-// acquire counts a connection once there is room for it, or its listener is closed.
-func (l *limiter) acquire(closed <-chan struct{}) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for exempt := false; l.open >= l.limit && !exempt; {
-		if l.room == nil {
-			l.room = make(chan struct{})
-		}
-		room := l.room
-		l.waiting++
-		l.mu.Unlock()
-		select {
-		case <-room:
-		case <-closed:
-			exempt = true
-		}
-		l.mu.Lock()
-		l.waiting--
-		l.lastFull = time.Now()
+// waitForClients waits until no connection is open, or ctx ends.
+func (p *Proxy) waitForClients(ctx context.Context) {
+	for p.clients.Status(time.Now()).Open > 0 && sleep.For(ctx, 20*time.Millisecond) == nil {
 	}
-	l.open++
-}
-
-func (l *limiter) release() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.open--
-	l.wake()
-}
-
-func (l *limiter) setLimit(n int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.limit = n
-	l.wake()
-}
-
-// waitUntilEmpty waits until no connection is open, or ctx ends.
-func (l *limiter) waitUntilEmpty(ctx context.Context) {
-	for l.status(time.Now()).Open > 0 && sleep.For(ctx, 20*time.Millisecond) == nil {
-	}
-}
-
-func (l *limiter) wake() {
-	if l.room != nil {
-		close(l.room)
-		l.room = nil
-	}
-}
-
-func (l *limiter) status(now time.Time) ConnectionStatus {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.waiting > 0 {
-		l.lastFull = now
-	}
-	return ConnectionStatus{Open: l.open, Limit: l.limit, LastFull: l.lastFull}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
@@ -58,7 +59,7 @@ type Proxy struct {
 	handler   *forward.Handler
 	meter     *traffic.Meter
 	accessLog traffic.Log
-	clients   limiter
+	clients   slots.Limiter
 	access    control.Access
 	certs     *certs.Manager
 	control   *socket
@@ -223,7 +224,7 @@ func (p *Proxy) finish(ctx context.Context, replaced bool) {
 		defer close(done)
 		p.retiring.Wait()
 		if replaced {
-			p.clients.waitUntilEmpty(p.hurry) // Close ends the tunnels that are left
+			p.waitForClients(p.hurry) // Close ends the tunnels that are left
 		}
 	}()
 	timeout := p.options.StopTimeout

@@ -50,6 +50,7 @@ type ConnectionStatus struct {
 	Open     int       `json:"open"`
 	Limit    int       `json:"limit"`
 	LastFull time.Time `json:"last_full,omitzero"` // when a client last had to wait
+	Evicted uint64 `json:"evicted,omitempty"` // idle connections that were closed to make room
 }
 
 func (p *Proxy) currentFacts() facts {
@@ -63,7 +64,7 @@ func (p *Proxy) Status() *Status {
 	f, now := p.currentFacts(), time.Now()
 	s := &Status{
 		Name: p.options.Name, PID: os.Getpid(), Version: p.options.Version, At: now, Started: p.started, Config: p.options.File,
-		Reload: f.reload, Listeners: markAbsent(f.listeners), Connections: p.clients.status(now), Sites: len(f.config.Sites),
+		Reload: f.reload, Listeners: markAbsent(f.listeners), Connections: ConnectionStatus(p.clients.Status(now)), Sites: len(f.config.Sites),
 	}
 	s.Machine, _ = os.Hostname() // it only labels the advice
 	s.Pools, s.Unresolved = p.pools.Status()

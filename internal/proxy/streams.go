@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
-	"net/http"
 	"runtime"
 
 	"github.com/drover-lvs/drover/internal/proxy/forward"
@@ -14,22 +13,17 @@ type clientKey struct{}
 
 // connContext lets a request find its clientConn.
 func connContext(ctx context.Context, conn net.Conn) context.Context {
-	ctx = forward.ConnContext(ctx, conn)
+	return context.WithValue(forward.ConnContext(ctx, conn), clientKey{}, clientOf(conn))
+}
+
+func clientOf(conn net.Conn) *clientConn {
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
 	}
 	if proxied, ok := conn.(proxiedConn); ok {
 		conn = proxied.tcp
 	}
-	return context.WithValue(ctx, clientKey{}, conn)
-}
-
-// beginStream prepares for an HTTP/2 request, and counts it in the streams of the connection that it returns.
-func beginStream(r *http.Request) *clientConn {
-	growStack(0)
-	c := r.Context().Value(clientKey{}).(*clientConn)
-	c.streams.Add(1)
-	return c
+	return conn.(*clientConn)
 }
 
 // growStack grows a new goroutine's stack to what a request needs, in one step and while few frames are on it. Each

@@ -14,7 +14,7 @@ type responseWriter struct {
 	x      *exchange
 	client http.ResponseWriter
 
-	last     bool   // the listener is draining, and has asked for "Connection: close"
+	last     bool   // the listener has asked for "Connection: close"
 	own      bool   // the response is the proxy's, not a server's
 	cookie   string // Set-Cookie for persistence
 	replaced bool   // an error page was sent, and the body is dropped

@@ -28,7 +28,7 @@ var settingsTable = strict(keyword.Table[model.Config]{
 	{Name: "access_log", Values: "FILE|- [json]", Help: "Logs each request, in the combined format or as JSON. `-` is standard output. Default: no log", Read: readAccessLog},
 	keyword.Of("cache_size", "SIZE", "Memory for all cached responses. Default: 64M", (*line).Size,
 		func(c *model.Config) *int64 { return &c.CacheSize }),
-	keyword.Number("max_connections", "NUMBER", "Client connections that may be open at once", 1, 1<<24,
+	keyword.Number("max_connections", "NUMBER", "Client connections that may be open at once. At the limit, the address with the most idle ones loses them first", 1, 1<<24,
 		func(c *model.Config) *int { return &c.MaxConnections }),
 	keyword.Of("max_header", "SIZE", "The largest request line with its headers. Default: 32K", headerSize,
 		func(c *model.Config) *int { return &c.MaxHeader }),
