@@ -112,7 +112,8 @@ var layers = []layer{
 	{"proxy/model", []string{"net/checker", "config"}},
 	{"proxy/route", []string{"config", "proxy/model"}},
 	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/keyword", "proxy/model", "proxy/route"}},
-	{"proxy/explain", []string{"config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
+	{"proxy/static", []string{"config", "proxy/model", "proxy/route"}},
+	{"proxy/explain", []string{"config", "proxy/static", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/cache", []string{"proxy/model", "proxy/route"}},
 	{"proxy/upstream", []string{"sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
 	{"proxy/convert", []string{"net/checker", "config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
@@ -120,7 +121,7 @@ var layers = []layer{
 	{"proxy/tcp", nil},
 	{"proxy/slots", nil},
 	{"proxy/http1", []string{"proxy/tcp"}},
-	{"proxy/forward", []string{"config", "proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1"}},
+	{"proxy/forward", []string{"config", "proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1", "proxy/static"}},
 	{"proxy/traffic", []string{"daemon/status", "proxy/model", "proxy/route", "proxy/forward"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",

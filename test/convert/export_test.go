@@ -66,6 +66,8 @@ func TestExportedGuardsReadAsServersDo(t *testing.T) {
 			listen 127.0.0.1:8080
 			pool app
 			query *debug=1* { deny all }
+			query ?trace=1 { deny all }
+			when_header Cookie x=y { deny all }
 			cookie role admin { deny all }
 			path /key { cookie key not good { deny all } }
 		}
@@ -78,6 +80,9 @@ func TestExportedGuardsReadAsServersDo(t *testing.T) {
 		{"/?x=%00&%64ebug=1", "a=b"},
 		{"/", "role=%61dmin"},
 		{"/", `role="admin"`},
+		{"/?a&trace=1", "a=b"},
+		{"/?a&trace=10", "a=b"},
+		{"/", "a=b, x=y"},
 		{"/key", "key=good"},
 		{"/key", "key=bad; key=good"},
 	} {

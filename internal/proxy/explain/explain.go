@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/proxy/static"
 )
 
 // A Report says how a request is answered.
@@ -75,6 +76,7 @@ func Request(c *model.Config, r route.Request) (*Report, error) {
 		return report, nil
 	}
 	report.Site, report.Path = new(block(e.Site.At, e.Host)), e.Path
+	file := findFile(&e, &r)
 	report.addSteps(&e, r.Client.IsValid())
 	switch {
 	case e.BadPath:
@@ -83,9 +85,24 @@ func Request(c *model.Config, r route.Request) (*Report, error) {
 		report.answer(http.StatusForbidden, "a guard refuses the client")
 		report.NeedsClient = false
 	default:
-		report.addActions(c, &e, &r)
+		report.addActions(c, &e, &r, file)
 	}
 	return report, nil
+}
+
+// findFile returns the name of the local file that would answer, and adds its guards to e.
+func findFile(e *route.Explanation, r *route.Request) string {
+	if e.BadPath || e.Actions.Files == nil {
+		return ""
+	}
+	file, err := static.Open(&e.Match, r)
+	if err != nil {
+		name, _ := route.CleanPath(e.Actions.ServerPath(r))
+		return name
+	}
+	file.Content.Close()
+	e.Guards = append(e.Guards, file.Guards...)
+	return file.Name
 }
 
 func (p *Report) answer(status int, reason string) {
@@ -117,7 +134,7 @@ func (p *Report) addSteps(e *route.Explanation, hasClient bool) {
 	}
 }
 
-func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Request) {
+func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Request, file string) {
 	a := e.Actions
 	if !e.Canonical {
 		p.Actions = append(p.Actions, proxyconf.DescribeActions(&a.Actions)...)
@@ -129,7 +146,7 @@ func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Requ
 	case a.Answer != nil:
 		p.answer(a.Answer.Status, "a fixed response")
 	case a.Files != nil:
-		p.Result = "the file " + strings.TrimSuffix(a.Files.Root, "/") + e.Path
+		p.Result = "the file " + strings.TrimSuffix(a.Files.Root, "/") + file
 	case a.Pool == "":
 		p.answer(http.StatusNotFound, "no pool, redirect, status or files applies")
 	default:

@@ -153,6 +153,24 @@ func TestFileTypeIsNeverGuessed(t *testing.T) {
 	}
 }
 
+func TestIndexFileKeepsItsGuards(t *testing.T) {
+	inMemory(t, "all", func(r *rig) {
+		root := filepath.Dir(r.file("index.html", "staff"))
+		r.must(os.WriteFile(root+"/a.gz", nil, 0o600))
+		r.site.Default = model.Actions{Files: &model.Files{Root: root}, Cache: &model.Cache{TTL: time.Hour}, Compress: new(true)}
+		r.site.Rules = []model.Rule{{
+			When: onPath("/index.html"), Guards: model.Guards{Allow: networks("192.0.2.0/24"), Limit: &model.Limit{Requests: 2, Per: time.Hour}},
+		}}
+		r.from = "192.0.2.1:1"
+		r.check("staff", []int{r.get("/index.html").status, r.get("/").status, r.get("/").status}, []int{200, 200, 429})
+		r.from = "203.0.113.1:1"
+		r.check("a visitor", []int{r.get("/").status, r.get("/", "If-None-Match: *").status}, []int{403, 403})
+		r.check("a compressed twin", r.get("/a", "Accept-Encoding: gzip").status, 404)
+		r.must(os.RemoveAll(root))
+		r.check("without the root", r.get("/").status, 500)
+	})
+}
+
 func TestFiles(t *testing.T) {
 	inMemory(t, "all", func(r *rig) {
 		root := r.TempDir()

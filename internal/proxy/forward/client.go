@@ -37,7 +37,9 @@ func (c *Config) trusts(addr netip.Addr) bool {
 func (c *Config) clientIn(chain string, client netip.AddrPort) netip.AddrPort {
 	for chain != "" && c.trusts(client.Addr()) {
 		var last string
-		chain, last = cutLast(chain)
+		if chain, last = cutLast(chain); last == "" {
+			continue
+		}
 		hop := parseAddrPort(last)
 		if !hop.IsValid() {
 			break
@@ -57,7 +59,7 @@ func cutLast(list string) (rest, last string) {
 func parseAddrPort(text string) netip.AddrPort {
 	a, err := netip.ParseAddrPort(text)
 	if err != nil {
-		addr, _ := netip.ParseAddr(text)
+		addr, _ := netip.ParseAddr(strings.Trim(text, "[]"))
 		a = netip.AddrPortFrom(addr, 0)
 	}
 	return netip.AddrPortFrom(a.Addr().Unmap().WithZone(""), a.Port())

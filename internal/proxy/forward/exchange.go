@@ -94,7 +94,7 @@ func (x *exchange) serve(listener string) {
 	case match.MaxBody > 0 && r.ContentLength > match.MaxBody:
 		x.refuse(http.StatusRequestEntityTooLarge)
 	default:
-		x.act()
+		x.act(&match)
 	}
 }
 
@@ -129,14 +129,14 @@ func (x *exchange) withinLimits(limits []*route.Limit) bool {
 	return true
 }
 
-func (x *exchange) act() {
+func (x *exchange) act(match *route.Match) {
 	switch a := x.actions; {
 	case a.Redirect != nil:
 		x.redirect(safeLocation(a.Redirect.To, a.RedirectTo.Expand(&x.request)), cmp.Or(a.Redirect.Status, http.StatusFound))
 	case a.Answer != nil:
 		x.answer(a.Answer)
 	case a.Files != nil:
-		x.serveFile(a.Files)
+		x.serveFile(match)
 	case a.Pool == "":
 		x.refuse(http.StatusNotFound)
 	case x.cacheable():

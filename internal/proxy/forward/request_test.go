@@ -129,6 +129,9 @@ func TestTrustedProxy(t *testing.T) {
 		{"one hop", "192.0.2.9", "192.0.2.9"},
 		{"a made-up start", "192.0.2.1, 192.0.2.9, 203.0.113.8", "192.0.2.9"},
 		{"port", "[2001:db8::1]:99", "2001:db8::1"},
+		{"brackets", "[2001:db8::1]", "2001:db8::1"},
+		{"mapped", "::ffff:192.0.2.9", "192.0.2.9"},
+		{"an empty element", "192.0.2.9,,", "192.0.2.9"},
 		{"no address", "192.0.2.1, unknown", "203.0.113.7"},
 	} {
 		inMemory(t, row.name, func(r *rig) {

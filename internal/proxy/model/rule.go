@@ -108,6 +108,16 @@ type Files struct {
 	DefaultType string
 }
 
+var defaultIndex = []string{"index.html"}
+
+// IndexNames returns Index, or its default.
+func (f *Files) IndexNames() []string {
+	if len(f.Index) == 0 {
+		return defaultIndex
+	}
+	return f.Index
+}
+
 // A Prefix replaces the beginning of a path or URL.
 type Prefix struct {
 	From, To string

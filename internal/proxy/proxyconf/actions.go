@@ -67,6 +67,9 @@ func headerRow(name string, op model.HeaderOp, help string, at func(*model.Actio
 		if op != model.Remove {
 			e.Value, err = template(words[1])
 		}
+		if strings.EqualFold(e.Name, "Host") {
+			e.Value = model.Template(asciiHost(string(e.Value)))
+		}
 		*at(&b.Actions) = append(*at(&b.Actions), e)
 		return err
 	}}

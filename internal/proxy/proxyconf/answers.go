@@ -82,11 +82,30 @@ func isOrigin(text string) bool {
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && text == u.Scheme+"://"+u.Host
 }
 
+// asciiURL returns a URL or its template with the host as clients send it.
+func asciiURL(text string) string {
+	scheme, rest, _ := strings.Cut(text, "//")
+	if !slices.Contains([]string{"", "http:", "https:"}, scheme) || rest == "" {
+		return text
+	}
+	end := strings.IndexAny(rest+"/", "/?#{")
+	return scheme + "//" + asciiHost(rest[:end]) + rest[end:]
+}
+
+// asciiHost converts a name outside ASCII, and leaves all else as it is typed.
+func asciiHost(text string) string {
+	if route.IsASCII(text) || strings.ContainsAny(text, "{@") {
+		return text
+	}
+	return route.ASCIIHost(text)
+}
+
 func readRedirect(b *block, l *line) error {
 	words, err := values(l, 1, 3, "a URL, and optionally a status")
 	if err != nil {
 		return err
 	}
+	words = slices.Concat([]string{asciiURL(words[0])}, words[1:])
 	if b.site != nil && len(words) == 1 && isOrigin(strings.TrimSuffix(words[0], "/")) {
 		return b.site.setCanonical(strings.TrimSuffix(words[0], "/"))
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/text/glob"
-	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // A block is a site's block, or a block with a condition, that is being read.
@@ -81,9 +80,7 @@ func readRule(parent *block, l *line) error {
 	b.isRule = len(s.Block) == 0 || slices.ContainsFunc(s.Block, func(inner config.Statement) bool { return !isCondition(inner) })
 	parent.blocks = append(parent.blocks, b)
 	keyword.ReadBlock(l, ruleTable, b)
-	if c.On == model.Path {
-		warnOfPaths(l, c.Patterns)
-	}
+	warnOfCondition(l, c)
 	return nil
 }
 
@@ -160,20 +157,3 @@ func checkPattern(on model.Property, word string) error {
 	return nil
 }
 
-// warnOfPaths warns of patterns that are written for another kind of matching.
-func warnOfPaths(l *line, patterns []string) {
-	for _, p := range patterns {
-		switch {
-		case escapedByte.MatchString(p):
-			l.Warn("%q: paths are matched after decoding: write the character itself", p)
-		case strings.Contains(p, "?") && strings.Contains(p, "="):
-			l.Warn("%q: a path has no query: match it with a query block", p)
-		case strings.HasSuffix(p, "$"), strings.HasSuffix(p, "/.*") && p != "/.*" && p != "*/.*", strings.ContainsRune(p, '|'):
-			l.Warn("%q: it is a shell pattern, not a regular expression: * matches any text", p)
-		case strings.HasSuffix(p, ",") || strings.HasSuffix(p, ";"):
-			l.Warn("%q: its last character is part of the pattern: put only blanks between patterns", p)
-		}
-	}
-}
-
-var escapedByte = lazy.Compile(`%[[:xdigit:]]{2}`)

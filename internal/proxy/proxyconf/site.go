@@ -52,6 +52,7 @@ func readSite(f *file, l *line) error {
 	if !l.Statement().HasBlock {
 		return errNoBlock
 	}
+	warnOfHosts(l, names)
 	b := &block{file: f, site: s}
 	if !keyword.ReadBlock(l, siteTable, b) {
 		return nil

@@ -29,12 +29,14 @@ func (f *file) checkPoolUses() {
 // checkWhole checks the blocks against each other, once each of them is valid.
 func (f *file) checkWhole() {
 	f.checkListeners()
-	if _, err := route.Compile(f.Config); err != nil {
+	table, err := route.Compile(f.Config)
+	if err != nil {
 		if e, ok := errors.AsType[*route.Error](err); ok {
 			f.errorf(e.At, "site", "%v", e.Err)
 		}
 		return
 	}
+	f.warnOfBypasses(table)
 	cookies := map[string]string{}
 	for i := range f.Pools {
 		cookies[f.Pools[i].Name] = f.Pools[i].Cookie
@@ -108,6 +110,9 @@ func (f *file) checkListeners() {
 }
 
 func (f *file) warnOfGuards(at config.Position, word string, g *model.Guards) {
+	if deniesOnlyIPv4(g) {
+		f.warnf(at, word, `deny 0.0.0.0/0 admits all IPv6 clients: write "deny all", or "allow ::/0" if you mean that`)
+	}
 	denied := func(allowed netip.Prefix) bool {
 		return slices.ContainsFunc(g.Deny, func(n netip.Prefix) bool { return n.Bits() <= allowed.Bits() && n.Contains(allowed.Addr()) })
 	}

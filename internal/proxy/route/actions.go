@@ -15,6 +15,7 @@ import (
 // before the site's.
 type Actions struct {
 	model.Actions
+	Site *Site
 	Rule  *model.Rule // nil for the site's own actions
 	Index int         // in Table.Actions
 	// Key is the same for the actions of two tables if their site, conditions, pool and cache are. It is empty without a cache.
@@ -55,7 +56,7 @@ func Merge(site, rule model.Actions) model.Actions {
 }
 
 func (t *Table) compileActions(s *Site, r *model.Rule, own model.Actions) (a *Actions, err error) {
-	a = &Actions{Actions: Merge(s.Default, own), Rule: r, Index: len(t.actions)}
+	a = &Actions{Actions: Merge(s.Default, own), Site: s, Rule: r, Index: len(t.actions)}
 	t.actions = append(t.actions, a)
 	a.foldsPath = r != nil && slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Path && c.IgnoreCase })
 	if a.Cache != nil {

@@ -18,6 +18,7 @@ type condition struct {
 	patterns []pattern
 	covered  []pattern // for a guard: the patterns of a path, and all that lies below them
 	networks *netipx.IPSet
+	meant []condition // for a guard: none, or what Doubts takes it to mean
 }
 
 func compileConditions(list []model.Condition) ([]condition, error) {
@@ -115,6 +116,8 @@ func (c *condition) matches(v *view) bool {
 // its path.
 func (c *condition) mayHold(v *view, path string) bool {
 	switch {
+	case c.meant != nil && c.meant[0].mayHold(v, path):
+		return true
 	case c.on == model.Path && len(c.covered) > 0:
 		return matchAny(c.covered, path)
 	case c.on == model.Path:
@@ -122,7 +125,7 @@ func (c *condition) mayHold(v *view, path string) bool {
 	case c.holds(v):
 		return true
 	case c.on == model.Query:
-		return v.Query != "" && c.holdsFor(decodeForm(v.Query))
+		return v.Query != "" && c.mayHoldForQuery(v.Query)
 	case c.on == model.Cookie:
 		cookies := cookieScanner{lines: v.Header["Cookie"]}
 		for value, ok := cookies.next(c.name); ok; value, ok = cookies.next(c.name) {
@@ -130,14 +133,10 @@ func (c *condition) mayHold(v *view, path string) bool {
 				return true
 			}
 		}
+	case c.on == model.Header && c.name == "Host":
+		return !c.not && (c.accepts(v.host) || c.accepts(strings.ToLower(v.Host)))
 	case c.on == model.Header:
-		values := v.Header[c.name] // a server takes the first, the last, or all as one
-		for _, value := range values {
-			if c.holdsFor(value) {
-				return true
-			}
-		}
-		return len(values) > 1 && c.holdsFor(strings.Join(values, ", "))
+		return c.mayHoldForHeader(v.Header[c.name])
 	}
 	return false
 }

@@ -54,6 +54,14 @@ func TestConditions(t *testing.T) {
 		{"a repeated header", header, get("/", "X-A: 2", "X-A: 1"), both},
 		{"another value of a header", header, get("/", "X-A: 2"), neither},
 		{"joined headers", on(model.Header, "x-a", "1, 2"), get("/", "X-A: 1", "X-A: 2"), guardOnly},
+		{"headers that a CDN has joined", header, get("/", "X-A: 2, 1"), guardOnly},
+		{"an exempting header with a comma", not(on(model.Header, "x-a", "1*")), get("/", "X-A: 1, 2"), neither},
+		{"a later parameter", on(model.Query, "", "a=1"), get("/?a=0&%61=1&b"), guardOnly},
+		{"other parameters", on(model.Query, "", "a=1", ""), get("/?a=0&&ba=1"), neither},
+		{"the exempting parameter", not(on(model.Query, "", "a=1&b*")), get("/?a=1&b=2&b=3"), neither},
+		{"another value after it", not(on(model.Query, "", "*a=1*")), get("/?a=1&%61=2"), guardOnly},
+		{"another value before it", not(on(model.Query, "", "*a=1*")), get("/?a=2&a=1"), guardOnly},
+		{"the exempting Host header", not(on(model.Header, "host", "example.com")), get("/"), neither},
 		{"the Host header", on(model.Header, "host", "example.com"), get("/"), both},
 	} {
 		m := compile(t, model.Site{Rules: []model.Rule{{When: []model.Condition{c.when}, Guards: office}}}).Lookup(c.request)

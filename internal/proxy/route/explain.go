@@ -29,6 +29,7 @@ type GuardStep struct {
 	At      config.Position
 	Rule    *model.Rule // nil for the site
 	Guards  *model.Guards
+	Limits []*Limit
 	Refuses bool
 	// Reading is set if the rule does not match as it is written, but covers the request. It is the path that it covers.
 	Reading string
@@ -71,7 +72,7 @@ func (s *Site) ruleSteps(v *view) (steps []RuleStep) {
 
 func (s *Site) guardSteps(v *view) (steps []GuardStep) {
 	if s.guard != nil {
-		steps = append(steps, GuardStep{At: s.At, Guards: &s.Guards, Refuses: s.guard.refuses(v.client)})
+		steps = append(steps, GuardStep{At: s.At, Guards: &s.Guards, Limits: s.guard.limits, Refuses: s.guard.refuses(v.client)})
 	}
 	others := otherReadings(v.Path, v.path)
 	for _, r := range s.guarded {
@@ -82,10 +83,14 @@ func (s *Site) guardSteps(v *view) (steps []GuardStep) {
 		if r.holds(v) {
 			path = ""
 		}
-		from := r.actions.Rule
-		steps = append(steps, GuardStep{At: from.At, Rule: from, Guards: &from.Guards, Refuses: r.guard.refuses(v.client), Reading: path})
+		steps = append(steps, r.guardStep(v, path))
 	}
 	return steps
+}
+
+func (r *rule) guardStep(v *view, reading string) GuardStep {
+	from := r.actions.Rule
+	return GuardStep{At: from.At, Rule: from, Guards: &from.Guards, Limits: r.guard.limits, Refuses: r.guard.refuses(v.client), Reading: reading}
 }
 
 // Describe returns conditions in the words of the configuration file, for people to read.

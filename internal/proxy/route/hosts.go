@@ -2,6 +2,7 @@ package route
 
 import (
 	"fmt"
+	"net/netip"
 	"strings"
 )
 
@@ -23,6 +24,9 @@ type hostGlob struct {
 func HostName(host string) string {
 	if strings.HasPrefix(host, "[") {
 		host, _, _ = strings.Cut(host[1:], "]")
+		if a, err := netip.ParseAddr(host); err == nil { // it has many spellings
+			return a.WithZone("").String()
+		}
 	} else if i := strings.IndexByte(host, ':'); i >= 0 {
 		host = host[:i]
 	}

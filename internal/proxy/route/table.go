@@ -25,6 +25,8 @@ type Site struct {
 	*model.Site
 	Name  string // its first host name
 	Index int    // in Config.Sites
+	// GuardsPaths is true if a guard depends on the path, so that FileGuards may return something.
+	GuardsPaths bool
 
 	guard     *guard // nil if the site has none of its own
 	rules     []rule
@@ -94,6 +96,12 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 		}
 		if to.guard = compileGuard(&from.Guards, s, from, keys); to.guard != nil {
 			s.guarded = append(s.guarded, to)
+			for j, c := range from.When {
+				s.GuardsPaths = s.GuardsPaths || c.On == model.Path
+				if meant, reasons := Doubts(c); reasons != nil {
+					to.when[j].meant, _ = compileConditions([]model.Condition{meant}) // a guess must not refuse the file
+				}
+			}
 		}
 	}
 	return nil

@@ -63,6 +63,7 @@ type reading struct {
 	path     string // the variable that has it
 	covering bool   // a path also stands for what a guard on it covers
 	loose    bool   // queries and cookies are decoded as in PHP, and a repeated header or cookie may have any value
+	parts bool // one parameter of a query, one element of a header, or a host without its port may match
 }
 
 // Converters of HAProxy. url_dec fails on a malformed escape, so decodeForm first escapes its percent sign.
@@ -98,6 +99,9 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 			if r.loose {
 				fetch += decodeForm
 			}
+			if r.parts && !c.Not {
+				c.Patterns = amongParameters(c.Patterns)
+			}
 			if test = match(quote(fetch), c.Patterns, c.IgnoreCase); c.Patterns == nil {
 				test = match("var(txn.query)", []string{"?*"}, false)
 			}
@@ -108,7 +112,13 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 			}
 			test = match(quote(fetch), c.Patterns, c.IgnoreCase)
 		default:
-			test = match(quote("req.fhdr("+c.Name+")"), c.Patterns, c.IgnoreCase)
+			fetch := "req.fhdr(" + c.Name + ")"
+			if r.parts && !c.Not {
+				if fetch = "req.hdr(" + c.Name + ")"; strings.EqualFold(c.Name, "Host") {
+					fetch = "var(txn.host)"
+				}
+			}
+			test = match(quote(fetch), c.Patterns, c.IgnoreCase)
 		}
 		if c.Not {
 			test = "!" + test
@@ -116,6 +126,16 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 		words = append(words, test)
 	}
 	return strings.Join(words, " ")
+}
+
+// amongParameters lets other parameters stand around what each glob matches.
+func amongParameters(globs []string) (all []string) {
+	for _, glob := range globs {
+		if all = append(all, glob); glob != "" && !strings.Contains(glob, "&") {
+			all = append(all, glob+"&*", "*&"+glob, "*&"+glob+"&*")
+		}
+	}
+	return all
 }
 
 // covered adds what lies below each path, and a folder's name without its slash.
@@ -136,10 +156,18 @@ func (e *exporter) guarded(when []model.Condition) (all []string) {
 	ambiguous := slices.ContainsFunc(when, func(c model.Condition) bool {
 		return c.On == model.Query || c.On == model.Cookie || c.On == model.Header && c.Not && c.Name != "Host"
 	})
+	meant := slices.Clone(when)
+	for i := range meant {
+		meant[i], _ = route.Doubts(when[i])
+	}
 	for _, loose := range slices.Compact([]bool{false, ambiguous}) {
 		for _, path := range []string{"txn.path", "txn.loose"} {
-			all = append(all, e.tests(when, reading{path: path, covering: true, loose: loose}))
+			for _, parts := range []bool{false, true} {
+				r := reading{path: path, covering: true, loose: loose, parts: parts}
+				all = append(all, e.tests(when, r), e.tests(meant, r))
+			}
 		}
 	}
+	slices.Sort(all)
 	return slices.Compact(all)
 }

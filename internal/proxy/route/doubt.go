@@ -1,0 +1,125 @@
+package route
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/text/glob"
+	"github.com/drover-lvs/drover/internal/text/lazy"
+)
+
+// Doubts returns the reasons to think that a condition is written in another program's syntax, and what it then means.
+// A block's guards apply under both meanings, so the mistake opens nothing.
+func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
+	meant, words := c, c.Patterns
+	if strings.EqualFold(c.Name, "not") && len(words) > 0 {
+		meant.Name, words = words[0], slices.Concat([]string{c.Name}, words[1:])
+	}
+	meant.Patterns = nil
+	for i, word := range words {
+		patterns, reason := respell(&meant, word)
+		switch lower := strings.ToLower(word); {
+		case lower == "not" && (word != lower || c.On == model.Host): // hosts come in lower case
+			patterns, reason, meant.Not = nil, `it counts as a value: write "not" in lower case`, !meant.Not
+		case i == len(words)-1:
+		case lower == "ignore_case" && word != lower, word == "-i":
+			patterns, reason, meant.IgnoreCase = nil, `it counts as a value: write "ignore_case"`, true
+		case word == "~", word == "~*":
+			reason, meant.IgnoreCase = notRegexp, meant.IgnoreCase || word == "~*"
+			patterns = globsOf(words[i+1])
+		}
+		if meant.Patterns = append(meant.Patterns, patterns...); reason != "" {
+			reasons = append(reasons, fmt.Sprintf("%q: %s", word, reason))
+		}
+	}
+	return meant, reasons
+}
+
+const notRegexp = "it is a shell pattern, not a regular expression: * matches any text"
+
+// The signs of another syntax. A backslash before a sign says that it is meant.
+var (
+	escaped    = lazy.Compile(`\\.`)
+	regexpSign = lazy.Compile(`^~?\^|^\.\*.|\$$|\(\.\*|[.\]]\+`)
+	listSign   = lazy.Compile(`\||[,;]$|\w\*,\w|\{.*,.*\}`)
+	pathList   = lazy.Compile(`[,; ]+(/|\*[./])`)
+	textEscape = lazy.Compile(`%(20|[89a-fA-F][[:xdigit:]])`)
+	group      = lazy.Compile(`\(([^()]*)\)|\{([^{}]*)\}`)
+)
+
+// respell returns the patterns that a word stands for, with a reason unless that is the word itself.
+func respell(c *model.Condition, word string) (patterns []string, reason string) {
+	const notList = "it is one pattern: put only blanks between several, without quotes"
+	switch bare := escaped.ReplaceAllString(word, "_"); {
+	case regexpSign.MatchString(bare):
+		patterns, reason = globsOf(word), notRegexp
+	case listSign.MatchString(bare), c.On == model.Path && pathList.MatchString(bare):
+		patterns, reason = alternatives(pathList.ReplaceAllString(word, "|$1")), notList
+	case c.On == model.Path && textEscape.MatchString(bare):
+		patterns, reason = []string{decode(word)}, "paths are matched after decoding: write the character itself"
+	case c.On == model.Query && strings.HasPrefix(word, "?"):
+		patterns, reason = []string{word[1:]}, "a query is matched without its ?: remove it"
+	case c.On == model.Header && strings.EqualFold(c.Name, "Host"):
+		host := word
+		if r, err := ParseURL(word); err == nil {
+			host = r.Host
+		}
+		if host != word {
+			patterns, reason = []string{host}, "clients send "+host+": use a host block"
+		}
+	}
+	if len(patterns) == 0 || slices.ContainsFunc(patterns, unusable) {
+		return []string{word}, ""
+	}
+	return patterns, reason
+}
+
+func hasText(pattern string) bool {
+	return strings.ContainsFunc(pattern, func(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) })
+}
+
+// unusable reports whether a guess is malformed, or matches nearly all. A word such as *|* looks for the sign itself.
+func unusable(pattern string) bool {
+	_, err := glob.Parse(pattern)
+	return err != nil || isGlob(pattern) && !hasText(pattern)
+}
+
+var regexpWildcards = strings.NewReplacer(".*", "*", ".+", "?*", "]+", "]*", `\d+`, "[0-9]*", "(?:", "(", ")?", "|)")
+
+// globsOf returns patterns for a simple regular expression.
+func globsOf(expression string) (patterns []string) {
+	for _, p := range alternatives(regexpWildcards.Replace(strings.TrimPrefix(expression, "~"))) {
+		p, begins := strings.CutPrefix(p, "^")
+		p, ends := strings.CutSuffix(p, "$")
+		if !begins && !strings.HasPrefix(p, "/") {
+			p = "*" + p
+		}
+		if !ends {
+			p += "*"
+		}
+		patterns = append(patterns, p)
+	}
+	return patterns
+}
+
+// mostAlternatives bounds the expansion of one word, which each group multiplies.
+const mostAlternatives = 256
+
+// alternatives expands a|b, a,b, x(a|b) and x{a,b}.
+func alternatives(word string) (all []string) {
+	queue := []string{word}
+	for i := 0; i < min(len(queue), mostAlternatives); i++ {
+		word = queue[i]
+		if at := group.FindStringIndex(word); at == nil {
+			all = append(all, strings.FieldsFunc(word, func(c rune) bool { return strings.ContainsRune("|,;", c) })...)
+		} else if len(queue) < mostAlternatives {
+			for _, choice := range strings.SplitN(strings.ReplaceAll(word[at[0]+1:at[1]-1], ",", "|"), "|", mostAlternatives) {
+				queue = append(queue, word[:at[0]]+choice+word[at[1]:])
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,71 @@
+package route
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// typed returns a condition from its words. An open box stands for a quoted blank.
+func typed(line string) model.Condition {
+	words := strings.Fields(line)
+	c := model.Condition{On: model.Property(words[0])}
+	if words = words[1:]; c.On == model.Header {
+		c.Name, words = words[0], words[1:]
+	}
+	for _, word := range words {
+		c.Patterns = append(c.Patterns, strings.ReplaceAll(word, "␣", " "))
+	}
+	return c
+}
+
+func TestDoubtfulConditionsOpenNothing(t *testing.T) {
+	r := get("/admin/a%20b.php?debug=1", "A: curl/8")
+	for line, want := range map[string]string{
+		"method NOT PUT POST":                    "method not PUT POST",
+		"host not www.example.com":               "host not www.example.com",
+		"when_header Key NOT secret":             "when_header not Key secret",
+		"when_header Not Key":                    "when_header not Key",
+		"when_header A IGNORE_CASE CURL*":        "when_header ignore_case A CURL*",
+		"when_header A -i CURL*":                 "when_header ignore_case A CURL*",
+		"when_header A ~* URL":                   "when_header ignore_case A *URL* URL",
+		"when_header A ~ url":                    "when_header A *url* url",
+		"when_header A ^curl":                    "when_header A curl*",
+		"when_header A ^$|.*url":                 "when_header A  **url*",
+		"when_header A curl*|Wget*":              "when_header A curl* Wget*",
+		"when_header A curl*,Wget*":              "when_header A curl* Wget*",
+		"path /admin/*,/secret/*":                "path /admin/* /secret/*",
+		"path /admin/*␣/secret/*":                "path /admin/* /secret/*",
+		"path /admin/*;":                         "path /admin/*",
+		"path /admin/(.*)":                       "path /admin/**",
+		"path /(admin|x)/.+$":                    "path /admin/?* /x/?*",
+		"path *.{php,sh}":                        "path *.php *.sh",
+		"path /admin/a%20b.php":                  "path /admin/a b.php",
+		"method GET|POST":                        "method GET POST",
+		"query ?debug=*":                         "query debug=*",
+		"when_header Host https://example.com/a": "when_header Host example.com",
+		"when_header host Example.com":           "when_header host example.com",
+	} {
+		meant, reasons := Doubts(typed(line))
+		if got := Describe([]model.Condition{meant}); got != want || len(reasons) != 1 {
+			t.Errorf("%s: got %s for %q, want %s", line, got, reasons, want)
+		}
+		m := compile(t, model.Site{Rules: []model.Rule{{When: []model.Condition{typed(line)}, Guards: office}}}).Lookup(r)
+		if !m.Forbidden || m.Actions.Rule != nil {
+			t.Errorf("%s: expected its guards, and not its actions", line)
+		}
+	}
+}
+
+func TestSignsThatAreMeant(t *testing.T) {
+	for _, line := range []string{
+		"query *|* ?* *$ *a%20b*", `path /a\|b /a\$ /a,b /a␣b /a(1) /app.* */.* *%2e* *%20* /api/*;/* /a[|]b`, `when_header A not \NOT ~`,
+		"when_header Accept */*;q=0.8 a,␣b ?1 A a,/b", "when_header Host example.com:8080 *.example.com", "when_header Not",
+		"path /" + strings.Repeat("(a|b)", 50),
+	} {
+		if _, reasons := Doubts(typed(line)); reasons != nil {
+			t.Errorf("%s: %q", line, reasons)
+		}
+	}
+}

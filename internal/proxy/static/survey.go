@@ -1,0 +1,96 @@
+package static
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"mime"
+	"net/url"
+	"os"
+	"path"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// mostSurveyed is how many entries of one folder's tree Survey looks at.
+const mostSurveyed = 10_000
+
+// Survey returns notes on what only the folders show: guards that cover further paths, and files without a type. A block
+// gets one note of each kind.
+func Survey(table *route.Table) []config.Finding {
+	s := survey{table: table, seen: map[string]bool{}}
+	for _, a := range table.Actions() {
+		if a.Files == nil || !s.first(a.Site.Index, a.Files.Root, a.ReplacePrefix) {
+			continue
+		}
+		left := mostSurveyed
+		_ = fs.WalkDir(os.DirFS(a.Files.Root), ".", func(name string, entry fs.DirEntry, err error) error { // it returns no error
+			if left--; left < 0 {
+				return fs.SkipAll
+			}
+			if name = path.Join("/", name); err != nil || entry.IsDir() && Hidden(name) {
+				return fs.SkipDir
+			}
+			s.entry(a, name, entry.Type())
+			return nil
+		})
+	}
+	return s.notes
+}
+
+type survey struct {
+	table *route.Table
+	seen  map[string]bool
+	notes []config.Finding
+}
+
+// first reports whether the key is new.
+func (s *survey) first(key ...any) bool {
+	text := fmt.Sprintln(key...)
+	seen := s.seen[text]
+	s.seen[text] = true
+	return !seen
+}
+
+func (s *survey) entry(a *route.Actions, name string, kind fs.FileMode) {
+	s.get(a, name)
+	if !kind.IsRegular() {
+		s.get(a, name+"/")
+		s.get(a, name+"/no-such-file")
+	}
+	if kind == fs.ModeSymlink { // WalkDir follows none
+		entries, _ := os.ReadDir(a.Files.Root + name)
+		for _, e := range entries[:min(len(entries), 100)] {
+			s.get(a, name+"/"+e.Name())
+		}
+	}
+}
+
+// get looks at the answer to a request for a name below the root.
+func (s *survey) get(a *route.Actions, name string) {
+	public, _ := a.PublicPath(name)
+	r, _ := route.ParseURL(cmp.Or(a.Site.Canonical, a.Site.Name))
+	r.Listener, r.Path = a.Site.Listen[0].Address, (&url.URL{Path: public}).EscapedPath()
+	m := s.table.Lookup(&r)
+	if m.Site != a.Site || m.Actions.Files == nil {
+		return
+	}
+	f, err := Open(&m, &r)
+	if err != nil {
+		return
+	}
+	f.Content.Close()
+	for _, g := range f.Guards {
+		s.note(g.At, "path", "its guards also cover %q, which serves the same file as %q", m.Path, g.Reading)
+	}
+	if m.Actions.Files.DefaultType == "" && mime.TypeByExtension(path.Ext(f.Name)) == "" {
+		s.note(a.Site.At, "files", "browsers download files with an unknown extension, such as %q: default_type changes that", f.Name)
+	}
+}
+
+func (s *survey) note(at config.Position, keyword, format string, args ...any) {
+	if s.first(at, keyword) {
+		s.notes = append(s.notes, config.Finding{At: at, Severity: config.Note, Keyword: keyword, Reason: fmt.Sprintf(format, args...)})
+	}
+}
