@@ -117,6 +117,7 @@ func (p runningProxy) reload(ctx context.Context, env *environment) error {
 	if err != nil {
 		return fmt.Errorf("proxy %s keeps its old configuration: %w", p.Name, err)
 	}
+	printProxyWarnings(env, s.Warnings)
 	_, err = fmt.Fprintf(env.stdout, "%s is in force in proxy %s: %s, %s\n", s.Config, s.Name, plural(s.Sites, "site"), plural(len(s.Pools), "pool"))
 	return err
 }

@@ -2,6 +2,8 @@ package main
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -10,6 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/proxy/static"
 )
 
 func newProxyCheck(env *environment) *cobra.Command {
@@ -44,6 +48,9 @@ func checkProxy(env *environment, file, id string, strict, asJSON bool) error {
 				invalid = proxyconf.ErrInvalid
 			}
 		}
+		if table, err := route.Compile(c); err == nil { // CheckFiles reports the error
+			findings = append(findings, static.Survey(table)...)
+		}
 	}
 	var err error
 	if asJSON {
@@ -51,7 +58,8 @@ func checkProxy(env *environment, file, id string, strict, asJSON bool) error {
 	} else {
 		err = drawProxyFindings(newPrinter(env), file, c, findings)
 	}
-	if err == nil && (invalid != nil || strict && len(findings) > 0) {
+	warned := slices.ContainsFunc(findings, func(f config.Finding) bool { return f.Severity != config.Note })
+	if err == nil && (invalid != nil || strict && warned) {
 		return &exitError{status: config.StatusFindings}
 	}
 	return err
@@ -73,6 +81,19 @@ func drawProxyFindings(p *printer, file string, c *model.Config, findings []conf
 		content = plural(len(c.Sites), "site") + ", " + plural(len(c.Pools), "pool") + "; "
 	}
 	return p.printf("%s: %s%s, %s\n", file, content, plural(counts[config.Error], "error"), plural(counts[config.Warning], "warning"))
+}
+
+func warningLines(warnings []config.Finding) (lines []string) {
+	for _, w := range config.Shown(warnings) {
+		lines = append(lines, w.String())
+	}
+	return lines
+}
+
+func printProxyWarnings(env *environment, lines []string) {
+	for _, line := range lines {
+		fmt.Fprintln(env.stderr, "warning:", line)
+	}
 }
 
 func newProxyKeywords(env *environment) *cobra.Command {

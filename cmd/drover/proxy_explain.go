@@ -43,12 +43,13 @@ the file can't be read, 5 if it has errors.`,
 			if err != nil {
 				return usageError("%v", err)
 			}
-			c, _, err := proxyconf.Load(file, config.Options{ID: id})
+			c, warnings, err := proxyconf.Load(file, config.Options{ID: id})
 			if errors.Is(err, proxyconf.ErrInvalid) {
 				return &exitError{config.StatusFindings, err}
 			} else if err != nil {
 				return &exitError{config.StatusUnreadable, err}
 			}
+			printProxyWarnings(env, warningLines(warnings))
 			report, err := explain.Request(c, request)
 			if err != nil {
 				return usageError("%v", err)

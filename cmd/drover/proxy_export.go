@@ -28,13 +28,14 @@ configuration that can't be used.`,
 			return nil
 		},
 		RunE: func(*cobra.Command, []string) error {
-			c, _, err := proxyconf.Load(file, config.Options{ID: id, Getenv: env.getenv})
+			c, warnings, err := proxyconf.Load(file, config.Options{ID: id, Getenv: env.getenv})
 			if err != nil {
 				return &exitError{status: 2, err: err}
 			}
 			if len(c.Sites) == 0 {
 				return usageError("%s has no site block", file)
 			}
+			printProxyWarnings(env, warningLines(warnings))
 			text, report := haproxy.Export(c)
 			if err := printConversion(env, text, report, asJSON, false); err != nil {
 				return err

@@ -131,6 +131,7 @@ func loadProxy(file string, f *proxyFlags, log *slog.Logger) (*model.Config, err
 	for _, w := range warnings {
 		log.Warn(w.String())
 	}
+	c.Warnings = warningLines(warnings)
 	return c, nil
 }
 

@@ -43,7 +43,7 @@ func TestCommandsActOnProxies(t *testing.T) {
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
 	t.Setenv("DROVER_RUN", folder)
 	file := filepath.Join(folder, "two.conf")
-	text := "drover {\nproxy {\nagent_check 127.0.0.1:17000\n}\npool web {\nreal_server 192.0.2.12 80\n}\nsite * {\npool web\n}\n}\n"
+	text := "drover {\nproxy {\nagent_check 127.0.0.1:17000\n}\npool web {\nreal_server 192.0.2.12 80\n}\nsite * {\npool web\nmethod NOT GET { deny all }\n}\n}\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -88,6 +88,9 @@ func TestCommandsActOnProxies(t *testing.T) {
 		{"drain default 192.0.2.11:80", 0, "192.0.2.11:80 is drained of pool default\n"},
 		{"checks --why 192.0.2.11", 0, "is set: disabled, weight 0"},
 		{"reload --reason test", 0, "Proxy one has no file to read.\n" + file + " is in force in proxy two"},
+		{"reload", 0, "warning: " + file + `:10: method: "NOT"`},
+		{"proxy explain example.com -f " + file, 0, "warning: " + file},
+		{"proxy check --strict " + file, 5, "warning: " + file},
 		{"logs", 0, "The configuration was read: 0 sites, 1 pool: test"},
 	} {
 		if status, stdout, stderr := runDrover(strings.Fields(test.line)...); status != test.status || !strings.Contains(stdout+stderr, test.want) {

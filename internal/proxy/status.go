@@ -22,6 +22,7 @@ type Status struct {
 	At          time.Time             `json:"at"`
 	Started     time.Time             `json:"started"`
 	Config      string                `json:"config,omitempty"` // absent if flags configure the proxy
+	Warnings []string `json:"warnings,omitempty"` // about the configuration in force
 	Reload      status.Reloaded       `json:"reload"`
 	Verdict     status.Verdict        `json:"verdict"`
 	Listeners   []ListenerStatus      `json:"listeners"`
@@ -66,6 +67,7 @@ func (p *Proxy) Status() *Status {
 		Name: p.options.Name, PID: os.Getpid(), Version: p.options.Version, At: now, Started: p.started, Config: p.options.File,
 		Reload: f.reload, Listeners: markAbsent(f.listeners), Connections: ConnectionStatus(p.clients.Status(now)), Sites: len(f.config.Sites),
 	}
+	s.Warnings = f.config.Warnings
 	s.Machine, _ = os.Hostname() // it only labels the advice
 	s.Pools, s.Unresolved = p.pools.Status()
 	s.Discoveries = p.follower.Status()

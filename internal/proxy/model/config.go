@@ -26,6 +26,8 @@ type Config struct {
 	IdleTimeout    time.Duration   // for a client's connection between two requests
 	Metrics        string          // HOST:PORT of the Prometheus endpoint; empty for none
 	AgentCheck     string          // HOST:PORT at which HAProxy's agent-check is answered; empty for none
+
+	Warnings []string // about the file, for the status of the proxy that serves it
 }
 
 // A Site is a set of host names, and the rules for their requests.

@@ -69,6 +69,7 @@ func TestEveryField(t *testing.T) {
 	markSet(reflect.ValueOf(c), set)
 	set["Pool.Retries"], set["Pool.Queue"] = true, true    // 0 is not their default
 	set["Pool.Discover"], set["Server.Found"] = true, true // no import makes them, and Write refuses them
+	set["Config.Warnings"] = true
 	for name, ok := range set {
 		if !ok {
 			t.Errorf("%s: give it a keyword, and use that in all.conf", name)
