@@ -129,7 +129,7 @@ func linkTarget(root, name string) (string, error) {
 // hasLink reports whether a part of name may be a symbolic link.
 func hasLink(root, name string) bool {
 	for ; name != "/"; name = path.Dir(name) {
-		if _, err := syscall.Readlink(root+name, make([]byte, 1)); err != syscall.EINVAL {
+		if _, err := os.Readlink(root + name); !errors.Is(err, syscall.EINVAL) {
 			return true
 		}
 	}
