@@ -12,6 +12,7 @@ import (
 )
 
 func TestFullProxyEvictsIdleConnections(t *testing.T) {
+	t.Parallel() // it waits for the grace
 	const http2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00"
 	const stream = "\x00\x00\x06\x01\x05\x00\x00\x00\x01\x82\x86\x84\x01\x01a" // GET http://a/
 	from := func(client string) string { return "PROXY TCP6 " + client + " 2001:db8::80 4000 80\r\n" }
@@ -53,6 +54,7 @@ func TestFullProxyEvictsIdleConnections(t *testing.T) {
 }
 
 func TestFullProxyKeepsBusyConnections(t *testing.T) {
+	t.Parallel()
 	arrived, finish := make(chan bool), make(chan bool)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/slow" {

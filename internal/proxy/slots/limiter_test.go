@@ -85,7 +85,7 @@ func TestHeaviestAddressLosesFirst(t *testing.T) {
 }
 
 func TestGrace(t *testing.T) {
-	for open, want := range map[string]time.Duration{"aabc": grace, "aaab": 250 * time.Millisecond, "AAAB": time.Minute} {
+	for open, want := range map[string]time.Duration{"aabc": grace, "AAAB": time.Minute} {
 		whenFull(t, open, open, func(r *rig) {
 			r.check("wait", r.connect("C").Round(time.Millisecond), want)
 			r.check("last full", r.Status(time.Time{}).LastFull, time.Now())

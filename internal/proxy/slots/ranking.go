@@ -9,8 +9,6 @@ import (
 const (
 	// grace is how long a connection must be idle before its eviction. Until then a request is likely on its way.
 	grace = time.Second
-	// floodGrace replaces it for a source that idles in most slots, whose further connections may fill the backlog.
-	floodGrace = grace / 4
 
 	rankingLifetime = 2 * grace
 	rankingShare    = 16 // a ranking is renewed once one in this many of its connections is gone
@@ -22,7 +20,6 @@ type ranking struct {
 	at         time.Time
 	candidates []candidate
 	budget     int            // connections that may still go before it is renewed
-	idle       map[uint64]int // connections by source
 	heaviest   uint64         // the source with the most connections, busy ones included
 }
 
@@ -37,7 +34,7 @@ type candidate struct {
 // rank puts the source with the most idle connections first, and among equals the longest idle. Busy connections add no
 // weight, as a CDN has many.
 func rank(open map[*Slot]bool, now time.Time) ranking {
-	r, all := ranking{at: now, idle: map[uint64]int{}}, map[uint64]int{}
+	r, idle, all := ranking{at: now}, map[uint64]int{}, map[uint64]int{}
 	for s := range open {
 		c := candidate{slot: s, source: s.source.Load(), idleSince: s.idleSince.Load()}
 		if all[c.source]++; all[c.source] > all[r.heaviest] {
@@ -50,8 +47,8 @@ func rank(open map[*Slot]bool, now time.Time) ranking {
 	}
 	slices.SortFunc(r.candidates, func(a, b candidate) int { return cmp.Compare(a.idleFor, b.idleFor) })
 	for i, c := range r.candidates {
-		r.idle[c.source]++
-		r.candidates[i].weight = r.idle[c.source]
+		idle[c.source]++
+		r.candidates[i].weight = idle[c.source]
 	}
 	slices.SortFunc(r.candidates, func(a, b candidate) int { return cmp.Or(b.weight-a.weight, cmp.Compare(b.idleFor, a.idleFor)) })
 	r.budget = 1 + len(r.candidates)/rankingShare
@@ -73,15 +70,11 @@ func (l *Limiter) nextVictim(now time.Time) *Slot {
 		*r = rank(l.open, now)
 	}
 	for ; !r.spent(); r.candidates = r.candidates[1:] {
-		c, needed := r.candidates[0], grace
-		if r.idle[c.source] > l.limit/2 {
-			needed = floodGrace
-		}
-		switch {
+		switch c := r.candidates[0]; {
 		case !l.open[c.slot]:
 			r.budget--
 		case c.slot.idleSince.Load() != c.idleSince, c.slot.source.Load() != c.source:
-		case c.idleFor+now.Sub(r.at) < needed:
+		case c.idleFor+now.Sub(r.at) < grace:
 			return nil
 		default:
 			r.budget, r.candidates = r.budget-1, r.candidates[1:]
