@@ -158,6 +158,7 @@ func (e *exporter) site(in string, blocks []*block) {
 		}
 	}
 	if u, err := url.Parse(blocks[0].site.Canonical); err == nil && u.Host != "" {
+		u.Host = route.ASCIIHost(u.Host)
 		to := quote(format(route.QuoteTemplate(strings.TrimSuffix(u.String(), "/")) + "{uri}"))
 		for _, other := range []string{"!{ var(txn.scheme) -m str " + u.Scheme + " }", "!" + match("var(txn.host)", []string{route.HostName(u.Host)}, false)} {
 			e.line("http-request redirect location %s code 301 if %s %s METH_GET", to, in, other)
