@@ -116,7 +116,7 @@ var layers = []layer{
 	{"proxy/explain", []string{"config", "proxy/static", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/cache", []string{"proxy/model", "proxy/route"}},
 	{"proxy/upstream", []string{"sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
-	{"proxy/convert", []string{"net/checker", "config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
+	{"proxy/convert", []string{"text/charset", "net/checker", "config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/certs", []string{"sys/atomicfile", "sys/sleep", "net/trust", "config", "proxy/model", "proxy/route"}},
 	{"proxy/tcp", nil},
 	{"proxy/slots", nil},

@@ -12,7 +12,6 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
 	"github.com/drover-lvs/drover/internal/proxy/convert/nginx"
-	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 // newProxyImport returns `drover proxy import`.
@@ -26,7 +25,7 @@ translated, ignored with a reason, or refused; the report goes to standard
 error. Where a refused line may be a guard, the result answers 403.
 
 Exit status: 0 if no line was refused, 1 if one was, 2 for wrong usage or a file
-that can't be read.`,
+that can't be read, such as one whose syntax HAProxy or nginx refuses.`,
 		Example: "  drover proxy import nginx /etc/nginx/nginx.conf > sites.conf",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 2 || args[0] != "haproxy" && args[0] != "nginx" {
@@ -52,14 +51,14 @@ that can't be read.`,
 }
 
 func importFile(env *environment, kind, file string) (*convert.Result, error) {
-	text, err := input.ReadText(file, convert.MaxInput)
+	text, err := convert.ReadText(file)
 	if err != nil {
 		return nil, err
 	}
 	if kind == "nginx" {
 		return nginx.Import(file, text)
 	}
-	return haproxy.Import(file, text, env.getenv)
+	return haproxy.Import(file, text, env.lookupEnv)
 }
 
 func refusedStatus(report *convert.Report) error {

@@ -13,14 +13,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
-	"github.com/drover-lvs/drover/internal/proxy/convert/nginx"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 var (
-	firstSeed = flag.Uint64("first-seed", 100, "the first seed of TestSlowGenerated; 0 picks a fresh one")
+	firstSeed = flag.Uint64("first-seed", 100, "the first seed of the slow tests; 0 picks a fresh one")
 	seeds     = flag.Uint64("seeds", 15, "how many files of each kind TestSlowGenerated compares")
 )
 
@@ -49,10 +48,14 @@ func TestLongRule(t *testing.T) { compareGenerated(t, 365468091, 1) }
 
 func TestSlowGenerated(t *testing.T) {
 	tier.Slow(t)
+	compareGenerated(t, chosenSeed(), *seeds)
+}
+
+func chosenSeed() uint64 {
 	if *firstSeed == 0 {
 		*firstSeed = uint64(rand.Uint32())
 	}
-	compareGenerated(t, *firstSeed, *seeds)
+	return *firstSeed
 }
 
 func compareGenerated(t *testing.T, first, count uint64) {
@@ -75,10 +78,7 @@ func load(t *testing.T, text string) *model.Config {
 
 // compareImport compares a program with the import of its file, and that with its export.
 func compareImport(t *testing.T, program, text string, requests []request) {
-	result, err := nginx.Import("/nowhere/file", text)
-	if program == "haproxy" {
-		result, err = haproxy.Import("/nowhere/file", text, func(string) string { return "" })
-	}
+	result, err := peerFile{program: program, text: text}.read()
 	must(t, err)
 	for _, l := range result.Lines {
 		if strings.Contains(l.Reason, "requests of an earlier block") {

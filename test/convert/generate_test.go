@@ -92,7 +92,7 @@ func randomHAProxy(r *rand.Rand) string {
 			"http-request return status 200 content-type text/plain string fixed "+haproxyCondition(r),
 			"http-response set-header X-Out "+pick(r, "1", "2"), "http-response del-header X-Secret", "http-request set-header X-Real-IP %ci")
 	}
-	text := "defaults\nmode http\ntimeout client 60s\ntimeout server 60s\ntimeout connect 60s\nfrontend web\nbind " + front + "\n" + rules(4)
+	text := "defaults\nmode http\nretries 0\ntimeout client 3600s\ntimeout server 3600s\ntimeout connect 3600s\nfrontend web\nbind " + front + "\n" + rules(4)
 	text += some(r, 2, "use_backend b1 "+haproxyCondition(r), "use_backend b2 "+haproxyCondition(r), "default_backend b3")
 	for i := 1; i <= 3; i++ {
 		text += fmt.Sprintf("backend b%d\n%sserver s 127.0.0.1:900%[1]d\n", i, rules(10))

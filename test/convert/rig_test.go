@@ -4,19 +4,17 @@ package convert
 
 import (
 	"bufio"
-	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -28,7 +26,7 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(links.Apart(m, "192.0.2.1/32")) }
 
-// front is where each proxy listens in its turn. The servers are on ports 9001 to 9004.
+// front is where each peer listens in its turn. The servers are on ports 9001 to 9004.
 const front = "127.0.0.1:8080"
 
 func must(t *testing.T, err error) {
@@ -86,17 +84,30 @@ type outcome struct {
 var ownOrigin = regexp.MustCompile(`^http://[\w.]+\.example(:\d+)?/`)
 
 func send(t *testing.T, r request) outcome {
-	conn, err := (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(r.From)}}).Dial("tcp", front)
-	must(t, err)
+	o, err := sendTo(front, r)
+	if err != nil {
+		t.Fatalf("%+v: %v", r, err)
+	}
+	return o
+}
+
+func sendTo(address string, r request) (outcome, error) {
+	conn, err := net.DialTCP("tcp", &net.TCPAddr{IP: net.ParseIP(r.From)}, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)))
+	if err != nil {
+		return outcome{}, err
+	}
 	defer conn.Close()
-	must(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	// A reset leaves no port in TIME_WAIT, where thousands would slow down the search for a free one.
+	if err := errors.Join(conn.SetLinger(0), conn.SetDeadline(time.Now().Add(time.Minute))); err != nil {
+		return outcome{}, err
+	}
 	if r.Header != "" {
 		r.Header += "\r\n"
 	}
 	fmt.Fprintf(conn, "%s %s HTTP/1.1\r\nHost: %s\r\n%sContent-Length: %d\r\n\r\n%s", r.Method, r.URI, r.Host, r.Header, r.Body, strings.Repeat("x", r.Body))
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
-		t.Fatalf("%+v: %v", r, err)
+		return outcome{}, err
 	}
 	h := response.Header
 	o := outcome{Status: response.StatusCode, Seen: h.Get("X-Seen"), Location: ownOrigin.ReplaceAllString(h.Get("Location"), "/")}
@@ -106,10 +117,10 @@ func send(t *testing.T, r request) outcome {
 	}
 	if o.Seen == "" && o.Status == 200 && !strings.Contains(r.URI, "monitor") {
 		text, err := io.ReadAll(response.Body)
-		must(t, err)
 		o.Text = string(text)
+		return o, err
 	}
-	return o
+	return o, nil
 }
 
 // throughDrover sends the requests through the proxy's handler.
@@ -121,47 +132,14 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 	must(t, err)
 	pools.Set(c.Pools)
 	h.Set(prepared)
-	s := &http.Server{Handler: h.Listener(c.Sites[0].Listen[0]), ConnContext: forward.ConnContext}
+	s := &http.Server{Handler: h.Listener(model.Listener{Address: front}), ConnContext: forward.ConnContext}
 	defer s.Close()
-	serve(t, front, s)
+	const beside = "127.0.0.1:7778" // so that a peer can go on running
+	serve(t, beside, s)
 	for _, r := range requests {
-		outcomes = append(outcomes, send(t, r))
+		o, err := sendTo(beside, r)
+		must(t, err)
+		outcomes = append(outcomes, o)
 	}
 	return outcomes
-}
-
-// start runs nginx or haproxy on a text, until the returned function is called.
-func start(t *testing.T, program, text string) (stop func()) {
-	folder := t.TempDir()
-	file := filepath.Join(folder, "conf")
-	cmd := exec.Command("haproxy", "-db", "-n", "100", "-f", file)
-	if program == "nginx" {
-		own := "access_log off;"
-		for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
-			own += fmt.Sprintf("%s_temp_path %s;", kind, folder)
-		}
-		text = "daemon off; master_process off; pid pid; events {} http {" + own + text + "\n}"
-		cmd = exec.Command("nginx", "-p", folder, "-e", "stderr", "-c", file)
-	}
-	must(t, os.WriteFile(file, []byte(text), 0o600))
-	var output bytes.Buffer
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = &output, &output, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	must(t, cmd.Start())
-	ended := make(chan struct{})
-	go func() { _ = cmd.Wait(); close(ended) }()
-	stop = func() { _ = cmd.Process.Kill(); <-ended }
-	t.Cleanup(stop)
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		if conn, err := net.Dial("tcp", front); err == nil {
-			conn.Close()
-			return stop
-		}
-		select {
-		case <-ended:
-			t.Fatalf("%s has ended:\n%s\n%s", program, &output, text)
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
-	t.Fatalf("%s does not listen", program)
-	return nil
 }

@@ -35,6 +35,13 @@ func Path(ignoreCase bool, globs ...string) (model.Condition, bool) {
 	return c, len(c.Patterns) > 0
 }
 
+// InOtherCase reports whether a condition spells a method, host or scheme in another case than requests have. Drover would
+// match it all the same, and a program that minds the case would not.
+func InOtherCase(c model.Condition) bool {
+	text := strings.Join(c.Patterns, "")
+	return c.On == model.Method && text != strings.ToUpper(text) || (c.On == model.Host || c.On == model.Scheme) && text != strings.ToLower(text)
+}
+
 // Not returns the opposite of a condition.
 func Not(c model.Condition) model.Condition {
 	c.Not = !c.Not

@@ -24,7 +24,10 @@ func read(kind, file, text string) (*convert.Result, error) {
 	if kind == "nginx" {
 		return nginx.Import(file, text)
 	}
-	return haproxy.Import(file, text, func(name string) string { return map[string]string{"PORT": "81"}[name] })
+	return haproxy.Import(file, text, func(name string) (string, bool) {
+		value, ok := map[string]string{"PORT": "81"}[name]
+		return value, ok
+	})
 }
 
 // around puts lines into a file that proxies everything. They begin in line 2.

@@ -62,63 +62,21 @@ type scope struct {
 	entered bool // the proxy acts as the backend
 }
 
-// condition translates "if ..." or "unless ...". With an error, the result holds at least where the condition does.
-func (s scope) condition(words []string) (all choice, err error) {
-	if len(words) == 0 {
-		return yes, nil
-	}
-	term, not := yes, false
-	for i := 1; i < len(words); i++ {
-		word := strings.TrimLeft(words[i], "!")
-		not = not != ((len(words[i])-len(word))%2 == 1)
-		var c choice
-		var bad error
-		switch word {
-		case "":
-			continue
-		case "or", "||":
-			all, term = append(all, term...), yes
-			continue
-		case "{":
-			n := slices.Index(words[i:], "}")
-			if n < 0 {
-				return yes, errors.New("expected } after {")
-			}
-			c, bad = s.test(words[i+1 : i+n])
-			i += n
-		default:
-			c, bad = s.named(word)
-		}
-		if not && bad == nil {
-			c, bad = c.not()
-		}
-		if bad == nil {
-			term, bad = term.and(c)
-		}
-		err, not = cmp.Or(err, bad), false
-	}
-	if all = append(all, term...); words[0] == "if" {
-		return all, err
-	} else if err != nil {
-		return yes, err
-	}
-	return all.not()
-}
-
 var predefined = map[string]string{
 	"TRUE": "always_true", "FALSE": "always_false", "HTTP": "always_true", "LOCALHOST": "src 127.0.0.0/8 ::1",
 	"METH_GET": "method GET HEAD", "METH_HEAD": "method HEAD", "METH_POST": "method POST", "METH_PUT": "method PUT",
 	"METH_DELETE": "method DELETE", "METH_OPTIONS": "method OPTIONS", "METH_TRACE": "method TRACE", "METH_CONNECT": "method CONNECT",
 }
 
-// named translates an ACL by its name. Several lines with one name are alternatives.
-func (s scope) named(name string) (all choice, err error) {
-	if s.acls[name] == nil && predefined[name] != "" {
-		return s.test(strings.Fields(predefined[name]))
-	} else if s.acls[name] == nil {
-		return nil, fmt.Errorf("no ACL has the name %q", name)
+// named translates an ACL of a section by its name. Several lines with one name are alternatives.
+func (s scope) named(name string, in *section) (all choice, err error) {
+	lines := slices.DeleteFunc(slices.Clone(s.acls[name]), func(l *line) bool { return l.section != in })
+	if len(lines) == 0 || lines[0].extends {
+		if all, err = s.test(strings.Fields(cmp.Or(predefined[name], name))); err != nil {
+			return nil, err
+		}
 	}
-	for _, l := range s.acls[name] {
+	for _, l := range lines {
 		c, err := s.test(l.words[min(2, len(l.words)):])
 		if err = cmp.Or(l.err, err); err != nil {
 			l.Refuse("%v", err)
@@ -144,6 +102,9 @@ func join(a *model.Condition, b model.Condition) bool {
 
 var fetchSyntax = lazy.Compile(`^(?:req\.)?(\w+?)(?:_(beg|end|sub|dir|dom|reg))?(?:\(([^()]*)\))?((?:,lower|,host_only|,field\(1,:\))*)$`)
 
+// fetchName matches the spellings that HAProxy has of these fetches.
+var fetchName = lazy.Compile(`^((path|url|hdr|cook)(_\w+)?|req\.(f?hdr|cook)|method|query|src)($|[(,])`)
+
 var fetched = map[string]model.Property{
 	"path": model.Path, "url": model.Path, "hdr": model.Header, "fhdr": model.Header, "cook": model.Cookie,
 	"method": model.Method, "query": model.Query, "src": model.Source,
@@ -160,11 +121,15 @@ func (s scope) test(words []string) (choice, error) {
 		return s.isTLS(), nil
 	}
 	m := fetchSyntax.FindStringSubmatch(at(words, 0))
-	if m == nil || fetched[m[1]] == "" {
+	if m == nil || fetched[m[1]] == "" || !fetchName.MatchString(words[0]) {
 		return nil, fmt.Errorf("the proxy has no condition like %q", at(words, 0))
 	}
 	c := model.Condition{On: fetched[m[1]], Name: m[3]}
-	method, values, err := s.patterns(&c, cmp.Or(m[2], "str"), words[1:])
+	usual := "str"
+	if c.On == model.Source {
+		usual = "ip"
+	}
+	method, values, err := s.patterns(&c, cmp.Or(m[2], usual), words[1:])
 	if strings.EqualFold(c.Name, "host") && c.On == model.Header {
 		c.Name = "Host"
 	}
@@ -173,14 +138,18 @@ func (s scope) test(words []string) (choice, error) {
 	case err != nil:
 		return nil, err
 	case named != httpguts.ValidHeaderFieldName(c.Name) || converters != "" && c.Name != "Host" || !named && c.Name != "",
+		c.On == model.Source && (method != usual || m[4] != ""),
 		m[1] == "url" && (method != "beg" || strings.Contains(strings.Join(values, ""), "?")):
 		return nil, fmt.Errorf("the proxy has no condition like %q", words[0])
+	case m[2] != "" && m[4] != "" && !slices.Contains(words, "-m"):
+		return nil, fmt.Errorf("HAProxy 2.6 forgets _%s before a converter: add -m %[1]s", m[2])
 	case method == "found" && named:
 		return choice{{c}}, nil
 	case len(values) == 0:
 		return nil, errors.New("expected a pattern")
 	}
-	c.IgnoreCase = c.IgnoreCase || converters != m[4]
+	mindsCase, lowered := !c.IgnoreCase, converters != m[4]
+	c.IgnoreCase = c.IgnoreCase || lowered
 	for _, value := range values {
 		if err := addPattern(&c, method, value, m[1] == "hdr" && c.Name != "Host"); err != nil {
 			return nil, err
@@ -188,6 +157,9 @@ func (s scope) test(words []string) (choice, error) {
 	}
 	if converters != "" {
 		c.On, c.Name = model.Host, ""
+	}
+	if text := strings.Join(values, ""); mindsCase && (lowered && text != strings.ToLower(text) || !lowered && convert.InOtherCase(c)) {
+		return nil, errors.New("no usual request has this pattern's case: correct it, or add -i")
 	}
 	if c.On == model.Host || c.On == model.Method || c.On == model.Source {
 		c.IgnoreCase = false
@@ -204,6 +176,9 @@ func (s scope) test(words []string) (choice, error) {
 // patterns reads the flags of an ACL, and returns its way of matching and its patterns, those in files included.
 func (s scope) patterns(c *model.Condition, method string, words []string) (_ string, values []string, err error) {
 	for ; strings.HasPrefix(at(words, 0), "-"); words = words[1:] {
+		if values != nil && (words[0] == "-m" || words[0] == "-i" && !c.IgnoreCase) {
+			return "", nil, fmt.Errorf("expected %s before -f", words[0])
+		}
 		switch words[0] {
 		case "--":
 			return method, append(values, words[1:]...), nil
@@ -225,18 +200,19 @@ func (s scope) patterns(c *model.Condition, method string, words []string) (_ st
 	return method, append(values, words...), nil
 }
 
-// readList returns the lines of a file, without comments and empty lines.
+// readList returns the lines of a file, without comments and empty lines. As in HAProxy, a comment begins in the first
+// column, and blanks at the end belong to the line.
 func readList(file string) (list []string, err error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", file)
 	}
-	text, err := input.ReadText(file, convert.MaxInput)
+	text, err := convert.ReadText(file)
 	for number, line := range input.Lines(text) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+		if line, _, _ = strings.Cut(line, "\r"); strings.TrimSpace(line) != "" && line[0] != '#' {
 			if err := convert.CheckPasted(line, true); err != nil {
 				return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 			}
-			list = append(list, line)
+			list = append(list, strings.TrimLeft(line, " \t"))
 		}
 	}
 	return list, err

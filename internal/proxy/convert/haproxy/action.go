@@ -39,17 +39,19 @@ func (s scope) action(st *step, words []string) (err error) {
 		st.deny = true
 	case "monitor-uri":
 		path, _ := convert.Path(false, route.QuoteGlob(verb))
-		if st.when, st.actions.Answer = (choice{{path}}), (&model.Answer{Status: 200}); path.Patterns == nil {
+		noQuery := model.Condition{On: model.Query, Not: true, Patterns: []string{"?*"}}
+		if st.when, st.actions.Answer = (choice{{path, noQuery}}), (&model.Answer{Status: 200}); path.Patterns == nil {
 			st.when = yes
 			return errors.New("expected a path")
 		}
 	case "tcp-request":
-		switch action := at(args, 0); {
+		switch action := strings.Join(args, " "); {
 		case verb == "inspect-delay":
-			return errNoEffect
+			_, err = duration(action)
+			return cmp.Or(err, errNoEffect)
 		case action == "accept" && verb == "connection":
 			st.allow = true
-		case action == "reject":
+		case action == "reject" && has("connection session content", verb):
 			st.deny = true
 			st.Note("Drover answers 403 instead of closing the connection")
 		default:
@@ -236,6 +238,9 @@ func answer(status int, args []string) (a *model.Answer, err error) {
 		default:
 			err = fmt.Errorf("the proxy's fixed response has nothing like %q", args[i])
 		}
+	}
+	if err == nil && (len(args)%2 == 1 || a.Text != "" && a.ContentType == "") {
+		err = errors.New("expected a value after each option, and a content-type with a string")
 	}
 	return a, err
 }

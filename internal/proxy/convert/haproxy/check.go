@@ -56,6 +56,8 @@ func (c *httpCheck) read(l *line) error {
 				return errors.New("the proxy's check sends only a path and a Host header")
 			}
 		}
+	case len(l.words) > 4 && l.word(4) != "comment":
+		return errUnknown
 	case l.word(1) == "expect" && l.word(2) == "status" && c.url.Status == nil:
 		for text := range strings.SplitSeq(l.word(3), ",") {
 			first, last, _ := strings.Cut(text, "-")

@@ -40,7 +40,11 @@ func (s scope) proxySteps() []step {
 
 // statsStep keeps the path of the statistics page away from the servers.
 func (s scope) statsStep() step {
-	path, query, hasQuery := strings.Cut(cmp.Or(s.statsPath.word(2), "/haproxy?stats"), "?")
+	uri := "/haproxy?stats"
+	if s.statsPath.word(1) == "uri" {
+		uri = s.statsPath.word(2)
+	}
+	path, query, hasQuery := strings.Cut(uri, "?")
 	when := []model.Condition{{On: model.Path, Patterns: []string{"/" + route.QuoteGlob(strings.TrimPrefix(path, "/"))}}}
 	if hasQuery {
 		when = append(when, model.Condition{On: model.Query, Patterns: []string{route.QuoteGlob(query) + "*"}})
@@ -50,23 +54,23 @@ func (s scope) statsStep() step {
 	return step{line: s.statsPath, phase: rewriting, when: choice{when}, actions: model.Actions{Answer: &model.Answer{Status: 404}}}
 }
 
+// responseEdits are the actions that never withhold a response.
+const responseEdits = "set-* add-* del-* replace-* unset-var* sc-* track-* allow cache-store capture strict-mode wait-for-body"
+
 // step translates one rule. A rule that is refused and may be a guard becomes a step that denies.
 func (s scope) step(l *line, phase int, earlier []step) (st step, ok bool) {
-	n := slices.IndexFunc(l.words, func(word string) bool { return word == "if" || word == "unless" })
-	if n < 0 {
-		n = len(l.words)
-	}
+	action, _ := l.cutCondition()
 	st = step{line: l, phase: phase}
 	var unsure error
-	st.when, unsure = s.condition(l.words[n:])
+	st.when, unsure = s.condition(l)
 	if unsure == nil && slices.ContainsFunc(earlier, st.readsChangeOf) {
 		st.when, unsure = yes, errors.New("its condition tests what an earlier rule changes")
 	}
 	if s.testsPeer(st) {
 		st.when, unsure = yes, errors.New("it tests the balancer's address: name the balancers after accept_proxy")
 	}
-	err := s.action(&st, l.words[:n])
-	if err == nil && slices.ContainsFunc(l.words[:n], copiesLastValue) {
+	err := s.action(&st, action)
+	if err == nil && slices.ContainsFunc(action, copiesLastValue) {
 		l.Note("Drover copies all values of the header, not only the last")
 	}
 	if phase == responding && err == nil && st.readsResponse() {
@@ -80,7 +84,10 @@ func (s scope) step(l *line, phase int, earlier []step) (st step, ok bool) {
 	switch err = cmp.Or(unsure, err); {
 	case err == nil:
 		l.Translate()
-	case st.allow || phase == responding || strings.HasPrefix(l.word(1), "set-var") || has("cache-use", l.word(1)):
+	case phase == responding && !has("rsp*", l.word(0)) && !has(responseEdits, l.word(1)):
+		l.Close("%v", err)
+		st = step{line: l, phase: phase, when: yes, deny: true}
+	case phase == responding || strings.HasPrefix(l.word(1), "set-var") || has("cache-use", l.word(1)):
 		l.Refuse("%v", err)
 		return st, false
 	case removes && !strings.EqualFold(st.actions.RequestHeaders[0].Name, "Host"):
@@ -125,7 +132,7 @@ func (s scope) follow(steps []step, r model.Rule) {
 			}
 			taken := r
 			var possible bool
-			if taken.When, possible = convert.And(r.When, term...); !possible {
+			if taken.When, possible = convert.And(r.When, term...); !possible && !changes(&r.Actions, term) {
 				continue
 			}
 			if changes(&r.Actions, term) || st.actions.ReplacePrefix != nil && r.Actions.ReplacePrefix != nil {
@@ -195,7 +202,7 @@ func (s scope) enter(backend *proxy, r model.Rule) {
 	if backend == s.proxy {
 		inner.finish(r)
 	} else {
-		inner.follow(inner.proxySteps(), r)
+		inner.follow(slices.DeleteFunc(slices.Clone(inner.proxySteps()), step.forFrontends), r)
 	}
 	for i := range s.out[first:] {
 		if a := &s.out[first+i].Actions; a.Pool != "" {

@@ -12,7 +12,7 @@ import (
 // An importer holds what the sections of a file share.
 type importer struct {
 	*convert.Result
-	getenv   func(string) string
+	env      *environment
 	folder   string // that relative paths start from
 	crtBase  string
 	caBase   string
@@ -22,12 +22,12 @@ type importer struct {
 	served   []*proxy // the frontends that have become sites
 }
 
-// Import translates the text of a haproxy.cfg. getenv supplies its variables. It returns an error for a file whose
-// structure can't be read.
-func Import(file, text string, getenv func(string) string) (*convert.Result, error) {
-	im := &importer{Result: convert.NewResult(), getenv: getenv, backends: map[string]*proxy{}}
+// Import translates the text of a haproxy.cfg. lookupEnv supplies its variables. It returns an error for a file that
+// HAProxy refuses.
+func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.Result, error) {
+	im := &importer{Result: convert.NewResult(), env: &environment{lookupEnv, map[string]*string{}}, backends: map[string]*proxy{}}
 	im.folder, _ = filepath.Abs(filepath.Dir(file)) // without it, relative paths are refused
-	sections, err := parse(&im.Report, file, text, getenv)
+	sections, err := parse(&im.Report, file, text, im.env)
 	if err != nil {
 		return nil, err
 	}
@@ -59,17 +59,22 @@ func Import(file, text string, getenv func(string) string) (*convert.Result, err
 		}
 	}
 	im.limitClients()
+	for _, p := range proxies {
+		im.refuseUnreadable(p)
+	}
 	for _, s := range sections {
 		s.settle("no request gets this far")
 	}
 	return im.Result, nil
 }
 
-// settle marks the lines of a section that have no outcome as ignored.
+// settle marks the lines of a section that have no outcome as ignored, and refuses the unknown ones.
 func (s *section) settle(reason string) {
 	s.head.Ignore(reason)
 	for _, l := range s.lines {
-		l.Ignore(reason)
+		if l.Ignore(reason); l.unknown {
+			l.Refuse("%v", errUnknown)
+		}
 	}
 }
 
@@ -117,7 +122,7 @@ func (im *importer) global(s *section) {
 		case has("ssl-default-* ssl-dh-param-file", word):
 			l.Ignore(ownTLS)
 			continue
-		case err != nil:
+		case err != nil, has("setenv presetenv unsetenv resetenv", word):
 		case word == "maxconn":
 			im.Config.MaxConnections, err = number(l.word(1), 1, maxConnections)
 		case word == "crt-base":

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +19,11 @@ import (
 // A line is one directive.
 type line struct {
 	*convert.Line
-	words []string
-	err   error // the words are not known
+	words   []string
+	section *section
+	err     error // a variable is not set, so the words are incomplete
+	unknown bool  // the grammar lacks its keyword
+	extends bool  // it adds to a predefined ACL, because an earlier rule uses that
 }
 
 // word returns a word, or "" if there are fewer.
@@ -39,6 +41,7 @@ type section struct {
 	head     *line
 	lines    []*line
 	defaults *section
+	role     string // "frontend" or "backend", for defaults whose rules these inherit
 }
 
 func (s *section) kind() string { return s.head.word(0) }
@@ -60,10 +63,8 @@ var twoWords = strings.Fields("option timeout stats no http-request http-respons
 
 const maxLines = 20_000
 
-var variableName = lazy.Compile(`^\$(\{[^}]*\}|\w+)`)
-
 // parse splits a file into sections.
-func parse(report *convert.Report, file, text string, getenv func(string) string) ([]*section, error) {
+func parse(report *convert.Report, file, text string, env *environment) ([]*section, error) {
 	var sections []*section
 	var defaults *section
 	named := map[string]*section{}
@@ -71,7 +72,10 @@ func parse(report *convert.Report, file, text string, getenv func(string) string
 		if err := cmp.Or(input.CheckLine(raw), checkPasted(raw)); err != nil {
 			return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 		}
-		words, err := split(raw, getenv)
+		words, err := split(raw, env)
+		if _, unset := errors.AsType[unsetError](err); err != nil && (!unset || slices.Contains(sectionKinds, words[0]) || len(words) < 3 && words[0] == "acl") {
+			return nil, fmt.Errorf("%s:%d: %w", file, number, err)
+		}
 		if len(words) == 0 {
 			continue
 		}
@@ -79,7 +83,7 @@ func parse(report *convert.Report, file, text string, getenv func(string) string
 		if slices.Contains(twoWords, keyword) && len(words) > 1 {
 			keyword += " " + words[1]
 		}
-		l := &line{report.Add(config.Position{File: file, Line: number}, keyword), words, err}
+		l := &line{Line: report.Add(config.Position{File: file, Line: number}, keyword), words: words, err: err}
 		switch {
 		case len(report.Lines) > maxLines:
 			return nil, fmt.Errorf("%s:%d: expected at most %d directives", file, number, maxLines)
@@ -90,7 +94,7 @@ func parse(report *convert.Report, file, text string, getenv func(string) string
 			if keyword != "defaults" {
 				s.defaults = defaults
 			}
-			if i := slices.Index(words, "from"); i > 0 {
+			if i := len(words) - 2; at(words, i) == "from" {
 				if s.defaults = named[at(words, i+1)]; s.defaults == nil || len(s.defaults.all()) > maxLines {
 					return nil, fmt.Errorf("%s:%d: no earlier defaults section has the name %q", file, number, at(words, i+1))
 				}
@@ -100,13 +104,18 @@ func parse(report *convert.Report, file, text string, getenv func(string) string
 				defaults, named[s.name()] = s, s
 			}
 		case len(sections) == 0:
-			l.Refuse("expected a section such as global or frontend before it")
+			return nil, l.invalid(errors.New("expected a section such as global before it"))
 		default:
-			last := sections[len(sections)-1]
-			last.lines = append(last.lines, l)
+			l.section = sections[len(sections)-1]
+			if l.section.lines = append(l.section.lines, l); l.section.kind() == "global" {
+				env.apply(l)
+			}
 		}
 	}
-	return sections, nil
+	if text != "" && !strings.HasSuffix(text, "\n") {
+		return nil, fmt.Errorf("%s: HAProxy refuses a last line without a line end: add one if the file is whole", file)
+	}
+	return sections, validate(sections)
 }
 
 // piece matches a quoted text, a comment, or the bare part of a word.
@@ -120,67 +129,6 @@ func checkPasted(line string) error {
 		}
 	}
 	return nil
-}
-
-// split returns the words of a line, without quotes, escapes and comment. With an error, they are incomplete.
-func split(text string, getenv func(string) string) (words []string, err error) {
-	var word strings.Builder
-	var quote byte
-	inWord := false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case quote == 0 && c == '#':
-			i = len(text)
-		case quote == 0 && (c == ' ' || c == '\t' || c == '\r'):
-			if inWord {
-				words, inWord = append(words, word.String()), false
-				word.Reset()
-			}
-		case c == quote:
-			quote = 0
-		case quote == 0 && (c == '"' || c == '\''):
-			quote, inWord = c, true
-		case quote != '\'' && c == '\\' && i+1 < len(text) && strings.IndexByte(` #\'"$nrt`, text[i+1]) >= 0 && (quote != 0 || text[i+1] != '$'):
-			i++
-			word.WriteByte(" #\\'\"$\n\r\t"[strings.IndexByte(` #\'"$nrt`, text[i])])
-			inWord = true
-		case quote == '"' && c == '$':
-			name := variableName.FindString(text[i:])
-			value, unset := expandVariables(name, getenv)
-			if name == "" {
-				value, name = "$", "$"
-			}
-			if unset != nil {
-				return append(words, word.String()), unset
-			}
-			word.WriteString(value)
-			i += len(name) - 1
-		default:
-			word.WriteByte(c)
-			inWord = true
-		}
-	}
-	if inWord {
-		words = append(words, word.String())
-	}
-	if quote != 0 {
-		return words, errors.New("a quote is never closed")
-	}
-	return words, nil
-}
-
-// expandVariables replaces $NAME, ${NAME} and ${NAME-DEFAULT}. It returns an error for a variable that is not set.
-func expandVariables(text string, getenv func(string) string) (_ string, err error) {
-	text = os.Expand(text, func(name string) string {
-		name, value, hasDefault := strings.Cut(name, "-")
-		if set := getenv(name); set != "" {
-			return set
-		} else if !hasDefault {
-			err = fmt.Errorf("set $%s in the environment, and import again", name)
-		}
-		return value
-	})
-	return text, err
 }
 
 // duration parses a time, which is in milliseconds if it has no unit.

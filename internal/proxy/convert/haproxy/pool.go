@@ -60,7 +60,7 @@ func (p *proxy) setBalance(l *line) error {
 	name, argument, _ := strings.Cut(strings.TrimSuffix(l.word(1), ")"), "(")
 	p.pool.Scheduler, p.pool.HashOn = model.ConsistentHash, proxyconf.NewPool("").HashOn
 	switch {
-	case has("roundrobin static-rr", name) || name == "":
+	case has("roundrobin static-rr", l.word(1)) || l.word(1) == "":
 		p.pool.Scheduler = model.RoundRobin
 	case name == "leastconn":
 		p.pool.Scheduler = model.LeastActive
@@ -151,7 +151,7 @@ func (im *importer) poolName(p *proxy, clientPort uint16) string {
 
 // splitAddress parses the address of a bind or server line, in which HAProxy expands variables.
 func (im *importer) splitAddress(text string) (string, uint16, error) {
-	text, err := expandVariables(text, im.getenv)
+	text, err := im.env.expand(text)
 	if err != nil {
 		return "", 0, err
 	}
@@ -174,7 +174,9 @@ func (im *importer) readServer(l *line, options []string, clientPort uint16) (*s
 	for i := 0; i < len(options) && err == nil; i++ {
 		if !s.setFlag(options[i]) {
 			err = im.setServer(l, s, options[i], at(options, i+1))
-			i++
+			if i++; err == nil && i == len(options) {
+				err = fmt.Errorf("expected a value after %s", options[i-1])
+			}
 		}
 	}
 	if s.disabled {
@@ -229,11 +231,14 @@ func (im *importer) setServer(l *line, s *server, option, value string) (err err
 	case "fall":
 		s.fall, err = number(value, 1, 1000)
 	case "rise":
+		_, err = number(value, 1, 1<<30)
 		l.Note("a server returns after one good check")
 	case "cookie":
 		s.cookie = true
 	case "verify":
-		s.verify.Insecure = value == "none"
+		if s.verify.Insecure = value == "none"; !has("none required", value) {
+			err = errors.New("expected verify none or required")
+		}
 	case "ca-file":
 		if s.verify.CAFile = ""; value != "@system-ca" {
 			s.verify.CAFile = im.path(im.caBase, value)

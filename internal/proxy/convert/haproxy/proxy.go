@@ -77,14 +77,14 @@ func readProxy(s *section) *proxy {
 		return p
 	}
 	if address := s.head.word(2); address != "" && s.kind() != "backend" {
-		p.binds = []*line{{Line: s.head.Line, words: []string{"bind", address}, err: s.head.err}}
+		p.binds = []*line{{Line: s.head.Line, words: []string{"bind", address}}}
 	}
 	for _, l := range s.all() {
-		if reason := ignored(l); reason != "" {
+		if reason := ignored(l); reason != "" && !l.unknown {
 			l.Ignore(reason)
 		} else if l.Keyword == "option persist" && !slices.ContainsFunc(s.all(), func(l *line) bool { return has("cookie stick", l.word(0)) }) {
 			l.Ignore("it has no effect without a cookie")
-		} else if err := p.read(l); err != nil && (has(harmless, l.word(0)) || l.word(0) == "option" && l.word(1) != "http_proxy") {
+		} else if err := p.read(l); err != nil && (has(harmless, l.word(0)) || l.word(0) == "option" && !has(guardingOptions, l.word(1))) {
 			l.Refuse("%v", err)
 		} else if err != nil {
 			l.Close("%v", input.Explain(err, strings.Join(l.words, " ")))
@@ -97,6 +97,8 @@ func readProxy(s *section) *proxy {
 // harmless are the keywords that keep no request out. Any other line that is refused may be a guard.
 const harmless = `timeout contimeout clitimeout srvtimeout retries retry-on balance cookie errorfile errorfiles errorloc* http-error compression
 	http-check tcp-check stick appsession server-template source email-alert unique-id-* external-check maxconn`
+
+const guardingOptions = "http_proxy checkcache http-restrict-req-hdr-names"
 
 func ignored(l *line) string {
 	word, second := l.word(0), l.word(1)
@@ -119,8 +121,6 @@ func ignored(l *line) string {
 		return "a table counts only where it is used"
 	case word == "compression" && has("type offload minsize-*", second):
 		return "Drover decides which text responses are worth compressing"
-	case word == "stats" && second != "uri" && second != "enable":
-		return ownStats
 	case word == "errorfile" && isStockPage(l.word(2)):
 		return "Drover has its own wording for HAProxy's standard error pages"
 	}
@@ -144,6 +144,9 @@ func isStockPage(file string) bool {
 // read applies one line to a proxy. Rules, binds and servers get their outcomes when they are used.
 func (p *proxy) read(l *line) (err error) {
 	if phase, ok := phaseOf[l.word(0)]; ok && l.err == nil {
+		if phase == monitoring { // only the last one counts
+			p.rules[phase] = nil
+		}
 		p.rules[phase] = append(p.rules[phase], l)
 		return nil
 	}
@@ -161,7 +164,9 @@ func (p *proxy) read(l *line) (err error) {
 		if p.statsPath == nil || l.word(1) == "uri" {
 			p.statsPath = l
 		}
-		l.Ignore(ownStats)
+		if l.Ignore(ownStats); l.word(1) == "uri" {
+			return l.err
+		}
 		return nil
 	}
 	if err = cmp.Or(l.err, p.set(l)); err == nil {

@@ -174,7 +174,9 @@ func (im *importer) certificates(name string, isList bool) (list []model.Certifi
 		return nil, fmt.Errorf("%s may be a folder of certificates, but can't be read", name)
 	}
 	for _, file := range files {
-		if isList && strings.Contains(file, "[") {
+		if isList && file[0] == '#' {
+			continue
+		} else if isList && strings.Contains(file, "[") {
 			return nil, fmt.Errorf("%s has options for a certificate", name)
 		} else if isList {
 			file = im.path(im.crtBase, strings.Fields(file)[0])

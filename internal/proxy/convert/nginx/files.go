@@ -23,6 +23,9 @@ func (sv *server) files(l *location, a *model.Actions) bool {
 		return false
 	}
 	a.Files = &model.Files{Root: path.Clean(root.arg(0))}
+	if l.settings.defaultType != "application/octet-stream" {
+		a.Files.DefaultType = l.settings.defaultType
+	}
 	if root.name == "alias" {
 		if l.kind == "~" || l.kind == "=" || !slices.Contains(l.block, root) {
 			root.Close("only the alias of a prefix can be translated")

@@ -19,7 +19,7 @@ type importer struct {
 }
 
 // Import translates the text of an nginx.conf, or of a file that its http block includes. It returns an error for a file
-// whose structure can't be read.
+// that nginx refuses.
 func Import(file, text string) (*convert.Result, error) {
 	im := &importer{
 		Result: convert.NewResult(), folder: configFolder(file),
@@ -29,10 +29,20 @@ func Import(file, text string) (*convert.Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	root, where := &directive{block: top}, inHTTP
 	if slices.ContainsFunc(top, func(d *directive) bool { return d.name == "http" || d.name == "events" }) {
-		top = httpBlock(top)
+		where = inMain
 	}
-	im.http(top)
+	v := validator{whole: where == inMain, declared: map[string]bool{"format combined": true}}
+	if err := v.block(root, where); err != nil {
+		return nil, err
+	}
+	s := defaults()
+	if where == inMain { // a smaller file inherits a type that we don't know
+		top, s.defaultType = httpBlock(top), "text/plain"
+	}
+	im.http(top, s)
+	im.refuseUnreadable(root)
 	for _, l := range im.Lines {
 		if l.Outcome == "" {
 			l.Refuse("it is part of a block that was refused")
@@ -71,7 +81,7 @@ func httpBlock(top []*directive) (http []*directive) {
 	return http
 }
 
-func (im *importer) http(list []*directive) {
+func (im *importer) http(list []*directive, parent settings) {
 	var rest, blocks []*directive
 	for _, d := range list {
 		switch d.name {
@@ -82,18 +92,23 @@ func (im *importer) http(list []*directive) {
 		case "server":
 			blocks = append(blocks, d)
 		case "map", "geo", "split_clients":
+			if isBuiltIn(d.args[len(d.args)-1]) {
+				d.Refuse("it changes a variable of nginx's own")
+				rest = append(rest, d)
+			}
 			d.walk(func(d *directive) { d.Ignore("a variable counts only where it is used") })
 		default:
 			rest = append(rest, d)
 		}
 	}
-	s := im.settings(defaults(), rest)
+	s := im.settings(parent, rest)
 	var servers []*server
 	for _, d := range blocks {
 		servers = append(servers, im.readServer(d, s))
 	}
 	im.joinListeners(servers)
 	closeUsurpers(servers)
+	closeHeirs(servers)
 	im.addSites(servers)
 }
 
@@ -107,7 +122,7 @@ const (
 	noCache    = "it has no effect without proxy_cache"
 )
 
-// ignorable lists the directives for each reason. A name that ends in _ stands for all that begin with it.
+// ignorable lists the directives for each reason. A name that ends in _ stands for all in the grammar that begin with it.
 var ignorable = [][2]string{
 	{ownProcess, "user pid daemon master_process worker_ load_module pcre_jit timer_resolution thread_pool lock_file env"},
 	{ownLog, "access_log error_log log_format log_not_found log_subrequest rewrite_log open_log_file_cache limit_req_log_level"},
@@ -128,6 +143,9 @@ var ignorable = [][2]string{
 
 // ignored returns why a directive needs no translation, or "".
 func ignored(name string) string {
+	if forms()[name] == nil {
+		return ""
+	}
 	for _, group := range ignorable {
 		for word := range strings.FieldsSeq(group[1]) {
 			if word == name || strings.HasSuffix(word, "_") && strings.HasPrefix(name, word) {

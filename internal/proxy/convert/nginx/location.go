@@ -62,23 +62,30 @@ func (sv *server) readLocations(list []*directive, parent settings) (locations [
 	return locations
 }
 
-// readPath parses the arguments. The condition matches more paths than nginx does if exact is false.
-func (l *location) readPath() (exact, possible bool) {
-	l.text = strings.Join(l.args, "")
-	fold := strings.HasPrefix(l.text, "~*")
+// locationPath returns the modifier of a location, and its path. nginx needs no blank between them.
+func (d *directive) locationPath() (kind, text string) {
+	if len(d.args) == 2 {
+		return d.args[0], d.args[1]
+	}
 	for _, kind := range []string{"=", "^~", "~*", "~"} {
-		if rest, ok := strings.CutPrefix(l.text, kind); ok {
-			l.kind, l.text = strings.TrimSuffix(kind, "*"), rest
-			break
+		if text, ok := strings.CutPrefix(d.arg(0), kind); ok {
+			return kind, text
 		}
 	}
+	return "", d.arg(0)
+}
+
+// readPath parses the arguments. The condition matches more paths than nginx does if exact is false.
+func (l *location) readPath() (exact, possible bool) {
+	kind, text := l.locationPath()
+	l.kind, l.text = strings.TrimSuffix(kind, "*"), text
 	globs, exact := []string{route.QuoteGlob(l.text)}, true
 	if l.kind == "~" {
 		globs, exact = convert.Globs(l.text)
 	} else if l.kind != "=" {
 		globs[0] += "*"
 	}
-	l.path, possible = convert.Path(fold, globs...)
+	l.path, possible = convert.Path(kind == "~*", globs...)
 	return exact, possible
 }
 
@@ -190,7 +197,9 @@ func (sv *server) refuseAccelTargets() {
 func (sv *server) entryRules(e entry) []model.Rule {
 	s := &e.settings
 	r := model.Rule{At: e.At(), When: e.when}
-	if e.addSlash {
+	if e.addSlash && s.closesScript() {
+		return []model.Rule{convert.Forbidden(e.At(), e.when)}
+	} else if e.addSlash && s.internal == nil {
 		r.Actions.Redirect = &model.Redirect{To: "{path}/{query_suffix}", Status: 301}
 		s.responseActions(&r.Actions)
 		return []model.Rule{r}

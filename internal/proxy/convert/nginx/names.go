@@ -2,6 +2,7 @@ package nginx
 
 import (
 	"cmp"
+	"net"
 	"slices"
 	"strings"
 
@@ -74,4 +75,27 @@ func (sv *server) sharesAddress(other *server) bool {
 	return slices.ContainsFunc(sv.listens, func(a *listen) bool {
 		return slices.ContainsFunc(other.listens, func(b *listen) bool { return a.Address == b.Address })
 	})
+}
+
+// closeHeirs closes each server that would get the requests of another, whose listen or name was refused.
+func closeHeirs(servers []*server) {
+	for _, sv := range servers {
+		for _, lost := range sv.written {
+			if lost.Outcome != convert.Refused && !sv.unnamed {
+				continue
+			}
+			for _, heir := range servers {
+				if heir != sv && slices.ContainsFunc(heir.listens, lost.fallsTo) {
+					heir.block.Close("it would get requests of the server in %s:%d; correct that one, and import again", sv.block.File, sv.block.Line.Line)
+					heir.usurps = true
+				}
+			}
+		}
+	}
+}
+
+// fallsTo reports whether the other listener may accept connections to l's address, which is empty if it is unknown.
+func (l *listen) fallsTo(other *listen) bool {
+	_, port, _ := net.SplitHostPort(l.Address)
+	return l.Address == "" || slices.Contains([]string{l.Address, ":" + port, "0.0.0.0:" + port}, other.Address)
 }

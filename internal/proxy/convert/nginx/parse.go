@@ -11,12 +11,12 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/convert"
-	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const (
 	maxDepth = 20 // of blocks and includes together
 	maxFiles = 10_000
+	maxWord  = 4095 // bytes of a word or a comment that fit into the buffer of nginx
 )
 
 // A directive is a statement or a block. The directives of an included file take the place of the include.
@@ -25,6 +25,13 @@ type directive struct {
 	name  string
 	args  []string
 	block []*directive
+	opens bool // it has braces
+	valid bool // it has the form that the grammar demands
+}
+
+// isTable reports whether the directive defines a variable, its last argument, by a table.
+func (d *directive) isTable() bool {
+	return d.valid && (d.name == "map" || d.name == "geo" || d.name == "split_clients")
 }
 
 // arg returns an argument, or "" if there are fewer.
@@ -82,6 +89,9 @@ func (s *scanner) next() (word string, mark byte, err error) {
 			break
 		}
 		comment, _, _ := strings.Cut(s.text, "\n")
+		if len(comment) > maxWord {
+			return "", 0, s.errorf("nginx refuses a comment of more than %d bytes", maxWord)
+		}
 		s.skip(len(comment))
 	}
 	if s.text == "" {
@@ -109,7 +119,12 @@ func (s *scanner) next() (word string, mark byte, err error) {
 	if err := convert.CheckPasted(word, start == 1); err != nil {
 		return "", 0, s.errorf("%v", err)
 	}
-	s.skip(i + start)
+	if i > maxWord || strings.Contains(word, "\x00") {
+		return "", 0, s.errorf("expected a word of at most %d bytes, without NUL", maxWord)
+	}
+	if s.skip(i + start); start == 1 && strings.IndexAny(s.text, " \t\r\n;{)") != 0 {
+		return "", 0, s.errorf("expected a blank or ; after the closing quote")
+	}
 	return word, 0, nil
 }
 
@@ -137,14 +152,16 @@ func (p *parser) block(s *scanner, depth int, last byte) (list []*directive, err
 		case mark == '}' || mark == '$':
 			s.line = d.Line.Line
 			return nil, s.errorf("expected ; after %q", d.Keyword)
-		case mark == ';' && d.name == "include":
+		case d.name == "include" && (mark != ';' || len(d.args) != 1):
+			return nil, d.invalid(errors.New("expected <file> and ;"))
+		case d.name == "include":
 			included, err := p.include(d, depth)
 			if err != nil {
 				return nil, err
 			}
 			list, d = append(list, included...), nil
 		default:
-			if mark == '{' {
+			if d.opens = mark == '{'; d.opens {
 				if d.block, err = p.block(s, depth+1, '}'); err != nil {
 					return nil, err
 				}
@@ -160,12 +177,10 @@ func (p *parser) include(d *directive, depth int) (list []*directive, err error)
 	if !filepath.IsAbs(pattern) {
 		pattern = filepath.Join(p.folder, pattern)
 	}
-	files := []string{pattern}
-	if folder := filepath.Dir(pattern); strings.ContainsAny(d.arg(0), "*?[") {
-		files, _ = filepath.Glob(pattern)
-		if _, err := os.ReadDir(folder); err != nil && len(files) == 0 {
-			files = []string{folder}
-		}
+	files, err := glob(pattern)
+	if err != nil {
+		d.Refuse("%v", err)
+		return []*directive{d}, nil
 	}
 	for _, file := range files {
 		text, err := readRegular(file)
@@ -192,7 +207,7 @@ func readRegular(file string) (string, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s is not a regular file", file)
 	}
-	return input.ReadText(file, convert.MaxInput)
+	return convert.ReadText(file)
 }
 
 func (p *parser) file(name, text string, depth int) ([]*directive, error) {

@@ -30,7 +30,7 @@ func (sv *server) proxy(l *location, a *model.Actions) bool {
 
 func (sv *server) pass(l *location, a *model.Actions) (err error) {
 	s := l.settings
-	url := variable.ReplaceAllStringFunc(l.pass.arg(0), func(name string) string { return cmp.Or(s.vars[strings.Trim(name, "${}")], name) })
+	url := variable.ReplaceAllStringFunc(l.pass.arg(0), func(name string) string { return cmp.Or(s.vars[variableName(name)], name) })
 	url, whole := strings.CutSuffix(url, "$request_uri")
 	dynamic := strings.Contains(l.pass.arg(0), "$")
 	rewritten := a.ReplacePrefix != nil
@@ -42,6 +42,7 @@ func (sv *server) pass(l *location, a *model.Actions) (err error) {
 		}
 	}
 	scheme, rest, _ := strings.Cut(url, "://")
+	scheme = strings.ToLower(scheme)
 	target, path, hasPath := strings.Cut(rest, "/")
 	switch {
 	case scheme != "http" && scheme != "https" || strings.ContainsAny(url, "$?") || strings.HasPrefix(rest, "unix:"):
@@ -66,7 +67,7 @@ func (sv *server) pass(l *location, a *model.Actions) (err error) {
 	s.vars["proxy_host"] = string(route.QuoteTemplate(host))
 	ownHost := s.requestHeaders(s.lists[list], a)
 	for _, d := range s.lists[list] {
-		if rewritten && slices.ContainsFunc(variable.FindAllString(d.arg(1), -1), func(name string) bool { return strings.Trim(name, "${}") == "uri" }) {
+		if rewritten && slices.ContainsFunc(variable.FindAllString(d.arg(1), -1), func(name string) bool { return variableName(name) == "uri" }) {
 			d.Refuse("the proxy has no variable for the path after a rewrite")
 		}
 	}
@@ -82,7 +83,7 @@ func (sv *server) pass(l *location, a *model.Actions) (err error) {
 		standard = model.Prefix{From: url, To: l.text}
 	}
 	// A server that never sees the upstream's name can't put it into a Location.
-	u := sv.upstreams[target]
+	u := sv.upstreams[strings.ToLower(target)]
 	unseen := ownHost && u != nil && !slices.ContainsFunc(u.Servers, func(s model.Server) bool { return s.Host == target && s.Port == 80 })
 	if s.lists["proxy_redirect"] == nil && !dynamic && !unseen && !key.grpc {
 		a.Locations = []model.Prefix{standard}

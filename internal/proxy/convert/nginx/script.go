@@ -55,7 +55,7 @@ func (sv *server) scriptRules(script []*directive, when []model.Condition, s *se
 		case err != nil:
 			d.walk(func(d *directive) { d.Close("%v", err) })
 			rules = append(rules, convert.Forbidden(d.At(), all))
-		case s.closed || s.guards["ssl_verify_client"]: // nginx checks the certificate before the script
+		case s.closesScript():
 			rules = append(rules, convert.Forbidden(d.At(), all))
 		default:
 			own.responseActions(&a)
@@ -137,11 +137,12 @@ var tested = map[string]model.Property{
 
 // test translates the condition of an if.
 func test(args []string) ([]model.Condition, error) {
-	words := strings.Split(strings.TrimSuffix(strings.TrimPrefix(strings.Join(args, "\x00"), "("), ")"), "\x00")
-	words = slices.DeleteFunc(words, func(word string) bool { return word == "" })
+	text := strings.TrimSuffix(strings.TrimPrefix(strings.Join(args, "\x00"), "("), ")")
+	words := strings.Split(strings.TrimSuffix(strings.TrimPrefix(text, "\x00"), "\x00"), "\x00")
 	if len(words) != 3 {
 		return nil, errors.New("expected a variable, =, !=, ~ or ~*, and a text")
 	}
+	words[0] = strings.ToLower(words[0])
 	op, not := strings.CutPrefix(words[1], "!")
 	c := model.Condition{On: tested[words[0]], Not: not, Patterns: []string{route.QuoteGlob(words[2])}}
 	if name, ok := strings.CutPrefix(words[0], "$http_"); ok && name != "" {
@@ -156,7 +157,8 @@ func test(args []string) ([]model.Condition, error) {
 		path, ok := convert.Path(c.IgnoreCase, c.Patterns...)
 		c.Patterns, exact = path.Patterns, exact && ok
 	}
-	if c.On == "" || !exact || slices.Contains(c.Patterns, "") {
+	absent := c.On == model.Header && slices.Contains(c.Patterns, "*") // nginx reads a missing header as an empty one
+	if c.On == "" || !exact || absent || op != "~*" && convert.InOtherCase(c) || slices.Contains(c.Patterns, "") {
 		return nil, fmt.Errorf("the proxy has no condition like %q", strings.Join(words, " "))
 	}
 	return []model.Condition{c}, nil

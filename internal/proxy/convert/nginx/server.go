@@ -17,8 +17,10 @@ type server struct {
 	block    *directive
 	settings settings
 	listens  []*listen
+	written  []*listen // all for TCP, the refused ones too
 	names    []hostName
-	usurps   bool         // Drover would prefer one of its names to that of another server
+	unnamed  bool         // a name that requests can have was refused
+	usurps   bool         // Drover would give it requests of another server
 	script   []*directive // if, return and rewrite
 	top      []*location
 
@@ -66,6 +68,7 @@ func (im *importer) readServer(block *directive, parent settings) *server {
 	}
 	if !listens {
 		sv.listens = []*listen{{Line: block.Line, Listener: model.Listener{Address: "0.0.0.0:80"}}}
+		sv.written = slices.Clone(sv.listens)
 	}
 	for _, l := range sv.listens {
 		l.TLS = l.TLS || allTLS
@@ -77,15 +80,22 @@ func (im *importer) readServer(block *directive, parent settings) *server {
 	return sv
 }
 
-func (sv *server) readListen(d *directive) {
-	address := d.arg(0)
-	if strings.Trim(address, "0123456789") == "" {
-		address = ":" + address
+func listenAddress(text string) (string, error) {
+	if strings.Trim(text, "0123456789") == "" {
+		text = ":" + text
 	}
-	l := &listen{Line: d.Line}
-	host, port, err := convert.SplitAddress(address)
-	if err == nil {
-		l.Address, err = convert.ListenAddress(host, cmp.Or(port, 80))
+	host, port, err := convert.SplitAddress(text)
+	if err != nil {
+		return "", err
+	}
+	return convert.ListenAddress(host, cmp.Or(port, 80))
+}
+
+func (sv *server) readListen(d *directive) {
+	address, err := listenAddress(d.arg(0))
+	l := &listen{Line: d.Line, Listener: model.Listener{Address: address}}
+	if !strings.HasPrefix(d.arg(0), "unix:") && !slices.Contains(d.args, "quic") {
+		sv.written = append(sv.written, l)
 	}
 	if err != nil {
 		d.Refuse("%v", err)
@@ -118,18 +128,24 @@ func (sv *server) readNames(d *directive) (exact bool) {
 	exact = true
 	add := func(regexp bool, globs ...string) {
 		for _, glob := range globs {
+			if glob == "*" { // which would stand for the default server
+				glob = "?*"
+			}
 			sv.names = append(sv.names, hostName{d, glob, regexp})
 		}
 	}
 	for _, name := range d.args {
-		switch lower := strings.ToLower(strings.TrimSuffix(name, ".")); {
+		switch lower := strings.ToLower(name); {
 		case name == "" || name == "_":
 		case strings.HasPrefix(name, "~"):
 			globs, ok := convert.Globs(lower[1:])
 			add(true, globs...)
 			exact = exact && ok && lower == name
-		case strings.ContainsAny(name, "$:/ {}[?\\") || name == "*":
+		case strings.ContainsAny(name, "$:/ {}[?\\"):
 			d.Refuse("%q: expected a host name", name)
+			sv.unnamed = sv.unnamed || lower == "$hostname" || name[0] == '['
+		case strings.HasSuffix(name, "."):
+			d.Note("in nginx, a name with a final dot matches no request")
 		case strings.HasPrefix(name, "."):
 			add(false, lower[1:], "*"+lower)
 		default:

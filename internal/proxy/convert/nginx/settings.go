@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"mime"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -40,7 +41,7 @@ type settings struct {
 func defaults() settings {
 	return settings{
 		lists: map[string][]*directive{}, vars: map[string]string{}, guards: map[string]bool{},
-		maxBody: 1 << 20, limitStatus: "503", defaultType: "text/plain",
+		maxBody: 1 << 20, limitStatus: "503",
 	}
 }
 
@@ -90,12 +91,9 @@ var errUnknown = errors.New("the proxy has nothing like it")
 // set applies one directive.
 func (im *importer) set(s *settings, d *directive) (err error) {
 	value := d.arg(0)
-	if len(d.args) == 0 && d.name != "types" {
-		return fmt.Errorf("%w, or its argument is missing", errUnknown)
-	}
 	switch d.name {
 	case "auth_basic", "auth_request", "ssl_verify_client", "limit_conn":
-		if s.guards[d.name] = value != "off"; value != "off" {
+		if s.guards[d.name] = value != "off" || d.name == "limit_conn"; s.guards[d.name] {
 			d.Close("Drover lacks this guard")
 		}
 	case "client_max_body_size":
@@ -119,6 +117,10 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 	case "proxy_intercept_errors":
 		s.intercept = value == "on"
 	case "default_type":
+		if kind, _, err := mime.ParseMediaType(value); err != nil || !strings.Contains(kind, "/") {
+			d.Note("this is no media type, so Drover sends its own default")
+			value = ""
+		}
 		s.defaultType = value
 	case "expires":
 		s.setExpires(d)
@@ -129,15 +131,15 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 	case "ssl_certificate_key":
 		s.keys = append(s.keys, im.path(value))
 	case "ssl_protocols":
-		if !slices.Contains(d.args, "TLSv1.2") {
+		if !slices.Contains(d.args, "tlsv1.2") {
 			return errors.New("the proxy always accepts TLS 1.2")
 		}
 		d.Note(ownTLS)
 	case "set":
-		if name := strings.TrimPrefix(value, "$"); strings.Contains(d.arg(1), "$") || variables[name] != "" || name == "limit_rate" {
+		if strings.Contains(d.arg(1), "$") || isBuiltIn(value) {
 			return errors.New("only a variable of your own with a fixed text can be translated")
 		}
-		s.vars[value[min(1, len(value)):]] = string(route.QuoteTemplate(d.arg(1)))
+		s.vars[variableName(value)] = string(route.QuoteTemplate(d.arg(1)))
 	case "set_real_ip_from":
 		network, ok := convert.Network(value)
 		if !ok {
@@ -200,6 +202,9 @@ func (im *importer) path(name string) string {
 func (s *settings) isClosed() bool {
 	return s.closed || slices.Contains(slices.Collect(maps.Values(s.guards)), true)
 }
+
+// closesScript reports whether such a guard may apply even before a return or a redirect.
+func (s *settings) closesScript() bool { return s.closed || s.guards["ssl_verify_client"] }
 
 // responseActions adds what applies to every response of a block.
 func (s *settings) responseActions(a *model.Actions) {

@@ -30,7 +30,7 @@ type poolKey struct {
 func (im *importer) readUpstream(block *directive) {
 	u := &upstream{proxyconf.NewPool(block.arg(0))}
 	u.At = block.At()
-	im.upstreams[block.arg(0)] = u
+	im.upstreams[strings.ToLower(block.arg(0))] = u
 	block.Translate()
 	for _, d := range block.block {
 		if ignored(d.name) != "" || d.name == "keepalive_timeout" {
@@ -88,6 +88,7 @@ func (u *upstream) addServer(d *directive) error {
 		case "backup":
 			s.Backup = true
 		case "max_fails", "fail_timeout":
+			_, err = duration(value)
 			d.Note("Drover avoids a failing server by its own timing")
 		case "resolve", "down":
 		default:
@@ -145,7 +146,8 @@ func (im *importer) pool(k poolKey) (string, error) {
 		return name, nil
 	}
 	p, name := proxyconf.NewPool(k.target), k.target
-	if u := im.upstreams[k.target]; u != nil {
+	u := im.upstreams[strings.ToLower(k.target)]
+	if u != nil {
 		if p = u.Pool; len(p.Servers) == 0 {
 			return "", errors.New("the upstream has no server that Drover can use")
 		}
@@ -164,7 +166,7 @@ func (im *importer) pool(k poolKey) (string, error) {
 		p.TLS = &model.ServerTLS{Insecure: !k.verify, Name: k.tlsName}
 		if k.verify {
 			p.TLS.Name, p.TLS.CAFile = cmp.Or(k.tlsName, name), k.caFile
-		} else if k.sni && im.upstreams[k.target] != nil {
+		} else if k.sni && u != nil {
 			p.TLS.Name = cmp.Or(k.tlsName, name)
 		}
 	}

@@ -27,6 +27,15 @@ var variables = map[string]string{
 	"request_id": "{request_id}", "scheme": "{scheme}", "request_uri": "{uri}",
 }
 
+// variableName returns the name in $name or ${name}. Its case does not count.
+func variableName(text string) string { return strings.ToLower(strings.Trim(text, "${}")) }
+
+// isBuiltIn reports whether the import gives a variable its usual meaning, or nginx acts on its value.
+func isBuiltIn(text string) bool {
+	name := variableName(text)
+	return variables[name] != "" || name == "limit_rate" || strings.HasPrefix(name, "http_")
+}
+
 // template translates a text with variables. The map has the templates of further variables.
 func template(text string, more map[string]string) (model.Template, error) {
 	var out model.Template
@@ -38,7 +47,7 @@ func template(text string, more map[string]string) (model.Template, error) {
 		if at == nil {
 			return out + route.QuoteTemplate(text), nil
 		}
-		name := strings.Trim(text[at[0]+1:at[1]], "{}")
+		name := variableName(text[at[0]:at[1]])
 		out, text = out+route.QuoteTemplate(text[:at[0]]), text[at[1]:]
 		value, ok := more[name]
 		switch header, isHeader := strings.CutPrefix(name, "http_"); {
