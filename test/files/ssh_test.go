@@ -27,13 +27,18 @@ func TestSetup(t *testing.T) {
 		t.Errorf("a second setup changed something:\n%s", again)
 	}
 
-	// The key gives no shell, no plain rsync and no tunnel.
+	// The key gives no shell, no terminal, no plain rsync or SFTP, and no tunnel in either direction.
 	ssh := "ssh -F none -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o GlobalKnownHostsFile=none " +
 		"-o UserKnownHostsFile=" + c.Login.KnownHosts + " -i state/files/id_ed25519 "
 	host := rs2.Addr.String()
 	rs1.Fails(ssh+host+" touch "+rs2.Home+"/outside", "only for Drover's file sync")
 	rs1.Fails("rsync -e '"+ssh+"' ../drover.conf "+host+":"+rs2.Home+"/outside", "only for Drover's file sync")
 	rs1.Fails(ssh+"-W "+host+":80 "+host, "prohibited")
+	rs1.Fails(ssh+"-s "+host+" sftp", "only for Drover's file sync")
+	rs1.Fails(ssh+"-tt "+host, "PTY allocation request failed")
+	for _, listen := range []string{"8080", rs2.Home + "/outside"} {
+		rs1.Fails(ssh+"-o ExitOnForwardFailure=yes -R "+listen+":"+host+":80 "+host, "forwarding failed")
+	}
 	rs2.Run("test ! -e outside")
 
 	rs2.sshd.Stop()

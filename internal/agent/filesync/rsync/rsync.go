@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -31,9 +32,16 @@ type Stream interface {
 // then relays rsync's traffic in both directions over that descriptor.
 const shell = `sh -c 'echo "$*" >&3; exec 4<&0; cat <&4 >&3 & exec cat <&3' sh`
 
-// Send sends files, named by their paths below folder.
-func Send(ctx context.Context, s Stream, folder string, files []string) error {
-	cmd := command(ctx, "--ignore-times", "--inplace", "--no-dirs", "--files-from=-", "--from0", "--blocking-io",
+// Send sends files, named by their paths below folder. It follows no symbolic link there.
+func Send(ctx context.Context, s Stream, folder string, files []string) (sent error) {
+	if err := disk.Pin(folder, files, func(links string) { sent = sendLinked(ctx, s, links, files) }); err != nil {
+		return giveUp(s, err)
+	}
+	return sent
+}
+
+func sendLinked(ctx context.Context, s Stream, folder string, files []string) error {
+	cmd := command(ctx, "--ignore-times", "--inplace", "--no-dirs", "--copy-links", "--files-from=-", "--from0", "--blocking-io",
 		"--rsh", shell, folder+"/", "receiver:.")
 	// Without the "./", rsync takes a name that begins with # or ; for a comment.
 	cmd.Stdin = strings.NewReader("./" + strings.Join(files, "\x00./") + "\x00")

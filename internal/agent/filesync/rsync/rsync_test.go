@@ -16,22 +16,23 @@ type pipes struct {
 
 func (p pipes) CloseWrite() error { return p.Close() }
 
+func sh(t *testing.T, script string) {
+	t.Helper()
+	if out, err := exec.Command("sh", "-exc", script).CombinedOutput(); err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+}
+
 // A sender that asks for another folder and more options still writes only into ours.
 func TestReceiverDecides(t *testing.T) {
 	t.Chdir(t.TempDir())
-	sh := func(script string) {
-		t.Helper()
-		if out, err := exec.Command("sh", "-exc", script).CombinedOutput(); err != nil {
-			t.Fatalf("%v:\n%s", err, out)
-		}
-	}
-	sh("mkdir from to basis outside; echo new > from/page; echo old > to/page; ln -s ../outside from/link")
+	sh(t, "mkdir from to basis outside; echo new > from/page; echo old > to/page; ln -s ../outside from/link; install -m 6755 from/page from/tool")
 	here, _ := os.Getwd()
 	up, upWriter := io.Pipe()
 	down, downWriter := io.Pipe()
 	sender, sent := pipes{down, upWriter}, make(chan error)
 	cmd := command(t.Context(), "-I", "--blocking-io", "--rsh", shell, "--backup-dir", here+"/outside", "-M--log-file="+here+"/outside/log",
-		"from/page", "from/link", "receiver:"+here+"/outside")
+		"--perms", "from/page", "from/link", "from/tool", "receiver:"+here+"/outside")
 	go func() { sent <- run(cmd, sender, sender, func(f *os.File) { cmd.ExtraFiles = []*os.File{f} }) }()
 	if err := Receive(t.Context(), pipes{up, downWriter}, here+"/to", here+"/basis", false); err != nil {
 		t.Error(err)
@@ -39,7 +40,7 @@ func TestReceiverDecides(t *testing.T) {
 	if err := <-sent; err != nil {
 		t.Error(err)
 	}
-	sh("rmdir outside; grep new to/page; test $(ls to) = page")
+	sh(t, `rmdir outside; grep new to/page; test "$(echo to/*)" = "to/page to/tool" -a ! -u to/tool -a ! -g to/tool`)
 }
 
 // The children of a killed rsync keep its socket open. If the other end is waiting too, this test hangs unless run ends them.
@@ -58,4 +59,19 @@ func TestKilledWhileBothWait(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "killed") {
 		t.Errorf("got %v, want that rsync was killed", err)
 	}
+}
+
+// A peer can turn a folder into a link after we have offered a file in it.
+func TestSenderStaysInTheTree(t *testing.T) {
+	t.Chdir(t.TempDir())
+	sh(t, "mkdir -p from/d to outside; echo 1 | tee from/d/page outside/secret; ln -s ../outside from/folder; ln -s ../outside/secret from/file; mkfifo from/fifo")
+	here, _ := os.Getwd()
+	up, upWriter := io.Pipe()
+	down, downWriter := io.Pipe()
+	sent := make(chan error)
+	go func() {
+		sent <- Send(t.Context(), pipes{down, upWriter}, here+"/from", []string{"folder/secret", "file", "fifo", "d/page"})
+	}()
+	t.Log(Receive(t.Context(), pipes{up, downWriter}, here+"/to", "", false), <-sent)
+	sh(t, `test "$(find to ! -type d)" = to/d/page`)
 }
