@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/agent/filesync"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/daemon"
@@ -201,6 +202,7 @@ read; 5 for any error.`,
 			if err != nil {
 				return &exitError{config.StatusUnreadable, err}
 			}
+			findings = append(findings, setuidFindings(file, id)...)
 			p := newPrinter(env)
 			for _, f := range findings {
 				if err := p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f); err != nil {
@@ -224,6 +226,15 @@ read; 5 for any error.`,
 	cmd.Flags().StringVarP(&file, "file", "f", defaultAgentConfig, "configuration file")
 	cmd.Flags().StringVarP(&id, "config-id", "i", "", "also read the lines that begin with @ID")
 	return cmd
+}
+
+// setuidFindings warns of files that file sync would refuse. It walks the trees, so only the check runs it.
+func setuidFindings(file, id string) (findings []config.Finding) {
+	c, _ := daemon.Settings[filesync.Config](filesync.Kind(), file, config.Options{ID: id}) // after an error it has no trees
+	for _, warning := range c.SetuidWarnings() {
+		findings = append(findings, config.Finding{At: config.Position{File: file, Line: 1}, Severity: config.Warning, Keyword: "files", Reason: warning, Advice: true})
+	}
+	return findings
 }
 
 // newAgentKeywords returns `drover agent keywords`, which prints the reference page for the keywords of drover.conf.

@@ -147,8 +147,8 @@ func (s *sender) mustWait(o replica.Offer) (wait bool) {
 		if path.IsAbs(string(o.Data)) {
 			target = strings.TrimPrefix(path.Clean(string(o.Data)), s.tree.Path+"/")
 		}
-		for name := range s.failed {
-			wait = wait || disk.Within(name, target)
+		for name, reason := range s.failed { // a refused file will never arrive
+			wait = wait || disk.Within(name, target) && reason != replica.ErrSetuid.Error()
 		}
 	}
 	if wait {

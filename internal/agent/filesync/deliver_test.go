@@ -39,3 +39,13 @@ func TestDeletionsGoLastUnlessTheyAreInTheWay(t *testing.T) {
 		}
 	}
 }
+
+func TestRefusedFileHoldsNoLinkBack(t *testing.T) {
+	current := replica.Offer{Path: "current", Record: replica.Record{Entry: disk.Entry{Kind: disk.Symlink, Data: "releases/2"}}}
+	for reason, want := range map[string]bool{replica.ErrSetuid.Error(): false, "no space left on device": true} {
+		s := sender{link: &link{failed: map[string]string{"releases/2/tool": reason}}}
+		if got := s.mustWait(current); got != want {
+			t.Errorf("%s: got %v, want %v", reason, got, want)
+		}
+	}
+}

@@ -21,6 +21,7 @@ func TestSettings(t *testing.T) {
 		{"a served trash", "work_folder /www/work", "", "tree site: the work_folder /www/work is inside it, where visitors could read it"},
 		{"the whole machine", "", "tree all {; path /; origin a; }", "expected a path in it, other than /"},
 		{"an unknown receiver", "receivers c", "", `tree site: unknown server "c": expected a or b`},
+		{"an unknown group", "allow_setgid 7 on", "", `"on": expected a group of this machine, or a number`},
 		{"no receiver", "receivers a", "", "tree site: expected a receiver other than the origin"},
 		{"a count for a share", "max_delete 50", "", `"50": expected a share from 0% to 100%`},
 		{"a pattern of rsync", "exclude a/**", "", `"a/**": expected a pattern such as *.tmp or /var/cache; ** and .. don't work`},

@@ -43,7 +43,11 @@ func (r *recipe) upgrade(installs []plan.Task) plan.Plan {
 		if wait.Title = "wait until it is back"; m.Has(site.Director) {
 			wait.Script += "drover vrrp | grep -E '^ *site .*(MASTER|BACKUP)'\n"
 		}
-		phase.Tasks = append(phase.Tasks, on(m, append(tasks, installs[i], wait)...)...)
+		install := installs[i]
+		if len(r.FileServers) > 0 && m.Has(site.Web) {
+			install.Guard += r.render("setuid-guard.sh", m)
+		}
+		phase.Tasks = append(phase.Tasks, on(m, append(tasks, install, wait)...)...)
 	}
 	return plan.Plan{phase}
 }

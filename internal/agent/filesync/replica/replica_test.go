@@ -106,7 +106,7 @@ func TestOffersStayInTheTree(t *testing.T) {
 	const leaves = "not a path inside the tree"
 	commit(t, d, Failure{"../outside/a", leaves}, Failure{disk.Text(outside + "/b"), leaves}, Failure{"door/c", "door is not a folder"},
 		Failure{"linked", leaves}, Failure{".", leaves}, Failure{"device", "not a valid file"},
-		Failure{"setuid", "setuid and setgid files of root are not synced: chmod or exclude it"})
+		Failure{"setuid", ErrSetuid.Error()})
 	run(t, r, "rmdir ../outside var good")
 }
 

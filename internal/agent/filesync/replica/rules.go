@@ -26,6 +26,8 @@ type Rules struct {
 	Trash       time.Duration
 	TrashSize   int64 // bytes; 0: a tenth of its file system
 	Rescan      time.Duration
+	AllowSetuid []uint32 // the users whose setuid files may arrive
+	AllowSetgid []uint32 // the groups whose setgid files may arrive
 }
 
 // A Pattern matches paths to exclude. It is a glob.Pattern for a name at any depth, or a slash and a glob.Pattern for a

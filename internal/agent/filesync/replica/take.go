@@ -3,30 +3,22 @@ package replica
 import (
 	"errors"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
 )
 
-// check rejects an offer that is malformed or would give the sender access beyond the tree: a path outside it, or a
-// setuid or setgid file of root.
+// check rejects an offer that is malformed, or names a path outside the tree.
 func (o Offer) check() error {
 	switch {
 	case !disk.ValidPath(o.Path) || o.Link != "" && !disk.ValidPath(o.Link) || o.Path == disk.Top && o.Kind != disk.Folder:
 		return errors.New("not a path inside the tree")
 	case o.Kind > disk.FIFO || o.Size < 0 || o.Mode > 0o7777 || o.UID == noID || o.GID == noID:
 		return errors.New("not a valid file")
-	case o.Kind == disk.File && (o.Mode&unix.S_ISUID != 0 && o.UID == 0 || o.Mode&setgidProgram == setgidProgram && o.GID == 0):
-		return errors.New("setuid and setgid files of root are not synced: chmod or exclude it")
 	}
 	return nil
 }
 
-const (
-	noID          = ^uint32(0) // chown(2) would leave the owner unchanged, which is root
-	setgidProgram = unix.S_ISGID | unix.S_IXGRP
-)
+const noID = ^uint32(0) // chown(2) would leave the owner unchanged, which is root
 
 // takes decides whether a peer's version of a path (the offer o) is to be written to the disk here. If so, it returns the
 // path's node in the index, and otherwise nil.
@@ -53,6 +45,9 @@ func (v *visit) takes(from Sender, o Offer) (*node, error) {
 	}
 	if !take {
 		return nil, nil
+	}
+	if o.Entry != n.have && v.rules.refuses(o.Entry) {
+		return nil, ErrSetuid
 	}
 	return n, nil
 }
