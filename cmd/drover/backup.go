@@ -56,7 +56,7 @@ usage or a wrong configuration.`,
 		sub.Flags().BoolVar(&f.json, "json", false, "print JSON")
 		cmd.AddCommand(sub)
 	}
-	cmd.AddCommand(newBackupScript(f))
+	cmd.AddCommand(newBackupScript(f), newBackupServe(env), newBackupAppendOnly(env), newBackupRewind(env))
 	return cmd
 }
 

@@ -37,6 +37,7 @@ var typedPages = []string{
 
 // pagesTestedElsewhere need machines with disks of their own. Each has the package that runs its commands.
 var pagesTestedElsewhere = map[string]string{
+	"backup-store.md":         "test/backup",
 	"backups.md":              "test/backup",
 	"bgp.md":                  "test/fleet/bgp",
 	"capacity.md":             "test/system",

@@ -2,7 +2,9 @@ package backup
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -121,7 +123,8 @@ func (s *Site) tidy(ctx context.Context) (*catalog.Catalog, error) {
 	for _, e := range entries {
 		id := e.Name()
 		if slices.Contains(c.Unfinished, id) && exists(s.pending(id)) {
-			if err := catalog.RemoveFolder(ctx, s.repo, id); err != nil {
+			// An append-only repository refuses this, and prunes the folder later.
+			if err := catalog.RemoveFolder(ctx, s.repo, id); err != nil && !errors.Is(err, fs.ErrPermission) {
 				return nil, err
 			}
 		}

@@ -48,6 +48,9 @@ func (s *Site) Prune(ctx context.Context, dry bool) (*Pruned, error) {
 }
 
 func (s *Site) prune(ctx context.Context, dry bool) (*Pruned, error) {
+	if p, err := s.pruneAtStore(ctx, dry); p != nil || err != nil {
+		return p, err
+	}
 	p, err := s.planPrune(ctx)
 	if err != nil || dry || len(p.removed())+len(p.Logs)+len(p.Unfinished) == 0 {
 		return p, err
@@ -60,13 +63,17 @@ func (s *Site) prune(ctx context.Context, dry bool) (*Pruned, error) {
 	if p, err = s.planPrune(ctx); err != nil { // that verify may have found damage
 		return nil, err
 	}
+	return p, s.removePruned(ctx, p)
+}
+
+func (s *Site) removePruned(ctx context.Context, p *Pruned) error {
 	s.Meter.Begin("removing old backups", 0, "")
 	for _, folder := range slices.Concat(p.removed(), p.Logs, p.Unfinished) {
 		if err := catalog.RemoveFolder(ctx, s.repo, folder); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return p, nil
+	return nil
 }
 
 func (s *Site) planPrune(ctx context.Context) (*Pruned, error) {
@@ -74,11 +81,16 @@ func (s *Site) planPrune(ctx context.Context) (*Pruned, error) {
 	if err != nil {
 		return nil, err
 	}
+	return s.planKeeping(ctx, c, c.Keep(s.Keep))
+}
+
+// planKeeping lists all that the backups in keep don't need.
+func (s *Site) planKeeping(ctx context.Context, c *catalog.Catalog, keep map[*catalog.Backup]string) (*Pruned, error) {
 	logs, _, err := binlog.Load(ctx, s.repo)
 	if err != nil {
 		return nil, err
 	}
-	p, keep := &Pruned{Backups: []Verdict{}}, c.Keep(s.Keep)
+	p := &Pruned{Backups: []Verdict{}}
 	var kept []*catalog.Backup
 	for _, b := range c.Backups {
 		if errors.Is(b.Unreadable, archive.ErrNewer) { // it may stand on any of the others

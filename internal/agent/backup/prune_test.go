@@ -56,7 +56,7 @@ func wantFolders(t *testing.T, s *Site, want string) {
 	for _, f := range files {
 		folders = append(folders, path.Dir(f.Name))
 	}
-	short := strings.NewReplacer("2026010", "", "-000000-full-0000", "", "binlog/", "log")
+	short := strings.NewReplacer(". ", "", "2026010", "", "-000000-full-0000", "", "binlog/", "log")
 	if got := short.Replace(strings.Join(slices.Compact(folders), " ")); got != want {
 		t.Errorf("the repository has %q, want %q", got, want)
 	}

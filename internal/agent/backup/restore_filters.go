@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/binlog"
+	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/agent/backup/mariadb"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 )
@@ -134,7 +135,7 @@ func (r *restore) logFilters(ctx context.Context) (all []mariadb.LogFilter, err 
 // replicas reads the replicas' filters from the agents' Server records. A filter counts however old its record is,
 // because that replica may come back.
 func (s *Site) replicas(ctx context.Context) (known mariadb.Replicas, err error) {
-	files, err := s.repo.List(ctx, serversFolder)
+	files, err := s.repo.List(ctx, catalog.ServersFolder)
 	for _, f := range files {
 		var note Server
 		if f.Partial() || s.repo.GetRecord(ctx, f.Name, &note) != nil || note.Role != FreshReplica && note.Role != StaleReplica {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
+	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/agent/backup/mariadb"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 )
@@ -28,8 +29,6 @@ const (
 // A Server is the heartbeat record that each agent keeps rewriting in the repository. All agents read the same records
 // and pick the same server to take the backups. If they ever disagree, there are two backups, which does no harm.
 type Server = wire.BackupServer
-
-const serversFolder = "servers"
 
 // rank orders the servers as candidates for taking the backups; lower is better. A server with stale data ranks worse than
 // one whose last backup failed, because another failure at least raises the alarm.
@@ -74,13 +73,13 @@ func (s *Site) self(ctx context.Context) (Server, mariadb.Info) {
 }
 
 func (s *Site) announce(ctx context.Context, me Server) error {
-	return s.repo.PutRecord(ctx, serversFolder+"/"+url.PathEscape(me.Name)+".json", me)
+	return s.repo.PutRecord(ctx, catalog.ServersFolder+"/"+url.PathEscape(me.Name)+".json", me)
 }
 
 // servers returns the servers whose agents are alive, best candidate first. me, if given, replaces this server's stored
 // record.
 func (s *Site) servers(ctx context.Context, me ...Server) ([]Server, error) {
-	files, err := s.repo.List(ctx, serversFolder)
+	files, err := s.repo.List(ctx, catalog.ServersFolder)
 	all := append([]Server{}, me...)
 	for _, f := range files {
 		var other Server

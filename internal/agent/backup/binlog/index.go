@@ -85,6 +85,8 @@ func Load(ctx context.Context, r *archive.Repository) (x Index, damaged []error,
 		}
 		l := new(Log)
 		switch err := r.GetRecord(ctx, f.Name, l); {
+		case err == nil && Folder+"/"+l.Key != path.Dir(f.Name): // pruning removes the folder that the key names
+			damaged = append(damaged, &archive.DamageError{Name: f.Name, Problem: "it belongs in another folder"})
 		case err == nil:
 			x[l.Key] = l
 		case archive.Damaged(err):

@@ -79,7 +79,7 @@ func load(ctx context.Context, r *archive.Repository, id string, files []store.F
 		err = &archive.DamageError{Name: path.Join(id, entryName), Problem: "it belongs in the folder " + b.ID}
 	}
 	if err == nil {
-		if err = get(checkName, &b.Check); errors.Is(err, fs.ErrNotExist) || archive.Damaged(err) {
+		if err = get(CheckName, &b.Check); errors.Is(err, fs.ErrNotExist) || archive.Damaged(err) {
 			err = nil // not verified
 		}
 	}

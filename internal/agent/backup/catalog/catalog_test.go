@@ -45,11 +45,11 @@ func TestOnlyASoundBackupExpiresAnother(t *testing.T) {
 		content    any // text, a record, or nil to delete the file
 		want       string
 	}{
-		{"verified", checkName, Check{}, "expired valid valid"},
-		{"a damaged check", checkName, "x", "expired valid valid"},
-		{"a wrong hash", checkName, Check{Damage: "x"}, "valid broken broken"},
-		{"a restore that differs", checkName, Check{Mismatch: "x"}, "valid broken broken"},
-		{"a restore that fails", checkName, Check{Failed: true}, "valid valid valid"},
+		{"verified", CheckName, Check{}, "expired valid valid"},
+		{"a damaged check", CheckName, "x", "expired valid valid"},
+		{"a wrong hash", CheckName, Check{Damage: "x"}, "valid broken broken"},
+		{"a restore that differs", CheckName, Check{Mismatch: "x"}, "valid broken broken"},
+		{"a restore that fails", CheckName, Check{Failed: true}, "valid valid valid"},
 		{"lost data", "data", nil, "valid broken broken"},
 		{"a wrong size", "data", "x", "valid broken broken"},
 		{"a damaged entry", entryName, "x", "valid broken broken"},

@@ -25,7 +25,7 @@ type Check struct {
 
 // SaveCheck stores the backup's Check.
 func (b *Backup) SaveCheck(ctx context.Context, r *archive.Repository) error {
-	return r.PutRecord(ctx, path.Join(b.ID, checkName), b.Check)
+	return r.PutRecord(ctx, path.Join(b.ID, CheckName), b.Check)
 }
 
 // CheckHashes reads all files of the backup and checks their hashes. The error may be an *archive.DamageError.

@@ -33,8 +33,11 @@ var Kinds = []Kind{Full, Differential, Incremental}
 const (
 	entryName = "backup.json"
 	sumsName  = "SHA256SUMS"
-	checkName = "verified.json"
+	CheckName = "verified.json"
 )
+
+// ServersFolder is the repository's folder for the agents' heartbeat records.
+const ServersFolder = "servers"
 
 // An Entry describes a finished backup. It never changes.
 type Entry struct {

@@ -35,17 +35,22 @@ func (c *Catalog) Keep(r Retention) map[*Backup]string {
 	if b := c.Newest(func(b *Backup) bool { return b.Valid() && !b.Partial && !b.Check.Proven.IsZero() }); b != nil && keep[b] == "" {
 		keep[b] = "last proven restore"
 	}
-	for _, b := range slices.Backward(c.Backups) {
-		if base := c.Get(b.Parent); keep[b] != "" && base != nil && keep[base] == "" {
-			keep[base] = "base of " + b.ID
-		}
-	}
+	c.KeepBases(keep)
 	for _, b := range c.Backups {
 		if r.Doubtful && keep[b] == "" {
 			keep[b] = "retention in doubt"
 		}
 	}
 	return keep
+}
+
+// KeepBases adds to keep the backups that those in it build on.
+func (c *Catalog) KeepBases(keep map[*Backup]string) {
+	for _, b := range slices.Backward(c.Backups) {
+		if base := c.Get(b.Parent); keep[b] != "" && base != nil && keep[base] == "" {
+			keep[base] = "base of " + b.ID
+		}
+	}
 }
 
 // keepPeers applies the retention rules to the backups that miss the same parts of the site as the given backup. It returns

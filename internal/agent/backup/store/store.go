@@ -31,6 +31,9 @@ type File struct {
 	Size int64  // bytes
 }
 
+// Private is a folder that the store's machine keeps for itself. List leaves it out.
+const Private = ".store"
+
 // partial is the name suffix of a file that is being written.
 const partial = ".partial"
 

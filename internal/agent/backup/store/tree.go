@@ -123,6 +123,7 @@ func (t *tree) List(ctx context.Context, folder string) ([]File, error) {
 		for _, e := range entries {
 			switch name := path.Join(folders[0], e.Name()); {
 			case name == "lost+found": // of a disk that is the repository; only root may look into it
+			case name == Private:
 			case e.IsDir():
 				folders = append(folders, name)
 			case !isSuperseded(e.Name(), entries):
