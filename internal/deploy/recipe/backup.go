@@ -3,10 +3,12 @@ package recipe
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
 )
 
 const (
@@ -52,18 +54,42 @@ func (r *recipe) backupStore() plan.Plan {
 		Title: "make the key for backups", Done: "[ -s " + backupKey + " ]",
 		Script: "ssh-keygen -q -t ed25519 -N '' -f " + backupKey + "\n",
 	})
-	tasks = append(tasks, on(store, plan.Task{
-		Title:  "accept backups by SFTP",
-		Inputs: []plan.Input{{Name: "key", Machine: holder.Name, Script: "ssh-keygen -y -f " + backupKey}},
-		Guard:  r.render("store-guard.sh", store) + r.sshdGuard(store, "backups", "the agents store backups", r.Databases),
-		Script: r.render("store.sh", store),
-	})...)
+	tasks = append(tasks, on(store, r.acceptBackups(store))...)
 	// The cluster brings the key to the other database servers.
 	trust := each(r.Databases,
 		plan.Task{Title: "pin the host key of the backups' machine", File: &plan.File{Path: backupHosts, Content: host + " " + r.facts[store.Name].HostKey + "\n"}},
 		plan.Task{Title: "wait for the key for backups", Check: true, Retry: settleTime, Script: "ls " + backupKey + "\n"},
 	)
 	return plan.Plan{{Title: title, Rolling: true, Tasks: tasks}, {Title: "Hand out the key for backups", Tasks: trust}}
+}
+
+// StoreOptions returns the options in authorized_keys that confine a key to the repository.
+func (*recipe) StoreOptions() string {
+	return `restrict,command="/usr/sbin/drover backup serve /srv/backups/site"`
+}
+
+// acceptBackups returns the task that makes the store accept the database servers' keys, and no other.
+func (r *recipe) acceptBackups(store site.Machine) plan.Task {
+	task := plan.Task{Title: "accept backups by SFTP"}
+	var keys, variables []string
+	for i, m := range r.Databases {
+		name := fmt.Sprint("keys", i+1)
+		task.Inputs = append(task.Inputs, plan.Input{Name: name, Machine: m.Name, Script: survey.BackupKeysScript})
+		keys, variables = append(keys, r.facts[m.Name].BackupKeys...), append(variables, "$"+name)
+	}
+	known := "keys=" + quote(strings.Join(keys, "\n")) + "\n"
+	task.Done = known + r.render("store-done.sh", store)
+	task.Guard = r.sshdGuard(store, "backups", "the agents store backups", r.Databases)
+	if !r.wasStore(store) {
+		task.Guard = known + r.render("store-guard.sh", store) + task.Guard
+	}
+	task.Script = `keys="` + strings.Join(variables, "\n") + "\"\n" + r.render("store.sh", store)
+	return task
+}
+
+// wasStore reports whether the machine stored the backups after the last complete run.
+func (r *recipe) wasStore(m site.Machine) bool {
+	return r.isOld(m) && slices.ContainsFunc(r.facts[m.Name].Applied.With(site.Backup), func(old site.Machine) bool { return old.Name == m.Name })
 }
 
 // repositoryGuard returns a script that fails if a database server has no way to a repository of the user's own.

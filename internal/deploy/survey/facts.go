@@ -45,6 +45,8 @@ type Facts struct {
 	DocumentRoots []string
 	// Origin is the server that the first origin line in drover.conf names, or empty.
 	Origin string
+	// BackupKeys are the public keys with which the machine logs in to the backups' store, in the form of HostKey.
+	BackupKeys []string
 
 	// Applied is the site that the last complete run has set up, or nil. Begun is true once any run has changed the machine.
 	Applied *site.Site

@@ -20,6 +20,11 @@ import (
 //go:embed survey.sh
 var script string
 
+// BackupKeysScript prints a machine's public keys for backups. It has two during a rotation.
+const BackupKeysScript = `for key in /etc/drover/backup.ssh /etc/drover/backup.ssh.next; do
+    ssh-keygen -y -P '' -f $key 2>/dev/null || true
+done | cut -d ' ' -f 1,2`
+
 // A Shell runs a script as root on a machine, and returns its output. *host.Host is one.
 type Shell interface {
 	Output(ctx context.Context, script string) (string, error)
@@ -27,7 +32,7 @@ type Shell interface {
 
 // Take returns a machine's facts, apart from those that Locate and Probe add. state is the folder of deploy's records.
 func Take(ctx context.Context, sh Shell, state string) (Facts, error) {
-	text, err := sh.Output(ctx, "state="+shell.Quote(state)+"\n"+script)
+	text, err := sh.Output(ctx, "state="+shell.Quote(state)+"\n"+BackupKeysScript+" | sed 's/^/backupkey /'\n"+script)
 	if err != nil {
 		return Facts{}, err
 	}
@@ -83,6 +88,8 @@ func parse(text string) (Facts, error) {
 			f.ID = value
 		case "hostkey":
 			f.HostKey = value
+		case "backupkey":
+			f.BackupKeys = append(f.BackupKeys, value)
 		case "address":
 			if prefix, err := netip.ParsePrefix(words[3]); err == nil {
 				f.Addresses = append(f.Addresses, Address{Interface: words[1], Prefix: prefix})

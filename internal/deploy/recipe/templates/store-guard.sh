@@ -4,7 +4,7 @@ if [ "${home:-/srv/backups}" != /srv/backups ] || { [ -z "$home" ] && [ -n "$(ls
     echo "Give another machine the role backup."
     exit 1
 fi
-if [ -n "$(ls -A /srv/backups/site 2>/dev/null)" ]; then
+if [ -n "$(ls -A /srv/backups/site 2>/dev/null)" ] && ! grep -qsF -e "${keys:-no key}" /srv/backups/.ssh/authorized_keys; then
     echo "/srv/backups/site has the backups of another site. Move it away."
     exit 1
 fi

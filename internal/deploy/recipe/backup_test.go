@@ -1,0 +1,58 @@
+package recipe
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
+)
+
+// inFolder returns a function that runs a script with folder in place of a path, and checks whether it succeeds.
+func inFolder(t *testing.T, path string) func(want bool, script string) {
+	folder := t.TempDir()
+	moved := strings.NewReplacer(path, folder, "/proc/", folder+"/proc/", "/usr/sbin/drover backup --help", "echo serve x")
+	return func(want bool, script string) {
+		t.Helper()
+		fakes := "id() { :; }; sshd() { false; }; getent() { echo :::::" + path + "; }; cd " + path + "\n"
+		if out, err := exec.Command("sh", "-euc", moved.Replace(fakes+script)).CombinedOutput(); (err == nil) != want {
+			t.Fatalf("got %v and %q from:\n%s", err, out, script)
+		}
+	}
+}
+
+func TestStoreAcceptsExactlyTheServersKeys(t *testing.T) {
+	s, run := newScene(site.Shop, 2), inFolder(t, "/srv/backups")
+	task := func(keys ...string) plan.Task {
+		s.edit("rs1", func(f *survey.Facts) { f.BackupKeys = keys })
+		return newRecipe(s.Site, s.facts).acceptBackups(s.Machines[1])
+	}
+	// As Drover 0.3.0 left it, with what its key could add.
+	run(true, `mkdir site .ssh; touch site/backup .ssh/rc .bashrc; echo 'restrict,command="internal-sftp" ssh-ed25519 A' >.ssh/authorized_keys; chown -R 7 .`)
+	run(false, task().Guard)
+	run(true, task("ssh-ed25519 A").Guard)
+	run(false, task("ssh-ed25519 A").Done)
+	s.deployed("rs1")
+	run(true, task().Guard)
+	run(false, "keys1= keys2=\n"+task().Script)
+	run(true, "keys1='ssh-ed25519 A' keys2='ssh-ed25519 B\nssh-ed25519 A\npty ssh-ed25519 C'\n"+task().Script)
+	run(true, `[ "$(find . ! -user root | xargs)" = './site ./site/backup' ]`)
+	run(true, task("ssh-ed25519 B", "ssh-ed25519 A").Done)
+	run(false, task("ssh-ed25519 B").Done)
+	run(true, "keys1='ssh-ed25519 B' keys2=\n"+task().Script+task("ssh-ed25519 B").Done)
+	run(false, "mv site old; ln -s old site; chown -h 7 site; keys1='ssh-ed25519 B' keys2=\n"+task().Script)
+}
+
+func TestUpgradeNamesSetuidFiles(t *testing.T) {
+	s, run := newScene(site.Shop, 2), inFolder(t, "/var/www")
+	r, guards := newRecipe(s.Site, s.facts), ""
+	for _, task := range r.upgrade(each(s.Machines, plan.Task{}))[0].Tasks {
+		guards += task.Guard
+	}
+	tree := r.Layout().Trees[0].Path
+	run(true, "drover() { :; }; mkdir -p -m 2775 "+tree+"/d\n"+guards)
+	run(false, "drover() { :; }; install -m 2755 /dev/null "+tree+"/f\n"+guards)
+	run(true, "drover() { echo allow_setuid; }\n"+guards)
+}
