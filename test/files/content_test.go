@@ -26,7 +26,7 @@ echo acl > acl; setfacl -m u:33:rw acl; setfacl -dm g:44:rx a/b; setfattr -n use
 func TestNothingIsLost(t *testing.T) {
 	for _, name := range []string{"one way", "merging", "work folder on another disk"} {
 		t.Run(name, func(t *testing.T) {
-			c, rs1, rs2 := pair(t, "max_delete 100%", "merge "+strconv.FormatBool(name == "merging"))
+			c, rs1, rs2 := pair(t, "max_delete 100%", "allow_setuid 33", "merge "+strconv.FormatBool(name == "merging"))
 			if strings.HasPrefix(name, "work") {
 				rs2.Run("mkdir state")
 				c.disk(rs2.Home+"/state", "16m")

@@ -34,7 +34,7 @@ func TestSetup(t *testing.T) {
 	rs1.Fails(ssh+host+" touch "+rs2.Home+"/outside", "only for Drover's file sync")
 	rs1.Fails("rsync -e '"+ssh+"' ../drover.conf "+host+":"+rs2.Home+"/outside", "only for Drover's file sync")
 	rs1.Fails(ssh+"-W "+host+":80 "+host, "prohibited")
-	rs1.Fails(ssh+"-s "+host+" sftp", "only for Drover's file sync")
+	rs1.Fails(ssh + "-s " + host + " sftp") // a real SFTP server succeeds on empty input
 	rs1.Fails(ssh+"-tt "+host, "PTY allocation request failed")
 	for _, listen := range []string{"8080", rs2.Home + "/outside"} {
 		rs1.Fails(ssh+"-o ExitOnForwardFailure=yes -R "+listen+":"+host+":80 "+host, "forwarding failed")
