@@ -37,8 +37,8 @@ func (c Config) refusal(stderr string, err error) error {
 		return fmt.Errorf(`%w, or set "Subsystem sftp internal-sftp" in its sshd_config`, printed)
 	}
 	switch {
-	case last == "":
-		return temporaryError{errors.New(err.Error())} // not wrapped: it may hold io.EOF
+	case last == "": // sshd drops what an SFTP server says on stderr
+		return temporaryError{fmt.Errorf("%v: if the key has a command in authorized_keys, try that on the server", err)} // not wrapped: it may hold io.EOF
 	case strings.Contains(last, "Host key verification failed"):
 		return refusedError{c.hostKeyError(stderr, last), remote.ErrHostKey}
 	case strings.Contains(last, "Permission denied ("): // without the list of methods, it is the system's EACCES

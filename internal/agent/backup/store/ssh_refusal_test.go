@@ -27,6 +27,7 @@ func TestRefusal(t *testing.T) {
 		"a changed host key": {Config{}, "@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\r\nHost key verification failed.\r\n", "has changed", false},
 		"no known_hosts":     {Config{KnownHosts: missing}, "Host key verification failed.\r\n", missing + " does not exist", false},
 		"no SFTP":            {Config{}, "subsystem request failed on channel 0\r\n", "offers no SFTP", false},
+		"a failed command":   {Config{}, "", "try that on the server", true},
 		"a penalty":          {Config{}, "kex_exchange_identification: read: Connection reset by peer\r\n", "PerSourcePenalties", true},
 		"a prohibited route": {Config{}, "ssh: connect to host 192.0.2.1 port 22: Permission denied\r\n", "port 22: Permission denied", true},
 		"a locked program":   {Config{}, "bash: line 1: /usr/lib/openssh/sftp-server: Permission denied\n", "sftp-server", true},
