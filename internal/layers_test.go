@@ -153,6 +153,7 @@ var layers = []layer{
 	{"director/discover", directorPart("sys/sleep", "discovery")},
 	{"director/exporter", directorPart("datapath", "datapath/active")},
 	{"director/hookwatch", directorPart("datapath")},
+	{"director/allow", directorPart("sys/sleep")},
 	{"director/examiner", directorPart("sys/sleep", "datapath", "doctor")},
 	{"director/nameserver/answer", []string{"config"}},
 	{"director/nameserver", directorPart("net/checker", "director/nameserver/answer")},

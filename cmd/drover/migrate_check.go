@@ -163,6 +163,7 @@ func (p *migratePlan) checkBack(ctx context.Context, table active.Table) error {
 	var own netfilter
 	var errAccess, errMarks error
 	own.access, errAccess = table.AccessRules()
+	own.access = slices.DeleteFunc(own.access, lvs.AccessRule.Configured) // the rules of no_accept have them too
 	own.marks, errMarks = table.Marks()
 	limit, errLimit := table.AccessLimit()
 	standby, errStandby := table.Standby()

@@ -22,6 +22,7 @@ func (b *builder) finish() {
 	}
 	b.finishZone()
 	b.finishVRRP()
+	b.finishAllow()
 	b.finishBGP()
 	b.limitDiscover()
 	b.finishECMP()

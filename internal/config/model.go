@@ -52,6 +52,9 @@ type VirtualServer struct {
 	Template   lvs.Service
 	LocalGroup string // laddr_group_name, or empty
 
+	Restricted bool // it has allow lines, so it serves only the clients in Allow (Drover's own)
+	Allow      []netip.Prefix
+
 	RealServers []RealServer
 	Sorry       *RealServer // sorry_server
 	SorryWeight bool        // sorry_server_inhibit: the sorry server is set to weight 0 instead of removed

@@ -162,7 +162,7 @@ var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
 			virtual(b).slowStart = d
 		}
 	}},
-}, quickProbeRows, fullNATRows, weightByLoadRows, settingRows(1, func(b *builder) *settings { return &virtual(b).settings }))}
+}, quickProbeRows, allowRows, fullNATRows, weightByLoadRows, settingRows(1, func(b *builder) *settings { return &virtual(b).settings }))}
 
 // readVirtual reads a virtual_server block.
 func (b *builder) readVirtual(s *Statement) {

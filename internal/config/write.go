@@ -2,6 +2,7 @@ package config
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -210,6 +211,9 @@ func (p *sectionWriter) virtual(v *VirtualServer) {
 		p.value("SYN proxy", v.Template.Flags&lvs.SynProxy != 0)
 		p.value("PROXY protocol", v.Template.Flags&lvs.ProxyProtocol != 0)
 		p.value("quick probe", v.Template.Flags&lvs.QuickProbe != 0)
+		if v.Restricted {
+			p.always("allow", cmp.Or(strings.Trim(fmt.Sprint(v.Allow), "[]"), "nobody"))
+		}
 		p.always("quorum", amount(v.Quorum, v.QuorumPercent))
 		if v.Hysteresis+v.HysteresisPercent > 0 {
 			p.always("hysteresis", amount(v.Hysteresis, v.HysteresisPercent))

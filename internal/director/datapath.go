@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
 	"github.com/drover-lvs/drover/internal/datapath/drain"
+	"github.com/drover-lvs/drover/internal/director/allow"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/director/peersync"
 	"github.com/drover-lvs/drover/internal/director/pools"
@@ -24,6 +25,7 @@ type dataPath struct {
 	log     *slog.Logger
 	load    func(active.Choice) error
 	chooser *chooser
+	allow   *allow.Part
 
 	problems atomic.Pointer[[]string] // the last that logRepairs saw
 
@@ -70,6 +72,7 @@ func (p *dataPath) openOrLoad() (pools.Table, error) {
 		if err := p.loadChosen(); err != nil {
 			return nil, err
 		}
+		p.allow.Restore() // before the first service
 		t, err = p.open()
 	}
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/datapath/active"
 	"github.com/drover-lvs/drover/internal/director/accounts"
+	"github.com/drover-lvs/drover/internal/director/allow"
 	"github.com/drover-lvs/drover/internal/director/anycast"
 	"github.com/drover-lvs/drover/internal/director/bfd"
 	"github.com/drover-lvs/drover/internal/director/examiner"
@@ -42,6 +43,7 @@ type parts struct {
 func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.Store) *parts {
 	host, path, p := d.Host(), &dataPath{log: o.Log, load: o.LoadDataPath}, &parts{}
 	path.chooser = daemon.AddVital(d, newChooser(o.Log, o.DataPath, state))
+	path.allow = daemon.AddVital(d, &allow.Part{Log: o.Log, With: path.withAccess})
 
 	daemon.AddVital(d, notify.New(host.Log))
 	p.pools = daemon.AddVital(d, pools.New(host, path.forPools(ctx, state)))

@@ -9,6 +9,9 @@ import (
 // MaxReason is the maximum length of an access rule's reason, in bytes.
 const MaxReason = 63
 
+// ConfiguredReason marks the access rules that the director makes from the allow lines of its configuration.
+const ConfiguredReason = "allow in keepalived.conf"
+
 // An AccessRule allows or denies sources access to services. Among the rules that cover a source, the longest prefix
 // wins. Within one prefix, the most specific destination wins: port, then VIP, then interface. A source without a rule
 // is allowed.
@@ -23,6 +26,9 @@ type AccessRule struct {
 	Expires   time.Time // whole seconds; the zero value: never
 	Hits      uint64    // packets that it has decided on, when it was read
 }
+
+// Configured reports whether the director owns the rule.
+func (r AccessRule) Configured() bool { return r.Reason == ConfiguredReason }
 
 // Scope ranks how specific the rule's destination is. Higher is more specific.
 func (r AccessRule) Scope() int {

@@ -55,9 +55,12 @@ func instanceOf(in *config.Instance, c *config.Config) vrrp.Instance {
 func servicesAt(c *config.Config, vip netip.Addr) []announce.Service {
 	var all []announce.Service
 	for i := range c.VirtualServers {
-		for _, k := range c.VirtualServers[i].Services {
+		v := &c.VirtualServers[i]
+		for _, k := range v.Services {
 			if k.Mark == 0 && k.Addr.Addr() == vip {
-				all = append(all, announce.Service{Addr: k.Addr, Protocol: strings.ToLower(k.Protocol.String())})
+				all = append(all, announce.Service{
+					Addr: k.Addr, Protocol: strings.ToLower(k.Protocol.String()), Restricted: v.Restricted, Allow: v.AllowedAt(vip),
+				})
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package announce
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"os/exec"
 	"slices"
@@ -19,6 +20,21 @@ import (
 type Service struct {
 	Addr     netip.AddrPort // port 0 means all ports
 	Protocol string         // such as "tcp" or "udp"
+	// Restricted lets only the clients in Allow pass. The service must have a port.
+	Restricted bool
+	Allow      []netip.Prefix
+}
+
+// restriction returns the rule that drops the packets of a restricted service's other clients.
+func (s Service) restriction() string {
+	family, except := "ip", ""
+	if s.Addr.Addr().Is6() {
+		family = "ip6"
+	}
+	if len(s.Allow) > 0 {
+		except = fmt.Sprintf(" %s saddr != { %s }", family, strings.ReplaceAll(strings.Trim(fmt.Sprint(s.Allow), "[]"), " ", ", "))
+	}
+	return fmt.Sprintf("\t\t%s daddr %s %s dport %d%s drop\n", family, s.Addr.Addr(), s.Protocol, s.Addr.Port(), except)
 }
 
 // A Filter implements keepalived's no_accept and strict mode: it drops packets to and from the VIPs of a MASTER that is
@@ -59,7 +75,11 @@ func (b *Filter) rules() string {
 			sets[1].add(addr.String())
 		}
 	}
+	restrictions := map[string]string{} // during a reload a service comes twice, and the later one counts
 	for _, s := range b.Services {
+		if s.Restricted {
+			restrictions[s.Protocol+s.Addr.String()] = s.restriction()
+		}
 		onePort, allPorts := sets[3], sets[5]
 		if s.Addr.Addr().Is6() {
 			onePort, allPorts = sets[4], sets[6]
@@ -74,6 +94,7 @@ func (b *Filter) rules() string {
 	for _, s := range sets {
 		out.WriteString(s.text())
 	}
+	fmt.Fprintf(&out, "\tchain clients {\n%s\t}\n", strings.Join(slices.Sorted(maps.Values(restrictions)), ""))
 	out.WriteString(filterChains + "}\n")
 	return out.String()
 }
@@ -109,10 +130,13 @@ func (s *nftSet) text() string {
 }
 
 // filterChains holds the nftables chains. Like keepalived's, they run just before the standard filter priority, so other
-// firewalls can still drop a packet that we accept.
+// firewalls can still drop a packet that we accept. The services need the ICMP errors of path MTU discovery.
 const filterChains = `	chain in {
 		type filter hook input priority filter - 1; policy accept;
 		icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
+		icmp type destination-unreachable icmp code frag-needed accept
+		icmpv6 type packet-too-big accept
+		jump clients
 		ip daddr . meta l4proto . th dport @served accept
 		ip daddr . meta l4proto @all_ports accept
 		ip6 daddr . meta l4proto . th dport @served6 accept

@@ -1,10 +1,16 @@
 package announce
 
 import (
+	"errors"
+	"net"
 	"net/netip"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // TestFilterRules: nft accepts the rules for every kind of address and service, and for an empty filter.
@@ -12,9 +18,9 @@ func TestFilterRules(t *testing.T) {
 	t.Parallel()
 	full := Filter{
 		Addresses: []Address{{Prefix: netip.MustParsePrefix("192.0.2.100/24"), Device: "eth0"}, {Prefix: netip.MustParsePrefix("2001:db8::100/64")}, {Prefix: netip.MustParsePrefix("fe80::100/64"), Device: "eth0"}},
-		Services:  []Service{{netip.MustParseAddrPort("192.0.2.100:80"), "tcp"}, {netip.MustParseAddrPort("192.0.2.100:0"), "udp"}, {netip.MustParseAddrPort("[2001:db8::100]:53"), "udp"}},
+		Services:  []Service{{Addr: netip.MustParseAddrPort("192.0.2.100:80"), Protocol: "tcp"}, {Addr: netip.MustParseAddrPort("192.0.2.100:0"), Protocol: "udp"}, {Addr: netip.MustParseAddrPort("[2001:db8::100]:53"), Protocol: "udp"}},
 	}
-	full.Services = append(full.Services, Service{netip.MustParseAddrPort("192.0.2.100:53"), "udp"}) // a single port overlapping with all ports
+	full.Services = append(full.Services, Service{Addr: netip.MustParseAddrPort("192.0.2.100:53"), Protocol: "udp"}) // a single port overlapping with all ports
 	text := full.rules()
 	for _, want := range []string{"192.0.2.100 . tcp . 80", "192.0.2.100 . udp }", `fe80::100 . "eth0"`, "2001:db8::100 . udp . 53", "elements = { 2001:db8::100 }"} {
 		if !strings.Contains(text, want) {
@@ -39,4 +45,51 @@ func TestFilterInterfaceNames(t *testing.T) {
 			t.Errorf("%q is not written as %s in\n%s", name, want, got)
 		}
 	}
+}
+
+// TestFilterRestrictsClients sends packets through the input hook, where ip_vs would get them after the filter.
+func TestFilterRestrictsClients(t *testing.T) {
+	at, network := netip.MustParseAddrPort, netip.MustParsePrefix
+	filter := &Filter{Addresses: []Address{{Prefix: network("127.0.0.100/32")}}, Services: []Service{
+		{at("127.0.0.100:1"), "udp", false, nil},
+		{at("127.0.0.100:2"), "udp", true, nil}, // before a reload
+		{at("127.0.0.100:2"), "udp", true, []netip.Prefix{network("127.0.1.0/24"), network("127.0.1.1/32")}},
+		{at("127.0.0.100:3"), "udp", true, nil},
+		{at("[2001:db8::100]:2"), "tcp", true, []netip.Prefix{network("2001:db8::/64")}},
+	}}
+	links.Within(t, func() {
+		if err := errors.Join(exec.Command("ip", "link", "set", "lo", "up").Run(), new(Host).SetFilter(filter)); err != nil {
+			t.Error(err)
+			return
+		}
+		var got []string
+		for _, to := range []string{"127.0.0.100:1", "127.0.0.100:2", "127.0.0.100:3", "127.0.0.100:4"} {
+			for _, from := range []string{"127.0.1.1:9", "127.0.2.1:9"} {
+				if arrives(t, at(from), at(to)) {
+					got = append(got, from+" "+to)
+				}
+			}
+		}
+		if want := []string{"127.0.1.1:9 127.0.0.100:1", "127.0.2.1:9 127.0.0.100:1", "127.0.1.1:9 127.0.0.100:2"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
+
+// arrives sends a datagram, and then one that no rule drops. It reports whether the first one has arrived.
+func arrives(t *testing.T, from, to netip.AddrPort) bool {
+	server, errServer := net.ListenUDP("udp4", &net.UDPAddr{Port: int(to.Port())})
+	client, errClient := net.ListenUDP("udp4", net.UDPAddrFromAddrPort(from))
+	if err := errors.Join(errServer, errClient); err != nil {
+		t.Error(err)
+		return false
+	}
+	defer server.Close()
+	defer client.Close()
+	_, _ = client.WriteToUDPAddrPort([]byte{1}, to)
+	_, _ = client.WriteToUDPAddrPort([]byte{2}, netip.AddrPortFrom(from.Addr(), to.Port()))
+	_ = server.SetDeadline(time.Now().Add(time.Minute))
+	first := []byte{0}
+	_, _ = server.Read(first)
+	return first[0] == 1
 }

@@ -1,0 +1,52 @@
+package config
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestAllow(t *testing.T) {
+	for name, row := range map[string]struct{ instance, service, lines, want, mistake string }{
+		"no line":      {"", "192.0.2.1 80", "", "false []", ""},
+		"lines add up": {"no_accept", "192.0.2.1 80", "allow 192.0.2.7 2001:db8::/32\nallow 198.51.100.0/24 192.0.2.7", "true [192.0.2.7/32 198.51.100.0/24]", ""},
+		"empty":        {"no_accept", "192.0.2.1 80", "allow", "true []", "expected addresses"},
+		"host bits":    {"no_accept", "192.0.2.1 80", "allow 192.0.2.7/24", "true []", "expected 192.0.2.7 or 192.0.2.0/24"},
+		"a name":       {"no_accept", "192.0.2.1 80", "allow office", "true []", "expected an address"},
+		"mapped":       {"no_accept", "192.0.2.1 80", "allow ::ffff:192.0.2.7", "true []", "expected an address"},
+		"a zone":       {"no_accept", "192.0.2.1 80", "allow fe80::1%eth0", "true []", "expected an address"},
+		"accept":       {"", "192.0.2.1 80", "allow 192.0.2.7", "", "is not loaded"},
+		"the owner":    {"no_accept\npriority 255", "192.0.2.1 80", "allow 192.0.2.7", "", "is not loaded"},
+		"another VIP":  {"no_accept", "192.0.2.2 80", "allow 192.0.2.7", "", "is not loaded"},
+		"all ports":    {"no_accept", "192.0.2.1 0", "persistence_timeout 9\nallow 192.0.2.7", "", "is not loaded"},
+		"a mark":       {"no_accept", "fwmark 1", "allow 192.0.2.7", "", "is not loaded"},
+	} {
+		file := filepath.Join(t.TempDir(), "keepalived.conf")
+		text := "vrrp_instance a {\ninterface eth0\nvirtual_router_id 1\n" + row.instance + "\nvirtual_ipaddress {\n192.0.2.1\n}\n}\n" +
+			"virtual_server " + row.service + " {\nprotocol TCP\nlb_algo rr\nlb_kind DR\n" + row.lines + "\nreal_server 192.0.2.11 {\n}\n}\n"
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, findings, err := Load(file, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got, mistake string
+		for _, v := range c.VirtualServers {
+			got = fmt.Sprint(v.Restricted, v.AllowedAt(v.Services[0].Addr.Addr()))
+			if model, _ := c.Model(); strings.Contains(fmt.Sprint(model.Blocks("virtual_servers")), "allow") != v.Restricted {
+				t.Errorf("%s: the model is %v", name, model)
+			}
+		}
+		for _, f := range findings {
+			if f.Severity == Error {
+				mistake += f.Reason
+			}
+		}
+		if got != row.want || !strings.Contains(mistake, row.mistake) || row.mistake == "" && mistake != "" {
+			t.Errorf("%s: got %q and %q, want %q and %q", name, got, mistake, row.want, row.mistake)
+		}
+	}
+}
