@@ -58,7 +58,8 @@ func Bypassed(f *Facts) (problems []status.Problem) {
 			}
 		}
 	}
-	return append(problems, f.unenforced(keys)...)
+	// A deployed database has the same firewall on its servers, and examineDeployed says whether the director lets visitors in.
+	return append(problems, f.unenforced(slices.DeleteFunc(keys, f.deployed.isDatabase))...)
 }
 
 // farClient returns an address that stands for any client of a VIP in a rule. No packet is sent with it.

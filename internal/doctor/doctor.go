@@ -91,6 +91,11 @@ func Examine(ctx context.Context, source Source, o Options) (*Report, error) {
 		vips := slices.SortedFunc(maps.Keys(f.vips), netip.Addr.Compare)
 		note("probes", "探测", f.probe(ctx, openNetwork, f.servers[:min(len(f.servers), mostProbed)], vips[:min(len(vips), mostProbed)]))
 		r.Unknown = append(r.Unknown, beyondLimit(len(f.servers), len(vips))...)
+		open, err := f.examineDeployed(probe.Accepts)
+		if err != nil {
+			r.Unknown = append(r.Unknown, Gap{English: err.Error(), Chinese: err.Error(), Unfinished: f.deployed.Closed})
+		}
+		o.Checks = append(slices.Clone(o.Checks), func(*Facts) []status.Problem { return open })
 	}
 	f.bypassed = Bypassed(f) // after the probes, because it is slow with a large firewall
 	if len(seen) > 0 {
@@ -123,6 +128,7 @@ func readFacts(ctx context.Context, source Source, readHost func() (Host, error)
 		return nil, fmt.Errorf("read the services: %w", err)
 	}
 	f := &Facts{Director: *director, At: time.Now(), owners: map[netip.Addr][]probe.MAC{}, macs: map[netip.Addr]probe.MAC{}}
+	f.deployed = readDeployment(deployRecord)
 	f.Host, err = readHost()
 	return f, err
 }

@@ -32,7 +32,7 @@ type Director struct {
 	BackupOnly bool
 	// SharedPorts means that FULLNAT takes its ports from ip_local_port_range, as the host's own connections do.
 	SharedPorts bool
-	// Access returns Drover's access rules. The doctor calls it only if netfilter denies some clients.
+	// Access returns Drover's access rules. The doctor calls it only if netfilter denies some clients, or on a deployed site.
 	Access func() ([]lvs.AccessRule, error)
 	// Timeouts are those from which a connection's Expires counts down. Zero means ip_vs's default.
 	Timeouts lvs.Timeouts
@@ -66,6 +66,7 @@ type Facts struct {
 
 	probing   bool // probes are allowed and possible
 	watched   bool // a Watch has made them, and can wait for more evidence
+	deployed  deployment
 	vips      map[netip.Addr]vipState
 	servers   []*server
 	incidents []Incident
