@@ -176,6 +176,7 @@ func (r *Run) makePlan(install, upgrade []plan.Task) error {
 	for _, path := range r.Site.Keep {
 		r.Findings = append(r.Findings, survey.Finding{Check: "keep", Text: path + " stays as it is. Make changes of the site in it yourself."})
 	}
+	r.Findings = append(r.Findings, r.notes()...)
 	r.proof = proof.Phases(r.Site, r.Facts)
 	return nil
 }
@@ -197,8 +198,14 @@ func (r *Run) Apply(ctx context.Context) error {
 	return r.engine.Run(ctx, r.proof)
 }
 
-// Addresses returns the lines that say where the site and its console are.
-func (r *Run) Addresses() []string { return recipe.Addresses(r.Site, r.Facts) }
+// Addresses returns the lines that say where the site and its console are, and what is left to do.
+func (r *Run) Addresses() []string {
+	lines := recipe.Addresses(r.Site, r.Facts)
+	if len(r.leaving) > 0 {
+		lines = append(lines, "Secrets   a removed machine knows them; "+r.rotation())
+	}
+	return lines
+}
 
 // Destination returns the destination for ssh of a machine of the plan.
 func (r *Run) Destination(machine string) string {

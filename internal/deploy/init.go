@@ -41,6 +41,7 @@ type Request struct {
 // Init looks at the machines, and returns a site for them with their facts. It changes nothing.
 func Init(ctx context.Context, d *host.Dialer, r Request) (site.Site, survey.Machines, error) {
 	s := r.Site
+	s.Closed = true
 	if err := askFirst(&s, r.Ask); err != nil {
 		return s, nil, err
 	}

@@ -60,7 +60,11 @@ func deployByReadme(t *testing.T, machines int, preinstalled bool) lamp.Site {
 	onAllServers(t, servers, picture.URL, http.StatusOK, picture.content)
 	expectText(t, run(t, s, "rs2", "drover mariadb status --check"), "If rs1 dies, a replica takes over by itself")
 
+	expectDoctorSeesOpenPorts(t, s)
+	expectClosed(t, s, "100:tcp:80")
+	run(t, s, "rs1", guideFirewall)
 	expectUnchanged(t, s, "rs1", "rs2", "rs3")
+	run(t, s, "rs1", "nft delete table inet owner")
 	return s
 }
 

@@ -44,16 +44,19 @@ func TestSoakDeployHTTPS(t *testing.T) {
 	useSecureBlog(t, s)
 }
 
-// TestSoakDeployLaterHTTPS gives a running site on Debian 13 a name and HTTPS.
+// TestSoakDeployLaterHTTPS gives a running site on Debian 13 a name and HTTPS, and closes it.
 func TestSoakDeployLaterHTTPS(t *testing.T) {
 	s := bareMachines(t, "later", 2, debian.Trixie, true)
 	defer logsOnFailure(t, s)
-	deploy(t, s, twoCommands("--app wordpress", 2))
-	deploy(t, s, "printf 'domain blog.example.test\\nhttps self-signed\\n' >>site.conf\ndrover deploy apply")
+	older := strings.Replace(twoCommands("--app wordpress", 2), "\n", "\nsed -i /^other_ports/d site.conf\n", 1)
+	expectText(t, deploy(t, s, older), `(?s)other_ports\s+closed.*192.0.2.101:3306.*TCP\s+22,`)
+	deploy(t, s, "printf 'domain blog.example.test\\nhttps self-signed\\nother_ports closed\\n' >>site.conf\ndrover deploy apply")
 	useSecureBlog(t, s)
 }
 
 func useSecureBlog(t *testing.T, s lamp.Site) {
+	expectClosed(t, s, "100:tcp:443 100:tcp:80")
+	expectOnlyRedirects(t, s)
 	a := logInToDeployed(t, s, trusting(t, s, "rs1", "/etc/drover/site.pem"), secureBlog)
 	for from, to := range map[string]string{lamp.Blog + "/a%20b?p=1": secureBlog + "/a%20b?p=1", secureBlog + "/wp-admin": secureBlog + "/wp-admin/"} {
 		if got := a.checked(a.browser.Get(t.Context(), from)).Header.Get("Location"); got != to && secureBlog+got != to {

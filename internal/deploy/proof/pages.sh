@@ -24,11 +24,25 @@ page() {
     esac
 }
 
+# only_redirects fails unless port 80 redirects a client that claims to be the proxy, for each form of a request's target.
+only_redirects() {
+    for at in "$self" "$vip"; do
+        for target in / "http://$host/"; do
+            answer=$(fetch "$at" "http://$host/" --request-target "$target" -o /dev/null -w '%{http_code} %{redirect_url}' \
+                -H 'X-Forwarded-Proto: https' -H 'X-Forwarded-For: 127.0.0.1' -H 'X-Real-IP: 127.0.0.1' -H 'Forwarded: for=127.0.0.1;proto=https')
+            [ "$answer" != "308 $url/" ] || continue
+            echo "Port 80 of $at bypasses the proxy: it answers with the status ${answer%% *}."
+            echo "Enable the site 000-drover-redirect, and bind no other to that address."
+            exit 1
+        done
+    done
+}
+
 # virtual_hosts prints each name that the web server knows, with the status of its first page.
 virtual_hosts() {
     grep -RhiE '^\s*(ServerName|server_name)\s' /etc/apache2/sites-enabled /etc/nginx/sites-enabled /etc/nginx/conf.d 2>/dev/null |
         tr -s ' \t;' '\n' | grep -xE '[A-Za-z0-9.-]+' | grep -vix ServerName | sort -u | while read -r name; do
-        echo "$name $(fetch "$self" "http://$name/" -o /dev/null -w '%{http_code}')"
+        echo "$name $(fetch "$plain" "http://$name/" -o /dev/null -w '%{http_code}')"
     done
 }
 
@@ -36,7 +50,7 @@ virtual_hosts() {
 same_virtual_hosts() {
     printf '%s\n' "$expected" | while read -r name want; do
         [ -n "$name" ] || continue
-        got=$(fetch "$self" "http://$name/" -o /dev/null -w '%{http_code}')
+        got=$(fetch "$plain" "http://$name/" -o /dev/null -w '%{http_code}')
         [ "$got" = "$want" ] || { echo "http://$name/ has the status $got here, and $want on $1."; exit 1; }
     done
 }

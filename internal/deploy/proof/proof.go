@@ -1,5 +1,5 @@
 // Package proof shows that a deployed site works: each server serves its page through the VIP, a backup restores, and the
-// doctor finds nothing.
+// doctor finds nothing. On a closed site, an open port is such a finding.
 package proof
 
 import (
@@ -30,6 +30,10 @@ echo "$text"
 echo 'For the same login on the other directors, then run here: drover console share'
 `
 
+// openPorts prints the cause of the doctor's notice site_open.
+const openPorts = `drover doctor --json | sed -n 's/^ *"why": "unless\( a firewall .*\)".*/Unless\1./p'
+`
+
 // Phases returns the proof for a site whose machines have names.
 func Phases(s site.Site, facts survey.Machines) plan.Plan {
 	pages, backup := plan.Phase{Title: "Fetch a page from each server"}, plan.Phase{Title: "Restore a backup"}
@@ -44,6 +48,11 @@ func Phases(s site.Site, facts survey.Machines) plan.Plan {
 			doctor.Tasks = append(doctor.Tasks, check(m, "find no problem", "drover doctor\n"))
 		}
 	}
+	if !s.Closed {
+		open := check(directors[0], "list the open ports", openPorts)
+		open.Show = true
+		doctor.Tasks = append(doctor.Tasks, open)
+	}
 	setUp := check(directors[0], "show the console's set-up token", consoleSetUp)
 	setUp.Show = true
 	phases := plan.Plan{pages, backup, doctor, {Title: "Open the console", Tasks: []plan.Task{setUp}}}
@@ -54,13 +63,19 @@ func check(m site.Machine, title, script string) plan.Task {
 	return plan.Task{Title: title, Machine: m.Name, Script: script, Check: true, Retry: settleTime}
 }
 
+func onlyRedirects(s site.Site) bool { return s.Closed && s.HTTPS != "" }
+
 // variables returns the beginning of a script that calls the functions of pages.sh on a machine.
 func variables(s site.Site, m site.Machine) string {
 	worst := 399 // of the status of the site's first page
 	if s.App == site.Folder || s.App == site.Existing {
 		worst = 499 // it may have no such page, or ask for a password
 	}
-	return fmt.Sprintf("app=%s vip=%v self=%v host=%s url=%s health=%s worst=%d https=%s\n%s", s.App, s.VIP, m.Address,
+	plain := m.Address.String() // where port 80 serves pages
+	if onlyRedirects(s) {
+		plain = "127.0.0.1"
+	}
+	return fmt.Sprintf("app=%s vip=%v self=%v plain=%s host=%s url=%s health=%s worst=%d https=%s\n%s", s.App, s.VIP, m.Address, plain,
 		shell.Quote(recipe.Host(s)), shell.Quote(recipe.URL(s)), recipe.HealthHost, worst, shell.Quote(s.HTTPS), pagesScript)
 }
 
@@ -79,6 +94,9 @@ func ownPages(s site.Site, facts survey.Machines) []plan.Task {
 			task.Script += "same_virtual_hosts " + shell.Quote(model.Name) + "\n"
 		}
 		tasks = append(tasks, task)
+		if onlyRedirects(s) {
+			tasks = append(tasks, check(m, "let no request bypass the proxy", variables(s, m)+"only_redirects\n"))
+		}
 	}
 	return tasks
 }

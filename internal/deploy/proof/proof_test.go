@@ -80,3 +80,23 @@ func TestClientOfTheVIP(t *testing.T) {
 		}
 	}
 }
+
+func TestProofOfPort80(t *testing.T) {
+	s := site.Site{VIP: netip.MustParseAddr("192.0.2.100"), App: site.Shop, HTTPS: "self-signed", Machines: []site.Machine{
+		{Name: "rs1", Roles: []site.Role{site.Director, site.Web, site.Database}, Address: netip.MustParseAddr("192.0.2.11")},
+	}}
+	for _, s.Closed = range []bool{false, true} {
+		p := Phases(s, nil)
+		text := fmt.Sprint(p)
+		if strings.Contains(text, "no request bypass") != s.Closed || strings.Contains(text, "plain=127.0.0.1") != s.Closed ||
+			p[2].Tasks[len(p[2].Tasks)-1].Show == s.Closed {
+			t.Errorf("closed %v: the proof is %s", s.Closed, text)
+		}
+	}
+	for served, passes := range map[string]bool{"nothing": true, "::192.0.2.11:": false, "::192.0.2.100:": false, "target http": false} {
+		curl := "curl() { case $* in *'" + served + "'*) echo '200 ' ;; *) echo 308 https://192.0.2.100/ ;; esac; }\n"
+		if out, err := exec.Command("sh", "-euc", curl+ownPages(s, nil)[1].Script).CombinedOutput(); (err == nil) != passes {
+			t.Errorf("a page for %s: got %v and %q", served, err, out)
+		}
+	}
+}

@@ -38,6 +38,8 @@ func (c Change) Plan() (plan.Plan, error) {
 	between.Machines = slices.DeleteFunc(slices.Clone(c.Site.Machines), func(m site.Machine) bool {
 		return !c.Facts[m.Name].Drover.Member || c.Facts[m.Name].Applied == nil
 	})
+	// A site is closed only after the upgrade and the packages.
+	between.Closed = between.Closed && slices.ContainsFunc(between.Machines, func(m site.Machine) bool { return c.Facts[m.Name].Applied.Closed })
 	r := newRecipe(between, c.Facts)
 	if err := r.checkLeaving(c); err != nil {
 		return nil, err

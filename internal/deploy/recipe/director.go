@@ -19,6 +19,7 @@ type service struct {
 	Check       string // "http", "tcp", "writer" or "reader"
 	QuickProbe  bool   // not for the database: an open port does not show which server may take writes
 	Servers     []netip.Addr
+	Allow       []string // its only clients; nil means all
 }
 
 // Services returns the directors' virtual services.
@@ -38,8 +39,8 @@ func (r *recipe) Services() []service {
 	}
 	web.Port, web.Check = 80, "http"
 	return slices.Concat([]service{web}, services, []service{
-		{VIP: r.WriterVIP, Port: 3306, Scheduler: "wlc", Interval: "0.05", Check: "writer", Servers: addresses(r.Databases)},
-		{VIP: r.ReaderVIP, Port: 3306, Scheduler: "wlc", Interval: "0.5", Check: "reader", Servers: addresses(r.Databases)},
+		{VIP: r.WriterVIP, Port: 3306, Scheduler: "wlc", Interval: "0.05", Check: "writer", Servers: addresses(r.Databases), Allow: r.insiders()},
+		{VIP: r.ReaderVIP, Port: 3306, Scheduler: "wlc", Interval: "0.5", Check: "reader", Servers: addresses(r.Databases), Allow: r.insiders()},
 	})
 }
 

@@ -47,6 +47,9 @@ func (r *recipe) proxies() plan.Plan {
 				Then: "systemctl enable drover-proxy\nsystemctl reload-or-restart drover-proxy\n",
 			}},
 		)...)
+		if r.joins(m) { // before it enters the pools
+			phase.Tasks = append(phase.Tasks, r.redirect(m)...)
+		}
 	}
 	return plan.Plan{{Title: "Make the key for HTTPS", Tasks: on(r.origin, create)}, phase}
 }
@@ -71,6 +74,9 @@ func (r *recipe) switchToHTTPS() plan.Plan {
 	for _, m := range r.Web {
 		if r.turnsHTTPSOn(m) && r.App != site.Existing {
 			phase.Tasks = append(phase.Tasks, on(m, r.virtualHost(m))...)
+		}
+		if !r.joins(m) {
+			phase.Tasks = append(phase.Tasks, r.redirect(m)...)
 		}
 		if r.HTTPS == "" && r.isOld(m) && r.facts[m.Name].Applied.HTTPS != "" {
 			phase.Tasks = append(phase.Tasks, on(m, plan.Task{

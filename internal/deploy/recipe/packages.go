@@ -51,11 +51,14 @@ func (r *recipe) packages() plan.Plan {
 	return plan.Plan{phase}
 }
 
-func (r *recipe) packagesOf(m site.Machine) []string {
-	if r.App == site.None {
-		return nil
+func (r *recipe) packagesOf(m site.Machine) (names []string) {
+	if r.Closed && m.Has(site.Director) {
+		names = append(names, "nftables") // for no_accept
 	}
-	names := []string{"curl"} // for the proof
+	if r.App == site.None {
+		return names
+	}
+	names = append(names, "curl") // for the proof
 	if m.Has(site.Web) {
 		names = append(names, "rsync")
 		names = append(names, r.webPackages()...)

@@ -91,6 +91,9 @@ func prefer(machines []site.Machine, tests ...func(site.Machine) bool) site.Mach
 // isOld reports whether a complete run has set the machine up.
 func (r *recipe) isOld(m site.Machine) bool { return r.facts[m.Name].Applied != nil }
 
+// joins reports whether the machine is new in a site that runs.
+func (r *recipe) joins(m site.Machine) bool { return r.applied && !r.isOld(m) }
+
 // isSource reports whether the machine is the running LAMP server that is about to become a cluster.
 func (r *recipe) isSource(m site.Machine) bool {
 	return r.App == site.Existing && !r.applied && m.Address == r.From

@@ -125,7 +125,7 @@ func TestEveryVariant(t *testing.T) {
 		for _, web := range []string{site.Apache, site.Nginx} {
 			for _, https := range []string{"", "self-signed", acme} {
 				s := newScene(app, 3)
-				s.WebServer, s.HTTPS, s.Domain = web, https, "www.example.com"
+				s.WebServer, s.HTTPS, s.Domain, s.Closed = web, https, "www.example.com", true
 				titles := map[string]bool{}
 				for _, task := range s.tasks(t) {
 					if id := task.Machine + ": " + task.Title; titles[id] {

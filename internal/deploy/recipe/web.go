@@ -67,7 +67,7 @@ func (r *recipe) webServers() plan.Plan {
 }
 
 func (r *recipe) webTasks(m site.Machine) []plan.Task {
-	var tasks []plan.Task
+	tasks := r.endRedirect(m)
 	switch {
 	case r.App != site.Existing:
 		tasks = append(tasks, plan.Task{

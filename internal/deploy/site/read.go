@@ -112,6 +112,8 @@ var keywords = keyword.Table[Site]{
 	value("writer_vip", "ADDRESS", "leads to the primary database", ParseAddress, func(s *Site) *netip.Addr { return &s.WriterVIP }),
 	value("reader_vip", "ADDRESS", "leads to the replicas", ParseAddress, func(s *Site) *netip.Addr { return &s.ReaderVIP }),
 	keyword.Number("router_id", "NUMBER", "VRRP's virtual_router_id", 1, 255, func(s *Site) *int { return &s.RouterID }),
+	value("other_ports", "closed|open", "whether visitors reach more than the published ports", parseClosed, func(s *Site) *bool { return &s.Closed }),
+	list("database_clients", "NETWORK...", "who else may use the database's VIPs", parseNetwork, func(s *Site) *[]netip.Prefix { return &s.DatabaseClients }),
 	value("app", "NAME", "what the site serves", OneOf(WordPress, Shop, Folder, Existing, None), func(s *Site) *App { return &s.App }),
 	value("folder", "PATH", "the app's files", ParsePath, func(s *Site) *string { return &s.Folder }),
 	value("from", "ADDRESS", "the machine that runs the existing app", ParseAddress, func(s *Site) *netip.Addr { return &s.From }),

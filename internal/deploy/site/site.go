@@ -44,6 +44,11 @@ type Site struct {
 	ReaderVIP netip.Addr // leads to the replicas
 	RouterID  int        // VRRP's virtual_router_id
 
+	// Closed means that visitors reach only the published ports of the VIPs. The database's VIPs then answer only the
+	// machines and DatabaseClients. The doctor reads it from the record, with the VIPs.
+	Closed          bool           `json:",omitempty"`
+	DatabaseClients []netip.Prefix `json:",omitempty"`
+
 	App App
 	// Folder is the absolute path of the app's files: on the administrator's machine for the app Folder, and on the
 	// machine From for the app Existing.

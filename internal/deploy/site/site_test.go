@@ -19,7 +19,7 @@ machine 192.0.2.11 name rs1 roles director,web,database ssh admin@rs1.example
 machine 192.0.2.12
 `
 
-var addresses = cmpopts.EquateComparable(netip.Addr{})
+var addresses = cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{})
 
 func read(t *testing.T, text string) (Site, error) {
 	t.Chdir(t.TempDir())
@@ -52,6 +52,7 @@ func TestTextIsReadBack(t *testing.T) {
 	s.App, s.Folder = Folder, "/home/me/it's my #1 $(site); {a} Bob’s – 站"
 	s.Domain, s.HTTPS, s.Email, s.Backups = "www.example.org", "acme", "a+b@example.org", "s3://bucket/site"
 	s.S3Endpoint, s.Persistence = "https://s3.example.org", time.Hour
+	s.Closed, s.DatabaseClients = true, []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24")}
 	s.Packages, s.Keep = []string{"/tmp/drover_0.3.0_arm64.deb"}, []string{"/etc/a b"}
 	got, err := read(t, s.Text())
 	if diff := cmp.Diff(s, got, addresses); diff != "" || err != nil {
@@ -98,6 +99,10 @@ func TestReadRefuses(t *testing.T) {
 		"backups s3://b https://s3.example/b":     "without the bucket",
 		"domain a..example":                       "expected a name such as",
 		"domain 192.0.2.100":                      "expected a name such as",
+		"other_ports shut":                        "expected closed or open",
+		"database_clients 192.0.2.7":              "other_ports closed",
+		"database_clients 192.0.2.7/24":           "192.0.2.7 or 192.0.2.0/24",
+		"database_clients 2001:db8::1":            "expected IPv4",
 		"persistence 32d":                         "from 1 second to 31 days",
 		"persistence 1ms":                         "from 1 second to 31 days",
 		"package “a.deb”":                         "a curly quote",

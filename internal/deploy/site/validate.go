@@ -31,6 +31,7 @@ func (s Site) Validate() error {
 		{!none && split, "a machine needs both of the roles web and database, or neither"},
 		{!none && (!s.WriterVIP.IsValid() || !s.ReaderVIP.IsValid()), "the database needs the lines writer_vip and reader_vip"},
 		{databases == 0 && (s.WriterVIP.IsValid() || s.ReaderVIP.IsValid()), "writer_vip and reader_vip need machines with the role database"},
+		{len(s.DatabaseClients) > 0 && (none || !s.Closed), "database_clients needs a database, and the line: other_ports closed"},
 		{len(s.With(Backup)) > 1, "only one machine may have the role backup"},
 		{s.Backups != "" && len(s.With(Backup)) > 0, "the line backups and the role backup exclude each other"},
 		{(s.App == Folder || s.App == Existing) && !path.IsAbs(s.Folder), "the app needs a line with an absolute path: folder PATH"},

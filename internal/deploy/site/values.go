@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/net/idna"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
@@ -68,6 +69,19 @@ func ParseAddress(text string) (netip.Addr, error) {
 		return netip.Addr{}, fmt.Errorf("expected an IPv4 address such as 192.0.2.10, not %q", text)
 	}
 	return a, nil
+}
+
+func parseNetwork(text string) (netip.Prefix, error) {
+	p, err := config.ParseNetwork(text)
+	if err == nil && !p.Addr().Is4() {
+		err = fmt.Errorf("expected IPv4, as the VIPs have, not %q", text)
+	}
+	return p, err
+}
+
+func parseClosed(text string) (bool, error) {
+	_, err := OneOf("closed", "open")(text)
+	return text == "closed", err
 }
 
 // ParseDomain returns a name in DNS as browsers send it: in lower case, with Punycode, and without a dot at its end.

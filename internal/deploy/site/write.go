@@ -62,6 +62,15 @@ func (s Site) Text() string {
 		line("reader_vip", s.ReaderVIP.String(), "leads to the replicas")
 	}
 	line("router_id", fmt.Sprint(s.RouterID), "for VRRP: unique on the segment")
+	if s.Closed {
+		line("other_ports", "closed", "visitors reach only the site's ports on the VIPs")
+	}
+	for _, network := range s.DatabaseClients {
+		line("database_clients", network.String(), "")
+	}
+	if s.Closed && s.WriterVIP.IsValid() {
+		line("# database_clients", "198.51.100.0/24", "may use the database's VIPs too")
+	}
 	b.WriteString("\n")
 	line("app", string(s.App), "wordpress, shop, folder, existing or none")
 	if s.From.IsValid() {

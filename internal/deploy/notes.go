@@ -1,0 +1,28 @@
+package deploy
+
+import (
+	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
+)
+
+// notes returns what the run leaves to the owner.
+func (r *Run) notes() (notes []survey.Finding) {
+	if s := r.Site; !s.Closed {
+		text := "Visitors reach every port of the active director on the VIPs, such as sshd's and the console's."
+		if s.WriterVIP.IsValid() {
+			text += " They reach the database too, on 3306 and 3307: name its outside clients with database_clients NETWORK."
+		}
+		notes = append(notes, survey.Finding{Check: "other_ports", Text: text + " To close the ports, add the line: other_ports closed"})
+	}
+	if r.before.HTTPS != "" && !r.before.Closed && r.Site.HTTPS != "" {
+		notes = append(notes, survey.Finding{Check: "https", Text: "Port 80 believes X-Forwarded-Proto only from the site's own proxy. A CDN must connect to port 443."})
+	}
+	if len(r.leaving) > 0 { // also before the run, which may fail after the removal
+		notes = append(notes, survey.Finding{Check: "secrets", Text: "A removed machine still knows the shared secrets. Afterwards, " + r.rotation()})
+	}
+	return notes
+}
+
+func (r *Run) rotation() string {
+	return "run on " + r.Site.With(site.Director)[0].Name + ": drover cluster rotate"
+}

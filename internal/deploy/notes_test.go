@@ -1,0 +1,33 @@
+package deploy
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/deploy/site"
+)
+
+func TestNotes(t *testing.T) {
+	for name, row := range map[string]struct {
+		edit func(*Run)
+		want string
+	}{
+		"closed":       {func(*Run) {}, ""},
+		"open":         {func(r *Run) { r.Site.Closed = false }, "other_ports closed"},
+		"a database":   {func(r *Run) { r.Site.Closed, r.Site.WriterVIP = false, address(101) }, "3306,other_ports closed"},
+		"older HTTPS":  {func(r *Run) { r.before.HTTPS = "acme" }, "CDN"},
+		"closed HTTPS": {func(r *Run) { r.before = r.Site }, ""},
+		"a removal":    {func(r *Run) { r.leaving = []*contact{{}} }, "rs11: drover cluster rotate,rs11: drover cluster rotate"},
+	} {
+		r := &Run{}
+		r.Site, r.Facts = running(11, 12)
+		r.Site.Closed, r.Site.HTTPS, r.Site.Machines[0].Roles = true, "acme", []site.Role{site.Director}
+		row.edit(r)
+		text := fmt.Sprint(r.notes(), r.Addresses())
+		if got := regexp.MustCompile(`3306|other_ports closed|CDN|\w+: drover cluster rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {
+			t.Errorf("%s: got %s", name, text)
+		}
+	}
+}
