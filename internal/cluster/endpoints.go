@@ -20,9 +20,9 @@ const (
 
 func (s *Session) etcdOptions() etcd.Options {
 	if len(s.current().roster.Endpoints) == 0 {
-		return etcd.Options{Endpoints: s.voters, TLS: func() (*tls.Config, error) { return s.ClientTLS("") }}
+		return etcd.Options{Endpoints: s.voters, Owner: s.self.ID, TLS: func() (*tls.Config, error) { return s.ClientTLS("") }}
 	}
-	o := etcd.Options{Endpoints: func() []string { return s.current().roster.Endpoints }, Prefix: "drover/" + s.self.Cluster + "/"}
+	o := etcd.Options{Endpoints: func() []string { return s.current().roster.Endpoints }, Owner: s.self.ID, Prefix: "drover/" + s.self.Cluster + "/"}
 	for _, name := range []string{EtcdAuthorityFile, EtcdClientFile} {
 		if _, err := os.Stat(filepath.Join(s.folder, name)); !errors.Is(err, fs.ErrNotExist) {
 			o.TLS = s.outsideTLS

@@ -66,6 +66,20 @@ func (s *Session) Repair(ctx context.Context) error {
 	return errors.Join(faults...)
 }
 
+// CheckRepair returns nil if any member may replace old with raw in the store: a director has signed raw, it is newer than
+// old, and this machine knows no newer version.
+func (s *Session) CheckRepair(name string, old, raw []byte) error {
+	if err := checkDocumentName(name); err != nil {
+		return err
+	}
+	before, _ := signed.Parse(old) // what is no document counts as missing
+	v, _ := signed.Parse(raw)
+	if newest, _, err := s.accept(name, raw); err != nil || v.Hash != newest.Hash || v.Compare(before) != signed.Newer {
+		return fmt.Errorf("document %s: expected a newer version that a director has signed", name)
+	}
+	return nil
+}
+
 // reencrypt writes a new version of each document that is encrypted for other machines than its readers.
 func (s *Session) reencrypt(ctx context.Context) error {
 	names, err := s.storedNames()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster"
+	"github.com/drover-lvs/drover/internal/cluster/access"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
@@ -102,15 +103,10 @@ func (b *bounded) Write(data []byte) (int, error) {
 	return b.w.Write(data)
 }
 
-// keepsBackups reports whether a machine saves the state: voters and directors do, and all machines of a small cluster.
-func keepsBackups(r cluster.Roster, m cluster.Machine) bool {
-	return len(r.Endpoints) == 0 && (m.Voter || m.Has(cluster.Director) || len(r.Machines) <= 3)
-}
-
 // backUp makes a backup each hour, and one whenever the cluster has other machines than at the last.
 func (m *member) backUp(ctx context.Context) error {
 	r := m.session.Roster()
-	if !keepsBackups(r, m.session.Self()) {
+	if !access.KeepsBackups(r, m.session.Self()) {
 		return nil
 	}
 	var ids string

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster"
+	"github.com/drover-lvs/drover/internal/cluster/access"
 	"github.com/drover-lvs/drover/internal/cluster/census"
 	"github.com/drover-lvs/drover/internal/cluster/voter"
 	"github.com/drover-lvs/drover/internal/daemon"
@@ -180,9 +181,13 @@ func (m *member) peers(ctx context.Context, o voter.Options) (map[string]netip.A
 func (m *member) voterOptions(generation int) voter.Options {
 	self := m.session.Self()
 	certificate, ca := cluster.CertificateFile(m.folder), cluster.AuthorityFile(m.folder)
+	policy := access.New(m.session)
 	return voter.Options{
 		Folder: cluster.EtcdFolder(m.folder, generation), Name: self.ID, Address: self.EtcdAddress(), Log: m.host.Log,
 		TLS: m.session.ServerTLS, Admit: m.admit, CertFile: certificate, KeyFile: certificate, CAFile: ca,
+		Authorize: func(ctx context.Context, cs tls.ConnectionState, data voter.Data, request any) error {
+			return policy.Check(ctx, cs.PeerCertificates[0].Subject.CommonName, data, request) // admit has verified this ID
+		},
 	}
 }
 

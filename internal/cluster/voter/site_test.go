@@ -1,6 +1,7 @@
 package voter_test
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
@@ -80,6 +81,7 @@ func (s *site) options() voter.Options {
 		}
 		return nil
 	}
+	o.Authorize = func(context.Context, tls.ConnectionState, voter.Data, any) error { return nil }
 	var err error
 	o.Listener, err = net.Listen("tcp", "127.0.0.1:0")
 	check(s.t, err)

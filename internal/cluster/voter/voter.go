@@ -44,6 +44,8 @@ type Options struct {
 	TLS func() (*tls.Config, error)
 	// Admit decides about a connection after its handshake, and again at Recheck. raft is true for a peer.
 	Admit func(cs tls.ConnectionState, raft bool) error
+	// Authorize decides about each request of a client.
+	Authorize Authorizer
 	// etcd dials its peers with these PEM files. It reads the certificate and the key for each handshake.
 	CertFile, KeyFile, CAFile string
 
@@ -86,7 +88,7 @@ func Start(o Options) (*Voter, error) {
 		return nil, fmt.Errorf("start etcd in %s: %w", o.Folder, err)
 	}
 	v := &Voter{etcd: e, gate: newGate(l, o), done: make(chan struct{})}
-	stopServing := serve(e, v.gate)
+	stopServing := serve(e, v.gate, interceptor{o.Authorize, serverData{e.Server}})
 	v.stop = sync.OnceFunc(func() {
 		e.Server.HardStop() // Stop would try to hand over, and wait for seconds if no peer answers
 		v.gate.close()

@@ -34,6 +34,8 @@ type Options struct {
 	TLS func() (*tls.Config, error)
 	// Prefix is put before every key. Callers don't see it.
 	Prefix string
+	// Owner marks the leases that this client grants: see OwnsLease.
+	Owner string
 }
 
 // A Client is a store.Store. It also manages etcd's members.

@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"hash/crc32"
 	"io"
 	"math"
 	"math/rand/v2"
@@ -15,10 +16,23 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
+// A lease's ID has 23 bits of a hash of its owner, and then randomBits. So every voter knows the owner without a record.
+const randomBits = 40
+
+func ownerBits(owner string) store.LeaseID { return store.LeaseID(crc32.ChecksumIEEE([]byte(owner)) >> 9) }
+
+// NewLeaseID returns a random ID for a lease of the owner.
+func NewLeaseID(owner string) store.LeaseID {
+	return ownerBits(owner)<<randomBits | max(1, rand.N[store.LeaseID](1<<randomBits))
+}
+
+// OwnsLease reports whether NewLeaseID returns such IDs for the owner.
+func OwnsLease(owner string, id store.LeaseID) bool { return id>>randomBits == ownerBits(owner) }
+
 // Grant implements store.Store.
 func (c *Client) Grant(ctx context.Context, ttl time.Duration) (*store.Lease, error) {
 	// With an ID of our own, the request can be repeated.
-	request := &pb.LeaseGrantRequest{ID: 1 + rand.Int64N(math.MaxInt64), TTL: max(1, int64(math.Ceil(ttl.Seconds())))}
+	request := &pb.LeaseGrantRequest{ID: int64(NewLeaseID(c.options.Owner)), TTL: max(1, int64(math.Ceil(ttl.Seconds())))}
 	asked := time.Now()
 	_, _, err := hedged(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (*pb.LeaseGrantResponse, error) {
 		return pb.NewLeaseClient(conn).LeaseGrant(ctx, request)

@@ -186,6 +186,9 @@ func translate(err error) error {
 	if err = rpctypes.Error(err); errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		return store.ErrLeaseLost
 	}
+	if status.Code(err) == codes.PermissionDenied {
+		return errors.New("etcd refuses: " + status.Convert(err).Message())
+	}
 	return err
 }
 
