@@ -13,15 +13,10 @@ import (
 const maxClockDifference = 5 * time.Minute
 
 // Admit uses up a token and adds the machine to the roster, in one write. An error that matches ErrRefused has changed
-// nothing, and its text is for the user. The same candidate may repeat its request until the token expires.
+// nothing, and its text is for the user. The same candidate may repeat its request until the token expires. The caller
+// checks that a machine to be replaced does not run.
 func (s *Session) Admit(ctx context.Context, request JoinRequest) (Welcome, error) {
-	now, err := s.asDirector()
-	if err != nil {
-		return Welcome{}, err
-	}
-	// A stranger's request is refused from the disk alone, so that it can't keep the store busy.
-	r := now.roster.clone()
-	if _, err := s.invitation(&r, request); err != nil {
+	if err := s.CheckToken(request); err != nil {
 		return Welcome{}, err
 	}
 	key, err := s.authorityKey()
@@ -42,6 +37,16 @@ func (s *Session) Admit(ctx context.Context, request JoinRequest) (Welcome, erro
 	w.ID = m.ID
 	w.Certificate, err = issue(s.authority, key, m)
 	return w, err
+}
+
+// CheckToken returns an error unless the request may use its token. It reads only the disk, so that a stranger can't keep
+// the store busy.
+func (s *Session) CheckToken(request JoinRequest) error {
+	now, err := s.asDirector()
+	if err == nil {
+		_, err = s.invitation(&now.roster, request)
+	}
+	return err
 }
 
 // invitation returns the record of the request's token, if the request may use it.

@@ -132,9 +132,7 @@ func (m *member) moveAlone(ctx context.Context, to netip.Addr, pause bool) error
 
 // moveMachine records a member's new address, on a director.
 func (m *member) moveMachine(ctx context.Context, which cluster.Machine, to netip.Addr) error {
-	probe, cancel := context.WithTimeout(ctx, rosterTimeout)
-	defer cancel()
-	if ask(probe, m.session, which, "/v1/roster", hashOf(m.session.SignedRoster()), new([]byte)) == nil {
+	if m.answers(ctx, which) {
 		return fmt.Errorf("%s still answers at %v, so this is a copy: run drover cluster leave --force, and join again", which.Name, which.Address.Addr())
 	}
 	if _, err := m.session.ChangeRoster(ctx, func(r *cluster.Roster) error { return readdress(r, which.ID, to) }); err != nil {

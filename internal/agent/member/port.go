@@ -25,6 +25,7 @@ const (
 	maxRequest     = 8 << 10
 	requestTimeout = 5 * time.Second
 	maxConnections = 256
+	maxPerAddress = 32
 	answerTimeout  = time.Minute
 )
 
@@ -50,6 +51,7 @@ func (m *member) serveOn(ctx context.Context, l net.Listener) error {
 	server := &http.Server{
 		Handler: routes, ReadTimeout: requestTimeout, WriteTimeout: answerTimeout, MaxHeaderBytes: maxRequest,
 		BaseContext: func(net.Listener) context.Context { return ctx },
+		ConnState: limitPerAddress(maxPerAddress),
 		ErrorLog:    slog.NewLogLogger(m.host.Log.Handler(), slog.LevelDebug),
 	}
 	server.SetKeepAlivesEnabled(false)
@@ -96,6 +98,9 @@ type welcome struct {
 
 func (m *member) admitCandidate(ctx context.Context, _ tls.ConnectionState, request cluster.JoinRequest) (w welcome, err error) {
 	if w.Etcd, err = storedEtcdFiles(m.folder); err != nil {
+		return welcome{}, err
+	}
+	if err = m.checkReplace(ctx, request); err != nil {
 		return welcome{}, err
 	}
 	if w.Welcome, err = m.session.Admit(ctx, request); err != nil {
