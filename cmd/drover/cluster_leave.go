@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"os/signal"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
@@ -14,7 +13,6 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/member"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/census"
-	"github.com/drover-lvs/drover/internal/cluster/secrets"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -109,45 +107,4 @@ func drainToLeave(ctx context.Context, last bool) (asked bool, err error) {
 		}
 	}
 	return !errors.Is(err, errNoAgent), err
-}
-
-func newClusterRemove(env *environment) *cobra.Command {
-	var force bool
-	cmd := &cobra.Command{
-		Use:   "remove NAME|ID",
-		Short: "Remove a machine that is dead, or not to be trusted",
-		Long: `Remove a machine for good: its certificate is revoked, its connections are
-closed, and another machine takes its vote. Run it on a director. A machine that
-works should run drover cluster leave, which hands its work over first.`,
-		Args: exactArgs("NAME or ID", 1),
-		RunE: withSession(env, func(cmd *cobra.Command, s *cluster.Session, args []string) error {
-			if !s.Self().Has(cluster.Director) {
-				return cluster.ErrNotDirector
-			}
-			c, err := census.Read(cmd.Context(), s)
-			if err != nil {
-				return fmt.Errorf("%w: see drover cluster status", err)
-			}
-			m, found := c.Roster.Find(args[0])
-			_, present := c.Seen.Present[m.ID]
-			switch {
-			case !found:
-				return fmt.Errorf("no machine has the name or ID %q: see drover cluster status", args[0])
-			case m.ID == c.Self:
-				return errors.New("that is this machine: run drover cluster leave")
-			case present && !force:
-				return fmt.Errorf("%s is running: run drover cluster leave there, or add --force", m.Name)
-			}
-			if err := member.Remove(cmd.Context(), s, m); err != nil {
-				return err
-			}
-			text := fmt.Sprintf("%s (%s) is removed, and its certificate is revoked.", m.Name, m.ID)
-			if known := secrets.Exposed(s, m); len(known) > 0 {
-				text += " It still knows " + strings.Join(known, ", ") + ": to replace them, see drover cluster secrets --help."
-			}
-			return newPrinter(env).paragraph(plain, text, "")
-		}),
-	}
-	cmd.Flags().BoolVar(&force, "force", false, "remove it although it is running")
-	return cmd
 }

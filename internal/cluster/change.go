@@ -55,7 +55,10 @@ func (s *Session) changeRoster(ctx context.Context, change func(*Roster) error) 
 			conditions[documentPrefix+f.name] = f.version
 		}
 	}
-	return s.commit(ctx, v, conditions)
+	if err = s.commit(ctx, v, conditions); errors.Is(err, store.ErrUnavailable) {
+		return unconfirmedError{err, v.Raw}
+	}
+	return err
 }
 
 // ChangeRosterOffline is ChangeRoster without the store, for a cluster that has lost its quorum. Repair and

@@ -9,7 +9,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/census"
-	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -103,43 +102,6 @@ func (m *member) handOverParts(ctx context.Context) error {
 
 func (m *member) signOff(ctx context.Context) error {
 	return askDirector(ctx, m.session, "/v1/leave", control.None{}, &control.None{})
-}
-
-// Remove takes another machine out of etcd and the roster, and revokes it. It runs on a director.
-func Remove(ctx context.Context, s *cluster.Session, m cluster.Machine) error {
-	if !s.Self().Has(cluster.Director) {
-		return cluster.ErrNotDirector
-	}
-	c, err := census.Read(ctx, s)
-	if err != nil {
-		return err
-	}
-
-	if _, seated := c.Seat(m); seated && len(c.Members) == 1 {
-		return fmt.Errorf("%s is the only voter: run drover cluster leave there", m.Name)
-	}
-	if _, err := BackUp(ctx, s, BeforeChange); errors.Is(err, store.ErrUnavailable) {
-		return err // other errors, such as a full disk, must not hold up a revocation
-	}
-	// etcd comes first: once the roster lacks a voter, the others refuse it, and they may need its vote for this.
-	err = retry(ctx, func() error {
-		seat, seated := c.Seat(m)
-		if !seated {
-			return nil
-		}
-		err := s.Etcd().Remove(ctx, seat.ID)
-		if members, errList := s.Etcd().Members(ctx); errList == nil {
-			c.Members = members
-		}
-		return err
-	})
-	if err != nil {
-		return fmt.Errorf("etcd can't do without %s: %w; first start or remove the voters that are away", m.Name, err)
-	}
-	return retry(ctx, func() error {
-		_, err := s.ChangeRoster(ctx, func(r *cluster.Roster) error { r.Remove(m.ID); return nil })
-		return err
-	})
 }
 
 // retryTimeout outlasts an election, and etcd's pause between two changes of members.
