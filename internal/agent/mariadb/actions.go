@@ -90,7 +90,7 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *view) error {
 	if err := p.lease.take(ctx); err != nil {
 		return err
 	}
-	c.Unused = p.unused()
+	c.Unused, c.automatic = p.unused(), true
 	move, err := c.Failover(ctx, Operator{})
 	p.lease.giveBack(ctx, store.State{})
 	if err != nil || !move.Changed {
@@ -107,12 +107,12 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *view) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
-	// The store's clock ends the period, so the machines' clocks need not agree.
+	// This count holds whatever the machines' clocks say, and Drover 0.3.0 reads no other.
 	period, err := p.lease.store.Grant(ctx, p.config.FailoverLimit.Period)
 	if err == nil {
 		period.Detach()
 		key := fmt.Sprint(p.quorum.Prefix(), recentKey, v.servers.latest().epoch)
-		_, _ = p.lease.store.Commit(ctx, store.Txn{Put: map[string][]byte{key: []byte(move.To)}, Lease: period.ID()}) // at worst it is not counted
+		_, _ = p.lease.store.Commit(ctx, store.Txn{Put: map[string][]byte{key: []byte(move.To)}, Lease: period.ID()}) // the note counts it too
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package mariadb
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -49,6 +48,7 @@ type view struct {
 	recent   int      // automatic failovers within the limit's period
 	arbiters []string // by the roster
 	tooFew   bool     // the cluster can't decide without one of its machines
+	lacksRole string // a server that may not write the database's keys in the store
 	fragile  string   // see the function fragile; only a status sets it
 	paused   bool
 }
@@ -183,10 +183,10 @@ func (v *view) failoverObstacle() string {
 }
 
 func (v *view) limitReached() string {
-	if v.recent < v.config.FailoverLimit.Count {
-		return ""
+	if err := v.config.FailoverLimit.check(v.recent); err != nil {
+		return err.Error()
 	}
-	return fmt.Sprintf("failover_limit %s is reached", v.config.FailoverLimit)
+	return ""
 }
 
 // withoutWriter returns l with a silent server in place of the writable primary.

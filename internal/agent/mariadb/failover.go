@@ -71,6 +71,9 @@ func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Mov
 	listening.atOnce(func(s *server) { s.fence(ctx) })
 	next, risks, err := c.prepare(ctx, e)
 	if err == nil {
+		err = c.checkLimit(next)
+	}
+	if err == nil {
 		risks, err = c.consent(ctx, e, next, &next.record, risks)
 	}
 	if err != nil {
@@ -85,6 +88,7 @@ func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Mov
 		return Move{}, fmt.Errorf("%w; run the command again", err)
 	}
 	move.Risks, move.Seconds = risks, time.Since(begin).Seconds()
+	c.countFailover(ctx, next, move)
 	c.handOnTerms(ctx, next)
 	return move, nil
 }

@@ -17,6 +17,7 @@ const createNotes = `CREATE TABLE IF NOT EXISTS drover.notes (name VARCHAR(64) P
 const (
 	ackersNote   = "ackers"
 	eventsNote   = "events"
+	failoversNote = "failovers"
 	termsNote    = "terms"
 	verifiedNote = "verified"
 	strandedNote = "stranded" // a replica writes this one about itself, outside the binary log

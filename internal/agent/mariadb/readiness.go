@@ -30,6 +30,8 @@ func (v *view) readiness() (why, cure string) {
 	case v.tooFew:
 		return "two machines can't tell a dead peer from a cut cable, and need a third as witness",
 			"make a token for it on a director: drover cluster token --role witness"
+	case v.lacksRole != "":
+		return v.lacksRole + " lacks the role database", "let it leave the cluster, and join with: drover cluster token --role database"
 	case v.away:
 		return store.ErrUnavailable.Error(), seeCluster
 	case v.fragile != "":

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/cluster"
+	"github.com/drover-lvs/drover/internal/cluster/access"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/cluster/census"
 	"github.com/drover-lvs/drover/internal/cluster/store"
@@ -33,6 +34,11 @@ func (q *quorum) view(config *Config, l servers, self *server, s store.State) *v
 		arbiters: l.arbiters(roster.Machines), paused: roster.Paused,
 	}
 	v.tooFew = len(v.arbiters) < 3 || len(roster.Endpoints) == 0 && voters(roster.Machines) < 3
+	for _, m := range roster.Machines {
+		if !access.MayFailOver(roster, m) && l.at(m.Address.Addr().String()) != nil {
+			v.lacksRole = m.Name
+		}
+	}
 	if lease := s.Find(q.Prefix() + leaseKey); lease.Version != 0 {
 		v.holder = "another machine"
 		if holder, err := l.named(string(lease.Data)); err == nil {
@@ -43,6 +49,9 @@ func (q *quorum) view(config *Config, l servers, self *server, s store.State) *v
 		if strings.HasPrefix(value.Key, q.Prefix()+recentKey) {
 			v.recent++
 		}
+	}
+	for _, each := range l.usable() {
+		v.recent = max(v.recent, len(each.record.recentFailovers(config.FailoverLimit.Period)))
 	}
 	return v
 }

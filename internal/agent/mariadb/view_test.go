@@ -32,9 +32,21 @@ func TestThreeMachinesMustVote(t *testing.T) {
 			{"three voters", func() { seat(3) }, false},
 		} {
 			step.change()
-			if got := q.view(nil, l, l[0], store.State{}).tooFew; got != step.tooFew {
+			if got := q.view(&Config{}, l, l[0], store.State{}).tooFew; got != step.tooFew {
 				t.Errorf("%s: too few is %t", step.name, got)
 			}
 		}
 	})
+}
+
+func TestStatusNamesServerWithoutTheRole(t *testing.T) {
+	machines, l := clustertest.New(t), ready(2, 0).servers
+	machines.AddAt("db1", l[0].Address, cluster.Server)
+	machines.AddAt("db2", l[1].Address, cluster.Database)
+	machines.Add("web", cluster.Server)
+	v := new(Cluster).quorumOver(machines.Director()).view(&Config{}, l, l[0], store.State{})
+	v.tooFew = false
+	if why, _ := v.readiness(); why != "db1 lacks the role database" {
+		t.Errorf("got %q", why)
+	}
 }

@@ -1,0 +1,53 @@
+package mariadb
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/cluster/store"
+)
+
+// failedOver gives a mock the note of n automatic failovers, which etcd does not show.
+func failedOver(n int) func(*mock) {
+	return func(m *mock) {
+		var past []pastFailover
+		for range n {
+			past = append(past, pastFailover{At: time.Now().UnixMilli()})
+		}
+		m.note(failoversNote, encode(past))
+	}
+}
+
+func TestFailoverLimitNeedsNoEtcd(t *testing.T) {
+	const promoted = db2Alone + ", new epoch round 1 alone"
+	// count runs a command, and returns the count that an empty etcd leaves.
+	count := func(command func(context.Context, *site) (any, error)) func(context.Context, *site) (any, error) {
+		return func(ctx context.Context, s *site) (any, error) {
+			_, err := command(ctx, s)
+			s.survey(ctx)
+			return s.quorum.view(&s.config, s.servers, s.self, store.State{}).recent, err
+		}
+	}
+	play(t, count(steer(5*time.Second)), []scenario{
+		{"db2 of 2", "automatic, db1 dies, db2 counts 2", "3", promoted},
+		{"db2 of 2", "automatic, db1 dies, db2 counts 3", "3", ""},
+		{"db2 of 2", "automatic, db1 dies, db2 counts 3 at GET_LOCK", "3", "round 1 replace"},
+		{"db2 of 2", "automatic, db1 counts 3, db1 restarts", "3", db1Protected + ", new epoch round 2"},
+	})
+	play(t, count(func(ctx context.Context, s *site) (any, error) { return s.Failover(ctx, Operator{}) }), []scenario{
+		{"db2 of 2", "automatic, db1 dies, db2 counts 3", "3", promoted},
+	})
+}
+
+func TestEitherClockEndsThePeriod(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Now().UnixMilli()
+		past := []pastFailover{{now - 1000, 5000}, {now + 9000, 4000}, {now - 999, 4001}}
+		r := record{heartbeat: 5 * time.Second, notes: notes{failoversNote: encode(past)}}
+		if got := r.recentFailovers(time.Second); len(got) != 1 || got[0] != past[2] {
+			t.Errorf("got %v, want only the last of %v", got, past)
+		}
+	})
+}
