@@ -28,7 +28,7 @@ func TestRemoveMember(t *testing.T) {
 			{"rs1", false, false, "<nil> <nil>", 2},
 			{id, false, false, "<nil> <nil>", 2},
 			{"rs2", true, false, "--force", 2},
-			{"rs2", true, true, "<nil> the cluster has no quorum", 1},
+			{"rs2", true, true, "<nil> document roster: the cluster has no quorum", 1},
 		} {
 			c.Server.Down(step.down)
 			r, err := removeMember(t.Context(), d, step.name, step.force)

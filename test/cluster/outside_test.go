@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
@@ -36,6 +37,7 @@ func (m *Machine) startEtcd() (certFile, keyFile string, stop func()) {
 	config := &tls.Config{Certificates: []tls.Certificate{pair}, ClientCAs: x509.NewCertPool(), ClientAuth: tls.RequireAndVerifyClientCert}
 	config.ClientCAs.AddCert(pair.Leaf)
 	o := voter.Options{
+Authorize: func(context.Context, tls.ConnectionState, voter.Data, any) error { return nil },
 		Folder: filepath.Join(m.Home, "etcd"), Name: m.Name, Address: netip.AddrPortFrom(m.Addr, 2379),
 		CertFile: certFile, KeyFile: keyFile, CAFile: certFile,
 		TLS: func() (*tls.Config, error) { return config, nil }, Admit: func(tls.ConnectionState, bool) error { return nil },
