@@ -55,6 +55,7 @@ func TestSlowAutoFailoverWaits(t *testing.T) {
 	db1.start()
 	db1.awaitAlarm("db1 is a replica of db2")
 	db1.awaitReason("failover_limit 1 1h is reached")
+	db1.awaitSQL("SELECT JSON_LENGTH(value) FROM drover.notes WHERE name='failovers'", "1")
 
 	// An order is not bound by the limit, but needs the same votes.
 	db2.kill()
