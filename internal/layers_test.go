@@ -39,7 +39,7 @@ func directorPart(more ...string) []string {
 
 // agentPart returns the layers that every part of the agent may use, followed by more.
 func agentPart(more ...string) []string {
-	return append([]string{"text/progress", "sys/process", "sys/rtnl", "sys/script", "sys/sysctl", "net/control", "config", "config/keyword", "daemon", "cluster", "agent/wire"}, more...)
+	return append([]string{"text/progress", "sys/keyring", "sys/process", "sys/rtnl", "sys/script", "sys/sysctl", "net/control", "config", "config/keyword", "daemon", "cluster", "agent/wire"}, more...)
 }
 
 // layers are in order: each imports only layers before it, and only those that it lists.
@@ -57,6 +57,7 @@ var layers = []layer{
 
 	{"sys/atomicfile", nil},
 	{"sys/sleep", nil},
+	{"sys/keyring", nil},
 	{"sys/loop", nil},
 	{"sys/trackfile", nil},
 	{"sys/namespace", nil},
@@ -72,13 +73,13 @@ var layers = []layer{
 
 	{"net/vrrp", []string{"text/charset", "sys/loop"}},
 	{"net/announce", above},
-	{"net/connsync", []string{"sys/sleep", "lvs"}},
+	{"net/connsync", []string{"sys/keyring", "sys/sleep", "lvs"}},
 	{"net/syncdaemon", []string{"sys/namespace", "sys/process", "lvs", "lvs/ipvsadm", "net/connsync"}},
 	{"net/bgp", nil},
 	{"net/flavor", nil},
 	{"net/checker", []string{"text/charset", "text/redact", "sys/trackfile", "sys/script", "sys/rtnl", "lvs"}},
 	{"net/control", []string{"text/progress"}},
-	{"net/trust", []string{"sys/atomicfile"}},
+	{"net/trust", []string{"sys/keyring", "sys/atomicfile"}},
 	{"net/remote", []string{"sys/atomicfile", "sys/process", "sys/script"}},
 
 	{"ipvs", []string{"sys/atomicfile", "sys/sysctl", "lvs", "net/connsync"}},
@@ -137,7 +138,7 @@ var layers = []layer{
 	{"agent/mariadb", agentPart("agent/tabledef", "sys/atomicfile", "sys/sleep", "text/charset", "net/flavor", "net/remote")},
 	{"agent/backup", agentPart("agent/tabledef", "sys/atomicfile", "sys/sleep", "text/charset", "net/flavor", "net/remote")},
 	{"agent/locks", agentPart("sys/sleep")},
-	{"agent/member", agentPart("sys/atomicfile", "sys/sleep", "daemon/status")},
+	{"agent/member", agentPart("sys/atomicfile", "sys/sleep", "net/remote", "daemon/status")},
 	{"agent/offer", agentPart("sys/sleep", "discovery")},
 	{"agent/order", agentPart("sys/atomicfile", "agent/filesync", "agent/mariadb", "agent/backup")},
 	{"agent/report", agentPart("daemon/usage", "agent/offer", "sys/sleep", "net/trust", "proxy", "daemon/status", "agent/realserver", "agent/filesync", "agent/mariadb", "agent/backup", "agent/order")},

@@ -14,6 +14,8 @@ type SyncStatus struct {
 	Daemons     []SyncDaemonStatus `json:"ipvs_daemons,omitempty"`
 	// Stranded counts the peers' open connections to announced VIPs whose real server this director lacks.
 	Stranded int `json:"stranded,omitempty"`
+	// Keys has the IDs of the keys that this director accepts. It signs with the first.
+	Keys []string `json:"keys,omitempty"`
 }
 
 // A SyncPeer is another Drover director that this one syncs connections with.

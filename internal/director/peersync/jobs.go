@@ -77,7 +77,7 @@ func (k *Manager) runPeer(ctx context.Context, s *config.ConnectionSync) error {
 	defer table.Close() //nolint:errcheck // it was read
 	peer, err := connsync.NewPeer(connsync.PeerOptions{
 		Table: table, Log: k.log, Interface: s.Interface, Group: s.Group, Peers: s.Peers, Port: s.Port, Key: key, NoKey: s.NoKey,
-		Count: table.Len, Withdrawn: k.withdrawn.Load,
+		KeyFile: s.KeyFile, Count: table.Len, Withdrawn: k.withdrawn.Load,
 		Unserved: func() int { return int(k.unserved.Load()) }, Overrides: k.overrides.Load, OnOverrides: k.pools.ReceiveOverrides,
 	})
 	if err != nil {

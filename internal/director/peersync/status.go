@@ -29,7 +29,7 @@ func (k *Manager) Status() any {
 }
 
 func peerStatus(s connsync.Status) *status.SyncStatus {
-	out := &status.SyncStatus{Synced: s.Synced, Connections: s.Connections, Counters: countersOf(&s.Counts)}
+	out := &status.SyncStatus{Synced: s.Synced, Connections: s.Connections, Counters: countersOf(&s.Counts), Keys: s.Keys}
 	for _, p := range s.Peers {
 		out.Peers = append(out.Peers, status.SyncPeer{
 			Address: p.Address, Since: p.Since, LastSeen: p.LastSeen, Synced: p.Synced, HasOurs: p.HasOurs, Overrides: p.OverridesSynced,

@@ -1,11 +1,16 @@
 package connsync
 
 import (
+	"time"
+	"slices"
+	"context"
 	"bytes"
 	"fmt"
 	"os"
 
 	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/internal/sys/keyring"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const minKeySize = 16
@@ -29,4 +34,14 @@ func ReadKey(path string) ([]byte, error) {
 		return nil, fmt.Errorf("key file %s: %d bytes, expected at least %d", path, len(key), minKeySize)
 	}
 	return key, nil
+}
+
+// followKeys reads the key file and its staged keys every second, until ctx ends. While the file is unusable, the keys stay.
+func (p *Peer) followKeys(ctx context.Context) {
+	for ok := p.options.KeyFile != ""; ok; ok = sleep.For(ctx, time.Second) == nil {
+		if key, err := ReadKey(p.options.KeyFile); err == nil {
+			others := slices.DeleteFunc(keyring.Staged(p.options.KeyFile, ReadKey), func(other []byte) bool { return bytes.Equal(other, key) })
+			p.keys.Store(new(append([][]byte{key}, others...)))
+		}
+	}
 }

@@ -23,6 +23,7 @@ const (
 type node struct {
 	id     uint64
 	key    []byte
+	otherKeys [][]byte // accepted too, during a rotation
 	random func() uint64
 	send   func(to netip.AddrPort, b []byte) // a zero address means all peers
 	log    *slog.Logger

@@ -24,6 +24,8 @@ type PeerOptions struct {
 	Peers     []netip.AddrPort // unicast peers of one address family, instead of multicast; port 0 means Port
 	Port      uint16           // PeerPort by default
 	Key       []byte           // shared by all directors: see ReadKey
+	// KeyFile, if set, is the file that Key is from. The Peer follows its rotation.
+	KeyFile string
 	// NoKey permits an empty Key. Anyone who can send on the interface can then inject connections, so the link must be
 	// reserved for directors. NoKey requires multicast, which routers don't forward onto that link.
 	NoKey bool
@@ -45,6 +47,7 @@ type PeerOptions struct {
 // those of the others.
 type Peer struct {
 	options          PeerOptions
+	keys atomic.Pointer[[][]byte] // from KeyFile; the first signs
 	status           atomic.Pointer[Status]
 	open             func() (transport, error)
 	overridesChanged chan struct{}
@@ -118,6 +121,7 @@ func (p *Peer) Run(ctx context.Context) error {
 	n.overrides, n.onOverrides, n.withdrawn = p.options.Overrides, p.options.OnOverrides, p.options.Withdrawn
 	socket, end := lingering(ctx) // it stays open for the last changes
 	defer end()
+	go p.followKeys(socket)
 	return withSocket(socket, log, p.open, func(c transport) error {
 		err := p.serve(ctx, c, n)
 		if ctx.Err() != nil {
@@ -184,6 +188,9 @@ func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan inbound, faile
 	shown := time.Time{}
 	for {
 		now := time.Now()
+		if keys := p.keys.Load(); keys != nil {
+ n.key, n.otherKeys = (*keys)[0], (*keys)[1:]
+}
 		n.tick(now)
 		if t := n.nextTask(now); t != nil {
 			tasks <- t // never blocks: a node has one task at a time

@@ -128,6 +128,7 @@ type site struct {
 	peers     []*Peer
 	stops     []func()
 	operators map[int]*fakeOperator // only for hosts whose version shares overrides
+	keyFiles map[int]string
 }
 
 func newSite(t *testing.T, tables ...*fakeTable) *site {
@@ -146,6 +147,7 @@ func newSite(t *testing.T, tables ...*fakeTable) *site {
 
 func (s *site) start(i int) {
 	options := PeerOptions{Table: s.tables[i], Log: logTo(s.t).With("host", i), Interface: "sync", Key: []byte("a key that both have")}
+	options.KeyFile = s.keyFiles[i]
 	operator := s.operators[i]
 	if operator != nil {
 		options.Overrides, options.OnOverrides = operator.words, operator.receive

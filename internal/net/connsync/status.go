@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/keyring"
 )
 
 // Status is a snapshot of the sync state of this director and its peers.
@@ -16,6 +18,7 @@ type Status struct {
 	Connections int  // in our table
 	Peers       []PeerStatus
 	Counts      Counts
+	Keys []string // the IDs of the keys that it accepts; the first signs
 }
 
 // PeerStatus is our view of one peer director.
@@ -42,6 +45,9 @@ type Lag struct {
 // status returns a snapshot that lists the verified peers, sorted by address.
 func (n *node) status(now time.Time) *Status {
 	s := &Status{Connections: n.count(), Counts: n.stats.Counts(), Discovered: now.Sub(n.started) >= discoveryTimeout}
+	for _, key := range append([][]byte{n.key}, n.otherKeys...) {
+ s.Keys = append(s.Keys, keyring.ID(string(key)))
+}
 	for _, o := range n.remotes {
 		if !o.verified {
 			continue

@@ -63,19 +63,19 @@ func EnsureKey(path string) (key Key, made bool, err error) {
 	if key, err = ReadKey(path); !errors.Is(err, fs.ErrNotExist) {
 		return key, false, err
 	}
-	_, private, err := ed25519.GenerateKey(nil)
-	if err != nil {
-		return key, false, err
-	}
-	block, err := ssh.MarshalPrivateKey(private, "drover")
-	if err != nil {
-		return key, false, err
-	}
-	if err := replace(path, pem.EncodeToMemory(block)); err != nil {
+	if err := replace(path, []byte(NewKeyText())); err != nil {
 		return key, false, err
 	}
 	key, err = ReadKey(path)
 	return key, true, err
+}
+
+// NewKeyText returns a new Ed25519 key in OpenSSH's format.
+func NewKeyText() string {
+	// Both fail only without randomness, and then package crypto/rand has ended the program.
+	_, private, _ := ed25519.GenerateKey(nil)
+	block, _ := ssh.MarshalPrivateKey(private, "drover")
+	return string(pem.EncodeToMemory(block))
 }
 
 // replace writes a file atomically. A new file gets mode 0600; an existing file keeps its mode.

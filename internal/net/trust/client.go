@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"sync/atomic"
 	"bytes"
 	"context"
 	"crypto/tls"
@@ -28,6 +29,9 @@ type Client struct {
 	limit     int64
 	transport *http.Transport
 	recheck   func(tls.ConnectionState) error
+
+	credentials Credentials
+	lastKey atomic.Value // see leaveOldKey
 }
 
 // NewClient returns a client for the machine at address. That machine must hold the directors' or the agents' key, as peer
@@ -43,7 +47,17 @@ func NewClient(c Credentials, peer Role, address netip.AddrPort, limit int64) *C
 		dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: Timeout}, Config: settings}
 		return dialer.DialContext(ctx, network, address.String())
 	}
-	return &Client{Timeout, address, limit, &http.Transport{DialTLSContext: dial, MaxResponseHeaderBytes: 16 << 10}, recheck}
+	transport := &http.Transport{DialTLSContext: dial, MaxResponseHeaderBytes: 16 << 10}
+	return &Client{Timeout: Timeout, address: address, limit: limit, transport: transport, recheck: recheck, credentials: c}
+}
+
+// leaveOldKey closes the connection if it may have begun with a key that the other machine is about to refuse.
+func (c *Client) leaveOldKey() {
+	if file, ok := c.credentials.(KeyFile); ok {
+		if key := file.settled(); c.lastKey.Swap(key) != key || key == "" {
+			c.Close()
+		}
+	}
 }
 
 // Close closes the connection.
@@ -63,6 +77,7 @@ func (c *Client) Ask(ctx context.Context, path string, question, answer any) err
 		return err
 	}
 	request.Header.Set("Content-Type", "application/json")
+	c.leaveOldKey()
 	response, err := c.transport.RoundTrip(request)
 	if err != nil {
 		return c.brief(err)

@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"slices"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -9,6 +10,8 @@ import (
 	"fmt"
 	"net/netip"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/keyring"
 )
 
 // Credentials authenticate this machine to a peer, and the peer to this machine.
@@ -35,7 +38,14 @@ type fixed struct{ Credentials }
 func (f fixed) ClientTLS(peer Role, _ netip.Addr) (*tls.Config, error) { return f.TLS(peer) }
 
 func (f fixed) ServerTLS(peer Role, _ *tls.ClientHelloInfo) (*tls.Config, error) { return f.TLS(peer) }
-func (f fixed) Recheck(Role, tls.ConnectionState) error                          { return nil }
+
+// Recheck ends a connection whose key file has been replaced.
+func (f fixed) Recheck(peer Role, s tls.ConnectionState) error {
+	if file, ok := f.Credentials.(KeyFile); ok {
+		return file.verify(peer, s)
+	}
+	return nil
+}
 
 func negotiating(c Credentials) Negotiating {
 	if n, ok := c.(Negotiating); ok {
@@ -64,13 +74,15 @@ func (k *Key) TLS(peer Role) (*tls.Config, error) {
 		Certificates:       []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: k.private}},
 		ClientAuth:         tls.RequireAnyClientCert,
 		InsecureSkipVerify: true, // there is no chain to check; the handshake still proves that the peer holds the pinned key
-		VerifyConnection: func(s tls.ConnectionState) error {
-			if len(s.PeerCertificates) == 0 || !k.public[peer].Equal(s.PeerCertificates[0].PublicKey) {
-				return ErrOtherKey
-			}
-			return nil
-		},
+		VerifyConnection: func(s tls.ConnectionState) error { return k.verify(peer, s) },
 	}, nil
+}
+
+func (k *Key) verify(peer Role, s tls.ConnectionState) error {
+	if len(s.PeerCertificates) == 0 || !k.public[peer].Equal(s.PeerCertificates[0].PublicKey) {
+		return ErrOtherKey
+	}
+	return nil
 }
 
 // A KeyFile implements Credentials with a key file. The file is read for each connection, so the key may appear or
@@ -87,5 +99,35 @@ func (f KeyFile) TLS(peer Role) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return k.TLS(peer)
+	config, err := k.TLS(peer)
+	if err == nil {
+		config.VerifyConnection = func(s tls.ConnectionState) error { return f.verify(peer, s) }
+	}
+	return config, err
+}
+
+// keys returns the keys that this machine accepts: more than one during a rotation.
+func (f KeyFile) keys() ([]*Key, error) {
+	read := func(path string) (*Key, error) { return ReadKey(path, f.Role) }
+	k, err := read(f.Path)
+	if err != nil {
+		return nil, err
+	}
+	return append(keyring.Staged(f.Path, read), k), nil
+}
+
+func (f KeyFile) verify(peer Role, s tls.ConnectionState) error {
+	keys, err := f.keys()
+	if err == nil && !slices.ContainsFunc(keys, func(k *Key) bool { return k.verify(peer, s) == nil }) {
+		return ErrOtherKey
+	}
+	return err
+}
+
+// settled returns the text of the only accepted key, or "" during a rotation.
+func (f KeyFile) settled() string {
+	if keys, _ := f.keys(); len(keys) == 1 { // the next handshake reports the error
+		return keys[0].Text()
+	}
+	return ""
 }

@@ -35,7 +35,12 @@ func Update(path string, data []byte) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
-	old, err := os.Stat(path)
+	return WriteLike(path, data, path)
+}
+
+// WriteLike is Write with the owner and the mode of the file model, or with mode 0600 if that doesn't exist.
+func WriteLike(path string, data []byte, model string) error {
+	old, err := os.Stat(model)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Write(path, data, 0o600)
 	} else if err != nil {
