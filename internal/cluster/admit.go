@@ -35,7 +35,7 @@ func (s *Session) Admit(ctx context.Context, request JoinRequest) (Welcome, erro
 		return Welcome{}, err
 	}
 	w.ID = m.ID
-	w.Certificate, err = issue(s.authority, key, m)
+	w.Certificate, err = issue(s.authority(), key, m)
 	return w, err
 }
 
@@ -56,7 +56,7 @@ func (s *Session) invitation(r *Roster, request JoinRequest) (*Invitation, error
 	if err != nil {
 		return nil, refusal(err.Error())
 	}
-	if !t.pins(keyOf(s.authority), s.self.public()) {
+	if !t.pins(keyOf(s.authority()), s.self.public()) {
 		return nil, ErrForeignToken
 	}
 	at := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Hash == signed.Hash(t.secret[:]) })
@@ -71,6 +71,8 @@ func (s *Session) invitation(r *Roster, request JoinRequest) (*Invitation, error
 		return nil, refuse("this token has been used: %s", another)
 	case time.Now().After(i.Expires):
 		return nil, refuse("this token has expired: %s", another)
+	case r.Authorities.Count > 0 && !request.Rotates:
+		return nil, refuse("this cluster has replaced its CA: upgrade this machine to Drover 0.4.0 or later")
 	}
 	return i, nil
 }
@@ -137,7 +139,7 @@ func (s *Session) welcome() (Welcome, error) {
 	if err != nil {
 		return Welcome{}, err
 	}
-	w := Welcome{Authority: s.authority.Raw, Revoked: s.Roster().Revoked}
+	w := Welcome{Authority: s.authority().Raw, Revoked: s.Roster().Revoked}
 	for _, name := range names {
 		v, err := s.stored(name)
 		if err != nil {

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"slices"
+	"cmp"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/sha256"
@@ -17,7 +19,7 @@ import (
 )
 
 const (
-	// authorityName is the document with the seed of the CA's key. It is encrypted for directors.
+	// authorityName is the document with the seed of the CA's key, and more during a rotation. It is encrypted for directors.
 	authorityName = "ca"
 
 	day = 24 * time.Hour
@@ -27,13 +29,14 @@ const (
 	backdate   = day // for clocks that are behind
 )
 
-func newAuthority() (*x509.Certificate, ed25519.PrivateKey, error) {
+// newAuthority makes a CA for the cluster with this ID, or for a new one. All CAs of a cluster have the same name.
+func newAuthority(id string) (*x509.Certificate, ed25519.PrivateKey, error) {
 	public, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return nil, nil, err
 	}
 	template := &x509.Certificate{
-		Subject:   pkix.Name{CommonName: "Drover cluster " + clusterID(public)},
+		Subject:   pkix.Name{CommonName: "Drover cluster " + cmp.Or(id, clusterID(public))},
 		NotBefore: time.Unix(0, 0),
 		NotAfter:  time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // never: RFC 5280, Section 4.1.2.5
 		KeyUsage:  x509.KeyUsageCertSign, IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true,
@@ -70,15 +73,23 @@ func issue(authority *x509.Certificate, key ed25519.PrivateKey, m Machine) ([]by
 	}, authority, m.SigningKey, key)
 }
 
+// ErrNoAuthority means that a director has heard of a new CA, but lacks its key.
+var ErrNoAuthority = errors.New("this director lacks the key of the new CA: start a voter, from which it gets that")
+
 func (s *Session) authorityKey() (ed25519.PrivateKey, error) {
 	d, err := s.Stored(authorityName)
 	if err != nil {
 		return nil, err
 	}
-	if len(d.Data) != ed25519.SeedSize {
+	if len(d.Data) == 0 || len(d.Data)%ed25519.SeedSize != 0 {
 		return nil, damaged(documentFile(s.folder, authorityName))
 	}
-	return ed25519.NewKeyFromSeed(d.Data), nil
+	for seed := range slices.Chunk(d.Data, ed25519.SeedSize) {
+		if key := ed25519.NewKeyFromSeed(seed); keyOf(s.authority()).Equal(key.Public()) {
+			return key, nil
+		}
+	}
+	return nil, ErrNoAuthority
 }
 
 // Issue returns a new certificate for the member with this ID, in DER. It works on directors, also without a quorum.
@@ -95,12 +106,12 @@ func (s *Session) Issue(id string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return issue(s.authority, key, m)
+	return issue(s.authority(), key, m)
 }
 
 // Install replaces this machine's certificate with one from Issue. New connections of all its processes use it.
 func (s *Session) Install(der []byte) error {
-	if err := s.self.checkCertificate(der, s.authority); err != nil {
+	if err := s.self.checkCertificate(der, s.authority()); err != nil {
 		return err
 	}
 	return writeCertificate(s.folder, der, s.self.SigningKey)
@@ -126,10 +137,11 @@ func (s *Session) Certificate() *x509.Certificate {
 	return c
 }
 
-// RenewalDue reports whether this machine's certificate is 10 days old, is from the future, or has another address.
+// RenewalDue reports whether this machine's certificate is 10 days old, is from the future, or has another address or CA.
 func (s *Session) RenewalDue() bool {
 	c, now := s.Certificate(), time.Now()
-	return now.After(c.NotAfter.Add(renewAfter-Lifetime)) || now.Before(c.NotBefore) || c.VerifyHostname(s.Self().Address.Addr().String()) != nil
+	return now.After(c.NotAfter.Add(renewAfter-Lifetime)) || now.Before(c.NotBefore) || c.VerifyHostname(s.Self().Address.Addr().String()) != nil ||
+ c.CheckSignatureFrom(s.authority()) != nil
 }
 
 func certificatePEM(der []byte) []byte {

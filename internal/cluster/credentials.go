@@ -117,7 +117,7 @@ func (c *Credentials) Recheck(peer trust.Role, state tls.ConnectionState) error 
 
 // certifies reports whether the peer claims to have a certificate of this cluster.
 func (s *Session) certifies(state tls.ConnectionState) bool {
-	return len(state.PeerCertificates) > 0 && slices.Equal(state.PeerCertificates[0].RawIssuer, s.authority.RawSubject)
+	return len(state.PeerCertificates) > 0 && slices.Equal(state.PeerCertificates[0].RawIssuer, s.authority().RawSubject)
 }
 
 // checkRole checks that the peer is a member that may act in the role. Every member runs an agent.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"crypto/x509"
 	"bytes"
 	"encoding/json"
 	"errors"
@@ -89,6 +90,8 @@ type view struct {
 	version signed.Version
 	revoked []byte // the content of revokedFile
 	roster  Roster // without the machines in revokedFile
+
+	authorities []*x509.Certificate // from the roster
 }
 
 // reload returns the roster on disk, which another process may have replaced. With an error, it returns the last one.
@@ -112,6 +115,9 @@ func (s *Session) reload() (*view, error) {
 	}
 	v := &view{revoked: revoked}
 	if v.version, err = signed.Parse(raw); err != nil || v.version.Cluster != s.self.Cluster || json.Unmarshal(v.version.Payload, &v.roster) != nil {
+		return s.view, damaged(path)
+	}
+	if v.authorities, err = x509.ParseCertificates(bytes.Join(v.roster.Authorities.Certificates, nil)); err != nil {
 		return s.view, damaged(path)
 	}
 	v.roster.Serial = v.version.Serial

@@ -36,7 +36,7 @@ func SignAnyway(t *testing.T, s *Session, name string, change func(*Roster)) []b
 // Impersonate returns a connection whose certificate has m's ID, and the key of a director that has issued it.
 func Impersonate(t *testing.T, director *Session, m Machine) tls.ConnectionState {
 	m.SigningKey = director.self.public()
-	der := got(issue(director.authority, got(director.authorityKey())(t), m))(t)
+	der := got(issue(director.authority(), got(director.authorityKey())(t), m))(t)
 	return tls.ConnectionState{PeerCertificates: []*x509.Certificate{got(x509.ParseCertificate(der))(t)}}
 }
 

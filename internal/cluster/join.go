@@ -20,7 +20,7 @@ func Init(folder string, founder Machine, change func(*Roster)) error {
 	if !founder.Has(Director) {
 		return errors.New("a cluster begins on a director: run this there, and join this machine afterwards")
 	}
-	authority, key, err := newAuthority()
+	authority, key, err := newAuthority("")
 	if err != nil {
 		return err
 	}
@@ -72,6 +72,7 @@ type JoinRequest struct {
 	SigningKey    ed25519.PublicKey `json:"signing_key"`
 	EncryptionKey string            `json:"encryption_key"`
 	Time          time.Time         `json:"time"`
+	Rotates bool `json:"rotates"` // it knows that a CA can be replaced
 }
 
 // A Welcome is the director's answer to a JoinRequest.
@@ -85,7 +86,7 @@ type Welcome struct {
 
 // Request returns what the candidate sends to the director.
 func (c *Candidate) Request(t Token, name string, address netip.AddrPort, replace string) JoinRequest {
-	return JoinRequest{t.String(), name, address, replace, c.self.public(), c.self.decrypter().Recipient().String(), time.Now()}
+	return JoinRequest{t.String(), name, address, replace, c.self.public(), c.self.decrypter().Recipient().String(), time.Now(), true}
 }
 
 // Save makes the candidate a member, by writing its folder. w must have come over a connection with t's settings.
@@ -108,7 +109,7 @@ func (c *Candidate) Save(folder string, t Token, w Welcome) error {
 		return errWelcome
 	}
 	self := c.self
-	self.Cluster, self.ID = clusterID(keyOf(authority)), w.ID
+	self.Cluster, self.ID = v.Cluster, w.ID
 	if err := self.checkCertificate(w.Certificate, authority); err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ var errClosed = errors.New("the session with the cluster is closed")
 type Session struct {
 	folder    string
 	self      identity
-	authority *x509.Certificate
+	firstAuthority *x509.Certificate // from ca.pem; it counts until the roster names the CAs
 	store     store.Store
 	etcd      *etcd.Client
 	stop      context.CancelFunc
@@ -79,7 +79,7 @@ func load(folder string) (*Session, error) {
 		return nil, err
 	}
 	s := &Session{folder: folder, self: self, done: make(chan struct{}), changed: make(chan struct{})}
-	if s.authority, err = readCertificate(AuthorityFile(folder)); err != nil {
+	if s.firstAuthority, err = readCertificate(AuthorityFile(folder)); err != nil {
 		return nil, err
 	}
 	if _, err := s.reload(); err != nil {
@@ -150,7 +150,7 @@ func (s *Session) Etcd() *etcd.Client { return s.etcd }
 // Folder returns the folder that the session was opened on.
 func (s *Session) Folder() string { return s.folder }
 
-// ClusterID returns the cluster's name, which comes from the CA's key.
+// ClusterID returns the cluster's name, which comes from its first CA's key.
 func (s *Session) ClusterID() string { return s.self.Cluster }
 
 func (s *Session) end(why error) {

@@ -15,14 +15,14 @@ func (s *Session) OpenTLS() (*tls.Config, error) {
 	}
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
-		Certificates:           []tls.Certificate{{Certificate: [][]byte{c.Raw, s.authority.Raw}, PrivateKey: s.self.SigningKey, Leaf: c}},
+		Certificates:           []tls.Certificate{{Certificate: [][]byte{c.Raw, s.authority().Raw}, PrivateKey: s.self.SigningKey, Leaf: c}},
 		ClientAuth:             tls.RequestClientCert,
 		SessionTicketsDisabled: true,
 	}, nil
 }
 
-// ServerTLS returns settings for a server that admits members only. To end the connections of a machine that is removed
-// later, call Peer again after each change of the roster.
+// ServerTLS returns settings for a server that admits only members with a certificate of a current CA. To end the
+// connections of a machine that is removed later, call Peer again after each change of the roster.
 func (s *Session) ServerTLS() (*tls.Config, error) {
 	config, err := s.OpenTLS()
 	if err != nil {
@@ -30,7 +30,10 @@ func (s *Session) ServerTLS() (*tls.Config, error) {
 	}
 	config.ClientAuth = tls.RequireAnyClientCert
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		_, err := s.Peer(state)
+		m, err := s.Peer(state)
+		if err == nil && !s.certified(state.PeerCertificates[0]) {
+			return fmt.Errorf("%s has a certificate of a former CA: %w", m.Name, ErrExpired)
+		}
 		return err
 	}
 	return config, nil
@@ -42,7 +45,7 @@ func (s *Session) ClientTLS(id string) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.InsecureSkipVerify = true // VerifyConnection checks the CA and the roster, not a host name
+	config.InsecureSkipVerify = true // VerifyConnection checks the roster, not a host name
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		m, err := s.Identify(state)
 		if err == nil && id != "" && m.ID != id {
@@ -66,15 +69,16 @@ func (s *Session) Peer(state tls.ConnectionState) (Machine, error) {
 	return m, nil
 }
 
-// Identify is Peer without the dates. A machine that was off for long can thus renew its certificate, unless it was removed.
+// Identify is Peer without the dates. A machine that was off for long, or while the CA was replaced, can thus renew its
+// certificate, unless it was removed.
 func (s *Session) Identify(state tls.ConnectionState) (Machine, error) {
-	if len(state.PeerCertificates) == 0 || state.PeerCertificates[0].CheckSignatureFrom(s.authority) != nil {
+	if len(state.PeerCertificates) == 0 {
 		return Machine{}, ErrStranger
 	}
 	c := state.PeerCertificates[0]
 	m, err := s.current().roster.member(c.Subject.CommonName)
-	// A former director still has the CA's key, so the roster's key decides.
-	if err == nil && !m.SigningKey.Equal(keyOf(c)) {
+	// A former director still has the CA's key, so the roster's key decides. Only a removed machine is known by the CA alone.
+	if err == nil && !m.SigningKey.Equal(keyOf(c)) || err != nil && !s.certified(c) {
 		return Machine{}, ErrStranger
 	}
 	return m, err

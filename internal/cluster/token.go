@@ -74,7 +74,7 @@ func (s *Session) Invite(ctx context.Context, roles []Role, ttl time.Duration) (
 	if ttl <= 0 || ttl > maxTokenLife {
 		return Token{}, fmt.Errorf("a token can't last %v: expected more than 0, and at most 30 days", ttl)
 	}
-	t := Token{pin: pinOf(keyOf(s.authority), s.self.public())}
+	t := Token{pin: pinOf(keyOf(s.authority()), s.self.public())}
 	_, _ = rand.Read(t.secret[:]) // it never fails
 	_, err := s.ChangeRoster(ctx, func(r *Roster) error {
 		// A record stays for a day longer, so that a late user is told why.

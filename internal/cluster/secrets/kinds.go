@@ -12,9 +12,15 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/net/trust"
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
+// The names of secrets.
 const (
+	SyncKey = "sync.key"
+	DatabaseSecret = "mariadb.secret"
+	CheckSecret = "mariadb-check.secret"
+	BackupKey = "backup.ssh"
 	directorKey = "director.key"
 	agentKey    = "agent.key"
 )
@@ -25,7 +31,9 @@ type kind struct {
 	holders []cluster.Role // the roles that get the file
 	makers  []cluster.Role // the roles whose file is adopted while the cluster has none
 	check   func(text string) error
-	fresh   func() string // makes a new value; nil if other things would have to change with it
+	fresh   func(old string) string // makes a new value; nil if the file is derived, or no secret
+	login bool // a server has to accept a new value before members use it
+	derived string // the secret that changes with it
 	always  bool          // the cluster makes it if the first director has none
 	binary  bool          // the file need not be text, so all its bytes count
 	group   string        // a group that may read the file
@@ -43,25 +51,31 @@ var (
 // members have certificates, and a shared key would let a removed machine back in.
 var kinds = []kind{
 	{
-		name: "sync.key", holders: directors, makers: directors, always: true, binary: true,
-		check: matches(`(?s)^.{16,}$`), fresh: func() string { return rand.Text() + rand.Text() + "\n" },
-		after: "Restart the directors one by one. They sync only with those that have restarted.",
+		name: SyncKey, holders: directors, makers: directors, always: true, binary: true,
+		check: matches(`(?s)^.{16,}$`), fresh: func(string) string { return rand.Text() + rand.Text() + "\n" },
+		after: "Restart the directors that run Drover 0.3.0 or older.",
 	},
 	{
-		name: directorKey, holders: directors, makers: directors,
-		check: keyOf(trust.Director), fresh: func() string { return trust.NewKey().Text() },
+		name: directorKey, holders: directors, makers: directors, derived: agentKey,
+		check: keyOf(trust.Director), fresh: func(string) string { return trust.NewKey().Text() },
 		after: "agent.key changes with it. Copy both to machines that are not members.",
 	},
 	{name: agentKey, holders: []cluster.Role{cluster.Server, cluster.Proxy}, check: keyOf(trust.Agent)},
 	{
 		name: "proxy.key", holders: proxies, makers: proxies, group: "drover-proxy",
-		check: keyOf(trust.Proxy), fresh: func() string { return trust.NewProxyKey().Text() },
+		check: keyOf(trust.Proxy), fresh: func(string) string { return trust.NewProxyKey().Text() },
 		after: "Copy it to proxies that are not members.",
 	},
-	{name: "mariadb.secret", holders: databases, makers: databases, check: matches(`^v1:[!-~]{26,200}$`)},
+	{
+name: DatabaseSecret, holders: databases, makers: databases, login: true, derived: CheckSecret,
+check: matches(`^v1:[!-~]{26,200}$`), fresh: nextDatabaseSecret,
+},
 	// The password with which directors log in to the databases. A database server may choose it: it opens no director.
-	{name: "mariadb-check.secret", holders: both, makers: both, check: matches(`^[0-9a-f]{32}$`)},
-	{name: "backup.ssh", holders: databases, makers: databases, check: matches(`(?s)^-----BEGIN [A-Z ]*PRIVATE KEY-----.*-----$`)},
+	{name: CheckSecret, holders: both, makers: both, check: matches(`^[0-9a-f]{32}$`)},
+	{
+name: BackupKey, holders: databases, makers: databases, login: true,
+check: matches(`(?s)^-----BEGIN [A-Z ]*PRIVATE KEY-----.*-----$`), fresh: func(string) string { return remote.NewKeyText() },
+},
 	{name: "backup.hosts", holders: databases, makers: databases, check: matches(`(?m)^[^#\n]+[ \t](ssh|ecdsa|sk)-\S+[ \t]+\S+`)},
 }
 

@@ -21,6 +21,9 @@ type record struct {
 	Content []byte   `json:"content"`
 	Earlier []string `json:"earlier,omitempty"` // fingerprints of former values: only such a file is ever replaced
 
+	Rotation cluster.Rotation `json:"rotation,omitzero"`
+	Other []byte `json:"other,omitempty"` // during a rotation, the value that is not in use
+
 	document cluster.Document
 }
 
@@ -38,15 +41,23 @@ func decode(d cluster.Document, err error) (record, error) {
 
 func (k kind) stored(s *cluster.Session) (record, error) { return decode(s.Stored(prefix + k.name)) }
 
-// publish writes the version after old.
+// publish writes the version after old. That ends a rotation.
 func (k kind) publish(ctx context.Context, s *cluster.Session, old record, text string) error {
-	next := record{Content: []byte(text), Earlier: old.Earlier}
+	next := record{Content: []byte(text), Earlier: old.Earlier, Rotation: cluster.Rotation{Count: old.Rotation.Count}, document: old.document}
 	if old.exists() {
 		next.Earlier = append(next.Earlier, fingerprint(string(old.Content)))
 	}
-	data, err := json.Marshal(next)
+	if old.Other != nil {
+		next.Earlier = append(next.Earlier, fingerprint(string(old.Other)))
+	}
+	return k.store(ctx, s, next)
+}
+
+// store writes r as the version after r.document.
+func (k kind) store(ctx context.Context, s *cluster.Session, r record) error {
+	data, err := json.Marshal(r)
 	if err == nil {
-		_, err = s.Write(ctx, prefix+k.name, data, old.document, k.holders...)
+		_, err = s.Write(ctx, prefix+k.name, data, r.document, k.holders...)
 	}
 	return err
 }
@@ -103,10 +114,13 @@ func Rotate(ctx context.Context, s *cluster.Session, name string) (advice string
 	if err != nil {
 		return "", err
 	}
+	if k.login || name == CheckSecret {
+		return "", fmt.Errorf("%s has to match another machine's settings: run drover cluster rotate, which changes both", name)
+	}
 	if k.fresh == nil {
 		return "", fmt.Errorf("%s has to match another machine's settings: change those, then run drover cluster secrets set %s FILE", name, name)
 	}
-	return Set(ctx, s, name, k.fresh())
+	return Set(ctx, s, name, k.fresh(""))
 }
 
 func findSettable(name string) (kind, error) {

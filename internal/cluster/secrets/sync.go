@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"os"
 	"cmp"
 	"context"
 	"errors"
@@ -113,7 +114,12 @@ func Sync(ctx context.Context, s *cluster.Session, dir string) ([]State, error) 
 		if has(self, k.makers) && (l.Status == OnlyHere || l.Status == "" && k.always) {
 			attempt(func() error { return l.share(ctx, s, dir) })
 		}
-		if l.write(); l.Status != "" {
+		if l.write(); l.Status == Same || l.Status == Written {
+			if l.Err = l.stage(); l.Err != nil {
+				l.Status = Failed
+			}
+		}
+		if l.Status != "" {
 			states = append(states, l.State)
 		}
 	}
@@ -123,7 +129,7 @@ func Sync(ctx context.Context, s *cluster.Session, dir string) ([]State, error) 
 // share publishes or offers a secret that the cluster lacks.
 func (l *local) share(ctx context.Context, s *cluster.Session, dir string) error {
 	if l.Status == "" {
-		l.text = l.kind.fresh()
+		l.text = l.kind.fresh("")
 	}
 	if err := l.kind.validate(l.text); err != nil {
 		l.Status, l.Err = Failed, fmt.Errorf("%s: %w", l.Path, err)
@@ -146,6 +152,9 @@ func (l *local) write() {
 	case Missing:
 		l.Err = l.kind.create(l.Path, l.record.Content)
 	case Outdated:
+		if l.Name == BackupKey {
+			_ = os.Remove(l.Path + ".pub") // ssh needs none, but would offer the old key from it
+		}
 		l.Err = atomicfile.Update(l.Path, l.record.Content)
 	default:
 		return
