@@ -44,17 +44,22 @@ func (mariaDB) createAccounts(ctx context.Context, c *Cluster) error {
 	if err := c.self.letLogsExpire(ctx); err != nil {
 		return err
 	}
-	err := c.grantAll(ctx)
+	return c.self.allowHashes(ctx, c.grantAll)
+}
+
+// allowHashes runs job, which sets passwords by their hashes, on a MariaDB server.
+func (s *server) allowHashes(ctx context.Context, job func(context.Context) error) error {
+	err := job(ctx)
 	if !isError(err, errOptionPrevents) {
 		return err
 	}
 	// A plugin such as simple_password_check or cracklib can't judge a hash, so MariaDB refuses it. These passwords have 128
 	// random bits, and every server derives the same ones, so they can't follow each site's rules.
-	if err := c.self.do(ctx, "allow password hashes", "SET GLOBAL strict_password_validation=0"); err != nil {
+	if err := s.do(ctx, "allow password hashes", "SET GLOBAL strict_password_validation=0"); err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx)
-	return errors.Join(c.grantAll(ctx), c.self.do(ctx, "refuse password hashes again", "SET GLOBAL strict_password_validation=1"))
+	return errors.Join(job(ctx), s.do(ctx, "refuse password hashes again", "SET GLOBAL strict_password_validation=1"))
 }
 
 func (c *Cluster) grantAll(ctx context.Context) error {

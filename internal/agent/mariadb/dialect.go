@@ -24,6 +24,7 @@ type dialect interface {
 	replicaDialect
 	binlogDialect
 	cloneDialect
+	passwordDialect
 }
 
 // A setupDialect has the steps of init.

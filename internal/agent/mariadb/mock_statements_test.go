@@ -76,6 +76,7 @@ func (m *mock) execute(statement string, logged bool) {
 		m.source = source{}
 	case has("master_use_gtid=no"):
 		m.source.byGTID = false
+	case has("CHANGE MASTER TO master_password"): // START SLAVE drops the relay log
 	case has("CHANGE MASTER"):
 		m.source = source{host: values["0"], port: int(values.number("1")), io: "No", byGTID: true}
 	case has("RESET MASTER"):

@@ -26,6 +26,7 @@ type part struct {
 	vipErr atomic.Pointer[error]
 	alarms alarms
 
+	followed atomic.Pointer[followed]
 	started time.Time
 }
 
@@ -57,8 +58,10 @@ func (p *part) Run(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	vips.Go(func() { p.keepVIPs(ctx) })
-	for ok := true; ok; ok = sleep.For(ctx, watchEvery) == nil {
+	var pause time.Duration
+	for ok := true; ok; ok = sleep.For(ctx, pause) == nil && ctx.Err() == nil {
 		config := p.config.Load()
+		pause = watchEvery
 		switch c, err := Open(*config, nil); {
 		case errors.Is(err, errNoSecret):
 			p.publish(Status{Writes: WritesStopped, Problems: problem("this server", "NEW", Reword(config.Flavor(), "run: drover mariadb init"), "is not set up")})
@@ -66,6 +69,7 @@ func (p *part) Run(ctx context.Context) error {
 			return err
 		default:
 			p.watch(ctx, c, config)
+			pause = 0 // the heartbeat and the lease must go on
 		}
 	}
 	return nil
@@ -117,6 +121,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 		c.explainFailover(ctx, &status, *auto.failure.Load(), func(*quorum) store.State { return *auto.state.Load() })
 		c.inspectSelf(ctx)
 		long.startDue(ctx, c)
+		status.Problems = append(status.Problems, p.followSecrets(ctx, c)...)
 		name := c.self.Name
 		if done, err := c.tend(ctx); err != nil {
 			status.Problems = append(status.Problems, problem(name, "FAILED", "see drover mariadb status", "needs a step that fails: %v", err)...)

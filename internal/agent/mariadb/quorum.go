@@ -26,7 +26,7 @@ type quorum struct {
 func clusterFolder() string { return cluster.Folder(os.Getenv) }
 
 func (c *Cluster) quorumOver(session *cluster.Session) *quorum {
-	return &quorum{Group: arbiter.NewGroup(session, string(c.secret)), session: session}
+	return &quorum{Group: arbiter.NewGroup(session, c.secret.group()), session: session}
 }
 
 // needQuorum connects to the cluster of machines, unless c has that connection.

@@ -1,10 +1,7 @@
 package mariadb
 
 import (
-	"crypto/hmac"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/internal/cluster/secrets"
 )
 
 // A secret is the key that all servers share. Each account's password is an HMAC under it, so a leaked password reveals
@@ -45,10 +43,13 @@ func readSecret(path string) (secret, error) {
 }
 
 func (s secret) password(account string) string {
-	mac := hmac.New(sha256.New, []byte(s))
-	mac.Write([]byte(account))
-	return hex.EncodeToString(mac.Sum(nil)[:16])
+	return secrets.DatabasePassword(string(s), account)
 }
+
+// group returns the part of the secret that a rotation keeps.
+func (s secret) group() string { return secrets.DatabaseGroup(string(s)) }
+
+func (s secret) rotated() bool { return s.group() != string(s) }
 
 // CheckFile returns the path of the file in which init stores the password for the directors' health checks.
 func (c *Config) CheckFile() string {
