@@ -34,7 +34,7 @@ const defaultAgentConfig = "/etc/drover/drover.conf"
 // agentKinds lists the parts that an agent can have. A new part needs a package and a line here.
 func agentKinds() []daemon.Kind {
 	return []daemon.Kind{
-		member.Kind(programVersion()),
+		member.Kind(programVersion(), runningDirectorStatus),
 		realserver.Kind(),
 		filesync.Kind(),
 		mariadb.Kind(),

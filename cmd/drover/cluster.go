@@ -32,7 +32,7 @@ happens to the cluster.`,
 	cmd.AddCommand(
 		newClusterInit(env), newClusterToken(env), newClusterJoin(env), newClusterStatus(env), newClusterLeave(env), newClusterRemove(env),
 		newClusterPause(env), newClusterResume(env), newClusterBackup(env), newClusterRestore(env), newClusterRecover(env),
-		newClusterSecrets(env), newClusterMove(env),
+		newClusterSecrets(env), newClusterMove(env), newClusterRotate(env), newClusterRotateCA(env),
 	)
 	return cmd
 }

@@ -77,7 +77,7 @@ func (a *clusterAgent) inspect(ctx context.Context) (settings member.Settings, e
 	if a.hasBlock = slices.Contains(parts, member.Name); !a.hasBlock {
 		return member.Defaults(), nil
 	}
-	return daemon.Settings[member.Settings](member.Kind(""), a.file, config.Options{ID: a.id})
+	return daemon.Settings[member.Settings](member.Kind("", nil), a.file, config.Options{ID: a.id})
 }
 
 // hasUnit reports whether systemd would run the agent with this file, in this network namespace.

@@ -29,7 +29,7 @@ beside drover.conf, and never replaces a file that the cluster has not had.
 
 The cluster makes sync.key, and takes the others from the first machine that
 has them. A removed machine still knows those of its roles: change them with
-rotate or set. The exit status is 1 if a file differs or can't be used.`,
+drover cluster rotate. The exit status is 1 if a file differs or can't be used.`,
 		Args: noArgs,
 		RunE: withSession(env, func(cmd *cobra.Command, s *cluster.Session, _ []string) error {
 			if file == "" {

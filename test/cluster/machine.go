@@ -25,7 +25,7 @@ type Machine struct {
 	Agent  *exec.Cmd  // nil while it is stopped
 
 	site    *Site
-	program string
+	Program string // the drover that it runs
 	network netns.NsHandle
 }
 
@@ -34,7 +34,7 @@ func (s *Site) Add(name string, lines ...string) *Machine {
 	s.t.Helper()
 	home := filepath.Join(s.folder, name)
 	m := &Machine{
-		Name: name, Addr: netip.AddrFrom4([4]byte{192, 0, 2, byte(len(s.Machines) + 1)}), site: s, program: Program,
+		Name: name, Addr: netip.AddrFrom4([4]byte{192, 0, 2, byte(len(s.Machines) + 1)}), site: s, Program: Program,
 		Home: home, Config: filepath.Join(home, "drover.conf"), Folder: filepath.Join(home, "cluster"),
 	}
 	s.Machines = append(s.Machines, m)
@@ -87,7 +87,7 @@ func (m *Machine) Do(f func() error) error { return within(m.network, f) }
 
 // Start starts a command on the machine, with the machine's environment.
 func (m *Machine) Start(cmd *exec.Cmd) error {
-	cmd.Env = append(cmd.Environ(), "DROVER_CLUSTER_DIR="+m.Folder, "NO_PROXY=*", "PATH="+filepath.Dir(m.program)+":"+os.Getenv("PATH"),
+	cmd.Env = append(cmd.Environ(), "DROVER_CLUSTER_DIR="+m.Folder, "NO_PROXY=*", "PATH="+filepath.Dir(m.Program)+":"+os.Getenv("PATH"),
 		clock.Variable+"="+m.clockFile())
 	if cmd.Dir == "" {
 		cmd.Dir = m.Home
@@ -101,7 +101,7 @@ func (m *Machine) StartAgent() {
 	log, err := os.OpenFile(m.Home+".log", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	m.site.Must(err)
 	defer log.Close()
-	agent := exec.Command(m.program, "agent", "-l", "-f", m.Config, "-i", m.Name, "--state", m.Home+"/state")
+	agent := exec.Command(m.Program, "agent", "-l", "-f", m.Config, "-i", m.Name, "--state", m.Home+"/state")
 	agent.Stdout, agent.Stderr = log, log
 	agent.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as a service: Linux shares the CPUs out by session
 	m.site.Must(m.Start(agent))

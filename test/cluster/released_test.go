@@ -13,7 +13,7 @@ func TestSlowReleasedMember(t *testing.T) {
 	s := Up(t, "lvs1:director")
 	lvs1, old := s.Machines[0], s.Add("rs1")
 	old.StopAgent(syscall.SIGTERM)
-	old.program = release.Program(t, release.V030)
+	old.Program = release.Program(t, release.V030)
 	old.Run("echo v1:made-up-made-up-made-up-made-up > mariadb.secret; chmod 600 mariadb.secret")
 	old.StartAgent()
 	old.Join(lvs1, "database")

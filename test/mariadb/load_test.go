@@ -51,6 +51,7 @@ type load struct {
 	all    sync.WaitGroup
 	pause  time.Duration
 	counts [writers]atomic.Int64
+	failed atomic.Int64
 
 	mu    sync.Mutex // protects what follows
 	acked []int64
@@ -79,6 +80,7 @@ func (l *load) add(db *sql.DB, count *atomic.Int64) {
 		for l.ctx.Err() == nil {
 			id := lastOrder.Add(1)
 			if _, err := db.ExecContext(l.ctx, fmt.Sprintf("INSERT INTO shop.orders VALUES (%d)", id)); err != nil {
+				l.failed.Add(1)
 				time.Sleep(max(l.pause, 20*time.Millisecond))
 				continue
 			}

@@ -47,8 +47,11 @@ type member struct {
 	shared   *Settings // what share has last written
 	saved    time.Time // when the census was last saved
 	repaired time.Time
-	keys     string    // the folder of drover.conf, for the secrets
 	fetched  time.Time // when the files for the user's etcd were last copied
+
+	writing sync.Mutex // held while ca.pem is written
+	syncing sync.Mutex // held while the secrets are written; protects keys
+	keys string // the folder of drover.conf
 
 	mu       sync.Mutex // protects what follows
 	presence census.Presence

@@ -129,7 +129,7 @@ func TestSettings(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "drover.conf")
 		check(t, os.WriteFile(file, []byte("cluster {\n"+block+"\n}\n"), 0o600))
-		_, err := daemon.Settings[Settings](Kind(""), file, config.Options{})
+		_, err := daemon.Settings[Settings](Kind("", nil), file, config.Options{})
 		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: got %v, want %q", block, err, want)
 		}

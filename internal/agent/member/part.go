@@ -20,22 +20,25 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 // Name is the name of the part, and of its block in drover.conf.
 const Name = "cluster"
 
 // Kind describes the part. version is that of the program.
-func Kind(version string) daemon.Kind {
+func Kind(version string, director DirectorStatus) daemon.Kind {
 	return daemon.NewKind(Name, "keep this machine in a cluster; drover cluster init and join write it", keywords, Defaults, (*Settings).check,
 		func(h daemon.Host) daemon.Part[Settings] {
-			return &part{host: h, version: version, folder: cluster.Folder(os.Getenv)}
+			return &part{host: h, version: version, director: director, authorize: authorizeBackups, folder: cluster.Folder(os.Getenv)}
 		})
 }
 
 type part struct {
 	host            daemon.Host
 	version, folder string
+	director DirectorStatus
+	authorize func(s *remote.Succession, retire bool) error
 	settings        atomic.Pointer[Settings]
 	current         atomic.Pointer[member]         // nil while the machine is in no cluster
 	elsewhere       atomic.Pointer[daemon.Failure] // set while the machine lacks its address

@@ -48,6 +48,8 @@ func (m *member) serveOn(ctx context.Context, l net.Listener) error {
 	handle(routes, "/v1/leave", m.letGo)
 	handle(routes, "/v1/move", m.letMove)
 	handle(routes, "/v1/moved", m.followDirector)
+	handle(routes, "/v1/rotation", m.answerStep)
+	handle(routes, "/v1/authority", m.sendAuthority)
 	server := &http.Server{
 		Handler: routes, ReadTimeout: requestTimeout, WriteTimeout: answerTimeout, MaxHeaderBytes: maxRequest,
 		BaseContext: func(net.Listener) context.Context { return ctx },

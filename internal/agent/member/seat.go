@@ -35,6 +35,7 @@ type seat struct {
 	mu         sync.Mutex // held while etcd starts, stops or is restored
 	running    atomic.Pointer[voter.Voter]
 	generation int // of the running one
+	authorities []string // the CAs that it has started with
 
 	// damage is why etcd can't start in damagedFolder. A start that has failed may still hold the locks of its files.
 	damage        error
@@ -86,7 +87,9 @@ func (m *member) vote(ctx context.Context) error {
 	data := cluster.EtcdFolder(m.folder, generation)
 	if v := m.seat.running.Load(); v != nil {
 		if self.Voter && generation == m.seat.generation && !closed(v.Done()) {
-			v.Recheck()
+			if v.Recheck(); m.distrustsPeers() {
+ m.seat.stop() // the next round starts it
+}
 			return m.seat.stopIfFull(ctx, data)
 		}
 		m.seat.stop()
@@ -105,6 +108,10 @@ func (m *member) vote(ctx context.Context) error {
 	if !self.Voter {
 		return nil
 	}
+	var err error
+	if m.seat.authorities, err = m.saveAuthorities(); err != nil {
+return err
+}
 	return m.startVoter(ctx, m.voterOptions(generation), generation)
 }
 

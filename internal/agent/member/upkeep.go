@@ -65,23 +65,36 @@ func (m *member) repair(ctx context.Context) error {
 
 // installSecrets keeps the key files that this machine's roles need beside drover.conf.
 func (m *member) installSecrets(ctx context.Context) error {
-	if m.keys == "" {
-		m.keys = filepath.Dir(m.host.Snapshot().Config)
-	}
-	states, err := secrets.Sync(ctx, m.session, m.keys)
+	states, err := m.syncSecrets(ctx)
 	var faults []error
 	for _, s := range states {
-		if s.Status == secrets.Written {
-			m.host.Emit(daemon.Event{State: "INSTALLED", Subject: s.Name, Message: "wrote " + s.Path})
-		}
 		faults = append(faults, s.Err)
 	}
 	return cmp.Or(errors.Join(faults...), err)
 }
 
+func (m *member) syncSecrets(ctx context.Context) ([]secrets.State, error) {
+	m.syncing.Lock()
+	defer m.syncing.Unlock()
+	if m.keys == "" {
+		m.keys = filepath.Dir(m.host.Snapshot().Config)
+	}
+	states, err := secrets.Sync(ctx, m.session, m.keys)
+	for _, s := range states {
+		if s.Status == secrets.Written {
+			m.host.Emit(daemon.Event{State: "INSTALLED", Subject: s.Name, Message: "wrote " + s.Path})
+		}
+	}
+	return states, err
+}
+
 // keepCertificates renews this machine's certificate, and keeps the files for the user's own etcd up to date.
 func (m *member) keepCertificates(ctx context.Context) error {
-	return errors.Join(m.renew(ctx), m.keepEtcdFiles(ctx))
+	if !m.newest.Load().Quorum {
+		m.catchUp(ctx)
+	}
+	_, err := m.saveAuthorities()
+	return errors.Join(err, m.renew(ctx), m.keepEtcdFiles(ctx))
 }
 
 func (m *member) renew(ctx context.Context) (err error) {
