@@ -1,6 +1,8 @@
 package backup
 
 import (
+	"os"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -9,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/secrets"
 	"github.com/drover-lvs/drover/internal/net/remote"
+	"github.com/drover-lvs/drover/internal/daemon"
 )
 
 func TestVerifyKeys(t *testing.T) {
@@ -29,6 +32,22 @@ func TestVerifyKeys(t *testing.T) {
 		err := verifyKeys("store", c, func(key string) error { return map[string]error{c.Old: row.old, c.New: row.fresh}[key] })
 		if !strings.Contains(fmt.Sprint(err), row.want) {
 			t.Errorf("%+v: got %v", row, err)
+		}
+	}
+}
+
+func TestRotationConcernsOnlyTheSharedKey(t *testing.T) {
+	shared, copied := t.TempDir()+"/backup.ssh", t.TempDir()+"/backup.ssh"
+	c := secrets.Change{Old: remote.NewKeyText(), New: remote.NewKeyText()}
+	if err := errors.Join(os.WriteFile(shared, []byte(c.Old), 0o600), os.WriteFile(copied, []byte(c.Old), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for key, want := range map[string]string{"": "<nil> <nil>", copied: "reads a copy", shared: "<nil> expected a repository"} {
+		var config Config
+		config.Repository.Key = key
+		p := &part{host: daemon.Host{State: t.TempDir(), Settings: func(string) any { return config }}}
+		if got := fmt.Sprint(p.CheckSecret(t.Context(), shared), p.VerifySecret(t.Context(), shared, c)); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", key, got, want)
 		}
 	}
 }
