@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -28,7 +29,9 @@ func TestSlowRotate(t *testing.T) {
 	s.awaitPool(s.reader, "db2")
 	l := s.startLoad(gentle)
 
-	downs := func() int { return strings.Count(lb.in(lb.host, "drover", "logs"), "DOWN") }
+	// The readers' pool may still be settling after the reload.
+	failure := regexp.MustCompile(`Access denied|Disabling service \S+ of VS \[` + s.writer.String())
+	downs := func() int { return len(failure.FindAllString(lb.in(lb.host, "drover", "logs"), -1)) }
 	old, epoch, failed, down, begin := db1.read("mariadb.secret"), db1.epoch(), l.failed.Load(), downs(), time.Now()
 	t.Log(lb.cluster("rotate"))
 	gap, _ := l.gap(begin)
@@ -43,6 +46,7 @@ func TestSlowRotate(t *testing.T) {
 	old = db1.read("mariadb.secret")
 	s.machines[db1].Kill()
 	s.awaitPool(s.writer, "db2")
+	s.await("the event of a failed check", func() bool { return downs() > down })
 	lb.cluster("rotate", "--without", "db1")
 	s.machines[db1].Start()
 	db1.awaitAlarm("db1 is a replica of db2")
