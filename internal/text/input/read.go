@@ -53,9 +53,12 @@ func ReadAll(r io.Reader, limit int) (string, error) {
 	}
 }
 
+// Open opens the files that this package reads. A process that drops root replaces it, to reach root's files.
+var Open = os.Open
+
 // ReadFile is ReadAll for a file, which may be a pipe. Its errors are of type *fs.PathError.
 func ReadFile(path string, limit int) (string, error) {
-	file, err := os.Open(path)
+	file, err := Open(path)
 	if err != nil {
 		return "", err
 	}

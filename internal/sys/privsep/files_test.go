@@ -1,0 +1,114 @@
+package privsep
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"runtime"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/test/links"
+)
+
+var testHelper = Helper[map[string]Rights]{Name: "test-helper", SetUp: func(rights map[string]Rights, h Handlers) {
+	Policy{
+		UID: Nobody.UID, Rights: func(path string) Rights { return rights[path] },
+		Serves: func(root, _ string) bool { return rights[root] == Look },
+	}.HandleFiles(h)
+}}
+
+// withHelper runs a script in a folder of root's. From then on, the test opens files as nobody.
+func withHelper(t *testing.T, script string, rights map[string]Rights) {
+	links.NeedRoot(t)
+	t.Chdir(t.TempDir())
+	must(exec.Command("sh", "-ec", "chmod 700 .; umask 077; "+script).Output())
+	UseFilesOf(must(testHelper.Start(rights)))
+	runtime.LockOSThread()
+	must(unix.SetfsuidRetUid(Nobody.UID))
+	t.Cleanup(func() {
+		must(unix.SetfsuidRetUid(0))
+		runtime.UnlockOSThread()
+		helper.Close()
+		helper, input.Open = nil, os.Open
+	})
+}
+
+func TestHelperOpensOnlyWhatIsNamed(t *testing.T) {
+	withHelper(t, "echo key >key; echo other >other; ln -s $PWD//key link; ln -s loop loop; mkfifo fifo; mkdir folder; echo one >log", map[string]Rights{
+		"key": Read, "link": Read, "loop": Read, "fifo": Read, "folder": Read, "missing": Read, "log": Append, "new": Append,
+		"own": Write, "folder/own": Write, "/dev/stdin": Append,
+	})
+	contains(t, must(input.ReadFile("link", 10)), "key")
+	contains(t, must(EvalSymlinks("link")), "/key")
+	for _, name := range []string{"log", "new", "/dev/stdin"} {
+		log := must(OpenFile(name, os.O_WRONLY|os.O_TRUNC, 0o777))
+		if name != "/dev/stdin" {
+			must(log.WriteString("two\n"))
+		}
+		log.Close()
+	}
+	contains(t, fmt.Sprint(must(Stat("log")).Size(), must(Stat("new")).Mode()&^0o040), "8 -rw-------")
+	for name, want := range map[string]string{"loop": "too many levels", "fifo": "expected a regular file", "folder": "is a directory", "missing": "open missing: no such file"} {
+		contains(t, second(ReadFile(name)), want)
+	}
+	contains(t, second(Stat("folder")), "is a directory")
+	for i, err := range []error{
+		second(ReadFile("other")), second(ReadFile("log")), second(Stat("other")), second(EvalSymlinks("other")), second(OpenFile("key", os.O_RDWR, 0)),
+		WriteFile("key", nil), Remove("key"), Remove("own"), MkdirAll("missing"), Rename("own", "key"), Rename("key", "own"), Rename("own", "folder/own"),
+		second(must(OpenRoot(".")).OpenFile("key", os.O_RDONLY, 0)),
+	} {
+		contains(t, fmt.Sprint(i, err), ErrNotNamed.Error())
+	}
+}
+
+func TestHelperFollowsNoLinkOfItsParent(t *testing.T) {
+	withHelper(t, `echo key >key; ln -s key log; ln -s . up; ln -s log chain; chown -h 65534 log up
+		mkdir -m 1777 tmp; ln -s ../key tmp/theirs; ln -s ../key tmp/ours; ln -s key others; chown -h 1 tmp/theirs others`,
+		map[string]Rights{"log": Append, "chain": Read, "up/key": Write | Delete, "up/a/b": Mkdir, "up": Look, "tmp/theirs": Read, "tmp/ours": Read, "others": Read})
+	for i, err := range []error{
+		second(OpenFile("log", os.O_WRONLY, 0)), second(ReadFile("chain")), WriteFile("up/key", nil), Remove("up/key"), MkdirAll("up/a/b"),
+		second(must(OpenRoot("up")).OpenFile("key", os.O_RDONLY, 0)), second(ReadFile("tmp/theirs")),
+	} {
+		contains(t, fmt.Sprint(i, err), "belongs to user")
+	}
+	contains(t, string(must(ReadFile("tmp/ours")))+string(must(ReadFile("others"))), "key\nkey\n")
+}
+
+func TestStateWithAndWithoutHelper(t *testing.T) {
+	use := func() {
+		contains(t, errors.Join(MkdirAll("a/b"), MkdirAll("a/b"), WriteFile("a/b/x", []byte("text")), Rename("a/b/x", "a/b/y")), "<nil>")
+		must(OpenFile("a/b/x", os.O_RDWR|os.O_CREATE, 0o600)).Close()
+		contains(t, fmt.Sprint(string(must(ReadFile("a/b/y"))), must(Stat("a/b/y")).Mode(), must(Stat("a/b/x")).Mode()), "text-rw------- -rw-------")
+		contains(t, fmt.Sprint(Remove("a/b/y"), Remove("a/b/y")), "<nil> remove a/b/y: no such file")
+	}
+	t.Chdir(t.TempDir())
+	use()
+	withHelper(t, "", map[string]Rights{"a/b": Mkdir, "a/b/x": Write, "a/b/y": Read | Write | Delete})
+	use()
+}
+
+func TestHelperStaysBelowRoot(t *testing.T) {
+	withHelper(t, "chmod 755 .; mkdir www; mkdir -m 755 open; echo page | tee www/a.html open/a.html >key; ln -s ../key www/out",
+		map[string]Rights{"www": Look, "open": Look, "www/gone": Look})
+	open := func(folder, name string) (*os.File, error) {
+		root := must(OpenRoot(folder))
+		defer root.Close()
+		return root.OpenFile(name, os.O_RDONLY, 0)
+	}
+	for _, folder := range []string{"www", "open"} {
+		f := must(open(folder, "a.html"))
+		contains(t, must(f.Stat()).Name()+" "+string(must(io.ReadAll(f))), "a.html page")
+		f.Close()
+	}
+	for name, want := range map[string]string{"out": "escapes", "../key": "escapes", ".": "is a directory", "b": "no such file"} {
+		contains(t, second(open("www", name)), want)
+	}
+	contains(t, errors.Is(second(open("www/gone", "a.html")), unix.EIO), "true")
+	helper.Close()
+	contains(t, errors.Is(second(open("www", "a.html")), unix.EIO), "true")
+}

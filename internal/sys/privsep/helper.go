@@ -1,0 +1,31 @@
+package privsep
+
+import (
+	"context"
+	"os"
+	"os/exec"
+)
+
+// A Helper is a child that keeps root for a parent that drops it. S is the type of its settings, which are all that it may
+// trust.
+type Helper[S any] struct {
+	Name  string // for ps; at most 15 bytes
+	SetUp func(S, Handlers)
+}
+
+// Start starts a helper, which ends with this process. It shares our environment, folder and standard streams.
+func (h Helper[S]) Start(settings S) (*Process, error) {
+	return start(context.Background(), h.Name, &settings, func(cmd *exec.Cmd) { cmd.Stdin, cmd.Stdout = os.Stdin, os.Stdout })
+}
+
+func (h Helper[S]) name() string { return h.Name }
+
+func (h Helper[S]) setUp(body []byte) (Handlers, error) {
+	var settings S
+	if err := decode(body, &settings); err != nil {
+		return nil, err
+	}
+	handlers := Handlers{}
+	h.SetUp(settings, handlers)
+	return handlers, nil
+}

@@ -1,0 +1,167 @@
+package privsep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+)
+
+// Rights say what a helper does with a path. With any of them, it reports the path's status and resolves its links.
+type Rights int
+
+// The rights.
+const (
+	Read   Rights = 1 << iota // open a regular file
+	Append                    // create a log, and append to it
+	Write                     // create, lock, replace or rename a private file
+	Mkdir                     // create a private folder
+	Delete                    // remove a file or an empty folder
+	Look                      // nothing more
+)
+
+// ErrNotNamed is a helper's refusal.
+var ErrNotNamed = fmt.Errorf("%w: the configuration does not name it", unix.EACCES)
+
+// A Policy decides which files a helper opens. Its functions get paths that an intruder may have chosen.
+type Policy struct {
+	UID    int // of the parent, once it has dropped root
+	Rights func(path string) Rights
+	Serves func(root, name string) bool // for Root.OpenFile
+}
+
+type (
+	below  struct{ Root, Name string }
+	change struct {
+		Op, Path, To string
+		Data         []byte
+	}
+)
+
+const (
+	openToRead  FileMethod[string]     = "open to read"
+	openToWrite FileMethod[string]     = "open to write"
+	openToStat  FileMethod[string]     = "open to stat"
+	openBelow   FileMethod[below]      = "open below"
+	realPath    Method[string, string] = "real path"
+	changeFile  Method[change, None]   = "change file"
+
+	anyRight  = ^Rights(0)
+	readFlags = unix.O_RDONLY | unix.O_NONBLOCK | unix.O_NOCTTY // a FIFO must not block the open
+)
+
+// HandleFiles adds the calls that a parent makes after UseFilesOf.
+func (p Policy) HandleFiles(h Handlers) {
+	openToRead.Handle(h, func(_ context.Context, path string) (*os.File, error) {
+		return regular(p.open(path, Read, readFlags, 0))
+	})
+	openToWrite.Handle(h, func(_ context.Context, path string) (*os.File, error) {
+		if p.Rights(path)&Append != 0 {
+			return p.open(path, Append, unix.O_WRONLY|unix.O_APPEND|unix.O_CREAT|unix.O_NONBLOCK, 0o640)
+		}
+		return regular(p.open(path, Write, unix.O_RDWR|unix.O_CREAT, 0o600))
+	})
+	openToStat.Handle(h, func(_ context.Context, path string) (*os.File, error) {
+		return noFolder(p.open(path, anyRight, unix.O_PATH, 0))
+	})
+	openBelow.Handle(h, p.openBelow)
+	realPath.Handle(h, func(_ context.Context, path string, _ []*os.File) (string, error) {
+		f, err := p.open(path, anyRight, unix.O_PATH, 0)
+		if err != nil {
+			return "", err
+		}
+		defer f.Close()
+		return os.Readlink(pathOf(int(f.Fd())))
+	})
+	changeFile.Handle(h, func(_ context.Context, c change, _ []*os.File) (None, error) { return None{}, withoutPath(p.change(c)) })
+}
+
+func (p Policy) open(path string, needs Rights, flags int, mode fs.FileMode) (*os.File, error) {
+	if p.Rights(path)&needs == 0 {
+		return nil, ErrNotNamed
+	}
+	return p.Open(path, flags, mode)
+}
+
+func (p Policy) openBelow(_ context.Context, b below) (f *os.File, err error) {
+	if !p.Serves(b.Root, b.Name) {
+		return nil, ErrNotNamed
+	}
+	var root *os.Root
+	err = p.inFolder(b.Root, func(folder string) (err error) {
+		root, err = os.OpenRoot(folder)
+		return err
+	})
+	if err != nil {
+		return nil, &remoteError{fmt.Sprintf("%s: %v", b.Root, withoutPath(err)), unix.EIO}
+	}
+	defer root.Close()
+	f, err = regular(root.OpenFile(b.Name, readFlags, 0))
+	return f, withoutPath(err)
+}
+
+func (p Policy) change(c change) error {
+	var do func(path string) error
+	switch rights := p.Rights(c.Path); {
+	case c.Op == "mkdir" && rights&Mkdir != 0:
+		return p.mkdirAll(c.Path)
+	case c.Op == "write" && rights&Write != 0:
+		do = func(path string) error { return atomicfile.Write(path, c.Data, 0o600) }
+	case c.Op == "remove" && rights&Delete != 0:
+		do = os.Remove
+	case c.Op == "rename" && rights&p.Rights(c.To)&Write != 0 && filepath.Dir(c.Path) == filepath.Dir(c.To):
+		do = func(path string) error {
+			return os.Rename(path, filepath.Join(filepath.Dir(path), filepath.Base(c.To)))
+		}
+	default:
+		return ErrNotNamed
+	}
+	return p.inFolder(filepath.Dir(c.Path), func(folder string) error { return do(folder + "/" + filepath.Base(c.Path)) })
+}
+
+func (p Policy) mkdirAll(path string) error {
+	parent := filepath.Dir(path)
+	mkdir := func(folder string) error { return os.MkdirAll(folder+"/"+filepath.Base(path), 0o700) }
+	err := p.inFolder(parent, mkdir)
+	if errors.Is(err, fs.ErrNotExist) && parent != path && p.mkdirAll(parent) == nil {
+		return p.inFolder(parent, mkdir)
+	}
+	return err
+}
+
+// withoutPath removes a path in /proc from an error. The parent adds the real one.
+func withoutPath(err error) error {
+	if e, ok := errors.AsType[*fs.PathError](err); ok {
+		return e.Err
+	}
+	return err
+}
+
+// noFolder refuses a folder, because ".." leads out of its descriptor.
+func noFolder(f *os.File, err error) (*os.File, error) { return refuse(f, err, fs.ModeDir) }
+
+func regular(f *os.File, err error) (*os.File, error) { return refuse(f, err, fs.ModeType) }
+
+func refuse(f *os.File, err error, types fs.FileMode) (*os.File, error) {
+	if err != nil {
+		return nil, err
+	}
+	switch info, failed := f.Stat(); {
+	case failed != nil:
+		err = failed
+	case info.Mode()&types == 0:
+		return f, nil
+	case info.IsDir():
+		err = unix.EISDIR
+	default:
+		err = errors.New("expected a regular file")
+	}
+	f.Close()
+	return nil, err
+}
