@@ -7,7 +7,7 @@ services:
     network_mode: host
     read_only: true
     cap_drop: [ALL]
-    cap_add: [NET_ADMIN, NET_RAW, NET_BIND_SERVICE, SYS_ADMIN]
+    cap_add: [NET_ADMIN, NET_RAW, NET_BIND_SERVICE, SYS_ADMIN, SETUID, SETGID, KILL]
     volumes:
       - /etc/keepalived:/etc/keepalived
       - /var/lib/drover:/var/lib/drover

@@ -23,7 +23,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
-              add: [NET_ADMIN, NET_RAW, NET_BIND_SERVICE, SYS_ADMIN]
+              add: [NET_ADMIN, NET_RAW, NET_BIND_SERVICE, SYS_ADMIN, SETUID, SETGID, KILL]
           readinessProbe:
             exec:
               command: [drover, ready]

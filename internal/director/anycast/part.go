@@ -26,7 +26,7 @@ type Sync interface {
 // A Reporter is another part, whose status is a status.Section.
 type Reporter interface{ Status() any }
 
-// A session is a *bgp.Session, or a test's.
+// A session is a *bgp.WorkerSession, or a test's.
 type session interface {
 	Announce(map[netip.Addr]bgp.Attributes) error
 	State() bgp.State
@@ -74,7 +74,7 @@ type Part struct {
 // New returns the part.
 func New(host daemon.DirectorHost, o Options) *Part {
 	if o.open == nil {
-		o.open = func(s bgp.Settings, changed func()) (session, error) { return bgp.Open(s, changed) }
+		o.open = func(s bgp.Settings, changed func()) (session, error) { return bgp.OpenInWorker(s, changed) }
 	}
 	p := &Part{host: host, options: o, wake: make(chan struct{}, 1), neighbors: map[netip.Addr]*neighbor{}}
 	var up sync.Map // by name; a BFD session that the router has never answered says nothing about the path

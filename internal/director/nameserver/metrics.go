@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"context"
 	"slices"
 	"sync/atomic"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 type transport int
@@ -19,6 +21,18 @@ const (
 
 // counts has the number of queries by transport and outcome.
 type counts [2][answer.Outcomes]atomic.Uint64
+
+// count adds the queries that the worker has seen since the last call.
+func (p *Part) count(ctx context.Context) {
+	if worker := p.worker.Load(); worker != nil {
+		taken, _ := takeCounts.Call(ctx, worker, privsep.None{}) // Run reports a worker that has ended
+		for by := range taken {
+			for outcome, n := range taken[by] {
+				p.counts[by][outcome].Add(n)
+			}
+		}
+	}
+}
 
 var (
 	queriesMetric   = prometheus.NewDesc("drover_dns_queries_total", "DNS queries, by what became of them.", []string{"transport", "outcome"}, nil)
@@ -40,6 +54,9 @@ func (p *Part) Collect(out chan<- prometheus.Metric) {
 	if zone == nil {
 		return
 	}
+	ctx, cancel := context.WithTimeout(context.Background(), refreshEvery)
+	defer cancel()
+	p.count(ctx)
 	gauge := func(d *prometheus.Desc, yes bool, labels ...string) {
 		value := 0.0
 		if yes {

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 // refreshEvery is how often the part renews its status, and tries again to listen where it could not.
@@ -21,6 +22,7 @@ type Part struct {
 	config atomic.Pointer[config.Config]
 	wake   chan struct{}
 	status atomic.Pointer[status.Zone]
+	worker atomic.Pointer[privsep.Process] // nil if none runs
 	counts counts
 }
 
@@ -49,20 +51,27 @@ func (p *Part) Status() any {
 	return status.Section(func(s *status.Snapshot) { s.Zone = zone })
 }
 
-// Run serves the zone until ctx ends, or until the code that answers panics.
+// Run serves the zone until ctx ends, or until the worker does. The daemon then runs the part again.
 func (p *Part) Run(ctx context.Context) error {
-	r := &run{part: p, server: newServer(&p.counts)}
+	r := &run{part: p}
 	defer r.close()
 	for {
+		if err := r.update(ctx, p.config.Load(), time.Now()); err != nil {
+			return err
+		}
+		var ended <-chan struct{}
+		if r.server != nil {
+			ended = r.server.worker.Done()
+		}
 		var refresh <-chan time.Time
-		if r.update(ctx, p.config.Load(), time.Now()); r.checks != nil {
+		if r.checks != nil {
 			refresh = time.After(refreshEvery)
 		}
 		select {
 		case <-p.wake:
 		case <-refresh:
-		case err := <-r.server.failed:
-			return err
+		case <-ended:
+			return r.server.worker.Err()
 		case <-ctx.Done():
 			return nil
 		}

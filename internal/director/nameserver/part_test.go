@@ -30,17 +30,6 @@ func TestConnectionLimits(t *testing.T) {
 	if len(table.open) != maxConnections || !resolver.closed {
 		t.Errorf("%d connections are open; the oldest is closed: %v", len(table.open), resolver.closed)
 	}
-	if table.setClosed(true); !add(0, 1)[0].closed {
-		t.Error("a connection outlives the server")
-	}
-}
-
-func TestPanicFailsOnlyThePart(t *testing.T) {
-	s := newServer(&counts{})
-	s.start(func() { panic("a bug") })
-	if s.wait(); len(s.failed) != 1 {
-		t.Error("the panic is not reported")
-	}
 }
 
 func TestPoolState(t *testing.T) {

@@ -7,14 +7,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // A run is the state of one call of Run.
 type run struct {
 	part    *Part
-	server  *server
+	server  *server                  // nil until there is something to answer
 	checks  *checker.Runner          // nil without a zone
 	config  *config.Config           // the latest
 	serving *edition                 // nil until the first checks have a result
@@ -25,27 +24,27 @@ type run struct {
 // An edition is one version of the zone's configuration.
 type edition struct {
 	*config.Zone
-	answers *answer.Zone
-	limiter *answer.Limiter
-	since   time.Time
-	sites   []status.ZoneSite // as last published
+	since time.Time
+	sites []status.ZoneSite // as last published
 }
 
 func (r *run) close() {
-	r.server.listen(nil, time.Time{})
-	r.server.wait()
+	if r.server != nil {
+		r.part.worker.Store(nil)
+		r.server.worker.Close()
+	}
 	if r.checks != nil {
 		r.checks.Close()
 	}
-	r.checks, r.config, r.serving, r.waiting, r.pools = nil, nil, nil, nil, nil
+	r.server, r.checks, r.config, r.serving, r.waiting, r.pools = nil, nil, nil, nil, nil, nil
 	r.part.status.Store(nil)
 }
 
 // update brings checks, answers, sockets and status in line with the configuration and the checks' results.
-func (r *run) update(ctx context.Context, c *config.Config, now time.Time) {
+func (r *run) update(ctx context.Context, c *config.Config, now time.Time) error {
 	if c == nil || c.Drover.Zone == nil {
 		r.close()
-		return
+		return nil
 	}
 	if c != r.config {
 		r.configure(c, now)
@@ -54,14 +53,11 @@ func (r *run) update(ctx context.Context, c *config.Config, now time.Time) {
 	if next := r.waiting; next != nil && !slices.ContainsFunc(r.sitesOf(next), isUnknown) {
 		if old := r.serving; old != nil {
 			next.sites = old.sites
-			if old.RateLimit == next.RateLimit {
-				next.limiter = old.limiter
-			}
 		}
 		r.serving, r.waiting = next, nil
 		r.setChecks()
 	}
-	r.publish(now)
+	return r.publish(ctx, now)
 }
 
 // configure starts the checks of a new configuration. Those of the edition in effect go on, so its answers stay right.
@@ -71,7 +67,7 @@ func (r *run) configure(c *config.Config, now time.Time) {
 	}
 	r.checks.SetVIPs(c.CheckVIPs())
 	if zone := c.Drover.Zone; r.config == nil || zone != r.config.Drover.Zone { // found servers change only the rest
-		r.waiting = &edition{Zone: zone, answers: answer.New(zone), limiter: answer.NewLimiter(zone.RateLimit), since: now}
+		r.waiting = &edition{Zone: zone, since: now}
 		r.setChecks()
 	}
 	r.config = c

@@ -1,104 +1,116 @@
 package nameserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"os"
-	"runtime/debug"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-const (
-	maxQuery      = 4096    // bytes; real ones have less than 400
-	receiveBuffer = 1 << 20 // bytes; net.core.rmem_max may allow less
-)
+// workerTimeout is how long the worker or the director may hang before the worker ends.
+const workerTimeout = 10 * time.Second
 
-// A view is what queries are answered from. It is immutable.
-type view struct {
-	zone    *answer.Zone
-	health  answer.Health
-	limiter *answer.Limiter
-}
-
-// A server owns the sockets. One goroutine calls its methods listen and wait.
+// A server opens the sockets, and hands them to a Worker. One goroutine calls its methods.
 type server struct {
-	view        atomic.Pointer[view]
-	counts      *counts
-	started     time.Time
-	listeners   map[netip.AddrPort]*listener
-	connections connections
-	running     sync.WaitGroup
-	failed      chan error // receives a goroutine's panic
+	worker    *privsep.Process
+	sent      update // the worker's zone and health
+	listeners map[netip.AddrPort]status.ZoneListener
 }
 
-// A listener is the pair of sockets of one address. Each is bound to that address, so a reply leaves from it.
-type listener struct {
-	udp   *net.UDPConn // nil if it has failed
-	tcp   *net.TCPListener
-	state status.ZoneListener
+func startServer() (*server, error) {
+	worker, err := Worker.Start(privsep.None{}, workerTimeout)
+	if err != nil {
+		return nil, err
+	}
+	return &server{worker: worker, listeners: map[netip.AddrPort]status.ZoneListener{}}, nil
 }
 
-func newServer(c *counts) *server {
-	return &server{counts: c, started: time.Now(), listeners: map[netip.AddrPort]*listener{}, failed: make(chan error, 1)}
+// set tells the worker what to answer.
+func (s *server) set(ctx context.Context, zone *config.Zone, health answer.Health) error {
+	if s.sent == (update{zone, health}) {
+		return nil
+	}
+	u := update{Health: health}
+	if zone != s.sent.Zone {
+		u.Zone = withoutChecks(zone)
+	}
+	s.sent = update{zone, health}
+	_, err := setView.Call(ctx, s.worker, u)
+	return err
+}
+
+// withoutChecks returns a copy of a zone for the worker. Checks may have passwords and keys.
+func withoutChecks(zone *config.Zone) *config.Zone {
+	z := *zone
+	z.Sites = nil
+	for _, site := range zone.Sites {
+		copied := *site
+		copied.Checks = nil
+		z.Sites = append(z.Sites, &copied)
+	}
+	return &z
 }
 
 // listen opens the sockets that are missing, closes those of other addresses, and leaves the rest alone.
-func (s *server) listen(addresses []netip.AddrPort, now time.Time) (states []status.ZoneListener) {
-	for at, l := range s.listeners {
-		if slices.Contains(addresses, at) {
-			continue
-		}
-		if delete(s.listeners, at); l.udp != nil {
-			l.udp.Close()
-			l.tcp.Close()
+func (s *server) listen(ctx context.Context, addresses []netip.AddrPort, now time.Time) (states []status.ZoneListener) {
+	for at := range s.listeners {
+		if !slices.Contains(addresses, at) {
+			delete(s.listeners, at)
+			_, _ = setSockets.Call(ctx, s.worker, at) // it fails only if the worker has ended
 		}
 	}
 	for _, at := range addresses {
-		l := s.listeners[at]
-		if l == nil {
-			l = &listener{state: status.ZoneListener{Address: at, State: status.ListenerFailed, Since: now}}
-			s.listeners[at] = l
+		l, known := s.listeners[at]
+		if !known {
+			l = status.ZoneListener{Address: at, State: status.ListenerFailed, Since: now}
 		}
-		if l.udp == nil {
-			s.open(l, now)
+		if l.State != status.ListenerOpen {
+			if err := s.open(ctx, at); err != nil {
+				l.Error = err.Error()
+			} else {
+				l = status.ZoneListener{Address: at, State: status.ListenerOpen, Since: now}
+			}
 		}
-		states = append(states, l.state)
+		s.listeners[at], states = l, append(states, l)
 	}
 	return states
 }
 
-func (s *server) open(l *listener, now time.Time) {
-	at, binder := l.state.Address, net.ListenConfig{Control: freeBind, KeepAlive: -1}
+// open binds both sockets to the address, so a reply leaves from it. Only the worker keeps them.
+func (s *server) open(ctx context.Context, at netip.AddrPort) error {
+	binder := net.ListenConfig{Control: freeBind}
 	binder.SetMultipathTCP(false)
-	udp, err := binder.ListenPacket(context.Background(), "udp", at.String())
+	udp, err := binder.ListenPacket(ctx, "udp", at.String())
 	if err != nil {
-		l.state.Error = listenError("UDP", err)
-		return
+		return listenError("UDP", err)
 	}
-	tcp, err := binder.Listen(context.Background(), "tcp", at.String())
+	defer udp.Close()
+	tcp, err := binder.Listen(ctx, "tcp", at.String())
 	if err != nil {
-		udp.Close()
-		l.state.Error = listenError("TCP", err)
-		return
+		return listenError("TCP", err)
 	}
-	l.udp, l.tcp = udp.(*net.UDPConn), tcp.(*net.TCPListener)
-	l.state = status.ZoneListener{Address: at, State: status.ListenerOpen, Since: now}
-	_ = l.udp.SetReadBuffer(receiveBuffer) // the default works too
-	s.start(func() { s.serveUDP(l.udp) })
-	s.start(func() { s.serveTCP(l.tcp) })
+	defer tcp.Close()
+	_ = udp.(*net.UDPConn).SetReadBuffer(receiveBuffer) // the default works too
+	udpFile, udpErr := udp.(*net.UDPConn).File()
+	defer udpFile.Close()
+	tcpFile, tcpErr := tcp.(*net.TCPListener).File()
+	defer tcpFile.Close()
+	if err = cmp.Or(udpErr, tcpErr); err == nil {
+		_, err = setSockets.Call(ctx, s.worker, at, udpFile, tcpFile)
+	}
+	return err
 }
 
 // freeBind lets a socket bind to a VIP that another director holds. The option works for both families.
@@ -109,62 +121,12 @@ func freeBind(_, _ string, socket syscall.RawConn) (err error) {
 	return errors.Join(failed, err)
 }
 
-func listenError(protocol string, err error) string {
+func listenError(protocol string, err error) error {
 	switch {
 	case errors.Is(err, unix.EADDRINUSE):
-		return "another program has the " + protocol + " port"
+		return errors.New("another program has the " + protocol + " port")
 	case errors.Is(err, unix.EACCES):
-		return "the director lacks CAP_NET_BIND_SERVICE"
+		return errors.New("the director lacks CAP_NET_BIND_SERVICE")
 	}
-	return err.Error()
-}
-
-// start runs f in a goroutine. A panic fails this part, and must not end the director: strangers choose the input.
-func (s *server) start(f func()) {
-	s.running.Go(func() {
-		defer func() {
-			if fault := recover(); fault != nil {
-				select {
-				case s.failed <- fmt.Errorf("it panicked: %v\n%s", fault, debug.Stack()):
-				default:
-				}
-			}
-		}()
-		f()
-	})
-}
-
-// wait ends all connections, and waits for all goroutines. The listeners must be closed.
-func (s *server) wait() {
-	s.connections.setClosed(true)
-	s.running.Wait()
-	s.connections.setClosed(false)
-}
-
-// respond counts a query and returns its response, or nil.
-func (s *server) respond(buffer, query []byte, from netip.Addr, by transport) []byte {
-	v := s.view.Load()
-	response, outcome := v.zone.Respond(buffer, &answer.Request{
-		Message: query, From: from.Unmap().WithZone(""), TCP: by == byTCP, Health: v.health,
-		Random: rand.Uint32(), Limiter: v.limiter, Now: time.Since(s.started),
-	})
-	s.counts[by][outcome].Add(1)
-	return response
-}
-
-// serveUDP answers on one goroutine, so a flood at one address takes at most one core from checks and VRRP.
-func (s *server) serveUDP(socket *net.UDPConn) {
-	query, buffer := make([]byte, maxQuery), make([]byte, 0, maxQuery)
-	for {
-		n, from, err := socket.ReadFromUDPAddrPort(query)
-		if errors.Is(err, net.ErrClosed) {
-			return
-		}
-		if err != nil {
-			continue
-		}
-		if response := s.respond(buffer, query[:n], from.Addr(), byUDP); response != nil {
-			_, _ = socket.WriteToUDPAddrPort(response, from) // the resolver asks again
-		}
-	}
+	return err
 }

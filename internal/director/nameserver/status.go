@@ -1,6 +1,7 @@
 package nameserver
 
 import (
+	"context"
 	"errors"
 	"net/netip"
 	"time"
@@ -24,21 +25,32 @@ func waitingStatus(z *config.Zone, since time.Time) *status.Zone {
 }
 
 // publish passes the sites' health to the server and to the status, and emits what has changed.
-func (r *run) publish(now time.Time) {
+func (r *run) publish(ctx context.Context, now time.Time) (err error) {
 	e := r.serving
 	if e == nil {
 		s := waitingStatus(r.waiting.Zone, r.waiting.since)
 		s.Sites = r.sitesOf(r.waiting)
 		r.part.status.Store(s)
-		return
+		return nil
 	}
+	if r.server == nil {
+		if r.server, err = startServer(); err != nil {
+			return err
+		}
+		r.part.worker.Store(r.server.worker)
+	}
+	ctx, cancel := context.WithTimeout(ctx, workerTimeout)
+	defer cancel()
+	r.part.count(ctx)
 	s := waitingStatus(e.Zone, time.Time{})
 	if s.Sites = r.sitesOf(e); r.waiting != nil {
 		s.Waiting = r.waiting.since
 	}
 	health := healthOf(s.Sites)
-	r.server.view.Store(&view{e.answers, health, e.limiter})
-	s.Listeners = r.server.listen(e.Listen, now)
+	if err := r.server.set(ctx, e.Zone, health); err != nil {
+		return err
+	}
+	s.Listeners = r.server.listen(ctx, e.Listen, now)
 	for i := range s.Listeners {
 		if l := &s.Listeners[i]; l.State == status.ListenerOpen && isElsewhere(l.Address.Addr()) {
 			if l.State, l.Since = status.ListenerAbsent, (time.Time{}); r.config.MovesByVRRP(l.Address.Addr()) {
@@ -55,6 +67,7 @@ func (r *run) publish(now time.Time) {
 	for _, event := range events {
 		r.part.host.Emit(event)
 	}
+	return nil
 }
 
 // isElsewhere reports whether the kernel says that an address is not this host's.

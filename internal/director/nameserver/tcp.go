@@ -20,7 +20,7 @@ const (
 	acceptPause    = 100 * time.Millisecond
 )
 
-func (s *server) serveTCP(socket *net.TCPListener) {
+func (s *responder) serveTCP(socket *net.TCPListener) {
 	for {
 		conn, err := socket.AcceptTCP()
 		if errors.Is(err, net.ErrClosed) {
@@ -32,15 +32,15 @@ func (s *server) serveTCP(socket *net.TCPListener) {
 		}
 		from := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()
 		s.connections.add(conn, from)
-		s.start(func() {
+		go func() {
 			defer s.connections.remove(conn)
 			s.serveConnection(conn, from)
-		})
+		}()
 	}
 }
 
 // serveConnection answers queries in order, until one is late or malformed.
-func (s *server) serveConnection(conn net.Conn, from netip.Addr) {
+func (s *responder) serveConnection(conn net.Conn, from netip.Addr) {
 	var length [2]byte
 	var query, response []byte
 	for conn.SetDeadline(time.Now().Add(queryTimeout)) == nil {
@@ -68,9 +68,8 @@ func (s *server) serveConnection(conn net.Conn, from netip.Addr) {
 
 // connections bounds the open TCP connections. A new one displaces the oldest, so idle ones can't lock a resolver out.
 type connections struct {
-	mu     sync.Mutex
-	open   []connection // the oldest first
-	closed bool
+	mu   sync.Mutex
+	open []connection // the oldest first
 }
 
 type connection struct {
@@ -82,10 +81,6 @@ type connection struct {
 func (c *connections) add(conn io.Closer, from netip.Addr) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.closed {
-		conn.Close()
-		return
-	}
 	network, same, oldest := answer.Network(from), 0, 0
 	for i, other := range slices.Backward(c.open) {
 		if other.network == network {
@@ -107,14 +102,4 @@ func (c *connections) remove(conn io.Closer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.open = slices.DeleteFunc(c.open, func(other connection) bool { return other.Closer == conn })
-}
-
-// setClosed closes all connections, and says whether to close those too that are accepted later.
-func (c *connections) setClosed(closed bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, conn := range c.open {
-		conn.Close()
-	}
-	c.open, c.closed = nil, closed
 }

@@ -17,6 +17,7 @@ import (
 // TestRouteRightAfterUp announces a route as soon as a session is up. The moment in which GoBGP would drop it is short, so the
 // test takes many sessions.
 func TestRouteRightAfterUp(t *testing.T) {
+	t.Parallel()
 	var links []link
 	for range 20 { // in turn and before any traffic, because GoBGP writes package variables at each start
 		links = append(links, newLink(t))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +22,7 @@ const (
 	roundTime = 2 * time.Second
 )
 
-// cpuSeconds returns the user and system time of all threads of a process.
+// cpuSeconds returns the user and system time of all threads of a process and its workers.
 func cpuSeconds(t *testing.T, pid int) float64 {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
@@ -29,7 +30,16 @@ func cpuSeconds(t *testing.T, pid int) float64 {
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 	user, _ := strconv.ParseFloat(fields[11], 64)
 	system, _ := strconv.ParseFloat(fields[12], 64)
-	return (user + system) / 100
+	seconds := (user + system) / 100
+	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
+	for _, list := range lists {
+		children, _ := os.ReadFile(list) // the thread may have ended
+		for child := range strings.FieldsSeq(string(children)) {
+			worker, _ := strconv.Atoi(child)
+			seconds += cpuSeconds(t, worker)
+		}
+	}
+	return seconds
 }
 
 // measure keeps a number of queries in flight for a round, and returns the right answers per CPU second of the server.
