@@ -11,6 +11,7 @@ type environment struct {
 	stdout, stderr io.Writer
 	getenv         func(string) string
 	lookupEnv      func(string) (string, bool) // where an empty variable differs from none
+	mayDropRoot    bool                        // the command has the process to itself
 }
 
 func systemEnv() *environment {

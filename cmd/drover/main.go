@@ -11,6 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drover-lvs/drover/internal/director/nameserver"
+	"github.com/drover-lvs/drover/internal/net/bgp"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/walltime"
 )
@@ -32,7 +35,10 @@ func (e *exitError) Unwrap() error { return e.err }
 
 func main() {
 	useTimeZone()
-	os.Exit(run(systemEnv(), os.Args))
+	privsep.Main(nameserver.Worker, bgp.Worker, proxyHelper)
+	env := systemEnv()
+	env.mayDropRoot = true
+	os.Exit(run(env, os.Args))
 }
 
 // useTimeZone makes local times agree with those of date(1), whatever form TZ has. It must run before any goroutine starts.

@@ -29,7 +29,7 @@ func proxyCommands(env *environment) []*cobra.Command {
 // proxyFlags holds the flags of `drover proxy`.
 type proxyFlags struct {
 	file, id, name, state string
-	listen                string
+	listen, user          string
 	to                    []string
 	console, detail       bool
 	checksOnly            bool
@@ -44,7 +44,8 @@ func newProxyCommand(env *environment) *cobra.Command {
 		Short: "Dispatch HTTP and HTTPS requests by host, path or cookie",
 		Long: `Serve the site and pool blocks of a keepalived.conf. With --listen and --to, it
 needs no file, and sends all requests to the given servers in turn. The proxy
-needs neither root nor a director, and stays in the foreground.
+needs neither root nor a director, and stays in the foreground. If root starts
+it, it becomes the user nobody, and a helper opens what the file names.
 
 SIGHUP reloads the file and the certificates. If any of it can't be used,
 nothing changes. SIGUSR2 hands over to the installed program, as "drover proxy
@@ -76,6 +77,7 @@ a configuration that can't be used.`,
 	flags.BoolVar(&f.checksOnly, "checks-only", false, "serve no site: only check the servers, and answer HAProxy at agent_check")
 	flags.StringVar(&f.name, "name", "", "name by which commands find this proxy (default: from its file or address)")
 	flags.StringVar(&f.state, "state", "", "`FOLDER` for overrides, certificates and the audit (default: below $STATE_DIRECTORY, /var/lib/drover or ~/.local/state)")
+	flags.StringVar(&f.user, "user", "", "the `USER` that reads requests if root starts the proxy (default: nobody)")
 	flags.Var(units.Duration(&f.drain, time.Hour), "drain-timeout", "how long requests and WebSockets may go on after an upgrade")
 	flags.Var(units.Duration(&f.stop, 10*time.Second), "stop-timeout", "how long requests may go on after SIGTERM")
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")

@@ -21,6 +21,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 func proxyPlaces() proxy.Places { return proxy.Places{Getenv: os.Getenv, UID: os.Geteuid()} }
@@ -50,9 +51,15 @@ func runProxy(ctx context.Context, env *environment, f *proxyFlags) error {
 	if env.getenv("GOGC") == "" {
 		o.Pacer = proxy.StartPacer()
 	}
+	stopHelper, err := separateProxy(env, f, &o)
+	if err != nil {
+		predecessor.Refuse(err)
+		return err
+	}
+	defer stopHelper()
 	p, err := proxy.Start(o)
 	if err != nil && f.state == "" {
-		_ = os.Remove(o.State) // only if it is empty
+		_ = privsep.Remove(o.State) // only if it is empty
 	}
 	if errors.Is(err, proxy.ErrConfig) {
 		return &exitError{2, err}
@@ -86,6 +93,9 @@ func proxyOptions(f *proxyFlags, log *slog.Logger) (o proxy.Options, err error) 
 	if f.drain < 0 || f.stop < 0 {
 		return o, usageError("--drain-timeout and --stop-timeout: expected 0 or more")
 	}
+	if _, err := proxyUser(f.user, os.Geteuid()); err != nil {
+		return o, err
+	}
 	if f.listen != "" || f.to != nil {
 		c, err := quickProxy(f.listen, f.to)
 		if err != nil {
@@ -98,7 +108,13 @@ func proxyOptions(f *proxyFlags, log *slog.Logger) (o proxy.Options, err error) 
 			return o, err
 		}
 		o.Name = proxy.NameFor(strings.TrimSuffix(filepath.Base(o.File), ".conf"), o.File+" "+f.id)
-		o.Load = func() (*model.Config, error) { return loadProxy(o.File, f, log) }
+		o.Load = func() (*model.Config, error) {
+			c, warnings, err := loadProxy(proxySource{file: o.File, id: f.id, checksOnly: f.checksOnly})
+			for _, w := range warnings {
+				log.Warn(w)
+			}
+			return c, err
+		}
 	}
 	o.Name = cmp.Or(f.name, o.Name)
 	if err := proxy.CheckName(o.Name); err != nil {
@@ -117,22 +133,31 @@ func proxyOptions(f *proxyFlags, log *slog.Logger) (o proxy.Options, err error) 
 	return o, err
 }
 
-func loadProxy(file string, f *proxyFlags, log *slog.Logger) (*model.Config, error) {
-	c, warnings, err := proxyconf.Load(file, config.Options{ID: f.id})
-	if err != nil {
-		return nil, err
+// A proxySource says where a proxy's configuration comes from.
+type proxySource struct {
+	file, id   string
+	checksOnly bool
+	listen     string // with to, in place of a file
+	to         []string
+}
+
+func loadProxy(s proxySource) (c *model.Config, warnings []string, err error) {
+	if s.file == "" {
+		c, err = quickProxy(s.listen, s.to)
+		return c, nil, err
 	}
-	if f.checksOnly {
+	c, findings, err := proxyconf.Load(s.file, config.Options{ID: s.id})
+	if err != nil {
+		return nil, nil, err
+	}
+	if s.checksOnly {
 		c.Sites, c.Peers = nil, model.Peers{}
 		if c.AgentCheck == "" {
-			return nil, fmt.Errorf("%s: --checks-only expects agent_check HOST:PORT in the block proxy", file)
+			return nil, nil, fmt.Errorf("%s: --checks-only expects agent_check HOST:PORT in the block proxy", s.file)
 		}
 	}
-	for _, w := range warnings {
-		log.Warn(w.String())
-	}
-	c.Warnings = warningLines(warnings)
-	return c, nil
+	c.Warnings = warningLines(findings)
+	return c, c.Warnings, nil
 }
 
 // ownCommand returns the command line of this process. It keeps symbolic links in the program's path, because an

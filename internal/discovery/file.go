@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
-	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 const fileVersion = 1
@@ -20,7 +19,7 @@ type file[T any] struct {
 
 // Load returns what Save has written to path, or the zero value if there is no such file.
 func Load[T any](path string) (none T, _ error) {
-	text, err := os.ReadFile(path)
+	text, err := privsep.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return none, nil
 	} else if err != nil {
@@ -41,8 +40,8 @@ func Save[T any](path string, data T) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+	if err := privsep.MkdirAll(filepath.Dir(path)); err != nil {
 		return err
 	}
-	return atomicfile.Write(path, text, 0o600)
+	return privsep.WriteFile(path, text)
 }

@@ -2,10 +2,10 @@ package discovery
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"unicode"
 
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -14,7 +14,7 @@ const MaxBytes = 32 << 20
 
 // Regular calls read, unless path is a FIFO, a device or a folder. Opening a FIFO could block a source for ever.
 func Regular[T any](path string, read func(path string) (T, error)) (none T, _ error) {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+	if info, err := privsep.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return none, fmt.Errorf("%s: expected a regular file", path)
 	}
 	return read(path)

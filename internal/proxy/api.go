@@ -98,9 +98,15 @@ func translate(err error) *control.Error {
 
 // recorder returns the function that writes changes to the audit files.
 func (p *Proxy) recorder() func(control.Change) {
-	files := audit.In(p.options.State)
+	add := audit.In(p.options.State).Add
+	if h := p.options.helper; h != nil {
+		add = func(c control.Change) error {
+			_, err := addToAudit.Call(context.Background(), h, c)
+			return err
+		}
+	}
 	return func(c control.Change) {
-		if err := files.Add(c); err != nil && c.Error == "" {
+		if err := add(c); err != nil && c.Error == "" {
 			p.emit(status.Event{
 				Kind: status.KindChange, State: "UNAUDITED", Level: slog.LevelError, By: c.Name, From: c.From, Reason: err.Error(),
 				Message: c.Name + " " + c.What + ", but the audit file can't be written",

@@ -25,11 +25,14 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// TestMain makes the test binary a proxy if its arguments are "proxy FOLDER". That is the successor in upgrades.
+// TestMain makes the test binary a proxy if its arguments are "proxy FOLDER". That is the successor in upgrades. With
+// "separate FOLDER", it drops root.
 func TestMain(m *testing.M) {
-	if len(os.Args) != 3 || os.Args[1] != "proxy" {
+	privsep.Main(testHelper)
+	if len(os.Args) != 3 || os.Args[1] != "proxy" && os.Args[1] != "separate" {
 		os.Exit(m.Run())
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), unix.SIGTERM)
@@ -38,6 +41,10 @@ func TestMain(m *testing.M) {
 	o.LimitMemory = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	var err error
 	if o.Predecessor, err = Inherit(); err == nil {
+		if os.Args[1] == "separate" {
+			o.Command[1], o.Log = "separate", slog.Default()
+			defer must(Separate(&o, testHelper, o.File, privsep.Nobody))()
+		}
 		var p *Proxy
 		if p, err = Start(o); err == nil {
 			p.Run(ctx)

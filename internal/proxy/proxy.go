@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"sync"
 	"time"
@@ -23,6 +22,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 // Options configure a Proxy.
@@ -44,6 +44,9 @@ type Options struct {
 	// LimitMemory, if not nil, receives the memory in bytes that the configuration should need at most.
 	LimitMemory func(bytes int64)
 	Pacer       *Pacer // nil leaves the garbage collector alone
+
+	helper *privsep.Process // nil unless Separate was called
+	user   privsep.User
 }
 
 // ErrConfig marks the error of a configuration that can't be used, however often it is tried.
@@ -71,6 +74,8 @@ type Proxy struct {
 	hurry     context.Context    // ends when those must close their connections
 	cut       context.CancelFunc // ends hurry
 
+	successors successors
+
 	changing sync.Mutex // one reload, upgrade or override at a time; protects what follows
 	sockets  map[string]*socket
 	ended    bool
@@ -86,6 +91,7 @@ type facts struct {
 	reload    status.Reloaded
 	upgrade   failure
 	state     failure // of reading the overrides
+	helper    failure
 }
 
 // A failure is an error with its time. The zero value is none.
@@ -143,11 +149,14 @@ func (p *Proxy) start() (err error) {
 			return err
 		}
 	}
+	if err := p.options.dropRoot(); err != nil {
+		return err
+	}
 	p.restoreOverrides()
 	if p.options.Predecessor != nil && len(c.Access) == 0 { // the socket may have the ACL of an earlier file
 		defer func() {
 			if err == nil {
-				_ = unix.Removexattr(p.options.Socket, "system.posix_acl_access")
+				removeACL(p.options.Socket)
 			}
 		}()
 	}
@@ -156,6 +165,8 @@ func (p *Proxy) start() (err error) {
 	}
 	return p.serveControl()
 }
+
+func removeACL(socket string) { _ = unix.Removexattr(socket, "system.posix_acl_access") }
 
 // A refusal is an error that matches ErrConfig, and keeps its own text.
 type refusal struct{ error }
@@ -258,7 +269,7 @@ func (p *Proxy) closeSockets(unlink bool) {
 	}
 	if p.control != nil {
 		if unlink {
-			_ = os.Remove(p.options.Socket) // the next start replaces a stale one
+			_ = privsep.Remove(p.options.Socket) // the next start replaces a stale one
 		}
 		p.control.close()
 	}

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -12,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/english"
 )
 
@@ -143,7 +145,7 @@ func (p *Proxy) bind(services []service) (map[string]*socket, map[string]net.Lis
 		}
 		socket := p.sockets[s.address]
 		if socket == nil {
-			if socket, err = listen(s.address, slices.Collect(maps.Values(leaving))); err != nil {
+			if socket, err = p.listen(s.address, slices.Collect(maps.Values(leaving))); err != nil {
 				return err
 			}
 		}
@@ -174,14 +176,21 @@ func (p *Proxy) bind(services []service) (map[string]*socket, map[string]net.Lis
 
 // setAccess grants the roles of api_user and api_group.
 func (p *Proxy) setAccess(c *model.Config) {
-	var grants []control.Grant
+	err := p.access.Set(grantsOf(c))
+	if h := p.options.helper; h != nil { // we have the roles, but only root can set the ACL
+		_, err = commitConfig.Call(context.Background(), h, privsep.None{})
+	}
+	if err != nil {
+		p.options.Log.Error("api_user and api_group can't connect: give them access to the socket with chgrp", "error", err)
+	}
+}
+
+func grantsOf(c *model.Config) (grants []control.Grant) {
 	for _, a := range c.Access {
 		g := control.Grant{ID: a.ID, Group: a.Group, Delegate: a.Delegate}
 		if g.Role.UnmarshalText([]byte(a.Role)) == nil {
 			grants = append(grants, g)
 		}
 	}
-	if err := p.access.Set(grants); err != nil {
-		p.options.Log.Error("api_user and api_group can't connect: give them access to the socket with chgrp", "error", err)
-	}
+	return grants
 }

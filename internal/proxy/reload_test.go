@@ -93,12 +93,12 @@ func TestAddressCanOverlapWithOneThatLeaves(t *testing.T) {
 	l := must(net.Listen("tcp", "127.0.0.1:0"))
 	old := must(socketOf(l))
 	defer old.close()
-	if _, err := listen(l.Addr().String(), nil); err == nil {
+	if _, err := new(Proxy).listen(l.Addr().String(), nil); err == nil {
 		t.Fatal("two sockets have one address")
 	}
-	next := must(listen(l.Addr().String(), []*socket{old}))
+	next := must(new(Proxy).listen(l.Addr().String(), []*socket{old}))
 	defer next.close()
-	if _, err := listen(l.Addr().String(), nil); err == nil {
+	if _, err := new(Proxy).listen(l.Addr().String(), nil); err == nil {
 		t.Error("the port stays shared")
 	}
 }

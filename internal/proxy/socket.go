@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,32 +40,52 @@ func socketOf(l net.Listener) (*socket, error) {
 
 // listen opens a TCP socket, also on an address that the machine doesn't have yet. The sockets in leaving are about to be
 // closed, and may overlap with it, as :80 does with 192.0.2.1:80.
-func listen(address string, leaving []*socket) (*socket, error) {
-	l, err := listenTCP(address, unix.SO_REUSEADDR)
+func (p *Proxy) listen(address string, leaving []*socket) (*socket, error) {
+	open := binding.open
+	if h := p.options.helper; h != nil {
+		open = func(b binding) (*os.File, error) { return bindPort.Call(context.Background(), h, b, address) }
+	}
+	file, err := open(binding{Address: address})
 	if errors.Is(err, unix.EADDRINUSE) && len(leaving) > 0 {
 		// SO_REUSEPORT is set only for this moment, so that a second proxy on the same port is still an error.
 		for _, s := range leaving {
 			s.sharePort(1)
 			defer s.sharePort(0)
 		}
-		l, err = listenTCP(address, unix.SO_REUSEPORT)
+		file, err = open(binding{Address: address, Shared: true})
 	}
 	if err != nil {
 		return nil, err
 	}
-	s, err := socketOf(l)
-	if err == nil {
-		s.sharePort(0)
-	}
-	return s, err
+	s := &socket{file: file}
+	s.sharePort(0)
+	return s, nil
 }
 
-func listenTCP(address string, option int) (net.Listener, error) {
+// A binding describes a listening socket.
+type binding struct {
+	Address string
+	Shared  bool // with SO_REUSEPORT
+}
+
+func (b binding) open() (*os.File, error) {
+	option := unix.SO_REUSEADDR
+	if b.Shared {
+		option = unix.SO_REUSEPORT
+	}
 	config := net.ListenConfig{Control: func(_, _ string, raw syscall.RawConn) error {
 		return errors.Join(setOption(raw, unix.SOL_IP, unix.IP_FREEBIND, 1), setOption(raw, unix.SOL_SOCKET, option, 1))
 	}}
 	config.SetMultipathTCP(false) // layer 4 in front would send the subflows to different nodes
-	return config.Listen(context.Background(), "tcp", address)
+	l, err := config.Listen(context.Background(), "tcp", b.Address)
+	if err != nil {
+		return nil, cmp.Or(errors.Unwrap(err), err) // without the address
+	}
+	s, err := socketOf(l)
+	if err != nil {
+		return nil, err
+	}
+	return s.file, nil
 }
 
 func setOption(raw syscall.RawConn, level, option, value int) (err error) {
@@ -80,16 +101,13 @@ func (s *socket) sharePort(on int) {
 	}
 }
 
-// explainBind shortens the error of listen, and says what to do.
+// explainBind says what to do about an error of listen.
 func explainBind(err error) error {
 	switch {
 	case errors.Is(err, unix.EADDRINUSE):
 		return fmt.Errorf("%w: stop the program that has the port (ss -ltnp shows it), or choose another", unix.EADDRINUSE)
 	case errors.Is(err, unix.EACCES):
 		return errors.New("a port below 1024 needs CAP_NET_BIND_SERVICE: choose a higher one, or use drover-proxy.service")
-	}
-	if op, ok := errors.AsType[*net.OpError](err); ok {
-		return op.Err
 	}
 	return err
 }

@@ -21,8 +21,8 @@ type Status struct {
 	Version     string                `json:"version"`
 	At          time.Time             `json:"at"`
 	Started     time.Time             `json:"started"`
-	Config      string                `json:"config,omitempty"` // absent if flags configure the proxy
-	Warnings []string `json:"warnings,omitempty"` // about the configuration in force
+	Config      string                `json:"config,omitempty"`   // absent if flags configure the proxy
+	Warnings    []string              `json:"warnings,omitempty"` // about the configuration in force
 	Reload      status.Reloaded       `json:"reload"`
 	Verdict     status.Verdict        `json:"verdict"`
 	Listeners   []ListenerStatus      `json:"listeners"`
@@ -51,7 +51,7 @@ type ConnectionStatus struct {
 	Open     int       `json:"open"`
 	Limit    int       `json:"limit"`
 	LastFull time.Time `json:"last_full,omitzero"` // when a client last had to wait
-	Evicted uint64 `json:"evicted,omitempty"` // idle connections that were closed to make room
+	Evicted  uint64    `json:"evicted,omitempty"`  // idle connections that were closed to make room
 }
 
 func (p *Proxy) currentFacts() facts {
@@ -75,6 +75,9 @@ func (p *Proxy) Status() *Status {
 	s.Report = p.certs.Report(now)
 	s.Recent, s.failures = p.meter.Recent(now)
 	s.AccessLog = p.accessLog.Status()
+	if h := p.options.helper; h != nil && h.Err() != nil {
+		f.helper.reason = h.Err().Error()
+	}
 	judge(s, &f)
 	return s
 }

@@ -6,19 +6,19 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
-	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const (
 	stateFile    = "overrides.json"
+	unreadSuffix = ".unread"
 	stateVersion = 1
 	largestState = 64 << 20 // bytes
 )
@@ -80,9 +80,9 @@ func (p *Proxy) saveOverrides(overrides upstream.Overrides) error {
 	}
 	path := filepath.Join(p.options.State, stateFile)
 	if p.currentFacts().state.reason != "" {
-		_ = os.Rename(path, path+".unread") // if this fails, so does the write
+		_ = privsep.Rename(path, path+unreadSuffix) // if this fails, so does the write
 	}
-	if err := atomicfile.Write(path, append(text, '\n'), 0o600); err != nil {
+	if err := privsep.WriteFile(path, append(text, '\n')); err != nil {
 		return fmt.Errorf("nothing has changed, because the override can't be stored: %w", err)
 	}
 	p.update(func(f *facts) { f.state = failure{} })

@@ -6,9 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
-	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -85,8 +82,11 @@ func (p *Proxy) handOver() (Successor, error) {
 		return Successor{}, err
 	}
 	ours, theirs := os.NewFile(uintptr(pair[0]), "successor"), os.NewFile(uintptr(pair[1]), "predecessor")
-	cmd, o := p.successorCommand(theirs)
-	err = cmd.Start()
+	o, files := offer{Memory: p.pools.Memory()}, []*os.File{theirs, p.control.file}
+	for address, s := range p.sockets {
+		o.Addresses, files = append(o.Addresses, address), append(files, s.file)
+	}
+	pid, err := p.startSuccessor(files)
 	theirs.Close()
 	if err != nil {
 		ours.Close()
@@ -100,10 +100,10 @@ func (p *Proxy) handOver() (Successor, error) {
 	}
 	if err != nil || r.Error != "" {
 		ours.Close()
-		return Successor{}, abort(cmd, r, err)
+		return Successor{}, p.abort(pid, r, err)
 	}
 	_ = ours.SetDeadline(time.Time{})
-	p.options.Supervisor.HandOver(cmd.Process.Pid)
+	p.options.Supervisor.HandOver(pid)
 	_ = out.Encode(struct{}{}) // the read reports a successor that has died
 	go func() {
 		defer ours.Close()
@@ -111,37 +111,23 @@ func (p *Proxy) handOver() (Successor, error) {
 			close(p.abandoned)
 			return
 		}
-		_ = cmd.Wait() // it is not the main process any more
+		p.reapSuccessor(reaping{PID: pid}) // it is not the main process any more
 	}()
-	return Successor{cmd.Process.Pid, r.Version}, nil
-}
-
-func (p *Proxy) successorCommand(channel *os.File) (*exec.Cmd, offer) {
-	cmd := exec.Command(p.options.Command[0], p.options.Command[1:]...)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "WATCHDOG_PID=") })
-	cmd.Env = append(cmd.Env, upgradeVariable+"=1")
-	cmd.ExtraFiles = []*os.File{channel, p.control.file}
-	o := offer{Memory: p.pools.Memory()}
-	for address, s := range p.sockets {
-		o.Addresses, cmd.ExtraFiles = append(o.Addresses, address), append(cmd.ExtraFiles, s.file)
-	}
-	return cmd, o
+	return Successor{pid, r.Version}, nil
 }
 
 // abort ends a new process that has not taken over, and returns why.
-func abort(cmd *exec.Cmd, r reply, err error) error {
+func (p *Proxy) abort(pid int, r reply, err error) error {
+	end := reaping{PID: pid, Kill: true}
 	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // it is ending, and its status says why
-		defer time.AfterFunc(time.Second, func() { _ = cmd.Process.Kill() }).Stop()
-	} else {
-		_ = cmd.Process.Kill()
+		end.Grace = time.Second
 	}
-	_ = cmd.Wait()
+	program, state := p.options.Command[0], p.reapSuccessor(end)
 	switch {
 	case r.Error != "":
 		return errors.New(r.Error)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fmt.Errorf("%s was not ready after %v", cmd.Path, upgradeTimeout)
+		return fmt.Errorf("%s was not ready after %v", program, upgradeTimeout)
 	}
-	return fmt.Errorf("%s has ended before it took over (%v)", cmd.Path, cmd.ProcessState)
+	return fmt.Errorf("%s has ended before it took over (%v)", program, state)
 }

@@ -65,6 +65,7 @@ func allWell(s *Status) string {
 func judgeProcess(s *Status, f *facts) {
 	failures := map[status.Code]failure{
 		problem.ProxyReloadRefused: {f.reload.At, f.reload.Error}, problem.ProxyUpgradeFailed: f.upgrade, problem.ProxyStateLost: f.state,
+		problem.ProxyHelperEnded: f.helper,
 	}
 	for code, failed := range failures {
 		if failed.reason != "" {

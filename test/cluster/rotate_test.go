@@ -1,14 +1,14 @@
 package cluster
 
 import (
-	"net/netip"
 	"fmt"
+	"net/netip"
 	"os"
 	"syscall"
 	"testing"
 
-	"github.com/drover-lvs/drover/test/release"
 	"github.com/drover-lvs/drover/internal/lab/sshd"
+	"github.com/drover-lvs/drover/test/release"
 )
 
 // underLocks runs a command while one lock is held, and another is taken again and again. It fails if either fails.
@@ -64,7 +64,7 @@ func TestSlowRotationNamesOldMember(t *testing.T) {
 
 // ownAccounts runs the agent with another /etc/passwd.
 const ownAccounts = `#!/bin/sh
-exec unshare -m sh -ec 'mount --bind passwd /etc/passwd; exec drover "$@"' - "$@"
+exec unshare -m sh -ec 'mount --bind passwd /etc/passwd; exec "$@"' - %s "$@"
 `
 
 func TestSlowRotateBackupKey(t *testing.T) {
@@ -92,8 +92,9 @@ func TestSlowRotateBackupKey(t *testing.T) {
 
 	store.StopAgent(syscall.SIGINT)
 	store.Program = store.Home + "/agent"
-	store.Run("echo backups:x:0:0::$PWD:/bin/sh >passwd; install /dev/stdin agent <<'END'\n" + ownAccounts + "END")
+	store.Run("echo backups:x:0:0::$PWD:/bin/sh >passwd; install /dev/stdin agent <<'END'\n" + fmt.Sprintf(ownAccounts, Program) + "END")
 	store.StartAgent()
+	store.Program = Program
 	s.Settle()
 	store.Run("drover cluster rotate", "Replaced sync.key, backup.ssh")
 	db1.Run(fmt.Sprintf(login, "backup.ssh"))

@@ -21,6 +21,8 @@ const defaultSize = 4 << 20
 type Log struct {
 	Path string
 	Size int64 // the size at which the file is rotated, in bytes; 0: 4 MiB
+	// Open opens the file for writing. nil means os.OpenFile.
+	Open func(path string, flags int, mode fs.FileMode) (*os.File, error)
 
 	mu    sync.Mutex // protects the files and what follows
 	ready bool       // the file ends with a whole line, and last is known
@@ -63,9 +65,21 @@ func (l *Log) resume() error {
 		return os.MkdirAll(filepath.Dir(l.Path), 0o700)
 	}
 	if whole := len(wholeLines(text)); err == nil && whole < len(text) {
-		return os.Truncate(l.Path, int64(whole))
+		f, err := l.open()
+		if err != nil {
+			return err
+		}
+		return errors.Join(f.Truncate(int64(whole)), f.Close())
 	}
 	return err
+}
+
+func (l *Log) open() (*os.File, error) {
+	open := l.Open
+	if open == nil {
+		open = os.OpenFile
+	}
+	return open(l.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 }
 
 func wholeLines(text []byte) []byte { return text[:bytes.LastIndexByte(text, '\n')+1] }
@@ -76,7 +90,7 @@ func (l *Log) write(line []byte) error {
 			return err
 		}
 	}
-	f, err := os.OpenFile(l.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	f, err := l.open()
 	if err != nil {
 		return err
 	}

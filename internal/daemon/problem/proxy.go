@@ -15,6 +15,7 @@ const (
 	ProxyReloadRefused   status.Code = "proxy_reload_refused"
 	ProxyUpgradeFailed   status.Code = "proxy_upgrade_failed"
 	ProxyStateLost       status.Code = "proxy_state_lost"
+	ProxyHelperEnded     status.Code = "proxy_helper_ended"
 	ProxyUnreachable     status.Code = "proxy_unreachable"
 	ProxyOverride        status.Code = "proxy_override"
 	ProxyAddressAbsent   status.Code = "proxy_address_absent"
@@ -75,6 +76,11 @@ var _ = extend("", []Kind{
 		ProxyStateLost, status.Warning, Here,
 		Text{"The proxy can't read its stored overrides", "$reason", `set them again with "drover server" on $machine`},
 		Text{"代理无法读取已保存的手动设置", "$reason", `请在 $machine 上用 "drover server" 重新设置`},
+	},
+	{
+		ProxyHelperEnded, status.Critical, Here,
+		Text{"The proxy can't reload, run scripts or open root's files", "$reason", "restart the proxy on $machine"},
+		Text{"代理无法重新加载、运行脚本或打开 root 的文件", "$reason", "请在 $machine 上重启代理"},
 	},
 	{
 		ProxyUnreachable, status.Warning, Here,

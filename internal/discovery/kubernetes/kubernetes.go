@@ -21,6 +21,9 @@ import (
 	"github.com/drover-lvs/drover/internal/discovery/fetch"
 )
 
+// Account is the folder of a pod's service account.
+const Account = "/var/run/secrets/kubernetes.io/serviceaccount"
+
 // A Registry is the endpoints of one Service. It implements discovery.Registry.
 type Registry struct {
 	source  config.KubernetesSource
@@ -32,7 +35,7 @@ type Registry struct {
 
 // New returns the registry. It connects when it is watched.
 func New(source *config.KubernetesSource) *Registry {
-	return &Registry{source: *source, account: "/var/run/secrets/kubernetes.io/serviceaccount", timeout: 10 * time.Second, watchFor: time.Minute}
+	return &Registry{source: *source, account: Account, timeout: 10 * time.Second, watchFor: time.Minute}
 }
 
 // Watch implements discovery.Registry.

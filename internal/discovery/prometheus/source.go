@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
 	"github.com/drover-lvs/drover/internal/discovery/fetch"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 const (
@@ -35,7 +36,7 @@ func (f File) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 	var readAt time.Time   // zero if the file has changed since
 	var last []byte
 	return discovery.Poll(ctx, func() (*discovery.Listing, time.Duration) {
-		info, _ := os.Stat(path) // reading reports the error
+		info, _ := privsep.Stat(path) // reading reports the error
 		if !same(before, info) {
 			before, readAt = info, time.Time{}
 			return nil, statEvery // it may be half written: wait until it rests

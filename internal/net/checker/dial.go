@@ -41,6 +41,9 @@ const proxyLocal = "\r\n\r\n\x00\r\nQUIT\n" + "\x20\x00\x00\x00"
 // dialFrom connects to the check's address, within the check's timeout. It binds to the given local address, which the
 // caller gets from Check.source. If that address is not valid, the kernel chooses one.
 func (c *Check) dialFrom(ctx context.Context, network string, bind netip.AddrPort) (net.Conn, error) {
+	if helper != nil && c.dialsAsRoot() {
+		return c.dialByHelper(ctx, network)
+	}
 	d := net.Dialer{Timeout: c.Timing.Timeout, KeepAlive: -1, FallbackDelay: -1, Control: c.control}
 	if bind.IsValid() {
 		if network == "udp" {

@@ -236,6 +236,9 @@ func runProbe(ctx context.Context, a prober) Result {
 
 // newProber returns the prober for the check's kind.
 func newProber(c *Check) prober {
+	if helper != nil && c.probesAsRoot() {
+		return helperProber{c.id()}
+	}
 	switch c.Kind {
 	case KindHTTP, KindSSL:
 		return &httpProber{check: c}

@@ -42,6 +42,9 @@ type Grant struct {
 	Delegate bool // the user may act for users of its own, as a console does
 }
 
+// owner is the user who has started the daemon. The user that a proxy of root becomes is shared with other programs.
+var owner = os.Geteuid()
+
 // caller returns the peer's identity and role. Root and the daemon's own user get Root. Any other user who can connect
 // is a Reader, unless a grant has a higher role.
 func (p peer) caller(grants []Grant) Caller {
@@ -49,7 +52,7 @@ func (p peer) caller(grants []Grant) Caller {
 		return Caller{Name: "unknown", Role: Reader}
 	}
 	c := Caller{Name: p.name, From: fmt.Sprintf("pid %d", p.pid), Role: Reader}
-	if p.uid == 0 || int(p.uid) == os.Geteuid() {
+	if p.uid == 0 || int(p.uid) == owner {
 		c.Role, c.Delegate = Root, true
 		return c
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -23,7 +24,7 @@ func (r Role) FileName() string { return string(r) + ".key" }
 // ReadKey reads the key of a role from a file that only its owner can open. The proxies' key may be readable for a
 // group, as they don't run as root. The error may wrap fs.ErrNotExist.
 func ReadKey(path string, role Role) (*Key, error) {
-	info, err := os.Stat(path)
+	info, err := privsep.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && role == Proxy:
 		return nil, fmt.Errorf("%s: %w: run %s on one node, and copy the file here", path, fs.ErrNotExist, role.maker())

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -39,7 +39,7 @@ func (m *Manager) dropChallenge(a *auto) {
 	a.mu.Lock()
 	a.challenge = challenge{}
 	a.mu.Unlock()
-	_ = os.Remove(m.store.path(a.name + ".challenge")) // it expires anyway
+	_ = privsep.Remove(m.store.path(a.name + ".challenge")) // it expires anyway
 }
 
 // challengeFor returns the latest challenge for a configured name.

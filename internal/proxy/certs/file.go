@@ -6,12 +6,12 @@ import (
 	"crypto/tls"
 	"fmt"
 	"sync/atomic"
+	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -41,12 +41,15 @@ type trouble struct {
 type stamp struct {
 	device, inode uint64
 	size          int64
-	changed       unix.Timespec
+	changed       syscall.Timespec
 }
 
 func stampOf(path string) stamp {
-	var s unix.Stat_t
-	_ = unix.Stat(path, &s) // reading the file reports it
+	info, err := privsep.Stat(path)
+	if err != nil {
+		return stamp{} // reading the file reports it
+	}
+	s := info.Sys().(*syscall.Stat_t)
 	return stamp{s.Dev, s.Ino, s.Size, s.Ctim}
 }
 

@@ -9,10 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -21,7 +21,7 @@ const largestFile = 1 << 20
 
 // readFile reads a regular file as text. A pipe would block the caller.
 func readFile(path string) (string, error) {
-	info, err := os.Stat(path)
+	info, err := privsep.Stat(path)
 	if err == nil && !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s: expected a regular file", path)
 	}

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 // roots maps the real path of each folder that "files" serves to its path in the configuration.
@@ -40,7 +41,7 @@ func realPath(path string) string {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}
-	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+	if resolved, err := privsep.EvalSymlinks(path); err == nil {
 		return resolved
 	}
 	if parent := filepath.Dir(path); parent != path {

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 const (
@@ -32,7 +32,7 @@ var errLocked = errors.New("another process is ordering it")
 func (s store) path(file string) string { return filepath.Join(string(s), file) }
 
 func (s store) exists() bool {
-	_, err := os.Stat(string(s))
+	_, err := privsep.EvalSymlinks(string(s))
 	return err == nil
 }
 
@@ -50,12 +50,12 @@ func (s store) read(file string, value any) error {
 func (s store) write(file string, value any) error {
 	text, err := json.MarshalIndent(value, "", "  ")
 	if err == nil {
-		err = os.MkdirAll(string(s), 0o700)
+		err = privsep.MkdirAll(string(s))
 	}
 	if err != nil {
 		return err
 	}
-	return atomicfile.Write(s.path(file), append(text, '\n'), 0o600)
+	return privsep.WriteFile(s.path(file), append(text, '\n'))
 }
 
 func (s store) record(name string) (r record, err error) {
@@ -85,10 +85,10 @@ func (s store) locked(name string) bool {
 }
 
 func (s store) flock(file string, how int) (unlock func(), err error) {
-	if err := os.MkdirAll(string(s), 0o700); err != nil {
+	if err := privsep.MkdirAll(string(s)); err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(s.path(file), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := privsep.OpenFile(s.path(file), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (s store) accountKey() (*ecdsa.PrivateKey, error) {
 		if err != nil {
 			return nil, err
 		}
-		return key, atomicfile.Write(s.path(accountFile), []byte(text), 0o600)
+		return key, privsep.WriteFile(s.path(accountFile), []byte(text))
 	} else if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,6 @@ import (
 	"mime"
 	"net/http"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"time"
 	"unicode/utf8"
@@ -17,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -115,7 +115,7 @@ func (c *Config) readPage(name string) error {
 
 // readFile reads a regular file of at most maxPage bytes.
 func readFile(name string) ([]byte, error) {
-	file, err := os.OpenFile(name, openFlags, 0)
+	file, err := privsep.OpenFile(name, openFlags, 0)
 	if err != nil {
 		return nil, err
 	}

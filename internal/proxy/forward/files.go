@@ -76,4 +76,3 @@ func fileType(name string, files *model.Files) string {
 func withoutCharset(contentType string) string {
 	return strings.TrimSuffix(contentType, "; charset=utf-8")
 }
-

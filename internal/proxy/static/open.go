@@ -2,17 +2,19 @@
 package static
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"net/url"
 	"os"
 	"path"
-	"path/filepath"
 	"strings"
 	"syscall"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 // ErrNeedsSlash means that the path names a folder with an index file, and lacks the final slash.
@@ -27,8 +29,8 @@ func (e RootError) Unwrap() error { return e.error }
 type File struct {
 	route.Served
 	Content *os.File
-	Info   fs.FileInfo
-	Guards []route.GuardStep // beyond those of the request's match
+	Info    fs.FileInfo
+	Guards  []route.GuardStep // beyond those of the request's match
 }
 
 // Open opens the file for a request whose actions have Files. It lists no folder, and follows no link out of the root.
@@ -41,7 +43,7 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 		return File{}, fs.ErrNotExist
 	}
 	// The root is opened for each request, as a deployment may replace it or the link to it.
-	root, err := os.OpenRoot(files.Root)
+	root, err := privsep.OpenRoot(files.Root)
 	if err != nil {
 		return File{}, RootError{err}
 	}
@@ -61,7 +63,7 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 	if err != nil || !m.Site.GuardsPaths {
 		return f, err
 	}
-	if f.Target, err = linkTarget(files.Root, f.Name); err != nil {
+	if f.Target, err = linkTarget(files.Root, &f); err != nil {
 		f.Content.Close()
 		return File{}, err
 	}
@@ -79,7 +81,7 @@ func Hidden(name string) bool {
 	return false
 }
 
-func openRegular(root *os.Root, name string) (File, error) {
+func openRegular(root privsep.Root, name string) (File, error) {
 	name = "./" + strings.TrimLeft(name, "/")
 	file, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO would block
 	if err != nil {
@@ -99,7 +101,7 @@ func openRegular(root *os.Root, name string) (File, error) {
 	return File{}, err
 }
 
-func openIndex(root *os.Root, folder string, files *model.Files) (f File, err error) {
+func openIndex(root privsep.Root, folder string, files *model.Files) (f File, err error) {
 	for _, name := range files.IndexNames() {
 		if f, err = openRegular(root, path.Join(folder, name)); err == nil {
 			f.Index = name
@@ -109,21 +111,25 @@ func openIndex(root *os.Root, folder string, files *model.Files) (f File, err er
 	return f, err
 }
 
-// linkTarget returns the name below root that symbolic links turn name into. It returns "" if there is no link, or if the
-// target is hidden, and so has no path of its own.
-func linkTarget(root, name string) (string, error) {
-	if !hasLink(root, name) {
+// linkTarget returns the name below root that symbolic links have turned the file's name into. It returns "" if there is no
+// link, or if the target is hidden, and so has no path of its own.
+func linkTarget(root string, f *File) (string, error) {
+	if !hasLink(root, f.Name) {
 		return "", nil
 	}
-	root, err := filepath.EvalSymlinks(root)
+	root, err := privsep.EvalSymlinks(root)
 	if err != nil {
 		return "", err
 	}
-	target, err := filepath.EvalSymlinks(root + name)
-	if target = path.Join("/", strings.TrimPrefix(target, root)); Hidden(target) {
-		target = ""
+	// The descriptor knows its path also in a folder that only the helper can enter.
+	opened, err := os.Readlink(fmt.Sprint("/proc/self/fd/", f.Content.Fd()))
+	target, below := strings.CutPrefix(strings.TrimSuffix(opened, " (deleted)"), strings.TrimSuffix(root, "/")+"/")
+	if !below { // the root has just been replaced
+		return "", cmp.Or(err, fs.ErrNotExist)
+	} else if target = "/" + target; Hidden(target) || target == f.Name {
+		return "", nil
 	}
-	return target, err
+	return target, nil
 }
 
 // hasLink reports whether a part of name may be a symbolic link.

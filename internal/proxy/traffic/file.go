@@ -2,10 +2,12 @@ package traffic
 
 import (
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 // A File is the open destination of an access log. If its file is moved or removed, it creates a new one.
@@ -29,7 +31,7 @@ func Open(settings model.AccessLog) (*File, error) {
 
 func open(path string) (*os.File, error) {
 	if path != "-" { // O_NONBLOCK: a FIFO without a reader is an error, and no reason to wait
-		return os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE|unix.O_NONBLOCK, 0o640)
+		return privsep.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE|unix.O_NONBLOCK, 0o640)
 	}
 	// A broken pipe on descriptor 1 would end the process. On a copy, it is only an error.
 	fd, err := unix.FcntlInt(1, unix.F_DUPFD_CLOEXEC, 3)
@@ -62,25 +64,18 @@ func (f *File) write(lines []byte) (int, error) {
 
 // follow opens the path again if it names another file, or none. If that fails, the old file serves while it has a name.
 func (f *File) follow() error {
-	var ours, named unix.Stat_t
 	if f.settings.Path == "-" {
 		return nil
 	}
-	raw, err := f.out.SyscallConn()
-	if err != nil {
-		return err
-	}
-	if failed := raw.Control(func(fd uintptr) { err = unix.Fstat(int(fd), &ours) }); failed != nil {
-		return failed
-	}
-	if err == nil && unix.Stat(f.settings.Path, &named) == nil && ours.Dev == named.Dev && ours.Ino == named.Ino {
+	ours, lost := f.out.Stat()
+	if named, err := privsep.Stat(f.settings.Path); err == nil && os.SameFile(ours, named) {
 		return nil
 	}
 	next, err := open(f.settings.Path)
 	if err == nil {
 		f.out.Close()
 		f.out, f.torn = next, false
-	} else if ours.Nlink == 0 {
+	} else if lost != nil || ours.Sys().(*syscall.Stat_t).Nlink == 0 {
 		return err
 	}
 	return nil

@@ -25,18 +25,16 @@ const (
 // cpuSeconds returns the user and system time of all threads of a process and its workers.
 func cpuSeconds(t *testing.T, pid int) float64 {
 	t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	files, err := filepath.Glob("/proc/[0-9]*/stat")
 	must(t, err)
-	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
-	user, _ := strconv.ParseFloat(fields[11], 64)
-	system, _ := strconv.ParseFloat(fields[12], 64)
-	seconds := (user + system) / 100
-	lists, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
-	for _, list := range lists {
-		children, _ := os.ReadFile(list) // the thread may have ended
-		for child := range strings.FieldsSeq(string(children)) {
-			worker, _ := strconv.Atoi(child)
-			seconds += cpuSeconds(t, worker)
+	seconds := 0.0
+	for _, file := range files {
+		text, _ := os.ReadFile(file) // the process may have ended
+		fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
+		if id := strconv.Itoa(pid); len(fields) > 12 && (file == "/proc/"+id+"/stat" || fields[1] == id) {
+			user, _ := strconv.ParseFloat(fields[11], 64)
+			system, _ := strconv.ParseFloat(fields[12], 64)
+			seconds += (user + system) / 100
 		}
 	}
 	return seconds

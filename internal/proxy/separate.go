@@ -1,0 +1,66 @@
+package proxy
+
+import (
+	"context"
+	"crypto/x509"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
+)
+
+// Separate starts the helper of a proxy that root has started, and makes o use it. Start then turns this whole process into
+// the user, before it accepts a connection. source goes to the helper's load function. Call stop last.
+func Separate[S any](o *Options, helper privsep.Helper[HelperSettings[S]], source S, user privsep.User) (stop func(), err error) {
+	h, err := helper.Start(HelperSettings[S]{source, helperOptions{o.Socket, o.State, o.Command, user.UID, o.Predecessor != nil}})
+	if err != nil {
+		return nil, err
+	}
+	privsep.UseFilesOf(h)
+	checker.UseHelper(h)
+	o.helper, o.user = h, user
+	o.Load = func() (*model.Config, error) {
+		l, err := loadConfig.Call(context.Background(), h, privsep.None{})
+		for _, warning := range l.Warnings {
+			o.Log.Warn(warning)
+		}
+		return l.Config, err
+	}
+	return h.Close, nil
+}
+
+// dropRoot does nothing without a helper.
+func (o *Options) dropRoot() error {
+	if o.helper == nil {
+		return nil
+	}
+	if os.Getenv("SSL_CERT_FILE")+os.Getenv("SSL_CERT_DIR") != "" {
+		_, _ = x509.SystemCertPool() // Go reads them once, and they may be root's
+	}
+	if warning, err := privsep.Drop(o.user); err != nil {
+		return err
+	} else if warning != "" {
+		o.Log.Warn("The proxy " + warning)
+		return nil
+	}
+	for _, file := range []string{o.File, o.Command[0]} {
+		if path := writable(file); path != "" {
+			o.Log.Warn("The proxy's user can change what root reads or runs: let only root write it", "path", path)
+		}
+	}
+	return nil
+}
+
+// writable returns the file or folder through which this process can replace a file, or "".
+func writable(file string) string {
+	for path := file; filepath.IsAbs(path) && path != "/"; path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeSticky == 0 && unix.Access(path, unix.W_OK) == nil {
+			return path
+		}
+	}
+	return ""
+}
