@@ -68,7 +68,8 @@ func TestWorkerFollowsDirector(t *testing.T) {
 	expect(t, r.part.status.Load().Listeners[0].Error == "", "true")
 	expect(t, ask("tcp"), "192.0.2.3")
 	expect(t, r.server.set(t.Context(), r.serving.Zone, answer.Health{Up: 2}), "<nil>")
-	expect(t, ask("udp"), "192.0.2.2")
+	expect(t, ask("udp"), "ANSWER SECTION:\nshop.example.com.\t0\tIN\tA\t192.0.2.2")
+	expect(t, ask("udp"), "ANSWER: 1,")
 
 	set(twoSites("192.0.2.3"))
 	expect(t, ask("tcp"), "refused")
@@ -77,7 +78,7 @@ func TestWorkerFollowsDirector(t *testing.T) {
 		queries[byUDP] += r.part.counts[byUDP][outcome].Load()
 		queries[byTCP] += r.part.counts[byTCP][outcome].Load()
 	}
-	expect(t, queries, "[2 1]")
+	expect(t, queries, "[3 1]")
 	worker := r.server.worker
 	set(&config.Config{})
 	expect(t, worker.Err(), "exit status 0")
