@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"slices"
 	"cmp"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -13,6 +12,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
@@ -141,7 +141,7 @@ func (s *Session) Certificate() *x509.Certificate {
 func (s *Session) RenewalDue() bool {
 	c, now := s.Certificate(), time.Now()
 	return now.After(c.NotAfter.Add(renewAfter-Lifetime)) || now.Before(c.NotBefore) || c.VerifyHostname(s.Self().Address.Addr().String()) != nil ||
- c.CheckSignatureFrom(s.authority()) != nil
+		c.CheckSignatureFrom(s.authority()) != nil
 }
 
 func certificatePEM(der []byte) []byte {

@@ -1,8 +1,8 @@
 package cluster
 
 import (
-	"crypto/x509"
 	"bytes"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"

@@ -72,7 +72,7 @@ type JoinRequest struct {
 	SigningKey    ed25519.PublicKey `json:"signing_key"`
 	EncryptionKey string            `json:"encryption_key"`
 	Time          time.Time         `json:"time"`
-	Rotates bool `json:"rotates"` // it knows that a CA can be replaced
+	Rotates       bool              `json:"rotates"` // it knows that a CA can be replaced
 }
 
 // A Welcome is the director's answer to a JoinRequest.

@@ -28,8 +28,8 @@ type Roster struct {
 	Generation  int          `json:"generation,omitempty"`  // grows when etcd is rebuilt
 	Invitations []Invitation `json:"invitations,omitempty"` // the records of join tokens
 	// Vouched has, by name, the hashes of the documents that former directors signed before their removal.
-	Vouched map[string]string `json:"vouched,omitempty"`
-	Authorities Authorities `json:"authorities,omitzero"`
+	Vouched     map[string]string `json:"vouched,omitempty"`
+	Authorities Authorities       `json:"authorities,omitzero"`
 
 	Unknown map[string]json.RawMessage `json:"-"` // fields that a newer Drover wrote
 }

@@ -2,7 +2,7 @@ package cluster_test
 
 import (
 	"net/netip"
-"os"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,10 +16,10 @@ func TestRotatedCARefusesOldCertificates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, ctx, roles := clustertest.New(t), t.Context(), []cluster.Role{cluster.Server}
 		d1, folder := c.Director(), t.TempDir()
-must(t, os.CopyFS(folder, os.DirFS(c.Add("lvs2", cluster.Director).Folder())))
+		must(t, os.CopyFS(folder, os.DirFS(c.Add("lvs2", cluster.Director).Folder())))
 		away, err := cluster.OpenOn(folder, memory.New().Client())
-must(t, err)
-defer away.Close()
+		must(t, err)
+		defer away.Close()
 		server, err := d1.ServerTLS()
 		must(t, err)
 		for _, row := range []struct {

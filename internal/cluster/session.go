@@ -20,14 +20,14 @@ var errClosed = errors.New("the session with the cluster is closed")
 
 // A Session is one process's access to the cluster. It is safe for concurrent use, and several may share a folder.
 type Session struct {
-	folder    string
-	self      identity
+	folder         string
+	self           identity
 	firstAuthority *x509.Certificate // from ca.pem; it counts until the roster names the CAs
-	store     store.Store
-	etcd      *etcd.Client
-	stop      context.CancelFunc
-	running   sync.WaitGroup
-	done      chan struct{}
+	store          store.Store
+	etcd           *etcd.Client
+	stop           context.CancelFunc
+	running        sync.WaitGroup
+	done           chan struct{}
 
 	mu      sync.Mutex
 	view    *view

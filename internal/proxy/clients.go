@@ -48,7 +48,7 @@ func (l *clientListener) Close() error {
 type clientConn struct {
 	*tcp.Conn
 	limiter *slots.Limiter
-	slot slots.Slot
+	slot    slots.Slot
 	streams atomic.Int32 // HTTP/2 requests whose handlers run
 }
 
@@ -74,7 +74,7 @@ func (c proxiedConn) RemoteAddr() net.Addr {
 	return client
 }
 
-func (c proxiedConn) LocalAddr() net.Addr  { return tcpOr(c.Conn.LocalAddr(), c.tcp.LocalAddr()) }
+func (c proxiedConn) LocalAddr() net.Addr { return tcpOr(c.Conn.LocalAddr(), c.tcp.LocalAddr()) }
 
 func tcpOr(a, fallback net.Addr) net.Addr {
 	if _, ok := a.(*net.TCPAddr); ok {

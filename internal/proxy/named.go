@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/sys/keyring"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
@@ -32,7 +33,8 @@ func namedBy(c *model.Config) named {
 		n.allow(privsep.Append, c.AccessLog.Path)
 	}
 	if c.Peers.Listen.IsValid() {
-		n.allow(privsep.Read, certs.KeyOf(c.Peers).Path)
+		key := certs.KeyOf(c.Peers).Path
+		n.allow(privsep.Read, key, key+keyring.Next, key+keyring.Retiring)
 	}
 	for i := range c.Sites {
 		site := &c.Sites[i]

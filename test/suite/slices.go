@@ -33,7 +33,7 @@ const (
 	director = "internal/config/ internal/net/ internal/director/ internal/daemon/ internal/sys/ "
 	database = "internal/agent/mariadb/ internal/lab/database/ "
 	backups  = "internal/agent/backup/ internal/agent/tabledef/ "
-	deploy   = "internal/deploy/ deploy/ internal/lab/debian/ docs/guide/deploy.md "
+	deploy   = "internal/deploy/ deploy/ internal/lab/debian/ docs/guide/deploy.md internal/director/allow/ "
 	site     = "internal/agent/ internal/cluster/ internal/lab/lamp/ "
 )
 
@@ -63,7 +63,7 @@ var always = []slice{
 	{name: "takeovers", tier: everyday, seconds: 35, commands: run(quick + "-parallel=8 ./test/system/failover")},
 
 	{name: "released", tier: required, seconds: 50, needs: labs, commands: run(
-		"go test -run=" + releasedTests + " ./test/system ./test/api ./test/files ./test/mariadb ./test/backup",
+		"go test -run=" + releasedTests + " ./test/system ./test/api ./test/files ./test/mariadb ./test/backup ./test/cluster ./internal/proxy",
 	)},
 	{name: "deploy-readme", tier: required, seconds: 180, needs: machines, commands: run(lamp + "-run=^TestDeploy$")},
 }
@@ -288,7 +288,8 @@ var otherSlices = []slice{
 		"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
 	{name: "proxy-imports", tier: soakOnly, seconds: 400, needs: "setup-test", commands: run(
-		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=500",
+		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=300",
+		"go test -run=^TestSlowDamaged$ ./test/convert -first-seed=$SEED -damaged=5000",
 	)},
 
 	{name: "race-director", tier: rotating, seconds: 160, needs: "setup-test-race", commands: run(

@@ -41,8 +41,8 @@ func (p *part) VerifySecret(ctx context.Context, path string, c secrets.Change) 
 	defer os.Remove(trial) //nolint:errcheck // only root can read a leftover
 	return verifyKeys(repository.String(), c, func(key string) error {
 		if repository.Key = trial; key == c.Values()[0] {
- repository.Key = path
-} else if err := atomicfile.Write(trial, []byte(key), 0o600); err != nil {
+			repository.Key = path
+		} else if err := atomicfile.Write(trial, []byte(key), 0o600); err != nil {
 			return err
 		}
 		s, err := store.Open(ctx, repository)

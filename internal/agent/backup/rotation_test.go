@@ -1,17 +1,17 @@
 package backup
 
 import (
-	"os"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/secrets"
-	"github.com/drover-lvs/drover/internal/net/remote"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
 func TestVerifyKeys(t *testing.T) {

@@ -25,7 +25,7 @@ type Cluster struct {
 	lockWait   time.Duration // of lockAll
 	quorum     *quorum       // see needQuorum
 	ownsQuorum bool
-	automatic bool // a failover counts against failover_limit
+	automatic  bool // a failover counts against failover_limit
 
 	seen     inspection
 	stalls   map[string]stall // by server

@@ -45,8 +45,8 @@ var faults = map[string]func(*mock){
 	"goes alone":     func(m *mock) { m.semiSync, m.record.alone = false, alone; m.beat() },
 	"plans alone":    func(m *mock) { m.semiSync, m.record.alone = false, alonePlanned; m.beat() },
 	"has a stranger": func(m *mock) { m.strangers = result("user", "repl", "host", "192.0.2.9:40000") },
-	"counts 2": failedOver(2),
-	"counts 3": failedOver(3),
+	"counts 2":       failedOver(2),
+	"counts 3":       failedOver(3),
 	"has no notes":   func(m *mock) { m.record.notes = nil },
 	"takes over": func(m *mock) {
 		m.source, m.witness, m.acking, m.writable = source{}, false, false, true

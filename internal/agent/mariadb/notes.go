@@ -15,12 +15,12 @@ const createNotes = `CREATE TABLE IF NOT EXISTS drover.notes (name VARCHAR(64) P
 
 // The names of the rows (notes) in the table drover.notes. Their values are JSON.
 const (
-	ackersNote   = "ackers"
-	eventsNote   = "events"
+	ackersNote    = "ackers"
+	eventsNote    = "events"
 	failoversNote = "failovers"
-	termsNote    = "terms"
-	verifiedNote = "verified"
-	strandedNote = "stranded" // a replica writes this one about itself, outside the binary log
+	termsNote     = "terms"
+	verifiedNote  = "verified"
+	strandedNote  = "stranded" // a replica writes this one about itself, outside the binary log
 )
 
 // notes holds a server's rows of drover.notes, by name. It is nil if the table does not exist.

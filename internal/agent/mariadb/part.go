@@ -27,7 +27,7 @@ type part struct {
 	alarms alarms
 
 	followed atomic.Pointer[followed]
-	started time.Time
+	started  time.Time
 }
 
 func newPart(h daemon.Host) daemon.Part[Config] {

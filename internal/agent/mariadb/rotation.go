@@ -54,8 +54,8 @@ func (c *Cluster) followSecrets(ctx context.Context, accepted []secret, stamp st
 	}
 	if len(accepted) == 1 && slices.ContainsFunc(changes, func(a passwordChange) bool { return len(a.have) > 1 }) {
 		if err := c.dropStrangers(ctx); err != nil {
-return err
-}
+			return err
+		}
 	}
 	if s.source.port == c.config.AdminPort && string(done) != id && (done != nil || c.secret.rotated()) {
 		if err := c.loginToSource(ctx); err != nil {
@@ -93,8 +93,8 @@ func (c *Cluster) loginToSource(ctx context.Context) error {
 func (c *Cluster) dropStrangers(ctx context.Context) error {
 	a, err := c.self.readAudience(ctx)
 	if err != nil {
-return err
-}
+		return err
+	}
 	var sessions []reader
 	err = c.self.each(ctx, func(r row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) },
 		"SELECT id, host FROM information_schema.processlist WHERE user IN (?, ?)", adminAccount, replicaAccount)

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/cluster/secrets"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 	"github.com/drover-lvs/drover/internal/text/input"
-	"github.com/drover-lvs/drover/internal/cluster/secrets"
 )
 
 // A secret is the key that all servers share. Each account's password is an HMAC under it, so a leaked password reveals

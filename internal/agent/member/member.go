@@ -51,7 +51,7 @@ type member struct {
 
 	writing sync.Mutex // held while ca.pem is written
 	syncing sync.Mutex // held while the secrets are written; protects keys
-	keys string // the folder of drover.conf
+	keys    string     // the folder of drover.conf
 
 	mu       sync.Mutex // protects what follows
 	presence census.Presence

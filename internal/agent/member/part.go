@@ -19,8 +19,8 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/census"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/sys/sleep"
 	"github.com/drover-lvs/drover/internal/net/remote"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // Name is the name of the part, and of its block in drover.conf.
@@ -37,8 +37,8 @@ func Kind(version string, director DirectorStatus) daemon.Kind {
 type part struct {
 	host            daemon.Host
 	version, folder string
-	director DirectorStatus
-	authorize func(s *remote.Succession, retire bool) error
+	director        DirectorStatus
+	authorize       func(s *remote.Succession, retire bool) error
 	settings        atomic.Pointer[Settings]
 	current         atomic.Pointer[member]         // nil while the machine is in no cluster
 	elsewhere       atomic.Pointer[daemon.Failure] // set while the machine lacks its address

@@ -25,7 +25,7 @@ const (
 	maxRequest     = 8 << 10
 	requestTimeout = 5 * time.Second
 	maxConnections = 256
-	maxPerAddress = 32
+	maxPerAddress  = 32
 	answerTimeout  = time.Minute
 )
 
@@ -53,7 +53,7 @@ func (m *member) serveOn(ctx context.Context, l net.Listener) error {
 	server := &http.Server{
 		Handler: routes, ReadTimeout: requestTimeout, WriteTimeout: answerTimeout, MaxHeaderBytes: maxRequest,
 		BaseContext: func(net.Listener) context.Context { return ctx },
-		ConnState: limitPerAddress(maxPerAddress),
+		ConnState:   limitPerAddress(maxPerAddress),
 		ErrorLog:    slog.NewLogLogger(m.host.Log.Handler(), slog.LevelDebug),
 	}
 	server.SetKeepAlivesEnabled(false)

@@ -29,7 +29,9 @@ func serving(t *testing.T, c *clustertest.Cluster, name string, role cluster.Rol
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	s := c.Add(name, role)
-	c.Change(func(r *cluster.Roster) { r.Machines[len(r.Machines)-1].Address = netip.MustParseAddrPort(l.Addr().String()) })
+	c.Change(func(r *cluster.Roster) {
+		r.Machines[len(r.Machines)-1].Address = netip.MustParseAddrPort(l.Addr().String())
+	})
 	m = newMember(&part{folder: s.Folder(), host: daemon.Host{Log: slog.New(slog.DiscardHandler), Emit: func(daemon.Event) {}}}, s)
 	ctx, cancel := context.WithCancel(t.Context())
 	var server sync.WaitGroup

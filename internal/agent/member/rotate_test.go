@@ -38,7 +38,7 @@ type trial struct {
 
 func (r *trial) note(call string) error { r.calls = append(r.calls, call); return nil }
 
-func (r *trial) CheckSecret(context.Context, string) error { return r.note("check") }
+func (r *trial) CheckSecret(context.Context, string) error  { return r.note("check") }
 func (r *trial) AppliedSecret(string, secrets.Change) error { return r.note("apply") }
 
 func (r *trial) VerifySecret(context.Context, string, secrets.Change) error {
@@ -73,7 +73,9 @@ func newTrial(t *testing.T, role cluster.Role) *trial {
 			Settings: func(part string) any { return map[string]any{"backup": true, "mariadb": true}[part] },
 			Part:     func(string) any { return r },
 		}}, s)
-		m.director = func(context.Context) (*status.Snapshot, error) { return []*status.Snapshot{r.director, nil, nil}[i], nil }
+		m.director = func(context.Context) (*status.Snapshot, error) {
+			return []*status.Snapshot{r.director, nil, nil}[i], nil
+		}
 		m.authorize = func(s *remote.Succession, retire bool) error {
 			_, err := changeKeys(r.authorized+strings.TrimPrefix(name, "a"), s, retire)
 			return err

@@ -32,9 +32,9 @@ const (
 
 // A seat is this machine's etcd.
 type seat struct {
-	mu         sync.Mutex // held while etcd starts, stops or is restored
-	running    atomic.Pointer[voter.Voter]
-	generation int // of the running one
+	mu          sync.Mutex // held while etcd starts, stops or is restored
+	running     atomic.Pointer[voter.Voter]
+	generation  int      // of the running one
 	authorities []string // the CAs that it has started with
 
 	// damage is why etcd can't start in damagedFolder. A start that has failed may still hold the locks of its files.
@@ -88,8 +88,8 @@ func (m *member) vote(ctx context.Context) error {
 	if v := m.seat.running.Load(); v != nil {
 		if self.Voter && generation == m.seat.generation && !closed(v.Done()) {
 			if v.Recheck(); m.distrustsPeers() {
- m.seat.stop() // the next round starts it
-}
+				m.seat.stop() // the next round starts it
+			}
 			return m.seat.stopIfFull(ctx, data)
 		}
 		m.seat.stop()
@@ -110,8 +110,8 @@ func (m *member) vote(ctx context.Context) error {
 	}
 	var err error
 	if m.seat.authorities, err = m.saveAuthorities(); err != nil {
-return err
-}
+		return err
+	}
 	return m.startVoter(ctx, m.voterOptions(generation), generation)
 }
 

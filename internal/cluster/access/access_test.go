@@ -22,7 +22,9 @@ type fakeData struct {
 	err    error
 }
 
-func (d *fakeData) Get(_ context.Context, key string) (*mvccpb.KeyValue, error) { return d.values[key], d.err }
+func (d *fakeData) Get(_ context.Context, key string) (*mvccpb.KeyValue, error) {
+	return d.values[key], d.err
+}
 
 func (d *fakeData) NearlyFull() bool { return d.full }
 

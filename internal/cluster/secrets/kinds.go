@@ -11,18 +11,18 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/cluster"
-	"github.com/drover-lvs/drover/internal/net/trust"
 	"github.com/drover-lvs/drover/internal/net/remote"
+	"github.com/drover-lvs/drover/internal/net/trust"
 )
 
 // The names of secrets.
 const (
-	SyncKey = "sync.key"
+	SyncKey        = "sync.key"
 	DatabaseSecret = "mariadb.secret"
-	CheckSecret = "mariadb-check.secret"
-	BackupKey = "backup.ssh"
-	directorKey = "director.key"
-	agentKey    = "agent.key"
+	CheckSecret    = "mariadb-check.secret"
+	BackupKey      = "backup.ssh"
+	directorKey    = "director.key"
+	agentKey       = "agent.key"
 )
 
 // A kind is one shared file.
@@ -32,12 +32,12 @@ type kind struct {
 	makers  []cluster.Role // the roles whose file is adopted while the cluster has none
 	check   func(text string) error
 	fresh   func(old string) string // makes a new value; nil if the file is derived, or no secret
-	login bool // a server has to accept a new value before members use it
-	derived string // the secret that changes with it
-	always  bool          // the cluster makes it if the first director has none
-	binary  bool          // the file need not be text, so all its bytes count
-	group   string        // a group that may read the file
-	after   string        // what the operator does after a change
+	login   bool                    // a server has to accept a new value before members use it
+	derived string                  // the secret that changes with it
+	always  bool                    // the cluster makes it if the first director has none
+	binary  bool                    // the file need not be text, so all its bytes count
+	group   string                  // a group that may read the file
+	after   string                  // what the operator does after a change
 }
 
 var (
@@ -67,15 +67,15 @@ var kinds = []kind{
 		after: "Copy it to proxies that are not members.",
 	},
 	{
-name: DatabaseSecret, holders: databases, makers: databases, login: true, derived: CheckSecret,
-check: matches(`^v1:[!-~]{26,200}$`), fresh: nextDatabaseSecret,
-},
+		name: DatabaseSecret, holders: databases, makers: databases, login: true, derived: CheckSecret,
+		check: matches(`^v1:[!-~]{26,200}$`), fresh: nextDatabaseSecret,
+	},
 	// The password with which directors log in to the databases. A database server may choose it: it opens no director.
 	{name: CheckSecret, holders: both, makers: both, check: matches(`^[0-9a-f]{32}$`)},
 	{
-name: BackupKey, holders: databases, makers: databases, login: true,
-check: matches(`(?s)^-----BEGIN [A-Z ]*PRIVATE KEY-----.*-----$`), fresh: func(string) string { return remote.NewKeyText() },
-},
+		name: BackupKey, holders: databases, makers: databases, login: true,
+		check: matches(`(?s)^-----BEGIN [A-Z ]*PRIVATE KEY-----.*-----$`), fresh: func(string) string { return remote.NewKeyText() },
+	},
 	{name: "backup.hosts", holders: databases, makers: databases, check: matches(`(?m)^[^#\n]+[ \t](ssh|ecdsa|sk)-\S+[ \t]+\S+`)},
 }
 

@@ -22,7 +22,7 @@ type record struct {
 	Earlier []string `json:"earlier,omitempty"` // fingerprints of former values: only such a file is ever replaced
 
 	Rotation cluster.Rotation `json:"rotation,omitzero"`
-	Other []byte `json:"other,omitempty"` // during a rotation, the value that is not in use
+	Other    []byte           `json:"other,omitempty"` // during a rotation, the value that is not in use
 
 	document cluster.Document
 }

@@ -1,11 +1,11 @@
 package secrets
 
 import (
-	"os"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 

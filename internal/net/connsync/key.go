@@ -1,16 +1,16 @@
 package connsync
 
 import (
-	"time"
-	"slices"
-	"context"
 	"bytes"
+	"context"
 	"fmt"
 	"os"
+	"slices"
+	"time"
 
-	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/sys/keyring"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const minKeySize = 16

@@ -21,14 +21,14 @@ const (
 // A node is the state machine of Drover's own sync protocol. It has no socket, clock or table. The caller passes in the
 // time and received datagrams; the node sends through its send function, and requests work on the table through nextTask.
 type node struct {
-	id     uint64
-	key    []byte
+	id        uint64
+	key       []byte
 	otherKeys [][]byte // accepted too, during a rotation
-	random func() uint64
-	send   func(to netip.AddrPort, b []byte) // a zero address means all peers
-	log    *slog.Logger
-	warn   *rateLogger
-	stats  *Stats
+	random    func() uint64
+	send      func(to netip.AddrPort, b []byte) // a zero address means all peers
+	log       *slog.Logger
+	warn      *rateLogger
+	stats     *Stats
 
 	number    uint64 // of the last datagram sent
 	stream    stream

@@ -47,7 +47,7 @@ type PeerOptions struct {
 // those of the others.
 type Peer struct {
 	options          PeerOptions
-	keys atomic.Pointer[[][]byte] // from KeyFile; the first signs
+	keys             atomic.Pointer[[][]byte] // from KeyFile; the first signs
 	status           atomic.Pointer[Status]
 	open             func() (transport, error)
 	overridesChanged chan struct{}
@@ -189,8 +189,8 @@ func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan inbound, faile
 	for {
 		now := time.Now()
 		if keys := p.keys.Load(); keys != nil {
- n.key, n.otherKeys = (*keys)[0], (*keys)[1:]
-}
+			n.key, n.otherKeys = (*keys)[0], (*keys)[1:]
+		}
 		n.tick(now)
 		if t := n.nextTask(now); t != nil {
 			tasks <- t // never blocks: a node has one task at a time

@@ -128,7 +128,7 @@ type site struct {
 	peers     []*Peer
 	stops     []func()
 	operators map[int]*fakeOperator // only for hosts whose version shares overrides
-	keyFiles map[int]string
+	keyFiles  map[int]string
 }
 
 func newSite(t *testing.T, tables ...*fakeTable) *site {

@@ -22,8 +22,8 @@ func (n *node) receive(now time.Time, from netip.AddrPort, datagram []byte) {
 func (n *node) handle(now time.Time, from netip.AddrPort, datagram []byte) error {
 	f, err := openFrame(datagram, n.key)
 	for i := 0; err != nil && i < len(n.otherKeys); i++ {
- f, err = openFrame(datagram, n.otherKeys[i])
-}
+		f, err = openFrame(datagram, n.otherKeys[i])
+	}
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,9 @@ func TestRotationKeepsPeersSynced(t *testing.T) {
 			do   func(path string) error
 			keys []string
 		}{
-			{func(p string) error { return errors.Join(write(p, old), write(p+".next", fresh), write(p+".retiring", old)) }, []string{old, fresh}},
+			{func(p string) error {
+				return errors.Join(write(p, old), write(p+".next", fresh), write(p+".retiring", old))
+			}, []string{old, fresh}},
 			{func(p string) error { return write(p, fresh) }, []string{fresh, old}},
 			{func(p string) error { return errors.Join(os.Remove(p+".next"), os.Remove(p+".retiring")) }, []string{fresh}},
 		} {

@@ -18,7 +18,7 @@ type Status struct {
 	Connections int  // in our table
 	Peers       []PeerStatus
 	Counts      Counts
-	Keys []string // the IDs of the keys that it accepts; the first signs
+	Keys        []string // the IDs of the keys that it accepts; the first signs
 }
 
 // PeerStatus is our view of one peer director.
@@ -46,8 +46,8 @@ type Lag struct {
 func (n *node) status(now time.Time) *Status {
 	s := &Status{Connections: n.count(), Counts: n.stats.Counts(), Discovered: now.Sub(n.started) >= discoveryTimeout}
 	for _, key := range append([][]byte{n.key}, n.otherKeys...) {
- s.Keys = append(s.Keys, keyring.ID(string(key)))
-}
+		s.Keys = append(s.Keys, keyring.ID(string(key)))
+	}
 	for _, o := range n.remotes {
 		if !o.verified {
 			continue

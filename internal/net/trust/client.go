@@ -1,7 +1,6 @@
 package trust
 
 import (
-	"sync/atomic"
 	"bytes"
 	"context"
 	"crypto/tls"
@@ -13,6 +12,7 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -31,7 +31,7 @@ type Client struct {
 	recheck   func(tls.ConnectionState) error
 
 	credentials Credentials
-	lastKey atomic.Value // see leaveOldKey
+	lastKey     atomic.Value // see leaveOldKey
 }
 
 // NewClient returns a client for the machine at address. That machine must hold the directors' or the agents' key, as peer

@@ -1,7 +1,6 @@
 package trust
 
 import (
-	"slices"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -9,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/sys/keyring"
@@ -74,7 +74,7 @@ func (k *Key) TLS(peer Role) (*tls.Config, error) {
 		Certificates:       []tls.Certificate{{Certificate: [][]byte{certificate}, PrivateKey: k.private}},
 		ClientAuth:         tls.RequireAnyClientCert,
 		InsecureSkipVerify: true, // there is no chain to check; the handshake still proves that the peer holds the pinned key
-		VerifyConnection: func(s tls.ConnectionState) error { return k.verify(peer, s) },
+		VerifyConnection:   func(s tls.ConnectionState) error { return k.verify(peer, s) },
 	}, nil
 }
 

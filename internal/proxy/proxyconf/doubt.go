@@ -72,6 +72,6 @@ func warnOfPaths(l *line, patterns []string) {
 }
 
 var (
-escapedByte = lazy.Compile(`%[[:xdigit:]]{2}`)
-escapedSign = lazy.Compile(`\\[%|$,;(]`)
+	escapedByte = lazy.Compile(`%[[:xdigit:]]{2}`)
+	escapedSign = lazy.Compile(`\\[%|$,;(]`)
 )

@@ -156,4 +156,3 @@ func checkPattern(on model.Property, word string) error {
 	}
 	return nil
 }
-

@@ -15,7 +15,7 @@ import (
 // before the site's.
 type Actions struct {
 	model.Actions
-	Site *Site
+	Site  *Site
 	Rule  *model.Rule // nil for the site's own actions
 	Index int         // in Table.Actions
 	// Key is the same for the actions of two tables if their site, conditions, pool and cache are. It is empty without a cache.

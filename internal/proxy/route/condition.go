@@ -18,7 +18,7 @@ type condition struct {
 	patterns []pattern
 	covered  []pattern // for a guard: the patterns of a path, and all that lies below them
 	networks *netipx.IPSet
-	meant []condition // for a guard: none, or what Doubts takes it to mean
+	meant    []condition // for a guard: none, or what Doubts takes it to mean
 }
 
 func compileConditions(list []model.Condition) ([]condition, error) {

@@ -29,7 +29,7 @@ type GuardStep struct {
 	At      config.Position
 	Rule    *model.Rule // nil for the site
 	Guards  *model.Guards
-	Limits []*Limit
+	Limits  []*Limit
 	Refuses bool
 	// Reading is set if the rule does not match as it is written, but covers the request. It is the path that it covers.
 	Reading string

@@ -19,8 +19,8 @@ const (
 type ranking struct {
 	at         time.Time
 	candidates []candidate
-	budget     int            // connections that may still go before it is renewed
-	heaviest   uint64         // the source with the most connections, busy ones included
+	budget     int    // connections that may still go before it is renewed
+	heaviest   uint64 // the source with the most connections, busy ones included
 }
 
 type candidate struct {

@@ -3,11 +3,11 @@
 package keyring
 
 import (
-	"path/filepath"
-	"os"
-	"fmt"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/text/input"

@@ -280,6 +280,7 @@ export const phrases: Record<string, string> = {
   'turned two-factor login off': '关闭了两步验证',
   'changed their password': '修改了密码',
   'reset the password of %s': '重置了 $1 的密码',
+  '%s lacks the role database': '$1 没有 database 角色',
   'added the user %s with the role %s': '添加了用户 $1，角色为 $2',
   'changed the user %s: role %s (was %s)': '修改了用户 $1：角色为 $2（原为 $3）',
   'removed the user %s': '删除了用户 $1',

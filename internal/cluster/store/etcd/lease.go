@@ -19,7 +19,9 @@ import (
 // A lease's ID has 23 bits of a hash of its owner, and then randomBits. So every voter knows the owner without a record.
 const randomBits = 40
 
-func ownerBits(owner string) store.LeaseID { return store.LeaseID(crc32.ChecksumIEEE([]byte(owner)) >> 9) }
+func ownerBits(owner string) store.LeaseID {
+	return store.LeaseID(crc32.ChecksumIEEE([]byte(owner)) >> 9)
+}
 
 // NewLeaseID returns a random ID for a lease of the owner.
 func NewLeaseID(owner string) store.LeaseID {

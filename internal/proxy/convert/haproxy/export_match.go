@@ -63,7 +63,7 @@ type reading struct {
 	path     string // the variable that has it
 	covering bool   // a path also stands for what a guard on it covers
 	loose    bool   // queries and cookies are decoded as in PHP, and a repeated header or cookie may have any value
-	parts bool // one parameter of a query, one element of a header, or a host without its port may match
+	parts    bool   // one parameter of a query, one element of a header, or a host without its port may match
 }
 
 // Converters of HAProxy. url_dec fails on a malformed escape, so decodeForm first escapes its percent sign.
