@@ -118,7 +118,7 @@ func newACLDel(env *environment) *cobra.Command {
 func newACLFlush(env *environment) *cobra.Command {
 	return withReasonFlag(&cobra.Command{
 		Use:   "flush",
-		Short: "Delete all rules, but keep the limit",
+		Short: "Delete all rules, but keep the limit and the allow lines",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return change(cmd, env, api.FlushAccess, control.None{})

@@ -93,9 +93,11 @@ func DeleteAccess(c AccessChoice) (Count, error) {
 	})
 }
 
-// FlushAccess deletes all access rules. The rate limit on new connections stays.
+// FlushAccess deletes all access rules but those of the director's allow lines. The rate limit on new connections stays.
 func FlushAccess() (Count, error) {
-	return changeAccess(func([]lvs.AccessRule) ([]lvs.AccessRule, error) { return nil, nil })
+	return changeAccess(func(all []lvs.AccessRule) ([]lvs.AccessRule, error) {
+		return slices.DeleteFunc(all, func(r lvs.AccessRule) bool { return !r.Configured() }), nil
+	})
 }
 
 func changeAccess(change func([]lvs.AccessRule) ([]lvs.AccessRule, error)) (Count, error) {

@@ -52,7 +52,7 @@ func (p *Part) Restore() {
 	}
 }
 
-// Run restores the rules after "drover acl flush" and the like.
+// Run restores the rules after "drover restore" and the like.
 func (p *Part) Run(ctx context.Context) error {
 	for pause := interval; sleep.For(ctx, pause) == nil; {
 		began := time.Now()
