@@ -72,8 +72,10 @@ func (e *Editor) judge(old string, d *draft, role control.Role) *Candidate {
 		return c.refuse(errors.New(c.Findings[0].String()))
 	}
 	var err error
-	if c.Config, c.Findings, err = e.Loader.try(d.text); err != nil {
-		return c.refuse(err)
+	c.Config, c.Findings, err = e.Loader.try(d.text)
+	r.included[e.Loader.File] = d.text
+	if hide := c.secret.maskFindings(c.Findings, r.included); err != nil {
+		return c.refuse(errors.New(hide.Replace(err.Error())))
 	}
 	return c
 }

@@ -18,9 +18,6 @@ var (
 	// headerLine matches a keyword of the proxy, the name of a header or cookie, and its values.
 	headerLine = lazy.Compile(keywordStart + `((?:add_)?(?:request_)?header|when_header|cookie)["']?[ \t]+` + modifiers +
 		`(?:([\w.-]+)=|["']([\w.-]+)=([^"'\n]*)["']|(` + headerWord + `)[ \t]+` + modifiers + `)(` + headerWord + `(?:[ \t]+` + headerWord + `)*)?`)
-	// A CDN proves itself by a header of any name, so a request's header is secret unless it is one of these.
-	plainInRequest = lazy.Compile(`(?i)^(?:host|accept(?:-\w+)?|content-\w+|user-agent|origin|referer|upgrade|connection|cache-control|` +
-		`forwarded|x-forwarded-(?:for|host|port|proto|prefix|ssl)|x-real-ip|x-request-id|x-requested-with)$`)
 	secretInResponse = lazy.Compile(`(?i)authorization|cookie|token|secret|key|\$`)
 	onlyField        = lazy.Compile(`^["']?` + field + `["']?$`)
 	requestKeyword   = lazy.Compile(keywordStart + `request["']?[ \t]+`)
@@ -37,7 +34,7 @@ func inHeaders(line string) (found []span) {
 		if keyword := group(1); keyword == "header" || keyword == "add_header" {
 			secret = secretInResponse.MatchString(name)
 		} else if keyword != "cookie" {
-			secret = !plainInRequest.MatchString(name)
+			secret = redact.SecretHeader(name)
 		}
 		for _, n := range []int{4, 6} {
 			if secret && group(n) != "" && !onlyField.MatchString(group(n)) {

@@ -1,6 +1,7 @@
 package configfile
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -48,6 +49,22 @@ func TestSecretsInHeadersAndRequests(t *testing.T) {
 		c, err := e.Check(masked+"# edited\n", control.Administrator)
 		if must(t, err); c.Refusal != nil {
 			t.Errorf("an administrator can't edit\n%s%v", masked, c.Refusal)
+		}
+	}
+}
+
+func TestFindingsQuoteNoSecret(t *testing.T) {
+	for _, line := range []string{
+		`when_header X-Auth "s3cret[" { deny all }`, `cookie a s3cret$ { deny all }`, `request_header X-Key "s3cret{"`, `request_header X-Key Bearer s3cret`,
+	} {
+		text := strings.Replace(withSites, "path /soon", line+"\nallow plain\npath /soon", 1)
+		masked, _ := secretVariables(text).mask(text, 1)
+		e := newEditor(t, text)
+		e.Loader.CheckProxy = proxyconf.Check
+		c, err := e.Check(masked, control.Administrator)
+		must(t, err)
+		if said := fmt.Sprint(c.Findings, c.Refusal); len(c.Findings) < 2 || strings.Contains(said, "s3cret") || !strings.Contains(said, `"plain"`) {
+			t.Errorf("%s: got %s", line, said)
 		}
 	}
 }

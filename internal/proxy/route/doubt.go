@@ -1,14 +1,15 @@
 package route
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/text/glob"
 	"github.com/drover-lvs/drover/internal/text/lazy"
+	"github.com/drover-lvs/drover/internal/text/redact"
 )
 
 // Doubts returns the reasons to think that a condition is written in another program's syntax, and what it then means.
@@ -32,10 +33,22 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 			patterns = globsOf(words[i+1])
 		}
 		if meant.Patterns = append(meant.Patterns, patterns...); reason != "" {
-			reasons = append(reasons, fmt.Sprintf("%q: %s", word, reason))
+			reasons = append(reasons, label(meant, word)+": "+reason)
 		}
 	}
+	if c.Not && meant.Not { // the guard already covers all but the literal value, which may be a token with any sign in it
+		return c, reasons
+	}
 	return meant, reasons
+}
+
+// label quotes a word, unless it may be a secret. Every role can read the proxy's warnings.
+func label(c model.Condition, word string) string {
+	secret := c.On == model.Cookie || c.On == model.Header && redact.SecretHeader(c.Name)
+	if secret && !strings.EqualFold(word, "not") {
+		return "a value of " + c.Name
+	}
+	return strconv.Quote(redact.URL(word))
 }
 
 const notRegexp = "it is a shell pattern, not a regular expression: * matches any text"

@@ -8,19 +8,23 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"slices"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // mostSurveyed is how many entries of one folder's tree Survey looks at.
 const mostSurveyed = 10_000
 
-// Survey returns notes on what only the folders show: guards that cover further paths, and files without a type. A block
+// Survey returns notes on guards that cover more than they name, and files without a type. A block
 // gets one note of each kind.
 func Survey(table *route.Table) []config.Finding {
 	s := survey{table: table, seen: map[string]bool{}}
 	for _, a := range table.Actions() {
+		s.wideConditions(a.Rule)
 		if a.Files == nil || !s.first(a.Site.Index, a.Files.Root, a.ReplacePrefix) {
 			continue
 		}
@@ -51,6 +55,21 @@ func (s *survey) first(key ...any) bool {
 	seen := s.seen[text]
 	s.seen[text] = true
 	return !seen
+}
+
+// wideConditions notes a rule whose guards also apply to a part of a query or header.
+func (s *survey) wideConditions(r *model.Rule) {
+	if r == nil || len(r.Guards.Allow)+len(r.Guards.Deny) == 0 {
+		return
+	}
+	for _, c := range r.When {
+		anchored := !c.Not && slices.ContainsFunc(c.Patterns, func(p string) bool { return !strings.HasPrefix(p, "*") || !strings.HasSuffix(p, "*") })
+		if anchored && c.On == model.Query {
+			s.note(r.At, "query", "its guards also apply if one of several parameters matches")
+		} else if anchored && c.On == model.Header && !strings.EqualFold(c.Name, "Host") {
+			s.note(r.At, "when_header", "its guards also apply if one element between commas matches")
+		}
+	}
 }
 
 func (s *survey) entry(a *route.Actions, name string, kind fs.FileMode) {

@@ -84,6 +84,12 @@ func Request(text string) string {
 	return text
 }
 
+var everydayHeader = lazy.Compile(`(?i)^(?:host|accept(?:-\w+)?|content-\w+|user-agent|origin|referer|upgrade|connection|cache-control|` +
+	`forwarded|x-forwarded-(?:for|host|port|proto|prefix|ssl)|x-real-ip|x-request-id|x-requested-with)$`)
+
+// SecretHeader reports whether the value of a request's header may be a secret. A CDN proves itself by a header of any name.
+func SecretHeader(name string) bool { return !everydayHeader.MatchString(name) }
+
 // Command joins a program's arguments with spaces, and replaces each secret with ***. It hides the rest of the argument
 // too, because a secret may contain spaces.
 func Command(args []string) string {

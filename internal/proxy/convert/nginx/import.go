@@ -108,7 +108,7 @@ func (im *importer) http(list []*directive, parent settings) {
 	}
 	im.joinListeners(servers)
 	closeUsurpers(servers)
-	closeHeirs(servers)
+	closeFallbacks(servers)
 	im.addSites(servers)
 }
 

@@ -77,17 +77,17 @@ func (sv *server) sharesAddress(other *server) bool {
 	})
 }
 
-// closeHeirs closes each server that would get the requests of another, whose listen or name was refused.
-func closeHeirs(servers []*server) {
+// closeFallbacks closes each server that would get the requests of another, whose listen or name was refused.
+func closeFallbacks(servers []*server) {
 	for _, sv := range servers {
 		for _, lost := range sv.written {
 			if lost.Outcome != convert.Refused && !sv.unnamed {
 				continue
 			}
-			for _, heir := range servers {
-				if heir != sv && slices.ContainsFunc(heir.listens, lost.fallsTo) {
-					heir.block.Close("it would get requests of the server in %s:%d; correct that one, and import again", sv.block.File, sv.block.Line.Line)
-					heir.usurps = true
+			for _, fallback := range servers {
+				if fallback != sv && slices.ContainsFunc(fallback.listens, lost.fallsTo) {
+					fallback.block.Close("it would get requests of the server in %s:%d; correct that one, and import again", sv.block.File, sv.block.Line.Line)
+					fallback.usurps = true
 				}
 			}
 		}
