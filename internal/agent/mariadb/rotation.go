@@ -53,7 +53,7 @@ func (c *Cluster) followSecrets(ctx context.Context, accepted []secret, stamp st
 		}
 	}
 	if len(accepted) == 1 && slices.ContainsFunc(changes, func(a passwordChange) bool { return len(a.have) > 1 }) {
-		if err := c.dropStrangers(ctx); err != nil {
+		if err := c.endForeignSessions(ctx); err != nil {
 			return err
 		}
 	}
@@ -88,9 +88,9 @@ func (c *Cluster) loginToSource(ctx context.Context) error {
 	return err
 }
 
-// dropStrangers ends the sessions of drover_admin and drover_replica from all hosts but the servers that accept the secret. A
+// endForeignSessions ends the sessions of drover_admin and drover_replica from all hosts but the servers that accept the secret. A
 // session outlives its password.
-func (c *Cluster) dropStrangers(ctx context.Context) error {
+func (c *Cluster) endForeignSessions(ctx context.Context) error {
 	a, err := c.self.readAudience(ctx)
 	if err != nil {
 		return err
