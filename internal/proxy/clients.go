@@ -9,6 +9,7 @@ import (
 	"time"
 
 	proxyproto "github.com/pires/go-proxyproto"
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/proxy/tcp"
@@ -50,6 +51,15 @@ type clientConn struct {
 	limiter *slots.Limiter
 	slot    slots.Slot
 	streams atomic.Int32 // HTTP/2 requests whose handlers run
+}
+
+// Sending implements slots.Conn.
+func (c *clientConn) Sending() bool {
+	queued := 0
+	if raw, err := c.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { queued, _ = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) }) // a closed socket has nothing
+	}
+	return queued > 0
 }
 
 func (c *clientConn) Close() error {

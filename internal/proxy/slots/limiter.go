@@ -3,7 +3,6 @@
 package slots
 
 import (
-	"io"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,7 +23,7 @@ type Limiter struct {
 }
 
 // Acquire enters a new connection once there is room for it, or its listener is closed. An eviction closes conn.
-func (l *Limiter) Acquire(s *Slot, conn io.Closer, closed <-chan struct{}) {
+func (l *Limiter) Acquire(s *Slot, conn Conn, closed <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for len(l.open) >= l.limit {

@@ -27,6 +27,11 @@ type rig struct {
 type closer func()
 
 func (c closer) Close() error { c(); return nil }
+func (closer) Sending() bool  { return false }
+
+type sending struct{ Conn }
+
+func (sending) Sending() bool { return true }
 
 func whenFull(t *testing.T, name, letters string, test func(*rig)) {
 	t.Run(name, func(t *testing.T) {
@@ -82,6 +87,14 @@ func TestHeaviestAddressLosesFirst(t *testing.T) {
 			r.check("evicted", r.closed, row.want)
 		})
 	}
+}
+
+func TestResponseOnItsWayIsNotCutOff(t *testing.T) {
+	whenFull(t, "the oldest", "abc", func(r *rig) {
+		r.slots[0].conn = sending{r.slots[0].conn}
+		r.connect("C")
+		r.check("evicted", r.closed, []int{1})
+	})
 }
 
 func TestGrace(t *testing.T) {

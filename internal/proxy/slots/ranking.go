@@ -76,6 +76,7 @@ func (l *Limiter) nextVictim(now time.Time) *Slot {
 		case c.slot.idleSince.Load() != c.idleSince, c.slot.source.Load() != c.source:
 		case c.idleFor+now.Sub(r.at) < grace:
 			return nil
+		case c.slot.conn.Sending():
 		default:
 			r.budget, r.candidates = r.budget-1, r.candidates[1:]
 			return c.slot

@@ -8,9 +8,16 @@ import (
 	"time"
 )
 
+// A Conn is a client's connection.
+type Conn interface {
+	io.Closer
+	// Sending reports whether the client has yet to acknowledge some bytes. Closing could then cut a response off.
+	Sending() bool
+}
+
 // A Slot is one connection's place in a Limiter. Its methods take no lock, as each request calls them.
 type Slot struct {
-	conn      io.Closer
+	conn      Conn
 	acquired  time.Time
 	source    atomic.Uint64 // a hash of the client's address, never 0
 	idleSince atomic.Int64  // nanoseconds after acquired, or busy

@@ -20,6 +20,10 @@ path /spa/* { files %[1]s { fallback spa.html } }
 path /spa.html { deny all }
 path /v1/* { replace_prefix /v1/ /r/ }
 path /gone/* { files %[1]s/gone }
+query debug=* { deny all }
+query *debug* { deny all }
+query a=1 { status 204 }
+when_header Via old { deny all }
 } }`
 
 func compile(t *testing.T) *route.Table {
@@ -75,6 +79,8 @@ func TestSurvey(t *testing.T) {
 		`f:2: path: its guards also cover "/r/", which serves the same file as "/r/index.html"`,
 		`f:5: path: its guards also cover "/spa/", which serves the same file as "/spa.html"`,
 		`f:1: files: browsers download files with an unknown extension, such as "/upload": default_type changes that`,
+		"f:8: query: its guards also apply if one of several parameters matches",
+		"f:11: when_header: its guards also apply if one element between commas matches",
 	}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
