@@ -4,13 +4,16 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/text/english"
 )
 
 // maxAllowed is the limit for the networks of one virtual server.
 const maxAllowed = 4096
 
 var allowRows = []row{
-	{"allow", Acted, "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", (*builder).readAllow},
+	{"allow", Acted, "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", showsMistakes((*builder).readAllow)},
 }
 
 // ParseNetwork parses an address, or a network such as 192.0.2.0/24. It refuses 192.0.2.1/24, which could mean either.
@@ -22,10 +25,39 @@ func ParseNetwork(text string) (netip.Prefix, error) {
 	switch {
 	case err != nil || p.Addr().Is4In6():
 		return netip.Prefix{}, fmt.Errorf("expected an address, or a network such as 192.0.2.0/24, not %q", text)
+	case IsNetmask(p):
+		return netip.Prefix{}, fmt.Errorf("expected a network such as 192.0.2.0/24, not the netmask %s", text)
 	case p != p.Masked():
 		return netip.Prefix{}, fmt.Errorf("expected %v or %v, not %q", p.Addr(), p.Masked(), text)
 	}
 	return p, nil
+}
+
+// IsNetmask reports whether p is one IPv4 address that begins with 255. No host has such an address.
+func IsNetmask(p netip.Prefix) bool {
+	return p.IsSingleIP() && p.Addr().Is4() && p.Addr().As4()[0] == 255
+}
+
+// findLostAllow restricts a virtual server whose allow is misspelt, follows another keyword on its line, or has slipped into an
+// inner block. Such words are otherwise ignored, and the service would be open to all.
+func (b *builder) findLostAllow(block []Statement, inner bool) {
+	for i := range block {
+		s := &block[i]
+		last := len(s.Words) - 1
+		if inner { // the other words may be a script's arguments
+			last = min(last, 1)
+		}
+		for n, word := range s.Words[:last] {
+			if n == 0 && word == "allow" && !inner || len(word) > len("allowed") || english.TypoDistance(strings.ToLower(word), "allow") > 2 {
+				continue
+			}
+			if _, err := ParseNetwork(s.Words[n+1]); err == nil {
+				virtual(b).Restricted, b.steering = true, append(b.steering, s)
+				b.errorf(s, "these clients are refused: expected allow at the start of a line of the virtual server")
+			}
+		}
+		b.findLostAllow(s.Block, true)
+	}
 }
 
 func (b *builder) readAllow(s *Statement) {
@@ -54,7 +86,11 @@ func (b *builder) finishAllow() {
 		for _, k := range v.Services {
 			if v.Restricted && (k.Addr.Port() == 0 || !b.config.VRRP.Filters(k.Addr.Addr())) {
 				b.errorAt(v.At, "allow", "%s is not loaded: it needs a port, and a VIP of a vrrp_instance with no_accept", v.Name)
+				b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding{At: v.At, Severity: Error, Keyword: "allow", Reason: "its allow lines need a port and no_accept"}, v.Name, ""})
 				return true
+			}
+			if len(v.Allow) > 0 && len(v.AllowedAt(k.Addr.Addr())) == 0 {
+				b.findings = b.tally.add(b.findings, Finding{At: v.At, Severity: Warning, Keyword: "allow", Advice: true, Reason: k.Addr.String() + " serves nobody: no network has its family"})
 			}
 		}
 		return false

@@ -17,6 +17,11 @@ func TestAllow(t *testing.T) {
 		"a name":       {"no_accept", "192.0.2.1 80", "allow office", "true []", "expected an address"},
 		"mapped":       {"no_accept", "192.0.2.1 80", "allow ::ffff:192.0.2.7", "true []", "expected an address"},
 		"a zone":       {"no_accept", "192.0.2.1 80", "allow fe80::1%eth0", "true []", "expected an address"},
+		"a netmask":    {"no_accept", "192.0.2.1 80", "allow 192.0.2.0 255.255.255.0", "true [192.0.2.0/32]", "not the netmask"},
+		"misspelt":     {"no_accept", "192.0.2.1 80", "Alow 192.0.2.7", "true []", "are refused"},
+		"no line end":  {"no_accept", "192.0.2.1 80", "delay_loop 5 allow 192.0.2.7", "true []", "are refused"},
+		"in a server":  {"no_accept", "192.0.2.1 80", "real_server 192.0.2.12 {\nallow 192.0.2.7\n}", "true []", "are refused"},
+		"an argument":  {"", "192.0.2.1 80", `quorum_up "/bin/true ALLOW 192.0.2.7"`, "false []", ""},
 		"accept":       {"", "192.0.2.1 80", "allow 192.0.2.7", "", "is not loaded"},
 		"the owner":    {"no_accept\npriority 255", "192.0.2.1 80", "allow 192.0.2.7", "", "is not loaded"},
 		"another VIP":  {"no_accept", "192.0.2.2 80", "allow 192.0.2.7", "", "is not loaded"},
@@ -45,7 +50,7 @@ func TestAllow(t *testing.T) {
 				mistake += f.Reason
 			}
 		}
-		if got != row.want || !strings.Contains(mistake, row.mistake) || row.mistake == "" && mistake != "" {
+		if got != row.want || !strings.Contains(mistake, row.mistake) || row.mistake == "" && mistake != "" || (mistake != "") != (len(c.LeftOut) > 0) {
 			t.Errorf("%s: got %q and %q, want %q and %q", name, got, mistake, row.want, row.mistake)
 		}
 	}

@@ -198,6 +198,7 @@ func (b *builder) readVirtual(s *Statement) {
 	}
 	b.virtual = v
 	b.enter(virtualBlock, s)
+	b.findLostAllow(s.Block, false)
 	b.virtual = nil
 	b.servers = append(b.servers, v)
 }
