@@ -112,7 +112,7 @@ var layers = []layer{
 	{"doctor", above},
 
 	{"proxy/model", []string{"net/checker", "config"}},
-	{"proxy/route", []string{"text/redact", "config", "proxy/model"}},
+	{"proxy/route", []string{"text/english", "text/redact", "config", "proxy/model"}},
 	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/keyword", "proxy/model", "proxy/route"}},
 	{"proxy/static", []string{"sys/privsep", "config", "proxy/model", "proxy/route"}},
 	{"proxy/explain", []string{"config", "proxy/static", "proxy/model", "proxy/route", "proxy/proxyconf"}},

@@ -3,6 +3,7 @@ package proxy
 import (
 	"context"
 	"crypto/x509"
+	"errors"
 	"os"
 	"path/filepath"
 
@@ -46,6 +47,11 @@ func (o *Options) dropRoot() error {
 	} else if warning != "" {
 		o.Log.Warn("The proxy " + warning)
 		return nil
+	}
+	for path, mode := range map[string]uint32{"/etc/hosts": unix.R_OK, "/etc/resolv.conf": unix.R_OK, os.Getenv("NOTIFY_SOCKET"): unix.W_OK} {
+		if errors.Is(unix.Access(path, mode), unix.EACCES) {
+			o.Log.Warn("The proxy's user can't use a file that it needs: open it to that user, or add --user root", "path", path)
+		}
 	}
 	for _, file := range []string{o.File, o.Command[0]} {
 		if path := writable(file); path != "" {

@@ -1,9 +1,12 @@
 package proxyconf
 
 import (
+	"net"
+	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -21,12 +24,26 @@ func warnOfCondition(l *line, c model.Condition) {
 		warnOfPaths(l, c.Patterns)
 	case c.On == model.Host:
 		warnOfHosts(l, l.Statement().Values())
+	case c.On == model.Source:
+		warnOfNetmasks(l, c.Networks)
 	case c.On != model.Header:
 	case name == "transfer-encoding":
 		l.Warn("%q: conditions never see this header: use max_body to limit bodies", c.Name)
 	case strings.HasPrefix(name, "http_"), strings.ContainsAny(name, "$*|"), name == "user_agent":
 		l.Warn("%q: write the header's name as clients send it, such as User-Agent", c.Name)
 	}
+}
+
+// warnOfNetmasks warns of each address that is followed by a netmask, and returns the networks that they mean.
+func warnOfNetmasks(l *line, list []netip.Prefix) (meant []netip.Prefix) {
+	for i, mask := range list {
+		if bits, _ := net.IPMask(mask.Addr().AsSlice()).Size(); i > 0 && config.IsNetmask(mask) && bits > 0 && bits < 32 && list[i-1].Bits() == 32 {
+			network := netip.PrefixFrom(list[i-1].Addr(), bits).Masked()
+			l.Warn("%v counts as an address: write %v", mask.Addr(), network)
+			meant = append(meant, network)
+		}
+	}
+	return meant
 }
 
 // warnOfHosts warns of names that no client can send.

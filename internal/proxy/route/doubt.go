@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/text/english"
 	"github.com/drover-lvs/drover/internal/text/glob"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 	"github.com/drover-lvs/drover/internal/text/redact"
@@ -26,7 +27,7 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 		case lower == "not" && (word != lower || c.On == model.Host): // hosts come in lower case
 			patterns, reason, meant.Not = nil, `it counts as a value: write "not" in lower case`, !meant.Not
 		case i == len(words)-1:
-		case lower == "ignore_case" && word != lower, word == "-i":
+		case english.TypoDistance(lower, "ignore_case") <= 1 && word != "ignore_case", word == "-i", lower == "nocase":
 			patterns, reason, meant.IgnoreCase = nil, `it counts as a value: write "ignore_case"`, true
 		case word == "~", word == "~*":
 			reason, meant.IgnoreCase = notRegexp, meant.IgnoreCase || word == "~*"
@@ -51,6 +52,8 @@ func label(c model.Condition, word string) string {
 	return strconv.Quote(redact.URL(word))
 }
 
+var methods = []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "CONNECT", "TRACE", "TRACK"}
+
 const notRegexp = "it is a shell pattern, not a regular expression: * matches any text"
 
 // The signs of another syntax. A backslash before a sign says that it is meant.
@@ -63,6 +66,16 @@ var (
 	group      = lazy.Compile(`\(([^()]*)\)|\{([^{}]*)\}`)
 )
 
+var sign = lazy.Compile(`[|^$+,; ]`)
+
+// quoteSigns escapes what Doubts would take for another syntax in a literal pattern.
+func quoteSigns(pattern string) string {
+	if regexpSign.MatchString(pattern) || listSign.MatchString(pattern) || pathList.MatchString(pattern) {
+		return sign.ReplaceAllString(pattern, `\$0`)
+	}
+	return pattern
+}
+
 // respell returns the patterns that a word stands for, with a reason unless that is the word itself.
 func respell(c *model.Condition, word string) (patterns []string, reason string) {
 	const notList = "it is one pattern: put only blanks between several, without quotes"
@@ -73,6 +86,10 @@ func respell(c *model.Condition, word string) (patterns []string, reason string)
 		patterns, reason = alternatives(pathList.ReplaceAllString(word, "|$1")), notList
 	case c.On == model.Path && textEscape.MatchString(bare):
 		patterns, reason = []string{decode(word)}, "paths are matched after decoding: write the character itself"
+	case c.On == model.Method && !slices.Contains(methods, word):
+		if i := slices.IndexFunc(methods, func(m string) bool { return english.TypoDistance(word, m) == 1 }); i >= 0 && !isGlob(word) {
+			patterns, reason = methods[i:i+1], "no such method is known: write "+methods[i]
+		}
 	case c.On == model.Query && strings.HasPrefix(word, "?"):
 		patterns, reason = []string{word[1:]}, "a query is matched without its ?: remove it"
 	case c.On == model.Header && strings.EqualFold(c.Name, "Host"):

@@ -37,7 +37,7 @@ func QuoteGlob(text string) string {
 		}
 		out.WriteByte(text[i])
 	}
-	return out.String()
+	return quoteSigns(out.String())
 }
 
 func compilePattern(text string, fold bool) (pattern, error) {

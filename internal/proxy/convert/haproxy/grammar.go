@@ -8,7 +8,7 @@ import (
 )
 
 var placeholders = map[string]string{
-	"<number>": `\d+`, "<time>": `\d+(us|ms|[smhd])?`, "<name>": `[\w.:-]+`,
+	"<number>": `\d+`, "<time>": `\d+((us|[smhd])[a-z]*)?`, "<name>": `[\w.:-]+`,
 	"<facility>": `kern|user|mail|daemon|auth2?|syslog|lpr|news|uucp|cron2?|ftp|ntp|audit|alert|local[0-7]`,
 	"<level>":    `emerg|alert|crit|err|warning|notice|info|debug`,
 }
@@ -26,7 +26,7 @@ const (
 var grammar = map[string]map[string]string{
 	"global": {
 		"": `daemon debug quiet nosplice noepoll insecure-fork-wanted set-dumpable strict-limits expose-experimental-directives
-			zero-warning`,
+			zero-warning tune.ssl.force-private-cache tune.disable-fast-forward tune.disable-zero-copy-forwarding`,
 		"<value>": `chroot user group pidfile node localpeer crt-base ca-base server-state-base server-state-file ssl-dh-param-file tune.`,
 		"<number>": `uid gid nbproc nbthread ulimit-n spread-checks maxpipes maxsslconn mworker-max-reloads thread-groups
 			stats+maxconn`,
@@ -138,7 +138,7 @@ func formOf(words []string) (*form, []string) {
 		return f, words[2:]
 	}
 	for _, family := range []string{"tune.", "ssl-default-"} {
-		if strings.HasPrefix(words[0], family) {
+		if strings.HasPrefix(words[0], family) && forms()[words[0]] == nil {
 			return forms()[family], words[1:]
 		}
 	}
