@@ -80,6 +80,8 @@ func TestOneGroupLocksOutNoOther(t *testing.T) {
 func TestWarningsReachTheUser(t *testing.T) {
 	for lines, used := range map[string]bool{
 		"user_filter \"(a=b)\"\nuser_filter \"(c=d)\"": false,
+		"\nuser_filter \"(!(type='former'))\"":         false,
+		"\nuser_filter \"(!(type=$GONE))\"":            false,
 		"\nuser_base dc=com":                           false,
 		"\nuser_filter \"(!(type=“former”))\"":         false,
 		"\nuser_filter \"(!(type=former\u200b))\"":     false,

@@ -29,7 +29,9 @@ func (c *conn) chooseName(u *User) (err error) {
 func (c *conn) unshared(u *User, filter func(name string) string) (string, error) {
 	for _, name := range slices.Sorted(slices.Values(u.names))[:min(len(u.names), mostNames)] {
 		entries, err := c.search(c.base, ldap.ScopeWholeSubtree, filter(name), noAttributes)
-		if err != nil {
+		if len(entries) > 0 && ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) { // the server's limit is 1
+			continue
+		} else if err != nil {
 			return "", fmt.Errorf("search %s: %w", c.base, err)
 		}
 		if !slices.ContainsFunc(entries, func(e *ldap.Entry) bool { return e.DN != u.dn }) {

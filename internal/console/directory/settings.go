@@ -194,10 +194,15 @@ func readAttribute(l *keyword.Line) (string, error) {
 	return text, err
 }
 
+// notLiteral matches a value in single quotes, or a variable that is not defined.
+var notLiteral = lazy.Compile(`=('[^()]*'|\$\{?\w+\}?)\)`)
+
 func readFilter(l *keyword.Line) (string, error) {
 	text, err := l.Text()
 	if _, wrong := ldap.CompileFilter(text); err == nil && wrong != nil {
 		err = fmt.Errorf(`%.200q: expected a filter in quotes, such as "(objectClass=person)"`, text)
+	} else if value := notLiteral.FindString(text); value != "" && strings.Contains(text, "(!") {
+		l.Warn("%.60q: LDAP takes quotes and $ as part of the value: remove them, or write \\27 and \\24", value[1:len(value)-1])
 	}
 	return text, err
 }
