@@ -92,6 +92,7 @@ func (m *member) run(ctx context.Context) error {
 	start("back up the state", seldom, m.backUp)
 	start("install the secrets", 2*regularly, m.installSecrets)
 	start("keep its certificates", seldom, m.keepCertificates)
+	start("finish a rotation", seldom, watchRotations(m.session))
 	start("call absent machines", seldom, m.callAbsent)
 	tasks.Go(func() { m.whileAtHome(working, home); stop() })
 	tasks.Go(func() { arbiter.Run(working, m.session, m.folder, m.host.Log) })

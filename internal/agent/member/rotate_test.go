@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
@@ -243,4 +244,20 @@ func TestMemberComesBackToNewCA(t *testing.T) {
 	check(t, ask(ctx, server.session, s.Self(), "/v1/authority", control.None{}, &sealed))
 	_, err = director.sendAuthority(ctx, tls.ConnectionState{}, control.None{})
 	wantText(t, len(sealed) > 0 && errors.Is(err, cluster.ErrStranger), "true")
+}
+
+func TestUnfinishedRotationIsReported(t *testing.T) {
+	for name, want := range map[string]string{secrets.SyncKey: "sync.key may still work: run drover cluster rotate again", Authority: "rotate-ca again"} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newTrial(t, cluster.Director)
+			watch := watchRotations(r.session)
+			r.failOnC(io.EOF)
+			wantText(t, r.Rotate(t.Context(), name), "EOF")
+			check(t, watch(t.Context()))
+			time.Sleep(stalledAfter)
+			wantText(t, watch(t.Context()), want)
+			r.failOnC(nil)
+			check(t, errors.Join(r.Rotate(t.Context(), name), watch(t.Context())))
+		})
+	}
 }

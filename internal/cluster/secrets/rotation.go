@@ -54,6 +54,17 @@ func Rotatable(ctx context.Context, s *cluster.Session) (names []string, _ error
 	return names, nil
 }
 
+// InRotation returns the secrets that this machine has stored in the middle of a rotation.
+func InRotation(s *cluster.Session) map[string]cluster.Rotation {
+	open := map[string]cluster.Rotation{}
+	for _, k := range kinds {
+		if r, _ := k.stored(s); r.Rotation.Step != cluster.Idle { // Sync reports a document that can't be read
+			open[k.name] = r.Rotation
+		}
+	}
+	return open
+}
+
 // Files returns the name of a secret, and that of the secret which is derived from it.
 func Files(name string) []string {
 	if k, _ := find(name); k.derived != "" {
