@@ -20,6 +20,7 @@ func TestStoreCommands(t *testing.T) {
 		{"serve @", "<nil>"},
 		{"append-only", "expected the repository's folder"},
 		{"append-only @ 6m", "expected days"},
+		{"append-only @/.. 1d", "holds others"},
 		{"append-only @ 0d", "expected days"},
 		{rewind + "@2", "has no history"},
 		{"append-only @ 3650d", "keeps 3"},

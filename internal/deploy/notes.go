@@ -17,6 +17,10 @@ func (r *Run) notes() (notes []survey.Finding) {
 	if r.before.HTTPS != "" && !r.before.Closed && r.Site.HTTPS != "" {
 		notes = append(notes, survey.Finding{Check: "https", Text: "Port 80 believes X-Forwarded-Proto only from the site's own proxy. A CDN must connect to port 443."})
 	}
+	if old, next := r.before.With(site.Backup), r.Site.With(site.Backup); len(old) > 0 && len(next) > 0 && old[0].Name != next[0].Name {
+		notes = append(notes, survey.Finding{Check: "backups", Text: "The new repository on " + next[0].Name +
+			" is not append-only. To make it so, run there afterwards: drover backup append-only /srv/backups/site 30d"})
+	}
 	if len(r.leaving) > 0 { // also before the run, which may fail after the removal
 		notes = append(notes, survey.Finding{Check: "secrets", Text: "A removed machine still knows the shared secrets. Afterwards, " + r.rotation()})
 	}

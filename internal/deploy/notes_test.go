@@ -19,14 +19,17 @@ func TestNotes(t *testing.T) {
 		"a database":   {func(r *Run) { r.Site.Closed, r.Site.WriterVIP = false, address(101) }, "3306,other_ports closed"},
 		"older HTTPS":  {func(r *Run) { r.before.HTTPS = "acme" }, "CDN"},
 		"closed HTTPS": {func(r *Run) { r.before = r.Site }, ""},
-		"a removal":    {func(r *Run) { r.leaving = []*contact{{}} }, "rs11: drover cluster rotate,rs11: drover cluster rotate"},
+		"another store": {func(r *Run) {
+			r.before.Machines, r.Site.Machines[1].Roles = []site.Machine{{Name: "old", Roles: []site.Role{site.Backup}}}, []site.Role{site.Backup}
+		}, "rs12 is not append-only"},
+		"a removal": {func(r *Run) { r.leaving = []*contact{{}} }, "rs11: drover cluster rotate,rs11: drover cluster rotate"},
 	} {
 		r := &Run{}
 		r.Site, r.Facts = running(11, 12)
 		r.Site.Closed, r.Site.HTTPS, r.Site.Machines[0].Roles = true, "acme", []site.Role{site.Director}
 		row.edit(r)
 		text := fmt.Sprint(r.notes(), r.Addresses())
-		if got := regexp.MustCompile(`3306|other_ports closed|CDN|\w+: drover cluster rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {
+		if got := regexp.MustCompile(`3306|other_ports closed|CDN|\w+ is not append-only|\w+: drover cluster rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {
 			t.Errorf("%s: got %s", name, text)
 		}
 	}

@@ -59,7 +59,7 @@ func verifyKeys(place string, c secrets.Change, login func(key string) error) er
 		return err
 	}
 	if err := login(c.New); errors.Is(err, remote.ErrDenied) {
-		return fmt.Errorf("%s refuses the new key: run drover deploy apply, or copy the old key's line in authorized_keys there for %s", place, keys.New)
+		return fmt.Errorf("%s refuses the new key: add a line to authorized_keys there, with the old key's options, for %s", place, keys.New)
 	} else if err != nil || c.Step != cluster.Retire {
 		return err
 	}

@@ -40,6 +40,9 @@ const idTime = "20060102-150405"
 
 var idPattern = lazy.Compile(`^\d{8}-\d{6}-(full|diff|incr)-[0-9a-f]{4}$`)
 
+// IsID reports whether name has the form of a backup's ID.
+func IsID(name string) bool { return idPattern.MatchString(name) }
+
 // Load reads a repository's catalog. A damaged entry becomes a Backup with a Problem and causes no error.
 func Load(ctx context.Context, r *archive.Repository) (*Catalog, error) {
 	files, err := r.List(ctx, "")
@@ -48,7 +51,7 @@ func Load(ctx context.Context, r *archive.Repository) (*Catalog, error) {
 	}
 	folders := map[string][]store.File{}
 	for _, f := range files {
-		if id := path.Dir(f.Name); idPattern.MatchString(id) {
+		if id := path.Dir(f.Name); IsID(id) {
 			folders[id] = append(folders[id], f)
 		}
 	}

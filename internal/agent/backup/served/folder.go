@@ -5,6 +5,7 @@ package served
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
+	"github.com/drover-lvs/drover/internal/agent/backup/binlog"
+	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 )
 
 // PolicyName is the file that makes a repository append-only. No client can reach a name that begins with a dot.
@@ -88,6 +91,9 @@ func (f *Folder) SetDays(days int) error {
 	if days == 0 {
 		return f.locked(func() error { return cmp.Or(f.root.RemoveAll(PolicyName), f.root.RemoveAll(history)) })
 	}
+	if inner := f.innerRepository(); inner != "" {
+		return fmt.Errorf("expected a repository, but this folder holds others: name %s", filepath.Join(f.root.Name(), inner))
+	}
 	since := time.Now().UTC()
 	if old, _ := f.Policy(); old.Days > 0 { // a damaged policy is replaced
 		since = old.Reach()
@@ -96,6 +102,20 @@ func (f *Folder) SetDays(days int) error {
 		return err
 	}
 	return f.root.Chmod(PolicyName, 0o644) // root writes it, and the repository's owner reads it
+}
+
+// innerRepository returns a subfolder if this folder has some, but nothing of a repository. Its policy would protect none of them.
+func (f *Folder) innerRepository() (inner string) {
+	entries, _ := fs.ReadDir(f.root.FS(), ".") // writing the policy reports the error
+	for _, e := range entries {
+		switch name := e.Name(); {
+		case name == binlog.Folder, name == catalog.ServersFolder, catalog.IsID(name):
+			return ""
+		case e.IsDir() && name[0] != '.' && name != "lost+found":
+			inner = name
+		}
+	}
+	return inner
 }
 
 // Reach returns the earliest time for which Rewind finds all files.

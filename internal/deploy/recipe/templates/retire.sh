@@ -13,4 +13,7 @@ done
 if [ -e /root/.ssh/authorized_keys ]; then
     sed -i --follow-symlinks '/ drover-files:/d' /root/.ssh/authorized_keys
 fi
+{{- if .Self.Has "backup"}}
+rm -f /srv/backups/.ssh/authorized_keys # no rotation would reach it
+{{- end}}
 rm -rf /var/lib/drover/deploy /var/lib/drover/deploy-replicated
