@@ -44,8 +44,11 @@ func (s *successors) reap(ctx context.Context, r reaping) string {
 	if r.Kill {
 		defer time.AfterFunc(r.Grace, func() { _ = cmd.Process.Kill() }).Stop()
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
+	ended := make(chan struct{})
+	go func() {
+		_ = cmd.Wait() // the state says it
+		close(ended)
+	}()
 	select {
 	case <-ended:
 		return cmd.ProcessState.String()

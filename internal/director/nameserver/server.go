@@ -1,7 +1,6 @@
 package nameserver
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -103,13 +102,17 @@ func (s *server) open(ctx context.Context, at netip.AddrPort) error {
 	}
 	defer tcp.Close()
 	_ = udp.(*net.UDPConn).SetReadBuffer(receiveBuffer) // the default works too
-	udpFile, udpErr := udp.(*net.UDPConn).File()
-	defer udpFile.Close()
-	tcpFile, tcpErr := tcp.(*net.TCPListener).File()
-	defer tcpFile.Close()
-	if err = cmp.Or(udpErr, tcpErr); err == nil {
-		_, err = setSockets.Call(ctx, s.worker, at, udpFile, tcpFile)
+	udpFile, err := udp.(*net.UDPConn).File()
+	if err != nil {
+		return err
 	}
+	defer udpFile.Close()
+	tcpFile, err := tcp.(*net.TCPListener).File()
+	if err != nil {
+		return err
+	}
+	defer tcpFile.Close()
+	_, err = setSockets.Call(ctx, s.worker, at, udpFile, tcpFile)
 	return err
 }
 

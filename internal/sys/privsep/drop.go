@@ -57,12 +57,13 @@ func Drop(to User) (warning string, _ error) {
 	}
 	header, none := &unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &[2]unix.CapUserData{}
 	_, _, errno := syscall.AllThreadsSyscall(unix.SYS_CAPSET, uintptr(unsafe.Pointer(header)), uintptr(unsafe.Pointer(none)), 0)
-	if errno == unix.ENOTSUP { // with cgo, only the change of user drops them
+	switch errno {
+	case unix.ENOTSUP: // with cgo, only the change of user drops them
 		if unix.Capget(header, &none[0]) != nil || none[0].Permitted|none[1].Permitted != 0 {
 			warning = "keeps its capabilities: build Drover with CGO_ENABLED=0"
 		}
 		errno = noNewPrivilegesWithCgo()
-	} else if errno == 0 {
+	case 0:
 		_, _, errno = syscall.AllThreadsSyscall6(unix.SYS_PRCTL, unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0, 0)
 	}
 	if errno != 0 {

@@ -50,7 +50,7 @@ func (s *section) checkHead(taken map[string]bool) error {
 	case s.kind() == "global":
 		return errors.New("expected no arguments")
 	case len(args) != 1 || !validName.MatchString(args[0]):
-		return errors.New("expected one name of letters, digits and -_.:")
+		return errors.New("expected one name of letters, digits and .:-_")
 	}
 	for _, role := range roles[s.kind()] {
 		if taken[role+" "+s.name()] {
