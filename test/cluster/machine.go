@@ -87,7 +87,7 @@ func (m *Machine) Do(f func() error) error { return within(m.network, f) }
 
 // Start starts a command on the machine, with the machine's environment.
 func (m *Machine) Start(cmd *exec.Cmd) error {
-	cmd.Env = append(cmd.Environ(), "DROVER_CLUSTER_DIR="+m.Folder, "NO_PROXY=*", "PATH="+filepath.Dir(m.Program)+":"+os.Getenv("PATH"),
+	cmd.Env = append(cmd.Environ(), "DROVER_CLUSTER_DIR="+m.Folder, "NO_PROXY=*", "PATH="+filepath.Dir(m.Program)+":"+filepath.Dir(Program)+":"+os.Getenv("PATH"),
 		clock.Variable+"="+m.clockFile())
 	if cmd.Dir == "" {
 		cmd.Dir = m.Home

@@ -94,7 +94,6 @@ func TestSlowRotateBackupKey(t *testing.T) {
 	store.Program = store.Home + "/agent"
 	store.Run("echo backups:x:0:0::$PWD:/bin/sh >passwd; install /dev/stdin agent <<'END'\n" + fmt.Sprintf(ownAccounts, Program) + "END")
 	store.StartAgent()
-	store.Program = Program
 	s.Settle()
 	store.Run("drover cluster rotate", "Replaced sync.key, backup.ssh")
 	db1.Run(fmt.Sprintf(login, "backup.ssh"))

@@ -62,7 +62,7 @@ var always = []slice{
 	// Milliseconds decide these, so nothing runs beside them.
 	{name: "takeovers", tier: everyday, seconds: 35, commands: run(quick + "-parallel=8 ./test/system/failover")},
 
-	{name: "released", tier: required, seconds: 50, needs: labs, commands: run(
+	{name: "released", tier: required, seconds: 80, needs: labs, commands: run(
 		"go test -run=" + releasedTests + " ./test/system ./test/api ./test/files ./test/mariadb ./test/backup ./test/cluster ./internal/proxy",
 	)},
 	{name: "deploy-readme", tier: required, seconds: 180, needs: machines, commands: run(lamp + "-run=^TestDeploy$")},
@@ -190,7 +190,7 @@ var dataSlices = []slice{
 	)},
 	{name: "backup-faults", tier: soakOnly, seconds: 200, needs: labs, commands: run("go test -run=^TestFaults$ ./test/backup -seed=$SEED -runs=39")},
 
-	{name: "mariadb-slow", tier: rotating, seconds: 260, needs: labs + " setup-debian13", paths: database + "internal/cluster/", commands: run(
+	{name: "mariadb-slow", tier: rotating, seconds: 280, needs: labs + " setup-debian13", paths: database + "internal/cluster/", commands: run(
 		slow+"./test/mariadb",
 		"go test -run=^TestFaults$ ./test/mariadb -seed=2 -runs=4",
 	)},
@@ -207,13 +207,13 @@ var dataSlices = []slice{
 	{name: "debian13-main", tier: rotating, seconds: 60, needs: "setup-debian13 build", paths: database + backups, commands: run(
 		debian13 + allBut + notOnMariaDB + " -run=" + mainOnMariaDB + " ./test/mariadb ./test/backup ./internal/agent/backup/shell",
 	)},
-	{name: "debian13-others", tier: soakOnly, seconds: 300, needs: "setup-debian13 build", commands: run(
+	{name: "debian13-others", tier: soakOnly, seconds: 320, needs: "setup-debian13 build", commands: run(
 		debian13 + allBut + notOnMariaDB + "|" + mainOnMariaDB + " ./test/mariadb ./test/backup ./internal/agent/backup/...",
 	)},
 	{name: "mysql-main", tier: rotating, seconds: 90, needs: labs, paths: database + backups, commands: run(
 		mysql84 + allBut + notOnMySQL + " -run=" + mainOnMySQL + " ./test/mariadb ./test/backup",
 	)},
-	{name: "mysql-cluster", tier: soakOnly, seconds: 240, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb ./internal/agent/mariadb/compare")},
+	{name: "mysql-cluster", tier: soakOnly, seconds: 260, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb ./internal/agent/mariadb/compare")},
 	{name: "mysql-backup", tier: soakOnly, seconds: 110, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/backup ./internal/agent/backup/shell")},
 	{name: "mysql-faults", tier: soakOnly, seconds: 150, needs: labs, commands: run(
 		mysql84 + "go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=50",
@@ -222,7 +222,7 @@ var dataSlices = []slice{
 		mysql80 + allBut + notOnMySQL + " -run=" + mainOnMySQL + "|^TestFaults$ ./test/mariadb ./test/backup",
 	)},
 
-	{name: "cluster-slow", tier: rotating, seconds: 80, needs: slowLabs, paths: "internal/agent/member/ internal/director/sharedconfig/", commands: run(
+	{name: "cluster-slow", tier: rotating, seconds: 130, needs: slowLabs, paths: "internal/agent/member/ internal/director/sharedconfig/", commands: run(
 		slow + "./test/cluster ./internal/cluster/...",
 	)},
 	{name: "cluster-clocks", tier: soakOnly, seconds: 110, needs: "setup-test tool-wrongclock", commands: run(
@@ -234,7 +234,7 @@ var dataSlices = []slice{
 
 // lockFaults injects 102 faults. Half of them outlast a lease, so three sites wait side by side.
 func lockFaults(name string, first int) slice {
-	s := slice{name: name, tier: soakOnly, seconds: 600, needs: labs, atOnce: 3}
+	s := slice{name: name, tier: soakOnly, seconds: 530, needs: labs, atOnce: 3}
 	for i := range s.atOnce {
 		s.commands = append(s.commands, command(fmt.Sprint("go test -run=^TestSoak ./test/cluster -faults=34 -fault-seed=$SEED+", first+34*i)))
 	}
@@ -283,7 +283,7 @@ var otherSlices = []slice{
 	{name: "api", tier: rotating, seconds: 40, needs: labs, paths: "internal/director/api/", commands: run(
 		"go test -tags=client -run=^Test(GeneratedClient|Slow) -skip=" + releasedTests + " ./test/api",
 	)},
-	{name: "proxy-suites", tier: rotating, seconds: 90, needs: slowLabs + " tool-judges", commands: run(
+	{name: "proxy-suites", tier: rotating, seconds: 100, needs: slowLabs + " tool-judges", commands: run(
 		slow+"./internal/proxy/... ./test/proxy/... ./test/convert",
 		"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
