@@ -39,7 +39,7 @@ func TestSplitBesideTheShell(t *testing.T) {
 			got = "<" + strings.Join(words, "><") + ">"
 		}
 		if got != want[i] {
-			t.Errorf("%s: got %s, want %s", line, got, want[i])
+			t.Errorf("%q: got %q, want %q", line, got, want[i])
 		}
 	}
 }
