@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -70,6 +71,15 @@ type drain struct {
 	id       string     // empty unless a drain is requested
 	deadline time.Time
 	askers   map[route]Asker
+	// emptied has the last drain in which the forwarding director had no connection left. That director may then drop this
+	// server from its file, and stop asking.
+	emptied map[service]string
+}
+
+// A service is a VIP, and the local address that serves it.
+type service struct {
+	vip netip.Addr
+	to  string
 }
 
 // begin starts a drain and returns true. If a drain has already begun, it returns false and leaves the deadline as it
@@ -101,7 +111,12 @@ func (d *drain) receive(r route, q wire.Question) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.askers == nil {
-		d.askers = map[route]Asker{}
+		d.askers, d.emptied = map[route]Asker{}, map[service]string{}
+	}
+	if q.Drain != nil && q.Drain.Connections == 0 && len(q.Drain.Kept) == 0 {
+		for _, vip := range q.Drain.Forwards {
+			d.emptied[service{vip, r.to}] = q.Drain.ID
+		}
 	}
 	d.askers[r] = Asker{Name: cmp.Or(q.Director, r.from), Address: r.from, LastSeen: time.Now(), Drain: q.Drain, Unused: q.Unused}
 }
@@ -130,11 +145,12 @@ func (d *drain) progress(r route) *wire.DrainProgress {
 	reported := d.askers[r].Drain
 	progress := &wire.DrainProgress{ID: reported.ID, Connections: reported.Connections, Kept: reported.Kept}
 	for vip, copies := range reported.Copies {
+		known := d.emptied[service{vip, r.to}] == d.id
 		for other, a := range d.askers {
-			if other.to == r.to && d.confirmedBy(a) && slices.Contains(a.Drain.Forwards, vip) {
-				progress.Connections -= copies
-				break
-			}
+			known = known || other.to == r.to && d.confirmedBy(a) && slices.Contains(a.Drain.Forwards, vip)
+		}
+		if known {
+			progress.Connections -= copies
 		}
 	}
 	return progress
