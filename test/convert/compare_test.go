@@ -107,9 +107,14 @@ func compareImport(t *testing.T, program, text string, requests []request) {
 	}
 }
 
-// widerGuard reports whether a refusal is the documented difference: a guard also covers a folder without its slash, and
-// what lies below a path.
+// widerGuard reports whether a refusal is the documented difference: a guard also covers a folder without its slash, what
+// lies below a path, and a host in capitals or with a port. The peer must refuse that other form.
 func widerGuard(t *testing.T, r request, status int) bool {
+	plain := r
+	plain.Host, _, _ = strings.Cut(strings.ToLower(r.Host), ":")
+	if plain.Host != r.Host && status == 403 && (send(t, plain).Status == status || widerGuard(t, plain, status)) {
+		return true
+	}
 	path, query, _ := strings.Cut(r.URI, "?")
 	others := []string{path + "/"}
 	for i := 1; i < len(path); i++ {
