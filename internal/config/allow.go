@@ -1,10 +1,13 @@
 package config
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/drover-lvs/drover/internal/text/english"
 )
@@ -16,8 +19,8 @@ var allowRows = []row{
 	{"allow", Acted, "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", showsMistakes((*builder).readAllow)},
 }
 
-// ParseNetwork parses an address, or a network such as 192.0.2.0/24. It refuses 192.0.2.1/24, which could mean either.
-func ParseNetwork(text string) (netip.Prefix, error) {
+// parseAllowed parses an address, or a network such as 192.0.2.0/24. It refuses 192.0.2.1/24, which could mean either.
+func parseAllowed(text string) (netip.Prefix, error) {
 	p, err := netip.ParsePrefix(text)
 	if a, notAddress := netip.ParseAddr(text); notAddress == nil && a.Zone() == "" {
 		p, err = a.Prefix(a.BitLen())
@@ -38,6 +41,44 @@ func IsNetmask(p netip.Prefix) bool {
 	return p.IsSingleIP() && p.Addr().Is4() && p.Addr().As4()[0] == 255
 }
 
+// Exceptions returns the parts of networks that the line seems to exclude, as in "192.0.2.0/24 !192.0.2.9". BIND and pf read it
+// so, but here the ! begins a comment.
+func (s *Statement) Exceptions(networks []netip.Prefix) (excepted []netip.Prefix) {
+	comment, _, _ := strings.Cut(s.Comment, "#")
+	for word := range strings.FieldsFuncSeq(comment, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune("!,;", c) }) {
+		p, err := netip.ParsePrefix(word)
+		if err != nil {
+			p, err = parseAllowed(word)
+		}
+		if err != nil && strings.HasPrefix(comment, "! ") { // a sentence
+			return nil
+		} else if err != nil {
+			break
+		}
+		if slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Bits() < p.Bits() && n.Overlaps(p) }) {
+			excepted = append(excepted, p.Masked())
+		}
+	}
+	return excepted
+}
+
+// Networks returns the valid networks among the values, and an error for the first other one. A line with Exceptions has none.
+func (s *Statement) Networks() (networks []netip.Prefix, err error) {
+	if len(s.Values()) == 0 || s.HasBlock {
+		err = errors.New("expected addresses or networks on this line")
+	}
+	for _, text := range s.Values() {
+		p, invalid := parseAllowed(text)
+		if err = cmp.Or(err, invalid); invalid == nil {
+			networks = append(networks, p)
+		}
+	}
+	if len(s.Exceptions(networks)) > 0 {
+		return nil, errors.New("! makes no exception: list only the networks to allow, or begin the comment with #")
+	}
+	return networks, err
+}
+
 // findLostAllow restricts a virtual server whose allow is misspelt, follows another keyword on its line, or has slipped into an
 // inner block. Such words are otherwise ignored, and the service would be open to all.
 func (b *builder) findLostAllow(block []Statement, inner bool) {
@@ -51,7 +92,7 @@ func (b *builder) findLostAllow(block []Statement, inner bool) {
 			if n == 0 && word == "allow" && !inner || len(word) > len("allowed") || english.TypoDistance(strings.ToLower(word), "allow") > 2 {
 				continue
 			}
-			if _, err := ParseNetwork(s.Words[n+1]); err == nil {
+			if _, err := parseAllowed(s.Words[n+1]); err == nil {
 				virtual(b).Restricted, b.steering = true, append(b.steering, s)
 				b.errorf(s, "these clients are refused: expected allow at the start of a line of the virtual server")
 			}
@@ -63,13 +104,12 @@ func (b *builder) findLostAllow(block []Statement, inner bool) {
 func (b *builder) readAllow(s *Statement) {
 	v := virtual(b)
 	v.Restricted = true // also if the line is wrong
-	if len(s.Values()) == 0 || s.HasBlock {
-		b.errorf(s, "expected addresses or networks on this line")
+	networks, err := s.Networks()
+	if err != nil {
+		b.errorf(s, "%v", err)
 	}
-	for _, text := range s.Values() {
-		if p, err := ParseNetwork(text); err != nil {
-			b.errorf(s, "%v", err)
-		} else if !slices.Contains(v.Allow, p) && b.hasRoom(s, len(v.Allow), maxAllowed, "networks") {
+	for _, p := range networks {
+		if !slices.Contains(v.Allow, p) && b.hasRoom(s, len(v.Allow), maxAllowed, "networks") {
 			v.Allow = append(v.Allow, p)
 		}
 	}

@@ -10,23 +10,29 @@ import (
 
 func TestAllow(t *testing.T) {
 	for name, row := range map[string]struct{ instance, service, lines, want, mistake string }{
-		"no line":      {"", "192.0.2.1 80", "", "false []", ""},
-		"lines add up": {"no_accept", "192.0.2.1 80", "allow 192.0.2.7 2001:db8::/32\nallow 198.51.100.0/24 192.0.2.7", "true [192.0.2.7/32 198.51.100.0/24]", ""},
-		"empty":        {"no_accept", "192.0.2.1 80", "allow", "true []", "expected addresses"},
-		"host bits":    {"no_accept", "192.0.2.1 80", "allow 192.0.2.7/24", "true []", "expected 192.0.2.7 or 192.0.2.0/24"},
-		"a name":       {"no_accept", "192.0.2.1 80", "allow office", "true []", "expected an address"},
-		"mapped":       {"no_accept", "192.0.2.1 80", "allow ::ffff:192.0.2.7", "true []", "expected an address"},
-		"a zone":       {"no_accept", "192.0.2.1 80", "allow fe80::1%eth0", "true []", "expected an address"},
-		"a netmask":    {"no_accept", "192.0.2.1 80", "allow 192.0.2.0 255.255.255.0", "true [192.0.2.0/32]", "not the netmask"},
-		"misspelt":     {"no_accept", "192.0.2.1 80", "Alow 192.0.2.7", "true []", "are refused"},
-		"no line end":  {"no_accept", "192.0.2.1 80", "delay_loop 5 allow 192.0.2.7", "true []", "are refused"},
-		"in a server":  {"no_accept", "192.0.2.1 80", "real_server 192.0.2.12 {\nallow 192.0.2.7\n}", "true []", "are refused"},
-		"an argument":  {"", "192.0.2.1 80", `quorum_up "/bin/true ALLOW 192.0.2.7"`, "false []", ""},
-		"accept":       {"", "192.0.2.1 80", "allow 192.0.2.7", "", "is not loaded"},
-		"the owner":    {"no_accept\npriority 255", "192.0.2.1 80", "allow 192.0.2.7", "", "is not loaded"},
-		"another VIP":  {"no_accept", "192.0.2.2 80", "allow 192.0.2.7", "", "is not loaded"},
-		"all ports":    {"no_accept", "192.0.2.1 0", "persistence_timeout 9\nallow 192.0.2.7", "", "is not loaded"},
-		"a mark":       {"no_accept", "fwmark 1", "allow 192.0.2.7", "", "is not loaded"},
+		"no line":       {"", "192.0.2.1 80", "", "false []", ""},
+		"lines add up":  {"no_accept", "192.0.2.1 80", "allow 192.0.2.7 2001:db8::/32\nallow 198.51.100.0/24 192.0.2.7", "true [192.0.2.7/32 198.51.100.0/24]", ""},
+		"empty":         {"no_accept", "192.0.2.1 80", "allow", "true []", "expected addresses"},
+		"host bits":     {"no_accept", "192.0.2.1 80", "allow 192.0.2.7/24", "true []", "expected 192.0.2.7 or 192.0.2.0/24"},
+		"a name":        {"no_accept", "192.0.2.1 80", "allow office", "true []", "expected an address"},
+		"mapped":        {"no_accept", "192.0.2.1 80", "allow ::ffff:192.0.2.7", "true []", "expected an address"},
+		"a zone":        {"no_accept", "192.0.2.1 80", "allow fe80::1%eth0", "true []", "expected an address"},
+		"a netmask":     {"no_accept", "192.0.2.1 80", "allow 192.0.2.0 255.255.255.0", "true [192.0.2.0/32]", "not the netmask"},
+		"an exception":  {"no_accept", "192.0.2.1 80", "allow 192.0.2.0/24 !192.0.2.7 guests\nallow 192.0.2.8", "true [192.0.2.8/32]", "no exception"},
+		"of a variable": {"no_accept", "192.0.2.1 80", "$NET=192.0.2.0/24\nallow $NET ! 192.0.2.9/30 # guests", "true []", "no exception"},
+		"a sentence":    {"no_accept", "192.0.2.1 80", "allow 192.0.2.0/24 ! 192.0.2.7 needs it", "true [192.0.2.0/24]", ""},
+		"a comment":     {"no_accept", "192.0.2.1 80", "allow 192.0.2.0/24 #192.0.2.7", "true [192.0.2.0/24]", ""},
+		"an old value":  {"no_accept", "192.0.2.1 80", "allow 192.0.2.0/25 !192.0.2.0/24 192.0.2.0/25 203.0.113.7", "true [192.0.2.0/25]", ""},
+		"other family":  {"no_accept", "192.0.2.1 80", "allow 2001:db8::/32", "true [] serves nobody", ""},
+		"misspelt":      {"no_accept", "192.0.2.1 80", "Alow 192.0.2.7", "true []", "are refused"},
+		"no line end":   {"no_accept", "192.0.2.1 80", "delay_loop 5 allow 192.0.2.7", "true []", "are refused"},
+		"in a server":   {"no_accept", "192.0.2.1 80", "real_server 192.0.2.12 {\nallow 192.0.2.7\n}", "true []", "are refused"},
+		"an argument":   {"", "192.0.2.1 80", `quorum_up "/bin/true ALLOW 192.0.2.7"`, "false []", ""},
+		"accept":        {"", "192.0.2.1 80", "allow 192.0.2.7", "", "is not loaded"},
+		"the owner":     {"no_accept\npriority 255", "192.0.2.1 80", "allow 192.0.2.7", "", "is not loaded"},
+		"another VIP":   {"no_accept", "192.0.2.2 80", "allow 192.0.2.7", "", "is not loaded"},
+		"all ports":     {"no_accept", "192.0.2.1 0", "persistence_timeout 9\nallow 192.0.2.7", "", "is not loaded"},
+		"a mark":        {"no_accept", "fwmark 1", "allow 192.0.2.7", "", "is not loaded"},
 	} {
 		file := filepath.Join(t.TempDir(), "keepalived.conf")
 		text := "vrrp_instance a {\ninterface eth0\nvirtual_router_id 1\n" + row.instance + "\nvirtual_ipaddress {\n192.0.2.1\n}\n}\n" +
@@ -48,6 +54,8 @@ func TestAllow(t *testing.T) {
 		for _, f := range findings {
 			if f.Severity == Error {
 				mistake += f.Reason
+			} else if strings.Contains(f.Reason, "serves nobody") {
+				got += " serves nobody"
 			}
 		}
 		if got != row.want || !strings.Contains(mistake, row.mistake) || row.mistake == "" && mistake != "" || (mistake != "") != (len(c.LeftOut) > 0) {

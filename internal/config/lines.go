@@ -120,7 +120,7 @@ func (r *reader) statement(text string, opens bool) error {
 		return r.tooMany(maxWords, "words")
 	}
 	r.warnOfPasted(words[0], text)
-	s := Statement{At: r.at, Words: words, Text: text, HasBlock: opens, Conditional: r.conditional}
+	s := Statement{At: r.at, Words: words, Text: text, Comment: r.comment, HasBlock: opens, Conditional: r.conditional}
 	if opens {
 		r.blocks = append(r.blocks, &openBlock{statement: s})
 		return nil

@@ -54,7 +54,8 @@ type reader struct {
 	matches   map[string]match   // by the path or pattern of an include
 	at        Position
 
-	conditional bool // the current line has an "@ID" condition, or comes from a line with one
+	conditional bool   // the current line has an "@ID" condition, or comes from a line with one
+	comment     string // of the current line, or of the line that it comes from
 
 	// What counts against the limits.
 	tally                                           tally
@@ -87,10 +88,10 @@ func (r *reader) warn(format string, args ...any) {
 
 // file parses the text of one file. Its variables and open blocks stay in effect after it ends.
 func (r *reader) file(path string, file *source) error {
-	was := r.at
-	r.included = append(r.included, file.info)
+	was, comment := r.at, r.comment
+	r.included, r.comment = append(r.included, file.info), ""
 	defer func() {
-		r.at = was
+		r.at, r.comment = was, comment
 		r.included = r.included[:len(r.included)-1]
 	}()
 	text := r.options.Watch.Text(path, file.text)
@@ -150,7 +151,12 @@ func (r *reader) line(line string) error {
 	if err := r.spend(line); err != nil {
 		return err
 	}
-	line = strings.TrimSpace(decomment(line))
+	code := decomment(line)
+	if code != line {
+		defer func(outer string) { r.comment = outer }(r.comment)
+		r.comment = line[len(code):]
+	}
+	line = strings.TrimSpace(code)
 	if err := r.options.Watch.Line(r.at, line); err != nil {
 		return err
 	}

@@ -107,13 +107,24 @@ func list[V any](name, values, help string, parse func(string) (V, error), at fu
 	}}
 }
 
+func readDatabaseClients(s *Site, l *keyword.Line) error {
+	networks, err := l.Statement().Networks()
+	for _, p := range networks {
+		if !p.Addr().Is4() {
+			return fmt.Errorf("expected IPv4, as the VIPs have, not %v", p.Addr())
+		}
+	}
+	s.DatabaseClients = append(s.DatabaseClients, networks...)
+	return err
+}
+
 var keywords = keyword.Table[Site]{
 	value("vip", "ADDRESS", "the address for visitors", ParseAddress, func(s *Site) *netip.Addr { return &s.VIP }),
 	value("writer_vip", "ADDRESS", "leads to the primary database", ParseAddress, func(s *Site) *netip.Addr { return &s.WriterVIP }),
 	value("reader_vip", "ADDRESS", "leads to the replicas", ParseAddress, func(s *Site) *netip.Addr { return &s.ReaderVIP }),
 	keyword.Number("router_id", "NUMBER", "VRRP's virtual_router_id", 1, 255, func(s *Site) *int { return &s.RouterID }),
 	value("other_ports", "closed|open", "whether visitors reach more than the published ports", parseClosed, func(s *Site) *bool { return &s.Closed }),
-	list("database_clients", "NETWORK...", "who else may use the database's VIPs", parseNetwork, func(s *Site) *[]netip.Prefix { return &s.DatabaseClients }),
+	{Name: "database_clients", Values: "NETWORK...", Help: "who else may use the database's VIPs", Repeats: true, Read: readDatabaseClients},
 	value("app", "NAME", "what the site serves", OneOf(WordPress, Shop, Folder, Existing, None), func(s *Site) *App { return &s.App }),
 	value("folder", "PATH", "the app's files", ParsePath, func(s *Site) *string { return &s.Folder }),
 	value("from", "ADDRESS", "the machine that runs the existing app", ParseAddress, func(s *Site) *netip.Addr { return &s.From }),

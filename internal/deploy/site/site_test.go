@@ -102,6 +102,7 @@ func TestReadRefuses(t *testing.T) {
 		"other_ports shut":                        "expected closed or open",
 		"database_clients 192.0.2.7":              "other_ports closed",
 		"database_clients 192.0.2.7/24":           "192.0.2.7 or 192.0.2.0/24",
+		"database_clients 0.0.0.0/0 !192.0.2.7":   "no exception",
 		"database_clients 2001:db8::1":            "expected IPv4",
 		"persistence 32d":                         "from 1 second to 31 days",
 		"persistence 1ms":                         "from 1 second to 31 days",

@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/net/idna"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
@@ -69,14 +68,6 @@ func ParseAddress(text string) (netip.Addr, error) {
 		return netip.Addr{}, fmt.Errorf("expected an IPv4 address such as 192.0.2.10, not %q", text)
 	}
 	return a, nil
-}
-
-func parseNetwork(text string) (netip.Prefix, error) {
-	p, err := config.ParseNetwork(text)
-	if err == nil && !p.Addr().Is4() {
-		err = fmt.Errorf("expected IPv4, as the VIPs have, not %q", text)
-	}
-	return p, err
 }
 
 func parseClosed(text string) (bool, error) {
