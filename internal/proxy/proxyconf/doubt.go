@@ -1,12 +1,10 @@
 package proxyconf
 
 import (
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -24,8 +22,6 @@ func warnOfCondition(l *line, c model.Condition) {
 		warnOfPaths(l, c.Patterns)
 	case c.On == model.Host:
 		warnOfHosts(l, l.Statement().Values())
-	case c.On == model.Source:
-		warnOfNetmasks(l, c.Networks)
 	case c.On != model.Header:
 	case name == "transfer-encoding":
 		l.Warn("%q: conditions never see this header: use max_body to limit bodies", c.Name)
@@ -34,16 +30,43 @@ func warnOfCondition(l *line, c model.Condition) {
 	}
 }
 
-// warnOfNetmasks warns of each address that is followed by a netmask, and returns the networks that they mean.
-func warnOfNetmasks(l *line, list []netip.Prefix) (meant []netip.Prefix) {
-	for i, mask := range list {
-		if bits, _ := net.IPMask(mask.Addr().AsSlice()).Size(); i > 0 && config.IsNetmask(mask) && bits > 0 && bits < 32 && list[i-1].Bits() == 32 {
-			network := netip.PrefixFrom(list[i-1].Addr(), bits).Masked()
-			l.Warn("%v counts as an address: write %v", mask.Addr(), network)
-			meant = append(meant, network)
+// stricterReading warns of a list of networks in another program's syntax, and returns the reading that admits fewer clients.
+func stricterReading(l *line, list []netip.Prefix, denies bool) []netip.Prefix {
+	masked, reasons := route.Doubts(model.Condition{On: model.Source, Networks: list})
+	for _, reason := range reasons {
+		l.Warn("%s", reason)
+	}
+	for _, p := range l.Statement().Exceptions(list) {
+		if denies {
+			l.Warn("%v is denied too: ! begins a comment", p)
+			continue
+		}
+		l.Warn("%v counts as an exception, although ! begins a comment: list only the others, or begin the comment with #", p)
+		if list = without(list, p); len(list) == 0 { // an empty allow would admit all
+			list = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 32)}
 		}
 	}
-	return meant
+	if denies {
+		return masked.Networks
+	}
+	return list
+}
+
+// without returns the networks that cover list, apart from p.
+func without(list []netip.Prefix, p netip.Prefix) (rest []netip.Prefix) {
+	for _, n := range list {
+		if !n.Overlaps(p) {
+			rest = append(rest, n)
+			continue
+		}
+		for bit := n.Bits(); bit < p.Bits(); bit++ {
+			bytes := p.Addr().AsSlice()
+			bytes[bit/8] ^= 0x80 >> (bit % 8)
+			other, _ := netip.AddrFromSlice(bytes)
+			rest = append(rest, netip.PrefixFrom(other, bit+1).Masked())
+		}
+	}
+	return rest
 }
 
 // warnOfHosts warns of names that no client can send.

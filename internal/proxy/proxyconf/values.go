@@ -124,10 +124,7 @@ func networks(words []string) (list []netip.Prefix, err error) {
 func networksRow[T any](name, help string, at func(*T) *[]netip.Prefix) keyword.Row[T] {
 	return keyword.Row[T]{Name: name, Values: "NETWORK...", Help: help, Repeats: true, Read: func(t *T, l *line) error {
 		list, err := networks(l.Statement().Values())
-		if meant := warnOfNetmasks(l, list); name == "deny" {
-			list = append(list, meant...)
-		}
-		*at(t) = append(*at(t), list...)
+		*at(t) = append(*at(t), stricterReading(l, list, name == "deny")...)
 		return err
 	}}
 }

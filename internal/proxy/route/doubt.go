@@ -1,11 +1,15 @@
 package route
 
 import (
+	"fmt"
+	"net"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/text/english"
 	"github.com/drover-lvs/drover/internal/text/glob"
@@ -21,6 +25,7 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 		meant.Name, words = words[0], slices.Concat([]string{c.Name}, words[1:])
 	}
 	meant.Patterns = nil
+	meant.Networks, reasons = withNetmasks(c.Networks)
 	for i, word := range words {
 		patterns, reason := respell(&meant, word)
 		switch lower := strings.ToLower(word); {
@@ -39,6 +44,18 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 	}
 	if c.Not && meant.Not { // the guard already covers all but the literal value, which may be a token with any sign in it
 		return c, reasons
+	}
+	return meant, reasons
+}
+
+// withNetmasks adds the network of each address that is followed by a netmask, and returns a reason for each.
+func withNetmasks(list []netip.Prefix) (meant []netip.Prefix, reasons []string) {
+	meant = slices.Clip(list)
+	for i, mask := range list {
+		if bits, _ := net.IPMask(mask.Addr().AsSlice()).Size(); i > 0 && config.IsNetmask(mask) && bits > 0 && bits < 32 && list[i-1].Bits() == 32 {
+			network := netip.PrefixFrom(list[i-1].Addr(), bits).Masked()
+			meant, reasons = append(meant, network), append(reasons, fmt.Sprintf("%v counts as an address: write %v", mask.Addr(), network))
+		}
 	}
 	return meant, reasons
 }
