@@ -49,7 +49,7 @@ func checkProxy(env *environment, file, id string, strict, asJSON bool) error {
 			}
 		}
 		if table, err := route.Compile(c); err == nil { // CheckFiles reports the error
-			findings = append(findings, static.Survey(table)...)
+			findings = slices.Concat(findings, static.Survey(table), proxy.CheckWithoutRoot(file, c))
 		}
 	}
 	var err error

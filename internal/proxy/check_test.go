@@ -1,10 +1,15 @@
 package proxy
 
 import (
+	"errors"
+	"fmt"
+	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 func TestCheckFilesNamesEveryBadFile(t *testing.T) {
@@ -28,4 +33,17 @@ func TestCheckFilesNamesEveryBadFile(t *testing.T) {
 	if want := []int{2, 4, 7, 8}; !slices.Equal(lines, want) {
 		t.Errorf("got errors in lines %v, want %v", lines, want)
 	}
+}
+
+func TestCheckWithoutRoot(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("NOTIFY_SOCKET", dir+"/notify")
+	c, _, err := proxyconf.Parse("f", fmt.Sprintf("drover { site * { files %s/ours\npath /a { files %[1]s/theirs } } }", dir))
+	if err := errors.Join(err, os.WriteFile(dir+"/notify", nil, 0o644),
+		os.Symlink(".", dir+"/ours"), os.Symlink(".", dir+"/theirs"), os.Lchown(dir+"/theirs", privsep.Nobody.UID, -1)); err != nil {
+		t.Fatal(err)
+	}
+	got := strings.ReplaceAll(fmt.Sprint(CheckWithoutRoot("f", c)), "f:1: a proxy that root starts may be unable to use "+dir, "")
+	expect(t, "the notes", got, "[/notify: open it to all users, or add --user root "+
+		"/theirs: the link theirs belongs to user 65534: if it is right, run chown -h root on it]")
 }

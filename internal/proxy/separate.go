@@ -4,11 +4,15 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
@@ -48,7 +52,7 @@ func (o *Options) dropRoot() error {
 		o.Log.Warn("The proxy " + warning)
 		return nil
 	}
-	for path, mode := range map[string]uint32{"/etc/hosts": unix.R_OK, "/etc/resolv.conf": unix.R_OK, os.Getenv("NOTIFY_SOCKET"): unix.W_OK} {
+	for path, mode := range systemFiles() {
 		if errors.Is(unix.Access(path, mode), unix.EACCES) {
 			o.Log.Warn("The proxy's user can't use a file that it needs: open it to that user, or add --user root", "path", path)
 		}
@@ -59,6 +63,33 @@ func (o *Options) dropRoot() error {
 		}
 	}
 	return nil
+}
+
+// systemFiles returns the files that the proxy uses without its helper, each with the access that it needs.
+func systemFiles() map[string]uint32 {
+	return map[string]uint32{"/etc/hosts": unix.R_OK, "/etc/resolv.conf": unix.R_OK, os.Getenv("NOTIFY_SOCKET"): unix.W_OK}
+}
+
+// CheckWithoutRoot returns notes on the files that a proxy may be unable to use once it has dropped root. They stand in line 1 of file.
+func CheckWithoutRoot(file string, c *model.Config) (notes []config.Finding) {
+	note := func(path string, cure any) {
+		reason := fmt.Sprintf("a proxy that root starts may be unable to use %s: %v", path, cure)
+		notes = append(notes, config.Finding{At: config.Position{File: file, Line: 1}, Severity: config.Note, Reason: reason})
+	}
+	for path, access := range systemFiles() {
+		if info, err := os.Stat(path); err == nil && uint32(info.Mode())&access == 0 {
+			note(path, "open it to all users, or add --user root")
+		}
+	}
+	for path := range namedBy(c).files {
+		if f, err := (privsep.Policy{UID: privsep.Nobody.UID}).Open(path, unix.O_PATH, 0); err == nil {
+			f.Close()
+		} else if errors.Is(err, privsep.ErrLink) && filepath.IsAbs(path) { // each relative path is listed in both forms
+			note(path, err)
+		}
+	}
+	slices.SortFunc(notes, func(a, b config.Finding) int { return strings.Compare(a.Reason, b.Reason) })
+	return notes
 }
 
 // writable returns the file or folder through which this process can replace a file, or "".

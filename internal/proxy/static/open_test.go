@@ -24,6 +24,8 @@ query debug=* { deny all }
 query *debug* { deny all }
 query a=1 { status 204 }
 when_header Via old { deny all }
+when_header host b.example.com { deny all }
+when_header not Host *.com { deny all }
 } }`
 
 func compile(t *testing.T) *route.Table {
@@ -81,6 +83,7 @@ func TestSurvey(t *testing.T) {
 		`f:1: files: browsers download files with an unknown extension, such as "/upload": default_type changes that`,
 		"f:8: query: its guards also apply if one of several parameters matches",
 		"f:11: when_header: its guards also apply if one element between commas matches",
+		"f:12: when_header: its guards also apply to that host in capitals, or with a port",
 	}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -57,17 +57,20 @@ func (s *survey) first(key ...any) bool {
 	return !seen
 }
 
-// wideConditions notes a rule whose guards also apply to a part of a query or header.
+// wideConditions notes a rule whose guards also apply to a part of a query or header, or to other spellings of a host.
 func (s *survey) wideConditions(r *model.Rule) {
 	if r == nil || len(r.Guards.Allow)+len(r.Guards.Deny) == 0 {
 		return
 	}
 	for _, c := range r.When {
 		anchored := !c.Not && slices.ContainsFunc(c.Patterns, func(p string) bool { return !strings.HasPrefix(p, "*") || !strings.HasSuffix(p, "*") })
-		if anchored && c.On == model.Query {
-			s.note(r.At, "query", "its guards also apply if one of several parameters matches")
-		} else if anchored && c.On == model.Header && !strings.EqualFold(c.Name, "Host") {
+		switch {
+		case c.On == model.Header && strings.EqualFold(c.Name, "Host") && !c.Not && len(c.Patterns) > 0:
+			s.note(r.At, "when_header", "its guards also apply to that host in capitals, or with a port")
+		case c.On == model.Header && anchored:
 			s.note(r.At, "when_header", "its guards also apply if one element between commas matches")
+		case c.On == model.Query && anchored:
+			s.note(r.At, "query", "its guards also apply if one of several parameters matches")
 		}
 	}
 }

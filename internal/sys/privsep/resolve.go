@@ -2,6 +2,7 @@ package privsep
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
@@ -11,6 +12,9 @@ import (
 )
 
 const maxLinks = 40 // as in the kernel
+
+// ErrLink is wrapped by the error for a link that Policy.Open does not follow.
+var ErrLink = errors.New("if it is right, run chown -h root on it")
 
 // pathOf returns a path that leads to an open file, whatever happens to its name.
 func pathOf(fd int) string { return "/proc/self/fd/" + strconv.Itoa(fd) }
@@ -88,7 +92,7 @@ func (p Policy) step(at int, name string) (fd int, target string, err error) {
 		return fd, "", err
 	case int(entry.Uid) == p.UID,
 		folder.Mode&shared == shared && entry.Uid != 0 && entry.Uid != folder.Uid: // the rule of fs.protected_symlinks
-		return -1, "", fmt.Errorf("the link %s belongs to user %d: if it is right, run chown -h root on it", name, entry.Uid)
+		return -1, "", fmt.Errorf("the link %s belongs to user %d: %w", name, entry.Uid, ErrLink)
 	}
 	buffer := make([]byte, unix.PathMax)
 	n, err := unix.Readlinkat(fd, "", buffer)
