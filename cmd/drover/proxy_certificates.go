@@ -84,6 +84,8 @@ func certificateRows(now time.Time, c *certs.Status) [][]cell {
 	case certs.Valid:
 		if state.style = green; c.ChainError != "" {
 			state = cell{text: "bad chain", style: yellow}
+		} else if c.Overdue {
+			state = cell{text: "overdue", style: red}
 		}
 	case certs.Expiring:
 		state.style = yellow

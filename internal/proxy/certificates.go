@@ -51,6 +51,9 @@ func judgeCertificate(s *Status, c *certs.Status) {
 	if c.ChainError != "" {
 		s.add(problem.ProxyChainBroken, time.Time{}, status.Values{"name": name, "reason": c.ChainError})
 	}
+	if c.Overdue && c.Error != "" {
+		add(problem.ProxyCertificateOverdue, c.ErrorSince, "", time.Time{})
+	}
 	switch c.State {
 	case certs.Expired:
 		add(problem.ProxyCertificateExpired, c.NotAfter, "date", c.NotAfter)

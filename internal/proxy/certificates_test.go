@@ -20,13 +20,15 @@ func TestCertificatesInVerdict(t *testing.T) {
 		"warning certificate_unusable":       {State: certs.Valid, File: "/a.pem", Error: "cut off"},
 		"warning certificate_unsaved":        {State: certs.Valid, StoreError: "no space"},
 		"warning renewal_fails":              {State: certs.Valid, Error: "refused"},
+
+		"critical certificate_overdue, warning renewal_fails": {State: certs.Valid, Overdue: true, Error: "refused"},
 	} {
 		c.Names = []string{"a.example"}
-		s, got := &Status{}, ""
+		s, got := &Status{}, []string{}
 		judgeCertificate(s, &c)
 		for _, p := range s.problems {
-			got += fmt.Sprint(p.Level, " ", strings.TrimPrefix(string(p.Code), "proxy_"))
+			got = append(got, fmt.Sprint(p.Level, " ", strings.TrimPrefix(string(p.Code), "proxy_")))
 		}
-		expect(t, "the problems", got, want)
+		expect(t, "the problems", strings.Join(got, ", "), want)
 	}
 }

@@ -8,6 +8,7 @@ const (
 	ProxyCertificateEarly    status.Code = "proxy_certificate_not_yet_valid"
 	ProxyCertificateMissing  status.Code = "proxy_certificate_missing"
 	ProxyCertificateEnding   status.Code = "proxy_certificate_ending"
+	ProxyCertificateOverdue  status.Code = "proxy_certificate_overdue"
 	ProxyRenewalFails        status.Code = "proxy_renewal_fails"
 	ProxyCertificateUnusable status.Code = "proxy_certificate_unusable"
 	ProxyCertificateExpiring status.Code = "proxy_certificate_expiring"
@@ -45,6 +46,11 @@ var _ = extend("", []Kind{
 		ProxyCertificateEnding, status.Critical, Here,
 		Text{"The certificate $name is about to expire", "it is valid until $date", renewIt},
 		Text{"证书 $name 马上就要过期", "有效期至 $date", renewItChinese},
+	},
+	{
+		ProxyCertificateOverdue, status.Critical, Here,
+		Text{"The certificate $name may be revoked", "its authority wants it replaced, and the order has failed", renewIt},
+		Text{"证书 $name 可能已被吊销", "CA 要求更换该证书，但申请新证书失败", renewItChinese},
 	},
 	{
 		ProxyRenewalFails, status.Warning, Here,

@@ -40,8 +40,26 @@ func TestRenewalFollowsTheWindow(t *testing.T) {
 			}
 			m.runFor(85 * time.Minute)
 			expect(t, name, fmt.Sprint(minutes), row.want)
+			expect(t, name+": overdue", m.Report(time.Now()).Certificates[0].Overdue, false)
 		})
 	}
+}
+
+func TestRevokedCertificateIsOverdue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := manager(t, t.TempDir(), autoConfig("a.example"))
+		var refusal error
+		m.order = func(context.Context, *Config, *auto) (string, error) {
+			return sample{names: "a.example", life: day}.pem(), refusal
+		}
+		m.window = func(context.Context, *authority, *x509.Certificate) (window, time.Duration, error) {
+			refusal = errors.New("refused")
+			return window{time.Now().Add(-day), time.Now().Add(-time.Hour)}, 0, nil
+		}
+		m.runFor(time.Minute)
+		s := m.Report(time.Now()).Certificates[0]
+		expect(t, "the status", fmt.Sprintf("%s %t %s", s.State, s.Overdue, s.Error), "valid true refused")
+	})
 }
 
 func TestAskWindow(t *testing.T) {

@@ -39,6 +39,7 @@ type Status struct {
 	NotBefore time.Time `json:"not_before,omitzero"`
 	NotAfter  time.Time `json:"not_after,omitzero"`
 	NextOrder time.Time `json:"next_order,omitzero"` // the renewal, or the retry after a failure
+	Overdue   bool      `json:"overdue,omitempty"`   // the authority's window for a renewal has passed, as after a revocation
 	// Error says why the last order has failed, or why the changed file is not in use.
 	Error      string    `json:"error,omitempty"`
 	ErrorSince time.Time `json:"error_since,omitzero"`
@@ -92,6 +93,7 @@ func (a *auto) status(directory string, now time.Time) Status {
 	pair := a.slot.Load()
 	s := describe(pair, now)
 	s.Names = []string{a.name}
+	s.Overdue = pair != nil && a.info.leaf == pair.Leaf && now.After(a.info.window.End)
 	if f := a.record.failed(directory); f.Count > 0 {
 		s.Error, s.ErrorSince, s.NextOrder = f.Reason, f.Since, f.Retry
 	} else if !a.due(directory, now) {
