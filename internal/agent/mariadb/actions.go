@@ -105,6 +105,9 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *view) error {
 	if move.Warning != "" {
 		p.report("UNUSED", "%s is the primary, but %s", move.To, move.Warning)
 	}
+	if c.uncounted != nil {
+		p.report("UNCOUNTED", "%s can't record this failover, so only etcd counts it for failover_limit: %v", move.To, c.uncounted)
+	}
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
 	// This count holds whatever the machines' clocks say, and Drover 0.3.0 reads no other.

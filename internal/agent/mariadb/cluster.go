@@ -25,7 +25,8 @@ type Cluster struct {
 	lockWait   time.Duration // of lockAll
 	quorum     *quorum       // see needQuorum
 	ownsQuorum bool
-	automatic  bool // a failover counts against failover_limit
+	automatic  bool  // a failover counts against failover_limit
+	uncounted  error // why the database has no note of the last failover
 
 	seen     inspection
 	stalls   map[string]stall // by server

@@ -88,7 +88,7 @@ func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Mov
 		return Move{}, fmt.Errorf("%w; run the command again", err)
 	}
 	move.Risks, move.Seconds = risks, time.Since(begin).Seconds()
-	c.countFailover(ctx, next, move)
+	c.uncounted = c.countFailover(ctx, next, move)
 	c.handOnTerms(ctx, next)
 	return move, nil
 }

@@ -2,6 +2,7 @@ package mariadb
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -43,10 +44,16 @@ func (c *Cluster) checkLimit(next *server) error {
 
 // countFailover adds an automatic move to the note on the new primary p. It comes before p's first term, so each replica
 // that may replace p has the note.
-func (c *Cluster) countFailover(ctx context.Context, p *server, move Move) {
-	if !c.automatic || move.From == move.To || p.look(ctx) != nil || !p.canCommit() {
-		return
+func (c *Cluster) countFailover(ctx context.Context, p *server, move Move) error {
+	if !c.automatic || move.From == move.To {
+		return nil
+	}
+	if err := p.look(ctx); err != nil {
+		return err
+	}
+	if !p.canCommit() {
+		return errors.New("no replica acknowledges its commits")
 	}
 	this := pastFailover{time.Now().UnixMilli(), p.record.heartbeat.Milliseconds()}
-	_ = c.writeNote(ctx, p, failoversNote, append(p.record.recentFailovers(c.config.FailoverLimit.Period), this)) // etcd's count remains
+	return c.writeNote(ctx, p, failoversNote, append(p.record.recentFailovers(c.config.FailoverLimit.Period), this))
 }

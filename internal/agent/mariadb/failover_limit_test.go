@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
-// failedOver gives a mock the note of n automatic failovers, which etcd does not show.
+// failedOver sets a mock's note of n automatic failovers, which etcd does not show.
 func failedOver(n int) func(*mock) {
 	return func(m *mock) {
 		var past []pastFailover

@@ -102,6 +102,7 @@ func TestFailoverAvoidsAnUnusedServer(t *testing.T) {
 		{"db2 of 3", "db2 is unused, db1 dies", "db1 to db2, replicas db3, left db1" + warned, db2Leads},
 	})
 	play(t, steer(5*time.Second), []scenario{
+		{"db2 of 2", "automatic, db1 dies, db2 refuses REPLACE INTO drover.notes", "[FAILOVER UNCOUNTED] lease db2 counted", db2Alone + ", new epoch round 1 alone"},
 		{"db2 of 2", "automatic, db2 is unused, db1 dies", "[FAILOVER UNUSED] lease db2 counted", db2Alone + ", new epoch round 1 alone"},
 	})
 }

@@ -15,7 +15,7 @@ import (
 type passwordDialect interface {
 	// listPasswords returns a query for all accounts, with the columns user, host and hashes, a text that contains them.
 	listPasswords() string
-	// setPasswords gives an account, which has the hashes have, exactly the one or two in want. A password that is in both
+	// setPasswords replaces an account's hashes (have) with the one or two in want. A password that is in both
 	// works throughout.
 	setPasswords(ctx context.Context, s *server, user, host string, have, want []string) error
 	// setSourcePassword makes the replica s, whose IO thread is stopped, receive with another password. It loses nothing that
