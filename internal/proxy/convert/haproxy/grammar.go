@@ -8,7 +8,8 @@ import (
 )
 
 var placeholders = map[string]string{
-	"<number>": `\d+`, "<time>": `\d+((us|[smhd])[a-z]*)?`, "<name>": `[\w.:-]+`,
+	"<number>": `\d+`, "<name>": `[\w.:-]+`,
+	"<count>": `\d[^\x00]*`, "<time>": `\d+((us|[smhd])[^\x00]*)?`, // HAProxy ignores the rest of the word
 	"<facility>": `kern|user|mail|daemon|auth2?|syslog|lpr|news|uucp|cron2?|ftp|ntp|audit|alert|local[0-7]`,
 	"<level>":    `emerg|alert|crit|err|warning|notice|info|debug`,
 }
@@ -27,9 +28,10 @@ var grammar = map[string]map[string]string{
 	"global": {
 		"": `daemon debug quiet nosplice noepoll insecure-fork-wanted set-dumpable strict-limits expose-experimental-directives
 			zero-warning tune.ssl.force-private-cache tune.disable-fast-forward tune.disable-zero-copy-forwarding`,
-		"<value>": `chroot user group pidfile node localpeer crt-base ca-base server-state-base server-state-file ssl-dh-param-file tune.`,
-		"<number>": `uid gid nbproc nbthread ulimit-n spread-checks maxpipes maxsslconn mworker-max-reloads thread-groups
-			stats+maxconn`,
+		"<value>": `chroot user group pidfile node localpeer crt-base ca-base server-state-base server-state-file ssl-dh-param-file tune.
+			uid gid nbproc ulimit-n spread-checks maxpipes maxsslconn mworker-max-reloads`,
+		"<number>":        "nbthread thread-groups",
+		"<count>":         "stats+maxconn",
 		"<time>":          "hard-stop-after stats+timeout",
 		"[<value>]":       "master-worker log-send-hostname",
 		"<word>...":       "cpu-map stats+socket stats+bind-process unsetenv ssl-default-",
@@ -61,7 +63,7 @@ var grammar = map[string]map[string]string{
 		anything: `balance default-server option+httpchk compression+offload stats+enable stats+hide-version stats+show-desc
 			stats+show-legends stats+show-modules stats+show-node`,
 		"[clf]":                         "option+httplog option+tcplog",
-		"[<number>|-<number>]":          "option+redispatch",
+		"[<interval>]":                  "option+redispatch",
 		"http|tcp|health|log|spop":      "mode",
 		"never|safe|aggressive|always":  "http-reuse",
 		"global|local|none":             "load-server-state-from-file",
@@ -74,23 +76,23 @@ var grammar = map[string]map[string]string{
 
 		"all|odd|even|<number>|<number>-|<number>-<number>...":        "bind-process",
 		"identity|gzip|deflate|raw-deflate...":                        "compression+algo",
-		"<fetch> len|id <number> " + ifOrUnless:                       "http-request+capture",
+		"<fetch> len|id <count> " + ifOrUnless:                        "http-request+capture",
 		"map-based|consistent [sdbm|djb2|wt6|crc32|none] [avalanche]": "hash-type",
 		"[if-none] [except|header <value> [if-none]]...":              "option+forwardfor",
 	},
 	inProxies: {
-		"<number>":                "id",
+		"<count>":                 "id",
 		"<word>...":               "redirect filter reqadd reqrep reqirep reqdel reqidel rspadd rspdel rspidel",
 		"":                        "filter+compression",
 		ifOrUnless:                "block",
 		"<backend> " + ifOrUnless: "use_backend",
+		"<address> [<option>]...": "bind",
 
 		"[nopurge] [type|size|len|expire|peers|store|srvkey|write-to <value> [nopurge]]...": "stick-table",
-		"cookie <cookie> len <number> | request|response header <header> len <number>":      "capture",
+		"cookie <cookie> len <count> | request|response header <header> len <count>":        "capture",
 		"capture request|response len <number>":                                             "declare",
 	},
-	"frontend listen": {"<address> [<option>]...": "bind"},
-	"backend listen":  {"<name> <address> [<option>]...": "server"},
+	"backend listen": {"<name> <address> [<option>]...": "server"},
 }
 
 // otherSections has the keywords of the sections that count only where a proxy uses them.
