@@ -29,9 +29,12 @@ func TestSharedNameGivesNoRole(t *testing.T) {
 		"a name that is used again": {staff, "ann", User{ID: "2", Name: "ann", Refusal: noGroup}},
 	} {
 		server.Set("cn=2,ou=people", directorytest.Entry{"entryUUID": {"2"}, "uid": strings.Fields(row.uids)})
-		got, err := open(t, server.Settings(row.line)).FindIDs(t.Context(), "2")
-		must(t, err)
-		equal(t, name, row.want, got["2"])
+		for limit := range int64(2) {
+			server.SizeLimit.Store(limit)
+			got, err := open(t, server.Settings(row.line)).FindIDs(t.Context(), "2")
+			must(t, err)
+			equal(t, fmt.Sprint(name, ", sizelimit ", limit), row.want, got["2"])
+		}
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // mostNames is how many values of the name's attribute are tried. Each costs a search.
 const mostNames = 8
 
-// chooseName gives u the lowest of its names that no other entry has. Without one, a name will do that only entries outside
+// chooseName names u by the lowest of its names that no other entry has. Without one, a name will do that only entries outside
 // user_filter share; but a group's memberUid may then mean such an entry, and does not count.
 func (c *conn) chooseName(u *User) (err error) {
 	u.ownName, err = c.unshared(u, func(name string) string { return equals(c.nameAttribute(), name) })

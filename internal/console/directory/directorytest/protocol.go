@@ -1,6 +1,7 @@
 package directorytest
 
 import (
+	"cmp"
 	"crypto/tls"
 	"maps"
 	"net"
@@ -72,6 +73,7 @@ func (s *Server) search(c *session, request *ber.Packet) uint16 {
 	if !c.bound || entries[base] == nil {
 		return ldap.LDAPResultNoSuchObject
 	}
+	room = min(room, cmp.Or(s.SizeLimit.Load(), room))
 	for dn, e := range entries {
 		inScope := dn == base || scope == ldap.ScopeWholeSubtree && strings.HasSuffix(dn, ","+base)
 		if !inScope || !e.matches(request.Children[6]) {

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -36,6 +37,7 @@ type Entry map[string][]string
 type Server struct {
 	LDAPS, StartTLS      string // URLs
 	CAFile, PasswordFile string
+	SizeLimit            atomic.Int64 // as slapd's sizelimit; 0 for none
 
 	t   testing.TB
 	tls *tls.Config
