@@ -119,6 +119,7 @@ func expectRetired(t *testing.T, s lamp.Site, node string) {
 		t.Errorf("%s still has:\n%s", node, left)
 	}
 	run(t, s, node, "ls /var/www/blog/wp-config.php /var/lib/mysql/blog")
+	run(t, s, node, "test ! -e /srv/backups/.ssh/authorized_keys")
 }
 
 func expectUnchanged(t *testing.T, s lamp.Site, nodes ...string) {
