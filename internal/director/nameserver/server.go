@@ -36,7 +36,7 @@ func startServer() (*server, error) {
 	return &server{worker: worker, listeners: map[netip.AddrPort]status.ZoneListener{}}, nil
 }
 
-// set tells the worker what to answer.
+// set sends the worker what to answer.
 func (s *server) set(ctx context.Context, zone *config.Zone, health answer.Health) error {
 	if s.sent == (update{zone, health}) {
 		return nil

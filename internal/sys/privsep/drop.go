@@ -42,7 +42,7 @@ var deathSignal = func() (signal int32) {
 	return signal
 }()
 
-// Drop gives up all capabilities for good, and makes root the given user. Root keeps its ID where the kernel offers no
+// Drop drops all capabilities for good, and changes from root to the user. Root keeps its ID where the kernel offers no
 // other: without CAP_SETUID, or in a user namespace with one user. The warning says what is left, after the process's name.
 func Drop(to User) (warning string, _ error) {
 	if os.Geteuid() == 0 {

@@ -103,7 +103,7 @@ func (f *Folder) linkOlder(top string, t time.Time, into string) error {
 	})
 }
 
-// giveToOwner gives the folders that root has made to the repository's owner.
+// giveToOwner makes the repository's owner own the folders that root has made.
 func (f *Folder) giveToOwner(top string) error {
 	info, err := f.top.Stat()
 	if err != nil || os.Geteuid() != 0 {
