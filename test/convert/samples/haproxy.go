@@ -80,7 +80,7 @@ var HAProxy = []Sample{
 	{"string without a type", "http-request return string a", Refused, Paths},
 	{"unknown option", "option logs", Refused, ""},
 	{"families", "global\ntune.maxaccept 9\nssl-default-bind-options no-sslv3\nuserlist u\nuser a insecure-password b", Whole, ""},
-	{"text after numbers", "id 4;\ntimeout tunnel 1h;\ncapture request header A len 9;\noption redispatch on\nglobal\nulimit-n 65535;", Whole, ""},
+	{"text after numbers", "id 4;\ntimeout tunnel 1h;\ncapture request header A len 9;\noption redispatch on\nglobal\nspread-checks 5;", Whole, ""},
 	{"text after a strict number", "global\nnbthread 1;", Invalid, "<number>"},
 	{"bind in a backend", "default_backend app\nbackend app" + server + "bind :8081", Whole, ""},
 	{"guard in another section", "userlist u\n" + deny, Invalid, "in a userlist section"},

@@ -74,9 +74,11 @@ var grammar = map[string]map[string]string{
 		"<path> " + ifOrUnless:          "http-request+set-path",
 		"<regexp> <path> " + ifOrUnless: "http-request+replace-path",
 
-		"all|odd|even|<number>|<number>-|<number>-<number>...":        "bind-process",
-		"identity|gzip|deflate|raw-deflate...":                        "compression+algo",
-		"<fetch> len|id <count> " + ifOrUnless:                        "http-request+capture",
+		"all|odd|even|<number>|<number>-|<number>-<number>...": "bind-process",
+		"identity|gzip|deflate|raw-deflate...":                 "compression+algo",
+
+		"<fetch> len <count> " + ifOrUnless + " | <fetch> id <number> " + ifOrUnless: "http-request+capture",
+
 		"map-based|consistent [sdbm|djb2|wt6|crc32|none] [avalanche]": "hash-type",
 		"[if-none] [except|header <value> [if-none]]...":              "option+forwardfor",
 	},
