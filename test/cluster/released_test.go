@@ -12,14 +12,49 @@ func TestSlowReleasedMember(t *testing.T) {
 	t.Parallel()
 	s := Up(t, "lvs1:director")
 	lvs1, old := s.Machines[0], s.Add("rs1")
-	old.StopAgent(syscall.SIGTERM)
-	old.Program = release.Program(t, release.V030)
 	old.Run("echo v1:made-up-made-up-made-up-made-up > mariadb.secret; chmod 600 mariadb.secret")
-	old.StartAgent()
+	old.restartAs(release.Program(t, release.V030))
 	old.Join(lvs1, "database")
 	s.Settle()
 	old.fence()
 	old.Run("drover cluster backup")
 	lvs1.Await("ls cluster/documents", "mariadb.secret")
 	old.Run("drover cluster leave", "has left")
+}
+
+// TestSlowReleasedVoters upgrades a cluster one voter at a time, and then replaces the keys that the old version has made.
+func TestSlowReleasedVoters(t *testing.T) {
+	t.Parallel()
+	s := New(t)
+	for _, name := range []string{"lvs1", "rs1", "rs2"} {
+		s.Add(name).restartAs(release.Program(t, release.V030))
+	}
+	lvs1, rs1, rs2 := s.Machines[0], s.Machines[1], s.Machines[2]
+	lvs1.Run("drover cluster init --name lvs1 --role director --address " + lvs1.Addr.String())
+	rs1.Join(lvs1, "server")
+	rs2.Join(lvs1, "server")
+	s.Settle()
+
+	last := lvs1.fence()
+	for _, upgraded := range []*Machine{rs1, lvs1, rs2} {
+		upgraded.restartAs(Program)
+		s.Settle()
+		for _, m := range s.Machines {
+			token := m.fence()
+			if token <= last {
+				t.Errorf("after the upgrade of %s, %s gets token %d after %d", upgraded.Name, m.Name, token, last)
+			}
+			last = token
+		}
+	}
+	lvs1.Run("drover cluster rotate; drover cluster rotate-ca", "Replaced sync.key", "Replaced the CA")
+	s.Settle()
+}
+
+// restartAs restarts the agent with another program.
+func (m *Machine) restartAs(program string) {
+	m.site.t.Helper()
+	m.StopAgent(syscall.SIGTERM)
+	m.Program = program
+	m.StartAgent()
 }

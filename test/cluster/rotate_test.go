@@ -52,9 +52,7 @@ func TestSlowRotationNamesOldMember(t *testing.T) {
 	t.Parallel()
 	s := Up(t, "lvs1:director", "rs1:server")
 	lvs1, rs1 := s.Machines[0], s.Machines[1]
-	rs1.StopAgent(syscall.SIGINT)
-	rs1.Program = release.Program(t, release.V030)
-	rs1.StartAgent()
+	rs1.restartAs(release.Program(t, release.V030))
 	lvs1.Await("! drover cluster rotate", "rs1 runs Drover 0.3.0")
 	lvs1.Fails("drover cluster rotate-ca --without rs1", "rs1 runs Drover 0.3.0")
 	if _, err := os.Stat(lvs1.Home + "/sync.key.next"); err == nil {
