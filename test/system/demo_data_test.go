@@ -10,11 +10,11 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowDemoData: files and backups work together.
+// TestSlowDemoData: files and backups work together, and verify finds a changed row.
 func TestSlowDemoData(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	playDemo(t, "data", "All 3 checks hold.")
+	playDemo(t, "data", "All 5 checks hold.")
 }
 
 // TestSlowDemoProxy: two proxies behind a VIP dispatch by path, cookie and network, and hide a server's death.
