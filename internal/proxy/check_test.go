@@ -38,7 +38,7 @@ func TestCheckFilesNamesEveryBadFile(t *testing.T) {
 func TestCheckWithoutRoot(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("NOTIFY_SOCKET", dir+"/notify")
-	c, _, err := proxyconf.Parse("f", fmt.Sprintf("drover { site * { files %s/ours\npath /a { files %[1]s/theirs } } }", dir))
+	c, _, err := proxyconf.Parse("f", fmt.Sprintf("drover { site * { files %s/ours\npath /a { files %[1]s/theirs }\npath /b { files %[1]s/gone } } }", dir))
 	if err := errors.Join(err, os.WriteFile(dir+"/notify", nil, 0o644),
 		os.Symlink(".", dir+"/ours"), os.Symlink(".", dir+"/theirs"), os.Lchown(dir+"/theirs", privsep.Nobody.UID, -1)); err != nil {
 		t.Fatal(err)

@@ -67,6 +67,7 @@ func TestFindings(t *testing.T) {
 		inSite("method PSOT { deny all }"):                        `warning f:3: method: "PSOT": no such method is known: write POST`,
 		inSite("when_header Accept ignorecase A { deny all }"):    `warning f:3: when_header: "ignorecase": `,
 		inSite("deny 192.0.2.0 255.255.255.0"):                    "warning f:3: deny: 255.255.255.0 counts as an address: write 192.0.2.0/24",
+		inSite("deny 192.0.2.0/24 !192.0.2.9"):                    "warning f:3: deny: 192.0.2.9/32 is denied too: ! begins a comment",
 		inSite("method NOT GET { deny all }"):                     `warning f:3: method: "NOT": it counts as a value: write "not" in lower case`,
 		inSite("path /a/.* { deny all }"):                         `warning f:3: path: "/a/.*": it is a shell pattern, not a regular expression: * matches any text`,
 		inSite("path /(.*) { deny all }"):                         `warning f:3: path: "/(.*)": `,

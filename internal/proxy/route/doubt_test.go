@@ -1,6 +1,8 @@
 package route
 
 import (
+	"fmt"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -54,6 +56,26 @@ func TestDoubtfulConditionsOpenNothing(t *testing.T) {
 		m := compile(t, model.Site{Rules: []model.Rule{{When: []model.Condition{typed(line)}, Guards: office}}}).Lookup(r)
 		if !m.Forbidden || m.Actions.Rule != nil {
 			t.Errorf("%s: expected its guards, and not its actions", line)
+		}
+	}
+}
+
+func TestNetmaskAfterAddress(t *testing.T) {
+	for list, want := range map[string]string{
+		"192.0.2.7/32 255.255.255.0/32":   "[192.0.2.0/24]",
+		"192.0.2.7/32 255.255.255.255/32": "[]",
+		"192.0.2.7/32 255.0.255.0/32":     "[]",
+		"192.0.2.7/32 192.0.0.0/32":       "[]",
+		"192.0.2.0/25 255.255.255.0/32":   "[]",
+		"255.255.255.0/32":                "[]",
+	} {
+		c := model.Condition{On: model.Source}
+		for word := range strings.FieldsSeq(list) {
+			c.Networks = append(c.Networks, netip.MustParsePrefix(word))
+		}
+		meant, reasons := Doubts(c)
+		if added := meant.Networks[len(c.Networks):]; fmt.Sprint(added) != want || len(reasons) != len(added) {
+			t.Errorf("%s: got %v for %q, want %s", list, added, reasons, want)
 		}
 	}
 }
