@@ -24,6 +24,7 @@ type contender struct {
 	grants  atomic.Int64
 	keep    atomic.Bool // it does not release the lock while this is set
 	keeping atomic.Bool
+	missed  atomic.Value // a string: why its last failed request failed
 }
 
 // A holding is a lock that a contender has.
@@ -41,12 +42,19 @@ func (c *contender) contend(ctx context.Context, id int, random *rand.Rand, star
 		take = c.takeByCommand
 	}
 	waits := []time.Duration{0, 300 * time.Millisecond, 3 * time.Second, lock.Forever}
-	for sleep.For(ctx, time.Duration(random.IntN(400))*time.Millisecond) == nil {
+	for misses := 0; sleep.For(ctx, time.Duration(random.IntN(400))*time.Millisecond) == nil; {
 		g := grant{contender: id, shared: random.IntN(2) == 0, asked: time.Since(start)}
-		h, err := take(ctx, lock.Request{Name: "job", Shared: g.shared, Wait: waits[random.IntN(len(waits))]})
+		wait := waits[random.IntN(len(waits))]
+		if misses >= len(waits) { // a slow queue outlasts every short wait, and a grant must not depend on luck
+			wait = lock.Forever
+		}
+		h, err := take(ctx, lock.Request{Name: "job", Shared: g.shared, Wait: wait})
 		if err != nil {
+			misses++
+			c.missed.Store(fmt.Sprint(time.Now().Format(time.TimeOnly), " ", err))
 			continue
 		}
+		misses = 0
 		g.token, g.got = h.token, time.Since(start)
 		c.grants.Add(1)
 		for checks := 1 + random.IntN(4); ; checks-- {

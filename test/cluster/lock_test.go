@@ -80,7 +80,7 @@ func (s *lockSite) awaitGrants(contenders ...*contender) {
 	}
 	s.Eventually(func() error {
 		if i := slices.IndexFunc(contenders, func(c *contender) bool { return c.grants.Load() == 0 }); i >= 0 {
-			return fmt.Errorf("a contender on %s does not get the lock", contenders[i].machine.Name)
+			return fmt.Errorf("a contender on %s does not get the lock; its last error: %v", contenders[i].machine.Name, contenders[i].missed.Load())
 		}
 		return nil
 	})
