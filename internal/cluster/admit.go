@@ -12,6 +12,8 @@ import (
 // maxClockDifference is how far a joining machine's clock may be from the director's.
 const maxClockDifference = 5 * time.Minute
 
+const getNewToken = "run drover cluster token on a director for a new one"
+
 // Admit uses up a token and adds the machine to the roster, in one write. An error that matches ErrRefused has changed
 // nothing, and its text is for the user. The same candidate may repeat its request until the token expires. The caller
 // checks that a machine to be replaced does not run.
@@ -51,7 +53,6 @@ func (s *Session) CheckToken(request JoinRequest) error {
 
 // invitation returns the record of the request's token, if the request may use it.
 func (s *Session) invitation(r *Roster, request JoinRequest) (*Invitation, error) {
-	const another = "run drover cluster token on a director for a new one"
 	t, err := ParseToken(request.Token)
 	if err != nil {
 		return nil, refusal(err.Error())
@@ -61,16 +62,16 @@ func (s *Session) invitation(r *Roster, request JoinRequest) (*Invitation, error
 	}
 	at := slices.IndexFunc(r.Invitations, func(i Invitation) bool { return i.Hash == signed.Hash(t.secret[:]) })
 	if at < 0 {
-		return nil, refuse("the cluster does not know this token: %s", another)
+		return nil, refuse("the cluster does not know this token: %s", getNewToken)
 	}
 	i := &r.Invitations[at]
 	switch user, member := r.byID(i.UsedBy); {
 	case i.By != s.self.ID: // only this director's disk is sure to know of its use
 		return nil, ErrForeignToken
 	case i.UsedBy != "" && (!member || !user.SigningKey.Equal(request.SigningKey)):
-		return nil, refuse("this token has been used: %s", another)
+		return nil, refuse("this token has been used: %s", getNewToken)
 	case time.Now().After(i.Expires):
-		return nil, refuse("this token has expired: %s", another)
+		return nil, refuse("this token has expired: %s", getNewToken)
 	case r.Authorities.Count > 0 && !request.Rotates:
 		return nil, refuse("this cluster has replaced its CA: upgrade this machine to Drover 0.4.0 or later")
 	}

@@ -2,7 +2,9 @@ package cluster
 
 import (
 	"crypto/tls"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -82,4 +84,20 @@ func (s *Session) Identify(state tls.ConnectionState) (Machine, error) {
 		return Machine{}, ErrStranger
 	}
 	return m, err
+}
+
+// MayAsk returns nil if the cluster port should read a client's request. A present or removed member may always ask. A client
+// without a certificate wants to join, and may ask only while a token of this machine has not expired.
+func (s *Session) MayAsk(state tls.ConnectionState) error {
+	if len(state.PeerCertificates) > 0 {
+		if _, err := s.Identify(state); !errors.Is(err, ErrRevoked) {
+			return err
+		}
+		return nil
+	}
+	valid := func(i Invitation) bool { return i.By == s.self.ID && !time.Now().After(i.Expires) }
+	if !slices.ContainsFunc(s.Roster().Invitations, valid) {
+		return refuse("this token has expired, or was withdrawn: %s", getNewToken)
+	}
+	return nil
 }

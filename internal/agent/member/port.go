@@ -53,13 +53,15 @@ func (m *member) serveOn(ctx context.Context, l net.Listener) error {
 	server := &http.Server{
 		Handler: routes, ReadTimeout: requestTimeout, WriteTimeout: answerTimeout, MaxHeaderBytes: maxRequest,
 		BaseContext: func(net.Listener) context.Context { return ctx },
-		ConnState:   limitPerAddress(maxPerAddress),
-		ErrorLog:    slog.NewLogLogger(m.host.Log.Handler(), slog.LevelDebug),
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
+			return context.WithValue(ctx, connKey{}, c.(*gatedConn).tls)
+		},
+		ConnState: limitPerAddress(maxPerAddress),
+		ErrorLog:  slog.NewLogLogger(m.host.Log.Handler(), slog.LevelDebug),
 	}
 	server.SetKeepAlivesEnabled(false)
 	defer context.AfterFunc(ctx, func() { server.Close() })()
-	config := &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return m.session.OpenTLS() }}
-	return server.Serve(tls.NewListener(netutil.LimitListener(l, maxConnections), config))
+	return server.Serve(gate{netutil.LimitListener(l, maxConnections), m.session})
 }
 
 // handle adds a route that takes and returns JSON. Unknown fields are ignored, because the sender may be newer.
@@ -70,9 +72,9 @@ func handle[In, Out any](routes *http.ServeMux, path string, do func(context.Con
 			control.Answer(w, http.StatusBadRequest, control.Refuse(http.StatusBadRequest, "expected a request in JSON"))
 			return
 		}
-		ctx, cancel := context.WithTimeout(context.WithValue(r.Context(), sourceKey{}, r.RemoteAddr), answerTimeout)
+		ctx, cancel := context.WithTimeout(r.Context(), answerTimeout)
 		defer cancel()
-		out, err := do(ctx, *r.TLS, in)
+		out, err := do(ctx, connOf(ctx).ConnectionState(), in)
 		switch {
 		case err == nil:
 			control.Answer(w, http.StatusOK, out)
@@ -84,11 +86,13 @@ func handle[In, Out any](routes *http.ServeMux, path string, do func(context.Con
 	})
 }
 
-type sourceKey struct{}
+type connKey struct{}
+
+func connOf(ctx context.Context) *tls.Conn { return ctx.Value(connKey{}).(*tls.Conn) }
 
 // sourceOf returns the address that a handler's request came from.
 func sourceOf(ctx context.Context) netip.Addr {
-	from, _ := netip.ParseAddrPort(fmt.Sprint(ctx.Value(sourceKey{})))
+	from, _ := netip.ParseAddrPort(connOf(ctx).RemoteAddr().String())
 	return from.Addr().Unmap()
 }
 
