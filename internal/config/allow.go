@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/drover-lvs/drover/internal/text/english"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // maxAllowed is the limit for the networks of one virtual server.
@@ -45,7 +46,7 @@ func IsNetmask(p netip.Prefix) bool {
 // so, but here the ! begins a comment.
 func (s *Statement) Exceptions(networks []netip.Prefix) (excepted []netip.Prefix) {
 	comment, _, _ := strings.Cut(s.Comment, "#")
-	for word := range strings.FieldsFuncSeq(comment, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune("!,;", c) }) {
+	for word := range strings.FieldsFuncSeq(comment, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(`!,;-"'{}()`, c) }) {
 		p, err := netip.ParsePrefix(word)
 		if err != nil {
 			p, err = parseAllowed(word)
@@ -62,7 +63,10 @@ func (s *Statement) Exceptions(networks []netip.Prefix) (excepted []netip.Prefix
 	return excepted
 }
 
-// Networks returns the valid networks among the values, and an error for the first other one. A line with Exceptions has none.
+// negatedAddress matches a comment such as "!192.0.2.*", whatever network it means.
+var negatedAddress = lazy.Compile(`^![^ \t#\pL]*(\d+\.\d|[[:xdigit:]]{4}:)`)
+
+// Networks returns the valid networks among the values, and an error for the first other one. A line that seems to make an exception has none.
 func (s *Statement) Networks() (networks []netip.Prefix, err error) {
 	if len(s.Values()) == 0 || s.HasBlock {
 		err = errors.New("expected addresses or networks on this line")
@@ -73,7 +77,7 @@ func (s *Statement) Networks() (networks []netip.Prefix, err error) {
 			networks = append(networks, p)
 		}
 	}
-	if len(s.Exceptions(networks)) > 0 {
+	if len(s.Exceptions(networks)) > 0 || negatedAddress.MatchString(s.Comment) {
 		return nil, errors.New("! makes no exception: list only the networks to allow, or begin the comment with #")
 	}
 	return networks, err
@@ -84,21 +88,26 @@ func (s *Statement) Networks() (networks []netip.Prefix, err error) {
 func (b *builder) findLostAllow(block []Statement, inner bool) {
 	for i := range block {
 		s := &block[i]
-		last := len(s.Words) - 1
+		words := slices.Concat(strings.SplitN(s.Words[0], "=", 2), s.Words[1:])
+		last := len(words) - 1
 		if inner { // the other words may be a script's arguments
 			last = min(last, 1)
 		}
-		for n, word := range s.Words[:last] {
-			if n == 0 && word == "allow" && !inner || len(word) > len("allowed") || english.TypoDistance(strings.ToLower(word), "allow") > 2 {
+		for n, word := range words[:last] {
+			if n == 0 && s.Words[0] == "allow" && !inner || !resemblesAllow(strings.ToLower(word)) {
 				continue
 			}
-			if _, err := parseAllowed(s.Words[n+1]); err == nil {
+			if _, err := parseAllowed(words[n+1]); err == nil {
 				virtual(b).Restricted, b.steering = true, append(b.steering, s)
 				b.errorf(s, "these clients are refused: expected allow at the start of a line of the virtual server")
 			}
 		}
 		b.findLostAllow(s.Block, true)
 	}
+}
+
+func resemblesAllow(word string) bool {
+	return strings.HasPrefix(word, "allow") || len(word) <= len("allowed") && english.TypoDistance(word, "allow") <= 2
 }
 
 func (b *builder) readAllow(s *Statement) {

@@ -120,7 +120,14 @@ func (r *reader) statement(text string, opens bool) error {
 		return r.tooMany(maxWords, "words")
 	}
 	r.warnOfPasted(words[0], text)
-	s := Statement{At: r.at, Words: words, Text: text, Comment: r.comment, HasBlock: opens, Conditional: r.conditional}
+	comment := r.comment
+	if strings.HasPrefix(comment, "!") && strings.Contains(comment, "$") { // "!$NAME" may be meant as an exception
+		comment, _ = r.substitute(comment)
+		if err := r.spend(comment); err != nil {
+			return err
+		}
+	}
+	s := Statement{At: r.at, Words: words, Text: text, Comment: comment, HasBlock: opens, Conditional: r.conditional}
 	if opens {
 		r.blocks = append(r.blocks, &openBlock{statement: s})
 		return nil

@@ -151,9 +151,9 @@ func (r *reader) line(line string) error {
 	if err := r.spend(line); err != nil {
 		return err
 	}
+	defer func(outer string) { r.comment = outer }(r.comment)
 	code := decomment(line)
 	if code != line {
-		defer func(outer string) { r.comment = outer }(r.comment)
 		r.comment = line[len(code):]
 	}
 	line = strings.TrimSpace(code)
@@ -169,7 +169,7 @@ func (r *reader) line(line string) error {
 		return nil
 	}
 	if name, value, ok := cutDefinition(line); ok {
-		r.variables[name] = &variable{text: value}
+		r.variables[name] = &variable{value, r.comment}
 		return nil
 	}
 	if line[0] == '~' {

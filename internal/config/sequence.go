@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -54,14 +55,12 @@ func (r *reader) sequence(arguments string, base int, rest string) error {
 	for _, word := range words[1:] {
 		n, err := strconv.ParseInt(word, 0, 64)
 		if err != nil {
-			r.warn("~SEQ(%s): %q is not a number: the line is skipped", arguments, word)
-			return nil
+			return r.skip(rest, "~SEQ(%s): %q is not a number", arguments, word)
 		}
 		numbers = append(numbers, n)
 	}
 	if len(numbers) < 1 || len(numbers) > 3 || nameLength(words[0]) != len(words[0]) || words[0] == "" {
-		r.warn("~SEQ(%s): expected a name, and start, step and end: the line is skipped", arguments)
-		return nil
+		return r.skip(rest, "~SEQ(%s): expected a name, and start, step and end", arguments)
 	}
 	end := numbers[len(numbers)-1]
 	start := int64(1)
@@ -79,18 +78,26 @@ func (r *reader) sequence(arguments string, base int, rest string) error {
 		step = numbers[1]
 	}
 	if step == 0 || (end-start)/step < 0 {
-		r.warn("~SEQ(%s): the steps never reach the end: the line is skipped", arguments)
-		return nil
+		return r.skip(rest, "~SEQ(%s): the steps never reach the end", arguments)
 	}
 	defer r.unset(words[0])
 	if (end-start)/step > maxLines {
 		return r.tooMany(maxLines, "lines after expansion")
 	}
 	for n := start; (step > 0 && n <= end) || (step < 0 && n >= end); n += step {
-		r.variables[words[0]] = &variable{strconv.FormatInt(n, base)}
+		r.variables[words[0]] = &variable{text: strconv.FormatInt(n, base)}
 		if err := r.line(rest); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// skip warns that a line is not repeated. An allow stays, without its values, or its virtual server would be open to all.
+func (r *reader) skip(rest, format string, args ...any) error {
+	r.warn(format+": the line is skipped", args...)
+	if keyword, _ := cutWord(rest); keyword == "allow" && len(r.blocks) > 0 && slices.Index(r.blocks[len(r.blocks)-1].statement.Words, "virtual_server") == 0 {
+		return r.emit(keyword)
 	}
 	return nil
 }
@@ -102,8 +109,7 @@ func (r *reader) unset(name string) { delete(r.variables, name) }
 func (r *reader) list(arguments, rest string) error {
 	items, ok := listItems(arguments)
 	if !ok || len(items) < 2 {
-		r.warn("~LST(%s): expected a name, or several in {}, and as many values each: the line is skipped", arguments)
-		return nil
+		return r.skip(rest, "~LST(%s): expected a name, or several in {}, and as many values each", arguments)
 	}
 	names := items[0]
 	for _, name := range names {
@@ -111,11 +117,10 @@ func (r *reader) list(arguments, rest string) error {
 	}
 	for _, values := range items[1:] {
 		if len(values) != len(names) {
-			r.warn("~LST(%s): %d values for %d names: the line is skipped", arguments, len(values), len(names))
-			return nil
+			return r.skip(rest, "~LST(%s): %d values for %d names", arguments, len(values), len(names))
 		}
 		for i, name := range names {
-			r.variables[name] = &variable{values[i]}
+			r.variables[name] = &variable{text: values[i]}
 		}
 		if err := r.line(rest); err != nil {
 			return err

@@ -14,7 +14,7 @@ type Statement struct {
 	At       Position
 	Words    []string // the keyword first; quotes are removed, escapes are not resolved
 	Text     string   // the text that Words was split from
-	Comment  string   // the line's comment, with its # or !
+	Comment  string   // the line's comment, with its # or !; after a !, variables are expanded
 	Block    []Statement
 	HasBlock bool
 	// Conditional is true if an "@ID" condition has selected the line.

@@ -9,7 +9,10 @@ import (
 )
 
 // A variable is the value of a $NAME= definition. A multi-line value contains newlines.
-type variable struct{ text string }
+type variable struct {
+	text    string
+	comment string // of the definition; if it begins with !, it goes to the lines that use the variable
+}
 
 func isNameByte(c byte, first bool) bool {
 	return c == '_' || c >= 'A' && c <= 'Z' || c >= 'a' && c <= 'z' || !first && c >= '0' && c <= '9'
@@ -123,7 +126,7 @@ func (r *reader) parameter(text string) (value string, length int, ok bool) {
 		}
 		inside := text[2:end]
 		if v, ok := r.variables[inside]; ok {
-			return v.text, end + 1, true
+			return r.use(v), end + 1, true
 		}
 		value, ok = r.predefined(inside)
 		return value, end + 1, ok
@@ -138,7 +141,14 @@ func (r *reader) parameter(text string) (value string, length int, ok bool) {
 		value, ok = r.predefined(text[1 : n+1])
 		return value, n + 1, ok
 	}
-	return v.text, n + 1, true
+	return r.use(v), n + 1, true
+}
+
+func (r *reader) use(v *variable) string {
+	if !strings.HasPrefix(r.comment, "!") && strings.HasPrefix(v.comment, "!") {
+		r.comment = v.comment
+	}
+	return v.text
 }
 
 // predefined returns the value of a built-in variable, such as _PWD or _RANDOM.
