@@ -105,14 +105,17 @@ func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 
 func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c := r.Context().Value(clientKey{}).(*clientConn)
+	yields, upgrade := c.limiter.MustYield(&c.slot), r.Header["Upgrade"] != nil
+	// The server's own states won't do: StateActive lasts while it waits for the rest of a refused body.
+	c.slot.Begin()
+	// No "Connection: close" answers a cancelled request or an upgrade, so a series of those could keep the slot for ever.
+	defer func() { c.slot.End(r.Context().Err() == nil && (!yields || !upgrade)) }()
 	if r.ProtoMajor == 2 {
 		growStack(0)
 		c.streams.Add(1)
 		defer c.streams.Add(-1)
-	} else {
-		c.slot.SetBusy() // a pipelined request gets no StateActive
 	}
-	if (f.draining.Load() || c.limiter.MustYield(&c.slot)) && r.Header["Upgrade"] == nil || mayHaveTwoFramings(r) {
+	if (f.draining.Load() || yields) && !upgrade || mayHaveTwoFramings(r) {
 		w.Header().Set("Connection", "close") // HTTP/2 sends GOAWAY for it
 	}
 	if r.RequestURI == "*" && r.Method == http.MethodOptions {
@@ -122,14 +125,10 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (f *front) track(conn net.Conn, state http.ConnState) {
+func (f *front) track(_ net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
 		f.open.Add(1)
-	case http.StateActive:
-		clientOf(conn).slot.SetBusy()
-	case http.StateIdle:
-		clientOf(conn).slot.SetIdle()
 	case http.StateHijacked, http.StateClosed:
 		f.open.Done()
 	}

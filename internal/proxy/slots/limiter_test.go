@@ -57,7 +57,7 @@ func (r *rig) connect(letters string) time.Duration {
 		s.SetClient(netip.MustParseAddr(addresses[letter|0x20]))
 		r.Acquire(s, closer(func() { r.closed = append(r.closed, i); r.Release(s) }), r.stop)
 		if letter < 'a' {
-			s.SetBusy()
+			s.Begin()
 		}
 	}
 	return time.Since(began)
@@ -95,6 +95,13 @@ func TestResponseOnItsWayIsNotCutOff(t *testing.T) {
 		r.connect("C")
 		r.check("evicted", r.closed, []int{1})
 	})
+	whenFull(t, "up to half of the slots", "aaaa", func(r *rig) {
+		for _, s := range r.slots {
+			s.conn = sending{s.conn}
+		}
+		r.connect("C")
+		r.check("evicted", r.closed, []int{2})
+	})
 }
 
 func TestGrace(t *testing.T) {
@@ -106,14 +113,14 @@ func TestGrace(t *testing.T) {
 	}
 	whenFull(t, "begins after the response", "bAAC", func(r *rig) {
 		time.Sleep(5 * grace)
-		r.slots[1].SetIdle()
+		r.slots[1].End(true)
 		time.Sleep(grace / 2)
-		r.slots[2].SetIdle()
+		r.slots[2].End(true)
 		r.check("wait", r.connect("C"), grace/2)
 		r.check("evicted", r.closed, []int{1})
 	})
 	for name, change := range map[string]func(*Slot){
-		"a request arrives": (*Slot).SetBusy, "a PROXY header arrives": func(s *Slot) { s.SetClient(netip.IPv6Loopback()) },
+		"a request arrives": (*Slot).Begin, "a PROXY header arrives": func(s *Slot) { s.SetClient(netip.IPv6Loopback()) },
 	} {
 		whenFull(t, name, "baaC", func(r *rig) {
 			first := r.slots[1]
@@ -135,8 +142,8 @@ func TestRankingIsRenewed(t *testing.T) {
 	whenFull(t, "when it is old", strings.Repeat("aB", 20), func(r *rig) {
 		r.connect("C")
 		for _, s := range r.slots {
-			if s.idleSince.Load() == busy {
-				s.SetIdle()
+			if s.busy() {
+				s.End(true)
 				time.Sleep(grace)
 			}
 		}

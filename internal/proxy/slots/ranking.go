@@ -19,8 +19,9 @@ const (
 type ranking struct {
 	at         time.Time
 	candidates []candidate
-	budget     int    // connections that may still go before it is renewed
-	heaviest   uint64 // the source with the most connections, busy ones included
+	budget     int            // connections that may still go before it is renewed
+	heaviest   uint64         // the source with the most connections, busy ones included
+	spared     map[uint64]int // by source: candidates whose response is still on its way
 }
 
 type candidate struct {
@@ -34,13 +35,13 @@ type candidate struct {
 // rank puts the source with the most idle connections first, and among equals the longest idle. Busy connections add no
 // weight, as a CDN has many.
 func rank(open map[*Slot]bool, now time.Time) ranking {
-	r, idle, all := ranking{at: now}, map[uint64]int{}, map[uint64]int{}
+	r, idle, all := ranking{at: now, spared: map[uint64]int{}}, map[uint64]int{}, map[uint64]int{}
 	for s := range open {
 		c := candidate{slot: s, source: s.source.Load(), idleSince: s.idleSince.Load()}
 		if all[c.source]++; all[c.source] > all[r.heaviest] {
 			r.heaviest = c.source
 		}
-		if c.idleSince != busy {
+		if !s.busy() {
 			c.idleFor = now.Sub(s.acquired) - time.Duration(c.idleSince)
 			r.candidates = append(r.candidates, c)
 		}
@@ -73,10 +74,11 @@ func (l *Limiter) nextVictim(now time.Time) *Slot {
 		switch c := r.candidates[0]; {
 		case !l.open[c.slot]:
 			r.budget--
-		case c.slot.idleSince.Load() != c.idleSince, c.slot.source.Load() != c.source:
+		case c.slot.busy(), c.slot.idleSince.Load() != c.idleSince, c.slot.source.Load() != c.source:
 		case c.idleFor+now.Sub(r.at) < grace:
 			return nil
-		case c.slot.conn.Sending():
+		case r.spared[c.source] < (l.limit+1)/2 && c.slot.conn.Sending(): // or a client that never reads could keep all slots
+			r.spared[c.source]++
 		default:
 			r.budget, r.candidates = r.budget-1, r.candidates[1:]
 			return c.slot

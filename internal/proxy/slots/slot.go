@@ -20,10 +20,9 @@ type Slot struct {
 	conn      Conn
 	acquired  time.Time
 	source    atomic.Uint64 // a hash of the client's address, never 0
-	idleSince atomic.Int64  // nanoseconds after acquired, or busy
+	requests  atomic.Int32  // in progress; without one, the connection is idle
+	idleSince atomic.Int64  // nanoseconds after acquired
 }
-
-const busy = -1
 
 var seed = maphash.MakeSeed()
 
@@ -36,8 +35,15 @@ func (s *Slot) SetClient(addr netip.Addr) {
 	s.source.Store(maphash.Comparable(seed, network) | 1)
 }
 
-// SetBusy records that a request's whole header has arrived. A busy connection is never evicted.
-func (s *Slot) SetBusy() { s.idleSince.Store(busy) }
+// Begin records that a request's whole header has arrived. Until End, the connection is busy, and is never evicted.
+func (s *Slot) Begin() { s.requests.Add(1) }
 
-// SetIdle records that all responses are sent. A new connection is idle too.
-func (s *Slot) SetIdle() { s.idleSince.Store(int64(time.Since(s.acquired))) }
+// End records that a request's handler is done. With renew, the connection's grace begins again.
+func (s *Slot) End(renew bool) {
+	if renew {
+		s.idleSince.Store(int64(time.Since(s.acquired)))
+	}
+	s.requests.Add(-1)
+}
+
+func (s *Slot) busy() bool { return s.requests.Load() > 0 }
