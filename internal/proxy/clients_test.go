@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"encoding/binary"
 	"fmt"
 	"io"
 	"net/http"
@@ -8,12 +9,22 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 )
 
+const http2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00" // with empty settings
+
+func streamID(id int) string { return string(binary.BigEndian.AppendUint32(nil, uint32(id))) }
+
+// slowStream returns the HTTP/2 request GET http://a/slow.
+func slowStream(id int) string {
+	return "\x00\x00\x0c\x01\x05" + streamID(id) + "\x82\x86\x04\x05/slow\x01\x01a"
+}
+
 func TestFullProxyEvictsIdleConnections(t *testing.T) {
-	t.Parallel() // it waits for the grace
-	const http2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00"
+	t.Parallel()                                                               // it waits for the grace
 	const stream = "\x00\x00\x06\x01\x05\x00\x00\x00\x01\x82\x86\x84\x01\x01a" // GET http://a/
 	from := func(client string) string { return "PROXY TCP6 " + client + " 2001:db8::80 4000 80\r\n" }
 	certificate, server := filepath.Join(t.TempDir(), "pem"), addressOf(backend(t, "~"))
@@ -25,6 +36,7 @@ func TestFullProxyEvictsIdleConnections(t *testing.T) {
 		{"after a response", "", plainGet},
 		{"within a header", "", "GET / HTTP/1.1\r\nHo"},
 		{"within the second header", "", plainGet + "GET / HTTP/1.1\r\nHo"},
+		{"within a refused body", "", "CONNECT a:80 HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\nx"},
 		{"within a handshake", " tls", "\x16\x03\x01"},
 		{"HTTP/2", "", http2},
 		{"HTTP/2 after a response", "", http2 + stream},
@@ -89,4 +101,102 @@ func TestFullProxyKeepsBusyConnections(t *testing.T) {
 	expect(t, "evicted", f.Status().Connections.Evicted, uint64(1))
 	expect(t, "the pipelined request", pipelined.send(""), "a")
 	expect(t, "the HTTP/2 request", <-stream, nil)
+}
+
+func TestOneClientsSlowRequestsShutNobodyOut(t *testing.T) {
+	t.Parallel() // it waits for the grace
+	const allowed, slots = 2, 4
+	from := func(client string) string { return "PROXY TCP6 " + client + " 2001:db8::80 4000 80\r\n" }
+	var rows sync.WaitGroup
+	defer rows.Wait()
+	for name, sent := range map[string]string{
+		"uploads":    "POST /slow HTTP/1.1\r\nHost: a\r\nContent-Length: 99000\r\n\r\n" + strings.Repeat("x", 65<<10), // more than the proxy collects
+		"downloads":  "GET /slow HTTP/1.1\r\nHost: a\r\n\r\n",
+		"WebSockets": "GET /slow HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n",
+		"streams":    http2 + slowStream(1) + slowStream(3) + slowStream(5),
+	} {
+		var slow atomic.Int32
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/slow" {
+				fmt.Fprint(w, "a")
+				return
+			}
+			c, _, _ := http.NewResponseController(w).Hijack()
+			defer c.Close()
+			if slow.Add(1); r.Header["Upgrade"] != nil {
+				fmt.Fprint(c, "HTTP/1.1 101 OK\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n")
+			} else if r.Method == http.MethodGet {
+				fmt.Fprint(c, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nx")
+			}
+			<-t.Context().Done()
+		}))
+		t.Cleanup(server.Close)
+		listen := freePort(t)
+		f := start(t, site(listen+" accept_proxy all", addressOf(server))+
+			fmt.Sprintf("proxy {\nheader_timeout 10m\nmax_connections %d\nmax_client_requests %d\n}\n", slots, allowed))
+		for i := range slots {
+			c := must(dial(listen))
+			t.Cleanup(func() { c.Close() })
+			go fmt.Fprint(c, from(fmt.Sprint("2001:db8:1::", i))+sent)
+		}
+		eventually(t, name+" fill the proxy", func() bool { return slow.Load() == allowed && f.Status().Connections.Open == slots })
+		rows.Go(func() {
+			expect(t, name+": a visitor", once(listen, from("2001:db8:2::1")+plainGet), "a")
+			expect(t, name+": that client", once(listen, from("2001:db8:1::9")+plainGet), "429 <nil>")
+			expect(t, name+" that the server got", slow.Load(), int32(allowed))
+		})
+	}
+}
+
+func TestEndlessRequestsKeepNoSlot(t *testing.T) {
+	t.Parallel() // it waits for the grace
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/slow" {
+			<-r.Context().Done()
+		}
+		fmt.Fprint(w, "a")
+	}))
+	t.Cleanup(server.Close)
+	var rows sync.WaitGroup
+	defer rows.Wait()
+	for name, next := range map[string]func(n int) string{
+		"refused upgrades": func(int) string {
+			return "GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n"
+		},
+		"cancelled streams": func(n int) string {
+			switch id := n | 1; {
+			case n == 0:
+				return http2 + slowStream(id)
+			case n%2 == 0:
+				return slowStream(id)
+			default:
+				return "\x00\x00\x04\x03\x00" + streamID(id) + "\x00\x00\x00\x08" // RST_STREAM
+			}
+		},
+	} {
+		f := start(t, site(freePort(t), addressOf(server))+"proxy {\nmax_connections 1\nheader_timeout 10m\n}\n")
+		greedy := must(dial(f.address))
+		t.Cleanup(func() { greedy.Close() })
+		go func() { _, _ = io.Copy(io.Discard, greedy.in) }()
+		go func() {
+			for n, err := 0, error(nil); err == nil; n++ {
+				_, err = fmt.Fprint(greedy, next(n))
+				time.Sleep(300 * time.Millisecond) // within the grace, but long enough for the proxy to notice a cancellation
+			}
+		}()
+		eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 1 })
+		rows.Go(func() { expect(t, name+": a visitor", once(f.address, plainGet), "a") })
+	}
+}
+
+func TestRequestRenewsTheGrace(t *testing.T) {
+	t.Parallel() // it waits for the grace
+	f := start(t, site(freePort(t), addressOf(backend(t, "a")))+"proxy {\nmax_connections 2\nheader_timeout 10m\n}\n")
+	older, newer := must(dial(f.address)), must(dial(f.address))
+	defer older.Close()
+	defer newer.Close()
+	eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 2 })
+	expect(t, "a refused upgrade", older.send("GET / HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\n\r\n"), "a")
+	expect(t, "a visitor", once(f.address, plainGet), "a")
+	expect(t, "the older connection", older.send(plainGet), "a")
 }

@@ -39,8 +39,11 @@ var _ = extend("", []Kind{
 	},
 	{
 		ProxyConnectionsFull, status.Critical, Here,
-		Text{"Clients have waited for the proxy in the last minute", "it has reached its limit of $limit connections", "raise max_connections, or add a node"},
-		Text{"最近一分钟内有客户端在等待代理", "连接数已达上限 $limit", "请调大 max_connections，或增加节点"},
+		Text{
+			"Clients have waited for the proxy in the last minute", "it has reached its limit of $limit connections",
+			"raise max_connections, or add a node; against one client's slow requests, set max_client_requests",
+		},
+		Text{"最近一分钟内有客户端在等待代理", "连接数已达上限 $limit", "请调大 max_connections，或增加节点；若是单个客户端的慢请求所致，请设置 max_client_requests"},
 	},
 	{
 		ProxyNameUnresolved, status.Warning, Here,

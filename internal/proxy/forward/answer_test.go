@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -42,6 +43,27 @@ func TestGuards(t *testing.T) {
 		r.check("after a reload", from("[2001:db8::1]:1"), "429 [1]")
 		time.Sleep(time.Second)
 		r.check("after the wait", []string{from("[2001:db8::1]:1"), from("[2001:db8::1]:1")}, []string{"200 []", "429 [10]"})
+	})
+	inMemory(t, "max_client_requests", func(r *rig) {
+		r.config.MaxClientRequests, r.config.TrustedProxies = 1, networks("203.0.113.0/24")
+		r.addServer(func(_ http.ResponseWriter, q *http.Request) {
+			if q.URL.Path == "/slow" {
+				time.Sleep(time.Second)
+			}
+		})
+		through := func(client, path string) int {
+			return r.send("GET " + path + " HTTP/1.1|Host: a|X-Forwarded-For: " + client + "||").status
+		}
+		r.check("alone", through("192.0.2.1", "/"), 200)
+		slow := make(chan int)
+		go func() { slow <- through("192.0.2.1", "/slow") }()
+		synctest.Wait()
+		r.load()
+		r.check("its next two, after a reload", []int{through("192.0.2.1", "/"), through("192.0.2.1", "/")}, []int{429, 429})
+		r.check("another client of the CDN", through("192.0.2.2", "/"), 200)
+		r.check("the slow one", <-slow, 200)
+		synctest.Wait()
+		r.check("clients that are counted", len(r.handler.inFlight.counts), 0)
 	})
 }
 

@@ -34,7 +34,8 @@ type Config struct {
 	pools   map[string]*pool
 	needsID bool
 
-	cacheSize int64
+	cacheSize         int64
+	maxClientRequests int
 }
 
 // Table returns the compiled rules.
@@ -58,7 +59,7 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 		return nil, err
 	}
 	ready := &Config{
-		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), cacheSize: c.CacheSize,
+		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), cacheSize: c.CacheSize, maxClientRequests: c.MaxClientRequests,
 		pages: map[string]page{}, pools: map[string]*pool{},
 	}
 	var bad model.FileErrors

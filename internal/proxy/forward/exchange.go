@@ -3,6 +3,7 @@ package forward
 import (
 	"cmp"
 	"net/http"
+	"net/netip"
 	"strconv"
 	"strings"
 	"sync"
@@ -19,7 +20,8 @@ type exchange struct {
 	handler *Handler
 	config  *Config
 	peer    *peer
-	trusted bool // the peer is a trusted proxy
+	trusted bool         // the peer is a trusted proxy
+	counted netip.Prefix // the client that inFlight counts it for, if any
 	request route.Request
 	actions *route.Actions // nil until a site is found
 	timeout time.Duration
@@ -54,6 +56,9 @@ func (x *exchange) end() {
 	if observe := x.handler.options.Observe; observe != nil {
 		observe(&x.Record)
 	}
+	if x.counted.IsValid() {
+		x.handler.inFlight.leave(x.counted)
+	}
 	x.in.release()
 	x.out.releaseGzip()
 	clear(x.fields)
@@ -81,6 +86,8 @@ func (x *exchange) serve(listener string) {
 	x.in.renew() // net/http reads what is left of a body, also after a refusal
 
 	switch {
+	case !x.admit():
+		x.refuse(http.StatusTooManyRequests)
 	case r.Method == http.MethodConnect:
 		x.refuse(http.StatusMethodNotAllowed)
 	case !wellFormed || match.BadPath:

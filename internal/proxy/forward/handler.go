@@ -29,13 +29,14 @@ type Options struct {
 
 // A Handler serves all listeners of a proxy. Its idle connections and its clients' rates outlive reloads.
 type Handler struct {
-	options Options
-	config  atomic.Pointer[Config]
-	idle    http1.Idle
-	limiter *limiter
-	cache   cache.Cache
-	tunnels atomic.Int64
-	logged  atomic.Int64 // the second of the last logged failure
+	options  Options
+	config   atomic.Pointer[Config]
+	idle     http1.Idle
+	limiter  *limiter
+	inFlight inFlight
+	cache    cache.Cache
+	tunnels  atomic.Int64
+	logged   atomic.Int64 // the second of the last logged failure
 
 	closing context.Context
 	close   context.CancelFunc
@@ -51,7 +52,7 @@ func New(options Options) *Handler {
 			return new(net.Dialer).DialContext(ctx, "tcp", server.String())
 		}
 	}
-	h := &Handler{options: options, limiter: newLimiter()}
+	h := &Handler{options: options, limiter: newLimiter(), inFlight: inFlight{counts: map[netip.Prefix]int{}}}
 	h.closing, h.close = context.WithCancel(context.Background())
 	return h
 }

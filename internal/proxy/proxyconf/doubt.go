@@ -22,6 +22,8 @@ func warnOfCondition(l *line, c model.Condition) {
 		warnOfPaths(l, c.Patterns)
 	case c.On == model.Host:
 		warnOfHosts(l, l.Statement().Values())
+	case c.On == model.Source:
+		warnOfHostBits(l)
 	case c.On != model.Header:
 	case name == "transfer-encoding":
 		l.Warn("%q: conditions never see this header: use max_body to limit bodies", c.Name)
@@ -36,6 +38,7 @@ func stricterReading(l *line, list []netip.Prefix, denies bool) []netip.Prefix {
 	for _, reason := range reasons {
 		l.Warn("%s", reason)
 	}
+	warnOfHostBits(l)
 	for _, p := range l.Statement().Exceptions(list) {
 		if denies {
 			l.Warn("%v is denied too: ! begins a comment", p)
@@ -50,6 +53,15 @@ func stricterReading(l *line, list []netip.Prefix, denies bool) []netip.Prefix {
 		return masked.Networks
 	}
 	return list
+}
+
+// warnOfHostBits warns of a network whose length has lost a digit. People do write 192.0.2.7/24 on purpose, as "ip address" prints it.
+func warnOfHostBits(l *line) {
+	for _, word := range l.Statement().Values() {
+		if p, err := netip.ParsePrefix(word); err == nil && p != p.Masked() && p.Bits() < p.Addr().BitLen()/4 {
+			l.Warn("%v counts as all of %v: check its length", p, p.Masked())
+		}
+	}
 }
 
 // without returns the networks that cover list, apart from p.

@@ -66,6 +66,8 @@ func TestFindings(t *testing.T) {
 		inSite("path /a%20b { deny all }"):                        `warning f:3: path: "/a%20b": paths are matched after decoding: write the character itself`,
 		inSite("method PSOT { deny all }"):                        `warning f:3: method: "PSOT": no such method is known: write POST`,
 		inSite("when_header Accept ignorecase A { deny all }"):    `warning f:3: when_header: "ignorecase": `,
+		inSite("allow 198.51.100.7/2"):                            "warning f:3: allow: 198.51.100.7/2 counts as all of 192.0.0.0/2: check its length",
+		inSite("source 2001:db8::7/12 { deny all }"):              "warning f:3: source: 2001:db8::7/12 counts as all of 2000::/12: check its length",
 		inSite("deny 192.0.2.0 255.255.255.0"):                    "warning f:3: deny: 255.255.255.0 counts as an address: write 192.0.2.0/24",
 		inSite("deny 192.0.2.0/24 !192.0.2.9"):                    "warning f:3: deny: 192.0.2.9/32 is denied too: ! begins a comment",
 		inSite("method NOT GET { deny all }"):                     `warning f:3: method: "NOT": it counts as a value: write "not" in lower case`,

@@ -30,6 +30,8 @@ var settingsTable = strict(keyword.Table[model.Config]{
 		func(c *model.Config) *int64 { return &c.CacheSize }),
 	keyword.Number("max_connections", "NUMBER", "Client connections that may be open at once. At the limit, the address with the most idle ones loses them first", 1, 1<<24,
 		func(c *model.Config) *int { return &c.MaxConnections }),
+	keyword.Number("max_client_requests", "NUMBER", "Requests and WebSockets that one address or IPv6 /64 may have in progress; further ones get 429. "+
+		"Keep it well below `max_connections`. Default: no limit", 1, 1<<24, func(c *model.Config) *int { return &c.MaxClientRequests }),
 	keyword.Of("max_header", "SIZE", "The largest request line with its headers. Default: 32K", headerSize,
 		func(c *model.Config) *int { return &c.MaxHeader }),
 	keyword.Of("header_timeout", "TIME", "How long a client may take to send its headers. Default: 10s", timeout,

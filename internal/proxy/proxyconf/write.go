@@ -114,6 +114,7 @@ func (p *printer) settings(c *model.Config) {
 	}
 	p.lineIf(c.CacheSize != d.CacheSize, "cache_size", FormatSize(c.CacheSize))
 	p.number("max_connections", c.MaxConnections, 0)
+	p.number("max_client_requests", c.MaxClientRequests, 0)
 	p.lineIf(c.MaxHeader != 0 && c.MaxHeader != d.MaxHeader, "max_header", FormatSize(int64(c.MaxHeader)))
 	p.duration("header_timeout", c.HeaderTimeout, d.HeaderTimeout)
 	p.duration("idle_timeout", c.IdleTimeout, d.IdleTimeout)

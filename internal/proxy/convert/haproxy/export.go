@@ -96,6 +96,9 @@ func (e *exporter) preamble() {
 	e.line("timeout connect 5s")
 	e.line("timeout http-request %s", milliseconds(e.HeaderTimeout))
 	e.line("timeout http-keep-alive %s", milliseconds(e.IdleTimeout))
+	if e.MaxClientRequests > 0 {
+		e.lacks(config.Position{}, "max_client_requests", "track src in a stick table with conn_cur instead")
+	}
 	if e.Metrics != "" {
 		e.lacks(config.Position{}, "metrics", "HAProxy has metrics of its own, under other names")
 	}

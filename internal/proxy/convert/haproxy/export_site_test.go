@@ -16,3 +16,15 @@ func TestRedirectHasAnASCIIHost(t *testing.T) {
 		t.Errorf("want only the name with xn--, got\n%s", text)
 	}
 }
+
+func TestExportNamesTheLimitThatItLacks(t *testing.T) {
+	for line, whole := range map[string]bool{"max_connections 9": true, "max_client_requests 9": false} {
+		c, _, err := proxyconf.Parse("conf", "drover {\nproxy {\n"+line+"\n}\npool web {\nreal_server 192.0.2.11 80\n}\nsite * {\npool web\n}\n}")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, report := Export(c); (len(report.Lines) == 0) != whole {
+			t.Errorf("%s: got %d remarks", line, len(report.Lines))
+		}
+	}
+}
