@@ -307,6 +307,21 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+// An older site.conf keeps its meaning.
+func TestOnlyAClosedSiteLimitsItsClients(t *testing.T) {
+	s := newScene(site.WordPress, 3)
+	s.Domain = "www.example.com"
+	for _, s.HTTPS = range []string{acme, "self-signed"} {
+		for closed, want := range map[bool]int{true: 5000, false: 0} {
+			s.Closed = closed
+			text := s.file(t, "rs2", "/etc/drover/proxy.conf")
+			if c, findings, err := proxyconf.Parse("proxy.conf", text); err != nil || len(findings) > 0 || c.MaxClientRequests != want {
+				t.Errorf("%v %v in\n%s", err, findings, text)
+			}
+		}
+	}
+}
+
 func TestProxyAcceptsACME(t *testing.T) {
 	s := newScene(site.WordPress, 3)
 	s.HTTPS, s.Domain, s.Email = acme, "www.example.com", "me@example.com"
