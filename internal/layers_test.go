@@ -179,7 +179,7 @@ var layers = []layer{
 	{"load/limit", []string{"sys/sleep", "daemon/status", "load", "load/site"}},
 	{"load/report", []string{"text/english", "load", "load/site", "load/limit"}},
 
-	{"deploy/site", []string{"text/english", "config", "config/keyword"}},
+	{"deploy/site", []string{"text/english", "config", "config/keyword", "agent/backup"}},
 	{"deploy/host", []string{"text/shell"}},
 	{"deploy/survey", []string{"text/english", "text/shell", "deploy/site", "deploy/host"}},
 	{"deploy/plan", []string{"text/english", "text/shell", "sys/sleep", "deploy/host"}},

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"time"
 
@@ -64,12 +63,9 @@ prunes instead, and keeps all that it takes to go back DAYS, such as 30d.`,
 }
 
 func setAppendOnly(f *served.Folder, text string) error {
-	if text == "off" {
-		return f.SetDays(0)
-	}
-	days, err := strconv.Atoi(strings.TrimSuffix(text, "d"))
-	if err != nil || days < 1 || days > 3650 {
-		return usageError("%q: expected days from 1d to 3650d, or off", text)
+	days, err := served.ParseDays(text)
+	if err != nil {
+		return usageError("%q: %v", text, err)
 	}
 	return f.SetDays(days)
 }

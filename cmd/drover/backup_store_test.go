@@ -23,7 +23,7 @@ func TestStoreCommands(t *testing.T) {
 		{"append-only @/.. 1d", "holds others"},
 		{"append-only @ 0d", "expected days"},
 		{rewind + "@2", "has no history"},
-		{"append-only @ 3650d", "keeps 3"},
+		{"append-only @ 3650d", "keeps 3,650 days."}, // deploy reads these answers
 		{"append-only @ 1d", "keeps 1 day."},
 		{"append-only @", "keeps 1 day."},
 		{"rewind @ --into @2", "--to TIME"},

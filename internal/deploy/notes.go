@@ -17,14 +17,27 @@ func (r *Run) notes() (notes []survey.Finding) {
 	if r.before.HTTPS != "" && !r.before.Closed && r.Site.HTTPS != "" {
 		notes = append(notes, survey.Finding{Check: "https", Text: "Port 80 believes X-Forwarded-Proto only from the site's own proxy. A CDN must connect to port 443."})
 	}
-	if old, next := r.before.With(site.Backup), r.Site.With(site.Backup); len(old) > 0 && len(next) > 0 && old[0].Name != next[0].Name {
-		notes = append(notes, survey.Finding{Check: "backups", Text: "The new repository on " + next[0].Name +
-			" is not append-only. To make it so, run there afterwards: drover backup append-only /srv/backups/site 30d"})
+	if text := r.storeNote(); text != "" {
+		notes = append(notes, survey.Finding{Check: "backups", Text: text})
 	}
 	if len(r.leaving) > 0 { // also before the run, which may fail after the removal
 		notes = append(notes, survey.Finding{Check: "secrets", Text: "A removed machine still knows the shared secrets. Afterwards, " + r.rotation()})
 	}
 	return notes
+}
+
+// storeNote returns what leaves the backups open to a broken-into server, or nothing.
+func (r *Run) storeNote() string {
+	old, next, days := r.before.With(site.Backup), r.Site.With(site.Backup), r.Site.AppendOnly
+	switch {
+	case len(next) == 0:
+	case days == nil && len(old) > 0 && old[0].Name != next[0].Name:
+		return "The new repository on " + next[0].Name + " is not append-only. To make it so, add the line: append_only 30d"
+	case days != nil && *days > 0 && (next[0].Has(site.Web) || next[0].Has(site.Database)):
+		return next[0].Name + " stores the backups and also serves the site. Root there can erase them despite append_only. " +
+			"Give the role backup to a machine that has no other role."
+	}
+	return ""
 }
 
 func (r *Run) rotation() string {

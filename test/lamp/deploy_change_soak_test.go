@@ -3,10 +3,13 @@
 package lamp
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/debian"
+	"github.com/drover-lvs/drover/internal/lab/lamp"
 )
 
 // killedRuns kills apply and its ssh processes each time that it has finished some more tasks, until a run ends by itself.
@@ -27,21 +30,27 @@ grep -q '^The site is up' log || { ! grep -q '^drover:' log && drover deploy app
 const newerDrover = `cp /usr/sbin/drover /usr/sbin/drover.new; echo newer >>/usr/sbin/drover.new; mv /usr/sbin/drover.new /usr/sbin/drover`
 
 // TestSoakDeployChanges builds a site in killed runs. It then grows, gets a newer Drover, shrinks, and loses its primary.
+// Its backups are append-only all the while.
 func TestSoakDeployChanges(t *testing.T) {
 	s := bareMachines(t, "changes", 5, debian.Bookworm, true)
 	defer logsOnFailure(t, s)
-	deploy(t, s, strings.Replace(twoCommands("--app wordpress", 3), "drover deploy apply", killedRuns, 1))
+	deploy(t, s, strings.Replace(twoCommands("--app wordpress", 3), "drover deploy apply", "sed -i 's/^# append_only/append_only/' site.conf\n"+killedRuns, 1))
+	expectAppendOnly(t, s, "rs3", 30)
 	run(t, s, "rs1", writingPage)
 
-	whileVisited(t, s, "rs4", "echo 'machine 192.0.2.14' >>site.conf\n"+killedRuns)
+	whileVisited(t, s, "rs4", "echo 'machine 192.0.2.14' >>site.conf; sed -i 's/^append_only 30d/append_only 45d/' site.conf\n"+killedRuns)
 	expectMachines(t, s, "rs1", "rs2", "rs3", "rs4")
+	expectAppendOnly(t, s, "rs3", 45)
 
-	whileVisited(t, s, "rs4", newerDrover+"\ndrover deploy apply")
+	whileVisited(t, s, "rs4", newerDrover+"\nsed -i 's/^append_only/# &/' site.conf\ndrover deploy apply")
+	expectAppendOnly(t, s, "rs3", 45) // without the line
 	for _, node := range []string{"rs1", "rs2", "rs3", "rs4"} {
 		run(t, s, node, `for pid in $(pgrep -f '^/usr/sbin/drover (agent|director|console)'); do tail -c 6 /proc/$pid/exe | grep -a newer; done`)
 	}
 
+	run(t, s, lab.Client, "sed -i 's/^# append_only/append_only/; s/^machine 192.0.2.14/& roles web,database,backup/' site.conf")
 	whileVisited(t, s, "rs4", "sed -i '/^machine 192.0.2.13/d' site.conf\n"+killedRuns) // a voter, which stores the backups
+	expectAppendOnly(t, s, "rs4", 45)
 	expectMachines(t, s, "rs1", "rs2", "rs4")
 	expectRetired(t, s, "rs3")
 
@@ -52,6 +61,30 @@ func TestSoakDeployChanges(t *testing.T) {
 	whileVisited(t, s, "rs5", "sed -i 's/^machine 192.0.2.11/machine 192.0.2.15/' site.conf\ndrover deploy apply") // it keeps the name
 	expectMachines(t, s, "rs2", "rs4", "rs5")
 	expectUnchanged(t, s, "rs2", "rs4", "rs5")
+
+	deploy(t, s, "sed -i 's/^append_only 45d/append_only off/' site.conf\ndrover deploy apply")
+	if out, removed := removeBackup(t, s, "rs4"); !removed {
+		t.Errorf("the repository is still append-only:\n%s", out)
+	}
+}
+
+// removeBackup tries to remove a backup's record with the key of the database server rs2. It returns what sftp prints.
+func removeBackup(t *testing.T, s lamp.Site, store string) (out string, removed bool) {
+	t.Helper()
+	file := strings.Fields(run(t, s, store, "ls /srv/backups/site/*/backup.json"))[0]
+	out = run(t, s, "rs2", fmt.Sprintf("echo rm %s | sftp -b - -i /etc/drover/backup.ssh -o UserKnownHostsFile=/etc/drover/backup.known_hosts backups@%v 2>&1 || true",
+		file, s.Topology.Addr(store, lab.V4)))
+	return out, !strings.Contains(run(t, s, store, "find /srv/backups/site -name backup.json"), file)
+}
+
+func expectAppendOnly(t *testing.T, s lamp.Site, store string, days int) {
+	t.Helper()
+	expectText(t, run(t, s, store, "drover backup append-only /srv/backups/site"), fmt.Sprintf("keeps %d days", days))
+	out, removed := removeBackup(t, s, store)
+	if removed {
+		t.Fatalf("a server has removed a backup from %s", store)
+	}
+	expectText(t, out, "delete.*Permission denied")
 }
 
 // withSudo closes root's login by SSH, and gives the user admin the key.

@@ -55,6 +55,9 @@ func (r *recipe) backupStore() plan.Plan {
 		Script: "ssh-keygen -q -t ed25519 -N '' -f " + backupKey + "\n",
 	})
 	tasks = append(tasks, on(store, r.acceptBackups(store))...)
+	if r.AppendOnly != nil {
+		tasks = append(tasks, on(store, r.setAppendOnly())...)
+	}
 	// The cluster brings the key to the other database servers.
 	trust := each(r.Databases,
 		plan.Task{Title: "pin the host key of the backups' machine", File: &plan.File{Path: backupHosts, Content: host + " " + r.facts[store.Name].HostKey + "\n"}},
@@ -85,6 +88,20 @@ func (r *recipe) acceptBackups(store site.Machine) plan.Task {
 	}
 	task.Script = `keys="` + strings.Join(variables, "\n") + "\"\n" + r.render("store.sh", store)
 	return task
+}
+
+// setAppendOnly returns the task that gives the repository the site's policy. Its Done test reads the policy in force.
+func (r *recipe) setAppendOnly() plan.Task {
+	const command = "/usr/sbin/drover backup append-only /srv/backups/site"
+	title, state := "end append-only, and delete its history", " is not append-only"
+	if days := *r.AppendOnly; days > 0 {
+		title, state = "make the backups append-only for "+r.AppendOnlyText(), fmt.Sprintf(" keeps %d day", days)
+	}
+	return plan.Task{
+		Title:  title,
+		Done:   command + " | tr -d , | grep -qF " + quote(state), // the command writes 3,650
+		Script: command + " " + r.AppendOnlyText() + "\n",
+	}
 }
 
 // wasStore reports whether the machine stored the backups after the last complete run.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
@@ -43,6 +45,53 @@ func TestStoreAcceptsExactlyTheServersKeys(t *testing.T) {
 	run(false, task("ssh-ed25519 B").Done)
 	run(true, "keys1='ssh-ed25519 B' keys2=\n"+task().Script+task("ssh-ed25519 B").Done)
 	run(false, "mv site old; ln -s old site; chown -h 7 site; keys1='ssh-ed25519 B' keys2=\n"+task().Script)
+}
+
+// The policy comes from site.conf alone, and is set before the first backup.
+func TestAppendOnlyPlan(t *testing.T) {
+	const set, backup = ": /usr/sbin/drover backup append-only /srv/backups/site ", "rs2: drover backup run full"
+	for name, row := range map[string]struct {
+		before, now *int
+		moved       bool
+		want        []string
+	}{
+		"no line":        {nil, nil, false, []string{backup}},
+		"a new line":     {nil, new(30), false, []string{"rs3" + set + "30d", backup}},
+		"another period": {new(30), new(7), false, []string{"rs3" + set + "7d", backup}},
+		"off":            {new(30), new(0), false, []string{"rs3" + set + "off", backup}},
+		"a deleted line": {new(30), nil, false, []string{backup}},
+		"a moved store":  {new(30), new(30), true, []string{"rs4" + set + "30d", backup}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newScene(site.Shop, 3)
+			s.AppendOnly = row.before
+			s.deployed("rs1")
+			if s.AppendOnly = row.now; row.moved {
+				s.add(site.Backup)
+				s.Machines[2].Roles = []site.Role{site.Web, site.Database}
+			}
+			if diff := cmp.Diff(row.want, s.commands(t, "append-only", "backup run")); diff != "" {
+				t.Errorf("(-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+// TestStoreCommands in cmd/drover has the same answers.
+func TestAppendOnlyIsDoneIfTheStoreSaysSo(t *testing.T) {
+	answers := map[int]string{
+		0: "is not append-only.", 1: "is append-only, and keeps 1 day.", 3: "is append-only, and keeps 3 days.",
+		30: "is append-only, and keeps 30 days.", 3650: "is append-only, and keeps 3,650 days.",
+	}
+	s, run := newScene(site.Shop, 2), inFolder(t, "/srv/backups")
+	for desired := range answers {
+		s.AppendOnly = &desired
+		done := strings.ReplaceAll(newRecipe(s.Site, s.facts).setAppendOnly().Done, "/usr/sbin/drover", "drover")
+		run(false, "drover() { false; }\n"+done)
+		for actual, answer := range answers {
+			run(actual == desired, `drover() { [ $# = 3 ] && echo "$3 `+answer+`"; }`+"\n"+done)
+		}
+	}
 }
 
 func TestUpgradeNamesSetuidFiles(t *testing.T) {

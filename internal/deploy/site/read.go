@@ -136,6 +136,7 @@ var keywords = keyword.Table[Site]{
 	{Name: "backups", Values: "REPOSITORY [ENDPOINT]", Help: "where the backups go", Read: func(s *Site, l *keyword.Line) error {
 		return s.SetBackups(l.Statement().Values())
 	}},
+	value("append_only", "DAYS|off", "keeps the servers from erasing their backups", parseAppendOnly, func(s *Site) **int { return &s.AppendOnly }),
 	list("server", "ADDRESS...", "real servers that deploy leaves alone", ParseAddress, func(s *Site) *[]netip.Addr { return &s.Servers }),
 	list("port", "PORT...", "the TCP ports to balance", ParsePort, func(s *Site) *[]uint16 { return &s.Ports }),
 	list("package", "FILE...", "Drover's .deb", ParsePath, func(s *Site) *[]string { return &s.Packages }),

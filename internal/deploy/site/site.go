@@ -66,6 +66,9 @@ type Site struct {
 	// Backups is a repository as drover.conf names it. If it is empty, the machine with the role Backup stores them.
 	Backups    string
 	S3Endpoint string // the URL of the service, if Backups is an s3:// repository
+	// AppendOnly is the period in days of the repository on the machine with the role Backup. 0 ends append-only, and nil
+	// leaves the repository as it is. It is no part of the record, which root on any machine can forge.
+	AppendOnly *int `json:"-"`
 
 	Servers []netip.Addr // with the app None: real servers that deploy never logs in to
 	Ports   []uint16     // with the app None: the TCP ports to balance

@@ -106,6 +106,12 @@ func TestReadRefuses(t *testing.T) {
 		"database_clients 2001:db8::1":            "expected IPv4",
 		"persistence 32d":                         "from 1 second to 31 days",
 		"persistence 1ms":                         "from 1 second to 31 days",
+		"append_only 6m":                          `site.conf:7: append_only: expected days from 1d to 3650d, or off, not "6m"`,
+		"append_only 0":                           "expected days from 1d",
+		"append_only 3651d":                       "expected days from 1d",
+		"append_only":                             "site.conf:7: append_only: expected",
+		"append_only 30d":                         "site.conf: append_only needs a machine with the role backup",
+		"append_only off\nbackups /mnt/b":         "site.conf: deploy can't enforce append_only in /mnt/b: expected a machine",
 		"package “a.deb”":                         "a curly quote",
 		"https acme":                              "https acme needs a line: domain NAME",
 		"server 192.0.2.50":                       "need app none",
@@ -115,6 +121,32 @@ func TestReadRefuses(t *testing.T) {
 		if _, err := read(t, small+line); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q in it", line, err, want)
 		}
+	}
+}
+
+func TestAppendOnly(t *testing.T) {
+	s := smallSite()
+	s.Machines[1].Roles = append(s.Machines[1].Roles, Backup)
+	const comment = "# append_only 30d "
+	text := s.Text()
+	for line, want := range map[string]*int{comment: nil, "append_only 3650d ": new(3650), "append_only off ": new(0)} {
+		s.AppendOnly = want
+		for _, text := range []string{strings.Replace(text, comment, line, 1), s.Text()} {
+			got, err := read(t, text)
+			if diff := cmp.Diff(s, got, addresses); diff != "" || err != nil {
+				t.Errorf("%s: %v: %s", line, err, diff)
+			}
+		}
+	}
+	_, err := read(t, "vip 192.0.2.100\napp none\nappend_only 30d\nmachine 192.0.2.11 roles director,web")
+	if want := "site.conf: append_only needs backups, and app none has none: delete the line"; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestRecordCannotSetAppendOnly(t *testing.T) {
+	if got, err := ParseRecord(`{"Format":1,"AppendOnly":0}`); err != nil || got.AppendOnly != nil {
+		t.Errorf("got %+v and %v", got, err)
 	}
 }
 

@@ -34,6 +34,10 @@ func (s Site) Validate() error {
 		{len(s.DatabaseClients) > 0 && (none || !s.Closed), "database_clients needs a database, and the line: other_ports closed"},
 		{len(s.With(Backup)) > 1, "only one machine may have the role backup"},
 		{s.Backups != "" && len(s.With(Backup)) > 0, "the line backups and the role backup exclude each other"},
+		{s.AppendOnly != nil && none, "append_only needs backups, and app none has none: delete the line"},
+		{s.AppendOnly != nil && s.Backups != "", "deploy can't enforce append_only in " + s.Backups + ": expected a machine with the role backup in place of the line backups"},
+		// Without the role, the machines' records choose the store. A broken-into server could then name itself.
+		{s.AppendOnly != nil && len(s.With(Backup)) == 0, "append_only needs a machine with the role backup: add the role to a machine's line"},
 		{(s.App == Folder || s.App == Existing) && !path.IsAbs(s.Folder), "the app needs a line with an absolute path: folder PATH"},
 		{s.App != Folder && s.App != Existing && s.Folder != "", "the line folder needs app folder or app existing"},
 		{s.App == Existing && (!s.From.IsValid() || listed && !from.Has(Web)), "app existing needs the address of a machine with the role web: from ADDRESS"},

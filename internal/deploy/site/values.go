@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/net/idna"
 
+	"github.com/drover-lvs/drover/internal/agent/backup/served"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
@@ -90,6 +91,14 @@ func parsePersistence(l *keyword.Line) (time.Duration, error) {
 		return 0, errors.New("expected 0, or a time from 1 second to 31 days")
 	}
 	return d, err
+}
+
+func parseAppendOnly(text string) (*int, error) {
+	days, err := served.ParseDays(text)
+	if err != nil {
+		return nil, fmt.Errorf("%w, not %q", err, text)
+	}
+	return &days, nil
 }
 
 // ParsePort parses a TCP port.

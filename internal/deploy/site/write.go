@@ -97,6 +97,9 @@ func (s Site) Text() string {
 		} else {
 			optional("backups", s.Backups, "/mnt/backups", "a repository in place of the role backup")
 		}
+		if s.Backups == "" {
+			optional("append_only", s.AppendOnlyText(), "30d", "keeps the servers from erasing their backups")
+		}
 	}
 	if s.Persistence > 0 {
 		line("persistence", fmt.Sprint(int(s.Persistence.Seconds())), "seconds that a visitor stays on one server")
@@ -115,6 +118,17 @@ func (s Site) Text() string {
 		b.WriteString(m.line() + "\n")
 	}
 	return b.String()
+}
+
+// AppendOnlyText returns AppendOnly as the file and "drover backup append-only" take it. It is empty without the line.
+func (s Site) AppendOnlyText() string {
+	switch {
+	case s.AppendOnly == nil:
+		return ""
+	case *s.AppendOnly == 0:
+		return "off"
+	}
+	return fmt.Sprint(*s.AppendOnly, "d")
 }
 
 func (m Machine) line() string {

@@ -9,6 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -26,6 +28,18 @@ const PolicyName = ".append-only"
 type Policy struct {
 	Days  int       `json:"days"`  // how far back Rewind must reach; 0: the repository is not append-only
 	Since time.Time `json:"since"` // Rewind can't reach further back than this
+}
+
+// ParseDays parses a policy's period, such as 30d. It returns 0 for "off". The error leaves it to the caller to quote the text.
+func ParseDays(text string) (int, error) {
+	if text == "off" {
+		return 0, nil
+	}
+	days, err := strconv.Atoi(strings.TrimSuffix(text, "d"))
+	if err != nil || days < 1 || days > 3650 {
+		return 0, errors.New("expected days from 1d to 3650d, or off")
+	}
+	return days, nil
 }
 
 // Start returns the earliest time at which the repository's state must still be known.
