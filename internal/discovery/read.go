@@ -21,9 +21,8 @@ func Regular[T any](path string, read func(path string) (T, error)) (none T, _ e
 }
 
 // ReadFile returns the content of a regular file of at most limit bytes.
-func ReadFile(path string, limit int) ([]byte, error) {
-	text, err := Regular(path, func(path string) (string, error) { return input.ReadFile(path, limit) })
-	return []byte(text), err
+func ReadFile(path string, limit int) (string, error) {
+	return Regular(path, func(path string) (string, error) { return input.ReadFile(path, limit) })
 }
 
 // ReadSecret returns the one line of a file with a token or a password.

@@ -17,7 +17,7 @@ func (f *Follower) Status() (lists []status.Discovery) {
 		if err := cmp.Or(b.latest.Err, b.saveErr); err != nil && !b.since.IsZero() {
 			d.Error, d.Since = printable(err.Error()), b.since
 		}
-		for _, line := range b.latest.Skipped[:min(len(b.latest.Skipped), maxSkipped)] {
+		for _, line := range b.latest.Skipped[:min(len(b.latest.Skipped), MaxSkipped)] {
 			d.Skipped = append(d.Skipped, printable(line))
 		}
 		d.MoreSkipped = len(b.latest.Skipped) - len(d.Skipped)

@@ -14,8 +14,9 @@ import (
 
 const (
 	// MaxListed is the most servers that a source may list, refused ones included.
-	MaxListed  = 20_000
-	maxSkipped = 10 // lines that the status keeps
+	MaxListed = 20_000
+	// MaxSkipped is how many lines of Listing.Skipped the status shows. It only counts the others, so they may be empty.
+	MaxSkipped = 10
 	maxName    = 64 // characters
 	maxWeight  = 65535
 )

@@ -141,8 +141,9 @@ var peerSlices = []slice{
 		fleet+"-run=^TestSoak ./test/fleet/ecmp",
 		fleet+"-run=^TestNoConnectionBreaks$ ./test/fleet/bgp -full-load",
 	)},
-	{name: "fleet-registries", tier: rotating, seconds: 110, needs: "setup-test-fleet build", paths: "internal/discovery/", commands: run(
-		fleet + "./test/fleet/registries ./test/fleet/sources",
+	{name: "fleet-registries", tier: rotating, seconds: 130, needs: "setup-test-fleet build", paths: "internal/discovery/", commands: run(
+		fleet+"./test/fleet/registries ./test/fleet/sources",
+		slow+"./internal/discovery/...",
 	)},
 	{name: "fleet-dns", tier: rotating, seconds: 60, needs: "setup-test-fleet build", paths: "internal/director/nameserver/", commands: run(
 		fleet + "./test/fleet/dns",

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/miekg/dns"
@@ -73,13 +74,20 @@ func (r registry) services(ctx context.Context, res *resolver) (l discovery.List
 	addresses, failures := make([][]netip.Addr, len(records)), make([]error, len(records))
 	var lookups errgroup.Group
 	lookups.SetLimit(parallelLookups)
+	var total atomic.Int64 // each of thousands of targets can have thousands of addresses
 	for i, srv := range records {
 		lookups.Go(func() error {
-			addresses[i], failures[i] = res.addresses(ctx, srv.Target, r.Families, reply.Extra)
+			if total.Load() <= discovery.MaxRecords {
+				addresses[i], failures[i] = res.addresses(ctx, srv.Target, r.Families, reply.Extra)
+				total.Add(int64(len(addresses[i])))
+			}
 			return nil
 		})
 	}
 	_ = lookups.Wait() // the errors are in failures
+	if total.Load() > discovery.MaxRecords {
+		return l, fmt.Errorf("%s: %w", r.Name, discovery.ErrTooMany)
+	}
 
 	lowest := slices.MinFunc(records, func(a, b *dns.SRV) int { return int(a.Priority) - int(b.Priority) }).Priority
 	for i, srv := range records {

@@ -82,7 +82,11 @@ func (s *service) put(object []byte) error {
 	var slice endpointSlice
 	found := endpoints{bytes: len(object)}
 	skip := func(err error) {
-		found.skipped = append(found.skipped, fmt.Sprintf("slice %.64q: %v", slice.Metadata.Name, err))
+		line := ""
+		if len(found.skipped) < discovery.MaxSkipped { // each line repeats the slice's name
+			line = fmt.Sprintf("slice %.64q: %v", slice.Metadata.Name, err)
+		}
+		found.skipped = append(found.skipped, line)
 	}
 	if err := json.Unmarshal(object, &slice); err != nil {
 		skip(errors.New("expected an EndpointSlice"))

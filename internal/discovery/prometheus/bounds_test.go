@@ -38,3 +38,21 @@ func TestKeysOfYAML(t *testing.T) {
 		}
 	}
 }
+
+func TestAliasesOfYAML(t *testing.T) {
+	anchor := "- labels: &a {k: " + strings.Repeat("v", 1<<20) + "}\n"
+	for aliases, refused := range map[int]bool{30: false, 31: true} {
+		_, err := parse(anchor+strings.Repeat("- labels: *a\n", aliases), true)
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "aliases expand") {
+			t.Errorf("%d aliases: got %v", aliases, err)
+		}
+	}
+	keys := ""
+	for i := range maxKeys {
+		keys += fmt.Sprintf("k%d: v, ", i)
+	}
+	_, err := parse("- labels: &a {"+keys+"}\n"+strings.Repeat("- labels: *a\n", 600), true)
+	if err == nil || !strings.Contains(err.Error(), "aliases expand") {
+		t.Errorf("aliases of many keys: got %v", err)
+	}
+}

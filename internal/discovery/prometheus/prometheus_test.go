@@ -96,10 +96,11 @@ func TestFile(t *testing.T) {
 		await("failed: open " + path + ": no such file or directory")
 		publish("1", list("192.0.2.1:80"))
 		await("192.0.2.1:80")
+		time.Sleep(2 * readEvery)
 		began := time.Now()
 		publish("2", list("192.0.2.2:80"))
-		if await("192.0.2.2:80"); time.Since(began) > 2*statEvery {
-			t.Errorf("the swap took %v", time.Since(began))
+		if repeated := await("192.0.2.2:80"); time.Since(began) > 2*statEvery || len(repeated) > 0 {
+			t.Errorf("the swap took %v, after %q", time.Since(began), repeated)
 		}
 
 		before, err := os.Stat(path)

@@ -1,7 +1,6 @@
 package prometheus
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"iter"
@@ -34,7 +33,7 @@ func (f File) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 	extension := strings.ToLower(filepath.Ext(path))
 	var before os.FileInfo // at the previous call
 	var readAt time.Time   // zero if the file has changed since
-	var last []byte
+	var last *string       // nil after an error
 	return discovery.Poll(ctx, func() (*discovery.Listing, time.Duration) {
 		info, _ := privsep.Stat(path) // reading reports the error
 		if !same(before, info) {
@@ -47,11 +46,11 @@ func (f File) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 		if readAt = time.Now(); err != nil {
 			last = nil
 			return new(discovery.Failed(err)), statEvery
-		} else if last != nil && bytes.Equal(text, last) {
+		} else if last != nil && text == *last {
 			return nil, statEvery
 		}
-		last = text
-		l, err := parse(string(text), extension == ".yml" || extension == ".yaml")
+		last = &text
+		l, err := parse(text, extension == ".yml" || extension == ".yaml")
 		if err != nil {
 			l = discovery.Failed(fmt.Errorf("%s: %w", path, err))
 		}

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 const (
@@ -19,16 +21,24 @@ const (
 	maxKeys       = 1000 // of one mapping
 )
 
+var tagDirective = lazy.Compile(`%TAG[ \t]+!`)
+
 func decodeYAML(text string, groups *[]*group) error {
 	if len(text) > maxYAML {
 		return fmt.Errorf("expected at most %d MiB of YAML: write a longer list in JSON", maxYAML>>20)
 	} else if indicators(text) > maxIndicators {
 		return discovery.ErrTooMany
+	} else if !utf8.ValidString(text) {
+		return errors.New("expected UTF-8") // the parser would decode UTF-16, in which the checks here see nothing
+	} else if tagDirective.MatchString(text) {
+		return errors.New("expected no %TAG directive") // the parser copies its prefix into each tag
 	}
 	var root yaml.Node
 	if yaml.Unmarshal([]byte(text), &root) == nil { // the decoder reports wrong syntax
 		if err := checkKeys(&root); err != nil {
 			return err
+		} else if expanded(&root, map[*yaml.Node]int{}) > discovery.MaxBytes {
+			return fmt.Errorf("its aliases expand to more than %d MiB", discovery.MaxBytes>>20)
 		}
 	}
 	decoder := yaml.NewDecoder(strings.NewReader(text))
@@ -64,6 +74,25 @@ func checkKeys(n *yaml.Node) error {
 		}
 	}
 	return nil
+}
+
+// expanded returns about how many bytes n has once its aliases are written out, up to just above the limit. The decoder may copy
+// a text for each alias. anchors has the sizes that are known; the decoder refuses an anchor that contains itself.
+func expanded(n *yaml.Node, anchors map[*yaml.Node]int) int {
+	if n.Kind == yaml.AliasNode {
+		return anchors[n.Alias]
+	}
+	size := len(n.Tag) + len(n.Value)
+	if keys := len(n.Content) / 2; n.Kind == yaml.MappingNode {
+		size += keys * keys / 16 // the decoder compares each key with each, again for every alias
+	}
+	for _, child := range n.Content {
+		size = min(size+expanded(child, anchors), discovery.MaxBytes+1)
+	}
+	if n.Anchor != "" {
+		anchors[n] = size
+	}
+	return size
 }
 
 // indicators returns at least the number of YAML's indicators in text.

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/discovery"
 )
 
 // Dubbo's defaults.
@@ -52,6 +54,9 @@ func parseURL(name string) (p provider, err error) {
 		return p, fmt.Errorf("%.64q: expected HOST:PORT", host)
 	}
 	parameters := map[string]string{}
+	if strings.Count(query, "&") > discovery.MaxRecords {
+		return p, fmt.Errorf("%.64q: it has too many parameters", host)
+	}
 	for pair := range strings.SplitSeq(query, "&") {
 		key, value, _ := strings.Cut(pair, "=")
 		parameters[key] = value
@@ -65,7 +70,7 @@ func parseURL(name string) (p provider, err error) {
 
 // parseInstance reads a node's data in Dubbo 3's layout, which is that of Curator's service discovery. If the instance
 // lacks the protocol, the provider has another one.
-func parseInstance(name string, data []byte, protocol string) (p provider, err error) {
+func parseInstance(name string, data []byte, wanted string) (p provider, err error) {
 	var instance struct {
 		Name, Address string
 		Port          uint16
@@ -75,6 +80,7 @@ func parseInstance(name string, data []byte, protocol string) (p provider, err e
 	if json.Unmarshal(data, &instance) != nil {
 		return p, fmt.Errorf("%.64q: expected an instance in JSON", name)
 	}
+	protocol := wanted
 	if text := instance.Payload.Metadata["dubbo.endpoints"]; text != "" {
 		var endpoints []struct {
 			Protocol string
@@ -92,12 +98,16 @@ func parseInstance(name string, data []byte, protocol string) (p provider, err e
 		protocol, instance.Port = chosen.Protocol, chosen.Port
 	}
 	if p, err = newProvider(instance.Address, instance.Port, instance.Payload.Metadata); err != nil {
-		return p, fmt.Errorf("%.64q: %w", name, err)
+		return p, fmt.Errorf("%.64q: %s", name, err.Error()) // wrapping would keep the text twice, for each node
 	}
 	if instance.Enabled != nil && !*instance.Enabled {
 		p.weight = 0
 	}
-	p.protocol, p.application = protocol, instance.Name
+	// All nodes together have no limit, so keep only what is shown. The group and version of an instance select nothing.
+	p.application, p.group, p.version = fmt.Sprintf("%.64s", instance.Name), fmt.Sprintf("%.32s", p.group), fmt.Sprintf("%.32s", p.version)
+	if p.protocol = protocol; protocol != wanted {
+		p.protocol = fmt.Sprintf("%.32s", protocol)
+	}
 	return p, nil
 }
 

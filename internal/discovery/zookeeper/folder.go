@@ -8,8 +8,6 @@ import (
 	"sync"
 
 	"github.com/go-zookeeper/zk"
-
-	"github.com/drover-lvs/drover/internal/discovery"
 )
 
 // maxRequests is how many nodes are read at once.
@@ -54,8 +52,6 @@ func (f *folder) read(r reader, fired []string) error {
 	}
 	if err := f.list(r); err != nil {
 		return fmt.Errorf("list %s in ZooKeeper: %w", f.path, explain(err))
-	} else if len(f.names) > discovery.MaxRecords {
-		return fmt.Errorf("list %s in ZooKeeper: %w", f.path, discovery.ErrTooMany)
 	}
 	known := f.records
 	f.records = make(map[string]record, len(f.names))

@@ -2,14 +2,13 @@ package zookeeper
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -60,7 +59,9 @@ func open(ctx context.Context, host string, timeout time.Duration) (*session, er
 		zk.WithLogger(link), zk.WithMaxBufferSize(discovery.MaxBytes), zk.WithEventCallback(func(e zk.Event) {
 			switch {
 			case e.Type != zk.EventSession:
-				s.changes.add(e.Path)
+				if !s.changes.add(e.Path) {
+					s.end(errors.New("the server reports too many changes at once"))
+				}
 			case e.State == zk.StateHasSession:
 				begin()
 			case e.State == zk.StateDisconnected, e.State == zk.StateExpired:
@@ -90,6 +91,10 @@ type link struct {
 	net.Conn
 	end           context.CancelCauseFunc
 	used, greeted bool
+
+	awaited atomic.Uint32 // the opcode of the last request for a node
+	head    []byte        // the checked beginning of a message, which the library has yet to read
+	rest    int           // bytes of that message after head
 }
 
 func (*link) Init([]string) error    { return nil }
@@ -106,42 +111,33 @@ func (l *link) dial(string, string, time.Duration) (net.Conn, error) {
 	return l, nil
 }
 
-// Read checks the length of the first message. The library would allocate it unseen: 1.2 GB for "HTTP".
-func (l *link) Read(p []byte) (int, error) {
-	if l.greeted {
-		return l.Conn.Read(p)
-	}
-	l.greeted = true
-	n, err := io.ReadFull(l.Conn, p[:4])
-	if err == nil && binary.BigEndian.Uint32(p) > 256 {
-		err = errors.New("the server does not speak ZooKeeper's protocol")
-		l.end(err)
-		return 0, err
-	}
-	return n, err
-}
-
 // changes collects the paths whose watches have fired. Any goroutine may call its methods.
 type changes struct {
 	wake chan struct{} // has a value after add
 
 	mu    sync.Mutex
 	paths []string
+	bytes int // of paths, with their headers
 }
 
-func (c *changes) add(path string) {
+// add reports whether there was room for the path.
+func (c *changes) add(path string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.bytes += 16 + len(path); c.bytes > discovery.MaxBytes {
+		return false
+	}
 	c.paths = append(c.paths, path)
 	select {
 	case c.wake <- struct{}{}:
 	default:
 	}
+	return true
 }
 
 func (c *changes) take() (paths []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	paths, c.paths = c.paths, nil
+	paths, c.paths, c.bytes = c.paths, nil, 0
 	return paths
 }

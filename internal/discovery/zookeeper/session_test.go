@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"io"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,7 +16,10 @@ func TestNoSession(t *testing.T) {
 	for greeting, want := range map[string]string{
 		"":                         "the server does not answer in time",
 		"HTTP/1.1 400 Bad Request": "the server does not speak ZooKeeper's protocol",
-		"\x00\x00\x00\x01\x00":     errLost.Error(),
+		"\x00\x00\x00\x01\x00":     errProtocol.Error(),
+		"\x00\x00\x00\x14" + strings.Repeat("\x00", 16) + "\x7f\x00\x00\x00":     errProtocol.Error(), // a password of 2 GB
+		"\x00\x00\x00\x14" + strings.Repeat("\x00", 15) + "\x01\x00\x00\x00\x00": errNoTimeout.Error(),
+		"\x00\x00\x00\x14" + strings.Repeat("\x00", 20):                          errLost.Error(),
 	} {
 		t.Run(want, func(t *testing.T) {
 			listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -59,6 +59,11 @@ func (t *tree) listing(now time.Time) (l discovery.Listing, warming bool) {
 		switch {
 		case r.err != nil:
 			l.Skipped = append(l.Skipped, fmt.Sprintf("%s: %v", f.path, r.err))
+			if last := len(l.Skipped) - 1; last >= discovery.MaxSkipped { // keep the text of those that sort first
+				shown := l.Skipped[:discovery.MaxSkipped]
+				slices.Sort(shown)
+				shown[len(shown)-1], l.Skipped[last] = min(shown[len(shown)-1], l.Skipped[last]), ""
+			}
 		case !wanted || r.protocol != t.source.Protocol:
 		case !ok || cmp.Or(r.started.Compare(twin.started), cmp.Compare(twin.weight, r.weight), cmp.Compare(twin.application, r.application)) > 0:
 			selected[r.address] = r.provider // the node of a restarted provider's last run stays until its session expires
@@ -77,7 +82,7 @@ func (t *tree) listing(now time.Time) (l discovery.Listing, warming bool) {
 		warming = warming || weight < p.weight
 		l.Servers = append(l.Servers, discovery.Server{Address: address.Addr(), Port: address.Port(), Weight: weight, HasWeight: true, By: p.application})
 	}
-	if slices.Sort(l.Skipped); len(l.Servers)+len(l.Skipped) == 0 {
+	if slices.Sort(l.Skipped[:min(len(l.Skipped), discovery.MaxSkipped)]); len(l.Servers)+len(l.Skipped) == 0 {
 		l.Err = t.whyEmpty()
 	}
 	return l, warming

@@ -110,6 +110,16 @@ func TestListing(t *testing.T) {
 	}
 }
 
+func TestSkippedBeyondThoseShown(t *testing.T) {
+	var records, want []string
+	for i := 10; i < 40; i++ {
+		records, want = append(records, fmt.Sprint("dubbo://web", i)), append(want, fmt.Sprintf(`skipped %s: "web%d": expected HOST:PORT`, urls, i))
+	}
+	if want, got := strings.Join(want[:10], "; ")+strings.Repeat("; skipped ", 20), text(treeOf("", ""), newFake(records...)); got != want {
+		t.Errorf("want %s\n got %s", want, got)
+	}
+}
+
 func TestRootMovesBothLayouts(t *testing.T) {
 	tree := newTree(&config.ZooKeeperSource{Root: "/prod", Interface: "Greeter", Application: "app", Protocol: "dubbo"})
 	f := &fake{nodes: map[string]string{

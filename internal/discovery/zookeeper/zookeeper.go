@@ -56,7 +56,10 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 	tree, renew := newTree(&r.source), time.After(renewAfter)
 	for worked := false; ; worked = true {
 		begin := time.Now()
-		if err := tree.read(s, s.changes.take()); worked && errors.Is(err, errLost) {
+		err := tree.read(s, s.changes.take())
+		if cause := context.Cause(s.ctx); err != nil && cause != nil && !errors.Is(cause, errLost) {
+			return fmt.Errorf("read from ZooKeeper: %w", cause) // we have refused a message
+		} else if worked && errors.Is(err, errLost) {
 			return nil
 		} else if err != nil {
 			return err
