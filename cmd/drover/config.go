@@ -65,7 +65,8 @@ configuration if a file is missing that the old one included.
 Notes that begin with "unlike in keepalived" say where Drover handles this file
 differently on purpose. They never change the exit status. Nor do warnings about
 FTP by FULLNAT and, if you run the check as root, about the netfilter rules that
-Drover bypasses: those for SNAT, MASQUERADE, DNAT and denying clients.
+Drover bypasses: those for SNAT, MASQUERADE, DNAT and denying clients. Nor does
+the warning about a rule on a socket's owner, which can stop BGP or DNS.
 
 Exit status, as with keepalived -t: 0 if there is no problem, 4 if the file
 can't be read, 5 for any error or warning, 6 for scripts without
@@ -92,7 +93,7 @@ func checkConfig(ctx context.Context, env *environment, file string, o config.Op
 		return &exitError{config.StatusUnreadable, err}
 	}
 	status := config.ExitStatus(c, findings, strict)
-	findings = slices.Concat(findings, c.Departures(), doctor.Advise(ctx, c)) // these never change the exit status
+	findings = slices.Concat(findings, c.Departures(), doctor.Advise(ctx, c), doctor.AdviseWorkers(ctx, c)) // these never change the exit status
 	if asJSON {
 		err = writeJSON(env.stdout, api.Findings(findings))
 	} else {

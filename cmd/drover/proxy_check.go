@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,11 +10,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/proxy"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/proxy/static"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 func newProxyCheck(env *environment) *cobra.Command {
@@ -24,12 +27,15 @@ func newProxyCheck(env *environment) *cobra.Command {
 		Short: "Check the proxy's configuration for errors",
 		Long: `Check the proxy, pool and site blocks of a file, and read the certificates and
 pages that they name. Each problem is printed as FILE:LINE: KEYWORD: REASON. It
-opens no port, and contacts no server.
+opens no port, and contacts no server. If you run it as root, it also warns of a
+firewall rule on a socket's owner that can stop the proxy.
 
 Exit status, as with "drover config check": 0 if the proxy accepts the file, 4
 if it can't be read, 5 for any error, and with --strict for any warning.`,
 		Args: fileArgument,
-		RunE: func(*cobra.Command, []string) error { return checkProxy(env, file, id, strict, asJSON) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return checkProxy(cmd.Context(), env, file, id, strict, asJSON)
+		},
 	}
 	configFlags(cmd, &file, &id)
 	cmd.Flags().BoolVar(&strict, "strict", false, "warnings also change the exit status")
@@ -37,7 +43,9 @@ if it can't be read, 5 for any error, and with --strict for any warning.`,
 	return cmd
 }
 
-func checkProxy(env *environment, file, id string, strict, asJSON bool) error {
+const proxyOwnerAdvice = "the connections of a proxy that root starts belong to nobody (65534): allow that user too, or add --user root"
+
+func checkProxy(ctx context.Context, env *environment, file, id string, strict, asJSON bool) error {
 	c, findings, invalid := proxyconf.Load(file, config.Options{ID: id})
 	if invalid != nil && !errors.Is(invalid, proxyconf.ErrInvalid) {
 		return &exitError{config.StatusUnreadable, invalid}
@@ -51,6 +59,7 @@ func checkProxy(env *environment, file, id string, strict, asJSON bool) error {
 		if table, err := route.Compile(c); err == nil { // CheckFiles reports the error
 			findings = slices.Concat(findings, static.Survey(table), proxy.CheckWithoutRoot(file, c))
 		}
+		findings = append(findings, doctor.AdviseOwner(ctx, config.Position{File: file, Line: 1}, privsep.Nobody, proxyOwnerAdvice)...)
 	}
 	var err error
 	if asJSON {

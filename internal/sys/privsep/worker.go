@@ -18,6 +18,14 @@ const (
 	ping Method[None, None] = "ping"
 )
 
+// WorkerUser returns the user of workers on this host, and its name for messages.
+func WorkerUser() (_ User, name string) {
+	if user, err := LookupUser(workerUser); err == nil {
+		return user, workerUser
+	}
+	return Nobody, "user 65534, or to " + workerUser + " once the package has created it"
+}
+
 // A Worker is a child that drops all privileges before it does anything. S is the type of its settings.
 type Worker[S any] struct {
 	Name  string // for ps; at most 15 bytes
@@ -70,10 +78,7 @@ func (w Worker[S]) setUp(body []byte) (Handlers, error) {
 	if err := decode(body, &s); err != nil {
 		return nil, err
 	}
-	user, err := LookupUser(workerUser)
-	if err != nil {
-		user = Nobody
-	}
+	user, _ := WorkerUser()
 	if warning, err := Drop(user); err != nil {
 		return nil, err
 	} else if warning != "" {

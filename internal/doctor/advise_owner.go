@@ -1,0 +1,35 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/lvs/firewall"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
+)
+
+// AdviseWorkers warns if this host's firewall may stop the workers' sockets. Those of BFD, checks and DNS over UDP are root's.
+func AdviseWorkers(ctx context.Context, c *config.Config) []config.Finding {
+	var at config.Position
+	switch d := &c.Drover; {
+	case d.BGP != nil:
+		at = d.BGP.At
+	case d.Zone != nil:
+		at = d.Zone.At
+	default:
+		return nil
+	}
+	user, name := privsep.WorkerUser()
+	return AdviseOwner(ctx, at, user, "BGP sessions and DNS answers over TCP belong to "+name+": allow that user too")
+}
+
+// AdviseOwner warns if this host's firewall treats a user's sockets unlike root's. advice says which sockets, and what to do.
+func AdviseOwner(ctx context.Context, at config.Position, user privsep.User, advice string) []config.Finding {
+	rule := firewall.OwnerRule(ctx, user.UID, user.GID)
+	if rule == "" {
+		return nil
+	}
+	reason := fmt.Sprintf("the firewall rule %q matches a socket's owner; %s", rule, advice)
+	return []config.Finding{{At: at, Severity: config.Warning, Reason: reason, Advice: true}}
+}
