@@ -110,6 +110,9 @@ func compareImport(t *testing.T, program, text string, requests []request) {
 // widerGuard reports whether a refusal is the documented difference: a guard also covers a folder without its slash, what
 // lies below a path, and a host in capitals or with a port. The peer must refuse that other form.
 func widerGuard(t *testing.T, r request, status int) bool {
+	if status == 403 {
+		r.Body = 0 // nginx checks the size before the client
+	}
 	plain := r
 	plain.Host, _, _ = strings.Cut(strings.ToLower(r.Host), ":")
 	if plain.Host != r.Host && status == 403 && (send(t, plain).Status == status || widerGuard(t, plain, status)) {
