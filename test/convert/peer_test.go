@@ -38,7 +38,8 @@ func (f peerFile) read() (*convert.Result, error) {
 
 func (f peerFile) command(t *testing.T) *exec.Cmd {
 	frame := filepath.Join(f.folder, "frame")
-	cmd := exec.Command("haproxy", "-db", "-n", "100", "-f", f.path(), "-f", frame)
+	// -dR turns SO_REUSEPORT off. HAProxy opens the socket of a bind in a backend too, and never accepts on it.
+	cmd := exec.Command("haproxy", "-db", "-dR", "-n", "100", "-f", f.path(), "-f", frame)
 	text := "global\nnbthread 1\ndefaults\nfrontend ready\nmode http\ntimeout client 60s\nbind " + ready + "\n"
 	if f.program == "nginx" {
 		text = "daemon off; master_process off; pid pid; events {} http { access_log off;"
