@@ -1,4 +1,4 @@
-// Package sleep waits for a time, unless a context ends first.
+// Package sleep waits for a time or for a shared tick, unless a context ends first.
 package sleep
 
 import (
