@@ -21,7 +21,7 @@ type Made struct {
 	catalog.Entry
 	WhyFull  string   `json:"why_full,omitempty"` // if another kind was asked for
 	Notes    Notes    `json:"notes,omitempty"`
-	Warnings Notes    `json:"warnings,omitempty"` // what somebody should look into
+	Warnings Notes    `json:"warnings,omitempty"` // what an operator should look into
 	Problems Notes    `json:"problems,omitempty"` // what the backup lacks, or what failed after it
 	Removed  []string `json:"removed,omitempty"`  // the backups that retention let go
 }
@@ -123,7 +123,7 @@ func (r *run) folders() (all []string) {
 	for _, folder := range r.Folders {
 		real, err := filepath.EvalSymlinks(folder + "/.")
 		if err == nil && tree.Within(r.state, real) {
-			err = fmt.Errorf("it holds the state folder %s: name the folders beside that one", r.state)
+			err = fmt.Errorf("it holds the state folder %s: list its other subfolders instead", r.state)
 		}
 		if err != nil {
 			r.lack(catalog.NoFolder, folder, "%q is not backed up: %v", folder, err)

@@ -105,7 +105,7 @@ func (r *reporter) health(m cluster.Machine) etcd.Health {
 			return h
 		}
 	}
-	return etcd.Health{Err: errors.New("it was picked a moment ago")}
+	return etcd.Health{Err: errors.New("this voter is new, and has not been checked yet")}
 }
 
 func (r *reporter) member(m cluster.Machine) status.ClusterMember {

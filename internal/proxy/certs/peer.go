@@ -80,7 +80,8 @@ func (m *Manager) call(ctx context.Context, c *Config, p *peer, question message
 	case err != nil:
 		return message{}, err
 	case answer.Directory != question.Directory:
-		return message{}, fmt.Errorf("it orders from %s, and this node from %s", cmp.Or(answer.Directory, "no authority"), cmp.Or(question.Directory, "none"))
+		return message{}, fmt.Errorf("the peer uses the ACME server %s, but this node uses %s",
+			cmp.Or(answer.Directory, "none"), cmp.Or(question.Directory, "none"))
 	}
 	return answer, nil
 }
