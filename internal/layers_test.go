@@ -232,7 +232,7 @@ func listPackages(t *testing.T) []goPackage {
 	}
 }
 
-// faults gives a line for every import that breaks the layers, and for every package without one.
+// faults returns a line for every import that breaks the layers, and for every package without one.
 func faults(packages []goPackage) []string {
 	var found []string
 	for _, p := range packages {
@@ -250,7 +250,7 @@ func faults(packages []goPackage) []string {
 	return found
 }
 
-// place gives the layer of one of our packages: its index in layers, or len(layers) for programs and
+// place returns the layer of one of our packages: its index in layers, or len(layers) for programs and
 // tests, which stand on top. A package in a folder of a layer belongs to the layer.
 func place(path string) (at int, fault string) {
 	folder, rest, _ := strings.Cut(strings.TrimPrefix(path, module+"/"), "/")

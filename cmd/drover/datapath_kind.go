@@ -28,7 +28,7 @@ func (f *kindFlag) Set(text string) (err error) {
 
 // choose returns the data path to load. It fails if the flag names one and the other is running.
 func (f *kindFlag) choose() (active.Choice, error) {
-	c, err := active.Choose(active.Wish{Kind: f.Kind})
+	c, err := active.Choose(active.Preference{Kind: f.Kind})
 	if err == nil && f.Kind != active.Auto && f.Kind != c.Kind {
 		err = fmt.Errorf(`--data-path %s: %s is running; "drover datapath unload" ends it, with its connections`, f.Kind, c.Kind.Name())
 	}

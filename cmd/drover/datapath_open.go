@@ -74,7 +74,7 @@ func openOrLoad(env *environment) (active.Table, error) {
 
 // loadDataPath loads the data path for a command that needs it, and says so on stderr.
 func loadDataPath(env *environment, o datapath.Options) (*datapath.Loaded, error) {
-	c, err := active.Choose(active.Wish{})
+	c, err := active.Choose(active.Preference{})
 	if err != nil {
 		return nil, err
 	}

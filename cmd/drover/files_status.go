@@ -36,7 +36,7 @@ long it is overdue. A receiver shows itself, as the origin last saw it.`,
 }
 
 var filesStyles = map[filesync.State]style{
-	filesync.InStep: green, filesync.Changed: yellow, filesync.Unchecked: yellow, filesync.Failing: red, filesync.Away: red,
+	filesync.Synced: green, filesync.Changed: yellow, filesync.Unchecked: yellow, filesync.Failing: red, filesync.Away: red,
 }
 
 func (p filesPage) tree(self string, t filesync.TreeStatus) {

@@ -23,9 +23,9 @@ func readIfaceHooks(m *ebpf.Map, devices *pins.Devices) (ifaceHooks, error) {
 	return existingHooks(all, devices), err
 }
 
-func existingHooks(doors map[uint32]uint32, devices *pins.Devices) ifaceHooks {
+func existingHooks(stored map[uint32]uint32, devices *pins.Devices) ifaceHooks {
 	found := ifaceHooks{}
-	for index, why := range doors {
+	for index, why := range stored {
 		if devices.ByIndex[int(index)] != nil {
 			found[int(index)] = pins.Reason(why)
 		}

@@ -37,11 +37,11 @@ func (f folder) survey(v *view, also []string) (s *survey, err error) {
 	if s.devices, err = pins.ReadDevices(); err != nil {
 		return nil, err
 	}
-	doors, err := readUint32Map(v.maps.Doors)
+	recorded, err := readUint32Map(v.maps.Doors)
 	if err != nil {
 		return nil, err
 	}
-	s.from = existingHooks(doors, s.devices)
+	s.from = existingHooks(recorded, s.devices)
 	before, stored, err := f.readRoster(s.devices, s.from)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func (f folder) survey(v *view, also []string) (s *survey, err error) {
 		s.noRouteDrops += n
 	}
 	s.staleRoster = !stored || !s.roster.equal(before)
-	s.staleMaps = !changes.empty() || len(doors) != len(s.from)
+	s.staleMaps = !changes.empty() || len(recorded) != len(s.from)
 	return s, nil
 }
 

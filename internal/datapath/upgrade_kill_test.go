@@ -87,7 +87,7 @@ func TestSlowUpgradeKilled(t *testing.T) {
 	}
 }
 
-// TestSlowUpgradeKilledAtEachStep kills whoever carries on, each time one step later, with one interface at each door.
+// TestSlowUpgradeKilledAtEachStep kills whoever carries on, each time one step later, with one interface on each hook.
 func TestSlowUpgradeKilledAtEachStep(t *testing.T) {
 	tier.Slow(t)
 	d := install(t)

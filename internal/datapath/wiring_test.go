@@ -21,23 +21,23 @@ func TestSlowHooks(t *testing.T) {
 	if d.hasXDP() {
 		t.Error("the programs for XDP are loaded, and no interface uses them")
 	}
-	d.wantDoor(frontName, pins.VirtualDevice)
+	d.wantHook(frontName, pins.VirtualDevice)
 	d.move(pins.XDP, frontName)
 	d.move("", frontName)
-	d.wantDoor(frontName, pins.AskedForXDP)
-	d.wantDoor(backName, pins.VirtualDevice)
+	d.wantHook(frontName, pins.AskedForXDP)
+	d.wantHook(backName, pins.VirtualDevice)
 
 	d.moveKilled(pins.AskedForTC)
 	d.moveKilled(pins.DriverHasXDP) // as a card that has got a VLAN since
 	d.wantProblem("front needs TC, because it is a virtual device")
 	must(t, With(true, func(*Table) error { return nil }))
-	d.wantDoor(frontName, pins.VirtualDevice)
+	d.wantHook(frontName, pins.VirtualDevice)
 
 	d.loseHook()
 	d.refusedByDriver()
 }
 
-func (d *installed) wantDoor(name string, want pins.Reason) {
+func (d *installed) wantHook(name string, want pins.Reason) {
 	d.t.Helper()
 	_, attached, err := d.ifaceHooks()
 	must(d.t, err)
@@ -67,7 +67,7 @@ func (d *installed) moveKilled(why pins.Reason) {
 		_, err := s.rewire(devices, from, to)
 		return err
 	})
-	d.wantDoor(frontName, why)
+	d.wantHook(frontName, why)
 }
 
 // loseHook does what "tc qdisc del" does before Linux 6.6.
@@ -89,5 +89,5 @@ func (d *installed) refusedByDriver() {
 	}
 	must(d.t, netlink.LinkSetName(links.Device(d.t, "br0"), "renamed"))
 	d.move("")
-	d.wantDoor("renamed", pins.DriverRefused)
+	d.wantHook("renamed", pins.DriverRefused)
 }

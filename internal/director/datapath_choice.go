@@ -25,7 +25,7 @@ func CanServe(c *config.Config, flag active.Kind, getenv func(string) string) er
 	if err != nil {
 		return err
 	}
-	choice, err := active.Choose(wishOf(c, flag, hasRun(state)))
+	choice, err := active.Choose(preferenceOf(c, flag, hasRun(state)))
 	if err != nil {
 		return err
 	}
@@ -38,8 +38,8 @@ func hasRun(state pools.Store) bool {
 	return slices.ContainsFunc(slices.Concat([]string{state.Path}, state.LegacyPaths, older), func(path string) bool { return !modTime(path).IsZero() })
 }
 
-func wishOf(c *config.Config, flag active.Kind, hasRun bool) active.Wish {
-	w := active.Wish{Kind: cmp.Or(flag, active.Kind(c.Drover.DataPath))}
+func preferenceOf(c *config.Config, flag active.Kind, hasRun bool) active.Preference {
+	w := active.Preference{Kind: cmp.Or(flag, active.Kind(c.Drover.DataPath))}
 	for i := 0; i < len(c.VirtualServers) && !hasRun; i++ {
 		w.Adopt = append(w.Adopt, c.VirtualServers[i].Services...)
 	}
@@ -52,20 +52,20 @@ type chooser struct {
 	flag   active.Kind
 	hasRun bool
 
-	mu      sync.Mutex // protects what follows
-	wish    active.Wish
-	running active.Choice // as last seen
+	mu         sync.Mutex // protects what follows
+	preference active.Preference
+	running    active.Choice // as last seen
 }
 
 func newChooser(log *slog.Logger, flag active.Kind, state pools.Store) *chooser {
 	return &chooser{log: log, flag: flag, hasRun: hasRun(state)}
 }
 
-// Set logs the choice when it is first made. A wish for another data path than the running one waits for the next boot.
+// Set logs the choice when it is first made. A preference for another data path than the running one waits for the next boot.
 func (p *chooser) Set(c *config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.wish = wishOf(c, p.flag, p.hasRun)
+	p.preference = preferenceOf(c, p.flag, p.hasRun)
 	if len(c.VirtualServers) == 0 {
 		return
 	}
@@ -77,7 +77,7 @@ func (p *chooser) Set(c *config.Config) {
 		p.running = choice
 		p.log.Info("the data path is "+choice.Kind.Name(), "because", choice.Why)
 	}
-	if want := p.wish.Kind; want == active.Auto || want == choice.Kind {
+	if want := p.preference.Kind; want == active.Auto || want == choice.Kind {
 		err = active.Keep()
 	} else {
 		p.log.Warn("another data path is running than the one asked for: it stays until the next boot, or drover datapath unload",
@@ -96,8 +96,8 @@ func (p *chooser) choose() (active.Choice, error) {
 }
 
 func (p *chooser) chooseLocked() (active.Choice, error) {
-	p.wish.Earlier = p.running
-	c, err := active.Choose(p.wish)
+	p.preference.Earlier = p.running
+	c, err := active.Choose(p.preference)
 	if c.Kind == p.running.Kind { // keep the first reason
 		c = p.running
 	}

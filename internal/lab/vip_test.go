@@ -184,7 +184,7 @@ func serialize(all ...gopacket.SerializableLayer) []byte {
 	return buffer.Bytes()
 }
 
-// answers gives the MAC of whoever says in this frame that it owns the address.
+// answers returns the MAC of whoever says in this frame that it owns the address.
 func answers(frame []byte, addr netip.Addr) string {
 	p := gopacket.NewPacket(frame, layers.LayerTypeEthernet, gopacket.Default)
 	if arp, ok := p.Layer(layers.LayerTypeARP).(*layers.ARP); ok && arp.Operation == layers.ARPReply {

@@ -31,7 +31,7 @@ func judge(s *Status, f *facts) {
 	}
 	slices.SortStableFunc(s.problems, problem.Compare)
 	shown := min(len(s.problems), mostProblems)
-	s.Verdict = status.Verdict{Level: status.OK, Sentence: allWell(s), Problems: s.problems[:shown], More: len(s.problems) - shown}
+	s.Verdict = status.Verdict{Level: status.OK, Sentence: healthySentence(s), Problems: s.problems[:shown], More: len(s.problems) - shown}
 	if shown == 0 {
 		return
 	}
@@ -46,8 +46,8 @@ func (s *Status) add(code status.Code, since time.Time, values status.Values) {
 	s.problems = append(s.problems, problem.Describe(code, since, values))
 }
 
-// allWell returns the sentence of a verdict without problems. It doesn't call a server up that nothing has tried.
-func allWell(s *Status) string {
+// healthySentence returns the sentence of a verdict without problems. It doesn't call a server up that nothing has tried.
+func healthySentence(s *Status) string {
 	untried := 0
 	for i := range s.Pools {
 		for j := range s.Pools[i].Servers {

@@ -56,7 +56,7 @@ func (k Kind) parts() (port, over Kind) {
 	return k, ""
 }
 
-// Exists tells whether the kernel has such devices. The kind must be a type of ip-link(8).
+// Exists reports whether the kernel has such devices. The kind must be a type of ip-link(8).
 func (k Kind) Exists(t *testing.T) (exists bool) {
 	t.Helper()
 	must(t, namespace.OnOwnThread(func() error {

@@ -36,7 +36,7 @@ func readCases(folder string) ([]testCase, error) {
 	return all, nil
 }
 
-// file gives a case as its file has it, for keeping.
+// file returns a case as its file has it, for keeping.
 func (c testCase) file() string {
 	return "# " + c.name + "\n" + strings.Join(c.lines, "\n") + "\n"
 }

@@ -25,7 +25,7 @@ func (c *commander) one(words ...string) string { return words[c.IntN(len(words)
 // chance is true with a probability in percent.
 func (c *commander) chance(percent int) bool { return c.IntN(100) < percent }
 
-// next gives the line of a step that nothing is left out of.
+// next returns the line of a step that nothing is left out of.
 func (c *commander) next() string {
 	for {
 		line := c.step()
@@ -73,7 +73,7 @@ func (c *commander) step() string {
 	}
 }
 
-// rules gives the text of a restore.
+// rules returns the text of a restore.
 func (c *commander) rules() string {
 	var text strings.Builder
 	for range 1 + c.IntN(7) {
@@ -95,7 +95,7 @@ func (c *commander) rules() string {
 	return text.String()
 }
 
-// line gives the arguments of a command, right ones as far as they go.
+// line returns the arguments of a command, right ones as far as they go.
 func (c *commander) line() string {
 	switch n := c.IntN(100); {
 	case n < 20:
@@ -139,7 +139,7 @@ func words(all ...string) string {
 	return strings.Join(slices.DeleteFunc(all, func(w string) bool { return w == "" }), " ")
 }
 
-// number gives one around the limits that matter somewhere.
+// number returns one around the limits that matter somewhere.
 func (c *commander) number() string {
 	if c.chance(70) {
 		return strconv.Itoa(c.IntN(8))

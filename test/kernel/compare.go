@@ -21,7 +21,7 @@ const (
 	crashed = -2 // of a program that was ended by a signal
 )
 
-// afterCrash gives what is expected of Drover where ipvsadm crashed, as it does for "-b ,": that it refuses by
+// afterCrash returns what is expected of Drover where ipvsadm crashed, as it does for "-b ,": that it refuses by
 // one line more than ipvsadm had printed. What that had on stdout may be lost. The tables are compared as ever.
 func afterCrash(kernel, drover result) result {
 	more, same := strings.CutPrefix(drover.Stderr, kernel.Stderr)
@@ -51,7 +51,7 @@ const (
 	anyLines             // connections, in the order of a hash with a secret
 )
 
-// ordered gives a listing in an order that does not depend on chance.
+// ordered returns a listing in an order that does not depend on chance.
 func ordered(listing string, o ordering) string {
 	switch o {
 	case anyServices:
@@ -116,7 +116,7 @@ func connections(listing string, keep func(line string) bool) []connection {
 	return all
 }
 
-// differences gives a line for each connection that is not in both, or whose timers are more seconds apart.
+// differences returns a line for each connection that is not in both, or whose timers are more seconds apart.
 func differences(kernel, drover []connection, most int) []string {
 	var lines []string
 	for len(kernel) > 0 || len(drover) > 0 {

@@ -95,7 +95,7 @@ func balance(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr
 	run(ctx, t, cluster, lab.Director, "sh", "-ec", "printf %s '"+rules+"' | ipvsadm -R")
 }
 
-// ask gives the number of answers from each server.
+// ask returns the number of answers from each server.
 func ask(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr) map[string]int {
 	t.Helper()
 	url := "http://" + netip.AddrPortFrom(vip, 80).String() + "/"
@@ -119,7 +119,7 @@ func checkAnswers(t *testing.T, answers map[string]int) {
 	}
 }
 
-// waitCounted gives ipvsadm's listing with --stats once each service has counted the connections: what
+// waitCounted returns ipvsadm's listing with --stats once each service has counted the connections: what
 // it shows may be two seconds old, as in ip_vs.
 func waitCounted(ctx context.Context, t *testing.T, cluster *lab.Lab) string {
 	t.Helper()

@@ -165,7 +165,7 @@ func spawn(program string, args []string, stdin string) (result, error) {
 	return result{stdout.String(), stderr.String(), statusOf(cmd.ProcessState)}, nil
 }
 
-// statusOf gives a program's exit status, or crashed.
+// statusOf returns a program's exit status, or crashed.
 func statusOf(s *os.ProcessState) int {
 	if !s.Exited() {
 		return crashed

@@ -117,7 +117,7 @@ func withoutErrors(t *testing.T, file, text string) (string, bool) {
 	return strings.Join(lines, "\n"), true
 }
 
-// dumpLines gives the lines of a dump that are compared.
+// dumpLines returns the lines of a dump that are compared.
 func dumpLines(text string) []string {
 	return slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool {
 		for _, out := range dumpLeftOut {
@@ -156,7 +156,7 @@ func compareDumps(t *testing.T, keepalived, drover string) int {
 	return len(want)
 }
 
-// signalled gives what a daemon writes of its pools at SIGUSR1, without what is of a moment.
+// signalled returns what a daemon writes of its pools at SIGUSR1, without what is of a moment.
 func signalled(t *testing.T, pidFile string) string {
 	t.Helper()
 	const path = "/tmp/keepalived_check.data"

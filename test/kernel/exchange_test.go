@@ -107,7 +107,7 @@ func (d *director) remember(p *packet) {
 	}
 }
 
-// destination gives the address and port that a frame of TCP or UDP is for.
+// destination returns the address and port that a frame of TCP or UDP is for.
 func destination(frame []byte) (netip.AddrPort, error) {
 	packet := gopacket.NewPacket(frame, layers.LayerTypeEthernet, gopacket.Default)
 	if packet.NetworkLayer() == nil || packet.TransportLayer() == nil || !forwarded(packet) {

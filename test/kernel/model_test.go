@@ -165,7 +165,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-// dumped gives keepalived's dump of a file, which it logs as it begins; false if it crashes on the file.
+// dumped returns keepalived's dump of a file, which it logs as it begins; false if it crashes on the file.
 func dumped(t *testing.T, d *director, folder, file string) (string, bool) {
 	t.Helper()
 	path := filepath.Join(folder, "log")
@@ -263,7 +263,7 @@ func dumpFacts(text string) []string {
 	return out
 }
 
-// checkFact gives a fact of a check.
+// checkFact returns a fact of a check.
 func checkFact(key, value string) (string, bool) {
 	if m := microsec.FindStringSubmatch(value); m != nil {
 		n, _ := strconv.ParseFloat(m[1], 64)
@@ -320,7 +320,7 @@ type shown struct {
 	} `json:"virtual_servers"`
 }
 
-// shownFacts gives the facts of what Drover shows of a file.
+// shownFacts returns the facts of what Drover shows of a file.
 func shownFacts(t *testing.T, file string) []string {
 	t.Helper()
 	out, err := exec.Command(os.Getenv("DROVER"), "config", "show", "--json", "-f", file).Output()
@@ -332,7 +332,7 @@ func shownFacts(t *testing.T, file string) []string {
 
 var ofName = regexp.MustCompile(`^\[(\S+)\]:\w+:(\d+)$`)
 
-// facts gives the same facts of ours.
+// facts returns the same facts of ours.
 func (c *shown) facts() []string {
 	var out, checks []string
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }

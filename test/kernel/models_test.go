@@ -98,7 +98,7 @@ func apart(text string, n int) string {
 	return madeUpGroup.ReplaceAllString(text, fmt.Sprintf("${1} G%d_${2}", n))
 }
 
-// compareModels gives how many facts keepalived has dumped; false if it crashes.
+// compareModels returns how many facts keepalived has dumped; false if it crashes.
 func compareModels(t *testing.T, d *director, folder, name, text string) (int, bool) {
 	t.Helper()
 	file := filepath.Join(folder, "keepalived.conf")
@@ -147,7 +147,7 @@ func withoutWrong(t *testing.T, file, text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// opensBlock tells whether the first of the lines begins a block, there or on the next that is no comment.
+// opensBlock reports whether the first of the lines begins a block, there or on the next that is no comment.
 func opensBlock(lines []string) bool {
 	if strings.Contains(lines[0], "{") {
 		return true

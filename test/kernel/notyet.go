@@ -25,7 +25,7 @@ var notYet = []omission{
 //   - ip_vs counts an ICMP error of its own host as a directly answering server's (withoutDirect);
 //   - a server edited from tunnelling to direct routing keeps the tunnel's route in ip_vs (trafficker.way).
 
-// leftOut gives the name of what a step asks for that is left out, or "".
+// leftOut returns the name of what a step asks for that is left out, or "".
 func leftOut(s step) string {
 	if s.program == "" {
 		return ""
@@ -45,7 +45,7 @@ func scheduler(name string) func(call) bool {
 	}
 }
 
-// isDirectors tells whether an address is one of the director's own; see topology.
+// isDirectors reports whether an address is one of the director's own; see topology.
 func isDirectors(a netip.Addr) bool {
 	return a.IsLoopback() || slices.ContainsFunc(directorAddresses, func(p netip.Prefix) bool { return p.Addr() == a }) ||
 		slices.ContainsFunc(virtualNetworks, func(p netip.Prefix) bool { return p.Contains(a) })

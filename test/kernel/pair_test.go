@@ -37,7 +37,7 @@ func newPair(t *testing.T, connections uint32) *pair {
 	return p
 }
 
-// freshPorts gives the first of ten ports that no case has had.
+// freshPorts returns the first of ten ports that no case has had.
 func (p *pair) freshPorts() int {
 	p.base += 10
 	if p.base > 60000 {
@@ -89,7 +89,7 @@ var lineNumber = regexp.MustCompile(`(?m) \(line \d+\)$`)
 
 var negativeMark = regexp.MustCompile(`(-f )(-\d+)`)
 
-// unsignedMarks gives marks beyond 2^31 as they are.
+// unsignedMarks returns marks beyond 2^31 as they are.
 func unsignedMarks(text string) string {
 	return negativeMark.ReplaceAllStringFunc(text, func(found string) string {
 		part := negativeMark.FindStringSubmatch(found)
@@ -144,7 +144,7 @@ func (p *pair) compare(s step) error {
 	return nil
 }
 
-// isLine tells whether a command can be a line of a restore that goes on: it is ipvsadm's, has arguments,
+// isLine reports whether a command can be a line of a restore that goes on: it is ipvsadm's, has arguments,
 // does not restore itself, and prints no timeouts, which mark a line's end.
 func isLine(s step) bool {
 	text := strings.Join(s.args, " ")

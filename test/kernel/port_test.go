@@ -38,7 +38,7 @@ func (p *port) send(frame []byte) error {
 	return nil
 }
 
-// receive gives the frames for the router or a server that have come.
+// receive returns the frames for the router or a server that have come.
 func (p *port) receive() ([][]byte, error) {
 	var frames [][]byte
 	for {

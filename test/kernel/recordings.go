@@ -61,7 +61,7 @@ func parseAddresses(text string) ([]netip.Addr, error) {
 	return all, err
 }
 
-// setUp gives the commands that make the service and its servers.
+// setUp returns the commands that make the service and its servers.
 func (r recordedRun) setUp() []string {
 	service, port := "-t "+r.vips[0].String()+":80", ":80"
 	var all []string
@@ -76,7 +76,7 @@ func (r recordedRun) setUp() []string {
 	return all
 }
 
-// connection gives the packets of connection n: opened, and closed by the client or held.
+// connection returns the packets of connection n: opened, and closed by the client or held.
 func (r recordedRun) connection(n int) []string {
 	client := netip.AddrPortFrom(r.sources[n%len(r.sources)], uint16(r.port+n))
 	vip := netip.AddrPortFrom(r.vips[n%len(r.vips)], 80)

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// seedOf gives the run's seed: that of DROVER_KERNEL_SEED, else one by chance.
+// seedOf returns the run's seed: that of DROVER_KERNEL_SEED, else one by chance.
 func seedOf(t *testing.T) uint64 {
 	t.Helper()
 	text := os.Getenv("DROVER_KERNEL_SEED")
@@ -54,7 +54,7 @@ type deadline time.Time
 // reserve is what is left for the tests that follow, of the time that all have.
 const reserve = 100 * time.Second
 
-// budgetOf gives a test so much time, on a slow machine less.
+// budgetOf returns a test so much time, on a slow machine less.
 func budgetOf(t *testing.T, d time.Duration) deadline {
 	t.Helper()
 	end := time.Now().Add(d)

@@ -91,7 +91,7 @@ func (r *rules) complaints() (string, error) {
 	return string(buffer[:max(n, 0)]), err
 }
 
-// ended gives the result of a line that ended the restore.
+// ended returns the result of a line that ended the restore.
 func (r *rules) ended(stdout string) (result, error) {
 	err := r.process.Wait()
 	var exit *exec.ExitError

@@ -25,7 +25,7 @@ type seen struct {
 	frame []byte
 }
 
-// isOurs tells whether a frame is for the router or a server: the rest is the hosts' own, such as
+// isOurs reports whether a frame is for the router or a server: the rest is the hosts' own, such as
 // neighbour discovery.
 func isOurs(frame []byte) bool {
 	if len(frame) < 14 {
@@ -48,7 +48,7 @@ func isDiscovery(frame []byte) bool {
 	return ok && icmp.TypeCode.Type() >= 133
 }
 
-// String gives what is compared: of a packet that was forwarded all its bytes; of one that the director or
+// String returns what is compared: of a packet that was forwarded all its bytes; of one that the director or
 // its host made, what it means.
 func (s seen) String() string {
 	packet := gopacket.NewPacket(s.frame, layers.LayerTypeEthernet, gopacket.Default)

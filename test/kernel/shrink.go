@@ -2,7 +2,7 @@ package kernel
 
 import "slices"
 
-// shrink gives a shorter list of steps that still fails: parts are left out, first large ones and then
+// shrink returns a shorter list of steps that still fails: parts are left out, first large ones and then
 // smaller ones, as long as fails says so and no more than trials times (each takes its time).
 func shrink(lines []string, trials int, fails func([]string) bool) []string {
 	for size := len(lines) / 2; size > 0 && trials > 0; {

@@ -132,7 +132,7 @@ func parsePacket(text string) (p packet, err error) {
 	return p, err
 }
 
-// restore gives the line of `ipvsadm -R`.
+// restore returns the line of `ipvsadm -R`.
 func restore(program, rules string) string {
 	if program == "ipvsadm" {
 		program += " -R"

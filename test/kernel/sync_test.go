@@ -89,7 +89,7 @@ func (t *syncedTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
 	return len(connections), nil
 }
 
-// texts gives what the table has, sorted, each as it came last.
+// texts returns what the table has, sorted, each as it came last.
 func (t *syncedTable) texts() []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -106,7 +106,7 @@ func (t *syncedTable) texts() []string {
 	return texts
 }
 
-// syncWithKernel gives ip_vs and a daemon of ours, which has the other role, on one link.
+// syncWithKernel returns ip_vs and a daemon of ours, which has the other role, on one link.
 func syncWithKernel(t *testing.T, role lvs.SyncRole, table connsync.Table, version0 bool) *director {
 	t.Helper()
 	kernel, ours := newKernel(t), newNamespace(t)

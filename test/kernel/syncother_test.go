@@ -51,7 +51,7 @@ func (p *pair) ignoreOthers(t *testing.T) {
 
 func portBytes(port uint16) []byte { return binary.BigEndian.AppendUint16(nil, port) }
 
-// awaitPort gives the first datagram that has the port in it.
+// awaitPort returns the first datagram that has the port in it.
 func awaitPort(t *testing.T, from net.Conn, port uint16) []byte {
 	t.Helper()
 	must(t, from.SetReadDeadline(time.Now().Add(countersTime)))
@@ -64,7 +64,7 @@ func awaitPort(t *testing.T, from net.Conn, port uint16) []byte {
 	}
 }
 
-// awaitLine gives the connections once they have the text.
+// awaitLine returns the connections once they have the text.
 func (d *director) awaitLine(t *testing.T, text string) string {
 	t.Helper()
 	for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {

@@ -69,7 +69,7 @@ const (
 	clientPort  = 3000 // of the first; the services' ports never come so far
 )
 
-// lines gives the packets of a script on each connection.
+// lines returns the packets of a script on each connection.
 func (g dialogue) lines(script string) []string {
 	var all []string
 	for n := 1; n <= perDialogue; n++ {
@@ -81,7 +81,7 @@ func (g dialogue) lines(script string) []string {
 	return all
 }
 
-// after gives packets of the middle of the connections, in both directions, and of their end.
+// after returns packets of the middle of the connections, in both directions, and of their end.
 func (g dialogue) after() []string {
 	if g.protocol == "udp" {
 		return g.lines("> -,< -")

@@ -26,7 +26,7 @@ type trafficker struct {
 	nextPort int
 }
 
-// traffic gives a case's lines.
+// traffic returns a case's lines.
 func traffic(seed uint64) []string {
 	c := &commander{Rand: rand.New(rand.NewPCG(seed, 2))}
 	t := &trafficker{commander: c, protocol: c.one("tcp", "tcp", "tcp", "udp", "sctp"), v6: c.chance(20)}
@@ -105,7 +105,7 @@ func (t *trafficker) anyScheduler() string {
 	return "-s " + name + flags
 }
 
-// anyPersistence gives -p with a mask of any size, or of UDP -o, or nothing.
+// anyPersistence returns -p with a mask of any size, or of UDP -o, or nothing.
 func (t *trafficker) anyPersistence() string {
 	mask := t.one("", " -M 255.255.255.0", " -M 255.255.255.254", " -M 0.0.0.255")
 	if t.v6 {
@@ -120,7 +120,7 @@ func (t *trafficker) anyPersistence() string {
 	return ""
 }
 
-// anyThresholds gives -x and -y for a server, or nothing.
+// anyThresholds returns -x and -y for a server, or nothing.
 func (t *trafficker) anyThresholds() string {
 	if !t.chance(25) {
 		return ""
@@ -143,7 +143,7 @@ func (t *trafficker) address(n int) string {
 	return fmt.Sprintf("198.51.100.%d:PORT1", n)
 }
 
-// way gives the forwarding method of a server. It is part of the server's name: -g and -i take the service's
+// way returns the forwarding method of a server. It is part of the server's name: -g and -i take the service's
 // port. It stays the same, too: edited from -i to -g, ip_vs goes on with the tunnel's route, which has no next
 // hop, and asks who has the VIP (decided: Drover asks for the server).
 func (t *trafficker) way(n int) string { return t.forward[n%len(t.forward)] }

@@ -227,7 +227,7 @@ func (p *pair) compareServices(base int, form string) error {
 	}
 }
 
-// directPort gives the port by which withoutDirect knows a case's direct servers. All servers of a mark have port 0, so
+// directPort returns the port by which withoutDirect knows a case's direct servers. All servers of a mark have port 0, so
 // there it takes another listing to see their methods.
 func (p *pair) directPort(listing, form string, base int) (int, error) {
 	if form != countersForm || !strings.Contains(listing, fmt.Sprintf("FWM  %d ", base)) {
@@ -240,7 +240,7 @@ func (p *pair) directPort(listing, form string, base int) (int, error) {
 	return base, err
 }
 
-// ofCase gives the services of a case in a listing, each with its servers.
+// ofCase returns the services of a case in a listing, each with its servers.
 func ofCase(listing string, base int) []string {
 	return slices.DeleteFunc(blocks(listing), func(b string) bool {
 		first, _, _ := strings.Cut(b, "\n")

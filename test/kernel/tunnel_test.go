@@ -72,7 +72,7 @@ func checkUpload(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.
 	}
 }
 
-// vipOf gives the lab's VIP of a family.
+// vipOf returns the lab's VIP of a family.
 func vipOf(cluster *lab.Lab, v6 bool) netip.Addr {
 	i := slices.IndexFunc(cluster.Topology.VIPs, func(vip netip.Addr) bool { return vip.Is6() == v6 })
 	return cluster.Topology.VIPs[i]

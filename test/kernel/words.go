@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// serviceWords gives the switches that name a service.
+// serviceWords returns the switches that name a service.
 func serviceWords(k lvs.ServiceKey) string {
 	switch {
 	case k.Mark != 0 && k.Family == lvs.IPv6:
@@ -24,7 +24,7 @@ func serviceWords(k lvs.ServiceKey) string {
 	return "-t " + k.Addr.String()
 }
 
-// service gives the switches of any service.
+// service returns the switches of any service.
 func (c *commander) service() string {
 	if c.chance(6) {
 		return words("-f", c.one("1", "2", "4294967295", "0", c.number()), c.one("", "-6"))
@@ -74,7 +74,7 @@ func (c *commander) serviceOptions() string {
 	return words(all...)
 }
 
-// server gives the address of a real server. Each family's addresses are mostly used with its own services.
+// server returns the address of a real server. Each family's addresses are mostly used with its own services.
 func (c *commander) server() string {
 	v6 := len(c.services) > 0 && strings.Contains(c.services[len(c.services)-1], "[")
 	switch {
@@ -117,7 +117,7 @@ func (c *commander) serverOptions() string {
 	return words(all...)
 }
 
-// daemon gives a command for connection sync daemons.
+// daemon returns a command for connection sync daemons.
 func (c *commander) daemon() string {
 	role := c.one("master", "backup", "master", "backup", "nosuch")
 	switch n := c.IntN(10); {

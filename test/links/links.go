@@ -97,7 +97,7 @@ func awaitCarrier(name string) error {
 	return errors.New("it does not come up")
 }
 
-// Addresses gives those of all interfaces as "192.0.2.1/24 [peer 192.0.2.2/32] on eth0", or on vrrp.51@eth0 where that is a VMAC.
+// Addresses returns those of all interfaces as "192.0.2.1/24 [peer 192.0.2.2/32] on eth0", or on vrrp.51@eth0 where that is a VMAC.
 func Addresses(t *testing.T) (all []string) {
 	t.Helper()
 	interfaces, err := netlink.LinkList()

@@ -14,7 +14,7 @@ type fileMaker struct {
 	depth int
 }
 
-// File gives the text of a file; the same for the same seed.
+// File returns the text of a file; the same for the same seed.
 func File(seed uint64) string {
 	m := &fileMaker{Rand: rand.New(rand.NewPCG(seed, 7))}
 	if m.IntN(2) == 0 {
@@ -53,7 +53,7 @@ func (m *fileMaker) block(head string, inside func()) {
 	m.line("}")
 }
 
-// pick gives one of the texts; the ones after "|" are rare.
+// pick returns one of the texts; the ones after "|" are rare.
 func (m *fileMaker) pick(list string) string {
 	usual, rare, _ := strings.Cut(list, "|")
 	words := strings.Fields(usual)

@@ -86,7 +86,7 @@ func (h *changingHost) change(steps int) {
 			_, _ = h.request()
 		}
 	})
-	h.awaitWell("at the start")
+	h.awaitHealthy("at the start")
 	if h.Config.Mode == lab.NAT {
 		h.losesDefaultRoute()
 	}
@@ -102,7 +102,7 @@ func (h *changingHost) change(steps int) {
 			}
 			undo()
 		}
-		h.awaitWell(c.name)
+		h.awaitHealthy(c.name)
 	}
 }
 
@@ -120,7 +120,7 @@ func (h *changingHost) losesDefaultRoute() {
 		return ""
 	})
 	undo()
-	h.awaitWell("the default route is back")
+	h.awaitHealthy("the default route is back")
 }
 
 // awaitHonest waits until clients are served, or the verdict says that something is wrong.
@@ -138,8 +138,8 @@ func (h *changingHost) awaitHonest(step string) {
 	})
 }
 
-// awaitWell waits until every interface has its hook again, clients are served, and the verdict is ok.
-func (h *changingHost) awaitWell(step string) {
+// awaitHealthy waits until every interface has its hook again, clients are served, and the verdict is ok.
+func (h *changingHost) awaitHealthy(step string) {
 	eventually(h.t, limit, func() string {
 		if unserved := h.unserved(); unserved != "" {
 			return step + ": " + unserved

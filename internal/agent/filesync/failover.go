@@ -30,9 +30,9 @@ type proof struct {
 	Set bool // gob leaves out a struct of zeros
 }
 
-// A testimony is what has come from a peer on its delivering sessions.
-type testimony struct {
-	heard    time.Time
+// peerProgress holds when a peer last sent data, and when our copy was last complete.
+type peerProgress struct {
+	received time.Time
 	claim    replica.Claim // under which the peer, as the origin, has given its last proof
 	complete time.Time
 }
@@ -46,7 +46,7 @@ type listener struct {
 func (r *listener) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	if l := r.link; n > 0 && l != nil {
-		l.update(func() { l.testimony.heard = time.Now() })
+		l.update(func() { l.progress.received = time.Now() })
 	}
 	return n, err
 }
@@ -60,14 +60,14 @@ func (s *sender) prove(canary time.Time) proof {
 	return proof{time.Since(canary), true}
 }
 
-func (g *guest) takeProof(from replica.Sender, p proof) {
+func (s *peerSession) takeProof(from replica.Sender, p proof) {
 	if p.Set && from.Name == from.Claim.Origin {
-		g.link.update(func() { g.link.testimony.claim, g.link.testimony.complete = from.Claim, time.Now().Add(-p.Age) })
+		s.link.update(func() { s.link.progress.claim, s.link.progress.complete = from.Claim, time.Now().Add(-p.Age) })
 	}
 }
 
 func (t *tree) newKeeper() *succession.Keeper {
-	o := succession.Options{Name: t.Name, Self: t.self, Tree: heir{t}}
+	o := succession.Options{Name: t.Name, Self: t.self, Tree: successionTree{t}}
 	for _, s := range t.servers {
 		o.Servers = append(o.Servers, s.Name)
 	}
@@ -103,23 +103,25 @@ func (t *tree) failoverStatus() string {
 
 func (t *tree) opinion(claim replica.Claim) succession.Opinion {
 	if t.keeper == nil {
-		return heir{t}.Evidence(claim).Opinion()
+		return successionTree{t}.Evidence(claim).Opinion()
 	}
 	return t.keeper.Opinion(claim)
 }
 
-// An heir is a tree as a succession.Tree.
-type heir struct{ *tree }
+// A successionTree adapts a tree to succession.Tree.
+type successionTree struct{ *tree }
 
-func (t heir) Claim() replica.Claim { return t.claim() }
+func (t successionTree) Claim() replica.Claim { return t.claim() }
 
-func (t heir) Succeed(from replica.Claim, epoch uint64) error { return t.replica.Succeed(from, epoch) }
+func (t successionTree) Succeed(from replica.Claim, epoch uint64) error {
+	return t.replica.Succeed(from, epoch)
+}
 
-func (t heir) Evidence(claim replica.Claim) (e succession.Evidence) {
+func (t successionTree) Evidence(claim replica.Claim) (e succession.Evidence) {
 	if l, err := t.link(claim.Origin); err == nil {
 		l.update(func() {
-			if e.Heard = l.testimony.heard; l.testimony.claim == claim {
-				e.Complete = l.testimony.complete
+			if e.Heard = l.progress.received; l.progress.claim == claim {
+				e.Complete = l.progress.complete
 			}
 		})
 	}
@@ -133,7 +135,7 @@ const (
 	receiverTimeout = 10 * time.Second
 )
 
-func (t heir) Poll(ctx context.Context, claim replica.Claim) map[string]succession.Opinion {
+func (t successionTree) Poll(ctx context.Context, claim replica.Claim) map[string]succession.Opinion {
 	var asking sync.WaitGroup
 	var mu sync.Mutex // protects opinions
 	opinions := map[string]succession.Opinion{}

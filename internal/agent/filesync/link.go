@@ -40,7 +40,7 @@ type link struct {
 	theirs    replica.Status
 	view      ServerStatus // how the other server sees us
 	viewAt    time.Time
-	testimony testimony
+	progress  peerProgress
 
 	asked, answered int   // counts of the requested and the finished full passes
 	err             error // of the last round or connection

@@ -19,7 +19,7 @@ type State = wire.SyncState
 
 // The sync states of one server's copy of a tree.
 const (
-	InStep    State = "in step"
+	Synced    State = "in step"
 	Syncing   State = "syncing"
 	Changed   State = "changed" // it has local changes
 	Failing   State = "failing" // some files don't arrive, or none
@@ -65,7 +65,7 @@ func (t *tree) status() TreeStatus {
 }
 
 // overdue is how late a canary, the once-a-second probe of the sync delay, may be while the server still counts as
-// InStep.
+// Synced.
 const overdue = 2 * time.Second
 
 func (l *link) status() ServerStatus {
@@ -74,7 +74,7 @@ func (l *link) status() ServerStatus {
 	defer l.mu.Unlock()
 	late := time.Since(l.arrived) - replica.CanaryEvery
 	s := ServerStatus{
-		Name: l.Name, State: InStep, Behind: max(l.took, late).Seconds(), Queue: len(l.queue) + l.sending + len(l.failed),
+		Name: l.Name, State: Synced, Behind: max(l.took, late).Seconds(), Queue: len(l.queue) + l.sending + len(l.failed),
 		Sent: l.sent, LastError: l.lastErr, LastErrorAt: l.lastErrAt, Progress: l.meter.Report(), Copy: l.theirs,
 	}
 	switch {
@@ -104,7 +104,7 @@ func (l *link) ownStatus() ServerStatus {
 	if late := time.Since(l.viewAt) - replica.CanaryEvery; late > overdue || s.State == "" {
 		s.State, s.Behind = Syncing, s.Behind+max(0, late.Seconds())
 	}
-	if s.State == InStep && l.tree.replica.Status().Drift > 0 { // the origin learns of the drift with the next canary
+	if s.State == Synced && l.tree.replica.Status().Drift > 0 { // the origin learns of the drift with the next canary
 		s.State = Changed
 	}
 	switch {

@@ -10,7 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/remote"
 )
 
-func TestInStepOnlyIfCompared(t *testing.T) {
+func TestSyncedOnlyIfCompared(t *testing.T) {
 	p := plan{Tree: Tree{Rules: replica.Rules{Name: "site", Path: t.TempDir(), Origin: "a", Trash: time.Hour, Rescan: time.Hour}}, self: "a"}
 	site := startTree(t.Context(), daemon.Host{State: t.TempDir(), Emit: func(daemon.Event) {}}, new(remote.Dialer), p, false)
 	if site.broken != nil {
@@ -22,7 +22,7 @@ func TestInStepOnlyIfCompared(t *testing.T) {
 		l.connected, l.took, l.theirs, l.arrived = true, time.Millisecond, theirs, time.Now().Add(time.Hour)
 		return l.status().State
 	}
-	for want, theirs := range map[State]replica.Status{InStep: {}, Unchecked: {Unchecked: "can't read a"}, Syncing: {Writing: true}, Changed: {Drift: 1}} {
+	for want, theirs := range map[State]replica.Status{Synced: {}, Unchecked: {Unchecked: "can't read a"}, Syncing: {Writing: true}, Changed: {Drift: 1}} {
 		if got := state(theirs); got != want {
 			t.Errorf("with %+v there: got %q, want %q", theirs, got, want)
 		}

@@ -42,15 +42,15 @@ type view struct {
 	still   time.Duration // for which the primary has finished no commit
 	closed  time.Duration // for which no server has taken writes
 
-	away      bool   // the store does not answer
-	holder    string // the server that has the lease; empty: it is free
-	tally     arbiter.Tally
-	recent    int      // automatic failovers within the limit's period
-	arbiters  []string // by the roster
-	tooFew    bool     // the cluster can't decide without one of its machines
-	lacksRole string   // a server that may not write the database's keys in the store
-	fragile   string   // see the function fragile; only a status sets it
-	paused    bool
+	away       bool   // the store does not answer
+	holder     string // the server that has the lease; empty: it is free
+	tally      arbiter.Tally
+	recent     int      // automatic failovers within the limit's period
+	arbiters   []string // by the roster
+	tooFew     bool     // the cluster can't decide without one of its machines
+	lacksRole  string   // a server that may not write the database's keys in the store
+	quorumRisk string   // see the function quorumRisk; only a status sets it
+	paused     bool
 }
 
 // deservesLease reports whether the local server is a primary that works, or that only waits for a replica.

@@ -174,7 +174,7 @@ func TestAWebServerIsNoArbiter(t *testing.T) {
 	}
 }
 
-func TestFragile(t *testing.T) {
+func TestQuorumRisk(t *testing.T) {
 	for want, change := range map[string]func(*census.Census){
 		"":              func(*census.Census) {},
 		"etcd's voters": func(c *census.Census) { c.Members[2].Learner = true },
@@ -188,7 +188,7 @@ func TestFragile(t *testing.T) {
 			c.Seen.Present[id] = census.Presence{}
 		}
 		change(c)
-		if got := fragile(c, healthy(2)[0], ids); !strings.Contains(got, want) || (got == "") != (want == "") {
+		if got := quorumRisk(c, healthy(2)[0], ids); !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

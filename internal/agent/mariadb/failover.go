@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	lastWord    = 300 * time.Millisecond // for the primary to answer, after all its witnesses have
-	commitLimit = 2 * time.Second        // for a primary that answers to show that it can commit
+	primaryTimeout = 300 * time.Millisecond // for the primary to answer, after all its witnesses have
+	commitLimit    = 2 * time.Second        // for a primary that answers to show that it can commit
 )
 
 var errCantCommit = errors.New("it can't commit")
@@ -47,7 +47,7 @@ func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 }
 
 // surveyWitnesses rereads the state of all servers. Once all but one have answered as semi-sync replicas (witnesses), it
-// waits only a short time (lastWord) for the remaining server, the primary. Safety does not depend on a dead primary's
+// waits only a short time (primaryTimeout) for the remaining server, the primary. Safety does not depend on a dead primary's
 // answer.
 func (c *Cluster) surveyWitnesses(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -56,7 +56,7 @@ func (c *Cluster) surveyWitnesses(ctx context.Context) {
 	c.servers.atOnce(func(s *server) {
 		c.visit(ctx, s)
 		if s.witness && int(witnesses.Add(1)) == len(c.servers)-1 {
-			time.AfterFunc(lastWord, cancel)
+			time.AfterFunc(primaryTimeout, cancel)
 		}
 	})
 }

@@ -28,7 +28,7 @@ func (c *Cluster) passOn(ctx context.Context, e Election, move Move, begin time.
 		return move, nil
 	}
 	_ = p.look(ctx) // last, or a replica could seem to be ahead of it
-	next, _ := c.servers.heir(p, c.Unused)
+	next, _ := c.servers.bestSuccessor(p, c.Unused)
 	if next == nil {
 		return move, nil
 	}

@@ -14,7 +14,7 @@ type inspection struct {
 	events   events // of the primary
 	complete bool   // all queries to the primary succeeded
 
-	astray     bool // the local server has missed transactions of the primary for good
+	mismatched bool // the local server has missed transactions of the primary for good
 	runsEvents bool // the local server has enabled events; only the agent asks
 }
 
@@ -38,7 +38,7 @@ func (c *Cluster) inspect(ctx context.Context) {
 	if slices.ContainsFunc(c.servers, func(s *server) bool { return s.aheadOf(p) || len(s.foreign(p)) > 0 }) && p.look(ctx) != nil {
 		return // it counts as down
 	}
-	c.seen.astray = c.self.astray(p)
+	c.seen.mismatched = c.self.mismatched(p)
 	if err != nil {
 		c.seen.problems = append(c.seen.problems, problem(p.Name, "FAILED", "see its error log", "does not list its replicas and events: %s", brief(err))...)
 	}

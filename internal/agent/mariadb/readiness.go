@@ -34,8 +34,8 @@ func (v *view) readiness() (why, cure string) {
 		return v.lacksRole + " lacks the role database", "let it leave the cluster, and join with: drover cluster token --role database"
 	case v.away:
 		return store.ErrUnavailable.Error(), seeCluster
-	case v.fragile != "":
-		return v.fragile, seeCluster
+	case v.quorumRisk != "":
+		return v.quorumRisk, seeCluster
 	case !p.protected():
 		return p.Name + " has no replica that has all commits", ""
 	}
@@ -111,7 +111,7 @@ func (c *Cluster) explainFailover(ctx context.Context, s *Status, failure string
 			asking, cancel := context.WithTimeout(ctx, statusTimeout)
 			defer cancel()
 			machines, err := census.Read(asking, q.session)
-			v.away, v.fragile = err != nil, fragile(&machines, p, v.arbiters)
+			v.away, v.quorumRisk = err != nil, quorumRisk(&machines, p, v.arbiters)
 		}
 		v.explain(s, failure)
 		return

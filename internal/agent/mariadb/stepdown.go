@@ -33,7 +33,7 @@ func (c *Cluster) StepDown(ctx context.Context, unused func(context.Context) wir
 		if c.survey(ctx); c.servers.writer() != c.self {
 			return Move{}, ctx.Err()
 		}
-		next, err := c.servers.heir(c.self, avoid)
+		next, err := c.servers.bestSuccessor(c.self, avoid)
 		if err == nil {
 			return c.Switchover(ctx, next.Name, stepDownCatchUp)
 		}
@@ -43,8 +43,8 @@ func (c *Cluster) StepDown(ctx context.Context, unused func(context.Context) wir
 	}
 }
 
-// heir returns the most advanced replica that can take over from the primary (old), and that is not in avoid.
-func (l servers) heir(old *server, avoid wire.Unused) (best *server, err error) {
+// bestSuccessor returns the most advanced replica that can take over from the primary (old), and that is not in avoid.
+func (l servers) bestSuccessor(old *server, avoid wire.Unused) (best *server, err error) {
 	if _, err := l.successor(old, ""); err != nil {
 		return nil, err
 	}

@@ -34,19 +34,19 @@ func (s *server) foreign(p *server) gtids {
 	return slices.DeleteFunc(p.applied.lacks(s.applied), func(g gtid) bool { return s.wrote(g) || p.wrote(g) })
 }
 
-// astray reports whether the replica s has missed transactions of its primary p for good.
-func (s *server) astray(p *server) bool { return s.aheadOf(p) || s.skipped(p) }
+// mismatched reports whether the replica s has missed transactions of its primary p for good.
+func (s *server) mismatched(p *server) bool { return s.aheadOf(p) || s.skipped(p) }
 
 // keepsAll reports whether the replica s applies all that it acknowledges, and has missed nothing of its primary p before.
 func (s *server) keepsAll(p *server) bool {
 	return s.source.applying && !s.broken() && !s.skipped(p) && s.source.filter == ""
 }
 
-// stranded reports whether the replica is marked as having been astray, as after RESET MASTER on the primary.
+// stranded reports whether the replica is marked as having been mismatched, as after RESET MASTER on the primary.
 // Its GTID position then means nothing until its data is replaced by a clone.
 func (s *server) stranded() bool { return s.record.notes[strandedNote] != "" }
 
-// strand records, in the table drover.notes on s only, that the replica s has gone astray and needs a fresh clone.
+// strand records, in the table drover.notes on s only, that the replica s is mismatched and needs a fresh clone.
 // It also turns semi-sync off on s. The note is needed because positions no longer show the fault once the primary has
 // passed s.
 func (s *server) strand(ctx context.Context) error {
@@ -54,10 +54,10 @@ func (s *server) strand(ctx context.Context) error {
 		strandedNote, encode(s.reach().String()))
 }
 
-// strandAhead marks each replica that has gone astray from the primary p as stranded: it needs a fresh clone. The
+// strandAhead marks each mismatched replica of the primary p as stranded: it needs a fresh clone. The
 // caller must hold the servers' advisory locks (GET_LOCK). Afterwards, no healthy replica seems to be ahead of p.
 func (l servers) strandAhead(ctx context.Context, p *server) error {
-	suspects := l.usable().where(func(s *server) bool { return (s.astray(p) || len(s.foreign(p)) > 0) && !s.stranded() })
+	suspects := l.usable().where(func(s *server) bool { return (s.mismatched(p) || len(s.foreign(p)) > 0) && !s.stranded() })
 	if len(suspects) == 0 {
 		return nil
 	}

@@ -47,13 +47,13 @@ func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 	}
 }
 
-func TestReplicaThatWasReadLaterIsNotAstray(t *testing.T) {
+func TestReplicaThatWasReadLaterIsNotMismatched(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
 		s.survey(ctx)
 		s.tell("db1 commits")
 		s.visit(ctx, s.self)
 		s.inspect(ctx)
-		return s.seen.astray, nil
+		return s.seen.mismatched, nil
 	}, []scenario{{"db2 of 2", "", "false", ""}})
 }
 

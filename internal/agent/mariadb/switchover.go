@@ -87,7 +87,7 @@ func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
 
 func (l servers) successor(old *server, to string) (best *server, err error) {
 	fit := l.usable().where(func(s *server) bool {
-		return s.follows(old) && s.source.running() && !s.broken() && !s.astray(old) && len(s.foreign(old)) == 0 && s.source.filter == "" && !s.writable
+		return s.follows(old) && s.source.running() && !s.broken() && !s.mismatched(old) && len(s.foreign(old)) == 0 && s.source.filter == "" && !s.writable
 	})
 	if equal := fit.where(l.equal); len(equal) > 0 {
 		if s, err := fit.named(to); err == nil && l.differs(s) {

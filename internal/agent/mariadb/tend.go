@@ -81,7 +81,7 @@ func (c *Cluster) replicationChore() chore {
 			c.upkeep.found = nil // if this fails, the operator runs rejoin
 			return s.dialect.forgetUpkeep(ctx, s, found)
 		}}
-	case c.seen.astray && !s.stranded():
+	case c.seen.mismatched && !s.stranded():
 		return chore{message: "has missed transactions of its primary", do: func(ctx context.Context) error { return servers{s}.strandAhead(ctx, p) }}
 	case s.broken() && s.witness:
 		fault := "has stopped applying"

@@ -56,8 +56,8 @@ func (q *quorum) view(config *Config, l servers, self *server, s store.State) *v
 	return v
 }
 
-// fragile returns why the cluster could not decide if the machine of the primary p died, or "".
-func fragile(c *census.Census, p *server, arbiters []string) string {
+// quorumRisk returns why losing the machine of the primary p would prevent a failover, or "".
+func quorumRisk(c *census.Census, p *server, arbiters []string) string {
 	survives := func(id string) bool {
 		m, _ := c.Roster.Find(id)
 		_, present := c.Seen.Present[id]

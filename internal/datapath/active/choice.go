@@ -57,7 +57,7 @@ type facts struct {
 	inherits bool   // Drover is new here, and ip_vs holds services of its configuration
 }
 
-// choose picks the data path. Neither the operator's wish nor a new kernel replaces one that is running: that would break
+// choose picks the data path. Neither the operator's preference nor a new kernel replaces one that is running: that would break
 // its connections.
 func choose(f facts) (Choice, error) {
 	var c Choice

@@ -15,16 +15,16 @@ func TestChoose(t *testing.T) {
 		facts
 		want string // empty: an error
 	}{
-		"a new kernel":                 {facts{}, "BPF, because the kernel has all that it needs"},
-		"an old kernel":                {facts{lacking: timers}, "ip_vs, because the kernel lacks BPF timers"},
-		"after keepalived":             {facts{inherits: true}, "ip_vs, because it already had this configuration's services"},
-		"by hand":                      {facts{wanted: IPVS, earlier: onBPF}, "ip_vs, because it was chosen by hand"},
-		"by hand, after keepalived":    {facts{wanted: BPF, inherits: true}, "BPF, because it was chosen by hand"},
-		"by hand, on an old kernel":    {facts{wanted: BPF, lacking: timers}, ""},
-		"a restart with another wish":  {facts{running: onBPF, wanted: IPVS}, "BPF, because of before"},
-		"a reboot into a new kernel":   {facts{earlier: onIPVS}, "ip_vs, because this site ran on it before"},
-		"a reboot into an old kernel":  {facts{earlier: onBPF, lacking: timers}, ""},
-		"a BPF site with an old table": {facts{earlier: onBPF, inherits: true}, "BPF, because this site ran on it before"},
+		"a new kernel":                      {facts{}, "BPF, because the kernel has all that it needs"},
+		"an old kernel":                     {facts{lacking: timers}, "ip_vs, because the kernel lacks BPF timers"},
+		"after keepalived":                  {facts{inherits: true}, "ip_vs, because it already had this configuration's services"},
+		"by hand":                           {facts{wanted: IPVS, earlier: onBPF}, "ip_vs, because it was chosen by hand"},
+		"by hand, after keepalived":         {facts{wanted: BPF, inherits: true}, "BPF, because it was chosen by hand"},
+		"by hand, on an old kernel":         {facts{wanted: BPF, lacking: timers}, ""},
+		"a restart with another preference": {facts{running: onBPF, wanted: IPVS}, "BPF, because of before"},
+		"a reboot into a new kernel":        {facts{earlier: onIPVS}, "ip_vs, because this site ran on it before"},
+		"a reboot into an old kernel":       {facts{earlier: onBPF, lacking: timers}, ""},
+		"a BPF site with an old table":      {facts{earlier: onBPF, inherits: true}, "BPF, because this site ran on it before"},
 	} {
 		if got, err := choose(row.facts); (err != nil) != (row.want == "") || err == nil && got.String() != row.want {
 			t.Errorf("%s: got %v, %v; want %q", name, got, err, row.want)

@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A Wish is what the caller knows that bears on the choice.
-type Wish struct {
+// A Preference holds the caller's inputs to Choose.
+type Preference struct {
 	Kind    Kind   // chosen by hand
 	Earlier Choice // what the caller has seen running; by default, the lasting record
 	// Adopt has the services of a director that starts here for the first time. If ip_vs has one of them, it stays the
@@ -23,7 +23,7 @@ type Wish struct {
 
 // Choose returns the data path that runs, or else the one that Load would load. It changes nothing. It fails if that is
 // BPF and the kernel can't run it.
-func Choose(w Wish) (Choice, error) {
+func Choose(w Preference) (Choice, error) {
 	f := facts{running: running(), wanted: w.Kind, earlier: cmp.Or(w.Earlier, readRecord(lastingRecord()))}
 	if f.running.Kind == Auto {
 		f.lacking, f.inherits = lacking(), holdsAny(w.Adopt)

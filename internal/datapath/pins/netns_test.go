@@ -61,7 +61,7 @@ func TestLiveNamespaces(t *testing.T) {
 }
 
 // mountedNamespace makes a namespace that only a bind mount holds, as `ip netns add` does, runs f in it,
-// and gives its cookie.
+// and returns its cookie.
 func mountedNamespace(t *testing.T, f func() error) (cookie uint64) {
 	t.Helper()
 	path := t.TempDir() + "/held"

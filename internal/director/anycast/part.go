@@ -18,7 +18,7 @@ import (
 
 // Sync is what the part needs from connection sync.
 type Sync interface {
-	InStep() error   // nil if this director has the others' connections
+	Synced() error   // nil if this director has the others' connections
 	CanDrain() error // nil if another director has ours, and announces
 	SetWithdrawn(bool)
 }

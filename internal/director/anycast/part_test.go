@@ -46,7 +46,7 @@ func (s *scene) with(f func()) {
 	f()
 }
 
-func (s *scene) InStep() (err error)      { s.with(func() { err = s.behind }); return err }
+func (s *scene) Synced() (err error)      { s.with(func() { err = s.behind }); return err }
 func (s *scene) CanDrain() error          { return nil }
 func (s *scene) SetWithdrawn(bool)        {}
 func (s *scene) State() (state bgp.State) { s.with(func() { state = s.state }); return state }

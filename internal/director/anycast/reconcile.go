@@ -55,7 +55,7 @@ func (p *Part) awaitSync(ready bool) (reason string) {
 		return ""
 	}
 	p.waiting = cmp.Or(p.waiting, time.Now())
-	if err := p.options.Sync.InStep(); err != nil && time.Since(p.waiting) < maxSyncWait {
+	if err := p.options.Sync.Synced(); err != nil && time.Since(p.waiting) < maxSyncWait {
 		return err.Error()
 	} else if err != nil {
 		p.host.Log.Warn("announcing without the other directors' connections: some may break", "error", err)

@@ -97,8 +97,8 @@ func TestReportsWhatLasts(t *testing.T) {
 		}
 		got = append(got, reported())
 	}
-	const well, faulty = "[] ", "[eth0] dr partner"
-	if diff := cmp.Diff([]string{faulty, well, well, well, well, faulty, faulty, well}, got); diff != "" {
+	const healthy, faulty = "[] ", "[eth0] dr partner"
+	if diff := cmp.Diff([]string{faulty, healthy, healthy, healthy, healthy, faulty, faulty, healthy}, got); diff != "" {
 		t.Errorf("at the start, and after each check (-want +got):\n%s", diff)
 	}
 }

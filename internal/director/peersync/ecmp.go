@@ -18,10 +18,10 @@ func (k *Manager) stranded() int {
 	return 0
 }
 
-// InStep returns nil if this director can carry the connections of all other active directors, or has found none.
+// Synced returns nil if this director can carry the connections of all other active directors, or has found none.
 // Otherwise the error gives the reason. A peer that joins later makes it fail again for a moment, so it is a condition for
 // attracting traffic, and no reason to give traffic up.
-func (k *Manager) InStep() error {
+func (k *Manager) Synced() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	switch {
@@ -30,10 +30,10 @@ func (k *Manager) InStep() error {
 	case k.peer == nil:
 		return errors.New("connection sync is not running")
 	}
-	return inStep(k.peer.Status(), k.stranded())
+	return synced(k.peer.Status(), k.stranded())
 }
 
-func inStep(s connsync.Status, stranded int) error {
+func synced(s connsync.Status, stranded int) error {
 	if !s.Discovered {
 		return errors.New("looking for other directors")
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/connsync"
 )
 
-func TestInStep(t *testing.T) {
+func TestSynced(t *testing.T) {
 	peers := func(second bool) []connsync.PeerStatus {
 		return []connsync.PeerStatus{{Synced: true}, {Synced: second}}
 	}
@@ -23,7 +23,7 @@ func TestInStep(t *testing.T) {
 		{"without the overrides", connsync.Status{Discovered: true, Peers: peers(true)}, 0, false},
 		{"without a server", connsync.Status{Discovered: true, Synced: true, Peers: peers(true)}, 1, false},
 	} {
-		if err := inStep(c.status, c.stranded); (err == nil) != c.want {
+		if err := synced(c.status, c.stranded); (err == nil) != c.want {
 			t.Errorf("%s: got %v", c.name, err)
 		}
 	}

@@ -77,7 +77,7 @@ func (t *tracker) update(s *status.Snapshot) []status.Event {
 
 // clear handles the problems that an earlier snapshot had and this one lacks (gone). It returns a "Resolved" event for each
 // one whose start was announced and that has been absent for a second (debounce). It holds the event back while the problem
-// may merely be out of sight, for example because its machine has stopped answering (see hiddenIn).
+// may merely be hidden, for example because its machine has stopped answering (see hiddenIn).
 func (t *tracker) clear(s *status.Snapshot, gone map[problemKey]*tracked) (events []status.Event) {
 	if len(gone) == 0 {
 		return nil

@@ -20,7 +20,7 @@ func Of(s *status.Snapshot) status.Verdict {
 	problems := problemsOf(s)
 	all := len(problems)
 	problems = shorten(problems)
-	v := status.Verdict{Level: status.OK, Sentence: allWell(s), Problems: problems, More: all - len(problems)}
+	v := status.Verdict{Level: status.OK, Sentence: healthySentence(s), Problems: problems, More: all - len(problems)}
 	if all > 0 {
 		if v.Level = v.Problems[0].Level; v.Level != status.Notice {
 			v.Sentence = Sentence(s.At, &v.Problems[0])
@@ -111,7 +111,7 @@ func Sentence(now time.Time, p *status.Problem) string {
 	return text + "; " + p.Advice + "."
 }
 
-func allWell(s *status.Snapshot) string {
+func healthySentence(s *status.Snapshot) string {
 	switch n := len(s.VirtualServers); n {
 	case 0:
 		return "Nothing is wrong; there is no virtual server."

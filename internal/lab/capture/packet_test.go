@@ -127,7 +127,7 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-// unmade gives a frame as its sender leaves it to a device that makes checksums.
+// unmade returns a frame as its sender leaves it to a device that makes checksums.
 func unmade(t *testing.T, frame []byte) []byte {
 	t.Helper()
 	decoded := gopacket.NewPacket(frame, layers.LayerTypeEthernet, gopacket.NoCopy)

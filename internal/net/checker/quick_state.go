@@ -7,7 +7,7 @@ import "time"
 const (
 	quickTimeout    = 200 * time.Millisecond
 	quickInterval   = 200 * time.Millisecond // from the start of a probe to that of the next
-	patientTimeout  = time.Second            // of probes that can't take a server out
+	longTimeout     = time.Second            // of probes that can't take a server out
 	recoverInterval = 500 * time.Millisecond // between the probes of a server that has failed
 	measureInterval = 10 * time.Second       // between the probes of a server that has never accepted one
 )
@@ -61,7 +61,7 @@ func (s *quickState) begin(now time.Time) time.Duration {
 	s.judging = s.trusted && s.failure == "" && (s.reported || s.silent)
 	s.began, s.reported = now, false
 	if !s.judging {
-		return max(patientTimeout, 2*s.trip)
+		return max(longTimeout, 2*s.trip)
 	}
 	return max(quickTimeout, 2*s.trip)
 }

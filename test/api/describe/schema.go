@@ -105,14 +105,14 @@ func (s *schemas) name(t reflect.Type) string {
 
 func title(word string) string { return strings.ToUpper(word[:1]) + word[1:] }
 
-// of gives the schema of a type, and keeps those that it refers to.
+// of returns the schema of a type, and keeps those that it refers to.
 func (s *schemas) of(t reflect.Type) object {
 	schema, named := s.reflect(t)
 	maps.Copy(s.named, named)
 	return schema
 }
 
-// properties gives the schemas of a struct's fields.
+// properties returns the schemas of a struct's fields.
 func (s *schemas) properties(t reflect.Type) object {
 	schema, named := s.reflect(t)
 	if own, ok := named[s.name(t)].(object); ok {

@@ -35,7 +35,7 @@ func download(ctx context.Context, r *row, seconds int) (gbits float64, failed i
 	return gbits, 0, err
 }
 
-// connect gives both ends of a TCP connection through the balancer.
+// connect returns both ends of a TCP connection through the balancer.
 func (r *row) connect(ctx context.Context) (client, server net.Conn, err error) {
 	var listener *net.TCPListener
 	err = r.cluster.Do(lab.Servers[0], func() (err error) {

@@ -46,7 +46,7 @@ func (b *bench) rules() {
 	must(b.t, table.Print(os.Stdout))
 }
 
-// timeRules gives the seconds that a director takes to restore the rules and to list them.
+// timeRules returns the seconds that a director takes to restore the rules and to list them.
 func timeRules(d *director, services int) (restore, list float64) {
 	d.t.Helper()
 	d.admin(nil, "-C")

@@ -42,7 +42,7 @@ func FromEnvironment(rounds int) (Options, error) {
 	return o, nil
 }
 
-// Chosen tells whether the case of that name is to run.
+// Chosen reports whether the case of that name is to run.
 func (o Options) Chosen(name string) bool { return o.cases.MatchString(name) }
 
 // Scale makes a count smaller as asked; 1 stays 1.

@@ -19,7 +19,7 @@ func (v Values) Text(digits int) string {
 	return fmt.Sprintf("%.*f (%.*f .. %.*f)", digits, v.Median(), digits, slices.Min(v), digits, slices.Max(v))
 }
 
-// Over gives v / w round by round: a machine that is slow for seconds is slow in both.
+// Over returns v / w round by round: a machine that is slow for seconds is slow in both.
 func (v Values) Over(w Values) Values {
 	ratios := make(Values, min(len(v), len(w)))
 	for i := range ratios {
@@ -28,7 +28,7 @@ func (v Values) Over(w Values) Values {
 	return ratios
 }
 
-// Map gives f of each value.
+// Map returns f of each value.
 func (v Values) Map(f func(float64) float64) Values {
 	mapped := make(Values, len(v))
 	for i, value := range v {

@@ -21,7 +21,7 @@ import (
 
 // The files of two machines that are director and database server at once. The second has the primary.
 const (
-	writerDirector = inStep + `vrrp_instance site {
+	writerDirector = withSync + `vrrp_instance site {
  interface eth0
  virtual_router_id 51
  version 3
@@ -62,7 +62,7 @@ func TestSlowHandoverOfWriterVIP(t *testing.T) {
 		p.holdWriterVIP(node)
 		p.answerWithName(node)
 	}
-	p.inStep()
+	p.awaitSync()
 	eventually(t, limit, func() string {
 		if !strings.Contains(p.Run(p.first(), "ip route get 192.0.2.100"), "src 192.0.2.1 ") || !strings.Contains(p.Run(p.first(), "drover vrrp"), "MASTER") {
 			return "the first director does not have the VIP"

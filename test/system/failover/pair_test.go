@@ -58,7 +58,7 @@ func newPair(t *testing.T, mode lab.Mode, routers string) *pair {
 	t.Helper()
 	cfg := lab.Config{Mode: mode, Directors: 2, OwnVRRP: routers != ""}
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	text, more := inStep+routers, map[lab.Family]string{}
+	text, more := withSync+routers, map[lab.Family]string{}
 	if mode == lab.FNAT {
 		text += "local_address_group local {\n 192.0.2.200-201\n 2001:db8:2::200\n}\n"
 		more[lab.V4], more[lab.V6] = "laddr_group_name local\n syn_proxy", "laddr_group_name local"
@@ -79,12 +79,12 @@ func newPair(t *testing.T, mode lab.Mode, routers string) *pair {
 		}
 	})
 	p.master(lab.Directors[0])
-	p.inStep()
+	p.awaitSync()
 	return p
 }
 
-// inStep waits until each director has synced the other's connections.
-func (p *pair) inStep() {
+// awaitSync waits until each director has synced the other's connections.
+func (p *pair) awaitSync() {
 	p.t.Helper()
 	for _, director := range lab.Directors {
 		eventually(p.t, limit, func() string {

@@ -14,9 +14,9 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// inStep turns on connection sync, with no tuning. mass_failure_guard makes a director that was cut off keep its pools,
+// withSync turns on connection sync, with no tuning. mass_failure_guard makes a director that was cut off keep its pools,
 // because it is MASTER as soon as it is back.
-const inStep = `drover {
+const withSync = `drover {
  mass_failure_guard 70
  connection_sync {
   interface eth0

@@ -39,7 +39,7 @@ func TestDumps(t *testing.T) {
 		}
 	})
 	volatile := regexp.MustCompile(`"last_transition":[0-9.]+|"advert_(sent|rcvd)":[0-9]+|(Sent|Received): \d+`)
-	// written gives the three files.
+	// written returns the three files.
 	written := func(who string) (json, stats, data string) {
 		d.run(high, who, file)
 		d.wants("192.0.2.103", high, who)

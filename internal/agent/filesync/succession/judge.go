@@ -26,7 +26,8 @@ const (
 	moveEvery = 10 * time.Minute
 )
 
-// An Opinion is what one receiver tells another about the origin. It has ages, so the clocks need not agree.
+// An Opinion is what one receiver tells another about the origin. It holds durations, not timestamps, so the
+// clocks need not agree.
 type Opinion struct {
 	Silent time.Duration // since the last byte
 	Behind time.Duration // since its copy was known to be complete
