@@ -51,7 +51,7 @@ type account struct {
 	rescue string // the digest of a password from the shell, until its first login
 }
 
-// A Use is when and from where a user logged in or used a token.
+// A Use is when and from where somebody logged in or used a token.
 type Use struct {
 	Time time.Time `json:"time"`
 	From string    `json:"from"`
