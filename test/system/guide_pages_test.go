@@ -16,8 +16,6 @@ var typedPages = []string{
 	"failover.md",
 	"health-checks.md",
 	"tour.md",
-	"questions.md",
-	"troubleshooting.md",
 	"doctor.md",
 	"forwarding.md",
 	"sessions.md",
@@ -32,7 +30,6 @@ var typedPages = []string{
 	"https.md",
 	"proxy.md",
 	"schedulers.md",
-	"storage.md",
 }
 
 // pagesTestedElsewhere need machines with disks of their own. Each has the package that runs its commands.
@@ -50,7 +47,6 @@ var pagesTestedElsewhere = map[string]string{
 	"ip_vs.md":                "test/ipvs",
 	"lamp.md":                 "test/lamp",
 	"locks.md":                "test/cluster",
-	"logins.md":               "test/fleet/logins",
 	"machines.md":             "test/system",
 	"prometheus.md":           "test/system",
 	"recovery.md":             "test/lamp",

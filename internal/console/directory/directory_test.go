@@ -36,7 +36,7 @@ func TestFaultyFiles(t *testing.T) {
 }
 
 func TestFilesOfTheGuide(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guide/logins.md")
+	page, err := os.ReadFile("../../../docs/guide/console.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -49,7 +49,7 @@ func TestFits(t *testing.T) {
 }
 
 func TestGuideNamesEachMistake(t *testing.T) {
-	for _, page := range []string{"troubleshooting.md", "zh/troubleshooting.md"} {
+	for _, page := range []string{"doctor.md", "zh/doctor.md"} {
 		text, err := os.ReadFile("../../../docs/guide/" + page)
 		if err != nil {
 			t.Fatal(err)
