@@ -93,8 +93,9 @@ var layers = []layer{
 	{"datapath/migrate", []string{"sys/atomicfile", "sys/namespace", "sys/sleep", "lvs", "lvs/ipvsadm", "datapath/pins", "datapath", "datapath/active"}},
 	{"datapath/rules", []string{"text/charset", "sys/rtnl", "lvs", "lvs/ipvsadm", "lvs/schedule", "net/control", "datapath", "datapath/active"}},
 
+	{"config/syntax", []string{"text/english", "text/charset"}},
+	{"config/keyword", nil},
 	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/checker", "net/vrrp"}},
-	{"config/keyword", []string{"config"}},
 	{"config/configfile", []string{"sys/atomicfile", "text/charset", "text/redact", "net/control", "config"}},
 	{"config/pool", above},
 
@@ -112,18 +113,18 @@ var layers = []layer{
 	{"doctor", above},
 
 	{"proxy/model", []string{"net/checker", "config"}},
-	{"proxy/route", []string{"text/english", "text/redact", "config", "proxy/model"}},
+	{"proxy/route", []string{"text/english", "text/redact", "proxy/model"}},
 	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/keyword", "proxy/model", "proxy/route"}},
-	{"proxy/static", []string{"sys/privsep", "config", "proxy/model", "proxy/route"}},
-	{"proxy/explain", []string{"config", "proxy/static", "proxy/model", "proxy/route", "proxy/proxyconf"}},
+	{"proxy/static", []string{"sys/privsep", "proxy/model", "proxy/route"}},
+	{"proxy/explain", []string{"proxy/static", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/cache", []string{"proxy/model", "proxy/route"}},
 	{"proxy/upstream", []string{"sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
-	{"proxy/convert", []string{"text/charset", "net/checker", "config", "proxy/model", "proxy/route", "proxy/proxyconf"}},
-	{"proxy/certs", []string{"sys/privsep", "sys/sleep", "net/trust", "config", "proxy/model", "proxy/route"}},
+	{"proxy/convert", []string{"text/charset", "net/checker", "proxy/model", "proxy/route", "proxy/proxyconf"}},
+	{"proxy/certs", []string{"sys/privsep", "sys/sleep", "net/trust", "proxy/model", "proxy/route"}},
 	{"proxy/tcp", nil},
 	{"proxy/slots", nil},
 	{"proxy/http1", []string{"proxy/tcp"}},
-	{"proxy/forward", []string{"sys/privsep", "config", "proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1", "proxy/static"}},
+	{"proxy/forward", []string{"sys/privsep", "proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1", "proxy/static"}},
 	{"proxy/traffic", []string{"sys/privsep", "daemon/status", "proxy/model", "proxy/route", "proxy/forward"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",
@@ -171,7 +172,7 @@ var layers = []layer{
 	}},
 	{"director", above},
 
-	{"console/directory", []string{"net/control", "config", "config/keyword"}},
+	{"console/directory", []string{"net/control", "config/keyword"}},
 	{"console", []string{"console/directory", "sys/atomicfile", "net/control", "daemon/status", "daemon/audit", "proxy/traffic", "proxy", "director/api"}},
 
 	{"load", []string{"text/redact", "sys/sleep"}},
@@ -179,7 +180,7 @@ var layers = []layer{
 	{"load/limit", []string{"sys/sleep", "daemon/status", "load", "load/site"}},
 	{"load/report", []string{"text/english", "load", "load/site", "load/limit"}},
 
-	{"deploy/site", []string{"text/english", "config", "config/keyword", "agent/backup"}},
+	{"deploy/site", []string{"text/english", "config/keyword", "agent/backup"}},
 	{"deploy/host", []string{"text/shell"}},
 	{"deploy/survey", []string{"text/english", "text/shell", "deploy/site", "deploy/host"}},
 	{"deploy/plan", []string{"text/english", "text/shell", "sys/sleep", "deploy/host"}},
@@ -293,7 +294,7 @@ func checkImport(importer string, at int, imported string) (fault string) {
 		return ""
 	case below > at:
 		return fmt.Sprintf("%s imports %s, which comes after it in the layers", importer, imported)
-	case slices.Contains([]string{"text/lazy", "text/input", "text/units", "text/glob", "text/walltime", "text/shell"}, layers[below].name): // every reader of typed text uses them
+	case slices.Contains([]string{"text/lazy", "text/input", "text/units", "text/glob", "text/walltime", "text/shell", "config/syntax"}, layers[below].name): // every reader of typed text uses them
 		return ""
 	case !slices.Equal(layers[at].uses, above) && !slices.Contains(layers[at].uses, layers[below].name):
 		return fmt.Sprintf("%s imports %s: layer %s may use only %v of ours", importer, imported, layers[at].name, layers[at].uses)

@@ -21,7 +21,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/offer"
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/agent/report"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/net/control"
@@ -123,7 +123,7 @@ func runAgent(ctx context.Context, env *environment, f *agentFlags) error {
 		return &exitError{2, fmt.Errorf("%w: expected the configuration of this real server", err)}
 	}
 	d, err := daemon.New(daemon.Options{
-		Kinds: agentKinds(), File: f.file, Config: config.Options{ID: f.id}, State: f.state, Log: logger, Supervisor: supervisor,
+		Kinds: agentKinds(), File: f.file, Config: syntax.Options{ID: f.id}, State: f.state, Log: logger, Supervisor: supervisor,
 	})
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync"
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/text/walltime"
 )
@@ -96,7 +97,7 @@ func drawAgentWarnings(p *printer, s *daemon.Snapshot) error {
 }
 
 // warnOfConfig prints a warning about drover.conf, for a command that reads the file itself.
-func (env *environment) warnOfConfig(f config.Finding) { fmt.Fprintf(env.stderr, "warning: %s\n", f) }
+func (env *environment) warnOfConfig(f syntax.Finding) { fmt.Fprintf(env.stderr, "warning: %s\n", f) }
 
 // newAgentLogs returns `drover agent logs`, which shows the agent's events.
 func newAgentLogs(env *environment) *cobra.Command {
@@ -198,7 +199,7 @@ Exit status: 0 if the file can be used, even with warnings; 4 if it can't be
 read; 5 for any error.`,
 		Args: noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			parts, findings, err := daemon.Check(agentKinds(), file, config.Options{ID: id})
+			parts, findings, err := daemon.Check(agentKinds(), file, syntax.Options{ID: id})
 			if err != nil {
 				return &exitError{config.StatusUnreadable, err}
 			}
@@ -229,10 +230,10 @@ read; 5 for any error.`,
 }
 
 // setuidFindings warns of files that file sync would refuse. It walks the trees, so only the check runs it.
-func setuidFindings(file, id string) (findings []config.Finding) {
-	c, _ := daemon.Settings[filesync.Config](filesync.Kind(), file, config.Options{ID: id}) // after an error it has no trees
+func setuidFindings(file, id string) (findings []syntax.Finding) {
+	c, _ := daemon.Settings[filesync.Config](filesync.Kind(), file, syntax.Options{ID: id}) // after an error it has no trees
 	for _, warning := range c.SetuidWarnings() {
-		findings = append(findings, config.Finding{At: config.Position{File: file, Line: 1}, Severity: config.Warning, Keyword: "files", Reason: warning, Advice: true})
+		findings = append(findings, syntax.Finding{At: syntax.Position{File: file, Line: 1}, Severity: syntax.Warning, Keyword: "files", Reason: warning, Advice: true})
 	}
 	return findings
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/filesync"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
@@ -67,7 +67,7 @@ func (f *backupFlags) addIdentity(cmd *cobra.Command) {
 // settings returns the backup block of drover.conf.
 func (f *backupFlags) settings(ctx context.Context) (backup.Config, error) {
 	f.loadAgentState(ctx)
-	c, err := daemon.Settings[backup.Config](backup.Kind(), cmp.Or(f.file, defaultAgentConfig), config.Options{ID: f.id}, f.env.warnOfConfig)
+	c, err := daemon.Settings[backup.Config](backup.Kind(), cmp.Or(f.file, defaultAgentConfig), syntax.Options{ID: f.id}, f.env.warnOfConfig)
 	if err != nil {
 		return c, &exitError{2, err}
 	}

@@ -5,7 +5,7 @@ import (
 
 	backupdb "github.com/drover-lvs/drover/internal/agent/backup/mariadb"
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -20,7 +20,7 @@ func agentAdminPort(h daemon.Host) *backupdb.AdminPort {
 
 // adminPort is agentAdminPort for a command.
 func (f *backupFlags) adminPort() *backupdb.AdminPort {
-	c, err := daemon.Settings[mariadb.Config](mariadb.Kind(), cmp.Or(f.file, defaultAgentConfig), config.Options{ID: f.id})
+	c, err := daemon.Settings[mariadb.Config](mariadb.Kind(), cmp.Or(f.file, defaultAgentConfig), syntax.Options{ID: f.id})
 	if err != nil {
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/filesync"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -31,7 +31,7 @@ func (f *backupFlags) trees() []backup.SyncedTree {
 	if f.files != nil && len(f.files.Trees) > 0 {
 		return syncedTrees(*f.files)
 	}
-	c, err := daemon.Settings[filesync.Config](filesync.Kind(), cmp.Or(f.file, defaultAgentConfig), config.Options{ID: f.id})
+	c, err := daemon.Settings[filesync.Config](filesync.Kind(), cmp.Or(f.file, defaultAgentConfig), syntax.Options{ID: f.id})
 	if err != nil {
 		return nil // no agent could sync with this file
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drover-lvs/drover/internal/agent/member"
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
@@ -67,7 +67,7 @@ func (a *clusterAgent) inspect(ctx context.Context) (settings member.Settings, e
 	} else if err != nil {
 		return settings, fmt.Errorf("%w: name the agent's configuration with --file", err)
 	}
-	parts, findings, err := daemon.Check(agentKinds(), a.file, config.Options{ID: a.id})
+	parts, findings, err := daemon.Check(agentKinds(), a.file, syntax.Options{ID: a.id})
 	if err != nil {
 		return settings, err
 	}
@@ -77,7 +77,7 @@ func (a *clusterAgent) inspect(ctx context.Context) (settings member.Settings, e
 	if a.hasBlock = slices.Contains(parts, member.Name); !a.hasBlock {
 		return member.Defaults(), nil
 	}
-	return daemon.Settings[member.Settings](member.Kind("", nil), a.file, config.Options{ID: a.id})
+	return daemon.Settings[member.Settings](member.Kind("", nil), a.file, syntax.Options{ID: a.id})
 }
 
 // hasUnit reports whether systemd would run the agent with this file, in this network namespace.

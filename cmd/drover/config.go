@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
@@ -82,9 +83,9 @@ enable_script_security.`,
 	return cmd
 }
 
-var severityWords = map[config.Severity]string{config.Note: "note", config.Warning: "warning", config.Error: "error"}
+var severityWords = map[syntax.Severity]string{syntax.Note: "note", syntax.Warning: "warning", syntax.Error: "error"}
 
-var severityStyles = map[config.Severity]style{config.Note: faint, config.Warning: yellow, config.Error: red}
+var severityStyles = map[syntax.Severity]style{syntax.Note: faint, syntax.Warning: yellow, syntax.Error: red}
 
 func checkConfig(ctx context.Context, env *environment, file string, o config.Options, strict, asJSON bool) error {
 	o.HasInterface, o.CheckProxy = config.HostInterfaces(), proxyconf.Check
@@ -108,12 +109,12 @@ func checkConfig(ctx context.Context, env *environment, file string, o config.Op
 	return err
 }
 
-func drawFindings(p *printer, c *config.Config, findings []config.Finding) error {
-	counts := map[config.Severity]int{}
+func drawFindings(p *printer, c *config.Config, findings []syntax.Finding) error {
+	counts := map[syntax.Severity]int{}
 	for _, f := range findings {
 		counts[f.Severity]++
 	}
-	for _, f := range config.Shown(findings) {
+	for _, f := range syntax.Shown(findings) {
 		if err := p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f); err != nil {
 			return err
 		}
@@ -127,7 +128,7 @@ func drawFindings(p *printer, c *config.Config, findings []config.Finding) error
 	}
 	return p.printf("%s: %s, %s, %s; %s, %s, %s\n", c.File,
 		plural(len(c.VirtualServers), "virtual server"), plural(servers, "real server"), plural(checks, "check"),
-		plural(counts[config.Error], "error"), plural(counts[config.Warning], "warning"), plural(counts[config.Note], "note"))
+		plural(counts[syntax.Error], "error"), plural(counts[syntax.Warning], "warning"), plural(counts[syntax.Note], "note"))
 }
 
 func newConfigShow(env *environment) *cobra.Command {
@@ -166,8 +167,8 @@ func loadToShow(env *environment, file, id string) (*config.Config, error) {
 	if err != nil {
 		return nil, &exitError{config.StatusUnreadable, err}
 	}
-	for _, f := range config.Shown(findings) {
-		if f.Severity > config.Note {
+	for _, f := range syntax.Shown(findings) {
+		if f.Severity > syntax.Note {
 			fmt.Fprintf(env.stderr, "%s: %s\n", severityWords[f.Severity], f)
 		}
 	}
@@ -185,11 +186,11 @@ blanks. Comments, variables and conditions stay as they are. Included files are
 not changed.`,
 		Args: fileArgument,
 		RunE: func(*cobra.Command, []string) error {
-			text, err := input.ReadFile(file, config.MaxText)
+			text, err := input.ReadFile(file, syntax.MaxText)
 			if err != nil {
 				return &exitError{config.StatusUnreadable, err}
 			}
-			formatted, err := config.Format(text)
+			formatted, err := syntax.Format(text)
 			if err != nil {
 				return &exitError{config.StatusUnreadable, fmt.Errorf("%s: %w", file, err)}
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/discovery"
 )
 
@@ -28,7 +29,7 @@ func showEffective(ctx context.Context, env *environment, file, id string, asJSO
 	if asJSON {
 		return c.WriteJSON(env.stdout)
 	}
-	statements, _, err := config.Read(file, config.Options{ID: id})
+	statements, _, err := syntax.Read(file, syntax.Options{ID: id})
 	if err != nil {
 		return &exitError{config.StatusUnreadable, err}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/lvs/ipvsadm"
@@ -129,7 +130,7 @@ func loadedText(file string) (any, error) {
 		return nil, err
 	}
 	for _, f := range findings {
-		if f.Severity > config.Note {
+		if f.Severity > syntax.Note {
 			return nil, fmt.Errorf("%v", f)
 		}
 	}

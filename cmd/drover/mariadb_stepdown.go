@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
@@ -52,7 +52,7 @@ keep waiting, it is killed. This does not depend on "failover auto".`,
 				defer func() { err = errors.Join(err, m.seal(cmd.Context())) }()
 			}
 			if quiet {
-				c, err := daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, config.Options{ID: m.id})
+				c, err := daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, syntax.Options{ID: m.id})
 				if auto := err == nil && c.AutoFailover; !auto {
 					return nil
 				}
@@ -67,7 +67,7 @@ keep waiting, it is killed. This does not depend on "failover auto".`,
 
 // seal prepares the local server for SIGTERM. It does nothing on a machine where Drover manages no database.
 func (m *mariadbCommands) seal(ctx context.Context) error {
-	settings, err := daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, config.Options{ID: m.id})
+	settings, err := daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, syntax.Options{ID: m.id})
 	if err != nil {
 		return nil
 	}

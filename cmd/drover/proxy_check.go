@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/proxy"
@@ -46,7 +47,7 @@ if it can't be read, 5 for any error, and with --strict for any warning.`,
 const proxyOwnerAdvice = "the connections of a proxy that root starts belong to nobody (65534): allow that user too, or add --user root"
 
 func checkProxy(ctx context.Context, env *environment, file, id string, strict, asJSON bool) error {
-	c, findings, invalid := proxyconf.Load(file, config.Options{ID: id})
+	c, findings, invalid := proxyconf.Load(file, syntax.Options{ID: id})
 	if invalid != nil && !errors.Is(invalid, proxyconf.ErrInvalid) {
 		return &exitError{config.StatusUnreadable, invalid}
 	}
@@ -59,7 +60,7 @@ func checkProxy(ctx context.Context, env *environment, file, id string, strict, 
 		if table, err := route.Compile(c); err == nil { // CheckFiles reports the error
 			findings = slices.Concat(findings, static.Survey(table), proxy.CheckWithoutRoot(file, c))
 		}
-		findings = append(findings, doctor.AdviseOwner(ctx, config.Position{File: file, Line: 1}, privsep.Nobody, proxyOwnerAdvice)...)
+		findings = append(findings, doctor.AdviseOwner(ctx, syntax.Position{File: file, Line: 1}, privsep.Nobody, proxyOwnerAdvice)...)
 	}
 	var err error
 	if asJSON {
@@ -67,7 +68,7 @@ func checkProxy(ctx context.Context, env *environment, file, id string, strict, 
 	} else {
 		err = drawProxyFindings(newPrinter(env), file, c, findings)
 	}
-	warned := slices.ContainsFunc(findings, func(f config.Finding) bool { return f.Severity != config.Note })
+	warned := slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Severity != syntax.Note })
 	if err == nil && (invalid != nil || strict && warned) {
 		return &exitError{status: config.StatusFindings}
 	}
@@ -75,12 +76,12 @@ func checkProxy(ctx context.Context, env *environment, file, id string, strict, 
 }
 
 // drawProxyFindings prints the findings and a summary. c is nil if the file has errors.
-func drawProxyFindings(p *printer, file string, c *model.Config, findings []config.Finding) error {
-	counts := map[config.Severity]int{}
+func drawProxyFindings(p *printer, file string, c *model.Config, findings []syntax.Finding) error {
+	counts := map[syntax.Severity]int{}
 	for _, f := range findings {
 		counts[f.Severity]++
 	}
-	for _, f := range config.Shown(findings) {
+	for _, f := range syntax.Shown(findings) {
 		if err := p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f); err != nil {
 			return err
 		}
@@ -89,11 +90,11 @@ func drawProxyFindings(p *printer, file string, c *model.Config, findings []conf
 	if c != nil {
 		content = plural(len(c.Sites), "site") + ", " + plural(len(c.Pools), "pool") + "; "
 	}
-	return p.printf("%s: %s%s, %s\n", file, content, plural(counts[config.Error], "error"), plural(counts[config.Warning], "warning"))
+	return p.printf("%s: %s%s, %s\n", file, content, plural(counts[syntax.Error], "error"), plural(counts[syntax.Warning], "warning"))
 }
 
-func warningLines(warnings []config.Finding) (lines []string) {
-	for _, w := range config.Shown(warnings) {
+func warningLines(warnings []syntax.Finding) (lines []string) {
+	for _, w := range syntax.Shown(warnings) {
 		lines = append(lines, w.String())
 	}
 	return lines

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/explain"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
@@ -43,7 +44,7 @@ the file can't be read, 5 if it has errors.`,
 			if err != nil {
 				return usageError("%v", err)
 			}
-			c, warnings, err := proxyconf.Load(file, config.Options{ID: id})
+			c, warnings, err := proxyconf.Load(file, syntax.Options{ID: id})
 			if errors.Is(err, proxyconf.ErrInvalid) {
 				return &exitError{config.StatusFindings, err}
 			} else if err != nil {

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 )
@@ -28,7 +28,7 @@ configuration that can't be used.`,
 			return nil
 		},
 		RunE: func(*cobra.Command, []string) error {
-			c, warnings, err := proxyconf.Load(file, config.Options{ID: id, Getenv: env.getenv})
+			c, warnings, err := proxyconf.Load(file, syntax.Options{ID: id, Getenv: env.getenv})
 			if err != nil {
 				return &exitError{status: 2, err: err}
 			}

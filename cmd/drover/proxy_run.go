@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy"
@@ -146,7 +146,7 @@ func loadProxy(s proxySource) (c *model.Config, warnings []string, err error) {
 		c, err = quickProxy(s.listen, s.to)
 		return c, nil, err
 	}
-	c, findings, err := proxyconf.Load(s.file, config.Options{ID: s.id})
+	c, findings, err := proxyconf.Load(s.file, syntax.Options{ID: s.id})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 )
@@ -37,7 +37,7 @@ func newRealserverBoot() *cobra.Command {
 // bootVIPs returns the real server's VIPs that a file names.
 func bootVIPs(path string) ([]netip.Addr, error) {
 	if filepath.Ext(path) != ".saved" {
-		c, err := daemon.Settings[realserver.Config](realserver.Kind(), path, config.Options{})
+		c, err := daemon.Settings[realserver.Config](realserver.Kind(), path, syntax.Options{})
 		if errors.Is(err, daemon.ErrNoBlock) {
 			return nil, nil
 		}

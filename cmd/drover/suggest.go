@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // suggestCommands makes every command that has subcommands answer a typo with the nearest one. Cobra does that for the
@@ -110,5 +110,5 @@ func nearestName(word string, names []string) string {
 			return name
 		}
 	}
-	return config.Nearest(word, names)
+	return syntax.Nearest(word, names)
 }

@@ -4,6 +4,8 @@ import (
 	"os/user"
 	"slices"
 	"strconv"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // An Access gives a local user or group a role in the director's API.
@@ -25,19 +27,19 @@ func (a Access) String() string {
 	return "user " + a.Name + " " + a.Role
 }
 
-func (b *builder) readAccess(s *Statement) {
+func (b *builder) readAccess(s *syntax.Statement) {
 	a, values := Access{Group: s.Keyword() == "api_group"}, s.Values()
 	if !a.Group && len(values) == 3 && values[2] == "delegate" {
 		a.Delegate, values = true, values[:2]
 	}
 	if len(values) != 2 || !slices.Contains([]string{"read", "operate", "administer"}, values[1]) {
-		b.errorf(s, "expected a name, and read, operate or administer")
+		b.Errorf(s, "expected a name, and read, operate or administer")
 		return
 	}
 	a.Name, a.Role = values[0], values[1]
 	id, err := strconv.ParseUint(a.number(), 10, 32)
 	if err != nil {
-		b.errorf(s, "%q does not exist: create it, or give its number", a.Name)
+		b.Errorf(s, "%q does not exist: create it, or give its number", a.Name)
 		return
 	}
 	a.ID = uint32(id)

@@ -3,6 +3,8 @@ package config
 import (
 	"net/netip"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // parseAddress parses an IP address. Like keepalived, it ignores a prefix length, which people often copy from the
@@ -15,33 +17,33 @@ func parseAddress(text string) (netip.Addr, bool) {
 
 // address parses an IP address, and reports an error if it is invalid. Given a range, it warns and takes the first
 // address, as keepalived does.
-func (b *builder) address(s *Statement, text string) (netip.Addr, bool) {
+func (b *builder) address(s *syntax.Statement, text string) (netip.Addr, bool) {
 	a, ok := parseAddress(text)
 	if first, _, isRange := strings.Cut(text, "-"); !ok && isRange {
 		if a, ok = parseAddress(first); ok {
-			b.warn(s.At, s.Keyword(), "%q: expected one IP address: of the range only %s is used", text, a)
+			b.Warn(s.At, s.Keyword(), "%q: expected one IP address: of the range only %s is used", text, a)
 		}
 	}
 	if !ok {
-		b.errorf(s, "%q: expected an IP address", text)
+		b.Errorf(s, "%q: expected an IP address", text)
 	}
 	return a, ok
 }
 
 // multicast reads a multicast address.
-func (b *builder) multicast(s *Statement, text string) (netip.Addr, bool) {
+func (b *builder) multicast(s *syntax.Statement, text string) (netip.Addr, bool) {
 	a, ok := parseAddress(text)
 	if !ok || !a.IsMulticast() {
-		b.errorf(s, "%q: expected a multicast address", text)
+		b.Errorf(s, "%q: expected a multicast address", text)
 		return a, false
 	}
 	return a, true
 }
 
 // endpoint parses "ADDRESS [PORT]", starting at word i of the statement.
-func (b *builder) endpoint(s *Statement, i int) (netip.AddrPort, bool) {
+func (b *builder) endpoint(s *syntax.Statement, i int) (netip.AddrPort, bool) {
 	if len(s.Words) <= i {
-		b.errorf(s, "expected an address, and a port")
+		b.Errorf(s, "expected an address, and a port")
 		return netip.AddrPort{}, false
 	}
 	a, ok := b.address(s, s.Words[i])
@@ -58,11 +60,11 @@ func (b *builder) endpoint(s *Statement, i int) (netip.AddrPort, bool) {
 }
 
 // prefix parses "ADDRESS[/LENGTH]". A missing or invalid length means a single host.
-func (b *builder) prefix(s *Statement, text string) (netip.Prefix, bool) {
+func (b *builder) prefix(s *syntax.Statement, text string) (netip.Prefix, bool) {
 	host, length, cut := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(host)
 	if err != nil {
-		b.errorf(s, "%q: expected an IP address", host)
+		b.Errorf(s, "%q: expected an IP address", host)
 		return netip.Prefix{}, false
 	}
 	bits := a.BitLen()

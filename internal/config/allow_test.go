@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 func TestAllow(t *testing.T) {
@@ -61,7 +63,7 @@ func TestAllow(t *testing.T) {
 			}
 		}
 		for _, f := range findings {
-			if f.Severity == Error {
+			if f.Severity == syntax.Error {
 				mistake += f.Reason
 			} else if strings.Contains(f.Reason, "serves nobody") {
 				got += " serves nobody"

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A BFD is a bfd_instance block: a BFD session that monitors the path to a neighbour.
 type BFD struct {
-	At                  Position
+	At                  syntax.Position
 	Name                string
 	Neighbour, Source   netip.Addr // invalid Source: the route's source address
 	MinRx, MinTx        time.Duration
@@ -33,14 +35,14 @@ const (
 func bfd(b *builder) *BFD { return b.bfd }
 
 var bfdBlock = &blockKind{name: "bfd_instance", rows: []row{
-	{"neighbor_ip neighbour_ip", Acted, "", func(b *builder, s *Statement) {
+	{"neighbor_ip neighbour_ip", Acted, "", func(b *builder, s *syntax.Statement) {
 		if a, ok := b.address(s, b.text(s)); ok {
 			bfd(b).Neighbour = a
 		} else {
 			b.badBFD = true
 		}
 	}},
-	{"source_ip", Acted, "source address of our packets; by default that of the route", func(b *builder, s *Statement) {
+	{"source_ip", Acted, "source address of our packets; by default that of the route", func(b *builder, s *syntax.Statement) {
 		if a, ok := b.address(s, b.text(s)); ok {
 			bfd(b).Source = a
 		}
@@ -53,7 +55,7 @@ var bfdBlock = &blockKind{name: "bfd_instance", rows: []row{
 	{"ttl hoplimit", Acted, "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", integer(1, 255, func(b *builder) *int { return &bfd(b).TTL })},
 	{"max_hops", Acted, "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", integer(-1, 255, func(b *builder) *int { return &bfd(b).MaxHops })},
 	{"multihop", Acted, "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", storeBool(func(b *builder) *bool { return &bfd(b).Multihop })},
-	{"weight", Acted, "N [reverse]: of track_bfd without one", func(b *builder, s *Statement) {
+	{"weight", Acted, "N [reverse]: of track_bfd without one", func(b *builder, s *syntax.Statement) {
 		if n, reverse, ok := b.weight(s, s.Values(), 253); ok {
 			bfd(b).Weight, bfd(b).Reverse = n, reverse
 		}
@@ -64,35 +66,35 @@ var bfdBlock = &blockKind{name: "bfd_instance", rows: []row{
 
 // milliseconds returns a readFunc for a time in milliseconds, with up to three decimals.
 func milliseconds(least float64, at func(*builder) *time.Duration) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		text := b.text(s)
 		if text == "" {
 			return
 		}
 		ms, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(ms >= least && ms <= maxBFDInterval) {
-			b.errorf(s, "%q: expected %v to %v milliseconds", text, least, maxBFDInterval)
+			b.Errorf(s, "%q: expected %v to %v milliseconds", text, least, maxBFDInterval)
 			return
 		}
 		*at(b) = time.Duration(math.Round(ms*1000)) * time.Microsecond
 	}
 }
 
-func (b *builder) readBFD(s *Statement) {
+func (b *builder) readBFD(s *syntax.Statement) {
 	name := b.text(s)
 	switch {
 	case name == "":
 		return
 	case len(name) > maxBFDName:
-		b.errorf(s, "%s: expected a name of %d letters at most: it is ignored", name, maxBFDName)
-		isKnown := func(s Statement) bool { return bfdBlock.find(s.Keyword()) != nil }
+		b.Errorf(s, "%s: expected a name of %d letters at most: it is ignored", name, maxBFDName)
+		isKnown := func(s syntax.Statement) bool { return bfdBlock.find(s.Keyword()) != nil }
 		b.walk(bfdBlock, slices.DeleteFunc(slices.Clone(s.Block), isKnown)) // keepalived still reports unknown keywords
 		return
 	case slices.ContainsFunc(b.config.BFD, func(x BFD) bool { return x.Name == name }):
-		b.errorf(s, "%s is already defined: this one is ignored", name)
+		b.Errorf(s, "%s is already defined: this one is ignored", name)
 		return
 	case b.bfds[name] != nil:
-		b.errorf(s, "%s is already defined, but can't be used: this one replaces it", name)
+		b.Errorf(s, "%s is already defined, but can't be used: this one replaces it", name)
 	}
 	b.bfd, b.badBFD = &BFD{
 		At: s.At, Name: name, MinRx: 10 * time.Millisecond, MinTx: 10 * time.Millisecond, IdleTx: time.Second, Multiplier: 5,
@@ -106,7 +108,7 @@ func (b *builder) readBFD(s *Statement) {
 }
 
 // finishBFD applies the defaults to the current bfd_instance, and reports whether it is usable.
-func (b *builder) finishBFD(s *Statement) bool {
+func (b *builder) finishBFD(s *syntax.Statement) bool {
 	x := b.bfd
 	if !x.ForVRRP && !x.ForServers {
 		x.ForVRRP, x.ForServers = true, true
@@ -124,21 +126,21 @@ func (b *builder) finishBFD(s *Statement) bool {
 	switch {
 	case b.badBFD:
 	case !x.Neighbour.IsValid():
-		b.errorf(s, "%s has no neighbor_ip: it is ignored", x.Name)
+		b.Errorf(s, "%s has no neighbor_ip: it is ignored", x.Name)
 	case x.Source.IsValid() && x.Source.Is4() != x.Neighbour.Is4():
-		b.errorf(s, "%s: source_ip %s and neighbor_ip %s have different address families: it is ignored", x.Name, x.Source, x.Neighbour)
+		b.Errorf(s, "%s: source_ip %s and neighbor_ip %s have different address families: it is ignored", x.Name, x.Source, x.Neighbour)
 	case slices.ContainsFunc(b.config.BFD, x.clashes):
-		b.errorf(s, "%s: another bfd_instance has the same addresses: this one is ignored", x.Name)
+		b.Errorf(s, "%s: another bfd_instance has the same addresses: this one is ignored", x.Name)
 	default:
 		if x.MaxHops > x.TTL {
-			b.errorf(s, "%s: max_hops %d is more than the TTL %d: it is set to the TTL", x.Name, x.MaxHops, x.TTL)
+			b.Errorf(s, "%s: max_hops %d is more than the TTL %d: it is set to the TTL", x.Name, x.MaxHops, x.TTL)
 			x.MaxHops = x.TTL
 		}
 		if defaultTTL && x.Neighbour.Is6() && !x.Multihop { // RFC 5881, Section 5
-			b.report(s, Note, x.Name+" sends with hop limit 64, which routers refuse: set hoplimit 255, also on a keepalived or Drover neighbour", "")
+			b.report(s, syntax.Note, x.Name+" sends with hop limit 64, which routers refuse: set hoplimit 255, also on a keepalived or Drover neighbour", "")
 		}
 		if x.Multihop && x.MaxHops == 0 {
-			b.report(s, Note, x.Name+" has multihop, but refuses packets that have passed a router: set max_hops", "")
+			b.report(s, syntax.Note, x.Name+" has multihop, but refuses packets that have passed a router: set max_hops", "")
 		}
 		return true
 	}

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -16,7 +17,7 @@ func (b *builder) finishBGP() {
 		return
 	}
 	if drover(b).DataPath == "ip_vs" {
-		b.errorAt(c.At, "bgp", "data_path ip_vs resets connections that move between directors: BGP is off")
+		b.ErrorAt(c.At, "bgp", "data_path ip_vs resets connections that move between directors: BGP is off")
 		drover(b).BGP = nil
 		return
 	}
@@ -51,9 +52,9 @@ func (b *builder) finishBGP() {
 	slices.SortFunc(c.VIPs, func(x, y AnnouncedVIP) int { return x.Addr.Compare(y.Addr) })
 	for _, l := range c.listed {
 		if name := held[l.addr]; name != "" {
-			b.errorAt(l.at, "vip", "%s belongs to vrrp_instance %s: it is not announced", l.addr, name)
+			b.ErrorAt(l.at, "vip", "%s belongs to vrrp_instance %s: it is not announced", l.addr, name)
 		} else if l.addr.IsValid() && servers[l.addr] == nil {
-			b.errorAt(l.at, "vip", "%s: no virtual_server serves it: it is not announced", l.addr)
+			b.ErrorAt(l.at, "vip", "%s: no virtual_server serves it: it is not announced", l.addr)
 		}
 	}
 	b.adviseBGP(c)
@@ -82,12 +83,12 @@ func (b *builder) announce(v *VirtualServer) bool {
 		servers = append(servers, v.patterns[i].Destination)
 	}
 	if slices.ContainsFunc(servers, func(d lvs.Destination) bool { return d.Forwarding.Translates() }) {
-		b.errorAt(v.At, "virtual_server", "%s is not loaded: with bgp all directors are active, but NAT and FNAT need "+
+		b.ErrorAt(v.At, "virtual_server", "%s is not loaded: with bgp all directors are active, but NAT and FNAT need "+
 			"both directions to pass the same one: use DR or TUN, or give the VIP to a vrrp_instance", v.Name)
 		return false
 	}
 	if v.HASuspend {
-		b.warn(v.At, "ha_suspend", "%s: with bgp its VIP needs no interface: it is ignored", v.Name)
+		b.Warn(v.At, "ha_suspend", "%s: with bgp its VIP needs no interface: it is ignored", v.Name)
 	}
 	v.Announced, v.HASuspend = true, false
 	return true
@@ -95,12 +96,12 @@ func (b *builder) announce(v *VirtualServer) bool {
 
 func (b *builder) adviseBGP(c *BGP) {
 	advise := func(reason string) {
-		b.findings = b.tally.add(b.findings, Finding{At: c.At, Severity: Warning, Keyword: "bgp", Reason: reason, Advice: true})
+		b.Add(syntax.Finding{At: c.At, Severity: syntax.Warning, Keyword: "bgp", Reason: reason, Advice: true})
 	}
 	if i := slices.IndexFunc(c.VIPs, func(vip AnnouncedVIP) bool {
 		return !slices.ContainsFunc(c.Neighbors, func(n BGPNeighbor) bool { return n.Carries(vip.Addr) })
 	}); i >= 0 && len(c.Neighbors) > 0 {
-		b.warn(c.At, "bgp", "no neighbor gets %s: add a neighbor or a next_hop of its address family", c.VIPs[i].Addr)
+		b.Warn(c.At, "bgp", "no neighbor gets %s: add a neighbor or a next_hop of its address family", c.VIPs[i].Addr)
 	}
 	switch synced := drover(b).Sync != nil; {
 	case len(c.VIPs) == 0:
@@ -110,11 +111,6 @@ func (b *builder) adviseBGP(c *BGP) {
 	case synced && c.GracefulRestart > 0:
 		advise("with graceful_restart, routers go on sending to a dead director: use it only for a single one")
 	}
-}
-
-// errorAt reports an error that shows only at the end of the file.
-func (b *builder) errorAt(at Position, keyword, format string, args ...any) {
-	b.findings = b.tally.add(b.findings, Finding{At: at, Severity: Error, Keyword: keyword, Reason: fmt.Sprintf(format, args...)})
 }
 
 func (p *sectionWriter) bgp(c *BGP) {

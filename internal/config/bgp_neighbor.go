@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A BGPNeighbor is a neighbor block: a router that gets our routes. Values are comparable.
@@ -30,14 +32,14 @@ func neighbor(b *builder) *BGPNeighbor { return &bgp(b).Neighbors[len(bgp(b).Nei
 
 var bgpNeighborBlock = &blockKind{name: "neighbor", rows: []row{
 	{"remote_as", Acted, "the router's AS number; required", asNumber(func(b *builder) *uint32 { return &neighbor(b).AS })},
-	{"port", Acted, "the router's TCP port; 179", func(b *builder, s *Statement) {
+	{"port", Acted, "the router's TCP port; 179", func(b *builder, s *syntax.Statement) {
 		if port, ok := b.number(s, 1, 65535); ok {
 			neighbor(b).Addr = netip.AddrPortFrom(neighbor(b).Addr.Addr(), uint16(port))
 		}
 	}},
-	{"source_ip", Acted, "our address in the session; by default that of the route", func(b *builder, s *Statement) {
+	{"source_ip", Acted, "our address in the session; by default that of the route", func(b *builder, s *syntax.Statement) {
 		if a, ok := b.hostAddress(s, b.text(s)); ok && a.Is4() != neighbor(b).Addr.Addr().Is4() {
-			b.errorf(s, "%s: expected the neighbor's address family", a)
+			b.Errorf(s, "%s: expected the neighbor's address family", a)
 		} else if ok {
 			neighbor(b).Source = a
 		}
@@ -45,7 +47,7 @@ var bgpNeighborBlock = &blockKind{name: "neighbor", rows: []row{
 	{"password_file", Acted, "file with the session's TCP MD5 password", storePath(func(b *builder) *string { return &neighbor(b).PasswordFile })},
 	{"hold_time", Acted, "seconds of silence that end the session; 9", secondsIn(3, 65535, func(b *builder) *time.Duration { return &neighbor(b).HoldTime })},
 	{"multihop", Acted, "TTL, for a router that is not on the director's link", integer(2, 255, func(b *builder) *int { return &neighbor(b).Multihop })},
-	{"next_hop", Acted, "ADDRESS..., one of each family; by default the session carries its own family, with our address", func(b *builder, s *Statement) {
+	{"next_hop", Acted, "ADDRESS..., one of each family; by default the session carries its own family, with our address", func(b *builder, s *syntax.Statement) {
 		b.text(s)
 		for _, text := range s.Values() {
 			if a, ok := b.hostAddress(s, text); ok && a.Is4() {
@@ -58,9 +60,9 @@ var bgpNeighborBlock = &blockKind{name: "neighbor", rows: []row{
 	{"bfd", Acted, "BFD ends the session: after 3 x 100 ms, or as the bfd_instance with this neighbor_ip says", storeBool(func(b *builder) *bool { return &neighbor(b).wantsBFD })},
 }}
 
-func (b *builder) readBGPNeighbor(s *Statement) {
+func (b *builder) readBGPNeighbor(s *syntax.Statement) {
 	if len(s.Values()) != 1 {
-		b.errorf(s, "expected one address, and a block { ... }")
+		b.Errorf(s, "expected one address, and a block { ... }")
 		return
 	}
 	a, ok := b.hostAddress(s, s.Words[1])
@@ -68,14 +70,14 @@ func (b *builder) readBGPNeighbor(s *Statement) {
 	switch {
 	case !ok:
 	case slices.ContainsFunc(c.Neighbors, func(n BGPNeighbor) bool { return n.Addr.Addr() == a }):
-		b.errorf(s, "%s is already defined: this one is ignored", a)
+		b.Errorf(s, "%s is already defined: this one is ignored", a)
 	case len(c.Neighbors) == maxBGPNeighbors:
-		b.errorf(s, "%s: expected at most %d neighbors: it is ignored", a, maxBGPNeighbors)
+		b.Errorf(s, "%s: expected at most %d neighbors: it is ignored", a, maxBGPNeighbors)
 	default:
 		c.Neighbors = append(c.Neighbors, BGPNeighbor{Addr: netip.AddrPortFrom(a, 179), HoldTime: 9 * time.Second})
 		opens(bgpNeighborBlock)(b, s)
 		if neighbor(b).AS == 0 {
-			b.errorf(s, "%s: expected remote_as in it: it is ignored", a)
+			b.Errorf(s, "%s: expected remote_as in it: it is ignored", a)
 			c.Neighbors = c.Neighbors[:len(c.Neighbors)-1]
 		}
 	}

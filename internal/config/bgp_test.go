@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // loadBGP loads a file with these lines in a complete bgp block, and returns the reasons of its warnings and errors.
@@ -21,7 +23,7 @@ func loadBGP(t *testing.T, lines, rest string) (*Config, string) {
 	}
 	var reasons []string
 	for _, f := range findings {
-		if f.Severity > Note {
+		if f.Severity > syntax.Note {
 			reasons = append(reasons, f.Reason)
 		}
 	}

@@ -1,58 +1,70 @@
+// Package config parses keepalived.conf into a model of the director's configuration. The language is that of
+// keepalived.conf(5), version 2.2.7.
 package config
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
+// Options configures Load.
+type Options struct {
+	ID    string         // -i: the lines that begin with @ID are read
+	Watch syntax.Watcher // may be nil
+	// HasInterface reports whether the machine has an interface. If it is nil, Load does not check interface names.
+	HasInterface func(name string) bool
+	// CheckProxy returns the findings of the blocks of "drover proxy". If it is nil, Load accepts them unread.
+	CheckProxy func(blocks []syntax.Statement) []syntax.Finding
+}
+
 // Load reads a keepalived.conf and builds its Config. It also returns the errors, warnings and notes (findings) in file
 // order; the Config can be used despite them. The error is non-nil only if the file can't be read at all.
-func Load(file string, o Options) (*Config, []Finding, error) {
-	statements, findings, err := Read(file, o)
+func Load(file string, o Options) (*Config, []syntax.Finding, error) {
+	statements, findings, err := syntax.Read(file, syntax.Options{ID: o.ID, Watch: o.Watch})
 	if err != nil {
 		return nil, findings, err
 	}
-	b := &builder{config: &Config{File: file}, groups: map[string]*group{}, files: map[string]*trackFile{}, bfds: map[string]*BFD{}, marks: map[uint32]bool{}, secured: map[string]error{}, findings: findings}
+	b := &builder{config: &Config{File: file}, groups: map[string]*group{}, files: map[string]*trackFile{}, bfds: map[string]*BFD{}, marks: map[uint32]bool{}, secured: map[string]error{}}
+	b.Findings = findings
 	b.config.Global = defaultGlobal()
 	b.config.VRRP.Defaults = defaultVRRP()
 	b.config.written = makeNamesReadable(statements)
 	b.walk(rootBlock, statements)
-	if err := b.tally.err(b.findings); err != nil {
+	if err := b.Err(); err != nil {
 		return nil, nil, err
 	}
 	b.finish()
 	if o.CheckProxy != nil && len(b.proxy) > 0 {
 		for _, f := range o.CheckProxy(b.proxy) {
-			b.findings = b.tally.add(b.findings, f)
+			b.Add(f)
 		}
 	}
 	b.warnInsecure()
 	b.warnFlawedScripts()
 	b.warnMissingInterfaces(o.HasInterface)
 	files := map[string]int{}
-	for i := range b.findings {
-		f := &b.findings[i]
+	for i := range b.Findings {
+		f := &b.Findings[i]
 		f.Keyword, f.Reason = charset.Readable(f.Keyword), charset.Readable(f.Reason)
 		if _, ok := files[f.At.File]; !ok {
 			files[f.At.File] = len(files)
 		}
 	}
-	slices.SortStableFunc(b.findings, func(x, y Finding) int {
+	slices.SortStableFunc(b.Findings, func(x, y syntax.Finding) int {
 		return cmp.Or(cmp.Compare(files[x.At.File], files[y.At.File]), cmp.Compare(x.At.Line, y.At.Line))
 	})
-	return b.config, b.findings, nil
+	return b.config, b.Findings, nil
 }
 
 // A builder turns statements into a Config. It tracks the currently open blocks, and what can be resolved only at the
 // end of the file.
 type builder struct {
-	config   *Config
-	findings []Finding
-	tally    tally
+	syntax.Report
+	config *Config
 
 	virtual     *virtualBuild
 	real        *realBuild
@@ -72,21 +84,21 @@ type builder struct {
 	secured     map[string]error // the result of enable_script_security's check, by user and program
 	vrrp        vrrpBuild
 	ssl         sslBuild
-	sslAt       Position         // of the SSL block
-	sslReported bool             // an error in the SSL block was reported
-	at          *blockKind       // the kind of the current block
-	merged      map[string]Given // see givenIn
-	proxy       []Statement      // the blocks of "drover proxy"
-	steering    []*Statement     // see showsMistakes
+	sslAt       syntax.Position         // of the SSL block
+	sslReported bool                    // an error in the SSL block was reported
+	at          *blockKind              // the kind of the current block
+	merged      map[string]syntax.Given // see givenIn
+	proxy       []syntax.Statement      // the blocks of "drover proxy"
+	steering    []*syntax.Statement     // see showsMistakes
 }
 
 // walk reads the statements of a block.
-func (b *builder) walk(kind *blockKind, statements []Statement) {
+func (b *builder) walk(kind *blockKind, statements []syntax.Statement) {
 	was := b.at
 	b.at = kind
 	defer func() { b.at = was }()
 	given := b.givenIn(kind)
-	for i := 0; i < len(statements) && b.tally.errors <= maxErrors; i++ {
+	for i := 0; i < len(statements) && b.Err() == nil; i++ {
 		s := &statements[i]
 		row := kind.find(s.Keyword())
 		if row == nil && kind.word != nil {
@@ -95,20 +107,20 @@ func (b *builder) walk(kind *blockKind, statements []Statement) {
 		}
 		if row == nil {
 			suggestion := ""
-			if b.tally.errors < MaxShown {
+			if b.Errors() < syntax.MaxShown {
 				suggestion = kind.suggest(s.Keyword())
 			}
-			b.report(s, Error, "unknown keyword"+b.where(), suggestion)
+			b.report(s, syntax.Error, "unknown keyword"+b.where(), suggestion)
 			continue
 		}
 		b.warnTwice(kind, given, s)
 		switch row.status {
 		case Checked:
-			b.report(s, Note, "it is not supported yet", "")
+			b.report(s, syntax.Note, "it is not supported yet", "")
 		case Noted:
-			b.report(s, Note, row.remark, "")
+			b.report(s, syntax.Note, row.remark, "")
 		case Refused:
-			b.report(s, Error, row.remark, "")
+			b.report(s, syntax.Error, row.remark, "")
 		}
 		if row.read != nil {
 			row.read(b, s)
@@ -118,9 +130,9 @@ func (b *builder) walk(kind *blockKind, statements []Statement) {
 
 // enter reads the block of a statement. A missing brace is reported, and the block counts as empty. keepalived instead
 // takes the following lines as its content, up to the brace that was meant to close the enclosing block.
-func (b *builder) enter(kind *blockKind, s *Statement) {
+func (b *builder) enter(kind *blockKind, s *syntax.Statement) {
 	if !s.HasBlock {
-		b.errorf(s, "expected { after it: Drover takes the block as empty, keepalived takes the following lines as its content")
+		b.Errorf(s, "expected { after it: Drover takes the block as empty, keepalived takes the following lines as its content")
 	}
 	b.walk(kind, s.Block)
 }
@@ -133,25 +145,15 @@ func (b *builder) where() string {
 	return " in " + b.at.name
 }
 
-func (b *builder) report(s *Statement, severity Severity, reason, suggestion string) {
-	b.findings = b.tally.add(b.findings, Finding{At: s.At, Severity: severity, Keyword: s.Keyword(), Reason: reason, Suggestion: suggestion})
-}
-
-// errorf reports an error in a statement.
-func (b *builder) errorf(s *Statement, format string, args ...any) {
-	b.report(s, Error, fmt.Sprintf(format, args...), "")
-}
-
-// warn reports a warning, where keepalived would give one.
-func (b *builder) warn(at Position, keyword, format string, args ...any) {
-	b.findings = b.tally.add(b.findings, Finding{At: at, Severity: Warning, Keyword: keyword, Reason: fmt.Sprintf(format, args...)})
+func (b *builder) report(s *syntax.Statement, severity syntax.Severity, reason, suggestion string) {
+	b.Add(syntax.Finding{At: s.At, Severity: severity, Keyword: s.Keyword(), Reason: reason, Suggestion: suggestion})
 }
 
 // opens returns a readFunc that reads a statement's block as the given kind.
 func opens(kind *blockKind) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if !s.HasBlock {
-			b.errorf(s, "expected a block { ... }")
+			b.Errorf(s, "expected a block { ... }")
 			return
 		}
 		b.enter(kind, s)
@@ -159,7 +161,7 @@ func opens(kind *blockKind) readFunc {
 }
 
 // words returns all words in a statement's block, across lines.
-func words(s *Statement) []string {
+func words(s *syntax.Statement) []string {
 	var list []string
 	for i := range s.Block {
 		list = append(list, s.Block[i].Words...)
@@ -175,7 +177,7 @@ func init() { // avoids an initialization cycle: the tables refer to each other 
 }
 
 var rootRows = []row{
-	{"global_defs", Acted, "", func(b *builder, s *Statement) { opens(globalBlock)(b, s) }},
+	{"global_defs", Acted, "", func(b *builder, s *syntax.Statement) { opens(globalBlock)(b, s) }},
 	{"virtual_server_group", Acted, "", (*builder).readGroup},
 	{"virtual_server", Acted, "", (*builder).readVirtual},
 	{"SSL", Acted, "certificates for SSL_GET", (*builder).readSSL},

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -21,7 +22,7 @@ type checkBuild struct {
 	maxWait   *time.Duration
 	adminPort int
 	settings
-	at      Position
+	at      syntax.Position
 	ip      netip.Addr
 	port    int
 	bind    netip.Addr
@@ -37,30 +38,30 @@ func check(b *builder) *checkBuild { return b.check }
 
 // connectRows are the keywords that all checks with a network connection share.
 var connectRows = slices.Concat([]row{
-	{"connect_ip", Acted, "", func(b *builder, s *Statement) {
+	{"connect_ip", Acted, "", func(b *builder, s *syntax.Statement) {
 		a, ok := b.address(s, b.text(s))
 		if from := check(b).bind; ok && from.IsValid() && from.Is4() != a.Is4() {
-			b.errorf(s, "%s: it is of another family than bindto: it is ignored", a)
+			b.Errorf(s, "%s: it is of another family than bindto: it is ignored", a)
 		} else if ok {
 			check(b).ip = a
 		}
 	}},
 	{"connect_port", Acted, "", integer(1, 65535, func(b *builder) *int { return &check(b).port })},
-	{"bindto", Acted, "", func(b *builder, s *Statement) {
+	{"bindto", Acted, "", func(b *builder, s *syntax.Statement) {
 		a, ok := b.address(s, b.text(s))
 		to := check(b).ip
 		if !to.IsValid() {
 			to = b.real.addr.Addr()
 		}
 		if ok && to.IsValid() && to.Is4() != a.Is4() {
-			b.errorf(s, "%s: it is of another family than the address to connect to: it is ignored", a)
+			b.Errorf(s, "%s: it is of another family than the address to connect to: it is ignored", a)
 		} else if ok {
 			check(b).bind = a
 		}
 	}},
-	{"bind_if", Acted, "", func(b *builder, s *Statement) {
+	{"bind_if", Acted, "", func(b *builder, s *syntax.Statement) {
 		if name := b.text(s); len(name) > maxInterface {
-			b.errorf(s, "%q: expected the name of an interface, %d letters at most", name, maxInterface)
+			b.Errorf(s, "%q: expected the name of an interface, %d letters at most", name, maxInterface)
 		} else if name != "" {
 			check(b).Interface = name
 		}
@@ -95,7 +96,7 @@ var checkRows = []row{
 
 // checkReader returns the readFunc for the block of one kind of check.
 func checkReader(kind checker.Kind, block *blockKind) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: kind}, at: s.At}
 		switch kind {
 		case checker.KindHTTP, checker.KindSSL:
@@ -117,7 +118,7 @@ func checkReader(kind checker.Kind, block *blockKind) readFunc {
 	}
 }
 
-func (b *builder) readCheck(s *Statement, c *checkBuild, block *blockKind) {
+func (b *builder) readCheck(s *syntax.Statement, c *checkBuild, block *blockKind) {
 	b.check = c
 	b.enter(block, s)
 	b.check = nil
@@ -136,7 +137,7 @@ func (b *builder) readCheck(s *Statement, c *checkBuild, block *blockKind) {
 
 // readHost reads a host block of SMTP_CHECK, which adds an address to check. It inherits the settings that it does not
 // set itself.
-func (b *builder) readHost(s *Statement) {
+func (b *builder) readHost(s *syntax.Statement) {
 	around := b.check
 	b.check = &checkBuild{Check: around.Check, at: s.At}
 	b.enter(b.at, s)
@@ -145,21 +146,21 @@ func (b *builder) readHost(s *Statement) {
 }
 
 // complete reports whether a check has everything that it needs, and reports an error if not.
-func (b *builder) complete(s *Statement, c *checkBuild) bool {
+func (b *builder) complete(s *syntax.Statement, c *checkBuild) bool {
 	switch {
 	case c.HTTP != nil && len(c.HTTP.URLs) == 0:
-		b.errorf(s, "no url: the check is ignored")
+		b.Errorf(s, "no url: the check is ignored")
 	case c.Misc != nil && len(c.Misc.Command) == 0:
-		b.errorf(s, "no misc_path: the check is ignored")
+		b.Errorf(s, "no misc_path: the check is ignored")
 	case c.Misc != nil && !b.userExists(s, c.Misc.User, c.Misc.Group):
 	case c.UDP != nil && c.UDP.Require && c.UDP.MinReply > c.UDP.MaxReply:
-		b.errorf(s, "min_reply_length %d is more than max_reply_length %d: no reply can match", c.UDP.MinReply, c.UDP.MaxReply)
+		b.Errorf(s, "min_reply_length %d is more than max_reply_length %d: no reply can match", c.UDP.MinReply, c.UDP.MaxReply)
 		return true
 	case c.invalid: // already reported
 	case c.BFD != nil && c.BFD.Name == "":
-		b.errorf(s, "no name: the check is ignored")
+		b.Errorf(s, "no name: the check is ignored")
 	case c.Kind == checker.KindFile && c.file == "":
-		b.errorf(s, "no track_file: the check is ignored")
+		b.Errorf(s, "no track_file: the check is ignored")
 	default:
 		return true
 	}
@@ -226,16 +227,16 @@ func (b *builder) viaVIP(c *checkBuild, check *checker.Check, r *realBuild, v *v
 	case r.Destination.Forwarding == lvs.FullNAT:
 		return // clients reach the server from the director too, so the plain check tests the same path
 	case key.Mark != 0 || key.Addr.Port() == 0:
-		b.warn(c.at, "check_via", "%s has no address and port to check: the check uses the server's", v.title())
+		b.Warn(c.at, "check_via", "%s has no address and port to check: the check uses the server's", v.title())
 		return
 	case check.Kind == checker.KindMisc || check.Kind == checker.KindFile || check.Kind == checker.KindPing:
 		return // these checks use no port
 	case check.Kind == checker.KindUDP || check.Kind == checker.KindDNS:
 		// The data path knows a client's port for minutes after its last packet, and another check may have it then.
-		b.warn(c.at, "check_via", "UDP checks go to the server")
+		b.Warn(c.at, "check_via", "UDP checks go to the server")
 		return
 	case check.Mark != 0 || c.ip.IsValid() || c.port > 0:
-		b.warn(c.at, "check_via", "fwmark, connect_ip and connect_port have no effect with it: they are ignored")
+		b.Warn(c.at, "check_via", "fwmark, connect_ip and connect_port have no effect with it: they are ignored")
 	}
 	if r.ViaMark == 0 {
 		r.ViaMark = b.viaMark(v.Name + " " + r.Name)
@@ -288,7 +289,7 @@ func (b *builder) finishKind(c *checkBuild, check *checker.Check, s settings) bo
 	case check.File != nil:
 		file, ok := b.files[c.file]
 		if !ok {
-			b.warn(c.at, "FILE_CHECK", "track_file %q does not exist: the check is ignored", c.file)
+			b.Warn(c.at, "FILE_CHECK", "track_file %q does not exist: the check is ignored", c.file)
 			return false
 		}
 		reverse := check.File.Reverse
@@ -326,7 +327,7 @@ func ptr[T any](v T) *T { return &v }
 
 // validateProgram handles a MISC_CHECK whose program is missing or unsafe, and reports whether to keep the check. As in
 // keepalived, the server keeps its initial state: up, or down with alpha.
-func (b *builder) validateProgram(at Position, check *checker.Check) bool {
+func (b *builder) validateProgram(at syntax.Position, check *checker.Check) bool {
 	m := check.Misc
 	if _, err := exec.LookPath(m.Command[0]); err != nil && !strings.HasPrefix(m.Command[0], "<") {
 		m.Refused = m.Command[0] + " can't be run"
@@ -336,9 +337,9 @@ func (b *builder) validateProgram(at Position, check *checker.Check) bool {
 	switch {
 	case m.Refused == "":
 	case check.StartDown:
-		b.warn(at, "MISC_CHECK", "%s: with alpha the server stays down until you fix that and reload", m.Refused)
+		b.Warn(at, "MISC_CHECK", "%s: with alpha the server stays down until you fix that and reload", m.Refused)
 	default:
-		b.warn(at, "MISC_CHECK", "%s: the check is ignored, as if it always succeeded", m.Refused)
+		b.Warn(at, "MISC_CHECK", "%s: the check is ignored, as if it always succeeded", m.Refused)
 		return false
 	}
 	return true

@@ -4,19 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"regexp/syntax"
+	resyntax "regexp/syntax"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // warnDialog warns if a protocol check tests less than its block says, or can never pass.
-func (b *builder) warnDialog(s *Statement, d *checker.Dialog) {
+func (b *builder) warnDialog(s *syntax.Statement, d *checker.Dialog) {
 	for _, reason := range []string{unusedInDialog(d), unsendableRequest(d), unmatchableReceive(d)} {
 		if reason != "" {
-			b.findings = b.tally.add(b.findings, s.Advise(reason))
+			b.Add(s.Advise(reason))
 		}
 	}
 }
@@ -68,7 +69,7 @@ func unmatchableReceive(d *checker.Dialog) string {
 		return ""
 	}
 	wanted, err := regexp.Compile(d.Receive)
-	if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
+	if bad := (*resyntax.Error)(nil); errors.As(err, &bad) {
 		return fmt.Sprintf("receive %q: expected a regular expression (%s): every server will fail", d.Receive, bad.Code)
 	}
 	switch {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -15,10 +16,10 @@ type urlBuild struct{ checker.URL }
 
 var httpBlock = &blockKind{name: "HTTP_GET", rows: slices.Concat([]row{
 	{"url", Acted, "", (*builder).readURL},
-	{"http_protocol", Acted, "", func(b *builder, s *Statement) {
+	{"http_protocol", Acted, "", func(b *builder, s *syntax.Statement) {
 		version := checker.Version(strings.ToUpper(b.text(s)))
 		if !slices.Contains([]checker.Version{checker.HTTP10, checker.HTTP11, checker.HTTP10C, checker.HTTP10K, checker.HTTP11K}, version) {
-			b.errorf(s, "%q: expected 1.0, 1.0C, 1.0K, 1.1 or 1.1K", version)
+			b.Errorf(s, "%q: expected 1.0, 1.0C, 1.0K, 1.1 or 1.1K", version)
 			return
 		}
 		check(b).HTTP.Version = version
@@ -26,7 +27,7 @@ var httpBlock = &blockKind{name: "HTTP_GET", rows: slices.Concat([]row{
 	{"fast_recovery", Noted, "Drover requests all URLs in each round", storeBool(func(b *builder) *bool { return &check(b).HTTP.FastRecovery })},
 	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &check(b).settings.virtualHost })},
 	{"enable_sni", Acted, "", storeBool(func(b *builder) *bool { return &check(b).HTTP.SNI })},
-	{"sni_name", Acted, "", func(b *builder, s *Statement) {
+	{"sni_name", Acted, "", func(b *builder, s *syntax.Statement) {
 		check(b).HTTP.SNI, check(b).HTTP.SNIName = true, b.text(s)
 	}},
 	{"tls_compliant", Acted, "", storeBool(func(b *builder) *bool { return &check(b).HTTP.TLSCompliant })},
@@ -34,32 +35,32 @@ var httpBlock = &blockKind{name: "HTTP_GET", rows: slices.Concat([]row{
 
 var urlBlock = &blockKind{name: "url", rows: []row{
 	{"path", Acted, "", storeText(func(b *builder) *string { return &b.url.Path })},
-	{"digest", Acted, "", func(b *builder, s *Statement) {
+	{"digest", Acted, "", func(b *builder, s *syntax.Statement) {
 		digest := strings.ToLower(b.text(s))
 		if len(digest) != 32 || strings.Trim(digest, "0123456789abcdef") != "" {
-			b.errorf(s, "%q: expected 32 hexadecimal digits, as genhash prints", digest)
+			b.Errorf(s, "%q: expected 32 hexadecimal digits, as genhash prints", digest)
 			return
 		}
 		if b.url.Digest != "" {
-			b.errorf(s, "it is already set: this one is ignored")
+			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
 		b.url.Digest = digest
 	}},
 	{"status_code", Acted, "", (*builder).readStatus},
 	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &b.url.VirtualHost })},
-	{"regex", Acted, "as Go's regexp package reads it (RE2): no back references, no lookaround", func(b *builder, s *Statement) {
+	{"regex", Acted, "as Go's regexp package reads it (RE2): no back references, no lookaround", func(b *builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			regex(b).Pattern = words[1]
 		}
 	}},
-	{"regex_no_match", Acted, "", func(b *builder, _ *Statement) { regex(b).Not = true }},
-	{"regex_min_offset", Acted, "", func(b *builder, s *Statement) {
+	{"regex_no_match", Acted, "", func(b *builder, _ *syntax.Statement) { regex(b).Not = true }},
+	{"regex_min_offset", Acted, "", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.number(s, 0, math.MaxInt32); ok {
 			regex(b).MinOffset = n
 		}
 	}},
-	{"regex_max_offset", Acted, "", func(b *builder, s *Statement) {
+	{"regex_max_offset", Acted, "", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.number(s, 0, math.MaxInt32); ok {
 			regex(b).MaxOffset = n
 		}
@@ -77,28 +78,28 @@ func regex(b *builder) *checker.Regex {
 
 var regexOptions = map[string]string{"caseless": "i", "multiline": "m", "dotall": "s", "ungreedy": "U"}
 
-func (b *builder) readRegexOptions(s *Statement) {
+func (b *builder) readRegexOptions(s *syntax.Statement) {
 	for _, option := range s.Values() {
 		if letter, ok := regexOptions[option]; ok {
 			regex(b).Flags += letter
 		} else {
-			b.report(s, Note, option+" does nothing here", "")
+			b.report(s, syntax.Note, option+" does nothing here", "")
 		}
 	}
 }
 
-func (b *builder) readURL(s *Statement) {
+func (b *builder) readURL(s *syntax.Statement) {
 	b.url = &urlBuild{}
 	b.enter(urlBlock, s)
 	u := b.url.URL
 	b.url = nil
 	if u.Path == "" {
-		b.errorf(s, "no path: the url is ignored")
+		b.Errorf(s, "no path: the url is ignored")
 		return
 	}
 	if u.Regex != nil {
 		if err := u.Regex.Compile(); err != nil {
-			b.errorf(s, "regex: %v", err)
+			b.Errorf(s, "regex: %v", err)
 			u.Regex = nil
 		}
 	}
@@ -106,7 +107,7 @@ func (b *builder) readURL(s *Statement) {
 }
 
 // readStatus reads status_code: HTTP status codes, and ranges of them.
-func (b *builder) readStatus(s *Statement) {
+func (b *builder) readStatus(s *syntax.Statement) {
 	for _, text := range s.Values() {
 		from, to, isRange := strings.Cut(text, "-")
 		if !isRange {
@@ -115,7 +116,7 @@ func (b *builder) readStatus(s *Statement) {
 		low, err1 := strconv.Atoi(from)
 		high, err2 := strconv.Atoi(to)
 		if err1 != nil || err2 != nil || low < 100 || high > 599 || low > high {
-			b.errorf(s, "%q: expected a status from 100 to 599, or a range", text)
+			b.Errorf(s, "%q: expected a status from 100 to 599, or a range", text)
 			continue
 		}
 		b.url.Status = append(b.url.Status, checker.StatusRange{From: low, To: high})
@@ -129,9 +130,9 @@ type sslBuild struct {
 
 var sslBlock = &blockKind{name: "SSL", rows: []row{
 	{"password", Acted, "of the key", sslWord(func(b *builder) *string { return &b.ssl.password })},
-	{"ca", Acted, "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing", func(b *builder, s *Statement) {
+	{"ca", Acted, "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing", func(b *builder, s *syntax.Statement) {
 		sslWord(func(b *builder) *string { return &b.ssl.ca })(b, s)
-		b.report(s, Note, "each SSL_GET verifies the server's certificate with this CA, which keepalived does not: to accept any certificate, remove this line", "")
+		b.report(s, syntax.Note, "each SSL_GET verifies the server's certificate with this CA, which keepalived does not: to accept any certificate, remove this line", "")
 	}},
 	{"certificate", Acted, "", sslWord(func(b *builder) *string { return &b.ssl.certificate })},
 	{"key", Acted, "", sslWord(func(b *builder) *string { return &b.ssl.key })},
@@ -140,18 +141,18 @@ var sslBlock = &blockKind{name: "SSL", rows: []row{
 // sslWord returns a readFunc that stores a value of the SSL block. It warns, as keepalived does, if the keyword is
 // repeated.
 func sslWord(at func(*builder) *string) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if *at(b) != "" {
-			b.warn(s.At, s.Keyword(), "it is set twice: this one counts")
+			b.Warn(s.At, s.Keyword(), "it is set twice: this one counts")
 		}
 		storeText(at)(b, s)
 	}
 }
 
 // readSSL reads an SSL block. A second block replaces the first.
-func (b *builder) readSSL(s *Statement) {
-	if b.sslAt != (Position{}) {
-		b.warn(s.At, s.Keyword(), "it is also defined at %s:%d: this one counts", b.sslAt.File, b.sslAt.Line)
+func (b *builder) readSSL(s *syntax.Statement) {
+	if b.sslAt != (syntax.Position{}) {
+		b.Warn(s.At, s.Keyword(), "it is also defined at %s:%d: this one counts", b.sslAt.File, b.sslAt.Line)
 	}
 	b.ssl, b.sslAt = sslBuild{}, s.At
 	opens(sslBlock)(b, s)
@@ -167,7 +168,7 @@ func (b *builder) tls() *checker.TLS {
 	if err != nil {
 		if !b.sslReported {
 			b.sslReported = true
-			b.findings = append(b.findings, Finding{Severity: Error, Keyword: "SSL", At: Position{File: b.config.File, Line: 1}, Reason: fmt.Sprint(err)})
+			b.Findings = append(b.Findings, syntax.Finding{Severity: syntax.Error, Keyword: "SSL", At: syntax.Position{File: b.config.File, Line: 1}, Reason: fmt.Sprint(err)})
 		}
 		return nil
 	}

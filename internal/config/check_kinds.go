@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -18,10 +19,10 @@ var smtpBlock = &blockKind{name: "SMTP_CHECK", rows: slices.Concat([]row{
 var dnsTypes = strings.Fields("A NS CNAME SOA MX TXT AAAA")
 
 var dnsBlock = &blockKind{name: "DNS_CHECK", rows: slices.Concat([]row{
-	{"type", Acted, "", func(b *builder, s *Statement) {
+	{"type", Acted, "", func(b *builder, s *syntax.Statement) {
 		name := strings.ToUpper(b.text(s))
 		if !slices.Contains(dnsTypes, name) {
-			b.errorf(s, "%q: expected one of %s", name, joined(dnsTypes))
+			b.Errorf(s, "%q: expected one of %s", name, joined(dnsTypes))
 			return
 		}
 		check(b).DNS.Type = name
@@ -30,21 +31,21 @@ var dnsBlock = &blockKind{name: "DNS_CHECK", rows: slices.Concat([]row{
 }, connectRows)}
 
 var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
-	{"payload", Acted, "", func(b *builder, s *Statement) {
+	{"payload", Acted, "", func(b *builder, s *syntax.Statement) {
 		data, _, err := hexString(joined(s.Values()), false)
 		if err == nil && len(data) == 0 {
 			err = fmt.Errorf("want bytes as hexadecimal digits")
 		}
 		if err != nil {
-			b.errorf(s, "%v", err)
+			b.Errorf(s, "%v", err)
 			return
 		}
 		check(b).UDP.Payload = data
 	}},
-	{"require_reply", Acted, "", func(b *builder, s *Statement) {
+	{"require_reply", Acted, "", func(b *builder, s *syntax.Statement) {
 		data, mask, err := hexString(joined(s.Values()), true)
 		if err != nil {
-			b.errorf(s, "%v", err)
+			b.Errorf(s, "%v", err)
 			return
 		}
 		check(b).UDP.Require, check(b).UDP.Reply, check(b).UDP.ReplyMask = true, data, mask
@@ -54,18 +55,18 @@ var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
 }, connectRows)}
 
 var miscBlock = &blockKind{name: "MISC_CHECK", rows: slices.Concat([]row{
-	{"misc_path", Acted, "", func(b *builder, s *Statement) {
+	{"misc_path", Acted, "", func(b *builder, s *syntax.Statement) {
 		if script := b.script(s); script != nil {
 			check(b).Misc.Command = script.Command // keepalived does not look at what follows the program
 		}
 	}},
-	{"misc_timeout", Acted, "", func(b *builder, s *Statement) {
+	{"misc_timeout", Acted, "", func(b *builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, 0, maxTimer); ok {
 			check(b).Misc.Timeout = d
 		}
 	}},
 	{"misc_dynamic", Acted, "", looseBool(func(b *builder) *bool { return &check(b).Misc.Dynamic })},
-	{"user", Acted, "", func(b *builder, s *Statement) {
+	{"user", Acted, "", func(b *builder, s *syntax.Statement) {
 		check(b).Misc.User = b.text(s)
 		if len(s.Words) > 2 {
 			check(b).Misc.Group = s.Words[2]
@@ -74,11 +75,11 @@ var miscBlock = &blockKind{name: "MISC_CHECK", rows: slices.Concat([]row{
 }, timingRows)}
 
 var fileBlock = &blockKind{name: "FILE_CHECK", rows: []row{
-	{"track_file", Acted, "", func(b *builder, s *Statement) {
+	{"track_file", Acted, "", func(b *builder, s *syntax.Statement) {
 		switch name := b.text(s); {
 		case name == "":
 		case b.files[name] == nil:
-			b.errorf(s, "no track_file %q is defined before this line: it is ignored", name)
+			b.Errorf(s, "no track_file %q is defined before this line: it is ignored", name)
 		default:
 			check(b).file = name
 		}
@@ -90,14 +91,14 @@ var fileBlock = &blockKind{name: "FILE_CHECK", rows: []row{
 // bfdCheckBlock holds the keywords of BFD_CHECK, which has no timing settings.
 var bfdCheckBlock = &blockKind{name: "BFD_CHECK", rows: []row{
 	{"name", Acted, "of a bfd_instance before", (*builder).readBFDName},
-	{"alpha", Acted, "", func(b *builder, s *Statement) {
+	{"alpha", Acted, "", func(b *builder, s *syntax.Statement) {
 		if !check(b).invalid { // keepalived skips the rest of a check with a bad name
 			storeOptionalBool(func(b *builder) **bool { return &check(b).alpha })(b, s)
 		}
 	}},
 }}
 
-func (b *builder) readBFDName(s *Statement) {
+func (b *builder) readBFDName(s *syntax.Statement) {
 	c := check(b)
 	if c.invalid {
 		return
@@ -108,27 +109,27 @@ func (b *builder) readBFDName(s *Statement) {
 	switch {
 	case name == "":
 	case len(s.Words) > 2:
-		b.errorf(s, "expected one name: the check is ignored")
+		b.Errorf(s, "expected one name: the check is ignored")
 	case x == nil || !x.ForServers:
-		b.errorf(s, "no such bfd_instance for checks is defined before this line: the check is ignored")
+		b.Errorf(s, "no such bfd_instance for checks is defined before this line: the check is ignored")
 	case c.BFD.Name != "":
-		b.errorf(s, "it already has the name %s: the check is ignored", c.BFD.Name)
+		b.Errorf(s, "it already has the name %s: the check is ignored", c.BFD.Name)
 	case slices.ContainsFunc(b.real.checks, func(other *checkBuild) bool { return other.BFD != nil && other.BFD.Name == name }):
-		b.errorf(s, "the server already has a BFD_CHECK of %s: the check is ignored", name)
+		b.Errorf(s, "the server already has a BFD_CHECK of %s: the check is ignored", name)
 	default:
 		c.invalid = false
 		c.BFD.Name, c.Addr = name, netip.AddrPortFrom(x.Neighbour, 0)
 	}
 }
 
-func (b *builder) readFileWeight(s *Statement) {
+func (b *builder) readFileWeight(s *syntax.Statement) {
 	n, ok := b.number(s, -math.MaxInt32, math.MaxInt32)
 	if !ok {
 		return
 	}
 	if len(s.Words) > 2 {
 		if s.Words[2] != "reverse" {
-			b.errorf(s, "%q: expected reverse, or nothing", s.Words[2])
+			b.Errorf(s, "%q: expected reverse, or nothing", s.Words[2])
 			return
 		}
 		n = -n
@@ -141,12 +142,12 @@ var dialogBlock = &blockKind{name: "the check", own: true, rows: slices.Concat([
 	{"login", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.User })},
 	{"passwd password", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.Password })},
 	{"database", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.Database })},
-	{"request", Acted, "", func(b *builder, s *Statement) {
+	{"request", Acted, "", func(b *builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			check(b).Dialog.Request = words[1]
 		}
 	}},
-	{"receive", Acted, "", func(b *builder, s *Statement) {
+	{"receive", Acted, "", func(b *builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			check(b).Dialog.Receive = words[1]
 		}
@@ -155,7 +156,7 @@ var dialogBlock = &blockKind{name: "the check", own: true, rows: slices.Concat([
 }, connectRows)}
 
 func dialogReader(protocol string) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}}, at: s.At}
 		block := dialogBlock
 		if protocol == "mysql" {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -26,10 +27,10 @@ var roleRows = []row{
 	{"passwd_file", Acted, "Drover's own: a file with the password; with a role, " + rolePasswordFile + " by default", storeText(func(b *builder) *string { return &check(b).Dialog.PasswordFile })},
 }
 
-func readRole(b *builder, s *Statement) {
+func readRole(b *builder, s *syntax.Statement) {
 	role := b.text(s)
 	if role != "writer" && role != "reader" {
-		b.errorf(s, "%q: expected writer or reader; using writer", role)
+		b.Errorf(s, "%q: expected writer or reader; using writer", role)
 	}
 	check(b).Dialog.Role = &checker.Role{Writer: role != "reader"}
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 func TestConnectionSync(t *testing.T) {
@@ -37,7 +39,7 @@ func TestConnectionSync(t *testing.T) {
 			}
 			reason := ""
 			for _, f := range findings {
-				if f.Severity == Error {
+				if f.Severity == syntax.Error {
 					reason += f.Reason
 				}
 			}

@@ -3,13 +3,14 @@ package config
 import (
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 // Departures returns a note for each deliberate difference from keepalived that only some configurations run into, if this
 // one does. The note points to the first line affected. docs/features.md lists all differences. Load does not report these
 // notes, because nothing is wrong with the file: they never change an exit status.
-func (c *Config) Departures() []Finding {
+func (c *Config) Departures() []syntax.Finding {
 	var d departures
 	v := &c.VRRP
 	d.routing(v.StaticRoutes, v.StaticRules, "static_routes", "static_rules")
@@ -45,12 +46,12 @@ func (c *Config) Departures() []Finding {
 	return d
 }
 
-type departures []Finding
+type departures []syntax.Finding
 
-func (d *departures) add(at Position, keyword, what string) {
+func (d *departures) add(at syntax.Position, keyword, what string) {
 	reason := "unlike in keepalived, " + what
-	if !slices.ContainsFunc(*d, func(f Finding) bool { return f.Reason == reason }) {
-		*d = append(*d, Finding{At: at, Severity: Note, Keyword: keyword, Reason: reason})
+	if !slices.ContainsFunc(*d, func(f syntax.Finding) bool { return f.Reason == reason }) {
+		*d = append(*d, syntax.Finding{At: at, Severity: syntax.Note, Keyword: keyword, Reason: reason})
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -12,7 +13,7 @@ import (
 
 // A Discover is a discover block: it adds the servers that a source lists to virtual servers of the file.
 type Discover struct {
-	At       Position
+	At       syntax.Position
 	Name     string
 	Networks []netip.Prefix // a found server's address must be in one of them
 	Max      int            // the most servers that it adds
@@ -23,8 +24,8 @@ type Discover struct {
 	vips      map[netip.Addr]bool
 	direct    []directService
 	needsPort bool // no service supplies one
-	services  []Statement
-	server    Statement // the real_server block for found servers
+	services  []syntax.Statement
+	server    syntax.Statement // the real_server block for found servers
 	real      *realBuild
 }
 
@@ -42,14 +43,14 @@ var discoverBlock = &blockKind{name: "discover", rows: append([]row{
 	{"real_server", Acted, "[PORT] { ... }: the weight and checks of found servers, as in a virtual_server; required", (*builder).readDiscoverServer},
 }, discoverSourceRows...)}
 
-func (b *builder) readDiscover(s *Statement) {
+func (b *builder) readDiscover(s *syntax.Statement) {
 	if len(s.Values()) != 1 || !ValidOffer(s.Words[1]) {
-		b.errorf(s, "expected one name of letters, digits, dots, dashes and underscores")
+		b.Errorf(s, "expected one name of letters, digits, dots, dashes and underscores")
 		return
 	}
 	d := &Discover{At: s.At, Name: s.Words[1], Max: defaultMaxFound}
 	if slices.ContainsFunc(drover(b).Discover, func(o *Discover) bool { return o.Name == d.Name }) {
-		b.errorf(s, "there is a block for %s already: this one is ignored", d.Name)
+		b.Errorf(s, "there is a block for %s already: this one is ignored", d.Name)
 		return
 	}
 	b.discover = d
@@ -57,18 +58,18 @@ func (b *builder) readDiscover(s *Statement) {
 	b.discover = nil
 	d.Source.finish(d.Networks)
 	if d.broken {
-		b.warn(d.At, "discover", "%s: its source has a mistake, so the block keeps its last list", d.Name)
+		b.Warn(d.At, "discover", "%s: its source has a mistake, so the block keeps its last list", d.Name)
 		d.Source = Source{Kind: d.Source.Kind, Settings: d.Source.Settings, Broken: true}
 	}
 	switch {
 	case len(d.services) == 0:
-		b.errorf(s, "expected a service in it: the block is ignored")
+		b.Errorf(s, "expected a service in it: the block is ignored")
 	case len(d.Networks) == 0:
-		b.errorf(s, "expected a network in it, such as 192.0.2.0/24: the block is ignored")
+		b.Errorf(s, "expected a network in it, such as 192.0.2.0/24: the block is ignored")
 	case d.real == nil || !slices.ContainsFunc(d.real.checks, (*checkBuild).reachesServer):
-		b.errorf(s, "expected real_server { } in it, with a check that connects to the server: the block is ignored")
+		b.Errorf(s, "expected real_server { } in it, with a check that connects to the server: the block is ignored")
 	case slices.ContainsFunc(d.real.checks, func(c *checkBuild) bool { return c.Role() != nil }):
-		b.errorf(s, "a check with a role needs its database servers in the file: the block is ignored")
+		b.Errorf(s, "a check with a role needs its database servers in the file: the block is ignored")
 	default:
 		drover(b).Discover = append(drover(b).Discover, d)
 	}
@@ -79,35 +80,35 @@ func (c *checkBuild) reachesServer() bool {
 	return !c.ip.IsValid() && c.Kind != checker.KindMisc && c.Kind != checker.KindFile && c.Kind != checker.KindBFD
 }
 
-func (b *builder) readDiscoverService(s *Statement) {
+func (b *builder) readDiscoverService(s *syntax.Statement) {
 	if len(s.Values()) != 2 {
-		b.errorf(s, "expected an address and a port, fwmark N, or group NAME")
+		b.Errorf(s, "expected an address and a port, fwmark N, or group NAME")
 		return
 	}
 	b.discover.services = append(b.discover.services, *s)
 }
 
-func (b *builder) readDiscoverNetwork(s *Statement) {
+func (b *builder) readDiscoverNetwork(s *syntax.Statement) {
 	if len(s.Values()) == 0 {
-		b.errorf(s, "expected a network, such as 192.0.2.0/24")
+		b.Errorf(s, "expected a network, such as 192.0.2.0/24")
 	}
 	for _, text := range s.Values() {
 		if p, err := netip.ParsePrefix(text); err != nil || p.Addr().Is4In6() {
-			b.errorf(s, "%q: expected a network, such as 192.0.2.0/24", text)
+			b.Errorf(s, "%q: expected a network, such as 192.0.2.0/24", text)
 		} else {
 			b.discover.Networks = append(b.discover.Networks, p.Masked())
 		}
 	}
 }
 
-func (b *builder) readDiscoverServer(s *Statement) {
+func (b *builder) readDiscoverServer(s *syntax.Statement) {
 	port, ok := 0, true
 	switch len(s.Values()) {
 	case 0:
 	case 1:
 		port, ok = b.numberIn(s, s.Words[1], 1, 65535)
 	default:
-		b.errorf(s, "expected only a port, or nothing: the address is that of each found server")
+		b.Errorf(s, "expected only a port, or nothing: the address is that of each found server")
 		return
 	}
 	if !ok {
@@ -135,13 +136,13 @@ func (b *builder) linkDiscover() {
 				}
 			}
 			if !named {
-				b.errorf(s, "%s: the file has no such virtual_server", joined(s.Values()))
+				b.Errorf(s, "%s: the file has no such virtual_server", joined(s.Values()))
 			}
 		}
 	}
 }
 
-func (v *virtualBuild) isNamedBy(service *Statement) bool {
+func (v *virtualBuild) isNamedBy(service *syntax.Statement) bool {
 	first, second := service.Words[1], service.Words[2]
 	switch first {
 	case "group":

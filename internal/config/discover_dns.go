@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 var dnsSourceBlock = &blockKind{name: "dns of discover", rows: []row{
@@ -14,31 +16,31 @@ var dnsSourceBlock = &blockKind{name: "dns of discover", rows: []row{
 	{"interval", Acted, "the longest time between two queries; a lower TTL wins; 30 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).DNS.Interval })},
 }}
 
-func (b *builder) readDNSSource(s *Statement) {
+func (b *builder) readDNSSource(s *syntax.Statement) {
 	name := strings.TrimSuffix(joined(s.Values()), ".") + "."
 	if valid, _ := regexp.MatchString(`^([\w-]{1,63}\.)+$`, name); !valid || len(name) > 254 {
-		b.errorf(s, "expected one DNS name, such as web.example.com or _http._tcp.example.com")
+		b.Errorf(s, "expected one DNS name, such as web.example.com or _http._tcp.example.com")
 	}
 	sourceOf(b).DNS = &DNSSource{Name: name, Interval: defaultDNSInterval}
 	b.walk(dnsSourceBlock, s.Block)
 }
 
-func (b *builder) readRecordTypes(s *Statement) {
+func (b *builder) readRecordTypes(s *syntax.Statement) {
 	types := strings.Fields(strings.ToUpper(joined(s.Values())))
 	slices.Sort(types)
 	if !slices.Contains([]string{"A", "AAAA", "A AAAA", "SRV"}, joined(types)) {
-		b.errorf(s, "expected A, AAAA, both, or SRV")
+		b.Errorf(s, "expected A, AAAA, both, or SRV")
 		return
 	}
 	sourceOf(b).DNS.Types = types
 }
 
-func (b *builder) readNameServer(s *Statement) {
+func (b *builder) readNameServer(s *syntax.Statement) {
 	a, ok := parseAddress(b.text(s))
 	if len(s.Values()) == 0 {
 		return
 	} else if !ok || len(s.Values()) > 2 {
-		b.errorf(s, "expected an IP address, and perhaps a port")
+		b.Errorf(s, "expected an IP address, and perhaps a port")
 		return
 	}
 	port := 53

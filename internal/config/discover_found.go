@@ -42,7 +42,7 @@ func (b *builder) finishPatterns(v *virtualBuild) {
 			}
 		}
 		if len(v.patterns) == before {
-			b.warn(d.At, "discover", "%s: no network has the address family of %s, so it gets no servers", d.Name, v.title())
+			b.Warn(d.At, "discover", "%s: no network has the address family of %s, so it gets no servers", d.Name, v.title())
 		}
 	}
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -11,7 +12,7 @@ const MaxFoundInPool = 10_000
 
 // ReadDiscover reads a discover block in the proxy's pool of that name. The caller reads the block's real_server, and passes
 // its port and checks. The result can be used only if no finding is an error.
-func ReadDiscover(pool string, s *Statement, port uint16, checks []checker.Check) (*Discover, []Finding) {
+func ReadDiscover(pool string, s *syntax.Statement, port uint16, checks []checker.Check) (*Discover, []syntax.Finding) {
 	d := &Discover{At: s.At, Name: pool, Max: defaultMaxFound, Port: port, needsPort: port == 0}
 	b := &builder{config: &Config{}, discover: d}
 	b.walk(&blockKind{name: "discover", rows: append([]row{
@@ -21,15 +22,15 @@ func ReadDiscover(pool string, s *Statement, port uint16, checks []checker.Check
 	}, discoverSourceRows...)}, s.Block)
 	d.Source.finish(d.Networks)
 	switch {
-	case b.tally.errors > 0:
+	case b.Errors() > 0:
 	case d.Source.Kind == "":
-		b.errorf(s, "expected a source in it: file, url, dns, zookeeper, kubernetes or consul")
+		b.Errorf(s, "expected a source in it: file, url, dns, zookeeper, kubernetes or consul")
 	case len(d.Networks) == 0:
-		b.errorf(s, "expected a network in it, such as 192.0.2.0/24")
+		b.Errorf(s, "expected a network in it, such as 192.0.2.0/24")
 	case !slices.ContainsFunc(checks, func(c checker.Check) bool { return !c.Addr.Addr().IsValid() && c.Kind != checker.KindMisc }):
-		b.errorf(s, "expected real_server { } in it, with a check that connects to the server")
+		b.Errorf(s, "expected real_server { } in it, with a check that connects to the server")
 	case port == 0 && d.Source.DNS != nil && d.Source.DNS.Types[0] != "SRV":
-		b.errorf(s, "expected a port after real_server, because A and AAAA records have none")
+		b.Errorf(s, "expected a port after real_server, because A and AAAA records have none")
 	}
-	return d, b.findings
+	return d, b.Findings
 }

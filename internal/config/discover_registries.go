@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
@@ -67,39 +68,39 @@ var zooKeeperBlock = &blockKind{name: "zookeeper", rows: []row{
 	{"password_file", Acted, "PATH: the user's password", storePath(func(b *builder) *string { return &zooKeeper(b).PasswordFile })},
 }}
 
-func (b *builder) readZooKeeper(s *Statement) {
+func (b *builder) readZooKeeper(s *syntax.Statement) {
 	z := &ZooKeeperSource{Root: DubboRoot, Protocol: "dubbo"}
 	sourceOf(b).ZooKeeper = z
 	switch {
 	case !b.enterSource(zooKeeperBlock, s):
 	case len(z.Hosts) == 0:
-		b.errorf(s, "expected hosts in it")
+		b.Errorf(s, "expected hosts in it")
 	case z.Interface == "" && z.Application == "":
-		b.errorf(s, "expected an interface or an application in it")
+		b.Errorf(s, "expected an interface or an application in it")
 	case (z.User == "") != (z.PasswordFile == ""):
-		b.errorf(s, "expected both user and password_file, or neither")
+		b.Errorf(s, "expected both user and password_file, or neither")
 	}
 }
 
 // enterSource reads the block of a source, and reports whether it has no mistake.
-func (b *builder) enterSource(kind *blockKind, s *Statement) bool {
-	before := b.tally.errors
+func (b *builder) enterSource(kind *blockKind, s *syntax.Statement) bool {
+	before := b.Errors()
 	if len(s.Values()) > 0 {
-		b.errorf(s, "expected only a block { ... }")
+		b.Errorf(s, "expected only a block { ... }")
 	} else {
 		opens(kind)(b, s)
 	}
-	return b.tally.errors == before
+	return b.Errors() == before
 }
 
-func (b *builder) readZooKeeperHosts(s *Statement) {
+func (b *builder) readZooKeeperHosts(s *syntax.Statement) {
 	for word := range strings.FieldsSeq(strings.ReplaceAll(joined(s.Values()), ",", " ")) {
 		host, port, err := net.SplitHostPort(word)
 		if err != nil {
 			host, port = strings.Trim(word, "[]"), "2181"
 		}
 		if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || !isHost(host) {
-			b.errorf(s, "%q: %v", word, input.Explain(errors.New("expected HOST or HOST:PORT"), word))
+			b.Errorf(s, "%q: %v", word, input.Explain(errors.New("expected HOST or HOST:PORT"), word))
 			continue
 		}
 		zooKeeper(b).Hosts = append(zooKeeper(b).Hosts, net.JoinHostPort(host, port))
@@ -123,13 +124,13 @@ var kubernetesBlock = &blockKind{name: "kubernetes", rows: append([]row{
 	{"port_name", Acted, "which of the Service's ports", storeWord(func(b *builder) *string { return &kubernetes(b).PortName })},
 }, httpClientRows(func(b *builder) *HTTPClient { return &kubernetes(b).HTTPClient })...)}
 
-func (b *builder) readKubernetes(s *Statement) {
+func (b *builder) readKubernetes(s *syntax.Statement) {
 	k := &KubernetesSource{}
 	sourceOf(b).Kubernetes = k
 	switch {
 	case !b.enterSource(kubernetesBlock, s):
 	case k.Service == "":
-		b.errorf(s, "expected a service in it")
+		b.Errorf(s, "expected a service in it")
 	default:
 		b.checkHTTPClient(s, &k.HTTPClient, k.Server)
 	}
@@ -140,20 +141,20 @@ func consul(b *builder) *ConsulSource { return sourceOf(b).Consul }
 var consulBlock = &blockKind{name: "consul", rows: append([]row{
 	{"server", Acted, "URL of a Consul agent; required", storeURL(func(b *builder) *string { return &consul(b).Server })},
 	{"service", Acted, "the service's name; required", storeWord(func(b *builder) *string { return &consul(b).Service })},
-	{"tag", Acted, "only instances with this tag; may be repeated", func(b *builder, s *Statement) {
+	{"tag", Acted, "only instances with this tag; may be repeated", func(b *builder, s *syntax.Statement) {
 		consul(b).Tags = append(consul(b).Tags, "")
 		storeWord(func(b *builder) *string { return &consul(b).Tags[len(consul(b).Tags)-1] })(b, s)
 	}},
 	{"datacenter", Acted, "that of the server", storeWord(func(b *builder) *string { return &consul(b).Datacenter })},
 }, httpClientRows(func(b *builder) *HTTPClient { return &consul(b).HTTPClient })...)}
 
-func (b *builder) readConsul(s *Statement) {
+func (b *builder) readConsul(s *syntax.Statement) {
 	c := &ConsulSource{}
 	sourceOf(b).Consul = c
 	switch {
 	case !b.enterSource(consulBlock, s):
 	case c.Server == "" || c.Service == "":
-		b.errorf(s, "expected a server and a service in it")
+		b.Errorf(s, "expected a server and a service in it")
 	default:
 		b.checkHTTPClient(s, &c.HTTPClient, c.Server)
 	}

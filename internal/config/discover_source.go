@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A Source is the registry that a discover block follows. At most one of its kinds is set. None means the cluster's agents.
@@ -72,7 +74,7 @@ const (
 func sourceOf(b *builder) *Source { return &b.discover.Source }
 
 var discoverSourceRows = slices.Concat([]row{
-	{"file", Acted, "PATH: the source is a file in the format of Prometheus's file_sd, JSON or YAML", readSource(func(b *builder, s *Statement) {
+	{"file", Acted, "PATH: the source is a file in the format of Prometheus's file_sd, JSON or YAML", readSource(func(b *builder, s *syntax.Statement) {
 		storePath(func(b *builder) *string { return &sourceOf(b).File })(b, s)
 	})},
 	{"url", Acted, "URL [{ ... }]: the source is a web server, as in Prometheus's http_sd", readSource((*builder).readURLSource)},
@@ -82,20 +84,20 @@ var discoverSourceRows = slices.Concat([]row{
 // readSource returns the readFunc of a source's keyword. After a mistake the source is not asked: without one of its
 // settings, it may list the wrong servers.
 func readSource(read readFunc) readFunc {
-	return func(b *builder, s *Statement) {
-		before := b.tally.errors
+	return func(b *builder, s *syntax.Statement) {
+		before := b.Errors()
 		if kind := sourceOf(b).Kind; kind != "" {
-			b.errorf(s, "the discover block has the source %s already: expected only one", kind)
+			b.Errorf(s, "the discover block has the source %s already: expected only one", kind)
 		} else {
 			sourceOf(b).Kind, sourceOf(b).Settings = s.Keyword(), maskedLines(s)
 			read(b, s)
 		}
-		b.discover.broken = b.discover.broken || b.tally.errors > before
+		b.discover.broken = b.discover.broken || b.Errors() > before
 	}
 }
 
 // maskedLines returns a statement and those in its block as text, with URLs masked.
-func maskedLines(s *Statement) []string {
+func maskedLines(s *syntax.Statement) []string {
 	words := slices.Clone(s.Words)
 	for i, word := range words {
 		if strings.Contains(word, "://") {
@@ -111,9 +113,9 @@ func maskedLines(s *Statement) []string {
 
 // storeWord returns a readFunc for a keyword with exactly one value.
 func storeWord(at func(*builder) *string) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if len(s.Values()) != 1 || s.Words[1] == "" {
-			b.errorf(s, "expected one value")
+			b.Errorf(s, "expected one value")
 			return
 		}
 		*at(b) = s.Words[1]
@@ -121,9 +123,9 @@ func storeWord(at func(*builder) *string) readFunc {
 }
 
 func storePath(at func(*builder) *string) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if len(s.Values()) != 1 || !filepath.IsAbs(s.Words[1]) {
-			b.errorf(s, "expected one absolute path")
+			b.Errorf(s, "expected one absolute path")
 			return
 		}
 		*at(b) = s.Words[1]
@@ -131,13 +133,13 @@ func storePath(at func(*builder) *string) readFunc {
 }
 
 func storeURL(at func(*builder) *string) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		u, err := url.Parse(joined(s.Values()))
 		switch {
 		case len(s.Values()) != 1 || err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
-			b.errorf(s, "expected one URL that begins with http:// or https://")
+			b.Errorf(s, "expected one URL that begins with http:// or https://")
 		case u.User != nil:
-			b.errorf(s, "expected a URL without a login: use user and password_file")
+			b.Errorf(s, "expected a URL without a login: use user and password_file")
 		default:
 			*at(b) = s.Words[1]
 		}
@@ -145,7 +147,7 @@ func storeURL(at func(*builder) *string) readFunc {
 }
 
 func storeInterval(at func(*builder) *time.Duration) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if d, ok := b.ownTimer(s, leastInterval); ok {
 			*at(b) = d
 		}
@@ -166,16 +168,16 @@ func httpClientRows(at func(*builder) *HTTPClient) []row {
 }
 
 // checkHTTPClient reports settings that don't fit each other, or the server's URL.
-func (b *builder) checkHTTPClient(s *Statement, c *HTTPClient, server string) {
+func (b *builder) checkHTTPClient(s *syntax.Statement, c *HTTPClient, server string) {
 	switch {
 	case (c.CertFile == "") != (c.KeyFile == ""):
-		b.errorf(s, "expected both cert_file and key_file, or neither")
+		b.Errorf(s, "expected both cert_file and key_file, or neither")
 	case (c.User == "") != (c.PasswordFile == ""):
-		b.errorf(s, "expected both user and password_file, or neither")
+		b.Errorf(s, "expected both user and password_file, or neither")
 	case c.User != "" && c.TokenFile != "":
-		b.errorf(s, "expected token_file or user, not both")
+		b.Errorf(s, "expected token_file or user, not both")
 	case strings.HasPrefix(strings.ToLower(server), "http:") && c.CAFile+c.CertFile+c.ServerName != "":
-		b.errorf(s, "expected a URL that begins with https://, because the block has settings for TLS")
+		b.Errorf(s, "expected a URL that begins with https://, because the block has settings for TLS")
 	}
 }
 
@@ -183,7 +185,7 @@ var urlSourceBlock = &blockKind{name: "url of discover", rows: append([]row{
 	{"interval", Acted, "the time between two requests; 5 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).URL.Interval })},
 }, httpClientRows(func(b *builder) *HTTPClient { return &sourceOf(b).URL.HTTPClient })...)}
 
-func (b *builder) readURLSource(s *Statement) {
+func (b *builder) readURLSource(s *syntax.Statement) {
 	u := &URLSource{Interval: defaultURLInterval}
 	sourceOf(b).URL = u
 	storeURL(func(*builder) *string { return &u.URL })(b, s)

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 const (
@@ -30,7 +32,7 @@ func TestFoundPortsAndWeights(t *testing.T) {
 	if diff := cmp.Diff(want, describeServers(all)); diff != "" {
 		t.Errorf("servers (-want +got):\n%s", diff)
 	}
-	statements, _, _ := Read(c.File, Options{})
+	statements, _, _ := syntax.Read(c.File, syntax.Options{})
 	var text strings.Builder
 	if err := all.WriteEffective(&text, statements); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 const discoverPool = `virtual_server 192.0.2.100 80 {
@@ -91,7 +93,7 @@ func TestEffectiveFileLoadsAlike(t *testing.T) {
 		t.Fatalf("an empty pool with a discover block: findings %q, virtual servers %+v", findings, c.VirtualServers)
 	}
 	all := c.WithFound(webAt("198.51.100.2", "198.51.100.3"))
-	statements, _, _ := Read(c.File, Options{})
+	statements, _, _ := syntax.Read(c.File, syntax.Options{})
 	var text strings.Builder
 	if err := all.WriteEffective(&text, statements); err != nil {
 		t.Fatal(err)

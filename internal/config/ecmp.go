@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -15,7 +16,7 @@ var agreeing = []string{"mh", "sh", "dh", "fo"}
 func (b *builder) defaultScheduler(v *virtualBuild) {
 	v.Template.Scheduler = "wlc"
 	if v.schedulerOpen = bgp(b) != nil; !v.schedulerOpen {
-		b.warn(v.At, "virtual_server", "%s: no lvs_sched: using wlc", v.title())
+		b.Warn(v.At, "virtual_server", "%s: no lvs_sched: using wlc", v.title())
 	}
 }
 
@@ -27,7 +28,7 @@ func (b *builder) finishECMP() {
 			v.Template.Flags |= lvs.ECMP
 			b.resolveECMPScheduler(v)
 		} else if v.schedulerOpen {
-			b.warn(v.At, "virtual_server", "%s: no lvs_sched: using wlc", v.Name)
+			b.Warn(v.At, "virtual_server", "%s: no lvs_sched: using wlc", v.Name)
 		}
 	}
 }
@@ -38,10 +39,10 @@ func (b *builder) resolveECMPScheduler(v *VirtualServer) {
 	if v.schedulerOpen || persistent && !slices.Contains(agreeing, t.Scheduler) {
 		if !v.schedulerOpen {
 			reason := fmt.Sprintf("%s: with bgp, all directors must pick the same server for a persistent client: using mh instead of %s", v.Name, t.Scheduler)
-			b.findings = b.tally.add(b.findings, Finding{At: v.At, Severity: Warning, Keyword: "lvs_sched", Reason: reason, Advice: true})
+			b.Add(syntax.Finding{At: v.At, Severity: syntax.Warning, Keyword: "lvs_sched", Reason: reason, Advice: true})
 		}
 		if v.WeightByLoad {
-			b.warn(v.At, "weight_by_load", "%s uses mh: it is ignored", v.Name)
+			b.Warn(v.At, "weight_by_load", "%s uses mh: it is ignored", v.Name)
 		}
 		t.Scheduler, v.WeightByLoad = "mh", false
 		t.Flags |= lvs.SchedFlag1 | lvs.SchedFlag2 // mh-fallback, mh-port

@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // WriteEffective writes the configuration as one keepalived.conf: with includes, variables and conditions resolved, and
 // with a real_server block for each found server. statements is what Read returns for c's file.
-func (c *Config) WriteEffective(w io.Writer, statements []Statement) error {
+func (c *Config) WriteEffective(w io.Writer, statements []syntax.Statement) error {
 	out := bufio.NewWriter(w)
 	for i := range statements {
 		s := &statements[i]
@@ -19,7 +20,7 @@ func (c *Config) WriteEffective(w io.Writer, statements []Statement) error {
 			fmt.Fprintln(out)
 		}
 		at := slices.IndexFunc(c.VirtualServers, func(v VirtualServer) bool { return v.At == s.At && v.raw.head == s.Text })
-		writeStatement(out, s, 0, "", func() {
+		s.Write(out, 0, "", func() {
 			if at >= 0 {
 				c.VirtualServers[at].writeFound(out)
 			}
@@ -38,29 +39,15 @@ func (v *VirtualServer) writeFound(out *bufio.Writer) {
 		d := v.Discover[at]
 		s, port := d.server, cmp.Or(d.Port, rs.Destination.Addr.Port())
 		if rs.Destination.Weight != v.patternOf(d).Destination.Weight {
-			s.Block = slices.DeleteFunc(slices.Clone(s.Block), func(s Statement) bool { return s.Keyword() == "weight" })
-			s.Block = append(s.Block, Statement{Text: fmt.Sprintf("weight %d", rs.Destination.Weight)})
+			s.Block = slices.DeleteFunc(slices.Clone(s.Block), func(s syntax.Statement) bool { return s.Keyword() == "weight" })
+			s.Block = append(s.Block, syntax.Statement{Text: fmt.Sprintf("weight %d", rs.Destination.Weight)})
 		}
 		s.Text = fmt.Sprintf("real_server %s %d", rs.Destination.Addr.Addr(), port)
-		writeStatement(out, &s, 1, " # found by discover "+d.Name, func() { fmt.Fprintln(out, indent+indent+"alpha") })
+		s.Block = append(slices.Clip(s.Block), syntax.Statement{Text: "alpha"})
+		s.Write(out, 1, " # found by discover "+d.Name, nil)
 	}
 }
 
 func (v *VirtualServer) patternOf(d *Discover) *pattern {
 	return &v.patterns[slices.IndexFunc(v.patterns, func(p pattern) bool { return p.block == d })]
-}
-
-// writeStatement writes s with its block. The comment follows the opening brace, and more adds lines at the block's end.
-func writeStatement(out *bufio.Writer, s *Statement, depth int, comment string, more func()) {
-	margin, text := strings.Repeat(indent, depth), squeeze(strings.TrimSpace(s.Text))
-	if !s.HasBlock {
-		fmt.Fprintln(out, margin+text)
-		return
-	}
-	fmt.Fprintln(out, margin+text+" {"+comment)
-	for i := range s.Block {
-		writeStatement(out, &s.Block[i], depth+1, "", func() {})
-	}
-	more()
-	fmt.Fprintln(out, margin+"}")
 }

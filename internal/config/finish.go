@@ -6,18 +6,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 // finish runs after the whole file is read. It applies inherited settings and checks the blocks against each other.
 func (b *builder) finish() {
-	seen := map[lvs.ServiceKey]Position{}
+	seen := map[lvs.ServiceKey]syntax.Position{}
 	b.linkDiscover()
 	for _, v := range b.servers {
 		if !v.broken && b.finishVirtual(v, seen) {
 			b.config.VirtualServers = append(b.config.VirtualServers, v.VirtualServer)
 		} else if v.broken {
-			b.warn(v.At, "virtual_server", "%s is not loaded", v.title())
+			b.Warn(v.At, "virtual_server", "%s is not loaded", v.title())
 		}
 	}
 	b.finishZone()
@@ -42,13 +43,13 @@ func (v *virtualBuild) title() string {
 	return v.key.Addr.String()
 }
 
-func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]Position) bool {
+func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.Position) bool {
 	if v.Group != "" && b.groups[v.Group] == nil {
-		b.warn(v.At, "virtual_server", "virtual_server_group %s does not exist: the virtual_server is ignored", v.Group)
+		b.Warn(v.At, "virtual_server", "virtual_server_group %s does not exist: the virtual_server is ignored", v.Group)
 		return false
 	}
 	if len(v.reals) == 0 && len(v.Discover) == 0 {
-		b.warn(v.At, "virtual_server", "%s has no real servers: it is ignored", v.title())
+		b.Warn(v.At, "virtual_server", "%s has no real servers: it is ignored", v.title())
 		return false
 	}
 	b.resolveProtocol(v)
@@ -56,7 +57,7 @@ func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]Positio
 		b.defaultScheduler(v)
 	}
 	if v.method == nil {
-		b.warn(v.At, "virtual_server", "%s: no lvs_method: using NAT", v.title())
+		b.Warn(v.At, "virtual_server", "%s: no lvs_method: using NAT", v.title())
 		v.method = &method{}
 	}
 	if !b.resolveServices(v, seen) {
@@ -71,7 +72,7 @@ func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]Positio
 	v.raw = virtualRaw{settings: v.settings, method: *v.method, protocol: v.protocol, family: v.dumpedFamily(), inhibit: v.inhibit, head: v.raw.head}
 	if v.protocol == lvs.SCTP && slices.Contains(v.methods(), lvs.FullNAT) {
 		reason := v.title() + ": FNAT does not work with SCTP: use NAT, DR or TUN"
-		b.findings = b.tally.add(b.findings, Finding{At: v.At, Severity: Error, Keyword: "virtual_server", Reason: reason})
+		b.Add(syntax.Finding{At: v.At, Severity: syntax.Error, Keyword: "virtual_server", Reason: reason})
 		return false
 	}
 	b.resolveProxies(v)
@@ -100,26 +101,26 @@ func (b *builder) resolveProtocol(v *virtualBuild) {
 		}
 	}
 	if mark && v.protocol != 0 {
-		b.warn(v.At, "protocol", "%s: a firewall mark has no protocol: it is ignored", v.title())
+		b.Warn(v.At, "protocol", "%s: a firewall mark has no protocol: it is ignored", v.title())
 		v.protocol = 0
 	}
 	if some && v.HASuspend {
-		b.warn(v.At, "ha_suspend", "%s: a firewall mark has no address to look for: it is ignored", v.title())
+		b.Warn(v.At, "ha_suspend", "%s: a firewall mark has no address to look for: it is ignored", v.title())
 		v.HASuspend = false
 	}
 	if !mark && v.protocol == 0 {
-		b.warn(v.At, "virtual_server", "%s: no protocol: using UDP, as keepalived does", v.title())
+		b.Warn(v.At, "virtual_server", "%s: no protocol: using UDP, as keepalived does", v.title())
 		v.protocol = lvs.UDP
 	}
 	if !mark && v.protocol != lvs.UDP && v.Template.Flags&lvs.OnePacket != 0 {
-		b.warn(v.At, "ops", "%s: one-packet scheduling is for UDP: it is ignored", v.title())
+		b.Warn(v.At, "ops", "%s: one-packet scheduling is for UDP: it is ignored", v.title())
 		v.Template.Flags &^= lvs.OnePacket
 	}
 }
 
 // resolveServices computes the service keys of a virtual server, expanding its group. It returns false if the virtual
 // server must be ignored.
-func (b *builder) resolveServices(v *virtualBuild, seen map[lvs.ServiceKey]Position) bool {
+func (b *builder) resolveServices(v *virtualBuild, seen map[lvs.ServiceKey]syntax.Position) bool {
 	keys := []lvs.ServiceKey{v.key}
 	if v.Group != "" {
 		keys = slices.Clone(b.groups[v.Group].keys)
@@ -129,14 +130,14 @@ func (b *builder) resolveServices(v *virtualBuild, seen map[lvs.ServiceKey]Posit
 		if k.Mark == 0 {
 			k.Protocol = v.protocol
 			if k.Addr.Port() == 0 && v.Template.Flags&lvs.Persistent == 0 {
-				b.warn(v.At, "virtual_server", "%s: a service for all ports needs persistence_timeout: it is ignored", v.title())
+				b.Warn(v.At, "virtual_server", "%s: a service for all ports needs persistence_timeout: it is ignored", v.title())
 				return false
 			}
 		} else if k.Family == 0 {
 			k.Family = v.markFamily()
 		}
 		if at, ok := seen[*k]; ok {
-			b.warn(v.At, "virtual_server", "%s is already defined at %s:%d: this one is ignored", *k, at.File, at.Line)
+			b.Warn(v.At, "virtual_server", "%s is already defined at %s:%d: this one is ignored", *k, at.File, at.Line)
 			return false
 		}
 	}
@@ -207,14 +208,14 @@ func (b *builder) finishReals(v *virtualBuild) {
 		r.Name = serverName(r.Destination.Addr, v.protocol)
 		r.raw.settings = r.settings
 		if !b.familyFits(v, by, r.addr.Addr()) {
-			b.warn(r.At, "real_server", "%s: %s has another address family, and only tunnels allow that: it is ignored", r.Name, v.title())
+			b.Warn(r.At, "real_server", "%s: %s has another address family, and only tunnels allow that: it is ignored", r.Name, v.title())
 			continue
 		}
 		if !b.usableServer(r.At, "real_server", v, r.Destination.Addr) {
 			continue
 		}
 		if names[r.Name] {
-			b.warn(r.At, "real_server", "%s is already defined: this one is ignored", r.Name)
+			b.Warn(r.At, "real_server", "%s is already defined: this one is ignored", r.Name)
 			continue
 		}
 		names[r.Name] = true
@@ -242,7 +243,7 @@ func checkAddr(written, served netip.AddrPort) netip.AddrPort {
 
 // port returns a server's effective address and port. It uses the service's port if the server has none, and for DR and
 // TUN, which can't change it.
-func (b *builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at Position, keyword string) netip.AddrPort {
+func (b *builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
 	if v.Group != "" || v.key.Mark != 0 {
 		return b.manyPorts(v, by, addr, at, keyword)
 	}
@@ -251,7 +252,7 @@ func (b *builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at Posi
 		return netip.AddrPortFrom(addr.Addr(), port)
 	}
 	if !by.forwarding.Translates() && addr.Port() != port {
-		b.warn(at, keyword, "%s: with DR and TUN, packets keep the service's port: it is set to %d", addr, port)
+		b.Warn(at, keyword, "%s: with DR and TUN, packets keep the service's port: it is set to %d", addr, port)
 		b.config.pitfalls = append(b.config.pitfalls, Pitfall{At: at, Service: v.key.Addr, Server: addr})
 		return netip.AddrPortFrom(addr.Addr(), port)
 	}
@@ -260,12 +261,12 @@ func (b *builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at Posi
 
 // manyPorts returns a server's effective address and port for a virtual server that is a group or a firewall mark. It
 // warns if the server's port has no effect, because DR and TUN don't rewrite ports.
-func (b *builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at Position, keyword string) netip.AddrPort {
+func (b *builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
 	if by.forwarding.Translates() || addr.Port() == 0 {
 		return addr
 	}
 	if v.key.Mark != 0 {
-		b.warn(at, keyword, "%s: with DR and TUN, packets of a firewall mark keep their port: the server's port is ignored", addr)
+		b.Warn(at, keyword, "%s: with DR and TUN, packets of a firewall mark keep their port: the server's port is ignored", addr)
 		return netip.AddrPortFrom(addr.Addr(), 0)
 	}
 	marks, others := false, false
@@ -274,7 +275,7 @@ func (b *builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at
 		others = others || k.Mark == 0 && k.Addr.Port() != addr.Port()
 	}
 	if marks || others {
-		b.warn(at, keyword, "%s: with DR and TUN, packets keep their port: the server's port is ignored for some services of group %s", addr, v.Group)
+		b.Warn(at, keyword, "%s: with DR and TUN, packets keep their port: the server's port is ignored for some services of group %s", addr, v.Group)
 	}
 	return addr
 }
@@ -292,7 +293,7 @@ func (b *builder) finishSorry(v *virtualBuild) {
 	}
 	by := orElse(v.sorryBy, v.method)
 	if !b.familyFits(v, by, v.sorryAddr.Addr()) {
-		b.warn(v.sorryAt, "sorry_server", "%s: %s has another address family, and only tunnels allow that: it is ignored", v.sorryAddr, v.title())
+		b.Warn(v.sorryAt, "sorry_server", "%s: %s has another address family, and only tunnels allow that: it is ignored", v.sorryAddr, v.title())
 		return
 	}
 	if !b.usableServer(v.sorryAt, "sorry_server", v, *v.sorryAddr) {
@@ -310,11 +311,11 @@ func (b *builder) clampQuorum(v *virtualBuild) {
 	}
 	if v.QuorumPercent == 0 && v.Quorum > total && len(v.patterns) == 0 {
 		most := max(total, 1)
-		b.warn(v.At, "quorum", "%d is more than the sum of all weights, %d: it is set to %d", v.Quorum, total, most)
+		b.Warn(v.At, "quorum", "%d is more than the sum of all weights, %d: it is set to %d", v.Quorum, total, most)
 		v.Quorum = most
 	}
 	if v.HysteresisPercent == 0 && v.QuorumPercent == 0 && v.Hysteresis >= v.Quorum && v.Hysteresis > 0 {
-		b.warn(v.At, "hysteresis", "%d is not less than quorum %d: it is set to 0", v.Hysteresis, v.Quorum)
+		b.Warn(v.At, "hysteresis", "%d is not less than quorum %d: it is set to 0", v.Hysteresis, v.Quorum)
 		v.Hysteresis = 0
 	}
 }

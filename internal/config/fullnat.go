@@ -4,13 +4,14 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // The keywords of FULLNAT are those of Alibaba's LVS and of DPVS.
 var fullNATRows = []row{
-	{"laddr_group_name", Acted, "the local_address_group for lb_kind FNAT; without it, the source is the director's own address", func(b *builder, s *Statement) {
+	{"laddr_group_name", Acted, "the local_address_group for lb_kind FNAT; without it, the source is the director's own address", func(b *builder, s *syntax.Statement) {
 		virtual(b).LocalGroup, virtual(b).localAt = b.text(s), s.At
 	}},
 	{"syn_proxy", Acted, "for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server", (*builder).readSynProxy},
@@ -30,14 +31,14 @@ var fullNATRootRows = []row{
 const dpvsAccess = "DPVS's access lists are not applied: use drover acl"
 
 // readAccessGroup accepts only an empty list, which denies no client. Generated files have one for each service.
-func (b *builder) readAccessGroup(s *Statement) {
+func (b *builder) readAccessGroup(s *syntax.Statement) {
 	if len(s.Block) > 0 {
-		b.errorf(s, "%s", dpvsAccess)
+		b.Errorf(s, "%s", dpvsAccess)
 	}
 }
 
 // readSynProxy reads a boolean, or the words of "ipvsadm --synproxy".
-func (b *builder) readSynProxy(s *Statement) {
+func (b *builder) readSynProxy(s *syntax.Statement) {
 	if word := joined(s.Values()); word == "enable" || word == "disable" {
 		virtual(b).synProxy = word == "enable"
 	} else if value, ok := b.boolean(s); ok {
@@ -45,13 +46,13 @@ func (b *builder) readSynProxy(s *Statement) {
 	}
 }
 
-func (b *builder) readProxyProtocol(s *Statement) {
+func (b *builder) readProxyProtocol(s *syntax.Statement) {
 	switch text := b.text(s); text {
 	case "v2", "disable":
 		virtual(b).proxyProtocol = text == "v2"
 	case "":
 	default:
-		b.errorf(s, "%q: expected v2 or disable", text)
+		b.Errorf(s, "%q: expected v2 or disable", text)
 	}
 }
 
@@ -95,14 +96,14 @@ func (b *builder) resolveProxies(v *virtualBuild) {
 	switch {
 	case !v.synProxy:
 	case !tcp || slices.ContainsFunc(v.methods(), func(f lvs.Forwarding) bool { return !f.Translates() }):
-		b.warn(v.At, "syn_proxy", "%s: it needs TCP, and NAT or FNAT for all servers: it is ignored", v.title())
+		b.Warn(v.At, "syn_proxy", "%s: it needs TCP, and NAT or FNAT for all servers: it is ignored", v.title())
 	default:
 		v.Template.Flags |= lvs.SynProxy
 	}
 	switch {
 	case !v.proxyProtocol:
 	case !tcp || !slices.Contains(v.methods(), lvs.FullNAT):
-		b.warn(v.At, "proxy_protocol", "%s: it needs TCP and FNAT: it is ignored", v.title())
+		b.Warn(v.At, "proxy_protocol", "%s: it needs TCP and FNAT: it is ignored", v.title())
 	default:
 		v.Template.Flags |= lvs.ProxyProtocol
 	}
@@ -111,7 +112,7 @@ func (b *builder) resolveProxies(v *virtualBuild) {
 // warnOnePacket reports ops with FULLNAT, whose replies need an entry. A busy DNS service would run out of ports.
 func (b *builder) warnOnePacket(v *virtualBuild) {
 	if v.Template.Flags&lvs.OnePacket != 0 && slices.Contains(v.methods(), lvs.FullNAT) {
-		b.warn(v.At, "ops", "%s: FNAT ignores it, and holds a port for each flow: shorten the UDP timeout", v.title())
+		b.Warn(v.At, "ops", "%s: FNAT ignores it, and holds a port for each flow: shorten the UDP timeout", v.title())
 	}
 }
 
@@ -129,13 +130,13 @@ func (v *virtualBuild) wantsProxyHeader(r *realBuild, c *checker.Check) bool {
 // warnUnsynced reports a virtual server whose connections lvs_sync_daemon can't carry, unless connection_sync does.
 func (b *builder) warnUnsynced(v *VirtualServer) {
 	if b.config.Global.Sync != nil && b.config.Drover.Sync == nil && (v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
-		b.warn(v.At, "virtual_server", "%s: lvs_sync_daemon does not sync FNAT or syn_proxy: use connection_sync", v.Name)
+		b.Warn(v.At, "virtual_server", "%s: lvs_sync_daemon does not sync FNAT or syn_proxy: use connection_sync", v.Name)
 	}
 }
 
 // warnNeedsBPF reports a virtual server that ip_vs would refuse, in a file that chooses ip_vs.
 func (b *builder) warnNeedsBPF(v *VirtualServer) {
 	if b.config.Drover.DataPath == "ip_vs" && (v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
-		b.warn(v.At, "virtual_server", "%s: data_path ip_vs has neither FNAT nor syn_proxy: use data_path bpf", v.Name)
+		b.Warn(v.At, "virtual_server", "%s: data_path ip_vs has neither FNAT nor syn_proxy: use data_path bpf", v.Name)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"os"
 	"strconv"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 func defaultGlobal() Global {
@@ -16,21 +18,21 @@ func global(b *builder) *Global { return &b.config.Global }
 
 var globalBlock = &blockKind{name: "global_defs", rows: []row{
 	{"router_id", Acted, "name of this director in alerts", storeText(func(b *builder) *string { return &global(b).RouterID })},
-	{"notification_email", Acted, "", func(b *builder, s *Statement) {
+	{"notification_email", Acted, "", func(b *builder, s *syntax.Statement) {
 		list := b.wordsOf(s)
 		if len(list) == 0 {
-			b.warn(s.At, s.Keyword(), "it has no address")
+			b.Warn(s.At, s.Keyword(), "it has no address")
 		}
 		global(b).NotificationEmail = append(global(b).NotificationEmail, list...)
 	}},
 	{"notification_email_from", Acted, "", storeText(func(b *builder) *string { return &global(b).EmailFrom })},
 	{"smtp_server", Acted, "", (*builder).readSMTPServer},
-	{"smtp_helo_name", Acted, "", func(b *builder, s *Statement) {
+	{"smtp_helo_name", Acted, "", func(b *builder, s *syntax.Statement) {
 		if len(s.Words) > 1 { // keepalived says nothing of a missing name
 			global(b).SMTPHelo = s.Words[1]
 		}
 	}},
-	{"smtp_connect_timeout", Acted, "", func(b *builder, s *Statement) {
+	{"smtp_connect_timeout", Acted, "", func(b *builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, time.Millisecond, maxTimer); ok {
 			global(b).SMTPTimeout = d
 		}
@@ -39,11 +41,11 @@ var globalBlock = &blockKind{name: "global_defs", rows: []row{
 	{"smtp_alert_checker", Acted, "", storeOptionalBool(func(b *builder) **bool { return &global(b).SMTPAlertChecker })},
 	{"smtp_alert_vrrp", Acted, "", storeOptionalBool(func(b *builder) **bool { return &global(b).SMTPAlertVRRP })},
 	{"no_email_faults", Acted, "", storeBool(func(b *builder) *bool { return &global(b).NoEmailFaults })},
-	{"no_checker_emails", Acted, "the same as smtp_alert_checker off", func(b *builder, _ *Statement) {
+	{"no_checker_emails", Acted, "the same as smtp_alert_checker off", func(b *builder, _ *syntax.Statement) {
 		no := false
 		global(b).SMTPAlertChecker = &no
 	}},
-	{"script_user", Acted, "USER [GROUP] for scripts that name no user", func(b *builder, s *Statement) {
+	{"script_user", Acted, "USER [GROUP] for scripts that name no user", func(b *builder, s *syntax.Statement) {
 		user, group := b.text(s), ""
 		if len(s.Words) > 2 {
 			group = s.Words[2]
@@ -52,10 +54,10 @@ var globalBlock = &blockKind{name: "global_defs", rows: []row{
 			global(b).ScriptUser, global(b).ScriptGroup = user, group
 		}
 	}},
-	{"enable_script_security", Acted, "root runs no script that other users could change", func(b *builder, _ *Statement) { global(b).ScriptSecurity = true }},
+	{"enable_script_security", Acted, "root runs no script that other users could change", func(b *builder, _ *syntax.Statement) { global(b).ScriptSecurity = true }},
 	{"use_symlink_paths", Noted, "the security check always covers both a link and its target", nil},
 	{"checker_log_all_failures", Acted, "", storeBool(func(b *builder) *bool { return &global(b).LogAllFailures })},
-	{"lvs_flush", Acted, "all services are removed when the director starts", func(b *builder, _ *Statement) { global(b).Flush = true }},
+	{"lvs_flush", Acted, "all services are removed when the director starts", func(b *builder, _ *syntax.Statement) { global(b).Flush = true }},
 	{"lvs_flush_on_stop lvs_flush_onstop", Acted, "without it, services stay and go on forwarding when the director stops", (*builder).readFlushOnStop},
 	{"lvs_timeouts", Acted, "", (*builder).readTimeouts},
 	{"lvs_sync_daemon lvs_sync_daemon_interface", Acted, "INTERFACE [inst VRRP_INSTANCE] [id N] [maxlen N] [port N] [ttl N] [group ADDRESS]", (*builder).readSyncDaemon},
@@ -84,7 +86,7 @@ var globalBlock = &blockKind{name: "global_defs", rows: []row{
 	{"instance net_namespace net_namespace_ipvs use_pid_dir child_wait_time", Noted, "it belongs outside of global_defs", nil},
 }, more: []*blockKind{vrrpGlobals}}
 
-func (b *builder) readSMTPServer(s *Statement) {
+func (b *builder) readSMTPServer(s *syntax.Statement) {
 	host := b.text(s)
 	if host == "" {
 		return
@@ -102,26 +104,26 @@ func (b *builder) readSMTPServer(s *Statement) {
 	global(b).SMTPHost = net.JoinHostPort(host, strconv.Itoa(port))
 }
 
-func (b *builder) readFlushOnStop(s *Statement) {
+func (b *builder) readFlushOnStop(s *syntax.Statement) {
 	global(b).FlushOnStop = FlushServers
 	if len(s.Words) > 1 {
 		if s.Words[1] != "VS" {
-			b.errorf(s, "%q: expected VS, or nothing", s.Words[1])
+			b.Errorf(s, "%q: expected VS, or nothing", s.Words[1])
 			return
 		}
 		global(b).FlushOnStop = FlushServices
 	}
 }
 
-func (b *builder) readTimeouts(s *Statement) {
+func (b *builder) readTimeouts(s *syntax.Statement) {
 	t := &global(b).Timeouts
 	if len(s.Words) < 2 {
-		b.errorf(s, "expected tcp, tcpfin or udp, each with seconds")
+		b.Errorf(s, "expected tcp, tcpfin or udp, each with seconds")
 	}
 	for i := 1; i < len(s.Words); i += 2 {
 		at := map[string]*time.Duration{"tcp": &t.TCP, "tcpfin": &t.TCPFin, "udp": &t.UDP}[s.Words[i]]
 		if at == nil || i+1 == len(s.Words) {
-			b.errorf(s, "expected tcp, tcpfin or udp, each with seconds")
+			b.Errorf(s, "expected tcp, tcpfin or udp, each with seconds")
 			return
 		}
 		if n, ok := b.numberIn(s, s.Words[i+1], 0, 31*24*3600); ok {
@@ -131,7 +133,7 @@ func (b *builder) readTimeouts(s *Statement) {
 }
 
 func fifo(at func(*builder) **FIFO) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		path := b.text(s)
 		var user, group string
 		if len(s.Words) > 2 {
@@ -143,7 +145,7 @@ func fifo(at func(*builder) **FIFO) readFunc {
 		switch {
 		case path == "":
 		case pipe(b, at).Path != "":
-			b.errorf(s, "it is already set: this one is ignored")
+			b.Errorf(s, "it is already set: this one is ignored")
 		default:
 			pipe(b, at).Path = path
 			if b.userExists(s, user, group) {
@@ -154,7 +156,7 @@ func fifo(at func(*builder) **FIFO) readFunc {
 }
 
 func fifoScript(at func(*builder) **FIFO) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if script := b.script(s); script != nil && b.userExists(s, script.User, script.Group) {
 			pipe(b, at).Script = script
 		}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -28,17 +29,17 @@ type GroupLine struct {
 // A group is a virtual_server_group expanded to service keys, which have no protocol yet.
 type group struct {
 	Group
-	at   Position
+	at   syntax.Position
 	keys []lvs.ServiceKey
 }
 
-func (b *builder) readGroup(s *Statement) {
+func (b *builder) readGroup(s *syntax.Statement) {
 	name := b.text(s)
 	if name == "" {
 		return
 	}
 	if _, ok := b.groups[name]; ok {
-		b.errorf(s, "%s: a group with this name already exists", name)
+		b.Errorf(s, "%s: a group with this name already exists", name)
 		return
 	}
 	g := &group{Group: Group{Name: name}, at: s.At}
@@ -48,10 +49,10 @@ func (b *builder) readGroup(s *Statement) {
 	}
 	switch {
 	case len(g.keys) == 0:
-		b.errorf(s, "%s has no entries: it is ignored", name)
+		b.Errorf(s, "%s has no entries: it is ignored", name)
 		delete(b.groups, name)
 	case g.ambiguous():
-		b.errorf(s, "%s has addresses of both families, and a fwmark without inet or inet6: it is ignored", name)
+		b.Errorf(s, "%s has addresses of both families, and a fwmark without inet or inet6: it is ignored", name)
 		delete(b.groups, name)
 	default:
 		b.config.Groups = append(b.config.Groups, g.Group)
@@ -69,7 +70,7 @@ func (g *group) ambiguous() bool {
 }
 
 // groupEntry reads "ADDRESS [PORT]", "A.B.C.D-E [PORT]", "ADDRESS-ADDRESS [PORT]", "PREFIX [PORT]" or "fwmark N [inet|inet6]".
-func (b *builder) groupEntry(g *group, s *Statement) {
+func (b *builder) groupEntry(g *group, s *syntax.Statement) {
 	if s.Keyword() == "fwmark" {
 		b.groupMark(g, s)
 		return
@@ -83,13 +84,13 @@ func (b *builder) groupEntry(g *group, s *Statement) {
 	}
 	first, last, ok := addressRange(s.Words[0])
 	if !ok {
-		b.errorf(s, "%q: expected an address, a range of addresses, a prefix, or fwmark N", s.Words[0])
+		b.Errorf(s, "%q: expected an address, a range of addresses, a prefix, or fwmark N", s.Words[0])
 		return
 	}
 	g.Lines = append(g.Lines, GroupLine{First: first, Last: last, Port: uint16(port), Family: lvs.FamilyOf(first)})
 	for a := first; ; a = a.Next() {
 		if len(g.keys) == maxGroup {
-			b.errorf(s, "expected at most %d services in one group", maxGroup)
+			b.Errorf(s, "expected at most %d services in one group", maxGroup)
 			return
 		}
 		g.keys = append(g.keys, lvs.ServiceKey{Addr: netip.AddrPortFrom(a, uint16(port)), Family: lvs.FamilyOf(a)})
@@ -99,10 +100,10 @@ func (b *builder) groupEntry(g *group, s *Statement) {
 	}
 }
 
-func (b *builder) groupMark(g *group, s *Statement) {
+func (b *builder) groupMark(g *group, s *syntax.Statement) {
 	mark, err := strconv.ParseUint(b.text(s), 0, 32)
 	if err != nil || mark == 0 {
-		b.errorf(s, "expected a firewall mark from 1 to 4294967295")
+		b.Errorf(s, "expected a firewall mark from 1 to 4294967295")
 		return
 	}
 	key := lvs.ServiceKey{Mark: uint32(mark)}
@@ -113,7 +114,7 @@ func (b *builder) groupMark(g *group, s *Statement) {
 		case "inet6":
 			key.Family = lvs.IPv6
 		default:
-			b.errorf(s, "%q: expected inet or inet6", s.Words[2])
+			b.Errorf(s, "%q: expected inet or inet6", s.Words[2])
 			return
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net"
 	"sync"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // HostInterfaces returns an Options.HasInterface for this machine. It lists the interfaces once, at its first call, so
@@ -25,11 +27,11 @@ func HostInterfaces() func(name string) bool {
 
 // An interfaceUse is a line that names an interface.
 type interfaceUse struct {
-	statement *Statement
+	statement *syntax.Statement
 	name      string
 }
 
-func (b *builder) usesInterface(s *Statement, name string) {
+func (b *builder) usesInterface(s *syntax.Statement, name string) {
 	if name != "" {
 		b.vrrp.interfaces = append(b.vrrp.interfaces, interfaceUse{s, name})
 	}
@@ -48,16 +50,16 @@ func (b *builder) warnMissingInterfaces(has func(string) bool) {
 			}
 		}
 	}
-	severity, format := Warning, "this machine has no interface %s: correct the name, or set dynamic_interfaces if it comes later"
+	severity, format := syntax.Warning, "this machine has no interface %s: correct the name, or set dynamic_interfaces if it comes later"
 	if defaults(b).DynamicInterfaces {
-		severity, format = Note, "this machine has no interface %s yet"
+		severity, format = syntax.Note, "this machine has no interface %s yet"
 	}
 	for _, use := range b.vrrp.interfaces {
 		if _, known := there[use.name]; !known {
 			there[use.name] = has(use.name)
 		}
 		if !there[use.name] {
-			b.config.lacksInterface = severity == Warning
+			b.config.lacksInterface = severity == syntax.Warning
 			b.report(use.statement, severity, fmt.Sprintf(format, use.name), "")
 		}
 	}

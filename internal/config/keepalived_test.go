@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/madeup"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -169,7 +170,7 @@ func runDrover(t *testing.T, file string) (said, int) {
 	}
 	all := said{}
 	for _, f := range findings {
-		if f.Severity > Note && !f.Advice { // advice is Drover's own, and leaves the exit status alone
+		if f.Severity > syntax.Note && !f.Advice { // advice is Drover's own, and leaves the exit status alone
 			all[f.At.Line] = append(all[f.At.Line], f.Keyword+": "+f.Reason)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -13,7 +14,7 @@ func TestKeyFiles(t *testing.T) {
 	if c.KeyFiles() == nil {
 		t.Error("nil stands for an older director")
 	}
-	r := RealServer{At: Position{File: "conf"}}
+	r := RealServer{At: syntax.Position{File: "conf"}}
 	for _, d := range []*checker.Dialog{nil, {User: "shop", PasswordFile: "shop"}, {User: roleLogin, PasswordFile: "check"}, {User: roleLogin}} {
 		r.Checks = append(r.Checks, checker.Check{Dialog: d})
 	}

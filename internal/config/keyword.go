@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/drover-lvs/drover/internal/text/english"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // Status says how far Drover supports a keyword.
@@ -28,7 +28,7 @@ type row struct {
 }
 
 // A readFunc parses a statement into the builder. It is nil for a keyword whose values are ignored.
-type readFunc func(*builder, *Statement)
+type readFunc func(*builder, *syntax.Statement)
 
 // A blockKind defines a kind of block by its keywords, in the order in which the documentation lists them.
 type blockKind struct {
@@ -65,19 +65,5 @@ func (k *blockKind) find(keyword string) *row {
 // suggest returns the block's keyword that is most similar to a misspelt word, or "" if none is close.
 func (k *blockKind) suggest(word string) string {
 	k.find("")
-	return Nearest(word, slices.Sorted(maps.Keys(k.index)))
-}
-
-// Nearest returns the first of the names that is most similar to word, or "" if none is close.
-func Nearest(word string, names []string) string {
-	best, distance := "", len(word)/3+1
-	for _, name := range names {
-		if len(word)-len(name) >= distance { // spares a long word the comparison
-			continue
-		}
-		if d := english.TypoDistance(word, name); d < distance {
-			best, distance = name, d
-		}
-	}
-	return best
+	return syntax.Nearest(word, slices.Sorted(maps.Keys(k.index)))
 }

@@ -4,21 +4,22 @@ import (
 	"cmp"
 	"net/netip"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 // A LeftOut is a real server, virtual server or vrrp_script that can never work, or a mistake in a block that steers clients. It
 // is skipped, and the rest of the file is used.
 type LeftOut struct {
-	Finding
+	syntax.Finding
 	VirtualServer, RealServer string // their names in the model; both are empty for a script
 }
 
 // leaveOut warns that the named real server is skipped, and adds it to Config.LeftOut. An empty name (server) means that the
 // whole virtual server v is skipped.
-func (b *builder) leaveOut(at Position, keyword string, v *virtualBuild, server, reason string) {
-	b.warn(at, keyword, "%s: %s: it is left out", cmp.Or(server, v.title()), reason)
-	b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding{At: at, Severity: Warning, Keyword: keyword, Reason: reason}, v.Name, server})
+func (b *builder) leaveOut(at syntax.Position, keyword string, v *virtualBuild, server, reason string) {
+	b.Warn(at, keyword, "%s: %s: it is left out", cmp.Or(server, v.title()), reason)
+	b.config.LeftOut = append(b.config.LeftOut, LeftOut{syntax.Finding{At: at, Severity: syntax.Warning, Keyword: keyword, Reason: reason}, v.Name, server})
 }
 
 // invalidAddress returns the reason why a real server can't have this address, or "" if it can. ip_vs rejects the same
@@ -40,7 +41,7 @@ func invalidAddress(a netip.Addr) string {
 
 // usableServer reports whether the data path accepts the address of a real or sorry server. If not, it records the
 // server as left out.
-func (b *builder) usableServer(at Position, keyword string, v *virtualBuild, a netip.AddrPort) bool {
+func (b *builder) usableServer(at syntax.Position, keyword string, v *virtualBuild, a netip.AddrPort) bool {
 	reason := invalidAddress(a.Addr())
 	if reason != "" {
 		b.leaveOut(at, keyword, v, serverName(a, v.protocol), reason)
@@ -52,12 +53,12 @@ func (b *builder) usableServer(at Position, keyword string, v *virtualBuild, a n
 func (b *builder) validatePool(v *virtualBuild) bool {
 	for _, k := range v.Services {
 		if a := k.Addr.Addr(); k.Mark == 0 && (a.IsUnspecified() || a.IsMulticast() || a == netip.AddrFrom4([4]byte{255, 255, 255, 255})) {
-			b.warn(v.At, "virtual_server", "%s: expected the address of one host: clients can't reach this service", k)
+			b.Warn(v.At, "virtual_server", "%s: expected the address of one host: clients can't reach this service", k)
 			break // one warning is enough for a whole range
 		}
 	}
 	if n := len(v.RealServers); n > lvs.MaxServers {
-		b.warn(v.At, "virtual_server", "%s has %d real servers, but a service can have only %d: the others wait until there is room", v.title(), n, lvs.MaxServers)
+		b.Warn(v.At, "virtual_server", "%s has %d real servers, but a service can have only %d: the others wait until there is room", v.title(), n, lvs.MaxServers)
 	}
 	if len(v.RealServers) == 0 && v.Sorry == nil && len(v.patterns) == 0 {
 		b.leaveOut(v.At, "virtual_server", v, "", "none of its real servers can be used")
@@ -73,9 +74,9 @@ func (b *builder) thresholds(r *realBuild) {
 	case r.lower <= r.upper:
 		return
 	case r.upper > 0:
-		b.warn(r.At, "lthreshold", "%d is more than uthreshold %d: it is ignored", r.lower, r.upper)
+		b.Warn(r.At, "lthreshold", "%d is more than uthreshold %d: it is ignored", r.lower, r.upper)
 		r.Destination.Lower = 0
 	default: // it stays in the model, as in keepalived's; package pool leaves it out
-		b.findings = append(b.findings, Finding{At: r.At, Severity: Note, Keyword: "lthreshold", Reason: "it has no effect without uthreshold"})
+		b.Findings = append(b.Findings, syntax.Finding{At: r.At, Severity: syntax.Note, Keyword: "lthreshold", Reason: "it has no effect without uthreshold"})
 	}
 }

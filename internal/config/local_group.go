@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -16,13 +17,13 @@ type LocalAddress struct {
 }
 
 // readLocalGroup reads a local_address_group. Each line is "ADDRESS [INTERFACE]" or "A.B.C.D-E [INTERFACE]".
-func (b *builder) readLocalGroup(s *Statement) {
+func (b *builder) readLocalGroup(s *syntax.Statement) {
 	name := b.text(s)
 	if name == "" {
 		return
 	}
 	if b.localGroups[name] != nil {
-		b.errorf(s, "%s: a group with this name already exists", name)
+		b.Errorf(s, "%s: a group with this name already exists", name)
 		return
 	}
 	var group []LocalAddress
@@ -30,7 +31,7 @@ func (b *builder) readLocalGroup(s *Statement) {
 		group = b.appendLocal(group, &s.Block[i])
 	}
 	if len(group) == 0 {
-		b.errorf(s, "%s has no addresses: it is ignored", name)
+		b.Errorf(s, "%s has no addresses: it is ignored", name)
 		return
 	}
 	if b.localGroups == nil {
@@ -40,25 +41,25 @@ func (b *builder) readLocalGroup(s *Statement) {
 }
 
 // appendLocal appends the addresses of one line to a group. A bad line adds none.
-func (b *builder) appendLocal(group []LocalAddress, s *Statement) []LocalAddress {
+func (b *builder) appendLocal(group []LocalAddress, s *syntax.Statement) []LocalAddress {
 	first, last, ok := addressRange(s.Words[0])
 	if !ok || len(s.Words) > 2 {
-		b.errorf(s, "expected an address or a range of addresses, then optionally an interface")
+		b.Errorf(s, "expected an address or a range of addresses, then optionally an interface")
 		return group
 	}
 	device, before := joined(s.Values()), len(group)
 	if device != "" && !looksLikeInterface(device) {
-		b.errorf(s, "%q: expected an interface; write each address or range on a line of its own, without spaces", device)
+		b.Errorf(s, "%q: expected an interface; write each address or range on a line of its own, without spaces", device)
 		return group
 	}
 	for a := first; ; a = a.Next() {
 		addr, err := lvs.ParseLocalAddress(a.String())
 		if err != nil {
-			b.errorf(s, "%v", err)
+			b.Errorf(s, "%v", err)
 			return group[:before]
 		}
 		if len(group) == lvs.MaxLocalAddresses {
-			b.errorf(s, "expected at most %d local addresses in one group", lvs.MaxLocalAddresses)
+			b.Errorf(s, "expected at most %d local addresses in one group", lvs.MaxLocalAddresses)
 			return group[:before]
 		}
 		group = append(group, LocalAddress{Addr: addr, Device: device})
@@ -82,11 +83,11 @@ func (b *builder) resolveLocal(v *virtualBuild) {
 	group := b.localGroups[v.LocalGroup]
 	switch {
 	case !slices.Contains(v.methods(), lvs.FullNAT):
-		b.warn(v.localAt, "laddr_group_name", "%s: it is for lb_kind FNAT: it is ignored", v.title())
+		b.Warn(v.localAt, "laddr_group_name", "%s: it is for lb_kind FNAT: it is ignored", v.title())
 		v.LocalGroup = ""
 		return
 	case group == nil:
-		b.warn(v.localAt, "laddr_group_name", "local_address_group %s does not exist: the source is the director's own address", v.LocalGroup)
+		b.Warn(v.localAt, "laddr_group_name", "local_address_group %s does not exist: the source is the director's own address", v.LocalGroup)
 		v.LocalGroup = ""
 		return
 	}
@@ -97,7 +98,7 @@ func (b *builder) resolveLocal(v *virtualBuild) {
 	v.Template.Local = lvs.NewLocalAddresses(addrs...)
 	for _, server := range v.FullNATServers() {
 		if family := lvs.FamilyOf(server); len(v.Template.Local.Of(family)) == 0 {
-			b.warn(v.localAt, "laddr_group_name", "%s has no IPv%d address for %s: the source is the director's own address", v.LocalGroup, family, server)
+			b.Warn(v.localAt, "laddr_group_name", "%s has no IPv%d address for %s: the source is the director's own address", v.LocalGroup, family, server)
 			return
 		}
 	}
@@ -123,7 +124,7 @@ func (b *builder) dropServersFromLocal() {
 		for _, a := range v.Template.Local.All() {
 			if servers[a] {
 				v.Template.Local = v.Template.Local.Without(a)
-				b.warn(v.At, "laddr_group_name", "%s has %s, which is a real server: it is not used as a local address", v.LocalGroup, a)
+				b.Warn(v.At, "laddr_group_name", "%s has %s, which is a real server: it is not used as a local address", v.LocalGroup, a)
 			}
 		}
 	}
@@ -184,7 +185,7 @@ func (b *builder) instancesOf(v *VirtualServer, owners map[netip.Addr]string) (n
 func (b *builder) warnLocalApart(v *VirtualServer, instances []string, owners map[netip.Addr]string) {
 	if len(instances) > 0 && v.LocalGroup == "" && len(v.FullNATServers()) > 0 {
 		reason := v.Name + ": without laddr_group_name, a failover ends its open connections"
-		b.findings = append(b.findings, Finding{At: v.At, Severity: Note, Keyword: "virtual_server", Reason: reason})
+		b.Findings = append(b.Findings, syntax.Finding{At: v.At, Severity: syntax.Note, Keyword: "virtual_server", Reason: reason})
 	}
 	for _, a := range v.Template.Local.All() {
 		for _, name := range instances {
@@ -192,7 +193,7 @@ func (b *builder) warnLocalApart(v *VirtualServer, instances []string, owners ma
 				return slices.Contains(g.Members, name) && slices.Contains(g.Members, owners[a])
 			}
 			if owners[a] != "" && owners[a] != name && !slices.ContainsFunc(b.config.VRRP.Groups, together) {
-				b.warn(v.At, "laddr_group_name", "%s moves with %s, but the VIP with %s: use a group for each, or a vrrp_sync_group", a, owners[a], name)
+				b.Warn(v.At, "laddr_group_name", "%s moves with %s, but the VIP with %s: use a group for each, or a vrrp_sync_group", a, owners[a], name)
 				return
 			}
 		}

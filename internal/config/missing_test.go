@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // TestMissingInterfaces: keepalived 2.2.7 warns of these lines. It also warns of the VMAC, which the director creates.
@@ -24,7 +26,7 @@ vrrp_instance V { interface no3
 garp_group { interface no13
 	garp_interval 1 }
 `
-	for more, severity := range map[string]Severity{"": Warning, "global_defs { dynamic_interfaces }": Note} {
+	for more, severity := range map[string]syntax.Severity{"": syntax.Warning, "global_defs { dynamic_interfaces }": syntax.Note} {
 		_, findings := loadText(t, file+more)
 		var lines []int
 		for _, f := range findings {

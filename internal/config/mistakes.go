@@ -3,13 +3,14 @@ package config
 import (
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
 // showsMistakes returns a readFunc for a block that steers clients. A director starts despite errors, so the status must say
 // that such a block is not in force as it is written.
 func showsMistakes(read readFunc) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		b.steering = append(b.steering, s)
 		read(b, s)
 	}
@@ -17,17 +18,17 @@ func showsMistakes(read readFunc) readFunc {
 
 // leaveOutMistakes adds the first error of each such block to Config.LeftOut. Later ones often follow from it.
 func (b *builder) leaveOutMistakes() {
-	if b.tally.errors == 0 {
+	if b.Errors() == 0 {
 		return
 	}
 	for _, block := range b.steering {
-		lines := map[Position]bool{}
+		lines := map[syntax.Position]bool{}
 		addLines(lines, block)
-		i := slices.IndexFunc(b.findings, func(f Finding) bool { return f.Severity == Error && lines[f.At] })
-		if i < 0 || slices.ContainsFunc(b.config.LeftOut, func(l LeftOut) bool { return l.At == b.findings[i].At }) {
+		i := slices.IndexFunc(b.Findings, func(f syntax.Finding) bool { return f.Severity == syntax.Error && lines[f.At] })
+		if i < 0 || slices.ContainsFunc(b.config.LeftOut, func(l LeftOut) bool { return l.At == b.Findings[i].At }) {
 			continue
 		}
-		f := b.findings[i]
+		f := b.Findings[i]
 		if f.At != block.At {
 			f.Reason = f.Keyword + ": " + f.Reason
 		}
@@ -36,7 +37,7 @@ func (b *builder) leaveOutMistakes() {
 	}
 }
 
-func addLines(lines map[Position]bool, s *Statement) {
+func addLines(lines map[syntax.Position]bool, s *syntax.Statement) {
 	lines[s.At] = true
 	for i := range s.Block {
 		addLines(lines, &s.Block[i])

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -35,16 +36,10 @@ type InitFile struct {
 	Overwrite bool // write it even if the file exists
 }
 
-// A Position is a line of a file.
-type Position struct {
-	File string
-	Line int
-}
-
 // A VirtualServer is a virtual_server block: one service, or with a virtual_server_group several, and the
 // pool of real servers behind them.
 type VirtualServer struct {
-	At       Position
+	At       syntax.Position
 	Name     string           // as keepalived writes it: "[192.0.2.1]:tcp:80", "FWM 5", "[group]:tcp"
 	Group    string           // of a virtual_server_group, or empty
 	Services []lvs.ServiceKey // what the pool serves, in the file's order
@@ -94,7 +89,7 @@ type virtualRaw struct {
 
 // A RealServer is a real_server block, or a sorry server.
 type RealServer struct {
-	At          Position
+	At          syntax.Position
 	Name        string // as keepalived writes it: "[192.0.2.11]:tcp:80"
 	Destination lvs.Destination
 	Inhibit     bool           // inhibit_on_failure: a failed server gets weight 0 instead of being removed
@@ -127,7 +122,7 @@ type checkRaw struct {
 
 // A Script is a command to run, with the user and group to run it as.
 type Script struct {
-	At      Position
+	At      syntax.Position
 	Command []string
 	User    string // by name or number; empty: the default
 	Group   string
@@ -199,7 +194,7 @@ type Drover struct {
 
 // A Webhook is a URL that events are sent to over HTTP.
 type Webhook struct {
-	At     Position
+	At     syntax.Position
 	URL    string
 	Kind   string // "generic", "dingtalk", "wecom", "feishu"
 	Secret string // the signing secret for DingTalk and Feishu, or empty

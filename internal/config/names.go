@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
@@ -19,7 +20,7 @@ func (c *Config) Written(name string) string { return cmp.Or(c.written[name], na
 // makeNamesReadable replaces user-defined names, such as a VRRP instance's, that are not UTF-8 or have control characters
 // with readable ones, wherever they are defined or used. Different names stay different.
 // It returns a map from the new names to the old.
-func makeNamesReadable(statements []Statement) (written map[string]string) {
+func makeNamesReadable(statements []syntax.Statement) (written map[string]string) {
 	taken := map[string]bool{}
 	places := map[string][]*string{}
 	eachName("", statements, func(name *string) {
@@ -61,7 +62,7 @@ func escapeControls(name string) string {
 	return out.String()
 }
 
-func eachName(block string, statements []Statement, visit func(name *string)) {
+func eachName(block string, statements []syntax.Statement, visit func(name *string)) {
 	for i := range statements {
 		s := &statements[i]
 		names := namesIn(block, s)
@@ -78,7 +79,7 @@ func eachName(block string, statements []Statement, visit func(name *string)) {
 
 // namesIn returns the words of a statement that may be user-defined names, such as an instance's. Paths, passwords,
 // interfaces and arguments are never among them.
-func namesIn(block string, s *Statement) []string {
+func namesIn(block string, s *syntax.Statement) []string {
 	switch block {
 	case "group", "track_script", "track_file", "track_process", "track_bfd", "BFD_CHECK":
 		return s.Words

@@ -9,15 +9,6 @@ import (
 
 const siteInGBK = "\xcd\xf8\xd5\xbe" // 网站
 
-func loadText(t *testing.T, text string) (*Config, []Finding) {
-	t.Helper()
-	c, findings, err := Load(writeFile(t, text), Options{HasInterface: hasTestInterface})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c, findings
-}
-
 // TestNamesInGBK: names become UTF-8 and still refer to each other. Everything else keeps its bytes.
 func TestNamesInGBK(t *testing.T) {
 	t.Parallel()
@@ -88,21 +79,6 @@ func TestNamesStayDifferent(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{`\xcd\xf8\xd5\xbe`, "网站", `\xfc`, `\xfd~`, `\xfd`}, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
-	}
-}
-
-func TestNoText(t *testing.T) {
-	t.Parallel()
-	for file, want := range map[string]string{
-		"a\x00 \x00\n\x00":              "UTF-16 without",
-		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
-	} {
-		if _, _, err := Read(writeFile(t, file), Options{}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v, want %s", file, err, want)
-		}
-		if got, err := Format(file); err == nil {
-			t.Errorf("%q is formatted to %q", file, got)
-		}
 	}
 }
 

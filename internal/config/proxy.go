@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -14,33 +15,33 @@ var proxyRows = []row{
 	{"site", Acted, "NAME...: host names of drover proxy, and the rules for their requests", (*builder).keepForProxy},
 }
 
-func (b *builder) keepForProxy(s *Statement) { b.proxy = append(b.proxy, *s) }
+func (b *builder) keepForProxy(s *syntax.Statement) { b.proxy = append(b.proxy, *s) }
 
 // A ProxyPart is what the proxy reads of a file.
 type ProxyPart struct {
-	Blocks []Statement
+	Blocks []syntax.Statement
 	Access []Access // the director's api_user and api_group, which count for the proxy too
 }
 
 // ReadProxy returns the proxy's part of a file. It does not look into the director's blocks, so it needs none of the
 // files and users that they name. It does report unknown keywords beside them, which may be the proxy's, misspelt or
 // left outside by a stray brace.
-func ReadProxy(file string, o Options) (*ProxyPart, []Finding, error) {
-	statements, findings, err := Read(file, o)
+func ReadProxy(file string, o syntax.Options) (*ProxyPart, []syntax.Finding, error) {
+	statements, findings, err := syntax.Read(file, o)
 	if err != nil {
 		return nil, findings, err
 	}
-	b := &builder{config: &Config{}, findings: findings}
-	access := []row{{"api_user api_group", Acted, "", func(b *builder, s *Statement) {
-		before := len(b.findings)
+	b := &builder{Report: syntax.Report{Findings: findings}, config: &Config{}}
+	access := []row{{"api_user api_group", Acted, "", func(b *builder, s *syntax.Statement) {
+		before := len(b.Findings)
 		b.readAccess(s)
-		for i := before; i < len(b.findings); i++ { // the user may exist only on the director
-			b.findings[i].Severity, b.findings[i].Advice = Warning, true
+		for i := before; i < len(b.Findings); i++ { // the user may exist only on the director
+			b.Findings[i].Severity, b.Findings[i].Advice = syntax.Warning, true
 		}
 	}}}
 	inDrover := &blockKind{name: "drover", rows: slices.Concat(proxyRows, access, skipped(droverBlock.rows))}
 	b.walk(&blockKind{rows: append([]row{{"drover", Acted, "", opens(inDrover)}}, skipped(rootBlock.rows)...)}, statements)
-	return &ProxyPart{b.proxy, b.config.Drover.Access}, b.findings, nil
+	return &ProxyPart{b.proxy, b.config.Drover.Access}, b.Findings, nil
 }
 
 // skipped returns rows that accept the same keywords, and read nothing.
@@ -80,7 +81,7 @@ func CheckKeywords() (settings, checks []string) {
 // ReadChecks builds the health checks of a server outside a virtual_server, as a real_server block does. pool has the
 // settings of the block around the server, and server its own settings and checks. The address in addr is not valid if
 // the server has a DNS name. global_defs and SSL have no effect on these checks.
-func ReadChecks(pool, server []Statement, addr netip.AddrPort) ([]checker.Check, []Finding) {
+func ReadChecks(pool, server []syntax.Statement, addr netip.AddrPort) ([]checker.Check, []syntax.Finding) {
 	b := &builder{config: &Config{Global: defaultGlobal()}, secured: map[string]error{}, real: &realBuild{}}
 	b.walk(poolSettings, pool)
 	around := &virtualBuild{settings: b.real.settings}
@@ -89,10 +90,10 @@ func ReadChecks(pool, server []Statement, addr netip.AddrPort) ([]checker.Check,
 	var checks []checker.Check
 	for _, c := range b.real.checks {
 		if c.via != nil && *c.via {
-			b.findings = append(b.findings, Finding{At: c.at, Severity: Error, Keyword: "check_via", Reason: "a pool has no VIP: remove it"})
+			b.Findings = append(b.Findings, syntax.Finding{At: c.at, Severity: syntax.Error, Keyword: "check_via", Reason: "a pool has no VIP: remove it"})
 		} else if check, ok := b.finishCheck(c, b.real, around, addr); ok {
 			checks = append(checks, check)
 		}
 	}
-	return checks, b.findings
+	return checks, b.Findings
 }

@@ -11,7 +11,7 @@ func (b *builder) resolveQuickProbe(v *virtualBuild) {
 	switch {
 	case !v.quickProbe:
 	case v.protocol != lvs.TCP && v.protocol != lvs.ProtocolNone:
-		b.warn(v.At, "quick_probe", "%s: it needs TCP: it is ignored", v.title())
+		b.Warn(v.At, "quick_probe", "%s: it needs TCP: it is ignored", v.title())
 	default:
 		v.Template.Flags |= lvs.QuickProbe
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -42,13 +43,13 @@ var realBlock = &blockKind{name: "real_server", rows: slices.Concat([]row{
 }, checkRows, settingRows(1, func(b *builder) *settings { return &b.real.settings }))}
 
 // readReal reads a real_server block.
-func (b *builder) readReal(s *Statement) {
+func (b *builder) readReal(s *syntax.Statement) {
 	addr, ok := b.endpoint(s, 1)
 	if !ok {
 		return
 	}
 	if v := virtual(b); v.key.Addr.IsValid() && lvs.FamilyOf(addr.Addr()) != v.key.Family && !v.reaches(addr.Addr()) {
-		b.errorf(s, "%s: its address family is not that of %s, and it is no tunnel: it is skipped", addr, v.title())
+		b.Errorf(s, "%s: its address family is not that of %s, and it is no tunnel: it is skipped", addr, v.title())
 		return
 	}
 	r := &realBuild{addr: addr}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	who "github.com/drover-lvs/drover/internal/sys/script"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
@@ -21,7 +22,7 @@ func (b *builder) warnFlawedScripts() {
 		}
 		seen[keyword+program] = true
 		if err := who.Check(program); err != nil && (!mayBeMissing || s.exists()) {
-			b.findings = append(b.findings, Finding{At: s.At, Severity: Warning, Keyword: keyword, Reason: err.Error(), Advice: true})
+			b.Findings = append(b.Findings, syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: keyword, Reason: err.Error(), Advice: true})
 		}
 	}
 	for _, s := range slices.Concat(c.Global.fifoScripts(), c.notifyScripts()) {
@@ -46,5 +47,5 @@ func (b *builder) warnFlawedScripts() {
 // VIPs whatever happens to the service that it checks. insecure is the reason, or nil if the program can't be run.
 func (b *builder) leaveOutScript(s *TrackScript, insecure error) {
 	reason := fmt.Sprintf("vrrp_script %s: %v", s.Name, cmp.Or(insecure, who.Check(s.Script.Command[0])))
-	b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding: Finding{At: s.At, Severity: Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
+	b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
 }

@@ -33,7 +33,7 @@ func (b *builder) warnInsecure() {
 	for _, s := range append(b.config.Global.fifoScripts(), b.config.notifyScripts()...) {
 		if err := b.insecure(s.Command[0], s.User); err != nil && !warned[s.Command[0]] {
 			warned[s.Command[0]] = true
-			b.warn(s.At, "enable_script_security", "%s will not be run: %v", s.Command[0], err)
+			b.Warn(s.At, "enable_script_security", "%s will not be run: %v", s.Command[0], err)
 		}
 	}
 }

@@ -3,6 +3,8 @@ package config
 import (
 	"os/exec"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // The exit statuses of keepalived -t.
@@ -16,7 +18,7 @@ const (
 // ExitStatus returns what keepalived -t would exit with for a readable configuration: 6 if it runs scripts without
 // enable_script_security, or else 5 for any error, any warning that keepalived has too, or a misread value. With
 // strict, every finding gives 5.
-func ExitStatus(c *Config, findings []Finding, strict bool) int {
+func ExitStatus(c *Config, findings []syntax.Finding, strict bool) int {
 	if c.lacksInterface { // keepalived stops there, before it looks at the scripts of VRRP
 		c = &Config{Global: c.Global, VirtualServers: c.VirtualServers}
 	}
@@ -24,7 +26,7 @@ func ExitStatus(c *Config, findings []Finding, strict bool) int {
 		return StatusInsecure
 	}
 	for _, f := range findings {
-		if f.Severity > Note && !f.Missing && !f.Advice || f.Misread || strict {
+		if f.Severity > syntax.Note && !f.Missing && !f.Advice || f.Misread || strict {
 			return StatusFindings
 		}
 	}

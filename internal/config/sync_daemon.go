@@ -1,26 +1,29 @@
 package config
 
-import "github.com/drover-lvs/drover/internal/lvs"
+import (
+	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
 
 // A SyncDaemon is the setting lvs_sync_daemon: an IPVS sync daemon, and the VRRP instance whose state selects its role.
 type SyncDaemon struct {
-	At       Position
+	At       syntax.Position
 	Daemon   lvs.SyncDaemon // Role is not set
 	Instance string         // the vrrp_instance whose state selects the role; empty: run both roles
 	HasID    bool           // SyncID was set; otherwise it is the instance's virtual_router_id
 }
 
 // readSyncDaemon reads "INTERFACE [[inst] INSTANCE] [id N] [maxlen N] [port N] [ttl N] [group ADDRESS]".
-func (b *builder) readSyncDaemon(s *Statement) {
+func (b *builder) readSyncDaemon(s *syntax.Statement) {
 	name := b.text(s)
 	switch {
 	case name == "":
 		return
 	case len(name) > maxInterface:
-		b.errorf(s, "%q: expected the name of an interface, %d letters at most", name, maxInterface)
+		b.Errorf(s, "%q: expected the name of an interface, %d letters at most", name, maxInterface)
 		return
 	case global(b).Sync != nil:
-		b.errorf(s, "it is already set: this one is ignored")
+		b.Errorf(s, "it is already set: this one is ignored")
 		return
 	}
 	d := &SyncDaemon{At: s.At}
@@ -32,9 +35,9 @@ func (b *builder) readSyncDaemon(s *Statement) {
 	}
 	for ; len(rest) > 0; rest = rest[min(2, len(rest)):] {
 		if !isSyncOption(rest[0]) {
-			b.errorf(s, "%q: expected inst, id, maxlen, port, ttl or group", rest[0])
+			b.Errorf(s, "%q: expected inst, id, maxlen, port, ttl or group", rest[0])
 		} else if len(rest) < 2 {
-			b.errorf(s, "%s: expected a value", rest[0])
+			b.Errorf(s, "%s: expected a value", rest[0])
 		} else {
 			b.syncOption(s, d, rest[0], rest[1])
 		}
@@ -49,7 +52,7 @@ func isSyncOption(word string) bool {
 	return false
 }
 
-func (b *builder) syncOption(s *Statement, d *SyncDaemon, name, value string) {
+func (b *builder) syncOption(s *syntax.Statement, d *SyncDaemon, name, value string) {
 	number := func(low, high int) int {
 		n, _ := b.numberIn(s, value, low, high)
 		return n

@@ -1,6 +1,10 @@
 package config
 
-import "math"
+import (
+	"math"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
+)
 
 // A trackFile is a track_file block.
 type trackFile struct {
@@ -13,23 +17,23 @@ type trackFile struct {
 }
 
 var trackFileBlock = &blockKind{name: "track_file", rows: []row{
-	{"file", Acted, "", func(b *builder, s *Statement) {
+	{"file", Acted, "", func(b *builder, s *syntax.Statement) {
 		if b.file.path != "" {
-			b.errorf(s, "it is already set: this one is ignored")
+			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
 		b.file.path = b.text(s)
 	}},
-	{"weight", Acted, "", func(b *builder, s *Statement) {
+	{"weight", Acted, "", func(b *builder, s *syntax.Statement) {
 		if b.file.weightSet {
-			b.errorf(s, "it is already set: this one is ignored")
+			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
 		if n, reverse, ok := b.weight(s, s.Values(), 254); ok {
 			b.file.weight, b.file.reverse, b.file.weightSet = n, reverse, true
 		}
 	}},
-	{"init_file", Acted, "writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one", func(b *builder, s *Statement) {
+	{"init_file", Acted, "writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one", func(b *builder, s *syntax.Statement) {
 		n := 0
 		for _, word := range s.Values() {
 			if word == "overwrite" {
@@ -45,7 +49,7 @@ var trackFileBlock = &blockKind{name: "track_file", rows: []row{
 	}},
 }}
 
-func (b *builder) readTrackFile(s *Statement) {
+func (b *builder) readTrackFile(s *syntax.Statement) {
 	name := b.text(s)
 	if name == "" {
 		return
@@ -53,7 +57,7 @@ func (b *builder) readTrackFile(s *Statement) {
 	b.file = &trackFile{weight: 1}
 	b.enter(trackFileBlock, s)
 	if b.file.path == "" {
-		b.errorf(s, "%s: no file", name)
+		b.Errorf(s, "%s: no file", name)
 	} else {
 		b.files[name] = b.file
 		if b.file.initial != nil {

@@ -1,32 +1,10 @@
 package config
 
 import (
-	"fmt"
-	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
-
-// Given holds the latest statement of each keyword in a block, for keywords that take effect only once.
-type Given map[string]*Statement
-
-// Add records a statement. It returns a warning if the statement overrides an earlier one, and otherwise "". A repetition
-// of the same words loses nothing, and an "@ID" line after a line for all machines is meant to override it.
-func (g Given) Add(s *Statement) string {
-	earlier := g[s.Keyword()]
-	g[s.Keyword()] = s
-	if earlier == nil || s.Conditional && !earlier.Conditional || sameWords(*earlier, *s) {
-		return ""
-	}
-	place := fmt.Sprintf("line %d", earlier.At.Line)
-	if earlier.At.File != s.At.File {
-		place = fmt.Sprintf("%s:%d", earlier.At.File, earlier.At.Line)
-	}
-	return "it is given twice, so " + place + " is ignored: remove one of them"
-}
-
-func sameWords(a, b Statement) bool {
-	return slices.Equal(a.Words, b.Words) && slices.EqualFunc(a.Block, b.Block, sameWords)
-}
 
 const httpClientKeywords = "ca_file server_name cert_file key_file token_file user password_file"
 
@@ -53,18 +31,18 @@ var singleKeywords = map[string]string{
 }
 
 // givenIn returns the record for a block that begins. Several drover or machines blocks add up to one, and share a record.
-func (b *builder) givenIn(kind *blockKind) Given {
+func (b *builder) givenIn(kind *blockKind) syntax.Given {
 	if kind.name != "drover" && kind.name != "machines" {
-		return Given{}
+		return syntax.Given{}
 	}
 	if b.merged == nil {
-		b.merged = map[string]Given{"drover": {}, "machines": {}}
+		b.merged = map[string]syntax.Given{"drover": {}, "machines": {}}
 	}
 	return b.merged[kind.name]
 }
 
 // warnTwice warns if s overrides an earlier statement with one of Drover's own keywords.
-func (b *builder) warnTwice(kind *blockKind, given Given, s *Statement) {
+func (b *builder) warnTwice(kind *blockKind, given syntax.Given, s *syntax.Statement) {
 	single := kind.own
 	for name := range strings.FieldsSeq(singleKeywords[kind.name]) {
 		single = single || name == s.Keyword()
@@ -73,6 +51,6 @@ func (b *builder) warnTwice(kind *blockKind, given Given, s *Statement) {
 		return
 	}
 	if reason := given.Add(s); reason != "" {
-		b.findings = b.tally.add(b.findings, s.Advise(reason))
+		b.Add(s.Advise(reason))
 	}
 }

@@ -3,6 +3,8 @@ package config
 import (
 	"os/user"
 	"strconv"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // maxInterface is the maximum length of an interface name (IFNAMSIZ - 1, linux/if.h).
@@ -10,16 +12,16 @@ const maxInterface = 15
 
 // userExists reports whether a user and a group exist, and reports an error if not. Empty and numeric values always
 // pass. A script whose user does not exist is never run.
-func (b *builder) userExists(s *Statement, name, group string) bool {
+func (b *builder) userExists(s *syntax.Statement, name, group string) bool {
 	if name != "" && !isNumber(name) {
 		if _, err := user.Lookup(name); err != nil {
-			b.errorf(s, "user %s does not exist: it is ignored", name)
+			b.Errorf(s, "user %s does not exist: it is ignored", name)
 			return false
 		}
 	}
 	if group != "" && !isNumber(group) {
 		if _, err := user.LookupGroup(group); err != nil {
-			b.errorf(s, "group %s does not exist: it is ignored", group)
+			b.Errorf(s, "group %s does not exist: it is ignored", group)
 			return false
 		}
 	}
@@ -32,21 +34,21 @@ func isNumber(text string) bool {
 }
 
 // wantOne reports an error unless the statement has exactly one value.
-func wantOne(b *builder, s *Statement) {
+func wantOne(b *builder, s *syntax.Statement) {
 	if len(s.Words) != 2 {
-		b.errorf(s, "expected one value")
+		b.Errorf(s, "expected one value")
 	}
 }
 
 // wordsOf returns the words of a block that is a plain list, and warns about any values before the block.
-func (b *builder) wordsOf(s *Statement) []string {
+func (b *builder) wordsOf(s *syntax.Statement) []string {
 	b.warnValues(s)
 	return words(s)
 }
 
 // warnValues warns about values between a keyword and its block.
-func (b *builder) warnValues(s *Statement) {
+func (b *builder) warnValues(s *syntax.Statement) {
 	if len(s.Words) > 1 {
-		b.warn(s.At, s.Keyword(), "%s: expected nothing before the block", joined(s.Values()))
+		b.Warn(s.At, s.Keyword(), "%s: expected nothing before the block", joined(s.Values()))
 	}
 }

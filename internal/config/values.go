@@ -7,20 +7,21 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // text returns the statement's first value. If there is none, it reports an error and returns "".
-func (b *builder) text(s *Statement) string {
+func (b *builder) text(s *syntax.Statement) string {
 	if len(s.Words) < 2 {
-		b.errorf(s, "expected a value")
+		b.Errorf(s, "expected a value")
 		return ""
 	}
 	return s.Words[1]
 }
 
 // number parses the statement's first value as an integer from low to high, and reports an error if it is not one.
-func (b *builder) number(s *Statement, low, high int) (int, bool) {
+func (b *builder) number(s *syntax.Statement, low, high int) (int, bool) {
 	text := b.text(s)
 	if text == "" {
 		return 0, false
@@ -28,18 +29,17 @@ func (b *builder) number(s *Statement, low, high int) (int, bool) {
 	return b.numberIn(s, text, low, high)
 }
 
-func (b *builder) numberIn(s *Statement, text string, low, high int) (int, bool) {
-	n, err := strconv.Atoi(text)
-	if err != nil || n < low || n > high {
-		b.errorf(s, "%q: expected a number from %d to %d", text, low, high)
-		return 0, false
+func (b *builder) numberIn(s *syntax.Statement, text string, low, high int) (int, bool) {
+	n, err := syntax.ParseNumber(text, low, high)
+	if err != nil {
+		b.Errorf(s, "%v", err)
 	}
-	return n, true
+	return n, err == nil
 }
 
 // integer returns a readFunc that stores an integer from low to high.
 func integer(low, high int, at func(*builder) *int) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if n, ok := b.number(s, low, high); ok {
 			*at(b) = n
 		}
@@ -47,7 +47,7 @@ func integer(low, high int, at func(*builder) *int) readFunc {
 }
 
 // boolean parses on, off, true, false, yes or no. No value means true.
-func (b *builder) boolean(s *Statement) (value, ok bool) {
+func (b *builder) boolean(s *syntax.Statement) (value, ok bool) {
 	if len(s.Words) < 2 {
 		return true, true
 	}
@@ -57,12 +57,12 @@ func (b *builder) boolean(s *Statement) (value, ok bool) {
 	case "off", "false", "no":
 		return false, true
 	}
-	b.errorf(s, "%q: expected on, off, true, false, yes or no", s.Words[1])
+	b.Errorf(s, "%q: expected on, off, true, false, yes or no", s.Words[1])
 	return false, false
 }
 
 func storeBool(at func(*builder) *bool) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if value, ok := b.boolean(s); ok {
 			*at(b) = value
 		}
@@ -72,7 +72,7 @@ func storeBool(at func(*builder) *bool) readFunc {
 // looseBool returns a readFunc for a boolean keyword whose value keepalived ignores. Any word but off, false and no
 // means true.
 func looseBool(at func(*builder) *bool) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		value := true
 		if len(s.Words) > 1 {
 			switch s.Words[1] {
@@ -85,7 +85,7 @@ func looseBool(at func(*builder) *bool) readFunc {
 }
 
 func storeOptionalBool(at func(*builder) **bool) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if value, ok := b.boolean(s); ok {
 			*at(b) = &value
 		}
@@ -93,26 +93,26 @@ func storeOptionalBool(at func(*builder) **bool) readFunc {
 }
 
 // timer parses the statement's first value as seconds, with up to six decimals and within the given bounds.
-func (b *builder) timer(s *Statement, least, most time.Duration) (time.Duration, bool) {
+func (b *builder) timer(s *syntax.Statement, least, most time.Duration) (time.Duration, bool) {
 	text := b.text(s)
 	if text == "" {
 		return 0, false
 	}
 	seconds, err := strconv.ParseFloat(text, 64)
 	if err != nil || strings.Trim(text, "+-.0123456789") != "" || seconds < 0 || seconds > math.MaxInt32 {
-		b.errorf(s, "%q: expected seconds", text)
+		b.Errorf(s, "%q: expected seconds", text)
 		return 0, false
 	}
 	d := time.Duration(math.Round(seconds*1e6)) * time.Microsecond
 	if d < least || d > most {
-		b.errorf(s, "%q: expected %v to %v seconds", text, least.Seconds(), most.Seconds())
+		b.Errorf(s, "%q: expected %v to %v seconds", text, least.Seconds(), most.Seconds())
 		return 0, false
 	}
 	return d, true
 }
 
 func duration(least, most time.Duration, at func(*builder) **time.Duration) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, least, most); ok {
 			*at(b) = &d
 		}
@@ -120,27 +120,27 @@ func duration(least, most time.Duration, at func(*builder) **time.Duration) read
 }
 
 // ownTimer parses the value of one of Drover's own keywords. It takes units, as in drover.conf, besides all that timer takes.
-func (b *builder) ownTimer(s *Statement, least time.Duration) (time.Duration, bool) {
+func (b *builder) ownTimer(s *syntax.Statement, least time.Duration) (time.Duration, bool) {
 	if len(s.Words) < 2 || strings.Trim(s.Words[1], "+-.0123456789") == "" {
 		if len(s.Words) > 2 {
-			b.findings = b.tally.add(b.findings, s.Advise(fmt.Sprintf("%q is read as seconds: write a unit without a blank, as in 2min", s.Words[1])))
+			b.Add(s.Advise(fmt.Sprintf("%q is read as seconds: write a unit without a blank, as in 2min", s.Words[1])))
 		}
 		return b.timer(s, least, maxTimer)
 	}
 	d, err := units.ParseDuration(s.Words[1])
 	if err != nil {
-		b.errorf(s, "%q: %v", s.Words[1], err)
+		b.Errorf(s, "%q: %v", s.Words[1], err)
 		return 0, false
 	}
 	if d < least || d > maxTimer {
-		b.errorf(s, "%q: expected %v to %v seconds", s.Words[1], least.Seconds(), maxTimer.Seconds())
+		b.Errorf(s, "%q: expected %v to %v seconds", s.Words[1], least.Seconds(), maxTimer.Seconds())
 		return 0, false
 	}
 	return d, true
 }
 
 func ownDuration(least time.Duration, at func(*builder) **time.Duration) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if d, ok := b.ownTimer(s, least); ok {
 			*at(b) = &d
 		}
@@ -152,15 +152,15 @@ const maxTimer = time.Duration(math.MaxUint32) * time.Microsecond
 
 // script parses a script statement: a path, or a quoted string with the path and arguments, and then an optional user
 // and group. Inside the string, single quotes group words.
-func (b *builder) script(s *Statement) *Script {
+func (b *builder) script(s *syntax.Statement) *Script {
 	words := s.Words
 	if len(words) < 2 {
-		b.errorf(s, "expected a program")
+		b.Errorf(s, "expected a program")
 		return nil
 	}
-	command := scanWords(words[1], true)
+	command := syntax.Split(words[1])
 	if len(command) == 0 {
-		b.errorf(s, "expected a program")
+		b.Errorf(s, "expected a program")
 		return nil
 	}
 	script := &Script{At: s.At, Command: command}
@@ -174,12 +174,12 @@ func (b *builder) script(s *Statement) *Script {
 }
 
 func program(at func(*builder) **Script) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		script := b.script(s)
 		switch {
 		case script == nil:
 		case *at(b) != nil:
-			b.errorf(s, "it is already set: this one is ignored")
+			b.Errorf(s, "it is already set: this one is ignored")
 		case b.userExists(s, script.User, script.Group):
 			*at(b) = script
 		}
@@ -187,7 +187,7 @@ func program(at func(*builder) **Script) readFunc {
 }
 
 func storeText(at func(*builder) *string) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if text := b.text(s); text != "" {
 			*at(b) = text
 		}

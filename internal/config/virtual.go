@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -48,16 +49,16 @@ type virtualBuild struct {
 	method    *method
 	sorryAddr *netip.AddrPort
 	sorryBy   *method
-	sorryAt   Position
+	sorryAt   syntax.Position
 	inhibit   bool // inhibit_on_failure
 	smtpAlert *bool
 	slowStart time.Duration
 	weight    int // for real servers that don't set their own
 
-	localAt                 Position // of laddr_group_name
+	localAt                 syntax.Position // of laddr_group_name
 	synProxy, proxyProtocol bool
 
-	weightByLoadAt Position
+	weightByLoadAt syntax.Position
 	quickProbe     bool
 
 	sorryInhibit bool
@@ -81,13 +82,13 @@ func settingRows(retries int, at func(*builder) *settings) []row {
 	return []row{
 		{"delay_loop", Acted, "", duration(time.Millisecond, maxTimer, func(b *builder) **time.Duration { return &at(b).delay })},
 		{"connect_timeout", Acted, "", duration(time.Millisecond, maxTimer, func(b *builder) **time.Duration { return &at(b).timeout })},
-		{"retry", Acted, "", func(b *builder, s *Statement) {
+		{"retry", Acted, "", func(b *builder, s *syntax.Statement) {
 			if n, ok := b.number(s, retries, math.MaxInt32); ok {
 				at(b).retry = &n
 			}
 		}},
-		{"nb_get_retry nb_sock_retry", Acted, "the old names of retry, with a warning", func(b *builder, s *Statement) {
-			b.warn(s.At, s.Keyword(), "its name is retry now")
+		{"nb_get_retry nb_sock_retry", Acted, "the old names of retry, with a warning", func(b *builder, s *syntax.Statement) {
+			b.Warn(s.At, s.Keyword(), "its name is retry now")
 			if n, ok := b.number(s, 0, math.MaxInt32); ok {
 				at(b).retry = &n
 			}
@@ -96,14 +97,14 @@ func settingRows(retries int, at func(*builder) *settings) []row {
 		{"warmup", Acted, "", duration(0, maxTimer, func(b *builder) **time.Duration { return &at(b).warmup })},
 		{"alpha", Acted, "", storeOptionalBool(func(b *builder) **bool { return &at(b).alpha })},
 		{"log_all_failures", Acted, "", storeOptionalBool(func(b *builder) **bool { return &at(b).logAll })},
-		{"check_via", Acted, "Drover's own: vip sends the check's packets to the VIP and on to this server, like those of clients; server (the default) sends them to the server's address", func(b *builder, s *Statement) {
+		{"check_via", Acted, "Drover's own: vip sends the check's packets to the VIP and on to this server, like those of clients; server (the default) sends them to the server's address", func(b *builder, s *syntax.Statement) {
 			switch text := b.text(s); text {
 			case "vip", "server":
 				via := text == "vip"
 				at(b).via = &via
 			case "":
 			default:
-				b.errorf(s, "%q: expected vip or server", text)
+				b.Errorf(s, "%q: expected vip or server", text)
 			}
 		}},
 	}
@@ -133,7 +134,7 @@ var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
 	{"omega", Acted, "", looseBool(func(b *builder) *bool { return &virtual(b).Omega })},
 	{"weight", Acted, "for real servers that don't set their own", integer(0, math.MaxInt32, func(b *builder) *int { return &virtual(b).weight })},
 	{"quorum", Acted, "also in percent of the configured weights, as 60%", (*builder).readQuorum},
-	{"alpha", Acted, "", func(b *builder, s *Statement) {
+	{"alpha", Acted, "", func(b *builder, s *syntax.Statement) {
 		virtual(b).settings.alpha = new(bool)
 		looseBool(func(b *builder) *bool { return virtual(b).settings.alpha })(b, s)
 	}},
@@ -141,23 +142,23 @@ var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
 	{"quorum_up", Acted, "", program(func(b *builder) **Script { return &virtual(b).QuorumUp })},
 	{"quorum_down", Acted, "", program(func(b *builder) **Script { return &virtual(b).QuorumDown })},
 	{"sorry_server", Acted, "", (*builder).readSorry},
-	{"sorry_server_inhibit", Acted, "", func(b *builder, s *Statement) {
+	{"sorry_server_inhibit", Acted, "", func(b *builder, s *syntax.Statement) {
 		if virtual(b).sorryAddr == nil {
-			b.errorf(s, "it must come after sorry_server: it is ignored")
+			b.Errorf(s, "it must come after sorry_server: it is ignored")
 			return
 		}
 		looseBool(func(b *builder) *bool { return &virtual(b).sorryInhibit })(b, s)
 	}},
-	{"sorry_server_lvs_method", Acted, "", func(b *builder, s *Statement) {
+	{"sorry_server_lvs_method", Acted, "", func(b *builder, s *syntax.Statement) {
 		if virtual(b).sorryAddr == nil {
-			b.errorf(s, "it must come after sorry_server: it is ignored")
+			b.Errorf(s, "it must come after sorry_server: it is ignored")
 			return
 		}
 		readMethod(func(b *builder) **method { return &virtual(b).sorryBy })(b, s)
 	}},
 	{"inhibit_on_failure", Acted, "", looseBool(func(b *builder) *bool { return &virtual(b).inhibit })},
 	{"real_server", Acted, "", (*builder).readReal},
-	{"slow_start", Acted, "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *builder, s *Statement) {
+	{"slow_start", Acted, "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *builder, s *syntax.Statement) {
 		if d, ok := b.ownTimer(s, 0); ok {
 			virtual(b).slowStart = d
 		}
@@ -165,20 +166,20 @@ var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
 }, quickProbeRows, allowRows, fullNATRows, weightByLoadRows, settingRows(1, func(b *builder) *settings { return &virtual(b).settings }))}
 
 // readVirtual reads a virtual_server block.
-func (b *builder) readVirtual(s *Statement) {
+func (b *builder) readVirtual(s *syntax.Statement) {
 	v := &virtualBuild{weight: 1}
 	v.At, v.Quorum, v.raw.head = s.At, 1, s.Text
 	values := s.Values()
 	switch {
 	case len(values) == 0:
-		b.errorf(s, "expected an address and a port, fwmark N, or group NAME")
+		b.Errorf(s, "expected an address and a port, fwmark N, or group NAME")
 		return
 	case values[0] == "group" && len(values) > 1:
 		v.Group = values[1]
 	case values[0] == "fwmark" && len(values) > 1:
 		mark, err := strconv.ParseUint(values[1], 0, 32)
 		if err != nil || mark == 0 {
-			b.errorf(s, "%q: expected a firewall mark from 1 to 4294967295", values[1])
+			b.Errorf(s, "%q: expected a firewall mark from 1 to 4294967295", values[1])
 			return
 		}
 		v.key.Mark = uint32(mark)
@@ -189,11 +190,11 @@ func (b *builder) readVirtual(s *Statement) {
 		}
 		v.key.Addr, v.key.Family = addr, lvs.FamilyOf(addr.Addr())
 		if len(values) > 2 {
-			b.warn(s.At, s.Keyword(), "%s: expected nothing after the port", joined(values[2:]))
+			b.Warn(s.At, s.Keyword(), "%s: expected nothing after the port", joined(values[2:]))
 		}
 	}
 	if !s.HasBlock {
-		b.errorf(s, "expected a block { ... }")
+		b.Errorf(s, "expected a block { ... }")
 		return
 	}
 	b.virtual = v

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -11,7 +12,7 @@ var forwardings = map[string]lvs.Forwarding{"NAT": lvs.Masquerade, "DR": lvs.Dir
 
 // readMethod returns a readFunc that stores a forwarding method. An invalid one leaves the earlier value in place.
 func readMethod(at func(*builder) **method) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if m := b.method(s); m != nil {
 			*at(b) = m
 		}
@@ -19,13 +20,13 @@ func readMethod(at func(*builder) **method) readFunc {
 }
 
 // method reads "NAT", "FNAT", "DR", or "TUN [type ipip|gue port N|gre] [nocsum|csum|remcsum]".
-func (b *builder) method(s *Statement) *method {
+func (b *builder) method(s *syntax.Statement) *method {
 	name := b.text(s)
 	if name == "" {
 		return nil
 	}
 	if name == "SNAT" {
-		b.errorf(s, "SNAT: Drover does not translate outbound connections: use nftables")
+		b.Errorf(s, "SNAT: Drover does not translate outbound connections: use nftables")
 		if b.virtual != nil {
 			b.virtual.broken = true
 		}
@@ -33,7 +34,7 @@ func (b *builder) method(s *Statement) *method {
 	}
 	forwarding, ok := forwardings[name]
 	if !ok {
-		b.report(s, Error, fmt.Sprintf("%q: expected NAT, FNAT, DR or TUN", name), nearest(strings.Replace(strings.ToUpper(name), "FULL", "F", 1), []string{"NAT", "DR", "TUN", "FNAT"}))
+		b.report(s, syntax.Error, fmt.Sprintf("%q: expected NAT, FNAT, DR or TUN", name), nearest(strings.Replace(strings.ToUpper(name), "FULL", "F", 1), []string{"NAT", "DR", "TUN", "FNAT"}))
 		return nil
 	}
 	m := &method{forwarding: forwarding}
@@ -46,14 +47,14 @@ func (b *builder) method(s *Statement) *method {
 
 var tunnelFlags = map[string]lvs.TunnelFlags{"nocsum": lvs.TunnelNoChecksum, "csum": lvs.TunnelChecksum, "remcsum": lvs.TunnelRemoteChecksum}
 
-func (b *builder) tunnel(s *Statement, m *method, rest []string) bool {
+func (b *builder) tunnel(s *syntax.Statement, m *method, rest []string) bool {
 	for len(rest) > 0 {
 		if flags, ok := tunnelFlags[rest[0]]; ok {
 			m.flags, rest = flags, rest[1:]
 			continue
 		}
 		if rest[0] != "type" || len(rest) < 2 {
-			b.errorf(s, "%q: expected type ipip, type gue port N, type gre, nocsum, csum or remcsum", rest[0])
+			b.Errorf(s, "%q: expected type ipip, type gue port N, type gre, nocsum, csum or remcsum", rest[0])
 			return false
 		}
 		kind := rest[1]
@@ -66,7 +67,7 @@ func (b *builder) tunnel(s *Statement, m *method, rest []string) bool {
 		case "gue":
 			m.tunnel = lvs.GUE
 			if len(rest) < 2 || rest[0] != "port" {
-				b.errorf(s, "gue: expected port N")
+				b.Errorf(s, "gue: expected port N")
 				return false
 			}
 			port, ok := b.numberIn(s, rest[1], 1, 65535)
@@ -75,16 +76,16 @@ func (b *builder) tunnel(s *Statement, m *method, rest []string) bool {
 			}
 			m.port, rest = uint16(port), rest[2:]
 		default:
-			b.errorf(s, "tunnel type %q: expected ipip, gue or gre", kind)
+			b.Errorf(s, "tunnel type %q: expected ipip, gue or gre", kind)
 			return false
 		}
 	}
 	switch {
 	case m.tunnel == lvs.IPIP && m.flags != lvs.TunnelNoChecksum:
-		b.errorf(s, "ipip tunnels have no checksum")
+		b.Errorf(s, "ipip tunnels have no checksum")
 		return false
 	case m.tunnel == lvs.GRE && m.flags == lvs.TunnelRemoteChecksum:
-		b.errorf(s, "gre tunnels have no remcsum")
+		b.Errorf(s, "gre tunnels have no remcsum")
 		return false
 	}
 	return true

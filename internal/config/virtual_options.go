@@ -9,20 +9,21 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/text/english"
 )
 
 var schedulers = strings.Fields("rr wrr lc wlc lblc lblcr sh mh dh fo ovf sed nq twos")
 
-func (b *builder) readScheduler(s *Statement) {
+func (b *builder) readScheduler(s *syntax.Statement) {
 	name := b.text(s)
 	if name == "conhash" {
-		b.errorf(s, "conhash is DPVS's: write mh, which is a consistent hash too")
+		b.Errorf(s, "conhash is DPVS's: write mh, which is a consistent hash too")
 		return
 	}
 	if name != "" && !slices.Contains(schedulers, name) {
-		b.report(s, Error, fmt.Sprintf("%q: expected one of %s", name, strings.Join(schedulers, " ")), nearest(name, schedulers))
+		b.report(s, syntax.Error, fmt.Sprintf("%q: expected one of %s", name, strings.Join(schedulers, " ")), nearest(name, schedulers))
 		return
 	}
 	if name != "" {
@@ -40,7 +41,7 @@ func nearest(word string, list []string) string {
 	return best
 }
 
-func (b *builder) readProtocol(s *Statement) {
+func (b *builder) readProtocol(s *syntax.Statement) {
 	switch name := strings.ToUpper(b.text(s)); name {
 	case "TCP":
 		virtual(b).protocol = lvs.TCP
@@ -50,14 +51,14 @@ func (b *builder) readProtocol(s *Statement) {
 		virtual(b).protocol = lvs.SCTP
 	case "":
 	default:
-		b.errorf(s, "%q: expected TCP, UDP or SCTP", name)
+		b.Errorf(s, "%q: expected TCP, UDP or SCTP", name)
 	}
 }
 
 // defaultPersistence is the timeout for persistence_timeout without a number.
 const defaultPersistence = 360 * time.Second
 
-func (b *builder) readPersistence(s *Statement) {
+func (b *builder) readPersistence(s *syntax.Statement) {
 	t := &virtual(b).Template
 	timeout := defaultPersistence
 	if len(s.Words) > 1 {
@@ -72,7 +73,7 @@ func (b *builder) readPersistence(s *Statement) {
 }
 
 // readGranularity reads an IPv4 mask, or the length of an IPv6 prefix.
-func (b *builder) readGranularity(s *Statement) {
+func (b *builder) readGranularity(s *syntax.Statement) {
 	text := b.text(s)
 	if text == "" {
 		return
@@ -84,7 +85,7 @@ func (b *builder) readGranularity(s *Statement) {
 	} else if n, err := strconv.Atoi(text); err == nil && n >= 1 && n <= 128 && v.key.Family != lvs.IPv4 {
 		t.PrefixLen = n
 	} else {
-		b.errorf(s, "%q: expected an IPv4 mask, or a prefix length for IPv6", text)
+		b.Errorf(s, "%q: expected an IPv4 mask, or a prefix length for IPv6", text)
 		return
 	}
 	t.Flags |= lvs.Persistent
@@ -94,25 +95,25 @@ func (b *builder) readGranularity(s *Statement) {
 }
 
 func flag(bit lvs.ServiceFlags) readFunc {
-	return func(b *builder, _ *Statement) { virtual(b).Template.Flags |= bit }
+	return func(b *builder, _ *syntax.Statement) { virtual(b).Template.Flags |= bit }
 }
 
 // flagOf returns a readFunc for a flag of the sh or mh scheduler, which must be set on an earlier line. With the other
 // of those two schedulers, the flag is accepted and does nothing.
 func flagOf(scheduler string, bit lvs.ServiceFlags) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		switch name := virtual(b).Template.Scheduler; name {
 		case scheduler:
 			virtual(b).Template.Flags |= bit
 		case "sh", "mh":
-			b.report(s, Note, "it has no effect for "+name, "")
+			b.report(s, syntax.Note, "it has no effect for "+name, "")
 		default:
-			b.errorf(s, "it is for lvs_sched %s, which must come before: it is ignored", scheduler)
+			b.Errorf(s, "it is for lvs_sched %s, which must come before: it is ignored", scheduler)
 		}
 	}
 }
 
-func (b *builder) readFamily(s *Statement) {
+func (b *builder) readFamily(s *syntax.Statement) {
 	switch name := b.text(s); name {
 	case "inet":
 		b.setFamily(s, lvs.IPv4)
@@ -120,20 +121,20 @@ func (b *builder) readFamily(s *Statement) {
 		b.setFamily(s, lvs.IPv6)
 	case "":
 	default:
-		b.errorf(s, "%q: expected inet or inet6", name)
+		b.Errorf(s, "%q: expected inet or inet6", name)
 	}
 }
 
-func (b *builder) setFamily(s *Statement, family lvs.Family) {
+func (b *builder) setFamily(s *syntax.Statement, family lvs.Family) {
 	if v := virtual(b); v.key.Addr.IsValid() && v.key.Family != family {
-		b.errorf(s, "the address is of the other address family: it is ignored")
+		b.Errorf(s, "the address is of the other address family: it is ignored")
 		return
 	}
 	virtual(b).family = family
 }
 
 // weightOrPercent reads "3" or "60%".
-func (b *builder) weightOrPercent(s *Statement, least int, number, percent *int) {
+func (b *builder) weightOrPercent(s *syntax.Statement, least int, number, percent *int) {
 	text := b.text(s)
 	if part, ok := strings.CutSuffix(text, "%"); ok {
 		if n, ok := b.numberIn(s, part, least, 100); ok {
@@ -146,15 +147,15 @@ func (b *builder) weightOrPercent(s *Statement, least int, number, percent *int)
 	}
 }
 
-func (b *builder) readQuorum(s *Statement) {
+func (b *builder) readQuorum(s *syntax.Statement) {
 	b.weightOrPercent(s, 1, &virtual(b).Quorum, &virtual(b).QuorumPercent)
 }
 
-func (b *builder) readHysteresis(s *Statement) {
+func (b *builder) readHysteresis(s *syntax.Statement) {
 	b.weightOrPercent(s, 0, &virtual(b).Hysteresis, &virtual(b).HysteresisPercent)
 }
 
-func (b *builder) readSorry(s *Statement) {
+func (b *builder) readSorry(s *syntax.Statement) {
 	if addr, ok := b.endpoint(s, 1); ok {
 		virtual(b).sorryAddr = &addr
 		virtual(b).sorryAt = s.At

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -62,7 +63,7 @@ type GARP struct {
 
 // An Instance is a vrrp_instance block: a virtual router.
 type Instance struct {
-	At          Position
+	At          syntax.Position
 	Name        string
 	WrittenName string // the name's original bytes, if they are not UTF-8
 	Interface   string
@@ -124,7 +125,7 @@ type Peer struct {
 
 // A VMAC is a macvlan or ipvlan interface that a VRRP instance creates for itself.
 type VMAC struct {
-	At     Position
+	At     syntax.Position
 	IPVLAN bool
 	Name   string // empty: chosen automatically
 	MAC    string // empty: that of the VRID, RFC 9568, Section 7.3
@@ -146,7 +147,7 @@ type Notify struct {
 
 // A SyncGroup is a vrrp_sync_group block: instances that are MASTER together.
 type SyncGroup struct {
-	At              Position
+	At              syntax.Position
 	Name            string
 	Members         []string
 	Track           Track

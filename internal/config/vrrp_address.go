@@ -6,13 +6,14 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 // A VIP is a line of virtual_ipaddress, virtual_ipaddress_excluded or static_ipaddress: an address as ip address add
 // takes it.
 type VIP struct {
-	At            Position
+	At            syntax.Position
 	Prefix        netip.Prefix // the address with its length
 	Device        string       // empty: the instance's
 	Broadcast     netip.Addr   // invalid: none, unless BroadcastAuto
@@ -37,19 +38,19 @@ var scopes = map[string]int{"global": 0, "site": 200, "link": 253, "host": 254, 
 // vips returns the readFunc for a block of addresses. With oneFamily, as for virtual_ipaddress, all must have the
 // instance's address family.
 func vips(at func(*builder) *[]VIP, oneFamily bool) readFunc {
-	kind := &blockKind{name: "virtual_ipaddress", word: func(b *builder, s *Statement) {
+	kind := &blockKind{name: "virtual_ipaddress", word: func(b *builder, s *syntax.Statement) {
 		if v, ok := b.readVIP(s); ok && (!oneFamily || b.sameFamily(s, lvs.FamilyOf(v.Prefix.Addr()), v.Prefix.String())) {
 			*at(b) = append(*at(b), v)
 		}
 	}}
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		b.warnValues(s)
 		b.enter(kind, s)
 	}
 }
 
 // readVIP reads "ADDRESS[/LENGTH] [option [value]] ...".
-func (b *builder) readVIP(s *Statement) (v VIP, ok bool) {
+func (b *builder) readVIP(s *syntax.Statement) (v VIP, ok bool) {
 	v.At = s.At
 	if v.Prefix, ok = b.prefix(s, s.Keyword()); !ok {
 		return v, false
@@ -61,12 +62,12 @@ func (b *builder) readVIP(s *Statement) (v VIP, ok bool) {
 			continue
 		}
 		if !isVIPOption(rest[0]) {
-			b.errorf(s, "%q: not an option of an address: it is ignored", rest[0])
+			b.Errorf(s, "%q: not an option of an address: it is ignored", rest[0])
 			rest = rest[1:]
 			continue
 		}
 		if len(rest) < 2 {
-			b.errorf(s, "%s: expected a value", rest[0])
+			b.Errorf(s, "%s: expected a value", rest[0])
 			break
 		}
 		if !b.vipOption(s, &v, rest[0], rest[1]) {
@@ -99,11 +100,11 @@ func isVIPOption(word string) bool {
 }
 
 // vipOption reads one option of an address with its value. It returns false if the address must be dropped.
-func (b *builder) vipOption(s *Statement, v *VIP, name, value string) bool {
+func (b *builder) vipOption(s *syntax.Statement, v *VIP, name, value string) bool {
 	switch name {
 	case "dev":
 		if v.Device != "" {
-			b.errorf(s, "it has two devices: it is ignored")
+			b.Errorf(s, "it has two devices: it is ignored")
 			return false
 		}
 		v.Device = value
@@ -114,19 +115,19 @@ func (b *builder) vipOption(s *Statement, v *VIP, name, value string) bool {
 		if scope, ok := parseScope(value); ok {
 			v.Scope = scope
 		} else {
-			b.errorf(s, "scope %q: expected global, site, link, host, nowhere or a number to 255", value)
+			b.Errorf(s, "scope %q: expected global, site, link, host, nowhere or a number to 255", value)
 		}
 	case "label":
 		if len(value) > maxInterface { // the kernel would refuse the address
 			reason := fmt.Sprintf("label %q: expected at most %d bytes: the address gets no label", value, maxInterface)
-			b.findings = append(b.findings, s.Advise(reason))
+			b.Findings = append(b.Findings, s.Advise(reason))
 			break
 		}
 		v.Label = value
 	case "peer":
 		peer, ok := b.prefix(s, value)
 		if ok && peer.Addr().Is4() != v.Prefix.Addr().Is4() {
-			b.errorf(s, "peer %s is of another address family: it is ignored", value)
+			b.Errorf(s, "peer %s is of another address family: it is ignored", value)
 		} else if ok {
 			v.Peer = peer
 		}
@@ -154,19 +155,19 @@ func parseScope(text string) (int, bool) {
 
 // broadcast reads the value of brd: an address, "+" or "-". It returns false if the VIP must be dropped, such as an
 // IPv6 address, which has no broadcast.
-func (b *builder) broadcast(s *Statement, v *VIP, value string) bool {
+func (b *builder) broadcast(s *syntax.Statement, v *VIP, value string) bool {
 	a, ok := parseAddress(value)
 	switch {
 	case v.Prefix.Addr().Is6():
-		b.errorf(s, "an IPv6 address has no broadcast: it is not used")
+		b.Errorf(s, "an IPv6 address has no broadcast: it is not used")
 		return false
 	case value == "-":
 	case value == "+" && v.Prefix.Bits() > 30:
-		b.errorf(s, "a length of %d leaves no bits for a broadcast: it is ignored", v.Prefix.Bits())
+		b.Errorf(s, "a length of %d leaves no bits for a broadcast: it is ignored", v.Prefix.Bits())
 	case value == "+":
 		v.BroadcastAuto = true
 	case !ok || !a.Is4():
-		b.errorf(s, "broadcast %q: expected an IPv4 address: the address is not used", value)
+		b.Errorf(s, "broadcast %q: expected an IPv4 address: the address is not used", value)
 		return false
 	default:
 		v.Broadcast = a
@@ -176,24 +177,24 @@ func (b *builder) broadcast(s *Statement, v *VIP, value string) bool {
 
 // resolveAddressPeer removes the broadcast address and the prefix length from a VIP that has a peer, which can have
 // neither.
-func (b *builder) resolveAddressPeer(s *Statement, v *VIP) {
+func (b *builder) resolveAddressPeer(s *syntax.Statement, v *VIP) {
 	if v.Broadcast.IsValid() || v.BroadcastAuto {
-		b.errorf(s, "an address with a peer has no broadcast: it is ignored")
+		b.Errorf(s, "an address with a peer has no broadcast: it is ignored")
 		v.Broadcast, v.BroadcastAuto = netip.Addr{}, false
 	}
 	if !v.Prefix.IsSingleIP() {
-		b.warn(s.At, s.Keyword(), "an address with a peer has no length of its own: it is ignored")
+		b.Warn(s.At, s.Keyword(), "an address with a peer has no length of its own: it is ignored")
 		v.Prefix = netip.PrefixFrom(v.Prefix.Addr(), v.Prefix.Addr().BitLen())
 	}
 }
 
-func (b *builder) dropIPv4Options(s *Statement, v *VIP) {
+func (b *builder) dropIPv4Options(s *syntax.Statement, v *VIP) {
 	if v.Scope != 0 {
-		b.errorf(s, "an IPv6 address has no scope of its own: it is ignored")
+		b.Errorf(s, "an IPv6 address has no scope of its own: it is ignored")
 		v.Scope = 0
 	}
 	if v.Label != "" {
-		b.errorf(s, "an IPv6 address has no label: it is ignored")
+		b.Errorf(s, "an IPv6 address has no label: it is ignored")
 		v.Label = ""
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -25,7 +26,7 @@ func (b *builder) finishVRRP() {
 	names := map[string]bool{}
 	for _, i := range b.vrrp.instances {
 		if names[i.Name] {
-			b.warn(i.At, "vrrp_instance", "%s is already defined", i.Name)
+			b.Warn(i.At, "vrrp_instance", "%s is already defined", i.Name)
 		}
 		names[i.Name] = true
 		b.finishInstance(i, seen)
@@ -64,10 +65,10 @@ func (b *builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 		b.resolveNoInterface(i)
 	}
 	if i.VRID == 0 {
-		b.warn(i.At, "vrrp_instance", "%s has no virtual_router_id: VRRP can't use it", i.Name)
+		b.Warn(i.At, "vrrp_instance", "%s has no virtual_router_id: VRRP can't use it", i.Name)
 	}
 	if len(i.VIPs) == 0 {
-		b.warn(i.At, "virtual_ipaddress", "%s has no address", i.Name)
+		b.Warn(i.At, "virtual_ipaddress", "%s has no address", i.Name)
 	}
 	if i.Family == 0 {
 		i.Family = lvs.IPv4
@@ -79,7 +80,7 @@ func (b *builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 	b.applyStrict(i)
 	key := vrid{i.Interface, i.VRID, i.Family, i.Multicast.String() + peersText(i.Peers)}
 	if other, ok := seen[key]; ok && i.VRID != 0 {
-		b.warn(i.At, "virtual_router_id", "%d on %s is already used by %s", i.VRID, i.Interface, other)
+		b.Warn(i.At, "virtual_router_id", "%d on %s is already used by %s", i.VRID, i.Interface, other)
 	}
 	seen[key] = i.Name
 }
@@ -89,9 +90,9 @@ func (b *builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 func (b *builder) resolveNoInterface(i *instanceBuild) {
 	if !i.Routed() {
 		if len(i.Peers) == 0 {
-			b.warn(i.At, "interface", "%s has no interface: VRRP can't use it", i.Name)
+			b.Warn(i.At, "interface", "%s has no interface: VRRP can't use it", i.Name)
 		} else {
-			b.warn(i.At, "interface", "%s has no interface: without one it needs unicast_src_ip, no link-local peer and no VMAC", i.Name)
+			b.Warn(i.At, "interface", "%s has no interface: without one it needs unicast_src_ip, no link-local peer and no VMAC", i.Name)
 		}
 		return
 	}
@@ -99,7 +100,7 @@ func (b *builder) resolveNoInterface(i *instanceBuild) {
 		for n := range list {
 			if v := &list[n]; v.Device == "" {
 				v.Device = cmp.Or(defaults(b).Interface, "eth0")
-				b.usesInterface(&Statement{At: v.At, Words: []string{v.Prefix.String()}}, v.Device)
+				b.usesInterface(&syntax.Statement{At: v.At, Words: []string{v.Prefix.String()}}, v.Device)
 			}
 		}
 	}
@@ -127,20 +128,20 @@ func (b *builder) resolvePriority(i *instanceBuild) {
 	}
 	i.Priority = *orElse(i.priority, &i.Priority)
 	if i.Master && i.auth.AH {
-		b.warn(i.At, "state", "%s: it can't start as MASTER with auth_type AH: it starts as BACKUP", i.Name)
+		b.Warn(i.At, "state", "%s: it can't start as MASTER with auth_type AH: it starts as BACKUP", i.Name)
 		i.Master = false
 	}
 	if i.NoPreempt && i.Master {
-		b.warn(i.At, "nopreempt", "%s: it has no effect with state MASTER: this director takes over again when it returns; to prevent that, set state BACKUP on all directors", i.Name)
+		b.Warn(i.At, "nopreempt", "%s: it has no effect with state MASTER: this director takes over again when it returns; to prevent that, set state BACKUP on all directors", i.Name)
 		b.config.pitfalls = append(b.config.pitfalls, Pitfall{At: i.At, Instance: i.Name})
 		i.NoPreempt = false
 	}
 	if i.NoPreempt && i.Priority == 255 {
-		b.warn(i.At, "nopreempt", "%s: it has no effect with priority 255: it is ignored", i.Name)
+		b.Warn(i.At, "nopreempt", "%s: it has no effect with priority 255: it is ignored", i.Name)
 		i.NoPreempt = false
 	}
 	if i.PreemptDelay > 0 && (i.Master || i.Priority == 255 || i.NoPreempt || i.Strict) {
-		b.warn(i.At, "preempt_delay", "%s: it has no effect with state MASTER, nopreempt or strict mode: it is ignored", i.Name)
+		b.Warn(i.At, "preempt_delay", "%s: it has no effect with state MASTER, nopreempt or strict mode: it is ignored", i.Name)
 		i.PreemptDelay = 0
 	}
 }
@@ -151,7 +152,7 @@ func (b *builder) resolveVersion(i *instanceBuild) {
 	i.Version = *orElse(i.version, &defaults(b).Version)
 	if i.Family == lvs.IPv6 {
 		if i.Strict && i.version != nil && i.Version == 2 {
-			b.warn(i.At, "version", "%s: IPv6 needs version 3", i.Name)
+			b.Warn(i.At, "version", "%s: IPv6 needs version 3", i.Name)
 		}
 		i.Version = 3
 	}
@@ -162,15 +163,15 @@ func (b *builder) resolveVersion(i *instanceBuild) {
 	}
 	rounded := time.Duration(math.Round(float64(i.Advert)/float64(unit))) * unit
 	if rounded = min(max(rounded, unit), most); rounded != i.Advert {
-		b.warn(i.At, "advert_int", "%s: version %d allows %v to %v seconds in steps of %v: it is set to %v", i.Name, i.Version, unit.Seconds(), most.Seconds(), unit.Seconds(), rounded.Seconds())
+		b.Warn(i.At, "advert_int", "%s: version %d allows %v to %v seconds in steps of %v: it is set to %v", i.Name, i.Version, unit.Seconds(), most.Seconds(), unit.Seconds(), rounded.Seconds())
 		i.Advert = rounded
 	}
 	switch {
 	case !i.authSet:
 	case i.auth.Password == "":
-		b.warn(i.At, "authentication", "%s: it has no auth_pass: it is ignored", i.Name)
+		b.Warn(i.At, "authentication", "%s: it has no auth_pass: it is ignored", i.Name)
 	case i.Version == 3 || i.Strict:
-		b.warn(i.At, "authentication", "%s: version 3 and strict mode have no authentication: it is ignored", i.Name)
+		b.Warn(i.At, "authentication", "%s: version 3 and strict mode have no authentication: it is ignored", i.Name)
 	default:
 		i.Auth = &i.auth
 	}
@@ -187,11 +188,11 @@ func (b *builder) resolvePeers(i *instanceBuild) {
 	}
 	switch {
 	case len(i.Peers) > 0 && i.multicastStatement != nil:
-		b.warn(i.At, "mcast_dst_ip", "%s: it has no effect with unicast_peer: it is ignored", i.Name)
+		b.Warn(i.At, "mcast_dst_ip", "%s: it has no effect with unicast_peer: it is ignored", i.Name)
 	case len(i.Peers) == 0 && i.unicastSet && !i.FaultNoPeer:
-		b.warn(i.At, "unicast_peer", "%s: unicast settings without a unicast_peer: adverts go by multicast", i.Name)
+		b.Warn(i.At, "unicast_peer", "%s: unicast settings without a unicast_peer: adverts go by multicast", i.Name)
 	case len(i.Peers) == 0 && i.UnicastTTL >= 0:
-		b.warn(i.At, "unicast_ttl", "%s: it has no effect without unicast_peer: it is ignored", i.Name)
+		b.Warn(i.At, "unicast_ttl", "%s: it has no effect without unicast_peer: it is ignored", i.Name)
 		i.UnicastTTL = -1
 	}
 }
@@ -199,21 +200,21 @@ func (b *builder) resolvePeers(i *instanceBuild) {
 func (b *builder) resolveVMAC(i *instanceBuild) {
 	switch v := i.VMAC; {
 	case v == nil && i.xmitBase:
-		b.warn(i.At, "vmac_xmit_base", "%s: it has no effect without use_vmac: it is ignored", i.Name)
+		b.Warn(i.At, "vmac_xmit_base", "%s: it has no effect without use_vmac: it is ignored", i.Name)
 		return
 	case v == nil:
 		return
 	case v.IPVLAN && i.Family == lvs.IPv4 && !v.Addr.IsValid() && !i.Source.IsValid():
-		b.warn(i.At, "use_ipvlan", "%s: for IPv4 it needs an address: VRRP will be in FAULT", i.Name)
+		b.Warn(i.At, "use_ipvlan", "%s: for IPv4 it needs an address: VRRP will be in FAULT", i.Name)
 	case !v.IPVLAN && len(i.Peers) > 0 && !i.xmitBase:
-		b.warn(i.At, "use_vmac", "%s: unicast needs vmac_xmit_base: it is set", i.Name)
+		b.Warn(i.At, "use_vmac", "%s: unicast needs vmac_xmit_base: it is set", i.Name)
 		i.xmitBase = true
 	}
 	if a := i.VMAC.Addr.Addr(); i.VMAC.IPVLAN && !i.Source.IsValid() && a.IsValid() && lvs.FamilyOf(a) == i.Family {
 		i.Source = a
 	}
 	if i.Promote {
-		b.warn(i.At, "promote_secondaries", "%s: an interface of its own does this in any case", i.Name)
+		b.Warn(i.At, "promote_secondaries", "%s: an interface of its own does this in any case", i.Name)
 	}
 	i.VMAC.Base = i.xmitBase
 }
@@ -225,7 +226,7 @@ func (b *builder) applyStrict(i *instanceBuild) {
 	if !i.Strict {
 		return
 	}
-	reset := func(keyword, reason string) { b.warn(i.At, keyword, "%s: %s", i.Name, reason) }
+	reset := func(keyword, reason string) { b.Warn(i.At, keyword, "%s: %s", i.Name, reason) }
 	if i.Master != owner && i.Master {
 		reset("state", "in strict mode only priority 255 starts as MASTER: it starts as BACKUP")
 		i.Master = false

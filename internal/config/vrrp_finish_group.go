@@ -4,6 +4,8 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // finishGroups resolves the members of each sync group, and drops empty groups.
@@ -13,10 +15,10 @@ func (b *builder) finishGroups() {
 		members := b.members(g, taken)
 		switch len(members) {
 		case 0:
-			b.warn(g.At, "vrrp_sync_group", "%s has no instances: it is ignored", g.Name)
+			b.Warn(g.At, "vrrp_sync_group", "%s has no instances: it is ignored", g.Name)
 			continue
 		case 1:
-			b.warn(g.At, "vrrp_sync_group", "%s has only one instance: a group is for two or more", g.Name)
+			b.Warn(g.At, "vrrp_sync_group", "%s has only one instance: a group is for two or more", g.Name)
 		}
 		owners := 0
 		g.Members = nil
@@ -30,14 +32,14 @@ func (b *builder) finishGroups() {
 			}
 		}
 		if owners > 0 && owners < len(members) {
-			b.findings = append(b.findings, Finding{
-				At: g.At, Severity: Note, Keyword: "vrrp_sync_group",
+			b.Findings = append(b.Findings, syntax.Finding{
+				At: g.At, Severity: syntax.Note, Keyword: "vrrp_sync_group",
 				Reason: g.Name + ": expected priority 255 on all of its instances, or on none",
 			})
 		}
 		if owners > 0 {
 			clearWeights(&g.Track, func(t Tracked) {
-				b.warn(g.At, "vrrp_sync_group", "%s: %s can't have a weight, because a member has priority 255", g.Name, t.Name)
+				b.Warn(g.At, "vrrp_sync_group", "%s: %s can't have a weight, because a member has priority 255", g.Name, t.Name)
 			})
 		}
 		g.SMTPAlert = *orElse(g.alerts, orElse(b.config.Global.SMTPAlertVRRP, orElse(b.config.Global.SMTPAlert, ptr(false))))
@@ -50,9 +52,9 @@ func (b *builder) members(g *groupBuild, taken map[string]bool) (members []*inst
 		i := slices.IndexFunc(b.vrrp.instances, func(i *instanceBuild) bool { return i.Name == name })
 		switch {
 		case i < 0:
-			b.warn(g.At, "vrrp_sync_group", "%s: vrrp_instance %s does not exist", g.Name, name)
+			b.Warn(g.At, "vrrp_sync_group", "%s: vrrp_instance %s does not exist", g.Name, name)
 		case taken[name]:
-			b.warn(g.At, "vrrp_sync_group", "%s: %s is already in another group", g.Name, name)
+			b.Warn(g.At, "vrrp_sync_group", "%s: %s is already in another group", g.Name, name)
 		default:
 			taken[name] = true
 			members = append(members, b.vrrp.instances[i])
@@ -70,7 +72,7 @@ func (b *builder) finishTracked() {
 		}
 		i.Track.Interfaces = slices.DeleteFunc(i.Track.Interfaces, func(t Tracked) bool {
 			if t.Name == i.Interface {
-				b.warn(i.At, "track_interface", "%s: %s is its own interface, which is always tracked", i.Name, t.Name)
+				b.Warn(i.At, "track_interface", "%s: %s is its own interface, which is always tracked", i.Name, t.Name)
 			}
 			return t.Name == i.Interface
 		})
@@ -89,9 +91,9 @@ func (b *builder) dropScripts() {
 		case len(b.vrrp.instances) == 0:
 			continue
 		case missing != nil:
-			b.warn(s.At, "vrrp_script", "%s: %s can't be run: it is ignored", s.Name, s.Script.Command[0])
+			b.Warn(s.At, "vrrp_script", "%s: %s can't be run: it is ignored", s.Name, s.Script.Command[0])
 		case insecure != nil:
-			b.warn(s.At, "vrrp_script", "%s: %s will not be run: %v: it is ignored", s.Name, s.Script.Command[0], insecure)
+			b.Warn(s.At, "vrrp_script", "%s: %s will not be run: %v: it is ignored", s.Name, s.Script.Command[0], insecure)
 		default:
 			continue
 		}
@@ -124,10 +126,10 @@ func (b *builder) dropWeights(i *instanceBuild, inGroup bool) {
 			switch {
 			case t.Weight == 0:
 			case stays(t):
-				b.warn(i.At, "vrrp_instance", "%s: %s has a weight, which has no effect %s", i.Name, t.Name, why)
+				b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, which has no effect %s", i.Name, t.Name, why)
 				t.Weight = 0
 			default:
-				b.warn(i.At, "vrrp_instance", "%s: %s has a weight, so it is ignored %s: %s", i.Name, t.Name, why, advice)
+				b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, so it is ignored %s: %s", i.Name, t.Name, why, advice)
 				continue
 			}
 			kept = append(kept, t)
@@ -140,7 +142,7 @@ func (b *builder) dropWeights(i *instanceBuild, inGroup bool) {
 	}
 	for _, t := range i.Track.Interfaces {
 		if t.Weight != 0 {
-			b.warn(i.At, "vrrp_instance", "%s: %s has a weight, so its failure may not move the sync group: %s", i.Name, t.Name, advice)
+			b.Warn(i.At, "vrrp_instance", "%s: %s has a weight, so its failure may not move the sync group: %s", i.Name, t.Name, advice)
 		}
 	}
 	drop(&i.Track.Scripts, never)

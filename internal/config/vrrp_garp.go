@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A garpBuild holds the GARP settings of a block that is being parsed. nil means the default.
@@ -16,7 +18,7 @@ type garpBuild struct {
 // garpRows returns the garp_* keywords. The prefix is "vrrp_" in global_defs, and empty in an instance.
 func garpRows(prefix string, at func(*builder) *garpBuild) []row {
 	seconds := func(field func(*garpBuild) **time.Duration) readFunc {
-		return func(b *builder, s *Statement) {
+		return func(b *builder, s *syntax.Statement) {
 			if n, ok := b.number(s, 0, math.MaxInt32); ok {
 				d := time.Duration(n) * time.Second
 				*field(at(b)) = &d
@@ -24,10 +26,10 @@ func garpRows(prefix string, at func(*builder) *garpBuild) []row {
 		}
 	}
 	count := func(field func(*garpBuild) **int, least int) readFunc {
-		return func(b *builder, s *Statement) {
+		return func(b *builder, s *syntax.Statement) {
 			n, ok := b.number(s, 0, math.MaxInt32)
 			if ok && n < least {
-				b.warn(s.At, s.Keyword(), "expected at least %d", least)
+				b.Warn(s.At, s.Keyword(), "expected at least %d", least)
 				n = least
 			}
 			if ok {
@@ -42,23 +44,23 @@ func garpRows(prefix string, at func(*builder) *garpBuild) []row {
 		{prefix + "garp_master_refresh_repeat", Acted, "number of messages in such a further set; 1 by default", count(func(g *garpBuild) **int { return &g.refreshRepeat }, 1)},
 		{prefix + "garp_lower_prio_delay", Acted, "by default as garp_master_delay", seconds(func(g *garpBuild) **time.Duration { return &g.lowerDelay })},
 		{prefix + "garp_lower_prio_repeat", Acted, "by default as garp_master_repeat", count(func(g *garpBuild) **int { return &g.lowerRepeat }, 0)},
-		{prefix + "garp_extra_if", Acted, "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *builder, s *Statement) { b.readExtra(s, at(b)) }},
-		{prefix + "vmac_garp_intvl", Acted, "the old name of garp_extra_if, with a warning", func(b *builder, s *Statement) {
-			b.warn(s.At, s.Keyword(), "its name is %sgarp_extra_if now", prefix)
+		{prefix + "garp_extra_if", Acted, "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *builder, s *syntax.Statement) { b.readExtra(s, at(b)) }},
+		{prefix + "vmac_garp_intvl", Acted, "the old name of garp_extra_if, with a warning", func(b *builder, s *syntax.Statement) {
+			b.Warn(s.At, s.Keyword(), "its name is %sgarp_extra_if now", prefix)
 			b.readExtra(s, at(b))
 		}},
 	}
 }
 
 // readExtra parses the setting for extra gratuitous ARP messages: "[all] SECONDS".
-func (b *builder) readExtra(s *Statement, g *garpBuild) {
+func (b *builder) readExtra(s *syntax.Statement, g *garpBuild) {
 	rest := s.Values()
 	all := len(rest) > 0 && rest[0] == "all"
 	if all {
 		rest = rest[1:]
 	}
 	if len(rest) == 0 {
-		b.errorf(s, "expected [all] and seconds")
+		b.Errorf(s, "expected [all] and seconds")
 		return
 	}
 	if n, ok := b.numberIn(s, rest[0], 0, 86400); ok {
@@ -88,7 +90,7 @@ func (g *garpBuild) or(around GARP) GARP {
 
 // A GARPGroup is a garp_group block: interfaces that share a minimum interval between announcements.
 type GARPGroup struct {
-	At         Position
+	At         syntax.Position
 	GARP, GNA  time.Duration
 	Interfaces []string
 }
@@ -96,22 +98,22 @@ type GARPGroup struct {
 var garpBlock = &blockKind{name: "garp_group", rows: []row{
 	{"garp_interval", Acted, "seconds between gratuitous ARPs", garpTime(func(g *GARPGroup) *time.Duration { return &g.GARP })},
 	{"gna_interval", Acted, "seconds between neighbour advertisements", garpTime(func(g *GARPGroup) *time.Duration { return &g.GNA })},
-	{"interface", Acted, "", func(b *builder, s *Statement) { b.garpInterfaces(s, s.Values()) }},
-	{"interfaces", Acted, "", func(b *builder, s *Statement) { b.garpInterfaces(s, words(s)) }},
+	{"interface", Acted, "", func(b *builder, s *syntax.Statement) { b.garpInterfaces(s, s.Values()) }},
+	{"interfaces", Acted, "", func(b *builder, s *syntax.Statement) { b.garpInterfaces(s, words(s)) }},
 }}
 
 func garpTime(at func(*GARPGroup) *time.Duration) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, 0, maxTimer); ok {
 			*at(b.vrrp.garpGroup), b.vrrp.garpSet = d, true
 		}
 	}
 }
 
-func (b *builder) garpInterfaces(s *Statement, names []string) {
+func (b *builder) garpInterfaces(s *syntax.Statement, names []string) {
 	for _, name := range names {
 		if slices.Contains(b.vrrp.garpGroup.Interfaces, name) {
-			b.errorf(s, "%s is already defined", name)
+			b.Errorf(s, "%s is already defined", name)
 			continue
 		}
 		b.usesInterface(s, name)
@@ -119,13 +121,13 @@ func (b *builder) garpInterfaces(s *Statement, names []string) {
 	}
 }
 
-func (b *builder) readGARPGroup(s *Statement) {
+func (b *builder) readGARPGroup(s *syntax.Statement) {
 	b.vrrp.garpGroup, b.vrrp.garpSet = &GARPGroup{At: s.At}, false
 	opens(garpBlock)(b, s)
 	g := *b.vrrp.garpGroup
 	b.vrrp.garpGroup = nil
 	if !b.vrrp.garpSet {
-		b.warn(s.At, s.Keyword(), "neither garp_interval nor gna_interval is set: it is ignored")
+		b.Warn(s.At, s.Keyword(), "neither garp_interval nor gna_interval is set: it is ignored")
 		return
 	}
 	b.config.VRRP.GARPGroups = append(b.config.VRRP.GARPGroups, g)

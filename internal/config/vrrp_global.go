@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // defaultVRRP returns keepalived's VRRP defaults.
@@ -34,9 +36,9 @@ var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
 	{"vrrp_lower_prio_no_advert", Acted, "", storeBool(func(b *builder) *bool { return &defaults(b).LowerPrioNoAdvert })},
 	{"vrrp_higher_prio_send_advert", Acted, "", storeBool(func(b *builder) *bool { return &defaults(b).HigherPrioSend })},
 	{"vrrp_notify_priority_changes", Acted, "notify_priority_changes for all instances", storeBool(func(b *builder) *bool { return &defaults(b).NotifyPriority })},
-	{"dynamic_interfaces", Acted, "[allow_if_changes]: interfaces may appear later", func(b *builder, s *Statement) {
+	{"dynamic_interfaces", Acted, "[allow_if_changes]: interfaces may appear later", func(b *builder, s *syntax.Statement) {
 		if len(s.Words) > 1 && s.Words[1] != "allow_if_changes" {
-			b.errorf(s, "%q: expected allow_if_changes, or nothing", s.Words[1])
+			b.Errorf(s, "%q: expected allow_if_changes, or nothing", s.Words[1])
 		}
 		defaults(b).DynamicInterfaces = true
 	}},
@@ -51,7 +53,7 @@ var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
 }, garpRows("vrrp_", func(b *builder) *garpBuild { return &b.vrrp.garp }))}
 
 func vrrpTime(at func(*builder) *time.Duration) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, 0, maxTimer); ok {
 			*at(b) = d
 		}
@@ -59,12 +61,12 @@ func vrrpTime(at func(*builder) *time.Duration) readFunc {
 }
 
 func group4or6(at func(*builder) *netip.Addr) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		a, ok := b.address(s, b.text(s))
 		switch {
 		case !ok:
 		case !a.IsMulticast() || a.Is4() != at(b).Is4():
-			b.errorf(s, "%s: expected a multicast address of the family: it is ignored", a)
+			b.Errorf(s, "%s: expected a multicast address of the family: it is ignored", a)
 		default:
 			*at(b) = a
 		}
@@ -81,7 +83,7 @@ var vrrpRootRows = []row{
 	{"static_routes", Acted, "as of ip route add", routes(func(b *builder) *[]Route { return &b.config.VRRP.StaticRoutes })},
 	{"static_rules", Acted, "as of ip rule add", rules(func(b *builder) *[]Rule { return &b.config.VRRP.StaticRules })},
 	{"track_group", Acted, "instances that track the interfaces of static addresses, routes and rules", (*builder).readTrackGroup},
-	{"interface_up_down_delays", Acted, "NAME DOWN [UP], in seconds", func(b *builder, s *Statement) {
+	{"interface_up_down_delays", Acted, "NAME DOWN [UP], in seconds", func(b *builder, s *syntax.Statement) {
 		b.enter(&blockKind{name: "interface_up_down_delays", word: (*builder).readDelay}, s)
 	}},
 	{"bfd_instance", Acted, "a neighbour to which the path is watched", (*builder).readBFD},

@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // vrrpBuild holds the parser's state for the VRRP blocks.
@@ -40,7 +42,7 @@ func notifyRows(at func(*builder) *Notify) []row {
 		{"notify_backup", Acted, "run on becoming BACKUP", one(func(n *Notify) **Script { return &n.Backup })},
 		{"notify_fault", Acted, "run on FAULT", one(func(n *Notify) **Script { return &n.Fault })},
 		{"notify_stop", Acted, "run when VRRP ends", one(func(n *Notify) **Script { return &n.Stop })},
-		{"notify_deleted", Acted, "[program] run with DELETED, not FAULT, when a reload removes the instance", func(b *builder, s *Statement) {
+		{"notify_deleted", Acted, "[program] run with DELETED, not FAULT, when a reload removes the instance", func(b *builder, s *syntax.Statement) {
 			at(b).ReportDeleted = true
 			if len(s.Words) > 1 {
 				one(func(n *Notify) **Script { return &n.Deleted })(b, s)
@@ -52,26 +54,26 @@ func notifyRows(at func(*builder) *Notify) []row {
 }
 
 var syncGroupBlock = &blockKind{name: "vrrp_sync_group", rows: slices.Concat([]row{
-	{"group", Acted, "names of instances", func(b *builder, s *Statement) {
+	{"group", Acted, "names of instances", func(b *builder, s *syntax.Statement) {
 		b.vrrp.group.Members = append(b.vrrp.group.Members, b.wordsOf(s)...)
 		if len(s.Block) == 0 {
-			b.warn(s.At, s.Keyword(), "it has no instances")
+			b.Warn(s.At, s.Keyword(), "it has no instances")
 		}
 	}},
 	{"smtp_alert", Acted, "", storeOptionalBool(func(b *builder) **bool { return &b.vrrp.group.alerts })},
-	{"global_tracking", Noted, "outdated: use the trackers of the group", func(b *builder, s *Statement) {
-		b.warn(s.At, s.Keyword(), "outdated: put track_interface, track_script and track_file into the group")
+	{"global_tracking", Noted, "outdated: use the trackers of the group", func(b *builder, s *syntax.Statement) {
+		b.Warn(s.At, s.Keyword(), "outdated: put track_interface, track_script and track_file into the group")
 	}},
 	{"sync_group_tracking_weight", Acted, "members may have weighted trackers", setTrue(func(b *builder) *bool { return &b.vrrp.group.TrackingWeights })},
 }, notifyRows(func(b *builder) *Notify { return &b.vrrp.group.Notify }), trackRows(func(b *builder) *Track { return &b.vrrp.group.Track }))}
 
-func (b *builder) readSyncGroup(s *Statement) {
+func (b *builder) readSyncGroup(s *syntax.Statement) {
 	name := b.text(s)
 	if name == "" {
 		return
 	}
 	if slices.ContainsFunc(b.vrrp.groups, func(g *groupBuild) bool { return g.Name == name }) {
-		b.errorf(s, "%s is already defined: this one is ignored", name)
+		b.Errorf(s, "%s is already defined: this one is ignored", name)
 		return
 	}
 	g := &groupBuild{}
@@ -84,13 +86,13 @@ func (b *builder) readSyncGroup(s *Statement) {
 
 // An InterfaceDelay is a line of interface_up_down_delays: how long a link's new state must last to count.
 type InterfaceDelay struct {
-	At       Position
+	At       syntax.Position
 	Name     string
 	Down, Up time.Duration
 }
 
 // readDelay reads "NAME DOWN [UP]", in seconds.
-func (b *builder) readDelay(s *Statement) {
+func (b *builder) readDelay(s *syntax.Statement) {
 	if len(s.Words) < 2 {
 		return // keepalived says nothing of it
 	}
@@ -101,7 +103,7 @@ func (b *builder) readDelay(s *Statement) {
 	}
 	d.Up = d.Down
 	if len(s.Words) > 2 {
-		up := Statement{At: s.At, Words: s.Words[1:]}
+		up := syntax.Statement{At: s.At, Words: s.Words[1:]}
 		if d.Up, ok = b.timer(&up, 0, 255*time.Second); !ok {
 			return
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -21,7 +22,7 @@ type instanceBuild struct {
 	down                                        *int
 	xmitBase                                    bool
 	garp                                        garpBuild
-	multicastStatement                          *Statement
+	multicastStatement                          *syntax.Statement
 }
 
 func instance(b *builder) *instanceBuild { return b.vrrp.instance }
@@ -29,7 +30,7 @@ func instance(b *builder) *instanceBuild { return b.vrrp.instance }
 var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 	[]row{
 		{"state", Acted, "MASTER or BACKUP", (*builder).readState},
-		{"interface", Acted, "interface for adverts; optional with unicast_peer and unicast_src_ip", func(b *builder, s *Statement) {
+		{"interface", Acted, "interface for adverts; optional with unicast_peer and unicast_src_ip", func(b *builder, s *syntax.Statement) {
 			if name := b.text(s); name != "" {
 				instance(b).Interface = name
 				b.usesInterface(s, name)
@@ -39,15 +40,15 @@ var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 		{"priority", Acted, "1 to 255; 255 for the owner of the addresses; 100 by default", storeNumber(1, 255, func(b *builder) **int { return &instance(b).priority })},
 		{"advert_int", Acted, "seconds; 1 by default", duration(10*time.Millisecond, 255*time.Second, func(b *builder) **time.Duration { return &instance(b).advert })},
 		{"version", Acted, "2 or 3; IPv6 needs 3", storeNumber(2, 3, func(b *builder) **int { return &instance(b).version })},
-		{"authentication", Acted, "auth_type and auth_pass, only for version 2", func(b *builder, s *Statement) { opens(authenticationBlock)(b, s) }},
+		{"authentication", Acted, "auth_type and auth_pass, only for version 2", func(b *builder, s *syntax.Statement) { opens(authenticationBlock)(b, s) }},
 		{"virtual_ipaddress", Acted, "the addresses", vips(func(b *builder) *[]VIP { return &instance(b).VIPs }, true)},
 		{"dpdk_interface", Noted, "DPVS's; the VIPs go on the instance's interface", nil},
 		{"virtual_ipaddress_excluded", Acted, "further addresses, which are not in the adverts", vips(func(b *builder) *[]VIP { return &instance(b).Excluded }, false)},
 		{"virtual_routes", Acted, "as of ip route add", routes(func(b *builder) *[]Route { return &instance(b).Routes })},
 		{"virtual_rules", Acted, "as of ip rule add", rules(func(b *builder) *[]Rule { return &instance(b).Rules })},
-		{"nopreempt", Acted, "don't take over from a MASTER of lower priority", func(b *builder, _ *Statement) { instance(b).NoPreempt = true }},
-		{"preempt", Acted, "the default", func(b *builder, _ *Statement) { instance(b).NoPreempt = false }},
-		{"preempt_delay", Acted, "seconds before taking over from a lower priority, 1000 at most", func(b *builder, s *Statement) {
+		{"nopreempt", Acted, "don't take over from a MASTER of lower priority", func(b *builder, _ *syntax.Statement) { instance(b).NoPreempt = true }},
+		{"preempt", Acted, "the default", func(b *builder, _ *syntax.Statement) { instance(b).NoPreempt = false }},
+		{"preempt_delay", Acted, "seconds before taking over from a lower priority, 1000 at most", func(b *builder, s *syntax.Statement) {
 			if d, ok := b.timer(s, 0, 1000*time.Second); ok {
 				instance(b).PreemptDelay = d
 			}
@@ -60,21 +61,21 @@ var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 		{"higher_prio_send_advert", Acted, "send one more advert before stepping down; always done without vrrp_strict", storeOptionalBool(func(b *builder) **bool { return &instance(b).higher })},
 		{"skip_check_adv_addr", Acted, "compare the addresses in adverts only once for each master", storeOptionalBool(func(b *builder) **bool { return &instance(b).skip })},
 		{"dont_track_primary", Acted, "ignore the interface's state", setTrue(func(b *builder) *bool { return &instance(b).DontTrackDevice })},
-		{"native_ipv6", Acted, "the virtual router is for IPv6", func(b *builder, s *Statement) { b.sameFamily(s, lvs.IPv6, "the instance") }},
+		{"native_ipv6", Acted, "the virtual router is for IPv6", func(b *builder, s *syntax.Statement) { b.sameFamily(s, lvs.IPv6, "the instance") }},
 		{"promote_secondaries", Acted, "secondary addresses stay when the primary one is removed; this is always so", setTrue(func(b *builder) *bool { return &instance(b).Promote })},
 		{"owner_ignore_adverts", Acted, "of version 2.4: with priority 255, ignore the adverts of others", setTrue(func(b *builder) *bool { return &instance(b).IgnoreAdverts })},
 		{"v3_checksum_as_v2", Acted, "of version 2.3: compute the checksum without the pseudo-header", storeOptionalBool(func(b *builder) **bool { return &instance(b).checksumAsV2 })},
 		{"timer_expired_backup thread_timer_expired", Noted, "of version 2.3: a MASTER that has stalled always yields if another director has taken over", nil},
 		{"smtp_alert", Acted, "", storeOptionalBool(func(b *builder) **bool { return &instance(b).alerts })},
 		{"kernel_rx_buf_size", Noted, "Drover sizes its buffers itself", nil},
-		{"linkbeat_use_polling", Noted, "links are watched by netlink", func(b *builder, s *Statement) {
-			b.warn(s.At, s.Keyword(), "outdated: use linkbeat_interfaces outside of vrrp_instance")
+		{"linkbeat_use_polling", Noted, "links are watched by netlink", func(b *builder, s *syntax.Statement) {
+			b.Warn(s.At, s.Keyword(), "outdated: use linkbeat_interfaces outside of vrrp_instance")
 		}},
-		{"debug", Noted, "it does nothing in keepalived either", func(b *builder, s *Statement) { b.number(s, 0, 4) }},
+		{"debug", Noted, "it does nothing in keepalived either", func(b *builder, s *syntax.Statement) { b.number(s, 0, 4) }},
 		{"auth_hmac", Noted, "version 2.4's authentication is not supported yet", nil},
 		{"no_virtual_ipaddress", Noted, "of version 2.4: an instance without addresses is always allowed", nil},
-		{"lvs_sync_daemon_interface lvs_sync_daemon", Noted, "use lvs_sync_daemon in global_defs", func(b *builder, s *Statement) {
-			b.errorf(s, "use lvs_sync_daemon in global_defs")
+		{"lvs_sync_daemon_interface lvs_sync_daemon", Noted, "use lvs_sync_daemon in global_defs", func(b *builder, s *syntax.Statement) {
+			b.Errorf(s, "use lvs_sync_daemon in global_defs")
 		}},
 	},
 	sourceRows, vmacRows,
@@ -85,24 +86,24 @@ var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 
 // setTrue returns a readFunc for a keyword without a value, whose presence switches an option on.
 func setTrue(at func(*builder) *bool) readFunc {
-	return func(b *builder, _ *Statement) { *at(b) = true }
+	return func(b *builder, _ *syntax.Statement) { *at(b) = true }
 }
 
 func accepts(yes bool) readFunc {
-	return func(b *builder, _ *Statement) { instance(b).accept = &yes }
+	return func(b *builder, _ *syntax.Statement) { instance(b).accept = &yes }
 }
 
 // storeNumber returns a readFunc that stores an integer from low to high. It stores a pointer, so that unset differs
 // from zero.
 func storeNumber(low, high int, at func(*builder) **int) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if n, ok := b.number(s, low, high); ok {
 			*at(b) = &n
 		}
 	}
 }
 
-func (b *builder) readState(s *Statement) {
+func (b *builder) readState(s *syntax.Statement) {
 	switch text := b.text(s); text {
 	case "MASTER":
 		instance(b).Master = true
@@ -110,24 +111,24 @@ func (b *builder) readState(s *Statement) {
 		instance(b).Master = false
 	case "":
 	default:
-		b.errorf(s, "%q: expected MASTER or BACKUP", text)
+		b.Errorf(s, "%q: expected MASTER or BACKUP", text)
 	}
 }
 
 var authenticationBlock = &blockKind{name: "authentication", rows: []row{
-	{"auth_type", Acted, "PASS or AH", func(b *builder, s *Statement) {
+	{"auth_type", Acted, "PASS or AH", func(b *builder, s *syntax.Statement) {
 		switch text := b.text(s); text {
 		case "PASS", "AH":
 			instance(b).authSet, instance(b).auth.AH = true, text == "AH"
 		case "":
 		default:
-			b.report(s, Error, "expected PASS or AH", nearest(strings.ToUpper(text), []string{"PASS", "AH"}))
+			b.report(s, syntax.Error, "expected PASS or AH", nearest(strings.ToUpper(text), []string{"PASS", "AH"}))
 		}
 	}},
-	{"auth_pass", Acted, "only the first 8 letters are used", func(b *builder, s *Statement) {
+	{"auth_pass", Acted, "only the first 8 letters are used", func(b *builder, s *syntax.Statement) {
 		text := b.text(s)
 		if len(text) > 8 {
-			b.warn(s.At, s.Keyword(), "only its first 8 letters are used")
+			b.Warn(s.At, s.Keyword(), "only its first 8 letters are used")
 			text = text[:8]
 		}
 		instance(b).auth.Password = text
@@ -135,11 +136,11 @@ var authenticationBlock = &blockKind{name: "authentication", rows: []row{
 	{"active_key anti_replay time_window mode key", Noted, "for version 2.4's authentication, which is not supported yet", nil},
 }}
 
-func (b *builder) readInstance(s *Statement) {
+func (b *builder) readInstance(s *syntax.Statement) {
 	name := b.text(s)
 	if name == "" {
 		if len(s.Words) > 1 {
-			b.findings = append(b.findings, s.Advise("its name is empty: it is ignored"))
+			b.Findings = append(b.Findings, s.Advise("its name is empty: it is ignored"))
 		}
 		return
 	}
@@ -154,13 +155,13 @@ func (b *builder) readInstance(s *Statement) {
 
 // sameFamily reports whether an address has the instance's family, and reports an error if not. The instance's first
 // address sets that family.
-func (b *builder) sameFamily(s *Statement, family lvs.Family, what string) bool {
+func (b *builder) sameFamily(s *syntax.Statement, family lvs.Family, what string) bool {
 	i := instance(b)
 	if i.Family == 0 {
 		i.Family = family
 	}
 	if i.Family != family {
-		b.errorf(s, "%s has another address family than the instance: it is ignored", what)
+		b.Errorf(s, "%s has another address family than the instance: it is ignored", what)
 		return false
 	}
 	return true

@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // IPOptions holds a route or a routing rule, split into the arguments for the ip command and the options that only
@@ -51,13 +53,13 @@ func splitIPOptions(words []string) (o IPOptions) {
 
 // trackGroup validates the name given as the track_group option of an address, route or rule, and returns it. If the line is
 // inside a vrrp_instance, or the group is not defined yet, it reports an error and returns "".
-func (b *builder) trackGroup(s *Statement, name string) string {
+func (b *builder) trackGroup(s *syntax.Statement, name string) string {
 	switch {
 	case name == "":
 	case b.vrrp.instance != nil:
-		b.errorf(s, "track_group is for static addresses, routes and rules: it is ignored")
+		b.Errorf(s, "track_group is for static addresses, routes and rules: it is ignored")
 	case !slices.ContainsFunc(b.config.VRRP.TrackGroups, func(g TrackGroup) bool { return g.Name == name }):
-		b.errorf(s, "no track_group %s is defined before this line: it is ignored", name)
+		b.Errorf(s, "no track_group %s is defined before this line: it is ignored", name)
 	default:
 		return name
 	}

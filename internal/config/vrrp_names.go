@@ -21,7 +21,7 @@ func (b *builder) nameVMACs() {
 			continue
 		}
 		if by := taken[i.VMAC.Name]; by != "" {
-			b.warn(i.VMAC.At, "use_vmac", "%s: %s is already the name of %s: it gets another name", i.Name, i.VMAC.Name, by)
+			b.Warn(i.VMAC.At, "use_vmac", "%s: %s is already the name of %s: it gets another name", i.Name, i.VMAC.Name, by)
 			i.VMAC.Name = ""
 			continue
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // TestKeepalived23: lines that keepalived 2.3.3 accepts have their effect, and are no errors.
@@ -38,7 +40,7 @@ func TestKeepalived23(t *testing.T) {
 	} {
 		text := c.before + "\nvrrp_instance A {\ninterface eth0\nvirtual_router_id 1\nvirtual_ipaddress {\n192.0.2.100\n}\n" + c.inside + "\n}\n"
 		conf, findings, err := Load(writeFile(t, text), Options{})
-		if err != nil || slices.ContainsFunc(findings, func(f Finding) bool { return f.Severity == Error }) {
+		if err != nil || slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Error }) {
 			t.Errorf("%v, %v in:\n%s", err, findings, text)
 		} else if got := fmt.Sprint(c.get(&conf.VRRP)); got != c.want {
 			t.Errorf("got %s, want %s from:\n%s", got, c.want, text)

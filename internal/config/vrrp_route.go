@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A Route is a line of virtual_routes or static_routes, as ip route add takes it.
 type Route struct {
-	At     Position
+	At     syntax.Position
 	Type   string // "unicast", "blackhole", "unreachable", "prohibit", ...
 	To     netip.Prefix
 	Device string
@@ -18,12 +20,12 @@ type Route struct {
 }
 
 func routes(at func(*builder) *[]Route) readFunc {
-	kind := &blockKind{name: "virtual_routes", word: func(b *builder, s *Statement) {
+	kind := &blockKind{name: "virtual_routes", word: func(b *builder, s *syntax.Statement) {
 		if r, ok := b.readRoute(s); ok {
 			*at(b) = append(*at(b), r)
 		}
 	}}
-	return func(b *builder, s *Statement) { b.enter(kind, s) }
+	return func(b *builder, s *syntax.Statement) { b.enter(kind, s) }
 }
 
 var routeTypes = strings.Fields("unicast local broadcast multicast throw unreachable prohibit blackhole nat")
@@ -53,7 +55,7 @@ type routeBuild struct {
 }
 
 // readRoute reads "[TYPE] [to] PREFIX [via ADDRESS] [dev NAME] [OPTION VALUE] ... [nexthop ...] ...".
-func (b *builder) readRoute(s *Statement) (Route, bool) {
+func (b *builder) readRoute(s *syntax.Statement) (Route, bool) {
 	r := &routeBuild{Route: Route{At: s.At, Type: "unicast"}}
 	for rest := s.Words; len(rest) > 0; {
 		used, ok := b.routeWord(s, r, rest)
@@ -70,25 +72,25 @@ func (b *builder) readRoute(s *Statement) (Route, bool) {
 		}
 	}
 	if !r.To.IsValid() {
-		b.errorf(s, "expected a destination: the route is not used")
+		b.Errorf(s, "expected a destination: the route is not used")
 		return r.Route, false
 	}
 	r.IPOptions = splitIPOptions(r.Words)
 	r.TrackGroup = b.trackGroup(s, r.TrackGroup)
 	if r.Device == "" && !r.NoTrack {
-		b.warn(s.At, s.Keyword(), "without dev it can't be tracked: if it is removed, the state does not change")
+		b.Warn(s.At, s.Keyword(), "without dev it can't be tracked: if it is removed, the state does not change")
 	}
 	return r.Route, true
 }
 
 // routeWord parses the first option in rest with its values, and returns how many words it consumed.
-func (b *builder) routeWord(s *Statement, r *routeBuild, rest []string) (used int, ok bool) {
+func (b *builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (used int, ok bool) {
 	word, value := rest[0], ""
 	if len(rest) > 1 {
 		value = rest[1]
 	}
 	if now, old := oldRouteWords[word]; old {
-		b.errorf(s, "%s is outdated: use %s", word, now)
+		b.Errorf(s, "%s is outdated: use %s", word, now)
 		word = now
 	}
 	if word == "nexthop" && rest[0] == "or" || word == "via" && slices.Contains(s.Words, "or") {
@@ -126,7 +128,7 @@ func (b *builder) routeWord(s *Statement, r *routeBuild, rest []string) (used in
 	case word == "encap":
 		used = len(rest)
 	case r.To.IsValid() || r.all > 0:
-		b.errorf(s, "%q: not a word of ip route: the route is not used", word)
+		b.Errorf(s, "%q: not a word of ip route: the route is not used", word)
 		return 0, false
 	default:
 		return 1, b.routeTo(s, r, word)
@@ -136,7 +138,7 @@ func (b *builder) routeWord(s *Statement, r *routeBuild, rest []string) (used in
 }
 
 // routeTo parses a route's destination.
-func (b *builder) routeTo(s *Statement, r *routeBuild, word string) bool {
+func (b *builder) routeTo(s *syntax.Statement, r *routeBuild, word string) bool {
 	r.Words = append(r.Words, word)
 	if word == "default" || word == "any" || word == "all" {
 		r.all = len(r.Words)
@@ -144,7 +146,7 @@ func (b *builder) routeTo(s *Statement, r *routeBuild, word string) bool {
 	}
 	prefix, ok := routePrefix(word)
 	if !ok {
-		b.errorf(s, "%q: expected a prefix, or a word of ip route: the route is not used", word)
+		b.Errorf(s, "%q: expected a prefix, or a word of ip route: the route is not used", word)
 		return false
 	}
 	r.To = prefix
@@ -155,7 +157,7 @@ func (b *builder) routeTo(s *Statement, r *routeBuild, word string) bool {
 }
 
 // routeAddress parses a route option's value: "[inet|inet6] ADDRESS", or a prefix if the option is "from".
-func (b *builder) routeAddress(s *Statement, r *routeBuild, word string, rest []string) (used int, ok bool) {
+func (b *builder) routeAddress(s *syntax.Statement, r *routeBuild, word string, rest []string) (used int, ok bool) {
 	r.Words, used = append(r.Words, word), 2
 	if len(rest) > 0 && (rest[0] == "inet" || rest[0] == "inet6") {
 		rest, used = rest[1:], 3
@@ -171,7 +173,7 @@ func (b *builder) routeAddress(s *Statement, r *routeBuild, word string, rest []
 		prefix, text = netip.PrefixFrom(a, a.BitLen()), a.String()
 	}
 	if !ok {
-		b.errorf(s, "%s %q: expected an IP address: the route is not used", word, strings.Join(rest[:min(1, len(rest))], ""))
+		b.Errorf(s, "%s %q: expected an IP address: the route is not used", word, strings.Join(rest[:min(1, len(rest))], ""))
 		return 0, false
 	}
 	r.Words = append(r.Words, text)
@@ -179,9 +181,9 @@ func (b *builder) routeAddress(s *Statement, r *routeBuild, word string, rest []
 }
 
 // routeFamily refuses a route with addresses of both families.
-func (b *builder) routeFamily(s *Statement, r *routeBuild, what string, bits int) bool {
+func (b *builder) routeFamily(s *syntax.Statement, r *routeBuild, what string, bits int) bool {
 	if r.bits != 0 && r.bits != bits {
-		b.errorf(s, "%s has another address family: the route is not used", what)
+		b.Errorf(s, "%s has another address family: the route is not used", what)
 		return false
 	}
 	r.bits = bits

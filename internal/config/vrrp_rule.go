@@ -4,11 +4,13 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A Rule is a line of virtual_rules or static_rules, as ip rule add takes it.
 type Rule struct {
-	At         Position
+	At         syntax.Position
 	Preference int
 	Assigned   bool // the line has no preference, so it got the next free one
 	Words      []string
@@ -21,7 +23,7 @@ type Rule struct {
 const firstPreference = 16384
 
 func rules(at func(*builder) *[]Rule) readFunc {
-	kind := &blockKind{name: "virtual_rules", word: func(b *builder, s *Statement) {
+	kind := &blockKind{name: "virtual_rules", word: func(b *builder, s *syntax.Statement) {
 		if r, ok := b.readRule(s); ok {
 			*at(b) = append(*at(b), r)
 			for i, name := range s.Values() {
@@ -31,7 +33,7 @@ func rules(at func(*builder) *[]Rule) readFunc {
 			}
 		}
 	}}
-	return func(b *builder, s *Statement) { b.enter(kind, s) }
+	return func(b *builder, s *syntax.Statement) { b.enter(kind, s) }
 }
 
 // ruleActions lists the actions of a routing rule that take no value. The others are in ruleWords.
@@ -43,7 +45,7 @@ var ruleWords = strings.Fields("from to table lookup tos dsfield fwmark iif dev 
 	"realms goto suppress_prefixlength suppress_ifgroup suppress_group tun_id tunnel-id protocol preference priority order track_group")
 
 // readRule reads "[not] [from PREFIX] [to PREFIX] ... ACTION [preference N]".
-func (b *builder) readRule(s *Statement) (Rule, bool) {
+func (b *builder) readRule(s *syntax.Statement) (Rule, bool) {
 	r := Rule{At: s.At, Words: s.Words, Assigned: true}
 	action, target := false, 0
 	for rest := s.Words; len(rest) > 0; {
@@ -54,7 +56,7 @@ func (b *builder) readRule(s *Statement) (Rule, bool) {
 			continue
 		}
 		if !slices.Contains(ruleWords, word) || len(rest) < 2 {
-			b.errorf(s, "%q: not a word of ip rule, or without its value: the rule is not used", word)
+			b.Errorf(s, "%q: not a word of ip rule, or without its value: the rule is not used", word)
 			return r, false
 		}
 		ok := true
@@ -62,7 +64,7 @@ func (b *builder) readRule(s *Statement) (Rule, bool) {
 		case "from", "to":
 			var prefix netip.Prefix
 			if prefix, ok = routePrefix(rest[1]); !ok {
-				b.errorf(s, "%s %q: expected a prefix: the rule is not used", word, rest[1])
+				b.Errorf(s, "%s %q: expected a prefix: the rule is not used", word, rest[1])
 			}
 			if rest[1] == "default6" { // only keepalived knows this word
 				r.Words = slices.Clone(r.Words)
@@ -83,10 +85,10 @@ func (b *builder) readRule(s *Statement) (Rule, bool) {
 	r.TrackGroup = b.trackGroup(s, r.TrackGroup)
 	switch {
 	case !action:
-		b.errorf(s, "expected what it does, as table N: the rule is not used")
+		b.Errorf(s, "expected what it does, as table N: the rule is not used")
 		return r, false
 	case target > 0 && r.Preference >= target:
-		b.errorf(s, "goto %d leads backwards from preference %d: the rule is not used", target, r.Preference)
+		b.Errorf(s, "goto %d leads backwards from preference %d: the rule is not used", target, r.Preference)
 		return r, false
 	case r.Assigned:
 		assigned := &b.vrrp.assigned4
@@ -95,7 +97,7 @@ func (b *builder) readRule(s *Statement) (Rule, bool) {
 		}
 		r.Preference = firstPreference - *assigned
 		*assigned++
-		b.warn(s.At, s.Keyword(), "it has no preference: it gets %d", r.Preference)
+		b.Warn(s.At, s.Keyword(), "it has no preference: it gets %d", r.Preference)
 	}
 	return r, true
 }

@@ -4,11 +4,13 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A TrackScript is a vrrp_script block.
 type TrackScript struct {
-	At         Position
+	At         syntax.Position
 	Name       string
 	Script     *Script
 	Interval   time.Duration
@@ -28,7 +30,7 @@ type TrackFile struct {
 
 // A TrackProcess is a vrrp_track_process block.
 type TrackProcess struct {
-	At             Position
+	At             syntax.Position
 	Name           string
 	Command        []string // the process, and parameters
 	Match          string   // how parameters are compared: "any", "exact", "initial" or "partial"
@@ -44,7 +46,7 @@ type TrackProcess struct {
 func script(b *builder) *TrackScript { return b.vrrp.script }
 
 var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
-	{"script", Acted, "the program", func(b *builder, s *Statement) {
+	{"script", Acted, "the program", func(b *builder, s *syntax.Statement) {
 		if len(s.Words) > 1 { // a missing program is reported at the end of the block
 			if p := b.script(s); p != nil {
 				script(b).Script = &Script{At: s.At, Command: p.Command}
@@ -53,7 +55,7 @@ var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
 	}},
 	{"interval", Acted, "seconds, such as 0.5; 1 by default", scriptTime(func(b *builder) *time.Duration { return &script(b).Interval })},
 	{"timeout", Acted, "seconds, by default the interval", scriptTime(func(b *builder) *time.Duration { return &script(b).Timeout })},
-	{"weight", Acted, "N [reverse]", func(b *builder, s *Statement) {
+	{"weight", Acted, "N [reverse]", func(b *builder, s *syntax.Statement) {
 		if n, reverse, ok := b.weight(s, s.Values(), 253); ok {
 			script(b).Weight, script(b).Reverse = n, reverse
 		}
@@ -66,14 +68,14 @@ var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
 
 // scriptTime returns a readFunc for a vrrp_script's interval or timeout. keepalived takes fractions since version 2.3.
 func scriptTime(at func(*builder) *time.Duration) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, time.Millisecond, 4294*time.Second); ok {
 			*at(b) = d
 		}
 	}
 }
 
-func (b *builder) readTrackUser(s *Statement) {
+func (b *builder) readTrackUser(s *syntax.Statement) {
 	name, group := b.text(s), ""
 	if len(s.Words) > 2 {
 		group = s.Words[2]
@@ -86,7 +88,7 @@ func (b *builder) readTrackUser(s *Statement) {
 	}
 }
 
-func (b *builder) readVRRPScript(s *Statement) {
+func (b *builder) readVRRPScript(s *syntax.Statement) {
 	name := b.text(s)
 	if name == "" {
 		return
@@ -98,10 +100,10 @@ func (b *builder) readVRRPScript(s *Statement) {
 	b.vrrp.script = nil
 	switch {
 	case t.Script == nil:
-		b.errorf(s, "%s: no script: it is ignored", name)
+		b.Errorf(s, "%s: no script: it is ignored", name)
 	case b.vrrp.badUser:
 	case slices.ContainsFunc(b.config.VRRP.Scripts, func(o TrackScript) bool { return o.Name == name }):
-		b.report(s, Note, name+" is already defined: this one is ignored", "")
+		b.report(s, syntax.Note, name+" is already defined: this one is ignored", "")
 	default:
 		b.config.VRRP.Scripts = append(b.config.VRRP.Scripts, t)
 	}
@@ -110,9 +112,9 @@ func (b *builder) readVRRPScript(s *Statement) {
 func process(b *builder) *TrackProcess { return b.vrrp.process }
 
 var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
-	{"process", Acted, "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line", func(b *builder, s *Statement) {
+	{"process", Acted, "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line", func(b *builder, s *syntax.Statement) {
 		if process(b).Command != nil {
-			b.errorf(s, "it is already set: this one is ignored")
+			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
 		process(b).Command = s.Values()
@@ -120,9 +122,9 @@ var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
 			process(b).Match = "exact"
 		}
 	}},
-	{"param_match", Acted, "partial: more parameters may follow; initial: the last one may also be longer", func(b *builder, s *Statement) {
+	{"param_match", Acted, "partial: more parameters may follow; initial: the last one may also be longer", func(b *builder, s *syntax.Statement) {
 		if len(s.Words) > 1 && s.Words[1] != "initial" && s.Words[1] != "partial" {
-			b.errorf(s, "%q: expected initial, partial or nothing", s.Words[1])
+			b.Errorf(s, "%q: expected initial, partial or nothing", s.Words[1])
 			return
 		}
 		process(b).Match = "exact"
@@ -130,7 +132,7 @@ var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
 			process(b).Match = s.Words[1]
 		}
 	}},
-	{"weight", Acted, "N [reverse]; 0 by default, which means FAULT", func(b *builder, s *Statement) {
+	{"weight", Acted, "N [reverse]; 0 by default, which means FAULT", func(b *builder, s *syntax.Statement) {
 		if n, reverse, ok := b.weight(s, s.Values(), 254); ok {
 			process(b).Weight, process(b).Reverse = n, reverse
 		}
@@ -143,12 +145,12 @@ var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
 	{"full_command", Acted, "compare NAME with the first word of the command line", setTrue(func(b *builder) *bool { return &process(b).FullCommand })},
 }}
 
-func (b *builder) readQuorumMax(s *Statement) {
+func (b *builder) readQuorumMax(s *syntax.Statement) {
 	n, ok := b.number(s, 0, 65535)
 	switch {
 	case !ok:
 	case n < process(b).Quorum && (n > 0 || process(b).Quorum > 1):
-		b.errorf(s, "%d is less than quorum %d: it is ignored", n, process(b).Quorum)
+		b.Errorf(s, "%d is less than quorum %d: it is ignored", n, process(b).Quorum)
 	default:
 		process(b).QuorumMax = n
 		process(b).Quorum = min(max(process(b).Quorum, 1), n)
@@ -156,7 +158,7 @@ func (b *builder) readQuorumMax(s *Statement) {
 }
 
 func processDelay(fork, terminate bool) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		d, ok := b.timer(s, time.Microsecond, time.Hour)
 		if ok && fork {
 			process(b).ForkDelay = d
@@ -167,7 +169,7 @@ func processDelay(fork, terminate bool) readFunc {
 	}
 }
 
-func (b *builder) readTrackProcess(s *Statement) {
+func (b *builder) readTrackProcess(s *syntax.Statement) {
 	name := b.text(s)
 	if name == "" {
 		return
@@ -178,20 +180,20 @@ func (b *builder) readTrackProcess(s *Statement) {
 	b.vrrp.process = nil
 	switch {
 	case len(p.Command) == 0:
-		b.errorf(s, "%s: no process: it is ignored", name)
+		b.Errorf(s, "%s: no process: it is ignored", name)
 	case slices.ContainsFunc(b.config.VRRP.Processes, func(o TrackProcess) bool { return o.Name == name }):
-		b.report(s, Note, name+" is already defined: this one is ignored", "")
+		b.report(s, syntax.Note, name+" is already defined: this one is ignored", "")
 	default:
 		b.config.VRRP.Processes = append(b.config.VRRP.Processes, p)
 	}
 }
 
-func (b *builder) readProcessQuorum(s *Statement) {
+func (b *builder) readProcessQuorum(s *syntax.Statement) {
 	n, ok := b.number(s, 1, 65535)
 	switch most := process(b).QuorumMax; {
 	case !ok:
 	case most >= 0 && n > most:
-		b.errorf(s, "%d is more than quorum_max %d: it is ignored", n, most)
+		b.Errorf(s, "%d is more than quorum_max %d: it is ignored", n, most)
 	default:
 		process(b).Quorum = n
 	}

@@ -1,17 +1,20 @@
 package config
 
-import "github.com/drover-lvs/drover/internal/lvs"
+import (
+	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/lvs"
+)
 
 // sourceRows are the keywords for the source and the destination of adverts.
 var sourceRows = []row{
 	{"mcast_src_ip", Acted, "source of adverts", (*builder).readSource},
-	{"unicast_src_ip", Acted, "source of adverts to peers", func(b *builder, s *Statement) {
+	{"unicast_src_ip", Acted, "source of adverts to peers", func(b *builder, s *syntax.Statement) {
 		instance(b).unicastSet = true
 		b.readSource(s)
 	}},
 	{"track_src_ip", Acted, "go to FAULT while the source address is missing", setTrue(func(b *builder) *bool { return &instance(b).TrackSource })},
 	{"mcast_dst_ip", Acted, "another group than 224.0.0.18 or ff02::12", (*builder).readMulticast},
-	{"unicast_peer", Acted, "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *builder, s *Statement) {
+	{"unicast_peer", Acted, "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *builder, s *syntax.Statement) {
 		instance(b).unicastSet = true
 		b.warnValues(s)
 		b.enter(peerBlock, s)
@@ -24,44 +27,44 @@ var sourceRows = []row{
 
 // unicast wraps the parser of a keyword, so that the keyword also marks its VRRP instance as having a unicast setting.
 func unicast(read readFunc) readFunc {
-	return func(b *builder, s *Statement) {
+	return func(b *builder, s *syntax.Statement) {
 		instance(b).unicastSet = true
 		read(b, s)
 	}
 }
 
-func (b *builder) readSource(s *Statement) {
+func (b *builder) readSource(s *syntax.Statement) {
 	if a, ok := b.address(s, b.text(s)); ok && b.sameFamily(s, lvs.FamilyOf(a), "it") {
 		instance(b).Source = a
 	}
 }
 
-func (b *builder) readMulticast(s *Statement) {
+func (b *builder) readMulticast(s *syntax.Statement) {
 	a, ok := b.address(s, b.text(s))
 	switch {
 	case !ok:
 	case !a.IsMulticast():
-		b.errorf(s, "%s: expected a multicast address: it is ignored", a)
+		b.Errorf(s, "%s: expected a multicast address: it is ignored", a)
 	default:
 		instance(b).Multicast, instance(b).multicastStatement = a, s
 	}
 }
 
-func (b *builder) readOldChecksum(s *Statement) {
+func (b *builder) readOldChecksum(s *syntax.Statement) {
 	switch {
 	case len(s.Words) < 2:
 		instance(b).OldChecksum = "always"
 	case s.Words[1] == "never":
 		instance(b).OldChecksum = "never"
 	default:
-		b.errorf(s, "%q: expected never, or nothing", s.Words[1])
+		b.Errorf(s, "%q: expected never, or nothing", s.Words[1])
 	}
 }
 
 var peerBlock = &blockKind{name: "unicast_peer", word: (*builder).readPeer}
 
 // readPeer reads "ADDRESS [min_ttl N] [max_ttl N]".
-func (b *builder) readPeer(s *Statement) {
+func (b *builder) readPeer(s *syntax.Statement) {
 	a, ok := b.address(s, s.Keyword())
 	if !ok || !b.sameFamily(s, lvs.FamilyOf(a), a.String()) {
 		return
@@ -70,7 +73,7 @@ func (b *builder) readPeer(s *Statement) {
 	for rest := s.Values(); len(rest) > 0; rest = rest[min(2, len(rest)):] {
 		at := map[string]*int{"min_ttl": &p.MinTTL, "max_ttl": &p.MaxTTL}[rest[0]]
 		if at == nil || len(rest) < 2 {
-			b.errorf(s, "%q: expected min_ttl N or max_ttl N", rest[0])
+			b.Errorf(s, "%q: expected min_ttl N or max_ttl N", rest[0])
 			continue
 		}
 		if n, ok := b.numberIn(s, rest[1], 0, 255); ok {
@@ -79,7 +82,7 @@ func (b *builder) readPeer(s *Statement) {
 		instance(b).CheckSource = true
 	}
 	if p.MinTTL > p.MaxTTL {
-		b.errorf(s, "min_ttl %d is more than max_ttl %d: all adverts of this peer are dropped", p.MinTTL, p.MaxTTL)
+		b.Errorf(s, "min_ttl %d is more than max_ttl %d: all adverts of this peer are dropped", p.MinTTL, p.MaxTTL)
 	}
 	instance(b).Peers = append(instance(b).Peers, p)
 }

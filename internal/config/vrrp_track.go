@@ -1,6 +1,10 @@
 package config
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
+)
 
 // Track lists what a VRRP instance or sync group monitors, apart from its own interface.
 type Track struct {
@@ -9,7 +13,7 @@ type Track struct {
 
 // A Tracked is a line of track_interface, track_script, track_file, track_process or track_bfd.
 type Tracked struct {
-	At      Position
+	At      syntax.Position
 	Name    string
 	Weight  int // if positive, added to the priority while healthy; if negative, while failed; 0: a failure means FAULT
 	Reverse bool
@@ -61,8 +65,8 @@ var (
 
 func trackRows(at func(*builder) *Track) []row {
 	track := func(t *tracker, remark string, list func(*Track) *[]Tracked) row {
-		kind := &blockKind{name: t.keyword, word: func(b *builder, s *Statement) { b.readTracked(t, s, list(at(b))) }}
-		return row{t.keyword, Acted, remark, func(b *builder, s *Statement) {
+		kind := &blockKind{name: t.keyword, word: func(b *builder, s *syntax.Statement) { b.readTracked(t, s, list(at(b))) }}
+		return row{t.keyword, Acted, remark, func(b *builder, s *syntax.Statement) {
 			b.warnValues(s)
 			b.enter(kind, s)
 		}}
@@ -77,15 +81,15 @@ func trackRows(at func(*builder) *Track) []row {
 }
 
 // readTracked reads "NAME [weight N [reverse|noreverse]]".
-func (b *builder) readTracked(t *tracker, s *Statement, list *[]Tracked) {
+func (b *builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) {
 	k := Tracked{At: s.At, Name: s.Keyword()}
 	weight, reverse, ok := t.known(b, k.Name)
 	if !ok {
-		b.errorf(s, "no such %s is defined before this line: it is ignored", t.what)
+		b.Errorf(s, "no such %s is defined before this line: it is ignored", t.what)
 		return
 	}
 	if slices.ContainsFunc(*list, func(other Tracked) bool { return other.Name == k.Name }) {
-		b.errorf(s, "it is already tracked: this one is ignored")
+		b.Errorf(s, "it is already tracked: this one is ignored")
 		return
 	}
 	if t == trackedInterface {
@@ -96,10 +100,10 @@ func (b *builder) readTracked(t *tracker, s *Statement, list *[]Tracked) {
 	switch {
 	case len(rest) == 0:
 	case rest[0] != "weight":
-		b.errorf(s, "%q: expected weight N: it is ignored", rest[0])
+		b.Errorf(s, "%q: expected weight N: it is ignored", rest[0])
 		return
 	case len(rest) == 1:
-		b.errorf(s, "weight: expected a number: it is ignored")
+		b.Errorf(s, "weight: expected a number: it is ignored")
 		return
 	default:
 		if w, reverse, ok := b.weight(s, rest[1:], t.maxWeight); ok { // an invalid weight is ignored
@@ -111,15 +115,15 @@ func (b *builder) readTracked(t *tracker, s *Statement, list *[]Tracked) {
 	}
 	if t == trackedInterface && (k.Weight == 254 || k.Weight == -254) {
 		k.Weight -= k.Weight / 254
-		b.warn(s.At, s.Keyword(), "expected at most 253 as the weight of an interface: it is set to %d", k.Weight)
+		b.Warn(s.At, s.Keyword(), "expected at most 253 as the weight of an interface: it is set to %d", k.Weight)
 	}
 	*list = append(*list, k)
 }
 
 // weight parses a tracker's weight option, "N [reverse|noreverse]". N must be in the range [-most, most].
-func (b *builder) weight(s *Statement, words []string, most int) (n int, reverse, ok bool) {
+func (b *builder) weight(s *syntax.Statement, words []string, most int) (n int, reverse, ok bool) {
 	if len(words) == 0 {
-		b.errorf(s, "expected a number from %d to %d", -most, most)
+		b.Errorf(s, "expected a number from %d to %d", -most, most)
 		return 0, false, false
 	}
 	if n, ok = b.numberIn(s, words[0], -most, most); !ok || len(words) == 1 {
@@ -131,6 +135,6 @@ func (b *builder) weight(s *Statement, words []string, most int) (n int, reverse
 	case "noreverse", "no_reverse":
 		return n, false, true
 	}
-	b.errorf(s, "%q: expected reverse, noreverse or nothing: it is ignored", words[1])
+	b.Errorf(s, "%q: expected reverse, noreverse or nothing: it is ignored", words[1])
 	return n, false, false
 }

@@ -3,27 +3,29 @@ package config
 import (
 	"cmp"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A TrackGroup is a track_group block: the instances that go to FAULT when the interface of a static address, route or
 // rule fails.
 type TrackGroup struct {
-	At      Position
+	At      syntax.Position
 	Name    string
 	Members []string
 }
 
-var trackGroupBlock = &blockKind{name: "track_group", rows: []row{{"group", Acted, "the names of its instances", func(b *builder, s *Statement) {
+var trackGroupBlock = &blockKind{name: "track_group", rows: []row{{"group", Acted, "the names of its instances", func(b *builder, s *syntax.Statement) {
 	g := &b.config.VRRP.TrackGroups[len(b.config.VRRP.TrackGroups)-1]
 	g.Members = append(g.Members, b.wordsOf(s)...)
 }}}}
 
-func (b *builder) readTrackGroup(s *Statement) {
+func (b *builder) readTrackGroup(s *syntax.Statement) {
 	name := b.text(s)
 	switch groups := b.config.VRRP.TrackGroups; {
 	case name == "":
 	case slices.ContainsFunc(groups, func(g TrackGroup) bool { return g.Name == name }):
-		b.errorf(s, "%s is already defined: this one is ignored", name)
+		b.Errorf(s, "%s is already defined: this one is ignored", name)
 	default:
 		b.config.VRRP.TrackGroups = append(groups, TrackGroup{At: s.At, Name: name})
 		b.enter(trackGroupBlock, s)
@@ -36,8 +38,8 @@ func (b *builder) finishTrackGroups() {
 	for _, g := range b.config.VRRP.TrackGroups {
 		for _, name := range g.Members {
 			if !slices.ContainsFunc(b.vrrp.instances, func(i *instanceBuild) bool { return i.Name == name }) {
-				b.findings = append(b.findings, Finding{
-					At: g.At, Severity: Note, Keyword: "track_group", Reason: g.Name + ": vrrp_instance " + name + " does not exist",
+				b.Findings = append(b.Findings, syntax.Finding{
+					At: g.At, Severity: syntax.Note, Keyword: "track_group", Reason: g.Name + ": vrrp_instance " + name + " does not exist",
 				})
 			}
 		}
@@ -55,7 +57,7 @@ func (v *VRRP) staticInterfaces() map[string][]Tracked {
 		members[g.Name] = g.Members
 	}
 	all := map[string][]Tracked{}
-	add := func(at Position, group, device string, noTrack bool) {
+	add := func(at syntax.Position, group, device string, noTrack bool) {
 		if device == "" || noTrack {
 			return
 		}

@@ -3,6 +3,8 @@ package config
 import (
 	"cmp"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // Tracks returns everything that each instance tracks, by the instance's name: its own track blocks, the interfaces of its
@@ -72,7 +74,7 @@ func (v *VRRP) vmacBases() map[string]string {
 // usedInterfaces returns the interfaces that the instance's addresses, routes and rules name, unless they have
 // no_track. It skips addresses on the instance's own interface, so that they don't override dont_track_primary.
 func (i *Instance) usedInterfaces(bases map[string]string) (all []Tracked) {
-	add := func(at Position, name string) {
+	add := func(at syntax.Position, name string) {
 		if name != "" {
 			all = append(all, Tracked{At: at, Name: name})
 		}

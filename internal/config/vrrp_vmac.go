@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // vmacRows are the keywords that give a VRRP instance a virtual interface, such as use_vmac and use_ipvlan, or name its
@@ -14,9 +16,9 @@ var vmacRows = []row{
 	{"use_vmac_addr", Acted, "also for addresses on other interfaces", setTrue(func(b *builder) *bool { return &instance(b).VMACAddresses })},
 	{"vmac_xmit_base", Acted, "adverts use the underlying interface", setTrue(func(b *builder) *bool { return &instance(b).xmitBase })},
 	{"use_ipvlan", Noted, "the addresses are on the interface itself, with its MAC address; adverts come from ADDRESS, which the interface must have if there is a unicast_peer", (*builder).readIPVLAN},
-	{"vrf", Noted, "name an interface that is in the VRF: adverts and addresses are there then", func(b *builder, s *Statement) {
+	{"vrf", Noted, "name an interface that is in the VRF: adverts and addresses are there then", func(b *builder, s *syntax.Statement) {
 		if instance(b).Interface != "" {
-			b.errorf(s, "interface is already set: it is ignored")
+			b.Errorf(s, "interface is already set: it is ignored")
 			return
 		}
 		instance(b).VRF = b.text(s)
@@ -25,13 +27,13 @@ var vmacRows = []row{
 
 // linkOptions reads the options that use_vmac and use_ipvlan have had since keepalived 2.3, and returns the other words. An
 // option without its value is the interface's name, as it was before.
-func (b *builder) linkOptions(s *Statement, v *VMAC) (others []string) {
+func (b *builder) linkOptions(s *syntax.Statement, v *VMAC) (others []string) {
 	for rest := s.Values(); len(rest) > 0; rest = rest[1:] {
 		switch word, hasValue := rest[0], len(rest) > 1 && !isMAC(rest[1]); {
 		case word == "netlink_notify_msg":
-			b.report(s, Note, word+" does nothing", "")
+			b.report(s, syntax.Note, word+" does nothing", "")
 		case word == "group" && hasValue:
-			b.report(s, Note, "group "+rest[1]+" does nothing: the interface is in the default group", "")
+			b.report(s, syntax.Note, "group "+rest[1]+" does nothing: the interface is in the default group", "")
 			rest = rest[1:]
 		case word == "name" && hasValue && isInterfaceName(rest[1]):
 			v.Name, rest = rest[1], rest[1:]
@@ -46,21 +48,21 @@ func isInterfaceName(word string) bool {
 	return len(word) <= maxInterface && !strings.ContainsAny(word, "/:")
 }
 
-func (b *builder) readVMAC(s *Statement) {
+func (b *builder) readVMAC(s *syntax.Statement) {
 	v := &VMAC{At: s.At}
 	for _, word := range b.linkOptions(s, v) {
 		switch {
 		case isMAC(word):
 			if strings.HasPrefix(strings.ToLower(word), "00:00:5e:00:0") {
-				b.errorf(s, "%s: expected a MAC address that VRRP does not reserve", word)
+				b.Errorf(s, "%s: expected a MAC address that VRRP does not reserve", word)
 				continue
 			}
-			b.report(s, Note, word+": the virtual router has its own MAC address, by which the data path knows its frames", "")
+			b.report(s, syntax.Note, word+": the virtual router has its own MAC address, by which the data path knows its frames", "")
 			v.MAC = word
 		case v.Name != "":
-			b.errorf(s, "%q: expected [NAME] [MAC]", word)
+			b.Errorf(s, "%q: expected [NAME] [MAC]", word)
 		case !isInterfaceName(word):
-			b.errorf(s, "%q: expected the name of an interface, %d letters at most", word, maxInterface)
+			b.Errorf(s, "%q: expected the name of an interface, %d letters at most", word, maxInterface)
 		default:
 			v.Name = word
 		}
@@ -77,7 +79,7 @@ func isMAC(word string) bool {
 	return err == nil && len(mac) == 6
 }
 
-func (b *builder) readIPVLAN(s *Statement) {
+func (b *builder) readIPVLAN(s *syntax.Statement) {
 	v := &VMAC{At: s.At, IPVLAN: true, Mode: "bridge"}
 	for _, word := range b.linkOptions(s, v) {
 		text := word
@@ -91,7 +93,7 @@ func (b *builder) readIPVLAN(s *Statement) {
 		case slices.Contains([]string{"bridge", "private", "vepa"}, word):
 			v.Mode = word
 		case v.Name != "" || len(word) > maxInterface:
-			b.errorf(s, "%q: expected [NAME] [ADDRESS] [bridge|private|vepa]", word)
+			b.Errorf(s, "%q: expected [NAME] [ADDRESS] [bridge|private|vepa]", word)
 		default:
 			v.Name = word
 		}

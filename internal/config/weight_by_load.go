@@ -3,10 +3,12 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 var weightByLoadRows = []row{
-	{"weight_by_load", Acted, "Drover's own: a server that its agent reports as much busier than the others gets less weight; for wrr, wlc, sed, nq and twos", func(b *builder, s *Statement) {
+	{"weight_by_load", Acted, "Drover's own: a server that its agent reports as much busier than the others gets less weight; for wrr, wlc, sed, nq and twos", func(b *builder, s *syntax.Statement) {
 		if on, ok := b.boolean(s); ok {
 			virtual(b).WeightByLoad, virtual(b).weightByLoadAt = on, s.At
 		}
@@ -23,9 +25,9 @@ func (b *builder) resolveWeightByLoad(v *virtualBuild) {
 	case !v.WeightByLoad:
 		return
 	case !slices.Contains(proportional, v.Template.Scheduler):
-		b.warn(v.weightByLoadAt, "weight_by_load", "lvs_sched %s: expected one of %s: it is ignored", v.Template.Scheduler, strings.Join(proportional, " "))
+		b.Warn(v.weightByLoadAt, "weight_by_load", "lvs_sched %s: expected one of %s: it is ignored", v.Template.Scheduler, strings.Join(proportional, " "))
 	case b.config.Drover.Machines == nil:
-		b.warn(v.weightByLoadAt, "weight_by_load", "it needs the agents' reports, and so drover { machines { ... } }: it is ignored")
+		b.Warn(v.weightByLoadAt, "weight_by_load", "it needs the agents' reports, and so drover { machines { ... } }: it is ignored")
 	default:
 		return
 	}

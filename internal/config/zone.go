@@ -6,13 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // A Zone is the dns_zone block: a delegated zone whose names lead to the healthy ones among several sites. All its domain
 // names are in full, in lower case, and without the last dot.
 type Zone struct {
-	At          Position
+	At          syntax.Position
 	Name        string
 	Listen      []netip.AddrPort
 	NameServers []NameServer
@@ -81,37 +82,37 @@ func siteSettingRows(at func(*builder) *settings) []row {
 var validLabel = lazy.Compile(`^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$`)
 
 // domainName returns a name in lower case and without its last dot. It reports an error if the name is invalid.
-func (b *builder) domainName(s *Statement, text string) (string, bool) {
+func (b *builder) domainName(s *syntax.Statement, text string) (string, bool) {
 	const longest = 242 // 253, less the "hostmaster." of the SOA record
 	name := strings.ToLower(strings.TrimSuffix(text, "."))
 	if len(name) > longest || slices.ContainsFunc(strings.Split(name, "."), func(l string) bool { return !validLabel.MatchString(l) }) {
-		b.errorf(s, "%q: expected a domain name of letters, digits and dashes, at most %d long", text, longest)
+		b.Errorf(s, "%q: expected a domain name of letters, digits and dashes, at most %d long", text, longest)
 		return "", false
 	}
 	return name, true
 }
 
 // zoneAddress parses the address of one host, and reports an error for anything else.
-func (b *builder) zoneAddress(s *Statement, text string) (netip.Addr, bool) {
+func (b *builder) zoneAddress(s *syntax.Statement, text string) (netip.Addr, bool) {
 	a, err := netip.ParseAddr(text)
 	if err != nil || a.Is4In6() || a.Zone() != "" || !a.IsGlobalUnicast() && !a.IsLoopback() {
-		b.errorf(s, "%q: expected the IP address of one host", text)
+		b.Errorf(s, "%q: expected the IP address of one host", text)
 		return a, false
 	}
 	return a, true
 }
 
 // hasRoom reports whether a list of n items may grow by one, and reports an error if not.
-func (b *builder) hasRoom(s *Statement, n, limit int, items string) bool {
+func (b *builder) hasRoom(s *syntax.Statement, n, limit int, items string) bool {
 	if n >= limit {
-		b.errorf(s, "there may be at most %d %s: this one is ignored", limit, items)
+		b.Errorf(s, "there may be at most %d %s: this one is ignored", limit, items)
 	}
 	return n < limit
 }
 
-func (b *builder) readZone(s *Statement) {
+func (b *builder) readZone(s *syntax.Statement) {
 	if b.zone != nil {
-		b.errorf(s, "a director serves one zone, and has %s already: this block is ignored", b.zone.Name)
+		b.Errorf(s, "a director serves one zone, and has %s already: this block is ignored", b.zone.Name)
 		return
 	}
 	if len(s.Values()) != 1 {
@@ -128,9 +129,9 @@ func (b *builder) readZone(s *Statement) {
 	b.enter(zoneBlock, s)
 }
 
-func (b *builder) readListen(s *Statement) {
+func (b *builder) readListen(s *syntax.Statement) {
 	if n := len(s.Values()); n < 1 || n > 2 {
-		b.errorf(s, "expected an address, and perhaps a port")
+		b.Errorf(s, "expected an address, and perhaps a port")
 		return
 	}
 	a, ok := b.zoneAddress(s, s.Words[1])
@@ -144,7 +145,7 @@ func (b *builder) readListen(s *Statement) {
 	}
 }
 
-func (b *builder) readZoneServer(s *Statement) {
+func (b *builder) readZoneServer(s *syntax.Statement) {
 	if b.text(s) == "" {
 		return
 	}
@@ -154,23 +155,23 @@ func (b *builder) readZoneServer(s *Statement) {
 	switch {
 	case !ok:
 	case strings.Trim(name, "0123456789.") == "":
-		b.errorf(s, "%s: expected the server's name, such as ns1.example.com", name)
+		b.Errorf(s, "%s: expected the server's name, such as ns1.example.com", name)
 	case slices.ContainsFunc(z.NameServers, func(o NameServer) bool { return o.Name == name }):
-		b.errorf(s, "%s is listed already: this line is ignored", name)
+		b.Errorf(s, "%s is listed already: this line is ignored", name)
 	case z.Contains(name) && len(server.Addresses) == 0:
-		b.errorf(s, "%s is inside the zone: expected its addresses after it", name)
+		b.Errorf(s, "%s is inside the zone: expected its addresses after it", name)
 	case !z.Contains(name) && len(server.Addresses) > 0:
-		b.errorf(s, "%s is outside the zone: expected no address, or a full name that ends in %s", name, z.Name)
+		b.Errorf(s, "%s is outside the zone: expected no address, or a full name that ends in %s", name, z.Name)
 	case b.hasRoom(s, len(z.NameServers), maxNameServers, "name servers"):
 		z.NameServers = append(z.NameServers, server)
 		if !strings.Contains(name, ".") || z.cutShortIn(strings.ToLower(s.Words[1])) {
-			b.findings = b.tally.add(b.findings, s.Advise("no zone is appended to "+name+", so resolvers can't find it: write the full name"))
+			b.Add(s.Advise("no zone is appended to " + name + ", so resolvers can't find it: write the full name"))
 		}
 	}
 }
 
 // addAddresses parses the addresses of a site or a name server, and appends those that are valid and new.
-func (b *builder) addAddresses(s *Statement, list []netip.Addr, texts []string) []netip.Addr {
+func (b *builder) addAddresses(s *syntax.Statement, list []netip.Addr, texts []string) []netip.Addr {
 	for _, text := range texts {
 		if a, ok := b.zoneAddress(s, text); ok && !slices.Contains(list, a) && b.hasRoom(s, len(list), maxSiteAddresses, "addresses") {
 			list = append(list, a)
@@ -179,9 +180,9 @@ func (b *builder) addAddresses(s *Statement, list []netip.Addr, texts []string) 
 	return list
 }
 
-func (b *builder) readTTL(s *Statement) {
+func (b *builder) readTTL(s *syntax.Statement) {
 	if d, ok := b.ownTimer(s, time.Second); ok && d%time.Second != 0 {
-		b.errorf(s, "%q: expected whole seconds", s.Words[1])
+		b.Errorf(s, "%q: expected whole seconds", s.Words[1])
 	} else if ok {
 		b.zone.TTL = d
 	}

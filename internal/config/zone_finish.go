@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
@@ -26,7 +27,7 @@ func (b *builder) finishZone() {
 			z.Names = append(z.Names, &n.ZoneName)
 		}
 	}
-	block := &Statement{At: z.At, Words: []string{"dns_zone", z.Name}}
+	block := &syntax.Statement{At: z.At, Words: []string{"dns_zone", z.Name}}
 	switch {
 	case len(z.Listen) == 0:
 		b.leaveOutOfZone(block, "expected listen in it, with an address")
@@ -41,10 +42,10 @@ func (b *builder) finishZone() {
 
 // leaveOutOfZone reports an error in the block of a zone, site or name, and records that the block is ignored, so that the
 // status says so.
-func (b *builder) leaveOutOfZone(s *Statement, reason string) {
-	b.errorf(s, "%s: the block is ignored", reason)
+func (b *builder) leaveOutOfZone(s *syntax.Statement, reason string) {
+	b.Errorf(s, "%s: the block is ignored", reason)
 	reason = charset.Readable(joined(s.Words) + ": " + reason)
-	b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding: Finding{At: s.At, Severity: Error, Keyword: s.Keyword(), Reason: reason}})
+	b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: reason}})
 }
 
 func (p *sectionWriter) zone(z *Zone) {

@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A ZoneName is a name block of a zone.
@@ -30,8 +32,8 @@ func (n *ZoneName) Policy() string {
 // A nameBuild is a name that is still being parsed. Its sites are resolved when the file has been read.
 type nameBuild struct {
 	ZoneName
-	statement *Statement
-	sites     []*Statement
+	statement *syntax.Statement
+	sites     []*syntax.Statement
 	badPolicy bool
 }
 
@@ -39,14 +41,14 @@ func lastName(b *builder) *nameBuild { return b.zone.names[len(b.zone.names)-1] 
 
 var nameBlock = &blockKind{name: "name of dns_zone", rows: []row{
 	{"policy", Acted, "weight (the default), failover, network, or network failover", (*builder).readPolicy},
-	{"site", Acted, "NAME [weight N]: a site that serves this name, in the order of failover; the weight is 1 to 1000; required, may be repeated", func(b *builder, s *Statement) {
+	{"site", Acted, "NAME [weight N]: a site that serves this name, in the order of failover; the weight is 1 to 1000; required, may be repeated", func(b *builder, s *syntax.Statement) {
 		lastName(b).sites = append(lastName(b).sites, s)
 	}},
 }}
 
-func (b *builder) readZoneName(s *Statement) {
+func (b *builder) readZoneName(s *syntax.Statement) {
 	if len(s.Values()) != 1 {
-		b.errorf(s, "expected one name, such as www, or @ for the zone itself")
+		b.Errorf(s, "expected one name, such as www, or @ for the zone itself")
 		return
 	}
 	z, name, ok := b.zone, b.zone.Name, true
@@ -55,19 +57,19 @@ func (b *builder) readZoneName(s *Statement) {
 	} else if text != "@" {
 		name, ok = b.domainName(s, text+"."+z.Name)
 		if ok && (z.cutShortIn(text) || z.hasParentIn(text)) {
-			b.findings = b.tally.add(b.findings, s.Advise("the zone is appended, which gives "+name+": write the full name that you mean"))
+			b.Add(s.Advise("the zone is appended, which gives " + name + ": write the full name that you mean"))
 		}
 	}
 	switch {
 	case !ok:
 	case !z.Contains(name):
-		b.errorf(s, "%s is outside the zone %s", name, z.Name)
+		b.Errorf(s, "%s is outside the zone %s", name, z.Name)
 	case slices.ContainsFunc(z.names, func(o *nameBuild) bool { return o.Name == name }):
-		b.errorf(s, "there is a block for %s already: this one is ignored", name)
+		b.Errorf(s, "there is a block for %s already: this one is ignored", name)
 	case b.hasRoom(s, len(z.names), maxZoneNames, "names"):
 		z.names = append(z.names, &nameBuild{ZoneName: ZoneName{Name: name}, statement: s})
 		b.enter(nameBlock, s)
-		if slices.ContainsFunc(s.Block, func(l Statement) bool {
+		if slices.ContainsFunc(s.Block, func(l syntax.Statement) bool {
 			return nameBlock.find(l.Keyword()) == nil && nameBlock.suggest(l.Keyword()) == "policy"
 		}) {
 			lastName(b).badPolicy = true
@@ -90,14 +92,14 @@ func (z *Zone) hasParentIn(name string) bool {
 	return strings.HasSuffix(name, "."+z.Name[strings.LastIndexByte(z.Name, '.')+1:])
 }
 
-func (b *builder) readPolicy(s *Statement) {
+func (b *builder) readPolicy(s *syntax.Statement) {
 	n := lastName(b)
 	switch policy := joined(s.Values()); policy {
 	case "weight", "failover", "network", "network weight", "network failover":
 		n.ByNetwork, n.Failover = strings.HasPrefix(policy, "network"), strings.HasSuffix(policy, "failover")
 	default:
 		n.badPolicy = true
-		b.errorf(s, "%q: expected weight, failover, network, or network failover", policy)
+		b.Errorf(s, "%q: expected weight, failover, network, or network failover", policy)
 	}
 }
 
@@ -117,28 +119,28 @@ func (b *builder) finishName(n *nameBuild) string {
 	case slices.ContainsFunc(z.NameServers, func(o NameServer) bool { return o.Name == n.Name }):
 		return "a nameserver has this name"
 	case n.ByNetwork && !slices.ContainsFunc(n.Sites, func(s SiteShare) bool { return len(z.Sites[s.Site].Networks) > 0 }):
-		b.findings = b.tally.add(b.findings, n.statement.Advise("its policy is network, but none of its sites has a network"))
+		b.Add(n.statement.Advise("its policy is network, but none of its sites has a network"))
 	}
 	return ""
 }
 
 // siteShare parses a site line of a name.
-func (b *builder) siteShare(n *nameBuild, s *Statement) (SiteShare, bool) {
+func (b *builder) siteShare(n *nameBuild, s *syntax.Statement) (SiteShare, bool) {
 	values := s.Values()
 	if s.HasBlock || len(values) != 1 && (len(values) != 3 || values[1] != "weight") {
-		b.errorf(s, "expected the name of a site, and perhaps weight N")
+		b.Errorf(s, "expected the name of a site, and perhaps weight N")
 		return SiteShare{}, false
 	}
 	share := SiteShare{Site: slices.IndexFunc(b.zone.Sites, func(o *Site) bool { return o.Name == values[0] }), Weight: 1}
 	ok := false
 	switch {
 	case share.Site < 0:
-		b.errorf(s, "%q: the zone has no such site that can be used", values[0])
+		b.Errorf(s, "%q: the zone has no such site that can be used", values[0])
 	case slices.ContainsFunc(n.Sites, func(o SiteShare) bool { return o.Site == share.Site }):
-		b.errorf(s, "%s is listed already: this line is ignored", values[0])
+		b.Errorf(s, "%s is listed already: this line is ignored", values[0])
 	case len(values) == 3:
 		if share.Weight, ok = b.numberIn(s, values[2], 1, 1000); ok && n.Failover {
-			b.findings = b.tally.add(b.findings, s.Advise("a weight has no effect under failover: the order of the lines decides"))
+			b.Add(s.Advise("a weight has no effect under failover: the order of the lines decides"))
 		}
 	default:
 		ok = true

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -21,7 +22,7 @@ type Site struct {
 // A siteBuild is a site that is still being parsed.
 type siteBuild struct {
 	Site
-	statement   *Statement
+	statement   *syntax.Statement
 	real        realBuild // its checks and their settings
 	disableFile string
 }
@@ -29,7 +30,7 @@ type siteBuild struct {
 func lastSite(b *builder) *siteBuild { return b.zone.sites[len(b.zone.sites)-1] }
 
 var siteBlock = &blockKind{name: "site of dns_zone", rows: slices.Concat([]row{
-	{"address", Acted, "ADDRESS...: the site's VIPs, of both families; each is checked; required", func(b *builder, s *Statement) {
+	{"address", Acted, "ADDRESS...: the site's VIPs, of both families; each is checked; required", func(b *builder, s *syntax.Statement) {
 		if b.text(s) != "" {
 			lastSite(b).Addresses = b.addAddresses(s, lastSite(b).Addresses, s.Values())
 		}
@@ -38,13 +39,13 @@ var siteBlock = &blockKind{name: "site of dns_zone", rows: slices.Concat([]row{
 	{"disable_file", Acted, "PATH: the site is out of the answers while this file holds a number other than 0", storePath(func(b *builder) *string { return &lastSite(b).disableFile })},
 }, poolChecks.rows, siteSettingRows(func(b *builder) *settings { return &b.real.settings }))}
 
-func (b *builder) readSite(s *Statement) {
+func (b *builder) readSite(s *syntax.Statement) {
 	z := b.zone
 	switch {
 	case len(s.Values()) != 1 || !ValidOffer(s.Words[1]):
-		b.errorf(s, "expected one name of letters, digits, dots, dashes and underscores")
+		b.Errorf(s, "expected one name of letters, digits, dots, dashes and underscores")
 	case slices.ContainsFunc(z.sites, func(o *siteBuild) bool { return o.Name == s.Words[1] }):
-		b.errorf(s, "there is a block for %s already: this one is ignored", s.Words[1])
+		b.Errorf(s, "there is a block for %s already: this one is ignored", s.Words[1])
 	case b.hasRoom(s, len(z.sites), maxSites, "sites"):
 		site := &siteBuild{Site: Site{Name: s.Words[1]}, statement: s}
 		z.sites, b.real = append(z.sites, site), &site.real
@@ -53,7 +54,7 @@ func (b *builder) readSite(s *Statement) {
 	}
 }
 
-func (b *builder) readSiteNetwork(s *Statement) {
+func (b *builder) readSiteNetwork(s *syntax.Statement) {
 	if b.text(s) == "" {
 		return
 	}
@@ -62,10 +63,10 @@ func (b *builder) readSiteNetwork(s *Statement) {
 		p, err := netip.ParsePrefix(text)
 		switch p = p.Masked(); {
 		case err != nil || p.Addr().Is4In6():
-			b.errorf(s, "%q: expected a network, such as 192.0.2.0/24", text)
+			b.Errorf(s, "%q: expected a network, such as 192.0.2.0/24", text)
 		case taken[p] == site.Name:
 		case taken[p] != "":
-			b.errorf(s, "%s belongs to site %s already: it is ignored here", p, taken[p])
+			b.Errorf(s, "%s belongs to site %s already: it is ignored here", p, taken[p])
 		case !b.hasRoom(s, len(taken), maxZoneNetworks, "networks"):
 			return
 		default:

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -22,7 +22,7 @@ import (
 type Options struct {
 	Kinds      []Kind
 	File       string // the configuration
-	Config     config.Options
+	Config     syntax.Options
 	State      string // the state folder; each part gets a subfolder
 	Log        *slog.Logger
 	Supervisor *Supervisor
@@ -40,7 +40,7 @@ type Daemon struct {
 	ctx context.Context //nolint:containedctx // Run's context, for the parts that a reload starts
 
 	// findings is written under mu, and read without it: a part may ask for a Snapshot while the holder of mu waits for it to end.
-	findings atomic.Pointer[[]config.Finding]
+	findings atomic.Pointer[[]syntax.Finding]
 }
 
 // A Snapshot is the status of a daemon and its parts.
@@ -63,7 +63,7 @@ func New(o Options) (*Daemon, error) {
 	if d.options.Supervisor == nil {
 		d.options.Supervisor = &Supervisor{}
 	}
-	d.findings.Store(new([]config.Finding))
+	d.findings.Store(new([]syntax.Finding))
 	d.audit = d.recorder()
 	d.options.Kinds = append([]Kind{ownKind(d)}, o.Kinds...)
 	for _, k := range d.options.Kinds {
@@ -143,7 +143,7 @@ func (d *Daemon) Reload() error {
 }
 
 // report stores the errors and warnings of the configuration for the status, and emits an event for each.
-func (d *Daemon) report(findings []config.Finding) {
+func (d *Daemon) report(findings []syntax.Finding) {
 	d.findings.Store(&findings)
 	for _, f := range findings {
 		e := Event{State: "WRONG", Level: slog.LevelError, Message: f.String()}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A settings is what the tests' part has.
@@ -307,7 +307,7 @@ func TestRetentionInDoubt(t *testing.T) {
 	}}}
 	for value, want := range map[string]bool{"6m": true, "30min": false, "30d": false} {
 		var d Daemon
-		findings := table.Read(new(int), []config.Statement{{Words: []string{"keep", value}}})
+		findings := table.Read(new(int), []syntax.Statement{{Words: []string{"keep", value}}})
 		d.findings.Store(&findings)
 		if got := d.Snapshot().RetentionInDoubt; got != want {
 			t.Errorf("%s: got %v", value, got)

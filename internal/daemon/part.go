@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -54,7 +54,7 @@ type Kind struct {
 	Alias   string // another keyword for the same block, or empty
 	Help    string // one sentence without its full stop
 	Entries []keyword.Entry
-	read    func([]config.Statement) (settings any, findings []config.Finding)
+	read    func([]syntax.Statement) (settings any, findings []syntax.Finding)
 	make    func(Host) part
 }
 
@@ -76,13 +76,13 @@ func (t typed[C]) self() any        { return t.Part }
 func NewKind[C any](name, help string, table keyword.Table[C], defaults func() C, check func(*C) error, start func(Host) Part[C]) Kind {
 	return Kind{
 		Name: name, Help: help, Entries: table.Entries(),
-		read: func(statements []config.Statement) (any, []config.Finding) {
+		read: func(statements []syntax.Statement) (any, []syntax.Finding) {
 			settings := defaults()
 			lines, findings := merge(statements)
 			findings = append(findings, table.Read(&settings, lines)...)
 			if check != nil && len(keyword.Errors(findings)) == 0 {
 				if err := check(&settings); err != nil {
-					findings = append(findings, config.Finding{At: statements[0].At, Severity: config.Error, Keyword: name, Reason: err.Error()})
+					findings = append(findings, syntax.Finding{At: statements[0].At, Severity: syntax.Error, Keyword: name, Reason: err.Error()})
 				}
 			}
 			return settings, findings
@@ -93,7 +93,7 @@ func NewKind[C any](name, help string, table keyword.Table[C], defaults func() C
 
 // merge joins the lines of several blocks with the same name. An included file or an "@ID" line may extend a block that
 // way. A plain second block in the same file gets a warning, because it looks like a second job and is none.
-func merge(blocks []config.Statement) (lines []config.Statement, warnings []config.Finding) {
+func merge(blocks []syntax.Statement) (lines []syntax.Statement, warnings []syntax.Finding) {
 	first := map[string]int{} // the line of each file's first block
 	for i := range blocks {
 		b := &blocks[i]

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A block is one part's section of the configuration.
@@ -21,10 +21,10 @@ type block struct {
 // maxStatements is the limit for a drover.conf, which is far smaller than a director's configuration can be.
 const maxStatements = 100_000
 
-func statementsOf(file string, o config.Options) ([]config.Statement, []config.Finding, error) {
+func statementsOf(file string, o syntax.Options) ([]syntax.Statement, []syntax.Finding, error) {
 	o.MaxStatements = maxStatements
-	statements, findings, err := config.Read(file, o)
-	return statements, slices.DeleteFunc(findings, func(f config.Finding) bool { return f.Severity == config.Note }), err
+	statements, findings, err := syntax.Read(file, o)
+	return statements, slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note }), err
 }
 
 // names returns the keywords that begin the block of this kind.
@@ -36,8 +36,8 @@ func (k Kind) names() []string {
 }
 
 // blockOf parses the statements that belong to this kind of part, and returns the block with its errors and warnings.
-func (k Kind) blockOf(statements []config.Statement) (block, []config.Finding) {
-	own := slices.DeleteFunc(slices.Clone(statements), func(s config.Statement) bool { return !slices.Contains(k.names(), s.Keyword()) })
+func (k Kind) blockOf(statements []syntax.Statement) (block, []syntax.Finding) {
+	own := slices.DeleteFunc(slices.Clone(statements), func(s syntax.Statement) bool { return !slices.Contains(k.names(), s.Keyword()) })
 	if len(own) == 0 {
 		return block{}, nil
 	}
@@ -49,14 +49,14 @@ func (k Kind) blockOf(statements []config.Statement) (block, []config.Finding) {
 }
 
 // read returns each part's block, and the errors and warnings in the file.
-func read(kinds []Kind, file string, o config.Options) (map[string]block, []config.Finding, error) {
+func read(kinds []Kind, file string, o syntax.Options) (map[string]block, []syntax.Finding, error) {
 	statements, findings, err := statementsOf(file, o)
 	if err != nil {
 		return nil, nil, err
 	}
 	if len(statements) == 0 && len(keyword.Errors(findings)) == 0 { // as an editor leaves it on a full disk
-		findings = append(findings, config.Finding{
-			At: config.Position{File: file, Line: 1}, Severity: config.Error, Reason: "expected a block; for an agent without a job, write agent { }",
+		findings = append(findings, syntax.Finding{
+			At: syntax.Position{File: file, Line: 1}, Severity: syntax.Error, Reason: "expected a block; for an agent without a job, write agent { }",
 		})
 	}
 	blocks := map[string]block{}
@@ -67,16 +67,16 @@ func read(kinds []Kind, file string, o config.Options) (map[string]block, []conf
 	}
 	for _, s := range statements {
 		if !slices.Contains(names, s.Keyword()) {
-			findings = append(findings, config.Finding{
-				At: s.At, Severity: config.Error, Keyword: s.Keyword(), Reason: "unknown block", Suggestion: config.Nearest(s.Keyword(), names),
+			findings = append(findings, syntax.Finding{
+				At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: "unknown block", Suggestion: syntax.Nearest(s.Keyword(), names),
 			})
 		}
 	}
-	return blocks, config.Shown(findings), nil
+	return blocks, syntax.Shown(findings), nil
 }
 
 // Check returns the parts that a configuration names, with its errors and warnings. It fails only if the file can't be read.
-func Check(kinds []Kind, file string, o config.Options) (parts []string, findings []config.Finding, err error) {
+func Check(kinds []Kind, file string, o syntax.Options) (parts []string, findings []syntax.Finding, err error) {
 	kinds = append([]Kind{ownKind(nil)}, kinds...)
 	blocks, findings, err := read(kinds, file, o)
 	for _, k := range kinds {
@@ -92,7 +92,7 @@ var ErrNoBlock = errors.New("expected a block")
 
 // Settings reads the block of one part, for commands that work without a daemon. Mistakes in other blocks do not count.
 // It passes each warning to the functions in warn.
-func Settings[C any](k Kind, file string, o config.Options, warn ...func(config.Finding)) (C, error) {
+func Settings[C any](k Kind, file string, o syntax.Options, warn ...func(syntax.Finding)) (C, error) {
 	var none C
 	statements, findings, err := statementsOf(file, o)
 	if err != nil {
@@ -115,9 +115,9 @@ func Settings[C any](k Kind, file string, o config.Options, warn ...func(config.
 }
 
 // joined combines the mistakes found in a configuration file into one error, with a line for each.
-func joined(findings []config.Finding) error {
+func joined(findings []syntax.Finding) error {
 	var all []error
-	for _, f := range config.Shown(findings) {
+	for _, f := range syntax.Shown(findings) {
 		all = append(all, errors.New(f.String()))
 	}
 	return errors.Join(all...)

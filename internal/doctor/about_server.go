@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -45,7 +46,7 @@ func (f *Facts) aboutServer(code status.Code, s *server, values status.Values) s
 	return f.describe(code, values)
 }
 
-func where(at config.Position) string { return at.File + ":" + strconv.Itoa(at.Line) }
+func where(at syntax.Position) string { return at.File + ":" + strconv.Itoa(at.Line) }
 
 // writtenPort returns the line that sets a DR or TUN server's port to other than its service's, or nil.
 func (f *Facts) writtenPort(s *server) *config.Pitfall {

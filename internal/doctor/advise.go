@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
 )
 
 // Advise returns what Bypassed would find if this host ran a configuration, as warnings at the virtual servers. It
 // leaves out netfilter's rules if it can't read them, as without root.
-func Advise(ctx context.Context, c *config.Config) []config.Finding {
+func Advise(ctx context.Context, c *config.Config) []syntax.Finding {
 	if len(c.VirtualServers) == 0 {
 		return nil
 	}
@@ -28,8 +29,8 @@ func Advise(ctx context.Context, c *config.Config) []config.Finding {
 	return f.advise(c)
 }
 
-func (f *Facts) advise(c *config.Config) (findings []config.Finding) {
-	lines := map[string]config.Position{}
+func (f *Facts) advise(c *config.Config) (findings []syntax.Finding) {
+	lines := map[string]syntax.Position{}
 	var servers []netip.Addr
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]
@@ -50,7 +51,7 @@ func (f *Facts) advise(c *config.Config) (findings []config.Finding) {
 	}
 	for _, p := range Bypassed(f) {
 		reason := p.What + ": " + p.Why + "; " + p.Advice
-		found := config.Finding{At: lines[p.Values["service"]], Severity: config.Warning, Keyword: "virtual_server", Reason: reason, Advice: true}
+		found := syntax.Finding{At: lines[p.Values["service"]], Severity: syntax.Warning, Keyword: "virtual_server", Reason: reason, Advice: true}
 		if !slices.Contains(findings, found) {
 			findings = append(findings, found)
 		}

@@ -5,13 +5,14 @@ import (
 	"fmt"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 // AdviseWorkers warns if this host's firewall may stop the workers' sockets. Those of BFD, checks and DNS over UDP are root's.
-func AdviseWorkers(ctx context.Context, c *config.Config) []config.Finding {
-	var at config.Position
+func AdviseWorkers(ctx context.Context, c *config.Config) []syntax.Finding {
+	var at syntax.Position
 	switch d := &c.Drover; {
 	case d.BGP != nil:
 		at = d.BGP.At
@@ -25,11 +26,11 @@ func AdviseWorkers(ctx context.Context, c *config.Config) []config.Finding {
 }
 
 // AdviseOwner warns if this host's firewall treats a user's sockets unlike root's. advice says which sockets, and what to do.
-func AdviseOwner(ctx context.Context, at config.Position, user privsep.User, advice string) []config.Finding {
+func AdviseOwner(ctx context.Context, at syntax.Position, user privsep.User, advice string) []syntax.Finding {
 	rule := firewall.OwnerRule(ctx, user.UID, user.GID)
 	if rule == "" {
 		return nil
 	}
 	reason := fmt.Sprintf("the firewall rule %q matches a socket's owner; %s", rule, advice)
-	return []config.Finding{{At: at, Severity: config.Warning, Reason: reason, Advice: true}}
+	return []syntax.Finding{{At: at, Severity: syntax.Warning, Reason: reason, Advice: true}}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -40,7 +41,7 @@ type Director struct {
 	Incidents func() ([]Incident, error)
 
 	Config   *config.Config   // keepalived.conf, or nil
-	Findings []config.Finding // of loading Config
+	Findings []syntax.Finding // of loading Config
 
 	Routers []status.RouterStatus  // the VRRP instances, or nil if their states are unknown
 	Pools   []status.VirtualStatus // the health checks' results, or nil if they are unknown

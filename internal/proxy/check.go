@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -14,7 +14,7 @@ import (
 // CheckFiles reads the pages and certificates that a configuration names, as a start or reload does, and returns an error
 // for each that can't be used, and a warning for each doubtful chain.
 // An error that belongs to no block is placed in line 1 of file. It opens no port.
-func CheckFiles(file string, c *model.Config) []config.Finding {
+func CheckFiles(file string, c *model.Config) []syntax.Finding {
 	table, err := route.Compile(c)
 	if err != nil {
 		return findingsOf(file, err)
@@ -29,13 +29,13 @@ func CheckFiles(file string, c *model.Config) []config.Finding {
 	return append(findingsOf(file, pages), findingsOf(file, certificates)...)
 }
 
-func findingsOf(file string, err error) (findings []config.Finding) {
+func findingsOf(file string, err error) (findings []syntax.Finding) {
 	list, ok := errors.AsType[model.FileErrors](err)
 	if !ok && err != nil {
-		list = model.FileErrors{{At: config.Position{File: file, Line: 1}, Err: err}}
+		list = model.FileErrors{{At: syntax.Position{File: file, Line: 1}, Err: err}}
 	}
 	for _, e := range list {
-		findings = append(findings, config.Finding{At: e.At, Severity: config.Error, Reason: AdviseOnAccess(e.Err).Error()})
+		findings = append(findings, syntax.Finding{At: e.At, Severity: syntax.Error, Reason: AdviseOnAccess(e.Err).Error()})
 	}
 	return findings
 }

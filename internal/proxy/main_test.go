@@ -22,7 +22,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
@@ -57,7 +57,7 @@ func optionsIn(folder string) Options {
 		Name: "test", File: filepath.Join(folder, "conf"), Socket: filepath.Join(folder, "sock"), State: folder, Log: slog.New(slog.DiscardHandler),
 		Command: []string{os.Args[0], "proxy", folder}, DrainTimeout: time.Minute, StopTimeout: time.Minute,
 		Load: func() (*model.Config, error) {
-			c, _, err := proxyconf.Load(filepath.Join(folder, "conf"), config.Options{})
+			c, _, err := proxyconf.Load(filepath.Join(folder, "conf"), syntax.Options{})
 			return c, err
 		},
 	}

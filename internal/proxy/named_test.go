@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/discovery/kubernetes"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
@@ -16,7 +16,7 @@ import (
 // fillFiles sets each field that holds a file's name to its own place in the model, and returns those.
 func fillFiles(v reflect.Value, place string) (files []string) {
 	switch {
-	case !v.CanSet(), v.Type() == reflect.TypeFor[config.Position](), strings.HasSuffix(place, "/Sorry"), strings.HasSuffix(place, "/HTTP"):
+	case !v.CanSet(), v.Type() == reflect.TypeFor[syntax.Position](), strings.HasSuffix(place, "/Sorry"), strings.HasSuffix(place, "/HTTP"):
 	case v.Kind() == reflect.String && (strings.HasSuffix(place, "File") || strings.HasSuffix(place, "Page")):
 		v.SetString(place)
 		return []string{place}
@@ -76,7 +76,7 @@ func TestConfigurationArrivesWhole(t *testing.T) {
 	const file = "proxyconf/testdata/all.conf"
 	h := must(testHelper.Start(HelperSettings[string]{source: file}))
 	defer h.Close()
-	want, _, _ := proxyconf.Load(file, config.Options{})
+	want, _, _ := proxyconf.Load(file, syntax.Options{})
 	expect(t, "equal", reflect.DeepEqual(must(loadConfig.Call(t.Context(), h, privsep.None{})).Config, want), true)
 	_, err := bindPort.Call(t.Context(), h, binding{Address: freePort(t)}, "")
 	expect(t, "a port that it doesn't name", err.Error(), privsep.ErrNotNamed.Error())

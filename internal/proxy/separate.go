@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
@@ -71,10 +71,10 @@ func systemFiles() map[string]uint32 {
 }
 
 // CheckWithoutRoot returns notes on the files that a proxy may be unable to use once it has dropped root. They stand in line 1 of file.
-func CheckWithoutRoot(file string, c *model.Config) (notes []config.Finding) {
+func CheckWithoutRoot(file string, c *model.Config) (notes []syntax.Finding) {
 	note := func(path string, cure any) {
 		reason := fmt.Sprintf("a proxy that root starts may be unable to use %s: %v", path, cure)
-		notes = append(notes, config.Finding{At: config.Position{File: file, Line: 1}, Severity: config.Note, Reason: reason})
+		notes = append(notes, syntax.Finding{At: syntax.Position{File: file, Line: 1}, Severity: syntax.Note, Reason: reason})
 	}
 	for path, access := range systemFiles() {
 		if info, err := os.Stat(path); err == nil && uint32(info.Mode())&access == 0 {
@@ -88,7 +88,7 @@ func CheckWithoutRoot(file string, c *model.Config) (notes []config.Finding) {
 			note(path, err)
 		}
 	}
-	slices.SortFunc(notes, func(a, b config.Finding) int { return strings.Compare(a.Reason, b.Reason) })
+	slices.SortFunc(notes, func(a, b syntax.Finding) int { return strings.Compare(a.Reason, b.Reason) })
 	return notes
 }
 

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
@@ -24,7 +24,7 @@ import (
 )
 
 var testHelper = NewHelper(func(file string) (*model.Config, []string, error) {
-	c, _, err := proxyconf.Load(file, config.Options{})
+	c, _, err := proxyconf.Load(file, syntax.Options{})
 	return c, []string{"a warning of the helper"}, err
 })
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -24,7 +24,7 @@ func (s *site) waitForStatus(what string, done func(backup.PartState) bool) {
 // runWithClock takes a backup in this process, with a clock that is off.
 func (s *site) runWithClock(kind catalog.Kind, off time.Duration) *backup.Made {
 	s.configure()
-	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), config.Options{})
+	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), syntax.Options{})
 	must(s.t, err)
 	site, err := backup.Open(context.Background(), c, s.path("state/backup"))
 	must(s.t, err)

@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 	"github.com/drover-lvs/drover/internal/agent/order"
 	"github.com/drover-lvs/drover/internal/agent/wire"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -65,7 +65,7 @@ func TestRestoreNamesNestedTrees(t *testing.T) {
 	same(t, "nested trees", want, ask[backup.Restored](s, "restore", "--folder", s.www, "--dry-run").Nested)
 	same(t, "in the tree itself", nil, ask[backup.Restored](s, "restore", "--folder", s.www+"/uploads", "--dry-run").Nested)
 	same(t, "in a copy", nil, ask[backup.Restored](s, "restore", "--folder", s.www, "--beside").Nested)
-	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), config.Options{})
+	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), syntax.Options{})
 	must(t, err)
 	agent := order.Machine{Backup: &c, Backups: backup.PartState{State: s.path("state/backup")}}
 	agent.Files.Trees = []filesync.TreeStatus{{Name: "site", Path: disk.Text(s.www)}, {Name: "uploads", Path: disk.Text(s.www + "/uploads")}}

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/madeup"
 )
 
@@ -107,7 +108,7 @@ func withoutErrors(t *testing.T, file, text string) (string, bool) {
 	must(t, err)
 	lines := strings.Split(text, "\n")
 	for _, f := range findings {
-		if f.Severity == config.Error {
+		if f.Severity == syntax.Error {
 			if strings.Contains(strings.Join(lines[f.At.Line-1:min(f.At.Line+2, len(lines))], ""), "{") {
 				return "", false
 			}

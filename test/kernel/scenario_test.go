@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // TestScenarioFiles checks that generated files have no errors. Drover would refuse to reload one, for all scenarios in it.
@@ -32,7 +33,7 @@ func TestScenarioFiles(t *testing.T) {
 					t.Fatal(err)
 				}
 				_, findings, err := config.Load(file, config.Options{})
-				if err != nil || slices.ContainsFunc(findings, func(f config.Finding) bool { return f.Severity == config.Error }) {
+				if err != nil || slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Error }) {
 					t.Fatalf("%s: %v %v\n%s", s.name, err, findings, text)
 				}
 			}

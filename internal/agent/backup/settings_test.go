@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -41,7 +41,7 @@ func TestWarnings(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := ""
-		c, err := daemon.Settings[Config](Kind(), dir+"/conf", config.Options{ID: "me"}, func(f config.Finding) { got += f.Reason })
+		c, err := daemon.Settings[Config](Kind(), dir+"/conf", syntax.Options{ID: "me"}, func(f syntax.Finding) { got += f.Reason })
 		if got = strings.ReplaceAll(got, dir, "DIR"); err != nil || got != row.want || c.Keep.Doubtful != strings.HasSuffix(row.want, held) {
 			t.Errorf("%s: got %q, %+v, %v; want %q", row.name, got, c.Keep, err, row.want)
 		}
@@ -61,7 +61,7 @@ func TestRepositoryInAHomeFolder(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := ""
-		_, err := daemon.Settings[Config](Kind(), file, config.Options{}, func(f config.Finding) { got += f.Reason })
+		_, err := daemon.Settings[Config](Kind(), file, syntax.Options{}, func(f syntax.Finding) { got += f.Reason })
 		if err != nil || got != want {
 			t.Errorf("%s: got %q, %v; want %q", place, got, err, want)
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -18,7 +18,7 @@ func TestCheckNamesSetuidFiles(t *testing.T) {
 	} {
 		text := "files {; server a 192.0.2.1; server b 192.0.2.2; tree site {; path " + folder + "; origin a;" + lines + "; }; };"
 		written := errors.Join(os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600), os.Chmod(file, os.ModeSetuid|os.ModeSetgid|0o600))
-		c, err := daemon.Settings[Config](Kind(), file, config.Options{})
+		c, err := daemon.Settings[Config](Kind(), file, syntax.Options{})
 		if got := c.SetuidWarnings(); written != nil || err != nil || len(got) != want {
 			t.Errorf("%q: got %q, %v, %v; want %d warnings", lines, got, written, err, want)
 		}

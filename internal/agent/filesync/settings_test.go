@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -43,7 +43,7 @@ func TestSettings(t *testing.T) {
 			if err := os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			_, findings, err := daemon.Check([]daemon.Kind{Kind()}, file, config.Options{})
+			_, findings, err := daemon.Check([]daemon.Kind{Kind()}, file, syntax.Options{})
 			got := ""
 			for _, f := range findings {
 				got += f.Reason
@@ -79,7 +79,7 @@ func TestTreeValues(t *testing.T) {
 		if err := os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		c, err := daemon.Settings[Config](Kind(), file, config.Options{})
+		c, err := daemon.Settings[Config](Kind(), file, syntax.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

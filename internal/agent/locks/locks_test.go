@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -36,7 +36,7 @@ func TestSocketPathMustFit(t *testing.T) {
 	if err := os.WriteFile(file, []byte("locks {\ngroup 0\nsocket /"+strings.Repeat("x", maxSocketPath)+"\n}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := daemon.Settings[settings](Kind(), file, config.Options{}); err == nil || !strings.Contains(err.Error(), "107 bytes") {
+	if _, err := daemon.Settings[settings](Kind(), file, syntax.Options{}); err == nil || !strings.Contains(err.Error(), "107 bytes") {
 		t.Errorf("got %v, want the limit", err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -36,7 +36,7 @@ func TestBadBlocks(t *testing.T) {
 	} {
 		path := filepath.Join(t.TempDir(), "drover.conf")
 		wantError(t, writeText(path, 0o600, "mariadb {\nserver a 192.0.2.1\n"+lines+"\n}\n"), "<nil>")
-		_, err := daemon.Settings[Config](Kind(), path, config.Options{})
+		_, err := daemon.Settings[Config](Kind(), path, syntax.Options{})
 		wantError(t, err, want)
 	}
 }

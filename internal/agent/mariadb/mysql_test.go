@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -128,7 +128,7 @@ func TestLayouts(t *testing.T) {
 func TestMySQLBlock(t *testing.T) {
 	path := t.TempDir() + "/drover.conf"
 	wantError(t, writeText(path, 0o600, "mysql {\nserver a 192.0.2.1\nserver b 192.0.2.2\n}\n"), "<nil>")
-	if parts, findings, err := daemon.Check([]daemon.Kind{Kind()}, path, config.Options{}); fmt.Sprint(parts, findings, err) != "[mariadb] [] <nil>" {
+	if parts, findings, err := daemon.Check([]daemon.Kind{Kind()}, path, syntax.Options{}); fmt.Sprint(parts, findings, err) != "[mariadb] [] <nil>" {
 		t.Errorf("got %v, %v, %v", parts, findings, err)
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
@@ -129,7 +129,7 @@ func TestSettings(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "drover.conf")
 		check(t, os.WriteFile(file, []byte("cluster {\n"+block+"\n}\n"), 0o600))
-		_, err := daemon.Settings[Settings](Kind("", nil), file, config.Options{})
+		_, err := daemon.Settings[Settings](Kind("", nil), file, syntax.Options{})
 		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: got %v, want %q", block, err, want)
 		}

@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
 // A Candidate is a proposed text for the configuration file, with the result of checking it.
 type Candidate struct {
-	Findings []config.Finding
+	Findings []syntax.Finding
 	Refusal  *control.Error // why it can't be applied, or nil
 	Config   *config.Config // may be nil if it is refused
 
@@ -43,9 +44,9 @@ func (e *Editor) check(h *history, old, sent string, role control.Role) (*Candid
 		return c, nil
 	}
 	// A missing brace moves every later line into another block, so all other findings would mislead.
-	id := config.HostID(e.Loader.ID)
-	if f := config.Unbalanced(e.Loader.File, sent, id); f != nil && config.Unbalanced(e.Loader.File, old, id) == nil {
-		c.Findings = []config.Finding{*f}
+	id := syntax.HostID(e.Loader.ID)
+	if f := syntax.Unbalanced(e.Loader.File, sent, id); f != nil && syntax.Unbalanced(e.Loader.File, old, id) == nil {
+		c.Findings = []syntax.Finding{*f}
 		c.refuse(errors.New(f.String()))
 	}
 	return c, nil
@@ -65,8 +66,8 @@ func (e *Editor) judge(old string, d *draft, role control.Role) *Candidate {
 	}
 	c.secret = r.variables()
 	if line := d.exposed(c.secret); line > 0 {
-		c.Findings = []config.Finding{{
-			At: config.Position{File: e.Loader.File, Line: line}, Severity: config.Error,
+		c.Findings = []syntax.Finding{{
+			At: syntax.Position{File: e.Loader.File, Line: line}, Severity: syntax.Error,
 			Reason: "the secret would be readable here: put its placeholder back where it was, or remove it",
 		}}
 		return c.refuse(errors.New(c.Findings[0].String()))

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -64,7 +64,7 @@ func (e *Editor) fileText() (string, error) {
 	if info, err := os.Stat(e.Loader.File); err == nil && !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%s is not a regular file, so it has no versions", e.Loader.File)
 	}
-	return input.ReadFile(e.Loader.File, config.MaxText)
+	return input.ReadFile(e.Loader.File, syntax.MaxText)
 }
 
 // variables returns the names of the variables that hold secrets in a configuration text. It follows includes without

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A rootError rejects a change to the configuration that only root may make.
-type rootError struct{ config.Finding }
+type rootError struct{ syntax.Finding }
 
 func (e *rootError) Error() string {
 	if e.At.Line == 0 {
@@ -18,11 +18,11 @@ func (e *rootError) Error() string {
 	return e.String()
 }
 
-func forRoot(at config.Position, keyword, what string) error {
-	return &rootError{config.Finding{At: at, Severity: config.Error, Keyword: keyword, Reason: "only root on the director may " + what}}
+func forRoot(at syntax.Position, keyword, what string) error {
+	return &rootError{syntax.Finding{At: at, Severity: syntax.Error, Keyword: keyword, Reason: "only root on the director may " + what}}
 }
 
-var errOpaque = forRoot(config.Position{}, "", "apply a text that is nested this deep, or whose structure depends on secrets or the environment")
+var errOpaque = forRoot(syntax.Position{}, "", "apply a text that is nested this deep, or whose structure depends on secrets or the environment")
 
 // mostIDs is the maximum number of hosts that a non-root user's text may name in @ID conditions.
 const mostIDs = 16
@@ -43,7 +43,7 @@ func guard(file, id, old string, d *draft) error {
 				ids = append(ids, other)
 			}
 			if len(ids) > mostIDs+2 {
-				return forRoot(config.Position{}, "", "apply a text with lines for more than 16 hosts")
+				return forRoot(syntax.Position{}, "", "apply a text with lines for more than 16 hosts")
 			}
 		}
 	}
@@ -82,12 +82,12 @@ func guardAs(file, id, old string, d *draft) (map[string]bool, error) {
 // of an included file are masked as secrets.
 func keepsIncludes(was, is *reading, hidden variables) error {
 	if !maps.Equal(was.includes, is.includes) {
-		return forRoot(config.Position{}, "include", "remove an include")
+		return forRoot(syntax.Position{}, "include", "remove an include")
 	}
 	stillHidden := is.variables()
 	for path, text := range was.included {
 		if !slices.Equal(hidden.secrets(text), stillHidden.secrets(text)) {
-			return forRoot(config.Position{}, "", "change which variables of "+path+" are used as secrets")
+			return forRoot(syntax.Position{}, "", "change which variables of "+path+" are used as secrets")
 		}
 	}
 	return nil
@@ -106,7 +106,7 @@ func (c *claims) within(old *claims) error {
 		return forRoot(s.At, s.Keyword(), "change how this block uses its programs and files")
 	}
 	if c.global != old.global {
-		return forRoot(config.Position{}, "", "remove or reorder the lines of global_defs, SSL and drover that name a program, a file or whom to trust")
+		return forRoot(syntax.Position{}, "", "remove or reorder the lines of global_defs, SSL and drover that name a program, a file or whom to trust")
 	}
 	return nil
 }

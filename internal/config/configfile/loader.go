@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A Loader reads the director's configuration file at startup and on each reload. At startup it is as tolerant as
@@ -21,7 +22,7 @@ type Loader struct {
 	Notes               bool   // log notes too
 	Log                 *slog.Logger
 	// CheckProxy checks the proxy's blocks in a draft. A mistake in them never keeps the director from loading a file.
-	CheckProxy func([]config.Statement) []config.Finding
+	CheckProxy func([]syntax.Statement) []syntax.Finding
 
 	mu       sync.Mutex     // protects what follows
 	first    *config.Config // the result of Begin, until Load returns it
@@ -68,7 +69,7 @@ func (l *Loader) Load() (*config.Config, error) {
 }
 
 // try returns what Load would return if the file contained text, and the findings. It changes nothing.
-func (l *Loader) try(text string) (*config.Config, []config.Finding, error) {
+func (l *Loader) try(text string) (*config.Config, []syntax.Finding, error) {
 	c, findings, err := l.read(&mainFile{text: &text})
 	if err != nil {
 		return nil, nil, err
@@ -99,7 +100,7 @@ func (l *Loader) inForce() string {
 
 // judge returns an error if c may not replace the running configuration: it has new errors, or removes all virtual
 // servers.
-func (l *Loader) judge(c *config.Config, findings []config.Finding) error {
+func (l *Loader) judge(c *config.Config, findings []syntax.Finding) error {
 	if err := l.refuse(findings); err != nil {
 		return err
 	}
@@ -109,15 +110,15 @@ func (l *Loader) judge(c *config.Config, findings []config.Finding) error {
 	return nil
 }
 
-// A mainFile is a config.Watcher that records the text of the main configuration file. If text is already set, the
+// A mainFile is a syntax.Watcher that records the text of the main configuration file. If text is already set, the
 // parser gets that text in place of the file's.
 type mainFile struct {
-	config.Unwatched
+	syntax.Unwatched
 	text *string
 	seen bool
 }
 
-// Text implements config.Watcher.
+// Text implements syntax.Watcher.
 func (m *mainFile) Text(_, text string) string {
 	if m.seen {
 		return text
@@ -128,7 +129,7 @@ func (m *mainFile) Text(_, text string) string {
 	return *m.text
 }
 
-func (l *Loader) read(main *mainFile) (*config.Config, []config.Finding, error) {
+func (l *Loader) read(main *mainFile) (*config.Config, []syntax.Finding, error) {
 	o := config.Options{ID: l.ID, Watch: main}
 	if main.text != nil { // a draft gets the warnings of "drover config check"
 		o.HasInterface, o.CheckProxy = config.HostInterfaces(), l.CheckProxy
@@ -144,9 +145,9 @@ func (l *Loader) read(main *mainFile) (*config.Config, []config.Finding, error) 
 }
 
 // logFindings logs the findings of an accepted file. It skips notes unless l.Notes is set.
-func (l *Loader) logFindings(findings []config.Finding) {
-	for _, f := range config.Shown(findings) {
-		if f.Severity > config.Note || l.Notes {
+func (l *Loader) logFindings(findings []syntax.Finding) {
+	for _, f := range syntax.Shown(findings) {
+		if f.Severity > syntax.Note || l.Notes {
 			l.Log.Warn(f.String())
 		}
 	}
@@ -154,7 +155,7 @@ func (l *Loader) logFindings(findings []config.Finding) {
 
 // refuse returns an error that lists the new errors among the findings of a reloaded file, or nil if there are none. An
 // error is new if the running configuration does not have it.
-func (l *Loader) refuse(findings []config.Finding) error {
+func (l *Loader) refuse(findings []syntax.Finding) error {
 	seen := map[string]int{}
 	var fresh []error
 	for _, f := range findings {
@@ -175,9 +176,9 @@ func (l *Loader) refuse(findings []config.Finding) error {
 
 // refused reports whether a finding can block a reload. Errors can, and so can a missing file, because all of its
 // settings would be lost.
-func refused(f *config.Finding) bool { return f.Severity >= config.Error || f.Missing }
+func refused(f *syntax.Finding) bool { return f.Severity >= syntax.Error || f.Missing }
 
-func errorsOf(findings []config.Finding) map[string]int {
+func errorsOf(findings []syntax.Finding) map[string]int {
 	counts := map[string]int{}
 	for _, f := range findings {
 		if refused(&f) {
@@ -189,4 +190,4 @@ func errorsOf(findings []config.Finding) map[string]int {
 
 // errorText returns a finding's keyword and reason, to compare errors across reloads. It omits the line number, which
 // changes when other lines are edited.
-func errorText(f *config.Finding) string { return f.Keyword + ": " + f.Reason }
+func errorText(f *syntax.Finding) string { return f.Keyword + ": " + f.Reason }

@@ -3,7 +3,7 @@ package configfile
 import (
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
@@ -13,7 +13,7 @@ var quotedValue = lazy.Compile(`^"(?:\\.|[^"\\])*"`)
 
 // maskFindings hides the value in each finding about a line with a secret. It compares no values, as that would confirm a guess.
 // texts has the files by their paths. The result makes the same changes in a message.
-func (v variables) maskFindings(findings []config.Finding, texts map[string]string) *strings.Replacer {
+func (v variables) maskFindings(findings []syntax.Finding, texts map[string]string) *strings.Replacer {
 	var changes []string
 	lines := map[string][]string{}
 	for i, f := range findings {

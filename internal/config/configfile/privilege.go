@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -25,7 +25,7 @@ var (
 )
 
 // privileged reports whether a statement makes root run, read or write something, or sets whom the director trusts.
-func privileged(parents []*config.Statement, s *config.Statement) bool {
+func privileged(parents []*syntax.Statement, s *syntax.Statement) bool {
 	switch n := len(parents); {
 	case slices.Contains(harmless, s.Keyword()), n == 2 && slices.Contains(nameLists, parents[1].Keyword()):
 		return false
@@ -46,13 +46,13 @@ func privileged(parents []*config.Statement, s *config.Statement) bool {
 }
 
 // inSites reports whether nested statements, the outermost first, lead into a site or pool of the proxy.
-func inSites(nested []*config.Statement) bool {
+func inSites(nested []*syntax.Statement) bool {
 	return len(nested) > 1 && nested[0].Keyword() == "drover" && (nested[1].Keyword() == "site" || nested[1].Keyword() == "pool")
 }
 
 // privilegedInSite reports whether a line of a site names a file, or peers to trust. Its other words that begin with a
 // slash are paths of URLs.
-func privilegedInSite(parent, s *config.Statement) bool {
+func privilegedInSite(parent, s *syntax.Statement) bool {
 	values := s.Values()
 	switch s.Keyword() {
 	case "certificate":
@@ -70,11 +70,11 @@ const stockRole = "role"
 
 // isStockRole reports whether s is the role line of a MYSQL_CHECK that logs in with the account and the password file
 // of "drover mariadb init". That password is random, and without TLS a check proves it and never sends it.
-func isStockRole(parents []*config.Statement, block []config.Statement, s *config.Statement) bool {
+func isStockRole(parents []*syntax.Statement, block []syntax.Statement, s *syntax.Statement) bool {
 	if s.Keyword() != "role" || len(parents) == 0 || parents[len(parents)-1].Keyword() != "MYSQL_CHECK" {
 		return false
 	}
-	return !slices.ContainsFunc(block, func(other config.Statement) bool {
+	return !slices.ContainsFunc(block, func(other syntax.Statement) bool {
 		word := other.Keyword()
 		return word == "passwd" || word == "password" || word == "tls" || word != "role" && privileged(parents, &other)
 	})
@@ -84,7 +84,7 @@ func isStockRole(parents []*config.Statement, block []config.Statement, s *confi
 // enclosing blocks, so a statement that moves elsewhere is a different claim.
 type claim struct {
 	key       string
-	statement *config.Statement
+	statement *syntax.Statement
 }
 
 // claims holds the statements of one configuration that only root may add or change, by kind.
@@ -101,12 +101,12 @@ const deepest = 16
 // collect adds to c the statements that only root may add or change, from a block and its nested blocks. masked is the
 // same block, parsed with the secrets masked. A statement that differs between the two contains a secret, even if the
 // secret came through variables.
-func (c *claims) collect(parents []*config.Statement, place, sentTo string, block, masked []config.Statement) error {
+func (c *claims) collect(parents []*syntax.Statement, place, sentTo string, block, masked []syntax.Statement) error {
 	if len(block) != len(masked) || len(parents) > deepest {
 		return errOpaque
 	}
 	var own, target strings.Builder
-	var first *config.Statement
+	var first *syntax.Statement
 	for i := range block {
 		if slices.Contains(destination, block[i].Keyword()) {
 			fmt.Fprintf(&target, "%q", block[i].Words)
@@ -145,7 +145,7 @@ func (c *claims) collect(parents []*config.Statement, place, sentTo string, bloc
 }
 
 // added returns the first root-only statement in the new list (is) that the old list (was) lacks, or nil.
-func added(was, is []claim) *config.Statement {
+func added(was, is []claim) *syntax.Statement {
 	known := map[string]bool{}
 	for _, c := range was {
 		known[c.key] = true

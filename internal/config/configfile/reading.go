@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
@@ -23,8 +23,8 @@ type reading struct {
 	hide    variables // if not nil, secrets in included files and the environment are masked
 	trusted *reading  // if not nil, text is from a non-root user, and may include only what trusted includes
 
-	statements   []config.Statement
-	findings     []config.Finding
+	statements   []syntax.Statement
+	findings     []syntax.Finding
 	included     map[string]string // texts, by path
 	includes     map[include]bool
 	ids          map[string]bool // of @ID and @^ID
@@ -35,16 +35,16 @@ type include struct{ file, pattern string }
 
 func (r *reading) read(file, id string) (err error) {
 	r.includes, r.ids = map[include]bool{}, map[string]bool{}
-	o := config.Options{ID: id, Watch: r}
+	o := syntax.Options{ID: id, Watch: r}
 	if r.hide != nil {
 		o.Getenv = func(string) string { return "***" }
 	}
-	r.statements, r.findings, err = config.Read(file, o)
-	r.findings = slices.DeleteFunc(r.findings, func(f config.Finding) bool { return f.Advice }) // it may be about a secret, which masking removes
+	r.statements, r.findings, err = syntax.Read(file, o)
+	r.findings = slices.DeleteFunc(r.findings, func(f syntax.Finding) bool { return f.Advice }) // it may be about a secret, which masking removes
 	return err
 }
 
-// Text implements config.Watcher.
+// Text implements syntax.Watcher.
 func (r *reading) Text(path, text string) string {
 	if r.included == nil { // the first file
 		r.included = map[string]string{}
@@ -58,8 +58,8 @@ func (r *reading) Text(path, text string) string {
 	return text
 }
 
-// Line implements config.Watcher.
-func (r *reading) Line(at config.Position, line string) error {
+// Line implements syntax.Watcher.
+func (r *reading) Line(at syntax.Position, line string) error {
 	for word := range strings.FieldsSeq(line) {
 		if word[0] != '@' {
 			break
@@ -77,8 +77,8 @@ func (r *reading) Line(at config.Position, line string) error {
 	return nil
 }
 
-// Include implements config.Watcher.
-func (r *reading) Include(at config.Position, pattern string) error {
+// Include implements syntax.Watcher.
+func (r *reading) Include(at syntax.Position, pattern string) error {
 	if r.trusted != nil && !r.trusted.includes[include{at.File, pattern}] {
 		return forRoot(at, "include", "include a file")
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -87,7 +87,7 @@ func (e *Editor) ReadsAlike(old, text string) error {
 	return nil
 }
 
-func firstDifference(was, is []config.Statement) *config.Statement {
+func firstDifference(was, is []syntax.Statement) *syntax.Statement {
 	for i := range was {
 		a := &was[i]
 		if i == len(is) || a.HasBlock != is[i].HasBlock || !slices.Equal(a.Words, is[i].Words) || !slices.Equal(a.Escaped(), is[i].Escaped()) {

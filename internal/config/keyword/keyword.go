@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A Row defines one keyword of a block whose settings are stored in a T.
@@ -44,24 +44,24 @@ func (t Table[T]) Entries() []Entry {
 
 // Read parses the statements of a block and stores their values in into. It returns an error for each invalid statement,
 // and still reads the others, until it has more errors than are shown. Its warnings are marked as Advice.
-func (t Table[T]) Read(into *T, statements []config.Statement) []config.Finding {
+func (t Table[T]) Read(into *T, statements []syntax.Statement) []syntax.Finding {
 	var lines []*Line
-	given := config.Given{}
-	for i, wrong := 0, 0; i < len(statements) && wrong <= config.MaxShown; i++ {
+	given := syntax.Given{}
+	for i, wrong := 0, 0; i < len(statements) && wrong <= syntax.MaxShown; i++ {
 		l := &Line{statement: &statements[i]}
 		if t.readLine(into, l, given); l.err != nil {
 			wrong++
 		}
 		lines = append(lines, l)
 	}
-	var findings []config.Finding
+	var findings []syntax.Finding
 	for i := range lines {
 		findings = append(findings, lines[i].finish()...)
 	}
 	return findings
 }
 
-func (t Table[T]) readLine(into *T, l *Line, given config.Given) {
+func (t Table[T]) readLine(into *T, l *Line, given syntax.Given) {
 	at := slices.IndexFunc(t, func(r Row[T]) bool { return r.Name == l.Keyword() })
 	if at < 0 {
 		l.err, l.near = errors.New("unknown keyword"), t.nearest(l.Keyword())
@@ -74,10 +74,10 @@ func (t Table[T]) readLine(into *T, l *Line, given config.Given) {
 }
 
 // finish returns the line's error, or else its warnings, followed by the findings of its block.
-func (l *Line) finish() (findings []config.Finding) {
+func (l *Line) finish() (findings []syntax.Finding) {
 	if l.err != nil {
-		wrong := config.Finding{At: l.statement.At, Severity: config.Error, Keyword: l.Keyword(), Reason: l.err.Error(), Suggestion: l.near}
-		return append([]config.Finding{wrong}, l.findings...)
+		wrong := syntax.Finding{At: l.statement.At, Severity: syntax.Error, Keyword: l.Keyword(), Reason: l.err.Error(), Suggestion: l.near}
+		return append([]syntax.Finding{wrong}, l.findings...)
 	}
 	for _, check := range l.later {
 		check()
@@ -95,5 +95,5 @@ func (t Table[T]) nearest(word string) string {
 	for _, r := range t {
 		names = append(names, r.Name)
 	}
-	return config.Nearest(word, names)
+	return syntax.Nearest(word, names)
 }

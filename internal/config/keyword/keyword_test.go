@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 type values struct {
@@ -37,7 +37,7 @@ func TestValues(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		statements, _, err := config.Read(file, config.Options{})
+		statements, _, err := syntax.Read(file, syntax.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

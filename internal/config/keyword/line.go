@@ -5,19 +5,18 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/units"
 )
 
 // A Line is a statement that is being parsed. Its methods return the statement's values, or an error that says what was
 // expected.
 type Line struct {
-	statement *config.Statement
-	findings  []config.Finding // of the lines of its block
+	statement *syntax.Statement
+	findings  []syntax.Finding // of the lines of its block
 	err       error
 	near      string // the keyword that was perhaps meant
 	warnings  []string
@@ -29,7 +28,7 @@ type Line struct {
 func (l *Line) Keyword() string { return l.statement.Keyword() }
 
 // Statement returns the statement that is being parsed.
-func (l *Line) Statement() *config.Statement { return l.statement }
+func (l *Line) Statement() *syntax.Statement { return l.statement }
 
 // HasValue reports whether any value follows the keyword.
 func (l *Line) HasValue() bool { return len(l.statement.Values()) > 0 }
@@ -76,11 +75,7 @@ func (l *Line) Number(low, high int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < low || n > high {
-		return 0, fmt.Errorf("%q: expected a number from %d to %d", text, low, high)
-	}
-	return n, nil
+	return syntax.ParseNumber(text, low, high)
 }
 
 // Switch parses the value as a boolean: on, true or yes, or else off, false or no. No value means true.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/go-ldap/ldap/v3"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -78,7 +78,7 @@ var kerberosTable = keyword.Table[settings]{
 
 // readSettings parses a file, and returns its first error.
 func readSettings(file string) (*settings, error) {
-	statements, findings, err := config.Read(file, config.Options{MaxStatements: 1000})
+	statements, findings, err := syntax.Read(file, syntax.Options{MaxStatements: 1000})
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ var admission = []string{"user_base", "user_attribute", "user_filter", "active_d
 
 // review returns the first finding that refuses the file: an error, or a warning about a line that might let more people in.
 // It keeps the other warnings.
-func (s *settings) review(ofCharacters, ofKeywords []config.Finding) error {
+func (s *settings) review(ofCharacters, ofKeywords []syntax.Finding) error {
 	all := slices.Concat(ofCharacters, ofKeywords)
 	if wrong := keyword.Errors(all); len(wrong) > 0 {
 		return errors.New(wrong[0].String())

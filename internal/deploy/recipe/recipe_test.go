@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
@@ -160,7 +161,7 @@ func TestEveryVariant(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, findings, err := config.Load(path, config.Options{})
-		if findings = slices.DeleteFunc(findings, func(f config.Finding) bool { return f.Severity == config.Note }); err != nil || len(findings) > 0 {
+		if findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note }); err != nil || len(findings) > 0 {
 			t.Errorf("%v %v in\n%s", err, findings, text)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -20,16 +20,16 @@ const maxStatements = 1000
 
 // Read parses a site's file. Relative paths in it start at its folder. The error has a line for each mistake.
 func Read(file string) (Site, error) {
-	statements, findings, err := config.Read(file, config.Options{MaxStatements: maxStatements})
+	statements, findings, err := syntax.Read(file, syntax.Options{MaxStatements: maxStatements})
 	if err != nil {
 		return Site{}, err
 	}
 	var s Site
 	var mistakes []error
-	for _, f := range config.Shown(append(findings, keywords.Read(&s, statements)...)) {
+	for _, f := range syntax.Shown(append(findings, keywords.Read(&s, statements)...)) {
 		// A line that may be misread must not set up machines. A path may have a curly apostrophe or a long dash.
-		if meant := f.Advice && !f.Misread && (f.Keyword == "folder" || f.Keyword == "package"); f.Severity != config.Note && !meant {
-			f.Severity, f.Advice = config.Error, false
+		if meant := f.Advice && !f.Misread && (f.Keyword == "folder" || f.Keyword == "package"); f.Severity != syntax.Note && !meant {
+			f.Severity, f.Advice = syntax.Error, false
 			mistakes = append(mistakes, errors.New(f.String()))
 		}
 	}

@@ -3,7 +3,7 @@ package api
 import (
 	"context"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/director/plan"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
@@ -37,16 +37,16 @@ type Finding struct {
 }
 
 func (f Finding) String() string {
-	at := config.Position{File: f.File, Line: f.Line}
-	return config.Finding{At: at, Keyword: f.Keyword, Reason: f.Reason, Suggestion: f.Suggestion}.String()
+	at := syntax.Position{File: f.File, Line: f.Line}
+	return syntax.Finding{At: at, Keyword: f.Keyword, Reason: f.Reason, Suggestion: f.Suggestion}.String()
 }
 
-var severities = map[config.Severity]string{config.Note: "note", config.Warning: "warning", config.Error: "error"}
+var severities = map[syntax.Severity]string{syntax.Note: "note", syntax.Warning: "warning", syntax.Error: "error"}
 
 // Findings converts the parser's findings to their JSON form.
-func Findings(findings []config.Finding) []Finding {
+func Findings(findings []syntax.Finding) []Finding {
 	list := []Finding{}
-	for _, f := range config.Shown(findings) {
+	for _, f := range syntax.Shown(findings) {
 		list = append(list, Finding{f.At.File, f.At.Line, severities[f.Severity], f.Keyword, f.Reason, f.Suggestion})
 	}
 	return list

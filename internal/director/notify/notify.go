@@ -13,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
@@ -93,7 +94,7 @@ func (n *Notifier) setMail() {
 func (n *Notifier) setHooks() {
 	wanted := map[config.Webhook]bool{}
 	for _, hook := range n.config.Drover.Webhooks {
-		hook.At = config.Position{}
+		hook.At = syntax.Position{}
 		if wanted[hook] = true; n.hooks[hook] != nil {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
@@ -34,7 +35,7 @@ func (k *Manager) desiredJobs() (all []*job) {
 }
 
 func withoutPosition(s config.ConnectionSync) config.ConnectionSync {
-	s.At = config.Position{}
+	s.At = syntax.Position{}
 	return s
 }
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configfile"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -79,7 +79,7 @@ func (f *follower) follow(ctx context.Context, r *record) (state string, _ error
 
 // checkID returns an error if the director was renamed, so that it skips the revision's lines for it.
 func (f *follower) checkID(v *revision) error {
-	was, is := v.Directors[f.machine], config.HostID(f.editor.Loader.ID)
+	was, is := v.Directors[f.machine], syntax.HostID(f.editor.Loader.ID)
 	if was != is && (bytes.Contains(v.Text, []byte("@"+was)) || bytes.Contains(v.Text, []byte("@^"+was))) {
 		return fmt.Errorf("its ID for @ lines has changed from %s to %s: start it with -i %[1]s", was, is)
 	}

@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/cluster"
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configfile"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -105,7 +105,7 @@ func (w *worker) merge(ctx context.Context, v *view, next *revision) (names []st
 		case base != own && slices.ContainsFunc(all, func(o cluster.Machine) bool { return next.Directors[o.ID] == a.ID }):
 			return nil, control.Conflict("%s and another director both read the lines for @%s: give each its own host name, or its own -i", m.Name, a.ID)
 		default:
-			text = config.Merge(base, slices.Compact(ids), own, a.ID)
+			text = syntax.Merge(base, slices.Compact(ids), own, a.ID)
 		}
 		next.Directors[m.ID], next.Replaces[m.ID], names = a.ID, digest(string(a.Text)), append(names, m.Name)
 	}

@@ -3,7 +3,7 @@ package sharedconfig
 import (
 	"context"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -63,7 +63,7 @@ func (p *Part) unshare(ctx context.Context, _ ShareReason) (*SharedConfig, error
 
 // succeed puts this director in the place of a removed one that had the same "@ID", as after a reinstallation.
 func (w *worker) succeed(ctx context.Context) error {
-	id, roster := config.HostID(w.file.editor.Loader.ID), w.session.Roster()
+	id, roster := syntax.HostID(w.file.editor.Loader.ID), w.session.Roster()
 	return w.amend(ctx, func(r *record) error {
 		if r.Previous != nil || r.Proposal != nil {
 			return errOvertaken

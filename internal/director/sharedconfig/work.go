@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
@@ -75,7 +75,7 @@ func (w *worker) round(ctx context.Context, v *view) (failed bool) {
 
 // answer checks the record's proposal against this director's file, included files and interfaces.
 func (w *worker) answer(r *record, state *report) answer {
-	a := answer{Proposal: r.Proposal.ID, ID: config.HostID(w.file.editor.Loader.ID)}
+	a := answer{Proposal: r.Proposal.ID, ID: syntax.HostID(w.file.editor.Loader.ID)}
 	if err := w.check(r, state, &a); err != nil {
 		a.Refusal, a.Status = err.Error(), http.StatusConflict
 		if e, ok := errors.AsType[*control.Error](err); ok {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor"
@@ -24,20 +25,20 @@ func examineFile(r *Report, h *host, d *doctor.Director, facts *doctor.Facts) {
 			examineStrict(r, h, d, in, facts.Firewall)
 		}
 	}
-	for _, f := range config.Shown(d.Findings) {
+	for _, f := range syntax.Shown(d.Findings) {
 		values := status.Values{"at": position(f.At), "reason": strings.TrimPrefix(f.String(), position(f.At)+": "), "keyword": f.Keyword}
 		switch {
 		case ignored(f, d.IPVS && !r.Has(DroverDirector)):
 			r.Add(problem.FileError, values)
-		case f.Severity == config.Warning && !f.Advice:
+		case f.Severity == syntax.Warning && !f.Advice:
 			r.Add(problem.FileRemark, values)
 		}
 	}
 }
 
 // ignored reports whether the daemon skips the line. Other errors are Drover's own, and keepalived may accept the line.
-func ignored(f config.Finding, underKeepalived bool) bool {
-	return f.Missing || f.Severity == config.Error && (!underKeepalived || strings.HasPrefix(f.Reason, "unknown keyword"))
+func ignored(f syntax.Finding, underKeepalived bool) bool {
+	return f.Missing || f.Severity == syntax.Error && (!underKeepalived || strings.HasPrefix(f.Reason, "unknown keyword"))
 }
 
 func interfaceMissing(r *Report, h *host, in *config.Instance) {

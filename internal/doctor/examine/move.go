@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/datapath"
@@ -66,14 +67,14 @@ func moveService(r *Report, h *host, s lvs.ServiceState) {
 }
 
 // moveFile lists the lines that Drover refuses, ignores or reads differently.
-func moveFile(r *Report, c *config.Config, findings []config.Finding) {
+func moveFile(r *Report, c *config.Config, findings []syntax.Finding) {
 	for i := range c.VirtualServers {
 		if v := &c.VirtualServers[i]; v.Template.PE != "" {
 			r.move(problem.MoveFeature, status.Values{"service": v.Name, "feature": "persistence_engine " + v.Template.PE})
 		}
 	}
-	for _, f := range slices.Concat(config.Shown(findings), c.Departures()) {
-		if !ignored(f, true) && (f.Severity != config.Warning || f.Advice) {
+	for _, f := range slices.Concat(syntax.Shown(findings), c.Departures()) {
+		if !ignored(f, true) && (f.Severity != syntax.Warning || f.Advice) {
 			r.move(problem.MoveKeyword, status.Values{"keyword": cmp.Or(f.Keyword, "#"), "at": position(f.At), "reason": f.Reason})
 		}
 	}

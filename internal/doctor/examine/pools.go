@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor"
@@ -92,4 +93,4 @@ func examineTable(r *Report, services []lvs.ServiceState, pools []status.Virtual
 	}
 }
 
-func position(at config.Position) string { return at.File + ":" + strconv.Itoa(at.Line) }
+func position(at syntax.Position) string { return at.File + ":" + strconv.Itoa(at.Line) }

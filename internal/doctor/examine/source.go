@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/datapath/active"
@@ -154,7 +155,7 @@ func (s *source) readFile(r *Report, o *Options) error {
 }
 
 // loadRegular loads a configuration. It refuses a pipe or a device, because reading one may never end.
-func loadRegular(file, id string) (*config.Config, []config.Finding, error) {
+func loadRegular(file, id string) (*config.Config, []syntax.Finding, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return nil, nil, fmt.Errorf("%s: expected a regular file", file)
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // transparencyLogs is the extension that only public authorities add (RFC 6962, Section 3.3). Their roots sign no site's certificate.
@@ -70,7 +70,7 @@ func (all chain) gap(roots *x509.CertPool) string {
 }
 
 // ChainWarnings returns a warning for each file whose chain clients may refuse.
-func (c *Config) ChainWarnings(now time.Time) (warnings []config.Finding) {
+func (c *Config) ChainWarnings(now time.Time) (warnings []syntax.Finding) {
 	for _, f := range c.files {
 		all := chainOf(f.slot.Load())
 		reason := all.fault(now)
@@ -78,7 +78,7 @@ func (c *Config) ChainWarnings(now time.Time) (warnings []config.Finding) {
 			reason = all.gap(nil)
 		}
 		if reason != "" {
-			warnings = append(warnings, config.Finding{At: f.at, Severity: config.Warning, Advice: true, Reason: "certificate " + f.File + ": " + reason})
+			warnings = append(warnings, syntax.Finding{At: f.at, Severity: syntax.Warning, Advice: true, Reason: "certificate " + f.File + ": " + reason})
 		}
 	}
 	return warnings

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
@@ -27,7 +27,7 @@ type file struct {
 	slot    slot
 	stamps  [2]stamp // of the files that slot was read from
 	trouble atomic.Pointer[trouble]
-	at      config.Position        // of the first site that names it
+	at      syntax.Position        // of the first site that names it
 	fault   atomic.Pointer[string] // of the chain in slot
 }
 

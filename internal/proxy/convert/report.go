@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -31,7 +31,7 @@ type Line struct {
 }
 
 // At returns the line's position.
-func (l *Line) At() config.Position { return config.Position{File: l.File, Line: l.Line} }
+func (l *Line) At() syntax.Position { return syntax.Position{File: l.File, Line: l.Line} }
 
 // Translate records that the result has the line's meaning.
 func (l *Line) Translate() { l.Note("") }
@@ -69,14 +69,14 @@ type Report struct {
 }
 
 // Add appends a line that has no outcome yet.
-func (r *Report) Add(at config.Position, keyword string) *Line {
+func (r *Report) Add(at syntax.Position, keyword string) *Line {
 	l := &Line{File: at.File, Line: at.Line, Keyword: input.Clip(keyword)}
 	r.Lines = append(r.Lines, l)
 	return l
 }
 
 // at returns the first line at a position, or a new one.
-func (r *Report) at(at config.Position) *Line {
+func (r *Report) at(at syntax.Position) *Line {
 	if i := slices.IndexFunc(r.Lines, func(l *Line) bool { return l.At() == at }); i >= 0 {
 		return r.Lines[i]
 	}

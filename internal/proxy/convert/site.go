@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
 // Forbidden returns a rule that answers 403.
-func Forbidden(at config.Position, when []model.Condition) model.Rule {
+func Forbidden(at syntax.Position, when []model.Condition) model.Rule {
 	return model.Rule{At: at, When: when, Guards: model.Guards{Deny: Everyone}}
 }
 

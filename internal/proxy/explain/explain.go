@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
@@ -58,7 +58,7 @@ type Guard struct {
 	Covers  string   `json:"covers,omitempty"` // the path that it covers, if the block does not match as it is written
 }
 
-func block(at config.Position, match string) Block { return Block{at.File, at.Line, match} }
+func block(at syntax.Position, match string) Block { return Block{at.File, at.Line, match} }
 
 // Request explains a request. If it names no listener, its scheme and port choose one. It returns an error if none fits.
 func Request(c *model.Config, r route.Request) (*Report, error) {

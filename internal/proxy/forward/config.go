@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
@@ -82,7 +82,7 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 }
 
 // readPages reads the pages of the block at a position.
-func (c *Config) readPages(at config.Position, actions *model.Actions) (bad model.FileErrors) {
+func (c *Config) readPages(at syntax.Position, actions *model.Actions) (bad model.FileErrors) {
 	read := func(name string) {
 		if err := c.readPage(name); err != nil {
 			bad = append(bad, model.FileError{At: at, Err: err})

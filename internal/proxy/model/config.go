@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A Config is all that one proxy serves.
@@ -34,7 +35,7 @@ type Config struct {
 
 // A Site is a set of host names, and the rules for their requests.
 type Site struct {
-	At config.Position
+	At syntax.Position
 	// Hosts are in lower case, without port or final dot. They may be globs; "*" takes the hosts that no other site has.
 	Hosts        []string
 	Listen       []Listener // never empty: the reader fills in ports 80 and 443

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A FileError says why a file that a block names can't be used.
 type FileError struct {
-	At  config.Position // of the block
+	At  syntax.Position // of the block
 	Err error
 }
 

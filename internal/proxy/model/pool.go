@@ -4,12 +4,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // A Pool is a set of servers that answer the same requests.
 type Pool struct {
-	At        config.Position
+	At        syntax.Position
 	Name      string
 	Scheduler Scheduler
 	HashOn    HashKey // for ConsistentHash
@@ -40,7 +41,7 @@ type Discover struct {
 
 // A Server is a real_server block of a pool.
 type Server struct {
-	At        config.Position
+	At        syntax.Position
 	Host      string // an IP address, or a DNS name: each of its addresses is a server
 	Port      uint16
 	Weight    int

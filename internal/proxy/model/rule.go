@@ -4,13 +4,13 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // A Rule is one block of a site. The first rule that matches a request supplies its Actions. The Guards of every
 // matching rule apply.
 type Rule struct {
-	At      config.Position
+	At      syntax.Position
 	When    []Condition // all must hold
 	Guards  Guards
 	Actions Actions

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -64,7 +64,7 @@ func (b *block) claimAnswer(l *line) error {
 
 // A poolUse is a line that names a pool, which may be defined after it.
 type poolUse struct {
-	at   config.Position
+	at   syntax.Position
 	name string
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
@@ -30,11 +31,11 @@ func NewServer(host string, port uint16) model.Server {
 // NewCheck returns a server's TCP_CHECK, PING_CHECK, HTTP_GET or SSL_GET with the director's defaults. The last two request
 // the path "/".
 func NewCheck(kind checker.Kind, s model.Server) checker.Check {
-	block := config.Statement{Words: []string{string(kind)}, HasBlock: true}
+	block := syntax.Statement{Words: []string{string(kind)}, HasBlock: true}
 	if kind == checker.KindHTTP || kind == checker.KindSSL {
-		block.Block = []config.Statement{{Words: []string{"url"}, HasBlock: true, Block: []config.Statement{{Words: []string{"path", "/"}}}}}
+		block.Block = []syntax.Statement{{Words: []string{"url"}, HasBlock: true, Block: []syntax.Statement{{Words: []string{"path", "/"}}}}}
 	}
-	if checks, _ := config.ReadChecks(nil, []config.Statement{block}, checkAddress(&s)); len(checks) > 0 {
+	if checks, _ := config.ReadChecks(nil, []syntax.Statement{block}, checkAddress(&s)); len(checks) > 0 {
 		return checks[0]
 	}
 	return checker.Check{Kind: kind}

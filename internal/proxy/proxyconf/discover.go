@@ -5,12 +5,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
 // A discover is a discover block that is being read. Its real_server is the proxy's, and the director's code reads the rest.
 type discover struct {
-	block  config.Statement
+	block  syntax.Statement
 	server server
 }
 
@@ -40,7 +41,7 @@ func readDiscover(p *pool, l *line) error {
 // finishDiscover reads the pool's discover block, once the pool's defaults are known.
 func (f *file) finishDiscover(p *pool) {
 	d, before := p.discover, len(f.findings)
-	var own []config.Statement
+	var own []syntax.Statement
 	for _, s := range d.block.Block {
 		if s.Keyword() == "real_server" {
 			own = append(own, s)

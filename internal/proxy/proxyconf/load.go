@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -25,22 +26,22 @@ func (invalidError) Is(target error) bool { return target == ErrInvalid }
 // Load reads the proxy's blocks in a file, which may also configure a director. It opens no file that the blocks name.
 // It returns all errors and warnings. If there is an error among them, it returns no Config, and an error that matches
 // ErrInvalid.
-func Load(file string, o config.Options) (*model.Config, []config.Finding, error) {
+func Load(file string, o syntax.Options) (*model.Config, []syntax.Finding, error) {
 	part, findings, err := config.ReadProxy(file, o)
 	if err != nil {
 		return nil, nil, err
 	}
-	findings = slices.DeleteFunc(findings, func(f config.Finding) bool { return f.Severity == config.Note })
+	findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note })
 	for i := range findings { // the director tolerates a missing include or quotation mark, but it may hide a guard
 		if f := &findings[i]; !f.Advice || f.Misread {
-			f.Severity, f.Advice, f.Missing, f.Reason = config.Error, false, false, withoutOutcome(f.Reason)
+			f.Severity, f.Advice, f.Missing, f.Reason = syntax.Error, false, false, withoutOutcome(f.Reason)
 		}
 	}
 	c, more := build(part.Blocks)
 	c.Access = part.Access
 	findings = sorted(append(more, findings...))
 	if len(c.Sites) == 0 && !hasErrors(findings) {
-		findings = append(findings, errorAt(config.Position{File: file, Line: 1}, "", "expected a site block inside drover { }"))
+		findings = append(findings, errorAt(syntax.Position{File: file, Line: 1}, "", "expected a site block inside drover { }"))
 	}
 	if hasErrors(findings) {
 		return nil, findings, summarize(findings)
@@ -49,9 +50,9 @@ func Load(file string, o config.Options) (*model.Config, []config.Finding, error
 }
 
 // Parse is Load for a text. name stands for its file in positions.
-func Parse(name, text string) (*model.Config, []config.Finding, error) {
-	c, findings, err := Load(os.DevNull, config.Options{Watch: &fixedText{text: text}})
-	rename := func(at *config.Position) {
+func Parse(name, text string) (*model.Config, []syntax.Finding, error) {
+	c, findings, err := Load(os.DevNull, syntax.Options{Watch: &fixedText{text: text}})
+	rename := func(at *syntax.Position) {
 		if at.File == os.DevNull {
 			at.File = name
 		}
@@ -68,9 +69,9 @@ func Parse(name, text string) (*model.Config, []config.Finding, error) {
 	return c, findings, err
 }
 
-// A fixedText is a config.Watcher that supplies the text of the first file.
+// A fixedText is a syntax.Watcher that supplies the text of the first file.
 type fixedText struct {
-	config.Unwatched
+	syntax.Unwatched
 	text string
 	used bool
 }
@@ -83,7 +84,7 @@ func (f *fixedText) Text(_, text string) string {
 	return f.text
 }
 
-func eachPosition(c *model.Config, visit func(*config.Position)) {
+func eachPosition(c *model.Config, visit func(*syntax.Position)) {
 	for i := range c.Sites {
 		visit(&c.Sites[i].At)
 		for j := range c.Sites[i].Rules {
@@ -103,7 +104,7 @@ func eachPosition(c *model.Config, visit func(*config.Position)) {
 }
 
 // Check returns the errors and warnings of the proxy's blocks. It fits config.Options.CheckProxy.
-func Check(blocks []config.Statement) []config.Finding {
+func Check(blocks []syntax.Statement) []syntax.Finding {
 	_, findings := build(blocks)
 	return findings
 }
@@ -111,13 +112,13 @@ func Check(blocks []config.Statement) []config.Finding {
 // A file is a configuration that is being read.
 type file struct {
 	*model.Config
-	pools    map[string]config.Position // also of blocks with errors
+	pools    map[string]syntax.Position // also of blocks with errors
 	poolUses []poolUse
-	findings []config.Finding
+	findings []syntax.Finding
 }
 
-func build(blocks []config.Statement) (*model.Config, []config.Finding) {
-	f := &file{Config: NewConfig(), pools: map[string]config.Position{}}
+func build(blocks []syntax.Statement) (*model.Config, []syntax.Finding) {
+	f := &file{Config: NewConfig(), pools: map[string]syntax.Position{}}
 	findings := fileTable().Read(f, withEscapes(blocks))
 	f.checkPoolUses()
 	if findings = append(findings, f.findings...); !hasErrors(findings) {
@@ -139,34 +140,34 @@ func fileTable() keyword.Table[file] {
 	}
 }
 
-func (f *file) errorf(at config.Position, word, format string, args ...any) {
+func (f *file) errorf(at syntax.Position, word, format string, args ...any) {
 	f.findings = append(f.findings, errorAt(at, word, fmt.Sprintf(format, args...)))
 }
 
-func (f *file) warnf(at config.Position, word, format string, args ...any) {
-	f.findings = append(f.findings, config.Finding{At: at, Severity: config.Warning, Advice: true, Keyword: word, Reason: fmt.Sprintf(format, args...)})
+func (f *file) warnf(at syntax.Position, word, format string, args ...any) {
+	f.findings = append(f.findings, syntax.Finding{At: at, Severity: syntax.Warning, Advice: true, Keyword: word, Reason: fmt.Sprintf(format, args...)})
 }
 
-func errorAt(at config.Position, word, reason string) config.Finding {
-	return config.Finding{At: at, Severity: config.Error, Keyword: word, Reason: reason}
+func errorAt(at syntax.Position, word, reason string) syntax.Finding {
+	return syntax.Finding{At: at, Severity: syntax.Error, Keyword: word, Reason: reason}
 }
 
-func isError(f config.Finding) bool { return f.Severity == config.Error }
+func isError(f syntax.Finding) bool { return f.Severity == syntax.Error }
 
-func hasErrors(findings []config.Finding) bool { return slices.ContainsFunc(findings, isError) }
+func hasErrors(findings []syntax.Finding) bool { return slices.ContainsFunc(findings, isError) }
 
 // sorted orders findings by position, and drops repetitions: each server reads its pool's settings again.
-func sorted(findings []config.Finding) []config.Finding {
-	slices.SortStableFunc(findings, func(a, b config.Finding) int {
+func sorted(findings []syntax.Finding) []syntax.Finding {
+	slices.SortStableFunc(findings, func(a, b syntax.Finding) int {
 		return cmp.Or(cmp.Compare(a.At.File, b.At.File), cmp.Compare(a.At.Line, b.At.Line))
 	})
 	return slices.Compact(findings)
 }
 
-func summarize(findings []config.Finding) error {
+func summarize(findings []syntax.Finding) error {
 	const shown = 5
 	var lines []error
-	for _, f := range config.Shown(findings) {
+	for _, f := range syntax.Shown(findings) {
 		if isError(f) {
 			lines = append(lines, errors.New(f.String()))
 		}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/text/glob"
@@ -22,7 +22,7 @@ type block struct {
 	site   *site // nil in a block with a condition
 	blocks []*block
 	isRule bool              // it has more than blocks in it, or nothing at all
-	answer *config.Statement // the line that says who answers
+	answer *syntax.Statement // the line that says who answers
 }
 
 // appendRules flattens the block. The blocks in it come first, and take its conditions and actions. They need not take
@@ -60,7 +60,7 @@ func conditionRows() (table keyword.Table[block]) {
 	return table
 }
 
-func isCondition(s config.Statement) bool {
+func isCondition(s syntax.Statement) bool {
 	return s.HasBlock && s.Keyword() != "files"
 }
 
@@ -77,7 +77,7 @@ func readRule(parent *block, l *line) error {
 		return errNoBlock
 	}
 	b := &block{Rule: model.Rule{At: s.At, When: []model.Condition{c}}, file: parent.file}
-	b.isRule = len(s.Block) == 0 || slices.ContainsFunc(s.Block, func(inner config.Statement) bool { return !isCondition(inner) })
+	b.isRule = len(s.Block) == 0 || slices.ContainsFunc(s.Block, func(inner syntax.Statement) bool { return !isCondition(inner) })
 	parent.blocks = append(parent.blocks, b)
 	keyword.ReadBlock(l, ruleTable, b)
 	warnOfCondition(l, c)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -24,7 +25,7 @@ var checkSettings, checkKinds = config.CheckKeywords()
 type serverDefaults struct {
 	weight, maxConn *int
 	slowStart       *time.Duration
-	checks          []config.Statement // the lines for config.ReadChecks
+	checks          []syntax.Statement // the lines for config.ReadChecks
 }
 
 // A server is a real_server block that is being read.
@@ -123,7 +124,7 @@ func (f *file) finishServer(p *pool, s *server) {
 	s.Weight = *cmp.Or(s.weight, p.weight, &s.Weight)
 	s.MaxConn = *cmp.Or(s.maxConn, p.maxConn, &s.MaxConn)
 	s.SlowStart = *cmp.Or(s.slowStart, p.slowStart, &s.SlowStart)
-	var findings []config.Finding
+	var findings []syntax.Finding
 	s.Checks, findings = config.ReadChecks(p.checks, s.checks, checkAddress(&s.Server))
 	for _, found := range findings {
 		if isError(found) {

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -58,7 +58,7 @@ func choice[V any](word string, names []string, meanings map[string]V) (V, error
 		return v, nil
 	}
 	hint := ""
-	if near := config.Nearest(word, names); near != "" {
+	if near := syntax.Nearest(word, names); near != "" {
 		hint = " (did you mean " + near + "?)"
 	}
 	return v, fmt.Errorf("%q: expected one of %s%s", word, strings.Join(names, " "), hint)

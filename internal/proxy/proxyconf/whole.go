@@ -8,7 +8,7 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -21,7 +21,7 @@ func (f *file) checkPoolUses() {
 		}
 		f.errorf(use.at, "pool", "%q: no such pool is defined", use.name)
 		if unknown++; unknown <= 20 { // a suggestion costs a pass over all names
-			f.findings[len(f.findings)-1].Suggestion = config.Nearest(use.name, names)
+			f.findings[len(f.findings)-1].Suggestion = syntax.Nearest(use.name, names)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func keywordOf(r *model.Rule) string { return string(r.When[len(r.When)-1].On) }
 func (f *file) checkListeners() {
 	type use struct {
 		model.Listener
-		at          config.Position
+		at          syntax.Position
 		certificate bool
 	}
 	var all []*use
@@ -109,7 +109,7 @@ func (f *file) checkListeners() {
 	}
 }
 
-func (f *file) warnOfGuards(at config.Position, word string, g *model.Guards) {
+func (f *file) warnOfGuards(at syntax.Position, word string, g *model.Guards) {
 	if deniesOnlyIPv4(g) {
 		f.warnf(at, word, `deny 0.0.0.0/0 admits all IPv6 clients: write "deny all", or "allow ::/0" if you mean that`)
 	}

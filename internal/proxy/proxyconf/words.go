@@ -8,12 +8,12 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
 // withEscapes returns statements in which the escapes between double quotes are resolved. Health checks keep the
 // director's rules.
-func withEscapes(statements []config.Statement) []config.Statement {
+func withEscapes(statements []syntax.Statement) []syntax.Statement {
 	statements = slices.Clone(statements)
 	for i := range statements {
 		s := &statements[i]

@@ -12,14 +12,14 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"pgregory.net/rapid"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 var sameMeaning = cmp.Options{
-	cmpopts.IgnoreTypes(config.Position{}), cmpopts.EquateEmpty(), cmpopts.IgnoreUnexported(checker.Regex{}),
+	cmpopts.IgnoreTypes(syntax.Position{}), cmpopts.EquateEmpty(), cmpopts.IgnoreUnexported(checker.Regex{}),
 	cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{}, netip.AddrPort{}),
 }
 
@@ -55,14 +55,14 @@ func TestEveryField(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, findings, err := Load("testdata/all.conf", config.Options{})
+	c, findings, err := Load("testdata/all.conf", syntax.Options{})
 	if err != nil || len(findings) > 0 {
 		t.Fatal(findings, err)
 	}
 	if diff := cmp.Diff(string(text), written(t, c)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if formatted, _ := config.Format(string(text)); string(formatted) != string(text) {
+	if formatted, _ := syntax.Format(string(text)); string(formatted) != string(text) {
 		t.Errorf("config format changes the file:\n%s", formatted)
 	}
 	set := map[string]bool{}
@@ -108,7 +108,7 @@ func textStaysText(t *rapid.T) {
 		},
 	}}}}
 	text := written(t, c)
-	formatted, _ := config.Format(text)
+	formatted, _ := syntax.Format(text)
 	for _, text := range []string{text, string(formatted)} {
 		got, _, err := Parse("f", text)
 		if diff := cmp.Diff(c, got, sameMeaning); err != nil || diff != "" {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/text/english"
 	"github.com/drover-lvs/drover/internal/text/glob"
@@ -52,7 +52,7 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 func withNetmasks(list []netip.Prefix) (meant []netip.Prefix, reasons []string) {
 	meant = slices.Clip(list)
 	for i, mask := range list {
-		if bits, _ := net.IPMask(mask.Addr().AsSlice()).Size(); i > 0 && config.IsNetmask(mask) && bits > 0 && bits < 32 && list[i-1].Bits() == 32 {
+		if bits, _ := net.IPMask(mask.Addr().AsSlice()).Size(); i > 0 && syntax.IsNetmask(mask) && bits > 0 && bits < 32 && list[i-1].Bits() == 32 {
 			network := netip.PrefixFrom(list[i-1].Addr(), bits).Masked()
 			meant, reasons = append(meant, network), append(reasons, fmt.Sprintf("%v counts as an address: write %v", mask.Addr(), network))
 		}

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -26,7 +26,7 @@ type RuleStep struct {
 
 // A GuardStep is a block whose guards apply.
 type GuardStep struct {
-	At      config.Position
+	At      syntax.Position
 	Rule    *model.Rule // nil for the site
 	Guards  *model.Guards
 	Limits  []*Limit
@@ -126,7 +126,7 @@ func NetworkWords(networks []netip.Prefix) (words []string) {
 }
 
 // Place names a position for a message about the line at from.
-func Place(at, from config.Position) string {
+func Place(at, from syntax.Position) string {
 	if at.File == from.File {
 		return fmt.Sprint("line ", at.Line)
 	}

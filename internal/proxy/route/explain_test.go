@@ -6,15 +6,15 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
 func TestExplainNamesEachReason(t *testing.T) {
 	post := model.Condition{On: model.Method, Patterns: []string{"POST"}}
 	table := compile(t, model.Site{Hosts: []string{"*.com"}, Canonical: "http://example.com", Guards: model.Guards{MaxBody: 1}, Rules: []model.Rule{
-		{At: config.Position{Line: 3}, When: append(paths("/a"), post), Guards: office},
-		{At: config.Position{Line: 4}, When: paths("/b"), Guards: office},
+		{At: syntax.Position{Line: 3}, When: append(paths("/a"), post), Guards: office},
+		{At: syntax.Position{Line: 4}, When: paths("/b"), Guards: office},
 	}})
 	for url, want := range map[string][]string{
 		"example.net/":          nil,

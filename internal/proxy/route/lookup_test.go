@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -195,7 +195,7 @@ func TestTemplates(t *testing.T) {
 }
 
 func TestExplain(t *testing.T) {
-	at := config.Position{File: "f", Line: 3}
+	at := syntax.Position{File: "f", Line: 3}
 	site := model.Site{Hosts: []string{"*.com"}, Rules: []model.Rule{{At: at, When: paths("/a.php"), Guards: office}, {When: paths("/*")}, {When: paths("*")}}}
 	e := compile(t, site).Explain(get("/a.php/x"))
 	got := fmt.Sprintln(e.Host, len(e.Rules), Describe([]model.Condition{*e.Rules[0].Failed}), e.Rules[1].Failed == nil, e.Guards[0].At, e.Guards[0].Refuses, e.Guards[0].Reading)

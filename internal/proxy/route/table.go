@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -44,7 +44,7 @@ type rule struct {
 
 // An Error is a mistake in one block of a configuration.
 type Error struct {
-	At  config.Position
+	At  syntax.Position
 	Err error
 }
 

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
 func TestCompileNamesTheMistake(t *testing.T) {
 	site := func(file string, hosts ...string) model.Site {
-		return model.Site{At: config.Position{File: file, Line: 3}, Listen: port80, Hosts: hosts}
+		return model.Site{At: syntax.Position{File: file, Line: 3}, Listen: port80, Hosts: hosts}
 	}
 	for want, sites := range map[string][]model.Site{
 		"<nil>": {site("f", "a", "a", "a.*"), site("f", "b.*")},

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -61,7 +61,7 @@ func parseVariable(name string) (part, error) {
 	if slices.Contains(model.Variables, name) {
 		return part{variable: name}, nil
 	}
-	if near := config.Nearest(name, model.Variables); near != "" {
+	if near := syntax.Nearest(name, model.Variables); near != "" {
 		return part{}, fmt.Errorf("unknown variable {%s} (did you mean {%s}?)", name, near)
 	}
 	return part{}, fmt.Errorf("unknown variable {%s}; write {{ for a brace", name)

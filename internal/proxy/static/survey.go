@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -21,7 +21,7 @@ const mostSurveyed = 10_000
 
 // Survey returns notes on guards that cover more than they name, and files without a type. A block
 // gets one note of each kind.
-func Survey(table *route.Table) []config.Finding {
+func Survey(table *route.Table) []syntax.Finding {
 	s := survey{table: table, seen: map[string]bool{}}
 	for _, a := range table.Actions() {
 		s.wideConditions(a.Rule)
@@ -46,7 +46,7 @@ func Survey(table *route.Table) []config.Finding {
 type survey struct {
 	table *route.Table
 	seen  map[string]bool
-	notes []config.Finding
+	notes []syntax.Finding
 }
 
 // first reports whether the key is new.
@@ -111,8 +111,8 @@ func (s *survey) get(a *route.Actions, name string) {
 	}
 }
 
-func (s *survey) note(at config.Position, keyword, format string, args ...any) {
+func (s *survey) note(at syntax.Position, keyword, format string, args ...any) {
 	if s.first(at, keyword) {
-		s.notes = append(s.notes, config.Finding{At: at, Severity: config.Note, Keyword: keyword, Reason: fmt.Sprintf(format, args...)})
+		s.notes = append(s.notes, syntax.Finding{At: at, Severity: syntax.Note, Keyword: keyword, Reason: fmt.Sprintf(format, args...)})
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
@@ -64,7 +64,7 @@ func (e *exporter) line(format string, args ...any) {
 }
 
 // lacks reports a setting that the result lacks, once for each place.
-func (e *exporter) lacks(at config.Position, keyword, reason string) {
+func (e *exporter) lacks(at syntax.Position, keyword, reason string) {
 	if !slices.ContainsFunc(e.report.Lines, func(l *convert.Line) bool { return l.At() == at && l.Keyword == keyword }) {
 		e.report.Add(at, keyword).Refuse("%s", reason)
 	}
@@ -79,7 +79,7 @@ func (e *exporter) preamble() {
 		e.line("log stdout format raw local0")
 	} else if e.AccessLog.Path != "" {
 		e.line("log /dev/log local0")
-		e.lacks(config.Position{}, "access_log", "HAProxy logs to syslog, in its own format")
+		e.lacks(syntax.Position{}, "access_log", "HAProxy logs to syslog, in its own format")
 	}
 	e.line("tune.bufsize %d", max(e.MaxHeader, 16<<10))
 	e.line("ssl-default-bind-options ssl-min-ver TLSv1.2")
@@ -97,10 +97,10 @@ func (e *exporter) preamble() {
 	e.line("timeout http-request %s", milliseconds(e.HeaderTimeout))
 	e.line("timeout http-keep-alive %s", milliseconds(e.IdleTimeout))
 	if e.MaxClientRequests > 0 {
-		e.lacks(config.Position{}, "max_client_requests", "track src in a stick table with conn_cur instead")
+		e.lacks(syntax.Position{}, "max_client_requests", "track src in a stick table with conn_cur instead")
 	}
 	if e.Metrics != "" {
-		e.lacks(config.Position{}, "metrics", "HAProxy has metrics of its own, under other names")
+		e.lacks(syntax.Position{}, "metrics", "HAProxy has metrics of its own, under other names")
 	}
 }
 

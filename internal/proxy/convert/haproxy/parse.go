@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -83,7 +83,7 @@ func parse(report *convert.Report, file, text string, env *environment) ([]*sect
 		if slices.Contains(twoWords, keyword) && len(words) > 1 {
 			keyword += " " + words[1]
 		}
-		l := &line{Line: report.Add(config.Position{File: file, Line: number}, keyword), words: words, err: err}
+		l := &line{Line: report.Add(syntax.Position{File: file, Line: number}, keyword), words: words, err: err}
 		switch {
 		case len(report.Lines) > maxLines:
 			return nil, fmt.Errorf("%s:%d: expected at most %d directives", file, number, maxLines)

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 )
 
@@ -140,7 +140,7 @@ func (p *parser) block(s *scanner, depth int, last byte) (list []*directive, err
 		case err != nil:
 			return nil, err
 		case mark == 0 && d == nil:
-			d = &directive{Line: p.report.Add(config.Position{File: s.file, Line: s.line}, word), name: word}
+			d = &directive{Line: p.report.Add(syntax.Position{File: s.file, Line: s.line}, word), name: word}
 		case mark == 0:
 			d.args = append(d.args, word)
 		case d == nil && mark == last:

@@ -1,6 +1,6 @@
-// Package config parses keepalived.conf into a model of the director's configuration. The language is that of
-// keepalived.conf(5), version 2.2.7.
-package config
+// Package syntax reads and formats the language of keepalived.conf(5), version 2.2.7: statements, blocks, includes,
+// variables and conditions. It knows no keywords.
+package syntax
 
 import (
 	"cmp"
@@ -32,23 +32,23 @@ func Read(file string, o Options) ([]Statement, []Finding, error) {
 		return nil, nil, main.err
 	}
 	main.info, _ = os.Stat(file) // without it, an include cycle is found one round later
-	if err := cmp.Or(r.file(file, main), r.tally.err(r.findings)); err != nil {
+	if err := cmp.Or(r.file(file, main), r.Err()); err != nil {
 		return nil, nil, err
 	}
 	for len(r.blocks) > 1 {
 		at := r.blocks[len(r.blocks)-1].statement.At
-		r.report(Finding{At: at, Severity: Error, Keyword: r.blocks[len(r.blocks)-1].statement.Keyword(), Reason: "its block is not closed: expected } before the end of the file"})
+		r.Add(Finding{At: at, Severity: Error, Keyword: r.blocks[len(r.blocks)-1].statement.Keyword(), Reason: "its block is not closed: expected } before the end of the file"})
 		r.close(Position{})
 	}
-	return r.blocks[0].content(), r.findings, nil
+	return r.blocks[0].content(), r.Findings, nil
 }
 
 // A reader holds the state of Read.
 type reader struct {
+	Report
 	options   Options
 	variables map[string]*variable
-	blocks    []*openBlock // the outermost first
-	findings  []Finding
+	blocks    []*openBlock       // the outermost first
 	included  []fs.FileInfo      // the files being read, outermost first
 	sources   map[string]*source // included files by path, so that each is read once
 	matches   map[string]match   // by the path or pattern of an include
@@ -58,7 +58,6 @@ type reader struct {
 	comment     string // of the current line, or of the line that it comes from
 
 	// What counts against the limits.
-	tally                                           tally
 	size, steps, expanded, statements, words, depth int
 	loops                                           int // include cycles
 }
@@ -77,13 +76,11 @@ func (b *openBlock) content() []Statement {
 	return statements
 }
 
-func (r *reader) report(f Finding) { r.findings = r.tally.add(r.findings, f) }
-
 func (r *reader) warn(format string, args ...any) {
-	if r.tally.remarks >= maxRemarks { // it would be dropped
+	if r.remarks >= maxRemarks { // it would be dropped
 		return
 	}
-	r.report(Finding{At: r.at, Severity: Warning, Reason: fmt.Sprintf(format, args...)})
+	r.Add(Finding{At: r.at, Severity: Warning, Reason: fmt.Sprintf(format, args...)})
 }
 
 // file parses the text of one file. Its variables and open blocks stay in effect after it ends.
@@ -125,7 +122,7 @@ func (r *reader) file(path string, file *source) error {
 // decode returns the text of a file as UTF-8 with LF or CRLF line ends. It notes the forms that keepalived can't read.
 func (r *reader) decode(path, file string) string {
 	note := func(reason string) {
-		r.report(Finding{At: Position{File: path, Line: 1}, Severity: Note, Reason: reason})
+		r.Add(Finding{At: Position{File: path, Line: 1}, Severity: Note, Reason: reason})
 	}
 	decoded, form := charset.Decode(file)
 	if form != "" {

@@ -1,4 +1,4 @@
-package config
+package syntax
 
 import (
 	"strconv"
@@ -49,8 +49,11 @@ func plainBlanks(text string) string {
 // middle of the value belongs to it, as in a Chinese text to look for.
 func (s *Statement) Escaped() []string {
 	keyword, value := cutWord(strings.TrimSpace(s.Text))
-	return scanWords(strings.TrimSpace(keyword+" "+value), true)
+	return Split(strings.TrimSpace(keyword + " " + value))
 }
+
+// Split splits text at blanks outside of quotes, removes the quotes, and resolves escapes as Escaped does.
+func Split(text string) []string { return scanWords(text, true) }
 
 func scanWords(text string, escapes bool) []string {
 	var words []string

@@ -1,4 +1,4 @@
-package config
+package syntax
 
 import (
 	"math"
@@ -61,16 +61,6 @@ func TestShownKeepsTheWorst(t *testing.T) {
 	}
 }
 
-// TestManyErrorsStillLoad checks that a large site starts although each of its servers has a faulty line.
-func TestManyErrorsStillLoad(t *testing.T) {
-	t.Parallel()
-	text := "virtual_server 2001:db8:1::1 80 {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n~SEQ(N, 1000) real_server 2001:db8::${N} 80 { wieght 1 }\n}\n"
-	c, findings, err := Load(writeFile(t, text), Options{})
-	if err != nil || len(findings) != 1000 || len(c.VirtualServers[0].RealServers) != 1000 {
-		t.Errorf("got %d findings, %v", len(findings), err)
-	}
-}
-
 func TestRandomWithLargestBound(t *testing.T) {
 	t.Parallel()
 	if _, ok := random([]string{"0", strconv.Itoa(math.MaxInt)}); !ok {
@@ -88,19 +78,17 @@ func FuzzFormat(f *testing.F) {
 	})
 }
 
-func TestPastedExitStatus(t *testing.T) {
+func TestNoText(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]int{
-		"path “/health”":           StatusFindings,
-		"path /health\u200b":       StatusFindings,
-		`misc_path "test –d /etc"`: StatusFindings,
-		`regex "it’s up"`:          StatusFine,
-		`regex "shop – open"`:      StatusFine,
-		`regex "we are “open”"`:    StatusFine,
+	for file, want := range map[string]string{
+		"a\x00 \x00\n\x00":              "UTF-16 without",
+		"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
 	} {
-		_, findings, err := Read(writeFile(t, text), Options{})
-		if got := ExitStatus(&Config{}, findings, false); err != nil || len(findings) != 1 || got != want {
-			t.Errorf("%s: status %d with %v, %v; want %d with one warning", text, got, findings, err, want)
+		if _, _, err := Read(writeFile(t, file), Options{}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %s", file, err, want)
+		}
+		if got, err := Format(file); err == nil {
+			t.Errorf("%q is formatted to %q", file, got)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package config
+package syntax
 
 import (
 	"fmt"
@@ -7,6 +7,12 @@ import (
 
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
+
+// A Position is a line of a file.
+type Position struct {
+	File string
+	Line int
+}
 
 // A Statement is one line of a configuration after variables, sequences and conditions are expanded: a keyword, its
 // values, and the block that it opens, if any.
@@ -73,7 +79,7 @@ func (f Finding) String() string {
 	}, charset.Readable(text))
 }
 
-// Options configures Read and Load.
+// Options configures Read.
 type Options struct {
 	ID       string              // -i: the lines that begin with @ID are read
 	Instance string              // the value of ${_INSTANCE}, unless the file sets it
@@ -81,8 +87,4 @@ type Options struct {
 	Watch    Watcher             // may be nil
 	// MaxStatements lowers the limit on the number of statements, unless it is 0.
 	MaxStatements int
-	// HasInterface reports whether the machine has an interface. If it is nil, Load does not check interface names.
-	HasInterface func(name string) bool
-	// CheckProxy returns the findings of the blocks of "drover proxy". If it is nil, Load accepts them unread.
-	CheckProxy func(blocks []Statement) []Finding
 }

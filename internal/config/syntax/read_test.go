@@ -1,4 +1,4 @@
-package config
+package syntax
 
 import (
 	"fmt"
@@ -204,7 +204,7 @@ func TestFormat(t *testing.T) {
 	for seed := range uint64(100) {
 		texts[fmt.Sprintf("made %d", seed)] = madeup.File(seed)
 	}
-	files, _ := filepath.Glob(filepath.Join(samples, "keepalived.conf*"))
+	files, _ := filepath.Glob("/usr/share/doc/keepalived/samples/keepalived.conf*")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -229,23 +229,4 @@ func TestFormat(t *testing.T) {
 			t.Errorf("%s: formatting changes what is read (-before +after):\n%s", name, diff)
 		}
 	}
-}
-
-// FuzzLoad: no file makes it panic, or run for ever.
-func FuzzLoad(f *testing.F) {
-	for seed := range uint64(20) {
-		f.Add(madeup.File(seed))
-	}
-	f.Add("$A= \\\n~SEQ(B,1,3) ${B} { \\\n}\n$A\n~LST({a,b},{1,2}) @x ${a}\ninclude *\n")
-	f.Fuzz(func(t *testing.T, text string) {
-		if strings.Contains(text, "include") || len(text) > 4096 {
-			return // it would read the machine's files, or is as another
-		}
-		c, _, err := Load(writeFile(t, text), Options{ID: "x"})
-		if err == nil {
-			if err := c.WriteText(&strings.Builder{}); err != nil {
-				t.Error(err)
-			}
-		}
-	})
 }

@@ -1,4 +1,4 @@
-package config
+package syntax
 
 // A Watcher observes a configuration while it is parsed. An error from one of its methods aborts the parsing.
 type Watcher interface {

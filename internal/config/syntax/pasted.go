@@ -1,4 +1,4 @@
-package config
+package syntax
 
 import (
 	"strings"
@@ -12,7 +12,7 @@ func (r *reader) warnOfPasted(keyword, text string) {
 		return
 	}
 	if l, found := input.FindInValue(plainBlanks(text)); found {
-		r.report(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: l.String(), Advice: true, Misread: standsForSyntax(l, text)})
+		r.Add(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: l.String(), Advice: true, Misread: standsForSyntax(l, text)})
 	}
 }
 

@@ -1,4 +1,4 @@
-package config
+package syntax
 
 import (
 	"errors"
@@ -24,7 +24,7 @@ func (r *reader) include(line string) (done bool, err error) {
 	}
 	words := splitWords(pattern)
 	if len(words) != 1 {
-		r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "expected the name of a file, or a pattern"})
+		r.Add(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "expected the name of a file, or a pattern"})
 		return true, nil
 	}
 	if len(r.included) > maxDepth {
@@ -49,7 +49,7 @@ func (r *reader) include(line string) (done bool, err error) {
 		case errors.As(err, new(missingError)):
 			missing = append(missing, err)
 		case err != nil:
-			r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: err.Error()})
+			r.Add(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: err.Error()})
 		}
 		for _, file := range files {
 			found = true
@@ -59,11 +59,11 @@ func (r *reader) include(line string) (done bool, err error) {
 		}
 	}
 	if !found && some {
-		r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "no file is named " + words[0]})
+		r.Add(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: "no file is named " + words[0]})
 		return true, nil
 	}
 	for _, err := range missing {
-		r.report(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: err.Error(), Missing: true})
+		r.Add(Finding{At: r.at, Severity: Warning, Keyword: keyword, Reason: err.Error(), Missing: true})
 	}
 	return true, nil
 }
@@ -136,7 +136,7 @@ const maxLoops = 20
 
 // includeFile reads an included file. If it can't be read, that is reported and the file is skipped.
 func (r *reader) includeFile(file, keyword string) error {
-	wrong := func(reason string) { r.report(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: reason}) }
+	wrong := func(reason string) { r.Add(Finding{At: r.at, Severity: Error, Keyword: keyword, Reason: reason}) }
 	if err := r.spend(file); err != nil {
 		return err
 	}

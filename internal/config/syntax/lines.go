@@ -1,4 +1,4 @@
-package config
+package syntax
 
 import (
 	"fmt"
@@ -103,7 +103,7 @@ func (r *reader) statement(text string, opens bool) error {
 		}
 		n := len(block.statements)
 		if n == 0 || block.statements[n-1].HasBlock {
-			r.report(Finding{At: r.at, Severity: Error, Reason: "expected a keyword before {: the block is skipped"})
+			r.Add(Finding{At: r.at, Severity: Error, Reason: "expected a keyword before {: the block is skipped"})
 			r.blocks = append(r.blocks, &openBlock{statement: Statement{At: r.at, Words: []string{""}, HasBlock: true}})
 			return nil
 		}
@@ -140,7 +140,7 @@ func (r *reader) statement(text string, opens bool) error {
 func (r *reader) close(at Position) {
 	n := len(r.blocks)
 	if n == 1 {
-		r.report(Finding{At: at, Severity: Error, Reason: "} closes no block: it is ignored"})
+		r.Add(Finding{At: at, Severity: Error, Reason: "} closes no block: it is ignored"})
 		return
 	}
 	closed := r.blocks[n-1]

@@ -1,6 +1,7 @@
-package config
+package syntax
 
 import (
+	"bufio"
 	"bytes"
 	"fmt"
 	"strings"
@@ -189,4 +190,22 @@ func squeeze(text string) string {
 		out.WriteByte(c)
 	}
 	return out.String()
+}
+
+// Write writes the statement and its block as Format would. The comment follows the opening brace, and more, unless it is
+// nil, adds lines at the block's end.
+func (s *Statement) Write(out *bufio.Writer, depth int, comment string, more func()) {
+	margin, text := strings.Repeat(indent, depth), squeeze(strings.TrimSpace(s.Text))
+	if !s.HasBlock {
+		fmt.Fprintln(out, margin+text)
+		return
+	}
+	fmt.Fprintln(out, margin+text+" {"+comment)
+	for i := range s.Block {
+		s.Block[i].Write(out, depth+1, "", nil)
+	}
+	if more != nil {
+		more()
+	}
+	fmt.Fprintln(out, margin+"}")
 }

@@ -1,0 +1,75 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/test/madeup"
+)
+
+func loadText(t *testing.T, text string) (*Config, []syntax.Finding) {
+	t.Helper()
+	c, findings, err := Load(writeFile(t, text), Options{HasInterface: hasTestInterface})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c, findings
+}
+
+func writeFile(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "k.conf")
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// TestManyErrorsStillLoad checks that a large site starts although each of its servers has a faulty line.
+func TestManyErrorsStillLoad(t *testing.T) {
+	t.Parallel()
+	text := "virtual_server 2001:db8:1::1 80 {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n~SEQ(N, 1000) real_server 2001:db8::${N} 80 { wieght 1 }\n}\n"
+	c, findings, err := Load(writeFile(t, text), Options{})
+	if err != nil || len(findings) != 1000 || len(c.VirtualServers[0].RealServers) != 1000 {
+		t.Errorf("got %d findings, %v", len(findings), err)
+	}
+}
+
+func TestPastedExitStatus(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]int{
+		"path “/health”":           StatusFindings,
+		"path /health\u200b":       StatusFindings,
+		`misc_path "test –d /etc"`: StatusFindings,
+		`regex "it’s up"`:          StatusFine,
+		`regex "shop – open"`:      StatusFine,
+		`regex "we are “open”"`:    StatusFine,
+	} {
+		_, findings, err := syntax.Read(writeFile(t, text), syntax.Options{})
+		if got := ExitStatus(&Config{}, findings, false); err != nil || len(findings) != 1 || got != want {
+			t.Errorf("%s: status %d with %v, %v; want %d with one warning", text, got, findings, err, want)
+		}
+	}
+}
+
+// FuzzLoad: no file makes it panic, or run for ever.
+func FuzzLoad(f *testing.F) {
+	for seed := range uint64(20) {
+		f.Add(madeup.File(seed))
+	}
+	f.Add("$A= \\\n~SEQ(B,1,3) ${B} { \\\n}\n$A\n~LST({a,b},{1,2}) @x ${a}\ninclude *\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		if strings.Contains(text, "include") || len(text) > 4096 {
+			return // it would read the machine's files, or is as another
+		}
+		c, _, err := Load(writeFile(t, text), Options{ID: "x"})
+		if err == nil {
+			if err := c.WriteText(&strings.Builder{}); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
