@@ -58,7 +58,7 @@ func (m *Machine) startDirector() (kill func()) {
 	return kill
 }
 
-// TestSlowOneConfiguration runs the commands of docs/guide/shared-configuration.md on a real pair.
+// TestSlowOneConfiguration runs the commands of "Share the configuration" in docs/guide/cluster.md on a real pair.
 func TestSlowOneConfiguration(t *testing.T) {
 	t.Parallel()
 	s := Up(t, "lb1:director", "lb2:director", "web:server")

@@ -20,7 +20,7 @@ const secureBlog = "https://blog.example.test"
 // plainLink matches a link to the blog without HTTPS, also as JSON or a URL's query escapes it.
 var plainLink = regexp.MustCompile(`.{0,60}http(://|:\\/\\/|%3A%2F%2F)blog\.example\.test.{0,60}`)
 
-// checkHTTPS follows "Add HTTPS" of wordpress.md, and works in WordPress through the proxies.
+// checkHTTPS follows "Add HTTPS" of lamp.md, and works in WordPress through the proxies.
 func checkHTTPS(t *testing.T, s lamp.Site, password string) {
 	began := time.Now()
 	must(t, s.AddHTTPS(t.Context()))

@@ -29,8 +29,8 @@ var blogServer = flag.String("blog-server", string(lab.Apache), "web server of T
 
 const pluginRounds = 20
 
-// TestWordPress follows wordpress.md, and works in WordPress through the VIP, with rr and no persistence. Then it destroys all
-// machines, and follows recovery.md. Last, it adds HTTPS.
+// TestWordPress follows lamp.md, and works in WordPress through the VIP, with rr and no persistence. Then it destroys all
+// machines, and restores the site from its backups. Last, it adds HTTPS.
 func TestWordPress(t *testing.T) {
 	machines, web := lab.LAMP{Servers: 3, App: lab.WordPress}, lab.Server(*blogServer)
 	s := newSite(t, "blog", web, machines)

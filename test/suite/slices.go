@@ -244,7 +244,7 @@ func lockFaults(name string, first int) slice {
 
 // siteSlices boot Debian machines.
 var siteSlices = []slice{
-	{name: "lamp-wordpress", tier: rotating, seconds: 240, needs: machines, paths: site + "docs/guide/wordpress.md docs/guide/recovery.md", commands: run(
+	{name: "lamp-wordpress", tier: rotating, seconds: 240, needs: machines, paths: site + "docs/guide/lamp.md", commands: run(
 		lamp + "-run=^TestWordPress$",
 	)},
 	{name: "lamp-guide", tier: rotating, seconds: 210, needs: machines, paths: site + "docs/guide/lamp.md", commands: run(

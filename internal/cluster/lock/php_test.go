@@ -15,7 +15,7 @@ import (
 func TestSlowGuidesPHP(t *testing.T) {
 	tier.Slow(t)
 	socket, _ := serve(t.Context(), t, Limits{Locks: 10, Rate: 1000})
-	guide, err := os.ReadFile("../../../docs/guide/locks.md")
+	guide, err := os.ReadFile("../../../docs/guide/cluster.md")
 	check(t, err)
 	code := regexp.MustCompile("(?s)```php\n(.*?)```").FindSubmatch(guide)[1]
 	script := filepath.Join(t.TempDir(), "lock.php")

@@ -16,7 +16,7 @@ page() {
     folder*) ;; # it may be a WordPress that its owner has yet to install
     */wp-admin/install.php*)
         echo "$url/ at $1 leads to WordPress's installer: its database is empty."
-        echo "Any visitor can take the site over. Restore the database: docs/guide/recovery.md"
+        echo "Any visitor can take the site over. Restore the database: docs/guide/lamp.md#bring-back-a-lost-site"
         exit 1 ;;
     'wordpress 200 0 '* | 'shop 200 0 '*)
         echo "$url/ at $1 is an empty page. See the web server's error log, and in WordPress the theme."

@@ -23,7 +23,7 @@ var packaged embed.FS
 // installedAt maps the path of an embedded file of Drover's package (see packaged) to its installed path on a machine.
 var installedAt = strings.NewReplacer("shop/", "/usr/share/drover/shop/", "sysusers/", "/usr/lib/sysusers.d/", "units/", "/usr/lib/systemd/system/").Replace
 
-// oldRepository is the folder on the first real server in which docs/guide/recovery.md expects the backups of a lost site.
+// oldRepository is the folder on the first real server in which docs/guide/lamp.md expects the backups of a lost site.
 const oldRepository = "/srv/old-backups"
 
 // hostKeys is a systemd drop-in that makes a machine generate its SSH host key at first boot.

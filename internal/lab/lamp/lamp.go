@@ -65,7 +65,7 @@ func (s Site) build(ctx context.Context, c Config, begin func(string)) error {
 	return s.follow(ctx, steps, begin)
 }
 
-// AddHTTPS puts drover-proxy in front of the web servers of a site with WordPress, as docs/guide/wordpress.md describes.
+// AddHTTPS puts drover-proxy in front of the web servers of a site with WordPress, as docs/guide/lamp.md describes.
 func (s Site) AddHTTPS(ctx context.Context) error {
 	return s.follow(ctx, Config{LAMP: *s.Config.LAMP, Web: s.Config.Server}.adapt(https), func(string) {})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// The shell commands of the user guide's pages on LAMP setup, WordPress and recovery. In these files, "## TITLE" begins a
+// The shell commands of docs/guide/lamp.md: the setup, WordPress, HTTPS and recovery. In these files, "## TITLE" begins a
 // chapter. "# NODES" or "# NODES (VARIANT)" begins a step: a block of commands to run on the named machines.
 var (
 	//go:embed setup.txt
@@ -25,7 +25,7 @@ var (
 // newSite labels the steps of the setup guide that create a new site's content. A recovery from backups skips them.
 const newSite = "new site"
 
-// recovering rewrites the setup guide's commands into those that recover a lost site, as recovery.md describes.
+// recovering rewrites the setup guide's commands into those that recover a lost site, as the guide describes.
 var recovering = strings.NewReplacer(
 	"## Sync the files\n", chapters(recovery)+"\n## Sync the files\n",
 	"drover mariadb init --primary\n", "drover mariadb init --primary --yes\n",

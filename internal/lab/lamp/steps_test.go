@@ -18,11 +18,8 @@ import (
 
 // TestGuide checks that the lab types all that the pages print, on the same machines and in the same order, and nothing else.
 func TestGuide(t *testing.T) {
-	for page, commands := range map[string]string{
-		"lamp.md": setup, "zh/lamp.md": setup,
-		"wordpress.md": wordPress + chapters(https), "zh/wordpress.md": wordPress + chapters(https),
-		"recovery.md": recovery, "zh/recovery.md": recovery,
-	} {
+	commands := setup + chapters(wordPress) + chapters(https) + chapters(recovery)
+	for _, page := range []string{"lamp.md", "zh/lamp.md"} {
 		text, err := os.ReadFile("../../../docs/guide/" + page)
 		if err != nil {
 			t.Fatal(err)
