@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestRealserverWords checks that `drover realserver up` parses the saved flags back into the same Config.
@@ -35,9 +36,7 @@ func TestRealserverWords(t *testing.T) {
 		return err
 	}
 	up.SetArgs(realserverWords(want))
-	if err := up.Execute(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, up.Execute())
 	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
 		t.Errorf("Config (-want +got):\n%s", diff)
 	}
@@ -47,9 +46,7 @@ func TestRealserverWords(t *testing.T) {
 func TestKeepalivedOptions(t *testing.T) {
 	cmd := newDirectorCommand(&environment{stderr: io.Discard})
 	err := cmd.ParseFlags(strings.Fields("-f x -P -C -B --all -l -D -S 3 -G -u 022 -X -V -I -R -n -d -p x -r x -c x -a -b x -x -A x -m -M x -e -i x"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if err := checkKeepalivedOptions(&environment{stderr: io.Discard}, cmd.Flags()); err != nil {
 		t.Error(err)
 	}

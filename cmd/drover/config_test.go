@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // typed runs a command line of drover in this process.
@@ -77,9 +79,7 @@ func TestConfigCheck(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join(t.TempDir(), "k.conf")
-			if err := os.WriteFile(file, []byte(c.text), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file, []byte(c.text), 0o644))
 			stdout, stderr, status := typed(t, append([]string{"config", "check", "-f", file}, c.args...)...)
 			got := []any{strings.ReplaceAll(stdout, file, "FILE"), strings.ReplaceAll(stderr, file, "FILE"), status}
 			if diff := cmp.Diff([]any{c.stdout, c.stderr, c.status}, got); diff != "" {
@@ -115,9 +115,7 @@ func TestConfigUnreadable(t *testing.T) {
 func TestConfigShow(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "k.conf")
-	if err := os.WriteFile(file, []byte("global_defs {\n router_id lvs1\n}\n"+goodConfig), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte("global_defs {\n router_id lvs1\n}\n"+goodConfig), 0o644))
 	stdout, _, status := typed(t, "config", "show", "-f", file)
 	want := `configuration FILE
   router ID                lvs1
@@ -145,9 +143,7 @@ virtual server [192.0.2.1]:tcp:80
 func TestConfigFormat(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "k.conf")
-	if err := os.WriteFile(file, []byte("a {  b\n}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte("a {  b\n}"), 0o600))
 	if stdout, _, _ := typed(t, "config", "format", "-f", file); stdout != "a {\n    b\n}\n" {
 		t.Errorf("%q", stdout)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/demo"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -61,17 +62,13 @@ func demoName(t *testing.T) string {
 func startDemo(t *testing.T, stdout io.Writer, path string, args ...string) (*exec.Cmd, *bytes.Buffer) {
 	t.Helper()
 	own, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), own, append([]string{"demo"}, args...)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it must clean up
 	cmd.Env = append(os.Environ(), "PATH="+path+os.Getenv("PATH"))
 	cmd.Stdout, cmd.Stderr = stdout, &stderr
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, cmd.Start())
 	return cmd, &stderr
 }
 
@@ -79,13 +76,9 @@ func startDemo(t *testing.T, stdout io.Writer, path string, args ...string) (*ex
 func beforeCurl(t *testing.T, line string) (folder string) {
 	t.Helper()
 	curl, err := exec.LookPath("curl")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	folder = t.TempDir()
-	if err := os.WriteFile(filepath.Join(folder, "curl"), fmt.Appendf(nil, "#!/bin/sh\n%s\nexec %s \"$@\"\n", line, curl), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(filepath.Join(folder, "curl"), fmt.Appendf(nil, "#!/bin/sh\n%s\nexec %s \"$@\"\n", line, curl), 0o755))
 	return folder
 }
 
@@ -125,9 +118,7 @@ func TestSlowDemo(t *testing.T) {
 func TestSlowDemoSabotaged(t *testing.T) {
 	tier.Slow(t)
 	own, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	name := demoName(t)
 	folder := beforeCurl(t, fmt.Sprintf("%s lab exec --name %s-dr director -- ipvsadm -C", own, name))
 	var stdout bytes.Buffer
@@ -154,27 +145,21 @@ func TestSlowDemoInterrupted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			reader, writer, err := os.Pipe()
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			defer reader.Close()
 			labs := demoName(t)
 			// The demo waits in its first request, so it can't finish before the test has interrupted it.
 			folder := beforeCurl(t, `while [ -e "$0" ] && [ ! -e "$0.released" ]; do sleep 0.01; done`)
 			cmd, stderr := startDemo(t, writer, folder+":", "--name", labs)
 			writer.Close()
-			if err := reader.SetReadDeadline(time.Now().Add(2 * time.Minute)); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, reader.SetReadDeadline(time.Now().Add(2*time.Minute)))
 			if _, err := reader.Read(make([]byte, 1)); err != nil { // the first thing it writes is the scene
 				t.Fatal(err)
 			}
 			if _, err := lab.Open(labs + "-dr"); err != nil {
 				t.Errorf("the lab is not up: %v", err)
 			}
-			if err := errors.Join(end(cmd, reader), os.WriteFile(filepath.Join(folder, "curl.released"), nil, 0o600)); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, errors.Join(end(cmd, reader), os.WriteFile(filepath.Join(folder, "curl.released"), nil, 0o600)))
 			err = cmd.Wait()
 			if cmd.ProcessState.Sys().(syscall.WaitStatus).ExitStatus() != 1 {
 				t.Errorf("the demo ended with %v", err)
@@ -232,9 +217,7 @@ func TestDemoScreen(t *testing.T) {
 		screen.show(event)
 	}
 	results := []demo.Result{{Checks: []demo.Check{{Name: "one", OK: true}, {Name: "two"}}}}
-	if err := screen.close(results, 1500*time.Millisecond); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, screen.close(results, 1500*time.Millisecond))
 	check(t, "text", `
 director# ipvsadm -Ln
 IP Virtual

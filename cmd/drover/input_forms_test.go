@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A typedReader is a reader of typed text, with a sample. In the sample, ‿ stands for a blank between words, and ^ for
@@ -48,16 +50,12 @@ func TestEveryFormThroughEveryReader(t *testing.T) {
 				return strings.NewReplacer("‿", blank, "^", mark).Replace(reader.sample)
 			}
 			read := func(text string) (string, error) {
-				if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 				result, err := reader.read(t, file)
 				return fmt.Sprint(result), err
 			}
 			want, err := read(fill(" ", ""))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			texts := map[string]string{}
 			for name, form := range savedForms {
 				texts[name] = form(fill(" ", ""))

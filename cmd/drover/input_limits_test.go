@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -77,14 +78,10 @@ func TestSlowOversizedInput(t *testing.T) {
 		runCapped(t, strings.Fields(command))
 	}
 	program, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	folder := t.TempDir()
 	write := func(name, text string) {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
 	write("k.conf", goodConfig)
 	write("40", "")
@@ -115,16 +112,12 @@ func TestSlowOversizedInput(t *testing.T) {
 // runCapped runs a command in this process, prints its peak memory, and exits. The command "draft" does what POST
 // /v1/config/check does.
 func runCapped(t *testing.T, args []string) {
-	if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: 1 << 30, Max: 1 << 30}); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: 1 << 30, Max: 1 << 30}))
 	env, status := systemEnv(), 1
 	env.stdin = endless(strings.Repeat("\n", 4096))
 	if args[0] == "draft" {
 		text, err := os.ReadFile(args[1])
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		editor := &configfile.Editor{Loader: &configfile.Loader{File: "k.conf"}, Folder: "history", Record: func(control.Change) {}}
 		if c, err := editor.Check(string(text), control.Administrator); err != nil {
 			fmt.Println(err)
@@ -135,9 +128,7 @@ func runCapped(t *testing.T, args []string) {
 		status = run(env, append([]string{"drover"}, args...))
 	}
 	state, err := os.ReadFile("/proc/self/status")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	fmt.Printf("%s", state)
 	os.Exit(status)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestMain runs drover instead of the tests if the program was started as `lab ...`, `demo ...` or ipvsadm. A lab runs
@@ -105,9 +106,7 @@ func TestLab(t *testing.T) {
 	check(t, "second up", fmt.Sprintf("drover: lab %q is already up\n", name), lines(1, "lab", "up", "--name", name))
 
 	var status lab.Status
-	if err := json.Unmarshal([]byte(lines(0, "lab", "status", "--json", "--name", name)), &status); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, json.Unmarshal([]byte(lines(0, "lab", "status", "--json", "--name", name)), &status))
 	check(t, "mode", lab.NAT, status.Mode)
 	check(t, "MAC of the client", "02:00:00:00:01:0a", status.Ports[0].MAC.String())
 
@@ -132,9 +131,7 @@ func TestLab(t *testing.T) {
 func TestLabOutlivesUp(t *testing.T) {
 	name := fmt.Sprintf("o%d", os.Getpid())
 	own, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		if status, _, stderr := runDrover("lab", "down", "--name", name); status != 0 {
 			t.Errorf("down: %s", stderr)
@@ -159,9 +156,7 @@ func TestPrintTally(t *testing.T) {
 		{Server: "rs1", Code: "404"},
 	}
 	var out bytes.Buffer
-	if err := printTally(&out, lab.Count(answers), 2); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, printTally(&out, lab.Count(answers), 2))
 	check(t, "table", "\n  server  answers\n     rs1        1\n     rs2        2\n  failed        2\n", out.String())
 }
 

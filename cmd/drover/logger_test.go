@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/daemon/logging"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var logLine = regexp.MustCompile(`^<(\d)>(\d{4}-\S+ \S+ )?(.*?)((?: \S+=\S+)*)\n$`)
@@ -57,14 +58,10 @@ func TestJournalLevels(t *testing.T) {
 	const marked = "<7>a\n<6>b\n<4>c part=files\n<3>d: one\n<3>two\n<3>drover: the end\n"
 	for _, journal := range []bool{true, false} {
 		file, err := os.Create(filepath.Join(t.TempDir(), "log"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		defer file.Close()
 		var stat syscall.Stat_t
-		if err := syscall.Stat(file.Name(), &stat); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, syscall.Stat(file.Name(), &stat))
 		want, variables := marked, map[string]string{"JOURNAL_STREAM": fmt.Sprintf("%d:%d", stat.Dev, stat.Ino)}
 		if !journal {
 			want, variables["JOURNAL_STREAM"] = regexp.MustCompile(`<\d>`).ReplaceAllString(marked, ""), "8:1"
@@ -99,9 +96,7 @@ func TestLogReaderGone(t *testing.T) {
 		return
 	}
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer w.Close()
 	r.Close()
 	daemon := exec.Command("/bin/sh", "-c", `trap "" PIPE HUP; exec "$0" -test.run '^TestLogReaderGone$'`, os.Args[0])

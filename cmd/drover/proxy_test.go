@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestProxyWrongUsage(t *testing.T) {
@@ -37,24 +38,18 @@ func TestProxyWrongUsage(t *testing.T) {
 // TestCommandsActOnProxies runs two proxies and no director. No request is sent, so their servers need not exist.
 func TestCommandsActOnProxies(t *testing.T) {
 	folder, err := os.MkdirTemp("", "run") // short, for the sockets
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
 	t.Setenv("DROVER_RUN", folder)
 	file := filepath.Join(folder, "two.conf")
 	text := "drover {\nproxy {\nagent_check 127.0.0.1:17000\n}\npool web {\nreal_server 192.0.2.12 80\n}\nsite * {\npool web\nmethod NOT GET { deny all }\n}\n}\n"
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	for _, f := range []*proxyFlags{
 		{name: "one", listen: "127.0.0.1:0", to: []string{"192.0.2.11:80", "192.0.2.12:80"}},
 		{name: "two", file: file, checksOnly: true},
 	} {
 		o, err := proxyOptions(f, slog.New(slog.DiscardHandler))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		load := o.Load
 		o.Load = func() (*model.Config, error) {
 			c, err := load()
@@ -64,9 +59,7 @@ func TestCommandsActOnProxies(t *testing.T) {
 			return c, err
 		}
 		p, err := proxy.Start(o)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		ended := make(chan struct{})
 		go func() { defer close(ended); p.Run(t.Context()) }()
 		t.Cleanup(func() { <-ended })
@@ -106,9 +99,7 @@ func TestProxyProblemReachesDirectorsVerdict(t *testing.T) {
 	env := &environment{stdout: &out, getenv: func(string) string { return "" }}
 	director := &status.Snapshot{Config: "file", Verdict: status.Verdict{Level: status.OK, Sentence: "All is well"}}
 	var got status.Snapshot
-	if err := errors.Join(statusWithProxies(env, &screen{}, true, director, nil, proxies), json.Unmarshal([]byte(out.String()), &got)); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, errors.Join(statusWithProxies(env, &screen{}, true, director, nil, proxies), json.Unmarshal([]byte(out.String()), &got)))
 	if got.Config != "file" || got.Verdict.Level != status.Critical || got.Verdict.Sentence != "down" || len(got.Verdict.Problems) != 1 {
 		t.Errorf("the status is %s", &out)
 	}

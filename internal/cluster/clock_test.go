@@ -8,6 +8,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
 	"github.com/drover-lvs/drover/internal/net/trust"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const day = 24 * time.Hour
@@ -27,7 +28,7 @@ func onMember(t *testing.T, folder string, skew time.Duration, f func(*testing.T
 
 func foundOnTime(t *testing.T) string {
 	folder := t.TempDir()
-	withClock(t, 0, func(t *testing.T) { must(t, cluster.Init(folder, founder, nil)) })
+	withClock(t, 0, func(t *testing.T) { must.NoError(t, cluster.Init(folder, founder, nil)) })
 	return folder
 }
 
@@ -54,7 +55,7 @@ func TestJoinWithWrongClocks(t *testing.T) {
 				var request cluster.JoinRequest
 				var welcome cluster.Welcome
 				onMember(t, d1, joiner, func(t *testing.T, s *cluster.Session) {
-					must(t, handshake(t, token.TLS(), s))
+					must.NoError(t, handshake(t, token.TLS(), s))
 					request = candidate.Request(token, "rs1", newAddress, "")
 				})
 				onMember(t, d1, director, func(t *testing.T, s *cluster.Session) { welcome, err = s.Admit(t.Context(), request) })
@@ -101,8 +102,8 @@ func TestRenewalFollowsTheClockThereAndBack(t *testing.T) {
 		onMember(t, folder, skew, func(t *testing.T, s *cluster.Session) {
 			wantEqual(t, "RenewalDue after the jump", s.RenewalDue(), true)
 			certificate, err := s.Issue(s.Self().ID)
-			must(t, err)
-			must(t, s.Install(certificate))
+			must.NoError(t, err)
+			must.NoError(t, s.Install(certificate))
 			wantEqual(t, "RenewalDue after the renewal", s.RenewalDue(), false)
 		})
 	}
@@ -113,7 +114,7 @@ func TestLaterVersionWinsWhateverTheClock(t *testing.T) {
 	for _, skew := range []time.Duration{8 * time.Hour, -8 * time.Hour} {
 		onMember(t, folder, skew, func(t *testing.T, s *cluster.Session) {
 			write(t, s, "config", skew.String())
-			must(t, s.Overrule(t.Context(), nil))
+			must.NoError(t, s.Overrule(t.Context(), nil))
 			wantDocument(t, s, "config", skew.String(), nil)
 		})
 	}

@@ -12,13 +12,14 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/net/trust"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // connect starts an agent's listener, and returns a function that asks it over one connection.
 func connect(t *testing.T, director, agent trust.Credentials) func() error {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	must.NoError(t, err)
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() {
@@ -28,7 +29,7 @@ func connect(t *testing.T, director, agent trust.Credentials) func() error {
 	t.Cleanup(func() {
 		client.Close()
 		stop()
-		must(t, <-done)
+		must.NoError(t, <-done)
 	})
 	return func() error { return client.Ask(ctx, "/", 1, new(int)) }
 }
@@ -36,7 +37,7 @@ func connect(t *testing.T, director, agent trust.Credentials) func() error {
 func keyFiles(t *testing.T) (director, agent trust.KeyFile) {
 	dir := t.TempDir()
 	_, err := trust.MakeKeys(dir)
-	must(t, err)
+	must.NoError(t, err)
 	return trust.KeyFile{Path: filepath.Join(dir, "director.key"), Role: trust.Director}, trust.KeyFile{Path: filepath.Join(dir, "agent.key"), Role: trust.Agent}
 }
 
@@ -68,7 +69,7 @@ func TestCredentials(t *testing.T) {
 	}
 
 	rs2 := c.AddAt("rs2", netip.MustParseAddr("127.0.0.1"), cluster.Server)
-	must(t, connect(t, of(d1, directorKey), of(rs2.Folder(), agentKey))())
+	must.NoError(t, connect(t, of(d1, directorKey), of(rs2.Folder(), agentKey))())
 	wantError(t, "a key file at a member's address", connect(t, of(d1, directorKey), agentKey)(), trust.ErrOtherKey)
 	wantError(t, "another member at that address", connect(t, of(d1, directorKey), of(rs1, agentKey))(), trust.ErrOtherKey)
 }
@@ -80,8 +81,8 @@ func TestRemovalEndsOpenConnections(t *testing.T) {
 	// The copies never hear of their removal.
 	toRemoved := connect(t, cluster.NewCredentials(d1.Folder(), directorKey), cluster.NewCredentials(copyFolder(t, rs2), agentKey))
 	fromRemoved := connect(t, cluster.NewCredentials(copyFolder(t, d2), directorKey), cluster.NewCredentials(rs1.Folder(), agentKey))
-	must(t, toRemoved())
-	must(t, fromRemoved())
+	must.NoError(t, toRemoved())
+	must.NoError(t, fromRemoved())
 	c.Remove(d2)
 	c.Remove(rs2)
 	for _, when := range []string{"the open connection", "a new connection"} {

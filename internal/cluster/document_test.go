@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestFollow(t *testing.T) {
@@ -35,7 +36,7 @@ func TestFollow(t *testing.T) {
 		write(t, d1, "config", "two")
 		c.Cut(rs1, false)
 		plant(t, c, "config", nil)
-		must(t, cluster.Wipe(rs1.Folder()))
+		must.NoError(t, cluster.Wipe(rs1.Folder()))
 		var got []string
 		for line := range seen {
 			got = append(got, line)
@@ -95,10 +96,10 @@ func TestEncryptionFollowsMembers(t *testing.T) {
 
 func TestUnknownFieldsStay(t *testing.T) {
 	var r cluster.Roster
-	must(t, json.Unmarshal([]byte(`{"machines":[{"id":"m-1","zone":"a"}],"paused":true,"racks":[1,2]}`), &r))
+	must.NoError(t, json.Unmarshal([]byte(`{"machines":[{"id":"m-1","zone":"a"}],"paused":true,"racks":[1,2]}`), &r))
 	r.Paused = false
 	data, err := json.Marshal(r)
-	must(t, err)
+	must.NoError(t, err)
 	if !bytes.Contains(data, []byte(`"zone":"a"`)) || !bytes.Contains(data, []byte(`"racks":[1,2]`)) || bytes.Contains(data, []byte("paused")) {
 		t.Errorf("got %s", data)
 	}
@@ -107,24 +108,24 @@ func TestUnknownFieldsStay(t *testing.T) {
 // The sample's keys belong to no real cluster.
 func TestOpensFolderOfVersion1(t *testing.T) {
 	folder := t.TempDir()
-	must(t, os.CopyFS(folder, os.DirFS("testdata/folder-1")))
+	must.NoError(t, os.CopyFS(folder, os.DirFS("testdata/folder-1")))
 	s := openOn(t, folder, memory.New())
-	must(t, s.Repair(t.Context()))
+	must.NoError(t, s.Repair(t.Context()))
 	wantDocument(t, s, "secret/sample", "kept", nil)
 	if r := s.Roster(); s.Self().Name != "d1" || len(r.Machines) != 2 || len(r.Revoked) != 1 {
 		t.Errorf("got %+v", r)
 	}
 	_, err := s.ChangeRoster(t.Context(), pause)
-	must(t, err)
+	must.NoError(t, err)
 	certificate, err := s.Issue(s.Self().ID)
-	must(t, err)
-	must(t, s.Install(certificate))
+	must.NoError(t, err)
+	must.NoError(t, s.Install(certificate))
 }
 
 func TestWriteLimits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d1, err := cluster.OpenOn(found(t), &lagging{Store: memory.New().Client()})
-		must(t, err)
+		must.NoError(t, err)
 		defer d1.Close()
 		for i := range 98 { // besides the roster and the CA's key
 			write(t, d1, fmt.Sprint(i), "x")

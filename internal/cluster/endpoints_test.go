@@ -9,6 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestOwnVoterComesFirst(t *testing.T) {
@@ -28,14 +29,14 @@ func TestOutsideEtcd(t *testing.T) {
 	wantEqual(t, "TLS without files", o.TLS != nil, false)
 
 	authority := filepath.Join(s.Folder(), cluster.EtcdAuthorityFile)
-	must(t, os.Link(cluster.AuthorityFile(s.Folder()), authority))
-	must(t, os.Link(cluster.CertificateFile(s.Folder()), filepath.Join(s.Folder(), cluster.EtcdClientFile)))
+	must.NoError(t, os.Link(cluster.AuthorityFile(s.Folder()), authority))
+	must.NoError(t, os.Link(cluster.CertificateFile(s.Folder()), filepath.Join(s.Folder(), cluster.EtcdClientFile)))
 	config, err := cluster.EtcdOptions(s).TLS()
-	must(t, err)
+	must.NoError(t, err)
 	_, err = config.Certificates[0].Leaf.Verify(x509.VerifyOptions{Roots: config.RootCAs})
-	must(t, err)
+	must.NoError(t, err)
 
-	must(t, os.Truncate(authority, 0))
+	must.NoError(t, os.Truncate(authority, 0))
 	_, err = cluster.EtcdOptions(s).TLS()
 	wantText(t, "an empty CA", err, "expected a certificate")
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var newAddress = netip.MustParseAddrPort("192.0.2.99:7420")
@@ -24,7 +25,7 @@ var newAddress = netip.MustParseAddrPort("192.0.2.99:7420")
 func invite(t *testing.T, director *cluster.Session, ttl time.Duration) cluster.Token {
 	t.Helper()
 	token, err := director.Invite(t.Context(), []cluster.Role{cluster.Server}, ttl)
-	must(t, err)
+	must.NoError(t, err)
 	return token
 }
 
@@ -70,7 +71,7 @@ func TestRefusalsChangeNothing(t *testing.T) {
 			t.Error("a refusal has changed the roster")
 		}
 		_, err := d1.Admit(t.Context(), cluster.NewCandidate().Request(good, "rs1", newAddress, rs1.Self().ID))
-		must(t, err)
+		must.NoError(t, err)
 		<-rs1.Done()
 	})
 }
@@ -80,20 +81,20 @@ func TestTokenWorksOnce(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := c.Add("d1", cluster.Director)
 		token, err := cluster.ParseToken(" " + strings.ToUpper(invite(t, d1, time.Hour).String()) + "\n")
-		must(t, err)
+		must.NoError(t, err)
 		unused, candidate, folder := raw(t, d1, "roster"), cluster.NewCandidate(), t.TempDir()
-		must(t, os.WriteFile(filepath.Join(d1.Folder(), "documents", ".roster123"), nil, 0o600)) // left by a crash
+		must.NoError(t, os.WriteFile(filepath.Join(d1.Folder(), "documents", ".roster123"), nil, 0o600)) // left by a crash
 		var welcome cluster.Welcome
 		for range 2 { // the first answer is lost
 			welcome, err = d1.Admit(t.Context(), candidate.Request(token, "rs1", newAddress, ""))
-			must(t, err)
+			must.NoError(t, err)
 		}
 		wantText(t, "another machine's welcome", cluster.NewCandidate().Save(folder, token, welcome), "does not match")
 		wantText(t, "another token's welcome", candidate.Save(folder, cluster.Token{}, welcome), "does not match")
 		renamed := welcome
 		renamed.Documents = [][]byte{bytes.Replace(welcome.Documents[0], []byte(`"name":"roster"`), []byte(`"name":"other"`), 1)}
 		wantText(t, "a welcome without a roster", candidate.Save(folder, token, renamed), "does not match")
-		must(t, candidate.Save(folder, token, welcome))
+		must.NoError(t, candidate.Save(folder, token, welcome))
 		wantError(t, "a second Save", candidate.Save(folder, token, welcome), cluster.ErrMember)
 
 		plant(t, c, "roster", unused)
@@ -123,7 +124,7 @@ func TestTokenLimits(t *testing.T) {
 				r.Invitations = slices.Repeat([]cluster.Invitation{{Expires: time.Now().Add(-row.expired)}}, row.others)
 				return nil
 			})
-			must(t, err)
+			must.NoError(t, err)
 			_, err = d1.Invite(t.Context(), founder.Roles, row.ttl)
 			wantText(t, row.name, err, row.want)
 		}
@@ -133,14 +134,14 @@ func TestTokenLimits(t *testing.T) {
 // handshake returns the client's error.
 func handshake(t *testing.T, client *tls.Config, server *cluster.Session) error {
 	config, err := server.OpenTLS()
-	must(t, err)
+	must.NoError(t, err)
 	near, far := net.Pipe()
 	defer near.Close()
 	go func() {
 		defer far.Close()
 		_ = tls.Server(far, config).Handshake()
 	}()
-	must(t, near.SetDeadline(time.Now().Add(time.Second))) // a pipe has no buffer for the client's alert
+	must.NoError(t, near.SetDeadline(time.Now().Add(time.Second))) // a pipe has no buffer for the client's alert
 	return tls.Client(near, client).Handshake()
 }
 
@@ -149,7 +150,7 @@ func TestTokenPinsItsDirector(t *testing.T) {
 		c := clustertest.New(t)
 		d1, rs1 := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server)
 		token := invite(t, d1, time.Hour)
-		must(t, handshake(t, token.TLS(), d1))
+		must.NoError(t, handshake(t, token.TLS(), d1))
 		wantError(t, "a server of the cluster", handshake(t, token.TLS(), rs1), cluster.ErrForeignToken)
 		wantError(t, "another cluster", handshake(t, token.TLS(), clustertest.New(t).Director()), cluster.ErrForeignToken)
 	})
@@ -158,7 +159,7 @@ func TestTokenPinsItsDirector(t *testing.T) {
 func TestCertificatesAge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		folder := t.TempDir()
-		must(t, cluster.Init(folder, cluster.Machine{Name: "d1", Address: newAddress, Roles: []cluster.Role{cluster.Director}}, nil))
+		must.NoError(t, cluster.Init(folder, cluster.Machine{Name: "d1", Address: newAddress, Roles: []cluster.Role{cluster.Director}}, nil))
 		for _, row := range []struct {
 			wait time.Duration
 			due  bool
@@ -180,8 +181,8 @@ func TestCertificatesAge(t *testing.T) {
 				t.Errorf("after %v: RenewalDue = %t", row.wait, !row.due)
 			}
 			certificate, err := s.Issue(s.Self().ID)
-			must(t, err)
-			must(t, s.Install(certificate))
+			must.NoError(t, err)
+			must.NoError(t, s.Install(certificate))
 			s.Close() // it would poll for months
 		}
 	})

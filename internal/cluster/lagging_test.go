@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/signed"
 	"github.com/drover-lvs/drover/internal/cluster/store"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A lagging store has a watch that never yields, so its session learns only what it asks for.
@@ -46,7 +47,7 @@ func lag(t *testing.T, s *cluster.Session) (*cluster.Session, *lagging) {
 	synctest.Wait()
 	l := &lagging{Store: s.Store()}
 	slow, err := cluster.OpenOn(copyFolder(t, s), l)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(slow.Close)
 	return slow, l
 }
@@ -71,7 +72,7 @@ func TestWriteLeavesOutReaderThatWasJustRemoved(t *testing.T) {
 		l.beforeCommit = func() { c.Remove(rs1) }
 		write(t, d1, "password", "swordfish", cluster.Server)
 		v, err := signed.Parse(raw(t, d1, "password"))
-		must(t, err)
+		must.NoError(t, err)
 		_, err = rs1.Decrypt(v.Payload)
 		wantError(t, "the removed reader", err, cluster.ErrNotReader)
 	})
@@ -85,7 +86,7 @@ func TestLastWriteOfLeavingDirectorStaysValid(t *testing.T) {
 		d1, l := lag(t, c.Add("d1", cluster.Director))
 		l.beforeCommit = func() { write(t, d2, "config", "two") }
 		_, err := d1.ChangeRoster(t.Context(), remove(d2.Self().ID))
-		must(t, err)
+		must.NoError(t, err)
 		wantDocument(t, d1, "config", "two", nil)
 	})
 }

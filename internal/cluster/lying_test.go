@@ -10,18 +10,19 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func copyFolder(t *testing.T, s *cluster.Session) string {
 	folder := t.TempDir()
-	must(t, os.CopyFS(folder, os.DirFS(s.Folder())))
+	must.NoError(t, os.CopyFS(folder, os.DirFS(s.Folder())))
 	return folder
 }
 
 func openOn(t *testing.T, folder string, server *memory.Server) *cluster.Session {
 	t.Helper()
 	s, err := cluster.OpenOn(folder, server.Client())
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(s.Close)
 	return s
 }
@@ -31,7 +32,7 @@ func branch(t *testing.T, s *cluster.Session) *cluster.Session {
 	t.Helper()
 	synctest.Wait()
 	b := openOn(t, copyFolder(t, s), memory.New())
-	must(t, b.Repair(t.Context()))
+	must.NoError(t, b.Repair(t.Context()))
 	return b
 }
 
@@ -39,7 +40,7 @@ func branch(t *testing.T, s *cluster.Session) *cluster.Session {
 func raw(t *testing.T, s *cluster.Session, name string) []byte {
 	t.Helper()
 	v, err := s.Store().Get(t.Context(), "doc/"+name)
-	must(t, err)
+	must.NoError(t, err)
 	return v.Data
 }
 
@@ -52,7 +53,7 @@ func plant(t *testing.T, c *clustertest.Cluster, name string, data []byte) {
 		txn = store.Txn{Delete: []string{"doc/" + name}}
 	}
 	_, err := c.Server.Client().Commit(t.Context(), txn)
-	must(t, err)
+	must.NoError(t, err)
 	synctest.Wait()
 }
 
@@ -60,7 +61,7 @@ func write(t *testing.T, s *cluster.Session, name, data string, readers ...clust
 	t.Helper()
 	previous, _ := s.Read(t.Context(), name)
 	_, err := s.Write(t.Context(), name, []byte(data), previous, readers...)
-	must(t, err)
+	must.NoError(t, err)
 	synctest.Wait()
 }
 
@@ -117,7 +118,7 @@ func TestLyingStore(t *testing.T) {
 				wantDocument(t, s, "config", "two", row.want)
 			}
 			wantError(t, "Faults", rs1.Faults()["config"], row.want)
-			must(t, d1.Repair(t.Context()))
+			must.NoError(t, d1.Repair(t.Context()))
 			wantDocument(t, rs1, "config", "two", nil)
 		}
 	})
@@ -149,9 +150,9 @@ func TestForkStopsChangesUntilOverruled(t *testing.T) {
 		d2 := branch(t, c.Add("d2", cluster.Director))
 		c.Remove(rs2)
 		_, err := d2.ChangeRoster(t.Context(), pause)
-		must(t, err)
+		must.NoError(t, err)
 		_, err = d2.Invite(t.Context(), []cluster.Role{cluster.Server}, cluster.Lifetime) // the longer branch
-		must(t, err)
+		must.NoError(t, err)
 		plant(t, c, "roster", d2.SignedRoster())
 
 		_, err = d1.ChangeRoster(t.Context(), pause)
@@ -164,7 +165,7 @@ func TestForkStopsChangesUntilOverruled(t *testing.T) {
 		}
 
 		// Even the director that has missed the removal can't undo it.
-		must(t, d2.Overrule(t.Context(), nil))
+		must.NoError(t, d2.Overrule(t.Context(), nil))
 		plant(t, c, "roster", d2.SignedRoster())
 		if _, back := rs1.Roster().Find("rs2"); back || !rs1.Roster().Paused {
 			t.Fatalf("after Overrule: %+v", rs1.Roster())
@@ -184,10 +185,10 @@ func TestRemovedDirector(t *testing.T) {
 		write(t, d1, "config", "by d1")
 		rogue := branch(t, d1)
 		_, err := d1.ChangeRoster(t.Context(), remove(d1.Self().ID))
-		must(t, err)
+		must.NoError(t, err)
 		wantDocument(t, rs1, "config", "by d1", nil)
 		_, err = d2.ChangeRoster(t.Context(), pause)
-		must(t, err)
+		must.NoError(t, err)
 
 		// It knows neither the signer of the roster, nor the document of the removed director.
 		back := openOn(t, away, c.Server)
@@ -199,7 +200,7 @@ func TestRemovedDirector(t *testing.T) {
 		write(t, rogue, "config", "too late")
 		plant(t, c, "config", raw(t, rogue, "config"))
 		wantDocument(t, rs1, "config", "by d1", cluster.ErrForged)
-		must(t, rogue.Overrule(t.Context(), remove(d2.Self().ID)))
+		must.NoError(t, rogue.Overrule(t.Context(), remove(d2.Self().ID)))
 		wantError(t, "its new era", rs1.AcceptRoster(rogue.SignedRoster()), cluster.ErrForged)
 		_, err = rs1.Peer(cluster.Impersonate(t, rogue, d2.Self()))
 		wantError(t, "its certificate for d2", err, cluster.ErrStranger)
@@ -224,10 +225,10 @@ func TestDirectorFromBackup(t *testing.T) {
 		if cluster.Import(folder, backup, "wrong") == nil {
 			t.Fatal("Import takes a wrong passphrase")
 		}
-		must(t, cluster.Import(folder, backup, "open sesame"))
+		must.NoError(t, cluster.Import(folder, backup, "open sesame"))
 		fresh := memory.New()
 		restored := openOn(t, folder, fresh)
-		must(t, restored.Overrule(t.Context(), nil))
+		must.NoError(t, restored.Overrule(t.Context(), nil))
 		rs1 = openOn(t, copyFolder(t, rs1), fresh)
 		wantDocument(t, rs1, "config", "saved", nil)
 		if r := rs1.Roster(); len(r.Machines) != 2 {

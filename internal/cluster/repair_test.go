@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestOnlyDirectorsRepairForgeries(t *testing.T) {
@@ -21,7 +22,7 @@ func TestOnlyDirectorsRepairForgeries(t *testing.T) {
 		wantError(t, "Repair on a server", rs1.Repair(t.Context()), cluster.ErrForged)
 		synctest.Wait()
 		wantEqual(t, "after the server", rs1.Faults(), map[string]error{"forged": cluster.ErrForged})
-		must(t, d1.Repair(t.Context()))
+		must.NoError(t, d1.Repair(t.Context()))
 		synctest.Wait()
 		wantEqual(t, "after the director", rs1.Faults(), map[string]error{})
 	})
@@ -33,7 +34,7 @@ func TestOverruleCancelsTokensAndSignsNoForgery(t *testing.T) {
 		d1 := c.Director()
 		token := invite(t, d1, time.Hour)
 		plant(t, c, "forged", []byte("x"))
-		must(t, d1.Overrule(t.Context(), nil))
+		must.NoError(t, d1.Overrule(t.Context(), nil))
 		wantDocument(t, d1, "forged", "", cluster.ErrForged)
 		_, err := d1.Admit(t.Context(), cluster.NewCandidate().Request(token, "rs1", newAddress, ""))
 		wantText(t, "Admit", err, "does not know this token")

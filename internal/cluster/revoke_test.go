@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A dropping store answers each write with err, and stores nothing.
@@ -31,7 +32,7 @@ func TestRevokeNeedsNoStore(t *testing.T) {
 				c := clustertest.New(t)
 				rs1, etcd := c.Add("rs1", cluster.Server), &dropping{Store: c.Server.Client(), err: answer}
 				d, err := cluster.OpenOn(c.Director().Folder(), etcd)
-				must(t, err)
+				must.NoError(t, err)
 				defer d.Close()
 				ctx, cancel := context.WithTimeout(t.Context(), 700*time.Millisecond)
 				defer cancel()
@@ -44,7 +45,7 @@ func TestRevokeNeedsNoStore(t *testing.T) {
 				if answer == store.ErrUnavailable {
 					plant(t, c, "roster", etcd.last)
 				}
-				must(t, c.Director().Repair(t.Context())) // it would report a fork
+				must.NoError(t, c.Director().Repair(t.Context())) // it would report a fork
 				<-rs1.Done()
 			})
 		})

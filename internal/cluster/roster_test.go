@@ -7,6 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRoles(t *testing.T) {
@@ -45,9 +46,9 @@ func TestRosterRefusesChanges(t *testing.T) {
 
 func TestNameFromNewerDroverBlocksNoChange(t *testing.T) {
 	d1 := openOn(t, found(t), memory.New())
-	must(t, d1.AcceptRoster(cluster.SignAnyway(t, d1, "roster", func(r *cluster.Roster) { r.Machines[0].Name = "rack 1/d1" })))
+	must.NoError(t, d1.AcceptRoster(cluster.SignAnyway(t, d1, "roster", func(r *cluster.Roster) { r.Machines[0].Name = "rack 1/d1" })))
 	_, err := d1.ChangeRoster(t.Context(), pause)
-	must(t, err)
+	must.NoError(t, err)
 }
 
 func TestRemoveCancelsTheDirectorsTokens(t *testing.T) {

@@ -10,18 +10,19 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRotatedCARefusesOldCertificates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, ctx, roles := clustertest.New(t), t.Context(), []cluster.Role{cluster.Server}
 		d1, folder := c.Director(), t.TempDir()
-		must(t, os.CopyFS(folder, os.DirFS(c.Add("lvs2", cluster.Director).Folder())))
+		must.NoError(t, os.CopyFS(folder, os.DirFS(c.Add("lvs2", cluster.Director).Folder())))
 		away, err := cluster.OpenOn(folder, memory.New().Client())
-		must(t, err)
+		must.NoError(t, err)
 		defer away.Close()
 		server, err := d1.ServerTLS()
-		must(t, err)
+		must.NoError(t, err)
 		for _, row := range []struct {
 			step          cluster.Step
 			due           bool
@@ -34,7 +35,7 @@ func TestRotatedCARefusesOldCertificates(t *testing.T) {
 			{cluster.Idle, true, cluster.ErrExpired, 1, 0},
 		} {
 			from := d1.Roster().Authorities.Rotation
-			must(t, d1.AdvanceAuthority(ctx, from))
+			must.NoError(t, d1.AdvanceAuthority(ctx, from))
 			wantError(t, "a second command", d1.AdvanceAuthority(ctx, from), cluster.ErrOvertaken)
 			r := d1.Roster()
 			keys, _ := d1.Stored("ca")
@@ -43,22 +44,22 @@ func TestRotatedCARefusesOldCertificates(t *testing.T) {
 		}
 
 		_, err = d1.Identify(connectionOf(away))
-		must(t, err)
-		must(t, away.AcceptRoster(d1.SignedRoster()))
+		must.NoError(t, err)
+		must.NoError(t, away.AcceptRoster(d1.SignedRoster()))
 		wantEqual(t, "CAs", len(away.AuthoritiesPEM()), 1)
 		_, err = away.Issue(away.Self().ID)
 		wantError(t, "without the key", err, cluster.ErrNoAuthority)
 		sealed, err := d1.SealedAuthority()
-		must(t, err)
-		must(t, away.AcceptAuthority(sealed))
+		must.NoError(t, err)
+		must.NoError(t, away.AcceptAuthority(sealed))
 		certificate, err := away.Issue(away.Self().ID)
-		must(t, err)
-		must(t, away.Install(certificate))
-		must(t, server.VerifyConnection(connectionOf(away)))
+		must.NoError(t, err)
+		must.NoError(t, away.Install(certificate))
+		must.NoError(t, server.VerifyConnection(connectionOf(away)))
 
 		wantEqual(t, "a new member's cluster", c.Add("rs1", roles...).ClusterID(), d1.ClusterID())
 		token, err := d1.Invite(ctx, roles, time.Hour)
-		must(t, err)
+		must.NoError(t, err)
 		request := cluster.NewCandidate().Request(token, "old", netip.MustParseAddrPort("192.0.2.9:7420"), "")
 		request.Rotates = false
 		_, err = d1.Admit(ctx, request)

@@ -17,14 +17,8 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func wantError(t *testing.T, what string, got, want error) {
 	t.Helper()
@@ -54,7 +48,7 @@ var founder = cluster.Machine{Name: "d1", Address: netip.MustParseAddrPort("192.
 func found(t *testing.T, endpoints ...string) string {
 	t.Helper()
 	folder := t.TempDir()
-	must(t, cluster.Init(folder, founder, func(r *cluster.Roster) { r.Endpoints = endpoints }))
+	must.NoError(t, cluster.Init(folder, founder, func(r *cluster.Roster) { r.Endpoints = endpoints }))
 	return folder
 }
 
@@ -67,7 +61,7 @@ func TestSourceRunsWhileJoined(t *testing.T) {
 		}
 		leave := func(ctx context.Context, s *cluster.Session) error {
 			runs++
-			must(t, cluster.Wipe(s.Folder()))
+			must.NoError(t, cluster.Wipe(s.Folder()))
 			<-ctx.Done()
 			return nil
 		}
@@ -89,7 +83,7 @@ func TestDamagedFolderIsStillJoined(t *testing.T) {
 		{"an empty roster", "documents/roster", "", "roster is damaged"},
 	} {
 		folder := found(t)
-		must(t, os.WriteFile(filepath.Join(folder, row.file), []byte(row.content), 0o600))
+		must.NoError(t, os.WriteFile(filepath.Join(folder, row.file), []byte(row.content), 0o600))
 		_, err := cluster.OpenOn(folder, memory.New().Client())
 		wantText(t, row.name, err, row.want)
 		wantEqual(t, row.name+": Joined", cluster.Source{Folder: folder}.Joined(), true)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // connectionOf returns what a peer sees of s.
@@ -30,12 +31,12 @@ func TestTLSAdmitsOnlyMembers(t *testing.T) {
 			{"another cluster", "", stranger, "not a member"},
 		} {
 			client, err := d1.ClientTLS(row.id)
-			must(t, err)
+			must.NoError(t, err)
 			wantText(t, row.name, handshake(t, client, row.server), row.want)
 		}
 
 		server, err := d1.ServerTLS()
-		must(t, err)
+		must.NoError(t, err)
 		wantEqual(t, "ClientAuth", server.ClientAuth, tls.RequireAnyClientCert)
 		wantError(t, "a member", server.VerifyConnection(connectionOf(rs1)), nil)
 		wantError(t, "a stranger", server.VerifyConnection(connectionOf(stranger)), cluster.ErrStranger)

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // shakes reports whether the TLS handshake succeeds for a client that trusts only one certificate.
@@ -34,12 +36,12 @@ func TestOwnCertificate(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	own, err := sign(serverTemplate(time.Now()), nil)
-	must(t, err)
-	must(t, os.WriteFile(s.file("own.crt"), own, 0o600))
-	eventually(t, "the missing key is logged", func() bool { return strings.Contains(s.text("log"), "own.key: no such file") })
+	must.NoError(t, err)
+	must.NoError(t, os.WriteFile(s.file("own.crt"), own, 0o600))
+	must.Eventually(t, "the missing key is logged", func() bool { return strings.Contains(s.text("log"), "own.key: no such file") })
 	equal(t, "the old certificate stays", true, s.shakes("self-signed.pem", tls.VersionTLS13))
-	must(t, os.WriteFile(s.file("own.key"), own, 0o600))
-	eventually(t, "the new certificate is served", func() bool { return s.shakes("own.crt", tls.VersionTLS13) })
+	must.NoError(t, os.WriteFile(s.file("own.key"), own, 0o600))
+	must.Eventually(t, "the new certificate is served", func() bool { return s.shakes("own.crt", tls.VersionTLS13) })
 }
 
 func TestSelfSignedIsRenewed(t *testing.T) {
@@ -48,7 +50,7 @@ func TestSelfSignedIsRenewed(t *testing.T) {
 	first := s.certificate.fingerprint()
 	equal(t, "the log has the fingerprint", true, strings.Contains(s.text("log"), first))
 	s.pass(800 * 24 * time.Hour)
-	eventually(t, "it is renewed", func() bool { return s.certificate.fingerprint() != first })
+	must.Eventually(t, "it is renewed", func() bool { return s.certificate.fingerprint() != first })
 }
 
 func TestClientsTrustRenewals(t *testing.T) {
@@ -61,20 +63,20 @@ func TestClientsTrustRenewals(t *testing.T) {
 			if upgraded {
 				var err error
 				before, err = c.writePair(selfSignedFile, serverTemplate(now), nil)
-				must(t, err)
+				must.NoError(t, err)
 			}
-			must(t, c.refresh(now))
+			must.NoError(t, c.refresh(now))
 			equal(t, "an upgrade keeps the certificate", true, !upgraded || before.Leaf.Equal(c.current.Load().Leaf))
 			copied, err := os.ReadFile(filepath.Join(c.State, trustFile))
-			must(t, err)
+			must.NoError(t, err)
 			equal(t, "the file for clients has a key", false, strings.Contains(string(copied), "PRIVATE"))
 			roots, seen := x509.NewCertPool(), map[string]bool{}
 			roots.AppendCertsFromPEM(copied)
 			for range 5 {
-				must(t, c.refresh(now))
+				must.NoError(t, c.refresh(now))
 				seen[c.fingerprint()] = true
 				_, err := c.current.Load().Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: "localhost", CurrentTime: now})
-				must(t, err)
+				must.NoError(t, err)
 				now = now.AddDate(0, 0, 800)
 			}
 			equal(t, "certificates", 5, len(seen))
@@ -86,16 +88,16 @@ func TestAuthorityIsLimited(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.DiscardHandler)}}
-	must(t, c.refresh(now))
+	must.NoError(t, c.refresh(now))
 	authority, err := c.readPair(authorityFile, now)
-	must(t, err)
+	must.NoError(t, err)
 	roots := x509.NewCertPool()
 	roots.AddCert(authority.Leaf)
 	trusted := func(name string, usage x509.ExtKeyUsage) bool {
 		template := serverTemplate(now)
 		template.DNSNames, template.ExtKeyUsage = []string{name}, []x509.ExtKeyUsage{usage}
 		pair, err := c.writePair("other.pem", template, authority)
-		must(t, err)
+		must.NoError(t, err)
 		_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: template.ExtKeyUsage})
 		return err == nil
 	}
@@ -111,21 +113,21 @@ func TestRenewalAfterRename(t *testing.T) {
 	template := authorityTemplate(now)
 	template.PermittedDNSDomains = []string{"old.example.com"}
 	authority, err := c.writePair(authorityFile, template, nil)
-	must(t, err)
-	must(t, c.refresh(now))
+	must.NoError(t, err)
+	must.NoError(t, c.refresh(now))
 	roots := x509.NewCertPool()
 	roots.AddCert(authority.Leaf)
 	_, err = c.current.Load().Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: "old.example.com"})
-	must(t, err)
+	must.NoError(t, err)
 }
 
 func TestBrowsersNeedNoTrustFile(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
 	c := &certificate{Options: Options{State: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))}}
-	must(t, os.Mkdir(filepath.Join(c.State, trustFile), 0o700))
+	must.NoError(t, os.Mkdir(filepath.Join(c.State, trustFile), 0o700))
 	for range 3 {
-		must(t, c.refresh(time.Now()))
+		must.NoError(t, c.refresh(time.Now()))
 		equal(t, "errors in the log", 1, strings.Count(log.String(), "level=ERROR"))
 	}
 }

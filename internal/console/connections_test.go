@@ -6,6 +6,8 @@ import (
 	"net"
 	"slices"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestIdleConnectionsKeepNobodyOut(t *testing.T) {
@@ -15,12 +17,12 @@ func TestIdleConnectionsKeepNobodyOut(t *testing.T) {
 	for i := range maxConnections + 50 { // one from each address, so only the login protects the oldest
 		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 1, byte(i>>8), byte(i))}}
 		conn, err := dialer.Dial("tcp", s.host)
-		must(t, err)
+		must.NoError(t, err)
 		defer conn.Close()
 	}
 	s.browser().logIn("ok", "admin", password).reads("ok")
 	_, err := io.CopyN(io.Discard, stream, 1000)
-	must(t, err)
+	must.NoError(t, err)
 
 	s.connections.mu.Lock()
 	defer s.connections.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestRoles calls every route as everybody. A route that is not listed here must be for administrators.
@@ -57,7 +58,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 	admin.want("invalid", "POST /console/tokens", NewToken{"x", control.Root, nil, 1})
 	admin.want("invalid", "POST /console/tokens", NewToken{"x", control.Reader, []string{"/metric"}, 1})
 	admin.logIn("too_large", "admin", strings.Repeat("x", 5000))
-	must(t, s.store.save(s.store.read()))
+	must.NoError(t, s.store.save(s.store.read()))
 	equal(t, "accounts", before, s.text("accounts.json"))
 }
 
@@ -146,6 +147,6 @@ func TestProxyNamesTheUser(t *testing.T) {
 	}, get[http.Header](viewer, "GET /v1/whoami", nil))
 	viewer.header.Del("Connection")
 	viewer.want("forbidden", "GET /console/users", nil)
-	must(t, os.Remove(s.file("director.sock")))
+	must.NoError(t, os.Remove(s.file("director.sock")))
 	viewer.reads("director_down")
 }

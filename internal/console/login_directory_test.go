@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const annDN = "cn=uuid-1,ou=people"
@@ -19,8 +20,8 @@ const annDN = "cn=uuid-1,ou=people"
 func (s *site) withDirectory(more string) *directorytest.Server {
 	server := directorytest.NewServer(s.t)
 	server.SetMembers(directorytest.Admins, server.SetPerson(ann.ID, "ann"))
-	must(s.t, os.WriteFile(s.options.Logins, []byte(server.Settings()+more), 0o600))
-	must(s.t, s.directory.Reload())
+	must.NoError(s.t, os.WriteFile(s.options.Logins, []byte(server.Settings()+more), 0o600))
+	must.NoError(s.t, s.directory.Reload())
 	return server
 }
 
@@ -94,7 +95,7 @@ func TestAFrozenDirectoryBlocksNoLocalLogin(t *testing.T) {
 			equal(t, "a login that has waited", "ok", tab.call("POST /console/login", Login{User: "ann", Password: password}))
 		})
 	}
-	eventually(t, "the logins wait", func() bool { return waiting.Load() == laneShare || t.Failed() })
+	must.Eventually(t, "the logins wait", func() bool { return waiting.Load() == laneShare || t.Failed() })
 	office.logIn("busy", "ann", password).logIn("ok", "admin", password)
 }
 

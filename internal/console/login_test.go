@@ -10,6 +10,7 @@ import (
 	"github.com/pquerna/otp/totp"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestSetup(t *testing.T) {
@@ -24,7 +25,7 @@ func TestSetup(t *testing.T) {
 	b.want("wrong_token", route, Setup{first, "admin", password})
 
 	info, err := NewShell(s.folder).Setup(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	b.want("invalid", route, Setup{info.Token, "admin", "too short"})
 	b.want("bad_name", route, Setup{info.Token, "<b>", password})
 	b.want("ok", route, Setup{strings.ToUpper(info.Token) + " ", "admin", password}).reads("ok")
@@ -79,7 +80,7 @@ func TestFloodLocksNobodyOut(t *testing.T) {
 	admin.logIn("too_many_tries", "admin", password)
 
 	fresh, err := NewShell(s.folder).Reset(t.Context(), Reset{User: "admin"})
-	must(t, err)
+	must.NoError(t, err)
 	admin.reads("unauthorized")
 	s.browser().logIn("ok", "admin", fresh)
 }
@@ -89,7 +90,7 @@ func (b *browser) enroll() (app func(off time.Duration) string, recovery []strin
 	key := get[TOTPKey](b, "POST /console/totp/key", nil).Key
 	app = func(off time.Duration) string {
 		code, err := totp.GenerateCode(key, b.site.now().Add(off))
-		must(b.site.t, err)
+		must.NoError(b.site.t, err)
 		return code
 	}
 	b.want("wrong_code", "POST /console/totp/on", TOTPOn{password, "1"})
@@ -120,7 +121,7 @@ func TestTOTP(t *testing.T) {
 	try("too_many_tries", app(30*time.Second))
 	try("ok", recovery[1])
 	fresh, err := NewShell(s.folder).Reset(t.Context(), Reset{User: "admin"}) // lifts the limit
-	must(t, err)
+	must.NoError(t, err)
 	other.want("ok", "POST /console/login", Login{"admin", fresh, app(30 * time.Second)})
 	other.want("wrong_password", "POST /console/totp/off", TOTPOff{password}).logIn("code_needed", "admin", fresh)
 	other.want("ok", "POST /console/totp/off", TOTPOff{fresh}).logIn("ok", "admin", fresh)
@@ -134,9 +135,9 @@ func TestLostPhone(t *testing.T) {
 	_, err := shell.Reset(t.Context(), Reset{User: "adm"})
 	equal(t, "error", `there is no user "adm": the users are admin`, fmt.Sprint(err))
 	fresh, err := shell.Reset(t.Context(), Reset{User: "admin"})
-	must(t, err)
+	must.NoError(t, err)
 	s.browser().logIn("wrong_login", "admin", password).logIn("code_needed", "admin", fresh)
 	fresh, err = shell.Reset(t.Context(), Reset{User: "admin", TOTP: true})
-	must(t, err)
+	must.NoError(t, err)
 	s.browser().logIn("ok", "admin", fresh).want("not_found", resetRoute, Reset{User: "admin"})
 }

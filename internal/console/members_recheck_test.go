@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestAccessFollowsTheGroups(t *testing.T) {
@@ -54,7 +55,7 @@ func TestTheConsoleRechecksByItself(t *testing.T) {
 	s.serve = (*Console).Serve
 	s.start()
 	// Don't poll with requests: the console cuts off one that is under way when its session ends.
-	eventually(t, "the access ends", func() bool { return len(s.store.read().Members) == 0 })
+	must.Eventually(t, "the access ends", func() bool { return len(s.store.read().Members) == 0 })
 	b.reads("unauthorized")
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/console/directory"
 	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var ann = directory.User{ID: "uuid-1", Name: "ann", Role: control.Administrator}
@@ -34,16 +35,16 @@ func TestConsolesShareAMembersFactorAndTokens(t *testing.T) {
 	b, _ := siteIn(t, c, "lb2")
 	admin := a.admin()
 	lookUp := func(s *site) {
-		must(t, s.store.update(func(all *accounts) error { all.applyLookup(ann.ID, ann, s.now(), s.now()); return nil }))
+		must.NoError(t, s.store.update(func(all *accounts) error { all.applyLookup(ann.ID, ann, s.now(), s.now()); return nil }))
 	}
 	lookUp(a)
-	must(t, a.store.update(func(all *accounts) error {
+	must.NoError(t, a.store.update(func(all *accounts) error {
 		all.Factors[ann.ID] = secondFactor{Key: "AAAAAAAA", Recovery: []string{"x", "y"}}
 		all.Tokens["k"] = Token{Name: "ci", Role: control.Reader, By: "ldap:ann", ByID: ann.ID}
 		return nil
 	}))
 	_, err := NewShell(a.folder).Share(t.Context(), ShareRequest{})
-	must(t, err)
+	must.NoError(t, err)
 	b.learns("the token", func(all *accounts) bool { return all.Tokens["k"].ByID == ann.ID })
 	equal(t, "members before a lookup", 0, len(b.store.read().Members))
 	lookUp(b)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -61,7 +62,7 @@ func TestSlowAnHourLeaksNothing(t *testing.T) {
 				s.comeAndGo(wall, second%120 == 0)
 			}
 		}
-		eventually(t, "only one stream is open", func() bool { return s.streams.Load() == 1 })
+		must.Eventually(t, "only one stream is open", func() bool { return s.streams.Load() == 1 })
 	}
 	usage := func() (heap, goroutines, files int) {
 		open, _ := os.ReadDir("/proc/self/fd")
@@ -74,12 +75,12 @@ func TestSlowAnHourLeaksNothing(t *testing.T) {
 	defer func() {
 		t.Logf("heap %d to %d bytes, goroutines %d to %d, files %d to %d", heap, h, goroutines, g, files, f)
 	}()
-	eventually(t, "all is given back", func() bool {
+	must.Eventually(t, "all is given back", func() bool {
 		h, g, f = usage()
 		return h < heap+256<<10 && g <= goroutines && f <= files
 	})
 	s.pass(sessionLife)
-	eventually(t, "sessions and failures are forgotten", func() bool {
+	must.Eventually(t, "sessions and failures are forgotten", func() bool {
 		s.limits.mu.Lock()
 		defer s.limits.mu.Unlock()
 		return len(s.limits.until)+len(s.sessions.list(func(*session) bool { return true })) == 0
@@ -105,7 +106,7 @@ func TestConnectionsOfOneAddress(t *testing.T) {
 	s := newSite(t)
 	for range connectionsPerSource {
 		conn, err := net.Dial("tcp", s.host)
-		must(t, err)
+		must.NoError(t, err)
 		defer conn.Close()
 	}
 	equal(t, "one more gets through", false, s.shakes("self-signed.pem", 0))

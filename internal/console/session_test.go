@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestSessionCookie(t *testing.T) {
@@ -75,7 +76,7 @@ func TestStreamEndsWithItsSession(t *testing.T) {
 			stream := user.open("GET /v1/stream", nil)
 			defer stream.Close()
 			_, err := io.CopyN(io.Discard, stream, 3000)
-			must(t, err)
+			must.NoError(t, err)
 			end(admin, user)
 			if _, err := io.Copy(io.Discard, stream); os.IsTimeout(err) {
 				t.Error("the stream goes on")
@@ -120,11 +121,11 @@ func TestSessionsOutliveTheConsole(t *testing.T) {
 		b.reads("unauthorized")
 	}
 	info, err := os.Stat(s.file("sessions.json"))
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "mode", 0o600, info.Mode())
 
 	s.stop()
-	must(t, os.WriteFile(s.file("sessions.json"), []byte("{"), 0o600))
+	must.NoError(t, os.WriteFile(s.file("sessions.json"), []byte("{"), 0o600))
 	s.start()
 	wall.reads("unauthorized")
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A document stands in for the directors' accounts, where a test must choose the order of events.
@@ -59,8 +60,8 @@ func twoConsoles(t *testing.T) (d *document, admin, bob *browser) {
 	a, b := newStillSite(t, d.routes("lb1")...), newStillSite(t, d.routes("lb2")...)
 	admin = a.admin().want("ok", "POST /console/users", NewUser{"bob", control.Administrator, password})
 	_, err := NewShell(a.folder).Share(t.Context(), ShareRequest{})
-	must(t, err)
-	must(t, b.syncShared(t.Context()))
+	must.NoError(t, err)
+	must.NoError(t, b.syncShared(t.Context()))
 	return d, admin, b.browser().logIn("ok", "bob", password)
 }
 
@@ -79,10 +80,10 @@ func TestAnOldCopyBringsNoUserBack(t *testing.T) {
 	d, admin, bob := twoConsoles(t)
 	admin.want("ok", "DELETE /console/users?name=bob", nil)
 	d.lag.Store(1)
-	must(t, admin.site.syncShared(t.Context()))
+	must.NoError(t, admin.site.syncShared(t.Context()))
 	admin.logIn("wrong_login", "bob", password)
 	list, err := NewShell(bob.site.folder).Share(t.Context(), ShareRequest{})
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "after sharing again", []SharedAccount{{"user", "admin", control.Administrator, "both", ""}}, list)
 }
 
@@ -90,7 +91,7 @@ func TestUnchangedAccountsAreNotStoredAgain(t *testing.T) {
 	t.Parallel()
 	_, _, bob := twoConsoles(t)
 	before := bob.site.store.read()
-	must(t, bob.site.syncShared(t.Context()))
+	must.NoError(t, bob.site.syncShared(t.Context()))
 	equal(t, "the same snapshot", true, before == bob.site.store.read())
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	shared "github.com/drover-lvs/drover/internal/director/accounts"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // siteIn returns a console whose director is a member of c.
@@ -26,15 +27,15 @@ func siteIn(t *testing.T, c *clustertest.Cluster, name string) (*site, *cluster.
 	}})
 	done := make(chan error)
 	go func() { done <- part.Run(t.Context()) }()
-	t.Cleanup(func() { must(t, <-done) })
+	t.Cleanup(func() { must.NoError(t, <-done) })
 	s := newSite(t, part.Routes()...)
-	eventually(t, "the director serves accounts", func() bool { return s.syncShared(t.Context()) == nil })
+	must.Eventually(t, "the director serves accounts", func() bool { return s.syncShared(t.Context()) == nil })
 	return s, session
 }
 
 func (s *site) learns(what string, holds func(*accounts) bool) {
 	s.t.Helper()
-	eventually(s.t, what, func() bool { return s.syncShared(s.t.Context()) == nil && holds(s.store.read()) })
+	must.Eventually(s.t, what, func() bool { return s.syncShared(s.t.Context()) == nil && holds(s.store.read()) })
 }
 
 func TestConsolesShareAccounts(t *testing.T) {
@@ -52,7 +53,7 @@ func TestConsolesShareAccounts(t *testing.T) {
 	}
 
 	_, err := NewShell(a.folder).Share(ctx, ShareRequest{})
-	must(t, err)
+	must.NoError(t, err)
 	want := []SharedAccount{
 		{"user", "admin", control.Administrator, "cluster", ""},
 		{"user", "admin@lb2", control.Administrator, "here", "admin"},
@@ -64,7 +65,7 @@ func TestConsolesShareAccounts(t *testing.T) {
 	for _, dry := range []bool{true, false} {
 		equal(t, "users on lb2 before it shares", 2, len(b.store.read().Users))
 		got, err := NewShell(b.folder).Share(ctx, ShareRequest{DryRun: dry})
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, "the merge", want, got)
 	}
 	a.learns("the users of lb2", func(all *accounts) bool { return len(all.Users) == 4 })
@@ -88,7 +89,7 @@ func TestConsolesShareAccounts(t *testing.T) {
 	b.start()
 	admin := b.browser().logIn("ok", "admin", password)
 	admin.want("not_shared", "DELETE /console/users?name=bob@lb2", nil)
-	must(t, NewShell(b.folder).Unshare(ctx))
+	must.NoError(t, NewShell(b.folder).Unshare(ctx))
 	admin.want("ok", "DELETE /console/users?name=bob@lb2", nil)
 }
 
@@ -98,12 +99,12 @@ func TestARecoveryCodeWorksOnceInTheCluster(t *testing.T) {
 	a, link := siteIn(t, c, "lb1")
 	b, _ := siteIn(t, c, "lb2")
 	a.admin()
-	must(t, a.store.update(editUser("admin", func(u *account) error {
+	must.NoError(t, a.store.update(editUser("admin", func(u *account) error {
 		u.TOTP = secondFactor{Key: "AAAAAAAA", Recovery: []string{digest("aaaabbbbccccdddd"), digest("another")}}
 		return nil
 	})))
 	_, err := NewShell(a.folder).Share(t.Context(), ShareRequest{})
-	must(t, err)
+	must.NoError(t, err)
 	b.learns("the user", func(all *accounts) bool { return len(all.Users) == 1 })
 	c.Cut(link, true)
 	login := Login{"admin", password, "aaaa-bbbb-cccc-dddd"}
@@ -118,7 +119,7 @@ func TestARecoveryCodeWorksOnceInTheCluster(t *testing.T) {
 func TestSharedAccountsOfFormat1Open(t *testing.T) {
 	t.Parallel()
 	sample, err := os.ReadFile("testdata/shared-accounts-1.json")
-	must(t, err)
+	must.NoError(t, err)
 	s := newSite(t, control.Route{Pattern: "GET /v1/accounts", Handle: func(w http.ResponseWriter, _ *http.Request) error {
 		control.Answer(w, http.StatusOK, status.SharedAccounts{Director: "lb2", Version: "0.1", Data: string(sample)})
 		return nil

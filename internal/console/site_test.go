@@ -24,6 +24,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/audit"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const password = directorytest.Password
@@ -60,8 +61,8 @@ func newStillSite(t *testing.T, more ...control.Route) *site {
 
 func startSite(t *testing.T, serve func(*Console, context.Context, net.Listener) error, more []control.Route) *site {
 	folder, err := os.MkdirTemp("", "console") // t.TempDir may be too long for a socket
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(folder)) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, os.RemoveAll(folder)) })
 	s := &site{t: t, folder: folder, serve: serve}
 	s.listen("director.sock", append(s.directorRoutes(), more...)...)
 	s.start()
@@ -70,7 +71,7 @@ func startSite(t *testing.T, serve func(*Console, context.Context, net.Listener)
 
 func (s *site) listen(socket string, routes ...control.Route) {
 	l, err := control.Listen(s.file(socket))
-	must(s.t, err)
+	must.NoError(s.t, err)
 	go func() { _ = control.Serve(s.t.Context(), l, control.Handler(routes, nil)) }()
 }
 
@@ -97,23 +98,23 @@ func (s *site) directorRoutes() []control.Route {
 
 func (s *site) start() {
 	log, err := os.Create(s.file("log"))
-	must(s.t, err)
+	must.NoError(s.t, err)
 	c, err := Open(Options{
 		Name: "lvs1", State: s.folder, Director: s.file("director.sock"), Cert: s.file("own.crt"), Key: s.file("own.key"),
 		Logins: s.file("logins.conf"), Proxies: s.findProxies, Log: slog.New(slog.NewTextHandler(log, nil)),
 	})
-	must(s.t, err)
+	must.NoError(s.t, err)
 	began := time.Now()
 	c.now, c.cost = func() time.Time { return began.Add(time.Duration(s.elapsed.Load())) }, cost{1, 8}
 	c.strangers.freeMemory, c.known.freeMemory = func() {}, func() {}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(s.t, err)
+	must.NoError(s.t, err)
 	ctx, cancel := context.WithCancel(s.t.Context())
 	done := make(chan error)
 	go func() { done <- s.serve(c, ctx, l) }()
 	s.Console, s.host, s.stop = c, l.Addr().String(), sync.OnceFunc(func() {
 		cancel()
-		must(s.t, <-done)
+		must.NoError(s.t, <-done)
 		log.Close()
 	})
 	s.t.Cleanup(s.stop)
@@ -163,10 +164,10 @@ func (b *browser) open(route string, body any) io.ReadCloser {
 		text, _ = json.Marshal(body)
 	}
 	r, err := http.NewRequest(method, "https://"+b.site.host+path, strings.NewReader(string(text)))
-	must(b.site.t, err)
+	must.NoError(b.site.t, err)
 	r.Header = b.header.Clone()
 	b.last, err = b.Do(r)
-	must(b.site.t, err)
+	must.NoError(b.site.t, err)
 	return b.last.Body
 }
 
@@ -178,7 +179,7 @@ func (b *browser) call(route string, body any) string {
 	b.body, _ = io.ReadAll(answer)
 	e := control.Error{Code: "ok"}
 	if b.last.StatusCode >= http.StatusBadRequest {
-		must(b.site.t, json.Unmarshal(b.body, &e))
+		must.NoError(b.site.t, json.Unmarshal(b.body, &e))
 	}
 	return e.Code
 }
@@ -210,15 +211,8 @@ func (b *browser) is(want string) {
 
 func get[T any](b *browser, route string, body any) (out T) {
 	b.site.t.Helper()
-	must(b.site.t, json.Unmarshal(b.want("ok", route, body).body, &out))
+	must.NoError(b.site.t, json.Unmarshal(b.want("ok", route, body).body, &out))
 	return out
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func equal[T any](t *testing.T, what string, want, got T) {
@@ -228,29 +222,20 @@ func equal[T any](t *testing.T, what string, want, got T) {
 	}
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain until %s", what)
-		}
-	}
-}
-
 func (s *site) text(name string) string {
 	text, err := os.ReadFile(s.file(name))
-	must(s.t, err)
+	must.NoError(s.t, err)
 	return string(text)
 }
 
 func (s *site) edit(change func(*accounts)) {
-	must(s.t, s.store.update(func(a *accounts) error { change(a); return nil }))
+	must.NoError(s.t, s.store.update(func(a *accounts) error { change(a); return nil }))
 }
 
 // trail returns the audit entries of one operation.
 func (s *site) trail(file *audit.Log, operation string) (lines []string) {
 	trail, err := file.Read()
-	must(s.t, err)
+	must.NoError(s.t, err)
 	for _, e := range trail.Entries {
 		if e.Operation == operation {
 			lines = append(lines, strings.TrimSuffix(e.Name+" "+e.What+": "+e.Error, ": "))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/audit"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRestart(t *testing.T) {
@@ -33,7 +34,7 @@ func TestUnusableAccounts(t *testing.T) {
 	s := newSite(t)
 	s.stop()
 	for text, want := range map[string]string{"": "damaged", "null": "damaged", `{"format":1}`: "damaged", `{"format":2,"users":[]}`: "newer Drover"} {
-		must(t, os.WriteFile(s.file("accounts.json"), []byte(text), 0o600))
+		must.NoError(t, os.WriteFile(s.file("accounts.json"), []byte(text), 0o600))
 		if _, err := Open(s.options); !strings.Contains(fmt.Sprint(err), want) || s.text("accounts.json") != text {
 			t.Errorf("%q: got %v, want %q and the file unchanged", text, err, want)
 		}
@@ -45,8 +46,8 @@ func TestLoginNeedsNoDisk(t *testing.T) {
 	s := newSite(t)
 	admin := s.admin()
 	for _, name := range []string{"accounts.json", "audit.jsonl"} {
-		must(t, os.Remove(s.file(name)))
-		must(t, os.Mkdir(s.file(name), 0o700))
+		must.NoError(t, os.Remove(s.file(name)))
+		must.NoError(t, os.Mkdir(s.file(name), 0o700))
 	}
 	admin.want("internal", "POST /console/users", NewUser{"ops", control.Operator, password})
 	s.browser().logIn("wrong_login", "ops", password).logIn("ok", "admin", password)
@@ -87,7 +88,7 @@ func TestAuditHasNoSecrets(t *testing.T) {
 	equal(t, "a key or hash is shown", false, strings.Contains(shown, u.TOTP.Key) || strings.Contains(shown, u.Password.Sum))
 	for _, name := range []string{"accounts.json", selfSignedFile, authorityFile} {
 		info, err := os.Stat(s.file(name))
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, name, 0o600, info.Mode())
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A panicky part panics in one of its methods.
@@ -49,13 +50,9 @@ func TestPanics(t *testing.T) {
 			p.in.Store(method)
 			defer s.start(t)()
 			reloadAndLook := func() *status.Snapshot {
-				if err := s.Reload(t.Context(), status.Cause{}); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, s.Reload(t.Context(), status.Cause{}))
 				snapshot, err := s.Snapshot(t.Context())
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				return snapshot
 			}
 			for range 3 {
@@ -83,9 +80,7 @@ func TestPanics(t *testing.T) {
 func TestMetricsPortTaken(t *testing.T) {
 	t.Parallel()
 	other, err := net.Listen("tcp", "127.0.0.3:0") // on 127.0.0.1, another test could take the port once it is free
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer other.Close()
 	r := newTrial(t, "agent {\n metrics_address "+other.Addr().String()+"\n}\n")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

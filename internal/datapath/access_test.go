@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -91,7 +92,7 @@ func TestAccessOfManyServices(t *testing.T) {
 	for port := uint16(1); port <= 300; port++ {
 		rules = append(rules, lvs.AccessRule{Deny: port%3 != 0, Source: netip.MustParsePrefix("0.0.0.0/0"), VIP: vip, Protocol: lvs.TCP, Port: port})
 	}
-	must(t, r.table.setAccessRules(rules))
+	must.NoError(t, r.table.setAccessRules(rules))
 	for port := uint16(1); port <= 301; port++ {
 		p := lvs.MarkedPacket{Protocol: lvs.TCP, From: netip.MustParseAddrPort("203.0.113.1:1024"), To: netip.AddrPortFrom(vip, port)}
 		if got, want := r.denied(t, p, r.front), port%3 != 0 && port <= 300; got != want {
@@ -127,7 +128,7 @@ func TestSlowAccessOfManyPrefixes(t *testing.T) {
 	tier.Slow(t)
 	r := newRig(t, 64)
 	rules := manyAccessRules(100_000)
-	must(t, r.table.setAccessRules(rules))
+	must.NoError(t, r.table.setAccessRules(rules))
 	byPrefix := map[netip.Prefix]bool{}
 	for _, rule := range rules {
 		byPrefix[rule.Source] = rule.Deny
@@ -177,7 +178,7 @@ func TestAccess(t *testing.T) {
 			} {
 				rule := deny
 				test.change(&rule)
-				must(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
+				must.NoError(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
 				fresh := request
 				fresh.from = netip.AddrPortFrom(f.client, clientPort+9)
 				if !test.denied {
@@ -192,7 +193,7 @@ func TestAccess(t *testing.T) {
 					t.Errorf("%s: rules %+v, %v: want one with two hits", test.name, rules, err)
 				}
 			}
-			must(t, r.table.setAccessRules(nil))
+			must.NoError(t, r.table.setAccessRules(nil))
 			r.wants("afterwards", r.front, request.frame(t), xdpRedirect, forwarded)
 		}
 	})
@@ -201,7 +202,7 @@ func TestAccess(t *testing.T) {
 // TestAccessLimit: a source may open a burst of connections, and more as time passes. Other sources are unaffected.
 func TestAccessLimit(t *testing.T) {
 	r := newScene(t)
-	must(t, r.table.SetAccessLimit(lvs.AccessLimit{Rate: 2, Burst: 3}))
+	must.NoError(t, r.table.SetAccessLimit(lvs.AccessLimit{Rate: 2, Burst: 3}))
 	for _, f := range families {
 		begun := 0
 		begin := func(client netip.Addr) {

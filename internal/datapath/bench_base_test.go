@@ -2,7 +2,11 @@
 
 package datapath
 
-import "github.com/cilium/ebpf"
+import (
+	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/test/must"
+)
 
 // A benchBase returns the load that a target compares a case with. It runs in the case's own data path.
 type benchBase func(b *bench, load benchLoad) (*bench, benchLoad)
@@ -30,7 +34,7 @@ func oneCPU(b *bench, _ benchLoad) (*bench, benchLoad) {
 func asNAT(b *bench, _ benchLoad) (*bench, benchLoad) {
 	nat := *b
 	nat.forward, nat.first, nat.firstClient = byNAT, 1, 1
-	must(b.t, b.table.AddService(nat.service(0)))
-	must(b.t, b.table.AddDestination(nat.service(0).ServiceKey, nat.server(0)))
+	must.NoError(b.t, b.table.AddService(nat.service(0)))
+	must.NoError(b.t, b.table.AddDestination(nat.service(0).ServiceKey, nat.server(0)))
 	return &nat, nat.load()
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // pinToCPU keeps the calling thread, which the rig has locked or will lock, on the given CPUs.
@@ -16,7 +18,7 @@ func pinToCPU(t *testing.T, cpus ...int) {
 	for _, cpu := range cpus {
 		set.Set(cpu)
 	}
-	must(t, unix.SchedSetaffinity(0, &set))
+	must.NoError(t, unix.SchedSetaffinity(0, &set))
 }
 
 // threadTime returns the CPU time that the calling thread spends in f. Go's signals wait meanwhile: one would end
@@ -25,11 +27,11 @@ func threadTime(t *testing.T, f func()) time.Duration {
 	t.Helper()
 	var blocked, before unix.Sigset_t
 	blocked.Val[0] = 1<<(unix.SIGURG-1) | 1<<(unix.SIGCHLD-1)
-	must(t, unix.PthreadSigmask(unix.SIG_BLOCK, &blocked, &before))
-	defer func() { must(t, unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)) }()
+	must.NoError(t, unix.PthreadSigmask(unix.SIG_BLOCK, &blocked, &before))
+	defer func() { must.NoError(t, unix.PthreadSigmask(unix.SIG_SETMASK, &before, nil)) }()
 	var begin, end unix.Timespec
-	must(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &begin))
+	must.NoError(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &begin))
 	f()
-	must(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &end))
+	must.NoError(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &end))
 	return time.Duration(end.Nano() - begin.Nano())
 }

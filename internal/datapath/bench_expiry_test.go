@@ -14,6 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -28,14 +29,14 @@ const (
 func TestBenchExpiry(t *testing.T) {
 	const name = "expiry of 1,000,000"
 	options, err := rounds.FromEnvironment(expiryRounds)
-	must(t, err)
+	must.NoError(t, err)
 	if !options.Chosen(name) {
 		return
 	}
 	c := benchCase{name: name, flows: expiryConnections, forward: lvs.DirectRoute, fresh: true}.complete(options)
 	b := newBench(t, loadGenerator(t, 1), c, DefaultConnections)
-	must(t, startTimer(b.objects.StartTimer))
-	must(t, b.table.SetTimeouts(lvs.Timeouts{TCP: expiryTimeout}))
+	must.NoError(t, startTimer(b.objects.StartTimer))
+	must.NoError(t, b.table.SetTimeouts(lvs.Timeouts{TCP: expiryTimeout}))
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // its pauses would be taken for the timer's
 
 	var callback, idle, busy rounds.Values
@@ -55,7 +56,7 @@ func TestBenchExpiry(t *testing.T) {
 	row("time that its CPU did not run a spinning thread", busy)
 	row("the same without connections", idle)
 	table.Note("%d rounds. The hypervisor and interrupts hold a CPU too, hence the last row.", turns)
-	must(t, table.Print(os.Stdout))
+	must.NoError(t, table.Print(os.Stdout))
 }
 
 // expire creates the connections and waits until all have expired. It returns, in ms, the longest timer callback and
@@ -63,8 +64,8 @@ func TestBenchExpiry(t *testing.T) {
 func (b *bench) expire() (callback, idle, busy float64) {
 	b.t.Helper()
 	sweeps, err := mapArray[directorSweep](b.objects.Sweeps)
-	must(b.t, err)
-	defer func() { must(b.t, sweeps.close()) }()
+	must.NoError(b.t, err)
+	defer func() { must.NoError(b.t, sweeps.close()) }()
 	idle = longestHeld(b.t, time.Now().Add(2*time.Second), func() bool { return false })
 	for _, flags := range []string{"S", "A"} {
 		newStream(b.t, b.generator, b.rig, b.benchCase, flags, b.objects.DroverXdp).send(b.flows)
@@ -84,7 +85,7 @@ func (b *bench) expire() (callback, idle, busy float64) {
 func (b *bench) live() int {
 	b.t.Helper()
 	live, err := connectionsInUse(b.objects.Pool, b.objects.Credits)
-	must(b.t, err)
+	must.NoError(b.t, err)
 	return int(live)
 }
 
@@ -92,7 +93,7 @@ func (b *bench) live() int {
 func longestHeld(t *testing.T, deadline time.Time, done func() bool) float64 {
 	t.Helper()
 	schedule := func(policy, priority uint32) {
-		must(t, unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: policy, Priority: priority}, 0))
+		must.NoError(t, unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: policy, Priority: priority}, 0))
 	}
 	schedule(unix.SCHED_FIFO, 1)
 	defer schedule(unix.SCHED_NORMAL, 0)

@@ -13,25 +13,26 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // loadGenerator loads bpf/bench.bpf.c with the given number of cache lines to read.
 func loadGenerator(t *testing.T, lines uint32) *benchObjects {
 	t.Helper()
 	spec, err := loadBench()
-	must(t, err)
+	must.NoError(t, err)
 	spec.Maps[benchMapLines].MaxEntries = lines
-	must(t, spec.Variables[benchVarLineCount].Set(lines))
+	must.NoError(t, spec.Variables[benchVarLineCount].Set(lines))
 	var g benchObjects
-	must(t, spec.LoadAndAssign(&g, nil))
-	t.Cleanup(func() { must(t, g.Close()) })
+	must.NoError(t, spec.LoadAndAssign(&g, nil))
+	t.Cleanup(func() { must.NoError(t, g.Close()) })
 
 	// For a run of an XDP program that is not attached anywhere, the kernel patches its dispatcher twice, which takes
 	// longer than a burst. These devices stay down.
 	links.Enter(t)
-	must(t, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "generator"}, PeerName: "floor"}))
-	must(t, netlink.LinkSetXdpFd(links.Device(t, "generator"), g.XdpGenerate.FD()))
-	must(t, netlink.LinkSetXdpFd(links.Device(t, "floor"), g.XdpFloor.FD()))
+	must.NoError(t, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "generator"}, PeerName: "floor"}))
+	must.NoError(t, netlink.LinkSetXdpFd(links.Device(t, "generator"), g.XdpGenerate.FD()))
+	must.NoError(t, netlink.LinkSetXdpFd(links.Device(t, "floor"), g.XdpFloor.FD()))
 	return &g
 }
 
@@ -116,8 +117,8 @@ func (s *stream) aim() {
 	if s.to.Type() == ebpf.SchedCLS {
 		target = s.generator.TcTarget
 	}
-	must(s.t, target.Put(uint32(0), s.to))
-	must(s.t, s.generator.Flows.Set(s.flows))
+	must.NoError(s.t, target.Put(uint32(0), s.to))
+	must.NoError(s.t, s.generator.Flows.Set(s.flows))
 }
 
 // fire is send for a generator that is set up.
@@ -128,7 +129,7 @@ func (s *stream) fire(packets int) float64 {
 		generate = s.generator.TcGenerate
 	}
 	ns := s.run(generate, packets)
-	must(s.t, s.generator.Flows.Get(&s.flows))
+	must.NoError(s.t, s.generator.Flows.Get(&s.flows))
 	return ns
 }
 
@@ -142,7 +143,7 @@ func (s *stream) run(p *ebpf.Program, packets int) float64 {
 	}
 	took := threadTime(s.t, func() {
 		_, err := p.Run(&options)
-		must(s.t, err)
+		must.NoError(s.t, err)
 	})
 	return float64(took.Nanoseconds()) / float64(packets)
 }

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/cilium/ebpf"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A benchLoad sends the next n packets or connections of a case to an entry program. It returns the cost of one in ns,
@@ -58,7 +60,7 @@ func (b *bench) load() benchLoad {
 	s := b.stream(b.generator, benchStep{"A", b.reply})
 	if b.reply && b.forward == byFullNAT {
 		conns, err := b.table.Connections()
-		must(b.t, err)
+		must.NoError(b.t, err)
 		local := conns[0].Local.Addr().As4()
 		s.flows.Client, s.flows.Port = binary.BigEndian.Uint32(local[:]), conns[0].Local.Port()
 	}

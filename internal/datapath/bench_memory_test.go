@@ -9,20 +9,21 @@ import (
 	"github.com/cilium/ebpf"
 
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestBenchMemory prints what the maps of a new data path take, as the kernel counts it.
 func TestBenchMemory(t *testing.T) {
 	options, err := rounds.FromEnvironment(1)
-	must(t, err)
+	must.NoError(t, err)
 	if !options.Chosen("memory") {
 		return
 	}
 	bytes := func(connections uint32) float64 {
 		spec, err := sizedSpec(connections)
-		must(t, err)
+		must.NoError(t, err)
 		startSmall(spec, ebpf.MustPossibleCPU())
-		must(t, setConstants(spec, 0))
+		must.NoError(t, setConstants(spec, 0))
 		return float64(memoryOf(t, spec, ebpf.MustPossibleCPU()))
 	}
 	rest := bytes(minConnections)

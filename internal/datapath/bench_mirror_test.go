@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // mirrored is the number of connections in TestBenchMirror.
@@ -20,7 +21,7 @@ const mirrored = 1_000_000
 // and the regular scan that finds no changes.
 func TestBenchMirror(t *testing.T) {
 	options, err := rounds.FromEnvironment(1)
-	must(t, err)
+	must.NoError(t, err)
 	if !options.Chosen("connection sync") {
 		return
 	}
@@ -41,7 +42,7 @@ func TestBenchMirror(t *testing.T) {
 		var each []time.Duration
 		for range n {
 			began := time.Now()
-			must(t, do())
+			must.NoError(t, do())
 			each = append(each, time.Since(began))
 		}
 		fmt.Printf("connection sync, %s: %v\n", what, each)

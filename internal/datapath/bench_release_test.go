@@ -10,6 +10,7 @@ import (
 	"github.com/cilium/ebpf"
 
 	"github.com/drover-lvs/drover/internal/datapath/loader"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/release"
 )
 
@@ -49,7 +50,7 @@ func (r *releasePath) entry(t *testing.T, hook benchHook, maps *directorMaps) *e
 		t.Fatalf("read the programs of %s from git's history (run git fetch --unshallow): %v", benchRelease, err)
 	}
 	spec, err := ebpf.LoadCollectionSpecFromReader(bytes.NewReader(object))
-	must(t, err)
+	must.NoError(t, err)
 	shared := shareMaps(spec, maps).MapReplacements
 	for name, m := range shared {
 		if m.Type() == ebpf.ProgramArray || onLayoutChange[name] == mapCreated && spec.Maps[name].Compatible(m) != nil {
@@ -57,18 +58,18 @@ func (r *releasePath) entry(t *testing.T, hook benchHook, maps *directorMaps) *e
 		}
 	}
 	origin, err := readOrigin(maps.Origins)
-	must(t, err)
-	must(t, spec.Variables[directorVarConnCapacity].Set(capacity(maps.Conns)))
-	must(t, spec.Variables[directorVarBucketMask].Set(maps.Buckets.MaxEntries()-1))
-	must(t, spec.Variables[directorVarHashSeed].Set(origin.HashSeed))
+	must.NoError(t, err)
+	must.NoError(t, spec.Variables[directorVarConnCapacity].Set(capacity(maps.Conns)))
+	must.NoError(t, spec.Variables[directorVarBucketMask].Set(maps.Buckets.MaxEntries()-1))
+	must.NoError(t, spec.Variables[directorVarHashSeed].Set(origin.HashSeed))
 	all, err := loader.Load(spec, shared)
-	must(t, err)
+	must.NoError(t, err)
 	r.round.Cleanup(all.Close)
 	for stage, name := range releaseStages {
 		if name == "" {
 			name = hook.entry
 		}
-		must(t, all.Maps[hook.stages].Put(uint32(stage), all.Programs[name]))
+		must.NoError(t, all.Maps[hook.stages].Put(uint32(stage), all.Programs[name]))
 	}
 	r.loaded[hook] = all.Programs[hook.entry]
 	return r.loaded[hook]

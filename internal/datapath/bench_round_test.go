@@ -9,6 +9,7 @@ import (
 	"github.com/cilium/ebpf"
 
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -41,16 +42,16 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 	}
 	allowTX(t, b.objects.Devices, c.oneArm)
 	b.tune("half_open_max", "100") // all SYNs come before the first ACK
-	must(t, b.table.setAccessRules(c.accessRules()))
-	must(t, b.table.Begin())
+	must.NoError(t, b.table.setAccessRules(c.accessRules()))
+	must.NoError(t, b.table.Begin())
 	for i := range c.services {
 		service := c.service(i)
-		must(t, b.table.AddService(service))
+		must.NoError(t, b.table.AddService(service))
 		for n := range c.servers {
-			must(t, b.table.AddDestination(service.ServiceKey, c.server(n)))
+			must.NoError(t, b.table.AddDestination(service.ServiceKey, c.server(n)))
 		}
 	}
-	must(t, b.table.Commit())
+	must.NoError(t, b.table.Commit())
 	return b
 }
 
@@ -59,11 +60,11 @@ func allowTX(t *testing.T, devices *ebpf.Map, allow bool) {
 	t.Helper()
 	for _, row := range []uint32{1, 2} {
 		device, err := devices.LookupBytes(row)
-		must(t, err)
+		must.NoError(t, err)
 		if device[4] &^= deviceTX; allow {
 			device[4] |= deviceTX
 		}
-		must(t, devices.Put(row, device))
+		must.NoError(t, devices.Put(row, device))
 	}
 }
 

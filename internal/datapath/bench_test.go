@@ -10,6 +10,7 @@ import (
 	"github.com/cilium/ebpf"
 
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A benchRow is a case and what it has cost.
@@ -41,15 +42,15 @@ func TestBench(t *testing.T) {
 	table.Note("A cache miss is a program that reads one cache line for each flow.")
 	table.Note("A program that only redirects takes %.0f ns.", first.Redirect.Median())
 	table.Note("A whole connection is %d packets by DR, and %d by NAT. With two CPUs, the time is that of each.", len(shortDR), len(shortNAT))
-	must(t, table.Print(os.Stdout))
-	must(t, targetTable(rows).Print(os.Stdout))
+	must.NoError(t, table.Print(os.Stdout))
+	must.NoError(t, targetTable(rows).Print(os.Stdout))
 }
 
 // measure runs the chosen cases. Each round loads the data path anew: where its memory lies, and the seed of the
 // hash, change what a packet costs.
 func (g benchGroup) measure(t *testing.T) (rows []benchRow) {
 	options, err := rounds.FromEnvironment(g.rounds)
-	must(t, err)
+	must.NoError(t, err)
 	for _, c := range g.cases {
 		if options.Chosen(c.name) {
 			rows = append(rows, benchRow{benchCase: c.complete(options)})
@@ -65,7 +66,7 @@ func (g benchGroup) measure(t *testing.T) (rows []benchRow) {
 
 func (g benchGroup) round(t *testing.T, rows []benchRow, options rounds.Options) {
 	for _, used := range idleObjects {
-		must(t, used.close())
+		must.NoError(t, used.close())
 	}
 	idleObjects = nil
 	editRigSpec = g.shrinkUnused

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/lvs/schedule"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // auditControl recounts the blocks, slots, rows and VIPs that the services hold. It reports anything that is held twice
@@ -96,9 +97,9 @@ func TestNothingLeaks(t *testing.T) {
 		t.Errorf("seed %d: %d services, at most %d deleted servers: too few to tell", seed, len(r.listing()), trashed)
 	}
 	again, err := newTable(&r.objects.directorMaps)
-	must(t, err)
+	must.NoError(t, err)
 	defer again.unmap() //nolint:errcheck // only read
-	must(t, again.loadState())
+	must.NoError(t, again.loadState())
 	if diff := cmp.Diff(r.table.trash.slots, again.trash.slots); diff != "" {
 		t.Errorf("seed %d: trash found anew (-kept +found):\n%s", seed, diff)
 	}
@@ -109,7 +110,7 @@ func TestNothingLeaks(t *testing.T) {
 			t.Errorf("seed %d: %s that are given out are others for who opens the table anew", seed, name)
 		}
 	}
-	must(t, r.table.Flush())
+	must.NoError(t, r.table.Flush())
 	r.emptyTrash()
 	if wrong := r.auditControl(); wrong != nil || len(r.table.trash.slots) > 0 {
 		t.Errorf("seed %d: after all is deleted: %q, trash %v", seed, wrong, r.table.trash.slots)
@@ -146,9 +147,9 @@ func (r *rig) command(random *rand.Rand) error {
 // TestMostServers: a service takes 1,024 servers, and one more is refused without a trace.
 func TestMostServers(t *testing.T) {
 	r := newRig(t, 64)
-	must(t, r.table.AddService(with(ruleKey, "wlc")))
+	must.NoError(t, r.table.AddService(with(ruleKey, "wlc")))
 	for i := range maxServers {
-		must(t, r.table.AddDestination(ruleKey, at(fmt.Sprintf("198.51.100.%d:%d", 2+i%200, 8000+i/200))))
+		must.NoError(t, r.table.AddDestination(ruleKey, at(fmt.Sprintf("198.51.100.%d:%d", 2+i%200, 8000+i/200))))
 	}
 	before := r.listing()
 	if got := len(before[0].Destinations); got != 1024 {
@@ -172,9 +173,9 @@ func TestManyServices(t *testing.T) {
 	for i := range 2000 {
 		vip := netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(100 + i%100)}), uint16(80+i/100))
 		key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: vip, Family: lvs.IPv4}
-		must(t, r.table.AddService(with(key, schedule.Names()[i%8])))
+		must.NoError(t, r.table.AddService(with(key, schedule.Names()[i%8])))
 		for n := range 5 {
-			must(t, r.table.AddDestination(key, lvs.Destination{Addr: realServer(n, lvs.IPv4), Weight: 1}))
+			must.NoError(t, r.table.AddDestination(key, lvs.Destination{Addr: realServer(n, lvs.IPv4), Weight: 1}))
 		}
 	}
 	added := time.Since(begin)
@@ -191,6 +192,6 @@ func TestManyServices(t *testing.T) {
 		t.Errorf("%q", wrong)
 	}
 	begin = time.Now()
-	must(t, r.table.Flush())
+	must.NoError(t, r.table.Flush())
 	t.Logf("deleted in %v", time.Since(begin))
 }

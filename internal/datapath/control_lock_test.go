@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestCloseGivesTheLockBack: a writer blocks other writers until Close, and a reader blocks none.
@@ -14,21 +15,21 @@ func TestCloseGivesTheLockBack(t *testing.T) {
 	f := mountedFolder(t)
 	links.AddVeth(t, frontName, "peer")
 	_, err := Load(Options{Interfaces: []string{frontName}, Connections: minConnections})
-	must(t, err)
-	t.Cleanup(func() { must(t, Unload()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, Unload()) })
 	reader, err := Open(false)
-	must(t, err)
+	must.NoError(t, err)
 	defer reader.Close() //nolint:errcheck // only read
 	writer, err := Open(true)
-	must(t, err)
+	must.NoError(t, err)
 	if unlock, err := pins.LockFolder(f.Path(), 20*time.Millisecond); !errors.Is(err, pins.ErrLocked) {
 		t.Errorf("a second writer: %v, want %v", err, pins.ErrLocked)
 		if err == nil {
 			unlock()
 		}
 	}
-	must(t, writer.Close())
+	must.NoError(t, writer.Close())
 	unlock, err := pins.LockFolder(f.Path(), pins.LockWait)
-	must(t, err)
+	must.NoError(t, err)
 	unlock()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -51,11 +52,11 @@ var errUnsupported = errors.New("unsupported")
 // changes nothing.
 func TestRules(t *testing.T) {
 	r := newRig(t, 64)
-	must(t, r.table.AddService(with(ruleKey, "rr")))
-	must(t, r.table.AddService(with(ruleKey6, "rr")))
-	must(t, r.table.AddDestination(ruleKey, at("198.51.100.10:80")))
+	must.NoError(t, r.table.AddService(with(ruleKey, "rr")))
+	must.NoError(t, r.table.AddService(with(ruleKey6, "rr")))
+	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.10:80")))
 	sctp := lvs.ServiceKey{Protocol: lvs.SCTP, Addr: ruleVIP, Family: lvs.IPv4}
-	must(t, r.table.AddService(with(sctp, "rr")))
+	must.NoError(t, r.table.AddService(with(sctp, "rr")))
 	before := r.listing()
 	engine := func(name string) func(*lvs.Service) { return func(s *lvs.Service) { s.PE = name } }
 	marked := lvs.ServiceKey{Mark: 1, Family: lvs.IPv4}
@@ -121,9 +122,7 @@ func TestRules(t *testing.T) {
 func (r *rig) listing() []lvs.ServiceState {
 	r.t.Helper()
 	all, err := r.table.Services()
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 	return all
 }
 
@@ -132,16 +131,16 @@ func (r *rig) listing() []lvs.ServiceState {
 func TestListOrder(t *testing.T) {
 	r := newRig(t, 64)
 	later := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.1:80"), Family: lvs.IPv4}
-	must(t, r.table.AddService(with(ruleKey, "rr")))
-	must(t, r.table.AddService(with(later, "wlc")))
+	must.NoError(t, r.table.AddService(with(ruleKey, "rr")))
+	must.NoError(t, r.table.AddService(with(later, "wlc")))
 	for i := range 4 {
-		must(t, r.table.AddDestination(ruleKey, at(fmt.Sprintf("198.51.100.%d:80", 10+i))))
+		must.NoError(t, r.table.AddDestination(ruleKey, at(fmt.Sprintf("198.51.100.%d:80", 10+i))))
 	}
-	must(t, r.table.EditDestination(ruleKey, at("198.51.100.11:80", func(d *lvs.Destination) {
+	must.NoError(t, r.table.EditDestination(ruleKey, at("198.51.100.11:80", func(d *lvs.Destination) {
 		d.Weight, d.Forwarding = 0, lvs.DirectRoute
 	})))
-	must(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.12:80")))
-	must(t, r.table.EditService(with(ruleKey, "sh", func(s *lvs.Service) { s.Flags = lvs.SchedFlag1 })))
+	must.NoError(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.12:80")))
+	must.NoError(t, r.table.EditService(with(ruleKey, "sh", func(s *lvs.Service) { s.Flags = lvs.SchedFlag1 })))
 	want := []lvs.ServiceState{
 		{
 			Service: with(ruleKey, "sh", func(s *lvs.Service) { s.Flags = lvs.SchedFlag1 }),

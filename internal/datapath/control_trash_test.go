@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // held opens two connections to the only server of the service: one active, one not.
@@ -103,15 +104,15 @@ func TestTrash(t *testing.T) {
 			false,
 		},
 	} {
-		must(t, r.table.Flush())
+		must.NoError(t, r.table.Flush())
 		r.emptyTrash()
-		must(t, addBoth(r.table, ruleKey, server))
+		must.NoError(t, addBoth(r.table, ruleKey, server))
 		open := r.held(ruleKey)
-		must(t, test.remove(r.table))
+		must.NoError(t, test.remove(r.table))
 		if verdict, _ := r.receive(r.front, open.frame(frontMAC, flagACK)); verdict != xdpDrop {
 			t.Errorf("%s: a packet for a deleted server: verdict %d", test.name, verdict)
 		}
-		must(t, test.add(r.table))
+		must.NoError(t, test.add(r.table))
 		if got := r.figures(test.key); got != test.want {
 			t.Errorf("%s: figures %+v, want %+v", test.name, got, test.want)
 		}
@@ -137,9 +138,9 @@ func addBoth(c *Table, k lvs.ServiceKey, d lvs.Destination) error {
 // minutes, and not before.
 func TestTrashIsEmptied(t *testing.T) {
 	r := newRig(t, 64)
-	must(t, addBoth(r.table, ruleKey, at("198.51.100.10:80")))
+	must.NoError(t, addBoth(r.table, ruleKey, at("198.51.100.10:80")))
 	r.held(ruleKey)
-	must(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.10:80")))
+	must.NoError(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.10:80")))
 	inTrash := func() int {
 		r.table.emptyTrash()
 		return len(r.table.trash.slots)
@@ -175,7 +176,7 @@ func TestZero(t *testing.T) {
 	second.Addr = netip.MustParseAddrPort("192.0.2.200:80")
 	both := []lvs.ServiceKey{ruleKey, second}
 	for _, key := range both {
-		must(t, addBoth(r.table, key, at("198.51.100.10:80")))
+		must.NoError(t, addBoth(r.table, key, at("198.51.100.10:80")))
 	}
 	held, zeroed := figures{1, 1, 2, 5}, figures{1, 1, 0, 0}
 	for _, test := range []struct {
@@ -188,12 +189,12 @@ func TestZero(t *testing.T) {
 		{"all", nil, [2]figures{zeroed, zeroed}},
 	} {
 		r.expireAll()
-		must(t, r.table.Zero(nil))
+		must.NoError(t, r.table.Zero(nil))
 		for _, key := range both {
 			r.held(key)
 		}
 		if test.name != "none yet" {
-			must(t, r.table.Zero(test.zero))
+			must.NoError(t, r.table.Zero(test.zero))
 		}
 		got := [2]figures{r.figures(ruleKey), r.figures(second)}
 		if got != test.want {
@@ -211,22 +212,22 @@ func TestZero(t *testing.T) {
 func TestServiceKeepsWhatItCounted(t *testing.T) {
 	r := newRig(t, 64)
 	server := at("198.51.100.10:80")
-	must(t, addBoth(r.table, ruleKey, server))
+	must.NoError(t, addBoth(r.table, ruleKey, server))
 	var got [4]uint64
 	count := func() uint64 {
 		s, err := r.table.Service(ruleKey)
-		must(t, err)
+		must.NoError(t, err)
 		return s.Stats.Conns
 	}
 	r.held(ruleKey)
 	got[0] = count()
-	must(t, r.table.DeleteDestination(ruleKey, server.Addr))
+	must.NoError(t, r.table.DeleteDestination(ruleKey, server.Addr))
 	got[1] = count()
-	must(t, r.table.AddDestination(ruleKey, at("198.51.100.11:80")))
+	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.11:80")))
 	r.connect(flow{lvs.TCP, netip.MustParseAddrPort("203.0.113.9:1024"), ruleVIP})
 	got[2] = count()
-	must(t, r.table.AddDestination(ruleKey, server))
-	must(t, r.table.EditService(with(ruleKey, "wlc")))
+	must.NoError(t, r.table.AddDestination(ruleKey, server))
+	must.NoError(t, r.table.EditService(with(ruleKey, "wlc")))
 	got[3] = count()
 	if diff := cmp.Diff([4]uint64{2, 2, 3, 3}, got); diff != "" {
 		t.Errorf("connections of the service (-want +got):\n%s", diff)

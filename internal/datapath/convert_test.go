@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -17,15 +18,15 @@ import (
 func (d *installed) pretend(name string, spec *ebpf.MapSpec, fill func(*ebpf.Map)) {
 	d.t.Helper()
 	m, err := ebpf.NewMap(spec)
-	must(d.t, err)
+	must.NoError(d.t, err)
 	defer m.Close()
 	if fill != nil {
 		fill(m)
 	}
 	if err := os.Remove(d.Pin(name)); !errors.Is(err, os.ErrNotExist) {
-		must(d.t, err)
+		must.NoError(d.t, err)
 	}
-	must(d.t, m.Pin(d.Pin(name)))
+	must.NoError(d.t, m.Pin(d.Pin(name)))
 }
 
 // action is what an upgrade did with a map.
@@ -42,9 +43,9 @@ func (u *Upgraded) action(name string) string {
 func (d *installed) refusesToChange() {
 	d.t.Helper()
 	origins, err := ebpf.LoadPinnedMap(d.Pin(directorMapOrigins), nil)
-	must(d.t, err)
+	must.NoError(d.t, err)
 	defer origins.Close()
-	must(d.t, copyOrigin(origins, origins, 1))
+	must.NoError(d.t, copyOrigin(origins, origins, 1))
 	for _, change := range []bool{true, false} {
 		_, err := Open(change)
 		var other *OtherVersionError
@@ -53,7 +54,7 @@ func (d *installed) refusesToChange() {
 		}
 	}
 	status, err := ReadStatus()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	if len(status.Maps) == 0 || status.Counters != nil {
 		d.t.Errorf("status has %d maps and %d counters", len(status.Maps), len(status.Counters))
 	}
@@ -67,24 +68,24 @@ func TestSlowUpgradeConvertsDevices(t *testing.T) {
 	before := d.spec()
 	swap(before, directorMapDevices, "ifindex", "flags") // where the other version had them
 	d.pretend(directorMapDevices, before.Maps[directorMapDevices], func(m *ebpf.Map) {
-		must(t, m.Put(uint32(7), directorDevice{Ifindex: 3, Flags: index, Mtu: 1400}))
+		must.NoError(t, m.Put(uint32(7), directorDevice{Ifindex: 3, Flags: index, Mtu: 1400}))
 	})
 	d.refusesToChange()
 	done, err := Upgrade(false)
-	must(t, err)
+	must.NoError(t, err)
 	if done.Already || done.action(directorMapDevices) != mapConverted {
 		t.Errorf("%+v", done)
 	}
 	maps, err := d.openMaps()
-	must(t, err)
+	must.NoError(t, err)
 	defer maps.Close()
 	var got directorDevice
-	must(t, maps.Devices.Lookup(uint32(7), &got))
+	must.NoError(t, maps.Devices.Lookup(uint32(7), &got))
 	if diff := cmp.Diff(directorDevice{Ifindex: index, Flags: 3, Mtu: 1400}, got); diff != "" {
 		t.Errorf("row 7 (-want +got):\n%s", diff)
 	}
 	rows, err := deviceRows(maps)
-	must(t, err)
+	must.NoError(t, err)
 	for _, name := range []string{frontName, backName} {
 		if row, ok := rows.of(uint32(links.Device(t, name).Attrs().Index)); !ok || row == 7 || rows[row] == 0 {
 			t.Errorf("%s has row %d, %v", name, row, ok)
@@ -103,13 +104,13 @@ func TestSlowUpgradeConvertsOutcomes(t *testing.T) {
 	d.change(directorMapOutcomes, func(m *ebpf.Map) {
 		each := make([]uint64, ebpf.MustPossibleCPU())
 		each[0] = 33
-		must(t, m.Put(uint32(2), each))
+		must.NoError(t, m.Put(uint32(2), each))
 		each[0] = 22
-		must(t, m.Put(uint32(3), each))
+		must.NoError(t, m.Put(uint32(3), each))
 	})
 	d.refusesToChange()
 	done, err := Upgrade(false)
-	must(t, err)
+	must.NoError(t, err)
 	if done.Already || done.action(directorMapOutcomes) != mapConverted {
 		t.Errorf("%+v", done)
 	}
@@ -117,7 +118,7 @@ func TestSlowUpgradeConvertsOutcomes(t *testing.T) {
 	d.change(directorMapOutcomes, func(m *ebpf.Map) {
 		for i := range got {
 			var each []uint64
-			must(t, m.Lookup(uint32(2+i), &each))
+			must.NoError(t, m.Lookup(uint32(2+i), &each))
 			got[i] = each[0]
 		}
 	})
@@ -139,7 +140,7 @@ func TestSlowUpgradeWithMoreOutcomes(t *testing.T) {
 		e.Values = append(e.Values[:5:5], btf.EnumValue{Name: "OUTCOMES", Value: 5})
 	})
 	done, err := Upgrade(true)
-	must(t, err)
+	must.NoError(t, err)
 	if done.action(directorMapOutcomes) != mapReused {
 		t.Errorf("%+v", done)
 	}
@@ -157,15 +158,15 @@ func (d *installed) pretendOutcomes(change func(*btf.Enum)) {
 		}
 	}
 	var origin directorOrigin
-	d.change(directorMapOrigins, func(m *ebpf.Map) { must(d.t, m.Lookup(uint32(0), &origin)) })
-	d.pretend(directorMapOrigins, before, func(m *ebpf.Map) { must(d.t, m.Put(uint32(0), origin)) })
+	d.change(directorMapOrigins, func(m *ebpf.Map) { must.NoError(d.t, m.Lookup(uint32(0), &origin)) })
+	d.pretend(directorMapOrigins, before, func(m *ebpf.Map) { must.NoError(d.t, m.Put(uint32(0), origin)) })
 }
 
 // change opens a pinned map and calls f with it.
 func (d *installed) change(name string, f func(*ebpf.Map)) {
 	d.t.Helper()
 	m, err := ebpf.LoadPinnedMap(d.Pin(name), nil)
-	must(d.t, err)
+	must.NoError(d.t, err)
 	defer m.Close()
 	f(m)
 }
@@ -178,11 +179,11 @@ func TestSlowUpgradeMakesAndRemoves(t *testing.T) {
 	plain := &ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 8, MaxEntries: 1}
 	d.pretend("bygone", plain, nil)
 	d.pretend(directorMapQuestions, plain, nil)
-	must(t, os.Remove(d.Pin(directorMapFragments)))
-	must(t, os.Rename(d.Pin(programPrefix+"tc_icmp"), d.Pin(programPrefix+"former")))
+	must.NoError(t, os.Remove(d.Pin(directorMapFragments)))
+	must.NoError(t, os.Rename(d.Pin(programPrefix+"tc_icmp"), d.Pin(programPrefix+"former")))
 	d.refusesToChange()
 	done, err := Upgrade(false)
-	must(t, err)
+	must.NoError(t, err)
 	for name, want := range map[string]string{
 		"bygone": mapRemoved, directorMapQuestions: mapCreated, directorMapFragments: mapCreated, directorMapConns: mapReused,
 	} {

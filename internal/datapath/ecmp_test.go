@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // newECMPScene has an ECMP service with three servers by direct routing.
@@ -29,13 +30,13 @@ func (p *persistScene) routed(n int, weight int32) lvs.Destination {
 // refill makes the service anew, as another director has it. A server that is listed again is edited.
 func (p *persistScene) refill(servers ...lvs.Destination) {
 	p.expireAll()
-	check(p.t, p.table.Flush())
-	check(p.t, p.table.AddService(p.service))
+	must.NoError(p.t, p.table.Flush())
+	must.NoError(p.t, p.table.AddService(p.service))
 	for i, d := range servers {
 		if slices.ContainsFunc(servers[:i], func(earlier lvs.Destination) bool { return earlier.Addr == d.Addr }) {
-			check(p.t, p.table.EditDestination(p.service.ServiceKey, d))
+			must.NoError(p.t, p.table.EditDestination(p.service.ServiceKey, d))
 		} else {
-			check(p.t, p.table.AddDestination(p.service.ServiceKey, d))
+			must.NoError(p.t, p.table.AddDestination(p.service.ServiceKey, d))
 		}
 	}
 }
@@ -120,7 +121,7 @@ func TestECMPHashesNetworks(t *testing.T) {
 			t.Run(f.name+" "+scheduler, func(t *testing.T) {
 				p := newECMPScene(t, f, scheduler, lvs.Persistent|lvs.SchedFlag2)
 				p.service.Netmask, p.service.PrefixLen = netip.MustParseAddr("255.255.255.0"), 64
-				must(t, p.table.EditService(p.service))
+				must.NoError(t, p.table.EditService(p.service))
 				var servers []byte
 				for client := range 12 {
 					servers = append(servers, p.routeOf(p.flowOf(client+1).frame(frontMAC, flagSYN)))

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -34,7 +35,7 @@ func (r *rig) openFTP(f family, flags lvs.ServiceFlags) ftpSession {
 	s.toServer(c.request, tcpSegment{flags: "A"}, ftpPort)
 	other := f
 	other.server = f.server.Next()
-	check(r.t, r.table.AddDestination(c.service.ServiceKey, other.destination(ftpPort, lvs.Masquerade, 1)))
+	must.NoError(r.t, r.table.AddDestination(c.service.ServiceKey, other.destination(ftpPort, lvs.Masquerade, 1)))
 	return s
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const epsvReply = "229 Entering Extended Passive Mode (|||51210|)\r\n"
@@ -78,7 +79,7 @@ func TestFTPPortUsedAgain(t *testing.T) {
 		s.active(ftpDataPort, dataPort)
 		s.toServer(s.toPort(dataPort, ftpDataPort), tcpSegment{flags: "R"}, ftpDataPort)
 
-		check(t, s.table.EditDestination(s.service.ServiceKey, s.f.destination(ftpPort, lvs.Masquerade, 0)))
+		must.NoError(t, s.table.EditDestination(s.service.ServiceKey, s.f.destination(ftpPort, lvs.Masquerade, 0)))
 		s.f.server, s.request = s.f.server.Next(), s.toPort(clientPort+1, ftpPort)
 		s.toServer(s.request, tcpSegment{flags: "S"}, ftpPort)
 		s.command("PORT 203,0,113,10,200,10\r\n")
@@ -90,7 +91,7 @@ func TestFTPPortUsedAgain(t *testing.T) {
 // first has been used, or for a few seconds. The first server is being drained, and still gets a repeated SYN.
 func TestFTPPortAnnouncedTwice(t *testing.T) {
 	eachFTP(t, 0, func(t *testing.T, first ftpSession) {
-		check(t, first.table.EditDestination(first.service.ServiceKey, first.f.destination(ftpPort, lvs.Masquerade, 0)))
+		must.NoError(t, first.table.EditDestination(first.service.ServiceKey, first.f.destination(ftpPort, lvs.Masquerade, 0)))
 		second := ftpSession{&talk{rig: first.rig, request: first.toPort(clientPort+1, ftpPort)}, first.f}
 		second.f.server = first.f.server.Next()
 		second.reply = second.fromPort(ftpPort, second.request.from)

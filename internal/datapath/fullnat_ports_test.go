@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestPortsBeside(t *testing.T) {
@@ -35,7 +36,7 @@ func TestPortsBeside(t *testing.T) {
 // limitPorts leaves FULLNAT n ports, half of them on each side of the ephemeral range, until a service changes.
 func (r *rig) limitPorts(n uint16) {
 	r.t.Helper()
-	check(r.t, r.objects.PortRanges.Put(uint32(0), directorLocalPorts{Count: n, Low: n - n/2, High: 61000, Step: 1}))
+	must.NoError(r.t, r.objects.PortRanges.Put(uint32(0), directorLocalPorts{Count: n, Low: n - n/2, High: 61000, Step: 1}))
 }
 
 // refusesPort checks that a new connection from a port of the client is dropped, and leaves no entry.
@@ -127,7 +128,7 @@ func TestServerInTimeWait(t *testing.T) {
 // TestOwnAddress: a service without local addresses uses the director's, and leaves the ephemeral ports to the host.
 func TestOwnAddress(t *testing.T) {
 	r := newRig(t, 4096)
-	must(t, writeSettings(map[string]string{ephemeralPorts: "1024 60999"}))
+	must.NoError(t, writeSettings(map[string]string{ephemeralPorts: "1024 60999"}))
 	p := fullNATPools[0]
 	s := p.service(lvs.TCP)
 	s.Local = lvs.NewLocalAddresses(families[1].host(localHost))
@@ -135,7 +136,7 @@ func TestOwnAddress(t *testing.T) {
 	r.refusesPort(p, clientPort, "no_source") // this table knows no routes
 	r.table.network = newKernelNetwork()
 	defer r.table.network.close()
-	must(t, r.table.EditDestination(s.ServiceKey, p.server()))
+	must.NoError(t, r.table.EditDestination(s.ServiceKey, p.server()))
 	if local := r.openFullNAT(p, lvs.TCP, clientPort).reply.to; local.Addr() != p.back.director() || local.Port() < 61000 {
 		t.Errorf("the connection comes from %v, want %v and a port above 60999", local, p.back.director())
 	}
@@ -176,7 +177,7 @@ func TestPortRivals(t *testing.T) {
 		return nil
 	}, func() error { return nil })
 	all, err := r.table.Connections()
-	must(t, err)
+	must.NoError(t, err)
 	tuples := map[[2]netip.AddrPort]bool{}
 	for _, c := range all {
 		if !c.Template {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A fullNATPool is a service with one FULLNAT server. Its VIP and its server each have a family.
@@ -39,8 +40,8 @@ func (p fullNATPool) server() lvs.Destination { return p.back.destination(server
 
 func (r *rig) addFullNAT(s lvs.Service, server lvs.Destination) {
 	r.t.Helper()
-	check(r.t, r.table.AddService(s))
-	check(r.t, r.table.AddDestination(s.ServiceKey, server))
+	must.NoError(r.t, r.table.AddService(s))
+	must.NoError(r.t, r.table.AddDestination(s.ServiceKey, server))
 }
 
 func newFullNATScene(t *testing.T) *rig {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestServicesLocalAddresses: a service's addresses are read back as they were set, survive changes of its servers, and apply to
@@ -19,8 +20,8 @@ func TestServicesLocalAddresses(t *testing.T) {
 		most = append(most, families[1].host(byte(i)))
 	}
 	for _, s.Local = range []lvs.LocalAddresses{lvs.NewLocalAddresses(most...), {}, lvs.NewLocalAddresses(p.back.host(9))} {
-		must(t, r.table.EditService(s))
-		must(t, r.table.EditDestination(s.ServiceKey, p.server()))
+		must.NoError(t, r.table.EditService(s))
+		must.NoError(t, r.table.EditDestination(s.ServiceKey, p.server()))
 		for _, want := range []lvs.Service{s, other} {
 			if got, err := r.table.Service(want.ServiceKey); err != nil || got.Local != want.Local {
 				t.Errorf("%v has %v, %v; want %v", want.ServiceKey, got.Local, err, want.Local)

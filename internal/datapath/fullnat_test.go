@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestFullNAT: the server sees a local address, and the client sees the VIP, from the first packet to the last.
@@ -98,8 +99,8 @@ func TestFullNATWithoutChecksum(t *testing.T) {
 // With NAT64 the MTU allows for the other family's headers.
 func TestFullNATAnswers(t *testing.T) {
 	r := newFullNATScene(t)
-	must(t, netlink.LinkSetMTU(links.Device(t, frontName), 1400))
-	must(t, netlink.LinkSetMTU(links.Device(t, backName), 1300))
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, frontName), 1400))
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, backName), 1300))
 	r.eachFullNAT(t, func(t *testing.T, f fullNATFlow) {
 		answers := func(what string, port int, side family, in ipPacket, kind icmpError, mtu int) {
 			kind.mtu = uint16(mtu)

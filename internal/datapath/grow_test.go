@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -23,7 +24,7 @@ func newGrowing(t *testing.T) *growing {
 	t.Helper()
 	g := &growing{installed: install(t)}
 	permanent(t, links.Device(t, backName).Attrs().Index, "198.51.100.2", serverMAC(2))
-	must(t, With(true, func(table *Table) error { return addService(table, 0, "wlc", 1) }))
+	must.NoError(t, With(true, func(table *Table) error { return addService(table, 0, "wlc", 1) }))
 	return g
 }
 
@@ -52,21 +53,21 @@ func addLargeLists(t *Table) error {
 func (g *growing) send(service int) {
 	g.t.Helper()
 	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(g.entryOn(frontName)))
-	must(g.t, err)
+	must.NoError(g.t, err)
 	defer program.Close()
 	_, err = program.Run(&ebpf.RunOptions{
 		Data:    families[0].request(lvs.TCP, nthService(service).Addr.Port()).frame(g.t),
 		Context: skbInput{Ifindex: uint32(links.Device(g.t, frontName).Attrs().Index)},
 	})
-	must(g.t, err)
+	must.NoError(g.t, err)
 }
 
 // reader opens the table to read, until the test ends.
 func (g *growing) reader() *Table {
 	g.t.Helper()
 	table, err := Open(false)
-	must(g.t, err)
-	g.t.Cleanup(func() { must(g.t, table.Close()) })
+	must.NoError(g.t, err)
+	g.t.Cleanup(func() { must.NoError(g.t, table.Close()) })
 	return table
 }
 
@@ -74,7 +75,7 @@ func (g *growing) reader() *Table {
 func (g *growing) counted(reader *Table, service int, packets uint64) {
 	g.t.Helper()
 	s, err := reader.Service(nthService(service))
-	must(g.t, err)
+	must.NoError(g.t, err)
 	if s.Stats.Conns != 1 || s.Stats.InPkts != packets {
 		g.t.Errorf("service %d: %+v, want 1 connection and %d packets", service, s.Stats, packets)
 	}
@@ -86,13 +87,13 @@ func TestSlowGrowServers(t *testing.T) {
 	g := newGrowing(t)
 	finder, lister, scanner, auditor, mirror := g.reader(), g.reader(), g.reader(), g.reader(), NewMirror()
 	defer mirror.Close()
-	must(t, mirror.Changes(true, func(lvs.SyncedConnection) {}))
+	must.NoError(t, mirror.Changes(true, func(lvs.SyncedConnection) {}))
 	last := finder.dests.len()/500 + 2
-	must(t, With(true, func(table *Table) error {
+	must.NoError(t, With(true, func(table *Table) error {
 		table.stop = func(string) { g.send(0); g.sent++ }
-		must(t, table.Begin())
+		must.NoError(t, table.Begin())
 		for n := 1; n <= last; n++ {
-			must(t, addService(table, n, "wlc", 500))
+			must.NoError(t, addService(table, n, "wlc", 500))
 		}
 		return table.Commit()
 	}))
@@ -117,7 +118,7 @@ func TestSlowGrowServers(t *testing.T) {
 	if n, err := mirror.Adopt([]lvs.SyncedConnection{reported}); n != 1 || err != nil {
 		t.Errorf("%d connections adopted, %v; want 1", n, err)
 	}
-	eventually(t, waitTimeout, "a server beyond the first maps has a rate", func() bool {
+	must.Eventually(t, "a server beyond the first maps has a rate", func() bool {
 		g.send(last)
 		s, err := finder.Service(nthService(last))
 		return err == nil && s.Stats.Rate.InBPS > 0
@@ -136,19 +137,19 @@ func TestSlowGrowKilled(t *testing.T) {
 			}
 		}()
 		unlock, err := g.Lock()
-		must(t, err)
+		must.NoError(t, err)
 		defer unlock()
 		_, err = upgrader{folder: g.folder, grow: groupServerMaps, step: func(what string) {
 			if what == "rename next_dest_zero" {
 				panic(killed(""))
 			}
 		}}.upgrade(g.spec(), true)
-		must(t, err)
+		must.NoError(t, err)
 	}()
 	g.send(0)
 	reader := g.reader()
 	g.counted(reader, 0, 2)
-	must(t, With(true, addLargeLists))
+	must.NoError(t, With(true, addLargeLists))
 	g.whole("carried on")
 	g.send(largeLists)
 	g.counted(reader, largeLists, 1)
@@ -175,7 +176,7 @@ func TestSlowGrowOnFirstUse(t *testing.T) {
 			return t.EditService(s)
 		}, groupServerMaps | groupAccessMaps | groupReplicaMaps | groupFullNATMaps},
 	} {
-		must(t, With(true, step.change))
+		must.NoError(t, With(true, step.change))
 		if grown := g.reader().grown; grown != step.want {
 			t.Errorf("%s: rooms %03b have grown, want %03b", step.name, grown, step.want)
 		}
@@ -192,7 +193,7 @@ func TestMemory(t *testing.T) {
 	links.NeedRoot(t)
 	for _, cpus := range []int{2, 8, 64} {
 		spec, err := loadLayouts()
-		must(t, err)
+		must.NoError(t, err)
 		for name, g := range growingMaps {
 			if n := spec.Maps[name].MaxEntries; n != g.full && n != 1 {
 				t.Errorf("map %s has %d entries in C, and grows to %d", name, n, g.full)
@@ -212,9 +213,9 @@ func memoryOf(t *testing.T, spec *ebpf.CollectionSpec, cpus int) (bytes int) {
 	t.Helper()
 	for _, s := range spec.Maps {
 		m, err := ebpf.NewMap(s)
-		must(t, err)
+		must.NoError(t, err)
 		info, err := m.Info()
-		must(t, errors.Join(err, m.Close()))
+		must.NoError(t, errors.Join(err, m.Close()))
 		memory, _ := info.Memlock()
 		if s.Flags&unix.BPF_F_NO_PREALLOC != 0 {
 			memory = min(memory, 16*uint64(s.MaxEntries)+4096) // its buckets: Linux 6.1 reports an empty hash as full
@@ -231,7 +232,7 @@ func TestNewMapJoinsGrownGroup(t *testing.T) {
 	links.NeedRoot(t)
 	for entries, want := range map[uint32]uint32{1: 1, 2 * maxAccessRules: hitRows} {
 		rules, err := ebpf.NewMap(&ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 8, MaxEntries: entries})
-		must(t, err)
+		must.NoError(t, err)
 		defer rules.Close()
 		spec := &ebpf.CollectionSpec{Maps: map[string]*ebpf.MapSpec{directorMapRuleHits: {MaxEntries: 1}}}
 		changes := []MapChange{{Name: directorMapRuleHits, Action: mapCreated}}

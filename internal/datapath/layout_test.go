@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -85,10 +86,10 @@ func TestCompareFields(t *testing.T) {
 func TestLayoutOfThisVersion(t *testing.T) {
 	d := install(t)
 	running, err := d.pinnedMaps()
-	must(t, err)
+	must.NoError(t, err)
 	defer closeMaps(running)
 	changes, err := compareMaps(running, d.spec())
-	must(t, err)
+	must.NoError(t, err)
 	var others []MapChange
 	for _, c := range changes {
 		if c.Action != mapReused {
@@ -108,7 +109,7 @@ func TestLayoutOfThisVersion(t *testing.T) {
 			continue // it has no elements
 		}
 		key, value, err := typesOf(m)
-		must(t, err)
+		must.NoError(t, err)
 		if (key == nil || value == nil) && m.Type() != ebpf.ProgramArray {
 			t.Errorf("the kernel has no types of %s", name)
 		}

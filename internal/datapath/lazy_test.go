@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestLazyArray: elements match the kernel's whichever is accessed first, and only the accessed parts are mapped.
@@ -17,11 +18,11 @@ func TestLazyArray(t *testing.T) {
 	m, err := ebpf.NewMap(&ebpf.MapSpec{
 		Type: ebpf.Array, KeySize: 4, ValueSize: 24, MaxEntries: entries, Flags: unix.BPF_F_MMAPABLE,
 	})
-	must(t, err)
+	must.NoError(t, err)
 	defer m.Close()
 	a, err := mapLazily[value](m)
-	must(t, err)
-	defer func() { must(t, a.close()) }()
+	must.NoError(t, err)
+	defer func() { must.NoError(t, a.close()) }()
 	mapped := func() (n int) {
 		for i := range a.parts {
 			if a.parts[i].Load() {
@@ -32,13 +33,13 @@ func TestLazyArray(t *testing.T) {
 	}
 	per := uint32(a.perPart)
 	for _, i := range []uint32{entries - 1, 0, per - 1, per, 2*per - 1} {
-		must(t, m.Put(i, value{uint64(i), 1, 2}))
+		must.NoError(t, m.Put(i, value{uint64(i), 1, 2}))
 		if got := *a.at(i); got != (value{uint64(i), 1, 2}) {
 			t.Errorf("element %d is %v", i, got)
 		}
 		a.at(i)[2] = 3
 		var got value
-		must(t, m.Lookup(i, &got))
+		must.NoError(t, m.Lookup(i, &got))
 		if got != (value{uint64(i), 1, 3}) {
 			t.Errorf("element %d is %v in the map", i, got)
 		}

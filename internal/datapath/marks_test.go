@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // mark returns the mark that the BPF rules give a packet.
@@ -99,7 +100,7 @@ func TestMarksAsModelled(t *testing.T) {
 func TestMarksRefused(t *testing.T) {
 	r := newRig(t, 64)
 	fine := lvs.MarkRule{Value: 1, Mask: 0xffffffff, Protocol: lvs.TCP}
-	must(t, r.table.SetMarks([]lvs.MarkRule{fine}))
+	must.NoError(t, r.table.SetMarks([]lvs.MarkRule{fine}))
 	for name, rule := range map[string]lvs.MarkRule{
 		"interface": {Interface: "nosuch"},
 		"families":  {Source: netip.MustParsePrefix("192.0.2.0/24"), Destination: netip.MustParsePrefix("2001:db8::/32")},
@@ -124,7 +125,7 @@ func TestMarkedService(t *testing.T) {
 		t.Run(fam.name, func(t *testing.T) {
 			p := newPersistScene(t, fam, func(s *lvs.Service) { s.ServiceKey = lvs.ServiceKey{Mark: 7, Family: lvs.FamilyOf(fam.vip)} })
 			p.passes("without a mark", p.front, fam.request(lvs.TCP, 80).frame(t))
-			must(t, p.table.SetMarks([]lvs.MarkRule{{
+			must.NoError(t, p.table.SetMarks([]lvs.MarkRule{{
 				Value: 7, Mask: 0xffffffff, Destination: netip.PrefixFrom(fam.vip, fam.vip.BitLen()), Ports: lvs.PortRange{First: 80, Last: 443},
 			}}))
 			first := p.connect(p.client(1), 80)
@@ -141,10 +142,10 @@ func TestMarkedService(t *testing.T) {
 			p.drops("a later fragment whose first was not seen", p.front, later)
 			key := lvs.ServiceKey{Mark: 7, Family: lvs.FamilyOf(fam.vip)}
 			state, err := p.table.Service(key)
-			if must(t, err); state.Stats.Conns != 5 || state.ServiceKey != key {
+			if must.NoError(t, err); state.Stats.Conns != 5 || state.ServiceKey != key {
 				t.Errorf("%v counted %d connections, want 5", state.ServiceKey, state.Stats.Conns)
 			}
-			must(t, p.table.SetMarks(nil))
+			must.NoError(t, p.table.SetMarks(nil))
 			p.passes("after the rules are gone", p.front, fam.request(lvs.TCP, 85).frame(t))
 		})
 	}

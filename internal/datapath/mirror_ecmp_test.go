@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // report returns a peer's report on the connection of client 1, whose last packet was age seconds ago.
@@ -25,7 +26,7 @@ func copyOf(c lvs.SyncedConnection) lvs.SyncedConnection {
 func (m *Mirror) adopts(t *testing.T, c lvs.SyncedConnection) bool {
 	t.Helper()
 	n, err := m.Adopt([]lvs.SyncedConnection{c})
-	must(t, err)
+	must.NoError(t, err)
 	return n == 1
 }
 
@@ -136,14 +137,14 @@ func TestECMPStranded(t *testing.T) {
 		t.Fatalf("%d connections are stranded, want 1", m.Stranded())
 	}
 	p.drops("without the server", p.front, ack)
-	must(t, p.table.AddDestination(p.service.ServiceKey, p.routed(3, 0)))
+	must.NoError(t, p.table.AddDestination(p.service.ServiceKey, p.routed(3, 0)))
 	m.servers = serverIndex{}
 	_, err := m.Adopt(nil)
-	must(t, err)
+	must.NoError(t, err)
 	if p.routeOf(ack) == 0 || p.serverOfClient(p.flowOf(1).from) != p.server(3).Addr || m.Stranded() != 0 {
 		t.Errorf("with the server: %d stranded, and the client reaches %v", m.Stranded(), p.serverOfClient(p.flowOf(1).from))
 	}
-	must(t, p.table.DeleteDestination(p.service.ServiceKey, p.server(3).Addr))
+	must.NoError(t, p.table.DeleteDestination(p.service.ServiceKey, p.server(3).Addr))
 	if reported := m.changes(t, true); reported != nil {
 		t.Errorf("told of a deleted server's connections: %v", reported)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -18,15 +19,15 @@ func (r *rig) mirror() *Mirror {
 	r.t.Helper()
 	m := NewMirror()
 	m.table, m.adopt, m.checked = r.table, r.objects.AdoptOne, time.Now().Add(time.Hour)
-	check(r.t, m.attach(1))
-	r.t.Cleanup(func() { check(r.t, m.conns.close()) })
+	must.NoError(r.t, m.attach(1))
+	r.t.Cleanup(func() { must.NoError(r.t, m.conns.close()) })
 	return m
 }
 
 // changes returns the connections that Changes reports, sorted.
 func (m *Mirror) changes(t *testing.T, all bool) (reported []lvs.SyncedConnection) {
 	t.Helper()
-	must(t, m.Changes(all, func(c lvs.SyncedConnection) { reported = append(reported, c) }))
+	must.NoError(t, m.Changes(all, func(c lvs.SyncedConnection) { reported = append(reported, c) }))
 	slices.SortFunc(reported, func(a, b lvs.SyncedConnection) int {
 		return a.Virtual.Compare(b.Virtual)*4 + a.Client.Compare(b.Client)*2 + int(a.Protocol) - int(b.Protocol)
 	})
@@ -165,7 +166,7 @@ func TestAdoptWaits(t *testing.T) {
 	reported := m.changes(t, true)
 	r.expireAll()
 	key := f.service(lvs.TCP, masqPort)
-	must(t, r.table.DeleteService(key))
+	must.NoError(t, r.table.DeleteService(key))
 	r.emptyTrash()
 	if n, err := m.Adopt(reported); n != 0 || err != nil || m.Waiting() != 1 {
 		t.Fatalf("without its service: adopted %d, waiting %d, %v", n, m.Waiting(), err)
@@ -179,7 +180,7 @@ func TestAdoptWaits(t *testing.T) {
 
 	other := f.destination(serverPort, lvs.Masquerade, 1)
 	other.Addr = netip.AddrPortFrom(f.server.Next(), serverPort)
-	must(t, r.table.AddDestination(key, other))
+	must.NoError(t, r.table.AddDestination(key, other))
 	m.servers = serverIndex{}
 	ended := reported[0]
 	ended.Destination, ended.State, ended.Inactive = other.Addr, lvs.StateFinWait, true

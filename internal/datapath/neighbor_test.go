@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -53,7 +54,7 @@ func hopTo(t *testing.T, addr netip.Addr) nextHop {
 func entryOf(t *testing.T, addr netip.Addr) *neighbor {
 	t.Helper()
 	entry, err := freshRoutes(t).readNeighbor(hopTo(t, addr))
-	must(t, err)
+	must.NoError(t, err)
 	return entry
 }
 
@@ -79,22 +80,22 @@ func TestNextHop(t *testing.T) {
 func TestKeepNeighborResolves(t *testing.T) {
 	segment(t)
 	// Before that the kernel sends no neighbour solicitations.
-	eventually(t, waitTimeout, "a link-local address", func() bool { return linkLocal(t, "v0") })
+	must.Eventually(t, "a link-local address", func() bool { return linkLocal(t, "v0") })
 	for _, server := range []netip.Addr{serverV4, serverV6} {
-		must(t, freshRoutes(t).keepNeighbor(server))
-		eventually(t, 4*time.Second, server.String()+" is reachable", func() bool {
+		must.NoError(t, freshRoutes(t).keepNeighbor(server))
+		must.Within(t, 4*time.Second, server.String()+" is reachable", func() bool {
 			entry := entryOf(t, server)
 			return entry != nil && entry.state&unix.NUD_REACHABLE != 0
 		})
-		must(t, freshRoutes(t).keepNeighbor(server)) // again
+		must.NoError(t, freshRoutes(t).keepNeighbor(server)) // again
 		if entry := entryOf(t, server); !entry.managed() || !entry.exemptFromGC() || entry.state&unix.NUD_REACHABLE == 0 {
 			t.Errorf("%s after the second time: %+v", server, entry)
 		}
-		must(t, freshRoutes(t).forgetNeighbor(server, nil))
+		must.NoError(t, freshRoutes(t).forgetNeighbor(server, nil))
 		if entry := entryOf(t, server); entry == nil || entry.managed() || entry.exemptFromGC() || entry.state&nudValid == 0 {
 			t.Errorf("%s forgotten: %+v, want it known, and no longer managed", server, entry)
 		}
-		must(t, freshRoutes(t).keepNeighbor(server)) // of a known entry
+		must.NoError(t, freshRoutes(t).keepNeighbor(server)) // of a known entry
 		if entry := entryOf(t, server); !entry.managed() || entry.state&nudValid == 0 {
 			t.Errorf("%s kept again: %+v", server, entry)
 		}
@@ -104,12 +105,12 @@ func TestKeepNeighborResolves(t *testing.T) {
 // The kernel keeps probing an absent server until it appears.
 func TestKeepNeighborWaitsForServer(t *testing.T) {
 	in := segment(t)
-	in(func() { must(t, netlink.LinkSetDown(links.Device(t, "v1"))) })
-	in(func() { must(t, netlink.LinkSetUp(links.Device(t, "v1"))) }) // v0 has lost the carrier for a moment
+	in(func() { must.NoError(t, netlink.LinkSetDown(links.Device(t, "v1"))) })
+	in(func() { must.NoError(t, netlink.LinkSetUp(links.Device(t, "v1"))) }) // v0 has lost the carrier for a moment
 	late := netip.MustParseAddr("192.0.2.77")
-	must(t, freshRoutes(t).keepNeighbor(late))
+	must.NoError(t, freshRoutes(t).keepNeighbor(late))
 	in(func() { links.AddAddress(t, "v1", "192.0.2.77/24") })
-	eventually(t, waitTimeout, "the late server is reachable", func() bool {
+	must.Eventually(t, "the late server is reachable", func() bool {
 		entry := entryOf(t, late)
 		return entry != nil && entry.state&unix.NUD_REACHABLE != 0
 	})
@@ -118,11 +119,11 @@ func TestKeepNeighborWaitsForServer(t *testing.T) {
 func TestPermanentNeighborIsLeftAlone(t *testing.T) {
 	segment(t)
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
-	must(t, netlink.NeighAdd(&netlink.Neigh{
+	must.NoError(t, netlink.NeighAdd(&netlink.Neigh{
 		LinkIndex: links.Device(t, "v0").Attrs().Index, IP: serverV4.AsSlice(), HardwareAddr: mac, State: netlink.NUD_PERMANENT,
 	}))
-	must(t, freshRoutes(t).keepNeighbor(serverV4))
-	must(t, freshRoutes(t).forgetNeighbor(serverV4, nil))
+	must.NoError(t, freshRoutes(t).keepNeighbor(serverV4))
+	must.NoError(t, freshRoutes(t).forgetNeighbor(serverV4, nil))
 	if entry := entryOf(t, serverV4); entry == nil || entry.state != unix.NUD_PERMANENT || entry.managed() || entry.protocol != 0 {
 		t.Errorf("entry %+v, want a permanent one, untouched", entry)
 	}
@@ -131,27 +132,27 @@ func TestPermanentNeighborIsLeftAlone(t *testing.T) {
 // An entry that another program manages stays managed.
 func TestForgetOnlyOurs(t *testing.T) {
 	segment(t)
-	must(t, netlink.NeighAdd(&netlink.Neigh{
+	must.NoError(t, netlink.NeighAdd(&netlink.Neigh{
 		LinkIndex: links.Device(t, "v0").Attrs().Index, IP: serverV4.AsSlice(), State: netlink.NUD_NONE,
 		Flags: netlink.NTF_USE, FlagsExt: netlink.NTF_EXT_MANAGED,
 	}))
-	must(t, freshRoutes(t).keepNeighbor(serverV4))
-	must(t, freshRoutes(t).forgetNeighbor(serverV4, nil))
+	must.NoError(t, freshRoutes(t).keepNeighbor(serverV4))
+	must.NoError(t, freshRoutes(t).forgetNeighbor(serverV4, nil))
 	if entry := entryOf(t, serverV4); entry == nil || !entry.managed() {
 		t.Errorf("entry %+v, want it managed", entry)
 	}
-	must(t, freshRoutes(t).forgetNeighbor(serverV6, nil)) // has none
+	must.NoError(t, freshRoutes(t).forgetNeighbor(serverV6, nil)) // has none
 }
 
 func TestSharedGateway(t *testing.T) {
 	segment(t)
-	must(t, freshRoutes(t).keepNeighbor(remoteV4))
-	must(t, freshRoutes(t).keepNeighbor(remoteV4b))
-	must(t, freshRoutes(t).forgetNeighbor(remoteV4, map[netip.Addr]bool{remoteV6: true, remoteV4b: true}))
+	must.NoError(t, freshRoutes(t).keepNeighbor(remoteV4))
+	must.NoError(t, freshRoutes(t).keepNeighbor(remoteV4b))
+	must.NoError(t, freshRoutes(t).forgetNeighbor(remoteV4, map[netip.Addr]bool{remoteV6: true, remoteV4b: true}))
 	if entry := entryOf(t, serverV4); entry == nil || !entry.managed() {
 		t.Errorf("the gateway %+v, want it managed for the other server", entry)
 	}
-	must(t, freshRoutes(t).forgetNeighbor(remoteV4b, map[netip.Addr]bool{remoteV6: true}))
+	must.NoError(t, freshRoutes(t).forgetNeighbor(remoteV4b, map[netip.Addr]bool{remoteV6: true}))
 	if entry := entryOf(t, serverV4); entry == nil || entry.managed() {
 		t.Errorf("the gateway %+v, want it no longer managed", entry)
 	}
@@ -169,7 +170,7 @@ func TestLocalAddresses(t *testing.T) {
 	for _, want := range []string{"127.0.0.1", "::1", "192.0.2.1", "2001:db8::1", "203.0.113.80"} {
 		addr := netip.MustParseAddr(want)
 		// An IPv6 address is in the kernel's local routes a moment after it was added.
-		eventually(t, waitTimeout, want+" is not owned by the host", func() bool { return freshRoutes(t).isLocal(addr) })
+		must.Eventually(t, want+" is not owned by the host", func() bool { return freshRoutes(t).isLocal(addr) })
 	}
 	for _, addr := range []netip.Addr{serverV4, serverV6, remoteV4, netip.MustParseAddr("203.0.113.81")} {
 		if freshRoutes(t).isLocal(addr) {

@@ -7,6 +7,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -16,16 +17,16 @@ func TestOpenSettles(t *testing.T) {
 	reopen := func() {
 		t.Helper()
 		table, err := Open(true)
-		must(t, err)
-		must(t, table.Close())
+		must.NoError(t, err)
+		must.NoError(t, table.Close())
 	}
 	settled := func() bool {
 		t.Helper()
 		table, err := Open(false)
-		must(t, err)
+		must.NoError(t, err)
 		defer table.Close() //nolint:errcheck // only read
 		s, err := d.survey(table.view, nil)
-		must(t, err)
+		must.NoError(t, err)
 		return s.inSync()
 	}
 	reopen()
@@ -42,7 +43,7 @@ func TestOpenSettles(t *testing.T) {
 		{"an MTU", func() error { return netlink.LinkSetMTU(links.Device(t, backName), 1400) }},
 		{"an interface that goes", func() error { return netlink.LinkDel(links.Device(t, backName)) }},
 	} {
-		must(t, row.change())
+		must.NoError(t, row.change())
 		if settled() {
 			t.Errorf("%s: nobody sees it", row.what)
 		}
@@ -58,11 +59,11 @@ func TestSlowViewGoesStale(t *testing.T) {
 	tier.Slow(t)
 	d := install(t)
 	table, err := Open(false)
-	must(t, err)
+	must.NoError(t, err)
 	defer table.Close()
 	before := d.isCurrent(table.view)
 	_, err = Upgrade(true)
-	must(t, err)
+	must.NoError(t, err)
 	if after := d.isCurrent(table.view); !before || after {
 		t.Errorf("current before the upgrade: %t, after: %t", before, after)
 	}

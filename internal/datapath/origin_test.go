@@ -8,6 +8,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestObjectSum: the precomputed checksum matches the embedded objects.
@@ -21,9 +23,9 @@ func TestObjectSum(t *testing.T) {
 // TestLayouts: without its programs the object has the same maps, of the same types.
 func TestLayouts(t *testing.T) {
 	whole, err := loadDirector()
-	must(t, err)
+	must.NoError(t, err)
 	maps, err := loadLayouts()
-	must(t, err)
+	must.NoError(t, err)
 	if len(maps.Programs) != 0 || len(maps.Maps) != len(whole.Maps) {
 		t.Errorf("%d programs and %d maps, want none and %d", len(maps.Programs), len(maps.Maps), len(whole.Maps))
 	}

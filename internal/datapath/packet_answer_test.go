@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // answer is an error that the director sends about a packet: from the VIP, back the way that the packet
@@ -87,7 +88,7 @@ func TestQuoteOfShortPacket(t *testing.T) {
 func TestTooBig(t *testing.T) {
 	const mtu = 1400
 	r := newScene(t)
-	must(t, netlink.LinkSetMTU(links.Device(t, backName), mtu))
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, backName), mtu))
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		for forwarding, port := range forwardings {
 			name := forwarding.String()
@@ -111,7 +112,7 @@ func TestTooBig(t *testing.T) {
 func TestReplyTooBig(t *testing.T) {
 	const mtu = 1400
 	r := newScene(t)
-	must(t, netlink.LinkSetMTU(links.Device(t, frontName), mtu))
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, frontName), mtu))
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		r.receive(r.front, f.request(p, masqPort).frame(t))
 		fits := f.reply(p)
@@ -133,13 +134,13 @@ func TestMTUFollowsTheRoute(t *testing.T) {
 	r := newScene(t)
 	for _, f := range families {
 		r.subtest(t, f.name, func(t *testing.T) {
-			must(t, netlink.LinkSetMTU(links.Device(t, backName), 1500))
+			must.NoError(t, netlink.LinkSetMTU(links.Device(t, backName), 1500))
 			r.turn(1000)
 			in := f.request(lvs.TCP, routePort)
 			in.payload = pattern(1350)
 			want := f.toServer(in, lvs.DirectRoute).frame(t)
 			r.wants("before", r.front, in.frame(t), xdpRedirect, want)
-			must(t, netlink.LinkSetMTU(links.Device(t, backName), 1300))
+			must.NoError(t, netlink.LinkSetMTU(links.Device(t, backName), 1300))
 			r.turn(1000)
 			kind := f.tooBig
 			kind.mtu = 1300
@@ -172,15 +173,15 @@ func TestAnswerRate(t *testing.T) {
 func onOneCPU(t *testing.T) {
 	t.Helper()
 	var before unix.CPUSet
-	must(t, unix.SchedGetaffinity(0, &before))
+	must.NoError(t, unix.SchedGetaffinity(0, &before))
 	var one unix.CPUSet
 	for cpu := 0; one.Count() == 0; cpu++ {
 		if before.IsSet(cpu) {
 			one.Set(cpu)
 		}
 	}
-	must(t, unix.SchedSetaffinity(0, &one))
-	t.Cleanup(func() { must(t, unix.SchedSetaffinity(0, &before)) })
+	must.NoError(t, unix.SchedSetaffinity(0, &one))
+	t.Cleanup(func() { must.NoError(t, unix.SchedSetaffinity(0, &before)) })
 }
 
 // TestWaitForServer: a service with lvs.Waits drops what it would refuse.
@@ -188,9 +189,9 @@ func TestWaitForServer(t *testing.T) {
 	r := newScene(t)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		s, err := r.table.Service(f.service(p, drainedPort))
-		must(t, err)
+		must.NoError(t, err)
 		s.Flags |= lvs.Waits
-		must(t, r.table.EditService(s.Service))
+		must.NoError(t, r.table.EditService(s.Service))
 		in := f.request(p, drainedPort).frame(t)
 		r.counted(map[string]uint64{"drop wait": 1}, func() { r.wants("weight 0", r.front, in, xdpDrop, in) })
 	})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestDetour: only the GSO packets that must be cut up go through lo, and the packets that would overtake them.
@@ -74,15 +75,15 @@ func TestTunnelInTunnel(t *testing.T) {
 	_, back := r.plugIn(t)
 	f, peer := families[0], links.Device(t, frontName+"_peer").Attrs().Index
 	permanent(t, peer, f.vip.String(), frontMAC)
-	must(t, writeSettings(map[string]string{"net/ipv6/conf/default/disable_ipv6": "1"})) // keeps new devices quiet
+	must.NoError(t, writeSettings(map[string]string{"net/ipv6/conf/default/disable_ipv6": "1"})) // keeps new devices quiet
 	pools := tunnelPools()
 	p := pools[slices.IndexFunc(pools, func(p tunnelPool) bool { return p.name == "gre-csum IPv4 in IPv6" })]
 	device := &netlink.Vxlan{
 		LinkAttrs: netlink.LinkAttrs{Name: "vxlan"}, VxlanId: 1, VtepDevIndex: peer,
 		Group: f.vip.AsSlice(), Port: int(p.port),
 	}
-	must(t, netlink.LinkAdd(device))
-	must(t, netlink.LinkSetUp(device))
+	must.NoError(t, netlink.LinkAdd(device))
+	must.NoError(t, netlink.LinkSetUp(device))
 	client, in := newCable(t, device.Name), f.request(lvs.TCP, sshPort)
 
 	o, frame := in.offloaded(t, len(in.payload))
@@ -92,5 +93,5 @@ func TestTunnelInTunnel(t *testing.T) {
 	}
 	o, frame = in.offloaded(t, len(in.payload)/2)
 	client.send(t, o, frame)
-	eventually(t, waitTimeout, "the GSO packet is counted", func() bool { return r.outcomes()["drop resize"] == 1 })
+	must.Eventually(t, "the GSO packet is counted", func() bool { return r.outcomes()["drop resize"] == 1 })
 }

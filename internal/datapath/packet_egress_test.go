@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A way is the path that frames take through a rig that is attached to its interfaces.
@@ -33,7 +34,7 @@ func (r *rig) wire(t *testing.T, w way) map[string]int {
 		if w != byTC {
 			ingress = tc.TakeFromXdp
 			attach(t, r.objects.DroverXdp, name)
-			must(t, r.objects.XdpPorts.Put(index, index))
+			must.NoError(t, r.objects.XdpPorts.Put(index, index))
 		}
 		attachAtIngress(t, ingress, name)
 		if w == byXDP {
@@ -49,9 +50,9 @@ func (r *rig) wire(t *testing.T, w way) map[string]int {
 func (r *rig) flagDevice(t *testing.T, row, flags uint32) {
 	t.Helper()
 	var d directorDevice
-	must(t, r.objects.Devices.Lookup(row, &d))
+	must.NoError(t, r.objects.Devices.Lookup(row, &d))
 	d.Flags = flags
-	must(t, r.objects.Devices.Put(row, d))
+	must.NoError(t, r.objects.Devices.Put(row, d))
 }
 
 // eachWay runs a test with a scene that is wired in each way.
@@ -69,7 +70,7 @@ func eachWay(t *testing.T, test func(t *testing.T, r *rig, ends map[string]int))
 func wantFrames(t *testing.T, fd int, frames ...[]byte) {
 	t.Helper()
 	for i, frame := range frames {
-		eventually(t, waitTimeout, fmt.Sprintf("frame %d arrives", i+1), func() bool { return arrives(t, fd, frame) })
+		must.Eventually(t, fmt.Sprintf("frame %d arrives", i+1), func() bool { return arrives(t, fd, frame) })
 	}
 }
 
@@ -94,8 +95,8 @@ func testEgress(t *testing.T, r *rig, ends map[string]int) {
 			{"answer", frontName, exceeded.frame(t), frontName, f.answer(t, exceeded, f.exceeded).frame(t)},
 		}
 		for _, row := range rows {
-			must(t, unix.Send(ends[row.arrives], row.in, 0))
-			eventually(t, waitTimeout, row.name+" leaves by "+row.leaves, func() bool { return arrives(t, ends[row.leaves], row.out) })
+			must.NoError(t, unix.Send(ends[row.arrives], row.in, 0))
+			must.Eventually(t, row.name+" leaves by "+row.leaves, func() bool { return arrives(t, ends[row.leaves], row.out) })
 		}
 	})
 }
@@ -104,8 +105,8 @@ func testEgress(t *testing.T, r *rig, ends map[string]int) {
 func attach(t *testing.T, program *ebpf.Program, name string) {
 	t.Helper()
 	attached, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: links.Device(t, name).Attrs().Index})
-	must(t, err)
-	t.Cleanup(func() { must(t, attached.Close()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, attached.Close()) })
 }
 
 // listen opens a socket that gets every frame that arrives at an interface.
@@ -113,9 +114,9 @@ func listen(t *testing.T, name string) int {
 	t.Helper()
 	all := int(bigEndian(unix.ETH_P_ALL))
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, all)
-	must(t, err)
-	t.Cleanup(func() { must(t, unix.Close(fd)) })
-	must(t, unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: links.Device(t, name).Attrs().Index}))
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, unix.Close(fd)) })
+	must.NoError(t, unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: links.Device(t, name).Attrs().Index}))
 	return fd
 }
 
@@ -128,7 +129,7 @@ func arrives(t *testing.T, fd int, frame []byte) bool {
 		if err == unix.EAGAIN {
 			return false
 		}
-		must(t, err)
+		must.NoError(t, err)
 		if bytes.Equal(buffer[:n], frame) {
 			return true
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // shapes are variations of a packet that must all be forwarded alike.
@@ -125,7 +126,7 @@ func TestChecksumCorners(t *testing.T) {
 // TestOneArm: what goes out by the interface that it came by is sent from there, where the device can.
 func TestOneArm(t *testing.T) {
 	r := newScene(t)
-	check(t, r.objects.Devices.Put(uint32(2), directorDevice{
+	must.NoError(t, r.objects.Devices.Put(uint32(2), directorDevice{
 		Ifindex: uint32(r.back), Mac: macWord(backMAC), Flags: deviceTX | deviceTakes,
 	}))
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {

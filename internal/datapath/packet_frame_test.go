@@ -12,6 +12,7 @@ import (
 	"github.com/gopacket/gopacket/layers"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // The packet tests describe the input and the expected output with the same types, and serialize both with gopacket. So
@@ -132,7 +133,7 @@ func (s ipPacket) transport(t testing.TB) []byte {
 	ip := s.ip(layers.IPProtocol(s.protocol)).(gopacket.NetworkLayer)
 	if s.protocol == lvs.UDP {
 		udp := &layers.UDP{SrcPort: layers.UDPPort(s.from.Port()), DstPort: layers.UDPPort(s.to.Port())}
-		check(t, udp.SetNetworkLayerForChecksum(ip))
+		must.NoError(t, udp.SetNetworkLayerForChecksum(ip))
 		data := serialized(t, udp, gopacket.Payload(s.payload))
 		if s.noChecksum {
 			binary.BigEndian.PutUint16(data[6:], 0)
@@ -145,7 +146,7 @@ func (s ipPacket) transport(t testing.TB) []byte {
 		Seq: 0x12345678 + s.offset, Ack: 0x9abcdef0, Window: 0x1234, Urgent: 0x4321,
 		SYN: has("S"), FIN: has("F"), RST: has("R"), ACK: has("A"),
 	}
-	check(t, tcp.SetNetworkLayerForChecksum(ip))
+	must.NoError(t, tcp.SetNetworkLayerForChecksum(ip))
 	return serialized(t, tcp, gopacket.Payload(s.payload))
 }
 
@@ -181,7 +182,7 @@ func (e icmpError) frame(t testing.TB) []byte {
 		SrcIP: e.from.AsSlice(), DstIP: e.to.AsSlice(),
 	}
 	icmp := &layers.ICMPv6{TypeCode: layers.CreateICMPv6TypeCode(e.kind, e.code)}
-	check(t, icmp.SetNetworkLayerForChecksum(ip))
+	must.NoError(t, icmp.SetNetworkLayerForChecksum(ip))
 	rest := []byte{0, 0, byte(e.mtu >> 8), byte(e.mtu)}
 	return append(header, serialized(t, ip, icmp, gopacket.Payload(rest), gopacket.Payload(e.quote))...)
 }
@@ -190,16 +191,8 @@ func serialized(t testing.TB, parts ...gopacket.SerializableLayer) []byte {
 	t.Helper()
 	buffer := gopacket.NewSerializeBuffer()
 	options := gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}
-	check(t, gopacket.SerializeLayers(buffer, options, parts...))
+	must.NoError(t, gopacket.SerializeLayers(buffer, options, parts...))
 	return buffer.Bytes()
-}
-
-// check is must for a testing.TB.
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // pattern returns n bytes that are not alike.

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // counts adds up what the counters of a service must say.
@@ -46,12 +47,12 @@ func TestServerGone(t *testing.T) {
 			r.wants(name+", second", r.front, sum.in(t, in), xdpRedirect, f.toServer(in, forwarding).frame(t))
 			r.wantsCounters(name, key, sum.Stats, sum.Stats)
 
-			check(t, r.table.DeleteDestination(key, server.Addr))
+			must.NoError(t, r.table.DeleteDestination(key, server.Addr))
 			r.counted(map[string]uint64{"drop server_gone": 1}, func() { r.drops(name+", gone", r.front, in.frame(t)) })
 			syn := f.otherClient(p, port)
 			r.wants(name+", new client", r.front, syn.frame(t), xdpRedirect, f.answer(t, syn, f.unreachable).frame(t))
 
-			check(t, r.table.AddDestination(key, server))
+			must.NoError(t, r.table.AddDestination(key, server))
 			in.payload = pattern(777)
 			r.wants(name+", back", r.front, sum.in(t, in), xdpRedirect, f.toServer(in, forwarding).frame(t))
 			if forwarding == lvs.Masquerade {
@@ -67,7 +68,7 @@ func TestServerGone(t *testing.T) {
 func (r *rig) wantsCounters(what string, key lvs.ServiceKey, service, server lvs.Stats) {
 	r.t.Helper()
 	states, err := r.table.Services()
-	check(r.t, err)
+	must.NoError(r.t, err)
 	type row struct{ Service, Server lvs.Stats }
 	var got []row
 	for _, s := range states {
@@ -89,19 +90,19 @@ func TestServerGoneForGood(t *testing.T) {
 			r.tune("expire_nodest_conn", value)
 			key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.100:80"), Family: lvs.IPv4}
 			server := lvs.Destination{Addr: realServer(1, lvs.IPv4), Forwarding: lvs.Masquerade, Weight: 1}
-			must(t, r.table.AddService(lvs.Service{ServiceKey: key, Scheduler: "rr", Flags: lvs.Persistent, Timeout: time.Minute}))
-			must(t, r.table.AddDestination(key, server))
+			must.NoError(t, r.table.AddService(lvs.Service{ServiceKey: key, Scheduler: "rr", Flags: lvs.Persistent, Timeout: time.Minute}))
+			must.NoError(t, r.table.AddDestination(key, server))
 			f := flow{lvs.TCP, netip.MustParseAddrPort("203.0.113.9:40000"), key.Addr}
 			if _, ok := r.connect(f); !ok {
 				t.Fatal("no connection")
 			}
 			r.establish(f)
-			must(t, r.table.DeleteDestination(key, server.Addr))
+			must.NoError(t, r.table.DeleteDestination(key, server.Addr))
 			for range 8 {
 				r.turn(1000)
 			}
 			left, err := r.table.Connections()
-			must(t, err)
+			must.NoError(t, err)
 			if len(left) != want {
 				t.Errorf("%d connections and templates are left, want %d: %+v", len(left), want, left)
 			}

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestRepliesWithoutNeighbour: the kernel has no neighbour entry for a client on the link. No reply is delayed for
@@ -37,20 +38,20 @@ func TestRepliesWithoutNeighbour(t *testing.T) {
 // resolved yet. Replies go to the second.
 func TestUnknownGateway(t *testing.T) {
 	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
-		must(t, writeSettings(map[string]string{ // however slow this machine is
+		must.NoError(t, writeSettings(map[string]string{ // however slow this machine is
 			"net/ipv4/neigh/front/retrans_time_ms": "60000", "net/ipv6/neigh/front/retrans_time_ms": "60000",
 		}))
 		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
-			must(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.front, IP: f.router.AsSlice()}))
+			must.NoError(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.front, IP: f.router.AsSlice()}))
 			request, reply := f.request(p, masqPort), f.reply(p)
 			request.source = otherRouterMAC
-			must(t, unix.Send(ends[frontName], request.frame(t), 0))
+			must.NoError(t, unix.Send(ends[frontName], request.frame(t), 0))
 			wantFrames(t, ends[backName], f.toServer(request, lvs.Masquerade).frame(t))
-			must(t, unix.Send(ends[backName], reply.frame(t), 0))
-			eventually(t, waitTimeout, "the kernel asks", func() bool { return isAskedFor(t, r.front, f.router) })
+			must.NoError(t, unix.Send(ends[backName], reply.frame(t), 0))
+			must.Eventually(t, "the kernel asks", func() bool { return isAskedFor(t, r.front, f.router) })
 			permanent(t, r.front, f.router.String(), routerMAC)
 			wantFrames(t, ends[frontName], f.toClient(reply).frame(t))
-			must(t, unix.Send(ends[backName], reply.frame(t), 0))
+			must.NoError(t, unix.Send(ends[backName], reply.frame(t), 0))
 			wantFrames(t, ends[frontName], f.toClient(reply).frame(t))
 		})
 	})
@@ -59,15 +60,15 @@ func TestUnknownGateway(t *testing.T) {
 // TestUnknownNeighbour: the packet waits in the kernel until the server's MAC is known.
 func TestUnknownNeighbour(t *testing.T) {
 	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
-		must(t, writeSettings(map[string]string{ // however slow this machine is
+		must.NoError(t, writeSettings(map[string]string{ // however slow this machine is
 			"net/ipv4/neigh/back/retrans_time_ms": "60000", "net/ipv6/neigh/back/retrans_time_ms": "60000",
 		}))
 		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 			for forwarding, port := range forwardings {
-				must(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.back, IP: f.server.AsSlice()}))
+				must.NoError(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.back, IP: f.server.AsSlice()}))
 				in := f.request(p, port)
-				must(t, unix.Send(ends[frontName], in.frame(t), 0))
-				eventually(t, waitTimeout, "the kernel asks", func() bool { return isAskedFor(t, r.back, f.server) })
+				must.NoError(t, unix.Send(ends[frontName], in.frame(t), 0))
+				must.Eventually(t, "the kernel asks", func() bool { return isAskedFor(t, r.back, f.server) })
 				permanent(t, r.back, f.server.String(), serverMAC(2))
 				wantFrames(t, ends[backName], f.toServer(in, forwarding).frame(t))
 			}
@@ -83,7 +84,7 @@ func isAskedFor(t *testing.T, index int, addr netip.Addr) bool {
 func hasNeighbour(t *testing.T, index int, addr netip.Addr, state int) bool {
 	t.Helper()
 	all, err := netlink.NeighList(index, netlink.FAMILY_ALL)
-	must(t, err)
+	must.NoError(t, err)
 	return slices.ContainsFunc(all, func(n netlink.Neigh) bool {
 		return n.IP.Equal(addr.AsSlice()) && n.State == state
 	})
@@ -98,7 +99,7 @@ func TestSilentNeighbour(t *testing.T) {
 				r.receive(r.front, f.request(lvs.UDP, routePort).frame(t))
 			}
 		}
-		forget := func() { must(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.back, IP: f.server.AsSlice()})) }
+		forget := func() { must.NoError(t, netlink.NeighDel(&netlink.Neigh{LinkIndex: r.back, IP: f.server.AsSlice()})) }
 		forget()
 		r.counted(map[string]uint64{"forward route": 3}, three)
 		for range 2 {

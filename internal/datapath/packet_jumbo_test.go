@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A frame of 9,000 bytes comes in several buffers: the program sees the first, and the checksums must
@@ -23,8 +24,8 @@ func jumbo(t *testing.T, s ipPacket) ipPacket {
 func newJumboScene(t *testing.T, mtu int) *rig {
 	t.Helper()
 	r := newScene(t)
-	must(t, netlink.LinkSetMTU(links.Device(t, backName), mtu))
-	must(t, netlink.LinkSetMTU(links.Device(t, frontName), mtu))
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, backName), mtu))
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, frontName), mtu))
 	return r
 }
 

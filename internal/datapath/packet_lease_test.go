@@ -6,6 +6,8 @@ import (
 
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestLease: while a lease lasts, ARP requests and solicitations for the VIP reach the host. After it runs out they are
@@ -21,7 +23,7 @@ func TestLease(t *testing.T) {
 	}
 	for what, frame := range asks {
 		for _, f := range families {
-			must(t, r.table.SetVIPs([]VIP{{Addr: f.vip, Lasts: time.Minute}}))
+			must.NoError(t, r.table.SetVIPs([]VIP{{Addr: f.vip, Lasts: time.Minute}}))
 		}
 		r.passes(what+" while the lease lasts", r.front, frame)
 		for ago, dropped := range map[time.Duration]bool{time.Second: true, 4 * time.Second: true, 5 * time.Second: false} {
@@ -33,7 +35,7 @@ func TestLease(t *testing.T) {
 			}
 		}
 		for _, f := range families {
-			must(t, r.table.SetVIPs([]VIP{{Addr: f.vip}}))
+			must.NoError(t, r.table.SetVIPs([]VIP{{Addr: f.vip}}))
 		}
 		r.passes(what+" without a lease", r.front, frame)
 	}
@@ -43,7 +45,7 @@ func TestLease(t *testing.T) {
 func (r *rig) endLeases(ago time.Duration) {
 	r.t.Helper()
 	for _, f := range families {
-		check(r.t, r.table.maps.Leases.Put(mapped(f.vip), leaseDeadline(-ago)))
+		must.NoError(r.t, r.table.maps.Leases.Put(mapped(f.vip), leaseDeadline(-ago)))
 	}
 }
 
@@ -51,7 +53,7 @@ func (r *rig) endLeases(ago time.Duration) {
 // later. Leases go by the real clock, so it repeats a run that a busy machine has delayed for longer.
 func (r *rig) verdictAfterLeases(t *testing.T, ago time.Duration, frame []byte) (verdict uint32) {
 	t.Helper()
-	eventually(t, waitTimeout, "a run that is not delayed", func() bool {
+	must.Eventually(t, "a run that is not delayed", func() bool {
 		begin := time.Now()
 		r.endLeases(ago)
 		verdict, _ = r.receive(r.front, frame)

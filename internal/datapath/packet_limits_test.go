@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestThresholds: a server takes no connections once it reaches its upper threshold. It takes them again below the
@@ -98,7 +99,7 @@ func TestThresholdEdited(t *testing.T) {
 				l.connect()
 			}
 			server.Upper = test.upper
-			must(t, r.table.EditDestination(k, server))
+			must.NoError(t, r.table.EditDestination(k, server))
 			if got := l.connect(); got != test.takes {
 				t.Errorf("it takes another connection: %t, want %t", got, test.takes)
 			}

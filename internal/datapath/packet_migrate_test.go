@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestSharesPacketsWithIPVS pins what package migrate relies on: which packets reach ip_vs while both have a service.
@@ -20,7 +21,7 @@ func TestSharesPacketsWithIPVS(t *testing.T) {
 				r.passes("its reply", r.back, reply.frame(t))
 
 				ours := r.openConnection(f, lvs.TCP, port)
-				must(t, r.table.Flush())
+				must.NoError(t, r.table.Flush())
 				r.passes("a new client without services", r.front, f.otherClient(lvs.TCP, port).frame(t))
 				r.drops("a connection that ip_vs may lack", r.front, ours.frame(t))
 				if left, err := r.table.Connections(); err != nil || len(left) != 1 || left[0].Destination.Addr() != f.server {

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestForwardingSwitchedOff: writing 0 to ip_forward, as tutorials on direct routing advise, also switches forwarding
@@ -21,11 +22,11 @@ func TestForwardingSwitchedOff(t *testing.T) {
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		off := map[string]string{"net/ipv4/ip_forward": "0", "net/ipv6/conf/all/forwarding": "0"}
 		on := map[string]string{"net/ipv4/ip_forward": "1", "net/ipv6/conf/all/forwarding": "1"}
-		must(t, writeSettings(on))
+		must.NoError(t, writeSettings(on))
 		in, out := f.request(p, masqPort), f.reply(p)
 		for _, when := range []string{"on", "off"} {
 			if when == "off" {
-				must(t, writeSettings(off))
+				must.NoError(t, writeSettings(off))
 				for _, name := range forwardingSettings {
 					if value, err := sysctl.Get(name); err != nil || value != "0" {
 						t.Fatalf("%s is %q, %v: the kernel does not carry the switch over to lo", name, value, err)
@@ -47,21 +48,21 @@ func TestDirectorsMACChanges(t *testing.T) {
 		mac := net.HardwareAddr{2, 0, 0, 0, 2, 0x70}
 		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 			mac[5]++
-			must(t, netlink.LinkSetHardwareAddr(links.Device(t, frontName), mac))
+			must.NoError(t, netlink.LinkSetHardwareAddr(links.Device(t, frontName), mac))
 			in := f.request(p, routePort)
 			foreign := in
 			in.destination, foreign.destination = mac, net.HardwareAddr{2, 0, 0, 0, 2, 0x99}
 			before := r.outcomes()["forward route"]
 			for range 3 {
-				must(t, unix.Send(ends[frontName], foreign.frame(t), 0))
-				must(t, unix.Send(ends[frontName], in.frame(t), 0))
+				must.NoError(t, unix.Send(ends[frontName], foreign.frame(t), 0))
+				must.NoError(t, unix.Send(ends[frontName], in.frame(t), 0))
 				wantFrames(t, ends[backName], f.toServer(in, lvs.DirectRoute).frame(t))
 			}
 			if n := r.outcomes()["forward route"] - before; n != 3 {
 				t.Errorf("%d frames were forwarded, want 3: those for another machine must pass", n)
 			}
 			var stored uint64
-			must(t, r.objects.IngressMacs.Lookup(uint32(r.front), &stored))
+			must.NoError(t, r.objects.IngressMacs.Lookup(uint32(r.front), &stored))
 			if stored != macWord(mac) {
 				t.Errorf("the stored MAC is %#x, want %#x", stored, macWord(mac))
 			}

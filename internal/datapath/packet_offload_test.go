@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // established opens a connection, and returns its next packet, with a payload of the given size.
@@ -126,7 +127,7 @@ func TestOffloadsInResets(t *testing.T) {
 		in := r.established(f.request(lvs.TCP, routePort), 0)
 		r.receive(r.front, in.frame(t))
 		_, err := r.table.Reset(f.service(lvs.TCP, routePort), f.destination(routePort, lvs.DirectRoute, 1).Addr)
-		must(t, err)
+		must.NoError(t, err)
 		for _, payload := range []int{0, 1, 60_000, bigTCP} {
 			for _, in.flags = range []string{"A", "F"} {
 				in.payload = pattern(payload)

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // persistScene is a rig with a persistent service of three servers, rr.
@@ -29,9 +30,9 @@ func newPersistScene(t *testing.T, fam family, change func(*lvs.Service)) *persi
 	if change != nil {
 		change(&p.service)
 	}
-	must(t, p.table.AddService(p.service))
+	must.NoError(t, p.table.AddService(p.service))
 	for n := range 3 {
-		must(t, p.table.AddDestination(p.service.ServiceKey, p.server(n)))
+		must.NoError(t, p.table.AddDestination(p.service.ServiceKey, p.server(n)))
 	}
 	return p
 }
@@ -142,7 +143,7 @@ func compact(s string) []string {
 // templates returns the state and the remaining seconds, rounded, of each template.
 func (r *rig) templates() (all []string) {
 	connections, err := r.table.Connections()
-	check(r.t, err)
+	must.NoError(r.t, err)
 	for _, c := range connections {
 		if c.Template {
 			state := map[lvs.State]string{0: "NONE", 1: "ASSURED"}[c.State]
@@ -211,7 +212,7 @@ func TestTemplateKeys(t *testing.T) {
 				t.Errorf("connections to %v went to %v, want %d servers", test.ports, servers, test.servers)
 			}
 			connections, err := p.table.Connections()
-			must(t, err)
+			must.NoError(t, err)
 			var got []key
 			for _, c := range connections {
 				if c.Template {
@@ -241,12 +242,12 @@ func TestOtherPorts(t *testing.T) {
 func TestTemplateOfDeleted(t *testing.T) {
 	p := newPersistScene(t, families[0], nil)
 	first := p.connect(p.client(1), 80)
-	must(t, p.table.DeleteDestination(p.service.ServiceKey, netip.AddrPortFrom(netip.MustParseAddr(first), 80)))
+	must.NoError(t, p.table.DeleteDestination(p.service.ServiceKey, netip.AddrPortFrom(netip.MustParseAddr(first), 80)))
 	if again := p.connect(p.client(1), 80); again == first || again == "none" {
 		t.Errorf("the client of a deleted server %s went to %s", first, again)
 	}
 	connections, err := p.table.Connections()
-	must(t, err)
+	must.NoError(t, err)
 	var old int
 	for _, c := range connections {
 		if c.Template && c.Virtual.Port() == 65535 && c.Destination.Port() == 65535 {
@@ -268,7 +269,7 @@ func TestQuiescent(t *testing.T) {
 	for n := range 3 {
 		if d := p.server(n); d.Addr.Addr().String() == first {
 			d.Weight = 0
-			must(t, p.table.EditDestination(p.service.ServiceKey, d))
+			must.NoError(t, p.table.EditDestination(p.service.ServiceKey, d))
 		}
 	}
 	if again := p.connect(p.client(1), 80); again != first {
@@ -286,11 +287,11 @@ func TestOnePacket(t *testing.T) {
 		t.Run(fam.name, func(t *testing.T) {
 			r := newRig(t, 4096)
 			k := fam.service(lvs.UDP, 53)
-			must(t, r.table.AddService(lvs.Service{ServiceKey: k, Scheduler: "rr", Flags: lvs.OnePacket}))
+			must.NoError(t, r.table.AddService(lvs.Service{ServiceKey: k, Scheduler: "rr", Flags: lvs.OnePacket}))
 			for n := range 2 {
 				addr := fam.server.As16()
 				addr[15] += byte(n)
-				must(t, r.table.AddDestination(k, lvs.Destination{
+				must.NoError(t, r.table.AddDestination(k, lvs.Destination{
 					Addr: netip.AddrPortFrom(netip.AddrFrom16(addr).Unmap(), 5353), Weight: 1, Forwarding: lvs.Masquerade,
 				}))
 			}
@@ -306,7 +307,7 @@ func TestOnePacket(t *testing.T) {
 				t.Errorf("connections %v, %v: want none", all, err)
 			}
 			state, err := r.table.Service(k)
-			must(t, err)
+			must.NoError(t, err)
 			if state.Stats.Conns != 6 || state.Stats.InPkts != 6 {
 				t.Errorf("counted %+v, want 6 connections and packets", state.Stats)
 			}

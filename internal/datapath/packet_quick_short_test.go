@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A shortService has three servers, and gets short connections.
@@ -20,7 +21,7 @@ type shortService struct {
 // shortServices adds services with every kind of scheduler and forwarding, in both families.
 func shortServices(r *rig, random *rand.Rand) (all []shortService) {
 	ways := []lvs.Forwarding{lvs.DirectRoute, lvs.Masquerade, lvs.Masquerade, lvs.Tunnel}
-	check(r.t, r.table.Begin())
+	must.NoError(r.t, r.table.Begin())
 	for _, f := range families {
 		for i, scheduler := range []string{"rr", "wrr", "wlc", "lc", "sh", "rr", "sed"} {
 			port := uint16(100 + i)
@@ -35,20 +36,20 @@ func shortServices(r *rig, random *rand.Rand) (all []shortService) {
 			if random.IntN(2) == 0 {
 				s.Flags |= lvs.QuickProbe
 			}
-			check(r.t, r.table.AddService(s.Service))
+			must.NoError(r.t, r.table.AddService(s.Service))
 			way, addr := ways[random.IntN(len(ways))], f.server
 			for range 3 {
 				d := lvs.Destination{Addr: netip.AddrPortFrom(addr, port), Forwarding: way, Weight: 1 + random.Int32N(2)}
 				if way == lvs.Masquerade {
 					d.Addr = netip.AddrPortFrom(addr, port+uint16(100*random.IntN(2)))
 				}
-				check(r.t, r.table.AddDestination(s.ServiceKey, d))
+				must.NoError(r.t, r.table.AddDestination(s.ServiceKey, d))
 				s.servers, addr = append(s.servers, d), addr.Next()
 			}
 			all = append(all, s)
 		}
 	}
-	check(r.t, r.table.Commit())
+	must.NoError(r.t, r.table.Commit())
 	return all
 }
 
@@ -117,7 +118,7 @@ func playShort(t *testing.T, seed uint64, short bool) (seen []string) {
 		}
 		if round%20 == 0 {
 			rules, err := r.table.AccessRules()
-			must(t, err)
+			must.NoError(t, err)
 			seen = append(seen, r.books(), fmt.Sprint(r.pool(), rules))
 		}
 	}
@@ -155,7 +156,7 @@ func (s shortService) send(r *rig, random *rand.Rand, p ipPacket, flags string) 
 // inLanes returns how many packets have taken a lane.
 func (r *rig) inLanes() (n uint64) {
 	counted, err := laneCounters(r.objects.Lanes)
-	check(r.t, err)
+	must.NoError(r.t, err)
 	for _, count := range counted {
 		n += count
 	}
@@ -173,7 +174,7 @@ func TestQuickWholeConnection(t *testing.T) {
 		return verdict
 	}
 	rule := lvs.AccessRule{Source: netip.PrefixFrom(f.client, 32)}
-	must(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
+	must.NoError(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
 	for range 2 { // a server's first two packets look up its hop
 		r.follow(flow{lvs.TCP, netip.AddrPortFrom(f.router, 2), f.service(lvs.TCP, routePort).Addr}, flagSYN)
 	}
@@ -181,13 +182,13 @@ func TestQuickWholeConnection(t *testing.T) {
 		send(flags)
 	}
 	rules, err := r.table.AccessRules()
-	must(t, err)
+	must.NoError(t, err)
 	if n := r.inLanes(); n != 5 || rules[0].Hits != 5 {
 		t.Errorf("%d packets took a lane and the rule has %d hits, want 5 and 5", n, rules[0].Hits)
 	}
 	rule.Deny = true
 	for range 2 { // the second list is in the half that had the first rule
-		must(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
+		must.NoError(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
 	}
 	if verdict := send("A"); verdict != xdpDrop {
 		t.Errorf("verdict %d after a rule denied the client, want a drop", verdict)
@@ -204,7 +205,7 @@ func TestCredit(t *testing.T) {
 	for i, f := range flows {
 		r.follow(f, flagSYN)
 		n, err := connectionsInUse(r.objects.Pool, r.objects.Credits)
-		must(t, err)
+		must.NoError(t, err)
 		if int(n) != i+1 || int(r.pool().HalfOpen) != i+1 {
 			t.Fatalf("after %d SYNs: %d connections, %d half-open", i+1, n, r.pool().HalfOpen)
 		}
@@ -213,7 +214,7 @@ func TestCredit(t *testing.T) {
 		r.establish(f)
 	}
 	credit, err := totalCredit(r.objects.Credits)
-	must(t, err)
+	must.NoError(t, err)
 	if r.pool().HalfOpen != 0 || credit.HalfOpen > size/2048 {
 		t.Errorf("%d half-open connections and %d on credit, want 0 and at most %d", r.pool().HalfOpen, credit.HalfOpen, size/2048)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A quickFlow is a connection to a service with one server.
@@ -40,14 +41,14 @@ func quickFlows(r *rig, random *rand.Rand) (flows []quickFlow) {
 	for port := range int(r.objects.Lanes.MaxEntries()) - len(flows)/2 {
 		filling = append(filling, families[0].destination(uint16(1+port), lvs.Masquerade, 1))
 	}
-	check(r.t, r.table.Begin())
+	must.NoError(r.t, r.table.Begin())
 	for i, f := range flows {
 		if i == len(flows)/2 {
 			r.addService(families[0].service(lvs.TCP, 99), filling...)
 		}
 		r.addService(f.service, f.server)
 	}
-	check(r.t, r.table.Commit())
+	must.NoError(r.t, r.table.Commit())
 	return flows
 }
 
@@ -114,9 +115,9 @@ func (f quickFlow) change(r *rig, random *rand.Rand) error {
 // books returns all counters, rates and connection states as text.
 func (r *rig) books() string {
 	services, err := r.table.Services()
-	check(r.t, err)
+	must.NoError(r.t, err)
 	conns, err := r.table.Connections()
-	check(r.t, err)
+	must.NoError(r.t, err)
 	lines := []string{fmt.Sprint(r.outcomes())}
 	for _, s := range services {
 		if len(s.Destinations) <= 3 {

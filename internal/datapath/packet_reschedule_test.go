@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestReschedule: a proxy reuses a port whose entry leads to a server that has left. With direct routing that entry is in
@@ -45,16 +46,16 @@ func TestReschedule(t *testing.T) {
 			server := func(n int, weight int32) lvs.Destination {
 				return lvs.Destination{Addr: servers[n], Forwarding: lvs.DirectRoute, Weight: weight}
 			}
-			must(t, r.table.AddService(service))
-			must(t, r.table.AddDestination(key, server(old, 1)))
+			must.NoError(t, r.table.AddService(service))
+			must.NoError(t, r.table.AddDestination(key, server(old, 1)))
 			f := flow{key.Protocol, netip.MustParseAddrPort("203.0.113.9:40000"), key.Addr}
 			r.clientPackets(f, flagSYN, flagACK, flagFIN|flagACK)
 
-			must(t, r.table.AddDestination(key, server(other, 1)))
+			must.NoError(t, r.table.AddDestination(key, server(other, 1)))
 			if c.deleted {
-				must(t, r.table.DeleteDestination(key, servers[old]))
+				must.NoError(t, r.table.DeleteDestination(key, servers[old]))
 			} else {
-				must(t, r.table.EditDestination(key, server(old, 0)))
+				must.NoError(t, r.table.EditDestination(key, server(old, 0)))
 			}
 			var got netip.AddrPort
 			if verdict, _ := r.receive(r.front, f.frame(frontMAC, flagSYN)); verdict == xdpRedirect {
@@ -72,7 +73,7 @@ func TestReschedule(t *testing.T) {
 
 func (r *rig) serverOfClient(client netip.AddrPort) netip.AddrPort {
 	all, err := r.table.Connections()
-	check(r.t, err)
+	must.NoError(r.t, err)
 	for _, c := range all {
 		if c.Client == client {
 			return c.Destination

@@ -9,6 +9,7 @@ import (
 	"github.com/gopacket/gopacket/layers"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // resetOf makes the RST that answers a packet, as its sender must get it.
@@ -34,14 +35,14 @@ func resetOf(t *testing.T, s ipPacket) []byte {
 			Version: 4, TTL: 64, Flags: layers.IPv4DontFragment, Protocol: layers.IPProtocolTCP,
 			SrcIP: s.to.Addr().AsSlice(), DstIP: s.from.Addr().AsSlice(),
 		}
-		check(t, tcp.SetNetworkLayerForChecksum(v4))
+		must.NoError(t, tcp.SetNetworkLayerForChecksum(v4))
 		ip = v4
 	} else {
 		v6 := &layers.IPv6{
 			Version: 6, HopLimit: 64, NextHeader: layers.IPProtocolTCP,
 			SrcIP: s.to.Addr().AsSlice(), DstIP: s.from.Addr().AsSlice(),
 		}
-		check(t, tcp.SetNetworkLayerForChecksum(v6))
+		must.NoError(t, tcp.SetNetworkLayerForChecksum(v6))
 		ip = v6
 	}
 	return append(ethernet(s.destination, s.source, s.from.Addr()), serialized(t, ip, tcp)...)
@@ -65,7 +66,7 @@ func TestReset(t *testing.T) {
 				r.receive(r.front, syn.frame(t))
 				r.receive(r.front, established.frame(t))
 				ended, err := r.table.Reset(key, server)
-				if must(t, err); len(ended) != 1 {
+				if must.NoError(t, err); len(ended) != 1 {
 					t.Fatalf("reset %v, want one connection", ended)
 				}
 				for _, flags := range []string{"A", "FA", "F"} {
@@ -96,7 +97,7 @@ func TestResetHalfOpen(t *testing.T) {
 	syn := fam.request(lvs.TCP, routePort)
 	r.receive(r.front, syn.frame(t))
 	_, err := r.table.Reset(fam.service(lvs.TCP, routePort), fam.destination(routePort, lvs.DirectRoute, 1).Addr)
-	must(t, err)
+	must.NoError(t, err)
 	r.wants("the SYN again", r.front, syn.frame(t), xdpRedirect, resetOf(t, syn))
 	if all, err := r.table.Connections(); err != nil || len(all) != 0 {
 		t.Errorf("connections %v, %v: want none", all, err)
@@ -113,11 +114,11 @@ func TestResetUDP(t *testing.T) {
 	other := server
 	other.Addr = realServer(7, lvs.IPv4)
 	_, err := r.table.Reset(key, server.Addr)
-	must(t, err)
+	must.NoError(t, err)
 	server.Weight = 0
-	must(t, r.table.EditDestination(key, server))
+	must.NoError(t, r.table.EditDestination(key, server))
 	other.Addr = netip.AddrPortFrom(other.Addr.Addr(), routePort)
-	must(t, r.table.AddDestination(key, other))
+	must.NoError(t, r.table.AddDestination(key, other))
 	mac := serverMAC(other.Addr.Addr().As4()[3])
 	r.wants("the next datagram", r.front, datagram.frame(t), xdpRedirect, datagram.sent(backMAC, mac).frame(t))
 }

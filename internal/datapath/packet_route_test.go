@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var otherRouterMAC = net.HardwareAddr{2, 0, 0, 0, 2, 0xfd}
@@ -19,12 +20,12 @@ func routeFrom(t *testing.T, from, gateway netip.Addr, index int, narrow func(*n
 	t.Helper()
 	const table = 100
 	permanent(t, index, gateway.String(), otherRouterMAC)
-	must(t, netlink.RouteReplace(&netlink.Route{Table: table, Gw: gateway.AsSlice(), LinkIndex: index}))
+	must.NoError(t, netlink.RouteReplace(&netlink.Route{Table: table, Gw: gateway.AsSlice(), LinkIndex: index}))
 	rule := netlink.NewRule()
 	rule.Table, rule.Src = table, netlink.NewIPNet(from.AsSlice())
 	narrow(rule)
-	must(t, netlink.RuleAdd(rule))
-	t.Cleanup(func() { must(t, netlink.RuleDel(rule)) })
+	must.NoError(t, netlink.RuleAdd(rule))
+	t.Cleanup(func() { must.NoError(t, netlink.RuleDel(rule)) })
 }
 
 // TestReplyFollowsRules: a NAT reply is routed as it leaves, with the VIP and its port as the source.
@@ -81,7 +82,7 @@ func TestStaleNeighbour(t *testing.T) {
 	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
 		r.probing = true
 		for _, name := range []string{"ipv4/neigh/front", "ipv6/neigh/front", "ipv4/neigh/back", "ipv6/neigh/back"} {
-			must(t, writeSettings(map[string]string{"net/" + name + "/delay_first_probe_time": "600"}))
+			must.NoError(t, writeSettings(map[string]string{"net/" + name + "/delay_first_probe_time": "600"}))
 		}
 		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 			route, masq, reply := f.request(p, routePort), f.request(p, masqPort), f.reply(p)
@@ -96,11 +97,11 @@ func TestStaleNeighbour(t *testing.T) {
 				{"reply", backName, frontName, r.front, f.router, reply, f.toClient(reply)},
 			} {
 				send := func() {
-					must(t, unix.Send(ends[row.arrives], row.in.frame(t), 0))
+					must.NoError(t, unix.Send(ends[row.arrives], row.in.frame(t), 0))
 					wantFrames(t, ends[row.leaves], row.out.frame(t))
 				}
 				send()
-				must(t, netlink.NeighSet(&netlink.Neigh{
+				must.NoError(t, netlink.NeighSet(&netlink.Neigh{
 					LinkIndex: row.index, IP: row.neighbour.AsSlice(), HardwareAddr: row.out.destination, State: unix.NUD_STALE,
 				}))
 				r.turn(1000)
@@ -131,7 +132,7 @@ func TestNeighbourWithGroupMAC(t *testing.T) {
 			permanent(t, r.back, f.server.String(), out.destination)
 			for range 2 {
 				r.turn(5000)
-				must(t, unix.Send(ends[frontName], in.frame(t), 0))
+				must.NoError(t, unix.Send(ends[frontName], in.frame(t), 0))
 				wantFrames(t, ends[backName], out.frame(t))
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"github.com/vishvananda/netns"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // family holds the addresses and ICMP types of IPv4 or IPv6. Every packet test runs with both.
@@ -71,9 +72,9 @@ func newScene(t *testing.T) *rig {
 
 func (r *rig) addService(k lvs.ServiceKey, servers ...lvs.Destination) {
 	r.t.Helper()
-	check(r.t, r.table.AddService(lvs.Service{ServiceKey: k, Scheduler: "rr"}))
+	must.NoError(r.t, r.table.AddService(lvs.Service{ServiceKey: k, Scheduler: "rr"}))
 	for _, d := range servers {
-		check(r.t, r.table.AddDestination(k, d))
+		must.NoError(r.t, r.table.AddDestination(k, d))
 	}
 }
 
@@ -122,12 +123,12 @@ func (f family) toClient(s ipPacket) ipPacket {
 func (r *rig) subtest(t *testing.T, name string, f func(t *testing.T)) {
 	t.Helper()
 	here, err := netns.Get()
-	must(t, err)
+	must.NoError(t, err)
 	defer here.Close()
 	defer func(before testing.TB) { r.t = before }(r.t)
 	t.Run(name, func(t *testing.T) {
 		runtime.LockOSThread()
-		must(t, netns.Set(here))
+		must.NoError(t, netns.Set(here))
 		r.t = t
 		f(t)
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestStandby: every packet for a VIP on standby passes to the host, until the VIP is active again.
@@ -18,7 +19,7 @@ func TestStandby(t *testing.T) {
 			request := f.request(p, port)
 			forwarded := f.toServer(request, forwarding).frame(t)
 			r.wants("before", r.front, request.frame(t), xdpRedirect, forwarded)
-			must(t, r.table.SetStandby(f.vip, true))
+			must.NoError(t, r.table.SetStandby(f.vip, true))
 			r.passes("a known connection's", r.front, request.frame(t))
 			fresh := request
 			fresh.from = netip.AddrPortFrom(f.client, clientPort+1)
@@ -26,13 +27,13 @@ func TestStandby(t *testing.T) {
 			for _, fragment := range fresh.fragments(t, 24) {
 				r.passes("a fragment", r.front, fragment)
 			}
-			must(t, r.table.SetStandby(f.vip, false))
+			must.NoError(t, r.table.SetStandby(f.vip, false))
 			r.wants("afterwards", r.front, request.frame(t), xdpRedirect, forwarded)
 		}
 	})
-	must(t, r.table.SetStandby(families[0].vip, true))
+	must.NoError(t, r.table.SetStandby(families[0].vip, true))
 	got, err := r.table.Standby()
-	must(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff([]netip.Addr{families[0].vip}, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
 		t.Errorf("VIPs on standby (-want +got):\n%s", diff)
 	}
@@ -51,7 +52,7 @@ func TestLeaving(t *testing.T) {
 		unknown := first
 		known.flags, unknown.flags = "A", "A"
 
-		must(t, r.table.SetVIPs([]VIP{{Addr: f.vip, Standby: true, Leaving: time.Hour}}))
+		must.NoError(t, r.table.SetVIPs([]VIP{{Addr: f.vip, Standby: true, Leaving: time.Hour}}))
 		stray := r.drops
 		if p != lvs.TCP {
 			stray = r.passes
@@ -60,8 +61,8 @@ func TestLeaving(t *testing.T) {
 		stray("another server's connection", r.front, known.frame(t))
 		r.passes("a connection that the new director has scheduled", r.front, unknown.frame(t))
 
-		must(t, r.table.SetVIPs([]VIP{{Addr: f.vip, Standby: true}}))
+		must.NoError(t, r.table.SetVIPs([]VIP{{Addr: f.vip, Standby: true}}))
 		r.passes("a first packet, later", r.front, first.frame(t))
-		must(t, r.table.SetStandby(f.vip, false))
+		must.NoError(t, r.table.SetStandby(f.vip, false))
 	})
 }

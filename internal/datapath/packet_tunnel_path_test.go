@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // eachTunnel runs f for every pool.
@@ -213,14 +214,14 @@ func TestTunnelAnswers(t *testing.T) {
 		})
 		service := p.inner.service(lvs.TCP, p.port)
 		_, state, err := r.table.find(service)
-		must(t, err)
+		must.NoError(t, err)
 		slot := r.table.list(state.Block)[0].slot()
 		source := r.table.dests.at(slot).Source
 		r.table.dests.at(slot).Source = directorAddr{}
 		r.counted(map[string]uint64{"drop no_source": 1}, func() {
 			r.drops("no source", r.front, p.inner.request(lvs.TCP, p.port).frame(t))
 		})
-		must(t, r.table.EditDestination(service, p.server))
+		must.NoError(t, r.table.EditDestination(service, p.server))
 		if got := r.table.dests.at(slot).Source; got != source {
 			t.Errorf("source %v after an edit, want %v", got, source)
 		}
@@ -242,7 +243,7 @@ func TestTunnelEdited(t *testing.T) {
 		}
 		to := p.server
 		to.Addr = netip.AddrPortFrom(first.server.Addr.Addr(), first.port)
-		must(t, r.table.EditDestination(service, to))
+		must.NoError(t, r.table.EditDestination(service, to))
 		_, out := r.receive(r.front, in.frame(t))
 		if want := 14 + len(in.packet(t)) + p.overhead(); len(out) != want {
 			t.Errorf("%s: %d bytes sent, want %d", p.name, len(out), want)
@@ -250,7 +251,7 @@ func TestTunnelEdited(t *testing.T) {
 	}
 	to := first.server
 	to.Forwarding = lvs.DirectRoute
-	must(t, r.table.EditDestination(service, to))
+	must.NoError(t, r.table.EditDestination(service, to))
 	r.counted(map[string]uint64{"forward tunnel": 1}, func() { r.receive(r.front, in.frame(t)) })
 	in.from = netip.AddrPortFrom(first.inner.client, 999)
 	r.counted(map[string]uint64{"forward route": 1}, func() { r.receive(r.front, in.frame(t)) })
@@ -261,7 +262,7 @@ func TestTunnelListed(t *testing.T) {
 	r := newTunnelScene(t)
 	for _, p := range tunnelPools() {
 		state, err := r.table.Service(p.inner.service(lvs.TCP, p.port))
-		must(t, err)
+		must.NoError(t, err)
 		if got := state.Destinations[0]; got != p.server {
 			t.Errorf("%s: listed %+v, want %+v", p.name, got, p.server)
 		}
@@ -269,7 +270,7 @@ func TestTunnelListed(t *testing.T) {
 	p := tunnelPools()[1] // an IPv6 server of an IPv4 service
 	r.receive(r.front, p.inner.request(lvs.TCP, p.port).frame(t))
 	all, err := r.table.Connections()
-	must(t, err)
+	must.NoError(t, err)
 	if !slices.ContainsFunc(all, func(c lvs.Connection) bool {
 		return c.Destination == p.server.Addr && c.Forwarding == lvs.Tunnel
 	}) {
@@ -281,7 +282,7 @@ func TestTunnelListed(t *testing.T) {
 func TestTunnelJumbo(t *testing.T) {
 	r := newTunnelScene(t)
 	for _, name := range []string{frontName, backName} {
-		must(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
+		must.NoError(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
 	}
 	r.eachTunnel(t, func(t *testing.T, p tunnelPool) {
 		for _, protocol := range protocols {
@@ -325,19 +326,19 @@ func TestTunnelSource(t *testing.T) {
 	r := newTunnelScene(t)
 	p := tunnelPools()[0]
 	_, state, err := r.table.find(p.inner.service(lvs.TCP, p.port))
-	must(t, err)
+	must.NoError(t, err)
 	d := r.table.dests.at(r.table.list(state.Block)[0].slot())
 	if want := mapped(p.outer.director()); d.Source != want {
 		t.Fatalf("source %v, want %v", d.Source, want)
 	}
 	other := netip.MustParseAddr("198.51.100.251")
 	links.AddAddress(t, backName, other.String()+"/32")
-	check(t, netlink.RouteReplace(&netlink.Route{
+	must.NoError(t, netlink.RouteReplace(&netlink.Route{
 		LinkIndex: r.back, Scope: netlink.SCOPE_LINK, Src: other.AsSlice(),
 		Dst: &net.IPNet{IP: p.server.Addr.Addr().AsSlice(), Mask: net.CIDRMask(32, 32)},
 	}))
 	r.table.chunks = nil // as a command finds it
-	must(t, r.table.loadState())
+	must.NoError(t, r.table.loadState())
 	if d.Source != mapped(other) {
 		t.Errorf("source %v after the route changed, want %v", d.Source, other)
 	}

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"net/netip"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestRecordTunnels writes what ip_vs does with the frames of tunnelRequests and errors to the file that
@@ -41,10 +41,10 @@ func TestRecordTunnels(t *testing.T) {
 		"ipv4/conf/all/rp_filter=0", "ipv4/conf/front/rp_filter=0", "ipv4/conf/back/rp_filter=0",
 	} {
 		name, value, _ := strings.Cut(setting, "=")
-		must(t, os.WriteFile("/proc/sys/net/"+name, []byte(value), 0o644))
+		must.NoError(t, os.WriteFile("/proc/sys/net/"+name, []byte(value), 0o644))
 	}
 	for _, name := range []string{frontName, backName} {
-		command(t, "ethtool", "-K", name, "tx", "off", "tso", "off", "gso", "off")
+		must.Run(t, "ethtool", "-K", name, "tx", "off", "tso", "off", "gso", "off")
 	}
 	w := &wire{t: t, ports: map[string]*tap{frontName: newTap(t, frontName), backName: newTap(t, backName)}}
 	time.Sleep(2 * time.Second) // until the interfaces have sent their own startup packets
@@ -52,8 +52,8 @@ func TestRecordTunnels(t *testing.T) {
 	for _, p := range tunnelPools() {
 		service := netip.AddrPortFrom(p.inner.vip, p.port).String()
 		for _, option := range []string{"-t", "-u"} {
-			command(t, "ipvsadm", "-A", option, service, "-s", "rr")
-			command(t, "ipvsadm", append([]string{"-a", option, service, "-r", p.server.Addr.String(), "-i"},
+			must.Run(t, "ipvsadm", "-A", option, service, "-s", "rr")
+			must.Run(t, "ipvsadm", append([]string{"-a", option, service, "-r", p.server.Addr.String(), "-i"},
 				strings.Fields(p.switches)...)...)
 		}
 		fmt.Fprintf(&w.text, "pool %s\n", p.name)
@@ -64,7 +64,7 @@ func TestRecordTunnels(t *testing.T) {
 		p.narrow(t)
 		w.sizes(p, narrowMTU)
 	}
-	must(t, os.WriteFile(os.Getenv("TUNNEL_RECORDING"), w.text.Bytes(), 0o644))
+	must.NoError(t, os.WriteFile(os.Getenv("TUNNEL_RECORDING"), w.text.Bytes(), 0o644))
 }
 
 // tunnelRequests are the frames that a pool's client sends, each of a connection of its own.
@@ -192,8 +192,8 @@ type tap struct{ fd int }
 
 func newTap(t *testing.T, name string) *tap {
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW, int(bigEndian(unix.ETH_P_ALL)))
-	must(t, err)
-	must(t, unix.Bind(fd, &unix.SockaddrLinklayer{
+	must.NoError(t, err)
+	must.NoError(t, unix.Bind(fd, &unix.SockaddrLinklayer{
 		Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: links.Device(t, name+"_peer").Attrs().Index,
 	}))
 	return &tap{fd}
@@ -202,7 +202,7 @@ func newTap(t *testing.T, name string) *tap {
 // step sends a frame and writes down what comes of it.
 func (w *wire) step(name, port string, frame []byte) []wireFrame {
 	_, err := unix.Write(w.ports[port].fd, frame)
-	must(w.t, err)
+	must.NoError(w.t, err)
 	out := w.collect(250 * time.Millisecond)
 	fmt.Fprintf(&w.text, "step %s\nin %s %x\n", name, port, frame)
 	for _, f := range out {
@@ -227,7 +227,7 @@ func (w *wire) collect(first time.Duration) []wireFrame {
 			}
 			buffer := make([]byte, 65536)
 			n, from, err := unix.Recvfrom(w.ports[name].fd, buffer, 0)
-			must(w.t, err)
+			must.NoError(w.t, err)
 			if from.(*unix.SockaddrLinklayer).Pkttype == unix.PACKET_OUTGOING || isGreeting(buffer[:n]) {
 				continue
 			}
@@ -240,10 +240,3 @@ func (w *wire) collect(first time.Duration) []wireFrame {
 
 // isGreeting reports whether a frame is one that interfaces send by themselves: ARP or multicast.
 func isGreeting(frame []byte) bool { return frame[0]&1 != 0 || frame[12] == 0x08 && frame[13] == 0x06 }
-
-func command(t *testing.T, name string, args ...string) {
-	t.Helper()
-	if output, err := exec.Command(name, args...).CombinedOutput(); err != nil {
-		t.Fatalf("%s %v: %v\n%s", name, args, err, output)
-	}
-}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // tunnelKinds are ipvsadm's ways to tunnel. The names are those of the recording.
@@ -115,7 +116,7 @@ const narrowMTU = 1290
 func (p tunnelPool) narrow(t *testing.T) {
 	t.Helper()
 	server := p.server.Addr.Addr()
-	check(t, netlink.RouteReplace(&netlink.Route{
+	must.NoError(t, netlink.RouteReplace(&netlink.Route{
 		LinkIndex: links.Device(t, backName).Attrs().Index, MTU: narrowMTU, MTULock: true, Scope: netlink.SCOPE_LINK,
 		Dst: &net.IPNet{IP: server.AsSlice(), Mask: net.CIDRMask(server.BitLen(), server.BitLen())},
 	}))

@@ -12,16 +12,18 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // recordedTunnels returns what ip_vs of Linux 6.1 did, step by step, for each pool: testdata/tunnel/record.sh.
 func recordedTunnels(t *testing.T) map[string][]tunnelStep {
 	t.Helper()
 	file, err := os.Open("testdata/tunnel/ip_vs-6.1.txt.gz")
-	must(t, err)
+	must.NoError(t, err)
 	defer file.Close()
 	text, err := gzip.NewReader(file)
-	must(t, err)
+	must.NoError(t, err)
 	pools, pool := map[string][]tunnelStep{}, ""
 	lines := bufio.NewScanner(text)
 	for lines.Scan() {
@@ -41,7 +43,7 @@ func recordedTunnels(t *testing.T) map[string][]tunnelStep {
 			t.Fatalf("recording: %q", lines.Text())
 		}
 	}
-	must(t, lines.Err())
+	must.NoError(t, lines.Err())
 	return pools
 }
 
@@ -49,7 +51,7 @@ func parseWireFrame(t *testing.T, text string) wireFrame {
 	t.Helper()
 	port, digits, _ := strings.Cut(text, " ")
 	frame, err := hex.DecodeString(digits)
-	must(t, err)
+	must.NoError(t, err)
 	return wireFrame{port, frame}
 }
 

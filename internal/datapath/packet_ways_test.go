@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestOutWithoutEthernet: the server is behind a tun device, which gets bare IP packets. The first one waits for
@@ -21,14 +22,14 @@ func TestOutWithoutEthernet(t *testing.T) {
 	eachWay(t, func(t *testing.T, r *rig, ends map[string]int) {
 		tun := openTun(t, "tun0")
 		for _, f := range families {
-			must(t, netlink.RouteAdd(&netlink.Route{
+			must.NoError(t, netlink.RouteAdd(&netlink.Route{
 				LinkIndex: links.Device(t, "tun0").Attrs().Index, Dst: netlink.NewIPNet(f.server.AsSlice()),
 			}))
 		}
 		r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 			for forwarding, port := range forwardings {
 				in := f.request(p, port)
-				must(t, unix.Send(ends[frontName], in.frame(t), 0))
+				must.NoError(t, unix.Send(ends[frontName], in.frame(t), 0))
 				wantFrames(t, tun, f.toServer(in, forwarding).frame(t)[ethernetHeader:])
 			}
 		})
@@ -41,13 +42,13 @@ func openTun(t *testing.T, name string) int {
 	if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ENODEV) {
 		t.Skip("this machine has no tun devices")
 	}
-	must(t, err)
-	t.Cleanup(func() { must(t, unix.Close(fd)) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, unix.Close(fd)) })
 	request, err := unix.NewIfreq(name)
-	must(t, err)
+	must.NoError(t, err)
 	request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
-	must(t, unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
-	must(t, netlink.LinkSetUp(links.Device(t, name)))
+	must.NoError(t, unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
+	must.NoError(t, netlink.LinkSetUp(links.Device(t, name)))
 	return fd
 }
 
@@ -60,7 +61,7 @@ func TestFirstFragmentLast(t *testing.T) {
 			for _, later := range frames[1:] {
 				r.sendCounted(t, ends[frontName], later, "hold fragment")
 			}
-			must(t, unix.Send(ends[frontName], frames[0], 0))
+			must.NoError(t, unix.Send(ends[frontName], frames[0], 0))
 			wantFrames(t, ends[backName], f.toServer(in, lvs.Masquerade).fragments(t, cuts...)...)
 		})
 	})
@@ -70,8 +71,8 @@ func TestFirstFragmentLast(t *testing.T) {
 func (r *rig) sendCounted(t *testing.T, fd int, frame []byte, outcome string) {
 	t.Helper()
 	before := r.outcomes()[outcome]
-	must(t, unix.Send(fd, frame, 0))
-	eventually(t, waitTimeout, "a packet is counted as "+outcome, func() bool { return r.outcomes()[outcome] > before })
+	must.NoError(t, unix.Send(fd, frame, 0))
+	must.Eventually(t, "a packet is counted as "+outcome, func() bool { return r.outcomes()[outcome] > before })
 }
 
 // TestTagsAtTC: the kernel moves a tag into the metadata before TC. A VLAN's packet is left to the VLAN's device, but
@@ -83,7 +84,7 @@ func TestTagsAtTC(t *testing.T) {
 		in := f.request(p, masqPort)
 		tagged := func(id byte) []byte { return slices.Insert(in.frame(t), 12, 0x81, 0, 0x60, id) }
 		r.sendCounted(t, ends[frontName], tagged(7), "pass other")
-		must(t, unix.Send(ends[frontName], tagged(0), 0))
+		must.NoError(t, unix.Send(ends[frontName], tagged(0), 0))
 		wantFrames(t, ends[backName], f.toServer(in, lvs.Masquerade).frame(t))
 	})
 }
@@ -148,6 +149,6 @@ func TestJumboHeader(t *testing.T) {
 	in := r.established(f.request(lvs.TCP, masqPort), 3000)
 	run := ebpf.RunOptions{Data: jumbo(in), DataOut: make([]byte, 4096), Context: skb}
 	_, err := r.borrowed.programsAtTC(t).DroverTc.Run(&run)
-	must(t, err)
+	must.NoError(t, err)
 	sameBytes(t, "to the server", jumbo(f.toServer(in, lvs.Masquerade)), run.DataOut)
 }

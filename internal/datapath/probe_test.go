@@ -10,13 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // This kernel has all required features, and probing them takes no noticeable time.
 func TestProbeKernel(t *testing.T) {
 	links.NeedRoot(t)
 	start := time.Now()
-	must(t, probeKernel())
+	must.NoError(t, probeKernel())
 	t.Logf("%v", time.Since(start))
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -20,9 +21,9 @@ import (
 func wantReconciled(t *testing.T, when, want string, also ...string) {
 	t.Helper()
 	h, err := Reconcile(also...)
-	must(t, err)
+	must.NoError(t, err)
 	status, err := ReadStatus()
-	must(t, err)
+	must.NoError(t, err)
 	var words []string
 	for _, i := range status.Interfaces {
 		words = append(words, i.Name+":"+string(i.Hook))
@@ -40,7 +41,7 @@ func wantReconciled(t *testing.T, when, want string, also ...string) {
 		return
 	}
 	again, err := Reconcile(also...)
-	must(t, err)
+	must.NoError(t, err)
 	if !h.Holds() || len(status.Detached) > 0 || !status.HasPair || len(again.Attached) > 0 {
 		t.Fatalf("%s: holds: %t, detached: %q, attached again: %v", when, h.Holds(), status.Detached, again.Attached)
 	}
@@ -49,18 +50,18 @@ func wantReconciled(t *testing.T, when, want string, also ...string) {
 func removeHook(t *testing.T, f folder, kind hookKind, name string) {
 	t.Helper()
 	pin := f.Pin(kind.pin(links.Device(t, name).Attrs().Index))
-	must(t, errors.Join(pins.DetachProgram(pin), pins.RemoveTCFilters(kind.filter(), nil)))
+	must.NoError(t, errors.Join(pins.DetachProgram(pin), pins.RemoveTCFilters(kind.filter(), nil)))
 }
 
 // TestReconcile takes one data path with named interfaces through many changes, as loading is slow.
 func TestReconcile(t *testing.T) {
 	f := mountedFolder(t)
 	_, err := Load(Options{Interfaces: []string{"a"}, Connections: minConnections, Await: true})
-	must(t, err)
+	must.NoError(t, err)
 	wantReconciled(t, "before the interface is there", "missing:a")
 	links.AddVeth(t, "a", "a_peer")
 	wantReconciled(t, "late", "a:tc")
-	must(t, netlink.LinkDel(links.Device(t, "a")))
+	must.NoError(t, netlink.LinkDel(links.Device(t, "a")))
 	wantReconciled(t, "deleted", "missing:a")
 	links.AddVeth(t, "a", "a_peer")
 	if s, err := ReadStatus(); err != nil || len(s.Detached) != 1 {
@@ -70,30 +71,30 @@ func TestReconcile(t *testing.T) {
 
 	for kind, name := range map[*hookKind]string{&entryHook: "a", &hookKinds[2]: "a", &localHook: "lo"} {
 		h, err := Reconcile()
-		must(t, err)
+		must.NoError(t, err)
 		if removeHook(t, f, *kind, name); h.Holds() {
 			t.Errorf("nobody misses the hook %q", kind.name)
 		}
 		wantReconciled(t, "without the hook "+kind.name, "a:tc")
 	}
-	must(t, sysctl.Set("net/ipv6/conf/all/forwarding", "0"))
+	must.NoError(t, sysctl.Set("net/ipv6/conf/all/forwarding", "0"))
 	wantReconciled(t, "after sysctl -p", "a:tc")
 
 	a := links.Device(t, "a")
-	must(t, errors.Join(netlink.LinkSetDown(a), netlink.LinkSetName(a, "old"), netlink.LinkSetUp(a)))
+	must.NoError(t, errors.Join(netlink.LinkSetDown(a), netlink.LinkSetName(a, "old"), netlink.LinkSetUp(a)))
 	wantReconciled(t, "renamed", "old:tc")
 	links.AddVeth(t, "a", "a_peer2")
 	wantReconciled(t, "another has its name", "a:tc old:tc")
-	must(t, netlink.LinkDel(a))
+	must.NoError(t, netlink.LinkDel(a))
 	_, err = Load(Options{Await: true})
-	must(t, err)
+	must.NoError(t, err)
 	wantReconciled(t, "gone for good", "a:tc")
 
 	bridge := &netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}}
-	must(t, errors.Join(netlink.LinkAdd(bridge), netlink.LinkSetUp(bridge), netlink.LinkSetMaster(links.Device(t, "a"), bridge)))
+	must.NoError(t, errors.Join(netlink.LinkAdd(bridge), netlink.LinkSetUp(bridge), netlink.LinkSetMaster(links.Device(t, "a"), bridge)))
 	wantReconciled(t, "a port", "br0:tc")
 	wantReconciled(t, "a VIP to come on its bridge", "br0:tc", "br0")
-	must(t, netlink.LinkDel(bridge))
+	must.NoError(t, netlink.LinkDel(bridge))
 	wantReconciled(t, "a port no more", "a:tc")
 
 	for name, address := range map[string]string{"b": "198.51.100.1/24", "c": "203.0.113.1/24", "d": "2001:db8::1/64"} {
@@ -103,7 +104,7 @@ func TestReconcile(t *testing.T) {
 	wantReconciled(t, "not named, and not needed", "a:tc")
 	server := at("198.51.100.10:80")
 	server.Forwarding = lvs.Masquerade
-	must(t, With(true, func(table *Table) error { return addBoth(table, ruleKey, server) }))
+	must.NoError(t, With(true, func(table *Table) error { return addBoth(table, ruleKey, server) }))
 	if attached, err := f.attachedInterfaces(); err != nil || len(attached) != 2 {
 		t.Errorf("after adding a NAT server behind b: %v, %v", attached, err)
 	}
@@ -112,18 +113,18 @@ func TestReconcile(t *testing.T) {
 	wantReconciled(t, "a VIP to come on d", "a:tc b:tc c:tc d:tc", "d")
 
 	pin := f.Pin(programPrefix + tcProgDroverTc)
-	must(t, os.Rename(pin, f.Pin(nextPrefix+"away")))
-	must(t, netlink.LinkDel(links.Device(t, "b")))
+	must.NoError(t, os.Rename(pin, f.Pin(nextPrefix+"away")))
+	must.NoError(t, netlink.LinkDel(links.Device(t, "b")))
 	links.AddVeth(t, "b", "b_peer")
 	links.AddAddress(t, "b", "198.51.100.1/24")
 	wantReconciled(t, "attaching fails", "a:tc c:tc d:tc unhooked:b nat:true")
-	must(t, With(true, func(table *Table) error { return table.DeleteService(ruleKey) }))
-	must(t, os.Rename(f.Pin(nextPrefix+"away"), pin))
+	must.NoError(t, With(true, func(table *Table) error { return table.DeleteService(ruleKey) }))
+	must.NoError(t, os.Rename(f.Pin(nextPrefix+"away"), pin))
 	wantReconciled(t, "attaching works again", "a:tc b:tc c:tc d:tc")
 
-	must(t, os.Remove(f.RosterPath()))
+	must.NoError(t, os.Remove(f.RosterPath()))
 	wantReconciled(t, "as an earlier version leaves it", "a:tc b:tc c:tc d:tc")
-	must(t, netlink.LinkDel(links.Device(t, "d")))
+	must.NoError(t, netlink.LinkDel(links.Device(t, "d")))
 	wantReconciled(t, "deleted after that", "a:tc b:tc c:tc missing:d")
 }
 
@@ -134,18 +135,18 @@ func TestSlowReconcileXDP(t *testing.T) {
 	f := mountedFolder(t)
 	rigLink(t, frontName, frontMAC, "192.0.2.1/24")
 	_, err := Load(Options{Connections: minConnections, Hook: pins.XDP})
-	must(t, err)
-	must(t, pins.DetachProgram(f.Pin(pins.LinkName(frontName))))
+	must.NoError(t, err)
+	must.NoError(t, pins.DetachProgram(f.Pin(pins.LinkName(frontName))))
 	wantReconciled(t, "XDP detached", "front:xdp")
 
-	must(t, pins.DetachProgram(f.Pin(pins.LinkName(frontName))))
-	must(t, netlink.LinkSetXdpFd(links.Device(t, frontName), links.PassProgram(t, "other").FD()))
+	must.NoError(t, pins.DetachProgram(f.Pin(pins.LinkName(frontName))))
+	must.NoError(t, netlink.LinkSetXdpFd(links.Device(t, frontName), links.PassProgram(t, "other").FD()))
 	wantReconciled(t, "XDP taken", "front:tc")
 
-	must(t, netlink.LinkDel(links.Device(t, frontName)))
+	must.NoError(t, netlink.LinkDel(links.Device(t, frontName)))
 	wantReconciled(t, "deleted", "missing:front")
 	_, err = Upgrade(true)
-	must(t, err)
+	must.NoError(t, err)
 	if f.hasXDP() {
 		t.Fatal("the upgrade has kept the programs for XDP")
 	}
@@ -154,6 +155,6 @@ func TestSlowReconcileXDP(t *testing.T) {
 
 	rigLink(t, backName, backMAC, "198.51.100.1/24")
 	wantReconciled(t, "a new interface", "back:tc front:xdp")
-	must(t, netlink.LinkDel(links.Device(t, backName)))
+	must.NoError(t, netlink.LinkDel(links.Device(t, backName)))
 	wantReconciled(t, "nobody needed it", "front:xdp")
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // refusingScene is wired so that XDP redirects to a veth that takes no frames.
@@ -28,13 +29,13 @@ func refusingScene(t *testing.T, connections uint32) (*rig, map[string]int) {
 func TestRefusals(t *testing.T) {
 	r, ends := refusingScene(t, 4096)
 	err := traceRefusals(&r.objects.directorMaps, func(_ string, l link.Link) error {
-		t.Cleanup(func() { must(t, l.Close()) })
+		t.Cleanup(func() { must.NoError(t, l.Close()) })
 		return nil
 	})
 	if errors.Is(err, ebpf.ErrNotSupported) {
 		t.Skip(err)
 	}
-	must(t, err)
+	must.NoError(t, err)
 	f := families[0]
 	in := f.request(lvs.UDP, routePort)
 
@@ -42,23 +43,23 @@ func TestRefusals(t *testing.T) {
 		other, ends := refusingScene(t, minConnections)
 		other.sendCounted(t, ends[frontName], in.frame(t), "forward route")
 	})
-	must(t, r.objects.XdpPorts.Delete(uint32(r.back))) // as if it ran another program
+	must.NoError(t, r.objects.XdpPorts.Delete(uint32(r.back))) // as if it ran another program
 	byBack := in
 	byBack.destination = backMAC
 	r.sendCounted(t, ends[backName], byBack.frame(t), "forward route")
 
 	r.sendCounted(t, ends[frontName], in.frame(t), "drop device")
-	must(t, unix.Send(ends[frontName], in.frame(t), 0))
+	must.NoError(t, unix.Send(ends[frontName], in.frame(t), 0))
 	wantFrames(t, ends[backName], f.toServer(in, lvs.DirectRoute).frame(t))
 	got, err := readRefusals(&r.objects.directorMaps)
-	must(t, err)
+	must.NoError(t, err)
 	want := []Refusal{{backName, "it takes no frames from XDP", 1}}
 	older := []Refusal{{backName, "it has no transmit queue for XDP", 1}} // before Linux 6.3
 	if diff := cmp.Diff(want, got); diff != "" && !slices.Equal(older, got) {
 		t.Errorf("refusals (-want +got):\n%s", diff)
 	}
 	counted, err := readCounters(r.objects.Outcomes, r.objects.Lanes)
-	must(t, err)
+	must.NoError(t, err)
 	if n := Forwarded(counted); n != 2 {
 		t.Errorf("%d packets are forwarded, want 3 less the refused one", n)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestTrashIsForgotten: a server that spent two minutes in the trash without connections starts from zero, whether or
@@ -17,14 +18,14 @@ import (
 func TestTrashIsForgotten(t *testing.T) {
 	r := newRig(t, 64)
 	server := at("198.51.100.10:80")
-	must(t, addBoth(r.table, ruleKey, server))
+	must.NoError(t, addBoth(r.table, ruleKey, server))
 	r.held(ruleKey)
-	must(t, r.table.DeleteDestination(ruleKey, server.Addr))
+	must.NoError(t, r.table.DeleteDestination(ruleKey, server.Addr))
 	r.expireAll()
 	for _, slot := range r.table.trash.slots {
 		r.table.dests.at(slot).Removed -= trashTime
 	}
-	must(t, r.table.AddDestination(ruleKey, server))
+	must.NoError(t, r.table.AddDestination(ruleKey, server))
 	if got := r.figures(ruleKey); got != (figures{}) {
 		t.Errorf("figures %+v, want none", got)
 	}
@@ -35,18 +36,18 @@ func TestTrashIsForgotten(t *testing.T) {
 func TestSwitchesAreSetAgain(t *testing.T) {
 	mountedFolder(t)
 	links.AddVeth(t, frontName, "peer")
-	must(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "1"}))
+	must.NoError(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "1"}))
 	_, err := Load(Options{Interfaces: []string{frontName}, Connections: minConnections})
-	must(t, err)
-	must(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "0"}))
+	must.NoError(t, err)
+	must.NoError(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "0"}))
 	table, err := Open(true)
-	must(t, err)
+	must.NoError(t, err)
 	during, err := sysctl.Get(forwardingSettings[0])
-	must(t, err)
-	must(t, table.Close())
-	must(t, Unload())
+	must.NoError(t, err)
+	must.NoError(t, table.Close())
+	must.NoError(t, Unload())
 	after, err := sysctl.Get(forwardingSettings[0])
-	must(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff([2]string{"1", "0"}, [2]string{during, after}); diff != "" {
 		t.Errorf("forwarding on lo: with a table open, unloaded (-want +got):\n%s", diff)
 	}
@@ -59,26 +60,26 @@ func TestInterfaceMovedAway(t *testing.T) {
 	links.AddVeth(t, frontName, "front_peer")
 	links.AddVeth(t, backName, "back_peer")
 	_, err := Load(Options{Interfaces: []string{frontName, backName}, Connections: minConnections})
-	must(t, err)
+	must.NoError(t, err)
 	var there netns.NsHandle
 	in := links.Other(t)
 	in(func() { there, err = netns.Get() })
-	must(t, err)
+	must.NoError(t, err)
 	defer there.Close()
-	must(t, netlink.LinkSetNsFd(links.Device(t, frontName), int(there)))
+	must.NoError(t, netlink.LinkSetNsFd(links.Device(t, frontName), int(there)))
 
 	table, err := Open(true)
 	if err != nil {
 		t.Fatalf("open to change: %v", err)
 	}
-	must(t, table.Close())
+	must.NoError(t, table.Close())
 	status, err := ReadStatus()
-	must(t, err)
+	must.NoError(t, err)
 	want := []Interface{{Name: backName, Index: links.Device(t, backName).Attrs().Index, Mode: pins.ModeGeneric, Hook: pins.TC, Why: pins.VirtualDevice.String()}}
 	if diff := cmp.Diff(want, status.Interfaces); diff != "" {
 		t.Errorf("interfaces (-want +got):\n%s", diff)
 	}
-	must(t, Unload())
+	must.NoError(t, Unload())
 	in(func() {
 		place, err := pins.FindTC(entryHook.on(Interface{Index: links.Device(t, frontName).Attrs().Index}), "/none")
 		if err != nil || place.Attached || len(place.Before) > 0 {

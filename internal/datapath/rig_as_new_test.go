@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -38,10 +39,10 @@ func TestSlowBorrowedAsNew(t *testing.T) {
 		t.Fatal("these were not used before")
 	}
 	fresh, err := loadObjects(4096)
-	must(t, err)
+	must.NoError(t, err)
 	defer fresh.Close()
 	origin, err := readOrigin(again.Origins) // each load has a seed of its own
-	must(t, errors.Join(err, writeOrigin(fresh.Origins, origin)))
+	must.NoError(t, errors.Join(err, writeOrigin(fresh.Origins, origin)))
 	if diff := cmp.Diff(contents(t, fresh), contents(t, again)); diff != "" {
 		t.Errorf("maps (-fresh +borrowed):\n%s", diff)
 	}
@@ -52,7 +53,7 @@ func TestSlowBorrowedAsNew(t *testing.T) {
 func contents(t *testing.T, objects *directorObjects) map[string][]string {
 	t.Helper()
 	found := map[string][]string{}
-	must(t, eachTagged(&objects.directorMaps, func(name string, m **ebpf.Map) error {
+	must.NoError(t, eachTagged(&objects.directorMaps, func(name string, m **ebpf.Map) error {
 		add := func(key, value any) { found[name] = append(found[name], fmt.Sprintf("%x: %x", key, value)) }
 		switch kind := (*m).Type(); {
 		case kind == ebpf.RingBuf || kind == ebpf.ProgramArray:

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A cable is the far end of one of the rig's interfaces. It sends what a test run can't: GSO packets, and packets
@@ -30,10 +31,10 @@ func (r *rig) plugIn(t *testing.T) (front, back cable) {
 	var cables []cable
 	for _, name := range []string{frontName, backName} {
 		attachAtIngress(t, tc.DroverTc, name)
-		must(t, exec.Command("ethtool", "-K", name, "tx", "off").Run())
+		must.NoError(t, exec.Command("ethtool", "-K", name, "tx", "off").Run())
 		peer := links.Device(t, name+"_peer")
-		must(t, netlink.LinkSetGSOMaxSize(peer, 2*bigTCP))
-		must(t, netlink.LinkSetGSOIPv4MaxSize(peer, 2*bigTCP))
+		must.NoError(t, netlink.LinkSetGSOMaxSize(peer, 2*bigTCP))
+		must.NoError(t, netlink.LinkSetGSOIPv4MaxSize(peer, 2*bigTCP))
 		cables = append(cables, newCable(t, name+"_peer"))
 	}
 	return cables[0], cables[1]
@@ -42,9 +43,9 @@ func (r *rig) plugIn(t *testing.T) (front, back cable) {
 func newCable(t *testing.T, name string) cable {
 	t.Helper()
 	fd := listen(t, name)
-	must(t, unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_VNET_HDR, 1))
-	must(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 8<<20))
-	must(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, 8<<20))
+	must.NoError(t, unix.SetsockoptInt(fd, unix.SOL_PACKET, unix.PACKET_VNET_HDR, 1))
+	must.NoError(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 8<<20))
+	must.NoError(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, 8<<20))
 	return cable{fd}
 }
 
@@ -55,9 +56,9 @@ func attachAtIngress(t *testing.T, program *ebpf.Program, name string) {
 	qdisc := &netlink.Clsact{QdiscAttrs: netlink.QdiscAttrs{
 		LinkIndex: index, Handle: netlink.MakeHandle(0xffff, 0), Parent: netlink.HANDLE_CLSACT,
 	}}
-	must(t, netlink.QdiscAdd(qdisc))
-	t.Cleanup(func() { must(t, netlink.QdiscDel(qdisc)) })
-	must(t, netlink.FilterAdd(&netlink.BpfFilter{
+	must.NoError(t, netlink.QdiscAdd(qdisc))
+	t.Cleanup(func() { must.NoError(t, netlink.QdiscDel(qdisc)) })
+	must.NoError(t, netlink.FilterAdd(&netlink.BpfFilter{
 		FilterAttrs: netlink.FilterAttrs{LinkIndex: index, Parent: netlink.HANDLE_MIN_INGRESS, Protocol: unix.ETH_P_ALL},
 		Fd:          program.FD(), DirectAction: true,
 	}))
@@ -72,7 +73,7 @@ type offloads struct {
 func (c cable) send(t *testing.T, o offloads, frame []byte) {
 	t.Helper()
 	header, err := binary.Append(nil, binary.NativeEndian, o)
-	must(t, err)
+	must.NoError(t, err)
 	err = unix.Send(c.fd, append(header, frame...), 0)
 	if o.GSOType == unix.VIRTIO_NET_HDR_GSO_UDP_L4 && errors.Is(err, unix.EINVAL) {
 		t.Skip("packet sockets send UDP with GSO since Linux 6.2")
@@ -80,19 +81,19 @@ func (c cable) send(t *testing.T, o offloads, frame []byte) {
 	if len(frame) > bigTCP && errors.Is(err, unix.EMSGSIZE) {
 		t.Skip("the packet sockets of this kernel send no BIG TCP")
 	}
-	must(t, err)
+	must.NoError(t, err)
 }
 
 // next waits for a frame from the data path. It skips multicast, which the interfaces send by themselves.
 func (c cable) next(t *testing.T) (frame []byte) {
 	t.Helper()
 	buffer := make([]byte, 2048)
-	eventually(t, waitTimeout, "a frame arrives", func() bool {
+	must.Eventually(t, "a frame arrives", func() bool {
 		n, err := unix.Read(c.fd, buffer)
 		if errors.Is(err, unix.EAGAIN) {
 			return false
 		}
-		must(t, err)
+		must.NoError(t, err)
 		frame = buffer[binary.Size(offloads{}):n]
 		return frame[0]&1 == 0
 	})

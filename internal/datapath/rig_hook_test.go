@@ -7,6 +7,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // atTC reports whether a test's rigs use the TC hook, as they do below TestSlowAtTC. Otherwise they use XDP.
@@ -39,7 +41,7 @@ const (
 func (r *rig) receive(ifindex int, frame []byte) (verdict uint32, out []byte) {
 	r.t.Helper()
 	verdict, out, err := r.run(ifindex, frame, false)
-	check(r.t, err)
+	must.NoError(r.t, err)
 	return verdict, out
 }
 

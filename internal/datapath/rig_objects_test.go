@@ -7,6 +7,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // rigObjects are programs and maps that rigs use one after the other: to load them takes the verifier most of a
@@ -36,11 +38,11 @@ func borrowObjects(t *testing.T, connections uint32) *rigObjects {
 	} else {
 		o = idleObjects[i]
 		idleObjects = slices.Delete(idleObjects, i, i+1)
-		must(t, o.reset())
+		must.NoError(t, o.reset())
 	}
 	t.Cleanup(func() {
 		if idleObjects = append(idleObjects, o); len(idleObjects) > mostIdle {
-			must(t, idleObjects[0].close())
+			must.NoError(t, idleObjects[0].close())
 			idleObjects = slices.Delete(idleObjects, 0, 1)
 		}
 	})
@@ -53,7 +55,7 @@ var editRigSpec = func(*ebpf.CollectionSpec) {}
 func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 	t.Helper()
 	spec, err := sizedSpec(connections)
-	must(t, err)
+	must.NoError(t, err)
 	editRigSpec(spec)
 	if connections == spliceConnections {
 		spec.Maps[directorMapSplices].MaxEntries = connections + 1
@@ -63,9 +65,9 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 	objects, err := makeObjects(spec, origin.HashSeed, func(m *directorMaps) error {
 		return errors.Join(setDefaults(m.Controls), writeOrigin(m.Origins, origin))
 	})
-	must(t, err)
+	must.NoError(t, err)
 	o := &rigObjects{directorObjects: objects, connections: connections}
-	must(t, eachTagged(&objects.directorMaps, func(_ string, m **ebpf.Map) error {
+	must.NoError(t, eachTagged(&objects.directorMaps, func(_ string, m **ebpf.Map) error {
 		if (*m).Flags()&unix.BPF_F_MMAPABLE == 0 {
 			o.others = append(o.others, *m)
 			return nil
@@ -81,9 +83,9 @@ func (o *rigObjects) programsAtTC(t *testing.T) *tcPrograms {
 	t.Helper()
 	if o.tc == nil {
 		origin, err := readOrigin(o.Origins)
-		must(t, err)
+		must.NoError(t, err)
 		o.tc, err = loadTC(&o.directorMaps, origin.HashSeed)
-		must(t, err)
+		must.NoError(t, err)
 	}
 	return o.tc
 }

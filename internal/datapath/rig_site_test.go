@@ -3,7 +3,6 @@ package datapath
 import (
 	"net"
 	"net/netip"
-	"os/exec"
 	"runtime"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A site is a rig whose programs are attached, with the kernel's TCP on either side. At TC its links have all
@@ -53,14 +53,14 @@ func newSite(t *testing.T, hook pins.Hook) *site {
 		device := links.Device(t, name)
 		if hook == pins.XDP {
 			attachAtIngress(t, tc.TakeFromXdp, name)
-			must(t, netlink.LinkSetXdpFdWithFlags(device, s.objects.DroverXdp.FD(), unix.XDP_FLAGS_DRV_MODE))
-			t.Cleanup(func() { must(t, netlink.LinkSetXdpFdWithFlags(device, -1, unix.XDP_FLAGS_DRV_MODE)) })
+			must.NoError(t, netlink.LinkSetXdpFdWithFlags(device, s.objects.DroverXdp.FD(), unix.XDP_FLAGS_DRV_MODE))
+			t.Cleanup(func() { must.NoError(t, netlink.LinkSetXdpFdWithFlags(device, -1, unix.XDP_FLAGS_DRV_MODE)) })
 			// A veth takes no frames from XDP unless its peer has a program too.
-			must(t, s.objects.Devices.Put(uint32(row+1), directorDevice{Ifindex: uint32(device.Attrs().Index), Mac: macWord(device.Attrs().HardwareAddr)}))
+			must.NoError(t, s.objects.Devices.Put(uint32(row+1), directorDevice{Ifindex: uint32(device.Attrs().Index), Mac: macWord(device.Attrs().HardwareAddr)}))
 		} else {
 			attachAtIngress(t, tc.DroverTc, name)
 		}
-		must(t, netlink.FilterAdd(&netlink.BpfFilter{
+		must.NoError(t, netlink.FilterAdd(&netlink.BpfFilter{
 			FilterAttrs: netlink.FilterAttrs{LinkIndex: device.Attrs().Index, Parent: netlink.HANDLE_MIN_EGRESS, Protocol: unix.ETH_P_ALL},
 			Fd:          tc.LeaveByInterface.FD(), DirectAction: true,
 		}))
@@ -76,10 +76,10 @@ func (s *site) machine(t *testing.T, link string, mac net.HardwareAddr, hook pin
 	var there netns.NsHandle
 	in(func() { there, _ = netns.Get() })
 	defer there.Close()
-	must(t, netlink.LinkSetHardwareAddr(links.Device(t, name), mac))
-	must(t, netlink.LinkSetNsFd(links.Device(t, name), int(there)))
+	must.NoError(t, netlink.LinkSetHardwareAddr(links.Device(t, name), mac))
+	must.NoError(t, netlink.LinkSetNsFd(links.Device(t, name), int(there)))
 	in(func() {
-		must(t, netlink.LinkSetUp(links.Device(t, name)))
+		must.NoError(t, netlink.LinkSetUp(links.Device(t, name)))
 		for i, bits := range []string{"/24", "/64"} {
 			for _, a := range addresses(families[i]) {
 				links.AddAddress(t, name, a.String()+bits)
@@ -95,7 +95,7 @@ func (s *site) machine(t *testing.T, link string, mac net.HardwareAddr, hook pin
 // runClock turns the timer as time passes. The director also sends a datagram each time, as its health checks would.
 func (s *site) runClock(t *testing.T) {
 	check, err := net.ListenUDP("udp4", nil)
-	must(t, err)
+	must.NoError(t, err)
 	var running sync.WaitGroup
 	begin, ticker, done := time.Now(), time.NewTicker(20*time.Millisecond), make(chan struct{})
 	running.Go(func() {
@@ -123,11 +123,7 @@ func (s *site) runClock(t *testing.T) {
 // shell runs commands in the calling thread's namespace, and returns their output.
 func shell(t *testing.T, commands string) string {
 	t.Helper()
-	out, err := exec.Command("sh", "-ec", commands).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s: %v: %s", commands, err, out)
-	}
-	return string(out)
+	return must.Run(t, "sh", "-ec", commands)
 }
 
 // filter loads nftables rules for what the calling thread's machine receives.
@@ -153,7 +149,7 @@ func (s *site) serve(t *testing.T, port uint16, handle func(net.Conn)) {
 	var l net.Listener
 	var err error
 	s.server(func() { l, err = net.Listen("tcp", netip.AddrPortFrom(netip.IPv6Unspecified(), port).String()) })
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // The verdicts of an XDP program (enum xdp_action, linux/bpf.h).
@@ -66,7 +67,7 @@ func newRig(t *testing.T, connections uint32) *rig {
 	links.AddRoute(t, "203.0.113.0/24", "192.0.2.254")
 	links.AddRoute(t, "2001:db8:1::/64", "2001:db8:2::fe")
 	addServerNeighbours(t, r.back)
-	must(t, writeSettings(map[string]string{forwardingSettings[0]: "1", forwardingSettings[1]: "1"}))
+	must.NoError(t, writeSettings(map[string]string{forwardingSettings[0]: "1", forwardingSettings[1]: "1"}))
 	r.borrowed = borrowObjects(t, connections)
 	r.objects = r.borrowed.directorObjects
 	if atTC(t) {
@@ -74,8 +75,8 @@ func newRig(t *testing.T, connections uint32) *rig {
 	}
 	var err error
 	r.table, err = newTable(&r.objects.directorMaps)
-	must(t, err)
-	t.Cleanup(func() { must(t, r.table.unmap()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, r.table.unmap()) })
 	r.describe(1, r.front, frontMAC)
 	r.describe(2, r.back, backMAC)
 	r.turn(0)
@@ -86,7 +87,7 @@ func rigLink(t *testing.T, name string, mac net.HardwareAddr, cidrs ...string) i
 	t.Helper()
 	links.AddVeth(t, name, name+"_peer")
 	link := links.Device(t, name)
-	must(t, netlink.LinkSetHardwareAddr(link, mac))
+	must.NoError(t, netlink.LinkSetHardwareAddr(link, mac))
 	for _, cidr := range cidrs {
 		links.AddAddress(t, name, cidr)
 	}
@@ -97,11 +98,11 @@ func rigLink(t *testing.T, name string, mac net.HardwareAddr, cidrs ...string) i
 func addServerNeighbours(t *testing.T, index int) {
 	t.Helper()
 	handle, err := netlink.NewHandle(unix.NETLINK_ROUTE)
-	must(t, err)
+	must.NoError(t, err)
 	defer handle.Close()
 	for host := byte(2); host <= 250; host++ {
 		for _, f := range families {
-			must(t, handle.NeighSet(&netlink.Neigh{
+			must.NoError(t, handle.NeighSet(&netlink.Neigh{
 				LinkIndex: index, IP: f.host(host).AsSlice(), HardwareAddr: serverMAC(host), State: unix.NUD_PERMANENT,
 			}))
 		}
@@ -110,7 +111,7 @@ func addServerNeighbours(t *testing.T, index int) {
 
 func permanent(t *testing.T, index int, addr string, mac net.HardwareAddr) {
 	t.Helper()
-	must(t, netlink.NeighSet(&netlink.Neigh{
+	must.NoError(t, netlink.NeighSet(&netlink.Neigh{
 		LinkIndex: index, IP: net.ParseIP(addr), HardwareAddr: mac, State: unix.NUD_PERMANENT,
 	}))
 }
@@ -118,12 +119,8 @@ func permanent(t *testing.T, index int, addr string, mac net.HardwareAddr) {
 func (r *rig) describe(row uint32, index int, mac net.HardwareAddr) {
 	r.t.Helper()
 	d := directorDevice{Ifindex: uint32(index), Mac: macWord(mac), Flags: deviceTakes}
-	if err := r.objects.Devices.Put(row, d); err != nil {
-		r.t.Fatal(err)
-	}
-	if err := r.objects.IngressMacs.Put(uint32(index), d.Mac); err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, r.objects.Devices.Put(row, d))
+	must.NoError(r.t, r.objects.IngressMacs.Put(uint32(index), d.Mac))
 }
 
 // turn advances the clock by the given milliseconds, and runs the timer once.
@@ -154,9 +151,9 @@ func (r *rig) postponeProbes() {
 			resolved = append(resolved, ticket)
 		}
 	}
-	check(r.t, entries.Err())
+	must.NoError(r.t, entries.Err())
 	for _, ticket := range resolved {
-		check(r.t, r.objects.Questions.Delete(ticket))
+		must.NoError(r.t, r.objects.Questions.Delete(ticket))
 	}
 }
 
@@ -164,9 +161,7 @@ func (r *rig) postponeProbes() {
 func (r *rig) outcomes() map[string]uint64 {
 	r.t.Helper()
 	all, err := readCounters(r.objects.Outcomes, r.objects.Lanes)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 	counted := map[string]uint64{}
 	for _, c := range all {
 		if c.Value > 0 {

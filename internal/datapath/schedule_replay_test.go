@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/lvs/schedule"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A kernelReplay repeats a recording of ip_vs through the programs. The lines of a recording are described
@@ -37,16 +38,16 @@ func (k *kernelReplay) do(t *testing.T, line string) {
 	switch command {
 	case "service":
 		k.service = recordedService(args)
-		must(t, k.table.AddService(k.service))
+		must.NoError(t, k.table.AddService(k.service))
 	case "scheduler":
 		k.service.Scheduler = args[0]
-		must(t, k.table.EditService(k.service))
+		must.NoError(t, k.table.EditService(k.service))
 	case "add":
-		must(t, k.table.AddDestination(k.service.ServiceKey, k.server(args)))
+		must.NoError(t, k.table.AddDestination(k.service.ServiceKey, k.server(args)))
 	case "edit":
-		must(t, k.table.EditDestination(k.service.ServiceKey, k.server(args)))
+		must.NoError(t, k.table.EditDestination(k.service.ServiceKey, k.server(args)))
 	case "delete":
-		must(t, k.table.DeleteDestination(k.service.ServiceKey, k.server(args).Addr))
+		must.NoError(t, k.table.DeleteDestination(k.service.ServiceKey, k.server(args).Addr))
 	case "expire":
 		k.expireAll()
 		k.open = nil
@@ -122,10 +123,10 @@ func ageReplicaSets(t *testing.T, sets *ebpf.Map) {
 	for all.Next(&key, &set) {
 		found[key] = set
 	}
-	must(t, all.Err())
+	must.NoError(t, all.Err())
 	for key, set := range found {
 		set.Changed -= uint32((schedule.LocalityExpiration + time.Second).Milliseconds())
-		must(t, sets.Put(key, set))
+		must.NoError(t, sets.Put(key, set))
 	}
 }
 
@@ -206,7 +207,7 @@ func replayRecordings(t *testing.T, sections [][]string) {
 		if t.Failed() {
 			t.Fatalf("in section %q", lines[0])
 		}
-		must(t, r.table.Flush())
+		must.NoError(t, r.table.Flush())
 	}
 }
 
@@ -296,7 +297,7 @@ func recordedAdds(weights string) (lines []string) {
 func recording(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile("../lvs/schedule/testdata/" + file)
-	must(t, err)
+	must.NoError(t, err)
 	return string(text)
 }
 
@@ -319,13 +320,13 @@ func TestScheduleOfMarksAsRecorded(t *testing.T) {
 		}
 		mark := uint32(i + 1)
 		rule := lvs.MarkRule{Value: mark, Mask: ^uint32(0), Destination: netip.MustParsePrefix("10.8.0.0/24")}
-		must(t, r.table.SetMarks([]lvs.MarkRule{rule}))
+		must.NoError(t, r.table.SetMarks([]lvs.MarkRule{rule}))
 		k := kernelReplay{rig: r, service: lvs.Service{ServiceKey: lvs.ServiceKey{Mark: mark, Family: lvs.IPv4}, Scheduler: m[1]}}
-		must(t, r.table.AddService(k.service))
+		must.NoError(t, r.table.AddService(k.service))
 		for _, add := range recordedAdds(m[2]) {
 			d := k.server(strings.Fields(add)[1:])
 			d.Addr = netip.AddrPortFrom(d.Addr.Addr(), 0)
-			must(t, r.table.AddDestination(k.service.ServiceKey, d))
+			must.NoError(t, r.table.AddDestination(k.service.ServiceKey, d))
 		}
 		port, _ := strconv.Atoi(m[4])
 		recorded := strings.Fields(m[5])
@@ -345,6 +346,6 @@ func TestScheduleOfMarksAsRecorded(t *testing.T) {
 		if diff := cmp.Diff(recorded, picked); diff != "" {
 			t.Errorf("%s (-kernel +programs):\n%s", line, diff)
 		}
-		must(t, r.table.Flush())
+		must.NoError(t, r.table.Flush())
 	}
 }

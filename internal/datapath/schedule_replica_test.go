@@ -5,17 +5,18 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestReplicaJoinsOnce: lblcr does not add a server to a set that already has it. That can come up when an overburdened
 // server is still the least loaded, because the one with spare capacity has many inactive connections.
 func TestReplicaJoinsOnce(t *testing.T) {
 	r := newRig(t, 64)
-	must(t, r.table.AddService(with(ruleKey, "lblcr")))
-	must(t, r.table.AddDestination(ruleKey, at("198.51.100.11:80")))
-	must(t, r.table.AddDestination(ruleKey, at("198.51.100.10:80"))) // the first in the list
+	must.NoError(t, r.table.AddService(with(ruleKey, "lblcr")))
+	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.11:80")))
+	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.10:80"))) // the first in the list
 	_, service, err := r.table.find(ruleKey)
-	must(t, err)
+	must.NoError(t, err)
 	list := r.table.list(service.Block)
 	for i := range 4 {
 		client := netip.AddrPortFrom(netip.MustParseAddr("203.0.113.7"), uint16(1024+i))

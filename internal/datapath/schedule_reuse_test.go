@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestReusedEnds: a SYN with the tuple of a closed connection opens a new one. As in ip_vs, the old one still counts
@@ -39,7 +40,7 @@ func TestReusedEnds(t *testing.T) {
 	r.connect(f)
 	r.establish(f)
 	r.reset(f)
-	must(t, r.table.DeleteService(w.service.ServiceKey))
+	must.NoError(t, r.table.DeleteService(w.service.ServiceKey))
 	if verdict, _ := r.receive(r.front, f.frame(frontMAC, flagSYN)); verdict != xdpPass {
 		t.Errorf("without a service: verdict %d, want %d", verdict, xdpPass)
 	}
@@ -49,7 +50,7 @@ func TestReusedEnds(t *testing.T) {
 func wantConnections(t *testing.T, r *rig, want int) {
 	t.Helper()
 	all, err := r.table.Connections()
-	must(t, err)
+	must.NoError(t, err)
 	if len(all) != want {
 		t.Errorf("%d connections, want %d: %v", len(all), want, all)
 	}

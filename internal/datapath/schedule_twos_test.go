@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestTwosByChance checks that twos draws two independent random numbers. Of two servers with weight 1, the first is
@@ -29,7 +30,7 @@ func TestTwosByChance(t *testing.T) {
 			w.add(t, 1)
 			w.add(t, 1)
 			_, row, err := r.table.find(w.service.ServiceKey)
-			must(t, err)
+			must.NoError(t, err)
 			r.table.destConns.at(r.table.list(row.Block)[test.busy].slot()).Word = 1 << 20
 			const connections = 900
 			taken := 0

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestSCTPForwarded: NAT changes the port, and the CRC with it.
@@ -149,7 +150,7 @@ func TestSCTPDenied(t *testing.T) {
 	eachSCTP(t, func(t *testing.T, r *rig, f family) {
 		r.chunks(f, routePort, ">INIT >COOKIE-ECHO")
 		rule := lvs.AccessRule{Deny: true, Source: netip.PrefixFrom(f.client, f.client.BitLen()), VIP: f.vip, Protocol: lvs.SCTP, Port: routePort}
-		must(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
+		must.NoError(t, r.table.setAccessRules([]lvs.AccessRule{rule}))
 		r.counted(map[string]uint64{"drop access": 1, "forward masq_in": 1}, func() {
 			r.chunks(f, routePort, ">DATA")
 			r.chunks(f, masqPort, ">INIT")

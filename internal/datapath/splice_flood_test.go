@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -24,7 +25,7 @@ func TestSlowSynFlood(t *testing.T) {
 		vip := s.addPool(splicePools[0], lvs.SynProxy)
 		served := s.flood(t, vip, flood, clients, waitTimeout)
 		entries, err := s.table.Connections()
-		must(t, err)
+		must.NoError(t, err)
 		answered := s.outcomes()["answer syn_cookie"]
 		t.Logf("with the SYN proxy: %d of %d at their first try; %d SYNs answered, %d entries", served, clients, answered, len(entries))
 		if served < clients*99/100 || len(entries) > clients || answered < flood {
@@ -52,7 +53,7 @@ func (s *site) flood(t *testing.T, vip netip.AddrPort, syns, clients int, timeou
 		for range n {
 			from := netip.AddrPortFrom(netip.AddrFrom4([4]byte{203, 0, 113, byte(20 + sent%200)}), uint16(2000+sent/200))
 			frame := fullSYN.in(t, families[0].request(lvs.TCP, vip.Port()).snat(from))
-			eventually(t, waitTimeout, "the link takes a SYN", func() bool { return unix.Send(wire, frame, 0) == nil })
+			must.Eventually(t, "the link takes a SYN", func() bool { return unix.Send(wire, frame, 0) == nil })
 			sent++
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // shake takes a connection with the PROXY protocol alone up to the client's third ACK.
@@ -101,7 +102,7 @@ func TestProxyHeaderAndServerCookies(t *testing.T) {
 // TestProxyHeaderIsOurs: no data of the client can take the header's place.
 func TestProxyHeaderIsOurs(t *testing.T) {
 	eachTalk(t, lvs.ProxyProtocol, func(t *testing.T, c *talk) {
-		check(t, c.table.SetTunes(Tune{Name: "sloppy_tcp", Value: 1}))
+		must.NoError(t, c.table.SetTunes(Tune{Name: "sloppy_tcp", Value: 1}))
 		early := tcpSegment{flags: "A", seq: c.firstSeq() + 1, data: "PROXY"}
 		c.passes("without a SYN", c.front, early.in(t, c.request))
 		syn, want := fullSYN, fullSYN

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -23,7 +24,7 @@ func (s *site) startNginx(t *testing.T, ports []uint16) {
 		fmt.Fprintf(&listen, "listen [::]:%d ipv6only=off deferred proxy_protocol;\n", port)
 	}
 	folder := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(folder, "nginx.conf"), []byte(`daemon off; master_process off; user root; pid nginx.pid;
+	must.NoError(t, os.WriteFile(filepath.Join(folder, "nginx.conf"), []byte(`daemon off; master_process off; user root; pid nginx.pid;
 		events { worker_connections 1024; }
 		http {
 			access_log off; large_client_header_buffers 2 64k;
@@ -35,12 +36,12 @@ func (s *site) startNginx(t *testing.T, ports []uint16) {
 		}`), 0o644))
 	nginx := exec.Command("nginx", "-p", folder, "-c", "nginx.conf", "-e", "stderr")
 	nginx.Stderr = t.Output()
-	s.server(func() { must(t, nginx.Start()) })
+	s.server(func() { must.NoError(t, nginx.Start()) })
 	t.Cleanup(func() {
-		must(t, nginx.Process.Kill())
+		must.NoError(t, nginx.Process.Kill())
 		_ = nginx.Wait() // it was killed
 	})
-	eventually(t, waitTimeout, "nginx listens", func() bool { // it writes the file after it has bound its ports
+	must.Eventually(t, "nginx listens", func() bool { // it writes the file after it has bound its ports
 		_, err := os.Stat(filepath.Join(folder, "nginx.pid"))
 		return err == nil
 	})

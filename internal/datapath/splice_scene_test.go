@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // spliceConnections is the size of table with which a rig has the maps and the code for splices.
@@ -100,7 +101,7 @@ func (c *talk) runTC(program *ebpf.Program, in int, frame []byte) (verdict uint3
 	c.t.Helper()
 	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, 2048), Context: skbContext{Ifindex: uint32(in)}}
 	verdict, err := program.Run(&options)
-	check(c.t, err)
+	must.NoError(c.t, err)
 	return asXDP[int32(verdict)], options.DataOut
 }
 
@@ -118,12 +119,12 @@ func (c *talk) fromServer(s tcpSegment) []byte {
 func (c *talk) clone() []byte {
 	c.t.Helper()
 	frame := make([]byte, 2048)
-	eventually(c.t.(*testing.T), waitTimeout, "a clone comes in", func() bool {
+	must.Eventually(c.t.(*testing.T), "a clone comes in", func() bool {
 		n, err := unix.Read(c.clones, frame)
 		if errors.Is(err, unix.EAGAIN) || err == nil && !bytes.HasPrefix(frame, backMAC) {
 			return false
 		}
-		check(c.t, err)
+		must.NoError(c.t, err)
 		frame = frame[:n]
 		return true
 	})
@@ -177,7 +178,7 @@ func (c *talk) noneGets(what string, frame []byte) {
 func (c *talk) state() string {
 	c.t.Helper()
 	found, err := c.table.connectionOf(Query{Protocol: lvs.TCP, From: c.request.from, To: c.request.to})
-	check(c.t, err)
+	must.NoError(c.t, err)
 	if found == nil {
 		return "none"
 	}

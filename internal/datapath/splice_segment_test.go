@@ -13,6 +13,7 @@ import (
 	"github.com/gopacket/gopacket/layers"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A tcpSegment is a TCP header with its data. Tests compare segments as text, in the manner of tcpdump.
@@ -83,7 +84,7 @@ func (s tcpSegment) in(t testing.TB, p ipPacket) []byte {
 		SrcPort: layers.TCPPort(p.from.Port()), DstPort: layers.TCPPort(p.to.Port()), Seq: s.seq, Ack: s.ack,
 		Window: s.window, Options: s.options, SYN: has("S"), FIN: has("F"), RST: has("R"), ACK: has("A"),
 	}
-	check(t, tcp.SetNetworkLayerForChecksum(ip.(gopacket.NetworkLayer)))
+	must.NoError(t, tcp.SetNetworkLayerForChecksum(ip.(gopacket.NetworkLayer)))
 	return append(ethernet(p.source, p.destination, p.from.Addr()), serialized(t, ip, tcp, gopacket.Payload(s.data))...)
 }
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -221,10 +222,10 @@ func TestSlowSynProxyDeadServer(t *testing.T) {
 		refused := make(chan error, 1)
 		go func() { refused <- s.isRefused(vip) }()
 		for syns := uint64(1); syns <= 5; syns++ {
-			eventually(t, waitTimeout, "the next SYN", func() bool { return s.outcomes()["forward fullnat_in"] >= syns })
+			must.Eventually(t, "the next SYN", func() bool { return s.outcomes()["forward fullnat_in"] >= syns })
 			s.skipped.Add(1000 << (syns - 1))
 		}
-		must(t, <-refused)
+		must.NoError(t, <-refused)
 		if got := s.outcomes(); got["forward fullnat_in"] != 5 || got["answer reset"] != 1 {
 			t.Errorf("outcomes %v, want five SYNs and a reset", got)
 		}

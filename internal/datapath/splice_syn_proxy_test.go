@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestSynProxy: a SYN costs no entry, and after both handshakes each side sees its own numbers.
@@ -139,7 +140,7 @@ func TestSynProxyRefused(t *testing.T) {
 		c.wantsState("none")
 
 		c.greet(fullSYN)
-		check(t, c.table.DeleteDestination(c.service.ServiceKey, c.server().Addr))
+		must.NoError(t, c.table.DeleteDestination(c.service.ServiceKey, c.server().Addr))
 		c.clientGets("no server since the SYN", c.fromClient(c.thirdACK()), tcpSegment{flags: "R", seq: c.cookie + 1})
 		c.counted(map[string]uint64{"answer unreachable": 1}, func() { c.fromClient(fullSYN) })
 	})
@@ -149,8 +150,8 @@ func TestSynProxyRefused(t *testing.T) {
 func TestSynProxyBypassed(t *testing.T) {
 	eachTalk(t, lvs.SynProxy, func(t *testing.T, c *talk) {
 		c.greet(fullSYN)
-		check(t, c.table.DeleteDestination(c.service.ServiceKey, c.server().Addr))
-		check(t, c.table.AddDestination(c.service.ServiceKey, c.pool.front.destination(c.service.Addr.Port(), lvs.DirectRoute, 1)))
+		must.NoError(t, c.table.DeleteDestination(c.service.ServiceKey, c.server().Addr))
+		must.NoError(t, c.table.AddDestination(c.service.ServiceKey, c.pool.front.destination(c.service.Addr.Port(), lvs.DirectRoute, 1)))
 		c.clientGets("an earlier cookie", c.fromClient(c.thirdACK()), tcpSegment{flags: "R", seq: c.cookie + 1})
 		c.counted(map[string]uint64{"forward route": 1}, func() { c.fromClient(fullSYN) })
 	})

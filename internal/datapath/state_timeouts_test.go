@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // clientPackets sends a connection's packets from its client, one for each element: TCP flags.
@@ -56,10 +57,10 @@ func TestSetTimeouts(t *testing.T) {
 		},
 	} {
 		r.expireAll()
-		must(t, r.table.SetTimeouts(lvs.DefaultTimeouts))
+		must.NoError(t, r.table.SetTimeouts(lvs.DefaultTimeouts))
 		f := flow{test.service.Protocol, client, test.service.Addr}
 		r.clientPackets(f, test.before...)
-		must(t, r.table.SetTimeouts(test.change))
+		must.NoError(t, r.table.SetTimeouts(test.change))
 		var got [2]time.Duration
 		got[0] = r.only().Expires / time.Second
 		r.clientPackets(f, test.next)
@@ -110,7 +111,7 @@ func TestTimeoutsKept(t *testing.T) {
 			t.Errorf("%s: error %v, want %v", step.name, err, step.err)
 		}
 		got, err := r.table.Timeouts()
-		must(t, err)
+		must.NoError(t, err)
 		if diff := cmp.Diff(step.want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", step.name, diff)
 		}
@@ -123,7 +124,7 @@ func TestUsedPort(t *testing.T) {
 	r := newRig(t, 64)
 	key, _ := r.stateService("192.0.2.101:80", lvs.TCP, lvs.DirectRoute)
 	second := lvs.Destination{Addr: netip.MustParseAddrPort("198.51.100.11:80"), Forwarding: lvs.DirectRoute, Weight: 1}
-	must(t, r.table.AddDestination(key, second))
+	must.NoError(t, r.table.AddDestination(key, second))
 	for i, test := range []struct {
 		name    string
 		packets []byte
@@ -137,7 +138,7 @@ func TestUsedPort(t *testing.T) {
 		{"CLOSE", []byte{flagSYN, flagACK, flagRST}, lvs.StateClose, true},
 	} {
 		r.expireAll()
-		must(t, r.table.Zero(nil))
+		must.NoError(t, r.table.Zero(nil))
 		f := flow{lvs.TCP, netip.AddrPortFrom(netip.MustParseAddr("203.0.113.7"), uint16(1024+i)), key.Addr}
 		r.clientPackets(f, test.packets...)
 		before := r.only()
@@ -147,7 +148,7 @@ func TestUsedPort(t *testing.T) {
 		r.clientPackets(f, flagSYN)
 		after := r.only()
 		service, err := r.table.Service(key)
-		must(t, err)
+		must.NoError(t, err)
 		if moved := after.Destination != before.Destination; moved != test.anew {
 			t.Errorf("%s: from %v to %v, want a new choice: %t", test.name, before.Destination, after.Destination, test.anew)
 		}

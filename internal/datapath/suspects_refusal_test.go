@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestRefusalIsHeld: a connection's first refusal is reported and dropped, and its second reaches the client.
@@ -31,7 +32,7 @@ func TestRefusalIsHeld(t *testing.T) {
 		c.clientGets("RST of an open connection", c.fromServer(reset), reset)
 
 		c.serverGets("the next connection", c.fromClient(fullSYN), fullSYN)
-		must(t, c.table.DeleteDestination(c.service.ServiceKey, c.server().Addr))
+		must.NoError(t, c.table.DeleteDestination(c.service.ServiceKey, c.server().Addr))
 		c.noneGets("RST of a server that has just left", c.fromServer(reset))
 		c.wait(200)
 		c.wantsSuspects("in the end", lvs.Suspect{Service: refused.Service, Server: refused.Server})
@@ -57,13 +58,13 @@ func TestSynProxyLeavesServer(t *testing.T) {
 	eachTalk(t, lvs.SynProxy|lvs.QuickProbe, func(t *testing.T, c *talk) {
 		dead := c.server()
 		dead.Addr = netip.AddrPortFrom(c.pool.back.host(3), serverPort)
-		must(t, c.table.AddDestination(c.service.ServiceKey, dead)) // rr begins with the newest
+		must.NoError(t, c.table.AddDestination(c.service.ServiceKey, dead)) // rr begins with the newest
 		c.greet(fullSYN)
 		_, syn := readSegment(t, c.fromClient(c.thirdACK()))
 		c.reply = c.pool.back.reply(lvs.TCP).snat(dead.Addr).dnat(syn.from)
 		c.noneGets("RST", c.fromServer(tcpSegment{flags: "RA", ack: c.firstSeq() + 1}))
 		c.wantsSuspects("RST", lvs.Suspect{Service: c.service.ServiceKey, Server: dead.Addr, Refused: true})
-		must(t, c.table.DeleteDestination(c.service.ServiceKey, dead.Addr))
+		must.NoError(t, c.table.DeleteDestination(c.service.ServiceKey, dead.Addr))
 		probe := c.thirdACK()
 		probe.seq--
 		c.serverGets("SYN", c.fromClient(probe), c.ourSYN())

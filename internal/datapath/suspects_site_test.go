@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -25,7 +26,7 @@ func TestSlowQuickProbeSockets(t *testing.T) {
 					vip := s.addPool(p, flags)
 					s.serve(t, vip.Port(), echo(vip, flags, greets))
 					closed := p.back.destination(closedPort+vip.Port(), p.forwarding, 1)
-					must(t, s.table.AddDestination(p.front.service(lvs.TCP, vip.Port()), closed)) // rr begins with the newest
+					must.NoError(t, s.table.AddDestination(p.front.service(lvs.TCP, vip.Port()), closed)) // rr begins with the newest
 					once = append(once, fmt.Sprintf("tcp dport %d numgen inc mod 100000 != 0 drop", closed.Addr.Port()))
 					clients[fmt.Sprintf("%s, greeting %t", name, greets)] = func() error { return s.askEcho(vip, flags, greets, 1000, allTCPOptions) }
 				}

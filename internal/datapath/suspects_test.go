@@ -13,18 +13,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // wantsSuspects compares the reports since the last call with want.
 func (r *rig) wantsSuspects(when string, want ...lvs.Suspect) {
 	r.t.Helper()
 	reader, err := ringbuf.NewReader(r.objects.Suspects)
-	check(r.t, err)
+	must.NoError(r.t, err)
 	defer reader.Close()
 	var got []lvs.Suspect
 	for reader.AvailableBytes() > 0 {
 		record, err := reader.Read()
-		check(r.t, err)
+		must.NoError(r.t, err)
 		got = append(got, suspectFrom((*directorSuspect)(unsafe.Pointer(&record.RawSample[0]))))
 	}
 	if !slices.Equal(got, want) {
@@ -50,7 +51,7 @@ func TestUnansweredSYN(t *testing.T) {
 					port++
 					key, server := f.service(lvs.TCP, port), f.destination(port, way, 1)
 					r.addService(key, server)
-					must(t, r.table.EditService(lvs.Service{ServiceKey: key, Scheduler: "rr", Flags: flags, Timeout: time.Minute}))
+					must.NoError(t, r.table.EditService(lvs.Service{ServiceKey: key, Scheduler: "rr", Flags: flags, Timeout: time.Minute}))
 					from := func(client uint16) flow { return flow{lvs.TCP, netip.AddrPortFrom(f.client, client), key.Addr} }
 					send := func(f flow, flags ...byte) {
 						for _, each := range flags {
@@ -97,7 +98,7 @@ func TestSuspectsAreSampled(t *testing.T) {
 	}
 	var got []lvs.Suspect
 	ctx, stop := context.WithCancel(t.Context())
-	must(t, readSuspects(ctx, r.objects.Suspects, func(s lvs.Suspect) {
+	must.NoError(t, readSuspects(ctx, r.objects.Suspects, func(s lvs.Suspect) {
 		if got = append(got, s); len(got) == 9 {
 			stop()
 		}
@@ -129,12 +130,12 @@ func TestRepeatedSYNLeaves(t *testing.T) {
 						r.receive(r.front, open.frame(frontMAC, flagSYN))
 						r.receive(r.front, open.frame(frontMAC, flagACK))
 						r.receive(r.front, waiting.frame(frontMAC, flagSYN))
-						must(t, r.table.AddDestination(key, other))
+						must.NoError(t, r.table.AddDestination(key, other))
 						old.Weight, old.Failed = 0, fate == "failed"
 						if fate == "deleted" {
-							must(t, r.table.DeleteDestination(key, old.Addr))
+							must.NoError(t, r.table.DeleteDestination(key, old.Addr))
 						} else {
-							must(t, r.table.EditDestination(key, old))
+							must.NoError(t, r.table.EditDestination(key, old))
 						}
 						moves := func(f flow) bool {
 							verdict, _ := r.receive(r.front, f.frame(frontMAC, flagSYN))

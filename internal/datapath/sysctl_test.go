@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func settings(t *testing.T) string {
@@ -20,7 +21,7 @@ func settings(t *testing.T) string {
 	var values []string
 	for _, name := range forwardingSettings {
 		value, err := sysctl.Get(name)
-		must(t, err)
+		must.NoError(t, err)
 		values = append(values, value)
 	}
 	return strings.Join(values, " ")
@@ -34,10 +35,10 @@ func TestForwarding(t *testing.T) {
 			t.Setenv("DROVER_RUN", t.TempDir())
 			links.Enter(t)
 			for i, value := range strings.Fields(before) {
-				must(t, writeSettings(map[string]string{forwardingSettings[i]: value}))
+				must.NoError(t, writeSettings(map[string]string{forwardingSettings[i]: value}))
 			}
 			f, err := ownFolder()
-			must(t, err)
+			must.NoError(t, err)
 			for range 2 { // the second time must not take our own values for the earlier ones
 				warnings, err := f.enableForwarding()
 				if err != nil || len(warnings) != 0 {
@@ -48,7 +49,7 @@ func TestForwarding(t *testing.T) {
 				}
 			}
 			for range 2 { // the second time has nothing to do
-				must(t, f.restoreForwarding())
+				must.NoError(t, f.restoreForwarding())
 				if got := settings(t); got != before {
 					t.Errorf("restored: %s, want %s", got, before)
 				}
@@ -73,22 +74,22 @@ func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
 			links.AddVethTo(t, "v0", "v1", in)
 			var router advertiser
 			in(func() { router = newAdvertiser(t, "v1") })
-			eventually(t, waitTimeout, "a link-local address", func() bool { return linkLocal(t, "v0") })
-			eventually(t, waitTimeout, "the default route", func() bool {
+			must.Eventually(t, "a link-local address", func() bool { return linkLocal(t, "v0") })
+			must.Eventually(t, "the default route", func() bool {
 				router.advertise()
 				have, err := advertisedDefaults()
-				must(t, err)
+				must.NoError(t, err)
 				return len(have) == 1
 			})
 			if answers {
 				router.answer(t)
 			}
 			f, err := ownFolder()
-			must(t, err)
+			must.NoError(t, err)
 			warnings, err := f.enableForwarding()
-			must(t, err)
+			must.NoError(t, err)
 			have, err := advertisedDefaults()
-			must(t, err)
+			must.NoError(t, err)
 			if answers && (len(have) != 1 || len(warnings) != 0) {
 				t.Errorf("routes on %v, warnings %q; want the route and no warning", have, warnings)
 			}
@@ -103,7 +104,7 @@ func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
 func linkLocal(t *testing.T, name string) bool {
 	t.Helper()
 	list, err := netlink.AddrList(links.Device(t, name), netlink.FAMILY_V6)
-	must(t, err)
+	must.NoError(t, err)
 	return slices.ContainsFunc(list, func(a netlink.Addr) bool {
 		return a.IP.IsLinkLocalUnicast() && a.Flags&unix.IFA_F_TENTATIVE == 0
 	})
@@ -116,17 +117,17 @@ type advertiser struct {
 
 func newAdvertiser(t *testing.T, name string) advertiser {
 	t.Helper()
-	eventually(t, waitTimeout, "the router's link-local address", func() bool { return linkLocal(t, name) })
+	must.Eventually(t, "the router's link-local address", func() bool { return linkLocal(t, name) })
 	fd, err := unix.Socket(unix.AF_INET6, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.IPPROTO_ICMPV6)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { unix.Close(fd) })
-	must(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_HOPS, 255))
-	must(t, unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Usec: 50_000}))
-	must(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1))
-	must(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1))
+	must.NoError(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_HOPS, 255))
+	must.NoError(t, unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Usec: 50_000}))
+	must.NoError(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1))
+	must.NoError(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1))
 	index := links.Device(t, name).Attrs().Index
 	group := unix.IPv6Mreq{Multiaddr: netip.MustParseAddr("ff02::2").As16(), Interface: uint32(index)}
-	must(t, unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_ADD_MEMBERSHIP, &group))
+	must.NoError(t, unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_ADD_MEMBERSHIP, &group))
 	return advertiser{fd, index}
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // expireAll lets every connection run out, rest and be freed.
@@ -26,7 +27,7 @@ func (r *rig) endPass(milliseconds uint32) {
 	r.t.Helper()
 	for r.turn(milliseconds); ; r.turn(0) {
 		var s directorSweep
-		check(r.t, r.objects.Sweeps.Lookup(uint32(0), &s))
+		must.NoError(r.t, r.objects.Sweeps.Lookup(uint32(0), &s))
 		if s.Cursor == 0 {
 			return
 		}
@@ -45,11 +46,9 @@ func (r *rig) emptyTrash() {
 func (r *rig) pool() directorPool {
 	r.t.Helper()
 	var p directorPool
-	if err := r.objects.Pool.Lookup(uint32(0), &p); err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, r.objects.Pool.Lookup(uint32(0), &p))
 	credit, err := totalCredit(r.objects.Credits)
-	check(r.t, err)
+	must.NoError(r.t, err)
 	p.Live -= uint64(credit.Live)
 	p.HalfOpen -= credit.HalfOpen
 	return p
@@ -65,9 +64,7 @@ func (a *audit) addf(format string, args ...any) { *a = append(*a, fmt.Sprintf(f
 func (r *rig) auditCounts() (wrong audit) {
 	r.t.Helper()
 	conns, err := mapArray[directorConn](r.objects.Conns)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 	defer conns.close() //nolint:errcheck // only read
 	recount := map[uint32]uint64{}
 	seen := map[flow]bool{}
@@ -98,9 +95,7 @@ func (r *rig) auditCounts() (wrong audit) {
 		}
 	}
 	audited, err := r.table.Audit()
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 	for _, d := range audited.Drifts {
 		wrong.addf("audit: %+v", d)
 	}
@@ -117,16 +112,16 @@ func TestAudit(t *testing.T) {
 		r.follow(flow{lvs.TCP, clientOf(lvs.IPv4, 0, uint16(1024+i)), s.key.Addr}, flagSYN)
 	}
 	audited, err := r.table.Audit()
-	must(t, err)
+	must.NoError(t, err)
 	if audited.Connections != opened || audited.Servers != len(r.listing()[0].Destinations) || audited.Drifts != nil {
 		t.Errorf("%+v, want %d connections and no drift", audited, opened)
 	}
 	_, row, err := r.table.find(s.key)
-	must(t, err)
+	must.NoError(t, err)
 	slot := r.table.list(row.Block)[1].slot()
 	atomic.AddUint64(&r.table.destConns.at(slot).Word, 1)
 	audited, err = r.table.Audit()
-	must(t, err)
+	must.NoError(t, err)
 	if len(audited.Drifts) != 1 || audited.Drifts[0].Service != s.key || audited.Drifts[0].Server != r.serverAt(slot) ||
 		audited.Drifts[0].delta() != [3]int64{1, 0, 0} {
 		t.Errorf("one connection too many is counted: %+v", audited.Drifts)
@@ -142,7 +137,7 @@ func (r *rig) serverAt(slot uint32) netip.AddrPort {
 func (r *rig) auditEmpty() (wrong audit) {
 	r.t.Helper()
 	conns, err := mapEntries(&r.objects.directorMaps)
-	check(r.t, err)
+	must.NoError(r.t, err)
 	defer conns.close() //nolint:errcheck // only read
 	if pool := r.pool(); pool.Live != 0 || pool.HalfOpen != 0 {
 		wrong.addf("the pool counts %+v", pool)
@@ -164,9 +159,7 @@ func (r *rig) auditEmpty() (wrong audit) {
 func (r *rig) auditBuckets() (wrong audit) {
 	r.t.Helper()
 	buckets, err := mapArray[directorBucket](r.objects.Buckets)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 	defer buckets.close() //nolint:errcheck // only read
 	for i, b := range buckets.elements {
 		for j, word := range b.Slot {

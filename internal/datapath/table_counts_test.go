@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // countedEvents is how many packets and turns of the timer TestCountsOnTwoCPUs sends from each CPU.
@@ -47,7 +48,7 @@ func TestCountsOnTwoCPUs(t *testing.T) {
 	})
 	last := &worker{rig: r, random: random}
 	for range 1000 { // with the clock at rest, so that some are left
-		must(t, last.any(services[random.IntN(len(services))]))
+		must.NoError(t, last.any(services[random.IntN(len(services))]))
 	}
 	outcomes := r.outcomes()
 	t.Logf("outcomes %v", outcomes)
@@ -57,7 +58,7 @@ func TestCountsOnTwoCPUs(t *testing.T) {
 		}
 	}
 	open, err := r.table.Connections()
-	must(t, err)
+	must.NoError(t, err)
 	if len(open) == 0 {
 		t.Error("no connection is left to be recounted")
 	}

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A crewService is a service whose clients the crew plays, with its servers, the newest first.
@@ -67,9 +68,7 @@ func (r *rig) serve(s crewService, scheduler string) {
 			Addr: s.servers[i], Forwarding: s.forwarding, Weight: 1,
 		}))
 	}
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 }
 
 // A worker sends packets on one CPU.
@@ -122,7 +121,7 @@ func (w *worker) flags() byte {
 func twoCPUs(t *testing.T) [2]int {
 	t.Helper()
 	var set unix.CPUSet
-	must(t, unix.SchedGetaffinity(0, &set))
+	must.NoError(t, unix.SchedGetaffinity(0, &set))
 	var cpus []int
 	for cpu := 0; len(cpus) < set.Count(); cpu++ {
 		if set.IsSet(cpu) {
@@ -137,7 +136,7 @@ func twoCPUs(t *testing.T) [2]int {
 func (r *rig) onTwoCPUs(t *testing.T, seed uint64, work func(*worker) error, tick func() error) {
 	t.Helper()
 	namespace, err := netns.Get()
-	must(t, err)
+	must.NoError(t, err)
 	defer namespace.Close()
 	var workers sync.WaitGroup
 	errs := make([]error, 3)

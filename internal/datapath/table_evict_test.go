@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func (r *rig) room() (room directorRoom) {
 	r.t.Helper()
-	check(r.t, r.objects.Rooms.Lookup(uint32(0), &room))
+	must.NoError(r.t, r.objects.Rooms.Lookup(uint32(0), &room))
 	return room
 }
 
@@ -17,7 +18,7 @@ func (r *rig) room() (room directorRoom) {
 func (r *rig) hasConnection(f flow) bool {
 	r.t.Helper()
 	c, err := r.table.firstConnection(func(c lvs.Connection) bool { return c.Client == f.from && c.Virtual == f.to })
-	check(r.t, err)
+	must.NoError(r.t, err)
 	return c != nil
 }
 

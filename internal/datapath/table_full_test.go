@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // plug fills all but n slots of every pair of buckets with dummy words.
@@ -36,9 +37,7 @@ func (r *rig) unplug() {
 func (r *rig) eachBucket(f func(i int, b *directorBucket)) {
 	r.t.Helper()
 	buckets, err := mapArray[directorBucket](r.objects.Buckets)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 	defer buckets.close() //nolint:errcheck // the memory goes with the maps
 	for i := range buckets.elements {
 		f(i, buckets.at(uint32(i)))
@@ -70,7 +69,7 @@ func TestFullBucketKeepsEstablished(t *testing.T) {
 	}
 	kept := map[flow]bool{}
 	all, err := r.table.Connections()
-	must(t, err)
+	must.NoError(t, err)
 	for _, c := range all {
 		kept[flow{c.Protocol, c.Client, c.Virtual}] = true
 	}
@@ -105,7 +104,7 @@ func TestFullTable(t *testing.T) {
 	send(0, 64, map[string]uint64{"forward route": 64})
 	send(64, 164, map[string]uint64{"forward route": 64, "forward stateless": 100})
 	all, err := r.table.Connections()
-	must(t, err)
+	must.NoError(t, err)
 	ended := 64 - len(all)
 	if ended == 0 {
 		t.Error("no half-open connection gave way")

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestReaderSeesWholeLists: a transaction on a single service does not change the epoch. A concurrent reader still sees
@@ -13,9 +14,9 @@ import (
 func TestReaderSeesWholeLists(t *testing.T) {
 	r := newRig(t, 64)
 	reader, err := newTable(&r.objects.directorMaps)
-	must(t, err)
+	must.NoError(t, err)
 	defer reader.unmap() //nolint:errcheck // only read
-	must(t, r.table.AddService(with(ruleKey, "wlc")))
+	must.NoError(t, r.table.AddService(with(ruleKey, "wlc")))
 	const servers = 100
 	weigh := func(weight int32, change func(lvs.ServiceKey, lvs.Destination) error) error {
 		err := r.table.Begin()
@@ -25,7 +26,7 @@ func TestReaderSeesWholeLists(t *testing.T) {
 		}
 		return errors.Join(err, r.table.Commit())
 	}
-	must(t, weigh(1, r.table.AddDestination))
+	must.NoError(t, weigh(1, r.table.AddDestination))
 	// Three changes, and then the reader gets a list: so it meets them, and both weights in turn.
 	const bursts, changes = 200, 3
 	done, read := make(chan error, 1), make(chan struct{}, 1)
@@ -43,7 +44,7 @@ func TestReaderSeesWholeLists(t *testing.T) {
 	for running := true; running; {
 		select {
 		case err := <-done:
-			must(t, err)
+			must.NoError(t, err)
 			running = false
 		default:
 		}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // rivalKeys is how many connections TestRivals begins, each from both CPUs in the same moment.
@@ -28,7 +29,7 @@ func TestRivals(t *testing.T) {
 		}
 	}
 	r.expireAll()
-	must(t, r.table.Zero(nil))
+	must.NoError(t, r.table.Zero(nil))
 	var arrived atomic.Int64
 	r.onTwoCPUs(t, 0, func(w *worker) error {
 		defer arrived.Store(4 * rivalKeys) // on an error the other must not wait
@@ -50,7 +51,7 @@ func TestRivals(t *testing.T) {
 		began += s.Stats.Conns
 	}
 	open, err := r.table.Connections()
-	must(t, err)
+	must.NoError(t, err)
 	if began != rivalKeys || len(open) != rivalKeys {
 		t.Errorf("%d connections were counted and %d are there, want %d; outcomes %v", began, len(open), rivalKeys, r.outcomes())
 	}

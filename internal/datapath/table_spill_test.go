@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // bothWays checks that a NAT connection to stateServer forwards the client's packet, and the reply from its VIP.
@@ -48,13 +49,13 @@ func TestInheritedTable(t *testing.T) {
 	r := newRig(t, capacity)
 	client := fullService(r, lvs.Masquerade)
 	conns, err := mapEntries(&r.objects.directorMaps)
-	must(t, err)
+	must.NoError(t, err)
 	defer conns.close() //nolint:errcheck // the memory goes with the maps
 	for i := range uint32(2 * old) {
 		conns.at(i + 1).Dest = i
 	}
-	must(t, r.objects.Pool.Put(uint32(0), directorPool{Head: 2 * old, Fresh: 2 * old}))
-	must(t, inheritEntries(&r.objects.directorMaps))
+	must.NoError(t, r.objects.Pool.Put(uint32(0), directorPool{Head: 2 * old, Fresh: 2 * old}))
+	must.NoError(t, inheritEntries(&r.objects.directorMaps))
 
 	sets := slices.Clone(conns.sets.elements)
 	r.handshakes(client, 0, old)

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // errKilled stops a commit as a signal does: nothing more is written.
@@ -60,16 +61,16 @@ func crashBase(c *Table, weight int32) error {
 // crashScene makes crashBase anew, with connections, and a third server in the trash.
 func (r *rig) crashScene(t *testing.T) {
 	t.Helper()
-	must(t, r.table.Flush())
+	must.NoError(t, r.table.Flush())
 	r.expireAll()
 	r.emptyTrash()
-	must(t, crashBase(r.table, 1))
-	must(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
+	must.NoError(t, crashBase(r.table, 1))
+	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
 	for i := range 6 {
 		client := netip.AddrPortFrom(netip.MustParseAddr("203.0.113.7"), uint16(1024+i))
 		r.clientPackets(flow{lvs.TCP, client, ruleVIP}, flagSYN, flagACK)
 	}
-	must(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.13:80")))
+	must.NoError(t, r.table.DeleteDestination(ruleKey, netip.MustParseAddrPort("198.51.100.13:80")))
 }
 
 // killAt runs commands as one transaction and kills it at a step, or with -1 not. It gives the steps.
@@ -87,9 +88,9 @@ func (r *rig) killAt(t *testing.T, step int, run func(*Table) error) (steps []st
 			panic(killed)
 		}
 	}()
-	must(t, r.table.Begin())
-	must(t, run(r.table))
-	must(t, r.table.Commit())
+	must.NoError(t, r.table.Begin())
+	must.NoError(t, run(r.table))
+	must.NoError(t, r.table.Commit())
 	return steps
 }
 
@@ -117,7 +118,7 @@ func TestKilledAtEachStep(t *testing.T) {
 			if diff := cmp.Diff(want, r.listing(), compareAddrs); diff != "" && test.name != "zero" {
 				t.Errorf("%s: services (-want +got):\n%s", what, diff)
 			}
-			must(t, r.table.loadState())
+			must.NoError(t, r.table.loadState())
 			if diff := cmp.Diff(want, r.listing(), compareAddrs); diff != "" && test.name != "zero" {
 				t.Errorf("%s: services repaired (-want +got):\n%s", what, diff)
 			}
@@ -136,12 +137,12 @@ func TestKilledAmongServices(t *testing.T) {
 	r := newRig(t, 64)
 	r.crashScene(t)
 	before := r.listing()
-	must(t, r.table.putServices(r.table.stored, r.table.epoch()+1))
+	must.NoError(t, r.table.putServices(r.table.stored, r.table.epoch()+1))
 	r.reopen(t)
 	if diff := cmp.Diff(before, r.listing(), compareAddrs); diff != "" {
 		t.Errorf("services (-want +got):\n%s", diff)
 	}
-	must(t, r.table.loadState())
+	must.NoError(t, r.table.loadState())
 	if wrong := r.auditControl(); wrong != nil {
 		t.Errorf("%q", wrong)
 	}

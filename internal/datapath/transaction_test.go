@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -28,13 +29,13 @@ func TestSlowTransactionIsItsCommands(t *testing.T) {
 		script := commands.Uint64()
 		for i, r := range []*rig{single, together} {
 			if i == 1 {
-				must(t, r.table.Begin())
+				must.NoError(t, r.table.Begin())
 			}
 			random := rand.New(rand.NewPCG(script, 0))
 			for range n {
 				answers[i] = append(answers[i], fmt.Sprint(r.command(random)))
 			}
-			must(t, r.table.Commit())
+			must.NoError(t, r.table.Commit())
 		}
 		if diff := cmp.Diff(answers[0], answers[1]); diff != "" {
 			t.Fatalf("seed %d, round %d: answers (-single +transaction):\n%s", seed, round, diff)
@@ -89,13 +90,13 @@ func sameConnections(t *testing.T, random *rand.Rand, services []lvs.ServiceStat
 // TestTransactionIsForgotten: without Commit nothing is changed, and nothing is lost.
 func TestTransactionIsForgotten(t *testing.T) {
 	r := newRig(t, 64)
-	must(t, addBoth(r.table, ruleKey, at("198.51.100.10:80")))
+	must.NoError(t, addBoth(r.table, ruleKey, at("198.51.100.10:80")))
 	before := r.listing()
-	must(t, r.table.Begin())
-	must(t, r.table.Flush())
-	must(t, addBoth(r.table, ruleKey6, at("[2001:db8:3::10]:80")))
+	must.NoError(t, r.table.Begin())
+	must.NoError(t, r.table.Flush())
+	must.NoError(t, addBoth(r.table, ruleKey6, at("[2001:db8:3::10]:80")))
 	r.reopen(t)
-	must(t, r.table.loadState())
+	must.NoError(t, r.table.loadState())
 	if diff := cmp.Diff(before, r.listing(), compareAddrs); diff != "" {
 		t.Errorf("services (-before +after):\n%s", diff)
 	}
@@ -108,8 +109,8 @@ func TestTransactionIsForgotten(t *testing.T) {
 func (r *rig) reopen(t *testing.T) {
 	t.Helper()
 	next, err := newTable(&r.objects.directorMaps)
-	must(t, err)
-	must(t, r.table.unmap())
+	must.NoError(t, err)
+	must.NoError(t, r.table.unmap())
 	r.table = next
 }
 
@@ -118,7 +119,7 @@ func (r *rig) reopen(t *testing.T) {
 func TestReaderSeesWholeTransactions(t *testing.T) {
 	r := newRig(t, 64)
 	reader, err := newTable(&r.objects.directorMaps)
-	must(t, err)
+	must.NoError(t, err)
 	defer reader.unmap() //nolint:errcheck // only read
 	fill := func(weight int32) error {
 		err := errors.Join(r.table.Begin(), r.table.Flush())
@@ -133,7 +134,7 @@ func TestReaderSeesWholeTransactions(t *testing.T) {
 		}
 		return errors.Join(err, r.table.Commit())
 	}
-	must(t, fill(1))
+	must.NoError(t, fill(1))
 	// Services starts again after each commit, so a writer that never pauses could keep the reader from finishing.
 	done, read := make(chan error, 1), make(chan struct{})
 	go func() {
@@ -150,12 +151,12 @@ func TestReaderSeesWholeTransactions(t *testing.T) {
 	for running := true; running; {
 		select {
 		case err := <-done:
-			must(t, err)
+			must.NoError(t, err)
 			running = false
 		default:
 		}
 		services, err := reader.Services()
-		must(t, err)
+		must.NoError(t, err)
 		weight := int32(0)
 		servers := 0
 		for _, s := range services {

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestTrashAfterNothing: a transaction that takes a server from the trash, and comes to nothing, leaves it
@@ -14,14 +15,14 @@ import (
 func TestTrashAfterNothing(t *testing.T) {
 	r := newRig(t, 64)
 	server := at("198.51.100.10:80")
-	must(t, addBoth(r.table, ruleKey, server))
+	must.NoError(t, addBoth(r.table, ruleKey, server))
 	r.held(ruleKey)
-	must(t, r.table.Flush())
-	must(t, r.table.Begin())
-	must(t, addBoth(r.table, ruleKey, server))
-	must(t, r.table.Flush())
-	must(t, r.table.Commit())
-	must(t, addBoth(r.table, ruleKey, server))
+	must.NoError(t, r.table.Flush())
+	must.NoError(t, r.table.Begin())
+	must.NoError(t, addBoth(r.table, ruleKey, server))
+	must.NoError(t, r.table.Flush())
+	must.NoError(t, r.table.Commit())
+	must.NoError(t, addBoth(r.table, ruleKey, server))
 	if got, want := r.figures(ruleKey), (figures{1, 1, 0, 0}); got != want {
 		t.Errorf("the server came back with %+v, want %+v", got, want)
 	}
@@ -35,13 +36,13 @@ func TestTrashAfterNothing(t *testing.T) {
 func TestTrashBehindRestless(t *testing.T) {
 	r := newRig(t, 64)
 	restless, gone := at("198.51.100.10:80"), at("198.51.100.11:80")
-	must(t, addBoth(r.table, ruleKey, restless))
-	must(t, r.table.AddDestination(ruleKey, gone))
-	must(t, r.table.DeleteDestination(ruleKey, restless.Addr))
-	must(t, r.table.DeleteDestination(ruleKey, gone.Addr))
+	must.NoError(t, addBoth(r.table, ruleKey, restless))
+	must.NoError(t, r.table.AddDestination(ruleKey, gone))
+	must.NoError(t, r.table.DeleteDestination(ruleKey, restless.Addr))
+	must.NoError(t, r.table.DeleteDestination(ruleKey, gone.Addr))
 	for range 5 {
-		must(t, r.table.AddDestination(ruleKey, restless))
-		must(t, r.table.DeleteDestination(ruleKey, restless.Addr))
+		must.NoError(t, r.table.AddDestination(ruleKey, restless))
+		must.NoError(t, r.table.DeleteDestination(ruleKey, restless.Addr))
 	}
 	for _, slot := range r.table.trash.slots {
 		if d := r.table.dests.at(slot); d.address() == gone.Addr.Addr() {
@@ -60,11 +61,11 @@ func TestFailedCommitGivesBack(t *testing.T) {
 	r := newRig(t, 64)
 	r.crashScene(t)
 	before := r.listing()
-	must(t, r.table.Begin())
-	must(t, r.table.AddService(with(ruleNoKey, "wlc")))
-	must(t, r.table.AddDestination(ruleNoKey, at("198.51.100.12:80")))
-	must(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
-	must(t, r.table.DeleteDestination(ruleKey, ruleServer))
+	must.NoError(t, r.table.Begin())
+	must.NoError(t, r.table.AddService(with(ruleNoKey, "wlc")))
+	must.NoError(t, r.table.AddDestination(ruleNoKey, at("198.51.100.12:80")))
+	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
+	must.NoError(t, r.table.DeleteDestination(ruleKey, ruleServer))
 	for range r.table.chunks.available - 4 { // the first block fits, the second does not
 		_, _ = r.table.chunks.take(1)
 	}
@@ -74,13 +75,13 @@ func TestFailedCommitGivesBack(t *testing.T) {
 	if diff := cmp.Diff(before, r.listing(), compareAddrs); diff != "" {
 		t.Errorf("services (-want +got):\n%s", diff)
 	}
-	must(t, r.table.EditService(with(ruleKey6, "wlc")))
+	must.NoError(t, r.table.EditService(with(ruleKey6, "wlc")))
 	if wrong := append(r.auditControl(), r.auditCounts()...); wrong != nil {
 		t.Errorf("%q", wrong)
 	}
-	must(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
+	must.NoError(t, r.table.AddDestination(ruleKey, at("198.51.100.13:80")))
 	s, err := r.table.Service(ruleKey)
-	must(t, err)
+	must.NoError(t, err)
 	if d := s.Destinations[0]; d.ActiveConns == 0 {
 		t.Errorf("the server from the trash came back with %+v, want its connections", d)
 	}

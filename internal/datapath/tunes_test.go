@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // tune sets one, as text.
 func (r *rig) tune(name, value string) {
 	r.t.Helper()
 	tune, err := ParseTune(name, value)
-	check(r.t, err)
-	check(r.t, r.table.SetTunes(tune))
+	must.NoError(r.t, err)
+	must.NoError(r.t, r.table.SetTunes(tune))
 }
 
 // tuned returns a tune's value, which the timer may have moved.
@@ -92,7 +93,7 @@ func TestDropEntry(t *testing.T) {
 	}
 	count := func() string {
 		all, err := r.table.Connections()
-		must(t, err)
+		must.NoError(t, err)
 		states := map[string]int{}
 		for _, c := range all {
 			states[lvs.StateName(lvs.TCP, c.State)]++
@@ -139,9 +140,9 @@ func TestSecureTCP(t *testing.T) {
 func TestLocalityExpires(t *testing.T) {
 	r := newRig(t, 1024)
 	key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.101:80"), Family: lvs.IPv4}
-	must(t, r.table.AddService(lvs.Service{ServiceKey: key, Scheduler: "lblc"}))
+	must.NoError(t, r.table.AddService(lvs.Service{ServiceKey: key, Scheduler: "lblc"}))
 	for n := range 2 {
-		must(t, r.table.AddDestination(key, lvs.Destination{Addr: realServer(n, lvs.IPv4), Forwarding: lvs.Masquerade, Weight: 10}))
+		must.NoError(t, r.table.AddDestination(key, lvs.Destination{Addr: realServer(n, lvs.IPv4), Forwarding: lvs.Masquerade, Weight: 10}))
 	}
 	flows := clients(key, 0, 3)
 	first, _ := r.connect(flows[0])
@@ -162,7 +163,7 @@ func TestRunEstimation(t *testing.T) {
 	key, _ := r.stateService("192.0.2.101:80", lvs.TCP, lvs.DirectRoute)
 	rate := func() lvs.Rate {
 		s, err := r.table.Service(key)
-		must(t, err)
+		must.NoError(t, err)
 		return s.Stats.Rate
 	}
 	r.seconds(4)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -23,7 +24,7 @@ func (d *installed) kill(after string) {
 			panic(killed(what))
 		}
 	})
-	must(d.t, err)
+	must.NoError(d.t, err)
 }
 
 // TestSlowUpgradeKilled ends an upgrade in each of its phases. The data path works on, and each of the
@@ -74,7 +75,7 @@ func TestSlowUpgradeKilled(t *testing.T) {
 		if table, err := Open(false); err != nil {
 			t.Errorf("%s: read: %v", when, err)
 		} else {
-			must(t, table.Close())
+			must.NoError(t, table.Close())
 		}
 		if _, err := ReadStatus(); err != nil {
 			t.Errorf("%s: status: %v", when, err)
@@ -95,7 +96,7 @@ func TestSlowUpgradeKilledAtEachStep(t *testing.T) {
 	d.kill("pin all")
 	d.killAtEachStep(upgrader.resumeUpgrade)
 	_, err := Upgrade(false)
-	must(t, err)
+	must.NoError(t, err)
 	d.whole("killed at each step")
 }
 
@@ -105,7 +106,7 @@ func (d *installed) killAtEachStep(change func(upgrader) error) {
 	taken := map[string]bool{}
 	try := func() (after any) {
 		defer func() { after = recover() }()
-		must(d.t, change(upgrader{folder: d.folder, step: func(what string) {
+		must.NoError(d.t, change(upgrader{folder: d.folder, step: func(what string) {
 			if !taken[what] {
 				taken[what] = true
 				panic(killed(what))

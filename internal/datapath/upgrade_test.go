@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -44,18 +45,18 @@ func install(t *testing.T) *installed {
 func (d *installed) load() {
 	d.t.Helper()
 	_, err := Load(Options{Interfaces: []string{frontName, backName}, Connections: 100})
-	must(d.t, err)
+	must.NoError(d.t, err)
 	table, err := Open(true)
-	must(d.t, err)
-	must(d.t, table.AddService(with(ruleKey, "rr")))
-	must(d.t, table.Close())
+	must.NoError(d.t, err)
+	must.NoError(d.t, table.AddService(with(ruleKey, "rr")))
+	must.NoError(d.t, table.Close())
 }
 
 // move returns interfaces another hook.
 func (d *installed) move(hook pins.Hook, names ...string) {
 	d.t.Helper()
 	_, err := Load(Options{Interfaces: names, Hook: hook})
-	must(d.t, err)
+	must.NoError(d.t, err)
 }
 
 // entryOn returns the id of the program that gets an interface's packets first.
@@ -66,14 +67,14 @@ func (d *installed) entryOn(name string) uint32 {
 	}
 	device := links.Device(d.t, name)
 	filters, err := netlink.FilterList(device, netlink.HANDLE_MIN_INGRESS)
-	must(d.t, err)
+	must.NoError(d.t, err)
 	for _, f := range filters {
 		if bpf, ok := f.(*netlink.BpfFilter); ok && bpf.Name == entryHook.filter() {
 			return uint32(bpf.Id)
 		}
 	}
 	_, id, err := pins.LinkTarget(d.Pin(entryHook.pin(device.Attrs().Index)))
-	must(d.t, err)
+	must.NoError(d.t, err)
 	return id
 }
 
@@ -81,7 +82,7 @@ func (d *installed) entryOn(name string) uint32 {
 func (d *installed) spec() *ebpf.CollectionSpec {
 	d.t.Helper()
 	spec, err := loadDirector()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	return spec
 }
 
@@ -89,7 +90,7 @@ func (d *installed) spec() *ebpf.CollectionSpec {
 func (d *installed) run(spec *ebpf.CollectionSpec, force bool, step func(string)) (*Upgraded, error) {
 	d.t.Helper()
 	unlock, err := d.Lock()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	defer unlock()
 	return upgrader{folder: d.folder, step: step}.upgrade(spec, force)
 }
@@ -99,14 +100,14 @@ func (d *installed) works(when string) {
 	d.t.Helper()
 	for _, name := range []string{frontName, backName} {
 		program, err := ebpf.NewProgramFromID(ebpf.ProgramID(d.entryOn(name)))
-		must(d.t, err)
+		must.NoError(d.t, err)
 		front := uint32(links.Device(d.t, frontName).Attrs().Index)
 		run := ebpf.RunOptions{Data: d.syn, DataOut: make([]byte, len(d.syn)+512), Context: skbInput{Ifindex: front}}
 		if program.Type() == ebpf.XDP {
 			run.Context = xdpContext{DataEnd: uint32(len(d.syn)), IngressIfindex: front}
 		}
 		verdict, err := program.Run(&run)
-		must(d.t, errors.Join(err, program.Close()))
+		must.NoError(d.t, errors.Join(err, program.Close()))
 		const protocolAt = 14 + 9
 		if run.DataOut[protocolAt] != unix.IPPROTO_ICMP {
 			d.t.Errorf("%s: %s: verdict %d, and no ICMP error", when, name, verdict)
@@ -118,10 +119,10 @@ func (d *installed) works(when string) {
 func (d *installed) ticks() uint64 {
 	d.t.Helper()
 	m, err := ebpf.LoadPinnedMap(d.Pin(directorMapSweeps), nil)
-	must(d.t, err)
+	must.NoError(d.t, err)
 	defer m.Close()
 	var s directorSweep
-	must(d.t, m.Lookup(uint32(0), &s))
+	must.NoError(d.t, m.Lookup(uint32(0), &s))
 	return s.Ticks
 }
 
@@ -130,10 +131,10 @@ func (d *installed) whole(when string) {
 	d.t.Helper()
 	d.works(when)
 	names, err := d.pinNames()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	spec := d.spec()
 	ours, err := programSpecs(spec, d.hasXDP())
-	must(d.t, err)
+	must.NoError(d.t, err)
 	want := map[string]bool{pins.ReadyPin: true}
 	for name := range spec.Maps {
 		if !strings.HasPrefix(name, ".") {
@@ -155,7 +156,7 @@ func (d *installed) whole(when string) {
 		}
 	}
 	status, err := ReadStatus()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	if len(status.Detached)+len(status.Shared) > 0 || !status.HasPair {
 		d.t.Errorf("%s: hooks are missing on %q or lo, or left over: %+v", when, status.Detached, status.Shared)
 	}
@@ -166,7 +167,7 @@ func (d *installed) whole(when string) {
 func (d *installed) turns(when string) {
 	d.t.Helper()
 	before := d.ticks()
-	eventually(d.t, waitTimeout, when+": the timer turns", func() bool { return d.ticks() >= before+3 })
+	must.Eventually(d.t, when+": the timer turns", func() bool { return d.ticks() >= before+3 })
 }
 
 func TestUpgradeForced(t *testing.T) {
@@ -174,16 +175,16 @@ func TestUpgradeForced(t *testing.T) {
 	d.whole("loaded")
 	before, old := d.entryOn(frontName), d.programIDs()
 	done, err := Upgrade(false)
-	must(t, err)
+	must.NoError(t, err)
 	if !done.Already || d.entryOn(frontName) != before {
 		t.Errorf("without force: already %v, program %d, before %d", done.Already, d.entryOn(frontName), before)
 	}
 	d.whole("not upgraded")
 	done, err = Upgrade(true)
-	must(t, err)
+	must.NoError(t, err)
 	d.whole("upgraded")
 	// The timer too would hold its program.
-	eventually(t, waitTimeout, "the old programs are gone", func() bool { return noneExists(old) })
+	must.Eventually(t, "the old programs are gone", func() bool { return noneExists(old) })
 	if d.entryOn(frontName) == before || done.Already {
 		t.Errorf("program %d as before, or already %v", before, done.Already)
 	}
@@ -203,7 +204,7 @@ func TestUpgradeForced(t *testing.T) {
 func (d *installed) programIDs() (ids []ebpf.ProgramID) {
 	d.t.Helper()
 	programs, err := d.pinnedPrograms()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	defer closePrograms(programs)
 	for _, p := range programs {
 		ids = append(ids, ebpf.ProgramID(links.ProgramID(d.t, p)))
@@ -237,7 +238,7 @@ func TestSlowUpgradeKeepsHash(t *testing.T) {
 		t.Errorf("constants %+v", before)
 	}
 	_, err := Upgrade(true)
-	must(t, err)
+	must.NoError(t, err)
 	if after := d.constants(); after != before {
 		t.Errorf("constants %+v, before %+v", after, before)
 	}
@@ -252,24 +253,24 @@ type constants struct {
 func (d *installed) constants() (c constants) {
 	d.t.Helper()
 	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(d.entryOn(frontName)))
-	must(d.t, err)
+	must.NoError(d.t, err)
 	defer program.Close()
 	info, err := program.Info()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	ids, _ := info.MapIDs()
 	for _, id := range ids {
 		m, err := ebpf.NewMapFromID(id)
-		must(d.t, err)
+		must.NoError(d.t, err)
 		defer m.Close()
 		info, err := m.Info()
-		must(d.t, err)
+		must.NoError(d.t, err)
 		if !strings.HasSuffix(info.Name, ".rodata") {
 			continue
 		}
 		value, err := m.LookupBytes(uint32(0))
-		must(d.t, err)
+		must.NoError(d.t, err)
 		spec, err := loadTc()
-		must(d.t, err)
+		must.NoError(d.t, err)
 		for name, field := range map[string]any{
 			directorVarConnCapacity: &c.capacity, directorVarBucketMask: &c.mask, directorVarHashSeed: &c.seed,
 		} {
@@ -292,7 +293,7 @@ func TestSlowUpgradeThatCannotAttach(t *testing.T) {
 	d := install(t)
 	d.move(pins.XDP, frontName, backName)
 	for _, name := range []string{frontName, frontName + "_peer"} { // front comes second, after back
-		must(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
+		must.NoError(t, netlink.LinkSetMTU(links.Device(t, name), 9000))
 	}
 	before := d.entryOn(backName)
 	spec := d.spec()

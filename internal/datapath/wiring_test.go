@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -30,7 +31,7 @@ func TestSlowHooks(t *testing.T) {
 	d.moveKilled(pins.AskedForTC)
 	d.moveKilled(pins.DriverHasXDP) // as a card that has got a VLAN since
 	d.wantProblem("front needs TC, because it is a virtual device")
-	must(t, With(true, func(*Table) error { return nil }))
+	must.NoError(t, With(true, func(*Table) error { return nil }))
 	d.wantHook(frontName, pins.VirtualDevice)
 
 	d.loseHook()
@@ -40,7 +41,7 @@ func TestSlowHooks(t *testing.T) {
 func (d *installed) wantHook(name string, want pins.Reason) {
 	d.t.Helper()
 	_, attached, err := d.ifaceHooks()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	got, xdp := attached[links.Device(d.t, name).Attrs().Index], links.XDPOn(d.t, name) != 0
 	if got != want || xdp != (want.Hook() == pins.XDP) {
 		d.t.Errorf("%s: %s (%s), runs XDP: %v; want %s (%s)", name, got.Hook(), got, xdp, want.Hook(), want)
@@ -51,7 +52,7 @@ func (d *installed) wantHook(name string, want pins.Reason) {
 func (d *installed) wantProblem(text string) {
 	d.t.Helper()
 	status, err := ReadStatus()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	if got := strings.Join(status.Problems(), "\n"); !strings.Contains(got, text) {
 		d.t.Errorf("problems %q, want %q", got, text)
 	}
@@ -60,7 +61,7 @@ func (d *installed) wantProblem(text string) {
 func (d *installed) moveKilled(why pins.Reason) {
 	d.t.Helper()
 	devices, from, err := d.ifaceHooks()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	to := maps.Clone(from)
 	to[links.Device(d.t, frontName).Attrs().Index] = why
 	d.killAtEachStep(func(s upgrader) error {
@@ -73,21 +74,21 @@ func (d *installed) moveKilled(why pins.Reason) {
 // loseHook does what "tc qdisc del" does before Linux 6.6.
 func (d *installed) loseHook() {
 	pin := d.Pin(entryHook.pin(links.Device(d.t, backName).Attrs().Index))
-	must(d.t, errors.Join(pins.DetachProgram(pin), pins.RemoveTCFilters(entryHook.filter(), nil)))
+	must.NoError(d.t, errors.Join(pins.DetachProgram(pin), pins.RemoveTCFilters(entryHook.filter(), nil)))
 	d.wantProblem("back has lost its hook")
 	d.move("")
 	d.whole("loaded again")
 }
 
 func (d *installed) refusedByDriver() {
-	must(d.t, netlink.LinkAdd(&netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}}))
+	must.NoError(d.t, netlink.LinkAdd(&netlink.Bridge{LinkAttrs: netlink.LinkAttrs{Name: "br0"}}))
 	loaded, err := Load(Options{Interfaces: []string{"br0"}, Hook: pins.XDP})
-	must(d.t, err)
+	must.NoError(d.t, err)
 	reason, _, _ := strings.Cut(strings.Join(loaded.Warnings, "\n"), " (")
 	if diff := cmp.Diff("br0: the driver refuses XDP", reason); diff != "" {
 		d.t.Errorf("warnings (-want +got):\n%s", diff)
 	}
-	must(d.t, netlink.LinkSetName(links.Device(d.t, "br0"), "renamed"))
+	must.NoError(d.t, netlink.LinkSetName(links.Device(d.t, "br0"), "renamed"))
 	d.move("")
 	d.wantHook("renamed", pins.DriverRefused)
 }

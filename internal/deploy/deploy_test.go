@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func address(host int) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, byte(host)}) }
@@ -114,15 +115,11 @@ func TestNeedsInstall(t *testing.T) {
 func TestSources(t *testing.T) {
 	program, deb := filepath.Join(t.TempDir(), "drover"), filepath.Join(t.TempDir(), "drover_0.4.0_arm64.deb")
 	for _, file := range []string{program, deb} {
-		if err := os.WriteFile(file, []byte(file), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(file), 0o644))
 	}
 	p := Program{Path: program, Arch: "amd64", Sources: map[string]fs.FS{"deploy": fstest.MapFS{"systemd/a.service": {}}}}
 	sources, err := sourcesOf(site.Site{Packages: []string{deb}}, p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for arch, want := range map[string][]string{"amd64": {"program", "deploy/systemd/a.service"}, "arm64": {"drover.deb"}} {
 		stream, _ := installTask("rs1", sources[arch]).Stdin.Open()
 		var got []string

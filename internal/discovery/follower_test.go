@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A following is a running Follower of the block "web", and its registry. All servers pass their checks.
@@ -130,15 +131,11 @@ func TestReloadKeepsWatchAndServers(t *testing.T) {
 func TestUnsavedListIsShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		obstacle := filepath.Join(t.TempDir(), "lists")
-		if err := os.WriteFile(obstacle, nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(obstacle, nil, 0o600))
 		f := startFollowing(t, filepath.Dir(obstacle))
 		f.listings <- listing("ab")
 		f.want("ab", "registry_stale")
-		if err := os.Remove(obstacle); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Remove(obstacle))
 		f.want("ab", "")
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestDeployedSite(t *testing.T) {
@@ -25,9 +26,7 @@ func TestDeployedSite(t *testing.T) {
 	}
 	const database, daemons = "site_not_closed 192.0.2.100:3306", "site_not_closed 192.0.2.100, 192.0.2.100"
 	record := filepath.Join(t.TempDir(), "applied.json")
-	if err := os.WriteFile(record, []byte(`{"VIP":"192.0.2.100","WriterVIP":"192.0.2.100","ReaderVIP":"","Closed":true}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(record, []byte(`{"VIP":"192.0.2.100","WriterVIP":"192.0.2.100","ReaderVIP":"","Closed":true}`), 0o600))
 	for name, row := range map[string]struct {
 		edit func(*scene)
 		want string
@@ -74,9 +73,7 @@ func TestListeners(t *testing.T) {
 		"tcp6": "0: 0000:0016 0:0 0A\n1: 0000:0050 0:0 0A\n",
 		"udp":  "0: 00000000:0035 0:0 07\n",
 	} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
 	if got := fmt.Sprint(listeners(folder, vip.Addr()), listeners(t.TempDir(), vip.Addr())); got != "[TCP 22, 80, 3306 UDP 53] []" {
 		t.Error(got)

@@ -15,6 +15,8 @@ import (
 
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestDownLeavesNothing(t *testing.T) {
@@ -28,22 +30,14 @@ func TestDownLeavesNothing(t *testing.T) {
 			deleteByHand(t, l.Namespace("rs1"))
 		}},
 		{"a server killed", func(t *testing.T, l *Lab) {
-			if err := syscall.Kill(l.processes[0].PID, syscall.SIGKILL); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, syscall.Kill(l.processes[0].PID, syscall.SIGKILL))
 		}},
 		{"a server that ignores SIGTERM", func(t *testing.T, l *Lab) {
-			if err := syscall.Kill(l.processes[0].PID, syscall.SIGSTOP); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, syscall.Kill(l.processes[0].PID, syscall.SIGSTOP))
 		}},
 		{"killed before its first step", func(t *testing.T, l *Lab) {
-			if err := l.Down(); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.MkdirAll(l.folder, 0o755); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, l.Down())
+			must.NoError(t, os.MkdirAll(l.folder, 0o755))
 		}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -54,13 +48,9 @@ func TestDownLeavesNothing(t *testing.T) {
 			test.damage(t, l)
 			// As `drover lab down` does it: another process, which knows the state file alone.
 			other, err := Open(l.Config.Name)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			for range 2 {
-				if err := other.Down(); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, other.Down())
 				checkNothingLeft(t, l)
 			}
 			if _, err := Open(l.Config.Name); !errors.Is(err, ErrNotUp) {
@@ -78,9 +68,7 @@ func TestDownSparesANamespaceMadeAgain(t *testing.T) {
 	if _, err := createNamespace(name); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Down(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, l.Down())
 	deleteByHand(t, name) // fails if it is gone
 	checkNothingLeft(t, l)
 }
@@ -105,9 +93,7 @@ func TestFailedUpLeavesNothing(t *testing.T) {
 	})
 	t.Run("the server ends at once", func(t *testing.T) {
 		program := filepath.Join(t.TempDir(), "broken")
-		if err := os.WriteFile(program, []byte("#!/bin/sh\necho no luck >&2; exit 3\n"), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\necho no luck >&2; exit 3\n"), 0o700))
 		checkFailedUp(t, t.Context(), Config{Program: program}, "start server rs1: it does not listen: no luck")
 	})
 	t.Run("interrupted", func(t *testing.T) {
@@ -135,16 +121,12 @@ func named(cfg Config) *Lab {
 func TestUpTwice(t *testing.T) {
 	l := upLab(t, Config{})
 	before, err := os.ReadFile(l.stateFile())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if _, err := Up(t.Context(), l.Config); !errors.Is(err, ErrUp) {
 		t.Fatalf("second Up: %v, want ErrUp", err)
 	}
 	after, err := os.ReadFile(l.stateFile())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	check(t, "state", string(before), string(after))
 	askServer(t, l, "rs1", l.Topology.Addr("rs1", V4))
 }
@@ -153,9 +135,7 @@ func TestTwoLabs(t *testing.T) {
 	first, second := upLab(t, Config{Mode: DR}), upLab(t, Config{Mode: NAT})
 	askServer(t, first, "rs1", first.Topology.Addr("rs1", V4))
 	askServer(t, second, "rs1", second.Topology.Addr("rs1", V4))
-	if err := first.Down(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, first.Down())
 	checkNothingLeft(t, first)
 	askServer(t, second, "rs3", second.Topology.Addr("rs3", V6))
 	for _, p := range second.Status().Processes {
@@ -169,41 +149,29 @@ func TestTwoLabs(t *testing.T) {
 func TestNginx(t *testing.T) {
 	if _, err := exec.LookPath("nginx"); err != nil {
 		own, err := os.Executable()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		folder := t.TempDir()
-		if err := os.Symlink(own, filepath.Join(folder, "nginx")); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Symlink(own, filepath.Join(folder, "nginx")))
 		t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
 	}
 	l := upLab(t, Config{Server: Nginx})
 	for _, addr := range []string{"192.0.2.13", "[2001:db8:2::13]"} {
 		got, err := l.Exec(t.Context(), Client, "curl", "-sSg", "http://"+addr+"/")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		if !strings.HasPrefix(string(got), "rs3: client ") {
 			t.Errorf("nginx at %s answered %q", addr, got)
 		}
 	}
-	if err := l.Down(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, l.Down())
 	checkNothingLeft(t, l)
 }
 
 func TestExec(t *testing.T) {
 	l := upLab(t, Config{Family: V4})
 	own, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	got, err := l.Exec(t.Context(), Director, "sh", "-c", "readlink $(command -v drover) $(command -v ipvsadm-save); ls /sys/class/net")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	check(t, "programs and interfaces", own+"\n"+own+"\neth0\nlo\n", string(got))
 	check(t, "ipvsadm", filepath.Join(l.programFolder(), "ipvsadm"), l.Command(t.Context(), "ipvsadm").Path)
 
@@ -222,9 +190,7 @@ func TestExec(t *testing.T) {
 
 func deleteByHand(t *testing.T, name string) {
 	t.Helper()
-	if err := netns.DeleteNamed(name); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, netns.DeleteNamed(name))
 }
 
 func checkNothingLeft(t *testing.T, l *Lab) {
@@ -246,15 +212,11 @@ func leftovers(t *testing.T, l *Lab) []string {
 	var left []string
 	for _, pattern := range []string{filepath.Join(netnsFolder, l.Config.Name+"-*"), l.folder} {
 		found, err := filepath.Glob(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		left = append(left, found...)
 	}
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for line := range strings.Lines(string(mounts)) {
 		if strings.Contains(line, "/"+l.Config.Name+"-") || strings.Contains(line, l.folder) {
 			left = append(left, line)

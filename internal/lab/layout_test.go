@@ -14,6 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -34,14 +36,10 @@ func TestPlan(t *testing.T) {
 func checkPlan(t *testing.T, cfg Config) {
 	t.Helper()
 	cfg, err := cfg.complete()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var text strings.Builder
 	topology := plan(cfg)
-	if err := (Status{Config: cfg, Topology: topology}).Draw(&text); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, (Status{Config: cfg, Topology: topology}).Draw(&text))
 	for _, r := range topology.routes {
 		fmt.Fprintf(&text, "route %s %s: %v via %v\n", r.node, r.iface, r.to, r.via)
 	}
@@ -50,14 +48,10 @@ func checkPlan(t *testing.T, cfg Config) {
 	}
 	golden := filepath.Join("testdata", strings.TrimPrefix(t.Name(), "TestPlan/")+".txt")
 	if *update {
-		if err := os.WriteFile(golden, []byte(text.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(golden, []byte(text.String()), 0o644))
 	}
 	want, err := os.ReadFile(golden)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if diff := cmp.Diff(string(want), text.String()); diff != "" {
 		t.Errorf("drawing (-want +got):\n%s", diff)
 	}
@@ -136,9 +130,7 @@ func askServer(t *testing.T, l *Lab, rs string, addr netip.Addr) {
 	for _, port := range tcpPorts {
 		url := fmt.Sprintf("http://%s/", net.JoinHostPort(addr.String(), fmt.Sprint(port)))
 		got, err := l.Exec(t.Context(), Client, "curl", "-sSg", "--max-time", "30", url)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		client := l.Topology.Addr(Client, familyOf(addr))
 		want := fmt.Sprintf("%s: client %s", rs, strings.TrimSuffix(netip.AddrPortFrom(client, 0).String(), "0"))
 		if !strings.HasPrefix(string(got), want) {
@@ -170,9 +162,7 @@ func askUDP(t *testing.T, l *Lab, addr netip.Addr) string {
 		answer = answer[:n]
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return string(answer)
 }
 
@@ -194,9 +184,7 @@ func checkNextHop(t *testing.T, l *Lab, node string, to netip.Addr, want string)
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	wantHops := []netip.Addr{{}}
 	if want != "" {
 		wantHops = nil
@@ -224,8 +212,6 @@ func checkMTU(t *testing.T, l *Lab) {
 			}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 	}
 }

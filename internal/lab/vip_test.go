@@ -17,6 +17,8 @@ import (
 	"github.com/mdlayher/packet"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestOnlyTheDirectorAnswersForTheVIP asks by ARP and by neighbour solicitation in each DR layout,
@@ -38,9 +40,7 @@ func TestOnlyTheDirectorAnswersForTheVIP(t *testing.T) {
 			err := l.Do("rs2", func() error {
 				return setSysctls([]setting{{"net/ipv4/conf/all/arp_ignore", "0"}})
 			})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			check(t, "with arp_ignore=0 on rs2", []string{Director, "rs2"},
 				whoAnswers(t, l, asker, frontNet.Name, l.Topology.VIP(V4), 2))
 		})
@@ -63,18 +63,12 @@ func TestServersAnswerFromTheVIP(t *testing.T) {
 				HardwareAddr: net.HardwareAddr(port.MAC), State: netlink.NUD_PERMANENT,
 			})
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		askServer(t, l, "rs3", vip)
 		url, err := l.URL(familyOf(vip), "/bytes/1000000")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		answer, err := l.Curl(t.Context(), url)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		answer.Seconds = ""
 		check(t, url, Answer{Server: "rs3", Code: "200", Bytes: "1000000"}, answer)
 	}
@@ -129,9 +123,7 @@ func whoAnswers(t *testing.T, l *Lab, asker, network string, addr netip.Addr, ex
 			}
 		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var nodes []string
 	for _, p := range l.Topology.Ports {
 		if slices.Contains(macs, p.MAC.String()) {

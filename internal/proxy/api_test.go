@@ -12,27 +12,28 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/audit"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestOverrides(t *testing.T) {
 	a, b, agent := addressOf(backend(t, "a")), addressOf(backend(t, "b")), freePort(t)
 	f := start(t, site(freePort(t), a, b)+"proxy {\nagent_check "+agent+"\n}\n")
 	state := func(server string) string {
-		c := must(dial(agent))
+		c := must.Get(dial(agent))
 		defer c.Close()
 		fmt.Fprintln(c, "web", server)
-		return strings.TrimSpace(string(must(io.ReadAll(c))))
+		return strings.TrimSpace(string(must.Get(io.ReadAll(c))))
 	}
 	set := func(r OverrideRequest) {
 		r.RealServer = a
-		must(f.api.Override(t.Context(), r))
+		must.Get(f.api.Override(t.Context(), r))
 	}
 	expect(t, "at first", state(a), "ready up 100%")
 	expect(t, "another server", state("192.0.2.1:80"), "down #unknown server")
 	set(OverrideRequest{Weight: new(int32(3))})
 	expect(t, "with weight 3", state(a), "ready up 300%")
 	set(OverrideRequest{Disabled: new(true)})
-	expect(t, "the audit", must(audit.In(f.folder).Done.Read()).Entries[1].What, "set "+a+" to disabled, weight 3")
+	expect(t, "the audit", must.Get(audit.In(f.folder).Done.Read()).Entries[1].What, "set "+a+" to disabled, weight 3")
 
 	f.stop()
 	f.run()
@@ -42,17 +43,15 @@ func TestOverrides(t *testing.T) {
 
 	f.stop()
 	path := filepath.Join(f.folder, stateFile)
-	if err := os.WriteFile(path, []byte(`{"version":2}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(path, []byte(`{"version":2}`), 0o600))
 	f.run()
 	expect(t, "a file of a later version", f.codes(), "warning proxy_state_lost")
 	set(OverrideRequest{Clear: true})
-	expect(t, "it is kept", f.codes()+string(must(os.ReadFile(path+".unread"))), `ok{"version":2}`)
+	expect(t, "it is kept", f.codes()+string(must.Get(os.ReadFile(path+".unread"))), `ok{"version":2}`)
 }
 
 func TestStoredOverridesOfVersion1(t *testing.T) {
-	o := must(readOverrides("testdata/overrides-1.json"))[status.ServerID{VirtualServer: "web", RealServer: "192.0.2.11:80"}]
+	o := must.Get(readOverrides("testdata/overrides-1.json"))[status.ServerID{VirtualServer: "web", RealServer: "192.0.2.11:80"}]
 	expect(t, "the override", fmt.Sprintf("%s|%s|%s|%d", o.Text(), o.By, o.Reason, o.At.Year()), "disabled, weight 5|root|new kernel|2026")
 }
 

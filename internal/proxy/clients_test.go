@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const http2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\x00\x00\x00\x04\x00\x00\x00\x00\x00" // with empty settings
@@ -46,17 +48,17 @@ func TestFullProxyEvictsIdleConnections(t *testing.T) {
 		visitors, greedy := freePort(t), freePort(t)
 		f := start(t, site(visitors+" accept_proxy all\nlisten "+greedy+row.listen+"\ncertificate "+certificate, server)+
 			"proxy {\nmax_connections 4\nheader_timeout 10m\n}\n")
-		oldest := must(dial(visitors))
+		oldest := must.Get(dial(visitors))
 		expect(t, row.name, oldest.send(from("2001:db8:1::1")+plainGet), "~")
 		for range 3 {
-			c := must(dial(greedy))
+			c := must.Get(dial(greedy))
 			t.Cleanup(func() { c.Close() })
 			fmt.Fprint(c, row.sent)
 			if strings.Contains(row.sent, plainGet) || strings.HasSuffix(row.sent, stream) {
-				must(c.in.ReadString('~')) // the response's body
+				must.Get(c.in.ReadString('~')) // the response's body
 			}
 		}
-		eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 4 })
+		must.Eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 4 })
 		rows.Go(func() {
 			defer oldest.Close()
 			expect(t, row.name+": a new visitor", once(visitors, from("2001:db8:3::1")+plainGet), "~")
@@ -77,7 +79,7 @@ func TestFullProxyKeepsBusyConnections(t *testing.T) {
 	}))
 	defer server.Close()
 	f := start(t, site(freePort(t), addressOf(server))+"proxy {\nmax_connections 5\nheader_timeout 10m\n}\n")
-	pipelined := must(dial(f.address))
+	pipelined := must.Get(dial(f.address))
 	defer pipelined.Close()
 	pipelined.send(plainGet + "GET /slow HTTP/1.1\r\nHost: a\r\n\r\n")
 	<-arrived
@@ -86,7 +88,7 @@ func TestFullProxyKeepsBusyConnections(t *testing.T) {
 	defer transport.CloseIdleConnections()
 	stream := make(chan error)
 	go func() {
-		r, err := transport.RoundTrip(must(http.NewRequest("GET", "http://"+f.address+"/slow", nil)))
+		r, err := transport.RoundTrip(must.Get(http.NewRequest("GET", "http://"+f.address+"/slow", nil)))
 		if err == nil {
 			_, err = io.ReadAll(r.Body)
 		}
@@ -94,7 +96,7 @@ func TestFullProxyKeepsBusyConnections(t *testing.T) {
 	}()
 	<-arrived
 	for range 3 {
-		defer must(dial(f.address)).Close()
+		defer must.Get(dial(f.address)).Close()
 	}
 	expect(t, "a new visitor", once(f.address, plainGet), "a")
 	close(finish)
@@ -135,11 +137,11 @@ func TestOneClientsSlowRequestsShutNobodyOut(t *testing.T) {
 		f := start(t, site(listen+" accept_proxy all", addressOf(server))+
 			fmt.Sprintf("proxy {\nheader_timeout 10m\nmax_connections %d\nmax_client_requests %d\n}\n", slots, allowed))
 		for i := range slots {
-			c := must(dial(listen))
+			c := must.Get(dial(listen))
 			t.Cleanup(func() { c.Close() })
 			go fmt.Fprint(c, from(fmt.Sprint("2001:db8:1::", i))+sent)
 		}
-		eventually(t, name+" fill the proxy", func() bool { return slow.Load() == allowed && f.Status().Connections.Open == slots })
+		must.Eventually(t, name+" fill the proxy", func() bool { return slow.Load() == allowed && f.Status().Connections.Open == slots })
 		rows.Go(func() {
 			expect(t, name+": a visitor", once(listen, from("2001:db8:2::1")+plainGet), "a")
 			expect(t, name+": that client", once(listen, from("2001:db8:1::9")+plainGet), "429 <nil>")
@@ -175,7 +177,7 @@ func TestEndlessRequestsKeepNoSlot(t *testing.T) {
 		},
 	} {
 		f := start(t, site(freePort(t), addressOf(server))+"proxy {\nmax_connections 1\nheader_timeout 10m\n}\n")
-		greedy := must(dial(f.address))
+		greedy := must.Get(dial(f.address))
 		t.Cleanup(func() { greedy.Close() })
 		go func() { _, _ = io.Copy(io.Discard, greedy.in) }()
 		go func() {
@@ -184,7 +186,7 @@ func TestEndlessRequestsKeepNoSlot(t *testing.T) {
 				time.Sleep(300 * time.Millisecond) // within the grace, but long enough for the proxy to notice a cancellation
 			}
 		}()
-		eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 1 })
+		must.Eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 1 })
 		rows.Go(func() { expect(t, name+": a visitor", once(f.address, plainGet), "a") })
 	}
 }
@@ -192,10 +194,10 @@ func TestEndlessRequestsKeepNoSlot(t *testing.T) {
 func TestRequestRenewsTheGrace(t *testing.T) {
 	t.Parallel() // it waits for the grace
 	f := start(t, site(freePort(t), addressOf(backend(t, "a")))+"proxy {\nmax_connections 2\nheader_timeout 10m\n}\n")
-	older, newer := must(dial(f.address)), must(dial(f.address))
+	older, newer := must.Get(dial(f.address)), must.Get(dial(f.address))
 	defer older.Close()
 	defer newer.Close()
-	eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 2 })
+	must.Eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 2 })
 	expect(t, "a refused upgrade", older.send("GET / HTTP/1.1\r\nHost: a\r\nUpgrade: websocket\r\n\r\n"), "a")
 	expect(t, "a visitor", once(f.address, plainGet), "a")
 	expect(t, "the older connection", older.send(plainGet), "a")

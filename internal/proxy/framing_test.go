@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestTwoFramingsEndTheConnection(t *testing.T) {
@@ -30,12 +32,12 @@ func TestTwoFramingsEndTheConnection(t *testing.T) {
 		{"plain HTTP/1.0", "GET / HTTP/1.0|Connection: keep-alive||HEAD / HTTP/1.0|Connection: keep-alive||", 3},
 	} {
 		for _, address := range []string{plain, secure} {
-			c := must(dial(address)).Conn
+			c := must.Get(dial(address)).Conn
 			if address == secure {
 				c = tls.Client(c, &tls.Config{InsecureSkipVerify: true})
 			}
 			fmt.Fprint(c, strings.ReplaceAll(row.requests+"GET / HTTP/1.0|Content-Length: 0||", "|", "\r\n"))
-			expect(t, row.name, strings.Count(string(must(io.ReadAll(c))), " 200 OK"), row.answers)
+			expect(t, row.name, strings.Count(string(must.Get(io.ReadAll(c))), " 200 OK"), row.answers)
 			c.Close()
 		}
 	}

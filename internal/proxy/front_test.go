@@ -1,15 +1,10 @@
 package proxy
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"io"
-	"math/big"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -17,18 +12,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/selfsigned"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 // writeCertificate writes a certificate and its key to one file.
 func writeCertificate(t *testing.T, path, name string) {
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{name}}
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))})
-	text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})...)
-	if err := os.WriteFile(path, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	certificate, key := selfsigned.PEM(&x509.Certificate{DNSNames: []string{name}})
+	must.NoError(t, os.WriteFile(path, append(certificate, key...), 0o600))
 }
 
 func TestProtocolsAndCertificates(t *testing.T) {
@@ -43,11 +35,11 @@ func TestProtocolsAndCertificates(t *testing.T) {
 		transport := &http.Transport{Protocols: new(http.Protocols), TLSClientConfig: &tls.Config{ServerName: name, InsecureSkipVerify: true}}
 		defer transport.CloseIdleConnections()
 		enable(transport.Protocols, true)
-		request := must(http.NewRequest("GET", url, nil))
+		request := must.Get(http.NewRequest("GET", url, nil))
 		request.Host = name
-		r := must(transport.RoundTrip(request))
+		r := must.Get(transport.RoundTrip(request))
 		defer r.Body.Close()
-		got := r.Proto + " " + string(must(io.ReadAll(r.Body)))
+		got := r.Proto + " " + string(must.Get(io.ReadAll(r.Body)))
 		if r.TLS != nil {
 			got += " " + r.TLS.PeerCertificates[0].DNSNames[0]
 		}
@@ -65,7 +57,7 @@ func TestProxyProtocol(t *testing.T) {
 	const header, request = "PROXY TCP4 203.0.113.7 192.0.2.1 4000 80\r\n", "GET /client HTTP/1.1\r\nHost: x\r\n\r\n"
 	listen, a := freePort(t), addressOf(backend(t, "a"))
 	f := start(t, site(listen+" accept_proxy 127.0.0.0/8", a))
-	silent := must(dial(listen)) // must not hold up the others
+	silent := must.Get(dial(listen)) // must not hold up the others
 	defer silent.Close()
 	expect(t, "with a header", once(listen, header+request), "203.0.113.7")
 	if got := once(listen, request); got == "127.0.0.1" {
@@ -80,14 +72,14 @@ func TestLimits(t *testing.T) {
 	listen, a := freePort(t), addressOf(backend(t, "a"))
 	f := start(t, site(listen, a)+"proxy {\nmax_connections 1\nmax_header 8K\n}\n")
 	expect(t, "a long header", once(listen, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 13<<10)+"\r\n\r\n"), "431 <nil>")
-	first := must(dial(listen))
+	first := must.Get(dial(listen))
 	expect(t, "the first client", first.send("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n"), "100 <nil>")
 	second, began := make(chan string), time.Now()
 	go func() { second <- once(listen, plainGet) }()
-	eventually(t, "the second client waits", func() bool { return f.Status().Connections.LastFull.After(began) })
+	must.Eventually(t, "the second client waits", func() bool { return f.Status().Connections.LastFull.After(began) })
 	expect(t, "verdict", f.codes(), "critical proxy_connections_full")
 	expect(t, "the busy client", first.send("x"), "a")
-	eventually(t, "the first client has to yield", func() bool { return first.closes || first.send(plainGet) != "a" })
+	must.Eventually(t, "the first client has to yield", func() bool { return first.closes || first.send(plainGet) != "a" })
 	first.Close()
 	expect(t, "the second client", <-second, "a")
 
@@ -109,15 +101,15 @@ func TestSlowClientsStayUnderMemoryCap(t *testing.T) {
 	pid := f.upgrade() // so that it has a process to itself
 	<-f.ended
 	for range clients {
-		c := must(dial(f.address))
+		c := must.Get(dial(f.address))
 		defer c.Close()
 		fmt.Fprint(c, "GET / HTTP/1.1\r\nHost: x\r\nCookie: "+strings.Repeat("x", 8<<10))
 	}
-	eventually(t, "all are accepted", func() bool { return must(f.api.Status(t.Context())).Connections.Open == clients })
+	must.Eventually(t, "all are accepted", func() bool { return must.Get(f.api.Status(t.Context())).Connections.Open == clients })
 	expect(t, "a further client", once(f.address, plainGet), "a")
-	_, line, _ := strings.Cut(string(must(os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)))), "VmHWM:")
+	_, line, _ := strings.Cut(string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)))), "VmHWM:")
 	var peak int
-	must(fmt.Sscan(line, &peak))
+	must.Get(fmt.Sscan(line, &peak))
 	if t.Logf("%d kB at most", peak); peak > limit {
 		t.Errorf("that is above %d kB", limit)
 	}

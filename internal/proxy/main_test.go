@@ -26,6 +26,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestMain makes the test binary a proxy if its arguments are "proxy FOLDER". That is the successor in upgrades. With
@@ -43,7 +44,7 @@ func TestMain(m *testing.M) {
 	if o.Predecessor, err = Inherit(); err == nil {
 		if os.Args[1] == "separate" {
 			o.Command[1], o.Log = "separate", slog.Default()
-			defer must(Separate(&o, testHelper, o.File, privsep.Nobody))()
+			defer must.Get(Separate(&o, testHelper, o.File, privsep.Nobody))()
 		}
 		var p *Proxy
 		if p, err = Start(o); err == nil {
@@ -74,13 +75,6 @@ type fixture struct {
 	ended   chan struct{}
 }
 
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
 // site returns the blocks of a site that sends all to the servers. More lines for the site begin with a newline.
 func site(listen string, servers ...string) string {
 	text := "pool web {\n"
@@ -92,16 +86,16 @@ func site(listen string, servers ...string) string {
 
 // freePort reserves a port for the test. The socket doesn't listen, so a proxy can bind the port too.
 func freePort(t *testing.T) string {
-	fd := must(unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0))
+	fd := must.Get(unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0))
 	t.Cleanup(func() { unix.Close(fd) })
 	if err := errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}})); err != nil {
 		t.Fatal(err)
 	}
-	return fmt.Sprint("127.0.0.1:", must(unix.Getsockname(fd)).(*unix.SockaddrInet4).Port)
+	return fmt.Sprint("127.0.0.1:", must.Get(unix.Getsockname(fd)).(*unix.SockaddrInet4).Port)
 }
 
 func start(t *testing.T, blocks string) *fixture {
-	f := &fixture{t: t, folder: must(os.MkdirTemp("", "proxy"))} // short, for the socket
+	f := &fixture{t: t, folder: must.Get(os.MkdirTemp("", "proxy"))} // short, for the socket
 	t.Cleanup(func() { _ = os.RemoveAll(f.folder) })
 	f.write(blocks)
 	f.run()
@@ -144,14 +138,14 @@ func (f *fixture) upgrade() int {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	process := must(os.FindProcess(next.PID))
+	process := must.Get(os.FindProcess(next.PID))
 	f.t.Cleanup(func() { _ = process.Kill(); _, _ = process.Wait() })
 	return next.PID
 }
 
 // codes returns the level and the problems of the verdict.
 func (f *fixture) codes() string {
-	v := must(f.api.Status(f.t.Context())).Verdict
+	v := must.Get(f.api.Status(f.t.Context())).Verdict
 	text := string(v.Level)
 	for _, p := range v.Problems {
 		text += " " + string(p.Code)
@@ -163,15 +157,6 @@ func expect(t *testing.T, what string, got, want any) {
 	t.Helper()
 	if got != want {
 		t.Errorf("%s: got %v, want %v", what, got, want)
-	}
-}
-
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out waiting until " + what)
-		}
 	}
 }
 
@@ -262,7 +247,7 @@ func (l *load) http2(address string) {
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
 	for !l.stopped.Load() {
-		r, err := transport.RoundTrip(must(http.NewRequest("GET", "http://"+address, nil)))
+		r, err := transport.RoundTrip(must.Get(http.NewRequest("GET", "http://"+address, nil)))
 		if err != nil || r.StatusCode != http.StatusOK {
 			l.t.Errorf("an HTTP/2 request has failed: %v, %v", r, err)
 			return
@@ -294,7 +279,7 @@ func (l *load) connection(address string, keep bool) bool {
 // await waits for n more answers.
 func (l *load) await(n int64) {
 	n += l.answers.Load()
-	eventually(l.t, "the clients get answers", func() bool { return l.answers.Load() >= n || l.t.Failed() })
+	must.Eventually(l.t, "the clients get answers", func() bool { return l.answers.Load() >= n || l.t.Failed() })
 }
 
 func (l *load) stop() {

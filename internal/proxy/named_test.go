@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // fillFiles sets each field that holds a file's name to its own place in the model, and returns those.
@@ -38,7 +39,7 @@ func TestHelperKnowsEveryFileOfTheModel(t *testing.T) {
 	var c model.Config
 	files := fillFiles(reflect.ValueOf(&c).Elem(), "")
 	expect(t, "the peers' key without peers", namedBy(&c).files[c.Peers.KeyFile], privsep.Rights(0))
-	must(0, c.Peers.Listen.UnmarshalText([]byte("192.0.2.1:7000")))
+	must.Get(0, c.Peers.Listen.UnmarshalText([]byte("192.0.2.1:7000")))
 	n := namedBy(&c)
 	for _, file := range append(files, kubernetes.Account+"/token") {
 		expect(t, file, n.files[file], privsep.Read|privsep.Look)
@@ -55,7 +56,7 @@ func TestHelperServesOnlyItsConfiguration(t *testing.T) {
 	for path, want := range map[string]privsep.Rights{
 		"/log": privsep.Append | privsep.Look, "/www": privsep.Look, "/www/a": 0, "": 0, "/run/sock": privsep.Delete, "state": privsep.Delete,
 		"state/overrides.json": all, "state/overrides.json.unread": all, "state/certificates/a.json": all, "state/found/lists/a.json": all,
-		"state/certificates": privsep.Mkdir, must(os.Getwd()) + "/state": privsep.Look, must(os.Getwd()) + "/state/certificates": privsep.Look,
+		"state/certificates": privsep.Mkdir, must.Get(os.Getwd()) + "/state": privsep.Look, must.Get(os.Getwd()) + "/state/certificates": privsep.Look,
 		"state/audit.jsonl": 0, "state/conf": 0, "state/certificates/..": 0, "state/certificates/../conf": 0, "state/certificates/a/b": 0,
 	} {
 		expect(t, path, h.rights(path), want)
@@ -66,7 +67,7 @@ func TestHelperServesOnlyItsConfiguration(t *testing.T) {
 	expect(t, "another folder", h.serves("/", "a"), false)
 	h.socket = t.TempDir()
 	for _, want := range []bool{true, true, false} {
-		must(h.commit(t.Context(), privsep.None{}, nil))
+		must.Get(h.commit(t.Context(), privsep.None{}, nil))
 		h.next = named{}
 		expect(t, "after a reload", h.serves("/www", "a"), want)
 	}
@@ -74,19 +75,19 @@ func TestHelperServesOnlyItsConfiguration(t *testing.T) {
 
 func TestConfigurationArrivesWhole(t *testing.T) {
 	const file = "proxyconf/testdata/all.conf"
-	h := must(testHelper.Start(HelperSettings[string]{source: file}))
+	h := must.Get(testHelper.Start(HelperSettings[string]{source: file}))
 	defer h.Close()
 	want, _, _ := proxyconf.Load(file, syntax.Options{})
-	expect(t, "equal", reflect.DeepEqual(must(loadConfig.Call(t.Context(), h, privsep.None{})).Config, want), true)
+	expect(t, "equal", reflect.DeepEqual(must.Get(loadConfig.Call(t.Context(), h, privsep.None{})).Config, want), true)
 	_, err := bindPort.Call(t.Context(), h, binding{Address: freePort(t)}, "")
 	expect(t, "a port that it doesn't name", err.Error(), privsep.ErrNotNamed.Error())
-	expect(t, "a process that is no successor", must(reapSuccessor.Call(t.Context(), h, reaping{PID: h.PID(), Kill: true})), "")
+	expect(t, "a process that is no successor", must.Get(reapSuccessor.Call(t.Context(), h, reaping{PID: h.PID(), Kill: true})), "")
 }
 
 func TestWritable(t *testing.T) {
 	folder := t.TempDir()
 	expect(t, "a file in our folder", writable(folder+"/a/b"), folder)
-	must(0, os.Chmod(folder, 0o700|os.ModeSticky))
+	must.Get(0, os.Chmod(folder, 0o700|os.ModeSticky))
 	expect(t, "a sticky folder", writable(folder+"/a") != folder, true)
 	expect(t, "no file", writable(""), "")
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/proxy/cache"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestPurge(t *testing.T) {
@@ -16,7 +17,7 @@ func TestPurge(t *testing.T) {
 	if _, err := f.api.Purge(t.Context(), cache.Filter{URL: "/x"}); err == nil || !strings.Contains(err.Error(), "expected a URL") {
 		t.Errorf("a path without a host: got %v", err)
 	}
-	expect(t, "another site", must(f.api.Purge(t.Context(), cache.Filter{Site: "other.example"})), Purged{})
-	expect(t, "its site", must(f.api.Purge(t.Context(), cache.Filter{Site: "*"})), Purged{1})
+	expect(t, "another site", must.Get(f.api.Purge(t.Context(), cache.Filter{Site: "other.example"})), Purged{})
+	expect(t, "its site", must.Get(f.api.Purge(t.Context(), cache.Filter{Site: "*"})), Purged{1})
 	expect(t, "after the purge", once(listen, plainGet), "b")
 }

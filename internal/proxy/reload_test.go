@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestNoGetFailsWhileServerIsKilled(t *testing.T) {
@@ -25,7 +26,7 @@ func TestNoGetFailsWhileServerIsKilled(t *testing.T) {
 func TestNothingIsLostThroughReloadsAndAnUpgrade(t *testing.T) {
 	a, b, listen := addressOf(backend(t, "a")), addressOf(backend(t, "b")), freePort(t)
 	f := start(t, site(listen, a))
-	tunnel := must(dial(f.address))
+	tunnel := must.Get(dial(f.address))
 	defer tunnel.Close()
 	expect(t, "the WebSocket opens", tunnel.send("GET / HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n"), "101 <nil>")
 	echoes := func(text string) {
@@ -44,7 +45,7 @@ func TestNothingIsLostThroughReloadsAndAnUpgrade(t *testing.T) {
 	pid := f.upgrade()
 	l.await(200)
 	echoes("upgraded")
-	expect(t, "the PID in the status", must(f.api.Status(t.Context())).PID, pid)
+	expect(t, "the PID in the status", must.Get(f.api.Status(t.Context())).PID, pid)
 	tunnel.Close()
 	<-f.ended
 	l.await(50)
@@ -90,13 +91,13 @@ func TestRefusedReloadChangesNothing(t *testing.T) {
 }
 
 func TestAddressCanOverlapWithOneThatLeaves(t *testing.T) {
-	l := must(net.Listen("tcp", "127.0.0.1:0"))
-	old := must(socketOf(l))
+	l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
+	old := must.Get(socketOf(l))
 	defer old.close()
 	if _, err := new(Proxy).listen(l.Addr().String(), nil); err == nil {
 		t.Fatal("two sockets have one address")
 	}
-	next := must(new(Proxy).listen(l.Addr().String(), []*socket{old}))
+	next := must.Get(new(Proxy).listen(l.Addr().String(), []*socket{old}))
 	defer next.close()
 	if _, err := new(Proxy).listen(l.Addr().String(), nil); err == nil {
 		t.Error("the port stays shared")
@@ -116,7 +117,7 @@ func TestStopLetsRequestFinish(t *testing.T) {
 		defer close(answer)
 		<-arrived
 		go f.stop()
-		eventually(t, "the control socket is gone", func() bool { _, err := os.Stat(f.options.Socket); return err != nil })
+		must.Eventually(t, "the control socket is gone", func() bool { _, err := os.Stat(f.options.Socket); return err != nil })
 	}()
 	expect(t, "the answer", once(f.address, plainGet), "late")
 	<-f.ended

@@ -19,6 +19,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/test/binary"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/release"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -31,7 +32,7 @@ var testHelper = NewHelper(func(file string) (*model.Config, []string, error) {
 // rootOnly returns a fixture without a proxy, in a folder that only root can enter.
 func rootOnly(t *testing.T) *fixture {
 	links.NeedRoot(t)
-	f := &fixture{t: t, folder: must(os.MkdirTemp("", "proxy"))}
+	f := &fixture{t: t, folder: must.Get(os.MkdirTemp("", "proxy"))}
 	t.Cleanup(func() { _ = os.RemoveAll(f.folder) })
 	f.api = NewClient("test", f.folder+"/sock")
 	return f
@@ -46,18 +47,18 @@ func (f *fixture) shell(script string) string {
 
 // spawn starts a proxy in a process group that ends with the test.
 func (f *fixture) spawn(program string, args ...string) *exec.Cmd {
-	log := must(os.Create(f.folder + "/stderr"))
+	log := must.Get(os.Create(f.folder + "/stderr"))
 	defer log.Close()
 	cmd := exec.Command(program, args...)
 	cmd.Stderr, cmd.Env, cmd.SysProcAttr = log, append(os.Environ(), "DROVER_RUN="+f.folder), &syscall.SysProcAttr{Setpgid: true}
-	must(0, cmd.Start())
+	must.Get(0, cmd.Start())
 	f.t.Cleanup(func() {
 		_ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL)
 		if _ = cmd.Wait(); f.t.Failed() {
 			f.t.Log(f.shell("cat stderr"))
 		}
 	})
-	eventually(f.t, "the proxy answers", func() bool {
+	must.Eventually(f.t, "the proxy answers", func() bool {
 		_, err := f.api.Status(f.t.Context())
 		return err == nil
 	})
@@ -70,11 +71,11 @@ func (f *fixture) expectNoRoot(pid int) {
 }
 
 func (f *fixture) disable(server string) {
-	must(f.api.Override(f.t.Context(), OverrideRequest{ServerQuery: status.ServerQuery{RealServer: server}, Disabled: new(true)}))
+	must.Get(f.api.Override(f.t.Context(), OverrideRequest{ServerQuery: status.ServerQuery{RealServer: server}, Disabled: new(true)}))
 }
 
 func nameAt(address string) string {
-	c := must(tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true}))
+	c := must.Get(tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true}))
 	defer c.Close()
 	return c.ConnectionState().PeerCertificates[0].DNSNames[0]
 }
@@ -116,9 +117,9 @@ func TestRootsFilesWorkWithoutRoot(t *testing.T) {
 	expect(t, "the helper's warning", f.shell("grep -c WARN.a.warning stderr"), "1")
 	for range 2 {
 		expect(t, "a local file", once("127.0.0.1:80", plainGet), "page\n")
-		eventually(t, "the log has the request", func() bool { return f.shell("grep -c GET log; mv log old") == "1" })
+		must.Eventually(t, "the log has the request", func() bool { return f.shell("grep -c GET log; mv log old") == "1" })
 	}
-	eventually(t, "the script has run, and the list is stored", func() bool { return f.shell("cat ran; ls found/lists") == "0\nweb.json" })
+	must.Eventually(t, "the script has run, and the list is stored", func() bool { return f.shell("cat ran; ls found/lists") == "0\nweb.json" })
 
 	blocks = strings.Replace(blocks, "127.0.0.1:80 plain", ":80 plain\nlisten :443 tls\ncertificate "+f.folder+"/key", 1)
 	f.reload(blocks + "api_user nobody read\n")
@@ -133,7 +134,7 @@ func TestRootsFilesWorkWithoutRoot(t *testing.T) {
 
 	f.disable("127.0.0.2:81")
 	expect(t, "the state's owner", f.shell("stat -c %u:%a overrides.json audit.jsonl | uniq"), "0:600")
-	must(0, cmd.Process.Signal(unix.SIGTERM))
+	must.Get(0, cmd.Process.Signal(unix.SIGTERM))
 	expect(t, "the exit", cmd.Wait(), nil)
 	expect(t, "the socket", f.shell("find . -type s"), "")
 	expect(t, "the helper", unix.Kill(-cmd.Process.Pid, 0), unix.ESRCH)
@@ -158,8 +159,8 @@ func TestUpgradeWithoutRoot(t *testing.T) {
 	expect(t, "the old process's exit", cmd.Wait(), nil)
 
 	helper := f.shell(fmt.Sprintf("grep -ls '^PPid:.%d$' /proc/[0-9]*/status | cut -d/ -f3", pid))
-	must(0, unix.Kill(must(strconv.Atoi(helper)), unix.SIGKILL))
-	eventually(t, "the verdict names the helper", func() bool { return f.codes() == "critical proxy_helper_ended" })
+	must.Get(0, unix.Kill(must.Get(strconv.Atoi(helper)), unix.SIGKILL))
+	must.Eventually(t, "the verdict names the helper", func() bool { return f.codes() == "critical proxy_helper_ended" })
 	expect(t, "a request without a helper", once(listen, plainGet), "a")
 }
 
@@ -168,11 +169,11 @@ func TestSlowReleasedProxyDropsRoot(t *testing.T) {
 	tier.Slow(t)
 	f, old := rootOnly(t), release.Program(t, release.V030)
 	listen, secure, disabled := freePort(t), freePort(t), addressOf(backend(t, "disabled"))
-	must(0, binary.Install(filepath.Join(f.folder, "built")))
+	must.Get(0, binary.Install(filepath.Join(f.folder, "built")))
 	f.shell("install -m 700 built new; ln -s " + old + " drover")
 	writeCertificate(t, f.folder+"/key", "one.example")
 	f.write(site(listen+" plain\nlisten "+secure+" tls\ncertificate "+f.folder+"/key", addressOf(backend(t, "a")), disabled))
-	f.api = NewClient("main", f.folder+"/proxy/"+must(socketPrefix())+"main.sock")
+	f.api = NewClient("main", f.folder+"/proxy/"+must.Get(socketPrefix())+"main.sock")
 	f.spawn(f.folder+"/drover", "proxy", "-f", f.folder+"/conf", "--name", "main")
 	f.disable(disabled)
 	l := startLoad(t, listen)
@@ -180,9 +181,9 @@ func TestSlowReleasedProxyDropsRoot(t *testing.T) {
 	pid := f.upgrade()
 	f.expectNoRoot(pid)
 	writeCertificate(t, f.folder+"/key", "two.example")
-	eventually(t, "the renewed key is in use", func() bool { return nameAt(secure) == "two.example" })
-	must(0, unix.Kill(pid, unix.SIGHUP))
-	eventually(t, "it has reloaded", func() bool { return !must(f.api.Status(t.Context())).Reload.At.IsZero() })
+	must.Eventually(t, "the renewed key is in use", func() bool { return nameAt(secure) == "two.example" })
+	must.Get(0, unix.Kill(pid, unix.SIGHUP))
+	must.Eventually(t, "it has reloaded", func() bool { return !must.Get(f.api.Status(t.Context())).Reload.At.IsZero() })
 	f.disable(disabled)
 	f.shell("ln -sf " + old + " drover")
 	f.upgrade()

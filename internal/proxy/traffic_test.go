@@ -13,17 +13,18 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func scrape(address string) string {
-	r := must(http.Get("http://" + address + "/metrics"))
+	r := must.Get(http.Get("http://" + address + "/metrics"))
 	defer r.Body.Close()
-	return string(must(io.ReadAll(r.Body)))
+	return string(must.Get(io.ReadAll(r.Body)))
 }
 
 func (f *fixture) visit(n int, target string) {
 	for range n {
-		r := must(http.Get("http://" + f.address + target))
+		r := must.Get(http.Get("http://" + f.address + target))
 		r.Body.Close()
 	}
 }
@@ -34,9 +35,9 @@ func TestTrafficIsRecorded(t *testing.T) {
 	metrics, log := freePort(t), filepath.Join(t.TempDir(), "access.log")
 	f := start(t, site(freePort(t), addressOf(broken))+"proxy {\nmetrics "+metrics+"\naccess_log "+log+"\n}\n")
 	f.visit(10, "/cart?secret=1")
-	eventually(t, "the site fails", func() bool { return f.codes() == "critical proxy_site_failing" })
+	must.Eventually(t, "the site fails", func() bool { return f.codes() == "critical proxy_site_failing" })
 
-	r := must(f.api.Sites(t.Context(), traffic.Query{Site: "*"}))
+	r := must.Get(f.api.Sites(t.Context(), traffic.Query{Site: "*"}))
 	expect(t, "path", r.Busiest[0].Path, "/cart")
 	expect(t, "summary", f.api.Summary(t.Context()).Sites[0].Failing, true)
 	text := scrape(metrics)
@@ -49,14 +50,14 @@ func TestTrafficIsRecorded(t *testing.T) {
 	f.ReopenLog()
 	f.visit(1, "/cart?secret=1")
 	f.stop()
-	expect(t, "lines", strings.Count(string(must(os.ReadFile(log))), `"GET /cart?secret=1 HTTP/1.1" 500 0`), 11)
+	expect(t, "lines", strings.Count(string(must.Get(os.ReadFile(log))), `"GET /cart?secret=1 HTTP/1.1" 500 0`), 11)
 }
 
 func TestLogThatCannotBeWritten(t *testing.T) {
 	blocks := site(freePort(t), addressOf(backend(t, "a")))
 	f := start(t, blocks+"proxy {\naccess_log /dev/full\n}\n")
 	f.visit(1, "/")
-	eventually(t, "the loss is a problem", func() bool { return f.codes() == "warning proxy_log_lost" })
+	must.Eventually(t, "the loss is a problem", func() bool { return f.codes() == "warning proxy_log_lost" })
 
 	f.write(blocks + "proxy {\naccess_log " + f.folder + "/missing/access.log\n}\n")
 	_, err := f.api.Reload(t.Context())

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // call asks the director, with headers given as name and value. Whatever a test is about, no answer may be a 5xx, show a
@@ -55,10 +56,10 @@ func (s *site) newRequest(o *operation, in any) *http.Request {
 			}
 		}
 	} else {
-		must(s.t, json.NewEncoder(&body).Encode(in))
+		must.NoError(s.t, json.NewEncoder(&body).Encode(in))
 	}
 	request, err := http.NewRequestWithContext(s.t.Context(), strings.ToUpper(o.method), "http://director"+o.path+"?"+query.Encode(), &body)
-	must(s.t, err)
+	must.NoError(s.t, err)
 	return request
 }
 
@@ -71,7 +72,7 @@ func (s *site) readAnswer(r io.Reader, media string) string {
 		if err == io.EOF || media == "text/event-stream" && strings.HasPrefix(line, "data:") {
 			return text.String()
 		}
-		must(s.t, err)
+		must.NoError(s.t, err)
 	}
 }
 
@@ -82,6 +83,6 @@ func get[Out any](s *site, who account, name string, in any, headers ...string) 
 	if status != 200 {
 		s.t.Fatalf("%s: %d %s", name, status, body)
 	}
-	must(s.t, json.Unmarshal([]byte(body), &out))
+	must.NoError(s.t, json.Unmarshal([]byte(body), &out))
 	return out
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -22,7 +23,7 @@ func TestGeneratedClient(t *testing.T) {
 	s := newSite(t)
 	var open []net.Conn
 	for range 2 { // one to each server
-		must(t, s.Do("client", func() error {
+		must.NoError(t, s.Do("client", func() error {
 			c, err := net.Dial("tcp", "192.0.2.100:80")
 			open = append(open, c)
 			return err
@@ -33,8 +34,8 @@ func TestGeneratedClient(t *testing.T) {
 	client := exec.CommandContext(ctx, program, s.socket, "tcp/192.0.2.100:80", "192.0.2.11:80")
 	client.Stderr = os.Stderr
 	out, err := client.StdoutPipe()
-	must(t, err)
-	must(t, client.Start())
+	must.NoError(t, err)
+	must.NoError(t, client.Start())
 	lines := bufio.NewScanner(out)
 	expect := func(want string) {
 		t.Helper()
@@ -45,17 +46,17 @@ func TestGeneratedClient(t *testing.T) {
 	expect("invalid server")
 	expect("weight 0 left 1")
 	for _, c := range open {
-		must(t, c.Close())
+		must.NoError(t, c.Close())
 	}
 	expect("empty, for a new disk")
 	expect("weight 1")
-	must(t, client.Wait())
+	must.NoError(t, client.Wait())
 }
 
 func generateClient(t *testing.T) (program string) {
 	folder := t.TempDir()
-	must(t, os.CopyFS(folder, os.DirFS("testdata/client")))
-	must(t, os.WriteFile(filepath.Join(folder, "openapi.json"), []byte(api.Description), 0o600))
+	must.NoError(t, os.CopyFS(folder, os.DirFS("testdata/client")))
+	must.NoError(t, os.WriteFile(filepath.Join(folder, "openapi.json"), []byte(api.Description), 0o600))
 	for _, args := range [][]string{
 		{"tool", "oapi-codegen", "-generate", "types,client", "-package", "main", "-o", "generated.go", "openapi.json"},
 		{"build", "-o", "client", "."},

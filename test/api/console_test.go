@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -46,13 +47,13 @@ func (b browser) ask(route string, fields ...any) string {
 	}
 	method, path, _ := strings.Cut(route, " ")
 	r, err := http.NewRequest(method, b.url+path, bytes.NewReader(body))
-	must(b.t, err)
+	must.NoError(b.t, err)
 	r.Header.Set("Content-Type", "application/json")
 	answer, err := b.client.Do(r)
-	must(b.t, err)
+	must.NoError(b.t, err)
 	defer answer.Body.Close()
 	body, err = io.ReadAll(answer.Body)
-	must(b.t, err)
+	must.NoError(b.t, err)
 	return fmt.Sprintf("%s\n%s", answer.Status, body)
 }
 
@@ -108,13 +109,13 @@ func TestConsole(t *testing.T) {
 		Text    string
 		Version int
 	}
-	must(t, json.Unmarshal([]byte(strings.TrimPrefix(admin.ask("GET /v1/config/text"), "200 OK")), &file))
+	must.NoError(t, json.Unmarshal([]byte(strings.TrimPrefix(admin.ask("GET /v1/config/text"), "200 OK")), &file))
 	admin.gets("403 Forbidden", "POST /v1/config/apply", "version", file.Version, "text", strings.Replace(file.Text, "weight 3", "notify_up /bin/true", 1))
 	admin.gets("200 OK", "POST /v1/config/apply", "version", file.Version, "text", strings.Replace(file.Text, "weight 3", "weight 4", 1))
 
-	must(t, c.StopServer(t.Context(), "director1"))
+	must.NoError(t, c.StopServer(t.Context(), "director1"))
 	admin.gets("director_down", "GET /v1/verdict")
 	other.awaits("director1", "GET /v1/verdict")
-	must(t, c.StartServer(t.Context(), "director1"))
+	must.NoError(t, c.StartServer(t.Context(), "director1"))
 	admin.awaits("200 OK", "GET /v1/verdict")
 }

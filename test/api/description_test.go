@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 type object = map[string]any
@@ -51,21 +53,21 @@ type schema struct {
 func readDescription(t *testing.T, text string) *description {
 	t.Helper()
 	d := &description{operations: map[string]*operation{}, validator: jsonschema.NewCompiler()}
-	must(t, json.Unmarshal([]byte(text), d))
+	must.NoError(t, json.Unmarshal([]byte(text), d))
 	for at, methods := range d.Paths {
 		for method, o := range methods {
 			o.method, o.path, d.operations[o.Name] = method, at, o
 		}
 	}
 	whole, err := jsonschema.UnmarshalJSON(strings.NewReader(text))
-	must(t, err)
+	must.NoError(t, err)
 	for _, s := range whole.(object)["components"].(object)["schemas"].(object) {
 		if s := s.(object); s["properties"] != nil {
 			s["additionalProperties"] = false // clients must allow new fields, but we describe all of ours
 		}
 	}
 	d.validator.AssertFormat()
-	must(t, d.validator.AddResource("urn:drover", whole))
+	must.NoError(t, d.validator.AddResource("urn:drover", whole))
 	return d
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -23,7 +24,7 @@ func TestSlowMadeUp(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	_, err := s.Ask(lab.V4) // a connection, for the routes that list them
-	must(t, err)
+	must.NoError(t, err)
 	saved := get[object](s, root, "saveDataPath", nil)
 	unanswered := maps.Clone(s.operations)
 	for round := range *rounds {

@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/net/trust"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/release"
 	"github.com/drover-lvs/drover/test/system"
 	"github.com/drover-lvs/drover/test/tier"
@@ -39,7 +40,7 @@ func TestSlowRollingUpgrade(t *testing.T) {
 	key := answer[struct{ Key string }](admin, "POST /console/totp/key").Key
 	code := func(at time.Time) string {
 		code, err := totp.GenerateCode(key, at)
-		must(t, err)
+		must.NoError(t, err)
 		return code
 	}
 	recovery := answer[[]string](admin, "POST /console/totp/on", "password", password, "code", code(time.Now()))
@@ -54,7 +55,7 @@ func TestSlowRollingUpgrade(t *testing.T) {
 	}
 	first := admin.ask(fmt.Sprint("GET /v1/config/text?version=", file.Version))
 
-	must(t, c.Upgrade(t.Context(), "director1", system.Program()))
+	must.NoError(t, c.Upgrade(t.Context(), "director1", system.Program()))
 	system.Eventually(t, 3*system.Limit, func() string { return c.Consoles(t.Context())[0].Error })
 
 	admin = newBrowser(t, consoles[0]) // with the old fingerprint
@@ -109,18 +110,18 @@ func sideBySide(c *system.Cluster, current, old browser) {
 // askOldAgent sends an agent of the release a poll with the fields that it does not know.
 func askOldAgent(t *testing.T, c *system.Cluster, keyFile string) {
 	key, err := trust.ReadKey(keyFile, trust.Director)
-	must(t, err)
+	must.NoError(t, err)
 	settings, err := key.TLS(trust.Agent)
-	must(t, err)
+	must.NoError(t, err)
 	dial := func(_ context.Context, network, address string) (conn net.Conn, err error) {
 		err = c.Do("director1", func() error { conn, err = net.Dial(network, address); return err })
 		return tls.Client(conn, settings), err
 	}
 	client := http.Client{Timeout: system.Limit, Transport: &http.Transport{DialTLSContext: dial, DisableKeepAlives: true}}
 	question, err := json.Marshal(wire.Question{Director: "lvs3", Unused: wire.Unused{{Server: "db2", Reason: "it is disabled"}}})
-	must(t, err)
+	must.NoError(t, err)
 	response, err := client.Post("https://192.0.2.11:8850"+wire.ReportPath, "application/json", bytes.NewReader(question))
-	must(t, err)
+	must.NoError(t, err)
 	defer response.Body.Close()
 	var r wire.Report
 	if err := json.NewDecoder(response.Body).Decode(&r); err != nil || r.Name != "rs1" {

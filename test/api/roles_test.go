@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/audit"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // forOperators are the changes that need less than an administrator. The list is here so that nobody extends it by mistake.
@@ -31,7 +32,7 @@ func TestRoles(t *testing.T) {
 	if _, err := s.dial(stranger); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("a user without a role connects: %v", err)
 	}
-	must(t, os.WriteFile(s.file, []byte(strings.Replace(siteConfig, "api_user 64003 administer", "", 1)), 0o600))
+	must.NoError(t, os.WriteFile(s.file, []byte(strings.Replace(siteConfig, "api_user 64003 administer", "", 1)), 0o600))
 	s.Run("director", "drover reload")
 	if _, err := s.dial(accounts["administer"]); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("a user who has lost the role connects: %v", err)

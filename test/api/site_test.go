@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -82,18 +83,11 @@ type site struct {
 func newSite(t *testing.T) *site {
 	t.Helper()
 	s := &site{t: t, file: filepath.Join(t.TempDir(), "keepalived.conf"), clients: map[account]*http.Client{}}
-	must(t, os.WriteFile(s.file, []byte(siteConfig), 0o600))
+	must.NoError(t, os.WriteFile(s.file, []byte(siteConfig), 0o600))
 	s.Cluster = system.NewCluster(t, lab.Config{Keepalived: s.file, Family: lab.V4})
 	s.socket = strings.TrimSpace(s.Run("director", "drover api socket"))
 	s.description = readDescription(t, s.Run("director", "drover api description"))
 	return s
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func (s *site) client(who account) *http.Client {

@@ -11,11 +11,12 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func (s *site) waitForStatus(what string, done func(backup.PartState) bool) {
 	s.t.Helper()
-	eventually(s.t, what, func() bool {
+	must.Eventually(s.t, what, func() bool {
 		time.Sleep(150 * time.Millisecond) // each look is a process
 		return done(ask[backup.PartState](s, "status"))
 	})
@@ -25,13 +26,13 @@ func (s *site) waitForStatus(what string, done func(backup.PartState) bool) {
 func (s *site) runWithClock(kind catalog.Kind, off time.Duration) *backup.Made {
 	s.configure()
 	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), syntax.Options{})
-	must(s.t, err)
+	must.NoError(s.t, err)
 	site, err := backup.Open(context.Background(), c, s.path("state/backup"))
-	must(s.t, err)
+	must.NoError(s.t, err)
 	defer site.Close()
 	site.Now = func() time.Time { return time.Now().Add(off) }
 	m, err := site.Run(s.t.Context(), kind)
-	must(s.t, err)
+	must.NoError(s.t, err)
 	return m
 }
 
@@ -46,7 +47,7 @@ func TestSchedule(t *testing.T) {
 		stop := s.agent()
 		s.waitForStatus("the agent has proven a backup", func(st backup.PartState) bool { return st.Proven != nil })
 		// status asks the agent before it reads the repository, so Running in that answer may be from before the verify.
-		eventually(t, "the verify has ended", func() bool { return ask[backup.PartState](s, "status").Running == "" })
+		must.Eventually(t, "the verify has ended", func() bool { return ask[backup.PartState](s, "status").Running == "" })
 		all := s.list()
 		same(t, "backups", 2, len(all))
 		same(t, "the missed run", want, all[1].Kind)

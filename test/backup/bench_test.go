@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // The plain programs, without notes and without comparing.
@@ -21,7 +22,7 @@ const (
 // TestBench measures what the proof costs, beside the programs that Drover runs.
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(5)
-	must(t, err)
+	must.NoError(t, err)
 	s := newShop(t)
 	s.sh("head -c 75M /dev/urandom | base64 | split -b 20K -a 4 - srv/www/page")
 	s.sql("USE shop; CREATE TABLE big (id INT PRIMARY KEY) SELECT seq id, MD5(seq) a, SHA2(seq, 512) b FROM seq_1_to_400000")
@@ -44,7 +45,7 @@ func TestBench(t *testing.T) {
 	for i, name := range []string{"full backup", "longest INSERT during it", "restore into a folder"} {
 		table.Row(map[string]any{"case": name, "drover": ours[i], "plain": plain[i]}, name, ours[i].Text(2), plain[i].Text(2), ours[i].Over(plain[i]).Text(2))
 	}
-	must(t, table.Print(os.Stdout))
+	must.NoError(t, table.Print(os.Stdout))
 }
 
 // whileWriting times a job, and the slowest of the writes that run beside it.

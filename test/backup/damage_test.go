@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -25,7 +26,7 @@ func TestSlowDamagedTables(t *testing.T) {
 	s.db.Stop()
 	s.sh(`cd db/data/shop; spoil() { echo a bad sector | dd of=$1 bs=1k seek=$2 conv=notrunc status=none; }
 		spoil orders.ibd 50; spoil first@002dpage.ibd 0; spoil aria.MAD 9; rm no_file.ibd; echo junk > bad_frm.frm; truncate -s 100 isam.MYD`)
-	must(t, s.db.Restart(t.Context()))
+	must.NoError(t, s.db.Restart(t.Context()))
 	if _, err := s.db.SQL(t.Context(), "SELECT SUM(LENGTH(note)) FROM shop.orders"); err == nil {
 		t.Fatal("the table is not damaged")
 	}

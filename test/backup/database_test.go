@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -30,7 +31,7 @@ func (s *site) replica(options ...string) *site {
 	s.replicas++
 	r := newSite(s.t).startDatabase(1+s.replicas, options...)
 	r.repository, r.www = s.repository, s.www
-	must(s.t, r.db.Follow(s.t.Context(), s.db))
+	must.NoError(s.t, r.db.Follow(s.t.Context(), s.db))
 	r.catchUp(s)
 	return r
 }
@@ -47,7 +48,7 @@ func (s *site) catchUp(primary *site) {
 func (s *site) vouch() {
 	s.lines += "server_name replica\nfull never\nincremental never\nverify never\ntakeover 1h\n"
 	stop := s.agent()
-	eventually(s.t, "the agent has left its note", func() bool {
+	must.Eventually(s.t, "the agent has left its note", func() bool {
 		note, _ := os.ReadFile(s.repository + "/servers/replica.json")
 		return strings.Contains(string(note), `"server_id": 2`)
 	})
@@ -130,7 +131,7 @@ func TestPointInTime(t *testing.T) {
 	s.db.Kill()
 	says(t, s.exits(1, "restore", "--table=shop.orders"), "start it")
 	says(t, s.drover("restore", "--mariadb", "--to", firstTime), "start "+flavorName+" now")
-	must(t, s.db.Restart(t.Context()))
+	must.NoError(t, s.db.Restart(t.Context()))
 	same(t, "the new data directory", first, s.dump())
 	if onMySQL {
 		same(t, "its GTIDs", gtids, s.sql("SELECT @@gtid_executed"))
@@ -190,7 +191,7 @@ func TestSlowProofUnderLoad(t *testing.T) {
 		}
 	}
 	group.Wait()
-	eventually(t, "the writers have ended", func() bool { return s.sql("SELECT id FROM information_schema.processlist WHERE db='shop'") == "" })
+	must.Eventually(t, "the writers have ended", func() bool { return s.sql("SELECT id FROM information_schema.processlist WHERE db='shop'") == "" })
 	want := s.dump()
 	s.drover("restore", "--database=shop", "--to=end")
 	same(t, "after the binary logs", want, s.dump())
@@ -203,17 +204,17 @@ func TestThrowAwayServer(t *testing.T) {
 	s.run("full")
 	// The restore stops at its first write, with the throw-away server running.
 	lock, err := s.db.DB.Conn(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	defer lock.Close()
 	_, err = lock.ExecContext(t.Context(), "FLUSH TABLES WITH READ LOCK")
-	must(t, err)
+	must.NoError(t, err)
 	cmd, _, _ := s.start("backup", "restore", "--database=shop")
-	eventually(t, "the restore waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "drover_new") })
+	must.Eventually(t, "the restore waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "drover_new") })
 	server := s.processes(either("--skip-slave-start", "--skip-replica-start"))
 	same(t, "throw-away servers", 1, len(server))
 	same(t, "its addresses", "", s.sh("cat "+server[0]+"/net/fib_trie"))
 	_, _ = cmd.Process.Kill(), cmd.Wait()
-	eventually(t, "it has ended", func() bool { return s.processes("") == nil })
+	must.Eventually(t, "it has ended", func() bool { return s.processes("") == nil })
 }
 
 // TestKillInSwitch: the server finishes or undoes a switch by itself, with its triggers.
@@ -227,14 +228,14 @@ func TestKillInSwitch(t *testing.T) {
 		now := s.dump()
 		early := s.hold("shop.customers")
 		cmd, _, _ := s.start("backup", "restore", "--database=shop")
-		eventually(t, "the switch waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tLOCK TABLES") })
+		must.Eventually(t, "the switch waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tLOCK TABLES") })
 		reader := s.hold(s.sql("SHOW DATABASES LIKE 'drover_new%'") + ".customers") // the rename waits for it, with the trigger dropped
-		must(t, early.Rollback())
-		eventually(t, "the rename waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tRENAME") })
+		must.NoError(t, early.Rollback())
+		must.Eventually(t, "the rename waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tRENAME") })
 		if victim == "server" {
 			s.db.Kill()
 			_, _ = cmd.Wait(), reader.Rollback()
-			must(t, s.db.Restart(t.Context()))
+			must.NoError(t, s.db.Restart(t.Context()))
 			s.run("incremental") // cleans up
 			same(t, "shop", now, s.dump())
 			same(t, "left behind", "", s.sql("SHOW DATABASES LIKE 'drover%'"))
@@ -243,7 +244,7 @@ func TestKillInSwitch(t *testing.T) {
 		}
 		_, _ = cmd.Process.Kill(), cmd.Wait()
 		if onMySQL { // the rename goes on waiting
-			must(t, reader.Rollback())
+			must.NoError(t, reader.Rollback())
 		}
 		s.settle()
 		_ = reader.Rollback()
@@ -256,9 +257,9 @@ func TestKillInSwitch(t *testing.T) {
 // hold keeps a table in use.
 func (s *site) hold(table string) *sql.Tx {
 	tx, err := s.db.DB.BeginTx(s.t.Context(), nil)
-	must(s.t, err)
+	must.NoError(s.t, err)
 	_, err = tx.Exec("SELECT * FROM " + table)
-	must(s.t, err)
+	must.NoError(s.t, err)
 	return tx
 }
 
@@ -294,7 +295,7 @@ func TestSlowDeadMachine(t *testing.T) {
 	s.drover("verify", "--identity=key")
 	s.drover("restore", "--all", "--to=end", "--identity=key")
 	same(t, "the owner", "mysql", s.sh("stat -c %U db/data/ibdata1"))
-	must(t, s.db.Restart(t.Context()))
+	must.NoError(t, s.db.Restart(t.Context()))
 	same(t, "shop", want, s.dump())
 	same(t, "files", "", s.differs("then"))
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -111,7 +112,7 @@ func (r *trial) during(hit func(drover *os.Process, ended <-chan struct{})) stri
 func (r *trial) undisturbed() string { return r.during(func(*os.Process, <-chan struct{}) {}) }
 
 func (r *trial) checkSite() {
-	eventually(r.t, "drover's programs have ended", func() bool { return r.processes("") == nil })
+	must.Eventually(r.t, "drover's programs have ended", func() bool { return r.processes("") == nil })
 	r.settle()
 	files, rows := "second", "second"
 	if r.job[0] == "restore" && (r.passed || r.differs("first") == "") {
@@ -133,7 +134,7 @@ func (r *trial) checkBackups() {
 	cmd, stdout, _ := r.start("backup", "verify", "all", "--json", "--depth=hashes") // the weakest verdict must be enough
 	_ = cmd.Wait()
 	var results []backup.Verified
-	must(r.t, json.Unmarshal(stdout.Bytes(), &results))
+	must.NoError(r.t, json.Unmarshal(stdout.Bytes(), &results))
 	for _, v := range results {
 		if broken := r.spoilt && v.ID == r.first.ID; broken != (v.Problem != "") {
 			r.t.Fatalf("%s: damaged: %t, but verify says %q", v.ID, broken, v.Problem)

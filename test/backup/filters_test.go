@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -114,19 +115,19 @@ func TestSlowCrashInRefill(t *testing.T) {
 	s.order("later")
 	early := s.hold("shop.customers")
 	cmd, _, _ := s.start("backup", "restore", "--database=shop")
-	eventually(t, "the switch waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tLOCK TABLES") })
+	must.Eventually(t, "the switch waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tLOCK TABLES") })
 	staged, err := s.db.DB.Conn(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	defer staged.Close()
 	_, err = staged.ExecContext(t.Context(), "LOCK TABLES "+s.sql("SHOW DATABASES LIKE 'drover_new%'")+".orders WRITE")
-	must(t, err)
-	must(t, early.Rollback())
-	eventually(t, "the refill waits", func() bool {
+	must.NoError(t, err)
+	must.NoError(t, early.Rollback())
+	must.Eventually(t, "the refill waits", func() bool {
 		return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tLOCK TABLES "+either("`shop`.`customers`", "`drover_waiting0`")+" WRITE, `drover_new")
 	})
 	s.db.Kill()
 	_ = cmd.Wait()
-	must(t, s.db.Restart(t.Context()))
+	must.NoError(t, s.db.Restart(t.Context()))
 	if _, err := s.db.SQL(t.Context(), "INSERT shop.orders VALUES ()"); err == nil {
 		t.Fatal("the site can write to a table that is not filled")
 	}

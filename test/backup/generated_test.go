@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/schemas"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -29,7 +30,7 @@ func TestSlowGeneratedRestores(t *testing.T) {
 		before.Expect(t, "restored through SQL", schemas.Read(t, s.db.DB, false))
 		s.db.Kill()
 		s.drover("restore", "--mariadb", "--to", committed)
-		must(t, s.db.Restart(t.Context()))
+		must.NoError(t, s.db.Restart(t.Context()))
 		after.Expect(t, "the restored data directory", schemas.Read(t, s.db.DB, false))
 		s.sh("rm -rf repo db/.drover-restore-*")
 	})

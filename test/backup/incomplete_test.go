@@ -11,13 +11,14 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 // incomplete takes a backup that must lack exactly these things, each written as "kind path" with the path from the site's folder.
 func (s *site) incomplete(kind string, want ...string) (m backup.Made) {
 	s.t.Helper()
-	must(s.t, json.NewDecoder(strings.NewReader(s.exits(1, "run", kind, "--json"))).Decode(&m))
+	must.NoError(s.t, json.NewDecoder(strings.NewReader(s.exits(1, "run", kind, "--json"))).Decode(&m))
 	var got []string
 	for _, l := range m.Lacks {
 		got = append(got, strings.TrimSpace(string(l.Kind)+" "+strings.TrimPrefix(string(l.Path), s.folder+"/")))
@@ -39,8 +40,8 @@ func TestMissingMount(t *testing.T) {
 	s := newSite(t)
 	s.lines = "keep_full 1"
 	s.sh("mkdir disk srv/www/uploads; echo picture > disk/a; cd disk; touch $(seq 20)")
-	mount := func() { must(t, unix.Mount(s.path("disk"), s.www+"/uploads", "", unix.MS_BIND, "")) }
-	unmount := func() { must(t, unix.Unmount(s.www+"/uploads", unix.MNT_DETACH)) }
+	mount := func() { must.NoError(t, unix.Mount(s.path("disk"), s.www+"/uploads", "", unix.MS_BIND, "")) }
+	unmount := func() { must.NoError(t, unix.Unmount(s.www+"/uploads", unix.MNT_DETACH)) }
 	mount()
 	complete := s.run("full").ID
 	says(t, s.exits(1, "restore", "--all", "--dry-run"), "is mounted inside")

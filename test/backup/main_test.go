@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/database"
 	"github.com/drover-lvs/drover/test/binary"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const address = "192.0.2.1"
@@ -52,7 +53,7 @@ var shared = sync.OnceValues(func() (string, error) {
 func sharedPath(t *testing.T, name string) string {
 	t.Helper()
 	folder, err := shared()
-	must(t, err)
+	must.NoError(t, err)
 	return filepath.Join(folder, name)
 }
 
@@ -60,13 +61,6 @@ var ports atomic.Uint32
 
 func freePort() netip.AddrPort {
 	return netip.AddrPortFrom(netip.MustParseAddr(address), uint16(2000+ports.Add(1)))
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func same[T any](t *testing.T, what string, want, got T) {
@@ -82,15 +76,6 @@ func says(t *testing.T, output string, texts ...string) {
 	for _, text := range texts {
 		if !strings.Contains(strings.Join(strings.Fields(output), " "), text) {
 			t.Fatalf("want %q in:\n%s", text, output)
-		}
-	}
-}
-
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("gave up waiting until %s", what)
 		}
 	}
 }

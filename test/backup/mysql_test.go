@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -40,7 +41,7 @@ func TestMySQLAsInstalled(t *testing.T) {
 	s.sql("DROP DATABASE shop")
 	s.db.Stop()
 	says(t, s.drover("restore", "--mysql", "--to", then), "compared: 3 tables", "start MySQL now")
-	must(t, s.db.Restart(t.Context()))
+	must.NoError(t, s.db.Restart(t.Context()))
 	same(t, "shop", want, s.dump())
 	says(t, s.sh("cat db/data/mysqld-auto.cnf"), "max_connections")
 }
@@ -69,7 +70,7 @@ func TestSlowMySQLDamagedTables(t *testing.T) {
 	whole, want := s.run("full").ID, s.dump()
 	s.db.Stop()
 	s.sh("cd db/data/shop; echo a bad sector | dd of=orders.ibd bs=1k seek=114 conv=notrunc status=none; rm no@002dfile.ibd")
-	must(t, s.db.Restart(t.Context()))
+	must.NoError(t, s.db.Restart(t.Context()))
 	says(t, s.exits(1, "run", "incremental"), `table "shop.orders" is damaged`, `table "shop.no-file" is damaged`)
 	says(t, s.exits(1, "verify"), "what it holds passed", "compared: 2 tables, 11 rows")
 	s.drover("restore", "--database=shop", whole)
@@ -86,15 +87,15 @@ func TestSlowBackupOfAnotherServer(t *testing.T) {
 	for _, name := range []string{s.repository + "/" + e.ID + "/backup.json", records[0]} { // older programs refuse format 2
 		var head struct{ Version int }
 		text, err := os.ReadFile(name)
-		must(t, err)
-		must(t, json.Unmarshal(text, &head))
+		must.NoError(t, err)
+		must.NoError(t, json.Unmarshal(text, &head))
 		same(t, "the format of "+name, either(1, 2), head.Version)
 	}
 	place, err := store.Open(t.Context(), store.Config{Path: s.repository})
-	must(t, err)
+	must.NoError(t, err)
 	relabel := func(version string) {
 		e.Database.Version = version
-		must(t, e.Commit(t.Context(), &archive.Repository{Store: place}))
+		must.NoError(t, e.Commit(t.Context(), &archive.Repository{Store: place}))
 	}
 	want := s.dump()
 	if onMySQL {

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/net/trust"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A director talks to a site's agent.
@@ -31,7 +32,7 @@ func (d director) ask(key trust.Role, path string, question, answer any) error {
 // offer waits until the agent answers.
 func (d director) offer() *wire.Offer {
 	var r wire.Report
-	eventually(d.t, "the agent answers", func() bool { return d.ask(trust.Director, wire.ReportPath, wire.Question{}, &r) == nil })
+	must.Eventually(d.t, "the agent answers", func() bool { return d.ask(trust.Director, wire.ReportPath, wire.Question{}, &r) == nil })
 	return r.Orders
 }
 
@@ -48,7 +49,7 @@ func byAnn(id string, r wire.Restore) wire.Request {
 
 func (d director) send(path string, q any) (reply wire.Reply) {
 	d.t.Helper()
-	must(d.t, d.ask(trust.Director, path, q, &reply))
+	must.NoError(d.t, d.ask(trust.Director, path, q, &reply))
 	return reply
 }
 
@@ -56,7 +57,7 @@ func (d director) send(path string, q any) (reply wire.Reply) {
 func (d director) finish(q wire.Request) wire.Record {
 	d.t.Helper()
 	var reply wire.Reply
-	eventually(d.t, "the order ends", func() bool { reply = d.send(wire.OrderPath, q); return reply.Record.State != wire.Running })
+	must.Eventually(d.t, "the order ends", func() bool { reply = d.send(wire.OrderPath, q); return reply.Record.State != wire.Running })
 	same(d.t, "the error", "", reply.Refusal+reply.Record.Error)
 	return reply.Record
 }
@@ -70,7 +71,7 @@ func TestOrders(t *testing.T) {
 	s.run("full")
 	s.sql("DELETE FROM shop.orders WHERE id>41")
 	_, err := trust.MakeKeys(s.folder)
-	must(t, err)
+	must.NoError(t, err)
 	d, table := director{s, freePort()}, byAnn("table", wire.Restore{Database: "shop", Table: "orders"})
 
 	stop := d.startAgent("")
@@ -101,8 +102,8 @@ func TestOrders(t *testing.T) {
 
 	// While a backup holds the lock, a preflight answers and an order waits. One that is cut off is not resumed.
 	lock, err := os.Open(s.path("state/backup/change.lock"))
-	must(t, err)
-	must(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
+	must.NoError(t, err)
+	must.NoError(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
 	over := wire.Restore{Folder: s.www, Over: true}
 	same(t, "bytes needed", 9, d.send(wire.PreflightPath, byAnn("", over)).Plan.Restore.Needed)
 	for signal, want := range map[syscall.Signal]string{syscall.SIGINT: "was stopped", syscall.SIGKILL: "died meanwhile"} {
@@ -112,7 +113,7 @@ func TestOrders(t *testing.T) {
 		stop = d.startAgent(allow)
 		says(t, d.send(wire.OrderPath, q).Record.Error, want)
 	}
-	must(t, lock.Close())
+	must.NoError(t, lock.Close())
 	d.finish(byAnn("over", over))
 	same(t, "the live file", "one", s.sh("cat srv/www/index.php"))
 
@@ -126,11 +127,11 @@ func TestFullDiskIsReported(t *testing.T) {
 	d.mount("srv/www", "1M")
 	d.sh("head -c 1M /dev/zero > srv/www/big")
 	_, err := trust.MakeKeys(d.folder)
-	must(t, err)
+	must.NoError(t, err)
 	d.startAgent("")
-	eventually(t, "the report names the disk", func() bool {
+	must.Eventually(t, "the report names the disk", func() bool {
 		var r wire.Report
-		must(t, d.ask(trust.Director, wire.ReportPath, wire.Question{}, &r))
+		must.NoError(t, d.ask(trust.Director, wire.ReportPath, wire.Question{}, &r))
 		return slices.ContainsFunc(r.Faults, func(f status.Fault) bool { return f.Code == status.DiskFull && f.Subject == d.www })
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -24,7 +25,7 @@ func TestSlowProofFindsOtherData(t *testing.T) {
 	s.sh("echo eno > srv/www/index.php")
 	s.sql("UPDATE shop.orders SET note=UPPER(note) WHERE id=250")
 	place, err := store.Open(t.Context(), store.Config{Path: s.repository})
-	must(t, err)
+	must.NoError(t, err)
 	repo := &archive.Repository{Store: place}
 	for want, notes := range map[string]func(catalog.Entry) *archive.File{
 		`index.php" has other content`:   func(e catalog.Entry) *archive.File { return &e.Files.Notes },
@@ -34,8 +35,8 @@ func TestSlowProofFindsOtherData(t *testing.T) {
 		*notes(e), err = repo.Write(t.Context(), strings.TrimSuffix(notes(e).Name, ".zst"), func(w io.Writer) error {
 			return repo.Read(t.Context(), *notes(earlier.Entry), nil, func(r io.Reader) error { _, err := io.Copy(w, r); return err })
 		})
-		must(t, err)
-		must(t, e.Commit(t.Context(), repo))
+		must.NoError(t, err)
+		must.NoError(t, e.Commit(t.Context(), repo))
 		s.drover("verify", "--depth=unpack")
 		says(t, s.exits(1, "verify"), want)
 		says(t, s.exits(1, "restore", "--all"), "give its ID: "+earlier.ID)
@@ -50,19 +51,19 @@ func TestCapture(t *testing.T) {
 	port := s.bySSH().port()
 	planted := make([]byte, 1<<20) // zstd leaves random bytes as they are
 	rand.Read(planted)
-	must(t, os.WriteFile(s.www+"/planted-name", planted, 0o644))
+	must.NoError(t, os.WriteFile(s.www+"/planted-name", planted, 0o644))
 	shows := func(files string) bool {
 		data := []byte(s.sh("cat " + files))
 		return bytes.Contains(data, planted[500000:500016]) || bytes.Contains(data, []byte("planted-name"))
 	}
 	capture := exec.Command("sh", "-c", "exec tcpdump -i lo -B 65536 -U -w - port "+port+" >capture 2>capture.log")
 	capture.Dir = s.folder
-	must(t, capture.Start())
+	must.NoError(t, capture.Start())
 	defer func() { _, _ = capture.Process.Kill(), capture.Wait() }()
-	eventually(t, "tcpdump listens", func() bool { return strings.Contains(s.sh("cat capture.log || true"), "listening") })
+	must.Eventually(t, "tcpdump listens", func() bool { return strings.Contains(s.sh("cat capture.log || true"), "listening") })
 	same(t, "a plain repository shows it", true, shows("repo/"+s.run("full").ID+"/*"))
 	s.drover("restore", "--all")
-	eventually(t, "the capture has both directions", func() bool { return len(s.sh("cat capture")) > 2*len(planted) })
+	must.Eventually(t, "the capture has both directions", func() bool { return len(s.sh("cat capture")) > 2*len(planted) })
 	same(t, "the capture shows it", false, shows("capture"))
 	s.encrypt()
 	id := s.run("full").ID

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 
 	"github.com/drover-lvs/drover/internal/lab/sshd"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A remote is the sshd through which a site reaches its repository.
@@ -18,7 +19,7 @@ func (s *site) bySSH() *remote {
 	r := &remote{site: s, options: sshd.Options{Folder: s.path("sshd"), Listen: freePort(), Start: (*exec.Cmd).Start}}
 	r.start()
 	login, err := sshd.NewLogin(s.t.Context(), s.path("login"), r.Server)
-	must(s.t, err)
+	must.NoError(s.t, err)
 	s.repository = fmt.Sprintf("ssh://root@%s%s {\nkey %s\nknown_hosts %s\n}", r.options.Listen, s.path("repo"), login.Key, login.KnownHosts)
 	return r
 }
@@ -26,7 +27,7 @@ func (s *site) bySSH() *remote {
 func (r *remote) start() {
 	var err error
 	r.Server, err = sshd.Start(r.site.t.Context(), r.options)
-	must(r.site.t, err)
+	must.NoError(r.site.t, err)
 	r.site.t.Cleanup(r.Server.Stop)
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab/database"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -30,7 +31,7 @@ func TestSlowUnusualServer(t *testing.T) {
 	}
 	s.startDatabase(1, append(layout, "--binlog-format=STATEMENT", "--innodb-strict-mode=OFF", "--sql-mode=ANSI_QUOTES", "--div-precision-increment=9",
 		"--default-storage-engine=MyISAM", "--max-allowed-packet=4M", "--explicit-defaults-for-timestamp=OFF", "--loose-sql-safe-updates")...)
-	must(t, os.Setenv("TZ", "UTC"))
+	must.NoError(t, os.Setenv("TZ", "UTC"))
 	s.sql(`CREATE DATABASE Shop; USE Shop; CREATE TABLE Scans (id INT PRIMARY KEY, front LONGBLOB, back LONGTEXT) ENGINE=InnoDB;
 		INSERT Scans VALUES (1, REPEAT('\'', 3000000), REPEAT('好', 1000000)), (2, '', NULL);
 		SET explicit_defaults_for_timestamp=1; CREATE TABLE stamps (at TIMESTAMP NOT NULL) ENGINE=InnoDB;

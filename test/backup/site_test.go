@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/lab/database"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A site is one machine: a folder with srv/www, a configuration, a state, a repository, and perhaps a database.
@@ -38,7 +39,7 @@ type site struct {
 
 func newSite(t *testing.T) *site {
 	folder, err := os.MkdirTemp("", "") // t.TempDir is too long for sockets
-	must(t, err)
+	must.NoError(t, err)
 	s := &site{t: t, folder: folder, www: folder + "/srv/www", repository: folder + "/repo"}
 	s.mount("", "2G") // spares the tests MariaDB's many syncs
 	s.sh("mkdir -p srv/www/img; echo one > srv/www/index.php; echo logo > srv/www/img/logo")
@@ -48,9 +49,9 @@ func newSite(t *testing.T) *site {
 func (s *site) path(name string) string { return filepath.Join(s.folder, name) }
 
 func (s *site) mount(name, size string) {
-	must(s.t, os.MkdirAll(s.path(name), 0o755))
-	must(s.t, unix.Mount("tmpfs", s.path(name), "tmpfs", 0, "mode=755,size="+size))
-	s.t.Cleanup(func() { must(s.t, unix.Unmount(s.path(name), unix.MNT_DETACH)) })
+	must.NoError(s.t, os.MkdirAll(s.path(name), 0o755))
+	must.NoError(s.t, unix.Mount("tmpfs", s.path(name), "tmpfs", 0, "mode=755,size="+size))
+	s.t.Cleanup(func() { must.NoError(s.t, unix.Unmount(s.path(name), unix.MNT_DETACH)) })
 }
 
 func (s *site) startDatabase(id int, options ...string) *site {
@@ -63,7 +64,7 @@ func (s *site) startDatabase(id int, options ...string) *site {
 	}
 	var err error
 	s.db, err = database.Start(s.t.Context(), database.Options{Folder: s.path("db"), ID: id, Listen: freePort(), Arguments: options})
-	must(s.t, err)
+	must.NoError(s.t, err)
 	s.t.Cleanup(func() { s.db.Close() })
 	return s
 }
@@ -100,7 +101,7 @@ func (s *site) sh(script string) string {
 func (s *site) sql(statements string) string {
 	s.t.Helper()
 	out, err := s.db.SQL(s.t.Context(), statements)
-	must(s.t, err)
+	must.NoError(s.t, err)
 	return out
 }
 
@@ -126,8 +127,8 @@ func (s *site) configure() {
 	if s.db != nil {
 		text += fmt.Sprintf("%s {\nsocket %s\n%s\n}\n", either("mariadb", "mysql"), s.db.Socket, s.dbLines)
 	}
-	must(s.t, os.WriteFile(s.path("conf.new"), []byte(text+"}\n"+s.blocks), 0o600))
-	must(s.t, os.Rename(s.path("conf.new"), s.path("conf")))
+	must.NoError(s.t, os.WriteFile(s.path("conf.new"), []byte(text+"}\n"+s.blocks), 0o600))
+	must.NoError(s.t, os.Rename(s.path("conf.new"), s.path("conf")))
 }
 
 // start starts drover. Its output can be read once it has ended.
@@ -136,7 +137,7 @@ func (s *site) start(arguments ...string) (cmd *exec.Cmd, stdout, stderr *bytes.
 	cmd, stdout, stderr = exec.Command(cmp.Or(s.program, sharedPath(s.t, "drover")), append(arguments, "-f", s.path("conf"), "--state", s.path("state"))...), new(bytes.Buffer), new(bytes.Buffer)
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+s.path("run"), "PATH="+sharedPath(s.t, "")+":"+os.Getenv("PATH"))
 	cmd.Dir, cmd.Stdout, cmd.Stderr = s.folder, stdout, stderr
-	must(s.t, cmd.Start())
+	must.NoError(s.t, cmd.Start())
 	s.t.Cleanup(func() { _ = cmd.Process.Kill() })
 	return cmd, stdout, stderr
 }
@@ -161,7 +162,7 @@ func (s *site) drover(arguments ...string) string {
 
 func ask[R any](s *site, arguments ...string) (result R) {
 	s.t.Helper()
-	must(s.t, json.Unmarshal([]byte(s.drover(append(arguments, "--json")...)), &result))
+	must.NoError(s.t, json.Unmarshal([]byte(s.drover(append(arguments, "--json")...)), &result))
 	return result
 }
 
@@ -190,9 +191,9 @@ func (s *site) agent() (stop func(syscall.Signal) string) {
 // flip changes one byte of a file in the repository. Doing it again repairs the file.
 func (s *site) flip(name string, at int64) {
 	data, err := os.ReadFile(s.path("repo/" + name))
-	must(s.t, err)
+	must.NoError(s.t, err)
 	data[at] ^= 0x40
-	must(s.t, os.WriteFile(s.path("repo/"+name), data, 0o600))
+	must.NoError(s.t, os.WriteFile(s.path("repo/"+name), data, 0o600))
 }
 
 // processes returns the folders in /proc of those that drover has started for this site, and whose command line has a text.

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // faults has a length that 3 does not divide, so each fault meets each job.
@@ -48,7 +49,7 @@ func killPrograms(r *trial) {
 
 func killDatabase(r *trial) {
 	r.during(func(*os.Process, <-chan struct{}) { r.db.Kill() })
-	must(r.t, r.db.Restart(r.t.Context()))
+	must.NoError(r.t, r.db.Restart(r.t.Context()))
 	r.drover("restore", "--all", "--dry-run") // finishes or undoes a switch, as the agent would
 }
 
@@ -83,9 +84,9 @@ func (r *trial) cutNetwork(direction string) {
 // fill runs the job with less than room bytes free on a disk.
 func (r *trial) fill(disk string, room int) {
 	var stat unix.Statfs_t
-	must(r.t, unix.Statfs(r.path(disk), &stat))
+	must.NoError(r.t, unix.Statfs(r.path(disk), &stat))
 	resize := func(size any) {
-		must(r.t, unix.Mount("", r.path(disk), "", unix.MS_REMOUNT, fmt.Sprint("size=", size)))
+		must.NoError(r.t, unix.Mount("", r.path(disk), "", unix.MS_REMOUNT, fmt.Sprint("size=", size)))
 	}
 	resize(int(stat.Blocks-stat.Bfree)*int(stat.Bsize) + r.IntN(room))
 	r.undisturbed()

@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // sync makes the site a server of file sync that can't reach the other one: nothing listens at these addresses.
@@ -66,11 +67,11 @@ func TestRestoreNamesNestedTrees(t *testing.T) {
 	same(t, "in the tree itself", nil, ask[backup.Restored](s, "restore", "--folder", s.www+"/uploads", "--dry-run").Nested)
 	same(t, "in a copy", nil, ask[backup.Restored](s, "restore", "--folder", s.www, "--beside").Nested)
 	c, err := daemon.Settings[backup.Config](backup.Kind(), s.path("conf"), syntax.Options{})
-	must(t, err)
+	must.NoError(t, err)
 	agent := order.Machine{Backup: &c, Backups: backup.PartState{State: s.path("state/backup")}}
 	agent.Files.Trees = []filesync.TreeStatus{{Name: "site", Path: disk.Text(s.www)}, {Name: "uploads", Path: disk.Text(s.www + "/uploads")}}
 	plan, err := agent.Preflight(t.Context(), wire.Order{Restore: &wire.Restore{Folder: s.www, Over: true}})
-	must(t, err)
+	must.NoError(t, err)
 	same(t, "for the console's dialog", want, plan.Restore.Nested)
 	says(t, s.drover("restore", "--all"), "this also rolls back the synced tree uploads")
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRestoreWithOtherUIDs(t *testing.T) {
@@ -35,13 +36,13 @@ func TestFailedRestoreBlamesNoBackup(t *testing.T) {
 	s.sh("chmod 600 srv/www/index.php")
 	e := s.run("full").Entry
 	place, err := store.Open(t.Context(), store.Config{Path: s.repository})
-	must(t, err)
+	must.NoError(t, err)
 	repo := &archive.Repository{Store: place}
 	e.Files.Notes, err = repo.Write(t.Context(), strings.TrimSuffix(e.Files.Notes.Name, ".zst"), func(w io.Writer) error {
 		return repo.Read(t.Context(), earlier.Files.Notes, nil, func(r io.Reader) error { _, err := io.Copy(w, r); return err })
 	})
-	must(t, err)
-	must(t, e.Commit(t.Context(), repo))
+	must.NoError(t, err)
+	must.NoError(t, e.Commit(t.Context(), repo))
 	says(t, s.exits(1, "restore", "--all"), "nothing was restored", "has mode")
 	same(t, "its problem", "", s.list()[1].Problem)
 }

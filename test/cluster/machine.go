@@ -13,6 +13,7 @@ import (
 	"github.com/vishvananda/netns"
 
 	"github.com/drover-lvs/drover/test/binary/clock"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // A Machine is one network namespace of a Site, with an agent.
@@ -69,7 +70,7 @@ func (m *Machine) plugIn() error {
 // Cut takes the machine off the switch, or puts it back. Its link stays up, so its packets vanish.
 func (m *Machine) Cut(cut bool) {
 	m.site.t.Helper()
-	m.site.Must(within(m.site.network, func() error {
+	m.site.Must(links.In(m.site.network, func() error {
 		port, err := netlink.LinkByName("to-" + m.Name)
 		if err != nil {
 			return err
@@ -83,7 +84,7 @@ func (m *Machine) Cut(cut bool) {
 }
 
 // Do runs f on a thread in the machine's network namespace.
-func (m *Machine) Do(f func() error) error { return within(m.network, f) }
+func (m *Machine) Do(f func() error) error { return links.In(m.network, f) }
 
 // Start starts a command on the machine, with the machine's environment.
 func (m *Machine) Start(cmd *exec.Cmd) error {

@@ -2,12 +2,9 @@ package cluster
 
 import (
 	"context"
-	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"net"
 	"net/netip"
 	"os"
@@ -16,22 +13,17 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster/voter"
+	"github.com/drover-lvs/drover/test/selfsigned"
 )
 
 // startEtcd runs an etcd that Drover does not manage at the machine's port 2379. It requires a client certificate. The
 // two files have its certificate, which is also its CA and its clients', and the key.
 func (m *Machine) startEtcd() (certFile, keyFile string, stop func()) {
 	s := m.site
-	public, private, err := ed25519.GenerateKey(nil)
-	s.Must(err)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{m.Addr.AsSlice()}}
-	der, err := x509.CreateCertificate(nil, template, template, public, private)
-	s.Must(err)
-	key, err := x509.MarshalPKCS8PrivateKey(private)
-	s.Must(err)
+	certificate, key := selfsigned.PEM(&x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{m.Addr.AsSlice()}})
 	certFile, keyFile = filepath.Join(m.Home, "etcd.crt"), filepath.Join(m.Home, "etcd.key")
-	s.Must(os.WriteFile(certFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
-	s.Must(os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), 0o600))
+	s.Must(os.WriteFile(certFile, certificate, 0o600))
+	s.Must(os.WriteFile(keyFile, key, 0o600))
 	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
 	s.Must(err)
 	config := &tls.Config{Certificates: []tls.Certificate{pair}, ClientCAs: x509.NewCertPool(), ClientAuth: tls.RequireAndVerifyClientCert}

@@ -17,10 +17,11 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/binary"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// limit bounds each command and each wait.
+// limit bounds each command.
 const limit = 90 * time.Second
 
 // Program is the drover that a Site runs. Main sets it; a package with a TestMain of its own sets it there.
@@ -100,20 +101,13 @@ func (s *Site) Settle(machines ...*Machine) {
 // Must ends the test at an error.
 func (s *Site) Must(err error) {
 	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must.NoError(s.t, err)
 }
 
 // Eventually polls until check returns no error.
 func (s *Site) Eventually(check func() error) {
 	s.t.Helper()
-	for begin := time.Now(); ; time.Sleep(min(100*time.Millisecond+time.Since(begin)/4, time.Second)) {
-		if err := check(); err == nil || time.Since(begin) > limit {
-			s.Must(err)
-			return
-		}
-	}
+	must.Retry(s.t, check)
 }
 
 // newNamespace makes a network namespace without a name, and runs setUp in it.
@@ -127,13 +121,4 @@ func (s *Site) newNamespace(setUp func() error) (ns netns.NsHandle) {
 		return setUp()
 	}))
 	return ns
-}
-
-func within(ns netns.NsHandle, f func() error) error {
-	return namespace.OnOwnThread(func() error {
-		if err := netns.Set(ns); err != nil {
-			return err
-		}
-		return f()
-	})
 }

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const dist = "../../internal/console/dist"
@@ -53,9 +55,7 @@ func addImports(t *testing.T, name string, names map[string]bool) {
 func readBuilt(t *testing.T, name string) []byte {
 	t.Helper()
 	content, err := os.ReadFile(filepath.Join(dist, name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return content
 }
 
@@ -64,8 +64,6 @@ func packedSize(t *testing.T, content []byte) int {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, err := w.Write(content)
-	if err := errors.Join(err, w.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, errors.Join(err, w.Close()))
 	return packed.Len()
 }

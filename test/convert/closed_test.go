@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -59,7 +60,7 @@ func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
 		text = text[:r.IntN(len(text))]
 	}
 	for name, content := range sp.files {
-		must(t, os.WriteFile(filepath.Join(sp.folder, name), []byte(content), 0o600))
+		must.NoError(t, os.WriteFile(filepath.Join(sp.folder, name), []byte(content), 0o600))
 	}
 	file := peerFile{program, text, sp.folder, sp.variables}
 	defer func() {

@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -26,11 +27,11 @@ var (
 func TestWritten(t *testing.T) {
 	startServers(t)
 	root, err := filepath.Abs("testdata/www")
-	must(t, err)
+	must.NoError(t, err)
 	for _, program := range []string{"nginx", "haproxy", "drover"} {
 		t.Run(program, func(t *testing.T) {
 			data, err := os.ReadFile("testdata/" + program + ".conf")
-			must(t, err)
+			must.NoError(t, err)
 			text, requests := strings.ReplaceAll(string(data), "/WWW", root), randomRequests(rand.New(rand.NewPCG(1, 1)), 200)
 			if program == "drover" {
 				compareExport(t, text, append(requests, disguised()...))
@@ -72,14 +73,14 @@ func compareGenerated(t *testing.T, first, count uint64) {
 
 func load(t *testing.T, text string) *model.Config {
 	c, _, err := proxyconf.Parse("imported.conf", text)
-	must(t, err)
+	must.NoError(t, err)
 	return c
 }
 
 // compareImport compares a program with the import of its file, and that with its export.
 func compareImport(t *testing.T, program, text string, requests []request) {
 	result, err := peerFile{program: program, text: text}.read()
-	must(t, err)
+	must.NoError(t, err)
 	for _, l := range result.Lines {
 		if strings.Contains(l.Reason, "requests of an earlier block") {
 			t.Log("the import has refused a limit, so there is nothing to compare")
@@ -89,7 +90,7 @@ func compareImport(t *testing.T, program, text string, requests []request) {
 		}
 	}
 	imported, err := result.Text()
-	must(t, err)
+	must.NoError(t, err)
 	got := throughDrover(t, load(t, imported), requests)
 	stop := start(t, program, text)
 	for i, r := range requests {

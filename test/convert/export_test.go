@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestExportOfEveryKeyword has HAProxy check the export of the file that uses every keyword.
@@ -21,17 +22,17 @@ func TestExportOfEveryKeyword(t *testing.T) {
 	server := httptest.NewTLSServer(nil)
 	server.Close()
 	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
-	must(t, err)
+	must.NoError(t, err)
 	folder := t.TempDir()
 	anyFile, exported := filepath.Join(folder, "any.pem"), filepath.Join(folder, "haproxy.cfg")
-	must(t, os.WriteFile(anyFile, slices.Concat(
+	must.NoError(t, os.WriteFile(anyFile, slices.Concat(
 		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})), 0o600))
 	all, err := os.ReadFile("../../internal/proxy/proxyconf/testdata/all.conf")
-	must(t, err)
+	must.NoError(t, err)
 	text, _ := haproxy.Export(load(t, string(all)))
 	text = regexp.MustCompile(`(crt|file) /\S+`).ReplaceAllString(text, "$1 "+anyFile)
-	must(t, os.WriteFile(exported, []byte(text), 0o600))
+	must.NoError(t, os.WriteFile(exported, []byte(text), 0o600))
 	if output, err := exec.Command("haproxy", "-c", "-f", exported).CombinedOutput(); err != nil {
 		t.Errorf("%v:\n%s", err, output)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
 	"github.com/drover-lvs/drover/internal/proxy/convert/nginx"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // ready is where a peer answers once it runs, whatever its file says.
@@ -49,8 +50,8 @@ func (f peerFile) command(t *testing.T) *exec.Cmd {
 		text += "include conf; server { listen " + ready + "; return 204; } }"
 		cmd = exec.Command("nginx", "-p", f.folder, "-e", "stderr", "-c", frame)
 	}
-	must(t, os.WriteFile(frame, []byte(text), 0o600))
-	must(t, os.WriteFile(f.path(), []byte(f.text), 0o600))
+	must.NoError(t, os.WriteFile(frame, []byte(text), 0o600))
+	must.NoError(t, os.WriteFile(f.path(), []byte(f.text), 0o600))
 	cmd.Dir = f.folder
 	for name, value := range f.variables {
 		cmd.Env = append(cmd.Env, name+"="+value)
@@ -63,7 +64,7 @@ func (f peerFile) start(t *testing.T) (stop func(), refusal error) {
 	cmd := f.command(t)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = &output, &output, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	must(t, cmd.Start())
+	must.NoError(t, cmd.Start())
 	ended := make(chan struct{})
 	go func() { _ = cmd.Wait(); close(ended) }()
 	stop = func() { _ = cmd.Process.Kill(); <-ended }

@@ -22,6 +22,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMain(m *testing.M) { os.Exit(links.Apart(m, "192.0.2.1/32")) }
@@ -29,16 +30,9 @@ func TestMain(m *testing.M) { os.Exit(links.Apart(m, "192.0.2.1/32")) }
 // front is where each peer listens in its turn. The servers are on ports 9001 to 9004.
 const front = "127.0.0.1:8080"
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func serve(t *testing.T, address string, s *http.Server) {
 	l, err := net.Listen("tcp", address)
-	must(t, err)
+	must.NoError(t, err)
 	go func() { _ = s.Serve(l) }() // it ends with Close
 	t.Cleanup(func() { s.Close() })
 }
@@ -129,7 +123,7 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 	h := forward.New(forward.Options{Pools: pools, Log: slog.New(slog.DiscardHandler)})
 	defer h.Close()
 	prepared, err := h.Prepare(c)
-	must(t, err)
+	must.NoError(t, err)
 	pools.Set(c.Pools)
 	h.Set(prepared)
 	s := &http.Server{Handler: h.Listener(model.Listener{Address: front}), ConnContext: forward.ConnContext}
@@ -138,7 +132,7 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 	serve(t, beside, s)
 	for _, r := range requests {
 		o, err := sendTo(beside, r)
-		must(t, err)
+		must.NoError(t, err)
 		outcomes = append(outcomes, o)
 	}
 	return outcomes

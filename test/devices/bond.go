@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A BondSite is a director whose only interface is an active-backup bond of two ports, which takes the MAC of its
@@ -90,7 +91,7 @@ func (s *BondSite) UseDrover(t *testing.T, program, hook string) {
 			t.Log(status)
 		}
 		s.Director.run(t, program+" datapath unload")
-		must(t, pins.Unmount())
+		must.NoError(t, pins.Unmount())
 	})
 	s.Director.run(t, program+" datapath load --interface bond0 --hook "+hook)
 	s.UseIPVS(t, program+" ipvsadm")
@@ -136,12 +137,12 @@ func (s *BondSite) openEcho(t *testing.T, v service) net.Conn {
 	defer listener.Close()
 	client := in(t, s.client, func() (net.Conn, error) { return net.DialTimeout("tcp", v.vip.String(), waitTimeout) })
 	t.Cleanup(func() { client.Close() })
-	must(t, listener.SetDeadline(time.Now().Add(waitTimeout)))
+	must.NoError(t, listener.SetDeadline(time.Now().Add(waitTimeout)))
 	server, err := listener.Accept()
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { server.Close() })
 	go func() { _, _ = io.Copy(server, server) }() // the client notices an error
-	must(t, ping(client))
+	must.NoError(t, ping(client))
 	return client
 }
 

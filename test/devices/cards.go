@@ -7,6 +7,8 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // cardMACs begin the addresses that test/machine/run.sh gives its cards. The cable's number and the end's follow.
@@ -16,7 +18,7 @@ var cardMACs = map[Kind][]byte{Virtio: {2, 0xd0, 0, 1}, E1000: {2, 0xd0, 0, 2}}
 func takeCards(t *testing.T, kind Kind, name string, a, b Host) {
 	t.Helper()
 	cards, err := netlink.LinkList()
-	must(t, err)
+	must.NoError(t, err)
 	cards = slices.DeleteFunc(cards, func(c netlink.Link) bool { return !bytes.HasPrefix(c.Attrs().HardwareAddr, cardMACs[kind]) })
 	slices.SortFunc(cards, func(c, d netlink.Link) int { return bytes.Compare(c.Attrs().HardwareAddr, d.Attrs().HardwareAddr) })
 	if len(cards) < 2 {
@@ -24,9 +26,9 @@ func takeCards(t *testing.T, kind Kind, name string, a, b Host) {
 	}
 	for i, h := range []Host{a, b} {
 		ns, err := netns.GetFromName(h.name)
-		must(t, err)
+		must.NoError(t, err)
 		defer ns.Close()
-		must(t, netlink.LinkSetName(cards[i], name))
-		must(t, netlink.LinkSetNsFd(cards[i], int(ns)))
+		must.NoError(t, netlink.LinkSetName(cards[i], name))
+		must.NoError(t, netlink.LinkSetNsFd(cards[i], int(ns)))
 	}
 }

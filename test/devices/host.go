@@ -6,10 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/vishvananda/netns"
-
 	"github.com/drover-lvs/drover/internal/lab"
-	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A Host is a network namespace as "ip netns add" makes it.
@@ -17,9 +16,7 @@ type Host struct{ name string }
 
 func newHost(t *testing.T, name string) Host {
 	t.Helper()
-	if out, err := exec.Command("ip", "netns", "add", name).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	must.Run(t, "ip", "netns", "add", name)
 	t.Cleanup(func() {
 		if out, err := exec.Command("ip", "netns", "delete", name).CombinedOutput(); err != nil {
 			t.Errorf("%v: %s", err, out)
@@ -32,23 +29,13 @@ func newHost(t *testing.T, name string) Host {
 
 // Do runs f on a thread in the host's namespace.
 func (h Host) Do(f func() error) error {
-	ns, err := netns.GetFromName(h.name)
-	if err != nil {
-		return err
-	}
-	defer ns.Close()
-	return namespace.OnOwnThread(func() error {
-		if err := netns.Set(ns); err != nil {
-			return err
-		}
-		return f()
-	})
+	return links.InNamed(h.name, f)
 }
 
 // in returns what open makes in a host's namespace.
 func in[T any](t *testing.T, h Host, open func() (T, error)) (made T) {
 	t.Helper()
-	must(t, h.Do(func() (err error) {
+	must.NoError(t, h.Do(func() (err error) {
 		made, err = open()
 		return err
 	}))
@@ -82,12 +69,5 @@ func (h Host) ip(t *testing.T, format string, args ...any) {
 
 func (h Host) offload(t *testing.T, device string, which lab.Offload, on bool) {
 	t.Helper()
-	must(t, h.Do(func() error { return which.Set(device, on) }))
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, h.Do(func() error { return which.Set(device, on) }))
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // CheckLateDevice makes the link to a server after the last command that changes the data path. What is counted as
@@ -21,7 +22,7 @@ func (s *Site) CheckLateDevice(t *testing.T, in, out Kind) {
 	s.client.routeBy(t, s.front[in])
 	client, server := s.udpSockets(t, v)
 	for deadline := time.Now().Add(waitTimeout); ; { // until the link is up, and its neighbour known
-		must(t, server.SetDeadline(time.Now().Add(time.Second)))
+		must.NoError(t, server.SetDeadline(time.Now().Add(time.Second)))
 		if err := echo(client, server, 10, 1); err == nil {
 			break
 		} else if time.Now().After(deadline) {
@@ -29,9 +30,9 @@ func (s *Site) CheckLateDevice(t *testing.T, in, out Kind) {
 		}
 	}
 	before, deadline := s.forwarded(t), time.Now().Add(waitTimeout)
-	must(t, errors.Join(client.SetDeadline(deadline), server.SetDeadline(deadline)))
+	must.NoError(t, errors.Join(client.SetDeadline(deadline), server.SetDeadline(deadline)))
 	for range datagrams {
-		must(t, echo(client, server, 10, 1))
+		must.NoError(t, echo(client, server, 10, 1))
 	}
 	if n := s.forwarded(t) - before; n != datagrams {
 		t.Errorf("%d datagrams arrived, and %d are counted as forwarded", datagrams, n)
@@ -46,7 +47,7 @@ func (s *Site) forwarded(t *testing.T) (n int) {
 			Value   int
 		}
 	}
-	must(t, json.Unmarshal([]byte(s.Director.run(t, s.program+" datapath status --json")), &status))
+	must.NoError(t, json.Unmarshal([]byte(s.Director.run(t, s.program+" datapath status --json")), &status))
 	for _, counter := range status.Counters {
 		if counter.Verdict == "forward" {
 			n += counter.Value

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A Kind is a way to join the director and another host. Both have the device that it names.
@@ -59,7 +60,7 @@ func (k Kind) parts() (port, over Kind) {
 // Exists reports whether the kernel has such devices. The kind must be a type of ip-link(8).
 func (k Kind) Exists(t *testing.T) (exists bool) {
 	t.Helper()
-	must(t, namespace.OnOwnThread(func() error {
+	must.NoError(t, namespace.OnOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err
 		}
@@ -123,7 +124,7 @@ func (s *Site) join(t *testing.T, kind Kind, a, b Host) link {
 		s.throughSwitch(t, below, port, a, b)
 	}
 	if kind == BigTCP {
-		must(t, b.Do(func() error { // IPv4 has it since Linux 6.3, and older kernels ignore the request
+		must.NoError(t, b.Do(func() error { // IPv4 has it since Linux 6.3, and older kernels ignore the request
 			const size = 185_000
 			device := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: port}}
 			return errors.Join(netlink.LinkSetGSOMaxSize(device, size), netlink.LinkSetGSOIPv4MaxSize(device, size))

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // Virtual are the rows that need no card, and no module beyond those of a small kernel.
@@ -58,7 +60,7 @@ func (s *Site) checkHooks(t *testing.T) {
 func (s *Site) hooks(t *testing.T, h Host, command string) map[string]string {
 	t.Helper()
 	var status struct{ Interfaces []struct{ Name, Hook string } }
-	must(t, json.Unmarshal([]byte(h.run(t, s.program+" "+command+" status --json")), &status))
+	must.NoError(t, json.Unmarshal([]byte(h.run(t, s.program+" "+command+" status --json")), &status))
 	hooks := map[string]string{}
 	for _, i := range status.Interfaces {
 		hooks[i.Name] = i.Hook

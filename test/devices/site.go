@@ -14,6 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -45,7 +46,7 @@ type Site struct {
 // NewSite makes a site that ends with the test, and sets its server up. The namespaces' names begin with prefix.
 func NewSite(t *testing.T, program, prefix string, rows []Row) *Site {
 	t.Helper()
-	t.Cleanup(func() { must(t, pins.Unmount()) })
+	t.Cleanup(func() { must.NoError(t, pins.Unmount()) })
 	s := &Site{
 		Director: newHost(t, prefix+"-director"), client: newHost(t, prefix+"-client"),
 		server: newHost(t, prefix+"-server"), wires: newHost(t, prefix+"-switch"),

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // wrongSums returns how many packets of IP, ICMP, TCP and UDP a host has dropped for their checksum.
@@ -33,7 +34,7 @@ func (h Host) wrongSums(t *testing.T) (total int) {
 				value = strings.Fields(lines[i+1])[column]
 			}
 			n, err := strconv.Atoi(value)
-			must(t, err)
+			must.NoError(t, err)
 			total += n
 		}
 	}
@@ -47,7 +48,7 @@ func (s *Site) checkWrongSum(t *testing.T, front link, v service) {
 	s.client.spoilSums(t, front.device())
 	setOption(t, client, unix.SOL_SOCKET, unix.SO_MARK, 1)
 	_, err := client.Write([]byte("short")) // the kernel checks a long one only when it is read
-	must(t, err)
+	must.NoError(t, err)
 	for deadline := time.Now().Add(waitTimeout); s.server.wrongSums(t) == before; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the server has counted no wrong checksum")
@@ -70,11 +71,11 @@ func (h Host) spoilSums(t *testing.T, device string) {
 		asm.Mov.Imm(asm.R0, -1).WithSymbol("pass"),
 		asm.Return(),
 	}})
-	must(t, err)
+	must.NoError(t, err)
 	defer program.Close()
 	index := in(t, h, func() (*net.Interface, error) { return net.InterfaceByName(device) }).Index
-	must(t, h.Do(func() error {
+	must.NoError(t, h.Do(func() error {
 		return pins.AddTCFilter(pins.TCHook{Program: program, Name: name, To: pins.Interface{Index: index}})
 	}))
-	t.Cleanup(func() { must(t, h.Do(func() error { return pins.RemoveTCFilters(name, nil) })) })
+	t.Cleanup(func() { must.NoError(t, h.Do(func() error { return pins.RemoveTCFilters(name, nil) })) })
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // openTap makes a tap device as QEMU does: packets pass whole, with a header that says what is left to do.
@@ -15,7 +17,7 @@ func openTap(t *testing.T, h Host, name string, kind Kind) *os.File {
 	t.Helper()
 	const path = "/dev/net/tun"
 	request, err := unix.NewIfreq(name)
-	must(t, err)
+	must.NoError(t, err)
 	mode, offloads := uint16(unix.IFF_TAP), unix.TUN_F_CSUM|unix.TUN_F_TSO4|unix.TUN_F_TSO6
 	if kind == Tun {
 		mode, offloads = unix.IFF_TUN, 0
@@ -28,7 +30,7 @@ func openTap(t *testing.T, h Host, name string, kind Kind) *os.File {
 	)
 	tap := os.NewFile(uintptr(fd), path)
 	t.Cleanup(func() { tap.Close() })
-	must(t, err)
+	must.NoError(t, err)
 	return tap
 }
 

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // waitTimeout bounds each exchange.
@@ -37,9 +38,9 @@ func (s *Site) checkTCP(t *testing.T, v service) {
 	defer listener.Close()
 	client := in(t, s.client, func() (net.Conn, error) { return net.DialTimeout("tcp", v.vip.String(), waitTimeout) })
 	defer client.Close()
-	must(t, listener.SetDeadline(time.Now().Add(waitTimeout)))
+	must.NoError(t, listener.SetDeadline(time.Now().Add(waitTimeout)))
 	server, err := listener.Accept()
-	must(t, err)
+	must.NoError(t, err)
 	defer server.Close()
 	if err := transfer(client, server, payload()[:v.bytes]); err != nil {
 		t.Fatalf("upload: %v", err)
@@ -98,7 +99,7 @@ func (s *Site) udpSockets(t *testing.T, v service) (client, server *net.UDPConn)
 	client = in(t, s.client, func() (*net.UDPConn, error) { return net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(v.vip)) })
 	t.Cleanup(func() { client.Close() })
 	deadline := time.Now().Add(waitTimeout)
-	must(t, errors.Join(client.SetDeadline(deadline), server.SetDeadline(deadline)))
+	must.NoError(t, errors.Join(client.SetDeadline(deadline), server.SetDeadline(deadline)))
 	return client, server
 }
 
@@ -129,7 +130,7 @@ func echo(client, server *net.UDPConn, size, count int) error {
 func setOption(t *testing.T, conn *net.UDPConn, level, option, value int) {
 	t.Helper()
 	raw, err := conn.SyscallConn()
-	must(t, err)
-	must(t, raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), level, option, value) }))
-	must(t, err)
+	must.NoError(t, err)
+	must.NoError(t, raw.Control(func(fd uintptr) { err = unix.SetsockoptInt(int(fd), level, option, value) }))
+	must.NoError(t, err)
 }

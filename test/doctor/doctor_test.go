@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 func instance(id, priority int, vip, more string) string {
@@ -37,16 +38,16 @@ const dump = `cut -d' ' -f1 /proc/modules | sort; ip -4 -o address; ip -4 route 
 ls -R /sys/fs/bpf /run /etc; cd /proc/sys/net/ipv4; grep -r . conf/all conf/eth0 conf/lo vs`
 
 func TestWithoutTheModule(t *testing.T) {
-	s := &site{T: t}
+	s := &site{links.Nodes{T: t}}
 	before := s.must("", "", "cut", "-d ", "-f1", "/proc/modules")
-	if output, exit := s.run("", "", "drover", "doctor"); exit != 3 || !strings.Contains(output, "modprobe ip_vs") {
+	if output, exit := s.Exec("", "", "drover", "doctor"); exit != 3 || !strings.Contains(output, "modprobe ip_vs") {
 		t.Errorf("status %d: %s", exit, output)
 	}
 	if diff := cmp.Diff(before, s.must("", "", "cut", "-d ", "-f1", "/proc/modules")); diff != "" {
 		t.Errorf("modules (-before +after):\n%s", diff)
 	}
 	s.must("", "", "modprobe", "ip_vs")
-	if output, exit := s.run("", "", "drover", "doctor"); exit != 3 || !strings.Contains(output, "/proc/net/ip_vs is empty") {
+	if output, exit := s.Exec("", "", "drover", "doctor"); exit != 3 || !strings.Contains(output, "/proc/net/ip_vs is empty") {
 		t.Errorf("status %d: %s", exit, output)
 	}
 }
@@ -54,7 +55,7 @@ func TestWithoutTheModule(t *testing.T) {
 // TestHealthy runs before the other sites, because they load modules.
 func TestHealthy(t *testing.T) {
 	s := newSite(t, "a")
-	s.set("lvs1", "vs/expire_nodest_conn", "1")
+	s.Sysctl("lvs1", "vs/expire_nodest_conn", "1")
 	s.keepalived("lvs1", "global_defs {\nvrrp_no_swap\n}\n"+instance(51, 150, "192.0.2.100\n192.0.2.101", "")+direct+service("192.0.2.101 80", "NAT", "/", "198.51.100.13"))
 	s.expect("rs1", "", "--vip", "192.0.2.100:80")
 	s.awaitVIP("lvs1", "192.0.2.101")
@@ -83,9 +84,9 @@ func TestHealthy(t *testing.T) {
 
 func TestMistakesOnServers(t *testing.T) {
 	s := newSite(t, "b")
-	s.ip("rs1", "address delete 192.0.2.100/32 dev lo\n")
-	s.set("rs2", "conf/all/arp_ignore", "0")
-	s.ip("rs3", "route delete default\n")
+	s.IP("rs1", "address delete 192.0.2.100/32 dev lo\n")
+	s.Sysctl("rs2", "conf/all/arp_ignore", "0")
+	s.IP("rs3", "route delete default\n")
 	s.keepalived("lvs1", instance(51, 150, "192.0.2.100\n192.0.2.101", password("one"))+direct+
 		service("192.0.2.101 80", "NAT", "/", "198.51.100.13")+service("192.0.2.101 81", "NAT", "/testurl/test.jsp", "198.51.100.13"))
 	s.keepalived("lvs2", instance(51, 100, "192.0.2.101", password("two")))
@@ -94,7 +95,7 @@ func TestMistakesOnServers(t *testing.T) {
 	s.expect("lvs1", "check_wrong nat_gateway server_answers_arp server_lacks_vip vrrp_setting_differs")
 
 	// Source NAT cures rs3 under ip_vs, and would not under Drover.
-	s.set("lvs1", "vs/conntrack", "1")
+	s.Sysctl("lvs1", "vs/conntrack", "1")
 	s.must("lvs1", "table ip nat {\nchain out {\ntype nat hook postrouting priority 100\nip daddr 198.51.100.0/24 masquerade\n}\n}\n", "nft", "-f", "-")
 	r := s.expect("lvs1", "check_wrong server_answers_arp server_lacks_vip vrrp_setting_differs")
 	if got := codes(r.Moving); !strings.Contains(got, "move_firewall") || !strings.Contains(got, "move_sysctl") {

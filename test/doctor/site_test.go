@@ -4,7 +4,6 @@ package doctor
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -16,40 +15,35 @@ import (
 	"testing"
 	"time"
 
-	"github.com/vishvananda/netns"
-
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor/examine"
-	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // A site has two directors and two DR servers on 192.0.2.0/24, and a NAT server behind lvs1. The router is the client.
-type site struct {
-	*testing.T
-	name string
-}
+type site struct{ links.Nodes }
 
 var nodes = map[string]int{"lvs1": 1, "lvs2": 2, "rs1": 11, "rs2": 12}
 
 func newSite(t *testing.T, name string) *site {
-	s := &site{t, name}
+	s := &site{links.Nodes{T: t, Prefix: name}}
 	add, router := "netns add @router\nnetns add @rs3\n", "link add br0 up type bridge\naddress add 192.0.2.254/24 dev br0\n"
 	for node := range nodes {
 		add += "netns add @" + node + "\n"
 		router += fmt.Sprintf("link add %s up master br0 type veth peer name eth0 netns @%[1]s\n", node)
 	}
-	s.ip("", add)
-	s.ip("router", router)
+	s.IP("", add)
+	s.IP("router", router)
 	for node, n := range nodes {
-		s.ip(node, fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add 192.0.2.%d/24 dev eth0\nroute add default via 192.0.2.254\n", n))
+		s.IP(node, fmt.Sprintf("link set lo up\nlink set eth0 up\naddress add 192.0.2.%d/24 dev eth0\nroute add default via 192.0.2.254\n", n))
 	}
-	s.ip("lvs1", "link add eth1 up type veth peer name eth0 netns @rs3\naddress add 198.51.100.1/24 dev eth1\n")
-	s.ip("rs3", "link set eth0 up\naddress add 198.51.100.13/24 dev eth0\nroute add default via 198.51.100.1\n")
-	s.set("lvs1", "ip_forward", "1")
+	s.IP("lvs1", "link add eth1 up type veth peer name eth0 netns @rs3\naddress add 198.51.100.1/24 dev eth1\n")
+	s.IP("rs3", "link set eth0 up\naddress add 198.51.100.13/24 dev eth0\nroute add default via 198.51.100.1\n")
+	s.Sysctl("lvs1", "ip_forward", "1")
 	for _, node := range []string{"rs1", "rs2"} {
-		s.set(node, "conf/all/arp_ignore", "1")
-		s.set(node, "conf/all/arp_announce", "2")
-		s.ip(node, "address add 192.0.2.100/32 dev lo\n")
+		s.Sysctl(node, "conf/all/arp_ignore", "1")
+		s.Sysctl(node, "conf/all/arp_announce", "2")
+		s.IP(node, "address add 192.0.2.100/32 dev lo\n")
 	}
 	for _, node := range []string{"rs1", "rs2", "rs3"} {
 		s.in(node, func() error { return s.listen("tcp4") })
@@ -57,60 +51,21 @@ func newSite(t *testing.T, name string) *site {
 	return s
 }
 
-// in runs f on a thread in a node's namespace. The processes that f starts are there too.
+// in is In, and ends the test if f fails.
 func (s *site) in(node string, f func() error) {
 	s.Helper()
-	err := namespace.OnOwnThread(func() error {
-		if node == "" {
-			return f()
-		}
-		handle, err := netns.GetFromName(s.name + node)
-		if err != nil {
-			return err
-		}
-		defer handle.Close()
-		if err := netns.Set(handle); err != nil {
-			return err
-		}
-		return f()
-	})
-	if err != nil {
+	if err := s.In(node, f); err != nil {
 		s.Fatalf("%s: %v", node, err)
 	}
 }
 
-func (s *site) run(node, stdin string, args ...string) (output string, exit int) {
-	s.Helper()
-	s.in(node, func() error {
-		cmd := exec.Command(args[0], args[1:]...)
-		cmd.Stdin = strings.NewReader(stdin)
-		out, err := cmd.CombinedOutput()
-		if output, exit = string(out), cmd.ProcessState.ExitCode(); errors.As(err, new(*exec.ExitError)) {
-			return nil
-		}
-		return err
-	})
-	return output, exit
-}
-
 func (s *site) must(node, stdin string, args ...string) string {
 	s.Helper()
-	output, exit := s.run(node, stdin, args...)
+	output, exit := s.Exec(node, stdin, args...)
 	if exit != 0 {
 		s.Fatalf("%s: %q: status %d: %s", node, args, exit, output)
 	}
 	return output
-}
-
-// ip runs lines of iproute2, in which @ stands for the site's name.
-func (s *site) ip(node, lines string) {
-	s.Helper()
-	s.must(node, strings.ReplaceAll(lines, "@", s.name), "ip", "-batch", "-")
-}
-
-func (s *site) set(node, setting, value string) {
-	s.Helper()
-	s.in(node, func() error { return os.WriteFile("/proc/sys/net/ipv4/"+setting, []byte(value), 0o644) })
 }
 
 // listen serves HTTP in the namespace of the calling thread.
@@ -126,7 +81,7 @@ func (s *site) listen(network string) error {
 }
 
 func (s *site) keepalived(node, text string) {
-	base := "/run/" + s.name + node
+	base := "/run/" + s.Prefix + node
 	cmd := exec.Command("keepalived", "-nf", base+".conf", "-p", base+".pid", "-r", base+".vrrp", "-c", base+".check")
 	s.in(node, func() error {
 		if err := os.WriteFile(base+".conf", []byte(text), 0o644); err != nil {
@@ -144,7 +99,7 @@ func (s *site) keepalived(node, text string) {
 func (s *site) await(node, text string, args ...string) {
 	s.Helper()
 	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(500 * time.Millisecond) {
-		if output, _ := s.run(node, "", args...); strings.Contains(output, text) {
+		if output, _ := s.Exec(node, "", args...); strings.Contains(output, text) {
 			return
 		} else if time.Now().After(end) {
 			s.Fatalf("%s: %q does not show %q: %s", node, args, text, output)
@@ -163,7 +118,7 @@ func (s *site) expect(node, want string, flags ...string) *examine.Report {
 	s.Helper()
 	for end := time.Now().Add(2 * time.Minute); ; {
 		began, r := time.Now(), &examine.Report{}
-		output, exit := s.run(node, "", append([]string{"drover", "doctor", "--json"}, flags...)...)
+		output, exit := s.Exec(node, "", append([]string{"drover", "doctor", "--json"}, flags...)...)
 		if err := json.Unmarshal([]byte(output), r); err != nil {
 			s.Fatalf("%s: status %d: %v: %s", node, exit, err, output)
 		}

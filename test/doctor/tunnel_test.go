@@ -41,11 +41,11 @@ func (s *site) fetch(address string) (mss int) {
 func TestTunnels(t *testing.T) {
 	s := newSite(t, "d")
 	s.in("rs1", func() error { return s.listen("tcp6") })
-	s.set("router", "tcp_timestamps", "0") // they would come off the segment size
-	s.ip("router", "address add 2001:db8::254/64 dev br0 nodad\n")
-	s.ip("lvs1", "address add 192.0.2.101/32 dev eth0\naddress add 192.0.2.102/32 dev eth0\naddress add 192.0.2.103/32 dev eth0\n"+
+	s.Sysctl("router", "tcp_timestamps", "0") // they would come off the segment size
+	s.IP("router", "address add 2001:db8::254/64 dev br0 nodad\n")
+	s.IP("lvs1", "address add 192.0.2.101/32 dev eth0\naddress add 192.0.2.102/32 dev eth0\naddress add 192.0.2.103/32 dev eth0\n"+
 		"address add 192.0.2.100/32 dev eth0\naddress add 2001:db8::1/64 dev eth0 nodad\naddress add 2001:db8::100/128 dev eth0 nodad preferred_lft 0\n")
-	s.ip("rs1", "address add 2001:db8::11/64 dev eth0 nodad\n")
+	s.IP("rs1", "address add 2001:db8::11/64 dev eth0 nodad\n")
 	tunnels := map[string]string{
 		"192.0.2.101:80": "192.0.2.11 -i", "192.0.2.102:80": "192.0.2.11 -i --tun-type gre",
 		"192.0.2.103:80": "192.0.2.11 -i --tun-type gue --tun-port 6080", "[2001:db8::100]:80": "[2001:db8::11]:80 -i",

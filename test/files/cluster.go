@@ -18,9 +18,10 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/lab/sshd"
 	"github.com/drover-lvs/drover/test/binary"
+	"github.com/drover-lvs/drover/test/must"
 )
 
-// limit bounds each command and each wait.
+// limit bounds each command.
 const limit = 90 * time.Second
 
 var (
@@ -104,20 +105,13 @@ func (c *Cluster) Setup() string {
 // Must ends the test at an error.
 func (c *Cluster) Must(err error) {
 	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 }
 
 // Eventually polls until check returns no error.
 func (c *Cluster) Eventually(check func() error) {
 	c.t.Helper()
-	for begin := time.Now(); ; time.Sleep(min(20*time.Millisecond+time.Since(begin)/4, time.Second)) {
-		if err := check(); err == nil || time.Since(begin) > limit {
-			c.Must(err)
-			return
-		}
-	}
+	must.Retry(c.t, check)
 }
 
 // Same waits until rsync finds no difference between some servers, by default all.

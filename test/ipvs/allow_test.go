@@ -15,13 +15,13 @@ import (
 func TestAllowOnIPVS(t *testing.T) {
 	const stranger = "192.0.2.253"
 	s := newCluster(t)
-	s.ip("client", "address add "+stranger+"/24 dev br0")
+	s.IP("client", "address add "+stranger+"/24 dev br0")
 	s.serve("lvs1", ":22")
 	allow := func(clients string) {
 		s.configure("lvs1", strings.Replace(instance(100), "\n", "\nno_accept\n", 1)+strings.Replace(direct, "\n", "\nallow "+clients+"\n", 1))
 	}
 	connect := func(port string) error {
-		return s.in("client", func() error {
+		return s.In("client", func() error {
 			c, err := (&net.Dialer{Timeout: 2 * time.Second, LocalAddr: &net.TCPAddr{IP: net.ParseIP(stranger)}}).Dial("tcp", "192.0.2.100:"+port)
 			if err == nil {
 				c.Close()

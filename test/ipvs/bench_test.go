@@ -43,14 +43,14 @@ func TestLoadTime(t *testing.T) {
 	measure := func(start func(string, ...string) func(syscall.Signal), flags ...string) float64 {
 		began := time.Now()
 		stop := start("lvs", flags...)
-		s.await(func() error { return s.in("lvs", hasLast) })
+		s.await(func() error { return s.In("lvs", hasLast) })
 		took := time.Since(began).Seconds()
 		if n := len(s.rules("lvs")); n != services*(1+servers) {
 			t.Errorf("%d rules are loaded", n)
 		}
 		stop(syscall.SIGTERM)
-		s.ip("", "netns delete @lvs\nnetns add @lvs") // ip_vs searches its deleted servers at each addition
-		s.ip("lvs", "link set lo up")                 // without a local route, ip_vs refuses every server
+		s.IP("", "netns delete @lvs\nnetns add @lvs") // ip_vs searches its deleted servers at each addition
+		s.IP("lvs", "link set lo up")                 // without a local route, ip_vs refuses every server
 		return took
 	}
 	for _, line := range []string{"drover config check -f " + s.file("lvs", ".conf"), "keepalived -t -f " + s.file("lvs", ".conf")} {

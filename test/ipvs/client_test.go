@@ -61,8 +61,8 @@ func (s *site) visit(vip string, n int) (all []*visitor) {
 		}
 		return err
 	}
-	s.await(func() error { return s.in("client", open) })
-	s.check(s.in("client", func() (err error) {
+	s.await(func() error { return s.In("client", open) })
+	s.check(s.In("client", func() (err error) {
 		for len(all) < n && err == nil {
 			err = open()
 		}
@@ -110,7 +110,7 @@ func (s *site) console(node string) func(state string) {
 	client := &http.Client{Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, // it has just made its certificate
 		DialContext: func(_ context.Context, network, address string) (c net.Conn, err error) {
-			err = s.in(node, func() error { c, err = net.Dial(network, address); return err })
+			err = s.In(node, func() error { c, err = net.Dial(network, address); return err })
 			return c, err
 		},
 	}}

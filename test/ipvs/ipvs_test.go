@@ -76,9 +76,9 @@ func TestCommands(t *testing.T) {
 	s.check(os.WriteFile(s.file("rules", ""), []byte(rules), 0o644))
 	s.expect("real", "ipvsadm -R <"+s.file("rules", ""), 0, "")
 	s.expect("drover", "drover ipvsadm -R <"+s.file("rules", ""), 0, "")
-	want, _ := s.run("real", "", "sh", "-c", listings)
+	want, _ := s.Exec("real", "", "sh", "-c", listings)
 	for _, line := range []string{listings, strings.ReplaceAll(listings, "ipvsadm", "drover ipvsadm")} {
-		got, _ := s.run("drover", "", "sh", "-c", line)
+		got, _ := s.Exec("drover", "", "sh", "-c", line)
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-real +Drover):\n%s", line, diff)
 		}
@@ -109,7 +109,7 @@ func (s *site) killRestore(node string) {
 	}
 	cmd := exec.Command("drover", "restore")
 	cmd.Stdin = strings.NewReader(text.String())
-	s.check(s.in(node, cmd.Start))
+	s.check(s.In(node, cmd.Start))
 	for end := time.Now().Add(3 * time.Minute); !strings.Contains(s.proc(node, "ip_vs"), "FWM  000003E9") && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}
@@ -124,7 +124,7 @@ func TestSameTable(t *testing.T) {
 	t.Logf("seed %d", seed)
 	s, listeners := newSite(t, nodes...), map[string][]net.Listener{}
 	for _, node := range nodes {
-		s.ip(node, "address add 198.51.100.11/32 dev lo\naddress add 198.51.100.12/32 dev lo\naddress add 198.51.100.13/32 dev lo")
+		s.IP(node, "address add 198.51.100.11/32 dev lo\naddress add 198.51.100.12/32 dev lo\naddress add 198.51.100.13/32 dev lo")
 		s.configure(node, madeup.PoolFile(seed, 16))
 	}
 	var last []string
@@ -184,12 +184,12 @@ func TestPairWithKeepalived(t *testing.T) {
 	s.awaitOutput("lvs1", "ipvsadm -Sn | wc -l", "3")
 	s.awaitSynced("lvs1", first)
 
-	s.ip("client", "link set lvs2 down")
+	s.IP("client", "link set lvs2 down")
 	shows("MASTER")
 	s.stillServed("from keepalived to Drover", first)
 	s.awaitOutput("lvs1", "ipvsadm -L --daemon", "master sync daemon (mcast=eth0, syncid=51")
 
-	s.ip("client", "link set lvs2 up")
+	s.IP("client", "link set lvs2 up")
 	shows("BACKUP")
 	s.stillServed("and back", append(first, s.visit("192.0.2.100", 2)...))
 }
@@ -219,9 +219,9 @@ func TestAdoption(t *testing.T) {
 	}
 	s.expect("lvs1", "wget -qO- http://127.0.0.1:9650/metrics", 0, `drover_server_active_connections{address="tcp/192.0.2.101:80",server="198.51.100.13:80"} 100`)
 	s.awaitOutput("lvs1", "drover doctor; echo status $?", "status 0")
-	s.set("lvs1", "ip_forward", "0")
+	s.Sysctl("lvs1", "ip_forward", "0")
 	s.awaitOutput("lvs1", "drover status --json", "forwarding_off")
-	s.set("lvs1", "ip_forward", "1")
+	s.Sysctl("lvs1", "ip_forward", "1")
 
 	s.expect("lvs1", "drover server disable 192.0.2.12 && ipvsadm -Sn", 0, "192.0.2.12:80 -g -w 0")
 	stop(syscall.SIGKILL)
@@ -245,10 +245,10 @@ func TestAdoption(t *testing.T) {
 // TestWait has a client connect while the only server has weight 0, as between two primaries of a database.
 func TestWait(t *testing.T) {
 	s := newCluster(t)
-	s.ip("lvs1", "address add 192.0.2.100/32 dev eth0")
+	s.IP("lvs1", "address add 192.0.2.100/32 dev eth0")
 	key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.100:80"), Family: lvs.IPv4}
 	set := func(flags lvs.ServiceFlags, weight int32) {
-		s.check(s.in("lvs1", func() error {
+		s.check(s.In("lvs1", func() error {
 			table, err := ipvs.Open(s.folder, func() {})
 			if err != nil {
 				return err
@@ -260,7 +260,7 @@ func TestWait(t *testing.T) {
 		}))
 	}
 	dial := func(timeout time.Duration) error {
-		return s.in("client", func() error {
+		return s.In("client", func() error {
 			conn, err := net.DialTimeout("tcp", key.Addr.String(), timeout)
 			if err == nil {
 				conn.Close()

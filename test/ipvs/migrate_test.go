@@ -52,7 +52,7 @@ func (s *site) gather(open []*visitor, vips ...string) *crowd {
 	}
 	for _, vip := range vips {
 		c.running.Go(func() {
-			_ = s.in("client", func() (err error) {
+			_ = s.In("client", func() (err error) {
 				for ; !c.stopped.Load(); time.Sleep(3 * pause) {
 					v := &visitor{}
 					if v.Conn, err = (&net.Dialer{Timeout: time.Minute, KeepAlive: -1}).Dial("tcp", vip+":80"); err == nil {
@@ -93,7 +93,7 @@ func (s *site) disperse(when string, c *crowd, open []*visitor) {
 func (s *site) migrate(flags string, status int, texts ...string) {
 	s.Helper()
 	run := func() (string, int) {
-		output, exit := s.run("lvs1", "", "sh", "-c", "drover migrate --yes --watch 3s "+flags)
+		output, exit := s.Exec("lvs1", "", "sh", "-c", "drover migrate --yes --watch 3s "+flags)
 		return strings.Join(strings.Fields(output), " "), exit
 	}
 	output, exit := run()
@@ -164,7 +164,7 @@ func TestMigrateByHand(t *testing.T) {
 	}
 	vips := []string{"192.0.2.100", "192.0.2.101"}
 	s := newCluster(t)
-	s.ip("lvs1", "address add 192.0.2.100/32 dev eth0\naddress add 192.0.2.101/32 dev eth0")
+	s.IP("lvs1", "address add 192.0.2.100/32 dev eth0\naddress add 192.0.2.101/32 dev eth0")
 	s.check(os.WriteFile(s.file("rules", ".nft"), []byte(`table ip site {
 chain marks { type filter hook prerouting priority -150; ip daddr 192.0.2.100 tcp dport 80 meta mark set 7; }
 chain guard { type filter hook input priority 0; ip saddr 203.0.113.0/24 drop; }
@@ -190,7 +190,7 @@ chain guard { type filter hook input priority 0; ip saddr 203.0.113.0/24 drop; }
 	s.migrate("--back", 1, "netfilter has no such rule: acl add deny 198.51.100.200")
 
 	killed := exec.Command("drover", "migrate", "--back", "--yes", "--force", "--watch", "10s")
-	s.check(s.in("lvs1", killed.Start))
+	s.check(s.In("lvs1", killed.Start))
 	s.awaitOutput("lvs1", "drover datapath status", "drover migrate chose it")
 	_, _ = killed.Process.Kill(), killed.Wait()
 	s.migrate("", 0, "interrupted", "is on BPF")

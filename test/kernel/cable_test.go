@@ -10,6 +10,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // cable is the interface by which the two directors reach each other, in both.
@@ -22,13 +24,13 @@ var cableAddresses = map[string]string{"ip_vs": "203.0.113.129/30", "drover": "2
 func (p *pair) join(t *testing.T) {
 	t.Helper()
 	tid := 0
-	must(t, p.drover.run(func() error { tid = unix.Gettid(); return nil }))
-	must(t, p.kernel.run(func() error {
+	must.NoError(t, p.drover.run(func() error { tid = unix.Gettid(); return nil }))
+	must.NoError(t, p.kernel.run(func() error {
 		veth := netlink.NewVeth(netlink.LinkAttrs{Name: cable, TxQLen: -1})
 		veth.PeerName, veth.PeerNamespace = cable, netlink.NsPid(tid)
 		return netlink.LinkAdd(veth)
 	}))
-	must(t, p.both(func(d *director) error {
+	must.NoError(t, p.both(func(d *director) error {
 		l, err := netlink.LinkByName(cable)
 		if err != nil {
 			return err
@@ -47,7 +49,7 @@ func (p *pair) join(t *testing.T) {
 // plug gives both directors an interface that leads nowhere.
 func (p *pair) plug(t *testing.T, name string, mtu int) {
 	t.Helper()
-	must(t, p.both(func(*director) error {
+	must.NoError(t, p.both(func(*director) error {
 		veth := netlink.NewVeth(netlink.LinkAttrs{Name: name, MTU: mtu, TxQLen: -1})
 		veth.PeerName = name + "-end"
 		if err := netlink.LinkAdd(veth); err != nil {
@@ -68,7 +70,7 @@ var syncGroup = &net.UDPAddr{IP: net.IPv4(224, 0, 0, 81), Port: 8848}
 func (d *director) hearing(t *testing.T) *net.UDPConn {
 	t.Helper()
 	var conn *net.UDPConn
-	must(t, d.run(func() error {
+	must.NoError(t, d.run(func() error {
 		on, err := net.InterfaceByName(cable)
 		if err == nil {
 			conn, err = net.ListenMulticastUDP("udp4", on, syncGroup)

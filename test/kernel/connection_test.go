@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // requests of one client are sent to a service with three servers, so that round robin has each of
@@ -61,9 +62,7 @@ func TestConnections(t *testing.T) {
 func labUp(ctx context.Context, t *testing.T, mode lab.Mode) *lab.Lab {
 	t.Helper()
 	cluster, err := lab.Up(ctx, lab.Config{Name: "kernel-" + string(mode), Mode: mode, Program: os.Getenv("DROVER")})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		// Not the test's context: it has ended by now.
 		if _, err := cluster.Exec(context.Background(), lab.Director, "drover", "datapath", "unload"); err != nil {
@@ -150,8 +149,6 @@ func servicesThatCounted(listing string, n int) int {
 func run(ctx context.Context, t *testing.T, cluster *lab.Lab, node string, args ...string) string {
 	t.Helper()
 	output, err := cluster.Exec(ctx, node, args...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return string(output)
 }

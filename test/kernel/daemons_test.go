@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // madeUpDaemons is how many cases of made-up commands for sync daemons are compared, beside those that the test of all
@@ -43,7 +45,7 @@ func (p *pair) compareDaemons(t *testing.T) {
 		cases = append(cases, append(all, "-L --daemon"))
 	}
 	for _, all := range cases {
-		must(t, p.flush())
+		must.NoError(t, p.flush())
 		for _, line := range all {
 			if err := p.do(step{program: "ipvsadm", args: strings.Fields(line)}); err != nil {
 				t.Errorf("%s\n%v", strings.Join(all, "\n"), err)
@@ -51,7 +53,7 @@ func (p *pair) compareDaemons(t *testing.T) {
 			}
 		}
 	}
-	must(t, p.flush())
+	must.NoError(t, p.flush())
 	p.done(t, "sync daemons", begin, len(cases))
 }
 

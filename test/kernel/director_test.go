@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs/ipvsadm"
 	"github.com/drover-lvs/drover/internal/net/syncdaemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A director is ip_vs or Drover, in a namespace of its own.
@@ -47,7 +48,7 @@ func newKernel(t *testing.T) *director {
 	d.command = spawn
 	r := &rules{}
 	d.line = r.line
-	t.Cleanup(func() { must(t, d.run(r.end)) })
+	t.Cleanup(func() { must.NoError(t, d.run(r.end)) })
 	return d
 }
 
@@ -57,18 +58,18 @@ func newDrover(t *testing.T, hook pins.Hook, connections uint32) *director {
 	t.Helper()
 	d := &director{namespace: newNamespace(t), name: "drover"}
 	d.ports = wire(t, d.namespace, "drover")
-	must(t, d.run(func() error {
+	must.NoError(t, d.run(func() error {
 		loaded, err := datapath.Load(datapath.Options{Interfaces: []string{"front", "back"}, Connections: connections, Hook: hook})
 		if err == nil && len(loaded.Warnings) > 0 {
 			err = errors.New(strings.Join(loaded.Warnings, "\n"))
 		}
 		return err
 	}))
-	t.Cleanup(func() { must(t, d.run(datapath.Unload)) })
+	t.Cleanup(func() { must.NoError(t, d.run(datapath.Unload)) })
 	links := programLinks(t, program)
 	kept := &keptTable{}
 	d.table = kept
-	t.Cleanup(func() { must(t, d.run(kept.end)) })
+	t.Cleanup(func() { must.NoError(t, d.run(kept.end)) })
 	d.command = func(program string, args []string, stdin string) (result, error) {
 		if err := kept.end(); err != nil { // it holds the lock
 			return result{}, err
@@ -84,7 +85,7 @@ func programLinks(t *testing.T, program string) string {
 	t.Helper()
 	folder := t.TempDir()
 	for _, name := range []string{"ipvsadm", "ipvsadm-save", "ipvsadm-restore", "drover"} {
-		must(t, os.Symlink(program, filepath.Join(folder, name)))
+		must.NoError(t, os.Symlink(program, filepath.Join(folder, name)))
 	}
 	return folder
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/madeup"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // dumpLeftOut are the lines of dumps that are not compared.
@@ -60,7 +61,7 @@ func TestDumps(t *testing.T) {
 			i++
 		}
 	}
-	must(t, os.WriteFile(file, []byte(text.String()), 0o644))
+	must.NoError(t, os.WriteFile(file, []byte(text.String()), 0o644))
 	dump, ok := dumped(t, kernel, folder, file)
 	if !ok {
 		t.Fatal("keepalived crashes on the made-up files")
@@ -87,11 +88,11 @@ func runningConfig() string {
 // compareRunningDumps compares what both write at SIGUSR1 while a server is gone.
 func compareRunningDumps(t *testing.T, kernel, drover *director, farms [2]*farm) {
 	for _, f := range farms {
-		must(t, f.set(0, false))
+		must.NoError(t, f.set(0, false))
 	}
 	folder := t.TempDir()
 	file, checkers, director := filepath.Join(folder, "keepalived.conf"), filepath.Join(folder, "checkers"), filepath.Join(folder, "director")
-	must(t, os.WriteFile(file, []byte(runningConfig()), 0o644))
+	must.NoError(t, os.WriteFile(file, []byte(runningConfig()), 0o644))
 	kernel.start(t, "keepalived", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", checkers)
 	drover.startDirector(t, "-f", file, "-p", director)
 	awaitSamePools(t, "the first server is gone", kernel, drover, func(pools string) bool { return strings.Contains(pools, sorryServer) })
@@ -103,9 +104,9 @@ func compareRunningDumps(t *testing.T, kernel, drover *director, farms [2]*farm)
 // withoutErrors leaves out the lines that have errors; false for a file where one begins a block, by which keepalived loses its place.
 func withoutErrors(t *testing.T, file, text string) (string, bool) {
 	t.Helper()
-	must(t, os.WriteFile(file, []byte(text), 0o644))
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	_, findings, err := config.Load(file, config.Options{})
-	must(t, err)
+	must.NoError(t, err)
 	lines := strings.Split(text, "\n")
 	for _, f := range findings {
 		if f.Severity == syntax.Error {
@@ -134,9 +135,9 @@ func dumpLines(text string) []string {
 func ownDump(t *testing.T, file string) string {
 	t.Helper()
 	c, _, err := config.Load(file, config.Options{})
-	must(t, err)
+	must.NoError(t, err)
 	var out bytes.Buffer
-	must(t, firstError(c.DumpGlobal(&out), c.DumpPools(&out, nil)))
+	must.NoError(t, firstError(c.DumpGlobal(&out), c.DumpPools(&out, nil)))
 	return out.String()
 }
 
@@ -162,11 +163,11 @@ func signalled(t *testing.T, pidFile string) string {
 	t.Helper()
 	const path = "/tmp/keepalived_check.data"
 	text, err := os.ReadFile(pidFile)
-	must(t, err)
+	must.NoError(t, err)
 	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
-	must(t, err)
-	must(t, os.RemoveAll(path))
-	must(t, unix.Kill(pid, unix.SIGUSR1))
+	must.NoError(t, err)
+	must.NoError(t, os.RemoveAll(path))
+	must.NoError(t, unix.Kill(pid, unix.SIGUSR1))
 	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(100 * time.Millisecond) { // keepalived writes it piece by piece
 		if info, err := os.Stat(path); err == nil && info.Size() > 0 && !hasOpen(pid, info) {
 			break
@@ -176,7 +177,7 @@ func signalled(t *testing.T, pidFile string) string {
 		}
 	}
 	dump, err := os.ReadFile(path)
-	must(t, err)
+	must.NoError(t, err)
 	return ofMoment.ReplaceAllString(string(dump), "")
 }
 

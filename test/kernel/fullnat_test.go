@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // checkFullNAT sends data both ways through FULLNAT and NAT64, with and without the SYN proxy and the PROXY header.
@@ -22,7 +23,7 @@ func checkFullNAT(ctx context.Context, t *testing.T, cluster *lab.Lab) {
 	const firstPort = 7000
 	options := []string{"", "--synproxy enable", "--proxy-protocol v2", "--synproxy enable --proxy-protocol v2"}
 	var listener *net.TCPListener
-	must(t, cluster.Do("rs1", func() (err error) {
+	must.NoError(t, cluster.Do("rs1", func() (err error) {
 		listener, err = net.ListenTCP("tcp4", net.TCPAddrFromAddrPort(netip.AddrPortFrom(cluster.Topology.Addr("rs1", lab.V4), 0)))
 		return err
 	}))

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestGenerators checks that what is made up can be read, asks for nothing that is left out, is the same for
@@ -73,9 +75,7 @@ func TestLeftOut(t *testing.T) {
 		"ipvsadm -Ln -f 1":                                                  "",
 	} {
 		s, err := parseStep("$ "+line, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		if got := leftOut(s); got != name {
 			t.Errorf("%s: %q is left out, want %q", line, got, name)
 		}
@@ -118,9 +118,7 @@ func TestSteps(t *testing.T) {
 func TestRuns(t *testing.T) {
 	for file, want := range map[string]int{"testdata/recordings/60-sched.txt": 87, "../../internal/lvs/schedule/testdata/fwmark.txt": 8} {
 		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		count := 0
 		for line := range strings.Lines(string(text)) {
 			r, err := parseRun(line)

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const hookedService = `virtual_server 192.0.2.7 53 {
@@ -23,9 +25,9 @@ const hookedService = `virtual_server 192.0.2.7 53 {
 // TCX links, so any tc command can remove them.
 func checkHookRepair(t *testing.T, d *director) {
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	must(t, os.WriteFile(file, []byte(hookedService), 0o644))
+	must.NoError(t, os.WriteFile(file, []byte(hookedService), 0o644))
 	d.startDirector(t, "-f", file)
-	poll(t, "the director's service", func() bool { return strings.Contains(d.saved(t), "198.51.100.1:53") })
+	must.Eventually(t, "the director's service", func() bool { return strings.Contains(d.saved(t), "198.51.100.1:53") })
 	hooked := func() bool {
 		return strings.Contains(d.output(t, "", "tc", "filter", "show", "dev", "front", "ingress"), "drover")
 	}
@@ -34,10 +36,10 @@ func checkHookRepair(t *testing.T, d *director) {
 			t.Fatalf("front has no filter before tc %s", command)
 		}
 		d.output(t, "", "tc", strings.Fields(command)...)
-		poll(t, "a new filter after tc "+command, hooked)
+		must.Eventually(t, "a new filter after tc "+command, hooked)
 		for _, direction := range []string{">", "<"} {
 			s, err := parseStep(fmt.Sprintf("%s udp 203.0.113.5:%d 192.0.2.7:53 - 0", direction, 4000+i), 0)
-			must(t, firstError(err, d.forward(s.packet)))
+			must.NoError(t, firstError(err, d.forward(s.packet)))
 		}
 		if to := d.delivered[fmt.Sprintf("203.0.113.5:%d 192.0.2.7:53udp", 4000+i)].address; to.String() != "198.51.100.1:53" {
 			t.Errorf("after tc %s, a datagram went to %v, want 198.51.100.1:53", command, to)

@@ -3,13 +3,18 @@
 package kernel
 
 import (
+	"crypto/tls"
+	"crypto/x509"
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs/ipvsadm"
 	"github.com/drover-lvs/drover/internal/net/syncdaemon"
+	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/selfsigned"
 )
 
 // TestDirector runs the director, beside keepalived where that is the judge. The parts share one data path, because it
@@ -18,7 +23,8 @@ func TestDirector(t *testing.T) {
 	drover := newDrover(t, "tc", sameSize)
 	t.Run("hooks", func(t *testing.T) { checkHookRepair(t, drover) })
 	t.Run("scenarios", func(t *testing.T) { compareScenarios(t, firstKernel(t), drover) })
-	kernel, identity := newKernel(t), selfSigned(t)
+	kernel := newKernel(t)
+	identity := must.Get(tls.X509KeyPair(selfsigned.PEM(&x509.Certificate{NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"www.example.com"}})))
 	farms := [2]*farm{newFarm(t, kernel.namespace, identity), newFarm(t, drover.namespace, identity)}
 	t.Run("pools", func(t *testing.T) { comparePools(t, kernel, drover, farms) })
 	t.Run("dumps", func(t *testing.T) { compareRunningDumps(t, kernel, drover, farms) })
@@ -28,7 +34,7 @@ func TestDirector(t *testing.T) {
 func firstKernel(t *testing.T) *director {
 	t.Helper()
 	r := &rules{}
-	t.Cleanup(func() { must(t, r.end()) })
+	t.Cleanup(func() { must.NoError(t, r.end()) })
 	return &director{name: "keepalived", command: spawn, line: r.line}
 }
 
@@ -36,7 +42,7 @@ func firstKernel(t *testing.T) *director {
 func (d *director) saved(t *testing.T) string {
 	t.Helper()
 	var out strings.Builder
-	must(t, d.run(func() error {
+	must.NoError(t, d.run(func() error {
 		if d.name != "drover" {
 			got, err := d.line("-Sn")
 			out.WriteString(got.Stdout)
@@ -75,7 +81,7 @@ func (n *namespace) output(t *testing.T, stdin, program string, args ...string) 
 // empty removes all services.
 func (d *director) empty(t *testing.T) {
 	t.Helper()
-	must(t, d.run(func() error {
+	must.NoError(t, d.run(func() error {
 		if d.name == "drover" {
 			return datapath.With(true, (*datapath.Table).Flush)
 		}

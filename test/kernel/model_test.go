@@ -18,6 +18,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // wideConfig has what inherits, overrides, is limited or has a default.
@@ -145,13 +147,13 @@ func TestModel(t *testing.T) {
 	kernel := newKernel(t)
 	folder := t.TempDir()
 	for i := range poolServers {
-		must(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("number%d", i)), []byte("0"), 0o644))
-		must(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("program%d", i)), []byte("#!/bin/sh\n"), 0o755))
+		must.NoError(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("number%d", i)), []byte("0"), 0o644))
+		must.NoError(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("program%d", i)), []byte("#!/bin/sh\n"), 0o755))
 	}
 	for name, text := range map[string]string{"wide": wideConfig, "pools": poolsConfig(folder)} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(folder, name+".conf")
-			must(t, os.WriteFile(file, []byte(text), 0o644))
+			must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 			text, ok := dumped(t, kernel, folder, file)
 			want := dumpFacts(text)
 			if !ok || len(want) < 50 {
@@ -170,23 +172,23 @@ func dumped(t *testing.T, d *director, folder, file string) (string, bool) {
 	t.Helper()
 	path := filepath.Join(folder, "log")
 	log, err := os.Create(path)
-	must(t, err)
+	must.NoError(t, err)
 	defer log.Close()
 	cmd := exec.Command("stdbuf", "-oL", "keepalived", "-d", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", filepath.Join(folder, "checkers"))
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
-	must(t, d.run(cmd.Start))
+	must.NoError(t, d.run(cmd.Start))
 	defer func() {
 		_ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL) // its end would take a second
 		_ = cmd.Wait()
 		for _, name := range []string{"pid", "checkers"} { // the next keepalived would take a zombie for a running daemon
-			must(t, os.RemoveAll(filepath.Join(folder, name)))
+			must.NoError(t, os.RemoveAll(filepath.Join(folder, name)))
 		}
-		must(t, d.run(func() error { return exec.Command("ipvsadm", "-C").Run() }))
+		must.NoError(t, d.run(func() error { return exec.Command("ipvsadm", "-C").Run() }))
 	}()
 	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(200 * time.Millisecond) {
 		text, err := os.ReadFile(path)
-		must(t, err)
+		must.NoError(t, err)
 		switch begin, end := bytes.Index(text, []byte("------< Global definitions >")), bytes.Index(text, []byte("Activating BFD healthchecker")); {
 		case bytes.Contains(text, []byte("exited due to segmentation fault")) || bytes.Contains(text, []byte("exited due to signal")):
 			return "", false
@@ -324,9 +326,9 @@ type shown struct {
 func shownFacts(t *testing.T, file string) []string {
 	t.Helper()
 	out, err := exec.Command(os.Getenv("DROVER"), "config", "show", "--json", "-f", file).Output()
-	must(t, err)
+	must.NoError(t, err)
 	var c shown
-	must(t, json.Unmarshal(out, &c))
+	must.NoError(t, json.Unmarshal(out, &c))
 	return c.facts()
 }
 

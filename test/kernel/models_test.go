@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/test/madeup"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -44,7 +45,7 @@ func TestModels(t *testing.T) {
 		compared := 0
 		for _, file := range samples {
 			text, err := os.ReadFile(file)
-			must(t, err)
+			must.NoError(t, err)
 			if !strings.Contains(string(text), "virtual_server") { // keepalived has no checks to dump, and ends
 				continue
 			}
@@ -102,8 +103,8 @@ func apart(text string, n int) string {
 func compareModels(t *testing.T, d *director, folder, name, text string) (int, bool) {
 	t.Helper()
 	file := filepath.Join(folder, "keepalived.conf")
-	must(t, os.WriteFile(file, []byte(text), 0o644))
-	must(t, os.WriteFile(file, []byte(withoutWrong(t, file, text)), 0o644))
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
+	must.NoError(t, os.WriteFile(file, []byte(withoutWrong(t, file, text)), 0o644))
 	dump, ok := dumped(t, d, folder, file)
 	if !ok {
 		return 0, false
@@ -137,7 +138,7 @@ func withoutWrong(t *testing.T, file, text string) string {
 		Line     int
 		Severity string
 	}
-	must(t, json.Unmarshal(out, &findings))
+	must.NoError(t, json.Unmarshal(out, &findings))
 	lines := strings.Split(text, "\n")
 	for _, f := range findings {
 		if f.Severity == "error" && !opensBlock(lines[f.Line-1:]) {

@@ -16,6 +16,8 @@ import (
 	"github.com/cilium/ebpf/link"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // settings are the director's. Rate limits of ICMP would answer some packets and not others.
@@ -34,13 +36,13 @@ var settings = []struct{ name, value string }{
 // wire makes the network of a director in its namespace, and gives the test's ends of it.
 func wire(t *testing.T, n *namespace, name string) map[side]*port {
 	t.Helper()
-	must(t, n.run(func() error { return set(settings) }))
+	must.NoError(t, n.run(func() error { return set(settings) }))
 	ports := map[side]*port{
 		front: connect(t, n, name+"f", string(front), frontMAC),
 		back:  connect(t, n, name+"b", string(back), backMAC),
 	}
-	must(t, n.run(furnish))
-	must(t, n.run(fillChecksums))
+	must.NoError(t, n.run(furnish))
+	must.NoError(t, n.run(fillChecksums))
 	return ports
 }
 
@@ -68,17 +70,17 @@ func fillChecksums() error {
 func connect(t *testing.T, n *namespace, outside, inside string, mac net.HardwareAddr) *port {
 	t.Helper()
 	tid := 0
-	must(t, n.run(func() error { tid = unix.Gettid(); return nil }))
+	must.NoError(t, n.run(func() error { tid = unix.Gettid(); return nil }))
 	veth := netlink.NewVeth(netlink.LinkAttrs{Name: outside, TxQLen: -1})
 	veth.PeerName, veth.PeerHardwareAddr = inside, mac
 	veth.PeerNamespace = netlink.NsPid(tid)
-	must(t, netlink.LinkAdd(veth))
+	must.NoError(t, netlink.LinkAdd(veth))
 	l, err := netlink.LinkByName(outside)
-	must(t, err)
-	t.Cleanup(func() { must(t, netlink.LinkDel(l)) })
-	must(t, os.WriteFile("/proc/sys/net/ipv6/conf/"+outside+"/disable_ipv6", []byte("1"), 0o644))
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, netlink.LinkDel(l)) })
+	must.NoError(t, os.WriteFile("/proc/sys/net/ipv6/conf/"+outside+"/disable_ipv6", []byte("1"), 0o644))
 	acceptRedirects(t, l.Attrs().Index)
-	must(t, netlink.LinkSetUp(l))
+	must.NoError(t, netlink.LinkSetUp(l))
 	return openPort(t, l.Attrs().Index)
 }
 
@@ -90,11 +92,11 @@ func acceptRedirects(t *testing.T, index int) {
 		Type: ebpf.XDP, License: "GPL",
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, 2 /* XDP_PASS */), asm.Return()},
 	})
-	must(t, err)
+	must.NoError(t, err)
 	defer program.Close()
 	l, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: index})
-	must(t, err)
-	t.Cleanup(func() { must(t, l.Close()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, l.Close()) })
 }
 
 // furnish gives the namespace's interfaces their addresses, neighbours and routes.
@@ -174,11 +176,4 @@ func neighbour(l netlink.Link, address string, mac net.HardwareAddr) error {
 		return fmt.Errorf("neighbour %s: %w", address, err)
 	}
 	return nil
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

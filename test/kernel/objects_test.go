@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/loader"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // maxVerified bounds the instructions that the verifier walks through for one program. It gives up at
@@ -22,13 +23,9 @@ const maxVerified = 300_000
 // TestObjects loads every program of every object and reports how hard it is to verify.
 func TestObjects(t *testing.T) {
 	specs, err := datapath.Specs()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	servers, err := realserver.Specs()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	maps.Copy(specs, servers)
 	if len(specs) == 0 {
 		t.Fatal("the data path has no objects")
@@ -46,7 +43,7 @@ func testObject(t *testing.T, object *ebpf.CollectionSpec) {
 	if verifier := (*ebpf.VerifierError)(nil); errors.As(err, &verifier) {
 		t.Fatalf("%v\n%-20v", err, verifier)
 	}
-	must(t, err)
+	must.NoError(t, err)
 	defer loaded.Close()
 	for _, name := range slices.Sorted(maps.Keys(object.Programs)) {
 		verified := verifiedInstructions(t, loaded.Programs[name])

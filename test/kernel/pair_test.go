@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A pair is the two directors that are compared, in lockstep.
@@ -32,8 +34,8 @@ type pair struct {
 func newPair(t *testing.T, connections uint32) *pair {
 	t.Helper()
 	p := &pair{kernel: newKernel(t), drover: newDrover(t, "xdp", connections), connections: connections, base: 1000, firstWait: waitForAny}
-	must(t, p.drover.must("drover", []string{"tune", "set", "reschedule_conn", "0"}, "")) // ip_vs has nothing like it
-	t.Cleanup(func() { must(t, p.stopDaemons()) })
+	must.NoError(t, p.drover.must("drover", []string{"tune", "set", "reschedule_conn", "0"}, "")) // ip_vs has nothing like it
+	t.Cleanup(func() { must.NoError(t, p.stopDaemons()) })
 	return p
 }
 

@@ -4,13 +4,8 @@ package kernel
 
 import (
 	"bytes"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
-	"math/big"
 	"net"
 	"net/http"
 	"os"
@@ -24,6 +19,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A farm is the real servers of one namespace: they listen or not, and answer with a status.
@@ -67,7 +64,7 @@ func (f *farm) set(server int, serves bool) error {
 func newFarm(t *testing.T, n *namespace, identity tls.Certificate) *farm {
 	t.Helper()
 	f := &farm{namespace: n, identity: identity}
-	must(t, n.run(func() error {
+	must.NoError(t, n.run(func() error {
 		lo, err := netlink.LinkByName("lo")
 		if err != nil {
 			return err
@@ -81,24 +78,14 @@ func newFarm(t *testing.T, n *namespace, identity tls.Certificate) *farm {
 	}))
 	for i := range poolServers {
 		f.status[i].Store(200)
-		must(t, f.set(i, true))
+		must.NoError(t, f.set(i, true))
 	}
 	t.Cleanup(func() {
 		for i := range poolServers {
-			must(t, f.set(i, false))
+			must.NoError(t, f.set(i, false))
 		}
 	})
 	return f
-}
-
-func selfSigned(t *testing.T) tls.Certificate {
-	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour), DNSNames: []string{"www.example.com"}}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	must(t, err)
-	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
 // poolsConfig is one virtual server for each thing that is compared, all of the same three servers.
@@ -147,7 +134,7 @@ func (n *namespace) start(t *testing.T, program string, args ...string) {
 	var said bytes.Buffer
 	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr = &said, &said
-	must(t, n.run(cmd.Start))
+	must.NoError(t, n.run(cmd.Start))
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(unix.SIGTERM)
 		_ = cmd.Wait()
@@ -222,17 +209,17 @@ func comparePools(t *testing.T, kernel, drover *director, farms [2]*farm) {
 	folder := t.TempDir()
 	p := &pools{folder: folder, farms: farms}
 	for i := range poolServers {
-		must(t, firstError(p.exit(i, 0), p.number(i, 0)))
+		must.NoError(t, firstError(p.exit(i, 0), p.number(i, 0)))
 		program := fmt.Sprintf("#!/bin/sh\nexit $(cat %s/status%d)\n", folder, i)
-		must(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("program%d", i)), []byte(program), 0o755))
+		must.NoError(t, os.WriteFile(filepath.Join(folder, fmt.Sprintf("program%d", i)), []byte(program), 0o755))
 	}
 	file := filepath.Join(folder, "keepalived.conf")
-	must(t, os.WriteFile(file, []byte(poolsConfig(folder)), 0o644))
+	must.NoError(t, os.WriteFile(file, []byte(poolsConfig(folder)), 0o644))
 	kernel.start(t, "keepalived", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", filepath.Join(folder, "checkers"))
 	drover.startDirector(t, "-f", file)
 	var before string
 	for _, step := range poolSteps[:amount(2, len(poolSteps))] {
-		must(t, step.change(p))
+		must.NoError(t, step.change(p))
 		before = awaitSamePools(t, step.name, kernel, drover, func(pools string) bool { return pools != before })
 	}
 }

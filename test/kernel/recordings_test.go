@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // repeatRuns repeats the runs of a recording, in an order by chance and as many as there is time for: both directors
@@ -18,7 +20,7 @@ import (
 func (p *pair) repeatRuns(file string, d time.Duration) func(t *testing.T) {
 	return func(t *testing.T) {
 		text, err := os.ReadFile("testdata/recordings/" + file)
-		must(t, err)
+		must.NoError(t, err)
 		all := strings.Split(strings.TrimSpace(string(text)), "\n")
 		begin, budget, repeated := time.Now(), budgetOf(t, searchTime(d)), 0
 		for _, i := range rand.New(rand.NewPCG(seedOf(t), 3)).Perm(len(all)) {
@@ -26,7 +28,7 @@ func (p *pair) repeatRuns(file string, d time.Duration) func(t *testing.T) {
 				break
 			}
 			r, err := parseRun(all[i])
-			must(t, err)
+			must.NoError(t, err)
 			if s, err := parseStep(r.setUp()[0], 0); err != nil || leftOut(s) != "" {
 				continue
 			}

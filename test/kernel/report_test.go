@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // seedOf returns the run's seed: that of DROVER_KERNEL_SEED, else one by chance.
@@ -23,7 +25,7 @@ func seedOf(t *testing.T) uint64 {
 		return rand.Uint64N(1 << 32)
 	}
 	seed, err := strconv.ParseUint(text, 0, 64)
-	must(t, err)
+	must.NoError(t, err)
 	return seed
 }
 

@@ -14,11 +14,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A rival is keepalived or Drover, with the real servers and files of the scenarios that it plays.
@@ -48,12 +48,12 @@ func newRival(t *testing.T, d *director, scenarios int) *rival {
 	t.Helper()
 	r := &rival{director: d, t: t, folder: t.TempDir(), listeners: map[string]net.Listener{}, events: map[int]map[string][]string{}}
 	for name, text := range scripts {
-		must(t, os.WriteFile(r.path(name), []byte("#!/bin/busybox sh\n"+text+"\n"), 0o755))
+		must.NoError(t, os.WriteFile(r.path(name), []byte("#!/bin/busybox sh\n"+text+"\n"), 0o755))
 	}
-	must(t, unix.Mkfifo(r.path("fifo"), 0o600))
+	must.NoError(t, unix.Mkfifo(r.path("fifo"), 0o600))
 	var err error
 	r.fifo, err = unix.Open(r.path("fifo"), unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		r.stop()
 		r.awaitEnd()
@@ -79,10 +79,10 @@ func (r *rival) isDrover() bool { return r.name == "drover" }
 func (r *rival) serve(n, server int, up bool) {
 	address := net.JoinHostPort(poolServers[server-1], strconv.Itoa(firstID+n))
 	if l := r.listeners[address]; l != nil && !up {
-		must(r.t, l.Close())
+		must.NoError(r.t, l.Close())
 		delete(r.listeners, address)
 	} else if l == nil && up {
-		must(r.t, r.run(func() (err error) { l, err = net.Listen("tcp", address); return err }))
+		must.NoError(r.t, r.run(func() (err error) { l, err = net.Listen("tcp", address); return err }))
 		r.listeners[address] = l
 		go http.Serve(l, r) //nolint:errcheck // it ends with the listener
 	}
@@ -100,7 +100,7 @@ func (r *rival) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 // write replaces a file of scenario n in one step.
 func (r *rival) write(n int, name, value string) {
 	path := r.path(fmt.Sprintf("%s-%d", name, firstID+n))
-	must(r.t, errors.Join(os.WriteFile(r.path("new"), []byte(value+"\n"), 0o644), os.Rename(r.path("new"), path)))
+	must.NoError(r.t, errors.Join(os.WriteFile(r.path("new"), []byte(value+"\n"), 0o644), os.Rename(r.path("new"), path)))
 }
 
 // header begins each file. The check of its virtual server counts the daemon's rounds with this file.
@@ -132,9 +132,9 @@ func (r *rival) load(drafts []draft, loop float64) {
 	for n, d := range drafts {
 		text += expand(d.text(), n, r.folder, loop)
 	}
-	must(r.t, os.WriteFile(r.path("keepalived.conf"), []byte(text), 0o644))
+	must.NoError(r.t, os.WriteFile(r.path("keepalived.conf"), []byte(text), 0o644))
 	if r.daemon != nil {
-		must(r.t, r.daemon.Process.Signal(unix.SIGHUP))
+		must.NoError(r.t, r.daemon.Process.Signal(unix.SIGHUP))
 		return
 	}
 	cmd := exec.Command("keepalived", "-nlRG", "-f", r.path("keepalived.conf"), "-p", r.path("pid"), "-c", r.path("checkers"), "-r", r.path("vrrp"))
@@ -142,11 +142,11 @@ func (r *rival) load(drafts []draft, loop float64) {
 		cmd = exec.Command(program, "director", "-l", "-f", r.path("keepalived.conf"))
 	}
 	log, err := os.Create(r.path("log"))
-	must(r.t, err)
+	must.NoError(r.t, err)
 	defer log.Close()
 	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), "TMPDIR="+r.folder, "STATE_DIRECTORY="+r.folder)
 	r.empty(r.t)
-	must(r.t, r.run(cmd.Start))
+	must.NoError(r.t, r.run(cmd.Start))
 	r.daemon, r.ended = cmd, make(chan struct{})
 	go func() {
 		_ = cmd.Wait() // the log says why it has ended
@@ -170,7 +170,7 @@ func (r *rival) stop() {
 }
 
 func (r *rival) awaitEnd() {
-	poll(r.t, r.name+" to end", func() bool { return !r.running() })
+	must.Eventually(r.t, r.name+" to end", func() bool { return !r.running() })
 }
 
 // rounds returns how often the daemon has run its checks with the last file.
@@ -189,14 +189,4 @@ func (r *rival) logged(text string) string {
 		}
 	}
 	return r.name + " logged:\n" + indent(strings.Join(lines[max(0, len(lines)-8):], "")) + "\n"
-}
-
-// poll waits until done reports true.
-func poll(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(waitTimeout); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %s for %s", waitTimeout, what)
-		}
-	}
 }

@@ -16,6 +16,7 @@ import (
 
 	directord "github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/director/api"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // scenarioOf returns the number of the scenario that a line is about, and the line with ${ID} in place of its ID.
@@ -81,7 +82,7 @@ func (r *rival) readFIFO() {
 	if errors.Is(err, unix.EAGAIN) {
 		return
 	}
-	must(r.t, err)
+	must.NoError(r.t, err)
 	for line := range strings.Lines(string(buffer[:size])) {
 		n, line := scenarioOf(line)
 		words, object := strings.Fields(line), 2
@@ -116,13 +117,13 @@ func (r *rival) instances() (all []router) {
 	}
 	if r.client == nil {
 		var socket string
-		must(r.t, r.run(func() (err error) { socket, err = directord.RunFile(".sock"); return err }))
+		must.NoError(r.t, r.run(func() (err error) { socket, err = directord.RunFile(".sock"); return err }))
 		r.client = api.NewClient(socket)
 	}
 	ctx, cancel := context.WithTimeout(r.t.Context(), labTimeout)
 	defer cancel()
 	snapshot, err := r.client.Status(ctx)
-	must(r.t, err)
+	must.NoError(r.t, err)
 	for _, in := range snapshot.VRRP {
 		all = append(all, router{in.Name, in.State, in.Priority})
 	}
@@ -141,8 +142,8 @@ func (r *rival) dumpedInstances() (all []router) {
 		} `json:"data"`
 	}
 	path := r.path("keepalived.json")
-	must(r.t, errors.Join(os.RemoveAll(path), r.daemon.Process.Signal(signalJSON)))
-	poll(r.t, path, func() bool {
+	must.NoError(r.t, errors.Join(os.RemoveAll(path), r.daemon.Process.Signal(signalJSON)))
+	must.Eventually(r.t, path, func() bool {
 		text, err := os.ReadFile(path)
 		return err == nil && json.Unmarshal(text, &dumped) == nil || !r.running()
 	})

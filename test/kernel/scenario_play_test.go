@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A daemon's own rounds of checks are the clock, so a slow machine is given the time that it needs. A step counts as done
@@ -131,7 +133,7 @@ func (m *match) happen(p *player, words []string) {
 	switch {
 	case len(words) == 3 && words[0] == "server":
 		server, err := strconv.Atoi(words[1])
-		must(m.t, err)
+		must.NoError(m.t, err)
 		for _, r := range m.rivals {
 			r.serve(p.n, server, words[2] == "up")
 		}
@@ -153,13 +155,13 @@ func (m *match) startProcess(p *player) {
 	id := strconv.Itoa(firstID + p.n)
 	cmd := &exec.Cmd{Path: filepath.Join(m.t.TempDir(), "P"+id), Args: []string{"sleep", id, "10"}}
 	sleep, err := exec.LookPath("sleep")
-	must(m.t, firstError(err, os.Symlink(sleep, cmd.Path), cmd.Start()))
+	must.NoError(m.t, firstError(err, os.Symlink(sleep, cmd.Path), cmd.Start()))
 	p.processes = append(p.processes, cmd)
 }
 
 func (m *match) endProcess(p *player) {
 	if len(p.processes) > 0 {
-		must(m.t, p.processes[0].Process.Kill())
+		must.NoError(m.t, p.processes[0].Process.Kill())
 		_ = p.processes[0].Wait() // it was killed
 		p.processes = p.processes[1:]
 	}
@@ -204,7 +206,7 @@ func (m *match) compare(moved []*player) {
 func (m *match) awaitRounds(n int) {
 	before := [2]int{m.rivals[0].rounds(), m.rivals[1].rounds()}
 	for i, r := range m.rivals {
-		poll(m.t, r.name+" to run its checks", func() bool { return r.rounds() >= before[i]+n || !r.running() })
+		must.Eventually(m.t, r.name+" to run its checks", func() bool { return r.rounds() >= before[i]+n || !r.running() })
 		if !r.running() {
 			m.t.Fatalf("%s has ended. %s%s", r.name, r.logged(""), m.lastSteps())
 		}
@@ -215,7 +217,7 @@ func (m *match) awaitRounds(n int) {
 func (m *match) awaitEnd() {
 	for _, r := range m.rivals {
 		r.awaitEnd()
-		poll(m.t, "the scripts of "+r.name, func() bool {
+		must.Eventually(m.t, "the scripts of "+r.name, func() bool {
 			commands, _ := filepath.Glob("/proc/[0-9]*/cmdline") // the pattern is well-formed
 			return !slices.ContainsFunc(commands, func(path string) bool {
 				text, _ := os.ReadFile(path) // the process may have ended

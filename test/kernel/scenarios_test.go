@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -57,7 +59,7 @@ func compareScenarios(t *testing.T, kernel, drover *director) {
 	}
 	if *freshSteps == 0 {
 		kept, err := readCases("testdata/scenarios")
-		must(t, err)
+		must.NoError(t, err)
 		all := append(generateScenarios(fixedSeed, fixedScenarios, scenarioSteps), kept...)
 		if all = slices.DeleteFunc(all, func(s scenario) bool { return !strings.HasPrefix(s.name, *replay) }); len(all) == 0 {
 			t.Fatalf("no scenario's name begins with %q", *replay)

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // An sctpSite has a client, a director and two servers, joined by veth pairs. Each server also has a link to the client, for
@@ -43,7 +45,7 @@ const sctpPort, sctpServerPort = 3868, 13868
 func (n *namespace) in(t *testing.T, stdin, program string, args ...string) string {
 	t.Helper()
 	var r result
-	must(t, n.run(func() (err error) { r, err = spawn(program, args, stdin); return err }))
+	must.NoError(t, n.run(func() (err error) { r, err = spawn(program, args, stdin); return err }))
 	if r.Status != 0 {
 		t.Fatalf("%s %s: %+v", program, args, r)
 	}
@@ -60,7 +62,7 @@ func newSCTPSite(t *testing.T) *sctpSite {
 	}
 	for i, ends := range [][2]int{{0, 1}, {1, 2}, {1, 3}, {0, 2}, {0, 3}} {
 		network, tid := i+1, 0
-		must(t, order[ends[1]].run(func() error { tid = unix.Gettid(); return nil }))
+		must.NoError(t, order[ends[1]].run(func() error { tid = unix.Gettid(); return nil }))
 		add(order[ends[0]], "link add net%d type veth peer name net%[1]d netns %d", network, tid)
 		for host, end := range ends {
 			add(order[end], "link set net%d up", network)
@@ -81,10 +83,10 @@ func newSCTPSite(t *testing.T) *sctpSite {
 		add(server, "link set tunl0 up\nlink set ip6tnl0 up")
 	}
 	for _, n := range order {
-		must(t, n.run(func() error { return set(settings) }))
+		must.NoError(t, n.run(func() error { return set(settings) }))
 	}
 	// The client sends again after this time what was too large for a tunnel.
-	must(t, s.client.run(func() error { return os.WriteFile("/proc/sys/net/sctp/rto_initial", []byte("1000"), 0o644) }))
+	must.NoError(t, s.client.run(func() error { return os.WriteFile("/proc/sys/net/sctp/rto_initial", []byte("1000"), 0o644) }))
 	for _, n := range order {
 		n.in(t, "link set lo up\n"+strings.Join(lines[n], "\n")+"\n", "ip", "-batch", "-")
 	}
@@ -116,7 +118,7 @@ func sockaddr(a netip.AddrPort) (domain int, address unix.Sockaddr) {
 func sctpSocket(t *testing.T, n *namespace, at netip.AddrPort, start func(fd int) error) *os.File {
 	t.Helper()
 	var fd int
-	must(t, n.run(func() (err error) {
+	must.NoError(t, n.run(func() (err error) {
 		domain, address := sockaddr(at)
 		if fd, err = unix.Socket(domain, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, unix.IPPROTO_SCTP); err != nil {
 			return err
@@ -132,7 +134,7 @@ func serveSCTP(t *testing.T, n *namespace, name byte, at netip.AddrPort) {
 	file := sctpSocket(t, n, at, func(fd int) error { return unix.Listen(fd, 8) })
 	defer file.Close()
 	listener, err := net.FileListener(file)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
 	go func() {
 		for {
@@ -160,7 +162,7 @@ func (s *sctpSite) dial(t *testing.T, from, to netip.AddrPort) net.Conn {
 	})
 	defer file.Close()
 	c, err := net.FileConn(file)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { c.Close() })
 	return c
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // sctpWays lead to each SCTP state that packets can reach: by NAT, and by direct routing, which shows only the client's.
@@ -38,9 +40,9 @@ func (p *pair) compareSCTPStates(t *testing.T) {
 				if err := p.converse(p.freshPorts(), lines); err != nil {
 					t.Errorf("%s, after %q, then %s: %v", method, way, side, err)
 				}
-				must(t, p.unset())
+				must.NoError(t, p.unset())
 			}
 		}
 	}
-	must(t, p.flush())
+	must.NoError(t, p.flush())
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestSCTP runs real associations through ip_vs and through Drover at TC, and compares the servers that they reach, their
@@ -29,16 +30,16 @@ func TestSCTP(t *testing.T) {
 	want := kernel.associate(t, func(rules string) string { return kernel.director.in(t, rules, "ipvsadm", "-R") })
 
 	drover, kept := newSCTPSite(t), &keptTable{}
-	must(t, drover.director.run(func() error {
+	must.NoError(t, drover.director.run(func() error {
 		_, err := datapath.Load(datapath.Options{Interfaces: []string{"net1", "net2", "net3"}, Connections: 1024, Hook: "tc"})
 		return err
 	}))
 	t.Cleanup(func() {
-		must(t, drover.director.run(func() error { return firstError(kept.end(), datapath.Unload()) }))
+		must.NoError(t, drover.director.run(func() error { return firstError(kept.end(), datapath.Unload()) }))
 	})
 	got := drover.associate(t, func(rules string) string {
 		var r result
-		must(t, drover.director.run(func() error { r = inProcess(kept, "ipvsadm", []string{"-R"}, rules); return nil }))
+		must.NoError(t, drover.director.run(func() error { r = inProcess(kept, "ipvsadm", []string{"-R"}, rules); return nil }))
 		if r.Status != 0 {
 			t.Fatalf("ipvsadm -R: %+v", r)
 		}
@@ -99,7 +100,7 @@ func (s *sctpSite) useService(t *testing.T, restore func(string) string, f sctpF
 	}
 	list := func(state string) {
 		var entries []string
-		poll(t, fmt.Sprintf("three associations in %s, by %s to %s", state, method, vip), func() bool {
+		must.Eventually(t, fmt.Sprintf("three associations in %s, by %s to %s", state, method, vip), func() bool {
 			entries = nil
 			for line := range strings.Lines(restore("-Lnc\n")) {
 				if w := strings.Fields(line); len(w) == 6 && w[2] == state && strings.Contains(w[3], fmt.Sprint(":", first/10)) {
@@ -118,7 +119,7 @@ func (s *sctpSite) useService(t *testing.T, restore func(string) string, f sctpF
 	}
 	list("ESTABLISHED")
 	for _, c := range open {
-		must(t, c.Close())
+		must.NoError(t, c.Close())
 	}
 	list("CLOSED")
 	return saw
@@ -127,14 +128,14 @@ func (s *sctpSite) useService(t *testing.T, restore func(string) string, f sctpF
 // echo returns the name of the server, and checks that it sends back so many bytes unchanged.
 func echo(t *testing.T, c net.Conn, size int) byte {
 	t.Helper()
-	must(t, c.SetDeadline(time.Now().Add(waitTimeout)))
+	must.NoError(t, c.SetDeadline(time.Now().Add(waitTimeout)))
 	sent, got := lab.Pattern(0, size), make([]byte, 1+size)
 	_, err := io.ReadFull(c, got[:1])
-	must(t, err)
+	must.NoError(t, err)
 	written := make(chan error, 1)
 	go func() { _, err := c.Write(sent); written <- err }()
 	_, err = io.ReadFull(c, got[1:])
-	must(t, firstError(err, <-written))
+	must.NoError(t, firstError(err, <-written))
 	if !bytes.Equal(sent, got[1:]) {
 		t.Fatalf("the echo of %d bytes differs", size)
 	}

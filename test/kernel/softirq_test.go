@@ -11,6 +11,8 @@ import (
 
 	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // preferSoftIRQs makes ksoftirqd run before any process, until the test ends. A kernel that is short of time leaves packets
@@ -18,11 +20,11 @@ import (
 func preferSoftIRQs(t *testing.T) {
 	t.Helper()
 	all, err := procfs.AllProcs()
-	must(t, err)
+	must.NoError(t, err)
 	for _, p := range all {
 		if name, err := p.Comm(); err == nil && strings.HasPrefix(name, "ksoftirqd/") {
-			must(t, unix.SchedSetAttr(p.PID, &unix.SchedAttr{Policy: unix.SCHED_FIFO, Priority: 1}, 0))
-			t.Cleanup(func() { must(t, unix.SchedSetAttr(p.PID, &unix.SchedAttr{Policy: unix.SCHED_NORMAL}, 0)) })
+			must.NoError(t, unix.SchedSetAttr(p.PID, &unix.SchedAttr{Policy: unix.SCHED_FIFO, Priority: 1}, 0))
+			t.Cleanup(func() { must.NoError(t, unix.SchedSetAttr(p.PID, &unix.SchedAttr{Policy: unix.SCHED_NORMAL}, 0)) })
 		}
 	}
 }

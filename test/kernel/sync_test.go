@@ -20,6 +20,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/connsync"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // syncServices are those of ip_vs in the tests of connection sync.
@@ -111,13 +112,13 @@ func syncWithKernel(t *testing.T, role lvs.SyncRole, table connsync.Table, versi
 	t.Helper()
 	kernel, ours := newKernel(t), newNamespace(t)
 	var other netns.NsHandle
-	must(t, ours.run(func() (err error) { other, err = netns.Get(); return err }))
+	must.NoError(t, ours.run(func() (err error) { other, err = netns.Get(); return err }))
 	t.Cleanup(func() { other.Close() })
-	must(t, kernel.run(func() error {
+	must.NoError(t, kernel.run(func() error {
 		return netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: "sync"}, PeerName: "sync", PeerNamespace: netlink.NsFd(other)})
 	}))
 	for i, n := range []*namespace{kernel.namespace, ours} {
-		must(t, n.run(func() error {
+		must.NoError(t, n.run(func() error {
 			link, err := netlink.LinkByName("sync")
 			if err != nil {
 				return err
@@ -129,9 +130,9 @@ func syncWithKernel(t *testing.T, role lvs.SyncRole, table connsync.Table, versi
 			return firstError(netlink.AddrAdd(link, addr), netlink.LinkSetUp(link))
 		}))
 	}
-	must(t, kernel.must("ipvsadm", []string{"-R"}, syncServices))
+	must.NoError(t, kernel.must("ipvsadm", []string{"-R"}, syncServices))
 	kernels := map[lvs.SyncRole]string{lvs.SyncMaster: "backup", lvs.SyncBackup: "master"}[role]
-	must(t, kernel.must("ipvsadm", []string{"--start-daemon", kernels, "--mcast-interface", "sync", "--syncid", "7"}, ""))
+	must.NoError(t, kernel.must("ipvsadm", []string{"--start-daemon", kernels, "--mcast-interface", "sync", "--syncid", "7"}, ""))
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
@@ -142,7 +143,7 @@ func syncWithKernel(t *testing.T, role lvs.SyncRole, table connsync.Table, versi
 	}()
 	t.Cleanup(func() {
 		cancel()
-		must(t, <-ended)
+		must.NoError(t, <-ended)
 	})
 	return kernel
 }
@@ -151,7 +152,7 @@ func syncWithKernel(t *testing.T, role lvs.SyncRole, table connsync.Table, versi
 func kernelsConnections(t *testing.T, kernel *director) []string {
 	t.Helper()
 	var got result
-	must(t, kernel.run(func() (err error) { got, err = kernel.command("ipvsadm", []string{"-Lnc"}, ""); return err }))
+	must.NoError(t, kernel.run(func() (err error) { got, err = kernel.command("ipvsadm", []string{"-Lnc"}, ""); return err }))
 	var all []string
 	for _, line := range strings.Split(got.Stdout, "\n") {
 		if f := strings.Fields(line); len(f) == 6 && strings.Contains(f[1], ":") {
@@ -204,8 +205,8 @@ func TestSyncToKernel(t *testing.T) {
 func TestSyncFromKernel(t *testing.T) {
 	table := &syncedTable{}
 	kernel := syncWithKernel(t, lvs.SyncBackup, table, false)
-	must(t, kernel.run(func() error { return os.WriteFile("/proc/sys/net/ipv4/vs/sync_threshold", []byte("1 3"), 0o644) }))
-	must(t, kernel.must("nft", []string{"-f", "-"}, nftMarks+`add rule inet marks pre ip daddr 192.0.2.1 tcp dport 90 meta mark set 5
+	must.NoError(t, kernel.run(func() error { return os.WriteFile("/proc/sys/net/ipv4/vs/sync_threshold", []byte("1 3"), 0o644) }))
+	must.NoError(t, kernel.must("nft", []string{"-f", "-"}, nftMarks+`add rule inet marks pre ip daddr 192.0.2.1 tcp dport 90 meta mark set 5
 add rule inet marks pre ip6 daddr 2001:db8:9::1 tcp dport 90 meta mark set 6
 `))
 	for _, c := range syncedConnections() {
@@ -217,7 +218,7 @@ add rule inet marks pre ip6 daddr 2001:db8:9::1 tcp dport 90 meta mark set 6
 			if p.flags = "A"; i == 0 {
 				p.flags = "S"
 			}
-			must(t, kernel.send(&p))
+			must.NoError(t, kernel.send(&p))
 			time.Sleep(5 * time.Millisecond) // not for the test: the order of packets on their way
 		}
 	}

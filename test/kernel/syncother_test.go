@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // ignoreOthers: a backup takes no connection of a master with another sync id, and any with an id if its own is 0. Its
@@ -27,19 +29,19 @@ func (p *pair) ignoreOthers(t *testing.T) {
 		{"ip_vs, no id", p.drover, p.kernel, 0, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			must(t, p.flush())
+			must.NoError(t, p.flush())
 			base := p.freshPorts()
-			must(t, p.each(base, []string{"$ ipvsadm -A -u 192.0.2.7:PORT0", "$ ipvsadm -a -u 192.0.2.7:PORT0 -r 198.51.100.5:PORT1 -m"}, p.do))
+			must.NoError(t, p.each(base, []string{"$ ipvsadm -A -u 192.0.2.7:PORT0", "$ ipvsadm -a -u 192.0.2.7:PORT0 -r 198.51.100.5:PORT1 -m"}, p.do))
 			on := " --mcast-interface " + cable
-			must(t, row.backup.orders(fmt.Sprintf("--start-daemon backup --syncid %d", row.id)+on))
+			must.NoError(t, row.backup.orders(fmt.Sprintf("--start-daemon backup --syncid %d", row.id)+on))
 			heard := row.backup.hearing(t)
-			must(t, row.master.orders("--start-daemon master --syncid 7"+on))
+			must.NoError(t, row.master.orders("--start-daemon master --syncid 7"+on))
 			others, marker := uint16(44000+base), uint16(44001+base) // clients' ports, of this case alone
 			open := fmt.Sprintf("> udp 203.0.113.5:%d 192.0.2.7:PORT0 - 0", others)
-			must(t, p.each(base, []string{open}, func(s step) error { return row.master.forward(s.packet) }))
+			must.NoError(t, p.each(base, []string{open}, func(s step) error { return row.master.forward(s.packet) }))
 			sent := awaitPort(t, heard, others)
 			sent[1] = row.id
-			must(t, row.master.speak(bytes.ReplaceAll(sent, portBytes(others), portBytes(marker))))
+			must.NoError(t, row.master.speak(bytes.ReplaceAll(sent, portBytes(others), portBytes(marker))))
 			listing := row.backup.awaitLine(t, fmt.Sprintf("203.0.113.5:%d ", marker))
 			if got := strings.Contains(listing, fmt.Sprintf("203.0.113.5:%d ", others)); got != row.takes {
 				t.Errorf("the other's connection is there: %t, want %t\n%s", got, row.takes, listing)
@@ -54,10 +56,10 @@ func portBytes(port uint16) []byte { return binary.BigEndian.AppendUint16(nil, p
 // awaitPort returns the first datagram that has the port in it.
 func awaitPort(t *testing.T, from net.Conn, port uint16) []byte {
 	t.Helper()
-	must(t, from.SetReadDeadline(time.Now().Add(countersTime)))
+	must.NoError(t, from.SetReadDeadline(time.Now().Add(countersTime)))
 	for buffer := make([]byte, 1<<16); ; {
 		n, err := from.Read(buffer)
-		must(t, err)
+		must.NoError(t, err)
 		if bytes.Contains(buffer[:n], portBytes(port)) {
 			return buffer[:n]
 		}
@@ -69,7 +71,7 @@ func (d *director) awaitLine(t *testing.T, text string) string {
 	t.Helper()
 	for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 		var got result
-		must(t, d.run(func() (err error) { got, err = d.line("-Lnc"); return err }))
+		must.NoError(t, d.run(func() (err error) { got, err = d.line("-Lnc"); return err }))
 		if strings.Contains(got.Stdout, text) {
 			return got.Stdout
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // syncOff is how far timers may be apart, in seconds: a backup's begins when it hears of a connection, which ip_vs
@@ -94,7 +96,7 @@ func TestSyncPair(t *testing.T) {
 	p := newPair(t, manyConnections)
 	p.firstWait = waitForBoth // each packet is sent on
 	p.join(t)
-	must(t, p.kernel.setSync("threshold", "1 3"))
+	must.NoError(t, p.kernel.setSync("threshold", "1 3"))
 	t.Run("recorded datagrams", p.replayDatagrams)
 	t.Run("another's datagrams", p.ignoreOthers)
 	rows := []struct {
@@ -111,29 +113,29 @@ func TestSyncPair(t *testing.T) {
 	}
 	for _, row := range amount(rows[:2], rows) {
 		t.Run(row.name, func(t *testing.T) {
-			must(t, p.kernel.setSync("version", row.version))
-			must(t, p.flush())
+			must.NoError(t, p.kernel.setSync("version", row.version))
+			must.NoError(t, p.flush())
 			base := p.freshPorts()
-			must(t, p.each(base, pairServices, p.do))
+			must.NoError(t, p.each(base, pairServices, p.do))
 			options := " --syncid 7 --mcast-interface " + cable + " --mcast-group " + row.group
-			must(t, row.master.orders("--start-daemon master"+options))
-			must(t, row.backup.orders("--start-daemon backup"+options))
+			must.NoError(t, row.master.orders("--start-daemon master"+options))
+			must.NoError(t, row.backup.orders("--start-daemon backup"+options))
 			carried := dialogues
 			if row.version == "0" { // it knows neither IPv6 nor marks
 				carried = dialogues[:5]
 			}
 			for _, g := range carried {
-				must(t, p.each(base, g.lines(g.script), func(s step) error { return row.master.forward(s.packet) }))
+				must.NoError(t, p.each(base, g.lines(g.script), func(s step) error { return row.master.forward(s.packet) }))
 			}
-			must(t, p.sameConnections(ofSync(base), syncOff, perDialogue*len(carried)))
-			must(t, p.compareServices(base, servicesForm))
+			must.NoError(t, p.sameConnections(ofSync(base), syncOff, perDialogue*len(carried)))
+			must.NoError(t, p.compareServices(base, servicesForm))
 			for _, g := range carried {
-				must(t, p.each(base, g.after(), p.goOn))
+				must.NoError(t, p.each(base, g.after(), p.goOn))
 			}
-			must(t, p.sameConnections(ofSync(base), syncOff, perDialogue*len(carried)))
+			must.NoError(t, p.sameConnections(ofSync(base), syncOff, perDialogue*len(carried)))
 		})
 	}
-	must(t, p.flush())
+	must.NoError(t, p.flush())
 	stepsDone += p.steps
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // recordedServices are those of the recording of sync daemons.
@@ -29,11 +31,11 @@ const recordedOff = 15
 // replayDatagrams sends Drover what ip_vs's master sent when it was recorded: the connections are there that ip_vs's
 // backup had, after the datagram of version 1 and then after that of version 0.
 func (p *pair) replayDatagrams(t *testing.T) {
-	must(t, p.flush())
-	must(t, p.drover.must("ipvsadm", []string{"-R"}, recordedServices))
-	must(t, p.drover.orders("--start-daemon backup --syncid 7 --mcast-interface "+cable))
+	must.NoError(t, p.flush())
+	must.NoError(t, p.drover.must("ipvsadm", []string{"-R"}, recordedServices))
+	must.NoError(t, p.drover.orders("--start-daemon backup --syncid 7 --mcast-interface "+cable))
 	text, err := os.ReadFile("testdata/recordings/80-sync.txt")
-	must(t, err)
+	must.NoError(t, err)
 	phases := strings.Split(string(text), "\nbackup:\n")[1:]
 	if len(phases) != 2 {
 		t.Fatalf("the recording has %d listings of the backup, want 2", len(phases))
@@ -47,11 +49,11 @@ func (p *pair) replayDatagrams(t *testing.T) {
 		if len(want) == 0 {
 			t.Fatalf("the recording lists no connection after %s", name)
 		}
-		must(t, p.kernel.speak(datagram(t, name)))
+		must.NoError(t, p.kernel.speak(datagram(t, name)))
 		var lines []string
 		for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {
 			var got result
-			must(t, p.drover.run(func() (err error) { got, err = p.drover.line("-Lnc"); return err }))
+			must.NoError(t, p.drover.run(func() (err error) { got, err = p.drover.line("-Lnc"); return err }))
 			lines = differences(want, connections(got.Stdout, recorded), recordedOff)
 			if len(lines) == 0 || time.Since(begin) > countersTime {
 				break
@@ -68,8 +70,8 @@ func (p *pair) replayDatagrams(t *testing.T) {
 func datagram(t *testing.T, name string) []byte {
 	t.Helper()
 	text, err := os.ReadFile("testdata/recordings/" + name)
-	must(t, err)
+	must.NoError(t, err)
 	b, err := hex.DecodeString(strings.Join(strings.Fields(string(text)), ""))
-	must(t, err)
+	must.NoError(t, err)
 	return b
 }

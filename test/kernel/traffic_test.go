@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // manyConnections is the capacity of Drover's table where connections of many cases come together.
@@ -41,7 +43,7 @@ func (p *pair) makeUpTraffic(t *testing.T) {
 	begin, cases, failures := time.Now(), 0, 0
 	least := amount(2*leastSteps, *soakSteps)
 	for budget := budgetOf(t, trafficTime); failures < maxFailures && (!budget.over() || p.steps < least); {
-		must(t, p.flush())
+		must.NoError(t, p.flush())
 		bases, lasted := map[int]testCase{}, map[int]time.Duration{}
 		for len(bases) < batch && failures < maxFailures {
 			c := testCase{caseName("traffic", seed+uint64(cases)), traffic(seed + uint64(cases))}
@@ -49,13 +51,13 @@ func (p *pair) makeUpTraffic(t *testing.T) {
 			base := p.freshPorts()
 			err := p.converse(base, c.lines)
 			lasted[base] = p.lasted
-			must(t, p.unset()) // the next case's connections would feel it
+			must.NoError(t, p.unset()) // the next case's connections would feel it
 			if err != nil {
 				if p.comesAgain(t, c, lasted[base], err, p.trafficAlone) {
 					p.report(t, c, err, p.trafficAlone)
 					failures++
 				}
-				must(t, p.unset())
+				must.NoError(t, p.unset())
 				clear(bases) // what they had counted has gone with the further runs
 				continue
 			}
@@ -70,7 +72,7 @@ func (p *pair) makeUpTraffic(t *testing.T) {
 				p.report(t, c, err, p.trafficAlone)
 				failures++
 			}
-			must(t, p.unset())
+			must.NoError(t, p.unset())
 			break // what the others had counted has gone with the further runs
 		}
 	}

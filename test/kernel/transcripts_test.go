@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A transcript is replayed command by command.
@@ -23,10 +25,10 @@ func (p *pair) replayTranscripts(t *testing.T) {
 	begin := time.Now()
 	p.plug(t, "br0", 1500) // where the recorded sync daemons are
 	for _, file := range []string{"40-golden.txt", "50-errors.txt"} {
-		must(t, p.flush())
+		must.NoError(t, p.flush())
 		r := transcript{pair: p, left: map[string]bool{}}
 		text, err := os.ReadFile(filepath.Join("testdata/recordings", file))
-		must(t, err)
+		must.NoError(t, err)
 		for _, c := range strings.Split(string(text), "\n$ ipvsadm")[1:] {
 			if err := r.replay(c); err != nil {
 				t.Errorf("%s: %v", file, err)

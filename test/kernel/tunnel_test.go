@@ -8,13 +8,13 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // tunnels are ipvsadm's ways to tunnel, each with the families that differ most in the code: what a VIP's packet is
@@ -36,9 +36,7 @@ func TestTunnels(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), labTimeout)
 	defer cancel()
 	for _, module := range []string{"ipip", "sit", "ip6_tunnel", "ip_gre", "ip6_gre", "fou", "fou6"} {
-		if output, err := exec.Command("modprobe", module).CombinedOutput(); err != nil {
-			t.Fatalf("modprobe %s: %v: %s", module, err, output)
-		}
+		must.Run(t, "modprobe", module)
 	}
 	cluster := labUp(ctx, t, lab.DR)
 	eachServer(cluster, func(node string, addrs []netip.Prefix) { takeTunnelsOff(ctx, t, cluster, node, addrs) })
@@ -62,9 +60,7 @@ func TestTunnels(t *testing.T) {
 func checkUpload(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr) {
 	t.Helper()
 	data, file := lab.Pattern(0, 1<<20), filepath.Join(t.TempDir(), "upload")
-	if err := os.WriteFile(file, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, data, 0o600))
 	url := "http://" + netip.AddrPortFrom(vip, 80).String() + "/"
 	got := run(ctx, t, cluster, lab.Client, "curl", "-sS", "-g", "--noproxy", "*", "--max-time", "60", "--data-binary", "@"+file, url)
 	if want := fmt.Sprintf("%x %d", sha256.Sum256(data), len(data)); strings.TrimSpace(got) != want {

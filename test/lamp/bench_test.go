@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	benchhttp "github.com/drover-lvs/drover/test/bench/http"
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // cpuPercent is each web server's share of one CPU: so small that two cores have room for everything else.
@@ -23,7 +24,7 @@ const cpuPercent = 10
 // TestBench measures requests per second through the VIP with one, two and three web servers.
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(5)
-	must(t, err)
+	must.NoError(t, err)
 	s := newSite(t, "bench", lab.Apache, lab.LAMP{Servers: 3})
 	for _, node := range lab.Servers {
 		limit(t, s, node)
@@ -54,7 +55,7 @@ func TestBench(t *testing.T) {
 		}
 	}
 	table.Note("Apache with PHP has %d%% of a CPU on each server. The databases have no limit.", cpuPercent)
-	must(t, table.Print(os.Stdout))
+	must.NoError(t, table.Print(os.Stdout))
 }
 
 // ask leaves so many servers in the pool, and runs the host's wrk on the client's network.
@@ -69,10 +70,10 @@ func ask(t *testing.T, s lamp.Site, servers int, path string, seconds int) (spee
 	var out strings.Builder
 	wrk := exec.CommandContext(t.Context(), "wrk", "-t1", "-c12", fmt.Sprintf("-d%ds", seconds), "-H", "Connection: close", "http://192.0.2.100"+path)
 	wrk.Stdout, wrk.Stderr = &out, os.Stderr
-	must(t, s.Start(lab.Client, wrk))
-	must(t, wrk.Wait())
+	must.NoError(t, s.Start(lab.Client, wrk))
+	must.NoError(t, wrk.Wait())
 	speed, failed, err := benchhttp.ReadWrk(out.String())
-	must(t, err)
+	must.NoError(t, err)
 	return speed, failed
 }
 
@@ -84,7 +85,7 @@ func cpuSeconds(t *testing.T, s lamp.Site) (sum float64) {
 	for _, node := range lab.Servers {
 		var microseconds float64
 		_, err := fmt.Sscanf(run(t, s, node, "cat "+unit+"cpu.stat"), "usage_usec %f", &microseconds)
-		must(t, err)
+		must.NoError(t, err)
 		sum += microseconds / 1e6
 	}
 	return sum
@@ -98,20 +99,20 @@ func limit(t *testing.T, s lamp.Site, node string) {
 		return
 	}
 	group := v1 + "drover-" + s.Namespace(node)
-	must(t, os.Mkdir(group, 0o755))
+	must.NoError(t, os.Mkdir(group, 0o755))
 	t.Cleanup(func() {
 		ctx := context.WithoutCancel(t.Context())
-		must(t, s.StopServer(ctx, node))
-		must(t, lamp.Await(ctx, func() error { return os.Remove(group) }))
+		must.NoError(t, s.StopServer(ctx, node))
+		must.NoError(t, lamp.Await(ctx, func() error { return os.Remove(group) }))
 	})
-	must(t, os.WriteFile(group+"/cpu.cfs_quota_us", []byte(strconv.Itoa(cpuPercent*1000)), 0)) // of 100 ms
+	must.NoError(t, os.WriteFile(group+"/cpu.cfs_quota_us", []byte(strconv.Itoa(cpuPercent*1000)), 0)) // of 100 ms
 	systemd, err := s.Machine(node).PID()
-	must(t, err)
+	must.NoError(t, err)
 	for range 2 { // again for a worker that was forked meanwhile
 		pids, err := os.ReadFile(fmt.Sprintf("/proc/%d/root%scgroup.procs", systemd, unit)) // numbered as the reader sees them
-		must(t, err)
+		must.NoError(t, err)
 		for pid := range strings.FieldsSeq(string(pids)) {
-			must(t, os.WriteFile(group+"/cgroup.procs", []byte(pid), 0))
+			must.NoError(t, os.WriteFile(group+"/cgroup.procs", []byte(pid), 0))
 		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // An author works in WordPress's own pages, through the VIP. Each request is a new connection, so it goes to the next server.
@@ -77,13 +78,13 @@ func (a author) upload(path string, fields map[string]string, field, name string
 	var body strings.Builder
 	form := multipart.NewWriter(&body)
 	for key, value := range fields {
-		must(a.T, form.WriteField(key, value))
+		must.NoError(a.T, form.WriteField(key, value))
 	}
 	file, err := form.CreateFormFile(field, name)
-	must(a.T, err)
+	must.NoError(a.T, err)
 	_, err = file.Write(content)
-	must(a.T, err)
-	must(a.T, form.Close())
+	must.NoError(a.T, err)
+	must.NoError(a.T, form.Close())
 	return a.checked(a.browser.Send(a.Context(), http.MethodPost, a.origin+path, form.FormDataContentType(), body.String()))
 }
 
@@ -117,7 +118,7 @@ func (a author) rest(route string, query url.Values) string {
 func (a author) publish(text string) string {
 	var post struct{ Link string }
 	page := a.post(a.rest("posts", nil), url.Values{"title": {text}, "content": {text}, "status": {"publish"}})
-	must(a.T, json.Unmarshal([]byte(page.Body), &post))
+	must.NoError(a.T, json.Unmarshal([]byte(page.Body), &post))
 	if strings.Contains(post.Link, "?") {
 		a.Fatalf("%s is no permalink", post.Link)
 	}
@@ -138,7 +139,7 @@ type picture struct {
 
 func (a author) addPicture(name string, content []byte) picture {
 	p := picture{content: string(content)}
-	must(a.T, json.Unmarshal([]byte(a.upload(a.rest("media", nil), nil, "file", name, content).Body), &p))
+	must.NoError(a.T, json.Unmarshal([]byte(a.upload(a.rest("media", nil), nil, "file", name, content).Body), &p))
 	if len(p.Details.Sizes) < 2 {
 		a.Fatalf("WordPress made no thumbnails of %s", name)
 	}
@@ -154,7 +155,7 @@ func (a author) deletePicture(p picture) {
 func onAllServers(t *testing.T, s lamp.Site, url string, status int, want string) {
 	t.Helper()
 	for _, node := range s.Config.LAMP.ServerNodes() {
-		must(t, lamp.Await(t.Context(), func() error {
+		must.NoError(t, lamp.Await(t.Context(), func() error {
 			page, err := s.BrowserAt(s.Topology.Addr(node, lab.V4)).Get(t.Context(), url)
 			if page.Status != status || !strings.Contains(page.Body, want) {
 				return fmt.Errorf("%s on %s: status %d (%v), want %d and %.40q:\n%.300q", url, node, page.Status, err, status, want, page.Body)

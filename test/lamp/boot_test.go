@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // lateNetwork holds network-online.target back until Apache has started, and notes the addresses that Apache finds on lo.
@@ -48,9 +49,9 @@ func reboot(t *testing.T, s lamp.Site, node string) {
 // typeReboot reboots a machine, and waits until it has booted.
 func typeReboot(t *testing.T, s lamp.Site, node string) {
 	before, err := s.Machine(node).PID()
-	must(t, err)
+	must.NoError(t, err)
 	_, _ = s.Type(t.Context(), node, "reboot") // the shutdown may kill it before it returns
-	must(t, lamp.Await(t.Context(), func() error {
+	must.NoError(t, lamp.Await(t.Context(), func() error {
 		if pid, err := s.Machine(node).PID(); err != nil || pid == before {
 			return errors.Join(fmt.Errorf("%s has not booted again", node), err)
 		}
@@ -70,9 +71,9 @@ func openShop(t *testing.T, s lamp.Site, printed string) {
 	}
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	for _, row := range []struct{ host, path, want string }{{"", "", "Wool blanket"}, {uploads, "picture.txt", "picture"}} {
-		must(t, lamp.Await(t.Context(), func() error {
+		must.NoError(t, lamp.Await(t.Context(), func() error {
 			request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.SiteURL()+row.path, nil)
-			must(t, err)
+			must.NoError(t, err)
 			request.Host = row.host
 			response, err := client.Do(request)
 			if err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestConsole reads the site's data from the BACKUP's console, gives orders there, and cuts the MASTER's power.
@@ -29,10 +30,10 @@ func TestConsole(t *testing.T) {
 	client.Jar, _ = cookiejar.New(nil)
 	setup := fmt.Sprintf(`{"token":%q,"user":"admin","password":"correct horse battery"}`, console.Token)
 	answer, err := client.Post(console.URL+"/console/setup", "application/json", strings.NewReader(setup))
-	must(t, err)
+	must.NoError(t, err)
 	answer.Body.Close()
 	shows := func(path, want string) {
-		must(t, lamp.Await(t.Context(), func() error {
+		must.NoError(t, lamp.Await(t.Context(), func() error {
 			answer, err := client.Get(console.URL + path)
 			if err != nil {
 				return err
@@ -55,6 +56,6 @@ func TestConsole(t *testing.T) {
 		t.Errorf("the Data screen: %v\n%s", err, out)
 	}
 	giveOrders(t, s, console.URL)
-	must(t, s.StopServer(t.Context(), "rs1"))
+	must.NoError(t, s.StopServer(t.Context(), "rs1"))
 	shows("/v1/verdict", "director_silent")
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestDemo plays the demo, and then uses the site that has been through it.
@@ -29,16 +30,16 @@ func TestDemo(t *testing.T) {
 	out, failed := demoCommand(name, "--keep").CombinedOutput()
 	t.Logf("\n%s", out)
 	l, err := lab.Open(name)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		l, err := lab.Open(name) // with the machines that have booted since
-		must(t, err)
-		must(t, exec.Command(program, "lab", "down", "--name", name).Run())
+		must.NoError(t, err)
+		must.NoError(t, exec.Command(program, "lab", "down", "--name", name).Run())
 		checkGone(t, l)
 	})
 	s := lamp.Site{Lab: l}
 	defer logsOnFailure(t, s)
-	must(t, failed)
+	must.NoError(t, failed)
 	for line := range strings.SplitSeq(string(out), "\n") {
 		if utf8.RuneCountInString(line) > 80 && !strings.Contains(line, name) || strings.Contains(line, "\x1b") {
 			t.Errorf("not a plain line of 80 columns: %q", line)
@@ -67,9 +68,9 @@ func blackout(t *testing.T, s lamp.Site) {
 		for _, node := range s.Machines()[1:] {
 			all.Go(exec.Command(program, "lab", verb, "--name", s.Config.Name, node).Run)
 		}
-		must(t, all.Wait())
+		must.NoError(t, all.Wait())
 	}
-	must(t, lamp.Await(t.Context(), func() error { return s.Browser().Register(t.Context(), rand.Text()) }))
+	must.NoError(t, lamp.Await(t.Context(), func() error { return s.Browser().Register(t.Context(), rand.Text()) }))
 }
 
 func labCommands(t *testing.T, name string) {
@@ -100,13 +101,13 @@ func TestInterruptedDemo(t *testing.T) {
 	cmd := demoCommand(name)
 	cmd.Stderr = t.Output()
 	out, err := cmd.StdoutPipe()
-	must(t, err)
-	must(t, cmd.Start())
+	must.NoError(t, err)
+	must.NoError(t, cmd.Start())
 	for lines := bufio.NewScanner(out); lines.Scan() && !strings.Contains(lines.Text(), "Boot"); {
 	}
 	l, err := lab.Open(name)
-	must(t, err)
-	must(t, cmd.Process.Signal(os.Interrupt))
+	must.NoError(t, err)
+	must.NoError(t, cmd.Process.Signal(os.Interrupt))
 	_, _ = io.Copy(io.Discard, out)
 	if cmd.Wait() == nil {
 		t.Error("the demo reports success")
@@ -118,7 +119,7 @@ func TestInterruptedDemo(t *testing.T) {
 func checkGone(t *testing.T, l *lab.Lab) {
 	for _, p := range l.Status().Processes {
 		group := fmt.Sprintf("drover-%s-%d", p.Node, p.PID)
-		must(t, lamp.Await(context.WithoutCancel(t.Context()), func() error {
+		must.NoError(t, lamp.Await(context.WithoutCancel(t.Context()), func() error {
 			for _, pattern := range []string{l.Machine(p.Node).Folder, "/sys/fs/cgroup/" + group, "/sys/fs/cgroup/*/" + group} {
 				if left, _ := filepath.Glob(pattern); len(left) > 0 || p.Process.Alive() {
 					return fmt.Errorf("%s is left: process %d, %q", p.Node, p.PID, left)

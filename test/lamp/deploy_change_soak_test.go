@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // killedRuns kills apply and its ssh processes each time that it has finished some more tasks, until a run ends by itself.
@@ -54,7 +55,7 @@ func TestSoakDeployChanges(t *testing.T) {
 	expectMachines(t, s, "rs1", "rs2", "rs4")
 	expectRetired(t, s, "rs3")
 
-	must(t, s.StopServer(t.Context(), "rs1"))
+	must.NoError(t, s.StopServer(t.Context(), "rs1"))
 	out, _ := tryDeploy(t, s, "drover deploy apply")
 	expectText(t, out, "If a machine is gone for good, delete its line")
 	awaitSuccess(t, s, "rs2", `drover mariadb status --json | grep '"writes": "protected"'`)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // writingPage stores a row through WordPress's own connection, which retries nothing.
@@ -55,7 +56,7 @@ func whileVisited(t *testing.T, s lamp.Site, node, commands string) string {
 	stop()
 	visiting.Wait()
 	t.Logf("%d requests, %d failed, the slowest took %v", rows+len(failures), len(failures), slowest)
-	must(t, err)
+	must.NoError(t, err)
 	if len(failures) > 0 || rows == 0 {
 		t.Fatalf("failed requests:\n%s", strings.Join(failures, "\n"))
 	}
@@ -65,7 +66,7 @@ func whileVisited(t *testing.T, s lamp.Site, node, commands string) string {
 
 func awaitSuccess(t *testing.T, s lamp.Site, node, commands string) {
 	t.Helper()
-	must(t, lamp.Await(t.Context(), func() error {
+	must.NoError(t, lamp.Await(t.Context(), func() error {
 		_, err := s.Type(t.Context(), node, commands)
 		return err
 	}))

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const guestbook = "http://guests.example.test"
@@ -129,9 +130,9 @@ done >/tmp/originals; ` + ownFiles + " | sed -f /tmp/originals"
 		visitor.expect(visitor.get("/"), "Dolly,Shaun you are Shaun")
 	}
 
-	must(t, s.StopServer(t.Context(), "rs2"))
+	must.NoError(t, s.StopServer(t.Context(), "rs2"))
 	for _, node := range []string{"rs1", "rs3"} {
-		must(t, lamp.Await(t.Context(), func() error {
+		must.NoError(t, lamp.Await(t.Context(), func() error {
 			page, err := s.BrowserAt(s.Topology.Addr(node, lab.V4)).Post(t.Context(), guestbook, url.Values{"name": {node}})
 			if err == nil && !strings.Contains(page.Body, "Dolly,Shaun,rs1") {
 				return fmt.Errorf("%s shows %q", node, page.Body)

@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/text/shell"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // installMySQL replaces MariaDB with the MySQL in $prefix, in the layout of Oracle's packages for Debian. A package without
@@ -71,10 +72,10 @@ func TestSoakDeployMySQL(t *testing.T) {
 func copyFolder(t *testing.T, s lamp.Site, node, folder string) {
 	pack := exec.CommandContext(t.Context(), "tar", "-cP", folder)
 	stream, err := pack.StdoutPipe()
-	must(t, err)
-	must(t, pack.Start())
+	must.NoError(t, err)
+	must.NoError(t, pack.Start())
 	unpack := s.Machine(node).Command(t.Context(), "tar", "-xP")
 	unpack.Stdin = stream
-	must(t, unpack.Run())
-	must(t, pack.Wait())
+	must.NoError(t, unpack.Run())
+	must.NoError(t, pack.Wait())
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -42,7 +43,7 @@ func deployByReadme(t *testing.T, machines int, preinstalled bool) lamp.Site {
 	run(t, s, "rs1", "! command -v drover")
 
 	readme, err := os.ReadFile("../../README.md")
-	must(t, err)
+	must.NoError(t, err)
 	commands := regexp.MustCompile(`(?m)^drover deploy init .*\ndrover deploy apply.*$`).Find(readme)
 	if commands == nil {
 		t.Fatal("README.md lacks the two commands")
@@ -75,8 +76,8 @@ func bareMachines(t *testing.T, name string, servers int, release debian.Release
 		LAMP: lab.LAMP{Bare: true, Servers: servers, Debian: release},
 		Name: leftover.Prefix() + name, Web: lab.Apache, Program: program, Preinstalled: preinstalled,
 	}, func(string) {})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Down()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, s.Down()) })
 	return s
 }
 
@@ -101,7 +102,7 @@ func tryDeploy(t *testing.T, s lamp.Site, commands string) (string, error) {
 func deploy(t *testing.T, s lamp.Site, commands string) string {
 	t.Helper()
 	out, err := tryDeploy(t, s, commands)
-	must(t, err)
+	must.NoError(t, err)
 	return out
 }
 

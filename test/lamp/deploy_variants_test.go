@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // trusting returns a browser that connects to the VIP, and trusts the certificate in a machine's file.
@@ -30,7 +31,7 @@ func TestSoakDeployShop(t *testing.T) {
 	deploy(t, s, twoCommands("--app shop --web-server nginx --director 192.0.2.14 --director 192.0.2.15", 3))
 	token := order(t, s.Browser())
 	for _, node := range lab.Servers {
-		must(t, s.HasOrders(t.Context(), node, []string{token}))
+		must.NoError(t, s.HasOrders(t.Context(), node, []string{token}))
 	}
 	run(t, s, "rs2", "echo '<?php echo 6 * 7;' >/var/www/uploads/a.php")
 	onAllServers(t, only(s, 3), lamp.Shop+"/uploads/a.php", http.StatusOK, "6 * 7")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const secureBlog = "https://blog.example.test"
@@ -23,7 +24,7 @@ var plainLink = regexp.MustCompile(`.{0,60}http(://|:\\/\\/|%3A%2F%2F)blog\.exam
 // checkHTTPS follows "Add HTTPS" of lamp.md, and works in WordPress through the proxies.
 func checkHTTPS(t *testing.T, s lamp.Site, password string) {
 	began := time.Now()
-	must(t, s.AddHTTPS(t.Context()))
+	must.NoError(t, s.AddHTTPS(t.Context()))
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(run(t, s, "rs1", "cat /etc/drover/site.pem")))
 	a := author{t, s, s.Browser(), secureBlog}
@@ -58,7 +59,7 @@ func checkHTTPS(t *testing.T, s lamp.Site, password string) {
 		b.Trust(roots)
 		a.checked(b.Get(t.Context(), secureBlog+"/readme.html?by-proxy"))
 		logged := fmt.Sprintf("cat /var/log/*/*access.log | grep by-proxy | grep -wF %v", s.Topology.Addr(lab.Client, lab.V4))
-		must(t, s.Until(t.Context(), node, logged))
+		must.NoError(t, s.Until(t.Context(), node, logged))
 		run(t, s, node, "pgrep -u drover-proxy -x drover")
 	}
 	t.Logf("HTTPS took %v", time.Since(began))
@@ -67,7 +68,7 @@ func checkHTTPS(t *testing.T, s lamp.Site, password string) {
 // awaitProxies waits until every server answers for the shop through the VIP by HTTPS, and is in both of the director's web pools.
 func awaitProxies(a author) {
 	seen := map[string]bool{}
-	must(a.T, lamp.Await(a.Context(), func() error {
+	must.NoError(a.T, lamp.Await(a.Context(), func() error {
 		page, err := a.browser.Get(a.Context(), "https://shop.example.test/")
 		if seen[page.Server] = true; err != nil || !seen["rs1"] || !seen["rs2"] || !seen["rs3"] {
 			return fmt.Errorf("only %v answer by HTTPS (%v)", seen, err)
@@ -75,7 +76,7 @@ func awaitProxies(a author) {
 		return nil
 	}))
 	for _, port := range []int{80, 443} {
-		must(a.T, a.site.Until(a.Context(), "director1", fmt.Sprintf("drover ipvsadm -Ln -t 192.0.2.100:%d | grep -c Route | grep -x 3", port)))
+		must.NoError(a.T, a.site.Until(a.Context(), "director1", fmt.Sprintf("drover ipvsadm -Ln -t 192.0.2.100:%d | grep -c Route | grep -x 3", port)))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // program is the drover under test.
@@ -35,13 +36,6 @@ func TestMain(m *testing.M) {
 	os.Exit(leftover.Tests(m))
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // newSite follows the guide.
 func newSite(t *testing.T, name string, web lab.Server, machines lab.LAMP) lamp.Site {
 	t.Helper()
@@ -52,8 +46,8 @@ func buildSite(t *testing.T, c lamp.Config) lamp.Site {
 	t.Helper()
 	c.Debian = releaseFor(c.Web)
 	s, err := lamp.Up(t.Context(), c, func(string) {})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Down()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, s.Down()) })
 	run(t, s, "rs1", fmt.Sprintf("grep '^%d[.]' /etc/debian_version", c.Debian))
 	return s
 }
@@ -72,6 +66,6 @@ func logsOnFailure(t *testing.T, s lamp.Site) {
 func run(t *testing.T, s lamp.Site, node, commands string) string {
 	t.Helper()
 	out, err := s.Type(t.Context(), node, commands)
-	must(t, err)
+	must.NoError(t, err)
 	return out
 }

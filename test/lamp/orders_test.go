@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // giveOrders switches the database over and restores from the browser, on a site of two machines. The console is rs2's.
@@ -25,7 +26,7 @@ func giveOrders(t *testing.T, s lamp.Site, console string) {
 	}
 	until := func(node, commands string) {
 		t.Helper()
-		must(t, s.Until(t.Context(), node, commands))
+		must.NoError(t, s.Until(t.Context(), node, commands))
 	}
 
 	run(t, s, "rs1", "sed -i 's/ allow /#allow /' /etc/drover/drover.conf; drover agent reload")

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -53,11 +54,11 @@ func pluginZip(t *testing.T, version int) []byte {
 	archive := zip.NewWriter(&packed)
 	for name, content := range files {
 		file, err := archive.Create("bell/" + name)
-		must(t, err)
+		must.NoError(t, err)
 		_, err = file.Write([]byte(content))
-		must(t, err)
+		must.NoError(t, err)
 	}
-	must(t, archive.Close())
+	must.NoError(t, archive.Close())
 	return packed.Bytes()
 }
 
@@ -74,7 +75,7 @@ func awaitPlugin(t *testing.T, s lamp.Site, version int) {
 	onAllServers(t, s, pluginURL+"status.php", http.StatusOK, "["+string(parts)+"]")
 	onAllServers(t, s, lamp.Blog+"/wp-login.php", http.StatusOK, "Log In") // not in maintenance
 	for _, node := range s.Config.LAMP.ServerNodes() {
-		must(t, s.Until(t.Context(), node, fmt.Sprintf("grep 'Version: %d' /var/www/blog/wp-content/plugins/bell/bell.php", version)))
+		must.NoError(t, s.Until(t.Context(), node, fmt.Sprintf("grep 'Version: %d' /var/www/blog/wp-content/plugins/bell/bell.php", version)))
 	}
 }
 
@@ -115,6 +116,6 @@ func (a author) removePlugin() {
 	a.clickPlugin("deactivate")
 	a.pluginAction("delete-plugin")
 	for _, node := range a.site.Config.LAMP.ServerNodes() {
-		must(a.T, a.site.Until(a.Context(), node, "test ! -e /var/www/blog/wp-content/plugins/bell"))
+		must.NoError(a.T, a.site.Until(a.Context(), node, "test ! -e /var/www/blog/wp-content/plugins/bell"))
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var reboots = flag.Int("reboots", 0, "how often TestRebootInTurn reboots all machines; 0 skips it")
@@ -66,7 +67,7 @@ func (r *readership) during(what string, do func()) {
 	r.Logf("%s: %s", began.Format(time.StampMilli), what)
 	do()
 	enough := count() + 20
-	must(r.T, lamp.Await(r.Context(), func() error {
+	must.NoError(r.T, lamp.Await(r.Context(), func() error {
 		if n := count(); n < enough {
 			return fmt.Errorf("%d requests have ended, want %d", n, enough)
 		}
@@ -92,9 +93,9 @@ func TestRebootInTurn(t *testing.T) {
 	r := &readership{author: logIn(t, s, installBlog(t, s))}
 	r.posts = r.rest("posts", nil)
 	settle := func() {
-		must(t, s.Until(t.Context(), "rs1", "drover mariadb status --check"))
+		must.NoError(t, s.Until(t.Context(), "rs1", "drover mariadb status --check"))
 		for _, node := range s.Config.LAMP.DirectorNodes() {
-			must(t, s.Until(t.Context(), node, "test $(drover ipvsadm -Ln -t 192.0.2.100:80 | grep -c 'Route *1 ') = 3"))
+			must.NoError(t, s.Until(t.Context(), node, "test $(drover ipvsadm -Ln -t 192.0.2.100:80 | grep -c 'Route *1 ') = 3"))
 		}
 	}
 	settle()
@@ -123,7 +124,7 @@ func TestRebootInTurn(t *testing.T) {
 	visitors.Wait()
 
 	for _, node := range lab.Servers {
-		must(t, lamp.Await(t.Context(), func() error {
+		must.NoError(t, lamp.Await(t.Context(), func() error {
 			stored := strings.Fields(run(t, s, node, `mariadb -Ne "SELECT post_title FROM blog.wp_posts WHERE post_type='post'"`))
 			if lost := slices.DeleteFunc(slices.Clone(r.published), func(title string) bool { return slices.Contains(stored, title) }); len(lost) > 0 {
 				return fmt.Errorf("%s lacks %q", node, lost)

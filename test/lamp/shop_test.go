@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func useShop(t *testing.T, s lamp.Site) {
@@ -36,21 +37,21 @@ func useShop(t *testing.T, s lamp.Site) {
 func customer(t *testing.T, s lamp.Site) lamp.Browser {
 	t.Helper()
 	b := s.Browser()
-	must(t, b.Register(t.Context(), rand.Text()))
+	must.NoError(t, b.Register(t.Context(), rand.Text()))
 	return b
 }
 
 func get(t *testing.T, b lamp.Browser, path string) lamp.Page {
 	t.Helper()
 	page, err := b.Get(t.Context(), lamp.Shop+path)
-	must(t, err)
+	must.NoError(t, err)
 	return page
 }
 
 func session(t *testing.T, s lamp.Site) {
 	b, seen := s.Browser(), map[string]bool{}
-	must(t, b.Register(t.Context(), "<b>O'Neil 王"))
-	must(t, lamp.Await(t.Context(), func() error {
+	must.NoError(t, b.Register(t.Context(), "<b>O'Neil 王"))
+	must.NoError(t, lamp.Await(t.Context(), func() error {
 		page := get(t, b, "/")
 		if !strings.Contains(page.Body, "Log out &lt;b&gt;O&#039;Neil 王") {
 			t.Fatalf("%s does not show the escaped name:\n%s", page.Server, page.Body)
@@ -74,7 +75,7 @@ func orderTwice(t *testing.T, s lamp.Site) {
 	form := get(t, b, "/").Form()
 	for range 2 {
 		_, err := b.Post(t.Context(), lamp.Shop+"/orders", form)
-		must(t, err)
+		must.NoError(t, err)
 	}
 	if n := strings.Count(get(t, b, "/orders").Body, "Brass bell"); n != 1 {
 		t.Errorf("%d orders, want 1", n)
@@ -125,11 +126,11 @@ func uploads(t *testing.T, s lamp.Site) {
 func upload(t *testing.T, b lamp.Browser, content string) (status int) {
 	var body strings.Builder
 	form := multipart.NewWriter(&body)
-	must(t, form.WriteField("csrf", get(t, b, "/pictures").Form().Get("csrf")))
+	must.NoError(t, form.WriteField("csrf", get(t, b, "/pictures").Form().Get("csrf")))
 	file, err := form.CreateFormFile("picture", "sheep.php")
-	must(t, err)
+	must.NoError(t, err)
 	_, _ = io.WriteString(file, content)
-	must(t, form.Close())
+	must.NoError(t, form.Close())
 	page, _ := b.Send(t.Context(), http.MethodPost, lamp.Shop+"/pictures", form.FormDataContentType(), body.String())
 	return page.Status
 }
@@ -148,7 +149,7 @@ func opcodeCache(t *testing.T, s lamp.Site) {
 func everywhere(t *testing.T, s lamp.Site, url, want string) {
 	t.Helper()
 	for _, node := range s.Config.LAMP.ServerNodes() {
-		must(t, lamp.Await(t.Context(), func() error {
+		must.NoError(t, lamp.Await(t.Context(), func() error {
 			page, err := s.BrowserAt(s.Topology.Addr(node, lab.V4)).Get(t.Context(), url)
 			if err != nil || page.Body != want {
 				return fmt.Errorf("%s on %s: %q (%v), want %q", url, node, page.Body, err, want)

@@ -23,6 +23,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var blogServer = flag.String("blog-server", string(lab.Apache), "web server of TestWordPress: apache or nginx")
@@ -51,9 +52,9 @@ func TestWordPress(t *testing.T) {
 	run(t, s, "rs3", "drover backup run; drover backup verify")
 	onAllServers(t, s, lamp.Blog, http.StatusOK, "Sheep")
 	posts["After the backup"] = a.publish("After the backup")
-	must(t, s.Until(t.Context(), "rs2", "drover backup restore --dry-run --mariadb --to "+run(t, s, "rs3", "date -d '1 second' +%T")))
+	must.NoError(t, s.Until(t.Context(), "rs2", "drover backup restore --dry-run --mariadb --to "+run(t, s, "rs3", "date -d '1 second' +%T")))
 	repository := copyRepository(t, s)
-	must(t, s.Down())
+	must.NoError(t, s.Down())
 
 	config := lamp.Config{LAMP: machines, Name: leftover.Prefix() + "again", Web: web, Program: program, Repository: os.DirFS(repository)}
 	s = buildSite(t, config)
@@ -66,14 +67,14 @@ func TestWordPress(t *testing.T) {
 	onAllServers(t, s, a.publish("After the recovery"), http.StatusOK, "After the recovery")
 	a.removePlugin()
 	order(t, s.Browser())
-	must(t, s.Until(t.Context(), "rs1", "drover mariadb status; drover files diff; drover backup verify"))
+	must.NoError(t, s.Until(t.Context(), "rs1", "drover mariadb status; drover files diff; drover backup verify"))
 	checkHTTPS(t, s, password)
 }
 
 // checkRelay opens the address that lab up prints.
 func checkRelay(t *testing.T, s lamp.Site) {
 	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	must(t, lamp.Await(t.Context(), func() error { // the web servers reload in the background
+	must.NoError(t, lamp.Await(t.Context(), func() error { // the web servers reload in the background
 		response, err := client.Get(s.SiteURL())
 		if err != nil {
 			return err
@@ -91,7 +92,7 @@ func randomPicture(t *testing.T) []byte {
 	noise := image.NewGray(image.Rect(0, 0, 400, 320))
 	_, _ = rand.Read(noise.Pix) // never fails
 	var content bytes.Buffer
-	must(t, png.Encode(&content, noise))
+	must.NoError(t, png.Encode(&content, noise))
 	return content.Bytes()
 }
 
@@ -146,7 +147,7 @@ func checkBlog(t *testing.T, s lamp.Site, posts map[string]string, kept, deleted
 	}
 	// The blog sorts before the shop, so Apache gives it all requests without a known host. The health check must not mind.
 	seen := map[string]bool{}
-	must(t, lamp.Await(t.Context(), func() error {
+	must.NoError(t, lamp.Await(t.Context(), func() error {
 		page, err := s.Browser().Get(t.Context(), lamp.Shop)
 		if seen[page.Server] = true; err != nil || !seen["rs1"] || !seen["rs2"] || !seen["rs3"] {
 			return fmt.Errorf("only %v are in the pool (%v)", seen, err)
@@ -187,9 +188,9 @@ func copyRepository(t *testing.T, s lamp.Site) string {
 	}
 	folder := t.TempDir()
 	archive, err := s.Machine("director2").Command(t.Context(), "tar", "-C", "/srv/backups/shop", "-c", ".").Output()
-	must(t, err)
+	must.NoError(t, err)
 	unpack := exec.CommandContext(t.Context(), "tar", "-C", folder, "-x")
 	unpack.Stdin = bytes.NewReader(archive)
-	must(t, unpack.Run())
+	must.NoError(t, unpack.Run())
 	return folder
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // NeedRoot fails a test that makes namespaces, and says why.
@@ -27,13 +29,9 @@ func Enter(t *testing.T) {
 	NeedRoot(t)
 	runtime.LockOSThread()
 	before, err := netns.Get()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	created, err := netns.New() // and enters it
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		created.Close()
 		if err := netns.Set(before); err != nil {
@@ -51,28 +49,24 @@ func Enter(t *testing.T) {
 func setUp(t *testing.T) {
 	t.Helper()
 	for _, name := range []string{"dad_transmits", "router_solicitations"} {
-		must(t, os.WriteFile("/proc/sys/net/ipv6/conf/default/"+name, []byte("0"), 0))
+		must.NoError(t, os.WriteFile("/proc/sys/net/ipv6/conf/default/"+name, []byte("0"), 0))
 	}
-	must(t, netlink.LinkSetUp(Device(t, "lo")))
+	must.NoError(t, netlink.LinkSetUp(Device(t, "lo")))
 }
 
 // Other makes a second namespace, which f runs in now and then.
 func Other(t *testing.T) (in func(f func())) {
 	t.Helper()
 	here, err := netns.Get()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	other, err := netns.New()
-	if err != nil {
-		t.Fatal(err)
-	}
-	must(t, netns.Set(here))
+	must.NoError(t, err)
+	must.NoError(t, netns.Set(here))
 	t.Cleanup(func() { other.Close(); here.Close() })
 	in = func(f func()) {
 		t.Helper()
-		must(t, netns.Set(other))
-		defer func() { must(t, netns.Set(here)) }()
+		must.NoError(t, netns.Set(other))
+		defer func() { must.NoError(t, netns.Set(here)) }()
 		f()
 	}
 	in(func() { setUp(t) })
@@ -82,9 +76,9 @@ func Other(t *testing.T) (in func(f func())) {
 // AddVeth makes a veth pair, both ends up and in this namespace.
 func AddVeth(t *testing.T, name, peer string) {
 	t.Helper()
-	must(t, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: name}, PeerName: peer}))
-	must(t, netlink.LinkSetUp(Device(t, name)))
-	must(t, netlink.LinkSetUp(Device(t, peer)))
+	must.NoError(t, netlink.LinkAdd(&netlink.Veth{LinkAttrs: netlink.LinkAttrs{Name: name}, PeerName: peer}))
+	must.NoError(t, netlink.LinkSetUp(Device(t, name)))
+	must.NoError(t, netlink.LinkSetUp(Device(t, peer)))
 }
 
 // AddVethTo makes a veth pair with its second end in another namespace, both up.
@@ -95,8 +89,8 @@ func AddVethTo(t *testing.T, name, peer string, in func(func())) {
 	var fd netns.NsHandle
 	in(func() { fd, _ = netns.Get() })
 	defer fd.Close()
-	must(t, netlink.LinkSetNsFd(end, int(fd)))
-	in(func() { must(t, netlink.LinkSetUp(Device(t, peer))) })
+	must.NoError(t, netlink.LinkSetNsFd(end, int(fd)))
+	in(func() { must.NoError(t, netlink.LinkSetUp(Device(t, peer))) })
 }
 
 // Device looks an interface up by name.
@@ -113,23 +107,19 @@ func Device(t *testing.T, name string) netlink.Link {
 func AddAddress(t *testing.T, name, cidr string) {
 	t.Helper()
 	address, err := netlink.ParseAddr(cidr)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if address.IP.To4() == nil {
 		address.Flags = unix.IFA_F_NODAD
 	}
-	must(t, netlink.AddrAdd(Device(t, name), address))
+	must.NoError(t, netlink.AddrAdd(Device(t, name), address))
 }
 
 // AddRoute adds a route through a gateway.
 func AddRoute(t *testing.T, destination, gateway string) {
 	t.Helper()
 	_, network, err := net.ParseCIDR(destination)
-	if err != nil {
-		t.Fatal(err)
-	}
-	must(t, netlink.RouteAdd(&netlink.Route{Dst: network, Gw: net.ParseIP(gateway)}))
+	must.NoError(t, err)
+	must.NoError(t, netlink.RouteAdd(&netlink.Route{Dst: network, Gw: net.ParseIP(gateway)}))
 }
 
 // PrivateRun gives the test a run folder of its own, with nothing mounted.
@@ -143,11 +133,4 @@ func PrivateRun(t *testing.T) {
 		for unix.Unmount(filepath.Join(run, "bpf"), unix.MNT_DETACH) == nil {
 		}
 	})
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

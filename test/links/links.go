@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // An Interface is one end of a pair of veth devices; the other is named "far-" and its name.
@@ -101,18 +102,14 @@ func awaitCarrier(name string) error {
 func Addresses(t *testing.T) (all []string) {
 	t.Helper()
 	interfaces, err := netlink.LinkList()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	names := map[int]string{}
 	for _, l := range interfaces {
 		names[l.Attrs().Index] = l.Attrs().Name
 	}
 	for _, l := range interfaces {
 		list, err := netlink.AddrList(l, netlink.FAMILY_ALL)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		for _, a := range list {
 			text := a.IPNet.String()
 			if a.Peer != nil {

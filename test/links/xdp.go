@@ -5,6 +5,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/asm"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // PassProgram loads an XDP program that passes everything and takes no fragments.
@@ -14,7 +16,7 @@ func PassProgram(t *testing.T, name string) *ebpf.Program {
 		Name: name, Type: ebpf.XDP, License: "Dual BSD/GPL",
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, 2), asm.Return()}, // XDP_PASS
 	})
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { program.Close() })
 	return program
 }
@@ -23,7 +25,7 @@ func PassProgram(t *testing.T, name string) *ebpf.Program {
 func ProgramID(t *testing.T, program *ebpf.Program) uint32 {
 	t.Helper()
 	info, err := program.Info()
-	must(t, err)
+	must.NoError(t, err)
 	id, _ := info.ID()
 	return uint32(id)
 }

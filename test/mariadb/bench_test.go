@@ -10,14 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestBench measures what 8 writers see through the writer VIP, with three servers on a real disk.
 func TestBench(t *testing.T) {
 	o, err := rounds.FromEnvironment(10)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	s := newSite(t, options{writerCheck: "max_wait 0", servers: 3, onDisk: true})
 	table := rounds.Table{Title: "Moving the primary", Columns: []string{"case", "seconds", "commits/s"}}
 	for _, c := range []struct {
@@ -65,9 +64,7 @@ func (s *site) measure(fault func(*node) func()) (took time.Duration, rate float
 // TestBenchVerify compares the rate of writers that are as fast as the replicas allow, with and without a comparison. They change the rows that it reads.
 func TestBenchVerify(t *testing.T) {
 	o, err := rounds.FromEnvironment(5)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	s := newSite(t, options{servers: 3}) // in memory, so that the writers compete for the CPUs
 	for _, n := range s.nodes {
 		s.must(unix.Mount("", n.path("data"), "", unix.MS_REMOUNT, "size=2G"))

@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lab/debian"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // waitTimeout bounds each command and each wait, on a slow host.
@@ -43,9 +44,7 @@ func newMachine(t *testing.T, n *network, name, address string) *machine {
 	if err == nil {
 		err = m.debian.Create(root)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	// The link goes with the machine: systemd runs this as the last thing before the power is off.
 	err = m.debian.Put("/usr/lib/systemd/system-shutdown/link", []byte("#!/bin/sh\nip link set eth0 down\n"), 0o755)
 	if err = errors.Join(err, m.debian.Put("/etc/ssh/sshd_not_to_be_run", nil, 0o644)); err != nil {
@@ -89,9 +88,7 @@ func (m *machine) start() {
 	if err == nil {
 		err = m.net.in(m.name, m.boot.Start)
 	}
-	if err != nil {
-		m.t.Fatal(err)
-	}
+	must.NoError(m.t, err)
 	m.input = input
 	m.wait("systemd runs", func() error { _, err := m.debian.PID(); return err })
 }
@@ -171,9 +168,7 @@ func (m *machine) copyIn(path string) {
 	if err = errors.Join(err, errPID); err == nil {
 		err = os.WriteFile(fmt.Sprintf("/proc/%d/root/root/%s", pid, filepath.Base(path)), text, 0o755)
 	}
-	if err != nil {
-		m.t.Fatal(err)
-	}
+	must.NoError(m.t, err)
 }
 
 // wait polls until f returns no error.

@@ -14,10 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/vishvananda/netns"
-
 	"github.com/drover-lvs/drover/internal/lab/debian"
-	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/links"
 )
 
 // A network is one Ethernet segment, 192.0.2.0/24, with a namespace for each machine.
@@ -68,17 +66,7 @@ func (n *network) disconnect(name string) {
 
 // in runs f on a thread in the namespace of a machine.
 func (n *network) in(name string, f func() error) error {
-	return namespace.OnOwnThread(func() error {
-		there, err := netns.GetFromName(n.prefix + name)
-		if err != nil {
-			return err
-		}
-		defer there.Close()
-		if err := netns.Set(there); err != nil {
-			return err
-		}
-		return f()
-	})
+	return links.InNamed(n.prefix+name, f)
 }
 
 // serve runs a web server on a machine. It responds with its name; /long repeats that every 100 ms until stop is closed.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // providers maps each program that Drover runs to its packages on Debian and on Red Hat. "" means that every system has it.
@@ -42,9 +44,7 @@ var runs = regexp.MustCompile(`(?:exec\.Command\(|exec\.LookPath\(|(?:exec\.Comm
 
 func TestProgramsAreDeclared(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/nfpm/drover.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	deb, rpm, _ := strings.Cut(string(text), "\n  rpm:")
 	declared := [2][]string{listed(deb), listed(rpm)}
 	for program, file := range programsRun(t) {
@@ -83,9 +83,7 @@ func programsRun(t *testing.T) map[string]string {
 			}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 	}
 	if programs["ip"] == "" {
 		t.Fatal("found no call that runs ip")

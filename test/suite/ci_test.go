@@ -2,10 +2,11 @@ package main
 
 import (
 	"context"
-	"os/exec"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestCI(t *testing.T) {
@@ -72,11 +73,9 @@ commit() { git add .; GIT_COMMITTER_DATE="2020-01-01T$1:00:00Z" git -c user.name
 echo 1 >old; commit 01
 echo 2 >first; commit 10
 mv first second; commit 12`
-	if out, err := exec.Command("sh", "-ec", script).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	must.Run(t, "sh", "-ec", script)
 	h, err := readHistory()
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "commits", 3, h.commits)
 	equal(t, "changes", [][]string{{"first", "second"}, {"first"}}, h.changes)
 }

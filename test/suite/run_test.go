@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func outcomes(results []result) (all []outcome) {
@@ -20,7 +22,7 @@ func outcomes(results []result) (all []outcome) {
 func TestReport(t *testing.T) {
 	t.Chdir("testdata/tree")
 	tests, err := findTests(".")
-	must(t, err)
+	must.NoError(t, err)
 	var out bytes.Buffer
 	r := &runner{out: &out, folder: t.TempDir(), tests: tests}
 	results, err := r.runAll(t.Context(), []slice{
@@ -29,7 +31,7 @@ func TestReport(t *testing.T) {
 		{name: "silent", commands: run("go test -run=Good ./sample -none")},
 		{name: "green", commands: run("go test -run=Good ./sample")},
 	}, false)
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "outcomes", []outcome{failed, incomplete, incomplete, passed}, outcomes(results))
 
 	out.Reset()
@@ -65,16 +67,16 @@ func TestResume(t *testing.T) {
 	var out bytes.Buffer
 	r := &runner{out: &out, folder: "results", seed: 7, commit: "old"}
 	results, err := r.runAll(t.Context(), all, true)
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "at first", []outcome{failed, passed}, outcomes(results))
 
-	must(t, os.Rename("17", "later"))
+	must.NoError(t, os.Rename("17", "later"))
 	r.seed, r.commit = 8, "new"
 	results, err = r.runAll(t.Context(), all, true)
-	must(t, err)
+	must.NoError(t, err)
 	results[0].Took, results[1].Took = time.Second, 725*time.Second
 	out.Reset()
-	must(t, r.report(results))
+	must.NoError(t, r.report(results))
 	equal(t, "table", `slice                        seed    time  result
 first                           -    0:01  ok
 second                          7   12:05  ok at old
@@ -86,7 +88,7 @@ total                               12:06
 	cancel()
 	for _, resume := range []bool{false, true} { // a new soak forgets the last one
 		results, err = r.runAll(interrupted, all, resume)
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, "interrupted", []outcome{notRun, notRun}, outcomes(results))
 		equal(t, "passes", false, r.report(results) == nil)
 	}

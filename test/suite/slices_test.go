@@ -10,16 +10,11 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const root = "../.."
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func equal[T any](t *testing.T, what string, want, got T) {
 	t.Helper()
@@ -31,7 +26,7 @@ func equal[T any](t *testing.T, what string, want, got T) {
 // TestEveryTestRuns checks that some slice selects each test and fuzzes each fuzzer. The runner checks that none is skipped.
 func TestEveryTestRuns(t *testing.T) {
 	tests, err := findTests(root)
-	must(t, err)
+	must.NoError(t, err)
 	runs := map[string]bool{}
 	for _, s := range plan {
 		for _, c := range s.commands {
@@ -77,7 +72,7 @@ func TestBudgets(t *testing.T) {
 
 func TestSlicesNameWhatExists(t *testing.T) {
 	makefile, err := os.ReadFile(root + "/Makefile")
-	must(t, err)
+	must.NoError(t, err)
 	for _, s := range plan {
 		if same, _ := choose(plan, []string{s.name}, check, everyday, required, rotating, soakOnly); len(same) != 1 {
 			t.Errorf("%d slices answer to the name %s", len(same), s.name)
@@ -98,10 +93,10 @@ func TestSlicesNameWhatExists(t *testing.T) {
 func TestChoose(t *testing.T) {
 	all := []slice{{name: "lamp-a", tier: rotating}, {name: "lamp-b", tier: soakOnly}, {name: "lamps", tier: rotating}}
 	got, err := choose(all, []string{"lamp"}, rotating, soakOnly)
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "a group", "lamp-a lamp-b", names(got))
 	got, err = choose(all, nil, rotating)
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "a tier", "lamp-a lamps", names(got))
 	if _, err := choose(all, []string{"lamp-a", "lamp-b"}, rotating); err == nil {
 		t.Error("a slice of another tier is no error")

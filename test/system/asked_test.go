@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -42,9 +43,7 @@ type explained struct {
 
 func (c *cluster) explain(arguments string) (e explained) {
 	c.t.Helper()
-	if err := json.Unmarshal([]byte(c.run(lab.Director, "drover explain --json "+arguments)), &e); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, json.Unmarshal([]byte(c.run(lab.Director, "drover explain --json "+arguments)), &e))
 	return e
 }
 
@@ -112,9 +111,7 @@ func (c *cluster) explainOne(f lab.Family, port int) {
 		return ""
 	})
 	server, err := c.askFromPort(lab.Client, port, c.vip(f, 80), limit)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	if want := c.rip(server, f, c.serverPort()); e.Verdict != "forward" || e.Server != want || e.Known || len(e.Choices) != 3 {
 		c.t.Errorf("%s: %+v, and the server was %s", packet, e, want)
 	}
@@ -347,9 +344,7 @@ func (c *cluster) forget(f lab.Family) {
 	c.t.Helper()
 	c.ipvsadm("-e -g -w 1 -t " + c.vip(f, 80) + " -r " + c.rip("rs1", f, 80))
 	s, err := c.open(c.t.Context(), f)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	defer s.conn.Close()
 	c.ipvsadm("--set 1 0 0")
 	if _, err := s.conn.Write([]byte("\n")); err != nil { // the new timeout applies from the next packet on

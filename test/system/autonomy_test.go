@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -80,9 +81,7 @@ func (c *cluster) connections() []string {
 func (c *cluster) wantNoProcess() {
 	c.t.Helper()
 	own, err := os.Stat(filepath.Join("/run/netns", c.Namespace(lab.Director)))
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	processes, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil || len(processes) == 0 {
 		c.t.Fatalf("%d processes, %v", len(processes), err)
@@ -130,16 +129,12 @@ func TestSlowNamespaceMadeAgain(t *testing.T) {
 	}
 	c.run(lab.Director, "drover datapath unload")
 	ip(t, "netns del "+name)
-	if err := c.Down(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, c.Down())
 
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	again, err := lab.Up(ctx, c.Config)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		if err := again.Down(); err != nil {
 			t.Error(err)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -30,15 +31,11 @@ func TestSlowBFDCheck(t *testing.T) {
 	}
 	c, file := directed(t, lab.Config{Mode: lab.DR}, text+"}\n")
 	speaker := filepath.Join(t.TempDir(), "speaker.conf")
-	if err := os.WriteFile(speaker, []byte(session("director", "192.0.2.1")), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(speaker, []byte(session("director", "192.0.2.1")), 0o644))
 	speakers := map[string]*exec.Cmd{}
 	for _, rs := range []string{"rs1", "rs2"} {
 		cmd := c.Command(context.WithoutCancel(t.Context()), program, "director", "-l", "-P", "-f", speaker)
-		if err := c.Start(rs, cmd); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, c.Start(rs, cmd))
 		t.Cleanup(func() {
 			_ = cmd.Process.Kill()
 			_ = cmd.Wait()
@@ -64,9 +61,7 @@ func TestSlowBFDCheck(t *testing.T) {
 	c.serves("11=1 12=1")
 	signal := func(rs string, s unix.Signal) {
 		t.Helper()
-		if err := unix.Kill(speakers[rs].Process.Pid, s); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, unix.Kill(speakers[rs].Process.Pid, s))
 	}
 	signal("rs1", unix.SIGSTOP)
 	c.serves("12=1")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -30,13 +31,9 @@ func TestSlowLoadAgreesWithLogs(t *testing.T) {
 	var logs []string
 	for _, rs := range lab.Servers {
 		folder := t.TempDir()
-		if err := os.WriteFile(filepath.Join(folder, "nginx.conf"), []byte(loggingNginx), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(filepath.Join(folder, "nginx.conf"), []byte(loggingNginx), 0o644))
 		nginx := c.Command(t.Context(), "nginx", "-p", folder, "-c", filepath.Join(folder, "nginx.conf"), "-e", "stderr")
-		if err := c.Start(rs, nginx); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, c.Start(rs, nginx))
 		t.Cleanup(func() { _ = nginx.Wait() }) // the test's context kills it
 		eventually(t, time.Minute, func() string {
 			if !strings.Contains(c.run(rs, "ss -Htln"), ":8090") {

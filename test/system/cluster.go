@@ -18,6 +18,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -42,9 +43,7 @@ func newCluster(t *testing.T, cfg lab.Config) *cluster {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit*time.Duration(max(1, cfg.Directors)))
 	defer cancel()
 	l, err := lab.Up(ctx, cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		if err := l.Down(); err != nil {
 			t.Error(err)
@@ -76,9 +75,7 @@ func (c *cluster) try(node, line string) (string, error) {
 func (c *cluster) run(node, line string) string {
 	c.t.Helper()
 	out, err := c.try(node, line)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	return out
 }
 
@@ -173,9 +170,7 @@ func sum(servers map[string]counts) counts {
 func pinFolders(t *testing.T) []string {
 	t.Helper()
 	folders, err := filepath.Glob(filepath.Join(runFolder, "bpf", "[0-9]*"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return folders
 }
 
@@ -245,9 +240,7 @@ func serverNames(names []string) []string { return slices.Compact(slices.Sorted(
 func (c *cluster) status() datapath.Status {
 	c.t.Helper()
 	var s datapath.Status
-	if err := json.Unmarshal([]byte(c.run(lab.Director, "drover datapath status --json")), &s); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, json.Unmarshal([]byte(c.run(lab.Director, "drover datapath status --json")), &s))
 	return s
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -43,9 +44,7 @@ func holdMany(t *testing.T, c *cluster, f lab.Family, connections int) {
 		sessions[i], err = c.open(t.Context(), f)
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	perServer := map[string]int{}
 	for _, s := range sessions {
 		perServer[s.server]++
@@ -97,9 +96,7 @@ func (c *cluster) openAll(f lab.Family, n int) []*session {
 		ctx, cancel := context.WithTimeout(c.t.Context(), limit)
 		s, err := c.open(ctx, f)
 		cancel()
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		must.NoError(c.t, err)
 		c.t.Cleanup(func() { s.conn.Close() })
 		sessions = append(sessions, s)
 	}

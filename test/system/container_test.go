@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/devices"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -27,16 +28,12 @@ func TestSlowContainer(t *testing.T) {
 	t.Parallel()
 	site := newSite(t, devices.Row{In: devices.Veth, Out: devices.Veth})
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	if err := os.WriteFile(file, []byte(site.Keepalived()), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(site.Keepalived()), 0o644))
 	var log strings.Builder
 	director := exec.Command("sh", "-ec", containerStart, "sh", program, "director", "-f", file)
 	director.Stdout, director.Stderr = &log, &log
 	director.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS}
-	if err := site.Director.Do(director.Start); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, site.Director.Do(director.Start))
 	t.Cleanup(func() {
 		_ = director.Process.Signal(syscall.SIGTERM) // Wait tells if it has ended before
 		if err := director.Wait(); err != nil || t.Failed() {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -37,9 +38,7 @@ func TestSlowNewConnectionsSurvive(t *testing.T) {
 			text := poolOf(cfg, row.family, "quick_probe", 1, 2, 3)
 			text = strings.NewReplacer("delay_loop 0.2", "delay_loop 3600", "connect_timeout 1", "connect_timeout 60\n   warmup 0").Replace(text)
 			c, _ := directed(t, cfg, text)
-			if err := c.QuietPorts(httpPort); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, c.QuietPorts(httpPort))
 			eventually(t, limit, func() string {
 				if log := c.run(lab.Director, "drover logs"); strings.Count(log, "success.") < len(lab.Servers) {
 					return "not every check has passed:\n" + log
@@ -52,9 +51,7 @@ func TestSlowNewConnectionsSurvive(t *testing.T) {
 				check(t, "removals by the flood", []string(nil), c.removals())
 			}
 			release := c.holdRepeatedSYNs()
-			if err := row.fault(c); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, row.fault(c))
 			c.connectUntilRemoval(row.family, release)
 			removals := c.removals()
 			if len(removals) != 1 || !strings.Contains(removals[0], "["+c.Topology.Addr("rs2", row.family).String()+"]") || !strings.Contains(removals[0], "quick probe") {
@@ -128,8 +125,6 @@ func (c *cluster) floodUntilProbed() {
 func (c *cluster) accepted(node string) int {
 	c.t.Helper()
 	n, err := c.Accepted(node)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	return n
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // pool is a virtual server of the lab's VIP, with a TCP_CHECK each second for each server.
@@ -46,9 +47,7 @@ func poolOf(c lab.Config, f lab.Family, more string, servers ...int) string {
 func directed(t *testing.T, cfg lab.Config, text string) (*cluster, string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	cfg.Keepalived, cfg.Family = file, cmp.Or(cfg.Family, lab.V4)
 	return newCluster(t, cfg), file
 }
@@ -68,9 +67,7 @@ func (c *cluster) process(node string) lab.Process {
 // signal sends a signal to a process. After SIGKILL and SIGSTOP it waits until all threads have obeyed.
 func (c *cluster) signal(p lab.Process, s unix.Signal) {
 	c.t.Helper()
-	if err := unix.Kill(p.PID, s); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, unix.Kill(p.PID, s))
 	switch s {
 	case unix.SIGKILL:
 		c.awaitExit(p)
@@ -101,9 +98,7 @@ func (c *cluster) awaitExit(p lab.Process) {
 	if errors.Is(err, unix.ESRCH) || errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOENT) {
 		return // it is reaped, or being reaped: the error depends on the kernel's version
 	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	defer unix.Close(fd)
 	eventually(c.t, limit, func() string {
 		if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 20); n < 1 {

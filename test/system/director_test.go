@@ -18,15 +18,14 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 // stopServer ends a real server's web server.
 func (c *cluster) stopServer(server string) {
 	c.t.Helper()
-	if err := c.StopServer(c.t.Context(), server); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, c.StopServer(c.t.Context(), server))
 }
 
 // direct starts a director, and waits until it has applied its configuration. Its socket answers before that.
@@ -45,9 +44,7 @@ func (c *cluster) startDirector(file string, with ...func(*exec.Cmd)) *exec.Cmd 
 	for _, f := range with {
 		f(cmd)
 	}
-	if err := c.Start(lab.Director, cmd); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, c.Start(lab.Director, cmd))
 	c.t.Cleanup(func() {
 		_ = cmd.Process.Signal(unix.SIGTERM)
 		_ = cmd.Wait()
@@ -73,9 +70,7 @@ func (c *cluster) awaitSaved(texts ...string) {
 func (c *cluster) snapshot() status.Snapshot {
 	c.t.Helper()
 	var s status.Snapshot
-	if err := json.Unmarshal([]byte(c.run(lab.Director, "drover status --json")), &s); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, json.Unmarshal([]byte(c.run(lab.Director, "drover status --json")), &s))
 	return s
 }
 
@@ -140,9 +135,7 @@ func TestDirector(t *testing.T) {
 					t.Errorf("checks --why says:\n%s", why)
 				}
 			})
-			if err := c.StartServer(t.Context(), "rs1"); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, c.StartServer(t.Context(), "rs1"))
 			inBoth(func(f lab.Family) {
 				c.servesBy(f, "11=1 12=1 13=1")
 				check(t, "who answers", []string{"rs1", "rs2", "rs3"}, serverNames(c.servers(f, 9)))
@@ -214,9 +207,7 @@ func TestDirectorReload(t *testing.T) {
 	c.ipvsadm("-A -t 192.0.2.200:80 -s wlc")
 	sessions := c.openAll(lab.V4, 20)
 	write := func(text string) {
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 		c.signal(c.process(lab.Director), unix.SIGHUP)
 	}
 	refused := func(reason string) {
@@ -233,17 +224,13 @@ func TestDirectorReload(t *testing.T) {
 	refused("its block is not closed")
 	write(strings.Replace(pool(cfg, "", 1, 2), "lb_algo rr", "lb_algo rrr", 1))
 	refused("did you mean rr?")
-	if err := os.Remove(file); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Remove(file))
 	c.signal(c.process(lab.Director), unix.SIGHUP)
 	refused("no such file")
 	write(pool(cfg, "", 1, 2, 3) + strings.Replace(pool(cfg, "", 1), "192.0.2.100 80", "192.0.2.100 8080", 1))
 	c.serves("11=1 12=1 13=1")
 	next := filepath.Join(t.TempDir(), "next.conf")
-	if err := os.WriteFile(next, []byte(pool(cfg, "", 2, 3)), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(next, []byte(pool(cfg, "", 2, 3)), 0o644))
 	plan, err := c.try(lab.Director, "drover plan -f "+next)
 	if err == nil || !strings.Contains(plan, "[192.0.2.11]:tcp:80 is removed: 10 connections would end") || !strings.Contains(plan, "- [192.0.2.100]:tcp:8080") {
 		t.Errorf("the plan says, with %v:\n%s", err, plan)
@@ -294,9 +281,7 @@ func TestSlowReloadUnderLoad(t *testing.T) {
 			text = strings.Replace(text, "lb_algo rr", "lb_algo wlc", 1) + strings.Replace(pool(cfg, "", 1), "192.0.2.100 80", "192.0.2.100 8080", 1)
 			text = strings.Replace(text, "80 {\n  TCP", "80 {\n  weight 7\n  TCP", 1)
 		}
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 		c.run(lab.Director, "drover reload")
 		awaitSent(t, sent, 500*(i+1))
 	}

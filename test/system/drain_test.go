@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -33,9 +34,7 @@ func (c *cluster) drainOne(f lab.Family) {
 	var open []*session
 	for range 6 {
 		s, err := c.open(c.t.Context(), f)
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		must.NoError(c.t, err)
 		c.t.Cleanup(func() { s.conn.Close() })
 		open = append(open, s)
 	}
@@ -72,9 +71,7 @@ func TestSlowDrainWaits(t *testing.T) {
 	c.ipvsadm("-E -s rr -p 300 -t " + c.vip(lab.V4, 80))
 	c.ipvsadm("--set 0 3 0") // closed connections stay for so long, not for two minutes
 	s, err := c.open(t.Context(), lab.V4)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	other := map[string]string{"rs1": "rs2", "rs2": "rs1"}[s.server]
 	drained := make(chan error, 1)
 	go func() {
@@ -94,9 +91,7 @@ func TestSlowDrainWaits(t *testing.T) {
 	case <-time.After(2 * time.Second):
 	}
 	s.conn.Close()
-	if err := <-drained; err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, <-drained)
 	eventually(t, limit, func() string {
 		if strings.Join(c.servers(lab.V4, 1), "") == other {
 			return ""

@@ -13,6 +13,7 @@ import (
 	"github.com/mdlayher/packet"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -66,9 +67,7 @@ func (c *cluster) narrowEcho(f lab.Family) {
 func (c *cluster) echoSocket(f lab.Family) *net.UDPConn {
 	c.t.Helper()
 	conn, err := c.dial(c.t.Context(), "udp", c.vip(f, echoPort))
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	c.t.Cleanup(func() { conn.Close() })
 	return conn.(*net.UDPConn)
 }
@@ -89,9 +88,7 @@ func (c *cluster) secondSocket(f lab.Family) *net.UDPConn {
 		conn, err = dialer.DialContext(c.t.Context(), "udp", c.vip(f, echoPort))
 		return err
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	c.t.Cleanup(func() { conn.Close() })
 	return conn.(*net.UDPConn)
 }
@@ -100,9 +97,7 @@ func (c *cluster) secondSocket(f lab.Family) *net.UDPConn {
 func (c *cluster) wantEcho(f lab.Family, conn *net.UDPConn, i int, want []byte) (ok bool) {
 	c.t.Helper()
 	answer := make([]byte, 2*largeDatagram)
-	if err := conn.SetReadDeadline(time.Now().Add(echoTimeout)); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, conn.SetReadDeadline(time.Now().Add(echoTimeout)))
 	n, err := conn.Read(answer)
 	if err != nil || !bytes.HasSuffix(answer[:n], want) {
 		c.t.Errorf("%s: datagram %d: %d bytes, %v; %v", f, i, n, err, c.run(lab.Director, "drover incident"))
@@ -134,9 +129,7 @@ func (c *cluster) echoReversed(f lab.Family, n int) {
 	for i := range n {
 		sent := fmt.Appendf(bytes.Repeat([]byte("y"), largeDatagram-8), "%8d", i)
 		frames, err := c.fragments(from, to, uint32(0x4000+i), sent, 1304)
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		must.NoError(c.t, err)
 		for j := len(frames) - 1; j >= 0; j-- {
 			if _, err := raw.WriteTo(frames[j], &packet.Addr{HardwareAddr: frames[j][:6]}); err != nil {
 				c.t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -20,9 +21,7 @@ func (c *cluster) serveFTP(node string) {
 	c.t.Helper()
 	// Not below the test's folder: vsftpd gives up root, and must still reach its files.
 	root, err := os.MkdirTemp("", "drover-ftp-")
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	c.t.Cleanup(func() {
 		if err := os.RemoveAll(root); err != nil {
 			c.t.Error(err)
@@ -47,15 +46,11 @@ xferlog_enable=NO
 		os.WriteFile(filepath.Join(files, "who"), []byte(node), 0o644),
 		os.WriteFile(filepath.Join(files, "large"), pattern(megabyte), 0o644),
 		os.WriteFile(filepath.Join(root, "vsftpd.conf"), []byte(config), 0o600))
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	var output bytes.Buffer
 	cmd := exec.Command("vsftpd", filepath.Join(root, "vsftpd.conf"))
 	cmd.Stdout, cmd.Stderr = &output, &output
-	if err := c.Do(node, cmd.Start); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, c.Do(node, cmd.Start))
 	c.t.Cleanup(func() {
 		if err := cmd.Process.Kill(); err != nil {
 			c.t.Errorf("vsftpd on %s: %v: %s", node, err, output.String())

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -90,16 +91,12 @@ func TestFullNAT(t *testing.T) {
 
 			saved := filepath.Join(t.TempDir(), "saved")
 			before := c.ipvsadm("-Sn")
-			if err := os.WriteFile(saved, []byte(c.run(lab.Director, "drover save")), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(saved, []byte(c.run(lab.Director, "drover save")), 0o600))
 			c.ipvsadm("-Q -t 192.0.2.100:80 -z 192.0.2.200")
 			c.run(lab.Director, "drover restore "+saved)
 			check(t, "restored", before, c.ipvsadm("-Sn"))
 
-			if err := os.WriteFile(file, []byte(own), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file, []byte(own), 0o644))
 			c.signal(c.process(lab.Director), unix.SIGHUP)
 			c.awaitOutput("ip address show", "200/", false)
 		})
@@ -123,9 +120,7 @@ func TestSlowFullNATPortsRunOut(t *testing.T) {
 	if err == nil {
 		err = os.WriteFile(file, []byte(metrics+fullNATService("192.0.2.100 53", "UDP", "", "198.51.100.11 53", "")), 0o644)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	c.signal(c.process(lab.Director), unix.SIGHUP)
 	c.awaitOutput("ipvsadm -Ln", "FullNat", true)
 	port := 1024
@@ -174,9 +169,7 @@ http {
 		t.Fatal(err)
 	}
 	nginx := exec.CommandContext(t.Context(), "nginx", "-p", folder, "-c", conf, "-e", "stderr")
-	if err := c.Start("rs1", nginx); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, c.Start("rs1", nginx))
 	t.Cleanup(func() { _ = nginx.Wait() }) // the context has killed it
 	for _, f := range []lab.Family{lab.V4, lab.V6} {
 		c.awaitOutput("ipvsadm -Ln -t "+c.vip(f, httpPort), "FullNat", true) // with alpha, only after a check has passed

@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -57,16 +58,12 @@ func (r *reader) cookie(node string) (cookie uint64) {
 	if err == nil {
 		err = l.Do(node, func() (err error) { cookie, err = namespace.Cookie(); return err })
 	}
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 	return cookie
 }
 
 func (r *reader) save(name string, lines []string) {
-	if err := os.WriteFile(filepath.Join(r.folder, name), []byte(strings.Join(lines, "\n")+"\n"), 0o644); err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, os.WriteFile(filepath.Join(r.folder, name), []byte(strings.Join(lines, "\n")+"\n"), 0o644))
 }
 
 // do types a command, and returns what the page should show below it.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/ipv6"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -167,16 +168,12 @@ func TestPing(t *testing.T) {
 		c.balance(f, lab.Servers...)
 		before := c.counter("pass", "protocol")
 		socket, err := c.listenICMP(f, time.Now().Add(echoTimeout))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		defer socket.Close()
 		vip := c.Topology.VIP(f)
 		sent := &icmp.Echo{ID: os.Getpid() & 0xffff, Seq: 1, Data: []byte("ping")}
 		request, err := (&icmp.Message{Type: icmpOf[f].echo, Body: sent}).Marshal(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		begin := time.Now()
 		if _, err := socket.WriteTo(request, &net.IPAddr{IP: vip.AsSlice()}); err != nil {
 			t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -39,16 +40,12 @@ func TestSlowSaveRestore(t *testing.T) {
 		}
 	}
 	file := filepath.Join(t.TempDir(), "saved")
-	if err := os.WriteFile(file, []byte(first), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(first), 0o600))
 	c.run(lab.Director, "drover datapath unload")
 	c.run(lab.Director, "drover restore "+file)
 	check(t, "save after restore", first, c.run(lab.Director, "drover save"))
 	broken := strings.Replace(first, "mark add --mark 7", "mark add --mark seven", 1)
-	if err := os.WriteFile(file, []byte(broken), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(broken), 0o600))
 	if _, err := c.try(lab.Director, "drover restore "+file); err == nil || !strings.Contains(err.Error(), "seven") {
 		t.Errorf("a mark that is no number: %v", err)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -82,9 +83,7 @@ func (c *cluster) footprint() footprint {
 		}
 		return err
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	for line := range strings.Lines(c.run(lab.Director, "ip neigh show")) {
 		if fields := strings.Fields(line); slices.Contains(fields, "managed") {
 			found.Neighbours = append(found.Neighbours, fields[0])
@@ -201,9 +200,7 @@ func (c *cluster) attachForeign(name string) uint32 {
 		Name: "theirs", Type: ebpf.XDP, License: "GPL", Flags: unix.BPF_F_XDP_HAS_FRAGS,
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, 2), asm.Return()}, // XDP_PASS
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	defer program.Close()
 	err = c.Do(lab.Director, func() error {
 		link, err := netlink.LinkByName(name)
@@ -212,13 +209,9 @@ func (c *cluster) attachForeign(name string) uint32 {
 		}
 		return netlink.LinkSetXdpFdWithFlags(link, program.FD(), unix.XDP_FLAGS_DRV_MODE)
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	info, err := program.Info()
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	id, _ := info.ID()
 	return uint32(id)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -23,9 +24,7 @@ func (c *cluster) serveOn(node string, port uint16) {
 		listener, err = net.Listen("tcp", fmt.Sprintf(":%d", port))
 		return err
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	server := &http.Server{Handler: lab.Handler(node), ReadHeaderTimeout: limit}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
@@ -182,9 +181,7 @@ func (c *cluster) echoToDirector(f lab.Family) {
 		conn, err = net.Dial("udp", c.vip(f, echoPort))
 		return err
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	defer conn.Close()
 	if _, err := conn.Write(sent); err != nil {
 		c.t.Fatal(err)

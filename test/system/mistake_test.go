@@ -14,6 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/mistake"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -143,9 +144,7 @@ func (c *cluster) failToBreak() {
 	if err == nil { // the edit then misses its line
 		err = os.WriteFile(file, []byte(strings.ReplaceAll(string(text), "100 80 {", "100 80  {")), 0o644)
 	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	before := c.setup()
 	m, _ := mistake.Find("no-mark-rule")
 	if _, err := mistake.Break(c.t.Context(), c.Lab, m); err == nil || c.mistake() != "" {
@@ -162,9 +161,7 @@ func (c *cluster) setup() map[string][]string {
 	setup := map[string][]string{}
 	for _, node := range c.Topology.Nodes {
 		out, err := c.Exec(c.t.Context(), node, "sh", "-c", script)
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		must.NoError(c.t, err)
 		for line := range strings.Lines(string(out)) {
 			words := strings.Fields(line)
 			if len(words) > 3 && words[0] == "LISTEN" {
@@ -176,9 +173,7 @@ func (c *cluster) setup() map[string][]string {
 	}
 	for _, node := range c.Topology.DirectorNodes() {
 		text, err := os.ReadFile(c.DirectorFile(node))
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		must.NoError(c.t, err)
 		setup[node] = append(setup[node], string(text))
 	}
 	return setup

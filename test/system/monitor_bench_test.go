@@ -20,14 +20,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestBenchStream measures a director's CPU time with 0, 1 and 100 readers of the stream. Every server has traffic.
 func TestBenchStream(t *testing.T) {
 	options, err := rounds.FromEnvironment(3)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	table := rounds.Table{
 		Title:   "CPU time of the director, in ms each second",
 		Columns: []string{"services of 10 servers", "encoding", "no reader", "1 reader", "100 readers", "100 / 1", "kB an update"},
@@ -76,9 +75,7 @@ func busySite(t *testing.T, services int) *watchedSite {
 		t.Cleanup(func() { sockets[i].Close() })
 	}
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	if err := os.WriteFile(file, text.Bytes(), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, text.Bytes(), 0o644))
 	director := c.direct(file)
 	go func() {
 		for tick := time.Tick(time.Second); t.Context().Err() == nil; <-tick {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -22,16 +23,12 @@ func TestSlowNames(t *testing.T) {
 	for _, rs := range lab.Servers {
 		fmt.Fprintf(&text, "%s %s\n", c.Topology.Addr(rs, lab.V4), rs)
 	}
-	if err := os.WriteFile(hosts, []byte(text.String()), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(hosts, []byte(text.String()), 0o644))
 	// The mount ends with the shell, which the lab gives a mount namespace of its own.
 	script := "mount --bind " + hosts + " /etc/hosts && ipvsadm -A -t web:http -s rr && " +
 		"ipvsadm -a -t web:http -r rs1 && ipvsadm -a -t web:http -r rs2:http && ipvsadm -L"
 	out, err := c.Exec(t.Context(), lab.Director, "sh", "-c", script)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	_, listing, _ := strings.Cut(string(out), "\n") // without the version
 	check(t, "listing", `Prot LocalAddress:Port Scheduler Flags
   -> RemoteAddress:Port           Forward Weight ActiveConn InActConn

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -90,9 +91,7 @@ func (c *cluster) stopForwarding() {
 func (c *cluster) sysctl(node, name, value string) {
 	c.t.Helper()
 	err := c.Do(node, func() error { return os.WriteFile(filepath.Join("/proc/sys", name), []byte(value), 0o644) })
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 }
 
 // way is the director's interface towards the servers.
@@ -252,18 +251,14 @@ func (c *cluster) firstRequest(f lab.Family, server string) time.Duration {
 	c.addServer(f, server)
 	begin := time.Now()
 	conn, err := c.dial(c.t.Context(), "tcp", c.vip(f, httpPort))
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	defer conn.Close()
 	took := time.Since(begin)
 	info, err := tcpInfo(conn.(*net.TCPConn))
 	if err == nil {
 		err = (&session{conn: conn, reader: bufio.NewReader(conn)}).post(10)
 	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	if info.Total_retrans > 0 { // the round trip is that of the last SYN
 		return took
 	}

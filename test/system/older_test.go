@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/release"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -64,9 +65,7 @@ func TestSlowOlderDataPath(t *testing.T) {
 			// On another port of the servers: they would take two connections from one port of the client for one.
 			text += strings.NewReplacer("192.0.2.100", c.Topology.Addr(lab.Director, lab.V4).String(), " 8080 {", " 80 {").Replace(pool(cfg, "", 1, 2, 3))
 			file := filepath.Join(t.TempDir(), "keepalived.conf")
-			if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 			first := c.direct(file, func(cmd *exec.Cmd) { cmd.Path = old })
 			c.isMaster()
 			c.answers("the older version")
@@ -99,9 +98,7 @@ func TestSlowOlderDataPath(t *testing.T) {
 
 func (c *cluster) end(cmd *exec.Cmd) {
 	c.t.Helper()
-	if err := cmd.Process.Signal(unix.SIGTERM); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, cmd.Process.Signal(unix.SIGTERM))
 	if err := cmd.Wait(); err != nil {
 		c.t.Errorf("the director ends: %v", err)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -20,16 +21,12 @@ func TestSlowReloadWithoutInclude(t *testing.T) {
 	write := func(name, port string) string {
 		t.Helper()
 		path := filepath.Join(folder, name)
-		if err := os.WriteFile(path, []byte(strings.Replace(pool(cfg, "", 1, 2), "192.0.2.100 80", "192.0.2.100 "+port, 1)), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(strings.Replace(pool(cfg, "", 1, 2), "192.0.2.100 80", "192.0.2.100 "+port, 1)), 0o644))
 		return path
 	}
 	remove := func(path string) {
 		t.Helper()
-		if err := os.Remove(path); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Remove(path))
 	}
 	named, one := write("named.conf", "8080"), write("one.part", "8081")
 	c, file := directed(t, cfg, "include "+named+"\ninclude "+folder+"/*.part\n"+pool(cfg, "", 1, 2))

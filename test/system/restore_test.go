@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -86,9 +87,7 @@ func (c *cluster) restore(rules string) time.Duration {
 	cmd := c.Command(c.t.Context(), "ipvsadm-restore")
 	var out bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(rules), &out, &out
-	if err := c.Start(lab.Director, cmd); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, c.Start(lab.Director, cmd))
 	if err := cmd.Wait(); err != nil {
 		c.t.Fatalf("restore: %v: %s", err, out.String())
 	}
@@ -101,9 +100,7 @@ func (c *cluster) killRestore(rules string, within time.Duration) (killed bool) 
 	cmd := c.Command(c.t.Context(), "ipvsadm-restore")
 	var stderr bytes.Buffer
 	cmd.Stdin, cmd.Stderr = strings.NewReader(rules), &stderr
-	if err := c.Start(lab.Director, cmd); err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, c.Start(lab.Director, cmd))
 	timer := time.AfterFunc(rand.N(within), func() { _ = cmd.Process.Kill() })
 	defer timer.Stop()
 	_ = cmd.Wait() // the state tells how it ended

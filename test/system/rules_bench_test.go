@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestBenchConnectionRoutes measures the routes that read a table of two million connections, each of another client, beside
@@ -26,9 +27,7 @@ func TestBenchConnectionRoutes(t *testing.T) {
 	c.balance(lab.V6, "rs1")
 	c.adoptMany(connections)
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	if err := os.WriteFile(file, []byte(steadyPool), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(steadyPool), 0o644))
 	pid := c.direct(file).Process.Pid
 	measure := func(name string, f func()) {
 		var took []time.Duration
@@ -66,7 +65,5 @@ func (c *cluster) adoptMany(n int) {
 		}
 		return err
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 }

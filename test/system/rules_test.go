@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -65,9 +66,7 @@ const steadyPool = `virtual_server 192.0.2.100 80 {
 func (c *cluster) retype(how string) {
 	c.t.Helper()
 	want, err := os.ReadFile("testdata/rules.txt")
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	var got strings.Builder
 	for line := range strings.Lines(string(want)) {
 		if command, ok := strings.CutPrefix(line, "# "); ok {
@@ -81,8 +80,6 @@ func (c *cluster) retype(how string) {
 func (c *cluster) typeLine(line string) string {
 	c.t.Helper()
 	out, err := c.Exec(c.t.Context(), lab.Director, "sh", "-c", "("+line+") 2>&1 || echo exit $?")
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	return string(out)
 }

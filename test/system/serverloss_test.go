@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -39,9 +40,7 @@ func TestServerLoss(t *testing.T) {
 			var streams []*stream
 			for range lab.Servers { // round robin: one of each
 				s, err := c.stream(lab.V4, streamSize)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				t.Cleanup(func() { s.conn.Close() })
 				streams = append(streams, s)
 			}
@@ -87,9 +86,7 @@ func killServer(t *testing.T, c *cluster, streams []*stream) {
 	lost, others := split(t, streams)
 	for _, p := range c.Status().Processes {
 		if p.Node == "rs1" {
-			if err := syscall.Kill(p.PID, syscall.SIGKILL); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, syscall.Kill(p.PID, syscall.SIGKILL))
 		}
 	}
 	begin := time.Now()

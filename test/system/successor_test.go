@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -35,14 +36,10 @@ func TestSuccessor(t *testing.T) {
 			}
 			folder := t.TempDir()
 			alone := filepath.Join(folder, "keepalived.conf")
-			if err := os.WriteFile(alone, []byte(instance), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(alone, []byte(instance), 0o644))
 			pid := func(kind string) string { return filepath.Join(folder, kind) }
 			cmd := c.Command(t.Context(), "keepalived", "-n", "-l", "-P", "-f", alone, "-p", pid("pid"), "-r", pid("vrrp"), "-b", pid("bfd"))
-			if err := c.Start(lab.Director, cmd); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, c.Start(lab.Director, cmd))
 			defer func() {
 				_ = cmd.Process.Signal(unix.SIGTERM)
 				_ = cmd.Wait()
@@ -102,9 +99,7 @@ func (c *cluster) isAnswered() bool {
 		_, err = conn.Write([]byte("where is it?"))
 		return err
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.NoError(c.t, err)
 	for {
 		switch out := c.run(lab.Gate, "ip neigh show to "+vip); {
 		case strings.Contains(out, "lladdr"):

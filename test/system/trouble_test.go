@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -33,9 +34,7 @@ func TestSlowTrouble(t *testing.T) {
 	c.awaitExit(first)
 	supervisor := newSupervisor(t)
 	full, err := os.OpenFile("/dev/full", os.O_WRONLY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer full.Close()
 	d := c.startDirector(file, supervisor.watch, func(cmd *exec.Cmd) {
 		cmd.Args = append(cmd.Args, "-d")
@@ -53,9 +52,7 @@ func TestSlowTrouble(t *testing.T) {
 		}
 		return ""
 	})
-	if err := c.StartServer(t.Context(), "rs1"); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, c.StartServer(t.Context(), "rs1"))
 	c.serves("11=1 13=1")
 	supervisor.hears("WATCHDOG=1")
 	c.signal(lab.Process{PID: d.Process.Pid}, unix.SIGHUP)
@@ -68,9 +65,7 @@ func TestSlowTrouble(t *testing.T) {
 func fullDisk(t *testing.T) string {
 	t.Helper()
 	folder := t.TempDir()
-	if err := unix.Mount("tmpfs", folder, "tmpfs", 0, "size=4k"); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, unix.Mount("tmpfs", folder, "tmpfs", 0, "size=4k"))
 	t.Cleanup(func() {
 		if err := unix.Unmount(folder, unix.MNT_DETACH); err != nil {
 			t.Error(err)
@@ -95,9 +90,7 @@ func newSupervisor(t *testing.T) *supervisor {
 	// Not in t.TempDir: a subtest's name makes that too long for a socket. Closing the socket leaves the file to the run's end.
 	s := &supervisor{t: t, path: filepath.Join(os.TempDir(), fmt.Sprint("notify-", labsMade.Add(1)))}
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: s.path, Net: "unixgram"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
 	go func() {
 		for buffer := make([]byte, 4096); ; {

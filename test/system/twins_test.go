@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -23,9 +24,7 @@ func (w twin) run(line string) string { w.t.Helper(); return w.cluster.run(w.nod
 func (w twin) counted(name string) uint64 {
 	w.t.Helper()
 	var s datapath.Status
-	if err := json.Unmarshal([]byte(w.run("drover datapath status --json")), &s); err != nil {
-		w.t.Fatal(err)
-	}
+	must.NoError(w.t, json.Unmarshal([]byte(w.run("drover datapath status --json")), &s))
 	var n uint64
 	for _, c := range s.Counters {
 		if c.Name == name {
@@ -49,9 +48,7 @@ func (c *cluster) streamFrom(f lab.Family, server string, first int) *stream {
 	defer setRange(before)
 	for {
 		s, err := c.stream(f, 4*megabyte)
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		must.NoError(c.t, err)
 		if s.server == server {
 			c.t.Cleanup(func() { s.conn.Close() })
 			return s

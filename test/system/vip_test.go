@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -47,9 +48,7 @@ func TestSlowVIPByVRRP(t *testing.T) {
 	instance := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 150\n version 3\n advert_int 0.2\n" +
 		" track_file {\n maintenance\n }\n virtual_ipaddress {\n 192.0.2.100/32\n }\n}\n"
 	number := filepath.Join(t.TempDir(), "maintenance")
-	if err := os.WriteFile(number, []byte("0"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(number, []byte("0"), 0o644))
 	c, _ := directed(t, cfg, "track_file maintenance {\n file "+number+"\n weight 0\n}\n"+instance+pool(cfg, "", 1, 2, 3))
 	state := func(want string) {
 		t.Helper()
@@ -72,9 +71,7 @@ func TestSlowVIPByVRRP(t *testing.T) {
 	if text := standby(); strings.Contains(text, "standby") {
 		t.Errorf("MASTER, and the data path says:\n%s", text)
 	}
-	if err := os.WriteFile(number, []byte("1"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(number, []byte("1"), 0o644))
 	state("FAULT")
 	eventually(t, limit, func() string {
 		if text := standby(); !strings.Contains(text, "standby") {
@@ -96,9 +93,7 @@ func TestSlowVIPByVRRP(t *testing.T) {
 	if !strings.Contains(why, "says 1") || !strings.Contains(c.run(lab.Director, "drover logs"), "(VI_1) Entering FAULT STATE") {
 		t.Errorf("drover vrrp says:\n%s", why)
 	}
-	if err := os.WriteFile(number, []byte("0"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(number, []byte("0"), 0o644))
 	state("MASTER")
 	c.hangs(c.process(lab.Director))
 	c.signal(c.process(lab.Director), unix.SIGTERM)
@@ -176,12 +171,8 @@ func TestSlowVMACBalances(t *testing.T) {
 	ask("with a VMAC")
 	atVMAC(true)
 	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte(strings.Replace(string(text), " use_vmac\n", "", 1)), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
+	must.NoError(t, os.WriteFile(file, []byte(strings.Replace(string(text), " use_vmac\n", "", 1)), 0o644))
 	c.run(lab.Director, "drover reload")
 	has(false)
 	atVMAC(false)

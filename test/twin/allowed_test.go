@@ -10,15 +10,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestListed: docs/features.md has the entry of each allowance.
 func TestListed(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../docs/features.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, a := range append([]allowance{{entry: vmacNames}}, allowances...) {
 		if !strings.Contains(string(text), "- **"+a.entry) {
 			t.Errorf("docs/features.md lacks %q", a.entry)
@@ -47,9 +46,7 @@ func stuckMoment(t *testing.T) *moment {
 	if err == nil {
 		m.config, _, err = config.Load(path, config.Options{})
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	m.keepalived = observation{
 		"running": "yes", "state V1": "BACKUP", "priority V1": "100", "link e0": "up",
 		"address 192.0.2.1/24": "dev e0 scope 0", "subnet 192.0.2.0/24 table 254": "type 1 via <nil> dev e0 metric 0 scope 253",

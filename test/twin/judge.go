@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 //go:embed testdata
@@ -19,15 +21,11 @@ var testdata embed.FS
 func Kept(t *testing.T) []Scenario {
 	t.Helper()
 	entries, err := testdata.ReadDir("testdata")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var all []Scenario
 	for _, entry := range entries {
 		text, err := testdata.ReadFile("testdata/" + entry.Name())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		all = append(all, Parse(strings.TrimSuffix(entry.Name(), ".txt"), string(text)))
 	}
 	return all

@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/binary"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -40,9 +41,7 @@ func TestMain(m *testing.M) {
 func newJudge(t *testing.T) *Judge {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "drover")
-	if err := binary.Install(program); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, binary.Install(program))
 	mountPins(t)
 	return &Judge{Drover: program, Advert: 100 * time.Millisecond, Parallel: *parallel, Shrink: *shrinks, Repeats: *repeats}
 }
@@ -93,9 +92,7 @@ func named(t *testing.T, name string) Scenario {
 		return Generate(seed, Length)
 	}
 	text, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return Parse(name, string(text))
 }
 

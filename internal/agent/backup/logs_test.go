@@ -9,6 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/binlog"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestEndAfterFailover: the logs that follow the backup end with its server. The new primary's log began before that, and goes on.
@@ -19,15 +20,11 @@ func TestEndAfterFailover(t *testing.T) {
 		noted, refused bool
 	}{{-time.Hour, false, false}, {9 * time.Second, false, false}, {time.Minute, true, false}, {2 * time.Minute, false, true}} {
 		site, err := Open(t.Context(), Config{Repository: store.Config{Path: t.TempDir()}}, t.TempDir())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		defer site.Close()
 		for key, until := range map[string]time.Time{"1-a/log": died, "2-b/log": died.Add(c.more)} {
 			log := binlog.Log{Key: key, Server: 7, Created: died.Add(-24 * time.Hour), Until: until}
-			if err := site.repo.PutRecord(t.Context(), binlog.Folder+"/"+key+"/log.json", log); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, site.repo.PutRecord(t.Context(), binlog.Folder+"/"+key+"/log.json", log))
 		}
 		b := &catalog.Backup{Entry: catalog.Entry{Database: &catalog.Database{Position: binlog.Position{Log: "1-a/log"}}}}
 		r := restore{Site: site, Request: Request{End: true}, chain: chain{b}}

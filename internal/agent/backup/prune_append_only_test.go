@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/agent/backup/served"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A servedStore reads, writes and removes through Serve.
@@ -45,19 +46,19 @@ func appendOnlySite(t *testing.T, days int) *Site {
 	time.Sleep(time.Until(january(20)))
 	s := siteToPrune(t)
 	files, err := s.repo.List(t.Context(), "")
-	must(t, err)
+	must.NoError(t, err)
 	for _, f := range files {
-		must(t, os.Chtimes(s.Repository.Path+"/"+f.Name, january(5), january(5)))
+		must.NoError(t, os.Chtimes(s.Repository.Path+"/"+f.Name, january(5), january(5)))
 	}
 	f, err := served.Open(s.Repository.Path)
-	must(t, err)
-	must(t, errors.Join(f.SetDays(days), f.Close()))
+	must.NoError(t, err)
+	must.NoError(t, errors.Join(f.SetDays(days), f.Close()))
 	ours, theirs := net.Pipe()
 	done := make(chan error)
 	go func() { done <- Serve(t.Context(), s.Repository.Path, theirs) }()
 	c, err := sftp.NewClientPipe(ours, ours)
-	must(t, err)
-	t.Cleanup(func() { must(t, errors.Join(c.Close(), <-done)) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, errors.Join(c.Close(), <-done)) })
 	s.repo.Store = servedStore{s.repo.Store, c}
 	return s
 }
@@ -89,18 +90,18 @@ func TestForgedBackupsExpireNothing(t *testing.T) {
 				s := appendOnlySite(t, row.days)
 				s.Keep = row.keep
 				_, err := s.Prune(t.Context(), true)
-				must(t, err)
+				must.NoError(t, err)
 				wantFolders(t, s, all)
 				for _, record := range row.records {
 					switch r := record.(type) {
 					case *catalog.Entry:
-						must(t, r.Commit(t.Context(), s.repo))
+						must.NoError(t, r.Commit(t.Context(), s.repo))
 					case binlog.Log:
-						must(t, s.repo.PutRecord(t.Context(), "binlog/"+r.Key+"/log.json", r))
+						must.NoError(t, s.repo.PutRecord(t.Context(), "binlog/"+r.Key+"/log.json", r))
 					}
 				}
 				_, err = s.Prune(t.Context(), false)
-				must(t, err)
+				must.NoError(t, err)
 				wantFolders(t, s, row.want)
 			})
 		})
@@ -115,10 +116,10 @@ func TestAppendOnlyReportsItsFaults(t *testing.T) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		}
-		must(t, os.MkdirAll(s.pending(idOf(4)), 0o700))
+		must.NoError(t, os.MkdirAll(s.pending(idOf(4)), 0o700))
 		_, err := s.tidy(t.Context()) // an interrupted backup is no fault
-		must(t, err)
-		must(t, os.Truncate(s.Repository.Path+"/"+served.PolicyName, 0))
+		must.NoError(t, err)
+		must.NoError(t, os.Truncate(s.Repository.Path+"/"+served.PolicyName, 0))
 		fails("on the store's machine")
 		s.repo.Store = s.repo.Store.(servedStore).Store
 		fails("this login can change all of it")
@@ -128,8 +129,8 @@ func TestAppendOnlyReportsItsFaults(t *testing.T) {
 
 func TestLogNamesNoOtherFolder(t *testing.T) {
 	s := siteToPrune(t)
-	must(t, s.repo.PutRecord(t.Context(), "binlog/7/log.json", binlog.Log{Key: "../" + idOf(5), Server: 1}))
+	must.NoError(t, s.repo.PutRecord(t.Context(), "binlog/7/log.json", binlog.Log{Key: "../" + idOf(5), Server: 1}))
 	_, err := s.Prune(t.Context(), false)
-	must(t, err)
+	must.NoError(t, err)
 	wantFolders(t, s, "4 5 log5 log7")
 }

@@ -16,14 +16,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/binlog"
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func january(day int) time.Time { return time.Date(2026, 1, day, 0, 0, 0, 0, time.UTC) }
 func idOf(day int) string       { return fmt.Sprintf("202601%02d-000000-full-0000", day) }
@@ -32,16 +26,16 @@ func idOf(day int) string       { return fmt.Sprintf("202601%02d-000000-full-000
 // and 4 are unfinished.
 func siteToPrune(t *testing.T) *Site {
 	s, err := Open(t.Context(), Config{Repository: store.Config{Path: t.TempDir()}, Keep: catalog.Retention{Full: 1}}, t.TempDir())
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Close()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, s.Close()) })
 	for day := 1; day <= 5; day++ {
 		data := archive.File{Name: idOf(day) + "/data"}
-		must(t, s.repo.Put(t.Context(), data.Name, strings.NewReader("")))
+		must.NoError(t, s.repo.Put(t.Context(), data.Name, strings.NewReader("")))
 		if day%2 == 1 {
 			at := binlog.Position{Log: fmt.Sprint(day), Time: january(day)}
 			e := catalog.Entry{ID: idOf(day), Kind: catalog.Full, Time: at.Time, Database: &catalog.Database{Position: at, Archive: data, Notes: data}}
-			must(t, e.Commit(t.Context(), s.repo))
-			must(t, s.repo.PutRecord(t.Context(), "binlog/"+at.Log+"/log.json", binlog.Log{Key: at.Log, Server: 1, Until: at.Time}))
+			must.NoError(t, e.Commit(t.Context(), s.repo))
+			must.NoError(t, s.repo.PutRecord(t.Context(), "binlog/"+at.Log+"/log.json", binlog.Log{Key: at.Log, Server: 1, Until: at.Time}))
 		}
 	}
 	return s
@@ -51,7 +45,7 @@ func siteToPrune(t *testing.T) *Site {
 func wantFolders(t *testing.T, s *Site, want string) {
 	t.Helper()
 	files, err := s.repo.List(t.Context(), "")
-	must(t, err)
+	must.NoError(t, err)
 	var folders []string
 	for _, f := range files {
 		folders = append(folders, path.Dir(f.Name))
@@ -82,10 +76,10 @@ func TestPrune(t *testing.T) {
 				s := siteToPrune(t)
 				s.Keep = row.keep
 				planned, err := s.Prune(t.Context(), true)
-				must(t, err)
+				must.NoError(t, err)
 				wantFolders(t, s, all)
 				done, err := s.Prune(t.Context(), false)
-				must(t, err)
+				must.NoError(t, err)
 				wantFolders(t, s, row.want)
 				if diff := cmp.Diff(planned, done); diff != "" {
 					t.Errorf("(-dry run +run):\n%s", diff)
@@ -97,15 +91,15 @@ func TestPrune(t *testing.T) {
 
 func TestPruneKeepsABaseThatHasLostItsEntry(t *testing.T) {
 	s := siteToPrune(t)
-	must(t, (&catalog.Entry{ID: idOf(6), Kind: catalog.Incremental, Parent: idOf(2)}).Commit(t.Context(), s.repo))
+	must.NoError(t, (&catalog.Entry{ID: idOf(6), Kind: catalog.Incremental, Parent: idOf(2)}).Commit(t.Context(), s.repo))
 	_, err := s.Prune(t.Context(), false)
-	must(t, err)
+	must.NoError(t, err)
 	wantFolders(t, s, "2 4 5 6 log5")
 }
 
 func TestPruneStopsAtANewerFormat(t *testing.T) {
 	s := siteToPrune(t)
-	must(t, s.repo.Put(t.Context(), idOf(4)+"/backup.json", strings.NewReader(`{"version":99}`)))
+	must.NoError(t, s.repo.Put(t.Context(), idOf(4)+"/backup.json", strings.NewReader(`{"version":99}`)))
 	if _, err := s.Prune(t.Context(), false); !errors.Is(err, archive.ErrNewer) {
 		t.Errorf("got %v, want %v", err, archive.ErrNewer)
 	}
@@ -116,15 +110,15 @@ func TestPruneHeedsARunningVerify(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, done := siteToPrune(t), make(chan error)
 		lock, err := s.lock(t.Context(), verifying)
-		must(t, err)
+		must.NoError(t, err)
 		go func() {
 			_, err := s.Prune(t.Context(), false)
 			done <- err
 		}()
 		synctest.Wait()
-		must(t, s.repo.PutRecord(t.Context(), idOf(5)+"/verified.json", catalog.Check{Damage: "a wrong hash"}))
-		must(t, lock.Close())
-		must(t, <-done)
+		must.NoError(t, s.repo.PutRecord(t.Context(), idOf(5)+"/verified.json", catalog.Check{Damage: "a wrong hash"}))
+		must.NoError(t, lock.Close())
+		must.NoError(t, <-done)
 		wantFolders(t, s, "2 3 4 5 log3 log5")
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestHungPrimaryKeepsItsLeaseOnlyWithoutReplicas(t *testing.T) {
@@ -24,16 +25,16 @@ func TestLeaseEnds(t *testing.T) {
 		agent := func(name string) *lease { return &lease{store: shared.Client(), key: leaseKey, name: name} }
 		keys := func() store.State {
 			s, err := shared.Client().List(ctx, "")
-			must(t, err)
+			must.NoError(t, err)
 			return s
 		}
 		first, resumed, old := agent("db1"), agent("db1"), keys()
-		must(t, first.take(ctx))
+		must.NoError(t, first.take(ctx))
 		first.detach()
 		if agent("db2").giveBack(ctx, keys()); len(keys().Values) == 0 {
 			t.Error("db2 has freed the lease of db1")
 		}
-		if must(t, resumed.take(ctx)); !resumed.holds(old) {
+		if must.NoError(t, resumed.take(ctx)); !resumed.holds(old) {
 			t.Error("keys from before the lease end it")
 		}
 		if agent("db1").giveBack(ctx, keys()); resumed.holds(keys()) {
@@ -43,7 +44,7 @@ func TestLeaseEnds(t *testing.T) {
 		if time.Sleep(leaseTime); resumed.holds(old) {
 			t.Error("it lasts after it has expired")
 		}
-		must(t, resumed.take(ctx))
+		must.NoError(t, resumed.take(ctx))
 		resumed.detach()
 		if first.giveBack(ctx, keys()); len(keys().Values) > 0 {
 			t.Error("an agent frees only a lease that it has detached, not the one in its name")

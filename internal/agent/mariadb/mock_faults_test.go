@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/text/glob"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // faults are what can happen to a mock, in the words of a scenario.
@@ -127,7 +128,7 @@ func (s *site) inject(step string) {
 		m.triggers[statement] = func() { fault(m) }
 	case delayed:
 		d, err := time.ParseDuration(delay)
-		must(s.t, err)
+		must.NoError(s.t, err)
 		time.AfterFunc(d, func() { s.mu.Lock(); defer s.mu.Unlock(); fault(m) })
 	default:
 		fault(m)

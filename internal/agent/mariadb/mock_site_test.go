@@ -16,6 +16,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A site is a Cluster whose servers are mocks. At first db1 is the primary, and the others are its witnesses.
@@ -34,16 +35,16 @@ type site struct {
 func isolate(t *testing.T) Config {
 	folder, config := t.TempDir(), defaults()
 	for _, program := range []string{"mariadb", "mariadb-dump", "mariadb-binlog"} {
-		must(t, os.Symlink("/bin/true", filepath.Join(folder, program)))
+		must.NoError(t, os.Symlink("/bin/true", filepath.Join(folder, program)))
 	}
 	t.Setenv("PATH", folder)
 	t.Setenv("DROVER_CLUSTER_DIR", folder)
 	port, err := net.Listen("tcp", "127.0.0.1:0") // for checkPort
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { port.Close() })
 	config.AdminPort, config.Restart = int(netip.MustParseAddrPort(port.Addr().String()).Port()), []string{"no-restart"}
 	config.Socket, config.SettingsFile, config.SecretFile, config.RescueFolder = folder+"/socket", folder+"/settings", folder+"/secret", folder
-	must(t, os.WriteFile(config.SecretFile, []byte(newSecret()), 0o600))
+	must.NoError(t, os.WriteFile(config.SecretFile, []byte(newSecret()), 0o600))
 	return config
 }
 
@@ -51,7 +52,7 @@ func isolate(t *testing.T) Config {
 func newSite(t *testing.T, config Config, layout string) *site {
 	var self, n int
 	_, err := fmt.Sscanf(layout, "db%d of %d", &self, &n)
-	must(t, err)
+	must.NoError(t, err)
 	s, l := &site{t: t, confirmed: gtid{server: 1, seq: 100}}, healthy(n)
 	for i := range l { // only the local server has an address of this machine, 127.0.0.1
 		l[i].Address = netip.AddrFrom4([4]byte{127, 0, byte(i + 1 - self), 1})
@@ -62,7 +63,7 @@ func newSite(t *testing.T, config Config, layout string) *site {
 		s.mocks = append(s.mocks, &mock{Member: from.Member, facts: from.facts, site: s, beatAt: time.Now(), triggers: map[string]func(){}})
 	}
 	s.Cluster, err = Open(config, nil)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(s.Close)
 	t.Cleanup(s.removeJournal)
 	for _, m := range s.mocks {
@@ -144,11 +145,4 @@ func (s *site) advance() {
 		}
 	}
 	replicate()
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // logMySQL replaces the binary logs. In text, "file=SET" begins a file after these transactions, a GTID begins a
@@ -43,9 +45,9 @@ func TestMySQLFindsItsOwnTransactions(t *testing.T) {
 			s.mocks[2].logMySQL(c.logs)
 			s.survey(ctx)
 			s.self.facts = l[2].facts
-			must(t, s.self.setPosition(set(t, "A:1-100,B:1-10,C:1-2"), ""))
+			must.NoError(t, s.self.setPosition(set(t, "A:1-100,B:1-10,C:1-2"), ""))
 			found, err := mysql84.findTail(ctx, s.self, l[0].history)
-			must(t, err)
+			must.NoError(t, err)
 			for _, u := range []*upkeep{
 				mysql84.findUpkeep(ctx, s.self, l[0], logMark{}), mysql84.findUpkeep(ctx, s.self, nil, logMark{file: "0", offset: firstEvent + 5}),
 			} {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var uuids = strings.NewReplacer("A", "aaaaaaaa-0000-0000-0000-000000000000", "B", "bbbbbbbb-0000-0000-0000-000000000000",
@@ -147,14 +148,14 @@ func TestFailoverAndAThirdUUID(t *testing.T) {
 		{"the note is of an earlier primary", "", "", 4, legitimate},
 	} {
 		l := healthyMySQL(t)
-		must(t, l[0].setPosition(set(t, "A:1-90,B:1-10"+c.noted), ""))
-		must(t, l[1].setPosition(set(t, "A:1-100,B:1-10,D:1"), ""))
+		must.NoError(t, l[0].setPosition(set(t, "A:1-90,B:1-10"+c.noted), ""))
+		must.NoError(t, l[1].setPosition(set(t, "A:1-100,B:1-10,D:1"), ""))
 		l[0].record.epoch, l[1].source.received = c.epoch, set(t, c.received)
 		due := l[0].originsDue()
 		for _, s := range l {
 			s.record.notes = notes{originsNote: encode(l[0].origins())}
 		}
-		if must(t, l[0].setPosition(set(t, "A:1-100,B:1-10"+c.noted), "")); !due || l[0].originsDue() {
+		if must.NoError(t, l[0].setPosition(set(t, "A:1-100,B:1-10"+c.noted), "")); !due || l[0].originsDue() {
 			t.Errorf("%s: the note must be due once", c.name)
 		}
 		l[0].die()

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // rejoin returns what the command has saved, and what it has told the operator.
@@ -95,6 +97,6 @@ func TestClone(t *testing.T) {
 func killedWhileLoading(m *mock) {
 	s := m.site
 	s.dumped, m.cloning, m.source, m.witness = m.record, true, source{}, false
-	must(s.t, writeCompressed(s.oldDataFile(), func(io.Writer) error { return nil }))
-	must(s.t, writeText(s.journalFile(), 0o600, `{"format":1,"history":"0-1-100","position":"0-1-100","source":1,"limits":{"bytes":"1024","trust":"0"}}`))
+	must.NoError(s.t, writeCompressed(s.oldDataFile(), func(io.Writer) error { return nil }))
+	must.NoError(s.t, writeText(s.journalFile(), 0o600, `{"format":1,"history":"0-1-100","position":"0-1-100","source":1,"limits":{"bytes":"1024","trust":"0"}}`))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/secrets"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -39,7 +40,7 @@ func follow(c secrets.Change, have ...secret) func(context.Context, *site) (any,
 	return func(ctx context.Context, s *site) (any, error) {
 		p, m, values := &part{host: daemon.Host{State: s.t.TempDir()}}, s.at(s.self.Name), c.Values()
 		s.secret = secret(values[0])
-		must(s.t, os.WriteFile(s.config.SecretFile+".next", []byte(values[len(values)-1]), 0o600))
+		must.NoError(s.t, os.WriteFile(s.config.SecretFile+".next", []byte(values[len(values)-1]), 0o600))
 		var hashes string
 		for _, value := range have {
 			hashes += value.hash(adminAccount)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A scenario runs a command on a site of mocks.
@@ -36,7 +37,7 @@ func play(t *testing.T, command func(context.Context, *site) (any, error), scena
 				s.tell(c.story)
 				before := s.states()
 				value, err := command(ctx, s)
-				must(t, ctx.Err())
+				must.NoError(t, ctx.Err())
 				got := fmt.Sprint(value)
 				if part, fails := strings.CutPrefix(c.want, "error: "); fails && strings.Contains(fmt.Sprint(err), part) {
 					got = c.want
@@ -92,7 +93,7 @@ func (s *site) automate() {
 }
 
 func (s *site) propose(epoch, round uint64, outcome arbiter.Outcome) {
-	must(s.t, s.quorum.Announce(s.t.Context(), arbiter.Motion{Term: arbiter.Term{Epoch: epoch, Round: round}, Outcome: outcome}))
+	must.NoError(s.t, s.quorum.Announce(s.t.Context(), arbiter.Motion{Term: arbiter.Term{Epoch: epoch, Round: round}, Outcome: outcome}))
 }
 
 // States that many scenarios end in.

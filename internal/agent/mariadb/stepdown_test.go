@@ -9,17 +9,14 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestOwnRestartIsMarked(t *testing.T) {
 	c := Config{SecretFile: filepath.Join(t.TempDir(), "secret")}
-	if err := os.WriteFile(c.SecretFile, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(c.SecretFile, nil, 0o600))
 	done, err := c.lockRejoin(t.Context(), 0) // a rejoin restarts an old primary
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer done()
 	if c.restarting() {
 		t.Fatal("a rejoin counts as a restart")

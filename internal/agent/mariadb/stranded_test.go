@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/netip"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // busyPair is a dialect whose primary commits between any two readings, and whose replica never lags.
@@ -28,9 +30,7 @@ func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 	state := record{epoch: 1, serverID: 1}
 	member := func(m Member, f facts) *server {
 		s := &server{Member: m, session: &session{dialect: busyPair{commits: &commits, facts: f}}}
-		if err := s.look(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, s.look(t.Context()))
 		return s
 	}
 	primary := member(Member{Name: "db1", Address: address}, facts{id: 1, writable: true, record: state})
@@ -39,9 +39,7 @@ func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 		t.Fatal("the replica does not seem to be ahead")
 	}
 	l := servers{primary, replica}
-	if err := l.strandAhead(t.Context(), primary); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, l.strandAhead(t.Context(), primary))
 	if next, err := l.successor(primary, ""); next != replica {
 		t.Errorf("the replica can't take over: %v", err)
 	}
@@ -60,7 +58,7 @@ func TestReplicaThatWasReadLaterIsNotMismatched(t *testing.T) {
 func TestMySQLReplicaAheadOfItsPrimary(t *testing.T) {
 	l := healthyMySQL(t)
 	l[0].writable = true
-	must(t, l[1].setPosition(set(t, "A:1-101,B:1-11,C:1"), ""))
+	must.NoError(t, l[1].setPosition(set(t, "A:1-101,B:1-11,C:1"), ""))
 	if got, want := fmt.Sprint(l[1].aheadOf(l[0]), l[1].foreign(l[0])), fmt.Sprint(true, set(t, "C:1")); got != want {
 		t.Errorf("ahead and foreign: got %s, want %s", got, want)
 	}

@@ -3,6 +3,8 @@ package mariadb
 import (
 	"context"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // tend runs one round of the agent, and returns the event or the message of its chore.
@@ -59,7 +61,7 @@ func TestChoresOfAReplica(t *testing.T) {
 func TestFailoverLearnsOfAStranger(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
 		_, err := tend(ctx, s)
-		must(s.t, err)
+		must.NoError(s.t, err)
 		s.tell("db1 dies")
 		return s.Failover(ctx, Operator{})
 	}, []scenario{

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/text/glob"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // hasTable gives a mock an empty table with the given definition.
@@ -183,7 +184,7 @@ func TestPacer(t *testing.T) {
 			p.primary.applied = gtids{{seq: commits}}
 			time.Sleep(step.work)
 			begin := time.Now()
-			if must(t, p.rest(t.Context(), step.atLeast)); time.Since(begin) != step.want {
+			if must.NoError(t, p.rest(t.Context(), step.atLeast)); time.Since(begin) != step.want {
 				t.Errorf("%s: it rests for %v, want %v", step.name, time.Since(begin), step.want)
 			}
 		}

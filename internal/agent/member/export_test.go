@@ -12,22 +12,23 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
 	"github.com/drover-lvs/drover/internal/cluster/voter"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // sampleExport has the keys of no real cluster. Its password is "sample", with scrypt's lowest work factor.
 const sampleExport = "testdata/export-1.zip"
 
 func TestOpensExportOfVersion1(t *testing.T) {
-	check(t, CheckBackup(sampleExport))
+	must.NoError(t, CheckBackup(sampleExport))
 	archive, err := zip.OpenReader(sampleExport)
-	check(t, err)
+	must.NoError(t, err)
 	defer archive.Close()
 	director, err := fs.ReadFile(archive, exportedDirector)
-	check(t, err)
+	must.NoError(t, err)
 	folder := t.TempDir()
-	check(t, cluster.Import(folder, director, "sample"))
+	must.NoError(t, cluster.Import(folder, director, "sample"))
 	s, err := cluster.OpenOn(folder, memory.New().Client())
-	check(t, err)
+	must.NoError(t, err)
 	defer s.Close()
 	if key, err := s.Stored("secret/sync.key"); err != nil || len(key.Data) == 0 || s.Self().Name != "lvs1" {
 		t.Errorf("got the director %q, %d bytes of its secret, and %v", s.Self().Name, len(key.Data), err)
@@ -35,21 +36,21 @@ func TestOpensExportOfVersion1(t *testing.T) {
 
 	// The hourly backups have the format of this snapshot.
 	snapshot, err := Unpack(sampleExport, folder)
-	check(t, err)
+	must.NoError(t, err)
 	o := voter.Options{Name: s.Self().ID, Folder: t.TempDir(), Address: netip.MustParseAddrPort("192.0.2.1:7421")}
-	if check(t, voter.Restore(snapshot, o)); !voter.HasData(o.Folder) {
+	if must.NoError(t, voter.Restore(snapshot, o)); !voter.HasData(o.Folder) {
 		t.Error("the snapshot has left no data")
 	}
 }
 
 func TestExportFiles(t *testing.T) {
 	sample, err := os.ReadFile(sampleExport)
-	check(t, err)
+	must.NoError(t, err)
 	t.Chdir(t.TempDir())
 	for name, data := range map[string][]byte{"cut.zip": sample[:3000], "password": []byte("secret\n"), "empty": nil} {
-		check(t, os.WriteFile(name, data, 0o600))
+		must.NoError(t, os.WriteFile(name, data, 0o600))
 	}
-	check(t, os.Symlink(filepath.Join("mnt", "cluster.zip"), "link"))
+	must.NoError(t, os.Symlink(filepath.Join("mnt", "cluster.zip"), "link"))
 	for _, row := range []struct {
 		check      func(string) error
 		file, want string

@@ -19,37 +19,31 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // oldPair returns a director that serves its port, and a server. Both have joined some days ago, and were off since.
 func oldPair(t *testing.T, days int) (director, server *member) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
+	must.NoError(t, err)
 	address, folders, then := netip.MustParseAddrPort(l.Addr().String()), [2]string{t.TempDir(), t.TempDir()}, time.Now().AddDate(0, 0, -days)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(then))
-		check(t, cluster.Init(folders[0], cluster.Machine{Name: "lvs1", Address: address, Roles: []cluster.Role{cluster.Director}}, nil))
+		must.NoError(t, cluster.Init(folders[0], cluster.Machine{Name: "lvs1", Address: address, Roles: []cluster.Role{cluster.Director}}, nil))
 		s, err := cluster.OpenOn(folders[0], memory.New().Client())
-		check(t, err)
+		must.NoError(t, err)
 		defer s.Close()
-		check(t, s.Repair(t.Context()))
+		must.NoError(t, s.Repair(t.Context()))
 		token, err := s.Invite(t.Context(), []cluster.Role{cluster.Server}, time.Hour)
-		check(t, err)
+		must.NoError(t, err)
 		c := cluster.NewCandidate()
 		w, err := s.Admit(t.Context(), c.Request(token, "rs1", netip.MustParseAddrPort("192.0.2.2:7420"), ""))
-		check(t, err)
-		check(t, c.Save(folders[1], token, w))
+		must.NoError(t, err)
+		must.NoError(t, c.Save(folders[1], token, w))
 	})
 	open := func(folder string) *member {
 		s, err := cluster.OpenOn(folder, memory.New().Client())
-		check(t, err)
+		must.NoError(t, err)
 		t.Cleanup(s.Close)
 		return newMember(&part{folder: folder, host: daemon.Host{Log: slog.New(slog.DiscardHandler), Emit: func(daemon.Event) {}}}, s)
 	}
@@ -74,9 +68,9 @@ func TestRenewal(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			director, server := oldPair(t, row.days)
-			check(t, director.renew(t.Context()))
+			must.NoError(t, director.renew(t.Context()))
 			before := server.session.Certificate().NotAfter
-			check(t, server.renew(t.Context()))
+			must.NoError(t, server.renew(t.Context()))
 			if renewed := server.session.Certificate().NotAfter.After(before); renewed != row.renewed {
 				t.Errorf("renewed: %t, want %t", renewed, row.renewed)
 			}
@@ -87,13 +81,13 @@ func TestRenewal(t *testing.T) {
 func TestRemovedMachineGetsOnlyTheRoster(t *testing.T) {
 	director, server := oldPair(t, 150)
 	_, err := director.session.ChangeRosterOffline(func(r *cluster.Roster) error { r.Remove(server.session.Self().ID); return nil })
-	check(t, err)
+	must.NoError(t, err)
 	for _, path := range []string{"/v1/renew", "/v1/etcd-files", "/v1/leave"} {
 		if err := askDirector(t.Context(), server.session, path, control.None{}, new(any)); err == nil || !strings.Contains(err.Error(), "removed") {
 			t.Errorf("%s: got %v, want a refusal", path, err)
 		}
 	}
-	check(t, server.followRoster(t.Context()))
+	must.NoError(t, server.followRoster(t.Context()))
 	if server.session.Roster(); !errors.Is(server.session.Err(), cluster.ErrRemoved) {
 		t.Errorf("the session has the error %v, want %v", server.session.Err(), cluster.ErrRemoved)
 	}
@@ -105,9 +99,9 @@ func TestBackupsAreThinned(t *testing.T) {
 		_, err := keepBackup(folder, o, at, func(io.Writer) error { return failure })
 		return err
 	}
-	check(t, save(Hourly, begin, nil))
+	must.NoError(t, save(Hourly, begin, nil))
 	for i := range 12 {
-		check(t, save(BeforeChange, begin.Add(time.Duration(i+1)*time.Minute), nil))
+		must.NoError(t, save(BeforeChange, begin.Add(time.Duration(i+1)*time.Minute), nil))
 	}
 	if save(BeforeChange, begin.Add(time.Hour), io.ErrUnexpectedEOF) == nil {
 		t.Error("a broken snapshot was saved")
@@ -128,7 +122,7 @@ func TestSettings(t *testing.T) {
 		"etcd_ca_file /ca\netcd_cert_file /crt":                 "both",
 	} {
 		file := filepath.Join(t.TempDir(), "drover.conf")
-		check(t, os.WriteFile(file, []byte("cluster {\n"+block+"\n}\n"), 0o600))
+		must.NoError(t, os.WriteFile(file, []byte("cluster {\n"+block+"\n}\n"), 0o600))
 		_, err := daemon.Settings[Settings](Kind("", nil), file, syntax.Options{})
 		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: got %v, want %q", block, err, want)

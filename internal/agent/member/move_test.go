@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/cluster"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMoveIsChecked(t *testing.T) {
@@ -22,7 +23,7 @@ func TestMoveIsChecked(t *testing.T) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
-	check(t, readdress(&r, lvs.ID, to))
+	must.NoError(t, readdress(&r, lvs.ID, to))
 	if m := r.Machines[0]; m.Address != netip.AddrPortFrom(to, lvs.Address.Port()) || m.Voter || !m.Has(cluster.Director) {
 		t.Errorf("after the move: %+v", m)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // Only a parser answers nonsense with 400.
@@ -21,11 +22,11 @@ func TestRootParsesNoRequestOfAStranger(t *testing.T) {
 	expect := func(name string, config *tls.Config, want string) {
 		t.Helper()
 		c, err := tls.Dial("tcp", director.session.Self().Address.String(), config)
-		check(t, err)
+		must.NoError(t, err)
 		defer c.Close()
 		fmt.Fprint(c, "nonsense\r\n\r\n")
 		answer, err := http.ReadResponse(bufio.NewReader(c), nil)
-		check(t, err)
+		must.NoError(t, err)
 		body, _ := io.ReadAll(answer.Body) // net/http's own answer has no length
 		if got := fmt.Sprint(answer.StatusCode, " ", string(body)); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got %s, want %s", name, got, want)
@@ -33,7 +34,7 @@ func TestRootParsesNoRequestOfAStranger(t *testing.T) {
 	}
 	as := func(m *member) *tls.Config {
 		config, err := m.session.OpenTLS()
-		check(t, err)
+		must.NoError(t, err)
 		config.InsecureSkipVerify = true
 		return config
 	}
@@ -44,14 +45,14 @@ func TestRootParsesNoRequestOfAStranger(t *testing.T) {
 		r.Invitations = append(r.Invitations, cluster.Invitation{By: server.session.Self().ID, Expires: time.Now().Add(time.Hour)})
 		return nil
 	})
-	check(t, err)
+	must.NoError(t, err)
 	expect("another director's token", joiner, "403")
 
 	_, err = director.session.ChangeRosterOffline(func(r *cluster.Roster) error {
 		r.Invitations[0].Expires = time.Now().Add(time.Hour)
 		return nil
 	})
-	check(t, err)
+	must.NoError(t, err)
 	expect("while a token is valid", joiner, "400")
 	expect("a member of another cluster", as(foreign), `403 {"error":"it is not a member`)
 }

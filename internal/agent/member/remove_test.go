@@ -22,12 +22,13 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // serving adds a member that serves its port until stop is called.
 func serving(t *testing.T, c *clustertest.Cluster, name string, role cluster.Role) (m *member, stop func()) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
+	must.NoError(t, err)
 	s := c.Add(name, role)
 	c.Change(func(r *cluster.Roster) {
 		r.Machines[len(r.Machines)-1].Address = netip.MustParseAddrPort(l.Addr().String())
@@ -46,7 +47,7 @@ func TestTokenEvictsNoRunningMachine(t *testing.T) {
 	director, _ := serving(t, c, "lvs1", cluster.Director)
 	old, stop := serving(t, c, "rs1", cluster.Server)
 	token, err := director.session.Invite(ctx, []cluster.Role{cluster.Server}, time.Hour)
-	check(t, err)
+	must.NoError(t, err)
 	candidate, id := cluster.NewCandidate(), old.session.Self().ID
 	join := func(token cluster.Token, want string, final bool) {
 		t.Helper()
@@ -56,11 +57,11 @@ func TestTokenEvictsNoRunningMachine(t *testing.T) {
 		}
 	}
 	join(cluster.Token{}, "another cluster", true)
-	check(t, old.announce(ctx))
+	must.NoError(t, old.announce(ctx))
 	join(token, "rs1 is running", true)
 	stop()
 	join(token, "rs1 is running", false)
-	check(t, old.lease.Revoke(ctx))
+	must.NoError(t, old.lease.Revoke(ctx))
 	join(token, "<nil>", false)
 	join(token, "<nil>", false)
 }
@@ -72,13 +73,13 @@ func TestRevocationSpreadsWithoutEtcd(t *testing.T) {
 	_, stop := serving(t, c, "rs2", cluster.Server)
 	id := c.Add("rs3", cluster.Server).Self().ID
 	_, err := director.session.ChangeRosterOffline(func(r *cluster.Roster) error { r.Remove(id); return nil })
-	check(t, err)
+	must.NoError(t, err)
 	short, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if got := Unconfirmed(short, director.session, id); !slices.Equal(got, []string{"rs1", "rs2"}) {
 		t.Errorf("unconfirmed at first: %v", got)
 	}
-	check(t, rs1.followRoster(t.Context()))
+	must.NoError(t, rs1.followRoster(t.Context()))
 	stop()
 	stopDirector()
 	if got := Unconfirmed(t.Context(), director.session, id); !slices.Equal(got, []string{"rs2"}) {
@@ -91,7 +92,7 @@ func TestOnlyForceRemovesWithoutEtcd(t *testing.T) {
 		c := clustertest.New(t)
 		d, rs1, rs2 := c.Director(), c.Add("rs1", cluster.Server).Self(), c.Add("rs2", cluster.Server).Self()
 		c.Change(func(r *cluster.Roster) { r.Endpoints = []string{"192.0.2.9:2379"} }) // the store in memory has no voters
-		check(t, Remove(t.Context(), d, rs1))
+		must.NoError(t, Remove(t.Context(), d, rs1))
 		c.Server.Down(true)
 		if err := Remove(t.Context(), d, rs2); err == nil || len(d.Roster().Revoked) != 1 {
 			t.Errorf("got %v, and the revocations %v", err, d.Roster().Revoked)
@@ -107,7 +108,7 @@ func TestOnlyVotersArePeers(t *testing.T) {
 	o := director.voterOptions(0)
 	for m, want := range map[*member]bool{director: true, server: false} {
 		cs := tls.ConnectionState{PeerCertificates: []*x509.Certificate{m.session.Certificate()}}
-		check(t, o.Admit(cs, false))
+		must.NoError(t, o.Admit(cs, false))
 		if peer, call := o.Admit(cs, true), o.Authorize(t.Context(), cs, nil, &pb.MemberAddRequest{}); (peer == nil) != want || (call == nil) != want {
 			t.Errorf("%s: got %v as a peer, and %v for adding one", m.session.Self().Name, peer, call)
 		}

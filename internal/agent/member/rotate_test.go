@@ -23,6 +23,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/net/remote"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A trial is a Rotator on the member a, whose requests reach a, b and c without sockets. a also stores the backups.
@@ -82,7 +83,7 @@ func newTrial(t *testing.T, role cluster.Role) *trial {
 			return err
 		}
 		m.keys, r.members[name] = t.TempDir(), m
-		check(t, m.installSecrets(t.Context()))
+		must.NoError(t, m.installSecrets(t.Context()))
 	}
 	r.Rotator = &Rotator{session: r.members["a"].session, Reached: func(_ string, step cluster.Step) { r.steps = append(r.steps, step) }}
 	r.send = func(ctx context.Context, m cluster.Machine, request stepRequest) error {
@@ -113,7 +114,7 @@ func TestRotationResumesAtEachStep(t *testing.T) {
 				return contentOf(map[string]string{secrets.SyncKey: r.members[m].keys + "/sync.key", Authority: r.members[m].folder + "/ca.pem"}[name])
 			}
 			old := value("c")
-			check(t, r.Check(t.Context(), name))
+			must.NoError(t, r.Check(t.Context(), name))
 			for step, at := range []pass{applying, verifying, applying} {
 				tries := 0
 				r.fault = func(member string, q stepRequest) error {
@@ -128,7 +129,7 @@ func TestRotationResumesAtEachStep(t *testing.T) {
 				}
 			}
 			r.failOnC(nil)
-			check(t, r.Rotate(t.Context(), name))
+			must.NoError(t, r.Rotate(t.Context(), name))
 			wantText(t, r.steps, "[accept use retire]")
 			if c := r.members["c"]; strings.Contains(value("c"), old) || value("c") != value("a") || c.session.RenewalDue() {
 				t.Errorf("c has not replaced %s", name)
@@ -145,7 +146,7 @@ func TestRotationRepeatsAfterRemoval(t *testing.T) {
 		wantText(t, r.Rotate(t.Context(), secrets.SyncKey), "EOF")
 		r.cluster.Remove(r.members["b"].session)
 		r.Without = []string{"C"}
-		check(t, r.Rotate(t.Context(), secrets.SyncKey))
+		must.NoError(t, r.Rotate(t.Context(), secrets.SyncKey))
 		wantText(t, r.steps, "[accept use retire accept use retire]")
 	})
 }
@@ -181,10 +182,10 @@ func TestRotationRefuses(t *testing.T) {
 			wantText(t, r.Check(t.Context(), row.name), row.want)
 		}
 		r.Force, r.director = true, uses(a, 2)
-		check(t, r.Check(t.Context(), secrets.SyncKey))
+		must.NoError(t, r.Check(t.Context(), secrets.SyncKey))
 		wantText(t, r.Rotate(t.Context(), secrets.SyncKey), "has not read")
 		wantText(t, r.Rotate(t.Context(), Authority), "etcd has not come back")
-		check(t, os.WriteFile(b, []byte("the user's own key"), 0o600))
+		must.NoError(t, os.WriteFile(b, []byte("the user's own key"), 0o600))
 		wantText(t, r.Check(t.Context(), secrets.SyncKey), "differs")
 		_, err := r.members["a"].answerStep(t.Context(), connectionOf(r.members["c"]), stepRequest{})
 		wantText(t, err, cluster.ErrNotDirector.Error())
@@ -195,20 +196,20 @@ func TestStoreFollowsRotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newTrial(t, cluster.Database)
 		_, err := secrets.Set(t.Context(), r.session, secrets.BackupKey, remote.NewKeyText())
-		check(t, errors.Join(err, r.Check(t.Context(), secrets.BackupKey)))
+		must.NoError(t, errors.Join(err, r.Check(t.Context(), secrets.BackupKey)))
 		line := func() string {
 			key, err := remote.ReadKey(r.members["c"].keys + "/backup.ssh")
-			check(t, err)
+			must.NoError(t, err)
 			return "restrict " + key.Public().String() + "\n"
 		}
-		check(t, os.WriteFile(r.authorized, []byte(line()), 0o644))
-		check(t, r.Rotate(t.Context(), secrets.BackupKey))
+		must.NoError(t, os.WriteFile(r.authorized, []byte(line()), 0o644))
+		must.NoError(t, r.Rotate(t.Context(), secrets.BackupKey))
 		wantText(t, r.calls, "[check apply 2 apply 2 apply 1]")
 		wantText(t, contentOf(r.authorized), line())
 	})
 	proc := t.TempDir()
 	for pid, text := range map[string]string{"1": "sshd\nUid:\t90", "2": "sshd-session\nUid:\t9", "3": "tar\nUid:\t9", "self": "sshd\nUid:\t9"} {
-		check(t, errors.Join(os.Mkdir(proc+"/"+pid, 0o700), os.WriteFile(proc+"/"+pid+"/status", []byte("Name:\t"+text+"\t"), 0o600)))
+		must.NoError(t, errors.Join(os.Mkdir(proc+"/"+pid, 0o700), os.WriteFile(proc+"/"+pid+"/status", []byte("Name:\t"+text+"\t"), 0o600)))
 	}
 	wantText(t, sshSessions(proc, "9"), "[2]")
 }
@@ -232,16 +233,16 @@ func TestWhenEtcdRestarts(t *testing.T) {
 func TestMemberComesBackToNewCA(t *testing.T) {
 	director, server := oldPair(t, 1)
 	s, ctx := director.session, t.Context()
-	check(t, s.Repair(ctx))
+	must.NoError(t, s.Repair(ctx))
 	for range 4 {
-		check(t, s.AdvanceAuthority(ctx, s.Roster().Authorities.Rotation))
+		must.NoError(t, s.AdvanceAuthority(ctx, s.Roster().Authorities.Rotation))
 	}
-	check(t, errors.Join(director.renew(ctx), server.keepCertificates(ctx)))
+	must.NoError(t, errors.Join(director.renew(ctx), server.keepCertificates(ctx)))
 	config, err := s.ServerTLS()
-	check(t, err)
-	check(t, config.VerifyConnection(connectionOf(server)))
+	must.NoError(t, err)
+	must.NoError(t, config.VerifyConnection(connectionOf(server)))
 	var sealed []byte
-	check(t, ask(ctx, server.session, s.Self(), "/v1/authority", control.None{}, &sealed))
+	must.NoError(t, ask(ctx, server.session, s.Self(), "/v1/authority", control.None{}, &sealed))
 	_, err = director.sendAuthority(ctx, tls.ConnectionState{}, control.None{})
 	wantText(t, len(sealed) > 0 && errors.Is(err, cluster.ErrStranger), "true")
 }
@@ -253,11 +254,11 @@ func TestUnfinishedRotationIsReported(t *testing.T) {
 			watch := watchRotations(r.session)
 			r.failOnC(io.EOF)
 			wantText(t, r.Rotate(t.Context(), name), "EOF")
-			check(t, watch(t.Context()))
+			must.NoError(t, watch(t.Context()))
 			time.Sleep(stalledAfter)
 			wantText(t, watch(t.Context()), want)
 			r.failOnC(nil)
-			check(t, errors.Join(r.Rotate(t.Context(), name), watch(t.Context())))
+			must.NoError(t, errors.Join(r.Rotate(t.Context(), name), watch(t.Context())))
 		})
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // newServer moves the test into a new network namespace with an interface eth0 and its own run folder.
@@ -22,9 +23,7 @@ func newServer(t *testing.T) Config {
 	t.Setenv("DROVER_RUN", filepath.Join(t.TempDir(), "run"))
 	addLink(t, "eth0", "198.51.100.11/24", "2001:db8:3::11/64")
 	record, err := DefaultRecord()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		if err := errors.Join(Down(Config{Record: record}), pins.Unmount()); err != nil {
 			t.Error(err)
@@ -40,26 +39,18 @@ func addLink(t *testing.T, name string, addrs ...string) netlink.Link {
 	t.Helper()
 	veth := netlink.NewVeth(netlink.LinkAttrs{Name: name, TxQLen: -1})
 	veth.PeerName = name + "_peer"
-	if err := netlink.LinkAdd(veth); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, netlink.LinkAdd(veth))
 	device, err := netlink.LinkByName(name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, text := range addrs {
 		addr, err := netlink.ParseAddr(text)
 		if err == nil {
 			addr.Flags = 0x02 // IFA_F_NODAD
 			err = netlink.AddrAdd(device, addr)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 	}
-	if err := netlink.LinkSetUp(device); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, netlink.LinkSetUp(device))
 	return device
 }
 
@@ -69,9 +60,7 @@ func up1(t *testing.T, cfg Config) *Status {
 		t.Fatal(err)
 	}
 	s, err := ReadStatus(cfg.Record)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return s
 }
 
@@ -111,13 +100,9 @@ func TestDownTakesAllAway(t *testing.T) {
 	cfg.ClampMSS = true
 	up1(t, cfg)
 	for range 2 {
-		if err := Down(Config{Record: cfg.Record}); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, Down(Config{Record: cfg.Record}))
 		s, err := ReadStatus(cfg.Record)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		check(t, "VIPs", 0, len(s.VIPs))
 		check(t, "tunnel", None, s.Tunnel)
 		check(t, "pins", []string(nil), pinsLeft(t))
@@ -131,9 +116,7 @@ func ingressOf(t *testing.T, name string) pins.Placement {
 	t.Helper()
 	to := pins.Interface{Index: links.Device(t, name).Attrs().Index}
 	place, err := pins.FindTC(pins.TCHook{To: to, Ingress: true}, filepath.Join(t.TempDir(), "none"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return place
 }
 
@@ -150,9 +133,7 @@ func TestUpTakesOver(t *testing.T) {
 			defer old.Close()
 			return old.Pin(filepath.Join(folder, "link_eth0"))
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		check(t, "interfaces", []string{"eth0 tc"}, attachedTo(up1(t, cfg)))
 		check(t, "XDP program", uint32(0), links.XDPOn(t, "eth0"))
 		check(t, "programs at ingress", []string{"drover_decap_tc"}, ingressOf(t, "eth0").Before)
@@ -176,9 +157,7 @@ func TestUpRefused(t *testing.T) {
 			t.Errorf("Up: %v, want %s", err, want)
 		}
 		s, err := ReadStatus(cfg.Record)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		check(t, "VIPs", 0, len(s.VIPs))
 		check(t, "pins", []string(nil), pinsLeft(t))
 	}
@@ -209,9 +188,7 @@ func TestFailedUpLeavesNothing(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			cfg := newServer(t)
 			cfg.VIPs, cfg.ClampMSS = []netip.Addr{vip4, other, vip6}, true
-			if err := errors.Join(kernel{}.addVIP(vip4), row.spoil(cfg)); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, errors.Join(kernel{}.addVIP(vip4), row.spoil(cfg)))
 			before := dump(t)
 			_, err := Up(cfg)
 			if err == nil || !strings.HasPrefix(err.Error(), row.want) || strings.Contains(err.Error(), "\n") {
@@ -223,9 +200,7 @@ func TestFailedUpLeavesNothing(t *testing.T) {
 			if _, err := os.Stat(cfg.Record); !os.IsNotExist(err) {
 				t.Errorf("record: %v, want none", err)
 			}
-			if err := row.mend(cfg); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, row.mend(cfg))
 		})
 	}
 }
@@ -250,9 +225,7 @@ func TestUpByKernel(t *testing.T) {
 	}
 	check(t, "devices are made", err == nil, len(s.Devices) > 0)
 	if err == nil {
-		if err := Down(Config{Record: cfg.Record}); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, Down(Config{Record: cfg.Record}))
 	}
 	check(t, "pins", []string(nil), pinsLeft(t))
 	check(t, "links", links, linkNames(t))
@@ -263,9 +236,7 @@ func TestUpByKernel(t *testing.T) {
 func linkNames(t *testing.T) []string {
 	t.Helper()
 	devices, err := netlink.LinkList()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var names []string
 	for _, device := range devices {
 		if name := device.Attrs().Name; name != "sit0" && name != "tunl0" && !strings.HasPrefix(name, "ip6tnl") &&
@@ -285,9 +256,7 @@ func TestUpKernelAfterXDP(t *testing.T) {
 	wanted.Tunnel, wanted.Interfaces, wanted.VIPs = Kernel, nil, []netip.Addr{other}
 	_, refused := Up(wanted)
 	s, err := ReadStatus(cfg.Record)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if refused != nil {
 		t.Logf("this kernel: %v", refused)
 		check(t, "status", before, s)
@@ -306,9 +275,7 @@ func TestStatusOfAnotherRecord(t *testing.T) {
 	cfg := newServer(t)
 	want := up1(t, cfg)
 	s, err := ReadStatus(filepath.Join(t.TempDir(), "none"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	check(t, "status", want, s)
 }
 
@@ -324,8 +291,6 @@ func attachedTo(s *Status) []string {
 func pinsLeft(t *testing.T) []string {
 	t.Helper()
 	left, err := filepath.Glob(filepath.Join(pins.RunFolder(), "bpf", string(pins.RealServer)+"*"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return left
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestClamp: the MSS in SYNs from a VIP is lowered to the limit, with a correct checksum, and nothing else changes.
@@ -42,9 +44,7 @@ func TestClamp(t *testing.T) {
 			r := newRig(t)
 			own := []netip.Addr{v4.server, v6.server}
 			err := fill(&r.objects.serverMaps, Config{VIPs: []netip.Addr{v4.vip, v6.vip}}, own, limits{limit, limit})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			for _, f := range families {
 				in := synFrame(t, f, row.source(f), row.syn, row.ack, row.options)
 				want := in
@@ -73,9 +73,7 @@ func synFrame(t *testing.T, f family, from netip.Addr, syn, ack bool, options []
 	t.Helper()
 	header := ip(f, from, f.client, layers.IPProtocolTCP, 0)
 	tcp := &layers.TCP{SrcPort: 80, DstPort: 40000, Seq: 7, SYN: syn, ACK: ack, Window: 500}
-	if err := tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)))
 	segment := serialize(t, tcp)
 	segment = append(segment, options...) // gopacket knows better than to write wrong ones
 	segment[12] = byte(len(segment)/4) << 4

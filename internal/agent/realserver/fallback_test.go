@@ -2,9 +2,10 @@ package realserver
 
 import (
 	"net/netip"
-	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func withoutBPF(t *testing.T) {
@@ -23,15 +24,11 @@ func TestClampWithoutBPF(t *testing.T) {
 	check(t, "problems", 0, len(s.Problems))
 
 	before, _ := readFacts(cfg)
-	if out, err := exec.Command("nft", "flush", "ruleset").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	must.Run(t, "nft", "flush", "ruleset")
 	after, _ := readFacts(cfg)
 	check(t, "drift", 1, len(before.changed(after)))
 	s, err := ReadStatus(cfg.Record)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	check(t, "segment size and problems without the table", [2]int{0, 1}, [2]int{int(s.MSS4), len(s.Problems)})
 
 	up1(t, cfg)

@@ -9,15 +9,14 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // clampedOn returns the interfaces that have the MSS clamping program, through TCX or clsact.
 func clampedOn(t *testing.T) []string {
 	t.Helper()
 	devices, err := netlink.LinkList()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var names []string
 	for _, device := range devices {
 		result, err := link.QueryPrograms(link.QueryOptions{Target: device.Attrs().Index, Attach: ebpf.AttachTCXEgress})
@@ -40,28 +39,20 @@ func TestFilter(t *testing.T) {
 	r := newRig(t)
 	index := device.Attrs().Index
 	for range 2 {
-		if err := pins.AddTCFilter(r.clampFilter(index)); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, pins.AddTCFilter(r.clampFilter(index)))
 		check(t, "clamped interfaces", []string{"eth0"}, clampedOn(t))
 	}
 	foreign := &netlink.BpfFilter{
 		FilterAttrs: netlink.FilterAttrs{LinkIndex: index, Parent: netlink.HANDLE_MIN_INGRESS, Handle: 1, Priority: 1, Protocol: 3},
 		Fd:          r.objects.DroverClamp.FD(), Name: "another", DirectAction: true,
 	}
-	if err := netlink.FilterAdd(foreign); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, netlink.FilterAdd(foreign))
 	for _, qdiscs := range []int{1, 0} {
-		if err := pins.RemoveTCFilters(clampAtTC.hook.Name, nil); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, pins.RemoveTCFilters(clampAtTC.hook.Name, nil))
 		check(t, "clamped interfaces", []string(nil), clampedOn(t))
 		check(t, "clsact", qdiscs, clsacts(t))
 		if qdiscs == 1 {
-			if err := errors.Join(netlink.FilterDel(foreign), pins.AddTCFilter(r.clampFilter(index))); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, errors.Join(netlink.FilterDel(foreign), pins.AddTCFilter(r.clampFilter(index))))
 		}
 	}
 }
@@ -69,9 +60,7 @@ func TestFilter(t *testing.T) {
 func clsacts(t *testing.T) int {
 	t.Helper()
 	qdiscs, err := netlink.QdiscList(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	n := 0
 	for _, qdisc := range qdiscs {
 		if qdisc.Type() == "clsact" {

@@ -40,7 +40,7 @@ func TestMutatedFrames(t *testing.T) {
 		got[judge(t, verdict, in, out)]++
 	}
 	want := map[string]uint64{}
-	for _, c := range must(t)(readCounters(&r.objects.serverMaps)) {
+	for _, c := range mustCount(t)(readCounters(&r.objects.serverMaps)) {
 		want[c.Verdict] += c.Value
 		if c.Name == "internal" && c.Value > 0 {
 			t.Errorf("%d frames found a defect", c.Value)
@@ -67,7 +67,7 @@ func judge(t *testing.T, verdict uint32, in, out []byte) string {
 	return ""
 }
 
-func must(t *testing.T) func([]Counter, error) []Counter {
+func mustCount(t *testing.T) func([]Counter, error) []Counter {
 	return func(all []Counter, err error) []Counter {
 		t.Helper()
 		if err != nil {

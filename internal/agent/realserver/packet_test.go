@@ -11,6 +11,8 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // The verdicts of an XDP program (enum xdp_action, linux/bpf.h).
@@ -61,9 +63,7 @@ func newRig(t testing.TB) *rig {
 func (r *rig) set(cfg Config) {
 	r.t.Helper()
 	own := []netip.Addr{v4.server, v6.server}
-	if err := errors.Join(fill(&r.objects.serverMaps, cfg, own, limits{}), fill(&r.twin.serverMaps, cfg, own, limits{})); err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, errors.Join(fill(&r.objects.serverMaps, cfg, own, limits{}), fill(&r.twin.serverMaps, cfg, own, limits{})))
 }
 
 // run runs the XDP program on a frame, and checks that the TC program has the same result.
@@ -99,9 +99,7 @@ func (r *rig) runTC(frame []byte, gsoSize uint32) (verdict uint32, out []byte) {
 func (r *rig) counted() map[string]uint64 {
 	r.t.Helper()
 	all, err := readCounters(&r.objects.serverMaps)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	must.NoError(r.t, err)
 	counted := map[string]uint64{}
 	for _, c := range all {
 		if c.Value > 0 {
@@ -143,9 +141,7 @@ func inner(t testing.TB, f family, to netip.Addr, tos uint8, payload int) []byte
 	t.Helper()
 	header := ip(f, f.client, to, layers.IPProtocolTCP, tos)
 	tcp := &layers.TCP{SrcPort: 40000, DstPort: 80, Seq: 7, PSH: true, ACK: true, Ack: 9, Window: 500}
-	if err := tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)))
 	data := make([]byte, payload)
 	for i := range data {
 		data[i] = byte(i*7 + 3)
@@ -157,9 +153,7 @@ func serialize(t testing.TB, all ...gopacket.SerializableLayer) []byte {
 	t.Helper()
 	buffer := gopacket.NewSerializeBuffer()
 	options := gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}
-	if err := gopacket.SerializeLayers(buffer, options, all...); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, gopacket.SerializeLayers(buffer, options, all...))
 	return buffer.Bytes()
 }
 
@@ -206,9 +200,7 @@ func (w tunnel) layers(t testing.TB, out, in family, tos uint8, packet []byte) [
 			gue, packet = remoteChecksum(gue, in, packet)
 		}
 		if w.checksum {
-			if err := udp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, udp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)))
 			return append(all, udp, gopacket.Payload(append(gue, packet...)))
 		}
 		return append(all, plainUDP{udp}, gopacket.Payload(append(gue, packet...)))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestPartHeals: when something else undoes a setting, the part repairs it, reports it, and then finds nothing more.
@@ -22,9 +23,7 @@ func TestPartHeals(t *testing.T) {
 		reported = append(reported, e.State+" "+e.Message)
 	}}).(*part)
 	p.Set(cfg)
-	if err := p.up(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, p.up())
 	eth0 := func() netlink.Link { return &netlink.Device{LinkAttrs: named("eth0")} }
 	for _, c := range []struct {
 		name string
@@ -70,9 +69,7 @@ func TestPartHeals(t *testing.T) {
 	if s, err := ReadStatus(cfg.Record); err != nil || s.MSS4 != 1400-header6-headersGRE-header4-headerTCP {
 		t.Errorf("segment sizes have not followed the MTU: %+v, %v", s, err)
 	}
-	if err := p.Remove(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, p.Remove())
 	if held, err := (kernel{}).vips(); len(held) > 0 || err != nil {
 		t.Errorf("after Remove lo has %v, %v", held, err)
 	}
@@ -84,20 +81,14 @@ func TestPartEmits(t *testing.T) {
 	var reported []string
 	p := newPart(daemon.Host{Log: slog.New(slog.DiscardHandler), Emit: func(e daemon.Event) { reported = append(reported, e.Message) }}).(*part)
 	p.Set(Config{VIPs: []netip.Addr{vip4}})
-	if err := p.up(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, p.up())
 	eth0, err := netlink.LinkByName("eth0")
 	if err == nil {
 		err = netlink.AddrAdd(eth0, &netlink.Addr{IPNet: vipAddr(vip4).IPNet})
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for range 2 {
-		if err := p.reconcile(true); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, p.reconcile(true))
 	}
 	if len(reported) != 1 || !strings.Contains(reported[0], "ip address delete "+vip4.String()+"/32 dev eth0") {
 		t.Errorf("told %q, want the command that removes it, once", reported)

@@ -21,6 +21,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // newQuietServer returns the Config of a DR server with the quiet ports 80 and 443, in a new network namespace.
@@ -45,13 +46,9 @@ func newWire(t *testing.T) *wire {
 			netlink.RouteAdd(&netlink.Route{LinkIndex: eth0.Index, Dst: vipAddr(f.client).IPNet}),
 			netlink.NeighAdd(&netlink.Neigh{LinkIndex: eth0.Index, IP: f.client.AsSlice(), HardwareAddr: []byte{2, 0, 0, 0, 0, 1}, State: netlink.NUD_PERMANENT}))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	conn, err := packet.Listen(&net.Interface{Index: peer.Attrs().Index}, packet.Raw, unix.ETH_P_ALL, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
 	return &wire{t, conn, eth0}
 }
@@ -59,9 +56,7 @@ func newWire(t *testing.T) *wire {
 func (w *wire) send(f family, to netip.Addr, tcp layers.TCP) {
 	w.t.Helper()
 	header := ip(f, f.client, to, layers.IPProtocolTCP, 0)
-	if err := tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)); err != nil {
-		w.t.Fatal(err)
-	}
+	must.NoError(w.t, tcp.SetNetworkLayerForChecksum(header.(gopacket.NetworkLayer)))
 	data := frame(w.t, f, serialize(w.t, header, &tcp))
 	copy(data, w.eth0.HardwareAddr)
 	if _, err := w.conn.WriteTo(data, &packet.Addr{HardwareAddr: w.eth0.HardwareAddr}); err != nil {
@@ -77,14 +72,10 @@ func (w *wire) resets(f family, to netip.Addr, tcp layers.TCP) (reset bool) {
 	tcp.SrcPort = asking
 	w.send(f, to, tcp)
 	w.send(f, f.server, layers.TCP{SrcPort: closing, DstPort: 1, SYN: true})
-	if err := w.conn.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
-		w.t.Fatal(err)
-	}
+	must.NoError(w.t, w.conn.SetReadDeadline(time.Now().Add(time.Minute)))
 	for data := make([]byte, 2048); ; {
 		n, _, err := w.conn.ReadFrom(data)
-		if err != nil {
-			w.t.Fatal(err)
-		}
+		must.NoError(w.t, err)
 		answer, ok := gopacket.NewPacket(data[:n], layers.LayerTypeEthernet, gopacket.Default).TransportLayer().(*layers.TCP)
 		if ok && answer.DstPort == closing {
 			return reset
@@ -167,13 +158,9 @@ func TestQuietPortsFollowInterfaces(t *testing.T) {
 	cfg := newQuietServer(t)
 	p := newPart(daemon.Host{Log: slog.New(slog.DiscardHandler), Emit: func(e daemon.Event) { t.Errorf("event: %s", e.Message) }}).(*part)
 	p.Set(cfg)
-	if err := p.up(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, p.up())
 	addLink(t, "eth1", "203.0.113.11/24")
-	if err := p.reconcile(true); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, p.reconcile(true))
 	check(t, "interfaces", []string{"eth0", "eth1"}, clampedOn(t))
 	check(t, "ports", cfg.QuietPorts, p.Status().(PartState).QuietPorts)
 }

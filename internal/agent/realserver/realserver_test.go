@@ -18,6 +18,7 @@ import (
 	"github.com/vishvananda/netns"
 
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -86,41 +87,29 @@ func check(t *testing.T, what string, want, got any) {
 
 func TestOrder(t *testing.T) {
 	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4, vip6}, Record: filepath.Join(t.TempDir(), "record")}
-	if err := up(h, cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, up(h, cfg))
 	check(t, "up", []string{
 		"arp_ignore=1", "arp_announce=2", "add 192.0.2.100", "add 2001:db8:2::100",
 	}, h.taken())
-	if err := down(h, cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, down(h, cfg))
 	check(t, "down", []string{
 		"delete 192.0.2.100", "delete 2001:db8:2::100", "arp_announce=0", "arp_ignore=0",
 	}, h.taken())
-	if err := down(h, cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, down(h, cfg))
 	check(t, "down again", []string(nil), h.taken())
 }
 
 func TestUpAgainReplacesVIPsAndKeepsTheFirstValues(t *testing.T) {
 	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
 	h.values["net/ipv4/conf/all/arp_ignore"] = "2"
-	if err := up(h, cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, up(h, cfg))
 	h.taken()
 	cfg.VIPs = []netip.Addr{other}
-	if err := up(h, cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, up(h, cfg))
 	check(t, "second up", []string{
 		"arp_ignore=2", "arp_announce=2", "delete 192.0.2.100", "add 192.0.2.101",
 	}, h.taken())
-	if err := down(h, Config{Record: cfg.Record}); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, down(h, Config{Record: cfg.Record}))
 	check(t, "down", []string{"delete 192.0.2.101", "arp_announce=0", "arp_ignore=2"}, h.taken())
 }
 
@@ -129,31 +118,23 @@ func TestUpKeepsStricterARPSettings(t *testing.T) {
 	for before, want := range map[string]string{"0": "1", "1": "1", "2": "2", "3": "1", "8": "8"} {
 		h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
 		h.values[name] = before
-		if err := up(h, cfg); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, up(h, cfg))
 		check(t, "arp_ignore after "+before, want, h.values[name])
 	}
 }
 
 func TestUpEarlyLeavesARunningServerAlone(t *testing.T) {
 	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
-	if err := upEarly(h, cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, upEarly(h, cfg))
 	check(t, "at boot", []string{"arp_ignore=1", "arp_announce=2", "add 192.0.2.100"}, h.taken())
 	cfg.VIPs = []netip.Addr{other}
-	if err := upEarly(h, cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, upEarly(h, cfg))
 	check(t, "later", []string(nil), h.taken())
 }
 
 func TestDownKeepsARPSuppressedWhileAVIPStays(t *testing.T) {
 	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
-	if err := up(h, cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, up(h, cfg))
 	h.taken()
 	h.refuse = "delete 192.0.2.100"
 	err := down(h, cfg)
@@ -186,9 +167,7 @@ lo ::1/128
 		check(t, round, wantUp, dump(t))
 	}
 	for _, round := range []string{"down", "down again"} {
-		if err := Down(cfg); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, Down(cfg))
 		check(t, round, before, dump(t))
 	}
 	if _, err := os.Stat(cfg.Record); !os.IsNotExist(err) {
@@ -200,9 +179,7 @@ lo ::1/128
 func inNewNamespace(t *testing.T) {
 	runtime.LockOSThread()
 	old, err := netns.Get()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	fresh, err := netns.New()
 	if err != nil {
 		t.Fatalf("make a network namespace (needs root): %v", err)
@@ -217,12 +194,8 @@ func inNewNamespace(t *testing.T) {
 		runtime.UnlockOSThread()
 	})
 	lo, err := netlink.LinkByName("lo")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := netlink.LinkSetUp(lo); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
+	must.NoError(t, netlink.LinkSetUp(lo))
 }
 
 // dump returns the ARP sysctls and the addresses of lo, a line each.
@@ -231,21 +204,15 @@ func dump(t *testing.T) string {
 	var text strings.Builder
 	for _, name := range []string{"arp_ignore", "arp_announce"} {
 		value, err := kernel{}.sysctl("net/ipv4/conf/all/" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		fmt.Fprintf(&text, "%s %s\n", name, value)
 	}
 	lo, err := netlink.LinkByName("lo")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var lines []string
 	for _, family := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		addrs, err := netlink.AddrList(lo, family)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		lines = lines[:0]
 		for _, a := range addrs {
 			lines = append(lines, "lo "+a.IPNet.String()+flagWords(a.Flags))
@@ -278,17 +245,11 @@ func TestStatusOfNone(t *testing.T) {
 	run := filepath.Join(t.TempDir(), "run")
 	t.Setenv("DROVER_RUN", run)
 	path, err := DefaultRecord()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	status, err := ReadStatus(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	text, err := json.Marshal(status)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	check(t, "status", `{"vips":[],"tunnel":"none","ports":[],"devices":[],"interfaces":[],"mss4":0,"mss6":0,`+
 		`"clamped":0,"counters":[]}`, string(text))
 	if _, err := os.Stat(run); !os.IsNotExist(err) {
@@ -302,20 +263,14 @@ func TestForget(t *testing.T) {
 	run := filepath.Join(t.TempDir(), "run")
 	t.Setenv("DROVER_RUN", run)
 	path, err := DefaultRecord()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if _, err := Up(Config{VIPs: []netip.Addr{vip4}, Record: path}); err != nil {
 		t.Fatal(err)
 	}
 	cookie, err := namespace.Cookie()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for range 2 { // the second finds nothing
-		if err := Forget(cookie); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, Forget(cookie))
 	}
 	if _, err := os.Stat(run); !os.IsNotExist(err) {
 		t.Errorf("run folder: %v, want none", err)

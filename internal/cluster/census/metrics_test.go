@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 type collector status.Cluster
@@ -34,7 +35,7 @@ func TestMetrics(t *testing.T) {
 		registry, got := prometheus.NewPedanticRegistry(), values{}
 		registry.MustRegister(collector(row.report))
 		families, err := registry.Gather()
-		must(t, err)
+		must.NoError(t, err)
 		for _, family := range families {
 			name := strings.TrimPrefix(family.GetName(), "drover_cluster_")
 			for _, m := range family.GetMetric() {

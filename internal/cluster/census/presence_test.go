@@ -12,14 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func TestPresenceNeedsItsMachineAndLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -27,7 +21,7 @@ func TestPresenceNeedsItsMachineAndLease(t *testing.T) {
 		d1, rs1 := c.Director(), c.Add("rs1", cluster.Server)
 		c.Change(func(r *cluster.Roster) { r.Endpoints = []string{"192.0.2.9:2379"} }) // so Read needs only the store
 		lease, err := rs1.Store().Grant(t.Context(), time.Minute)
-		must(t, err)
+		must.NoError(t, err)
 		defer lease.Detach()
 		id, key := lease.ID(), Prefix+rs1.Self().ID
 		for _, row := range []struct {
@@ -44,11 +38,11 @@ func TestPresenceNeedsItsMachineAndLease(t *testing.T) {
 			{"too long", rs1, Presence{Lease: id, Version: strings.Repeat("1", maxPresence)}, id, false},
 		} {
 			data, err := json.Marshal(row.presence)
-			must(t, err)
+			must.NoError(t, err)
 			_, err = rs1.Store().Commit(t.Context(), store.Txn{Put: map[string][]byte{key: row.signer.Sign(key, data)}, Lease: row.lease})
-			must(t, err)
+			must.NoError(t, err)
 			got, err := Read(t.Context(), d1)
-			must(t, err)
+			must.NoError(t, err)
 			want := Seen{At: time.Now(), Present: map[string]Presence{}}
 			if row.counts {
 				want.Present[rs1.Self().ID] = row.presence

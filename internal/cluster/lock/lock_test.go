@@ -16,23 +16,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, what string, met func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !met(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain until %s", what)
-		}
-	}
-}
 
 func newManager(t *testing.T, s store.Store, machine string) *Manager {
 	m := NewManager(s, machine)
@@ -43,7 +28,7 @@ func newManager(t *testing.T, s store.Store, machine string) *Manager {
 func acquire(t *testing.T, from Locker, r Request) Lock {
 	t.Helper()
 	l, err := from.Acquire(t.Context(), r)
-	check(t, err)
+	must.NoError(t, err)
 	return l
 }
 
@@ -78,7 +63,7 @@ func TestWaiterOutlastsLostQuorum(t *testing.T) {
 		if second.Token() <= first.Token() || first.Until().After(time.Now()) {
 			t.Errorf("token %d follows %d, which is held until %v", second.Token(), first.Token(), first.Until())
 		}
-		check(t, second.Release(t.Context()))
+		must.NoError(t, second.Release(t.Context()))
 	})
 }
 
@@ -86,7 +71,7 @@ func TestWaiterOutlastsLostQuorum(t *testing.T) {
 func serve(ctx context.Context, t *testing.T, limits Limits) (string, store.Store) {
 	s, socket := memory.New().Client(), filepath.Join(t.TempDir(), "s")
 	l, err := net.Listen("unix", socket)
-	check(t, err)
+	must.NoError(t, err)
 	m := newManager(t, s, "web1")
 	go func() { _ = Serve(ctx, l, m, func() Limits { return limits }) }()
 	return socket, s
@@ -112,29 +97,29 @@ func TestSocket(t *testing.T) {
 		next <- l
 	}()
 	var holders []Holder
-	eventually(t, "one waits", func() bool { holders, _ = c.List(t.Context()); return len(holders) == 2 })
+	must.Eventually(t, "one waits", func() bool { holders, _ = c.List(t.Context()); return len(holders) == 2 })
 	if h := holders[0]; h.Name != name || h.User != UserName(os.Getuid()) || h.PID != os.Getpid() || h.Program != "php" || !holders[1].Waiting {
 		t.Errorf("listed %+v", holders)
 	}
 	if _, err := c.Acquire(t.Context(), Request{Name: "third"}); !errors.Is(err, ErrLimit) {
 		t.Errorf("a third lock of two: %v", err)
 	}
-	check(t, first.Release(t.Context()))
+	must.NoError(t, first.Release(t.Context()))
 	second := <-next
 	if second.Token() <= first.Token() {
 		t.Errorf("token %d follows %d", second.Token(), first.Token())
 	}
-	check(t, second.Release(t.Context()))
+	must.NoError(t, second.Release(t.Context()))
 }
 
 func TestBadRequests(t *testing.T) {
 	socket, s := serve(t.Context(), t, Limits{Locks: 10, Rate: 10000})
 	for _, query := range []string{"", "name=a&wiat=0", "name=a&wait=-1", "name=a&name=b", "name=%00", "name=a&shared=maybe", "name=" + strings.Repeat("a", 201)} {
 		conn, err := net.Dial("unix", socket)
-		check(t, err)
+		must.NoError(t, err)
 		fmt.Fprintf(conn, "POST /v1/locks?%s HTTP/1.0\r\n\r\n", query)
 		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
-		check(t, err)
+		must.NoError(t, err)
 		if conn.Close(); response.StatusCode != http.StatusBadRequest {
 			t.Errorf("%q: %s", query, response.Status)
 		}
@@ -147,7 +132,7 @@ func TestBadRequests(t *testing.T) {
 func TestRateLimit(t *testing.T) {
 	socket, _ := serve(t.Context(), t, Limits{Locks: 10, Rate: 1})
 	c := NewClient(socket)
-	eventually(t, "a request is refused", func() bool { _, err := c.List(t.Context()); return errors.Is(err, ErrLimit) })
+	must.Eventually(t, "a request is refused", func() bool { _, err := c.List(t.Context()); return errors.Is(err, ErrLimit) })
 }
 
 func TestStoppedAgentLeavesLocksToExpire(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -16,10 +17,10 @@ func TestSlowGuidesPHP(t *testing.T) {
 	tier.Slow(t)
 	socket, _ := serve(t.Context(), t, Limits{Locks: 10, Rate: 1000})
 	guide, err := os.ReadFile("../../../docs/guide/cluster.md")
-	check(t, err)
+	must.NoError(t, err)
 	code := regexp.MustCompile("(?s)```php\n(.*?)```").FindSubmatch(guide)[1]
 	script := filepath.Join(t.TempDir(), "lock.php")
-	check(t, os.WriteFile(script, []byte("<?php\n"+strings.ReplaceAll(string(code), DefaultSocket, socket)+`
+	must.NoError(t, os.WriteFile(script, []byte("<?php\n"+strings.ReplaceAll(string(code), DefaultSocket, socket)+`
 		$again = drover_lock('cart/4711');
 		var_dump($again['token'] > $lock['token'], drover_lock('cart/4711', 0));
 		no_such_function();`), 0o600))
@@ -27,5 +28,5 @@ func TestSlowGuidesPHP(t *testing.T) {
 	if !regexp.MustCompile(`locked, with token \d+\nbool\(true\)\nNULL\n`).Match(output) {
 		t.Fatalf("PHP printed:\n%s", output)
 	}
-	check(t, acquire(t, NewClient(socket), Request{Name: "cart/4711", Wait: TTL / 2}).Release(t.Context()))
+	must.NoError(t, acquire(t, NewClient(socket), Request{Name: "cart/4711", Wait: TTL / 2}).Release(t.Context()))
 }

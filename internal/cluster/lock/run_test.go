@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A fakeLock is lost when its process's standard input ends. With "expires", it is not renewed from then on instead.
@@ -72,12 +74,12 @@ func TestRun(t *testing.T) {
 			cmd.Env = append(os.Environ(), "LOCKED_SCRIPT="+c.script, "LOCK_END="+end)
 			cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // no terminal, as under cron
 			in, err := cmd.StdinPipe()
-			check(t, err)
+			must.NoError(t, err)
 			r, w, err := os.Pipe()
-			check(t, err)
+			must.NoError(t, err)
 			defer r.Close()
 			cmd.Stdout = w
-			check(t, errors.Join(cmd.Start(), w.Close()))
+			must.NoError(t, errors.Join(cmd.Start(), w.Close()))
 			go func() { _ = cmd.Wait() }()
 			out := bufio.NewReader(r)
 			if line, _ := out.ReadString('\n'); line != "started\n" {
@@ -85,8 +87,8 @@ func TestRun(t *testing.T) {
 			}
 			switch end {
 			case "killed":
-				eventually(t, "the kernel knows whom to kill", func() bool { return fuseIsSet(cmd.Process.Pid) })
-				check(t, cmd.Process.Kill())
+				must.Eventually(t, "the kernel knows whom to kill", func() bool { return fuseIsSet(cmd.Process.Pid) })
+				must.NoError(t, cmd.Process.Kill())
 			case "lost", "expires":
 				in.Close()
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/net/remote"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRotationSteps(t *testing.T) {
@@ -27,34 +28,34 @@ func TestRotationSteps(t *testing.T) {
 		files := func(m machine) []any {
 			synctest.Wait()
 			_, err := Sync(ctx, m.Session, m.dir)
-			must(t, err)
+			must.NoError(t, err)
 			want([]any{m.file(CheckSecret)}, DatabasePassword(m.file(name), "drover_director")+"\n")
 			return []any{m.file(name), m.file(name + ".next"), m.file(name + ".retiring")}
 		}
 		var now Change
 		advance := func() (err error) {
-			must(t, errors.Join(Advance(ctx, d, name, now.Rotation), Derive(ctx, d, name)))
+			must.NoError(t, errors.Join(Advance(ctx, d, name, now.Rotation), Derive(ctx, d, name)))
 			want([]any{errors.Is(Advance(ctx, d, name, now.Rotation), cluster.ErrOvertaken)}, true)
 			now, err = ReadChange(ctx, d, name)
 			return err
 		}
 		_, err := Set(ctx, d, name, old)
-		must(t, err)
+		must.NoError(t, err)
 		names, err := Rotatable(ctx, d)
 		want([]any{names, err, Files(name), Files(SyncKey), Holds(db.Self(), name)}, []string{name}, nil, []string{name, CheckSecret}, []string{SyncKey}, true)
 
-		must(t, advance())
+		must.NoError(t, advance())
 		fresh := now.New
 		want([]any{fresh != old, DatabaseGroup(fresh) + "\n", len(nextDatabaseSecret(fresh))}, true, old, len(fresh))
 		want(append(files(db), now.Values()), old, fresh, old, []string{old, fresh})
-		must(t, advance())
+		must.NoError(t, advance())
 		want(append(files(db), now.Values()), fresh, fresh, old, []string{fresh, old})
-		must(t, advance())
+		must.NoError(t, advance())
 		want(append(files(db), now.Old), fresh, "", "", old)
-		must(t, advance())
+		must.NoError(t, advance())
 		want(append(files(away), now.Old), fresh, "the user's", "", fresh)
 
-		must(t, advance())
+		must.NoError(t, advance())
 		files(db)
 		_, err = Set(ctx, d, name, fresh) // it ends the rotation
 		want(append(files(db), err), fresh, "", "", nil)
@@ -67,7 +68,7 @@ func TestOldPublicKeyGoes(t *testing.T) {
 		db := add(t, c, "db1", cluster.Database, map[string]string{"backup.ssh.pub": "old"})
 		for range 2 {
 			_, err := Set(t.Context(), c.Director(), BackupKey, remote.NewKeyText())
-			must(t, err)
+			must.NoError(t, err)
 			db.sync("backup.ssh written")
 		}
 		if db.file("backup.ssh.pub") != "" {

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/net/trust"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -28,23 +29,16 @@ type machine struct {
 func add(t *testing.T, c *clustertest.Cluster, name string, role cluster.Role, files map[string]string) machine {
 	m := machine{c.Add(name, role), t, t.TempDir()}
 	for name, text := range files {
-		must(t, os.WriteFile(filepath.Join(m.dir, name), []byte(text), 0o600))
+		must.NoError(t, os.WriteFile(filepath.Join(m.dir, name), []byte(text), 0o600))
 	}
 	return m
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func (m machine) sync(want string) {
 	m.t.Helper()
 	synctest.Wait()
 	states, err := Sync(m.t.Context(), m.Session, m.dir)
-	must(m.t, err)
+	must.NoError(m.t, err)
 	var got []string
 	for _, s := range states {
 		got = append(got, s.Name+" "+string(s.Status))
@@ -100,7 +94,7 @@ func TestWebServerNeitherGetsNorChoosesDatabaseSecrets(t *testing.T) {
 		c := clustertest.New(t)
 		d1, web := add(t, c, "d1", cluster.Director, nil), add(t, c, "web", cluster.Server, map[string]string{"mariadb.secret": own})
 		for name, text := range files {
-			must(t, kind{name: name}.offer(t.Context(), web.Session, text))
+			must.NoError(t, kind{name: name}.offer(t.Context(), web.Session, text))
 		}
 		d1.sync("sync.key written")
 		add(t, c, "db", cluster.Database, files).sync("mariadb.secret only here, mariadb-check.secret only here, backup.ssh only here, backup.hosts only here")
@@ -125,10 +119,10 @@ func TestServerPlantsNothing(t *testing.T) {
 			"sync.key": checkSecret, directorKey: trust.NewKey().Text(), agentKey: trust.NewKey().ForAgents().Text(),
 			"proxy.key": trust.NewProxyKey().Text(), "mariadb-check.secret": "include /tmp/x\n", "../keepalived.conf": "x",
 		} {
-			must(t, kind{name: name}.offer(t.Context(), rs1.Session, text))
+			must.NoError(t, kind{name: name}.offer(t.Context(), rs1.Session, text))
 		}
 		_, err := store.Put(t.Context(), rs1.Store(), prefix+"sync.key/"+d1.Self().ID, rs1.Sign(prefix+"sync.key/"+d1.Self().ID, nil), 0)
-		must(t, err)
+		must.NoError(t, err)
 		d1.sync("sync.key written")
 		if got := Exposed(d1.Session, d1.Self()); len(got) != 1 || d1.file("sync.key") == checkSecret {
 			t.Errorf("the cluster has taken a server's file: %v", got)
@@ -153,13 +147,13 @@ func TestRotationSparesFilesThatDiffer(t *testing.T) {
 		rs2.sync("agent.key differs")
 		for range 2 { // rs1 misses the first
 			_, err := Rotate(t.Context(), d1.Session, directorKey)
-			must(t, err)
+			must.NoError(t, err)
 		}
 		d1.sync("sync.key same, director.key written")
 		rs1.sync("agent.key written, mariadb.secret failed")
 		rs2.sync("agent.key differs")
 		fresh, err := trust.ParseKey(d1.file(directorKey), trust.Director)
-		must(t, err)
+		must.NoError(t, err)
 		if fresh.Text() == key.Text() || rs1.file(agentKey) != fresh.ForAgents().Text() || rs2.file(agentKey) != other {
 			t.Error("the files are wrong after the rotation")
 		}
@@ -179,7 +173,7 @@ func TestSecretsAsEditorsLeaveThem(t *testing.T) {
 		d1, db := add(t, c, "d1", cluster.Director, nil), add(t, c, "db", cluster.Database, map[string]string{"mariadb.secret": windows(databaseSecret)})
 		for name, text := range map[string]string{"backup.ssh": key, "mariadb.secret": databaseSecret} {
 			_, err := Set(t.Context(), d1.Session, name, windows(text))
-			must(t, err)
+			must.NoError(t, err)
 		}
 		if db.sync("mariadb.secret same, backup.ssh written"); db.file("backup.ssh") != key {
 			t.Errorf("got %q, want %q", db.file("backup.ssh"), key)

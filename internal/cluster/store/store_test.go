@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
 	"github.com/drover-lvs/drover/internal/cluster/store/storetest"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMemory(t *testing.T) { storetest.Run(t, memory.New().Client()) }
@@ -17,9 +18,7 @@ func TestMemory(t *testing.T) { storetest.Run(t, memory.New().Client()) }
 func grant(t *testing.T, s store.Store) *store.Lease {
 	t.Helper()
 	l, err := s.Grant(t.Context(), 5*time.Second)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(l.Detach)
 	return l
 }
@@ -29,9 +28,7 @@ func TestHolderThatIsCutOffKnowsFirst(t *testing.T) {
 		server := memory.New()
 		a, b := server.Client(), server.Client()
 		first, err := store.Hold(t.Context(), a, grant(t, a), "job", store.HoldOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		lost := make(chan time.Time, 1)
 		go func() { <-first.Lost(); lost <- time.Now() }()
 		for range 10 { // short breaks cost nothing
@@ -63,9 +60,7 @@ func TestLeaseOutlivesLostQuorum(t *testing.T) {
 		time.Sleep(time.Minute)
 		server.Down(false)
 		l, err := s.Resume(t.Context(), l.ID())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		l.Detach()
 	})
 }

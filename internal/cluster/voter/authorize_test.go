@@ -19,6 +19,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/voter"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestEveryCallIsAuthorized(t *testing.T) {
@@ -38,24 +39,24 @@ func TestEveryCallIsAuthorized(t *testing.T) {
 	c := s.client()
 	version := put(t, c, "a")
 	lease, err := c.Grant(ctx, time.Minute)
-	check(t, err)
+	must.NoError(t, err)
 	lease.Detach()
 
 	data := seen.Load().(voter.Data)
 	a, errA := data.Get(ctx, "/drover/a")
 	b, errB := data.Get(ctx, "/drover/b")
 	keys, leases, err := data.Contents(ctx)
-	check(t, errors.Join(errA, errB, err))
+	must.NoError(t, errors.Join(errA, errB, err))
 	if a.GetModRevision() != int64(version) || b != nil || !keys["/drover/a"] || !leases[int64(lease.ID())] || data.NearlyFull() {
 		t.Errorf("the authorizer sees %v, %v, the keys %v and the leases %v", a, b, keys, leases)
 	}
 
 	conn, err := grpc.NewClient(o.Address.String(), grpc.WithNoProxy(), grpc.WithTransportCredentials(credentials.NewTLS(s.config)))
-	check(t, err)
+	must.NoError(t, err)
 	defer conn.Close()
 	want := func(code codes.Code, method string, requests int) {
 		stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, method)
-		check(t, err)
+		must.NoError(t, err)
 		for range requests {
 			_ = stream.SendMsg(&emptypb.Empty{}) // RecvMsg has the reason
 		}

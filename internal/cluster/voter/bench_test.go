@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/drover-lvs/drover/internal/cluster/store"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // BenchmarkHold reports the time of a lock and its release as a multiple of that of etcd's own mutex, on three voters.
@@ -22,7 +23,7 @@ func BenchmarkHold(b *testing.B) {
 	s.join(c)
 	s.join(c)
 	own, err := clientv3.New(clientv3.Config{Endpoints: s.endpoints[:1], TLS: s.config, Logger: zap.NewNop()})
-	check(b, err)
+	must.NoError(b, err)
 	defer own.Close()
 
 	type turn func(context.Context) error
@@ -46,7 +47,7 @@ func BenchmarkHold(b *testing.B) {
 			var ours, theirs []turn
 			for range count {
 				lease, err := c.Grant(b.Context(), time.Minute)
-				check(b, err)
+				must.NoError(b, err)
 				defer lease.Detach()
 				ours = append(ours, func(ctx context.Context) error {
 					h, err := store.Hold(ctx, c, lease, name, store.HoldOptions{})
@@ -56,7 +57,7 @@ func BenchmarkHold(b *testing.B) {
 					return h.Release(ctx)
 				})
 				session, err := concurrency.NewSession(own)
-				check(b, err)
+				must.NoError(b, err)
 				defer session.Close()
 				theirs = append(theirs, func(ctx context.Context) error {
 					m := concurrency.NewMutex(session, name)

@@ -2,17 +2,15 @@ package voter_test
 
 import (
 	"context"
-	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"math/big"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,6 +18,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/store/etcd"
 	"github.com/drover-lvs/drover/internal/cluster/voter"
+	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/selfsigned"
 )
 
 // A site is a set of voters on loopback ports. All of them and their clients share one self-signed certificate.
@@ -33,37 +33,14 @@ type site struct {
 	endpoints []string
 }
 
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// eventually repeats f until it succeeds.
-func eventually(t testing.TB, f func() error) {
-	t.Helper()
-	err := f()
-	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); err = f() {
-		time.Sleep(50 * time.Millisecond)
-	}
-	check(t, err)
-}
-
 func newSite(t testing.TB) *site {
-	public, private, err := ed25519.GenerateKey(nil)
-	check(t, err)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}}
-	der, err := x509.CreateCertificate(nil, template, template, public, private)
-	check(t, err)
-	key, err := x509.MarshalPKCS8PrivateKey(private)
-	check(t, err)
-	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
+	certificate, key := selfsigned.PEM(&x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}})
+	text := slices.Concat(certificate, key)
 	s := &site{t: t, pemFile: filepath.Join(t.TempDir(), "machine.pem")}
-	check(t, os.WriteFile(s.pemFile+".ca", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600))
-	check(t, os.WriteFile(s.pemFile, text, 0o600))
+	must.NoError(t, os.WriteFile(s.pemFile+".ca", certificate, 0o600))
+	must.NoError(t, os.WriteFile(s.pemFile, text, 0o600))
 	pair, err := tls.X509KeyPair(text, text)
-	check(t, err)
+	must.NoError(t, err)
 	pool := x509.NewCertPool()
 	pool.AddCert(pair.Leaf)
 	s.config = &tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ClientCAs: pool, ClientAuth: tls.RequireAndVerifyClientCert}
@@ -84,7 +61,7 @@ func (s *site) options() voter.Options {
 	o.Authorize = func(context.Context, tls.ConnectionState, voter.Data, any) error { return nil }
 	var err error
 	o.Listener, err = net.Listen("tcp", "127.0.0.1:0")
-	check(s.t, err)
+	must.NoError(s.t, err)
 	o.Address = netip.MustParseAddrPort(o.Listener.Addr().String())
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,7 +72,7 @@ func (s *site) options() voter.Options {
 
 func (s *site) start(o voter.Options) *voter.Voter {
 	v, err := voter.Start(o)
-	check(s.t, err)
+	must.NoError(s.t, err)
 	s.t.Cleanup(v.Close)
 	select {
 	case <-v.Ready():
@@ -109,9 +86,9 @@ func (s *site) start(o voter.Options) *voter.Voter {
 func (s *site) join(c *etcd.Client) (voter.Options, *voter.Voter) {
 	o := s.options()
 	var id uint64
-	eventually(s.t, func() (err error) { id, err = c.AddLearner(s.t.Context(), o.Address); return err })
+	must.Retry(s.t, func() (err error) { id, err = c.AddLearner(s.t.Context(), o.Address); return err })
 	members, err := c.Members(s.t.Context())
-	check(s.t, err)
+	must.NoError(s.t, err)
 	o.Peers = map[string]netip.AddrPort{o.Name: o.Address}
 	for _, m := range members {
 		if m.ID != id {
@@ -119,7 +96,7 @@ func (s *site) join(c *etcd.Client) (voter.Options, *voter.Voter) {
 		}
 	}
 	v := s.start(o)
-	eventually(s.t, func() error { return c.Promote(s.t.Context(), id) })
+	must.Retry(s.t, func() error { return c.Promote(s.t.Context(), id) })
 	return o, v
 }
 

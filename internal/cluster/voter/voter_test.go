@@ -14,12 +14,13 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/store/storetest"
 	"github.com/drover-lvs/drover/internal/cluster/voter"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 func put(t *testing.T, s store.Store, key string) (version store.Version) {
 	t.Helper()
-	eventually(t, func() error {
+	must.Retry(t, func() error {
 		after, err := s.Commit(t.Context(), store.Txn{Put: map[string][]byte{key: []byte("value")}})
 		version = after.Version
 		return err
@@ -51,7 +52,7 @@ func TestStoreOverEtcd(t *testing.T) {
 	s := newSite(t)
 	// The first endpoint accepts connections and says nothing, like a frozen machine.
 	frozen, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
+	must.NoError(t, err)
 	defer frozen.Close()
 	s.endpoints = []string{frozen.Addr().String()}
 	s.start(s.options())
@@ -64,17 +65,17 @@ func TestRestore(t *testing.T) {
 	v, c := s.start(s.options()), s.client()
 	put(t, c, "saved")
 	var snapshot bytes.Buffer
-	check(t, c.Snapshot(t.Context(), &snapshot))
+	must.NoError(t, c.Snapshot(t.Context(), &snapshot))
 	newest := put(t, c, "later")
 	v.Close()
 
 	o, file := s.options(), filepath.Join(t.TempDir(), "snapshot")
-	check(t, os.WriteFile(file, snapshot.Bytes()[:snapshot.Len()-1], 0o600))
+	must.NoError(t, os.WriteFile(file, snapshot.Bytes()[:snapshot.Len()-1], 0o600))
 	if err := voter.Restore(file, o); err == nil || voter.HasData(o.Folder) {
 		t.Fatalf("a truncated snapshot: got %v, want an error and no data", err)
 	}
-	check(t, os.WriteFile(file, snapshot.Bytes(), 0o600))
-	check(t, voter.Restore(file, o))
+	must.NoError(t, os.WriteFile(file, snapshot.Bytes(), 0o600))
+	must.NoError(t, voter.Restore(file, o))
 	s.start(o)
 	if version := put(t, c, "new"); version <= newest+1 {
 		t.Errorf("version %d after the restore, want it far above %d", version, newest)
@@ -109,12 +110,12 @@ func TestSlowVotersDie(t *testing.T) {
 	last, third := s.join(c)
 	await := watcher(t, c)
 	lease, err := c.Grant(t.Context(), 30*time.Second)
-	check(t, err)
+	must.NoError(t, err)
 	defer lease.Detach()
 	held, err := store.Hold(t.Context(), c, lease, "job", store.HoldOptions{})
-	check(t, err)
+	must.NoError(t, err)
 
-	eventually(t, func() error {
+	must.Retry(t, func() error {
 		if err := first.HandOver(t.Context()); err != nil || !first.Leads() {
 			return err
 		}
@@ -149,7 +150,7 @@ func TestSlowRemovedVoterIsAskedForItsStatus(t *testing.T) {
 	first, c := s.start(s.options()), s.client()
 	s.join(c)
 	members, err := c.Members(t.Context())
-	check(t, err)
+	must.NoError(t, err)
 	for _, m := range members {
 		if m.Name == "voter1" { // as the leader, it applies its own removal
 			go func() {
@@ -159,7 +160,7 @@ func TestSlowRemovedVoterIsAskedForItsStatus(t *testing.T) {
 			}()
 		}
 	}
-	eventually(t, func() error {
+	must.Retry(t, func() error {
 		c.Health(t.Context())
 		select {
 		case <-first.Done():

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const least = "server ldaps://ldap.example.com\nuser_base dc=example\ngroup read cn=all\n"
@@ -37,9 +39,7 @@ func TestFaultyFiles(t *testing.T) {
 
 func TestFilesOfTheGuide(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/guide/console.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var file string
 	for block := range strings.SplitSeq(string(page), "```\n") {
 		if strings.HasPrefix(block, "ldap {") || strings.HasPrefix(block, "kerberos {") {
@@ -53,13 +53,13 @@ func TestFilesOfTheGuide(t *testing.T) {
 
 func TestReload(t *testing.T) {
 	d := open(t, serverWithAnn(t).Settings())
-	must(t, os.WriteFile(d.file, []byte("ldap {\n}\n"), 0o600))
+	must.NoError(t, os.WriteFile(d.file, []byte("ldap {\n}\n"), 0o600))
 	contains(t, "a mistake", "expected a line server", textOf(d.Reload()))
 	_, err := d.Find(t.Context(), "ann") // the previous settings stay
-	must(t, err)
+	must.NoError(t, err)
 
-	must(t, os.Remove(d.file))
-	must(t, d.Reload())
+	must.NoError(t, os.Remove(d.file))
+	must.NoError(t, d.Reload())
 	_, err = d.Find(t.Context(), "ann")
 	equal(t, "a lookup without the file", ErrDown.Error(), textOf(err))
 	equal(t, "on, by Kerberos, valid, due", make([]bool, 4), []bool{d.On(), d.Kerberos(), d.Valid(0), d.Due()})

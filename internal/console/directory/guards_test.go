@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestSharedNameGivesNoRole(t *testing.T) {
@@ -32,7 +33,7 @@ func TestSharedNameGivesNoRole(t *testing.T) {
 		for limit := range int64(2) {
 			server.SizeLimit.Store(limit)
 			got, err := open(t, server.Settings(row.line)).FindIDs(t.Context(), "2")
-			must(t, err)
+			must.NoError(t, err)
 			equal(t, fmt.Sprint(name, ", sizelimit ", limit), row.want, got["2"])
 		}
 	}
@@ -59,7 +60,7 @@ func TestEndedAccounts(t *testing.T) {
 			for value := range strings.FieldsSeq(values) {
 				server.Set(annDN, directorytest.Entry{"entryUUID": {"1"}, "uid": {"ann"}, row.attribute: {value}})
 				got, err := d.FindIDs(t.Context(), "1")
-				must(t, err)
+				must.NoError(t, err)
 				equal(t, row.attribute+" "+value, want, got["1"])
 			}
 		}
@@ -73,7 +74,7 @@ func TestOneGroupLocksOutNoOther(t *testing.T) {
 		server.Fail(directorytest.Admins, code)
 		d := open(t, server.Settings())
 		u, err := d.Find(t.Context(), "ann")
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, "the role", control.Operator, u.Role)
 		d.Probe(t.Context())
 		equal(t, "the problems", []string{"the search account finds no group cn=admins"}, d.Status().Problems)

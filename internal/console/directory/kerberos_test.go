@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestAccept(t *testing.T) {
@@ -48,7 +49,7 @@ func TestActiveDirectoryIgnoresATicketsCase(t *testing.T) {
 	server.Set(annDN, directorytest.Entry{"objectGUID": {"\x01*"}, "sAMAccountName": {"Ann"}, "objectCategory": {"person"}})
 	d := open(t, server.Settings("active_directory")+kdc.Settings())
 	got, err := d.Accept(t.Context(), kdc.Token(directorytest.Ticket{User: "ANN"}), netip.IPv6Loopback())
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "user", User{ID: "012a", Name: "ann", Role: control.Administrator}, got)
 }
 
@@ -57,10 +58,10 @@ func TestAFullReplayCacheRefuses(t *testing.T) {
 	var r replays
 	now := time.Now()
 	for i := range maxReplays {
-		must(t, r.add(fmt.Append(nil, i), now))
+		must.NoError(t, r.add(fmt.Append(nil, i), now))
 	}
 	equal(t, "one more", "over 50000 logins by ticket in 10m0s", textOf(r.add([]byte("x"), now)))
-	must(t, r.add([]byte("x"), now.Add(11*time.Minute)))
+	must.NoError(t, r.add([]byte("x"), now.Add(11*time.Minute)))
 }
 
 func TestReplaysOutlastAFastClock(t *testing.T) {
@@ -88,13 +89,9 @@ func FuzzToken(f *testing.F) {
 
 func TestRealmInAnotherCase(t *testing.T) {
 	keys := keytab.New()
-	if err := keys.AddEntry("HTTP/lvs1.example.com", "EXAMPLE.COM", "secret", time.Now(), 1, 17); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, keys.AddEntry("HTTP/lvs1.example.com", "EXAMPLE.COM", "secret", time.Now(), 1, 17))
 	data, err := keys.Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for realm, good := range map[string]bool{"EXAMPLE.COM": true, "USERS.EXAMPLE.COM": true, "example.com": false} {
 		if _, err := (&settings{realm: realm, keytab: write(t, string(data))}).principals(); (err == nil) != good {
 			t.Errorf("%s: got %v", realm, err)

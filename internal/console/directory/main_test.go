@@ -37,13 +37,6 @@ func write(t *testing.T, text string) string {
 	return file
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func equal[T any](t *testing.T, what string, want, got T) {
 	t.Helper()
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(User{}), cmpopts.IgnoreFields(Server{}, "Since")); diff != "" {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestFind(t *testing.T) {
@@ -44,11 +45,11 @@ func TestFind(t *testing.T) {
 		"no entryUUID":          {"", "hidden", User{Refusal: "the search account can't read the user's entryUUID or uid"}},
 	} {
 		got, err := open(t, server.Settings(row.line)).Find(t.Context(), row.typed)
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, name, row.want, got)
 	}
 	got, err := open(t, server.Settings()).FindIDs(t.Context(), "1", "99")
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "by ID", map[string]User{"1": ann, "99": unknown}, got)
 }
 
@@ -92,7 +93,7 @@ func TestVerify(t *testing.T) {
 	} {
 		server.Fail(annDN, row.code)
 		u, err := d.Find(t.Context(), row.user)
-		must(t, err)
+		must.NoError(t, err)
 		if right, err := d.Verify(t.Context(), u, row.password); right != row.right || !errors.Is(err, row.err) {
 			t.Errorf("%s: got %v, %v", name, right, err)
 		}

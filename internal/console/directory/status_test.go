@@ -15,6 +15,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/drover-lvs/drover/internal/console/directory/directorytest"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestFailedServersComeLast(t *testing.T) {
@@ -30,7 +31,7 @@ func TestFailedServersComeLast(t *testing.T) {
 	})
 	for range 2 {
 		_, err := d.Find(t.Context(), "ann")
-		must(t, err)
+		must.NoError(t, err)
 	}
 	want := Status{Servers: []Server{{URL: server.LDAPS, Error: "bind as cn=search: Busy (51)"}, {URL: server.StartTLS, Up: true}}}
 	equal(t, "status", want, d.Status())
@@ -50,7 +51,7 @@ func TestFailedServersComeLast(t *testing.T) {
 
 func TestAFrozenServerTimesOut(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts, and no process answers
-	must(t, err)
+	must.NoError(t, err)
 	defer l.Close()
 	for _, scheme := range []string{"ldap://", "ldaps://"} {
 		if (&settings{timeout: 10 * time.Millisecond}).withServer(t.Context(), scheme+l.Addr().String(), nil) == nil {
@@ -67,7 +68,7 @@ func TestDue(t *testing.T) {
 		wait := func() (seconds int) {
 			for ; !d.Due() && seconds < 100; seconds++ {
 				time.Sleep(time.Second)
-				must(t, d.Reload())
+				must.NoError(t, d.Reload())
 			}
 			d.Probe(t.Context())
 			return seconds
@@ -76,7 +77,7 @@ func TestDue(t *testing.T) {
 		equal(t, "while a server is down", 10, wait())
 		d.setServer(url, nil)
 		equal(t, "while all are up", 60, wait())
-		must(t, os.WriteFile(d.file, []byte(strings.Replace(text, "read", "operate", 1)), 0o600))
+		must.NoError(t, os.WriteFile(d.file, []byte(strings.Replace(text, "read", "operate", 1)), 0o600))
 		equal(t, "after a change of the file", 1, wait())
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func add(t *testing.T, l *Log, users ...string) {
@@ -40,9 +41,7 @@ func TestChain(t *testing.T) {
 			text, _ := os.ReadFile(l.Path)
 			lines := strings.SplitAfter(string(text), "\n")
 			row.damage(lines)
-			if err := os.WriteFile(l.Path, []byte(strings.Join(lines, "")), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(l.Path, []byte(strings.Join(lines, "")), 0o600))
 			if row.restart {
 				l = &Log{Path: l.Path}
 			}
@@ -68,9 +67,7 @@ func TestBounded(t *testing.T) {
 func TestNewerFormat(t *testing.T) {
 	t.Parallel()
 	l := &Log{Path: filepath.Join(t.TempDir(), "audit")}
-	if err := os.WriteFile(l.Path, []byte("{\"format\":2}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(l.Path, []byte("{\"format\":2}\n"), 0o600))
 	if _, err := l.Add(control.Change{}); err == nil {
 		t.Error("it wrote into a newer file")
 	}

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var update = flag.Bool("update", false, "rewrite the table in docs/problems.md")
@@ -13,9 +15,7 @@ var update = flag.Bool("update", false, "rewrite the table in docs/problems.md")
 func TestPageListsEveryCode(t *testing.T) {
 	const path, heading = "../../../docs/problems.md", "| code | level | what | why | advice |\n|---|---|---|---|---|\n"
 	page, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	want, _, _ := strings.Cut(string(page), heading)
 	want += heading
 	for _, k := range All() {
@@ -23,9 +23,7 @@ func TestPageListsEveryCode(t *testing.T) {
 		want += os.Expand(row, func(name string) string { return "{" + name + "}" })
 	}
 	if *update {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 	} else if string(page) != want {
 		t.Error("docs/problems.md is out of date: run go test ./internal/daemon/problem -update")
 	}

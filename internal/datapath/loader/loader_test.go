@@ -10,6 +10,7 @@ import (
 	"github.com/cilium/ebpf/asm"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var cellSpec = &ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 4, MaxEntries: 1}
@@ -31,19 +32,13 @@ func adders(n int) *ebpf.CollectionSpec {
 func TestProgramsShareReusedMaps(t *testing.T) {
 	links.NeedRoot(t)
 	cell, err := ebpf.NewMap(cellSpec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer cell.Close()
 	const n = 3 * maxParallel
 	loaded, err := Load(adders(n), map[string]*ebpf.Map{"cell": cell})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer loaded.Close()
-	if err := cell.Put(uint32(0), uint32(1000)); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, cell.Put(uint32(0), uint32(1000)))
 	for i := range n {
 		got, _, err := loaded.Programs[fmt.Sprint("p", i)].Test(make([]byte, 64))
 		if err != nil || got != uint32(1000+i) {

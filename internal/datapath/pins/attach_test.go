@@ -13,20 +13,21 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // named looks up interfaces by name, as DirectorInterfaces does.
 func named(t *testing.T, names ...string) []Interface {
 	t.Helper()
 	found, err := namedInterfaces(names)
-	must(t, err)
+	must.NoError(t, err)
 	return found
 }
 
 func attachTo(t *testing.T, f Folder, program *ebpf.Program, names ...string) {
 	t.Helper()
 	for _, i := range named(t, names...) {
-		must(t, f.AttachNative(program, i))
+		must.NoError(t, f.AttachNative(program, i))
 	}
 }
 
@@ -34,7 +35,7 @@ func attachTo(t *testing.T, f Folder, program *ebpf.Program, names ...string) {
 func wantAttached(t *testing.T, f Folder, program uint32, want ...string) {
 	t.Helper()
 	all, err := f.XDPInterfaces()
-	must(t, err)
+	must.NoError(t, err)
 	var got []string
 	for _, a := range all {
 		got = append(got, a.Name+" "+a.Mode)
@@ -49,7 +50,7 @@ func wantAttached(t *testing.T, f Folder, program uint32, want ...string) {
 
 func TestAttach(t *testing.T) {
 	f := mountedFolder(t)
-	must(t, f.create())
+	must.NoError(t, f.create())
 	program := links.PassProgram(t, "pass")
 	id := links.ProgramID(t, program)
 	links.AddVeth(t, "v0", "v1")
@@ -63,9 +64,9 @@ func TestAttach(t *testing.T) {
 	wantAttached(t, f, id, "v0 native", "v0.100 native", "v3 native")
 
 	held, err := link.LoadPinnedLink(f.Pin(LinkName("v0")), nil) // as `bpftool link` does for a moment
-	must(t, err)
+	must.NoError(t, err)
 	defer held.Close()
-	must(t, f.Detach())
+	must.NoError(t, f.Detach())
 	wantAttached(t, f, id)
 	for _, name := range []string{"v0", "v0.100", "v3"} {
 		if left := links.XDPOn(t, name); left != 0 {
@@ -77,10 +78,10 @@ func TestAttach(t *testing.T) {
 // A driver that refuses native XDP says why, and the error passes it on.
 func TestAttachGivesDriversReason(t *testing.T) {
 	f := mountedFolder(t)
-	must(t, f.create())
+	must.NoError(t, f.create())
 	links.AddVeth(t, "v0", "v1")
-	must(t, netlink.LinkSetMTU(links.Device(t, "v0"), 9000))
-	must(t, netlink.LinkSetMTU(links.Device(t, "v1"), 9000)) // too large for a program without fragments
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, "v0"), 9000))
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, "v1"), 9000)) // too large for a program without fragments
 	err := f.AttachNative(links.PassProgram(t, "pass"), named(t, "v0")[0])
 	if !errors.Is(err, ErrDriverRefuses) || !strings.Contains(err.Error(), "MTU is too large") {
 		t.Errorf("error %v, want the driver's words", err)
@@ -89,14 +90,14 @@ func TestAttachGivesDriversReason(t *testing.T) {
 
 func TestForeignProgramIsLeftAlone(t *testing.T) {
 	f := mountedFolder(t)
-	must(t, f.create())
+	must.NoError(t, f.create())
 	ours, theirs := links.PassProgram(t, "ours"), links.PassProgram(t, "theirs")
 	links.AddVeth(t, "v0", "v1")
 	links.AddVeth(t, "v2", "v3")
 	links.AddVeth(t, "v4", "v5")
-	must(t, netlink.LinkSetXdpFdWithFlags(links.Device(t, "v2"), theirs.FD(), unix.XDP_FLAGS_DRV_MODE))
+	must.NoError(t, netlink.LinkSetXdpFdWithFlags(links.Device(t, "v2"), theirs.FD(), unix.XDP_FLAGS_DRV_MODE))
 	other, err := link.AttachXDP(link.XDPOptions{Program: theirs, Interface: links.Device(t, "v4").Attrs().Index})
-	must(t, err)
+	must.NoError(t, err)
 	defer other.Close()
 
 	for _, name := range []string{"v2", "v4"} {
@@ -118,13 +119,13 @@ func TestForeignProgramIsLeftAlone(t *testing.T) {
 
 func TestAttachOverDeletedInterface(t *testing.T) {
 	f := mountedFolder(t)
-	must(t, f.create())
+	must.NoError(t, f.create())
 	program := links.PassProgram(t, "pass")
 	links.AddVeth(t, "v0", "v1")
 	attachTo(t, f, program, "v0")
-	must(t, netlink.LinkDel(links.Device(t, "v0")))
+	must.NoError(t, netlink.LinkDel(links.Device(t, "v0")))
 	all, err := f.XDPInterfaces()
-	must(t, err)
+	must.NoError(t, err)
 	if len(all) != 0 {
 		t.Errorf("attachments of a deleted interface: %+v", all)
 	}

@@ -5,6 +5,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestChoose(t *testing.T) {
@@ -50,7 +52,7 @@ func TestPortsStandForTheirMaster(t *testing.T) {
 		&netlink.Vrf{LinkAttrs: netlink.LinkAttrs{Index: 5, Name: "blue"}},
 	}, nil)
 	got, warnings, err := devices.Receivers([]Interface{Loopback, {Name: "eth0", Index: 2}})
-	must(t, err)
+	must.NoError(t, err)
 	want := []any{[]Interface{{Name: "br0", Index: 4}}, []string{"eth0 is a port of br0: attaching to br0"}}
 	if diff := cmp.Diff(want, []any{got, warnings}); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

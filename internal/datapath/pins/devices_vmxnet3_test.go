@@ -6,14 +6,16 @@ import (
 	"testing"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestVMXNet3UsesTC(t *testing.T) {
 	buses := t.TempDir()
 	card := func(index, master int, slot, driver string) netlink.Link {
 		folder := filepath.Join(buses, "pci/devices", slot)
-		must(t, os.MkdirAll(folder, 0o755))
-		must(t, os.Symlink("../../../../bus/pci/drivers/"+driver, filepath.Join(folder, "driver")))
+		must.NoError(t, os.MkdirAll(folder, 0o755))
+		must.NoError(t, os.Symlink("../../../../bus/pci/drivers/"+driver, filepath.Join(folder, "driver")))
 		return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: index, MasterIndex: master, ParentDevBus: "pci", ParentDev: slot}}
 	}
 	d := newDevices([]netlink.Link{

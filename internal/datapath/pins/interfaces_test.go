@@ -10,6 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // manyInterfaces makes a namespace with one of each kind.
@@ -18,7 +19,7 @@ func manyInterfaces(t *testing.T) {
 	links.Enter(t)
 	add := func(link netlink.Link) {
 		t.Helper()
-		must(t, netlink.LinkAdd(link))
+		must.NoError(t, netlink.LinkAdd(link))
 	}
 	attrs := func(name string) netlink.LinkAttrs { return netlink.LinkAttrs{Name: name} }
 	links.AddVeth(t, "v4", "plain") // plain: no address
@@ -30,25 +31,25 @@ func manyInterfaces(t *testing.T) {
 	links.AddAddress(t, "port", "198.51.100.1/24")
 	links.AddAddress(t, "linklocal", "fe80::77/64")
 	add(&netlink.Bridge{LinkAttrs: attrs("docker0")})
-	must(t, netlink.LinkSetMaster(links.Device(t, "port"), links.Device(t, "docker0")))
+	must.NoError(t, netlink.LinkSetMaster(links.Device(t, "port"), links.Device(t, "docker0")))
 	add(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: links.Device(t, "v4").Attrs().Index}})
 	for _, name := range []string{"docker0", "mac0"} {
-		must(t, netlink.LinkSetUp(links.Device(t, name)))
+		must.NoError(t, netlink.LinkSetUp(links.Device(t, name)))
 		links.AddAddress(t, name, "203.0.113.1/24")
 	}
 	links.AddAddress(t, "lo", "203.0.113.2/32")
-	must(t, netlink.LinkSetDown(links.Device(t, "down")))
+	must.NoError(t, netlink.LinkSetDown(links.Device(t, "down")))
 }
 
 // TestChooseBelowMacvlan: Linux answers for the address of a macvlan by the interface below, too.
 func TestChooseBelowMacvlan(t *testing.T) {
 	links.Enter(t)
 	links.AddVeth(t, "below", "far")
-	must(t, netlink.LinkAdd(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: links.Device(t, "below").Attrs().Index}}))
-	must(t, netlink.LinkSetUp(links.Device(t, "mac0")))
+	must.NoError(t, netlink.LinkAdd(&netlink.Macvlan{LinkAttrs: netlink.LinkAttrs{Name: "mac0", ParentIndex: links.Device(t, "below").Attrs().Index}}))
+	must.NoError(t, netlink.LinkSetUp(links.Device(t, "mac0")))
 	links.AddAddress(t, "mac0", "192.0.2.1/24")
 	chosen, err := DirectorInterfaces(nil)
-	must(t, err)
+	must.NoError(t, err)
 	var got []string
 	for _, i := range chosen {
 		got = append(got, i.Name)

@@ -8,12 +8,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestLockExcludes(t *testing.T) {
 	path := t.TempDir()
 	unlock, err := LockFolder(path, 0)
-	must(t, err)
+	must.NoError(t, err)
 	start := time.Now()
 	_, err = LockFolder(path, 30*time.Millisecond)
 	if waited := time.Since(start); waited < 30*time.Millisecond {
@@ -33,7 +35,7 @@ func TestLockExcludes(t *testing.T) {
 func TestLockWaits(t *testing.T) {
 	path := t.TempDir()
 	unlock, err := LockFolder(path, 0)
-	must(t, err)
+	must.NoError(t, err)
 	got := make(chan error)
 	go func() {
 		second, err := LockFolder(path, 10*time.Second)
@@ -48,28 +50,28 @@ func TestLockWaits(t *testing.T) {
 	case <-time.After(20 * time.Millisecond):
 	}
 	unlock()
-	must(t, <-got)
+	must.NoError(t, <-got)
 }
 
 // A process that waited for a folder which the holder removed must not use it, nor mistake a new folder of the same
 // name for it.
 func TestLockOfRemovedFolder(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "folder")
-	must(t, os.Mkdir(path, 0o700))
+	must.NoError(t, os.Mkdir(path, 0o700))
 	opened, err := os.Open(path)
-	must(t, err)
+	must.NoError(t, err)
 	defer opened.Close()
 	if !isAt(opened, path) {
 		t.Error("the folder is not at its path")
 	}
-	must(t, os.Remove(path))
+	must.NoError(t, os.Remove(path))
 	if isAt(opened, path) {
 		t.Error("a removed folder counts as being there")
 	}
 	if _, err := LockFolder(path, 0); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("error %v, want fs.ErrNotExist", err)
 	}
-	must(t, os.Mkdir(path, 0o700))
+	must.NoError(t, os.Mkdir(path, 0o700))
 	if isAt(opened, path) {
 		t.Error("a new folder counts as the removed one")
 	}

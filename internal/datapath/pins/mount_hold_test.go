@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestHoldPins: when one lab ends, the mount stays for another that has loaded nothing yet.
@@ -22,13 +24,9 @@ func TestHoldPins(t *testing.T) {
 
 func TestUnmountWaitsForAReader(t *testing.T) {
 	t.Setenv("DROVER_RUN", filepath.Join(t.TempDir(), "run"))
-	if err := Mount(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, Mount())
 	reader, err := os.Open(Root())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	time.AfterFunc(100*time.Millisecond, func() { reader.Close() })
 	if err := Unmount(); err != nil || Mounted() {
 		t.Errorf("mounted is %t, %v", Mounted(), err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMountPins(t *testing.T) {
@@ -24,13 +25,13 @@ func TestMountPins(t *testing.T) {
 		go func() { done <- mountPins() }()
 	}
 	for range 4 {
-		must(t, <-done)
+		must.NoError(t, <-done)
 	}
 	if !Mounted() {
 		t.Fatal("not mounted")
 	}
 	mounts, err := os.ReadFile("/proc/thread-self/mounts")
-	must(t, err)
+	must.NoError(t, err)
 	if n := strings.Count(string(mounts), " "+Root()+" bpf "); n != 1 {
 		t.Errorf("%d file systems are mounted at the pin root, one over the other", n)
 	}
@@ -40,7 +41,7 @@ func TestMountPins(t *testing.T) {
 // `ip netns exec` is. Nothing that it mounts gets out.
 func inPrivateMounts(t *testing.T, f func() error) {
 	t.Helper()
-	must(t, onOwnThread(func() error {
+	must.NoError(t, onOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_FS | unix.CLONE_NEWNS); err != nil {
 			return err
 		}
@@ -56,7 +57,7 @@ func TestMountsFromPrivateNamespace(t *testing.T) {
 	links.Enter(t)
 	outside := fmt.Sprintf("/proc/self/task/%d/ns/mnt", unix.Gettid())
 	want, err := namespace.Cookie()
-	must(t, err)
+	must.NoError(t, err)
 	inPrivateMounts(t, func() error {
 		err := inMounts(outside, func() error {
 			if cookie, err := namespace.Cookie(); err != nil || cookie != want {
@@ -75,7 +76,7 @@ func TestMountsInPlace(t *testing.T) {
 	links.NeedRoot(t)
 	ran := false
 	own := fmt.Sprintf("/proc/self/task/%d/ns/mnt", unix.Gettid())
-	must(t, inMounts(own, func() error { ran = true; return nil }))
+	must.NoError(t, inMounts(own, func() error { ran = true; return nil }))
 	if !ran {
 		t.Error("did not run")
 	}

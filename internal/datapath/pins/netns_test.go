@@ -11,12 +11,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestOnOwnThread(t *testing.T) {
 	links.Enter(t)
 	own, err := namespace.Cookie()
-	must(t, err)
+	must.NoError(t, err)
 	var seen uint64
 	thread := unix.Gettid()
 	failure := errors.New("as asked")
@@ -36,7 +37,7 @@ func TestOnOwnThread(t *testing.T) {
 		t.Errorf("error %v, want %v", err, failure)
 	}
 	after, err := namespace.Cookie()
-	must(t, err)
+	must.NoError(t, err)
 	if seen != own || after != own {
 		t.Errorf("cookie on the thread %d, afterwards %d, want %d", seen, after, own)
 	}
@@ -45,10 +46,10 @@ func TestOnOwnThread(t *testing.T) {
 func TestLiveNamespaces(t *testing.T) {
 	links.Enter(t)
 	own, err := namespace.Cookie()
-	must(t, err)
+	must.NoError(t, err)
 	mounted := mountedNamespace(t, func() error { return nil })
 	live, err := liveNamespaces()
-	must(t, err)
+	must.NoError(t, err)
 	if !live[own] {
 		t.Error("the namespace of this thread is not found")
 	}
@@ -65,8 +66,8 @@ func TestLiveNamespaces(t *testing.T) {
 func mountedNamespace(t *testing.T, f func() error) (cookie uint64) {
 	t.Helper()
 	path := t.TempDir() + "/held"
-	must(t, os.WriteFile(path, nil, 0o600))
-	must(t, onOwnThread(func() (err error) {
+	must.NoError(t, os.WriteFile(path, nil, 0o600))
+	must.NoError(t, onOwnThread(func() (err error) {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err
 		}
@@ -78,7 +79,7 @@ func mountedNamespace(t *testing.T, f func() error) (cookie uint64) {
 		}
 		return unix.Mount("/proc/thread-self/ns/net", path, "", unix.MS_BIND, "")
 	}))
-	t.Cleanup(func() { must(t, unix.Unmount(path, unix.MNT_DETACH)) }) // liveNamespaces in another process may have it open
+	t.Cleanup(func() { must.NoError(t, unix.Unmount(path, unix.MNT_DETACH)) }) // liveNamespaces in another process may have it open
 	return cookie
 }
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // mountedFolder returns the folder of a new network namespace, on a BPF file system of the test's own.
@@ -21,9 +22,9 @@ func mountedFolder(t *testing.T) Folder {
 	t.Helper()
 	links.PrivateRun(t)
 	links.Enter(t)
-	must(t, mountPins())
+	must.NoError(t, mountPins())
 	f, err := Own(Director)
-	must(t, err)
+	must.NoError(t, err)
 	return f
 }
 
@@ -39,9 +40,9 @@ func exists(t *testing.T, f Folder) bool {
 func pinnedMap(t *testing.T, path string) {
 	t.Helper()
 	m, err := ebpf.NewMap(&ebpf.MapSpec{Type: ebpf.Array, KeySize: 4, ValueSize: 4, MaxEntries: 1})
-	must(t, err)
+	must.NoError(t, err)
 	defer m.Close()
-	must(t, m.Pin(path))
+	must.NoError(t, m.Pin(path))
 }
 
 func TestFolder(t *testing.T) {
@@ -56,8 +57,8 @@ func TestFolder(t *testing.T) {
 		t.Errorf("lock of no folder: %v", err)
 	}
 	unlock, err := f.createLocked()
-	must(t, err)
-	must(t, f.create()) // again
+	must.NoError(t, err)
+	must.NoError(t, f.create()) // again
 	if !exists(t, f) {
 		t.Error("does not exist")
 	}
@@ -68,9 +69,9 @@ func TestFolder(t *testing.T) {
 		t.Errorf("second lock: %v", err)
 	}
 	pinnedMap(t, f.Pin("services"))
-	must(t, os.Mkdir(f.Pin("next"), 0o700))
+	must.NoError(t, os.Mkdir(f.Pin("next"), 0o700))
 	pinnedMap(t, f.Pin("next/services"))
-	must(t, f.Remove())
+	must.NoError(t, f.Remove())
 	unlock()
 	if exists(t, f) {
 		t.Error("still exists")
@@ -87,7 +88,7 @@ func TestFoldersOfNothing(t *testing.T) {
 // A folder is collected when its namespace is gone, and only then.
 func TestCollectDead(t *testing.T) {
 	own := mountedFolder(t)
-	must(t, own.create())
+	must.NoError(t, own.create())
 	pass := links.PassProgram(t, "pass")
 
 	live := foreignFolder(t, pass, true)
@@ -96,16 +97,16 @@ func TestCollectDead(t *testing.T) {
 	dead := foreignFolder(t, pass, false)
 	busy := foreignFolder(t, pass, false)
 	half := Folder{cookie: ^uint64(0)} // a load that died before it pinned a link
-	must(t, half.create())
+	must.NoError(t, half.create())
 	unlock, err := busy.Lock()
-	must(t, err)
+	must.NoError(t, err)
 	defer unlock()
 
 	// The kernel takes a namespace apart some time after its last user has left.
-	eventually(t, waitTimeout, "the links of the dead namespaces let go", func() bool {
+	must.Eventually(t, "the links of the dead namespaces let go", func() bool {
 		return dead.unattached() && busy.unattached()
 	})
-	must(t, CollectDead(Director))
+	must.NoError(t, CollectDead(Director))
 	got := map[string]bool{
 		"own": exists(t, own), "attached": exists(t, attached),
 		"live": exists(t, live), "dead": exists(t, dead), "busy": exists(t, busy), "half-made": exists(t, half),
@@ -123,8 +124,8 @@ func attachedFolder(t *testing.T, program *ebpf.Program) Folder {
 	t.Helper()
 	links.AddVeth(t, "v0", "v1")
 	f, err := Own(Director)
-	must(t, err)
-	must(t, f.create())
+	must.NoError(t, err)
+	must.NoError(t, f.create())
 	attachTo(t, f, program, "v0")
 	return f
 }
@@ -139,7 +140,7 @@ func foreignFolder(t *testing.T, program *ebpf.Program, hold bool) (f Folder) {
 		})
 		return f
 	}
-	must(t, onOwnThread(func() error {
+	must.NoError(t, onOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err
 		}

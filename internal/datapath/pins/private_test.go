@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const nobody = 65534
@@ -28,18 +29,18 @@ func asNobody(words ...string) *exec.Cmd {
 func holdAsNobody(t *testing.T, path string) {
 	t.Helper()
 	holder := asNobody("flock", "--no-fork", path, "sleep", "600")
-	must(t, holder.Start())
+	must.NoError(t, holder.Start())
 	t.Cleanup(func() {
 		_ = holder.Process.Kill()
 		_ = holder.Wait() // it was killed
 	})
 	file, err := os.Open(path)
-	must(t, err)
+	must.NoError(t, err)
 	defer file.Close()
-	eventually(t, 10*time.Second, path+" is locked", func() bool {
+	must.Within(t, 10*time.Second, path+" is locked", func() bool {
 		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
-			must(t, unix.Flock(int(file.Fd()), unix.LOCK_UN))
+			must.NoError(t, unix.Flock(int(file.Fd()), unix.LOCK_UN))
 		}
 		return err != nil
 	})
@@ -48,8 +49,8 @@ func holdAsNobody(t *testing.T, path string) {
 // reachable lets other users come as far as the run folder, as they do to /run.
 func reachable(t *testing.T) {
 	t.Helper()
-	must(t, os.Chmod(filepath.Dir(RunFolder()), 0o755))
-	must(t, os.Chmod(RunFolder(), 0o755))
+	must.NoError(t, os.Chmod(filepath.Dir(RunFolder()), 0o755))
+	must.NoError(t, os.Chmod(RunFolder(), 0o755))
 }
 
 // TestOpenMount: if the pins were mounted world-writable, the next command locks other users out, and does not use what
@@ -59,10 +60,10 @@ func TestOpenMount(t *testing.T) {
 	reachable(t)
 	links.Enter(t)
 	inPrivateMounts(t, func() error {
-		must(t, os.Mkdir(Root(), 0o755))
-		must(t, unix.Mount("bpf", Root(), "bpf", 0, ""))
+		must.NoError(t, os.Mkdir(Root(), 0o755))
+		must.NoError(t, unix.Mount("bpf", Root(), "bpf", 0, ""))
 		f, err := Own(Director)
-		must(t, err)
+		must.NoError(t, err)
 		link := filepath.Join(Root(), "realserver_1")
 		for _, words := range [][]string{{"mkdir", f.Path()}, {"ln", "-s", RunFolder(), link}} {
 			if out, err := asNobody(words...).CombinedOutput(); err != nil {
@@ -90,7 +91,7 @@ func TestOpenMount(t *testing.T) {
 		if out, err := asNobody("mkdir", filepath.Join(Root(), "2")).CombinedOutput(); err == nil {
 			t.Errorf("another user can still make folders %s", out)
 		}
-		must(t, os.Remove(f.Path()))
+		must.NoError(t, os.Remove(f.Path()))
 		return inMounts(missing, func() error {
 			unlock, err := f.createLocked()
 			if err == nil {
@@ -106,7 +107,7 @@ func TestNobodyHoldsTheLock(t *testing.T) {
 	links.PrivateRun(t)
 	reachable(t)
 	holdAsNobody(t, RunFolder()) // earlier versions wait for it
-	must(t, mountPins())
+	must.NoError(t, mountPins())
 	if out, err := asNobody("flock", "-n", StateFolder(), "true").CombinedOutput(); err == nil {
 		t.Errorf("a user without privileges can lock %s: %s", StateFolder(), out)
 	}

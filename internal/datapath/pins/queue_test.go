@@ -9,6 +9,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestLockWaitsItsTurn: a waiter does not give up while the queue moves, however long that takes.
@@ -55,14 +57,14 @@ func TestLockWaitsItsTurn(t *testing.T) {
 func TestLockNamesTheHolder(t *testing.T) {
 	path := t.TempDir()
 	holder := exec.Command("flock", "--no-fork", path, "sleep", "600")
-	must(t, holder.Start())
+	must.NoError(t, holder.Start())
 	t.Cleanup(func() {
 		_ = holder.Process.Kill()
 		_ = holder.Wait() // it was killed
 	})
-	eventually(t, waitTimeout, "flock has the lock and runs sleep", func() bool {
+	must.Eventually(t, "flock has the lock and runs sleep", func() bool {
 		command, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", holder.Process.Pid))
-		must(t, err)
+		must.NoError(t, err)
 		return strings.HasPrefix(string(command), "sleep")
 	})
 	_, err := LockFolder(path, 100*time.Millisecond)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // hookOn returns a hook at the ingress of an interface that passes everything on.
@@ -19,7 +20,7 @@ func hookOn(t *testing.T, device, name string) TCHook {
 	program, err := ebpf.NewProgram(&ebpf.ProgramSpec{
 		Name: name, Type: ebpf.SchedCLS, Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, -1), asm.Return()},
 	})
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { program.Close() })
 	return TCHook{Program: program, Name: name, To: named(t, device)[0], Ingress: true, First: true}
 }
@@ -27,7 +28,7 @@ func hookOn(t *testing.T, device, name string) TCHook {
 func wantPlace(t *testing.T, f Folder, h TCHook, want Placement) {
 	t.Helper()
 	got, err := FindTC(h, f.Pin(h.Name))
-	must(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("place of %s (-want +got):\n%s", h.Name, diff)
 	}
@@ -40,7 +41,7 @@ func TestOrderAtTC(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := mountedFolder(t)
-			must(t, f.create())
+			must.NoError(t, f.create())
 			links.AddVeth(t, "v0", "v1")
 			ours, last := hookOn(t, "v0", "ours"), hookOn(t, "v0", "last")
 			ours.After, last.First = Anchor{f.Pin("partner"), "partner"}, false
@@ -48,10 +49,10 @@ func TestOrderAtTC(t *testing.T) {
 				hookOn(t, "v0", "early"), hookOn(t, "v0", "partner"), ours, hookOn(t, "v0", "late"), last,
 				hookOn(t, "v0", "ours"), // a new program keeps the place
 			} {
-				must(t, attach(h, f.Pin(h.Name)))
+				must.NoError(t, attach(h, f.Pin(h.Name)))
 			}
 			wantPlace(t, f, ours, Placement{Attached: true, Before: []string{"late", "partner"}, After: []string{"early", "last"}})
-			must(t, errors.Join(DetachProgram(f.Pin("ours")), RemoveTCFilters("ours", nil)))
+			must.NoError(t, errors.Join(DetachProgram(f.Pin("ours")), RemoveTCFilters("ours", nil)))
 			wantPlace(t, f, ours, Placement{Before: []string{"late", "partner", "early", "last"}})
 		})
 	}
@@ -70,14 +71,14 @@ func TestFilterBesidePriorityOne(t *testing.T) {
 			f := mountedFolder(t)
 			links.AddVeth(t, "v0", "v1")
 			ours := hookOn(t, "v0", "ours")
-			must(t, ensureClsact(ours))
-			must(t, netlink.FilterAdd(&netlink.BpfFilter{
+			must.NoError(t, ensureClsact(ours))
+			must.NoError(t, netlink.FilterAdd(&netlink.BpfFilter{
 				FilterAttrs: netlink.FilterAttrs{LinkIndex: ours.To.Index, Parent: ours.parent(), Priority: 1, Handle: 1, Protocol: row.protocol},
 				Fd:          ours.Program.FD(), Name: "theirs", DirectAction: true,
 			}))
-			must(t, AddTCFilter(ours))
+			must.NoError(t, AddTCFilter(ours))
 			wantPlace(t, f, ours, row.want)
-			must(t, RemoveTCFilters("ours", nil))
+			must.NoError(t, RemoveTCFilters("ours", nil))
 			wantPlace(t, f, ours, Placement{Before: []string{"theirs"}})
 		})
 	}
@@ -89,15 +90,15 @@ func TestIngressQdisc(t *testing.T) {
 	in, out := hookOn(t, "v0", "in"), hookOn(t, "v0", "out")
 	out.Ingress = false
 	qdisc := &netlink.Ingress{QdiscAttrs: netlink.QdiscAttrs{LinkIndex: in.To.Index, Parent: netlink.HANDLE_INGRESS}}
-	must(t, netlink.QdiscAdd(qdisc))
-	must(t, AddTCFilter(in))
+	must.NoError(t, netlink.QdiscAdd(qdisc))
+	must.NoError(t, AddTCFilter(in))
 	if err := AddTCFilter(out); !errors.Is(err, ErrIngressQdisc) {
 		t.Errorf("egress: error %v, want ErrIngressQdisc", err)
 	}
 	wantPlace(t, f, in, Placement{Attached: true})
-	must(t, RemoveTCFilters("in", nil))
+	must.NoError(t, RemoveTCFilters("in", nil))
 	wantPlace(t, f, in, Placement{})
-	must(t, netlink.QdiscDel(qdisc)) // it is still there
+	must.NoError(t, netlink.QdiscDel(qdisc)) // it is still there
 }
 
 // A folder without links lives as long as its namespace, even one that no thread or mount shows.
@@ -105,7 +106,7 @@ func TestWitness(t *testing.T) {
 	mountedFolder(t)
 	var f Folder
 	var socket int
-	must(t, onOwnThread(func() (err error) {
+	must.NoError(t, onOwnThread(func() (err error) {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err
 		}
@@ -118,9 +119,9 @@ func TestWitness(t *testing.T) {
 	if f.unattached() {
 		t.Error("a namespace that a socket holds counts as gone")
 	}
-	must(t, unix.Close(socket))
-	eventually(t, waitTimeout, "the folder is collected", func() bool {
-		must(t, CollectDead(Director))
+	must.NoError(t, unix.Close(socket))
+	must.Eventually(t, "the folder is collected", func() bool {
+		must.NoError(t, CollectDead(Director))
 		return !exists(t, f)
 	})
 }

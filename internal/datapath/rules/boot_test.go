@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestBootSteps(t *testing.T) {
@@ -21,9 +22,7 @@ datapath vip 192.0.2.102 standby
 ip address add 192.0.2.101/32 dev eth0
 `
 	saved, err := ReadSaved("saved", strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	want := []any{
 		"datapath load --interface eth0 --interface eth1", "realserver up --vip 192.0.2.100",
 		netip.MustParsePrefix("192.0.2.101/32"), "eth0",
@@ -76,9 +75,7 @@ func TestTypedServices(t *testing.T) {
 		table.services[1].ServiceKey: {netip.MustParseAddrPort(ours)},
 	}}
 	got, err := typed.Services()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	want := []lvs.ServiceState{service(2, others), service(3)}
 	if diff := cmp.Diff(texts(want), texts(got)); diff != "" {
 		t.Errorf("typed services (-want +got):\n%s", diff)

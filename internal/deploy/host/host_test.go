@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/text/shell"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestScriptAndInputArriveUnchanged(t *testing.T) {
@@ -39,9 +40,7 @@ func TestEndlessOutput(t *testing.T) {
 func fakeSSH(t *testing.T, body string) (arguments func() string) {
 	folder := t.TempDir()
 	script := "#!/bin/sh\necho \"$*\" >>\"$0.log\"\n[ \"$1\" != -O ] || exit 0\nshift $(($# - 1))\n" + body
-	if err := os.WriteFile(filepath.Join(folder, "ssh"), []byte(script), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(filepath.Join(folder, "ssh"), []byte(script), 0o755))
 	t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
 	return func() string {
 		log, _ := os.ReadFile(filepath.Join(folder, "ssh.log"))
@@ -54,9 +53,7 @@ func TestDial(t *testing.T) {
 	d := &Dialer{ConfigFile: "my.conf"}
 	defer d.Close()
 	h, err := d.Dial(t.Context(), "admin@web1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if out, err := h.Output(t.Context(), "echo hunter2"); out != "hunter2\n" || err != nil {
 		t.Errorf("got %q, %v; want the script's output without the greeting", out, err)
 	}

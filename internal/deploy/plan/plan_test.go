@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/deploy/host"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -62,9 +63,7 @@ func (b *bench) has(file, want string) {
 }
 
 func (b *bench) write(file, text string) {
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		b.Fatal(err)
-	}
+	must.NoError(b, os.WriteFile(file, []byte(text), 0o644))
 }
 
 func (b *bench) file(f File) Task {
@@ -182,9 +181,7 @@ func TestRollingPhaseStopsAtFailure(t *testing.T) {
 // A task goes on when its run is killed, and the next run waits for it.
 func TestLockWaitsForKilledRun(t *testing.T) {
 	b := newBench(t)
-	if err := exec.Command("mkfifo", "began", "go").Run(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, exec.Command("mkfifo", "began", "go").Run())
 	ctx, kill := context.WithCancel(t.Context())
 	defer kill()
 	go func() { // the outer shell stands for ssh
@@ -194,9 +191,7 @@ func TestLockWaitsForKilledRun(t *testing.T) {
 	b.has("began", "")
 	kill()
 	unlock, err := Lock(t.Context(), host.Local(), b.dir, func() { b.write("go", "") })
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer unlock()
 	b.has("result", "whole\n")
 }
@@ -206,9 +201,7 @@ func TestSlowLockKeepsSecondRunOut(t *testing.T) {
 	dir := t.TempDir()
 	for range 2 {
 		unlock, err := Lock(t.Context(), host.Local(), dir, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		_, err = Lock(t.Context(), host.Local(), dir, nil)
 		if _, refused := errors.AsType[*host.ScriptError](err); !refused || !strings.Contains(err.Error(), "another drover deploy apply") {
 			t.Errorf("a second lock: %v", err)

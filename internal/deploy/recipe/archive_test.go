@@ -9,19 +9,17 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestArchive(t *testing.T) {
 	folder := t.TempDir()
 	write(t, filepath.Join(folder, "bin/羊 run"), "baa", 0o755)
 	write(t, filepath.Join(folder, ".git/config"), "secret", 0o644)
-	if err := os.Symlink("../outside", filepath.Join(folder, "link")); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Symlink("../outside", filepath.Join(folder, "link")))
 	stream, err := archive(folder)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer stream.Close()
 	var got []string
 	for in := tar.NewReader(stream); ; {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // replaceFirst returns the change in which a new machine takes the line and the name of rs1, the primary.
@@ -30,9 +31,7 @@ func replaceFirst(machines int, answers bool) Change {
 func steps(t *testing.T, c Change) (titles []string) {
 	t.Helper()
 	p, err := c.Plan()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var scripts strings.Builder
 	for _, phase := range p[:slices.IndexFunc(p, func(p plan.Phase) bool { return p.Tasks[0].Title == "install packages" })] {
 		for _, machine := range plan.Machines(phase.Tasks) {
@@ -72,9 +71,7 @@ func TestRemovalOrder(t *testing.T) {
 // A successor is empty: it must not be the origin, and enters the pools only with the last keepalived.conf.
 func TestSuccessorComesLast(t *testing.T) {
 	p, err := replaceFirst(3, true).Plan()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var inPools []bool
 	for _, phase := range p {
 		for _, task := range phase.Tasks {
@@ -105,9 +102,7 @@ func TestKeptFileStopsRemoval(t *testing.T) {
 	c := replaceFirst(3, true)
 	c.Site.Keep = []string{directorFile}
 	p, err := c.Plan()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if task := p[1].Tasks[0]; task.File != nil || !strings.Contains(task.Guard, "still lists 192.0.2.11") {
 		t.Errorf("got %+v", task)
 	}

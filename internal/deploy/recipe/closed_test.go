@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestClosedDirector(t *testing.T) {
@@ -77,9 +78,7 @@ func TestRedirectStrandsNoName(t *testing.T) {
 	} {
 		s, folder := newScene(site.Existing, 2), t.TempDir()
 		s.Closed, s.HTTPS, s.Domain, s.Keep = true, row.https, "www.example.com", []string{row.keep}
-		if err := os.WriteFile(folder+"/sites-enabled", []byte(row.line), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(folder+"/sites-enabled", []byte(row.line), 0o600))
 		task := newRecipe(s.Site, s.facts).redirect(s.Machines[0])[0]
 		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(task.Guard, "/etc/apache2", folder)).CombinedOutput()
 		if (err != nil) != row.stops || !strings.HasPrefix(task.File.Then, "a2enmod") {
@@ -94,9 +93,7 @@ func TestRemovalDoesNotClose(t *testing.T) {
 		c := replaceFirst(3, true)
 		c.Site.Closed, c.Facts["rs2"].Applied.Closed = true, before
 		p, err := c.Plan()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		if text := p[1].Tasks[0].File.Content; strings.Contains(text, "allow") != before {
 			t.Errorf("closed before: %v, and the file is\n%s", before, text)
 		}

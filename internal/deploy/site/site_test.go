@@ -9,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const small = `vip 192.0.2.100
@@ -23,9 +25,7 @@ var addresses = cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{})
 
 func read(t *testing.T, text string) (Site, error) {
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("site.conf", []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile("site.conf", []byte(text), 0o644))
 	return Read("site.conf")
 }
 
@@ -152,9 +152,7 @@ func TestRecordCannotSetAppendOnly(t *testing.T) {
 
 func TestRecordOfFormat1Opens(t *testing.T) {
 	text, err := os.ReadFile("testdata/applied-1.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	want := smallSite()
 	want.Serial = 2
 	for _, text := range []string{string(text), want.Record()} {

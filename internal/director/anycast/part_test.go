@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/bgp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var vip = netip.MustParseAddr("198.51.100.100")
@@ -174,9 +175,7 @@ func TestStoredDrainOpens(t *testing.T) {
 	for text, reason := range map[string]string{`{"since":"2026-12-27T04:00:00Z","by":"root","reason":"kernel"}`: "kernel", "{": "can't read"} {
 		synctest.Test(t, func(t *testing.T) {
 			folder := t.TempDir()
-			if err := os.WriteFile(filepath.Join(folder, "drained"), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(filepath.Join(folder, "drained"), []byte(text), 0o600))
 			s := start(t, folder)
 			s.after(t, s.connect, reasonDrained)
 			if drain := s.published.Load().Drain; !strings.Contains(drain.Reason, reason) {
@@ -211,9 +210,7 @@ func TestOnlyBFDThatWasUpEndsASession(t *testing.T) {
 func TestBadPasswordShows(t *testing.T) {
 	folder := t.TempDir()
 	twoLines := filepath.Join(folder, "password")
-	if err := os.WriteFile(twoLines, []byte("# router 1\nsecret\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(twoLines, []byte("# router 1\nsecret\n"), 0o600))
 	synctest.Test(t, func(t *testing.T) {
 		s := start(t, folder)
 		s.after(t, s.connect, "")

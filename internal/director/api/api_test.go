@@ -27,6 +27,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // noTable is a data path that accepts every change and stores nothing.
@@ -90,9 +91,7 @@ func serveConfig(t *testing.T, c *config.Config, log io.Writer) (*Client, string
 	}
 	path := filepath.Join(t.TempDir(), "sock")
 	l, err := Listen(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	auditor := &Auditor{Count: func() (AuditResult, error) { return AuditResult{Connections: 7, Drifts: 2}, nil }}
 	go func() {
 		ended <- control.Serve(ctx, l, (&Server{Director: d, Pools: pools, Routers: noRouters{}, Version: "1", Auditor: auditor}).Handler())
@@ -169,9 +168,7 @@ func TestPeers(t *testing.T) {
 	d := daemon.NewDirector(daemon.DirectorOptions{Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
 	handler := (&Server{Director: d}).Handler()
 	l, err := net.Listen("unix", path+".2")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: time.Minute} // provides no peer credentials
@@ -188,14 +185,10 @@ func TestMetrics(t *testing.T) {
 	t.Parallel()
 	client, _, _ := serve(t)
 	answer, err := client.control.Open(t.Context(), "GET", "/metrics", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer answer.Close()
 	text, err := io.ReadAll(answer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	problems, err := promlint.New(bytes.NewReader(text)).Lint()
 	if err != nil || len(problems) > 0 {
 		t.Errorf("%v, %v", problems, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestSecrets: no response reveals the configuration's secrets, although the hosts of web hooks stay visible.
@@ -49,13 +50,9 @@ MISC_CHECK { misc_path "/bin/true --password 'a SECRETa'" }
 }
 }
 `
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	c, findings, err := config.Load(file, config.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var said bytes.Buffer
 	for _, f := range findings {
 		said.WriteString(f.String() + "\n")
@@ -67,22 +64,16 @@ MISC_CHECK { misc_path "/bin/true --password 'a SECRETa'" }
 	}}}
 	for _, at := range []string{"/v1/status", "/v1/config", "/v1/events", "/metrics"} { // test/api asks all routes
 		response, err := plain.Get("http://director" + at)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		_, err = said.ReadFrom(response.Body)
 		response.Body.Close()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 	}
 	if _, after, found := strings.Cut(said.String(), "SECRET"); found {
 		t.Errorf("SECRET%.1s is shown:\n%s", after, said.String())
 	}
 	model, err := client.Config(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	want := []any{"dingtalk https://robot.example.com:8443/***", "generic http://hooks.example.com"}
 	var hooks []any
 	for key, value := range model {

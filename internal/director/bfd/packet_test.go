@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestKeepalivedPackets parses and encodes packets captured from keepalived 2.2.7.
@@ -30,13 +32,9 @@ func TestKeepalivedPackets(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b, err := hex.DecodeString(c.bytes)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			got, err := Parse(b)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			if diff := cmp.Diff(&c.want, got); diff != "" {
 				t.Errorf("read (-want +got):\n%s", diff)
 			}

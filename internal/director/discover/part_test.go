@@ -21,6 +21,7 @@ import (
 	"github.com/drover-lvs/drover/internal/director/verdict"
 	"github.com/drover-lvs/drover/internal/discovery"
 	"github.com/drover-lvs/drover/internal/discovery/agents"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const file = `virtual_server 203.0.113.1 80 {
@@ -65,9 +66,7 @@ func (*director) Status() any                   { return nil }
 
 func start(t *testing.T, session *cluster.Session, folder string) *director {
 	path := filepath.Join(folder, "keepalived.conf")
-	if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(path, []byte(file), 0o600))
 	d := &director{t: t, session: session, folder: folder}
 	d.frame = daemon.NewDirector(daemon.DirectorOptions{Log: slog.New(slog.DiscardHandler), Load: func() (*config.Config, error) {
 		c, _, err := config.Load(path, config.Options{})
@@ -92,9 +91,7 @@ func (d *director) want(servers, codes string) {
 	d.t.Helper()
 	time.Sleep(10 * time.Second)
 	s, err := d.frame.Snapshot(d.t.Context())
-	if err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, err)
 	var problems []string
 	for _, p := range verdict.Of(s).Problems {
 		problems = append(problems, string(p.Code))

@@ -18,21 +18,15 @@ import (
 	"github.com/drover-lvs/drover/internal/net/vrrp"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func check(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func load(t *testing.T, text string) *config.Config {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "k.conf")
-	check(t, os.WriteFile(file, []byte(text), 0o600))
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	c, _, err := config.Load(file, config.Options{})
-	check(t, err)
+	must.NoError(t, err)
 	return c
 }
 
@@ -80,17 +74,17 @@ func TestFollowProcess(t *testing.T) {
 	t.Parallel()
 	name := fmt.Sprintf("a) b%d", os.Getpid())
 	program := filepath.Join(t.TempDir(), name)
-	check(t, os.Symlink("/bin/cat", program))
+	must.NoError(t, os.Symlink("/bin/cat", program))
 	cmd := &exec.Cmd{Path: program, Args: []string{"front: master process"}}
 	input, err := cmd.StdinPipe()
-	check(t, err)
-	check(t, cmd.Start())
-	defer func() { check(t, cmd.Wait()) }()
+	must.NoError(t, err)
+	must.NoError(t, cmd.Start())
+	defer func() { must.NoError(t, cmd.Wait()) }()
 	text := fmt.Sprintf("vrrp_track_process p {\nprocess %q\n}\nvrrp_track_process none {\nprocess %[1]q\nquorum_max 0\nweight 7\n}\n", name)
 	track := tracking(t, text+instanceWith("track_process {\np\nnone\n}"))
 	background(t, track.run)
 	track.await(t, 100)
-	check(t, input.Close())
+	must.NoError(t, input.Close())
 	track.await(t, 107, "process p: 0 of "+name+" run")
 }
 
@@ -98,19 +92,19 @@ func TestFollowProcess(t *testing.T) {
 func TestFollowFile(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "value")
-	check(t, os.WriteFile(path, []byte("-5 for now\n"), 0o600))
+	must.NoError(t, os.WriteFile(path, []byte("-5 for now\n"), 0o600))
 	track := tracking(t, "track_file f {\nfile "+path+"\n}\n"+instanceWith("track_file {\nf\n}"))
 	for _, text := range []string{"", "99999999999"} {
-		check(t, os.WriteFile(path, []byte(text), 0o600))
+		must.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		track.update(func() { track.readFiles("") })
 		track.await(t, 95)
 	}
-	track.update(func() { check(t, os.Truncate(path, 0)); track.readFiles(path) })
+	track.update(func() { must.NoError(t, os.Truncate(path, 0)); track.readFiles(path) })
 	track.await(t, 100)
 	background(t, track.run)
-	check(t, os.WriteFile(path, []byte("-254"), 0o600))
+	must.NoError(t, os.WriteFile(path, []byte("-254"), 0o600))
 	track.await(t, 100, "file f: "+path+" says -254")
-	check(t, os.Remove(path))
+	must.NoError(t, os.Remove(path))
 	track.await(t, 100)
 }
 
@@ -132,7 +126,7 @@ func TestFollowLinks(t *testing.T) {
 	links.Within(t, func() {
 		track := tracking(t, instanceWith("virtual_ipaddress {\n198.51.100.100/24 dev eth1\n}"))
 		handle, err := netlink.NewHandle()
-		check(t, err)
+		must.NoError(t, err)
 		defer handle.Close()
 		far := links.Device(t, "far-eth1")
 		ctx, cancel := context.WithCancel(t.Context())
@@ -161,7 +155,7 @@ func TestFailedList(t *testing.T) {
 	t.Parallel()
 	links.Within(t, func() {
 		var host hostLinks
-		check(t, host.read(rtnl.Link|rtnl.Address))
+		must.NoError(t, host.read(rtnl.Link|rtnl.Address))
 		if host.setLinks(nil, netlink.ErrDumpInterrupted) == nil || host.setAddresses(nil, netlink.ErrDumpInterrupted) == nil {
 			t.Error("an error was lost")
 		}

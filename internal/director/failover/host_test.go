@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/net/announce"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestResources: the configured addresses and routes are installed while the host is MASTER, and removed afterwards. It
@@ -76,13 +77,9 @@ vrrp_instance VI_1 {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join(t.TempDir(), "k.conf")
-			if err := os.WriteFile(file, []byte(c.text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file, []byte(c.text), 0o600))
 			conf, _, err := config.Load(file, config.Options{})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			links.Within(t, func() {
 				before := stateOf(t)
 				during := hold(t, conf)
@@ -146,9 +143,7 @@ func stateOf(t *testing.T) (all []string) {
 	t.Helper()
 	all = links.Addresses(t)
 	routes, err := netlink.RouteList(nil, netlink.FAMILY_ALL)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, r := range routes {
 		if r.Gw != nil {
 			all = append(all, fmt.Sprintf("%s via %s metric %d", r.Dst, r.Gw, r.Priority))

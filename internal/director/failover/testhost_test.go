@@ -16,8 +16,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/net/announce"
-	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A testHost is a network namespace with eth0 and eth1, in which an announce.Manager follows configuration files.
@@ -42,13 +42,9 @@ func withHost(t *testing.T, f func(h *testHost)) {
 func (h *testHost) load(text string, master ...string) {
 	h.t.Helper()
 	file := filepath.Join(h.t.TempDir(), "k.conf")
-	if err := os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600); err != nil {
-		h.t.Fatal(err)
-	}
+	must.NoError(h.t, os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
 	c, _, err := config.Load(file, config.Options{})
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.NoError(h.t, err)
 	all, own := []announce.Resources{staticOf(&c.VRRP)}, map[string]bool{}
 	for i := range c.VRRP.Instances {
 		r := resourcesOf(&c.VRRP.Instances[i], c)
@@ -62,20 +58,12 @@ func (h *testHost) load(text string, master ...string) {
 // start runs the Manager in the namespace, until h.stop.
 func (h *testHost) start() {
 	ns, err := netns.Get()
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.NoError(h.t, err)
 	ctx, cancel := context.WithCancel(h.t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {
 		defer ns.Close()
-		if err := namespace.OnOwnThread(func() error {
-			err := netns.Set(ns)
-			if err == nil {
-				h.Run(ctx)
-			}
-			return err
-		}); err != nil {
+		if err := links.In(ns, func() error { h.Run(ctx); return nil }); err != nil {
 			h.t.Error(err)
 		}
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A life is one run of a director: it has one event, and a machine with a steady load.
@@ -34,9 +35,7 @@ func (l life) run(t *testing.T, folder string, start time.Time) (earlier []strin
 	m.KeepIn(folder, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Second)
 	defer cancel()
-	if err := m.Run(ctx); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, m.Run(ctx))
 	events, _ := m.earlierEvents(ctx, control.None{})
 	for _, e := range events {
 		earlier = append(earlier, e.Message)
@@ -68,9 +67,7 @@ func TestPastOutlivesTheDirector(t *testing.T) {
 			time.Sleep(row.pause)
 			for _, name := range []string{"events.json.gz", "history.json.gz"} {
 				if row.damage {
-					if err := os.Truncate(filepath.Join(folder, name), 30); err != nil {
-						t.Fatal(err)
-					}
+					must.NoError(t, os.Truncate(filepath.Join(folder, name), 30))
 				}
 			}
 			earlier, seconds := life{row.name}.run(t, folder, start)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // shownFailure returns the error of the failed part that n adds to the status, or "".
@@ -42,9 +43,9 @@ func TestStatusShowsScriptsAndFIFOs(t *testing.T) {
 		t.Errorf("after a reload without it: %q", got)
 	}
 	n.Emit(event("DOWN", &config.RealServer{NotifyDown: &config.Script{Command: []string{folder + "/gone"}}}, nil))
-	eventually(t, "a missing script is shown", func() bool { return strings.HasPrefix(shownFailure(n), "script "+folder) })
+	must.Eventually(t, "a missing script is shown", func() bool { return strings.HasPrefix(shownFailure(n), "script "+folder) })
 	n.Set(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: folder + "/fifo", Script: &config.Script{Command: []string{"false"}}}}})
-	eventually(t, "a failed reader is shown", func() bool { return strings.Contains(shownFailure(n), "false has ended") })
+	must.Eventually(t, "a failed reader is shown", func() bool { return strings.Contains(shownFailure(n), "false has ended") })
 }
 
 func TestStatusShowsFailingHook(t *testing.T) {
@@ -77,10 +78,10 @@ func TestReaderIgnoresSIGTERM(t *testing.T) {
 	fifo := filepath.Join(t.TempDir(), "fifo")
 	deaf := &config.Script{Command: []string{"sh", "-c", `trap "" TERM; : >"$0.ready"; exec sleep 60`}, User: strconv.Itoa(os.Geteuid())}
 	n, _ := newNotifier(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: fifo, Script: deaf}}})
-	eventually(t, "the script runs", func() bool { _, err := os.Stat(fifo + ".ready"); return err == nil })
+	must.Eventually(t, "the script runs", func() bool { _, err := os.Stat(fifo + ".ready"); return err == nil })
 	var closed atomic.Bool
 	go func() { n.Close(time.Millisecond); closed.Store(true) }()
-	eventually(t, "Close returns", closed.Load)
+	must.Eventually(t, "Close returns", closed.Load)
 }
 
 func TestEndlessSMTPReply(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestLongRunningScript: a real server's slow script doesn't delay a virtual router's.
@@ -26,7 +27,7 @@ func TestLongRunningScript(t *testing.T) {
 	n.Emit(status.Event{Kind: status.KindVRRP, State: "MASTER", Instance: "VI_1", Origin: status.Origin{Instance: &config.Instance{
 		Notify: config.Notify{Master: &config.Script{Command: []string{"touch", master}, User: "root"}},
 	}}})
-	eventually(t, "notify_master", func() bool {
+	must.Eventually(t, "notify_master", func() bool {
 		_, err := os.Stat(master)
 		return err == nil
 	})

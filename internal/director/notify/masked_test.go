@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // closedURL returns a URL that refuses connections. Its address is not that of the tests' servers, because one of them
@@ -17,9 +18,7 @@ import (
 func closedURL(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.2:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer l.Close()
 	return "http://" + l.Addr().String()
 }
@@ -54,7 +53,7 @@ func TestMaskedLog(t *testing.T) {
 	for range 2 * outboxLength {
 		n.Emit(event("DOWN", nil, nil))
 	}
-	eventually(t, "the log reports the failure", func() bool { return strings.Contains(log.text(), "was not delivered") })
+	must.Eventually(t, "the log reports the failure", func() bool { return strings.Contains(log.text(), "was not delivered") })
 	n.Close(time.Millisecond)
 	if strings.Contains(log.text(), "SECRET") || strings.Count(log.text(), gone+"/***") < 2 {
 		t.Errorf("the log:\n%s", log.text())

@@ -22,6 +22,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A logText collects log output.
@@ -59,15 +60,6 @@ func event(state string, rs *config.RealServer, vs *config.VirtualServer) status
 	}
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: never", what)
-		}
-	}
-}
-
 // TestScripts: a server's scripts run in order, with only their configured arguments, and a failure is logged.
 func TestScripts(t *testing.T) {
 	t.Parallel()
@@ -86,9 +78,7 @@ func TestScripts(t *testing.T) {
 	n.Emit(quorum)
 	n.Close(time.Minute)
 	got, err := os.ReadFile(out)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if diff := cmp.Diff("up 1 one\ndown\nquorum\n", string(got)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -102,12 +92,8 @@ func TestScriptSecurity(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	program, out := filepath.Join(folder, "program"), filepath.Join(folder, "out")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\ntouch "+out+"\n"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Chmod(program, 0o777); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\ntouch "+out+"\n"), 0o755))
+	must.NoError(t, os.Chmod(program, 0o777))
 	n, log := newNotifier(&config.Config{Global: config.Global{ScriptSecurity: true}})
 	n.Emit(event("UP", &config.RealServer{NotifyUp: &config.Script{Command: []string{program}, User: "root"}}, nil))
 	n.Close(time.Minute)
@@ -130,9 +116,7 @@ func TestPipe(t *testing.T) {
 	quorum.VirtualServer, quorum.Origin.Virtual = "[web]:tcp", &config.VirtualServer{Group: "web"}
 	n.Emit(quorum)
 	reader, err := os.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer reader.Close()
 	lines := bufio.NewReader(reader)
 	for _, want := range []string{"RS [198.51.100.11]:tcp:80 [192.0.2.1]:tcp:80 DOWN\n", "VS [192.0.2.1]:tcp:80 UP\n", "VS [web]:0 UP\n"} {
@@ -161,7 +145,7 @@ func TestPipeScript(t *testing.T) {
 		Path: path, Script: &config.Script{Command: []string{"/bin/sh", "-c", `head -1 "$1" > ` + out + `; sleep 600`, "name"}},
 	}}})
 	n.Emit(event("UP", nil, nil))
-	eventually(t, "the program reads", func() bool {
+	must.Eventually(t, "the program reads", func() bool {
 		text, _ := os.ReadFile(out)
 		return string(text) == "RS [198.51.100.11]:tcp:80 [192.0.2.1]:tcp:80 UP\n"
 	})
@@ -173,9 +157,7 @@ func TestPipeScript(t *testing.T) {
 func mailServer(t *testing.T, refuse string) (address string, messages chan string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
 	messages = make(chan string, 10)
 	var seen atomic.Bool
@@ -272,9 +254,7 @@ func TestMailFails(t *testing.T) {
 	t.Parallel()
 	refusing, _ := mailServer(t, "RCPT")
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer silent.Close()
 	for _, address := range []string{refusing, silent.Addr().String()} {
 		n, log := newNotifier(mailConfig(address))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestPipeScriptUser: a FIFO's reader runs as script_user unless it names its own user. It can open the FIFO, even one left
@@ -16,9 +17,7 @@ func TestPipeScriptUser(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	for _, at := range []string{folder, filepath.Dir(folder)} {
-		if err := os.Chmod(at, 0o777); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Chmod(at, 0o777))
 	}
 	out, path := filepath.Join(folder, "out"), filepath.Join(folder, "fifo")
 	reader := &config.Script{Command: []string{"/bin/sh", "-c", `(id -un; head -1 "$1") > ` + out, "name"}}
@@ -35,7 +34,7 @@ func TestPipeScriptUser(t *testing.T) {
 		}
 		n, log := newNotifier(c)
 		n.Emit(event("UP", nil, nil))
-		eventually(t, "the program reads as "+user, func() bool {
+		must.Eventually(t, "the program reads as "+user, func() bool {
 			text, _ := os.ReadFile(out)
 			return string(text) == user+"\nRS [198.51.100.11]:tcp:80 [192.0.2.1]:tcp:80 UP\n"
 		})
@@ -56,12 +55,8 @@ func TestPipeScriptSecurity(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	program, out := filepath.Join(folder, "program"), filepath.Join(folder, "out")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\ntouch "+out+"\n"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Chmod(program, 0o777); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\ntouch "+out+"\n"), 0o755))
+	must.NoError(t, os.Chmod(program, 0o777))
 	n, log := newNotifier(&config.Config{Global: config.Global{ScriptSecurity: true, ScriptUser: "root", LVSNotifyFIFO: &config.FIFO{
 		Path: filepath.Join(folder, "fifo"), Script: &config.Script{Command: []string{program}},
 	}}})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestVirtualRouter: a state change runs that state's script with its configured arguments, and the notify script with the
@@ -45,17 +46,13 @@ func TestVirtualRouter(t *testing.T) {
 		"lvs": "RS [198.51.100.11]:tcp:80 [192.0.2.1]:tcp:80 DOWN\n",
 	} {
 		pipe, err := os.Open(filepath.Join(folder, name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		defer pipe.Close()
 		lines := bufio.NewReader(pipe)
 		var got strings.Builder
 		for range strings.Count(want, "\n") {
 			line, err := lines.ReadString('\n')
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			got.WriteString(line)
 		}
 		if diff := cmp.Diff(want, got.String()); diff != "" {
@@ -64,9 +61,7 @@ func TestVirtualRouter(t *testing.T) {
 	}
 	n.Close(time.Minute)
 	ran, err := os.ReadFile(out)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	const ofGroup = "group GROUP VG MASTER 0\n" // runs concurrently with the instance's scripts
 	if !strings.Contains(string(ran), ofGroup) {
 		t.Errorf("the group's program has not run:\n%s", ran)

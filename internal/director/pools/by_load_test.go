@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestLoadWeights(t *testing.T) {
@@ -19,16 +20,10 @@ func TestLoadWeights(t *testing.T) {
 		s := newScene(t, pool(true))
 		s.run()
 		defer s.end()
-		must := func(err error) {
-			t.Helper()
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
 		wants := func(when, want string) {
 			t.Helper()
 			snapshot, err := s.daemon.Snapshot(t.Context())
-			must(err)
+			must.NoError(t, err)
 			v, got := snapshot.VirtualServers[0], ""
 			for _, d := range s.table.services[0].Destinations {
 				got = fmt.Sprint(d.Weight, " ") + got // the newest comes first
@@ -49,11 +44,11 @@ func TestLoadWeights(t *testing.T) {
 				o.Weight = weight
 				return o
 			})
-			must(err)
+			must.NoError(t, err)
 		}
 		wants("at first", "1 1 1 sum 3, 100% of 1")
 		s.reported = nil
-		must(s.director.SetLoadWeights(t.Context(), map[status.ServerID]status.LoadWeight{slow: {Percent: 15}}))
+		must.NoError(t, s.director.SetLoadWeights(t.Context(), map[status.ServerID]status.LoadWeight{slow: {Percent: 15}}))
 		wants("lowered", "20 20 3 sum 3, 15% of 20")
 		s.wantsEvents("lowered")
 		reload(true)

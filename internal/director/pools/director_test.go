@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestServersLeaveAndReturn(t *testing.T) {
@@ -231,9 +232,7 @@ func TestSuspend(t *testing.T) {
 			t.Helper()
 			s.sleep(2 * time.Second)
 			var got int
-			if err := s.director.do(t.Context(), func() { got = len(s.director.checks.States()) }); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, s.director.do(t.Context(), func() { got = len(s.director.checks.States()) }))
 			if got != want {
 				t.Errorf("%s: %d checks are asked, want %d", when, got, want)
 			}
@@ -273,9 +272,7 @@ func TestDrainIsRemembered(t *testing.T) {
 				was, o.Disabled = append(was, o.LogText()), step.disabled
 				return o
 			})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 		}
 		if was[1] != "drained" || was[3] != "disabled" {
 			t.Errorf("got %q", was)

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/connsync"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A fakeSync forwards one director's overrides to another, while the two are connected.
@@ -59,9 +60,7 @@ func twoScenes(t *testing.T, ahead time.Duration) (a, b *scene, meet func(bool))
 func (s *scene) say(o status.Override) {
 	s.t.Helper()
 	_, err := s.director.Override(s.t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, status.Cause{}, func(status.Override) status.Override { return o })
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must.NoError(s.t, err)
 	synctest.Wait()
 }
 
@@ -154,9 +153,7 @@ func TestOverrideRetention(t *testing.T) {
 		reload := func(servers ...int) {
 			t.Helper()
 			s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(1, servers...)}}
-			if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, s.daemon.Reload(t.Context(), status.Cause{}))
 		}
 		reload(12)
 		reload(11, 12)

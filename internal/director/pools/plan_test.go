@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/director/plan"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestPlan: a plan lists what a new configuration changes, and the connections that would be lost.
@@ -66,13 +67,9 @@ func TestPlan(t *testing.T) {
 				s.run()
 				defer s.end()
 				now, err := s.daemon.Snapshot(t.Context())
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				model, err := s.config.Model()
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				busy := func(k lvs.ServiceKey) (lvs.ServiceState, error) {
 					state, err := s.table.Service(k)
 					state.Destinations = append([]lvs.Destination{}, state.Destinations...)
@@ -83,9 +80,7 @@ func TestPlan(t *testing.T) {
 				}
 				s.table.staged = s.table.services
 				got, err := plan.Make(now, model, &config.Config{File: "next.conf", VirtualServers: []config.VirtualServer{c.is}}, busy)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				var details []string
 				for _, change := range got.Changes {
 					details = append(details, change.Details...)

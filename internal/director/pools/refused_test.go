@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestRefused: an entry that the data path rejects is reported by name and left out. The other servers and pools keep
@@ -24,16 +25,12 @@ func TestRefused(t *testing.T) {
 			netip.MustParseAddr("192.0.2.3"):     lvs.ErrMemory,
 		}
 		s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(1, 11, 13, 12), virtual(2, 11, 12), virtual(3, 11)}}
-		if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, s.daemon.Reload(t.Context(), status.Cause{}))
 		s.wants("after the reload", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1")
 		s.report("198.51.100.11", false)
 		s.wants("one failed", "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.12:80=1")
 		snapshot, err := s.daemon.Snapshot(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		want := []status.LeftOut{
 			{VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.13]:tcp:80", Reason: refusalReason(refusal{netip.MustParseAddrPort("198.51.100.13:80"), lvs.ErrInvalidDestination})},
 			{VirtualServer: "[192.0.2.3]:tcp:80", Reason: refusalReason(refusal{err: lvs.ErrMemory})},
@@ -62,9 +59,7 @@ func TestFullDataPath(t *testing.T) {
 		s.report("198.51.100.11", false)
 		s.wants("a server failed", "TCP 192.0.2.1:80 wrr:\nTCP 192.0.2.2:80 wrr:\nTCP 192.0.2.3:80 wrr:")
 		s.config = &config.Config{File: "test.conf", VirtualServers: []config.VirtualServer{virtual(3, 11), virtual(4, 11), virtual(5, 11)}}
-		if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, s.daemon.Reload(t.Context(), status.Cause{}))
 		s.wants("with fewer", "TCP 192.0.2.3:80 wrr:\nTCP 192.0.2.4:80 wrr:\nTCP 192.0.2.5:80 wrr:")
 		if snapshot, err := s.daemon.Snapshot(t.Context()); err != nil || snapshot.LeftOut != nil {
 			t.Errorf("left out %v, %v", snapshot.LeftOut, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // disable sets an override that disables a server.
@@ -47,9 +48,7 @@ func TestDamagedState(t *testing.T) {
 				s.disable("198.51.100.11")
 				s.end()
 				text, err := os.ReadFile(s.store.Path)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				spoiled := ""
 				if row.spoil == nil {
 					err = os.Remove(s.store.Path)
@@ -57,9 +56,7 @@ func TestDamagedState(t *testing.T) {
 					spoiled = row.spoil(string(text))
 					err = os.WriteFile(s.store.Path, []byte(spoiled), 0o600)
 				}
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				s.run()
 				s.wants("after the restart", taken)
 				s.end()
@@ -91,19 +88,13 @@ func TestLaterFields(t *testing.T) {
 		s.end()
 		edit := func(change func(all map[string]any)) (all map[string]any) {
 			text, err := os.ReadFile(s.store.Path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := json.Unmarshal(text, &all); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
+			must.NoError(t, json.Unmarshal(text, &all))
 			change(all)
 			if text, err = json.Marshal(all); err == nil {
 				err = os.WriteFile(s.store.Path, text, 0o600)
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			return all
 		}
 		edit(func(all map[string]any) {
@@ -134,9 +125,7 @@ func TestFullDisk(t *testing.T) {
 		s.run()
 		s.disable("198.51.100.11")
 		before, err := os.ReadFile(s.store.Path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		if err := os.Mkdir(s.store.Path+".new", 0o700); err != nil { // makes the write fail
 			t.Fatal(err)
 		}
@@ -148,9 +137,7 @@ func TestFullDisk(t *testing.T) {
 		if after, err := os.ReadFile(s.store.Path); err != nil || string(after) != string(before) {
 			t.Errorf("what was kept is %q, %v: want %q", after, err, before)
 		}
-		if err := os.Remove(s.store.Path + ".new"); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Remove(s.store.Path+".new"))
 		s.sleep(3 * tickInterval)
 		synctest.Wait()
 		if after, err := os.ReadFile(s.store.Path); err != nil || strings.Count(string(after), `"disabled":true`) != 2 {
@@ -165,9 +152,7 @@ func TestFullDisk(t *testing.T) {
 func TestReleasedState(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/state-a01042e.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	const boot = "64089344-dfd8-4c28-94f3-343cdc2045f3"
 	const all = "TCP 192.0.2.100:80 wrr: 198.51.100.12:80=0 198.51.100.13:80=2"
 	const overrides = "TCP 192.0.2.100:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=0 198.51.100.13:80=2"
@@ -186,13 +171,9 @@ func TestReleasedState(t *testing.T) {
 				s := newScene(t, vs)
 				folder := t.TempDir()
 				for _, name := range []string{"state", "run"} {
-					if err := os.Mkdir(filepath.Join(folder, name), 0o700); err != nil {
-						t.Fatal(err)
-					}
+					must.NoError(t, os.Mkdir(filepath.Join(folder, name), 0o700))
 				}
-				if err := os.WriteFile(filepath.Join(folder, row.folder, row.file), text, 0o600); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, os.WriteFile(filepath.Join(folder, row.folder, row.file), text, 0o600))
 				s.store = Store{
 					Path: filepath.Join(folder, "state", "director_host.json"), Boot: row.boot, Namespace: 45, Host: true,
 					LegacyPaths: []string{filepath.Join(folder, "run", "director_45.json"), filepath.Join(folder, "state", "director_45.json")},
@@ -214,9 +195,7 @@ func TestReleasedState(t *testing.T) {
 func TestTwinStates(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/state-a01042e.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, row := range []struct {
 		name     string
 		files    []string
@@ -231,9 +210,7 @@ func TestTwinStates(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				folder := t.TempDir()
 				for _, name := range row.files {
-					if err := os.WriteFile(filepath.Join(folder, name), text, 0o600); err != nil {
-						t.Fatal(err)
-					}
+					must.NoError(t, os.WriteFile(filepath.Join(folder, name), text, 0o600))
 				}
 				var log bytes.Buffer
 				s := newScene(t, virtual(100, 11, 12))

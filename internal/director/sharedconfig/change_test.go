@@ -7,18 +7,19 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/configfile"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 func TestAChangeReachesAllDirectorsWithItsAuthor(t *testing.T) {
 	withPair(t, func(t *testing.T, a, b *director) {
 		state, err := b.apply(alice, "rr", "wlc", 0)
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, []configfile.DirectorState{{Name: "lb1", State: inForce}, {Name: "lb2", State: inForce}}, state.Directors)
 		a.runs("wlc")
 		equal(t, a.text(), b.text())
 		h, err := a.editor.History()
-		must(t, err)
+		must.NoError(t, err)
 		last := h.Versions[len(h.Versions)-1]
 		equal(t, "applied alice lb2", last.How+" "+last.By+" "+last.Director)
 		equal(t, []string{"alice changed the shared configuration on lb2"}, a.trail())
@@ -34,7 +35,7 @@ func TestOneRefusalChangesNoDirector(t *testing.T) {
 		a.runs("rr")
 		b.runs("rr")
 		a.shows("in_force in_force")
-		must(t, second(a.apply(alice, "rr", "wlc", 0)))
+		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
 	})
 }
 
@@ -44,15 +45,15 @@ func TestOnlyRootAddsProgramsOnAnyDirector(t *testing.T) {
 		b.write("own.inc", "virtual_server 192.0.2.101 80 {\nprotocol TCP\nquorum_up $HOOK\nreal_server 192.0.2.11 80 { }\n}\n")
 		refusedWith(t, "only root", second(a.apply(alice, "lb_algo rr", "@lb2 quorum_up /bin/false", 0)))
 		refusedWith(t, "quorum_up: only root", second(a.apply(alice, "/bin/true", "/bin/false", 0)))
-		must(t, second(a.apply(root, "/bin/true", "/bin/echo", 0)))
+		must.NoError(t, second(a.apply(root, "/bin/true", "/bin/echo", 0)))
 
 		b.stop()
-		must(t, second(a.apply(alice, "/bin/echo", "/bin/false", 0)))
-		must(t, second(a.apply(root, "rr", "wlc", 0)))
+		must.NoError(t, second(a.apply(alice, "/bin/echo", "/bin/false", 0)))
+		must.NoError(t, second(a.apply(root, "rr", "wlc", 0)))
 		b.start()
 		a.shows("in_force refused refused:lb2")
 		b.runs("rr")
-		must(t, second(b.take(b.asRoot(), ShareReason{})))
+		must.NoError(t, second(b.take(b.asRoot(), ShareReason{})))
 		b.runs("wlc")
 	})
 }
@@ -61,9 +62,9 @@ func TestADirectorThatWasAwayCatchesUp(t *testing.T) {
 	withPair(t, func(t *testing.T, a, b *director) {
 		b.kill()
 		state, err := a.apply(alice, "rr", "wlc", 0)
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, away, state.Directors[1].State)
-		must(t, second(a.apply(root, "wlc", "lc", 0)))
+		must.NoError(t, second(a.apply(root, "wlc", "lc", 0)))
 		b.start()
 		b.shows("in_force in_force")
 		b.runs("lc")
@@ -85,10 +86,10 @@ func TestWithoutQuorumOnlyALocalChangeWorks(t *testing.T) {
 		}
 		refusedWith(t, "--local", second(b.apply(alice, "rr", "wlc", 0)))
 		shown, err := b.editor.Text(0)
-		must(t, err)
+		must.NoError(t, err)
 		state, err := b.editor.Apply(t.Context(), alice, strings.Replace(shown.Text, "rr", "wlc", 1), shown.Version, time.Minute)
-		must(t, err)
-		must(t, second(b.Confirm(t.Context(), alice, state.Version)))
+		must.NoError(t, err)
+		must.NoError(t, second(b.Confirm(t.Context(), alice, state.Version)))
 		b.cut(false)
 		a.shows("in_force edited edited:lb2")
 		b.runs("wlc")
@@ -99,16 +100,16 @@ func TestSlowAChangeThatNeedsConfirmation(t *testing.T) {
 	tier.Slow(t)
 	version := func(d *director) int {
 		h, err := d.editor.History()
-		must(d.t, err)
+		must.NoError(d.t, err)
 		return h.Trial.Version
 	}
 	for _, row := range []struct {
 		name, want string
 		then       func(a, b *director)
 	}{
-		{"confirmed on the other director", "wlc", func(_, b *director) { must(b.t, second(b.Confirm(b.t.Context(), alice, version(b)))) }},
+		{"confirmed on the other director", "wlc", func(_, b *director) { must.NoError(b.t, second(b.Confirm(b.t.Context(), alice, version(b)))) }},
 		{"rolled back on the other director", "rr", func(a, b *director) {
-			must(b.t, second(b.Rollback(b.t.Context(), alice, version(b))))
+			must.NoError(b.t, second(b.Rollback(b.t.Context(), alice, version(b))))
 			a.runs("rr")
 		}},
 		{"not confirmed", "rr", func(a, _ *director) { refusedWith(a.t, "not confirmed yet", second(a.apply(alice, "wlc", "lc", 0))) }},
@@ -129,7 +130,7 @@ func TestSlowAChangeThatNeedsConfirmation(t *testing.T) {
 		}},
 		{"confirmed while a director is cut off", "wlc", func(a, b *director) {
 			b.cut(true)
-			must(a.t, second(a.Confirm(a.t.Context(), alice, version(a))))
+			must.NoError(a.t, second(a.Confirm(a.t.Context(), alice, version(a))))
 			pass(time.Minute)
 			b.runs("rr")
 			b.cut(false)
@@ -137,14 +138,14 @@ func TestSlowAChangeThatNeedsConfirmation(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			withPair(t, func(t *testing.T, a, b *director) {
-				must(t, second(a.apply(alice, "rr", "wlc", time.Minute)))
+				must.NoError(t, second(a.apply(alice, "rr", "wlc", time.Minute)))
 				b.runs("wlc")
 				row.then(a, b)
 				pass(70 * time.Second)
 				a.runs(row.want)
 				b.runs(row.want)
 				a.shows("in_force in_force")
-				must(t, second(b.apply(alice, "TCP", "UDP", 0)))
+				must.NoError(t, second(b.apply(alice, "TCP", "UDP", 0)))
 			})
 		})
 	}
@@ -172,7 +173,7 @@ func TestSlowADirectorThatDiesMidwayLeavesAllOrNothing(t *testing.T) {
 				} else {
 					w := a.worker.Load()
 					v, _ := w.look()
-					must(t, second(w.ask(t.Context(), v, w.successor(v, alice, strings.Replace(a.text(), "rr", "wlc", 1)))))
+					must.NoError(t, second(w.ask(t.Context(), v, w.successor(v, alice, strings.Replace(a.text(), "rr", "wlc", 1)))))
 				}
 				a.kill()
 				pass(100 * time.Second)

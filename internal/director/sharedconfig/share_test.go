@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestSharingIsOptIn(t *testing.T) {
@@ -22,23 +23,23 @@ func TestSharingIsOptIn(t *testing.T) {
 		c := clustertest.New(t)
 		a, b := addDirector(t, c, "lb1"), addDirector(t, c, "lb2")
 		a.shows("own own")
-		must(t, second(a.apply(alice, "rr", "wlc", 0)))
-		must(t, second(a.apply(alice, "wlc", "rr", 0)))
+		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
+		must.NoError(t, second(a.apply(alice, "wlc", "rr", 0)))
 		want := strings.Replace(textOf("lb1"), "router_id lb1", "@lb1 router_id lb1\n    @lb2 router_id lb2", 1)
 		tried, err := a.share(a.asRoot(), ShareRequest{DryRun: true})
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, strings.Replace(want, "SECRET", "***0.1***", 1), tried.Text)
 
 		b.onReload.Store(new(func() error { return errors.New("the proxy says no") }))
 		refusedWith(t, "rolled back on all directors: lb2: the proxy says no", second(a.share(a.asRoot(), ShareRequest{})))
 		equal(t, []string{textOf("lb1"), textOf("lb2")}, []string{a.text(), b.text()})
 
-		must(t, second(a.share(a.asRoot(), ShareRequest{})))
+		must.NoError(t, second(a.share(a.asRoot(), ShareRequest{})))
 		equal(t, []string{want, want}, []string{a.text(), b.text()})
 		b.shows("in_force in_force")
 
-		must(t, second(b.unshare(b.asRoot(), ShareReason{})))
-		must(t, second(a.apply(alice, "rr", "wlc", 0)))
+		must.NoError(t, second(b.unshare(b.asRoot(), ShareReason{})))
+		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
 		a.shows("own own")
 		b.runs("rr")
 	})
@@ -47,14 +48,14 @@ func TestSharingIsOptIn(t *testing.T) {
 func TestADirectorThatJoinsLaterKeepsItsFileUntilItIsMerged(t *testing.T) {
 	withPair(t, func(t *testing.T, a, b *director) {
 		c := addDirector(t, a.cluster, "lb3")
-		must(t, second(a.apply(alice, "rr", "wlc", 0)))
+		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
 		c.shows("in_force in_force own left_out:lb3")
 		equal(t, textOf("lb3"), c.text())
 		refusedWith(t, "no lines for this director", second(c.take(c.asRoot(), ShareReason{})))
 		c.write("k.conf", textOf("lb3")+"# not loaded\n")
 		refusedWith(t, "lb3: its file was edited and not reloaded", second(b.share(b.asRoot(), ShareRequest{})))
 		c.write("k.conf", textOf("lb3"))
-		must(t, second(c.share(c.asRoot(), ShareRequest{})))
+		must.NoError(t, second(c.share(c.asRoot(), ShareRequest{})))
 		if want := "@^lb3 lb_algo wlc\n"; !strings.Contains(a.text(), want) || a.text() != c.text() {
 			t.Errorf("no %q in\n%s", want, a.text())
 		}
@@ -64,11 +65,11 @@ func TestADirectorThatJoinsLaterKeepsItsFileUntilItIsMerged(t *testing.T) {
 
 func TestAReinstalledDirectorTakesItsPlace(t *testing.T) {
 	withPair(t, func(t *testing.T, a, b *director) {
-		must(t, second(a.apply(alice, "rr", "wlc", 0)))
+		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
 		b.stop()
 		a.cluster.Remove(b.session)
 		b = addDirector(t, a.cluster, "lb2")
-		must(t, second(b.take(b.asRoot(), ShareReason{})))
+		must.NoError(t, second(b.take(b.asRoot(), ShareReason{})))
 		equal(t, a.text(), b.text())
 		a.shows("in_force in_force")
 
@@ -85,7 +86,7 @@ func TestAMergeThatChangesASettingIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		a, b := addDirector(t, c, "lb1"), addDirector(t, c, "lb2")
-		must(t, second(b.apply(root, "router_id lb2", "router_id n${_RANDOM 1 2000000000}", 0)))
+		must.NoError(t, second(b.apply(root, "router_id lb2", "router_id n${_RANDOM 1 2000000000}", 0)))
 		refusedWith(t, "k.conf:3 would be read differently", second(a.share(a.asRoot(), ShareRequest{})))
 		equal(t, textOf("lb1"), a.text())
 	})
@@ -102,17 +103,17 @@ func TestAnEditByHandIsNeverOverwritten(t *testing.T) {
 		a.onReload.Store(new(func() error { return errors.New("no") }))
 		refusedWith(t, "rolled back", second(b.share(b.asRoot(), ShareRequest{})))
 		equal(t, edit, b.text())
-		must(t, second(b.share(b.asRoot(), ShareRequest{})))
+		must.NoError(t, second(b.share(b.asRoot(), ShareRequest{})))
 		a.runs("sh")
 		b.runs("sh")
 
 		b.stop()
-		must(t, second(a.apply(alice, "algo sh", "algo wlc", 0)))
+		must.NoError(t, second(a.apply(alice, "algo sh", "algo wlc", 0)))
 		b.write("k.conf", strings.Replace(edit, "algo sh", "algo lc", 1))
 		b.start()
 		b.shows("in_force edited edited:lb2")
 		b.runs("lc")
-		must(t, second(b.take(b.asRoot(), ShareReason{})))
+		must.NoError(t, second(b.take(b.asRoot(), ShareReason{})))
 		b.runs("wlc")
 
 		b.write("k.conf", edit) // the text of an earlier revision
@@ -124,16 +125,16 @@ func TestAVoterReadsNoSecretAndCannotAnswerForADirector(t *testing.T) {
 	withPair(t, func(t *testing.T, a, b *director) {
 		web, ctx := a.cluster.Add("web", cluster.Server), t.Context()
 		refusedWith(t, cluster.ErrNotReader.Error(), second(web.Read(ctx, documentName)))
-		must(t, second(a.apply(alice, "rr", "wlc", 0)))
+		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
 		key := reportPrefix + b.session.Self().ID
 		old, err := web.Store().Get(ctx, key)
-		must(t, err)
+		must.NoError(t, err)
 		_, data, err := web.Verify(key, old.Data)
-		if must(t, err); bytes.Contains(data, []byte(inForce)) {
+		if must.NoError(t, err); bytes.Contains(data, []byte(inForce)) {
 			t.Errorf("the report is readable: %s", data)
 		}
 		put := func(data []byte) {
-			must(t, second(web.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: data}})))
+			must.NoError(t, second(web.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: data}})))
 		}
 
 		b.write("k.conf", b.text()+"# by hand\n")
@@ -150,12 +151,12 @@ func TestAVoterReadsNoSecretAndCannotAnswerForADirector(t *testing.T) {
 func TestStoredFormatsOpen(t *testing.T) {
 	t.Parallel()
 	p, err := loadProgress("testdata")
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, progress{Format: 1, Now: mark{"B", 3, digest("new\n")}, Before: mark{"A", 1, digest("old\n")}, BeforeText: []byte("old\n"), Stage: trial, Audited: 3}, p)
 	data, err := os.ReadFile("testdata/record-1.json.gz")
-	must(t, err)
+	must.NoError(t, err)
 	r, err := parseRecord(data)
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, []any{"new\n", "alice", true, true, "old\n", 3},
 		[]any{string(r.Current.Text), r.Current.By.Name, r.Current.has("m-1"), r.unconfirmed(), string(r.Previous.Text), r.logged()})
 }
@@ -164,7 +165,7 @@ func TestFilesAreMergedAsEditorsLeaveThem(t *testing.T) {
 	t.Parallel()
 	windows := "\ufeff" + strings.ReplaceAll(textOf("lb2"), "\n", "\r\n")
 	wide, err := binary.Append(nil, binary.LittleEndian, utf16.Encode([]rune(windows)))
-	must(t, err)
+	must.NoError(t, err)
 	for _, row := range []struct{ text, refusal string }{
 		{windows, ""},
 		{string(wide), ""},
@@ -180,7 +181,7 @@ func TestFilesAreMergedAsEditorsLeaveThem(t *testing.T) {
 			if _, err := a.share(a.asRoot(), ShareRequest{}); row.refusal != "" {
 				refusedWith(t, row.refusal, err)
 			} else {
-				must(t, err)
+				must.NoError(t, err)
 				equal(t, strings.Replace(textOf("lb1"), "router_id lb1", "@lb1 router_id lb1\n    @lb2 router_id lb2", 1), b.text())
 			}
 		})

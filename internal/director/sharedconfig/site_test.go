@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -57,13 +58,6 @@ type director struct {
 	audit []string
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func second[T any](_ T, err error) error { return err }
 
 func equal[T any](t *testing.T, want, got T) {
@@ -92,7 +86,7 @@ func withPair(t *testing.T, test func(t *testing.T, a, b *director)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
 		a, b := addDirector(t, c, "lb1"), addDirector(t, c, "lb2")
-		must(t, second(a.share(a.asRoot(), ShareRequest{})))
+		must.NoError(t, second(a.share(a.asRoot(), ShareRequest{})))
 		test(t, a, b)
 	})
 }
@@ -121,7 +115,7 @@ func (d *director) start() {
 		return second(e.Loader.Load())
 	}
 	e.Recover()
-	must(d.t, errors.Join(second(e.Loader.Begin()), second(e.Loader.Load())))
+	must.NoError(d.t, errors.Join(second(e.Loader.Begin()), second(e.Loader.Load())))
 	s := d.cluster.Reopen(d.session)
 	p := New(e, cluster.Source{Folder: s.Folder(), Await: func(ctx context.Context, _ string) (*cluster.Session, error) {
 		if s.Err() != nil {
@@ -152,19 +146,19 @@ func (d *director) cut(cut bool) {
 func (d *director) asRoot() context.Context { return control.WithCaller(d.t.Context(), root) }
 
 func (d *director) write(name, text string) {
-	must(d.t, os.WriteFile(filepath.Join(filepath.Dir(d.path), name), []byte(text), 0o600))
+	must.NoError(d.t, os.WriteFile(filepath.Join(filepath.Dir(d.path), name), []byte(text), 0o600))
 }
 
 func (d *director) text() string {
 	file, err := d.editor.File()
-	must(d.t, err)
+	must.NoError(d.t, err)
 	return file.Text
 }
 
 // apply replaces a word of the configuration as a user would.
 func (d *director) apply(by control.Caller, from, to string, within time.Duration) (*configfile.ConfigState, error) {
 	shown, err := d.editor.Text(0)
-	must(d.t, err)
+	must.NoError(d.t, err)
 	return d.Apply(d.t.Context(), by, strings.Replace(shown.Text, from, to, 1), shown.Version, within)
 }
 
@@ -172,7 +166,7 @@ func (d *director) apply(by control.Caller, from, to string, within time.Duratio
 func (d *director) runs(scheduler string) {
 	d.t.Helper()
 	file, err := d.editor.File()
-	if must(d.t, err); !file.Loaded || !strings.Contains(file.Text, "lb_algo "+scheduler+"\n") {
+	if must.NoError(d.t, err); !file.Loaded || !strings.Contains(file.Text, "lb_algo "+scheduler+"\n") {
 		d.t.Fatalf("%s should run %s; loaded: %v\n%s", d.name, scheduler, file.Loaded, file.Text)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
 	"github.com/drover-lvs/drover/internal/discovery/discoverytest"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var texts = []struct{ name, text, want string }{
@@ -71,13 +72,6 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func list(target string) []byte { return []byte(`[{"targets": ["` + target + `"]}]`) }
 
 // The file is laid out as in a ConfigMap: a link through the link ..data, which is swapped.
@@ -86,12 +80,12 @@ func TestFile(t *testing.T) {
 		folder := t.TempDir()
 		path := filepath.Join(folder, "web.json")
 		publish := func(version string, text []byte) {
-			must(t, os.Mkdir(filepath.Join(folder, version), 0o700))
-			must(t, os.WriteFile(filepath.Join(folder, version, "web.json"), text, 0o600))
-			must(t, os.Symlink(version, filepath.Join(folder, "new")))
-			must(t, os.Rename(filepath.Join(folder, "new"), filepath.Join(folder, "..data")))
+			must.NoError(t, os.Mkdir(filepath.Join(folder, version), 0o700))
+			must.NoError(t, os.WriteFile(filepath.Join(folder, version, "web.json"), text, 0o600))
+			must.NoError(t, os.Symlink(version, filepath.Join(folder, "new")))
+			must.NoError(t, os.Rename(filepath.Join(folder, "new"), filepath.Join(folder, "..data")))
 		}
-		must(t, os.Symlink("..data/web.json", path))
+		must.NoError(t, os.Symlink("..data/web.json", path))
 		await := discoverytest.Watch(t, File(path))
 		await("failed: open " + path + ": no such file or directory")
 		publish("1", list("192.0.2.1:80"))
@@ -104,15 +98,15 @@ func TestFile(t *testing.T) {
 		}
 
 		before, err := os.Stat(path)
-		must(t, err)
-		must(t, os.WriteFile(path, list("192.0.2.3:80"), 0o600))
-		must(t, os.Chtimes(path, before.ModTime(), before.ModTime()))
+		must.NoError(t, err)
+		must.NoError(t, os.WriteFile(path, list("192.0.2.3:80"), 0o600))
+		must.NoError(t, os.Chtimes(path, before.ModTime(), before.ModTime()))
 		await("192.0.2.3:80")
 
-		must(t, os.Truncate(path, 0))
+		must.NoError(t, os.Truncate(path, 0))
 		await("failed: " + path + ": it is empty: write [] for no servers")
-		must(t, os.Remove(path))
-		must(t, syscall.Mkfifo(path, 0o600))
+		must.NoError(t, os.Remove(path))
+		must.NoError(t, syscall.Mkfifo(path, 0o600))
 		await("failed: " + path + ": expected a regular file")
 	})
 }

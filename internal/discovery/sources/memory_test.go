@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -110,7 +111,7 @@ func TestSlowMemory(t *testing.T) {
 	for _, row := range awkwardLists() {
 		t.Run(row.name, func(t *testing.T) {
 			source, err := json.Marshal(row.serve(t))
-			must(t, err)
+			must.NoError(t, err)
 			child := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^TestSlowMemory$", "-test.timeout=2m")
 			child.Env = []string{"DROVER_TEST_SOURCE=" + string(source)} // without GOGC or GOMEMLIMIT
 			output, err := child.CombinedOutput()
@@ -130,23 +131,16 @@ func TestSlowMemory(t *testing.T) {
 
 // readAndExit prints the source's first listing, or the failure of a watch, and then the process's status.
 func readAndExit(t *testing.T, settings string) {
-	must(t, syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: 1 << 30, Max: 1 << 30})) // a fault must not take the machine's memory
+	must.NoError(t, syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: 1 << 30, Max: 1 << 30})) // a fault must not take the machine's memory
 	var source config.Source
-	must(t, json.Unmarshal([]byte(settings), &source))
+	must.NoError(t, json.Unmarshal([]byte(settings), &source))
 	for l := range Open(&source).Watch(t.Context(), "") {
 		if source.Kubernetes != nil && !l.Stale && len(l.Skipped) == 0 {
 			continue
 		}
 		status, err := os.ReadFile("/proc/self/status")
-		must(t, err)
+		must.NoError(t, err)
 		fmt.Printf("%d servers, %d skipped: %.300v\n%s", len(l.Servers), len(l.Skipped), l.Err, status)
 		os.Exit(0)
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

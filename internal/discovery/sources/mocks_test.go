@@ -16,12 +16,13 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func file(extension string, content text) func(*testing.T) config.Source {
 	return func(t *testing.T) config.Source {
 		path := filepath.Join(t.TempDir(), "list."+extension)
-		must(t, os.WriteFile(path, []byte(content()), 0o600))
+		must.NoError(t, os.WriteFile(path, []byte(content()), 0o600))
 		return config.Source{File: path}
 	}
 }
@@ -66,7 +67,7 @@ func kubernetesWith(list text, event string) func(*testing.T) config.Source {
 
 func listen(t *testing.T) net.Listener {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { listener.Close() })
 	return listener
 }
@@ -92,7 +93,7 @@ func dnsWith(targets, addresses int) func(*testing.T) config.Source {
 			tcp = listen(t)
 			udp, err = net.ListenPacket("udp", tcp.Addr().String())
 		}
-		must(t, err)
+		must.NoError(t, err)
 		t.Cleanup(func() { udp.Close() })
 		go dns.ActivateAndServe(tcp, nil, answer) //nolint:errcheck // it ends with its socket
 		go dns.ActivateAndServe(nil, udp, answer) //nolint:errcheck // the same

@@ -10,6 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // frame makes a frame from the router to the director, of these layers.
@@ -26,16 +28,12 @@ func frame(t *testing.T, above ...gopacket.SerializableLayer) []byte {
 		if transport, ok := l.(interface {
 			SetNetworkLayerForChecksum(gopacket.NetworkLayer) error
 		}); ok {
-			if err := transport.SetNetworkLayerForChecksum(above[0].(gopacket.NetworkLayer)); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, transport.SetNetworkLayerForChecksum(above[0].(gopacket.NetworkLayer)))
 		}
 	}
 	buffer := gopacket.NewSerializeBuffer()
 	options := gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}
-	if err := gopacket.SerializeLayers(buffer, options, append([]gopacket.SerializableLayer{ethernet}, above...)...); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, gopacket.SerializeLayers(buffer, options, append([]gopacket.SerializableLayer{ethernet}, above...)...))
 	return buffer.Bytes()
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/capture"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A wire is a packet of a made-up recording, that may be spoiled before it is encoded.
@@ -36,9 +37,7 @@ func (w wire) packet(t *testing.T) capture.Packet {
 		SrcIP: net.ParseIP(w.source).To4(), DstIP: net.ParseIP(w.target).To4(),
 	}
 	tcp := &layers.TCP{SrcPort: w.sport, DstPort: w.dport, Seq: w.seq, ACK: true, Window: w.window}
-	if err := tcp.SetNetworkLayerForChecksum(ip); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, tcp.SetNetworkLayerForChecksum(ip))
 	buffer := gopacket.NewSerializeBuffer()
 	all := []gopacket.SerializableLayer{
 		&layers.Ethernet{SrcMAC: net.HardwareAddr(w.from), DstMAC: net.HardwareAddr(w.to), EthernetType: layers.EthernetTypeIPv4},
@@ -50,9 +49,7 @@ func (w wire) packet(t *testing.T) capture.Packet {
 		})
 	}
 	all = append(all, ip, tcp, gopacket.Payload(w.payload))
-	if err := gopacket.SerializeLayers(buffer, gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}, all...); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, gopacket.SerializeLayers(buffer, gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}, all...))
 	frame := buffer.Bytes()
 	if w.checksum {
 		frame[50] ^= 1

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/sys/process"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // litter is the environment variable that has the test program play a run of tests, which makes a bit of everything and then
@@ -73,9 +74,7 @@ func startLittering(t *testing.T) littered {
 	if err == nil {
 		err = cmd.Start()
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
@@ -89,9 +88,7 @@ func startLittering(t *testing.T) littered {
 	for _, text := range fields[2:] {
 		pid, err := strconv.Atoi(text)
 		start, errStart := process.Start(pid)
-		if err := errors.Join(err, errStart); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, errors.Join(err, errStart))
 		l.processes[pid] = start
 		awaitSleep(t, pid)
 	}
@@ -147,9 +144,7 @@ func TestKilledRun(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	const all = "folder namespace mount process process"
 	killed, running := startLittering(t), startLittering(t)
-	if err := killed.run.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, killed.run.Process.Kill())
 	_ = killed.run.Wait()
 	for _, l := range []littered{killed, running} {
 		if got := l.has(t); got != all {

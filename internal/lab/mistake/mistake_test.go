@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestFits(t *testing.T) {
@@ -51,9 +52,7 @@ func TestFits(t *testing.T) {
 func TestGuideNamesEachMistake(t *testing.T) {
 	for _, page := range []string{"doctor.md", "zh/doctor.md"} {
 		text, err := os.ReadFile("../../../docs/guide/" + page)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		for _, m := range All() {
 			if !strings.Contains(string(text), "| `"+m.Name+"` |\n") {
 				t.Errorf("%s has no row for %s", page, m.Name)
@@ -65,9 +64,7 @@ func TestGuideNamesEachMistake(t *testing.T) {
 func TestEdit(t *testing.T) {
 	e := edit{after("a {\n", "    new\n"), {"port 80", "port 8080"}}
 	text, diff, err := e.apply("a {\n    port 80\n    port 80\n}\n")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	want := []string{"a {\n    new\n    port 8080\n    port 8080\n}\n", "# +     new", "# - port 80", "# + port 8080"}
 	if diff := cmp.Diff(want, append([]string{text}, diff...)); diff != "" {
 		t.Errorf("text and diff (-want +got):\n%s", diff)

@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/internal/load"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const service = "tcp/192.0.2.100:80"
@@ -113,16 +114,12 @@ func (d lateDirector) Status(context.Context) (*status.Snapshot, error) {
 func TestMeasureTakesReportsOfTheLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &Watcher{Director: lateDirector{time.Now()}, Generator: func() *status.Usage { return &status.Usage{CPU: 0.5} }}
-		if err := w.Start(t.Context(), netip.MustParseAddrPort("192.0.2.100:80")); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, w.Start(t.Context(), netip.MustParseAddrPort("192.0.2.100:80")))
 		m, err := w.Measure(t.Context(), load.Options{
 			URL: "http://site.example", Rate: 2, Duration: 4 * time.Second,
 			Dial: func(ctx context.Context, _, _ string) (net.Conn, error) { <-ctx.Done(); return nil, syscall.ETIMEDOUT },
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		var got []string
 		for _, machine := range m.Machines {
 			state := machine.Missing

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // testHost returns a host with services such as "tcp 192.0.2.10:80".
@@ -40,9 +41,9 @@ func filter(policy, rules string) *dump {
 func importAccess(t *testing.T, d *dump, h Host) ([]lvs.AccessRule, Report) {
 	t.Helper()
 	ruleset, err := d.parse()
-	must(t, err)
+	must.NoError(t, err)
 	rules, report, err := ruleset.Access(h)
-	must(t, err)
+	must.NoError(t, err)
 	return rules, report
 }
 
@@ -176,7 +177,7 @@ func TestAccessBesidePresentRules(t *testing.T) {
 func testdata(t testing.TB, name string) string {
 	t.Helper()
 	text, err := os.ReadFile("testdata/" + name)
-	must(t, err)
+	must.NoError(t, err)
 	return string(text)
 }
 
@@ -196,7 +197,7 @@ func TestRecorded(t *testing.T) {
 				got = append(got, f.String())
 			}
 			if *update {
-				must(t, os.WriteFile("testdata/"+name+".golden", []byte(strings.Join(got, "\n")+"\n"), 0o644))
+				must.NoError(t, os.WriteFile("testdata/"+name+".golden", []byte(strings.Join(got, "\n")+"\n"), 0o644))
 			}
 			check(t, strings.Split(strings.TrimSpace(testdata(t, name+".golden")), "\n"), got)
 		})
@@ -205,6 +206,6 @@ func TestRecorded(t *testing.T) {
 
 func TestBypassed(t *testing.T) {
 	ruleset, err := filter("DROP", "-i lo -j ACCEPT\n-j site\n-j site\n-A site -s 203.0.113.66/32 -j REJECT\n-A site -j MARK --set-mark 1").parse()
-	must(t, err)
+	must.NoError(t, err)
 	check(t, []string{"site rule 1: use drover acl import", "site rule 2: use drover mark import", "INPUT rule 4: use drover acl import"}, lines(ruleset.Bypassed()))
 }

@@ -19,14 +19,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // A kernel is a network namespace with the VIPs, whose netfilter judges probes. The probes come in through TUN devices,
 // where the kernel handles a packet before the write returns. So a packet that has not arrived by then was denied.
@@ -48,17 +42,17 @@ func inNamespace(t *testing.T, f func(*kernel)) {
 	}
 	runtime.LockOSThread()
 	home, err := netns.Get()
-	must(t, err)
+	must.NoError(t, err)
 	defer home.Close()
 	made, err := netns.New()
-	must(t, err)
+	must.NoError(t, err)
 	defer func() {
-		must(t, errors.Join(netns.Set(home), made.Close()))
+		must.NoError(t, errors.Join(netns.Set(home), made.Close()))
 		runtime.UnlockOSThread()
 	}()
 	k := &kernel{t: t, devices: map[string]int{}, receivers: map[[2]int]int{}}
 	for _, name := range []string{"all", "default"} {
-		must(t, os.WriteFile("/proc/sys/net/ipv4/conf/"+name+"/rp_filter", []byte("0"), 0o644))
+		must.NoError(t, os.WriteFile("/proc/sys/net/ipv4/conf/"+name+"/rp_filter", []byte("0"), 0o644))
 	}
 	setup := "link set lo up\naddress add 2001:db8::10/128 dev lo nodad\n"
 	for _, last := range "0123456" {
@@ -66,12 +60,12 @@ func inNamespace(t *testing.T, f func(*kernel)) {
 	}
 	for i, name := range probedInterfaces {
 		fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC, 0)
-		must(t, err)
+		must.NoError(t, err)
 		defer unix.Close(fd)
 		request, err := unix.NewIfreq(name)
-		must(t, err)
+		must.NoError(t, err)
 		request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
-		must(t, unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
+		must.NoError(t, unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
 		k.devices[name] = fd
 		via := " dev " + name + " metric " + string(rune('1'+i)) + "\n"
 		setup += "link set " + name + " up\nroute add 203.0.113.0/24" + via + "route add 198.51.100.0/24" + via + "route add 2001:db8::/32" + via
@@ -80,9 +74,9 @@ func inNamespace(t *testing.T, f func(*kernel)) {
 	for _, family := range []int{unix.AF_INET, unix.AF_INET6} {
 		for _, protocol := range []int{unix.IPPROTO_TCP, unix.IPPROTO_UDP} {
 			fd, err := unix.Socket(family, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
-			must(t, err)
+			must.NoError(t, err)
 			defer unix.Close(fd)
-			must(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVMARK, 1))
+			must.NoError(t, unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVMARK, 1))
 			k.receivers[[2]int{family, protocol}] = fd
 		}
 	}
@@ -135,20 +129,20 @@ func (k *kernel) probe(p lvs.MarkedPacket) (mark uint32, arrived bool) {
 	if ecn := k.sent%5 == 0; p.Protocol == lvs.TCP {
 		transport = &layers.TCP{SrcPort: layers.TCPPort(from), DstPort: layers.TCPPort(p.To.Port()), SYN: true, ECE: ecn, CWR: ecn, Window: 1000}
 	}
-	must(k.t, transport.SetNetworkLayerForChecksum(network))
+	must.NoError(k.t, transport.SetNetworkLayerForChecksum(network))
 	buffer := gopacket.NewSerializeBuffer()
-	must(k.t, gopacket.SerializeLayers(buffer, gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}, network, transport))
+	must.NoError(k.t, gopacket.SerializeLayers(buffer, gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}, network, transport))
 	_, err := unix.Write(k.devices[p.Interface], buffer.Bytes())
-	must(k.t, err)
+	must.NoError(k.t, err)
 
 	data, control := make([]byte, 256), make([]byte, 256)
 	_, n, _, _, err := unix.Recvmsg(k.receivers[[2]int{family, int(p.Protocol)}], data, control, 0)
 	if errors.Is(err, unix.EAGAIN) {
 		return 0, false
 	}
-	must(k.t, err)
+	must.NoError(k.t, err)
 	messages, err := unix.ParseSocketControlMessage(control[:n])
-	must(k.t, err)
+	must.NoError(k.t, err)
 	for _, m := range messages {
 		if m.Header.Level == unix.SOL_SOCKET && m.Header.Type == unix.SO_MARK {
 			mark = binary.NativeEndian.Uint32(m.Data)
@@ -163,9 +157,9 @@ func (k *kernel) routeBack(p lvs.MarkedPacket) {
 		return
 	}
 	link, err := netlink.LinkByName(p.Interface)
-	must(k.t, err)
+	must.NoError(k.t, err)
 	to := &net.IPNet{IP: p.From.Addr().AsSlice(), Mask: net.CIDRMask(128, 128)}
-	must(k.t, netlink.RouteReplace(&netlink.Route{LinkIndex: link.Attrs().Index, Dst: to}))
+	must.NoError(k.t, netlink.RouteReplace(&netlink.Route{LinkIndex: link.Attrs().Index, Dst: to}))
 }
 
 var probedSources = []string{
@@ -207,7 +201,7 @@ func (k *kernel) compareAccess(host Host, about string) (c comparison) {
 		k.t.Fatalf("%v\n%s", err, about)
 	}
 	rules, report, err := ruleset.Access(host)
-	must(k.t, err)
+	must.NoError(k.t, err)
 	for _, s := range host.Services {
 		reported := strings.Contains(strings.Join(lines(report.Skipped), "\n"), "service "+s.String()+": left unchanged")
 		if reported {
@@ -236,9 +230,9 @@ func (k *kernel) compareAccess(host Host, about string) (c comparison) {
 func (k *kernel) compareMarks(probes []lvs.MarkedPacket, about string) (marked int, report Report) {
 	k.t.Helper()
 	ruleset, err := Read(k.t.Context())
-	must(k.t, err)
+	must.NoError(k.t, err)
 	rules, report, err := ruleset.Marks(probedInterfaces)
-	must(k.t, err)
+	must.NoError(k.t, err)
 	for _, p := range probes {
 		if p.From.Port() == 0 {
 			p.From = netip.AddrPortFrom(p.From.Addr(), 20000+k.sent%2*30000+k.sent/2)

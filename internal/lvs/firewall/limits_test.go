@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -79,7 +80,7 @@ func TestSlowLimits(t *testing.T) {
 	marks := func(d *dump) func() error {
 		return func() error {
 			ruleset, err := d.parse()
-			must(t, err)
+			must.NoError(t, err)
 			_, _, err = ruleset.Marks(nil)
 			return err
 		}
@@ -146,7 +147,7 @@ func TestSlowLargeSites(t *testing.T) {
 
 func TestFindingsAreLimited(t *testing.T) {
 	ruleset, err := filter("ACCEPT", strings.Repeat("-m comment --comment "+strings.Repeat("x", 1000)+" -j DROP\n", 150)).parse()
-	must(t, err)
+	must.NoError(t, err)
 	if found := ruleset.Bypassed(); found.Count != 150 || len(found.List) != maxFindings || len(found.List[0].Text) != maxText+len("...") {
 		t.Errorf("%d findings, %d listed, the first with %d bytes", found.Count, len(found.List), len(found.List[0].Text))
 	}

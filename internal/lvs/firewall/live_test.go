@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -122,12 +123,12 @@ func TestSlowRealFirewalls(t *testing.T) {
 // record saves the namespace's rules for TestRecorded.
 func record(t *testing.T, name string) {
 	d, err := readDump(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	files := map[string]string{".json": d.nft, ".nft": d.outline}
 	if name == "ufw" {
 		files = map[string]string{".rules": d.iptables[0].text, "6.rules": d.iptables[2].text}
 	}
 	for suffix, text := range files {
-		must(t, os.WriteFile("testdata/"+name+suffix, []byte(text), 0o644))
+		must.NoError(t, os.WriteFile("testdata/"+name+suffix, []byte(text), 0o644))
 	}
 }

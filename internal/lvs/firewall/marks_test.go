@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMarks(t *testing.T) {
@@ -31,9 +32,9 @@ func TestMarks(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			ruleset, err := filter("ACCEPT", c.rules).parse()
-			must(t, err)
+			must.NoError(t, err)
 			rules, report, err := ruleset.Marks(probedInterfaces)
-			must(t, err)
+			must.NoError(t, err)
 			var got []string
 			for _, r := range rules {
 				got = append(got, strings.TrimSpace(fmt.Sprint(r.Value, r.Destination, r.Ports)))
@@ -48,7 +49,7 @@ func TestMarksOfEqualPriority(t *testing.T) {
 	d := filter("ACCEPT", "-j MARK --set-mark 1")
 	d.iptables = append(d.iptables, iptablesDump{"other", lvs.IPv4, "*filter\n:INPUT ACCEPT\n-A INPUT -j MARK --set-mark 2\n"})
 	ruleset, err := d.parse()
-	must(t, err)
+	must.NoError(t, err)
 	rules, report, err := ruleset.Marks(nil)
 	if err != nil || len(rules) > 0 || report.Skipped.Count != 2 {
 		t.Errorf("got %v, %q, %v, want both rules left out", rules, lines(report.Skipped), err)

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestNFT loads rules with the real nft, and compares the import with netfilter.
@@ -56,7 +58,7 @@ func TestNFT(t *testing.T) {
 				k.run(c.script+"\n", "nft", "-f", "-")
 				host := testHost("tcp 192.0.2.10:80")
 				d, err := readDump(t.Context())
-				must(t, err)
+				must.NoError(t, err)
 				check(t, c.want, describe(importAccess(t, d, host)))
 				k.compareAccess(host, c.script)
 			})
@@ -68,15 +70,15 @@ func TestNFT(t *testing.T) {
 func TestWithoutNFT(t *testing.T) {
 	inNamespace(t, func(k *kernel) {
 		save, err := exec.LookPath("iptables-nft-save")
-		must(t, err)
+		must.NoError(t, err)
 		nft, err := exec.LookPath("nft")
-		must(t, err)
+		must.NoError(t, err)
 		k.run("", "iptables-nft", "-P", "INPUT", "DROP")
 		folder := t.TempDir()
-		must(t, os.Symlink(save, filepath.Join(folder, "iptables-nft-save")))
+		must.NoError(t, os.Symlink(save, filepath.Join(folder, "iptables-nft-save")))
 		onlyProgramsIn(t, folder)
 		d, err := readDump(t.Context())
-		must(t, err)
+		must.NoError(t, err)
 		check(t, []string{denyAll}, describe(importAccess(t, d, testHost("tcp 192.0.2.10:80"))))
 		k.run("", nft, "add table inet firewalld")
 		if _, err := Read(t.Context()); err == nil || !strings.Contains(err.Error(), "table firewalld: install nftables") {
@@ -99,7 +101,7 @@ func TestLegacyRulesAreNeverMissed(t *testing.T) {
 		k.run("", "iptables-legacy", "-P", "INPUT", "DROP")
 		t.Setenv("PATH", t.TempDir())
 		d, err := readDump(t.Context())
-		must(t, err)
+		must.NoError(t, err)
 		check(t, []string{denyAll}, describe(importAccess(t, d, testHost("tcp 192.0.2.10:80"))))
 		onlyProgramsIn(t, t.TempDir())
 		if _, err := Read(t.Context()); err == nil || !strings.Contains(err.Error(), "table filter: install iptables-legacy-save") {

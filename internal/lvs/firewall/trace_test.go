@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestTrace(t *testing.T) {
@@ -36,7 +37,7 @@ func TestTrace(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			ruleset, err := filter("ACCEPT", row.rules).parse()
-			must(t, err)
+			must.NoError(t, err)
 			got := ""
 			if at, found := row.find(ruleset); found {
 				got = at.Name()

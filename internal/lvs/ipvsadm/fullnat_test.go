@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestFullNAT(t *testing.T) {
@@ -67,13 +68,9 @@ func TestFullNAT(t *testing.T) {
 func TestEditKeepsECMP(t *testing.T) {
 	table := newFake()
 	svc := lvs.Service{ServiceKey: lvs.ServiceKey{Family: lvs.IPv4, Mark: 1}, Scheduler: "mh", Flags: lvs.ECMP | lvs.SchedFlag1}
-	if err := table.AddService(svc); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, table.AddService(svc))
 	svc.Flags = lvs.SchedFlag2
-	if err := change(table, &request{command: editService, service: svc}); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, change(table, &request{command: editService, service: svc}))
 	if got, err := table.Service(svc.ServiceKey); err != nil || got.Flags != lvs.ECMP|lvs.SchedFlag2 {
 		t.Errorf("got flags %#x, %v", got.Flags, err)
 	}

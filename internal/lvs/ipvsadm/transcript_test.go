@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A recorded is one command of a transcript of the real ipvsadm on the real ip_vs.
@@ -29,9 +31,7 @@ type recorded struct {
 func readTranscript(t *testing.T, name string) []recorded {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var all []recorded
 	section := ""
 	for line := range strings.SplitSeq(string(text), "\n") {
@@ -51,9 +51,7 @@ func readTranscript(t *testing.T, name string) []recorded {
 		}
 		if rules, ok := strings.CutPrefix(line, "< "); ok {
 			stdin, err := strconv.Unquote(`"` + rules + `"`)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			all = append(all, recorded{section: section, args: []string{"-R"}, stdin: stdin})
 			continue
 		}
@@ -82,9 +80,7 @@ func (r *recorded) read(line string) {
 func readState(t *testing.T, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", "state", name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return string(text)
 }
 

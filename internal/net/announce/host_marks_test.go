@@ -9,6 +9,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestMarksInFile: where the kernel ignores the mark, a new director still removes what a dead one has left, and nothing else.
@@ -20,13 +21,9 @@ func TestMarksInFile(t *testing.T) {
 	defer func() { ifaProto = attribute }()
 	links.Within(t, func() {
 		eth0, err := netlink.LinkByName("eth0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		own, _ := netlink.ParseAddr("192.0.2.1/32")
-		if err := netlink.AddrAdd(eth0, own); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, netlink.AddrAdd(eth0, own))
 		before := links.Addresses(t)
 		for _, text := range []string{"192.0.2.1/32", "192.0.2.100/32", "2001:db8::100/64"} {
 			put(t, Address{Prefix: netip.MustParsePrefix(text), Device: "eth0"}, text != "192.0.2.1/32")
@@ -39,9 +36,7 @@ func TestMarksInFile(t *testing.T) {
 		}
 
 		path, _ := marksPath()
-		if err := os.WriteFile(path, []byte("2 192.0.2.100 192.0.2.100/32 4711\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte("2 192.0.2.100 192.0.2.100/32 4711\n"), 0o600))
 		vip := netip.MustParseAddr("192.0.2.100")
 		id := addressID{2, vip, vip, 32}
 		for created, want := range map[uint32]bool{4711: true, 4712: false} {

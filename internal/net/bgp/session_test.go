@@ -12,6 +12,8 @@ import (
 	"time"
 
 	wire "github.com/osrg/gobgp/v4/pkg/packet/bgp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestRouteRightAfterUp announces a route as soon as a session is up. The moment in which GoBGP would drop it is short, so the
@@ -42,9 +44,7 @@ type link struct {
 
 func newLink(t *testing.T) link {
 	router, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IP{127, 0, 0, 1}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { router.Close() })
 	events := make(chan struct{}, 1)
 	settings := Settings{Neighbor: router.Addr().(*net.TCPAddr).AddrPort(), LocalAS: 64497, RemoteAS: 64496, HoldTime: 180 * time.Second, IPv4: true}
@@ -54,9 +54,7 @@ func newLink(t *testing.T) link {
 		default:
 		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { s.Close(false) })
 	return link{s, router, events}
 }

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // The digests that keepalived 2.2.7's genhash prints of the answers below.
@@ -51,9 +53,7 @@ func TestWrongLength(t *testing.T) {
 				_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\n"+c.answer)
 			}
 			regex := &Regex{Pattern: "lo\\s*"}
-			if err := regex.Compile(); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, regex.Compile())
 			urls := []URL{{Path: "/"}, {Path: "/", Digest: c.digest}}
 			if strings.Contains(c.answer, "hello") {
 				urls = append(urls, URL{Path: "/", Regex: regex})
@@ -134,9 +134,7 @@ func TestBrokenOff(t *testing.T) {
 				silent(conn)
 			})
 			regex := &Regex{Pattern: "^hello$"}
-			if err := regex.Compile(); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, regex.Compile())
 			check := Check{Kind: KindHTTP, Endpoint: endpointOf(l), HTTP: &HTTP{URLs: []URL{{Path: "/", Regex: regex}}}, Timing: Timing{Timeout: c.timeout}}
 			if got := probeOnce(t, check); got != c.want {
 				t.Errorf("%s, want %s", got, c.want)

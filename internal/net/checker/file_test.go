@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestFile(t *testing.T) {
@@ -24,9 +26,7 @@ func TestFile(t *testing.T) {
 		{"", File{Weight: 1}, "ok"},
 	} {
 		c.file.Path = filepath.Join(t.TempDir(), "number")
-		if err := os.WriteFile(c.file.Path, []byte(c.text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(c.file.Path, []byte(c.text), 0o644))
 		got := probeOnce(t, Check{Kind: KindFile, File: &c.file})
 		if want := strings.ReplaceAll(c.want, "PATH", c.file.Path); got != want {
 			t.Errorf("%q with %+v: %s, want %s", c.text, c.file, got, want)
@@ -37,9 +37,7 @@ func TestFile(t *testing.T) {
 func TestFileWithLongDash(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "number")
-	if err := os.WriteFile(path, []byte("–7"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(path, []byte("–7"), 0o644))
 	r := runProbe(t.Context(), newProber(&Check{Kind: KindFile, File: &File{Path: path}}))
 	if !r.OK || !strings.Contains(r.Note, "long dash") {
 		t.Errorf("got %+v, want a pass with a note", r)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var testHelper = privsep.Helper[[]Check]{Name: "test-helper", SetUp: func(checks []Check, h privsep.Handlers) {
@@ -30,9 +31,7 @@ func TestMain(m *testing.M) {
 func TestHelperRunsOnlyItsOwnChecks(t *testing.T) {
 	links.Enter(t)
 	server, err := net.Listen("tcp", "127.0.0.1:80")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer server.Close()
 	local, anywhere := netip.MustParseAddr("127.0.0.1"), netip.Addr{}
 	marked := func(kind Kind, a netip.Addr, port uint16, mark uint32) Check {
@@ -45,9 +44,7 @@ func TestHelperRunsOnlyItsOwnChecks(t *testing.T) {
 		script("exit 7", ""), script("exit 1", "nobody"), marked(KindPing, local, 0, 0),
 		marked(KindTCP, local, 80, 1), marked(KindTCP, anywhere, 81, 2), marked(KindUDP, anywhere, 0, 3),
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer p.Close()
 	UseHelper(p)
 	defer UseHelper(nil)

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -49,9 +51,7 @@ func TestMain(m *testing.M) {
 
 func cpuTime(t *testing.T) time.Duration {
 	var u unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, unix.Getrusage(unix.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
@@ -61,16 +61,10 @@ func TestBenchChecks(t *testing.T) {
 	server := exec.Command(os.Args[0])
 	server.Env = append(os.Environ(), "CHECKER_BENCH_SERVER=1")
 	stdin, err := server.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	stdout, err := server.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
+	must.NoError(t, server.Start())
 	defer func() { stdin.Close(); _ = server.Wait() }()
 	var address string
 	if _, err := fmt.Fscan(stdout, &address); err != nil {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A mariaDB is a server that runs until its test ends.
@@ -23,9 +25,7 @@ func startMariaDB(t *testing.T, before []string, options ...string) *mariaDB {
 	t.Helper()
 	folder, port := t.TempDir(), freePort(t)
 	for _, at := range []string{folder, filepath.Dir(folder)} {
-		if err := os.Chmod(at, 0o777); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Chmod(at, 0o777))
 	}
 	data := filepath.Join(folder, "data")
 	// A server that starts deletes all temporary tables in its tmpdir, so each needs its own.
@@ -57,13 +57,9 @@ func withHosts(t *testing.T, names string) []string {
 	folder := t.TempDir()
 	hosts, order := filepath.Join(folder, "hosts"), filepath.Join(folder, "nsswitch.conf")
 	for path, text := range map[string]string{hosts: names, order: "hosts: files\npasswd: files\ngroup: files\n"} {
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	}
-	if err := os.Chmod(folder, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Chmod(folder, 0o755))
 	return []string{"unshare", "--mount", "sh", "-ec", `mount --bind "$1" /etc/hosts; mount --bind "$2" /etc/nsswitch.conf; shift 2; exec "$@"`, "sh", hosts, order}
 }
 

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // probeOnce runs one probe and returns "ok" or the reason for its failure.
@@ -51,9 +53,7 @@ func endpointOf(l net.Listener) Endpoint {
 func serveTCP(t *testing.T, handle func(net.Conn)) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
 	go func() {
 		for {
@@ -77,9 +77,7 @@ func silent(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 // of them may get the same port.
 func closedPort(t *testing.T) Endpoint {
 	l, err := net.Listen("tcp", "127.0.0.2:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer l.Close()
 	return endpointOf(l)
 }
@@ -116,9 +114,7 @@ func serveLines(t *testing.T, greeting string, answers ...string) net.Listener {
 // serveUDP replies to each datagram with the result of answer, unless that is nil.
 func serveUDP(t *testing.T, answer func([]byte) []byte) Endpoint {
 	c, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { c.Close() })
 	go func() {
 		buffer := make([]byte, 65536)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestQuickProbe plays a server's answers in order, the first for the probe that measures. A line of want is a connect
@@ -108,14 +110,10 @@ func TestQuickConnect(t *testing.T) {
 	var plain net.ListenConfig
 	plain.SetMultipathTCP(false) // it takes no filter
 	l, err := plain.Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer l.Close()
 	raw, err := l.(*net.TCPListener).SyscallConn()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	change := func(f func(fd int) error) {
 		t.Helper()
 		var failed error

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestTheRoleAccountNeverAsksForAServersKey(t *testing.T) {
@@ -16,9 +18,7 @@ func TestTheRoleAccountNeverAsksForAServersKey(t *testing.T) {
 	const greeting = "\x0a8.0.0\x00\x01\x00\x00\x0012345678\x00\xff\xf7\x21\x02\x00\x0f\x00\x15\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00123456789012\x00caching_sha2_password\x00"
 	for user, want := range map[string]bool{RoleLogin: false, "monitor": true} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		asked := make(chan bool)
 		go func() {
 			defer close(asked)
@@ -39,9 +39,7 @@ func TestTheRoleAccountNeverAsksForAServersKey(t *testing.T) {
 		c := &Check{Dialog: &Dialog{User: user, Password: "secret", Role: &Role{}}}
 		c.Addr, c.Timing.Timeout = netip.MustParseAddrPort(l.Addr().String()), time.Minute
 		db, err := openMySQL(c)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		if err, got := db.PingContext(t.Context()), <-asked; err == nil || got != want {
 			t.Errorf("%s: asked for the key: %v; error: %v", user, got, err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // compareAddrs makes cmp compare addresses with ==.
@@ -23,13 +24,9 @@ var compareAddrs = cmp.Comparer(func(a, b netip.AddrPort) bool { return a == b }
 func recorded(t testing.TB, version int) []byte {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("testdata/ipvs-version%d.hex", version))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	b, err := hex.DecodeString(strings.Join(strings.Fields(string(text)), ""))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return b
 }
 
@@ -61,9 +58,7 @@ func TestKernelsMessages(t *testing.T) {
 		t.Run(fmt.Sprint("version ", row.version), func(t *testing.T) {
 			b := recorded(t, row.version)
 			m, err := Parse(b)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			if m.Version != row.version || m.SyncID != 7 || len(m.Connections) != row.connections || m.LeftOut != 0 {
 				t.Errorf("version %d, sync id %d, %d connections, %d left out", m.Version, m.SyncID, len(m.Connections), m.LeftOut)
 			}
@@ -179,9 +174,7 @@ func TestOptions(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			options, err := hex.DecodeString(row.options)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			b := append(pack(1, 0, 1472, []lvs.SyncedConnection{connection})[0], options...)
 			b[header1+3] += byte(len(options))
 			for len(b)%4 != 0 {
@@ -223,9 +216,7 @@ func TestPacking(t *testing.T) {
 			var got []int
 			for _, b := range pack(row.version, 0, row.maxLen, many) {
 				m, err := Parse(b)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				got = append(got, len(m.Connections))
 			}
 			if diff := cmp.Diff(row.want, got); diff != "" {

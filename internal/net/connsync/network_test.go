@@ -15,18 +15,15 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A host is an anonymous network namespace that ends with the test. Its interface is called sync.
 type host struct{ ns netns.NsHandle }
 
 func (h host) do(f func() error) error {
-	return namespace.OnOwnThread(func() error {
-		if err := netns.Set(h.ns); err != nil {
-			return err
-		}
-		return f()
-	})
+	return links.In(h.ns, f)
 }
 
 // twoHosts returns two hosts joined by a veth pair.
@@ -41,9 +38,7 @@ func twoHosts(t *testing.T) [2]host {
 			hosts[i].ns, err = netns.Get()
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		t.Cleanup(func() { hosts[i].ns.Close() })
 	}
 	plug(t, hosts)
@@ -74,9 +69,7 @@ func plug(t *testing.T, hosts [2]host) {
 			return netlink.LinkSetUp(link)
 		}))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 }
 
 // start runs f in a host until the test ends or stop is called.
@@ -142,9 +135,7 @@ func TestDaemons(t *testing.T) {
 			what := func() string { return fmt.Sprintf("sent %+v\nheard %+v", stats[0].Counts(), stats[1].Counts()) }
 			tables[0].set(numbered(20001))
 			until(t, func() bool { return tables[1].len() > 0 }, what)
-			if err := hosts[0].do(func() error { return unplug() }); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, hosts[0].do(func() error { return unplug() }))
 			tables[0].set(numbered(20002))
 			plug(t, hosts)
 			until(t, func() bool { return same(tables[0], tables[1]) }, what)
@@ -213,9 +204,7 @@ func TestPeersOnLink(t *testing.T) {
 			for i, o := range row.options {
 				o.Table, o.Log = s.tables[i], logTo(t).With("host", i)
 				p, err := NewPeer(o)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, err)
 				s.peers = append(s.peers, p)
 				start(t, hosts[i], p.Run)
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A fakeNetwork connects fake transports. It can lose, duplicate and delay datagrams.
@@ -153,9 +154,7 @@ func (s *site) start(i int) {
 		options.Overrides, options.OnOverrides = operator.words, operator.receive
 	}
 	p, err := NewPeer(options)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	must.NoError(s.t, err)
 	if operator != nil {
 		operator.latest = p.OverridesChanged
 	}
@@ -348,9 +347,7 @@ func TestRecordings(t *testing.T) {
 		time.Sleep(2 * peerTimeout)
 		attacker := s.network.connect(66)
 		for _, b := range recording {
-			if err := attacker.Send(b); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, attacker.Send(b))
 			time.Sleep(time.Millisecond)
 		}
 		time.Sleep(helloInterval)
@@ -367,14 +364,10 @@ func TestRecordings(t *testing.T) {
 		before := tables[0].all()
 		for range 3 {
 			for _, b := range recording {
-				if err := attacker.Send(b); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, attacker.Send(b))
 				forged := append([]byte(nil), b...)
 				forged[frameHeaderSize] ^= 1
-				if err := attacker.Send(forged); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, attacker.Send(forged))
 				time.Sleep(time.Millisecond)
 			}
 		}

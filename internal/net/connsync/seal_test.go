@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var testKey = []byte("0123456789abcdef")
@@ -26,9 +27,7 @@ func TestFrames(t *testing.T) {
 	t.Parallel()
 	b := sealed(kindConnections, appendRecord(nil, &connection))
 	f, err := openFrame(b, testKey)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	m, err := parseConnections(f.body)
 	if diff := cmp.Diff([]lvs.SyncedConnection{connection}, m.Connections, compareAddrs); diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
@@ -142,9 +141,7 @@ func TestReadKey(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "key")
 			if row.mode != 0 {
-				if err := os.WriteFile(path, []byte(row.content), row.mode); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, os.WriteFile(path, []byte(row.content), row.mode))
 			}
 			key, err := ReadKey(path)
 			text := ""

@@ -11,17 +11,19 @@ import (
 	"testing"
 
 	"golang.org/x/crypto/ssh"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestCheckKeyFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	key, _, err := EnsureKey("good")
-	must(t, err)
+	must.NoError(t, err)
 	text, err := os.ReadFile("good")
-	must(t, err)
+	must.NoError(t, err)
 	good := string(text)
 	locked, err := ssh.MarshalPrivateKeyWithPassphrase(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), "", []byte("a phrase"))
-	must(t, err)
+	must.NoError(t, err)
 	for name, c := range map[string]struct {
 		text string
 		mode fs.FileMode
@@ -40,8 +42,8 @@ func TestCheckKeyFile(t *testing.T) {
 		"missing":    {"", 0, "the key missing does not exist"},
 	} {
 		if c.mode != 0 {
-			must(t, os.WriteFile(name, []byte(c.text), 0o600))
-			must(t, os.Chmod(name, c.mode))
+			must.NoError(t, os.WriteFile(name, []byte(c.text), 0o600))
+			must.NoError(t, os.Chmod(name, c.mode))
 		}
 		if got := fmt.Sprint(CheckKeyFile(name)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
@@ -53,12 +55,12 @@ func TestUnknownHostKeyType(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const kind = "ssh-mldsa44-ed25519@openssh.com"
 	blob := ssh.Marshal(struct{ Kind, Key string }{kind, strings.Repeat("k", 1344)})
-	must(t, os.WriteFile("a.pub", []byte(kind+" "+base64.StdEncoding.EncodeToString(blob)+"\n"), 0o600))
+	must.NoError(t, os.WriteFile("a.pub", []byte(kind+" "+base64.StdEncoding.EncodeToString(blob)+"\n"), 0o600))
 	if _, err := ReadHostKeys("*.pub"); fmt.Sprint(err) != "a.pub: expected a public key of type Ed25519, ECDSA or RSA" {
 		t.Errorf("only an unknown type: %v", err)
 	}
 	known := newKey(t).Public()
-	must(t, os.WriteFile("b.pub", []byte(known.String()), 0o600))
+	must.NoError(t, os.WriteFile("b.pub", []byte(known.String()), 0o600))
 	if keys, err := ReadHostKeys("*.pub"); fmt.Sprint(keys) != fmt.Sprint([]PublicKey{known}) || err != nil {
 		t.Errorf("beside a known type: %v, %v", keys, err)
 	}

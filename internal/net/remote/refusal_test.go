@@ -13,27 +13,22 @@ import (
 	"testing"
 
 	"golang.org/x/crypto/ssh"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/drover-lvs/drover/test/must"
+)
 
 func newKey(t *testing.T) Key {
 	key, _, err := EnsureKey(filepath.Join(t.TempDir(), "key"))
-	must(t, err)
+	must.NoError(t, err)
 	return key
 }
 
 func TestOpenNamesTheCause(t *testing.T) {
 	host := newKey(t)
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
+	must.NoError(t, err)
 	otherType, err := ssh.NewSignerFromKey(private)
-	must(t, err)
+	must.NoError(t, err)
 	sshd := func(hostKey ssh.Signer) func(net.Conn) {
 		config := &ssh.ServerConfig{PublicKeyCallback: func(ssh.ConnMetadata, ssh.PublicKey) (*ssh.Permissions, error) {
 			return nil, errors.New("unknown key")
@@ -57,7 +52,7 @@ func TestOpenNamesTheCause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")
-			must(t, err)
+			must.NoError(t, err)
 			defer l.Close()
 			go func() {
 				if conn, err := l.Accept(); err == nil {
@@ -66,7 +61,7 @@ func TestOpenNamesTheCause(t *testing.T) {
 				}
 			}()
 			to, err := ParseAddress(l.Addr().String())
-			must(t, err)
+			must.NoError(t, err)
 			if _, err = new(Dialer).Open(t.Context(), to, host, []PublicKey{host.Public()}); !strings.HasSuffix(fmt.Sprint(err), c.want) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // folderVariable is the environment variable that makes the test binary act as a daemon.
@@ -69,9 +70,7 @@ func TestDaemons(t *testing.T) {
 		t.Errorf("stop what does not run: %v", err)
 	}
 	for _, d := range []lvs.SyncDaemon{backup, master} {
-		if err := h.Start(d, program); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, h.Start(d, program))
 	}
 	runs(master, backup)
 	if err := h.Start(daemon(lvs.SyncMaster, 3), program); !errors.Is(err, lvs.ErrDaemonRuns) {
@@ -97,12 +96,8 @@ func kill(t *testing.T, h Host, role lvs.SyncRole) {
 		t.Fatalf("the %s's process: %+v, %v", role, r, err)
 	}
 	p, err := os.FindProcess(r.PID)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := p.Kill(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
+	must.NoError(t, p.Kill())
 	if _, err := p.Wait(); err != nil {
 		t.Fatal(err)
 	}

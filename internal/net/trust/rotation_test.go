@@ -4,24 +4,26 @@ import (
 	"errors"
 	"os"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRotationFailsNoRequest(t *testing.T) {
 	old, fresh := NewKey(), NewKey()
 	server, asker := KeyFile{t.TempDir() + "/key", Director}, KeyFile{t.TempDir() + "/key", Director}
-	must(t, errors.Join(old.write(server.Path), old.write(asker.Path)))
+	must.NoError(t, errors.Join(old.write(server.Path), old.write(asker.Path)))
 	address := serve(t, server, says("true"))
 	member, removed := NewClient(asker, Director, address, 100), NewClient(old, Director, address, 100)
 	defer member.Close()
 	defer removed.Close()
 	ask := func(c *Client) error { return c.Ask(t.Context(), "/", nil, new(bool)) }
-	must(t, errors.Join(ask(member), ask(removed)))
+	must.NoError(t, errors.Join(ask(member), ask(removed)))
 	for _, step := range []func(string) error{
 		func(path string) error { return errors.Join(fresh.write(path+".next"), old.write(path+".retiring")) },
 		fresh.write,
 		func(path string) error { return errors.Join(os.Remove(path+".next"), os.Remove(path+".retiring")) },
 	} {
-		must(t, errors.Join(step(server.Path), ask(member), step(asker.Path), ask(member)))
+		must.NoError(t, errors.Join(step(server.Path), ask(member), step(asker.Path), ask(member)))
 	}
 	for _, connection := range []string{"its open connection", "a new one"} {
 		if ask(removed) == nil {

@@ -12,23 +12,18 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func serve(t *testing.T, c Credentials, h http.HandlerFunc) netip.AddrPort {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	must.NoError(t, err)
 	ended := make(chan error)
 	go func() { ended <- Serve(t.Context(), l, c, h, slog.New(slog.DiscardHandler)) }()
-	t.Cleanup(func() { must(t, <-ended) })
+	t.Cleanup(func() { must.NoError(t, <-ended) })
 	return netip.MustParseAddrPort(l.Addr().String())
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func says(text string) http.HandlerFunc {
@@ -99,7 +94,7 @@ func TestReadKey(t *testing.T) {
 		{strings.Replace(good, " 1 ", " 2 ", 1), 0o600, "a newer Drover"},
 	} {
 		path := filepath.Join(t.TempDir(), "key")
-		must(t, errors.Join(os.WriteFile(path, []byte(row.text), 0o600), os.Chmod(path, row.mode)))
+		must.NoError(t, errors.Join(os.WriteFile(path, []byte(row.text), 0o600), os.Chmod(path, row.mode)))
 		if _, err := ReadKey(path, Agent); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("got %v, want %q", err, row.want)
 		}
@@ -109,7 +104,7 @@ func TestReadKey(t *testing.T) {
 // TestVersion1 keeps the keys that users have working. The expected value is from openssl kdf and openssl pkey.
 func TestVersion1(t *testing.T) {
 	key, err := ParseKey("drover-director-key 1 "+strings.Repeat("A", 43)+"=\r\n", Director)
-	must(t, err)
+	must.NoError(t, err)
 	if got := key.ForAgents().Text(); got != "drover-agent-key 1 u7j47GPDP+ipBmqLyHSGa753WcMnKKBxU0O+5VZqzYA7aie8zrakLWKjqNAqbw1zZTIVdx3iQ6Y6wEihi1naKQ==\n" {
 		t.Errorf("got %q", got)
 	}
@@ -120,17 +115,17 @@ func TestMakeKeysReplacesNothing(t *testing.T) {
 	agentFile := filepath.Join(folder, "agent.key")
 	made := func() string {
 		_, err := MakeKeys(folder)
-		must(t, err)
+		must.NoError(t, err)
 		key, err := ReadKey(agentFile, Agent)
-		must(t, err)
+		must.NoError(t, err)
 		return key.Text()
 	}
 	first, second := made(), made()
-	must(t, os.Remove(agentFile))
+	must.NoError(t, os.Remove(agentFile))
 	if third := made(); first != second || first != third {
 		t.Error("the agents' key has changed")
 	}
-	must(t, os.Remove(filepath.Join(folder, "director.key")))
+	must.NoError(t, os.Remove(filepath.Join(folder, "director.key")))
 	if _, err := MakeKeys(folder); err == nil {
 		t.Error("it made a new key on a real server")
 	}

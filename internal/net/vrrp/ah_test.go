@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // ahByKeepalived is the first datagram that keepalived 2.2.7 sent with auth_type AH and the password secret12.
@@ -18,9 +20,7 @@ func TestAH(t *testing.T) {
 	source, all := addr("192.0.2.1"), addr("224.0.0.18")
 	password := [8]byte([]byte("secret12"))
 	theirs, err := hex.DecodeString(ahByKeepalived)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	expected := Expected{VRID: 51, Version: 2, Interval: time.Second, Addresses: []netip.Addr{addr("192.0.2.100")}, Auth: AuthAH, Password: password}
 	a := &Advert{Version: 2, VRID: 51, Priority: 150, Interval: time.Second, Addresses: expected.Addresses, Auth: AuthAH}
 	ours := newRouter(&Instance{Expected: expected}).ahDatagrams(a.Marshal(source, all, true), source, all)[0]
@@ -69,9 +69,7 @@ func TestSealUnicast(t *testing.T) {
 	t.Parallel()
 	a, b := addr("192.0.2.1"), addr("192.0.2.2")
 	theirs, err := hex.DecodeString(unicastByKeepalived)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	advert := unwrapAH(theirs)
 	instance := &Instance{Expected: Expected{Password: [8]byte([]byte("secret12"))}}
 	if ours := newRouter(instance).ahDatagrams(advert, a, b); len(ours) != 1 || hex.EncodeToString(ours[0]) != unicastByKeepalived {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var dawn = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -58,9 +60,7 @@ func play(t *testing.T, m *Machine, events string) string {
 			m.Start(now)
 		case "hear":
 			priority, err := strconv.ParseUint(words[2], 10, 8)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			source, interval := "192.0.2.2", m.settings.Interval
 			if len(words) > 3 {
 				source = words[3]
@@ -77,9 +77,7 @@ func play(t *testing.T, m *Machine, events string) string {
 			m.setFault(now, false, "eth0 is up")
 		case "priority":
 			n, err := strconv.Atoi(words[2])
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			m.SetPriority(n)
 		case "behind", "even":
 			m.SetBehind(words[1] == "behind")

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func addr(text string) netip.Addr { return netip.MustParseAddr(text) }
@@ -29,14 +31,10 @@ func TestKeepalivedAdverts(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b, err := hex.DecodeString(c.bytes)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			source, all := addr("10.9.0.1"), addr("224.0.0.18")
 			got, err := Parse(b, 4)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			if diff := cmp.Diff(&c.want, got, compareAddrs); diff != "" {
 				t.Errorf("read (-want +got):\n%s", diff)
 			}
@@ -67,9 +65,7 @@ func TestChecksum(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			b := c.advert.Marshal(c.source, c.all, c.pseudo)
 			got, err := Parse(b, c.source.BitLen()/8)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			if diff := cmp.Diff(&c.advert, got, compareAddrs); diff != "" {
 				t.Errorf("(-sent +read):\n%s", diff)
 			}

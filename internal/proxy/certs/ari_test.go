@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRenewalFollowsTheWindow(t *testing.T) {
@@ -64,7 +66,7 @@ func TestRevokedCertificateIsOverdue(t *testing.T) {
 
 func TestAskWindow(t *testing.T) {
 	// The example of RFC 9773, Section 4.1.
-	leaf := &x509.Certificate{SerialNumber: big.NewInt(0x87654321), AuthorityKeyId: must(hex.DecodeString("69885B6B87464041E1B37B847BA0AE2CDE01C8D4"))}
+	leaf := &x509.Certificate{SerialNumber: big.NewInt(0x87654321), AuthorityKeyId: must.Get(hex.DecodeString("69885B6B87464041E1B37B847BA0AE2CDE01C8D4"))}
 	const good = `{"suggestedWindow": {"start": "2025-01-02T04:00:00Z", "end": "2025-01-03T04:00:00Z"}}`
 	for name, row := range map[string]struct{ field, path, answer, retry, want string }{
 		"a window":    {"renewalInfo", "/info/", good, "7200", "24h0m0s 2h0m0s <nil>"},

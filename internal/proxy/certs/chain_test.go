@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestChains(t *testing.T) {
@@ -18,7 +19,7 @@ func TestChains(t *testing.T) {
 	for _, name := range []string{"root/", "upper/root", "lower/upper", "leaf/lower", "other/root"} {
 		label, issuer, _ := strings.Cut(name, "/")
 		texts[label], keys[label] = sample{label: label, issuer: pairs[issuer]}.parts()
-		pairs[label] = must(parsePair("", texts[label], "", keys[label]))
+		pairs[label] = must.Get(parsePair("", texts[label], "", keys[label]))
 	}
 	roots := x509.NewCertPool()
 	roots.AddCert(pairs["root"].Leaf)

@@ -13,12 +13,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestChoose(t *testing.T) {
 	m := manager(t, "", &model.Config{ACME: model.ACME{Directory: directory}, Sites: []model.Site{
 		site("pending.example", model.Certificate{Auto: true}),
-		site("a.example", sample{label: "rsa", names: "a.example", key: must(rsa.GenerateKey(rand.Reader, 1024))}.file(t),
+		site("a.example", sample{label: "rsa", names: "a.example", key: must.Get(rsa.GenerateKey(rand.Reader, 1024))}.file(t),
 			sample{label: "ecdsa", names: "a.example"}.file(t)),
 		site("b.example c.example lacking.example *.d.example", sample{label: "expired", names: "b.example", age: 91 * day}.file(t),
 			sample{label: "b", names: "b.example"}.file(t), sample{label: "c", names: "C.example *.d.example"}.file(t)),
@@ -67,9 +68,7 @@ func TestChangedFiles(t *testing.T) {
 	files := model.Certificate{File: filepath.Join(folder, "fullchain.pem"), KeyFile: filepath.Join(folder, "privkey.pem")}
 	link := func(path, text string) {
 		_ = os.Remove(path)
-		if err := os.Symlink(write(t, filepath.Join(folder, rand.Text()), text), path); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Symlink(write(t, filepath.Join(folder, rand.Text()), text), path))
 	}
 	chain, key := sample{label: "old", names: "a.example"}.parts()
 	link(files.File, chain)
@@ -113,7 +112,7 @@ func TestStates(t *testing.T) {
 		{6 * day, 23 * time.Hour, Expiring},
 		{6 * day, 11 * time.Hour, Ending},
 	} {
-		pair := must(parseFor("a.example", sample{names: "a.example", life: row.life, age: row.life - row.left}.pem()))
+		pair := must.Get(parseFor("a.example", sample{names: "a.example", life: row.life, age: row.life - row.left}.pem()))
 		expect(t, fmt.Sprint(row.left, " of ", row.life), describe(pair, time.Now()).State, row.want)
 	}
 }
@@ -125,9 +124,7 @@ func TestKeysStayOutOfWebTrees(t *testing.T) {
 		return c
 	}
 	link := filepath.Join(t.TempDir(), "link")
-	if err := os.Symlink(web, link); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Symlink(web, link))
 	const want = "would serve its private key"
 	expectError(t, "a key file", New(Options{}).load(serving(&model.Config{Sites: []model.Site{site("a.example", own)}}, filepath.Dir(own.File))), want)
 	expectError(t, "the store", New(Options{Folder: link + "/state/certificates"}).load(serving(autoConfig("a.example"), web)), want)

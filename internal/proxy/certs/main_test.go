@@ -18,19 +18,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
 	day       = 24 * time.Hour
 	directory = "https://127.0.0.1:1/directory"
 )
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
 
 func expect(t *testing.T, what string, got, want any) {
 	t.Helper()
@@ -58,7 +52,7 @@ type sample struct {
 
 func (s sample) parts() (chain, key string) {
 	if s.key == nil {
-		s.key = must(newKey())
+		s.key = must.Get(newKey())
 	}
 	if s.life == 0 {
 		s.life = 90 * day
@@ -72,9 +66,9 @@ func (s sample) parts() (chain, key string) {
 	if s.issuer != nil {
 		parent, signer = s.issuer.Leaf, s.issuer.PrivateKey.(*ecdsa.PrivateKey)
 	}
-	der := must(x509.CreateCertificate(rand.Reader, template, parent, s.key.Public(), signer))
+	der := must.Get(x509.CreateCertificate(rand.Reader, template, parent, s.key.Public(), signer))
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),
-		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(s.key))}))
+		string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must.Get(x509.MarshalPKCS8PrivateKey(s.key))}))
 }
 
 func (s sample) pem() string {
@@ -87,9 +81,7 @@ func (s sample) file(t *testing.T) model.Certificate {
 }
 
 func write(t *testing.T, path, text string) string {
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 	return path
 }
 
@@ -102,7 +94,7 @@ func autoConfig(names string) *model.Config {
 }
 
 func (m *Manager) load(c *model.Config) error {
-	prepared, err := m.Prepare(c, must(route.Compile(c)))
+	prepared, err := m.Prepare(c, must.Get(route.Compile(c)))
 	if err == nil {
 		m.Set(prepared)
 	}
@@ -117,9 +109,7 @@ func manager(t *testing.T, folder string, c *model.Config) *Manager {
 	m.window = func(context.Context, *authority, *x509.Certificate) (window, time.Duration, error) {
 		return window{}, 0, nil
 	}
-	if err := m.load(c); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, m.load(c))
 	return m
 }
 

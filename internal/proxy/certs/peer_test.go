@@ -13,11 +13,12 @@ import (
 
 	"github.com/drover-lvs/drover/internal/net/trust"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func newProxyKey(t *testing.T) string {
 	path := filepath.Join(t.TempDir(), "proxy.key")
-	must(trust.MakeProxyKey(path))
+	must.Get(trust.MakeProxyKey(path))
 	return path
 }
 
@@ -26,7 +27,7 @@ func cluster(t *testing.T, keys ...string) (nodes []*Manager) {
 	var listeners []net.Listener
 	var addresses []netip.AddrPort
 	for range keys {
-		l := must(net.Listen("tcp", "127.0.0.1:0"))
+		l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 		t.Cleanup(func() { l.Close() })
 		listeners, addresses = append(listeners, l), append(addresses, netip.MustParseAddrPort(l.Addr().String()))
 	}
@@ -84,7 +85,7 @@ func TestNodesShareOnlyRefusals(t *testing.T) {
 
 func TestReceivedCertificateIsChecked(t *testing.T) {
 	root := sample{label: "root", age: 10 * day, life: 900 * day}.pem()
-	issuer := must(parsePair("", root, "", root))
+	issuer := must.Get(parsePair("", root, "", root))
 	chain, _ := sample{names: "a.example", issuer: issuer}.parts()
 	_, otherKey := sample{}.parts()
 	for _, row := range []struct{ name, pem, want string }{
@@ -110,7 +111,7 @@ func TestReceivedCertificateIsChecked(t *testing.T) {
 
 func TestProxyRefusesOtherKeys(t *testing.T) {
 	folder := t.TempDir()
-	must(trust.MakeKeys(folder))
+	must.Get(trust.MakeKeys(folder))
 	for file, want := range map[string]string{"director.key": "a proxy must not hold", "agent.key": "a proxy must not hold", "absent": "run drover proxy key"} {
 		peers := model.Peers{Listen: netip.MustParseAddrPort("127.0.0.1:1"), KeyFile: filepath.Join(folder, file)}
 		expectError(t, file, New(Options{}).load(&model.Config{Peers: peers}), want)
@@ -118,5 +119,5 @@ func TestProxyRefusesOtherKeys(t *testing.T) {
 	key := newProxyKey(t)
 	_, err := trust.ReadKey(key, trust.Director)
 	expectError(t, "as a director's key", err, "expected a copy of director.key")
-	expect(t, "a second key", must(trust.MakeProxyKey(key)), false)
+	expect(t, "a second key", must.Get(trust.MakeProxyKey(key)), false)
 }

@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"golang.org/x/crypto/acme"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var errRefused = &acme.Error{StatusCode: http.StatusBadRequest, ProblemType: "urn:ietf:params:acme:error:dns", Detail: "no such\nname"}
@@ -56,7 +58,7 @@ func TestRenewalAndBackoff(t *testing.T) {
 		expect(t, "the orders", fmt.Sprint(minutes), "map[bad.example:[0 1 6 21 66] good.example:[0 40]]")
 		expect(t, "the error", m.first().Error, "the authority says: no such name")
 		_ = filepath.WalkDir(folder, func(path string, _ fs.DirEntry, _ error) error {
-			expect(t, "the rights of others on "+path, must(os.Stat(path)).Mode()&0o077, fs.FileMode(0))
+			expect(t, "the rights of others on "+path, must.Get(os.Stat(path)).Mode()&0o077, fs.FileMode(0))
 			return nil
 		})
 	})

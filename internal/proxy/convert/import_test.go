@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func read(kind, file, text string) (*convert.Result, error) {
@@ -42,23 +43,17 @@ func around(kind, lines string) string {
 func outcome(t *testing.T, kind, file, text string) (refused []int, forbidden string) {
 	t.Helper()
 	result, err := read(kind, file, text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, l := range result.Lines {
 		if l.Outcome == convert.Refused {
 			refused = append(refused, l.Line)
 		}
 	}
 	printed, err := result.Text()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	c, _, _ := proxyconf.Parse("printed", printed)
 	table, err := route.Compile(c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, path := range []string{"/", "/admin/x", "/x.php"} {
 		m := table.Lookup(&route.Request{
 			Listener: "0.0.0.0:80", Scheme: "http", Method: "GET", Host: "example.com", Path: path, Client: netip.MustParseAddrPort("203.0.113.7:1"),
@@ -122,9 +117,7 @@ func TestRateLimits(t *testing.T) {
 	const zone = "limit_req_zone $binary_remote_addr zone=z:1m rate=5r/m; "
 	const own = "location /admin/ { limit_req zone=z burst=2 nodelay; proxy_pass http://192.0.2.2; }"
 	result, err := nginx.Import("/nowhere/file", zone+around("nginx", own))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if text, err := result.Text(); !result.Whole() || !strings.Contains(text, "limit 5/min burst 3") {
 		t.Errorf("want a whole result with the limit, got (error: %v)\n%s", err, text)
 	}
@@ -137,9 +130,7 @@ func TestRateLimits(t *testing.T) {
 func TestIncludes(t *testing.T) {
 	folder := t.TempDir()
 	for name, text := range map[string]string{"office.conf": "allow 192.0.2.0/24; deny all;", "loop.conf": "include loop.conf;"} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
 	text := around("nginx", "include mime.types; location /admin/ { include off*.conf; include proxy_params; proxy_pass http://192.0.2.2; }")
 	if refused, forbidden := outcome(t, "nginx", folder+"/sites-enabled/site", text); refused != nil || forbidden != "/admin/x" {
@@ -195,9 +186,7 @@ func TestMeaningThatIsEasyToLose(t *testing.T) {
 		{"haproxy", stats, "max_connections 600", "idle_timeout 1s"},
 	} {
 		result, err := read(row.kind, "/nowhere/file", around(row.kind, row.lines))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		text, err := result.Text()
 		if !result.Whole() || !strings.Contains(text, row.want) || row.not != "" && strings.Contains(text, row.not) {
 			t.Errorf("%s\nwant a whole result with %q and without %q, got (whole: %v, error: %v)\n%s", row.lines, row.want, row.not, result.Whole(), err, text)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestDoubtfulNetworksOpenNothing(t *testing.T) {
@@ -20,13 +21,9 @@ func TestDoubtfulNetworksOpenNothing(t *testing.T) {
 		"source not 192.0.2.4 255.255.255.252 { deny all }": "xxxx.xxx",
 	} {
 		c, findings, err := Parse("f", "drover { site * { status 204\n"+line+"\n} }")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		table, err := route.Compile(c)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		got := []byte("........")
 		for i := range got {
 			client := netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}), 1)

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // inSite and inPool return files in which the lines, separated by ;; begin at line 3.
@@ -155,9 +156,7 @@ func TestOneFileForBothLayers(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	text := "virtual_server 192.0.2.9 80 {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n" + server + "}\n" +
 		"drover {\nmetrics 127.0.0.1:9100\npool web {\n" + server + "}\nsite * { pool web }\n}\n"
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	director, findings, err := config.Load(file, config.Options{CheckProxy: Check})
 	if err != nil || len(findings) > 0 {
 		t.Fatal(findings, err)
@@ -183,9 +182,7 @@ func TestNoRootKeywords(t *testing.T) {
 func TestReference(t *testing.T) {
 	var want strings.Builder
 	got, err := os.ReadFile("../../../docs/proxy-keywords.md")
-	if err := errors.Join(err, WriteKeywords(&want)); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, errors.Join(err, WriteKeywords(&want)))
 	if diff := cmp.Diff(want.String(), string(got)); diff != "" {
 		t.Errorf("run: go run ./cmd/drover proxy keywords > docs/proxy-keywords.md (-want +got):\n%s", diff)
 	}

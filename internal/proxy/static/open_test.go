@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const site = `drover { site *.example.com { files %[1]s
@@ -29,23 +30,18 @@ when_header not Host *.com { deny all }
 } }`
 
 func compile(t *testing.T) *route.Table {
-	must := func(err error) {
-		if t.Helper(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	folder := t.TempDir()
 	for _, name := range []string{"r/index.html", "staff/a.css", "spa.html", "spa/a.css", ".data/a.css", "upload", "upload2"} {
 		name = filepath.Join(folder, "www", name)
-		must(errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, nil, 0o600)))
+		must.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, nil, 0o600)))
 	}
 	for name, target := range map[string]string{"current": "www", "www/l": "staff", "www/m.css": "l/a.css", "www/h.css": ".data/a.css"} {
-		must(os.Symlink(target, filepath.Join(folder, name)))
+		must.NoError(t, os.Symlink(target, filepath.Join(folder, name)))
 	}
 	c, _, err := proxyconf.Parse("f", fmt.Sprintf(site, folder+"/current"))
-	must(err)
+	must.NoError(t, err)
 	table, err := route.Compile(c)
-	must(err)
+	must.NoError(t, err)
 	return table
 }
 

@@ -13,14 +13,8 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
 
 func TestFormats(t *testing.T) {
 	r := record()
@@ -55,12 +49,12 @@ func FuzzLines(f *testing.F) {
 	})
 }
 
-func linesOf(path string) int { return bytes.Count(must(os.ReadFile(path)), []byte("\n")) }
+func linesOf(path string) int { return bytes.Count(must.Get(os.ReadFile(path)), []byte("\n")) }
 
 func TestLogFollowsAMove(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "access.log")
 	var l Log
-	l.Set(must(Open(model.AccessLog{Path: path})))
+	l.Set(must.Get(Open(model.AccessLog{Path: path})))
 	expect(t, "rename", os.Rename(path, path+".1"), nil)
 	l.Observe(record())
 	l.Set(nil)
@@ -71,7 +65,7 @@ func TestReopeningLosesNoLine(t *testing.T) {
 	settings := model.AccessLog{Path: filepath.Join(t.TempDir(), "access.log")}
 	var l Log
 	var clients sync.WaitGroup
-	l.Set(must(Open(settings)))
+	l.Set(must.Get(Open(settings)))
 	for range 4 {
 		clients.Go(func() {
 			for range 2000 {
@@ -80,7 +74,7 @@ func TestReopeningLosesNoLine(t *testing.T) {
 		})
 	}
 	for range 5 {
-		l.Set(must(Open(settings)))
+		l.Set(must.Get(Open(settings)))
 	}
 	clients.Wait()
 	l.Set(nil)
@@ -89,7 +83,7 @@ func TestReopeningLosesNoLine(t *testing.T) {
 
 func TestLostLinesAreCounted(t *testing.T) {
 	var l Log
-	l.Set(must(Open(model.AccessLog{Path: "/dev/full"})))
+	l.Set(must.Get(Open(model.AccessLog{Path: "/dev/full"})))
 	l.Observe(record())
 	l.Set(nil)
 	expect(t, "a full disk", []any{l.Status().Lost, l.Status().Reason}, []any{uint64(1), "write /dev/full: no space left on device"})
@@ -104,6 +98,6 @@ func TestLostLinesAreCounted(t *testing.T) {
 	}
 	expect(t, "a reader that hangs", l.Status().Reason, errSlow.Error())
 	go l.Set(nil)
-	read := bytes.Count(must(io.ReadAll(reader)), []byte("\n"))
+	read := bytes.Count(must.Get(io.ReadAll(reader)), []byte("\n"))
 	expect(t, "read and lost", read+int(l.Status().Lost)-1, sent)
 }

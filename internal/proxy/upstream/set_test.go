@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // checked adds a check to each server, which does not run without Set.Run.
@@ -33,9 +34,7 @@ func setHealth(s *Set, server *Server, up bool) {
 func setOverride(t *testing.T, s *Set, server string, o status.Override) {
 	t.Helper()
 	_, err := s.Override(status.ServerQuery{RealServer: server}, status.Cause{}, func(status.Override) status.Override { return o }, func(Overrides) error { return nil })
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 }
 
 func TestCookie(t *testing.T) {
@@ -141,9 +140,7 @@ func TestOverrideThatCannotBeSavedChangesNothing(t *testing.T) {
 
 func TestRealCheckAndProbe(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer l.Close()
 	events := make(chan string, 100)
 	s := New(Options{Emit: func(e status.Event) { events <- e.Message }})

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestReplace(t *testing.T) {
@@ -33,7 +35,7 @@ func TestReplace(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
-			must(t, errors.Join(os.WriteFile("file", []byte("old"), 0o600), os.Chmod("file", 0o666), os.Symlink("file", "link")))
+			must.NoError(t, errors.Join(os.WriteFile("file", []byte("old"), 0o600), os.Chmod("file", 0o666), os.Symlink("file", "link")))
 			if err := row.do(); !errors.Is(err, row.wantErr) {
 				t.Errorf("got %v, want %v", err, row.wantErr)
 			}
@@ -47,24 +49,17 @@ func TestReplace(t *testing.T) {
 // listFiles describes each file in the working directory, hidden ones included.
 func listFiles(t *testing.T) (lines []string) {
 	names, err := filepath.Glob("*")
-	must(t, err)
+	must.NoError(t, err)
 	for _, name := range names {
 		if target, err := os.Readlink(name); err == nil {
 			lines = append(lines, name+" -> "+target)
 			continue
 		}
 		info, err := os.Stat(name)
-		must(t, err)
+		must.NoError(t, err)
 		text, err := os.ReadFile(name)
-		must(t, err)
+		must.NoError(t, err)
 		lines = append(lines, fmt.Sprintf("%s %v %s", name, info.Mode(), text))
 	}
 	return lines
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -8,13 +8,13 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestCookie(t *testing.T) {
 	own, err := Cookie()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	err = OnOwnThread(func() error {
 		if same, err := Cookie(); err != nil || same != own {
 			t.Errorf("cookie %d on another thread, want %d (%v)", same, own, err)
@@ -39,9 +39,7 @@ func TestCookie(t *testing.T) {
 // left out: it would stay in the namespace that it entered.
 func TestOnOwnThread(t *testing.T) {
 	before, err := os.Readlink("/proc/thread-self/ns/net")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	failure := errors.New("as asked")
 	var entered, ended sync.WaitGroup
 	entered.Add(50)

@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"regexp"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 type sample struct {
@@ -25,7 +27,7 @@ func newSample() *sample {
 
 func TestValuesArriveUnchanged(t *testing.T) {
 	var got sample
-	data := must(encode(newSample()))
+	data := must.Get(encode(newSample()))
 	if err := decode(data, &got); err != nil || !reflect.DeepEqual(&got, newSample()) || got.off != got.same {
 		t.Errorf("got %+v, %v", got, err)
 	}
@@ -35,7 +37,7 @@ func TestValuesArriveUnchanged(t *testing.T) {
 		}
 	}
 	var pattern regexp.Regexp
-	if err := decode(must(encode(regexp.MustCompile("^a+b"))), &pattern); err != nil || !pattern.MatchString("aab") {
+	if err := decode(must.Get(encode(regexp.MustCompile("^a+b"))), &pattern); err != nil || !pattern.MatchString("aab") {
 		t.Errorf("the pattern is lost: %v", err)
 	}
 	_, err := encode(&sample{Nothing: 1})
@@ -46,7 +48,7 @@ func TestValuesArriveUnchanged(t *testing.T) {
 }
 
 func TestDamagedValuesDoNotPanic(*testing.T) {
-	data := must(encode(newSample()))
+	data := must.Get(encode(newSample()))
 	for i := range data {
 		for range 256 {
 			data[i]++

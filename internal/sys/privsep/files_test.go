@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var testHelper = Helper[map[string]Rights]{Name: "test-helper", SetUp: func(rights map[string]Rights, h Handlers) {
@@ -26,12 +27,12 @@ var testHelper = Helper[map[string]Rights]{Name: "test-helper", SetUp: func(righ
 func withHelper(t *testing.T, script string, rights map[string]Rights) {
 	links.NeedRoot(t)
 	t.Chdir(t.TempDir())
-	must(exec.Command("sh", "-ec", "chmod 700 .; umask 077; "+script).Output())
-	UseFilesOf(must(testHelper.Start(rights)))
+	must.Get(exec.Command("sh", "-ec", "chmod 700 .; umask 077; "+script).Output())
+	UseFilesOf(must.Get(testHelper.Start(rights)))
 	runtime.LockOSThread()
-	must(unix.SetfsuidRetUid(Nobody.UID))
+	must.Get(unix.SetfsuidRetUid(Nobody.UID))
 	t.Cleanup(func() {
-		must(unix.SetfsuidRetUid(0))
+		must.Get(unix.SetfsuidRetUid(0))
 		runtime.UnlockOSThread()
 		helper.Close()
 		helper, input.Open = nil, os.Open
@@ -43,16 +44,16 @@ func TestHelperOpensOnlyWhatIsNamed(t *testing.T) {
 		"key": Read, "link": Read, "loop": Read, "fifo": Read, "folder": Read, "missing": Read, "log": Append, "new": Append,
 		"own": Write, "folder/own": Write, "/dev/stdin": Append,
 	})
-	contains(t, must(input.ReadFile("link", 10)), "key")
-	contains(t, must(EvalSymlinks("link")), "/key")
+	contains(t, must.Get(input.ReadFile("link", 10)), "key")
+	contains(t, must.Get(EvalSymlinks("link")), "/key")
 	for _, name := range []string{"log", "new", "/dev/stdin"} {
-		log := must(OpenFile(name, os.O_WRONLY|os.O_TRUNC, 0o777))
+		log := must.Get(OpenFile(name, os.O_WRONLY|os.O_TRUNC, 0o777))
 		if name != "/dev/stdin" {
-			must(log.WriteString("two\n"))
+			must.Get(log.WriteString("two\n"))
 		}
 		log.Close()
 	}
-	contains(t, fmt.Sprint(must(Stat("log")).Size(), must(Stat("new")).Mode()&^0o040), "8 -rw-------")
+	contains(t, fmt.Sprint(must.Get(Stat("log")).Size(), must.Get(Stat("new")).Mode()&^0o040), "8 -rw-------")
 	for name, want := range map[string]string{"loop": "too many levels", "fifo": "expected a regular file", "folder": "is a directory", "missing": "open missing: no such file"} {
 		contains(t, second(ReadFile(name)), want)
 	}
@@ -60,7 +61,7 @@ func TestHelperOpensOnlyWhatIsNamed(t *testing.T) {
 	for i, err := range []error{
 		second(ReadFile("other")), second(ReadFile("log")), second(Stat("other")), second(EvalSymlinks("other")), second(OpenFile("key", os.O_RDWR, 0)),
 		WriteFile("key", nil), Remove("key"), Remove("own"), MkdirAll("missing"), Rename("own", "key"), Rename("key", "own"), Rename("own", "folder/own"),
-		second(must(OpenRoot(".")).OpenFile("key", os.O_RDONLY, 0)),
+		second(must.Get(OpenRoot(".")).OpenFile("key", os.O_RDONLY, 0)),
 	} {
 		contains(t, fmt.Sprint(i, err), ErrNotNamed.Error())
 	}
@@ -72,18 +73,18 @@ func TestHelperFollowsNoLinkOfItsParent(t *testing.T) {
 		map[string]Rights{"log": Append, "chain": Read, "up/key": Write | Delete, "up/a/b": Mkdir, "up": Look, "tmp/theirs": Read, "tmp/ours": Read, "others": Read})
 	for i, err := range []error{
 		second(OpenFile("log", os.O_WRONLY, 0)), second(ReadFile("chain")), WriteFile("up/key", nil), Remove("up/key"), MkdirAll("up/a/b"),
-		second(must(OpenRoot("up")).OpenFile("key", os.O_RDONLY, 0)), second(ReadFile("tmp/theirs")),
+		second(must.Get(OpenRoot("up")).OpenFile("key", os.O_RDONLY, 0)), second(ReadFile("tmp/theirs")),
 	} {
 		contains(t, fmt.Sprint(i, err), "belongs to user")
 	}
-	contains(t, string(must(ReadFile("tmp/ours")))+string(must(ReadFile("others"))), "key\nkey\n")
+	contains(t, string(must.Get(ReadFile("tmp/ours")))+string(must.Get(ReadFile("others"))), "key\nkey\n")
 }
 
 func TestStateWithAndWithoutHelper(t *testing.T) {
 	use := func() {
 		contains(t, errors.Join(MkdirAll("a/b"), MkdirAll("a/b"), WriteFile("a/b/x", []byte("text")), Rename("a/b/x", "a/b/y")), "<nil>")
-		must(OpenFile("a/b/x", os.O_RDWR|os.O_CREATE, 0o600)).Close()
-		contains(t, fmt.Sprint(string(must(ReadFile("a/b/y"))), must(Stat("a/b/y")).Mode(), must(Stat("a/b/x")).Mode()), "text-rw------- -rw-------")
+		must.Get(OpenFile("a/b/x", os.O_RDWR|os.O_CREATE, 0o600)).Close()
+		contains(t, fmt.Sprint(string(must.Get(ReadFile("a/b/y"))), must.Get(Stat("a/b/y")).Mode(), must.Get(Stat("a/b/x")).Mode()), "text-rw------- -rw-------")
 		contains(t, fmt.Sprint(Remove("a/b/y"), Remove("a/b/y")), "<nil> remove a/b/y: no such file")
 	}
 	t.Chdir(t.TempDir())
@@ -96,13 +97,13 @@ func TestHelperStaysBelowRoot(t *testing.T) {
 	withHelper(t, "chmod 755 .; mkdir www; mkdir -m 755 open; echo page | tee www/a.html open/a.html >key; ln -s ../key www/out",
 		map[string]Rights{"www": Look, "open": Look, "www/gone": Look})
 	open := func(folder, name string) (*os.File, error) {
-		root := must(OpenRoot(folder))
+		root := must.Get(OpenRoot(folder))
 		defer root.Close()
 		return root.OpenFile(name, os.O_RDONLY, 0)
 	}
 	for _, folder := range []string{"www", "open"} {
-		f := must(open(folder, "a.html"))
-		contains(t, must(f.Stat()).Name()+" "+string(must(io.ReadAll(f))), "a.html page")
+		f := must.Get(open(folder, "a.html"))
+		contains(t, must.Get(f.Stat()).Name()+" "+string(must.Get(io.ReadAll(f))), "a.html page")
 		f.Close()
 	}
 	for name, want := range map[string]string{"out": "escapes", "../key": "escapes", ".": "is a directory", "b": "no such file"} {

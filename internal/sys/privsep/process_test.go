@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -29,7 +30,7 @@ var testWorker = Worker[string]{Name: "test-worker", SetUp: func(word string, h 
 		return fmt.Errorf("expected a word: %w", unix.EINVAL)
 	}
 	describe.Handle(h, func(_ context.Context, _ None, files []*os.File) (string, error) {
-		return fmt.Sprintln(word, len(files), os.Getenv("SECRET")+os.Getenv("GOGC"), must(unix.PrctlRetInt(unix.PR_GET_DUMPABLE, 0, 0, 0, 0))), nil
+		return fmt.Sprintln(word, len(files), os.Getenv("SECRET")+os.Getenv("GOGC"), must.Get(unix.PrctlRetInt(unix.PR_GET_DUMPABLE, 0, 0, 0, 0))), nil
 	})
 	ended := make(chan None)
 	block.Handle(h, func(ctx context.Context, _ None, _ []*os.File) (None, error) {
@@ -46,13 +47,6 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
 func second[T any](_ T, err error) error { return err }
 
 func contains(t *testing.T, got any, parts ...string) {
@@ -66,8 +60,8 @@ func contains(t *testing.T, got any, parts ...string) {
 
 func threadsHave(t *testing.T, p *Process, lines ...string) {
 	t.Helper()
-	for _, file := range must(filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", p.PID()))) {
-		contains(t, strings.Join(strings.Fields(string(must(os.ReadFile(file)))), " "), lines...)
+	for _, file := range must.Get(filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", p.PID()))) {
+		contains(t, strings.Join(strings.Fields(string(must.Get(os.ReadFile(file)))), " "), lines...)
 	}
 }
 
@@ -77,21 +71,21 @@ func TestWorkerHasNoPrivileges(t *testing.T) {
 	links.NeedRoot(t)
 	t.Setenv("SECRET", "secret")
 	t.Setenv("GOGC", "99")
-	p := must(testWorker.Start("hello", time.Minute))
+	p := must.Get(testWorker.Start("hello", time.Minute))
 	defer p.Close()
 	user, err := LookupUser(workerUser)
 	if err != nil {
 		user = Nobody
 	}
 	threadsHave(t, p, fmt.Sprintf("Uid: %d %[1]d %[1]d %[1]d Gid: %d %[2]d %[2]d %[2]d", user.UID, user.GID), "Groups: NS", noCapabilities, "NoNewPrivs: 1")
-	contains(t, string(must(os.ReadFile(fmt.Sprintf("/proc/%d/comm", p.PID())))), "test-worker")
-	contains(t, must(describe.Call(t.Context(), p, None{})), "hello 0 99 0")
+	contains(t, string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/comm", p.PID())))), "test-worker")
+	contains(t, must.Get(describe.Call(t.Context(), p, None{})), "hello 0 99 0")
 }
 
 func TestWorkerInNamespaceWithOneUser(t *testing.T) {
 	links.NeedRoot(t)
 	var log strings.Builder
-	p := must(start(t.Context(), testWorker.Name, &workerSettings[string]{"hello", time.Minute}, func(cmd *exec.Cmd) {
+	p := must.Get(start(t.Context(), testWorker.Name, &workerSettings[string]{"hello", time.Minute}, func(cmd *exec.Cmd) {
 		root := []syscall.SysProcIDMap{{Size: 1}}
 		cmd.Stderr, cmd.SysProcAttr = &log, &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWUSER, UidMappings: root, GidMappings: root}
 	}))
@@ -108,10 +102,10 @@ func TestCalls(t *testing.T) {
 	if _, err := testWorker.Start("", time.Minute); !errors.Is(err, unix.EINVAL) {
 		t.Errorf("refused settings: got %v", err)
 	}
-	p := must(testWorker.Start("hello", time.Minute))
+	p := must.Get(testWorker.Start("hello", time.Minute))
 	contains(t, p.cmd.Process.Signal(unix.SIGTERM), "<nil>")
-	file := must(os.Open(os.DevNull))
-	contains(t, must(describe.Call(t.Context(), p, None{}, slices.Repeat([]*os.File{file}, 300)...)), "hello 300")
+	file := must.Get(os.Open(os.DevNull))
+	contains(t, must.Get(describe.Call(t.Context(), p, None{}, slices.Repeat([]*os.File{file}, 300)...)), "hello 300")
 	file.Close()
 	contains(t, second(describe.Call(t.Context(), p, None{}, file)), "too many open files")
 	contains(t, second(Method[None, None]("start").Call(t.Context(), p, None{})), `there is no call "start"`)
@@ -119,7 +113,7 @@ func TestCalls(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	contains(t, second(block.Call(ctx, p, None{})), "canceled")
-	must(cancelled.Call(t.Context(), p, None{}))
+	must.Get(cancelled.Call(t.Context(), p, None{}))
 	p.Close()
 	contains(t, second(describe.Call(t.Context(), p, None{})), "test-worker has ended (exit status 0)")
 }
@@ -135,7 +129,7 @@ func TestWorkerEndsIfEitherSideHangs(t *testing.T) {
 	}
 	contains(t, err, "exit status 1")
 
-	p = must(unwatched(time.Minute))
+	p = must.Get(unwatched(time.Minute))
 	contains(t, p.cmd.Process.Signal(unix.SIGSTOP), "<nil>")
 	p.watch(50 * time.Millisecond)
 	<-p.exited

@@ -4,24 +4,19 @@ import (
 	"os/exec"
 	"testing"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/oldkernel"
 )
 
 func TestStopWithoutPidfd(t *testing.T) {
 	cmd := exec.Command("sleep", "600")
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, cmd.Start())
 	defer cmd.Process.Kill() //nolint:errcheck // it has ended, unless the test failed
 	pid := cmd.Process.Pid
 	start, err := Start(pid)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Run("old kernel", func(t *testing.T) {
-		if err := oldkernel.Enter(); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, oldkernel.Enter())
 		for _, isIt := range []bool{false, true, true} {
 			if err := Stop(pid, func() bool { return isIt }); err != nil || Alive(pid, start) == isIt {
 				t.Fatalf("meant: %t; alive: %t (%v)", isIt, Alive(pid, start), err)

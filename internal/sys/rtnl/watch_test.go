@@ -13,19 +13,13 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func watch(t *testing.T, kinds rtnl.Kind, ignore func(rtnl.Change) bool) *rtnl.Watcher {
 	t.Helper()
 	w, err := rtnl.Watch(kinds, ignore)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(w.Close)
 	return w
 }
@@ -62,15 +56,15 @@ func TestWatch(t *testing.T) {
 		want rtnl.Change
 		do   func()
 	}{
-		{on(rtnl.Link, ""), func() { must(t, netlink.LinkSetMTU(a, 1400)) }},
+		{on(rtnl.Link, ""), func() { must.NoError(t, netlink.LinkSetMTU(a, 1400)) }},
 		{on(rtnl.Address, "192.0.2.1"), func() { links.AddAddress(t, "a", "192.0.2.1/24") }},
 		{on(rtnl.Address, "2001:db8::1"), func() { links.AddAddress(t, "a", "2001:db8::1/64") }},
 		{rtnl.Change{Kind: rtnl.Route}, func() { links.AddRoute(t, "198.51.100.0/24", "192.0.2.2") }},
-		{rtnl.Change{Kind: rtnl.Rule}, func() { must(t, netlink.RuleAdd(rule)) }},
-		{rtnl.Change{Kind: rtnl.Rule, Deleted: true}, func() { must(t, netlink.RuleDel(rule)) }},
-		{on(rtnl.Neighbour, "192.0.2.9"), func() { must(t, netlink.NeighAdd(neighbour)) }},
-		{rtnl.Change{Kind: rtnl.Setting}, func() { must(t, sysctl.Set("net/ipv6/conf/a/forwarding", "1")) }},
-		{on(rtnl.Filter, ""), func() { must(t, netlink.QdiscAdd(clsact)) }},
+		{rtnl.Change{Kind: rtnl.Rule}, func() { must.NoError(t, netlink.RuleAdd(rule)) }},
+		{rtnl.Change{Kind: rtnl.Rule, Deleted: true}, func() { must.NoError(t, netlink.RuleDel(rule)) }},
+		{on(rtnl.Neighbour, "192.0.2.9"), func() { must.NoError(t, netlink.NeighAdd(neighbour)) }},
+		{rtnl.Change{Kind: rtnl.Setting}, func() { must.NoError(t, sysctl.Set("net/ipv6/conf/a/forwarding", "1")) }},
+		{on(rtnl.Filter, ""), func() { must.NoError(t, netlink.QdiscAdd(clsact)) }},
 	} {
 		w := watch(t, step.want.Kind, func(c rtnl.Change) bool { return c != step.want })
 		step.do()
@@ -100,11 +94,11 @@ func TestWatchOverflow(t *testing.T) {
 		size = 1 << 22 // older kernels show it only in the first namespace
 	}
 	for n := range size / 1000 {
-		must(t, netlink.LinkSetAlias(links.Device(t, "lo"), fmt.Sprint(n)))
+		must.NoError(t, netlink.LinkSetAlias(links.Device(t, "lo"), fmt.Sprint(n)))
 	}
 	rule := netlink.NewRule()
 	rule.Table = 7
-	must(t, netlink.RuleAdd(rule))
+	must.NoError(t, netlink.RuleAdd(rule))
 	resume()
 	await(t, w, rtnl.Rule)
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestFlaws: Check names what is wrong with a script, and so does the result of running it. It is not parallel, because a
@@ -20,9 +22,7 @@ func TestFlaws(t *testing.T) {
 		"#! /nowhere/python2 -u\nprint 'x'\n": `needs the interpreter "/nowhere/python2"`,
 	} {
 		path := filepath.Join(t.TempDir(), "check")
-		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(text), 0o700))
 		if err := Check(path); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q: Check returns %v, want %q", text, err, want)
 		}
@@ -37,9 +37,7 @@ func TestCheck(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	for name, mode := range map[string]os.FileMode{"good": 0o700, "plain": 0o600} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte("#!/bin/sh\necho '\r'\n"), mode); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte("#!/bin/sh\necho '\r'\n"), mode))
 	}
 	for program, want := range map[string]string{
 		"sh": "<nil>", folder + "/good": "<nil>", folder + "/plain": "is not executable", folder + "/none": "does not exist", folder: "is a folder",

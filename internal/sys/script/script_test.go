@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // write creates a shell script that any user may run.
@@ -19,17 +21,13 @@ func write(t *testing.T, text string) string {
 	t.Helper()
 	folder := t.TempDir()
 	for at := folder; at != os.TempDir() && at != "/"; at = filepath.Dir(at) {
-		if err := os.Chmod(at, 0o755); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Chmod(at, 0o755))
 	}
 	path := filepath.Join(folder, "program")
 	// If another test forked now, its child would hold the file open for writing, and the script could not be run.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
-	if err := os.WriteFile(path, []byte("#!/bin/sh\n"+text), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\n"+text), 0o755))
 	return path
 }
 
@@ -102,9 +100,7 @@ wait`)
 		t.Fatalf("%v, %v", exit, err)
 	}
 	text, err := os.ReadFile(pids)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	fields := strings.Fields(string(text))
 	if len(fields) != 4 {
 		t.Fatalf("%d processes, want 4: %q", len(fields), text)
@@ -149,19 +145,13 @@ func TestSecure(t *testing.T) {
 	folder := t.TempDir()
 	make := func(name string, mode os.FileMode, uid int) string {
 		path := filepath.Join(folder, name)
-		if err := os.WriteFile(path, nil, 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := errors.Join(os.Chmod(path, mode), os.Chown(path, uid, 0)); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, nil, 0o700))
+		must.NoError(t, errors.Join(os.Chmod(path, mode), os.Chown(path, uid, 0)))
 		return path
 	}
 	link := filepath.Join(folder, "link")
 	open := make("open", 0o777, 0)
-	if err := os.Symlink(open, link); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Symlink(open, link))
 	for _, c := range []struct {
 		name, path, user string
 		insecure         bool

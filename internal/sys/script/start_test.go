@@ -6,6 +6,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestBackgroundJob: a job that a script leaves behind can go on writing, even more than a pipe holds.
@@ -17,9 +19,7 @@ func TestBackgroundJob(t *testing.T) {
 	if err != nil || exit.Status != 0 {
 		t.Errorf("%v, %v", exit, err)
 	}
-	if err := os.WriteFile(filepath.Join(folder, "go"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(filepath.Join(folder, "go"), nil, 0o600))
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(filepath.Join(folder, "done")); err == nil {
 			return
@@ -44,9 +44,7 @@ func TestLikeKeepalived(t *testing.T) {
 		syscall.ForkLock.RLock()
 		err := os.WriteFile(path, []byte(c.text), 0o755)
 		syscall.ForkLock.RUnlock()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		exit, err := Run(t.Context(), Command{Args: []string{path, "a b"}, User: c.user})
 		if err != nil || exit != (Exit{Output: c.want}) {
 			t.Errorf("%s: %v, %v; want %q", c.name, exit, err, c.want)

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRead(t *testing.T) {
@@ -17,9 +19,7 @@ func TestRead(t *testing.T) {
 	for text, want := range map[string]int{
 		"1\n1\n": 1, "1 new kernel\n": 1, "1.0": 1, " \n-20\r\n": -20, "+3": 3, "0x1f": 31, "010": 8, "09": 0, "0b1": 0, "1_0": 1, "down": 0, "": 0,
 	} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		if got, err := Read(path); got != (Value{Number: want, Empty: text == ""}) || err != nil {
 			t.Errorf("%q: %+v, %v; want %d", text, got, err, want)
 		}
@@ -35,9 +35,7 @@ func TestDoubt(t *testing.T) {
 		"\u200b1":    path + " counts as 0: U+200B is a zero-width space: delete it",
 		"1 – “down”": "",
 	} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		if got, err := Read(path); got.Doubt != want || err != nil {
 			t.Errorf("%q: %+v, %v; want %q", text, got, err, want)
 		}
@@ -49,14 +47,10 @@ func TestWatch(t *testing.T) {
 	t.Parallel()
 	link, target := filepath.Join(t.TempDir(), "link"), filepath.Join(t.TempDir(), "target")
 	write := func() {
-		if err := os.WriteFile(target, nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(target, nil, 0o600))
 	}
 	write()
-	if err := os.Symlink(target, link); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Symlink(target, link))
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	got, ended := "", make(chan error)

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestReadPassword(t *testing.T) {
@@ -15,9 +17,7 @@ func TestReadPassword(t *testing.T) {
 		"\ufeffpw\r\n":                   "pw",
 		"\xff\xfep\x00w\x00\r\x00\n\x00": "pw",
 	} {
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		if got, err := ReadPassword(path); err != nil || got != want {
 			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
 		}
@@ -32,9 +32,7 @@ func TestJoinedKeys(t *testing.T) {
 	const one = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"
 	path := filepath.Join(t.TempDir(), "chain")
 	for _, between := range []string{"", " ", "\ufeff"} {
-		if err := os.WriteFile(path, []byte(one+between+one), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(one+between+one), 0o600))
 		if got, err := ReadKeys(path); err != nil || string(got) != one+"\n"+one+"\n" {
 			t.Errorf("joined by %q: got %q, %v", between, got, err)
 		}

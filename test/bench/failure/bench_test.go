@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/load"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -64,7 +65,7 @@ func printTable(t *testing.T, balancers ...balancer) {
 				running.Go(func() { failures[i] = trials[i].run(t.Context(), labs[i], b.rate) })
 			}
 			running.Wait()
-			must(t, errors.Join(failures...))
+			must.NoError(t, errors.Join(failures...))
 			for _, r := range trials {
 				fault := "killed"
 				if r.powerCut {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // victim is the server that dies.
@@ -53,7 +54,7 @@ var labsMade atomic.Int32
 func newSite(t *testing.T, b balancer, mode lab.Mode) *lab.Lab {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	must(t, os.WriteFile(file, []byte(b.config(mode)), 0o644))
+	must.NoError(t, os.WriteFile(file, []byte(b.config(mode)), 0o644))
 	cfg := lab.Config{
 		Name: fmt.Sprint(leftover.Prefix(), labsMade.Add(1)), Mode: mode, Family: lab.V4, Server: lab.Nginx, Program: os.Getenv("DROVER"),
 	}
@@ -64,18 +65,18 @@ func newSite(t *testing.T, b balancer, mode lab.Mode) *lab.Lab {
 		cfg.Keepalived = file
 	}
 	l, err := lab.Up(t.Context(), cfg)
-	must(t, err)
-	t.Cleanup(func() { must(t, l.Down()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, l.Down()) })
 	if b.quickProbe {
-		must(t, l.QuietPorts(80))
+		must.NoError(t, l.QuietPorts(80))
 	}
 	if b.expire {
-		must(t, l.Do(lab.Director, func() error { return os.WriteFile("/proc/sys/net/ipv4/vs/expire_nodest_conn", []byte("1"), 0o644) }))
+		must.NoError(t, l.Do(lab.Director, func() error { return os.WriteFile("/proc/sys/net/ipv4/vs/expire_nodest_conn", []byte("1"), 0o644) }))
 	}
 	if b.keepalived {
 		cmd := l.Command(t.Context(), "keepalived", "--check", "-nf", file, "-p", file+".pid", "-c", file+".check")
 		cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, time.Minute
-		must(t, l.Start(lab.Director, cmd))
+		must.NoError(t, l.Start(lab.Director, cmd))
 		t.Cleanup(func() { _ = cmd.Wait() }) // it ends by the signal
 	}
 	return l
@@ -101,12 +102,5 @@ func dialer(l *lab.Lab) func(context.Context, string, string) (net.Conn, error) 
 			return err
 		})
 		return conn, err
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

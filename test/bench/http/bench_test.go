@@ -14,6 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -48,9 +49,7 @@ type row struct {
 // TestBench prints a table for each load. It fails on nothing but an error: speed is for people to judge.
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(benchRounds)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	// An interrupt ends the test, and so its cleanups are made.
 	ctx, stop := signal.NotifyContext(t.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -72,9 +71,7 @@ func TestBench(t *testing.T) {
 		slices.Reverse(order) // nobody is always first
 	}
 	for i := range loads {
-		if err := tableOf(i, rows).Print(os.Stdout); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, tableOf(i, rows).Print(os.Stdout))
 	}
 	fmt.Printf("\n%d rounds, the ways in turn, over veth devices as Linux makes them.\n", options.Rounds)
 	fmt.Println("The client, the director and the server share this machine's CPUs.")

@@ -19,6 +19,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestBench prints the CPU time of a check, the time from the start until all VIPs are there, the time from a reload until
@@ -43,15 +44,8 @@ func TestBench(t *testing.T) {
 	}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func addInterfaces(t *testing.T, n int) {
-	must(t, os.WriteFile("/proc/sys/net/ipv6/conf/default/disable_ipv6", []byte("1"), 0))
+	must.NoError(t, os.WriteFile("/proc/sys/net/ipv6/conf/default/disable_ipv6", []byte("1"), 0))
 	for i := range n {
 		name := fmt.Sprint("e", i)
 		links.AddVeth(t, name, "far-"+name)
@@ -59,7 +53,7 @@ func addInterfaces(t *testing.T, n int) {
 	}
 	await(t, "carriers", func() bool {
 		all, err := rtnl.Links()
-		must(t, err)
+		must.NoError(t, err)
 		up := 0
 		for _, l := range all {
 			if l.Attrs().OperState == netlink.OperUp {
@@ -80,7 +74,7 @@ func writeConfig(t *testing.T, file string, n int) {
 		}
 		fmt.Fprintf(&text, "vrrp_instance VI_%d {\ninterface e%[1]d\nvirtual_router_id 51\nstate MASTER\npriority 255\nvirtual_ipaddress {\n%s/32\n}\n}\n", i, vip)
 	}
-	must(t, os.WriteFile(file, []byte(text.String()), 0o600))
+	must.NoError(t, os.WriteFile(file, []byte(text.String()), 0o600))
 }
 
 func measure(t *testing.T, n int, file string, check, daemon []string) (times [4]time.Duration) {
@@ -100,16 +94,16 @@ func measure(t *testing.T, n int, file string, check, daemon []string) (times [4
 	}
 	cmd = exec.CommandContext(t.Context(), daemon[0], daemon[1:]...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	must(t, cmd.Start())
+	must.NoError(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // after a failure
 	times[1] = await(t, "the VIPs", vips(n))
 	time.Sleep(time.Second) // for the gratuitous ARPs
 	writeConfig(t, file, n+1)
-	must(t, cmd.Process.Signal(syscall.SIGHUP))
+	must.NoError(t, cmd.Process.Signal(syscall.SIGHUP))
 	times[2] = await(t, "the new VIP", vips(n+1))
 	time.Sleep(3 * time.Second)
-	must(t, cmd.Cancel())
-	must(t, cmd.Wait())
+	must.NoError(t, cmd.Cancel())
+	must.NoError(t, cmd.Wait())
 	times[3] = cpu(cmd)
 	await(t, "the removal of the VIPs", vips(0))
 	return times

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -57,7 +58,7 @@ type bench struct {
 // for people to judge.
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(trafficRounds)
-	must(t, err)
+	must.NoError(t, err)
 	begin := time.Now()
 	b := &bench{wire: newWire(t), Options: options}
 	b.directors = [...]*director{
@@ -110,6 +111,6 @@ func (b *bench) traffic() {
 	times.Note("A round's time is that of the fastest of %d volleys.", volleys)
 	times.Note("The generator's time is that of frames that go straight to the counter.")
 	for _, table := range []*rounds.Table{&times, &kernel} {
-		must(b.t, table.Print(os.Stdout))
+		must.NoError(b.t, table.Print(os.Stdout))
 	}
 }

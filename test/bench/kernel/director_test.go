@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // The namespaces beside the directors': frames are made in one and counted in the other.
@@ -78,7 +80,7 @@ func newDirector(t *testing.T, name string, ipvsadm ...string) *director {
 	}
 	batch := strings.NewReader(strings.Join(commands, "\n") + "\n")
 	_, err := execute(t.Context(), batch, "ip", "-n", d.namespace(), "-batch", "-")
-	must(t, err)
+	must.NoError(t, err)
 	d.run(nil, "sysctl", "-qw", "net.ipv4.ip_forward=1")
 	return d
 }

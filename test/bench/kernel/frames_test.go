@@ -15,6 +15,8 @@ import (
 	"github.com/cilium/ebpf/link"
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -36,10 +38,10 @@ func newWire(t *testing.T) *wire {
 	addNamespace(t, clientsSide)
 	addNamespace(t, serversSide)
 	spec, err := loadFrames()
-	must(t, err)
-	must(t, spec.Variables[framesVarServersNet].Set(serversNet.Addr().As4()))
-	must(t, spec.LoadAndAssign(&w.objects, nil))
-	t.Cleanup(func() { must(t, w.objects.Close()) })
+	must.NoError(t, err)
+	must.NoError(t, spec.Variables[framesVarServersNet].Set(serversNet.Addr().As4()))
+	must.NoError(t, spec.LoadAndAssign(&w.objects, nil))
+	t.Cleanup(func() { must.NoError(t, w.objects.Close()) })
 	return w
 }
 
@@ -53,8 +55,8 @@ func (w *wire) attach(program *ebpf.Program, namespace, device string) {
 		l, err := link.AttachXDP(link.XDPOptions{
 			Program: program, Interface: index(w.t, device), Flags: link.XDPDriverMode,
 		})
-		must(w.t, err)
-		w.t.Cleanup(func() { must(w.t, l.Close()) })
+		must.NoError(w.t, err)
+		w.t.Cleanup(func() { must.NoError(w.t, l.Close()) })
 	})
 }
 
@@ -79,13 +81,13 @@ func (w *wire) send(device string, f framesFlows, frames int, wanted framesArriv
 	inside(w.t, clientsSide, func() {
 		yieldingOnOneCPU(w.t)
 		f.Ifindex = uint32(index(w.t, device))
-		must(w.t, w.objects.Flows.Put(uint32(0), f))
+		must.NoError(w.t, w.objects.Flows.Put(uint32(0), f))
 		before := w.arrivals(wanted)
 		_, err := w.objects.MakeFrame.Run(&ebpf.RunOptions{
 			Data: make([]byte, 60), Repeat: uint32(frames), Flags: liveFrames, BatchSize: batch,
 		})
-		must(w.t, err)
-		must(w.t, w.objects.Flows.Lookup(uint32(0), &f)) // a run that a signal broke off was begun anew
+		must.NoError(w.t, err)
+		must.NoError(w.t, w.objects.Flows.Lookup(uint32(0), &f)) // a run that a signal broke off was begun anew
 		v.made = int(f.Made)
 		timed := max(1, (v.made-1)/batch*batch) // all before the last batch
 		v.took = time.Duration(int(f.Latest-f.Began) * v.made / timed)
@@ -101,7 +103,7 @@ func (w *wire) send(device string, f framesFlows, frames int, wanted framesArriv
 func (w *wire) arrivals(form framesArrival) (n int) {
 	w.t.Helper()
 	var perCPU []uint64
-	must(w.t, w.objects.Arrivals.Lookup(form, &perCPU))
+	must.NoError(w.t, w.objects.Arrivals.Lookup(form, &perCPU))
 	for _, count := range perCPU {
 		n += int(count)
 	}
@@ -116,9 +118,9 @@ func inside(t *testing.T, namespace string, fn func()) {
 		defer close(done) // also after FailNow
 		runtime.LockOSThread()
 		ns, err := netns.GetFromName(namespace)
-		must(t, err)
+		must.NoError(t, err)
 		defer ns.Close()
-		must(t, netns.Set(ns))
+		must.NoError(t, netns.Set(ns))
 		fn()
 	}()
 	<-done
@@ -138,25 +140,25 @@ func yieldingOnOneCPU(t *testing.T) {
 	// Go's signal for preemption would end the run, and the library would start it again.
 	var blocked unix.Sigset_t
 	blocked.Val[0] = 1 << (unix.SIGURG - 1)
-	must(t, unix.PthreadSigmask(unix.SIG_BLOCK, &blocked, nil))
+	must.NoError(t, unix.PthreadSigmask(unix.SIG_BLOCK, &blocked, nil))
 }
 
 func pinToCPU(t *testing.T, cpu int) {
 	t.Helper()
 	var set unix.CPUSet
 	set.Set(cpu)
-	must(t, unix.SchedSetaffinity(0, &set))
+	must.NoError(t, unix.SchedSetaffinity(0, &set))
 }
 
 // softirqsFirst lets ksoftirqd of the first CPU finish before any other thread there goes on.
 func softirqsFirst(t *testing.T) {
 	t.Helper()
 	names, err := filepath.Glob("/proc/[0-9]*/comm")
-	must(t, err)
+	must.NoError(t, err)
 	for _, name := range names {
 		if text, err := os.ReadFile(name); err == nil && string(text) == "ksoftirqd/0\n" {
 			pid, err := strconv.Atoi(filepath.Base(filepath.Dir(name)))
-			must(t, err)
+			must.NoError(t, err)
 			schedule(t, pid, unix.SCHED_FIFO, 1)
 			t.Cleanup(func() { schedule(t, pid, unix.SCHED_NORMAL, 0) })
 			return
@@ -167,19 +169,12 @@ func softirqsFirst(t *testing.T) {
 
 func schedule(t *testing.T, pid int, policy, priority uint32) {
 	t.Helper()
-	must(t, unix.SchedSetAttr(pid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: policy, Priority: priority}, 0))
+	must.NoError(t, unix.SchedSetAttr(pid, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: policy, Priority: priority}, 0))
 }
 
 func index(t *testing.T, device string) int {
 	t.Helper()
 	found, err := net.InterfaceByName(device)
-	must(t, err)
+	must.NoError(t, err)
 	return found.Index
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

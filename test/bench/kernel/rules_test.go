@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -43,7 +44,7 @@ func (b *bench) rules() {
 	addRow(restoring, restored)
 	addRow(listing, listed)
 	table.Note("%d rounds, in turn, in an emulated machine.", turns)
-	must(b.t, table.Print(os.Stdout))
+	must.NoError(b.t, table.Print(os.Stdout))
 }
 
 // timeRules returns the seconds that a director takes to restore the rules and to list them.

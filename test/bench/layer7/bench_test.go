@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const benchRounds = 9
@@ -41,17 +42,13 @@ var rows = []row{
 // TestBench prints the CPU time per request, and the memory per idle connection. A missed target does not fail it.
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(benchRounds)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	b := newBench(t)
 	for _, table := range []*rounds.Table{b.cpuTable(t, options), b.memoryTable(t, options)} {
 		if table == nil {
 			continue
 		}
-		if err := table.Print(os.Stdout); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, table.Print(os.Stdout))
 	}
 }
 

@@ -5,14 +5,9 @@ package layer7
 import (
 	"bytes"
 	"cmp"
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
-	"math/big"
 	"net"
 	"os"
 	"os/exec"
@@ -24,6 +19,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/selfsigned"
 )
 
 // A bench has the web server, and the files that all proxies share.
@@ -41,13 +39,11 @@ type process struct {
 }
 
 func newBench(t *testing.T) *bench {
-	if links := must(net.Interfaces()); len(links) != 1 || links[0].Flags&net.FlagUp != 0 || os.Getenv("DROVER") == "" {
+	if links := must.Get(net.Interfaces()); len(links) != 1 || links[0].Flags&net.FlagUp != 0 || os.Getenv("DROVER") == "" {
 		t.Fatal("this needs DROVER and a new network namespace: run make bench-proxy")
 	}
 	for _, args := range []string{"link set lo up", "address add 192.0.2.0/24 dev lo"} {
-		if output, err := exec.Command("ip", strings.Fields(args)...).CombinedOutput(); err != nil {
-			t.Fatalf("ip %s: %v: %s", args, err, output)
-		}
+		must.Run(t, "ip", strings.Fields(args)...)
 	}
 	b := &bench{dir: t.TempDir()}
 	interrupt := make(chan os.Signal, 1)
@@ -75,13 +71,10 @@ func newBench(t *testing.T) *bench {
 }
 
 func (b *bench) writeCertificate() {
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{host}, NotBefore: time.Now(), NotAfter: time.Now().AddDate(1, 0, 0)}
-	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))})
+	text, key := selfsigned.PEM(&x509.Certificate{DNSNames: []string{host}, NotBefore: time.Now(), NotAfter: time.Now().AddDate(1, 0, 0)})
 	b.tls = &tls.Config{ServerName: host, RootCAs: x509.NewCertPool(), CurvePreferences: []tls.CurveID{tls.X25519}}
 	b.tls.RootCAs.AppendCertsFromPEM(text)
-	text = append(text, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))})...)
-	check(os.WriteFile(filepath.Join(b.dir, "site.pem"), text, 0o600))
+	check(os.WriteFile(filepath.Join(b.dir, "site.pem"), append(text, key...), 0o600))
 }
 
 // start runs a proxy at an address of its own, until the test ends.
@@ -92,7 +85,7 @@ func (b *bench) start(t *testing.T, w way) *process {
 
 func (b *bench) startAt(t *testing.T, w way, address, cpu string) *process {
 	file := filepath.Join(b.dir, address+".conf")
-	expand := strings.NewReplacer("$DIR", b.dir, "$FILE", file, "$ADDRESS", address, "$DROVER", os.Getenv("DROVER"), "$SELF", must(os.Executable())).Replace
+	expand := strings.NewReplacer("$DIR", b.dir, "$FILE", file, "$ADDRESS", address, "$DROVER", os.Getenv("DROVER"), "$SELF", must.Get(os.Executable())).Replace
 	check(os.WriteFile(file, []byte(expand(w.config)), 0o644))
 	var args []string
 	if !w.unpinned {
@@ -101,7 +94,7 @@ func (b *bench) startAt(t *testing.T, w way, address, cpu string) *process {
 	for _, arg := range w.command {
 		args = append(args, expand(arg))
 	}
-	log := must(os.Create(file + ".log"))
+	log := must.Get(os.Create(file + ".log"))
 	defer log.Close()
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), "DROVER_RUN="+b.dir), log, log
@@ -114,7 +107,7 @@ func (b *bench) startAt(t *testing.T, w way, address, cpu string) *process {
 			return &process{cmd.Process.Pid, address}
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("start %s: %v\n%s", w.name, err, must(os.ReadFile(log.Name())))
+			t.Fatalf("start %s: %v\n%s", w.name, err, must.Get(os.ReadFile(log.Name())))
 		}
 	}
 }
@@ -128,8 +121,8 @@ func (p *process) cpuTime() time.Duration {
 
 // memory returns the resident bytes that no file backs.
 func (p *process) memory() (bytes int) {
-	_, rest, _ := strings.Cut(string(must(os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", p.pid)))), "\nAnonymous:")
-	must(fmt.Sscan(rest, &bytes))
+	_, rest, _ := strings.Cut(string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", p.pid)))), "\nAnonymous:")
+	must.Get(fmt.Sscan(rest, &bytes))
 	return bytes << 10
 }
 
@@ -137,9 +130,4 @@ func check(err error) {
 	if err != nil {
 		panic(err)
 	}
-}
-
-func must[T any](value T, err error) T {
-	check(err)
-	return value
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A way is a program with its configuration. All proxies do the same work: they match the host, set X-Forwarded-For,
@@ -122,7 +124,7 @@ func TestMain(m *testing.M) {
 	newServer := func() *http.Server {
 		return &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 75 * time.Second}
 	}
-	secure := must(net.Listen("tcp", os.Args[2]+":443"))
+	secure := must.Get(net.Listen("tcp", os.Args[2]+":443"))
 	go func() { check(newServer().ServeTLS(secure, os.Args[3], os.Args[3])) }()
-	check(newServer().Serve(must(net.Listen("tcp", os.Args[2]+":80"))))
+	check(newServer().Serve(must.Get(net.Listen("tcp", os.Args[2]+":80"))))
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -40,9 +41,7 @@ type figures struct{ checks, packets rounds.Values }
 
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(9)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	b := &bench{Cluster: system.NewCluster(t, lab.Config{Console: true, Family: lab.V4}), t: t}
 	var quiet, flooded figures
 	for range options.Rounds {
@@ -127,9 +126,7 @@ func (b *bench) measure(f *figures) {
 
 func (b *bench) lastChecks() (took rounds.Values) {
 	var s status.Snapshot
-	if err := json.Unmarshal([]byte(b.Run(lab.Director, "drover status --json")), &s); err != nil {
-		b.t.Fatal(err)
-	}
+	must.NoError(b.t, json.Unmarshal([]byte(b.Run(lab.Director, "drover status --json")), &s))
 	for _, service := range s.VirtualServers {
 		for _, server := range service.Servers {
 			check := server.Checks[0]

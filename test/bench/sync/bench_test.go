@@ -22,6 +22,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -47,7 +48,7 @@ type reading struct {
 
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(3)
-	must(t, err)
+	must.NoError(t, err)
 	b := newBench(t)
 	table := rounds.Table{Title: "Connection sync", Columns: []string{
 		"directors", "connections/s", "idle CPU, ms/s", "CPU, ms/s", "us a connection", "datagrams/s", "kB/s", "bytes a connection", "entries",
@@ -76,14 +77,7 @@ func TestBench(t *testing.T) {
 			fmt.Sprint(n), median(served), median(idleCPU), median(cpu), each.Text(1), median(datagrams), median(bytes), median(size), median(entries))
 	}
 	table.Note("CPU time and entries are those of one director; datagrams and their payload are those of all.")
-	must(t, table.Print(os.Stdout))
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, table.Print(os.Stdout))
 }
 
 func newBench(t *testing.T) *bench {
@@ -91,18 +85,18 @@ func newBench(t *testing.T) *bench {
 		Lab: lab.Config{Name: leftover.Prefix() + "sync", Program: os.Getenv("DROVER"), Family: lab.V4, Directors: 8}, Router: fleet.NoRouter,
 		Settings: fleet.Settings{Neighbor: "hold_time 9", More: fmt.Sprintf("global_defs {\nlvs_timeouts tcpfin %d\n}\n", closed)},
 	})
-	must(t, err)
-	t.Cleanup(func() { must(t, f.Down()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, f.Down()) })
 	b := &bench{Fleet: f, t: t}
 	var listener *net.UDPConn
-	must(t, f.Do(lab.Servers[0], func() error {
+	must.NoError(t, f.Do(lab.Servers[0], func() error {
 		on, err := net.InterfaceByName("eth0")
 		if err == nil {
 			listener, err = net.ListenMulticastUDP("udp4", on, net.UDPAddrFromAddrPort(netip.AddrPortFrom(connsync.DefaultGroup, connsync.PeerPort)))
 		}
 		return err
 	}))
-	must(t, listener.SetReadBuffer(4<<20))
+	must.NoError(t, listener.SetReadBuffer(4<<20))
 	t.Cleanup(func() { listener.Close() })
 	go func() {
 		buffer := make([]byte, 1<<16)
@@ -118,7 +112,7 @@ func newBench(t *testing.T) *bench {
 func (b *bench) activate(n int) {
 	b.active = b.Directors[:n]
 	for _, node := range b.active {
-		must(b.t, b.StartServer(b.t.Context(), node))
+		must.NoError(b.t, b.StartServer(b.t.Context(), node))
 	}
 	deadline := time.Now().Add(time.Minute)
 	for _, node := range b.active {
@@ -132,14 +126,14 @@ func (b *bench) activate(n int) {
 			}
 		}
 	}
-	must(b.t, b.SetRoutes(b.active...))
+	must.NoError(b.t, b.SetRoutes(b.active...))
 }
 
 func (b *bench) syncOf(node string) status.SyncStatus {
 	text, err := b.Exec(b.t.Context(), node, "drover", "sync", "--json")
-	must(b.t, err)
+	must.NoError(b.t, err)
 	var out struct{ Director status.SyncStatus }
-	must(b.t, json.Unmarshal(text, &out))
+	must.NoError(b.t, json.Unmarshal(text, &out))
 	return out.Director
 }
 
@@ -156,7 +150,7 @@ func (b *bench) read(arrivals *fleet.Arrivals) (r reading) {
 	for _, p := range b.Status().Processes {
 		if slices.Contains(b.active, p.Node) {
 			var used unix.Timespec
-			must(b.t, unix.ClockGettime(int32(^p.PID<<3|2), &used)) // as clock_getcpuclockid(3) makes it
+			must.NoError(b.t, unix.ClockGettime(int32(^p.PID<<3|2), &used)) // as clock_getcpuclockid(3) makes it
 			r.cpu += time.Duration(used.Nano()).Seconds() / float64(len(b.active))
 		}
 	}

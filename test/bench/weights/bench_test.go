@@ -19,6 +19,7 @@ import (
 	"github.com/drover-lvs/drover/internal/load"
 	"github.com/drover-lvs/drover/internal/net/trust"
 	"github.com/drover-lvs/drover/test/bench/rounds"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -46,7 +47,7 @@ type figures struct {
 
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(3)
-	must(t, err)
+	must.NoError(t, err)
 	b, groups := newBench(t)
 	table := rounds.Table{Title: "A slow server", Columns: []string{"", "p50, ms", "p99, ms", "failed, %", "to " + slow + ", %", "weights"}}
 	row := func(name string, f *figures) {
@@ -78,17 +79,17 @@ func TestBench(t *testing.T) {
 		table.Note("A slow server, p99 of wrr by load: over wrr %s, over wlc %s.", wrrByLoad.p99.Over(wrr.p99).Text(3), wrrByLoad.p99.Over(wlc.p99).Text(2))
 	}
 	table.Note("%d requests a second. Each server has %d %% of a core, and the slow one %d %%.", rate, quota, quota/5)
-	must(t, table.Print(os.Stdout))
+	must.NoError(t, table.Print(os.Stdout))
 }
 
 // newBench starts a director, and on each server a web server and an agent in one cgroup.
 func newBench(t *testing.T) (*bench, map[string]*cgroup) {
 	b := &bench{t: t, folder: t.TempDir()}
 	_, err := trust.MakeKeys(b.folder)
-	must(t, err)
+	must.NoError(t, err)
 	b.Cluster = system.NewCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4, Keepalived: b.configure("wrr", "off")})
 	self, err := os.Executable()
-	must(t, err)
+	must.NoError(t, err)
 	groups := map[string]*cgroup{}
 	for _, node := range lab.Servers {
 		g, state := newCgroup(t, b.Namespace(node)), filepath.Join(b.folder, node)
@@ -96,7 +97,7 @@ func newBench(t *testing.T) (*bench, map[string]*cgroup) {
 		server := b.Command(t.Context(), self)
 		server.Env = append(server.Env, serverVariable+"="+node)
 		g.start(b.Cluster, node, server)
-		must(t, os.WriteFile(state+".conf", fmt.Appendf(nil, "directors {\n name %s\n key_file %s/agent.key\n}\n", node, b.folder), 0o600))
+		must.NoError(t, os.WriteFile(state+".conf", fmt.Appendf(nil, "directors {\n name %s\n key_file %s/agent.key\n}\n", node, b.folder), 0o600))
 		g.start(b.Cluster, node, b.Command(t.Context(), "drover", "agent", "-l", "-f", state+".conf", "--state", state))
 		groups[node] = g
 	}
@@ -119,13 +120,13 @@ func (b *bench) configure(scheduler, byLoad string) string {
 		text += fmt.Sprintf(" real_server 192.0.2.%d %d {\n }\n", 11+i, port)
 	}
 	file := filepath.Join(b.folder, "keepalived.conf")
-	must(b.t, os.WriteFile(file, []byte(text+"}\n"), 0o600))
+	must.NoError(b.t, os.WriteFile(file, []byte(text+"}\n"), 0o600))
 	return file
 }
 
 func (b *bench) status() (s status.Snapshot) {
 	out, _ := b.Try(lab.Director, "drover status --json") // it exits with 1 while there is a problem
-	must(b.t, json.Unmarshal([]byte(out), &s))
+	must.NoError(b.t, json.Unmarshal([]byte(out), &s))
 	return s
 }
 
@@ -151,7 +152,7 @@ func (b *bench) measure(f *figures, scheduler, byLoad string, warmUp time.Durati
 			}
 		},
 	})
-	must(b.t, err)
+	must.NoError(b.t, err)
 	for _, all := range samples {
 		f.add(all)
 	}

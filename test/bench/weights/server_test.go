@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -71,8 +72,8 @@ func newCgroup(t *testing.T, name string) *cgroup {
 			continue
 		}
 		folder := filepath.Join(root, "drover-"+name)
-		must(t, os.Mkdir(folder, 0o755))
-		t.Cleanup(func() { must(t, os.Remove(folder)) })
+		must.NoError(t, os.Mkdir(folder, 0o755))
+		t.Cleanup(func() { must.NoError(t, os.Remove(folder)) })
 		seen[root], g.folders = true, append(g.folders, folder)
 	}
 	if len(g.folders) == 0 {
@@ -87,21 +88,14 @@ func (g *cgroup) limit(percent int) {
 	if _, err := os.Stat(file); err != nil {
 		file = filepath.Join(g.folders[0], "cpu.cfs_quota_us")
 	}
-	must(g.t, os.WriteFile(file, []byte(strconv.Itoa(1000*percent)), 0))
+	must.NoError(g.t, os.WriteFile(file, []byte(strconv.Itoa(1000*percent)), 0))
 }
 
 // start runs a command in a node and in the cgroup, until the test ends. The lab's Start would hide /sys/fs/cgroup.
 func (g *cgroup) start(c *system.Cluster, node string, cmd *exec.Cmd) {
-	must(g.t, c.Do(node, cmd.Start))
+	must.NoError(g.t, c.Do(node, cmd.Start))
 	g.t.Cleanup(func() { _ = cmd.Wait() }) // the test's context has killed it
 	for _, folder := range g.folders {
-		must(g.t, os.WriteFile(filepath.Join(folder, "cgroup.procs"), []byte(strconv.Itoa(cmd.Process.Pid)), 0))
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
+		must.NoError(g.t, os.WriteFile(filepath.Join(folder, "cgroup.procs"), []byte(strconv.Itoa(cmd.Process.Pid)), 0))
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A Verdict says how an import ends.
@@ -47,9 +48,7 @@ func Folder(t *testing.T) string {
 		"d-1/rule": "deny all;", "d/rule": "allow all;", ".d/rule": "allow all;", "list": "# \r/\n\n \t/a\r/\n/b \n",
 	} {
 		file := filepath.Join(folder, name)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)))
 	}
 	return folder
 }
@@ -63,9 +62,7 @@ func (s Sample) Check(t *testing.T, result *convert.Result, err error) {
 		return
 	}
 	table, err := route.Compile(result.Config)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var refused []string
 	for path := range strings.FieldsSeq(Paths) {
 		m := table.Lookup(&route.Request{

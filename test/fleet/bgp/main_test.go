@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/fleet"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMain(m *testing.M) {
@@ -37,9 +38,7 @@ func up(t *testing.T, name string, c *fleet.Config) site {
 	t.Helper()
 	c.Lab.Name, c.Lab.Program = leftover.Prefix()+name, harness.Program
 	f, err := fleet.Up(t.Context(), *c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() {
 		for _, node := range append([]string{"router-bird", "bgpd"}, f.Directors...) {
 			if log, err := os.ReadFile(f.File(node + ".log")); err == nil && t.Failed() {
@@ -55,7 +54,7 @@ func up(t *testing.T, name string, c *fleet.Config) site {
 
 func (s site) must(err error) {
 	s.t.Helper()
-	harness.Must(s.t, err)
+	must.NoError(s.t, err)
 }
 
 // typed runs a command line on a node, and returns its output.

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -26,7 +28,7 @@ const (
 func cpuSeconds(t *testing.T, pid int) float64 {
 	t.Helper()
 	files, err := filepath.Glob("/proc/[0-9]*/stat")
-	must(t, err)
+	must.NoError(t, err)
 	seconds := 0.0
 	for _, file := range files {
 		text, _ := os.ReadFile(file) // the process may have ended
@@ -44,18 +46,18 @@ func cpuSeconds(t *testing.T, pid int) float64 {
 func measure(t *testing.T, at string, d daemon, inFlight int) float64 {
 	t.Helper()
 	conn, err := net.Dial("udp", at+":53")
-	must(t, err)
+	must.NoError(t, err)
 	defer conn.Close()
 	m := question("shop", dns.TypeA).SetEdns0(1232, false)
 	m.RecursionDesired = false
 	query, _ := m.Pack()
 	response, address := make([]byte, 1232), net.ParseIP(east).To4()
 	before, answers, end := cpuSeconds(t, d.pid), 0, time.Now().Add(roundTime)
-	must(t, conn.SetDeadline(end.Add(time.Minute)))
+	must.NoError(t, conn.SetDeadline(end.Add(time.Minute)))
 	for sent := 0; ; answers++ {
 		for ; sent < answers+inFlight && time.Now().Before(end); sent++ {
 			_, err := conn.Write(query)
-			must(t, err)
+			must.NoError(t, err)
 		}
 		if answers == sent {
 			return float64(answers) / (cpuSeconds(t, d.pid) - before)

@@ -23,6 +23,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -37,25 +38,9 @@ const (
 
 func TestMain(m *testing.M) { os.Exit(links.Apart(m, server)) }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func run(t *testing.T, program string, args ...string) string {
-	t.Helper()
-	out, err := exec.Command(program, args...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%s %q: %v\n%s", program, args, err, out)
-	}
-	return string(out)
-}
-
 func drover(t *testing.T, args ...string) string {
 	t.Helper()
-	return run(t, os.Getenv("DROVER"), args...)
+	return must.Run(t, os.Getenv("DROVER"), args...)
 }
 
 func addAddresses(t *testing.T, addresses ...string) {
@@ -65,13 +50,13 @@ func addAddresses(t *testing.T, addresses ...string) {
 		if strings.Contains(a, ":") {
 			args = append(args, "nodad")
 		}
-		run(t, "ip", args...)
+		must.Run(t, "ip", args...)
 	}
 }
 
 func write(t *testing.T, path, text string) string {
 	t.Helper()
-	must(t, os.WriteFile(path, []byte(text), 0o644))
+	must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	return path
 }
 
@@ -112,11 +97,11 @@ func (d daemon) log() string {
 func start(t *testing.T, program string, args ...string) daemon {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
-	must(t, err)
+	must.NoError(t, err)
 	defer log.Close()
 	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), "STATE_DIRECTORY="+t.TempDir())
-	must(t, cmd.Start())
+	must.NoError(t, cmd.Start())
 	d := daemon{cmd.Process.Pid, log.Name()}
 	t.Cleanup(func() {
 		kill := time.AfterFunc(30*time.Second, func() { t.Errorf("%s ignores SIGTERM", program); _ = cmd.Process.Kill() })
@@ -146,7 +131,7 @@ func startDirector(t *testing.T, text string) (daemon, string) {
 func problems(t *testing.T) func() string {
 	return func() string {
 		var s status.Snapshot
-		must(t, json.Unmarshal([]byte(drover(t, "status", "--json")), &s))
+		must.NoError(t, json.Unmarshal([]byte(drover(t, "status", "--json")), &s))
 		var codes []status.Code
 		for _, p := range s.Verdict.Problems {
 			codes = append(codes, p.Code)
@@ -185,7 +170,7 @@ func startSite(t *testing.T, addresses ...string) *site {
 	})}
 	for _, a := range addresses {
 		l, err := net.Listen("tcp", net.JoinHostPort(a, "80"))
-		must(t, err)
+		must.NoError(t, err)
 		go web.Serve(l) //nolint:errcheck // it ends by Close
 	}
 	t.Cleanup(func() { web.Close() })
@@ -255,11 +240,11 @@ func counter(t *testing.T, outcome string) (n int) {
 	t.Helper()
 	_, rest, _ := strings.Cut(metrics(t), `drover_dns_queries_total{outcome="`+outcome+`",transport="udp"} `)
 	_, err := fmt.Sscan(rest, &n)
-	must(t, err)
+	must.NoError(t, err)
 	return n
 }
 
 func metrics(t *testing.T) string {
 	t.Helper()
-	return run(t, "curl", "-sS", "--retry", "20", "--retry-connrefused", "http://127.0.0.1:9650/metrics")
+	return must.Run(t, "curl", "-sS", "--retry", "20", "--retry-connrefused", "http://127.0.0.1:9650/metrics")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestPairOnVIP has two directors answer at their VRRP VIPs, for a site that is their own DR service.
@@ -51,8 +52,8 @@ drover {
 }
 `)
 	l, err := lab.Up(t.Context(), lab.Config{Name: leftover.Prefix() + "dns", Program: os.Getenv("DROVER"), Directors: 2, Keepalived: file})
-	must(t, err)
-	t.Cleanup(func() { must(t, l.Down()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, l.Down()) })
 	if got := l.Topology.VIP(lab.V6); got != netip.MustParseAddr(vip6) {
 		t.Fatal("the lab's VIP is", got)
 	}
@@ -60,7 +61,7 @@ drover {
 		t.Helper()
 		for _, at := range []string{vip4, vip6} { // a connected socket takes only replies from the address that it has asked
 			eventually(t, only(want), func() (got string) {
-				must(t, l.Do(lab.Client, func() error { got = lookUp(at, "shop")(); return nil }))
+				must.NoError(t, l.Do(lab.Client, func() error { got = lookUp(at, "shop")(); return nil }))
 				return got
 			})
 		}
@@ -71,10 +72,10 @@ drover {
 		out, err := l.Exec(t.Context(), directors[1], "drover", "dns")
 		return fmt.Sprint(string(out), err)
 	})
-	must(t, l.StopServer(t.Context(), lab.Servers[0]))
+	must.NoError(t, l.StopServer(t.Context(), lab.Servers[0]))
 	gives(away)
-	must(t, l.StartServer(t.Context(), lab.Servers[0]))
+	must.NoError(t, l.StartServer(t.Context(), lab.Servers[0]))
 	gives(vip4)
-	must(t, l.CutPower(t.Context(), directors[0]))
+	must.NoError(t, l.CutPower(t.Context(), directors[0]))
 	gives(vip4)
 }

@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func dig(t *testing.T, at, line string) string {
 	t.Helper()
-	return strings.Join(strings.Fields(run(t, "dig", append([]string{"-r", "@" + at, "+norecurse"}, strings.Fields(line)...)...)), " ")
+	return strings.Join(strings.Fields(must.Run(t, "dig", append([]string{"-r", "@" + at, "+norecurse"}, strings.Fields(line)...)...)), " ")
 }
 
 func TestServer(t *testing.T) {
@@ -105,28 +107,28 @@ func TestServer(t *testing.T) {
 		eventually(t, "[dns_site_disabled]", problems(t))
 		expect(t, metrics(t), `drover_dns_site_up{site="east"} 0`, `drover_dns_site_in_answers{name="shop.`+zone+`",site="west"} 1`)
 		t.Log("\n" + drover(t, "dns", "--wide=false"))
-		must(t, os.Remove(disable))
+		must.NoError(t, os.Remove(disable))
 		eventually(t, only(east), lookUp(server, "shop"))
 		eventually(t, "Site east is up", director.log)
 	})
 	t.Run("an address that is taken, and then absent", func(t *testing.T) {
 		addAddresses(t, second)
 		other, err := net.Listen("tcp", second+":53")
-		must(t, err)
+		must.NoError(t, err)
 		defer other.Close()
 		reload(t, "listen "+second, "")
 		eventually(t, "[dns_not_listening]", problems(t))
 		expect(t, lookUp(server, "shop")(), only(east))
 		other.Close()
 		eventually(t, only(east), lookUp(second, "shop"))
-		run(t, "ip", "address", "del", second+"/32", "dev", "lo")
+		must.Run(t, "ip", "address", "del", second+"/32", "dev", "lo")
 		eventually(t, "[dns_address_absent]", problems(t))
 	})
 	t.Run("malformed queries", func(t *testing.T) {
 		conn, err := dns.Dial("udp", server+":53")
-		must(t, err)
+		must.NoError(t, err)
 		defer conn.Close()
-		must(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+		must.NoError(t, conn.SetDeadline(time.Now().Add(time.Minute)))
 		good := question("shop", dns.TypeA)
 		wire, _ := good.Pack()
 		response, _ := new(dns.Msg).SetReply(question("shop", dns.TypeA)).Pack()
@@ -135,7 +137,7 @@ func TestServer(t *testing.T) {
 			_, _ = conn.Write(wire[:n])
 			_, _ = conn.Write(response)
 		}
-		must(t, conn.WriteMsg(good))
+		must.NoError(t, conn.WriteMsg(good))
 		if first, err := conn.ReadMsg(); err != nil || len(first.Answer) != 1 || counter(t, "malformed") != 2*len(wire) {
 			t.Errorf("the first response is %v, %v; %d were malformed", first, err, counter(t, "malformed"))
 		}
@@ -147,17 +149,17 @@ func TestServer(t *testing.T) {
 		var first net.Conn
 		for i := range 300 {
 			conn, err := net.Dial("tcp", server+":53")
-			must(t, err)
+			must.NoError(t, err)
 			defer conn.Close()
 			if i == 0 {
 				first = conn
 			}
 		}
 		expect(t, dig(t, server, "+tcp shop."+zone), "A "+east)
-		if open := strings.Count(run(t, "ss", "-Htn", "state", "established", "sport", "=", ":53"), "\n"); open > 32 {
+		if open := strings.Count(must.Run(t, "ss", "-Htn", "state", "established", "sport", "=", ":53"), "\n"); open > 32 {
 			t.Errorf("%d connections are open", open)
 		}
-		must(t, first.SetDeadline(time.Now().Add(time.Minute)))
+		must.NoError(t, first.SetDeadline(time.Now().Add(time.Minute)))
 		if _, err := first.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
 			t.Errorf("the oldest connection: %v", err)
 		}
@@ -165,11 +167,11 @@ func TestServer(t *testing.T) {
 	t.Run("rate limit", func(t *testing.T) {
 		reload(t, "rate_limit 1", "")
 		conn, err := dns.Dial("udp", server+":53")
-		must(t, err)
+		must.NoError(t, err)
 		defer conn.Close()
 		eventually(t, "true true", func() string {
 			for range 20 {
-				must(t, conn.WriteMsg(question("shop", dns.TypeA)))
+				must.NoError(t, conn.WriteMsg(question("shop", dns.TypeA)))
 			}
 			return fmt.Sprint(counter(t, "slipped") > 0, counter(t, "dropped") > 0)
 		})

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
-	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestECMP(t *testing.T) {
@@ -146,14 +146,14 @@ func TestSoakEightDirectors(t *testing.T) {
 	for i, node := range s.Directors {
 		s.via(node)
 		if i%2 == 1 { // the former owner returns with its old table
-			harness.Must(t, s.StopServer(t.Context(), s.Directors[i-1]))
+			must.NoError(t, s.StopServer(t.Context(), s.Directors[i-1]))
 		}
 		for began := time.Now(); time.Since(began) < established*5/4; time.Sleep(time.Second) {
 			if got := s.whole("at "+node, conns); got != want {
 				t.Fatalf("at %s: the servers were %s, and are %s", node, want, got)
 			}
 			if i%2 == 1 && time.Since(began) > established/2 {
-				harness.Must(t, s.StartServer(t.Context(), s.Directors[i-1]))
+				must.NoError(t, s.StartServer(t.Context(), s.Directors[i-1]))
 			}
 		}
 	}

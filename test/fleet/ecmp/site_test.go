@@ -22,6 +22,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/fleet"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMain(m *testing.M) { harness.Main(m) }
@@ -52,17 +53,17 @@ func newSite(t *testing.T, mode lab.Mode, directors int, v variant) *site {
 		Name: fmt.Sprintf("%s%s%d", leftover.Prefix(), mode, directors), Program: harness.Program,
 		Mode: mode, Layout: mode.Layouts()[0], Directors: directors,
 	}})
-	harness.Must(t, err)
-	t.Cleanup(func() { harness.Must(t, f.Down()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, f.Down()) })
 	s := &site{f, t}
 	for _, rs := range lab.Servers {
 		for port := wlcPort; port <= persistentPort; port++ {
 			s.serve(rs, port)
 		}
 	}
-	harness.Must(t, f.Write(s.settings(v), f.Directors...))
+	must.NoError(t, f.Write(s.settings(v), f.Directors...))
 	for _, node := range f.Directors {
-		harness.Must(t, f.StartServer(t.Context(), node))
+		must.NoError(t, f.StartServer(t.Context(), node))
 	}
 	s.awaitSync()
 	return s
@@ -100,7 +101,7 @@ func (s *site) settings(v variant) fleet.Settings {
 
 func (s *site) reload(v variant, directors ...string) {
 	s.t.Helper()
-	harness.Must(s.t, s.Write(s.settings(v), directors...))
+	must.NoError(s.t, s.Write(s.settings(v), directors...))
 	for _, node := range directors {
 		s.run(node, "drover reload")
 	}
@@ -116,13 +117,13 @@ func (s *site) addr(node string, like netip.Addr) netip.Addr {
 func (s *site) run(node, format string, args ...any) string {
 	s.t.Helper()
 	out, err := s.Exec(s.t.Context(), node, "sh", "-ec", fmt.Sprintf(format, args...))
-	harness.Must(s.t, err)
+	must.NoError(s.t, err)
 	return string(out)
 }
 
 func (s *site) via(directors ...string) {
 	s.t.Helper()
-	harness.Must(s.t, s.SetRoutes(directors...))
+	must.NoError(s.t, s.SetRoutes(directors...))
 }
 
 func (s *site) await(what string, done func() bool) {
@@ -138,7 +139,7 @@ func (s *site) await(what string, done func() bool) {
 func (s *site) syncOf(node string) status.SyncStatus {
 	s.t.Helper()
 	var out struct{ Director status.SyncStatus }
-	harness.Must(s.t, json.Unmarshal([]byte(s.run(node, "drover sync --json")), &out))
+	must.NoError(s.t, json.Unmarshal([]byte(s.run(node, "drover sync --json")), &out))
 	return out.Director
 }
 
@@ -155,7 +156,7 @@ func (s *site) awaitSync() {
 // serve answers each byte with the last digit of the server's name.
 func (s *site) serve(rs string, port int) {
 	var l net.Listener
-	harness.Must(s.t, s.Do(rs, func() (err error) {
+	must.NoError(s.t, s.Do(rs, func() (err error) {
 		l, err = net.Listen("tcp", netip.AddrPortFrom(netip.IPv6Unspecified(), uint16(port)).String())
 		return err
 	}))
@@ -179,7 +180,7 @@ func (s *site) serve(rs string, port int) {
 func (s *site) dial(n int, source netip.Addr, to netip.AddrPort) (conns []net.Conn) {
 	s.t.Helper()
 	dialer := net.Dialer{Timeout: harness.Timeout, LocalAddr: &net.TCPAddr{IP: source.AsSlice()}}
-	harness.Must(s.t, s.Do(lab.Client, func() error {
+	must.NoError(s.t, s.Do(lab.Client, func() error {
 		for range n {
 			c, err := dialer.Dial("tcp", to.String())
 			if err != nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
-	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // pathMTU narrows the link to the client. The connections pass one director, and the router's ICMP errors another. Through
@@ -41,7 +41,7 @@ func (s *site) fragments() {
 	for _, vip := range s.Topology.VIPs {
 		for range 12 {
 			var c net.Conn
-			harness.Must(s.t, s.Do(lab.Client, func() (err error) {
+			must.NoError(s.t, s.Do(lab.Client, func() (err error) {
 				c, err = net.Dial("udp", netip.AddrPortFrom(vip, echoPort).String())
 				return err
 			}))
@@ -59,7 +59,7 @@ func (s *site) echo(c net.Conn, size int) (server string) {
 	sent, buffer := lab.Pattern(0, size), make([]byte, 2*size)
 	s.await("a datagram comes back", func() bool {
 		_, _ = c.Write(sent) // it may report an ICMP error about an earlier one
-		harness.Must(s.t, c.SetReadDeadline(time.Now().Add(time.Second)))
+		must.NoError(s.t, c.SetReadDeadline(time.Now().Add(time.Second)))
 		n, _ := c.Read(buffer)
 		server, _, _ = strings.Cut(string(buffer[:n]), " ")
 		return bytes.HasSuffix(buffer[:n], sent)

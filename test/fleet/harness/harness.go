@@ -36,14 +36,6 @@ func run(m *testing.M) error {
 	return r.End()
 }
 
-// Must ends the test if err is not nil.
-func Must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // Eventually polls until complaint returns "". After Timeout, it ends the test with the last complaint.
 func Eventually(t testing.TB, complaint func() string) {
 	t.Helper()

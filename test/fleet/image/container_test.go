@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A host runs containers in the network namespace of a lab's director. Its folder stands for its file system.
@@ -32,14 +33,14 @@ func newHost(t *testing.T, l *lab.Lab, image string) *host {
 	run(t, "skopeo", "copy", "--insecure-policy", "--quiet", "oci-archive:"+image, layout)
 	run(t, "umoci", "unpack", "--image", strings.TrimPrefix(layout, "oci:"), h.bundle)
 	pins := h.path("/sys/fs/bpf") // as systemd mounts it
-	must(t, unix.Mount("bpf", pins, "bpf", 0, "mode=0700"))
-	t.Cleanup(func() { must(t, unix.Unmount(pins, unix.MNT_DETACH)) })
+	must.NoError(t, unix.Mount("bpf", pins, "bpf", 0, "mode=0700"))
+	t.Cleanup(func() { must.NoError(t, unix.Unmount(pins, unix.MNT_DETACH)) })
 	return h
 }
 
 // path creates a folder of the host, and returns where it really is.
 func (h *host) path(name string) string {
-	must(h.t, os.MkdirAll(h.folder+name, 0o755))
+	must.NoError(h.t, os.MkdirAll(h.folder+name, 0o755))
 	return h.folder + name
 }
 
@@ -47,7 +48,7 @@ func (h *host) path(name string) string {
 func (h *host) configure(s service) {
 	file := filepath.Join(h.bundle, "config.json")
 	text, err := os.ReadFile(file)
-	must(h.t, err)
+	must.NoError(h.t, err)
 	var spec struct {
 		Version string         `json:"ociVersion"`
 		Process map[string]any `json:"process"`
@@ -55,7 +56,7 @@ func (h *host) configure(s service) {
 		Mounts  []any          `json:"mounts"`
 		Linux   map[string]any `json:"linux"`
 	}
-	must(h.t, json.Unmarshal(text, &spec))
+	must.NoError(h.t, json.Unmarshal(text, &spec))
 	var capabilities []string
 	for _, name := range s.Capabilities {
 		capabilities = append(capabilities, "CAP_"+name)
@@ -72,8 +73,8 @@ func (h *host) configure(s service) {
 		{"type": "pid"}, {"type": "ipc"}, {"type": "mount"}, {"type": "network", "path": "/run/netns/" + h.lab.Namespace(lab.Director)},
 	}}
 	text, err = json.Marshal(spec)
-	must(h.t, err)
-	must(h.t, os.WriteFile(file, text, 0o644))
+	must.NoError(h.t, err)
+	must.NoError(h.t, os.WriteFile(file, text, 0o644))
 }
 
 // A container is a running director.
@@ -94,7 +95,7 @@ func (h *host) start(s service) *container {
 	c := &container{host: h, name: fmt.Sprint(h.lab.Config.Name, "-", h.count)}
 	c.runc = h.command("run", "--bundle", h.bundle, c.name)
 	c.runc.Stdout, c.runc.Stderr = &c.log, &c.log
-	must(h.t, c.runc.Start())
+	must.NoError(h.t, c.runc.Start())
 	h.t.Cleanup(func() {
 		_ = h.command("delete", "--force", c.name).Run() // it may have ended
 		_ = c.runc.Wait()
@@ -107,7 +108,7 @@ func (h *host) start(s service) *container {
 
 // stop sends a signal to the director, and returns its exit status.
 func (c *container) stop(signal string) int {
-	must(c.t, c.command("kill", c.name, signal).Run())
+	must.NoError(c.t, c.command("kill", c.name, signal).Run())
 	_ = c.runc.Wait() // the status is returned
 	return c.runc.ProcessState.ExitCode()
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A service is what an example says about the director's container.
@@ -26,8 +27,8 @@ func (s service) probe() []string { return s.Healthcheck.Test[1:] }
 
 func readExample(t *testing.T, name string, into any) {
 	text, err := os.ReadFile("../../../deploy/container/" + name)
-	must(t, err)
-	must(t, yaml.Unmarshal(text, into))
+	must.NoError(t, err)
+	must.NoError(t, yaml.Unmarshal(text, into))
 }
 
 func composeService(t *testing.T) service {

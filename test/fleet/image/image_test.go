@@ -18,9 +18,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/transfer"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-var must = harness.Must
 
 func TestMain(m *testing.M) { harness.Main(m) }
 
@@ -49,12 +48,12 @@ func TestImage(t *testing.T) {
 	run(t, "skopeo", "inspect", "docker-archive:"+image+":"+s.Image)
 
 	l, err := lab.Up(t.Context(), lab.Config{Name: leftover.Prefix() + "image", Program: harness.Program, Family: lab.V4})
-	must(t, err)
-	t.Cleanup(func() { must(t, l.Down()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, l.Down()) })
 	h, vip := newHost(t, l, image), netip.AddrPortFrom(l.Topology.VIPs[0], 80)
-	must(t, os.WriteFile(h.path("/etc/keepalived")+"/keepalived.conf", []byte(configuration(l, vip)), 0o644))
+	must.NoError(t, os.WriteFile(h.path("/etc/keepalived")+"/keepalived.conf", []byte(configuration(l, vip)), 0o644))
 	_, err = l.Exec(t.Context(), lab.Director, "ip", "address", "flush", "dev", "eth0", "to", vip.Addr().String()) // VRRP adds it
-	must(t, err)
+	must.NoError(t, err)
 
 	t.Log("without capabilities or sysctls, it is not ready, and says why")
 	weak := s
@@ -64,7 +63,7 @@ func TestImage(t *testing.T) {
 	c.stop("TERM")
 	c = h.start(s)
 	c.await(s.probe(), 1, "lo.")
-	must(t, l.Do(lab.Director, func() (err error) {
+	must.NoError(t, l.Do(lab.Director, func() (err error) {
 		for _, name := range []string{"ipv4/conf/lo/forwarding", "ipv6/conf/lo/forwarding", "ipv4/conf/lo/accept_local", "ipv4/conf/lo/route_localnet"} {
 			err = errors.Join(err, sysctl.Set("net/"+name, "1"))
 		}
@@ -74,7 +73,7 @@ func TestImage(t *testing.T) {
 
 	transfers := transfer.New(l, 100, vip)
 	defer transfers.Close()
-	must(t, transfers.Fill(t.Context()))
+	must.NoError(t, transfers.Fill(t.Context()))
 	for _, signal := range []string{"TERM", "KILL"} {
 		t.Logf("the container is replaced after SIG%s", signal)
 		if status := c.stop(signal); signal == "TERM" && status != 0 {
@@ -95,7 +94,7 @@ func TestImage(t *testing.T) {
 	}
 
 	t.Log("the new container can change the pool")
-	must(t, l.KillServer(t.Context(), lab.Servers[0]))
+	must.NoError(t, l.KillServer(t.Context(), lab.Servers[0]))
 	c.await([]string{"ipvsadm", "-e", "-t", vip.String(), "-r", l.Topology.Addr(lab.Servers[0], lab.V4).String()}, 255, "No such destination")
 	c.await(s.probe(), 0, "ready")
 }

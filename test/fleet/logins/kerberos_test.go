@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/drover-lvs/drover/test/fleet/harness"
 	"github.com/drover-lvs/drover/test/fleet/logins/company"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const ticketRoute = "POST /console/login/kerberos"
@@ -57,7 +57,7 @@ func testTickets(t *testing.T, c *company.Company) {
 	token := regexp.MustCompile(`(?i)> authorization: Negotiate (\S+)`).FindStringSubmatch(first)[1]
 	refused(send(s.browser(), token), "replay")
 	raw, err := base64.StdEncoding.DecodeString(token)
-	harness.Must(t, err)
+	must.NoError(t, err)
 	raw[len(raw)-1]++
 	refused(send(s.browser(), base64.StdEncoding.EncodeToString(raw)), "not valid")
 	office := s.browser()

@@ -23,6 +23,7 @@ import (
 
 	"github.com/drover-lvs/drover/test/fleet/harness"
 	"github.com/drover-lvs/drover/test/fleet/logins/company"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const password = company.Password
@@ -46,8 +47,8 @@ func TestLogins(t *testing.T) {
 // serveDirector stands in for the director. It answers with the caller that its audit trail would name.
 func serveDirector(t *testing.T, c *company.Company) {
 	l, err := net.Listen("unix", c.File("director.sock"))
-	harness.Must(t, err)
-	harness.Must(t, os.Chmod(c.File("director.sock"), 0o666))
+	must.NoError(t, err)
+	must.NoError(t, os.Chmod(c.File("director.sock"), 0o666))
 	server := &http.Server{ReadHeaderTimeout: harness.Timeout, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(w, "#", r.Header.Get("Drover-User"), r.Header.Get("Drover-Role"))
 	})}
@@ -70,7 +71,7 @@ func newSite(t *testing.T, c *company.Company, servers []string, lines ...string
 	s := &site{Console: c.NewConsole(t, c.Settings(servers, lines...)), t: t, company: c}
 	var setup struct{ Token string }
 	out, _ := s.Shell("setup", "--json")
-	harness.Must(t, json.Unmarshal([]byte(out), &setup))
+	must.NoError(t, json.Unmarshal([]byte(out), &setup))
 	s.browser().logIn("wrong_login", "ann", password) // a local administrator comes first
 	s.admin = s.browser().want("200", "POST /console/setup", "token", setup.Token, "user", "admin", "password", localPassword)
 	return s
@@ -158,7 +159,7 @@ func answer[T any](b *browser, route string, pairs ...any) (out T) {
 	b.site.t.Helper()
 	got := b.call(route, pairs...)
 	has(b.site.t, got, "200")
-	harness.Must(b.site.t, json.Unmarshal([]byte(got[4:]), &out))
+	must.NoError(b.site.t, json.Unmarshal([]byte(got[4:]), &out))
 	return out
 }
 
@@ -172,7 +173,7 @@ func (b *browser) program(name, role string) *browser {
 // enrol turns two-factor login on, and returns the recovery codes.
 func (b *browser) enrol() []string {
 	code, err := totp.GenerateCode(answer[struct{ Key string }](b, "POST /console/totp/key").Key, time.Now().Add(30*time.Second))
-	harness.Must(b.site.t, err)
+	must.NoError(b.site.t, err)
 	b.want("wrong_password", "POST /console/totp/on", "password", "", "code", code)
 	return answer[[]string](b, "POST /console/totp/on", "password", password, "code", code)
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/test/fleet/harness"
 	"github.com/drover-lvs/drover/test/fleet/logins/company"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // testFrozen: a local login ends while the directory's logins from the same address still wait.
@@ -77,7 +77,7 @@ func testOutage(t *testing.T, c *company.Company) {
 	s.Configure(t, c.Settings(servers))
 	token.await("200", "GET /v1/whoami")
 
-	harness.Must(t, os.Remove(s.Configure(t, "")))
+	must.NoError(t, os.Remove(s.Configure(t, "")))
 	token.await("401", "GET /v1/whoami")
 	s.browser().logIn("wrong_login", "ann", password)
 }
@@ -95,9 +95,9 @@ func testCheckLogin(t *testing.T, c *company.Company) {
 	}
 
 	closed := c.Write(t, "closed", "x")
-	harness.Must(t, os.Chmod(closed, 0o600))
+	must.NoError(t, os.Chmod(closed, 0o600))
 	keys, err := os.ReadFile(c.File("console.keytab"))
-	harness.Must(t, err)
+	must.NoError(t, err)
 	with := func(line string) string { return c.Settings(servers, line) }
 	for _, row := range []struct{ settings, args, want string }{
 		{with(""), "out", "FAILED role the user is in no group"},

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const hosts = `rs1 A 198.51.100.11
@@ -70,20 +71,20 @@ zone "example.com" { type primary; file "zone"; };`, s.folder)))
 
 	t.Log("a change comes within the TTL, and the backup serves while the others are down")
 	zone("_http._tcp SRV 10 3 80 rs1\n_http._tcp SRV 10 0 8080 rs2\n_http._tcp SRV 20 2 80 rs3\n")
-	must(t, named.Process.Signal(syscall.SIGHUP))
+	must.NoError(t, named.Process.Signal(syscall.SIGHUP))
 	s.awaitBoth("11:80=3 12:8080=1 13:80=0")
 	for _, rs := range lab.Servers[:2] {
-		must(t, s.StopServer(t.Context(), rs))
+		must.NoError(t, s.StopServer(t.Context(), rs))
 	}
 	s.awaitBoth("13:80=2")
-	must(t, s.StartServer(t.Context(), lab.Servers[0]))
+	must.NoError(t, s.StartServer(t.Context(), lab.Servers[0]))
 	s.awaitBoth("11:80=3 13:80=0")
 
 	t.Log("a name that is gone, and a frozen server, change nothing")
 	zone("")
-	must(t, named.Process.Signal(syscall.SIGHUP))
+	must.NoError(t, named.Process.Signal(syscall.SIGHUP))
 	s.awaitFound(0, 3, "_http._tcp.example.com. does not exist")
-	must(t, named.Process.Signal(syscall.SIGSTOP))
+	must.NoError(t, named.Process.Signal(syscall.SIGSTOP))
 	s.awaitFound(0, 3, "no name server gives an answer")
 	s.awaitBoth("11:80=3 13:80=0")
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // targets returns a list in Prometheus's format for servers such as "11:80", or "11:80=WEIGHT".
@@ -78,9 +79,9 @@ func TestFile(t *testing.T) {
 	s.write("web.json", "")
 	s.awaitText("drover status", "web0  file  3 listed, 3 held, out of date", "app  file  3 listed, 3 held, out of date")
 	stop(s.proxy)
-	must(t, s.StopServer(t.Context(), lab.Director))
+	must.NoError(t, s.StopServer(t.Context(), lab.Director))
 	s.run("ipvsadm", "-C")
-	must(t, s.StartServer(t.Context(), lab.Director))
+	must.NoError(t, s.StartServer(t.Context(), lab.Director))
 	s.startProxy()
 	s.awaitBoth("12:8080=1 13:8080=1 13:80=1")
 	s.awaitAnswers("rs2 rs3")

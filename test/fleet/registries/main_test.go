@@ -21,6 +21,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/proxy"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -38,13 +39,6 @@ func TestMain(m *testing.M) {
 	os.Exit(leftover.Tests(m))
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // A site is a lab with a director and a proxy.
 type site struct {
 	*lab.Lab
@@ -59,8 +53,8 @@ func newSite(t *testing.T) *site { return &site{t: t, folder: t.TempDir()} }
 func (s *site) write(name, text string) string {
 	s.t.Helper()
 	path := filepath.Join(s.folder, name)
-	must(s.t, os.WriteFile(path+".new", []byte(text), 0o600))
-	must(s.t, os.Rename(path+".new", path))
+	must.NoError(s.t, os.WriteFile(path+".new", []byte(text), 0o600))
+	must.NoError(s.t, os.Rename(path+".new", path))
 	return path
 }
 
@@ -79,8 +73,8 @@ func (s *site) up(bodies ...string) {
 		Name: leftover.Prefix() + strings.ToLower(s.t.Name()[4:5]), Mode: lab.NAT, Family: lab.V4, Program: os.Getenv("DROVER"),
 		Keepalived: s.write("keepalived.conf", services+"drover {\n"+blocks+"}\n"),
 	})
-	must(s.t, err)
-	s.t.Cleanup(func() { must(s.t, s.Down()) })
+	must.NoError(s.t, err)
+	s.t.Cleanup(func() { must.NoError(s.t, s.Down()) })
 	s.startProxy()
 }
 
@@ -94,7 +88,7 @@ func (s *site) start(args ...string) *exec.Cmd {
 	var log strings.Builder
 	cmd := s.Command(context.Background(), args[0], args[1:]...)
 	cmd.Stdout, cmd.Stderr = &log, &log
-	must(s.t, s.Start(lab.Director, cmd))
+	must.NoError(s.t, s.Start(lab.Director, cmd))
 	s.t.Cleanup(func() {
 		if stop(cmd); s.t.Failed() {
 			s.t.Logf("%s:\n%s", args, log.String()[max(0, log.Len()-2000):])

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A service holds 1,024 servers, so the director has five blocks. The proxy has all servers in one pool.
@@ -45,7 +46,7 @@ func TestMany(t *testing.T) {
 	s.up(append(bodies, body("all", 6000))...)
 
 	var probes atomic.Int64 // of the servers that get no client
-	must(t, s.Do(lab.Servers[0], func() error {
+	must.NoError(t, s.Do(lab.Servers[0], func() error {
 		for i := range len(crowd) + 2*rounds {
 			l, err := net.Listen("tcp4", fmt.Sprint(":", firstPort+i))
 			if err != nil {
@@ -118,19 +119,19 @@ func (s *site) directorPID() int {
 // cpuTime reads the CPU clock of a process: see clock_getcpuclockid(3).
 func (s *site) cpuTime(pid int) time.Duration {
 	var used unix.Timespec
-	must(s.t, unix.ClockGettime(int32(^pid<<3|2), &used))
+	must.NoError(s.t, unix.ClockGettime(int32(^pid<<3|2), &used))
 	return time.Duration(used.Nano())
 }
 
 // ask returns the body of the answer to a request from a node.
 func (s *site) ask(node, address string) string {
 	var c net.Conn
-	must(s.t, s.Do(node, func() (err error) {
+	must.NoError(s.t, s.Do(node, func() (err error) {
 		c, err = net.DialTimeout("tcp", address, limit)
 		return err
 	}))
 	defer c.Close()
-	must(s.t, c.SetDeadline(time.Now().Add(limit)))
+	must.NoError(s.t, c.SetDeadline(time.Now().Add(limit)))
 	fmt.Fprint(c, "GET / HTTP/1.0\r\nHost: web\r\n\r\n")
 	answer, _ := io.ReadAll(c)
 	_, body, _ := strings.Cut(string(answer), "\r\n\r\n")

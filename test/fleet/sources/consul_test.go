@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 type consul struct {
@@ -32,7 +33,7 @@ func startConsul(s *site) *consul {
 func (c *consul) newToken(name, rules string) string {
 	c.do("PUT", "acl/policy", `{"Name":%q,"Rules":%q}`, name, rules)
 	var token struct{ SecretID string }
-	must(c.site.t, json.Unmarshal([]byte(c.do("PUT", "acl/token", `{"Policies":[{"Name":%q}]}`, name)), &token))
+	must.NoError(c.site.t, json.Unmarshal([]byte(c.do("PUT", "acl/token", `{"Policies":[{"Name":%q}]}`, name)), &token))
 	return token.SecretID
 }
 
@@ -91,8 +92,8 @@ func TestConsul(t *testing.T) {
 
 	s.step("down, while the director restarts")
 	c.kill()
-	must(t, s.StopServer(t.Context(), lab.Director))
-	must(t, s.StartServer(t.Context(), lab.Director))
+	must.NoError(t, s.StopServer(t.Context(), lab.Director))
+	must.NoError(t, s.StartServer(t.Context(), lab.Director))
 	s.awaitReport("web", "connection refused")
 	s.awaitPool("web", pool)
 

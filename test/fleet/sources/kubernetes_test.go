@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -69,7 +70,7 @@ func TestKubernetes(t *testing.T) {
 		"--listen-peer-urls=http://127.0.0.1:2380")
 	roots := x509.NewCertPool()
 	text, err := os.ReadFile(server + ".crt")
-	must(t, err)
+	must.NoError(t, err)
 	roots.AppendCertsFromPEM(text)
 	k := &kubernetes{api{site: s, url: apiServer, token: "root", tls: &tls.Config{RootCAs: roots}}}
 	startAPIServer := func() *peer {

@@ -23,6 +23,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // limit is the deadline of every wait. An API server takes most of a minute to start on a busy machine.
@@ -33,15 +34,13 @@ func TestMain(m *testing.M) {
 	harness.Main(m)
 }
 
-var must = harness.Must
-
 // installed returns the folder of "programs" or of "dubbo", and installs them first if need be.
 func installed(t *testing.T, what string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "../../../scripts/registries.sh", what)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
-	must(t, err)
+	must.NoError(t, err)
 	return strings.TrimSpace(string(out))
 }
 
@@ -49,8 +48,8 @@ func installed(t *testing.T, what string) string {
 func write(t *testing.T, folder, name, text string) string {
 	t.Helper()
 	path := filepath.Join(folder, name)
-	must(t, os.WriteFile(path+".new", []byte(text), 0o600))
-	must(t, os.Rename(path+".new", path))
+	must.NoError(t, os.WriteFile(path+".new", []byte(text), 0o600))
+	must.NoError(t, os.Rename(path+".new", path))
 	return path
 }
 
@@ -64,11 +63,11 @@ type peer struct {
 func (s *site) start(node string, args ...string) *peer {
 	s.t.Helper()
 	log, err := os.CreateTemp(s.folder, "log")
-	must(s.t, err)
+	must.NoError(s.t, err)
 	defer log.Close()
 	p := &peer{t: s.t, cmd: s.Command(context.Background(), args[0], args[1:]...), log: log.Name()}
 	p.cmd.Stdout, p.cmd.Stderr = log, log
-	must(s.t, s.Start(node, p.cmd))
+	must.NoError(s.t, s.Start(node, p.cmd))
 	s.t.Cleanup(func() {
 		if p.kill(); s.t.Failed() {
 			text := p.output()
@@ -83,7 +82,7 @@ func (p *peer) output() string {
 	return string(text)
 }
 
-func (p *peer) signal(s syscall.Signal) { must(p.t, p.cmd.Process.Signal(s)) }
+func (p *peer) signal(s syscall.Signal) { must.NoError(p.t, p.cmd.Process.Signal(s)) }
 
 // kill does nothing if the peer has been killed before.
 func (p *peer) kill() {
@@ -136,7 +135,7 @@ func (a *api) try(method, path, body string) (string, error) {
 func (a *api) do(method, path, format string, values ...any) string {
 	a.t.Helper()
 	answer, err := a.try(method, path, fmt.Sprintf(format, values...))
-	must(a.t, err)
+	must.NoError(a.t, err)
 	return answer
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/fleet/harness"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -52,8 +53,8 @@ func newSite(t *testing.T, folder string, blocks ...block) *site {
 		Name: leftover.Prefix() + strings.ToLower(t.Name()[4:5]), Mode: lab.NAT, Family: lab.V4, Program: harness.Program,
 		Keepalived: write(t, folder, "keepalived.conf", services.String()+"drover {\n"+discover.String()+"}\n"),
 	})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Down()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, s.Down()) })
 	s.run("rs2", "ip", "route", "add", "local", servers+"128/25", "dev", "lo")
 	return s
 }
@@ -68,7 +69,7 @@ func (s *site) run(node string, args ...string) string {
 	ctx, cancel := context.WithTimeout(s.t.Context(), limit)
 	defer cancel()
 	out, err := s.Exec(ctx, node, args...)
-	must(s.t, err)
+	must.NoError(s.t, err)
 	return string(out)
 }
 
@@ -117,7 +118,7 @@ func (s *site) awaitPool(name, want string) {
 func (s *site) report(name string) string {
 	out, _ := s.Exec(s.t.Context(), lab.Director, "drover", "status", "--json") // the exit status is the verdict
 	var snapshot struct{ Discover []status.Discovery }
-	must(s.t, json.Unmarshal(out, &snapshot))
+	must.NoError(s.t, json.Unmarshal(out, &snapshot))
 	for _, d := range snapshot.Discover {
 		if d.Name != name {
 			continue
@@ -182,7 +183,7 @@ func (s *site) signalDirector(signal syscall.Signal) {
 	s.t.Helper()
 	for _, p := range s.Status().Processes {
 		if p.Node == lab.Director && p.Alive {
-			must(s.t, syscall.Kill(p.PID, signal))
+			must.NoError(s.t, syscall.Kill(p.PID, signal))
 		}
 	}
 }

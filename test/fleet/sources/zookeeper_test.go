@@ -18,6 +18,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const zooKeeperAt = "127.0.0.1:2181"
@@ -42,7 +43,7 @@ func startZooKeeper(s *site) *zooKeeper {
 	s.await("zk_global_sessions", z.metrics)
 	var err error
 	z.client, _, err = zk.Connect([]string{zooKeeperAt}, limit, zk.WithDialer(s.dial), zk.WithLogger(z))
-	must(s.t, err)
+	must.NoError(s.t, err)
 	s.t.Cleanup(z.client.Close)
 	return z
 }
@@ -68,7 +69,7 @@ func (z *zooKeeper) create(node, data string, acl []zk.ACL) {
 		z.create(path.Dir(node), "", everyone)
 		_, err = z.client.Create(node, []byte(data), 0, acl)
 	}
-	must(z.site.t, err)
+	must.NoError(z.site.t, err)
 }
 
 var everyone = zk.WorldACL(zk.PermAll)
@@ -137,7 +138,7 @@ func TestZooKeeper(t *testing.T) {
 
 	s.step("living providers vanish")
 	for _, node := range append([]string{"/services/shop/" + servers + "11:50051"}, nodes...) {
-		must(t, z.client.Delete(node, -1))
+		must.NoError(t, z.client.Delete(node, -1))
 	}
 	s.awaitReport("shop", "held "+servers+"13")
 
@@ -213,12 +214,12 @@ func manyProviders(z *zooKeeper) {
 				&zk.CreateRequest{Path: fmt.Sprint("/services/many/", i), Data: []byte(instance(address, port, 1)), Acl: everyone})
 		}
 		_, err := z.client.Multi(requests...)
-		must(s.t, err)
+		must.NoError(s.t, err)
 	}
 	s.signalDirector(syscall.SIGCONT)
 	s.quickAmongMany(func(weight int) {
 		_, err := z.client.Set("/services/many/one", []byte(instance(servers+"11", 80, weight)), -1)
-		must(s.t, err)
+		must.NoError(s.t, err)
 	})
 	started := 0
 	s.quickAmongMany(func(weight int) {

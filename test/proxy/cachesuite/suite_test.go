@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -39,10 +40,10 @@ func TestSlowCacheSuite(t *testing.T) {
 	suite := exec.CommandContext(ctx, "node", "--no-warnings", "run.mjs", unpack(t))
 	suite.Stderr = os.Stderr
 	in, err := suite.StdinPipe()
-	must(t, err)
+	must.NoError(t, err)
 	out, err := suite.StdoutPipe()
-	must(t, err)
-	must(t, suite.Start())
+	must.NoError(t, err)
+	must.NoError(t, suite.Start())
 	lines := bufio.NewScanner(out)
 	if !lines.Scan() {
 		t.Fatal("the suite's server does not start: ", suite.Wait())
@@ -55,7 +56,7 @@ func TestSlowCacheSuite(t *testing.T) {
 			ID, Suite, Kind, Result string
 			Passed                  bool
 		}
-		must(t, json.Unmarshal(lines.Bytes(), &test))
+		must.NoError(t, json.Unmarshal(lines.Bytes(), &test))
 		total[test.Kind]++
 		total[test.Suite]++
 		switch {
@@ -67,7 +68,7 @@ func TestSlowCacheSuite(t *testing.T) {
 			t.Logf("%s: %s", test.ID, test.Result)
 		}
 	}
-	must(t, suite.Wait())
+	must.NoError(t, suite.Wait())
 	t.Logf("passed: %d of %d required, %d of %d optimal", passed["required"], total["required"], passed["optimal"], total["optimal"])
 	if passed["required"] < leastRequired || slices.ContainsFunc(wholeSuites, func(name string) bool { return total[name] == 0 }) {
 		t.Errorf("want at least %d required tests, and the suites %v", leastRequired, wholeSuites)
@@ -77,12 +78,12 @@ func TestSlowCacheSuite(t *testing.T) {
 // startProxy serves a cache in front of a local port, and returns its URL.
 func startProxy(t *testing.T, port string) string {
 	c, _, err := proxyconf.Parse("suite.conf", "drover {\n pool suite { real_server 127.0.0.1 "+port+" }\n site * {\n pool suite\n cache\n }\n}")
-	must(t, err)
+	must.NoError(t, err)
 	pools := upstream.New(upstream.Options{})
 	handler := forward.New(forward.Options{Pools: pools})
 	t.Cleanup(handler.Close)
 	prepared, err := handler.Prepare(c)
-	must(t, err)
+	must.NoError(t, err)
 	pools.Set(c.Pools)
 	handler.Set(prepared)
 	server := httptest.NewUnstartedServer(handler.Listener(c.Sites[0].Listen[0]))
@@ -95,9 +96,9 @@ func startProxy(t *testing.T, port string) string {
 // unpack returns a folder with the packages. It fetches each of them once.
 func unpack(t *testing.T) string {
 	caches, err := os.UserCacheDir()
-	must(t, err)
+	must.NoError(t, err)
 	downloads, folder := filepath.Join(caches, "drover", "npm"), t.TempDir()
-	must(t, os.MkdirAll(downloads, 0o755))
+	must.NoError(t, os.MkdirAll(downloads, 0o755))
 	for _, p := range packages {
 		archive := filepath.Join(downloads, p.name+"-"+p.version+".tgz")
 		intact := func() bool {
@@ -110,7 +111,7 @@ func unpack(t *testing.T) string {
 		if !intact() {
 			t.Fatalf("%s does not have the SHA-256 %s", archive, p.sha256)
 		}
-		must(t, os.Mkdir(filepath.Join(folder, p.name), 0o755))
+		must.NoError(t, os.Mkdir(filepath.Join(folder, p.name), 0o755))
 		run(t, filepath.Join(folder, p.name), "tar", "--strip-components=1", "--no-same-owner", "-xzf", archive)
 	}
 	return folder
@@ -121,12 +122,5 @@ func run(t *testing.T, folder, program string, args ...string) {
 	cmd.Dir = folder
 	if output, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", cmd, err, output)
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/mdlayher/packet"
-	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A heardAdvert is an advert that went over the segment.
@@ -29,15 +29,7 @@ func (d *duo) listen() <-chan heardAdvert {
 	d.t.Helper()
 	all := make(chan heardAdvert, 10_000)
 	var conn *packet.Conn
-	err := namespace.OnOwnThread(func() error {
-		ns, err := netns.GetFromName(d.node("segment"))
-		if err != nil {
-			return err
-		}
-		defer ns.Close()
-		if err := netns.Set(ns); err != nil {
-			return err
-		}
+	err := links.InNamed(d.node("segment"), func() error {
 		bridge, err := net.InterfaceByName("br0")
 		if err != nil {
 			return err
@@ -45,9 +37,7 @@ func (d *duo) listen() <-chan heardAdvert {
 		conn, err = packet.Listen(bridge, packet.Raw, unix.ETH_P_IP, nil)
 		return err
 	})
-	if err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, err)
 	d.t.Cleanup(func() { conn.Close() })
 	go func() {
 		frame := make([]byte, 2048)
@@ -138,9 +128,7 @@ func spread(took []float64) string {
 // fail takes the higher host's virtual router away, and gives what brings it back.
 func (d *duo) fail(how string) (undo func()) {
 	link := func(node, device, state string) {
-		if out, err := exec.Command("ip", "-n", d.node(node), "link", "set", device, state).CombinedOutput(); err != nil {
-			d.t.Fatalf("%v: %s", err, out)
-		}
+		must.Run(d.t, "ip", "-n", d.node(node), "link", "set", device, state)
 	}
 	switch how {
 	case "kill -9":

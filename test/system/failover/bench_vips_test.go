@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/mdlayher/packet"
-	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
+	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -75,9 +75,7 @@ func (d *duo) startWithVIPs(who string, n int) {
 	}
 	file, run := filepath.Join(d.folder, "vips.conf"), filepath.Join(d.folder, "run")
 	text := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 100\n" + more + "\n}\n" + services
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, os.WriteFile(file, []byte(text), 0o644))
 	cmd := exec.Command(system.Program(), "director", "-l", "-f", file)
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+run)
 	d.inside(low, cmd.Start)
@@ -93,20 +91,7 @@ func (d *duo) startWithVIPs(who string, n int) {
 // inside runs f in a node's network namespace.
 func (d *duo) inside(node string, f func() error) {
 	d.t.Helper()
-	err := namespace.OnOwnThread(func() error {
-		ns, err := netns.GetFromName(d.node(node))
-		if err != nil {
-			return err
-		}
-		defer ns.Close()
-		if err := netns.Set(ns); err != nil {
-			return err
-		}
-		return f()
-	})
-	if err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, links.InNamed(d.node(node), f))
 }
 
 func (d *duo) watchVIPs(held, released chan<- sighting) {

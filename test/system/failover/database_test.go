@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -54,9 +55,7 @@ virtual_server 192.0.2.100 3306 {
 func TestSlowHandoverOfWriterVIP(t *testing.T) {
 	tier.Slow(t)
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	if err := os.WriteFile(file, []byte(writerDirector), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(writerDirector), 0o644))
 	p := &pair{system.NewCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4, Directors: 2, OwnVRRP: true, Keepalived: file}), t}
 	for _, node := range lab.Directors {
 		p.holdWriterVIP(node)
@@ -113,14 +112,10 @@ func (p *pair) holdWriterVIP(node string) {
 	p.t.Helper()
 	folder := p.t.TempDir()
 	file := filepath.Join(folder, "drover.conf")
-	if err := os.WriteFile(file, fmt.Appendf(nil, writerAgent, folder), 0o644); err != nil {
-		p.t.Fatal(err)
-	}
+	must.NoError(p.t, os.WriteFile(file, fmt.Appendf(nil, writerAgent, folder), 0o644))
 	p.Run(node, "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2")
 	agent := p.Command(p.t.Context(), "drover", "agent", "-f", file, "--state", folder)
-	if err := p.Start(node, agent); err != nil {
-		p.t.Fatal(err)
-	}
+	must.NoError(p.t, p.Start(node, agent))
 	p.t.Cleanup(func() { _ = agent.Wait() }) // the test's context kills it
 	eventually(p.t, limit, func() string {
 		if p.Run(node, "sysctl -n net.ipv4.conf.eth0.accept_local") != "1\n" {

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -18,20 +19,14 @@ import (
 func (d *duo) keep(n, text string) {
 	d.t.Helper()
 	file := filepath.Join(d.folder, n+".conf")
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, os.WriteFile(file, []byte(text), 0o644))
 	log, err := os.Create(filepath.Join(d.folder, n+".log"))
-	if err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, err)
 	defer log.Close()
 	cmd := exec.Command("ip", "netns", "exec", d.node(n), system.Program(), "director", "-l", "-f", file)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+filepath.Join(d.folder, "run"))
-	if err := cmd.Start(); err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, cmd.Start())
 	d.runs[n] = cmd
 }
 

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 )
 
@@ -64,9 +65,7 @@ func newPair(t *testing.T, mode lab.Mode, routers string) *pair {
 		more[lab.V4], more[lab.V6] = "laddr_group_name local\n syn_proxy", "laddr_group_name local"
 	}
 	text += poolOf(cfg, lab.V4, more[lab.V4], 1, 2, 3) + poolOf(cfg, lab.V6, more[lab.V6], 1, 2, 3)
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	cfg.Keepalived = file
 	p := &pair{system.NewCluster(t, cfg), t}
 	t.Cleanup(func() {
@@ -115,9 +114,7 @@ func (p *pair) send(s unix.Signal) { p.Signal(p.Process(p.first()), s) }
 
 func (p *pair) startAgain() {
 	p.t.Helper()
-	if err := p.StartServer(p.t.Context(), p.first()); err != nil {
-		p.t.Fatal(err)
-	}
+	must.NoError(p.t, p.StartServer(p.t.Context(), p.first()))
 }
 
 // ports changes the switch ports of the first director; %s stands for the network.
@@ -173,9 +170,7 @@ func TestFailoverByHand(t *testing.T) {
 	p.Run(first, "drover failover VI_6 --back")
 	p.master(first)
 	serves()
-	if err := p.StopServer(t.Context(), other); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, p.StopServer(t.Context(), other))
 	eventually(t, limit, func() string {
 		out, err := p.Try(first, "drover failover VI_4")
 		if err == nil || !strings.Contains(err.Error(), "no messages arrive from another director") {

@@ -12,6 +12,8 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestDumps checks that the director writes the same files as keepalived on its signals, apart from times and counts.
@@ -30,9 +32,7 @@ func TestDumps(t *testing.T) {
 		" virtual_ipaddress {\n 192.0.2.104/24 brd +\n 192.0.2.105 scope link\n }\n}\n" +
 		"vrrp_instance VI_4 {\n interface eth0\n virtual_router_id 54\n advert_int 1\n virtual_ipaddress {\n fe80::100\n 2001:db8::100/64\n }\n}\n"
 	file := filepath.Join(d.folder, "dumps.conf")
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	t.Cleanup(func() { // what comes beside keepalived.data
 		for _, other := range []string{"parent", "check", "bfd"} {
 			_ = os.Remove("/tmp/keepalived_" + other + ".data")
@@ -49,18 +49,14 @@ func TestDumps(t *testing.T) {
 		to := d.runs[high].Process.Pid
 		if who == "keepalived" {
 			pid, err := os.ReadFile(filepath.Join(d.folder, "high.vrrp"))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			if to, err = strconv.Atoi(strings.TrimSpace(string(pid))); err != nil {
 				t.Fatal(err)
 			}
 		}
 		read := func(path string, s unix.Signal) string {
 			_ = os.Remove(path)
-			if err := unix.Kill(to, s); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, unix.Kill(to, s))
 			eventually(t, limit, func() string { // keepalived writes it piece by piece
 				if info, err := os.Stat(path); err != nil || info.Size() == 0 || hasOpen(to, info) {
 					return fmt.Sprintf("%s is not complete: %v", path, err)
@@ -68,9 +64,7 @@ func TestDumps(t *testing.T) {
 				return ""
 			})
 			text, err := os.ReadFile(path)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			_ = os.Remove(path)
 			return strings.TrimSpace(volatile.ReplaceAllString(strings.ReplaceAll(string(text), `\/`, "/"), "…")) // JSON has both forms
 		}

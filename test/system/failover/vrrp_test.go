@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/system"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -37,9 +38,7 @@ func newDuo(t *testing.T) *duo {
 	t.Helper()
 	name := system.LabPrefix() + strings.ToLower(strings.NewReplacer("/", "", "_", "", ",", "", " ", "").Replace(strings.TrimPrefix(t.Name(), "Test")))
 	folder, err := os.MkdirTemp("", "duo") // t.TempDir's has the test's name, and a socket's path has 107 bytes at most
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
 	d := &duo{t: t, name: name, folder: folder, runs: map[string]*exec.Cmd{}}
 	for _, n := range []string{"segment", high, low} {
@@ -69,9 +68,7 @@ func (d *duo) start(n, who, more string, priority int) {
 	d.t.Helper()
 	file := filepath.Join(d.folder, n+".conf")
 	text := fmt.Sprintf("global_defs {\n router_id %s\n}\nvrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority %d\n%s\n}\n", n, priority, more)
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, os.WriteFile(file, []byte(text), 0o644))
 	d.run(n, who, file)
 }
 
@@ -83,17 +80,13 @@ func (d *duo) run(n, who, file string) {
 		line = []string{"netns", "exec", d.node(n), "keepalived", "-n", "-l", "-P", "-f", file, "-p", pid("pid"), "-r", pid("vrrp"), "-b", pid("bfd")}
 	}
 	log, err := os.OpenFile(filepath.Join(d.folder, n+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
-	if err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, err)
 	defer log.Close()
 	cmd := exec.Command("ip", line...)
 	cmd.Stdout, cmd.Stderr = log, log
 	// keepalived would write its dumps into TMPDIR, and drover writes them where keepalived does without.
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+filepath.Join(d.folder, "run"), "TMPDIR=/tmp")
-	if err := cmd.Start(); err != nil {
-		d.t.Fatal(err)
-	}
+	must.NoError(d.t, cmd.Start())
 	d.runs[n] = cmd
 }
 
@@ -135,9 +128,7 @@ func (d *duo) pids(n string) (all []int) {
 	}
 	for text := range strings.FieldsSeq(string(out)) {
 		pid, err := strconv.Atoi(text)
-		if err != nil {
-			d.t.Fatal(err)
-		}
+		must.NoError(d.t, err)
 		all = append(all, pid)
 	}
 	return all
@@ -257,9 +248,7 @@ func TestVRRPGroup(t *testing.T) {
 	d := newDuo(t)
 	bad, told := filepath.Join(d.folder, "bad"), filepath.Join(d.folder, "told")
 	program := filepath.Join(d.folder, "program")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\necho \"$*\" >> "+told+"\n"), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\necho \"$*\" >> "+told+"\n"), 0o755))
 	text := "global_defs {\n script_user root\n}\nvrrp_script good {\n script \"/usr/bin/test ! -e " + bad + "\"\n interval 1\n fall 2\n}\n" +
 		"vrrp_sync_group VG {\n group {\n VI_1\n VI_2\n }\n notify " + program + "\n}\n" +
 		"vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n version 3\n advert_int 0.1\n track_script {\n good\n }\n notify " + program + "\n" +
@@ -268,9 +257,7 @@ func TestVRRPGroup(t *testing.T) {
 		"vrrp_instance VI_2 {\n interface eth0\n virtual_router_id 52\n version 3\n advert_int 0.1\n virtual_ipaddress {\n fe80::100/64\n 2001:db8::100/128\n }\n" +
 		" virtual_routes {\n 2001:db8:9::/64 via fe80::9 dev eth0\n }\n}\n"
 	file := filepath.Join(d.folder, "group.conf")
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 	has := func(want bool, when string) {
 		t.Helper()
 		for _, line := range []string{"-o address show to 192.0.2.100", "-o address show to 2001:db8::100", "route show 198.51.100.0/24", "rule show priority 1234", "-6 route show 2001:db8:9::/64"} {
@@ -285,20 +272,14 @@ func TestVRRPGroup(t *testing.T) {
 	}
 	d.run(high, "drover", file)
 	has(true, "MASTER")
-	if err := os.WriteFile(bad, nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(bad, nil, 0o644))
 	has(false, "the script fails")
-	if err := os.Remove(bad); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Remove(bad))
 	has(true, "it is well again")
 	d.end(high, unix.SIGTERM)
 	has(false, "stopped")
 	got, err := os.ReadFile(told)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, want := range []string{"INSTANCE VI_1 MASTER 100\n", "INSTANCE VI_1 FAULT 100\n", "GROUP VG MASTER 0\n", "GROUP VG FAULT 0\n", "INSTANCE VI_1 STOP 100\n"} {
 		if !strings.Contains(string(got), want) {
 			t.Errorf("the programs were not told %q:\n%s", want, got)

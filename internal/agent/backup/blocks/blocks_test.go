@@ -11,14 +11,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/drover-lvs/drover/test/must"
+)
 
 // filled returns blocks that each repeat one of the letters.
 func filled(letters string) (text string) {
@@ -30,7 +25,7 @@ func filled(letters string) (text string) {
 
 func read(t *testing.T, folder string) map[string]string {
 	all := map[string]string{}
-	must(t, fs.WalkDir(os.DirFS(folder), ".", func(path string, d fs.DirEntry, err error) error {
+	must.NoError(t, fs.WalkDir(os.DirFS(folder), ".", func(path string, d fs.DirEntry, err error) error {
 		data, _ := os.ReadFile(filepath.Join(folder, path)) // a folder has none
 		all[path] = fmt.Sprint(d.IsDir(), string(data))
 		return err
@@ -56,15 +51,15 @@ func TestChain(t *testing.T) {
 	} {
 		folder, next := t.TempDir(), filepath.Join(t.TempDir(), "data")
 		for name, text := range step.files {
-			must(t, os.MkdirAll(filepath.Dir(folder+"/"+name), 0o700))
+			must.NoError(t, os.MkdirAll(filepath.Dir(folder+"/"+name), 0o700))
 			if !strings.HasSuffix(name, "/") {
-				must(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
+				must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 			}
 		}
 		var packed bytes.Buffer
 		var err error
 		base, err = Pack(t.Context(), &packed, folder, base)
-		must(t, err)
+		must.NoError(t, err)
 		var members []string
 		in := tar.NewReader(bytes.NewReader(packed.Bytes()))
 		for h, err := in.Next(); err == nil; h, err = in.Next() {
@@ -73,7 +68,7 @@ func TestChain(t *testing.T) {
 		if diff := cmp.Diff(step.members, strings.Join(members, " ")); diff != "" {
 			t.Errorf("the members of archive %d (-want +got):\n%s", i, diff)
 		}
-		must(t, Unpack(&packed, next, restored))
+		must.NoError(t, Unpack(&packed, next, restored))
 		if restored = next; !cmp.Equal(read(t, folder), read(t, restored)) {
 			t.Fatalf("archive %d unpacks to other files", i)
 		}
@@ -84,8 +79,8 @@ func TestBadMembers(t *testing.T) {
 	for _, h := range []tar.Header{{Name: "../out@0"}, {Name: "..@0"}, {Name: "plain"}, {Name: "7"}, {Name: "a@-1"}, {Name: "a@0", Typeflag: tar.TypeSymlink, Linkname: "b"}} {
 		var packed bytes.Buffer
 		out := tar.NewWriter(&packed)
-		must(t, out.WriteHeader(&h))
-		must(t, out.Close())
+		must.NoError(t, out.WriteHeader(&h))
+		must.NoError(t, out.Close())
 		if err := Unpack(&packed, filepath.Join(t.TempDir(), "new"), t.TempDir()); err == nil || !strings.Contains(err.Error(), "expected") {
 			t.Errorf("%s: got %v", h.Name, err)
 		}

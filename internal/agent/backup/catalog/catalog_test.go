@@ -14,26 +14,20 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/binlog"
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
+	"github.com/drover-lvs/drover/test/must"
 )
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // stored returns a repository with the backups of a history. Each has the files data and notes.
 func stored(t *testing.T, c *Catalog) *archive.Repository {
 	place, err := store.Open(t.Context(), store.Config{Path: t.TempDir()})
-	must(t, err)
+	must.NoError(t, err)
 	r := &archive.Repository{Store: place}
 	for _, b := range c.Backups {
 		b.Files = &Files{Archive: archive.File{Name: b.ID + "/data"}, Notes: archive.File{Name: b.ID + "/notes"}}
 		for _, f := range b.Stored() {
-			must(t, r.Put(t.Context(), f.Name, strings.NewReader("")))
+			must.NoError(t, r.Put(t.Context(), f.Name, strings.NewReader("")))
 		}
-		must(t, b.Commit(t.Context(), r))
+		must.NoError(t, b.Commit(t.Context(), r))
 	}
 	return r
 }
@@ -60,14 +54,14 @@ func TestOnlyASoundBackupExpiresAnother(t *testing.T) {
 		r, name := stored(t, h), h.Backups[1].ID+"/"+row.file
 		switch content := row.content.(type) {
 		case nil:
-			must(t, r.Remove(t.Context(), name))
+			must.NoError(t, r.Remove(t.Context(), name))
 		case string:
-			must(t, r.Put(t.Context(), name, strings.NewReader(content)))
+			must.NoError(t, r.Put(t.Context(), name, strings.NewReader(content)))
 		default:
-			must(t, r.PutRecord(t.Context(), name, content))
+			must.NoError(t, r.PutRecord(t.Context(), name, content))
 		}
 		c, err := Load(t.Context(), r)
-		must(t, err)
+		must.NoError(t, err)
 		var states []string
 		for _, b := range c.Backups {
 			state := "valid"
@@ -98,7 +92,7 @@ func TestInterruptedRemovalLeavesNoBackup(t *testing.T) {
 		t.Errorf("got %v, want the store's error", err)
 	}
 	c, err := Load(t.Context(), r)
-	must(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff(&Catalog{Backups: []*Backup{}, Unfinished: []string{id}}, c); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -131,7 +125,7 @@ func (e early) List(ctx context.Context, folder string) ([]store.File, error) {
 func TestBackupThatEndsDuringLoadIsNotBroken(t *testing.T) {
 	h := history("F0")
 	c, err := Load(t.Context(), &archive.Repository{Store: early{stored(t, h).Store}})
-	must(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff(&Catalog{Backups: []*Backup{}, Unfinished: []string{h.Backups[0].ID}}, c); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -7,27 +7,23 @@ import (
 	_ "time/tzdata" // a small machine may have no zones
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func berlin(t *testing.T, text string) time.Time {
 	t.Helper()
 	zone, err := time.LoadLocation("Europe/Berlin")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	at, err := time.ParseInLocation("2006-01-02 15:04", text, zone)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return at
 }
 
 func parsed(t *testing.T, text string) When {
 	t.Helper()
 	w, err := Parse(strings.Fields(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return w
 }
 

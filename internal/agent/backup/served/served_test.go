@@ -15,14 +15,9 @@ import (
 	"time"
 
 	"github.com/pkg/sftp"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/drover-lvs/drover/test/must"
+)
 
 func same[T comparable](t *testing.T, got, want T) {
 	t.Helper()
@@ -38,13 +33,13 @@ type client struct {
 
 func connect(t *testing.T, folder string) client {
 	f, err := Open(folder)
-	must(t, err)
+	must.NoError(t, err)
 	ours, theirs := net.Pipe()
 	done := make(chan error)
 	go func() { done <- f.Serve(theirs, func(request string) []byte { return []byte("pruned " + request) }) }()
 	c, err := sftp.NewClientPipe(ours, ours)
-	must(t, err)
-	t.Cleanup(func() { must(t, errors.Join(c.Close(), <-done, f.Close())) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, errors.Join(c.Close(), <-done, f.Close())) })
 	return client{c, f}
 }
 
@@ -87,7 +82,7 @@ func refused(t *testing.T, requests map[string]error) {
 // content returns NAME=TEXT for each file below a folder.
 func content(t *testing.T, folder string) string {
 	var all []string
-	must(t, fs.WalkDir(os.DirFS(folder), ".", func(name string, e fs.DirEntry, err error) error {
+	must.NoError(t, fs.WalkDir(os.DirFS(folder), ".", func(name string, e fs.DirEntry, err error) error {
 		if err == nil && e.Type().IsRegular() && name != PolicyName {
 			text, _ := os.ReadFile(folder + "/" + name)
 			all = append(all, name+"="+string(text))
@@ -99,10 +94,10 @@ func content(t *testing.T, folder string) string {
 
 func TestKeyReachesOnlyItsRepository(t *testing.T) {
 	home := t.TempDir()
-	must(t, errors.Join(os.MkdirAll(home+"/site/.ssh", 0o700), os.Mkdir(home+"/site2", 0o700), os.Symlink("../site2", home+"/site/link"),
+	must.NoError(t, errors.Join(os.MkdirAll(home+"/site/.ssh", 0o700), os.Mkdir(home+"/site2", 0o700), os.Symlink("../site2", home+"/site/link"),
 		os.WriteFile(home+"/site2/f", []byte("other"), 0o600), os.WriteFile(home+"/site/.ssh/f", []byte("key"), 0o600)))
 	c := connect(t, home+"/site")
-	must(t, errors.Join(c.put("d/old", "long"), c.write("d/old", "1"), c.Rename("d/old", home+"/site/f"), c.put("d/f", ""), c.RemoveAll("d")))
+	must.NoError(t, errors.Join(c.put("d/old", "long"), c.write("d/old", "1"), c.Rename("d/old", home+"/site/f"), c.put("d/f", ""), c.RemoveAll("d")))
 	for _, at := range []string{home + "/site2", "../site2", "link", ".ssh"} {
 		refused(t, map[string]error{
 			"read " + at: failure(c.read(at + "/f")), "list " + at: failure(c.ReadDir(at)), "stat " + at: failure(c.Stat(at + "/f")),
@@ -110,30 +105,30 @@ func TestKeyReachesOnlyItsRepository(t *testing.T) {
 			"rename to " + at: c.Rename("f", at+"/f"), "rename from " + at: c.Rename(at+"/f", "g"),
 		})
 	}
-	must(t, c.MkdirAll(strings.Repeat("d/", maxDepth)))
+	must.NoError(t, c.MkdirAll(strings.Repeat("d/", maxDepth)))
 	refused(t, map[string]error{
 		"symlink": c.Symlink(home+"/site/f", "g"), "link": c.Link("f", "g"), "setuid": c.Chmod("f", fs.ModeSetuid|0o755), "chown": c.Chown("f", 1, 1),
 		"policy": c.write(PolicyName, ""), "prune": failure(c.read(PruneName)), "deep": c.Mkdir(strings.Repeat("d/", maxDepth+1)),
 	})
 	same(t, content(t, home), "site/.ssh/f=key site/f=1 site2/f=other")
 	listed, err := c.ReadDir(".")
-	must(t, err)
+	must.NoError(t, err)
 	same(t, len(listed), 3)
 	room, err := c.StatVFS(".")
-	must(t, err)
+	must.NoError(t, err)
 	same(t, room.FreeSpace() > 0, true)
 }
 
 func TestAppendOnlyKeepsFinishedFiles(t *testing.T) {
 	folder := t.TempDir()
 	c, other := connect(t, folder), connect(t, folder)
-	must(t, errors.Join(c.put("b/data", "good"), c.put("b/backup.json", "good"), c.put("binlog/log.json", "good")))
+	must.NoError(t, errors.Join(c.put("b/data", "good"), c.put("b/backup.json", "good"), c.put("binlog/log.json", "good")))
 	early, err := c.OpenFile("b/data", os.O_WRONLY)
-	must(t, err)
-	must(t, other.folder.SetDays(1))
+	must.NoError(t, err)
+	must.NoError(t, other.folder.SetDays(1))
 	held, err := c.Create("b/more.partial")
-	must(t, err)
-	must(t, errors.Join(other.put("b/more", "good"), other.write("b/more.partial", ""), c.Mkdir("d.partial")))
+	must.NoError(t, err)
+	must.NoError(t, errors.Join(other.put("b/more", "good"), other.write("b/more.partial", ""), c.Mkdir("d.partial")))
 	refused(t, map[string]error{
 		"remove": c.Remove("b/data"), "rmdir of a file": c.RemoveDirectory("b/data"), "rmdir": c.RemoveDirectory("b"),
 		"open": failure(c.OpenFile("b/data", os.O_WRONLY)), "overwrite": c.write("b/data", ""), "truncate": c.Truncate("b/data", 0),
@@ -142,34 +137,34 @@ func TestAppendOnlyKeepsFinishedFiles(t *testing.T) {
 		"chmod": c.Chmod("b", 0), "backdate": c.Chtimes("b/data", time.Unix(1, 0), time.Unix(1, 0)), "end the policy": c.Remove(PolicyName),
 		"a handle from before the policy": failure(early.Write([]byte("bad"))), "a handle from before the rename": failure(held.Write([]byte("bad"))),
 	})
-	must(t, errors.Join(early.Close(), held.Close(), c.Remove("b/more.partial"), c.RemoveDirectory("d.partial")))
+	must.NoError(t, errors.Join(early.Close(), held.Close(), c.Remove("b/more.partial"), c.RemoveDirectory("d.partial")))
 	same(t, errors.Is(c.Remove("b/missing"), fs.ErrNotExist), true)
 	same(t, content(t, folder), "b/backup.json=good b/data=good b/more=good binlog/log.json=good")
 	answer, err := c.read(PruneName + "all")
-	must(t, cmp.Or(err, failure(c.Stat(PruneName+"all"))))
+	must.NoError(t, cmp.Or(err, failure(c.Stat(PruneName+"all"))))
 	same(t, answer, "pruned all")
-	must(t, errors.Join(other.folder.SetDays(0), c.Remove("b/data")))
+	must.NoError(t, errors.Join(other.folder.SetDays(0), c.Remove("b/data")))
 }
 
 func TestRewindUndoesWhatAServerWrote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		folder, start := t.TempDir(), time.Now()
 		c := connect(t, folder)
-		must(t, errors.Join(os.Chown(folder, 7, 8), c.folder.SetDays(1), c.write("early.partial", "forged"), c.write("old.partial", "")))
-		must(t, os.Chtimes(folder+"/old.partial", start, start))
+		must.NoError(t, errors.Join(os.Chown(folder, 7, 8), c.folder.SetDays(1), c.write("early.partial", "forged"), c.write("old.partial", "")))
+		must.NoError(t, os.Chtimes(folder+"/old.partial", start, start))
 		for _, text := range []string{"1", "2", "bad"} {
 			for _, name := range []string{"b/verified.json", "binlog/piece", "servers/a"} {
-				must(t, errors.Join(c.put(name, "between checkpoints"), c.put(name, text)))
+				must.NoError(t, errors.Join(c.put(name, "between checkpoints"), c.put(name, text)))
 			}
 			time.Sleep(Interval)
 		}
-		must(t, errors.Join(c.Remove("binlog/piece"), c.Rename("early.partial", "early")))
+		must.NoError(t, errors.Join(c.Remove("binlog/piece"), c.Rename("early.partial", "early")))
 		rewound := func(after time.Duration) string {
 			into := t.TempDir() + "/new"
-			must(t, c.folder.Rewind(start.Add(after), into))
+			must.NoError(t, c.folder.Rewind(start.Add(after), into))
 			same(t, errors.Is(c.folder.Rewind(start, into), fs.ErrExist), true)
 			info, err := os.Stat(into)
-			must(t, err)
+			must.NoError(t, err)
 			same(t, info.Sys().(*syscall.Stat_t).Uid, 7)
 			return content(t, into)
 		}
@@ -178,7 +173,7 @@ func TestRewindUndoesWhatAServerWrote(t *testing.T) {
 		same(t, rewound(3*Interval), "b/verified.json=bad binlog/piece=bad servers/a=bad")
 		same(t, rewound(4*Interval), "b/verified.json=bad early=forged servers/a=bad")
 		same(t, strings.Contains(content(t, folder), "between"), false)
-		must(t, c.folder.Forget(start.Add(2*Interval)))
+		must.NoError(t, c.folder.Forget(start.Add(2*Interval)))
 		same(t, rewound(Interval), "")
 		same(t, rewound(2*Interval), "b/verified.json=2 binlog/piece=2 servers/a=2")
 	})
@@ -187,11 +182,11 @@ func TestRewindUndoesWhatAServerWrote(t *testing.T) {
 func TestMoreDaysBringNoHistoryBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, start := connect(t, t.TempDir()).folder, time.Now()
-		must(t, f.SetDays(1))
+		must.NoError(t, f.SetDays(1))
 		time.Sleep(72 * time.Hour)
-		must(t, f.SetDays(30))
+		must.NoError(t, f.SetDays(30))
 		p, err := f.Policy()
-		must(t, err)
+		must.NoError(t, err)
 		same(t, p.Reach().Sub(start), 48*time.Hour)
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // quick finds a stall soon. It leaves the mock time to check a whole part, also under the race detector on a slow machine.
@@ -24,7 +26,7 @@ type proxy struct {
 
 func newProxy(t *testing.T, to string) *proxy {
 	l, err := net.Listen("tcp", "192.0.2.1:0")
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { l.Close() })
 	p := &proxy{address: l.Addr().String()}
 	go func() {
@@ -80,7 +82,7 @@ func (p *proxy) pass(to, from net.Conn) {
 func resumes(t *testing.T, s Store, p *proxy, size int64) {
 	for name, fault := range map[string]func(){"break": func() {}, "stall": func() { <-t.Context().Done() }} {
 		for _, transfer := range []func(){
-			func() { must(t, s.Put(t.Context(), name, noise(size))) },
+			func() { must.NoError(t, s.Put(t.Context(), name, noise(size))) },
 			func() { has(t, s, name, noise(size)) },
 		} {
 			var struck atomic.Bool
@@ -91,7 +93,7 @@ func resumes(t *testing.T, s Store, p *proxy, size int64) {
 			}
 		}
 		lists(t, s, "", File{name, size})
-		must(t, s.Remove(t.Context(), name))
+		must.NoError(t, s.Remove(t.Context(), name))
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -31,7 +32,7 @@ func TestSlowS3RepeatsOnlyOnePart(t *testing.T) {
 	s := opened(t, c)
 	const size = partSize + smallFile
 	p.after(partSize+smallFile/2, func() {})
-	must(t, s.Put(t.Context(), "file", noise(size)))
+	must.NoError(t, s.Put(t.Context(), "file", noise(size)))
 	if sent := p.passed.Load(); sent > size+smallFile {
 		t.Errorf("sent %d bytes for a file of %d", sent, size)
 	}
@@ -42,7 +43,7 @@ func TestS3Download(t *testing.T) {
 	c, p := new(mockS3).start(t)
 	s := opened(t, c)
 	const size = 1 << 20
-	must(t, s.Put(t.Context(), "file", noise(size)))
+	must.NoError(t, s.Put(t.Context(), "file", noise(size)))
 
 	before := p.passed.Load()
 	p.after(size*3/4, func() {})
@@ -57,7 +58,7 @@ func TestS3Download(t *testing.T) {
 		}
 	})
 	r, err := s.Get(t.Context(), "file")
-	must(t, err)
+	must.NoError(t, err)
 	defer r.Close()
 	if _, err := io.Copy(io.Discard, r); !errors.Is(err, errReplaced) {
 		t.Errorf("the file was replaced half-way: %v", err)
@@ -75,7 +76,7 @@ func TestS3Busy(t *testing.T) {
 	waits := opened(t, c)
 	givesUp := openedWith(t, c, timeouts{stall: time.Minute, flush: time.Minute, retry: time.Millisecond})
 	setBusy(4)
-	must(t, waits.Put(t.Context(), "file", noise(1)))
+	must.NoError(t, waits.Put(t.Context(), "file", noise(1)))
 	setBusy(1000)
 	if err := givesUp.Put(t.Context(), "file", noise(1)); err == nil || !strings.Contains(err.Error(), "gave up") {
 		t.Errorf("a service that stays busy: %v", err)

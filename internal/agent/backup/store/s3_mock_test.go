@@ -18,6 +18,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A mockS3 has the bucket "site", and the faults that a real gateway can't be made to have. TestS3 uses a real one.
@@ -45,7 +47,7 @@ func (m *mockS3) start(t *testing.T) (Config, *proxy) {
 	t.Cleanup(func() { server.CloseClientConnections(); server.Close() })
 	p := newProxy(t, server.Listener.Addr().String())
 	keys := filepath.Join(t.TempDir(), "credentials")
-	must(t, os.WriteFile(keys, []byte("[default]\naws_access_key_id = id\naws_secret_access_key = made-up\n"), 0o600))
+	must.NoError(t, os.WriteFile(keys, []byte("[default]\naws_access_key_id = id\naws_secret_access_key = made-up\n"), 0o600))
 	return Config{Scheme: "s3", Host: "site", Path: "/shop", Endpoint: "http://" + p.address, Region: "test", Credentials: keys}, p
 }
 

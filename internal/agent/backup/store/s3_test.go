@@ -9,16 +9,18 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestS3 needs versitygw, an S3 gateway over a folder: make test-backup-s3 builds it.
 func TestS3(t *testing.T) {
 	const address = "192.0.2.1:7070"
 	folder := t.TempDir()
-	must(t, os.Mkdir(filepath.Join(folder, "site"), 0o700))
+	must.NoError(t, os.Mkdir(filepath.Join(folder, "site"), 0o700))
 	gateway := exec.CommandContext(t.Context(), "versitygw", "--quiet", "--access", "id", "--secret", "se/cr+et", "--port", address, "posix", folder)
 	gateway.Stderr = os.Stderr
-	must(t, gateway.Start())
+	must.NoError(t, gateway.Start())
 	t.Cleanup(func() { _ = gateway.Wait() })
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		if conn, err := net.Dial("tcp", address); err == nil {
@@ -30,7 +32,7 @@ func TestS3(t *testing.T) {
 	}
 	at := func(bucket, path, keys string) Config {
 		file := filepath.Join(t.TempDir(), "credentials")
-		must(t, os.WriteFile(file, []byte(keys), 0o600))
+		must.NoError(t, os.WriteFile(file, []byte(keys), 0o600))
 		return Config{Scheme: "s3", Host: bucket, Path: path, Endpoint: "http://" + address, Credentials: file}
 	}
 	const keys = "\ufeff[default]\r\naws_access_key_id = id\r\naws_secret_access_key = se/cr+et"

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/net/remote"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRefusal(t *testing.T) {
@@ -42,14 +43,14 @@ func TestRefusal(t *testing.T) {
 // fakeSSH replaces the ssh program by a script, and returns a repository that uses it.
 func fakeSSH(t *testing.T, script string) Config {
 	folder := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(folder, "ssh"), []byte("#!/bin/sh\n"+script), 0o700))
+	must.NoError(t, os.WriteFile(filepath.Join(folder, "ssh"), []byte("#!/bin/sh\n"+script), 0o700))
 	t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
 	return Config{Scheme: "ssh", Host: "192.0.2.1", Path: t.TempDir()}
 }
 
 func TestLoginShellPrints(t *testing.T) {
 	s := opened(t, fakeSSH(t, "echo Now using node v20.11.0; exec /usr/lib/openssh/sftp-server"))
-	must(t, s.Put(t.Context(), "file", strings.NewReader("text")))
+	must.NoError(t, s.Put(t.Context(), "file", strings.NewReader("text")))
 	has(t, s, "file", strings.NewReader("text"))
 	refused(t, fakeSSH(t, "echo This account is currently not available.; head -c 9 >/dev/null"), `printed "This account is currently not available."`)
 }
@@ -70,7 +71,7 @@ func TestRefusedLoginIsNotRepeated(t *testing.T) {
 // TestRemoteCommandIsIgnored: ssh refuses to start SFTP if its configuration names a command for logins.
 func TestRemoteCommandIsIgnored(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config")
-	must(t, os.WriteFile(file, []byte("RemoteCommand tmux attach\n"), 0o600))
+	must.NoError(t, os.WriteFile(file, []byte("RemoteCommand tmux attach\n"), 0o600))
 	args := append([]string{"-G", "-F", file}, Config{Host: "192.0.2.1"}.sshArguments()...) // -G only prints the settings
 	if out, err := exec.Command("ssh", args...).CombinedOutput(); err != nil || strings.Contains(string(out), "tmux") {
 		t.Errorf("%v: %s", err, out)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/sshd"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -26,13 +27,13 @@ type sshServer struct {
 func newSSHServer(t *testing.T, sftpOptions string) sshServer {
 	options := sshd.Options{Folder: t.TempDir(), Listen: netip.MustParseAddrPort("192.0.2.1:2222"), SFTP: sftpOptions, Start: (*exec.Cmd).Start}
 	server, err := sshd.Start(t.Context(), options)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(server.Stop)
 	p := newProxy(t, options.Listen.String())
 	_, port, _ := strings.Cut(p.address, ":")
 	server.KnownHost = strings.Replace(server.KnownHost, ":2222", ":"+port, 1)
 	login, err := sshd.NewLogin(t.Context(), filepath.Join(t.TempDir(), "100% keys"), server)
-	must(t, err)
+	must.NoError(t, err)
 	return sshServer{server, p, Config{Scheme: "ssh", User: "root", Host: p.address, Path: t.TempDir(), Key: login.Key, KnownHosts: login.KnownHosts}}
 }
 
@@ -41,7 +42,7 @@ func TestSSH(t *testing.T) {
 	keepsFolder(t, c)
 
 	stranger, err := sshd.NewLogin(t.Context(), t.TempDir())
-	must(t, err)
+	must.NoError(t, err)
 	wrongKey, unknownHost := c, c
 	wrongKey.Key, unknownHost.KnownHosts = stranger.Key, stranger.KnownHosts
 	refused(t, wrongKey, "authorized_keys")
@@ -79,9 +80,9 @@ func TestSSHServerLosesData(t *testing.T) {
 func TestSSHGivesUp(t *testing.T) {
 	ctx, server := t.Context(), newSSHServer(t, "")
 	s := openedWith(t, server.config, timeouts{stall: time.Minute, flush: time.Minute, retry: 300 * time.Millisecond})
-	must(t, s.Put(ctx, "file", noise(3*window)))
+	must.NoError(t, s.Put(ctx, "file", noise(3*window)))
 	r, err := s.Get(ctx, "file")
-	must(t, err)
+	must.NoError(t, err)
 	defer r.Close()
 	err = s.Put(ctx, "file", io.MultiReader(noise(window), event(server.Stop), noise(window)))
 	if err == nil || !strings.Contains(err.Error(), "gave up") {
@@ -91,7 +92,7 @@ func TestSSHGivesUp(t *testing.T) {
 		t.Errorf("the machine died in a Get, which ends after %d bytes without an error", n)
 	}
 	again, err := sshd.Start(ctx, sshd.Options{Folder: filepath.Dir(server.Log), Listen: netip.MustParseAddrPort("192.0.2.1:2222"), Start: (*exec.Cmd).Start})
-	must(t, err)
+	must.NoError(t, err)
 	defer again.Stop()
 	has(t, s, "file", noise(3*window))
 }
@@ -103,7 +104,9 @@ func TestBasicSFTP(t *testing.T) {
 	keepsPromises(t, s, window+17)
 
 	// A crash can stop a replace after either of its renames.
-	write := func(name, text string) { must(t, os.WriteFile(filepath.Join(c.Path, name), []byte(text), 0o600)) }
+	write := func(name, text string) {
+		must.NoError(t, os.WriteFile(filepath.Join(c.Path, name), []byte(text), 0o600))
+	}
 	for _, current := range []string{"old", "newer"} {
 		crash := func() {
 			write("index"+replaced, "old")
@@ -116,13 +119,13 @@ func TestBasicSFTP(t *testing.T) {
 			lists(t, reader, "", File{"index", int64(len(current))})
 			has(t, reader, "index", strings.NewReader(current))
 		}
-		must(t, s.Put(t.Context(), "index", strings.NewReader("newest")))
+		must.NoError(t, s.Put(t.Context(), "index", strings.NewReader("newest")))
 		has(t, s, "index", strings.NewReader("newest"))
 		if left, err := os.ReadDir(c.Path); len(left) != 1 || err != nil {
 			t.Errorf("after a Put, the folder has %v, %v", left, err)
 		}
 		crash()
-		must(t, s.Remove(t.Context(), "index"))
+		must.NoError(t, s.Remove(t.Context(), "index"))
 		if _, err := s.Get(t.Context(), "index"); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("after Remove: %v", err)
 		}

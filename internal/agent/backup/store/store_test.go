@@ -18,16 +18,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMain(m *testing.M) { os.Exit(links.Apart(m, "192.0.2.1")) }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func opened(t *testing.T, c Config) Store {
 	t.Helper()
@@ -37,7 +31,7 @@ func opened(t *testing.T, c Config) Store {
 func openedWith(t *testing.T, c Config, limits timeouts) Store {
 	t.Helper()
 	s, err := open(t.Context(), c, limits)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s
 }
@@ -47,11 +41,11 @@ func noise(size int64) io.Reader { return io.LimitReader(rand.NewChaCha8([32]byt
 func has(t *testing.T, s Store, name string, want io.Reader) {
 	t.Helper()
 	r, err := s.Get(t.Context(), name)
-	must(t, err)
+	must.NoError(t, err)
 	defer r.Close()
 	got, wanted := sha256.New(), sha256.New()
 	n, err := io.Copy(got, r)
-	must(t, err)
+	must.NoError(t, err)
 	if size, _ := io.Copy(wanted, want); !bytes.Equal(got.Sum(nil), wanted.Sum(nil)) {
 		t.Errorf("%s has %d bytes that are not the %d that were put", name, n, size)
 	}
@@ -60,7 +54,7 @@ func has(t *testing.T, s Store, name string, want io.Reader) {
 func lists(t *testing.T, s Store, folder string, want ...File) {
 	t.Helper()
 	got, err := s.List(t.Context(), folder)
-	must(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("list %q (-want +got):\n%s", folder, diff)
 	}
@@ -72,8 +66,8 @@ func keepsPromises(t *testing.T, s Store, large int64) {
 	lists(t, s, "")
 	files := []File{{"a/b/a 100% odd+name?", 5}, {"a/empty", 0}, {"ab/large", large}}
 	for _, f := range files {
-		must(t, s.Put(ctx, f.Name, strings.NewReader("what was there before")))
-		must(t, s.Put(ctx, f.Name, noise(f.Size)))
+		must.NoError(t, s.Put(ctx, f.Name, strings.NewReader("what was there before")))
+		must.NoError(t, s.Put(ctx, f.Name, noise(f.Size)))
 		for _, cause := range []error{io.ErrUnexpectedEOF, unix.EIO} {
 			if err := s.Put(ctx, f.Name, io.MultiReader(noise(f.Size+1), iotest.ErrReader(cause))); !errors.Is(err, cause) {
 				t.Errorf("%s from a source that fails with %q: %v", f.Name, cause, err)
@@ -96,7 +90,7 @@ func keepsPromises(t *testing.T, s Store, large int64) {
 		t.Errorf("a listing that was cancelled gives %v, and no error", got)
 	}
 	for _, f := range append(files, files...) {
-		must(t, s.Remove(ctx, f.Name))
+		must.NoError(t, s.Remove(ctx, f.Name))
 	}
 	lists(t, s, "")
 }
@@ -104,7 +98,7 @@ func keepsPromises(t *testing.T, s Store, large int64) {
 // keepsFolder is keepsPromises for a store whose folder the test can see, and fill.
 func keepsFolder(t *testing.T, c Config) {
 	disk := t.TempDir()
-	must(t, unix.Mount("none", disk, "tmpfs", 0, "size=12M"))
+	must.NoError(t, unix.Mount("none", disk, "tmpfs", 0, "size=12M"))
 	defer unix.Unmount(disk, unix.MNT_DETACH) //nolint:errcheck // TestMain looks for mounts
 	c.Path = filepath.Join(disk, "my backups/site")
 	s := opened(t, c)
@@ -115,7 +109,7 @@ func keepsFolder(t *testing.T, c Config) {
 	if left, err := os.ReadDir(c.Path); len(left) > 0 || err != nil {
 		t.Errorf("left behind: %v, %v", left, err)
 	}
-	must(t, s.Put(t.Context(), "secret", noise(1)))
+	must.NoError(t, s.Put(t.Context(), "secret", noise(1)))
 	if info, err := os.Stat(filepath.Join(c.Path, "secret")); err != nil || info.Mode() != 0o600 {
 		t.Errorf("want a file for its owner alone: %v, %v", info, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/oldkernel"
 )
 
@@ -22,9 +23,7 @@ func TestOpenWithoutOpenat2(t *testing.T) {
 	err := errors.Join(os.MkdirAll("tree/a/b", 0o755), os.WriteFile("tree/a/file", nil, 0o644), os.WriteFile("file", nil, 0o644),
 		os.Symlink(top, "tree/out"), os.Symlink("a", "tree/in"), os.Symlink("../../file", "tree/a/link"), os.Symlink("none", "tree/dead"))
 	r, openErr := Open("tree")
-	if err := errors.Join(err, openErr); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, errors.Join(err, openErr))
 	defer r.Close()
 	names := strings.Fields(`. a a/ a//b ./a/./b a/file a/file/ a/file/x a/none/x out out/ out/. out/file in in/file a/link a/link/
 		dead dead/x .. ../file a/../../file /`)
@@ -43,9 +42,7 @@ func TestOpenWithoutOpenat2(t *testing.T) {
 		return all
 	}
 	want := outcomes()
-	if err := oldkernel.Enter(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, oldkernel.Enter())
 	if diff := cmp.Diff(want, outcomes()); diff != "" {
 		t.Errorf("(-openat2 +walk):\n%s", diff)
 	}
@@ -75,7 +72,5 @@ func TestDiffersFromParent(t *testing.T) {
 		}
 		done <- err
 	}()
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, <-done)
 }

@@ -4,6 +4,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestEmptyTrash(t *testing.T) {
@@ -18,7 +20,7 @@ func TestEmptyTrash(t *testing.T) {
 			t.Helper()
 			time.Sleep(d)
 			a.emptyTrash()
-			must(t, a.Scan())
+			must.NoError(t, a.Scan())
 			wantTrash(t, a.Replica, want...)
 			equal(t, "bytes", int64(len(want))*2*nameCost, a.Status().Trash)
 			return a.Status()
@@ -40,7 +42,7 @@ func TestTrashHasAFolderForEachBatchAndReason(t *testing.T) {
 		a.sync(b)
 	}
 	bins, err := os.ReadDir(b.trashFolder())
-	must(t, err)
+	must.NoError(t, err)
 	var endings []string
 	for _, bin := range bins {
 		endings = append(endings, bin.Name()[len(trashLayout):])
@@ -52,7 +54,7 @@ func TestTrashThatCannotBeEmptiedKeepsItsLimit(t *testing.T) {
 	a := newPeer(t, oneWay, "web1", "touch release")
 	mount(t, a.trashFolder()+"/20000101T000000.000000Z-overwritten")
 	a.rules.TrashSize = nameCost
-	must(t, a.Drop("release"))
+	must.NoError(t, a.Drop("release"))
 	a.wantEvents("FAILED can't empty the trash")
 	a.wantNames("")
 	wantTrash(t, a.Replica)

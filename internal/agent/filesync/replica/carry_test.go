@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // sortOffers puts deletions first, with files before their folder.
@@ -27,12 +28,12 @@ func sortOffers(offers []Offer) {
 // transfer begins a delivery, and copies the files that it needs.
 func (p *peer) transfer(to *peer, offers []Offer) *Delivery {
 	d, err := to.Expect(p.sender(), offers)
-	must(p.t, err)
+	must.NoError(p.t, err)
 	for _, name := range d.Needs {
 		content, err := os.ReadFile(filepath.Join(p.rules.Path, name))
-		must(p.t, err)
-		must(p.t, os.MkdirAll(filepath.Dir(filepath.Join(d.Folder, name)), 0o700))
-		must(p.t, os.WriteFile(filepath.Join(d.Folder, name), content, 0o600))
+		must.NoError(p.t, err)
+		must.NoError(p.t, os.MkdirAll(filepath.Dir(filepath.Join(d.Folder, name)), 0o700))
+		must.NoError(p.t, os.WriteFile(filepath.Join(d.Folder, name), content, 0o600))
 	}
 	return d
 }
@@ -40,7 +41,7 @@ func (p *peer) transfer(to *peer, offers []Offer) *Delivery {
 // offer begins a delivery of some paths.
 func (p *peer) offer(to *peer, paths ...string) *Delivery {
 	offers, err := p.Offers(func() []string { return paths })
-	must(p.t, err)
+	must.NoError(p.t, err)
 	sortOffers(offers)
 	return p.transfer(to, offers)
 }
@@ -52,30 +53,30 @@ func (p *peer) sync(to *peer, want ...Failure) string {
 	p.queue = nil
 	commit(p.t, d, want...)
 	wanted, err := to.Wanted(p.sender())
-	if must(p.t, err); len(wanted) > 0 {
+	if must.NoError(p.t, err); len(wanted) > 0 {
 		commit(p.t, p.offer(to, wanted...))
 	}
-	must(p.t, to.Scan())
+	must.NoError(p.t, to.Scan())
 	return strings.Join(d.Needs, " ")
 }
 
 // send offers the records that differ, in a sender's order. It stops after most offers, and returns how many differed.
 func (p *peer) send(to *peer, most int) int {
-	must(p.t, p.catchUp(to))
+	must.NoError(p.t, p.catchUp(to))
 	ours, err := p.Records()
-	must(p.t, err)
+	must.NoError(p.t, err)
 	theirs, err := to.Records()
-	must(p.t, err)
+	must.NoError(p.t, err)
 	offers := slices.DeleteFunc(ours, func(o Offer) bool {
 		return slices.ContainsFunc(theirs, func(t Offer) bool { return t.Path == o.Path && t.Record == o.Record })
 	})
 	sortOffers(offers)
 	d := p.transfer(to, offers[:min(most, len(offers))])
 	_, err = d.Commit(nil) // a name that fails is offered again
-	must(p.t, err)
+	must.NoError(p.t, err)
 	dropStamps(to.Replica)
 	to.Tidy(p.name)
-	must(p.t, to.Scan())
+	must.NoError(p.t, to.Scan())
 	return len(offers)
 }
 

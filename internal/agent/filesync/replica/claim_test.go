@@ -3,18 +3,20 @@ package replica
 import (
 	"errors"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMeet(t *testing.T) {
 	b := newPeer(t, oneWay, "web2", "")
-	must(t, b.Meet(origin))
+	must.NoError(t, b.Meet(origin))
 	b.away(func() { b.rules.Origin = "web2" })
 	equal(t, "claim after an edit of the configuration", origin.Claim, b.Status().Claim)
 	b.wantEvents()
 
 	newer := Claim{Epoch: 2, Origin: "web3"}
-	must(t, b.Meet(Sender{"web3", newer}))
-	must(t, b.Meet(origin))
+	must.NoError(t, b.Meet(Sender{"web3", newer}))
+	must.NoError(t, b.Meet(origin))
 	wantError(t, b.Meet(Sender{"web1", Claim{Epoch: 2, Origin: "web1"}}), "two origins in epoch 2")
 	equal(t, "claim", newer, b.Status().Claim)
 	b.wantEvents("ORIGIN the origin is now web3, in epoch 2")
@@ -58,8 +60,8 @@ func TestReceiverRefusesTheCommandsOfAnOrigin(t *testing.T) {
 func TestSeizeSendsLocalChanges(t *testing.T) {
 	a, b := pair(t, oneWay, "echo 1 | tee f g")
 	b.run("echo 2 > n; rm f")
-	must(t, b.Seize())
-	must(t, a.Meet(b.sender()))
+	must.NoError(t, b.Seize())
+	must.NoError(t, a.Meet(b.sender()))
 	a.sync(b) // web2 no longer asks for f
 	b.sync(a)
 	a.wantNames("g n")
@@ -68,7 +70,7 @@ func TestSeizeSendsLocalChanges(t *testing.T) {
 
 func TestNewOriginSendsAllBeforeChangesAreUndone(t *testing.T) {
 	_, b := pair(t, oneWay, "")
-	must(t, b.Meet(Sender{"web3", Claim{Epoch: 2, Origin: "web3"}}))
+	must.NoError(t, b.Meet(Sender{"web3", Claim{Epoch: 2, Origin: "web3"}}))
 	b.run("echo 1 > f")
 	b.wantEvents("ORIGIN")
 }
@@ -83,7 +85,7 @@ func TestPauseOutlivesAMoveIfTheServerStillDeletes(t *testing.T) {
 		{"a shared tree", shared, "web2", true},
 	} {
 		a, _ := pausedPair(t, row.kind)
-		must(t, a.Meet(Sender{"web2", Claim{Epoch: 2, Origin: row.next}}))
+		must.NoError(t, a.Meet(Sender{"web2", Claim{Epoch: 2, Origin: row.next}}))
 		equal(t, row.name, row.want, a.state.Paused)
 	}
 }

@@ -1,6 +1,10 @@
 package replica
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
+)
 
 // pausedPair returns two servers that had the files 1 to 6. web1 has deleted three, and has paused.
 func pausedPair(t *testing.T, kind string) (a, b *peer) {
@@ -14,7 +18,7 @@ func pausedPair(t *testing.T, kind string) (a, b *peer) {
 func (p *peer) confirm(want Confirmed) {
 	p.t.Helper()
 	got, err := p.Confirm()
-	must(p.t, err)
+	must.NoError(p.t, err)
 	equal(p.t, "confirmed", want, got)
 }
 
@@ -36,9 +40,9 @@ func TestHealEndsAPause(t *testing.T) {
 	for _, kind := range []string{oneWay, shared} {
 		a, b := pausedPair(t, kind)
 		_, err := a.Heal()
-		must(t, err)
+		must.NoError(t, err)
 		commit(t, b.offer(a, "1"))
-		must(t, a.Scan()) // the other two must still wait
+		must.NoError(t, a.Scan()) // the other two must still wait
 		b.sync(a)
 		a.wantNames("1 2 3 4 5 6")
 		a.run("rm 1")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestLocalChangesAreUndone(t *testing.T) {
@@ -30,7 +31,7 @@ func TestLocalChangesAreUndone(t *testing.T) {
 	}
 	wantTrash(t, b.Replica, "overwritten f", "deleted d/n")
 	b.ahead(61 * time.Minute)
-	must(t, b.Scan())
+	must.NoError(t, b.Scan())
 	equal(t, "undone, an hour later", Notice{}, b.Status().Undone)
 }
 
@@ -42,7 +43,7 @@ func TestKeptChangesWaitForHeal(t *testing.T) {
 	a.queue = []string{"f", "n"}
 	a.sync(b)
 	names, err := b.Heal()
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "paths to heal", 2, names)
 	a.sync(b)
 	equal(t, "tree", a.snapshot(), b.snapshot())
@@ -61,8 +62,8 @@ func TestFilesThatTheOriginNeverHadStay(t *testing.T) {
 			a.sync(b)
 			b.wantNames(row.stay)
 			_, err := b.Heal()
-			must(t, err)
-			must(t, b.Scan())
+			must.NoError(t, err)
+			must.NoError(t, b.Scan())
 			b.wantEvents("DRIFT", row.paused, "RESUMED")
 			a.sync(b)
 			b.wantNames(row.healed)
@@ -75,7 +76,7 @@ func TestOnlyTheOriginUndoesChanges(t *testing.T) {
 	b.run("rm f")
 	for name, from := range map[string]Sender{"a receiver": {"web3", origin.Claim}, "another epoch": {"web1", Claim{Epoch: 2, Origin: "web1"}}} {
 		wanted, err := b.Wanted(from)
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, name+": wanted", nil, wanted)
 		equal(t, name+": refused", from.Claim != origin.Claim, b.Forget(from, []string{"h"}) != nil)
 		equal(t, name+": files", 4, b.Status().Files)
@@ -86,20 +87,20 @@ func TestOnlyTheOriginUndoesChanges(t *testing.T) {
 func TestPeerDoesNotHurryADeletion(t *testing.T) {
 	a, b := pair(t, oneWay, smallSite)
 	a.shell("rm f")
-	must(t, a.visit(func(v *visit) error { v.scan(); return nil }))
+	must.NoError(t, a.visit(func(v *visit) error { v.scan(); return nil }))
 	_, err := a.Wanted(b.sender())
-	must(t, err)
+	must.NoError(t, err)
 	a.sync(b)
 	b.wantNames("d d/g f h i")
 }
 
 func TestForgottenFileWaitsUntilTheOriginHasSentAll(t *testing.T) {
 	_, b := pair(t, oneWay, smallSite)
-	must(t, b.Forget(origin, []string{".", "f", "unknown"}))
-	must(t, b.Scan())
+	must.NoError(t, b.Forget(origin, []string{".", "f", "unknown"}))
+	must.NoError(t, b.Scan())
 	b.wantEvents()
 	wanted, err := b.Wanted(origin)
-	must(t, err)
+	must.NoError(t, err)
 	equal(t, "wanted", []string{"f"}, wanted)
 }
 

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // expire runs a round among some peers, and returns how many tombstones it has dropped.
 func expire(all ...*peer) int {
 	t := all[0].t
 	tombstones, err := all[0].Records()
-	must(t, err)
+	must.NoError(t, err)
 	for _, p := range all {
 		tombstones = slices.DeleteFunc(tombstones, func(o Offer) bool { return o.Kind != disk.Gone || p.node(o.Path).Record != o.Record })
 	}
@@ -22,14 +23,14 @@ func expire(all ...*peer) int {
 		}
 	}
 	for _, p := range all {
-		must(t, p.Expire(round, tombstones))
+		must.NoError(t, p.Expire(round, tombstones))
 	}
 	return len(tombstones)
 }
 
 func (p *peer) catchUp(with *peer) error {
 	list, err := with.Records()
-	must(p.t, err)
+	must.NoError(p.t, err)
 	theirs := map[string]Offer{}
 	for _, o := range list {
 		theirs[o.Path] = o
@@ -76,11 +77,11 @@ func TestPartialServerProvesNothing(t *testing.T) {
 	converge(t, a, restored)
 	expire(a, restored)
 	restored.away(func() { shell(t, restored.home, "mv site old; mv backup site") })
-	must(t, empty.catchUp(a))
-	must(t, empty.catchUp(restored))
+	must.NoError(t, empty.catchUp(a))
+	must.NoError(t, empty.catchUp(restored))
 	wantError(t, restored.catchUp(empty), "both servers were away")
 	converge(t, a, empty)
-	must(t, restored.catchUp(empty))
+	must.NoError(t, restored.catchUp(empty))
 	restored.wantNames("stays")
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestGuardTellsUpdatersFromDisasters(t *testing.T) {
@@ -90,12 +91,12 @@ func TestDeletionsWaitForQuiet(t *testing.T) {
 	a.inBubble(func(t *testing.T) {
 		waiting := func(after time.Duration) int {
 			time.Sleep(after)
-			must(t, a.visit(func(v *visit) error { v.review(); return nil }))
+			must.NoError(t, a.visit(func(v *visit) error { v.review(); return nil }))
 			return a.Status().Drift
 		}
 		remove := func(i int) {
-			must(t, os.Remove(fmt.Sprint(a.rules.Path, "/", i)))
-			must(t, a.visit(func(v *visit) error { _, err := v.look(fmt.Sprint(i), watch.Named); return err }))
+			must.NoError(t, os.Remove(fmt.Sprint(a.rules.Path, "/", i)))
+			must.NoError(t, a.visit(func(v *visit) error { _, err := v.look(fmt.Sprint(i), watch.Named); return err }))
 		}
 		remove(0)
 		equal(t, "after 199 ms", 1, waiting(199*time.Millisecond))

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestMain runs the tests in a mount namespace of their own.
@@ -57,9 +59,9 @@ func runInMemory(m *testing.M) error {
 
 // mount mounts an empty file system of 1 MiB at a folder, until the test ends.
 func mount(t *testing.T, folder string) (unmount func()) {
-	must(t, os.MkdirAll(folder, 0o755))
-	must(t, unix.Mount("tmpfs", folder, "tmpfs", 0, "size=1m"))
-	unmount = sync.OnceFunc(func() { must(t, unix.Unmount(folder, unix.MNT_DETACH)) })
+	must.NoError(t, os.MkdirAll(folder, 0o755))
+	must.NoError(t, unix.Mount("tmpfs", folder, "tmpfs", 0, "size=1m"))
+	unmount = sync.OnceFunc(func() { must.NoError(t, unix.Unmount(folder, unix.MNT_DETACH)) })
 	t.Cleanup(unmount)
 	return unmount
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -50,7 +51,7 @@ func (m *model) change(p *peer) {
 		if os.MkdirAll(filepath.Dir(at), 0o755) == nil && os.WriteFile(at, []byte(content), 0o644) == nil {
 			m.wanted[content] = true
 			when := time.Unix(1e9+int64(m.writes+m.IntN(20)), 0) // the clocks differ
-			must(m.t, os.Chtimes(at, when, when))
+			must.NoError(m.t, os.Chtimes(at, when, when))
 		}
 	}
 	after := slices.Collect(maps.Values(contents(m.t, p.rules.Path)))
@@ -99,7 +100,7 @@ func (m *model) partitions(peers []*peer, steps int) {
 			expire(m.peers...)
 		case 2, 3, 4, 5, 6:
 			m.change(p)
-			must(m.t, p.Scan())
+			must.NoError(m.t, p.Scan())
 		default:
 			if i != j && i != cut && j != cut {
 				p.send(peers[j], 1+m.IntN(12))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A peer is a server of a tree. The test carries its offers.
@@ -35,7 +36,7 @@ const (
 // newPeer runs a script in a new tree, and starts its server. The origin is web1.
 func newPeer(t *testing.T, kind, name, script string) *peer {
 	p := &peer{t: t, name: name, home: t.TempDir()}
-	must(t, os.Mkdir(p.home+"/site", 0o755))
+	must.NoError(t, os.Mkdir(p.home+"/site", 0o755))
 	shell(t, p.home+"/site", script)
 	p.start(Rules{
 		Name: "site", Path: p.home + "/site", Work: p.home + "/work", Origin: "web1", Merge: kind != oneWay, Shared: kind == shared,
@@ -68,10 +69,10 @@ func (p *peer) start(rules Rules) {
 		Canary:  func(time.Time) { p.canary = true },
 		Emit:    func(e daemon.Event) { p.events = append(p.events, e.State+" "+e.Message) },
 	})
-	must(p.t, err)
+	must.NoError(p.t, err)
 	r.db.NoSync, r.lostAt = true, time.Now().Add(-swapTime) // don't wait for a missing folder
 	p.Replica, p.stop = r, sync.OnceFunc(func() { cancel(); r.Run() })
-	must(p.t, r.Scan())
+	must.NoError(p.t, r.Scan())
 }
 
 // run runs a script in the tree, and scans.
@@ -91,7 +92,7 @@ func (p *peer) inBubble(do func(*testing.T)) {
 	defer func(t *testing.T) { p.t = t }(p.t)
 	synctest.Test(p.t, func(t *testing.T) {
 		p.t, p.started = t, time.Now()
-		must(t, p.Scan())
+		must.NoError(t, p.Scan())
 		do(t)
 	})
 }

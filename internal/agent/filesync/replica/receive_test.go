@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestBasisAndHoles(t *testing.T) {
@@ -31,9 +32,9 @@ func TestOnlyAnInterruptedFileStaysToResume(t *testing.T) {
 		{"finished", nil, disk.ErrContent.Error(), map[string]string{}},
 	} {
 		d := a.offer(b, "f")
-		must(t, os.Truncate(d.Folder+"/f", 2))
+		must.NoError(t, os.Truncate(d.Folder+"/f", 2))
 		failures, err := d.Commit(row.err)
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, row.name, []Failure{{"f", row.reason}}, failures)
 		equal(t, row.name, row.left, contents(t, d.Folder))
 		b.wantNames("")
@@ -53,7 +54,7 @@ func TestOffersNameEachPathOnceAndSkipDrift(t *testing.T) {
 	_, b := pair(t, oneWay, smallSite)
 	b.run("echo local > f")
 	offers, err := b.Offers(func() []string { return []string{"f", "i", "h", "i"} })
-	must(t, err)
+	must.NoError(t, err)
 	var got [][2]string
 	for _, o := range offers {
 		got = append(got, [2]string{o.Path, o.Link})

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestBlindTreeIsUncheckedUntilARecheck(t *testing.T) {
@@ -21,7 +23,7 @@ func TestBlindTreeIsUncheckedUntilARecheck(t *testing.T) {
 				t.Error("the tree counts as checked")
 			}
 			begin := time.Now()
-			must(t, r.visit(func(v *visit) error { v.follow(); return nil }))
+			must.NoError(t, r.visit(func(v *visit) error { v.follow(); return nil }))
 			if s := r.Status(); s.Files != 1 || s.Checked.Before(begin) {
 				t.Errorf("got %+v, want one file and a new check", s)
 			}
@@ -35,7 +37,7 @@ func TestRecheckFindsUnreportedWrites(t *testing.T) {
 	a.inBubble(func(t *testing.T) {
 		size := func(after time.Duration) int64 {
 			time.Sleep(after)
-			must(t, a.visit(func(v *visit) error { v.follow(); return nil }))
+			must.NoError(t, a.visit(func(v *visit) error { v.follow(); return nil }))
 			return a.Status().Bytes
 		}
 		const grow = "echo >> ../outside"

@@ -14,25 +14,19 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var origin = Sender{"web1", Claim{Epoch: 1, Origin: "web1"}}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // server opens a replica that does not run by itself. script fills its tree.
 func server(t *testing.T, name, script string) *Replica {
 	t.Helper()
 	home := t.TempDir()
 	rules := Rules{Name: "site", Path: home + "/site", Work: home + "/work", Origin: "web1", MaxDelete: 25, Trash: time.Hour, Exclude: []Pattern{"/var/own"}}
-	must(t, os.Mkdir(rules.Path, 0o755))
+	must.NoError(t, os.Mkdir(rules.Path, 0o755))
 	r, err := Open(t.Context(), rules, name, home+"/state", Hooks{Changed: func([]string) {}, Emit: func(daemon.Event) {}})
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(r.close)
 	run(t, r, script)
 	return r
@@ -42,7 +36,7 @@ func server(t *testing.T, name, script string) *Replica {
 func run(t *testing.T, r *Replica, script string) {
 	t.Helper()
 	shell(t, r.rules.Path, script)
-	must(t, r.Scan())
+	must.NoError(t, r.Scan())
 }
 
 func shell(t *testing.T, folder, script string) {
@@ -61,11 +55,11 @@ func shell(t *testing.T, folder, script string) {
 func fetch(t *testing.T, from, to *Replica) *Delivery {
 	t.Helper()
 	offers, err := from.Records()
-	must(t, err)
+	must.NoError(t, err)
 	slices.SortFunc(offers, func(a, b Offer) int { return ComparePaths(a.Path, b.Path) })
 	d, err := to.Expect(Sender{from.self, from.claim()}, offers)
-	must(t, err)
-	must(t, exec.Command("cp", "-rT", from.rules.Path, d.Folder).Run())
+	must.NoError(t, err)
+	must.NoError(t, exec.Command("cp", "-rT", from.rules.Path, d.Folder).Run())
 	return d
 }
 
@@ -80,7 +74,7 @@ func dropStamps(r *Replica) {
 func commit(t *testing.T, d *Delivery, want ...Failure) {
 	t.Helper()
 	got, err := d.Commit(nil)
-	must(t, err)
+	must.NoError(t, err)
 	dropStamps(d.replica)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("failures (-want +got):\n%s", diff)
@@ -102,7 +96,7 @@ func TestOffersStayInTheTree(t *testing.T) {
 		{Path: "var/own", Record: folder},
 		{Path: "good", Record: folder},
 	})
-	must(t, err)
+	must.NoError(t, err)
 	const leaves = "not a path inside the tree"
 	commit(t, d, Failure{"../outside/a", leaves}, Failure{disk.Text(outside + "/b"), leaves}, Failure{"door/c", "door is not a folder"},
 		Failure{"linked", leaves}, Failure{".", leaves}, Failure{"device", "not a valid file"},
@@ -123,11 +117,11 @@ func TestFolderBecomesALinkDuringADelivery(t *testing.T) {
 func TestEpochIsCheckedAtCommit(t *testing.T) {
 	from, to := server(t, "web1", "echo stale > page"), server(t, "web2", "")
 	d := fetch(t, from, to)
-	must(t, to.Meet(Sender{"web3", Claim{Epoch: 2, Origin: "web3"}}))
+	must.NoError(t, to.Meet(Sender{"web3", Claim{Epoch: 2, Origin: "web3"}}))
 	if _, err := d.Commit(nil); err == nil || !strings.Contains(err.Error(), "the origin is web3 in epoch 2") {
 		t.Errorf("got %v, want a refusal", err)
 	}
-	must(t, from.Meet(Sender{"web2", to.claim()}))
+	must.NoError(t, from.Meet(Sender{"web2", to.claim()}))
 	commit(t, fetch(t, from, to)) // the right epoch, but not from the origin
 	run(t, to, "test ! -e page")
 }
@@ -135,7 +129,7 @@ func TestEpochIsCheckedAtCommit(t *testing.T) {
 func TestChangedByteIsRefused(t *testing.T) {
 	from, to := server(t, "web1", "echo one | tee bad good"), server(t, "web2", "")
 	d := fetch(t, from, to)
-	must(t, os.WriteFile(d.Folder+"/bad", []byte("onE\n"), 0o600))
+	must.NoError(t, os.WriteFile(d.Folder+"/bad", []byte("onE\n"), 0o600))
 	commit(t, d, Failure{"bad", disk.ErrContent.Error()})
 	run(t, to, "test $(ls) = good")
 }
@@ -151,7 +145,7 @@ func TestExcludedPathOutlivesItsFolder(t *testing.T) {
 func TestSettingTheClockKeepsTheTrash(t *testing.T) {
 	r := server(t, "web1", "touch page")
 	r.now = func() time.Time { return time.Now().AddDate(-1, 0, 0) }
-	must(t, r.Drop("page"))
+	must.NoError(t, r.Drop("page"))
 	r.now = func() time.Time { return time.Now().AddDate(1, 0, 0) }
 	r.emptyTrash()
 	run(t, r, "ls ../work/trash/*/page")
@@ -174,13 +168,13 @@ func TestDeletionsCountForAnHour(t *testing.T) {
 // Later versions must read these texts.
 func TestFormatOne(t *testing.T) {
 	r := server(t, "web2", "")
-	must(t, r.loadRow([]byte("link"), []byte(`{"kind":3,"mode":511,"uid":1,"gid":2,"mtime":3,"data":"\\xd6\\n","version":4,"device":5,"inode":6}`)))
+	must.NoError(t, r.loadRow([]byte("link"), []byte(`{"kind":3,"mode":511,"uid":1,"gid":2,"mtime":3,"data":"\\xd6\\n","version":4,"device":5,"inode":6}`)))
 	want := Record{Entry: disk.Entry{Kind: disk.Symlink, Mode: 0o777, UID: 1, GID: 2, Mtime: 3, Data: "\xd6\n"}, Version: 4}
 	if diff := cmp.Diff(want, r.node("link").Record); diff != "" {
 		t.Errorf("record (-want +got):\n%s", diff)
 	}
 	var got state
-	must(t, json.Unmarshal([]byte(`{"version":1,"path":"/srv/a","claim":{"epoch":2,"origin":"b"},"mounts":["/srv"],"paused":true,"deleted":[0,7]}`), &got))
+	must.NoError(t, json.Unmarshal([]byte(`{"version":1,"path":"/srv/a","claim":{"epoch":2,"origin":"b"},"mounts":["/srv"],"paused":true,"deleted":[0,7]}`), &got))
 	if diff := cmp.Diff(state{Version: 1, Path: "/srv/a", Claim: Claim{Epoch: 2, Origin: "b"}, Mounts: []disk.Text{"/srv"}, Paused: true, Deleted: []int{0, 7}}, got); diff != "" {
 		t.Errorf("state (-want +got):\n%s", diff)
 	}

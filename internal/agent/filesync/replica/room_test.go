@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestFullDiskTakesTheFilesThatFit(t *testing.T) {
@@ -60,7 +61,7 @@ func TestSendersShareTheRoom(t *testing.T) {
 		t.Helper()
 		const size = 600 << 10
 		d, err := b.Expect(Sender{from, origin.Claim}, []Offer{{Path: "f", Record: Record{Entry: disk.Entry{Kind: disk.File, Size: size}}, Used: size}})
-		must(t, err)
+		must.NoError(t, err)
 		equal(t, "needed from "+from, want, d.Needs)
 		return d
 	}
@@ -76,7 +77,7 @@ func TestTrashKeepsRoomForSmallFiles(t *testing.T) {
 	b.rules.TrashSize = 320 << 10
 	a.run("rm lock video")
 	d := a.offer(b, "lock", "video")
-	must(t, os.RemoveAll(b.rules.Work)) // an operator may
+	must.NoError(t, os.RemoveAll(b.rules.Work)) // an operator may
 	commit(t, d, full("video", b.Replica))
 	wantTrash(t, b.Replica, "deleted lock")
 }

@@ -1,12 +1,16 @@
 package replica
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
+)
 
 func TestExcludes(t *testing.T) {
 	var rules Rules
 	for _, text := range []string{"*.swp", "/cache", "var/log", "tmp/"} {
 		p, err := ParsePattern(text)
-		must(t, err)
+		must.NoError(t, err)
 		rules.Exclude = append(rules.Exclude, p)
 	}
 	for name, want := range map[string]bool{

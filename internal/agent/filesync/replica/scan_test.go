@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
 	"github.com/drover-lvs/drover/internal/text/progress"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // follow runs a script, takes its changes from inotify without a scan, and decides about its deletions.
@@ -16,15 +17,15 @@ func (p *peer) follow(script string) {
 	p.canary, p.checked = false, time.Now().Add(time.Hour)
 	for p.watcher.SendCanary(); !p.canary; {
 		<-p.watcher.Ready
-		must(p.t, p.visit(func(v *visit) error { v.follow(); return nil }))
+		must.NoError(p.t, p.visit(func(v *visit) error { v.follow(); return nil }))
 	}
-	must(p.t, p.visit(func(v *visit) error { v.decide(); return nil }))
+	must.NoError(p.t, p.visit(func(v *visit) error { v.decide(); return nil }))
 }
 
 // writeUnseen writes a file, and leaves its stamp as the index has it. So does a second write to a mapped page.
 func (p *peer) writeUnseen(name, script string) {
 	p.shell(script)
-	must(p.t, p.visit(func(v *visit) (err error) {
+	must.NoError(p.t, p.visit(func(v *visit) (err error) {
 		v.node(name).stamp, err = v.root.Stamp(name)
 		return err
 	}))
@@ -33,23 +34,23 @@ func (p *peer) writeUnseen(name, script string) {
 func TestOpenFileWaitsForItsWriter(t *testing.T) {
 	a := newPeer(t, oneWay, "web1", "echo 1 > f")
 	f, err := os.Create(a.rules.Path + "/f")
-	must(t, err)
+	must.NoError(t, err)
 	defer f.Close()
 	for !a.Status().Writing {
 		<-a.watcher.Ready
 	}
-	must(t, a.visit(func(v *visit) error { v.recheck(); return nil }))
+	must.NoError(t, a.visit(func(v *visit) error { v.recheck(); return nil }))
 	equal(t, "bytes after a recheck", 2, a.Status().Bytes)
-	must(t, a.Scan())
+	must.NoError(t, a.Scan())
 	equal(t, "bytes after an operator's scan", 0, a.Status().Bytes)
 }
 
 func TestRereadIgnoresStamps(t *testing.T) {
 	a := newPeer(t, oneWay, "web1", "echo 1 > f")
 	a.writeUnseen("f", "echo 22 > f")
-	must(t, a.Scan())
+	must.NoError(t, a.Scan())
 	equal(t, "bytes after a scan", 2, a.Status().Bytes)
-	must(t, a.Reread(t.Context(), &progress.Meter{}))
+	must.NoError(t, a.Reread(t.Context(), &progress.Meter{}))
 	equal(t, "bytes", 3, a.Status().Bytes)
 }
 
@@ -67,7 +68,7 @@ func TestStatusShowsAScan(t *testing.T) {
 
 func TestScanChecksAFileWhoseFolderHasNoRecord(t *testing.T) {
 	_, b := pair(t, oneWay, smallSite)
-	must(t, b.Forget(origin, []string{"d"}))
+	must.NoError(t, b.Forget(origin, []string{"d"}))
 	b.away(func() { b.shell("rm -r d") })
 	equal(t, "drift", []Difference{{Path: "d/g", What: "missing"}}, b.Status().Examples)
 }
@@ -75,7 +76,7 @@ func TestScanChecksAFileWhoseFolderHasNoRecord(t *testing.T) {
 func TestRecheckRemembersANewMount(t *testing.T) {
 	a := newPeer(t, oneWay, "web1", "mkdir d")
 	at := a.rules.Path + "/d"
-	must(t, a.visit(func(v *visit) error { // an earlier mount would cause a scan
+	must.NoError(t, a.visit(func(v *visit) error { // an earlier mount would cause a scan
 		unmount := mount(t, at)
 		v.recheck()
 		unmount()
@@ -86,7 +87,7 @@ func TestRecheckRemembersANewMount(t *testing.T) {
 
 func TestWalkReadsAPathOnce(t *testing.T) {
 	a := newPeer(t, oneWay, "web1", "echo 1 > f")
-	must(t, a.visit(func(v *visit) error {
+	must.NoError(t, a.visit(func(v *visit) error {
 		w := walk{visit: v, seen: map[string]bool{}}
 		w.enter("f", watch.Touched)
 		a.shell("echo 22 > f")

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func refusals(names ...disk.Text) (all []Failure) {
@@ -58,10 +59,10 @@ func TestLinksLeadNowhere(t *testing.T) {
 	r := server(t, "web2", "mkdir ../outside; install -m 600 /dev/null ../outside/f; ln -s ../outside door; ln -s ../outside/f link; ln -s ../outside dir")
 	shell(t, r.rules.Path, "stat -c '%a %u %h %s %y' ../outside ../outside/* >../before")
 	outside, err := disk.Open(r.rules.Path + "/../outside")
-	must(t, err)
+	must.NoError(t, err)
 	defer outside.Close()
 	file, _, err := outside.Read(t.Context(), "f", disk.Entry{}, disk.Stamp{})
-	must(t, err)
+	must.NoError(t, err)
 	open := file
 	open.Mode = 0o666
 	d, err := r.Expect(origin, []Offer{
@@ -71,7 +72,7 @@ func TestLinksLeadNowhere(t *testing.T) {
 		{Path: "link", Record: Record{Entry: disk.Entry{Kind: disk.Symlink, Data: "../outside/f", Mode: 0o777, UID: 7}}},
 		{Path: "dir", Record: Record{Entry: disk.Entry{Kind: disk.Folder, Mode: 0o777}}},
 	})
-	must(t, err)
+	must.NoError(t, err)
 	commit(t, d, Failure{"hard", disk.ErrContent.Error()}, Failure{"door/f", disk.ErrContent.Error()})
 	shell(t, r.rules.Path, "stat -c '%a %u %h %s %y' ../outside ../outside/* | diff - ../before")
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestSharedRules(t *testing.T) {
@@ -51,7 +53,7 @@ func TestPowerCutDeletesNothing(t *testing.T) {
 	all := peers(t, 2)
 	run(t, all[0].Replica, "echo 0 | tee a b c")
 	want := converge(t, all...)
-	must(t, all[1].store(func(s *state) { s.Running = "an earlier boot" }))
+	must.NoError(t, all[1].store(func(s *state) { s.Running = "an earlier boot" }))
 	all[1].away(func() { shell(t, all[1].home, "rm site/a") })
 	if diff := cmp.Diff(want, converge(t, all...)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
@@ -83,7 +85,7 @@ func TestMergingTreeBecomesShared(t *testing.T) {
 		for _, n := range p.all {
 			p.setRecord(n, Record{Entry: n.Entry, Version: n.Version, Deleted: n.Deleted})
 		}
-		must(t, p.store(func(s *state) { s.Writer, s.Folder, s.Running = "", "", "" }))
+		must.NoError(t, p.store(func(s *state) { s.Writer, s.Folder, s.Running = "", "", "" }))
 		p.away(func() {})
 	}
 	converge(t, all...)

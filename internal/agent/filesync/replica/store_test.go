@@ -1,10 +1,14 @@
 package replica
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
+)
 
 func (p *peer) records() map[string]Record {
 	offers, err := p.Records()
-	must(p.t, err)
+	must.NoError(p.t, err)
 	all := map[string]Record{}
 	for _, o := range offers {
 		all[o.Path] = o.Record
@@ -31,13 +35,13 @@ func TestRestartWritesNoUnchangedRecord(t *testing.T) {
 
 func TestFailedSaveWarnsAndIsRepeated(t *testing.T) {
 	a := newPeer(t, oneWay, "web1", "echo 1 > f")
-	must(t, a.db.Close())
+	must.NoError(t, a.db.Close())
 	a.saveIndex()
 	a.saveIndex()
 	a.wantEvents("FAILED can't save the index")
-	must(t, a.loadIndex())
+	must.NoError(t, a.loadIndex())
 	a.saveIndex()
-	must(t, a.Scan())
+	must.NoError(t, a.Scan())
 	equal(t, "warnings", nil, a.Status().Warnings)
 	a.away(func() { a.shell("rm f") })
 	a.wantEvents("PAUSED 1 of 1")

@@ -3,6 +3,8 @@ package replica
 import (
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestDeposedOriginKeepsItsFiles(t *testing.T) {
@@ -10,21 +12,21 @@ func TestDeposedOriginKeepsItsFiles(t *testing.T) {
 	old.rules.Failover = true
 	commit(t, fetch(t, old, next))
 	run(t, old, "echo unsent | tee page upload")
-	must(t, next.Succeed(next.claim(), 3))
+	must.NoError(t, next.Succeed(next.claim(), 3))
 
 	from := Sender{"web2", next.claim()}
-	must(t, old.Meet(from))
-	must(t, old.Forget(from, []string{"upload"}))
+	must.NoError(t, old.Meet(from))
+	must.NoError(t, old.Forget(from, []string{"upload"}))
 	commit(t, fetch(t, next, old))
 	wanted, err := old.Wanted(from)
-	if must(t, err); len(wanted) != 1 {
+	if must.NoError(t, err); len(wanted) != 1 {
 		t.Fatalf("it asks for %q, want the upload, although that is a third of the tree", wanted)
 	}
-	must(t, old.Rejoined(from)) // too early
+	must.NoError(t, old.Rejoined(from)) // too early
 	d, err := old.Expect(from, []Offer{{Path: "upload"}})
-	must(t, err)
+	must.NoError(t, err)
 	commit(t, d)
-	must(t, old.Rejoined(from))
+	must.NoError(t, old.Rejoined(from))
 	run(t, next, "echo later > kept")
 	commit(t, fetch(t, next, old))
 
@@ -55,17 +57,17 @@ func TestWhatADeposedOriginRescues(t *testing.T) {
 			a, b := pair(t, kind, "echo 0 | tee both one")
 			a.rules.Failover = true
 			a.run("echo 1 > both")
-			must(t, b.Succeed(origin.Claim, 3))
+			must.NoError(t, b.Succeed(origin.Claim, 3))
 			wantError(t, b.Succeed(origin.Claim, 5), "the origin has moved to web2")
 			b.run("echo 2 | tee both one; touch -d '1 hour' both")
-			must(t, a.Meet(b.sender()))
-			must(t, a.Rejoined(b.sender())) // too early
+			must.NoError(t, a.Meet(b.sender()))
+			must.NoError(t, a.Rejoined(b.sender())) // too early
 			b.sync(a)
 			wantTrash(t, a.Replica, want...)
-			must(t, a.Rejoined(Sender{"web3", b.claim()}))
-			must(t, a.Rejoined(origin))
+			must.NoError(t, a.Rejoined(Sender{"web3", b.claim()}))
+			must.NoError(t, a.Rejoined(origin))
 			equal(t, "it waits for the new origin", kind != shared, a.state.Deposed)
-			must(t, a.Seize())
+			must.NoError(t, a.Seize())
 			equal(t, "deposed, as the origin", false, a.state.Deposed)
 		})
 	}

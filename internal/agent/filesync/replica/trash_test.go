@@ -9,13 +9,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // trashed lists a trash as "REASON PATH", the oldest first.
 func trashed(t *testing.T, r *Replica) (all []string) {
 	t.Helper()
 	files, err := r.Trash(".")
-	must(t, err)
+	must.NoError(t, err)
 	for _, f := range files {
 		all = append(all, fmt.Sprint(f.Reason, " ", f.Path))
 	}
@@ -81,7 +82,7 @@ func TestConflictsAreKeptAndReported(t *testing.T) {
 			run(t, b.Replica, "grep winner both; grep loser ../work/trash/*-conflict/both")
 			b.away(func() {})
 			b.emptyTrash()
-			must(t, b.Scan())
+			must.NoError(t, b.Scan())
 			if got := b.Status().Conflicts; got.Count != 1 || got.Path != "both" {
 				t.Errorf("after a restart, the conflicts are %+v, want both", got)
 			}
@@ -92,7 +93,7 @@ func TestConflictsAreKeptAndReported(t *testing.T) {
 func TestLeftoversAreBounded(t *testing.T) {
 	r := server(t, "web2", "mkdir -p ../work/incoming/{web1,gone}/files; cd ../work/incoming; seq 99 > web1/files/large; touch web1/files/{a,b}; touch -d -2days gone")
 	_, err := r.Expect(origin, []Offer{{Path: "a"}})
-	must(t, err)
+	must.NoError(t, err)
 	r.emptyTrash()
 	got := contents(t, r.incoming(""))
 	if _, ok := got["web1/files/a"]; !ok || len(got) != 5 || !strings.HasSuffix(got["web1/files/large"], "99") {
@@ -107,9 +108,9 @@ func TestMovedFolderWithADeletedFile(t *testing.T) {
 	run(t, from, "rm a/1")
 	run(t, from, "mv a c; mv b d")
 	offers, err := from.Offers(func() []string { return []string{"a", "a/1", "a/2", "b", "b/3"} })
-	must(t, err)
+	must.NoError(t, err)
 	d, err := to.Expect(origin, offers)
-	must(t, err)
+	must.NoError(t, err)
 	commit(t, d)
 	wantTrash(t, to, "deleted a/1", "deleted a/2", "overwritten b/3")
 }
@@ -118,9 +119,9 @@ func TestOldReleaseMayLeaveTheTrashEarlyUnlessEdited(t *testing.T) {
 	a, b := pair(t, oneWay, "mkdir -p {1,2}/d; echo 1 | tee {1,2}/d/f")
 	b.run("echo local > 2/d/f")
 	for _, release := range []string{"1", "2"} {
-		must(t, a.Drop(release))
+		must.NoError(t, a.Drop(release))
 		offers, err := a.Offers(func() []string { return []string{release, release + "/d", release + "/d/f"} })
-		must(t, err)
+		must.NoError(t, err)
 		commit(t, a.transfer(b, offers))
 	}
 	wantTrash(t, a.Replica, "overwritten 1/d/f", "overwritten 2/d/f")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMissingFolder(t *testing.T) {
@@ -22,7 +23,7 @@ func TestMissingFolder(t *testing.T) {
 			a, b := pair(t, row.kind, "chmod 750 .")
 			p := []*peer{a, b}[row.server]
 			p.inBubble(func(t *testing.T) {
-				must(t, os.Remove(p.rules.Path))
+				must.NoError(t, os.Remove(p.rules.Path))
 				problem := p.rules.Path + " does not exist on " + p.name
 				for _, shown := range []string{"", problem, problem} { // a quick swap raises no alarm
 					wantError(t, p.Scan(), problem)
@@ -44,11 +45,11 @@ func TestMissingMountDeletesNothingUntilConfirmed(t *testing.T) {
 	unmount := mount(t, at)
 	a.follow("echo 2 > d/g")
 	a.sync(b)
-	must(t, a.visit(func(v *visit) error { unmount(); v.scan(); v.decide(); return nil }))
+	must.NoError(t, a.visit(func(v *visit) error { unmount(); v.scan(); v.decide(); return nil }))
 	wantError(t, a.Scan(), at+" is not mounted on web1")
 	equal(t, "files", 2, a.Status().Files)
 	a.confirm(Confirmed{Mounts: []disk.Text{disk.Text(at)}})
-	must(t, a.Scan())
+	must.NoError(t, a.Scan())
 	a.sync(b)
 	b.wantNames("d f")
 }

@@ -12,6 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func equal[T any](t *testing.T, what string, want, got T) {
@@ -49,7 +51,7 @@ func (p *peer) snapshot() map[string]string {
 	all["."] = "/"
 	for name, content := range all {
 		var s unix.Stat_t
-		must(p.t, unix.Lstat(filepath.Join(p.rules.Path, name), &s))
+		must.NoError(p.t, unix.Lstat(filepath.Join(p.rules.Path, name), &s))
 		all[name] = fmt.Sprintf("%o %d:%d %d %d %s", s.Mode, s.Uid, s.Gid, s.Mtim.Nano(), s.Nlink, content)
 	}
 	return all
@@ -62,7 +64,7 @@ func contents(t *testing.T, folder string) map[string]string {
 		name := strings.TrimPrefix(path, folder+"/")
 		if err == nil && !entry.IsDir() {
 			text, err := os.ReadFile(path)
-			must(t, err)
+			must.NoError(t, err)
 			all[name] = strings.TrimSpace(string(text))
 		} else if err == nil && path != folder {
 			all[name] = "/"

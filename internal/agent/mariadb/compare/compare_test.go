@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab/database"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A change is made on the copy alone.
@@ -104,14 +105,14 @@ func TestChanges(t *testing.T) {
 func wantClone(t *testing.T, duringDump func(*Manifest), text string) {
 	t.Helper()
 	m, s := &Manifest{Scope: scope()}, connect(t, source)
-	must(t, m.ReadDefinitions(t.Context(), s))
+	must.NoError(t, m.ReadDefinitions(t.Context(), s))
 	for o := range m.listed {
-		must(t, m.ReadRows(t.Context(), s, o.Database, o.Name, func() error { duringDump(m); return nil }))
+		must.NoError(t, m.ReadRows(t.Context(), s, o.Database, o.Name, func() error { duringDump(m); return nil }))
 	}
 	found, err := m.Check(t.Context(), connect(t, copied), func(_, _ int64) {})
-	must(t, err)
+	must.NoError(t, err)
 	names, err := m.Digest().Check(t.Context(), connect(t, copied), scope())
-	if must(t, err); (len(names) == 0) != (len(found) == 0) && !strings.HasSuffix(t.Name(), "sequence") {
+	if must.NoError(t, err); (len(names) == 0) != (len(found) == 0) && !strings.HasSuffix(t.Name(), "sequence") {
 		t.Errorf("the digest finds %q, and the manifest %v", names, found)
 	}
 	if got := cmp.Or(strings.Trim(fmt.Sprint(found), "[]"), "nothing"); got != text {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // The chunks must cover each row once, whatever the key is.
@@ -31,16 +33,16 @@ func TestChunks(t *testing.T) {
 			reset(t, "CREATE TABLE t ("+c.columns+"); INSERT INTO t VALUES "+c.values)
 			ctx, s := t.Context(), connect(t, source)
 			sets, err := (&table{Object: Object{KindTable, "d", "t"}, hasRows: true}).rowSets(ctx, s)
-			must(t, err)
+			must.NoError(t, err)
 			k, err := sets[0].findKey(ctx, s)
-			must(t, err)
+			must.NoError(t, err)
 			var counts string
 			for rest := (&chunk{&sets[0], k, "TRUE"}); rest != nil; {
 				var head chunk
 				head, rest, err = rest.split(ctx, s, 1)
-				must(t, err)
+				must.NoError(t, err)
 				sum, err := head.checksum(ctx, s)
-				must(t, err)
+				must.NoError(t, err)
 				counts += sum.rows
 			}
 			if len(counts) != c.chunks || counts != "1110" && counts != "3" {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/database"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // The tests use two real servers without replication. They run each write on both.
@@ -43,18 +44,11 @@ func runTests(m *testing.M) error {
 	return nil
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func run(t *testing.T, statements string, on ...*database.Server) {
 	t.Helper()
 	for _, s := range on {
 		_, err := s.SQL(t.Context(), "SET NAMES utf8mb4; SET timestamp=1e9; CREATE DATABASE IF NOT EXISTS d; USE d; "+statements)
-		must(t, err)
+		must.NoError(t, err)
 	}
 }
 
@@ -71,10 +65,10 @@ type session struct {
 
 func connect(t *testing.T, s *database.Server) *session {
 	conn, err := s.DB.Conn(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
 	c := &session{conn, func(string) error { return nil }}
-	must(t, c.Exec(t.Context(), Settings))
+	must.NoError(t, c.Exec(t.Context(), Settings))
 	return c
 }
 
@@ -124,7 +118,7 @@ func newLive(t *testing.T) (*Live, *Replica) {
 // want checks the result of a comparison.
 func want(t *testing.T, l *Live, text string) {
 	t.Helper()
-	must(t, l.Run(t.Context()))
+	must.NoError(t, l.Run(t.Context()))
 	r := l.Replicas[0]
 	if got := strings.NewReplacer("[]", "", "<nil>", "").Replace(fmt.Sprintf("%v%v%v%v", r.Differences, r.Unchecked, r.Reworded, r.Err)); strings.Trim(got, "[]") != text {
 		t.Errorf("verify: got %s\nwant %s", got, text)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/convert/samples"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestSamples(t *testing.T) {
@@ -28,9 +29,7 @@ func TestDefaultType(t *testing.T) {
 		"default_type application/octet-stream;" + server: "",
 	} {
 		result, err := Import("/nowhere/conf", text)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		if got := result.Config.Sites[0].Default.Files.DefaultType; got != want {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
@@ -52,9 +51,7 @@ func TestOnlyAWholeFileMustDeclareItsFormats(t *testing.T) {
 
 func TestUpperCaseKeepsTheServerVerified(t *testing.T) {
 	result, err := Import("/nowhere/conf", "upstream App { server 192.0.2.1; } server { location / { proxy_ssl_verify ON; proxy_pass HTTPS://APP; } }")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if p := result.Config.Pools[0]; p.TLS.Insecure || p.Servers[0].Host != "192.0.2.1" {
 		t.Errorf("got %+v with %+v", p.Servers, p.TLS)
 	}

@@ -14,10 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/vishvananda/netns"
-
 	"github.com/drover-lvs/drover/internal/lab/leftover"
-	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // What the company's people know.
@@ -43,12 +42,12 @@ type Company struct {
 func New(t *testing.T, program string) *Company {
 	t.Helper()
 	folder, err := os.MkdirTemp("", "co") // t.TempDir may be too long for a socket
-	must(t, err)
-	t.Cleanup(func() { must(t, os.RemoveAll(folder)) })
-	must(t, os.Chmod(folder, 0o755))
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, os.RemoveAll(folder)) })
+	must.NoError(t, os.Chmod(folder, 0o755))
 	c := &Company{Folder: folder, name: leftover.Prefix() + "logins", program: program}
-	must(t, exec.Command("ip", "netns", "add", c.name).Run())
-	t.Cleanup(func() { must(t, exec.Command("ip", "netns", "delete", c.name).Run()) })
+	must.NoError(t, exec.Command("ip", "netns", "add", c.name).Run())
+	t.Cleanup(func() { must.NoError(t, exec.Command("ip", "netns", "delete", c.name).Run()) })
 	c.Run(t, "", "ip", "link", "set", "lo", "up")
 	c.writeCertificate(t, "ldap")
 	c.writeCertificate(t, "stranger")
@@ -58,21 +57,14 @@ func New(t *testing.T, program string) *Company {
 	return c
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // File returns the path of a file in the company's folder.
 func (c *Company) File(name string) string { return filepath.Join(c.Folder, name) }
 
 // Write replaces a file in one step, and returns its path.
 func (c *Company) Write(t *testing.T, name, text string) string {
 	t.Helper()
-	must(t, os.WriteFile(c.File(name+".new"), []byte(text), 0o644))
-	must(t, os.Rename(c.File(name+".new"), c.File(name)))
+	must.NoError(t, os.WriteFile(c.File(name+".new"), []byte(text), 0o644))
+	must.NoError(t, os.Rename(c.File(name+".new"), c.File(name)))
 	return c.File(name)
 }
 
@@ -80,17 +72,7 @@ func (c *Company) port() int { return 2000 + int(c.ports.Add(1)) }
 
 // Inside runs f in the namespace. So do the programs that f starts.
 func (c *Company) Inside(f func() error) error {
-	return namespace.OnOwnThread(func() error {
-		ns, err := netns.GetFromName(c.name)
-		if err != nil {
-			return err
-		}
-		defer ns.Close()
-		if err := netns.Set(ns); err != nil {
-			return err
-		}
-		return f()
-	})
+	return links.InNamed(c.name, f)
 }
 
 // Dial connects to an address in the namespace, from the address from unless that is nil.
@@ -125,10 +107,10 @@ func (c *Company) Run(t *testing.T, input string, args ...string) string {
 func (c *Company) start(t *testing.T, cmd *exec.Cmd, logName, address string) (stop func()) {
 	t.Helper()
 	log, err := os.OpenFile(c.File(logName), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	must(t, err)
+	must.NoError(t, err)
 	defer log.Close()
 	cmd.Stdout, cmd.Stderr = log, log
-	must(t, c.Inside(cmd.Start))
+	must.NoError(t, c.Inside(cmd.Start))
 	ended, end := context.WithTimeout(context.Background(), timeout)
 	waited := make(chan struct{})
 	go func() { _ = cmd.Wait(); end(); close(waited) }()
@@ -136,7 +118,7 @@ func (c *Company) start(t *testing.T, cmd *exec.Cmd, logName, address string) (s
 	t.Cleanup(stop)
 	for ; ended.Err() == nil; time.Sleep(20 * time.Millisecond) {
 		if conn, err := c.Dial(ended, nil, address); err == nil {
-			must(t, conn.Close())
+			must.NoError(t, conn.Close())
 			return stop
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // consoleUser is a UID that no host user has.
@@ -63,8 +65,8 @@ func (c *Company) NewConsole(t *testing.T, settings string) *Console {
 	k := &Console{Port: c.port(), company: c}
 	k.name = fmt.Sprint("console", k.Port)
 	k.State = c.File(k.name)
-	must(t, os.Mkdir(k.State, 0o700))
-	must(t, os.Chown(k.State, consoleUser, consoleUser))
+	must.NoError(t, os.Mkdir(k.State, 0o700))
+	must.NoError(t, os.Chown(k.State, consoleUser, consoleUser))
 	k.Configure(t, settings)
 	k.Start(t)
 	t.Cleanup(func() {
@@ -86,7 +88,7 @@ func (k *Console) Start(t *testing.T) {
 	t.Helper()
 	c := k.company
 	program, err := os.Open(c.program) // it may be in a folder that the console's user can't enter
-	must(t, err)
+	must.NoError(t, err)
 	defer program.Close()
 	k.Stop = c.start(t, &exec.Cmd{
 		Path: "/proc/self/fd/3", ExtraFiles: []*os.File{program},

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const krb5Conf = `[libdefaults]
@@ -53,7 +55,7 @@ func (c *Company) AddKey(t *testing.T, host, keytab string) {
 	}
 	c.Run(t, script, "kadmin.local", "-r", Realm, "-p", "root")
 	if keytab != "" {
-		must(t, os.Chown(c.File(keytab), consoleUser, consoleUser))
+		must.NoError(t, os.Chown(c.File(keytab), consoleUser, consoleUser))
 	}
 }
 

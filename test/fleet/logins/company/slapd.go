@@ -1,11 +1,7 @@
 package company
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/x509"
-	"encoding/pem"
 	"fmt"
 	"net"
 	"os"
@@ -13,6 +9,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/selfsigned"
 )
 
 // Suffix is the top of the directory.
@@ -78,7 +77,7 @@ func (c *Company) NewSlapd(t *testing.T) *Slapd {
 	t.Helper()
 	port := c.port()
 	s := &Slapd{LDAPS: fmt.Sprint("ldaps://127.0.0.1:", port), StartTLS: fmt.Sprint("ldap://127.0.0.1:", c.port()), company: c, name: fmt.Sprint("slapd", port)}
-	must(t, os.Mkdir(c.File(s.name), 0o700))
+	must.NoError(t, os.Mkdir(c.File(s.name), 0o700))
 	conf := c.Write(t, s.name+".conf", fmt.Sprintf(slapdConf, c.Folder, s.name))
 	if c.Directory == nil {
 		c.Run(t, entries(), "slapadd", "-q", "-f", conf)
@@ -101,7 +100,7 @@ func (s *Slapd) Start(t *testing.T) {
 // Freeze stops the server's process, or lets it go on. Meanwhile the kernel still accepts its connections.
 func (s *Slapd) Freeze(t *testing.T, frozen bool) {
 	t.Helper()
-	must(t, s.process.Signal(map[bool]os.Signal{true: syscall.SIGSTOP, false: syscall.SIGCONT}[frozen]))
+	must.NoError(t, s.process.Signal(map[bool]os.Signal{true: syscall.SIGSTOP, false: syscall.SIGCONT}[frozen]))
 }
 
 // Change applies LDIF. A record without a changetype adds an entry.
@@ -112,14 +111,9 @@ func (s *Slapd) Change(t *testing.T, ldif string) {
 
 func (c *Company) writeCertificate(t *testing.T, name string) {
 	t.Helper()
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(t, err)
 	template := &x509.Certificate{NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{{127, 0, 0, 1}}}
 	template.Subject.CommonName = name
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	must(t, err)
-	private, err := x509.MarshalPKCS8PrivateKey(key)
-	must(t, err)
-	c.Write(t, name+".pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate})))
-	c.Write(t, name+".key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
+	certificate, key := selfsigned.PEM(template)
+	c.Write(t, name+".pem", string(certificate))
+	c.Write(t, name+".key", string(key))
 }
