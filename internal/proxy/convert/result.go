@@ -19,12 +19,12 @@ type Result struct {
 	Report
 	Config *model.Config
 
-	pools     map[string]bool
+	pools     map[string]int // by name: the last number that was appended to the name, or 1
 	listeners []model.Listener
 }
 
 // NewResult returns an empty result.
-func NewResult() *Result { return &Result{Config: proxyconf.NewConfig(), pools: map[string]bool{}} }
+func NewResult() *Result { return &Result{Config: proxyconf.NewConfig(), pools: map[string]int{}} }
 
 var (
 	notInName = lazy.Compile(`[^A-Za-z0-9_.-]+`)
@@ -38,10 +38,11 @@ func (r *Result) AddPool(p model.Pool) string {
 		base = "pool"
 	}
 	p.Name = base
-	for i := 2; r.pools[p.Name]; i++ {
-		p.Name = fmt.Sprintf("%s-%d", base, i)
+	for r.pools[p.Name] > 0 {
+		r.pools[base]++
+		p.Name = fmt.Sprintf("%s-%d", base, r.pools[base])
 	}
-	r.pools[p.Name] = true
+	r.pools[p.Name] = 1
 	r.Config.Pools = append(r.Config.Pools, p)
 	return p.Name
 }

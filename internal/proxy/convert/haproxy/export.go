@@ -12,33 +12,49 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// An exporter collects the lines of a haproxy.cfg.
+// An exporter collects the lines of a haproxy.cfg. It finds blocks and limits through maps, so that its time is linear.
 type exporter struct {
 	*model.Config
 	report convert.Report
 	out    strings.Builder
 
-	blocks   []*block // of all sites
-	tables   []*model.Limit
-	lists    int // the named ACLs so far
-	resolves bool
+	siteBlocks map[*model.Site][]*block
+	poolBlocks map[string][]*block // by the name of the pool that they forward to
+	tables     []*model.Limit
+	tableOf    map[*model.Limit]int // the index in tables
+	reported   map[lack]bool
+	blocks     int // so far
+	lists      int // the named ACLs so far
+	resolves   bool
+}
+
+// A lack is a setting that HAProxy can't express, at one place.
+type lack struct {
+	at      syntax.Position
+	keyword string
 }
 
 // Export returns a configuration for HAProxy 2.6 or later. The report has only what HAProxy can't say.
 func Export(c *model.Config) (string, *convert.Report) {
-	e := &exporter{Config: c}
+	e := &exporter{
+		Config: c, siteBlocks: map[*model.Site][]*block{}, poolBlocks: map[string][]*block{},
+		tableOf: map[*model.Limit]int{}, reported: map[lack]bool{},
+	}
 	e.preamble()
 	var listeners []model.Listener
+	sitesAt := map[string][]*model.Site{}
 	for i := range c.Sites {
-		e.addBlocks(&c.Sites[i])
-		for _, l := range c.Sites[i].Listen {
-			if !slices.ContainsFunc(listeners, func(have model.Listener) bool { return have.Address == l.Address }) {
+		s := &c.Sites[i]
+		e.addBlocks(s)
+		for _, l := range s.Listen {
+			if sitesAt[l.Address] == nil {
 				listeners = append(listeners, l)
 			}
+			sitesAt[l.Address] = append(sitesAt[l.Address], s)
 		}
 	}
 	for _, l := range listeners {
-		e.frontend(l)
+		e.frontend(l, slices.Compact(sitesAt[l.Address]))
 	}
 	for i := range c.Pools {
 		e.backend(&c.Pools[i])
@@ -65,7 +81,8 @@ func (e *exporter) line(format string, args ...any) {
 
 // lacks reports a setting that the result lacks, once for each place.
 func (e *exporter) lacks(at syntax.Position, keyword, reason string) {
-	if !slices.ContainsFunc(e.report.Lines, func(l *convert.Line) bool { return l.At() == at && l.Keyword == keyword }) {
+	if l := (lack{at, keyword}); !e.reported[l] {
+		e.reported[l] = true
 		e.report.Add(at, keyword).Refuse("%s", reason)
 	}
 }
@@ -132,6 +149,7 @@ func (e *exporter) bind(l model.Listener, sites []*model.Site) bool {
 		words = []string{"bind", ":::" + port, "v4v6"}
 	}
 	var files []string
+	listed := map[string]bool{}
 	for _, s := range sites {
 		for _, c := range s.Certificates {
 			switch {
@@ -141,7 +159,8 @@ func (e *exporter) bind(l model.Listener, sites []*model.Site) bool {
 			case c.KeyFile != "" && c.KeyFile != c.File && c.KeyFile != c.File+".key":
 				e.lacks(s.At, "certificate", fmt.Sprintf("HAProxy looks for the key in %s.key: link %s there", c.File, c.KeyFile))
 				fallthrough
-			case !slices.Contains(files, "crt "+quote(c.File)):
+			case !listed[c.File]:
+				listed[c.File] = true
 				files = append(files, "crt "+quote(c.File))
 			}
 		}

@@ -21,3 +21,12 @@ func TestLongRuleGetsNamedACLs(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestRuleAtTheLimit(t *testing.T) {
+	for words, long := range map[int]bool{lineWords - 1: false, lineWords: true} {
+		var e exporter
+		if got := e.shorten("deny if { path" + strings.Repeat(" /a", words-5) + " }"); (got == "deny if test1") != long {
+			t.Errorf("%d words: got %s", words, got)
+		}
+	}
+}

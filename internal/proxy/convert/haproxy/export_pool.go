@@ -85,10 +85,7 @@ func (e *exporter) retryOn(p *model.Pool) {
 func (e *exporter) settingsOfRules(p *model.Pool) {
 	var compressed []*block
 	all := true
-	for _, b := range e.blocks {
-		if b.Actions.Pool != p.Name {
-			continue
-		}
+	for _, b := range e.poolBlocks[p.Name] {
 		if b.Actions.Timeout != 0 {
 			e.line("http-request set-timeout server %s if %s", milliseconds(b.Actions.Timeout), b.chosen())
 		}

@@ -25,7 +25,10 @@ func (b *block) chosen() string { return fmt.Sprintf("{ var(txn.rule) -m int %d 
 func (e *exporter) addBlocks(s *model.Site) {
 	for _, r := range append(slices.Clone(s.Rules), model.Rule{At: s.At, Guards: s.Guards}) {
 		r.Actions = route.Merge(s.Default, r.Actions)
-		e.blocks = append(e.blocks, &block{r, s, len(e.blocks) + 1})
+		e.blocks++
+		b := &block{r, s, e.blocks}
+		e.siteBlocks[s] = append(e.siteBlocks[s], b)
+		e.poolBlocks[r.Actions.Pool] = append(e.poolBlocks[r.Actions.Pool], b)
 	}
 }
 
@@ -45,13 +48,7 @@ http-request set-var(txn.loose) 'var(txn.loose),regsub("\.php/.*",.php,i)'
 http-request set-var(txn.scheme) ssl_fc,iif(https,http)
 http-request set-var(txn.forwarded_for) src`
 
-func (e *exporter) frontend(l model.Listener) {
-	var sites []*model.Site
-	for i := range e.Sites {
-		if slices.ContainsFunc(e.Sites[i].Listen, func(own model.Listener) bool { return own.Address == l.Address }) {
-			sites = append(sites, &e.Sites[i])
-		}
-	}
+func (e *exporter) frontend(l model.Listener, sites []*model.Site) {
 	if !e.bind(l, sites) {
 		return
 	}
@@ -62,7 +59,7 @@ func (e *exporter) frontend(l model.Listener) {
 	e.chooseSite(sites)
 	var blocks []*block
 	for i, s := range sites {
-		own := slices.DeleteFunc(slices.Clone(e.blocks), func(b *block) bool { return b.site != s })
+		own := e.siteBlocks[s]
 		e.line("# site %s", strings.Join(s.Hosts, " "))
 		e.site(fmt.Sprintf("{ var(txn.site) -m int %d }", i+1), own)
 		blocks = append(blocks, own...)
@@ -179,7 +176,8 @@ func window(l *model.Limit) (int, time.Duration) {
 }
 
 func (e *exporter) limit(b *block, in string, counter int) {
-	if !slices.Contains(e.tables, b.Guards.Limit) {
+	if _, ok := e.tableOf[b.Guards.Limit]; !ok {
+		e.tableOf[b.Guards.Limit] = len(e.tables)
 		e.tables = append(e.tables, b.Guards.Limit)
 	}
 	most, _ := window(b.Guards.Limit)
@@ -189,7 +187,7 @@ func (e *exporter) limit(b *block, in string, counter int) {
 			e.line("http-request deny if %s", both(in, when))
 			continue
 		}
-		e.line("http-request track-sc%d src table limit:%d if %s", counter, slices.Index(e.tables, b.Guards.Limit), both(in, when))
+		e.line("http-request track-sc%d src table limit:%d if %s", counter, e.tableOf[b.Guards.Limit], both(in, when))
 		e.line("http-request deny deny_status 429 if %s { sc_http_req_rate(%d) gt %d }", both(in, when), counter, most)
 	}
 }
