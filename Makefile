@@ -64,8 +64,8 @@ help: ## list the targets
 	@sed -n 's/^\([a-z%-]*\):.*## /\1\t/p' Makefile | expand -t 16
 
 .PHONY: build
-build: ## build bin/drover, one static binary
-	go build -trimpath -o bin/drover ./cmd/drover
+build: ## build bin/drover, one static binary, and the small bin/ipvsadm
+	go build -trimpath -o bin/ ./cmd/...
 
 .PHONY: demo
 demo: root setup-demo build ## show a cluster forwarding HTTP by DR, NAT, TUN and FULLNAT (root)
@@ -242,7 +242,7 @@ image: ## write an OCI image to bin/drover-image.tar; ARCH=arm64 for that CPU
 .PHONY: install
 install: build ## install what the packages have, below DESTDIR and PREFIX (/usr); ipvsadm too with IPVSADM=yes
 	bin/drover pages bin/pages
-	PROGRAM=bin/drover PAGES=bin/pages DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" \
+	PROGRAM=bin/drover IPVSADM_PROGRAM=bin/ipvsadm PAGES=bin/pages DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" \
 		deploy/install.sh drover $(if $(IPVSADM),drover-ipvsadm)
 
 .PHONY: clean

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # image.sh VERSION ARCH FILE: write an OCI image of Drover as a tar file, which docker, podman and skopeo load.
 #
-# The image has the program and nothing else. It is built for ARCH, unless PROGRAM names one. The same program always
-# results in the same image.
+# The image has drover, ipvsadm and nothing else. They are built for ARCH, unless PROGRAM names a drover, which is then
+# ipvsadm too. The same programs always result in the same image.
 set -euo pipefail
 version=$1 arch=$2 file=$(realpath -m "$3")
 cd "$(dirname "$0")/.."
@@ -24,10 +24,11 @@ mkdir -p "$blobs" "${file%/*}" "$root"/{etc/keepalived,run/drover/bpf,tmp,usr/sb
 chmod 1777 "$root/tmp"
 if [ -n "${PROGRAM:-}" ]; then
   install -m 755 "$PROGRAM" "$root/usr/sbin/drover"
+  ln -s drover "$root/usr/sbin/ipvsadm"
 else
-  CGO_ENABLED=0 GOARCH=$arch go build -trimpath -ldflags=-s -o "$root/usr/sbin/drover" ./cmd/drover
+  CGO_ENABLED=0 GOARCH=$arch go build -trimpath -ldflags=-s -o "$root/usr/sbin/" ./cmd/...
 fi
-for name in ipvsadm ipvsadm-save ipvsadm-restore; do ln -s drover "$root/usr/sbin/$name"; done
+for name in ipvsadm-save ipvsadm-restore; do ln -s ipvsadm "$root/usr/sbin/$name"; done
 install -m 644 LICENSE "$root/usr/share/doc/drover/"
 echo 'root:x:0:0:root:/:' >"$root/etc/passwd"
 echo 'root:x:0:' >"$root/etc/group"

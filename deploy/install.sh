@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # install.sh: put Drover's files in their places. `make install` and the packages use it alike, so both have the same.
 #
-#   PROGRAM=FILE PAGES=FOLDER [PREFIX=/usr] [DESTDIR=FOLDER] install.sh drover|drover-ipvsadm...
+#   PROGRAM=FILE [IPVSADM_PROGRAM=FILE] PAGES=FOLDER [PREFIX=/usr] [DESTDIR=FOLDER] install.sh drover|drover-ipvsadm...
 #
 # PROGRAM is the binary to install, PAGES the folder with man pages and completions that "drover pages" wrote.
+# IPVSADM_PROGRAM is cmd/ipvsadm of the same commit. It has the same BPF programs, so it belongs to the package drover.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 prefix=${PREFIX:-/usr}
@@ -29,6 +30,12 @@ wanted() { # wanted UNIT...
 install_drover() {
   local unit
   install -D -m 755 "$PROGRAM" "$to/sbin/drover"
+  mkdir -p "$to/lib/drover"
+  if [ -n "${IPVSADM_PROGRAM:-}" ]; then
+    install -m 755 "$IPVSADM_PROGRAM" "$to/lib/drover/ipvsadm"
+  else # drover answers to the name too, and the link replaces a small program of another version
+    ln -sf ../../sbin/drover "$to/lib/drover/ipvsadm"
+  fi
   units drover.service drover-agent.service drover-console.service drover-drain.service drover-saved.service drover-realserver.service
   units drover-vip@.service
   units drover-proxy.service
@@ -58,7 +65,7 @@ install_drover-ipvsadm() {
   for name in ipvsadm ipvsadm-save ipvsadm-restore; do
     # Another ipvsadm stays, and so does its unit.
     if [ -f "$to/sbin/$name" ] && [ ! -L "$to/sbin/$name" ]; then mv "$to/sbin/$name" "$to/sbin/$name.distrib"; fi
-    ln -sf drover "$to/sbin/$name"
+    ln -sf ../lib/drover/ipvsadm "$to/sbin/$name"
   done
   install -D -m 755 "$here/ipvsadm-service" "$to/lib/drover/ipvsadm-service"
   if [ -f "$unit" ] && ! grep -q /drover/ipvsadm-service "$unit"; then mv "$unit" "$unit.distrib"; fi

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 # The newest that Go 1.26 builds.
 nfpm="go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0"
 out=$PWD/bin/packages
-export VERSION=$1 ARCH PROGRAM PAGES=$out/pages
+export VERSION=$1 ARCH PROGRAM IPVSADM_PROGRAM PAGES=$out/pages
 shift
 
 rm -rf "$out"
@@ -14,8 +14,8 @@ go run -trimpath ./cmd/drover pages "$PAGES"
 for ARCH in "$@"; do
   files=$out/$ARCH
   mkdir "$files"
-  PROGRAM=$out/$ARCH/program
-  GOARCH=$ARCH go build -trimpath -ldflags=-s -o "$PROGRAM" ./cmd/drover
+  PROGRAM=$files/drover IPVSADM_PROGRAM=$files/ipvsadm
+  GOARCH=$ARCH go build -trimpath -ldflags=-s -o "$files/" ./cmd/...
   ln -s "$PWD/deploy/scripts" "$files/scripts"
   for package in drover drover-ipvsadm; do
     if [ -e "$out/${package}_done" ]; then continue; fi

@@ -89,6 +89,7 @@ var layers = []layer{
 	{"datapath/loader", nil},
 	{"datapath", []string{"text/english", "sys/atomicfile", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs", "lvs/schedule", "datapath/pins", "datapath/loader"}},
 	{"datapath/active", []string{"sys/atomicfile", "sys/namespace", "sys/sleep", "lvs", "lvs/ipvsadm", "net/connsync", "ipvs", "datapath/pins", "datapath"}},
+	{"datapath/admin", []string{"lvs/firewall", "lvs/ipvsadm", "net/syncdaemon", "datapath/pins", "datapath", "datapath/active"}},
 	{"datapath/drain", []string{"lvs", "datapath", "datapath/active"}},
 	{"datapath/migrate", []string{"sys/atomicfile", "sys/namespace", "sys/sleep", "lvs", "lvs/ipvsadm", "datapath/pins", "datapath", "datapath/active"}},
 	{"datapath/rules", []string{"text/charset", "sys/rtnl", "lvs", "lvs/ipvsadm", "lvs/schedule", "net/control", "datapath", "datapath/active"}},

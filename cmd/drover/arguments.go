@@ -1,8 +1,6 @@
 package main
 
 import (
-	"fmt"
-	"io"
 	"slices"
 	"strings"
 
@@ -61,30 +59,4 @@ func flagNamed(cmd *cobra.Command, word string) *pflag.Flag {
 		}
 	}
 	return nil
-}
-
-// splitWide splits every argument at non-breaking and full-width blanks. That suits ipvsadm, which takes no free text.
-func splitWide(args []string) (words []string) {
-	for _, arg := range args {
-		if strings.ContainsFunc(arg, input.IsWideBlank) {
-			words = append(words, strings.FieldsFunc(arg, input.IsWideBlank)...)
-		} else {
-			words = append(words, arg)
-		}
-	}
-	return words
-}
-
-// warnOfPasted names the first character in args that only looks plain. It does not quote the argument, which may be a
-// secret. A reason is prose, so it may have any character.
-func warnOfPasted(w io.Writer, program string, args []string) {
-	for i, arg := range args {
-		if strings.HasPrefix(arg, "--reason=") || i > 0 && args[i-1] == "--reason" {
-			continue
-		}
-		if l, found := input.FindInValue(arg); found {
-			fmt.Fprintf(w, "%s: warning: argument %d: %v\n", program, i+1, l)
-			return
-		}
-	}
 }

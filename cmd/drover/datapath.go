@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
+	"github.com/drover-lvs/drover/internal/datapath/admin"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/net/syncdaemon"
 )
@@ -75,7 +76,7 @@ after an unload and a reboot, until you choose again.`,
 			if loaded.Instead != "" {
 				return newPrinter(env).printf("The data path is %s.\n", loaded.Instead)
 			}
-			warnBypassed(cmd.Context(), env.stderr)
+			admin.WarnBypassed(cmd.Context(), env.stderr)
 			return printLoaded(newPrinter(env), loaded)
 		},
 	}

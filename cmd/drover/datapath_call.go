@@ -8,6 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/datapath/active"
+	"github.com/drover-lvs/drover/internal/datapath/admin"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
@@ -18,6 +20,11 @@ func dataPath(cmd *cobra.Command, env *environment) *api.DataPath {
 	d.Director, _ = directorClient()              // without a director, the data path reports any error
 	d.Reason, _ = cmd.Flags().GetString("reason") // commands that only read have none
 	return d
+}
+
+// withTable opens the data path directly, for commands that watch or check the kernel's state.
+func withTable(change bool, f func(active.Table) error) error {
+	return notLoaded(active.With(change, f))
 }
 
 // withReasonFlag adds --reason, which every command that changes the data path has.
@@ -43,7 +50,7 @@ func changeOrLoad[In, Out any](cmd *cobra.Command, env *environment, op api.Oper
 	if err := change(cmd, env, op, in); refusalOf(err).Code != api.CodeNotLoaded {
 		return err
 	}
-	if _, err := loadDataPath(env, datapath.Options{}); err != nil {
+	if _, err := admin.Load(env.stderr, datapath.Options{}); err != nil {
 		return err
 	}
 	return change(cmd, env, op, in)

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/datapath/admin"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -44,20 +45,11 @@ func printLoaded(p *printer, loaded *datapath.Loaded) error {
 	if loaded.Already && !loaded.Changed {
 		verb = "was already attached to"
 	}
-	err := p.printf("The data path %s %s.\n", verb, orNone(interfaceNames(loaded.Interfaces)))
+	err := p.printf("The data path %s %s.\n", verb, orNone(admin.InterfaceNames(loaded.Interfaces)))
 	for _, i := range loaded.Interfaces {
 		err = errors.Join(err, p.printf("  %s\n", hookText(i)))
 	}
 	return err
-}
-
-// interfaceNames formats interfaces as "eth0 (XDP), eth1 (TC)".
-func interfaceNames(interfaces []datapath.Interface) string {
-	var names []string
-	for _, i := range interfaces {
-		names = append(names, fmt.Sprintf("%s (%s)", i.Name, hookName(i)))
-	}
-	return strings.Join(names, ", ")
 }
 
 func hookName(i datapath.Interface) string { return strings.ToUpper(string(i.Hook)) }

@@ -189,13 +189,6 @@ func TestNotLoaded(t *testing.T) {
 	}
 }
 
-func TestInterfaceNames(t *testing.T) {
-	got := interfaceNames(fullStatus.Interfaces[:2])
-	if want := "eth0 (XDP), eth1.100 (TC)"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
 func TestPrintShortStatus(t *testing.T) {
 	s := *fullStatus
 	s.Interfaces, s.Deleted, s.Connections = s.Interfaces[:1], 0, 1_000_000

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
+	"github.com/drover-lvs/drover/internal/datapath/admin"
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 )
@@ -115,7 +116,7 @@ func runDirector(ctx context.Context, env *environment, f *directorFlags) error 
 		Version: programVersion(), Getenv: env.getenv, Log: logger,
 		DataPath: f.dataPath.Kind,
 		LoadDataPath: func(c active.Choice) error {
-			_, err := loadChosen(env, c, datapath.Options{Interfaces: f.interfaces, Await: true})
+			_, err := admin.LoadChosen(env.stderr, c, datapath.Options{Interfaces: f.interfaces, Await: true})
 			return err
 		},
 	})

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net"
@@ -172,24 +171,5 @@ func printFindings(out io.Writer, prefix string, found firewall.Findings) {
 	}
 	if more := found.Count - len(found.List); more > 0 {
 		fmt.Fprintf(out, "%sand %d more\n", prefix, more)
-	}
-}
-
-const warnedRules = 20 // the most rules that warnBypassed prints
-
-// warnBypassed warns about netfilter rules that don't apply to the packets that the data path forwards.
-func warnBypassed(ctx context.Context, out io.Writer) {
-	ruleset, err := firewall.Read(ctx)
-	if err != nil {
-		fmt.Fprintf(out, "drover: warning: can't read netfilter's rules, which do not apply to forwarded packets: %v\n", err)
-		return
-	}
-	found := ruleset.Bypassed()
-	for i, b := range found.List {
-		if i == warnedRules {
-			fmt.Fprintf(out, "drover: warning: and %d more\n", found.Count-warnedRules)
-			return
-		}
-		fmt.Fprintf(out, "drover: warning: does not apply to forwarded packets: %s: %s: %s\n", b.Name(), b.Text, b.Reason)
 	}
 }

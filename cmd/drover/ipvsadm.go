@@ -1,15 +1,13 @@
 package main
 
 import (
+	"os"
 	"path"
 
 	"github.com/spf13/cobra"
 
-	"github.com/drover-lvs/drover/internal/lvs/ipvsadm"
+	"github.com/drover-lvs/drover/internal/datapath/admin"
 )
-
-// servicesFile names the ports of well-known services, services(5).
-const servicesFile = "/etc/services"
 
 // newIpvsadmCommand returns `drover ipvsadm`, which passes its arguments on unparsed.
 func newIpvsadmCommand(env *environment) *cobra.Command {
@@ -42,14 +40,5 @@ func runByName(env *environment, args []string) (status int, ok bool) {
 }
 
 func runIpvsadm(env *environment, name string, args []string) int {
-	args = splitWide(args)
-	warnOfPasted(env.stderr, name, args)
-	return ipvsadm.Run(ipvsadm.Env{
-		Stdin:  env.stdin,
-		Stdout: env.stdout,
-		Stderr: env.stderr,
-		Open:   func(mode ipvsadm.Mode) (ipvsadm.Table, error) { return openTable(env, mode) },
-		Hosts:  ipvsadm.NewHosts(),
-		Ports:  ipvsadm.NewPorts(servicesFile),
-	}, name, args)
+	return admin.Ipvsadm{Stdin: env.stdin, Stdout: env.stdout, Stderr: env.stderr, FindDrover: os.Executable}.Run(name, args)
 }

@@ -63,7 +63,7 @@ func run(env *environment, args []string) int {
 	root := newRootCommand(env)
 	args = splitPasted(root, args[1:])
 	if len(args) > 0 && args[0] != "ipvsadm" && args[0] != "lock" && !strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // ipvsadm warns itself; lock passes its arguments on
-		warnOfPasted(env.stderr, "drover", args)
+		input.WarnOfArguments(env.stderr, "drover", args)
 	}
 	root.SetArgs(args)
 	cmd, err := root.ExecuteC()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
+	"github.com/drover-lvs/drover/internal/datapath/admin"
 	"github.com/drover-lvs/drover/internal/datapath/migrate"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/doctor/examine"
@@ -154,10 +155,10 @@ func (p *migratePlan) print(out *printer) error {
 		if len(part.lines) > 0 {
 			err = errors.Join(err, out.printf("%s:\n", part.title))
 		}
-		for _, line := range part.lines[:min(len(part.lines), warnedRules)] {
+		for _, line := range part.lines[:min(len(part.lines), admin.WarnedRules)] {
 			err = errors.Join(err, out.paragraph(part.style, "  - "+line, "  "))
 		}
-		if more := len(part.lines) - warnedRules; more > 0 {
+		if more := len(part.lines) - admin.WarnedRules; more > 0 {
 			err = errors.Join(err, out.printf("  - and %d more: see --json\n", more))
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
+	"github.com/drover-lvs/drover/internal/datapath/admin"
 )
 
 // newRealserverCommand returns `drover realserver`, which sets up this network namespace as a real server for direct
@@ -253,7 +254,7 @@ func printRealserver(p *printer, s *realserver.Status) error {
 		rows = append(rows, []cell{{text: "devices"}, {text: strings.Join(s.Devices, ", ")}})
 	}
 	if len(s.Interfaces) > 0 {
-		rows = append(rows, []cell{{text: "attached to"}, {text: interfaceNames(s.Interfaces)}})
+		rows = append(rows, []cell{{text: "attached to"}, {text: admin.InterfaceNames(s.Interfaces)}})
 	}
 	if s.MSS4 > 0 || s.MSS6 > 0 {
 		text := fmt.Sprintf("at most %d (IPv4), %d (IPv6); %s lowered", s.MSS4, s.MSS6, countText(s.Clamped))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
+	"github.com/drover-lvs/drover/internal/datapath/admin"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/internal/director/api"
 )
@@ -67,7 +68,7 @@ func restoreRules(cmd *cobra.Command, env *environment, saved *rules.Saved) erro
 	if refusalOf(err).Code != api.CodeNotLoaded {
 		return err
 	}
-	loaded, err := loadDataPath(env, datapath.Options{})
+	loaded, err := admin.Load(env.stderr, datapath.Options{})
 	if err != nil {
 		return err
 	}

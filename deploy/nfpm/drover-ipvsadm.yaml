@@ -1,4 +1,5 @@
-# The package drover-ipvsadm: the commands of ipvsadm(8), in the place of the distribution's.
+# The package drover-ipvsadm: the commands of ipvsadm(8), in the place of the distribution's. They are links to
+# /usr/lib/drover/ipvsadm, which the package drover has since 0.4.0.
 name: drover-ipvsadm
 arch: all
 version: ${VERSION}
@@ -12,6 +13,9 @@ license: Apache-2.0
 depends: [drover]
 contents:
   - {src: files, dst: /, type: tree}
+deb:
+  triggers:
+    interest_noawait: [/usr/sbin/drover] # runs postinstall after a downgrade of drover
 overrides:
   deb:
     scripts:
@@ -19,6 +23,7 @@ overrides:
       postinstall: scripts/ipvsadm-postinstall.sh
       postremove: scripts/ipvsadm-postremove.sh
   rpm: # which has no diversions
+    depends: [drover >= 0.4.0~]
     provides: [ipvsadm]
     conflicts: [ipvsadm]
     scripts:

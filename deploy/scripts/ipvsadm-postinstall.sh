@@ -5,6 +5,9 @@ set -e
 units=/usr/lib/systemd/system
 wants=/etc/systemd/system/multi-user.target.wants
 
+# The package drover has no small ipvsadm before 0.4.0, but its program answers to that name.
+if [ ! -e /usr/lib/drover/ipvsadm ] && [ -e /usr/sbin/drover ]; then ln -sf ../../sbin/drover /usr/lib/drover/ipvsadm; fi
+
 # Debian 13's unit has our name, so its link in $wants holds for ours. Debian 12 has an init script, which is enabled by a link
 # in rc2.d. Without either, the unit is enabled as Debian's would be: it does nothing until /etc/default/ipvsadm asks.
 wanted_on_debian() {

@@ -3,6 +3,7 @@
 # It can run again after an interruption.
 set -e
 unit=/lib/systemd/system/ipvsadm.service
+program=/usr/lib/drover/ipvsadm
 
 undivert() { # undivert PATH...
   for path in "$@"; do
@@ -16,7 +17,13 @@ undivert() { # undivert PATH...
 }
 
 case $1 in
-  remove | abort-install | disappear) undivert /sbin/ipvsadm /sbin/ipvsadm-save /sbin/ipvsadm-restore $unit ;;
+  remove | abort-install | disappear)
+    undivert /sbin/ipvsadm /sbin/ipvsadm-save /sbin/ipvsadm-restore $unit
+    if [ -L $program ] && ! dpkg-query --search $program >/dev/null 2>&1; then # the link of ipvsadm-postinstall.sh
+      rm $program
+      rmdir --ignore-fail-on-non-empty "${program%/*}"
+    fi
+    ;;
   upgrade | abort-upgrade)
     # $2 is the version that stays. Before 0.3.0 the unit was not diverted, so such a version would never undo that.
     if dpkg --compare-versions "$2" lt-nl 0.3.0~ && [ ! -e "$unit.distrib-usr" ]; then undivert $unit; fi

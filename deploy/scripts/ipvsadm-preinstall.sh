@@ -12,7 +12,8 @@ lists() { dpkg-query --listfiles "$1" 2>/dev/null | grep -qxF "$2"; } # lists PA
 # if the installation were interrupted.
 keep() {
   if [ ! -f "$1" ] || [ -n "$(dpkg-divert --listpackage "$1")" ]; then return 0; fi
-  if [ "$(readlink "$1")" = drover ] || lists drover-ipvsadm "/usr${1#/usr}"; then return 0; fi
+  case $(readlink "$1") in drover | ../lib/drover/ipvsadm) return 0 ;; esac # of "make install"
+  if lists drover-ipvsadm "/usr${1#/usr}"; then return 0; fi
   cp -a --remove-destination "$1" "$2" || { rm -f "$2"; return 1; }
 }
 

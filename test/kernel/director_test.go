@@ -113,7 +113,7 @@ func (k *keptTable) open(ipvsadm.Mode) (ipvsadm.Table, error) {
 		return nil, err
 	}
 	host, err := syncdaemon.Here(pins.RunFolder())
-	return syncdaemon.Table{Store: k, Host: host, Program: program}, err
+	return syncdaemon.Table{Store: k, Host: host, FindDrover: func() (string, error) { return program, nil }}, err
 }
 
 // change calls f with Drover's table. Under emulation that is much quicker than a command.

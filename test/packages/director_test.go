@@ -93,6 +93,8 @@ func loadsRules(t *testing.T, m *machine) {
 	if out := m.run("systemctl restart ipvsadm && ipvsadm -Sn"); out != "-A -t 192.0.2.102:80 -s rr\n" {
 		t.Errorf("the table is\n%s", out)
 	}
+	m.equals("realpath /usr/sbin/ipvsadm-save", "/usr/lib/drover/ipvsadm\n")
+	m.prints("PATH= /usr/sbin/ipvsadm --start-daemon backup --mcast-interface eth0 && ipvsadm -L --daemon", "backup sync daemon")
 	m.run("drover datapath unload && sed -i 's/AUTO=.*/AUTO=false/' /etc/default/ipvsadm")
 }
 

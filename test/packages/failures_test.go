@@ -39,6 +39,7 @@ func testFailures(t *testing.T, n *network) {
 			m.equals(ipvsadmFiles, stock)
 		}},
 		{"an ipvsadm built from source comes back", keepsUnpackaged},
+		{"ipvsadm outlasts a downgrade of drover", outlastsDowngrade},
 	})
 }
 
@@ -66,8 +67,8 @@ func killsInstall(m *machine, stock string) {
 	m.run("dpkg --configure -a")
 	m.equals(commands, before)
 	m.run("dpkg -i drover-ipvsadm_*.deb")
-	m.equals("readlink /usr/sbin/ipvsadm; systemctl is-enabled ipvsadm", "drover\nenabled\n")
-	m.run("dpkg --purge drover-ipvsadm")
+	m.equals("realpath /usr/sbin/ipvsadm; systemctl is-enabled ipvsadm", "/usr/sbin/drover\nenabled\n") // 0.2.0 has no small one
+	m.run("dpkg --purge drover-ipvsadm && test ! -e /usr/lib/drover")
 	m.equals(ipvsadmFiles, stock)
 }
 
@@ -131,7 +132,7 @@ func killsUpgrade(t *testing.T, m *machine) {
 	if m.run(directorPID) == before {
 		t.Error("the director is still the old one")
 	}
-	m.equals("dpkg --audit; readlink /usr/sbin/ipvsadm; systemctl is-enabled ipvsadm", "drover\nenabled\n")
+	m.equals("dpkg --audit; realpath /usr/sbin/ipvsadm; systemctl is-enabled ipvsadm", "/usr/lib/drover/ipvsadm\nenabled\n")
 }
 
 // killsRemoval kills dpkg when the director has stopped and the data path is unloaded. The typed rules were never saved.
@@ -153,4 +154,10 @@ func keepsUnpackaged(_ *testing.T, m *machine) {
 	m.equals("ipvsadm.distrib", "from source\n")
 	m.run("dpkg --purge drover-ipvsadm")
 	m.equals(ipvsadmFiles, before)
+}
+
+func outlastsDowngrade(_ *testing.T, m *machine) {
+	m.run("systemctl stop drover && drover datapath unload && dpkg -i drover-ipvsadm_*.deb")
+	m.equals("dpkg -i old-drover.deb >/dev/null 2>&1 && realpath /usr/sbin/ipvsadm", "/usr/sbin/drover\n")
+	m.equals("dpkg -i drover_*_amd64.deb >/dev/null && realpath /usr/sbin/ipvsadm", "/usr/lib/drover/ipvsadm\n")
 }

@@ -2,6 +2,7 @@ package syncdaemon
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"os/exec"
@@ -18,7 +19,7 @@ import (
 type Table struct {
 	ipvsadm.Store
 	Host
-	Program string // path of drover, whose "sync daemon" command calls Serve
+	FindDrover func() (string, error) // returns the path of drover, whose "sync daemon" command calls Serve
 }
 
 // StartDaemon starts a sync daemon. Like ip_vs, it refuses while any service has a real server of the other address family,
@@ -47,7 +48,11 @@ func (t Table) StartDaemon(d lvs.SyncDaemon) error {
 	if d.Role == lvs.SyncMaster && !canReachGroup(d) {
 		return lvs.ErrUnreachable
 	}
-	return t.Start(d, func(spec string) *exec.Cmd { return exec.Command(t.Program, "sync", "daemon", spec) })
+	program, err := t.FindDrover()
+	if err != nil {
+		return fmt.Errorf("start the %s sync daemon: %w", d.Role, err)
+	}
+	return t.Start(d, func(spec string) *exec.Cmd { return exec.Command(program, "sync", "daemon", spec) })
 }
 
 // canReachGroup reports whether a master can send to its multicast group. It can't if the interface is down or lacks the

@@ -82,3 +82,12 @@ func FuzzText(f *testing.F) {
 		}
 	})
 }
+
+func TestArguments(t *testing.T) {
+	args := SplitArguments([]string{"", "--reason=it’s", "--reason\u00a0it’s", "-A\u3000–t", "“"})
+	var out strings.Builder
+	WarnOfArguments(&out, "ipvsadm", args)
+	if want := "ipvsadm: warning: argument 6: U+2013 (–) is a long dash: type - instead\n"; out.String() != want {
+		t.Errorf("%q: got %q, want %q", args, &out, want)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/netip"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -99,7 +100,7 @@ func server(i int) netip.Addr { return netip.AddrFrom4([4]byte{198, 51, 100, byt
 // newDrover makes a director with a data path. Each has pins of its own.
 func newDrover(t *testing.T, name, program string, flags ...string) *director {
 	drover := []string{"env", "DROVER_RUN=/run/drover-" + name, program}
-	d := newDirector(t, name, append(drover, "ipvsadm")...)
+	d := newDirector(t, name, drover[0], drover[1], filepath.Join(filepath.Dir(program), "ipvsadm"))
 	inside(t, d.namespace(), func() {
 		pinToCPU(t, 1) // its timer stays there, and takes no time from another director's frames
 		d.run(nil, slices.Concat(drover, []string{"datapath", "load", "-i", "front", "-i", "back"}, flags)...)

@@ -3,7 +3,7 @@
 # binaries; they are copied first, because the shared folder is read over an emulated bus.
 set -eu
 mkdir -p /opt/drover
-cp /host/drover /host/bench.test /opt/drover/
+cp /host/drover /host/ipvsadm /host/bench.test /opt/drover/
 cd /opt/drover
 echo "Linux $(uname -r), booted in $(cat /run/boot-seconds) s"
 modprobe ip_vs

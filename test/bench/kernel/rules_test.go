@@ -25,11 +25,14 @@ func (b *bench) rules() {
 		return
 	}
 	services, turns := b.Scale(ruleServices), min(b.Rounds, ruleRounds)
-	restored, listed := make([]rounds.Values, 2), make([]rounds.Values, 2)
+	restored, listed, started := make([]rounds.Values, 2), make([]rounds.Values, 2), make([]rounds.Values, 2)
 	for range turns {
 		for i, d := range []*director{b.directors[ipvs], b.directors[byXDP]} {
 			restore, list := timeRules(d, services)
 			restored[i], listed[i] = append(restored[i], restore), append(listed[i], list)
+			begin := time.Now()
+			d.admin(nil, "-L", "-n")
+			started[i] = append(started[i], time.Since(begin).Seconds())
 		}
 	}
 	table := rounds.Table{
@@ -43,6 +46,7 @@ func (b *bench) rules() {
 	}
 	addRow(restoring, restored)
 	addRow(listing, listed)
+	addRow(listing+", empty", started)
 	table.Note("%d rounds, in turn, in an emulated machine.", turns)
 	must.NoError(b.t, table.Print(os.Stdout))
 }

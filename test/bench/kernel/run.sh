@@ -15,7 +15,7 @@ timeout=1200 # seconds
 
 share=$(mktemp -d)
 trap 'rm -rf "$share"' EXIT
-CGO_ENABLED=0 go build -trimpath -o "$share/drover" ./cmd/drover
+CGO_ENABLED=0 go build -trimpath -o "$share/" ./cmd/...
 CGO_ENABLED=0 go test -c -tags bench -o "$share/bench.test" ./test/bench/kernel
 
 given=()
