@@ -38,7 +38,7 @@ func newDoctorCommand(env *environment) *cobra.Command {
 	var f doctorFlags
 	cmd := &cobra.Command{
 		Use:   "doctor",
-		Short: "Find what is wrong on a director or a real server, and how to cure it",
+		Short: "Find what is wrong on a director or a real server, and how to fix it",
 		Long: `Examine this machine, and print the evidence, the cause and the cure of each
 problem. It works on a director with Drover, on one with ip_vs and keepalived,
 and on a real server. On ip_vs it also lists what would stop working on a move

@@ -1,14 +1,25 @@
 package main
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 )
 
-// commandGroups sorts `drover --help` by task. A command that is in no group comes last, under "Additional Commands".
-var commandGroups = []struct{ title, commands string }{
+// A commandGroup is a heading in the help, and the names of the commands below it.
+type commandGroup struct{ title, commands string }
+
+// everydayGroups are the commands that `drover --help` shows. They must fit one screen.
+var everydayGroups = []commandGroup{
+	{"Get started", "demo lab deploy"},
+	{"Balance the load", "config director ipvsadm proxy agent"},
+	{"Look after the site", "status doctor server console"},
+}
+
+// commandGroups sorts `drover help all` by task. A command that is in no group comes last, under "Additional Commands".
+var commandGroups = []commandGroup{
 	{"Try it on this machine", "demo lab"},
 	{"Set up a whole site over SSH", "deploy"},
 	{"Run a director from a keepalived.conf", "api config director genhash migrate plan reload"},
@@ -30,6 +41,18 @@ func groupCommands(root *cobra.Command) {
 			}
 		}
 	}
+}
+
+// everydayHelp returns the text of `drover --help`.
+func everydayHelp(root *cobra.Command) string {
+	text := root.Short + "\nUsage: drover COMMAND [ARGUMENT...]\n"
+	for _, group := range everydayGroups {
+		text += "\n" + group.title + ":\n"
+		for name := range strings.FieldsSeq(group.commands) {
+			text += fmt.Sprintf("  %-9s %s\n", name, subcommand(root, name).Short)
+		}
+	}
+	return text + "\n" + `"drover help all" lists every command. "drover help COMMAND" explains one.` + "\n"
 }
 
 // allCommands returns a command and all commands below it.

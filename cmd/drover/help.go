@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -12,6 +13,37 @@ import (
 
 // helpWidth is the number of columns that help fits into.
 const helpWidth = 80
+
+// shortenHelp limits the help of root to the everyday commands, and adds `drover help all` for the whole list.
+func shortenHelp(root *cobra.Command) {
+	whole := root.HelpFunc()
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		if cmd == root {
+			fmt.Fprint(cmd.OutOrStdout(), everydayHelp(root))
+		} else {
+			whole(cmd, args)
+		}
+	})
+	help := subcommand(root, "help")
+	help.Use, help.Long = "help [command | all]", `Explain a command, or list every command with "drover help all".`
+	show, complete := help.Run, help.ValidArgsFunction
+	help.Run = func(cmd *cobra.Command, args []string) {
+		if !slices.Equal(args, []string{"all"}) {
+			show(cmd, args)
+			return
+		}
+		root.InitDefaultHelpFlag()
+		root.InitDefaultVersionFlag()
+		whole(root, nil)
+	}
+	help.ValidArgsFunction = func(cmd *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		topics, directive := complete(cmd, args, typed)
+		if len(args) == 0 && strings.HasPrefix("all", typed) {
+			topics = append(topics, "all\tList every command")
+		}
+		return topics, directive
+	}
+}
 
 // wrapHelp makes the help of root and all its commands fit helpWidth. It avoids a custom cobra template, because using
 // text/template stops the linker from dropping unused methods.

@@ -18,7 +18,7 @@ func TestHelpFitsTerminal(t *testing.T) {
 		if err := cmd.Help(); err != nil {
 			t.Errorf("%s: %v", cmd.CommandPath(), err)
 		}
-		if !strings.Contains(out.String(), "Usage:\n  drover") {
+		if !strings.Contains(out.String(), "Usage:\n  drover") && cmd.HasParent() {
 			t.Errorf("%s: no usage in the help:\n%s", cmd.CommandPath(), out.String())
 		}
 		for line := range strings.Lines(out.String()) {
@@ -33,10 +33,26 @@ func TestHelpFitsTerminal(t *testing.T) {
 	check(newRootCommand(&environment{stdin: strings.NewReader(""), stdout: &bytes.Buffer{}, stderr: &bytes.Buffer{}}))
 }
 
-func TestHelpGroups(t *testing.T) {
-	_, help, _ := runDrover("--help")
-	if !strings.Contains(help, "Try it on this machine:\n  demo ") || strings.Contains(help, "Available Commands") {
-		t.Errorf("the help has no groups:\n%s", help)
+func TestFirstScreen(t *testing.T) {
+	for _, line := range []string{"", "--help", "help"} {
+		status, help, stderr := runDrover(strings.Fields(line)...)
+		if status != 0 || stderr != "" || strings.Count(help, "\n") >= 24 || strings.Count(help, "\n  ") != 12 ||
+			!strings.Contains(help, "Get started:\n  demo      Watch") || !strings.Contains(help, "drover help all") {
+			t.Errorf("drover %s: want twelve commands and the prompt in 24 lines; got status %d and\n%s%s", line, status, help, stderr)
+		}
+	}
+}
+
+func TestHelpAll(t *testing.T) {
+	_, help, _ := runDrover("help", "all")
+	wanted := []string{"Try it on this machine:\n  demo ", "-h, --help", "-v, --version"}
+	for _, cmd := range pagedCommands(newRootCommand(systemEnv())) {
+		wanted = append(wanted, "\n  "+cmd.Name()+" ")
+	}
+	for _, text := range wanted {
+		if !strings.Contains(help, text) {
+			t.Errorf("the help lacks %q:\n%s", text, help)
+		}
 	}
 }
 

@@ -96,6 +96,7 @@ func newRootCommand(env *environment) *cobra.Command {
 	groupCommands(root)
 	wrapHelp(root)
 	suggestCommands(root)
+	shortenHelp(root)
 	completeValues(root)
 	return root
 }
