@@ -29,12 +29,7 @@ client, also on connections that are already open.
 If several rules cover a client, the longest prefix wins. Of rules for the same
 prefix, the one with the most specific destination wins: a port, then a VIP,
 then an interface. A client without a rule is allowed.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for acl", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newACLAdd(env), newACLDel(env), newACLFlush(env), newACLList(env), newACLLimit(env), newACLImport(env))

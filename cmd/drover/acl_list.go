@@ -13,27 +13,18 @@ import (
 )
 
 func newACLList(env *environment) *cobra.Command {
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "Show the rules, how many packets matched each, and the limit",
 		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := call(cmd, env, api.ListAccess, control.None{})
-			if err != nil {
-				return err
-			}
-			for i, r := range list.Rules {
-				list.Rules[i].Expires = r.Expires.Local() // the director may have another time zone
-			}
-			if asJSON {
-				return writeJSON(env.stdout, list)
-			}
-			return printAccess(newPrinter(env), list, time.Now())
-		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withResult(env, cmd, func([]string) (rules.AccessList, error) {
+		list, err := call(cmd, env, api.ListAccess, control.None{})
+		for i, r := range list.Rules {
+			list.Rules[i].Expires = r.Expires.Local() // the director may have another time zone
+		}
+		return list, err
+	}, func(p *printer, list rules.AccessList) error { return printAccess(p, list, time.Now()) })
 }
 
 func printAccess(out *printer, list rules.AccessList, now time.Time) error {

@@ -69,12 +69,7 @@ server drained; SIGINT ends it without that.
 
 Exit status: 0 after SIGTERM, 1 on an error, 2 for wrong usage or a
 configuration that can't be read.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for agent", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runAgent(cmd.Context(), env, &f) },
 	}
 	flags := cmd.Flags()

@@ -45,8 +45,7 @@ func newAgentStatus(env *environment) *cobra.Command {
 			return drawAgent(newPrinter(env), &s)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 var partStyles = map[string]style{"running": green, "failed": red, "stuck": red, "off": faint}

@@ -60,3 +60,19 @@ func flagNamed(cmd *cobra.Command, word string) *pflag.Flag {
 	}
 	return nil
 }
+
+// noArgs is cobra.NoArgs with the exit status of wrong usage.
+func noArgs(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return usageError("%s takes no arguments, got %q", cmd.CommandPath(), args[0])
+	}
+	return nil
+}
+
+// noSubcommand refuses any argument to a command that only groups subcommands.
+func noSubcommand(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return usageError("unknown command %q for %s", args[0], cmd.Name())
+	}
+	return nil
+}

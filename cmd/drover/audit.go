@@ -43,8 +43,7 @@ Exit status: 0 if all counters are right, 1 if one is wrong, or on an error.`,
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func printAudit(out *printer, a *datapath.AuditResult) error {

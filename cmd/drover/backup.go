@@ -41,19 +41,14 @@ The agent adds the schedule, and keeps copying the binary logs.
 
 Exit status: 0 if all went well, 1 on an error or a failed check, 2 for wrong
 usage or a wrong configuration.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for backup", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.PersistentFlags().StringVarP(&f.file, "file", "f", "", "configuration `FILE` (default: the running agent's, or "+defaultAgentConfig+")")
 	cmd.PersistentFlags().StringVarP(&f.id, "config-id", "i", "", "also read the lines that begin with @`ID`")
 	for _, sub := range []*cobra.Command{newBackupRun(f), newBackupList(f), newBackupStatus(f), newBackupVerify(f), newBackupRestore(f), newBackupPrune(f)} {
 		sub.Flags().StringVar(&f.state, "state", "", "the agent's state `FOLDER` (default: the running agent's, or "+unitAgentFolder+")")
-		sub.Flags().BoolVar(&f.json, "json", false, "print JSON")
+		withJSONFlag(sub, &f.json)
 		cmd.AddCommand(sub)
 	}
 	cmd.AddCommand(newBackupScript(f), newBackupServe(env), newBackupAppendOnly(env), newBackupRewind(env))

@@ -11,31 +11,19 @@ import (
 
 // newBFDCommand returns `drover bfd`, which shows the running director's BFD sessions.
 func newBFDCommand(env *environment) *cobra.Command {
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "bfd",
 		Short: "Show the BFD sessions: which neighbours are up, and why not",
 		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := directorSnapshot(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if asJSON {
-				return writeJSON(env.stdout, s.BFD)
-			}
-			return drawNeighbours(newPrinter(env), s.At, s.BFD)
-		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withSnapshot(env, cmd, func(s *status.Snapshot) any { return s.BFD }, drawNeighbours)
 }
 
-func drawNeighbours(p *printer, now time.Time, neighbours []status.NeighbourStatus) error {
-	if len(neighbours) == 0 {
+func drawNeighbours(p *printer, s *status.Snapshot) error {
+	if len(s.BFD) == 0 {
 		return p.printf("The configuration has no bfd_instance\n")
 	}
-	return p.table(neighbourRows(now, neighbours))
+	return p.table(neighbourRows(s.At, s.BFD))
 }
 
 func neighbourRows(now time.Time, neighbours []status.NeighbourStatus) [][]cell {

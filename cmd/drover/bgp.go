@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -18,44 +19,33 @@ func newBGPCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bgp",
 		Short: "Show the routes that this director announces, or drain it",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for bgp", args[0])
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:  noSubcommand,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newBGPStatus(env), newBGPDrain(env), newBGPResume(env))
 	return cmd
 }
 
 func newBGPStatus(env *environment) *cobra.Command {
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the BGP sessions, and which VIPs are announced",
 		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := directorSnapshot(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if s.BGP == nil {
-				return errors.New("the configuration has no bgp block")
-			}
-			return printBGP(env, cmd, asJSON, s.BGP)
-		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withBGP(env, cmd, func(ctx context.Context, c *api.Client) (*status.BGP, error) {
+		s, err := c.Status(ctx)
+		if err == nil && s.BGP == nil {
+			err = errors.New("the configuration has no bgp block")
+		}
+		return s.BGP, err
+	})
 }
 
 func newBGPDrain(env *environment) *cobra.Command {
 	var force bool
 	var reason string
-	cmd := changesBGP(env, func(cmd *cobra.Command, c *api.Client) (*status.BGP, error) {
-		return c.DrainDirector(cmd.Context(), force, reason)
+	cmd := withBGP(env, &cobra.Command{Args: noArgs}, func(ctx context.Context, c *api.Client) (*status.BGP, error) {
+		return c.DrainDirector(ctx, force, reason)
 	})
 	cmd.Use, cmd.Short = "drain", "Withdraw this director's routes, so that the others take over"
 	cmd.Long = `Withdraw this director's routes. The routers move its clients to the other
@@ -71,34 +61,22 @@ connections.`
 }
 
 func newBGPResume(env *environment) *cobra.Command {
-	cmd := changesBGP(env, func(cmd *cobra.Command, c *api.Client) (*status.BGP, error) { return c.ResumeDirector(cmd.Context()) })
-	cmd.Use, cmd.Short = "resume", "Announce this director's routes again after a drain"
-	return cmd
+	cmd := &cobra.Command{Use: "resume", Short: "Announce this director's routes again after a drain", Args: noArgs}
+	return withBGP(env, cmd, func(ctx context.Context, c *api.Client) (*status.BGP, error) { return c.ResumeDirector(ctx) })
 }
 
-// changesBGP returns a command that makes a request, and prints the resulting state.
-func changesBGP(env *environment, request func(*cobra.Command, *api.Client) (*status.BGP, error)) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{Args: noArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+// withBGP makes cmd send a request to the director, and print the resulting state.
+func withBGP(env *environment, cmd *cobra.Command, request func(context.Context, *api.Client) (*status.BGP, error)) *cobra.Command {
+	return withResult(env, cmd, func([]string) (*status.BGP, error) {
 		client, err := directorClient()
 		if err != nil {
-			return err
+			return nil, err
 		}
-		b, err := request(cmd, client)
-		if err != nil {
-			return err
-		}
-		return printBGP(env, cmd, asJSON, b)
-	}}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+		return request(cmd.Context(), client)
+	}, func(_ *printer, b *status.BGP) error { return printBGP(newScreen(env, cmd, false), b) })
 }
 
-func printBGP(env *environment, cmd *cobra.Command, asJSON bool, b *status.BGP) error {
-	if asJSON {
-		return writeJSON(env.stdout, b)
-	}
-	out := newScreen(env, cmd, false)
+func printBGP(out *screen, b *status.BGP) error {
 	if d := b.Drain; d != nil {
 		text := "This director is drained"
 		if d.By != "" {

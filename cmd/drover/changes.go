@@ -48,8 +48,7 @@ Exit status: 0 if the chain is whole; 1 if it is broken, or on an error.`,
 	cmd.Flags().StringVar(&q.User, "user", "", "only those of this user")
 	cmd.Flags().BoolVar(&q.Refused, "refused", false, "show the requests that were refused or failed instead")
 	cmd.Flags().IntVarP(&q.Limit, "limit", "n", 20, "how many to show")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func drawChanges(p *printer, entries []audit.Entry) error {

@@ -42,8 +42,7 @@ func newChecksCommand(env *environment) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&why, "why", "", "only this real server (RIP or RIP:PORT), with its events")
 	cmd.Flags().BoolVar(&wide, "wide", false, "one line for each check (default in a pipe)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 // filterByServer removes all other real servers from a snapshot, and returns how many virtual servers have this one.

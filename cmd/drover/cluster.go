@@ -21,12 +21,7 @@ that joins the next machine.
 
 Machines talk on TCP ports 7420 and 7421. Packets are forwarded whatever
 happens to the cluster.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for cluster", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(

@@ -36,9 +36,8 @@ the last known state with its age, and which voters answer.`,
 			return err
 		}),
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a warning")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 var clusterStyles = map[status.Level]style{status.OK: green, status.Notice: plain, status.Warning: yellow, status.Critical: red}

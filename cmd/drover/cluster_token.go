@@ -40,8 +40,7 @@ director. The token decides the machine's roles:
 	}
 	cmd.Flags().StringVar(&roleList, "role", "server", "the machine's `ROLES`, with commas")
 	cmd.Flags().Var(units.Duration(&ttl, time.Hour), "ttl", "how long the token is valid")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func printToken(ctx context.Context, env *environment, s *cluster.Session, roles []cluster.Role, ttl time.Duration, asJSON bool) error {

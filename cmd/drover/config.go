@@ -21,13 +21,8 @@ func newConfigCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "config",
 		Short: "Check, show, format or apply a keepalived.conf",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for config", args[0])
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:  noSubcommand,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newConfigCheck(env), newConfigShow(env), newConfigFormat(env), newConfigKeywords(env))
 	cmd.AddCommand(configEditCommands(env)...)
@@ -79,8 +74,7 @@ enable_script_security.`,
 	}
 	configFlags(cmd, &file, &id)
 	cmd.Flags().BoolVar(&strict, "strict", false, "notes also change the exit status")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 var severityWords = map[syntax.Severity]string{syntax.Note: "note", syntax.Warning: "warning", syntax.Error: "error"}
@@ -156,9 +150,8 @@ func newConfigShow(env *environment) *cobra.Command {
 		},
 	}
 	configFlags(cmd, &file, &id)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.Flags().BoolVar(&effective, "effective", false, "print one keepalived.conf, with the found servers")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 // loadToShow loads a keepalived.conf, and prints its warnings and errors to stderr.

@@ -63,8 +63,7 @@ connections would end and --accept is missing; 4 if FILE can't be read.`,
 	cmd.Flags().StringVar(&a.request.Reason, "reason", "", "reason, shown by drover config history")
 	cmd.Flags().BoolVar(&a.request.Local, "local", false, "change only this director, like an edit by hand")
 	cmd.Flags().BoolVar(&a.accept, "accept", false, "apply it even if connections would be lost")
-	cmd.Flags().BoolVar(&a.asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &a.asJSON)
 }
 
 func readDraft(file string) (string, error) {

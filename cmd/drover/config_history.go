@@ -77,33 +77,22 @@ func newConfigDecision(env *environment, name, short string, decide configDecide
 		},
 	}
 	cmd.Flags().StringVar(&d.Reason, "reason", "", "reason, shown by drover changes")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func newConfigHistory(env *environment) *cobra.Command {
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "history",
 		Short: "List the last versions of the director's keepalived.conf",
 		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			client, err := directorClient()
-			if err != nil {
-				return err
-			}
-			history, err := client.ConfigHistory(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if asJSON {
-				return writeJSON(env.stdout, history)
-			}
-			return drawConfigHistory(newPrinter(env), history)
-		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withResult(env, cmd, func([]string) (*configfile.ConfigHistory, error) {
+		client, err := directorClient()
+		if err != nil {
+			return nil, err
+		}
+		return client.ConfigHistory(cmd.Context())
+	}, drawConfigHistory)
 }
 
 func drawConfigHistory(p *printer, h *configfile.ConfigHistory) error {

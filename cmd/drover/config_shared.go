@@ -65,8 +65,7 @@ func newSharedConfigCommand(env *environment, route string, cmd *cobra.Command) 
 	if !reads {
 		cmd.Flags().StringVar(&request.Reason, "reason", "", "reason, shown by drover changes")
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func newConfigShare(env *environment) *cobra.Command {
@@ -114,8 +113,7 @@ was edited by hand, it gives that file to all directors.`,
 	}
 	cmd.Flags().BoolVar(&request.DryRun, "dry-run", false, "print the text, and change nothing")
 	cmd.Flags().StringVar(&request.Reason, "reason", "", "reason, shown by drover config history")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func drawSharedConfig(p *printer, s *sharedconfig.SharedConfig) error {

@@ -34,12 +34,7 @@ of keepalived.conf:
 
 It uses a self-signed certificate until the files of --cert and --key exist,
 and picks up new files without a restart.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for console", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			logger, closeLog := openLog(env, &logging)
 			defer closeLog()

@@ -60,8 +60,7 @@ starts. The exit status is 1 if a step fails.`,
 	consoleStateFlag(cmd, &state)
 	cmd.Flags().StringVar(&passwordFile, "password-file", "", "also try the user's password in this `FILE`")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "only read this `FILE`, without a console")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func printLoginSteps(p *printer, steps []directory.Step) error {

@@ -48,8 +48,7 @@ console's becomes NAME@DIRECTOR, with its own password and role.`,
 	}
 	consoleStateFlag(cmd, &state)
 	cmd.Flags().BoolVar(&request.DryRun, "dry-run", false, "list the result, and change nothing")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func newConsoleUnshare(env *environment) *cobra.Command {

@@ -33,8 +33,7 @@ once. After an hour, this command prints a new one.`,
 		},
 	}
 	consoleStateFlag(cmd, &state)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func printSetup(w io.Writer, token, fingerprint string) error {

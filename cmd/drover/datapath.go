@@ -19,13 +19,8 @@ func newDatapathCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "datapath",
 		Short: "Load, upgrade, unload or show the data path",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for datapath", args[0])
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:  noSubcommand,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newDatapathLoad(env), newDatapathUpgrade(env), newDatapathUnload(env), newDatapathStatus(env),
 		newDatapathVIP(env))

@@ -8,7 +8,7 @@ import (
 )
 
 func newDatapathUpgrade(env *environment) *cobra.Command {
-	var force, asJSON bool
+	var force bool
 	cmd := &cobra.Command{
 		Use:   "upgrade",
 		Short: "Upgrade the running data path to this version",
@@ -18,20 +18,12 @@ a map has changed, the map is converted; where that is impossible, the upgrade
 is refused and nothing changes. If the upgrade is interrupted, the next command
 that changes something completes it.`,
 		Args: noArgs,
-		RunE: func(*cobra.Command, []string) error {
-			done, err := active.Upgrade(force)
-			if err != nil {
-				return notLoaded(err)
-			}
-			if asJSON {
-				return writeJSON(env.stdout, done)
-			}
-			return printUpgraded(newPrinter(env), done)
-		},
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "replace the programs even if they are of this version")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withResult(env, cmd, func([]string) (*datapath.Upgraded, error) {
+		done, err := active.Upgrade(force)
+		return done, notLoaded(err)
+	}, printUpgraded)
 }
 
 // printUpgraded prints the result of a data path upgrade: each BPF program's old and new tag (the kernel's hash of its

@@ -37,8 +37,7 @@ time. A VIP is active unless you, or VRRP, set it to standby.`,
 			return showVIPs(cmd, env, asJSON)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return withReasonFlag(cmd)
+	return withReasonFlag(withJSONFlag(cmd, &asJSON))
 }
 
 func setVIP(cmd *cobra.Command, env *environment, vip, state string) error {

@@ -35,12 +35,7 @@ machines. Run it on any machine from which your ssh reaches the others, as root
 or as a user with sudo. It uses your ssh configuration, and checks host keys.`,
 		Example: `  drover deploy init --vip 192.0.2.100 --app wordpress 192.0.2.11 192.0.2.12
   drover deploy apply`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for deploy", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	flags := cmd.PersistentFlags()

@@ -45,6 +45,5 @@ shows those.`,
 			return newPrinter(env).printf("The director is ready.\n")
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }

@@ -59,8 +59,7 @@ func newStatusCommand(env *environment) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func (out *screen) status(s *status.Snapshot) {

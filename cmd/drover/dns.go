@@ -11,32 +11,23 @@ import (
 
 // newDNSCommand returns `drover dns`, which shows the zone that the running director serves.
 func newDNSCommand(env *environment) *cobra.Command {
-	var asJSON, wide bool
+	var wide bool
 	cmd := &cobra.Command{
 		Use:   "dns",
 		Short: "Show the DNS zone: which sites each name leads to, and why",
 		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := directorSnapshot(cmd.Context())
-			if err != nil {
-				return err
-			}
-			if asJSON {
-				return writeJSON(env.stdout, s.Zone)
-			}
-			out := newScreen(env, cmd, wide)
-			if s.Zone == nil {
-				out.line(cell{text: "The configuration has no dns_zone that can be used"})
-				return out.err
-			}
-			out.zone(s)
-			out.zoneNames(s.Zone)
-			return out.err
-		},
 	}
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withSnapshot(env, cmd, func(s *status.Snapshot) any { return s.Zone }, func(_ *printer, s *status.Snapshot) error {
+		out := newScreen(env, cmd, wide)
+		if s.Zone == nil {
+			out.line(cell{text: "The configuration has no dns_zone that can be used"})
+			return out.err
+		}
+		out.zone(s)
+		out.zoneNames(s.Zone)
+		return out.err
+	})
 }
 
 var (

@@ -66,10 +66,9 @@ if there was nothing that it could examine.`,
 	flags.StringVar(&f.mode, "mode", "", "how this real server gets its packets: dr, nat or tun")
 	flags.StringVar(&f.gateway, "gateway", "", "with nat, the director's `ADDRESS` on this network")
 	flags.StringVar(&f.lang, "lang", "", "en or zh (default: by LC_ALL, LC_MESSAGES or LANG)")
-	flags.BoolVar(&f.asJSON, "json", false, "print JSON")
 	flags.BoolVar(&f.fix, "fix", false, "show the safe repairs, ask, and apply them")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "with --fix, don't ask")
-	return cmd
+	return withJSONFlag(cmd, &f.asJSON)
 }
 
 // parse checks the flags. Its errors exit with status 2.

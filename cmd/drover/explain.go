@@ -13,7 +13,6 @@ import (
 // newExplainCommand returns `drover explain`, which shows what the data path would do with a packet, and why.
 func newExplainCommand(env *environment) *cobra.Command {
 	var q rules.Packet
-	asJSON := false
 	cmd := &cobra.Command{
 		Use:   "explain tcp|udp|sctp SOURCE:PORT DESTINATION:PORT",
 		Short: "Show what the data path would do with a packet, and why",
@@ -25,24 +24,16 @@ For SCTP, --flags takes one letter: S for INIT, A for SACK, F for SHUTDOWN, and
 R for ABORT.`,
 		Example: "  drover explain tcp 203.0.113.7:40000 192.0.2.10:80\n  drover explain tcp 203.0.113.7:40000 192.0.2.10:80 --flags A",
 		Args:    exactArgs("tcp|udp|sctp SOURCE:PORT DESTINATION:PORT", 3),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := readPacket(&q, args); err != nil {
-				return err
-			}
-			e, err := call(cmd, env, api.Explain, q)
-			if err != nil {
-				return asFlag("flags", err)
-			}
-			if asJSON {
-				return writeJSON(env.stdout, e)
-			}
-			return printExplanation(newPrinter(env), &e)
-		},
 	}
 	cmd.Flags().StringVar(&q.Interface, "in", "", "interface on which the packet arrives (default: by the route to SOURCE)")
 	cmd.Flags().StringVar(&q.Flags, "flags", "", "TCP flags: any of S, F, R and A (default: S)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withResult(env, cmd, func(args []string) (*rules.Explanation, error) {
+		if err := readPacket(&q, args); err != nil {
+			return nil, err
+		}
+		e, err := call(cmd, env, api.Explain, q)
+		return &e, asFlag("flags", err)
+	}, printExplanation)
 }
 
 func readPacket(q *rules.Packet, args []string) (err error) {

@@ -26,12 +26,7 @@ func newFilesCommand(env *environment) *cobra.Command {
 		Long: `Keep folders the same on several servers. Name the servers and the folders
 ("trees") in the block files of drover.conf, start drover agent on each server,
 and run drover files setup on one of them.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for files", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.PersistentFlags().BoolVar(&f.asJSON, "json", false, "print JSON")

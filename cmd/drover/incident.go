@@ -54,8 +54,7 @@ the last 8,192. They stay until "drover datapath unload" or the next boot.`,
 		},
 	}
 	cmd.Flags().Var(units.Duration(&since, 0), "since", "only events of the last period, such as 5m (default: all)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 // groupIncidents merges consecutive events that differ only in the client's port. If since is set, it skips older

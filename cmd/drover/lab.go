@@ -21,13 +21,8 @@ func newLabCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lab",
 		Short: "Build a small cluster in network namespaces and try it",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for lab", args[0])
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:  noSubcommand,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newLabUp(env), newLabDown(env), newLabStatus(env), newLabExec(env), newLabCurl(env), newLabStop(), newLabStart(), newLabServe())
 	cmd.AddCommand(newLabConsole(env), newLabRelay(), newLabReboot(), newLabVisit(), newLabBreak(env), newLabMend(env))
@@ -44,14 +39,6 @@ func labError(err error) error {
 		return &exitError{status: 2, err: err}
 	}
 	return err
-}
-
-// noArgs is cobra.NoArgs with the exit status of wrong usage.
-func noArgs(cmd *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return usageError("%s takes no arguments, got %q", cmd.CommandPath(), args[0])
-	}
-	return nil
 }
 
 func nameFlag(cmd *cobra.Command, name *string) {
@@ -225,8 +212,7 @@ func newLabStatus(env *environment) *cobra.Command {
 		},
 	}
 	nameFlag(cmd, &name)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 // newLabServe returns the hidden command that `lab up` runs on the real servers.

@@ -49,8 +49,7 @@ mend" undoes it. Without an argument, list the mistakes and the labs they need.`
 		},
 	}
 	nameFlag(cmd, &name)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func mistakeNames(*cobra.Command, []string) (names []string) {

@@ -32,8 +32,7 @@ func newLabConsole(env *environment) *cobra.Command {
 		},
 	}
 	nameFlag(cmd, &name)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 // printConsoles prints the address, token and fingerprint of each console of a lab. gap is printed before the first.

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -53,8 +52,7 @@ Paths of the servers: / names the server that answers, /bytes/N sends N bytes.`,
 	nameFlag(cmd, &name)
 	cmd.Flags().StringVar(&family, "family", "", "v4 or v6 (default v4, if the lab has it)")
 	cmd.Flags().IntVar(&count, "count", 1, "number of requests")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 // labCurl sends count requests, and prints each answer and then the totals. It exits with 1 if a request failed.
@@ -112,10 +110,4 @@ func printTally(w io.Writer, tallies []lab.Tally, failed int) error {
 		fmt.Fprintf(table, "failed\t%d\t\n", failed)
 	}
 	return table.Flush()
-}
-
-func writeJSON(w io.Writer, value any) error {
-	encoder := json.NewEncoder(w)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(value)
 }

@@ -54,7 +54,7 @@ func (f *loadFlags) addTo(cmd *cobra.Command) {
 	f.loadRequestFlags.addTo(flags, o)
 	flags.StringVar(&o.ServerHeader, "server-header", "", "count shares by the response header with this `name`")
 	f.director.addTo(flags)
-	flags.BoolVar(&f.json, "json", false, "print JSON")
+	withJSONFlag(cmd, &f.json)
 	flags.StringVar(&f.html, "html", "", "also write a page with plots to this `file`")
 }
 

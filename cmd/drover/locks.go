@@ -35,9 +35,8 @@ func newLocksCommand(env *environment) *cobra.Command {
 			return drawLocks(newPrinter(env), time.Now(), holders)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.Flags().StringVar(&socket, "socket", "", "ask the agent at this `PATH`")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 // widestLockName is the most that the first column takes. A longer name gets a line of its own.

@@ -44,9 +44,8 @@ this director. To set that up, begin with "drover machines key".`,
 			return out.err
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.AddCommand(newMachinesKey(env))
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 const keyAdvice = `%s

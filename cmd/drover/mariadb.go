@@ -38,12 +38,7 @@ func newMariadbCommand(env *environment) *cobra.Command {
 root on one of them. They need no agent. If one is interrupted, run it again.
 
 "drover mysql" and a mysql block are other names for the same things.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for mariadb", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	flags := cmd.PersistentFlags()

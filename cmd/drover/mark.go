@@ -24,12 +24,7 @@ Drover precedes netfilter, so the MARK rules of the mangle table do not apply to
 the packets that Drover forwards. These rules take their place and work alike:
 they run in order, each rule that matches sets the packet's mark, and later
 rules can change it.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for mark", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newMarkAdd(env), newMarkDel(env), newMarkFlush(env), newMarkList(env), newMarkImport(env))
@@ -88,24 +83,12 @@ func newMarkFlush(env *environment) *cobra.Command {
 }
 
 func newMarkList(env *environment) *cobra.Command {
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "Show the rules, and how many packets each matched",
 		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := call(cmd, env, api.ListMarks, control.None{})
-			if err != nil {
-				return err
-			}
-			if asJSON {
-				return writeJSON(env.stdout, list)
-			}
-			return printMarks(newPrinter(env), list)
-		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withListing(env, cmd, api.ListMarks, printMarks)
 }
 
 func printMarks(out *printer, list []rules.MarkRule) error {

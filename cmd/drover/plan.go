@@ -46,8 +46,7 @@ if the file can't be read.`,
 	}
 	configFlags(cmd, &file, &id)
 	cmd.Flags().BoolVar(&accept, "accept", false, "exit with 0 even if connections would be lost")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func makePlan(ctx context.Context, env *environment, file, id string) (*plan.Plan, error) {

@@ -56,12 +56,7 @@ Exit status: 0 after SIGTERM or an upgrade, 1 on an error, 2 for wrong usage or
 a configuration that can't be used.`,
 		Example: `  drover proxy -f /etc/keepalived/keepalived.conf
   drover proxy --listen 127.0.0.1:8080 --to 127.0.0.1:9001,127.0.0.1:9002`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for proxy", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if (cmd.Flags().Changed("use-file") || f.checksOnly) && (f.listen != "" || f.to != nil) {
 				return usageError("expected either -f FILE, or --listen with --to")

@@ -43,8 +43,7 @@ failed, the names that no certificate covers, and the contact with its peers.`,
 		},
 	}
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return withNameFlag(cmd)
+	return withNameFlag(withJSONFlag(cmd, &asJSON))
 }
 
 func (out *screen) certificates(now time.Time, r certs.Report) {

@@ -40,8 +40,7 @@ if it can't be read, 5 for any error, and with --strict for any warning.`,
 	}
 	configFlags(cmd, &file, &id)
 	cmd.Flags().BoolVar(&strict, "strict", false, "warnings also change the exit status")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 const proxyOwnerAdvice = "the connections of a proxy that root starts belong to nobody (65534): allow that user too, or add --user root"

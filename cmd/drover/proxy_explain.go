@@ -66,8 +66,7 @@ the file can't be read, 5 if it has errors.`,
 	cmd.Flags().StringArrayVarP(&flags.headers, "header", "H", nil, "a header, as `'NAME: VALUE'`; may be repeated")
 	cmd.Flags().StringVar(&flags.client, "client", "", "the client's `ADDRESS`")
 	cmd.Flags().StringVar(&flags.listen, "listen", "", "the `[HOST:]PORT` that it arrives at (default: by the URL)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func (f *explainedRequest) request(url string) (route.Request, error) {

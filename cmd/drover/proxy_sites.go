@@ -66,8 +66,7 @@ starts the figures anew.`,
 	}
 	cmd.Flags().StringVar(&q.Filter, "filter", "", "list only the sites whose name contains this `TEXT`")
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return withNameFlag(cmd)
+	return withNameFlag(withJSONFlag(cmd, &asJSON))
 }
 
 // ratesText returns the last minute of a proxy in one line.

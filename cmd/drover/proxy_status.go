@@ -45,8 +45,7 @@ func newProxyStatus(env *environment) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&wide, "wide", false, "never wrap a line (default in a pipe)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return withNameFlag(cmd)
+	return withNameFlag(withJSONFlag(cmd, &asJSON))
 }
 
 // withProxies adds the problems of the proxies to a snapshot's verdict, and returns the snapshot.

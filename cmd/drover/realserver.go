@@ -19,13 +19,8 @@ func newRealserverCommand(env *environment) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "realserver",
 		Short: "Make this machine a real server: VIP, ARP, tunnels",
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for realserver", args[0])
-			}
-			return nil
-		},
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:  noSubcommand,
+		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newRealserverUp(env), newRealserverDown(env), newRealserverStatus(env), newRealserverBoot())
 	return cmd
@@ -230,8 +225,7 @@ func newRealserverStatus(env *environment) *cobra.Command {
 			return printRealserver(newPrinter(env), status)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 // printRealserver prints a real server's status: its problems, its setup, and its packet counters.

@@ -32,12 +32,7 @@ VIP:PORT, tcp/VIP:PORT, udp/VIP:PORT, sctp/VIP:PORT, mark/N.
 The pools of this machine's proxies count too. There, SERVER may be a DNS name,
 and --service takes the name of a pool. A disabled server keeps the clients that
 have its cookie; "drover drain POOL SERVER" moves them too.`,
-		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return usageError("unknown command %q for server", args[0])
-			}
-			return nil
-		},
+		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newServerDisable(env), newServerEnable(env), newServerWeight(env), newServerForget(env))

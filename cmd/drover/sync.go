@@ -51,9 +51,8 @@ or by that of IPVS (lvs_sync_daemon, or ipvsadm --start-daemon).`,
 			return drawSync(newPrinter(env), time.Now(), sync, daemons)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.AddCommand(newSyncDaemonCommand())
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func drawSync(p *printer, now time.Time, s *status.SyncStatus, daemons []lvs.SyncDaemon) error {

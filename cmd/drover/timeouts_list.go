@@ -7,28 +7,15 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/internal/director/api"
-	"github.com/drover-lvs/drover/internal/net/control"
 )
 
 func newTimeoutsList(env *environment) *cobra.Command {
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "Show the general timeouts, and those of single services",
 		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := call(cmd, env, api.ListTimeouts, control.None{})
-			if err != nil {
-				return err
-			}
-			if asJSON {
-				return writeJSON(env.stdout, list)
-			}
-			return printTimeouts(newPrinter(env), list)
-		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withListing(env, cmd, api.ListTimeouts, printTimeouts)
 }
 
 func printTimeouts(p *printer, rows []rules.Timeout) error {

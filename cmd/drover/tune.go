@@ -34,33 +34,13 @@ Then the data path sets them to 2, and later back to 1.`,
 	return cmd
 }
 
-// noSubcommand refuses any argument to a command that only groups subcommands.
-func noSubcommand(cmd *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return usageError("unknown command %q for %s", args[0], cmd.Name())
-	}
-	return nil
-}
-
 func newTuneList(env *environment) *cobra.Command {
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "list",
 		Short: "Show all parameters with value, default, range and meaning",
 		Args:  noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := call(cmd, env, api.ListTunes, control.None{})
-			if err != nil {
-				return err
-			}
-			if asJSON {
-				return writeJSON(env.stdout, list)
-			}
-			return printTunes(newPrinter(env), list)
-		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withListing(env, cmd, api.ListTunes, printTunes)
 }
 
 // printTunes prints the parameters, each with its meaning on a line of its own so that all fits 80 columns.
@@ -114,8 +94,7 @@ func newTuneGet(env *environment) *cobra.Command {
 			return newPrinter(env).printf("%d\n", tune.Value)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 func newTuneSet(env *environment) *cobra.Command {
@@ -138,9 +117,8 @@ func newTuneSet(env *environment) *cobra.Command {
 			return newPrinter(env).printf("%s is %d\n", tune.Name, tune.Value)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	cmd.Flags().SetInterspersed(false) // a value may be below 0
-	return withReasonFlag(cmd)
+	return withReasonFlag(withJSONFlag(cmd, &asJSON))
 }
 
 // badTune makes an error about a parameter's name or value exit with status 2.

@@ -42,8 +42,7 @@ func newVRRPCommand(env *environment) *cobra.Command {
 			return drawRouters(p, s)
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 var stateStyles = map[string]style{"MASTER": green, "BACKUP": plain, "FAULT": red, "INIT": yellow}

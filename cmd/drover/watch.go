@@ -137,8 +137,7 @@ tracing within seconds.
 		},
 	}
 	w.addTo(cmd)
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
-	return cmd
+	return withJSONFlag(cmd, &asJSON)
 }
 
 const clockForm = "15:04:05.000"
