@@ -7,10 +7,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// TestAgentKeywords checks that docs/agent-keywords.md matches the keyword tables.
+// TestAgentKeywords checks that docs/reference/agent-keywords.md matches the keyword tables.
 func TestAgentKeywords(t *testing.T) {
 	t.Parallel()
-	got, err := os.ReadFile("../../docs/agent-keywords.md")
+	got, err := os.ReadFile("../../docs/reference/agent-keywords.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -19,6 +19,6 @@ func TestAgentKeywords(t *testing.T) {
 		t.Fatalf("exit status %d: %s", status, complaint)
 	}
 	if diff := cmp.Diff(want, string(got)); diff != "" {
-		t.Errorf("docs/agent-keywords.md: run: go run ./cmd/drover agent keywords > docs/agent-keywords.md (-want +got):\n%s", diff)
+		t.Errorf("docs/reference/agent-keywords.md: run: go run ./cmd/drover agent keywords > docs/reference/agent-keywords.md (-want +got):\n%s", diff)
 	}
 }

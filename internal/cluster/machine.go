@@ -1,7 +1,7 @@
 // Package cluster gives a machine its identity in a cluster, and a session on the cluster's shared state.
 //
 // A voter may be a web server, so the store has no authority. Directors sign documents, each machine signs its own
-// statements, and every member keeps the newest documents on disk. See docs/design/0023-cluster.md.
+// statements, and every member keeps the newest documents on disk. See docs/design/cluster.md.
 package cluster
 
 import (

@@ -50,11 +50,11 @@ func TestKeywordPage(t *testing.T) {
 	if err := WriteKeywords(&want); err != nil {
 		t.Fatal(err)
 	}
-	got, err := os.ReadFile("../../docs/keywords.md")
+	got, err := os.ReadFile("../../docs/reference/keywords.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want.String(), string(got)); diff != "" {
-		t.Errorf("docs/keywords.md: run: go run ./cmd/drover config keywords > docs/keywords.md (-want +got):\n%s", diff)
+		t.Errorf("docs/reference/keywords.md: run: go run ./cmd/drover config keywords > docs/reference/keywords.md (-want +got):\n%s", diff)
 	}
 }

@@ -1,5 +1,5 @@
 // Package console serves the cluster's monitor to browsers over HTTPS. It logs users in, and passes their requests on to
-// the director, which decides what each role may do. See docs/design/0015-console.md.
+// the director, which decides what each role may do. See docs/design/privileges.md#the-console.
 package console
 
 import (

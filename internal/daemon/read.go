@@ -133,7 +133,7 @@ keepalived.conf: a keyword and its values on a line, blocks in braces, comments 
 have blanks, "include FILE", and lines that begin with @NAME for the machine of that name alone.
 
 TIME is seconds, or a number with a unit: 90s, 10min, 12h, 7d, 4w. SIZE is bytes, or a number with K, M, G or T.
-[Values](values.md) has the whole grammar, also of PATTERN, and lists the warnings.
+[Values](../limits.md#values) has the whole grammar, also of PATTERN, and lists the warnings.
 `)
 	for _, k := range append([]Kind{ownKind(nil)}, kinds...) {
 		fmt.Fprintf(out, "\n## %s\n\nThis block has the agent %s.\n", k.Name, k.Help)

@@ -7,7 +7,7 @@ import (
 )
 
 // A mapGroup is a set of BPF maps that most installations barely use. They start small, and grow to full size together
-// when a command needs the space (docs/design/0017-memory.md). Each group is one bit of control.grown.
+// when a command needs the space (docs/design/maps.md#maps-that-grow). Each group is one bit of control.grown.
 type mapGroup uint32
 
 const (

@@ -8,7 +8,7 @@ import (
 
 // A transaction holds uncommitted changes to services and servers. Nothing takes effect before commit activates all of
 // it, so readers, packets and the command after a crash see all changes or none. Its methods behave as if each change
-// applied at once. See docs/design/0003-transactions.md.
+// applied at once. See docs/design/maps.md#transactions.
 type transaction struct {
 	table     *Table
 	services  map[directorServiceKey]*stagedService

@@ -1,5 +1,5 @@
 // Package backup makes, verifies and restores backups of a site's folders and its database. The commands and the agent's part run
-// the same code; docs/design/0011-backups.md explains it.
+// the same code; docs/design/backups.md explains it.
 package backup
 
 import (

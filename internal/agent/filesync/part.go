@@ -1,6 +1,6 @@
 // Package filesync keeps folders the same on several servers. Each agent watches its own copy (package replica), and keeps an
 // SSH session to every other server. Over it, the agent offers what has changed, and rsync carries the content that the other
-// side asks for. See docs/design/0010-files.md.
+// side asks for. See docs/design/files.md.
 package filesync
 
 import (

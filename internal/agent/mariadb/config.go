@@ -1,5 +1,5 @@
 // Package mariadb sets up a MariaDB or MySQL primary with its replicas, watches them, and moves the primary without losing a commit.
-// All state is in the servers themselves, so commands need no agent. docs/design/0012-mariadb.md explains why it is safe.
+// All state is in the servers themselves, so commands need no agent. docs/design/database.md explains why it is safe.
 //
 // Terms used in this package:
 //   - A witness is a replica that has caught up and has semi-sync on, so it holds every commit that it has acknowledged.

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A mock models the replication of one MariaDB server, with the traps of docs/design/0012-mariadb.md. It has one GTID
+// A mock models the replication of one MariaDB server, with the traps of docs/design/database.md. It has one GTID
 // domain and no rows.
 type mock struct {
 	Member

@@ -23,7 +23,7 @@ const Authority = "the CA"
 const stepTimeout = time.Minute
 
 // A Rotator replaces secrets or the CA, from a director. It stores a step, has each member confirm it, and only then stores
-// the next. See docs/design/0039-rotation.md.
+// the next. See docs/design/cluster.md#rotation.
 type Rotator struct {
 	Without []string // the names or IDs of members that are down
 	Force   bool     // go on although directors outside the cluster use the secrets

@@ -1,5 +1,5 @@
 // Package order carries out the few orders that a director can give an agent. Their types are in package wire. See
-// docs/design/0014-machines.md.
+// docs/design/privileges.md#directors-and-agents.
 package order
 
 import (

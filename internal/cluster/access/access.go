@@ -1,5 +1,5 @@
 // Package access decides which of etcd's calls and keys a member may use. Each voter asks it about every request.
-// See docs/design/0023-cluster.md.
+// See docs/design/cluster.md.
 package access
 
 import (

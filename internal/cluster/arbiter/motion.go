@@ -1,7 +1,7 @@
 // Package arbiter makes two things exclusive: that a database's primary goes on without its replicas, and that the
 // replicas replace it. Each side needs signed votes from a majority of the arbiters, and an arbiter remembers its vote
 // on disk. The store only carries the messages, so a voter that lies can delay a decision, but not make both sides win.
-// See docs/design/0024-automatic-failover.md.
+// See docs/design/database.md#automatic-failover.
 package arbiter
 
 import (

@@ -1,5 +1,5 @@
 // Package secrets brings the key files that machines share to the members whose roles need them. Each is a document,
-// encrypted for those roles. See docs/design/0023-cluster.md.
+// encrypted for those roles. See docs/design/cluster.md.
 package secrets
 
 import (

@@ -1,5 +1,5 @@
 // Package signed has the format of the cluster's documents, and the rules that order their versions. It does no I/O.
-// See docs/design/0023-cluster.md.
+// See docs/design/cluster.md.
 package signed
 
 import (

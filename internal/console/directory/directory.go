@@ -1,5 +1,5 @@
 // Package directory checks the console's logins against LDAP and Kerberos, and maps groups to roles. It stores nothing.
-// See docs/design/0015-console.md.
+// See docs/design/privileges.md#the-console.
 package directory
 
 import (

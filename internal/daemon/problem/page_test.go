@@ -10,10 +10,10 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-var update = flag.Bool("update", false, "rewrite the table in docs/problems.md")
+var update = flag.Bool("update", false, "rewrite the table in docs/reference/problems.md")
 
 func TestPageListsEveryCode(t *testing.T) {
-	const path, heading = "../../../docs/problems.md", "| code | level | what | why | advice |\n|---|---|---|---|---|\n"
+	const path, heading = "../../../docs/reference/problems.md", "| code | level | what | why | advice |\n|---|---|---|---|---|\n"
 	page, err := os.ReadFile(path)
 	must.NoError(t, err)
 	want, _, _ := strings.Cut(string(page), heading)
@@ -25,6 +25,6 @@ func TestPageListsEveryCode(t *testing.T) {
 	if *update {
 		must.NoError(t, os.WriteFile(path, []byte(want), 0o644))
 	} else if string(page) != want {
-		t.Error("docs/problems.md is out of date: run go test ./internal/daemon/problem -update")
+		t.Error("docs/reference/problems.md is out of date: run go test ./internal/daemon/problem -update")
 	}
 }

@@ -49,7 +49,7 @@ type Words struct {
 // Values fill the placeholders in the description of a problem.
 type Values map[string]string
 
-// A Code names a kind of problem. docs/problems.md lists them.
+// A Code names a kind of problem. docs/reference/problems.md lists them.
 type Code string
 
 // The codes of the faults that agents report.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
 /* A FULLNAT connection's binding: the local address and port from which its server sees it come
- * (docs/design/0028-fullnat.md).
+ * (docs/design/translation.md#fullnat).
  *
  * A reply does not name the client, so it can't find the entry's home. The connection has a slot in the buckets for
  * the reply's tuple instead, and holding that slot is holding the port. */

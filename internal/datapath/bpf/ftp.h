@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* The stage for FTP through NAT (docs/design/0031-ftp.md). It reads a control connection's packet, or gives an expected
+/* The stage for FTP through NAT (docs/design/translation.md#ftp). It reads a control connection's packet, or gives an expected
  * SYN its entry. Then the packet goes on as any other of a known connection.
  *
  * It keeps nothing about a control connection, and changes no length. So a retransmission gets the same changes, also

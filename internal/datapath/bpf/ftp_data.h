@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* FTP's data connections through NAT (docs/design/0031-ftp.md).
+/* FTP's data connections through NAT (docs/design/translation.md#ftp).
  *
  * An announced connection is an expectation: a NAT entry in the state NONE, with 0 for the port that its SYN will come
  * from. Its addresses are those of the control connection, whatever the announcement says. The SYN replaces it with an

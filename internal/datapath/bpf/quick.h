@@ -3,7 +3,7 @@
  * parts open connections (quick_open.h) and change their states (quick_change.h).
  *
  * It checks everything before it writes anything, and leaves each exception to the full path. TestQuickAsFull
- * compares the two. See docs/design/0018-short-path.md. */
+ * compares the two. See docs/design/packets.md#the-short-path. */
 #pragma once
 
 #include "quick_access.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
 /* A splice is a TCP connection whose two sides see different numbers: the director has answered the client's SYN
  * (syn_proxy.h), or puts a PROXY header in front of the client's data (proxy_header.h). This file has its state.
- * See docs/design/0029-syn-proxy.md. */
+ * See docs/design/translation.md#the-syn-proxy-and-the-proxy-protocol. */
 #pragma once
 
 #include "binding.h"

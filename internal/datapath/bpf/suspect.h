@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
 /* quick_probe: a server that refuses or ignores a SYN is reported to the director, which probes it. Nothing here takes
- * a server out. See docs/design/0032-quick-probe.md. */
+ * a server out. See docs/design/director.md#quick-probes. */
 #pragma once
 
 #include "table.h"

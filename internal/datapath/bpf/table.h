@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* The connection table (docs/design/0016-connection-table.md): find.h looks connections up, alloc.h takes entries and
+/* The connection table (docs/design/maps.md#the-connection-table): find.h looks connections up, alloc.h takes entries and
  * insert.h publishes them. This file counts connections and ends them. */
 #pragma once
 

@@ -1,5 +1,5 @@
 // Package migrate moves a running director between ip_vs and BPF, with its connections. It judges the result by the
-// traffic, and goes back if that stops. docs/design/0026-ip_vs.md explains the order of the steps.
+// traffic, and goes back if that stops. docs/design/packets.md#moving-between-the-two explains the order of the steps.
 package migrate
 
 import (

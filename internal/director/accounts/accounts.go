@@ -1,5 +1,5 @@
 // Package accounts keeps the consoles' users and tokens in the cluster. A console has no privileges, so its director
-// signs and encrypts them for it. The director does not look inside. See docs/design/0025-one-configuration.md.
+// signs and encrypts them for it. The director does not look inside. See docs/design/cluster.md#one-configuration.
 package accounts
 
 import (

@@ -1,5 +1,5 @@
 // Package sharedconfig keeps one keepalived.conf on all directors of a cluster. A change is checked on all of them, and
-// put in force on all or rolled back. See docs/design/0025-one-configuration.md.
+// put in force on all or rolled back. See docs/design/cluster.md#one-configuration.
 package sharedconfig
 
 import (

@@ -1,5 +1,5 @@
 // Package trust lets the machines of a cluster prove to each other who they are, with TLS 1.3 (RFC 8446) and
-// certificates on both sides. See docs/design/0014-machines.md.
+// certificates on both sides. See docs/design/privileges.md#directors-and-agents.
 package trust
 
 import (

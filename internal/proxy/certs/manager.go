@@ -1,5 +1,5 @@
 // Package certs has the proxy's TLS certificates. It reads them from files or orders them by ACME (RFC 8555), renews them, and
-// shares them with the other nodes behind a VIP. See docs/design/0021-proxy.md.
+// shares them with the other nodes behind a VIP. See docs/design/proxy.md.
 package certs
 
 import (

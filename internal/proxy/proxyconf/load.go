@@ -1,5 +1,5 @@
 // Package proxyconf reads and writes the proxy's configuration: the blocks proxy, pool and site inside drover { }, in
-// the language of keepalived.conf. docs/proxy-keywords.md lists the keywords.
+// the language of keepalived.conf. docs/reference/proxy-keywords.md lists the keywords.
 package proxyconf
 
 import (

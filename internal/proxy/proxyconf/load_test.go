@@ -181,10 +181,10 @@ func TestNoRootKeywords(t *testing.T) {
 
 func TestReference(t *testing.T) {
 	var want strings.Builder
-	got, err := os.ReadFile("../../../docs/proxy-keywords.md")
+	got, err := os.ReadFile("../../../docs/reference/proxy-keywords.md")
 	must.NoError(t, errors.Join(err, WriteKeywords(&want)))
 	if diff := cmp.Diff(want.String(), string(got)); diff != "" {
-		t.Errorf("run: go run ./cmd/drover proxy keywords > docs/proxy-keywords.md (-want +got):\n%s", diff)
+		t.Errorf("run: go run ./cmd/drover proxy keywords > docs/reference/proxy-keywords.md (-want +got):\n%s", diff)
 	}
 	mustParse(t, strings.Split(reference, "```")[1])
 	for _, name := range model.Variables {

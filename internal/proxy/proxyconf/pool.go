@@ -91,7 +91,7 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 	{Name: "real_server", Values: "HOST PORT [{ ... }]", Repeats: true, Read: readServer, Help: "A server. Each address of a DNS name is a server"},
 	{
 		Name: "discover", Values: "{ ... }", Read: readDiscover,
-		Help: "Adds the servers of [a registry](guide/registries.md). It has [the director's keywords](keywords.md#discover) but `service`, " +
+		Help: "Adds the servers of [a registry](../guide/registries.md). It has [the director's keywords](keywords.md#discover) but `service`, " +
 			"and `real_server [PORT] { ... }` with the proxy's",
 	},
 	{

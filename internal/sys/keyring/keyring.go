@@ -1,5 +1,5 @@
 // Package keyring names the files that hold a secret's two values during a rotation. A program uses the secret's own
-// file, and also accepts the values in these. See docs/design/0039-rotation.md.
+// file, and also accepts the values in these. See docs/design/cluster.md#rotation.
 package keyring
 
 import (

@@ -1,5 +1,5 @@
 // Package glob matches paths against shell patterns (POSIX, Shell Command Language, "Pattern Matching Notation"), and
-// spots patterns that are probably mistyped. docs/values.md has the grammar.
+// spots patterns that are probably mistyped. docs/limits.md#values has the grammar.
 //
 // It translates a pattern for path.Match, which needs at most as many steps as the product of the two lengths.
 package glob

@@ -1,4 +1,4 @@
-// Package units parses the durations and sizes that people type in files and options. docs/values.md has the grammar.
+// Package units parses the durations and sizes that people type in files and options. docs/limits.md#values has the grammar.
 package units
 
 import (

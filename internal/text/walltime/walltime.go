@@ -1,5 +1,5 @@
 // Package walltime parses and prints times as a clock on the wall shows them. It never guesses: it refuses a time that
-// summer time skips or repeats. docs/values.md has the grammar.
+// summer time skips or repeats. docs/limits.md#values has the grammar.
 package walltime
 
 import (

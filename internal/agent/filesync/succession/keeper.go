@@ -1,7 +1,7 @@
 // Package succession moves a tree's origin when that server is gone, to a copy that is known to be complete.
 //
 // The origin holds a lease in the cluster's store. A free lease is necessary for a move, but never enough: the receivers
-// must also have lost the origin on their own connections, and agree on who follows it. See docs/design/0010-files.md.
+// must also have lost the origin on their own connections, and agree on who follows it. See docs/design/files.md.
 package succession
 
 import (

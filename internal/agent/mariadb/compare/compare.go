@@ -1,5 +1,5 @@
 // Package compare finds the differences between the data of two MariaDB or MySQL servers. A Manifest checks a copy that stands
-// still, and a Live compares running replicas with their primary. Both only read. docs/design/0038-comparing-copies.md has the reasons.
+// still, and a Live compares running replicas with their primary. Both only read. docs/design/database.md#comparing-copies has the reasons.
 package compare
 
 import (
