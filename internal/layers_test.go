@@ -34,7 +34,7 @@ var above = []string{"*"}
 
 // directorPart returns the layers that every part of the director may use, followed by more.
 func directorPart(more ...string) []string {
-	return append([]string{"text/charset", "text/redact", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "daemon/status", "daemon/problem", "daemon", "cluster"}, more...)
+	return append([]string{"text/charset", "text/redact", "sys/sleep", "sys/rtnl", "sys/sysctl", "lvs", "net/control", "config", "daemon/status", "daemon/problem", "daemon", "cluster"}, more...)
 }
 
 // agentPart returns the layers that every part of the agent may use, followed by more.
@@ -87,7 +87,7 @@ var layers = []layer{
 
 	{"datapath/pins", []string{"sys/namespace", "sys/rtnl", "sys/sysctl", "lvs"}},
 	{"datapath/loader", nil},
-	{"datapath", []string{"text/english", "sys/atomicfile", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs", "lvs/schedule", "datapath/pins", "datapath/loader"}},
+	{"datapath", []string{"sys/sleep", "text/english", "sys/atomicfile", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs", "lvs/schedule", "datapath/pins", "datapath/loader"}},
 	{"datapath/active", []string{"sys/atomicfile", "sys/namespace", "sys/sleep", "lvs", "lvs/ipvsadm", "net/connsync", "ipvs", "datapath/pins", "datapath"}},
 	{"datapath/admin", []string{"lvs/firewall", "lvs/ipvsadm", "net/syncdaemon", "datapath/pins", "datapath", "datapath/active"}},
 	{"datapath/drain", []string{"lvs", "datapath", "datapath/active"}},
@@ -97,7 +97,7 @@ var layers = []layer{
 	{"config/syntax", []string{"text/english", "text/charset"}},
 	{"config/keyword", nil},
 	{"config", []string{"text/english", "text/charset", "text/redact", "sys/script", "lvs", "net/checker", "net/vrrp"}},
-	{"config/configfile", []string{"sys/atomicfile", "text/charset", "text/redact", "net/control", "config"}},
+	{"config/configfile", []string{"sys/sleep", "sys/atomicfile", "text/charset", "text/redact", "net/control", "config"}},
 	{"config/pool", above},
 
 	{"daemon/status", []string{"lvs", "net/checker", "net/vrrp", "config"}},
@@ -105,7 +105,7 @@ var layers = []layer{
 	{"daemon/usage", []string{"sys/rtnl", "daemon/status"}},
 	{"daemon/logging", nil},
 	{"daemon/audit", []string{"net/control"}},
-	{"daemon", []string{"sys/script", "net/control", "config", "config/keyword", "daemon/status", "daemon/audit"}},
+	{"daemon", []string{"sys/sleep", "sys/script", "net/control", "config", "config/keyword", "daemon/status", "daemon/audit"}},
 
 	{"cluster", above},
 
@@ -146,22 +146,22 @@ var layers = []layer{
 	{"agent/order", agentPart("sys/atomicfile", "agent/filesync", "agent/mariadb", "agent/backup")},
 	{"agent/report", agentPart("daemon/usage", "agent/offer", "sys/sleep", "net/trust", "proxy", "daemon/status", "agent/realserver", "agent/filesync", "agent/mariadb", "agent/backup", "agent/order")},
 
-	{"director/pools", directorPart("text/english", "sys/sleep", "net/checker", "net/connsync", "config/pool")},
+	{"director/pools", directorPart("text/english", "net/checker", "net/connsync", "config/pool")},
 	{"director/bfd", directorPart("sys/loop")},
 	{"director/failover", directorPart("sys/loop", "sys/rtnl", "sys/trackfile", "sys/script", "net/vrrp", "net/announce")},
 	{"director/peersync", directorPart("net/vrrp", "net/connsync")},
-	{"director/anycast", directorPart("sys/atomicfile", "sys/sleep", "net/bgp")},
+	{"director/anycast", directorPart("sys/atomicfile", "net/bgp")},
 	{"director/monitor", directorPart("sys/atomicfile")},
-	{"director/machines", directorPart("sys/sleep", "daemon/usage", "daemon/problem", "net/trust", "agent/wire")},
-	{"director/weights", directorPart("sys/sleep")},
-	{"director/discover", directorPart("sys/sleep", "discovery")},
+	{"director/machines", directorPart("daemon/usage", "daemon/problem", "net/trust", "agent/wire")},
+	{"director/weights", directorPart()},
+	{"director/discover", directorPart("discovery")},
 	{"director/exporter", directorPart("datapath", "datapath/active")},
 	{"director/hookwatch", directorPart("datapath")},
-	{"director/allow", directorPart("sys/sleep")},
-	{"director/examiner", directorPart("sys/sleep", "datapath", "doctor")},
+	{"director/allow", directorPart()},
+	{"director/examiner", directorPart("datapath", "doctor")},
 	{"director/nameserver/answer", []string{"config"}},
 	{"director/nameserver", directorPart("sys/privsep", "net/checker", "director/nameserver/answer")},
-	{"director/membership", directorPart("sys/sleep")},
+	{"director/membership", directorPart()},
 	{"director/verdict", directorPart("net/vrrp")},
 	{"director/notify", directorPart("sys/script")},
 	{"director/plan", []string{"text/english", "discovery", "lvs", "net/announce", "datapath", "datapath/active", "config", "daemon/status"}},

@@ -29,6 +29,9 @@ func (t *Table) putLease(vip netip.Addr, duration time.Duration) error {
 // RenewLeases makes the existing leases of vips end after the given duration. It takes no lock and costs tens of
 // microseconds.
 func RenewLeases(vips []netip.Addr, duration time.Duration) error {
+	if v := sharedView(); v != nil {
+		return errors.Join(renewLeases(v.maps.Leases, vips, duration), v.close())
+	}
 	own, err := ownFolder()
 	if err != nil {
 		return err
@@ -38,6 +41,10 @@ func RenewLeases(vips []netip.Addr, duration time.Duration) error {
 		return fmt.Errorf("renew leases: %w", err)
 	}
 	defer leases.Close()
+	return renewLeases(leases, vips, duration)
+}
+
+func renewLeases(leases *ebpf.Map, vips []netip.Addr, duration time.Duration) error {
 	end := leaseDeadline(duration)
 	for _, vip := range vips {
 		err := leases.Update(mapped(vip), end, ebpf.UpdateExist)

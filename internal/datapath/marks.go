@@ -29,6 +29,9 @@ func (t *Table) markList() (first, n uint32) {
 
 // Marks returns the firewall-mark rules in order, each with the number of packets it has matched.
 func (t *Table) Marks() ([]lvs.MarkRule, error) {
+	if _, n := t.markList(); n == 0 {
+		return nil, nil
+	}
 	rows, err := mapArray[directorMarkRule](t.maps.MarkRules)
 	if err != nil {
 		return nil, err

@@ -10,6 +10,11 @@ import (
 // Open opens the data path of the calling thread's network namespace. If change is true, it takes the lock that allows
 // one writer at a time, and repairs what Reconcile would. It returns ErrNotLoaded if there is no data path.
 func Open(change bool) (*Table, error) {
+	if !change {
+		if v := sharedView(); v != nil {
+			return newTableOf(v, nil), nil
+		}
+	}
 	if err := pins.CheckPrivileges(); err != nil {
 		return nil, err
 	}
@@ -20,7 +25,7 @@ func Open(change bool) (*Table, error) {
 		if change {
 			v, unlock, err = f.openToChange(&host)
 		} else {
-			v, err = f.openToRead()
+			v, err = f.openShared()
 		}
 		return err
 	})

@@ -25,6 +25,7 @@ type Health struct {
 	NoRouteDrops uint64 // the counter no_route
 
 	hooks ifaceHooks
+	links pinnedLinks // nil if unknown, as after a repair
 }
 
 // Problems returns a line for each warning, and for each repair that failed.
@@ -47,10 +48,15 @@ func Reconcile(also ...string) (h *Health, err error) {
 		return nil, err
 	}
 	err = withFolder(func(f folder) error {
-		if v, err := f.openToRead(); err == nil {
+		v := sharedView()
+		if v == nil {
+			v, _ = f.openShared() // the locked attempt below reports an error
+		}
+		if v != nil {
 			s, err := f.survey(v, also)
 			if errors.Join(err, v.close()) == nil && s.inSync() {
 				h = s.health()
+				h.links = s.links
 				return nil
 			}
 		}
@@ -72,17 +78,21 @@ func Reconcile(also ...string) (h *Health, err error) {
 }
 
 // Holds reports whether the hooks and sysctls are still as Reconcile left them. The kernel sends no notice when a BPF
-// link is detached or most sysctls change, so a daemon polls this. It is much cheaper than Reconcile.
+// link is detached or most sysctls change, so a daemon polls this. It is much cheaper than Reconcile. It may miss the
+// loss of a TC filter, which the kernel does report.
 func (h *Health) Holds() bool {
 	if h.Hookless {
 		return true
 	}
+	if h.links != nil && h.links.attached() {
+		return forwardingIsSet()
+	}
 	var lost []int
-	err := withFolder(func(f folder) (err error) {
-		lost, err = f.lostHooks(h.hooks)
+	err := withFolder(func(f folder) (err error) { // the pins may be in another mount namespace
+		lost, _, err = f.lostHooks(h.hooks)
 		return err
 	})
-	return err == nil && len(lost)+len(h.Unhooked) == 0 && areSet(forwardingSettings)
+	return err == nil && len(lost)+len(h.Unhooked) == 0 && forwardingIsSet()
 }
 
 func (s *survey) health() *Health {
@@ -184,7 +194,7 @@ func (w *wiring) attachOne(i Interface, why pins.Reason) (pins.Reason, error) {
 	if err != nil {
 		return 0, err
 	}
-	lost, err := w.lostHooks(w.hooks)
+	lost, _, err := w.lostHooks(w.hooks)
 	if slices.Contains(lost, i.Index) && err == nil {
 		err = errors.New("its program is not pinned, or was removed again at once")
 	}

@@ -72,7 +72,7 @@ func TestReconcile(t *testing.T) {
 	for kind, name := range map[*hookKind]string{&entryHook: "a", &hookKinds[2]: "a", &localHook: "lo"} {
 		h, err := Reconcile()
 		must.NoError(t, err)
-		if removeHook(t, f, *kind, name); h.Holds() {
+		if removeHook(t, f, *kind, name); len(h.links) > 0 && h.Holds() { // before Linux 6.6 hooks are filters
 			t.Errorf("nobody misses the hook %q", kind.name)
 		}
 		wantReconciled(t, "without the hook "+kind.name, "a:tc")
@@ -126,6 +126,8 @@ func TestReconcile(t *testing.T) {
 	wantReconciled(t, "as an earlier version leaves it", "a:tc b:tc c:tc d:tc")
 	must.NoError(t, netlink.LinkDel(links.Device(t, "d")))
 	wantReconciled(t, "deleted after that", "a:tc b:tc c:tc missing:d")
+
+	checkSharing(t, f)
 }
 
 // TestSlowReconcileXDP: an interface comes back at the hook that the user chose, although the programs for XDP went

@@ -22,20 +22,11 @@ func (t *Table) Services() ([]lvs.ServiceState, error) {
 }
 
 func (t *Table) servicesOf(epoch uint32) ([]lvs.ServiceState, error) {
-	type row struct {
-		key   directorServiceKey
-		value directorService
-	}
-	var rows []row
-	err := t.eachService(func(key directorServiceKey, s *directorService) {
-		if key.Epoch == epoch {
-			rows = append(rows, row{storedKey(key, 0), *s})
-		}
-	})
+	rows, err := t.serviceRows(epoch)
 	if err := cmp.Or(err, t.followGrowth()); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(rows, func(a, b row) int { return cmp.Compare(a.value.Created, b.value.Created) })
+	slices.SortFunc(rows, func(a, b serviceRow) int { return cmp.Compare(a.value.Created, b.value.Created) })
 	states := make([]lvs.ServiceState, 0, len(rows))
 	for i, r := range rows {
 		if i%serviceBatch == 0 && t.epoch() != epoch {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/cilium/ebpf"
@@ -12,6 +13,9 @@ import (
 
 // Standby returns the VIPs that another director holds, sorted. This director balances all other VIPs.
 func (t *Table) Standby() ([]netip.Addr, error) {
+	if t.sharers.Load() > 0 && atomic.LoadUint32(&t.control.at(0).Uses)&usesStandby == 0 {
+		return nil, nil // a poll need not visit each bucket of an empty map
+	}
 	var vips []netip.Addr
 	var key directorAddr
 	var value uint32

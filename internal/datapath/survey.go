@@ -19,7 +19,8 @@ type survey struct {
 	roster   roster
 	from, to ifaceHooks // recorded in the map "doors", and desired
 	lost     []int      // interfaces in from that lack one of their programs; lo too
-	natSides []int      // interfaces that lead to NAT servers; known only if one may lack its hook
+	links    pinnedLinks
+	natSides []int // interfaces that lead to NAT servers; known only if one may lack its hook
 
 	unlisted    bool // some interface is not in the roster, so a new service may need it
 	staleRoster bool
@@ -33,7 +34,7 @@ type survey struct {
 // sysctls differ from what they should be. It changes nothing. The argument "also" names interfaces that need
 // a hook besides those that the services use.
 func (f folder) survey(v *view, also []string) (s *survey, err error) {
-	s = &survey{staleSysctl: !areSet(forwardingSettings)}
+	s = &survey{staleSysctl: !forwardingIsSet()}
 	if s.devices, err = pins.ReadDevices(); err != nil {
 		return nil, err
 	}
@@ -46,7 +47,7 @@ func (f folder) survey(v *view, also []string) (s *survey, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.lost, err = f.lostHooks(s.from); err != nil {
+	if s.lost, s.links, err = f.lostHooks(s.from); err != nil {
 		return nil, err
 	}
 	if s.devices.ByIndex[loopbackIndex].Attrs().Flags&net.FlagUp == 0 {
@@ -146,24 +147,31 @@ func (s *survey) neededBy(v *view, addresses []pins.Address) (needed []int, err 
 }
 
 // lostHooks returns the interfaces that lack one of the BPF programs that their hook requires. It checks the interfaces in
-// the given map, and lo.
-func (f folder) lostHooks(hooks ifaceHooks) (lost []int, err error) {
-	runsXDP := map[int]bool{}
+// the given map, and lo. It also returns the links that attach the programs.
+func (f folder) lostHooks(hooks ifaceHooks) (lost []int, links pinnedLinks, err error) {
+	runsXDP, links := map[int]bool{}, pinnedLinks{}
 	if hooks.useXDP() {
-		links, err := pins.Attached(f.Path())
+		attached, err := pins.Attached(f.Path())
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		for _, i := range links {
-			runsXDP[i.Index] = true
+		for pin, i := range attached {
+			if runsXDP[i.Index] = true; i.Index != 0 {
+				links[pin] = i.Index
+			}
 		}
 	}
 	for _, index := range append(slices.Collect(maps.Keys(hooks)), loopbackIndex) {
 		whole := runsXDP[index] || !hooks.at(index, pins.XDP)
 		for _, kind := range hookKinds {
 			if whole && kind.wanted(hooks, index) {
+				pin := f.Pin(kind.pin(index))
+				if target, _, _ := pins.LinkTarget(pin); target == index { // HasTC reports an error
+					links[pin] = index
+					continue
+				}
 				var readErr error
-				whole, readErr = pins.HasTC(kind.on(Interface{Index: index}), f.Pin(kind.pin(index)))
+				whole, readErr = pins.HasTC(kind.on(Interface{Index: index}), pin)
 				err = errors.Join(err, readErr)
 			}
 		}
@@ -171,5 +179,17 @@ func (f folder) lostHooks(hooks ifaceHooks) (lost []int, err error) {
 			lost = append(lost, index)
 		}
 	}
-	return lost, err
+	return lost, links, err
+}
+
+// pinnedLinks has the interface of each BPF link, by the path of its pin.
+type pinnedLinks map[string]int
+
+func (links pinnedLinks) attached() bool {
+	for pin, index := range links {
+		if target, _, _ := pins.LinkTarget(pin); target != index { // it is 0 after an error
+			return false
+		}
+	}
+	return true
 }

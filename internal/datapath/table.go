@@ -8,6 +8,7 @@ import "net/netip"
 type Table struct {
 	*view
 	unlock func() // nil when opened to read
+	closed bool
 	host   hostState
 
 	tx      *transaction // between Begin and Commit
@@ -62,6 +63,10 @@ func (t *Table) Close() error {
 		t.unlock() // first: others wait
 	}
 	t.network.close()
+	if t.closed {
+		return nil // a second close would take a shared view from its other readers
+	}
+	t.closed = true
 	return t.view.close()
 }
 

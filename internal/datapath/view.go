@@ -3,6 +3,7 @@ package datapath
 import (
 	"errors"
 	"os"
+	"sync/atomic"
 )
 
 // A view holds a data path's open maps. Those that store services and servers are also mapped into memory.
@@ -12,6 +13,11 @@ type view struct {
 	folder     folder      // where they are pinned
 	grown      mapGroup    // the groups that have their full size in these maps
 	before     *view       // the view from before the maps grew; may be nil
+
+	// After KeepOpen, readers share a view.
+	sharers atomic.Int32 // how many hold it besides the last one, whose close closes the maps
+	stamp   stamp
+	keys    atomic.Pointer[serviceKeys]
 
 	blocks         *lazyArray[directorChunk]
 	dests          *lazyArray[directorDest]
@@ -83,9 +89,9 @@ func (v *view) unmap() error {
 		v.localSets.close(), v.bindings.close(), v.splices.close(), v.control.close())
 }
 
-// close unmaps and closes the maps. It is safe on a nil view.
+// close unmaps and closes the maps, unless other readers share them. It is safe on a nil view.
 func (v *view) close() error {
-	if v == nil {
+	if v == nil || v.sharers.Add(-1) >= 0 {
 		return nil
 	}
 	return errors.Join(v.unmap(), v.maps.Close(), v.before.close())

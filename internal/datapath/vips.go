@@ -48,6 +48,10 @@ func (t *Table) reconcileVIPUses() {
 // on standby, or in whether it has a lease (a time limit on answering for it). It takes no lock and reads only the maps for
 // these two, so it also works with another version's data path. It returns ErrNotLoaded if no data path is loaded.
 func MismatchedVIPs(vips []VIP) ([]netip.Addr, error) {
+	if v := sharedView(); v != nil {
+		defer v.close() //nolint:errcheck // only read
+		return mismatchedVIPs(v.maps.Standby, v.maps.Leases, vips)
+	}
 	own, err := ownFolder()
 	if err != nil {
 		return nil, err
@@ -65,7 +69,10 @@ func MismatchedVIPs(vips []VIP) ([]netip.Addr, error) {
 		return nil, fmt.Errorf("read the leases: %w", err)
 	}
 	defer leases.Close()
-	var wrong []netip.Addr
+	return mismatchedVIPs(standby, leases, vips)
+}
+
+func mismatchedVIPs(standby, leases *ebpf.Map, vips []VIP) (wrong []netip.Addr, err error) {
 	for _, v := range vips {
 		onStandby, err := hasVIP(standby, v.Addr)
 		if err != nil {

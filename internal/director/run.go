@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/configfile"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
 	"github.com/drover-lvs/drover/internal/net/control"
 )
@@ -60,6 +61,7 @@ func serve(ctx context.Context, o *Options, l net.Listener) error {
 	if err != nil {
 		return err
 	}
+	defer datapath.KeepOpen()()
 	supervisor := daemon.NewSupervisor(o.Getenv)
 	d := daemon.NewDirector(daemon.DirectorOptions{Load: o.Loader.Load, State: filepath.Dir(state.Path), Log: o.Log, Supervisor: supervisor})
 	metrics := &metricsPart{host: d.Host(), address: o.Metrics}

@@ -36,7 +36,7 @@ func Current() Choice {
 	if c := recorded(); c.Kind == IPVS {
 		return c
 	}
-	if ipvs.Loaded() && lacking() != "" && ipvs.HasServices() {
+	if datapath.SharedNamespace() == 0 && ipvs.Loaded() && lacking() != "" && ipvs.HasServices() {
 		return withoutBPF(lacking())
 	}
 	return Choice{Kind: BPF}
@@ -114,8 +114,11 @@ func remember(c Choice) error {
 }
 
 // ownFolder returns the folder with the record, lock and notes of ip_vs in this network namespace. It may not exist.
-func ownFolder() (string, error) {
-	cookie, err := namespace.Cookie()
+func ownFolder() (_ string, err error) {
+	cookie := datapath.SharedNamespace()
+	if cookie == 0 {
+		cookie, err = namespace.Cookie()
+	}
 	return filepath.Join(pins.RunFolder(), "ip_vs", strconv.FormatUint(cookie, 10)), err
 }
 

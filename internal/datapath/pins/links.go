@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/cilium/ebpf/link"
 	"github.com/vishvananda/netlink"
 )
 
@@ -99,25 +98,6 @@ func (f Folder) Pins(prefixes ...string) ([]string, error) {
 		}
 	}
 	return paths, nil
-}
-
-// LinkTarget returns a pinned link's interface index, or 0 if it has none, and the ID of its program.
-func LinkTarget(pin string) (index int, program uint32, err error) {
-	l, err := link.LoadPinnedLink(pin, nil)
-	if err != nil {
-		return 0, 0, fmt.Errorf("open the pinned link %s: %w", filepath.Base(pin), err)
-	}
-	defer l.Close()
-	info, err := l.Info()
-	if err != nil {
-		return 0, 0, fmt.Errorf("read the pinned link %s: %w", filepath.Base(pin), err)
-	}
-	if xdp := info.XDP(); xdp != nil {
-		index = int(xdp.Ifindex)
-	} else if tcx := info.TCX(); tcx != nil {
-		index = int(tcx.Ifindex)
-	}
-	return index, uint32(info.Program), nil
 }
 
 // Attached returns the interface that each pinned XDP link in a folder is attached to, keyed by the pin's path.
