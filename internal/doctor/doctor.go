@@ -146,13 +146,13 @@ func (f *Facts) derive() {
 	}
 }
 
-func openNetwork() (network, error) { return probe.Open() }
+func openNetwork(arpOnly bool) (network, error) { return probe.Open(arpOnly) }
 
-func (f *Facts) probe(ctx context.Context, open func() (network, error), servers []*server, vips []netip.Addr) error {
+func (f *Facts) probe(ctx context.Context, open func(arpOnly bool) (network, error), servers []*server, vips []netip.Addr) error {
 	if f.probing = true; len(servers)+len(vips) == 0 {
 		return nil
 	}
-	n, err := open()
+	n, err := open(len(servers) == 0 && !slices.ContainsFunc(vips, netip.Addr.Is6))
 	if err != nil {
 		f.probing = false
 		return err

@@ -21,6 +21,8 @@ type Host struct {
 
 	links  map[string]link
 	held   map[netip.Addr]bool
+	onLink map[linkAddress]bool
+	found  map[netip.Addr]route // each route that was looked up; a hostCache keeps them
 	routes map[netip.Addr]route // to VIPs and real servers; missing if there is none
 	loop   netip.Addr           // the first announced VIP whose packets it would send back to a router
 }
@@ -29,6 +31,11 @@ type Host struct {
 type Address struct {
 	Prefix    netip.Prefix // the address, with its network's length
 	Interface string
+}
+
+type linkAddress struct {
+	index int
+	addr  netip.Addr
 }
 
 type link struct {
@@ -74,7 +81,7 @@ func (h *Host) networkOf(addr netip.Addr) Address {
 // readHost returns the links and the usable addresses of the calling thread's network namespace.
 func readHost() (Host, error) {
 	h := Host{links: map[string]link{}, held: map[netip.Addr]bool{}, routes: map[netip.Addr]route{}}
-	h.Name = namespace.Machine()
+	h.Name, h.onLink, h.found = namespace.Machine(), map[linkAddress]bool{}, map[netip.Addr]route{}
 	links, err := rtnl.Links()
 	if err != nil {
 		return h, fmt.Errorf("list interfaces: %w", err)
@@ -97,7 +104,7 @@ func readHost() (Host, error) {
 		if a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 { // an answer to a probe would make DAD fail
 			bits, _ := a.Mask.Size()
 			h.Addresses = append(h.Addresses, Address{netip.PrefixFrom(addrOf(a.IP), bits), names[a.LinkIndex]})
-			h.held[addrOf(a.IP)] = true
+			h.held[addrOf(a.IP)], h.onLink[linkAddress{a.LinkIndex, addrOf(a.IP)}] = true, true
 		}
 	}
 	return h, nil
@@ -111,13 +118,16 @@ func (h *Host) readRoutes(to []netip.Addr) {
 	}
 	slices.SortFunc(to, netip.Addr.Compare)
 	for _, addr := range slices.Compact(to) {
-		if found, err := netlink.RouteGet(addr.AsSlice()); err == nil && len(found) > 0 {
+		if r, known := h.found[addr]; known {
+			h.routes[addr] = r
+		} else if found, err := netlink.RouteGet(addr.AsSlice()); err == nil && len(found) > 0 {
 			r := &found[0]
 			gateway := r.Gw
 			if via, ok := r.Via.(*netlink.Via); ok {
 				gateway = via.Addr
 			}
 			h.routes[addr] = route{names[r.LinkIndex], addrOf(gateway), addrOf(r.Src), r.Type == unix.RTN_LOCAL}
+			h.found[addr] = h.routes[addr]
 		}
 	}
 }

@@ -75,7 +75,7 @@ func newSite(method lvs.Forwarding, network string) *site {
 
 func (s *site) watch() *Watch {
 	return &Watch{
-		source: s, readHost: func() (Host, error) { return s.host, nil }, open: func() (network, error) { return s, nil },
+		source: s, readHost: func() (Host, error) { return s.host, nil }, open: func(bool) (network, error) { return s, nil },
 		rules: ruleCache{generation: func() firewall.Generation { return firewall.Generation{Empty: true} }},
 	}
 }

@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/datapath"
@@ -27,7 +28,7 @@ func (*DataPath) Read(ctx context.Context) (*Director, error) {
 		if d.Marks, err = t.Marks(); err != nil {
 			return fmt.Errorf("list mark rules: %w", err)
 		}
-		d.SharedPorts = t.SharesPorts()
+		d.SharedPorts = slices.ContainsFunc(d.Services, hasFullNAT) && t.SharesPorts()
 		d.Standby, err = t.Standby()
 		return err
 	})
@@ -70,4 +71,8 @@ func readIncidents() (found []Incident, err error) {
 		return err
 	})
 	return found, err
+}
+
+func hasFullNAT(s lvs.ServiceState) bool { //nolint:gocritic // for ContainsFunc
+	return slices.ContainsFunc(s.Destinations, func(d lvs.Destination) bool { return d.Forwarding == lvs.FullNAT })
 }

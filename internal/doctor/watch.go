@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // holds says how long a problem must last before a Watch reports it, so that a change in progress raises no alarm.
@@ -30,7 +31,8 @@ var holds = map[status.Code]time.Duration{
 type Watch struct {
 	source   Source
 	readHost func() (Host, error)
-	open     func() (network, error)
+	open     func(arpOnly bool) (network, error)
+	close    func()
 	rules    ruleCache
 
 	histories map[path]*history
@@ -54,8 +56,15 @@ type vipHistory struct {
 // NewWatch returns a Watch of the director in the network namespace of the thread that calls Poll.
 func NewWatch(source Source) *Watch {
 	rules := ruleCache{generation: firewall.ReadGeneration, read: firewall.Read}
-	return &Watch{source: source, readHost: readHost, open: openNetwork, rules: rules}
+	host, sessions := &hostCache{}, &sessionCache{}
+	return &Watch{source: source, readHost: host.read, open: sessions.open, rules: rules, close: func() {
+		host.watcher.Close()
+		sessions.close()
+	}}
 }
+
+// Close releases the Watch's sockets.
+func (w *Watch) Close() { w.close() }
 
 // A Result is the outcome of one poll.
 type Result struct {
@@ -176,7 +185,7 @@ func (w *Watch) lasting(now time.Time, problems []status.Problem) (kept []status
 	for _, p := range problems {
 		id := [2]string{string(p.Code), p.What}
 		since[id] = cmp.Or(w.since[id], now)
-		if p.Since = since[id]; now.Sub(p.Since) >= holds[p.Code] {
+		if p.Since = since[id]; sleep.Elapsed(p.Since, now, holds[p.Code]) {
 			kept = append(kept, p)
 		}
 	}

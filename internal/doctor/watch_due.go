@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // The limits of a Watch's probes.
@@ -33,16 +34,16 @@ func (s *server) down() bool { return s.health != nil && !s.health.Alive && !s.h
 func dueServers(f *Facts) []*server {
 	var urgent, routine []*server
 	for _, s := range f.servers {
-		age, stuck := f.At.Sub(s.probed.at), f.stuck(s)
+		suspectDue, stuck := sleep.Elapsed(s.probed.at, f.At, suspectInterval), f.stuck(s)
 		switch {
 		case !f.remote(s), !s.worthProbing():
-		case (s.failsCheck() || s.down()) && s.failures == 0 && age >= suspectInterval:
+		case (s.failsCheck() || s.down()) && s.failures == 0 && suspectDue:
 			urgent = append(urgent, s)
-		case s.failures == 1, age >= suspectInterval && (s.failures > 0 || len(stuck) > 0):
+		case s.failures == 1, suspectDue && (s.failures > 0 || len(stuck) > 0):
 			urgent = append(urgent, s)
 		case len(stuck) > 0 && !s.probedAfter(stuck):
 			urgent = append(urgent, s)
-		case age >= routineInterval:
+		case sleep.Elapsed(s.probed.at, f.At, routineInterval):
 			routine = append(routine, s)
 		}
 	}
@@ -62,7 +63,7 @@ func (w *Watch) dueVIPs(f *Facts) []netip.Addr {
 		if !wrong {
 			h.rightAt = f.At
 		}
-		return !probed || f.At.Sub(h.probedAt) < suspectInterval && (!wrong || f.At.Sub(h.rightAt) > suspectInterval)
+		return !probed || !sleep.Elapsed(h.probedAt, f.At, suspectInterval) && (!wrong || f.At.Sub(h.rightAt) > suspectInterval)
 	})
 	slices.SortFunc(due, func(a, b netip.Addr) int { return cmp.Or(w.vips[a].probedAt.Compare(w.vips[b].probedAt), a.Compare(b)) })
 	return due[:min(len(due), probesPerPoll)]

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
@@ -31,7 +32,7 @@ type ruleCache struct {
 // update adds the rules, and the problems that follow from them, to the facts. It returns an error if the last two
 // reads have failed: one may time out on a busy host.
 func (c *ruleCache) update(ctx context.Context, f *Facts) error {
-	if began := time.Now(); began.After(c.next) {
+	if began := time.Now(); sleep.Elapsed(c.next, began, 0) {
 		switch g := c.generation(); {
 		case g.Empty:
 			c.seen, c.ruleset, c.err, c.failures = g, nil, nil, 0

@@ -292,7 +292,7 @@ func TestWatchReportsWhatItCannotSee(t *testing.T) {
 	broken := errors.New("broken")
 	for name, blind := range map[string]func(*Watch){
 		"host":   func(w *Watch) { w.readHost = func() (Host, error) { return Host{}, broken } },
-		"probes": func(w *Watch) { w.open = func() (network, error) { return nil, broken } },
+		"probes": func(w *Watch) { w.open = func(bool) (network, error) { return nil, broken } },
 		"rules": func(w *Watch) {
 			w.rules.generation = func() firewall.Generation { return firewall.Generation{} }
 			w.rules.read = func(context.Context) (*firewall.Ruleset, error) { return nil, broken }

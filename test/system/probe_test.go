@@ -133,6 +133,7 @@ func TestSlowWatchOfLargeTable(t *testing.T) {
 	c := newCluster(t, lab.Config{})
 	c.balance(lab.V4, lab.Servers...)
 	watch := doctor.NewWatch(&doctor.DataPath{})
+	defer watch.Close()
 	poll := func() {
 		least := time.Hour
 		for range 5 {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -25,39 +26,63 @@ type Link struct {
 	MAC   MAC
 }
 
-// A Session holds the sockets for one round of probes. It is not safe for concurrent use.
+// A Session holds the sockets for probes. It is not safe for concurrent use.
 type Session struct {
-	sockets  []unix.PollFd // one for each of etherTypes
-	reserved int           // the TCP socket that owns port
-	port     uint16
+	sockets  []int    // for the first or for all of etherTypes
+	epoll    *os.File // of the sockets
+	reserved int      // the TCP socket that owns port
+	port     uint16   // 0: none
 }
 
 // A socket for one EtherType, unlike a tap, never sees the packets that Drover's data path forwards.
 var etherTypes = []uint16{unix.ETH_P_ARP, unix.ETH_P_IP, unix.ETH_P_IPV6}
 
-// Open opens a session in the calling thread's network namespace.
-func Open() (_ *Session, err error) {
-	s := &Session{}
-	if s.reserved, s.port, err = reservePort(); err != nil {
-		return nil, fmt.Errorf("reserve a port: %w", err)
+// Open opens a session in the calling thread's network namespace. With arpOnly, it can only resolve IPv4 addresses.
+func Open(arpOnly bool) (*Session, error) {
+	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
+	if err != nil {
+		return nil, fmt.Errorf("create an epoll instance: %w", err)
 	}
-	for _, etherType := range etherTypes {
+	err = unix.SetNonblock(epoll, true) // so that Go's poller waits for it, and no thread does
+	s, types := &Session{epoll: os.NewFile(uintptr(epoll), "epoll")}, etherTypes[:1]
+	if !arpOnly && err == nil {
+		types = etherTypes
+		s.reserved, s.port, err = reservePort()
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("reserve a port: %w", err), s.Close())
+	}
+	for _, etherType := range types {
 		fd, err := listen(etherType, s.port)
+		if err == nil {
+			s.sockets = append(s.sockets, fd)
+			err = unix.EpollCtl(epoll, unix.EPOLL_CTL_ADD, fd, &unix.EpollEvent{Events: unix.EPOLLIN})
+		}
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("open a packet socket: %w", err), s.Close())
 		}
-		s.sockets = append(s.sockets, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN})
 	}
 	return s, nil
 }
 
 // Close closes the sockets.
 func (s *Session) Close() error {
-	err := unix.Close(s.reserved)
+	err := s.epoll.Close()
+	if s.port != 0 {
+		err = errors.Join(err, unix.Close(s.reserved))
+	}
 	for _, socket := range s.sockets {
-		err = errors.Join(err, unix.Close(int(socket.Fd)))
+		err = errors.Join(err, unix.Close(socket))
 	}
 	return err
+}
+
+// Discard drops the frames that have arrived since the last probe, so that none is taken for an answer to the next.
+func (s *Session) Discard() {
+	for round, n := 0, mostFrames; round < mostFrames && n == mostFrames; round++ {
+		n = 0
+		s.drain(func(frame) { n++ })
+	}
 }
 
 // Port returns the source port of the session's SYNs.
@@ -81,7 +106,7 @@ func etherTypeOf(a netip.Addr) uint16 {
 func (s *Session) send(f frame) error {
 	to := &unix.SockaddrLinklayer{Ifindex: f.link, Protocol: networkOrder(f.etherType), Halen: uint8(len(f.peer))}
 	copy(to.Addr[:], f.peer[:])
-	return unix.Sendto(int(s.sockets[0].Fd), f.data, 0, to)
+	return unix.Sendto(s.sockets[0], f.data, 0, to)
 }
 
 // mostFrames limits what one call of drain reads from a socket, so that a flood can't hold it.
@@ -92,7 +117,7 @@ func (s *Session) drain(handle func(frame)) {
 	var buffer [snapLength]byte
 	for i, socket := range s.sockets {
 		for range mostFrames {
-			n, from, err := unix.Recvfrom(int(socket.Fd), buffer[:], 0)
+			n, from, err := unix.Recvfrom(socket, buffer[:], 0)
 			if err != nil {
 				break
 			}
@@ -105,13 +130,16 @@ func (s *Session) drain(handle func(frame)) {
 
 // receive passes arriving frames to handle, until done returns true or the timeout is over.
 func (s *Session) receive(ctx context.Context, timeout time.Duration, handle func(frame), done func() bool) {
-	const slice = 50 * time.Millisecond // how soon it notices that ctx has ended
-	for end := time.Now().Add(timeout); ctx.Err() == nil; {
-		left := time.Until(end)
+	conn, err := s.epoll.SyscallConn()
+	if err != nil || s.epoll.SetReadDeadline(time.Now().Add(timeout)) != nil {
+		return // the session is closed
+	}
+	defer context.AfterFunc(ctx, func() { _ = s.epoll.SetReadDeadline(time.Now()) })()
+	finished := func(uintptr) bool {
 		s.drain(handle)
-		if left <= 0 || done() {
-			return
-		}
-		_, _ = unix.Poll(s.sockets, int(min(left, slice).Milliseconds())+1) // after an error, drain finds nothing
+		return done()
+	}
+	if conn.Read(finished) != nil {
+		s.drain(handle) // on a busy host the deadline may pass before we see an answer
 	}
 }
