@@ -66,7 +66,7 @@ func Await(ctx context.Context, folder string) (*Session, error) {
 		if s, err := Open(folder); !errors.Is(err, ErrNotMember) {
 			return s, err
 		}
-		if err := sleep.For(ctx, pollInterval); err != nil {
+		if err := sleep.ToTick(ctx, time.Second); err != nil {
 			return nil, err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // Options configure a Daemon.
@@ -115,7 +116,7 @@ func (d *Daemon) beat(ctx context.Context) {
 			d.options.Supervisor.Beat()
 		}
 		select {
-		case <-time.After(time.Second):
+		case <-sleep.Tick(time.Second):
 		case <-ctx.Done():
 		}
 	}

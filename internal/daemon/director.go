@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // DirectorOptions configure a Director.
@@ -115,7 +116,7 @@ func (d *Director) beat(ctx context.Context) {
 			d.options.Supervisor.Beat()
 		}
 		select {
-		case <-time.After(time.Second):
+		case <-sleep.Tick(time.Second):
 		case <-ctx.Done():
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // A Supervisor reports the daemon's state to systemd, as sd_notify(3) describes: a datagram of VARIABLE=VALUE lines to the socket
@@ -53,7 +55,7 @@ func (s *Supervisor) Beat() {
 	}
 }
 
-func (s *Supervisor) due() bool { return s.every > 0 && time.Since(s.last) >= s.every }
+func (s *Supervisor) due() bool { return s.every > 0 && sleep.Elapsed(s.last, time.Now(), s.every) }
 
 // send sends a notification. It ignores errors, because the daemon works without a supervisor.
 func (s *Supervisor) send(text string) {

@@ -63,13 +63,14 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	daemon.Add(d, "monitor", monitor.New(d, readServices, others)).KeepIn(besideState(state.Path, pastSuffix), host.Log)
 	daemon.Add(d, "exporter", exporter.New(host, readServices))
 	daemon.Add(d, "hookwatch", hooks)
-	daemon.Add(d, "examiner", examiner.New(host, o.Loader.VRRPOnly))
+	judge := verdict.New(host)
+	daemon.Add(d, "examiner", examiner.New(host, o.Loader.VRRPOnly, judge.Wake))
 	daemon.Add(d, "nameserver", nameserver.New(host))
 	daemon.Add(d, "membership", membership.New())
 	source := cluster.Source{Folder: cluster.Folder(o.Getenv)}
 	p.shared = daemon.Add(d, "sharedconfig", sharedconfig.New(o.Editor, source))
 	daemon.Add(d, "accounts", accounts.New(source))
-	daemon.Add(d, "verdict", verdict.New(host)) // last, because it reads the status of the others
+	daemon.Add(d, "verdict", judge) // last, because it reads the status of the others
 
 	return p
 }

@@ -46,6 +46,7 @@ func (e *Editor) admit(h *history, old, text string, role control.Role, base int
 func (e *Editor) install(ctx context.Context, h *history, a *Adoption, secret variables) (*ConfigState, error) {
 	before, running := *h, e.Loader.inForce()
 	if h.Trial = nil; a.Within > 0 {
+		e.noTrial = false
 		h.Trial = &Trial{Version: h.newest() + 1, Back: h.find(running), Until: time.Now().Add(a.Within)}
 	}
 	if a.Text != a.Over || a.Over != running || a.Within > 0 { // applying the same text twice adds no version

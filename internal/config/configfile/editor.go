@@ -28,6 +28,7 @@ type Editor struct {
 
 	mu        sync.Mutex      // protects the file, the history and what follows
 	recovered *control.Change // the rollback that Recover made, until Run records it
+	noTrial   bool            // the history is known to have none, so Run need not read it
 }
 
 // look opens the stored history of the configuration file, and adds the file's current text as the newest version unless it

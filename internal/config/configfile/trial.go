@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // Recover rolls back a change that the previous director process left unconfirmed, even before its deadline, because
@@ -24,7 +25,7 @@ func (e *Editor) Recover() {
 func (e *Editor) Run(ctx context.Context) {
 	var noted string
 	var reported control.Change
-	for ticks := time.Tick(time.Second); ; {
+	for {
 		if c := e.due(ctx); c != nil && (c.What != reported.What || c.Error != reported.Error) {
 			e.Record(*c)
 			reported = *c
@@ -35,9 +36,7 @@ func (e *Editor) Run(ctx context.Context) {
 				e.Loader.Log.Warn("can't add the configuration to its history", "error", err)
 			}
 		}
-		select {
-		case <-ticks:
-		case <-ctx.Done():
+		if sleep.ToTick(ctx, time.Second) != nil {
 			return
 		}
 	}
@@ -53,8 +52,11 @@ func (e *Editor) due(ctx context.Context) *control.Change {
 		e.recovered = nil
 		return c
 	}
+	if e.noTrial {
+		return nil
+	}
 	h, err := openHistory(e.Folder)
-	if err != nil || h.Trial == nil || time.Now().Before(h.Trial.Until) {
+	if e.noTrial = err == nil && h.Trial == nil; err != nil || h.Trial == nil || time.Now().Before(h.Trial.Until) {
 		return nil
 	}
 	const why = "not confirmed in time"

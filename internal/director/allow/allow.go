@@ -57,7 +57,7 @@ func (p *Part) Run(ctx context.Context) error {
 	for pause := interval; sleep.For(ctx, pause) == nil; {
 		began := time.Now()
 		p.Restore()
-		pause = min(max(interval, share*time.Since(began)), 10*interval)
+		pause = sleep.Paced(interval, min(share*time.Since(began), 10*interval))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -22,12 +23,15 @@ import (
 type Part struct {
 	host     daemon.DirectorHost
 	vrrpOnly bool
+	changed  func()
 	config   atomic.Pointer[config.Config]
 	last     atomic.Pointer[doctor.Result]
 }
 
-// New returns the part. With vrrpOnly, it leaves the data path alone.
-func New(host daemon.DirectorHost, vrrpOnly bool) *Part { return &Part{host: host, vrrpOnly: vrrpOnly} }
+// New returns the part. With vrrpOnly, it leaves the data path alone. It calls changed when it has found other problems.
+func New(host daemon.DirectorHost, vrrpOnly bool, changed func()) *Part {
+	return &Part{host: host, vrrpOnly: vrrpOnly, changed: changed}
+}
 
 // Set records the configuration for the next poll.
 func (p *Part) Set(c *config.Config) { p.config.Store(c) }
@@ -40,6 +44,7 @@ func (p *Part) Run(ctx context.Context) error {
 	defer p.last.Store(nil)
 	facts := &source{Part: p}
 	watch, blind := doctor.NewWatch(facts), ""
+	defer watch.Close()
 	for pause := time.Second; sleep.For(ctx, pause) == nil; {
 		c := p.config.Load()
 		if c == nil {
@@ -57,11 +62,15 @@ func (p *Part) Run(ctx context.Context) error {
 			p.host.Log.Warn("can't examine all that clients get: the verdict may miss problems", "error", result.Blind)
 			blind = text
 		}
-		p.last.Store(&result)
-		pause = max(time.Second-time.Since(began), 10*(result.Work-facts.waited))
+		if last := p.last.Swap(&result); last == nil || !slices.EqualFunc(last.Problems, result.Problems, sameProblem) {
+			p.changed()
+		}
+		pause = max(time.Until(sleep.Next(began, time.Second)), 10*(result.Work-facts.waited))
 	}
 	return nil
 }
+
+func sameProblem(a, b status.Problem) bool { return a.Code == b.Code && a.What == b.What } //nolint:gocritic // for EqualFunc
 
 // Status returns a status.Section that adds the last poll's problems to the snapshot.
 func (p *Part) Status() any {

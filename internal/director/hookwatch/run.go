@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
-	pollInterval = 400 * time.Millisecond // for what the kernel sends no notice of, and for retries
-	fullInterval = 5 * time.Second        // for new servers, and for a data path that another process has loaded
+	pollInterval = sleep.Quick     // for what the kernel sends no notice of, and for retries
+	fullInterval = 5 * time.Second // for new servers, and for a data path that another process has loaded
 	// After a check, the part rests for restFactor times as long as that took, so that a storm of changes can't keep it busy.
 	restFactor = 10
 	minRest    = 20 * time.Millisecond
@@ -71,11 +72,11 @@ func (p *Part) awaitChange(ctx context.Context, watcher *rtnl.Watcher) {
 	p.mu.Lock()
 	health := p.health
 	p.mu.Unlock()
-	for full, pause := time.After(fullInterval), pollInterval; ; {
+	for full, pause := sleep.Tick(fullInterval), sleep.Paced(pollInterval, 0); ; {
 		select {
 		case <-time.After(pause):
 			if begin := time.Now(); health == nil || health.Holds() {
-				pause = max(pollInterval, restFactor*time.Since(begin)) // hundreds of interfaces take a while
+				pause = sleep.Paced(pollInterval, restFactor*time.Since(begin)) // hundreds of interfaces take a while
 				continue
 			}
 		case <-watcher.Changed():

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // A Director supplies the status and events that the monitor publishes.
@@ -71,14 +72,12 @@ func (m *Monitor) Run(ctx context.Context) error {
 	if m.past != nil {
 		defer m.keep(ctx)()
 	}
-	ticker := time.NewTicker(time.Second)
-	defer ticker.Stop()
 	for {
 		if err := m.collect(ctx); err != nil {
 			return err
 		}
 		select {
-		case <-ticker.C:
+		case <-sleep.Tick(time.Second):
 		case <-m.feed.wake:
 		case <-ctx.Done():
 			return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
@@ -74,7 +75,7 @@ func (m *Monitor) keep(ctx context.Context) (stop func()) {
 	saving.Go(func() {
 		for ctx.Err() == nil {
 			select {
-			case <-time.After(eventsEvery):
+			case <-sleep.Tick(eventsEvery):
 			case <-ctx.Done():
 			}
 			m.save(context.WithoutCancel(ctx), ctx.Err() != nil)

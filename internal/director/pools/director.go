@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/net/connsync"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // A Director maintains the pools of all virtual servers. It is a vital part of the director process, which can't run
@@ -134,9 +135,7 @@ func (d *Director) do(ctx context.Context, f func()) error {
 const tickInterval = time.Second
 
 func (d *Director) loop() {
-	ticker := time.NewTicker(tickInterval)
-	defer ticker.Stop()
-	for {
+	for tick := sleep.Tick(tickInterval); ; {
 		select {
 		case <-d.host.Stopping:
 			return
@@ -153,7 +152,8 @@ func (d *Director) loop() {
 			d.mergeOverrides(overrides)
 		case err := <-d.saver.done:
 			d.finishSave(err)
-		case <-ticker.C:
+		case <-tick:
+			tick = sleep.Tick(tickInterval)
 			d.tick()
 		}
 	}

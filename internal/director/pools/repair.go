@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // AfterRepair registers f to be called after missing services have been added to the data path again. Call it before Run.
@@ -17,7 +18,7 @@ const verifyInterval = 5 * time.Second
 
 // repair adds all services again if they have disappeared, for example because the data path was unloaded.
 func (d *Director) repair(now time.Time) {
-	if d.options.Lookup == nil || now.Sub(d.verifiedAt) < verifyInterval {
+	if d.options.Lookup == nil || !sleep.Elapsed(d.verifiedAt, now, verifyInterval) {
 		return
 	}
 	d.verifiedAt = now

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
@@ -65,7 +66,7 @@ func (t *tracker) update(s *status.Snapshot) []status.Event {
 		}
 		is := t.problems[key]
 		is.Problem = p
-		if !is.raised && s.At.Sub(is.changed) >= delayOf(&p) {
+		if !is.raised && sleep.Elapsed(is.changed, s.At, delayOf(&p)) {
 			is.raised, raised = true, append(raised, raisedEvent(p))
 		}
 		if is.raised {
@@ -91,7 +92,7 @@ func (t *tracker) clear(s *status.Snapshot, gone map[problemKey]*tracked) (event
 			was.changed = time.Time{}
 		case was.changed.IsZero():
 			was.changed = s.At
-		case s.At.Sub(was.changed) >= debounce:
+		case sleep.Elapsed(was.changed, s.At, debounce):
 			delete(t.problems, key)
 			events = append(events, status.Event{Kind: status.KindProblem, State: status.ProblemCleared, Message: "Resolved: " + headline(&was.Problem), Problem: &was.Problem})
 		}

@@ -111,6 +111,23 @@ func TestPartEmits(t *testing.T) {
 	})
 }
 
+func TestWake(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		began, at := time.Now(), []time.Duration{}
+		p := New(daemon.DirectorHost{Snapshot: func(context.Context) (*status.Snapshot, error) {
+			at = append(at, time.Since(began))
+			return newSite().Snapshot, nil
+		}})
+		time.AfterFunc(1300*time.Millisecond, p.Wake)
+		ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
+		defer cancel()
+		if err := p.Run(ctx); err != nil || fmt.Sprint(at) != "[1s 1.3s 2s]" {
+			t.Errorf("snapshots at %v, %v", at, err)
+		}
+	})
+}
+
 // TestRepeatFilterKnowsTheCodes: the filter, which spells out the codes, recognizes problems as the verdict describes them.
 func TestRepeatFilterKnowsTheCodes(t *testing.T) {
 	t.Parallel()

@@ -9,17 +9,27 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // A Part puts the verdict into a director's snapshot, and emits an event for each problem that enters or leaves the
 // verdict. Add it to the director after the parts whose status it reads.
 type Part struct {
 	host    daemon.DirectorHost
+	wake    chan struct{}
 	tracker tracker // only Run uses it
 }
 
 // New returns the director's part that computes the verdict: the list of what is wrong.
-func New(host daemon.DirectorHost) *Part { return &Part{host: host} }
+func New(host daemon.DirectorHost) *Part { return &Part{host: host, wake: make(chan struct{}, 1)} }
+
+// Wake makes Run take its next snapshot at once.
+func (p *Part) Wake() {
+	select {
+	case p.wake <- struct{}{}:
+	default:
+	}
+}
 
 // Set does nothing, because this part has no settings in the configuration.
 func (*Part) Set(*config.Config) {}
@@ -31,6 +41,7 @@ func (p *Part) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-time.After(interval):
+		case <-p.wake:
 		}
 		began := time.Now()
 		s, err := p.host.Snapshot(ctx)
@@ -40,7 +51,7 @@ func (p *Part) Run(ctx context.Context) error {
 		for _, e := range p.tracker.update(s) {
 			p.host.Emit(e)
 		}
-		interval = min(max(time.Second, 20*time.Since(began)), 10*time.Second)
+		interval = sleep.Paced(time.Second, min(20*time.Since(began), 10*time.Second))
 	}
 }
 

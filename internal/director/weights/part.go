@@ -55,7 +55,7 @@ func (p *Part) Status() any { return nil }
 // Run adjusts the weights until ctx ends. Each run starts from the full weights.
 func (p *Part) Run(ctx context.Context) (err error) {
 	var servers map[status.ServerID]*server
-	for err == nil && sleep.For(ctx, roundEvery) == nil {
+	for err == nil && sleep.ToTick(ctx, roundEvery) == nil {
 		if p.wanted.Load() || len(servers) > 0 {
 			servers, err = p.round(ctx, time.Now(), servers)
 		}

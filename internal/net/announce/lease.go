@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // A Lease is an address that expires unless it is renewed. If this process dies or hangs, another host takes over, and the
@@ -20,7 +22,7 @@ const minLifetime = 3 * time.Second
 
 // Leases are checked every renewInterval, and renewed once 1/renewDivisor of their lifetime has passed.
 const (
-	renewInterval = 500 * time.Millisecond
+	renewInterval = sleep.Quick
 	renewDivisor  = 6
 )
 
@@ -106,15 +108,8 @@ func (k *Manager) deleteAddresses(items []*item[Lease]) []Result {
 // renew renews leases until ctx ends. It has its own goroutine, so that slow work on routes, rules or the data path can't
 // delay it.
 func (k *Manager) renew(ctx context.Context) {
-	ticker := time.NewTicker(renewInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticker.C:
-			k.renewDue(time.Now())
-		}
+	for sleep.ToTick(ctx, renewInterval) == nil {
+		k.renewDue(time.Now())
 	}
 }
 

@@ -45,12 +45,12 @@ told VI_1 false
 told VI_1 true
 0.1 add 192.0.2.100/32
 0.1 announce 192.0.2.100/32
-1.0 renew 192.0.2.100/32 for 3s
+0.9 renew 192.0.2.100/32 for 3s
 1.5 renew 192.0.2.100/32 for 3s
-2.0 renew 192.0.2.100/32 for 3s
+2.3 renew 192.0.2.100/32 for 3s
 12.1 add 192.0.2.100/32
 12.1 announce 192.0.2.100/32
-13.0 renew 192.0.2.100/32 for 3s
+12.9 renew 192.0.2.100/32 for 3s
 13.1 delete 192.0.2.100/32
 told`
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -19,6 +19,7 @@ import (
 func runManager(t *testing.T, what func(*Manager, *fakeKernel)) (notes string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(480 * time.Millisecond) // so that no tick coincides with a step of the test
 		kernel := &fakeKernel{begin: time.Now(), has: map[string]bool{}, signal: make(chan struct{})}
 		k := NewManager(Options{
 			Kernel: kernel,

@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // reconcile brings the kernel's addresses, VMACs and routes to the desired state, and returns when to run again. Each step
@@ -40,7 +42,7 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 		k.setFilter(k.filter, now)
 	}
 	k.publishProblems()
-	return k.lastNotified.Add(reconcileInterval)
+	return sleep.Next(k.lastNotified, reconcileInterval)
 }
 
 // owned returns the addresses, VMACs and routes that this host should hold, grouped by virtual router.
@@ -106,7 +108,7 @@ func (k *Manager) reconcileVMACs(now time.Time) (changed bool) {
 // notifyOwnership tells the OnOwnership callback which virtual routers' addresses this host should hold. It does so at once
 // after a change, and otherwise once per reconcileInterval.
 func (k *Manager) notifyOwnership(changed bool, now time.Time) {
-	if !changed && now.Sub(k.lastNotified) < reconcileInterval {
+	if !changed && now.Before(sleep.Next(k.lastNotified, reconcileInterval)) {
 		return
 	}
 	k.lastNotified = now
