@@ -177,6 +177,11 @@ bench-sync: root setup-test build ## measure connection sync with 2 to 8 active 
 bench-instances: root build ## measure 50 and 500 VRRP instances beside keepalived (root)
 	DROVER=$(CURDIR)/bin/drover go test -v -tags bench -count=1 ./test/bench/instances
 
+.PHONY: bench-idle
+bench-idle: root setup-test setup-demo-lamp build ## measure an idle director beside keepalived, and an idle deployed site (root)
+	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags bench ./test/bench/idle
+	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp,bench -run "^TestBenchIdle$$" ./test/lamp
+
 .PHONY: bench-kernel
 bench-kernel: setup-bench-kernel ## measure Drover beside ip_vs, in a virtual machine
 	test/bench/kernel/run.sh
