@@ -17,17 +17,8 @@ import (
 func checkSharing(t *testing.T, f folder) {
 	t.Helper()
 	defer KeepOpen()()
-	open := func() *Table {
-		table, err := Open(false)
-		must.NoError(t, err)
-		return table
-	}
-	for deadline := time.Now().Add(time.Minute); SharedNamespace() != f.Namespace(); time.Sleep(10 * time.Millisecond) {
-		if must.NoError(t, open().Close()); time.Now().After(deadline) {
-			t.Fatal("no view is shared")
-		}
-	}
-	reader, other := open(), open()
+	must.Eventually(t, "a shared view", func() bool { return must.Get(Open(false)).Close() == nil && SharedNamespace() == f.Namespace() })
+	reader, other := must.Get(Open(false)), must.Get(Open(false))
 	defer reader.Close()
 	if must.NoError(t, errors.Join(other.Close(), other.Close())); reader.view != other.view || reader.sharers.Load() != 1 {
 		t.Fatalf("the readers have the views %p and %p, with %d sharers", reader.view, other.view, reader.sharers.Load())

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"net"
 	"net/netip"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestHostCache(t *testing.T) {
@@ -20,14 +20,12 @@ func TestHostCache(t *testing.T) {
 	defer func() { c.watcher.Close() }()
 	await := func(what string, done func(*Host) bool) {
 		t.Helper()
-		for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(time.Millisecond) {
+		must.Eventually(t, what, func() bool {
 			c.readAt = time.Now() // only a notice may end the wait
 			h, err := c.read()
-			if h.readRoutes([]netip.Addr{far}); err == nil && done(&h) {
-				return
-			}
-		}
-		t.Fatalf("the cache does not show %s", what)
+			h.readRoutes([]netip.Addr{far})
+			return err == nil && done(&h)
+		})
 	}
 	own := netip.MustParseAddr("192.0.2.1")
 	await("the links", func(h *Host) bool { return h.links["a"].arp })
@@ -51,9 +49,7 @@ func TestHostCache(t *testing.T) {
 			t.Errorf("%+v: isRenewal returns %t", change, !want)
 		}
 	}
-	if err := netlink.AddrDel(a, &netlink.Addr{IPNet: &net.IPNet{IP: own.AsSlice(), Mask: net.CIDRMask(24, 32)}}); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, netlink.AddrDel(a, must.Get(netlink.ParseAddr("192.0.2.1/24"))))
 	await("a deleted address", func(h *Host) bool { return !h.Holds(own) && h.routes[far].device == "" })
 }
 
@@ -69,10 +65,7 @@ func TestKeptSession(t *testing.T) {
 	defer kept.close()
 	defer late.close()
 	owners := func(c *sessionCache) int {
-		n, err := c.open(true)
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := must.Get(c.open(true))
 		defer n.Close()
 		return len(n.Resolve(t.Context(), []probe.Query{q})[q])
 	}
@@ -80,11 +73,7 @@ func TestKeptSession(t *testing.T) {
 	if other := owners(&late); first != 1 || other != 1 { // both sockets get this answer
 		t.Fatalf("the address has %d and %d owners", first, other)
 	}
-	far(func() {
-		if err := netlink.LinkSetARPOff(links.Device(t, "b")); err != nil {
-			t.Error(err)
-		}
-	})
+	far(func() { must.NoError(t, netlink.LinkSetARPOff(links.Device(t, "b"))) })
 	q.Ours = true
 	if n := owners(&kept); n != 0 || kept.arp != session {
 		t.Errorf("a silent address has %d owners; the session is the same: %t", n, kept.arp == session)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -51,11 +52,11 @@ func measure(t *testing.T, name, text string, command []string) {
 		addServer(t)
 		folder := t.TempDir()
 		file := filepath.Join(folder, "keepalived.conf")
-		must(t, os.WriteFile(file, []byte(text), 0o600))
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], "-f", file, "-p", folder+"/pid")...)
 		cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+folder)
 		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-		must(t, cmd.Start())
+		must.NoError(t, cmd.Start())
 		t.Cleanup(func() { _ = cmd.Wait() }) // the signal ends it
 		time.Sleep(20 * time.Second)         // past the start, the gratuitous ARPs and the first probes
 		if addresses := strings.Join(links.Addresses(t), " "); !strings.Contains(addresses, "192.0.2.100") {
@@ -81,12 +82,12 @@ func addServer(t *testing.T) {
 	links.AddVethTo(t, "e0", "e1", server)
 	links.AddAddress(t, "e0", "192.0.2.2/24")
 	server(func() {
-		must(t, os.WriteFile("/proc/sys/net/ipv4/conf/all/arp_ignore", []byte("1"), 0))
-		must(t, os.WriteFile("/proc/sys/net/ipv4/conf/all/arp_announce", []byte("2"), 0))
+		must.NoError(t, os.WriteFile("/proc/sys/net/ipv4/conf/all/arp_ignore", []byte("1"), 0))
+		must.NoError(t, os.WriteFile("/proc/sys/net/ipv4/conf/all/arp_announce", []byte("2"), 0))
 		links.AddAddress(t, "e1", "192.0.2.12/24")
 		links.AddAddress(t, "lo", "192.0.2.100/32")
 		l, err := net.Listen("tcp", ":80")
-		must(t, err)
+		must.NoError(t, err)
 		t.Cleanup(func() { l.Close() })
 		go func() {
 			for c, err := l.Accept(); err == nil; c, err = l.Accept() {
@@ -118,11 +119,4 @@ func usage(pid int) (wakeUps int, cpu time.Duration) {
 func number(text string) (n int) {
 	_, _ = fmt.Sscan(text, &n)
 	return n
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
