@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xf37d6591
+	directorCRC = 0xd4e765e2
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xbdc811678db62e00
+	directorSum = 0x744ba853c6961f1e
 )

@@ -20,6 +20,7 @@
 #include "parse.h"
 #include "persist.h"
 #include "relay_error.h"
+#include "replay.h"
 #include "reset.h"
 #include "schedule.h"
 #include "service.h"

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "hand_over.h"
-#include "hold.h"
+#include "replay.h"
 
 #define NOT_SPLIT (-1)
 #define LARGEST_WHOLE 1480 /* bytes of IPv4 that make 1,500 of IPv6 */

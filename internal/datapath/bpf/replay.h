@@ -4,6 +4,11 @@
 
 #include "hold.h"
 
+#ifdef HOOK_TC
+
+/* The tc_index of a reinjected fragment. No frame from the wire has it. */
+#define REPLAYED 0xd70f
+
 /* read_fragment reports whether the packet is a fragment, and fills in its key and whether it is the first. */
 static __always_inline bool read_fragment(struct __sk_buff *skb, struct fragment_key *key, bool *first)
 {
@@ -87,3 +92,33 @@ __noinline int replay(struct __sk_buff *skb)
 		bpf_loop(HELD_SLOTS, replay_one, &r, 0);
 	return true;
 }
+
+/* was_replayed reports whether the packet was reinjected. It clears the marker, because the next director may be on
+ * this machine. */
+static __always_inline bool was_replayed(struct context *ctx)
+{
+	if (ctx->tc_index != REPLAYED)
+		return false;
+	ctx->tc_index = 0;
+	return true;
+}
+
+/* put_in_order finishes a fragment that has to be reinjected. */
+static __always_inline int put_in_order(struct context *ctx)
+{
+	return finish(replay(ctx) ? OUTCOME_HOLD_REPLAY : OUTCOME_DROP_FRAGMENT, XDP_DROP);
+}
+
+#else
+
+static __always_inline bool was_replayed(struct context *ctx)
+{
+	return false;
+}
+
+static __always_inline int put_in_order(struct context *ctx)
+{
+	return finish(OUTCOME_HOLD_REPLAY, XDP_PASS); /* to take_from_xdp */
+}
+
+#endif

@@ -8,7 +8,6 @@
 #include "director.bpf.c"
 
 #include "egress.h"
-#include "replay.h"
 
 /* send_handed sends a frame that XDP has handed over. XDP has counted it. */
 static __always_inline int send_handed(struct __sk_buff *skb, void *frame)
