@@ -14,10 +14,12 @@ import (
 
 	"github.com/drover-lvs/drover/test/binary/clock"
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A Machine is one network namespace of a Site, with an agent.
 type Machine struct {
+	must.Shell
 	Name   string
 	Addr   netip.Addr // on eth0
 	Home   string     // scripts run here
@@ -38,6 +40,7 @@ func (s *Site) Add(name string, lines ...string) *Machine {
 		Name: name, Addr: netip.AddrFrom4([4]byte{192, 0, 2, byte(len(s.Machines) + 1)}), site: s, Program: Program,
 		Home: home, Config: filepath.Join(home, "drover.conf"), Folder: filepath.Join(home, "cluster"),
 	}
+	m.Shell = must.NewShell(s.t, m.Name, m.Try)
 	s.Machines = append(s.Machines, m)
 	s.Must(os.MkdirAll(home, 0o755))
 	s.Must(os.WriteFile(m.Config, []byte("agent { }\n"+strings.Join(append(lines, ""), "\n")), 0o644))

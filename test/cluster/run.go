@@ -29,47 +29,6 @@ func (m *Machine) Try(script string) (string, error) {
 	return out.String(), err
 }
 
-// Run is Try for a script that must succeed, and print each of want.
-func (m *Machine) Run(script string, want ...string) string {
-	m.site.t.Helper()
-	out, err := m.Try(script)
-	m.site.Must(err)
-	m.site.Must(m.prints(script, out, want))
-	return out
-}
-
-// Fails is Run for a script that must fail.
-func (m *Machine) Fails(script string, want ...string) {
-	m.site.t.Helper()
-	out, err := m.Try(script)
-	if err == nil {
-		m.site.t.Fatalf("on %s: %s: succeeded, want an error\n%s", m.Name, script, out)
-	}
-	m.site.Must(m.prints(script, out, want))
-}
-
-// Await repeats a script until it succeeds and prints each of want.
-func (m *Machine) Await(script string, want ...string) {
-	m.site.t.Helper()
-	m.site.Eventually(func() error {
-		out, err := m.Try(script)
-		if err != nil {
-			return err
-		}
-		return m.prints(script, out, want)
-	})
-}
-
-// prints ignores how the output is aligned and wrapped.
-func (m *Machine) prints(script, out string, want []string) error {
-	for _, text := range want {
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), text) {
-			return fmt.Errorf("on %s: %s: want %q in:\n%s", m.Name, script, text, out)
-		}
-	}
-	return nil
-}
-
 // Token returns a new token from this director. flags are more flags for the command.
 func (m *Machine) Token(roles string, flags ...string) string {
 	m.site.t.Helper()

@@ -9,17 +9,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/sshd"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A Server is one machine of a Cluster.
 type Server struct {
+	must.Shell
 	Name string
 	Addr netip.Addr
 	Home string // holds the folders site and state; scripts run in it
@@ -35,6 +36,7 @@ type Server struct {
 func (c *Cluster) newServer(name string) *Server {
 	home := filepath.Join(c.Folder, name)
 	s := &Server{Name: name, Addr: c.Lab.Topology.Addr(name, lab.V4), Home: home, Site: filepath.Join(home, "site"), Program: program, c: c}
+	s.Shell = must.NewShell(c.t, name, s.Try)
 	c.Must(os.MkdirAll(s.Site, 0o755))
 	s.startSSH()
 	c.t.Cleanup(func() {
@@ -101,47 +103,6 @@ func (s *Server) Try(script string) (string, error) {
 		err = fmt.Errorf("on %s: %s: %w\n%s", s.Name, script, err, &out)
 	}
 	return out.String(), err
-}
-
-// Run is Try for a script that must succeed, and print each of want.
-func (s *Server) Run(script string, want ...string) string {
-	s.c.t.Helper()
-	out, err := s.Try(script)
-	s.c.Must(err)
-	s.c.Must(s.prints(script, out, want))
-	return out
-}
-
-// Fails is Run for a script that must fail.
-func (s *Server) Fails(script string, want ...string) {
-	s.c.t.Helper()
-	out, err := s.Try(script)
-	if err == nil {
-		s.c.t.Fatalf("on %s: %s: succeeded, want an error\n%s", s.Name, script, out)
-	}
-	s.c.Must(s.prints(script, out, want))
-}
-
-// Await repeats a script until it succeeds and prints each of want.
-func (s *Server) Await(script string, want ...string) {
-	s.c.t.Helper()
-	s.c.Eventually(func() error {
-		out, err := s.Try(script)
-		if err != nil {
-			return err
-		}
-		return s.prints(script, out, want)
-	})
-}
-
-// prints ignores how the output is aligned and wrapped.
-func (s *Server) prints(script, out string, want []string) error {
-	for _, text := range want {
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), text) {
-			return fmt.Errorf("on %s: %s: want %q in:\n%s", s.Name, script, text, out)
-		}
-	}
-	return nil
 }
 
 // Status returns the status of the tree.
