@@ -43,20 +43,6 @@ func (s *Session) Follow(ctx context.Context, name string) iter.Seq[Document] {
 	}
 }
 
-// FollowRoster yields the roster at once, and after each change. It ends with ctx or the session.
-func (s *Session) FollowRoster(ctx context.Context) iter.Seq[Roster] {
-	return func(yield func(Roster) bool) {
-		var last *view
-		for range s.changes(ctx) {
-			if now := s.current(); now != last {
-				if last = now; !yield(now.roster.clone()) {
-					return
-				}
-			}
-		}
-	}
-}
-
 // Faults returns, by name, the documents for which the store has something that this machine does not believe.
 func (s *Session) Faults() map[string]error {
 	s.mu.Lock()

@@ -94,16 +94,11 @@ func TestLastWriteOfLeavingDirectorStaysValid(t *testing.T) {
 func TestFollowersYieldEachVersionOnceFromDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d1, _ := lag(t, clustertest.New(t).Director())
-		var documents, rosters []int64
+		var documents []int64
 		var followers sync.WaitGroup
 		followers.Go(func() {
 			for d := range d1.Follow(t.Context(), "config") {
 				documents = append(documents, d.Serial)
-			}
-		})
-		followers.Go(func() {
-			for r := range d1.FollowRoster(t.Context()) {
-				rosters = append(rosters, r.Serial)
 			}
 		})
 		synctest.Wait()
@@ -113,6 +108,5 @@ func TestFollowersYieldEachVersionOnceFromDisk(t *testing.T) {
 		d1.Close()
 		followers.Wait()
 		wantEqual(t, "serials of the document", documents, []int64{1})
-		wantEqual(t, "serials of the roster", rosters, []int64{1, 2})
 	})
 }
