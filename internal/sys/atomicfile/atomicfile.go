@@ -68,13 +68,18 @@ func replace(path string, mode fs.FileMode, fill func(*os.File) error) error {
 	if err := f.CloseAtomicallyReplace(); err != nil {
 		return err
 	}
-	folder, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	defer folder.Close()
-	if err := folder.Sync(); !errors.Is(err, syscall.EINVAL) { // some file systems can't flush a folder
+	if err := Sync(filepath.Dir(path)); !errors.Is(err, syscall.EINVAL) { // some file systems can't flush a folder
 		return err
 	}
 	return nil
+}
+
+// Sync flushes a file or a folder to the disk.
+func Sync(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return f.Sync()
 }

@@ -109,13 +109,3 @@ func LoadRecord(path string, v any) error {
 	}
 	return decode(path, text, v)
 }
-
-// Sync writes a local file or folder to the disk.
-func Sync(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return f.Sync()
-}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
 // Prefix begins the name of every staging folder of a restore.
@@ -167,7 +168,7 @@ func (m move) do() error {
 	if err != nil { // NFS, for one, can't exchange
 		return fmt.Errorf("replace %q: %w; move it away and run the restore again", to, err)
 	}
-	return archive.Sync(filepath.Dir(to))
+	return atomicfile.Sync(filepath.Dir(to))
 }
 
 func exists(path string) bool {

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
 // The files that Pack leaves in the folder Job.Memory for the next incremental backup: tar's snapshot file and the manifest.
@@ -104,7 +104,7 @@ func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 	if err != nil {
 		return p, err
 	}
-	return p, errors.Join(p.Manifest.Write(f), f.Sync(), f.Close(), archive.Sync(snar))
+	return p, errors.Join(p.Manifest.Write(f), f.Sync(), f.Close(), atomicfile.Sync(snar))
 }
 
 // carriedOn is tar's last line when it had trouble with some files and did all the others.

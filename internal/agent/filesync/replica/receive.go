@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 )
 
 // A Delivery is a batch of a peer's changes on its way into the tree. The caller fetches the files listed in Needs into the
@@ -161,7 +162,7 @@ func (d *Delivery) flush() error {
 	if len(d.Needs) <= few {
 		for _, name := range d.Needs {
 			if d.arrived[name] == nil {
-				d.arrived[name] = syncFile(filepath.Join(d.Folder, name))
+				d.arrived[name] = atomicfile.Sync(filepath.Join(d.Folder, name))
 			}
 		}
 		return nil

@@ -77,15 +77,6 @@ func (r *Replica) store(change func(*state)) error {
 	return nil
 }
 
-func syncFile(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return f.Sync()
-}
-
 // A row is a value in index.db. Its key is the path.
 type row struct {
 	Record
