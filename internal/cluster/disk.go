@@ -52,7 +52,10 @@ func lockFolder(folder string) (unlock func(), err error) {
 
 // stored returns the newest version of a document that this machine has accepted, or the zero Version.
 func (s *Session) stored(name string) (signed.Version, error) {
-	path := documentFile(s.folder, name)
+	return s.documents.read(documentFile(s.folder, name), readDocument)
+}
+
+func readDocument(path string) (signed.Version, error) {
 	raw, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return signed.Version{}, nil
@@ -102,11 +105,11 @@ func (s *Session) reload() (*view, error) {
 		return s.view, s.err
 	}
 	path := documentFile(s.folder, rosterName)
-	raw, err := os.ReadFile(path)
+	raw, err := s.files.read(path, os.ReadFile)
 	if err != nil {
 		return s.view, err
 	}
-	revoked, err := os.ReadFile(filepath.Join(s.folder, revokedFile))
+	revoked, err := s.files.read(filepath.Join(s.folder, revokedFile), os.ReadFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return s.view, err
 	}

@@ -100,12 +100,29 @@ func (i identity) seal(r Roster, name string, h signed.Header, data []byte, read
 	return signed.Sign(i.SigningKey, h, data)
 }
 
+// A plaintext is the decrypted payload of the version with this hash.
+type plaintext struct {
+	hash string
+	data []byte
+}
+
+// decryptDocument decrypts each version of a document once, because the agent polls its secrets.
+func (s *Session) decryptDocument(name string, v signed.Version) (data []byte, err error) {
+	if p, ok := s.plaintexts.load(name); ok && p.hash == v.Hash {
+		return slices.Clone(p.data), nil
+	}
+	if data, err = s.Decrypt(v.Payload); err == nil {
+		s.plaintexts.store(name, plaintext{v.Hash, slices.Clone(data)})
+	}
+	return data, err
+}
+
 // open returns a verified version as a Document, with fault or its own error in Err.
 func (s *Session) open(name string, v signed.Version, fault error) Document {
 	d := Document{Data: slices.Clone(v.Payload), Serial: v.Serial, Era: v.Era, By: v.ByName, ByID: v.By, At: v.At}
 	var err error
 	if len(v.Readers) > 0 {
-		d.Data, err = s.Decrypt(v.Payload)
+		d.Data, err = s.decryptDocument(name, v)
 	}
 	if err = cmp.Or(err, fault); err != nil {
 		d.Err = fmt.Errorf("document %s: %w", name, err)

@@ -2,12 +2,15 @@ package cluster
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/x509"
 	"errors"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/cluster/signed"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/store/etcd"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
@@ -28,6 +31,12 @@ type Session struct {
 	stop           context.CancelFunc
 	running        sync.WaitGroup
 	done           chan struct{}
+
+	identities fileCache[identity]
+	files      fileCache[[]byte]
+	documents  fileCache[signed.Version]
+	plaintexts memo[string, plaintext]           // by document
+	verified   memo[[sha256.Size]byte, struct{}] // hashes of a key, a statement and its valid signature
 
 	mu      sync.Mutex
 	view    *view
@@ -94,7 +103,7 @@ func (s *Session) start(on store.Store) {
 	s.store = on
 	s.running.Go(func() { s.watchStore(ctx) })
 	s.running.Go(func() {
-		for sleep.For(ctx, pollInterval) == nil && s.stillMember() {
+		for sleep.ToTick(ctx, pollInterval) == nil && s.stillMember() {
 			s.current()
 		}
 	})
@@ -102,7 +111,8 @@ func (s *Session) start(on store.Store) {
 
 // stillMember ends the session if the folder was wiped, and reports whether the session goes on.
 func (s *Session) stillMember() bool {
-	if self, err := readIdentity(s.folder); errors.Is(err, ErrNotMember) || err == nil && self.ID != s.self.ID {
+	self, err := s.identities.read(filepath.Join(s.folder, identityFile), func(string) (identity, error) { return readIdentity(s.folder) })
+	if errors.Is(err, ErrNotMember) || err == nil && self.ID != s.self.ID {
 		s.end(ErrNotMember)
 	}
 	return s.Err() == nil

@@ -3,6 +3,7 @@ package cluster
 import (
 	"bytes"
 	"crypto/ed25519"
+	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -26,10 +27,20 @@ func (s *Session) Verify(key string, statement []byte) (Machine, []byte, error) 
 		return Machine{}, nil, fmt.Errorf("the author of %.100q: %w", key, err)
 	}
 	signature, err := base64.StdEncoding.AppendDecode(nil, text)
-	if err != nil || !ed25519.Verify(m.SigningKey, s.statement(m.ID, key, data), signature) {
+	if err != nil || !s.verify(m.SigningKey, s.statement(m.ID, key, data), signature) {
 		return Machine{}, nil, fmt.Errorf("%.100q: %w", key, errSignature)
 	}
 	return m, data, nil
+}
+
+// verify is ed25519.Verify. It remembers valid signatures, because polls see the same statements each time.
+func (s *Session) verify(key ed25519.PublicKey, message, signature []byte) bool {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%x %x %s", []byte(key), signature, message))
+	_, valid := s.verified.load(sum)
+	if valid = valid || ed25519.Verify(key, message, signature); valid {
+		s.verified.store(sum, struct{}{})
+	}
+	return valid
 }
 
 func (s *Session) statement(id, key string, data []byte) []byte {
