@@ -33,6 +33,7 @@ const maxReason = 300
 type member struct {
 	*part
 	session  *cluster.Session
+	census   *census.Reader
 	seat     seat
 	newest   atomic.Pointer[status.Cluster]
 	changing sync.Mutex    // one leave or recovery at a time
@@ -59,7 +60,7 @@ type member struct {
 }
 
 func newMember(p *part, s *cluster.Session) *member {
-	m := &member{part: p, session: s, left: make(chan struct{}), ended: make(chan struct{})}
+	m := &member{part: p, session: s, census: census.NewReader(s), left: make(chan struct{}), ended: make(chan struct{})}
 	m.leave = sync.OnceFunc(func() { close(m.left) })
 	m.presence.Failures = map[string]string{}
 	starting := census.NotJoined()
@@ -121,7 +122,7 @@ func (m *member) run(ctx context.Context) error {
 
 // whileAtHome returns when the machine has moved away from home, or has lacked that address three times in a row.
 func (m *member) whileAtHome(ctx context.Context, home netip.AddrPort) {
-	for misses := 0; misses < 3 && m.session.Self().Address == home && sleep.For(ctx, regularly) == nil; {
+	for misses := 0; misses < 3 && m.session.Self().Address == home && sleep.ToTick(ctx, regularly) == nil; {
 		if misses++; !errors.Is(m.session.CheckAddress(), cluster.ErrElsewhere) {
 			misses = 0
 		}
@@ -142,11 +143,15 @@ func (m *member) repeat(ctx context.Context, task string, pause time.Duration, r
 			m.setFailure(task, nil)
 		case since.IsZero():
 			since = time.Now()
-		case time.Since(since) >= failureGrace:
+		case sleep.Elapsed(since, time.Now(), failureGrace):
 			m.setFailure(task, err)
 			next = seldom
 		}
-		if sleep.For(ctx, next) != nil {
+		wait := sleep.ToTick
+		if next >= seldom { // these tasks call the directors, which all machines must not do at once
+			wait = sleep.For
+		}
+		if wait(ctx, next) != nil {
 			return
 		}
 	}
@@ -188,7 +193,7 @@ func (m *member) measure(context.Context) error {
 
 // observe takes a census for the part's status, and saves it for the time without a quorum.
 func (m *member) observe(ctx context.Context) error {
-	c := census.Take(ctx, m.session)
+	c := m.census.Take(ctx)
 	if ctx.Err() != nil {
 		return nil
 	}

@@ -57,7 +57,7 @@ func (p *part) Run(ctx context.Context) error {
 		case errors.Is(err, cluster.ErrRemoved): // another process has learned of it while the agent was stopped
 			err = cluster.Wipe(p.folder)
 		case errors.Is(err, cluster.ErrNotMember):
-			err = sleep.For(ctx, quickly)
+			err = sleep.ToTick(ctx, quickly)
 		}
 		if err != nil {
 			return err

@@ -39,12 +39,15 @@ func (m *member) announce(ctx context.Context) error {
 		return err
 	}
 	// The stored value is compared, so that one that was deleted or rolled back is written again.
-	stored, err := m.session.Store().Get(ctx, key)
-	if err != nil {
-		return err
+	current := func(stored store.Value) bool {
+		_, said, err := m.session.Verify(key, stored.Data)
+		return err == nil && bytes.Equal(said, data)
 	}
-	if _, said, err := m.session.Verify(key, stored.Data); err == nil && bytes.Equal(said, data) {
+	if watched := m.census.Presences(); watched.Err == nil && current(watched.Find(key)) {
 		return nil
+	}
+	if stored, err := m.session.Store().Get(ctx, key); err != nil || current(stored) {
+		return err
 	}
 	_, err = m.session.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: m.session.Sign(key, data)}, Lease: m.lease.ID()})
 	return err

@@ -20,16 +20,15 @@ const stepGrace = 30 * time.Second
 // steward takes the steps to the right voters. Of the directors that are present, only the roster's first does.
 func (m *member) steward(ctx context.Context) error {
 	for m.session.Self().Has(cluster.Director) {
-		c, err := census.Read(ctx, m.session)
+		c, err := m.census.Read(ctx)
+		if _, due := ownStep(&c); err == nil && due {
+			c, err = census.Read(ctx, m.session)
+		}
 		if err != nil {
 			return err
 		}
-		first := slices.IndexFunc(c.Roster.Machines, func(d cluster.Machine) bool {
-			_, present := c.Seen.Present[d.ID]
-			return present && d.Has(cluster.Director)
-		})
-		step := c.Next()
-		if first < 0 || c.Roster.Machines[first].ID != c.Self || step.Action == census.Nothing || step.Action == census.Wait {
+		step, due := ownStep(&c)
+		if !due {
 			break
 		}
 		if err := m.take(ctx, step); err != nil {
@@ -45,6 +44,19 @@ func (m *member) steward(ctx context.Context) error {
 	}
 	m.stuck = time.Time{}
 	return nil
+}
+
+// ownStep returns the next step, and reports whether this machine must take it now.
+func ownStep(c *census.Census) (step census.Step, due bool) {
+	first := slices.IndexFunc(c.Roster.Machines, func(d cluster.Machine) bool {
+		_, present := c.Seen.Present[d.ID]
+		return present && d.Has(cluster.Director)
+	})
+	if first < 0 || c.Roster.Machines[first].ID != c.Self {
+		return step, false
+	}
+	step = c.Next()
+	return step, step.Action != census.Nothing && step.Action != census.Wait
 }
 
 func (m *member) take(ctx context.Context, step census.Step) (err error) {

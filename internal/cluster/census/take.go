@@ -55,11 +55,15 @@ func lastSeen(folder string) (s Seen) {
 }
 
 // Take asks the store and each voter. Without a quorum, it returns after a few seconds.
-func Take(ctx context.Context, s *cluster.Session) Census {
+func Take(ctx context.Context, s *cluster.Session) Census { return NewReader(s).Take(ctx) }
+
+// Take returns what the function Take does.
+func (r *Reader) Take(ctx context.Context) Census {
+	s := r.session
 	var health []etcd.Health
 	var asking sync.WaitGroup
 	asking.Go(func() { health = s.Etcd().Health(ctx) })
-	c, err := Read(ctx, s)
+	c, err := r.Read(ctx)
 	asking.Wait()
 	if err != nil {
 		c = Census{Self: s.Self().ID, Roster: s.Roster(), Seen: lastSeen(s.Folder()), Err: err}

@@ -12,7 +12,7 @@ import (
 func (p *Part) measure(ctx context.Context) {
 	var meter usage.Meter
 	defer p.setOwnUsage(nil)
-	for sleep.For(ctx, askEvery) == nil {
+	for sleep.ToTick(ctx, askEvery) == nil {
 		u, _ := meter.Read(nil) // after an error the snapshot has no load, which its readers report
 		p.setOwnUsage(u)
 	}

@@ -92,7 +92,7 @@ func (p *Part) run(ctx context.Context, c *config.Config) error {
 	if len(p.agents) > 0 {
 		group.Go(func() { p.measure(ctx) })
 	}
-	for len(p.agents) > 0 && sleep.For(ctx, askEvery/2) == nil {
+	for len(p.agents) > 0 && sleep.ToTick(ctx, askEvery/2) == nil {
 		p.drain(ctx)
 	}
 	<-ctx.Done()

@@ -53,8 +53,8 @@ func (p *Part) Run(ctx context.Context) error {
 }
 
 func (p *Part) follow(ctx context.Context, s *cluster.Session) {
-	for {
-		c := census.Take(ctx, s)
+	for reader := census.NewReader(s); ; {
+		c := reader.Take(ctx)
 		report := c.Report(time.Now())
 		keepSince(report.Problems, p.current().Problems, time.Now())
 		p.newest.Store(&report)

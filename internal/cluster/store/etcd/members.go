@@ -37,11 +37,15 @@ func membersOf(list []*pb.Member) []Member {
 	return members
 }
 
-// Members lists etcd's servers.
+// Members lists etcd's servers. That proves a quorum, as a read does, so it needs etcd 3.5 or later.
 func (c *Client) Members(ctx context.Context) ([]Member, error) {
-	response, _, err := hedged(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (*pb.MemberListResponse, error) {
+	asked := time.Now()
+	response, conn, err := hedged(ctx, c, func(ctx context.Context, conn *grpc.ClientConn) (*pb.MemberListResponse, error) {
 		return pb.NewClusterClient(conn).MemberList(ctx, &pb.MemberListRequest{Linearizable: true})
 	})
+	if err == nil {
+		c.proved(conn, response.GetHeader(), asked)
+	}
 	return membersOf(response.GetMembers()), err
 }
 

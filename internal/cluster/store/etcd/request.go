@@ -101,10 +101,15 @@ func (c *Client) read(ctx context.Context, r *pb.RangeRequest) (*pb.RangeRespons
 	if err != nil {
 		return nil, contact{}, err
 	}
+	return response, c.proved(conn, response.GetHeader(), asked), nil
+}
+
+// proved remembers that an endpoint has answered a linearizable request.
+func (c *Client) proved(conn *grpc.ClientConn, header *pb.ResponseHeader, asked time.Time) contact {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.best = contact{conn, response.GetHeader().GetRaftTerm(), asked}
-	return response, c.best, nil
+	c.best = contact{conn, header.GetRaftTerm(), asked}
+	return c.best
 }
 
 // probe returns an endpoint that has proved a quorum within maxAge.
