@@ -101,11 +101,13 @@ func (w *upkeepWatch) update(ctx context.Context, s *server) {
 		return
 	}
 	if !s.errant() {
-		short, cancel := context.WithTimeout(ctx, answerTimeout)
-		defer cancel()
-		if r, err := s.one(short, s.spell("SHOW MASTER STATUS")); err == nil && s.look(ctx) == nil && !s.errant() {
-			*w = upkeepWatch{mark: logMark{r["File"], r.number("Position"), s.history}}
-		}
+		s.together(ctx, &s.polls.mark, func(ctx context.Context) {
+			short, cancel := context.WithTimeout(ctx, answerTimeout)
+			defer cancel()
+			if r, err := s.one(short, s.spell("SHOW MASTER STATUS")); err == nil && s.look(ctx) == nil && !s.errant() {
+				*w = upkeepWatch{mark: logMark{r["File"], r.number("Position"), s.history}}
+			}
+		})
 		return
 	}
 	if position := s.strays().String(); position != w.checked {

@@ -32,24 +32,35 @@ func (c *Cluster) beat(ctx context.Context) {
 		return
 	}
 	defer spare.Close()
+	var h heart
 	for last := time.Now(); sleep.For(ctx, beatEvery) == nil; {
 		passed := min(time.Since(last), 2*beatEvery) // a pause must not look like lag
 		last = time.Now()
-		if isError(beatOnce(ctx, db, passed), errTooManyConnections) { // status reports the other errors
-			_ = beatOnce(ctx, spare, passed)
+		if isError(h.beat(ctx, db, passed), errTooManyConnections) { // status reports the other errors
+			_ = h.beat(ctx, spare, passed)
 		}
 	}
 }
 
-func beatOnce(ctx context.Context, db *sql.DB, passed time.Duration) error {
-	var version string
-	if err := db.QueryRowContext(ctx, "SELECT @@version").Scan(&version); err != nil {
-		return err
+// A heart knows the local server's dialect from one error to the next. Only a restart can change it.
+type heart struct{ dialect dialect }
+
+func (h *heart) beat(ctx context.Context, db *sql.DB, passed time.Duration) (err error) {
+	defer func() {
+		if err != nil {
+			h.dialect = nil
+		}
+	}()
+	if h.dialect == nil {
+		var version string
+		if err := db.QueryRowContext(ctx, "SELECT @@version").Scan(&version); err != nil {
+			return err
+		}
+		if h.dialect, _, err = chooseDialect(version); err != nil {
+			return err
+		}
 	}
-	d, _, err := chooseDialect(version)
-	if err != nil {
-		return err
-	}
+	d := h.dialect
 	var may bool
 	if err := db.QueryRowContext(ctx, d.spell(mayBeat)).Scan(&may); err != nil || !may {
 		return err

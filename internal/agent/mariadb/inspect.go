@@ -29,9 +29,11 @@ func (c *Cluster) inspect(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	var err error
-	if c.seen.ackers, err = c.observeAckers(ctx, p); err == nil {
-		c.seen.events, err = p.readEvents(ctx)
-	}
+	p.together(ctx, &p.polls.primary, func(ctx context.Context) {
+		if c.seen.ackers, err = c.observeAckers(ctx, p); err == nil {
+			c.seen.events, err = p.readEvents(ctx)
+		}
+	})
 	c.seen.complete = err == nil
 	c.seen.problems = slices.Concat(c.servers.ackerProblems(p, c.seen.ackers), c.seen.events.problems(p), c.seen.problems)
 	c.servers.where(func(s *server) bool { return s.skipped(p) }).atOnce(func(s *server) { _ = s.look(ctx) }) // the error is in s.err
@@ -53,8 +55,10 @@ func (c *Cluster) inspectSelf(ctx context.Context) {
 	if p := c.servers.primary(); s.usable() && p != nil && p != s {
 		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
-		e, _ := s.readEvents(ctx) // the next round asks again
-		c.seen.runsEvents = len(e.named(eventEnabled)) > 0
+		s.together(ctx, &s.polls.events, func(ctx context.Context) {
+			e, _ := s.readEvents(ctx) // the next round asks again
+			c.seen.runsEvents = len(e.named(eventEnabled)) > 0
+		})
 	}
 }
 

@@ -85,6 +85,7 @@ var faults = map[string]func(*mock){
 	"uses RocksDB":      answers("DISTINCT engine", result("name", "ROCKSDB")),
 	"has an event":      answers("FROM mysql.event", result("db", "shop", "name", "nightly", "status", eventEnabled)),
 
+	"may not beat":    answers("master_enabled OR", result("may", 0)),
 	"has carts":       hasTable("`a` int"),
 	"has other carts": hasTable("`b` int"),
 	"differs":         markDiffering(true),

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/go-sql-driver/mysql"
 )
@@ -17,7 +18,7 @@ const greeting = "\x0amock\x00\x01\x00\x00\x00saltsalt\x00\x01\x82\x21\x02\x00\x
 	"saltsaltsalt\x00mysql_native_password\x00"
 
 // serveSQL speaks the text protocol of MySQL, and accepts any login. An error other than a MySQLError ends the connection.
-func serveSQL(conn net.Conn, answer func(query string) ([]row, error)) {
+func serveSQL(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]row, error)) {
 	defer conn.Close()
 	packets, head := []string{greeting}, []byte{0, 0, 0, 255} // the last byte numbers the packets
 	for {
@@ -40,23 +41,40 @@ func serveSQL(conn net.Conn, answer func(query string) ([]row, error)) {
 		if !ok { // a login or a ping
 			query = "DO 0"
 		}
-		rows, err := answer(query)
-		packets = resultPackets(rows)
-		if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
-			packets = []string{string([]byte{255, byte(e.Number), byte(e.Number >> 8)}) + "refused"}
-		} else if err != nil {
-			return
+		queries := []string{query}
+		if strings.HasPrefix(query, "SELECT") || strings.HasPrefix(query, "SHOW") {
+			queries = strings.Split(query, ";\n")
+		}
+		trips.Add(1)
+		packets = nil
+		for i, query := range queries {
+			rows, err := answer(query)
+			if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
+				packets = append(packets, string([]byte{255, byte(e.Number), byte(e.Number >> 8)})+"refused")
+				break
+			} else if err != nil {
+				return
+			}
+			if len(rows) == 0 && len(queries) == 1 {
+				packets = []string{"\x00\x00\x00\x02\x00\x00\x00"} // OK
+			} else {
+				packets = append(packets, resultPackets(rows, i < len(queries)-1)...)
+			}
 		}
 	}
 }
 
-func resultPackets(rows []row) []string {
-	const ok, end, textColumn = "\x00\x00\x00\x02\x00\x00\x00", "\xfe\x00\x00\x02\x00", "\x00\x0c\x21\x00\xff\x00\x00\x00\xfd\x00\x00\x00\x00\x00"
-	if len(rows) == 0 {
-		return []string{ok}
+// resultPackets returns a result set. more announces another.
+func resultPackets(rows []row, more bool) []string {
+	const textColumn = "\x00\x0c\x21\x00\xff\x00\x00\x00\xfd\x00\x00\x00\x00\x00"
+	end, names := "\xfe\x00\x00\x02\x00", []string{"none"}
+	if more {
+		end = "\xfe\x00\x00\x0a\x00"
+	}
+	if len(rows) > 0 {
+		names = slices.Collect(maps.Keys(rows[0]))
 	}
 	sized := func(text string) string { return string([]byte{252, byte(len(text)), byte(len(text) >> 8)}) + text }
-	names := slices.Collect(maps.Keys(rows[0]))
 	packets := []string{string(rune(len(names)))}
 	for _, name := range names {
 		packets = append(packets, "\x00\x00\x00\x00"+sized(name)+textColumn)

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,6 +25,7 @@ type site struct {
 	*Cluster
 	t        *testing.T
 	machines *clustertest.Cluster // with failover auto
+	trips    atomic.Int32         // the requests that the mocks have received
 
 	mu        sync.Mutex // guards the mocks and the fields below
 	mocks     []*mock
@@ -123,7 +125,7 @@ func (s *site) dial(ctx context.Context, address string) (net.Conn, error) {
 		return nil, err
 	}
 	client, server := net.Pipe()
-	go serveSQL(server, m.answer)
+	go serveSQL(server, &s.trips, m.answer)
 	return client, nil
 }
 

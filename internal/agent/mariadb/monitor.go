@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
@@ -40,11 +42,11 @@ func (m *monitor) run(ctx context.Context, c *Cluster, changed func()) {
 
 // rest waits until the next sample is due. With ping, it returns as soon as the server's session fails.
 func (m *monitor) rest(ctx context.Context, s *server, ping bool) {
-	var pings <-chan time.Time
-	if ping {
-		pings = time.Tick(pingEvery)
-	}
 	for due := time.After(sampleEvery); ; {
+		var pings <-chan time.Time
+		if ping {
+			pings = sleep.Tick(pingEvery)
+		}
 		select {
 		case <-pings:
 			m.set(func() { m.asked = time.Now() })

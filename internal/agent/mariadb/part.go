@@ -49,7 +49,10 @@ func (p *part) Routes() []control.Route {
 }
 
 // Remove removes the VIPs from this machine. Replication continues.
-func (p *part) Remove() error { return holdVIPs(p.host.State, nil) }
+func (p *part) Remove() error {
+	_, err := holdVIPs(p.host.State, nil)
+	return err
+}
 
 // Run watches the servers and holds the VIPs until ctx ends. It reports a problem until drover mariadb init has run.
 func (p *part) Run(ctx context.Context) error {
@@ -75,15 +78,18 @@ func (p *part) Run(ctx context.Context) error {
 	return nil
 }
 
-// keepVIPs reconciles the VIPs every watchEvery, and at once when an address changes, as when VRRP moves a VIP.
+// keepVIPs reconciles the VIPs at each tick, and at once when an address changes, as when VRRP moves a VIP.
 func (p *part) keepVIPs(ctx context.Context) {
-	addresses, _ := rtnl.Watch(rtnl.Address, nil) // without it, the timer notices
+	addresses, _ := rtnl.Watch(rtnl.Address, nil) // without it, the tick notices
 	defer addresses.Close()
+	keeper := newVIPKeeper(p.host.State, p.config.Load)
+	defer keeper.changes.Close()
 	for ctx.Err() == nil {
-		p.vipErr.Store(new(holdVIPs(p.host.State, p.config.Load())))
+		keeper.reconcile(addresses.Take() != 0)
+		p.vipErr.Store(new(keeper.err))
 		select {
 		case <-ctx.Done():
-		case <-time.After(watchEvery):
+		case <-sleep.Tick(watchEvery):
 		case <-addresses.Changed():
 		}
 	}
@@ -118,6 +124,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 		c.inspect(ctx)
 		c.tryLogins(ctx)
 		status := c.describe(time.Since(beatAt) < heartbeatLimit)
+		c.borrowQuorum(auto.session.Load())
 		c.explainFailover(ctx, &status, *auto.failure.Load(), func(*quorum) store.State { return *auto.state.Load() })
 		c.inspectSelf(ctx)
 		long.startDue(ctx, c)

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
@@ -29,8 +30,9 @@ type pilot struct {
 	emit   func(daemon.Event)
 	unused func() wire.Unused
 
-	state   atomic.Pointer[store.State] // the database's keys
-	failure atomic.Pointer[string]      // of the last action, until that is no longer due
+	session atomic.Pointer[cluster.Session] // while it steers
+	state   atomic.Pointer[store.State]     // the database's keys
+	failure atomic.Pointer[string]          // of the last action, until that is no longer due
 
 	quorum   *quorum
 	lease    lease
@@ -70,6 +72,8 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 	if err != nil {
 		return
 	}
+	p.session.Store(session)
+	defer p.session.Store(nil)
 	p.quorum = c.quorumOver(session)
 	p.lease = lease{store: session.Store(), key: p.quorum.Prefix() + leaseKey, name: c.self.Name}
 	defer p.lease.detach()
@@ -92,13 +96,13 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 			nudge(wake)
 		}
 	})
-	for ticks := time.Tick(decideEvery); ; {
+	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-session.Done():
 			return
-		case <-ticks:
+		case <-sleep.Tick(decideEvery):
 		case <-wake:
 		}
 		if p.watch.still >= aloneAfter && session.CheckAddress() != nil { // a primary at another address must let its lease run out

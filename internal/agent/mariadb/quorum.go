@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
+	"github.com/drover-lvs/drover/internal/cluster/census"
 )
 
 // voteTimeout is how long a request to the cluster may take. It outlasts an election in etcd.
@@ -19,6 +20,7 @@ const voteTimeout = 5 * time.Second
 type quorum struct {
 	*arbiter.Group
 	session *cluster.Session
+	census  *census.Reader
 
 	counted countedTally
 }
@@ -26,7 +28,7 @@ type quorum struct {
 func clusterFolder() string { return cluster.Folder(os.Getenv) }
 
 func (c *Cluster) quorumOver(session *cluster.Session) *quorum {
-	return &quorum{Group: arbiter.NewGroup(session, c.secret.group()), session: session}
+	return &quorum{Group: arbiter.NewGroup(session, c.secret.group()), session: session, census: census.NewReader(session)}
 }
 
 // needQuorum connects to the cluster of machines, unless c has that connection.
@@ -46,6 +48,14 @@ func (c *Cluster) needQuorum() (*quorum, error) {
 		c.quorum, c.ownsQuorum = c.quorumOver(session), true
 	}
 	return c.quorum, nil
+}
+
+// borrowQuorum makes c use another's session, unless that is nil. Each session polls the store.
+func (c *Cluster) borrowQuorum(session *cluster.Session) {
+	if session != nil && (c.quorum == nil || c.quorum.session != session) {
+		c.closeQuorum()
+		c.quorum = c.quorumOver(session)
+	}
 }
 
 func (c *Cluster) closeQuorum() {

@@ -9,7 +9,6 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
-	"github.com/drover-lvs/drover/internal/cluster/census"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
@@ -110,7 +109,7 @@ func (c *Cluster) explainFailover(ctx context.Context, s *Status, failure string
 		if p := c.servers.writer(); p != nil && !v.away {
 			asking, cancel := context.WithTimeout(ctx, statusTimeout)
 			defer cancel()
-			machines, err := census.Read(asking, q.session)
+			machines, err := q.census.Read(asking)
 			v.away, v.quorumRisk = err != nil, quorumRisk(&machines, p, v.arbiters)
 		}
 		v.explain(s, failure)

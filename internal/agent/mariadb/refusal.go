@@ -98,7 +98,7 @@ func (c *Cluster) tryLogins(ctx context.Context) {
 	}
 	c.loginsAt = time.Now()
 	c.servers.usable().atOnce(func(s *server) {
-		second := &server{Member: s.Member, err: errNotAsked}
+		second := &server{Member: s.Member, err: errNotAsked, polls: s.polls}
 		c.visit(ctx, second)
 		s.nextLogin = second.err
 		second.drop(errNotAsked)

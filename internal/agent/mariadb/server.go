@@ -17,6 +17,8 @@ type server struct {
 	err error // why it can't be used; nil: it answers
 
 	nextLogin error // why a new session fails while this one works; see tryLogins
+
+	polls struct{ facts, primary, mark, events []query } // the last queries of each; see together
 }
 
 type facts struct {
@@ -75,7 +77,7 @@ func (s *server) look(ctx context.Context) error {
 	if s.err == nil {
 		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
-		s.facts, s.err = s.dialect.readFacts(ctx, s.session)
+		s.together(ctx, &s.polls.facts, func(ctx context.Context) { s.facts, s.err = s.dialect.readFacts(ctx, s.session) })
 	}
 	if s.err != nil {
 		return fmt.Errorf("%s: %s", s.Name, brief(s.err))

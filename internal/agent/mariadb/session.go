@@ -97,7 +97,7 @@ func dial(ctx context.Context, network, address, user, password string) (*sessio
 		return nil, err
 	}
 	go func() {
-		for sleep.For(life, idleTimeout/5) == nil && s.ping(life) == nil {
+		for sleep.ToTick(life, idleTimeout/5) == nil && s.ping(life) == nil {
 			continue
 		}
 	}()
@@ -136,14 +136,27 @@ func (r row) number(column string) uint64 {
 }
 
 // each runs a query and calls visit with each row.
-func (s *session) each(ctx context.Context, visit func(row), query string, args ...any) error {
+func (s *session) each(ctx context.Context, visit func(row), text string, args ...any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	rows, err := s.conn.QueryContext(ctx, query, args...)
+	if b, ok := ctx.Value(batchKey{s}).(*batch); ok {
+		if result, ok := b.answer(ctx, s, query{text, args}); ok {
+			for _, r := range result.rows {
+				visit(r)
+			}
+			return result.err
+		}
+	}
+	rows, err := s.conn.QueryContext(ctx, text, args...)
 	if err != nil {
 		return err
 	}
 	defer rows.Close()
+	return scan(rows, visit)
+}
+
+// scan calls visit with each row of the current result set.
+func scan(rows *sql.Rows, visit func(row)) error {
 	names, err := rows.Columns()
 	if err != nil {
 		return err

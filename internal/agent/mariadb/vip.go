@@ -41,26 +41,25 @@ const (
 )
 
 // holdVIPs sets up the routes, rules and addresses for the database VIPs in the configuration c, and removes those of VIPs
-// that c no longer has. A nil c removes all.
-func holdVIPs(state string, c *Config) error {
+// that c no longer has. A nil c removes all. It returns the device that needs accept_local, or "".
+func holdVIPs(state string, c *Config) (device string, _ error) {
 	if c == nil {
 		c = &Config{}
 	}
 	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
 	if err != nil {
-		return fmt.Errorf("list addresses: %w", err)
+		return "", fmt.Errorf("list addresses: %w", err)
 	}
 	var errs []error
 	held, err := rtnl.Routes(netlink.FAMILY_ALL, &netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL}, netlink.RT_FILTER_TABLE|netlink.RT_FILTER_TYPE)
 	if err != nil {
-		return fmt.Errorf("list routes: %w", err)
+		return "", fmt.Errorf("list routes: %w", err)
 	}
 	for _, route := range held {
 		if vip, _ := netip.AddrFromSlice(route.Dst.IP); !slices.Contains(c.VIPs, vip.Unmap()) {
 			errs = append(errs, removeVIP(vip.Unmap()))
 		}
 	}
-	var device string
 	var own net.IP
 	for _, a := range addresses {
 		if slices.ContainsFunc(c.VIPs, netip.Addr.Is4) && slices.ContainsFunc(c.Members, func(m Member) bool { return a.IP.Equal(m.Address.AsSlice()) }) {
@@ -78,7 +77,7 @@ func holdVIPs(state string, c *Config) error {
 		front := &netlink.Route{Type: unix.RTN_LOCAL, LinkIndex: loopback, Scope: netlink.SCOPE_HOST, Src: own}
 		errs = append(errs, addVIP(vip, front), forgetDirector(vip, addresses[i].LinkIndex))
 	}
-	return errors.Join(append(errs, acceptLocal(state, device))...)
+	return device, errors.Join(append(errs, acceptLocal(state, device))...)
 }
 
 // setFront inserts a route (front) for an IPv4 VIP (host) into the routing table "local", ahead of the kernel's own route.
