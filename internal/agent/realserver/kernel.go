@@ -1,6 +1,7 @@
 package realserver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -23,10 +24,7 @@ func (kernel) sysctl(name string) (string, error) { return sysctl.Get(name) }
 func (kernel) setSysctl(name, value string) error { return sysctl.Set(name, value) }
 
 func (kernel) vips() ([]netip.Addr, error) {
-	lo, err := netlink.LinkByName("lo")
-	if err != nil {
-		return nil, fmt.Errorf("find lo: %w", err)
-	}
+	lo := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: 1}} // in every namespace
 	addrs, err := rtnl.Addresses(lo, netlink.FAMILY_ALL)
 	if err != nil {
 		return nil, fmt.Errorf("list addresses of lo: %w", err)
@@ -39,6 +37,30 @@ func (kernel) vips() ([]netip.Addr, error) {
 		}
 	}
 	return vips, nil
+}
+
+// An iface is an interface with its addresses.
+type iface struct {
+	*netlink.LinkAttrs
+	addresses []netlink.Addr
+}
+
+// listInterfaces asks the kernel twice, however many interfaces there are.
+func listInterfaces() ([]iface, error) {
+	links, errLinks := rtnl.Links()
+	addresses, errAddresses := rtnl.Addresses(nil, netlink.FAMILY_ALL)
+	if err := cmp.Or(errLinks, errAddresses); err != nil {
+		return nil, fmt.Errorf("list interfaces: %w", err)
+	}
+	byLink := map[int][]netlink.Addr{}
+	for _, a := range addresses {
+		byLink[a.LinkIndex] = append(byLink[a.LinkIndex], a)
+	}
+	all := make([]iface, len(links))
+	for i, link := range links {
+		all[i] = iface{link.Attrs(), byLink[link.Attrs().Index]}
+	}
+	return all, nil
 }
 
 func (kernel) addVIP(vip netip.Addr) error {

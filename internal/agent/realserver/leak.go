@@ -9,12 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
-	"github.com/drover-lvs/drover/internal/sys/rtnl"
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
@@ -70,10 +68,11 @@ func (f *LeakFinder) arpRules() firewall.ARPRules {
 }
 
 func leaksDespite(rules firewall.ARPRules, vips []netip.Addr) ([]Leak, error) {
-	hidden, exposed, err := locate(vips, nil)
+	links, err := listInterfaces()
 	if err != nil {
 		return nil, err
 	}
+	hidden, exposed := locate(links, vips, nil)
 	exposed = slices.DeleteFunc(exposed, func(l Leak) bool {
 		vip := netip.MustParseAddr(l.VIPs) // locate names one
 		filtered, _ := rules.Hide(vip, l.Interfaces)
@@ -82,7 +81,7 @@ func leaksDespite(rules firewall.ARPRules, vips []netip.Addr) ([]Leak, error) {
 		}
 		return filtered
 	})
-	leaks, err := arpProblems(hidden, rules)
+	leaks, err := arpProblems(links, hidden, rules)
 	return append(exposed, leaks...), err
 }
 
@@ -96,25 +95,21 @@ func Exposed(vips []netip.Addr) []string {
 // exposedVIPs returns one sentence for each VIP on an interface that uses ARP. It skips Drover's tunnel devices, which the
 // argument ours names.
 func exposedVIPs(vips []netip.Addr, ours []string) ([]string, error) {
-	_, exposed, err := locate(vips, ours)
+	links, err := listInterfaces()
+	_, exposed := locate(links, vips, ours)
 	return sentences(exposed), err
 }
 
 // locate finds the VIPs on this machine. A VIP is hidden if it is on an interface without ARP, such as lo, or on one of
 // Drover's tunnel devices (ours). On any other interface it is exposed, and no sysctl can hide it.
-func locate(vips []netip.Addr, ours []string) (hidden []netip.Addr, exposed []Leak, err error) {
-	links, err := rtnl.Links()
-	if err != nil {
-		return nil, nil, fmt.Errorf("list interfaces: %w", err)
-	}
+func locate(links []iface, vips []netip.Addr, ours []string) (hidden []netip.Addr, exposed []Leak) {
 	for _, link := range links {
-		name := link.Attrs().Name
-		addresses, _ := rtnl.Addresses(link, netlink.FAMILY_ALL) // on an error the interface has gone
-		for _, a := range addresses {
+		name := link.Name
+		for _, a := range link.addresses {
 			ip, _ := netip.AddrFromSlice(a.IP)
 			switch ip = ip.Unmap(); {
 			case !slices.Contains(vips, ip):
-			case link.Attrs().RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) == 0 && !slices.Contains(ours, name):
+			case link.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) == 0 && !slices.Contains(ours, name):
 				exposed = append(exposed, Leak{
 					VIPs: ip.String(), Interfaces: name, Answers: true, Fix: fmt.Sprintf("ip address delete %v dev %s", a.IPNet, shell.Quote(name)),
 					what: fmt.Sprintf("%v is on %s too: this machine answers ARP for it, and takes the director's clients away", ip, name),
@@ -127,7 +122,7 @@ func locate(vips []netip.Addr, ours []string) (hidden []netip.Addr, exposed []Le
 	if len(exposed) > 0 && pins.HasDirector() { // a server that is a director too has to answer
 		exposed = nil
 	}
-	return hidden, exposed, nil
+	return hidden, exposed
 }
 
 // SysctlCommand returns the shell command that applies settings of the form NAME=VALUE.

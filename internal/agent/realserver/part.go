@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // How often the part checks for drift. Neighbours learn a VIP from this machine as soon as ARP is no longer suppressed,
@@ -67,8 +68,6 @@ func (p *part) wake() {
 // Run keeps the host in line with the Config until ctx ends. It then leaves the VIPs and tunnels in place, so clients
 // are served without the agent.
 func (p *part) Run(ctx context.Context) error {
-	ticks := time.NewTicker(quickCheckInterval)
-	defer ticks.Stop()
 	var rounds time.Time
 	for {
 		select {
@@ -78,8 +77,8 @@ func (p *part) Run(ctx context.Context) error {
 			if err := p.up(); err != nil {
 				return err
 			}
-		case now := <-ticks.C:
-			all := now.Sub(rounds) >= fullCheckInterval
+		case now := <-sleep.Tick(quickCheckInterval):
+			all := sleep.Elapsed(rounds, now, fullCheckInterval)
 			if all {
 				rounds = now
 			}

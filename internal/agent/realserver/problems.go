@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
-	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
 // Problems returns what makes the real server of the calling thread's network namespace lose or steal clients: ARP for a
@@ -28,7 +27,11 @@ func Problems(recordPath string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	leaks, err := arpProblems(vips, nil)
+	links, err := listInterfaces()
+	if err != nil {
+		return nil, err
+	}
+	leaks, err := arpProblems(links, vips, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -66,11 +69,11 @@ func unfiltered(vips []netip.Addr, rules firewall.ARPRules, device string, inAns
 	return exposed
 }
 
-func arpProblems(vips []netip.Addr, rules firewall.ARPRules) ([]Leak, error) {
+func arpProblems(links []iface, vips []netip.Addr, rules firewall.ARPRules) ([]Leak, error) {
 	var found []Leak
-	interfaces, err := arpInterfaces()
-	if err != nil || !slices.ContainsFunc(vips, netip.Addr.Is4) {
-		return nil, err
+	interfaces := arpInterfaces(links)
+	if !slices.ContainsFunc(vips, netip.Addr.Is4) {
+		return nil, nil
 	}
 	for _, leak := range arpLeaks {
 		var where, exposed []string
@@ -108,22 +111,14 @@ func arpProblems(vips []netip.Addr, rules firewall.ARPRules) ([]Leak, error) {
 }
 
 // arpInterfaces returns the interfaces that are up, speak ARP, and have an IPv4 address. The ports of a bridge have none.
-func arpInterfaces() ([]string, error) {
-	links, err := rtnl.Links()
-	if err != nil {
-		return nil, fmt.Errorf("list interfaces: %w", err)
-	}
-	var names []string
+func arpInterfaces(links []iface) (names []string) {
 	for _, link := range links {
-		a := link.Attrs()
-		if a.Flags&net.FlagUp == 0 || a.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) != 0 {
-			continue
-		}
-		if addresses, _ := rtnl.Addresses(link, netlink.FAMILY_V4); len(addresses) > 0 { // on an error it has gone
-			names = append(names, a.Name)
+		hasIPv4 := slices.ContainsFunc(link.addresses, func(a netlink.Addr) bool { return a.IP.To4() != nil })
+		if link.Flags&net.FlagUp != 0 && link.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) == 0 && hasIPv4 {
+			names = append(names, link.Name)
 		}
 	}
-	return names, nil
+	return names
 }
 
 func interfaceSysctl(device, name string) (int, error) {
