@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"reflect"
 	"strings"
-
-	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
 // An Op declares an API operation. The check of the caller's role, the audit entry and the OpenAPI description all come
@@ -22,7 +20,7 @@ type Op struct {
 	Limit    int64 // the maximum size of the body, in bytes; 0: 1 MiB
 }
 
-// A Route handles one method and path. Typed, Raw and Job create routes with the metadata for the OpenAPI description.
+// A Route handles one method and path. Typed and Raw create routes with the metadata for the OpenAPI description.
 type Route struct {
 	Pattern string // method and path, as http.ServeMux takes them
 	Change  bool   // it changes something, and is audited
@@ -81,18 +79,8 @@ func Raw[In, Out any](op Op, media string, do func(http.ResponseWriter, *http.Re
 	}
 }
 
-// JobMedia is the media type of the response that a long-running route streams (see Job): one JSON value a line.
+// JobMedia is the media type of the response that a long-running route streams: one JSON value a line.
 const JobMedia = "application/x-ndjson"
-
-// Job returns a route for a long operation. It streams progress reports and then the result, which Client.Follow reads.
-func Job[In, Out any](op Op, do func(context.Context, In, *progress.Meter) (Out, error)) Route {
-	return Raw[In, Out](op, JobMedia, func(w http.ResponseWriter, r *http.Request, in In) error {
-		return Stream(w, func(m *progress.Meter) (any, error) {
-			out, err := do(r.Context(), in, m)
-			return out, Failed(r.Context(), err)
-		})
-	})
-}
 
 // Answer writes an HTTP response with the given status, and v as its JSON body.
 func Answer(w http.ResponseWriter, status int, v any) {

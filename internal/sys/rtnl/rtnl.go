@@ -1,4 +1,4 @@
-// Package rtnl lists and watches the links, addresses, routes, rules and neighbours of the calling thread's network namespace.
+// Package rtnl lists the links, addresses and routes of the calling thread's network namespace, and watches for changes.
 //
 // The kernel marks a list as interrupted if something changed while it was read (NLM_F_DUMP_INTR, netlink(7)), and this package
 // then reads it again. An error means that the list is unknown, not that it is empty: keep the last state, and try again.
@@ -26,16 +26,6 @@ func Addresses(link netlink.Link, family int) ([]netlink.Addr, error) {
 // compared. Without RT_FILTER_TABLE, only the main routing table is listed.
 func Routes(family int, filter *netlink.Route, mask uint64) ([]netlink.Route, error) {
 	return Retry(func() ([]netlink.Route, error) { return netlink.RouteListFiltered(family, filter, mask) })
-}
-
-// Rules returns the routing rules.
-func Rules(family int) ([]netlink.Rule, error) {
-	return Retry(func() ([]netlink.Rule, error) { return netlink.RuleList(family) })
-}
-
-// Neighbours returns the neighbours on the link with this index, or on all links if that is 0.
-func Neighbours(index, family int) ([]netlink.Neigh, error) {
-	return Retry(func() ([]netlink.Neigh, error) { return netlink.NeighList(index, family) })
 }
 
 // Retry runs the netlink dump in list, and repeats it a limited number of times while the kernel reports that a concurrent
