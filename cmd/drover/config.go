@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/doctor"
@@ -83,7 +84,7 @@ var severityStyles = map[syntax.Severity]style{syntax.Note: faint, syntax.Warnin
 
 func checkConfig(ctx context.Context, env *environment, file string, o config.Options, strict, asJSON bool) error {
 	o.HasInterface, o.CheckProxy = config.HostInterfaces(), proxyconf.Check
-	c, findings, err := config.Load(file, o)
+	c, findings, err := parts.Load(file, o)
 	if err != nil {
 		return &exitError{config.StatusUnreadable, err}
 	}
@@ -156,7 +157,7 @@ func newConfigShow(env *environment) *cobra.Command {
 
 // loadToShow loads a keepalived.conf, and prints its warnings and errors to stderr.
 func loadToShow(env *environment, file, id string) (*config.Config, error) {
-	c, findings, err := config.Load(file, config.Options{ID: id})
+	c, findings, err := parts.Load(file, config.Options{ID: id})
 	if err != nil {
 		return nil, &exitError{config.StatusUnreadable, err}
 	}
@@ -204,6 +205,6 @@ func newConfigKeywords(env *environment) *cobra.Command {
 		Use:   "keywords",
 		Short: "List which keywords of keepalived.conf Drover supports",
 		Args:  noArgs,
-		RunE:  func(*cobra.Command, []string) error { return config.WriteKeywords(env.stdout) },
+		RunE:  func(*cobra.Command, []string) error { return parts.WriteKeywords(env.stdout) },
 	}
 }

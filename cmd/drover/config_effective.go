@@ -6,6 +6,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // showEffective prints a file with the servers that the running director has found. Without a file, it takes the director's.
@@ -20,7 +21,7 @@ func showEffective(ctx context.Context, env *environment, file, id string, asJSO
 	if err != nil {
 		return err
 	}
-	if len(c.Drover.Discover) > 0 {
+	if len(discoverconf.Of(c)) > 0 {
 		if askErr != nil {
 			return askErr
 		}

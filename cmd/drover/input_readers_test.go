@@ -17,6 +17,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -125,7 +126,7 @@ func opened(t *testing.T, file string) *os.File {
 
 // loadedText returns what `config show` prints for a file, or its first warning or error.
 func loadedText(file string) (any, error) {
-	c, findings, err := config.Load(file, config.Options{ID: "one"})
+	c, findings, err := parts.Load(file, config.Options{ID: "one"})
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -152,7 +153,7 @@ func labFromConfig(cfg *lab.Config, file string, mode *string, asked bool) error
 	if cfg.Directors > 1 {
 		options.ID = lab.Directors[0]
 	}
-	c, _, err := config.Load(path, options)
+	c, _, err := parts.Load(path, options)
 	if err != nil {
 		return &exitError{2, err}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/datapath/active"
@@ -55,7 +56,7 @@ func (p *migratePlan) askDoctor(ctx context.Context) {
 
 // readFile takes the director's interfaces from its file, and says what would undo the move.
 func (p *migratePlan) readFile(file string) {
-	if c, _, err := config.Load(file, config.Options{}); err == nil { // the doctor has reported an error
+	if c, _, err := parts.Load(file, config.Options{}); err == nil { // the doctor has reported an error
 		if p.interfaces = c.Drover.Interfaces; c.Drover.DataPath != "" && active.Kind(c.Drover.DataPath) != p.To {
 			p.Afterwards = append(p.Afterwards, fmt.Sprintf(`%s has "data_path %s". Remove that line, or the next boot undoes the move.`, file, c.Drover.DataPath))
 		}

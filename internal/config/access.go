@@ -27,7 +27,7 @@ func (a Access) String() string {
 	return "user " + a.Name + " " + a.Role
 }
 
-func (b *builder) readAccess(s *syntax.Statement) {
+func (b *Builder) readAccess(s *syntax.Statement) {
 	a, values := Access{Group: s.Keyword() == "api_group"}, s.Values()
 	if !a.Group && len(values) == 3 && values[2] == "delegate" {
 		a.Delegate, values = true, values[:2]

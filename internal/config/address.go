@@ -7,9 +7,9 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
-// parseAddress parses an IP address. Like keepalived, it ignores a prefix length, which people often copy from the
+// ParseAddress parses an IP address. Like keepalived, it ignores a prefix length, which people often copy from the
 // output of ip address.
-func parseAddress(text string) (netip.Addr, bool) {
+func ParseAddress(text string) (netip.Addr, bool) {
 	host, _, _ := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(host)
 	return a, err == nil
@@ -17,10 +17,10 @@ func parseAddress(text string) (netip.Addr, bool) {
 
 // address parses an IP address, and reports an error if it is invalid. Given a range, it warns and takes the first
 // address, as keepalived does.
-func (b *builder) address(s *syntax.Statement, text string) (netip.Addr, bool) {
-	a, ok := parseAddress(text)
+func (b *Builder) address(s *syntax.Statement, text string) (netip.Addr, bool) {
+	a, ok := ParseAddress(text)
 	if first, _, isRange := strings.Cut(text, "-"); !ok && isRange {
-		if a, ok = parseAddress(first); ok {
+		if a, ok = ParseAddress(first); ok {
 			b.Warn(s.At, s.Keyword(), "%q: expected one IP address: of the range only %s is used", text, a)
 		}
 	}
@@ -30,9 +30,9 @@ func (b *builder) address(s *syntax.Statement, text string) (netip.Addr, bool) {
 	return a, ok
 }
 
-// multicast reads a multicast address.
-func (b *builder) multicast(s *syntax.Statement, text string) (netip.Addr, bool) {
-	a, ok := parseAddress(text)
+// Multicast reads a multicast address.
+func (b *Builder) Multicast(s *syntax.Statement, text string) (netip.Addr, bool) {
+	a, ok := ParseAddress(text)
 	if !ok || !a.IsMulticast() {
 		b.Errorf(s, "%q: expected a multicast address", text)
 		return a, false
@@ -41,7 +41,7 @@ func (b *builder) multicast(s *syntax.Statement, text string) (netip.Addr, bool)
 }
 
 // endpoint parses "ADDRESS [PORT]", starting at word i of the statement.
-func (b *builder) endpoint(s *syntax.Statement, i int) (netip.AddrPort, bool) {
+func (b *Builder) endpoint(s *syntax.Statement, i int) (netip.AddrPort, bool) {
 	if len(s.Words) <= i {
 		b.Errorf(s, "expected an address, and a port")
 		return netip.AddrPort{}, false
@@ -52,7 +52,7 @@ func (b *builder) endpoint(s *syntax.Statement, i int) (netip.AddrPort, bool) {
 	}
 	port := 0
 	if len(s.Words) > i+1 {
-		if port, ok = b.numberIn(s, s.Words[i+1], 0, 65535); !ok {
+		if port, ok = b.NumberIn(s, s.Words[i+1], 0, 65535); !ok {
 			return netip.AddrPort{}, false
 		}
 	}
@@ -60,7 +60,7 @@ func (b *builder) endpoint(s *syntax.Statement, i int) (netip.AddrPort, bool) {
 }
 
 // prefix parses "ADDRESS[/LENGTH]". A missing or invalid length means a single host.
-func (b *builder) prefix(s *syntax.Statement, text string) (netip.Prefix, bool) {
+func (b *Builder) prefix(s *syntax.Statement, text string) (netip.Prefix, bool) {
 	host, length, cut := strings.Cut(text, "/")
 	a, err := netip.ParseAddr(host)
 	if err != nil {
@@ -69,7 +69,7 @@ func (b *builder) prefix(s *syntax.Statement, text string) (netip.Prefix, bool) 
 	}
 	bits := a.BitLen()
 	if cut {
-		if n, ok := b.numberIn(s, length, 0, a.BitLen()); ok {
+		if n, ok := b.NumberIn(s, length, 0, a.BitLen()); ok {
 			bits = n
 		}
 	}

@@ -13,12 +13,12 @@ import (
 const maxAllowed = 4096
 
 var allowRows = []row{
-	{"allow", Acted, "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", showsMistakes((*builder).readAllow)},
+	{"allow", Acted, "Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept", showErrors((*Builder).readAllow)},
 }
 
 // findLostAllow restricts a virtual server whose allow is misspelt, follows another keyword on its line, or has slipped into an
 // inner block. Such words are otherwise ignored, and the service would be open to all.
-func (b *builder) findLostAllow(block []syntax.Statement, inner bool) {
+func (b *Builder) findLostAllow(block []syntax.Statement, inner bool) {
 	for i := range block {
 		s := &block[i]
 		words := slices.Concat(strings.SplitN(s.Words[0], "=", 2), s.Words[1:])
@@ -31,7 +31,7 @@ func (b *builder) findLostAllow(block []syntax.Statement, inner bool) {
 				continue
 			}
 			if _, err := syntax.ParseNetwork(words[n+1]); err == nil {
-				virtual(b).Restricted, b.steering = true, append(b.steering, s)
+				virtual(b).Restricted, b.inStatus = true, append(b.inStatus, s)
 				b.Errorf(s, "these clients are refused: expected allow at the start of a line of the virtual server")
 			}
 		}
@@ -43,7 +43,7 @@ func resemblesAllow(word string) bool {
 	return strings.HasPrefix(word, "allow") || len(word) <= len("allowed") && english.TypoDistance(word, "allow") <= 2
 }
 
-func (b *builder) readAllow(s *syntax.Statement) {
+func (b *Builder) readAllow(s *syntax.Statement) {
 	v := virtual(b)
 	v.Restricted = true // also if the line is wrong
 	networks, err := s.Networks()
@@ -51,7 +51,7 @@ func (b *builder) readAllow(s *syntax.Statement) {
 		b.Errorf(s, "%v", err)
 	}
 	for _, p := range networks {
-		if !slices.Contains(v.Allow, p) && b.hasRoom(s, len(v.Allow), maxAllowed, "networks") {
+		if !slices.Contains(v.Allow, p) && b.HasRoom(s, len(v.Allow), maxAllowed, "networks") {
 			v.Allow = append(v.Allow, p)
 		}
 	}
@@ -63,12 +63,12 @@ func (v *VirtualServer) AllowedAt(vip netip.Addr) []netip.Prefix {
 }
 
 // finishAllow leaves out each virtual server whose allow lines could not be enforced. On ip_vs, the rules of no_accept do that.
-func (b *builder) finishAllow() {
-	b.config.VirtualServers = slices.DeleteFunc(b.config.VirtualServers, func(v VirtualServer) bool {
+func (b *Builder) finishAllow() {
+	b.Config.VirtualServers = slices.DeleteFunc(b.Config.VirtualServers, func(v VirtualServer) bool {
 		for _, k := range v.Services {
-			if v.Restricted && (k.Addr.Port() == 0 || !b.config.VRRP.Filters(k.Addr.Addr())) {
+			if v.Restricted && (k.Addr.Port() == 0 || !b.Config.VRRP.Filters(k.Addr.Addr())) {
 				b.ErrorAt(v.At, "allow", "%s is not loaded: it needs a port, and a VIP of a vrrp_instance with no_accept", v.Name)
-				b.config.LeftOut = append(b.config.LeftOut, LeftOut{syntax.Finding{At: v.At, Severity: syntax.Error, Keyword: "allow", Reason: "its allow lines need a port and no_accept"}, v.Name, ""})
+				b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{syntax.Finding{At: v.At, Severity: syntax.Error, Keyword: "allow", Reason: "its allow lines need a port and no_accept"}, v.Name, ""})
 				return true
 			}
 			if len(v.Allow) > 0 && len(v.AllowedAt(k.Addr.Addr())) == 0 {

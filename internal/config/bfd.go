@@ -32,42 +32,42 @@ const (
 	maxBFDInterval = math.MaxUint32 / 1000 // ms
 )
 
-func bfd(b *builder) *BFD { return b.bfd }
+func bfd(b *Builder) *BFD { return b.bfd }
 
 var bfdBlock = &blockKind{name: "bfd_instance", rows: []row{
-	{"neighbor_ip neighbour_ip", Acted, "", func(b *builder, s *syntax.Statement) {
-		if a, ok := b.address(s, b.text(s)); ok {
+	{"neighbor_ip neighbour_ip", Acted, "", func(b *Builder, s *syntax.Statement) {
+		if a, ok := b.address(s, b.Text(s)); ok {
 			bfd(b).Neighbour = a
 		} else {
 			b.badBFD = true
 		}
 	}},
-	{"source_ip", Acted, "source address of our packets; by default that of the route", func(b *builder, s *syntax.Statement) {
-		if a, ok := b.address(s, b.text(s)); ok {
+	{"source_ip", Acted, "source address of our packets; by default that of the route", func(b *Builder, s *syntax.Statement) {
+		if a, ok := b.address(s, b.Text(s)); ok {
 			bfd(b).Source = a
 		}
 	}},
-	{"min_rx", Acted, "shortest interval in ms at which the neighbour may send; 10 by default", milliseconds(1, func(b *builder) *time.Duration { return &bfd(b).MinRx })},
-	{"min_tx", Acted, "interval of our packets in ms; 10 by default", milliseconds(1, func(b *builder) *time.Duration { return &bfd(b).MinTx })},
-	{"idle_tx", Acted, "interval of our packets in ms while the session is down; 1000 by default, and at least", milliseconds(1000, func(b *builder) *time.Duration { return &bfd(b).IdleTx })},
-	{"multiplier", Acted, "number of intervals without a packet until the neighbour counts as down; 5 by default", integer(1, 255, func(b *builder) *int { return &bfd(b).Multiplier })},
-	{"passive", Acted, "send nothing before the neighbour does", setTrue(func(b *builder) *bool { return &bfd(b).Passive })},
-	{"ttl hoplimit", Acted, "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", integer(1, 255, func(b *builder) *int { return &bfd(b).TTL })},
-	{"max_hops", Acted, "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", integer(-1, 255, func(b *builder) *int { return &bfd(b).MaxHops })},
-	{"multihop", Acted, "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", storeBool(func(b *builder) *bool { return &bfd(b).Multihop })},
-	{"weight", Acted, "N [reverse]: of track_bfd without one", func(b *builder, s *syntax.Statement) {
+	{"min_rx", Acted, "shortest interval in ms at which the neighbour may send; 10 by default", milliseconds(1, func(b *Builder) *time.Duration { return &bfd(b).MinRx })},
+	{"min_tx", Acted, "interval of our packets in ms; 10 by default", milliseconds(1, func(b *Builder) *time.Duration { return &bfd(b).MinTx })},
+	{"idle_tx", Acted, "interval of our packets in ms while the session is down; 1000 by default, and at least", milliseconds(1000, func(b *Builder) *time.Duration { return &bfd(b).IdleTx })},
+	{"multiplier", Acted, "number of intervals without a packet until the neighbour counts as down; 5 by default", Integer(1, 255, func(b *Builder) *int { return &bfd(b).Multiplier })},
+	{"passive", Acted, "send nothing before the neighbour does", setTrue(func(b *Builder) *bool { return &bfd(b).Passive })},
+	{"ttl hoplimit", Acted, "TTL of our packets; 255 by default, but 64 with IPv6, where routers expect 255", Integer(1, 255, func(b *Builder) *int { return &bfd(b).TTL })},
+	{"max_hops", Acted, "how many routers the neighbour's packets may pass; 0 by default, -1 and 255 allow any number", Integer(-1, 255, func(b *Builder) *int { return &bfd(b).MaxHops })},
+	{"multihop", Acted, "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too", StoreBool(func(b *Builder) *bool { return &bfd(b).Multihop })},
+	{"weight", Acted, "N [reverse]: of track_bfd without one", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.weight(s, s.Values(), 253); ok {
 			bfd(b).Weight, bfd(b).Reverse = n, reverse
 		}
 	}},
-	{"vrrp", Acted, "only for track_bfd; without vrrp and checker, the session is for both", setTrue(func(b *builder) *bool { return &bfd(b).ForVRRP })},
-	{"checker", Acted, "for BFD_CHECK", setTrue(func(b *builder) *bool { return &bfd(b).ForServers })},
+	{"vrrp", Acted, "only for track_bfd; without vrrp and checker, the session is for both", setTrue(func(b *Builder) *bool { return &bfd(b).ForVRRP })},
+	{"checker", Acted, "for BFD_CHECK", setTrue(func(b *Builder) *bool { return &bfd(b).ForServers })},
 }}
 
 // milliseconds returns a readFunc for a time in milliseconds, with up to three decimals.
-func milliseconds(least float64, at func(*builder) *time.Duration) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		text := b.text(s)
+func milliseconds(least float64, at func(*Builder) *time.Duration) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		text := b.Text(s)
 		if text == "" {
 			return
 		}
@@ -80,8 +80,8 @@ func milliseconds(least float64, at func(*builder) *time.Duration) readFunc {
 	}
 }
 
-func (b *builder) readBFD(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readBFD(s *syntax.Statement) {
+	name := b.Text(s)
 	switch {
 	case name == "":
 		return
@@ -90,7 +90,7 @@ func (b *builder) readBFD(s *syntax.Statement) {
 		isKnown := func(s syntax.Statement) bool { return bfdBlock.find(s.Keyword()) != nil }
 		b.walk(bfdBlock, slices.DeleteFunc(slices.Clone(s.Block), isKnown)) // keepalived still reports unknown keywords
 		return
-	case slices.ContainsFunc(b.config.BFD, func(x BFD) bool { return x.Name == name }):
+	case slices.ContainsFunc(b.Config.BFD, func(x BFD) bool { return x.Name == name }):
 		b.Errorf(s, "%s is already defined: this one is ignored", name)
 		return
 	case b.bfds[name] != nil:
@@ -102,13 +102,13 @@ func (b *builder) readBFD(s *syntax.Statement) {
 	b.enter(bfdBlock, s)
 	b.bfds[name] = b.bfd // even if it is unusable: its trackers then see it as down, as in keepalived
 	if b.finishBFD(s) {
-		b.config.BFD = append(b.config.BFD, *b.bfd)
+		b.Config.BFD = append(b.Config.BFD, *b.bfd)
 	}
 	b.bfd = nil
 }
 
 // finishBFD applies the defaults to the current bfd_instance, and reports whether it is usable.
-func (b *builder) finishBFD(s *syntax.Statement) bool {
+func (b *Builder) finishBFD(s *syntax.Statement) bool {
 	x := b.bfd
 	if !x.ForVRRP && !x.ForServers {
 		x.ForVRRP, x.ForServers = true, true
@@ -129,7 +129,7 @@ func (b *builder) finishBFD(s *syntax.Statement) bool {
 		b.Errorf(s, "%s has no neighbor_ip: it is ignored", x.Name)
 	case x.Source.IsValid() && x.Source.Is4() != x.Neighbour.Is4():
 		b.Errorf(s, "%s: source_ip %s and neighbor_ip %s have different address families: it is ignored", x.Name, x.Source, x.Neighbour)
-	case slices.ContainsFunc(b.config.BFD, x.clashes):
+	case slices.ContainsFunc(b.Config.BFD, x.clashes):
 		b.Errorf(s, "%s: another bfd_instance has the same addresses: this one is ignored", x.Name)
 	default:
 		if x.MaxHops > x.TTL {
@@ -147,24 +147,36 @@ func (b *builder) finishBFD(s *syntax.Statement) bool {
 	return false
 }
 
+// AddBFD returns the name of the session for x's addresses. If the file has none, it adds x under a name that is free.
+func (b *Builder) AddBFD(x BFD) string {
+	if i := slices.IndexFunc(b.Config.BFD, x.clashes); i >= 0 {
+		return b.Config.BFD[i].Name
+	}
+	for b.bfds[x.Name] != nil {
+		x.Name += "+"
+	}
+	b.Config.BFD = append(b.Config.BFD, x)
+	return x.Name
+}
+
 // clashes reports whether two sessions have addresses so alike that a neighbour's first packet could belong to either.
 func (x *BFD) clashes(other BFD) bool {
 	return x.Neighbour == other.Neighbour && x.Multihop == other.Multihop && (!x.Source.IsValid() || !other.Source.IsValid() || x.Source == other.Source)
 }
 
-func (p *sectionWriter) bfd(x *BFD) {
-	p.block("BFD", x.Name, func() {
-		p.value("neighbour", x.Neighbour.String())
+func (p *Writer) bfd(x *BFD) {
+	p.Block("BFD", x.Name, func() {
+		p.Value("neighbour", x.Neighbour.String())
 		if x.Source.IsValid() {
-			p.value("source", x.Source.String())
+			p.Value("source", x.Source.String())
 		}
-		p.value("least interval heard", x.MinRx)
-		p.value("interval", x.MinTx)
-		p.value("interval while down", x.IdleTx)
-		p.value("multiplier", x.Multiplier)
-		p.value("passive", x.Passive)
-		p.value("multihop", x.Multihop)
-		p.value("TTL", x.TTL)
-		p.value("hops at most", x.MaxHops)
+		p.Value("least interval heard", x.MinRx)
+		p.Value("interval", x.MinTx)
+		p.Value("interval while down", x.IdleTx)
+		p.Value("multiplier", x.Multiplier)
+		p.Value("passive", x.Passive)
+		p.Value("multihop", x.Multihop)
+		p.Value("TTL", x.TTL)
+		p.Value("hops at most", x.MaxHops)
 	})
 }

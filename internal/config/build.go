@@ -15,6 +15,8 @@ import (
 type Options struct {
 	ID    string         // -i: the lines that begin with @ID are read
 	Watch syntax.Watcher // may be nil
+	// Parts are Drover's own blocks. Any other is an unknown keyword, so the program calls parts.Load, which sets them.
+	Parts []*Part
 	// HasInterface reports whether the machine has an interface. If it is nil, Load does not check interface names.
 	HasInterface func(name string) bool
 	// CheckProxy returns the findings of the blocks of "drover proxy". If it is nil, Load accepts them unread.
@@ -28,11 +30,12 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	if err != nil {
 		return nil, findings, err
 	}
-	b := &builder{config: &Config{File: file}, groups: map[string]*group{}, files: map[string]*trackFile{}, bfds: map[string]*BFD{}, marks: map[uint32]bool{}, secured: map[string]error{}}
+	b := &Builder{Config: &Config{File: file, parts: o.Parts}, groups: map[string]*group{}, files: map[string]*trackFile{}, bfds: map[string]*BFD{}, marks: map[uint32]bool{}, secured: map[string]error{}}
 	b.Findings = findings
-	b.config.Global = defaultGlobal()
-	b.config.VRRP.Defaults = defaultVRRP()
-	b.config.written = makeNamesReadable(statements)
+	b.Config.Global = defaultGlobal()
+	b.Config.VRRP.Defaults = defaultVRRP()
+	b.Config.written = makeNamesReadable(statements)
+	b.beginParts(o.Parts)
 	b.walk(rootBlock, statements)
 	if err := b.Err(); err != nil {
 		return nil, nil, err
@@ -57,21 +60,27 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	slices.SortStableFunc(b.Findings, func(x, y syntax.Finding) int {
 		return cmp.Or(cmp.Compare(files[x.At.File], files[y.At.File]), cmp.Compare(x.At.Line, y.At.Line))
 	})
-	return b.config, b.Findings, nil
+	return b.Config, b.Findings, nil
 }
 
-// A builder turns statements into a Config. It tracks the currently open blocks, and what can be resolved only at the
-// end of the file.
-type builder struct {
+// A Builder turns statements into a Config. It tracks the currently open blocks, and what can be resolved only at the
+// end of the file. Its exported members serve the parts.
+type Builder struct {
 	syntax.Report
-	config *Config
+	Config *Config
+
+	// A part sets these while it reads its block. They change how virtual servers are finished.
+	HasLoadReports   bool // weight_by_load can work
+	SyncsConnections bool // so lvs_sync_daemon need not carry them
+	ChoosesScheduler bool // the part, and not the Builder, warns of a missing lvs_sched
+
+	drover *blockKind // with the keywords of the parts
+	parts  []PartBuilder
 
 	virtual     *virtualBuild
 	real        *realBuild
 	check       *checkBuild
-	discover    *Discover
 	url         *urlBuild
-	zone        *zoneBuild
 	file        *trackFile
 	servers     []*virtualBuild
 	groups      map[string]*group
@@ -89,11 +98,11 @@ type builder struct {
 	at          *blockKind              // the kind of the current block
 	merged      map[string]syntax.Given // see givenIn
 	proxy       []syntax.Statement      // the blocks of "drover proxy"
-	steering    []*syntax.Statement     // see showsMistakes
+	inStatus    []*syntax.Statement     // see showErrors
 }
 
 // walk reads the statements of a block.
-func (b *builder) walk(kind *blockKind, statements []syntax.Statement) {
+func (b *Builder) walk(kind *blockKind, statements []syntax.Statement) {
 	was := b.at
 	b.at = kind
 	defer func() { b.at = was }()
@@ -130,7 +139,7 @@ func (b *builder) walk(kind *blockKind, statements []syntax.Statement) {
 
 // enter reads the block of a statement. A missing brace is reported, and the block counts as empty. keepalived instead
 // takes the following lines as its content, up to the brace that was meant to close the enclosing block.
-func (b *builder) enter(kind *blockKind, s *syntax.Statement) {
+func (b *Builder) enter(kind *blockKind, s *syntax.Statement) {
 	if !s.HasBlock {
 		b.Errorf(s, "expected { after it: Drover takes the block as empty, keepalived takes the following lines as its content")
 	}
@@ -138,20 +147,20 @@ func (b *builder) enter(kind *blockKind, s *syntax.Statement) {
 }
 
 // where returns " in BLOCK" for the current block, for messages. It returns "" at the top level.
-func (b *builder) where() string {
+func (b *Builder) where() string {
 	if b.at == nil || b.at.name == "" {
 		return ""
 	}
 	return " in " + b.at.name
 }
 
-func (b *builder) report(s *syntax.Statement, severity syntax.Severity, reason, suggestion string) {
+func (b *Builder) report(s *syntax.Statement, severity syntax.Severity, reason, suggestion string) {
 	b.Add(syntax.Finding{At: s.At, Severity: severity, Keyword: s.Keyword(), Reason: reason, Suggestion: suggestion})
 }
 
 // opens returns a readFunc that reads a statement's block as the given kind.
 func opens(kind *blockKind) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
 		if !s.HasBlock {
 			b.Errorf(s, "expected a block { ... }")
 			return
@@ -177,10 +186,10 @@ func init() { // avoids an initialization cycle: the tables refer to each other 
 }
 
 var rootRows = []row{
-	{"global_defs", Acted, "", func(b *builder, s *syntax.Statement) { opens(globalBlock)(b, s) }},
-	{"virtual_server_group", Acted, "", (*builder).readGroup},
-	{"virtual_server", Acted, "", (*builder).readVirtual},
-	{"SSL", Acted, "certificates for SSL_GET", (*builder).readSSL},
+	{"global_defs", Acted, "", func(b *Builder, s *syntax.Statement) { opens(globalBlock)(b, s) }},
+	{"virtual_server_group", Acted, "", (*Builder).readGroup},
+	{"virtual_server", Acted, "", (*Builder).readVirtual},
+	{"SSL", Acted, "certificates for SSL_GET", (*Builder).readSSL},
 	{"net_namespace", Noted, "start the director in the network namespace instead: ip netns exec NAME drover director", nil},
 	{"net_namespace_ipvs", Noted, "the director works in the network namespace that it is started in", nil},
 	{"namespace_with_ipsets", Noted, "no ipsets are used", nil},
@@ -191,7 +200,7 @@ var rootRows = []row{
 	{"linkbeat_interfaces", Noted, "links are watched by netlink", nil},
 	{"checker", Noted, "there is one process", nil},
 	{"vrrp", Noted, "there is one process", nil},
-	{"track_file vrrp_track_file", Acted, "for FILE_CHECK and VRRP", (*builder).readTrackFile},
+	{"track_file vrrp_track_file", Acted, "for FILE_CHECK and VRRP", (*Builder).readTrackFile},
 	{"random_seed", Noted, "random numbers need no seed", nil},
 	{"include_check", Noted, "use includer, includem, includew, includeb and includea to say which files must exist", nil},
 	{"data_use_instance json_version state_dump_file stats_dump_file json_dump_file debug umask fork_delay timer_expired_backup thread_timer_expired reload_file reload_repeat reload_time_file reload_check_config config_save_dir", Noted, "it applies only to keepalived's own processes", nil},

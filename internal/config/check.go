@@ -34,21 +34,21 @@ type checkBuild struct {
 	invalid bool          // it is unusable
 }
 
-func check(b *builder) *checkBuild { return b.check }
+func check(b *Builder) *checkBuild { return b.check }
 
 // connectRows are the keywords that all checks with a network connection share.
 var connectRows = slices.Concat([]row{
-	{"connect_ip", Acted, "", func(b *builder, s *syntax.Statement) {
-		a, ok := b.address(s, b.text(s))
+	{"connect_ip", Acted, "", func(b *Builder, s *syntax.Statement) {
+		a, ok := b.address(s, b.Text(s))
 		if from := check(b).bind; ok && from.IsValid() && from.Is4() != a.Is4() {
 			b.Errorf(s, "%s: it is of another family than bindto: it is ignored", a)
 		} else if ok {
 			check(b).ip = a
 		}
 	}},
-	{"connect_port", Acted, "", integer(1, 65535, func(b *builder) *int { return &check(b).port })},
-	{"bindto", Acted, "", func(b *builder, s *syntax.Statement) {
-		a, ok := b.address(s, b.text(s))
+	{"connect_port", Acted, "", Integer(1, 65535, func(b *Builder) *int { return &check(b).port })},
+	{"bindto", Acted, "", func(b *Builder, s *syntax.Statement) {
+		a, ok := b.address(s, b.Text(s))
 		to := check(b).ip
 		if !to.IsValid() {
 			to = b.real.addr.Addr()
@@ -59,18 +59,18 @@ var connectRows = slices.Concat([]row{
 			check(b).bind = a
 		}
 	}},
-	{"bind_if", Acted, "", func(b *builder, s *syntax.Statement) {
-		if name := b.text(s); len(name) > maxInterface {
+	{"bind_if", Acted, "", func(b *Builder, s *syntax.Statement) {
+		if name := b.Text(s); len(name) > maxInterface {
 			b.Errorf(s, "%q: expected the name of an interface, %d letters at most", name, maxInterface)
 		} else if name != "" {
 			check(b).Interface = name
 		}
 	}},
-	{"bind_port", Acted, "", integer(1, 65535, func(b *builder) *int { return &check(b).from })},
-	{"fwmark", Acted, "the mark of the check's own packets", integer(0, math.MaxUint32, func(b *builder) *int { return &check(b).mark })},
+	{"bind_port", Acted, "", Integer(1, 65535, func(b *Builder) *int { return &check(b).from })},
+	{"fwmark", Acted, "the mark of the check's own packets", Integer(0, math.MaxUint32, func(b *Builder) *int { return &check(b).mark })},
 }, timingRows)
 
-var timingRows = settingRows(0, func(b *builder) *settings { return &check(b).settings })
+var timingRows = settingRows(0, func(b *Builder) *settings { return &check(b).settings })
 
 // checkRows are the keywords that add a health check to a real server.
 var checkRows = []row{
@@ -96,7 +96,7 @@ var checkRows = []row{
 
 // checkReader returns the readFunc for the block of one kind of check.
 func checkReader(kind checker.Kind, block *blockKind) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: kind}, at: s.At}
 		switch kind {
 		case checker.KindHTTP, checker.KindSSL:
@@ -118,7 +118,7 @@ func checkReader(kind checker.Kind, block *blockKind) readFunc {
 	}
 }
 
-func (b *builder) readCheck(s *syntax.Statement, c *checkBuild, block *blockKind) {
+func (b *Builder) readCheck(s *syntax.Statement, c *checkBuild, block *blockKind) {
 	b.check = c
 	b.enter(block, s)
 	b.check = nil
@@ -137,7 +137,7 @@ func (b *builder) readCheck(s *syntax.Statement, c *checkBuild, block *blockKind
 
 // readHost reads a host block of SMTP_CHECK, which adds an address to check. It inherits the settings that it does not
 // set itself.
-func (b *builder) readHost(s *syntax.Statement) {
+func (b *Builder) readHost(s *syntax.Statement) {
 	around := b.check
 	b.check = &checkBuild{Check: around.Check, at: s.At}
 	b.enter(b.at, s)
@@ -146,7 +146,7 @@ func (b *builder) readHost(s *syntax.Statement) {
 }
 
 // complete reports whether a check has everything that it needs, and reports an error if not.
-func (b *builder) complete(s *syntax.Statement, c *checkBuild) bool {
+func (b *Builder) complete(s *syntax.Statement, c *checkBuild) bool {
 	switch {
 	case c.HTTP != nil && len(c.HTTP.URLs) == 0:
 		b.Errorf(s, "no url: the check is ignored")
@@ -169,20 +169,20 @@ func (b *builder) complete(s *syntax.Statement, c *checkBuild) bool {
 
 // finishCheck builds the final check, with the defaults and the settings that it inherits from its real and virtual
 // server. It returns false if the check must be dropped.
-func (b *builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr netip.AddrPort) (checker.Check, bool) {
+func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr netip.AddrPort) (checker.Check, bool) {
 	s := c.settings.or(r.settings).or(v.settings)
 	check := c.Check
 	if check.Kind == checker.KindBFD {
-		check.StartDown = *orElse(s.alpha, ptr(false))
+		check.StartDown = *orElse(s.alpha, new(false))
 		return check, true
 	}
-	check.Delay = *orElse(s.delay, ptr(defaultDelay))
+	check.Delay = *orElse(s.delay, new(defaultDelay))
 	retry, retryDelay := defaultRetry(check.Kind, check.Delay)
-	check.Timing.Timeout = *orElse(s.timeout, ptr(defaultTimeout))
-	check.Warmup = *orElse(s.warmup, ptr(check.Delay))
+	check.Timing.Timeout = *orElse(s.timeout, new(defaultTimeout))
+	check.Warmup = *orElse(s.warmup, new(check.Delay))
 	check.Retry, check.RetryDelay = *orElse(s.retry, &retry), *orElse(s.retryDelay, &retryDelay)
-	check.StartDown = *orElse(s.alpha, ptr(false))
-	check.LogAll = *orElse(s.logAll, &b.config.Global.LogAllFailures)
+	check.StartDown = *orElse(s.alpha, new(false))
+	check.LogAll = *orElse(s.logAll, &b.Config.Global.LogAllFailures)
 	check.Addr = addr
 	if c.ip.IsValid() {
 		check.Addr = netip.AddrPortFrom(c.ip, addr.Port())
@@ -204,7 +204,7 @@ func (b *builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 	if check.Role() != nil {
 		finishRole(c, &check, r, v)
 	}
-	if *orElse(s.via, ptr(false)) {
+	if *orElse(s.via, new(false)) {
 		b.viaVIP(c, &check, r, v)
 	}
 	check.ProxyHeader = v.wantsProxyHeader(r, &check)
@@ -212,7 +212,7 @@ func (b *builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 }
 
 func (c *checkBuild) raw() checkRaw {
-	raw := checkRaw{logAll: *orElse(c.logAll, ptr(false)), host: c.virtualHost, hasPort: c.port > 0}
+	raw := checkRaw{logAll: *orElse(c.logAll, new(false)), host: c.virtualHost, hasPort: c.port > 0}
 	if c.Misc != nil {
 		raw.timeout = c.Misc.Timeout
 	}
@@ -221,7 +221,7 @@ func (c *checkBuild) raw() checkRaw {
 
 // viaVIP implements check_via vip: it makes a check connect to the VIP instead of the server. The check's packets carry
 // a firewall mark whose service has only this server, so the data path forwards them to that server.
-func (b *builder) viaVIP(c *checkBuild, check *checker.Check, r *realBuild, v *virtualBuild) {
+func (b *Builder) viaVIP(c *checkBuild, check *checker.Check, r *realBuild, v *virtualBuild) {
 	key := v.Services[0]
 	switch {
 	case r.Destination.Forwarding == lvs.FullNAT:
@@ -255,7 +255,7 @@ const (
 
 // viaMark allocates the firewall mark that steers "check_via vip" health checks to the named real server. The mark is a hash
 // of the name, so it stays the same across reloads and restarts unless two names collide.
-func (b *builder) viaMark(name string) uint32 {
+func (b *Builder) viaMark(name string) uint32 {
 	h := fnv.New32a()
 	h.Write([]byte(name)) //nolint:errcheck // it never fails
 	for n := h.Sum32(); ; n++ {
@@ -267,7 +267,7 @@ func (b *builder) viaMark(name string) uint32 {
 	}
 }
 
-func (b *builder) finishKind(c *checkBuild, check *checker.Check, s settings) bool {
+func (b *Builder) finishKind(c *checkBuild, check *checker.Check, s settings) bool {
 	switch {
 	case check.HTTP != nil:
 		h := *check.HTTP
@@ -282,7 +282,7 @@ func (b *builder) finishKind(c *checkBuild, check *checker.Check, s settings) bo
 			m.Timeout = check.Delay
 		}
 		if m.User == "" {
-			m.User, m.Group = b.config.Global.ScriptUser, b.config.Global.ScriptGroup
+			m.User, m.Group = b.Config.Global.ScriptUser, b.Config.Global.ScriptGroup
 		}
 		check.Misc = &m
 		return b.validateProgram(c.at, check)
@@ -323,11 +323,9 @@ func defaultRetry(kind checker.Kind, delay time.Duration) (times int, after time
 	return 1, time.Second
 }
 
-func ptr[T any](v T) *T { return &v }
-
 // validateProgram handles a MISC_CHECK whose program is missing or unsafe, and reports whether to keep the check. As in
 // keepalived, the server keeps its initial state: up, or down with alpha.
-func (b *builder) validateProgram(at syntax.Position, check *checker.Check) bool {
+func (b *Builder) validateProgram(at syntax.Position, check *checker.Check) bool {
 	m := check.Misc
 	if _, err := exec.LookPath(m.Command[0]); err != nil && !strings.HasPrefix(m.Command[0], "<") {
 		m.Refused = m.Command[0] + " can't be run"

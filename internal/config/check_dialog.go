@@ -14,7 +14,7 @@ import (
 )
 
 // warnDialog warns if a protocol check tests less than its block says, or can never pass.
-func (b *builder) warnDialog(s *syntax.Statement, d *checker.Dialog) {
+func (b *Builder) warnDialog(s *syntax.Statement, d *checker.Dialog) {
 	for _, reason := range []string{unusedInDialog(d), unsendableRequest(d), unmatchableReceive(d)} {
 		if reason != "" {
 			b.Add(s.Advise(reason))

@@ -15,28 +15,28 @@ import (
 type urlBuild struct{ checker.URL }
 
 var httpBlock = &blockKind{name: "HTTP_GET", rows: slices.Concat([]row{
-	{"url", Acted, "", (*builder).readURL},
-	{"http_protocol", Acted, "", func(b *builder, s *syntax.Statement) {
-		version := checker.Version(strings.ToUpper(b.text(s)))
+	{"url", Acted, "", (*Builder).readURL},
+	{"http_protocol", Acted, "", func(b *Builder, s *syntax.Statement) {
+		version := checker.Version(strings.ToUpper(b.Text(s)))
 		if !slices.Contains([]checker.Version{checker.HTTP10, checker.HTTP11, checker.HTTP10C, checker.HTTP10K, checker.HTTP11K}, version) {
 			b.Errorf(s, "%q: expected 1.0, 1.0C, 1.0K, 1.1 or 1.1K", version)
 			return
 		}
 		check(b).HTTP.Version = version
 	}},
-	{"fast_recovery", Noted, "Drover requests all URLs in each round", storeBool(func(b *builder) *bool { return &check(b).HTTP.FastRecovery })},
-	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &check(b).settings.virtualHost })},
-	{"enable_sni", Acted, "", storeBool(func(b *builder) *bool { return &check(b).HTTP.SNI })},
-	{"sni_name", Acted, "", func(b *builder, s *syntax.Statement) {
-		check(b).HTTP.SNI, check(b).HTTP.SNIName = true, b.text(s)
+	{"fast_recovery", Noted, "Drover requests all URLs in each round", StoreBool(func(b *Builder) *bool { return &check(b).HTTP.FastRecovery })},
+	{"virtualhost", Acted, "", storeText(func(b *Builder) *string { return &check(b).settings.virtualHost })},
+	{"enable_sni", Acted, "", StoreBool(func(b *Builder) *bool { return &check(b).HTTP.SNI })},
+	{"sni_name", Acted, "", func(b *Builder, s *syntax.Statement) {
+		check(b).HTTP.SNI, check(b).HTTP.SNIName = true, b.Text(s)
 	}},
-	{"tls_compliant", Acted, "", storeBool(func(b *builder) *bool { return &check(b).HTTP.TLSCompliant })},
+	{"tls_compliant", Acted, "", StoreBool(func(b *Builder) *bool { return &check(b).HTTP.TLSCompliant })},
 }, connectRows)}
 
 var urlBlock = &blockKind{name: "url", rows: []row{
-	{"path", Acted, "", storeText(func(b *builder) *string { return &b.url.Path })},
-	{"digest", Acted, "", func(b *builder, s *syntax.Statement) {
-		digest := strings.ToLower(b.text(s))
+	{"path", Acted, "", storeText(func(b *Builder) *string { return &b.url.Path })},
+	{"digest", Acted, "", func(b *Builder, s *syntax.Statement) {
+		digest := strings.ToLower(b.Text(s))
 		if len(digest) != 32 || strings.Trim(digest, "0123456789abcdef") != "" {
 			b.Errorf(s, "%q: expected 32 hexadecimal digits, as genhash prints", digest)
 			return
@@ -47,29 +47,29 @@ var urlBlock = &blockKind{name: "url", rows: []row{
 		}
 		b.url.Digest = digest
 	}},
-	{"status_code", Acted, "", (*builder).readStatus},
-	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &b.url.VirtualHost })},
-	{"regex", Acted, "as Go's regexp package reads it (RE2): no back references, no lookaround", func(b *builder, s *syntax.Statement) {
+	{"status_code", Acted, "", (*Builder).readStatus},
+	{"virtualhost", Acted, "", storeText(func(b *Builder) *string { return &b.url.VirtualHost })},
+	{"regex", Acted, "as Go's regexp package reads it (RE2): no back references, no lookaround", func(b *Builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			regex(b).Pattern = words[1]
 		}
 	}},
-	{"regex_no_match", Acted, "", func(b *builder, _ *syntax.Statement) { regex(b).Not = true }},
-	{"regex_min_offset", Acted, "", func(b *builder, s *syntax.Statement) {
-		if n, ok := b.number(s, 0, math.MaxInt32); ok {
+	{"regex_no_match", Acted, "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }},
+	{"regex_min_offset", Acted, "", func(b *Builder, s *syntax.Statement) {
+		if n, ok := b.Number(s, 0, math.MaxInt32); ok {
 			regex(b).MinOffset = n
 		}
 	}},
-	{"regex_max_offset", Acted, "", func(b *builder, s *syntax.Statement) {
-		if n, ok := b.number(s, 0, math.MaxInt32); ok {
+	{"regex_max_offset", Acted, "", func(b *Builder, s *syntax.Statement) {
+		if n, ok := b.Number(s, 0, math.MaxInt32); ok {
 			regex(b).MaxOffset = n
 		}
 	}},
-	{"regex_options", Acted, "caseless, multiline, dotall and ungreedy; the others do nothing", (*builder).readRegexOptions},
+	{"regex_options", Acted, "caseless, multiline, dotall and ungreedy; the others do nothing", (*Builder).readRegexOptions},
 	{"regex_stack", Noted, "the expressions need no stack", nil},
 }}
 
-func regex(b *builder) *checker.Regex {
+func regex(b *Builder) *checker.Regex {
 	if b.url.Regex == nil {
 		b.url.Regex = &checker.Regex{}
 	}
@@ -78,7 +78,7 @@ func regex(b *builder) *checker.Regex {
 
 var regexOptions = map[string]string{"caseless": "i", "multiline": "m", "dotall": "s", "ungreedy": "U"}
 
-func (b *builder) readRegexOptions(s *syntax.Statement) {
+func (b *Builder) readRegexOptions(s *syntax.Statement) {
 	for _, option := range s.Values() {
 		if letter, ok := regexOptions[option]; ok {
 			regex(b).Flags += letter
@@ -88,7 +88,7 @@ func (b *builder) readRegexOptions(s *syntax.Statement) {
 	}
 }
 
-func (b *builder) readURL(s *syntax.Statement) {
+func (b *Builder) readURL(s *syntax.Statement) {
 	b.url = &urlBuild{}
 	b.enter(urlBlock, s)
 	u := b.url.URL
@@ -107,7 +107,7 @@ func (b *builder) readURL(s *syntax.Statement) {
 }
 
 // readStatus reads status_code: HTTP status codes, and ranges of them.
-func (b *builder) readStatus(s *syntax.Statement) {
+func (b *Builder) readStatus(s *syntax.Statement) {
 	for _, text := range s.Values() {
 		from, to, isRange := strings.Cut(text, "-")
 		if !isRange {
@@ -129,19 +129,19 @@ type sslBuild struct {
 }
 
 var sslBlock = &blockKind{name: "SSL", rows: []row{
-	{"password", Acted, "of the key", sslWord(func(b *builder) *string { return &b.ssl.password })},
-	{"ca", Acted, "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing", func(b *builder, s *syntax.Statement) {
-		sslWord(func(b *builder) *string { return &b.ssl.ca })(b, s)
+	{"password", Acted, "of the key", sslWord(func(b *Builder) *string { return &b.ssl.password })},
+	{"ca", Acted, "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing", func(b *Builder, s *syntax.Statement) {
+		sslWord(func(b *Builder) *string { return &b.ssl.ca })(b, s)
 		b.report(s, syntax.Note, "each SSL_GET verifies the server's certificate with this CA, which keepalived does not: to accept any certificate, remove this line", "")
 	}},
-	{"certificate", Acted, "", sslWord(func(b *builder) *string { return &b.ssl.certificate })},
-	{"key", Acted, "", sslWord(func(b *builder) *string { return &b.ssl.key })},
+	{"certificate", Acted, "", sslWord(func(b *Builder) *string { return &b.ssl.certificate })},
+	{"key", Acted, "", sslWord(func(b *Builder) *string { return &b.ssl.key })},
 }}
 
 // sslWord returns a readFunc that stores a value of the SSL block. It warns, as keepalived does, if the keyword is
 // repeated.
-func sslWord(at func(*builder) *string) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func sslWord(at func(*Builder) *string) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		if *at(b) != "" {
 			b.Warn(s.At, s.Keyword(), "it is set twice: this one counts")
 		}
@@ -150,7 +150,7 @@ func sslWord(at func(*builder) *string) readFunc {
 }
 
 // readSSL reads an SSL block. A second block replaces the first.
-func (b *builder) readSSL(s *syntax.Statement) {
+func (b *Builder) readSSL(s *syntax.Statement) {
 	if b.sslAt != (syntax.Position{}) {
 		b.Warn(s.At, s.Keyword(), "it is also defined at %s:%d: this one counts", b.sslAt.File, b.sslAt.Line)
 	}
@@ -160,7 +160,7 @@ func (b *builder) readSSL(s *syntax.Statement) {
 
 // tls loads the certificates that the SSL block names. It returns nil if there is no such block, or on an error, which
 // it reports once.
-func (b *builder) tls() *checker.TLS {
+func (b *Builder) tls() *checker.TLS {
 	if b.ssl == (sslBuild{}) {
 		return nil
 	}
@@ -168,7 +168,7 @@ func (b *builder) tls() *checker.TLS {
 	if err != nil {
 		if !b.sslReported {
 			b.sslReported = true
-			b.Findings = append(b.Findings, syntax.Finding{Severity: syntax.Error, Keyword: "SSL", At: syntax.Position{File: b.config.File, Line: 1}, Reason: fmt.Sprint(err)})
+			b.Findings = append(b.Findings, syntax.Finding{Severity: syntax.Error, Keyword: "SSL", At: syntax.Position{File: b.Config.File, Line: 1}, Reason: fmt.Sprint(err)})
 		}
 		return nil
 	}

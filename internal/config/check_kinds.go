@@ -12,26 +12,26 @@ import (
 )
 
 var smtpBlock = &blockKind{name: "SMTP_CHECK", rows: slices.Concat([]row{
-	{"host", Acted, "another address that must answer: a separate check, with connect_ip, connect_port and bindto", (*builder).readHost},
-	{"helo_name", Acted, "", storeText(func(b *builder) *string { return &check(b).SMTP.HELO })},
+	{"host", Acted, "another address that must answer: a separate check, with connect_ip, connect_port and bindto", (*Builder).readHost},
+	{"helo_name", Acted, "", storeText(func(b *Builder) *string { return &check(b).SMTP.HELO })},
 }, connectRows)}
 
 var dnsTypes = strings.Fields("A NS CNAME SOA MX TXT AAAA")
 
 var dnsBlock = &blockKind{name: "DNS_CHECK", rows: slices.Concat([]row{
-	{"type", Acted, "", func(b *builder, s *syntax.Statement) {
-		name := strings.ToUpper(b.text(s))
+	{"type", Acted, "", func(b *Builder, s *syntax.Statement) {
+		name := strings.ToUpper(b.Text(s))
 		if !slices.Contains(dnsTypes, name) {
 			b.Errorf(s, "%q: expected one of %s", name, joined(dnsTypes))
 			return
 		}
 		check(b).DNS.Type = name
 	}},
-	{"name", Acted, "", storeText(func(b *builder) *string { return &check(b).DNS.Name })},
+	{"name", Acted, "", storeText(func(b *Builder) *string { return &check(b).DNS.Name })},
 }, connectRows)}
 
 var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
-	{"payload", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"payload", Acted, "", func(b *Builder, s *syntax.Statement) {
 		data, _, err := hexString(joined(s.Values()), false)
 		if err == nil && len(data) == 0 {
 			err = fmt.Errorf("want bytes as hexadecimal digits")
@@ -42,7 +42,7 @@ var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
 		}
 		check(b).UDP.Payload = data
 	}},
-	{"require_reply", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"require_reply", Acted, "", func(b *Builder, s *syntax.Statement) {
 		data, mask, err := hexString(joined(s.Values()), true)
 		if err != nil {
 			b.Errorf(s, "%v", err)
@@ -50,24 +50,24 @@ var udpBlock = &blockKind{name: "UDP_CHECK", rows: slices.Concat([]row{
 		}
 		check(b).UDP.Require, check(b).UDP.Reply, check(b).UDP.ReplyMask = true, data, mask
 	}},
-	{"min_reply_length", Acted, "only if require_reply has data", integer(0, 65507, func(b *builder) *int { return &check(b).UDP.MinReply })},
-	{"max_reply_length", Acted, "only if require_reply has data", integer(0, 65507, func(b *builder) *int { return &check(b).UDP.MaxReply })},
+	{"min_reply_length", Acted, "only if require_reply has data", Integer(0, 65507, func(b *Builder) *int { return &check(b).UDP.MinReply })},
+	{"max_reply_length", Acted, "only if require_reply has data", Integer(0, 65507, func(b *Builder) *int { return &check(b).UDP.MaxReply })},
 }, connectRows)}
 
 var miscBlock = &blockKind{name: "MISC_CHECK", rows: slices.Concat([]row{
-	{"misc_path", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"misc_path", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if script := b.script(s); script != nil {
 			check(b).Misc.Command = script.Command // keepalived does not look at what follows the program
 		}
 	}},
-	{"misc_timeout", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"misc_timeout", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, 0, maxTimer); ok {
 			check(b).Misc.Timeout = d
 		}
 	}},
-	{"misc_dynamic", Acted, "", looseBool(func(b *builder) *bool { return &check(b).Misc.Dynamic })},
-	{"user", Acted, "", func(b *builder, s *syntax.Statement) {
-		check(b).Misc.User = b.text(s)
+	{"misc_dynamic", Acted, "", looseBool(func(b *Builder) *bool { return &check(b).Misc.Dynamic })},
+	{"user", Acted, "", func(b *Builder, s *syntax.Statement) {
+		check(b).Misc.User = b.Text(s)
 		if len(s.Words) > 2 {
 			check(b).Misc.Group = s.Words[2]
 		}
@@ -75,8 +75,8 @@ var miscBlock = &blockKind{name: "MISC_CHECK", rows: slices.Concat([]row{
 }, timingRows)}
 
 var fileBlock = &blockKind{name: "FILE_CHECK", rows: []row{
-	{"track_file", Acted, "", func(b *builder, s *syntax.Statement) {
-		switch name := b.text(s); {
+	{"track_file", Acted, "", func(b *Builder, s *syntax.Statement) {
+		switch name := b.Text(s); {
 		case name == "":
 		case b.files[name] == nil:
 			b.Errorf(s, "no track_file %q is defined before this line: it is ignored", name)
@@ -84,27 +84,27 @@ var fileBlock = &blockKind{name: "FILE_CHECK", rows: []row{
 			check(b).file = name
 		}
 	}},
-	{"weight", Acted, "", (*builder).readFileWeight},
+	{"weight", Acted, "", (*Builder).readFileWeight},
 	{"dynamic", Noted, "the weight is added in any case, as in keepalived 2.2.7", nil},
 }}
 
 // bfdCheckBlock holds the keywords of BFD_CHECK, which has no timing settings.
 var bfdCheckBlock = &blockKind{name: "BFD_CHECK", rows: []row{
-	{"name", Acted, "of a bfd_instance before", (*builder).readBFDName},
-	{"alpha", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"name", Acted, "of a bfd_instance before", (*Builder).readBFDName},
+	{"alpha", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if !check(b).invalid { // keepalived skips the rest of a check with a bad name
-			storeOptionalBool(func(b *builder) **bool { return &check(b).alpha })(b, s)
+			storeOptionalBool(func(b *Builder) **bool { return &check(b).alpha })(b, s)
 		}
 	}},
 }}
 
-func (b *builder) readBFDName(s *syntax.Statement) {
+func (b *Builder) readBFDName(s *syntax.Statement) {
 	c := check(b)
 	if c.invalid {
 		return
 	}
 	c.invalid = true
-	name := b.text(s)
+	name := b.Text(s)
 	x := b.bfds[name]
 	switch {
 	case name == "":
@@ -122,8 +122,8 @@ func (b *builder) readBFDName(s *syntax.Statement) {
 	}
 }
 
-func (b *builder) readFileWeight(s *syntax.Statement) {
-	n, ok := b.number(s, -math.MaxInt32, math.MaxInt32)
+func (b *Builder) readFileWeight(s *syntax.Statement) {
+	n, ok := b.Number(s, -math.MaxInt32, math.MaxInt32)
 	if !ok {
 		return
 	}
@@ -139,24 +139,24 @@ func (b *builder) readFileWeight(s *syntax.Statement) {
 }
 
 var dialogBlock = &blockKind{name: "the check", own: true, rows: slices.Concat([]row{
-	{"login", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.User })},
-	{"passwd password", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.Password })},
-	{"database", Acted, "", storeText(func(b *builder) *string { return &check(b).Dialog.Database })},
-	{"request", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"login", Acted, "", storeText(func(b *Builder) *string { return &check(b).Dialog.User })},
+	{"passwd password", Acted, "", storeText(func(b *Builder) *string { return &check(b).Dialog.Password })},
+	{"database", Acted, "", storeText(func(b *Builder) *string { return &check(b).Dialog.Database })},
+	{"request", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			check(b).Dialog.Request = words[1]
 		}
 	}},
-	{"receive", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"receive", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if words := s.Escaped(); len(words) > 1 {
 			check(b).Dialog.Receive = words[1]
 		}
 	}},
-	{"tls", Acted, "", storeBool(func(b *builder) *bool { return &check(b).Dialog.TLS })},
+	{"tls", Acted, "", StoreBool(func(b *Builder) *bool { return &check(b).Dialog.TLS })},
 }, connectRows)}
 
 func dialogReader(protocol string) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
 		c := &checkBuild{Check: checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}}, at: s.At}
 		block := dialogBlock
 		if protocol == "mysql" {

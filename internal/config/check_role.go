@@ -21,14 +21,14 @@ var mysqlBlock = &blockKind{name: "MYSQL_CHECK", own: true, rows: slices.Concat(
 
 var roleRows = []row{
 	{"role", Acted, "Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary", readRole},
-	{"max_lag", Acted, "Drover's own: seconds that a reader may be behind; default 5", ownDuration(time.Second, func(b *builder) **time.Duration { return &check(b).maxLag })},
-	{"max_wait", Acted, "Drover's own: seconds that new connections wait for a writer before they are refused; default 20", ownDuration(0, func(b *builder) **time.Duration { return &check(b).maxWait })},
-	{"admin_port", Acted, "Drover's own: with a role, the port to ask while clients use up max_connections; default 3307", integer(1, 65535, func(b *builder) *int { return &check(b).adminPort })},
-	{"passwd_file", Acted, "Drover's own: a file with the password; with a role, " + rolePasswordFile + " by default", storeText(func(b *builder) *string { return &check(b).Dialog.PasswordFile })},
+	{"max_lag", Acted, "Drover's own: seconds that a reader may be behind; default 5", ownDuration(time.Second, func(b *Builder) **time.Duration { return &check(b).maxLag })},
+	{"max_wait", Acted, "Drover's own: seconds that new connections wait for a writer before they are refused; default 20", ownDuration(0, func(b *Builder) **time.Duration { return &check(b).maxWait })},
+	{"admin_port", Acted, "Drover's own: with a role, the port to ask while clients use up max_connections; default 3307", Integer(1, 65535, func(b *Builder) *int { return &check(b).adminPort })},
+	{"passwd_file", Acted, "Drover's own: a file with the password; with a role, " + rolePasswordFile + " by default", storeText(func(b *Builder) *string { return &check(b).Dialog.PasswordFile })},
 }
 
-func readRole(b *builder, s *syntax.Statement) {
-	role := b.text(s)
+func readRole(b *Builder, s *syntax.Statement) {
+	role := b.Text(s)
 	if role != "writer" && role != "reader" {
 		b.Errorf(s, "%q: expected writer or reader; using writer", role)
 	}
@@ -39,7 +39,7 @@ func readRole(b *builder, s *syntax.Statement) {
 // has passed. After a failure it stays in the pool with weight 0, so that its connections can finish or be reset.
 func finishRole(c *checkBuild, check *checker.Check, r *realBuild, v *virtualBuild) {
 	d := check.Dialog
-	d.Role.Group, d.Role.MaxLag = v.Name, *orElse(c.maxLag, ptr(roleMaxLag))
+	d.Role.Group, d.Role.MaxLag = v.Name, *orElse(c.maxLag, new(roleMaxLag))
 	d.Role.AdminPort, d.Role.MaxWait = uint16(cmp.Or(c.adminPort, roleAdminPort)), c.maxWait
 	d.User = cmp.Or(d.User, roleLogin)
 	if d.Password == "" {

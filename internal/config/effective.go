@@ -32,13 +32,13 @@ func (c *Config) WriteEffective(w io.Writer, statements []syntax.Statement) erro
 func (v *VirtualServer) writeFound(out *bufio.Writer) {
 	for i := range v.RealServers {
 		rs := &v.RealServers[i]
-		at := slices.IndexFunc(v.Discover, func(d *Discover) bool { return d.Name == rs.Found })
+		at := slices.IndexFunc(v.Discover, func(d *Template) bool { return d.Name == rs.Found })
 		if at < 0 {
 			continue
 		}
 		d := v.Discover[at]
-		s, port := d.server, cmp.Or(d.Port, rs.Destination.Addr.Port())
-		if rs.Destination.Weight != v.patternOf(d).Destination.Weight {
+		s, port := d.Server.statement, cmp.Or(d.Server.real.addr.Port(), rs.Destination.Addr.Port())
+		if rs.Destination.Weight != v.Patterns(d)[0].Weight {
 			s.Block = slices.DeleteFunc(slices.Clone(s.Block), func(s syntax.Statement) bool { return s.Keyword() == "weight" })
 			s.Block = append(s.Block, syntax.Statement{Text: fmt.Sprintf("weight %d", rs.Destination.Weight)})
 		}
@@ -46,8 +46,4 @@ func (v *VirtualServer) writeFound(out *bufio.Writer) {
 		s.Block = append(slices.Clip(s.Block), syntax.Statement{Text: "alpha"})
 		s.Write(out, 1, " # found by discover "+d.Name, nil)
 	}
-}
-
-func (v *VirtualServer) patternOf(d *Discover) *pattern {
-	return &v.patterns[slices.IndexFunc(v.patterns, func(p pattern) bool { return p.block == d })]
 }

@@ -11,22 +11,21 @@ import (
 )
 
 // finish runs after the whole file is read. It applies inherited settings and checks the blocks against each other.
-func (b *builder) finish() {
+func (b *Builder) finish() {
 	seen := map[lvs.ServiceKey]syntax.Position{}
-	b.linkDiscover()
+	b.finishParts(BeforeServers)
 	for _, v := range b.servers {
 		if !v.broken && b.finishVirtual(v, seen) {
-			b.config.VirtualServers = append(b.config.VirtualServers, v.VirtualServer)
+			b.Config.VirtualServers = append(b.Config.VirtualServers, v.VirtualServer)
 		} else if v.broken {
 			b.Warn(v.At, "virtual_server", "%s is not loaded", v.title())
 		}
 	}
-	b.finishZone()
+	b.finishParts(AfterServers)
 	b.finishVRRP()
 	b.finishAllow()
-	b.finishBGP()
-	b.limitDiscover()
-	b.finishECMP()
+	b.finishParts(AfterVRRP)
+	b.finishParts(AfterParts)
 	b.dropServersFromLocal()
 	b.placeLocal()
 	b.leaveOutMistakes()
@@ -43,7 +42,7 @@ func (v *virtualBuild) title() string {
 	return v.key.Addr.String()
 }
 
-func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.Position) bool {
+func (b *Builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.Position) bool {
 	if v.Group != "" && b.groups[v.Group] == nil {
 		b.Warn(v.At, "virtual_server", "virtual_server_group %s does not exist: the virtual_server is ignored", v.Group)
 		return false
@@ -54,7 +53,10 @@ func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.
 	}
 	b.resolveProtocol(v)
 	if v.Template.Scheduler == "" {
-		b.defaultScheduler(v)
+		v.Template.Scheduler = "wlc"
+		if v.SchedulerOpen = b.ChoosesScheduler; !v.SchedulerOpen {
+			b.Warn(v.At, "virtual_server", "%s: no lvs_sched: using wlc", v.title())
+		}
 	}
 	if v.method == nil {
 		b.Warn(v.At, "virtual_server", "%s: no lvs_method: using NAT", v.title())
@@ -64,11 +66,11 @@ func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.
 		return false
 	}
 	v.Name = v.name()
-	if group, ok := b.config.written[v.Group]; ok {
-		b.config.written[v.Name] = strings.Replace(v.Name, v.Group, group, 1)
+	if group, ok := b.Config.written[v.Group]; ok {
+		b.Config.written[v.Name] = strings.Replace(v.Name, v.Group, group, 1)
 	}
-	v.Alpha = *orElse(v.settings.alpha, ptr(false))
-	v.SMTPAlert = *orElse(v.smtpAlert, orElse(b.config.Global.SMTPAlertChecker, orElse(b.config.Global.SMTPAlert, ptr(false))))
+	v.Alpha = *orElse(v.settings.alpha, new(false))
+	v.SMTPAlert = *orElse(v.smtpAlert, orElse(b.Config.Global.SMTPAlertChecker, orElse(b.Config.Global.SMTPAlert, new(false))))
 	v.raw = virtualRaw{settings: v.settings, method: *v.method, protocol: v.protocol, family: v.dumpedFamily(), inhibit: v.inhibit, head: v.raw.head}
 	if v.protocol == lvs.SCTP && slices.Contains(v.methods(), lvs.FullNAT) {
 		reason := v.title() + ": FNAT does not work with SCTP: use NAT, DR or TUN"
@@ -92,7 +94,7 @@ func (b *builder) finishVirtual(v *virtualBuild, seen map[lvs.ServiceKey]syntax.
 
 // resolveProtocol makes sure that a virtual server with an address has a protocol, and that one with a firewall mark
 // has none. It drops options that don't apply.
-func (b *builder) resolveProtocol(v *virtualBuild) {
+func (b *Builder) resolveProtocol(v *virtualBuild) {
 	mark, some := v.key.Mark != 0, v.key.Mark != 0
 	if v.Group != "" {
 		mark = true
@@ -120,7 +122,7 @@ func (b *builder) resolveProtocol(v *virtualBuild) {
 
 // resolveServices computes the service keys of a virtual server, expanding its group. It returns false if the virtual
 // server must be ignored.
-func (b *builder) resolveServices(v *virtualBuild, seen map[lvs.ServiceKey]syntax.Position) bool {
+func (b *Builder) resolveServices(v *virtualBuild, seen map[lvs.ServiceKey]syntax.Position) bool {
 	keys := []lvs.ServiceKey{v.key}
 	if v.Group != "" {
 		keys = slices.Clone(b.groups[v.Group].keys)
@@ -198,7 +200,7 @@ func serverName(a netip.AddrPort, p lvs.Protocol) string {
 
 // finishReals builds a virtual server's real servers with their inherited settings and checks. It skips invalid ones
 // with a warning.
-func (b *builder) finishReals(v *virtualBuild) {
+func (b *Builder) finishReals(v *virtualBuild) {
 	names := map[string]bool{}
 	for _, r := range v.reals {
 		by := orElse(r.method, v.method)
@@ -221,7 +223,7 @@ func (b *builder) finishReals(v *virtualBuild) {
 		names[r.Name] = true
 		r.Inhibit = *orElse(r.inhibit, &v.inhibit)
 		r.SlowStart = *orElse(r.slowStart, &v.slowStart)
-		r.SMTPAlert = *orElse(r.smtpAlert, orElse(b.config.Global.SMTPAlertChecker, orElse(b.config.Global.SMTPAlert, ptr(true)))) // not inherited from the virtual server
+		r.SMTPAlert = *orElse(r.smtpAlert, orElse(b.Config.Global.SMTPAlertChecker, orElse(b.Config.Global.SMTPAlert, new(true)))) // not inherited from the virtual server
 		for _, c := range r.checks {
 			if check, ok := b.finishCheck(c, r, v, checkAddr(r.addr, r.Destination.Addr)); ok {
 				r.Checks = append(r.Checks, check)
@@ -243,7 +245,7 @@ func checkAddr(written, served netip.AddrPort) netip.AddrPort {
 
 // port returns a server's effective address and port. It uses the service's port if the server has none, and for DR and
 // TUN, which can't change it.
-func (b *builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
+func (b *Builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
 	if v.Group != "" || v.key.Mark != 0 {
 		return b.manyPorts(v, by, addr, at, keyword)
 	}
@@ -253,7 +255,7 @@ func (b *builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at synt
 	}
 	if !by.forwarding.Translates() && addr.Port() != port {
 		b.Warn(at, keyword, "%s: with DR and TUN, packets keep the service's port: it is set to %d", addr, port)
-		b.config.pitfalls = append(b.config.pitfalls, Pitfall{At: at, Service: v.key.Addr, Server: addr})
+		b.Config.pitfalls = append(b.Config.pitfalls, Pitfall{At: at, Service: v.key.Addr, Server: addr})
 		return netip.AddrPortFrom(addr.Addr(), port)
 	}
 	return addr
@@ -261,7 +263,7 @@ func (b *builder) port(v *virtualBuild, by *method, addr netip.AddrPort, at synt
 
 // manyPorts returns a server's effective address and port for a virtual server that is a group or a firewall mark. It
 // warns if the server's port has no effect, because DR and TUN don't rewrite ports.
-func (b *builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
+func (b *Builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at syntax.Position, keyword string) netip.AddrPort {
 	if by.forwarding.Translates() || addr.Port() == 0 {
 		return addr
 	}
@@ -282,12 +284,12 @@ func (b *builder) manyPorts(v *virtualBuild, by *method, addr netip.AddrPort, at
 
 // familyFits reports whether a server may have this address. It must have the family of one of the services, unless it
 // is reached by a tunnel or by NAT64.
-func (b *builder) familyFits(v *virtualBuild, by *method, a netip.Addr) bool {
+func (b *Builder) familyFits(v *virtualBuild, by *method, a netip.Addr) bool {
 	return slices.ContainsFunc(v.Services, func(k lvs.ServiceKey) bool { return by.forwarding.Reaches(k.Family, lvs.FamilyOf(a)) })
 }
 
 // finishSorry builds the sorry server, or drops it with a warning if it is invalid.
-func (b *builder) finishSorry(v *virtualBuild) {
+func (b *Builder) finishSorry(v *virtualBuild) {
 	if v.sorryAddr == nil {
 		return
 	}
@@ -304,7 +306,7 @@ func (b *builder) finishSorry(v *virtualBuild) {
 }
 
 // clampQuorum corrects, with a warning, a quorum above the total weight and a hysteresis that is not below the quorum.
-func (b *builder) clampQuorum(v *virtualBuild) {
+func (b *Builder) clampQuorum(v *virtualBuild) {
 	total := 0
 	for i := range v.RealServers {
 		total += int(v.RealServers[i].Destination.Weight)

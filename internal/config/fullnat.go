@@ -11,11 +11,11 @@ import (
 
 // The keywords of FULLNAT are those of Alibaba's LVS and of DPVS.
 var fullNATRows = []row{
-	{"laddr_group_name", Acted, "the local_address_group for lb_kind FNAT; without it, the source is the director's own address", func(b *builder, s *syntax.Statement) {
-		virtual(b).LocalGroup, virtual(b).localAt = b.text(s), s.At
+	{"laddr_group_name", Acted, "the local_address_group for lb_kind FNAT; without it, the source is the director's own address", func(b *Builder, s *syntax.Statement) {
+		virtual(b).LocalGroup, virtual(b).localAt = b.Text(s), s.At
 	}},
-	{"syn_proxy", Acted, "for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server", (*builder).readSynProxy},
-	{"proxy_protocol", Acted, "v2 or disable; for TCP with FNAT: a PROXY header carries the client's address to the server", (*builder).readProxyProtocol},
+	{"syn_proxy", Acted, "for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server", (*Builder).readSynProxy},
+	{"proxy_protocol", Acted, "v2 or disable; for TCP with FNAT: a PROXY header carries the client's address to the server", (*Builder).readProxyProtocol},
 	{"establish_timeout", Noted, "DPVS's; use drover timeouts set, or lvs_timeouts for all services", nil},
 	{"vip_bind_dev", Noted, "Alibaba's; list the VIP in virtual_ipaddress or static_ipaddress", nil},
 	{"hash_target", Noted, "DPVS's, for conhash; lvs_sched mh hashes the client's address", nil},
@@ -24,21 +24,21 @@ var fullNATRows = []row{
 }
 
 var fullNATRootRows = []row{
-	{"local_address_group", Acted, "source addresses for lb_kind FNAT: an address or a range on each line, then optionally an interface", (*builder).readLocalGroup},
-	{"deny_address_group allow_address_group", Noted, "DPVS's; a list that has addresses is an error: use drover acl", (*builder).readAccessGroup},
+	{"local_address_group", Acted, "source addresses for lb_kind FNAT: an address or a range on each line, then optionally an interface", (*Builder).readLocalGroup},
+	{"deny_address_group allow_address_group", Noted, "DPVS's; a list that has addresses is an error: use drover acl", (*Builder).readAccessGroup},
 }
 
 const dpvsAccess = "DPVS's access lists are not applied: use drover acl"
 
 // readAccessGroup accepts only an empty list, which denies no client. Generated files have one for each service.
-func (b *builder) readAccessGroup(s *syntax.Statement) {
+func (b *Builder) readAccessGroup(s *syntax.Statement) {
 	if len(s.Block) > 0 {
 		b.Errorf(s, "%s", dpvsAccess)
 	}
 }
 
 // readSynProxy reads a boolean, or the words of "ipvsadm --synproxy".
-func (b *builder) readSynProxy(s *syntax.Statement) {
+func (b *Builder) readSynProxy(s *syntax.Statement) {
 	if word := joined(s.Values()); word == "enable" || word == "disable" {
 		virtual(b).synProxy = word == "enable"
 	} else if value, ok := b.boolean(s); ok {
@@ -46,8 +46,8 @@ func (b *builder) readSynProxy(s *syntax.Statement) {
 	}
 }
 
-func (b *builder) readProxyProtocol(s *syntax.Statement) {
-	switch text := b.text(s); text {
+func (b *Builder) readProxyProtocol(s *syntax.Statement) {
+	switch text := b.Text(s); text {
 	case "v2", "disable":
 		virtual(b).proxyProtocol = text == "v2"
 	case "":
@@ -58,7 +58,7 @@ func (b *builder) readProxyProtocol(s *syntax.Statement) {
 
 // FullNATServers returns the addresses of the servers that are reached by FULLNAT, the sorry server last.
 func (v *VirtualServer) FullNATServers() (addrs []netip.Addr) {
-	for _, d := range v.destinations() {
+	for _, d := range v.Destinations() {
 		if d.Forwarding == lvs.FullNAT && d.Addr.IsValid() {
 			addrs = append(addrs, d.Addr.Addr())
 		}
@@ -66,7 +66,8 @@ func (v *VirtualServer) FullNATServers() (addrs []netip.Addr) {
 	return addrs
 }
 
-func (v *VirtualServer) destinations() (all []lvs.Destination) {
+// Destinations returns those of the real servers and the sorry server.
+func (v *VirtualServer) Destinations() (all []lvs.Destination) {
 	for i := range v.RealServers {
 		all = append(all, v.RealServers[i].Destination)
 	}
@@ -91,7 +92,7 @@ func (v *virtualBuild) methods() (all []lvs.Forwarding) {
 }
 
 // resolveProxies sets the flags of syn_proxy and proxy_protocol, or warns why they can't apply.
-func (b *builder) resolveProxies(v *virtualBuild) {
+func (b *Builder) resolveProxies(v *virtualBuild) {
 	tcp := v.protocol == lvs.TCP || v.protocol == lvs.ProtocolNone
 	switch {
 	case !v.synProxy:
@@ -110,7 +111,7 @@ func (b *builder) resolveProxies(v *virtualBuild) {
 }
 
 // warnOnePacket reports ops with FULLNAT, whose replies need an entry. A busy DNS service would run out of ports.
-func (b *builder) warnOnePacket(v *virtualBuild) {
+func (b *Builder) warnOnePacket(v *virtualBuild) {
 	if v.Template.Flags&lvs.OnePacket != 0 && slices.Contains(v.methods(), lvs.FullNAT) {
 		b.Warn(v.At, "ops", "%s: FNAT ignores it, and holds a port for each flow: shorten the UDP timeout", v.title())
 	}
@@ -128,15 +129,15 @@ func (v *virtualBuild) wantsProxyHeader(r *realBuild, c *checker.Check) bool {
 }
 
 // warnUnsynced reports a virtual server whose connections lvs_sync_daemon can't carry, unless connection_sync does.
-func (b *builder) warnUnsynced(v *VirtualServer) {
-	if b.config.Global.Sync != nil && b.config.Drover.Sync == nil && (v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
+func (b *Builder) warnUnsynced(v *VirtualServer) {
+	if b.Config.Global.Sync != nil && !b.SyncsConnections && (v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
 		b.Warn(v.At, "virtual_server", "%s: lvs_sync_daemon does not sync FNAT or syn_proxy: use connection_sync", v.Name)
 	}
 }
 
 // warnNeedsBPF reports a virtual server that ip_vs would refuse, in a file that chooses ip_vs.
-func (b *builder) warnNeedsBPF(v *VirtualServer) {
-	if b.config.Drover.DataPath == "ip_vs" && (v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
+func (b *Builder) warnNeedsBPF(v *VirtualServer) {
+	if b.Config.Drover.DataPath == "ip_vs" && (v.Template.Flags&lvs.SynProxy != 0 || len(v.FullNATServers()) > 0) {
 		b.Warn(v.At, "virtual_server", "%s: data_path ip_vs has neither FNAT nor syn_proxy: use data_path bpf", v.Name)
 	}
 }

@@ -14,39 +14,39 @@ func defaultGlobal() Global {
 	return Global{RouterID: host, SMTPTimeout: 30 * time.Second}
 }
 
-func global(b *builder) *Global { return &b.config.Global }
+func global(b *Builder) *Global { return &b.Config.Global }
 
 var globalBlock = &blockKind{name: "global_defs", rows: []row{
-	{"router_id", Acted, "name of this director in alerts", storeText(func(b *builder) *string { return &global(b).RouterID })},
-	{"notification_email", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"router_id", Acted, "name of this director in alerts", storeText(func(b *Builder) *string { return &global(b).RouterID })},
+	{"notification_email", Acted, "", func(b *Builder, s *syntax.Statement) {
 		list := b.wordsOf(s)
 		if len(list) == 0 {
 			b.Warn(s.At, s.Keyword(), "it has no address")
 		}
 		global(b).NotificationEmail = append(global(b).NotificationEmail, list...)
 	}},
-	{"notification_email_from", Acted, "", storeText(func(b *builder) *string { return &global(b).EmailFrom })},
-	{"smtp_server", Acted, "", (*builder).readSMTPServer},
-	{"smtp_helo_name", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"notification_email_from", Acted, "", storeText(func(b *Builder) *string { return &global(b).EmailFrom })},
+	{"smtp_server", Acted, "", (*Builder).readSMTPServer},
+	{"smtp_helo_name", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 { // keepalived says nothing of a missing name
 			global(b).SMTPHelo = s.Words[1]
 		}
 	}},
-	{"smtp_connect_timeout", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"smtp_connect_timeout", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, time.Millisecond, maxTimer); ok {
 			global(b).SMTPTimeout = d
 		}
 	}},
-	{"smtp_alert", Acted, "", storeOptionalBool(func(b *builder) **bool { return &global(b).SMTPAlert })},
-	{"smtp_alert_checker", Acted, "", storeOptionalBool(func(b *builder) **bool { return &global(b).SMTPAlertChecker })},
-	{"smtp_alert_vrrp", Acted, "", storeOptionalBool(func(b *builder) **bool { return &global(b).SMTPAlertVRRP })},
-	{"no_email_faults", Acted, "", storeBool(func(b *builder) *bool { return &global(b).NoEmailFaults })},
-	{"no_checker_emails", Acted, "the same as smtp_alert_checker off", func(b *builder, _ *syntax.Statement) {
+	{"smtp_alert", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &global(b).SMTPAlert })},
+	{"smtp_alert_checker", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &global(b).SMTPAlertChecker })},
+	{"smtp_alert_vrrp", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &global(b).SMTPAlertVRRP })},
+	{"no_email_faults", Acted, "", StoreBool(func(b *Builder) *bool { return &global(b).NoEmailFaults })},
+	{"no_checker_emails", Acted, "the same as smtp_alert_checker off", func(b *Builder, _ *syntax.Statement) {
 		no := false
 		global(b).SMTPAlertChecker = &no
 	}},
-	{"script_user", Acted, "USER [GROUP] for scripts that name no user", func(b *builder, s *syntax.Statement) {
-		user, group := b.text(s), ""
+	{"script_user", Acted, "USER [GROUP] for scripts that name no user", func(b *Builder, s *syntax.Statement) {
+		user, group := b.Text(s), ""
 		if len(s.Words) > 2 {
 			group = s.Words[2]
 		}
@@ -54,19 +54,19 @@ var globalBlock = &blockKind{name: "global_defs", rows: []row{
 			global(b).ScriptUser, global(b).ScriptGroup = user, group
 		}
 	}},
-	{"enable_script_security", Acted, "root runs no script that other users could change", func(b *builder, _ *syntax.Statement) { global(b).ScriptSecurity = true }},
+	{"enable_script_security", Acted, "root runs no script that other users could change", func(b *Builder, _ *syntax.Statement) { global(b).ScriptSecurity = true }},
 	{"use_symlink_paths", Noted, "the security check always covers both a link and its target", nil},
-	{"checker_log_all_failures", Acted, "", storeBool(func(b *builder) *bool { return &global(b).LogAllFailures })},
-	{"lvs_flush", Acted, "all services are removed when the director starts", func(b *builder, _ *syntax.Statement) { global(b).Flush = true }},
-	{"lvs_flush_on_stop lvs_flush_onstop", Acted, "without it, services stay and go on forwarding when the director stops", (*builder).readFlushOnStop},
-	{"lvs_timeouts", Acted, "", (*builder).readTimeouts},
-	{"lvs_sync_daemon lvs_sync_daemon_interface", Acted, "INTERFACE [inst VRRP_INSTANCE] [id N] [maxlen N] [port N] [ttl N] [group ADDRESS]", (*builder).readSyncDaemon},
-	{"notify_fifo", Acted, "", fifo(func(b *builder) **FIFO { return &global(b).NotifyFIFO })},
-	{"lvs_notify_fifo", Acted, "", fifo(func(b *builder) **FIFO { return &global(b).LVSNotifyFIFO })},
-	{"vrrp_notify_fifo", Acted, "", fifo(func(b *builder) **FIFO { return &global(b).VRRPNotifyFIFO })},
-	{"notify_fifo_script", Acted, "", fifoScript(func(b *builder) **FIFO { return &global(b).NotifyFIFO })},
-	{"lvs_notify_fifo_script", Acted, "", fifoScript(func(b *builder) **FIFO { return &global(b).LVSNotifyFIFO })},
-	{"vrrp_notify_fifo_script", Acted, "", fifoScript(func(b *builder) **FIFO { return &global(b).VRRPNotifyFIFO })},
+	{"checker_log_all_failures", Acted, "", StoreBool(func(b *Builder) *bool { return &global(b).LogAllFailures })},
+	{"lvs_flush", Acted, "all services are removed when the director starts", func(b *Builder, _ *syntax.Statement) { global(b).Flush = true }},
+	{"lvs_flush_on_stop lvs_flush_onstop", Acted, "without it, services stay and go on forwarding when the director stops", (*Builder).readFlushOnStop},
+	{"lvs_timeouts", Acted, "", (*Builder).readTimeouts},
+	{"lvs_sync_daemon lvs_sync_daemon_interface", Acted, "INTERFACE [inst VRRP_INSTANCE] [id N] [maxlen N] [port N] [ttl N] [group ADDRESS]", (*Builder).readSyncDaemon},
+	{"notify_fifo", Acted, "", fifo(func(b *Builder) **FIFO { return &global(b).NotifyFIFO })},
+	{"lvs_notify_fifo", Acted, "", fifo(func(b *Builder) **FIFO { return &global(b).LVSNotifyFIFO })},
+	{"vrrp_notify_fifo", Acted, "", fifo(func(b *Builder) **FIFO { return &global(b).VRRPNotifyFIFO })},
+	{"notify_fifo_script", Acted, "", fifoScript(func(b *Builder) **FIFO { return &global(b).NotifyFIFO })},
+	{"lvs_notify_fifo_script", Acted, "", fifoScript(func(b *Builder) **FIFO { return &global(b).LVSNotifyFIFO })},
+	{"vrrp_notify_fifo_script", Acted, "", fifoScript(func(b *Builder) **FIFO { return &global(b).VRRPNotifyFIFO })},
 	{"rs_init_notifies", Noted, "servers that are up when the director starts cause no notification", nil},
 	{"startup_script shutdown_script startup_script_timeout shutdown_script_timeout", Noted, "have systemd run it: ExecStartPre, ExecStopPost", nil},
 	{"process_names process_name lvs_process_name vrrp_process_name checker_process_name bfd_process_name", Noted, "there is one process", nil},
@@ -86,25 +86,25 @@ var globalBlock = &blockKind{name: "global_defs", rows: []row{
 	{"instance net_namespace net_namespace_ipvs use_pid_dir child_wait_time", Noted, "it belongs outside of global_defs", nil},
 }, more: []*blockKind{vrrpGlobals}}
 
-func (b *builder) readSMTPServer(s *syntax.Statement) {
-	host := b.text(s)
+func (b *Builder) readSMTPServer(s *syntax.Statement) {
+	host := b.Text(s)
 	if host == "" {
 		return
 	}
 	port := 25
 	if len(s.Words) > 2 {
 		var ok bool
-		if port, ok = b.numberIn(s, s.Words[2], 1, 65535); !ok {
+		if port, ok = b.NumberIn(s, s.Words[2], 1, 65535); !ok {
 			return
 		}
 	}
-	if a, ok := parseAddress(host); ok {
+	if a, ok := ParseAddress(host); ok {
 		host = a.String()
 	}
 	global(b).SMTPHost = net.JoinHostPort(host, strconv.Itoa(port))
 }
 
-func (b *builder) readFlushOnStop(s *syntax.Statement) {
+func (b *Builder) readFlushOnStop(s *syntax.Statement) {
 	global(b).FlushOnStop = FlushServers
 	if len(s.Words) > 1 {
 		if s.Words[1] != "VS" {
@@ -115,7 +115,7 @@ func (b *builder) readFlushOnStop(s *syntax.Statement) {
 	}
 }
 
-func (b *builder) readTimeouts(s *syntax.Statement) {
+func (b *Builder) readTimeouts(s *syntax.Statement) {
 	t := &global(b).Timeouts
 	if len(s.Words) < 2 {
 		b.Errorf(s, "expected tcp, tcpfin or udp, each with seconds")
@@ -126,15 +126,15 @@ func (b *builder) readTimeouts(s *syntax.Statement) {
 			b.Errorf(s, "expected tcp, tcpfin or udp, each with seconds")
 			return
 		}
-		if n, ok := b.numberIn(s, s.Words[i+1], 0, 31*24*3600); ok {
+		if n, ok := b.NumberIn(s, s.Words[i+1], 0, 31*24*3600); ok {
 			*at = time.Duration(n) * time.Second
 		}
 	}
 }
 
-func fifo(at func(*builder) **FIFO) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		path := b.text(s)
+func fifo(at func(*Builder) **FIFO) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		path := b.Text(s)
 		var user, group string
 		if len(s.Words) > 2 {
 			user = s.Words[2]
@@ -155,15 +155,15 @@ func fifo(at func(*builder) **FIFO) readFunc {
 	}
 }
 
-func fifoScript(at func(*builder) **FIFO) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func fifoScript(at func(*Builder) **FIFO) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		if script := b.script(s); script != nil && b.userExists(s, script.User, script.Group) {
 			pipe(b, at).Script = script
 		}
 	}
 }
 
-func pipe(b *builder, at func(*builder) **FIFO) *FIFO {
+func pipe(b *Builder, at func(*Builder) **FIFO) *FIFO {
 	if *at(b) == nil {
 		*at(b) = &FIFO{}
 	}

@@ -33,8 +33,8 @@ type group struct {
 	keys []lvs.ServiceKey
 }
 
-func (b *builder) readGroup(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readGroup(s *syntax.Statement) {
+	name := b.Text(s)
 	if name == "" {
 		return
 	}
@@ -55,7 +55,7 @@ func (b *builder) readGroup(s *syntax.Statement) {
 		b.Errorf(s, "%s has addresses of both families, and a fwmark without inet or inet6: it is ignored", name)
 		delete(b.groups, name)
 	default:
-		b.config.Groups = append(b.config.Groups, g.Group)
+		b.Config.Groups = append(b.Config.Groups, g.Group)
 	}
 }
 
@@ -70,7 +70,7 @@ func (g *group) ambiguous() bool {
 }
 
 // groupEntry reads "ADDRESS [PORT]", "A.B.C.D-E [PORT]", "ADDRESS-ADDRESS [PORT]", "PREFIX [PORT]" or "fwmark N [inet|inet6]".
-func (b *builder) groupEntry(g *group, s *syntax.Statement) {
+func (b *Builder) groupEntry(g *group, s *syntax.Statement) {
 	if s.Keyword() == "fwmark" {
 		b.groupMark(g, s)
 		return
@@ -78,7 +78,7 @@ func (b *builder) groupEntry(g *group, s *syntax.Statement) {
 	port := 0
 	if len(s.Words) > 1 {
 		var ok bool
-		if port, ok = b.numberIn(s, s.Words[1], 0, 65535); !ok {
+		if port, ok = b.NumberIn(s, s.Words[1], 0, 65535); !ok {
 			return
 		}
 	}
@@ -100,8 +100,8 @@ func (b *builder) groupEntry(g *group, s *syntax.Statement) {
 	}
 }
 
-func (b *builder) groupMark(g *group, s *syntax.Statement) {
-	mark, err := strconv.ParseUint(b.text(s), 0, 32)
+func (b *Builder) groupMark(g *group, s *syntax.Statement) {
+	mark, err := strconv.ParseUint(b.Text(s), 0, 32)
 	if err != nil || mark == 0 {
 		b.Errorf(s, "expected a firewall mark from 1 to 4294967295")
 		return

@@ -31,14 +31,14 @@ type interfaceUse struct {
 	name      string
 }
 
-func (b *builder) usesInterface(s *syntax.Statement, name string) {
+func (b *Builder) usesInterface(s *syntax.Statement, name string) {
 	if name != "" {
 		b.vrrp.interfaces = append(b.vrrp.interfaces, interfaceUse{s, name})
 	}
 }
 
 // warnMissingInterfaces reports each line that names a missing interface, except for VMACs that the director creates.
-func (b *builder) warnMissingInterfaces(has func(string) bool) {
+func (b *Builder) warnMissingInterfaces(has func(string) bool) {
 	if has == nil {
 		return
 	}
@@ -59,7 +59,7 @@ func (b *builder) warnMissingInterfaces(has func(string) bool) {
 			there[use.name] = has(use.name)
 		}
 		if !there[use.name] {
-			b.config.lacksInterface = severity == syntax.Warning
+			b.Config.lacksInterface = severity == syntax.Warning
 			b.report(use.statement, severity, fmt.Sprintf(format, use.name), "")
 		}
 	}

@@ -14,8 +14,8 @@ func (c *Config) KeyFiles() []string {
 			files = append(files, file)
 		}
 	}
-	if s := c.Drover.Sync; s != nil {
-		add(s.KeyFile)
+	for _, file := range c.Drover.KeyFiles {
+		add(file)
 	}
 	for i := range c.VirtualServers {
 		for _, r := range c.VirtualServers[i].RealServers {

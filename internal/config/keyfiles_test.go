@@ -18,7 +18,7 @@ func TestKeyFiles(t *testing.T) {
 	for _, d := range []*checker.Dialog{nil, {User: "shop", PasswordFile: "shop"}, {User: roleLogin, PasswordFile: "check"}, {User: roleLogin}} {
 		r.Checks = append(r.Checks, checker.Check{Dialog: d})
 	}
-	c.Drover.Sync, c.VirtualServers = &ConnectionSync{KeyFile: "sync"}, []VirtualServer{{RealServers: []RealServer{r, r}}}
+	c.Drover.KeyFiles, c.VirtualServers = []string{"sync"}, []VirtualServer{{RealServers: []RealServer{r, r}}}
 	if diff := cmp.Diff([]string{"sync", "check", "conf"}, c.KeyFiles()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -28,7 +28,7 @@ type row struct {
 }
 
 // A readFunc parses a statement into the builder. It is nil for a keyword whose values are ignored.
-type readFunc func(*builder, *syntax.Statement)
+type readFunc func(*Builder, *syntax.Statement)
 
 // A blockKind defines a kind of block by its keywords, in the order in which the documentation lists them.
 type blockKind struct {
@@ -40,6 +40,9 @@ type blockKind struct {
 	word readFunc
 	// own marks a check that keepalived does not have. Each of its keywords takes effect only once.
 	own bool
+
+	single string // see Table.Once
+	merged bool   // see Table.Merged
 
 	once  sync.Once // several files may be read at once
 	index map[string]*row

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// A LeftOut is a real server, virtual server or vrrp_script that can never work, or a mistake in a block that steers clients. It
-// is skipped, and the rest of the file is used.
+// A LeftOut is a real server, virtual server or vrrp_script that can never work, or an error in an allow line or in a bgp,
+// dns_zone or discover block. It is skipped, and the rest of the file is used.
 type LeftOut struct {
 	syntax.Finding
 	VirtualServer, RealServer string // their names in the model; both are empty for a script
@@ -17,14 +17,14 @@ type LeftOut struct {
 
 // leaveOut warns that the named real server is skipped, and adds it to Config.LeftOut. An empty name (server) means that the
 // whole virtual server v is skipped.
-func (b *builder) leaveOut(at syntax.Position, keyword string, v *virtualBuild, server, reason string) {
+func (b *Builder) leaveOut(at syntax.Position, keyword string, v *virtualBuild, server, reason string) {
 	b.Warn(at, keyword, "%s: %s: it is left out", cmp.Or(server, v.title()), reason)
-	b.config.LeftOut = append(b.config.LeftOut, LeftOut{syntax.Finding{At: at, Severity: syntax.Warning, Keyword: keyword, Reason: reason}, v.Name, server})
+	b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{syntax.Finding{At: at, Severity: syntax.Warning, Keyword: keyword, Reason: reason}, v.Name, server})
 }
 
-// invalidAddress returns the reason why a real server can't have this address, or "" if it can. ip_vs rejects the same
+// InvalidAddress returns the reason why a real server can't have this address, or "" if it can. ip_vs rejects the same
 // addresses.
-func invalidAddress(a netip.Addr) string {
+func InvalidAddress(a netip.Addr) string {
 	broadcast := netip.AddrFrom4([4]byte{255, 255, 255, 255})
 	switch {
 	case a.IsUnspecified():
@@ -41,8 +41,8 @@ func invalidAddress(a netip.Addr) string {
 
 // usableServer reports whether the data path accepts the address of a real or sorry server. If not, it records the
 // server as left out.
-func (b *builder) usableServer(at syntax.Position, keyword string, v *virtualBuild, a netip.AddrPort) bool {
-	reason := invalidAddress(a.Addr())
+func (b *Builder) usableServer(at syntax.Position, keyword string, v *virtualBuild, a netip.AddrPort) bool {
+	reason := InvalidAddress(a.Addr())
 	if reason != "" {
 		b.leaveOut(at, keyword, v, serverName(a, v.protocol), reason)
 	}
@@ -50,7 +50,7 @@ func (b *builder) usableServer(at syntax.Position, keyword string, v *virtualBui
 }
 
 // validatePool warns about problems of a virtual server as a whole, and reports whether it should be loaded.
-func (b *builder) validatePool(v *virtualBuild) bool {
+func (b *Builder) validatePool(v *virtualBuild) bool {
 	for _, k := range v.Services {
 		if a := k.Addr.Addr(); k.Mark == 0 && (a.IsUnspecified() || a.IsMulticast() || a == netip.AddrFrom4([4]byte{255, 255, 255, 255})) {
 			b.Warn(v.At, "virtual_server", "%s: expected the address of one host: clients can't reach this service", k)
@@ -69,7 +69,7 @@ func (b *builder) validatePool(v *virtualBuild) bool {
 
 // thresholds clears, with a warning, an lthreshold above the uthreshold, for which the data path would reject the
 // server. An lthreshold without a uthreshold only gets a note.
-func (b *builder) thresholds(r *realBuild) {
+func (b *Builder) thresholds(r *realBuild) {
 	switch {
 	case r.lower <= r.upper:
 		return

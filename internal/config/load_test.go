@@ -3,11 +3,9 @@ package config
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/test/madeup"
 )
 
 func loadText(t *testing.T, text string) (*Config, []syntax.Finding) {
@@ -53,23 +51,4 @@ func TestPastedExitStatus(t *testing.T) {
 			t.Errorf("%s: status %d with %v, %v; want %d with one warning", text, got, findings, err, want)
 		}
 	}
-}
-
-// FuzzLoad: no file makes it panic, or run for ever.
-func FuzzLoad(f *testing.F) {
-	for seed := range uint64(20) {
-		f.Add(madeup.File(seed))
-	}
-	f.Add("$A= \\\n~SEQ(B,1,3) ${B} { \\\n}\n$A\n~LST({a,b},{1,2}) @x ${a}\ninclude *\n")
-	f.Fuzz(func(t *testing.T, text string) {
-		if strings.Contains(text, "include") || len(text) > 4096 {
-			return // it would read the machine's files, or is as another
-		}
-		c, _, err := Load(writeFile(t, text), Options{ID: "x"})
-		if err == nil {
-			if err := c.WriteText(&strings.Builder{}); err != nil {
-				t.Error(err)
-			}
-		}
-	})
 }

@@ -17,8 +17,8 @@ type LocalAddress struct {
 }
 
 // readLocalGroup reads a local_address_group. Each line is "ADDRESS [INTERFACE]" or "A.B.C.D-E [INTERFACE]".
-func (b *builder) readLocalGroup(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readLocalGroup(s *syntax.Statement) {
+	name := b.Text(s)
 	if name == "" {
 		return
 	}
@@ -41,7 +41,7 @@ func (b *builder) readLocalGroup(s *syntax.Statement) {
 }
 
 // appendLocal appends the addresses of one line to a group. A bad line adds none.
-func (b *builder) appendLocal(group []LocalAddress, s *syntax.Statement) []LocalAddress {
+func (b *Builder) appendLocal(group []LocalAddress, s *syntax.Statement) []LocalAddress {
 	first, last, ok := addressRange(s.Words[0])
 	if !ok || len(s.Words) > 2 {
 		b.Errorf(s, "expected an address or a range of addresses, then optionally an interface")
@@ -76,7 +76,7 @@ func looksLikeInterface(word string) bool {
 }
 
 // resolveLocal gives a virtual server the addresses of its local_address_group.
-func (b *builder) resolveLocal(v *virtualBuild) {
+func (b *Builder) resolveLocal(v *virtualBuild) {
 	if v.LocalGroup == "" {
 		return
 	}
@@ -106,21 +106,21 @@ func (b *builder) resolveLocal(v *virtualBuild) {
 
 // dropServersFromLocal takes the real servers' addresses out of the groups. A director that put one on its own interface
 // would cut that server off from all services.
-func (b *builder) dropServersFromLocal() {
+func (b *Builder) dropServersFromLocal() {
 	if len(b.localGroups) == 0 {
 		return
 	}
 	servers := map[netip.Addr]bool{}
-	for i := range b.config.VirtualServers {
-		for _, r := range b.config.VirtualServers[i].RealServers {
+	for i := range b.Config.VirtualServers {
+		for _, r := range b.Config.VirtualServers[i].RealServers {
 			servers[r.Destination.Addr.Addr()] = true
 		}
 	}
 	for name, group := range b.localGroups {
 		b.localGroups[name] = slices.DeleteFunc(group, func(l LocalAddress) bool { return servers[l.Addr] })
 	}
-	for i := range b.config.VirtualServers {
-		v := &b.config.VirtualServers[i]
+	for i := range b.Config.VirtualServers {
+		v := &b.Config.VirtualServers[i]
 		for _, a := range v.Template.Local.All() {
 			if servers[a] {
 				v.Template.Local = v.Template.Local.Without(a)
@@ -132,8 +132,8 @@ func (b *builder) dropServersFromLocal() {
 
 // placeLocal fills in Config.Local. A local address moves with the VRRP instance of its service's VIP, so that the servers'
 // replies follow the clients' packets. If the file lists it as a VIP or a static address, that line places it instead.
-func (b *builder) placeLocal() {
-	c := b.config
+func (b *Builder) placeLocal() {
+	c := b.Config
 	owners, placed := map[netip.Addr]string{}, map[netip.Addr]bool{}
 	for i := range c.VRRP.Instances {
 		in := &c.VRRP.Instances[i]
@@ -168,11 +168,11 @@ func (b *builder) placeLocal() {
 
 // instancesOf returns the VRRP instances that hold a virtual server's VIPs. A firewall mark may stand for any VIP, so it gets
 // the first instance.
-func (b *builder) instancesOf(v *VirtualServer, owners map[netip.Addr]string) (names []string) {
+func (b *Builder) instancesOf(v *VirtualServer, owners map[netip.Addr]string) (names []string) {
 	for _, k := range v.Services {
 		name := owners[k.Addr.Addr()]
-		if k.Mark != 0 && len(b.config.VRRP.Instances) > 0 {
-			name = b.config.VRRP.Instances[0].Name
+		if k.Mark != 0 && len(b.Config.VRRP.Instances) > 0 {
+			name = b.Config.VRRP.Instances[0].Name
 		}
 		if name != "" && !slices.Contains(names, name) {
 			names = append(names, name)
@@ -182,7 +182,7 @@ func (b *builder) instancesOf(v *VirtualServer, owners map[netip.Addr]string) (n
 }
 
 // warnLocalApart reports local addresses that a failover can separate from the virtual server's VIPs.
-func (b *builder) warnLocalApart(v *VirtualServer, instances []string, owners map[netip.Addr]string) {
+func (b *Builder) warnLocalApart(v *VirtualServer, instances []string, owners map[netip.Addr]string) {
 	if len(instances) > 0 && v.LocalGroup == "" && len(v.FullNATServers()) > 0 {
 		reason := v.Name + ": without laddr_group_name, a failover ends its open connections"
 		b.Findings = append(b.Findings, syntax.Finding{At: v.At, Severity: syntax.Note, Keyword: "virtual_server", Reason: reason})
@@ -192,7 +192,7 @@ func (b *builder) warnLocalApart(v *VirtualServer, instances []string, owners ma
 			together := func(g SyncGroup) bool {
 				return slices.Contains(g.Members, name) && slices.Contains(g.Members, owners[a])
 			}
-			if owners[a] != "" && owners[a] != name && !slices.ContainsFunc(b.config.VRRP.Groups, together) {
+			if owners[a] != "" && owners[a] != name && !slices.ContainsFunc(b.Config.VRRP.Groups, together) {
 				b.Warn(v.At, "laddr_group_name", "%s moves with %s, but the VIP with %s: use a group for each, or a vrrp_sync_group", a, owners[a], name)
 				return
 			}

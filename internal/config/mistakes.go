@@ -7,25 +7,25 @@ import (
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
-// showsMistakes returns a readFunc for a block that steers clients. A director starts despite errors, so the status must say
-// that such a block is not in force as it is written.
-func showsMistakes(read readFunc) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		b.steering = append(b.steering, s)
+// showErrors returns a readFunc for an allow line or a bgp, dns_zone or discover block, whose errors show in the status. A
+// director starts despite errors, so the status must say that such a block is not in force as it is written.
+func showErrors(read readFunc) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		b.inStatus = append(b.inStatus, s)
 		read(b, s)
 	}
 }
 
 // leaveOutMistakes adds the first error of each such block to Config.LeftOut. Later ones often follow from it.
-func (b *builder) leaveOutMistakes() {
+func (b *Builder) leaveOutMistakes() {
 	if b.Errors() == 0 {
 		return
 	}
-	for _, block := range b.steering {
+	for _, block := range b.inStatus {
 		lines := map[syntax.Position]bool{}
 		addLines(lines, block)
 		i := slices.IndexFunc(b.Findings, func(f syntax.Finding) bool { return f.Severity == syntax.Error && lines[f.At] })
-		if i < 0 || slices.ContainsFunc(b.config.LeftOut, func(l LeftOut) bool { return l.At == b.Findings[i].At }) {
+		if i < 0 || slices.ContainsFunc(b.Config.LeftOut, func(l LeftOut) bool { return l.At == b.Findings[i].At }) {
 			continue
 		}
 		f := b.Findings[i]
@@ -33,7 +33,7 @@ func (b *builder) leaveOutMistakes() {
 			f.Reason = f.Keyword + ": " + f.Reason
 		}
 		f.Reason = charset.Readable(joined(block.Words) + ": " + f.Reason)
-		b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding: f})
+		b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{Finding: f})
 	}
 }
 

@@ -2,6 +2,7 @@ package config
 
 import (
 	"net/netip"
+	"reflect"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
@@ -22,7 +23,9 @@ type Config struct {
 	Drover         Drover     // Drover's own settings
 	LeftOut        []LeftOut  // servers and scripts in the file that can never work
 
-	written        map[string]string // see Written
+	parts          []*Part              // that it was loaded with
+	settings       map[reflect.Type]any // see Get
+	written        map[string]string    // see Written
 	pitfalls       []Pitfall
 	lacksInterface bool // Load has warned of a missing interface
 
@@ -68,10 +71,10 @@ type VirtualServer struct {
 	WeightByLoad         bool // weights follow the agents' load reports (Drover's own)
 	Announced            bool // BGP announces one of its VIPs, so all directors serve it at once
 
-	Discover []*Discover // the blocks that add servers to it
+	Discover []*Template // the blocks that add servers to it
 	patterns []pattern
 
-	schedulerOpen bool // it has no lvs_sched, and the file has a bgp block
+	SchedulerOpen bool // it has no lvs_sched, so a part may choose one: see Builder.ChoosesScheduler
 
 	raw virtualRaw
 }
@@ -176,6 +179,7 @@ const (
 )
 
 // Drover holds the block `drover { ... }` of keepalived.conf: director settings that keepalived does not have.
+// Get returns those of the parts.
 type Drover struct {
 	MassFailureGuard  int    // percent of all servers that must fail at once for the guard to act; 0: off
 	MetricsAddress    string // host:port on loopback, or empty
@@ -183,13 +187,9 @@ type Drover struct {
 	MetricsCompatible bool   // the metrics also have the names of other exporters
 	Access            []Access
 	Webhooks          []Webhook
-	DataPath          string          // "bpf" or "ip_vs"; empty: chosen automatically
-	Interfaces        []string        // to attach the data path to; empty: chosen automatically
-	Sync              *ConnectionSync // or nil
-	BGP               *BGP            // or nil
-	Zone              *Zone           // or nil
-	Machines          *Machines       // or nil
-	Discover          []*Discover
+	DataPath          string   // "bpf" or "ip_vs"; empty: chosen automatically
+	Interfaces        []string // to attach the data path to; empty: chosen automatically
+	KeyFiles          []string // that the parts read
 }
 
 // A Webhook is a URL that events are sent to over HTTP.

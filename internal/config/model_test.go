@@ -1,4 +1,4 @@
-package config
+package config_test
 
 import (
 	"bytes"
@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 )
 
 // TestModel reads each file of testdata/model. It has a configuration, its findings and its model, separated by lines
@@ -31,7 +34,7 @@ func TestModel(t *testing.T) {
 			if err := os.WriteFile(conf, []byte(input), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			c, findings, err := Load(conf, Options{})
+			c, findings, err := parts.Load(conf, config.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,12 +10,12 @@ import (
 
 // proxyRows are the blocks of "drover proxy". This package only collects them: see Options.CheckProxy.
 var proxyRows = []row{
-	{"proxy", Acted, "settings of drover proxy: see proxy-keywords.md", (*builder).keepForProxy},
-	{"pool", Acted, "NAME: servers of drover proxy", (*builder).keepForProxy},
-	{"site", Acted, "NAME...: host names of drover proxy, and the rules for their requests", (*builder).keepForProxy},
+	{"proxy", Acted, "settings of drover proxy: see proxy-keywords.md", (*Builder).keepForProxy},
+	{"pool", Acted, "NAME: servers of drover proxy", (*Builder).keepForProxy},
+	{"site", Acted, "NAME...: host names of drover proxy, and the rules for their requests", (*Builder).keepForProxy},
 }
 
-func (b *builder) keepForProxy(s *syntax.Statement) { b.proxy = append(b.proxy, *s) }
+func (b *Builder) keepForProxy(s *syntax.Statement) { b.proxy = append(b.proxy, *s) }
 
 // A ProxyPart is what the proxy reads of a file.
 type ProxyPart struct {
@@ -26,22 +26,22 @@ type ProxyPart struct {
 // ReadProxy returns the proxy's part of a file. It does not look into the director's blocks, so it needs none of the
 // files and users that they name. It does report unknown keywords beside them, which may be the proxy's, misspelt or
 // left outside by a stray brace.
-func ReadProxy(file string, o syntax.Options) (*ProxyPart, []syntax.Finding, error) {
+func ReadProxy(file string, o syntax.Options, parts []*Part) (*ProxyPart, []syntax.Finding, error) {
 	statements, findings, err := syntax.Read(file, o)
 	if err != nil {
 		return nil, findings, err
 	}
-	b := &builder{Report: syntax.Report{Findings: findings}, config: &Config{}}
-	access := []row{{"api_user api_group", Acted, "", func(b *builder, s *syntax.Statement) {
+	b := &Builder{Report: syntax.Report{Findings: findings}, Config: &Config{}}
+	access := []row{{"api_user api_group", Acted, "", func(b *Builder, s *syntax.Statement) {
 		before := len(b.Findings)
 		b.readAccess(s)
 		for i := before; i < len(b.Findings); i++ { // the user may exist only on the director
 			b.Findings[i].Severity, b.Findings[i].Advice = syntax.Warning, true
 		}
 	}}}
-	inDrover := &blockKind{name: "drover", rows: slices.Concat(proxyRows, access, skipped(droverBlock.rows))}
+	inDrover := &blockKind{name: "drover", rows: slices.Concat(proxyRows, access, skipped(droverBlock(parts, unread).rows))}
 	b.walk(&blockKind{rows: append([]row{{"drover", Acted, "", opens(inDrover)}}, skipped(rootBlock.rows)...)}, statements)
-	return &ProxyPart{b.proxy, b.config.Drover.Access}, b.Findings, nil
+	return &ProxyPart{b.proxy, b.Config.Drover.Access}, b.Findings, nil
 }
 
 // skipped returns rows that accept the same keywords, and read nothing.
@@ -82,7 +82,7 @@ func CheckKeywords() (settings, checks []string) {
 // settings of the block around the server, and server its own settings and checks. The address in addr is not valid if
 // the server has a DNS name. global_defs and SSL have no effect on these checks.
 func ReadChecks(pool, server []syntax.Statement, addr netip.AddrPort) ([]checker.Check, []syntax.Finding) {
-	b := &builder{config: &Config{Global: defaultGlobal()}, secured: map[string]error{}, real: &realBuild{}}
+	b := &Builder{Config: &Config{Global: defaultGlobal()}, secured: map[string]error{}, real: &realBuild{}}
 	b.walk(poolSettings, pool)
 	around := &virtualBuild{settings: b.real.settings}
 	b.real = &realBuild{addr: addr}

@@ -3,11 +3,11 @@ package config
 import "github.com/drover-lvs/drover/internal/lvs"
 
 var quickProbeRows = []row{
-	{"quick_probe", Acted, "Drover's own, for TCP: a refused or unanswered SYN starts a probe of its server, and the repeated SYN goes to another if that fails", storeBool(func(b *builder) *bool { return &virtual(b).quickProbe })},
+	{"quick_probe", Acted, "Drover's own, for TCP: a refused or unanswered SYN starts a probe of its server, and the repeated SYN goes to another if that fails", StoreBool(func(b *Builder) *bool { return &virtual(b).quickProbe })},
 }
 
 // resolveQuickProbe sets the flag of quick_probe, or warns why it can't apply.
-func (b *builder) resolveQuickProbe(v *virtualBuild) {
+func (b *Builder) resolveQuickProbe(v *virtualBuild) {
 	switch {
 	case !v.quickProbe:
 	case v.protocol != lvs.TCP && v.protocol != lvs.ProtocolNone:

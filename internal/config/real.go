@@ -26,24 +26,24 @@ type realBuild struct {
 }
 
 var realBlock = &blockKind{name: "real_server", rows: slices.Concat([]row{
-	{"weight", Acted, "", integer(0, math.MaxInt32, func(b *builder) *int {
+	{"weight", Acted, "", Integer(0, math.MaxInt32, func(b *Builder) *int {
 		b.real.weight = new(int)
 		return b.real.weight
 	})},
-	{"lvs_method", Acted, "", readMethod(func(b *builder) **method { return &b.real.method })},
-	{"uthreshold", Acted, "", integer(0, math.MaxInt32, func(b *builder) *int { return &b.real.upper })},
-	{"lthreshold", Acted, "", integer(0, math.MaxInt32, func(b *builder) *int { return &b.real.lower })},
-	{"inhibit_on_failure", Acted, "", storeOptionalBool(func(b *builder) **bool { return &b.real.inhibit })},
-	{"notify_up", Acted, "", program(func(b *builder) **Script { return &b.real.NotifyUp })},
-	{"notify_down", Acted, "", program(func(b *builder) **Script { return &b.real.NotifyDown })},
-	{"smtp_alert", Acted, "", storeOptionalBool(func(b *builder) **bool { return &b.real.smtpAlert })},
-	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &b.real.settings.virtualHost })},
+	{"lvs_method", Acted, "", readMethod(func(b *Builder) **method { return &b.real.method })},
+	{"uthreshold", Acted, "", Integer(0, math.MaxInt32, func(b *Builder) *int { return &b.real.upper })},
+	{"lthreshold", Acted, "", Integer(0, math.MaxInt32, func(b *Builder) *int { return &b.real.lower })},
+	{"inhibit_on_failure", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &b.real.inhibit })},
+	{"notify_up", Acted, "", program(func(b *Builder) **Script { return &b.real.NotifyUp })},
+	{"notify_down", Acted, "", program(func(b *Builder) **Script { return &b.real.NotifyDown })},
+	{"smtp_alert", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &b.real.smtpAlert })},
+	{"virtualhost", Acted, "", storeText(func(b *Builder) *string { return &b.real.settings.virtualHost })},
 	{"snmp_name", Noted, "use the Prometheus metrics instead of SNMP", wantOne},
-	{"slow_start", Acted, "Drover's own: as in virtual_server", ownDuration(0, func(b *builder) **time.Duration { return &b.real.slowStart })},
-}, checkRows, settingRows(1, func(b *builder) *settings { return &b.real.settings }))}
+	{"slow_start", Acted, "Drover's own: as in virtual_server", ownDuration(0, func(b *Builder) **time.Duration { return &b.real.slowStart })},
+}, checkRows, settingRows(1, func(b *Builder) *settings { return &b.real.settings }))}
 
 // readReal reads a real_server block.
-func (b *builder) readReal(s *syntax.Statement) {
+func (b *Builder) readReal(s *syntax.Statement) {
 	addr, ok := b.endpoint(s, 1)
 	if !ok {
 		return

@@ -13,8 +13,8 @@ import (
 
 // warnFlawedScripts warns once about each program that is unlikely to run, such as a script with CRLF line ends. It skips the
 // missing programs of vrrp_script and MISC_CHECK, which have warnings of their own.
-func (b *builder) warnFlawedScripts() {
-	c, seen := b.config, map[string]bool{}
+func (b *Builder) warnFlawedScripts() {
+	c, seen := b.Config, map[string]bool{}
 	check := func(s *Script, keyword string, mayBeMissing bool) {
 		program := s.Command[0]
 		if seen[keyword+program] || strings.HasPrefix(program, "<") {
@@ -45,7 +45,7 @@ func (b *builder) warnFlawedScripts() {
 
 // leaveOutScript records that a tracked vrrp_script is ignored, so that the status says so: its instances would keep their
 // VIPs whatever happens to the service that it checks. insecure is the reason, or nil if the program can't be run.
-func (b *builder) leaveOutScript(s *TrackScript, insecure error) {
+func (b *Builder) leaveOutScript(s *TrackScript, insecure error) {
 	reason := fmt.Sprintf("vrrp_script %s: %v", s.Name, cmp.Or(insecure, who.Check(s.Script.Command[0])))
-	b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
+	b.Config.LeftOut = append(b.Config.LeftOut, LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Warning, Keyword: "vrrp_script", Reason: charset.Readable(reason)}})
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // insecure returns the reason why enable_script_security forbids running a program as user, or nil if it may run.
-func (b *builder) insecure(program, user string) error {
-	g := &b.config.Global
+func (b *Builder) insecure(program, user string) error {
+	g := &b.Config.Global
 	if !g.ScriptSecurity || strings.HasPrefix(program, "<") {
 		return nil
 	}
@@ -28,9 +28,9 @@ func (b *builder) insecure(program, user string) error {
 }
 
 // warnInsecure warns once about each notify or FIFO script that enable_script_security forbids.
-func (b *builder) warnInsecure() {
+func (b *Builder) warnInsecure() {
 	warned := map[string]bool{}
-	for _, s := range append(b.config.Global.fifoScripts(), b.config.notifyScripts()...) {
+	for _, s := range append(b.Config.Global.fifoScripts(), b.Config.notifyScripts()...) {
 		if err := b.insecure(s.Command[0], s.User); err != nil && !warned[s.Command[0]] {
 			warned[s.Command[0]] = true
 			b.Warn(s.At, "enable_script_security", "%s will not be run: %v", s.Command[0], err)

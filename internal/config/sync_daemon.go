@@ -14,8 +14,8 @@ type SyncDaemon struct {
 }
 
 // readSyncDaemon reads "INTERFACE [[inst] INSTANCE] [id N] [maxlen N] [port N] [ttl N] [group ADDRESS]".
-func (b *builder) readSyncDaemon(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readSyncDaemon(s *syntax.Statement) {
+	name := b.Text(s)
 	switch {
 	case name == "":
 		return
@@ -52,16 +52,16 @@ func isSyncOption(word string) bool {
 	return false
 }
 
-func (b *builder) syncOption(s *syntax.Statement, d *SyncDaemon, name, value string) {
+func (b *Builder) syncOption(s *syntax.Statement, d *SyncDaemon, name, value string) {
 	number := func(low, high int) int {
-		n, _ := b.numberIn(s, value, low, high)
+		n, _ := b.NumberIn(s, value, low, high)
 		return n
 	}
 	switch name {
 	case "inst":
 		d.Instance = value
 	case "id":
-		if n, ok := b.numberIn(s, value, 0, 255); ok {
+		if n, ok := b.NumberIn(s, value, 0, 255); ok {
 			d.Daemon.SyncID, d.HasID = uint8(n), true
 		}
 	case "maxlen":
@@ -71,7 +71,7 @@ func (b *builder) syncOption(s *syntax.Statement, d *SyncDaemon, name, value str
 	case "ttl":
 		d.Daemon.TTL = uint8(number(1, 255))
 	case "group":
-		if a, ok := b.multicast(s, value); ok {
+		if a, ok := b.Multicast(s, value); ok {
 			d.Daemon.Group = a
 		}
 	}

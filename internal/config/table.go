@@ -9,7 +9,7 @@ import (
 )
 
 // blockKinds returns all kinds of blocks, in the order of the documentation.
-func blockKinds() []*blockKind {
+func blockKinds(keywords, tables []*Part) []*blockKind {
 	kinds := []*blockKind{
 		{name: "top level", rows: rootBlock.rows},
 		{name: globalBlock.name, rows: slices.Concat(globalBlock.rows, vrrpGlobals.rows)},
@@ -18,17 +18,20 @@ func blockKinds() []*blockKind {
 		httpBlock, urlBlock, smtpBlock, dnsBlock, udpBlock, miscBlock, fileBlock, bfdCheckBlock,
 		{name: "checks of databases, mail and other protocols", rows: dialogBlock.rows},
 		{name: "MYSQL_CHECK", rows: roleRows},
-		trackFileBlock, sslBlock, droverBlock, connectionSyncBlock, bgpBlock, bgpNeighborBlock, machinesBlock, discoverBlock,
-		urlSourceBlock, dnsSourceBlock, zooKeeperBlock, kubernetesBlock, consulBlock,
-		zoneBlock, siteBlock, nameBlock,
-		instanceBlock, authenticationBlock, syncGroupBlock, vrrpScriptBlock, trackProcessBlock, trackGroupBlock, garpBlock, bfdBlock,
+		trackFileBlock, sslBlock, droverBlock(keywords, unread),
 	}
-	return kinds
+	for _, p := range tables {
+		for _, t := range p.Tables {
+			kinds = append(kinds, t.listed())
+		}
+	}
+	return append(kinds, instanceBlock, authenticationBlock, syncGroupBlock, vrrpScriptBlock, trackProcessBlock, trackGroupBlock, garpBlock, bfdBlock)
 }
 
 // WriteKeywords writes a Markdown page that says how Drover treats each keyword of each block. Keywords that are listed
-// under "each check that connects" are not repeated.
-func WriteKeywords(w io.Writer) error {
+// under "each check that connects" are not repeated. The page lists the parts twice, each time in the given order: their
+// keywords under drover, and then their tables.
+func WriteKeywords(w io.Writer, keywords, tables []*Part) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, `# The keywords of keepalived.conf
 
@@ -38,7 +41,7 @@ What Drover does with each keyword. "drover config keywords" prints this page fr
 - **does nothing**: Drover accepts it, but it has no effect, for the reason given.
 - **refused**: Drover reports an error and goes on without it, as the remark says.
 `)
-	for _, kind := range blockKinds() {
+	for _, kind := range blockKinds(keywords, tables) {
 		fmt.Fprintf(out, "\n## %s\n\n| keyword | status | remark |\n|---|---|---|\n", kind.name)
 		listed := map[string]bool{} // the first row with a keyword is the one that reads it
 		for i := range kind.rows {

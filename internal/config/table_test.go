@@ -1,19 +1,16 @@
 package config
 
 import (
-	"bytes"
 	"os"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 // TestKeywords: every keyword that keepalived knows has a row with a status, and what does nothing or is refused says why.
 func TestKeywords(t *testing.T) {
 	t.Parallel()
 	known := map[string]bool{}
-	for _, kind := range blockKinds() {
+	for _, kind := range blockKinds(nil, nil) {
 		for i := range kind.rows {
 			r := &kind.rows[i]
 			if r.status == "" || (r.status == Noted || r.status == Refused) && r.remark == "" {
@@ -40,21 +37,5 @@ func TestKeywords(t *testing.T) {
 	}
 	if n < 364 {
 		t.Errorf("%d keywords in the list: want 364 or more", n)
-	}
-}
-
-// TestKeywordPage: the documentation has the table as it is.
-func TestKeywordPage(t *testing.T) {
-	t.Parallel()
-	var want bytes.Buffer
-	if err := WriteKeywords(&want); err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile("../../docs/reference/keywords.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(want.String(), string(got)); diff != "" {
-		t.Errorf("docs/reference/keywords.md: run: go run ./cmd/drover config keywords > docs/reference/keywords.md (-want +got):\n%s", diff)
 	}
 }

@@ -17,14 +17,14 @@ type trackFile struct {
 }
 
 var trackFileBlock = &blockKind{name: "track_file", rows: []row{
-	{"file", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"file", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if b.file.path != "" {
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
 		}
-		b.file.path = b.text(s)
+		b.file.path = b.Text(s)
 	}},
-	{"weight", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"weight", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if b.file.weightSet {
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
@@ -33,7 +33,7 @@ var trackFileBlock = &blockKind{name: "track_file", rows: []row{
 			b.file.weight, b.file.reverse, b.file.weightSet = n, reverse, true
 		}
 	}},
-	{"init_file", Acted, "writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one", func(b *builder, s *syntax.Statement) {
+	{"init_file", Acted, "writes 0 or the given number to a missing file when the director starts; with overwrite also to an existing one", func(b *Builder, s *syntax.Statement) {
 		n := 0
 		for _, word := range s.Values() {
 			if word == "overwrite" {
@@ -41,7 +41,7 @@ var trackFileBlock = &blockKind{name: "track_file", rows: []row{
 				continue
 			}
 			var ok bool
-			if n, ok = b.numberIn(s, word, -math.MaxInt32, math.MaxInt32); !ok {
+			if n, ok = b.NumberIn(s, word, -math.MaxInt32, math.MaxInt32); !ok {
 				return
 			}
 		}
@@ -49,8 +49,8 @@ var trackFileBlock = &blockKind{name: "track_file", rows: []row{
 	}},
 }}
 
-func (b *builder) readTrackFile(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readTrackFile(s *syntax.Statement) {
+	name := b.Text(s)
 	if name == "" {
 		return
 	}
@@ -61,7 +61,7 @@ func (b *builder) readTrackFile(s *syntax.Statement) {
 	} else {
 		b.files[name] = b.file
 		if b.file.initial != nil {
-			b.config.Files = append(b.config.Files, InitFile{b.file.path, *b.file.initial, b.file.overwrite})
+			b.Config.Files = append(b.Config.Files, InitFile{b.file.path, *b.file.initial, b.file.overwrite})
 		}
 	}
 	b.file = nil

@@ -17,8 +17,7 @@ func TestOwnKeywords(t *testing.T) {
 		slowStart        time.Duration
 	}{
 		{"twice in a block", "drover {;mass_failure_guard 50;mass_failure_guard 90;}", twice, 0},
-		{"twice in two blocks", "drover { machines {;agent_port 1;}};drover { machines {;agent_port 2;}}", twice, 0},
-		{"lines that add up", "drover { machines {;director 192.0.2.1;director 192.0.2.2;}}", "", 0},
+		{"twice in two blocks", "drover {;metrics [::1]:1;};drover {;metrics [::1]:2;}", twice, 0},
 		{"twice in a service", service("slow_start 5;slow_start 1.5"), twice, 1500 * time.Millisecond},
 		{"keepalived's keyword twice", service("delay_loop 5;delay_loop 6"), "", 0},
 		{"a unit", service("slow_start 2min"), "", 2 * time.Minute},

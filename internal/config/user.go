@@ -12,7 +12,7 @@ const maxInterface = 15
 
 // userExists reports whether a user and a group exist, and reports an error if not. Empty and numeric values always
 // pass. A script whose user does not exist is never run.
-func (b *builder) userExists(s *syntax.Statement, name, group string) bool {
+func (b *Builder) userExists(s *syntax.Statement, name, group string) bool {
 	if name != "" && !isNumber(name) {
 		if _, err := user.Lookup(name); err != nil {
 			b.Errorf(s, "user %s does not exist: it is ignored", name)
@@ -34,20 +34,20 @@ func isNumber(text string) bool {
 }
 
 // wantOne reports an error unless the statement has exactly one value.
-func wantOne(b *builder, s *syntax.Statement) {
+func wantOne(b *Builder, s *syntax.Statement) {
 	if len(s.Words) != 2 {
 		b.Errorf(s, "expected one value")
 	}
 }
 
 // wordsOf returns the words of a block that is a plain list, and warns about any values before the block.
-func (b *builder) wordsOf(s *syntax.Statement) []string {
+func (b *Builder) wordsOf(s *syntax.Statement) []string {
 	b.warnValues(s)
 	return words(s)
 }
 
 // warnValues warns about values between a keyword and its block.
-func (b *builder) warnValues(s *syntax.Statement) {
+func (b *Builder) warnValues(s *syntax.Statement) {
 	if len(s.Words) > 1 {
 		b.Warn(s.At, s.Keyword(), "%s: expected nothing before the block", joined(s.Values()))
 	}

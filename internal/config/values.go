@@ -3,16 +3,18 @@ package config
 import (
 	"fmt"
 	"math"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 	"github.com/drover-lvs/drover/internal/text/units"
 )
 
-// text returns the statement's first value. If there is none, it reports an error and returns "".
-func (b *builder) text(s *syntax.Statement) string {
+// Text returns the statement's first value. If there is none, it reports an error and returns "".
+func (b *Builder) Text(s *syntax.Statement) string {
 	if len(s.Words) < 2 {
 		b.Errorf(s, "expected a value")
 		return ""
@@ -20,16 +22,17 @@ func (b *builder) text(s *syntax.Statement) string {
 	return s.Words[1]
 }
 
-// number parses the statement's first value as an integer from low to high, and reports an error if it is not one.
-func (b *builder) number(s *syntax.Statement, low, high int) (int, bool) {
-	text := b.text(s)
+// Number parses the statement's first value as an integer from low to high, and reports an error if it is not one.
+func (b *Builder) Number(s *syntax.Statement, low, high int) (int, bool) {
+	text := b.Text(s)
 	if text == "" {
 		return 0, false
 	}
-	return b.numberIn(s, text, low, high)
+	return b.NumberIn(s, text, low, high)
 }
 
-func (b *builder) numberIn(s *syntax.Statement, text string, low, high int) (int, bool) {
+// NumberIn is Number for any word of the statement.
+func (b *Builder) NumberIn(s *syntax.Statement, text string, low, high int) (int, bool) {
 	n, err := syntax.ParseNumber(text, low, high)
 	if err != nil {
 		b.Errorf(s, "%v", err)
@@ -37,17 +40,17 @@ func (b *builder) numberIn(s *syntax.Statement, text string, low, high int) (int
 	return n, err == nil
 }
 
-// integer returns a readFunc that stores an integer from low to high.
-func integer(low, high int, at func(*builder) *int) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		if n, ok := b.number(s, low, high); ok {
+// Integer returns a read function that stores an integer from low to high.
+func Integer[B Building](low, high int, at func(B) *int) func(B, *syntax.Statement) {
+	return func(b B, s *syntax.Statement) {
+		if n, ok := b.builder().Number(s, low, high); ok {
 			*at(b) = n
 		}
 	}
 }
 
 // boolean parses on, off, true, false, yes or no. No value means true.
-func (b *builder) boolean(s *syntax.Statement) (value, ok bool) {
+func (b *Builder) boolean(s *syntax.Statement) (value, ok bool) {
 	if len(s.Words) < 2 {
 		return true, true
 	}
@@ -61,9 +64,10 @@ func (b *builder) boolean(s *syntax.Statement) (value, ok bool) {
 	return false, false
 }
 
-func storeBool(at func(*builder) *bool) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		if value, ok := b.boolean(s); ok {
+// StoreBool returns a read function that stores on or off.
+func StoreBool[B Building](at func(B) *bool) func(B, *syntax.Statement) {
+	return func(b B, s *syntax.Statement) {
+		if value, ok := b.builder().boolean(s); ok {
 			*at(b) = value
 		}
 	}
@@ -71,8 +75,8 @@ func storeBool(at func(*builder) *bool) readFunc {
 
 // looseBool returns a readFunc for a boolean keyword whose value keepalived ignores. Any word but off, false and no
 // means true.
-func looseBool(at func(*builder) *bool) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func looseBool(at func(*Builder) *bool) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		value := true
 		if len(s.Words) > 1 {
 			switch s.Words[1] {
@@ -84,8 +88,8 @@ func looseBool(at func(*builder) *bool) readFunc {
 	}
 }
 
-func storeOptionalBool(at func(*builder) **bool) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func storeOptionalBool(at func(*Builder) **bool) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		if value, ok := b.boolean(s); ok {
 			*at(b) = &value
 		}
@@ -93,8 +97,8 @@ func storeOptionalBool(at func(*builder) **bool) readFunc {
 }
 
 // timer parses the statement's first value as seconds, with up to six decimals and within the given bounds.
-func (b *builder) timer(s *syntax.Statement, least, most time.Duration) (time.Duration, bool) {
-	text := b.text(s)
+func (b *Builder) timer(s *syntax.Statement, least, most time.Duration) (time.Duration, bool) {
+	text := b.Text(s)
 	if text == "" {
 		return 0, false
 	}
@@ -111,16 +115,16 @@ func (b *builder) timer(s *syntax.Statement, least, most time.Duration) (time.Du
 	return d, true
 }
 
-func duration(least, most time.Duration, at func(*builder) **time.Duration) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func duration(least, most time.Duration, at func(*Builder) **time.Duration) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, least, most); ok {
 			*at(b) = &d
 		}
 	}
 }
 
-// ownTimer parses the value of one of Drover's own keywords. It takes units, as in drover.conf, besides all that timer takes.
-func (b *builder) ownTimer(s *syntax.Statement, least time.Duration) (time.Duration, bool) {
+// OwnTimer parses the value of one of Drover's own keywords. It takes units, as in drover.conf, besides all that timer takes.
+func (b *Builder) OwnTimer(s *syntax.Statement, least time.Duration) (time.Duration, bool) {
 	if len(s.Words) < 2 || strings.Trim(s.Words[1], "+-.0123456789") == "" {
 		if len(s.Words) > 2 {
 			b.Add(s.Advise(fmt.Sprintf("%q is read as seconds: write a unit without a blank, as in 2min", s.Words[1])))
@@ -139,9 +143,9 @@ func (b *builder) ownTimer(s *syntax.Statement, least time.Duration) (time.Durat
 	return d, true
 }
 
-func ownDuration(least time.Duration, at func(*builder) **time.Duration) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		if d, ok := b.ownTimer(s, least); ok {
+func ownDuration(least time.Duration, at func(*Builder) **time.Duration) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		if d, ok := b.OwnTimer(s, least); ok {
 			*at(b) = &d
 		}
 	}
@@ -152,7 +156,7 @@ const maxTimer = time.Duration(math.MaxUint32) * time.Microsecond
 
 // script parses a script statement: a path, or a quoted string with the path and arguments, and then an optional user
 // and group. Inside the string, single quotes group words.
-func (b *builder) script(s *syntax.Statement) *Script {
+func (b *Builder) script(s *syntax.Statement) *Script {
 	words := s.Words
 	if len(words) < 2 {
 		b.Errorf(s, "expected a program")
@@ -173,8 +177,8 @@ func (b *builder) script(s *syntax.Statement) *Script {
 	return script
 }
 
-func program(at func(*builder) **Script) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func program(at func(*Builder) **Script) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		script := b.script(s)
 		switch {
 		case script == nil:
@@ -186,13 +190,37 @@ func program(at func(*builder) **Script) readFunc {
 	}
 }
 
-func storeText(at func(*builder) *string) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		if text := b.text(s); text != "" {
+func storeText(at func(*Builder) *string) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		if text := b.Text(s); text != "" {
 			*at(b) = text
 		}
 	}
 }
+
+// StorePath returns a read function that stores one absolute path.
+func StorePath[B Building](at func(B) *string) func(B, *syntax.Statement) {
+	return func(b B, s *syntax.Statement) {
+		if len(s.Values()) != 1 || !filepath.IsAbs(s.Words[1]) {
+			b.builder().Errorf(s, "expected one absolute path")
+			return
+		}
+		*at(b) = s.Words[1]
+	}
+}
+
+// HasRoom reports whether a list of n items may grow by one, and reports an error if not.
+func (b *Builder) HasRoom(s *syntax.Statement, n, limit int, items string) bool {
+	if n >= limit {
+		b.Errorf(s, "there may be at most %d %s: this one is ignored", limit, items)
+	}
+	return n < limit
+}
+
+var validName = lazy.Compile(`^[A-Za-z0-9][\w.-]{0,62}$`)
+
+// ValidName reports whether a site, a discover block or an agent's offer may have this name.
+func ValidName(name string) bool { return validName.MatchString(name) }
 
 // hexString parses keepalived's notation for bytes: groups of hexadecimal digits, where a group of odd length ends with
 // a one-digit byte. If wild is true, x matches any four bits. mask has the bits that must match.

@@ -74,31 +74,31 @@ type method struct {
 	flags      lvs.TunnelFlags
 }
 
-func virtual(b *builder) *virtualBuild { return b.virtual }
+func virtual(b *Builder) *virtualBuild { return b.virtual }
 
 // settingRows returns the keywords that a check inherits from its real or virtual server, such as delay_loop. retries is
 // the lowest value allowed for the keyword retry: keepalived accepts 0 only inside a check.
-func settingRows(retries int, at func(*builder) *settings) []row {
+func settingRows(retries int, at func(*Builder) *settings) []row {
 	return []row{
-		{"delay_loop", Acted, "", duration(time.Millisecond, maxTimer, func(b *builder) **time.Duration { return &at(b).delay })},
-		{"connect_timeout", Acted, "", duration(time.Millisecond, maxTimer, func(b *builder) **time.Duration { return &at(b).timeout })},
-		{"retry", Acted, "", func(b *builder, s *syntax.Statement) {
-			if n, ok := b.number(s, retries, math.MaxInt32); ok {
+		{"delay_loop", Acted, "", duration(time.Millisecond, maxTimer, func(b *Builder) **time.Duration { return &at(b).delay })},
+		{"connect_timeout", Acted, "", duration(time.Millisecond, maxTimer, func(b *Builder) **time.Duration { return &at(b).timeout })},
+		{"retry", Acted, "", func(b *Builder, s *syntax.Statement) {
+			if n, ok := b.Number(s, retries, math.MaxInt32); ok {
 				at(b).retry = &n
 			}
 		}},
-		{"nb_get_retry nb_sock_retry", Acted, "the old names of retry, with a warning", func(b *builder, s *syntax.Statement) {
+		{"nb_get_retry nb_sock_retry", Acted, "the old names of retry, with a warning", func(b *Builder, s *syntax.Statement) {
 			b.Warn(s.At, s.Keyword(), "its name is retry now")
-			if n, ok := b.number(s, 0, math.MaxInt32); ok {
+			if n, ok := b.Number(s, 0, math.MaxInt32); ok {
 				at(b).retry = &n
 			}
 		}},
-		{"delay_before_retry", Acted, "", duration(0, maxTimer, func(b *builder) **time.Duration { return &at(b).retryDelay })},
-		{"warmup", Acted, "", duration(0, maxTimer, func(b *builder) **time.Duration { return &at(b).warmup })},
-		{"alpha", Acted, "", storeOptionalBool(func(b *builder) **bool { return &at(b).alpha })},
-		{"log_all_failures", Acted, "", storeOptionalBool(func(b *builder) **bool { return &at(b).logAll })},
-		{"check_via", Acted, "Drover's own: vip sends the check's packets to the VIP and on to this server, like those of clients; server (the default) sends them to the server's address", func(b *builder, s *syntax.Statement) {
-			switch text := b.text(s); text {
+		{"delay_before_retry", Acted, "", duration(0, maxTimer, func(b *Builder) **time.Duration { return &at(b).retryDelay })},
+		{"warmup", Acted, "", duration(0, maxTimer, func(b *Builder) **time.Duration { return &at(b).warmup })},
+		{"alpha", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &at(b).alpha })},
+		{"log_all_failures", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &at(b).logAll })},
+		{"check_via", Acted, "Drover's own: vip sends the check's packets to the VIP and on to this server, like those of clients; server (the default) sends them to the server's address", func(b *Builder, s *syntax.Statement) {
+			switch text := b.Text(s); text {
 			case "vip", "server":
 				via := text == "vip"
 				at(b).via = &via
@@ -111,11 +111,11 @@ func settingRows(retries int, at func(*builder) *settings) []row {
 }
 
 var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
-	{"lb_algo lvs_sched", Acted, "", (*builder).readScheduler},
-	{"lb_kind lvs_method", Acted, "", readMethod(func(b *builder) **method { return &virtual(b).method })},
-	{"protocol", Acted, "", (*builder).readProtocol},
-	{"persistence_timeout", Acted, "", (*builder).readPersistence},
-	{"persistence_granularity", Acted, "", (*builder).readGranularity},
+	{"lb_algo lvs_sched", Acted, "", (*Builder).readScheduler},
+	{"lb_kind lvs_method", Acted, "", readMethod(func(b *Builder) **method { return &virtual(b).method })},
+	{"protocol", Acted, "", (*Builder).readProtocol},
+	{"persistence_timeout", Acted, "", (*Builder).readPersistence},
+	{"persistence_granularity", Acted, "", (*Builder).readGranularity},
 	{"persistence_engine", Refused, "persistence engines are not supported: persistence goes by client address", nil},
 	{"ops", Acted, "", flag(lvs.OnePacket)},
 	{"flag-1", Acted, "", flag(lvs.SchedFlag1)},
@@ -126,47 +126,47 @@ var virtualBlock = &blockKind{name: "virtual_server", rows: slices.Concat([]row{
 	{"mh-fallback", Acted, "", flagOf("mh", lvs.SchedFlag1)},
 	{"mh-port", Acted, "", flagOf("mh", lvs.SchedFlag2)},
 	{"hashed", Noted, "it does nothing in keepalived either", flagOf("sh", 0)},
-	{"ip_family", Acted, "", (*builder).readFamily},
-	{"ha_suspend", Acted, "its servers are checked only while this host has one of its addresses", looseBool(func(b *builder) *bool { return &virtual(b).HASuspend })},
-	{"smtp_alert", Acted, "", storeOptionalBool(func(b *builder) **bool { return &virtual(b).smtpAlert })},
-	{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &virtual(b).settings.virtualHost })},
+	{"ip_family", Acted, "", (*Builder).readFamily},
+	{"ha_suspend", Acted, "its servers are checked only while this host has one of its addresses", looseBool(func(b *Builder) *bool { return &virtual(b).HASuspend })},
+	{"smtp_alert", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &virtual(b).smtpAlert })},
+	{"virtualhost", Acted, "", storeText(func(b *Builder) *string { return &virtual(b).settings.virtualHost })},
 	{"snmp_name", Noted, "use the Prometheus metrics instead of SNMP", wantOne},
-	{"omega", Acted, "", looseBool(func(b *builder) *bool { return &virtual(b).Omega })},
-	{"weight", Acted, "for real servers that don't set their own", integer(0, math.MaxInt32, func(b *builder) *int { return &virtual(b).weight })},
-	{"quorum", Acted, "also in percent of the configured weights, as 60%", (*builder).readQuorum},
-	{"alpha", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"omega", Acted, "", looseBool(func(b *Builder) *bool { return &virtual(b).Omega })},
+	{"weight", Acted, "for real servers that don't set their own", Integer(0, math.MaxInt32, func(b *Builder) *int { return &virtual(b).weight })},
+	{"quorum", Acted, "also in percent of the configured weights, as 60%", (*Builder).readQuorum},
+	{"alpha", Acted, "", func(b *Builder, s *syntax.Statement) {
 		virtual(b).settings.alpha = new(bool)
-		looseBool(func(b *builder) *bool { return virtual(b).settings.alpha })(b, s)
+		looseBool(func(b *Builder) *bool { return virtual(b).settings.alpha })(b, s)
 	}},
-	{"hysteresis", Acted, "also in percent", (*builder).readHysteresis},
-	{"quorum_up", Acted, "", program(func(b *builder) **Script { return &virtual(b).QuorumUp })},
-	{"quorum_down", Acted, "", program(func(b *builder) **Script { return &virtual(b).QuorumDown })},
-	{"sorry_server", Acted, "", (*builder).readSorry},
-	{"sorry_server_inhibit", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"hysteresis", Acted, "also in percent", (*Builder).readHysteresis},
+	{"quorum_up", Acted, "", program(func(b *Builder) **Script { return &virtual(b).QuorumUp })},
+	{"quorum_down", Acted, "", program(func(b *Builder) **Script { return &virtual(b).QuorumDown })},
+	{"sorry_server", Acted, "", (*Builder).readSorry},
+	{"sorry_server_inhibit", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if virtual(b).sorryAddr == nil {
 			b.Errorf(s, "it must come after sorry_server: it is ignored")
 			return
 		}
-		looseBool(func(b *builder) *bool { return &virtual(b).sorryInhibit })(b, s)
+		looseBool(func(b *Builder) *bool { return &virtual(b).sorryInhibit })(b, s)
 	}},
-	{"sorry_server_lvs_method", Acted, "", func(b *builder, s *syntax.Statement) {
+	{"sorry_server_lvs_method", Acted, "", func(b *Builder, s *syntax.Statement) {
 		if virtual(b).sorryAddr == nil {
 			b.Errorf(s, "it must come after sorry_server: it is ignored")
 			return
 		}
-		readMethod(func(b *builder) **method { return &virtual(b).sorryBy })(b, s)
+		readMethod(func(b *Builder) **method { return &virtual(b).sorryBy })(b, s)
 	}},
-	{"inhibit_on_failure", Acted, "", looseBool(func(b *builder) *bool { return &virtual(b).inhibit })},
-	{"real_server", Acted, "", (*builder).readReal},
-	{"slow_start", Acted, "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *builder, s *syntax.Statement) {
-		if d, ok := b.ownTimer(s, 0); ok {
+	{"inhibit_on_failure", Acted, "", looseBool(func(b *Builder) *bool { return &virtual(b).inhibit })},
+	{"real_server", Acted, "", (*Builder).readReal},
+	{"slow_start", Acted, "Drover's own: seconds in which the weight of a returning server rises to its full value", func(b *Builder, s *syntax.Statement) {
+		if d, ok := b.OwnTimer(s, 0); ok {
 			virtual(b).slowStart = d
 		}
 	}},
-}, quickProbeRows, allowRows, fullNATRows, weightByLoadRows, settingRows(1, func(b *builder) *settings { return &virtual(b).settings }))}
+}, quickProbeRows, allowRows, fullNATRows, weightByLoadRows, settingRows(1, func(b *Builder) *settings { return &virtual(b).settings }))}
 
 // readVirtual reads a virtual_server block.
-func (b *builder) readVirtual(s *syntax.Statement) {
+func (b *Builder) readVirtual(s *syntax.Statement) {
 	v := &virtualBuild{weight: 1}
 	v.At, v.Quorum, v.raw.head = s.At, 1, s.Text
 	values := s.Values()

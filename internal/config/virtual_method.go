@@ -11,8 +11,8 @@ import (
 var forwardings = map[string]lvs.Forwarding{"NAT": lvs.Masquerade, "DR": lvs.DirectRoute, "TUN": lvs.Tunnel, "FNAT": lvs.FullNAT}
 
 // readMethod returns a readFunc that stores a forwarding method. An invalid one leaves the earlier value in place.
-func readMethod(at func(*builder) **method) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func readMethod(at func(*Builder) **method) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		if m := b.method(s); m != nil {
 			*at(b) = m
 		}
@@ -20,8 +20,8 @@ func readMethod(at func(*builder) **method) readFunc {
 }
 
 // method reads "NAT", "FNAT", "DR", or "TUN [type ipip|gue port N|gre] [nocsum|csum|remcsum]".
-func (b *builder) method(s *syntax.Statement) *method {
-	name := b.text(s)
+func (b *Builder) method(s *syntax.Statement) *method {
+	name := b.Text(s)
 	if name == "" {
 		return nil
 	}
@@ -47,7 +47,7 @@ func (b *builder) method(s *syntax.Statement) *method {
 
 var tunnelFlags = map[string]lvs.TunnelFlags{"nocsum": lvs.TunnelNoChecksum, "csum": lvs.TunnelChecksum, "remcsum": lvs.TunnelRemoteChecksum}
 
-func (b *builder) tunnel(s *syntax.Statement, m *method, rest []string) bool {
+func (b *Builder) tunnel(s *syntax.Statement, m *method, rest []string) bool {
 	for len(rest) > 0 {
 		if flags, ok := tunnelFlags[rest[0]]; ok {
 			m.flags, rest = flags, rest[1:]
@@ -70,7 +70,7 @@ func (b *builder) tunnel(s *syntax.Statement, m *method, rest []string) bool {
 				b.Errorf(s, "gue: expected port N")
 				return false
 			}
-			port, ok := b.numberIn(s, rest[1], 1, 65535)
+			port, ok := b.NumberIn(s, rest[1], 1, 65535)
 			if !ok {
 				return false
 			}

@@ -16,8 +16,8 @@ import (
 
 var schedulers = strings.Fields("rr wrr lc wlc lblc lblcr sh mh dh fo ovf sed nq twos")
 
-func (b *builder) readScheduler(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readScheduler(s *syntax.Statement) {
+	name := b.Text(s)
 	if name == "conhash" {
 		b.Errorf(s, "conhash is DPVS's: write mh, which is a consistent hash too")
 		return
@@ -41,8 +41,8 @@ func nearest(word string, list []string) string {
 	return best
 }
 
-func (b *builder) readProtocol(s *syntax.Statement) {
-	switch name := strings.ToUpper(b.text(s)); name {
+func (b *Builder) readProtocol(s *syntax.Statement) {
+	switch name := strings.ToUpper(b.Text(s)); name {
 	case "TCP":
 		virtual(b).protocol = lvs.TCP
 	case "UDP":
@@ -58,11 +58,11 @@ func (b *builder) readProtocol(s *syntax.Statement) {
 // defaultPersistence is the timeout for persistence_timeout without a number.
 const defaultPersistence = 360 * time.Second
 
-func (b *builder) readPersistence(s *syntax.Statement) {
+func (b *Builder) readPersistence(s *syntax.Statement) {
 	t := &virtual(b).Template
 	timeout := defaultPersistence
 	if len(s.Words) > 1 {
-		n, ok := b.number(s, 1, 31*24*3600)
+		n, ok := b.Number(s, 1, 31*24*3600)
 		if !ok {
 			return
 		}
@@ -73,8 +73,8 @@ func (b *builder) readPersistence(s *syntax.Statement) {
 }
 
 // readGranularity reads an IPv4 mask, or the length of an IPv6 prefix.
-func (b *builder) readGranularity(s *syntax.Statement) {
-	text := b.text(s)
+func (b *Builder) readGranularity(s *syntax.Statement) {
+	text := b.Text(s)
 	if text == "" {
 		return
 	}
@@ -95,13 +95,13 @@ func (b *builder) readGranularity(s *syntax.Statement) {
 }
 
 func flag(bit lvs.ServiceFlags) readFunc {
-	return func(b *builder, _ *syntax.Statement) { virtual(b).Template.Flags |= bit }
+	return func(b *Builder, _ *syntax.Statement) { virtual(b).Template.Flags |= bit }
 }
 
 // flagOf returns a readFunc for a flag of the sh or mh scheduler, which must be set on an earlier line. With the other
 // of those two schedulers, the flag is accepted and does nothing.
 func flagOf(scheduler string, bit lvs.ServiceFlags) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
 		switch name := virtual(b).Template.Scheduler; name {
 		case scheduler:
 			virtual(b).Template.Flags |= bit
@@ -113,8 +113,8 @@ func flagOf(scheduler string, bit lvs.ServiceFlags) readFunc {
 	}
 }
 
-func (b *builder) readFamily(s *syntax.Statement) {
-	switch name := b.text(s); name {
+func (b *Builder) readFamily(s *syntax.Statement) {
+	switch name := b.Text(s); name {
 	case "inet":
 		b.setFamily(s, lvs.IPv4)
 	case "inet6":
@@ -125,7 +125,7 @@ func (b *builder) readFamily(s *syntax.Statement) {
 	}
 }
 
-func (b *builder) setFamily(s *syntax.Statement, family lvs.Family) {
+func (b *Builder) setFamily(s *syntax.Statement, family lvs.Family) {
 	if v := virtual(b); v.key.Addr.IsValid() && v.key.Family != family {
 		b.Errorf(s, "the address is of the other address family: it is ignored")
 		return
@@ -134,28 +134,28 @@ func (b *builder) setFamily(s *syntax.Statement, family lvs.Family) {
 }
 
 // weightOrPercent reads "3" or "60%".
-func (b *builder) weightOrPercent(s *syntax.Statement, least int, number, percent *int) {
-	text := b.text(s)
+func (b *Builder) weightOrPercent(s *syntax.Statement, least int, number, percent *int) {
+	text := b.Text(s)
 	if part, ok := strings.CutSuffix(text, "%"); ok {
-		if n, ok := b.numberIn(s, part, least, 100); ok {
+		if n, ok := b.NumberIn(s, part, least, 100); ok {
 			*percent = n
 		}
 		return
 	}
-	if n, ok := b.number(s, least, math.MaxInt32); ok {
+	if n, ok := b.Number(s, least, math.MaxInt32); ok {
 		*number = n
 	}
 }
 
-func (b *builder) readQuorum(s *syntax.Statement) {
+func (b *Builder) readQuorum(s *syntax.Statement) {
 	b.weightOrPercent(s, 1, &virtual(b).Quorum, &virtual(b).QuorumPercent)
 }
 
-func (b *builder) readHysteresis(s *syntax.Statement) {
+func (b *Builder) readHysteresis(s *syntax.Statement) {
 	b.weightOrPercent(s, 0, &virtual(b).Hysteresis, &virtual(b).HysteresisPercent)
 }
 
-func (b *builder) readSorry(s *syntax.Statement) {
+func (b *Builder) readSorry(s *syntax.Statement) {
 	if addr, ok := b.endpoint(s, 1); ok {
 		virtual(b).sorryAddr = &addr
 		virtual(b).sorryAt = s.At

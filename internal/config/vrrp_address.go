@@ -37,20 +37,20 @@ var scopes = map[string]int{"global": 0, "site": 200, "link": 253, "host": 254, 
 
 // vips returns the readFunc for a block of addresses. With oneFamily, as for virtual_ipaddress, all must have the
 // instance's address family.
-func vips(at func(*builder) *[]VIP, oneFamily bool) readFunc {
-	kind := &blockKind{name: "virtual_ipaddress", word: func(b *builder, s *syntax.Statement) {
+func vips(at func(*Builder) *[]VIP, oneFamily bool) readFunc {
+	kind := &blockKind{name: "virtual_ipaddress", word: func(b *Builder, s *syntax.Statement) {
 		if v, ok := b.readVIP(s); ok && (!oneFamily || b.sameFamily(s, lvs.FamilyOf(v.Prefix.Addr()), v.Prefix.String())) {
 			*at(b) = append(*at(b), v)
 		}
 	}}
-	return func(b *builder, s *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
 		b.warnValues(s)
 		b.enter(kind, s)
 	}
 }
 
 // readVIP reads "ADDRESS[/LENGTH] [option [value]] ...".
-func (b *builder) readVIP(s *syntax.Statement) (v VIP, ok bool) {
+func (b *Builder) readVIP(s *syntax.Statement) (v VIP, ok bool) {
 	v.At = s.At
 	if v.Prefix, ok = b.prefix(s, s.Keyword()); !ok {
 		return v, false
@@ -100,7 +100,7 @@ func isVIPOption(word string) bool {
 }
 
 // vipOption reads one option of an address with its value. It returns false if the address must be dropped.
-func (b *builder) vipOption(s *syntax.Statement, v *VIP, name, value string) bool {
+func (b *Builder) vipOption(s *syntax.Statement, v *VIP, name, value string) bool {
 	switch name {
 	case "dev":
 		if v.Device != "" {
@@ -135,7 +135,7 @@ func (b *builder) vipOption(s *syntax.Statement, v *VIP, name, value string) boo
 		forever := time.Duration(-1)
 		if value == "forever" {
 			v.Preferred = &forever
-		} else if n, ok := b.numberIn(s, value, 0, 1<<32-1); ok {
+		} else if n, ok := b.NumberIn(s, value, 0, 1<<32-1); ok {
 			d := time.Duration(n) * time.Second
 			v.Preferred = &d
 		}
@@ -155,8 +155,8 @@ func parseScope(text string) (int, bool) {
 
 // broadcast reads the value of brd: an address, "+" or "-". It returns false if the VIP must be dropped, such as an
 // IPv6 address, which has no broadcast.
-func (b *builder) broadcast(s *syntax.Statement, v *VIP, value string) bool {
-	a, ok := parseAddress(value)
+func (b *Builder) broadcast(s *syntax.Statement, v *VIP, value string) bool {
+	a, ok := ParseAddress(value)
 	switch {
 	case v.Prefix.Addr().Is6():
 		b.Errorf(s, "an IPv6 address has no broadcast: it is not used")
@@ -177,7 +177,7 @@ func (b *builder) broadcast(s *syntax.Statement, v *VIP, value string) bool {
 
 // resolveAddressPeer removes the broadcast address and the prefix length from a VIP that has a peer, which can have
 // neither.
-func (b *builder) resolveAddressPeer(s *syntax.Statement, v *VIP) {
+func (b *Builder) resolveAddressPeer(s *syntax.Statement, v *VIP) {
 	if v.Broadcast.IsValid() || v.BroadcastAuto {
 		b.Errorf(s, "an address with a peer has no broadcast: it is ignored")
 		v.Broadcast, v.BroadcastAuto = netip.Addr{}, false
@@ -188,7 +188,7 @@ func (b *builder) resolveAddressPeer(s *syntax.Statement, v *VIP) {
 	}
 }
 
-func (b *builder) dropIPv4Options(s *syntax.Statement, v *VIP) {
+func (b *Builder) dropIPv4Options(s *syntax.Statement, v *VIP) {
 	if v.Scope != 0 {
 		b.Errorf(s, "an IPv6 address has no scope of its own: it is ignored")
 		v.Scope = 0

@@ -12,16 +12,16 @@ import (
 
 // finishVRRP runs after the whole file is read. It applies the VRRP defaults and resolves the references between
 // blocks.
-func (b *builder) finishVRRP() {
+func (b *Builder) finishVRRP() {
 	d := defaults(b)
 	if b.vrrp.minGARP {
 		d.GARP = GARP{Repeat: 1, LowerRepeat: 1, RefreshRepeat: 1}
 	}
 	d.GARP = b.vrrp.garp.or(d.GARP)
 	for name, f := range b.files {
-		b.config.VRRP.Files = append(b.config.VRRP.Files, TrackFile{name, f.path, f.weight, f.reverse})
+		b.Config.VRRP.Files = append(b.Config.VRRP.Files, TrackFile{name, f.path, f.weight, f.reverse})
 	}
-	slices.SortFunc(b.config.VRRP.Files, func(x, y TrackFile) int { return cmp.Compare(x.Name, y.Name) })
+	slices.SortFunc(b.Config.VRRP.Files, func(x, y TrackFile) int { return cmp.Compare(x.Name, y.Name) })
 	seen := map[vrid]string{}
 	names := map[string]bool{}
 	for _, i := range b.vrrp.instances {
@@ -37,7 +37,7 @@ func (b *builder) finishVRRP() {
 	b.finishTrackGroups()
 	b.finishTracked()
 	for _, i := range b.vrrp.instances {
-		b.config.VRRP.Instances = append(b.config.VRRP.Instances, i.Instance)
+		b.Config.VRRP.Instances = append(b.Config.VRRP.Instances, i.Instance)
 	}
 }
 
@@ -49,17 +49,17 @@ type vrid struct {
 	multicast string // the multicast group and the unicast peers
 }
 
-func (b *builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
+func (b *Builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 	d := defaults(b)
 	i.Strict = *orElse(i.strict, &d.Strict)
-	i.LowerNoAdvert = *orElse(i.lower, ptr(d.LowerPrioNoAdvert || i.Strict))
+	i.LowerNoAdvert = *orElse(i.lower, new(d.LowerPrioNoAdvert || i.Strict))
 	i.HigherSend = *orElse(i.higher, &d.HigherPrioSend)
 	i.SkipCheckAddr = *orElse(i.skip, &d.SkipCheckAddr)
 	i.ChecksumAsV2 = *orElse(i.checksumAsV2, &d.ChecksumAsV2)
 	i.CheckSource = i.CheckSource || d.CheckUnicastSource
 	i.DownTimerAdverts = *orElse(i.down, &d.DownTimerAdverts)
 	i.GARP = i.garp.or(d.GARP)
-	i.SMTPAlert = *orElse(i.alerts, orElse(b.config.Global.SMTPAlertVRRP, orElse(b.config.Global.SMTPAlert, ptr(false))))
+	i.SMTPAlert = *orElse(i.alerts, orElse(b.Config.Global.SMTPAlertVRRP, orElse(b.Config.Global.SMTPAlert, new(false))))
 	i.Notify.Priority = i.Notify.Priority || d.NotifyPriority
 	if i.Interface == "" {
 		b.resolveNoInterface(i)
@@ -87,7 +87,7 @@ func (b *builder) finishInstance(i *instanceBuild, seen map[vrid]string) {
 
 // resolveNoInterface checks an instance that names no interface. With unicast it needs none: its adverts follow the routing
 // table, and its addresses go on default_interface unless they name a device.
-func (b *builder) resolveNoInterface(i *instanceBuild) {
+func (b *Builder) resolveNoInterface(i *instanceBuild) {
 	if !i.Routed() {
 		if len(i.Peers) == 0 {
 			b.Warn(i.At, "interface", "%s has no interface: VRRP can't use it", i.Name)
@@ -121,7 +121,7 @@ func peersText(peers []Peer) (text string) {
 }
 
 // resolvePriority sets an instance's priority, and drops the options that conflict with it or with state MASTER.
-func (b *builder) resolvePriority(i *instanceBuild) {
+func (b *Builder) resolvePriority(i *instanceBuild) {
 	i.Priority = 100
 	if i.Master {
 		i.Priority = 255
@@ -133,7 +133,7 @@ func (b *builder) resolvePriority(i *instanceBuild) {
 	}
 	if i.NoPreempt && i.Master {
 		b.Warn(i.At, "nopreempt", "%s: it has no effect with state MASTER: this director takes over again when it returns; to prevent that, set state BACKUP on all directors", i.Name)
-		b.config.pitfalls = append(b.config.pitfalls, Pitfall{At: i.At, Instance: i.Name})
+		b.Config.pitfalls = append(b.Config.pitfalls, Pitfall{At: i.At, Instance: i.Name})
 		i.NoPreempt = false
 	}
 	if i.NoPreempt && i.Priority == 255 {
@@ -148,7 +148,7 @@ func (b *builder) resolvePriority(i *instanceBuild) {
 
 // resolveVersion sets an instance's VRRP version, and adjusts the advert interval and the authentication to what that
 // version allows.
-func (b *builder) resolveVersion(i *instanceBuild) {
+func (b *Builder) resolveVersion(i *instanceBuild) {
 	i.Version = *orElse(i.version, &defaults(b).Version)
 	if i.Family == lvs.IPv6 {
 		if i.Strict && i.version != nil && i.Version == 2 {
@@ -156,7 +156,7 @@ func (b *builder) resolveVersion(i *instanceBuild) {
 		}
 		i.Version = 3
 	}
-	i.Advert = *orElse(i.advert, ptr(time.Second))
+	i.Advert = *orElse(i.advert, new(time.Second))
 	unit, most := time.Second, 255*time.Second
 	if i.Version == 3 {
 		unit, most = 10*time.Millisecond, 40950*time.Millisecond
@@ -178,7 +178,7 @@ func (b *builder) resolveVersion(i *instanceBuild) {
 }
 
 // resolvePeers decides where an instance sends its adverts: to a multicast group or to unicast peers.
-func (b *builder) resolvePeers(i *instanceBuild) {
+func (b *Builder) resolvePeers(i *instanceBuild) {
 	group := defaults(b).Multicast4
 	if i.Family == lvs.IPv6 {
 		group = defaults(b).Multicast6
@@ -197,7 +197,7 @@ func (b *builder) resolvePeers(i *instanceBuild) {
 	}
 }
 
-func (b *builder) resolveVMAC(i *instanceBuild) {
+func (b *Builder) resolveVMAC(i *instanceBuild) {
 	switch v := i.VMAC; {
 	case v == nil && i.xmitBase:
 		b.Warn(i.At, "vmac_xmit_base", "%s: it has no effect without use_vmac: it is ignored", i.Name)
@@ -220,9 +220,9 @@ func (b *builder) resolveVMAC(i *instanceBuild) {
 }
 
 // applyStrict resets, with a warning, the settings that strict mode does not allow.
-func (b *builder) applyStrict(i *instanceBuild) {
+func (b *Builder) applyStrict(i *instanceBuild) {
 	owner := i.Priority == 255
-	i.NoAccept = !*orElse(i.accept, ptr(!i.Strict || owner))
+	i.NoAccept = !*orElse(i.accept, new(!i.Strict || owner))
 	if !i.Strict {
 		return
 	}

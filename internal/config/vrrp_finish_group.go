@@ -9,7 +9,7 @@ import (
 )
 
 // finishGroups resolves the members of each sync group, and drops empty groups.
-func (b *builder) finishGroups() {
+func (b *Builder) finishGroups() {
 	taken := map[string]bool{}
 	for _, g := range b.vrrp.groups {
 		members := b.members(g, taken)
@@ -42,12 +42,12 @@ func (b *builder) finishGroups() {
 				b.Warn(g.At, "vrrp_sync_group", "%s: %s can't have a weight, because a member has priority 255", g.Name, t.Name)
 			})
 		}
-		g.SMTPAlert = *orElse(g.alerts, orElse(b.config.Global.SMTPAlertVRRP, orElse(b.config.Global.SMTPAlert, ptr(false))))
-		b.config.VRRP.Groups = append(b.config.VRRP.Groups, g.SyncGroup)
+		g.SMTPAlert = *orElse(g.alerts, orElse(b.Config.Global.SMTPAlertVRRP, orElse(b.Config.Global.SMTPAlert, new(false))))
+		b.Config.VRRP.Groups = append(b.Config.VRRP.Groups, g.SyncGroup)
 	}
 }
 
-func (b *builder) members(g *groupBuild, taken map[string]bool) (members []*instanceBuild) {
+func (b *Builder) members(g *groupBuild, taken map[string]bool) (members []*instanceBuild) {
 	for _, name := range g.Members {
 		i := slices.IndexFunc(b.vrrp.instances, func(i *instanceBuild) bool { return i.Name == name })
 		switch {
@@ -65,7 +65,7 @@ func (b *builder) members(g *groupBuild, taken map[string]bool) (members []*inst
 
 // finishTracked drops the tracker weights of instances with priority 255, and any track_interface that names an
 // instance's own interface.
-func (b *builder) finishTracked() {
+func (b *Builder) finishTracked() {
 	for _, i := range b.vrrp.instances {
 		if i.Priority == 255 {
 			b.dropWeights(i, false)
@@ -80,8 +80,8 @@ func (b *builder) finishTracked() {
 }
 
 // dropScripts removes missing or insecure vrrp_scripts from everything that tracks them.
-func (b *builder) dropScripts() {
-	for _, s := range b.config.VRRP.Scripts {
+func (b *Builder) dropScripts() {
+	for _, s := range b.Config.VRRP.Scripts {
 		if strings.HasPrefix(s.Script.Command[0], "<") {
 			continue // shell syntax: keepalived does not look the program up
 		}
@@ -115,7 +115,7 @@ func (b *builder) dropScripts() {
 // or has priority 255. The exceptions follow keepalived. A track_file with the default weight stays, with weight 0.
 // Tracked processes keep their weights. So do tracked interfaces if the instance is in a sync group: keepalived warns that
 // it ignores their weights, but applies them.
-func (b *builder) dropWeights(i *instanceBuild, inGroup bool) {
+func (b *Builder) dropWeights(i *instanceBuild, inGroup bool) {
 	why, advice := "with priority 255", "set weight 0"
 	if inGroup {
 		why, advice = "in a sync group", "set weight 0, or sync_group_tracking_weight"

@@ -16,18 +16,18 @@ type garpBuild struct {
 }
 
 // garpRows returns the garp_* keywords. The prefix is "vrrp_" in global_defs, and empty in an instance.
-func garpRows(prefix string, at func(*builder) *garpBuild) []row {
+func garpRows(prefix string, at func(*Builder) *garpBuild) []row {
 	seconds := func(field func(*garpBuild) **time.Duration) readFunc {
-		return func(b *builder, s *syntax.Statement) {
-			if n, ok := b.number(s, 0, math.MaxInt32); ok {
+		return func(b *Builder, s *syntax.Statement) {
+			if n, ok := b.Number(s, 0, math.MaxInt32); ok {
 				d := time.Duration(n) * time.Second
 				*field(at(b)) = &d
 			}
 		}
 	}
 	count := func(field func(*garpBuild) **int, least int) readFunc {
-		return func(b *builder, s *syntax.Statement) {
-			n, ok := b.number(s, 0, math.MaxInt32)
+		return func(b *Builder, s *syntax.Statement) {
+			n, ok := b.Number(s, 0, math.MaxInt32)
 			if ok && n < least {
 				b.Warn(s.At, s.Keyword(), "expected at least %d", least)
 				n = least
@@ -44,8 +44,8 @@ func garpRows(prefix string, at func(*builder) *garpBuild) []row {
 		{prefix + "garp_master_refresh_repeat", Acted, "number of messages in such a further set; 1 by default", count(func(g *garpBuild) **int { return &g.refreshRepeat }, 1)},
 		{prefix + "garp_lower_prio_delay", Acted, "by default as garp_master_delay", seconds(func(g *garpBuild) **time.Duration { return &g.lowerDelay })},
 		{prefix + "garp_lower_prio_repeat", Acted, "by default as garp_master_repeat", count(func(g *garpBuild) **int { return &g.lowerRepeat }, 0)},
-		{prefix + "garp_extra_if", Acted, "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *builder, s *syntax.Statement) { b.readExtra(s, at(b)) }},
-		{prefix + "vmac_garp_intvl", Acted, "the old name of garp_extra_if, with a warning", func(b *builder, s *syntax.Statement) {
+		{prefix + "garp_extra_if", Acted, "[all] seconds between messages on other interfaces of VIPs, at most a day; by default only on VMACs", func(b *Builder, s *syntax.Statement) { b.readExtra(s, at(b)) }},
+		{prefix + "vmac_garp_intvl", Acted, "the old name of garp_extra_if, with a warning", func(b *Builder, s *syntax.Statement) {
 			b.Warn(s.At, s.Keyword(), "its name is %sgarp_extra_if now", prefix)
 			b.readExtra(s, at(b))
 		}},
@@ -53,7 +53,7 @@ func garpRows(prefix string, at func(*builder) *garpBuild) []row {
 }
 
 // readExtra parses the setting for extra gratuitous ARP messages: "[all] SECONDS".
-func (b *builder) readExtra(s *syntax.Statement, g *garpBuild) {
+func (b *Builder) readExtra(s *syntax.Statement, g *garpBuild) {
 	rest := s.Values()
 	all := len(rest) > 0 && rest[0] == "all"
 	if all {
@@ -63,7 +63,7 @@ func (b *builder) readExtra(s *syntax.Statement, g *garpBuild) {
 		b.Errorf(s, "expected [all] and seconds")
 		return
 	}
-	if n, ok := b.numberIn(s, rest[0], 0, 86400); ok {
+	if n, ok := b.NumberIn(s, rest[0], 0, 86400); ok {
 		d := time.Duration(n) * time.Second
 		g.extra, g.extraAll = &d, all
 	}
@@ -98,19 +98,19 @@ type GARPGroup struct {
 var garpBlock = &blockKind{name: "garp_group", rows: []row{
 	{"garp_interval", Acted, "seconds between gratuitous ARPs", garpTime(func(g *GARPGroup) *time.Duration { return &g.GARP })},
 	{"gna_interval", Acted, "seconds between neighbour advertisements", garpTime(func(g *GARPGroup) *time.Duration { return &g.GNA })},
-	{"interface", Acted, "", func(b *builder, s *syntax.Statement) { b.garpInterfaces(s, s.Values()) }},
-	{"interfaces", Acted, "", func(b *builder, s *syntax.Statement) { b.garpInterfaces(s, words(s)) }},
+	{"interface", Acted, "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, s.Values()) }},
+	{"interfaces", Acted, "", func(b *Builder, s *syntax.Statement) { b.garpInterfaces(s, words(s)) }},
 }}
 
 func garpTime(at func(*GARPGroup) *time.Duration) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, 0, maxTimer); ok {
 			*at(b.vrrp.garpGroup), b.vrrp.garpSet = d, true
 		}
 	}
 }
 
-func (b *builder) garpInterfaces(s *syntax.Statement, names []string) {
+func (b *Builder) garpInterfaces(s *syntax.Statement, names []string) {
 	for _, name := range names {
 		if slices.Contains(b.vrrp.garpGroup.Interfaces, name) {
 			b.Errorf(s, "%s is already defined", name)
@@ -121,7 +121,7 @@ func (b *builder) garpInterfaces(s *syntax.Statement, names []string) {
 	}
 }
 
-func (b *builder) readGARPGroup(s *syntax.Statement) {
+func (b *Builder) readGARPGroup(s *syntax.Statement) {
 	b.vrrp.garpGroup, b.vrrp.garpSet = &GARPGroup{At: s.At}, false
 	opens(garpBlock)(b, s)
 	g := *b.vrrp.garpGroup
@@ -130,5 +130,5 @@ func (b *builder) readGARPGroup(s *syntax.Statement) {
 		b.Warn(s.At, s.Keyword(), "neither garp_interval nor gna_interval is set: it is ignored")
 		return
 	}
-	b.config.VRRP.GARPGroups = append(b.config.VRRP.GARPGroups, g)
+	b.Config.VRRP.GARPGroups = append(b.Config.VRRP.GARPGroups, g)
 }

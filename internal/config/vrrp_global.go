@@ -17,52 +17,52 @@ func defaultVRRP() VRRPDefaults {
 	}
 }
 
-func defaults(b *builder) *VRRPDefaults { return &b.config.VRRP.Defaults }
+func defaults(b *Builder) *VRRPDefaults { return &b.Config.VRRP.Defaults }
 
 var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
-	{"vrrp_version", Acted, "2 or 3; 2 by default", integer(2, 3, func(b *builder) *int { return &defaults(b).Version })},
-	{"vrrp_strict", Acted, "allow only what the RFCs define", setTrue(func(b *builder) *bool { return &defaults(b).Strict })},
-	{"vrrp_mcast_group4", Acted, "", group4or6(func(b *builder) *netip.Addr { return &defaults(b).Multicast4 })},
-	{"vrrp_mcast_group6", Acted, "", group4or6(func(b *builder) *netip.Addr { return &defaults(b).Multicast6 })},
-	{"default_interface", Acted, "of static addresses", storeText(func(b *builder) *string { return &defaults(b).Interface })},
-	{"vrrp_down_timer_adverts", Acted, "1 to 100", integer(1, 100, func(b *builder) *int { return &defaults(b).DownTimerAdverts })},
-	{"vrrp_min_garp", Acted, "one message, and no second set", storeBool(func(b *builder) *bool { return &b.vrrp.minGARP })},
-	{"vrrp_garp_interval", Acted, "seconds between gratuitous ARPs", vrrpTime(func(b *builder) *time.Duration { return &defaults(b).GARPInterval })},
-	{"vrrp_gna_interval", Acted, "seconds between neighbour advertisements", vrrpTime(func(b *builder) *time.Duration { return &defaults(b).GNAInterval })},
-	{"vrrp_startup_delay vrrp_delay_after_boot", Acted, "seconds before VRRP starts", vrrpTime(func(b *builder) *time.Duration { return &global(b).StartupDelay })},
-	{"vrrp_skip_check_adv_addr", Acted, "", storeBool(func(b *builder) *bool { return &defaults(b).SkipCheckAddr })},
-	{"v3_checksum_as_v2", Acted, "of version 2.3: the default for all instances", storeBool(func(b *builder) *bool { return &defaults(b).ChecksumAsV2 })},
-	{"vrrp_check_unicast_src", Acted, "", setTrue(func(b *builder) *bool { return &defaults(b).CheckUnicastSource })},
-	{"vrrp_lower_prio_no_advert", Acted, "", storeBool(func(b *builder) *bool { return &defaults(b).LowerPrioNoAdvert })},
-	{"vrrp_higher_prio_send_advert", Acted, "", storeBool(func(b *builder) *bool { return &defaults(b).HigherPrioSend })},
-	{"vrrp_notify_priority_changes", Acted, "notify_priority_changes for all instances", storeBool(func(b *builder) *bool { return &defaults(b).NotifyPriority })},
-	{"dynamic_interfaces", Acted, "[allow_if_changes]: interfaces may appear later", func(b *builder, s *syntax.Statement) {
+	{"vrrp_version", Acted, "2 or 3; 2 by default", Integer(2, 3, func(b *Builder) *int { return &defaults(b).Version })},
+	{"vrrp_strict", Acted, "allow only what the RFCs define", setTrue(func(b *Builder) *bool { return &defaults(b).Strict })},
+	{"vrrp_mcast_group4", Acted, "", group4or6(func(b *Builder) *netip.Addr { return &defaults(b).Multicast4 })},
+	{"vrrp_mcast_group6", Acted, "", group4or6(func(b *Builder) *netip.Addr { return &defaults(b).Multicast6 })},
+	{"default_interface", Acted, "of static addresses", storeText(func(b *Builder) *string { return &defaults(b).Interface })},
+	{"vrrp_down_timer_adverts", Acted, "1 to 100", Integer(1, 100, func(b *Builder) *int { return &defaults(b).DownTimerAdverts })},
+	{"vrrp_min_garp", Acted, "one message, and no second set", StoreBool(func(b *Builder) *bool { return &b.vrrp.minGARP })},
+	{"vrrp_garp_interval", Acted, "seconds between gratuitous ARPs", vrrpTime(func(b *Builder) *time.Duration { return &defaults(b).GARPInterval })},
+	{"vrrp_gna_interval", Acted, "seconds between neighbour advertisements", vrrpTime(func(b *Builder) *time.Duration { return &defaults(b).GNAInterval })},
+	{"vrrp_startup_delay vrrp_delay_after_boot", Acted, "seconds before VRRP starts", vrrpTime(func(b *Builder) *time.Duration { return &global(b).StartupDelay })},
+	{"vrrp_skip_check_adv_addr", Acted, "", StoreBool(func(b *Builder) *bool { return &defaults(b).SkipCheckAddr })},
+	{"v3_checksum_as_v2", Acted, "of version 2.3: the default for all instances", StoreBool(func(b *Builder) *bool { return &defaults(b).ChecksumAsV2 })},
+	{"vrrp_check_unicast_src", Acted, "", setTrue(func(b *Builder) *bool { return &defaults(b).CheckUnicastSource })},
+	{"vrrp_lower_prio_no_advert", Acted, "", StoreBool(func(b *Builder) *bool { return &defaults(b).LowerPrioNoAdvert })},
+	{"vrrp_higher_prio_send_advert", Acted, "", StoreBool(func(b *Builder) *bool { return &defaults(b).HigherPrioSend })},
+	{"vrrp_notify_priority_changes", Acted, "notify_priority_changes for all instances", StoreBool(func(b *Builder) *bool { return &defaults(b).NotifyPriority })},
+	{"dynamic_interfaces", Acted, "[allow_if_changes]: interfaces may appear later", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 && s.Words[1] != "allow_if_changes" {
 			b.Errorf(s, "%q: expected allow_if_changes, or nothing", s.Words[1])
 		}
 		defaults(b).DynamicInterfaces = true
 	}},
-	{"log_unknown_vrids", Acted, "", setTrue(func(b *builder) *bool { return &defaults(b).LogUnknownVRIDs })},
+	{"log_unknown_vrids", Acted, "", setTrue(func(b *Builder) *bool { return &defaults(b).LogUnknownVRIDs })},
 	{"vrrp_owner_ignore_adverts", Noted, "of version 2.4: use owner_ignore_adverts of an instance", nil},
-	{"vmac_prefix", Acted, "of VMACs' names; vrrp by default", storeText(func(b *builder) *string { return &defaults(b).VMACPrefix })},
-	{"vmac_addr_prefix", Acted, "of those on other interfaces", storeText(func(b *builder) *string { return &defaults(b).VMACAddrPrefix })},
+	{"vmac_prefix", Acted, "of VMACs' names; vrrp by default", storeText(func(b *Builder) *string { return &defaults(b).VMACPrefix })},
+	{"vmac_addr_prefix", Acted, "of those on other interfaces", storeText(func(b *Builder) *string { return &defaults(b).VMACAddrPrefix })},
 	{"vrrp_iptables vrrp_ipsets nftables nftables_priority nftables_counters nftables_ifindex", Noted, "Drover sets up its own nftables table for no_accept", nil},
 	{"vrrp_priority vrrp_no_swap vrrp_rt_priority vrrp_rlimit_rtime vrrp_rlimit_rttime vrrp_cpu_affinity", Noted, "have systemd set it for the process", nil},
 	{"vrrp_netlink_cmd_rcv_bufs vrrp_netlink_cmd_rcv_bufs_force vrrp_netlink_monitor_rcv_bufs vrrp_netlink_monitor_rcv_bufs_force " +
 		"vrrp_rx_bufs_policy vrrp_rx_bufs_multiplier", Noted, "Drover sizes its buffers itself", nil},
-}, garpRows("vrrp_", func(b *builder) *garpBuild { return &b.vrrp.garp }))}
+}, garpRows("vrrp_", func(b *Builder) *garpBuild { return &b.vrrp.garp }))}
 
-func vrrpTime(at func(*builder) *time.Duration) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func vrrpTime(at func(*Builder) *time.Duration) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, 0, maxTimer); ok {
 			*at(b) = d
 		}
 	}
 }
 
-func group4or6(at func(*builder) *netip.Addr) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		a, ok := b.address(s, b.text(s))
+func group4or6(at func(*Builder) *netip.Addr) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		a, ok := b.address(s, b.Text(s))
 		switch {
 		case !ok:
 		case !a.IsMulticast() || a.Is4() != at(b).Is4():
@@ -74,17 +74,17 @@ func group4or6(at func(*builder) *netip.Addr) readFunc {
 }
 
 var vrrpRootRows = []row{
-	{"vrrp_instance", Acted, "a virtual router", (*builder).readInstance},
-	{"vrrp_sync_group", Acted, "instances that are MASTER together", (*builder).readSyncGroup},
-	{"vrrp_script", Acted, "a script that is run at intervals", (*builder).readVRRPScript},
-	{"vrrp_track_process", Acted, "processes that must run", (*builder).readTrackProcess},
-	{"garp_group", Acted, "interfaces on which messages are sent at intervals", (*builder).readGARPGroup},
-	{"static_ipaddress", Acted, "addresses that exist while the director runs", vips(func(b *builder) *[]VIP { return &b.config.VRRP.StaticAddresses }, false)},
-	{"static_routes", Acted, "as of ip route add", routes(func(b *builder) *[]Route { return &b.config.VRRP.StaticRoutes })},
-	{"static_rules", Acted, "as of ip rule add", rules(func(b *builder) *[]Rule { return &b.config.VRRP.StaticRules })},
-	{"track_group", Acted, "instances that track the interfaces of static addresses, routes and rules", (*builder).readTrackGroup},
-	{"interface_up_down_delays", Acted, "NAME DOWN [UP], in seconds", func(b *builder, s *syntax.Statement) {
-		b.enter(&blockKind{name: "interface_up_down_delays", word: (*builder).readDelay}, s)
+	{"vrrp_instance", Acted, "a virtual router", (*Builder).readInstance},
+	{"vrrp_sync_group", Acted, "instances that are MASTER together", (*Builder).readSyncGroup},
+	{"vrrp_script", Acted, "a script that is run at intervals", (*Builder).readVRRPScript},
+	{"vrrp_track_process", Acted, "processes that must run", (*Builder).readTrackProcess},
+	{"garp_group", Acted, "interfaces on which messages are sent at intervals", (*Builder).readGARPGroup},
+	{"static_ipaddress", Acted, "addresses that exist while the director runs", vips(func(b *Builder) *[]VIP { return &b.Config.VRRP.StaticAddresses }, false)},
+	{"static_routes", Acted, "as of ip route add", routes(func(b *Builder) *[]Route { return &b.Config.VRRP.StaticRoutes })},
+	{"static_rules", Acted, "as of ip rule add", rules(func(b *Builder) *[]Rule { return &b.Config.VRRP.StaticRules })},
+	{"track_group", Acted, "instances that track the interfaces of static addresses, routes and rules", (*Builder).readTrackGroup},
+	{"interface_up_down_delays", Acted, "NAME DOWN [UP], in seconds", func(b *Builder, s *syntax.Statement) {
+		b.enter(&blockKind{name: "interface_up_down_delays", word: (*Builder).readDelay}, s)
 	}},
-	{"bfd_instance", Acted, "a neighbour to which the path is watched", (*builder).readBFD},
+	{"bfd_instance", Acted, "a neighbour to which the path is watched", (*Builder).readBFD},
 }

@@ -32,9 +32,9 @@ type groupBuild struct {
 }
 
 // notifyRows returns the notify keywords, which instances and sync groups share.
-func notifyRows(at func(*builder) *Notify) []row {
+func notifyRows(at func(*Builder) *Notify) []row {
 	one := func(field func(*Notify) **Script) readFunc {
-		return program(func(b *builder) **Script { return field(at(b)) })
+		return program(func(b *Builder) **Script { return field(at(b)) })
 	}
 	return []row{
 		{"notify", Acted, "run at each change, with the arguments INSTANCE or GROUP, name, state and priority", one(func(n *Notify) **Script { return &n.Any })},
@@ -42,33 +42,33 @@ func notifyRows(at func(*builder) *Notify) []row {
 		{"notify_backup", Acted, "run on becoming BACKUP", one(func(n *Notify) **Script { return &n.Backup })},
 		{"notify_fault", Acted, "run on FAULT", one(func(n *Notify) **Script { return &n.Fault })},
 		{"notify_stop", Acted, "run when VRRP ends", one(func(n *Notify) **Script { return &n.Stop })},
-		{"notify_deleted", Acted, "[program] run with DELETED, not FAULT, when a reload removes the instance", func(b *builder, s *syntax.Statement) {
+		{"notify_deleted", Acted, "[program] run with DELETED, not FAULT, when a reload removes the instance", func(b *Builder, s *syntax.Statement) {
 			at(b).ReportDeleted = true
 			if len(s.Words) > 1 {
 				one(func(n *Notify) **Script { return &n.Deleted })(b, s)
 			}
 		}},
 		{"notify_master_rx_lower_pri", Acted, "run by a MASTER that receives an advert of lower priority", one(func(n *Notify) **Script { return &n.LowerPriority })},
-		{"notify_priority_changes", Acted, "write changes of priority to the FIFO", storeBool(func(b *builder) *bool { return &at(b).Priority })},
+		{"notify_priority_changes", Acted, "write changes of priority to the FIFO", StoreBool(func(b *Builder) *bool { return &at(b).Priority })},
 	}
 }
 
 var syncGroupBlock = &blockKind{name: "vrrp_sync_group", rows: slices.Concat([]row{
-	{"group", Acted, "names of instances", func(b *builder, s *syntax.Statement) {
+	{"group", Acted, "names of instances", func(b *Builder, s *syntax.Statement) {
 		b.vrrp.group.Members = append(b.vrrp.group.Members, b.wordsOf(s)...)
 		if len(s.Block) == 0 {
 			b.Warn(s.At, s.Keyword(), "it has no instances")
 		}
 	}},
-	{"smtp_alert", Acted, "", storeOptionalBool(func(b *builder) **bool { return &b.vrrp.group.alerts })},
-	{"global_tracking", Noted, "outdated: use the trackers of the group", func(b *builder, s *syntax.Statement) {
+	{"smtp_alert", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &b.vrrp.group.alerts })},
+	{"global_tracking", Noted, "outdated: use the trackers of the group", func(b *Builder, s *syntax.Statement) {
 		b.Warn(s.At, s.Keyword(), "outdated: put track_interface, track_script and track_file into the group")
 	}},
-	{"sync_group_tracking_weight", Acted, "members may have weighted trackers", setTrue(func(b *builder) *bool { return &b.vrrp.group.TrackingWeights })},
-}, notifyRows(func(b *builder) *Notify { return &b.vrrp.group.Notify }), trackRows(func(b *builder) *Track { return &b.vrrp.group.Track }))}
+	{"sync_group_tracking_weight", Acted, "members may have weighted trackers", setTrue(func(b *Builder) *bool { return &b.vrrp.group.TrackingWeights })},
+}, notifyRows(func(b *Builder) *Notify { return &b.vrrp.group.Notify }), trackRows(func(b *Builder) *Track { return &b.vrrp.group.Track }))}
 
-func (b *builder) readSyncGroup(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readSyncGroup(s *syntax.Statement) {
+	name := b.Text(s)
 	if name == "" {
 		return
 	}
@@ -92,7 +92,7 @@ type InterfaceDelay struct {
 }
 
 // readDelay reads "NAME DOWN [UP]", in seconds.
-func (b *builder) readDelay(s *syntax.Statement) {
+func (b *Builder) readDelay(s *syntax.Statement) {
 	if len(s.Words) < 2 {
 		return // keepalived says nothing of it
 	}
@@ -108,5 +108,5 @@ func (b *builder) readDelay(s *syntax.Statement) {
 			return
 		}
 	}
-	b.config.VRRP.Delays = append(b.config.VRRP.Delays, d)
+	b.Config.VRRP.Delays = append(b.Config.VRRP.Delays, d)
 }

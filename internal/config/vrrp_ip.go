@@ -53,12 +53,12 @@ func splitIPOptions(words []string) (o IPOptions) {
 
 // trackGroup validates the name given as the track_group option of an address, route or rule, and returns it. If the line is
 // inside a vrrp_instance, or the group is not defined yet, it reports an error and returns "".
-func (b *builder) trackGroup(s *syntax.Statement, name string) string {
+func (b *Builder) trackGroup(s *syntax.Statement, name string) string {
 	switch {
 	case name == "":
 	case b.vrrp.instance != nil:
 		b.Errorf(s, "track_group is for static addresses, routes and rules: it is ignored")
-	case !slices.ContainsFunc(b.config.VRRP.TrackGroups, func(g TrackGroup) bool { return g.Name == name }):
+	case !slices.ContainsFunc(b.Config.VRRP.TrackGroups, func(g TrackGroup) bool { return g.Name == name }):
 		b.Errorf(s, "no track_group %s is defined before this line: it is ignored", name)
 	default:
 		return name

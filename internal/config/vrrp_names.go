@@ -11,7 +11,7 @@ import (
 // nameVMACs gives each VMAC its name: the one in the file, or keepalived's default such as vrrp.51. The names must
 // differ from each other and from the underlying interfaces, or the addresses of two instances would end up on one
 // network.
-func (b *builder) nameVMACs() {
+func (b *Builder) nameVMACs() {
 	taken := map[string]string{} // maps each name to its user
 	for _, i := range b.vrrp.instances {
 		taken[i.Interface] = "an interface"
@@ -72,7 +72,7 @@ func (i *Instance) basesOfVMACs() []string {
 // freeName returns an unused name for a VMAC, normally vrrp.51. If another virtual router has the same ID, in the other
 // family or on another interface, it is vrrp4.51.eth1. If the name, cut to 15 bytes, is taken, it gets a number:
 // vrrp2.51.
-func (b *builder) freeName(i *instanceBuild, base string, taken map[string]string) string {
+func (b *Builder) freeName(i *instanceBuild, base string, taken map[string]string) string {
 	prefix := defaults(b).VMACPrefix
 	if base != i.Interface {
 		prefix = defaults(b).VMACAddrPrefix
@@ -93,7 +93,7 @@ func (b *builder) freeName(i *instanceBuild, base string, taken map[string]strin
 
 // sharesNumber reports whether instance i's VMAC on the interface base has the same virtual_router_id as a VMAC that comes
 // before it. The instances' own VMACs come first, in the file's order, and then those made for single addresses.
-func (b *builder) sharesNumber(i *instanceBuild, base string) bool {
+func (b *Builder) sharesNumber(i *instanceBuild, base string) bool {
 	for _, other := range b.vrrp.instances {
 		if other == i && base == i.Interface {
 			return false

@@ -19,13 +19,13 @@ type Route struct {
 	IPOptions
 }
 
-func routes(at func(*builder) *[]Route) readFunc {
-	kind := &blockKind{name: "virtual_routes", word: func(b *builder, s *syntax.Statement) {
+func routes(at func(*Builder) *[]Route) readFunc {
+	kind := &blockKind{name: "virtual_routes", word: func(b *Builder, s *syntax.Statement) {
 		if r, ok := b.readRoute(s); ok {
 			*at(b) = append(*at(b), r)
 		}
 	}}
-	return func(b *builder, s *syntax.Statement) { b.enter(kind, s) }
+	return func(b *Builder, s *syntax.Statement) { b.enter(kind, s) }
 }
 
 var routeTypes = strings.Fields("unicast local broadcast multicast throw unreachable prohibit blackhole nat")
@@ -55,7 +55,7 @@ type routeBuild struct {
 }
 
 // readRoute reads "[TYPE] [to] PREFIX [via ADDRESS] [dev NAME] [OPTION VALUE] ... [nexthop ...] ...".
-func (b *builder) readRoute(s *syntax.Statement) (Route, bool) {
+func (b *Builder) readRoute(s *syntax.Statement) (Route, bool) {
 	r := &routeBuild{Route: Route{At: s.At, Type: "unicast"}}
 	for rest := s.Words; len(rest) > 0; {
 		used, ok := b.routeWord(s, r, rest)
@@ -84,7 +84,7 @@ func (b *builder) readRoute(s *syntax.Statement) (Route, bool) {
 }
 
 // routeWord parses the first option in rest with its values, and returns how many words it consumed.
-func (b *builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (used int, ok bool) {
+func (b *Builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (used int, ok bool) {
 	word, value := rest[0], ""
 	if len(rest) > 1 {
 		value = rest[1]
@@ -115,7 +115,7 @@ func (b *builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (
 		if value == "lock" && len(rest) > 2 {
 			value, used = rest[2], 3
 		}
-		n, ok := b.numberIn(s, value, 0, 1<<32-1)
+		n, ok := b.NumberIn(s, value, 0, 1<<32-1)
 		if !ok {
 			return 0, false
 		}
@@ -138,7 +138,7 @@ func (b *builder) routeWord(s *syntax.Statement, r *routeBuild, rest []string) (
 }
 
 // routeTo parses a route's destination.
-func (b *builder) routeTo(s *syntax.Statement, r *routeBuild, word string) bool {
+func (b *Builder) routeTo(s *syntax.Statement, r *routeBuild, word string) bool {
 	r.Words = append(r.Words, word)
 	if word == "default" || word == "any" || word == "all" {
 		r.all = len(r.Words)
@@ -157,7 +157,7 @@ func (b *builder) routeTo(s *syntax.Statement, r *routeBuild, word string) bool 
 }
 
 // routeAddress parses a route option's value: "[inet|inet6] ADDRESS", or a prefix if the option is "from".
-func (b *builder) routeAddress(s *syntax.Statement, r *routeBuild, word string, rest []string) (used int, ok bool) {
+func (b *Builder) routeAddress(s *syntax.Statement, r *routeBuild, word string, rest []string) (used int, ok bool) {
 	r.Words, used = append(r.Words, word), 2
 	if len(rest) > 0 && (rest[0] == "inet" || rest[0] == "inet6") {
 		rest, used = rest[1:], 3
@@ -169,7 +169,7 @@ func (b *builder) routeAddress(s *syntax.Statement, r *routeBuild, word string, 
 	prefix, ok := routePrefix(text)
 	if word != "from" {
 		var a netip.Addr
-		a, ok = parseAddress(text)
+		a, ok = ParseAddress(text)
 		prefix, text = netip.PrefixFrom(a, a.BitLen()), a.String()
 	}
 	if !ok {
@@ -181,7 +181,7 @@ func (b *builder) routeAddress(s *syntax.Statement, r *routeBuild, word string, 
 }
 
 // routeFamily refuses a route with addresses of both families.
-func (b *builder) routeFamily(s *syntax.Statement, r *routeBuild, what string, bits int) bool {
+func (b *Builder) routeFamily(s *syntax.Statement, r *routeBuild, what string, bits int) bool {
 	if r.bits != 0 && r.bits != bits {
 		b.Errorf(s, "%s has another address family: the route is not used", what)
 		return false

@@ -22,8 +22,8 @@ type Rule struct {
 // the rule is added again.
 const firstPreference = 16384
 
-func rules(at func(*builder) *[]Rule) readFunc {
-	kind := &blockKind{name: "virtual_rules", word: func(b *builder, s *syntax.Statement) {
+func rules(at func(*Builder) *[]Rule) readFunc {
+	kind := &blockKind{name: "virtual_rules", word: func(b *Builder, s *syntax.Statement) {
 		if r, ok := b.readRule(s); ok {
 			*at(b) = append(*at(b), r)
 			for i, name := range s.Values() {
@@ -33,7 +33,7 @@ func rules(at func(*builder) *[]Rule) readFunc {
 			}
 		}
 	}}
-	return func(b *builder, s *syntax.Statement) { b.enter(kind, s) }
+	return func(b *Builder, s *syntax.Statement) { b.enter(kind, s) }
 }
 
 // ruleActions lists the actions of a routing rule that take no value. The others are in ruleWords.
@@ -45,7 +45,7 @@ var ruleWords = strings.Fields("from to table lookup tos dsfield fwmark iif dev 
 	"realms goto suppress_prefixlength suppress_ifgroup suppress_group tun_id tunnel-id protocol preference priority order track_group")
 
 // readRule reads "[not] [from PREFIX] [to PREFIX] ... ACTION [preference N]".
-func (b *builder) readRule(s *syntax.Statement) (Rule, bool) {
+func (b *Builder) readRule(s *syntax.Statement) (Rule, bool) {
 	r := Rule{At: s.At, Words: s.Words, Assigned: true}
 	action, target := false, 0
 	for rest := s.Words; len(rest) > 0; {
@@ -71,10 +71,10 @@ func (b *builder) readRule(s *syntax.Statement) (Rule, bool) {
 				r.Words[len(r.Words)-len(rest)+1] = prefix.String()
 			}
 		case "preference", "priority", "order":
-			r.Preference, ok = b.numberIn(s, rest[1], 0, 1<<32-1)
+			r.Preference, ok = b.NumberIn(s, rest[1], 0, 1<<32-1)
 			r.Assigned = false
 		case "goto":
-			target, ok = b.numberIn(s, rest[1], 0, 1<<32-1)
+			target, ok = b.NumberIn(s, rest[1], 0, 1<<32-1)
 		}
 		if !ok {
 			return r, false

@@ -43,40 +43,40 @@ type TrackProcess struct {
 	FullCommand    bool
 }
 
-func script(b *builder) *TrackScript { return b.vrrp.script }
+func script(b *Builder) *TrackScript { return b.vrrp.script }
 
 var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
-	{"script", Acted, "the program", func(b *builder, s *syntax.Statement) {
+	{"script", Acted, "the program", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 { // a missing program is reported at the end of the block
 			if p := b.script(s); p != nil {
 				script(b).Script = &Script{At: s.At, Command: p.Command}
 			}
 		}
 	}},
-	{"interval", Acted, "seconds, such as 0.5; 1 by default", scriptTime(func(b *builder) *time.Duration { return &script(b).Interval })},
-	{"timeout", Acted, "seconds, by default the interval", scriptTime(func(b *builder) *time.Duration { return &script(b).Timeout })},
-	{"weight", Acted, "N [reverse]", func(b *builder, s *syntax.Statement) {
+	{"interval", Acted, "seconds, such as 0.5; 1 by default", scriptTime(func(b *Builder) *time.Duration { return &script(b).Interval })},
+	{"timeout", Acted, "seconds, by default the interval", scriptTime(func(b *Builder) *time.Duration { return &script(b).Timeout })},
+	{"weight", Acted, "N [reverse]", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.weight(s, s.Values(), 253); ok {
 			script(b).Weight, script(b).Reverse = n, reverse
 		}
 	}},
-	{"rise", Acted, "successes until it counts as up", integer(1, math.MaxInt32, func(b *builder) *int { return &script(b).Rise })},
-	{"fall", Acted, "failures until it counts as down", integer(1, math.MaxInt32, func(b *builder) *int { return &script(b).Fall })},
-	{"user", Acted, "USER [GROUP]", (*builder).readTrackUser},
-	{"init_fail", Acted, "down until its first run", setTrue(func(b *builder) *bool { return &script(b).InitFail })},
+	{"rise", Acted, "successes until it counts as up", Integer(1, math.MaxInt32, func(b *Builder) *int { return &script(b).Rise })},
+	{"fall", Acted, "failures until it counts as down", Integer(1, math.MaxInt32, func(b *Builder) *int { return &script(b).Fall })},
+	{"user", Acted, "USER [GROUP]", (*Builder).readTrackUser},
+	{"init_fail", Acted, "down until its first run", setTrue(func(b *Builder) *bool { return &script(b).InitFail })},
 }}
 
 // scriptTime returns a readFunc for a vrrp_script's interval or timeout. keepalived takes fractions since version 2.3.
-func scriptTime(at func(*builder) *time.Duration) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+func scriptTime(at func(*Builder) *time.Duration) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, time.Millisecond, 4294*time.Second); ok {
 			*at(b) = d
 		}
 	}
 }
 
-func (b *builder) readTrackUser(s *syntax.Statement) {
-	name, group := b.text(s), ""
+func (b *Builder) readTrackUser(s *syntax.Statement) {
+	name, group := b.Text(s), ""
 	if len(s.Words) > 2 {
 		group = s.Words[2]
 	}
@@ -88,8 +88,8 @@ func (b *builder) readTrackUser(s *syntax.Statement) {
 	}
 }
 
-func (b *builder) readVRRPScript(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readVRRPScript(s *syntax.Statement) {
+	name := b.Text(s)
 	if name == "" {
 		return
 	}
@@ -102,17 +102,17 @@ func (b *builder) readVRRPScript(s *syntax.Statement) {
 	case t.Script == nil:
 		b.Errorf(s, "%s: no script: it is ignored", name)
 	case b.vrrp.badUser:
-	case slices.ContainsFunc(b.config.VRRP.Scripts, func(o TrackScript) bool { return o.Name == name }):
+	case slices.ContainsFunc(b.Config.VRRP.Scripts, func(o TrackScript) bool { return o.Name == name }):
 		b.report(s, syntax.Note, name+" is already defined: this one is ignored", "")
 	default:
-		b.config.VRRP.Scripts = append(b.config.VRRP.Scripts, t)
+		b.Config.VRRP.Scripts = append(b.Config.VRRP.Scripts, t)
 	}
 }
 
-func process(b *builder) *TrackProcess { return b.vrrp.process }
+func process(b *Builder) *TrackProcess { return b.vrrp.process }
 
 var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
-	{"process", Acted, "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line", func(b *builder, s *syntax.Statement) {
+	{"process", Acted, "NAME [PARAMETER] ...: the name in /proc/PID/comm; with parameters, the command line", func(b *Builder, s *syntax.Statement) {
 		if process(b).Command != nil {
 			b.Errorf(s, "it is already set: this one is ignored")
 			return
@@ -122,7 +122,7 @@ var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
 			process(b).Match = "exact"
 		}
 	}},
-	{"param_match", Acted, "partial: more parameters may follow; initial: the last one may also be longer", func(b *builder, s *syntax.Statement) {
+	{"param_match", Acted, "partial: more parameters may follow; initial: the last one may also be longer", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 && s.Words[1] != "initial" && s.Words[1] != "partial" {
 			b.Errorf(s, "%q: expected initial, partial or nothing", s.Words[1])
 			return
@@ -132,21 +132,21 @@ var trackProcessBlock = &blockKind{name: "vrrp_track_process", rows: []row{
 			process(b).Match = s.Words[1]
 		}
 	}},
-	{"weight", Acted, "N [reverse]; 0 by default, which means FAULT", func(b *builder, s *syntax.Statement) {
+	{"weight", Acted, "N [reverse]; 0 by default, which means FAULT", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.weight(s, s.Values(), 254); ok {
 			process(b).Weight, process(b).Reverse = n, reverse
 		}
 	}},
-	{"quorum", Acted, "lowest number of processes", (*builder).readProcessQuorum},
-	{"quorum_max", Acted, "highest number of processes; with 0, none may run", (*builder).readQuorumMax},
+	{"quorum", Acted, "lowest number of processes", (*Builder).readProcessQuorum},
+	{"quorum_max", Acted, "highest number of processes; with 0, none may run", (*Builder).readQuorumMax},
 	{"fork_delay", Acted, "delay in seconds before a process that has started counts", processDelay(true, false)},
 	{"terminate_delay", Acted, "delay in seconds before a process that has ended counts", processDelay(false, true)},
 	{"delay", Acted, "both", processDelay(true, true)},
-	{"full_command", Acted, "compare NAME with the first word of the command line", setTrue(func(b *builder) *bool { return &process(b).FullCommand })},
+	{"full_command", Acted, "compare NAME with the first word of the command line", setTrue(func(b *Builder) *bool { return &process(b).FullCommand })},
 }}
 
-func (b *builder) readQuorumMax(s *syntax.Statement) {
-	n, ok := b.number(s, 0, 65535)
+func (b *Builder) readQuorumMax(s *syntax.Statement) {
+	n, ok := b.Number(s, 0, 65535)
 	switch {
 	case !ok:
 	case n < process(b).Quorum && (n > 0 || process(b).Quorum > 1):
@@ -158,7 +158,7 @@ func (b *builder) readQuorumMax(s *syntax.Statement) {
 }
 
 func processDelay(fork, terminate bool) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
 		d, ok := b.timer(s, time.Microsecond, time.Hour)
 		if ok && fork {
 			process(b).ForkDelay = d
@@ -169,8 +169,8 @@ func processDelay(fork, terminate bool) readFunc {
 	}
 }
 
-func (b *builder) readTrackProcess(s *syntax.Statement) {
-	name := b.text(s)
+func (b *Builder) readTrackProcess(s *syntax.Statement) {
+	name := b.Text(s)
 	if name == "" {
 		return
 	}
@@ -181,15 +181,15 @@ func (b *builder) readTrackProcess(s *syntax.Statement) {
 	switch {
 	case len(p.Command) == 0:
 		b.Errorf(s, "%s: no process: it is ignored", name)
-	case slices.ContainsFunc(b.config.VRRP.Processes, func(o TrackProcess) bool { return o.Name == name }):
+	case slices.ContainsFunc(b.Config.VRRP.Processes, func(o TrackProcess) bool { return o.Name == name }):
 		b.report(s, syntax.Note, name+" is already defined: this one is ignored", "")
 	default:
-		b.config.VRRP.Processes = append(b.config.VRRP.Processes, p)
+		b.Config.VRRP.Processes = append(b.Config.VRRP.Processes, p)
 	}
 }
 
-func (b *builder) readProcessQuorum(s *syntax.Statement) {
-	n, ok := b.number(s, 1, 65535)
+func (b *Builder) readProcessQuorum(s *syntax.Statement) {
+	n, ok := b.Number(s, 1, 65535)
 	switch most := process(b).QuorumMax; {
 	case !ok:
 	case most >= 0 && n > most:

@@ -7,40 +7,40 @@ import (
 
 // sourceRows are the keywords for the source and the destination of adverts.
 var sourceRows = []row{
-	{"mcast_src_ip", Acted, "source of adverts", (*builder).readSource},
-	{"unicast_src_ip", Acted, "source of adverts to peers", func(b *builder, s *syntax.Statement) {
+	{"mcast_src_ip", Acted, "source of adverts", (*Builder).readSource},
+	{"unicast_src_ip", Acted, "source of adverts to peers", func(b *Builder, s *syntax.Statement) {
 		instance(b).unicastSet = true
 		b.readSource(s)
 	}},
-	{"track_src_ip", Acted, "go to FAULT while the source address is missing", setTrue(func(b *builder) *bool { return &instance(b).TrackSource })},
-	{"mcast_dst_ip", Acted, "another group than 224.0.0.18 or ff02::12", (*builder).readMulticast},
-	{"unicast_peer", Acted, "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *builder, s *syntax.Statement) {
+	{"track_src_ip", Acted, "go to FAULT while the source address is missing", setTrue(func(b *Builder) *bool { return &instance(b).TrackSource })},
+	{"mcast_dst_ip", Acted, "another group than 224.0.0.18 or ff02::12", (*Builder).readMulticast},
+	{"unicast_peer", Acted, "ADDRESS [min_ttl N] [max_ttl N]: adverts go only to these peers", func(b *Builder, s *syntax.Statement) {
 		instance(b).unicastSet = true
 		b.warnValues(s)
 		b.enter(peerBlock, s)
 	}},
-	{"unicast_ttl", Acted, "TTL of adverts to peers; 255 by default", integer(0, 255, func(b *builder) *int { return &instance(b).UnicastTTL })},
-	{"unicast_fault_no_peer", Acted, "without peers, go to FAULT instead of using multicast", setTrue(func(b *builder) *bool { return &instance(b).FaultNoPeer })},
-	{"check_unicast_src", Acted, "drop adverts that don't come from a peer", unicast(setTrue(func(b *builder) *bool { return &instance(b).CheckSource }))},
-	{"old_unicast_checksum", Noted, "for keepalived up to 1.3.6, whose checksum was wrong for version 3 by unicast; Drover does not support it", unicast((*builder).readOldChecksum)},
+	{"unicast_ttl", Acted, "TTL of adverts to peers; 255 by default", Integer(0, 255, func(b *Builder) *int { return &instance(b).UnicastTTL })},
+	{"unicast_fault_no_peer", Acted, "without peers, go to FAULT instead of using multicast", setTrue(func(b *Builder) *bool { return &instance(b).FaultNoPeer })},
+	{"check_unicast_src", Acted, "drop adverts that don't come from a peer", unicast(setTrue(func(b *Builder) *bool { return &instance(b).CheckSource }))},
+	{"old_unicast_checksum", Noted, "for keepalived up to 1.3.6, whose checksum was wrong for version 3 by unicast; Drover does not support it", unicast((*Builder).readOldChecksum)},
 }
 
 // unicast wraps the parser of a keyword, so that the keyword also marks its VRRP instance as having a unicast setting.
 func unicast(read readFunc) readFunc {
-	return func(b *builder, s *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
 		instance(b).unicastSet = true
 		read(b, s)
 	}
 }
 
-func (b *builder) readSource(s *syntax.Statement) {
-	if a, ok := b.address(s, b.text(s)); ok && b.sameFamily(s, lvs.FamilyOf(a), "it") {
+func (b *Builder) readSource(s *syntax.Statement) {
+	if a, ok := b.address(s, b.Text(s)); ok && b.sameFamily(s, lvs.FamilyOf(a), "it") {
 		instance(b).Source = a
 	}
 }
 
-func (b *builder) readMulticast(s *syntax.Statement) {
-	a, ok := b.address(s, b.text(s))
+func (b *Builder) readMulticast(s *syntax.Statement) {
+	a, ok := b.address(s, b.Text(s))
 	switch {
 	case !ok:
 	case !a.IsMulticast():
@@ -50,7 +50,7 @@ func (b *builder) readMulticast(s *syntax.Statement) {
 	}
 }
 
-func (b *builder) readOldChecksum(s *syntax.Statement) {
+func (b *Builder) readOldChecksum(s *syntax.Statement) {
 	switch {
 	case len(s.Words) < 2:
 		instance(b).OldChecksum = "always"
@@ -61,10 +61,10 @@ func (b *builder) readOldChecksum(s *syntax.Statement) {
 	}
 }
 
-var peerBlock = &blockKind{name: "unicast_peer", word: (*builder).readPeer}
+var peerBlock = &blockKind{name: "unicast_peer", word: (*Builder).readPeer}
 
 // readPeer reads "ADDRESS [min_ttl N] [max_ttl N]".
-func (b *builder) readPeer(s *syntax.Statement) {
+func (b *Builder) readPeer(s *syntax.Statement) {
 	a, ok := b.address(s, s.Keyword())
 	if !ok || !b.sameFamily(s, lvs.FamilyOf(a), a.String()) {
 		return
@@ -76,7 +76,7 @@ func (b *builder) readPeer(s *syntax.Statement) {
 			b.Errorf(s, "%q: expected min_ttl N or max_ttl N", rest[0])
 			continue
 		}
-		if n, ok := b.numberIn(s, rest[1], 0, 255); ok {
+		if n, ok := b.NumberIn(s, rest[1], 0, 255); ok {
 			*at = n
 		}
 		instance(b).CheckSource = true

@@ -24,37 +24,37 @@ type tracker struct {
 	keyword   string // the keyword of the track block
 	what      string // the block that defines what it tracks, for messages
 	maxWeight int    // the maximum weight
-	known     func(*builder, string) (weight int, reverse, ok bool)
+	known     func(*Builder, string) (weight int, reverse, ok bool)
 }
 
 var (
-	trackedInterface = &tracker{"track_interface", "interface", 254, func(_ *builder, name string) (int, bool, bool) {
+	trackedInterface = &tracker{"track_interface", "interface", 254, func(_ *Builder, name string) (int, bool, bool) {
 		return 0, false, len(name) <= maxInterface
 	}}
-	trackedScript = &tracker{"track_script", "vrrp_script", 253, func(b *builder, name string) (int, bool, bool) {
-		i := slices.IndexFunc(b.config.VRRP.Scripts, func(s TrackScript) bool { return s.Name == name })
+	trackedScript = &tracker{"track_script", "vrrp_script", 253, func(b *Builder, name string) (int, bool, bool) {
+		i := slices.IndexFunc(b.Config.VRRP.Scripts, func(s TrackScript) bool { return s.Name == name })
 		if i < 0 {
 			return 0, false, false
 		}
-		s := b.config.VRRP.Scripts[i]
+		s := b.Config.VRRP.Scripts[i]
 		return s.Weight, s.Reverse, true
 	}}
-	trackedFile = &tracker{"track_file", "track_file", 254, func(b *builder, name string) (int, bool, bool) {
+	trackedFile = &tracker{"track_file", "track_file", 254, func(b *Builder, name string) (int, bool, bool) {
 		f := b.files[name]
 		if f == nil {
 			return 0, false, false
 		}
 		return f.weight, f.reverse, true
 	}}
-	trackedProcess = &tracker{"track_process", "vrrp_track_process", 254, func(b *builder, name string) (int, bool, bool) {
-		i := slices.IndexFunc(b.config.VRRP.Processes, func(p TrackProcess) bool { return p.Name == name })
+	trackedProcess = &tracker{"track_process", "vrrp_track_process", 254, func(b *Builder, name string) (int, bool, bool) {
+		i := slices.IndexFunc(b.Config.VRRP.Processes, func(p TrackProcess) bool { return p.Name == name })
 		if i < 0 {
 			return 0, false, false
 		}
-		p := b.config.VRRP.Processes[i]
+		p := b.Config.VRRP.Processes[i]
 		return p.Weight, p.Reverse, true
 	}}
-	trackedBFD = &tracker{"track_bfd", "bfd_instance for VRRP", 253, func(b *builder, name string) (int, bool, bool) {
+	trackedBFD = &tracker{"track_bfd", "bfd_instance for VRRP", 253, func(b *Builder, name string) (int, bool, bool) {
 		x := b.bfds[name]
 		if x == nil || !x.ForVRRP {
 			return 0, false, false
@@ -63,10 +63,10 @@ var (
 	}}
 )
 
-func trackRows(at func(*builder) *Track) []row {
+func trackRows(at func(*Builder) *Track) []row {
 	track := func(t *tracker, remark string, list func(*Track) *[]Tracked) row {
-		kind := &blockKind{name: t.keyword, word: func(b *builder, s *syntax.Statement) { b.readTracked(t, s, list(at(b))) }}
-		return row{t.keyword, Acted, remark, func(b *builder, s *syntax.Statement) {
+		kind := &blockKind{name: t.keyword, word: func(b *Builder, s *syntax.Statement) { b.readTracked(t, s, list(at(b))) }}
+		return row{t.keyword, Acted, remark, func(b *Builder, s *syntax.Statement) {
 			b.warnValues(s)
 			b.enter(kind, s)
 		}}
@@ -81,7 +81,7 @@ func trackRows(at func(*builder) *Track) []row {
 }
 
 // readTracked reads "NAME [weight N [reverse|noreverse]]".
-func (b *builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) {
+func (b *Builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) {
 	k := Tracked{At: s.At, Name: s.Keyword()}
 	weight, reverse, ok := t.known(b, k.Name)
 	if !ok {
@@ -121,12 +121,12 @@ func (b *builder) readTracked(t *tracker, s *syntax.Statement, list *[]Tracked) 
 }
 
 // weight parses a tracker's weight option, "N [reverse|noreverse]". N must be in the range [-most, most].
-func (b *builder) weight(s *syntax.Statement, words []string, most int) (n int, reverse, ok bool) {
+func (b *Builder) weight(s *syntax.Statement, words []string, most int) (n int, reverse, ok bool) {
 	if len(words) == 0 {
 		b.Errorf(s, "expected a number from %d to %d", -most, most)
 		return 0, false, false
 	}
-	if n, ok = b.numberIn(s, words[0], -most, most); !ok || len(words) == 1 {
+	if n, ok = b.NumberIn(s, words[0], -most, most); !ok || len(words) == 1 {
 		return n, false, ok
 	}
 	switch words[1] {

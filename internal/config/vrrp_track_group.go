@@ -15,27 +15,27 @@ type TrackGroup struct {
 	Members []string
 }
 
-var trackGroupBlock = &blockKind{name: "track_group", rows: []row{{"group", Acted, "the names of its instances", func(b *builder, s *syntax.Statement) {
-	g := &b.config.VRRP.TrackGroups[len(b.config.VRRP.TrackGroups)-1]
+var trackGroupBlock = &blockKind{name: "track_group", rows: []row{{"group", Acted, "the names of its instances", func(b *Builder, s *syntax.Statement) {
+	g := &b.Config.VRRP.TrackGroups[len(b.Config.VRRP.TrackGroups)-1]
 	g.Members = append(g.Members, b.wordsOf(s)...)
 }}}}
 
-func (b *builder) readTrackGroup(s *syntax.Statement) {
-	name := b.text(s)
-	switch groups := b.config.VRRP.TrackGroups; {
+func (b *Builder) readTrackGroup(s *syntax.Statement) {
+	name := b.Text(s)
+	switch groups := b.Config.VRRP.TrackGroups; {
 	case name == "":
 	case slices.ContainsFunc(groups, func(g TrackGroup) bool { return g.Name == name }):
 		b.Errorf(s, "%s is already defined: this one is ignored", name)
 	default:
-		b.config.VRRP.TrackGroups = append(groups, TrackGroup{At: s.At, Name: name})
+		b.Config.VRRP.TrackGroups = append(groups, TrackGroup{At: s.At, Name: name})
 		b.enter(trackGroupBlock, s)
 	}
 }
 
 // finishTrackGroups reports each member of a track_group that is not a vrrp_instance. It reports a note, not an error,
 // because keepalived -t accepts such a file.
-func (b *builder) finishTrackGroups() {
-	for _, g := range b.config.VRRP.TrackGroups {
+func (b *Builder) finishTrackGroups() {
+	for _, g := range b.Config.VRRP.TrackGroups {
 		for _, name := range g.Members {
 			if !slices.ContainsFunc(b.vrrp.instances, func(i *instanceBuild) bool { return i.Name == name }) {
 				b.Findings = append(b.Findings, syntax.Finding{

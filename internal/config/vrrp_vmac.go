@@ -12,22 +12,22 @@ import (
 // vmacRows are the keywords that give a VRRP instance a virtual interface, such as use_vmac and use_ipvlan, or name its
 // VRF.
 var vmacRows = []row{
-	{"use_vmac", Acted, "[[name] NAME] [MAC]: an interface with the virtual router's MAC address", (*builder).readVMAC},
-	{"use_vmac_addr", Acted, "also for addresses on other interfaces", setTrue(func(b *builder) *bool { return &instance(b).VMACAddresses })},
-	{"vmac_xmit_base", Acted, "adverts use the underlying interface", setTrue(func(b *builder) *bool { return &instance(b).xmitBase })},
-	{"use_ipvlan", Noted, "the addresses are on the interface itself, with its MAC address; adverts come from ADDRESS, which the interface must have if there is a unicast_peer", (*builder).readIPVLAN},
-	{"vrf", Noted, "name an interface that is in the VRF: adverts and addresses are there then", func(b *builder, s *syntax.Statement) {
+	{"use_vmac", Acted, "[[name] NAME] [MAC]: an interface with the virtual router's MAC address", (*Builder).readVMAC},
+	{"use_vmac_addr", Acted, "also for addresses on other interfaces", setTrue(func(b *Builder) *bool { return &instance(b).VMACAddresses })},
+	{"vmac_xmit_base", Acted, "adverts use the underlying interface", setTrue(func(b *Builder) *bool { return &instance(b).xmitBase })},
+	{"use_ipvlan", Noted, "the addresses are on the interface itself, with its MAC address; adverts come from ADDRESS, which the interface must have if there is a unicast_peer", (*Builder).readIPVLAN},
+	{"vrf", Noted, "name an interface that is in the VRF: adverts and addresses are there then", func(b *Builder, s *syntax.Statement) {
 		if instance(b).Interface != "" {
 			b.Errorf(s, "interface is already set: it is ignored")
 			return
 		}
-		instance(b).VRF = b.text(s)
+		instance(b).VRF = b.Text(s)
 	}},
 }
 
 // linkOptions reads the options that use_vmac and use_ipvlan have had since keepalived 2.3, and returns the other words. An
 // option without its value is the interface's name, as it was before.
-func (b *builder) linkOptions(s *syntax.Statement, v *VMAC) (others []string) {
+func (b *Builder) linkOptions(s *syntax.Statement, v *VMAC) (others []string) {
 	for rest := s.Values(); len(rest) > 0; rest = rest[1:] {
 		switch word, hasValue := rest[0], len(rest) > 1 && !isMAC(rest[1]); {
 		case word == "netlink_notify_msg":
@@ -48,7 +48,7 @@ func isInterfaceName(word string) bool {
 	return len(word) <= maxInterface && !strings.ContainsAny(word, "/:")
 }
 
-func (b *builder) readVMAC(s *syntax.Statement) {
+func (b *Builder) readVMAC(s *syntax.Statement) {
 	v := &VMAC{At: s.At}
 	for _, word := range b.linkOptions(s, v) {
 		switch {
@@ -79,7 +79,7 @@ func isMAC(word string) bool {
 	return err == nil && len(mac) == 6
 }
 
-func (b *builder) readIPVLAN(s *syntax.Statement) {
+func (b *Builder) readIPVLAN(s *syntax.Statement) {
 	v := &VMAC{At: s.At, IPVLAN: true, Mode: "bridge"}
 	for _, word := range b.linkOptions(s, v) {
 		text := word

@@ -8,7 +8,7 @@ import (
 )
 
 var weightByLoadRows = []row{
-	{"weight_by_load", Acted, "Drover's own: a server that its agent reports as much busier than the others gets less weight; for wrr, wlc, sed, nq and twos", func(b *builder, s *syntax.Statement) {
+	{"weight_by_load", Acted, "Drover's own: a server that its agent reports as much busier than the others gets less weight; for wrr, wlc, sed, nq and twos", func(b *Builder, s *syntax.Statement) {
 		if on, ok := b.boolean(s); ok {
 			virtual(b).WeightByLoad, virtual(b).weightByLoadAt = on, s.At
 		}
@@ -20,13 +20,13 @@ var weightByLoadRows = []row{
 var proportional = []string{"wrr", "wlc", "sed", "nq", "twos"}
 
 // resolveWeightByLoad switches weight_by_load off, with a warning, where it can't work.
-func (b *builder) resolveWeightByLoad(v *virtualBuild) {
+func (b *Builder) resolveWeightByLoad(v *virtualBuild) {
 	switch {
 	case !v.WeightByLoad:
 		return
 	case !slices.Contains(proportional, v.Template.Scheduler):
 		b.Warn(v.weightByLoadAt, "weight_by_load", "lvs_sched %s: expected one of %s: it is ignored", v.Template.Scheduler, strings.Join(proportional, " "))
-	case b.config.Drover.Machines == nil:
+	case !b.HasLoadReports:
 		b.Warn(v.weightByLoadAt, "weight_by_load", "it needs the agents' reports, and so drover { machines { ... } }: it is ignored")
 	default:
 		return

@@ -1,10 +1,12 @@
-package config
+package config_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
+	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/config/configtest"
+	"github.com/drover-lvs/drover/internal/config/parts"
 )
 
 func TestWeightByLoad(t *testing.T) {
@@ -16,19 +18,12 @@ func TestWeightByLoad(t *testing.T) {
 		{"no agents", "weight_by_load\nlb_algo wlc", "", "false; it needs the agents' reports, and so drover { machines { ... } }: it is ignored"},
 		{"a number", "weight_by_load 50\nlb_algo wlc", machines, `false; "50": expected on, off, true, false, yes or no`},
 	} {
-		file := filepath.Join(t.TempDir(), "keepalived.conf")
 		text := "virtual_server 192.0.2.100 80 {\nprotocol TCP\nlb_kind DR\n" + row.lines + "\nreal_server 192.0.2.11 80 {\n}\n}\n" + row.after
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		c, findings, err := Load(file, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		c, reasons := configtest.Load(t, text, parts.All()...)
 		got := fmt.Sprint(c.VirtualServers[0].WeightByLoad)
-		for _, f := range findings {
-			if f.Keyword == "weight_by_load" {
-				got += "; " + f.Reason
+		for _, reason := range reasons {
+			if reason, ok := strings.CutPrefix(reason, "weight_by_load: "); ok {
+				got += "; " + reason
 			}
 		}
 		if got != row.want {

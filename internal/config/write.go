@@ -45,9 +45,12 @@ func (c *Config) Model() (Block, error) {
 
 // sections converts the configuration to the tree that WriteText and WriteJSON print.
 func (c *Config) sections() *section {
-	p := &sectionWriter{at: &section{kind: "configuration", name: c.File}, redacted: c.Redacted}
+	p := &Writer{at: &section{kind: "configuration", name: c.File}, redacted: c.Redacted}
 	p.global(&c.Global)
 	p.drover(&c.Drover)
+	for _, part := range c.parts {
+		part.Write(p, c)
+	}
 	p.static(&c.VRRP)
 	for i := range c.VirtualServers {
 		p.virtual(&c.VirtualServers[i])
@@ -59,14 +62,14 @@ func (c *Config) sections() *section {
 	return p.at
 }
 
-// A sectionWriter builds the tree of sections for a Config.
-type sectionWriter struct {
+// A Writer builds the tree of sections that WriteText and WriteJSON print.
+type Writer struct {
 	at       *section
 	redacted bool
 }
 
-// block adds a nested section, and calls f to fill it.
-func (p *sectionWriter) block(kind, name string, f func()) {
+// Block adds a nested section, and calls f to fill it.
+func (p *Writer) Block(kind, name string, f func()) {
 	around := p.at
 	p.at = &section{kind: kind, name: charset.Readable(name)}
 	f()
@@ -74,8 +77,8 @@ func (p *sectionWriter) block(kind, name string, f func()) {
 	p.at = around
 }
 
-// value adds a field to the current section, unless its value is zero.
-func (p *sectionWriter) value(name string, value any) {
+// Value adds a field to the current section, unless its value is zero.
+func (p *Writer) Value(name string, value any) {
 	if script, ok := value.(*Script); ok {
 		value = ""
 		if script != nil {
@@ -83,22 +86,22 @@ func (p *sectionWriter) value(name string, value any) {
 		}
 	}
 	if value != reflect.Zero(reflect.TypeOf(value)).Interface() {
-		p.always(name, value)
+		p.Always(name, value)
 	}
 }
 
-// always adds a field to the current section, even if its value is zero.
-func (p *sectionWriter) always(name string, value any) {
+// Always adds a field to the current section, even if its value is zero.
+func (p *Writer) Always(name string, value any) {
 	if text, ok := value.(string); ok {
 		value = charset.Readable(text)
 	}
 	p.at.fields = append(p.at.fields, field{name, value})
 }
 
-// each adds a field with a list of values to the current section of the output. It adds nothing if the list is empty.
-func (p *sectionWriter) each(name string, values ...string) {
+// Each adds a field with a list of values to the current section of the output. It adds nothing if the list is empty.
+func (p *Writer) Each(name string, values ...string) {
 	if len(values) > 0 {
-		p.always(name, values)
+		p.Always(name, values)
 	}
 }
 
@@ -116,116 +119,88 @@ func (s *Script) text(redacted bool) string {
 	return text
 }
 
-func (p *sectionWriter) global(g *Global) {
-	p.value("router ID", g.RouterID)
-	p.value("mail to", strings.Join(g.NotificationEmail, " "))
-	p.value("mail from", g.EmailFrom)
-	p.value("mail server", g.SMTPHost)
+func (p *Writer) global(g *Global) {
+	p.Value("router ID", g.RouterID)
+	p.Value("mail to", strings.Join(g.NotificationEmail, " "))
+	p.Value("mail from", g.EmailFrom)
+	p.Value("mail server", g.SMTPHost)
 	if g.SMTPHost != "" {
-		p.value("mail timeout", g.SMTPTimeout)
+		p.Value("mail timeout", g.SMTPTimeout)
 	}
-	p.value("script user", g.ScriptUser)
-	p.value("script group", g.ScriptGroup)
-	p.value("script security", g.ScriptSecurity)
+	p.Value("script user", g.ScriptUser)
+	p.Value("script group", g.ScriptGroup)
+	p.Value("script security", g.ScriptSecurity)
 	for _, f := range []struct {
 		name string
 		fifo *FIFO
 	}{{"FIFO", g.NotifyFIFO}, {"FIFO of servers", g.LVSNotifyFIFO}, {"FIFO of VRRP", g.VRRPNotifyFIFO}} {
 		if f.fifo != nil {
-			p.value(f.name, f.fifo.Path)
-			p.value(f.name+" script", f.fifo.Script)
+			p.Value(f.name, f.fifo.Path)
+			p.Value(f.name+" script", f.fifo.Script)
 		}
 	}
-	p.value("flush at start", g.Flush)
-	p.value("flush at the end", map[FlushOnStop]string{FlushServers: "servers", FlushServices: "services"}[g.FlushOnStop])
-	p.value("timeout tcp", g.Timeouts.TCP)
-	p.value("timeout tcpfin", g.Timeouts.TCPFin)
-	p.value("timeout udp", g.Timeouts.UDP)
+	p.Value("flush at start", g.Flush)
+	p.Value("flush at the end", map[FlushOnStop]string{FlushServers: "servers", FlushServices: "services"}[g.FlushOnStop])
+	p.Value("timeout tcp", g.Timeouts.TCP)
+	p.Value("timeout tcpfin", g.Timeouts.TCPFin)
+	p.Value("timeout udp", g.Timeouts.UDP)
 }
 
-func (p *sectionWriter) drover(d *Drover) {
+func (p *Writer) drover(d *Drover) {
 	if d.MassFailureGuard > 0 {
-		p.value("mass failure guard", fmt.Sprintf("%d %%", d.MassFailureGuard))
+		p.Value("mass failure guard", fmt.Sprintf("%d %%", d.MassFailureGuard))
 	}
-	p.value("metrics", d.MetricsAddress)
+	p.Value("metrics", d.MetricsAddress)
 	if d.MetricsCompatible {
-		p.value("metrics compatible", "yes")
+		p.Value("metrics compatible", "yes")
 	}
 	if d.NoProbes {
-		p.value("probes", "no")
+		p.Value("probes", "no")
 	}
-	p.value("data path", d.DataPath)
-	p.value("interfaces", strings.Join(d.Interfaces, " "))
+	p.Value("data path", d.DataPath)
+	p.Value("interfaces", strings.Join(d.Interfaces, " "))
 	for _, a := range d.Access {
-		p.each("api role", a.String())
+		p.Each("api role", a.String())
 	}
 	for _, w := range d.Webhooks {
-		p.each("web hook", w.Kind+" "+w.URL)
-	}
-	if d.Zone != nil {
-		p.block("DNS zone", d.Zone.Name, func() { p.zone(d.Zone) })
-	}
-	if d.Machines != nil {
-		p.block("machines", "", func() { p.machines(d.Machines) })
-	}
-	for _, block := range d.Discover {
-		p.block("discover block", block.Name, func() { p.discover(block) })
-	}
-	if d.BGP != nil {
-		p.block("BGP block", "", func() { p.bgp(d.BGP) })
-	}
-	if d.Sync != nil {
-		p.block("connection sync", "", func() { p.connectionSync(d.Sync) })
+		p.Each("web hook", w.Kind+" "+w.URL)
 	}
 }
 
-func (p *sectionWriter) connectionSync(c *ConnectionSync) {
-	p.value("interface", c.Interface)
-	if len(c.Peers) == 0 {
-		p.value("group", c.Group.String())
-	}
-	for _, peer := range c.Peers {
-		p.each("peer", peer.String())
-	}
-	p.value("port", int(c.Port))
-	p.value("key file", c.KeyFile)
-	p.value("no key", c.NoKey)
-}
-
-func (p *sectionWriter) virtual(v *VirtualServer) {
-	p.block("virtual server", v.Name, func() {
+func (p *Writer) virtual(v *VirtualServer) {
+	p.Block("virtual server", v.Name, func() {
 		if v.Group != "" {
 			for _, k := range v.Services {
-				p.each("service", k.String())
+				p.Each("service", k.String())
 			}
 		}
-		p.value("scheduler", v.Template.Scheduler+schedulerFlags(v.Template.Flags))
+		p.Value("scheduler", v.Template.Scheduler+schedulerFlags(v.Template.Flags))
 		if v.Template.Flags&lvs.Persistent != 0 {
-			p.always("persistence", v.Template.Timeout)
+			p.Always("persistence", v.Template.Timeout)
 			if v.Template.Netmask.IsValid() {
-				p.value("granularity", v.Template.Netmask.String())
+				p.Value("granularity", v.Template.Netmask.String())
 			}
-			p.value("granularity", v.Template.PrefixLen)
+			p.Value("granularity", v.Template.PrefixLen)
 		}
-		p.value("local addresses", v.Template.Local.String())
-		p.value("SYN proxy", v.Template.Flags&lvs.SynProxy != 0)
-		p.value("PROXY protocol", v.Template.Flags&lvs.ProxyProtocol != 0)
-		p.value("quick probe", v.Template.Flags&lvs.QuickProbe != 0)
+		p.Value("local addresses", v.Template.Local.String())
+		p.Value("SYN proxy", v.Template.Flags&lvs.SynProxy != 0)
+		p.Value("PROXY protocol", v.Template.Flags&lvs.ProxyProtocol != 0)
+		p.Value("quick probe", v.Template.Flags&lvs.QuickProbe != 0)
 		if v.Restricted {
-			p.always("allow", cmp.Or(strings.Trim(fmt.Sprint(v.Allow), "[]"), "nobody"))
+			p.Always("allow", cmp.Or(strings.Trim(fmt.Sprint(v.Allow), "[]"), "nobody"))
 		}
-		p.always("quorum", amount(v.Quorum, v.QuorumPercent))
+		p.Always("quorum", amount(v.Quorum, v.QuorumPercent))
 		if v.Hysteresis+v.HysteresisPercent > 0 {
-			p.always("hysteresis", amount(v.Hysteresis, v.HysteresisPercent))
+			p.Always("hysteresis", amount(v.Hysteresis, v.HysteresisPercent))
 		}
-		p.value("alpha", v.Alpha)
-		p.value("omega", v.Omega)
-		p.value("quorum up", v.QuorumUp)
-		p.value("quorum down", v.QuorumDown)
-		p.value("mail", v.SMTPAlert)
-		p.value("HA suspend", v.HASuspend)
-		p.value("announced", v.Announced)
-		p.value("weight by load", v.WeightByLoad)
+		p.Value("alpha", v.Alpha)
+		p.Value("omega", v.Omega)
+		p.Value("quorum up", v.QuorumUp)
+		p.Value("quorum down", v.QuorumDown)
+		p.Value("mail", v.SMTPAlert)
+		p.Value("HA suspend", v.HASuspend)
+		p.Value("announced", v.Announced)
+		p.Value("weight by load", v.WeightByLoad)
 		if v.Sorry != nil {
 			p.server("sorry server", v.Sorry)
 		}
@@ -255,98 +230,99 @@ func schedulerFlags(flags lvs.ServiceFlags) string {
 	return text
 }
 
-func (p *sectionWriter) server(kind string, r *RealServer) {
-	p.block(kind, r.Name, func() {
-		p.value("found by", r.Found)
-		p.value("forwarding", r.Destination.Forwarding.String())
-		p.always("weight", int(r.Destination.Weight))
-		p.value("upper threshold", int(r.Destination.Upper))
-		p.value("lower threshold", int(r.Destination.Lower))
-		p.value("inhibit on failure", r.Inhibit)
-		p.value("slow start", r.SlowStart)
-		p.value("notify up", r.NotifyUp)
-		p.value("notify down", r.NotifyDown)
-		p.value("mail", r.SMTPAlert && kind == "real server")
+func (p *Writer) server(kind string, r *RealServer) {
+	p.Block(kind, r.Name, func() {
+		p.Value("found by", r.Found)
+		p.Value("forwarding", r.Destination.Forwarding.String())
+		p.Always("weight", int(r.Destination.Weight))
+		p.Value("upper threshold", int(r.Destination.Upper))
+		p.Value("lower threshold", int(r.Destination.Lower))
+		p.Value("inhibit on failure", r.Inhibit)
+		p.Value("slow start", r.SlowStart)
+		p.Value("notify up", r.NotifyUp)
+		p.Value("notify down", r.NotifyDown)
+		p.Value("mail", r.SMTPAlert && kind == "real server")
 		for i := range r.Checks {
-			p.check(&r.Checks[i])
+			p.Check(&r.Checks[i])
 		}
 	})
 }
 
-func (p *sectionWriter) check(c *checker.Check) {
-	p.block("check", c.Keyword(), func() {
+// Check adds a health check to the current section.
+func (p *Writer) Check(c *checker.Check) {
+	p.Block("check", c.Keyword(), func() {
 		if c.BFD != nil {
-			p.value("BFD", c.BFD.Name)
-			p.value("alpha", c.StartDown)
+			p.Value("BFD", c.BFD.Name)
+			p.Value("alpha", c.StartDown)
 			return
 		}
 		if c.Misc == nil && c.File == nil {
-			p.value("connect to", c.Addr.String())
-			p.always("connect timeout", c.Timing.Timeout)
+			p.Value("connect to", c.Addr.String())
+			p.Always("connect timeout", c.Timing.Timeout)
 		}
 		if c.Bind.IsValid() {
-			p.value("bind to", c.Bind.String())
+			p.Value("bind to", c.Bind.String())
 		}
-		p.value("bind interface", c.Interface)
-		p.value("mark", int(c.Mark))
-		p.always("delay loop", c.Delay)
-		p.always("warmup", c.Warmup)
-		p.always("retry", c.Retry)
-		p.always("delay before retry", c.RetryDelay)
-		p.value("alpha", c.StartDown)
+		p.Value("bind interface", c.Interface)
+		p.Value("mark", int(c.Mark))
+		p.Always("delay loop", c.Delay)
+		p.Always("warmup", c.Warmup)
+		p.Always("retry", c.Retry)
+		p.Always("delay before retry", c.RetryDelay)
+		p.Value("alpha", c.StartDown)
 		p.kind(c)
 	})
 }
 
-func (p *sectionWriter) kind(c *checker.Check) {
+func (p *Writer) kind(c *checker.Check) {
 	switch {
 	case c.HTTP != nil:
-		p.value("protocol", string(c.HTTP.Version))
-		p.value("virtual host", c.HTTP.VirtualHost)
-		p.value("fast recovery", c.HTTP.FastRecovery)
-		p.value("SNI", c.HTTP.SNI)
+		p.Value("protocol", string(c.HTTP.Version))
+		p.Value("virtual host", c.HTTP.VirtualHost)
+		p.Value("fast recovery", c.HTTP.FastRecovery)
+		p.Value("SNI", c.HTTP.SNI)
 		for i := range c.HTTP.URLs {
 			p.url(&c.HTTP.URLs[i])
 		}
 	case c.Misc != nil:
-		p.value("program", &Script{Command: c.Misc.Command, User: c.Misc.User, Group: c.Misc.Group})
-		p.always("timeout", c.Misc.Timeout)
-		p.value("dynamic", c.Misc.Dynamic)
+		p.Value("program", &Script{Command: c.Misc.Command, User: c.Misc.User, Group: c.Misc.Group})
+		p.Always("timeout", c.Misc.Timeout)
+		p.Value("dynamic", c.Misc.Dynamic)
 	case c.DNS != nil:
-		p.value("question", c.DNS.Type+" "+c.DNS.Name)
+		p.Value("question", c.DNS.Type+" "+c.DNS.Name)
 	case c.SMTP != nil:
-		p.value("HELO", c.SMTP.HELO)
+		p.Value("HELO", c.SMTP.HELO)
 	case c.UDP != nil:
-		p.value("payload", fmt.Sprintf("%x", c.UDP.Payload))
-		p.value("reply required", c.UDP.Require)
+		p.Value("payload", fmt.Sprintf("%x", c.UDP.Payload))
+		p.Value("reply required", c.UDP.Require)
 	case c.File != nil:
-		p.value("file", c.File.Path)
-		p.always("weight", c.File.Weight)
+		p.Value("file", c.File.Path)
+		p.Always("weight", c.File.Weight)
 	case c.Dialog != nil:
-		p.value("login", c.Dialog.User)
-		p.value("password file", c.Dialog.PasswordFile)
+		p.Value("login", c.Dialog.User)
+		p.Value("password file", c.Dialog.PasswordFile)
 		if role := c.Role(); role != nil && role.Writer {
-			p.value("role", "writer")
+			p.Value("role", "writer")
 			if role.MaxWait != nil {
-				p.always("max wait", *role.MaxWait)
+				p.Always("max wait", *role.MaxWait)
 			}
 		} else if role != nil {
-			p.value("role", "reader")
-			p.value("max lag", role.MaxLag)
+			p.Value("role", "reader")
+			p.Value("max lag", role.MaxLag)
 		}
-		p.value("database", c.Dialog.Database)
-		p.value("request", choose(p.redacted, redact.Request(c.Dialog.Request), c.Dialog.Request))
-		p.value("receive", c.Dialog.Receive)
+		p.Value("database", c.Dialog.Database)
+		p.Value("request", choose(p.redacted, redact.Request(c.Dialog.Request), c.Dialog.Request))
+		p.Value("receive", c.Dialog.Receive)
 	}
 }
 
-func (p *sectionWriter) url(u *checker.URL) {
+func (p *Writer) url(u *checker.URL) {
 	path := u.Path
 	if p.redacted {
 		path = redact.URL(path)
 	}
-	p.block("url", path, func() {
-		p.value("virtual host", u.VirtualHost)
+	p.Block("url", path, func() {
+		p.Value("virtual host", u.VirtualHost)
 		var ranges []string
 		for _, r := range u.Status {
 			if r.From == r.To {
@@ -355,11 +331,11 @@ func (p *sectionWriter) url(u *checker.URL) {
 				ranges = append(ranges, fmt.Sprintf("%d-%d", r.From, r.To))
 			}
 		}
-		p.value("status", strings.Join(ranges, " "))
-		p.value("digest", u.Digest)
+		p.Value("status", strings.Join(ranges, " "))
+		p.Value("digest", u.Digest)
 		if u.Regex != nil {
-			p.value("regex", u.Regex.Pattern)
-			p.value("must not match", u.Regex.Not)
+			p.Value("regex", u.Regex.Pattern)
+			p.Value("must not match", u.Regex.Not)
 		}
 	})
 }

@@ -7,26 +7,26 @@ import (
 )
 
 // static adds the static addresses, routes and rules to the output. The host has these whatever its VRRP state.
-func (p *sectionWriter) static(v *VRRP) {
+func (p *Writer) static(v *VRRP) {
 	p.addresses("static address", v.StaticAddresses)
 	for _, r := range v.StaticRoutes {
-		p.each("static route", joined(r.Words))
+		p.Each("static route", joined(r.Words))
 	}
 	for _, r := range v.StaticRules {
-		p.each("static rule", joined(r.Words))
+		p.Each("static rule", joined(r.Words))
 	}
 }
 
 // vrrp adds the sections for trackers, sync groups and instances.
-func (p *sectionWriter) vrrp(v *VRRP) {
+func (p *Writer) vrrp(v *VRRP) {
 	for i := range v.Scripts {
 		p.vrrpScript(&v.Scripts[i])
 	}
 	for _, f := range v.Files {
-		p.block("track file", f.Name, func() {
-			p.value("file", f.Path)
-			p.always("weight", f.Weight)
-			p.value("reverse", f.Reverse)
+		p.Block("track file", f.Name, func() {
+			p.Value("file", f.Path)
+			p.Always("weight", f.Weight)
+			p.Value("reverse", f.Reverse)
 		})
 	}
 	for i := range v.Processes {
@@ -34,11 +34,11 @@ func (p *sectionWriter) vrrp(v *VRRP) {
 	}
 	for i := range v.Groups {
 		g := &v.Groups[i]
-		p.block("sync group", g.Name, func() {
-			p.value("instances", strings.Join(g.Members, " "))
+		p.Block("sync group", g.Name, func() {
+			p.Value("instances", strings.Join(g.Members, " "))
 			p.track(&g.Track)
 			p.notify(&g.Notify)
-			p.value("mails", g.SMTPAlert)
+			p.Value("mails", g.SMTPAlert)
 		})
 	}
 	for i := range v.Instances {
@@ -46,86 +46,86 @@ func (p *sectionWriter) vrrp(v *VRRP) {
 	}
 }
 
-func (p *sectionWriter) vrrpScript(s *TrackScript) {
-	p.block("VRRP script", s.Name, func() {
-		p.value("program", s.Script)
-		p.value("interval", s.Interval)
-		p.value("timeout", s.Timeout)
-		p.value("weight", s.Weight)
-		p.value("reverse", s.Reverse)
-		p.value("rise", s.Rise)
-		p.value("fall", s.Fall)
-		p.value("starts as failed", s.InitFail)
+func (p *Writer) vrrpScript(s *TrackScript) {
+	p.Block("VRRP script", s.Name, func() {
+		p.Value("program", s.Script)
+		p.Value("interval", s.Interval)
+		p.Value("timeout", s.Timeout)
+		p.Value("weight", s.Weight)
+		p.Value("reverse", s.Reverse)
+		p.Value("rise", s.Rise)
+		p.Value("fall", s.Fall)
+		p.Value("starts as failed", s.InitFail)
 	})
 }
 
-func (p *sectionWriter) process(t *TrackProcess) {
-	p.block("track process", t.Name, func() {
-		p.value("process", &Script{Command: t.Command})
-		p.value("parameters", t.Match)
-		p.value("full command", t.FullCommand)
-		p.always("weight", t.Weight)
-		p.value("reverse", t.Reverse)
-		p.always("quorum", t.Quorum)
+func (p *Writer) process(t *TrackProcess) {
+	p.Block("track process", t.Name, func() {
+		p.Value("process", &Script{Command: t.Command})
+		p.Value("parameters", t.Match)
+		p.Value("full command", t.FullCommand)
+		p.Always("weight", t.Weight)
+		p.Value("reverse", t.Reverse)
+		p.Always("quorum", t.Quorum)
 		if t.QuorumMax >= 0 {
-			p.always("quorum max", t.QuorumMax)
+			p.Always("quorum max", t.QuorumMax)
 		}
-		p.value("fork delay", t.ForkDelay)
-		p.value("terminate delay", t.TerminateDelay)
+		p.Value("fork delay", t.ForkDelay)
+		p.Value("terminate delay", t.TerminateDelay)
 	})
 }
 
-func (p *sectionWriter) instance(i *Instance) {
-	p.block("VRRP instance", i.Name, func() {
-		p.value("interface", i.Interface)
-		p.value("virtual router ID", i.VRID)
-		p.value("version", i.Version)
-		p.value("priority", i.Priority)
-		p.value("state", choose(i.Master, "MASTER", "BACKUP"))
-		p.value("advert interval", i.Advert)
-		p.value("down after adverts", i.DownTimerAdverts)
+func (p *Writer) instance(i *Instance) {
+	p.Block("VRRP instance", i.Name, func() {
+		p.Value("interface", i.Interface)
+		p.Value("virtual router ID", i.VRID)
+		p.Value("version", i.Version)
+		p.Value("priority", i.Priority)
+		p.Value("state", choose(i.Master, "MASTER", "BACKUP"))
+		p.Value("advert interval", i.Advert)
+		p.Value("down after adverts", i.DownTimerAdverts)
 		if i.Auth != nil {
-			p.value("authentication", choose(i.Auth.AH, "AH", "PASS"))
+			p.Value("authentication", choose(i.Auth.AH, "AH", "PASS"))
 		}
 		if i.Source.IsValid() {
-			p.value("source", i.Source.String())
+			p.Value("source", i.Source.String())
 		}
 		for _, peer := range i.Peers {
-			p.each("peer", fmt.Sprintf("%s ttl %d-%d", peer.Addr, peer.MinTTL, peer.MaxTTL))
+			p.Each("peer", fmt.Sprintf("%s ttl %d-%d", peer.Addr, peer.MinTTL, peer.MaxTTL))
 		}
 		if len(i.Peers) == 0 {
-			p.value("adverts to", i.Multicast.String())
+			p.Value("adverts to", i.Multicast.String())
 		}
 		if v := i.VMAC; v != nil {
-			p.value(choose(v.IPVLAN, "IPVLAN", "VMAC"), strings.TrimSpace(cmp.Or(v.Name, "named by VRRP")+" "+v.MAC))
+			p.Value(choose(v.IPVLAN, "IPVLAN", "VMAC"), strings.TrimSpace(cmp.Or(v.Name, "named by VRRP")+" "+v.MAC))
 		}
-		p.value("strict", i.Strict)
-		p.value("no accept", i.NoAccept)
-		p.value("no preempt", i.NoPreempt)
-		p.value("preempt delay", i.PreemptDelay)
+		p.Value("strict", i.Strict)
+		p.Value("no accept", i.NoAccept)
+		p.Value("no preempt", i.NoPreempt)
+		p.Value("preempt delay", i.PreemptDelay)
 		p.garp(&i.GARP)
 		p.addresses("address", i.VIPs)
 		p.addresses("excluded address", i.Excluded)
 		for _, r := range i.Routes {
-			p.each("route", joined(r.Words))
+			p.Each("route", joined(r.Words))
 		}
 		for _, r := range i.Rules {
-			p.each("rule", joined(r.Words))
+			p.Each("rule", joined(r.Words))
 		}
 		p.track(&i.Track)
 		p.notify(&i.Notify)
-		p.value("mails", i.SMTPAlert)
+		p.Value("mails", i.SMTPAlert)
 	})
 }
 
-func (p *sectionWriter) garp(g *GARP) {
-	p.value("ARPs of a set", g.Repeat)
-	p.value("second set after", g.Delay)
-	p.value("refreshed every", g.Refresh)
-	p.value("other interfaces every", g.ExtraInterface)
+func (p *Writer) garp(g *GARP) {
+	p.Value("ARPs of a set", g.Repeat)
+	p.Value("second set after", g.Delay)
+	p.Value("refreshed every", g.Refresh)
+	p.Value("other interfaces every", g.ExtraInterface)
 }
 
-func (p *sectionWriter) addresses(name string, list []VIP) {
+func (p *Writer) addresses(name string, list []VIP) {
 	for _, v := range list {
 		text := v.Prefix.String()
 		if v.Peer.IsValid() {
@@ -137,11 +137,11 @@ func (p *sectionWriter) addresses(name string, list []VIP) {
 		if v.Label != "" {
 			text += " label " + v.Label
 		}
-		p.each(name, text)
+		p.Each(name, text)
 	}
 }
 
-func (p *sectionWriter) track(t *Track) {
+func (p *Writer) track(t *Track) {
 	for _, list := range []struct {
 		name string
 		of   []Tracked
@@ -151,17 +151,17 @@ func (p *sectionWriter) track(t *Track) {
 			if k.Reverse {
 				text += " reverse"
 			}
-			p.each(list.name, text)
+			p.Each(list.name, text)
 		}
 	}
 }
 
-func (p *sectionWriter) notify(n *Notify) {
-	p.value("notify", n.Any)
-	p.value("notify master", n.Master)
-	p.value("notify backup", n.Backup)
-	p.value("notify fault", n.Fault)
-	p.value("notify stop", n.Stop)
-	p.value("notify deleted", n.Deleted)
-	p.value("notify lower priority", n.LowerPriority)
+func (p *Writer) notify(n *Notify) {
+	p.Value("notify", n.Any)
+	p.Value("notify master", n.Master)
+	p.Value("notify backup", n.Backup)
+	p.Value("notify fault", n.Fault)
+	p.Value("notify stop", n.Stop)
+	p.Value("notify deleted", n.Deleted)
+	p.Value("notify lower priority", n.LowerPriority)
 }

@@ -35,8 +35,8 @@ type parts struct {
 	shared  *sharedconfig.Part
 }
 
-// addParts creates the parts of a director. A new part needs its own package, its keywords in package config, and a line
-// here.
+// addParts creates the parts of a director. A new part needs its own package, and a line here. If it has a block in
+// keepalived.conf, package config/parts lists that.
 //
 // The order matters: a director must have its services and its peers' connections before it can become MASTER, and must
 // give up its VIPs before connection sync ends.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // Options holds a Follower's dependencies. It calls Health and Changed without a lock, and only from Run.
@@ -22,7 +23,7 @@ type Options struct {
 	Log    *slog.Logger
 	Emit   func(status.Event)
 	// Open returns the registry of a source. If that is nil, the caller supplies the listings with Put.
-	Open    func(*config.Source) Registry
+	Open    func(*discoverconf.Source) Registry
 	Health  func(name string) Health // of the servers of one block, at this moment
 	Changed func(context.Context)    // puts what Found returns into effect
 }
@@ -39,7 +40,7 @@ type Follower struct {
 
 // A block is the state of one discover block.
 type block struct {
-	settings *config.Discover
+	settings *discoverconf.Discover
 	stop     context.CancelFunc // ends the watch of its source; nil before Run has started that
 	latest   Listing
 	listing  Listing // latest, tidied
@@ -70,7 +71,7 @@ var (
 
 // Set replaces the blocks. One that keeps its name keeps its servers, and its watch too unless its source has changed. The
 // caller puts what Found then returns into effect.
-func (f *Follower) Set(settings []*config.Discover) {
+func (f *Follower) Set(settings []*discoverconf.Discover) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var blocks []*block

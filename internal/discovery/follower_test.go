@@ -15,9 +15,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -44,16 +44,16 @@ func (f *following) Watch(ctx context.Context, _ string) iter.Seq[Listing] {
 	}
 }
 
-func webBlock(file string, most int) []*config.Discover {
+func webBlock(file string, most int) []*discoverconf.Discover {
 	networks := []netip.Prefix{netip.MustParsePrefix("192.0.2.96/27")} // the small letters
-	return []*config.Discover{{Name: "web", Networks: networks, Max: most, Source: config.Source{Kind: "file", File: file}}}
+	return []*discoverconf.Discover{{Name: "web", Networks: networks, Max: most, Source: discoverconf.Source{Kind: "file", File: file}}}
 }
 
 func startFollowing(t *testing.T, folder string) *following {
 	f := &following{t: t, listings: make(chan Listing)}
 	f.Follower = NewFollower(Options{
 		Folder: folder, Log: slog.New(slog.DiscardHandler), Emit: func(status.Event) {}, Changed: func(context.Context) {},
-		Open: func(*config.Source) Registry { return f }, Health: func(string) Health { return allUp },
+		Open: func(*discoverconf.Source) Registry { return f }, Health: func(string) Health { return allUp },
 	})
 	f.Set(webBlock("/a", 9))
 	ctx, cancel := context.WithCancel(t.Context())

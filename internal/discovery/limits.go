@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // Limits say which of the listed servers may enter a pool.
@@ -17,7 +18,7 @@ type Limits struct {
 }
 
 // LimitsOf returns the limits of a discover block.
-func LimitsOf(d *config.Discover) Limits { return Limits{d.Refuses, d.Max} }
+func LimitsOf(d *discoverconf.Discover) Limits { return Limits{d.Refuses, d.Max} }
 
 // admit returns the listed servers sorted by address, with Refused set on those beyond the limits. The servers that the
 // previous list has admitted come first, so a new one never pushes a working one out. Held servers don't count for Max, or
@@ -78,7 +79,7 @@ func byAddress(a, b Server) int {
 // Merge returns the configuration of a file with the servers that a director has found, within that file's limits.
 func Merge(file *config.Config, lists []status.Discovery) *config.Config {
 	found := map[string][]config.Found{}
-	for _, d := range file.Drover.Discover {
+	for _, d := range discoverconf.Of(file) {
 		if i := slices.IndexFunc(lists, func(f status.Discovery) bool { return f.Name == d.Name }); i >= 0 {
 			l := List{Servers: LimitsOf(d).admit(lists[i].Servers, lists[i].Servers), Fallback: lists[i].Fallback}
 			found[d.Name] = l.Found()

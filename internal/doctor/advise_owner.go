@@ -6,6 +6,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
@@ -13,11 +15,11 @@ import (
 // AdviseWorkers warns if this host's firewall may stop the workers' sockets. Those of BFD, checks and DNS over UDP are root's.
 func AdviseWorkers(ctx context.Context, c *config.Config) []syntax.Finding {
 	var at syntax.Position
-	switch d := &c.Drover; {
-	case d.BGP != nil:
-		at = d.BGP.At
-	case d.Zone != nil:
-		at = d.Zone.At
+	switch bgp, zone := bgpconf.Of(c), zoneconf.Of(c); {
+	case bgp != nil:
+		at = bgp.At
+	case zone != nil:
+		at = zone.At
 	default:
 		return nil
 	}

@@ -8,18 +8,18 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
 // bgp returns the bgp block, or nil.
-func (f *Facts) bgp() *config.BGP {
+func (f *Facts) bgp() *bgpconf.BGP {
 	if f.Config == nil {
 		return nil
 	}
-	return f.Config.Drover.BGP
+	return bgpconf.Of(f.Config)
 }
 
 // checkBGP finds routes that lead to another machine, and VIPs whose stray packets loop.
@@ -47,7 +47,7 @@ func checkBGP(f *Facts) (problems []status.Problem) {
 
 // readLoop looks for an announced VIP that the host would forward. The data path leaves it the packets that match no service,
 // and the router returns them until their TTL ends.
-func (h *Host) readLoop(bgp *config.BGP) {
+func (h *Host) readLoop(bgp *bgpconf.BGP) {
 	if bgp == nil {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -69,7 +70,7 @@ func (f *Facts) classifyVIPs() {
 		for _, a := range f.Config.VRRP.StaticAddresses {
 			change(a.Prefix.Addr(), func(v *vipState) { v.configured = true })
 		}
-		if bgp := f.Config.Drover.BGP; bgp != nil { // routers send these here, so no interface needs them
+		if bgp := bgpconf.Of(f.Config); bgp != nil { // routers send these here, so no interface needs them
 			for _, vip := range bgp.VIPs {
 				change(vip.Addr, func(v *vipState) { v.configured = true })
 			}

@@ -8,10 +8,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/sources"
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -31,7 +31,7 @@ func (p *Proxy) newFollower() *discovery.Follower {
 	})
 }
 
-func discoverBlocks(pools []model.Pool) (blocks []*config.Discover) {
+func discoverBlocks(pools []model.Pool) (blocks []*discoverconf.Discover) {
 	for i := range pools {
 		if d := pools[i].Discover; d != nil {
 			blocks = append(blocks, d.Settings)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/kubernetes"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/net/control"
@@ -113,8 +113,8 @@ func (n named) addChecks(checks []checker.Check) {
 	}
 }
 
-func (n named) addSource(s *config.Source) {
-	client := func(c config.HTTPClient) {
+func (n named) addSource(s *discoverconf.Source) {
+	client := func(c discoverconf.HTTPClient) {
 		n.allow(privsep.Read, c.CAFile, c.CertFile, c.KeyFile, c.TokenFile, c.PasswordFile)
 	}
 	if n.allow(privsep.Read, s.File); s.URL != nil {

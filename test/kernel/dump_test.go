@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/madeup"
 	"github.com/drover-lvs/drover/test/must"
@@ -105,7 +106,7 @@ func compareRunningDumps(t *testing.T, kernel, drover *director, farms [2]*farm)
 func withoutErrors(t *testing.T, file, text string) (string, bool) {
 	t.Helper()
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
-	_, findings, err := config.Load(file, config.Options{})
+	_, findings, err := parts.Load(file, config.Options{})
 	must.NoError(t, err)
 	lines := strings.Split(text, "\n")
 	for _, f := range findings {
@@ -134,7 +135,7 @@ func dumpLines(text string) []string {
 // ownDump is what `drover director -d` prints of the pools of a file.
 func ownDump(t *testing.T, file string) string {
 	t.Helper()
-	c, _, err := config.Load(file, config.Options{})
+	c, _, err := parts.Load(file, config.Options{})
 	must.NoError(t, err)
 	var out bytes.Buffer
 	must.NoError(t, firstError(c.DumpGlobal(&out), c.DumpPools(&out, nil)))

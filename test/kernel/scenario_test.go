@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -32,7 +33,7 @@ func TestScenarioFiles(t *testing.T) {
 				if err := os.WriteFile(file, []byte("global_defs {\nscript_user root\n}\n"+text), 0o644); err != nil {
 					t.Fatal(err)
 				}
-				_, findings, err := config.Load(file, config.Options{})
+				_, findings, err := parts.Load(file, config.Options{})
 				if err != nil || slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Error }) {
 					t.Fatalf("%s: %v %v\n%s", s.name, err, findings, text)
 				}

@@ -30,7 +30,7 @@ const (
 // The areas of the code, for the paths of slices.
 const (
 	packets  = "internal/datapath/ internal/lvs/ internal/ipvs/ internal/agent/realserver/ "
-	director = "internal/config/ internal/net/ internal/director/ internal/daemon/ internal/sys/ "
+	director = "internal/config/ internal/discovery/discoverconf/ internal/net/ internal/director/ internal/daemon/ internal/sys/ "
 	database = "internal/agent/mariadb/ internal/lab/database/ "
 	backups  = "internal/agent/backup/ internal/agent/tabledef/ "
 	deploy   = "internal/deploy/ deploy/ internal/lab/debian/ docs/guide/deploy.md internal/director/allow/ "
@@ -313,7 +313,7 @@ var fuzzSlices = []slice{
 	fuzz("fuzz-http", 600, "proxy/http1:Response proxy/cache:Directives proxy/route:Readings proxy/route:Lookup proxy/traffic:Lines"),
 	fuzz("fuzz-services", 600, "director/nameserver/answer:Respond console/directory:Token discovery/prometheus:Parse "+
 		"discovery/zookeeper:Record proxy/route:Patterns"),
-	fuzz("fuzz-files", 30, "config/syntax:Format config:Load config/configfile:Mask datapath/rules:ReadSaved datapath/rules:ReadAccess "+
+	fuzz("fuzz-files", 30, "config/syntax:Format config/parts:Load config/configfile:Mask datapath/rules:ReadSaved datapath/rules:ReadAccess "+
 		"lvs/firewall:Import lvs/ipvsadm:Parse lvs/ipvsadm:Restore proxy/convert:Import proxy/convert:Globs proxy/proxyconf:Load "+
 		"text/charset:Readable text/glob:Parse text/input:Text text/units:Duration text/units:Size text/walltime:Format"),
 }

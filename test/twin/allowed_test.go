@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -44,7 +45,7 @@ func stuckMoment(t *testing.T) *moment {
 	path := filepath.Join(t.TempDir(), "keepalived.conf")
 	err := os.WriteFile(path, []byte(file.String()), 0o600)
 	if err == nil {
-		m.config, _, err = config.Load(path, config.Options{})
+		m.config, _, err = parts.Load(path, config.Options{})
 	}
 	must.NoError(t, err)
 	m.keepalived = observation{

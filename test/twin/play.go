@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 )
 
 // timeout bounds each wait for something that must happen.
@@ -64,7 +65,7 @@ func play(s Scenario, binary, version string, advert time.Duration) (out outcome
 			return out, fmt.Errorf("step %d, %s: %w", i+1, step.Line, err)
 		}
 		if step.File != nil {
-			if m.config, _, err = config.Load(filepath.Join(p.hosts[1].folder, "keepalived.conf"), config.Options{}); err != nil {
+			if m.config, _, err = parts.Load(filepath.Join(p.hosts[1].folder, "keepalived.conf"), config.Options{}); err != nil {
 				return out, fmt.Errorf("step %d, %s: %w", i+1, step.Line, err)
 			}
 		}

@@ -34,7 +34,7 @@ func (s *settings) check() error {
 		return fmt.Errorf("expected at most %d names", agents.MaxNames)
 	}
 	for _, name := range s.names {
-		if !config.ValidOffer(name) {
+		if !config.ValidName(name) {
 			return fmt.Errorf("%q: expected a name of letters, digits, dots, dashes and underscores", name)
 		}
 	}

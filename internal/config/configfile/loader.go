@@ -9,7 +9,9 @@ import (
 	"sync"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 )
 
 // A Loader reads the director's configuration file at startup and on each reload. At startup it is as tolerant as
@@ -134,9 +136,10 @@ func (l *Loader) read(main *mainFile) (*config.Config, []syntax.Finding, error) 
 	if main.text != nil { // a draft gets the warnings of "drover config check"
 		o.HasInterface, o.CheckProxy = config.HostInterfaces(), l.CheckProxy
 	}
-	c, findings, err := config.Load(l.File, o)
+	c, findings, err := parts.Load(l.File, o)
 	if err == nil && l.VRRPOnly {
-		c.VirtualServers, c.Files, c.Drover.Zone = nil, nil, nil
+		c.VirtualServers, c.Files = nil, nil
+		config.Set[*zoneconf.Zone](c, nil)
 	}
 	if err == nil && l.CheckOnly {
 		c.VRRP = config.VRRP{Defaults: c.VRRP.Defaults, Files: c.VRRP.Files} // which FILE_CHECKs have too

@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
@@ -160,7 +161,7 @@ func TestEveryVariant(t *testing.T) {
 		if err := os.WriteFile(path, []byte(strings.Replace(text, "api_user drover-console", "api_user nobody", 1)), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		_, findings, err := config.Load(path, config.Options{})
+		_, findings, err := parts.Load(path, config.Options{})
 		if findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note }); err != nil || len(findings) > 0 {
 			t.Errorf("%v %v in\n%s", err, findings, text)
 		}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/net/bgp"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -22,7 +22,7 @@ const reopenDelay = time.Second
 // A neighbor is a router and the session with it.
 type neighbor struct {
 	status.BGPNeighbor
-	config   *config.BGPNeighbor
+	config   *bgpconf.BGPNeighbor
 	settings bgp.Settings // of the session
 	session  session      // nil until it is open
 	state    bgp.State
@@ -42,7 +42,7 @@ func (n *neighbor) takes(vip netip.Addr) bool {
 }
 
 // settingsOf reads a neighbor's password, and returns the settings of its session.
-func settingsOf(c *config.BGP, n *config.BGPNeighbor) (s bgp.Settings, err error) {
+func settingsOf(c *bgpconf.BGP, n *bgpconf.BGPNeighbor) (s bgp.Settings, err error) {
 	s = bgp.Settings{
 		Neighbor: n.Addr, LocalAS: c.AS, RemoteAS: n.AS, RouterID: c.RouterID, Source: n.Source, HoldTime: n.HoldTime, TTL: n.Multihop,
 		IPv4: n.Carries(netip.IPv4Unspecified()), IPv6: n.Carries(netip.IPv6Unspecified()), GracefulRestart: c.GracefulRestart,
@@ -155,5 +155,5 @@ func (p *Part) setState(n *neighbor, s bgp.State) {
 
 // anyNeighbor reports whether f holds for a neighbor.
 func (p *Part) anyNeighbor(f func(*neighbor) bool) bool {
-	return slices.ContainsFunc(p.config.Neighbors, func(c config.BGPNeighbor) bool { return f(p.neighbors[c.Addr.Addr()]) })
+	return slices.ContainsFunc(p.config.Neighbors, func(c bgpconf.BGPNeighbor) bool { return f(p.neighbors[c.Addr.Addr()]) })
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
+	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/net/bgp"
 )
 
@@ -59,10 +61,10 @@ type Part struct {
 	published atomic.Pointer[status.BGP]
 	unread    atomic.Pointer[[]status.LeftOut] // the password files that the last reload could not use
 
-	mu        sync.Mutex  // protects what follows; held during reconcile
-	config    *config.BGP // nil: BGP is off, or the part has stopped
-	synced    bool        // connection_sync is configured
-	flushes   bool        // the director removes its services when it stops
+	mu        sync.Mutex   // protects what follows; held during reconcile
+	config    *bgpconf.BGP // nil: BGP is off, or the part has stopped
+	synced    bool         // connection_sync is configured
+	flushes   bool         // the director removes its services when it stops
 	drain     *status.BGPDrain
 	neighbors map[netip.Addr]*neighbor
 	routes    map[netip.Addr]status.BGPRoute
@@ -109,10 +111,10 @@ func (p *Part) Emit(e status.Event) { //nolint:gocritic // the interface takes a
 func (p *Part) Set(c *config.Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.config == nil && c.Drover.BGP != nil {
+	if p.config == nil && bgpconf.Of(c) != nil {
 		p.drain = readDrain(p.options.DrainFile)
 	}
-	p.config, p.synced, p.flushes = c.Drover.BGP, c.Drover.Sync != nil, c.Global.FlushOnStop != config.FlushNothing
+	p.config, p.synced, p.flushes = bgpconf.Of(c), syncconf.Of(c) != nil, c.Global.FlushOnStop != config.FlushNothing
 	p.setNeighbors()
 	p.stale.Store(true)
 	p.reconcile()

@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/net/bgp"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -59,10 +60,10 @@ func (s *scene) Announce(routes map[netip.Addr]bgp.Attributes) error {
 }
 
 func testConfig() *config.Config {
-	return &config.Config{Drover: config.Drover{BGP: &config.BGP{
-		AS: 64497, WithdrawDelay: time.Second, VIPs: []config.AnnouncedVIP{{Addr: vip, VirtualServers: []string{"http", "https"}}},
-		Neighbors: []config.BGPNeighbor{{Addr: netip.MustParseAddrPort("192.0.2.254:179"), AS: 64496}},
-	}}}
+	return config.Set(&config.Config{}, &bgpconf.BGP{
+		AS: 64497, WithdrawDelay: time.Second, VIPs: []bgpconf.AnnouncedVIP{{Addr: vip, VirtualServers: []string{"http", "https"}}},
+		Neighbors: []bgpconf.BGPNeighbor{{Addr: netip.MustParseAddrPort("192.0.2.254:179"), AS: 64496}},
+	})
 }
 
 // start runs a part whose session is down. Call it in a synctest bubble.
@@ -162,7 +163,7 @@ func TestWithdrawsBeforeItStops(t *testing.T) {
 func TestUnreadablePasswordEndsNoSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, c := start(t, t.TempDir()), testConfig()
-		c.Drover.BGP.Neighbors[0].PasswordFile = filepath.Join(t.TempDir(), "missing")
+		bgpconf.Of(c).Neighbors[0].PasswordFile = filepath.Join(t.TempDir(), "missing")
 		s.Set(c)
 		s.after(t, s.connect, "")
 		if s.opened != 1 {
@@ -190,7 +191,7 @@ func TestOnlyBFDThatWasUpEndsASession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, c := start(t, t.TempDir()), testConfig()
 		s.after(t, s.connect, "")
-		c.Drover.BGP.Neighbors[0].BFD = "router"
+		bgpconf.Of(c).Neighbors[0].BFD = "router"
 		s.Set(c)
 		for i, step := range []struct {
 			reached bool
@@ -216,7 +217,7 @@ func TestBadPasswordShows(t *testing.T) {
 		s.after(t, s.connect, "")
 		for _, row := range [][2]string{{twoLines, "expected one line"}, {folder, "regular file"}, {twoLines + "x", "no such file"}, {"", ""}} {
 			c := testConfig()
-			c.Drover.BGP.Neighbors[0].PasswordFile = row[0]
+			bgpconf.Of(c).Neighbors[0].PasswordFile = row[0]
 			s.Set(c)
 			s.after(t, func() {}, "")
 			var got status.Snapshot
@@ -231,7 +232,7 @@ func TestBadPasswordShows(t *testing.T) {
 func TestBlockWithoutNeighbor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, c := start(t, t.TempDir()), testConfig()
-		c.Drover.BGP.Neighbors = nil
+		bgpconf.Of(c).Neighbors = nil
 		s.Set(c)
 		s.after(t, func() {}, "the bgp block has a mistake")
 	})
@@ -240,7 +241,7 @@ func TestBlockWithoutNeighbor(t *testing.T) {
 func TestGracefulRestartWithoutSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, c := start(t, t.TempDir()), testConfig()
-		c.Drover.BGP.GracefulRestart = time.Minute
+		bgpconf.Of(c).GracefulRestart = time.Minute
 		s.Set(c)
 		if got := s.published.Load().Routes[0].Reason; got != reasonNoSession {
 			t.Errorf("the reason is %q", got)

@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/sources"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -47,10 +48,10 @@ func New(host daemon.DirectorHost, o Options) *Part {
 
 // WithFound implements daemon.Finder.
 func (p *Part) WithFound(file *config.Config) *config.Config {
-	p.follower.Set(file.Drover.Discover)
+	p.follower.Set(discoverconf.Of(file))
 	all := file.WithFound(p.follower.Found())
 	var offers []string
-	for _, d := range file.Drover.Discover {
+	for _, d := range discoverconf.Of(file) {
 		if d.Source.Kind == "" {
 			offers = append(offers, d.Name)
 		}

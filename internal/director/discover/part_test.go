@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/verdict"
@@ -69,7 +70,7 @@ func start(t *testing.T, session *cluster.Session, folder string) *director {
 	must.NoError(t, os.WriteFile(path, []byte(file), 0o600))
 	d := &director{t: t, session: session, folder: folder}
 	d.frame = daemon.NewDirector(daemon.DirectorOptions{Log: slog.New(slog.DiscardHandler), Load: func() (*config.Config, error) {
-		c, _, err := config.Load(path, config.Options{})
+		c, _, err := parts.Load(path, config.Options{})
 		return c, err
 	}})
 	daemon.AddVital(d.frame, d)

@@ -36,7 +36,7 @@ func (p *Part) Status() any {
 
 func markFound(v *status.VirtualStatus, configured *config.VirtualServer, lists []status.Discovery) {
 	for _, d := range lists {
-		if !slices.ContainsFunc(configured.Discover, func(c *config.Discover) bool { return c.Name == d.Name }) {
+		if !slices.ContainsFunc(configured.Discover, func(c *config.Template) bool { return c.Name == d.Name }) {
 			continue
 		}
 		v.Discover = append(v.Discover, d.Name)

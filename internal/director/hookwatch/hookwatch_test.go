@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -113,9 +114,9 @@ func TestHooksTheWayFromEachRouter(t *testing.T) {
 	routes := map[string]string{"192.0.2.253": "eth0", "198.51.100.254": "eth7"}
 	p.interfaceTo = func(a netip.Addr) string { return routes[a.String()] }
 	c := site()
-	c.Drover.BGP = &config.BGP{}
+	config.Set(c, &bgpconf.BGP{})
 	for _, router := range []string{"192.0.2.253:179", "198.51.100.254:179", "203.0.113.254:179"} {
-		c.Drover.BGP.Neighbors = append(c.Drover.BGP.Neighbors, config.BGPNeighbor{Addr: netip.MustParseAddrPort(router)})
+		bgpconf.Of(c).Neighbors = append(bgpconf.Of(c).Neighbors, bgpconf.BGPNeighbor{Addr: netip.MustParseAddrPort(router)})
 	}
 	p.Gate().Set(c)
 	if diff := cmp.Diff([]string{"eth0", "eth1", "eth7"}, got); diff != "" {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -63,7 +64,7 @@ func needsOf(c *config.Config) *needs {
 	for i := range c.VRRP.Groups {
 		n.groups = append(n.groups, c.VRRP.Groups[i].Members)
 	}
-	if bgp := c.Drover.BGP; bgp != nil {
+	if bgp := bgpconf.Of(c); bgp != nil {
 		for i := range bgp.Neighbors {
 			n.routers = append(n.routers, bgp.Neighbors[i].Addr.Addr())
 		}

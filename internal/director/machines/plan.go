@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/director/machines/machinesconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/trust"
 )
@@ -25,7 +26,7 @@ const (
 
 // A plan lists the agents and peer directors to poll, and the settings to use. It is derived from the configuration.
 type plan struct {
-	config.Machines
+	machinesconf.Machines
 	router  string
 	key     trust.Credentials
 	servers map[netip.Addr]duties
@@ -42,7 +43,7 @@ type duties struct {
 }
 
 func newPlan(c *config.Config) (plan, error) {
-	m := c.Drover.Machines
+	m := machinesconf.Of(c)
 	if m == nil {
 		return plan{}, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
@@ -45,8 +46,8 @@ func (p *Part) wakeUp() {
 // Status returns the section of the snapshot.
 func (p *Part) Status() any {
 	zone := p.status.Load()
-	if c := p.config.Load(); zone == nil && c != nil && c.Drover.Zone != nil { // Run has yet to see it
-		zone = waitingStatus(c.Drover.Zone, time.Now())
+	if c := p.config.Load(); zone == nil && c != nil && zoneconf.Of(c) != nil { // Run has yet to see it
+		zone = waitingStatus(zoneconf.Of(c), time.Now())
 	}
 	return status.Section(func(s *status.Snapshot) { s.Zone = zone })
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -23,7 +24,7 @@ type run struct {
 
 // An edition is one version of the zone's configuration.
 type edition struct {
-	*config.Zone
+	*zoneconf.Zone
 	since time.Time
 	sites []status.ZoneSite // as last published
 }
@@ -42,7 +43,7 @@ func (r *run) close() {
 
 // update brings checks, answers, sockets and status in line with the configuration and the checks' results.
 func (r *run) update(ctx context.Context, c *config.Config, now time.Time) error {
-	if c == nil || c.Drover.Zone == nil {
+	if c == nil || zoneconf.Of(c) == nil {
 		r.close()
 		return nil
 	}
@@ -66,7 +67,7 @@ func (r *run) configure(c *config.Config, now time.Time) {
 		r.checks = checker.New(func(checker.Report) { r.part.wakeUp() })
 	}
 	r.checks.SetVIPs(c.CheckVIPs())
-	if zone := c.Drover.Zone; r.config == nil || zone != r.config.Drover.Zone { // found servers change only the rest
+	if zone := zoneconf.Of(c); r.config == nil || zone != zoneconf.Of(r.config) { // found servers change only the rest
 		r.waiting = &edition{Zone: zone, since: now}
 		r.setChecks()
 	}

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
@@ -37,7 +37,7 @@ func startServer() (*server, error) {
 }
 
 // set sends the worker what to answer.
-func (s *server) set(ctx context.Context, zone *config.Zone, health answer.Health) error {
+func (s *server) set(ctx context.Context, zone *zoneconf.Zone, health answer.Health) error {
 	if s.sent == (update{zone, health}) {
 		return nil
 	}
@@ -51,7 +51,7 @@ func (s *server) set(ctx context.Context, zone *config.Zone, health answer.Healt
 }
 
 // withoutChecks returns a copy of a zone for the worker. Checks may have passwords and keys.
-func withoutChecks(zone *config.Zone) *config.Zone {
+func withoutChecks(zone *zoneconf.Zone) *zoneconf.Zone {
 	z := *zone
 	z.Sites = nil
 	for _, site := range zone.Sites {

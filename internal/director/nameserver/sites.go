@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -20,7 +20,7 @@ func (r *run) sitesOf(e *edition) []status.ZoneSite {
 	return sites
 }
 
-func (r *run) siteStatus(e *edition, site *config.Site) status.ZoneSite {
+func (r *run) siteStatus(e *edition, site *zoneconf.Site) status.ZoneSite {
 	s := status.ZoneSite{Name: site.Name, Addresses: site.Addresses, State: status.SiteUp}
 	for i := range site.Checks {
 		c := &site.Checks[i]

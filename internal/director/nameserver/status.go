@@ -9,15 +9,15 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 )
 
 func isUnknown(s status.ZoneSite) bool { return s.State == status.SiteUnknown }
 
 // waitingStatus returns the status of a zone for which nothing is answered yet.
-func waitingStatus(z *config.Zone, since time.Time) *status.Zone {
+func waitingStatus(z *zoneconf.Zone, since time.Time) *status.Zone {
 	return &status.Zone{
 		Name: z.Name, TTL: int(z.TTL / time.Second), Waiting: since,
 		Listeners: []status.ZoneListener{}, Sites: []status.ZoneSite{}, Names: []status.ZoneName{},
@@ -79,7 +79,7 @@ func isElsewhere(a netip.Addr) bool {
 	return len(routes) > 0 && routes[0].Type != unix.RTN_LOCAL
 }
 
-func nameStatus(z *config.Zone, n *config.ZoneName, h answer.Health) status.ZoneName {
+func nameStatus(z *zoneconf.Zone, n *zoneconf.ZoneName, h answer.Health) status.ZoneName {
 	answers, allDown := h.Answers(z, n)
 	s := status.ZoneName{Name: n.Name, Policy: n.Policy(), AllDown: allDown}
 	for _, share := range n.Sites {

@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
@@ -31,7 +31,7 @@ type view struct {
 
 // An update changes the worker's view.
 type update struct {
-	Zone   *config.Zone // nil if it stays
+	Zone   *zoneconf.Zone // nil if it stays
 	Health answer.Health
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/director/nameserver/answer"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/test/links"
@@ -33,15 +34,14 @@ func expect(t *testing.T, got any, want string) {
 }
 
 func twoSites(first string, listen ...netip.AddrPort) *config.Config {
-	c := &config.Config{}
-	c.Drover.Zone = &config.Zone{
-		Name: "example.com", Listen: listen, NameServers: []config.NameServer{{Name: "ns.example.net"}},
-		Names: []*config.ZoneName{{Name: "shop.example.com", Failover: true, Sites: []config.SiteShare{{Site: 0, Weight: 1}, {Site: 1, Weight: 1}}}},
+	z := &zoneconf.Zone{
+		Name: "example.com", Listen: listen, NameServers: []zoneconf.NameServer{{Name: "ns.example.net"}},
+		Names: []*zoneconf.ZoneName{{Name: "shop.example.com", Failover: true, Sites: []zoneconf.SiteShare{{Site: 0, Weight: 1}, {Site: 1, Weight: 1}}}},
 	}
 	for _, a := range []string{first, "192.0.2.2"} {
-		c.Drover.Zone.Sites = append(c.Drover.Zone.Sites, &config.Site{Name: a, Addresses: []netip.Addr{netip.MustParseAddr(a)}})
+		z.Sites = append(z.Sites, &zoneconf.Site{Name: a, Addresses: []netip.Addr{netip.MustParseAddr(a)}})
 	}
-	return c
+	return config.Set(&config.Config{}, z)
 }
 
 func TestWorkerFollowsDirector(t *testing.T) {
@@ -98,7 +98,7 @@ func TestDeadWorkerFailsOnlyThePart(t *testing.T) {
 }
 
 func TestWorkerGetsNoChecks(t *testing.T) {
-	zone := twoSites("192.0.2.1").Drover.Zone
+	zone := zoneconf.Of(twoSites("192.0.2.1"))
 	zone.Sites[0].Checks = []checker.Check{{Dialog: &checker.Dialog{Password: "secret"}}}
 	expect(t, fmt.Sprint(len(withoutChecks(zone).Sites[0].Checks), len(zone.Sites[0].Checks)), "0 1")
 }
@@ -106,7 +106,7 @@ func TestWorkerGetsNoChecks(t *testing.T) {
 func TestRateLimitOutlivesReload(t *testing.T) {
 	var s responder
 	limiter := func(rate int) *answer.Limiter {
-		zone := twoSites("192.0.2.1").Drover.Zone
+		zone := zoneconf.Of(twoSites("192.0.2.1"))
 		zone.RateLimit = rate
 		_, _ = s.setView(t.Context(), update{Zone: zone}, nil)
 		return s.view.Load().limiter

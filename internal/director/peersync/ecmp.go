@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 )
 
@@ -25,7 +26,7 @@ func (k *Manager) Synced() error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	switch {
-	case k.config != nil && k.config.Drover.Sync == nil:
+	case k.config != nil && syncconf.Of(k.config) == nil:
 		return nil
 	case k.peer == nil:
 		return errors.New("connection sync is not running")

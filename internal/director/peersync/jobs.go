@@ -6,6 +6,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
@@ -17,7 +18,7 @@ func (k *Manager) desiredJobs() (all []*job) {
 	if k.config == nil {
 		return nil
 	}
-	if s := k.config.Drover.Sync; s != nil {
+	if s := syncconf.Of(k.config); s != nil {
 		all = append(all, &job{name: fmt.Sprintf("peer %+v", withoutPosition(*s)), run: func(ctx context.Context) error { return k.runPeer(ctx, s) }})
 	}
 	s := k.config.Global.Sync
@@ -34,7 +35,7 @@ func (k *Manager) desiredJobs() (all []*job) {
 	return all
 }
 
-func withoutPosition(s config.ConnectionSync) config.ConnectionSync {
+func withoutPosition(s syncconf.ConnectionSync) syncconf.ConnectionSync {
 	s.At = syntax.Position{}
 	return s
 }
@@ -66,7 +67,7 @@ func (k *Manager) runDaemon(ctx context.Context, d lvs.SyncDaemon, stats *connsy
 	return k.RunDaemon(ctx, d, connsync.Options{Table: table, Log: k.log, Stats: stats})
 }
 
-func (k *Manager) runPeer(ctx context.Context, s *config.ConnectionSync) error {
+func (k *Manager) runPeer(ctx context.Context, s *syncconf.ConnectionSync) error {
 	var key []byte
 	if s.KeyFile != "" {
 		var err error

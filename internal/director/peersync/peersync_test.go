@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 	"github.com/drover-lvs/drover/internal/net/vrrp"
@@ -78,7 +79,7 @@ func TestJobs(t *testing.T) {
 		ended := make(chan struct{})
 		go func() { defer close(ended); _ = k.Run(ctx) }()
 		with := func(file string) *config.Config {
-			return &config.Config{Drover: config.Drover{Sync: &config.ConnectionSync{Interface: "none0", KeyFile: file}}}
+			return config.Set(&config.Config{}, &syncconf.ConnectionSync{Interface: "none0", KeyFile: file})
 		}
 		jobs := func() map[string]*job {
 			synctest.Wait()

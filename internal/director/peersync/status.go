@@ -2,6 +2,7 @@ package peersync
 
 import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 )
@@ -10,7 +11,7 @@ import (
 func (k *Manager) Status() any {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.config == nil || k.config.Drover.Sync == nil && k.config.Global.Sync == nil {
+	if k.config == nil || syncconf.Of(k.config) == nil && k.config.Global.Sync == nil {
 		return nil
 	}
 	out := &status.SyncStatus{Synced: true}

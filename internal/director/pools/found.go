@@ -33,7 +33,7 @@ func (d *Director) FoundHealth(name string) func(netip.AddrPort) pool.Health {
 	_ = d.do(context.Background(), func() { // after shutdown, all are unchecked
 		states := d.checks.States() // includes results that did not change a check's state
 		for _, p := range d.pools {
-			if !slices.ContainsFunc(p.vs.Discover, func(c *config.Discover) bool { return c.Name == name }) {
+			if !slices.ContainsFunc(p.vs.Discover, func(c *config.Template) bool { return c.Name == name }) {
 				continue
 			}
 			for i := range p.vs.RealServers {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/net/connsync"
 )
 
@@ -124,7 +125,7 @@ func (d *Director) notePeerOverride(w storedOverride, was overrideEntry) {
 
 // warnNoSync warns once that overrides stay local, if VRRP is configured without connection_sync.
 func (d *Director) warnNoSync() {
-	if d.warnedNoSync || len(d.config.VRRP.Instances) == 0 || d.config.Drover.Sync != nil {
+	if d.warnedNoSync || len(d.config.VRRP.Instances) == 0 || syncconf.Of(d.config) != nil {
 		return
 	}
 	d.warnedNoSync = true

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/fetch"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -27,13 +27,13 @@ const emptyWait = 2 * time.Second
 
 // A Registry is one service of Consul. It implements discovery.Registry.
 type Registry struct {
-	source  config.ConsulSource
+	source  discoverconf.ConsulSource
 	wait    time.Duration // for which Consul holds a query while nothing changes; it adds up to a sixteenth
 	timeout time.Duration // for the answer, after that
 }
 
 // New returns the registry. It connects when it is watched.
-func New(source *config.ConsulSource) *Registry {
+func New(source *discoverconf.ConsulSource) *Registry {
 	return &Registry{source: *source, wait: 30 * time.Second, timeout: 10 * time.Second}
 }
 

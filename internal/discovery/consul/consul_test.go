@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/discoverytest"
 )
 
@@ -40,7 +40,7 @@ func TestListing(t *testing.T) {
 		{"null", "null", "failed: expected a list in JSON", nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			l, err := New(&config.ConsulSource{Service: "web", Tags: row.tags}).listing([]byte(row.body))
+			l, err := New(&discoverconf.ConsulSource{Service: "web", Tags: row.tags}).listing([]byte(row.body))
 			if err != nil {
 				l = discovery.Failed(err)
 			}
@@ -95,7 +95,7 @@ func TestWatch(t *testing.T) {
 	}
 	write("old")
 	a.set(50, 1, false)
-	r := New(&config.ConsulSource{Server: server.URL + "/", Service: "web", Datacenter: "east", HTTPClient: config.HTTPClient{TokenFile: token}})
+	r := New(&discoverconf.ConsulSource{Server: server.URL + "/", Service: "web", Datacenter: "east", HTTPClient: discoverconf.HTTPClient{TokenFile: token}})
 	r.wait, r.timeout = 100*time.Millisecond, 200*time.Millisecond
 	await := discoverytest.Watch(t, r)
 	await("failed: ask Consul for web: the server answers 403 Forbidden")
@@ -112,7 +112,7 @@ func TestWatch(t *testing.T) {
 func TestAnotherServer(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "[]") }))
 	t.Cleanup(server.Close)
-	discoverytest.Watch(t, New(&config.ConsulSource{Server: server.URL, Service: "web"}))("failed: the answer has no X-Consul-Index: expected a Consul agent")
+	discoverytest.Watch(t, New(&discoverconf.ConsulSource{Server: server.URL, Service: "web"}))("failed: the answer has no X-Consul-Index: expected a Consul agent")
 }
 
 func TestPartialAnswer(t *testing.T) {
@@ -122,6 +122,6 @@ func TestPartialAnswer(t *testing.T) {
 		fmt.Fprint(w, "["+at(1, "", "")+"]")
 	}))
 	t.Cleanup(server.Close)
-	await := discoverytest.Watch(t, New(&config.ConsulSource{Server: server.URL, Service: "web"}))
+	await := discoverytest.Watch(t, New(&discoverconf.ConsulSource{Server: server.URL, Service: "web"}))
 	await("192.0.2.1:80=1; skipped Consul hides some instances: the token may not read their nodes")
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 const (
@@ -24,10 +24,10 @@ const (
 	parallelLookups = 16
 )
 
-type registry struct{ config.DNSSource }
+type registry struct{ discoverconf.DNSSource }
 
 // New returns the registry of a name.
-func New(settings config.DNSSource) discovery.Registry { return registry{settings} }
+func New(settings discoverconf.DNSSource) discovery.Registry { return registry{settings} }
 
 // Watch asks again when the first record expires, or after the interval.
 func (r registry) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {

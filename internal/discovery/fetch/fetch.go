@@ -19,6 +19,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -30,12 +31,12 @@ const (
 
 // A Client sends requests to one registry. It ignores HTTP_PROXY. Any goroutine may call its methods.
 type Client struct {
-	settings config.HTTPClient
+	settings discoverconf.HTTPClient
 	http     http.Client
 }
 
 // New returns a client. It opens no file yet.
-func New(settings config.HTTPClient) *Client {
+func New(settings discoverconf.HTTPClient) *Client {
 	c := &Client{settings: settings}
 	c.http = http.Client{CheckRedirect: sameOrigin, Transport: &http.Transport{
 		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, DialTLSContext: c.dialTLS,

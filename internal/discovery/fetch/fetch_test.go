@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 func TestClient(t *testing.T) {
@@ -58,11 +58,11 @@ func TestClient(t *testing.T) {
 		}
 	}
 
-	get(New(config.HTTPClient{}), "/secret", "unknown authority")
-	get(New(config.HTTPClient{CAFile: ca, ServerName: "example.org"}), "/", "not example.org")
-	get(New(config.HTTPClient{CAFile: key}), "/", "expected a certificate in PEM")
-	get(New(config.HTTPClient{CAFile: ca, CertFile: ca, KeyFile: key, User: "u", PasswordFile: secret}), "/", "HTTP/2.0 1 Basic dTpvbmU=")
-	bearer := New(config.HTTPClient{CAFile: ca, TokenFile: secret})
+	get(New(discoverconf.HTTPClient{}), "/secret", "unknown authority")
+	get(New(discoverconf.HTTPClient{CAFile: ca, ServerName: "example.org"}), "/", "not example.org")
+	get(New(discoverconf.HTTPClient{CAFile: key}), "/", "expected a certificate in PEM")
+	get(New(discoverconf.HTTPClient{CAFile: ca, CertFile: ca, KeyFile: key, User: "u", PasswordFile: secret}), "/", "HTTP/2.0 1 Basic dTpvbmU=")
+	bearer := New(discoverconf.HTTPClient{CAFile: ca, TokenFile: secret})
 	get(bearer, "/moved", "HTTP/2.0 0 Bearer one")
 	write("secret", "two")
 	get(bearer, "/", "Bearer two")

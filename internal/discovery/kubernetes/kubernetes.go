@@ -16,8 +16,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/fetch"
 )
 
@@ -26,7 +26,7 @@ const Account = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 // A Registry is the endpoints of one Service. It implements discovery.Registry.
 type Registry struct {
-	source  config.KubernetesSource
+	source  discoverconf.KubernetesSource
 	account string        // the folder of a pod's service account
 	timeout time.Duration // for an answer
 	// watchFor is the length of a watch. A new list follows each, so a withdrawn right or a restored etcd is noticed.
@@ -34,7 +34,7 @@ type Registry struct {
 }
 
 // New returns the registry. It connects when it is watched.
-func New(source *config.KubernetesSource) *Registry {
+func New(source *discoverconf.KubernetesSource) *Registry {
 	return &Registry{source: *source, account: Account, timeout: 10 * time.Second, watchFor: time.Minute}
 }
 
@@ -44,7 +44,7 @@ func (r *Registry) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listi
 }
 
 // settings returns the source with its defaults. The service account's token goes only to the pod's own API server.
-func (r *Registry) settings() (config.KubernetesSource, error) {
+func (r *Registry) settings() (discoverconf.KubernetesSource, error) {
 	s := r.source
 	if s.Server != "" {
 		s.Namespace = cmp.Or(s.Namespace, "default")

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/discoverytest"
 )
 
@@ -60,7 +60,7 @@ func inPod(t *testing.T, token string) (*api, *Registry, func(name, text string)
 	host, port, _ := net.SplitHostPort(server.Listener.Addr().String())
 	t.Setenv("KUBERNETES_SERVICE_HOST", host)
 	t.Setenv("KUBERNETES_SERVICE_PORT", port)
-	r := New(&config.KubernetesSource{Service: "web"})
+	r := New(&discoverconf.KubernetesSource{Service: "web"})
 	r.account = t.TempDir()
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(r.account, name), []byte(text), 0o600); err != nil {
@@ -131,7 +131,7 @@ func TestFrozenWithoutPings(t *testing.T) {
 func TestSettings(t *testing.T) {
 	_, r, _ := inPod(t, "all")
 	r.source.Server = "https://192.0.2.1"
-	if s, err := r.settings(); err != nil || s.HTTPClient != (config.HTTPClient{}) || s.Namespace != "default" {
+	if s, err := r.settings(); err != nil || s.HTTPClient != (discoverconf.HTTPClient{}) || s.Namespace != "default" {
 		t.Errorf("another server gets %+v, %v", s, err)
 	}
 	r.source.Server = ""

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/discoverytest"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -119,7 +119,7 @@ func TestURL(t *testing.T) {
 		_, _ = w.Write(list("192.0.2.1:80"))
 	}))
 	t.Cleanup(server.Close)
-	await := discoverytest.Watch(t, URL(config.URLSource{URL: server.URL + "/web?key=secret", Interval: time.Millisecond}))
+	await := discoverytest.Watch(t, URL(discoverconf.URLSource{URL: server.URL + "/web?key=secret", Interval: time.Millisecond}))
 	await("192.0.2.1:80")
 	code.Store(http.StatusPartialContent)
 	await("failed: " + server.URL + "/***: the server answers 206 Partial Content")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/fetch"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
@@ -66,7 +67,7 @@ func same(a, b os.FileInfo) bool {
 }
 
 // A URL is a list on a web server.
-type URL config.URLSource
+type URL discoverconf.URLSource
 
 // Watch implements discovery.Registry.
 func (u URL) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {

@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -47,7 +47,7 @@ func word(size int) string { return strings.Repeat("a", size) }
 
 type awkwardList struct {
 	name  string
-	serve func(*testing.T) config.Source
+	serve func(*testing.T) discoverconf.Source
 	want  string // in the outcome
 }
 
@@ -132,7 +132,7 @@ func TestSlowMemory(t *testing.T) {
 // readAndExit prints the source's first listing, or the failure of a watch, and then the process's status.
 func readAndExit(t *testing.T, settings string) {
 	must.NoError(t, syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: 1 << 30, Max: 1 << 30})) // a fault must not take the machine's memory
-	var source config.Source
+	var source discoverconf.Source
 	must.NoError(t, json.Unmarshal([]byte(settings), &source))
 	for l := range Open(&source).Watch(t.Context(), "") {
 		if source.Kubernetes != nil && !l.Stale && len(l.Skipped) == 0 {

@@ -15,15 +15,15 @@ import (
 
 	"github.com/miekg/dns"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/test/must"
 )
 
-func file(extension string, content text) func(*testing.T) config.Source {
-	return func(t *testing.T) config.Source {
+func file(extension string, content text) func(*testing.T) discoverconf.Source {
+	return func(t *testing.T) discoverconf.Source {
 		path := filepath.Join(t.TempDir(), "list."+extension)
 		must.NoError(t, os.WriteFile(path, []byte(content()), 0o600))
-		return config.Source{File: path}
+		return discoverconf.Source{File: path}
 	}
 }
 
@@ -43,25 +43,25 @@ func web(t *testing.T, body, event string) string {
 	return server.URL
 }
 
-func url(body text) func(*testing.T) config.Source {
-	return func(t *testing.T) config.Source {
-		return config.Source{URL: &config.URLSource{URL: web(t, body(), ""), Interval: time.Hour}}
+func url(body text) func(*testing.T) discoverconf.Source {
+	return func(t *testing.T) discoverconf.Source {
+		return discoverconf.Source{URL: &discoverconf.URLSource{URL: web(t, body(), ""), Interval: time.Hour}}
 	}
 }
 
-func endless(t *testing.T) config.Source {
-	return config.Source{URL: &config.URLSource{URL: web(t, "", "%65536d") + "?watch", Interval: time.Hour}}
+func endless(t *testing.T) discoverconf.Source {
+	return discoverconf.Source{URL: &discoverconf.URLSource{URL: web(t, "", "%65536d") + "?watch", Interval: time.Hour}}
 }
 
-func consulWith(body text) func(*testing.T) config.Source {
-	return func(t *testing.T) config.Source {
-		return config.Source{Consul: &config.ConsulSource{Server: web(t, body(), ""), Service: "web"}}
+func consulWith(body text) func(*testing.T) discoverconf.Source {
+	return func(t *testing.T) discoverconf.Source {
+		return discoverconf.Source{Consul: &discoverconf.ConsulSource{Server: web(t, body(), ""), Service: "web"}}
 	}
 }
 
-func kubernetesWith(list text, event string) func(*testing.T) config.Source {
-	return func(t *testing.T) config.Source {
-		return config.Source{Kubernetes: &config.KubernetesSource{Server: web(t, list(), event), Service: "web"}}
+func kubernetesWith(list text, event string) func(*testing.T) discoverconf.Source {
+	return func(t *testing.T) discoverconf.Source {
+		return discoverconf.Source{Kubernetes: &discoverconf.KubernetesSource{Server: web(t, list(), event), Service: "web"}}
 	}
 }
 
@@ -73,7 +73,7 @@ func listen(t *testing.T) net.Listener {
 }
 
 // dnsWith serves SRV records whose target has many addresses. Over UDP, each answer is truncated.
-func dnsWith(targets, addresses int) func(*testing.T) config.Source {
+func dnsWith(targets, addresses int) func(*testing.T) discoverconf.Source {
 	answer := dns.HandlerFunc(func(w dns.ResponseWriter, question *dns.Msg) {
 		reply, q := new(dns.Msg).SetReply(question), question.Question[0]
 		reply.Authoritative, reply.Compress, reply.Truncated = true, true, w.LocalAddr().Network() == "udp"
@@ -86,7 +86,7 @@ func dnsWith(targets, addresses int) func(*testing.T) config.Source {
 		}
 		_ = w.WriteMsg(reply) // the client may have had enough
 	})
-	return func(t *testing.T) config.Source {
+	return func(t *testing.T) discoverconf.Source {
 		tcp := listen(t)
 		udp, err := net.ListenPacket("udp", tcp.Addr().String())
 		for tries := 0; err != nil && tries < 10; tries++ { // another program has that UDP port
@@ -97,7 +97,7 @@ func dnsWith(targets, addresses int) func(*testing.T) config.Source {
 		t.Cleanup(func() { udp.Close() })
 		go dns.ActivateAndServe(tcp, nil, answer) //nolint:errcheck // it ends with its socket
 		go dns.ActivateAndServe(nil, udp, answer) //nolint:errcheck // the same
-		return config.Source{DNS: &config.DNSSource{
+		return discoverconf.Source{DNS: &discoverconf.DNSSource{
 			Name: "example.", Types: []string{"SRV"}, Families: []string{"A"}, Interval: time.Hour,
 			Servers: []netip.AddrPort{netip.MustParseAddrPort(tcp.Addr().String())},
 		}}
@@ -124,9 +124,9 @@ func frame(numbers ...int) []byte { return append(ints(4*len(numbers)), ints(num
 
 func counted(s string) []byte { return append(ints(len(s)), s...) }
 
-func (z zooKeeper) serve(t *testing.T) config.Source {
+func (z zooKeeper) serve(t *testing.T) discoverconf.Source {
 	listener := listen(t)
-	source := &config.ZooKeeperSource{Hosts: []string{listener.Addr().String()}, Root: "/dubbo", Protocol: "dubbo", Application: "app"}
+	source := &discoverconf.ZooKeeperSource{Hosts: []string{listener.Addr().String()}, Root: "/dubbo", Protocol: "dubbo", Application: "app"}
 	format, list, data := "%d", ints(z.children), ints(0)
 	if z.name != nil {
 		format, source.Interface, source.Application = z.name(), "Greeter", ""
@@ -146,7 +146,7 @@ func (z zooKeeper) serve(t *testing.T) config.Source {
 			z.session(c, list, data)
 		}
 	}()
-	return config.Source{ZooKeeper: source}
+	return discoverconf.Source{ZooKeeper: source}
 }
 
 func (z zooKeeper) session(c net.Conn, list, data []byte) {

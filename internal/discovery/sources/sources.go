@@ -2,9 +2,9 @@
 package sources
 
 import (
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
 	"github.com/drover-lvs/drover/internal/discovery/consul"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/dns"
 	"github.com/drover-lvs/drover/internal/discovery/kubernetes"
 	"github.com/drover-lvs/drover/internal/discovery/prometheus"
@@ -13,7 +13,7 @@ import (
 
 // Open returns the registry of a source, or nil if that is broken or the cluster's agents. A registry does nothing until it is
 // watched.
-func Open(s *config.Source) discovery.Registry {
+func Open(s *discoverconf.Source) discovery.Registry {
 	switch {
 	case s.File != "":
 		return prometheus.File(s.File)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/discoverytest"
 )
 
@@ -35,7 +35,7 @@ func TestNoSession(t *testing.T) {
 				}
 			}()
 			host := listener.Addr().String()
-			r := New(&config.ZooKeeperSource{Hosts: []string{host}, Application: "app"})
+			r := New(&discoverconf.ZooKeeperSource{Hosts: []string{host}, Application: "app"})
 			r.timeout = 200 * time.Millisecond
 			discoverytest.Watch(t, r)("failed: connect to ZooKeeper: " + host + ": " + want)
 		})

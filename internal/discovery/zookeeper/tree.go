@@ -10,17 +10,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 )
 
 // A tree is the nodes of one service in both layouts.
 type tree struct {
-	source          *config.ZooKeeperSource
+	source          *discoverconf.ZooKeeperSource
 	urls, instances folder // of Dubbo 2, and of Dubbo 3
 }
 
-func newTree(source *config.ZooKeeperSource) *tree {
+func newTree(source *discoverconf.ZooKeeperSource) *tree {
 	t := &tree{source: source}
 	if source.Interface != "" {
 		t.urls = folder{path: path.Join(source.Root, source.Interface, "providers"), parse: func(name string, _ []byte) (provider, error) {
@@ -37,7 +37,7 @@ func newTree(source *config.ZooKeeperSource) *tree {
 
 // instanceRoot returns the root of Dubbo 3's layout. A registry's group replaces the roots of both layouts.
 func instanceRoot(root string) string {
-	if path.Clean(root) == config.DubboRoot {
+	if path.Clean(root) == discoverconf.DubboRoot {
 		return "/services"
 	}
 	return root

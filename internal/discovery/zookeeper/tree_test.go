@@ -11,7 +11,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/discovery/discoverytest"
 )
 
@@ -66,7 +66,7 @@ func instance(n int, metadata string) string {
 }
 
 func treeOf(group, version string) *tree {
-	return newTree(&config.ZooKeeperSource{Root: "/dubbo", Interface: "Greeter", Application: "app", Protocol: "dubbo", Group: group, Version: version})
+	return newTree(&discoverconf.ZooKeeperSource{Root: "/dubbo", Interface: "Greeter", Application: "app", Protocol: "dubbo", Group: group, Version: version})
 }
 
 func text(t *tree, f *fake, fired ...string) string {
@@ -121,7 +121,7 @@ func TestSkippedBeyondThoseShown(t *testing.T) {
 }
 
 func TestRootMovesBothLayouts(t *testing.T) {
-	tree := newTree(&config.ZooKeeperSource{Root: "/prod", Interface: "Greeter", Application: "app", Protocol: "dubbo"})
+	tree := newTree(&discoverconf.ZooKeeperSource{Root: "/prod", Interface: "Greeter", Application: "app", Protocol: "dubbo"})
 	f := &fake{nodes: map[string]string{
 		"/prod/Greeter/providers/" + url.QueryEscape(at(1, "")): "", "/prod/app/0": instance(2, ""), instances + "/0": instance(3, ""),
 	}}

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/discovery"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -28,12 +28,12 @@ const (
 
 // A Registry is the providers of one service. It implements discovery.Registry.
 type Registry struct {
-	source  config.ZooKeeperSource
+	source  discoverconf.ZooKeeperSource
 	timeout time.Duration // for a connection to one host, and then for its session
 }
 
 // New returns the registry. It connects when it is watched.
-func New(source *config.ZooKeeperSource) *Registry {
+func New(source *discoverconf.ZooKeeperSource) *Registry {
 	return &Registry{source: *source, timeout: 5 * time.Second}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -28,7 +29,7 @@ func load(t *testing.T, text string) *doctor.Director {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-	c, findings, err := config.Load(file, config.Options{})
+	c, findings, err := parts.Load(file, config.Options{})
 	must.NoError(t, err)
 	return &doctor.Director{IPVS: true, Config: c, Findings: findings}
 }

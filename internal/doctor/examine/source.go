@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
@@ -159,7 +160,7 @@ func loadRegular(file, id string) (*config.Config, []syntax.Finding, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return nil, nil, fmt.Errorf("%s: expected a regular file", file)
 	}
-	return config.Load(file, config.Options{ID: id})
+	return parts.Load(file, config.Options{ID: id})
 }
 
 func (s *source) sharesService(c *config.Config) bool {

@@ -3,8 +3,8 @@ package model
 import (
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -35,7 +35,7 @@ type Pool struct {
 
 // A Discover is the discover block of a pool.
 type Discover struct {
-	Settings *config.Discover
+	Settings *discoverconf.Discover
 	Server   Server // what each found server is like; it has no Host
 }
 

@@ -3,9 +3,9 @@ package proxyconf
 import (
 	"errors"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/discovery/discoverconf"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -49,7 +49,7 @@ func (f *file) finishDiscover(p *pool) {
 	}
 	f.findings = append(f.findings, discoverTable.Read(&d.server, own)...)
 	f.finishServer(p, &d.server)
-	settings, findings := config.ReadDiscover(p.Name, &d.block, d.server.Port, d.server.Checks)
+	settings, findings := discoverconf.ReadInPool(p.Name, &d.block, d.server.Port, d.server.Checks)
 	if !hasErrors(f.findings[before:]) { // else the checks may be missing for a reason that is reported
 		f.findings = append(f.findings, findings...)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
@@ -27,7 +28,7 @@ func (invalidError) Is(target error) bool { return target == ErrInvalid }
 // It returns all errors and warnings. If there is an error among them, it returns no Config, and an error that matches
 // ErrInvalid.
 func Load(file string, o syntax.Options) (*model.Config, []syntax.Finding, error) {
-	part, findings, err := config.ReadProxy(file, o)
+	part, findings, err := config.ReadProxy(file, o, parts.All())
 	if err != nil {
 		return nil, nil, err
 	}

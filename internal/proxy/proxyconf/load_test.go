@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -157,7 +158,7 @@ func TestOneFileForBothLayers(t *testing.T) {
 	text := "virtual_server 192.0.2.9 80 {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n" + server + "}\n" +
 		"drover {\nmetrics 127.0.0.1:9100\npool web {\n" + server + "}\nsite * { pool web }\n}\n"
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-	director, findings, err := config.Load(file, config.Options{CheckProxy: Check})
+	director, findings, err := parts.Load(file, config.Options{CheckProxy: Check})
 	if err != nil || len(findings) > 0 {
 		t.Fatal(findings, err)
 	}

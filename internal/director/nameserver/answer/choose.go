@@ -3,7 +3,7 @@ package answer
 import (
 	"net/netip"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 )
 
 // Sites is a set of a zone's sites, with one bit for each index.
@@ -22,7 +22,7 @@ type Health struct{ Up, Disabled Sites }
 
 // usable returns the sites of a name that are up. If there is none, it returns all that are not disabled, or else all: an
 // empty answer would be cached beyond the fault, and the fault may be this server's own view.
-func (h Health) usable(n *config.ZoneName) (sites Sites, allDown bool) {
+func (h Health) usable(n *zoneconf.ZoneName) (sites Sites, allDown bool) {
 	for _, s := range n.Sites {
 		sites.Add(s.Site)
 	}
@@ -36,7 +36,7 @@ func (h Health) usable(n *config.ZoneName) (sites Sites, allDown bool) {
 }
 
 // Answers returns the sites that some client gets for a name, and whether none of the name's sites is up.
-func (h Health) Answers(z *config.Zone, n *config.ZoneName) (sites Sites, allDown bool) {
+func (h Health) Answers(z *zoneconf.Zone, n *zoneconf.ZoneName) (sites Sites, allDown bool) {
 	usable, allDown := h.usable(n)
 	if allDown || !n.Failover {
 		return usable, allDown
@@ -60,7 +60,7 @@ func (h Health) Answers(z *config.Zone, n *config.ZoneName) (sites Sites, allDow
 }
 
 // choose returns the sites whose addresses of one family answer a client, and the scope of that answer.
-func (z *Zone) choose(n *config.ZoneName, family int, client netip.Prefix, r *Request) (sites Sites, scope int) {
+func (z *Zone) choose(n *zoneconf.ZoneName, family int, client netip.Prefix, r *Request) (sites Sites, scope int) {
 	sites, allDown := r.Health.usable(n)
 	if allDown {
 		return sites, 0
@@ -88,7 +88,7 @@ func (z *Zone) choose(n *config.ZoneName, family int, client netip.Prefix, r *Re
 	return byWeight(n, sites, r.Random), scope
 }
 
-func first(n *config.ZoneName, among Sites) Sites {
+func first(n *zoneconf.ZoneName, among Sites) Sites {
 	for _, s := range n.Sites {
 		if among.Has(s.Site) {
 			return only(s.Site)
@@ -98,7 +98,7 @@ func first(n *config.ZoneName, among Sites) Sites {
 }
 
 // byWeight draws one site from a set that is not empty.
-func byWeight(n *config.ZoneName, among Sites, random uint32) Sites {
+func byWeight(n *zoneconf.ZoneName, among Sites, random uint32) Sites {
 	total := 0
 	for _, s := range n.Sites {
 		if among.Has(s.Site) {

@@ -3,7 +3,7 @@ package answer
 import (
 	"net/netip"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 )
 
 // networks is a binary trie of the sites' client networks. Its first two branches are the roots of the two families.
@@ -14,7 +14,7 @@ type branch struct {
 	site Sites    // the site whose network ends here, if any
 }
 
-func newNetworks(sites []*config.Site) networks {
+func newNetworks(sites []*zoneconf.Site) networks {
 	trie := make(networks, 2)
 	for i, s := range sites {
 		for _, p := range s.Networks {

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/miekg/dns"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 )
 
 const (
@@ -30,27 +30,27 @@ func parseAll[T any](parse func(string) T, texts string) (all []T) {
 	return all
 }
 
-func testZone() *config.Zone {
-	site := func(addresses, networks string) *config.Site {
-		return &config.Site{Addresses: parseAll(netip.MustParseAddr, addresses), Networks: parseAll(netip.MustParsePrefix, networks)}
+func testZone() *zoneconf.Zone {
+	site := func(addresses, networks string) *zoneconf.Site {
+		return &zoneconf.Site{Addresses: parseAll(netip.MustParseAddr, addresses), Networks: parseAll(netip.MustParsePrefix, networks)}
 	}
 	many := site("", "")
 	for i := range 50 {
 		many.Addresses = append(many.Addresses, netip.AddrFrom4([4]byte{203, 0, 113, byte(i)}), netip.MustParseAddr(fmt.Sprint("2001:db8::", i)))
 	}
-	three := []config.SiteShare{{Site: 0, Weight: 3}, {Site: 1, Weight: 1}, {Site: 2, Weight: 2}}
-	return &config.Zone{
+	three := []zoneconf.SiteShare{{Site: 0, Weight: 3}, {Site: 1, Weight: 1}, {Site: 2, Weight: 2}}
+	return &zoneconf.Zone{
 		Name: "sites.example", TTL: 30 * time.Second,
-		NameServers: []config.NameServer{{Name: "ns.sites.example", Addresses: parseAll(netip.MustParseAddr, "192.0.2.53")}, {Name: "ns.example"}},
-		Sites: []*config.Site{
+		NameServers: []zoneconf.NameServer{{Name: "ns.sites.example", Addresses: parseAll(netip.MustParseAddr, "192.0.2.53")}, {Name: "ns.example"}},
+		Sites: []*zoneconf.Site{
 			site("192.0.2.1 2001:db8::1", "198.51.100.128/26"), site("192.0.2.2 2001:db8::2", "198.51.100.0/24 2001:db8:2::/48"), site("192.0.2.3", ""), many,
 		},
-		Names: []*config.ZoneName{
+		Names: []*zoneconf.ZoneName{
 			{Name: "www.eu.sites.example", Sites: three},
 			{Name: "shop.sites.example", Failover: true, Sites: three},
-			{Name: "old.sites.example", Failover: true, Sites: []config.SiteShare{three[2], three[0]}},
-			{Name: "near.sites.example", ByNetwork: true, Failover: true, Sites: []config.SiteShare{three[2], three[0], three[1]}},
-			{Name: "large.sites.example", Sites: []config.SiteShare{{Site: 3, Weight: 1}}},
+			{Name: "old.sites.example", Failover: true, Sites: []zoneconf.SiteShare{three[2], three[0]}},
+			{Name: "near.sites.example", ByNetwork: true, Failover: true, Sites: []zoneconf.SiteShare{three[2], three[0], three[1]}},
+			{Name: "large.sites.example", Sites: []zoneconf.SiteShare{{Site: 3, Weight: 1}}},
 		},
 	}
 }

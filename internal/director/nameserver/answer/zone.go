@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/director/nameserver/zoneconf"
 )
 
 const (
@@ -42,7 +42,7 @@ type Zone struct {
 
 // A node is a name that exists. One that only lies on the way to another name has nothing set.
 type node struct {
-	name  *config.ZoneName
+	name  *zoneconf.ZoneName
 	fixed [2]records // the addresses of a name server, by family
 }
 
@@ -78,7 +78,7 @@ func wireName(name string) (wire []byte) {
 }
 
 // New compiles a zone that package config has checked.
-func New(c *config.Zone) *Zone {
+func New(c *zoneconf.Zone) *Zone {
 	ttl := uint32(c.TTL / time.Second)
 	z := &Zone{apex: string(wireName(c.Name)), nodes: map[string]*node{}, networks: newNetworks(c.Sites)}
 	z.add(c.Name)

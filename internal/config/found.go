@@ -4,33 +4,73 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strconv"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
+
+// A Template describes the servers of one discover block, which WithFound adds while the director runs.
+type Template struct {
+	At       syntax.Position
+	Name     string
+	Networks []netip.Prefix // where the servers may be; at least one
+	Warmup   time.Duration  // the longest wait for a server's first check
+	Server   *Server        // from ReadServer
+}
+
+// AddTemplate adds t to the virtual servers that a line names, and reports whether there is one. The line has two values:
+// ADDRESS PORT, fwmark N or group NAME.
+func (b *Builder) AddTemplate(t *Template, service *syntax.Statement) (named bool) {
+	for _, v := range b.servers {
+		if !v.isNamedBy(service) {
+			continue
+		}
+		if named = true; !slices.Contains(v.Discover, t) {
+			v.Discover = append(v.Discover, t)
+		}
+	}
+	return named
+}
+
+func (v *virtualBuild) isNamedBy(service *syntax.Statement) bool {
+	first, second := service.Words[1], service.Words[2]
+	switch first {
+	case "group":
+		return v.Group == second
+	case "fwmark":
+		mark, err := strconv.ParseUint(second, 0, 32)
+		return err == nil && mark != 0 && uint32(mark) == v.key.Mark
+	}
+	a, ok := ParseAddress(first)
+	port, err := strconv.ParseUint(second, 10, 16)
+	return ok && err == nil && v.key.Addr == netip.AddrPortFrom(a, uint16(port))
+}
+
+// Patterns returns how v reaches the servers of t: one destination for each address family, with a stand-in address.
+func (v *VirtualServer) Patterns(t *Template) (all []lvs.Destination) {
+	for i := range v.patterns {
+		if v.patterns[i].block == t {
+			all = append(all, v.patterns[i].Destination)
+		}
+	}
+	return all
+}
 
 // A pattern is what a discover block's servers of one address family look like in one virtual server.
 type pattern struct {
 	RealServer
-	block *Discover
-}
-
-// Warmup returns the longest wait for the first check of a found server, which serves no client until then. A source's
-// change must be in force within a second.
-func (d *Discover) Warmup() time.Duration {
-	if d.Source.Kind != "" {
-		return 250 * time.Millisecond
-	}
-	return time.Second
+	block *Template
 }
 
 // finishPatterns builds the real_server block of each of v's discover blocks, with an address that stands in for those of
 // the found servers.
-func (b *builder) finishPatterns(v *virtualBuild) {
+func (b *Builder) finishPatterns(v *virtualBuild) {
 	for _, d := range v.Discover {
 		before := len(v.patterns)
 		for _, standIn := range d.standIns() {
-			r, alone := *d.real, *v
+			r, alone := d.Server.real, *v
 			if !b.familyFits(v, orElse(r.method, v.method), standIn) {
 				continue
 			}
@@ -48,7 +88,7 @@ func (b *builder) finishPatterns(v *virtualBuild) {
 }
 
 // standIns returns a documentation address for each address family of the block's networks.
-func (d *Discover) standIns() (list []netip.Addr) {
+func (d *Template) standIns() (list []netip.Addr) {
 	for _, network := range d.Networks {
 		a := netip.MustParseAddr("2001:db8::")
 		if network.Addr().Is4() {
@@ -72,12 +112,12 @@ type Found struct {
 // the servers of the file in the given order, and start down. A server that a virtual server has already is skipped, so
 // the file wins. c must have no found servers, and is not modified.
 func (c *Config) WithFound(found map[string][]Found) *Config {
-	if len(c.Drover.Discover) == 0 {
+	if !slices.ContainsFunc(c.VirtualServers, func(v VirtualServer) bool { return len(v.Discover) > 0 }) {
 		return c
 	}
 	all := *c
 	all.VirtualServers = slices.Clone(c.VirtualServers)
-	b := &builder{marks: map[uint32]bool{}}
+	b := &Builder{marks: map[uint32]bool{}}
 	for i := range c.VirtualServers {
 		for j := range c.VirtualServers[i].RealServers {
 			b.marks[c.VirtualServers[i].RealServers[j].ViaMark] = true
@@ -89,7 +129,7 @@ func (c *Config) WithFound(found map[string][]Found) *Config {
 	return &all
 }
 
-func (b *builder) addFound(v *VirtualServer, found map[string][]Found) {
+func (b *Builder) addFound(v *VirtualServer, found map[string][]Found) {
 	if len(v.patterns) == 0 {
 		return
 	}
@@ -116,7 +156,7 @@ func (b *builder) addFound(v *VirtualServer, found map[string][]Found) {
 }
 
 // serverAt returns the pattern's real server for f. Clients are sent to the given port.
-func (b *builder) serverAt(v *VirtualServer, p *pattern, f Found, port uint16) RealServer {
+func (b *Builder) serverAt(v *VirtualServer, p *pattern, f Found, port uint16) RealServer {
 	rs, standIn, a := p.RealServer, p.Destination.Addr.Addr(), f.Addr.Addr()
 	rs.Found, rs.Listed, rs.Destination.Addr = p.block.Name, f.Addr, netip.AddrPortFrom(a, port)
 	if f.HasWeight {
@@ -129,7 +169,7 @@ func (b *builder) serverAt(v *VirtualServer, p *pattern, f Found, port uint16) R
 	rs.Checks = slices.Clone(p.Checks)
 	for i := range rs.Checks {
 		check := &rs.Checks[i]
-		check.StartDown, check.Warmup = true, min(check.Warmup, p.block.Warmup())
+		check.StartDown, check.Warmup = true, min(check.Warmup, p.block.Warmup)
 		if p.ViaMark != 0 && check.Mark == p.ViaMark {
 			check.Mark = rs.ViaMark
 		} else {

@@ -1,40 +1,42 @@
-package config
+package discoverconf
 
 import (
 	"fmt"
 	"net/netip"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// limitDiscover tells the blocks that have a source what the rest of the file rules out.
-func (b *builder) limitDiscover() {
-	if !slices.ContainsFunc(drover(b).Discover, func(d *Discover) bool { return d.Source.Kind != "" }) {
+// limit tells the blocks that have a source what the rest of the file rules out.
+func limit(c *config.Config) {
+	blocks := slices.DeleteFunc(slices.Clone(Of(c)), func(d *Discover) bool { return d.Source.Kind == "" })
+	if len(blocks) == 0 {
 		return
 	}
 	vips := map[netip.Addr]bool{}
-	for i := range b.config.VRRP.Instances {
-		for _, vip := range slices.Concat(b.config.VRRP.Instances[i].VIPs, b.config.VRRP.Instances[i].Excluded) {
+	for i := range c.VRRP.Instances {
+		for _, vip := range slices.Concat(c.VRRP.Instances[i].VIPs, c.VRRP.Instances[i].Excluded) {
 			vips[vip.Prefix.Addr()] = true
 		}
 	}
-	for i := range b.config.VirtualServers {
-		v := &b.config.VirtualServers[i]
+	for i := range c.VirtualServers {
+		v := &c.VirtualServers[i]
 		var ports []uint16
 		for _, k := range v.Services {
 			vips[k.Addr.Addr()], ports = true, append(ports, k.Addr.Port())
 		}
-		for j := range v.patterns {
-			if p := &v.patterns[j]; !p.Destination.Forwarding.Translates() && !slices.Contains(ports, 0) {
-				p.block.direct = append(p.block.direct, directService{lvs.FamilyOf(p.Destination.Addr.Addr()), ports})
+		for _, d := range Of(c) {
+			for _, p := range v.Patterns(d.template) {
+				if !p.Forwarding.Translates() && !slices.Contains(ports, 0) {
+					d.direct = append(d.direct, directService{lvs.FamilyOf(p.Addr.Addr()), ports})
+				}
 			}
 		}
 	}
-	for _, d := range drover(b).Discover {
-		if d.Source.Kind != "" {
-			d.vips = vips
-		}
+	for _, d := range blocks {
+		d.vips = vips
 	}
 }
 
@@ -62,5 +64,5 @@ func (d *Discover) Refuses(server netip.AddrPort) string {
 			return fmt.Sprintf("DR and TUN can't change port %d to %d: use NAT, or write real_server %[1]d in the discover block", s.ports[0], port)
 		}
 	}
-	return invalidAddress(a)
+	return config.InvalidAddress(a)
 }

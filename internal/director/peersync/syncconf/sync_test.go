@@ -1,13 +1,14 @@
-package config
+package syncconf
 
 import (
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config/configtest"
 )
 
 func TestConnectionSync(t *testing.T) {
@@ -33,17 +34,15 @@ func TestConnectionSync(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
-			c, findings, err := Load(writeFile(t, "drover {\nconnection_sync {\n"+row.block+"\n}\n}\n"), Options{})
-			if err != nil {
-				t.Fatal(err)
+			c, reasons := configtest.Load(t, "drover {\nconnection_sync {\n"+row.block+"\n}\n}\n", Part)
+			_, reason, _ := strings.Cut(strings.Join(reasons, ""), ": ")
+			if row.name == "peers" {
+				configtest.Shows(t, c, "connection sync peer 192.0.2.2:9999 peer 192.0.2.3:9000 port 9999 key file /k")
 			}
-			reason := ""
-			for _, f := range findings {
-				if f.Severity == syntax.Error {
-					reason += f.Reason
-				}
+			if row.want != nil && strings.Join(c.KeyFiles(), " ") != row.want.KeyFile {
+				t.Errorf("key files %q, want %q", c.KeyFiles(), row.want.KeyFile)
 			}
-			if diff := cmp.Diff(row.want, c.Drover.Sync, cmpopts.IgnoreFields(ConnectionSync{}, "At"), cmpopts.EquateComparable(netip.Addr{}, netip.AddrPort{})); diff != "" || reason != row.reason {
+			if diff := cmp.Diff(row.want, Of(c), cmpopts.IgnoreFields(ConnectionSync{}, "At"), cmpopts.EquateComparable(netip.Addr{}, netip.AddrPort{})); diff != "" || reason != row.reason {
 				t.Errorf("findings %q, want %q; (-want +got):\n%s", reason, row.reason, diff)
 			}
 		})

@@ -1,4 +1,4 @@
-package config
+package bgpconf
 
 import (
 	"strings"
@@ -22,9 +22,9 @@ func TestECMPScheduler(t *testing.T) {
 		{name: "persistent failover", lines: "lvs_sched fo\npersistence_timeout 9", scheduler: "fo", flags: lvs.ECMP | lvs.Persistent},
 		{name: "not announced", bgp: "vip 192.0.2.2", scheduler: "wlc", says: "no lvs_sched: using wlc"},
 	} {
-		config, reasons := loadBGP(t, c.bgp, strings.Replace(serviceBy("192.0.2.1 80", "DR", "198.51.100.11"), "lvs_sched mh", c.lines, 1)+
+		file, reasons := loadBGP(t, c.bgp, strings.Replace(serviceBy("192.0.2.1 80", "DR", "198.51.100.11"), "lvs_sched mh", c.lines, 1)+
 			serviceBy("192.0.2.2 80", "DR", "198.51.100.11"))
-		got := config.VirtualServers[0].Template
+		got := file.VirtualServers[0].Template
 		if got.Scheduler != c.scheduler || got.Flags != c.flags || !strings.Contains(reasons, c.says) || c.says == "" && reasons != "" {
 			t.Errorf("%s: got %s with flags %#x and %q, want %s, %#x and %q", c.name, got.Scheduler, got.Flags, reasons, c.scheduler, c.flags, c.says)
 		}

@@ -1,4 +1,5 @@
-package config
+// Package bgpconf reads the block bgp, and fits the announced virtual servers to several active directors.
+package bgpconf
 
 import (
 	"math"
@@ -8,8 +9,25 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
+
+// Part defines the block bgp.
+var Part = &config.Part{
+	Keyword: "bgp", Help: "announces the VIPs to routers, so that all directors are active",
+	Tables: []config.AnyTable{bgpBlock, bgpNeighborBlock}, ShowErrors: true,
+	Begin: func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
+	Write: write,
+}
+
+// Of returns the bgp block of a configuration, or nil.
+func Of(c *config.Config) *BGP { return config.Get[*BGP](c) }
+
+type builder struct {
+	*config.Builder
+	bgp *BGP // nil until its block begins
+}
 
 // BGP is the bgp block. With it all directors are active: each announces the VIPs, and the routers spread the clients.
 type BGP struct {
@@ -47,37 +65,36 @@ const (
 	maxCommunities  = 32
 )
 
-func bgp(b *builder) *BGP { return drover(b).BGP }
-
-var bgpBlock = &blockKind{name: "bgp", rows: []row{
-	{"local_as", Acted, "the directors' AS number; required", asNumber(func(b *builder) *uint32 { return &bgp(b).AS })},
-	{"router_id", Acted, "an IPv4 address that differs on each director; by default derived from our address in each session", func(b *builder, s *syntax.Statement) {
-		if a, ok := b.hostAddress(s, b.text(s)); ok && a.Is6() {
+var bgpBlock = &config.Table[*builder]{Name: "bgp", Once: "local_as router_id med graceful_restart withdraw_delay", Rows: []config.Row[*builder]{
+	config.NewRow("local_as", "the directors' AS number; required", asNumber(func(b *builder) *uint32 { return &b.bgp.AS })),
+	config.NewRow("router_id", "an IPv4 address that differs on each director; by default derived from our address in each session", func(b *builder, s *syntax.Statement) {
+		if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is6() {
 			b.Errorf(s, "%s: expected an IPv4 address", a)
 		} else if ok {
-			bgp(b).RouterID = a
+			b.bgp.RouterID = a
 		}
-	}},
-	{"neighbor", Acted, "ADDRESS { ... }: a router; may be repeated", (*builder).readBGPNeighbor},
-	{"vip", Acted, "ADDRESS [fwmark N] to announce, one line for each; by default all VIPs that no vrrp_instance holds", (*builder).readBGPVIP},
-	{"community", Acted, "AS:VALUE... or no-export, for all routes", (*builder).readCommunities},
-	{"med", Acted, "multi-exit discriminator: routers use the directors with the lowest", func(b *builder, s *syntax.Statement) {
-		if n, ok := b.number(s, 0, math.MaxUint32); ok {
-			bgp(b).MED = new(uint32(n))
+	}),
+	config.NewRow("neighbor", "ADDRESS { ... }: a router; may be repeated", (*builder).readBGPNeighbor),
+	config.NewRow("vip", "ADDRESS [fwmark N] to announce, one line for each; by default all VIPs that no vrrp_instance holds", (*builder).readBGPVIP),
+	config.NewRow("community", "AS:VALUE... or no-export, for all routes", (*builder).readCommunities),
+	config.NewRow("med", "multi-exit discriminator: routers use the directors with the lowest", func(b *builder, s *syntax.Statement) {
+		if n, ok := b.Number(s, 0, math.MaxUint32); ok {
+			b.bgp.MED = new(uint32(n))
 		}
-	}},
-	{"graceful_restart", Acted, "seconds for which routers keep the routes of a director that restarts or has died; only for a single director", secondsIn(1, 4095, func(b *builder) *time.Duration { return &bgp(b).GracefulRestart })},
-	{"withdraw_delay", Acted, "seconds that routers get to follow a withdrawal before the director stops; 1", secondsIn(0, 10, func(b *builder) *time.Duration { return &bgp(b).WithdrawDelay })},
+	}),
+	config.NewRow("graceful_restart", "seconds for which routers keep the routes of a director that restarts or has died; only for a single director", secondsIn(1, 4095, func(b *builder) *time.Duration { return &b.bgp.GracefulRestart })),
+	config.NewRow("withdraw_delay", "seconds that routers get to follow a withdrawal before the director stops; 1", secondsIn(0, 10, func(b *builder) *time.Duration { return &b.bgp.WithdrawDelay })),
 }}
 
-func (b *builder) readBGP(s *syntax.Statement) {
-	if bgp(b) != nil {
+// Read implements config.PartBuilder.
+func (b *builder) Read(s *syntax.Statement) {
+	if b.bgp != nil {
 		b.Errorf(s, "it is already set: this one is ignored")
 		return
 	}
 	c := &BGP{At: s.At, WithdrawDelay: time.Second}
-	drover(b).BGP = c
-	opens(bgpBlock)(b, s)
+	b.bgp, b.ChoosesScheduler = c, true
+	bgpBlock.Read(b, s)
 	switch { // the block stays: the director must not count as ready, and its services must keep their form
 	case c.AS == 0:
 		b.Errorf(s, "expected local_as in it: nothing is announced")
@@ -87,18 +104,18 @@ func (b *builder) readBGP(s *syntax.Statement) {
 	}
 }
 
-func asNumber(at func(*builder) *uint32) readFunc {
+func asNumber(at func(*builder) *uint32) func(*builder, *syntax.Statement) {
 	return func(b *builder, s *syntax.Statement) {
-		if n, ok := b.number(s, 1, math.MaxUint32-1); ok {
+		if n, ok := b.Number(s, 1, math.MaxUint32-1); ok {
 			*at(b) = uint32(n)
 		}
 	}
 }
 
-// secondsIn returns a readFunc for a time from low to high seconds, which may have a unit.
-func secondsIn(low, high time.Duration, at func(*builder) *time.Duration) readFunc {
+// secondsIn returns a read function for a time from low to high seconds, which may have a unit.
+func secondsIn(low, high time.Duration, at func(*builder) *time.Duration) func(*builder, *syntax.Statement) {
 	return func(b *builder, s *syntax.Statement) {
-		if d, ok := b.ownTimer(s, 0); ok && (d < low*time.Second || d > high*time.Second) {
+		if d, ok := b.OwnTimer(s, 0); ok && (d < low*time.Second || d > high*time.Second) {
 			b.Errorf(s, "%q: expected %d to %d seconds", s.Words[1], low, high)
 		} else if ok {
 			*at(b) = d
@@ -108,8 +125,8 @@ func secondsIn(low, high time.Duration, at func(*builder) *time.Duration) readFu
 
 // hostAddress parses the address of one host. An empty text is an error that was reported.
 func (b *builder) hostAddress(s *syntax.Statement, text string) (netip.Addr, bool) {
-	a, ok := parseAddress(text)
-	if ok = ok && invalidAddress(a) == ""; !ok && text != "" {
+	a, ok := config.ParseAddress(text)
+	if ok = ok && config.InvalidAddress(a) == ""; !ok && text != "" {
 		b.Errorf(s, "%q: expected the address of one host, and no link-local one", text)
 	} else if p, err := netip.ParsePrefix(text); err == nil && !p.IsSingleIP() {
 		b.Add(s.Advise(text + ": expected one host, not a network: only " + a.String() + " is used"))
@@ -121,7 +138,7 @@ func (b *builder) readBGPVIP(s *syntax.Statement) {
 	vip, values, ok := listedVIP{at: s.At}, s.Values(), true
 	if len(values) == 3 && values[1] == "fwmark" {
 		var mark int
-		mark, ok = b.numberIn(s, values[2], 1, math.MaxUint32)
+		mark, ok = b.NumberIn(s, values[2], 1, math.MaxUint32)
 		vip.mark = uint32(mark)
 	} else if len(values) != 1 {
 		b.Errorf(s, "expected ADDRESS [fwmark N]")
@@ -130,18 +147,18 @@ func (b *builder) readBGPVIP(s *syntax.Statement) {
 	if ok {
 		vip.addr, _ = b.hostAddress(s, values[0])
 	}
-	bgp(b).listed = append(bgp(b).listed, vip) // even a bad one: it must not turn the list into "all VIPs"
+	b.bgp.listed = append(b.bgp.listed, vip) // even a bad one: it must not turn the list into "all VIPs"
 }
 
 const noExport = 0xFFFFFF01 // RFC 1997
 
 func (b *builder) readCommunities(s *syntax.Statement) {
-	b.text(s)
+	b.Text(s)
 	for _, text := range s.Values() {
 		first, second, _ := strings.Cut(text, ":")
 		as, badAS := strconv.ParseUint(first, 10, 16)
 		value, badValue := strconv.ParseUint(second, 10, 16)
-		c, community := bgp(b), uint32(as<<16|value)
+		c, community := b.bgp, uint32(as<<16|value)
 		if text == "no-export" {
 			community, badAS, badValue = noExport, nil, nil
 		}

@@ -1,4 +1,4 @@
-package config
+package bgpconf
 
 import (
 	"fmt"
@@ -10,23 +10,16 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/configtest"
+	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 )
 
-// loadBGP loads a file with these lines in a complete bgp block, and returns the reasons of its warnings and errors.
-func loadBGP(t *testing.T, lines, rest string) (*Config, string) {
+// loadBGP loads a file with these lines in a complete bgp block, and returns the reasons of its findings.
+func loadBGP(t *testing.T, lines, rest string) (*config.Config, string) {
 	t.Helper()
-	c, findings, err := Load(writeFile(t, "drover {\nconnection_sync {\ninterface eth1\nno_key\n}\n"+
-		"bgp {\nlocal_as 64512\nneighbor 198.51.100.1 {\nremote_as 64511\n}\n"+lines+"\n}\n}\n"+rest), Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var reasons []string
-	for _, f := range findings {
-		if f.Severity > syntax.Note {
-			reasons = append(reasons, f.Reason)
-		}
-	}
+	c, reasons := configtest.Load(t, "drover {\nconnection_sync {\ninterface eth1\nno_key\n}\n"+
+		"bgp {\nlocal_as 64512\nneighbor 198.51.100.1 {\nremote_as 64511\n}\n"+lines+"\n}\n}\n"+rest, Part, syncconf.Part)
 	return c, strings.Join(reasons, "\n")
 }
 
@@ -52,9 +45,11 @@ func TestBGPSettings(t *testing.T) {
 			HoldTime: 3 * time.Second, NextHop4: addr("198.51.100.2"), BFD: "bgp-2001:db8::1", wantsBFD: true,
 		}},
 	}
-	if diff := cmp.Diff(want, c.Drover.BGP, cmpopts.IgnoreFields(BGP{}, "At", "listed"), cmpopts.EquateComparable(netip.Addr{}, BGPNeighbor{})); diff != "" || reasons != "" {
+	if diff := cmp.Diff(want, Of(c), cmpopts.IgnoreFields(BGP{}, "At", "listed"), cmpopts.EquateComparable(netip.Addr{}, BGPNeighbor{})); diff != "" || reasons != "" {
 		t.Errorf("findings %q; (-want +got):\n%s", reasons, diff)
 	}
+	configtest.Shows(t, c, "BGP block local AS 64512 router ID 198.51.100.2 vip 192.0.2.1 community value 64512:7 community value 65535:65281 MED 0 withdraw delay 0.5 s")
+	configtest.Shows(t, c, "remote AS 4200000000 port 1179 source 2001:db8::2 password file /p hold time 3 s IPv4 next hop 198.51.100.2 BFD bgp-2001:db8::1")
 	if len(c.BFD) != 1 || c.BFD[0].Name != "bgp-2001:db8::1" || c.BFD[0].TTL != 255 {
 		t.Errorf("BFD sessions %+v, want one with a hop limit that routers accept", c.BFD)
 	}
@@ -98,9 +93,9 @@ func TestBGPVIPs(t *testing.T) {
 			t.Parallel()
 			c, reasons := loadBGP(t, row.lines, serviceBy("192.0.2.1 80", "DR", "198.51.100.11")+row.rest)
 			vips := ""
-			if c.Drover.BGP != nil {
-				for _, vip := range c.Drover.BGP.VIPs {
-					vips += fmt.Sprintf("%s=%s ", vip.Addr, joined(vip.VirtualServers))
+			if Of(c) != nil {
+				for _, vip := range Of(c).VIPs {
+					vips += fmt.Sprintf("%s=%s ", vip.Addr, strings.Join(vip.VirtualServers, " "))
 				}
 			}
 			if vips != row.vips || len(c.VirtualServers) != row.loaded || !strings.Contains(reasons, row.reason) || row.reason == "" && reasons != "" {

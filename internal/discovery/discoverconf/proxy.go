@@ -1,25 +1,28 @@
-package config
+package discoverconf
 
 import (
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// MaxFoundInPool is the most servers that a discover block adds to a pool of the proxy.
-const MaxFoundInPool = 10_000
+// maxFoundInPool is the most servers that a discover block adds to a pool of the proxy.
+const maxFoundInPool = 10_000
 
-// ReadDiscover reads a discover block in the proxy's pool of that name. The caller reads the block's real_server, and passes
+var poolBlock = &config.Table[*builder]{Name: discoverBlock.Name, Once: discoverBlock.Once, Rows: append([]config.Row[*builder]{
+	config.NewRow("network", "", (*builder).readDiscoverNetwork),
+	config.NewRow("max", "", config.Integer(1, maxFoundInPool, func(b *builder) *int { return &b.discover.Max })),
+	config.NewRow("real_server", "", func(*builder, *syntax.Statement) {}),
+}, discoverSourceRows...)}
+
+// ReadInPool reads a discover block in the proxy's pool of that name. The caller reads the block's real_server, and passes
 // its port and checks. The result can be used only if no finding is an error.
-func ReadDiscover(pool string, s *syntax.Statement, port uint16, checks []checker.Check) (*Discover, []syntax.Finding) {
+func ReadInPool(pool string, s *syntax.Statement, port uint16, checks []checker.Check) (*Discover, []syntax.Finding) {
 	d := &Discover{At: s.At, Name: pool, Max: defaultMaxFound, Port: port, needsPort: port == 0}
-	b := &builder{config: &Config{}, discover: d}
-	b.walk(&blockKind{name: "discover", rows: append([]row{
-		{"network", Acted, "", (*builder).readDiscoverNetwork},
-		{"max", Acted, "", integer(1, MaxFoundInPool, func(*builder) *int { return &d.Max })},
-		{"real_server", Acted, "", nil},
-	}, discoverSourceRows...)}, s.Block)
+	b := &builder{Builder: &config.Builder{}, discover: d}
+	poolBlock.ReadOptional(b, s)
 	d.Source.finish(d.Networks)
 	switch {
 	case b.Errors() > 0:

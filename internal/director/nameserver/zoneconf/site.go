@@ -1,12 +1,12 @@
-package config
+package zoneconf
 
 import (
 	"net/netip"
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
-	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -23,39 +23,39 @@ type Site struct {
 type siteBuild struct {
 	Site
 	statement   *syntax.Statement
-	real        realBuild // its checks and their settings
+	server      config.Server // its checks and their settings
 	disableFile string
 }
 
 func lastSite(b *builder) *siteBuild { return b.zone.sites[len(b.zone.sites)-1] }
 
-var siteBlock = &blockKind{name: "site of dns_zone", rows: slices.Concat([]row{
-	{"address", Acted, "ADDRESS...: the site's VIPs, of both families; each is checked; required", func(b *builder, s *syntax.Statement) {
-		if b.text(s) != "" {
+func siteChecks(b *builder) *config.Server { return &lastSite(b).server }
+
+var siteBlock = &config.Table[*builder]{Name: "site of dns_zone", Once: "disable_file", Rows: slices.Concat([]config.Row[*builder]{
+	config.NewRow("address", "ADDRESS...: the site's VIPs, of both families; each is checked; required", func(b *builder, s *syntax.Statement) {
+		if b.Text(s) != "" {
 			lastSite(b).Addresses = b.addAddresses(s, lastSite(b).Addresses, s.Values())
 		}
-	}},
-	{"network", Acted, "ADDRESS/LENGTH...: clients that get this site under policy network; may be repeated", (*builder).readSiteNetwork},
-	{"disable_file", Acted, "PATH: the site is out of the answers while this file holds a number other than 0", storePath(func(b *builder) *string { return &lastSite(b).disableFile })},
-}, poolChecks.rows, siteSettingRows(func(b *builder) *settings { return &b.real.settings }))}
+	}),
+	config.NewRow("network", "ADDRESS/LENGTH...: clients that get this site under policy network; may be repeated", (*builder).readSiteNetwork),
+	config.NewRow("disable_file", "PATH: the site is out of the answers while this file holds a number other than 0", config.StorePath(func(b *builder) *string { return &lastSite(b).disableFile })),
+}, config.CheckRows(siteChecks), config.SettingRows(siteChecks))}
 
 func (b *builder) readSite(s *syntax.Statement) {
 	z := b.zone
 	switch {
-	case len(s.Values()) != 1 || !ValidOffer(s.Words[1]):
+	case len(s.Values()) != 1 || !config.ValidName(s.Words[1]):
 		b.Errorf(s, "expected one name of letters, digits, dots, dashes and underscores")
 	case slices.ContainsFunc(z.sites, func(o *siteBuild) bool { return o.Name == s.Words[1] }):
 		b.Errorf(s, "there is a block for %s already: this one is ignored", s.Words[1])
-	case b.hasRoom(s, len(z.sites), maxSites, "sites"):
-		site := &siteBuild{Site: Site{Name: s.Words[1]}, statement: s}
-		z.sites, b.real = append(z.sites, site), &site.real
-		b.enter(siteBlock, s)
-		b.real = nil
+	case b.HasRoom(s, len(z.sites), maxSites, "sites"):
+		z.sites = append(z.sites, &siteBuild{Site: Site{Name: s.Words[1]}, statement: s})
+		siteBlock.ReadNamed(b, s)
 	}
 }
 
 func (b *builder) readSiteNetwork(s *syntax.Statement) {
-	if b.text(s) == "" {
+	if b.Text(s) == "" {
 		return
 	}
 	site, taken := lastSite(b), b.zone.networks
@@ -67,7 +67,7 @@ func (b *builder) readSiteNetwork(s *syntax.Statement) {
 		case taken[p] == site.Name:
 		case taken[p] != "":
 			b.Errorf(s, "%s belongs to site %s already: it is ignored here", p, taken[p])
-		case !b.hasRoom(s, len(taken), maxZoneNetworks, "networks"):
+		case !b.HasRoom(s, len(taken), maxZoneNetworks, "networks"):
 			return
 		default:
 			taken[p], site.Networks = site.Name, append(site.Networks, p)
@@ -80,24 +80,26 @@ func (b *builder) finishSite(s *siteBuild) string {
 	if len(s.Addresses) == 0 {
 		return "expected an address in it"
 	}
-	for _, c := range s.real.checks {
+	for _, c := range s.server.Drafts() {
 		switch {
-		case c.Role() != nil || c.via != nil:
+		case c.Role() != nil || c.HasVia:
 			return "role and check_via are for real servers: expected a check without them"
-		case c.port == 0 && c.Kind != checker.KindMisc && c.Kind != checker.KindPing:
+		case c.ConnectPort == 0 && c.Kind != checker.KindMisc && c.Kind != checker.KindPing:
 			return "expected connect_port in its " + c.Keyword()
 		}
 		for _, a := range s.Addresses {
-			if c.bind.IsValid() && !c.ip.IsValid() && c.bind.Is4() != a.Is4() {
+			if c.BindTo.IsValid() && !c.ConnectIP.IsValid() && c.BindTo.Is4() != a.Is4() {
 				continue
 			}
-			check, ok := b.finishCheck(c, &s.real, &virtualBuild{settings: b.zone.settings}, netip.AddrPortFrom(a, 0))
+			check, ok := b.FinishCheck(c, b.zone.settings, netip.AddrPortFrom(a, 0))
 			if ok {
 				check.Warmup, check.StartDown = 0, false
-				b.noteOwnPool(check.Addr)
+				if pool := b.DirectService(check.Addr); pool != "" {
+					b.zone.OwnPools[check.Addr] = pool
+				}
 				s.Checks = append(s.Checks, check)
 			}
-			if c.ip.IsValid() || c.Kind == checker.KindMisc { // the same for every address
+			if c.ConnectIP.IsValid() || c.Kind == checker.KindMisc { // the same for every address
 				break
 			}
 		}
@@ -109,16 +111,4 @@ func (b *builder) finishSite(s *siteBuild) string {
 		s.Checks = append(s.Checks, checker.Check{Kind: checker.KindFile, Timing: checker.Timing{Delay: time.Second}, File: &checker.File{Path: s.disableFile}})
 	}
 	return ""
-}
-
-// noteOwnPool records in Zone.OwnPools the virtual server that a check connects to, if its servers have the VIP too.
-func (b *builder) noteOwnPool(target netip.AddrPort) {
-	isTarget := func(k lvs.ServiceKey) bool { return k.Addr == target || k.Addr == netip.AddrPortFrom(target.Addr(), 0) }
-	isDirect := func(f lvs.Forwarding) bool { return !f.Translates() }
-	for _, v := range b.servers {
-		if v.Name != "" && target.Port() != 0 && slices.ContainsFunc(v.Services, isTarget) && slices.ContainsFunc(v.methods(), isDirect) {
-			b.zone.OwnPools[target] = v.Name
-			return
-		}
-	}
 }

@@ -1,9 +1,10 @@
-package config
+package zoneconf
 
 import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -23,10 +24,15 @@ type SiteShare struct {
 
 // Policy returns the name's policy as the file writes it.
 func (n *ZoneName) Policy() string {
-	if n.ByNetwork {
-		return choose(n.Failover, "network failover", "network")
+	switch {
+	case n.ByNetwork && n.Failover:
+		return "network failover"
+	case n.ByNetwork:
+		return "network"
+	case n.Failover:
+		return "failover"
 	}
-	return choose(n.Failover, "failover", "weight")
+	return "weight"
 }
 
 // A nameBuild is a name that is still being parsed. Its sites are resolved when the file has been read.
@@ -39,11 +45,11 @@ type nameBuild struct {
 
 func lastName(b *builder) *nameBuild { return b.zone.names[len(b.zone.names)-1] }
 
-var nameBlock = &blockKind{name: "name of dns_zone", rows: []row{
-	{"policy", Acted, "weight (the default), failover, network, or network failover", (*builder).readPolicy},
-	{"site", Acted, "NAME [weight N]: a site that serves this name, in the order of failover; the weight is 1 to 1000; required, may be repeated", func(b *builder, s *syntax.Statement) {
+var nameBlock = &config.Table[*builder]{Name: "name of dns_zone", Once: "policy", Rows: []config.Row[*builder]{
+	config.NewRow("policy", "weight (the default), failover, network, or network failover", (*builder).readPolicy),
+	config.NewRow("site", "NAME [weight N]: a site that serves this name, in the order of failover; the weight is 1 to 1000; required, may be repeated", func(b *builder, s *syntax.Statement) {
 		lastName(b).sites = append(lastName(b).sites, s)
-	}},
+	}),
 }}
 
 func (b *builder) readZoneName(s *syntax.Statement) {
@@ -66,11 +72,11 @@ func (b *builder) readZoneName(s *syntax.Statement) {
 		b.Errorf(s, "%s is outside the zone %s", name, z.Name)
 	case slices.ContainsFunc(z.names, func(o *nameBuild) bool { return o.Name == name }):
 		b.Errorf(s, "there is a block for %s already: this one is ignored", name)
-	case b.hasRoom(s, len(z.names), maxZoneNames, "names"):
+	case b.HasRoom(s, len(z.names), maxZoneNames, "names"):
 		z.names = append(z.names, &nameBuild{ZoneName: ZoneName{Name: name}, statement: s})
-		b.enter(nameBlock, s)
+		nameBlock.ReadNamed(b, s)
 		if slices.ContainsFunc(s.Block, func(l syntax.Statement) bool {
-			return nameBlock.find(l.Keyword()) == nil && nameBlock.suggest(l.Keyword()) == "policy"
+			return l.Keyword() != "policy" && syntax.Nearest(l.Keyword(), []string{"policy", "site"}) == "policy"
 		}) {
 			lastName(b).badPolicy = true
 		}
@@ -94,7 +100,7 @@ func (z *Zone) hasParentIn(name string) bool {
 
 func (b *builder) readPolicy(s *syntax.Statement) {
 	n := lastName(b)
-	switch policy := joined(s.Values()); policy {
+	switch policy := strings.Join(s.Values(), " "); policy {
 	case "weight", "failover", "network", "network weight", "network failover":
 		n.ByNetwork, n.Failover = strings.HasPrefix(policy, "network"), strings.HasSuffix(policy, "failover")
 	default:
@@ -139,7 +145,7 @@ func (b *builder) siteShare(n *nameBuild, s *syntax.Statement) (SiteShare, bool)
 	case slices.ContainsFunc(n.Sites, func(o SiteShare) bool { return o.Site == share.Site }):
 		b.Errorf(s, "%s is listed already: this line is ignored", values[0])
 	case len(values) == 3:
-		if share.Weight, ok = b.numberIn(s, values[2], 1, 1000); ok && n.Failover {
+		if share.Weight, ok = b.NumberIn(s, values[2], 1, 1000); ok && n.Failover {
 			b.Add(s.Advise("a weight has no effect under failover: the order of the lines decides"))
 		}
 	default:

@@ -1,4 +1,5 @@
-package config
+// Package zoneconf reads the block dns_zone, which configures the name server.
+package zoneconf
 
 import (
 	"net/netip"
@@ -6,9 +7,26 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
+
+// Part defines the block dns_zone.
+var Part = &config.Part{
+	Keyword: "dns_zone", Help: "NAME { ... }: answers DNS queries for this zone with the addresses of healthy sites",
+	Tables: []config.AnyTable{zoneBlock, siteBlock, nameBlock}, ShowErrors: true,
+	Begin: func(b *config.Builder) config.PartBuilder { return &builder{Builder: b} },
+	Write: write,
+}
+
+// Of returns the zone of a configuration, or nil.
+func Of(c *config.Config) *Zone { return config.Get[*Zone](c) }
+
+type builder struct {
+	*config.Builder
+	zone *zoneBuild // nil until its block begins
+}
 
 // A Zone is the dns_zone block: a delegated zone whose names lead to the healthy ones among several sites. All its domain
 // names are in full, in lower case, and without the last dot.
@@ -56,28 +74,20 @@ const (
 // A zoneBuild is a zone that is still being parsed.
 type zoneBuild struct {
 	Zone
-	settings // what the sites' checks inherit
+	settings *config.Server // what the sites' checks inherit
 	sites    []*siteBuild
 	names    []*nameBuild
 	networks map[netip.Prefix]string // the site of each
 }
 
-var zoneBlock = &blockKind{name: "dns_zone", rows: slices.Concat([]row{
-	{"listen", Acted, "ADDRESS [PORT]: answers there by UDP and TCP, also on a VIP that is elsewhere at present; required, may be repeated", (*builder).readListen},
-	{"nameserver", Acted, "NAME [ADDRESS...]: an NS record, as in the parent zone; a name inside the zone needs its addresses; required, may be repeated", (*builder).readZoneServer},
-	{"ttl", Acted, "how long resolvers keep an answer; 30 s", (*builder).readTTL},
-	{"rate_limit", Acted, "UDP responses a second to one /24 or /56; 200; 0 turns it off", integer(0, 1_000_000, func(b *builder) *int { return &b.zone.RateLimit })},
-	{"site", Acted, "NAME { ... }: a site, with its addresses and checks", (*builder).readSite},
-	{"name", Acted, "NAME { ... }: a name below the zone, or @ for the zone itself, and its sites", (*builder).readZoneName},
-}, siteSettingRows(func(b *builder) *settings { return &b.zone.settings }))}
-
-// siteSettingRows returns the settings that the checks of a site inherit. They start at once and without a state, so warmup
-// and alpha are not among them.
-func siteSettingRows(at func(*builder) *settings) []row {
-	return append(slices.DeleteFunc(settingRows(0, at), func(r row) bool {
-		return !slices.Contains([]string{"delay_loop", "connect_timeout", "retry", "delay_before_retry"}, r.names)
-	}), row{"virtualhost", Acted, "", storeText(func(b *builder) *string { return &at(b).virtualHost })})
-}
+var zoneBlock = &config.Table[*builder]{Name: "dns_zone", Once: "ttl rate_limit", Rows: slices.Concat([]config.Row[*builder]{
+	config.NewRow("listen", "ADDRESS [PORT]: answers there by UDP and TCP, also on a VIP that is elsewhere at present; required, may be repeated", (*builder).readListen),
+	config.NewRow("nameserver", "NAME [ADDRESS...]: an NS record, as in the parent zone; a name inside the zone needs its addresses; required, may be repeated", (*builder).readZoneServer),
+	config.NewRow("ttl", "how long resolvers keep an answer; 30 s", (*builder).readTTL),
+	config.NewRow("rate_limit", "UDP responses a second to one /24 or /56; 200; 0 turns it off", config.Integer(0, 1_000_000, func(b *builder) *int { return &b.zone.RateLimit })),
+	config.NewRow("site", "NAME { ... }: a site, with its addresses and checks", (*builder).readSite),
+	config.NewRow("name", "NAME { ... }: a name below the zone, or @ for the zone itself, and its sites", (*builder).readZoneName),
+}, config.SettingRows(func(b *builder) *config.Server { return b.zone.settings }))}
 
 var validLabel = lazy.Compile(`^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$`)
 
@@ -102,15 +112,8 @@ func (b *builder) zoneAddress(s *syntax.Statement, text string) (netip.Addr, boo
 	return a, true
 }
 
-// hasRoom reports whether a list of n items may grow by one, and reports an error if not.
-func (b *builder) hasRoom(s *syntax.Statement, n, limit int, items string) bool {
-	if n >= limit {
-		b.Errorf(s, "there may be at most %d %s: this one is ignored", limit, items)
-	}
-	return n < limit
-}
-
-func (b *builder) readZone(s *syntax.Statement) {
+// Read implements config.PartBuilder.
+func (b *builder) Read(s *syntax.Statement) {
 	if b.zone != nil {
 		b.Errorf(s, "a director serves one zone, and has %s already: this block is ignored", b.zone.Name)
 		return
@@ -125,8 +128,8 @@ func (b *builder) readZone(s *syntax.Statement) {
 		return
 	}
 	b.zone = &zoneBuild{Zone: Zone{At: s.At, Name: name, TTL: defaultTTL, RateLimit: defaultRateLimit}, networks: map[netip.Prefix]string{}}
-	b.zone.OwnPools, b.zone.delay = map[netip.AddrPort]string{}, ptr(defaultSiteDelay)
-	b.enter(zoneBlock, s)
+	b.zone.OwnPools, b.zone.settings = map[netip.AddrPort]string{}, config.NewServer(defaultSiteDelay)
+	zoneBlock.ReadNamed(b, s)
 }
 
 func (b *builder) readListen(s *syntax.Statement) {
@@ -137,16 +140,16 @@ func (b *builder) readListen(s *syntax.Statement) {
 	a, ok := b.zoneAddress(s, s.Words[1])
 	port := 53
 	if ok && len(s.Values()) == 2 {
-		port, ok = b.numberIn(s, s.Words[2], 1, 65535)
+		port, ok = b.NumberIn(s, s.Words[2], 1, 65535)
 	}
 	at, z := netip.AddrPortFrom(a, uint16(port)), b.zone
-	if ok && !slices.Contains(z.Listen, at) && b.hasRoom(s, len(z.Listen), maxListen, "addresses to listen on") {
+	if ok && !slices.Contains(z.Listen, at) && b.HasRoom(s, len(z.Listen), maxListen, "addresses to listen on") {
 		z.Listen = append(z.Listen, at)
 	}
 }
 
 func (b *builder) readZoneServer(s *syntax.Statement) {
-	if b.text(s) == "" {
+	if b.Text(s) == "" {
 		return
 	}
 	z := b.zone
@@ -162,7 +165,7 @@ func (b *builder) readZoneServer(s *syntax.Statement) {
 		b.Errorf(s, "%s is inside the zone: expected its addresses after it", name)
 	case !z.Contains(name) && len(server.Addresses) > 0:
 		b.Errorf(s, "%s is outside the zone: expected no address, or a full name that ends in %s", name, z.Name)
-	case b.hasRoom(s, len(z.NameServers), maxNameServers, "name servers"):
+	case b.HasRoom(s, len(z.NameServers), maxNameServers, "name servers"):
 		z.NameServers = append(z.NameServers, server)
 		if !strings.Contains(name, ".") || z.cutShortIn(strings.ToLower(s.Words[1])) {
 			b.Add(s.Advise("no zone is appended to " + name + ", so resolvers can't find it: write the full name"))
@@ -173,7 +176,7 @@ func (b *builder) readZoneServer(s *syntax.Statement) {
 // addAddresses parses the addresses of a site or a name server, and appends those that are valid and new.
 func (b *builder) addAddresses(s *syntax.Statement, list []netip.Addr, texts []string) []netip.Addr {
 	for _, text := range texts {
-		if a, ok := b.zoneAddress(s, text); ok && !slices.Contains(list, a) && b.hasRoom(s, len(list), maxSiteAddresses, "addresses") {
+		if a, ok := b.zoneAddress(s, text); ok && !slices.Contains(list, a) && b.HasRoom(s, len(list), maxSiteAddresses, "addresses") {
 			list = append(list, a)
 		}
 	}
@@ -181,7 +184,7 @@ func (b *builder) addAddresses(s *syntax.Statement, list []netip.Addr, texts []s
 }
 
 func (b *builder) readTTL(s *syntax.Statement) {
-	if d, ok := b.ownTimer(s, time.Second); ok && d%time.Second != 0 {
+	if d, ok := b.OwnTimer(s, time.Second); ok && d%time.Second != 0 {
 		b.Errorf(s, "%q: expected whole seconds", s.Words[1])
 	} else if ok {
 		b.zone.TTL = d

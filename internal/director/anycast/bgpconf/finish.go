@@ -1,40 +1,44 @@
-package config
+package bgpconf
 
 import (
 	"fmt"
 	"net/netip"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
+// Finish implements config.PartBuilder.
+func (b *builder) Finish(stage config.Stage) {
+	if b.bgp != nil && stage == config.AfterVRRP {
+		b.finishBGP(b.bgp)
+		b.finishECMP()
+	}
+}
+
 // finishBGP decides which VIPs are announced, and drops the virtual servers that several directors can't serve at once.
-// It needs the finished virtual servers and VRRP instances.
-func (b *builder) finishBGP() {
-	c := bgp(b)
-	if c == nil {
-		return
-	}
-	if drover(b).DataPath == "ip_vs" {
+func (b *builder) finishBGP(c *BGP) {
+	if b.Config.Drover.DataPath == "ip_vs" {
 		b.ErrorAt(c.At, "bgp", "data_path ip_vs resets connections that move between directors: BGP is off")
-		drover(b).BGP = nil
 		return
 	}
+	config.Set(b.Config, c)
 	for i := range c.Neighbors {
 		if c.Neighbors[i].wantsBFD {
 			b.linkBFD(&c.Neighbors[i])
 		}
 	}
 	held := map[netip.Addr]string{}
-	for i := range b.config.VRRP.Instances {
-		in := &b.config.VRRP.Instances[i]
+	for i := range b.Config.VRRP.Instances {
+		in := &b.Config.VRRP.Instances[i]
 		for _, vip := range slices.Concat(in.VIPs, in.Excluded) {
 			held[vip.Prefix.Addr()] = in.Name
 		}
 	}
-	servers, all := map[netip.Addr][]string{}, b.config.VirtualServers
-	b.config.VirtualServers = nil
+	servers, all := map[netip.Addr][]string{}, b.Config.VirtualServers
+	b.Config.VirtualServers = nil
 	for i := range all {
 		v := &all[i]
 		vips := slices.DeleteFunc(c.vipsOf(v), func(a netip.Addr) bool { return held[a] != "" })
@@ -44,7 +48,7 @@ func (b *builder) finishBGP() {
 		for _, a := range vips {
 			servers[a] = append(servers[a], v.Name)
 		}
-		b.config.VirtualServers = append(b.config.VirtualServers, *v)
+		b.Config.VirtualServers = append(b.Config.VirtualServers, *v)
 	}
 	for a, names := range servers {
 		c.VIPs = append(c.VIPs, AnnouncedVIP{Addr: a, VirtualServers: names})
@@ -61,9 +65,9 @@ func (b *builder) finishBGP() {
 }
 
 // vipsOf returns the virtual server's addresses that the block selects.
-func (c *BGP) vipsOf(v *VirtualServer) (vips []netip.Addr) {
+func (c *BGP) vipsOf(v *config.VirtualServer) (vips []netip.Addr) {
 	for _, k := range v.Services {
-		if a := k.Addr.Addr(); len(c.listed) == 0 && k.Mark == 0 && invalidAddress(a) == "" {
+		if a := k.Addr.Addr(); len(c.listed) == 0 && k.Mark == 0 && config.InvalidAddress(a) == "" {
 			vips = append(vips, a)
 		}
 		for _, l := range c.listed {
@@ -77,10 +81,10 @@ func (c *BGP) vipsOf(v *VirtualServer) (vips []netip.Addr) {
 }
 
 // announce marks a virtual server as announced, or reports why it can't be and returns false.
-func (b *builder) announce(v *VirtualServer) bool {
-	servers := v.destinations()
-	for i := range v.patterns {
-		servers = append(servers, v.patterns[i].Destination)
+func (b *builder) announce(v *config.VirtualServer) bool {
+	servers := v.Destinations()
+	for _, t := range v.Discover {
+		servers = append(servers, v.Patterns(t)...)
 	}
 	if slices.ContainsFunc(servers, func(d lvs.Destination) bool { return d.Forwarding.Translates() }) {
 		b.ErrorAt(v.At, "virtual_server", "%s is not loaded: with bgp all directors are active, but NAT and FNAT need "+
@@ -103,7 +107,7 @@ func (b *builder) adviseBGP(c *BGP) {
 	}); i >= 0 && len(c.Neighbors) > 0 {
 		b.Warn(c.At, "bgp", "no neighbor gets %s: add a neighbor or a next_hop of its address family", c.VIPs[i].Addr)
 	}
-	switch synced := drover(b).Sync != nil; {
+	switch synced := b.SyncsConnections; {
 	case len(c.VIPs) == 0:
 		advise("there is nothing to announce: expected a virtual_server whose VIP no vrrp_instance holds")
 	case !synced && c.GracefulRestart == 0:
@@ -113,37 +117,43 @@ func (b *builder) adviseBGP(c *BGP) {
 	}
 }
 
-func (p *sectionWriter) bgp(c *BGP) {
+func write(p *config.Writer, file *config.Config) {
+	if c := Of(file); c != nil {
+		p.Block("BGP block", "", func() { c.write(p) })
+	}
+}
+
+func (c *BGP) write(p *config.Writer) {
 	address := func(name string, a netip.Addr) {
 		if a.IsValid() {
-			p.value(name, a.String())
+			p.Value(name, a.String())
 		}
 	}
-	p.value("local AS", int(c.AS))
+	p.Value("local AS", int(c.AS))
 	address("router ID", c.RouterID)
 	for _, vip := range c.VIPs {
-		p.each("vip", vip.Addr.String())
+		p.Each("vip", vip.Addr.String())
 	}
 	for _, community := range c.Communities {
-		p.each("community value", fmt.Sprintf("%d:%d", community>>16, community&0xffff))
+		p.Each("community value", fmt.Sprintf("%d:%d", community>>16, community&0xffff))
 	}
 	if c.MED != nil {
-		p.always("MED", int(*c.MED))
+		p.Always("MED", int(*c.MED))
 	}
-	p.value("graceful restart", c.GracefulRestart)
-	p.always("withdraw delay", c.WithdrawDelay)
+	p.Value("graceful restart", c.GracefulRestart)
+	p.Always("withdraw delay", c.WithdrawDelay)
 	for i := range c.Neighbors {
 		n := &c.Neighbors[i]
-		p.block("neighbor", n.Addr.Addr().String(), func() {
-			p.value("remote AS", int(n.AS))
-			p.value("port", int(n.Addr.Port()))
+		p.Block("neighbor", n.Addr.Addr().String(), func() {
+			p.Value("remote AS", int(n.AS))
+			p.Value("port", int(n.Addr.Port()))
 			address("source", n.Source)
-			p.value("password file", n.PasswordFile)
-			p.value("hold time", n.HoldTime)
-			p.value("multihop", n.Multihop)
+			p.Value("password file", n.PasswordFile)
+			p.Value("hold time", n.HoldTime)
+			p.Value("multihop", n.Multihop)
 			address("IPv4 next hop", n.NextHop4)
 			address("IPv6 next hop", n.NextHop6)
-			p.value("BFD", n.BFD)
+			p.Value("BFD", n.BFD)
 		})
 	}
 }

@@ -1,10 +1,11 @@
-package config
+package bgpconf
 
 import (
 	"net/netip"
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -28,27 +29,27 @@ func (n *BGPNeighbor) Carries(vip netip.Addr) bool {
 	return vip.Is4() == n.Addr.Addr().Is4() || vip.Is4() && n.NextHop4.IsValid() || vip.Is6() && n.NextHop6.IsValid()
 }
 
-func neighbor(b *builder) *BGPNeighbor { return &bgp(b).Neighbors[len(bgp(b).Neighbors)-1] }
+func neighbor(b *builder) *BGPNeighbor { return &b.bgp.Neighbors[len(b.bgp.Neighbors)-1] }
 
-var bgpNeighborBlock = &blockKind{name: "neighbor", rows: []row{
-	{"remote_as", Acted, "the router's AS number; required", asNumber(func(b *builder) *uint32 { return &neighbor(b).AS })},
-	{"port", Acted, "the router's TCP port; 179", func(b *builder, s *syntax.Statement) {
-		if port, ok := b.number(s, 1, 65535); ok {
+var bgpNeighborBlock = &config.Table[*builder]{Name: "neighbor", Once: "remote_as port source_ip password_file hold_time multihop", Rows: []config.Row[*builder]{
+	config.NewRow("remote_as", "the router's AS number; required", asNumber(func(b *builder) *uint32 { return &neighbor(b).AS })),
+	config.NewRow("port", "the router's TCP port; 179", func(b *builder, s *syntax.Statement) {
+		if port, ok := b.Number(s, 1, 65535); ok {
 			neighbor(b).Addr = netip.AddrPortFrom(neighbor(b).Addr.Addr(), uint16(port))
 		}
-	}},
-	{"source_ip", Acted, "our address in the session; by default that of the route", func(b *builder, s *syntax.Statement) {
-		if a, ok := b.hostAddress(s, b.text(s)); ok && a.Is4() != neighbor(b).Addr.Addr().Is4() {
+	}),
+	config.NewRow("source_ip", "our address in the session; by default that of the route", func(b *builder, s *syntax.Statement) {
+		if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is4() != neighbor(b).Addr.Addr().Is4() {
 			b.Errorf(s, "%s: expected the neighbor's address family", a)
 		} else if ok {
 			neighbor(b).Source = a
 		}
-	}},
-	{"password_file", Acted, "file with the session's TCP MD5 password", storePath(func(b *builder) *string { return &neighbor(b).PasswordFile })},
-	{"hold_time", Acted, "seconds of silence that end the session; 9", secondsIn(3, 65535, func(b *builder) *time.Duration { return &neighbor(b).HoldTime })},
-	{"multihop", Acted, "TTL, for a router that is not on the director's link", integer(2, 255, func(b *builder) *int { return &neighbor(b).Multihop })},
-	{"next_hop", Acted, "ADDRESS..., one of each family; by default the session carries its own family, with our address", func(b *builder, s *syntax.Statement) {
-		b.text(s)
+	}),
+	config.NewRow("password_file", "file with the session's TCP MD5 password", config.StorePath(func(b *builder) *string { return &neighbor(b).PasswordFile })),
+	config.NewRow("hold_time", "seconds of silence that end the session; 9", secondsIn(3, 65535, func(b *builder) *time.Duration { return &neighbor(b).HoldTime })),
+	config.NewRow("multihop", "TTL, for a router that is not on the director's link", config.Integer(2, 255, func(b *builder) *int { return &neighbor(b).Multihop })),
+	config.NewRow("next_hop", "ADDRESS..., one of each family; by default the session carries its own family, with our address", func(b *builder, s *syntax.Statement) {
+		b.Text(s)
 		for _, text := range s.Values() {
 			if a, ok := b.hostAddress(s, text); ok && a.Is4() {
 				neighbor(b).NextHop4 = a
@@ -56,8 +57,8 @@ var bgpNeighborBlock = &blockKind{name: "neighbor", rows: []row{
 				neighbor(b).NextHop6 = a
 			}
 		}
-	}},
-	{"bfd", Acted, "BFD ends the session: after 3 x 100 ms, or as the bfd_instance with this neighbor_ip says", storeBool(func(b *builder) *bool { return &neighbor(b).wantsBFD })},
+	}),
+	config.NewRow("bfd", "BFD ends the session: after 3 x 100 ms, or as the bfd_instance with this neighbor_ip says", config.StoreBool(func(b *builder) *bool { return &neighbor(b).wantsBFD })),
 }}
 
 func (b *builder) readBGPNeighbor(s *syntax.Statement) {
@@ -66,7 +67,7 @@ func (b *builder) readBGPNeighbor(s *syntax.Statement) {
 		return
 	}
 	a, ok := b.hostAddress(s, s.Words[1])
-	c := bgp(b)
+	c := b.bgp
 	switch {
 	case !ok:
 	case slices.ContainsFunc(c.Neighbors, func(n BGPNeighbor) bool { return n.Addr.Addr() == a }):
@@ -75,7 +76,7 @@ func (b *builder) readBGPNeighbor(s *syntax.Statement) {
 		b.Errorf(s, "%s: expected at most %d neighbors: it is ignored", a, maxBGPNeighbors)
 	default:
 		c.Neighbors = append(c.Neighbors, BGPNeighbor{Addr: netip.AddrPortFrom(a, 179), HoldTime: 9 * time.Second})
-		opens(bgpNeighborBlock)(b, s)
+		bgpNeighborBlock.Read(b, s)
 		if neighbor(b).AS == 0 {
 			b.Errorf(s, "%s: expected remote_as in it: it is ignored", a)
 			c.Neighbors = c.Neighbors[:len(c.Neighbors)-1]
@@ -86,16 +87,8 @@ func (b *builder) readBGPNeighbor(s *syntax.Statement) {
 // linkBFD gives a neighbor the bfd_instance with its address, and adds one if the file has none.
 func (b *builder) linkBFD(n *BGPNeighbor) {
 	const interval = 100 * time.Millisecond
-	x := BFD{
-		At: bgp(b).At, Name: "bgp-" + n.Addr.Addr().String(), Neighbour: n.Addr.Addr(), Source: n.Source,
+	n.BFD = b.AddBFD(config.BFD{
+		At: b.bgp.At, Name: "bgp-" + n.Addr.Addr().String(), Neighbour: n.Addr.Addr(), Source: n.Source,
 		MinRx: interval, MinTx: interval, IdleTx: time.Second, Multiplier: 3, TTL: 255, Multihop: n.Multihop > 0, MaxHops: n.Multihop,
-	}
-	if i := slices.IndexFunc(b.config.BFD, x.clashes); i >= 0 {
-		n.BFD = b.config.BFD[i].Name
-		return
-	}
-	for b.bfds[x.Name] != nil {
-		x.Name += "+"
-	}
-	n.BFD, b.config.BFD = x.Name, append(b.config.BFD, x)
+	})
 }

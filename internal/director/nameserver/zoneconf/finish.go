@@ -1,16 +1,18 @@
-package config
+package zoneconf
 
 import (
 	"fmt"
+	"strings"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
-// finishZone builds the zone from its usable sites and names. It runs after the virtual servers are finished.
-func (b *builder) finishZone() {
+// Finish builds the zone from its usable sites and names. It runs after the virtual servers are finished.
+func (b *builder) Finish(stage config.Stage) {
 	z := b.zone
-	if z == nil {
+	if z == nil || stage != config.AfterServers {
 		return
 	}
 	for _, s := range z.sites {
@@ -36,7 +38,7 @@ func (b *builder) finishZone() {
 	case len(z.Names) == 0:
 		b.leaveOutOfZone(block, "expected a name in it")
 	default:
-		drover(b).Zone = &z.Zone
+		config.Set(b.Config, &z.Zone)
 	}
 }
 
@@ -44,36 +46,46 @@ func (b *builder) finishZone() {
 // status says so.
 func (b *builder) leaveOutOfZone(s *syntax.Statement, reason string) {
 	b.Errorf(s, "%s: the block is ignored", reason)
-	reason = charset.Readable(joined(s.Words) + ": " + reason)
-	b.config.LeftOut = append(b.config.LeftOut, LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: reason}})
+	reason = charset.Readable(strings.Join(s.Words, " ") + ": " + reason)
+	b.Config.LeftOut = append(b.Config.LeftOut, config.LeftOut{Finding: syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Keyword(), Reason: reason}})
 }
 
-func (p *sectionWriter) zone(z *Zone) {
+func write(p *config.Writer, file *config.Config) {
+	if z := Of(file); z != nil {
+		p.Block("DNS zone", z.Name, func() { z.write(p) })
+	}
+}
+
+func (z *Zone) write(p *config.Writer) {
 	for _, at := range z.Listen {
-		p.each("listener", at.String())
+		p.Each("listener", at.String())
 	}
 	for _, server := range z.NameServers {
-		p.each("name server", joined(append([]string{server.Name}, stringsOf(server.Addresses)...)))
+		p.Each("name server", strings.Join(append([]string{server.Name}, stringsOf(server.Addresses)...), " "))
 	}
-	p.always("TTL", z.TTL)
-	p.always("rate limit", z.RateLimit)
+	p.Always("TTL", z.TTL)
+	p.Always("rate limit", z.RateLimit)
 	for _, s := range z.Sites {
-		p.block("site", s.Name, func() {
-			p.each("address", stringsOf(s.Addresses)...)
-			p.each("network", stringsOf(s.Networks)...)
+		p.Block("site", s.Name, func() {
+			p.Each("address", stringsOf(s.Addresses)...)
+			p.Each("network", stringsOf(s.Networks)...)
 			for i := range s.Checks {
-				p.check(&s.Checks[i])
+				p.Check(&s.Checks[i])
 			}
 		})
 	}
 	for _, n := range z.Names {
-		p.block("name", n.Name, func() {
+		p.Block("name", n.Name, func() {
 			var sites []string
 			for _, s := range n.Sites {
-				sites = append(sites, z.Sites[s.Site].Name+choose(n.Failover, "", fmt.Sprintf(":%d", s.Weight)))
+				site := z.Sites[s.Site].Name
+				if !n.Failover {
+					site += fmt.Sprintf(":%d", s.Weight)
+				}
+				sites = append(sites, site)
 			}
-			p.always("policy", n.Policy())
-			p.always("sites", joined(sites)) // one value, so that a plan shows a new order
+			p.Always("policy", n.Policy())
+			p.Always("sites", strings.Join(sites, " ")) // one value, so that a plan shows a new order
 		})
 	}
 }

@@ -1,13 +1,13 @@
-package config
+package discoverconf
 
 import (
 	"net/netip"
 	"net/url"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
@@ -73,17 +73,17 @@ const (
 
 func sourceOf(b *builder) *Source { return &b.discover.Source }
 
-var discoverSourceRows = slices.Concat([]row{
-	{"file", Acted, "PATH: the source is a file in the format of Prometheus's file_sd, JSON or YAML", readSource(func(b *builder, s *syntax.Statement) {
-		storePath(func(b *builder) *string { return &sourceOf(b).File })(b, s)
-	})},
-	{"url", Acted, "URL [{ ... }]: the source is a web server, as in Prometheus's http_sd", readSource((*builder).readURLSource)},
-	{"dns", Acted, "NAME [{ ... }]: the source is the records of this name", readSource((*builder).readDNSSource)},
+var discoverSourceRows = slices.Concat([]config.Row[*builder]{
+	config.NewRow("file", "PATH: the source is a file in the format of Prometheus's file_sd, JSON or YAML", readSource(func(b *builder, s *syntax.Statement) {
+		config.StorePath(func(b *builder) *string { return &sourceOf(b).File })(b, s)
+	})),
+	config.NewRow("url", "URL [{ ... }]: the source is a web server, as in Prometheus's http_sd", readSource((*builder).readURLSource)),
+	config.NewRow("dns", "NAME [{ ... }]: the source is the records of this name", readSource((*builder).readDNSSource)),
 }, registryRows)
 
-// readSource returns the readFunc of a source's keyword. After a mistake the source is not asked: without one of its
+// readSource returns the read function of a source's keyword. After a mistake the source is not asked: without one of its
 // settings, it may list the wrong servers.
-func readSource(read readFunc) readFunc {
+func readSource(read func(*builder, *syntax.Statement)) func(*builder, *syntax.Statement) {
 	return func(b *builder, s *syntax.Statement) {
 		before := b.Errors()
 		if kind := sourceOf(b).Kind; kind != "" {
@@ -101,18 +101,18 @@ func maskedLines(s *syntax.Statement) []string {
 	words := slices.Clone(s.Words)
 	for i, word := range words {
 		if strings.Contains(word, "://") {
-			words[i] = MaskURL(word)
+			words[i] = config.MaskURL(word)
 		}
 	}
-	lines := []string{joined(words)}
+	lines := []string{strings.Join(words, " ")}
 	for i := range s.Block {
 		lines = append(lines, maskedLines(&s.Block[i])...)
 	}
 	return lines
 }
 
-// storeWord returns a readFunc for a keyword with exactly one value.
-func storeWord(at func(*builder) *string) readFunc {
+// storeWord returns a read function for a keyword with exactly one value.
+func storeWord(at func(*builder) *string) func(*builder, *syntax.Statement) {
 	return func(b *builder, s *syntax.Statement) {
 		if len(s.Values()) != 1 || s.Words[1] == "" {
 			b.Errorf(s, "expected one value")
@@ -122,19 +122,9 @@ func storeWord(at func(*builder) *string) readFunc {
 	}
 }
 
-func storePath(at func(*builder) *string) readFunc {
+func storeURL(at func(*builder) *string) func(*builder, *syntax.Statement) {
 	return func(b *builder, s *syntax.Statement) {
-		if len(s.Values()) != 1 || !filepath.IsAbs(s.Words[1]) {
-			b.Errorf(s, "expected one absolute path")
-			return
-		}
-		*at(b) = s.Words[1]
-	}
-}
-
-func storeURL(at func(*builder) *string) readFunc {
-	return func(b *builder, s *syntax.Statement) {
-		u, err := url.Parse(joined(s.Values()))
+		u, err := url.Parse(strings.Join(s.Values(), " "))
 		switch {
 		case len(s.Values()) != 1 || err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
 			b.Errorf(s, "expected one URL that begins with http:// or https://")
@@ -146,24 +136,26 @@ func storeURL(at func(*builder) *string) readFunc {
 	}
 }
 
-func storeInterval(at func(*builder) *time.Duration) readFunc {
+func storeInterval(at func(*builder) *time.Duration) func(*builder, *syntax.Statement) {
 	return func(b *builder, s *syntax.Statement) {
-		if d, ok := b.ownTimer(s, leastInterval); ok {
+		if d, ok := b.OwnTimer(s, leastInterval); ok {
 			*at(b) = d
 		}
 	}
 }
 
+const httpClientKeywords = "ca_file server_name cert_file key_file token_file user password_file"
+
 // httpClientRows returns the keywords of every source that speaks HTTP.
-func httpClientRows(at func(*builder) *HTTPClient) []row {
-	return []row{
-		{"ca_file", Acted, "PATH: the roots that verify the server; the system's", storePath(func(b *builder) *string { return &at(b).CAFile })},
-		{"server_name", Acted, "the name in the server's certificate; the URL's host", storeWord(func(b *builder) *string { return &at(b).ServerName })},
-		{"cert_file", Acted, "PATH: a client certificate", storePath(func(b *builder) *string { return &at(b).CertFile })},
-		{"key_file", Acted, "PATH: its key", storePath(func(b *builder) *string { return &at(b).KeyFile })},
-		{"token_file", Acted, "PATH: a bearer token", storePath(func(b *builder) *string { return &at(b).TokenFile })},
-		{"user", Acted, "for basic authentication", storeWord(func(b *builder) *string { return &at(b).User })},
-		{"password_file", Acted, "PATH: the user's password", storePath(func(b *builder) *string { return &at(b).PasswordFile })},
+func httpClientRows(at func(*builder) *HTTPClient) []config.Row[*builder] {
+	return []config.Row[*builder]{
+		config.NewRow("ca_file", "PATH: the roots that verify the server; the system's", config.StorePath(func(b *builder) *string { return &at(b).CAFile })),
+		config.NewRow("server_name", "the name in the server's certificate; the URL's host", storeWord(func(b *builder) *string { return &at(b).ServerName })),
+		config.NewRow("cert_file", "PATH: a client certificate", config.StorePath(func(b *builder) *string { return &at(b).CertFile })),
+		config.NewRow("key_file", "PATH: its key", config.StorePath(func(b *builder) *string { return &at(b).KeyFile })),
+		config.NewRow("token_file", "PATH: a bearer token", config.StorePath(func(b *builder) *string { return &at(b).TokenFile })),
+		config.NewRow("user", "for basic authentication", storeWord(func(b *builder) *string { return &at(b).User })),
+		config.NewRow("password_file", "PATH: the user's password", config.StorePath(func(b *builder) *string { return &at(b).PasswordFile })),
 	}
 }
 
@@ -181,14 +173,14 @@ func (b *builder) checkHTTPClient(s *syntax.Statement, c *HTTPClient, server str
 	}
 }
 
-var urlSourceBlock = &blockKind{name: "url of discover", rows: append([]row{
-	{"interval", Acted, "the time between two requests; 5 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).URL.Interval })},
+var urlSourceBlock = &config.Table[*builder]{Name: "url of discover", Once: "interval " + httpClientKeywords, Rows: append([]config.Row[*builder]{
+	config.NewRow("interval", "the time between two requests; 5 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).URL.Interval })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &sourceOf(b).URL.HTTPClient })...)}
 
 func (b *builder) readURLSource(s *syntax.Statement) {
 	u := &URLSource{Interval: defaultURLInterval}
 	sourceOf(b).URL = u
 	storeURL(func(*builder) *string { return &u.URL })(b, s)
-	b.walk(urlSourceBlock, s.Block)
+	urlSourceBlock.ReadOptional(b, s)
 	b.checkHTTPClient(s, &u.HTTPClient, u.URL)
 }

@@ -1,4 +1,4 @@
-package config
+package discoverconf
 
 import (
 	"net/netip"
@@ -7,28 +7,29 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 )
 
-var dnsSourceBlock = &blockKind{name: "dns of discover", rows: []row{
-	{"type", Acted, "A, AAAA, both, or SRV; SRV if the name begins with _, else by the block's networks", (*builder).readRecordTypes},
-	{"server", Acted, "ADDRESS [PORT] of a name server; may be repeated; those of /etc/resolv.conf", (*builder).readNameServer},
-	{"interval", Acted, "the longest time between two queries; a lower TTL wins; 30 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).DNS.Interval })},
+var dnsSourceBlock = &config.Table[*builder]{Name: "dns of discover", Once: "type interval", Rows: []config.Row[*builder]{
+	config.NewRow("type", "A, AAAA, both, or SRV; SRV if the name begins with _, else by the block's networks", (*builder).readRecordTypes),
+	config.NewRow("server", "ADDRESS [PORT] of a name server; may be repeated; those of /etc/resolv.conf", (*builder).readNameServer),
+	config.NewRow("interval", "the longest time between two queries; a lower TTL wins; 30 s", storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).DNS.Interval })),
 }}
 
 func (b *builder) readDNSSource(s *syntax.Statement) {
-	name := strings.TrimSuffix(joined(s.Values()), ".") + "."
+	name := strings.TrimSuffix(strings.Join(s.Values(), " "), ".") + "."
 	if valid, _ := regexp.MatchString(`^([\w-]{1,63}\.)+$`, name); !valid || len(name) > 254 {
 		b.Errorf(s, "expected one DNS name, such as web.example.com or _http._tcp.example.com")
 	}
 	sourceOf(b).DNS = &DNSSource{Name: name, Interval: defaultDNSInterval}
-	b.walk(dnsSourceBlock, s.Block)
+	dnsSourceBlock.ReadOptional(b, s)
 }
 
 func (b *builder) readRecordTypes(s *syntax.Statement) {
-	types := strings.Fields(strings.ToUpper(joined(s.Values())))
+	types := strings.Fields(strings.ToUpper(strings.Join(s.Values(), " ")))
 	slices.Sort(types)
-	if !slices.Contains([]string{"A", "AAAA", "A AAAA", "SRV"}, joined(types)) {
+	if !slices.Contains([]string{"A", "AAAA", "A AAAA", "SRV"}, strings.Join(types, " ")) {
 		b.Errorf(s, "expected A, AAAA, both, or SRV")
 		return
 	}
@@ -36,7 +37,7 @@ func (b *builder) readRecordTypes(s *syntax.Statement) {
 }
 
 func (b *builder) readNameServer(s *syntax.Statement) {
-	a, ok := parseAddress(b.text(s))
+	a, ok := config.ParseAddress(b.Text(s))
 	if len(s.Values()) == 0 {
 		return
 	} else if !ok || len(s.Values()) > 2 {
@@ -45,7 +46,7 @@ func (b *builder) readNameServer(s *syntax.Statement) {
 	}
 	port := 53
 	if len(s.Values()) == 2 {
-		port, _ = b.numberIn(s, s.Words[2], 1, 65535)
+		port, _ = b.NumberIn(s, s.Words[2], 1, 65535)
 	}
 	sourceOf(b).DNS.Servers = append(sourceOf(b).DNS.Servers, netip.AddrPortFrom(a, uint16(port)))
 }

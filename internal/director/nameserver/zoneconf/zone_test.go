@@ -1,13 +1,15 @@
-package config
+package zoneconf
 
 import (
-	"fmt"
 	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/configtest"
 )
 
 const zoneSite = "site east {\naddress 192.0.2.100 2001:db8::100\nTCP_CHECK {\nconnect_port 80\n}\n}\n"
@@ -19,9 +21,9 @@ func zoneFile(more string) string {
 
 func TestZoneDefaults(t *testing.T) {
 	t.Parallel()
-	c, reasons := loadDiscover(t, fmt.Sprintf(discoverPool, "DR", "real_server 192.0.2.11 80 {\nweight 2\n}")+
-		zoneFile("name @ {\npolicy failover\nsite east\n}\nname a.sites.example.com {\nsite east weight 3\n}"))
-	z := c.Drover.Zone
+	c, reasons := configtest.Load(t, "virtual_server 192.0.2.100 80 {\nlb_algo rr\nlb_kind DR\nprotocol TCP\nreal_server 192.0.2.11 80 { }\n}\n"+
+		zoneFile("name @ {\npolicy failover\nsite east\n}\nname a.sites.example.com {\nsite east weight 3\n}"), Part)
+	z := Of(c)
 	if z == nil || len(reasons) > 0 {
 		t.Fatal(reasons)
 	}
@@ -36,6 +38,8 @@ func TestZoneDefaults(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+	configtest.Shows(t, c, "DNS zone sites.example.com listener 192.0.2.53:53 name server ns1.example.com TTL 30 s rate limit 200 site east address 192.0.2.100")
+	configtest.Shows(t, c, "name www.sites.example.com policy weight sites east:1 name sites.example.com policy failover sites east name")
 	names := []*ZoneName{
 		{Name: "www.sites.example.com", Sites: []SiteShare{{0, 1}}},
 		{Name: "sites.example.com", Failover: true, Sites: []SiteShare{{0, 1}}},
@@ -81,11 +85,11 @@ func TestZoneMistakes(t *testing.T) {
 		{"a second zone", "}\ndns_zone example.org {", "serves one zone", 1},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			c, reasons := loadDiscover(t, zoneFile(row.lines))
+			c, reasons := configtest.Load(t, zoneFile(row.lines), Part)
 			if len(reasons) != 1 || !strings.Contains(reasons[0], row.want) || len(c.LeftOut) != row.leftOut {
 				t.Errorf("got %q and %d left out, want %q and %d", reasons, len(c.LeftOut), row.want, row.leftOut)
 			}
-			if z := c.Drover.Zone; z == nil || z.Sites[0].Name != "east" || z.Names[0].Name != "www.sites.example.com" {
+			if z := Of(c); z == nil || z.Sites[0].Name != "east" || z.Names[0].Name != "www.sites.example.com" {
 				t.Errorf("the good items are gone: %+v", z)
 			}
 		})
@@ -95,16 +99,16 @@ func TestZoneMistakes(t *testing.T) {
 func TestZoneLeftOut(t *testing.T) {
 	t.Parallel()
 	for _, change := range [][2]string{{"listen 192.0.2.53", ""}, {"nameserver ns1.example.com", ""}, {"site east\n", "site east\npolicy failovr\n"}, {"site east\n", "site east\npolcy failover\n"}, {"Sites.", "a..b"}} {
-		if c, _ := loadDiscover(t, strings.Replace(zoneFile(""), change[0], change[1], 1)); c.Drover.Zone != nil || len(c.LeftOut) == 0 {
-			t.Errorf("%q: the zone is %v, and left out are %v", change, c.Drover.Zone, c.LeftOut)
+		if c, _ := configtest.Load(t, strings.Replace(zoneFile(""), change[0], change[1], 1), Part); Of(c) != nil || len(c.LeftOut) == 0 {
+			t.Errorf("%q: the zone is %v, and left out are %v", change, Of(c), c.LeftOut)
 		}
 	}
 }
 
 func TestZonePlanShowsOrder(t *testing.T) {
 	t.Parallel()
-	model := func(first, second string) Block {
-		c, _ := loadDiscover(t, zoneFile(strings.Replace(zoneSite, "east", "west", 1)+"name db {\npolicy failover\nsite "+first+"\nsite "+second+"\n}"))
+	model := func(first, second string) config.Block {
+		c, _ := configtest.Load(t, zoneFile(strings.Replace(zoneSite, "east", "west", 1)+"name db {\npolicy failover\nsite "+first+"\nsite "+second+"\n}"), Part)
 		m, err := c.Model()
 		if err != nil {
 			t.Fatal(err)
@@ -112,7 +116,7 @@ func TestZonePlanShowsOrder(t *testing.T) {
 		return m
 	}
 	want := []string{"dns zone sites.example.com: name db.sites.example.com: sites east west becomes west east"}
-	if diff := cmp.Diff(want, Differences(model("east", "west"), model("west", "east"))); diff != "" {
+	if diff := cmp.Diff(want, config.Differences(model("east", "west"), model("west", "east"))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -127,8 +131,8 @@ func TestZoneNamesThatCannotBeMeant(t *testing.T) {
 		if strings.HasPrefix(line, "name ") {
 			line += " {\nsite east\n}"
 		}
-		c, reasons := loadDiscover(t, zoneFile(line))
-		if z := c.Drover.Zone; len(reasons) != warnings || len(z.Names)+len(z.NameServers) != 3 {
+		c, reasons := configtest.Load(t, zoneFile(line), Part)
+		if z := Of(c); len(reasons) != warnings || len(z.Names)+len(z.NameServers) != 3 {
 			t.Errorf("%s: got %q, want %d warnings and the line in use", line, reasons, warnings)
 		}
 	}

@@ -1,4 +1,4 @@
-package config
+package discoverconf
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/input"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -48,24 +49,24 @@ type ConsulSource struct {
 	HTTPClient
 }
 
-var registryRows = []row{
-	{"zookeeper", Acted, "{ ... }: the source is Dubbo's registry in ZooKeeper", readSource((*builder).readZooKeeper)},
-	{"kubernetes", Acted, "{ ... }: the source is the EndpointSlices of a Service", readSource((*builder).readKubernetes)},
-	{"consul", Acted, "{ ... }: the source is a service in Consul", readSource((*builder).readConsul)},
+var registryRows = []config.Row[*builder]{
+	config.NewRow("zookeeper", "{ ... }: the source is Dubbo's registry in ZooKeeper", readSource((*builder).readZooKeeper)),
+	config.NewRow("kubernetes", "{ ... }: the source is the EndpointSlices of a Service", readSource((*builder).readKubernetes)),
+	config.NewRow("consul", "{ ... }: the source is a service in Consul", readSource((*builder).readConsul)),
 }
 
 func zooKeeper(b *builder) *ZooKeeperSource { return sourceOf(b).ZooKeeper }
 
-var zooKeeperBlock = &blockKind{name: "zookeeper", rows: []row{
-	{"hosts", Acted, "HOST[:PORT]... of the ensemble; port 2181; required", (*builder).readZooKeeperHosts},
-	{"root", Acted, "/GROUP, if Dubbo's registry has a group; else /dubbo and /services", storePath(func(b *builder) *string { return &zooKeeper(b).Root })},
-	{"interface", Acted, "the service in Dubbo 2's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Interface })},
-	{"application", Acted, "the application in Dubbo 3's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Application })},
-	{"protocol", Acted, "the providers' protocol; dubbo", storeWord(func(b *builder) *string { return &zooKeeper(b).Protocol })},
-	{"group", Acted, "the providers' group", storeWord(func(b *builder) *string { return &zooKeeper(b).Group })},
-	{"version", Acted, "the providers' version", storeWord(func(b *builder) *string { return &zooKeeper(b).Version })},
-	{"user", Acted, "for digest authentication", storeWord(func(b *builder) *string { return &zooKeeper(b).User })},
-	{"password_file", Acted, "PATH: the user's password", storePath(func(b *builder) *string { return &zooKeeper(b).PasswordFile })},
+var zooKeeperBlock = &config.Table[*builder]{Name: "zookeeper", Once: "root interface application protocol group version user password_file", Rows: []config.Row[*builder]{
+	config.NewRow("hosts", "HOST[:PORT]... of the ensemble; port 2181; required", (*builder).readZooKeeperHosts),
+	config.NewRow("root", "/GROUP, if Dubbo's registry has a group; else /dubbo and /services", config.StorePath(func(b *builder) *string { return &zooKeeper(b).Root })),
+	config.NewRow("interface", "the service in Dubbo 2's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Interface })),
+	config.NewRow("application", "the application in Dubbo 3's layout", storeWord(func(b *builder) *string { return &zooKeeper(b).Application })),
+	config.NewRow("protocol", "the providers' protocol; dubbo", storeWord(func(b *builder) *string { return &zooKeeper(b).Protocol })),
+	config.NewRow("group", "the providers' group", storeWord(func(b *builder) *string { return &zooKeeper(b).Group })),
+	config.NewRow("version", "the providers' version", storeWord(func(b *builder) *string { return &zooKeeper(b).Version })),
+	config.NewRow("user", "for digest authentication", storeWord(func(b *builder) *string { return &zooKeeper(b).User })),
+	config.NewRow("password_file", "PATH: the user's password", config.StorePath(func(b *builder) *string { return &zooKeeper(b).PasswordFile })),
 }}
 
 func (b *builder) readZooKeeper(s *syntax.Statement) {
@@ -83,18 +84,18 @@ func (b *builder) readZooKeeper(s *syntax.Statement) {
 }
 
 // enterSource reads the block of a source, and reports whether it has no mistake.
-func (b *builder) enterSource(kind *blockKind, s *syntax.Statement) bool {
+func (b *builder) enterSource(kind *config.Table[*builder], s *syntax.Statement) bool {
 	before := b.Errors()
 	if len(s.Values()) > 0 {
 		b.Errorf(s, "expected only a block { ... }")
 	} else {
-		opens(kind)(b, s)
+		kind.Read(b, s)
 	}
 	return b.Errors() == before
 }
 
 func (b *builder) readZooKeeperHosts(s *syntax.Statement) {
-	for word := range strings.FieldsSeq(strings.ReplaceAll(joined(s.Values()), ",", " ")) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(s.Values(), " "), ",", " ")) {
 		host, port, err := net.SplitHostPort(word)
 		if err != nil {
 			host, port = strings.Trim(word, "[]"), "2181"
@@ -117,11 +118,11 @@ func isHost(text string) bool {
 
 func kubernetes(b *builder) *KubernetesSource { return sourceOf(b).Kubernetes }
 
-var kubernetesBlock = &blockKind{name: "kubernetes", rows: append([]row{
-	{"server", Acted, "URL of the API server; in a pod, the cluster's", storeURL(func(b *builder) *string { return &kubernetes(b).Server })},
-	{"namespace", Acted, "of the Service; in a pod, the pod's", storeWord(func(b *builder) *string { return &kubernetes(b).Namespace })},
-	{"service", Acted, "the Service's name; required", storeWord(func(b *builder) *string { return &kubernetes(b).Service })},
-	{"port_name", Acted, "which of the Service's ports", storeWord(func(b *builder) *string { return &kubernetes(b).PortName })},
+var kubernetesBlock = &config.Table[*builder]{Name: "kubernetes", Once: "server namespace service port_name " + httpClientKeywords, Rows: append([]config.Row[*builder]{
+	config.NewRow("server", "URL of the API server; in a pod, the cluster's", storeURL(func(b *builder) *string { return &kubernetes(b).Server })),
+	config.NewRow("namespace", "of the Service; in a pod, the pod's", storeWord(func(b *builder) *string { return &kubernetes(b).Namespace })),
+	config.NewRow("service", "the Service's name; required", storeWord(func(b *builder) *string { return &kubernetes(b).Service })),
+	config.NewRow("port_name", "which of the Service's ports", storeWord(func(b *builder) *string { return &kubernetes(b).PortName })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &kubernetes(b).HTTPClient })...)}
 
 func (b *builder) readKubernetes(s *syntax.Statement) {
@@ -138,14 +139,14 @@ func (b *builder) readKubernetes(s *syntax.Statement) {
 
 func consul(b *builder) *ConsulSource { return sourceOf(b).Consul }
 
-var consulBlock = &blockKind{name: "consul", rows: append([]row{
-	{"server", Acted, "URL of a Consul agent; required", storeURL(func(b *builder) *string { return &consul(b).Server })},
-	{"service", Acted, "the service's name; required", storeWord(func(b *builder) *string { return &consul(b).Service })},
-	{"tag", Acted, "only instances with this tag; may be repeated", func(b *builder, s *syntax.Statement) {
+var consulBlock = &config.Table[*builder]{Name: "consul", Once: "server service datacenter " + httpClientKeywords, Rows: append([]config.Row[*builder]{
+	config.NewRow("server", "URL of a Consul agent; required", storeURL(func(b *builder) *string { return &consul(b).Server })),
+	config.NewRow("service", "the service's name; required", storeWord(func(b *builder) *string { return &consul(b).Service })),
+	config.NewRow("tag", "only instances with this tag; may be repeated", func(b *builder, s *syntax.Statement) {
 		consul(b).Tags = append(consul(b).Tags, "")
 		storeWord(func(b *builder) *string { return &consul(b).Tags[len(consul(b).Tags)-1] })(b, s)
-	}},
-	{"datacenter", Acted, "that of the server", storeWord(func(b *builder) *string { return &consul(b).Datacenter })},
+	}),
+	config.NewRow("datacenter", "that of the server", storeWord(func(b *builder) *string { return &consul(b).Datacenter })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &consul(b).HTTPClient })...)}
 
 func (b *builder) readConsul(s *syntax.Statement) {
