@@ -63,3 +63,21 @@ func TestFindsDrover(t *testing.T) {
 		}
 	}
 }
+
+// TestInstall checks that drover alone, as "drover deploy" installs it, replaces the small program of another version.
+func TestInstall(t *testing.T) {
+	const script = `mkdir man8; touch man8/drover.8 drover.bash drover.zsh drover.fish; echo big >big; echo small >small
+		for small in small ''; do
+			PROGRAM=big IPVSADM_PROGRAM=$small PAGES=. DESTDIR=. PREFIX=/usr "$0" drover drover-ipvsadm
+			echo $(cat usr/sbin/drover usr/sbin/ipvsadm-save)
+		done`
+	install, err := filepath.Abs("../../deploy/install.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script, install)
+	cmd.Dir = t.TempDir()
+	if out, err := cmd.CombinedOutput(); err != nil || string(out) != "big small\nbig big\n" {
+		t.Errorf("drover and ipvsadm-save are (%v):\n%s", err, out)
+	}
+}

@@ -265,7 +265,7 @@ var siteSlices = []slice{
 	{name: "deploy-changes", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeployChanges$")},
 	{name: "deploy-replace", tier: soakOnly, seconds: 250, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
 
-	{name: "packages-main", tier: rotating, seconds: 240, needs: "setup-test-packages packages-amd64", paths: "deploy/ README.md docs/guide/installing.md", commands: run(
+	{name: "packages-main", tier: rotating, seconds: 240, needs: "setup-test-packages packages-amd64", paths: "deploy/ cmd/ipvsadm/ README.md docs/guide/installing.md", commands: run(
 		"go test -tags=packages -parallel=4 -skip=^Test(ARM64|Debian11)$ ./test/packages",
 	)},
 	{name: "packages-others", tier: soakOnly, seconds: 90, needs: "setup-test-packages packages", commands: run(
