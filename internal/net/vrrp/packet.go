@@ -28,7 +28,6 @@ const (
 	typeAdvert    = 1
 	headerSize    = 8
 	authSize      = 8 // version 2 has this field even without authentication
-	maxAddresses  = 255
 	centisecond   = 10 * time.Millisecond
 	maxInterval3  = 4095 * centisecond // 12 bits
 	versionShift  = 4
