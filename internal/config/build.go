@@ -124,8 +124,6 @@ func (b *Builder) walk(kind *blockKind, statements []syntax.Statement) {
 		}
 		b.warnTwice(kind, given, s)
 		switch row.status {
-		case Checked:
-			b.report(s, syntax.Note, "it is not supported yet", "")
 		case Noted:
 			b.report(s, syntax.Note, row.remark, "")
 		case Refused:

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
@@ -60,11 +61,7 @@ var miscBlock = &blockKind{name: "MISC_CHECK", rows: slices.Concat([]row{
 			check(b).Misc.Command = script.Command // keepalived does not look at what follows the program
 		}
 	}},
-	{"misc_timeout", Acted, "", func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.timer(s, 0, maxTimer); ok {
-			check(b).Misc.Timeout = d
-		}
-	}},
+	{"misc_timeout", Acted, "", storeTime(0, maxTimer, func(b *Builder) *time.Duration { return &check(b).Misc.Timeout })},
 	{"misc_dynamic", Acted, "", looseBool(func(b *Builder) *bool { return &check(b).Misc.Dynamic })},
 	{"user", Acted, "", func(b *Builder, s *syntax.Statement) {
 		check(b).Misc.User = b.Text(s)

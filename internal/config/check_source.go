@@ -10,10 +10,8 @@ import (
 // own address, which is neither.
 func (c *Config) CheckVIPs() map[netip.Addr]bool {
 	onServers := map[netip.Addr]bool{}
-	for i := range c.VRRP.Instances {
-		for _, vip := range slices.Concat(c.VRRP.Instances[i].VIPs, c.VRRP.Instances[i].Excluded) {
-			onServers[vip.Prefix.Addr()] = false
-		}
+	for vip := range c.VRRP.Owners() {
+		onServers[vip] = false
 	}
 	for _, l := range c.Local {
 		if l.Instance != "" {
@@ -32,6 +30,17 @@ func (c *Config) CheckVIPs() map[netip.Addr]bool {
 		}
 	}
 	return onServers
+}
+
+// Owners returns the name of the vrrp_instance of each VIP, the excluded ones too.
+func (v *VRRP) Owners() map[netip.Addr]string {
+	owners := map[netip.Addr]string{}
+	for i := range v.Instances {
+		for _, vip := range slices.Concat(v.Instances[i].VIPs, v.Instances[i].Excluded) {
+			owners[vip.Prefix.Addr()] = v.Instances[i].Name
+		}
+	}
+	return owners
 }
 
 // MovesByVRRP reports whether a vrrp_instance has the address.

@@ -32,11 +32,7 @@ var globalBlock = &blockKind{name: "global_defs", rows: []row{
 			global(b).SMTPHelo = s.Words[1]
 		}
 	}},
-	{"smtp_connect_timeout", Acted, "", func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.timer(s, time.Millisecond, maxTimer); ok {
-			global(b).SMTPTimeout = d
-		}
-	}},
+	{"smtp_connect_timeout", Acted, "", storeTime(time.Millisecond, maxTimer, func(b *Builder) *time.Duration { return &global(b).SMTPTimeout })},
 	{"smtp_alert", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &global(b).SMTPAlert })},
 	{"smtp_alert_checker", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &global(b).SMTPAlertChecker })},
 	{"smtp_alert_vrrp", Acted, "", storeOptionalBool(func(b *Builder) **bool { return &global(b).SMTPAlertVRRP })},

@@ -14,7 +14,6 @@ type Status string
 
 const (
 	Acted   Status = "acted on"
-	Checked Status = "checked"      // read and checked; nothing acts on it yet
 	Noted   Status = "does nothing" // accepted, with a note why it does not apply here
 	Refused Status = "refused"      // reported as an error; its block is skipped, or works without it
 )

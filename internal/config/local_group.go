@@ -134,12 +134,9 @@ func (b *Builder) dropServersFromLocal() {
 // replies follow the clients' packets. If the file lists it as a VIP or a static address, that line places it instead.
 func (b *Builder) placeLocal() {
 	c := b.Config
-	owners, placed := map[netip.Addr]string{}, map[netip.Addr]bool{}
-	for i := range c.VRRP.Instances {
-		in := &c.VRRP.Instances[i]
-		for _, vip := range slices.Concat(in.VIPs, in.Excluded) {
-			owners[vip.Prefix.Addr()], placed[vip.Prefix.Addr()] = in.Name, true
-		}
+	owners, placed := c.VRRP.Owners(), map[netip.Addr]bool{}
+	for vip := range owners {
+		placed[vip] = true
 	}
 	for _, a := range c.VRRP.StaticAddresses {
 		placed[a.Prefix.Addr()] = true

@@ -115,6 +115,14 @@ func (b *Builder) timer(s *syntax.Statement, least, most time.Duration) (time.Du
 	return d, true
 }
 
+func storeTime(least, most time.Duration, at func(*Builder) *time.Duration) readFunc {
+	return func(b *Builder, s *syntax.Statement) {
+		if d, ok := b.timer(s, least, most); ok {
+			*at(b) = d
+		}
+	}
+}
+
 func duration(least, most time.Duration, at func(*Builder) **time.Duration) readFunc {
 	return func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.timer(s, least, most); ok {

@@ -27,9 +27,9 @@ var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
 	{"default_interface", Acted, "of static addresses", storeText(func(b *Builder) *string { return &defaults(b).Interface })},
 	{"vrrp_down_timer_adverts", Acted, "1 to 100", Integer(1, 100, func(b *Builder) *int { return &defaults(b).DownTimerAdverts })},
 	{"vrrp_min_garp", Acted, "one message, and no second set", StoreBool(func(b *Builder) *bool { return &b.vrrp.minGARP })},
-	{"vrrp_garp_interval", Acted, "seconds between gratuitous ARPs", vrrpTime(func(b *Builder) *time.Duration { return &defaults(b).GARPInterval })},
-	{"vrrp_gna_interval", Acted, "seconds between neighbour advertisements", vrrpTime(func(b *Builder) *time.Duration { return &defaults(b).GNAInterval })},
-	{"vrrp_startup_delay vrrp_delay_after_boot", Acted, "seconds before VRRP starts", vrrpTime(func(b *Builder) *time.Duration { return &global(b).StartupDelay })},
+	{"vrrp_garp_interval", Acted, "seconds between gratuitous ARPs", storeTime(0, maxTimer, func(b *Builder) *time.Duration { return &defaults(b).GARPInterval })},
+	{"vrrp_gna_interval", Acted, "seconds between neighbour advertisements", storeTime(0, maxTimer, func(b *Builder) *time.Duration { return &defaults(b).GNAInterval })},
+	{"vrrp_startup_delay vrrp_delay_after_boot", Acted, "seconds before VRRP starts", storeTime(0, maxTimer, func(b *Builder) *time.Duration { return &global(b).StartupDelay })},
 	{"vrrp_skip_check_adv_addr", Acted, "", StoreBool(func(b *Builder) *bool { return &defaults(b).SkipCheckAddr })},
 	{"v3_checksum_as_v2", Acted, "of version 2.3: the default for all instances", StoreBool(func(b *Builder) *bool { return &defaults(b).ChecksumAsV2 })},
 	{"vrrp_check_unicast_src", Acted, "", setTrue(func(b *Builder) *bool { return &defaults(b).CheckUnicastSource })},
@@ -51,14 +51,6 @@ var vrrpGlobals = &blockKind{name: "global_defs", rows: slices.Concat([]row{
 	{"vrrp_netlink_cmd_rcv_bufs vrrp_netlink_cmd_rcv_bufs_force vrrp_netlink_monitor_rcv_bufs vrrp_netlink_monitor_rcv_bufs_force " +
 		"vrrp_rx_bufs_policy vrrp_rx_bufs_multiplier", Noted, "Drover sizes its buffers itself", nil},
 }, garpRows("vrrp_", func(b *Builder) *garpBuild { return &b.vrrp.garp }))}
-
-func vrrpTime(at func(*Builder) *time.Duration) readFunc {
-	return func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.timer(s, 0, maxTimer); ok {
-			*at(b) = d
-		}
-	}
-}
 
 func group4or6(at func(*Builder) *netip.Addr) readFunc {
 	return func(b *Builder, s *syntax.Statement) {

@@ -48,11 +48,7 @@ var instanceBlock = &blockKind{name: "vrrp_instance", rows: slices.Concat(
 		{"virtual_rules", Acted, "as of ip rule add", rules(func(b *Builder) *[]Rule { return &instance(b).Rules })},
 		{"nopreempt", Acted, "don't take over from a MASTER of lower priority", func(b *Builder, _ *syntax.Statement) { instance(b).NoPreempt = true }},
 		{"preempt", Acted, "the default", func(b *Builder, _ *syntax.Statement) { instance(b).NoPreempt = false }},
-		{"preempt_delay", Acted, "seconds before taking over from a lower priority, 1000 at most", func(b *Builder, s *syntax.Statement) {
-			if d, ok := b.timer(s, 0, 1000*time.Second); ok {
-				instance(b).PreemptDelay = d
-			}
-		}},
+		{"preempt_delay", Acted, "seconds before taking over from a lower priority, 1000 at most", storeTime(0, 1000*time.Second, func(b *Builder) *time.Duration { return &instance(b).PreemptDelay })},
 		{"down_timer_adverts", Acted, "advert intervals until a backup takes over; 3 by default", storeNumber(1, 100, func(b *Builder) **int { return &instance(b).down })},
 		{"strict_mode", Acted, "as vrrp_strict, of this instance", storeOptionalBool(func(b *Builder) **bool { return &instance(b).strict })},
 		{"accept", Acted, "the host accepts packets to the addresses; the default, except in strict mode", accepts(true)},

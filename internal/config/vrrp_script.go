@@ -45,6 +45,9 @@ type TrackProcess struct {
 
 func script(b *Builder) *TrackScript { return b.vrrp.script }
 
+// maxScriptTime bounds a vrrp_script's interval and timeout.
+const maxScriptTime = 4294 * time.Second
+
 var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
 	{"script", Acted, "the program", func(b *Builder, s *syntax.Statement) {
 		if len(s.Words) > 1 { // a missing program is reported at the end of the block
@@ -53,8 +56,8 @@ var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
 			}
 		}
 	}},
-	{"interval", Acted, "seconds, such as 0.5; 1 by default", scriptTime(func(b *Builder) *time.Duration { return &script(b).Interval })},
-	{"timeout", Acted, "seconds, by default the interval", scriptTime(func(b *Builder) *time.Duration { return &script(b).Timeout })},
+	{"interval", Acted, "seconds, such as 0.5; 1 by default", storeTime(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &script(b).Interval })},
+	{"timeout", Acted, "seconds, by default the interval", storeTime(time.Millisecond, maxScriptTime, func(b *Builder) *time.Duration { return &script(b).Timeout })},
 	{"weight", Acted, "N [reverse]", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.weight(s, s.Values(), 253); ok {
 			script(b).Weight, script(b).Reverse = n, reverse
@@ -65,15 +68,6 @@ var vrrpScriptBlock = &blockKind{name: "vrrp_script", rows: []row{
 	{"user", Acted, "USER [GROUP]", (*Builder).readTrackUser},
 	{"init_fail", Acted, "down until its first run", setTrue(func(b *Builder) *bool { return &script(b).InitFail })},
 }}
-
-// scriptTime returns a readFunc for a vrrp_script's interval or timeout. keepalived takes fractions since version 2.3.
-func scriptTime(at func(*Builder) *time.Duration) readFunc {
-	return func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.timer(s, time.Millisecond, 4294*time.Second); ok {
-			*at(b) = d
-		}
-	}
-}
 
 func (b *Builder) readTrackUser(s *syntax.Statement) {
 	name, group := b.Text(s), ""

@@ -81,10 +81,9 @@ func (f Finding) String() string {
 
 // Options configures Read.
 type Options struct {
-	ID       string              // -i: the lines that begin with @ID are read
-	Instance string              // the value of ${_INSTANCE}, unless the file sets it
-	Getenv   func(string) string // resolves ${_ENV NAME}; nil: os.Getenv
-	Watch    Watcher             // may be nil
+	ID     string              // -i: the lines that begin with @ID are read
+	Getenv func(string) string // resolves ${_ENV NAME}; nil: os.Getenv
+	Watch  Watcher             // may be nil
 	// MaxStatements lowers the limit on the number of statements, unless it is 0.
 	MaxStatements int
 }

@@ -161,9 +161,6 @@ func (r *reader) predefined(name string) (string, bool) {
 	case "_PWD":
 		return r.folder(), true
 	case "_INSTANCE":
-		if r.options.Instance != "" {
-			return r.options.Instance, true
-		}
 		return r.configID(), true
 	case "_HASH": // outside of quotes it begins a comment: files switch lines off with it
 		return "#", true

@@ -11,15 +11,12 @@ import (
 
 // limit tells the blocks that have a source what the rest of the file rules out.
 func limit(c *config.Config) {
-	blocks := slices.DeleteFunc(slices.Clone(Of(c)), func(d *Discover) bool { return d.Source.Kind == "" })
-	if len(blocks) == 0 {
+	if !slices.ContainsFunc(Of(c), func(d *Discover) bool { return d.Source.Kind != "" }) {
 		return
 	}
 	vips := map[netip.Addr]bool{}
-	for i := range c.VRRP.Instances {
-		for _, vip := range slices.Concat(c.VRRP.Instances[i].VIPs, c.VRRP.Instances[i].Excluded) {
-			vips[vip.Prefix.Addr()] = true
-		}
+	for vip := range c.VRRP.Owners() {
+		vips[vip] = true
 	}
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]
@@ -35,8 +32,10 @@ func limit(c *config.Config) {
 			}
 		}
 	}
-	for _, d := range blocks {
-		d.vips = vips
+	for _, d := range Of(c) {
+		if d.Source.Kind != "" {
+			d.vips = vips
+		}
 	}
 }
 

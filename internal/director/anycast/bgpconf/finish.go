@@ -30,13 +30,7 @@ func (b *builder) finishBGP(c *BGP) {
 			b.linkBFD(&c.Neighbors[i])
 		}
 	}
-	held := map[netip.Addr]string{}
-	for i := range b.Config.VRRP.Instances {
-		in := &b.Config.VRRP.Instances[i]
-		for _, vip := range slices.Concat(in.VIPs, in.Excluded) {
-			held[vip.Prefix.Addr()] = in.Name
-		}
-	}
+	held := b.Config.VRRP.Owners()
 	servers, all := map[netip.Addr][]string{}, b.Config.VirtualServers
 	b.Config.VirtualServers = nil
 	for i := range all {
