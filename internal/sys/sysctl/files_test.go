@@ -8,7 +8,7 @@ func TestFiles(t *testing.T) {
 	defer there.Close()
 	defer missing.Close()
 	closed.Close()
-	if !there.AllAre("Linux") || !there.AllAre("Linux") {
+	if first := there.AllAre("Linux"); !first || !there.AllAre("Linux") {
 		t.Error("the value is not found twice")
 	}
 	for what, got := range map[string]bool{
