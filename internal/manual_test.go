@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // maxWords limits the written English manual. The generated pages and the Chinese guide don't count.
@@ -158,17 +160,13 @@ func sourceFiles(t *testing.T, extensions ...string) []string {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return names
 }
 
 func readText(t *testing.T, name string) string {
 	t.Helper()
 	text, err := fs.ReadFile(repository, name)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return string(text)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var fullStatus = &datapath.Status{
@@ -65,9 +66,7 @@ Packets
 
 func TestPrintStatus(t *testing.T) {
 	var text bytes.Buffer
-	if err := printStatus(&printer{w: &text}, fullStatus); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, printStatus(&printer{w: &text}, fullStatus))
 	if diff := cmp.Diff(fullStatusText, text.String()); diff != "" {
 		t.Errorf("status (-want +got):\n%s", diff)
 	}
@@ -75,9 +74,7 @@ func TestPrintStatus(t *testing.T) {
 
 func TestPrintStatusOfAnotherVersion(t *testing.T) {
 	var text bytes.Buffer
-	if err := printStatus(&printer{w: &text}, &datapath.Status{}); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, printStatus(&printer{w: &text}, &datapath.Status{}))
 	if want := "  programs           another version: run drover datapath upgrade\n"; !strings.Contains(text.String(), want) {
 		t.Errorf("%q is not in %q", want, text.String())
 	}
@@ -86,9 +83,7 @@ func TestPrintStatusOfAnotherVersion(t *testing.T) {
 // Colours change nothing of the text.
 func TestPrintStatusColoured(t *testing.T) {
 	var text bytes.Buffer
-	if err := printStatus(&printer{w: &text, color: true}, fullStatus); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, printStatus(&printer{w: &text, color: true}, fullStatus))
 	for _, want := range []string{"\x1b[1mPackets\x1b[0m", "\x1b[31m2\x1b[0m"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("%q is not in the output", want)
@@ -113,9 +108,7 @@ func (brokenPipe) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 // A pipe gets no colours.
 func TestPrinterOfPipe(t *testing.T) {
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer r.Close()
 	defer w.Close()
 	env := &environment{stdout: w, getenv: func(string) string { return "" }}
@@ -197,9 +190,7 @@ func TestPrintShortStatus(t *testing.T) {
 	s.Refusals = []datapath.Refusal{{Interface: "eth1", Reason: "it was down", Packets: 2}}
 	s.Counters = append([]datapath.Counter{{Name: "fragment", Verdict: "hold", Help: strings.Repeat("it waits ", 6), Value: 1}}, s.Counters...)
 	var text bytes.Buffer
-	if err := printShortStatus(&printer{w: &text}, &s); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, printShortStatus(&printer{w: &text}, &s))
 	check(t, "status", `Data path: 1 problem
   ! the connection table is almost full: shorten the timeouts with ipvsadm
     --set, or load a larger table

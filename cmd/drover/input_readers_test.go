@@ -28,31 +28,26 @@ import (
 	"github.com/drover-lvs/drover/internal/net/trust"
 	"github.com/drover-lvs/drover/internal/sys/trackfile"
 	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func typedReaders(t *testing.T) []typedReader {
 	key, certificate := samplePEM(t)
 	identity, err := age.GenerateX25519Identity()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	folder := t.TempDir()
 	if _, err := trust.MakeKeys(folder); err != nil {
 		t.Fatal(err)
 	}
 	machineKey, err := os.ReadFile(filepath.Join(folder, "director.key"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	const keepalived = "# don't edit\n$PORT=80\n@one‿$CHECK=‿\\\nHTTP_GET‿{‿\\\nurl‿{‿path‿\"/a b\"‿}‿}\n" +
 		"virtual_server‿192.0.2.1‿$PORT‿{\n‿lb_algo‿rr\n‿lb_kind‿DR\n‿protocol‿TCP\n@one‿virtualhost‿^www\n" +
 		"~SEQ(N,‿11,‿12)‿real_server‿198.51.100.${N}‿80{‿$CHECK‿}\n}\n"
 	return []typedReader{
 		{"keepalived.conf", keepalived, func(_ *testing.T, file string) (any, error) { return loadedText(file) }},
 		{"included file", keepalived, func(t *testing.T, file string) (any, error) {
-			if err := os.WriteFile(file+".conf", []byte("include\u00a0typed\n"), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file+".conf", []byte("include\u00a0typed\n"), 0o600))
 			return loadedText(file + ".conf")
 		}},
 		{"config format", strings.ReplaceAll(keepalived, "^", ""), func(t *testing.T, file string) (any, error) {
@@ -117,9 +112,7 @@ func typedReaders(t *testing.T) []typedReader {
 
 func opened(t *testing.T, file string) *os.File {
 	f, err := os.Open(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	t.Cleanup(func() { f.Close() })
 	return f
 }
@@ -178,13 +171,9 @@ func samplePEM(t *testing.T) (key, certificate string) {
 	private := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	template := &x509.Certificate{SerialNumber: big.NewInt(1)}
 	signed, err := x509.CreateCertificate(nil, template, template, private.Public(), private)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	encoded, err := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	indented := func(kind string, data []byte) (text string) {
 		for line := range strings.Lines(string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: data}))) {
 			text += "‿" + strings.ReplaceAll(line, " ", "\u00a0")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestAllow(t *testing.T) {
@@ -48,13 +49,9 @@ func TestAllow(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "keepalived.conf")
 		text := "vrrp_instance a {\ninterface eth0\nvirtual_router_id 1\n" + row.instance + "\nvirtual_ipaddress {\n192.0.2.1\n}\n}\n" +
 			"virtual_server " + row.service + " {\nprotocol TCP\nlb_algo rr\nlb_kind DR\n" + row.lines + "\nreal_server 192.0.2.11 {\n}\n}\n"
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		c, findings, err := Load(file, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		var got, mistake string
 		for _, v := range c.VirtualServers {
 			got = fmt.Sprint(v.Restricted, v.AllowedAt(v.Services[0].Addr.Addr()))

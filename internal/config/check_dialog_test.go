@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestDialogWarnings(t *testing.T) {
@@ -29,13 +31,9 @@ func TestDialogWarnings(t *testing.T) {
 		"REDIS_CHECK {;receive +PONG":               `receive "+PONG": expected a regular expression (missing argument to repetition operator)` + fails,
 	} {
 		text := "virtual_server 192.0.2.100 80 {;lb_algo rr;lb_kind DR;protocol TCP;real_server 192.0.2.11 80 {;" + check + ";};};};"
-		if err := os.WriteFile(path, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
 		c, findings, err := Load(path, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		var got []string
 		for _, f := range findings {
 			if got = append(got, f.Reason); !f.Advice {

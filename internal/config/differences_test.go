@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestDifferences edits a file, and checks the reported changes of its model.
@@ -39,17 +41,11 @@ virtual_server 192.0.2.1 80 {
 `
 	model := func(text string) Block {
 		file := filepath.Join(t.TempDir(), "k.conf")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		c, _, err := Load(file, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		b, err := c.Model()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		return b
 	}
 	const server = "virtual server [192.0.2.1]:tcp:80: real server [198.51.100.11]:tcp:80: "

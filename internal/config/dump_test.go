@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestDump reads each file of testdata/dump: a configuration, a line of dashes, and what keepalived 2.2.7 logs of its pools with -d.
@@ -20,22 +22,14 @@ func TestDump(t *testing.T) {
 	}
 	for _, file := range files {
 		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		input, want, _ := strings.Cut(string(text), "--------\n")
 		conf := filepath.Join(t.TempDir(), "keepalived.conf")
-		if err := os.WriteFile(conf, []byte(input), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(conf, []byte(input), 0o600))
 		c, _, err := Load(conf, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		var got bytes.Buffer
-		if err := errors.Join(c.DumpPools(&got, nil), c.DumpNeighbours(&got, map[string]Session{"router": {"Up", "Init"}})); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, errors.Join(c.DumpPools(&got, nil), c.DumpNeighbours(&got, map[string]Session{"router": {"Up", "Init"}})))
 		if diff := cmp.Diff(want, got.String()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", file, diff)
 		}

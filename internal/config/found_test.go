@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/configtest"
 	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const discoverPool = `virtual_server 192.0.2.100 80 {
@@ -79,9 +80,7 @@ func TestEffectiveFileLoadsAlike(t *testing.T) {
 	all := c.WithFound(webAt("198.51.100.2", "198.51.100.3"))
 	statements, _, _ := syntax.Read(c.File, syntax.Options{})
 	var text strings.Builder
-	if err := all.WriteEffective(&text, statements); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, all.WriteEffective(&text, statements))
 	again, findings := configtest.Load(t, text.String(), parts.All()...)
 	if findings != nil || len(again.VirtualServers[0].RealServers) != 2 || !strings.Contains(text.String(), "real_server 198.51.100.3 80 { # found by discover web\n") {
 		t.Fatalf("findings %q in\n%s", findings, &text)
@@ -114,9 +113,7 @@ func TestFoundPortsAndWeights(t *testing.T) {
 	}
 	statements, _, _ := syntax.Read(c.File, syntax.Options{})
 	var text strings.Builder
-	if err := all.WriteEffective(&text, statements); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, all.WriteEffective(&text, statements))
 	if again, _ := configtest.Load(t, text.String(), parts.All()...); !strings.HasPrefix(describeServers(again)[1], "[198.51.100.1]:tcp:81 weight 0 ") {
 		t.Errorf("the effective file lacks the port or the weight:\n%s", &text)
 	}

@@ -9,19 +9,16 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // fullNATFacts loads a file, and returns its findings and what it says about FULLNAT, a line each.
 func fullNATFacts(t *testing.T, text string) (facts []string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	c, findings, err := Load(file, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, f := range findings {
 		facts = append(facts, f.Keyword+": "+f.Reason)
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestImpossible: servers that the data path would refuse are skipped with a warning, and the others are loaded.
@@ -61,13 +63,9 @@ func TestImpossible(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join(t.TempDir(), "test.conf")
-			if err := os.WriteFile(file, []byte(row.text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file, []byte(row.text), 0o600))
 			c, findings, err := Load(file, Options{})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			var got, loaded []string
 			for _, f := range findings {
 				got = append(got, strings.TrimPrefix(f.String(), file+":"))

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestWriteJSON: names and shapes stay, so that programs can rely on them: times in seconds, lists also of one.
@@ -39,14 +41,10 @@ virtual_server 192.0.2.100 80 {
  }
 }
 `), Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	c.File = "FILE"
 	var got bytes.Buffer
-	if err := c.WriteJSON(&got); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, c.WriteJSON(&got))
 	const want = `{
   "name": "FILE",
   "router_id": "lvs1",

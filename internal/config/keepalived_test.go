@@ -16,6 +16,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/madeup"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -63,9 +64,7 @@ func runKeepalived(t *testing.T, file string) (said, int) {
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	cmd := exec.CommandContext(ctx, "keepalived", "-t", "-n", "-l", "-f", file)
 	if strings.Contains(string(text), "interface") || strings.Contains(string(text), "eth") {
 		cmd = exec.CommandContext(ctx, "unshare", "--net", "sh", "-c", inNamespace, "sh", file)
@@ -165,9 +164,7 @@ func placeOf(lines []string, message string) int {
 func runDrover(t *testing.T, file string) (said, int) {
 	t.Helper()
 	c, findings, err := Load(file, Options{HasInterface: hasTestInterface})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	all := said{}
 	for _, f := range findings {
 		if f.Severity > syntax.Note && !f.Advice { // advice is Drover's own, and leaves the exit status alone
@@ -225,9 +222,7 @@ func TestSlowAgainstKeepalived(t *testing.T) {
 		}
 		for name, text := range made {
 			file := filepath.Join(folder, name)
-			if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
 			files = append(files, file)
 		}
 	}

@@ -6,23 +6,20 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func loadText(t *testing.T, text string) (*Config, []syntax.Finding) {
 	t.Helper()
 	c, findings, err := Load(writeFile(t, text), Options{HasInterface: hasTestInterface})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return c, findings
 }
 
 func writeFile(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "k.conf")
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	return path
 }
 

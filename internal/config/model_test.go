@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestModel reads each file of testdata/model. It has a configuration, its findings and its model, separated by lines
@@ -26,27 +27,19 @@ func TestModel(t *testing.T) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
 			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			input, want, _ := strings.Cut(string(text), "--------\n")
 			conf := filepath.Join(t.TempDir(), "keepalived.conf")
-			if err := os.WriteFile(conf, []byte(input), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(conf, []byte(input), 0o600))
 			c, findings, err := parts.Load(conf, config.Options{})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			var got bytes.Buffer
 			for _, f := range findings {
 				fmt.Fprintf(&got, "%d: %s: %s\n", f.At.Line, f.Keyword, f.Reason)
 			}
 			got.WriteString("--------\n")
 			c.File = "FILE"
-			if err := c.WriteText(&got); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, c.WriteText(&got))
 			if diff := cmp.Diff(want, got.String()); diff != "" {
 				t.Errorf("%s (-want +got):\n%s", file, diff)
 			}

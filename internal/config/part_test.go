@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A toy is the settings of a part that the program does not have, and its builder.
@@ -86,13 +87,9 @@ func TestNewPart(t *testing.T) {
 func TestKeywordPage(t *testing.T) {
 	t.Parallel()
 	var want bytes.Buffer
-	if err := parts.WriteKeywords(&want); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, parts.WriteKeywords(&want))
 	got, err := os.ReadFile("../../docs/reference/keywords.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if diff := cmp.Diff(want.String(), string(got)); diff != "" {
 		t.Errorf("docs/reference/keywords.md: run: go run ./cmd/drover config keywords > docs/reference/keywords.md (-want +got):\n%s", diff)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestQuickProbe(t *testing.T) {
@@ -22,13 +23,9 @@ func TestQuickProbe(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "keepalived.conf")
 		text := "virtual_server 192.0.2.1 80 {\nlb_algo rr\nlb_kind DR\n" + row.lines + "\nreal_server 198.51.100.11 80 {\n}\n}\n"
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		c, findings, err := Load(file, Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		warning := ""
 		for _, f := range findings {
 			warning += f.Reason

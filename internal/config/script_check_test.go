@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestWhatWouldFailLater: Load warns of scripts, labels and names that would otherwise fail only in a running director.
@@ -37,14 +39,10 @@ vrrp_instance "" {
 }
 `
 	for name, content := range map[string]string{"crlf": "#!/bin/sh\r\n", "conf": strings.ReplaceAll(text, "FOLDER", folder)} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(content), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(content), 0o700))
 	}
 	c, findings, err := Load(filepath.Join(folder, "conf"), Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, l := range c.LeftOut {
 		findings = append(findings, l.Finding)
 	}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestScriptSecurity: with enable_script_security a program that root would run and others could change is named, and not used; who
@@ -17,9 +19,7 @@ func TestScriptSecurity(t *testing.T) {
 	for _, err := range []error{
 		os.Mkdir(filepath.Dir(program), 0o755), os.Chmod(filepath.Dir(program), 0o777), os.WriteFile(program, []byte("#!/bin/sh\n"), 0o755),
 	} {
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 	}
 	text := `global_defs {
 script_user USER
@@ -67,13 +67,9 @@ misc_path "PROGRAM 1"
 		t.Run(c.name, func(t *testing.T) {
 			file := filepath.Join(folder, "keepalived.conf")
 			written := strings.NewReplacer("USER", c.user, "SECURITY", c.security, "PROGRAM", program).Replace(text)
-			if err := os.WriteFile(file, []byte(written), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file, []byte(written), 0o600))
 			loaded, findings, err := Load(file, Options{})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			var got []string
 			for _, f := range findings {
 				if strings.Contains(f.Reason, program) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A settings is what the tests' part has.
@@ -82,9 +83,7 @@ func newTrial(t *testing.T, config string, kinds ...Kind) *trial {
 	r := &trial{t: t, file: filepath.Join(folder, "drover.conf")}
 	r.write(config)
 	d, err := New(Options{Kinds: kinds, File: r.file, State: filepath.Join(folder, "state"), Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	r.Daemon = d
 	return r
 }
@@ -176,9 +175,7 @@ func TestRemovedWhileStopped(t *testing.T) {
 			r.write(row.config)
 			r.options.Kinds = []Kind{k}
 			again, err := New(r.options)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			r.Daemon = again
 			r.run(func() {})
 			if got := strings.Join(notes, ", "); got != row.want {
@@ -244,9 +241,7 @@ func TestStuckPart(t *testing.T) {
 func TestNotify(t *testing.T) {
 	t.Parallel()
 	heard := filepath.Join(t.TempDir(), "heard")
-	if err := os.WriteFile(heard, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(heard, nil, 0o600))
 	r := newTrial(t, "agent {\n notify /bin/sh -c 'echo \"$0\" >> "+heard+"'\n script_user root\n}\n")
 	r.emit("one", Event{State: "DONE", Message: "nothing special"})
 	r.emit("one", Event{State: "WRONG", Message: "fire; rm", Level: slog.LevelError})

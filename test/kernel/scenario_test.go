@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestScenarioFiles checks that generated files have no errors. Drover would refuse to reload one, for all scenarios in it.
@@ -19,9 +20,7 @@ func TestScenarioFiles(t *testing.T) {
 	folder := t.TempDir()
 	file := filepath.Join(folder, "keepalived.conf")
 	for _, name := range []string{"call", "exit"} {
-		if err := os.WriteFile(filepath.Join(folder, name), []byte("#!/bin/sh\n"), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte("#!/bin/sh\n"), 0o755))
 	}
 	for _, s := range generateScenarios(1, 16, 12) {
 		var d draft
@@ -30,9 +29,7 @@ func TestScenarioFiles(t *testing.T) {
 				d = d.edited(line)
 			} else if line == "start" || line == "reload" {
 				text := expand(d.text(), 0, folder, 0.3)
-				if err := os.WriteFile(file, []byte("global_defs {\nscript_user root\n}\n"+text), 0o644); err != nil {
-					t.Fatal(err)
-				}
+				must.NoError(t, os.WriteFile(file, []byte("global_defs {\nscript_user root\n}\n"+text), 0o644))
 				_, findings, err := parts.Load(file, config.Options{})
 				if err != nil || slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Error }) {
 					t.Fatalf("%s: %v %v\n%s", s.name, err, findings, text)
@@ -70,9 +67,7 @@ func TestScenarioShrink(t *testing.T) {
 
 func TestScenarioAllowances(t *testing.T) {
 	page, err := os.ReadFile("../../docs/features.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, a := range append([]allowance{{entry: restartEntry}}, allowances...) {
 		if !strings.Contains(string(page), "- **"+a.entry) {
 			t.Errorf("docs/features.md does not list %q", a.entry)
@@ -97,9 +92,7 @@ func TestScenarioRestart(t *testing.T) {
 // TestScenarioNothingHidden: no allowance covers a missing call in a kept scenario.
 func TestScenarioNothingHidden(t *testing.T) {
 	kept, err := readCases("testdata/scenarios")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, s := range kept {
 		start := slices.Index(s.lines, "start")
 		m := moment{history: s.lines[:start+1], keepalived: observation{"calls VS": "quorum_down"}}

@@ -69,9 +69,7 @@ func busySite(t *testing.T, services int) *watchedSite {
 	var sockets [servers]*net.UDPConn
 	for i := range sockets {
 		c.run("rs1", fmt.Sprintf("ip address add 192.0.2.%d/32 dev eth0", 50+i))
-		if err := c.Do(lab.Client, func() (err error) { sockets[i], err = net.ListenUDP("udp4", nil); return err }); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, c.Do(lab.Client, func() (err error) { sockets[i], err = net.ListenUDP("udp4", nil); return err }))
 		t.Cleanup(func() { sockets[i].Close() })
 	}
 	file := filepath.Join(t.TempDir(), "keepalived.conf")

@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -115,9 +116,7 @@ func TestSlowBypassedRules(t *testing.T) {
 
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	text := "virtual_server 192.0.2.100 80 {\nprotocol TCP\nlb_algo rr\nlb_kind NAT\nreal_server 198.51.100.11 80 {\n}\n}\n"
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	out := c.run(lab.Director, "drover config check "+file) // it exits with 0
 	for _, rule := range []string{"nft ip site post rule 2", "nft ip site pre rule 1"} {
 		if !strings.Contains(out, rule) {
@@ -145,9 +144,7 @@ func TestSlowWatchOfLargeTable(t *testing.T) {
 				}
 				return err
 			})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 		}
 		t.Logf("a poll takes %v of CPU with %d connections", least, c.status().Connections)
 	}

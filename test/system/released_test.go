@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/release"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -36,9 +37,7 @@ func takeOver(t *testing.T, old string) {
 	cfg := lab.Config{Mode: lab.DR, Family: lab.V4, Tuned: true}
 	c := newCluster(t, cfg)
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	if err := os.WriteFile(file, []byte(pool(cfg, "", 1, 2, 3)), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte(pool(cfg, "", 1, 2, 3)), 0o644))
 	first := c.direct(file, func(cmd *exec.Cmd) { cmd.Path = old })
 	has := func(server string) { // this version's commands don't read another's maps
 		t.Helper()
@@ -70,9 +69,7 @@ func takeOver(t *testing.T, old string) {
 	check(t, "what the running data path has", commandsOf(saved), commandsOf(c.run(lab.Director, "drover save")))
 
 	text := filepath.Join(t.TempDir(), "saved")
-	if err := os.WriteFile(text, []byte(saved), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(text, []byte(saved), 0o644))
 	c.run(lab.Director, "ipvsadm -C")
 	c.run(lab.Director, "drover mark flush")
 	c.run(lab.Director, "drover acl flush")

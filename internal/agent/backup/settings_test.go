@@ -7,14 +7,13 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestWarnings(t *testing.T) {
 	const held = "; until then, no backup is pruned"
 	dir := resolve(t.TempDir())
-	if err := os.Symlink(dir, dir+"/link"); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Symlink(dir, dir+"/link"))
 	for _, row := range []struct{ name, lines, want string }{
 		{"days", "keep_for 30d", ""},
 		{"a week in seconds", "keep_for 604800", ""},
@@ -37,9 +36,7 @@ func TestWarnings(t *testing.T) {
 		{"a linked folder", "folder DIR/link/www;exclude DIR/link/www/a", `"DIR/link/www/a": DIR/link/www is backed up under its real path: write DIR/www/a`},
 	} {
 		text := strings.NewReplacer(";", "\n", "DIR", dir).Replace("backup {;" + row.lines + ";repository /repo;folder /none/www;}")
-		if err := os.WriteFile(dir+"/conf", []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(dir+"/conf", []byte(text), 0o600))
 		got := ""
 		c, err := daemon.Settings[Config](Kind(), dir+"/conf", syntax.Options{ID: "me"}, func(f syntax.Finding) { got += f.Reason })
 		if got = strings.ReplaceAll(got, dir, "DIR"); err != nil || got != row.want || c.Keep.Doubtful != strings.HasSuffix(row.want, held) {
@@ -57,9 +54,7 @@ func TestRepositoryInAHomeFolder(t *testing.T) {
 		"ssh://nas/.shop/~":   "",
 		"/./shop":             "",
 	} {
-		if err := os.WriteFile(file, []byte("backup {\nfolder /www\nrepository "+place+"\n}\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte("backup {\nfolder /www\nrepository "+place+"\n}\n"), 0o600))
 		got := ""
 		_, err := daemon.Settings[Config](Kind(), file, syntax.Options{}, func(f syntax.Finding) { got += f.Reason })
 		if err != nil || got != want {

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestSettings(t *testing.T) {
@@ -40,9 +41,7 @@ func TestSettings(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			file := t.TempDir() + "/drover.conf"
 			text := "files {; server a 192.0.2.1; server b 192.0.2.2; tree site {; path /www; origin a;" + row.tree + "; };" + row.more + "; };"
-			if err := os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
 			_, findings, err := daemon.Check([]daemon.Kind{Kind()}, file, syntax.Options{})
 			got := ""
 			for _, f := range findings {
@@ -76,13 +75,9 @@ func TestTreeValues(t *testing.T) {
 	} {
 		file := t.TempDir() + "/drover.conf"
 		text := "files {; server a 192.0.2.1; server b 192.0.2.2; tree site {; path /www; origin a; exclude \"[!i]*.php\";" + lines + "; }; }"
-		if err := os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
 		c, err := daemon.Settings[Config](Kind(), file, syntax.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		tree := c.Trees[0]
 		if tree.Trash != want {
 			t.Errorf("%s: the trash keeps files for %v, want %v", lines, tree.Trash, want)

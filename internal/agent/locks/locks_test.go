@@ -11,21 +11,18 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestSocketIsForOneGroup(t *testing.T) {
 	s := settings{socket: filepath.Join(t.TempDir(), "s"), group: "4711"}
 	l, err := listen(s)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	info, err := os.Stat(s.socket)
 	if l.Close(); err != nil || info.Mode().Perm() != 0o660 || info.Sys().(*syscall.Stat_t).Gid != 4711 {
 		t.Errorf("got %+v, %v", info, err)
 	}
-	if err := os.WriteFile(s.socket, []byte("data"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(s.socket, []byte("data"), 0o600))
 	if _, err := listen(s); err == nil {
 		t.Error("a file was replaced by the socket")
 	}
@@ -33,9 +30,7 @@ func TestSocketIsForOneGroup(t *testing.T) {
 
 func TestSocketPathMustFit(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "drover.conf")
-	if err := os.WriteFile(file, []byte("locks {\ngroup 0\nsocket /"+strings.Repeat("x", maxSocketPath)+"\n}\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, []byte("locks {\ngroup 0\nsocket /"+strings.Repeat("x", maxSocketPath)+"\n}\n"), 0o600))
 	if _, err := daemon.Settings[settings](Kind(), file, syntax.Options{}); err == nil || !strings.Contains(err.Error(), "107 bytes") {
 		t.Errorf("got %v, want the limit", err)
 	}
@@ -50,9 +45,7 @@ func TestNoticesDeletedSocket(t *testing.T) {
 			t.Fatal("a file that exists counts as deleted")
 		case <-time.After(time.Minute):
 		}
-		if err := os.Remove(path); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Remove(path))
 		select {
 		case <-gone:
 		case <-time.After(time.Minute):

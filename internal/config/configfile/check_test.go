@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const withDatabase = `virtual_server 192.0.2.100 80 {
@@ -38,7 +39,7 @@ func TestEditsOfASiteWithADatabase(t *testing.T) {
 		{"another account", "# more", server("role writer\nuser root"), "only root"},
 	} {
 		c, err := e.Check(strings.Replace(withDatabase, row.from, row.to, 1), control.Administrator)
-		must(t, err)
+		must.NoError(t, err)
 		if (c.Refusal == nil) != (row.want == "") || c.Refusal != nil && !strings.Contains(c.Refusal.Message, row.want) {
 			t.Errorf("%s: got %v, want %q", row.name, c.Refusal, row.want)
 		}
@@ -48,7 +49,7 @@ func TestEditsOfASiteWithADatabase(t *testing.T) {
 func TestReadsAlike(t *testing.T) {
 	t.Parallel()
 	e := newEditor(t, goodConfig)
-	must(t, e.ReadsAlike(goodConfig, "# a note\n@lb2 nonsense\n"+goodConfig))
+	must.NoError(t, e.ReadsAlike(goodConfig, "# a note\n@lb2 nonsense\n"+goodConfig))
 	for _, text := range []string{changed, goodConfig + "@lb1 nonsense\n", ""} {
 		if e.ReadsAlike(goodConfig, text) == nil {
 			t.Errorf("no difference found in %q", text)

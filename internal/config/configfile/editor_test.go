@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -22,16 +23,9 @@ var (
 	changed = strings.Replace(goodConfig, "rr", "wlc", 1)
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func put(t *testing.T, path, text string) {
 	t.Helper()
-	must(t, os.WriteFile(path, []byte(text), 0o640))
+	must.NoError(t, os.WriteFile(path, []byte(text), 0o640))
 }
 
 // newEditor writes k.conf and further files, given as name and text, and starts on them.
@@ -54,7 +48,7 @@ func start(t *testing.T, file string) *Editor {
 	}
 	e.Recover()
 	_, err := e.Loader.Begin()
-	must(t, errors.Join(err, e.Reload(t.Context(), alice)))
+	must.NoError(t, errors.Join(err, e.Reload(t.Context(), alice)))
 	return e
 }
 
@@ -62,9 +56,9 @@ func start(t *testing.T, file string) *Editor {
 func holds(t *testing.T, e *Editor, text, history string) {
 	t.Helper()
 	file, err := e.fileText()
-	must(t, err)
+	must.NoError(t, err)
 	h, err := e.History()
-	must(t, err)
+	must.NoError(t, err)
 	var hows []string
 	for _, v := range h.Versions {
 		hows = append(hows, v.How)
@@ -90,7 +84,7 @@ func TestApply(t *testing.T) {
 	t.Parallel()
 	e, ctx := newEditor(t, goodConfig), t.Context()
 	target := e.Loader.File + ".real"
-	must(t, errors.Join(os.Rename(e.Loader.File, target), os.Symlink(target, e.Loader.File)))
+	must.NoError(t, errors.Join(os.Rename(e.Loader.File, target), os.Symlink(target, e.Loader.File)))
 	refusedWith(t, 409, second(e.Apply(ctx, alice, changed, 2, 0)))
 	refusedWith(t, 422, second(e.Apply(ctx, alice, changed+"nonsense\n", 1, 0)))
 	refusedWith(t, 422, second(e.Apply(ctx, alice, "", 1, 0)))
@@ -101,8 +95,8 @@ func TestApply(t *testing.T) {
 	holds(t, e, goodConfig, "found")
 
 	e.Reload = reload
-	must(t, second(e.Apply(ctx, alice, changed, 1, 0)))
-	must(t, second(e.Apply(ctx, alice, changed, 2, 0)))
+	must.NoError(t, second(e.Apply(ctx, alice, changed, 1, 0)))
+	must.NoError(t, second(e.Apply(ctx, alice, changed, 2, 0)))
 	holds(t, e, changed, "found, applied")
 	if info, err := os.Stat(target); err != nil || info.Mode() != 0o640 || info.Size() != int64(len(changed)) {
 		t.Errorf("the file behind the link: %v, %v", info, err)
@@ -120,9 +114,9 @@ func TestTrial(t *testing.T) {
 		text, history string
 	}{
 		{"nobody confirms", func(*testing.T, *Editor) {}, old, "found, applied, rolled back"},
-		{"confirmed", func(t *testing.T, e *Editor) { must(t, second(e.Confirm(2))) }, changed, "found, applied"},
+		{"confirmed", func(t *testing.T, e *Editor) { must.NoError(t, second(e.Confirm(2))) }, changed, "found, applied"},
 		{"rolled back early", func(t *testing.T, e *Editor) {
-			must(t, second(e.Rollback(t.Context(), alice, 2)))
+			must.NoError(t, second(e.Rollback(t.Context(), alice, 2)))
 			refusedWith(t, 409, second(e.Confirm(2)))
 		}, old, "found, applied, rolled back"},
 		{"other changes wait", func(t *testing.T, e *Editor) {
@@ -132,14 +126,14 @@ func TestTrial(t *testing.T) {
 		{"root edits", func(t *testing.T, e *Editor) { put(t, e.Loader.File, byHand) }, old, "found, applied, found, rolled back"},
 		{"root edits and reloads", func(t *testing.T, e *Editor) {
 			put(t, e.Loader.File, byHand)
-			must(t, e.Reload(t.Context(), alice))
+			must.NoError(t, e.Reload(t.Context(), alice))
 		}, byHand, "found, applied, found"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				e := newEditor(t, old)
 				go e.Run(t.Context())
-				must(t, second(e.Apply(t.Context(), alice, changed, 1, time.Minute)))
+				must.NoError(t, second(e.Apply(t.Context(), alice, changed, 1, time.Minute)))
 				time.Sleep(59 * time.Second)
 				holds(t, e, changed, "found, applied, waiting")
 				row.meanwhile(t, e)
@@ -154,7 +148,7 @@ func TestRecover(t *testing.T) {
 	t.Parallel()
 	for _, left := range []string{changed, goodConfig} { // killed after it wrote the file, and before
 		e := newEditor(t, goodConfig)
-		must(t, second(e.Apply(t.Context(), alice, changed, 1, time.Hour)))
+		must.NoError(t, second(e.Apply(t.Context(), alice, changed, 1, time.Hour)))
 		put(t, e.Loader.File, left)
 		holds(t, start(t, e.Loader.File), goodConfig, "found, applied, rolled back")
 	}
@@ -164,7 +158,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	t.Parallel()
 	e := newEditor(t, goodConfig)
 	for version := 1; version <= keptVersions+1; version++ {
-		must(t, second(e.Apply(t.Context(), alice, fmt.Sprintln(goodConfig, "#", version), version, 0)))
+		must.NoError(t, second(e.Apply(t.Context(), alice, fmt.Sprintln(goodConfig, "#", version), version, 0)))
 	}
 	if files, _ := os.ReadDir(e.Folder); len(files) != keptVersions+1 {
 		t.Errorf("%d files, want %d and the index", len(files), keptVersions)

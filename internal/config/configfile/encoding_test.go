@@ -3,6 +3,8 @@ package configfile
 import (
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestSecretsInOtherEncodings: the reader understands these files, so their secrets must be found too.
@@ -24,14 +26,14 @@ func TestSecretsInOtherEncodings(t *testing.T) {
 func TestPastedSecretLeavesFileEditable(t *testing.T) {
 	e := newEditor(t, "vrrp_instance V {\nauthentication {\nauth_pass\u00a0“hidden”\n}\n}\n"+goodConfig)
 	h, _, err := e.look()
-	must(t, err)
+	must.NoError(t, err)
 	masked, _, err := e.masked(h, 1)
-	must(t, err)
+	must.NoError(t, err)
 	if strings.Contains(masked, "hidden") {
 		t.Errorf("the secret is shown: %s", masked)
 	}
 	c, err := e.Check(strings.Replace(masked, " rr", " wlc", 1), alice.Role)
-	must(t, err)
+	must.NoError(t, err)
 	if c.Refusal != nil && c.Refusal.Status == 403 {
 		t.Error(c.Refusal)
 	}

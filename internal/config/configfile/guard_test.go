@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // guarded is root's configuration. Nothing in it is ever run.
@@ -46,7 +47,7 @@ func TestGuard(t *testing.T) {
 	t.Setenv("DROVER_TEST_TOKEN", "SECRET4")
 	e := newEditor(t, guarded, "more.conf", "$MAIL=SECRET3\n", "other.conf", "SECRET5\n")
 	shown, err := e.Text(0)
-	must(t, err)
+	must.NoError(t, err)
 	const rr, id, program, secret = "lvs_sched rr", "router_id one", "names a program", "stored secret"
 	for _, row := range []struct{ name, from, to, want string }{
 		{"nothing", "", "", ""},
@@ -100,7 +101,7 @@ func TestGuard(t *testing.T) {
 			}
 			text := strings.Replace(shown.Text, row.from, row.to, 1)
 			c, err := e.Check(text, control.Administrator)
-			must(t, err)
+			must.NoError(t, err)
 			said := fmt.Sprint(c.Refusal, c.Findings)
 			if (c.Refusal == nil) != (row.want == "") || !strings.Contains(said, row.want) || strings.Contains(said, "SECRET") {
 				t.Errorf("got %s, want %q", said, row.want)
@@ -112,7 +113,7 @@ func TestGuard(t *testing.T) {
 			}
 		})
 	}
-	must(t, second(e.Apply(t.Context(), alice, shown.Text+"# more\n", 1, 0)))
+	must.NoError(t, second(e.Apply(t.Context(), alice, shown.Text+"# more\n", 1, 0)))
 	holds(t, e, guarded+"# more\n", "found, applied")
 }
 

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestLoaderIncludes: a reload that loses an included file is refused, as its servers would go with it. What was missing before, and
@@ -16,19 +18,13 @@ func TestLoaderIncludes(t *testing.T) {
 	folder := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
-		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o644))
 	}
 	move := func(from, to string) {
 		t.Helper()
-		if err := os.Rename(filepath.Join(folder, from), filepath.Join(folder, to)); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.Rename(filepath.Join(folder, from), filepath.Join(folder, to)))
 	}
-	if err := os.Mkdir(filepath.Join(folder, "conf.d"), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.Mkdir(filepath.Join(folder, "conf.d"), 0o755))
 	write("k.conf", "include local.conf\ninclude web.conf\ninclude conf.d/*.conf\n"+goodConfig)
 	write("web.conf", strings.ReplaceAll(goodConfig, "192.0.2.1 ", "192.0.2.2 "))
 	write("conf.d/a.conf", strings.ReplaceAll(goodConfig, "192.0.2.1 ", "192.0.2.3 "))

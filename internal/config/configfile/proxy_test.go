@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const withSites = `drover {
@@ -51,7 +52,7 @@ func TestGuardOfSites(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c, err := e.Check(strings.Replace(withSites, row.from, row.to, 1), control.Administrator)
-			must(t, err)
+			must.NoError(t, err)
 			if said := fmt.Sprint(c.Refusal); (c.Refusal == nil) != (row.want == "") || !strings.Contains(said, row.want) {
 				t.Errorf("got %s, want %q", said, row.want)
 			}

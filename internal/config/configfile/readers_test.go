@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/control"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestOtherReadersFollowTheFile(t *testing.T) {
@@ -37,8 +38,8 @@ func TestOtherReadersFollowTheFile(t *testing.T) {
 	both("the director refuses", goodConfig)
 
 	e.Reload = reload
-	must(t, second(e.Apply(ctx, alice, changed, 1, time.Hour)))
+	must.NoError(t, second(e.Apply(ctx, alice, changed, 1, time.Hour)))
 	both("applied", changed)
-	must(t, second(e.Rollback(ctx, alice, 2)))
+	must.NoError(t, second(e.Rollback(ctx, alice, 2)))
 	both("rolled back", goodConfig)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // In these lines, < and > enclose what must be masked.
@@ -47,7 +48,7 @@ func TestSecretsInHeadersAndRequests(t *testing.T) {
 		e := newEditor(t, text)
 		e.Loader.CheckProxy = proxyconf.Check
 		c, err := e.Check(masked+"# edited\n", control.Administrator)
-		if must(t, err); c.Refusal != nil {
+		if must.NoError(t, err); c.Refusal != nil {
 			t.Errorf("an administrator can't edit\n%s%v", masked, c.Refusal)
 		}
 	}
@@ -62,7 +63,7 @@ func TestFindingsQuoteNoSecret(t *testing.T) {
 		e := newEditor(t, text)
 		e.Loader.CheckProxy = proxyconf.Check
 		c, err := e.Check(masked, control.Administrator)
-		must(t, err)
+		must.NoError(t, err)
 		if said := fmt.Sprint(c.Findings, c.Refusal); len(c.Findings) < 2 || strings.Contains(said, "s3cret") || !strings.Contains(said, `"plain"`) {
 			t.Errorf("%s: got %s", line, said)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 type values struct {
@@ -34,13 +35,9 @@ func TestValues(t *testing.T) {
 		"tiem 1\nsize 7":                        "{0s 7 } [f:1: tiem: unknown keyword (did you mean time?)]",
 	} {
 		file := filepath.Join(t.TempDir(), "f")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		statements, _, err := syntax.Read(file, syntax.Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		var v values
 		findings := table.Read(&v, statements)
 		if got := strings.ReplaceAll(fmt.Sprint(v, findings), file, "f"); !strings.Contains(got, want) {

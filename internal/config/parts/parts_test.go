@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/configtest"
 	"github.com/drover-lvs/drover/test/madeup"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestProgramLoadsWithParts: code that called config.Load itself would take a valid block for an unknown keyword.
@@ -32,9 +33,7 @@ func TestProgramLoadsWithParts(t *testing.T) {
 			}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 	}
 	if diff := cmp.Diff([]string{"internal/config/configtest/configtest.go", "internal/config/parts/parts.go"}, callers); diff != "" {
 		t.Errorf("call parts.Load instead of config.Load (-want +got):\n%s", diff)
@@ -64,9 +63,7 @@ func FuzzLoad(f *testing.F) {
 			return // it would read the machine's files, or is as another
 		}
 		file := filepath.Join(t.TempDir(), "k.conf")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 		if c, _, err := Load(file, config.Options{ID: "x"}); err == nil {
 			configtest.Shows(t, c, "configuration")
 		}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // folderOf makes a folder with files. A name that ends with a slash is a folder, a text that begins with "-> " is where a link leads to.
@@ -26,9 +28,7 @@ func folderOf(t *testing.T, files map[string]string) string {
 		} else if err == nil {
 			err = os.WriteFile(path, []byte(text), 0o644)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 	}
 	return folder
 }
@@ -41,9 +41,7 @@ func TestIncludeNoFile(t *testing.T) {
 		"rest": "rest\n", "some/a.conf": "a\n", "some/more/": "", "empty/": "", "nowhere": "-> gone", "zero": "-> /dev/zero",
 		"self": "include self\n", "link": "-> other", "other": "include ./link\n",
 	})
-	if err := unix.Mkfifo(filepath.Join(folder, "fifo"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, unix.Mkfifo(filepath.Join(folder, "fifo"), 0o600))
 	for _, c := range []struct{ include, want, read string }{
 		{"include fifo", "error: include: DIR/fifo is a FIFO: expected a file", ""},
 		{"include zero", "error: include: DIR/zero is a device: expected a file", ""},
@@ -61,9 +59,7 @@ func TestIncludeNoFile(t *testing.T) {
 		t.Run(c.include, func(t *testing.T) {
 			t.Parallel()
 			main := filepath.Join(folder, strings.NewReplacer("/", "-", " ", "-").Replace(c.include)+".main")
-			if err := os.WriteFile(main, []byte(c.include+"\ninclude rest\n"), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, os.WriteFile(main, []byte(c.include+"\ninclude rest\n"), 0o644))
 			statements, findings := readSoon(t, main)
 			var said, read string
 			for _, f := range findings {
@@ -97,9 +93,7 @@ func readSoon(t *testing.T, file string) (statements []Statement, findings []Fin
 	}()
 	select {
 	case err := <-done:
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 	case <-time.After(30 * time.Second):
 		t.Fatal("it is still being read")
 	}
@@ -124,16 +118,12 @@ func TestIncludeEachOther(t *testing.T) {
 func TestReadPipe(t *testing.T) {
 	t.Parallel()
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	defer r.Close()
 	if _, err := w.WriteString("a 1\n"); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, w.Close())
 	statements, _ := readSoon(t, fmt.Sprintf("/proc/self/fd/%d", r.Fd()))
 	if diff := cmp.Diff("1: a 1\n", dump(statements, 0)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

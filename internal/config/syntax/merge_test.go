@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMergeOfAPair(t *testing.T) {
@@ -83,9 +85,7 @@ func TestEachHostReadsItsOwnTextAfterAMerge(t *testing.T) {
 		"$V=1", "$V=2", "j $V", "$M= \\\n k 1 \\\n k 2", "$M= \\\n k 3", "$M", "~SEQ(n, 1, 2) l ${n}",
 	}
 	file := filepath.Join(t.TempDir(), "k.conf")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(file, nil, 0o600))
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var texts, ids []string
@@ -119,9 +119,7 @@ func (f fixedText) Text(string, string) string { return f.text }
 func wordsRead(t *testing.T, file, text, id string) string {
 	t.Helper()
 	statements, _, err := Read(file, Options{ID: id, Watch: fixedText{text: text}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	var flat func([]Statement) string
 	flat = func(block []Statement) (words string) {
 		for _, s := range block {

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/test/madeup"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // dump returns statements as a tree of "LINE: words", quoted where they hold a blank.
@@ -36,9 +37,7 @@ func dump(statements []Statement, depth int) string {
 func writeFile(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "k.conf")
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	return path
 }
 
@@ -83,9 +82,7 @@ func TestRead(t *testing.T) {
 			t.Parallel()
 			file := writeFile(t, c.input)
 			statements, findings, err := Read(file, Options{ID: "one", Getenv: strings.ToLower})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.NoError(t, err)
 			want := strings.ReplaceAll(c.want, "DIR", filepath.Dir(file))
 			want = strings.ReplaceAll(want, "2: 2.5\n2: 2.6", "1: 2.5\n1: 2.6")
 			if diff := cmp.Diff(want, dump(statements, 0)); diff != "" {
@@ -111,17 +108,11 @@ func TestInclude(t *testing.T) {
 		"one.inc": "one\n", "two.inc": "v {\n two\n}\n",
 	} {
 		path := filepath.Join(folder, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.MkdirAll(filepath.Dir(path), 0o755))
+		must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	}
 	statements, findings, err := Read(filepath.Join(folder, "main.conf"), Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	if diff := cmp.Diff("1: b 7\n1: c\n1: one\n1: v {\n  2: two\n6: end\n", dump(statements, 0)); diff != "" {
 		t.Errorf("statements (-want +got):\n%s", diff)
 	}
@@ -185,9 +176,7 @@ func layout(statements []Statement) string {
 func formatted(t *testing.T, text string) string {
 	t.Helper()
 	result, err := Format(text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	return string(result)
 }
 
@@ -207,9 +196,7 @@ func TestFormat(t *testing.T) {
 	files, _ := filepath.Glob("/usr/share/doc/keepalived/samples/keepalived.conf*")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		texts[file] = string(text)
 	}
 	for name, text := range texts {
@@ -218,13 +205,9 @@ func TestFormat(t *testing.T) {
 			t.Errorf("%s: formatted twice it is another (-once +twice):\n%s", name, cmp.Diff(once, again))
 		}
 		before, _, err := Read(writeFile(t, text), Options{ID: "one"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		after, _, err := Read(writeFile(t, once), Options{ID: "one"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, err)
 		if diff := cmp.Diff(layout(before), layout(after)); diff != "" {
 			t.Errorf("%s: formatting changes what is read (-before +after):\n%s", name, diff)
 		}

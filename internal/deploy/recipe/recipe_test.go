@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // A scene is a site on bare machines rs1, rs2 and so on, which a test changes before it builds the plan.
@@ -86,9 +87,7 @@ func (s *scene) deployed(primary string) {
 func (s *scene) tasks(t *testing.T) (tasks []plan.Task) {
 	t.Helper()
 	p, err := Build(s.Site, s.facts)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
 	for _, phase := range p {
 		tasks = append(tasks, phase.Tasks...)
 	}
@@ -158,9 +157,7 @@ func TestEveryVariant(t *testing.T) {
 	}
 	for text := range configs {
 		path := filepath.Join(t.TempDir(), "keepalived.conf")
-		if err := os.WriteFile(path, []byte(strings.Replace(text, "api_user drover-console", "api_user nobody", 1)), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		must.NoError(t, os.WriteFile(path, []byte(strings.Replace(text, "api_user drover-console", "api_user nobody", 1)), 0o644))
 		_, findings, err := parts.Load(path, config.Options{})
 		if findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note }); err != nil || len(findings) > 0 {
 			t.Errorf("%v %v in\n%s", err, findings, text)
