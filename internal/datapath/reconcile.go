@@ -24,8 +24,9 @@ type Health struct {
 
 	NoRouteDrops uint64 // the counter no_route
 
-	hooks ifaceHooks
-	links pinnedLinks // nil if unknown, as after a repair
+	hooks  ifaceHooks
+	folder folder
+	links  pinnedLinks // nil if unknown, as after a repair
 }
 
 // Problems returns a line for each warning, and for each repair that failed.
@@ -56,7 +57,7 @@ func Reconcile(also ...string) (h *Health, err error) {
 			s, err := f.survey(v, also)
 			if errors.Join(err, v.close()) == nil && s.inSync() {
 				h = s.health()
-				h.links = s.links
+				h.folder, h.links = f, s.links
 				return nil
 			}
 		}
@@ -84,7 +85,7 @@ func (h *Health) Holds() bool {
 	if h.Hookless {
 		return true
 	}
-	if h.links != nil && h.links.attached() {
+	if h.links != nil && h.links.attached() && h.folder.Ready() {
 		return forwardingIsSet()
 	}
 	var lost []int

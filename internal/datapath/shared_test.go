@@ -4,10 +4,12 @@ import (
 	"errors"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/must"
@@ -16,8 +18,14 @@ import (
 // checkSharing checks that readers share a view after KeepOpen, and still see each change. It unloads the data path.
 func checkSharing(t *testing.T, f folder) {
 	t.Helper()
+	shares := func() bool { return must.Get(Open(false)).Close() == nil && SharedNamespace() == f.Namespace() }
+	stop := KeepOpen()
+	must.Eventually(t, "a shared view", shares)
+	if stop(); shares() {
+		t.Fatal("a view is shared after stop")
+	}
 	defer KeepOpen()()
-	must.Eventually(t, "a shared view", func() bool { return must.Get(Open(false)).Close() == nil && SharedNamespace() == f.Namespace() })
+	must.Eventually(t, "a shared view", shares)
 	reader, other := must.Get(Open(false)), must.Get(Open(false))
 	defer reader.Close()
 	if must.NoError(t, errors.Join(other.Close(), other.Close())); reader.view != other.view || reader.sharers.Load() != 1 {
@@ -58,11 +66,20 @@ func checkSharing(t *testing.T, f folder) {
 
 	h, err := Reconcile()
 	must.NoError(t, err)
+	if pinned, _ := filepath.Glob(f.Pin(pins.HookPrefix + "*")); h.links == nil || len(h.links) != len(pinned) || !h.links.attached() {
+		t.Errorf("Holds polls %v, and the links are %v", h.links, pinned)
+	}
+	must.NoError(t, os.Rename(f.Pin(pins.ReadyPin), f.Pin("away")))
+	if h.Holds() {
+		t.Error("a data path that is being unloaded holds")
+	}
+	must.NoError(t, os.Rename(f.Pin("away"), f.Pin(pins.ReadyPin)))
 	held := h.Holds()
 	if must.NoError(t, sysctl.Set(forwardingSettings[3], "0")); !held || h.Holds() {
 		t.Errorf("before and after a sysctl is cleared, Holds returns %t and %t", held, h.Holds())
 	}
 
+	must.Eventually(t, "a shared view", shares)
 	must.NoError(t, os.Remove(f.Pin(directorMapOrigins)))
 	if v := sharedView(); v != nil || SharedNamespace() != 0 {
 		t.Error("the view is still shared after a pin has changed")
