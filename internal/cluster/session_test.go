@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -99,14 +100,17 @@ func TestStatements(t *testing.T) {
 			t.Fatalf("Verify = %s, %q, %v", m.Name, data, err)
 		}
 		for what, bad := range map[string][]byte{
-			"another key":     rs2.Sign("b", nil),
-			"changed data":    append(rs2.Sign("a", nil), 'x'),
-			"another author":  append([]byte(rs1.Self().ID), statement[len(rs2.Self().ID):]...),
-			"another cluster": clustertest.New(t).Director().Sign("a", nil),
-			"nothing":         nil,
+			"another key":                  rs2.Sign("b", nil),
+			"changed data":                 append(rs2.Sign("a", nil), 'x'),
+			"another author":               append([]byte(rs1.Self().ID), statement[len(rs2.Self().ID):]...),
+			"another cluster":              clustertest.New(t).Director().Sign("a", nil),
+			"nothing":                      nil,
+			"data after a valid statement": append(slices.Clone(statement), 'x'),
 		} {
-			if _, _, err := rs1.Verify("a", bad); err == nil {
-				t.Errorf("Verify accepts %s", what)
+			for range 2 { // it remembers signatures
+				if _, _, err := rs1.Verify("a", bad); err == nil {
+					t.Errorf("Verify accepts %s", what)
+				}
 			}
 		}
 		c.Remove(rs2)

@@ -75,10 +75,22 @@ func newSite(method lvs.Forwarding, network string) *site {
 
 func (s *site) watch() *Watch {
 	return &Watch{
-		source: s, readHost: func() (Host, error) { return s.host, nil }, open: func(bool) (network, error) { return s, nil },
+		source: s, readHost: func() (Host, error) { return s.host, nil }, open: s.open,
 		rules: ruleCache{generation: func() firewall.Generation { return firewall.Generation{Empty: true} }},
 	}
 }
+
+func (s *site) open(arpOnly bool) (network, error) {
+	if arpOnly {
+		return arpSession{s}, nil
+	}
+	return s, nil
+}
+
+// An arpSession gets no answers to SYNs, like a probe.Session for ARP alone.
+type arpSession struct{ *site }
+
+func (arpSession) Knock(context.Context, []probe.SYN) map[probe.SYN]probe.Answer { return nil }
 
 // connect sends a client's SYN to the next server. A forged one never finishes, and is never repeated.
 func (s *site) connect(client netip.Addr, forged bool) {

@@ -78,4 +78,7 @@ func TestKeptSession(t *testing.T) {
 	if n := owners(&kept); n != 0 || kept.arp != session {
 		t.Errorf("a silent address has %d owners; the session is the same: %t", n, kept.arp == session)
 	}
+	if kept.close(); kept.arp.Close() == nil {
+		t.Error("the session is still open")
+	}
 }
