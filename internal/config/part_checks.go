@@ -27,7 +27,6 @@ func (b *Builder) ReadServer(s *syntax.Statement, port uint16) *Server {
 	b.real = &server.real
 	b.real.At, b.real.addr = s.At, netip.AddrPortFrom(netip.Addr{}, port)
 	b.enter(realBlock, s)
-	b.real = nil
 	return server
 }
 
@@ -48,7 +47,6 @@ func serverRows[B Building](rows []row, at func(B) *Server) (all []Row[B]) {
 			b := part.builder()
 			b.real = &at(part).real
 			r.read(b, s)
-			b.real = nil
 		}))
 	}
 	return all
