@@ -70,6 +70,16 @@ func TestWithFound(t *testing.T) {
 	}
 }
 
+func TestTemplateOnlyInNamedService(t *testing.T) {
+	const others = "virtual_server_group g { 192.0.2.101 80 }\nvirtual_server group g { lb_kind DR }\nvirtual_server fwmark 7 { lb_kind DR }\n"
+	for service, want := range map[string]string{"192.0.2.100 80": "[192.0.2.100]:tcp:80", "group g": "[g]", "fwmark 7": "FWM 7"} {
+		c, _ := configtest.Load(t, discoverFile("DR", "", "service "+service+"\nnetwork 198.51.100.0/24\nreal_server 80 { TCP_CHECK { } }")+others, parts.All()...)
+		if all := c.VirtualServers; len(all) != 1 || !strings.HasPrefix(all[0].Name, want) { // the others are empty, so they are dropped
+			t.Errorf("%s: got %+v, want only %s", service, all, want)
+		}
+	}
+}
+
 // A found server must be what the same block in the file would be, and the effective file must say so.
 func TestEffectiveFileLoadsAlike(t *testing.T) {
 	c, findings := configtest.Load(t, "$W=4\n"+discoverFile("DR", "", webBlock+

@@ -1,8 +1,10 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
@@ -21,6 +23,23 @@ func writeFile(t *testing.T, text string) string {
 	path := filepath.Join(t.TempDir(), "k.conf")
 	must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	return path
+}
+
+// TestFindings: Load passes on the findings of the syntax, and adds its own.
+func TestFindings(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"}":                "} closes no block",
+		"globel_defs { }":  "did you mean global_defs?",
+		"SSL { }\nSSL { }": ":2: SSL: it is also defined",
+		"bfd_instance " + strings.Repeat("b", maxBFDName+1) + " { min_rz 1 }":                                           "min_rz: unknown keyword",
+		"virtual_server 192.0.2.100 80 { real_server 192.0.2.11 80 { TCP_CHECK { bind_if a-name-that-is-too-long } } }": "expected the name of an interface",
+	} {
+		c, findings := loadText(t, text)
+		if got := strings.ReplaceAll(fmt.Sprint(findings), c.File, ""); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %q", text, got, want)
+		}
+	}
 }
 
 // TestManyErrorsStillLoad checks that a large site starts although each of its servers has a faulty line.

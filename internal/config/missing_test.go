@@ -27,7 +27,10 @@ garp_group { interface no13
 	garp_interval 1 }
 `
 	for more, severity := range map[string]syntax.Severity{"": syntax.Warning, "global_defs { dynamic_interfaces }": syntax.Note} {
-		_, findings := loadText(t, file+more)
+		c, findings := loadText(t, file+more)
+		if c.lacksInterface != (more == "") {
+			t.Errorf("with %q: lacksInterface is %v", more, c.lacksInterface)
+		}
 		var lines []int
 		for _, f := range findings {
 			if f.Severity == severity && strings.Contains(f.Reason, "has no interface") {
@@ -63,8 +66,8 @@ func TestMissingPeers(t *testing.T) {
 func TestStrictGARP(t *testing.T) {
 	t.Parallel()
 	for lines, want := range map[string]int{"strict_mode": 0, "lower_prio_no_advert": 5} {
-		if c, _ := loadText(t, instanceWith(lines)); c.VRRP.Instances[0].GARP.LowerRepeat != want {
-			t.Errorf("%s: %+v, want %d messages", lines, c.VRRP.Instances[0].GARP, want)
+		if c, _ := loadText(t, instanceWith(lines)); c.VRRP.Instances[0].GARP.LowerRepeat != want || !c.VRRP.Instances[0].LowerNoAdvert {
+			t.Errorf("%s: %+v, want %d messages and no advert", lines, c.VRRP.Instances[0], want)
 		}
 	}
 }

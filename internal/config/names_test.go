@@ -59,8 +59,8 @@ virtual_server group % {
 			t.Errorf("name %d is %q", i, name)
 		}
 	}
-	want := []string{siteInGBK, siteInGBK, "/" + siteInGBK, siteInGBK, "[" + siteInGBK + "]:tcp", "B"}
-	got := []string{v.Scripts[0].Script.Command[1], v.Instances[0].Auth.Password, v.Files[0].Path, c.Written("网站"), c.Written(server.Name), c.Written("B")}
+	want := []string{siteInGBK, siteInGBK, "/" + siteInGBK, siteInGBK, "[" + siteInGBK + "]:tcp", "B", siteInGBK}
+	got := []string{v.Scripts[0].Script.Command[1], v.Instances[0].Auth.Password, v.Files[0].Path, c.Written("网站"), c.Written(server.Name), c.Written("B"), v.Instances[0].WrittenName}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("bytes (-want +got):\n%s", diff)
 	}

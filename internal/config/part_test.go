@@ -43,7 +43,7 @@ func (b *toy) Read(s *syntax.Statement) {
 
 func (b *toy) Finish(stage config.Stage) {
 	for _, d := range b.server.Drafts() {
-		if check, ok := b.FinishCheck(d, config.NewServer(7*time.Second), netip.MustParseAddrPort("192.0.2.100:80")); ok && stage == config.AfterServers {
+		if check, ok := b.FinishCheck(d, config.NewServer(7*time.Second), netip.MustParseAddrPort("192.0.2.100:80")); ok && !d.HasVia && stage == config.AfterServers {
 			b.checks, b.pool = append(b.checks, check), b.DirectService(check.Addr)
 		}
 	}

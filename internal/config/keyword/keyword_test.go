@@ -23,10 +23,17 @@ func TestValues(t *testing.T) {
 		Duration("time", "", func(v *values) *time.Duration { return &v.Time }),
 		Of("size", "", "", (*Line).Size, func(v *values) *int64 { return &v.Size }),
 		Path("path", "", func(v *values) *string { return &v.Path }),
+		Of("keep", "", "", func(l *Line) (time.Duration, error) {
+			d, _, err := l.Retention("all is kept")
+			return d, err
+		}, func(v *values) *time.Duration { return &v.Time }),
 	}
 	for text, want := range map[string]string{
 		"time 1.5\nsize 2k\npath \"/my site/\"": "{1.5s 2048 /my site} []",
 		"time 10min\nsize 1GB":                  "{10m0s 1073741824 } []",
+		"keep 30d":                              "{720h0m0s 0 } []",
+		"keep 6m":                               "as in 30d; until then, all is kept]",
+		"keep 30min":                            `[f:1: keep: "30min" is less than an hour`,
 		"time -1":                               "expected a time",
 		"time 999999w":                          "expected a time",
 		"size 9999999T":                         "expected a size",

@@ -2,6 +2,7 @@ package syntax
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -58,6 +59,10 @@ func TestShownKeepsTheWorst(t *testing.T) {
 	want := []Finding{{Severity: Error, Reason: "last"}, {Severity: Note, Reason: "at least 11 more findings are not shown: fix the others first"}}
 	if diff := cmp.Diff(want, Shown(findings)[MaxShown-1:]); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+	findings = append(slices.Repeat([]Finding{{Severity: Warning, Advice: true}}, MaxShown), Finding{Severity: Warning})
+	if Shown(findings)[MaxShown-1].Advice {
+		t.Error("advice has displaced a warning")
 	}
 }
 

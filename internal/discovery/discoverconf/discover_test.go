@@ -25,6 +25,7 @@ func discoverFile(method, servers, block string) string {
 
 func TestRefuses(t *testing.T) {
 	const zooKeeper, port80 = "zookeeper {\nhosts 192.0.2.9\napplication shop\n}\n", "real_server 80 {\nTCP_CHECK {\n}\n}"
+	const instance = "vrrp_instance A {\ninterface eth0\nvirtual_router_id 1\nvirtual_ipaddress { 198.51.100.254 }\n}\n"
 	for _, row := range []struct{ method, block, server, want string }{
 		{"NAT", fileSource + tcpChecked, "198.51.100.1:81", ""},
 		{"DR", fileSource + tcpChecked, "198.51.100.1:80", ""},
@@ -33,9 +34,10 @@ func TestRefuses(t *testing.T) {
 		{"TUN", fileSource + tcpChecked, "198.51.100.1:81", "DR and TUN can't change port 80 to 81: use NAT, or write real_server 80 in the discover block"},
 		{"NAT", fileSource + tcpChecked, "203.0.113.1:80", "its address is in no network of the discover block"},
 		{"DR", fileSource + tcpChecked, "192.0.2.100:80", "it is a VIP: expected the server's own address"},
+		{"NAT", fileSource + tcpChecked, "198.51.100.254:80", "it is a VIP: expected the server's own address"},
 		{"DR", zooKeeper + tcpChecked, "192.0.2.100:80", "it is a VIP: a Dubbo provider with the VIP on lo registers that as its own address, so set DUBBO_IP_TO_REGISTRY there"},
 	} {
-		c, _ := configtest.Load(t, discoverFile(row.method, "", webBlock+row.block), Part)
+		c, _ := configtest.Load(t, instance+discoverFile(row.method, "", webBlock+row.block), Part)
 		if got := Of(c)[0].Refuses(netip.MustParseAddrPort(row.server)); got != row.want {
 			t.Errorf("%s with %s: got %q, want %q", row.server, row.method, got, row.want)
 		}
@@ -48,6 +50,14 @@ func TestKubernetesSkipsTheOtherFamily(t *testing.T) {
 		if got := Of(c)[0].Source.Kubernetes.OtherFamily; got != want {
 			t.Errorf("with %q: got %q, want %q", network, got, want)
 		}
+	}
+}
+
+func TestDNSSource(t *testing.T) {
+	c, _ := configtest.Load(t, discoverFile("NAT", "", webBlock+"dns web.example.com {\nserver 192.0.2.53\nserver 192.0.2.54 5353\n}\n"+tcpChecked), Part)
+	const want = "&{web.example.com. [A] [A] [192.0.2.53:53 192.0.2.54:5353] 30s}"
+	if got := fmt.Sprint(Of(c)[0].Source.DNS); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
@@ -85,6 +95,9 @@ func TestBadDiscover(t *testing.T) {
 		{"no network", "service 192.0.2.100 80\n" + checked, "discover: expected a network in it, such as 192.0.2.0/24: the block is ignored"},
 		{"bad network", webBlock + "network 10.0.0.1\n" + checked, `network: "10.0.0.1": expected a network, such as 192.0.2.0/24`},
 		{"unknown service", webBlock + "service 192.0.2.100 81\n" + checked, "service: 192.0.2.100 81: the file has no such virtual_server"},
+		{"a service without a port", webBlock + "service 192.0.2.100\n" + checked, "service: expected an address and a port, fwmark N, or group NAME"},
+		{"a name twice", webBlock + checked + "\n}\ndiscover web {", "discover: there is a block for web already: this one is ignored"},
+		{"a bad name", webBlock + checked + "\n}\ndiscover a/b {", "discover: expected one name of letters, digits, dots, dashes and underscores"},
 		{"no check", webBlock + "real_server {\nweight 1\n}", unchecked},
 		{"a check of another host", webBlock + "real_server {\nTCP_CHECK {\nconnect_ip 192.0.2.9\n}\n}", unchecked},
 		{"a role", webBlock + "real_server {\nMYSQL_CHECK {\nrole writer\n}\n}", "discover: a check with a role needs its database servers in the file: the block is ignored"},
@@ -117,7 +130,11 @@ func TestReadInPool(t *testing.T) {
 		for line := range strings.SplitSeq(strings.TrimSuffix(block, ";"), ";") {
 			s.Block = append(s.Block, syntax.Statement{Words: strings.Fields(line)})
 		}
-		if _, findings := ReadInPool("web", s, 0, []checker.Check{{}}); len(findings) != min(len(want), 1) || !strings.Contains(fmt.Sprint(findings), want) {
+		d, findings := ReadInPool("web", s, 0, []checker.Check{{}})
+		if why := d.Refuses(netip.MustParseAddrPort("198.51.100.1:0")); want == "" && !strings.HasPrefix(why, "it has no port") {
+			t.Errorf("%s: got %q for a server without a port", block, why)
+		}
+		if len(findings) != min(len(want), 1) || !strings.Contains(fmt.Sprint(findings), want) {
 			t.Errorf("%s: got %v, want %q", block, findings, want)
 		}
 	}

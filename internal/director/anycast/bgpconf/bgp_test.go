@@ -34,7 +34,7 @@ func serviceBy(head, method, server string) string {
 func TestBGPSettings(t *testing.T) {
 	t.Parallel()
 	c, reasons := loadBGP(t, "router_id 198.51.100.2\ncommunity 64512:7 no-export\nmed 0\nwithdraw_delay 500ms\n"+
-		"neighbor 2001:db8::1 {\nremote_as 4200000000\nport 1179\nsource_ip 2001:db8::2\npassword_file /p\nhold_time 3\nnext_hop 198.51.100.2\nbfd\n}",
+		"neighbor 2001:db8::1 {\nremote_as 4200000000\nport 1179\nsource_ip 2001:db8::2\npassword_file /p\nhold_time 3\nnext_hop 198.51.100.2 2001:db8::3\nbfd\n}",
 		serviceBy("192.0.2.1 80", "DR", "198.51.100.11"))
 	addr := netip.MustParseAddr
 	want := &BGP{
@@ -42,16 +42,23 @@ func TestBGPSettings(t *testing.T) {
 		VIPs: []AnnouncedVIP{{addr("192.0.2.1"), []string{"[192.0.2.1]:tcp:80"}}},
 		Neighbors: []BGPNeighbor{{Addr: netip.MustParseAddrPort("198.51.100.1:179"), AS: 64511, HoldTime: 9 * time.Second}, {
 			Addr: netip.MustParseAddrPort("[2001:db8::1]:1179"), AS: 4200000000, Source: addr("2001:db8::2"), PasswordFile: "/p",
-			HoldTime: 3 * time.Second, NextHop4: addr("198.51.100.2"), BFD: "bgp-2001:db8::1", wantsBFD: true,
+			HoldTime: 3 * time.Second, NextHop4: addr("198.51.100.2"), NextHop6: addr("2001:db8::3"), BFD: "bgp-2001:db8::1", wantsBFD: true,
 		}},
 	}
 	if diff := cmp.Diff(want, Of(c), cmpopts.IgnoreFields(BGP{}, "At", "listed"), cmpopts.EquateComparable(netip.Addr{}, BGPNeighbor{})); diff != "" || reasons != "" {
 		t.Errorf("findings %q; (-want +got):\n%s", reasons, diff)
 	}
 	configtest.Shows(t, c, "BGP block local AS 64512 router ID 198.51.100.2 vip 192.0.2.1 community value 64512:7 community value 65535:65281 MED 0 withdraw delay 0.5 s")
-	configtest.Shows(t, c, "remote AS 4200000000 port 1179 source 2001:db8::2 password file /p hold time 3 s IPv4 next hop 198.51.100.2 BFD bgp-2001:db8::1")
-	if len(c.BFD) != 1 || c.BFD[0].Name != "bgp-2001:db8::1" || c.BFD[0].TTL != 255 {
-		t.Errorf("BFD sessions %+v, want one with a hop limit that routers accept", c.BFD)
+	configtest.Shows(t, c, "remote AS 4200000000 port 1179 source 2001:db8::2 password file /p hold time 3 s IPv4 next hop 198.51.100.2 IPv6 next hop 2001:db8::3 BFD bgp-2001:db8::1")
+	if len(c.BFD) != 1 || c.BFD[0].Name != "bgp-2001:db8::1" || c.BFD[0].TTL != 255 || c.BFD[0].Multihop {
+		t.Errorf("BFD sessions %+v, want one of a single hop, with a hop limit that routers accept", c.BFD)
+	}
+}
+
+func TestNoNeighborWithoutLocalAS(t *testing.T) {
+	t.Parallel()
+	if c, _ := configtest.Load(t, "drover { bgp { neighbor 198.51.100.1 { remote_as 64511 } } }", Part); Of(c).Neighbors != nil {
+		t.Errorf("got the neighbors %v", Of(c).Neighbors)
 	}
 }
 
@@ -76,10 +83,12 @@ func TestBGPVIPs(t *testing.T) {
 		{"listed and held", "vip 192.0.2.1\nvip 192.0.2.2", second("DR") + instance, one, 2, "belongs to vrrp_instance VI"},
 		{"listed and not served", "vip 192.0.2.1\nvip 192.0.2.9", "", one, 1, "no virtual_server serves it"},
 		{"a bad list is not all", "vip 192.0.2.300", "", "", 1, "expected the address of one host"},
+		{"two VIPs in a line", "vip 192.0.2.1 192.0.2.2", "", "", 1, "expected ADDRESS [fwmark N]"},
 		{"firewall mark", "vip 192.0.2.7 fwmark 5", serviceBy("fwmark 5", "DR", "198.51.100.11"), "192.0.2.7=FWM 5 ", 2, ""},
 		{"family without a neighbor", "", serviceBy("2001:db8::80 80", "DR", "2001:db8::11"), one + "2001:db8::80=[2001:db8::80]:tcp:80 ", 2, "no neighbor gets 2001:db8::80"},
 		{"ip_vs", "", "drover {\ndata_path ip_vs\n}\n", "", 1, "BGP is off"},
 		{"graceful restart in a fleet", "graceful_restart 30", "", one, 1, "only for a single one"},
+		{"IPv4 next hop for IPv6", "neighbor 198.51.100.9 {\nremote_as 1\nnext_hop 198.51.100.2\n}", serviceBy("2001:db8::80 80", "DR", "2001:db8::11"), one + "2001:db8::80=[2001:db8::80]:tcp:80 ", 2, "no neighbor gets 2001:db8::80"},
 		{"neighbor without AS", "neighbor 198.51.100.9 {\n}", "", one, 1, "expected remote_as"},
 		{"neighbor twice", "neighbor 198.51.100.1 {\nremote_as 1\n}", "", one, 1, "already defined"},
 		{"hold time", "neighbor 198.51.100.9 {\nremote_as 1\nhold_time 2\n}", "", one, 1, "expected 3 to 65535 seconds"},

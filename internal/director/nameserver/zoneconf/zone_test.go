@@ -50,6 +50,19 @@ func TestZoneDefaults(t *testing.T) {
 	}
 }
 
+// TestSiteChecks: a check runs once for each address that it can reach, or once if it has an address of its own.
+func TestSiteChecks(t *testing.T) {
+	t.Parallel()
+	for lines, want := range map[string]string{
+		"bindto 2001:db8::1": "[2001:db8::100]:80", "connect_ip 192.0.2.9": "192.0.2.9:80", "connect_ip 2001:db8::9\nbindto 2001:db8::1": "[2001:db8::9]:80",
+	} {
+		c, reasons := configtest.Load(t, strings.Replace(zoneFile(""), "connect_port", lines+"\nconnect_port", 1), Part)
+		if checks := Of(c).Sites[0].Checks; reasons != nil || len(checks) != 1 || checks[0].Addr.String() != want {
+			t.Errorf("%q: got %v and %q, want one check of %s", lines, checks, reasons, want)
+		}
+	}
+}
+
 // TestZoneMistakes: each mistake has one finding, and leaves the good site and name alone.
 func TestZoneMistakes(t *testing.T) {
 	t.Parallel()

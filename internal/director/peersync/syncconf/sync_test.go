@@ -19,7 +19,7 @@ func TestConnectionSync(t *testing.T) {
 		want        *ConnectionSync
 		reason      string // of the finding
 	}{
-		{"multicast", "interface eth1\nkey_file /k", &ConnectionSync{Interface: "eth1", Group: connectionSyncGroup, Port: 8849, KeyFile: "/k"}, ""},
+		{"multicast", "interface eth1\ngroup 233.252.0.1\nkey_file /k", &ConnectionSync{Interface: "eth1", Group: netip.MustParseAddr("233.252.0.1"), Port: 8849, KeyFile: "/k"}, ""},
 		{"a link of its own", "interface eth1\nno_key", &ConnectionSync{Interface: "eth1", Group: connectionSyncGroup, Port: 8849, NoKey: true}, ""},
 		{"peers", "peer 192.0.2.2\npeer 192.0.2.3 9000\nport 9999\nkey_file /k", &ConnectionSync{
 			Group: connectionSyncGroup, Port: 9999, KeyFile: "/k", Peers: []netip.AddrPort{peer("192.0.2.2:9999"), peer("192.0.2.3:9000")},
@@ -30,6 +30,7 @@ func TestConnectionSync(t *testing.T) {
 		{"two families", "peer 192.0.2.2\npeer 2001:db8::2\nkey_file /k", &ConnectionSync{
 			Group: connectionSyncGroup, Port: 8849, KeyFile: "/k", Peers: []netip.AddrPort{peer("192.0.2.2:8849")},
 		}, "2001:db8::2: expected the same address family as the peers before it"},
+		{"three values", "interface eth1\nno_key\npeer 192.0.2.2 1 2", &ConnectionSync{Interface: "eth1", Group: connectionSyncGroup, Port: 8849, NoKey: true}, "expected ADDRESS [PORT]"},
 		{"no address", "interface eth1\nno_key\npeer director2", &ConnectionSync{Interface: "eth1", Group: connectionSyncGroup, Port: 8849, NoKey: true}, `"director2": expected the address of a director`},
 	} {
 		t.Run(row.name, func(t *testing.T) {
