@@ -48,6 +48,8 @@ func TestZoneDefaults(t *testing.T) {
 	if diff := cmp.Diff(names, z.Names); diff != "" {
 		t.Errorf("names (-want +got):\n%s", diff)
 	}
+	c, _ = configtest.Load(t, zoneFile("ttl 1min"), Part)
+	configtest.Shows(t, c, "TTL 60 s")
 }
 
 // TestSiteChecks: a check runs once for each address that it can reach, or once if it has an address of its own.
