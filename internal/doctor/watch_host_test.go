@@ -69,10 +69,8 @@ func TestKeptSession(t *testing.T) {
 		defer n.Close()
 		return len(n.Resolve(t.Context(), []probe.Query{q})[q])
 	}
-	first, session := owners(&kept), kept.arp
-	if other := owners(&late); first != 1 || other != 1 { // both sockets get this answer
-		t.Fatalf("the address has %d and %d owners", first, other)
-	}
+	must.Eventually(t, "two answers", func() bool { return owners(&kept) == 1 && owners(&late) == 1 }) // both sockets get the second
+	session := kept.arp
 	far(func() { must.NoError(t, netlink.LinkSetARPOff(links.Device(t, "b"))) })
 	q.Ours = true
 	if n := owners(&kept); n != 0 || kept.arp != session {
