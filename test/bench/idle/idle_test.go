@@ -40,7 +40,7 @@ func TestBench(t *testing.T) {
 	} {
 		measure(t, row.name, row.file, drover)
 		if row.peer {
-			measure(t, row.name, row.file, []string{"keepalived", "-nlGP"})
+			measure(t, row.name, row.file, []string{"keepalived", "-nlGP", "-r", filepath.Join(t.TempDir(), "vrrp.pid")})
 		}
 	}
 }
