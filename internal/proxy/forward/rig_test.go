@@ -138,8 +138,13 @@ func (r *rig) load() {
 			}
 		}}
 		if !r.sockets {
+			http2 := r.pool.Protocol == model.HTTP2
 			options.Dial = func(_ context.Context, to netip.AddrPort) (net.Conn, error) {
-				return r.listeners[to].(*memoryListener).dial("198.51.100.200:5000")
+				conn, err := r.listeners[to].(*memoryListener).dial("198.51.100.200:5000")
+				if err == nil && http2 {
+					conn = withSendBuffer(conn)
+				}
+				return conn, err
 			}
 		}
 		r.handler, r.front = New(options), r.listen()
