@@ -102,7 +102,7 @@ func sharedView() *view {
 	return nil
 }
 
-// unshare gives up the shared view if it matches. Its last reader closes the maps.
+// unshare releases the shared view if it matches. Its last reader closes the maps.
 func unshare(matches func(*view) bool) {
 	var old *view
 	shared.mu.Lock()

@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// limit tells the blocks that have a source what the rest of the file rules out.
+// limit records, in each block with a source, what the rest of the file rules out.
 func limit(c *config.Config) {
 	if !slices.ContainsFunc(Of(c), func(d *Discover) bool { return d.Source.Kind != "" }) {
 		return

@@ -84,7 +84,7 @@ func (b *builder) readBGPNeighbor(s *syntax.Statement) {
 	}
 }
 
-// linkBFD gives a neighbor the bfd_instance with its address, and adds one if the file has none.
+// linkBFD links a neighbor to the bfd_instance with its address, and adds one if the file has none.
 func (b *builder) linkBFD(n *BGPNeighbor) {
 	const interval = 100 * time.Millisecond
 	n.BFD = b.AddBFD(config.BFD{
