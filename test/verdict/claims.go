@@ -51,7 +51,7 @@ type facts = []Fact
 // symptoms are the codes that report what was seen, and claim no cause.
 var symptoms = []string{
 	"server_down", "service_down", "service_empty", "quorum_lost", "mass_failure", "check_fails", "handshakes_stuck",
-	"verdict_incomplete", "agent_silent",
+	"verdict_incomplete", "agent_silent", "director_silent",
 }
 
 // claims has the codes whose words name a cause. A problem with a list of causes needs no entry, and nor does a notice.

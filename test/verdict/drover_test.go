@@ -98,23 +98,27 @@ func (r *rig) startDirector(node string) error {
 	return errors.Join(fmt.Errorf("the director on %s does not answer: %s", node, log), err)
 }
 
-// awaitCheck waits until the client_check has passed once, if the site has one.
+// awaitCheck waits until the site's client_check, if it has one, has passed once. It never passes if the scheduler sends each
+// sender's requests back to it, so three rounds will do too.
 func (r *rig) awaitCheck() error {
 	if !r.Site.Checked {
 		return nil
 	}
 	var status struct {
-		Checks []map[string]any `json:"client_checks"`
+		Checks []struct {
+			Passed time.Time
+			Rounds int
+		} `json:"client_checks"`
 	}
 	for began := time.Now(); time.Since(began) < startLimit && r.pause(time.Second); {
 		if err := r.directors[lab.Director].Do(r.ctx, "GET", "/v1/status", nil, &status); err != nil {
 			return err
 		}
-		if len(status.Checks) > 0 && status.Checks[0]["passed"] != nil {
+		if len(status.Checks) > 0 && (!status.Checks[0].Passed.IsZero() || status.Checks[0].Rounds > 2) {
 			return nil
 		}
 	}
-	return fmt.Errorf("the client_check has not passed: %v", status.Checks)
+	return fmt.Errorf("the client_check has not run: %+v", status.Checks)
 }
 
 // reload loads the edited service on all directors.

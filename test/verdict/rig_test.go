@@ -34,7 +34,8 @@ type rig struct {
 	began     time.Time      // of the clients
 	tasks     sync.WaitGroup // end with ctx
 	visitors  sync.WaitGroup
-	idle      atomic.Int64 // a Change's Idle
+	idle      atomic.Int64  // a Change's Idle
+	changing  time.Duration // how long it took to make the changes
 
 	mu sync.Mutex // protects Requests and lag
 	Trial
@@ -81,6 +82,7 @@ func (r *rig) watch() (changed time.Duration, err error) {
 	if err := r.pollUntil(warmUp); err != nil {
 		return 0, err
 	}
+	first := time.Now()
 	for i, c := range r.Changes {
 		if err := r.apply(c); err != nil && i > 0 {
 			return 0, fmt.Errorf("%w: %w", errClash, err)
@@ -90,7 +92,7 @@ func (r *rig) watch() (changed time.Duration, err error) {
 	}
 	// New clients don't know the path's MTU.
 	err = r.shell(lab.Client, r.Site.ip()+" route flush cache")
-	changed = time.Since(r.began)
+	changed, r.changing = time.Since(r.began), time.Since(first)
 	return changed, cmp.Or(err, r.pollUntil(changed+window-100*time.Millisecond))
 }
 
@@ -151,7 +153,7 @@ func (r *rig) overload() error {
 
 // brokenBefore returns an error if a request failed that the change can't have hit.
 func (r *rig) brokenBefore() error {
-	if failed, all := r.count(-2*warmUp, -timeout-maxLag); failed > 0 {
+	if failed, all := r.count(-2*warmUp, -r.changing-timeout-maxLag); failed > 0 {
 		return fmt.Errorf("%d of %d requests failed before the change", failed, all)
 	}
 	return nil

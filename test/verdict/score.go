@@ -62,7 +62,7 @@ func (t Trial) Marks() map[Row]bool {
 	return marks
 }
 
-// isListed reports whether a change is of the kind that docs/guide/doctor.md says the verdict misses: it loses some of the
+// isListed reports whether a change is of the kind that docs/guide/doctor.md says the verdict may miss: it loses some of the
 // clients' connections before they reach the director.
 func (c Change) isListed() bool {
 	return c.Block == "snat" || c.Block == "mac" || c.Block == "conntrack" && slices.Contains(c.Machines, lab.Gate)
