@@ -83,7 +83,7 @@ func (s *senders) lineTo(key trust.Credentials, role trust.Role, at netip.AddrPo
 	}
 	if s.lines[at] == nil {
 		client := trust.NewClient(key, role, at, request.MaxSize)
-		client.Timeout = (&request.Request{Visit: checker.Visit{Timeout: checker.LongestVisitTimeout}}).Patience() // each request has its own
+		client.Timeout = (&request.Request{Visit: checker.Visit{Timeout: checker.LongestVisitTimeout}}).ResultTimeout() // each request has its own
 		client.KeepIdle(idleAtSender)
 		s.lines[at] = &line{client, queued(sendBy(client.Ask))}
 	}
@@ -132,7 +132,7 @@ func (c *checkPlan) admits(addresses []netip.Addr) bool {
 // sendBy returns a function that has another machine send a request. It trusts no part of the result.
 func sendBy(ask askFunc) sendFunc {
 	return func(ctx context.Context, q request.Request) (r request.Result) {
-		ctx, cancel := context.WithTimeout(ctx, q.Patience())
+		ctx, cancel := context.WithTimeout(ctx, q.ResultTimeout())
 		defer cancel()
 		switch err := ask(ctx, request.Path, q, &r); {
 		case errors.Is(err, trust.ErrAnswer):

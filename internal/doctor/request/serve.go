@@ -42,11 +42,11 @@ func Handler(admit func(netip.AddrPort) error, send func(context.Context, *Reque
 		case busy:
 			control.Answer(w, http.StatusOK, NotSent("it has too many requests under way"))
 		default:
-			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(q.Patience())) // fails only if the director has left
+			_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(q.ResultTimeout())) // fails only if the director has left
 			control.Answer(w, http.StatusOK, send(context.WithoutCancel(r.Context()), &q))
 		}
 	}
 }
 
-// Patience returns how long a director waits for the result.
-func (q *Request) Patience() time.Duration { return q.Limit() + q.Timeout + trust.Timeout }
+// ResultTimeout returns how long a director waits for the result.
+func (q *Request) ResultTimeout() time.Duration { return q.Limit() + q.Timeout + trust.Timeout }

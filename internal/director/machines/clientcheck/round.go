@@ -59,14 +59,14 @@ func (r *round) run(ctx context.Context) (untried []*Sender) {
 // unless no other way works and the failure was quick.
 func (r *round) tryRouters(ctx context.Context, untried []*Sender) {
 	if r.Trials != nil && len(untried) > 0 {
-		patience := r.delay / 2
+		wait := r.delay / 2
 		if !r.counted { // a router is the only hope
-			patience = longestRest
+			wait = longestRest
 		}
 		select {
 		case r.Trials <- struct{}{}:
 			defer func() { <-r.Trials }()
-		case <-time.After(patience):
+		case <-time.After(wait):
 			return
 		case <-ctx.Done():
 			return
