@@ -720,7 +720,8 @@ type directorSample struct {
 		Acking     uint8
 		Gap        uint8
 		Greeted    uint8
-		Pad        [2]uint8
+		Resent     uint8
+		Gaps       uint8
 		Waited     uint32
 	}
 }

@@ -46,7 +46,8 @@ func (n *eventDecoder) sample(row *directorSample) lvs.Sample {
 			Packets: int(s.Packets), SYNs: int(s.Syns), BareSYN: s.Syns > 0 && s.SynHeader < usualSYN,
 			ACK: s.Flags&ack != 0, FIN: s.Flags&fin != 0, RST: s.Flags&rst != 0,
 			Bytes: s.Bytes, Opening: strings.TrimRight(string(s.Opening[:]), "\x00"), Status: strings.TrimRight(string(s.Status[1:]), "\x00"),
-			Repeats: int(s.Repeats), RepeatSize: int(s.RepeatSize), Acked: s.Acked, Gap: s.Gap != 0, Greeted: s.Greeted != 0,
+			Repeats: int(s.Repeats), RepeatSize: int(s.RepeatSize), Resent: int(s.Resent),
+			Acked: s.Acked, Gap: s.Gap != 0, Gaps: int(s.Gaps), Greeted: s.Greeted != 0,
 			Waited: time.Duration(s.Waited) * time.Millisecond, LastAt: n.time(s.LastAt),
 		}
 		if s.Bytes > 0 {

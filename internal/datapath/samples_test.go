@@ -55,8 +55,8 @@ func TestSampleFollowsBothSides(t *testing.T) {
 		}
 		c.turn(75)
 		c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1 + uint32(len(get)), ack: uint32(len(answer))}.with(nop, nop, sack(2000, 2100)))
-		client = lvs.Side{Packets: 3, SYNs: 1, ACK: true, Bytes: 18, Opening: "GET ", Acked: 34, Gap: true, Waited: 75 * time.Millisecond}
-		server = lvs.Side{Packets: 6, SYNs: 1, ACK: true, Bytes: 1134, Opening: "HTTP", Status: "503", Repeats: 3, RepeatSize: 1100, Acked: 18, Greeted: true}
+		client = lvs.Side{Packets: 3, SYNs: 1, ACK: true, Bytes: 18, Opening: "GET ", Acked: 34, Gap: true, Gaps: 1, Waited: 75 * time.Millisecond}
+		server = lvs.Side{Packets: 6, SYNs: 1, ACK: true, Bytes: 1134, Opening: "HTTP", Status: "503", Repeats: 3, RepeatSize: 1100, Resent: 3, Acked: 18, Greeted: true}
 		s := c.wantsSides("data", client, server)
 		after := func(at time.Time) time.Duration { return at.Sub(s.Began).Round(25*time.Millisecond) / time.Millisecond }
 		got := []time.Duration{after(s.FromClient.SentAt), after(s.FromClient.AckedAt), after(s.FromClient.LastAt), after(s.FromServer.LastAt)}
@@ -84,8 +84,20 @@ func TestSampleOfFastOpenAndContinue(t *testing.T) {
 		c.fromServer(tcpSegment{flags: "A", ack: clientISN + 1, data: proceed})
 		c.fromClient(tcpSegment{flags: "A", seq: clientISN + 18}.with(nop, nop, stamps(clientClock, serverClock), nop, nop, sack(10, 20)))
 		c.fromServer(tcpSegment{flags: "A", seq: uint32(len(proceed)), ack: clientISN + 1, data: "HTTP/1.1 500 x"})
-		c.wantsSides("the second status", lvs.Side{Packets: 2, SYNs: 1, ACK: true, Bytes: 17, Opening: "POST", Gap: true},
+		c.wantsSides("the second status", lvs.Side{Packets: 2, SYNs: 1, ACK: true, Bytes: 17, Opening: "POST", Gap: true, Gaps: 1},
 			lvs.Side{Packets: 3, SYNs: 1, ACK: true, Bytes: 39, Opening: "HTTP", Status: "500"})
+	})
+}
+
+// TestSampleCountsEachGapOnce: a receiver repeats its ACK for each segment behind a gap.
+func TestSampleCountsEachGapOnce(t *testing.T) {
+	eachTalk(t, 0, func(_ *testing.T, c *talk) {
+		c.turn(1000)
+		c.shake()
+		for _, ack := range []uint32{0, 0, 0, 500, 500} {
+			c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1, ack: ack}.with(nop, nop, sack(2000, 2100)))
+		}
+		c.wantsSides("two gaps", lvs.Side{Packets: 6, SYNs: 1, ACK: true, Acked: 500, Gap: true, Gaps: 2, Greeted: true}, lvs.Side{Packets: 1, SYNs: 1})
 	})
 }
 

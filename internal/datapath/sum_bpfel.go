@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xca11169d
+	directorCRC = 0xb81c5534
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xde6c8f8f6c8f55c3
+	directorSum = 0x2b2e6622cbe101d
 )

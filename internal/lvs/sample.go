@@ -28,10 +28,12 @@ type Side struct {
 
 	// Repeats is how often it has sent the same segment again since its last new data. RepeatSize is that segment's size.
 	Repeats, RepeatSize int
+	Resent              int // all segments that it has sent again
 
 	Acked   uint32        // how many of the other end's bytes it has acknowledged; a FIN counts as one
 	AckedAt time.Time     // when that number last grew
 	Gap     bool          // its last ACK had SACK blocks, so it misses data that lies before other data
+	Gaps    int           // how many different gaps its ACKs have shown
 	Waited  time.Duration // from its last data to the first byte that it acknowledged
 	Greeted bool          // it had acknowledged data before it sent any
 

@@ -34,7 +34,8 @@ struct sender {
 	__u8 acking;     /* 1: first_ack is set */
 	__u8 gap;        /* 1: its last ACK had a SACK block beyond what it acknowledged */
 	__u8 greeted;    /* 1: it had acknowledged data before it sent any */
-	__u8 pad[2];
+	__u8 resent;     /* segments with data that it had sent before */
+	__u8 gaps;       /* how many different ones its ACKs have shown */
 	__u32 waited; /* ms from its last data to the first byte that it acknowledged */
 };
 
@@ -86,6 +87,7 @@ static __always_inline void note_data(struct sender *from, __u32 offset, __u32 s
 		from->repeats = 0;
 		return;
 	}
+	from->resent++;
 	from->repeats = offset == from->repeated ? from->repeats + 1 : 1;
 	from->repeated = offset;
 	from->repeat_size = size < 0xffff ? size : 0xffff;
@@ -142,9 +144,12 @@ __noinline int note_segment(struct context *ctx, const struct packet *p, struct 
 	}
 	if (flags & TCP_ACK && (from->acking || !(flags & TCP_RST))) {
 		__u32 ack = bpf_ntohl(tcp.ack_seq), options = p->transport + sizeof(tcp);
+		bool gap = shows_gap(ctx, options, data_at, ack) || shows_gap(ctx, options + STAMPS_ROOM, data_at, ack);
 
+		if (gap && (!from->gap || ack != from->first_ack + from->acked))
+			from->gaps++;
+		from->gap = gap;
 		note_ack(from, ack, now);
-		from->gap = shows_gap(ctx, options, data_at, ack) || shows_gap(ctx, options + STAMPS_ROOM, data_at, ack);
 	}
 	if (size <= 0 || flags & TCP_RST)
 		return 0;
