@@ -14,10 +14,15 @@ import (
 
 // serverValues adds the values that identify a real server, as the verdict writes them.
 func (f *Facts) serverValues(addr netip.Addr, values status.Values) {
-	values["address"], values["machine"], values["server"] = addr.String(), f.name(addr), addr.String()
-	if f.name(addr) != addr.String() {
-		values["server"] = f.name(addr) + " at " + addr.String()
+	values["address"], values["machine"], values["server"] = addr.String(), f.name(addr), f.serverName(addr)
+}
+
+// serverName returns a server's address, after its host name if that is known.
+func (f *Facts) serverName(addr netip.Addr) string {
+	if name := f.name(addr); name != addr.String() {
+		return name + " at " + addr.String()
 	}
+	return addr.String()
 }
 
 // aboutServer returns the problem for a cause that was found at a server.
@@ -33,7 +38,7 @@ func (f *Facts) aboutServer(code status.Code, s *server, values status.Values) s
 	case problem.ServerVIPNetmask:
 		values["source"] = f.sender(r.device, r.source, addr).String()
 		values["command"] = "ip address flush dev lo to " + values["vip"] + "/32 && " + s.realServerCommand()
-	case problem.ServerBehindRouter:
+	case problem.ServerBehindRouter, problem.DirectRouteLost:
 		values["gateway"], values["machine"] = r.gateway.String(), ""
 	case problem.PortNotTranslated:
 		written := f.writtenPort(s)

@@ -2,6 +2,8 @@ package doctor
 
 import (
 	"cmp"
+	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -26,6 +28,8 @@ type arrivals struct {
 	gapAt   time.Time
 	// servedAt is the last packet of a finished handshake, or of another protocol than TCP. The end of a flood is no finding.
 	servedAt time.Time
+	client   netip.Addr // of the last sampled connection that was served
+	volume   volume
 }
 
 // stopped reports whether steady traffic has paused for twice as long as it ever does. That stays a finding for as long as
@@ -52,6 +56,29 @@ func (a *arrivals) count(packets uint64, now time.Time) {
 	}
 }
 
+// countConnections notes the counter of a server's service. Silence is another finding, and the end of a flood is none, so
+// a new past begins after both.
+func (a *arrivals) countConnections(s *server, now time.Time) {
+	halfOpen, entries := 0, 0
+	for _, sibling := range *s.siblings {
+		halfOpen, entries = halfOpen+sibling.halfOpen(), entries+sibling.entries
+	}
+	if a.steady.IsZero() || now.Sub(a.last) >= leastSilence || 5*halfOpen > entries {
+		a.volume = volume{}
+		return
+	}
+	a.volume.count(s.service.Stats.Conns, now)
+}
+
+func lastServedClient(samples []sample) netip.Addr {
+	for _, v := range slices.Backward(samples) {
+		if v.outcome == served {
+			return v.Client.Addr()
+		}
+	}
+	return netip.Addr{}
+}
+
 // countArrivals returns the past of each service whose packets this director expects, updated from that of the last poll.
 func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals {
 	all := map[string]*arrivals{}
@@ -66,9 +93,11 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 				all[name].packets = s.service.Stats.InPkts
 			}
 			all[name].count(s.service.Stats.InPkts, f.At)
+			all[name].countConnections(s, f.At)
 		}
 		if a := all[name]; s.protocol == lvs.TCP {
 			a.servedAt = later(a.servedAt, later(s.history.servedAt, s.openedAt))
+			a.client = cmp.Or(lastServedClient(f.sampled[s]), a.client)
 		} else {
 			a.servedAt = a.last
 		}
@@ -84,7 +113,7 @@ func (f *Facts) onlyChecksSince(s *server, since time.Time) bool {
 	})
 }
 
-// checkArrivals finds the services whose traffic has stopped. With BGP, the routers may rightly prefer another director.
+// checkArrivals finds the services whose traffic has stopped or fallen. With BGP, the routers may rightly prefer another director.
 func checkArrivals(f *Facts) (problems []status.Problem) {
 	if f.bgp() != nil {
 		return nil
@@ -93,12 +122,24 @@ func checkArrivals(f *Facts) (problems []status.Problem) {
 		if !s.serving() {
 			continue
 		}
-		if a := f.arrivals[s.service.ServiceKey.String()]; a != nil && a.stopped(f.At) {
-			values := status.Values{"service": s.vip.String(), "vip": s.vip.Addr().String(), "lasted": a.last.Sub(a.steady).Round(time.Second).String()}
-			f.routerValues(s.vip.Addr(), values)
-			values["machine"], values["machine"+problem.InChinese] = values["router"], values["router"+problem.InChinese]
-			problems = append(problems, f.describe(problem.TrafficStopped, values))
+		a := f.arrivals[s.service.ServiceKey.String()]
+		if a == nil || !a.stopped(f.At) && a.volume.fellAt.IsZero() {
+			continue
 		}
+		values := status.Values{"service": s.vip.String(), "vip": s.vip.Addr().String()}
+		f.routerValues(s.vip.Addr(), values)
+		values["machine"], values["machine"+problem.InChinese] = values["router"], values["router"+problem.InChinese]
+		if !a.stopped(f.At) {
+			values["rate"], values["usual"] = fmt.Sprintf("%.1f", a.volume.rate), fmt.Sprintf("%.1f", a.volume.usual())
+			problems = append(problems, f.describe(problem.TrafficFell, values))
+			continue
+		}
+		values["lasted"], values["client"], values["client"+problem.InChinese] = a.last.Sub(a.steady).Round(time.Second).String(), "a client", "客户端"
+		if a.client.IsValid() {
+			values["client"], values["client"+problem.InChinese] = "a client such as "+a.client.String(), a.client.String()+" 等客户端"
+			values["machine"], values["machine"+problem.InChinese] = a.client.String(), ""
+		}
+		problems = append(problems, f.describe(problem.TrafficStopped, values))
 	}
 	return problems
 }

@@ -14,6 +14,7 @@ import (
 // A router is a simulated default gateway.
 type router struct {
 	off, stale, noHairpin bool
+	divertsTo             probe.MAC
 	echoes                int
 }
 
@@ -26,6 +27,9 @@ func withRouter(s *site) {
 func (r *router) echo(p probe.SYN) probe.Answer {
 	if r.echoes++; r.noHairpin || r.stale && p.To.Addr() == vip.Addr() {
 		return probe.Answer{Outcome: probe.Silent}
+	}
+	if r.divertsTo != (probe.MAC{}) && p.To.Addr() == vip.Addr() {
+		return probe.Answer{Outcome: probe.Diverted, From: r.divertsTo}
 	}
 	return probe.Answer{Outcome: probe.Accepted}
 }
@@ -43,6 +47,8 @@ func TestArrivals(t *testing.T) {
 	checked := func(s *site) {
 		s.SetMachines(&status.Snapshot{Peers: []status.Peer{{Address: sender}}, ClientChecks: make([]status.ClientCheck, 1)})
 	}
+	busy := func(s *site) { clients(s); clients(s); clients(s) }
+	sampled := func(s *site) { clients(s); sampling(3, always(isServed))(s) }
 	steady := step{idle, clients, 20, ""}
 	stale, noHairpin := func(s *site) { s.router.stale = true }, func(s *site) { s.router.noHairpin = true }
 	for name, steps := range map[string][]step{
@@ -67,6 +73,14 @@ func TestArrivals(t *testing.T) {
 		"it has the VIP too":        {steady, {func(s *site) { s.others = []probe.MAC{{2, 5: 254}} }, clients, 10, "warning vip_duplicate 192.0.2.254"}},
 		"the VIP is removed":        {steady, {dropVIP, clients, 10, "warning vip_not_held director1"}, {idle, idle, 4, "critical vip_not_held director1"}},
 		"it is off":                 {steady, {func(s *site) { s.router.off = true }, idle, 12, "critical gateway_silent 192.0.2.254"}},
+		"it sends them to a server": {
+			steady,
+			{func(s *site) { s.router.divertsTo = s.machines[1].mac }, idle, 12, "warning router_diverts 192.0.2.254"},
+			{stale, idle, 6, "critical" + withheld},
+		},
+		"it sends them elsewhere": {steady, {func(s *site) { s.router.divertsTo = probe.MAC{2, 5: 77} }, idle, 12, "critical" + withheld}},
+		"sampled clients stop":    {{idle, sampled, 20, ""}, {idle, idle, 20, "warning traffic_stopped 203.0.113.10"}},
+		"it falls":                {{idle, busy, 20, ""}, {idle, clients, 17, "warning traffic_fell 192.0.2.254"}, {idle, idle, 10, stopped}, {idle, clients, 3, ""}},
 		"a server answers ARP": {
 			steady,
 			{func(s *site) { s.machines[1].answersARP = true }, clients, 10, "warning server_answers_arp 192.0.2.12"},

@@ -26,8 +26,8 @@ type tally struct {
 	since    int // served connections since the last failure
 }
 
-// tallyOf sums up samples, oldest first. Beside served connections, those that wait may be long polls. Those of new clients
-// that are unfinished may be forged, and those that are closed may be scans.
+// tallyOf sums up samples, oldest first. Beside served connections, those that wait may be long polls, and those that are
+// denied may be dead links. Those of new clients that are unfinished may be forged, and those that are closed may be scans.
 func tallyOf(samples []sample) (t tally) {
 	lastServed := -1
 	for i, v := range samples {
@@ -39,7 +39,7 @@ func tallyOf(samples []sample) (t tally) {
 		switch {
 		case v.outcome == served && len(t.failures) > 0:
 			t.served, t.since = append(t.served, v), t.since+1
-		case !v.failed(), v.outcome == waiting && i < lastServed:
+		case !v.failed(), (v.outcome == waiting || v.outcome == denied) && i < lastServed:
 		case (v.outcome == unfinished || v.outcome == closedEmpty) && !v.regular && lastServed >= 0 && v.Began.Sub(samples[lastServed].Began) < 2*answerTime:
 		default:
 			if t.failures, t.since = append(t.failures, v), 0; v.regular {
@@ -56,6 +56,9 @@ func (t *tally) failing() bool {
 	failed, served := len(t.failures), len(t.served)
 	if failed < leastFailures || t.failures[failed-1].Began.Sub(t.failures[0].Began) < leastSpan || t.recovered() {
 		return false
+	}
+	if !slices.ContainsFunc(t.failures, func(v sample) bool { return v.outcome != denied || v.Client.Addr() != t.failures[0].Client.Addr() }) {
+		return false // one client asks for what it can't have
 	}
 	return served == 0 || t.regular >= leastFailures && 4*t.regular >= served || failed >= manyFailures && 3*failed >= served
 }
@@ -132,7 +135,7 @@ func (f *Facts) outcomesOf(servers []*server) (problems []status.Problem) {
 var outcomeCodes = map[outcome]status.Code{
 	unfinished: problem.ClientsStuck, stuck: problem.ClientsStuck, refused: problem.ClientsRefused, repliesLost: problem.RepliesLost,
 	tooLarge: problem.LargePacketsLost, closedEmpty: problem.ClientsClosed, stalled: problem.ClientsStalled, waiting: problem.ClientsStalled,
-	rejected: problem.ProxyProtocolRejected, serverError: problem.ServerErrors,
+	rejected: problem.ProxyProtocolRejected, serverError: problem.ServerErrors, denied: problem.ServerErrors, lossy: problem.PacketsLost,
 }
 
 // aboutOutcomes returns the problem for the commonest failure at one server, or at several alike.
@@ -146,11 +149,14 @@ func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
 	if last.outcome == closedEmpty && s.service.Flags&lvs.ProxyProtocol != 0 {
 		code = problem.ProxyProtocolRejected
 	}
-	if code == problem.RepliesLost {
+	switch {
+	case code == problem.RepliesLost:
 		values["machine"], values["machine"+problem.InChinese] = values["router"], values["router"+problem.InChinese]
+	case len(servers) > 1 && (code == problem.LargePacketsLost || code == problem.PacketsLost): // they share the director's links
+		delete(values, "machine")
 	}
 	anyoneCanCause := slices.Contains([]outcome{unfinished, stuck, repliesLost, closedEmpty, rejected}, last.outcome)
-	if t.regular < leastFailures && (len(failures) < manyFailures || anyoneCanCause) || last.outcome == waiting {
+	if t.regular < leastFailures && (len(failures) < manyFailures || anyoneCanCause) || last.outcome == waiting || last.outcome == denied {
 		values[problem.Tentative] = "true"
 	}
 	return f.describe(code, values)

@@ -40,6 +40,14 @@ func newClients(p pattern) pattern {
 	}
 }
 
+// twoClients returns a pattern whose connections come from two clients in turn.
+func twoClients(p pattern) pattern {
+	return func(n int) (exchange, byte) {
+		s, _ := p(n)
+		return s, byte(10 + n/6%2)
+	}
+}
+
 // sampling returns a second's traffic: perSecond sampled connections.
 func sampling(perSecond int, p pattern) func(*site) {
 	return func(s *site) {
@@ -69,7 +77,10 @@ func outline(t *testing.T, w *Watch) string {
 	return strings.TrimSpace(strings.Join(lines, "\n"))
 }
 
-const allThree = "192.0.2.13 192.0.2.13, 192.0.2.12, 192.0.2.11"
+const (
+	allThree  = "192.0.2.13 192.0.2.13, 192.0.2.12, 192.0.2.11"
+	sharedWay = "director1 192.0.2.13, 192.0.2.12, 192.0.2.11"
+)
 
 func TestSampledOutcomes(t *testing.T) {
 	proxied := func(s *site) { s.Services[0].Flags |= lvs.ProxyProtocol }
@@ -77,6 +88,7 @@ func TestSampledOutcomes(t *testing.T) {
 	status500, status400 := sides(request(0), answer("500")), sides(request(0), answer("400"))
 	isGreeted, ungreeted := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 80, Greeted: true}, unseen), leavesAfter(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true}, unseen))
 	late := edited(isServed, func(c *lvs.Side, _ time.Time) { c.Waited = answerTime })
+	status404, isMute := sides(request(0), answer("404")), sides(lvs.Side{SYNs: 1, ACK: true}, unseen)
 	oneClient := func(n int) (exchange, byte) { return []exchange{isServed, isStuck}[n%2], byte(10 + n%2) }
 	for _, row := range []struct {
 		name          string
@@ -97,7 +109,18 @@ func TestSampledOutcomes(t *testing.T) {
 		{"bad requests", always(isServed), always(status400), 6, idle, ""},
 		{"PROXY, 400", always(status400), always(status400), 6, proxied, "warning proxy_protocol_rejected " + allThree},
 		{"PROXY, closed", always(isClosed), always(isClosed), 6, proxied, "warning proxy_protocol_rejected " + allThree},
-		{"large packets", always(isServed), always(sides(request(0, repeats(3, 1448)), unseen)), 6, idle, "critical large_packets_lost " + allThree},
+		{"large packets", always(isServed), always(sides(request(0, repeats(3, 1448)), unseen)), 6, idle, "critical large_packets_lost " + sharedWay},
+		{"large packets at one server", always(isServed), every(3, sides(request(0, repeats(3, 1448)), unseen)), 6, idle, "critical large_packets_lost 192.0.2.12 192.0.2.12"},
+		{"losses", always(isServed), every(4, isLossy), 6, idle, "warning packets_lost " + sharedWay},
+		{"a few clients have losses", always(isServed), every(10, isLossy), 10, idle, ""},
+		{"resets after the handshake", always(isServed), always(isMute), 6, idle, "warning clients_stalled " + allThree},
+		{"spare connections", always(isServed), every(2, isMute), 6, idle, ""},
+		{"a pool's idle connections", always(sides(request(300, opening("*1\r\n")), unseen)), always(isMute), 6, idle, ""},
+		{"new clients say nothing", always(isServed), newClients(always(isMute)), 6, idle, ""},
+		{"one server has no files", twoClients(always(isServed)), twoClients(every(3, status404)), 6, idle, "warning server_errors 192.0.2.12 192.0.2.12"},
+		{"dead links", twoClients(always(isServed)), twoClients(every(2, status404)), 6, idle, ""},
+		{"one client guesses", always(isServed), always(status404), 6, idle, ""},
+		{"new clients guess", always(isServed), newClients(always(status404)), 6, idle, ""},
 		{"TLS from the start", always(isForged), always(sides(request(1, fin, opening("\x16\x03\x01")), unseen)), 6, idle, "warning clients_closed " + allThree},
 		{"lost replies", always(isServed), always(sides(lvs.Side{SYNs: 2}, accepted)), 6, withRouter, "critical replies_lost 192.0.2.254 192.0.2.13, 192.0.2.12, 192.0.2.11"},
 		{"one client", func(n int) (exchange, byte) { return isServed, byte(10 + n%2) }, oneClient, 6, idle, "warning client_fails 203.0.113.11 192.0.2.13, 192.0.2.12, 192.0.2.11"},

@@ -62,6 +62,8 @@ func (f *Facts) probedCause(s *server) status.Code {
 	switch {
 	case p.cutOff:
 		return problem.ServerVIPNetmask
+	case f.behindRouter(s) && s.everPassed && (s.down() || s.serving()): // only a server on one of our links gets probes
+		return problem.DirectRouteLost
 	case s.down() && f.behindRouter(s): // it would fail its clients even if its checks passed
 		return problem.ServerBehindRouter
 	case !s.serving(), s.passed(), f.acquitted(s):
@@ -100,7 +102,7 @@ func (f *Facts) outage(s *server) status.Code {
 		}
 	}
 	switch {
-	case s.probed.direct == probe.Refused && s.service.Mark != 0 && !s.requested: // a mark may include ports that are not in use
+	case s.probed.direct == probe.Refused && s.service.Mark != 0 && s.entries == 0: // a mark may include ports that are not in use
 	case s.probed.direct == probe.Refused && (!f.watched || s.dest.Stats.Conns > 0):
 		return problem.ServerRefuses
 	case s.probed.direct != probe.Refused && f.hung(s), s.probed.absent && !f.watched:

@@ -88,25 +88,29 @@ func (f *Facts) strayVIP(vip netip.Addr) (device, command string) {
 // rival returns the code for another machine that answers ARP or NDP for a VIP, or "".
 func (f *Facts) rival(vip netip.Addr, mac probe.MAC, values status.Values) status.Code {
 	state := f.vips[vip]
-	for _, s := range f.servers {
-		if s.vip.Addr() == vip && !s.forwarding.Translates() && f.macs[s.to.Addr()] == mac && f.Host.Holds(vip) {
-			if state.instance != nil && f.filtersVRRP(vip, values) { // the other director is a real server too
-				break
-			}
-			f.serverValues(s.to.Addr(), values)
-			values["command"] = s.realServerCommand()
-			return problem.ServerAnswersARP
-		}
-	}
-	switch {
+	switch s := f.serverWith(vip, mac); {
 	case !f.Host.Holds(vip):
 		return ""
-	case state.instance != nil && f.filtersVRRP(vip, values):
+	case state.instance != nil && f.filtersVRRP(vip, values): // the other director may be a real server too
 		return problem.VRRPFiltered
+	case s != nil:
+		f.serverValues(s.to.Addr(), values)
+		values["command"] = s.realServerCommand()
+		return problem.ServerAnswersARP
 	case state.router != nil && len(state.router.Alarms) > 0: // VRRP knows, and can say more
 		return ""
 	}
 	return problem.VIPDuplicate
+}
+
+// serverWith returns the server that has a MAC, and that has a VIP for DR or TUN; or nil.
+func (f *Facts) serverWith(vip netip.Addr, mac probe.MAC) *server {
+	for _, s := range f.servers {
+		if own, known := f.macs[s.to.Addr()]; known && own == mac && s.vip.Addr() == vip && !s.forwarding.Translates() {
+			return s
+		}
+	}
+	return nil
 }
 
 // filtersVRRP reports whether the host's firewall drops the adverts for a VIP's instance, and then adds the rule to values.

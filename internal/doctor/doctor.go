@@ -47,7 +47,9 @@ func explainedBy(problems []status.Problem) func(symptom status.Problem) bool {
 func keepsClientsOut(p *status.Problem) bool {
 	k, _ := problem.Lookup(p.Code)
 	return k.Level == status.Critical ||
-		slices.Contains([]status.Code{problem.HandshakesStuck, problem.ServerVIPNetmask, problem.NATClientOnServerNetwork, problem.TunnelICMPFiltered}, p.Code)
+		slices.Contains([]status.Code{
+			problem.HandshakesStuck, problem.ServerVIPNetmask, problem.NATClientOnServerNetwork, problem.TunnelICMPFiltered, problem.RouterDiverts,
+		}, p.Code)
 }
 
 // Options are the settings of an examination.

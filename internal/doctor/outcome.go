@@ -26,18 +26,39 @@ const (
 	waiting     // the client still waits for the first byte, as with a long poll
 	rejected    // the server answered with HTTP's 400 or a TLS alert
 	serverError // the server answered with one of HTTP's 5xx
+	denied      // the server answered with one of HTTP's other 4xx, and asked for no login
+	lossy       // it gets through, but lost packets have made it slow
 )
 
 const (
 	answerTime = 4 * time.Second // after which a client that has got nothing counts as waiting
-	patience   = time.Second / 2 // a client that leaves sooner has not given up on an answer
+	leastWait  = time.Second / 2 // a client that leaves sooner has not given up on an answer
 	lostAfter  = 3               // repeats of one segment, which take over a second
+	slowAfter  = 2 * time.Second // from which a connection with losses counts as slow
 	longUpload = 100             // packets, which only a server that acknowledges them gets
 	fullSized  = 1000            // bytes of data from which a segment may exceed a link's MTU
 )
 
 // outcomeOf returns what a sample shows at a time.
 func outcomeOf(s *lvs.Sample, now time.Time) outcome {
+	o := progressOf(s, now)
+	if (o == served || o == waiting) && slowedByLoss(s) {
+		return lossy
+	}
+	return o
+}
+
+// slowedByLoss reports whether a connection has lost three segments, and a tenth of all, and was still at work seconds after
+// its start. A sender's repeats and the receiver's gaps show the same losses.
+func slowedByLoss(s *lvs.Sample) bool {
+	client, server := &s.FromClient, &s.FromServer
+	lost := max(client.Resent, server.Gaps) + max(server.Resent, client.Gaps)
+	last := later(later(client.SentAt, client.AckedAt), server.SentAt)
+	return lost >= lostAfter && 10*lost >= max(client.Packets, server.Packets) && last.Sub(s.Began) >= slowAfter
+}
+
+// progressOf returns how far a connection has got, however slowly.
+func progressOf(s *lvs.Sample, now time.Time) outcome {
 	client, server := &s.FromClient, &s.FromServer
 	proxied := client.SYNs == 0 // the SYN proxy has answered the client
 	switch {
@@ -57,7 +78,7 @@ func outcomeOf(s *lvs.Sample, now time.Time) outcome {
 		return served
 	case (server.FIN || server.RST) && !client.FIN, direct && client.Acked == 1 && (left || now.Sub(asked) >= answerTime):
 		return closedEmpty
-	case left && client.LastAt.Sub(asked) >= patience:
+	case left && client.LastAt.Sub(asked) >= leastWait:
 		return stalled
 	case now.Sub(asked) < answerTime, client.RST, server.FIN, server.RST:
 	case !client.FIN, !direct && client.Bytes > 0: // a client may close its half, and wait
@@ -105,6 +126,8 @@ func answerOutcome(server *lvs.Side) outcome {
 		return serverError
 	case http && server.Status == "400", strings.HasPrefix(server.Opening, tlsAlert):
 		return rejected
+	case http && strings.HasPrefix(server.Status, "4") && server.Status != "401" && server.Status != "407":
+		return denied
 	}
 	return served
 }

@@ -62,6 +62,15 @@ func leavesAfter(d time.Duration, s exchange) exchange {
 	return edited(s, func(c *lvs.Side, began time.Time) { c.LastAt = began.Add(d) })
 }
 
+// lasts returns an exchange whose client gets its last data after a time.
+func lasts(d time.Duration, s exchange) exchange {
+	return edited(s, func(c *lvs.Side, began time.Time) { c.AckedAt = began.Add(d) })
+}
+
+func losses(resent, gaps, packets int) func(*lvs.Side) {
+	return func(s *lvs.Side) { s.Resent, s.Gaps, s.Packets = resent, gaps, packets }
+}
+
 var (
 	unseen   lvs.Side
 	accepted = lvs.Side{SYNs: 1, ACK: true}
@@ -73,7 +82,8 @@ var (
 	isRefused  = sides(lvs.Side{SYNs: 1}, lvs.Side{RST: true})
 	isClosed   = sides(request(1, fin), unseen)
 	isWaiting  = sides(request(0), unseen)
-	givesUp    = leavesAfter(patience, sides(request(0, fin), unseen))
+	isLossy    = lasts(slowAfter, sides(request(9000, losses(0, 3, 30)), unseen))
+	givesUp    = leavesAfter(leastWait, sides(request(0, fin), unseen))
 )
 
 func sampleOf(s exchange, client netip.Addr, began time.Time) lvs.Sample {
@@ -117,6 +127,15 @@ func TestOutcomeOf(t *testing.T) {
 		{"gives up", givesUp, young, stalled},
 		{"gives up with a reset", leavesAfter(young, sides(request(0, rst), accepted)), young, stalled},
 		{"waits a little", isWaiting, old - 1, undecided},
+		{"a slow download with gaps", isLossy, old, lossy},
+		{"a slow upload with repeats", lasts(slowAfter, sides(request(0, losses(3, 0, 9)), accepted)), old, lossy},
+		{"losses both ways", lasts(slowAfter, sides(request(9, losses(2, 0, 9)), answer("200", losses(1, 0, 9)))), old, lossy},
+		{"both sides show the same losses", lasts(slowAfter, sides(request(9, losses(1, 1, 9)), answer("200", losses(1, 1, 9)))), old, served},
+		{"a few losses among many packets", lasts(slowAfter, sides(request(9000, losses(0, 3, 31)), unseen)), old, served},
+		{"losses that cost no time", lasts(slowAfter-1, sides(request(9000, losses(0, 3, 30)), unseen)), old, served},
+		{"not found", sides(request(0), answer("404")), young, denied},
+		{"a login is asked for", sides(request(0), answer("401")), young, served},
+		{"a proxy's login is asked for", sides(request(0), answer("407")), young, served},
 		{"waits", isWaiting, old, waiting},
 		{"repeats its request twice", sides(request(0, repeats(2, 80)), unseen), young, undecided},
 		{"repeats its request", sides(request(0, repeats(3, 999)), unseen), young, stalled},
@@ -130,7 +149,6 @@ func TestOutcomeOf(t *testing.T) {
 		{"leaves with only the end", sides(request(0, gap, fin), unseen), young, tooLarge},
 		{"resets with only the end", sides(request(0, gap, rst), unseen), young, tooLarge},
 		{"status 503", sides(request(0), answer("503")), young, serverError},
-		{"status 404", sides(request(0), answer("404")), young, served},
 		{"status 400", sides(request(0), answer("400")), young, rejected},
 		{"TLS alert", sides(request(0), answer("", opening("\x15\x03\x01"))), young, rejected},
 		{"another protocol", sides(request(0), answer("500", opening("220 "))), young, served},

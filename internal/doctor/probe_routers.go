@@ -24,6 +24,7 @@ type delivery struct {
 	failing    time.Time // the first of the failures
 	failures   int       // consecutive
 	silent     bool      // it answers no ARP or NDP
+	divertsTo  probe.MAC // the machine that has answered the last echo request for the VIP; zero if none has
 	everPassed bool
 	acquitted  bool // packets have come while the probes failed, so it treats those differently
 	stopped    bool // a service's traffic has stopped
@@ -113,6 +114,9 @@ func (f *Facts) probeRouters(ctx context.Context, n network, vips []netip.Addr) 
 		case !sent, ctx.Err() != nil:
 		case len(macs) == 0:
 			d.fail(f.At, true)
+		case got[echo(q, q.Sender, vip)].Outcome == probe.Diverted:
+			d.fail(f.At, false)
+			d.divertsTo = got[echo(q, q.Sender, vip)].From
 		case got[echo(q, q.Sender, vip)].Outcome == probe.Accepted:
 			d.failures, d.everPassed, d.acquitted = 0, true, false
 		case d.everPassed, got[echo(q, vip, q.Sender)].Outcome == probe.Accepted:
@@ -127,7 +131,7 @@ func (d *delivery) fail(now time.Time, silent bool) {
 	if d.failures++; d.failures == 1 {
 		d.failing = now
 	}
-	d.silent = silent
+	d.silent, d.divertsTo = silent, probe.MAC{}
 }
 
 // checkRouters finds the VIPs that get no packets while their router fails its probes.
@@ -145,6 +149,8 @@ func checkRouters(f *Facts) (problems []status.Problem) {
 		code := problem.RouterWithholds
 		if d.silent {
 			code = problem.GatewaySilent
+		} else if s := f.serverWith(vip, d.divertsTo); s != nil { // it serves the clients alone
+			code, values["server"], values["mac"] = problem.RouterDiverts, f.serverName(s.to.Addr()), d.divertsTo.String()
 		}
 		problems = append(problems, f.describe(code, values))
 	}

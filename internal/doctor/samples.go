@@ -31,6 +31,7 @@ type clientHistory struct{ connected, served time.Time }
 type traits struct {
 	greets bool // its server speaks first
 	polls  bool // its answers can take long
+	web    bool // its clients begin with HTTP or TLS
 }
 
 // greetingPorts are those of FTP, SSH, SMTP, POP3, IMAP, submission and MySQL, whose servers speak first.
@@ -42,7 +43,7 @@ func traitsOf(samples []lvs.Sample, now time.Time) map[netip.AddrPort]traits {
 	for i := range samples {
 		if c := &samples[i]; outcomeOf(c, now) == served {
 			h := all[c.Virtual]
-			all[c.Virtual] = traits{greets: h.greets || c.FromClient.Greeted, polls: h.polls || answeredLate(c)}
+			all[c.Virtual] = traits{greets: h.greets || c.FromClient.Greeted, polls: h.polls || answeredLate(c), web: h.web || needsAnswer(&c.FromClient)}
 		}
 	}
 	return all
@@ -77,7 +78,7 @@ func (f *Facts) readSamples() error {
 			known.connected, s.openedAt = c.Began, later(s.openedAt, c.Began)
 			f.open[[2]netip.AddrPort{c.Client, c.Virtual}] = !c.FromClient.FIN && !c.FromClient.RST && !c.FromServer.FIN && !c.FromServer.RST
 		}
-		if v.outcome == served {
+		if v.outcome == served || v.outcome == lossy {
 			known.served = c.Began
 		}
 		if f.known[who] = known; now.Sub(c.Began) < recently && c.Began.After(s.joined) {
@@ -102,10 +103,12 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 		counts = v.regular || onePort && !client.BareSYN && (v.outcome != unfinished || v.FromServer.SYNs == 0)
 	case closedEmpty, stalled, waiting:
 		if counts = v.regular || needsAnswer(client); client.Bytes == 0 {
-			counts = h.greets || slices.Contains(greetingPorts, v.Virtual.Port())
+			counts = h.greets || slices.Contains(greetingPorts, v.Virtual.Port()) || h.web && v.regular && v.outcome == waiting
 		}
 		counts = counts && (v.outcome != waiting || !h.polls)
-	case undecided, served, tooLarge, serverError:
+	case denied: // a scanner asks for pages that don't exist
+		counts = v.regular
+	case undecided, served, tooLarge, serverError, lossy:
 	}
 	if !counts {
 		v.outcome = undecided

@@ -100,6 +100,7 @@ func (arpSession) Knock(context.Context, []probe.SYN) map[probe.SYN]probe.Answer
 func (s *site) connect(client netip.Addr, forged bool) {
 	s.turn++
 	s.Services[0].Stats.InPkts++
+	s.Services[0].Stats.Conns++
 	m, d := s.machines[s.turn%3], &s.Services[0].Destinations[s.turn%3]
 	c := &connection{last: time.Now(), Connection: lvs.Connection{
 		Protocol: lvs.TCP, Client: netip.AddrPortFrom(client, uint16(s.turn)), Virtual: vip, Destination: d.Addr, Forwarding: d.Forwarding, State: lvs.StateSynRecv,

@@ -45,7 +45,7 @@ type history struct {
 type traffic struct {
 	local, near, far clients
 	clientAt         time.Time  // the last packet of a connection that is not client_check's
-	requested        bool       // it has a connection, in any state
+	entries          int        // its connections, in any state
 	persistent       netip.Addr // the client of one of its persistence templates
 }
 
@@ -134,7 +134,7 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		if s == nil || c.Template || f.Senders[c.Client.Addr()] {
 			return left > 0
 		}
-		s.requested = true
+		s.entries++
 		group, client := &s.far, c.Client.Addr()
 		if f.Host.Holds(client) {
 			group = &s.local

@@ -127,15 +127,20 @@ func TestWatchNamesTheCause(t *testing.T) {
 		{"silent tunnel", tun, lacksVIP, clients, "tunnel_silent 198.51.100.12"},
 		{"VIP removed", dr, dropVIP, idle, "vip_not_held"},
 		{"second owner", dr, func(s *site) { s.others = []probe.MAC{{2, 5: 99}} }, idle, "vip_duplicate"},
-		{"behind a router", dr, func(s *site) {
+		{"the direct route is lost", dr, func(s *site) {
 			s.machines[1].off, s.host.routes[s.machines[1].addr] = true, route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
-		}, clients, "server_behind_router 192.0.2.12"},
-		{"down and behind a router", dr, func(s *site) {
+		}, clients, "direct_route_lost 192.0.2.12"},
+		{"down and without a direct route", dr, func(s *site) {
 			down := status.ServerStatus{Address: s.Services[0].Destinations[1].Addr, Forwarding: "Route"}
 			s.Pools = []status.VirtualStatus{{Service: []string{"tcp/" + vip.String()}, Servers: []status.ServerStatus{down}}}
 			s.Services[0].Destinations[1].Weight = 0
 			s.host.routes[s.machines[1].addr] = route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
-		}, idle, "server_behind_router 192.0.2.12"},
+		}, idle, "direct_route_lost 192.0.2.12"},
+		{"a new server behind a router", dr, func(s *site) {
+			far := netip.MustParseAddr("198.51.100.12")
+			s.Services[0].Destinations[1].Addr = netip.AddrPortFrom(far, vip.Port())
+			s.host.routes[far] = route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
+		}, idle, "server_behind_router 198.51.100.12"},
 		{"new DNS service", dr, func(s *site) {
 			s.Services[0].Protocol, s.Services[0].Addr = lvs.UDP, netip.AddrPortFrom(vip.Addr(), 53)
 			lacksVIP(s)

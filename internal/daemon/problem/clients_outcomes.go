@@ -6,7 +6,9 @@ import "github.com/drover-lvs/drover/internal/daemon/status"
 const (
 	GatewaySilent         status.Code = "gateway_silent"
 	RouterWithholds       status.Code = "router_withholds"
+	RouterDiverts         status.Code = "router_diverts"
 	TrafficStopped        status.Code = "traffic_stopped"
+	TrafficFell           status.Code = "traffic_fell"
 	AccessDenies          status.Code = "access_denies"
 	LimitDenies           status.Code = "limit_denies"
 	DirectorDrops         status.Code = "director_drops"
@@ -20,6 +22,7 @@ const (
 	ClientsStuck          status.Code = "clients_stuck"
 	RepliesLost           status.Code = "replies_lost"
 	LargePacketsLost      status.Code = "large_packets_lost"
+	PacketsLost           status.Code = "packets_lost"
 	ProxyProtocolRejected status.Code = "proxy_protocol_rejected"
 	ClientsClosed         status.Code = "clients_closed"
 	ClientsStalled        status.Code = "clients_stalled"
@@ -65,8 +68,8 @@ var _ = extend(QuorumLost, []Kind{{
 	Text{"$service 的响应到不了客户端", "调度器到客户端的路由有误，或者响应被路由器 $router 或客户端丢弃", `请在 $machine 上运行 "tcpdump -n -i any host $client and port $vport"，看响应是否到达并发出`},
 }, {
 	LargePacketsLost, status.Critical, AnyDirector,
-	Text{"Full-sized packets of $service get lost at $server", "a link has a smaller MTU than its neighbours, or a filter drops large packets or the ICMP errors about them", `run "tracepath $client" on $director, and compare its MTUs with those of $machine, the switches and the router $router`},
-	Text{"$service 在 $server 上的大报文丢失", "某段链路的 MTU 小于对端，或者过滤规则丢弃了大报文或相应的 ICMP 差错", `请在 $director 上运行 "tracepath $client"，并与 $machine、交换机和路由器 $router 的 MTU 比较`},
+	Text{"Full-sized packets of $service get lost at $server", "a link has a smaller MTU than its neighbours, or a filter drops large packets or the ICMP errors about them", `run "tracepath $client" on $machine, and compare the MTUs of the director, the servers, their switch ports and the router $router`},
+	Text{"$service 在 $server 上的大报文丢失", "某段链路的 MTU 小于对端，或者过滤规则丢弃了大报文或相应的 ICMP 差错", `请在 $machine 上运行 "tracepath $client"，并比较调度器、服务器、它们的交换机端口和路由器 $router 的 MTU`},
 }, {
 	ProxyProtocolRejected, status.Critical, AnyDirector,
 	Text{"Requests to $service are rejected by $server", "the program may not expect the PROXY protocol, which the service sends, or it fails for another reason", `run "curl --haproxy-protocol $url" on $director, and read the program's log on $machine`},
@@ -85,8 +88,16 @@ var _ = extend(QuorumLost, []Kind{{
 	Text{"$server 不响应 $service 的 UDP 客户端", "它的程序已停止或不予响应，或者报文被它的防火墙丢弃，或者响应没有经过调度器", `请在 $machine 上运行 "tcpdump -n udp port $port"`},
 }, {
 	ServerErrors, status.Critical, AnyDirector,
-	Text{"Clients of $service get HTTP errors from $server", "the program fails, or so does something that it needs", "read the program's log on $machine"},
-	Text{"$service 的客户端从 $server 收到 HTTP 错误", "它的程序出错，或者程序依赖的服务出错", "请查看 $machine 上的程序日志"},
+	Text{"Clients of $service get HTTP errors from $server", "the program fails, or something that it needs is broken or missing", "read the program's log on $machine"},
+	Text{"$service 的客户端从 $server 收到 HTTP 错误", "它的程序出错，或者程序依赖的服务、文件出错或缺失", "请查看 $machine 上的程序日志"},
+}, {
+	PacketsLost, status.Warning, AnyDirector,
+	Text{"Clients of $service lose many packets at $server", "a link is full or faulty, or a shaper or filter drops some: on a server, the director, the router $router or beyond", `run "tc -s qdisc" and "ip -s link" on $machine to find drops, and then on the next machines on the way`},
+	Text{"$service 的客户端在 $server 上大量丢包", "服务器、调度器、路由器 $router 或更远处的某段链路拥塞或有故障，或者部分报文被限速或过滤规则丢弃", `请先在 $machine 上、再在沿途其他机器上运行 "tc -s qdisc" 和 "ip -s link"，查看丢包计数`},
+}, {
+	RouterDiverts, status.Warning, AnyDirector,
+	Text{"The router $router sends the packets for $vip to $server, past the director", "it has a stale or fixed ARP or NDP entry, or a wrong route", `run "ip neighbour show $vip" and "ip route get $vip" on $router`},
+	Text{"路由器 $router 绕过调度器，把发往 $vip 的报文送到了 $server", "它的 ARP 或 NDP 表项已过时或被写死，或者路由有误", `请在 $router 上运行 "ip neighbour show $vip" 和 "ip route get $vip"`},
 }, {
 	ConnectionsExpire, status.Warning, AnyDirector,
 	Text{"The director forgets open connections of $service, so they break", "they are idle for longer than the TCP timeout, or their server was removed", `run "ipvsadm -L --timeout" on $director, and compare that with the clients' pauses`},
@@ -105,8 +116,12 @@ var _ = extend(QuorumLost, []Kind{{
 	Text{"客户端 $client 无法使用 $service，其他客户端正常", "它自己的网络或请求有问题，或者服务器或路由器 $router 过滤了它的地址", `请在 $client 上运行 "traceroute $vip"`},
 }, {
 	TrafficStopped, status.Warning, AnyDirector,
-	Text{"The traffic of $service has stopped", "the router $router or a network before it drops the packets, or the clients have stopped or gone elsewhere", `run "traceroute $vip" on every kind of client, or ignore this if the stop is intended`},
-	Text{"$service 的流量中断了", "报文被路由器 $router 或它之前的网络丢弃，或者客户端已停止访问或转往别处", `请在各类客户端上运行 "traceroute $vip"；如果中断是预期的，可以忽略`},
+	Text{"The traffic of $service has stopped", "the router $router or a network before it drops the packets, or the clients have stopped or gone elsewhere", `run "traceroute $vip" on $client, or ignore this if the stop is intended`},
+	Text{"$service 的流量中断了", "报文被路由器 $router 或它之前的网络丢弃，或者客户端已停止访问或转往别处", `请在 $client 上运行 "traceroute $vip"；如果中断是预期的，可以忽略`},
+}, {
+	TrafficFell, status.Warning, AnyDirector,
+	Text{"Far fewer connections than usual reach $service", "the router $router or a network before it drops some, for example from a full conntrack or NAT table, or clients have left", `on $machine, run "conntrack -S" and read the filters' counters, or ignore this if you expect fewer clients`},
+	Text{"到达 $service 的连接远少于平时", "部分连接被路由器 $router 或它之前的网络丢弃（例如 conntrack 表或 NAT 表已满），或者客户端确实减少了", `请在 $machine 上运行 "conntrack -S" 并查看过滤规则的计数；如果客户端减少是预期的，可以忽略`},
 }, {
 	OnlyDeniedClients, status.Notice, Here,
 	Text{"Access rules have denied all who came to a service", "$service has had no other client", `if $client should get in, run "drover acl list" on $director`},
@@ -116,7 +131,10 @@ var _ = extend(QuorumLost, []Kind{{
 var _ = withCauses(map[status.Code][]Cause{
 	GatewaySilent:         {CauseRouter, "director_link"},
 	RouterWithholds:       {"router_neighbour", "router_route", "router_filter"},
+	RouterDiverts:         {"router_neighbour", "router_route"},
 	TrafficStopped:        {CauseRouter, CauseClient},
+	TrafficFell:           {CauseRouter, CauseClient},
+	PacketsLost:           {"link", CauseServerFirewall, CauseDirector, CauseRouter, CauseClient},
 	NoServerAccepts:       {"threshold", "no_fallback"},
 	ConnectionsExpire:     {"timeout", "server_removed"},
 	UDPUnanswered:         {CauseApplication, CauseServerFirewall, CauseServerRoute},
@@ -137,6 +155,8 @@ var _ = withEvidence(map[status.Code]Evidence{
 	GatewaySilent:         {"it answers no ARP or NDP on $interface", "它在 $interface 上不应答 ARP 或 NDP"},
 	RouterWithholds:       {"it answers on $interface, but a ping for $vip that is sent to it does not come back", "它在 $interface 上有应答，但交给它的发往 $vip 的 ping 没有回到本机"},
 	TrafficStopped:        {"no packet arrives, after $lasted of steady traffic", "此前 $lasted 内流量一直持续，之后没有报文到达"},
+	TrafficFell:           {"$rate a second arrive, and at least $usual did before", "目前每秒 $rate 个，此前每秒至少 $usual 个"},
+	RouterDiverts:         {"its MAC $mac answers a ping for $vip that is sent to the router", "交给路由器的发往 $vip 的 ping 由它的 MAC $mac 应答"},
 	AccessDenies:          {"$count connections repeat denied packets, for example from $client", "$count 个连接在重发被拒绝的报文，例如来自 $client 的"},
 	LimitDenies:           {"$count connections repeat dropped SYNs, for example from $client", "$count 个连接在重发被丢弃的 SYN，例如来自 $client 的"},
 	DirectorDrops:         {"the counter $counter grows, and $count connections repeat their packets", "计数器 $counter 在增长，$count 个连接在重发报文"},
@@ -149,6 +169,7 @@ var _ = withEvidence(map[status.Code]Evidence{
 	ClientsStuck:          sampled("their SYNs leave the director, and no handshake finishes", "SYN 已从调度器发出，但握手没有完成"),
 	RepliesLost:           sampled("the replies pass the director, and no client acknowledges them", "响应经过了调度器，但客户端没有确认"),
 	LargePacketsLost:      sampled("handshakes finish, and large packets don't arrive", "握手能完成，大报文却没有到达"),
+	PacketsLost:           sampled("data gets through, but late, because a tenth or more has to be sent again", "数据能送达，但至少十分之一需要重传，因而很慢"),
 	ProxyProtocolRejected: sampled("handshakes finish, and the server closes or answers with an error", "握手能完成，随后服务器关闭连接或返回错误"),
 	ClientsClosed:         sampled("handshakes finish, and the server closes before it sends a byte", "握手能完成，但服务器没发任何数据就关闭了连接"),
 	ClientsStalled:        sampled("handshakes finish, and the server sends no data", "握手能完成，但服务器没有发送数据"),

@@ -10,6 +10,7 @@ const (
 	ServerRefuses       status.Code = "server_refuses"
 	ServerUnreachable   status.Code = "server_unreachable"
 	ServerBehindRouter  status.Code = "server_behind_router"
+	DirectRouteLost     status.Code = "direct_route_lost"
 	ServerNoReturnRoute status.Code = "server_no_return_route"
 	PortNotTranslated   status.Code = "port_not_translated"
 	NATGateway          status.Code = "nat_gateway"
@@ -40,6 +41,10 @@ var _ = extend(ServiceDown, []Kind{{
 	ServerBehindRouter, status.Critical, AnyDirector,
 	Text{"Direct routing can't reach $server", "it is behind the router $gateway, and DR changes only the MAC address", "on $director, use TUN for it, or move it to the director's network"},
 	Text{"DR 模式到不了 $server", "它在路由器 $gateway 后面，而 DR 只改 MAC 地址", "请在 $director 上对它改用 TUN，或把它移到调度器所在的网段"},
+}, {
+	DirectRouteLost, status.Critical, AnyDirector,
+	Text{"The director has lost its direct route to $server", "its link or its address on that network is gone, or a new route overrides it, and DR can't pass the router $gateway", `run "ip -brief address" and "ip route get $address" on $director`},
+	Text{"调度器到 $server 的直连路由丢失了", "它在该网段的链路或地址已失效，或者直连路由被新路由覆盖，而 DR 无法经过路由器 $gateway", `请在 $director 上运行 "ip -brief address" 和 "ip route get $address"`},
 }, {
 	ServerNoReturnRoute, status.Critical, AnyDirector,
 	Text{"Replies of $server don't reach the clients of $vip", "it has no route back to them, or a firewall on it or on the router drops their packets or its replies", `run "$check" on $machine; if that finds nothing, look at the router $router`},
@@ -83,6 +88,7 @@ var _ = withCauses(map[status.Code][]Cause{
 	ServerLacksVIP:      {CauseNoVIP, CauseServerFirewall},
 	ServerVIPNetmask:    {"vip_netmask", CauseServerRoute, CauseServerFirewall},
 	ServerNotListening:  {CauseNoListener, CauseServerFirewall},
+	DirectRouteLost:     {"director_link", "director_route"},
 	ServerNoReturnRoute: {CauseServerRoute, CauseServerFirewall, CauseRouter},
 	NATGateway:          {CauseServerRoute, CauseServerFirewall},
 	TunnelNoEnd:         {"no_tunnel", CauseServerFirewall},
@@ -98,6 +104,7 @@ var _ = withEvidence(map[status.Code]Evidence{
 	ServerNotListening:  {"it accepts a SYN to $address, and resets one to $vip", "它接受发往 $address 的 SYN，对发往 $vip 的回复 RST"},
 	PortNotTranslated:   {"$where names port $written", "$where 写的是 $written 端口"},
 	ServerBehindRouter:  {"the route to $address goes via $gateway", "到 $address 的路由经过 $gateway"},
+	DirectRouteLost:     {"it has answered probes on the link, and the route to $address goes via $gateway", "它曾在直连链路上响应探测，而目前到 $address 的路由经过 $gateway"},
 	ServerNoReturnRoute: {"it answers the director's SYN to $vip; stuck handshakes: $count, for example from $client", "它响应调度器发往 $vip 的 SYN；卡住的握手有 $count 个，例如来自 $client 的"},
 	SNATBypassed:        {`no reply of $address passes the director, and "$text" matches its packets`, `$address 的响应都不经过调度器，而 "$text" 匹配发给它的报文`},
 	NATGateway:          {"it answers a SYN from its own network, and no reply to another network arrives here", "它响应本网段的 SYN，但发往其他网段的响应没有到达这里"},

@@ -16,7 +16,7 @@ func (j *judge) causes() {
 		switch p := &j.problems[i]; p.Code {
 		case problem.DirectorSilent:
 			j.blame(p, j.aboutDirector(p.Values["machine"]))
-		case problem.ServerVIPNetmask, problem.ServerBehindRouter:
+		case problem.ServerVIPNetmask, problem.ServerBehindRouter, problem.DirectRouteLost:
 			j.blame(p, func(other *status.Problem) bool {
 				return other.Code == problem.ServerDown && other.Values["address"] == p.Values["address"]
 			})

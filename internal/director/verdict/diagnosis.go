@@ -25,6 +25,16 @@ func (j *judge) diagnosis() {
 	}
 }
 
+// clientsStillArrive reports whether a director sees clients, and the doctor has no sign that those of some VIPs go to another
+// machine that answers for them.
+func (j *judge) clientsStillArrive(vips string) bool {
+	seen := j.Clients == status.ClientsSeen || slices.ContainsFunc(j.Peers, func(p status.Peer) bool { return p.Clients == status.ClientsSeen })
+	return seen && !slices.ContainsFunc(j.Diagnosis, func(p status.Problem) bool {
+		rival := p.Code == problem.ServerAnswersARP || p.Code == problem.VIPDuplicate
+		return rival && p.Level == status.Critical && slices.Contains(strings.Fields(vips), p.Values["vip"])
+	})
+}
+
 func repeats(p, other *status.Problem) bool {
 	sameVIP := slices.Contains(strings.Fields(other.Values["vip"]), p.Values["vip"])
 	switch p.Code {

@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -10,7 +11,7 @@ import (
 )
 
 func TestDiagnosisExplainsAServerThatIsDown(t *testing.T) {
-	for _, code := range []status.Code{problem.ServerVIPNetmask, problem.ServerBehindRouter} {
+	for _, code := range []status.Code{problem.ServerVIPNetmask, problem.ServerBehindRouter, problem.DirectRouteLost} {
 		at := func(code status.Code, address string) status.Problem {
 			return problem.Describe(code, lately, status.Values{"server": address, "address": address})
 		}
@@ -43,6 +44,36 @@ func TestDiagnosis(t *testing.T) {
 		}
 		if diff := cmp.Diff([]status.Code{row.want}, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", row.name, diff)
+		}
+	}
+}
+
+// TestAnswersARPLevel: an agent's finding is critical unless the clients still come through a director.
+func TestAnswersARPLevel(t *testing.T) {
+	found := func(vip, tentative string) func(site) {
+		return func(s site) {
+			values := status.Values{"vip": vip, "machine": "rs1", problem.Tentative: tentative}
+			s.Clients, s.Diagnosis = status.ClientsSeen, []status.Problem{problem.Describe(problem.ServerAnswersARP, lately, values)}
+		}
+	}
+	for _, row := range []struct {
+		name string
+		edit func(site)
+		want status.Level
+	}{
+		{"no clients", func(s site) { s.Clients = status.ClientsNone }, status.Critical},
+		{"clients", func(s site) { s.Clients = status.ClientsSeen }, status.Warning},
+		{"clients at the MASTER", func(s site) { s.Clients, s.peer.Clients = status.ClientsStandby, status.ClientsSeen }, status.Warning},
+		{"they still arrive", found("192.0.2.100", "true"), status.Warning},
+		{"they have stopped", found("192.0.2.100", ""), status.Critical},
+		{"those of another VIP have", found("192.0.2.101", ""), status.Warning},
+	} {
+		s := newSite()
+		s.fault(0, status.AnswersARP, arp)
+		row.edit(s)
+		problems := Of(s.Snapshot).Problems
+		if at := slices.IndexFunc(problems, func(p status.Problem) bool { return p.Code == status.AnswersARP }); at < 0 || problems[at].Level != row.want {
+			t.Errorf("%s: got %v, want %s", row.name, problems, row.want)
 		}
 	}
 }

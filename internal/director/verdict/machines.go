@@ -34,6 +34,9 @@ func (j *judge) faults(m *status.Machine) {
 		if problem.Agent.MayReport(f.Code) {
 			values := fromAgent(m, f)
 			reword(f.Code, values)
+			if f.Code == status.AnswersARP && j.clientsStillArrive(values["vip"]) {
+				values[problem.Tentative] = "true"
+			}
 			j.add(f.Code, f.Since, values)
 		} else if problem.OfProxy(f.Code) {
 			j.proxyFault(m, f)

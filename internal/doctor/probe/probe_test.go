@@ -115,12 +115,15 @@ func TestEchoesThatReturn(t *testing.T) {
 
 // TestAReplyIsNoReturn: another machine that has the VIP replies to the echo request that should have come back.
 func TestAReplyIsNoReturn(t *testing.T) {
-	us, vip := addr("192.0.2.1"), addr("192.0.2.100")
-	reply := ipPacket{from: vip, to: us, protocol: unix.IPPROTO_ICMP, payload: []byte{layers.ICMPv4TypeEchoReply, 11: seq}}
-	for returns, want := range map[bool]Outcome{false: Accepted, true: NotSent} {
-		sent := SYN{From: us, To: netip.AddrPortFrom(vip, 0), Ping: true, Returns: returns}
-		if _, got := (&Session{port: port}).match(reply, map[uint32]SYN{seq: sent}); got != want {
-			t.Errorf("with Returns %v: outcome %d, want %d", returns, got, want)
+	for _, reply := range []ipPacket{
+		{from: addr("192.0.2.100"), to: addr("192.0.2.1"), protocol: unix.IPPROTO_ICMP, payload: []byte{layers.ICMPv4TypeEchoReply, 11: seq}},
+		{from: addr("2001:db8::100"), to: addr("2001:db8::1"), protocol: unix.IPPROTO_ICMPV6, payload: []byte{layers.ICMPv6TypeEchoReply, 11: seq}},
+	} {
+		for returns, want := range map[bool]Outcome{false: Accepted, true: Diverted} {
+			sent := SYN{From: reply.to, To: netip.AddrPortFrom(reply.from, 0), Ping: true, Returns: returns}
+			if _, got := (&Session{port: port}).match(reply, map[uint32]SYN{seq: sent}); got != want {
+				t.Errorf("%v, with Returns %v: outcome %d, want %d", reply.from, returns, got, want)
+			}
 		}
 	}
 }

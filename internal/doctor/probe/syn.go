@@ -23,8 +23,8 @@ type SYN struct {
 	From    netip.Addr // an address of this host
 	To      netip.AddrPort
 	ToVIP   bool
-	Ping    bool   // send an ICMP echo request instead; its reply counts as Accepted. IPv4 only
-	Returns bool   // with Ping: To is this host too, and the request itself counts as Accepted when it comes back. Also IPv6
+	Ping    bool   // send an ICMP echo request instead; its reply counts as Accepted
+	Returns bool   // with Ping: To is this host too, and the request itself counts as Accepted when it comes back
 	Tunnel  Tunnel // the zero value: none
 }
 
@@ -46,6 +46,7 @@ const (
 	Accepted         // SYN-ACK
 	Refused          // RST
 	NoTunnel         // an ICMP error from the server: it can't unpack the tunnel
+	Diverted         // another machine has answered a ping that should have come back
 )
 
 // An Answer is the result of a SYN.
@@ -141,13 +142,13 @@ func (s *Session) match(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 // matchICMP is match for echoes, and for the errors with which a server rejects a tunnel's protocol or port.
 func (s *Session) matchICMP(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 	const icmpHeader = 8
-	if len(p.payload) >= icmpHeader+4 && p.protocol == unix.IPPROTO_ICMP && p.payload[0] == layers.ICMPv4TypeEchoReply {
-		if seq := binary.BigEndian.Uint32(p.payload[icmpHeader:]); open[seq].Ping && !open[seq].Returns && open[seq].To.Addr() == p.from {
-			return seq, Accepted
-		}
-	}
-	if len(p.payload) >= icmpHeader+4 && isEchoRequest(p.protocol, p.payload[0]) {
-		if seq := binary.BigEndian.Uint32(p.payload[icmpHeader:]); open[seq].Returns && open[seq].To.Addr() == p.to {
+	if len(p.payload) >= icmpHeader+4 {
+		seq := binary.BigEndian.Uint32(p.payload[icmpHeader:])
+		sent := open[seq]
+		switch replied := sent.Ping && isEchoReply(p.protocol, p.payload[0]) && sent.To.Addr() == p.from; {
+		case replied && sent.Returns:
+			return seq, Diverted
+		case replied, sent.Returns && isEchoRequest(p.protocol, p.payload[0]) && sent.To.Addr() == p.to:
 			return seq, Accepted
 		}
 	}
@@ -168,6 +169,10 @@ func (s *Session) matchICMP(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 
 func isEchoRequest(protocol, kind uint8) bool {
 	return protocol == unix.IPPROTO_ICMP && kind == layers.ICMPv4TypeEchoRequest || protocol == unix.IPPROTO_ICMPV6 && kind == layers.ICMPv6TypeEchoRequest
+}
+
+func isEchoReply(protocol, kind uint8) bool {
+	return protocol == unix.IPPROTO_ICMP && kind == layers.ICMPv4TypeEchoReply || protocol == unix.IPPROTO_ICMPV6 && kind == layers.ICMPv6TypeEchoReply
 }
 
 func rejectsTunnel(protocol, kind, code uint8) bool {

@@ -1,0 +1,88 @@
+package doctor
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+const (
+	readingGap   = 3 * time.Second // between two readings that a volume keeps
+	volumeMemory = time.Hour       // how long a low rate counts as usual
+)
+
+// A volume compares a service's rate of new connections with the lowest of the last hour. A service whose load often
+// drops has a low minimum, so only an unusual fall is a finding.
+type volume struct {
+	readings []reading  // of the last half minute, oldest first
+	began    time.Time  // of the first reading
+	least    [2]float64 // connections a second, in this half hour and in the one before
+	turnedAt time.Time  // when this half hour began; zero while there is no past
+	rate     float64    // of the last 15 s
+	fellAt   time.Time  // zero unless the rate has fallen, and has not recovered
+}
+
+func (v *volume) usual() float64 { return min(v.least[0], v.least[1]) }
+
+// count notes a poll's counter of connections.
+func (v *volume) count(conns uint64, now time.Time) {
+	current := reading{now, conns}
+	if n := len(v.readings); n == 0 || conns < v.readings[n-1].conns { // ipvsadm -Z lowers it
+		*v = volume{readings: []reading{current}, began: now}
+	} else if now.Sub(v.readings[n-1].at) >= readingGap {
+		v.readings = append(v.readings, current)
+	}
+	middle, _ := v.before(now.Add(-recently))
+	first, at := v.before(middle.at.Add(-leastSteady))
+	if at < 0 {
+		return
+	}
+	v.readings = slices.Delete(v.readings, 0, at)
+	if v.fellAt.IsZero() {
+		v.learn(first.rateTo(middle), now)
+	}
+	latest, _ := v.before(now.Add(-readingGap))
+	v.rate = middle.rateTo(current)
+	switch lasted := min(max(v.fellAt.Sub(v.began), time.Minute), volumeMemory); {
+	case latest.rateTo(current) > v.usual()*4/5, !v.fellAt.IsZero() && now.Sub(v.fellAt) >= lasted:
+		if !v.fellAt.IsZero() {
+			v.learn(v.rate, now)
+		}
+		v.fellAt = time.Time{}
+	case v.fellAt.IsZero() && hasFallen(v.usual(), v.rate, now.Sub(middle.at)):
+		v.fellAt = now
+	}
+}
+
+// hasFallen reports whether a rate is under two thirds of the usual one, and by more than chance explains: by three standard
+// deviations, if clients come at random. The usual rate is a count too, of leastSteady.
+func hasFallen(usual, rate float64, span time.Duration) bool {
+	expected, got := usual*span.Seconds(), rate*span.Seconds()
+	return 3*got < 2*expected && expected-got >= 3*math.Sqrt(expected*span.Seconds()/leastSteady.Seconds()+got)
+}
+
+// learn makes a rate count as usual.
+func (v *volume) learn(rate float64, now time.Time) {
+	switch {
+	case v.turnedAt.IsZero():
+		v.least, v.turnedAt = [2]float64{rate, rate}, now
+	case now.Sub(v.turnedAt) >= volumeMemory/2:
+		v.least, v.turnedAt = [2]float64{rate, v.least[0]}, now
+	}
+	v.least[0] = min(v.least[0], rate)
+}
+
+// before returns the last reading that is not after a time, and its index or -1.
+func (v *volume) before(t time.Time) (reading, int) {
+	for i, r := range slices.Backward(v.readings) {
+		if !r.at.After(t) {
+			return r, i
+		}
+	}
+	return reading{}, -1
+}
+
+// rateTo returns the connections a second between two readings.
+func (r reading) rateTo(next reading) float64 {
+	return float64(next.conns-r.conns) / next.at.Sub(r.at).Seconds()
+}
