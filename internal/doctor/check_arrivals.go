@@ -22,6 +22,7 @@ const (
 // arrivals is a service's past, as the polls of a Watch have seen it.
 type arrivals struct {
 	packets uint64
+	polled  time.Time
 	last    time.Time     // the last poll at which packets had come, or the first poll
 	steady  time.Time     // since when packets have come without a silence; zero if none has come
 	gap     time.Duration // the longest recent pause that was no finding
@@ -43,7 +44,7 @@ func (a *arrivals) stopped(now time.Time) bool {
 // count notes a poll's counter of packets.
 func (a *arrivals) count(packets uint64, now time.Time) {
 	grown := packets > a.packets // ipvsadm -Z lowers it
-	if a.packets = packets; !grown {
+	if a.packets, a.polled = packets, now; !grown {
 		return
 	}
 	gap := now.Sub(a.last)
@@ -88,8 +89,8 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 		}
 		name := s.service.ServiceKey.String()
 		if all[name] == nil {
-			all[name] = cmp.Or(before[name], &arrivals{packets: s.service.Stats.InPkts, last: f.At})
-			if f.onlyChecksSince(s, all[name].last) {
+			all[name] = cmp.Or(before[name], &arrivals{packets: s.service.Stats.InPkts, polled: f.At, last: f.At})
+			if f.onlyChecksSince(s, all[name].polled) {
 				all[name].packets = s.service.Stats.InPkts
 			}
 			all[name].count(s.service.Stats.InPkts, f.At)
@@ -106,6 +107,7 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 }
 
 // onlyChecksSince reports whether all that a server's service has got since a time may be the requests of client_check.
+// A NAT server's own packets refresh an entry too, so an earlier time than the last poll would find clients that have gone.
 func (f *Facts) onlyChecksSince(s *server, since time.Time) bool {
 	const jitter = 100 * time.Millisecond
 	return len(f.Senders) > 0 && s.protocol == lvs.TCP && !slices.ContainsFunc(*s.siblings, func(other *server) bool {

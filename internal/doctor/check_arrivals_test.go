@@ -49,6 +49,7 @@ func TestArrivals(t *testing.T) {
 	}
 	busy := func(s *site) { clients(s); clients(s); clients(s) }
 	sampled := func(s *site) { clients(s); sampling(3, always(isServed))(s) }
+	retransmit := func(s *site) { s.conns[len(s.conns)-1].last = time.Now() }
 	steady := step{idle, clients, 20, ""}
 	stale, noHairpin := func(s *site) { s.router.stale = true }, func(s *site) { s.router.noHairpin = true }
 	for name, steps := range map[string][]step{
@@ -62,6 +63,7 @@ func TestArrivals(t *testing.T) {
 		"UDP":                       {{func(s *site) { s.Services[0].Protocol = lvs.UDP }, flood(3), 20, ""}, {idle, idle, 10, stopped}},
 		"counters are zeroed":       {steady, {idle, idle, 10, stopped}, {func(s *site) { s.Services[0].Stats.InPkts = 0 }, idle, 2, stopped}},
 		"only client_check goes on": {{checked, clients, 20, ""}, {idle, from(sender), 10, stopped}, {idle, clients, 2, ""}},
+		"a server repeats a packet": {{checked, clients, 20, ""}, {idle, idle, 10, stopped}, {retransmit, idle, 2, stopped}, {idle, from(sender), 2, stopped}},
 		"only client_check stops":   {{checked, from(sender), 20, ""}, {idle, idle, 10, ""}},
 		"the VIP moves":             {steady, {func(s *site) { dropVIP(s); s.Standby = []netip.Addr{vip.Addr()} }, idle, 15, ""}},
 		"a stale entry":             {steady, {stale, idle, 5, "critical" + withheld}, {func(s *site) { s.router.stale = false }, clients, 2, ""}},

@@ -114,6 +114,7 @@ func TestSampledOutcomes(t *testing.T) {
 		{"losses", always(isServed), every(4, isLossy), 6, idle, "warning packets_lost " + sharedWay},
 		{"a few clients have losses", always(isServed), every(10, isLossy), 10, idle, ""},
 		{"resets after the handshake", always(isServed), always(isMute), 6, idle, "warning clients_stalled " + allThree},
+		{"NAT servers reset them", always(isServed), always(sides(lvs.Side{SYNs: 1, ACK: true}, lvs.Side{SYNs: 1, RST: true})), 6, idle, "warning clients_stalled " + allThree},
 		{"spare connections", always(isServed), every(2, isMute), 6, idle, ""},
 		{"a pool's idle connections", always(sides(request(300, opening("*1\r\n")), unseen)), always(isMute), 6, idle, ""},
 		{"new clients say nothing", always(isServed), newClients(always(isMute)), 6, idle, ""},

@@ -102,8 +102,11 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 		onePort := s.service.Mark == 0 && s.vip.Port() != 0
 		counts = v.regular || onePort && !client.BareSYN && (v.outcome != unfinished || v.FromServer.SYNs == 0)
 	case closedEmpty, stalled, waiting:
-		if counts = v.regular || needsAnswer(client); client.Bytes == 0 {
-			counts = h.greets || slices.Contains(greetingPorts, v.Virtual.Port()) || h.web && v.regular && v.outcome == waiting
+		switch {
+		case client.Bytes > 0:
+			counts = v.regular || needsAnswer(client)
+		case !h.greets && !slices.Contains(greetingPorts, v.Virtual.Port()): // a browser's spare connection, unless all are like it
+			counts, v.outcome = h.web && v.regular && !client.FIN, waiting
 		}
 		counts = counts && (v.outcome != waiting || !h.polls)
 	case denied: // a scanner asks for pages that don't exist
