@@ -30,6 +30,7 @@ type arrivals struct {
 	// servedAt is the last packet of a finished handshake, or of another protocol than TCP. The end of a flood is no finding.
 	servedAt time.Time
 	client   netip.Addr // of the last sampled connection that was served
+	opened   opened
 	volume   volume
 }
 
@@ -57,20 +58,6 @@ func (a *arrivals) count(packets uint64, now time.Time) {
 	}
 }
 
-// countConnections notes the counter of a server's service. Silence is another finding, and the end of a flood is none, so
-// a new past begins after both.
-func (a *arrivals) countConnections(s *server, now time.Time) {
-	halfOpen, entries := 0, 0
-	for _, sibling := range *s.siblings {
-		halfOpen, entries = halfOpen+sibling.halfOpen(), entries+sibling.entries
-	}
-	if a.steady.IsZero() || now.Sub(a.last) >= leastSilence || 5*halfOpen > entries {
-		a.volume = volume{}
-		return
-	}
-	a.volume.count(s.service.Stats.Conns, now)
-}
-
 func lastServedClient(samples []sample) netip.Addr {
 	for _, v := range slices.Backward(samples) {
 		if v.outcome == served {
@@ -94,7 +81,7 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 				all[name].packets = s.service.Stats.InPkts
 			}
 			all[name].count(s.service.Stats.InPkts, f.At)
-			all[name].countConnections(s, f.At)
+			all[name].countVolume(s, f.At)
 		}
 		if a := all[name]; s.protocol == lvs.TCP {
 			a.servedAt = later(a.servedAt, later(s.history.servedAt, s.openedAt))

@@ -83,6 +83,10 @@ func TestArrivals(t *testing.T) {
 		"it sends them elsewhere": {steady, {func(s *site) { s.router.divertsTo = probe.MAC{2, 5: 77} }, idle, 12, "critical" + withheld}},
 		"sampled clients stop":    {{idle, sampled, 20, ""}, {idle, idle, 20, "warning traffic_stopped 203.0.113.10"}},
 		"it falls":                {{idle, busy, 20, ""}, {idle, clients, 17, "warning traffic_fell 192.0.2.254"}, {idle, idle, 10, stopped}, {idle, clients, 3, ""}},
+		"it falls beside client_check": {
+			{checked, func(s *site) { busy(s); from(sender)(s) }, 20, ""},
+			{idle, func(s *site) { clients(s); from(sender)(s); from(sender)(s); from(sender)(s) }, 17, "warning traffic_fell 192.0.2.254"},
+		},
 		"a server answers ARP": {
 			steady,
 			{func(s *site) { s.machines[1].answersARP = true }, clients, 10, "warning server_answers_arp 192.0.2.12"},

@@ -42,7 +42,7 @@ const (
 // outcomeOf returns what a sample shows at a time.
 func outcomeOf(s *lvs.Sample, now time.Time) outcome {
 	o := progressOf(s, now)
-	if (o == served || o == waiting) && slowedByLoss(s) {
+	if (o == undecided || o == served || o == waiting) && slowedByLoss(s) {
 		return lossy
 	}
 	return o

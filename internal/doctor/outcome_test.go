@@ -129,6 +129,7 @@ func TestOutcomeOf(t *testing.T) {
 		{"waits a little", isWaiting, old - 1, undecided},
 		{"a slow download with gaps", isLossy, old, lossy},
 		{"a slow upload with repeats", lasts(slowAfter, sides(request(0, losses(3, 0, 9)), accepted)), old, lossy},
+		{"an upload that still crawls", lasts(slowAfter, sides(request(0, losses(3, 0, 9)), unseen)), slowAfter, lossy},
 		{"losses both ways", lasts(slowAfter, sides(request(9, losses(2, 0, 9)), answer("200", losses(1, 0, 9)))), old, lossy},
 		{"both sides show the same losses", lasts(slowAfter, sides(request(9, losses(1, 1, 9)), answer("200", losses(1, 1, 9)))), old, served},
 		{"a few losses among many packets", lasts(slowAfter, sides(request(9000, losses(0, 3, 31)), unseen)), old, served},

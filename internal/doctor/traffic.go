@@ -44,9 +44,10 @@ type history struct {
 // server's network) or far.
 type traffic struct {
 	local, near, far clients
-	clientAt         time.Time  // the last packet of a connection that is not client_check's
-	entries          int        // its connections, in any state
-	persistent       netip.Addr // the client of one of its persistence templates
+	clientAt         time.Time        // the last packet of a connection that is not client_check's
+	checks           []netip.AddrPort // the clients of those that are
+	entries          int              // its connections, in any state
+	persistent       netip.Addr       // the client of one of its persistence templates
 }
 
 type clients struct {
@@ -131,7 +132,11 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		if s != nil && c.Template {
 			s.persistent = c.Client.Addr()
 		}
-		if s == nil || c.Template || f.Senders[c.Client.Addr()] {
+		if s == nil || c.Template {
+			return left > 0
+		}
+		if f.Senders[c.Client.Addr()] {
+			s.checks = append(s.checks, c.Client)
 			return left > 0
 		}
 		s.entries++

@@ -2,14 +2,55 @@ package doctor
 
 import (
 	"math"
+	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
 	readingGap   = 3 * time.Second // between two readings that a volume keeps
 	volumeMemory = time.Hour       // how long a low rate counts as usual
 )
+
+// countVolume notes the new connections of a server's service. Silence is another finding, and the end of a flood is none,
+// so a new past begins after both.
+func (a *arrivals) countVolume(s *server, now time.Time) {
+	var checks []netip.AddrPort
+	halfOpen, entries := 0, 0
+	for _, sibling := range *s.siblings {
+		halfOpen, entries, checks = halfOpen+sibling.halfOpen(), entries+sibling.entries, append(checks, sibling.checks...)
+	}
+	a.opened.count(s.service.Stats.Conns, checks)
+	if a.steady.IsZero() || now.Sub(a.last) >= leastSilence || 5*halfOpen > entries {
+		a.volume = volume{}
+		return
+	}
+	a.volume.count(a.opened.byClients, now)
+}
+
+// opened counts the connections that a service's clients have opened, without those of client_check.
+type opened struct {
+	byClients uint64
+	all       uint64           // the service's counter
+	checks    []netip.AddrPort // the clients of client_check's entries, sorted
+	pending   uint64           // those of them that the counter did not yet include
+}
+
+func (o *opened) count(all uint64, checks []netip.AddrPort) {
+	slices.SortFunc(checks, netip.AddrPort.Compare)
+	for _, client := range checks {
+		if _, known := slices.BinarySearchFunc(o.checks, client, netip.AddrPort.Compare); !known {
+			o.pending++
+		}
+	}
+	if all < o.all { // after ipvsadm -Z
+		o.all = 0
+	}
+	ours := min(o.pending, all-o.all)
+	o.byClients, o.pending, o.all, o.checks = o.byClients+all-o.all-ours, o.pending-ours, all, checks
+}
 
 // A volume compares a service's rate of new connections with the lowest of the last hour. A service whose load often
 // drops has a low minimum, so only an unusual fall is a finding.
@@ -27,9 +68,9 @@ func (v *volume) usual() float64 { return min(v.least[0], v.least[1]) }
 // count notes a poll's counter of connections.
 func (v *volume) count(conns uint64, now time.Time) {
 	current := reading{now, conns}
-	if n := len(v.readings); n == 0 || conns < v.readings[n-1].conns { // ipvsadm -Z lowers it
-		*v = volume{readings: []reading{current}, began: now}
-	} else if now.Sub(v.readings[n-1].at) >= readingGap {
+	if n := len(v.readings); n == 0 {
+		v.readings, v.began = []reading{current}, now
+	} else if sleep.Elapsed(v.readings[n-1].at, now, readingGap) {
 		v.readings = append(v.readings, current)
 	}
 	middle, _ := v.before(now.Add(-recently))

@@ -3,13 +3,14 @@ package doctor
 import (
 	"math"
 	"math/rand/v2"
+	"net/netip"
 	"testing"
 	"time"
 )
 
 func TestVolume(t *testing.T) {
 	type step struct {
-		rate, seconds int // a negative rate zeroes the counter
+		rate, seconds int
 		fallen        bool
 	}
 	steady := step{8, 20, false}
@@ -27,15 +28,12 @@ func TestVolume(t *testing.T) {
 		"a short past":           {{8, 4, false}, {2, 30, false}},
 		"a burst ends":           {steady, {500, 100, false}, {8, 30, false}},
 		"slowly":                 {{40, 40, false}, {30, 40, false}, {23, 40, false}, {18, 40, false}, {14, 40, false}},
-		"counters are zeroed":    {steady, steady, {-1, 1, false}, {2, 30, false}},
 	} {
 		var v volume
 		conns, now := uint64(0), time.Now()
 		for i, s := range steps {
 			for range s.seconds {
-				if conns, now = conns+uint64(s.rate), now.Add(time.Second); s.rate < 0 {
-					conns = 0
-				}
+				conns, now = conns+uint64(s.rate), now.Add(time.Second)
 				v.count(conns, now)
 			}
 			if v.fellAt.IsZero() == s.fallen || len(v.readings) > 12 {
@@ -58,6 +56,31 @@ func TestVolumeIgnoresChance(t *testing.T) {
 			if v.count(conns, began.Add(time.Duration(second)*time.Second)); !v.fellAt.IsZero() {
 				t.Fatalf("with a peak of %v, a fall at second %d: from %v to %v", peak, second, v.usual(), v.rate)
 			}
+		}
+	}
+}
+
+func TestOpenedLeavesOutChecks(t *testing.T) {
+	var o opened
+	for _, step := range []struct {
+		name  string
+		all   uint64
+		ports []uint16 // of client_check's entries
+		want  uint64
+	}{
+		{"clients", 10, nil, 10},
+		{"two checks", 15, []uint16{2, 1}, 13},
+		{"their entries stay", 20, []uint16{1, 2}, 18},
+		{"a check begins after the counter was read", 20, []uint16{3, 2}, 18},
+		{"the counter has it", 25, []uint16{3}, 22},
+		{"the counter is zeroed", 4, nil, 26},
+	} {
+		var checks []netip.AddrPort
+		for _, port := range step.ports {
+			checks = append(checks, netip.AddrPortFrom(director, port))
+		}
+		if o.count(step.all, checks); o.byClients != step.want {
+			t.Errorf("%s: %d connections, want %d", step.name, o.byClients, step.want)
 		}
 	}
 }
