@@ -83,6 +83,9 @@ func ofFailures(c *status.ClientCheck, failures []status.RequestFailure, oneServ
 	passes := func(w status.RequestWay) bool { return !w.ByRouter && w.Passed.After(since) }
 	switch {
 	case shown.Stage.Responded():
+		if shown.Status/100 == 3 && oneServer && c.Servers > 1 { // a client follows it, and may get to another server
+			v[Tentative] = "true"
+		}
 		return Found{RequestWrong, since, v}
 	case len(slices.Compact(slices.Sorted(slices.Values(straight)))) > 1:
 		return Found{RequestFails, since, v}

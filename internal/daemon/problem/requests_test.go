@@ -112,3 +112,25 @@ func TestSpacesInChinese(t *testing.T) {
 		}
 	}
 }
+
+func TestOneServersRedirectIsAWarning(t *testing.T) {
+	for name, row := range map[string]struct {
+		status, failing, servers int
+		want                     status.Level
+	}{
+		"one of two redirects": {301, 1, 2, status.Warning},
+		"both redirect":        {301, 2, 2, status.Critical},
+		"the only one does":    {301, 1, 1, status.Critical},
+		"one of two fails":     {404, 1, 2, status.Critical},
+	} {
+		c := &status.ClientCheck{Servers: row.servers}
+		for i := range row.failing {
+			server := netip.AddrFrom4([4]byte{192, 0, 2, byte(11 + i)})
+			c.Failures = append(c.Failures, status.RequestFailure{Server: server, Progress: checker.Progress{Stage: checker.WrongStatus, Status: row.status}})
+		}
+		found := OfRequests(c, netip.Addr.String)[0]
+		if got := Describe(found.Code, found.Since, found.Values).Level; got != row.want {
+			t.Errorf("%s: got %s, want %s", name, got, row.want)
+		}
+	}
+}
