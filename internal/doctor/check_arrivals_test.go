@@ -42,6 +42,7 @@ func TestArrivals(t *testing.T) {
 		want    string
 	}
 	const stopped, withheld = "warning traffic_stopped 192.0.2.254", " router_withholds 192.0.2.254"
+	const fell = "warning traffic_fell 192.0.2.254"
 	clients := from(farAway)
 	sender := netip.MustParseAddr("192.0.2.2")
 	checked := func(s *site) {
@@ -80,12 +81,13 @@ func TestArrivals(t *testing.T) {
 			{func(s *site) { s.router.divertsTo = s.machines[1].mac }, idle, 12, "warning router_diverts 192.0.2.254"},
 			{stale, idle, 6, "critical" + withheld},
 		},
-		"it sends them elsewhere": {steady, {func(s *site) { s.router.divertsTo = probe.MAC{2, 5: 77} }, idle, 12, "critical" + withheld}},
-		"sampled clients stop":    {{idle, sampled, 20, ""}, {idle, idle, 20, "warning traffic_stopped 203.0.113.10"}},
-		"it falls":                {{idle, busy, 20, ""}, {idle, clients, 17, "warning traffic_fell 192.0.2.254"}, {idle, idle, 10, stopped}, {idle, clients, 3, ""}},
+		"it sends them elsewhere":   {steady, {func(s *site) { s.router.divertsTo = probe.MAC{2, 5: 77} }, idle, 12, "critical" + withheld}},
+		"sampled clients stop":      {{idle, sampled, 20, ""}, {idle, idle, 20, "warning traffic_stopped 203.0.113.10"}},
+		"it falls":                  {{idle, busy, 20, ""}, {idle, clients, 17, fell}, {idle, idle, 10, stopped}, {idle, clients, 3, ""}},
+		"it falls, and then pauses": {{idle, busy, 20, ""}, {idle, idle, 6, ""}, {idle, clients, 11, fell}, {idle, idle, 9, fell}, {idle, idle, 6, stopped}},
 		"it falls beside client_check": {
 			{checked, func(s *site) { busy(s); from(sender)(s) }, 20, ""},
-			{idle, func(s *site) { clients(s); from(sender)(s); from(sender)(s); from(sender)(s) }, 17, "warning traffic_fell 192.0.2.254"},
+			{idle, func(s *site) { clients(s); from(sender)(s); from(sender)(s); from(sender)(s) }, 17, fell},
 		},
 		"a server answers ARP": {
 			steady,

@@ -23,7 +23,8 @@ func (a *arrivals) countVolume(s *server, now time.Time) {
 		halfOpen, entries, checks = halfOpen+sibling.halfOpen(), entries+sibling.entries, append(checks, sibling.checks...)
 	}
 	a.opened.count(s.service.Stats.Conns, checks)
-	if a.steady.IsZero() || now.Sub(a.last) >= leastSilence || 5*halfOpen > entries {
+	paused := now.Sub(a.last) >= leastSilence && a.volume.fellAt.IsZero()
+	if a.steady.IsZero() || paused || a.stopped(now) || 5*halfOpen > entries {
 		a.volume = volume{}
 		return
 	}
