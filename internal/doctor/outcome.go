@@ -23,6 +23,7 @@ const (
 	tooLarge    // full-sized packets get lost
 	closedEmpty // the server closed it without data
 	stalled     // the client gave up, or repeats its request
+	aborted     // the client, or a firewall in its name, reset it at once after the request
 	waiting     // the client still waits for the first byte, as with a long poll
 	rejected    // the server answered with HTTP's 400 or a TLS alert
 	serverError // the server answered with one of HTTP's 5xx
@@ -80,6 +81,8 @@ func progressOf(s *lvs.Sample, now time.Time) outcome {
 		return closedEmpty
 	case left && client.LastAt.Sub(asked) >= leastWait:
 		return stalled
+	case client.RST && client.Bytes > 0:
+		return aborted
 	case now.Sub(asked) < answerTime, client.RST, server.FIN, server.RST:
 	case !client.FIN, !direct && client.Bytes > 0: // a client may close its half, and wait
 		return waiting

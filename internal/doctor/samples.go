@@ -106,9 +106,11 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 		case client.Bytes > 0:
 			counts = v.regular || needsAnswer(client)
 		case !h.greets && !slices.Contains(greetingPorts, v.Virtual.Port()): // a browser's spare connection, unless all are like it
-			counts, v.outcome = h.web && v.regular && !client.FIN, waiting
+			counts, v.outcome = h.web && v.regular && (!client.FIN || client.Acked == 0), waiting
 		}
 		counts = counts && (v.outcome != waiting || !h.polls)
+	case aborted:
+		counts, v.outcome = v.regular && needsAnswer(client), stalled
 	case denied: // a scanner asks for pages that don't exist
 		counts = v.regular
 	case undecided, served, tooLarge, serverError, lossy:
