@@ -26,8 +26,9 @@ var (
 	calm           = Row{"calm", "all are served: nothing critical", 99}
 	okBefore       = Row{"before", "ok before the change", 99}
 	listed         = Row{"listed", "clients fail as the guide lists: not ok within 20 s", 0}
+	quiet          = Row{"quiet", "all are served after noise or a harmless change: ok", 0}
 
-	rows = []Row{noticedWith, noticedWithout, rightCause, rightMachine, calm, okBefore, listed}
+	rows = []Row{noticedWith, noticedWithout, rightCause, rightMachine, calm, okBefore, listed, quiet}
 )
 
 // Marks returns the rows that apply to the trial, and whether the verdict met each. A wrong cause or a false alarm counts
@@ -39,6 +40,9 @@ func (t Trial) Marks() map[Row]bool {
 	switch t.Truth() {
 	case Served:
 		marks[calm] = !slices.ContainsFunc(after, critical)
+		if !slices.ContainsFunc(t.Changes, func(c Change) bool { return c.Fact != "" }) {
+			marks[quiet] = len(after) == 0
+		}
 	case Recovered:
 		marks[calm] = !slices.ContainsFunc(t.problems(window-2*time.Second, window), critical)
 	case Failing:

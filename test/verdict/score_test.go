@@ -58,6 +58,8 @@ func TestMissed(t *testing.T) {
 	right, down := about(rs1, "critical", "server_lacks_vip"), about(rs1, "warning", "server_down")
 	checked := madeUp(strings.Repeat("5", 20))
 	checked.Site.Checked = true
+	noisy := madeUp(allServed, at(5, down))
+	noisy.Changes[0].Fact = ""
 	for name, row := range map[string]struct {
 		trial Trial
 		want  string
@@ -74,6 +76,7 @@ func TestMissed(t *testing.T) {
 		"short without a check":  {madeUp(strings.Repeat("s", 20)), ""},
 		"500 with a check":       {checked, "noticed+ machine"},
 		"served, warning":        {madeUp(allServed, at(5, down)), ""},
+		"harmless, warning":      {noisy, "quiet"},
 		"served, critical":       {madeUp(allServed, at(5, right)), "calm"},
 		"recovered in time":      {madeUp(recovers, at(12, right)), ""},
 		"still critical":         {madeUp(recovers, at(19, right)), "calm"},
