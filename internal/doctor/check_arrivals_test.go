@@ -175,3 +175,16 @@ func TestRoutedVIPIsNotProbed(t *testing.T) {
 		}
 	})
 }
+
+func TestNoProbesEndsARoutersFinding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		withRouter(s)
+		s.router.stale = true
+		w := s.watch()
+		_, before := run(t, w, s, idle, 5*time.Second, false)
+		if _, after := run(t, w, s, idle, 2*time.Second, true); len(before) != 1 || len(after) != 0 {
+			t.Errorf("got %v with probes, and %v without", before, after)
+		}
+	})
+}

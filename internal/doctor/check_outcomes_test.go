@@ -102,6 +102,7 @@ func TestSampledOutcomes(t *testing.T) {
 		{"one server rejects", always(isServed), every(3, isRejected), 6, idle, "critical clients_stuck 192.0.2.12 192.0.2.12"},
 		{"one server hangs", always(isServed), every(3, isWaiting), 6, idle, "warning clients_stalled 192.0.2.12 192.0.2.12"},
 		{"all refuse", always(isServed), always(isRefused), 6, idle, "critical clients_refused " + allThree},
+		{"the third server shows nothing yet", always(isServed), func(n int) (exchange, byte) { return []exchange{isRefused, isRefused, isForged}[n%3], 10 }, 6, idle, "critical clients_refused 192.0.2.12 192.0.2.12, 192.0.2.11"},
 		{"a quarter give up", always(isServed), every(4, givesUp), 6, idle, "critical clients_stalled " + allThree},
 		{"a tenth give up", always(isServed), every(10, givesUp), 10, idle, ""},
 		{"long polls", always(isServed), every(2, isWaiting), 12, idle, ""},

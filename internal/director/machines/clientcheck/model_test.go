@@ -47,11 +47,15 @@ func newModel(t *testing.T, senders ...int) *model {
 	m := &model{t: t, table: map[netip.AddrPort]netip.Addr{}, fault: func(trip) checker.Stage { return "" }}
 	m.Check = New(checker.Visit{URL: "http://a/", Timeout: checker.VisitTimeout}, netip.MustParseAddrPort("192.0.2.100:80"), delay)
 	m.Servers = []netip.Addr{server(1), server(2), server(3)}
-	m.Find = func(netip.AddrPort, []netip.AddrPort) map[netip.AddrPort]netip.Addr {
+	m.Find = func(_ netip.AddrPort, clients []netip.AddrPort) map[netip.AddrPort]netip.Addr {
 		if m.blind {
 			return nil
 		}
-		return m.table
+		found := map[netip.AddrPort]netip.Addr{}
+		for _, client := range clients {
+			found[client] = m.table[client]
+		}
+		return found
 	}
 	for _, n := range senders {
 		m.Senders = append(m.Senders, Sender{fmt.Sprint("m", n), []netip.Addr{server(n)}, func(ctx context.Context, q request.Request) request.Result {
