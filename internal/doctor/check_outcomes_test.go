@@ -251,3 +251,18 @@ func TestChangeBeforeAFault(t *testing.T) {
 		})
 	}
 }
+
+func TestOneStuckClientIsAWarning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		w := s.watch()
+		run(t, w, s, from(farAway), 5*time.Second, false)
+		s.machines[1].off = true
+		for _, want := range []string{"warning", "warning", "critical"} {
+			from(farAway)(s)
+			if run(t, w, s, idle, 7*time.Second, false); outline(t, w) != want+" server_unreachable 192.0.2.12" {
+				t.Errorf("got %q, want a %s", outline(t, w), want)
+			}
+		}
+	})
+}

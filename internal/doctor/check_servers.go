@@ -25,7 +25,7 @@ func checkServers(f *Facts) (problems []status.Problem) {
 		if code == "" && s.serving() {
 			code = f.inferredCause(s, values)
 		}
-		if slices.Contains(needClients, code) {
+		if slices.Contains(needClients, code) || code == problem.ServerUnreachable && f.watched { // lc avoids it after one stuck client
 			code = f.weigh(code, s, values)
 		}
 		if code != "" {
@@ -43,7 +43,7 @@ var needClients = []status.Code{
 // answeredUDP are the ports of UDP services whose clients need replies: DNS, NTP, SNMP, QUIC, IKE, OpenVPN, RADIUS, STUN and SIP.
 var answeredUDP = []uint16{53, 123, 161, 443, 500, 1194, 1812, 1813, 3478, 4500, 5060}
 
-// weigh returns the code for one of needClients, and makes it tentative until several clients fail. A TCP probe that has never passed
+// weigh returns the code for such a problem, and makes it tentative until several clients fail. A TCP probe that has never passed
 // proves nothing about a UDP service that may be one-way.
 func (f *Facts) weigh(code status.Code, s *server, values status.Values) status.Code {
 	if s.protocol == lvs.UDP && !s.everPassed && !slices.Contains(answeredUDP, s.vip.Port()) {
