@@ -27,12 +27,13 @@ var (
 	okBefore       = Row{"before", "ok before the change", 99}
 	listed         = Row{"listed", "clients fail as the guide lists: not ok within 20 s", 0}
 	quiet          = Row{"quiet", "all are served after noise or a harmless change: ok", 0}
+	over           = Row{"over", "some failed, but none lately: nothing critical", 0}
 
-	rows = []Row{noticedWith, noticedWithout, rightCause, rightMachine, calm, okBefore, listed, quiet}
+	rows = []Row{noticedWith, noticedWithout, rightCause, rightMachine, calm, okBefore, listed, quiet, over}
 )
 
 // Marks returns the rows that apply to the trial, and whether the verdict met each. A wrong cause or a false alarm counts
-// even if it lasts for one poll. Where clients have recovered, only the window's last two seconds must be calm.
+// even if it lasts for one poll. Where clients have recovered, only the window's last two seconds count.
 func (t Trial) Marks() map[Row]bool {
 	before, after := t.problems(-warmUp, -1), t.problems(0, window)
 	marks := map[Row]bool{okBefore: len(before) == 0}
@@ -44,7 +45,7 @@ func (t Trial) Marks() map[Row]bool {
 			marks[quiet] = len(after) == 0
 		}
 	case Recovered:
-		marks[calm] = !slices.ContainsFunc(t.problems(window-2*time.Second, window), critical)
+		marks[over] = !slices.ContainsFunc(t.problems(window-2*time.Second, window), critical)
 	case Failing:
 		marks[rightCause] = !slices.ContainsFunc(after, t.wrongCause)
 		fresh := slices.DeleteFunc(after, func(p Problem) bool { // a false alarm that goes on earns nothing

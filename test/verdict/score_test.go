@@ -79,7 +79,7 @@ func TestMissed(t *testing.T) {
 		"harmless, warning":      {noisy, "quiet"},
 		"served, critical":       {madeUp(allServed, at(5, right)), "calm"},
 		"recovered in time":      {madeUp(recovers, at(12, right)), ""},
-		"still critical":         {madeUp(recovers, at(19, right)), "calm"},
+		"still critical":         {madeUp(recovers, at(19, right)), "over"},
 	} {
 		if got := strings.Join(row.trial.Missed(), " "); got != row.want {
 			t.Errorf("%s: missed %q, want %q", name, got, row.want)
