@@ -383,7 +383,8 @@ type directorFtpWork struct {
 	Vip     uint32
 	Reply   bool
 	MidLine bool
-	_       [2]byte
+	Unended uint8
+	_       [1]byte
 }
 
 type directorHandshakes struct {

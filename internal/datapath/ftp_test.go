@@ -32,6 +32,17 @@ func TestFTPReplyShowsVIP(t *testing.T) {
 		{"an address that the server is told to show", "203.0.113.93", "227 (203,0,113,7,200,10)\r\n", ""},
 		{"no byte", "203.0.113.92", "227 (198,51,100,2,200,256)\r\n", ""},
 		{"cut off", "203.0.113.91", "227 (" + list, ""},
+		{"in the first line", "203.0.113.90", "227-OK (" + list + ")\r\n227 End\r\n", "227-OK (203,0,113,90,200,10)\r\n227 End\r\n"},
+		{"in the last line", "203.0.113.89", "227-OK\r\n227 (" + list + ")\r\n", "227-OK\r\n227 (203,0,113,89,200,10)\r\n"},
+		{"in two lines", "192.0.2.101", "227-(" + list + ")\n227 (" + list + ")\n", "227- (192,0,2,101,200,10)\n227  (192,0,2,101,200,10)\n"},
+		{"in a line between", "198.51.100.20", "227-OK\n (" + list + ")\n227 End\n", "227-OK\n(198,51,100,20,200,10)\n227 End\n"},
+		{"alone in a line between", "192.0.2.8", "227-\n" + list + "\n227 \n", "227-\n   192,0,2,8,200,10\n227 \n"},
+		{"no room in a line between", "198.51.100.21", "227-\n" + list + "\n227 \n", ""},
+		{"no text after the hyphen", "192.0.2.102", "227-" + list + "\r\n", "227- 192,0,2,102,200,10\r\n"},
+		{"all text after the hyphen cut", "198.51.100.202", "227-OK(" + list + ")\r\n", "227-(198,51,100,202,200,10)\r\n"},
+		{"after the reply's end", "203.0.113.88", "227-OK\r\n227 End\r\n (" + list + ")\r\n", ""},
+		{"in the next packet", "203.0.113.87", " (" + list + ")\r\n227-OK\r\n", ""},
+		{"in a line of another reply", "203.0.113.86", "211-OK\r\n (" + list + ")\r\n211 End\r\n", ""},
 	} {
 		r.subtest(t, row.name, func(t *testing.T) {
 			f, want := families[0], row.want
@@ -67,6 +78,13 @@ func TestFTPData(t *testing.T) {
 				s.active(ftpDataPort, dataPort+2)
 				s.command(fmt.Sprintf("EPRT |2|%v|51213|\r\n", s.f.client))
 				s.active(33333, dataPort+3)
+				s.answer("227-Entering Passive Mode (198,51,100,2,200,14).\r\n")
+				s.answer("227 Quota: 5000 files\r\n")
+				s.passive(41002, dataPort+4)
+				s.answer("227-Listening\r\n (198,51,100,2,200,15)\r\n227 End\r\n")
+				s.passive(41003, dataPort+5)
+				s.answer("229-Entering Extended Passive Mode (!!!51216!)\r\n229 Quota: 5000 files (2000)\r\n")
+				s.passive(41004, dataPort+6)
 			})
 		})
 	}

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xf2956ad0
+	directorCRC = 0x765d58f
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xd49d8ca6cd38e368
+	directorSum = 0x9966ea7a7f91b5c4
 )

@@ -23,6 +23,7 @@ struct ftp_work {
 	__be32 vip;
 	bool reply;
 	bool mid_line; /* the line at w->at is the rest of a long one */
+	__u8 unended;  /* enum ftp_reply: the reply of several lines that the line at w->at belongs to */
 };
 
 struct {
@@ -54,9 +55,21 @@ static __always_inline void show_vip(struct context *ctx, struct ftp_work *w, __
 		w->header.gain += replaced32(before, sum_of_line(l)) << (at & 1) * 8;
 }
 
+/* follow_reply returns the reply that a server's line belongs to. */
+static __always_inline enum ftp_reply follow_reply(struct ftp_work *w)
+{
+	enum ftp_reply code = reply_code(&w->line);
+
+	if (!code)
+		return w->unended;
+	w->unended = w->line.text[CODE_SIZE - 1] == '-' ? code : REPLY_OTHER;
+	return code;
+}
+
 /* follow_line handles the line at w->at, and returns 0 if there is none. */
 __noinline int follow_line(struct context *ctx, struct ftp_work *w)
 {
+	enum ftp_reply reply;
 	struct ftp_line *l;
 	bool is_rest;
 	__u32 at, port;
@@ -72,11 +85,14 @@ __noinline int follow_line(struct context *ctx, struct ftp_work *w)
 	w->at += l->cursor;
 	is_rest = w->mid_line;
 	w->mid_line = l->text[(l->cursor - 1) & IN_LINE] != '\n';
-	port = announced_port(l, w->reply);
-	if (is_rest || port < FIRST_FREE_PORT)
+	if (is_rest)
+		return 1;
+	reply = w->reply ? follow_reply(w) : REPLY_OTHER;
+	port = w->reply ? replied_port(l, reply) : commanded_port(l);
+	if (port < FIRST_FREE_PORT)
 		return 1;
 	w->port = port;
-	if (w->server && is_pasv_reply(l) && listed_address(l) == w->server)
+	if (w->server && reply == REPLY_PASV && listed_address(l) == w->server)
 		show_vip(ctx, w, at);
 	return 1;
 }
@@ -96,6 +112,7 @@ static __always_inline __u32 follow_control(struct context *ctx, const struct pa
 	w->vip = c->vaddr.word[3];
 	w->reply = reply;
 	w->mid_line = false;
+	w->unended = REPLY_OTHER;
 #pragma nounroll
 	for (__u32 i = 0; i < MAX_LINES; i++) {
 		if (!follow_line(ctx, w))

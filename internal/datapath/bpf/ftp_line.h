@@ -9,11 +9,18 @@
 #define IN_LINE (FTP_LINE - 1)
 #define LIST_BYTES 6 /* h1,h2,h3,h4,p1,p2 */
 #define ADDRESS_BYTES 4
-#define CODE_SIZE 4  /* "227 " */
+#define CODE_SIZE 4  /* "227 " or "227-" */
 #define NO_PORT 0x10000
 
 #define LETTERS(a, b, c, d) ((a) | (b) << 8 | (c) << 16 | (d) << 24)
 #define LOWER_CASE 0x20202020
+
+/* The replies that announce a port. */
+enum ftp_reply {
+	REPLY_OTHER,
+	REPLY_PASV, /* 227 */
+	REPLY_EPSV, /* 229 */
+};
 
 /* The numbers in a line. Offsets count from its start. */
 struct ftp_numbers {
@@ -21,7 +28,7 @@ struct ftp_numbers {
 	__u32 count;   /* how many of those have been read */
 	__u32 address; /* offset of h1 */
 	__u32 port;    /* offset of p1 */
-	__u32 last;    /* the last whole number, up to NO_PORT */
+	__u32 last;    /* the last number between two delimiters, as in |51210|; up to NO_PORT */
 	__u32 value;   /* of the number that is being read */
 	__u32 digits;
 };
@@ -37,9 +44,12 @@ struct ftp_line {
 };
 
 /* end_number notes the number that ends at an offset, before the byte next. */
-static __always_inline void end_number(struct ftp_numbers *n, __u32 at, __u8 next)
+static __always_inline void end_number(struct ftp_line *l, __u32 at, __u8 next)
 {
-	n->last = n->value;
+	struct ftp_numbers *n = &l->numbers;
+
+	if (next > ' ' && at > n->digits && l->text[(at - n->digits - 1) & IN_LINE] == next)
+		n->last = n->value;
 	if (n->count < LIST_BYTES) {
 		if (!n->count)
 			n->address = at - n->digits;
@@ -71,7 +81,7 @@ __noinline int scan_byte(struct ftp_line *l)
 			n->value = NO_PORT;
 		n->digits++;
 	} else if (n->digits) {
-		end_number(n, at, byte);
+		end_number(l, at, byte);
 	}
 	return byte != '\n';
 }
@@ -91,21 +101,37 @@ __noinline int scan_line(struct ftp_line *l)
 	return 0;
 }
 
-static __always_inline bool is_pasv_reply(const struct ftp_line *l)
+/* reply_code returns the reply whose code begins a server's line. A hyphen after the code says that more lines follow, and
+ * those need no code until the last (RFC 959, Section 4.2). */
+static __always_inline enum ftp_reply reply_code(const struct ftp_line *l)
 {
-	return l->word[0] == LETTERS('2', '2', '7', ' ') && l->numbers.count == LIST_BYTES;
+	__u32 code = l->word[0] & LETTERS(0xff, 0xff, 0xff, 0);
+	__u8 mark = l->text[CODE_SIZE - 1];
+
+	if (mark != ' ' && mark != '-')
+		return REPLY_OTHER;
+	return code == LETTERS('2', '2', '7', 0) ? REPLY_PASV : code == LETTERS('2', '2', '9', 0) ? REPLY_EPSV : REPLY_OTHER;
 }
 
-/* announced_port returns the data port in a server's 227 or 229 reply, or in a client's PORT or EPRT command. It
- * returns 0 for any other line. */
-static __always_inline __u32 announced_port(const struct ftp_line *l, bool reply)
+static __always_inline __u32 listed_port(const struct ftp_line *l)
 {
-	__u32 listed = l->numbers.count == LIST_BYTES ? l->numbers.list & 0xffff : 0, last = l->numbers.last % NO_PORT;
+	return l->numbers.count == LIST_BYTES ? l->numbers.list & 0xffff : 0;
+}
+
+/* replied_port returns the data port in a line of a server's reply, or 0. */
+static __always_inline __u32 replied_port(const struct ftp_line *l, enum ftp_reply reply)
+{
+	return reply == REPLY_PASV ? listed_port(l) : reply == REPLY_EPSV ? l->numbers.last % NO_PORT : 0;
+}
+
+/* commanded_port returns the data port in a client's PORT or EPRT command, and 0 for any other line. */
+static __always_inline __u32 commanded_port(const struct ftp_line *l)
+{
 	__u32 command = l->text[CODE_SIZE] == ' ' ? l->word[0] | LOWER_CASE : 0;
 
-	if (reply)
-		return is_pasv_reply(l) ? listed : l->word[0] == LETTERS('2', '2', '9', ' ') ? last : 0;
-	return command == LETTERS('p', 'o', 'r', 't') ? listed : command == LETTERS('e', 'p', 'r', 't') ? last : 0;
+	if (command == LETTERS('p', 'o', 'r', 't'))
+		return listed_port(l);
+	return command == LETTERS('e', 'p', 'r', 't') ? l->numbers.last % NO_PORT : 0;
 }
 
 /* listed_address returns h1 to h4. */
@@ -142,30 +168,31 @@ __noinline int prepend_space(struct ftp_line *l, __u32 until)
 	return 1;
 }
 
-/* put_address replaces the address of a 227 reply, and keeps the line's length: a longer address takes the end of the
- * free text before it, and a shorter one leaves spaces there. Leading zeros would be octal to some clients. It returns
- * false, with the text spoilt, if there is no room. */
+/* put_address replaces the address in a line of a 227 reply, and keeps the line's length and code: a longer address takes
+ * the end of the free text before it, and a shorter one leaves spaces there. Leading zeros would be octal to some clients.
+ * It returns false, with the text spoilt, if there is no room. */
 __noinline int put_address(struct ftp_line *l, __be32 address)
 {
-	__u32 was;
+	__u32 was, start;
 	__u8 bracket;
 
 	if (!l)
 		return false;
 	was = l->numbers.address;
-	bracket = l->text[(was - 1) & IN_LINE];
+	start = reply_code(l) ? CODE_SIZE : 0; /* of the free text */
+	bracket = was > start ? l->text[(was - 1) & IN_LINE] : ' ';
 	l->cursor = l->numbers.port;
 	for (__u32 i = 0; i < ADDRESS_BYTES; i++)
 		prepend_number(l, bpf_ntohl(address) >> 8 * i & 0xff);
 	if (l->cursor == was)
 		return true;
-	if ((__s32)l->cursor <= CODE_SIZE)
+	if ((__s32)l->cursor <= (__s32)start)
 		return false;
 	prepend(l, bracket);
-	prepend(l, ' ');
+	prepend_space(l, start);
 #pragma nounroll
 	for (__u32 i = 0; i < FTP_LINE; i++) {
-		if (!prepend_space(l, was - 1))
+		if (!prepend_space(l, was > start ? was - 1 : start))
 			break;
 	}
 	return true;
