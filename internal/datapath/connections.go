@@ -60,6 +60,19 @@ func (t *Table) Connections() ([]lvs.Connection, error) {
 	return all, err
 }
 
+// CountLocal counts FULLNAT's connections by service and local address. It includes closed ones, which still hold a port.
+func (t *Table) CountLocal() (map[lvs.LocalUse]int, error) {
+	counts := map[lvs.LocalUse]int{}
+	err := t.eachConnection(func(_ *directorConn, entry connCopy, now uint32) {
+		if local := t.connection(&entry, now).Local; local.IsValid() {
+			d := t.dests.at(entry.Dest)
+			service := keyFrom(directorServiceKey{Addr: d.Vaddr, Port: d.Vport, Protocol: d.Protocol, Family: d.Family})
+			counts[lvs.LocalUse{Service: service, Addr: local.Addr()}]++
+		}
+	})
+	return counts, err
+}
+
 // A connCopy is a consistent copy of an entry of the connection table, with its rows in other maps.
 type connCopy struct {
 	directorConn

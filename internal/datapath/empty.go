@@ -73,6 +73,9 @@ func (EmptyTable) DeleteDestination(lvs.ServiceKey, netip.AddrPort) error {
 // Connections returns no connections.
 func (EmptyTable) Connections() ([]lvs.Connection, error) { return nil, nil }
 
+// CountLocal returns no counts.
+func (EmptyTable) CountLocal() (map[lvs.LocalUse]int, error) { return map[lvs.LocalUse]int{}, nil }
+
 // Size returns the number of buckets that the connection table gets by default.
 func (EmptyTable) Size() (int, error) { return int(bucketsFor(DefaultConnections)), nil }
 

@@ -4,12 +4,14 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestServicesLocalAddresses: a service's addresses are read back as they were set, survive changes of its servers, and apply to
-// new connections only.
+// new connections only. Each service counts its own connections.
 func TestServicesLocalAddresses(t *testing.T) {
 	r := newFullNATScene(t)
 	p := fullNATPools[0]
@@ -33,6 +35,22 @@ func TestServicesLocalAddresses(t *testing.T) {
 	}
 	r.wantsAtServer(t, "the old connection", old, old.request)
 	r.wantsAtClient(t, "its reply", old, old.reply)
+
+	r.openFullNAT(p, lvs.UDP, 1) // other services share the old address and the server
+	r.openFullNAT(p, lvs.UDP, 2)
+	r.openFullNAT(nat64Pool, lvs.TCP, 1)
+	r.addService(p.front.service(lvs.TCP, masqPort), p.back.destination(serverPort, lvs.Masquerade, 1))
+	r.receive(r.front, p.front.request(lvs.TCP, masqPort).frame(t))
+	shared := p.back.host(localHost)
+	want := map[lvs.LocalUse]int{
+		{Service: s.ServiceKey, Addr: shared}: 1, {Service: s.ServiceKey, Addr: p.back.host(9)}: 1,
+		{Service: other.ServiceKey, Addr: shared}: 2, {Service: nat64Pool.service(lvs.TCP).ServiceKey, Addr: shared}: 1,
+	}
+	got, err := r.table.CountLocal()
+	must.NoError(t, err)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("counts (-want +got):\n%s", diff)
+	}
 }
 
 // TestAdoptFullNAT: an adopted connection keeps its local address and port. One without them can't be continued.

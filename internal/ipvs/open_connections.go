@@ -118,6 +118,9 @@ func (t *Table) Connections() (all []lvs.Connection, err error) {
 	return all, err
 }
 
+// CountLocal returns no counts, because ip_vs has no FULLNAT.
+func (*Table) CountLocal() (map[lvs.LocalUse]int, error) { return map[lvs.LocalUse]int{}, nil }
+
 func (t *Table) server(k lvs.ServiceKey, addr netip.AddrPort) (lvs.ServiceState, lvs.Destination, error) {
 	s, err := t.read(k)
 	if errors.Is(err, lvs.ErrNoService) {

@@ -94,6 +94,12 @@ func (l *LocalAddresses) UnmarshalText(text []byte) error {
 	return nil
 }
 
+// A LocalUse is a local address as one service uses it. Services may share an address.
+type LocalUse struct {
+	Service ServiceKey
+	Addr    netip.Addr
+}
+
 // ParseLocalAddress parses an address that a server can reply to.
 func ParseLocalAddress(text string) (netip.Addr, error) {
 	a, err := netip.ParseAddr(text)

@@ -98,3 +98,5 @@ func (noHosts) Addr(name string) (netip.Addr, bool) {
 }
 
 func (noHosts) Name(netip.Addr) (string, bool) { return "", false }
+
+func (r *recorder) CountLocal() (map[lvs.LocalUse]int, error) { return map[lvs.LocalUse]int{}, nil }

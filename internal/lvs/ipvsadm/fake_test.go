@@ -15,6 +15,7 @@ import (
 type fakeTable struct {
 	services    []lvs.ServiceState
 	connections []lvs.Connection
+	local       map[lvs.LocalUse]int
 	timeouts    lvs.Timeouts
 	daemons     []lvs.SyncDaemon
 	order       map[lvs.ServiceKey]int // place in the hash table; those not in it come last
@@ -187,8 +188,10 @@ func (t *fakeTable) DeleteDestination(key lvs.ServiceKey, addr netip.AddrPort) e
 }
 
 func (t *fakeTable) Connections() ([]lvs.Connection, error) { return t.connections, nil }
-func (t *fakeTable) Size() (int, error)                     { return 4096, nil }
-func (t *fakeTable) Timeouts() (lvs.Timeouts, error)        { return t.timeouts, nil }
+
+func (t *fakeTable) CountLocal() (map[lvs.LocalUse]int, error) { return t.local, nil }
+func (t *fakeTable) Size() (int, error)                        { return 4096, nil }
+func (t *fakeTable) Timeouts() (lvs.Timeouts, error)           { return t.timeouts, nil }
 
 func (t *fakeTable) SetTimeouts(set lvs.Timeouts) error {
 	for _, p := range []struct{ to, from *time.Duration }{

@@ -2,7 +2,6 @@ package ipvsadm
 
 import (
 	"fmt"
-	"net/netip"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -106,13 +105,9 @@ func (s *session) listLocal(r *request) error {
 	if err != nil {
 		return err
 	}
-	connections, err := s.table.Connections()
+	inUse, err := s.table.CountLocal()
 	if err != nil {
 		return err
-	}
-	inUse := map[netip.Addr]int{}
-	for i := range connections {
-		inUse[connections[i].Local.Addr()]++
 	}
 	const row = "%-20s %-8v %-20s %-10s %v\n"
 	s.print(row, "VIP:VPORT", "TOTAL", "SNAT_IP", "CONFLICTS", "CONNS")
@@ -123,7 +118,7 @@ func (s *session) listLocal(r *request) error {
 		}
 		s.print("%-20s %d\n", name, svc.Local.Len())
 		for _, a := range svc.Local.All() {
-			s.print(row, "", "", a, "-", inUse[a])
+			s.print(row, "", "", a, "-", inUse[lvs.LocalUse{Service: svc.ServiceKey, Addr: a}])
 		}
 	}
 	return nil

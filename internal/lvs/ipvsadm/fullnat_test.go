@@ -19,7 +19,8 @@ func TestFullNAT(t *testing.T) {
 			"-a" + service + "-r 198.51.100.11:8080 --fullnat -w 2\n"
 	)
 	table := newFake()
-	table.connections = []lvs.Connection{{Local: netip.MustParseAddrPort("198.51.100.200:1024")}}
+	local, web := netip.MustParseAddr("198.51.100.200"), lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("[2001:db8::1]:80"), Family: lvs.IPv6}
+	table.local = map[lvs.LocalUse]int{{Service: web, Addr: local}: 1, {Service: lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}, Addr: local}: 2}
 	for _, step := range []struct {
 		line string
 		want result
@@ -41,6 +42,11 @@ func TestFullNAT(t *testing.T) {
 		{"-G", result{Stdout: "VIP:VPORT            TOTAL    SNAT_IP              CONFLICTS  CONNS\n" +
 			"[2001:db8::1]:80     1\n" +
 			"                              198.51.100.200       -          1\n"}},
+		{"-A -f 7", result{}},
+		{"-P -f 7 -z 198.51.100.200", result{}},
+		{"-G -f 7", result{Stdout: "VIP:VPORT            TOTAL    SNAT_IP              CONFLICTS  CONNS\n" +
+			"mark/7               1\n" +
+			"                              198.51.100.200       -          2\n"}},
 		{"-A -u 192.0.2.1:53 -j enable", result{Stderr: "synproxy and proxy-protocol are only for TCP virtual services\n", Status: 2}},
 		{"-A -t 192.0.2.1:80 --proxy-protocol v1", result{Stderr: "proxy-protocol switch must be v2 or disable\n", Status: 2}},
 		{"-a -t 192.0.2.1:80 -r [2001:db8::11]:80 -b", result{Stderr: "Different address family is allowed only for tunneling servers\n", Status: 2}},

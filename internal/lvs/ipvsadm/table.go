@@ -63,7 +63,8 @@ type DestinationTable interface {
 // ConnectionTable is the part of a Table that deals with connections and their timeouts.
 type ConnectionTable interface {
 	Connections() ([]lvs.Connection, error)
-	Size() (int, error) // of the hash table, for the header of a listing
+	CountLocal() (map[lvs.LocalUse]int, error) // FULLNAT's connections
+	Size() (int, error)                        // of the hash table, for the header of a listing
 	Timeouts() (lvs.Timeouts, error)
 	SetTimeouts(lvs.Timeouts) error // zero values leave a timeout unchanged
 }
