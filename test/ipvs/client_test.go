@@ -47,12 +47,19 @@ func (v *visitor) get() (string, error) {
 	return string(body), err
 }
 
+func (s *site) dial(vip string, timeout time.Duration) (net.Conn, error) {
+	if s.sctp {
+		return dialSCTP(vip+":80", timeout)
+	}
+	return (&net.Dialer{Timeout: timeout, KeepAlive: -1}).Dial("tcp", vip+":80")
+}
+
 // visit opens n connections to a VIP, and waits for the first to succeed.
 func (s *site) visit(vip string, n int) (all []*visitor) {
 	s.Helper()
 	open := func() (err error) {
 		v := &visitor{}
-		if v.Conn, err = (&net.Dialer{Timeout: 10 * time.Second, KeepAlive: -1}).Dial("tcp", vip+":80"); err != nil {
+		if v.Conn, err = s.dial(vip, 10*time.Second); err != nil {
 			return err
 		}
 		s.Cleanup(func() { v.Close() })

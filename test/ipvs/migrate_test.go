@@ -5,7 +5,6 @@ package ipvs
 import (
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"strings"
@@ -55,7 +54,7 @@ func (s *site) gather(open []*visitor, vips ...string) *crowd {
 			_ = s.In("client", func() (err error) {
 				for ; !c.stopped.Load(); time.Sleep(3 * pause) {
 					v := &visitor{}
-					if v.Conn, err = (&net.Dialer{Timeout: time.Minute, KeepAlive: -1}).Dial("tcp", vip+":80"); err == nil {
+					if v.Conn, err = s.dial(vip, time.Minute); err == nil {
 						v.server, err = v.get()
 					}
 					if err != nil {

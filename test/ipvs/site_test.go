@@ -26,10 +26,11 @@ var firstSeed = flag.Uint64("seed", 1, "the seed of TestSameTable")
 type site struct {
 	links.Nodes
 	folder string
+	sctp   bool // its clients speak HTTP over SCTP
 }
 
 func newSite(t *testing.T, nodes ...string) *site {
-	s := &site{links.Nodes{T: t, Prefix: t.Name()}, t.TempDir()}
+	s := &site{Nodes: links.Nodes{T: t, Prefix: t.Name()}, folder: t.TempDir()}
 	for _, node := range nodes {
 		s.IP("", "netns add @"+node)
 		s.IP(node, "link set lo up")
@@ -89,7 +90,11 @@ func (s *site) proc(node, name string) (text string) {
 func (s *site) serve(node, address string) (l net.Listener) {
 	s.Helper()
 	s.check(s.In(node, func() (err error) {
-		l, err = net.Listen("tcp4", address)
+		if s.sctp {
+			l, err = listenSCTP(address)
+		} else {
+			l, err = net.Listen("tcp4", address)
+		}
 		return err
 	}))
 	s.Cleanup(func() { l.Close() })

@@ -148,20 +148,51 @@ func TestVerdicts(t *testing.T) {
 		before, after Traffic
 		want          Verdict
 	}{
-		"one handshake":             {Traffic{}, Traffic{TCP: true, Attempts: 1, Handshakes: 1}, Works},
-		"only SYNs":                 {Traffic{}, Traffic{TCP: true, Attempts: 3, Packets: 9}, Stopped},
-		"only SYNs, before too":     {Traffic{Attempts: 500, Packets: 900}, Traffic{TCP: true, Attempts: 500, Packets: 900}, Unproven},
-		"nothing arrives":           {Traffic{Attempts: 10, Handshakes: 10}, Traffic{TCP: true}, Stopped},
-		"a rare client stays away":  {Traffic{Attempts: 1, Handshakes: 1, Packets: 6}, Traffic{TCP: true}, Unproven},
-		"downloads go on":           {Traffic{Packets: 9000}, Traffic{TCP: true, Packets: 8000, Open: 200}, Works},
-		"downloads stall":           {Traffic{Packets: 9000}, Traffic{TCP: true, Packets: 800, Open: 200}, Stopped},
-		"these may be repeats":      {Traffic{Packets: 1000}, Traffic{TCP: true, Packets: 1000, Replies: 900, Open: 200}, Unproven},
-		"UDP is answered":           {Traffic{}, Traffic{Packets: 1, Replies: 1}, Works},
-		"UDP loses its answers":     {Traffic{Packets: 20, Replies: 20}, Traffic{Packets: 40}, Stopped},
-		"UDP's answers go directly": {Traffic{Packets: 9000}, Traffic{Attempts: 50, Packets: 9000}, Unproven},
+		"one handshake":                {Traffic{}, Traffic{TCP: true, Attempts: 1, Handshakes: 1}, Works},
+		"only SYNs":                    {Traffic{}, Traffic{TCP: true, Attempts: 3, Packets: 9}, Stopped},
+		"only SYNs, before too":        {Traffic{Attempts: 500, Packets: 900}, Traffic{TCP: true, Attempts: 500, Packets: 900}, Unproven},
+		"nothing arrives":              {Traffic{Attempts: 10, Handshakes: 10}, Traffic{TCP: true}, Stopped},
+		"a rare client stays away":     {Traffic{Attempts: 1, Handshakes: 1, Packets: 6}, Traffic{TCP: true}, Unproven},
+		"downloads go on":              {Traffic{Packets: 9000}, Traffic{TCP: true, Packets: 8000, Open: 200}, Works},
+		"downloads stall":              {Traffic{Packets: 9000}, Traffic{TCP: true, Packets: 800, Open: 200}, Stopped},
+		"these may be repeats":         {Traffic{Packets: 1000}, Traffic{TCP: true, Packets: 1000, Replies: 900, Open: 200}, Unproven},
+		"only INITs":                   {Traffic{}, Traffic{SCTP: true, Attempts: 3, Packets: 9}, Stopped},
+		"associations go on":           {Traffic{Packets: 9000}, Traffic{SCTP: true, Packets: 8000, Open: 2}, Works},
+		"SCTP's replies may be ABORTs": {Traffic{}, Traffic{SCTP: true, Attempts: 1, Packets: 1, Replies: 1}, Unproven},
+		"UDP is answered":              {Traffic{}, Traffic{Packets: 1, Replies: 1}, Works},
+		"UDP loses its answers":        {Traffic{Packets: 20, Replies: 20}, Traffic{Packets: 40}, Stopped},
+		"UDP's answers go directly":    {Traffic{Packets: 9000}, Traffic{Attempts: 50, Packets: 9000}, Unproven},
 	} {
 		if got, why := verdictOf(c.before, c.after); got != c.want {
 			t.Errorf("%s: %s (%s), want %s", name, got, why, c.want)
+		}
+	}
+}
+
+func TestHandshakes(t *testing.T) {
+	sctp, mark := web, lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}
+	sctp.Protocol = lvs.SCTP
+	for name, row := range map[string]struct {
+		service  lvs.ServiceKey
+		protocol lvs.Protocol
+		state    lvs.State
+		want     Traffic
+	}{
+		"TCP, established":      {web, lvs.TCP, lvs.StateEstablished, Traffic{TCP: true, Handshakes: 1, Open: 1}},
+		"TCP, refused":          {web, lvs.TCP, lvs.StateClose, Traffic{TCP: true, Open: 1}},
+		"SCTP, established":     {sctp, lvs.SCTP, lvs.SCTPEstablished, Traffic{SCTP: true, Handshakes: 1, Open: 1}},
+		"SCTP, shut down":       {sctp, lvs.SCTP, lvs.SCTPClosed, Traffic{SCTP: true, Handshakes: 1, Open: 1}},
+		"SCTP, refused":         {sctp, lvs.SCTP, lvs.SCTPRejected, Traffic{SCTP: true, Open: 1}},
+		"SCTP, unanswered":      {sctp, lvs.SCTP, lvs.SCTPInit, Traffic{SCTP: true, Open: 1}},
+		"SCTP, idle beside TCP": {sctp, lvs.TCP, lvs.StateEstablished, Traffic{SCTP: true}},
+		"SCTP by a mark":        {mark, lvs.SCTP, lvs.SCTPEstablished, Traffic{SCTP: true, Handshakes: 1, Open: 1}},
+		"TCP by a mark":         {mark, lvs.TCP, lvs.StateSynRecv, Traffic{TCP: true, Open: 1}},
+		"UDP by a mark":         {mark, lvs.UDP, lvs.StateEstablished, Traffic{Open: 1}},
+	} {
+		c := lvs.Connection{Protocol: row.protocol, Virtual: web.Addr, Destination: servers[0], State: row.state}
+		services := []lvs.ServiceState{{Service: lvs.Service{ServiceKey: row.service}, Destinations: []lvs.Destination{{Addr: servers[0]}}}}
+		if got := between(&sample{}, &sample{services, map[flow]lvs.Connection{flowOf(&c): c}})[row.service.String()]; got != row.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, row.want)
 		}
 	}
 }

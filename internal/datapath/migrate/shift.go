@@ -43,7 +43,7 @@ func (m *Move) shift(to active.Kind, r *Result) error {
 	})
 }
 
-// toBPF relies on BPF passing a TCP connection that it does not know to ip_vs, in both directions. So TCP connections can
+// toBPF relies on BPF passing a TCP or SCTP connection that it does not know to ip_vs, in both directions. So those can
 // move last, when ip_vs gets no new ones. Templates and UDP flows go first, or BPF would schedule their clients again.
 func (m *Move) toBPF(kernel, bpf Table, r *Result) error {
 	services, err := kernel.Services()

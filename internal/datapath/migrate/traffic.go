@@ -13,12 +13,16 @@ import (
 // Traffic is what a service has done while it was watched.
 type Traffic struct {
 	TCP        bool   `json:"tcp"`
+	SCTP       bool   `json:"sctp,omitempty"`
 	Attempts   uint64 `json:"attempts"`   // new connections
-	Handshakes uint64 `json:"handshakes"` // new TCP connections whose client has had an answer from the server
+	Handshakes uint64 `json:"handshakes"` // new TCP and SCTP connections whose client has had an answer from the server
 	Packets    uint64 `json:"packets"`    // from clients
 	Replies    uint64 `json:"replies"`    // from NAT servers
 	Open       uint64 `json:"open"`       // connections, at the end
 }
+
+// connects reports whether the service's protocol has a handshake.
+func (t Traffic) connects() bool { return t.TCP || t.SCTP }
 
 // A Verdict says whether a service works on the new data path.
 type Verdict string
@@ -80,7 +84,7 @@ func between(first, last *sample) map[string]Traffic {
 		s := &last.services[i]
 		was := earlier[s.ServiceKey]
 		all[s.ServiceKey] = &Traffic{
-			TCP:      s.Protocol == lvs.TCP,
+			TCP: s.Protocol == lvs.TCP, SCTP: s.Protocol == lvs.SCTP,
 			Attempts: gain(was.Conns, s.Stats.Conns), Packets: gain(was.InPkts, s.Stats.InPkts), Replies: gain(was.OutPkts, s.Stats.OutPkts),
 		}
 	}
@@ -92,13 +96,13 @@ func between(first, last *sample) map[string]Traffic {
 		}
 		t := all[s.ServiceKey]
 		t.Open++
-		if c.Protocol != lvs.TCP {
+		if c.Protocol == lvs.UDP {
 			continue
 		}
-		t.TCP = true
+		t.TCP, t.SCTP = t.TCP || c.Protocol == lvs.TCP, t.SCTP || c.Protocol == lvs.SCTP
 		was, known := first.flows[id]
 		isNew := !known || was.Destination != c.Destination || isClosing(&was) && !isClosing(&c)
-		if isNew && !isHalfOpen(&c) && c.State != lvs.StateClose { // a refusal also ends in CLOSE
+		if isNew && !isHalfOpen(&c) && !mayBeRefused(&c) {
 			t.Handshakes++
 		}
 	}
@@ -109,12 +113,21 @@ func between(first, last *sample) map[string]Traffic {
 	return named
 }
 
+// mayBeRefused reports whether an entry is in the state that a refusal leads to. SCTP's CLOSED is where every short
+// association ends, so that one counts as served.
+func mayBeRefused(c *lvs.Connection) bool {
+	if c.Protocol == lvs.SCTP {
+		return c.State == lvs.SCTPRejected
+	}
+	return c.State == lvs.StateClose
+}
+
 // The least numbers that are more than chance.
 const (
 	fewAttempts   = 3
 	fewHandshakes = 10
 	fewPackets    = 200
-	// maxRepeats is more than the packets that a stalled TCP connection repeats while it is watched.
+	// maxRepeats is more than the packets that a stalled connection repeats while it is watched.
 	maxRepeats = 16
 )
 
@@ -135,7 +148,7 @@ func verdictOf(before, after Traffic) (Verdict, string) {
 	switch {
 	case after.Handshakes > 0:
 		return Works, fmt.Sprintf("handshakes: %d, before %d", after.Handshakes, before.Handshakes)
-	case after.TCP && after.Attempts >= fewAttempts && !failedBefore:
+	case after.connects() && after.Attempts >= fewAttempts && !failedBefore:
 		return Stopped, fmt.Sprintf("none of %d new connections got through", after.Attempts)
 	case before.Handshakes >= fewHandshakes:
 		return Stopped, fmt.Sprintf("handshakes: 0, before %d", before.Handshakes)
@@ -143,15 +156,15 @@ func verdictOf(before, after Traffic) (Verdict, string) {
 		return Stopped, packets
 	case before.Replies >= fewHandshakes && after.Replies == 0 && after.Packets >= fewAttempts:
 		return Stopped, fmt.Sprintf("replies: 0, before %d", before.Replies)
-	case after.TCP && after.Attempts >= fewAttempts:
+	case after.connects() && after.Attempts >= fewAttempts:
 		return Unproven, "no new connection got through, before the move either"
-	case after.TCP && after.Packets >= max(fewPackets, before.Packets/2, maxRepeats*after.Open):
+	case after.connects() && after.Packets >= max(fewPackets, before.Packets/2, maxRepeats*after.Open):
 		return Works, packets
-	case !after.TCP && after.Replies > 0:
+	case !after.connects() && after.Replies > 0:
 		return Works, fmt.Sprintf("replies: %d, before %d", after.Replies, before.Replies)
 	case after.Packets == 0:
 		return Unproven, "no traffic"
-	case !after.TCP:
+	case !after.connects():
 		return Unproven, "its replies don't pass the director"
 	}
 	return Unproven, "too little traffic"
