@@ -18,7 +18,8 @@ func newTimeoutsCommand(env *environment) *cobra.Command {
 		Short: "Set timeouts for one service",
 		Long: `Set timeouts for one service; "ipvsadm --set" sets those of all services.
 SERVICE is tcp/VIP:PORT, udp/VIP:PORT, mark/N or mark6/N. The timeouts stay when
-you edit the service or its servers, and go when you delete the service.`,
+you edit the service or its servers, and go when you delete the service. The
+timeouts of SCTP are fixed, also in a service of a mark.`,
 		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

@@ -56,8 +56,12 @@ func (f ConnectionFilter) matcher() (m matcher, err error) {
 	for s := range lvs.State(lvs.TCPStates) {
 		states = append(states, lvs.StateName(lvs.TCP, s))
 	}
-	isSCTP := slices.ContainsFunc(lvs.SCTPStates[:], func(s lvs.State) bool { return lvs.StateName(lvs.SCTP, s) == m.state })
-	if m.state != "" && !slices.Contains(states, m.state) && !isSCTP {
+	for _, s := range lvs.SCTPStates {
+		if name := lvs.StateName(lvs.SCTP, s); !slices.Contains(states, name) {
+			states = append(states, name)
+		}
+	}
+	if m.state != "" && !slices.Contains(states, m.state) {
 		return m, control.Invalid("state", "state %.40q: expected one of %s", f.State, strings.Join(states, ", "))
 	}
 	if f.Service != "" {

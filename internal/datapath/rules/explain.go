@@ -93,6 +93,9 @@ func explanationOf(q datapath.Query, e *datapath.Explanation) Explanation {
 		Packet: fmt.Sprintf("%s %s > %s", q.Protocol, q.From, q.To), Connection: "none",
 		Advice: advice[e.Outcome.Verdict+" "+e.Outcome.Name],
 	}
+	if q.Protocol == lvs.SCTP {
+		row.Advice = strings.Replace(row.Advice, "a reset", "an ABORT or an ICMP error", 1) // the latter without the module sctp
+	}
 	if e.Device != "lo" && bytes.HasPrefix(e.Frame, make([]byte, 6)) {
 		row.Advice = "the next hop's MAC address is unknown, so the packet waits for it"
 	}

@@ -50,6 +50,9 @@ func setTimeout(t *lvs.ServiceTimeouts, k lvs.ServiceKey, name, value string) er
 		if n.name != name {
 			continue
 		}
+		if k.Protocol == lvs.SCTP {
+			return fmt.Errorf("%s has no timeout --%s: those of SCTP are fixed, as in ip_vs", k.Text(), name)
+		}
 		if !n.appliesTo(k) {
 			return fmt.Errorf("%s has no timeout --%s", k.Text(), name)
 		}
