@@ -24,6 +24,10 @@ test('a new server is a copy of the last one, and the rest of the text stays', a
       '@b virtual_server a 80 {\n  @b protocol TCP\n«@b }',
       '  @b real_server 192.0.2.9 81 {\n    @b weight 5\n    @b TCP_CHECK {\n      @b connect_timeout 3\n    @b }\n  @b }\n',
     ],
+    'an empty service of SCTP': [
+      'virtual_server a 80 {\n  # protocol TCP\n  protocol sctp\n«}',
+      '  real_server 192.0.2.9 81 {\n    weight 5\n  }\n',
+    ],
   };
   for (const [name, [marked = '', added = '']] of Object.entries(rows)) {
     const text = marked.replace('«', '');
@@ -90,8 +94,19 @@ test('an administrator adds a service and a server with the forms, and is told o
   await field('Real servers').fill('192.0.2.11, 192.0.2.12');
   await press('Write the text');
 
+  await press('Add a service');
+  await field('VIP').fill('192.0.2.103');
+  await field('Real servers').fill('192.0.2.11');
+  await field('Protocol').selectOption('SCTP');
+  await field('Forwarding').selectOption('FNAT');
+  await press('Write the text');
+  await shows(page.getByRole('alert'), 'FNAT does not work with SCTP');
+  await field('Forwarding').selectOption('DR');
+  await press('Write the text');
+
   await press('中文');
   await press('添加服务器');
+  await field('服务').selectOption({ label: '192.0.2.103 80 SCTP' });
   await field('服务').selectOption({ label: '192.0.2.103 80' });
   await field('服务器地址').fill('192.0.2.13');
   await field('权重').fill('3');
@@ -113,7 +128,7 @@ test('an administrator adds a service and a server with the forms, and is told o
   await eventually(async () => {
     const { virtual_servers, vrrp } = await status('director1');
     assert.deepEqual(
-      virtual_servers?.find(({ name }) => name.includes('192.0.2.103'))?.real_servers?.map(({ weight }) => weight),
+      virtual_servers?.find(({ name }) => name.includes('[192.0.2.103]:tcp'))?.real_servers?.map(({ weight }) => weight),
       [1, 1, 3],
     );
     assert.match(JSON.stringify(vrrp), /192\.0\.2\.103/);

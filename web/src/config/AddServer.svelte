@@ -5,22 +5,27 @@
   import Select from '../ui/Select.svelte';
   import Text from '../ui/Text.svelte';
   import { draft } from './draft.svelte';
-  import { named, outline } from './outline';
+  import { type Block, named, outline } from './outline';
   import { t } from './words';
-  import { addServer, isAddress, modelOf, type Written } from './write';
+  import { addServer, defaultCheck, isAddress, modelOf, protocolOf, type Written } from './write';
 
   let { onclose, onwritten }: { onclose: () => void; onwritten: (written: Written) => void } = $props();
 
   const services = $derived(named(outline(draft.text), 'virtual_server'));
-  const options = $derived(
-    Object.fromEntries(services.map(({ words, conditions }, i) => [i, conditions + words.slice(1).join(' ')])),
-  );
+  const options = $derived(Object.fromEntries(services.map((block, i) => [i, nameOf(block)])));
   let chosen = $state('0');
   const service = $derived(services[Number(chosen)]);
   const model = $derived(service && modelOf(service));
+  const checked = $derived(service && defaultCheck(protocolOf(draft.text, service)) === 'tcp' ? t.tcpCheck : t.noCheck);
   let address = $state('');
   let port = $derived(model?.words[2] ?? /^\d+$/.exec(service?.words[2] ?? '')?.[0] ?? '');
   let weight = $state('1');
+
+  /** Names the protocol too, unless it is TCP: services may differ in nothing else. */
+  function nameOf(block: Block) {
+    const protocol = protocolOf(draft.text, block) ?? 'TCP';
+    return block.conditions + [...block.words.slice(1), ...(protocol === 'TCP' ? [] : [protocol])].join(' ');
+  }
 
   async function send() {
     const server = { address: address.trim(), port, weight };
@@ -40,6 +45,6 @@
       <Field label={t.port} inputmode="numeric" pattern="[0-9]+" maxlength={5} bind:value={port} />
       <Field label={t.weight} inputmode="numeric" pattern="[0-9]+" maxlength={5} bind:value={weight} />
     </div>
-    <p class="muted"><Text text={(model ? t.copies(model.words[1] ?? '') : t.tcpCheck) + t.notApplied} /></p>
+    <p class="muted"><Text text={(model ? t.copies(model.words[1] ?? '') : checked) + t.notApplied} /></p>
   </Form>
 </Dialog>

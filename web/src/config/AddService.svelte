@@ -6,7 +6,7 @@
   import { draft } from './draft.svelte';
   import { named, outline } from './outline';
   import { t } from './words';
-  import { addService, holds, isAddress, type Service, type Written } from './write';
+  import { addService, defaultCheck, holds, isAddress, protocolOf, type Written } from './write';
 
   let { onclose, onwritten }: { onclose: () => void; onwritten: (written: Written) => void } = $props();
 
@@ -24,7 +24,7 @@
     instance: instances[0]?.words[1] ?? '',
   });
   let natPort = $derived(form.port);
-  let check = $derived<Service['check']>(form.protocol === 'TCP' ? 'tcp' : 'none');
+  let check = $derived(defaultCheck(form.protocol));
   const address = $derived(form.address.trim());
   const held = $derived(instances.some((instance) => address && holds(draft.text, instance, address)));
 
@@ -32,10 +32,11 @@
     const servers = [...new Set(form.servers.match(/[^\s,，]+/g))];
     const wrong = [address, ...servers].find((word) => !isAddress(word));
     if (wrong !== undefined || !servers.length) throw new Error(t.noAddress(wrong ?? ''));
-    const twin = named(blocks, 'virtual_server').find(({ words, open, close }) => {
-      const protocol = /\bprotocol\s+(\w+)/.exec(draft.text.slice(open, close))?.[1] ?? 'TCP';
-      return words[1] === address && words[2] === form.port && protocol === form.protocol;
-    });
+    if (form.protocol === 'SCTP' && form.method === 'FNAT') throw new Error(t.noSctpFullNat);
+    const twin = named(blocks, 'virtual_server').find(
+      (block) =>
+        block.words[1] === address && block.words[2] === form.port && (protocolOf(draft.text, block) ?? 'TCP') === form.protocol,
+    );
     if (twin) throw new Error(t.exists(`${address} ${form.port}`));
     const serverPort = form.method === 'NAT' ? natPort : form.port;
     onwritten(addService(draft.text, { ...form, address, servers, serverPort, check, instance: held ? '' : form.instance }));

@@ -76,10 +76,17 @@ export const modelOf = (service: Block) =>
     ({ words, conditions }) => conditions === service.conditions && /^[\da-f.:]+$/i.test(words[1] ?? ''),
   );
 
+/** Returns the protocol that a service's block names, or nothing. */
+export const protocolOf = (text: string, { open, close }: Block) =>
+  /(?<=[\s{])protocol[ \t]+(\w+)/.exec(withoutComments(text.slice(open, close)))?.[1]?.toUpperCase();
+
+/** Returns the check that a protocol's servers get by default. A TCP check would fail on those of UDP and SCTP. */
+export const defaultCheck = (protocol = 'TCP'): Service['check'] => (protocol === 'TCP' ? 'tcp' : 'none');
+
 /** Adds a server to a service, as a copy of its last one. */
 export function addServer(text: string, service: Block, server: Server): Written {
   const model = modelOf(service);
-  if (!model) return append(text, service, serverLines(server, 'tcp'));
+  if (!model) return append(text, service, serverLines(server, defaultCheck(protocolOf(text, service))));
   const [, address = '', port = ''] = model.words;
   const head = text
     .slice(model.start, model.open)

@@ -9,8 +9,11 @@
   import Text from '../ui/Text.svelte';
   import { t } from './words';
 
-  const example = live.services.find(({ protocol }) => protocol === 'TCP')?.address ?? '';
-  let protocol = $state<'tcp' | 'udp' | 'sctp'>('tcp');
+  const protocols = ['tcp', 'udp', 'sctp'] as const;
+  const serviceOf = (protocol: string) => live.services.find(({ key }) => key.startsWith(`${protocol}/`));
+  const first = protocols.find(serviceOf) ?? 'tcp';
+  const example = serviceOf(first)?.address ?? '';
+  let protocol = $state(first);
   let source = $state(example.startsWith('[') ? '[2001:db8::7]:40000' : '203.0.113.7:40000');
   let destination = $state(example);
   let way = $state.raw<Schemas['RulesExplanation']>();
