@@ -3,7 +3,6 @@ package datapath
 import (
 	"cmp"
 	"net/netip"
-	"sync/atomic"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -89,8 +88,7 @@ func (d Drift) delta() [3]int64 {
 func (t *Table) readConnCounts() []ConnCounts {
 	all := make([]ConnCounts, t.control.at(0).LastDest+1)
 	for slot := range all {
-		word := atomic.LoadUint64(&t.destConns.at(uint32(slot)).Word)
-		all[slot] = ConnCounts{activeConns(word), inactiveConns(word), uint32(atomic.LoadUint64(t.destPersistent.at(uint32(slot))))}
+		all[slot] = t.connCounts(uint32(slot))
 	}
 	return all
 }

@@ -76,11 +76,7 @@ func (g benchGroup) round(t *testing.T, rows []benchRow, options rounds.Options)
 	for i, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			b := newBench(t, generator, row.benchCase, g.capacity)
-			var older *ebpf.Program
-			if !g.fullNAT {
-				older = release.entry(t, row.hook(), &b.objects.directorMaps)
-			}
-			bursts := b.round(older, options.Scale(benchBurst))
+			bursts := b.round(release.entry(t, row.hook(), &b.objects.directorMaps), options.Scale(benchBurst))
 			if options.Rounds == 1 {
 				rows[i].costs = bursts // so that there is a spread to show
 			} else {
@@ -109,10 +105,7 @@ func (r benchRow) addTo(table *rounds.Table) {
 	if r.memoryBound() {
 		overFloor, overMiss = "", fmt.Sprintf("%.1f", r.Packet.Over(r.Line).Median())
 	}
-	release := "-"
-	if len(r.Release) > 0 {
-		release = fmt.Sprintf("%.0f", r.Release.Median())
-	}
+	release := fmt.Sprintf("%.0f", r.Release.Median())
 	record := struct {
 		Case   string        `json:"case"`
 		Floors rounds.Values `json:"ratio"`

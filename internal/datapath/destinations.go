@@ -21,19 +21,12 @@ const (
 	destAlways = destUsed | destAvailable // set for every configured server
 )
 
-// connsOverload is the bit that marks a real server as overloaded. It shares a 64-bit word with the server's connection
-// counters, in the map dest_conns. See CONNS_* in bpf/types.h.
-const connsOverload = 1 << 63
-
-func activeConns(word uint64) uint32   { return uint32(word) }
-func inactiveConns(word uint64) uint32 { return uint32(word &^ connsOverload >> 32) }
-
 // updateOverload sets or clears a server's overload flag after its thresholds were edited, as ip_vs does.
 // bpf/thresholds.h does the same when the number of connections changes.
 func (t *Table) updateOverload(slot, upper, lower uint32) {
 	word := &t.destConns.at(slot).Word
-	n := atomic.LoadUint64(word)
-	total := uint64(activeConns(n)) + uint64(inactiveConns(n))
+	n := t.connCounts(slot)
+	total := uint64(n.Active) + uint64(n.Inactive)
 	switch {
 	case upper != 0 && total >= uint64(upper):
 		atomic.OrUint64(word, connsOverload)
@@ -47,7 +40,7 @@ func (t *Table) updateOverload(slot, upper, lower uint32) {
 // server's traffic counters, freshly summed.
 func (t *Table) destination(slot, block uint32, counted directorStats) lvs.Destination {
 	d, zeroed := rowIn(t.dests.at(slot), block)
-	conns := atomic.LoadUint64(&t.destConns.at(slot).Word)
+	conns := t.connCounts(slot)
 	stats := counted.minus(*t.destZero.at(slot)).public()
 	if zeroed {
 		stats = lvs.Stats{}
@@ -64,9 +57,9 @@ func (t *Table) destination(slot, block uint32, counted directorStats) lvs.Desti
 		TunnelPort:  port,
 		TunnelFlags: flags,
 		Upper:       d.Upper, Lower: d.Lower,
-		ActiveConns:  activeConns(conns),
-		InactConns:   inactiveConns(conns),
-		PersistConns: uint32(atomic.LoadUint64(t.destPersistent.at(slot))),
+		ActiveConns:  conns.Active,
+		InactConns:   conns.Inactive,
+		PersistConns: conns.Persistent,
 		Stats:        stats,
 	}
 }

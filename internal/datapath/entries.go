@@ -106,10 +106,3 @@ func inheritEntries(maps *directorMaps) error {
 	room := directorRoom{Inherited: e.capacity(), Unsettled: maps.Sets.MaxEntries()}
 	return errors.Join(maps.Rooms.Put(uint32(0), room), e.close())
 }
-
-// evictedConnections returns how many closed connections were evicted to make room for new ones.
-func evictedConnections(rooms *ebpf.Map) (uint64, error) {
-	var room directorRoom
-	err := rooms.Lookup(uint32(0), &room)
-	return room.Evicted, err
-}

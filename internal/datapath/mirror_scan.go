@@ -38,7 +38,7 @@ func newScanner(e entries) scanner {
 
 // scan implements Mirror.Changes: it walks the connection table and calls f for each connection to send to the peers.
 func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
-	evicted, err := evictedConnections(m.table.maps.Rooms)
+	evicted, err := evictedConnections(m.table.maps.Rooms, m.table.cpuBatches())
 	if err != nil {
 		return err
 	}

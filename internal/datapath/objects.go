@@ -88,15 +88,27 @@ func setConstants(spec *ebpf.CollectionSpec, hashSeed uint64) error {
 	if err != nil {
 		return fmt.Errorf("count the CPUs: %w", err)
 	}
-	return errors.Join(
-		spec.Variables[directorVarCreditBatch].Set(creditBatch(spec.Maps[directorMapConns].MaxEntries-1, cpus)),
-		spec.Variables[directorVarConnCapacity].Set(spec.Maps[directorMapConns].MaxEntries-1),
-		spec.Variables[directorVarBucketMask].Set(spec.Maps[directorMapBuckets].MaxEntries-1),
-		spec.Variables[directorVarLaneMask].Set(spec.Maps[directorMapLanes].MaxEntries-1),
-		spec.Variables[directorVarHasFullnat].Set(min(spec.Maps[directorMapBindings].MaxEntries-1, 1)),
-		spec.Variables[directorVarSplicing].Set(min(spec.Maps[directorMapSplices].MaxEntries-1, 1)),
-		spec.Variables[directorVarHashSeed].Set(hashSeed),
-	)
+	spec.Maps[directorMapCpuBatches].MaxEntries = uint32(cpus)
+	for name, value := range constantValues(spec, hashSeed, cpus) {
+		if err := spec.Variables[name].Set(value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func constantValues(spec *ebpf.CollectionSpec, hashSeed uint64, cpus int) map[string]any {
+	last := func(name string) uint32 { return spec.Maps[name].MaxEntries - 1 }
+	return map[string]any{
+		directorVarCpuCount:     uint32(cpus),
+		directorVarCreditBatch:  creditBatch(last(directorMapConns), cpus),
+		directorVarConnCapacity: last(directorMapConns),
+		directorVarBucketMask:   last(directorMapBuckets),
+		directorVarLaneMask:     last(directorMapLanes),
+		directorVarHasFullnat:   min(last(directorMapBindings), 1),
+		directorVarSplicing:     min(last(directorMapSplices), 1),
+		directorVarHashSeed:     hashSeed,
+	}
 }
 
 // stagePrograms returns the XDP tail-call programs in the order of enum stage.

@@ -193,10 +193,10 @@ func (w *twin) deleted() []schedule.Server {
 		if !inTrash(d) || d.Service != row.Id {
 			continue
 		}
-		conns := w.table.destConns.at(uint32(slot)).Word
+		conns := w.table.connCounts(uint32(slot))
 		all = append(all, schedule.Server{
 			Addr: addrPort(d.Addr, d.Port, d.Family), Weight: int32(d.Weight),
-			Active: activeConns(conns), Inactive: inactiveConns(conns),
+			Active: conns.Active, Inactive: conns.Inactive,
 		})
 	}
 	return all

@@ -98,7 +98,7 @@ func (f folder) status() (*Status, error) {
 	if s.Connections, err = connectionsInUse(running[directorMapPool], running[directorMapCredits]); err != nil {
 		return nil, err
 	}
-	if s.Evicted, err = evictedConnections(running[directorMapRooms]); err != nil {
+	if s.Evicted, err = readEvictions(running[directorMapRooms], running[directorMapCpuBatches]); err != nil {
 		return nil, err
 	}
 	if s.Refusals, err = readRefusals(&directorMaps{Refusals: running[directorMapRefusals]}); err != nil {

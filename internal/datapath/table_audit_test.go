@@ -89,6 +89,10 @@ func (r *rig) auditCounts() (wrong audit) {
 	}
 	for slot := range r.table.destConns.len() {
 		counted := atomic.LoadUint64(&r.table.destConns.at(uint32(slot)).Word)
+		if counted != 0 && r.table.dests.at(uint32(slot)).Busy != 0 { // CPUs may have tallies
+			n := r.table.connCounts(uint32(slot))
+			counted = uint64(n.Inactive)<<32 | uint64(n.Active)
+		}
 		if want := recount[uint32(slot)]; counted != want {
 			wrong.addf("server %v (slot %d): counted %d active, %d inactive; there are %d and %d", r.serverAt(uint32(slot)),
 				slot, uint32(counted), counted>>32, uint32(want), want>>32)

@@ -20,7 +20,13 @@ const countedTurns = 300
 // run out and servers are deleted and come back, every server's ActiveConn and InactConn are those of a
 // recount, and zero when the last connection has ended.
 func TestCountsOnTwoCPUs(t *testing.T) {
+	t.Run("exact", func(t *testing.T) { countOnTwoCPUs(t, "0") })
+	t.Run("in batches", func(t *testing.T) { countOnTwoCPUs(t, "1") })
+}
+
+func countOnTwoCPUs(t *testing.T, batchRate string) {
 	r := newRig(t, 1024)
+	r.tune("batch_rate", batchRate)
 	r.shortTimeouts()
 	services := crewServices()
 	for i, s := range services {

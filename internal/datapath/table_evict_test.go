@@ -11,6 +11,9 @@ import (
 func (r *rig) room() (room directorRoom) {
 	r.t.Helper()
 	must.NoError(r.t, r.objects.Rooms.Lookup(uint32(0), &room))
+	var err error
+	room.Evicted, err = evictedConnections(r.objects.Rooms, r.table.cpuBatches())
+	must.NoError(r.t, err)
 	return room
 }
 

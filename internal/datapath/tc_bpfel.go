@@ -30,6 +30,7 @@ const (
 	tcMapConns             = "conns"
 	tcMapControllers       = "controllers"
 	tcMapControls          = "controls"
+	tcMapCpuBatches        = "cpu_batches"
 	tcMapCredits           = "credits"
 	tcMapDestConns         = "dest_conns"
 	tcMapDestPersistent    = "dest_persistent"
@@ -118,6 +119,7 @@ const (
 	tcProgTunnelError      = "tunnel_error"
 	tcVarBucketMask        = "bucket_mask"
 	tcVarConnCapacity      = "conn_capacity"
+	tcVarCpuCount          = "cpu_count"
 	tcVarCreditBatch       = "credit_batch"
 	tcVarHasFullnat        = "has_fullnat"
 	tcVarHashSeed          = "hash_seed"
@@ -217,6 +219,7 @@ type tcMapSpecs struct {
 	Conns          *ebpf.MapSpec `ebpf:"conns"`
 	Controllers    *ebpf.MapSpec `ebpf:"controllers"`
 	Controls       *ebpf.MapSpec `ebpf:"controls"`
+	CpuBatches     *ebpf.MapSpec `ebpf:"cpu_batches"`
 	Credits        *ebpf.MapSpec `ebpf:"credits"`
 	DestConns      *ebpf.MapSpec `ebpf:"dest_conns"`
 	DestPersistent *ebpf.MapSpec `ebpf:"dest_persistent"`
@@ -281,6 +284,7 @@ type tcMapSpecs struct {
 type tcVariableSpecs struct {
 	BucketMask   *ebpf.VariableSpec `ebpf:"bucket_mask"`
 	ConnCapacity *ebpf.VariableSpec `ebpf:"conn_capacity"`
+	CpuCount     *ebpf.VariableSpec `ebpf:"cpu_count"`
 	CreditBatch  *ebpf.VariableSpec `ebpf:"credit_batch"`
 	HasFullnat   *ebpf.VariableSpec `ebpf:"has_fullnat"`
 	HashSeed     *ebpf.VariableSpec `ebpf:"hash_seed"`
@@ -322,6 +326,7 @@ type tcMaps struct {
 	Conns          *ebpf.Map `ebpf:"conns"`
 	Controllers    *ebpf.Map `ebpf:"controllers"`
 	Controls       *ebpf.Map `ebpf:"controls"`
+	CpuBatches     *ebpf.Map `ebpf:"cpu_batches"`
 	Credits        *ebpf.Map `ebpf:"credits"`
 	DestConns      *ebpf.Map `ebpf:"dest_conns"`
 	DestPersistent *ebpf.Map `ebpf:"dest_persistent"`
@@ -396,6 +401,7 @@ func (m *tcMaps) Close() error {
 		m.Conns,
 		m.Controllers,
 		m.Controls,
+		m.CpuBatches,
 		m.Credits,
 		m.DestConns,
 		m.DestPersistent,
@@ -461,6 +467,7 @@ func (m *tcMaps) Close() error {
 type tcVariables struct {
 	BucketMask   *ebpf.Variable `ebpf:"bucket_mask"`
 	ConnCapacity *ebpf.Variable `ebpf:"conn_capacity"`
+	CpuCount     *ebpf.Variable `ebpf:"cpu_count"`
 	CreditBatch  *ebpf.Variable `ebpf:"credit_batch"`
 	HasFullnat   *ebpf.Variable `ebpf:"has_fullnat"`
 	HashSeed     *ebpf.Variable `ebpf:"hash_seed"`

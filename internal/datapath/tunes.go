@@ -69,6 +69,10 @@ var tunes = []Tune{
 		Meaning: "memory counts as scarce if the connection table has fewer free entries than this",
 	},
 	{
+		Name: "batch_rate", row: directorTuneTUNE_BATCH_RATE, Default: 25_000, Max: math.MaxInt32, Unit: "a second",
+		Meaning: "a CPU that gets so many new connections for a service schedules them by itself; 0: never (not in ip_vs)",
+	},
+	{
 		Name: "conn_reuse_mode", row: directorTuneTUNE_CONN_REUSE_MODE, Default: 1, Min: math.MinInt32, Max: math.MaxInt32, Takes: "any; 0 to 3 differ",
 		Meaning: "SYN on an old connection: 0 its server, 1 a new one after TIME_WAIT or CLOSE, 2 and 3 after FIN_WAIT too",
 	},

@@ -30,6 +30,7 @@ type view struct {
 	localSets      *lazyArray[directorLocalSet]
 	bindings       *lazyArray[directorBinding] // by entry of the connection table
 	splices        *lazyArray[directorSplice]  // the same
+	batches        *lazyArray[directorBatches] // by CPU
 	control        *lazyArray[directorControl]
 }
 
@@ -75,6 +76,9 @@ func newView(maps *directorMaps) (_ *view, err error) {
 	if v.splices, err = mapLazily[directorSplice](maps.Splices); err != nil {
 		return nil, err
 	}
+	if v.batches, err = mapLazily[directorBatches](maps.CpuBatches); err != nil {
+		return nil, err
+	}
 	v.control, err = mapLazily[directorControl](maps.Controls)
 	return v, err
 }
@@ -86,7 +90,7 @@ func (v *view) servers() []directorDest { return v.dests.first(int(v.control.at(
 func (v *view) unmap() error {
 	return errors.Join(v.blocks.close(), v.dests.close(), v.destConns.close(), v.destPersistent.close(),
 		v.destZero.close(), v.destRates.close(), v.dirty.close(), v.timeoutSets.close(),
-		v.localSets.close(), v.bindings.close(), v.splices.close(), v.control.close())
+		v.localSets.close(), v.bindings.close(), v.splices.close(), v.batches.close(), v.control.close())
 }
 
 // close unmaps and closes the maps, unless other readers share them. It is safe on a nil view.

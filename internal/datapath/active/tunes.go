@@ -31,7 +31,7 @@ func CheckTune(name string) error {
 }
 
 func checkKernelTune(name string) error {
-	return refuseIf(name == "half_open_max" || name == "reschedule_conn", &NeedsBPFError{name + " needs", "see drover tune list"})
+	return refuseIf(slices.Contains([]string{"batch_rate", "half_open_max", "reschedule_conn"}, name), &NeedsBPFError{name + " needs", "see drover tune list"})
 }
 
 // Tunes returns those of Drover's tunes that this kernel has as sysctls.

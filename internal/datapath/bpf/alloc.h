@@ -73,15 +73,15 @@ static long weigh_next(__u32 step, struct set_walk *w)
 __noinline int evict(__u32 index, __u32 now)
 {
 	struct conn *c = conn_at(index);
-	struct room *r = the_room();
+	struct batches *own = own_batches();
 	__u64 state;
 
-	if (!c || !r)
+	if (!c || !own)
 		return 0;
 	state = READ(c->state);
 	if (!overdue(c, state, now) || tag_of(index) == TAG_INHERITED || !end_entry(index, state, freed(state)))
 		return 0;
-	__sync_fetch_and_add(&r->evicted, 1);
+	__sync_fetch_and_add(&own->evicted, 1);
 	if (!overdue(c, state, now)) {
 		/* A packet pinned and unpinned it just before our swap, and may still read it. It has to rest. */
 		WRITE(c->state, with_life(state, LIFE_DEAD));
@@ -121,18 +121,26 @@ __noinline __u32 take_elsewhere(__u32 home)
 	return w.index;
 }
 
-/* alloc_entry returns the index of a FREE entry that the caller owns, or 0 if the table is full. */
-static __always_inline __u32 alloc_entry(__u64 hash, __u32 now)
+/* take_entry returns the index of a FREE entry that the caller owns, or 0 if the table is full. A program that handles a
+ * packet may count it on credit. */
+static __always_inline __u32 take_entry(__u64 hash, __u32 now, bool on_credit)
 {
 	__u32 home = home_of(hash);
 	__u32 index = claim(home) ?: take_elsewhere(home);
-	struct pool *pl = the_pool();
+	struct pool *pl;
 
 	if (!index)
 		return take_closed(home, now) ?: take_closed(home, now); /* two CPUs may have chosen the same */
-	if (pl)
+	if (on_credit)
+		spend_credit(true, false);
+	else if ((pl = the_pool()))
 		__sync_fetch_and_add(&pl->live, 1);
 	return index;
+}
+
+static __always_inline __u32 alloc_entry(__u64 hash, __u32 now)
+{
+	return take_entry(hash, now, false);
 }
 
 /* release frees an entry that has rested. Only the sweep calls it. */

@@ -163,7 +163,7 @@ enum tag {
 
 /* The state of eviction, and of the takeover of an older version's table. */
 struct room {
-	__u64 evicted;   /* closed connections that were evicted for new ones */
+	__u64 evicted;   /* closed connections that older versions evicted for new ones; see struct batches */
 	__u32 barren;    /* clock, ms, when a search last found nothing to evict */
 	__u32 inherited; /* entries with TAG_INHERITED */
 	__u32 unsettled; /* how many sets, from the first, still count one spill for those entries */

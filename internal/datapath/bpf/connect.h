@@ -186,10 +186,12 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 		return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS); /* only a firewall mark can lead here */
 	if (is_one_packet(s, d))
 		return send_once(ctx, s, d, now);
+	if (busy_pace(s->service.id))
+		keep_busy(d, now);
 	if (!may_create_entry(p, k))
 		return without_entry(ctx, s, OUTCOME_DROP_HALF_OPEN);
 	hash = source_hash(p);
-	index = alloc_entry(hash, now);
+	index = take_entry(hash, now, true);
 	if (!index) {
 		end_half_open(hash, now); /* the entry that this ends is free in a second */
 		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
@@ -204,7 +206,9 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 		c->hop = client_hop(ctx, p);
 	if (is_fullnat(state) && (failure = bind_port(index, state, s->service.locals, now)))
 		return not_bound(failure, index, flags);
-	inserted = insert(p, hash, c, index, state);
+	inserted = insert_uncounted(p, hash, c, index, state);
+	if (has_lived(inserted))
+		move_half_open(0, state);
 	if (inserted != INSERTED)
 		return not_inserted(ctx, s, inserted, index, flags);
 	if (flags & STATE_FLAG_CONTROLLED)
@@ -213,7 +217,7 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 		remember_fragment(p, s->fragment);
 	count_new(slot);
 	if (d->flags & DEST_PROBED && p->event == EVENT_SYN)
-		follow_syn(slot, index);
+		follow_syn(slot, index, is_busy(d));
 	if (is_sample_due(d, k))
 		begin_sample(ctx, p, index);
 	if (p->flags & PACKET_QUOTED)

@@ -41,6 +41,7 @@ enum tune {
 	TUNE_SYNC_VERSION,  /* Go only: the protocol version that ipvsadm's sync daemon sends */
 	TUNE_RESCHEDULE_CONN, /* ours: a reused port does not lead to a server that has left */
 	TUNE_SLOPPY_SCTP,
+	TUNE_BATCH_RATE, /* ours: new connections a second from which a service is busy on a CPU; 0: never */
 	TUNES,
 };
 #define TUNE_ROWS 48

@@ -29,8 +29,8 @@ static __always_inline struct credit *own_credit(void)
 	return bpf_map_lookup_elem(&credits, &zero);
 }
 
-/* buy_credit adds a batch to each count that this CPU has no credit for. */
-static __always_inline void buy_credit(struct credit *own, bool live)
+/* buy_credit adds a batch to each count that this CPU needs and has no credit for. */
+static __always_inline void buy_credit(struct credit *own, bool live, bool half_open)
 {
 	struct pool *pl = the_pool();
 
@@ -38,22 +38,22 @@ static __always_inline void buy_credit(struct credit *own, bool live)
 		__sync_fetch_and_add(&pl->live, credit_batch);
 		own->live = credit_batch;
 	}
-	if (pl && !own->half_open) {
+	if (pl && half_open && !own->half_open) {
 		__sync_fetch_and_add(&pl->half_open, credit_batch);
 		own->half_open = credit_batch;
 	}
 }
 
-/* spend_credit counts a half-open connection and, with live, its entry. */
-static __always_inline void spend_credit(bool live)
+/* spend_credit counts an entry, a half-open connection, or both. */
+static __always_inline void spend_credit(bool live, bool half_open)
 {
 	struct credit *own = own_credit();
 
 	if (!own)
 		return;
-	if (unlikely(!own->half_open || (live && !own->live)))
-		buy_credit(own, live);
-	own->half_open--;
+	if (unlikely((half_open && !own->half_open) || (live && !own->live)))
+		buy_credit(own, live, half_open);
+	own->half_open -= half_open;
 	own->live -= live;
 }
 

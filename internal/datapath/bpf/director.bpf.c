@@ -3,6 +3,7 @@
  * count. The entry is attached to the interfaces; the other programs are its stages.
  *
  * By itself this file builds the object for XDP, with the maps and the programs that Go calls. tc.bpf.c includes it. */
+#include "busy.h"
 #include "connect.h"
 #include "defence.h"
 #include "ecmp.h"
@@ -153,6 +154,7 @@ STAGE(new_conn)
 		return finish(OUTCOME_DROP_OVERLOAD, XDP_DROP);
 	if (READ(k->limit_rate) && is_over_limit(p))
 		return finish(OUTCOME_DROP_LIMIT, XDP_DROP);
+	note_pace(s->service.id, k);
 	s->controller.index = 0;
 	if (s->service.flags & SERVICE_PERSISTENT)
 		return tail_call(ctx, STAGE_PERSIST);
@@ -187,12 +189,16 @@ static __always_inline int use_server(struct context *ctx, struct scratch *s, __
 
 STAGE(sched_walk)
 {
-	return use_server(ctx, s, pick_walk(&s->service));
+	struct pace *busy = busy_pace(s->service.id);
+
+	return use_server(ctx, s, busy ? pick_own_walk(&s->service, busy) : pick_walk(&s->service));
 }
 
 STAGE(sched_least)
 {
-	return use_server(ctx, s, pick_least(&s->service, s->packet.hash));
+	__u32 slot = busy_pace(s->service.id) ? pick_busy_least(&s->service) : NO_SERVER;
+
+	return use_server(ctx, s, slot ?: pick_least(&s->service, s->packet.hash));
 }
 
 STAGE(sched_table)

@@ -38,7 +38,7 @@ static __always_inline int from_client(struct context *ctx, const struct packet 
 	count_in(slot, p->length);
 	observe(c, index, observation(p, false), d, k);
 	if (p->flags & PACKET_OPENS && d->flags & DEST_PROBED)
-		follow_syn(slot, index);
+		follow_syn(slot, index, false);
 	state = READ(c->state);
 	if (STATE_FORWARD(state) == FORWARD_MASQ || is_fullnat(state))
 		confirm_client_hop(ctx, c, READ(k->now));

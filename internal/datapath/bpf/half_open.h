@@ -31,7 +31,7 @@ static __always_inline void move_half_open(__u64 before, __u64 after)
 	if (is_half_open(before) && !is_half_open(after))
 		return_credit();
 	else if (!is_half_open(before) && is_half_open(after))
-		spend_credit(false);
+		spend_credit(false, true);
 }
 
 /* half_open_full reports whether half-open connections have reached their share. CPUs that check at the same time

@@ -127,6 +127,18 @@ static __always_inline __u64 maglev_element(__u32 block, __u32 table, __u32 buck
 	return i < MAX_SERVERS ? element(block + 1, i) : 0;
 }
 
+/* first_maglev returns the server of a number's own bucket, or NO_SERVER if that accepts no connection. */
+__noinline __u32 first_maglev(__u32 block, __u32 number)
+{
+	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
+	__u64 e;
+
+	if (!head || !READ(head->max_weight))
+		return NO_SERVER;
+	e = maglev_element(block, block + READ(head->table), maglev_bucket(number));
+	return accepts(head, e) ? ELEMENT_SLOT(e) : NO_SERVER;
+}
+
 /* probe tries PROBES more buckets for mh-fallback, rehashing with a different offset each time. */
 #define PROBES 64
 __noinline __u64 probe(__u32 block, __u32 number, __u32 bucket, __u32 from)
@@ -153,16 +165,12 @@ static __always_inline __u32 pick_maglev(const struct service *s, const struct p
 {
 	struct block_head *head = block_head(s);
 	__u32 number = client_number(s, p);
-	__u32 bucket = maglev_bucket(number);
+	__u32 bucket, slot = first_maglev(s->block, number);
 	__u64 e;
 
-	if (!head || !READ(head->max_weight))
-		return NO_SERVER;
-	e = maglev_element(s->block, s->block + READ(head->table), bucket);
-	if (accepts(head, e))
-		return ELEMENT_SLOT(e);
-	if (!(s->flags & SERVICE_HASH_FALLBACK))
-		return NO_SERVER;
+	if (slot || !head || !READ(head->max_weight) || !(s->flags & SERVICE_HASH_FALLBACK))
+		return slot;
+	bucket = maglev_bucket(number);
 	for (__u32 from = 0; from < MAGLEV_BUCKETS; from += PROBES) {
 		e = probe(s->block, number, bucket, from);
 		if (ELEMENT_WEIGHT(e))

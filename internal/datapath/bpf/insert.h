@@ -73,7 +73,6 @@ static __always_inline bool confirm(struct conn *c, __u64 state, __u32 slot)
 		count_persistent(slot, 1);
 	else
 		count_conns(slot, state & STATE_FLAG_INACTIVE ? CONNS_INACTIVE : CONNS_ACTIVE);
-	count_half_open(0, state);
 	return true;
 }
 
@@ -168,10 +167,9 @@ __noinline int insert_among_others(const struct packet *p, __u32 index, __u64 st
 	return INSERT_NO_REPLY_SLOT;
 }
 
-/* insert publishes an entry that is filled with the packet's tuple, makes it LIVE and counts it. hash is the
- * client's hash, and state is a NEW state word. After a failure the sweep frees the entry. */
-static __always_inline enum inserted insert(const struct packet *p, __u64 hash, struct conn *c, __u32 index,
-					    __u64 state)
+/* insert_uncounted is insert, except that the caller counts a half-open connection if has_lived. */
+static __always_inline enum inserted insert_uncounted(const struct packet *p, __u64 hash, struct conn *c, __u32 index,
+						      __u64 state)
 {
 	__u64 set;
 
@@ -183,6 +181,23 @@ static __always_inline enum inserted insert(const struct packet *p, __u64 hash, 
 	return insert_among_others(p, index, state, set);
 }
 
+static __always_inline bool has_lived(enum inserted inserted)
+{
+	return inserted == INSERTED || inserted == INSERT_NO_REPLY_SLOT;
+}
+
+/* insert publishes an entry that is filled with the packet's tuple, makes it LIVE and counts it. hash is the
+ * client's hash, and state is a NEW state word. After a failure the sweep frees the entry. */
+static __always_inline enum inserted insert(const struct packet *p, __u64 hash, struct conn *c, __u32 index,
+					    __u64 state)
+{
+	enum inserted inserted = insert_uncounted(p, hash, c, index, state);
+
+	if (has_lived(inserted))
+		count_half_open(0, state);
+	return inserted;
+}
+
 /* unclaim frees an entry that is claimed, but neither counted nor published. */
 static __always_inline void unclaim(struct conn *c, __u32 index, __u64 state)
 {
@@ -191,9 +206,8 @@ static __always_inline void unclaim(struct conn *c, __u32 index, __u64 state)
 }
 
 /* insert_alone is insert for a SYN's entry that is claimed but not counted, where no rival is possible. Otherwise it frees
- * the entry, which no lookup can have found, and returns false. It does not mark the server's group dirty. */
-static __always_inline bool insert_alone(__u64 hash, struct conn *c, __u32 index, __u64 state, const struct dest *d,
-					 __u32 slot)
+ * the entry, which no lookup can have found, and returns false. The caller counts it at its server. */
+static __always_inline bool insert_alone(__u64 hash, struct conn *c, __u32 index, __u64 state)
 {
 	barrier();
 	WRITE(c->state, state);
@@ -203,8 +217,7 @@ static __always_inline bool insert_alone(__u64 hash, struct conn *c, __u32 index
 		unclaim(c, index, state);
 		return false;
 	}
-	spend_credit(true);
+	spend_credit(true, true);
 	WRITE(c->state, with_life(state, LIFE_LIVE)); /* needs no swap: a tag ranks first, so no rival kills the entry */
-	add_conns(slot, d, CONNS_ACTIVE);
 	return true;
 }

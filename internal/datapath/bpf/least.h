@@ -54,6 +54,8 @@ static __always_inline void note_slack(struct block_head *head, __u32 group, __u
 {
 	__u64 bit = 1ull << (group % GROUPS);
 
+	if (!any == !(READ(head->slack) & bit))
+		return;
 	if (any)
 		__sync_fetch_and_or(&head->slack, bit);
 	else
@@ -78,6 +80,15 @@ static __always_inline struct candidate best_in(const struct minima *m, struct c
 	return best;
 }
 
+/* store_minimum writes only what has changed, because all CPUs read it. */
+static __always_inline void store_minimum(struct minimum *m, struct candidate best)
+{
+	if (!((READ(m->cost) ^ best.cost) | (READ(m->element) ^ best.element)))
+		return;
+	WRITE(m->cost, best.cost);
+	WRITE(m->element, best.element);
+}
+
 /* update_tournament stores a group's best server, and propagates the winners up to the last round. */
 static __always_inline void update_tournament(__u32 block, const struct block_head *head, __u32 place, struct candidate best)
 {
@@ -90,8 +101,7 @@ static __always_inline void update_tournament(__u32 block, const struct block_he
 
 		if (!m)
 			return;
-		WRITE(m->of[place % CHUNK_MINIMA].cost, best.cost);
-		WRITE(m->of[place % CHUNK_MINIMA].element, best.element);
+		store_minimum(&m->of[place % CHUNK_MINIMA], best);
 		last /= CHUNK_MINIMA;
 		if (!last || !READ(head->step))
 			return;
@@ -129,7 +139,7 @@ __noinline int rescan_group(__u32 block, __u32 group)
 
 		if (!n)
 			return 0;
-		conns = READ(n->word);
+		conns = conns_in(n);
 		rule = READ(head->rule);
 		weight &= ~IF_NEGATIVE(conns); /* CONNS_OVERLOAD */
 		if (rule & RULE_SLACK)

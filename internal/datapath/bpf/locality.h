@@ -45,7 +45,7 @@ static __always_inline bool overburdened(const struct service *s, struct block_h
 {
 	struct dest_conns *n = bpf_map_lookup_elem(&dest_conns, &slot);
 
-	if (!n || (__u32)READ(n->word) <= weight)
+	if (!n || ACTIVE_CONNS(conns_in(n)) <= weight)
 		return false;
 	rescan_changed(s->block, s->id);
 	return READ(head->slack);
@@ -63,6 +63,13 @@ static __always_inline __u32 fit_slot(const struct service *s, struct block_head
 		return NO_SERVER;
 	weight = only_available(d, weight_of(name, d, s->id));
 	return weight && !is_overloaded(slot) && !overburdened(s, head, slot, weight) ? slot : NO_SERVER;
+}
+
+/* note_use writes only a time that has changed, because all CPUs read it. */
+static __always_inline void note_use(__u32 *used, __u32 now)
+{
+	if (READ(*used) != now)
+		WRITE(*used, now);
 }
 
 static __always_inline struct locality_key locality_key(const struct block_head *head,
@@ -85,7 +92,7 @@ static __always_inline __u32 pick_lblc(const struct service *s, const struct pac
 	key = locality_key(head, p);
 	l = bpf_map_lookup_elem(&localities, &key);
 	if (l && fresh.used - READ(l->used) <= expiration(TUNE_LBLC_EXPIRATION)) {
-		WRITE(l->used, fresh.used);
+		note_use(&l->used, fresh.used);
 		slot = fit_slot(s, head, READ(l->server));
 		if (slot)
 			return slot;
@@ -236,7 +243,7 @@ static __always_inline __u32 pick_lblcr(const struct service *s, const struct pa
 	if (r) {
 		__u32 least = least_of_set(r, s->id);
 
-		WRITE(r->used, now);
+		note_use(&r->used, now);
 		if (READ(r->size) > 1 && now - READ(r->changed) > old)
 			remove_most(r, s->id, now);
 		slot = fit_slot(s, head, least);

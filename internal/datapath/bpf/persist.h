@@ -132,7 +132,7 @@ static __always_inline int begin_template(struct context *ctx, struct scratch *s
 	if (!may_create_entry(&s->packet, k))
 		return without_entry(ctx, s, OUTCOME_DROP_HALF_OPEN);
 	hash = source_hash(&t);
-	index = alloc_entry(hash, READ(k->now));
+	index = take_entry(hash, READ(k->now), true);
 	c = conn_at(index);
 	if (!index || !c) {
 		end_half_open(hash, READ(k->now));

@@ -11,6 +11,7 @@
 #define FIRST_LOCAL_PORT 1024
 #define PATIENT_TRIES 8       /* pairs that are tried before a closed connection has to give up its port early */
 #define PORT_TRIES 128        /* in all; with 95 % of the ports open, one search in 500 fails */
+#define PORT_BATCH 128        /* turns that a CPU takes at once from a busy server */
 #define SERVER_TIME_WAIT 60000 /* ms: Linux's TCP_TIMEWAIT_LEN */
 
 /* A service's local addresses, IPv4 first. */
@@ -62,27 +63,16 @@ static __always_inline __u32 other_holder(__u64 hash, __u32 index)
 	return 0;
 }
 
-/* claim_binding publishes the reply slot of a filled entry and its binding. It returns the index of the entry that holds
- * the slot afterwards, which is the caller's on success, or 0 if the buckets are full.
+/* claim_slot publishes an entry's reply slot. It returns the index of the entry that holds the slot afterwards, which is
+ * the caller's on success, or 0 if the buckets are full.
  *
  * Each CPU publishes first, with a full barrier, and then looks for another holder. So two never keep the same port,
  * though both may give it up. */
-__noinline __u32 claim_binding(__u32 index, __u64 state)
+static __always_inline __u32 claim_slot(__u64 hash, __u32 index)
 {
-	struct conn *c = conn_at(index);
-	struct dest *d = c ? dest_at(READ(c->dest)) : NULL;
-	struct bucket *neighbour;
-	__u64 hash, word;
+	__u64 word = slot_word(hash, index | SLOT_REVERSE);
 	__u32 holder;
 
-	if (!d)
-		return 0;
-	hash = hash_binding(c, index, d, state);
-	word = slot_word(hash, index | SLOT_REVERSE);
-	neighbour = bucket_at(hash, 1);
-	if (neighbour)
-		(void)READ(neighbour->slot[0]); /* so that both cache misses overlap */
-	spill_replies(c, d, state);
 	if (publish(hash, word) < 0)
 		return 0;
 	holder = other_holder(hash, index);
@@ -90,6 +80,29 @@ __noinline __u32 claim_binding(__u32 index, __u64 state)
 		return index;
 	retract(hash, word);
 	return holder;
+}
+
+static __always_inline void prefetch_bucket(__u64 hash, __u32 neighbour)
+{
+	struct bucket *b = bucket_at(hash, neighbour);
+
+	if (b)
+		(void)READ(b->slot[0]);
+}
+
+/* claim_binding is claim_slot for a filled entry and its binding. */
+__noinline __u32 claim_binding(__u32 index, __u64 state)
+{
+	struct conn *c = conn_at(index);
+	struct dest *d = c ? dest_at(READ(c->dest)) : NULL;
+	__u64 hash;
+
+	if (!d)
+		return 0;
+	hash = hash_binding(c, index, d, state);
+	prefetch_bucket(hash, 1); /* so that both cache misses overlap */
+	spill_replies(c, d, state);
+	return claim_slot(hash, index);
 }
 
 /* unbind gives up the port of an entry that did not become LIVE. */
@@ -180,20 +193,94 @@ static long try_next_port(__u32 step, struct port_search *s)
 	return over & 1;
 }
 
+/* port_batch returns this CPU's turns at a busy server, of which at least one is left; NULL if it has none. A server that
+ * finds another's turns in its row wears them down, so that it gets the row in the end. */
+static __always_inline struct port_batch *port_batch(struct dest *d, __u32 slot)
+{
+	struct batches *own = is_busy(d) ? own_batches() : NULL;
+	struct port_batch *batch;
+
+	if (!own)
+		return NULL;
+	batch = &own->ports[slot % BATCH_ROWS];
+	if (unlikely(!batch->left))
+		*batch = (struct port_batch){ slot, __sync_fetch_and_add(&d->port_turn, PORT_BATCH), PORT_BATCH };
+	if (likely(batch->slot == slot))
+		return batch;
+	batch->left--;
+	return NULL;
+}
+
+/* first_turn differs between services that share a server, and between loads. */
+static __always_inline __u32 first_turn(__u32 slot)
+{
+	return mix(hash_seed, slot) >> 40;
+}
+
+static __always_inline __u32 take_turn(struct dest *d, __u32 slot)
+{
+	struct port_batch *batch = port_batch(d, slot);
+
+	if (!batch)
+		return __sync_fetch_and_add(&d->port_turn, 1) + first_turn(slot);
+	batch->left--;
+	return batch->next++ + first_turn(slot);
+}
+
+/* The pair that a server's next connection tries first. */
+struct port_offer {
+	struct binding binding;
+	__u64 hash; /* of its replies */
+};
+
+/* offer_port fills in an offer without taking the turn, and returns 0 if there is none. It starts to fetch the offer's
+ * buckets and the binding of the connection's home, so that they arrive together with the entry. */
+__noinline int offer_port(struct port_offer *o, __u32 slot, __u32 locals, __be16 port, __u32 home)
+{
+	struct binding *at_home = binding_at(home);
+	struct dest *d = dest_at(slot);
+	struct port_batch *batch;
+
+	if (!o || !d || !at_home)
+		return 0;
+	WRITE(at_home->pad[0], 0); /* see prefetch_entry */
+	batch = port_batch(d, slot);
+	if (!choose_pair(&o->binding, d, locals, (batch ? batch->next : READ(d->port_turn)) + first_turn(slot)))
+		return 0;
+	o->hash = hash_tuple(&d->addr, &o->binding.addr, port | (__u32)o->binding.port << 16, IPPROTO_TCP | d->rip_family << 8);
+	prefetch_bucket(o->hash, 0);
+	prefetch_bucket(o->hash, 1);
+	return 1;
+}
+
+/* accept_port binds a filled entry to an offer, and takes the turn. It returns 0 if the pair is not free. */
+__noinline int accept_port(const struct port_offer *o, __u32 index, __u64 state)
+{
+	struct conn *c = conn_at(index);
+	struct dest *d = c ? dest_at(READ(c->dest)) : NULL;
+	struct binding *b = binding_at(index);
+
+	if (!o || !d || !b)
+		return 0;
+	b->addr = o->binding.addr;
+	b->port = o->binding.port;
+	spill_replies(c, d, state);
+	if (claim_slot(o->hash, index) != index)
+		return 0;
+	take_turn(d, c->dest);
+	return 1;
+}
+
 /* bind_port binds a filled entry that is not in use yet. It returns 0, or the outcome for the packet that failed. */
 __noinline int bind_port(__u32 index, __u64 state, __u32 locals, __u32 now)
 {
 	struct port_search s = { state, index, locals, 0, now, OUTCOME_DROP_NO_PORT };
 	struct conn *c = conn_at(index);
 	struct dest *d = c ? dest_at(READ(c->dest)) : NULL;
-	struct binding *b = binding_at(index);
 
-	if (!d || !b || !has_fullnat)
+	if (!d || !has_fullnat)
 		return OUTCOME_DROP_INTERNAL;
-	/* Services that share a server start at different ports, and so does each load. */
-	s.turn = __sync_fetch_and_add(&d->port_turn, 1) + (mix(hash_seed, c->dest) >> 40);
-	if (choose_pair(b, d, locals, s.turn) && claim_binding(index, state) == index)
-		return 0;
+	s.turn = take_turn(d, c->dest);
 	bpf_loop(PORT_TRIES, try_next_port, &s, 0);
 	return s.failure;
 }

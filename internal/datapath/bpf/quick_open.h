@@ -5,8 +5,9 @@
  * After that, the full path goes on with the scheduler, or with the server that was picked here. */
 #pragma once
 
+#include "busy.h"
 #include "connect.h"
-#include "least.h"
+#include "hashing.h"
 #include "quick_access.h"
 #include "quick_send.h"
 #include "service.h"
@@ -49,25 +50,49 @@ static __always_inline bool admits(struct context *ctx, struct plain f, const st
 
 struct pick {
 	__u32 slot;
-	__u32 tournament; /* the block, if its scheduler compares costs */
+	__u32 tournament; /* the block, if its scheduler compares costs; BUSY_SERVICE if the service is busy */
 };
 
-/* quick_pick runs the most common schedulers. It returns NO_SERVER, and has no effect, if it leaves that to a stage. */
-static __always_inline struct pick quick_pick(const struct service *stored, __u64 hash)
-{
-	struct service s = { .id = READ(stored->id), .block = READ(stored->block) }; /* never reaches memory */
-	struct block_head *head = block_head(&s);
+#define BUSY_SERVICE 0xffffffff
 
-	if (!head || stored->flags & SERVICE_PERSISTENT)
+/* quick_pick runs the most common schedulers. It returns NO_SERVER if it leaves that to a stage. */
+static __always_inline struct pick quick_pick(struct plain f, const struct service *stored, __u64 hash, const struct control *k)
+{
+	struct service s = { /* never reaches memory */
+		.id = READ(stored->id), .block = READ(stored->block), .flags = stored->flags, .scheduler = stored->scheduler,
+	};
+	struct pace *busy = note_pace(s.id, k);
+	struct block_head *head = block_head(&s);
+	struct packet p = plain_packet(f);
+
+	if (!head || s.flags & SERVICE_PERSISTENT)
 		return (struct pick){ NO_SERVER, 0 };
-	switch (stage_of(stored->scheduler)) {
+	switch (stage_of(s.scheduler)) {
 	case STAGE_WALK:
+		if (busy)
+			return (struct pick){ pick_own_neighbour(head, s.block, busy), BUSY_SERVICE };
 		return (struct pick){ pick_neighbour(head, s.block), 0 };
 	case STAGE_LEAST:
+		if (busy)
+			return (struct pick){ pick_busy_least(&s), BUSY_SERVICE };
 		return (struct pick){ pick_least(&s, hash >> 16), s.block };
 	default:
-		return (struct pick){ NO_SERVER, 0 };
+		if (s.scheduler != SCHED_MH)
+			return (struct pick){ NO_SERVER, 0 };
+		return (struct pick){ first_maglev(s.block, client_number(&s, &p)), busy ? BUSY_SERVICE : 0 };
 	}
+}
+
+/* count_picked counts a new connection at its server. */
+static __always_inline void count_picked(struct pick pick, const struct dest *d)
+{
+	if (pick.tournament == BUSY_SERVICE && tally(pick.slot, CONNS_ACTIVE))
+		return;
+	add_conns(pick.slot, d, CONNS_ACTIVE);
+	if (pick.tournament == BUSY_SERVICE)
+		mark_dirty(d);
+	else if (pick.tournament)
+		rescan_group(pick.tournament, READ(d->group)); /* cheaper than marking it dirty for the next SYN */
 }
 
 /* quick_connect is connect for a server with a lane, a set that has room and no spills, and a connection outside the
@@ -78,6 +103,7 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 	struct packet p = plain_packet(f);
 	__u32 slot = pick.slot;
 	struct dest *d = dest_at(slot);
+	struct port_offer offer = {};
 	struct conn *c;
 	struct lane *l;
 	__u32 index;
@@ -85,6 +111,11 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 
 	if (!d || !serves(d, key) || (READ(d->forwarding) > FORWARD_ROUTE && !has_fullnat) || half_open_full(k) ||
 	    is_sample_due(d, k))
+		return ADMITTED;
+	if (pick.tournament == BUSY_SERVICE)
+		keep_busy(d, READ(k->now));
+	if (has_fullnat && READ(d->forwarding) == FORWARD_FULLNAT &&
+	    !offer_port(&offer, slot, locals, d->port ?: p.dport, home_of(hash)))
 		return ADMITTED;
 	p.event = EVENT_SYN;
 	p.in = in;
@@ -101,16 +132,15 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 	c->seen = READ(k->now);
 	if (STATE_FORWARD(state) == FORWARD_MASQ || is_fullnat(state))
 		c->hop = client_hop(ctx, &p);
-	if (is_fullnat(state) && bind_port(index, state, locals, READ(k->now))) {
+	if (is_fullnat(state) && (!offer.hash || !accept_port(&offer, index, state))) {
 		unclaim(c, index, state);
 		return ADMITTED;
 	}
-	if (!insert_alone(hash, c, index, state, d, slot))
+	if (!insert_alone(hash, c, index, state))
 		return ADMITTED;
-	if (pick.tournament)
-		rescan_group(pick.tournament, READ(d->group)); /* cheaper than marking it dirty for the next SYN */
+	count_picked(pick, d);
 	if (unlikely(READ(d->flags) & DEST_PROBED))
-		follow_syn(slot, index);
+		follow_syn(slot, index, pick.tournament == BUSY_SERVICE);
 	count_new(slot);
 	return send_by_lane(ctx, f, l, c, index, state, slot, k);
 }
@@ -135,7 +165,7 @@ static __always_inline int open_as(struct context *ctx, struct plain f)
 	in = arrival_interface(ctx, k);
 	if (!service || service->flags & ~PLAIN_SERVICE || may_be_known(f, hash) || !admits(ctx, f, &key, in, k))
 		return FULL_PATH;
-	pick = quick_pick(service, hash);
+	pick = quick_pick(f, service, hash, k);
 	MERGE(pick.slot);
 	MERGE(pick.tournament);
 	result = pick.slot ? quick_connect(ctx, f, &key, hash, pick, READ(service->locals), in, k) : ADMITTED;

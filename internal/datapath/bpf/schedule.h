@@ -249,6 +249,13 @@ static __always_inline __u64 next_neighbour(const struct block_head *head, __u32
 	return (__u64)weight << 32 | (i + 1);
 }
 
+static __always_inline __u64 next_pick(const struct block_head *head, __u32 block, __u64 cursor)
+{
+	if (READ(head->rule) & RULE_LIMITS)
+		return next_within_limits(block, cursor);
+	return next_neighbour(head, block, cursor) ?: next_in_list(block, cursor);
+}
+
 /* pick_walk implements rr and wrr. A pick counts once its compare-and-swap of the cursor succeeds. After three lost
  * races, which is rare, it uses its pick anyway, and two connections go to the same server. */
 static __always_inline __u32 pick_walk(const struct service *s)
@@ -261,10 +268,7 @@ static __always_inline __u32 pick_walk(const struct service *s)
 	for (int try = 0; try < 3; try++) {
 		__u64 old = READ(head->cursor);
 
-		if (READ(head->rule) & RULE_LIMITS)
-			cursor = next_within_limits(s->block, old);
-		else
-			cursor = next_neighbour(head, s->block, old) ?: next_in_list(s->block, old);
+		cursor = next_pick(head, s->block, old);
 		if (!cursor || __sync_val_compare_and_swap(&head->cursor, old, cursor) == old)
 			break;
 	}

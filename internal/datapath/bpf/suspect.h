@@ -45,13 +45,13 @@ static __always_inline struct handshakes *the_handshakes(void)
 	return bpf_map_lookup_elem(&handshake_rows, &zero);
 }
 
-/* follow_syn has the timer check that an entry's handshake completes. */
-__noinline int follow_syn(__u64 slot, __u32 index)
+/* follow_syn has the timer check that an entry's handshake completes. For a busy server any entry will do. */
+__noinline int follow_syn(__u64 slot, __u32 index, bool busy)
 {
 	struct handshakes *h = the_handshakes();
 	__u64 row = slot % HANDSHAKE_ROWS, bit = 1ull << row % 64;
 
-	if (!h)
+	if (!h || (busy && READ(h->latest[row])))
 		return 0;
 	WRITE(h->latest[row], index);
 	if (!(READ(h->active[row / 64]) & bit))

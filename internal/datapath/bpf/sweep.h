@@ -207,6 +207,12 @@ static __always_inline __u32 sweep_slice(struct sweep *k, struct control *c, __u
 	return wait > TICK_LONGEST ? TICK_LONGEST : wait ?: 1;
 }
 
+static long close_next_tallies(__u32 cpu, void *unused)
+{
+	close_tallies(cpu);
+	return 0;
+}
+
 /* tick runs the timer's work once, and returns the ms until the next run. */
 static __always_inline __u32 tick(__u32 now)
 {
@@ -216,6 +222,8 @@ static __always_inline __u32 tick(__u32 now)
 
 	if (!k || !c)
 		return TICK_LONGEST;
+	if (now / TALLY_INTERVAL != READ(c->now) / TALLY_INTERVAL)
+		bpf_loop(cpu_count, close_next_tallies, NULL, 0);
 	WRITE(c->now, now);
 	WRITE(c->second, bpf_ktime_get_ns() / NS_PER_SECOND);
 	if (READ(c->overflow) && now - READ(c->overflow) > OVERFLOW_TIME)

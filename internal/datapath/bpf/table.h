@@ -1,51 +1,12 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
 /* The connection table (docs/design/maps.md#the-connection-table): find.h looks connections up, alloc.h takes entries and
- * insert.h publishes them. This file counts connections and ends them. */
+ * insert.h publishes them. This file ends them. */
 #pragma once
 
 #include "find.h"
 #include "half_open.h"
-#include "thresholds.h"
 #include "tags.h"
-
-static __always_inline void count_persistent(__u32 slot, __u64 change)
-{
-	__u64 *n = bpf_map_lookup_elem(&dest_persistent, &slot);
-
-	if (n)
-		__sync_fetch_and_add(n, change);
-}
-
-/* add_conns adds change to a server's connection counts. It is a full barrier. */
-static __always_inline void add_conns(__u32 slot, const struct dest *d, __u64 change)
-{
-	struct dest_conns *n = bpf_map_lookup_elem(&dest_conns, &slot);
-	__u64 before;
-
-	if (!n)
-		return;
-	before = __sync_fetch_and_add(&n->word, change);
-	MERGE(before); /* an add whose result is used is a full barrier */
-	if (READ(d->upper) || before & CONNS_OVERLOAD)
-		update_overload(n, d, before, before + change);
-}
-
-/* count_conns is add_conns, and marks the server's group dirty for the scheduler. */
-static __always_inline void count_conns(__u32 slot, __u64 change)
-{
-	struct dest *d = dest_at(slot);
-	__u64 *dirty, bit;
-	__u32 service;
-
-	if (!d)
-		return;
-	add_conns(slot, d, change);
-	service = READ(d->service);
-	dirty = bpf_map_lookup_elem(&dirty_groups, &service);
-	bit = 1ull << (READ(d->group) % GROUPS);
-	if (dirty && !(READ(*dirty) & bit))
-		__sync_fetch_and_or(dirty, bit);
-}
+#include "tally.h"
 
 /* controller_of returns the template that a connection belongs to, or NULL if that entry has been reused. */
 static __always_inline struct conn *controller_of(__u32 index)

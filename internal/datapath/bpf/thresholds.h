@@ -5,9 +5,18 @@
 
 #include "maps.h"
 
-static __always_inline __u64 total_conns(__u64 word)
+/* conns_in returns a server's counts. An active count that a tally has left below 0 (tally.h) is returned as 0. */
+static __always_inline __u64 conns_in(const struct dest_conns *n)
 {
-	return (__u64)ACTIVE_CONNS(word) + INACTIVE_CONNS(word);
+	__u64 word = READ(n->word);
+	__s64 active = (__s32)word;
+
+	return word - (active & IF_NEGATIVE(active));
+}
+
+static __always_inline __s64 total_conns(__u64 word)
+{
+	return (__s64)(__s32)word + INACTIVE_CONNS(word - (__s32)word);
 }
 
 /* update_overload sets or clears a server's overload flag after its connection counts changed from before to after. */
@@ -15,7 +24,7 @@ static __always_inline void update_overload(struct dest_conns *n, const struct d
 				  __u64 after)
 {
 	__u32 upper = READ(d->upper), lower = READ(d->lower);
-	__u64 total = total_conns(after);
+	__s64 total = total_conns(after);
 
 	if (total > total_conns(before)) {
 		if (upper && total >= upper && !(before & CONNS_OVERLOAD))
@@ -24,7 +33,7 @@ static __always_inline void update_overload(struct dest_conns *n, const struct d
 	}
 	if (total == total_conns(before) || !(before & CONNS_OVERLOAD))
 		return;
-	if (lower ? total < lower : total * 4 < (__u64)upper * 3 || !upper)
+	if (lower ? total < lower : total * 4 < (__s64)upper * 3 || !upper)
 		__sync_fetch_and_and(&n->word, ~CONNS_OVERLOAD);
 }
 

@@ -46,7 +46,7 @@ static __always_inline __u64 drawn(__u32 block, const struct block_head *head, _
 static __always_inline __u64 overhead(__u32 slot)
 {
 	struct dest_conns *n = bpf_map_lookup_elem(&dest_conns, &slot);
-	__u64 word = n ? READ(n->word) : 0;
+	__u64 word = n ? conns_in(n) : 0;
 
 	return ((__u64)ACTIVE_CONNS(word) << 8) + INACTIVE_CONNS(word);
 }

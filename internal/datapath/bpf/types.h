@@ -210,7 +210,8 @@ struct dest {
 	__u32 last_weight; /* its last non-zero weight, which mh's table is built from */
 	struct dest_next next;
 	__u32 sampled; /* programs: clock, ms, when one of its connections was last sampled */
-	__u32 pad[2];
+	__u32 busy;    /* programs: clock, ms, until which CPUs may use batches for it (batch.h); 0: they may not */
+	__u32 pad;
 
 	/* What a tunnel needs, in a cache line of its own. */
 	union addr source; /* of the outer header, and FULLNAT's default: the director's address towards the server; 0: not known */
@@ -229,7 +230,7 @@ struct dest {
 #define CONNS_ACTIVE 1ull
 #define CONNS_INACTIVE (1ull << 32)
 #define CONNS_OVERLOAD (1ull << 63) /* set at the upper threshold, cleared below the lower one */
-#define ACTIVE_CONNS(word) ((__u32)(word))
+#define ACTIVE_CONNS(word) ((__u32)(word)) /* of a word that conns_in has returned */
 #define INACTIVE_CONNS(word) ((__u32)((word) >> 32) & 0x7fffffff)
 struct dest_conns {
 	__u64 word; /* CONNS_OVERLOAD | inactive << 32 | active */
