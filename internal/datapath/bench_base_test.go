@@ -33,8 +33,10 @@ func oneCPU(b *bench, _ benchLoad) (*bench, benchLoad) {
 
 func asNAT(b *bench, _ benchLoad) (*bench, benchLoad) {
 	nat := *b
-	nat.forward, nat.first, nat.firstClient = byNAT, 1, 1
+	nat.forward, nat.first, nat.firstClient = byNAT, 1, 64
 	must.NoError(b.t, b.table.AddService(nat.service(0)))
-	must.NoError(b.t, b.table.AddDestination(nat.service(0).ServiceKey, nat.server(0)))
+	for i := range b.servers {
+		must.NoError(b.t, b.table.AddDestination(nat.service(0).ServiceKey, nat.server(b.servers+i)))
+	}
 	return &nat, nat.load()
 }

@@ -29,6 +29,7 @@ type benchCase struct {
 	byTC     bool        // the packets come in by TC, not XDP
 	base     benchBase   // an easier load that takes turns with the case
 	first    int         // the number of the first service, and of the first server
+	exact    bool        // with fresh: the service is never busy, as below batch_rate
 	twoCPUs  bool        // with fresh: two CPUs send at the same time
 	steps    []benchStep // with fresh: the cost is that of these packets of each connection together
 }
@@ -68,7 +69,12 @@ var benchGroups = []benchGroup{{DefaultConnections, 5, false, []benchCase{
 	{name: "new IPv6 DR, rr", flows: 450_000, forward: byDR, fresh: true, ipv6: true},
 	{name: "new DR, wlc of 100", flows: 450_000, forward: byDR, fresh: true, sched: "wlc", servers: 100},
 	{name: "new NAT, wlc of 1,000", flows: 450_000, forward: byNAT, fresh: true, sched: "wlc", servers: 1000},
+	{name: "new DR, rr, exact", flows: 450_000, forward: byDR, fresh: true, exact: true},
+	{name: "new DR, wlc, exact", flows: 450_000, forward: byDR, fresh: true, exact: true, sched: "wlc", servers: 100},
 	{name: "new DR, rr, two CPUs", flows: 450_000, forward: byDR, fresh: true, twoCPUs: true, base: oneCPU},
+	{name: "new DR, wrr, two CPUs", flows: 450_000, forward: byDR, fresh: true, twoCPUs: true, base: oneCPU, sched: "wrr"},
+	{name: "new DR, mh, two CPUs", flows: 450_000, forward: byDR, fresh: true, twoCPUs: true, base: oneCPU, sched: "mh"},
+	{name: "new DR, wlc, two CPUs", flows: 450_000, forward: byDR, fresh: true, twoCPUs: true, base: oneCPU, sched: "wlc"},
 	{name: "whole DR connection", flows: 450_000, forward: byDR, fresh: true, steps: shortDR},
 	{name: "whole NAT connection", flows: 450_000, forward: byNAT, fresh: true, steps: shortNAT, servers: 1},
 }}, {DefaultConnections, 3, false, []benchCase{
@@ -88,7 +94,8 @@ var benchGroups = []benchGroup{{DefaultConnections, 5, false, []benchCase{
 	{name: "FULLNAT, 1 flow", flows: 1, forward: byFullNAT, servers: 1, base: asNAT},
 	{name: "FULLNAT reply, 1 flow", flows: 1, forward: byFullNAT, servers: 1, reply: true, base: asNAT},
 	{name: "FULLNAT, 100,000 flows", flows: 100_000, forward: byFullNAT, base: asNAT},
-	{name: "new FULLNAT, rr", flows: 450_000, forward: byFullNAT, fresh: true, servers: 32},
+	{name: "new FULLNAT, rr", flows: 450_000, forward: byFullNAT, fresh: true, servers: 32, base: asNAT},
+	{name: "new FULLNAT, two CPUs", flows: 450_000, forward: byFullNAT, fresh: true, servers: 32, twoCPUs: true, base: oneCPU},
 }}, {1 << 22, 3, false, []benchCase{
 	{name: "DR, 4,000,000 flows", flows: 4_000_000, forward: byDR},
 	{name: "IPv6 DR, 4,000,000 flows", flows: 4_000_000, forward: byDR, ipv6: true},
@@ -149,6 +156,9 @@ func (c benchCase) service(i int) lvs.Service {
 	if c.ipv6 {
 		s.Family = lvs.IPv6
 	}
+	if c.sched == "mh" {
+		s.Flags = lvs.SchedFlag2 // mh-port: the clients have few addresses
+	}
 	if c.persist {
 		s.Flags, s.Timeout, s.Netmask = lvs.Persistent, 300*time.Second, netip.MustParseAddr("255.255.255.255")
 	}
@@ -157,7 +167,11 @@ func (c benchCase) service(i int) lvs.Service {
 
 // server returns server number i. The rig knows 240 neighbours, so more servers differ in the port, which takes NAT.
 func (c benchCase) server(i int) lvs.Destination {
-	return lvs.Destination{Addr: nthEndpoint(c.family().server, c.first+i, 240), Forwarding: c.forward, Weight: 1}
+	d := lvs.Destination{Addr: nthEndpoint(c.family().server, c.first+i, 240), Forwarding: c.forward, Weight: 1}
+	if c.sched == "wrr" {
+		d.Weight += int32(i)
+	}
+	return d
 }
 
 func (c benchCase) accessRules() []lvs.AccessRule {

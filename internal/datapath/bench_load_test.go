@@ -91,27 +91,40 @@ func (b *bench) wholeConnections() benchLoad {
 	}
 }
 
-// onTwoCPUs sends half of the SYNs from each of two CPUs at the same time. The cost is the mean of the two.
+// onTwoCPUs sends half of the SYNs from each of two CPUs at the same time.
 func (b *bench) onTwoCPUs(first *stream) benchLoad {
-	streams := [2]*stream{first, b.stream(b.second, benchStep{flags: "S"})}
-	streams[1].flows.Next = uint32(b.flows / 3)
+	second := b.stream(b.second, benchStep{flags: "S"})
+	second.flows.Next = uint32(b.flows / 3)
 	return func(entry *ebpf.Program, n int) float64 {
-		shares := [2]int{n / 2, n - n/2}
-		var ns [2]float64
-		var started atomic.Int32
-		for _, s := range streams {
-			s.to = entry
-			s.aim()
-		}
-		pinToCPU(b.t, 0, 1) // onTwoCPUs takes its CPUs from this thread's
-		defer pinToCPU(b.t, 0)
-		b.rig.onTwoCPUs(b.t, 0, func(*worker) error {
-			i := started.Add(1) - 1
-			for started.Load() < 2 { //nolint:staticcheck // a sleeping thread would start late
-			}
-			ns[i] = streams[i].fire(max(1, shares[i]))
-			return nil
-		}, func() error { return nil })
-		return (ns[0]+ns[1])/2 - first.generatorCost(n)
+		first.to, second.to = entry, entry
+		return b.together(first, second, n)
 	}
+}
+
+// linesOnTwoCPUs returns the floor for two CPUs: both run the program that reads a cache line for each flow.
+func (b *bench) linesOnTwoCPUs(first *stream) func(n int) float64 {
+	if b.second == nil {
+		return nil
+	}
+	second := newStream(b.t, b.second, b.rig, b.benchCase, "A", b.second.ReadLine)
+	return func(n int) float64 { return b.together(first, second, n) }
+}
+
+// together sends n packets, half by each stream on its own CPU. The cost is the mean of the two.
+func (b *bench) together(first, second *stream, n int) float64 {
+	streams, shares := [2]*stream{first, second}, [2]int{n / 2, n - n/2}
+	var ns [2]float64
+	var started atomic.Int32
+	first.aim()
+	second.aim()
+	pinToCPU(b.t, 0, 1) // onTwoCPUs takes its CPUs from this thread's
+	defer pinToCPU(b.t, 0)
+	b.rig.onTwoCPUs(b.t, 0, func(*worker) error {
+		i := started.Add(1) - 1
+		for started.Load() < 2 { //nolint:staticcheck // a sleeping thread would start late
+		}
+		ns[i] = streams[i].fire(max(1, shares[i]))
+		return nil
+	}, func() error { return nil })
+	return (ns[0]+ns[1])/2 - first.generatorCost(n)
 }

@@ -15,13 +15,14 @@ import (
 )
 
 // benchRelease is the commit whose programs run beside this version's.
-const benchRelease = release.V020
+const benchRelease = release.V030
 
 // releaseStages names that release's stages, in the order of its enum stage. The empty name is the entry program.
 var releaseStages = []string{
 	"new_conn", "sched_walk", "sched_least", "sched_table", "connect_server", "forward_stateless", "answer_error", "",
 	"icmp", "fragment", "sched_rand", "tunnel", "tunnel_error", "persist_client", "answer_reset", "known_conn",
-	"persist_template", "record_end",
+	"persist_template", "record_end", "open_conn", "change_conn", "full_path", "fullnat", "nat64", "nat64_error",
+	"forward_spliced", "ftp",
 }
 
 // A benchHook names what the release has for one hook.
@@ -59,9 +60,11 @@ func (r *releasePath) entry(t *testing.T, hook benchHook, maps *directorMaps) *e
 	}
 	origin, err := readOrigin(maps.Origins)
 	must.NoError(t, err)
-	must.NoError(t, spec.Variables[directorVarConnCapacity].Set(capacity(maps.Conns)))
-	must.NoError(t, spec.Variables[directorVarBucketMask].Set(maps.Buckets.MaxEntries()-1))
-	must.NoError(t, spec.Variables[directorVarHashSeed].Set(origin.HashSeed))
+	for name, value := range constantValues(spec, origin.HashSeed, ebpf.MustPossibleCPU()) {
+		if v := spec.Variables[name]; v != nil {
+			must.NoError(t, v.Set(value))
+		}
+	}
 	all, err := loader.Load(spec, shared)
 	must.NoError(t, err)
 	r.round.Cleanup(all.Close)

@@ -33,7 +33,7 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 	t.Helper()
 	b := &bench{benchCase: c, t: t, generator: g}
 	if c.twoCPUs {
-		b.second = loadGenerator(t, 1)
+		b.second = loadGenerator(t, capacity)
 	}
 	b.rig = newRig(t, capacity)
 	pinToCPU(t, 0)
@@ -42,6 +42,9 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 	}
 	allowTX(t, b.objects.Devices, c.oneArm)
 	b.tune("half_open_max", "100") // all SYNs come before the first ACK
+	if c.exact {
+		b.tune("batch_rate", "0")
+	}
 	must.NoError(t, b.table.setAccessRules(c.accessRules()))
 	must.NoError(t, b.table.Begin())
 	for i := range c.services {
@@ -81,6 +84,7 @@ type costs struct {
 	Floor    rounds.Values `json:"floor_ns"`
 	Redirect rounds.Values `json:"redirect_ns"`
 	Line     rounds.Values `json:"cold_line_ns"`
+	Lines    rounds.Values `json:"cold_line_two_cpus_ns,omitempty"`
 	Packet   rounds.Values `json:"today_ns"`
 	Release  rounds.Values `json:"release_ns"`
 	Base     rounds.Values `json:"base_ns"`
@@ -93,6 +97,9 @@ func (c *costs) addRound(bursts costs) {
 	c.Floor = append(c.Floor, bursts.Floor.Median())
 	c.Redirect = append(c.Redirect, bursts.Redirect.Median())
 	c.Line = append(c.Line, bursts.Line.Median())
+	if len(bursts.Lines) > 0 {
+		c.Lines = append(c.Lines, bursts.Line.Median()*bursts.Lines.Over(bursts.Line).Median())
+	}
 	c.Packet = append(c.Packet, bursts.Packet.Median())
 	c.Release = append(c.Release, bursts.relative(bursts.Release)...)
 	c.Base = append(c.Base, bursts.relative(bursts.Base)...)
@@ -107,14 +114,11 @@ func (c costs) relative(other rounds.Values) rounds.Values {
 	return rounds.Values{c.Packet.Median() / c.Packet.Over(other).Median()}
 }
 
-// round lets the programs take turns, burst by burst. release is nil for a case that it can't run.
+// round lets the programs take turns, burst by burst.
 func (b *bench) round(release *ebpf.Program, packets int) (c costs) {
 	b.t.Helper()
 	load := b.load()
-	contenders := []contender{{b, load, b.entry(), &c.Packet}}
-	if release != nil {
-		contenders = append(contenders, contender{b, load, release, &c.Release})
-	}
+	contenders := []contender{{b, load, b.entry(), &c.Packet}, {b, load, release, &c.Release}}
 	if b.base != nil {
 		base, baseLoad := b.base(b, load)
 		contenders = append(contenders, contender{base, baseLoad, b.entry(), &c.Base})
@@ -124,12 +128,16 @@ func (b *bench) round(release *ebpf.Program, packets int) (c costs) {
 	}
 	toLines := newStream(b.t, b.generator, b.rig, b.benchCase, "A", b.generator.ReadLine)
 	toRedirect := newStream(b.t, b.generator, b.rig, b.benchCase, "A", b.generator.OnlyRedirect)
+	linesOnTwo := b.linesOnTwoCPUs(toLines)
 	for range benchTurns {
 		floor := toLines.run(b.generator.XdpFloor, packets)
 		c.Floor = append(c.Floor, floor)
 		c.Redirect = append(c.Redirect, floor+toRedirect.cost(packets))
 		b.warm(toLines.costAt, b.generator.ReadLine)
 		c.Line = append(c.Line, floor+toLines.cost(packets))
+		if b.second != nil {
+			c.Lines = append(c.Lines, floor+linesOnTwo(packets))
+		}
 		for _, one := range contenders {
 			*one.costs = append(*one.costs, floor*float64(b.packetsEach())+one.burst(one.load, one.entry, packets))
 		}

@@ -3,6 +3,7 @@
 package datapath
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -10,80 +11,71 @@ import (
 	"github.com/drover-lvs/drover/test/bench/rounds"
 )
 
-// A benchTarget is a limit on the cost of a row, as a multiple of its base's or of the release's.
+// A benchTarget is a limit on the cost of a row, as a multiple of something else's.
 type benchTarget struct {
 	row   string
-	base  string // what the row's benchBase is; "": the target is a multiple of the release's cost
+	base  string // what the row's benchBase is, or one of the constants below; "": the release
 	limit float64
-	cpus  int // if set, the ratio is the rate of so many CPUs over the base's, and limit is its minimum
 }
 
+const (
+	cacheMiss = "a cache miss"
+	floorGain = "the floor's gain" // the ratio is the gain from a second CPU over the floor's, and limit is its minimum
+)
+
 var benchTargets = []benchTarget{
-	{row: "new DR, rr", limit: 0.65},
-	{row: "new DR, wlc of 100", limit: 0.65},
-	{row: "whole DR connection", limit: 0.65},
-	{row: "1,000 clients, rules", base: "no rules", limit: 1.15},
-	{row: "NAT, 1,000 servers", base: "one flow", limit: 1.2},
-	{row: "TC: NAT, 1 flow", limit: 0.8},
-	{row: "TC: NAT reply, 1 flow", limit: 0.8},
-	{row: "FULLNAT, 1 flow", base: "NAT", limit: 1.25},
-	{row: "FULLNAT reply, 1 flow", base: "NAT", limit: 1.25},
-	{row: "new DR, rr, two CPUs", base: "one CPU", limit: 1.8, cpus: 2},
+	{"new DR, rr, two CPUs", floorGain, 0.9},
+	{"new DR, wrr, two CPUs", floorGain, 0.9},
+	{"new DR, mh, two CPUs", floorGain, 0.9},
+	{"new DR, wlc, two CPUs", floorGain, 0.9},
+	{"new FULLNAT, two CPUs", floorGain, 0.9},
+	{"new DR, rr", cacheMiss, 1.6},
+	{"new FULLNAT, rr", "NAT", 1.3},
+	{"FULLNAT, 100,000 flows", "NAT", 1.15},
+	{"FULLNAT, 1 flow", "NAT", 1.25},
+	{"FULLNAT reply, 1 flow", "NAT", 1.25},
+	{"1,000 clients, rules", "no rules", 1.15},
+	{"NAT, 1,000 servers", "one flow", 1.2},
 }
 
 // mostSlowdown is the limit for every row, as a multiple of the release's cost.
-const mostSlowdown = 1.05
+const mostSlowdown = 1.03
 
 // targetTable compares the rows with the targets. It leaves out a target whose row has not run.
 func targetTable(rows []benchRow) *rounds.Table {
 	table := &rounds.Table{Title: "Targets", Columns: []string{"case", "compared with", "ratio", "target", ""}}
 	for _, target := range benchTargets {
-		if ratio, ok := target.ratio(rows); ok {
-			target.addTo(table, ratio)
+		if i := slices.IndexFunc(rows, func(r benchRow) bool { return r.name == target.row }); i >= 0 {
+			target.addTo(table, rows[i].costs)
 		}
 	}
-	var slowest benchTarget
-	var most float64
-	for _, row := range rows {
-		target := benchTarget{row: row.name, limit: mostSlowdown}
-		if ratio, ok := target.ratio(rows); ok && ratio > most {
-			slowest, most = target, ratio
-		}
-	}
-	if most > 0 {
-		slowest.addTo(table, most)
-		table.Note("The last line is the row with the highest ratio to %s.", benchRelease)
-	}
+	slowest := slices.MaxFunc(rows, func(a, b benchRow) int {
+		return cmp.Compare(a.Packet.Over(a.Release).Median(), b.Packet.Over(b.Release).Median())
+	})
+	benchTarget{row: slowest.name, limit: mostSlowdown}.addTo(table, slowest.costs)
+	table.Note("The last line is the row with the highest ratio to %s.", benchRelease)
+	table.Note("The floor's gain is that of the cache miss from a second CPU.")
 	return table
 }
 
-func (target benchTarget) ratio(rows []benchRow) (ratio float64, ok bool) {
-	i := slices.IndexFunc(rows, func(r benchRow) bool { return r.name == target.row })
-	if i < 0 {
-		return 0, false
+func (target benchTarget) ratios(c costs) rounds.Values {
+	switch target.base {
+	case "":
+		return c.Packet.Over(c.Release)
+	case cacheMiss:
+		return c.Packet.Over(c.Line)
+	case floorGain:
+		return c.Base.Over(c.Packet).Over(c.Line.Over(c.Lines))
 	}
-	other := rows[i].Base
-	if target.base == "" {
-		other = rows[i].Release
-	}
-	if len(other) == 0 {
-		return 0, false
-	}
-	ratio = rows[i].Packet.Over(other).Median()
-	if target.cpus > 0 {
-		ratio = float64(target.cpus) / ratio
-	}
-	return ratio, true
+	return c.Packet.Over(c.Base)
 }
 
-func (target benchTarget) addTo(table *rounds.Table, ratio float64) {
-	if target.base == "" {
-		target.base = benchRelease
-	}
-	ratio = math.Round(100*ratio) / 100 // as it is printed
-	limit, met := fmt.Sprintf("at most %.2f", target.limit), ratio <= target.limit
-	if target.cpus > 0 {
-		limit, met = fmt.Sprintf("at least %.2f", target.limit), ratio >= target.limit
+func (target benchTarget) addTo(table *rounds.Table, c costs) {
+	ratios := target.ratios(c)
+	ratio := math.Round(100*ratios.Median()) / 100 // as it is printed
+	limit, met := fmt.Sprintf("<= %.2f", target.limit), ratio <= target.limit
+	if target.base == floorGain {
+		limit, met = fmt.Sprintf(">= %.2f", target.limit), ratio >= target.limit
 	}
 	verdict := "missed"
 	if met {
@@ -95,6 +87,6 @@ func (target benchTarget) addTo(table *rounds.Table, ratio float64) {
 		Ratio  float64 `json:"ratio"`
 		Target float64 `json:"target"`
 		Met    bool    `json:"met"`
-	}{target.row, target.base, ratio, target.limit, met}
-	table.Row(record, target.row, target.base, fmt.Sprintf("%.2f", ratio), limit, verdict)
+	}{target.row, cmp.Or(target.base, benchRelease), ratio, target.limit, met}
+	table.Row(record, target.row, record.Base, ratios.Text(2), limit, verdict)
 }
