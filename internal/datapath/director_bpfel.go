@@ -102,6 +102,28 @@ type directorAwaited struct {
 	In uint32
 }
 
+type directorBatches struct {
+	_       structs.HostLayout
+	Tallies [512]uint64
+	Tallied uint64
+	Paces   [128]struct {
+		_       structs.HostLayout
+		Service uint32
+		Since   uint32
+		Count   uint32
+		Busy    uint32
+		Cursor  uint64
+	}
+	Ports [512]struct {
+		_    structs.HostLayout
+		Slot uint32
+		Next uint32
+		Left uint32
+	}
+	Evicted uint64
+	Pad     [6]uint64
+}
+
 type directorBinding struct {
 	_    structs.HostLayout
 	Addr directorAddr
@@ -238,7 +260,8 @@ type directorDest struct {
 		Pad        uint8
 	}
 	Sampled    uint32
-	Pad        [2]uint32
+	Busy       uint32
+	Pad        uint32
 	Source     directorAddr
 	Tunnel     uint32
 	PathMtu    uint32
@@ -981,7 +1004,8 @@ const (
 	directorTuneTUNE_SYNC_VERSION              directorTune = 17
 	directorTuneTUNE_RESCHEDULE_CONN           directorTune = 18
 	directorTuneTUNE_SLOPPY_SCTP               directorTune = 19
-	directorTuneTUNES                          directorTune = 20
+	directorTuneTUNE_BATCH_RATE                directorTune = 20
+	directorTuneTUNES                          directorTune = 21
 )
 
 type directorTurn struct {
@@ -1020,6 +1044,7 @@ const (
 	directorMapConns             = "conns"
 	directorMapControllers       = "controllers"
 	directorMapControls          = "controls"
+	directorMapCpuBatches        = "cpu_batches"
 	directorMapCredits           = "credits"
 	directorMapDestConns         = "dest_conns"
 	directorMapDestPersistent    = "dest_persistent"
@@ -1112,6 +1137,7 @@ const (
 	directorProgTurnTimer        = "turn_timer"
 	directorVarBucketMask        = "bucket_mask"
 	directorVarConnCapacity      = "conn_capacity"
+	directorVarCpuCount          = "cpu_count"
 	directorVarCreditBatch       = "credit_batch"
 	directorVarHasFullnat        = "has_fullnat"
 	directorVarHashSeed          = "hash_seed"
@@ -1222,6 +1248,7 @@ type directorMapSpecs struct {
 	Conns          *ebpf.MapSpec `ebpf:"conns"`
 	Controllers    *ebpf.MapSpec `ebpf:"controllers"`
 	Controls       *ebpf.MapSpec `ebpf:"controls"`
+	CpuBatches     *ebpf.MapSpec `ebpf:"cpu_batches"`
 	Credits        *ebpf.MapSpec `ebpf:"credits"`
 	DestConns      *ebpf.MapSpec `ebpf:"dest_conns"`
 	DestPersistent *ebpf.MapSpec `ebpf:"dest_persistent"`
@@ -1288,6 +1315,7 @@ type directorMapSpecs struct {
 type directorVariableSpecs struct {
 	BucketMask       *ebpf.VariableSpec `ebpf:"bucket_mask"`
 	ConnCapacity     *ebpf.VariableSpec `ebpf:"conn_capacity"`
+	CpuCount         *ebpf.VariableSpec `ebpf:"cpu_count"`
 	CreditBatch      *ebpf.VariableSpec `ebpf:"credit_batch"`
 	HasFullnat       *ebpf.VariableSpec `ebpf:"has_fullnat"`
 	HashSeed         *ebpf.VariableSpec `ebpf:"hash_seed"`
@@ -1338,6 +1366,7 @@ type directorMaps struct {
 	Conns          *ebpf.Map `ebpf:"conns"`
 	Controllers    *ebpf.Map `ebpf:"controllers"`
 	Controls       *ebpf.Map `ebpf:"controls"`
+	CpuBatches     *ebpf.Map `ebpf:"cpu_batches"`
 	Credits        *ebpf.Map `ebpf:"credits"`
 	DestConns      *ebpf.Map `ebpf:"dest_conns"`
 	DestPersistent *ebpf.Map `ebpf:"dest_persistent"`
@@ -1414,6 +1443,7 @@ func (m *directorMaps) Close() error {
 		m.Conns,
 		m.Controllers,
 		m.Controls,
+		m.CpuBatches,
 		m.Credits,
 		m.DestConns,
 		m.DestPersistent,
@@ -1481,6 +1511,7 @@ func (m *directorMaps) Close() error {
 type directorVariables struct {
 	BucketMask       *ebpf.Variable `ebpf:"bucket_mask"`
 	ConnCapacity     *ebpf.Variable `ebpf:"conn_capacity"`
+	CpuCount         *ebpf.Variable `ebpf:"cpu_count"`
 	CreditBatch      *ebpf.Variable `ebpf:"credit_batch"`
 	HasFullnat       *ebpf.Variable `ebpf:"has_fullnat"`
 	HashSeed         *ebpf.Variable `ebpf:"hash_seed"`

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x765d58f
+	directorCRC = 0x72c243b3
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x9966ea7a7f91b5c4
+	directorSum = 0xa1e443e5ef0017f7
 )
