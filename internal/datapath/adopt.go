@@ -174,9 +174,10 @@ func (x *serverIndex) refresh(t *Table) bool {
 	return true
 }
 
-// connectsFrom reports whether this director could itself have connected to the server from that address by FULLNAT.
+// connectsFrom reports whether this director may send to the server from that address by FULLNAT. With ECMP that is any
+// director's, because its owner goes on taking the replies.
 func (x *serverIndex) connectsFrom(d *directorDest, local netip.Addr) bool {
-	return uint8(lvs.FamilyOf(local)) == d.RipFamily && (x.local[d.Service][local] || mapped(local) == d.Source)
+	return uint8(lvs.FamilyOf(local)) == d.RipFamily && (d.Ecmp != 0 || x.local[d.Service][local] || mapped(local) == d.Source)
 }
 
 // slotOf returns the row of a synced connection's real server in the dests map, or 0. Among the service's servers with

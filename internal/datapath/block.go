@@ -37,6 +37,7 @@ const (
 	ruleSlack     = 4
 	ruleLimits    = 8
 	ruleBypassed  = 16
+	ruleBinds     = 128
 )
 
 // hashBuckets is the size of the hash table that follows the server list in a block of sh or dh.
@@ -96,6 +97,7 @@ type serverList struct {
 	maglev    *schedule.MaglevTable // mh
 	limits    bool                  // servers have thresholds
 	bypassed  bool                  // the service has the SYN proxy, but can't use it
+	binds     bool                  // the service has lvs.ECMP, and a server uses FULLNAT
 	ecmp      bool                  // the service has lvs.ECMP
 }
 
@@ -113,6 +115,9 @@ func (v serverList) words() []uint64 {
 	}
 	if v.bypassed {
 		head.Rule |= ruleBypassed
+	}
+	if v.binds {
+		head.Rule |= ruleBinds
 	}
 	for i, slot := range v.slots {
 		weight := v.weights[i]

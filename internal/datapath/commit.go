@@ -89,6 +89,7 @@ func (t *Table) serverListOf(s *stagedService) serverList {
 		v.slots = append(v.slots, server.slot)
 		v.limits = v.limits || server.dest.Upper != 0
 		v.bypassed = v.bypassed || s.bypassesSynProxy(&server.dest)
+		v.binds = v.binds || v.ecmp && lvs.Forwarding(server.dest.Forwarding) == lvs.FullNAT
 	}
 	var stored uint64
 	if s.stored != nil {

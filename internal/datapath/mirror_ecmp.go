@@ -52,9 +52,10 @@ func isHandshake(c *directorConn) bool {
 	return c.Family&familyTemplate == 0 && lvs.Protocol(c.Protocol) == lvs.TCP && (state == lvs.StateSynRecv || state == lvs.StateSynAck)
 }
 
-// takesStuck reports whether an entry of an ECMP service is a stuck handshake that this scan has room for.
+// takesStuck reports whether an entry of an ECMP service is a stuck handshake that this scan has room for. No peer
+// could finish that of a splice.
 func (m *Mirror) takesStuck(c *directorConn) bool {
-	if !isHandshake(c) || c.State&stateAdopted != 0 || int32(m.now()-c.Seen) < stuckTime || m.stuck >= stuckPerScan {
+	if !isHandshake(c) || c.State&(stateAdopted|stateSpliced) != 0 || int32(m.now()-c.Seen) < stuckTime || m.stuck >= stuckPerScan {
 		return false
 	}
 	m.stuck++

@@ -20,20 +20,23 @@ func (t *Table) CountOpen(k lvs.ServiceKey, server netip.AddrPort) (n int, err e
 // Reset marks a server's open connections for termination, and returns those it marked. The next TCP packet of each is
 // answered with RST, and the next UDP packet is scheduled again.
 func (t *Table) Reset(k lvs.ServiceKey, server netip.AddrPort) ([]lvs.Connection, error) {
-	return t.eachOpen(k, server, func(c *directorConn, state uint64) bool {
-		// The programs change the state word concurrently. A new generation means another connection has the entry.
-		for range 8 {
-			if atomic.CompareAndSwapUint64(&c.State, state, state|stateReset) {
-				return true
-			}
-			now := atomic.LoadUint64(&c.State)
-			if generationOf(now) != generationOf(state) || lifeOf(now) != directorLifeLIFE_LIVE {
-				return false
-			}
-			state = now
+	return t.eachOpen(k, server, markReset)
+}
+
+// markReset marks the connection that had this state word, and reports whether it still exists.
+func markReset(c *directorConn, state uint64) bool {
+	// The programs change the state word concurrently. A new generation means another connection has the entry.
+	for range 8 {
+		if atomic.CompareAndSwapUint64(&c.State, state, state|stateReset) {
+			return true
 		}
-		return false
-	})
+		now := atomic.LoadUint64(&c.State)
+		if generationOf(now) != generationOf(state) || lifeOf(now) != directorLifeLIFE_LIVE {
+			return false
+		}
+		state = now
+	}
+	return false
 }
 
 // Retire moves a server's connections that clients have closed from FIN_WAIT to TIME_WAIT, where a new SYN from the same

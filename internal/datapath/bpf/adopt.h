@@ -137,6 +137,7 @@ static __always_inline int adopt(const struct adopted *a)
 	struct conn *c;
 	__u64 state;
 	__u32 slot;
+	bool same;
 
 	if (!k || !d || !(d->flags & DEST_USED) || !same_addr(&d->addr, &a->server))
 		return ADOPTION_NO_SERVER;
@@ -158,9 +159,14 @@ static __always_inline int adopt(const struct adopted *a)
 	/* This program can be preempted for longer than a pin lasts. So it checks the key again, and swaps only if the
 	 * state word is still this one. */
 	state = READ(c->state);
-	if (!belongs(&p, slot) || (d->ecmp ? keeps_entry(c, state, a, d, k) : ours_is_newer(c, a, d, k)))
+	if (!belongs(&p, slot))
 		return ADOPTION_OURS;
-	if (READ(c->dest) == a->slot && (c->family & FAMILY_TEMPLATE || has_binding(SLOT_INDEX(slot), state, a)))
+	same = READ(c->dest) == a->slot && (c->family & FAMILY_TEMPLATE || has_binding(SLOT_INDEX(slot), state, a));
+	if (d->ecmp && same && joins_closes(c, SLOT_INDEX(slot), state, a, k))
+		return ADOPTION_DONE;
+	if (d->ecmp ? keeps_entry(c, state, a, d, k, same) : ours_is_newer(c, a, d, k))
+		return ADOPTION_OURS;
+	if (same)
 		return renew(c, SLOT_INDEX(slot), state, a, k);
 	/* The peer reports the end of an older connection; the client has opened a new one since. UDP is always inactive,
 	 * but its replies go to the peer's new port. */

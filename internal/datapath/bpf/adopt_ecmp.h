@@ -47,18 +47,65 @@ static __always_inline bool keeps_template(const struct conn *t, __u64 state, co
 	return (__s32)(now - READ(t->seen)) < AGE_TOLERANCE && sorts_before(ours, d);
 }
 
-/* keeps_entry reports whether our entry wins over a peer's report. In doubt, a first-hand report wins over what we have
- * only heard, and a copy loses. So does a closed connection to another server: the client has reused its port since. */
-static __always_inline bool keeps_entry(const struct conn *c, __u64 state, const struct adopted *a, const struct dest *d,
-					const struct control *k)
+/* TCP's states, in the order in which a connection passes them. */
+enum progress { OPENING, BOTH_OPEN, ONE_CLOSED, BOTH_CLOSED };
+
+static __always_inline enum progress progress(__u64 state)
 {
-	bool other_server = READ(c->dest) != a->slot;
+	switch (state & STATE_MASK) {
+	case TCP_ESTABLISHED:
+		return BOTH_OPEN;
+	case TCP_FIN_WAIT:
+	case TCP_CLOSE_WAIT:
+		return ONE_CLOSED;
+	case TCP_TIME_WAIT:
+	case TCP_CLOSE:
+		return BOTH_CLOSED;
+	default:
+		return OPENING;
+	}
+}
+
+/* is_further reports whether the peer has seen more of a FULLNAT connection. Once that has moved, one director sees its
+ * requests and another its replies. So a later packet on one side does not disprove what the other has seen. */
+static __always_inline bool is_further(__u64 state, const struct adopted *a)
+{
+	return a->lport && progress(a->state) > progress(state);
+}
+
+/* is_behind is the opposite. A connection whose end we have only heard of may open again, though: with persistence,
+ * its owner keeps the binding when the client reuses its port. */
+static __always_inline bool is_behind(__u64 state, const struct adopted *a)
+{
+	return a->lport && progress(a->state) < progress(state) &&
+	       !(state & STATE_FLAG_ADOPTED && progress(state) == BOTH_CLOSED && progress(a->state) <= BOTH_OPEN);
+}
+
+/* joins_closes moves a FULLNAT connection to TIME_WAIT if we have seen one side's FIN and the peer the other's, and reports
+ * whether it did. */
+static __always_inline bool joins_closes(struct conn *c, __u32 index, __u64 state, const struct adopted *a,
+					 const struct control *k)
+{
+	if (!a->lport || progress(state) != ONE_CLOSED || progress(a->state) != ONE_CLOSED ||
+	    !((state ^ a->state) & STATE_MASK))
+		return false;
+	WRITE(c->seen, READ(k->now));
+	move_state(index, IPPROTO_TCP, EVENT_FIN, (a->state & STATE_MASK) == TCP_FIN_WAIT);
+	return true;
+}
+
+/* keeps_entry reports whether our entry wins over a peer's report. In doubt, a first-hand report wins over what we have
+ * only heard, and a copy loses. So does a closed connection that is not the same, having another server or binding: the
+ * client has reused its port since. */
+static __always_inline bool keeps_entry(const struct conn *c, __u64 state, const struct adopted *a, const struct dest *d,
+					const struct control *k, bool same)
+{
 	__s64 lead;
 
 	if (a->family & FAMILY_TEMPLATE)
-		return other_server && keeps_template(c, state, a, d, k);
+		return !same && keeps_template(c, state, a, d, k);
 	lead = peers_lead(c, state, a, d, k);
-	if (a->copy || (other_server && a->state & STATE_FLAG_INACTIVE))
+	if (a->copy || (same ? is_behind(state, a) : a->state & STATE_FLAG_INACTIVE))
 		return lead <= AGE_TOLERANCE;
-	return lead < (state & STATE_FLAG_ADOPTED ? -AGE_TOLERANCE : 0);
+	return lead < (state & STATE_FLAG_ADOPTED || (same && is_further(state, a)) ? -AGE_TOLERANCE : 0);
 }

@@ -8,10 +8,13 @@
 #include "stateless.h"
 
 /* knows_peers_choice reports whether the scheduler picks what a peer has picked. That is doubtful while connections are
- * awaited, for example because they lead to a server that this director lacks. */
+ * awaited, for example because they lead to a server that this director lacks. No scheduler knows the peer's local
+ * address and port, which FULLNAT needs. */
 static __always_inline bool knows_peers_choice(const struct service *s, const struct control *k)
 {
-	return s->scheduler == SCHED_MH && !READ(k->await);
+	struct block_head *head = s->scheduler == SCHED_MH && !READ(k->await) ? block_head(s) : NULL;
+
+	return head && !(READ(head->rule) & RULE_BINDS);
 }
 
 /* without_peers_entry ends a packet that belongs to a connection which is not in the table. It returns 0 if the packet

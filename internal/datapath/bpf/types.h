@@ -103,6 +103,7 @@ struct block_head {
 #define RULE_SLACK 0x4      /* lblc, lblcr: slack is kept */
 #define RULE_LIMITS 0x8     /* any: there are servers with thresholds */
 #define RULE_BYPASSED 0x10  /* with the SYN proxy: a server's replies bypass it, so it is off */
+#define RULE_BINDS 0x80     /* with SERVICE_ECMP: a server uses FULLNAT */
 
 /* An element of a list or bucket: weight << 32 | destination slot. For rr and lc, which do not look
  * at weights, any weight but 0 is written as 1. */
