@@ -32,20 +32,29 @@ func newBGPStatus(env *environment) *cobra.Command {
 		Short: "Show the BGP sessions, and which VIPs are announced",
 		Args:  noArgs,
 	}
-	return withBGP(env, cmd, func(ctx context.Context, c *api.Client) (*status.BGP, error) {
-		s, err := c.Status(ctx)
-		if err == nil && s.BGP == nil {
-			err = errors.New("the configuration has no bgp block")
-		}
-		return s.BGP, err
-	})
+	return withBGP(env, cmd, readBGP)
+}
+
+func readBGP(ctx context.Context, c *api.Client) (*status.BGP, error) {
+	s, err := c.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if s.BGP == nil {
+		return nil, errors.New("the configuration has no bgp block")
+	}
+	return s.BGP, nil
 }
 
 func newBGPDrain(env *environment) *cobra.Command {
-	var force bool
+	var force, noWait bool
 	var reason string
 	cmd := withBGP(env, &cobra.Command{Args: noArgs}, func(ctx context.Context, c *api.Client) (*status.BGP, error) {
-		return c.DrainDirector(ctx, force, reason)
+		b, err := c.DrainDirector(ctx, force, reason)
+		if err != nil || noWait {
+			return b, err
+		}
+		return awaitDrained(ctx, env.stderr, b, func() (*status.BGP, error) { return readBGP(ctx, c) })
 	})
 	cmd.Use, cmd.Short = "drain", "Withdraw this director's routes, so that the others take over"
 	cmd.Long = `Withdraw this director's routes. The routers move its clients to the other
@@ -53,9 +62,14 @@ directors, and no connection breaks. The drain lasts until "drover bgp resume",
 also through a restart.
 
 It is refused unless another director announces the VIPs and has this one's
-connections.`
+connections.
+
+With FULLNAT, the servers go on replying to this director. So it announces its
+local addresses until their last connection ends, and the command waits for
+that. If you interrupt it, the drain goes on.`
 	cmd.Example = `  drover bgp drain --reason "new kernel"`
 	cmd.Flags().BoolVar(&force, "force", false, "drain even if connections would break")
+	cmd.Flags().BoolVar(&noWait, "no-wait", false, "don't wait for the last FULLNAT connection")
 	cmd.Flags().StringVar(&reason, "reason", "", "reason, shown by drover status and drover changes")
 	return cmd
 }
@@ -79,6 +93,9 @@ func withBGP(env *environment, cmd *cobra.Command, request func(context.Context,
 func printBGP(out *screen, b *status.BGP) error {
 	if d := b.Drain; d != nil {
 		text := "This director is drained"
+		if b.Draining {
+			text = "This director is being drained"
+		}
 		if d.By != "" {
 			text += " by " + d.By
 		}
@@ -86,6 +103,9 @@ func printBGP(out *screen, b *status.BGP) error {
 			text += ": " + d.Reason
 		}
 		out.line(cell{text: problem.OneLine(text), style: yellow})
+		if b.Draining {
+			out.line(cell{text: drainProgress(b), style: yellow})
+		}
 		out.gap()
 	}
 	out.bgp(time.Now(), b, len(b.Routes))
@@ -112,6 +132,10 @@ func (out *screen) bgp(now time.Time, b *status.BGP, most int) {
 		})
 	}
 	out.table(rows, 2)
+	if len(b.Local) > 0 {
+		out.gap()
+		out.table(localRows(b.Local), 2)
+	}
 	if len(b.Routes) == 0 || len(b.Routes) > most {
 		return
 	}

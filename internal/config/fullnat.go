@@ -77,6 +77,20 @@ func (v *VirtualServer) Destinations() (all []lvs.Destination) {
 	return all
 }
 
+// Uses reports whether one of the servers has this method, or one that is discovered will.
+func (v *VirtualServer) Uses(method lvs.Forwarding) bool {
+	servers := v.Destinations()
+	for _, t := range v.Discover {
+		servers = append(servers, v.Patterns(t)...)
+	}
+	return slices.ContainsFunc(servers, func(d lvs.Destination) bool { return d.Forwarding == method })
+}
+
+// AnnouncesFullNAT reports whether a virtual server that BGP announces uses FULLNAT.
+func (c *Config) AnnouncesFullNAT() bool {
+	return slices.ContainsFunc(c.VirtualServers, func(v VirtualServer) bool { return v.Announced && v.Uses(lvs.FullNAT) })
+}
+
 // methods returns the forwarding method of each server. It includes the virtual server's own if servers can be discovered.
 func (v *virtualBuild) methods() (all []lvs.Forwarding) {
 	for _, r := range v.reals {

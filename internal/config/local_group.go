@@ -155,10 +155,21 @@ func (b *Builder) placeLocal() {
 		b.warnNeedsBPF(v)
 	}
 	for i := range c.VirtualServers {
+		b.refuseMovingLocal(&c.VirtualServers[i], owners)
 		for _, l := range b.localGroups[c.VirtualServers[i].LocalGroup] {
 			if !placed[l.Addr] {
 				placed[l.Addr], c.Local = true, append(c.Local, l)
 			}
+		}
+	}
+}
+
+// refuseMovingLocal reports an announced virtual server whose local address all directors of a VRRP instance share.
+func (b *Builder) refuseMovingLocal(v *VirtualServer, owners map[netip.Addr]string) {
+	for _, a := range v.Template.Local.All() {
+		if v.Announced && owners[a] != "" {
+			b.ErrorAt(v.At, "laddr_group_name", "%s moves with %s, but with bgp each director needs its own: give %s another group", a, owners[a], v.Name)
+			return
 		}
 	}
 }

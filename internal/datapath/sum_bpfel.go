@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x72c243b3
+	directorCRC = 0x41108275
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xa1e443e5ef0017f7
+	directorSum = 0x9a2d4d97d8c42e69
 )

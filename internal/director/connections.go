@@ -2,6 +2,7 @@ package director
 
 import (
 	"errors"
+	"net/netip"
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
@@ -18,4 +19,24 @@ func scanConnections(yield func(lvs.Connection) bool) error {
 		}
 		return err
 	})
+}
+
+// countOwned implements anycast.Options.CountOwned. Only the BPF data path has FULLNAT.
+func countOwned(ours func(netip.Addr) bool) (map[netip.Addr]int, error) {
+	t, err := datapath.Open(false)
+	if err != nil {
+		return nil, err
+	}
+	defer t.Close()
+	return t.CountOwned(ours)
+}
+
+// endOrphans implements anycast.Options.EndOrphans.
+func endOrphans(orphaned func(netip.Addr) bool) error {
+	t, err := datapath.Open(false)
+	if err != nil {
+		return err
+	}
+	defer t.Close()
+	return t.EndOrphans(orphaned)
 }

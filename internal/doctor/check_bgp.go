@@ -46,11 +46,11 @@ func checkBGP(f *Facts) (problems []status.Problem) {
 	return problems
 }
 
-// checkAnnouncedMethods finds the announced services in which ipvsadm has set NAT or FULLNAT, which the file can't.
+// checkAnnouncedMethods finds the announced services in which ipvsadm has set NAT, which the file can't.
 func checkAnnouncedMethods(f *Facts) (problems []status.Problem) {
 	for i := range f.Services {
 		s := &f.Services[i]
-		if at := slices.IndexFunc(s.Destinations, func(d lvs.Destination) bool { return d.Forwarding.Translates() }); at >= 0 && s.Flags&lvs.ECMP != 0 {
+		if at := slices.IndexFunc(s.Destinations, func(d lvs.Destination) bool { return d.Forwarding == lvs.Masquerade }); at >= 0 && s.Flags&lvs.ECMP != 0 {
 			problems = append(problems, f.describe(problem.BGPTranslates, status.Values{
 				"service": s.ServiceKey.String(), "server": s.Destinations[at].Addr.String(), "method": s.Destinations[at].Forwarding.String(),
 			}))

@@ -62,7 +62,7 @@ func TestPortReuseInOneLook(t *testing.T) {
 
 func TestAnnouncedServiceTranslates(t *testing.T) {
 	t.Parallel()
-	for method, want := range map[lvs.Forwarding]int{lvs.FullNAT: 1, lvs.Masquerade: 1, lvs.DirectRoute: 0, lvs.Tunnel: 0} {
+	for method, want := range map[lvs.Forwarding]int{lvs.FullNAT: 0, lvs.Masquerade: 1, lvs.DirectRoute: 0, lvs.Tunnel: 0} {
 		plain := lvs.ServiceState{Destinations: []lvs.Destination{{Forwarding: method}, {Forwarding: lvs.DirectRoute}}}
 		announced := plain
 		announced.Flags = lvs.ECMP

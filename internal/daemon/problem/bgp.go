@@ -11,6 +11,9 @@ const (
 	BGPLoop     status.Code = "bgp_loop"
 	BGPNextHop  status.Code = "bgp_next_hop"
 	BGPDrained  status.Code = "bgp_drained"
+
+	BGPDraining    status.Code = "bgp_draining"
+	BGPLocalShared status.Code = "bgp_local_shared"
 )
 
 var _ = extend(SyncAlone, []Kind{
@@ -18,6 +21,11 @@ var _ = extend(SyncAlone, []Kind{
 		BGPSilent, status.Critical, AnyDirector,
 		Text{"$director announces no VIP", "$reason", `run "drover bgp status" on $director`},
 		Text{"$director 没有通告任何 VIP", "$reason", `请在 $director 上运行 "drover bgp status"`},
+	},
+	{
+		BGPLocalShared, status.Critical, AnyDirector,
+		Text{"$director and $address have the same local address, $local", "replies to it can reach only one of them", "give each director its own local_address_group"},
+		Text{"$director 与 $address 使用了同一个本地地址 $local", "发往该地址的响应只能到达其中一台", "请为每台调度器配置各自的 local_address_group"},
 	},
 	{
 		BGPDown, status.Warning, AnyDirector,
@@ -43,6 +51,11 @@ var _ = extend(SyncAlone, []Kind{
 		BGPNextHop, status.Warning, Here,
 		Text{"The routes of $director lead to another machine", "its next_hop $address is none of its addresses", "give each director its own address as next_hop"},
 		Text{"$director 通告的路由指向其他机器", "其 next_hop $address 不是本机地址", "请把每台调度器的 next_hop 设为它自己的地址"},
+	},
+	{
+		BGPDraining, status.Notice, AnyDirector,
+		Text{"$director announces no VIP, but FULLNAT connections still need it", "connections left: $count", `leave it running until "drover bgp drain" returns`},
+		Text{"$director 已不再通告 VIP，但仍有 FULLNAT 连接依赖它", "剩余连接数：$count", `请在 "drover bgp drain" 返回之前保持其运行`},
 	},
 	{
 		BGPDrained, status.Notice, AnyDirector,

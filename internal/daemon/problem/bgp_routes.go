@@ -43,8 +43,8 @@ var _ = extend(SyncAlone, []Kind{{
 	Text{"$director 收不到 $vip 的报文，而其他调度器能收到", "可能是路由器的策略丢弃了它的路由、优选了其他调度器，或只按地址哈希且客户端很少", showRouteChinese},
 }, {
 	BGPTranslates, status.Warning, AnyDirector,
-	Text{"$director uses NAT or FULLNAT for $server of the announced $service", "a connection breaks if its packets or replies pass another director", `run "drover reload" on $director, which restores the file's method`},
-	Text{"$director 对已通告的 $service 的服务器 $server 使用了 NAT 或 FULLNAT", "请求或响应一旦经过其他调度器，连接就会中断", `请在 $director 上运行 "drover reload"，恢复配置文件中的转发模式`},
+	Text{"$director uses NAT for $server of the announced $service", "a connection breaks if its packets or replies pass another director", `run "drover reload" on $director, which restores the file's method`},
+	Text{"$director 对已通告的 $service 的服务器 $server 使用了 NAT", "请求或响应一旦经过其他调度器，连接就会中断", `请在 $director 上运行 "drover reload"，恢复配置文件中的转发模式`},
 }})
 
 var _ = withEvidence(map[status.Code]Evidence{

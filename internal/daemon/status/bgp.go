@@ -13,9 +13,22 @@ type BGP struct {
 	Neighbors       []BGPNeighbor `json:"neighbors"`
 	Routes          []BGPRoute    `json:"routes"`
 	Unused          []UnusedRoute `json:"unused_routes,omitempty"`
+	Local           []BGPLocal    `json:"local_addresses,omitempty"`
+	// Draining means that the director is drained, but that FULLNAT connections may still need it for their replies.
+	Draining bool `json:"draining,omitempty"`
+	// Left is the number of those connections. It is absent until they are counted.
+	Left *int `json:"connections_left,omitempty"`
 }
 
-// A BGPDrain is an operator's order to announce nothing.
+// A BGPLocal is the host route of one of FULLNAT's local addresses.
+type BGPLocal struct {
+	Address    netip.Addr `json:"address"`
+	Announced  bool       `json:"announced"`            // to one router at least
+	Reason     string     `json:"reason,omitempty"`     // why it is not announced, or only for its last connections
+	SharedWith netip.Addr `json:"shared_with,omitzero"` // another director that announces it
+}
+
+// A BGPDrain is an operator's order to announce no VIP.
 type BGPDrain struct {
 	Since  time.Time `json:"since,omitzero"`
 	By     string    `json:"by,omitempty"`

@@ -15,7 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// BGPDrainRequest asks a director to withdraw all its routes.
+// BGPDrainRequest asks a director to withdraw all its VIPs.
 type BGPDrainRequest struct {
 	Force  bool   `json:"force,omitempty"` // skip the check that another director can carry our clients
 	Reason string `json:"reason,omitempty"`
@@ -37,7 +37,7 @@ func (p *Part) Routes() []control.Route {
 	}
 }
 
-// drainDirector returns when the routers have had their time to follow.
+// drainDirector returns when the routers have had their time to follow. With FULLNAT, the result may still be Draining.
 func (p *Part) drainDirector(ctx context.Context, r BGPDrainRequest) (*status.BGP, error) {
 	caller := control.CallerOf(ctx)
 	delay, err := p.setDrain(&status.BGPDrain{Since: time.Now(), By: caller.Name, Reason: caller.Reason}, r.Force)
@@ -64,7 +64,7 @@ func (p *Part) setDrain(drain *status.BGPDrain, force bool) (time.Duration, erro
 	if p.config == nil {
 		return 0, errOff
 	}
-	if !force && p.anyNeighbor(func(n *neighbor) bool { return n.Routes > 0 }) { // else no client comes here
+	if !force && p.attractsClients() {
 		if !p.synced {
 			return 0, control.Conflict("without connection_sync, open connections would break: use --force")
 		}
@@ -74,6 +74,9 @@ func (p *Part) setDrain(drain *status.BGPDrain, force bool) (time.Duration, erro
 	}
 	if err := writeDrain(p.options.DrainFile, drain); err != nil {
 		return 0, fmt.Errorf("store the drain: %w", err)
+	}
+	if p.drain == nil {
+		p.local.recount(p.config.WithdrawDelay)
 	}
 	p.drain = drain
 	p.reconcile()

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go4.org/netipx"
+
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
@@ -24,6 +26,8 @@ type Sync interface {
 	CanDrain() error     // nil if another director has ours, and announces
 	PeerAnnounces() bool // another director announces all its VIPs, and none as a last resort
 	SetWithdrawn(bool)
+	SetLocal([]netipx.IPRange)                 // the local addresses that we announce
+	PeersLocal() map[netipx.IPRange]netip.Addr // those of the others, and who announces them
 }
 
 // A Reporter is another part, whose status is a status.Section.
@@ -48,6 +52,9 @@ type Options struct {
 	DrainFile string
 	// InterfaceTo returns the name of the interface that leads to a router, or "".
 	InterfaceTo func(netip.Addr) string
+	// CountOwned and EndOrphans are those of datapath.Table. They read the whole connection table.
+	CountOwned func(ours func(netip.Addr) bool) (map[netip.Addr]int, error)
+	EndOrphans func(orphaned func(netip.Addr) bool) error
 
 	open func(bgp.Settings, func()) (session, error)
 }
@@ -61,6 +68,7 @@ type Part struct {
 	bfdLost   sync.Map    // the reasons, by the name of the BFD session, until reconcile takes them
 	published atomic.Pointer[status.BGP]
 	unread    atomic.Pointer[[]status.LeftOut] // the password files that the last reload could not use
+	scans     sync.WaitGroup                   // of the connection table
 
 	mu        sync.Mutex   // protects what follows; held during reconcile
 	config    *bgpconf.BGP // nil: BGP is off, or the part has stopped
@@ -71,8 +79,8 @@ type Part struct {
 	routes    map[netip.Addr]status.BGPRoute
 	pools     status.Snapshot          // as of pools.At
 	weakSince map[netip.Addr]time.Time // see giveWay
-	joined    bool                     // see awaitSync
-	waiting   time.Time                // since when it has waited for sync
+	vips      syncGate
+	local     localState
 }
 
 // New returns the part.
@@ -118,6 +126,7 @@ func (p *Part) Set(c *config.Config) {
 	}
 	p.config, p.synced, p.flushes = bgpconf.Of(c), syncconf.Of(c) != nil, c.Global.FlushOnStop != config.FlushNothing
 	p.setNeighbors()
+	p.setLocal(c)
 	p.stale.Store(true)
 	p.reconcile()
 	p.notify()
@@ -141,27 +150,27 @@ func (p *Part) Run(ctx context.Context) error {
 		case <-p.wake:
 		case <-ctx.Done():
 			p.stop()
+			p.scans.Wait()
 			return nil
 		}
 	}
 }
 
-// stop withdraws the routes and ends the sessions. In between the routers follow, and connection sync hands over what
-// still arrives here. With graceful restart the routes stay, because the data path does.
+// stop withdraws the VIPs and ends the sessions. In between the routers follow, and connection sync hands over what
+// still arrives here. The local addresses go last. With graceful restart the routes stay, because the data path does.
 func (p *Part) stop() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.config == nil {
 		return
 	}
-	restarting, announced := p.config.GracefulRestart > 0 && !p.flushes, false
+	restarting := p.config.GracefulRestart > 0 && !p.flushes
 	for _, n := range p.neighbors {
 		if n.session != nil && !restarting {
-			announced = announced || n.Routes > 0
-			_ = n.session.Announce(nil) // closing withdraws them too
+			_ = n.session.Announce(p.localRoutes(n)) // closing withdraws them too
 		}
 	}
-	if announced {
+	if !restarting && p.attractsClients() {
 		p.host.Emit(status.Event{Kind: status.KindRoute, State: "STOP", Message: "All VIPs are withdrawn", Reason: "the director stops"})
 		time.Sleep(p.config.WithdrawDelay)
 	}

@@ -37,6 +37,7 @@ type scene struct {
 	state           bgp.State
 	sent            map[netip.Addr]bgp.Attributes
 	opened, closed  int
+	table           fakeTable
 }
 
 type reporter func() any
@@ -75,7 +76,7 @@ func start(t *testing.T, folder string) *scene {
 	s.Part = New(daemon.DirectorHost{Log: slog.New(slog.DiscardHandler), Emit: func(status.Event) {}}, Options{
 		Sync: s, Pools: all, DataPath: []Reporter{all}, FollowBFD: func(f func(string, bool, string)) { s.bfd = f }, DrainFile: filepath.Join(folder, "drained"),
 		open:        func(bgp.Settings, func()) (session, error) { s.with(func() { s.opened++ }); return s, nil },
-		InterfaceTo: func(netip.Addr) string { return "eth0" },
+		InterfaceTo: func(netip.Addr) string { return "eth0" }, CountOwned: s.countOwned, EndOrphans: s.endOrphans,
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

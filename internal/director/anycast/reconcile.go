@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/anycast/bgpconf"
 	"github.com/drover-lvs/drover/internal/net/bgp"
 )
 
@@ -18,13 +20,14 @@ const maxSyncWait = time.Minute
 const (
 	reasonDrained   = "this director is drained"
 	reasonNoSession = "no BGP session is up"
+	reasonNoFamily  = "no session that is up carries its address family"
 	reasonNoQuorum  = "none of its virtual servers has a quorum here"
 )
 
 // reconcile gives each session the routes that this director can serve, and publishes the result. The caller holds p.mu.
 func (p *Part) reconcile() {
 	if p.config == nil {
-		p.routes, p.joined, p.waiting = nil, false, time.Time{}
+		p.routes, p.vips = nil, syncGate{}
 		p.published.Store(nil)
 		return
 	}
@@ -32,64 +35,87 @@ func (p *Part) reconcile() {
 	obstacles := p.obstacles(path)
 	// A router ends a graceful restart with the first routes that it gets, so those must be complete before we connect.
 	graceful := p.config.GracefulRestart > 0
-	p.followNeighbors(!graceful || p.joined || p.drain != nil)
+	p.followNeighbors(!graceful || p.vips.joined || p.drain != nil)
 	serves := len(obstacles) < len(p.config.VIPs)
-	unjoined := p.awaitSync(serves && (graceful || p.anyNeighbor(func(n *neighbor) bool { return n.Up })))
-	if !p.joined {
+	unjoined := reasonNoSession
+	if serves && (graceful || p.anyNeighbor(func(n *neighbor) bool { return n.Up })) {
+		unjoined = p.awaitSync(&p.vips)
+	} else {
+		p.vips = syncGate{}
+	}
+	if !p.vips.joined {
 		for _, vip := range p.config.VIPs {
 			obstacles[vip.Addr] = cmp.Or(obstacles[vip.Addr], unjoined)
 		}
 	}
 	lastResorts, sent := p.giveWay(obstacles, path.Outages, unjoined), map[netip.Addr]bool{}
+	p.followLocal(p.fault(path))
+	p.requireLocal(obstacles, lastResorts)
 	for _, n := range p.neighbors {
 		p.announce(n, obstacles, lastResorts, sent)
 	}
 	p.publish(obstacles, lastResorts, sent)
 }
 
-// awaitSync decides whether this director may attract clients, and otherwise returns why not. It must have the others'
-// connections first. Once it has joined, sync is no reason to leave: a peer that starts is ahead of us for a moment.
-func (p *Part) awaitSync(ready bool) (reason string) {
-	if !ready {
-		p.joined, p.waiting = false, time.Time{}
-		return reasonNoSession
-	}
-	if p.joined {
+// A syncGate holds routes back until this director has the others' connections. Once it has joined, sync is no reason to
+// leave: a peer that starts is ahead of us for a moment.
+type syncGate struct {
+	joined  bool
+	waiting time.Time // since when
+}
+
+// awaitSync opens a gate, or returns why not.
+func (p *Part) awaitSync(g *syncGate) (reason string) {
+	if g.joined {
 		return ""
 	}
-	p.waiting = cmp.Or(p.waiting, time.Now())
-	if err := p.options.Sync.Synced(); err != nil && time.Since(p.waiting) < maxSyncWait {
+	g.waiting = cmp.Or(g.waiting, time.Now())
+	if err := p.options.Sync.Synced(); err != nil && time.Since(g.waiting) < maxSyncWait {
 		return err.Error()
 	} else if err != nil {
 		p.host.Log.Warn("announcing without the other directors' connections: some may break", "error", err)
 	}
-	p.joined = true
+	g.joined = true
 	return ""
 }
 
-// announce gives a session the routes without an obstacle, and adds those that reach the router to sent.
+// attractsClients reports whether a router has one of our VIPs.
+func (p *Part) attractsClients() bool {
+	return slices.ContainsFunc(p.config.VIPs, func(vip bgpconf.AnnouncedVIP) bool { return p.routes[vip.Addr].Announced })
+}
+
+// attributes returns those of a route that a neighbor gets.
+func (p *Part) attributes(n *neighbor, to netip.Addr, lastResort bool) bgp.Attributes {
+	a := bgp.Attributes{NextHop: n.config.NextHop6, Communities: p.config.Communities, MED: p.config.MED, LastResort: lastResort}
+	if to.Is4() {
+		a.NextHop = n.config.NextHop4
+	}
+	return a
+}
+
+// announce gives a session the routes without an obstacle, and adds the VIPs that reach the router to sent.
 func (p *Part) announce(n *neighbor, obstacles, lastResorts map[netip.Addr]string, sent map[netip.Addr]bool) {
 	if n.Routes = 0; n.session == nil {
 		return
 	}
-	routes := map[netip.Addr]bgp.Attributes{}
+	routes := p.localRoutes(n)
 	for _, vip := range p.config.VIPs {
-		if obstacles[vip.Addr] != "" || !n.config.Carries(vip.Addr) {
-			continue
+		if obstacles[vip.Addr] == "" && n.config.Carries(vip.Addr) {
+			routes[vip.Addr] = p.attributes(n, vip.Addr, lastResorts[vip.Addr] != "")
 		}
-		a := bgp.Attributes{NextHop: n.config.NextHop6, Communities: p.config.Communities, MED: p.config.MED, LastResort: lastResorts[vip.Addr] != ""}
-		if vip.Addr.Is4() {
-			a.NextHop = n.config.NextHop4
-		}
-		routes[vip.Addr] = a
 	}
 	if err := n.session.Announce(routes); err != nil { // the router must not keep a route that we can't withdraw
 		p.reset(n, err.Error())
 		n.openAt = time.Now().Add(reopenDelay)
 	}
-	for vip := range routes {
-		if n.takes(vip) {
-			n.Routes, sent[vip] = n.Routes+1, true
+	for to := range routes {
+		if n.takes(to) {
+			n.Routes++
+		}
+	}
+	for _, vip := range p.config.VIPs {
+		if obstacles[vip.Addr] == "" && n.takes(vip.Addr) {
+			sent[vip.Addr] = true
 		}
 	}
 }
@@ -103,7 +129,7 @@ func (p *Part) publish(obstacles, lastResorts map[netip.Addr]string, sent map[ne
 	}
 	unsent := reasonNoSession
 	if p.anyNeighbor(func(n *neighbor) bool { return n.Up }) {
-		unsent = "no session that is up carries its address family"
+		unsent = reasonNoFamily
 	}
 	routes := make(map[netip.Addr]status.BGPRoute, len(p.config.VIPs))
 	for _, vip := range p.config.VIPs {
@@ -124,6 +150,7 @@ func (p *Part) publish(obstacles, lastResorts map[netip.Addr]string, sent map[ne
 		routes[vip.Addr], s.Routes = r, append(s.Routes, r)
 	}
 	p.routes = routes
+	p.describeLocal(s, unsent)
 	p.options.Sync.SetWithdrawn(len(sent) < len(routes) || len(lastResorts) > 0)
 	p.published.Store(s)
 }

@@ -48,9 +48,15 @@ func (p *Part) readDataPath() *status.Snapshot {
 
 // generalObstacle returns the reason to announce no VIP at all, or "".
 func (p *Part) generalObstacle(s *status.Snapshot) string {
-	switch {
-	case p.drain != nil:
+	if p.drain != nil {
 		return reasonDrained
+	}
+	return p.fault(s)
+}
+
+// fault returns why this director would lose the packets that a router sends it, or "".
+func (p *Part) fault(s *status.Snapshot) string {
+	switch {
 	case len(p.neighbors) == 0:
 		return "the bgp block has a mistake: run drover config check"
 	case s.DataPath.Kind == "ip_vs":

@@ -12,6 +12,7 @@ var (
 	bgpRoutes    = metric("bgp_session_routes", "Routes that the router was sent.", "neighbor")
 	bgpAnnounced = metric("bgp_vip_announced", "1 if the VIP is announced to a router.", "vip")
 	bgpDrained   = metric("bgp_drained", "1 while an operator has drained this director.")
+	bgpDraining  = metric("bgp_draining", "1 while FULLNAT connections may still need a drained director.")
 )
 
 func collectBGP(out chan<- prometheus.Metric, gauge func(*prometheus.Desc, float64, ...string), b *status.BGP) {
@@ -19,6 +20,7 @@ func collectBGP(out chan<- prometheus.Metric, gauge func(*prometheus.Desc, float
 		return
 	}
 	gauge(bgpDrained, boolValue(b.Drain != nil))
+	gauge(bgpDraining, boolValue(b.Draining))
 	for _, n := range b.Neighbors {
 		gauge(bgpUp, boolValue(n.Up), n.Address.String())
 		gauge(bgpRoutes, float64(n.Routes), n.Address.String())

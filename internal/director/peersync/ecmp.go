@@ -3,7 +3,10 @@ package peersync
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
+
+	"go4.org/netipx"
 
 	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
 	"github.com/drover-lvs/drover/internal/net/connsync"
@@ -60,7 +63,7 @@ func (k *Manager) SetWithdrawn(withdrawn bool) { k.withdrawn.Store(withdrawn) }
 func (k *Manager) PeerAnnounces() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.peer != nil && anyAnnounces(k.peer.Status().Peers)
+	return k.peer != nil && anyAnnounces(able(k.peer.Status().Peers, k.forOwners))
 }
 
 // Peers returns the number of other directors, which is known only while connection sync runs.
@@ -85,10 +88,45 @@ func (k *Manager) CanDrain() error {
 	if k.peer == nil {
 		return errors.New("connection sync is not running")
 	}
-	peers := k.peer.Status().Peers
+	return canDrain(k.peer.Status().Peers, k.forOwners)
+}
+
+func canDrain(all []connsync.PeerStatus, forOwners bool) error {
+	peers := able(all, forOwners)
+	if len(all) > 0 && len(peers) == 0 {
+		return errors.New("the other directors run 0.3.0 or earlier, which has no FULLNAT with BGP")
+	}
 	announcing := slices.DeleteFunc(slices.Clone(peers), func(o connsync.PeerStatus) bool { return o.Withdrawn })
 	if len(peers) > 0 && len(announcing) == 0 {
 		return errors.New("no other director announces all VIPs: clients would have no route")
 	}
 	return anyCanTakeOver(announcing)
+}
+
+// able returns the peers whose version can serve our VIPs.
+func able(peers []connsync.PeerStatus, forOwners bool) []connsync.PeerStatus {
+	return slices.DeleteFunc(slices.Clone(peers), func(o connsync.PeerStatus) bool { return o.Old && forOwners })
+}
+
+// SetLocal sets the local addresses of FULLNAT that this director announces, for its peers to know.
+func (k *Manager) SetLocal(ranges []netipx.IPRange) { k.local.Store(&ranges) }
+
+// PeersLocal returns the local addresses that other directors announce, each range with the address of its director.
+func (k *Manager) PeersLocal() map[netipx.IPRange]netip.Addr {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.peer == nil {
+		return nil
+	}
+	return localOf(k.peer.Status().Peers)
+}
+
+func localOf(peers []connsync.PeerStatus) map[netipx.IPRange]netip.Addr {
+	owners := map[netipx.IPRange]netip.Addr{}
+	for i := range peers {
+		for _, r := range peers[i].Local {
+			owners[r] = peers[i].Address.Addr()
+		}
+	}
+	return owners
 }

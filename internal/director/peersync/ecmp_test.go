@@ -1,7 +1,12 @@
 package peersync
 
 import (
+	"fmt"
+	"net/netip"
+	"strings"
 	"testing"
+
+	"go4.org/netipx"
 
 	"github.com/drover-lvs/drover/internal/net/connsync"
 )
@@ -34,5 +39,37 @@ func TestAnyAnnounces(t *testing.T) {
 	silent := []connsync.PeerStatus{{HasOurs: true, Withdrawn: true}, {}}
 	if anyAnnounces(silent) || !anyAnnounces(append(silent, connsync.PeerStatus{HasOurs: true})) || new(Manager).PeerAnnounces() {
 		t.Error("want true only for a peer that has our table, and has withdrawn nothing")
+	}
+}
+
+func TestCanDrain(t *testing.T) {
+	t.Parallel()
+	old, current, drained := connsync.PeerStatus{HasOurs: true, Old: true}, connsync.PeerStatus{HasOurs: true}, connsync.PeerStatus{HasOurs: true, Withdrawn: true}
+	for _, row := range []struct {
+		name    string
+		peers   []connsync.PeerStatus
+		fullNAT bool
+		want    string
+	}{
+		{"alone", nil, true, "no messages arrive"},
+		{"0.3.0 with DR", []connsync.PeerStatus{old}, false, "<nil>"},
+		{"0.3.0 with FULLNAT", []connsync.PeerStatus{old}, true, "0.3.0"},
+		{"beside this version", []connsync.PeerStatus{old, current}, true, "<nil>"},
+		{"beside a drained one", []connsync.PeerStatus{old, drained}, true, "no other director announces"},
+	} {
+		if got := fmt.Sprint(canDrain(row.peers, row.fullNAT)); !strings.Contains(got, row.want) {
+			t.Errorf("%s: got %s, want %s", row.name, got, row.want)
+		}
+	}
+}
+
+func TestLocalOfPeers(t *testing.T) {
+	t.Parallel()
+	peer, r := netip.MustParseAddrPort("192.0.2.2:8849"), netipx.MustParseIPRange("198.51.100.8-198.51.100.9")
+	if got := localOf([]connsync.PeerStatus{{}, {Address: peer, Local: []netipx.IPRange{r}}}); len(got) != 1 || got[r] != peer.Addr() {
+		t.Errorf("got %v", got)
+	}
+	if got := new(Manager).PeersLocal(); got != nil {
+		t.Errorf("without sync: %v", got)
 	}
 }

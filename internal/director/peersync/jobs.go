@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"go4.org/netipx"
+
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/director/peersync/syncconf"
@@ -79,7 +81,7 @@ func (k *Manager) runPeer(ctx context.Context, s *syncconf.ConnectionSync) error
 	defer table.Close() //nolint:errcheck // it was read
 	peer, err := connsync.NewPeer(connsync.PeerOptions{
 		Table: table, Log: k.log, Interface: s.Interface, Group: s.Group, Peers: s.Peers, Port: s.Port, Key: key, NoKey: s.NoKey,
-		KeyFile: s.KeyFile, Count: table.Len, Withdrawn: k.withdrawn.Load,
+		KeyFile: s.KeyFile, Count: table.Len, Withdrawn: k.withdrawn.Load, Local: func() []netipx.IPRange { return *k.local.Load() },
 		Unserved: func() int { return int(k.unserved.Load()) }, Overrides: k.overrides.Load, OnOverrides: k.pools.ReceiveOverrides,
 	})
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"go4.org/netipx"
+
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -50,11 +52,13 @@ type Manager struct {
 	skips     skipWatch
 	unserved  atomic.Int64 // virtual servers without a quorum
 	withdrawn atomic.Bool
+	local     atomic.Pointer[[]netipx.IPRange] // see SetLocal
 	overrides atomic.Pointer[connsync.Overrides]
 
 	mu           sync.Mutex // protects what follows
 	config       *config.Config
 	needsOptions bool // of config
+	forOwners    bool // the same: peers must forward with our local addresses, which 0.3.0 can't
 	states       map[string]vrrp.State
 	jobs         map[string]*job
 	peer         *connsync.Peer // nil unless the connection_sync job is running
@@ -80,6 +84,7 @@ func New(host daemon.DirectorHost, open func() Table, pools Pools) *Manager {
 		wake: make(chan struct{}, 1), states: map[string]vrrp.State{}, jobs: map[string]*job{},
 	}
 	k.overrides.Store(connsync.NewOverrides(nil))
+	k.SetLocal(nil)
 	pools.Share(k.setOverrides, k.setUnserved)
 	return k
 }
@@ -96,9 +101,9 @@ func (k *Manager) setOverrides(w *connsync.Overrides) {
 
 // Set applies a configuration. Connection sync and IPVS sync daemons keep running if their settings are unchanged.
 func (k *Manager) Set(c *config.Config) {
-	needs := needsOptions(c)
+	needs, forOwners := needsOptions(c), c.AnnouncesFullNAT()
 	k.mu.Lock()
-	k.config, k.needsOptions = c, needs
+	k.config, k.needsOptions, k.forOwners = c, needs, forOwners
 	k.mu.Unlock()
 	k.notify()
 }

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/problem"
@@ -28,8 +29,11 @@ func (j *judge) bgp() {
 	if (j.Sync == nil || j.Sync.Counters == nil) && !b.GracefulRestart {
 		j.add(problem.BGPUnsynced, unknown, nil)
 	}
+	if i := slices.IndexFunc(b.Local, func(l status.BGPLocal) bool { return l.SharedWith.IsValid() }); i >= 0 {
+		j.add(problem.BGPLocalShared, unknown, status.Values{"local": b.Local[i].Address.String(), "address": b.Local[i].SharedWith.String()})
+	}
 	if b.Drain != nil {
-		j.add(problem.BGPDrained, b.Drain.Since, status.Values{"reason": b.Drain.Reason})
+		j.drained(b)
 		if j.Sync != nil && slices.ContainsFunc(j.Sync.Peers, func(p status.SyncPeer) bool { return !p.Withdrawn }) { // else no director is known to serve
 			return
 		}
@@ -45,6 +49,17 @@ func (j *judge) bgp() {
 		default:
 			j.add(problem.BGPWithheld, r.Since, status.Values{"vip": r.VIP.String(), "reason": r.Reason})
 		}
+	}
+}
+
+func (j *judge) drained(b *status.BGP) {
+	switch {
+	case !b.Draining:
+		j.add(problem.BGPDrained, b.Drain.Since, status.Values{"reason": b.Drain.Reason})
+	case b.Left == nil:
+		j.add(problem.BGPDraining, b.Drain.Since, status.Values{"count": "not counted yet", "count" + problem.InChinese: "尚未统计"})
+	default:
+		j.add(problem.BGPDraining, b.Drain.Since, status.Values{"count": strconv.Itoa(*b.Left)})
 	}
 }
 

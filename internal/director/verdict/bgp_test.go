@@ -43,6 +43,10 @@ func TestBGP(t *testing.T) {
 		{"no sync", func(s *status.Snapshot) { s.Sync = nil }, []status.Code{problem.BGPUnsynced}},
 		{"single", func(s *status.Snapshot) { s.Sync, s.BGP.GracefulRestart = nil, true }, nil},
 		{"drained", func(s *status.Snapshot) { withdraw(s); s.BGP.Drain = &status.BGPDrain{} }, []status.Code{problem.BGPDrained}},
+		{"draining", func(s *status.Snapshot) { s.BGP.Drain, s.BGP.Draining, s.BGP.Left = &status.BGPDrain{}, true, new(3) }, []status.Code{problem.BGPDraining}},
+		{"not counted", func(s *status.Snapshot) { s.BGP.Drain, s.BGP.Draining = &status.BGPDrain{}, true }, []status.Code{problem.BGPDraining}},
+		{"own local addresses", func(s *status.Snapshot) { s.BGP.Local = []status.BGPLocal{{}} }, nil},
+		{"a shared one", func(s *status.Snapshot) { s.BGP.Local = []status.BGPLocal{{SharedWith: router}} }, []status.Code{problem.BGPLocalShared}},
 		{
 			"drained and alone", func(s *status.Snapshot) { withdraw(s); s.BGP.Drain, s.Sync.Peers = &status.BGPDrain{}, nil },
 			[]status.Code{problem.BGPSilent, problem.SyncAlone, problem.BGPDrained},

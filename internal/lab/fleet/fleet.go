@@ -43,6 +43,7 @@ type Settings struct {
 	Drover   string   // in the drover block
 	More     string   // at the end of the file
 	NoSync   bool
+	LocalOf  string // with lab.FNAT: the director whose local addresses it gets; by default its own
 }
 
 // A Fleet is a lab with a running router.
@@ -100,7 +101,7 @@ func (f *Fleet) Join(ctx context.Context, directors ...string) error {
 // Write writes the keepalived.conf of directors. One that runs needs `drover reload`.
 func (f *Fleet) Write(s Settings, directors ...string) error {
 	for _, node := range directors {
-		if err := os.WriteFile(f.DirectorFile(node), []byte(block("global_defs", "router_id "+node)+f.Text(s)), 0o644); err != nil {
+		if err := os.WriteFile(f.DirectorFile(node), []byte(block("global_defs", "router_id "+node)+f.localGroup(cmp.Or(s.LocalOf, node))+f.Text(s)), 0o644); err != nil {
 			return err
 		}
 	}
@@ -119,6 +120,9 @@ func (f *Fleet) Text(s Settings) string {
 	for _, vip := range f.Topology.VIPs {
 		neighbors += block("neighbor "+f.Front(lab.Gate, vip).String(), fmt.Sprint("remote_as ", RouterAS), s.Neighbor)
 		lines := []string{cmp.Or(s.Service, "lvs_sched mh\nmh-port"), "lvs_method " + strings.ToUpper(string(f.Config.Mode)), "protocol TCP", "delay_loop 1"}
+		if f.Config.Mode == lab.FNAT {
+			lines = append(lines, "laddr_group_name "+LocalGroup)
+		}
 		for _, rs := range s.Servers {
 			lines = append(lines, block(fmt.Sprintf("real_server %v 80", f.Topology.Addr(rs, familyOf(vip))), block("TCP_CHECK")))
 		}

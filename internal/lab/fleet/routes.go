@@ -38,10 +38,14 @@ func hostRoute(vip netip.Addr) *netlink.Route {
 	return &netlink.Route{Dst: &net.IPNet{IP: vip.AsSlice(), Mask: net.CIDRMask(vip.BitLen(), vip.BitLen())}}
 }
 
-// discardUnrouted makes the router drop packets for a VIP without a route, as the wider route of a real site does.
-// Call it on the router.
+// discardUnrouted makes the router drop packets for a VIP or a local address without a route, as the wider route of a real
+// site does. Call it on the router.
 func (f *Fleet) discardUnrouted() (err error) {
-	for _, vip := range f.Topology.VIPs {
+	routed := slices.Clone(f.Topology.VIPs)
+	for _, node := range f.Directors {
+		routed = append(routed, f.Local(node)...)
+	}
+	for _, vip := range routed {
 		route := hostRoute(vip)
 		route.Type, route.Dst.Mask = unix.RTN_BLACKHOLE, net.CIDRMask(vip.BitLen()-1, vip.BitLen())
 		err = errors.Join(err, netlink.RouteAdd(route))

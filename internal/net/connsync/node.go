@@ -4,6 +4,8 @@ import (
 	"log/slog"
 	"net/netip"
 	"time"
+
+	"go4.org/netipx"
 )
 
 const (
@@ -34,9 +36,10 @@ type node struct {
 	stream    stream
 	resends   []resend
 	remotes   map[uint64]*remote
-	lastCount int         // connections found by the last full scan
-	count     func() int  // returns the current number of connections
-	withdrawn func() bool // PeerOptions.Withdrawn
+	lastCount int                     // connections found by the last full scan
+	count     func() int              // returns the current number of connections
+	withdrawn func() bool             // PeerOptions.Withdrawn
+	local     func() []netipx.IPRange // PeerOptions.Local
 	// unserved is PeerOptions.Unserved.
 	unserved    func() int
 	overrides   func() *Overrides // nil if this director doesn't share overrides
@@ -145,6 +148,7 @@ func (n *node) sendHello(now time.Time) {
 		h.peers = append(h.peers, helloEntry{o.id, o.challenge, o.answer, o.applied, o.needsFullTable(), o.synced, n.overrides != nil, sum, withdrawn, true})
 	}
 	n.emit(now, netip.AddrPort{}, frame{kind: kindHello, sequence: n.stream.last, body: h.marshal()})
+	n.sendLocal(now)
 }
 
 // sendBurst sends up to burstSize datagrams of connections: requested resends first, then new ones.

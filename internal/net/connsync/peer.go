@@ -10,6 +10,8 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"go4.org/netipx"
 )
 
 // PeerPort is the default UDP port of Drover's own sync protocol.
@@ -37,6 +39,8 @@ type PeerOptions struct {
 	Unserved func() int
 	// Withdrawn reports whether this director has a VIP that it does not announce by BGP. It may be nil.
 	Withdrawn func() bool
+	// Local returns the local addresses of FULLNAT that this director announces by BGP. It may be nil, and must not block.
+	Local func() []netipx.IPRange
 	// Overrides returns all known overrides, set here or on a peer. OnOverrides receives those that a peer sends, and must
 	// not block. Leave both nil to share no overrides.
 	Overrides   func() *Overrides
@@ -119,6 +123,7 @@ func (p *Peer) Run(ctx context.Context) error {
 		n.unserved = p.options.Unserved
 	}
 	n.overrides, n.onOverrides, n.withdrawn = p.options.Overrides, p.options.OnOverrides, p.options.Withdrawn
+	n.local = p.options.Local
 	socket, end := lingering(ctx) // it stays open for the last changes
 	defer end()
 	go p.followKeys(socket)

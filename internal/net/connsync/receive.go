@@ -48,6 +48,9 @@ func (n *node) handle(now time.Time, from netip.AddrPort, datagram []byte) error
 		return refuse(ReasonStranger, "%s tells something before it was greeted", from)
 	}
 	o.lastSeen = now
+	if f.kind == kindLocal {
+		return o.takeLocal(now, f.body)
+	}
 	if f.kind == kindOverrides {
 		overrides, err := parseOverrides(f.body)
 		if err == nil && n.onOverrides != nil {

@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"time"
 
+	"go4.org/netipx"
+
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
@@ -38,6 +40,10 @@ type remote struct {
 	connections                uint32
 	unserved                   uint32
 	withdrawn, old             bool
+
+	// The local addresses that it announces, and when it last said so.
+	local   []netipx.IPRange
+	localAt time.Time
 
 	// The exchange of overrides.
 	acceptsOverrides, warnedOld bool      // the second: we have logged that it doesn't accept them

@@ -42,6 +42,7 @@ const (
 	kindConnections
 	kindNack      // asks for lost datagrams to be resent
 	kindOverrides // sent only to peers whose hello says that they accept overrides
+	kindLocal     // see local.go
 	kinds
 )
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"go4.org/netipx"
+
 	"github.com/drover-lvs/drover/internal/sys/keyring"
 )
 
@@ -26,15 +28,16 @@ type PeerStatus struct {
 	Address         netip.AddrPort
 	Since           time.Time
 	LastSeen        time.Time
-	Synced          bool // we have its full table
-	OverridesSynced bool // it has the same overrides as we do
-	HasOurs         bool // it has our full table
-	Connections     int  // in its table, by its last hello
-	Unserved        int  // its virtual servers without quorum, by its last hello
-	Withdrawn       bool // it has a VIP that it does not announce by BGP
-	Old             bool // it runs 0.3.0 or earlier
-	Behind          Lag  // how far we are behind the peer
-	Lag             Lag  // how far the peer is behind us, as of its last hello
+	Synced          bool             // we have its full table
+	OverridesSynced bool             // it has the same overrides as we do
+	HasOurs         bool             // it has our full table
+	Connections     int              // in its table, by its last hello
+	Unserved        int              // its virtual servers without quorum, by its last hello
+	Withdrawn       bool             // it has a VIP that it does not announce by BGP
+	Old             bool             // it runs 0.3.0 or earlier
+	Behind          Lag              // how far we are behind the peer
+	Lag             Lag              // how far the peer is behind us, as of its last hello
+	Local           []netipx.IPRange // the local addresses of FULLNAT that it announces by BGP
 }
 
 // Lag is how far one director's table is behind another's.
@@ -55,7 +58,7 @@ func (n *node) status(now time.Time) *Status {
 		}
 		s.Peers = append(s.Peers, PeerStatus{
 			Address: o.address, Since: o.since, LastSeen: o.lastSeen, Synced: o.synced, HasOurs: o.hasOurTable, OverridesSynced: n.overrides != nil && o.acceptsOverrides && n.overrides().checksum == o.checksum, Connections: int(o.connections), Unserved: int(o.unserved),
-			Withdrawn: o.withdrawn, Old: o.old, Behind: o.lag(), Lag: n.stream.lag(now, o.acked),
+			Withdrawn: o.withdrawn, Old: o.old, Behind: o.lag(), Lag: n.stream.lag(now, o.acked), Local: o.currentLocal(now),
 		})
 		s.Synced = s.Synced || o.synced && (o.overridesSynced || !o.acceptsOverrides || n.overrides == nil || now.Sub(o.since) > overrideSyncTimeout)
 	}

@@ -70,6 +70,13 @@ func TestBGPVIPs(t *testing.T) {
 		instance = "vrrp_instance VI {\ninterface eth0\nvirtual_router_id 1\npriority 100\nvirtual_ipaddress {\n192.0.2.2\n}\n}\n"
 	)
 	second := func(method string) string { return serviceBy("192.0.2.2 80", method, "198.51.100.11") }
+	from := func(local string, vips ...string) string {
+		text := "local_address_group g {\n" + local + "\n}\n"
+		for _, vip := range vips {
+			text += serviceBy(vip+" 80", "FNAT\nladdr_group_name g", "198.51.100.11")
+		}
+		return text
+	}
 	for _, row := range []struct {
 		name, lines, rest string
 		vips              string
@@ -79,8 +86,13 @@ func TestBGPVIPs(t *testing.T) {
 		{"all by default", "", second("TUN"), one + two, 2, ""},
 		{"listed", "vip 192.0.2.2", second("DR"), two, 2, ""},
 		{"NAT beside it, by VRRP", "", second("NAT") + instance, one, 2, ""},
-		{"NAT", "", second("NAT"), one, 1, "NAT and FNAT need both directions"},
-		{"FULLNAT", "", second("FNAT"), one, 1, "NAT and FNAT need both directions"},
+		{"NAT", "", second("NAT"), one, 1, "NAT needs both directions"},
+		{"FULLNAT", "", second("FNAT"), one + two, 2, ""},
+		{"local addresses", "", from("203.0.113.1-4", "192.0.2.2"), one + two, 2, ""},
+		{"local addresses without a neighbor", "", from("203.0.113.1\n2001:db8::1", "192.0.2.2"), one + two, 2, "no neighbor gets the local address 2001:db8::1"},
+		{"a VIP as a local address", "", from("192.0.2.1", "192.0.2.2"), one + two, 2, "192.0.2.1 is a VIP"},
+		{"local addresses of VRRP", "", from("2001:db8::1\n203.0.113.1", "192.0.2.2") + instance, one, 2, ""},
+		{"shared with VRRP", "", from("203.0.113.1", "192.0.2.2", "192.0.2.3") + instance, one + "192.0.2.3=[192.0.2.3]:tcp:80 ", 3, "203.0.113.1 moves with VI"},
 		{"listed and held", "vip 192.0.2.1\nvip 192.0.2.2", second("DR") + instance, one, 2, "belongs to vrrp_instance VI"},
 		{"listed and not served", "vip 192.0.2.1\nvip 192.0.2.9", "", one, 1, "no virtual_server serves it"},
 		{"a bad list is not all", "vip 192.0.2.300", "", "", 1, "expected the address of one host"},
@@ -110,6 +122,9 @@ func TestBGPVIPs(t *testing.T) {
 			}
 			if vips != row.vips || len(c.VirtualServers) != row.loaded || !strings.Contains(reasons, row.reason) || row.reason == "" && reasons != "" {
 				t.Errorf("VIPs %q, %d virtual servers, findings %q; want %q, %d, %q", vips, len(c.VirtualServers), reasons, row.vips, row.loaded, row.reason)
+			}
+			if got, want := c.AnnouncesFullNAT(), strings.Contains(row.rest, "FNAT") && vips != one; got != want {
+				t.Errorf("AnnouncesFullNAT is %v", got)
 			}
 			for _, v := range c.VirtualServers {
 				if v.Announced != strings.Contains(vips, v.Name) {

@@ -56,6 +56,7 @@ func (b *builder) finishBGP(c *BGP) {
 		}
 	}
 	b.adviseBGP(c)
+	b.checkLocal(c)
 }
 
 // vipsOf returns the virtual server's addresses that the block selects.
@@ -76,13 +77,9 @@ func (c *BGP) vipsOf(v *config.VirtualServer) (vips []netip.Addr) {
 
 // announce marks a virtual server as announced, or reports why it can't be and returns false.
 func (b *builder) announce(v *config.VirtualServer) bool {
-	servers := v.Destinations()
-	for _, t := range v.Discover {
-		servers = append(servers, v.Patterns(t)...)
-	}
-	if slices.ContainsFunc(servers, func(d lvs.Destination) bool { return d.Forwarding.Translates() }) {
-		b.ErrorAt(v.At, "virtual_server", "%s is not loaded: with bgp all directors are active, but NAT and FNAT need "+
-			"both directions to pass the same one: use DR or TUN, or give the VIP to a vrrp_instance", v.Name)
+	if v.Uses(lvs.Masquerade) {
+		b.ErrorAt(v.At, "virtual_server", "%s is not loaded: with bgp all directors are active, but NAT needs "+
+			"both directions to pass the same one: use DR, TUN or FNAT, or give the VIP to a vrrp_instance", v.Name)
 		return false
 	}
 	if v.HASuspend {
@@ -96,9 +93,7 @@ func (b *builder) adviseBGP(c *BGP) {
 	advise := func(reason string) {
 		b.Add(syntax.Finding{At: c.At, Severity: syntax.Warning, Keyword: "bgp", Reason: reason, Advice: true})
 	}
-	if i := slices.IndexFunc(c.VIPs, func(vip AnnouncedVIP) bool {
-		return !slices.ContainsFunc(c.Neighbors, func(n BGPNeighbor) bool { return n.Carries(vip.Addr) })
-	}); i >= 0 && len(c.Neighbors) > 0 {
+	if i := slices.IndexFunc(c.VIPs, func(vip AnnouncedVIP) bool { return !c.Carries(vip.Addr) }); i >= 0 && len(c.Neighbors) > 0 {
 		b.Warn(c.At, "bgp", "no neighbor gets %s: add a neighbor or a next_hop of its address family", c.VIPs[i].Addr)
 	}
 	switch synced := b.SyncsConnections; {
