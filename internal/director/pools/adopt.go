@@ -1,8 +1,6 @@
 package pools
 
 import (
-	"slices"
-
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -51,12 +49,13 @@ func (d *Director) adopt(stored *storedState) {
 
 // adoptService claims a service's configured servers, and records for their checks whether they take connections.
 func (d *Director) adoptService(p *poolState, key lvs.ServiceKey, servers []lvs.Destination, serves map[checker.Key]bool) {
+	listed, ours := byAddress(servers), setOf(d.managed[key])
 	claim := func(addr destinationAddr) (serving bool) {
-		i := slices.IndexFunc(servers, hasAddr(addr))
-		if i >= 0 && !slices.Contains(d.managed[key], addr) {
-			d.managed[key] = append(d.managed[key], addr)
+		server := listed[addr]
+		if server != nil && !ours[addr] {
+			d.managed[key], ours[addr] = append(d.managed[key], addr), true
 		}
-		return i >= 0 && servers[i].Weight > 0
+		return server != nil && server.Weight > 0
 	}
 	if p.vs.Sorry != nil {
 		claim(p.address(p.vs.Sorry, key))

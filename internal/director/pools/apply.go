@@ -84,10 +84,6 @@ func isNoService(err error) bool {
 	return errors.Is(err, lvs.ErrNoService) || errors.Is(err, lvs.ErrServiceNotDefined)
 }
 
-func hasAddr(a destinationAddr) func(lvs.Destination) bool {
-	return func(d lvs.Destination) bool { return d.Addr == a }
-}
-
 func addresses(list []lvs.Destination) []destinationAddr {
 	addrs := make([]destinationAddr, len(list))
 	for i, d := range list {

@@ -131,3 +131,7 @@ func (t *fakeTable) String() string {
 	}
 	return strings.Join(lines, "\n")
 }
+
+func hasAddr(a destinationAddr) func(lvs.Destination) bool {
+	return func(d lvs.Destination) bool { return d.Addr == a }
+}

@@ -50,15 +50,16 @@ func (d *Director) manualChanges() (changed []lvs.ServiceState, err error) {
 func restoredService(want lvs.ServiceState, actual *lvs.ServiceState) (_ lvs.ServiceState, differs bool) {
 	differs = !sameService(&want.Service, &actual.Service)
 	want.Destinations = slices.Clone(want.Destinations)
+	listed := byAddress(actual.Destinations)
 	for i, server := range want.Destinations {
-		j := slices.IndexFunc(actual.Destinations, hasAddr(server.Addr))
-		if j >= 0 {
-			server.Failed = actual.Destinations[j].Failed // ip_vs does not store it
+		is := listed[server.Addr]
+		if is != nil {
+			server.Failed = is.Failed // ip_vs does not store it
 		}
 		switch {
-		case j >= 0 && actual.Destinations[j].Drain:
-			want.Destinations[i] = actual.Destinations[j]
-		case j < 0 || !sameServer(&server, &actual.Destinations[j]):
+		case is != nil && is.Drain:
+			want.Destinations[i] = *is
+		case is == nil || !sameServer(&server, is):
 			differs = true
 		}
 	}

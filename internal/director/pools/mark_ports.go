@@ -2,7 +2,6 @@ package pools
 
 import (
 	"net/netip"
-	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/pool"
@@ -19,13 +18,13 @@ func hasFilePorts(vs *config.VirtualServer, listed func(lvs.ServiceKey) []destin
 		if key.Mark == 0 {
 			continue
 		}
-		servers := listed(key)
+		servers := setOf(listed(key))
 		for _, d := range vs.Destinations() {
 			if bare := withoutPort(&d); bare != d.Addr {
-				if slices.Contains(servers, bare) {
+				if servers[bare] {
 					return false
 				}
-				found = found || slices.Contains(servers, d.Addr)
+				found = found || servers[d.Addr]
 			}
 		}
 	}
@@ -55,9 +54,11 @@ func (p *poolState) dropMarkPorts(services []lvs.ServiceState) {
 			continue
 		}
 		var servers []lvs.Destination
+		places := map[destinationAddr]int{}
 		for _, d := range services[i].Destinations {
 			d.Addr = withoutPort(&d)
-			if at := slices.IndexFunc(servers, hasAddr(d.Addr)); at < 0 {
+			if at, known := places[d.Addr]; !known {
+				places[d.Addr] = len(servers)
 				servers = append(servers, d)
 			} else if d.Weight > servers[at].Weight {
 				servers[at] = d

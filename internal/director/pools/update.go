@@ -154,15 +154,19 @@ func putService(t Table, want *lvs.ServiceState, ours []destinationAddr) (is lvs
 	if err != nil {
 		return is, nil, err
 	}
+	listed, obsolete := byAddress(actual.Destinations), setOf(ours)
+	for _, d := range want.Destinations {
+		delete(obsolete, d.Addr)
+	}
 	for _, d := range actual.Destinations {
-		if slices.Contains(ours, d.Addr) && !slices.ContainsFunc(want.Destinations, hasAddr(d.Addr)) {
+		if obsolete[d.Addr] {
 			if err := t.DeleteDestination(want.ServiceKey, d.Addr); err != nil {
 				return is, nil, fmt.Errorf("server %s: %w", d.Addr, err)
 			}
 		}
 	}
 	for _, d := range want.Destinations {
-		server, err := putServer(t, want.ServiceKey, actual.Destinations, d)
+		server, err := putServer(t, want.ServiceKey, listed[d.Addr], d)
 		if isRefusal(err) {
 			refused, err = append(refused, refusal{d.Addr, err}), nil
 		}
@@ -176,21 +180,37 @@ func putService(t Table, want *lvs.ServiceState, ours []destinationAddr) (is lvs
 	return is, refused, nil
 }
 
-// putServer adds or edits a real server, and returns it as the table now holds it. After a failed edit that is the old
-// server; after a failed add it is nil.
-func putServer(t Table, key lvs.ServiceKey, actual []lvs.Destination, want lvs.Destination) (*lvs.Destination, error) {
-	i := slices.IndexFunc(actual, hasAddr(want.Addr))
-	if i < 0 {
+// putServer edits a real server, or adds it if actual is nil, and returns it as the table now holds it. After a failed edit
+// that is the old server; after a failed add it is nil.
+func putServer(t Table, key lvs.ServiceKey, actual *lvs.Destination, want lvs.Destination) (*lvs.Destination, error) {
+	if actual == nil {
 		if err := t.AddDestination(key, want); err != nil {
 			return nil, err
 		}
 		return &want, nil
 	}
-	if sameServer(&actual[i], &want) {
+	if sameServer(actual, &want) {
 		return &want, nil
 	}
 	if err := t.EditDestination(key, want); err != nil {
-		return &actual[i], err
+		return actual, err
 	}
 	return &want, nil
+}
+
+// byAddress indexes a service's servers, which are too many to search for each one.
+func byAddress(servers []lvs.Destination) map[destinationAddr]*lvs.Destination {
+	index := make(map[destinationAddr]*lvs.Destination, len(servers))
+	for i := range servers {
+		index[servers[i].Addr] = &servers[i]
+	}
+	return index
+}
+
+func setOf(servers []destinationAddr) map[destinationAddr]bool {
+	set := make(map[destinationAddr]bool, len(servers))
+	for _, addr := range servers {
+		set[addr] = true
+	}
+	return set
 }
