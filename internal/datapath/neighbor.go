@@ -62,26 +62,33 @@ func (r *routes) keepNeighbor(rip netip.Addr) error {
 }
 
 // forgetNeighbor stops the kernel from keeping a deleted real server's next hop resolved. It leaves the neighbour entry
-// alone if Drover does not manage it, or if one of the remaining servers has the same next hop.
-func (r *routes) forgetNeighbor(rip netip.Addr, remaining map[netip.Addr]bool) error {
+// alone if Drover does not manage it, or if the next hop is still needed.
+func (r *routes) forgetNeighbor(rip netip.Addr, needed map[nextHop]bool) error {
 	hop, err := r.nextHopTo(rip)
-	if err != nil || hop == nil {
+	if err != nil || hop == nil || needed[*hop] {
 		return err
 	}
 	entry, err := r.readNeighbor(*hop)
 	if err != nil || entry == nil || !entry.managed() || entry.protocol != neighborProtocol {
 		return err
 	}
-	for other := range remaining {
-		if needed, err := r.nextHopTo(other); err == nil && needed != nil && *needed == *hop {
-			return nil
-		}
-	}
 	err = r.writeNeighbor(*hop, neighbor{}, 0)
 	if err != nil && !errors.Is(err, unix.ENOENT) { // collected meanwhile
 		return fmt.Errorf("forget the neighbour %s of %s: %w", hop.addr, rip, err)
 	}
 	return nil
+}
+
+// nextHops returns the neighbours through which the servers are reached.
+func (r *routes) nextHops(servers ...netip.Addr) map[nextHop]bool {
+	_ = r.fetch(servers) // a server without a route needs no neighbour
+	hops := map[nextHop]bool{}
+	for _, server := range servers {
+		if hop, _ := r.nextHopTo(server); hop != nil {
+			hops[*hop] = true
+		}
+	}
+	return hops
 }
 
 // readNeighbor returns the neighbour table's entry for hop, or nil if there is none.

@@ -148,11 +148,11 @@ func TestSharedGateway(t *testing.T) {
 	segment(t)
 	must.NoError(t, freshRoutes(t).keepNeighbor(remoteV4))
 	must.NoError(t, freshRoutes(t).keepNeighbor(remoteV4b))
-	must.NoError(t, freshRoutes(t).forgetNeighbor(remoteV4, map[netip.Addr]bool{remoteV6: true, remoteV4b: true}))
+	must.NoError(t, freshRoutes(t).forgetNeighbor(remoteV4, freshRoutes(t).nextHops(remoteV6, remoteV4b)))
 	if entry := entryOf(t, serverV4); entry == nil || !entry.managed() {
 		t.Errorf("the gateway %+v, want it managed for the other server", entry)
 	}
-	must.NoError(t, freshRoutes(t).forgetNeighbor(remoteV4b, map[netip.Addr]bool{remoteV6: true}))
+	must.NoError(t, freshRoutes(t).forgetNeighbor(remoteV4b, freshRoutes(t).nextHops(remoteV6)))
 	if entry := entryOf(t, serverV4); entry == nil || entry.managed() {
 		t.Errorf("the gateway %+v, want it no longer managed", entry)
 	}

@@ -1,6 +1,10 @@
 package datapath
 
-import "net/netip"
+import (
+	"maps"
+	"net/netip"
+	"slices"
+)
 
 // kernelNetwork implements hostNetwork for the calling thread's network namespace. It caches route lookups for one
 // transaction.
@@ -29,11 +33,9 @@ func (k *kernelNetwork) serversChanged(added, gone map[netip.Addr]bool, remainin
 	if len(gone) == 0 {
 		return
 	}
-	left := remaining()
+	needed := k.routes.nextHops(slices.Collect(maps.Keys(remaining()))...)
 	for server := range gone {
-		if !left[server] {
-			_ = k.routes.forgetNeighbor(server, left)
-		}
+		_ = k.routes.forgetNeighbor(server, needed)
 	}
 }
 
