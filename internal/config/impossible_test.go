@@ -22,7 +22,7 @@ func TestImpossible(t *testing.T) {
 		}
 		return text + "}\n"
 	}
-	many := make([]string, 1026)
+	many := make([]string, 8193)
 	for i := range many {
 		many[i] = fmt.Sprintf("2001:db8::%x", i+1)
 	}
@@ -56,8 +56,8 @@ func TestImpossible(t *testing.T) {
 			[]string{"12: lthreshold: it has no effect without uthreshold"},
 			0,
 		},
-		{"too many servers", pool("2001:db8:1::1", "", many...), "2001:db8:1::1:1026", []string{
-			"1: virtual_server: [2001:db8:1::1]:80 has 1026 real servers, but a service can have only 1024: the others wait until there is room",
+		{"too many servers", pool("2001:db8:1::1", "", many...), "2001:db8:1::1:8193", []string{
+			"1: virtual_server: [2001:db8:1::1]:80 has 8193 real servers, but a service can have only 8192: the others wait until there is room",
 		}, 0},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -26,7 +26,7 @@ const spareChunks = 4096
 // server of each group (bpf/least.h).
 const (
 	maxGroups    = 64 // GROUPS
-	groupServers = 16 // GROUP_SERVERS
+	groupServers = 16 // in a list that the first release wrote
 	chunkMinima  = 4  // CHUNK_MINIMA
 )
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -144,22 +145,24 @@ func (r *rig) command(random *rand.Rand) error {
 	return r.table.EditDestination(key, server)
 }
 
-// TestMostServers: a service takes 1,024 servers, and one more is refused without a trace.
+// TestMostServers: a service takes 8,192 servers, and one more is refused without a trace.
 func TestMostServers(t *testing.T) {
 	r := newRig(t, 64)
 	must.NoError(t, r.table.AddService(with(ruleKey, "wlc")))
+	must.NoError(t, r.table.Begin())
 	for i := range maxServers {
 		must.NoError(t, r.table.AddDestination(ruleKey, at(fmt.Sprintf("198.51.100.%d:%d", 2+i%200, 8000+i/200))))
 	}
+	must.NoError(t, r.table.Commit())
 	before := r.listing()
-	if got := len(before[0].Destinations); got != 1024 {
-		t.Errorf("%d servers, want 1024", got)
+	if got := len(before[0].Destinations); got != 8192 {
+		t.Errorf("%d servers, want 8192", got)
 	}
 	if err := r.table.AddDestination(ruleKey, at("198.51.100.250:80")); err != lvs.ErrMemory { //nolint:errorlint // it comes bare
 		t.Errorf("one more: %v, want %v", err, lvs.ErrMemory)
 	}
-	if diff := cmp.Diff(before, r.listing(), compareAddrs); diff != "" {
-		t.Errorf("one more changed something (-before +after):\n%s", diff)
+	if after := r.listing(); !reflect.DeepEqual(before, after) { // cmp.Diff is slow with so many
+		t.Errorf("one more changed something (-before +after):\n%s", cmp.Diff(before, after, compareAddrs))
 	}
 	if wrong := r.auditControl(); wrong != nil {
 		t.Errorf("%q", wrong)

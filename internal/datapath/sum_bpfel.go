@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x41108275
+	directorCRC = 0xacd0887c
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x9a2d4d97d8c42e69
+	directorSum = 0x1ed91024b7d7b74a
 )

@@ -2,7 +2,7 @@ package lvs
 
 // The data path's capacity. ip_vs is limited only by memory.
 const (
-	MaxServers      = 1024    // per service: the schedulers track groups of 16 in one 64-bit word
+	MaxServers      = 8192    // per service: MAX_SERVERS of the BPF programs
 	MaxTotalServers = 1 << 17 // summed over all services, including recently deleted servers
 	MaxServices     = 1 << 17
 

@@ -22,7 +22,7 @@ func TestSlowLeftOut(t *testing.T) {
 	var more strings.Builder
 	more.WriteString("virtual_server 2001:db8:2::100 81 {\n lb_algo rr\n lb_kind DR\n protocol TCP\n")
 	more.WriteString(" real_server ff02::9 81 {\n }\n real_server 2001:db8:2::11 81 {\n  lthreshold 5\n }\n")
-	for n := range 1024 {
+	for n := range 8192 {
 		fmt.Fprintf(&more, " real_server 2001:db8:9::%x 81 {\n }\n", n+1)
 	}
 	more.WriteString("}\n")
@@ -35,7 +35,7 @@ func TestSlowLeftOut(t *testing.T) {
 			t.Errorf("reload does not say %q:\n%s", want, out)
 		}
 	}
-	if listing := c.ipvsadm("-Ln"); !strings.Contains(listing, "persistent 60") || strings.Count(listing, " -> ") != 1+3+1024 {
+	if listing := c.ipvsadm("-Ln"); !strings.Contains(listing, "persistent 60") || strings.Count(listing, " -> ") != 1+3+8192 {
 		t.Errorf("the new configuration is not in force:\n%.2000s", listing)
 	}
 	c.stopServer("rs1")

@@ -1,6 +1,7 @@
 package system
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -60,6 +61,10 @@ func takeOver(t *testing.T, old string) {
 	has("-r 192.0.2.12:80 -g -w 0")
 	saved := c.run(lab.Director, old+" save")
 	c.end(first)
+	const large = "-t 192.0.2.100:8080"
+	if out, err := c.try(lab.Director, "ipvsadm -a "+large+" -r 192.0.2.13"); err == nil || !strings.Contains(err.Error(), "another version") {
+		t.Errorf("this version adds a server under the release's programs, which know 1,024 at most: %v\n%s", err, out)
+	}
 
 	c.direct(file)
 	c.serves("11=1 12=0 13=1")
@@ -75,6 +80,20 @@ func takeOver(t *testing.T, old string) {
 	c.run(lab.Director, "drover acl flush")
 	c.run(lab.Director, "drover restore "+text)
 	check(t, "what was saved as text", commandsOf(saved), commandsOf(c.run(lab.Director, "drover save")))
+
+	var rules strings.Builder
+	for n := range 1024 {
+		fmt.Fprintf(&rules, "-a %s -r 192.0.2.13:%d -m\n", large, 1+n)
+	}
+	must.NoError(t, os.WriteFile(text, []byte(rules.String()), 0o644))
+	_, err := c.Exec(t.Context(), lab.Director, "sh", "-c", "ipvsadm -R < "+text)
+	must.NoError(t, err)
+	for _, line := range []string{"datapath upgrade", "ipvsadm -d " + large + " -r 192.0.2.11"} {
+		if out, err := c.try(lab.Director, old+" "+line); err == nil || !strings.Contains(err.Error(), "map ") {
+			t.Errorf("the release must refuse %q with a service of 1,025 servers: %v\n%s", line, err, out)
+		}
+	}
+	check(t, "servers of the large service", 1025, len(c.listed(large)))
 }
 
 // commandsOf returns the lines of a saved text, without comments and blank lines.

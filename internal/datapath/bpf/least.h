@@ -62,10 +62,10 @@ static __always_inline void note_slack(struct block_head *head, __u32 group, __u
 		__sync_fetch_and_and(&head->slack, ~bit);
 }
 
-/* A block that the first release wrote has no step: its groups are full size, and it has the first round only. */
+/* A block that the first release wrote has no step: its groups have 16 servers, and it has the first round only. */
 static __always_inline __u32 group_size(const struct block_head *head)
 {
-	return READ(head->step) ?: GROUP_SERVERS;
+	return READ(head->step) ?: 16;
 }
 
 /* best_in returns the best of a chunk and a candidate. Unused minima have weight 0. */

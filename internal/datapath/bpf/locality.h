@@ -108,7 +108,7 @@ static __always_inline __u32 pick_lblc(const struct service *s, const struct pac
 
 static __always_inline __u32 replica(const struct replicas *r, __u32 nth)
 {
-	return READ(r->server[(READ(r->joined) - 1 - nth) % MAX_SERVERS]);
+	return READ(r->server[(READ(r->joined) - 1 - nth) % MAX_REPLICAS]);
 }
 
 /* The best server of a set so far. Weight 0 means none. */
@@ -167,7 +167,7 @@ static __always_inline __u32 least_of_set(struct replicas *r, __u32 service)
 {
 	struct found best = {};
 
-	for (__u32 from = 0; from < MAX_SERVERS && from < READ(r->joined); from += REPLICAS_AT_ONCE)
+	for (__u32 from = 0; from < MAX_REPLICAS && from < READ(r->joined); from += REPLICAS_AT_ONCE)
 		find_least(r, &best, from, service);
 	return best.name;
 }
@@ -176,11 +176,11 @@ static __always_inline void remove_most(struct replicas *r, __u32 service, __u32
 {
 	struct found most = {};
 
-	for (__u32 from = 0; from < MAX_SERVERS && from < READ(r->joined); from += REPLICAS_AT_ONCE)
+	for (__u32 from = 0; from < MAX_REPLICAS && from < READ(r->joined); from += REPLICAS_AT_ONCE)
 		find_most(r, &most, from, service);
 	if (!most.weight)
 		return;
-	WRITE(r->server[(READ(r->joined) - 1 - most.nth) % MAX_SERVERS], 0);
+	WRITE(r->server[(READ(r->joined) - 1 - most.nth) % MAX_REPLICAS], 0);
 	__sync_fetch_and_add(&r->size, -1);
 	WRITE(r->changed, now);
 }
@@ -199,11 +199,11 @@ static __always_inline void join(struct replicas *r, __u32 name, __u32 now)
 {
 	__u32 at;
 
-	for (__u32 from = 0; from < MAX_SERVERS && from < READ(r->joined); from += REPLICAS_AT_ONCE)
+	for (__u32 from = 0; from < MAX_REPLICAS && from < READ(r->joined); from += REPLICAS_AT_ONCE)
 		if (has_replica(r, name, from))
 			return;
 	at = __sync_fetch_and_add(&r->joined, 1);
-	WRITE(r->server[at % MAX_SERVERS], name);
+	WRITE(r->server[at % MAX_REPLICAS], name);
 	__sync_fetch_and_add(&r->size, 1);
 	WRITE(r->changed, now);
 }

@@ -33,6 +33,8 @@ static __always_inline __u64 drawn(__u32 block, const struct block_head *head, _
 	__u32 i = 0;
 
 	for (__u32 step = MAX_SERVERS / 2; step; step /= 2) {
+		if (step >= READ(head->servers)) /* read again, so that the verifier does not follow each length separately */
+			continue;
 		/* All ones if the next step totals exist and are all below the share. */
 		__s64 below = IF_NEGATIVE((__s64)i + step - 1 - servers) &
 			      IF_NEGATIVE(element(sums, i + step - 1) - share);

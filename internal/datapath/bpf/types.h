@@ -110,12 +110,12 @@ struct block_head {
 #define ELEMENT_SLOT(e) ((__u32)(e))
 #define ELEMENT_WEIGHT(e) ((__u32)((e) >> 32))
 
-#define MAX_SERVERS 1024 /* of one service */
+#define MAX_SERVERS 8192 /* of one service */
 
 /* The schedulers that compare costs keep the best server of each group of the list. A change of a server's
  * connections marks its group dirty (see dirty_groups), and the scheduler rescans only the dirty groups. */
-#define GROUP_SERVERS 16 /* at most */
-#define GROUPS (MAX_SERVERS / GROUP_SERVERS) /* as many as a word has bits */
+#define GROUPS 64 /* as many as a word has bits */
+#define GROUP_SERVERS (MAX_SERVERS / GROUPS) /* at most */
 struct minimum {
 	__u64 cost;
 	__u64 element; /* as in the list */
@@ -267,12 +267,13 @@ struct locality {
 };
 
 /* lblcr's set of servers for one destination, as a ring. The newest is at joined - 1. */
+#define MAX_REPLICAS 1024 /* a further server takes the place of the oldest */
 struct replicas {
 	__u32 used;    /* clock, ms */
 	__u32 changed; /* clock, ms */
 	__u32 size;    /* servers in it, deleted ones too */
 	__u32 joined;  /* how many have ever joined */
-	__u32 server[MAX_SERVERS];
+	__u32 server[MAX_REPLICAS];
 };
 
 /* The path MTU to a tunnelled server, learned from ICMP errors. The key is the server's address. */

@@ -30,11 +30,16 @@ const maglevTurnBits = 6
 // NewMaglevTable builds the table of mh for a service of the given family (Eisenbud et al., "Maglev", 2016, Section
 // 3.4). The servers take turns, and each claims the next free buckets of its own permutation, in proportion to its
 // weight. It uses LastWeight, so a server that is set to weight 0 keeps its buckets.
+//
+// Only the last MaglevBuckets servers of the list, the oldest, take part. ip_vs stops rebuilding its table when a service
+// has more, so it has the same table as long as servers are only added.
 func NewMaglevTable(servers []Server, family lvs.Family) *MaglevTable {
 	var t MaglevTable
 	for b := range t {
 		t[b] = NoMaglevServer
 	}
+	first := max(len(servers)-MaglevBuckets, 0)
+	servers = servers[first:]
 	turns := maglevTurns(servers)
 	next, skip := make([]uint32, len(servers)), make([]uint32, len(servers))
 	hasWeight := false
@@ -53,7 +58,7 @@ func NewMaglevTable(servers []Server, family lvs.Family) *MaglevTable {
 				for t[next[i]] != NoMaglevServer {
 					next[i] = (next[i] + skip[i]) % MaglevBuckets
 				}
-				t[next[i]] = uint16(i)
+				t[next[i]] = uint16(first + i)
 				if filled++; filled == MaglevBuckets {
 					return &t
 				}

@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -122,5 +123,24 @@ func BenchmarkMaglevTable(b *testing.B) {
 	}
 	for b.Loop() {
 		NewMaglevTable(servers, lvs.IPv4)
+	}
+}
+
+// TestMaglevOfTooMany: servers that join a service with as many servers as buckets get none, and move no client.
+func TestMaglevOfTooMany(t *testing.T) {
+	const newer = 3
+	servers := make([]Server, newer+MaglevBuckets)
+	for i := range servers {
+		servers[i] = Server{Addr: netip.AddrPortFrom(netip.MustParseAddr("198.51.100.1"), uint16(1+i))}.Reweigh(1)
+	}
+	servers[0].LastWeight = 1000 // it does not scale the others either
+	before, after := NewMaglevTable(servers[newer:], lvs.IPv4), NewMaglevTable(servers, lvs.IPv4)
+	for b, i := range after {
+		if i != before[b]+newer {
+			t.Fatalf("bucket %d has server %d, want %d", b, i, before[b]+newer)
+		}
+	}
+	if got := shares(before, MaglevBuckets); slices.Contains(got, 0) {
+		t.Errorf("server %d of the oldest has no bucket", slices.Index(got, 0))
 	}
 }

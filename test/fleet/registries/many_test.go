@@ -19,7 +19,7 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// A service holds 1,024 servers, so the director has five blocks. The proxy has all servers in one pool.
+// The director has five blocks. The proxy has all servers in one pool.
 const (
 	blocks, perBlock = 5, 1000
 	firstPort        = 20000
