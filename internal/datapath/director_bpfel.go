@@ -621,7 +621,8 @@ const (
 	directorOutcomeOUTCOME_ANSWER_SYN_COOKIE    directorOutcome = 50
 	directorOutcomeOUTCOME_DROP_HANDSHAKE       directorOutcome = 51
 	directorOutcomeOUTCOME_DROP_REFUSAL         directorOutcome = 52
-	directorOutcomeOUTCOMES                     directorOutcome = 53
+	directorOutcomeOUTCOME_HOLD_CUT             directorOutcome = 53
+	directorOutcomeOUTCOMES                     directorOutcome = 54
 )
 
 type directorOverdue struct {

@@ -143,13 +143,16 @@ func TestFragmentFlood(t *testing.T) {
 	})
 }
 
-// TestFragmentTooLarge: what the device can't send does not count as forwarded.
+// TestFragmentTooLarge: what is too large and may not be cut does not count as forwarded.
 func TestFragmentTooLarge(t *testing.T) {
 	r := newScene(t)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		tooLarge := func(port int, in ipPacket) {
 			in.payload = pattern(1800)
 			frames := in.fragments(t, cuts...)
+			if f.vip.Is4() {
+				frames[2][ethernetHeader+6] |= 0x40 // DF
+			}
 			r.receive(port, frames[0])
 			r.counted(map[string]uint64{"drop fragment": 1}, func() { r.drops("the last fragment", port, frames[2]) })
 		}

@@ -87,7 +87,7 @@ func (s ipPacket) fragment(t testing.TB, data []byte, offset int, more bool) []b
 		Identification: 0xdeadbeef,
 	}
 	if s.fromIPv4 {
-		header.Identification &= 0xffff
+		header.Identification = uint32(0xbeef + s.number)
 	}
 	packet := serialized(t, s.ip(layers.IPProtocolIPv6Fragment), header, gopacket.Payload(data))
 	return append(ethernet(s.source, s.destination, s.from.Addr()), packet...)

@@ -178,7 +178,7 @@ func (r *rig) verdicts() map[string]uint64 {
 	for name, n := range r.outcomes() {
 		verdict, _, _ := strings.Cut(name, " ")
 		switch {
-		case verdict == verdictForward || verdict == verdictAnswer:
+		case verdict == verdictForward || verdict == verdictAnswer || name == "hold cut":
 			verdict = "send"
 		case name == "hold replay" && r.tc == nil: // on to TC
 			verdict = "pass"

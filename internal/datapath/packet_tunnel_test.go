@@ -69,13 +69,13 @@ func newTunnelScene(t *testing.T) *rig {
 }
 
 // tunnelDifference reports whether Drover deliberately differs from ip_vs in a recorded step, and what it does then:
-// "sent" through the tunnel, "answered" with an error to the client, or "dropped".
+// "sent" through the tunnel, "cut" first, "answered" with an error to the client, or "dropped".
 func tunnelDifference(p tunnelPool, step tunnelStep) (does string, differs bool) {
 	name := step.name
 	switch {
-	// XDP does not fragment: the client is told, as pmtu_disc=1 does with DF.
-	case strings.Contains(name, "1 beyond the MTU, may be fragmented"):
-		return "answered", true
+	// ip_vs fragments the outer packet, and Drover the inner one: see TestCutInTunnels.
+	case strings.Contains(name, "1 beyond the MTU, may be fragmented") && p.inner.name == "IPv4":
+		return "cut", true
 	// ip_vs puts fragments together first; here each is sent on in its own tunnel packet.
 	case strings.Contains(name, "fragment 1"), strings.Contains(name, "fragment 2"), strings.Contains(name, "fragment 3"):
 		return "sent", true
@@ -132,7 +132,7 @@ func (r *rig) tunnelStep(t *testing.T, p tunnelPool, step tunnelStep) {
 	if err != nil {
 		t.Fatalf("%s: %v", step.name, err)
 	}
-	if verdict == xdpPass && !bytes.Equal(out, step.in.bytes) {
+	if verdict == xdpPass && didWith(verdict, out) != "cut" && !bytes.Equal(out, step.in.bytes) {
 		t.Errorf("%s: passed, but changed", step.name)
 	}
 	if differs {
@@ -176,6 +176,8 @@ func sameBytes(t *testing.T, name string, want, got []byte) {
 // didWith classifies what happened to a frame, by its verdict and destination.
 func didWith(verdict uint32, out []byte) string {
 	switch {
+	case verdict != xdpDrop && bytes.HasPrefix(out, make([]byte, 6)): // for lo
+		return "cut"
 	case verdict == xdpPass:
 		return "passed"
 	case verdict != xdpRedirect:

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xacd0887c
+	directorCRC = 0x287a4ca
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x1ed91024b7d7b74a
+	directorSum = 0xf92252024c4d0c5b
 )

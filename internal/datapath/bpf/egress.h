@@ -4,12 +4,14 @@
 
 #include "local.h"
 #include "parse.h"
+#include "replay.h"
 #include "service.h"
 
-/* read_skb parses the tuple for lookups. It returns false for packets that we don't handle, such as fragments and
- * those with IP options. */
+/* read_skb parses the tuple for lookups. It returns false for packets that we don't handle, such as later fragments
+ * and those with IP options. */
 static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 {
+	struct fragment_header f;
 	struct iphdr v4;
 	struct ipv6hdr v6;
 	__be16 ports[2];
@@ -17,8 +19,10 @@ static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 
 	if (skb->protocol == bpf_htons(ETH_P_IP)) {
 		if (bpf_skb_load_bytes(skb, ETH_HLEN, &v4, sizeof(v4)) || *(__u8 *)&v4 != V4_WITHOUT_OPTIONS ||
-		    v4.frag_off & bpf_htons(IP_MORE_FRAGMENTS | IP_OFFSET))
+		    v4.frag_off & bpf_htons(IP_OFFSET))
 			return false;
+		if (v4.frag_off & bpf_htons(IP_MORE_FRAGMENTS))
+			p->flags |= PACKET_FIRST_FRAGMENT;
 		set_v4(&p->source, v4.saddr);
 		set_v4(&p->destination, v4.daddr);
 		p->family = FAMILY_V4;
@@ -35,6 +39,12 @@ static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 		if (!v6.payload_len && v6.nexthdr == IPPROTO_HOPOPTS && segment_size(skb)) { /* see has_jumbo_header */
 			p->protocol = IPPROTO_TCP;
 			p->transport += JUMBO_HEADER;
+		} else if (v6.nexthdr == IPPROTO_FRAGMENT) {
+			if (read_frame(skb, p->transport, &f, sizeof(f)) || f.offset & bpf_htons(FRAGMENT6_OFFSET))
+				return false;
+			p->flags |= PACKET_FIRST_FRAGMENT;
+			p->protocol = f.next;
+			p->transport += FRAGMENT_HEADER;
 		}
 	} else {
 		return false;
@@ -83,6 +93,42 @@ static __always_inline bool rewrite_source(struct __sk_buff *skb, const struct p
 	       !bpf_skb_store_bytes(skb, p->transport, &port, sizeof(port), 0);
 }
 
+/* remember_own_fragment is remember_fragment for a local server's reply. */
+__noinline int remember_own_fragment(struct __sk_buff *skb, const struct packet *p)
+{
+	struct fragment_key key = {};
+	bool first;
+
+	if (p && read_fragment(skb, &key, &first))
+		remember_fragment(p, key.id);
+	return 0;
+}
+
+/* follow_own_fragment translates a later fragment of a local server's reply. It returns true for one of a client. The host
+ * sends its fragments in order. */
+__noinline int follow_own_fragment(struct __sk_buff *skb)
+{
+	struct fragment_key key = {};
+	struct packet p = {};
+	struct fragment *f;
+	struct conn *c;
+	struct dest *d;
+	bool first;
+
+	f = read_fragment(skb, &key, &first) && !first ? bpf_map_lookup_elem(&fragments, &key) : NULL;
+	c = f ? conn_of_fragment(f) : NULL;
+	if (!c || !(f->slot_word & SLOT_REVERSE))
+		return c != NULL;
+	d = dest_at(c->dest);
+	if (!d || !(d->flags & DEST_LOCAL))
+		return false;
+	count_out(d, c->dest, skb->len - ETH_HLEN);
+	p.family = c->family;
+	p.source = key.source;
+	store_source(skb, &p, &c->vaddr);
+	return false;
+}
+
 /* translate_local_reply rewrites the source of a local server's reply to the VIP. It returns false for any other
  * packet. */
 static __always_inline bool translate_local_reply(struct __sk_buff *skb, const struct packet *p)
@@ -101,6 +147,8 @@ static __always_inline bool translate_local_reply(struct __sk_buff *skb, const s
 	if (!d || !(d->flags & DEST_LOCAL))
 		return false;
 	count_out(d, c->dest, p->length);
+	if (p->flags & PACKET_FIRST_FRAGMENT)
+		remember_own_fragment(skb, p);
 	vip = c->vaddr;
 	port = c->vport;
 	observe(c, SLOT_INDEX(slot), observation(p, true), d, k);
@@ -141,8 +189,12 @@ static __always_inline int leave_host(struct __sk_buff *skb)
 	struct control *k = control();
 	struct packet p = {};
 
-	if (!k || !(READ(k->uses) & USES_LOCAL) || !read_skb(skb, &p))
+	if (!k || !(READ(k->uses) & USES_LOCAL))
 		return TC_ACT_UNSPEC;
+	if (!read_skb(skb, &p)) {
+		follow_own_fragment(skb);
+		return TC_ACT_UNSPEC;
+	}
 	if (holds_local_refusal(&p))
 		return TC_ACT_SHOT;
 	translate_local_reply(skb, &p);
@@ -156,8 +208,10 @@ static __always_inline int stay_on_host(struct __sk_buff *skb)
 	struct control *k = control();
 	struct packet p = {};
 
-	if (!k || !read_skb(skb, &p))
+	if (!k)
 		return TC_ACT_UNSPEC;
+	if (!read_skb(skb, &p))
+		return follow_own_fragment(skb) ? to_entry(skb) : TC_ACT_UNSPEC;
 	if (READ(k->uses) & USES_LOCAL && holds_local_refusal(&p))
 		return TC_ACT_SHOT;
 	if (READ(k->uses) & USES_LOCAL && translate_local_reply(skb, &p))

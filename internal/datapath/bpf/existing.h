@@ -52,15 +52,6 @@ static __always_inline bool is_challenge(const struct packet *p, __u64 state)
 	return is_fullnat(state) && (state & STATE_MASK) == TCP_SYN_RECV && p->event == EVENT_ACK;
 }
 
-#define SPLIT_DATA 1232 /* bytes of data in an IPv6 fragment of 1,280 */
-
-/* may_split reports whether NAT64 may fragment a server's packet (nat64_split.h). Then that stage counts it. */
-static __always_inline bool may_split(const struct packet *p, __u8 client_family)
-{
-	return has_fullnat && p->protocol == IPPROTO_UDP && p->family != client_family &&
-	       p->length > sizeof(struct iphdr) + SPLIT_DATA;
-}
-
 static __always_inline int from_server(struct context *ctx, const struct packet *p, struct conn *c,
 				       __u32 index, const struct control *k)
 {
@@ -69,8 +60,7 @@ static __always_inline int from_server(struct context *ctx, const struct packet 
 
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	if (!may_split(p, c->family))
-		count_out(d, slot, p->length);
+	count_out(d, slot, p->length);
 	if (p->flags & PACKET_RST && d->flags & DEST_PROBED && holds_refusal(index))
 		return finish(OUTCOME_DROP_REFUSAL, XDP_DROP);
 	if (!is_challenge(p, READ(c->state)))
@@ -88,8 +78,6 @@ static __always_inline int follow_fullnat(struct context *ctx, const struct pack
 
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	if (outcome == OUTCOME_FORWARD_FRAGMENT && may_split(p, c->family))
-		return into_fullnat(ctx, p, c, slot_word, outcome);
 	if (slot_word & SLOT_REVERSE)
 		count_out(d, c->dest, p->length);
 	else if (d->flags & DEST_AVAILABLE)

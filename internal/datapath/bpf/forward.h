@@ -2,24 +2,24 @@
 /* Sending a packet on: by direct routing (the MACs and the TTL alone change) or by NAT. */
 #pragma once
 
-#include "leave.h"
+#include "cut.h"
 #include "parse.h"
 #include "rewrite.h"
 #include "stages.h"
 #include "state.h"
 
-/* send lowers TTL or hop limit, and sends the packet to its next hop. */
-static __always_inline int send(struct context *ctx, const struct packet *p, __u64 hop,
+/* send lowers TTL or hop limit, and sends the packet to its next hop. mtu is the result of mtu_for. */
+static __always_inline int send(struct context *ctx, const struct packet *p, __u64 hop, __u32 mtu,
 				enum outcome outcome)
 {
 	if (!decrement_ttl(ctx, p->family))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	return leave(ctx, hop, outcome);
+	return leave_within(ctx, hop, mtu, outcome);
 }
 
 #define SMALLEST_MTU 68 /* RFC 791, Section 3.2 */
 
-/* mtu_for returns the MTU to report in an ICMP error if the packet is too large, or 0 if it fits. */
+/* mtu_for returns the MTU that the packet exceeds, or 0 if it fits. */
 static __always_inline __u32 mtu_for(struct context *ctx, const struct packet *p, __u64 hop, __u32 mtu)
 {
 	struct device *d;
@@ -55,15 +55,15 @@ static __always_inline int to_server(struct context *ctx, const struct packet *p
 	if (r != HOP_FOUND)
 		return unresolved(r);
 	mtu = mtu_for(ctx, p, hop, mtu);
-	if (mtu)
+	if (mtu && !may_cut(ctx, p))
 		return answer(ctx, p, &p->destination, ANSWER_TOO_BIG, mtu);
 	if (forwarding == FORWARD_ROUTE)
-		return send(ctx, p, hop, OUTCOME_FORWARD_ROUTE);
+		return send(ctx, p, hop, mtu, OUTCOME_FORWARD_ROUTE);
 	if (forwarding == FORWARD_STATELESS)
-		return send(ctx, p, hop, OUTCOME_FORWARD_STATELESS);
+		return send(ctx, p, hop, mtu, OUTCOME_FORWARD_STATELESS);
 	if (!translate(ctx, p, false, &d->addr, port))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	return send(ctx, p, hop, OUTCOME_FORWARD_MASQ_IN);
+	return send(ctx, p, hop, mtu, OUTCOME_FORWARD_MASQ_IN);
 }
 
 /* into_fullnat hands a packet of a FULLNAT connection to the stage that translates and sends it. slot is the entry's
@@ -112,9 +112,9 @@ static __always_inline int to_client(struct context *ctx, const struct packet *p
 	if (r != HOP_FOUND)
 		return unresolved(r);
 	mtu = mtu_for(ctx, p, hop, 0);
-	if (mtu)
+	if (mtu && !may_cut(ctx, p))
 		return answer(ctx, p, &c->vaddr, ANSWER_TOO_BIG, mtu);
 	if (!translate(ctx, p, true, &c->vaddr, c->vport))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	return send(ctx, p, hop, OUTCOME_FORWARD_MASQ_OUT);
+	return send(ctx, p, hop, mtu, OUTCOME_FORWARD_MASQ_OUT);
 }

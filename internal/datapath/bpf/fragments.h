@@ -92,6 +92,14 @@ static __always_inline void remember_fragment(const struct packet *p, __u32 id)
 	bpf_map_update_elem(&fragments, &key, &f, BPF_ANY);
 }
 
+/* conn_of_fragment returns the connection of a datagram's first fragment, or NULL if that has ended. */
+static __always_inline struct conn *conn_of_fragment(const struct fragment *f)
+{
+	struct conn *c = conn_at(SLOT_INDEX(f->slot_word));
+
+	return c && in_use(READ(c->state)) && STATE_GENERATION(READ(c->state)) == f->generation ? c : NULL;
+}
+
 static __always_inline int later_to_host(struct context *ctx, const struct packet *p,
 					 const struct conn *c, const struct dest *d)
 {
@@ -126,12 +134,13 @@ static __always_inline int later_to_server(struct context *ctx, struct packet *p
 	r = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (r != HOP_FOUND)
 		return unresolved(r);
-	if (mtu_for(ctx, p, hop, mtu))
+	mtu = mtu_for(ctx, p, hop, mtu);
+	if (mtu && !may_cut(ctx, p))
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP); /* only the first fragment gets an ICMP error */
 	if (STATE_FORWARD(READ(c->state)) == FORWARD_MASQ &&
 	    !replace_addr(ctx, p, false, &d->addr, &gain))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	return send(ctx, p, hop, OUTCOME_FORWARD_FRAGMENT);
+	return send(ctx, p, hop, mtu, OUTCOME_FORWARD_FRAGMENT);
 }
 
 static __always_inline int later_to_client(struct context *ctx, const struct packet *p,
@@ -141,6 +150,7 @@ static __always_inline int later_to_client(struct context *ctx, const struct pac
 	enum resolved r;
 	__u64 gain;
 	__u64 hop;
+	__u32 mtu;
 
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
@@ -152,9 +162,10 @@ static __always_inline int later_to_client(struct context *ctx, const struct pac
 	r = resolve_client(ctx, c, now, &hop);
 	if (r != HOP_FOUND)
 		return unresolved(r);
-	if (mtu_for(ctx, p, hop, 0))
+	mtu = mtu_for(ctx, p, hop, 0);
+	if (mtu && !may_cut(ctx, p))
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
-	return send(ctx, p, hop, OUTCOME_FORWARD_FRAGMENT);
+	return send(ctx, p, hop, mtu, OUTCOME_FORWARD_FRAGMENT);
 }
 
 /* access_denies_fragment applies the access rules to a later fragment. A rule for a port can't match it, but stops
@@ -170,9 +181,9 @@ static __always_inline bool access_denies_fragment(const struct packet *p)
 static __always_inline int forward_later_fragment(struct context *ctx, struct packet *p,
 				 const struct fragment *f)
 {
-	struct conn *c = conn_at(SLOT_INDEX(f->slot_word));
+	struct conn *c = conn_of_fragment(f);
 
-	if (!c || !in_use(READ(c->state)) || STATE_GENERATION(READ(c->state)) != f->generation)
+	if (!c)
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
 	if (!(f->slot_word & SLOT_REVERSE) && access_denies_fragment(p))
 		return finish(OUTCOME_DROP_ACCESS, XDP_DROP);

@@ -76,20 +76,23 @@ static __always_inline int forward_fullnat(struct context *ctx, struct scratch *
 	const struct packet *p = &s->packet;
 	struct crossing x = {};
 	int stopped = find_crossing(ctx, s, &x);
+	__u32 exceeded = 0;
 	__u64 unused;
 	bool done;
 
 	if (stopped)
 		return stopped;
+	if (s->outcome != OUTCOME_FORWARD_ICMP && wire_length(ctx, p) > crossing_mtu(&x))
+		exceeded = crossing_mtu(&x);
+	if (exceeded && !may_cut(ctx, p))
+		return too_big(ctx, s, exceeded);
 	if (s->outcome == OUTCOME_FORWARD_ICMP)
 		done = retuple_error(ctx, p->family, x.to);
-	else if (wire_length(ctx, p) > crossing_mtu(&x))
-		return too_big(ctx, s, crossing_mtu(&x));
 	else if (s->outcome == OUTCOME_FORWARD_FRAGMENT)
 		done = replace_addrs(ctx, p, x.to, &unused);
 	else
 		done = retuple(ctx, p, x.to);
 	if (!done || !decrement_ttl(ctx, p->family))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	return cross(ctx, s, &x);
+	return exceeded ? cut(ctx, exceeded, s->outcome, CUT_LEAVES, x.hop) : cross(ctx, s, &x);
 }

@@ -15,8 +15,9 @@ struct handed {
 };
 
 #define ROW_LO 0
+#define ROW_CUT 0xfe   /* the frame has a carrier: cut.h */
 #define ROW_ENTRY 0xff /* the frame is not finished: TC sends it down its own path */
-_Static_assert(MAX_DEVICES <= ROW_ENTRY, "a row has more than a byte");
+_Static_assert(MAX_DEVICES <= ROW_CUT, "a row has more than a byte");
 
 #define MAC_GROUP 0x1 /* the bit of multicast addresses, which no sender has */
 

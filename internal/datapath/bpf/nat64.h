@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
 /* NAT64: FULLNAT from an IPv6 VIP to an IPv4 server. The IP header is translated as in RFC 7915, Sections 4.1 and 5.1.
- * A sender whose packet does not fit is told an MTU that does, unless nat64_split.h can fragment the packet. */
+ * A sender whose packet does not fit is told an MTU that does, unless the packet may be fragmented in IPv4. */
 #pragma once
 
 #include "fragments.h"
 #include "fullnat.h"
-#include "nat64_split.h"
 #include "resize.h"
 #include "sum.h"
 
 #define HEADER_GROWTH (sizeof(struct ipv6hdr) - sizeof(struct iphdr))
 #define IPV6_SMALLEST_MTU 1280 /* RFC 8200, Section 5 */
+#define LARGEST_WHOLE 1480     /* bytes of IPv4 that make 1,500 of IPv6 */
+#define LARGEST_PIECE (IPV6_SMALLEST_MTU - HEADER_GROWTH - FRAGMENT_HEADER)
 
 /* An IPv6 header with room for a fragment header. */
 struct header6 {
@@ -74,17 +75,7 @@ static __always_inline bool swap_header(struct context *ctx, __u8 family, const 
 	       !bpf_skb_store_bytes(ctx, ETH_HLEN, header, size, BPF_F_RECOMPUTE_CSUM);
 }
 
-static __always_inline bool store(struct context *ctx, __u32 at, void *from, const __u32 size)
-{
-	return !bpf_skb_store_bytes(ctx, at, from, size, BPF_F_RECOMPUTE_CSUM);
-}
-
 #else
-
-static __always_inline bool store(struct context *ctx, __u32 at, void *from, const __u32 size)
-{
-	return !bpf_xdp_store_bytes(ctx, at, from, size);
-}
 
 static __always_inline bool swap_header(struct context *ctx, __u8 family, void *header, const __u32 size,
 					__s32 extension)
@@ -130,12 +121,12 @@ static __always_inline int six_to_four(struct context *ctx, struct scratch *s, c
 		ip.id = bpf_get_prandom_u32();
 		ip.frag_off = wire > IPV6_SMALLEST_MTU - HEADER_GROWTH ? bpf_htons(IP_DONT_FRAGMENT) : 0;
 	}
-	if (wire > crossing_mtu(x))
+	if (wire > crossing_mtu(x) && ip.frag_off & bpf_htons(IP_DONT_FRAGMENT))
 		return too_big(ctx, s, mtu_for_client(crossing_mtu(x)));
 	fill_header4(&ip, x->to.source, x->to.destination, p->protocol, p->length - sizeof(was.ip) - extension, p->hops - 1);
 	if (!fix_checksum64(ctx, s, x->to) || !swap_header(ctx, FAMILY_V4, &ip, sizeof(ip), extension))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
-	return cross(ctx, s, x);
+	return wire > crossing_mtu(x) ? cut(ctx, crossing_mtu(x), s->outcome, CUT_LEAVES, x->hop) : cross(ctx, s, x);
 }
 
 /* require_checksum gives an IPv4 datagram the UDP checksum that IPv6 requires. It returns 0 if it can't, as for a
@@ -175,42 +166,37 @@ static __always_inline bool fill_fragment6(struct fragment_header *f, const stru
 	return fragment & (IP_MORE_FRAGMENTS | IP_OFFSET);
 }
 
-/* split_or_count fragments a packet for which may_split holds. If it returns NOT_SPLIT, it has counted the packet instead. */
-static __always_inline int split_or_count(struct context *ctx, struct scratch *s, struct iphdr *ip)
+/* cut_for_ipv6 fragments a server's packet to fit IPv6's smallest MTU. Its pieces come back to this stage. */
+static __always_inline int cut_for_ipv6(struct context *ctx, const struct scratch *s)
 {
 	struct conn *c = conn_at(SLOT_INDEX(s->slot));
-	__u32 slot = c ? READ(c->dest) : 0;
-	struct dest *d = dest_at(slot);
-	int result = NOT_SPLIT;
 
-	if (needs_split(ip) && (s->outcome == OUTCOME_FORWARD_FRAGMENT || require_checksum(ctx)))
-		result = split(ctx, ip);
-	if (result == NOT_SPLIT && d)
-		count_out(d, slot, s->packet.length);
-	return result;
+	if (!c)
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	return cut(ctx, LARGEST_PIECE, s->outcome, CUT_NAT64, STATE_GENERATION(READ(c->state)) << 32 | s->slot);
 }
 
 static __always_inline int four_to_six(struct context *ctx, struct scratch *s, const struct crossing *x)
 {
 	const struct packet *p = &s->packet;
-	__u32 payload = p->length - sizeof(struct iphdr), extension;
+	__u32 payload = p->length - sizeof(struct iphdr), wire = wire_length(ctx, p), extension;
 	struct header6 h = {};
 	struct iphdr was = {};
-	bool done;
-	int result;
+	bool fits, cuts, done;
 
 	if (read_frame(ctx, ETH_HLEN, &was, sizeof(was)))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	result = may_split(p, FAMILY_V6) ? split_or_count(ctx, s, &was) : NOT_SPLIT;
-	if (result != NOT_SPLIT)
-		return result;
 	extension = fill_fragment6(&h.extension, &was) ? FRAGMENT_HEADER : 0;
-	if (extension && !trim_piece(ctx, p))
-		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
-	if (wire_length(ctx, p) + HEADER_GROWTH + extension > crossing_mtu(x))
+	fits = wire + HEADER_GROWTH + extension <= crossing_mtu(x);
+	/* Nobody fragments it further on. But a whole datagram stays whole if it fits Ethernet, because many IPv6 networks
+	 * drop fragments. */
+	cuts = may_cut(ctx, p) && wire > LARGEST_PIECE && (!fits || extension || wire > LARGEST_WHOLE);
+	if (!fits && !cuts)
 		return too_big(ctx, s, mtu_for_server(crossing_mtu(x), p->protocol));
 	if (p->protocol == IPPROTO_UDP && s->outcome != OUTCOME_FORWARD_FRAGMENT && !require_checksum(ctx))
 		return finish(OUTCOME_DROP_NAT64, XDP_DROP);
+	if (cuts)
+		return cut_for_ipv6(ctx, s);
 	*(pair32 *)&h.ip = bpf_htonl((__u32)was.tos << 20);
 	fill_header6(&h.ip, x->to.source, x->to.destination, extension ? IPPROTO_FRAGMENT : p->protocol, payload + extension,
 		     p->hops - 1);

@@ -56,5 +56,6 @@ enum outcome {
 	OUTCOME_ANSWER_SYN_COOKIE, /* a SYN-ACK of the SYN proxy */
 	OUTCOME_DROP_HANDSHAKE, /* of a splice, and it has no place in the handshake with the server */
 	OUTCOME_DROP_REFUSAL,   /* a server's first refusal of a SYN, held back while the director probes it */
+	OUTCOME_HOLD_CUT,       /* too large, and goes on in fragments, which have outcomes of their own */
 	OUTCOMES,
 };

@@ -138,7 +138,7 @@ static __always_inline int relay(struct context *ctx, const struct packet *p, co
 {
 	if (r && !(p->family == FAMILY_V4 ? rewrite4(ctx, r) : rewrite6(ctx, r)))
 		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
-	return send(ctx, p, hop, OUTCOME_FORWARD_ICMP);
+	return send(ctx, p, hop, 0, OUTCOME_FORWARD_ICMP);
 }
 
 static __always_inline int relay_to_host(struct context *ctx, const struct packet *p,

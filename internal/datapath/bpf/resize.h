@@ -18,6 +18,12 @@ static __always_inline __be16 ether_type_of(__u8 family)
 
 #ifdef HOOK_TC
 
+/* store writes into the IP packet, and keeps a network card's sum of it right. */
+static __always_inline bool store(struct context *ctx, __u32 at, void *from, const __u32 size)
+{
+	return !bpf_skb_store_bytes(ctx, at, from, size, BPF_F_RECOMPUTE_CSUM);
+}
+
 /* grow_for_tunnel makes room for the outer headers. The flags let GSO repeat them in front of each segment, and keep
  * the segments' size, which the caller has checked against the MTU. */
 static __always_inline long grow_for_tunnel(struct context *ctx, __u32 size, __u8 family, __u32 type)
@@ -89,6 +95,11 @@ static __always_inline bool keep_only(struct context *ctx, __u8 family, __u32 fr
 }
 
 #else
+
+static __always_inline bool store(struct context *ctx, __u32 at, void *from, const __u32 size)
+{
+	return !bpf_xdp_store_bytes(ctx, at, from, size);
+}
 
 static __always_inline long grow_for_tunnel(struct context *ctx, __u32 size, __u8 family, __u32 type)
 {

@@ -204,7 +204,7 @@ static __always_inline int splice_from_client(struct context *ctx, struct packet
 	if (flags_of(h) & TCP_SYN || (step == STEP_SHIFTED && !(flags_of(h) & TCP_RST)))
 		return out_of_turn();
 	mtu = server_mtu(ctx, p, x);
-	if (mtu)
+	if (mtu && !may_cut(ctx, p))
 		return answer(ctx, p, &p->destination, ANSWER_TOO_BIG, mtu);
 	adjust_from_client(h, &x->adjust);
 	return step == STEP_HEADER ? before_header(ctx, p, w, x) : edited(ctx, p, w, TO_SERVER);

@@ -8,6 +8,7 @@
 #include "director.bpf.c"
 
 #include "egress.h"
+#include "pieces.h"
 
 /* send_handed sends a frame that XDP has handed over. XDP has counted it. */
 static __always_inline int send_handed(struct __sk_buff *skb, void *frame)
@@ -36,6 +37,10 @@ int take_from_xdp(struct __sk_buff *skb)
 
 	if (data + ETH_HLEN > (void *)(long)skb->data_end)
 		return TC_ACT_UNSPEC;
+	if (is_carrier(data)) {
+		clone_pieces(skb);
+		return TC_ACT_SHOT;
+	}
 	if (is_handed_over(data))
 		return note_in(data)->row == ROW_ENTRY ? to_entry(skb) : verdict_of(send_handed(skb, data));
 	if (skb->tc_index == REPLAYED || is_refused_by_xdp(skb, mac_word(data)))
@@ -62,5 +67,11 @@ int leave_by_lo(struct __sk_buff *skb)
 SEC("tc")
 int send_segment(struct __sk_buff *skb)
 {
-	return is_lent(skb) ? use_lent(skb) : verdict_of(end_detour(skb));
+	void *data = (void *)(long)skb->data;
+
+	if (is_lent(skb))
+		return use_lent(skb);
+	if (data + ETH_HLEN <= (void *)(long)skb->data_end && is_carrier(data))
+		return unload_carrier(skb);
+	return verdict_of(end_detour(skb));
 }

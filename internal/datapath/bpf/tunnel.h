@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* Sending a packet on in a tunnel, if it fits. */
+/* Sending a packet on in a tunnel. */
 #pragma once
 
 #include "forward.h"
@@ -12,7 +12,7 @@
  * LONGEST_PACKET. */
 static __always_inline __u32 tunnel_mtu(struct dest *d, __u8 family, __u64 hop, __u32 mtu, __u32 size, __u32 now)
 {
-	__u32 path = discovers_path(family) ? path_mtu(d, now) : 0;
+	__u32 path = discovers_path(family) || d->rip_family != FAMILY_V4 ? path_mtu(d, now) : 0;
 	struct device *device;
 
 	if (!mtu) {
@@ -39,24 +39,32 @@ static __always_inline bool made_to_fit(struct context *ctx, struct scratch *s, 
 	return true;
 }
 
-/* too_large answers a packet that does not fit with an ICMP error. ICMP errors and later fragments are dropped
- * instead. As in ip_vs, IPv6 gets the real MTU even below 1280: there is no better answer. */
-static __always_inline int too_large(struct context *ctx, const struct packet *p, __u32 outcome,
-				     __u32 mtu)
+/* too_large fragments a packet that does not fit, or answers it with an ICMP error. It fragments the inner packet, because
+ * a server that unpacks with BPF can't reassemble outer ones. As in ip_vs, DF counts only with pmtu_disc, and IPv6 gets
+ * the real MTU even below 1280: there is no better answer. */
+static __always_inline int too_large(struct context *ctx, const struct scratch *s, __u32 mtu)
 {
-	if (mtu < SMALLEST_MTU || outcome == OUTCOME_FORWARD_ICMP || outcome == OUTCOME_FORWARD_FRAGMENT)
+	const struct packet *p = &s->packet;
+
+	if (mtu < SMALLEST_MTU || s->outcome == OUTCOME_FORWARD_ICMP)
+		return finish(OUTCOME_DROP_TUNNEL_MTU, XDP_DROP);
+	if (may_cut(ctx, p) || !discovers_path(p->family))
+		return cut(ctx, mtu, s->outcome, CUT_TUNNELED, p->hash >> 32 << 32 | s->slot);
+	if (s->outcome == OUTCOME_FORWARD_FRAGMENT)
 		return finish(OUTCOME_DROP_TUNNEL_MTU, XDP_DROP);
 	return answer(ctx, p, &p->destination, ANSWER_TOO_BIG, mtu);
 }
 
 /* make_room makes room for the outer headers. A socket buffer can describe only one tunnel, and a datagram from a
- * VXLAN device on this machine has one already. It takes the detour, on which lo finishes its checksum. */
+ * VXLAN device on this machine has one already. It takes the detour, on which lo finishes its checksum. A
+ * fragment, which may have had a carrier, has none to finish. */
 static __always_inline bool make_room(struct context *ctx, struct scratch *s, __u8 family, __u32 tunnel, __u32 size,
 				      __u32 now)
 {
 	if (!grow_for_tunnel(ctx, size, family, TUNNEL_TYPE(tunnel)))
 		return true;
-	s->detoured = now;
+	if (s->outcome != OUTCOME_FORWARD_FRAGMENT && !(s->packet.flags & PACKET_FIRST_FRAGMENT))
+		s->detoured = now;
 	return grow_unmarked(ctx, size);
 }
 
@@ -85,7 +93,7 @@ static __always_inline int send_in_tunnel(struct context *ctx, struct scratch *s
 	in.size += d->rip_family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 	mtu = tunnel_mtu(d, p->family, hop, mtu, in.size, now);
 	if (wire_length(ctx, p) > mtu && !made_to_fit(ctx, s, mtu))
-		return too_large(ctx, p, s->outcome, mtu);
+		return too_large(ctx, s, mtu);
 	if (!drop_jumbo_header(ctx, p))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	if (!decrement_ttl(ctx, p->family) || !read_inner_header(ctx, s, tunnel, &in))
