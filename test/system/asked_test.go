@@ -160,6 +160,12 @@ func TestSlowExplainDevice(t *testing.T) {
 	if e := c.explain("tcp " + c.rip("rs1", f, c.serverPort()) + " " + open.LocalAddr().String() + " --flags A"); e.Device != "eth0" {
 		t.Errorf("a reply: %+v", e)
 	}
+	server := c.rip("rs2", f, 3868)
+	c.ipvsadm("-A --sctp-service " + c.vip(f, 80))
+	c.ipvsadm("-a --sctp-service " + c.vip(f, 80) + " -m -r " + server)
+	if e := c.explain("sctp " + open.LocalAddr().String() + " " + c.vip(f, 80)); e.Known || e.Server != server || e.Device != "eth1" {
+		t.Errorf("SCTP with the ports of a TCP connection: %+v", e)
+	}
 }
 
 // TestSlowExplainRefusals: explain names the rule that denies, the mark and its service, and what is no service.
