@@ -120,8 +120,10 @@ type directorBatches struct {
 		Next uint32
 		Left uint32
 	}
-	Evicted uint64
-	Pad     [6]uint64
+	Evicted   uint64
+	ReplyHash uint64
+	BoundAt   uint32
+	Pad       [9]uint32
 }
 
 type directorBinding struct {

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x287a4ca
+	directorCRC = 0x5fca1c1e
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xf92252024c4d0c5b
+	directorSum = 0x6e5ff85e435e8d50
 )

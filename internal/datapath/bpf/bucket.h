@@ -70,6 +70,22 @@ __noinline int publish(__u64 hash, __u64 word)
 	return -1;
 }
 
+/* publish_first is publish for the first slot alone, without a call. */
+static __always_inline bool publish_first(__u64 hash, __u64 word)
+{
+	struct bucket *b = bucket_at(hash, 0);
+
+	return b && !READ(b->slot[0]) && !__sync_val_compare_and_swap(&b->slot[0], 0, word);
+}
+
+static __always_inline void prefetch_bucket(__u64 hash, __u32 neighbour)
+{
+	struct bucket *b = bucket_at(hash, neighbour);
+
+	if (b)
+		(void)READ(b->slot[0]);
+}
+
 /* retract removes word from the hash's buckets. */
 __noinline int retract(__u64 hash, __u64 word)
 {

@@ -196,9 +196,10 @@ STAGE(sched_walk)
 
 STAGE(sched_least)
 {
-	__u32 slot = busy_pace(s->service.id) ? pick_busy_least(&s->service) : NO_SERVER;
+	bool busy = busy_pace(s->service.id);
+	__u32 slot = busy ? pick_busy_least(&s->service) : NO_SERVER;
 
-	return use_server(ctx, s, slot ?: pick_least(&s->service, s->packet.hash));
+	return use_server(ctx, s, slot ?: pick_least(&s->service, busy ? NO_RESCAN : s->packet.hash));
 }
 
 STAGE(sched_table)

@@ -13,6 +13,7 @@
 /* When two CPUs update the tournament at once, the slower may leave a stale result. So each group is also rescanned
  * by one in RESCAN_EVERY new connections. */
 #define RESCAN_EVERY 1024
+#define NO_RESCAN (RESCAN_EVERY - 1) /* as the hash of a connection */
 
 /* less reports whether cost_a / weight_a < cost_b / weight_b, by cross-multiplication. A server of weight 0 is never
  * less, and any other server is less than the "none" candidate (cost 1, weight 0). */
@@ -80,15 +81,6 @@ static __always_inline struct candidate best_in(const struct minima *m, struct c
 	return best;
 }
 
-/* store_minimum writes only what has changed, because all CPUs read it. */
-static __always_inline void store_minimum(struct minimum *m, struct candidate best)
-{
-	if (!((READ(m->cost) ^ best.cost) | (READ(m->element) ^ best.element)))
-		return;
-	WRITE(m->cost, best.cost);
-	WRITE(m->element, best.element);
-}
-
 /* update_tournament stores a group's best server, and propagates the winners up to the last round. */
 static __always_inline void update_tournament(__u32 block, const struct block_head *head, __u32 place, struct candidate best)
 {
@@ -101,7 +93,8 @@ static __always_inline void update_tournament(__u32 block, const struct block_he
 
 		if (!m)
 			return;
-		store_minimum(&m->of[place % CHUNK_MINIMA], best);
+		WRITE(m->of[place % CHUNK_MINIMA].cost, best.cost);
+		WRITE(m->of[place % CHUNK_MINIMA].element, best.element);
 		last /= CHUNK_MINIMA;
 		if (!last || !READ(head->step))
 			return;

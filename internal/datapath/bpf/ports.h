@@ -73,21 +73,13 @@ static __always_inline __u32 claim_slot(__u64 hash, __u32 index)
 	__u64 word = slot_word(hash, index | SLOT_REVERSE);
 	__u32 holder;
 
-	if (publish(hash, word) < 0)
+	if (!publish_first(hash, word) && publish(hash, word) < 0)
 		return 0;
 	holder = other_holder(hash, index);
 	if (!holder)
 		return index;
 	retract(hash, word);
 	return holder;
-}
-
-static __always_inline void prefetch_bucket(__u64 hash, __u32 neighbour)
-{
-	struct bucket *b = bucket_at(hash, neighbour);
-
-	if (b)
-		(void)READ(b->slot[0]);
 }
 
 /* claim_binding is claim_slot for a filled entry and its binding. */
@@ -217,57 +209,46 @@ static __always_inline __u32 first_turn(__u32 slot)
 	return mix(hash_seed, slot) >> 40;
 }
 
-static __always_inline __u32 take_turn(struct dest *d, __u32 slot)
+/* pass_turn moves on to a server's next turn, and returns the one before. */
+static __always_inline __u32 pass_turn(struct dest *d, struct port_batch *batch)
 {
-	struct port_batch *batch = port_batch(d, slot);
-
 	if (!batch)
-		return __sync_fetch_and_add(&d->port_turn, 1) + first_turn(slot);
+		return __sync_fetch_and_add(&d->port_turn, 1);
 	batch->left--;
-	return batch->next++ + first_turn(slot);
+	return batch->next++;
 }
 
-/* The pair that a server's next connection tries first. */
-struct port_offer {
-	struct binding binding;
-	__u64 hash; /* of its replies */
-};
-
-/* offer_port fills in an offer without taking the turn, and returns 0 if there is none. It starts to fetch the offer's
- * buckets and the binding of the connection's home, so that they arrive together with the entry. */
-__noinline int offer_port(struct port_offer *o, __u32 slot, __u32 locals, __be16 port, __u32 home)
+/* reply_hash writes the pair of a turn into a TCP connection's binding. It returns the hash of its replies, or 0 if there
+ * is no pair. */
+static __always_inline __u64 reply_hash(struct binding *b, const struct dest *d, __be16 port, __u32 locals, __u32 turn)
 {
-	struct binding *at_home = binding_at(home);
-	struct dest *d = dest_at(slot);
-	struct port_batch *batch;
-
-	if (!o || !d || !at_home)
+	if (!choose_pair(b, d, locals, turn))
 		return 0;
-	WRITE(at_home->pad[0], 0); /* see prefetch_entry */
-	batch = port_batch(d, slot);
-	if (!choose_pair(&o->binding, d, locals, (batch ? batch->next : READ(d->port_turn)) + first_turn(slot)))
-		return 0;
-	o->hash = hash_tuple(&d->addr, &o->binding.addr, port | (__u32)o->binding.port << 16, IPPROTO_TCP | d->rip_family << 8);
-	prefetch_bucket(o->hash, 0);
-	prefetch_bucket(o->hash, 1);
-	return 1;
+	return hash_tuple(&d->addr, &b->addr, port | (__u32)b->port << 16, IPPROTO_TCP | d->rip_family << 8);
 }
 
-/* accept_port binds a filled entry to an offer, and takes the turn. It returns 0 if the pair is not free. */
-__noinline int accept_port(const struct port_offer *o, __u32 index, __u64 state)
+/* bind_next_port is the first try of bind_port, for the short path. It returns 0, and leaves the turn to bind_port, if the
+ * pair is not free. */
+__noinline int bind_next_port(__u32 index, __u64 state, __u32 locals)
 {
 	struct conn *c = conn_at(index);
-	struct dest *d = c ? dest_at(READ(c->dest)) : NULL;
-	struct binding *b = binding_at(index);
+	__u32 slot = c ? READ(c->dest) : 0, turn;
+	struct batches *own = own_batches();
+	struct binding *b = binding_at(index), next;
+	struct dest *d = dest_at(slot);
+	struct port_batch *batch;
+	__u64 hash;
 
-	if (!o || !d || !b)
+	if (!c || !d || !b || !own)
 		return 0;
-	b->addr = o->binding.addr;
-	b->port = o->binding.port;
+	batch = port_batch(d, slot);
+	turn = (batch ? batch->next : READ(d->port_turn)) + first_turn(slot);
+	hash = reply_hash(b, d, server_port(c, d, state), locals, turn);
+	own->reply_hash = reply_hash(&next, d, server_port(c, d, state), locals, turn + 1);
 	spill_replies(c, d, state);
-	if (claim_slot(o->hash, index) != index)
+	if (!hash || claim_slot(hash, index) != index)
 		return 0;
-	take_turn(d, c->dest);
+	pass_turn(d, batch);
 	return 1;
 }
 
@@ -280,7 +261,7 @@ __noinline int bind_port(__u32 index, __u64 state, __u32 locals, __u32 now)
 
 	if (!d || !has_fullnat)
 		return OUTCOME_DROP_INTERNAL;
-	s.turn = take_turn(d, c->dest);
+	s.turn = pass_turn(d, port_batch(d, c->dest)) + first_turn(c->dest);
 	bpf_loop(PORT_TRIES, try_next_port, &s, 0);
 	return s.failure;
 }

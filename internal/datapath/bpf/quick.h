@@ -87,7 +87,7 @@ static __always_inline int quick_as(struct context *ctx, struct plain f, void *e
 		if (plain_flags(f) != TCP_SYN)
 			return plain_flags(f) & TCP_SYN ? FULL_PATH : try_change(ctx);
 		if (!(READ(k->uses) & USES_MARKS)) {
-			prefetch_home(plain_hash(f, SOURCE));
+			prefetch_home_and_port(plain_hash(f, SOURCE));
 			jump(ctx, STAGE_OPEN);
 		}
 		return FULL_PATH;
@@ -97,6 +97,7 @@ static __always_inline int quick_as(struct context *ctx, struct plain f, void *e
 		if (r.d)
 			goto reply;
 	}
+	prefetch_binding(f, k);
 	c = conn_of_client(f, SOURCE, &index, k);
 	if (c) {
 		__u64 state = READ(c->state);

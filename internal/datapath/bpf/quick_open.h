@@ -103,7 +103,6 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 	struct packet p = plain_packet(f);
 	__u32 slot = pick.slot;
 	struct dest *d = dest_at(slot);
-	struct port_offer offer = {};
 	struct conn *c;
 	struct lane *l;
 	__u32 index;
@@ -114,9 +113,6 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 		return ADMITTED;
 	if (pick.tournament == BUSY_SERVICE)
 		keep_busy(d, READ(k->now));
-	if (has_fullnat && READ(d->forwarding) == FORWARD_FULLNAT &&
-	    !offer_port(&offer, slot, locals, d->port ?: p.dport, home_of(hash)))
-		return ADMITTED;
 	p.event = EVENT_SYN;
 	p.in = in;
 	state = first_state(&p, d, d->port ? 0 : STATE_FLAG_OWN_PORT, k);
@@ -132,7 +128,7 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 	c->seen = READ(k->now);
 	if (STATE_FORWARD(state) == FORWARD_MASQ || is_fullnat(state))
 		c->hop = client_hop(ctx, &p);
-	if (is_fullnat(state) && (!offer.hash || !accept_port(&offer, index, state))) {
+	if (is_fullnat(state) && !bind_next_port(index, state, locals)) {
 		unclaim(c, index, state);
 		return ADMITTED;
 	}

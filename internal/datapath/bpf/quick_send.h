@@ -131,6 +131,7 @@ static __always_inline int send_bound(struct context *ctx, struct plain f, struc
 
 	if (!b || (f.family != FAMILY_V4 && !d))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	note_bound(k);
 	to = tuple_to_server(b, d ? &d->addr : &server, state & STATE_FLAG_OWN_PORT ? c->vport : l->port);
 	confirm_client_hop(ctx, c, READ(k->now));
 	address_by_lane(f.data, l);

@@ -17,7 +17,9 @@ static __always_inline struct service *service_at(struct service_key *key, const
 {
 	struct service *service;
 
-	key->epoch = READ(k->epoch);
+	/* The lookup compares words of 8 bytes. A load that spans two stores waits for all earlier ones, prefetches too. */
+	*(volatile __u64 *)&key->port = *(pair32 *)&key->port | (__u64)READ(k->epoch) << 32;
+	barrier();
 	service = bpf_map_lookup_elem(&services, key);
 	if (service || READ(k->epoch) == key->epoch)
 		return service;
