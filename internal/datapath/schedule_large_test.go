@@ -59,8 +59,8 @@ func scheduleLarge(t *testing.T, servers int, weight func(position int) int32, u
 		w.reschedule(t, name)
 		for i := range connections {
 			for at, e := range list {
-				s, word := &w.servers[at], r.table.destConns.at(e.slot()).Word
-				s.Active, s.Inactive, s.Overloaded = activeConns(word), inactiveConns(word), word&connsOverload != 0
+				s, conns := &w.servers[at], r.table.connCounts(e.slot())
+				s.Active, s.Inactive, s.Overloaded = conns.Active, conns.Inactive, r.table.destConns.at(e.slot()).Word&connsOverload != 0
 			}
 			w.open = nil
 			w.connect(t, netip.AddrFrom4([4]byte{203, 0, 113, byte(i * 31)}))
