@@ -99,6 +99,7 @@ type serverList struct {
 	bypassed  bool                  // the service has the SYN proxy, but can't use it
 	binds     bool                  // the service has lvs.ECMP, and a server uses FULLNAT
 	ecmp      bool                  // the service has lvs.ECMP
+	unhashed  map[uint32]bool       // the slots that get no buckets: see isUnhashed
 }
 
 // words encodes a service's server list as the BPF programs read it: a header, the servers, and then the scheduler's own
@@ -157,9 +158,7 @@ func roundUp(n, unit int) int { return (n + unit - 1) / unit * unit }
 
 // buckets builds the hash table of the schedulers sh and dh.
 func (v serverList) buckets() []uint64 {
-	if v.ecmp {
-		v = v.withoutIdle()
-	}
+	v = v.withoutIdle()
 	table := schedule.DestinationHashTable(len(v.slots))
 	if v.scheduler == "sh" {
 		table = schedule.SourceHashTable(v.weights)

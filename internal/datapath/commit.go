@@ -91,6 +91,7 @@ func (t *Table) serverListOf(s *stagedService) serverList {
 		v.bypassed = v.bypassed || s.bypassesSynProxy(&server.dest)
 		v.binds = v.binds || v.ecmp && lvs.Forwarding(server.dest.Forwarding) == lvs.FullNAT
 	}
+	v.unhashed = s.unhashed()
 	var stored uint64
 	if s.stored != nil {
 		stored = t.cursor(s.stored.Block)
@@ -109,7 +110,7 @@ func (s *stagedService) maglev() *schedule.MaglevTable {
 		d := &server.dest
 		addr := addrPort(d.Addr, d.Port, d.RipFamily)
 		weight := d.LastWeight
-		if isECMP(s.desired) {
+		if isECMP(s.desired) || s.isUnhashed(d) {
 			weight = d.Weight // a director that has started later knows no earlier weight
 		}
 		servers = append(servers, schedule.Server{Addr: addr, LastWeight: int32(weight)})

@@ -85,7 +85,7 @@ func (tx *transaction) editService(to lvs.Service) error {
 	configureService(&s.desired, to)
 	s.stageLocal(to.Local)
 	s.changed = true
-	if lvs.ServiceFlags(flags^s.desired.Flags)&(spliceFlags|lvs.ECMP) != 0 {
+	if lvs.ServiceFlags(flags^s.desired.Flags)&(spliceFlags|lvs.ECMP) != 0 || hashesOtherwise(flags, s.desired.Flags) {
 		s.relisted()
 	}
 	if s.desired.Scheduler != before {

@@ -86,3 +86,27 @@ func (d *directorDest) inheritQuickProbe(s directorService) {
 		d.Flags &^= destProbed
 	}
 }
+
+// isUnhashed reports whether sh, dh and mh must do without a server that is out but keeps its connections. Without a
+// fallback, they would refuse its share of the new clients.
+func (s *stagedService) isUnhashed(d *directorDest) bool {
+	flags := lvs.ServiceFlags(s.desired.Flags)
+	fallsBack := flags&lvs.SchedFlag1 != 0 && s.desired.Scheduler != uint8(directorSchedulerSCHED_DH)
+	return d.Flags&destFailed != 0 && flags&lvs.QuickProbe != 0 && !fallsBack
+}
+
+// unhashed returns the slots of those servers.
+func (s *stagedService) unhashed() map[uint32]bool {
+	slots := map[uint32]bool{}
+	for _, server := range s.list {
+		if s.isUnhashed(&server.dest) {
+			slots[server.slot] = true
+		}
+	}
+	return slots
+}
+
+// hashesOtherwise reports whether a change of a service's flags may change isUnhashed.
+func hashesOtherwise(was, is uint32) bool {
+	return lvs.ServiceFlags(was|is)&lvs.QuickProbe != 0 && lvs.ServiceFlags(was^is)&(lvs.QuickProbe|lvs.SchedFlag1) != 0
+}

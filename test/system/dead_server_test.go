@@ -37,7 +37,7 @@ func TestSlowNewConnectionsSurvive(t *testing.T) {
 			cfg := lab.Config{Mode: row.mode, Family: row.family, Server: lab.Nginx}
 			text := poolOf(cfg, row.family, "quick_probe", 1, 2, 3)
 			text = strings.NewReplacer("delay_loop 0.2", "delay_loop 3600", "connect_timeout 1", "connect_timeout 60\n   warmup 0").Replace(text)
-			c, _ := directed(t, cfg, text)
+			c, _ := directed(t, cfg, "drover {\n metrics 127.0.0.1:9650\n}\n"+text)
 			must.NoError(t, c.QuietPorts(httpPort))
 			eventually(t, limit, func() string {
 				if log := c.run(lab.Director, "drover logs"); strings.Count(log, "success.") < len(lab.Servers) {
@@ -102,29 +102,25 @@ func (c *cluster) connectUntilRemoval(f lab.Family, release func()) {
 	})
 }
 
-// floodUntilProbed sends SYNs of forged clients until each server has accepted two more connections. Those are probes.
+// floodUntilProbed sends SYNs of forged clients until the servers have answered two more probes each, on average.
 func (c *cluster) floodUntilProbed() {
 	c.t.Helper()
-	before := map[string]int{}
-	for _, rs := range lab.Servers {
-		before[rs] = c.accepted(rs)
-	}
+	before := c.answeredProbes()
 	stop, _ := c.steady(lab.V4, 256)
 	defer stop()
 	eventually(c.t, limit, func() string {
-		for _, rs := range lab.Servers {
-			if n := c.accepted(rs) - before[rs]; n < 2 {
-				return fmt.Sprintf("%s was probed %d times", rs, n)
-			}
+		if n := c.answeredProbes() - before; n < 2*len(lab.Servers) {
+			return fmt.Sprintf("%d probes were answered", n)
 		}
 		return ""
 	})
 }
 
-// accepted returns how many TCP handshakes a node's kernel has completed as a server.
-func (c *cluster) accepted(node string) int {
+// answeredProbes reads the director's metric, because a server does not count a handshake that never ends.
+func (c *cluster) answeredProbes() (n int) {
 	c.t.Helper()
-	n, err := c.Accepted(node)
+	_, rest, _ := strings.Cut(c.run(lab.Director, "curl -s --noproxy * http://127.0.0.1:9650/metrics"), `drover_quick_probes_total{result="accepted"}`)
+	_, err := fmt.Sscan(rest, &n)
 	must.NoError(c.t, err)
 	return n
 }

@@ -92,7 +92,7 @@ func destinations(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.
 			d.Weight = server.Weight
 		case rs.Inhibit:
 			d.Weight, d.Failed = 0, !server.Alive && vs.Template.Flags&lvs.QuickProbe != 0
-		case carriesForPeers(vs):
+		case carriesForPeers(vs), server.Probed, server.Alive && is.Probed:
 			d.Weight, d.Failed = 0, true // its persistent clients leave, as if it were removed
 		default:
 			continue
@@ -105,7 +105,7 @@ func destinations(vs *config.VirtualServer, is State, verdicts []Verdict) []lvs.
 	}
 	sorry := vs.Sorry.Destination
 	if !is.Sorry {
-		if !vs.Sorry.Inhibit && !carriesForPeers(vs) {
+		if !vs.Sorry.Inhibit && !carriesForPeers(vs) && !is.SorryDrains {
 			return list
 		}
 		sorry.Weight, sorry.Failed = 0, !vs.Sorry.Inhibit

@@ -19,6 +19,7 @@ type Verdict struct {
 	Override Override
 	Leaving  bool // it is drained at its own request, or has left its registry: see MarkLeaving
 	Holds    bool // it is a database's primary whose new connections should wait: see Wait
+	Probed   bool // its checks pass, and only quick_probe has cleared Alive: see TakeOut
 }
 
 // An Override is an operator's runtime setting for a real server.
@@ -44,6 +45,10 @@ type State struct {
 	Sum     int // total weight of the live servers
 	Servers []ServerState
 	Sorry   bool // the sorry server is serving
+	// Probed means that the quorum is missing only because of quick_probe. The real servers keep their connections.
+	Probed bool `json:"-"`
+	// SorryDrains keeps the connections of a sorry server that has stopped serving. Next does not set it.
+	SorryDrains bool `json:"-"`
 }
 
 // ServerState is the computed state of one real server in a pool.
@@ -51,6 +56,7 @@ type ServerState struct {
 	Alive  bool
 	Known  bool  // false until the server is first evaluated
 	Weight int32 // applies while the server is alive and the pool is serving
+	Probed bool  `json:"-"` // as in Verdict
 }
 
 // NewState returns the state of a pool that has not been evaluated yet.
@@ -79,6 +85,7 @@ func Next(vs *config.VirtualServer, was State, verdicts []Verdict) (State, []Cha
 	case !is.Quorum && vs.Sorry != nil && !was.Sorry: // as keepalived, only if there is a sorry server
 		changes = append(changes, Change{Kind: QuorumMissing, Server: -1, Sum: is.Sum, Quorum: quorum, Hysteresis: hysteresis})
 	}
+	is.Probed = !is.Quorum && checksKeepQuorum(vs, was, verdicts)
 	is.Sorry = vs.Sorry != nil && !is.Quorum
 	if is.Sorry != was.Sorry {
 		kind := SorryOut
@@ -106,7 +113,7 @@ func serverState(rs *config.RealServer, v Verdict) ServerState {
 	if v.Override.Disabled || v.Leaving {
 		weight = 0
 	}
-	return ServerState{Alive: v.Alive, Known: true, Weight: int32(weight)}
+	return ServerState{Alive: v.Alive, Known: true, Weight: int32(weight), Probed: v.Probed}
 }
 
 // quorumWeight returns the weight that the server contributes to the quorum.

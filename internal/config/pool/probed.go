@@ -24,7 +24,7 @@ type Suspect struct {
 }
 
 // TakeOut clears Verdict.Alive for the suspects that the pool can do without. List them in the order in which they
-// failed: among equal doubts, earlier ones go first.
+// failed: among equal doubts, earlier ones go first. They get no new connections, and keep their open ones until a check fails.
 //
 // A server that refuses goes unless it is the last and there is no sorry server. Any other stays if the pool would lose
 // its quorum or its last server, and at most half of the servers that pass their checks go for silence.
@@ -53,7 +53,20 @@ func TakeOut(vs *config.VirtualServer, verdicts []Verdict, suspects []Suspect) {
 			stays = sum-w < quorum-hysteresis || 2*silent > serving
 		}
 		if !stays {
-			verdicts[s.Server].Alive, sum = false, sum-w
+			v := &verdicts[s.Server]
+			v.Probed, v.Alive, sum = v.Alive, false, sum-w
 		}
 	}
+}
+
+// checksKeepQuorum reports whether a pool without quorum would still have it if quick_probe had taken no server out.
+func checksKeepQuorum(vs *config.VirtualServer, was State, verdicts []Verdict) bool {
+	sum, probed := 0, false
+	for i, v := range verdicts {
+		probed = probed || v.Probed
+		v.Alive, v.Ramp = v.Alive || v.Probed, 0 // the slow start may follow a probe too
+		sum += serverState(&vs.RealServers[i], v).quorumWeight(v.Override)
+	}
+	quorum, hysteresis := thresholds(vs)
+	return (was.Probed || was.Quorum && probed) && sum >= quorum-hysteresis
 }

@@ -1,6 +1,7 @@
 package pool
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -54,5 +55,36 @@ func TestTakeOut(t *testing.T) {
 				t.Errorf("%s becomes %s, want %s", row.servers, got, row.want)
 			}
 		})
+	}
+}
+
+// TestQuorumLostByProbes has a word for each step, and in it a letter for each server: "+" serves, "-" fails a check, "p"
+// fails a probe, and "s" starts slowly. The quorum is 25 with a hysteresis of 5, and each server has weight 10.
+func TestQuorumLostByProbes(t *testing.T) {
+	for steps, want := range map[string]bool{
+		"+++ ++p":         false, // it has its quorum
+		"+++ +pp":         true,
+		"+++ +p-":         true,
+		"+++ +p- ++-":     true, // the hysteresis keeps the quorum from returning
+		"+++ +pp +ss":     true,
+		"+++ +ss":         false,
+		"+++ +pp p--":     false,
+		"+++ +-- +p-":     false,
+		"+++ +pp +-- ++-": false,
+		"+++ +pp +++":     false,
+	} {
+		server := config.RealServer{Destination: lvs.Destination{Weight: 10}}
+		vs := &config.VirtualServer{Quorum: 25, Hysteresis: 5, RealServers: []config.RealServer{server, server, server}}
+		state := NewState(vs)
+		for step := range strings.FieldsSeq(steps) {
+			var verdicts []Verdict
+			for _, letter := range step {
+				verdicts = append(verdicts, map[rune]Verdict{'+': {Alive: true}, 'p': {Probed: true}, 's': {Alive: true, Ramp: 1}}[letter])
+			}
+			state, _ = Next(vs, state, verdicts)
+		}
+		if state.Probed != want {
+			t.Errorf("%s: the servers keep their connections: %t, want %t", steps, state.Probed, want)
+		}
 	}
 }

@@ -193,7 +193,7 @@ func (d *Director) tick() {
 	now := d.options.Now()
 	d.expireOverrides(now)
 	for _, p := range d.pools {
-		p.dirty = p.dirty || p.ramping || p.waits || p.recovering
+		p.dirty = p.dirty || p.ramping || p.waits || p.recovering || p.state.SorryDrains
 	}
 	if d.holding.Active() {
 		d.markAllDirty()

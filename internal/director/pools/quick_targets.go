@@ -12,14 +12,16 @@ import (
 // tcpChecks are the kinds of check that open a TCP connection.
 var tcpChecks = []checker.Kind{checker.KindTCP, checker.KindHTTP, checker.KindSSL, checker.KindSMTP}
 
+func isMySQL(c checker.Check) bool { return c.Dialog != nil && c.Dialog.Protocol == "mysql" }
+
 // probeEndpoint returns where quick probes of a server connect, and whether one of its checks connects there too. The
 // address is not valid if the server is not probed.
 //
 // The first choice is the port that clients reach. But with DR and TUN a server may listen there on the VIP alone, so a
-// check on another port comes before an untested address. A database with a role is left to its checks: it counts
-// aborted connections, and blocks their host.
+// check on another port comes before an untested address. MySQL is left to its checks: a stalled director may complete a
+// probe's handshake, and MySQL counts those until it blocks the host.
 func probeEndpoint(vs *config.VirtualServer, rs *config.RealServer) (to checker.Endpoint, checked bool) {
-	if vs.Template.Flags&lvs.QuickProbe == 0 || rs.HasRole() {
+	if vs.Template.Flags&lvs.QuickProbe == 0 || slices.ContainsFunc(rs.Checks, isMySQL) {
 		return to, false
 	}
 	own := rs.Destination.Addr

@@ -71,7 +71,7 @@ func TestQuickProbeRemoves(t *testing.T) {
 		s.wants("a report alone", probedPool+" 198.51.100.11:80=1 198.51.100.12:80=1")
 		s.reported = nil
 		s.suspect(12, checker.Refused)
-		s.wants("refused", probedPool+" 198.51.100.11:80=1")
+		s.wants("refused", probedPool+" 198.51.100.11:80=1 198.51.100.12:80=0")
 		var snapshot status.Snapshot
 		s.director.Status().(status.Section)(&snapshot)
 		const why = "quick probe: it is refused"
@@ -100,7 +100,7 @@ func TestQuickProbeRemoves(t *testing.T) {
 		s.suspect(12, checker.Silent)
 		s.sleep(time.Second)
 		s.suspect(11, checker.Silent)
-		s.wants("both are silent", probedPool+" 198.51.100.11:80=1")
+		s.wants("both are silent", probedPool+" 198.51.100.11:80=1 198.51.100.12:80=0")
 		vs := s.config.VirtualServers[0]
 		vs.Template.Flags = 0
 		s.director.Set(&config.Config{VirtualServers: []config.VirtualServer{vs}})
@@ -152,6 +152,9 @@ func TestProbeEndpoint(t *testing.T) {
 	at := func(kind checker.Kind, addr string) checker.Check {
 		return checker.Check{Kind: kind, Endpoint: checker.Endpoint{Addr: netip.MustParseAddrPort(addr)}}
 	}
+	dialog := func(protocol string) checker.Check {
+		return checker.Check{Kind: checker.KindDialog, Dialog: &checker.Dialog{Protocol: protocol}}
+	}
 	const own, health = "198.51.100.11:80", "198.51.100.11:8081"
 	for _, row := range []struct {
 		name   string
@@ -164,6 +167,8 @@ func TestProbeEndpoint(t *testing.T) {
 		{"DR, another port", lvs.DirectRoute, []checker.Check{at(checker.KindHTTP, health)}, health + " true"},
 		{"NAT, another port", lvs.Masquerade, []checker.Check{at(checker.KindHTTP, health)}, own + " false"},
 		{"both ports", lvs.DirectRoute, []checker.Check{at(checker.KindHTTP, health), at(checker.KindTCP, own)}, own + " true"},
+		{"MySQL", lvs.DirectRoute, []checker.Check{at(checker.KindTCP, own), dialog("mysql")}, "invalid AddrPort false"},
+		{"Redis", lvs.DirectRoute, []checker.Check{dialog("redis")}, own + " false"},
 	} {
 		vs := virtual(1, 11)
 		rs := &vs.RealServers[0]

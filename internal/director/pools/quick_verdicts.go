@@ -74,6 +74,17 @@ func (d *Director) applyQuickProbes(p *poolState, now time.Time) {
 	p.removals = removals
 }
 
+// sorryDrainTime is how long a sorry server keeps its connections: as long as an idle one lasts by default.
+const sorryDrainTime = 15 * time.Minute
+
+// drainSorry lets a sorry server finish its connections if only quick_probe had called it in. was is the state before.
+func (p *poolState) drainSorry(was pool.State, now time.Time) {
+	if was.Probed && was.Sorry && !p.state.Sorry {
+		p.sorryUntil = now.Add(sorryDrainTime)
+	}
+	p.state.SorryDrains = now.Before(p.sorryUntil)
+}
+
 // noteReturns dates each server's state from the end of its last removal, unless a check has changed later. The checks may
 // never have seen the outage. removals are those that go on.
 func (p *poolState) noteReturns(removals map[string]removal, now time.Time) {

@@ -34,7 +34,9 @@ func (d *Director) reconcile(first ...status.Event) {
 	for i, p := range dirty {
 		d.applyQuickProbes(p, now)
 		pool.MarkLeaving(p.vs, p.verdicts, d.leaving)
-		p.state, changes[i] = pool.Next(p.vs, p.state, p.verdicts)
+		was := p.state
+		p.state, changes[i] = pool.Next(p.vs, was, p.verdicts)
+		p.drainSorry(was, now)
 		p.updateWait(now)
 		p.dirty = false
 	}

@@ -95,6 +95,10 @@ func (p *poolState) inherit(old *poolState) {
 	p.state.Quorum, p.state.Sorry = old.state.Quorum, old.state.Sorry && sameSorryServer(old.vs, p.vs)
 	p.desired, p.applied, p.refused, p.suspended = old.desired, old.applied, old.refused, old.suspended && p.vs.HASuspend
 	p.removals, p.returns, p.filePorts = old.removals, old.returns, old.filePorts
+	p.state.Probed = old.state.Probed
+	if sameSorryServer(old.vs, p.vs) {
+		p.sorryUntil = old.sorryUntil
+	}
 	if p.vs.WeightByLoad {
 		p.byLoad = old.byLoad
 	}
@@ -131,7 +135,7 @@ func (d *Director) initialCheckState(p, old *poolState, server, check int) check
 	}
 	state := checker.State{Up: !c.StartDown}
 	if standing := p.state.Servers[server]; standing.Known {
-		state.Up = standing.Alive
+		state.Up = standing.Alive || standing.Probed
 	}
 	return state
 }

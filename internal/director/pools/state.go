@@ -40,6 +40,7 @@ type poolState struct {
 	removals   map[string]removal    // by the server's name
 	returns    map[string]time.Time  // when each server's last removal ended
 	recovering bool                  // a removed server waits for its checks
+	sorryUntil time.Time             // see drainSorry
 
 	waits        bool      // new connections wait for a primary: see updateWait
 	waitingSince time.Time // since when it has had no primary that takes them

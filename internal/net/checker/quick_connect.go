@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -16,6 +17,8 @@ type ConnectFunc func(ctx context.Context, to Endpoint, timeout time.Duration) (
 
 // Connect is the ConnectFunc of real sockets. It chooses its source address as the Runner's checks do.
 //
+// It answers the SYN-ACK with a reset, so the server's program never gets a connection to log or to count against this host.
+//
 // When the time is up, it asks the kernel whether the SYN is still unanswered. So a process that got no CPU does not
 // blame a server whose answer it has yet to read.
 func (r *Runner) Connect(ctx context.Context, to Endpoint, timeout time.Duration) (Outcome, string) {
@@ -27,7 +30,7 @@ func (r *Runner) Connect(ctx context.Context, to Endpoint, timeout time.Duration
 	var socket atomic.Pointer[syscall.RawConn]
 	d := net.Dialer{KeepAlive: -1, Control: func(network, address string, raw syscall.RawConn) error {
 		socket.Store(&raw)
-		return c.control(network, address, raw)
+		return errors.Join(c.control(network, address, raw), delayLastACK(raw))
 	}}
 	if bind.IsValid() {
 		d.LocalAddr = net.TCPAddrFromAddrPort(bind)
@@ -39,7 +42,7 @@ func (r *Runner) Connect(ctx context.Context, to Endpoint, timeout time.Duration
 	go func() {
 		conn, err := d.DialContext(ctx, "tcp", to.Addr.String())
 		if err == nil {
-			_ = closeAtOnce(conn) // the handshake is all that counts
+			_ = closeAtOnce(conn) // before the delayed ACK leaves
 		}
 		ended <- err
 	}()
@@ -58,6 +61,14 @@ func (r *Runner) Connect(ctx context.Context, to Endpoint, timeout time.Duration
 			return Silent, noAnswerError(timeout).Error()
 		}
 	}
+}
+
+// delayLastACK makes the kernel hold back the third packet of a socket's handshake, for up to 200 ms. On a socket that
+// connects, that is the effect of TCP_DEFER_ACCEPT.
+func delayLastACK(raw syscall.RawConn) error {
+	var failed error
+	err := raw.Control(func(fd uintptr) { failed = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_DEFER_ACCEPT, 1) })
+	return errors.Join(err, os.NewSyscallError("TCP_DEFER_ACCEPT", failed))
 }
 
 const tcpSynSent = 2 // TCP_SYN_SENT in netinet/tcp.h

@@ -141,3 +141,31 @@ func TestQuickConnect(t *testing.T) {
 	change(func(fd int) error { return unix.Shutdown(fd, unix.SHUT_RD) })
 	wants(time.Minute, "refused: connection refused")
 }
+
+// A server such as sshd or a mail server counts each connection that says nothing against its client.
+func TestQuickConnectIsNotAccepted(t *testing.T) {
+	t.Parallel()
+	r := New(func(Report) {})
+	defer r.Close()
+	accepted := func() bool {
+		l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+		must.NoError(t, err)
+		defer l.Close()
+		if outcome, why := r.Connect(t.Context(), Endpoint{Addr: l.Addr().(*net.TCPAddr).AddrPort()}, time.Minute); outcome != Accepted {
+			t.Fatal(outcome, why)
+		}
+		client, err := net.Dial("tcp", l.Addr().String())
+		must.NoError(t, err)
+		defer client.Close()
+		first, err := l.Accept()
+		must.NoError(t, err)
+		defer first.Close()
+		return first.RemoteAddr().String() != client.LocalAddr().String()
+	}
+	for range 5 { // a stalled machine completes the handshake
+		if !accepted() {
+			return
+		}
+	}
+	t.Error("the server's program got the probe's connection")
+}
