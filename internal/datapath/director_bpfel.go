@@ -96,6 +96,24 @@ const (
 	directorAdoptionADOPTION_FULL      directorAdoption = 3
 )
 
+type directorAsker struct {
+	_     structs.HostLayout
+	Addr  directorAddr
+	Port  uint16
+	ByNat uint16
+	Asked uint32
+	Slot  uint32
+	_     [4]byte
+}
+
+type directorAskerKey struct {
+	_           structs.HostLayout
+	Source      directorAddr
+	Destination directorAddr
+	Ports       uint32
+	Protocol    uint32
+}
+
 type directorAwaited struct {
 	_  structs.HostLayout
 	At uint32
@@ -1040,6 +1058,7 @@ const (
 	directorMapAccessTrees       = "access_trees"
 	directorMapAdmissions        = "admissions"
 	directorMapAnswerRate        = "answer_rate"
+	directorMapAskers            = "askers"
 	directorMapAwaited           = "awaited"
 	directorMapBindings          = "bindings"
 	directorMapBlocks            = "blocks"
@@ -1244,6 +1263,7 @@ type directorMapSpecs struct {
 	AccessTrees    *ebpf.MapSpec `ebpf:"access_trees"`
 	Admissions     *ebpf.MapSpec `ebpf:"admissions"`
 	AnswerRate     *ebpf.MapSpec `ebpf:"answer_rate"`
+	Askers         *ebpf.MapSpec `ebpf:"askers"`
 	Awaited        *ebpf.MapSpec `ebpf:"awaited"`
 	Bindings       *ebpf.MapSpec `ebpf:"bindings"`
 	Blocks         *ebpf.MapSpec `ebpf:"blocks"`
@@ -1362,6 +1382,7 @@ type directorMaps struct {
 	AccessTrees    *ebpf.Map `ebpf:"access_trees"`
 	Admissions     *ebpf.Map `ebpf:"admissions"`
 	AnswerRate     *ebpf.Map `ebpf:"answer_rate"`
+	Askers         *ebpf.Map `ebpf:"askers"`
 	Awaited        *ebpf.Map `ebpf:"awaited"`
 	Bindings       *ebpf.Map `ebpf:"bindings"`
 	Blocks         *ebpf.Map `ebpf:"blocks"`
@@ -1439,6 +1460,7 @@ func (m *directorMaps) Close() error {
 		m.AccessTrees,
 		m.Admissions,
 		m.AnswerRate,
+		m.Askers,
 		m.Awaited,
 		m.Bindings,
 		m.Blocks,

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x5fca1c1e
+	directorCRC = 0x2037c7f7
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x6e5ff85e435e8d50
+	directorSum = 0xcc08866dad114c1a
 )

@@ -23,6 +23,7 @@ const (
 	tcMapAccessTrees       = "access_trees"
 	tcMapAdmissions        = "admissions"
 	tcMapAnswerRate        = "answer_rate"
+	tcMapAskers            = "askers"
 	tcMapAwaited           = "awaited"
 	tcMapBindings          = "bindings"
 	tcMapBlocks            = "blocks"
@@ -212,6 +213,7 @@ type tcMapSpecs struct {
 	AccessTrees    *ebpf.MapSpec `ebpf:"access_trees"`
 	Admissions     *ebpf.MapSpec `ebpf:"admissions"`
 	AnswerRate     *ebpf.MapSpec `ebpf:"answer_rate"`
+	Askers         *ebpf.MapSpec `ebpf:"askers"`
 	Awaited        *ebpf.MapSpec `ebpf:"awaited"`
 	Bindings       *ebpf.MapSpec `ebpf:"bindings"`
 	Blocks         *ebpf.MapSpec `ebpf:"blocks"`
@@ -319,6 +321,7 @@ type tcMaps struct {
 	AccessTrees    *ebpf.Map `ebpf:"access_trees"`
 	Admissions     *ebpf.Map `ebpf:"admissions"`
 	AnswerRate     *ebpf.Map `ebpf:"answer_rate"`
+	Askers         *ebpf.Map `ebpf:"askers"`
 	Awaited        *ebpf.Map `ebpf:"awaited"`
 	Bindings       *ebpf.Map `ebpf:"bindings"`
 	Blocks         *ebpf.Map `ebpf:"blocks"`
@@ -394,6 +397,7 @@ func (m *tcMaps) Close() error {
 		m.AccessTrees,
 		m.Admissions,
 		m.AnswerRate,
+		m.Askers,
 		m.Awaited,
 		m.Bindings,
 		m.Blocks,

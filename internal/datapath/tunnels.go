@@ -28,18 +28,9 @@ func (d *directorDest) setSource(source directorAddr) {
 	}
 }
 
-// needsSource reports whether packets to the server may have the director's address as their source: in a tunnel, and by
-// FULLNAT without local addresses.
-func (d *directorDest) needsSource() bool {
-	return lvs.Forwarding(d.Forwarding) == lvs.Tunnel || lvs.Forwarding(d.Forwarding) == lvs.FullNAT
-}
-
-// sourceFor returns the director's address towards a server. It returns zero if none is known, or if the server needs
-// none.
+// sourceFor returns the director's address towards a server, or zero if none is known. It is the source of tunnels, of
+// FULLNAT without local addresses, and of local clients that the server could not answer.
 func (t *Table) sourceFor(d *directorDest) directorAddr {
-	if !d.needsSource() {
-		return directorAddr{}
-	}
 	source := t.network.source(d.address())
 	if !source.IsValid() || uint8(lvs.FamilyOf(source)) != d.RipFamily {
 		return directorAddr{}
@@ -47,14 +38,14 @@ func (t *Table) sourceFor(d *directorDest) directorAddr {
 	return mapped(source)
 }
 
-// refreshSources looks up the outer source address of every tunnel again. A command's first change calls it, to pick up
+// refreshSources looks up the source address towards every server again. A command's first change calls it, to pick up
 // addresses and routes that changed since the last command.
 func (t *Table) refreshSources() {
 	known := map[directorAddr]directorAddr{}
 	rows := t.servers()
 	for i := range rows {
 		d := &rows[i]
-		if d.Flags&destAvailable == 0 || !d.needsSource() {
+		if d.Flags&destAvailable == 0 {
 			continue
 		}
 		source, looked := known[d.Addr]

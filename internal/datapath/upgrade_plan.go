@@ -51,6 +51,7 @@ var onLayoutChange = map[string]string{
 	directorMapOverdueSyns:   mapCreated, // the timer lists them again
 	directorMapHandshakeRows: mapCreated, // needed for a second only
 	directorMapSamples:       mapCreated, // needed for seconds only
+	directorMapAskers:        mapCreated, // each request fills it again
 	directorMapDevices:       mapConverted,
 	directorMapOutcomes:      mapConverted,
 }

@@ -42,9 +42,14 @@ func (c *cluster) askFrom(node, address string, timeout time.Duration) (server s
 
 // askFromPort is like askFrom, but uses this source port. 0 means any.
 func (c *cluster) askFromPort(node string, port int, address string, timeout time.Duration) (server string, err error) {
+	return c.askFromAddr(node, &net.TCPAddr{Port: port}, address, timeout)
+}
+
+// askFromAddr is like askFrom, but binds to from.
+func (c *cluster) askFromAddr(node string, from *net.TCPAddr, address string, timeout time.Duration) (server string, err error) {
 	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
 		err = c.Do(node, func() error {
-			conn, err = (&net.Dialer{LocalAddr: &net.TCPAddr{Port: port}}).DialContext(ctx, network, address)
+			conn, err = (&net.Dialer{LocalAddr: from}).DialContext(ctx, network, address)
 			return err
 		})
 		return conn, err

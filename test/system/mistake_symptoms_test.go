@@ -81,7 +81,11 @@ func directorItself(c *cluster) string {
 	if c.mistake() == "" { // the cure is to test from a client
 		return c.visitors()
 	}
-	return c.visitors() + ", on the director " + c.outcomes(lab.Director, lab.V4, 3)
+	server, err := c.askFromAddr(lab.Director, &net.TCPAddr{IP: net.IPv4(198, 51, 100, 200)}, c.vip(lab.V4, httpPort), hangTimeout)
+	if os.IsTimeout(err) {
+		server = "lost"
+	}
+	return c.visitors() + ", on the director " + server
 }
 
 func serversUsed(c *cluster) string {

@@ -124,10 +124,12 @@ STAGE(new_conn)
 	if (may_be_expected(s, service, READ(k->uses)) && is_expected(s, READ(k->now)) && is_for_us(ctx, p))
 		return tail_call(ctx, STAGE_FTP);
 	if (!service) {
+		struct asker client = {};
+
 		if (p->flags & PACKET_REUSES)
 			end_reused(p);
-		if (answers_local_client(p))
-			return into_lo(ctx, OUTCOME_FORWARD_LOCAL_CLIENT);
+		if (has_askers(k) && !(p->flags & PACKET_QUOTED) && find_asker(p, &client))
+			return to_asker(ctx, s, &client);
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 	}
 	if (!is_for_us(ctx, p))
@@ -250,6 +252,8 @@ STAGE(answer_error)
 {
 	if (!within_rate(now_ms()))
 		return finish(OUTCOME_DROP_RATE_LIMIT, XDP_DROP);
+	if (from_here(&s->packet))
+		drop_alias(ctx, &s->packet);
 	restore_seq(ctx, &s->packet);
 	if (!make_error(ctx, s, 0))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
@@ -304,6 +308,7 @@ STAGE(fragment)
 	struct fragment *f;
 	bool first = false, again;
 	__u32 id = 0;
+	int ended;
 
 	parsed = identify(ctx, p, &id, &first);
 	if (parsed != PARSED_TRANSPORT && parsed != PARSED_FRAGMENT)
@@ -320,6 +325,8 @@ STAGE(fragment)
 		return first_fragment(ctx, s, id);
 	}
 	f = bpf_map_lookup_elem(&fragments, &key);
+	if (!f && has_askers(k) && (ended = later_to_asker(ctx, p, id)))
+		return ended;
 	if (!f && !is_ours(s, k))
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 	if (k && is_standby(&p->destination, k))

@@ -7,32 +7,10 @@
  *
  * A local client reaches a local VIP through lo, where a program at TC egress sends packets for a service down the
  * path. Replies to that client are injected into lo, because the host would refuse its own address as a source on
- * any other device. That includes a server's direct reply with direct routing and tunnels. */
+ * any other device. That includes a server's direct reply: see local_client.h. */
 #pragma once
 
-#include "forward.h"
-
-/* answers_local_client reports whether a packet without a service is a server's direct reply to a local client.
- * Local clients without a firewall mark connect from the VIP itself, which no server can answer by direct routing. */
-static __always_inline bool answers_local_client(const struct packet *p)
-{
-	struct control *k = control();
-	struct packet asked = {};
-	struct conn *c;
-	__u32 slot;
-
-	if (!k || !(READ(k->uses) & USES_HOST_MARKS))
-		return false;
-	asked.source = p->destination;
-	asked.destination = p->source;
-	asked.sport = p->dport;
-	asked.dport = p->sport;
-	asked.protocol = p->protocol;
-	asked.family = p->family;
-	hash_packet(&asked);
-	c = find(&asked, &slot);
-	return c && !(slot & SLOT_REVERSE) && READ(c->state) & STATE_FLAG_LOCAL;
-}
+#include "local_client.h"
 
 /* to_host delivers a packet to a server on this host. */
 static __always_inline int to_host(struct context *ctx, const struct packet *p, const struct dest *d,
@@ -54,6 +32,8 @@ static __always_inline int deliver(struct context *ctx, const struct packet *p, 
 {
 	if (d->flags & DEST_LOCAL)
 		return to_host(ctx, p, d, port, forwarding);
+	if (from_here(p) && !ask_for_client(ctx, p, slot, forwarding == FORWARD_MASQ ? port : 0))
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (forwarding == FORWARD_TUNNEL)
 		return into_tunnel(ctx, p, slot, OUTCOME_FORWARD_TUNNEL);
 	return to_server(ctx, p, d, port, forwarding, now);

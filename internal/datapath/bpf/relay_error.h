@@ -224,6 +224,20 @@ static __always_inline bool says_unreachable(struct context *ctx, __u8 family)
 	return (void *)(e + 1) <= (void *)(long)ctx->data_end && is_unreachable(family, e);
 }
 
+/* relay_to_asker delivers a DR or TUN server's error to a client on this host. It returns 0 for any other error. */
+static __always_inline int relay_to_asker(struct context *ctx, const struct packet *p)
+{
+	struct asker client = {};
+	struct relay r = { .to = &client.addr };
+
+	if (!recent_asker(p, PORTS(p, sport), 0, &client) || client.by_nat)
+		return 0;
+	r.port = client.port;
+	if (!(p->family == FAMILY_V4 ? rewrite4(ctx, &r) : rewrite6(ctx, &r)))
+		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
+	return into_lo(ctx, OUTCOME_FORWARD_ICMP);
+}
+
 static __always_inline int relay_error(struct context *ctx, struct scratch *s)
 {
 	struct packet *p = &s->packet;
@@ -239,6 +253,8 @@ static __always_inline int relay_error(struct context *ctx, struct scratch *s)
 		return finish(OUTCOME_PASS_STANDBY, XDP_PASS);
 	hash_packet(p);
 	c = find(p, &slot);
+	if (!c && has_askers(k) && (ended = relay_to_asker(ctx, p)))
+		return ended;
 	if (!c)
 		return may_begin(s) ? tail_call(ctx, STAGE_NEW) : tail_call(ctx, STAGE_TUNNEL_ERROR);
 	if (!is_for_us(ctx, p))

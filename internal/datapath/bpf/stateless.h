@@ -91,6 +91,8 @@ static __always_inline int stateless(struct context *ctx, struct scratch *s)
 	count_in(slot, p->length);
 	if (d->flags & DEST_LOCAL)
 		return finish(OUTCOME_PASS_LOCAL_SERVER, XDP_PASS);
+	if (from_here(p) && !ask_for_client(ctx, p, slot, 0))
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (d->forwarding == FORWARD_TUNNEL)
 		return into_tunnel(ctx, p, slot, OUTCOME_FORWARD_STATELESS);
 	return to_server(ctx, p, d, d->port, FORWARD_STATELESS, now_ms());

@@ -215,7 +215,7 @@ struct dest {
 	__u32 pad;
 
 	/* What a tunnel needs, in a cache line of its own. */
-	union addr source; /* of the outer header, and FULLNAT's default: the director's address towards the server; 0: not known */
+	union addr source; /* of the outer header, an alias, and FULLNAT's default: the director's address towards the server; 0: not known */
 	__u32 tunnel;      /* TUNNEL_* | TUNNEL_FLAG_* << 8 | GUE's port << 16; written in one piece */
 	__u32 path_mtu;    /* programs: the path MTU learned from ICMP, IP bytes; 0: none */
 	__u32 path_looked; /* programs: clock, ms, when path_mtu was looked up; 0: never */

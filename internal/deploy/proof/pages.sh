@@ -1,10 +1,11 @@
-# fetch ADDRESS URL [OPTION...] asks ADDRESS for the URL. The source is this machine's own address, not the VIP.
+# fetch ADDRESS URL [OPTION...] asks ADDRESS for the URL. The kernel picks the source, as it does for the site's programs,
+# unless $from names one.
 fetch() {
     address=$1
     shift
     insecure=--insecure
     [ "$https" != acme ] || insecure=
-    curl -qsS --noproxy '*' --max-time 10 --interface "$self" --connect-to "::$address:" $insecure "$@"
+    curl -qsS --noproxy '*' --max-time 10 ${from:+--interface "$from"} --connect-to "::$address:" $insecure "$@"
 }
 
 # page ADDRESS fails unless the site's first page is there. It sets $status.
@@ -26,6 +27,7 @@ page() {
 
 # only_redirects fails unless port 80 redirects a client that claims to be the proxy, for each form of a request's target.
 only_redirects() {
+    from=$self
     for at in "$self" "$vip"; do
         for target in / "http://$host/"; do
             answer=$(fetch "$at" "http://$host/" --request-target "$target" -o /dev/null -w '%{http_code} %{redirect_url}' \
@@ -40,6 +42,7 @@ only_redirects() {
 
 # virtual_hosts prints each name that the web server knows, with the status of its first page.
 virtual_hosts() {
+    from=$self
     grep -RhiE '^\s*(ServerName|server_name)\s' /etc/apache2/sites-enabled /etc/nginx/sites-enabled /etc/nginx/conf.d 2>/dev/null |
         tr -s ' \t;' '\n' | grep -xE '[A-Za-z0-9.-]+' | grep -vix ServerName | sort -u | while read -r name; do
         echo "$name $(fetch "$plain" "http://$name/" -o /dev/null -w '%{http_code}')"
@@ -48,6 +51,7 @@ virtual_hosts() {
 
 # same_virtual_hosts NAME fails unless this server answers as the server NAME has, in $expected.
 same_virtual_hosts() {
+    from=$self
     printf '%s\n' "$expected" | while read -r name want; do
         [ -n "$name" ] || continue
         got=$(fetch "$plain" "http://$name/" -o /dev/null -w '%{http_code}')
@@ -60,12 +64,15 @@ holds_vip() { ip -o address show to "$vip" | grep -qv ' lo '; }
 # from_outside [NAME...] calls through_vip on a machine that is no web server, unless it is the active director.
 from_outside() { holds_vip || through_vip "$@"; }
 
-# from_active [NAME...] calls through_vip on the active director. The replies come from an address of its own, so it gets
-# them only with accept_local, which the agent of a database server sets.
+# from_active [NAME...] calls through_vip on the active director. With ip_vs, it can't ask from the VIP, and gets the
+# replies only with accept_local, which the agent of a database server sets.
 from_active() {
     if ! holds_vip; then
         drover vrrp | grep -q BACKUP || { drover vrrp; exit 1; }
+    elif ! grep -qs '^TCP' /proc/net/ip_vs; then
+        through_vip "$@"
     elif grep -qx 1 /proc/sys/net/ipv4/conf/*/accept_local; then
+        from=$self
         through_vip "$@"
     else
         echo "No machine of this site can be a client of $vip. The doctor probes each server through it."

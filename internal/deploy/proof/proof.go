@@ -71,7 +71,7 @@ func variables(s site.Site, m site.Machine) string {
 	if onlyRedirects(s) {
 		plain = "127.0.0.1"
 	}
-	return fmt.Sprintf("app=%s vip=%v self=%v plain=%s host=%s url=%s health=%s worst=%d https=%s\n%s", s.App, s.VIP, m.Address, plain,
+	return fmt.Sprintf("app=%s vip=%v self=%v from= plain=%s host=%s url=%s health=%s worst=%d https=%s\n%s", s.App, s.VIP, m.Address, plain,
 		shell.Quote(recipe.Host(s)), shell.Quote(recipe.URL(s)), recipe.HealthHost, recipe.WorstStatus(s), shell.Quote(s.HTTPS), pagesScript)
 }
 

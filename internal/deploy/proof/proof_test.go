@@ -11,12 +11,13 @@ import (
 )
 
 // fakes stand in for the programs of a director. $holds is the interface with the VIP, $pool has the servers that answer in
-// turn, and $code is the status of the site's page.
+// turn, and $code is the status of the site's page. A request must name its source with ip_vs, and only then.
 const fakes = `set -eu
 ip() { echo "2: $holds inet 192.0.2.100/32"; }
-grep() { case $* in *accept_local*) [ "$accept" = 1 ] ;; *) command grep "$@" ;; esac; }
+grep() { case $* in *accept_local*) [ "$accept" = 1 ] ;; *ip_vs) [ "$ipvs" = 1 ] ;; *) command grep "$@" ;; esac; }
 drover() { echo "$state"; }
 curl() {
+    case "$ipvs $*" in 1*'--interface 192.0.2.11'*) ;; 1* | *--interface*) return 28 ;; esac
     case $* in
     *health*) echo $pool | cut -d ' ' -f $(($attempt % $(echo $pool | wc -w) + 1)) ;;
     *) printf %s "$code"; [ "$code" != 000 ] ;;
@@ -41,12 +42,13 @@ func TestThroughVIP(t *testing.T) {
 		"a redirect":       {"code='302 0 http://192.0.2.100/en/'", "from rs1, rs11.", true},
 		"an empty page":    {"code='200 0 '", "empty page", false},
 		"no connection":    {"code=000", "", false},
-		"no accept_local":  {"accept=0 pool=", "can be a client", true},
+		"ip_vs":            {"ipvs=1 accept=1", "from rs1, rs11.", true},
+		"no accept_local":  {"ipvs=1 pool=", "can be a client", true},
 		"a BACKUP":         {"holds=lo state=BACKUP pool=", "", true},
 		"a director fails": {"holds=lo state=FAULT", "FAULT", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			script := "holds=eth0 accept=1 state=MASTER pool='rs1 rs11' code=200\n" + row.settings + "\n" + fakes + throughVIP(s)[0].Script
+			script := "holds=eth0 ipvs=0 accept=0 state=MASTER pool='rs1 rs11' code=200\n" + row.settings + "\n" + fakes + throughVIP(s)[0].Script
 			out, err := exec.Command("sh", "-c", script).CombinedOutput()
 			if (err == nil) != row.passes || !strings.Contains(string(out), row.want) {
 				t.Errorf("got %v and %q, want success %v and %q", err, out, row.passes, row.want)

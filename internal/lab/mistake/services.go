@@ -26,10 +26,13 @@ func services() []Mistake {
 		},
 	}, {
 		Name: "test-from-director", Lab: DR, Symptom: "a test on the director hangs; clients are served",
-		Cause: "Nothing is wrong but the test. On the director, the request has the VIP as its source. The server has the " +
-			"VIP too, so it replies to itself.",
-		Try:   []string{"exec director -- curl -m 3 192.0.2.100", "curl"},
-		steps: []step{on(lab.Director, command("curl -s -m 2 --noproxy '*' 192.0.2.100 || true"))},
+		Cause: "Nothing is wrong but the test. It comes from an address of the director that the servers have no route " +
+			"to, and with direct routing they reply by their own routes.",
+		Try: []string{"exec director -- curl -m 3 --interface 198.51.100.200 192.0.2.100", "curl"},
+		steps: []step{on(lab.Director, shell{
+			make: []string{"ip address add 198.51.100.200/32 dev lo", "curl -s -m 2 --noproxy '*' --interface 198.51.100.200 192.0.2.100 || true"},
+			mend: []string{"ip address flush dev lo to 198.51.100.200/32"},
+		})},
 	}, {
 		Name: "persistence", Lab: DR, Symptom: "a test from one client reaches one server",
 		Cause: "The service has a persistence_timeout, copied from a sample. It sends all connections of a client to the " +
