@@ -13,21 +13,38 @@ import (
 //
 // Await takes no lock and costs tens of microseconds. It returns fs.ErrNotExist if no data path is loaded.
 func Await(duration time.Duration) error {
+	return withPinnedValue(directorMapControls, func(c *directorControl) error {
+		atomic.StoreUint32(&c.Await, max(atomic.LoadUint32(&c.Now)+uint32(duration.Milliseconds()), 1)) // 0 would mean "off"
+		return nil
+	})
+}
+
+// NoteSyncBehind tells the data path that sync lacks some of the peers' connections. For the next three seconds, the
+// clients of announced VIPs wait longer for theirs before they are reset (bpf/unknown.h). Cost and errors are as for Await.
+func NoteSyncBehind() error {
+	return withPinnedValue(directorMapControls, func(c *directorControl) error {
+		return withPinnedValue(directorMapSyncNews, func(news *directorSyncNews) error {
+			atomic.StoreUint32(&news.Behind, atomic.LoadUint32(&c.Now))
+			return nil
+		})
+	})
+}
+
+// withPinnedValue calls f with the first value of a pinned array, which is mapped into memory meanwhile.
+func withPinnedValue[T any](name string, f func(*T) error) error {
 	own, err := ownFolder()
 	if err != nil {
 		return err
 	}
-	controls, err := ebpf.LoadPinnedMap(own.Pin(directorMapControls), nil)
+	m, err := ebpf.LoadPinnedMap(own.Pin(name), nil)
 	if err != nil {
 		return fmt.Errorf("await connections: %w", err)
 	}
-	defer controls.Close()
-	control, err := mapArray[directorControl](controls)
+	defer m.Close()
+	values, err := mapArray[T](m)
 	if err != nil {
 		return err
 	}
-	defer control.close() //nolint:errcheck // it is written
-	c := control.at(0)
-	atomic.StoreUint32(&c.Await, max(atomic.LoadUint32(&c.Now)+uint32(duration.Milliseconds()), 1)) // 0 would mean "off"
-	return nil
+	defer values.close() //nolint:errcheck // it is written
+	return f(values.at(0))
 }

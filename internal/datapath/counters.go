@@ -7,7 +7,7 @@ import (
 )
 
 // Counter counts the packets that got one verdict for one reason. Each packet is in exactly one counter, and also in
-// "drop device" if a driver refuses it afterwards.
+// "drop device" if a driver refuses it afterwards. "answer cookie_alone" is a part of "answer syn_cookie".
 type Counter struct {
 	Name    string `json:"name"`
 	Verdict string `json:"verdict"` // pass | forward | hold | answer | drop
@@ -52,8 +52,10 @@ var counters = []struct {
 	{directorOutcomeOUTCOME_ANSWER_UNREACHABLE, Counter{Name: "unreachable", Verdict: verdictAnswer, Help: "port unreachable: no server accepts connections"}},
 	{directorOutcomeOUTCOME_ANSWER_TIME_EXCEEDED, Counter{Name: "time_exceeded", Verdict: verdictAnswer, Help: "TTL or hop limit used up"}},
 	{directorOutcomeOUTCOME_ANSWER_TOO_BIG, Counter{Name: "too_big", Verdict: verdictAnswer, Help: "larger than the MTU towards the server"}},
-	{directorOutcomeOUTCOME_ANSWER_RESET, Counter{Name: "reset", Verdict: verdictAnswer, Help: "RST: the connection was ended at the deadline of drover drain, or the SYN proxy reached no server"}},
+	{directorOutcomeOUTCOME_ANSWER_RESET, Counter{Name: "reset", Verdict: verdictAnswer, Help: "RST: drover drain ended the connection, the SYN proxy gave up, or an announced VIP has no such connection"}},
 	{directorOutcomeOUTCOME_ANSWER_SYN_COOKIE, Counter{Name: "syn_cookie", Verdict: verdictAnswer, Help: "a SYN that the SYN proxy answered, or its keep-alive to a client whose server is out"}},
+	{directorOutcomeOUTCOME_ANSWER_COOKIE_ALONE, Counter{Name: "cookie_alone", Verdict: verdictAnswer, Help: "of syn_cookie: the SYN-ACK won't be repeated, because a flood fills the SYN proxy's table"}},
+	{directorOutcomeOUTCOME_ANSWER_SYN_ACK_AGAIN, Counter{Name: "syn_ack_again", Verdict: verdictAnswer, Help: "a SYN-ACK that the SYN proxy repeated, because its client was silent"}},
 	{directorOutcomeOUTCOME_ANSWER_ASK_NEIGHBOUR, Counter{Name: "ask_neighbour", Verdict: verdictAnswer, Help: "used to ask a silent next hop for its MAC address again"}},
 	{directorOutcomeOUTCOME_DROP_SERVER_GONE, Counter{Name: "server_gone", Verdict: verdictDrop, Help: "the connection's server was deleted"}},
 	{directorOutcomeOUTCOME_DROP_NO_ROUTE, Counter{Name: "no_route", Verdict: verdictDrop, Help: "no route to the server or client"}},

@@ -448,6 +448,40 @@ type directorHeld struct {
 	Frame  [2048]uint8
 }
 
+type directorKeptSynAck struct {
+	_      structs.HostLayout
+	Tag    uint32
+	Due    uint32
+	In     uint32
+	Cport  uint16
+	Vport  uint16
+	Client directorAddr
+	Vip    directorAddr
+	Draft  struct {
+		_     structs.HostLayout
+		Seq   uint32
+		Ack   uint32
+		Tsval uint32
+		Tsecr uint32
+		Offer struct {
+			_     structs.HostLayout
+			Mss   uint16
+			Scale uint8
+			Sack  uint8
+		}
+		Window uint16
+		Flags  uint8
+		Stamps bool
+		Header bool
+		Back   bool
+		_      [2]byte
+	}
+	Macs   [12]uint8
+	Family uint8
+	Tries  uint8
+	Pad    [6]uint8
+}
+
 type directorLane struct {
 	_       structs.HostLayout
 	Packets [3]uint64
@@ -642,14 +676,19 @@ const (
 	directorOutcomeOUTCOME_DROP_HANDSHAKE       directorOutcome = 51
 	directorOutcomeOUTCOME_DROP_REFUSAL         directorOutcome = 52
 	directorOutcomeOUTCOME_HOLD_CUT             directorOutcome = 53
-	directorOutcomeOUTCOMES                     directorOutcome = 54
+	directorOutcomeOUTCOME_ANSWER_SYN_ACK_AGAIN directorOutcome = 54
+	directorOutcomeOUTCOME_ANSWER_COOKIE_ALONE  directorOutcome = 55
+	directorOutcomeOUTCOMES                     directorOutcome = 56
 )
 
 type directorOverdue struct {
-	_     structs.HostLayout
-	Added uint32
-	Taken uint32
-	Index [256]uint32
+	_       structs.HostLayout
+	Added   uint32
+	Taken   uint32
+	Index   [256]uint32
+	NextRow uint32
+	Listed  uint32
+	Greeted uint32
 }
 
 type directorPath struct {
@@ -977,6 +1016,12 @@ type directorSweep struct {
 	Most       uint64
 }
 
+type directorSyncNews struct {
+	_      structs.HostLayout
+	Behind uint32
+	Moved  uint32
+}
+
 type directorTag uint32
 
 const (
@@ -1032,6 +1077,16 @@ const (
 type directorTurn struct {
 	_   structs.HostLayout
 	Now uint32
+}
+
+type directorWaiterSet struct {
+	_   structs.HostLayout
+	Row [7]struct {
+		_     structs.HostLayout
+		Tag   uint32
+		Since uint32
+	}
+	Oldest uint64
 }
 
 type directorWatch struct {
@@ -1119,10 +1174,13 @@ const (
 	directorMapSumChunks         = "sum_chunks"
 	directorMapSuspects          = "suspects"
 	directorMapSweeps            = "sweeps"
+	directorMapSynAcks           = "syn_acks"
+	directorMapSyncNews          = "sync_news"
 	directorMapTimeoutSets       = "timeout_sets"
 	directorMapTimers            = "timers"
 	directorMapUsedRows          = "used_rows"
 	directorMapVirtuals          = "virtuals"
+	directorMapWaiters           = "waiters"
 	directorMapWatches           = "watches"
 	directorMapXdpPorts          = "xdp_ports"
 	directorProgAdoptOne         = "adopt_one"
@@ -1324,10 +1382,13 @@ type directorMapSpecs struct {
 	SumChunks      *ebpf.MapSpec `ebpf:"sum_chunks"`
 	Suspects       *ebpf.MapSpec `ebpf:"suspects"`
 	Sweeps         *ebpf.MapSpec `ebpf:"sweeps"`
+	SynAcks        *ebpf.MapSpec `ebpf:"syn_acks"`
+	SyncNews       *ebpf.MapSpec `ebpf:"sync_news"`
 	TimeoutSets    *ebpf.MapSpec `ebpf:"timeout_sets"`
 	Timers         *ebpf.MapSpec `ebpf:"timers"`
 	UsedRows       *ebpf.MapSpec `ebpf:"used_rows"`
 	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
+	Waiters        *ebpf.MapSpec `ebpf:"waiters"`
 	Watches        *ebpf.MapSpec `ebpf:"watches"`
 	XdpPorts       *ebpf.MapSpec `ebpf:"xdp_ports"`
 }
@@ -1443,10 +1504,13 @@ type directorMaps struct {
 	SumChunks      *ebpf.Map `ebpf:"sum_chunks"`
 	Suspects       *ebpf.Map `ebpf:"suspects"`
 	Sweeps         *ebpf.Map `ebpf:"sweeps"`
+	SynAcks        *ebpf.Map `ebpf:"syn_acks"`
+	SyncNews       *ebpf.Map `ebpf:"sync_news"`
 	TimeoutSets    *ebpf.Map `ebpf:"timeout_sets"`
 	Timers         *ebpf.Map `ebpf:"timers"`
 	UsedRows       *ebpf.Map `ebpf:"used_rows"`
 	Virtuals       *ebpf.Map `ebpf:"virtuals"`
+	Waiters        *ebpf.Map `ebpf:"waiters"`
 	Watches        *ebpf.Map `ebpf:"watches"`
 	XdpPorts       *ebpf.Map `ebpf:"xdp_ports"`
 }
@@ -1521,10 +1585,13 @@ func (m *directorMaps) Close() error {
 		m.SumChunks,
 		m.Suspects,
 		m.Sweeps,
+		m.SynAcks,
+		m.SyncNews,
 		m.TimeoutSets,
 		m.Timers,
 		m.UsedRows,
 		m.Virtuals,
+		m.Waiters,
 		m.Watches,
 		m.XdpPorts,
 	)

@@ -64,6 +64,7 @@ var growingMaps = map[string]growingMap{
 	directorMapRuleHits:      {groupAccessMaps, hitRows},
 	directorMapReplicaSets:   {groupReplicaMaps, 1024},
 	directorMapSplices:       {groupSpliceMaps, perConnection},
+	directorMapSynAcks:       {groupSpliceMaps, synAckRows},
 	directorMapBindings:      {groupFullNATMaps, perConnection},
 	directorMapLocalSets:     {groupFullNATMaps, maxLocalSets},
 }
@@ -102,16 +103,20 @@ func grownGroups(maps *directorMaps) mapGroup {
 	return grown
 }
 
-func hasFullAccessMaps(running map[string]*ebpf.Map) bool {
-	rules := running[directorMapAccessRules]
-	return rules != nil && rules.MaxEntries() >= growingMaps[directorMapAccessRules].full
+// oldestMaps names a map that a group has had from its beginning, for the groups that have gained maps since.
+var oldestMaps = map[mapGroup]string{groupAccessMaps: directorMapAccessRules, groupSpliceMaps: directorMapSplices}
+
+// hasGrown reports whether the group has its full size in the running maps, which may be an older version's.
+func (r mapGroup) hasGrown(running map[string]*ebpf.Map) bool {
+	oldest := running[oldestMaps[r]]
+	return oldest != nil && oldest.MaxEntries() >= growingMaps[oldestMaps[r]].entries(running[directorMapConns])
 }
 
 // enlarge changes a data path upgrade's plan, so that it replaces each small BPF map of group r with a full-size one.
 func (r mapGroup) enlarge(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange) {
 	for i, c := range changes {
 		g := growingMaps[c.Name]
-		if g.group == groupAccessMaps && c.Action == mapCreated && hasFullAccessMaps(running) {
+		if c.Action == mapCreated && g.group.hasGrown(running) {
 			spec.Maps[c.Name].MaxEntries = g.full // a map that is new in this version joins a group that has grown
 		}
 		if g.group&r == 0 || c.Action != mapReused {

@@ -59,6 +59,7 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 	editRigSpec(spec)
 	if connections == spliceConnections {
 		spec.Maps[directorMapSplices].MaxEntries = connections + 1
+		spec.Maps[directorMapSynAcks].MaxEntries = synAckRows
 	}
 	origin := newOrigin()
 	origin.HashSeed = newSeed() // it decides which connections collide in a full table

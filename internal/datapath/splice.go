@@ -1,11 +1,14 @@
 package datapath
 
 import (
+	"encoding/binary"
 	"errors"
+	"fmt"
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/asm"
 	"github.com/cilium/ebpf/features"
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -14,9 +17,35 @@ import (
 const spliceFlags = lvs.SynProxy | lvs.ProxyProtocol
 
 const (
-	adjustProxied = 0x1 // ADJUST_PROXIED
-	stepHeader    = 4   // STEP_HEADER: from this step on, a splice knows its server's numbers
+	adjustProxied = 0x1   // ADJUST_PROXIED
+	stepHeader    = 4     // STEP_HEADER: from this step on, a splice knows its server's numbers
+	synAckRows    = 16384 // SYN_ACKS
 )
+
+// Lend gives the data path a packet in which to repeat the SYN proxy's overdue SYNs and SYN-ACKs (bpf/overdue.h). Nothing
+// is sent if none is overdue. Lend takes no lock, and returns fs.ErrNotExist if no data path is loaded.
+func Lend() error {
+	own, err := ownFolder()
+	if err != nil {
+		return err
+	}
+	egress, err := ebpf.LoadPinnedProgram(own.Pin(programPrefix+tcName(tcProgLeaveByInterface)), nil)
+	if err != nil {
+		return fmt.Errorf("lend a packet: %w", err)
+	}
+	defer egress.Close()
+	return lend(egress)
+}
+
+// lend shows the program of the egress hook an empty IP packet, which no device sends.
+func lend(egress *ebpf.Program) error {
+	var frame [60]byte
+	binary.BigEndian.PutUint16(frame[12:], unix.ETH_P_IP)
+	if _, err := egress.Run(&ebpf.RunOptions{Data: frame[:]}); err != nil {
+		return fmt.Errorf("lend a packet: %w", err)
+	}
+	return nil
+}
 
 // requireSynCookies returns an error if the kernel lacks the cookie helpers, without which the code for splices does not
 // load. It leaves other errors to that load.

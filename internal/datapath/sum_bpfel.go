@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x2037c7f7
+	directorCRC = 0x701bc1e
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xcc08866dad114c1a
+	directorSum = 0xb7ebda2baef4c95b
 )

@@ -82,10 +82,13 @@ const (
 	tcMapSumChunks         = "sum_chunks"
 	tcMapSuspects          = "suspects"
 	tcMapSweeps            = "sweeps"
+	tcMapSynAcks           = "syn_acks"
+	tcMapSyncNews          = "sync_news"
 	tcMapTimeoutSets       = "timeout_sets"
 	tcMapTimers            = "timers"
 	tcMapUsedRows          = "used_rows"
 	tcMapVirtuals          = "virtuals"
+	tcMapWaiters           = "waiters"
 	tcMapWatches           = "watches"
 	tcMapXdpPorts          = "xdp_ports"
 	tcProgAnswerError      = "answer_error"
@@ -272,10 +275,13 @@ type tcMapSpecs struct {
 	SumChunks      *ebpf.MapSpec `ebpf:"sum_chunks"`
 	Suspects       *ebpf.MapSpec `ebpf:"suspects"`
 	Sweeps         *ebpf.MapSpec `ebpf:"sweeps"`
+	SynAcks        *ebpf.MapSpec `ebpf:"syn_acks"`
+	SyncNews       *ebpf.MapSpec `ebpf:"sync_news"`
 	TimeoutSets    *ebpf.MapSpec `ebpf:"timeout_sets"`
 	Timers         *ebpf.MapSpec `ebpf:"timers"`
 	UsedRows       *ebpf.MapSpec `ebpf:"used_rows"`
 	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
+	Waiters        *ebpf.MapSpec `ebpf:"waiters"`
 	Watches        *ebpf.MapSpec `ebpf:"watches"`
 	XdpPorts       *ebpf.MapSpec `ebpf:"xdp_ports"`
 }
@@ -380,10 +386,13 @@ type tcMaps struct {
 	SumChunks      *ebpf.Map `ebpf:"sum_chunks"`
 	Suspects       *ebpf.Map `ebpf:"suspects"`
 	Sweeps         *ebpf.Map `ebpf:"sweeps"`
+	SynAcks        *ebpf.Map `ebpf:"syn_acks"`
+	SyncNews       *ebpf.Map `ebpf:"sync_news"`
 	TimeoutSets    *ebpf.Map `ebpf:"timeout_sets"`
 	Timers         *ebpf.Map `ebpf:"timers"`
 	UsedRows       *ebpf.Map `ebpf:"used_rows"`
 	Virtuals       *ebpf.Map `ebpf:"virtuals"`
+	Waiters        *ebpf.Map `ebpf:"waiters"`
 	Watches        *ebpf.Map `ebpf:"watches"`
 	XdpPorts       *ebpf.Map `ebpf:"xdp_ports"`
 }
@@ -456,10 +465,13 @@ func (m *tcMaps) Close() error {
 		m.SumChunks,
 		m.Suspects,
 		m.Sweeps,
+		m.SynAcks,
+		m.SyncNews,
 		m.TimeoutSets,
 		m.Timers,
 		m.UsedRows,
 		m.Virtuals,
+		m.Waiters,
 		m.Watches,
 		m.XdpPorts,
 	)

@@ -49,6 +49,9 @@ var onLayoutChange = map[string]string{
 	directorMapFtpWorks:      mapCreated, // per-packet state
 	directorMapLessons:       mapCreated, // learned again from the servers
 	directorMapOverdueSyns:   mapCreated, // the timer lists them again
+	directorMapWaiters:       mapCreated, // the senders wait anew
+	directorMapSyncNews:      mapCreated, // needed for seconds only
+	directorMapSynAcks:       mapCreated, // needed for seconds only
 	directorMapHandshakeRows: mapCreated, // needed for a second only
 	directorMapSamples:       mapCreated, // needed for seconds only
 	directorMapAskers:        mapCreated, // each request fills it again

@@ -198,6 +198,14 @@ func TestUpgradeForced(t *testing.T) {
 			t.Errorf("map %+v", m)
 		}
 	}
+	// These find their pins without a table.
+	must.NoError(t, errors.Join(Lend(), NoteSyncBehind()))
+	must.NoError(t, withPinnedValue(directorMapSyncNews, func(news *directorSyncNews) error {
+		if news.Behind == 0 {
+			t.Error("sync is not noted as behind")
+		}
+		return nil
+	}))
 }
 
 // programIDs are those of the pinned programs.

@@ -63,6 +63,13 @@ func awaitConnections(logger *slog.Logger) {
 	}
 }
 
+// noteSyncBehind implements peersync.Manager.NoteBehind.
+func noteSyncBehind(logger *slog.Logger) {
+	if err := datapath.NoteSyncBehind(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		logger.Warn("connections that sync has yet to deliver may be reset", "error", err)
+	}
+}
+
 // renewLeases lets the data path answer for the given VIPs for another period (lasts). If the director dies, the renewals
 // end, and the data path stops answering for them.
 func renewLeases(vips []netip.Addr, lasts time.Duration) error {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
 	"github.com/drover-lvs/drover/internal/director/accounts"
 	"github.com/drover-lvs/drover/internal/director/allow"
@@ -56,6 +57,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	p.bfd = daemon.AddVital(d, bfd.NewPart(host, p.pools))
 	p.sync = daemon.AddVital(d, peersync.New(host, openConnections, p.pools))
 	p.sync.RunDaemon, p.sync.Services = active.RunSyncDaemon, readServices
+	p.sync.NoteBehind = func() { noteSyncBehind(o.Log) }
 	hooks := hookwatch.New(path.forHooks(o.Loader.VRRPOnly, func(unable map[string]bool) { p.routers.SetUnable(unable) }))
 	daemon.AddVital(d, hooks.Gate())
 	outages := reach.New(reach.Options{
@@ -78,6 +80,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	p.routers.OnInvalid = subagent.Invalid
 	daemon.Add(d, "hookwatch", hooks)
 	daemon.Add(d, "reach", outages)
+	daemon.Add(d, "synproxy", newLender(datapath.Lend))
 	daemon.Add(d, "routewatch", routes.Watch(readServices, p.sync.Peers))
 	judge := verdict.New(host)
 	daemon.Add(d, "examiner", examiner.New(host, o.Loader.VRRPOnly, judge.Wake))

@@ -66,7 +66,8 @@ static __always_inline bool may_create_entry(const struct packet *p, const struc
 	return has_spare() && end_half_open(source_hash(p), READ(k->now)) && !half_open_full(k);
 }
 
-/* without_entry forwards the packet statelessly, by hash. If that is impossible, the drop is counted as outcome. */
+/* without_entry forwards the packet statelessly, by hash. If that is impossible, the drop is counted as outcome;
+ * OUTCOME_PASS_NO_CONN leaves the packet to no_connection instead. */
 static __always_inline int without_entry(struct context *ctx, struct scratch *s, enum outcome outcome)
 {
 	s->outcome = outcome;

@@ -146,8 +146,8 @@ STAGE(new_conn)
 			return ended;
 	} else if (!may_open(p, k)) {
 		if (overflowed())
-			return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
-		return no_connection(k);
+			return without_entry(ctx, s, OUTCOME_PASS_NO_CONN);
+		return no_connection(ctx, s, k);
 	}
 	/* An FTP server's data connection to its client is either this host's own or returns without our help. */
 	if (p->sport == bpf_htons(FTP_DATA_PORT))
@@ -382,6 +382,10 @@ int forward_spliced(struct context *ctx)
 
 	if (!splicing || !s)
 		return verdict_of(XDP_DROP);
+#ifdef HOOK_TC
+	if (s->packet.splice & SPLICE_LENT && s->slot & OVERDUE_SYN_ACK)
+		return end(ctx, &s->packet, repeat_syn_ack(ctx, &s->packet, s->slot));
+#endif
 	finished = splice(ctx, s);
 	return !AT_TC && finished == HANDED_ON ? XDP_PASS : end(ctx, &s->packet, finished);
 }

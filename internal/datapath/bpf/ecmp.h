@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
 /* Services that several directors serve at once (SERVICE_ECMP). A packet without a connection may belong to one that a
  * peer has opened and not synced yet. The host would reset it. mh finds the peer's server by itself; with any other
- * scheduler the packet is dropped, and its sender repeats it after the sync. */
+ * scheduler its sender waits for the sync: see unknown.h. */
 #pragma once
 
 #include "relay_error.h"
@@ -32,7 +32,7 @@ static __always_inline int without_peers_entry(struct context *ctx, struct scrat
 		return 0;
 	if (!(p->flags & PACKET_RST) && (p->flags & PACKET_SYN || knows_peers_choice(&s->service, k)))
 		return 0;
-	return overflowed() ? without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL) : finish(OUTCOME_DROP_AWAIT, XDP_DROP);
+	return overflowed() ? without_entry(ctx, s, OUTCOME_PASS_NO_CONN) : no_connection(ctx, s, k);
 }
 
 /* relay_by_hash sends an ICMP error to the server that mh picks for the connection which it quotes. */

@@ -9,6 +9,7 @@
 #include "own_mac.h"
 #include "sample.h"
 #include "splice_state.h"
+#include "unknown.h"
 
 /* server_gone drops a packet whose server was deleted. With expire_nodest_conn, it ends the connection and treats
  * the packet as new instead. reschedule_conn does that only for a SYN and for UDP, so an open TCP connection can
@@ -148,6 +149,8 @@ static __always_inline int forward_known(struct context *ctx, const struct packe
 		return finish(OUTCOME_PASS_OTHERHOST, XDP_PASS);
 	if (READ(c->state) & STATE_FLAG_RESET && p->event != EVENT_RST)
 		return end_connection(ctx, p, SLOT_INDEX(slot_word));
+	if (READ(c->state) & STATE_FLAG_ADOPTED)
+		note_moved();
 	if (READ(c->state) & STATE_FLAG_SAMPLED)
 		note_sample(ctx, p, slot_word);
 	if (slot_word & SLOT_REVERSE && is_unread_ftp(c, p))

@@ -57,5 +57,7 @@ enum outcome {
 	OUTCOME_DROP_HANDSHAKE, /* of a splice, and it has no place in the handshake with the server */
 	OUTCOME_DROP_REFUSAL,   /* a server's first refusal of a SYN, held back while the director probes it */
 	OUTCOME_HOLD_CUT,       /* too large, and goes on in fragments, which have outcomes of their own */
+	OUTCOME_ANSWER_SYN_ACK_AGAIN, /* the SYN proxy repeats its SYN-ACK */
+	OUTCOME_ANSWER_COOKIE_ALONE,  /* counted besides OUTCOME_ANSWER_SYN_COOKIE: that SYN-ACK will not be repeated */
 	OUTCOMES,
 };

@@ -2,7 +2,8 @@
 /* Retransmission of the SYN proxy's SYN while the client is silent, as it is if its server speaks first.
  *
  * A timer can't send a packet. So the sweep lists the overdue connections, and the next packet that leaves this host
- * is cloned into lo, where the clone becomes the SYN. */
+ * is cloned into lo, where the clone becomes the SYN. syn_acks.h uses the same list. On a host that sends nothing, the
+ * director's process lends a packet: see Lend in splice.go. */
 #pragma once
 
 #include "half_open.h"
@@ -12,12 +13,16 @@
 #define SYN_TIMEOUT 1000 /* ms until the first retransmission (RFC 6298, Section 2.1) */
 #define SYN_RETRIES 4    /* then the client is reset, after 31 s */
 #define OVERDUE 256
+#define OVERDUE_SYN_ACK (1u << 31) /* the index is a row of syn_acks */
 
 /* A ring of entries. Only the timer adds. */
 struct overdue {
 	__u32 added;
 	__u32 taken;
 	__u32 index[OVERDUE];
+	__u32 next_row; /* the timer: of syn_acks */
+	__u32 listed;   /* the timer: clock, ms, when it last looked there */
+	__u32 greeted;  /* programs: clock, ms, of the last SYN-ACK */
 };
 
 struct {
@@ -34,6 +39,12 @@ static __always_inline struct overdue *the_overdue(void)
 	return bpf_map_lookup_elem(&overdue_syns, &zero);
 }
 
+static __always_inline void add_overdue(struct overdue *o, __u32 index)
+{
+	o->index[o->added % OVERDUE] = index;
+	__sync_fetch_and_add(&o->added, 1);
+}
+
 /* note_overdue lists a connection if it is time to send its SYN again. */
 static __always_inline void note_overdue(__u32 index, __u64 state, __u32 now)
 {
@@ -48,15 +59,14 @@ static __always_inline void note_overdue(__u32 index, __u64 state, __u32 now)
 	if (x->tries <= SYN_RETRIES)
 		x->tries++;
 	x->due = now + (SYN_TIMEOUT << x->tries);
-	o->index[o->added % OVERDUE] = index;
-	__sync_fetch_and_add(&o->added, 1);
+	add_overdue(o, index);
 }
 
 #ifdef HOOK_TC
 
 #define LENT 0xd710 /* the tc_index of such a clone. No frame from the wire has it. */
 
-/* lend clones a packet at egress, if a SYN is overdue. */
+/* lend clones a packet at egress, if a SYN or SYN-ACK is overdue. */
 static __always_inline void lend(struct __sk_buff *skb)
 {
 	struct overdue *o = splicing ? the_overdue() : NULL;
@@ -76,7 +86,7 @@ static __always_inline bool is_lent(struct __sk_buff *skb)
 	return splicing && skb->tc_index == LENT;
 }
 
-/* use_lent gives a clone to the first overdue connection. */
+/* use_lent gives a clone to the first overdue connection, and lends it to the next. So one packet empties the list. */
 static __always_inline int use_lent(struct __sk_buff *skb)
 {
 	struct overdue *o = the_overdue();
@@ -88,6 +98,7 @@ static __always_inline int use_lent(struct __sk_buff *skb)
 	s->slot = READ(o->index[taken % OVERDUE]);
 	if (__sync_val_compare_and_swap(&o->taken, taken, taken + 1) != taken)
 		return TC_ACT_SHOT;
+	lend(skb);
 	s->packet = (struct packet){ .in = LOOPBACK_IFINDEX, .splice = SPLICE_LENT };
 	skb->tc_index = 0;
 	skb->mark = 0;

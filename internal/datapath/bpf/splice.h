@@ -73,6 +73,8 @@ static __always_inline int prepare_spliced(struct context *ctx, struct packet *p
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (AT_TC && p->splice & SPLICE_LENT)
 		return resend(ctx, p, c, SLOT_INDEX(slot), x, d, k);
+	if (p->splice & SPLICE_COOKIE)
+		forget_syn_ack(p);
 	if (next == TO_SERVER && x && READ(x->step) == STEP_PENDING && p->event == EVENT_ACK) {
 		if (needs_other_server(c, READ(c->state)))
 			return start_over(ctx, SLOT_INDEX(slot));

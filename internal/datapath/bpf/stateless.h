@@ -8,6 +8,7 @@
 #include "connect.h"
 #include "hashing.h"
 #include "least.h"
+#include "unknown.h"
 
 #define STATELESS_TRIES 64
 
@@ -84,10 +85,14 @@ static __always_inline int stateless(struct context *ctx, struct scratch *s)
 	const struct packet *p = &s->packet;
 	__u32 slot = pick_again(&s->service, p);
 	struct dest *d = dest_at(slot);
+	struct control *k;
 
-	if (!slot || !d || !serves(d, &s->key) || sees_replies(d->forwarding) || p->flags & PACKET_QUOTED)
+	if (!slot || !d || !serves(d, &s->key) || sees_replies(d->forwarding) || p->flags & PACKET_QUOTED) {
+		if (s->outcome == OUTCOME_PASS_NO_CONN && (k = control()))
+			return no_connection(ctx, s, k);
 		return finish(s->outcome == OUTCOME_DROP_HALF_OPEN ? OUTCOME_DROP_HALF_OPEN : OUTCOME_DROP_TABLE_FULL,
 			      XDP_DROP);
+	}
 	count_in(slot, p->length);
 	if (d->flags & DEST_LOCAL)
 		return finish(OUTCOME_PASS_LOCAL_SERVER, XDP_PASS);

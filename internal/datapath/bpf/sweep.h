@@ -4,10 +4,10 @@
 #pragma once
 
 #include "defence.h"
-#include "overdue.h"
 #include "rate.h"
 #include "alloc.h"
 #include "suspect.h"
+#include "syn_acks.h"
 
 #define CLOCK_MONOTONIC 1
 #define SLICE 1024           /* entries examined in one callback */
@@ -233,6 +233,7 @@ static __always_inline __u32 tick(__u32 now)
 	k->ticks++;
 	estimate_some(k, c, now);
 	check_handshakes(now);
+	list_syn_acks(now);
 	if (now - k->judged >= DEFENCE_INTERVAL) {
 		update_defences(c);
 		k->judged = now;

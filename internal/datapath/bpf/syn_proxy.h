@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* The SYN proxy's side towards the client: it answers a SYN with a cookie and keeps nothing. The ACK that returns the
+/* The SYN proxy's side towards the client: it answers a SYN with a cookie and makes no entry. The ACK that returns the
  * cookie is scheduled as a SYN would be, and splice.h opens the connection to the server. */
 #pragma once
 
 #include "cookie.h"
 #include "existing.h"
-#include "make_segment.h"
-#include "overdue.h"
 #include "schedule.h"
 #include "service.h"
+#include "syn_acks.h"
 
 #define OUR_SCALE 9        /* windows of up to 32 MB, in steps of 512 bytes */
 #define USUAL_MTU 1500
@@ -106,6 +105,8 @@ static __always_inline int answer_syn(struct context *ctx, struct packet *p, con
 	d.tsecr = tsval_of(h);
 	if (!make_segment(ctx, p, &d))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+	if (!keep_syn_ack(ctx, p, &d))
+		finish(OUTCOME_ANSWER_COOKIE_ALONE, XDP_DROP); /* only counts */
 	return answer_by(ctx, p->in, OUTCOME_ANSWER_SYN_COOKIE);
 }
 
@@ -122,7 +123,7 @@ static __always_inline bool proxies_syn(const struct service *service, const str
 }
 
 /* returns_cookie reports whether an ACK completes a handshake of ours, and then fills in x. If that ACK was lost, the
- * client's window probe does, which may have the number of its SYN. */
+ * client's next one does, or its window probe, which may have the number of its SYN. */
 static __always_inline bool returns_cookie(const struct packet *p, const struct segment *h, struct splice *x, __u32 now)
 {
 	__u32 cookie = number_at(h, ACK_AT) - 1, isn = number_at(h, SEQ_AT) - 1;
@@ -137,14 +138,6 @@ static __always_inline bool returns_cookie(const struct packet *p, const struct 
 	x->sent = now - SYN_TIMEOUT;
 	x->due = now + SYN_TIMEOUT;
 	return true;
-}
-
-/* no_connection ends a packet that has no connection and can't open one. */
-static __always_inline int no_connection(const struct control *k)
-{
-	if (READ(k->await))
-		return finish(OUTCOME_DROP_AWAIT, XDP_DROP); /* the host would reset it */
-	return finish(OUTCOME_PASS_NO_CONN, XDP_PASS);
 }
 
 /* has_splices reports whether the packet is for a service with splices. FTP data is so only if new_conn schedules it. */
@@ -166,8 +159,10 @@ static __always_inline int greet(struct context *ctx, struct scratch *s, const s
 	__u32 cookie;
 
 	p->splice = 0;
+	if (p->flags & PACKET_RST)
+		forget_syn_ack(p);
 	if (!w || p->flags & (PACKET_QUOTED | PACKET_RST) || !read_segment(ctx, p, &w->in))
-		return no_connection(k);
+		return no_connection(ctx, s, k);
 	if (flags_of(&w->in) == TCP_SYN && proxies_syn(&s->service, p)) {
 		if (p->flags & PACKET_REUSES)
 			end_reused(p);
@@ -182,7 +177,7 @@ static __always_inline int greet(struct context *ctx, struct scratch *s, const s
 	}
 	if (!(s->service.flags & SERVICE_SYN_PROXY) || (flags_of(&w->in) & ~TCP_FIN) != TCP_ACK ||
 	    !returns_cookie(p, &w->in, &w->opening, READ(k->now)))
-		return no_connection(k);
+		return no_connection(ctx, s, k);
 	p->splice = SPLICE_OPENS | SPLICE_COOKIE;
 	p->event = EVENT_SYN;
 	p->flags |= PACKET_SYN;

@@ -16,6 +16,7 @@ var advice = map[string]string{
 	"pass standby":       "if this director should balance the VIP: drover datapath vip VIP active",
 	"answer unreachable": "add a server, raise a server's weight, or check the thresholds: ipvsadm -Ln --thresholds",
 	"answer syn_cookie":  "the SYN proxy picks a server only when the client has answered",
+	"drop await":         "another director may still sync the connection: if none does, the client's retransmission gets a reset",
 	"drop server_gone":   "add the server again, or end such connections: drover tune set expire_nodest_conn 1",
 	"drop no_route":      "check the route on the director: ip route get SERVER",
 	"drop no_neighbour":  "the next hop does not answer ARP: check that the server is up and on this segment",

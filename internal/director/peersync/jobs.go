@@ -89,6 +89,9 @@ func (k *Manager) runPeer(ctx context.Context, s *syncconf.ConnectionSync) error
 	}
 	k.setPeer(peer, table)
 	defer k.setPeer(nil, nil)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go k.reportBehind(ctx, peer.Status)
 	return peer.Run(ctx)
 }
 

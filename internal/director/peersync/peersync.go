@@ -42,6 +42,8 @@ type Manager struct {
 	RunDaemon func(context.Context, lvs.SyncDaemon, connsync.Options) error
 	// Services returns the data path's services with their counters. Set it before Run.
 	Services func() ([]lvs.ServiceState, error)
+	// NoteBehind is called each second while sync lacks some of the peers' connections. Replace it before Run.
+	NoteBehind func()
 
 	open     func() Table
 	pools    Pools
@@ -80,7 +82,7 @@ type job struct {
 // table.
 func New(host daemon.DirectorHost, open func() Table, pools Pools) *Manager {
 	k := &Manager{
-		RunDaemon: connsync.Run, open: open, log: host.Log, pools: pools, stopping: host.Stopping,
+		RunDaemon: connsync.Run, NoteBehind: func() {}, open: open, log: host.Log, pools: pools, stopping: host.Stopping,
 		wake: make(chan struct{}, 1), states: map[string]vrrp.State{}, jobs: map[string]*job{},
 	}
 	k.overrides.Store(connsync.NewOverrides(nil))
