@@ -4,6 +4,7 @@ package bgp
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -38,6 +39,8 @@ func upFullNAT(t *testing.T, name string) fullNATSite {
 		s.settings.More += fmt.Sprintf("virtual_server %v 8080 {\nprotocol TCP\nlvs_method FNAT\nladdr_group_name %s\n%s\nreal_server %v 8080 {\nTCP_CHECK {\n}\n}\n}\n",
 			vip, fleet.LocalGroup, lines, s.Topology.Addr(lab.Servers[0], lab.V4))
 	}
+	s.settings.More += fmt.Sprintf("virtual_server %v 53 {\nprotocol UDP\nlvs_method FNAT\nladdr_group_name %s\nreal_server %v 53 {\n}\n}\n",
+		s.Topology.VIPs[0], fleet.LocalGroup, s.Topology.Addr(lab.Servers[0], lab.V4))
 	s.must(s.Write(s.settings, s.Directors...))
 	for _, node := range slices.Concat(s.Directors, lab.Servers, []string{lab.Gate}) {
 		s.must(s.Do(node, func() error { return sysctl.Set("net/ipv4/conf/all/rp_filter", "1") }))
@@ -101,6 +104,29 @@ func (s fullNATSite) dial() (ask func()) {
 			s.must(err)
 			s.must(response.Body.Close()) // reads the rest
 		}
+	}
+}
+
+// flow opens a UDP flow, and returns a function that waits for an echo on it.
+func (s fullNATSite) flow() (echo func()) {
+	s.t.Helper()
+	var conn *net.UDPConn
+	s.must(s.Do(lab.Client, func() (err error) {
+		conn, err = net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(s.Topology.VIPs[0], 53)))
+		return err
+	}))
+	s.t.Cleanup(func() { conn.Close() })
+	sent := 0
+	return func() {
+		s.t.Helper()
+		sent++
+		s.await(func() string {
+			answer := make([]byte, 1500)
+			_, err := fmt.Fprintf(conn, "<%d>", sent)
+			s.must(errors.Join(err, conn.SetReadDeadline(time.Now().Add(100*time.Millisecond))))
+			n, _ := conn.Read(answer) // a loss shows as no echo
+			return string(answer[:n])
+		}, fmt.Sprintf("<%d>", sent))
 	}
 }
 
@@ -169,8 +195,9 @@ func TestFullNATWithoutOwner(t *testing.T) {
 	s := upFullNAT(t, "owner")
 	ctx, first, second := t.Context(), s.Directors[0], s.Directors[1]
 	s.must(s.Join(ctx, first))
-	firsts, askFirsts := s.open(4), s.dial()
+	firsts, askFirsts, echo := s.open(4), s.dial(), s.flow()
 	askFirsts()
+	echo()
 	s.must(s.Join(ctx, second))
 	s.await(func() string { return fmt.Sprint(s.Exec(ctx, first, "drover", "bgp", "drain", "--no-wait")) }, "<nil>")
 	s.must(s.AwaitRoutes(ctx, false, first))
@@ -185,6 +212,7 @@ func TestFullNATWithoutOwner(t *testing.T) {
 	s.carry("restarted, its own", firsts)
 	s.carry("restarted, the other's", seconds)
 
+	echo()
 	began := time.Now()
 	s.must(s.CutPower(ctx, first))
 	s.must(s.AwaitRoutes(ctx, false, first))
@@ -193,6 +221,8 @@ func TestFullNATWithoutOwner(t *testing.T) {
 	s.carry("without power, the other's", seconds)
 	t.Logf("without power, its own: %d of 32 stand still", firsts.Standing(since))
 	firsts.Close() // they give up sooner than a slow machine loads a data path
+	echo()
+	t.Logf("without power, its UDP flow: answered after %v", time.Since(began).Round(time.Millisecond))
 	s.must(s.Plug(first))
 	s.must(s.Join(ctx, first))
 	t.Logf("it is back after %v", time.Since(began).Round(time.Millisecond))
