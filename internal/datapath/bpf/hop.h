@@ -103,7 +103,7 @@ static __always_inline __u16 fold_next_hop(const struct bpf_fib_lookup *fib, __u
 /* without_neighbour handles a next hop that the kernel has no neighbour entry for. A client on the link that has just
  * sent us a packet (HOP_GUESS) is known to be there. A router that has is not always the route's gateway, so the kernel
  * resolves that. A MAC that is in use stays in use meanwhile: a flush removes the entry, not the neighbour. */
-static __always_inline enum resolved without_neighbour(const struct bpf_fib_lookup *fib, const union addr *to,
+static __always_inline enum resolved without_neighbour(struct lookup *l, const union addr *to,
 						       __u32 row, __u32 now, struct way *way)
 {
 	bool has_sent = way->word & HOP_GUESS;
@@ -111,50 +111,54 @@ static __always_inline enum resolved without_neighbour(const struct bpf_fib_look
 	way->word &= ~HOP_GUESS;
 	if (HOP_DEVICE(way->word) != row)
 		way->word = 0;
-	if (way->word && has_sent && is_on_link(fib, to))
+	if (way->word && has_sent && is_on_link(&l->fib, to))
 		return HOP_FOUND;
 	way->resolving = true;
-	way->question = question_for(fib, row, now, way->word);
+	way->question = question_for(l, row, now, way->word);
 	return way->word || way->question ? HOP_FOUND : HOP_NO_NEIGHBOUR;
 }
 
 /* look_up asks the kernel for the next hop to an address of way's family. On HOP_FOUND it has filled in way. */
 __noinline int look_up(struct context *ctx, const union addr *to, __u32 now, struct way *way)
 {
-	struct bpf_fib_lookup fib = {};
+	struct scratch *s = scratch();
+	struct bpf_fib_lookup *fib;
+	struct lookup *l;
 	struct device *d;
 	__u32 mtu = 0; /* the device's; bpf_check_mtu returns it for any packet size */
 	__u32 row;
 	__u16 via;
 	long code;
 
-	if (!to || !way)
+	if (!to || !way || !s)
 		return HOP_NO_ROUTE; /* never true, but the verifier can't know */
-	code = route(ctx, to, way, &fib);
+	l = (void *)s->lookup;
+	fib = __builtin_memset(&l->fib, 0, sizeof(l->fib));
+	code = route(ctx, to, way, fib);
 	/* Writing 0 to ip_forward switches forwarding off on lo too. Keep a hop that is already known. */
 	if (code == BPF_FIB_LKUP_RET_FWD_DISABLED)
 		return HOP_NO_NEIGHBOUR;
 	if (code != BPF_FIB_LKUP_RET_SUCCESS && code != BPF_FIB_LKUP_RET_NO_NEIGH &&
 	    code != BPF_FIB_LKUP_RET_FRAG_NEEDED)
 		return HOP_NO_ROUTE;
-	row = device_row(fib.ifindex);
+	row = device_row(fib->ifindex);
 	d = device_at(row);
 	if (!row || !d)
 		return HOP_NO_ROUTE;
-	via = fold_next_hop(&fib, way->family);
+	via = fold_next_hop(fib, way->family);
 	if (way->via && way->via != via)
 		way->word = 0; /* the MAC of another gateway */
 	way->via = via;
-	bpf_check_mtu(ctx, fib.ifindex, &mtu, 0, 0);
+	bpf_check_mtu(ctx, fib->ifindex, &mtu, 0, 0);
 	if (READ(d->mtu) != mtu)
 		WRITE(d->mtu, mtu);
 	if (code == BPF_FIB_LKUP_RET_NO_NEIGH)
-		return without_neighbour(&fib, to, row, now, way);
-	way->question = note_answer(&fib, mac_word(fib.dmac), row, now);
-	way->mtu = fib.mtu_result;
-	if (READ(d->mac) != mac_word(fib.smac))
-		WRITE(d->mac, mac_word(fib.smac));
-	way->word = mac_word(fib.dmac) | (__u64)row << 48;
+		return without_neighbour(l, to, row, now, way);
+	way->question = note_answer(l, mac_word(fib->dmac), row, now);
+	way->mtu = fib->mtu_result;
+	if (READ(d->mac) != mac_word(fib->smac))
+		WRITE(d->mac, mac_word(fib->smac));
+	way->word = mac_word(fib->dmac) | (__u64)row << 48;
 	return HOP_FOUND;
 }
 

@@ -107,6 +107,7 @@ struct scratch {
 	struct service_key key; /* the service's */
 	union addr vip; /* the source of an answer */
 	__u64 state;    /* the state word that a new entry was filled with */
+	__u64 lookup[13]; /* a struct lookup (question.h) */
 	__u32 slot; /* the server that the scheduler chose */
 	struct controller controller; /* the template that a new connection is to belong to; index 0: none */
 	__u32 answer;

@@ -75,18 +75,32 @@ static __always_inline __u64 question_hop(__u32 ticket, __u32 row)
 	return (__u64)row << 48 | (__u64)ticket << TICKET_SHIFT | QUESTION_MARK;
 }
 
+/* What a route lookup works on. It lies in scratch, because lookups end the deepest chains of calls. */
+struct lookup {
+	struct bpf_fib_lookup fib;
+	struct question question;
+};
+
+_Static_assert(sizeof(struct lookup) == sizeof(((struct scratch *)0)->lookup), "scratch must fit a struct lookup");
+
+static __always_inline struct question *first_question(struct lookup *l, __u32 now)
+{
+	l->question = (struct question){ .addr = next_hop_of(&l->fib), .family = l->fib.family, .first = now, .last = now };
+	return &l->question;
+}
+
 /* question_for returns the unresolved hop for a packet that should wait in the kernel, or 0. If the neighbour stays
  * silent, or its old MAC is still usable, only one packet per second waits there. */
-static __always_inline __u64 question_for(const struct bpf_fib_lookup *fib, __u32 row, __u32 now, bool has_mac)
+static __always_inline __u64 question_for(struct lookup *l, __u32 row, __u32 now, bool has_mac)
 {
-	struct question fresh = { .addr = next_hop_of(fib), .family = fib->family, .first = now, .last = now };
-	__u32 ticket = ticket_for(&fresh.addr, row);
+	struct question *fresh = first_question(l, now);
+	__u32 ticket = ticket_for(&fresh->addr, row);
 	__u64 hop = question_hop(ticket, row);
 	struct question *q = bpf_map_lookup_elem(&questions, &ticket);
 	__s32 age = q ? now - READ(q->last) : 0; /* below 0 if another CPU has read the clock after us */
 
-	if (!q || READ(q->answered) || !same_addr(&q->addr, &fresh.addr) || age >= ASK_FORGET || age <= -ASK_FORGET)
-		return bpf_map_update_elem(&questions, &ticket, &fresh, BPF_ANY) ? 0 : hop;
+	if (!q || READ(q->answered) || !same_addr(&q->addr, &fresh->addr) || age >= ASK_FORGET || age <= -ASK_FORGET)
+		return bpf_map_update_elem(&questions, &ticket, fresh, BPF_ANY) ? 0 : hop;
 	if (age >= ASK_AGAIN) {
 		WRITE(q->last, now);
 		return hop | QUESTION_REPEATED;
@@ -105,20 +119,20 @@ static __always_inline bool is_gone(__u64 hop, __u32 now)
 
 /* note_answer records that a neighbour is resolved. It returns a question if this packet should go through the kernel
  * all the same, or 0. */
-static __always_inline __u64 note_answer(const struct bpf_fib_lookup *fib, __u64 mac, __u32 row, __u32 now)
+static __always_inline __u64 note_answer(struct lookup *l, __u64 mac, __u32 row, __u32 now)
 {
-	struct question known = {
-		.addr = next_hop_of(fib), .family = fib->family, .first = now, .last = now, .answered = true, .mac = mac,
-	};
-	__u32 ticket = ticket_for(&known.addr, row);
+	struct question *known = first_question(l, now);
+	__u32 ticket = ticket_for(&known->addr, row);
 	struct question *q = bpf_map_lookup_elem(&questions, &ticket);
 	__s32 age;
 
 	if (!q) {
-		bpf_map_update_elem(&questions, &ticket, &known, BPF_NOEXIST);
+		known->answered = true;
+		known->mac = mac;
+		bpf_map_update_elem(&questions, &ticket, known, BPF_NOEXIST);
 		return 0;
 	}
-	if (!same_addr(&q->addr, &known.addr))
+	if (!same_addr(&q->addr, &known->addr))
 		return 0; /* another neighbour has the same ticket */
 	if (!READ(q->answered) || READ(q->mac) != mac) {
 		WRITE(q->mac, mac);
