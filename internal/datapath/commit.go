@@ -30,6 +30,7 @@ func (t *Table) commit(tx *transaction) error {
 			t.chunks = nil
 			return err
 		}
+		t.invalidateLanes() // before a server goes that a cached service still lists
 		t.reached("in force")
 		if err := t.finishCommit(tx, changed, old); err != nil {
 			t.chunks = nil

@@ -132,6 +132,12 @@ type directorBatches struct {
 		Busy    uint32
 		Cursor  uint64
 	}
+	Services [16]struct {
+		_       structs.HostLayout
+		Key     directorServiceKey
+		Service directorService
+		Stamp   uint64
+	}
 	Ports [512]struct {
 		_    structs.HostLayout
 		Slot uint32
@@ -854,6 +860,7 @@ type directorScratch struct {
 	Key        directorServiceKey
 	Vip        directorAddr
 	State      uint64
+	Lookup     [13]uint64
 	Slot       uint32
 	Controller directorController
 	Answer     uint32

@@ -23,8 +23,8 @@ func lanesFor(connections uint32, cpus int) uint32 {
 	return 1 << (bits.Len32(n) - 1)
 }
 
-// invalidateLanes discards the per-CPU forwarding caches (bpf/lanes.h), so that the short path rereads servers and
-// settings.
+// invalidateLanes discards the per-CPU forwarding caches (bpf/lanes.h), so that the short path rereads services,
+// servers and settings.
 func (t *Table) invalidateLanes() { atomic.AddUint32(&t.control.at(0).Changes, 1) }
 
 // laneStats returns the packets and bytes forwarded to a server through its lanes (per-CPU forwarding caches), summed

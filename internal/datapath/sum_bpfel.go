@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x701bc1e
+	directorCRC = 0xaef88205
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xb7ebda2baef4c95b
+	directorSum = 0xc376d3f4987efd9c
 )

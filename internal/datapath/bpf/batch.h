@@ -8,6 +8,7 @@
 
 #define PACE_ROWS 128   /* services share them, by their numbers */
 #define BATCH_ROWS 512  /* servers share them, by their slots */
+#define KNOWN_SERVICES 16
 #define PACE_WINDOW 50  /* ms over which a rate is measured */
 #define BUSY_TIME 200   /* ms for which a server stays busy after a connection of a busy service */
 
@@ -29,10 +30,18 @@ struct port_batch {
 	__u32 left;
 };
 
+/* A copy of a service, valid as long as a lane. */
+struct known_service {
+	struct service_key key;
+	struct service service;
+	__u64 stamp; /* lane_stamp */
+};
+
 struct batches {
 	__u64 tallies[BATCH_ROWS];
 	__u64 tallied; /* 1: there may be tallies */
 	struct pace paces[PACE_ROWS];
+	struct known_service services[KNOWN_SERVICES]; /* quick_open.h */
 	struct port_batch ports[BATCH_ROWS];
 	__u64 evicted; /* adds to struct room's */
 	__u64 reply_hash; /* of the pair that the last FULLNAT server tries next, until a SYN has prefetched it; else 0 */

@@ -30,6 +30,30 @@ static __always_inline bool may_be_known(struct plain f, __u64 hash)
 	return false;
 }
 
+/* known_service is service_at by way of this CPU's copies, which saves the calls of a hash lookup. It leaves the key's
+ * epoch unset. */
+static __always_inline struct service *known_service(struct service_key *key, const struct control *k)
+{
+	__u32 kind = *(pair32 *)&key->port, stamp = lane_stamp(k);
+	struct batches *own = own_batches();
+	struct known_service *known;
+	struct service *stored;
+
+	if (!own)
+		return NULL;
+	known = &own->services[((key->addr.word[3] ^ kind) * 0x9e3779b9u >> 24) % KNOWN_SERVICES];
+	if (likely(known->stamp == stamp && *(pair32 *)&known->key.port == kind && same_addr(&known->key.addr, &key->addr)))
+		return &known->service;
+	barrier(); /* the stamp first, as in open_lane */
+	stored = service_at(key, k);
+	if (!stored)
+		return NULL;
+	known->key = *key;
+	known->service = *stored;
+	known->stamp = stamp;
+	return &known->service;
+}
+
 /* admits makes the checks of new_conn, and counts the hit of an access rule if they all pass. */
 static __always_inline bool admits(struct context *ctx, struct plain f, const struct service_key *key, __u32 in,
 				   const struct control *k)
@@ -145,7 +169,7 @@ static __always_inline int open_as(struct context *ctx, struct plain f)
 {
 	struct control *k = control();
 	struct service *service;
-	struct service_key key;
+	struct service_key key = {};
 	struct scratch *s;
 	struct pick pick;
 	__u64 hash;
@@ -157,7 +181,7 @@ static __always_inline int open_as(struct context *ctx, struct plain f)
 	hash = plain_hash(f, SOURCE);
 	key.addr = plain_packet(f).destination;
 	*(pair32 *)&key.port = plain_ports(f)[DESTINATION] | (__u32)(f.protocol | f.family << 8) << 16;
-	service = service_at(&key, k);
+	service = known_service(&key, k);
 	in = arrival_interface(ctx, k);
 	if (!service || service->flags & ~PLAIN_SERVICE || may_be_known(f, hash) || !admits(ctx, f, &key, in, k))
 		return FULL_PATH;
