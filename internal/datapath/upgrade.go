@@ -51,7 +51,10 @@ func Upgrade(force bool) (*Upgraded, error) {
 		done, err = upgrader{folder: f}.upgrade(spec, force)
 		return err
 	})
-	return done, err
+	if err != nil || done.Already {
+		return done, err
+	}
+	return done, With(true, (*Table).loadState) // older versions leave the source address of DR and NAT servers unset
 }
 
 // upgrade replaces the running BPF programs with those of spec, after it completes or discards an interrupted upgrade. If
