@@ -171,8 +171,9 @@ bench-registries: root setup-test-fleet build ## measure how soon a registry's c
 	DROVER=$(CURDIR)/bin/drover go test -v -vet=off -count=1 -tags fleet,bench ./test/fleet/registries -run TestMany
 
 .PHONY: bench-sync
-bench-sync: root setup-test build ## measure connection sync with 2 to 8 active directors (root)
-	DROVER=$(CURDIR)/bin/drover go test -v -tags bench -count=1 -timeout 20m ./test/bench/sync
+bench-sync: root setup-test build ## measure connection sync at 50,000 connections a second (root)
+	go test -c -tags bench -o bin/tools/datapath.test ./internal/datapath
+	DROVER=$(CURDIR)/bin/drover DROVER_DATAPATH_TEST=$(CURDIR)/bin/tools/datapath.test go test -v -tags bench -count=1 -timeout 20m ./test/bench/sync
 
 .PHONY: bench-instances
 bench-instances: root build ## measure 50 and 500 VRRP instances beside keepalived (root)

@@ -1,163 +1,169 @@
 //go:build bench
 
-// Package sync measures what connection sync costs with more and more active directors, at the same rate of connections.
 package sync
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
-	"net"
-	"net/netip"
 	"os"
+	"os/exec"
 	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/fleet"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
-	"github.com/drover-lvs/drover/internal/net/connsync"
 	"github.com/drover-lvs/drover/test/bench/rounds"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/release"
 )
 
+// The load of the capacity plan.
 const (
-	rate   = 2000 // connections a second, through all directors together
-	round  = 4 * time.Second
-	closed = 2 // seconds for which a closed connection stays in the tables
+	senders    = 3
+	rate       = 50_000 // connections a second, through all senders together
+	openTime   = 10 * time.Second
+	closedTime = 20 * time.Second // in the tables
+	capacity   = 1 << 22
 )
+
+const round = 2 * time.Second
 
 func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
 
 type bench struct {
 	*fleet.Fleet
-	t                *testing.T
-	active           []string
-	datagrams, bytes atomic.Int64 // of all directors, as a listener on their network sees them
+	t         *testing.T
+	rounds    int
+	senders   []*director
+	entrances []*entrance
+	batch     int          // connections of a tick
+	ticks     atomic.Int64 // so far
 }
 
-// A reading has the totals so far. CPU time is the mean of the active directors.
-type reading struct {
-	at                         time.Time
-	cpu, datagrams, bytes, all float64
+// costs are what one receiver's rounds have measured. CPU time is that of a whole process, in µs for each connection of the group.
+type costs struct {
+	version        string
+	rate, receiver rounds.Values
+	sender         rounds.Values // the mean; each sends a third of the connections, and receives the others
+	entries, stale int
+	joined         time.Duration
 }
 
+// TestBench lets three directors share the load. Once their tables have stopped growing, a fourth joins, and only receives.
 func TestBench(t *testing.T) {
-	options, err := rounds.FromEnvironment(3)
+	options, err := rounds.FromEnvironment(5)
 	must.NoError(t, err)
-	b := newBench(t)
-	table := rounds.Table{Title: "Connection sync", Columns: []string{
-		"directors", "connections/s", "idle CPU, ms/s", "CPU, ms/s", "us a connection", "datagrams/s", "kB/s", "bytes a connection", "entries",
-	}}
-	for _, n := range []int{2, 3, 4, 6, 8} {
-		if !options.Chosen(fmt.Sprint(n)) {
+	b := newBench(t, options)
+	var all []costs
+	for i, name := range []string{"this version", "0.3.0"} {
+		if !options.Chosen(name) {
 			continue
 		}
-		b.activate(n)
-		var served, idleCPU, cpu, each, datagrams, bytes, size, entries rounds.Values
-		for range options.Rounds {
-			idle := b.perSecond(nil)
-			arrivals := b.Arrive(options.Scale(rate), b.Services()[0])
-			time.Sleep(closed * time.Second)
-			busy := b.perSecond(arrivals)
-			entries = append(entries, float64(b.syncOf(b.active[0]).Connections))
-			if broken := arrivals.End().Broken; len(broken) > 0 {
-				table.Note("%d directors: connections broke, so the row is void: %v", n, broken)
-			}
-			served, idleCPU, cpu = append(served, busy.all), append(idleCPU, idle.cpu*1e3), append(cpu, busy.cpu*1e3)
-			each, size = append(each, (busy.cpu-idle.cpu)*1e6/busy.all), append(size, (busy.bytes-idle.bytes)/busy.all)
-			datagrams, bytes = append(datagrams, busy.datagrams), append(bytes, busy.bytes/1e3)
+		program := os.Getenv("DROVER")
+		if i > 0 {
+			program = release.Program(t, release.V030)
 		}
-		median := func(v rounds.Values) string { return fmt.Sprintf("%.0f", v.Median()) }
-		table.Row(map[string]any{"directors": n, "cpu_ms": cpu, "us_a_connection": each, "datagrams": datagrams, "kB": bytes, "entries": entries},
-			fmt.Sprint(n), median(served), median(idleCPU), median(cpu), each.Text(1), median(datagrams), median(bytes), median(size), median(entries))
+		all = append(all, b.measure(name, b.Directors[senders+i], program))
 	}
-	table.Note("CPU time and entries are those of one director; datagrams and their payload are those of all.")
+	must.NoError(t, b.Down())
+	newDR := newDRCost(t)
+	table := rounds.Table{
+		Title:   "CPU time of connection sync, for a connection's opening and closing: median (least .. most)",
+		Columns: []string{"director", "us", "times new DR", "% of a core"},
+	}
+	for i, c := range all {
+		add := func(name string, us rounds.Values) {
+			ratios := us.Map(func(us float64) float64 { return us * 1e3 / newDR.Median() })
+			table.Row(map[string]any{"director": name, "us": us, "ratio": ratios}, name, us.Text(2), ratios.Text(1), fmt.Sprintf("%.0f", us.Median()*c.rate.Median()/1e4))
+		}
+		if i == 0 {
+			add("each of 3 senders", c.sender)
+		}
+		add("receiver, "+c.version, c.receiver)
+		table.Note("%s: %s connections/s; %d entries, %d wrongly open; in step after %.0f s.", c.version, c.rate.Text(0), c.entries, c.stale, c.joined.Seconds())
+	}
+	table.Note("A new DR connection takes the data path %s ns.", newDR.Text(0))
 	must.NoError(t, table.Print(os.Stdout))
 }
 
-func newBench(t *testing.T) *bench {
+// newDRCost returns the ns of "new DR, rr" in make bench, whose test binary DROVER_DATAPATH_TEST names.
+func newDRCost(t *testing.T) rounds.Values {
+	cmd := exec.CommandContext(t.Context(), os.Getenv("DROVER_DATAPATH_TEST"), "-test.run=^TestBench$")
+	cmd.Env = append(os.Environ(), "DROVER_BENCH=^new DR, rr$", "DROVER_BENCH_ROUNDS=3", "DROVER_BENCH_SCALE=1", "DROVER_BENCH_JSON=1")
+	out, err := cmd.CombinedOutput()
+	var table struct {
+		Rows []struct {
+			NS rounds.Values `json:"today_ns"`
+		}
+	}
+	_, text, _ := bytes.Cut(out, []byte("\n{"))
+	if err != nil || json.NewDecoder(bytes.NewReader(slices.Concat([]byte("{"), text))).Decode(&table) != nil || len(table.Rows) != 1 {
+		t.Fatalf("measure the data path, as make bench-sync does: %v\n%s", err, out)
+	}
+	return table.Rows[0].NS
+}
+
+func newBench(t *testing.T, options rounds.Options) *bench {
 	f, err := fleet.Up(t.Context(), fleet.Config{
-		Lab: lab.Config{Name: leftover.Prefix() + "sync", Program: os.Getenv("DROVER"), Family: lab.V4, Directors: 8}, Router: fleet.NoRouter,
-		Settings: fleet.Settings{Neighbor: "hold_time 9", More: fmt.Sprintf("global_defs {\nlvs_timeouts tcpfin %d\n}\n", closed)},
+		Lab: lab.Config{Name: leftover.Prefix() + "sync", Program: os.Getenv("DROVER"), Family: lab.V4, Directors: senders + 2}, Router: fleet.NoRouter,
+		Settings: fleet.Settings{Neighbor: "hold_time 9", More: fmt.Sprintf("global_defs {\nlvs_timeouts tcpfin %.0f\n}\n", closedTime.Seconds())},
 	})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, f.Down()) })
-	b := &bench{Fleet: f, t: t}
-	var listener *net.UDPConn
-	must.NoError(t, f.Do(lab.Servers[0], func() error {
-		on, err := net.InterfaceByName("eth0")
-		if err == nil {
-			listener, err = net.ListenMulticastUDP("udp4", on, net.UDPAddrFromAddrPort(netip.AddrPortFrom(connsync.DefaultGroup, connsync.PeerPort)))
-		}
-		return err
-	}))
-	must.NoError(t, listener.SetReadBuffer(4<<20))
-	t.Cleanup(func() { listener.Close() })
-	go func() {
-		buffer := make([]byte, 1<<16)
-		for n, err := listener.Read(buffer); err == nil; n, err = listener.Read(buffer) {
-			b.datagrams.Add(1)
-			b.bytes.Add(int64(n))
-		}
-	}()
+	b := &bench{Fleet: f, t: t, rounds: options.Rounds, batch: options.Scale(fullBatch)}
+	for _, node := range f.Directors[:senders] {
+		b.senders = append(b.senders, b.startDirector(node, os.Getenv("DROVER")))
+	}
+	for _, d := range b.senders {
+		d.awaitPeers(senders - 1)
+		b.entrances = append(b.entrances, openEntrance(t, f, d.node))
+	}
 	return b
 }
 
-// activate starts directors until n run, and routes to them once they are in step.
-func (b *bench) activate(n int) {
-	b.active = b.Directors[:n]
-	for _, node := range b.active {
-		must.NoError(b.t, b.StartServer(b.t.Context(), node))
+// measure runs a receiver under load, and checks that every connection of the rounds has reached it.
+func (b *bench) measure(version, node, program string) costs {
+	c := costs{version: version}
+	stop := b.start()
+	time.Sleep(openTime + closedTime - time.Duration(b.ticks.Load())*tick)
+	receiver := b.startDirector(node, program)
+	started := time.Now()
+	receiver.awaitPeers(senders)
+	c.joined = time.Since(started)
+	receiver.awaitSteady()
+	first := b.ticks.Load()
+	b.t.Logf("%s, process %d: the rounds begin", node, receiver.pid)
+	for range b.rounds {
+		began, ticks, received, sent := time.Now(), b.ticks.Load(), receiver.cpu(), b.sendersCPU()
+		time.Sleep(round)
+		n := float64(b.ticks.Load()-ticks) * float64(b.batch)
+		c.rate = append(c.rate, n/time.Since(began).Seconds())
+		c.receiver = append(c.receiver, (receiver.cpu()-received).Seconds()*1e6/n)
+		c.sender = append(c.sender, (b.sendersCPU()-sent).Seconds()*1e6/n)
 	}
-	deadline := time.Now().Add(time.Minute)
-	for _, node := range b.active {
-		for {
-			peers := b.syncOf(node).Peers
-			if len(peers) == n-1 && !slices.ContainsFunc(peers, func(p status.SyncPeer) bool { return !p.Synced }) {
-				break
-			}
-			if time.Sleep(100 * time.Millisecond); time.Now().After(deadline) {
-				b.t.Fatalf("%s is not in step: %+v", node, peers)
-			}
+	s := receiver.sync()
+	stop()
+	c.entries = s.Connections
+	if wanted := float64(b.batch) / tick.Seconds(); c.rate.Median() < 0.98*wanted {
+		b.t.Errorf("the clients opened %.0f connections a second, want %.0f", c.rate.Median(), wanted)
+	}
+	for _, p := range s.Peers {
+		if p.Behind.Seconds > 1 {
+			b.t.Errorf("%s has not kept up: it is %.1f s behind %v", node, p.Behind.Seconds, p.Address)
 		}
 	}
-	must.NoError(b.t, b.SetRoutes(b.active...))
+	c.stale = receiver.checkTable(int(max(first, b.ticks.Load()-int64(2*openTicks))))
+	must.NoError(b.t, b.CutPower(b.t.Context(), node))
+	return c
 }
 
-func (b *bench) syncOf(node string) status.SyncStatus {
-	text, err := b.Exec(b.t.Context(), node, "drover", "sync", "--json")
-	must.NoError(b.t, err)
-	var out struct{ Director status.SyncStatus }
-	must.NoError(b.t, json.Unmarshal(text, &out))
-	return out.Director
-}
-
-// perSecond waits for a round, and returns by how much each total has grown per second.
-func (b *bench) perSecond(arrivals *fleet.Arrivals) reading {
-	from := b.read(arrivals)
-	time.Sleep(round)
-	to := b.read(arrivals)
-	s := to.at.Sub(from.at).Seconds()
-	return reading{cpu: (to.cpu - from.cpu) / s, datagrams: (to.datagrams - from.datagrams) / s, bytes: (to.bytes - from.bytes) / s, all: (to.all - from.all) / s}
-}
-
-func (b *bench) read(arrivals *fleet.Arrivals) (r reading) {
-	for _, p := range b.Status().Processes {
-		if slices.Contains(b.active, p.Node) {
-			var used unix.Timespec
-			must.NoError(b.t, unix.ClockGettime(int32(^p.PID<<3|2), &used)) // as clock_getcpuclockid(3) makes it
-			r.cpu += time.Duration(used.Nano()).Seconds() / float64(len(b.active))
-		}
+func (b *bench) sendersCPU() (mean time.Duration) {
+	for _, d := range b.senders {
+		mean += d.cpu() / senders
 	}
-	if arrivals != nil {
-		served, _ := arrivals.Count().Totals()
-		r.all = float64(served)
-	}
-	r.at, r.datagrams, r.bytes = time.Now(), float64(b.datagrams.Load()), float64(b.bytes.Load())
-	return r
+	return mean
 }
