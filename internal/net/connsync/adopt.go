@@ -1,6 +1,8 @@
 package connsync
 
 import (
+	"cmp"
+	"errors"
 	"log/slog"
 	"time"
 
@@ -22,6 +24,38 @@ func adopt(t Table, connections []lvs.SyncedConnection, stats *Stats, log *rateL
 	}
 	stats.waiting.Add(uint64(max(len(connections)-n, 0))) // n may include connections from earlier calls
 	return nil
+}
+
+// adoptBatch is about how many connections an adopter parses before it adds them. So many stay in the CPU's cache.
+const adoptBatch = 1024
+
+// An adopter is a connection table that takes the bodies of datagrams. Those wait unparsed, at a quarter of the size.
+type adopter struct {
+	table  Table
+	stats  *Stats
+	log    *rateLogger
+	parsed []lvs.SyncedConnection // reused
+}
+
+// adoptBodies adds the connections of datagrams to the table, in their order, and returns the table's first error. It skips a
+// body that doesn't parse: the sender built it wrongly, so a resend would not help.
+func (a *adopter) adoptBodies(bodies [][]byte) (first error) {
+	for {
+		for a.parsed = a.parsed[:0]; len(bodies) > 0 && len(a.parsed) < adoptBatch; bodies = bodies[1:] {
+			m, err := parseConnections(a.parsed, bodies[0])
+			if refusal, ok := errors.AsType[*Refusal](err); ok {
+				a.stats.refused[refusal.Reason].Add(1)
+				a.log.warn("drop connections", err)
+			}
+			a.parsed = m.Connections
+			a.stats.leftOut.Add(uint64(m.LeftOut))
+		}
+		a.stats.receivedConnections.Add(uint64(len(a.parsed)))
+		first = cmp.Or(first, adopt(a.table, a.parsed, a.stats, a.log))
+		if len(bodies) == 0 {
+			return first
+		}
+	}
 }
 
 // A rateLogger logs each distinct warning at most once a minute. It is for errors that can occur on every datagram, which

@@ -12,7 +12,7 @@ type Table interface {
 	Changes(all bool, f func(lvs.SyncedConnection)) error
 	// Adopt adds connections from other directors to the table, and returns how many it added. A connection whose real
 	// server is missing waits for it in a queue that is bounded in time and size. Adopt is called every second to retry
-	// those, even with no new connections.
+	// those, even with no new connections. It must not keep the slice.
 	//
 	// Adopt must keep a local entry that is more recent: one whose last packet came later (judged by Timeout, to the
 	// second), or came in the same second and was seen here. This matters because a director that rejoins receives its

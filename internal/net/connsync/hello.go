@@ -1,6 +1,10 @@
 package connsync
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
 
 // A hello announces a director, and acknowledges what it has received from each peer. The body, by byte offset:
 //
@@ -115,12 +119,14 @@ func parseNack(b []byte) (of uint64, lost []span, err error) {
 	return of, lost, nil
 }
 
-// parseConnections parses the body of a datagram of connections. Any error is a *Refusal.
-func parseConnections(b []byte) (m Message, err error) {
+// parseConnections parses the body of a datagram of connections, and appends them to earlier. Any error is a *Refusal, and
+// then it appends none.
+func parseConnections(earlier []lvs.SyncedConnection, b []byte) (Message, error) {
+	m := Message{Connections: earlier}
 	for len(b) > 0 {
 		c, size, known, err := parseRecord(b)
 		if err != nil {
-			return Message{}, err
+			return Message{Connections: earlier}, err
 		}
 		if known {
 			m.Connections = append(m.Connections, c)

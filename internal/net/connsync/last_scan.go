@@ -23,7 +23,7 @@ func lingering(ctx context.Context) (_ context.Context, end func()) {
 
 // sendLast scans the table once more, and sends what has changed. A director that stops has given up its VIPs by then, and
 // its successor would reset the connections that have opened since the previous scan. No task may be running.
-func (n *node) sendLast(table Table, log *rateLogger) {
+func (n *node) sendLast(table *adopter) {
 	deadline := time.Now().Add(lastScanTimeout)
 	flush := func() {
 		for n.sendBurst(time.Now()); len(n.stream.queue) > 0 && n.windowOpen() && time.Now().Before(deadline); n.sendBurst(time.Now()) {
@@ -32,7 +32,7 @@ func (n *node) sendLast(table Table, log *rateLogger) {
 	}
 	if flush(); n.shouldScan() {
 		t := &task{scan: true}
-		t.run(table, n.maxBody, n.stats, log)
+		t.run(table, n.maxBody)
 		n.finishTask(time.Now(), t)
 		flush()
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -63,9 +62,9 @@ func (m *master) run(ctx context.Context) error {
 // sendChanges sends the changed connections, or every connection if all is set. It reports whether it read and sent them
 // all.
 func (m *master) sendChanges(ctx context.Context, all bool) bool {
-	p, connections, began := m.packer, uint64(0), time.Now()
-	err := m.table.Changes(all, func(c lvs.SyncedConnection) { p.add(c); connections++ })
-	m.pacer.record(time.Since(began))
+	p := m.packer
+	var err error
+	m.pacer.record(busyTime(func() { err = m.table.Changes(all, p.add) }))
 	if err != nil {
 		m.stats.tableFails.Add(1)
 		m.log.warn("read the connection table", err)

@@ -25,6 +25,9 @@ const (
 	spliceSize   = 12
 )
 
+// maxOptionSizes has the options of ip_vs, by type, and 0 for all others.
+var maxOptionSizes = [256]int{optionSequence: sequenceSize, optionPEData: maxPEData, optionPEName: maxPEName}
+
 // needsOwnProtocol reports whether c has what only Drover's own protocol can carry.
 func needsOwnProtocol(c *lvs.SyncedConnection) bool {
 	return c.Forwarding == lvs.FullNAT || c.Splice != lvs.Splice{}
@@ -55,7 +58,7 @@ func parseOptions(c *lvs.SyncedConnection, b []byte) (known bool, err error) {
 		}
 		kind, length := b[0]&^optionOptional, int(b[1])
 		data := b[2 : 2+length]
-		most := map[byte]int{optionSequence: sequenceSize, optionPEData: maxPEData, optionPEName: maxPEName}[kind]
+		most := maxOptionSizes[kind]
 		switch {
 		case b[0] == optionLocal && (length == localSize4 || length == localSize6):
 			addr, _ := netip.AddrFromSlice(data[2:])

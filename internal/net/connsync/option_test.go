@@ -37,13 +37,13 @@ func TestOwnOptions(t *testing.T) {
 			if got := hex.EncodeToString(b[fixed:]); got != row.options || len(b) > maxRecordSize {
 				t.Errorf("options %s, want %s; %d bytes in all", got, row.options, len(b))
 			}
-			m, err := parseConnections(appendRecord(b, &connection))
+			m, err := parseConnections(nil, appendRecord(b, &connection))
 			if err != nil || len(m.Connections) != 2 || m.Connections[0] != c {
 				t.Errorf("parsed %+v, %v; want %+v first", m, err, c)
 			}
 			// To an older director the option's type is as unknown as this one is to us.
 			b[fixed] += 8
-			if m, err := parseConnections(appendRecord(b, &connection)); err != nil || m.LeftOut != 1 || len(m.Connections) != 1 {
+			if m, err := parseConnections(nil, appendRecord(b, &connection)); err != nil || m.LeftOut != 1 || len(m.Connections) != 1 {
 				t.Errorf("with an unknown option: %+v, %v", m, err)
 			}
 			if sent := Pack(lvs.SyncDaemon{MaxLen: 1472}, []lvs.SyncedConnection{c}); len(sent) > 0 {

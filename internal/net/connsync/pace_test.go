@@ -26,3 +26,12 @@ func TestScanPacer(t *testing.T) {
 		}
 	}
 }
+
+// TestBusyTime: work counts, and waiting does not.
+func TestBusyTime(t *testing.T) {
+	t.Parallel()
+	const wait = 100 * time.Millisecond
+	if took := busyTime(func() { <-time.After(wait) }); took <= 0 || took > wait/2 {
+		t.Errorf("waiting for %v counts as %v", wait, took)
+	}
+}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
-	"os"
 	"sync/atomic"
 	"time"
 
@@ -62,6 +61,7 @@ type transport interface {
 	sender
 	SendTo(b []byte, to netip.AddrPort) error
 	Receive(b []byte) (int, netip.AddrPort, error)
+	Pending() bool   // whether Receive would return a datagram at once
 	MaxPayload() int // in bytes
 	Close() error
 }
@@ -142,11 +142,6 @@ func random() uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-type inbound struct {
-	from netip.AddrPort
-	b    []byte
-}
-
 // serve runs the sync protocol's state machine n until the socket fails or ctx ends. It feeds n the time and the received
 // datagrams, sends n's datagrams, and does n's work on the connection table in another goroutine.
 func (p *Peer) serve(ctx context.Context, c transport, n *node) error {
@@ -163,15 +158,15 @@ func (p *Peer) serve(ctx context.Context, c transport, n *node) error {
 		}
 	}
 	n.maxBody = c.MaxPayload() - frameOverhead
-	incoming, failed := make(chan inbound, 256), make(chan error, 1)
+	incoming, failed := make(chan []inbound, 4), make(chan error, 1)
 	closing := make(chan struct{})
 	go func() { failed <- receiveLoop(c, incoming, closing) }()
 	tasks, done := make(chan *task, 1), make(chan *task, 1)
-	tableLog := newRateLogger(p.options.Log)
+	table := &adopter{table: p.options.Table, stats: n.stats, log: newRateLogger(p.options.Log)}
 	go func() {
 		defer close(done)
 		for t := range tasks {
-			t.run(p.options.Table, c.MaxPayload()-frameOverhead, n.stats, tableLog)
+			t.run(table, c.MaxPayload()-frameOverhead)
 			done <- t
 		}
 	}()
@@ -181,13 +176,13 @@ func (p *Peer) serve(ctx context.Context, c transport, n *node) error {
 		n.finishTask(time.Now(), t)
 	}
 	if err == nil {
-		n.sendLast(p.options.Table, tableLog)
+		n.sendLast(table)
 	}
 	close(closing)
 	return err
 }
 
-func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan inbound, failed <-chan error, tasks chan<- *task, done <-chan *task) error {
+func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan []inbound, failed <-chan error, tasks chan<- *task, done <-chan *task) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	shown := time.Time{}
@@ -210,8 +205,10 @@ func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan inbound, faile
 			return nil
 		case err := <-failed:
 			return err
-		case d := <-incoming:
-			n.receive(time.Now(), d.from, d.b)
+		case batch := <-incoming:
+			for _, d := range batch {
+				n.receive(time.Now(), d.from, d.b)
+			}
 		case t := <-done:
 			n.finishTask(time.Now(), t)
 		case <-p.overridesChanged:
@@ -222,26 +219,3 @@ func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan inbound, faile
 }
 
 const statusInterval = 20 * time.Millisecond
-
-// receiveLoop reads datagrams from the socket and sends them to a channel, until the socket is closed or its interface
-// disappears.
-func receiveLoop(c transport, incoming chan<- inbound, closing <-chan struct{}) error {
-	buffer := make([]byte, maxPayload)
-	for {
-		size, from, err := c.Receive(buffer)
-		switch {
-		case errors.Is(err, os.ErrDeadlineExceeded):
-			if err := c.Check(); err != nil {
-				return err
-			}
-			continue
-		case err != nil:
-			return err
-		}
-		select {
-		case incoming <- inbound{from, append([]byte(nil), buffer[:size]...)}:
-		case <-closing:
-			return nil
-		}
-	}
-}

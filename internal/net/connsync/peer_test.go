@@ -117,6 +117,7 @@ func (c *fakeTransport) Receive(b []byte) (int, netip.AddrPort, error) {
 	}
 }
 
+func (c *fakeTransport) Pending() bool   { return len(c.arrived) > 0 }
 func (c *fakeTransport) Check() error    { return nil }
 func (c *fakeTransport) MaxPayload() int { return 1472 }
 func (c *fakeTransport) Close() error    { c.once.Do(func() { close(c.closed) }); return nil }

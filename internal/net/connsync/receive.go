@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// receive handles a datagram from a peer, and counts it as received or as refused.
+// receive handles a datagram from a peer, and counts it as received or as refused. It may keep the datagram.
 func (n *node) receive(now time.Time, from netip.AddrPort, datagram []byte) {
 	err := n.handle(now, from, datagram)
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
@@ -58,7 +58,8 @@ func (n *node) handle(now time.Time, from netip.AddrPort, datagram []byte) error
 		}
 		return err
 	}
-	n.handleConnections(now, o, f)
+	o.insert(f.sequence, segment{f.marks, f.body})
+	n.advance(now, o, f.sequence, f.at)
 	return nil
 }
 
@@ -155,20 +156,6 @@ func (n *node) advance(now time.Time, o *remote, seq uint64, at time.Time) {
 	if complete && o.received < o.last {
 		o.nackAt = now.Add(nackDelay)
 	}
-}
-
-// handleConnections queues the connections in a peer's datagram, to be added to our connection table. A datagram whose body
-// doesn't parse still counts as received: the sender built it wrongly, so a resend would not help.
-func (n *node) handleConnections(now time.Time, o *remote, f *frame) {
-	m, err := parseConnections(f.body)
-	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
-		n.stats.refused[refusal.Reason].Add(1)
-		n.warn.warn("drop connections", err)
-	}
-	n.stats.receivedConnections.Add(uint64(len(m.Connections)))
-	n.stats.leftOut.Add(uint64(m.LeftOut))
-	o.insert(f.sequence, segment{f.marks, f.at, m})
-	n.advance(now, o, f.sequence, f.at)
 }
 
 // handleNack queues the datagrams that a peer has asked us to resend.

@@ -149,6 +149,15 @@ func appendRecord(b []byte, c *lvs.SyncedConnection) []byte {
 	return append(b, make([]byte, -size&3)...)
 }
 
+// ageRecords takes the whole seconds that our records have waited off their timeouts, and leaves at least one. A peer judges
+// by the timeout which report is the later one, so an old report would otherwise reopen a connection that has closed since.
+func ageRecords(b []byte, waited time.Duration) {
+	seconds := uint32(waited / time.Second)
+	for ; seconds > 0 && len(b) > 0; b = b[(binary.BigEndian.Uint16(b[2:])+3)&^3:] {
+		binary.BigEndian.PutUint32(b[20:], max(binary.BigEndian.Uint32(b[20:]), seconds+1)-seconds)
+	}
+}
+
 // wholeSeconds converts a timeout to seconds. It rounds up, because 0 in a sync record means that no timeout was given.
 func wholeSeconds(d time.Duration) uint32 {
 	return uint32(min((max(d, 0)+time.Second-1)/time.Second, 1<<32-1))

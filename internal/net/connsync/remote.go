@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"go4.org/netipx"
-
-	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 // A remote is our state for one peer director, from its first hello until it times out.
@@ -27,9 +25,9 @@ type remote struct {
 	// highest sequence number that we know it has sent.
 	received, applied, last uint64
 	outOfOrder              map[uint64]segment // datagrams that wait for a gap to be filled
-	ready                   []lvs.SyncedConnection
-	tableBegun, synced      bool   // the first datagram of its full table has arrived; all of it is applied
-	tableEnd                uint64 // sequence number that ends its full table, until that is applied; otherwise 0
+	ready                   [][]byte           // the bodies of those up to received, until a task takes them
+	tableBegun, synced      bool               // the first datagram of its full table has arrived; all of it is applied
+	tableEnd                uint64             // sequence number that ends its full table, until that is applied; otherwise 0
 	nackAt                  time.Time
 	lastStamp, behindSince  time.Time // by the peer's clock: its latest timestamp, and when we fell behind
 
@@ -59,8 +57,7 @@ type remote struct {
 // A segment is a received datagram of connections.
 type segment struct {
 	marks mark
-	at    time.Time
-	Message
+	body  []byte
 }
 
 // verify marks the peer as live and not a replay. We then expect its datagrams that follow the given sequence number.
@@ -101,7 +98,7 @@ func (o *remote) deliverInOrder() {
 		}
 		o.received++
 		delete(o.outOfOrder, o.received)
-		o.ready = append(o.ready, a.Connections...)
+		o.ready = append(o.ready, a.body)
 		if a.marks&markBegin != 0 {
 			o.tableBegun, o.tableEnd = true, 0
 		}

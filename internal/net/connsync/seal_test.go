@@ -28,7 +28,7 @@ func TestFrames(t *testing.T) {
 	b := sealed(kindConnections, appendRecord(nil, &connection))
 	f, err := openFrame(b, testKey)
 	must.NoError(t, err)
-	m, err := parseConnections(f.body)
+	m, err := parseConnections(nil, f.body)
 	if diff := cmp.Diff([]lvs.SyncedConnection{connection}, m.Connections, compareAddrs); diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
@@ -88,12 +88,12 @@ func FuzzBodies(f *testing.F) {
 			first, second = a, b
 		case kindConnections:
 			var a, b Message
-			if a, err = parseConnections(body); err == nil {
+			if a, err = parseConnections(nil, body); err == nil {
 				var again []byte
 				for _, c := range a.Connections {
 					again = appendRecord(again, &c)
 				}
-				b, err = parseConnections(again)
+				b, err = parseConnections(nil, again)
 			}
 			first, second = a.Connections, b.Connections
 		}

@@ -141,6 +141,15 @@ func (s *socket) Receive(b []byte) (int, netip.AddrPort, error) {
 	return s.ReadFromUDPAddrPort(b)
 }
 
+// Pending reports whether a datagram waits in the socket.
+func (s *socket) Pending() bool {
+	size := 0
+	if raw, err := s.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { size, _ = unix.IoctlGetInt(int(fd), unix.SIOCINQ) }) // Receive reports errors
+	}
+	return size > 0
+}
+
 // MaxPayload returns the largest UDP payload in bytes that fits both the interface's MTU and defaultMTU.
 func (s *socket) MaxPayload() int {
 	mtu := defaultMTU

@@ -7,7 +7,7 @@ type chunk struct {
 	marks       mark
 	body        []byte
 	connections int
-	at          time.Time // when it was first sent
+	at          time.Time // when it was queued, and then when it was first sent
 }
 
 // A stream is the sequence of chunks that we send to peers, numbered from 1. A sent chunk is retained for resends until all
@@ -28,7 +28,10 @@ const (
 func (s *stream) oldest() uint64 { return s.last - uint64(len(s.sent)) + 1 }
 
 // add appends chunks, each one datagram's worth of connections, to the send queue.
-func (s *stream) add(chunks []chunk) {
+func (s *stream) add(now time.Time, chunks []chunk) {
+	for i := range chunks {
+		chunks[i].at = now
+	}
 	s.queue = append(s.queue, chunks...)
 	if n := len(chunks); n > 0 && chunks[n-1].marks&markEnd != 0 {
 		s.tableQueued = true
@@ -40,6 +43,7 @@ func (s *stream) next(now time.Time) (seq uint64, p chunk) {
 	p = s.queue[0]
 	s.queue[0] = chunk{}
 	s.queue = s.queue[1:]
+	ageRecords(p.body, now.Sub(p.at))
 	p.at = now
 	s.last++
 	s.sent = append(s.sent, p)

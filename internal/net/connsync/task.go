@@ -9,15 +9,15 @@ import (
 // A task is work that a node needs done on the connection table. It runs in another goroutine, so that the node keeps
 // sending hellos during the scan of a large table.
 type task struct {
-	adopt []lvs.SyncedConnection // if empty, only connections that wait for their server are retried
-	upTo  map[uint64]uint64      // by peer ID: the last sequence number that adopt covers
-	scan  bool                   // scan the table for changes
-	all   bool                   // scan for every connection, changed or not
+	adopt [][]byte          // bodies of datagrams; without any, only connections that wait for their server are retried
+	upTo  map[uint64]uint64 // by peer ID: the last sequence number that adopt covers
+	scan  bool              // scan the table for changes
+	all   bool              // scan for every connection, changed or not
 
 	// The results.
 	chunks            []chunk
 	connections       int           // the table's size, if all is set
-	took              time.Duration // duration of the scan
+	took              time.Duration // CPU time of the scan
 	adoptErr, scanErr error
 }
 
@@ -79,8 +79,8 @@ func (n *node) fullTableDue(now time.Time) bool {
 
 // run adds the peers' connections to the connection table, and scans it for connections to send if the task asks for that.
 // It stores the results in t, with the connections packed into datagram bodies of at most size bytes.
-func (t *task) run(table Table, size int, stats *Stats, log *rateLogger) {
-	t.adoptErr = adopt(table, t.adopt, stats, log)
+func (t *task) run(a *adopter, size int) {
+	t.adoptErr = a.adoptBodies(t.adopt)
 	if !t.scan {
 		return
 	}
@@ -97,12 +97,10 @@ func (t *task) run(table Table, size int, stats *Stats, log *rateLogger) {
 		p.connections++
 		t.connections++
 	}
-	began := time.Now()
-	t.scanErr = table.Changes(t.all, add)
-	t.took = time.Since(began)
+	t.took = busyTime(func() { t.scanErr = a.table.Changes(t.all, add) })
 	if t.scanErr != nil {
-		stats.tableFails.Add(1)
-		log.warn("read the connection table", t.scanErr)
+		a.stats.tableFails.Add(1)
+		a.log.warn("read the connection table", t.scanErr)
 		return
 	}
 	if t.all {
@@ -137,7 +135,7 @@ func (n *node) finishTask(now time.Time, t *task) {
 	case t.scan:
 		n.pacer.record(t.took)
 		n.scanAt = now.Add(n.pacer.pause())
-		n.stream.add(t.chunks)
+		n.stream.add(now, t.chunks)
 		if t.all {
 			n.changesLost, n.lastCount = false, t.connections
 		}
