@@ -9,8 +9,8 @@ import (
 )
 
 // These limit how many entries of the connection table one sync scan reads, because each costs a cache miss. A scan
-// always finds new connections, because each changes the summary word of its set, a group of eight entries. In a large
-// table, each scan reads only a share of the other sets, so it may notice a closed connection only a few scans later.
+// always finds new connections, because each changes its tag in the word of its set, a group of eight entries. In a large
+// table, each scan reads only a share of the other entries, so it may notice a closed connection only a few scans later.
 const (
 	entriesPerTurn = 16384
 	maxTurns       = 8
@@ -23,17 +23,17 @@ const unread = ^uint64(0)
 
 // A scanner finds the connections that have changed since they were last sent to the peers.
 type scanner struct {
-	sent       []sentState // by entry
-	words      []uint64    // by set: its word when it was last read, or unread
-	liveCounts []uint8     // by set: its live entries then
-	scans      uint32
-	evicted    uint64
-	stuck      int // handshakes that this scan has sent
+	sent     []sentState // by entry
+	words    []uint64    // by set: its word when it was last read, or unread
+	liveBits []uint8     // by set: a bit for each entry that was live when it was last read
+	scans    uint32
+	evicted  uint64
+	stuck    int // handshakes that this scan has sent
 }
 
 func newScanner(e entries) scanner {
 	sets := len(e.sets.elements)
-	return scanner{sent: make([]sentState, len(e.elements)), words: make([]uint64, sets), liveCounts: make([]uint8, sets)}
+	return scanner{sent: make([]sentState, len(e.elements)), words: make([]uint64, sets), liveBits: make([]uint8, sets)}
 }
 
 // scan implements Mirror.Changes: it walks the connection table and calls f for each connection to send to the peers.
@@ -54,27 +54,32 @@ func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
 		}
 		due := (row/64+m.scans)%turns == 0
 		for n := row * rowSets; n < min((row+1)*rowSets, uint32(len(sets))); n++ {
-			if word := atomic.LoadUint64(&sets[n]); due || word != m.words[n] {
-				m.scanSet(n, word, all, f)
+			if word := atomic.LoadUint64(&sets[n]); due || m.words[n] == unread {
+				m.scanSet(n, word, everyEntry, all, f)
+			} else if word != m.words[n] {
+				m.scanSet(n, word, usedTags(word^m.words[n]), all, f)
 			}
-			live += int64(m.liveCounts[n])
+			live += int64(bits.OnesCount8(m.liveBits[n]))
 		}
 	}
 	m.live.Store(live)
 	return nil
 }
 
-// scanSet calls f for each connection in set n, a group of eight table entries, that must be sent to the peers. If an
-// entry is still being opened, the next scan reads the set again.
-func (m *Mirror) scanSet(n uint32, word uint64, all bool, f func(lvs.SyncedConnection)) {
-	m.words[n], m.liveCounts[n] = word, 0
-	for used := usedTags(word); used != 0; used &= used - 1 {
+const everyEntry = 1<<setEntries - 1
+
+// scanSet reads those entries of set n, a group of eight, that have a bit in which. It calls f for each connection that must
+// be sent to the peers. If an entry is still being opened, the next scan reads the set again.
+func (m *Mirror) scanSet(n uint32, word, which uint64, all bool, f func(lvs.SyncedConnection)) {
+	m.words[n] = word
+	m.liveBits[n] &^= uint8(which)
+	for used := usedTags(word) & which; used != 0; used &= used - 1 {
 		i := n*setEntries + uint32(bits.TrailingZeros64(used)) + 1
 		c, t := m.conns.at(i), &m.sent[i]
 		state := atomic.LoadUint64(&c.State)
 		switch lifeOf(state) {
 		case directorLifeLIFE_LIVE:
-			m.liveCounts[n]++
+			m.liveBits[n] |= uint8(used & -used)
 			if (all || m.needsSync(c, t, state)) && !m.emit(i, t, all, f) {
 				m.words[n] = unread
 			}

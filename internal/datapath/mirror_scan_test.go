@@ -1,0 +1,36 @@
+package datapath
+
+import (
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// TestScanBetweenTurns: outside a set's turn, a scan reports and counts a new connection, and leaves its neighbour unread.
+func TestScanBetweenTurns(t *testing.T) {
+	r := newScene(t)
+	m := r.mirror()
+	const turnOfAllRows = 0 // the rig's table has only 64 rows
+	scan := func(turn uint32) int {
+		m.live.Store(maxTurns * entriesPerTurn)
+		m.scans = turn - 1
+		return len(m.changes(t, false))
+	}
+	first := r.openConnection(families[0], lvs.TCP, routePort)
+	if n := scan(1); n != 1 || m.Len() != 1 {
+		t.Errorf("a new connection: %d reports, and Len is %d", n, m.Len())
+	}
+	first.flags = "FA"
+	r.receive(r.front, first.frame(t))
+	r.openConnection(families[0], lvs.TCP, masqPort) // from the same port, so it changes the first one's set
+	if n := scan(1); n != 1 || m.Len() != 2 {
+		t.Errorf("a second, after the first has closed: %d reports, and Len is %d", n, m.Len())
+	}
+	if n := scan(turnOfAllRows); n != 1 || m.Len() != 2 {
+		t.Errorf("in their turn: %d reports, and Len is %d", n, m.Len())
+	}
+	r.expireAll()
+	if n := scan(1); n != 0 || m.Len() != 0 {
+		t.Errorf("once they have expired: %d reports, and Len is %d", n, m.Len())
+	}
+}
