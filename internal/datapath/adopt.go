@@ -1,12 +1,10 @@
 package datapath
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
 	"net/netip"
 	"time"
-
-	"github.com/cilium/ebpf"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -21,6 +19,8 @@ type flowKey struct {
 	protocol        lvs.Protocol
 	client, virtual netip.AddrPort
 }
+
+func syncedKey(c *lvs.SyncedConnection) flowKey { return flowKey{c.Protocol, c.Client, c.Virtual} }
 
 // pendingConn is a synced connection whose real server is not configured yet.
 type pendingConn struct {
@@ -38,33 +38,14 @@ func (m *Mirror) Adopt(connections []lvs.SyncedConnection) (int, error) {
 	if err := m.open(); err != nil {
 		return 0, err
 	}
-	adopted := 0
+	var retried int
 	var first error
-	take := func(c *lvs.SyncedConnection) bool {
-		code, err := m.adoptOne(c)
-		if err != nil && first == nil {
-			first = err
-		}
-		if code == directorAdoptionADOPTION_DONE {
-			adopted++
-		}
-		return code != directorAdoptionADOPTION_NO_SERVER
-	}
 	if m.servers.refresh(m.table) {
-		stranded := int64(0)
-		for key, w := range m.pending {
-			if time.Now().After(w.until) || take(&w.SyncedConnection) {
-				delete(m.pending, key)
-			} else if m.servers.isStranded(&w.SyncedConnection) {
-				stranded++
-			}
-		}
-		m.stranded.Store(stranded)
+		retried, first = m.retryPending()
 	}
-	for i := range connections {
-		c := &connections[i]
-		key := flowKey{c.Protocol, c.Client, c.Virtual}
-		if take(c) {
+	adopted, err := m.insert(connections, func(c *lvs.SyncedConnection, waits bool) {
+		key := syncedKey(c)
+		if !waits {
 			delete(m.pending, key)
 		} else if _, known := m.pending[key]; known || len(m.pending) < maxPending {
 			m.pending[key] = pendingConn{*c, time.Now().Add(c.Timeout)}
@@ -72,22 +53,45 @@ func (m *Mirror) Adopt(connections []lvs.SyncedConnection) (int, error) {
 				m.stranded.Add(1)
 			}
 		}
-	}
+	})
 	m.guardStranded()
-	return adopted, first
+	return retried + adopted, cmp.Or(first, err)
+}
+
+// retryPending inserts the pending connections whose server has come, forgets the expired ones, and counts the stranded anew.
+func (m *Mirror) retryPending() (int, error) {
+	all := make([]lvs.SyncedConnection, 0, len(m.pending))
+	for key, w := range m.pending {
+		if time.Now().After(w.until) {
+			delete(m.pending, key)
+		} else {
+			all = append(all, w.SyncedConnection)
+		}
+	}
+	stranded := int64(0)
+	adopted, err := m.insert(all, func(c *lvs.SyncedConnection, waits bool) {
+		if !waits {
+			delete(m.pending, syncedKey(c))
+		} else if m.servers.isStranded(c) {
+			stranded++
+		}
+	})
+	m.stranded.Store(stranded)
+	return adopted, err
 }
 
 // Waiting returns how many synced connections are waiting for their real server to be added.
 func (m *Mirror) Waiting() int { return len(m.pending) }
 
-func (m *Mirror) adoptOne(c *lvs.SyncedConnection) (directorAdoption, error) {
+// encode fills in a for the adopting program and returns ADOPTION_DONE, or returns why the connection can't be inserted.
+func (m *Mirror) encode(c *lvs.SyncedConnection, a *directorAdopted) directorAdoption {
 	family := uint8(lvs.FamilyOf(c.Client.Addr()))
 	slot := m.servers.slotOf(m.table, c)
 	if slot == 0 {
-		return directorAdoptionADOPTION_NO_SERVER, nil
+		return directorAdoptionADOPTION_NO_SERVER
 	}
 	d := m.table.dests.at(slot)
-	a := directorAdopted{
+	*a = directorAdopted{
 		Client: mapped(c.Client.Addr()), Cport: bigEndian(c.Client.Port()),
 		Vaddr: mapped(c.Virtual.Addr()), Vport: bigEndian(c.Virtual.Port()),
 		Server: d.Addr, Slot: slot, Protocol: uint8(c.Protocol), Family: family,
@@ -104,7 +108,7 @@ func (m *Mirror) adoptOne(c *lvs.SyncedConnection) (directorAdoption, error) {
 	}
 	if c.Local.IsValid() && !c.Template {
 		if !m.servers.connectsFrom(d, c.Local.Addr()) {
-			return directorAdoptionADOPTION_OURS, nil // its replies would go to the peer; a reset is better than a hang
+			return directorAdoptionADOPTION_OURS // its replies would go to the peer; a reset is better than a hang
 		}
 		a.Local, a.Lport = mapped(c.Local.Addr()), bigEndian(c.Local.Port())
 	}
@@ -117,14 +121,7 @@ func (m *Mirror) adoptOne(c *lvs.SyncedConnection) (directorAdoption, error) {
 	if d.Port != bigEndian(c.Destination.Port()) {
 		a.State |= stateOwnPort
 	}
-	code, err := m.adopt.Run(&ebpf.RunOptions{Context: &a})
-	if err != nil {
-		return 0, fmt.Errorf("take another director's connection: %w", err)
-	}
-	if directorAdoption(code) == directorAdoptionADOPTION_FULL {
-		err = errTableFull
-	}
-	return directorAdoption(code), err
+	return directorAdoptionADOPTION_DONE
 }
 
 // A serverIndex maps the real server that a synced connection names to its slot, which is its row in the dests map.

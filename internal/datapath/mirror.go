@@ -30,6 +30,7 @@ type Mirror struct {
 	scanner
 	live    atomic.Int64
 	servers serverIndex
+	batch   directorAdoptions
 	pending map[flowKey]pendingConn
 	// stranded counts the pending connections of ECMP services. It may be too high until they are next retried.
 	stranded atomic.Int64
@@ -63,7 +64,7 @@ func (m *Mirror) open() error {
 	}
 	m.checked = time.Now()
 	return withFolder(func(f folder) error {
-		pin, err := inode(f.Pin(programPrefix + directorProgAdoptOne))
+		pin, err := inode(f.Pin(programPrefix + directorProgAdoptBatch))
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return &OtherVersionError{"the data path can't take over connections from other directors"}
@@ -90,7 +91,7 @@ func (m *Mirror) openAt(f folder, pin uint64) (err error) {
 			err = errors.Join(err, m.adopt.Close(), m.table.Close())
 		}
 	}()
-	if m.adopt, err = ebpf.LoadPinnedProgram(f.Pin(programPrefix+directorProgAdoptOne), nil); err != nil {
+	if m.adopt, err = ebpf.LoadPinnedProgram(f.Pin(programPrefix+directorProgAdoptBatch), nil); err != nil {
 		return fmt.Errorf("open the adopting program: %w", err)
 	}
 	return m.attach(pin)

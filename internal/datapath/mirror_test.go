@@ -18,7 +18,7 @@ import (
 func (r *rig) mirror() *Mirror {
 	r.t.Helper()
 	m := NewMirror()
-	m.table, m.adopt, m.checked = r.table, r.objects.AdoptOne, time.Now().Add(time.Hour)
+	m.table, m.adopt, m.checked = r.table, r.objects.AdoptBatch, time.Now().Add(time.Hour)
 	must.NoError(r.t, m.attach(1))
 	r.t.Cleanup(func() { must.NoError(r.t, m.conns.close()) })
 	return m

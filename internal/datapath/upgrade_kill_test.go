@@ -65,7 +65,7 @@ func TestSlowUpgradeKilled(t *testing.T) {
 	}
 	d := install(t)
 	steps := []string{
-		"pin stages", "pin all", "hook in back", "timer", "rename next_program_adopt_one", "rename next_program_drover_xdp",
+		"pin stages", "pin all", "hook in back", "timer", "rename next_program_adopt_batch", "rename next_program_drover_xdp",
 	}
 	for i, step := range steps {
 		d.kill(step)

@@ -30,11 +30,49 @@ int start_timer(void *unused)
 	return err ?: bpf_timer_start(&v->timer, NS_PER_MS, 0);
 }
 
-/* adopt_one inserts a connection from a peer director, and returns an enum adoption. */
-SEC("syscall")
-int adopt_one(struct adopted *a)
+#define ADOPT_BATCH 32
+
+/* Connections from peer directors. They come in batches, because a system call costs more than inserting one. */
+struct adoptions {
+	struct adopted conns[ADOPT_BATCH];
+	__u8 results[ADOPT_BATCH]; /* enum adoption */
+	__u64 count;
+};
+
+__noinline int adopt_one(const struct adopted *a)
 {
-	return adopt(a);
+	return a ? adopt(a) : ADOPTION_NO_SERVER;
+}
+
+__noinline int prefetch_client(__u64 half0, __u64 half1, __be16 port, __u8 family)
+{
+	union addr client = { .half = { half0, half1 } };
+
+	prefetch_home(client_hash(&client, port, family));
+	return 0;
+}
+
+/* adopt_batch inserts connections in their order. The verifier allows only constant offsets into the context, and only
+ * its start as an argument, and the stack has no room for a copy. So each connection is moved to the front. */
+SEC("syscall")
+int adopt_batch(struct adoptions *b)
+{
+#pragma unroll
+	for (__u32 i = 0; i < ADOPT_BATCH; i++) {
+		struct adopted *a = &b->conns[i];
+
+		if (i >= b->count)
+			break;
+		prefetch_client(a->client.half[0], a->client.half[1], a->cport, a->family);
+	}
+#pragma unroll
+	for (__u32 i = 0; i < ADOPT_BATCH; i++) {
+		if (i >= b->count)
+			break;
+		b->conns[0] = b->conns[i];
+		b->results[i] = adopt_one(b->conns);
+	}
+	return 0;
 }
 
 /* For tests: runs one timer tick at the given time. */

@@ -116,7 +116,7 @@ struct adjustment {
 	__u8 flags;  /* ADJUST_* */
 };
 
-/* A connection from a peer director, as Go passes it to adopt_one. */
+/* A connection from a peer director, as Go passes it to adopt_batch. */
 struct adopted {
 	union addr client;
 	union addr vaddr;
