@@ -96,6 +96,13 @@ const (
 	directorAdoptionADOPTION_FULL      directorAdoption = 3
 )
 
+type directorAdoptions struct {
+	_       structs.HostLayout
+	Conns   [32]directorAdopted
+	Results [32]uint8
+	Count   uint64
+}
+
 type directorAsker struct {
 	_     structs.HostLayout
 	Addr  directorAddr
@@ -1190,7 +1197,7 @@ const (
 	directorMapWaiters           = "waiters"
 	directorMapWatches           = "watches"
 	directorMapXdpPorts          = "xdp_ports"
-	directorProgAdoptOne         = "adopt_one"
+	directorProgAdoptBatch       = "adopt_batch"
 	directorProgAnswerError      = "answer_error"
 	directorProgAnswerReset      = "answer_reset"
 	directorProgChangeConn       = "change_conn"
@@ -1283,7 +1290,7 @@ type directorSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type directorProgramSpecs struct {
-	AdoptOne         *ebpf.ProgramSpec `ebpf:"adopt_one"`
+	AdoptBatch       *ebpf.ProgramSpec `ebpf:"adopt_batch"`
 	AnswerError      *ebpf.ProgramSpec `ebpf:"answer_error"`
 	AnswerReset      *ebpf.ProgramSpec `ebpf:"answer_reset"`
 	ChangeConn       *ebpf.ProgramSpec `ebpf:"change_conn"`
@@ -1631,7 +1638,7 @@ type directorVariables struct {
 //
 // It can be passed to loadDirectorObjects or ebpf.CollectionSpec.LoadAndAssign.
 type directorPrograms struct {
-	AdoptOne         *ebpf.Program `ebpf:"adopt_one"`
+	AdoptBatch       *ebpf.Program `ebpf:"adopt_batch"`
 	AnswerError      *ebpf.Program `ebpf:"answer_error"`
 	AnswerReset      *ebpf.Program `ebpf:"answer_reset"`
 	ChangeConn       *ebpf.Program `ebpf:"change_conn"`
@@ -1667,7 +1674,7 @@ type directorPrograms struct {
 
 func (p *directorPrograms) Close() error {
 	return _DirectorClose(
-		p.AdoptOne,
+		p.AdoptBatch,
 		p.AnswerError,
 		p.AnswerReset,
 		p.ChangeConn,

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xaef88205
+	directorCRC = 0xeb5f79d5
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xc376d3f4987efd9c
+	directorSum = 0x53958128b3bd0921
 )

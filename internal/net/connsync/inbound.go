@@ -50,7 +50,11 @@ func receiveLoop(c transport, incoming chan<- []inbound, closing <-chan struct{}
 			return nil
 		}
 		if !more && size > burstDatagram {
-			time.Sleep(burstPause)
+			select {
+			case <-time.After(burstPause):
+			case <-closing:
+				return nil
+			}
 		}
 	}
 }
