@@ -14,7 +14,7 @@ import (
 func (j *judge) diagnosis() {
 	for i := range j.Diagnosis {
 		p := &j.Diagnosis[i]
-		if slices.ContainsFunc(j.problems, func(other status.Problem) bool { return repeats(p, &other) }) {
+		if isRival(p) && slices.ContainsFunc(j.problems, func(other status.Problem) bool { return repeats(p, &other) }) {
 			continue
 		}
 		values := maps.Clone(p.Values)
@@ -30,18 +30,18 @@ func (j *judge) diagnosis() {
 func (j *judge) clientsStillArrive(vips string) bool {
 	seen := j.Clients == status.ClientsSeen || slices.ContainsFunc(j.Peers, func(p status.Peer) bool { return p.Clients == status.ClientsSeen })
 	return seen && !slices.ContainsFunc(j.Diagnosis, func(p status.Problem) bool {
-		rival := p.Code == problem.ServerAnswersARP || p.Code == problem.VIPDuplicate
-		return rival && p.Level == status.Critical && slices.Contains(strings.Fields(vips), p.Values["vip"])
+		return isRival(&p) && p.Level == status.Critical && slices.Contains(strings.Fields(vips), p.Values["vip"])
 	})
 }
 
+// isRival reports whether a problem is about another machine that answers for a VIP.
+func isRival(p *status.Problem) bool {
+	return p.Code == problem.ServerAnswersARP || p.Code == problem.VIPDuplicate
+}
+
+// repeats reports whether the rival p is what another problem reports.
 func repeats(p, other *status.Problem) bool {
-	sameVIP := slices.Contains(strings.Fields(other.Values["vip"]), p.Values["vip"])
-	switch p.Code {
-	case problem.ServerAnswersARP:
-		return sameVIP && (other.Code == problem.TwoMasters || other.Code == status.AnswersARP && other.Values["machine"] == p.Values["machine"])
-	case problem.VIPDuplicate:
-		return sameVIP && (other.Code == problem.TwoMasters || other.Code == status.AnswersARP)
-	}
-	return false
+	sameMachine := p.Code == problem.VIPDuplicate || other.Values["machine"] == p.Values["machine"]
+	return (other.Code == problem.TwoMasters || other.Code == status.AnswersARP && sameMachine) &&
+		slices.Contains(strings.Fields(other.Values["vip"]), p.Values["vip"])
 }
