@@ -12,14 +12,20 @@ import (
 // alerts go by their codes. The problems must be sorted.
 func (j *judge) causes() {
 	j.machinesOff()
+	down := map[string][]*status.Problem{} // by address: there may be thousands
+	for i := range j.problems {
+		if p := &j.problems[i]; p.Code == problem.ServerDown {
+			down[p.Values["address"]] = append(down[p.Values["address"]], p)
+		}
+	}
 	for i := range j.problems {
 		switch p := &j.problems[i]; p.Code {
 		case problem.DirectorSilent:
 			j.blame(p, j.aboutDirector(p.Values["machine"]))
 		case problem.ServerVIPNetmask, problem.ServerBehindRouter, problem.DirectRouteLost:
-			j.blame(p, func(other *status.Problem) bool {
-				return other.Code == problem.ServerDown && other.Values["address"] == p.Values["address"]
-			})
+			for _, effect := range down[p.Values["address"]] {
+				effect.Cause = cmp.Or(effect.Cause, p.Cause, p.What)
+			}
 		case problem.ServerLinkDead:
 			if p.Director == "" {
 				j.blame(p, j.aboutLink(p))
