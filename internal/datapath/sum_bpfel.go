@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xeb5f79d5
+	directorCRC = 0xe42e9387
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x53958128b3bd0921
+	directorSum = 0x72590f83081c9d3e
 )

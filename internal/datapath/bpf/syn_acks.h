@@ -169,7 +169,7 @@ __noinline int repeat_syn_ack(struct context *ctx, struct packet *p, __u32 row)
 	hash_packet(p);
 	if (__sync_fetch_and_add(&a->tag, 0) != syn_ack_tag(p))
 		return finish(OUTCOME_DROP_HANDSHAKE, XDP_DROP); /* the client has answered meanwhile */
-	if (is_standby(&p->destination, k) || has_its_entry(p, d.ack - 1)) {
+	if (is_standby(&a->vip, k) || has_its_entry(p, d.ack - 1)) { /* Linux 6.1 takes no key from p */
 		forget_syn_ack(p);
 		return finish(OUTCOME_DROP_HANDSHAKE, XDP_DROP);
 	}
