@@ -182,7 +182,7 @@ func (d *director) collect() error {
 			return err
 		}
 		for _, frame := range frames {
-			d.seen = append(d.seen, seen{s, frame})
+			d.seen = append(d.seen, seen{side: s, frame: frame})
 		}
 	}
 	return nil

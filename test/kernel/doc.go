@@ -4,7 +4,8 @@
 //
 // For that, both directors are in one machine, each in a network namespace with the same addresses
 // (network.go). They get the same steps (step.go): made-up commands (commands.go) and connections
-// (traffic.go), recorded ones (recordings.go), and cases that were kept (testdata/cases). What they print,
+// (traffic.go), packets around each MTU and in disorder (sizes.go),
+// recorded ones (recordings.go), and cases that were kept (testdata/cases). What they print,
 // send on and list is compared after each (compare.go, seen.go); a case that differs is cut short (shrink.go)
 // and printed as a file to keep. What Drover does not have yet is in one list (notyet.go).
 //

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"slices"
 	"time"
 
@@ -26,37 +27,45 @@ const (
 // exchange sends a packet to both directors and compares what comes out of them.
 func (p *pair) exchange(packet *packet) error {
 	p.kernel.seen, p.drover.seen = nil, nil
+	if packet.each > 0 {
+		p.datagrams++
+		packet.id = p.datagrams % ownID
+	}
 	if err := onThisCPU(func() error { return firstError(p.kernel.send(packet), p.drover.send(packet)) }); err != nil {
 		return err
 	}
 	deadline := time.Now().Add(waitForBoth)
 	wait := p.firstWait
+	var kernel, drover []seen
 	for {
 		for _, d := range []*director{p.kernel, p.drover} {
 			if err := d.collect(); err != nil {
 				return err
 			}
 		}
-		same := sameFrames(p.kernel.seen, p.drover.seen)
-		if same && (len(p.kernel.seen) > 0 || wait == 0) || time.Now().After(deadline) {
+		if kernel, drover = p.kernel.seen, p.drover.seen; packet.noDF {
+			kernel, drover = received(kernel, packet.id), received(drover, packet.id)
+		}
+		if sameFrames(kernel, drover) && (len(kernel) > 0 || wait == 0) || time.Now().After(deadline) {
 			break
 		}
 		await(max(wait, waitForAny), p.kernel.ports[front], p.kernel.ports[back], p.drover.ports[front], p.drover.ports[back])
 		wait = 0
 	}
-	for _, d := range []*director{p.kernel, p.drover} {
-		d.remember(packet)
+	p.kernel.remember(packet, kernel)
+	p.drover.remember(packet, drover)
+	if !sameFrames(kernel, drover) {
+		return differ("frames sent on (-ip_vs +drover):\n%s", cmp.Diff(lines(kernel), lines(drover)))
 	}
-	if !sameFrames(p.kernel.seen, p.drover.seen) {
-		return differ("frames sent on (-ip_vs +drover):\n%s", cmp.Diff(lines(p.kernel.seen), lines(p.drover.seen)))
-	}
-	return nil
+	return p.checkSizes()
 }
+
+var payloadBytes = regexp.MustCompile(`(78){16,}`)
 
 func lines(all []seen) []string {
 	var text []string
 	for _, s := range all {
-		text = append(text, s.String())
+		text = append(text, payloadBytes.ReplaceAllStringFunc(s.String(), func(run string) string { return fmt.Sprintf("(%d x)", len(run)/2) }))
 	}
 	return text
 }
@@ -64,7 +73,7 @@ func lines(all []seen) []string {
 // sameFrames decodes only frames whose bytes differ, which few do.
 func sameFrames(kernel, drover []seen) bool {
 	return slices.EqualFunc(kernel, drover, func(a, b seen) bool {
-		return a.side == b.side && bytes.Equal(a.frame, b.frame) || a.String() == b.String()
+		return a.side == b.side && a.tunnel == b.tunnel && bytes.Equal(a.frame, b.frame) || a.String() == b.String()
 	})
 }
 
@@ -74,32 +83,32 @@ func (p *packet) flow() string { return p.client.String() + " " + p.vip.String()
 // answers through the director only where that rewrote the address; else nothing is sent.
 func (d *director) send(p *packet) error {
 	if !p.answer {
-		frame, err := p.frame(flow{routerMAC, frontMAC, p.client, p.vip})
-		if err != nil {
-			return err
-		}
-		return d.ports[front].send(frame)
+		return d.sendOn(front, p, flow{routerMAC, frontMAC, p.client, p.vip})
 	}
 	to, there := d.delivered[p.flow()]
 	if !there {
 		return nil
 	}
-	frame, err := p.frame(flow{serverMAC(to.server), backMAC, to.address, p.client})
-	if err != nil {
-		return err
+	return d.sendOn(back, p, flow{serverMAC(to.server), backMAC, to.address, p.client})
+}
+
+func (d *director) sendOn(s side, p *packet, f flow) error {
+	frames, err := p.frames(f)
+	for i := 0; i < len(frames) && err == nil; i++ {
+		err = d.ports[s].send(frames[i])
 	}
-	return d.ports[back].send(frame)
+	return err
 }
 
 // remember notes where a client's packet was sent on to with another address.
-func (d *director) remember(p *packet) {
+func (d *director) remember(p *packet, sent []seen) {
 	if p.answer {
 		return
 	}
 	if d.delivered == nil {
 		d.delivered = map[string]place{}
 	}
-	for _, s := range d.seen {
+	for _, s := range sent {
 		to, err := destination(s.frame)
 		if s.side == back && err == nil && to != p.vip {
 			d.delivered[p.flow()] = place{s.frame[5] - serverMAC(0)[5], to}

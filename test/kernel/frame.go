@@ -27,9 +27,27 @@ type flow struct {
 	from, to            netip.AddrPort
 }
 
+// frames makes the frames that are sent of a packet.
+func (p *packet) frames(f flow) (frames [][]byte, err error) {
+	frame, err := p.frame(f)
+	if err != nil || p.each == 0 {
+		return [][]byte{frame}, err
+	}
+	all := cut(frame, p.each, p.id)
+	for _, digit := range p.order {
+		if n := int(digit - '0'); n < len(all) {
+			frames = append(frames, all[n])
+		}
+	}
+	return frames, nil
+}
+
 // frame makes the Ethernet frame of a packet, its checksums right.
 func (p *packet) frame(f flow) ([]byte, error) {
 	ip := f.header(p.transport())
+	if v4, ok := ip.(*layers.IPv4); ok && p.noDF {
+		v4.Flags = 0
+	}
 	buffer := gopacket.NewSerializeBuffer()
 	options := gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}
 	payload := gopacket.Payload(strings.Repeat("x", p.payload))

@@ -16,4 +16,4 @@ echo "Linux $(uname -r), booted in $(cat /run/boot-seconds) s; DROVER_KERNEL_SEE
 export DROVER=/opt/drover/drover DROVER_KERNEL_SEED="$seed"
 # The tests of the test's own parts say nothing about this kernel: they run on the host, in make test.
 ./kernel.test -test.v -test.count=1 -test.timeout="$((timeout - 30))s" \
-	-test.skip='^Test(Generators|LeftOut|Shrink|Steps|Runs|Differences|Scenario.*)$' "$@"
+	-test.skip='^Test(Generators|LeftOut|Shrink|Steps|Runs|Differences|Received|Scenario.*)$' "$@"

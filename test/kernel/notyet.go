@@ -23,7 +23,13 @@ var notYet = []omission{
 //   - where ipvsadm crashes, Drover refuses (afterCrash);
 //   - ipvsadm prints a mark beyond 2^31 as a negative number, which it then refuses to read (unsignedMarks);
 //   - ip_vs counts an ICMP error of its own host as a directly answering server's (withoutDirect);
-//   - a server edited from tunnelling to direct routing keeps the tunnel's route in ip_vs (trafficker.way).
+//   - a server edited from tunnelling to direct routing keeps the tunnel's route in ip_vs (trafficker.way);
+//   - fragments have other sizes, and count one by one (received, isSized);
+//   - "too big" quotes the packet as it came, and a server gets it from the VIP (meaning, seen.String).
+//
+// Differences that are faults, and that the generator of sizes avoids:
+//   - a NAT server's answer must begin with its first fragment (sizer.order);
+//   - Drover goes by a link's MTU where a route has a lower one: the steps "mtu clients" and "mtu servers" show that.
 
 // leftOut returns the name of what a step asks for that is left out, or "".
 func leftOut(s step) string {

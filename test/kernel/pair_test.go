@@ -24,16 +24,18 @@ type pair struct {
 	forms          int    // listings made, to take turns
 	steps          int    // done, in all
 	settings       []*setting
-	last           result        // what the last command gave in Drover
-	firstWait      time.Duration // for the first frame of an exchange
-	lasted         time.Duration // from the start of the last case of traffic to its last packet or change
-	linesOnly      bool          // no program is started for a command that can be a line of a restore
+	mtus           map[string]int // those that a case has set, by place
+	datagrams      uint32         // sent in fragments
+	last           result         // what the last command gave in Drover
+	firstWait      time.Duration  // for the first frame of an exchange
+	lasted         time.Duration  // from the start of the last case of traffic to its last packet or change
+	linesOnly      bool           // no program is started for a command that can be a line of a restore
 }
 
 // newPair makes both, with a table for so many connections in Drover.
 func newPair(t *testing.T, connections uint32) *pair {
 	t.Helper()
-	p := &pair{kernel: newKernel(t), drover: newDrover(t, "xdp", connections), connections: connections, base: 1000, firstWait: waitForAny}
+	p := &pair{kernel: newKernel(t), drover: newDrover(t, "xdp", connections), connections: connections, base: 1000, firstWait: waitForAny, mtus: map[string]int{}}
 	must.NoError(t, p.drover.must("drover", []string{"tune", "set", "reschedule_conn", "0"}, "")) // ip_vs has nothing like it
 	t.Cleanup(func() { must.NoError(t, p.stopDaemons()) })
 	return p

@@ -21,8 +21,9 @@ const (
 
 // A seen frame is what a director sent.
 type seen struct {
-	side  side
-	frame []byte
+	side   side
+	frame  []byte
+	tunnel string // the one that it came out of
 }
 
 // isOurs reports whether a frame is for the router or a server: the rest is the hosts' own, such as
@@ -33,9 +34,9 @@ func isOurs(frame []byte) bool {
 	}
 	to := net.HardwareAddr(frame[:6])
 	if slices.Equal(to, routerMAC) {
-		return !isDiscovery(frame)
+		return !isDiscovery(frame) && !isReassemblyTimeout(frame)
 	}
-	return slices.Equal(to[:5], serverMAC(0)[:5]) && to[5] > 0x80 && !isDiscovery(frame)
+	return slices.Equal(to[:5], serverMAC(0)[:5]) && to[5] > 0x80 && !isDiscovery(frame) && !isReassemblyTimeout(frame)
 }
 
 // isDiscovery tells ARP and ICMPv6's neighbour messages (RFC 4861, types 133 to 137).
@@ -52,14 +53,15 @@ func isDiscovery(frame []byte) bool {
 // its host made, what it means.
 func (s seen) String() string {
 	packet := gopacket.NewPacket(s.frame, layers.LayerTypeEthernet, gopacket.Default)
-	text := fmt.Sprintf("%s to %s: ", s.side, net.HardwareAddr(s.frame[:6]))
+	text := fmt.Sprintf("%s to %s: %s", s.side, net.HardwareAddr(s.frame[:6]), s.tunnel)
 	network := packet.NetworkLayer()
 	if network == nil {
 		return text + fmt.Sprintf("%x", s.frame)
 	}
 	from, to := network.NetworkFlow().Endpoints()
-	if packet.Layer(layers.LayerTypeICMPv6) != nil {
-		// Linux answers in the VIP's name if an interface has that address; here a route makes it local.
+	if packet.Layer(layers.LayerTypeICMPv6) != nil || s.side == back && packet.Layer(layers.LayerTypeICMPv4) != nil {
+		// Linux answers in the VIP's name if an interface has that address; here a route makes it local. It answers a server
+		// from its own address.
 		return text + fmt.Sprintf("to %s %s", to, meaning(packet))
 	}
 	if isDirectorsText(from.String()) { // a tunnel's outer packet
@@ -82,9 +84,17 @@ func meaning(packet gopacket.Packet) string {
 		case *layers.SCTP:
 			return fmt.Sprintf("SCTP %d > %d", l.SrcPort, l.DstPort)
 		case *layers.ICMPv4:
-			return fmt.Sprintf("ICMP %s quoting %x", l.TypeCode, l.Payload[:min(len(l.Payload), 28)])
+			quote := l.Payload[:min(len(l.Payload), 28)]
+			if l.Seq != 0 { // an MTU: ip_vs has lowered the TTL by then
+				quote = slices.Concat(quote[:8], quote[9:10], quote[12:])
+			}
+			return fmt.Sprintf("ICMP %s %d quoting %x", l.TypeCode, l.Seq, quote)
 		case *layers.ICMPv6:
-			return fmt.Sprintf("ICMPv6 %s quoting %x", l.TypeCode, l.Payload[:min(len(l.Payload), 52)])
+			quote := l.Payload[:min(len(l.Payload), 52)]
+			if l.TypeCode.Type() == layers.ICMPv6TypePacketTooBig && len(quote) > 12 { // the same with the hop limit
+				quote = slices.Concat(quote[:11], quote[12:])
+			}
+			return fmt.Sprintf("ICMPv6 %s quoting %x", l.TypeCode, quote)
 		}
 	}
 	return "IP"

@@ -16,9 +16,12 @@ import (
 // nftMarks is where the kernel's mark rules are: it has none besides.
 const nftMarks = "add table inet marks\nadd chain inet marks pre { type filter hook prerouting priority mangle; }\n"
 
-// set gives both directors a mark rule, or another value of a tune.
+// set gives both directors a mark rule, or another value of a tune or an MTU.
 func (p *pair) set(s *setting) error {
 	p.settings = append(p.settings, s)
+	if s.place != "" {
+		return p.setMTU(s.place, s.mtu)
+	}
 	if s.tune != "" {
 		return p.tune(s.tune, s.value)
 	}
@@ -64,11 +67,16 @@ func (p *pair) tune(name, value string) error {
 func (p *pair) unset() error {
 	marked := false
 	for _, s := range p.settings {
-		if s.tune == "" {
+		var err error
+		switch {
+		case s.place != "":
+			err = p.setMTU(s.place, 0)
+		case s.tune != "":
+			err = p.tune(s.tune, tuneDefaults[s.tune])
+		default:
 			marked = true
-			continue
 		}
-		if err := p.tune(s.tune, tuneDefaults[s.tune]); err != nil {
+		if err != nil {
 			return err
 		}
 	}

@@ -17,6 +17,9 @@ import (
 //	> tcp 203.0.113.5:1025 192.0.2.1:PORT0 SA 10       a client's packet: flags S F R A P U or -, bytes of payload
 //	< tcp 203.0.113.5:1025 192.0.2.1:PORT0 SA 10       an answer, of the server that got the client's last packet
 //	> sctp 203.0.113.5:1025 192.0.2.1:PORT0 SACK+DATA 8  an SCTP packet: its chunks, and the bytes in each
+//	> udp 203.0.113.5:1025 192.0.2.1:PORT0 - 1472 nodf  IPv4 without DF
+//	> udp 203.0.113.5:1025 192.0.2.1:PORT0 - 2500 fragments=1000:202  of fragments of 1,000 bytes, these in this order
+//	mtu back 1400                                      of the link front or back, or of the routes to clients or servers
 //	wait 3s
 //	mark 5 tcp 192.0.2.1:PORT0                         what is for that port gets this mark, in front of both
 //	mark 5 tcp 10.8.0.1:80/24                          the same, for all addresses of a network
@@ -33,8 +36,10 @@ type step struct {
 	setting *setting
 }
 
-// A setting is a mark rule or a tune.
+// A setting is a mark rule, a tune or an MTU.
 type setting struct {
+	place    string // of an MTU
+	mtu      int
 	tune     string // "": a mark
 	value    string
 	protocol string
@@ -74,6 +79,10 @@ type packet struct {
 	client, vip netip.AddrPort
 	flags       string // of TCP, a letter each; of SCTP, its chunks
 	payload     int    // bytes
+	noDF        bool
+	each        int    // bytes of data in a fragment; 0: it is sent whole
+	order       string // the fragments that are sent, a digit each
+	id          uint32 // of the fragments
 }
 
 var portName = regexp.MustCompile(`PORT(\d)`)
@@ -94,11 +103,15 @@ func parseStep(line string, base int) (step, error) {
 	case "wait":
 		d, err := time.ParseDuration(rest)
 		return step{wait: d}, err
+	case "mtu":
+		set := &setting{}
+		_, err := fmt.Sscan(rest, &set.place, &set.mtu)
+		return step{setting: set}, err
 	case "mark", "tune":
 		set, err := parseSetting(kind, rest)
 		return step{setting: set}, err
 	}
-	return step{}, fmt.Errorf("step %q: expected $, >, <, wait, mark or tune at its beginning", line)
+	return step{}, fmt.Errorf("step %q: expected $, >, <, wait, mtu, mark or tune at its beginning", line)
 }
 
 func parseCommand(text string) (s step, err error) {
@@ -118,7 +131,14 @@ func parseCommand(text string) (s step, err error) {
 
 func parsePacket(text string) (p packet, err error) {
 	fields := strings.Fields(text)
-	if len(fields) != 5 {
+	if len(fields) == 6 {
+		p.noDF = true
+		if fields[5] != "nodf" {
+			if _, err := fmt.Sscanf(fields[5], "fragments=%d:%s", &p.each, &p.order); err != nil {
+				return p, fmt.Errorf("packet %q: expected nodf or fragments=BYTES:ORDER at its end", text)
+			}
+		}
+	} else if len(fields) != 5 {
 		return p, fmt.Errorf("packet %q: expected protocol, client, VIP, flags, bytes of payload", text)
 	}
 	p.protocol, p.flags = fields[0], strings.Trim(fields[3], "-")

@@ -184,6 +184,6 @@ func (d *director) forward(packet *packet) error {
 			return err
 		}
 	}
-	d.remember(packet)
+	d.remember(packet, d.seen)
 	return nil
 }

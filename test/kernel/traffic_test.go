@@ -36,6 +36,23 @@ func TestTraffic(t *testing.T) {
 	t.Run("recorded marks", p.repeatRuns("fwmark.txt", marksTime))
 	t.Run("SCTP states", p.compareSCTPStates)
 	t.Run("made up", p.makeUpTraffic)
+	t.Run("sizes", p.makeUpSizes)
+}
+
+var sizedCases = flag.Int("sized-cases", 0, "compare at least this many generated cases of sizes, loss and reordering with ip_vs")
+
+// makeUpSizes compares what becomes of packets around each MTU, and of those that come in disorder.
+func (p *pair) makeUpSizes(t *testing.T) {
+	seed, begin, cases, failures := seedOf(t), time.Now(), 0, 0
+	for ; cases < max(*sizedCases, amount(24, 100)) && failures < maxFailures; cases++ {
+		c := testCase{caseName("sizes", seed+uint64(cases)), sizes(seed + uint64(cases))}
+		if err := p.trafficAlone(c.lines); err != nil && p.comesAgain(t, c, p.lasted, err, p.trafficAlone) {
+			p.report(t, c, err, p.trafficAlone)
+			failures++
+		}
+	}
+	must.NoError(t, p.unset())
+	p.done(t, "sizes", begin, cases)
 }
 
 func (p *pair) makeUpTraffic(t *testing.T) {
@@ -87,6 +104,9 @@ func (p *pair) trafficAlone(all []string) error {
 	base := p.freshPorts()
 	if err := p.converse(base, all); err != nil {
 		return err
+	}
+	if isSized(all) { // ip_vs counts a datagram once, and Drover each fragment
+		return p.compareServices(base, servicesForm)
 	}
 	return p.compareCounters(base)
 }
