@@ -29,7 +29,8 @@ var notYet = []omission{
 //
 // Differences that are faults, and that the generator of sizes avoids:
 //   - a NAT server's answer must begin with its first fragment (sizer.order);
-//   - Drover goes by a link's MTU where a route has a lower one: the steps "mtu clients" and "mtu servers" show that.
+//   - Drover goes by a link's MTU where a route has a lower one, unless that is locked and leads to a server:
+//     the steps "mtu clients" and "mtu servers" show that.
 
 // leftOut returns the name of what a step asks for that is left out, or "".
 func leftOut(s step) string {
