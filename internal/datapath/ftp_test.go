@@ -85,6 +85,8 @@ func TestFTPData(t *testing.T) {
 				s.passive(41003, dataPort+5)
 				s.answer("229-Entering Extended Passive Mode (!!!51216!)\r\n229 Quota: 5000 files (2000)\r\n")
 				s.passive(41004, dataPort+6)
+				s.answer("229 ftpd 1.2.3 (|||51217|) v1.2.3\r\n")
+				s.passive(41005, dataPort+7)
 			})
 		})
 	}

@@ -11,6 +11,7 @@
 #define ADDRESS_BYTES 4
 #define CODE_SIZE 4  /* "227 " or "227-" */
 #define NO_PORT 0x10000
+#define EPSV_PORT 0x20000 /* in last: two delimiters came before it, so no later number replaces it */
 
 #define LETTERS(a, b, c, d) ((a) | (b) << 8 | (c) << 16 | (d) << 24)
 #define LOWER_CASE 0x20202020
@@ -48,8 +49,8 @@ static __always_inline void end_number(struct ftp_line *l, __u32 at, __u8 next)
 {
 	struct ftp_numbers *n = &l->numbers;
 
-	if (next > ' ' && at > n->digits && l->text[(at - n->digits - 1) & IN_LINE] == next)
-		n->last = n->value;
+	if (next > ' ' && at > n->digits && l->text[(at - n->digits - 1) & IN_LINE] == next && !(n->last & EPSV_PORT))
+		n->last = n->value | (l->text[(at - n->digits - 2) & IN_LINE] == next ? EPSV_PORT : 0);
 	if (n->count < LIST_BYTES) {
 		if (!n->count)
 			n->address = at - n->digits;
