@@ -35,3 +35,24 @@ func TestLocalClientHasAlias(t *testing.T) {
 		r.passes("another address", r.back, reply.frame(t))
 	})
 }
+
+// TestLocalClientGetsFragments: each fragment of a NAT server's reply reaches a client that has asked from a loopback address.
+func TestLocalClientGetsFragments(t *testing.T) {
+	const lo, aliasPort = 1, clientPort - 32256
+	r, f := newRig(t, 4096), families[0]
+	r.tc, r.table.network = r.borrowed.programsAtTC(t), newKernelNetwork()
+	none := net.HardwareAddr{0, 0, 0, 0, 0, 0}
+	r.addService(f.service(lvs.UDP, masqPort), f.destination(serverPort, lvs.Masquerade, 1))
+	request := f.request(lvs.UDP, masqPort)
+	request.from, request.destination = netip.AddrPortFrom(netip.MustParseAddr("127.0.0.1"), clientPort), none
+	r.receive(lo, request.frame(t))
+
+	reply := f.reply(lvs.UDP)
+	reply.to, reply.payload = netip.AddrPortFrom(f.host(1), aliasPort), make([]byte, 2000)
+	delivered := reply.dnat(request.from).snat(request.to)
+	delivered.source, delivered.destination = none, none
+	want := delivered.fragments(t, 1000)
+	for i, frame := range reply.fragments(t, 1000) {
+		r.wants("a fragment", r.back, frame, xdpRedirect, want[i])
+	}
+}

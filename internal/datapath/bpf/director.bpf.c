@@ -236,6 +236,8 @@ STAGE(known_conn)
 	c = find(&s->packet, &slot);
 	if (!c || !k)
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);
+	if (s->packet.flags & PACKET_FIRST_FRAGMENT)
+		remember_fragment(&s->packet, s->fragment);
 	return forward_known(ctx, &s->packet, c, slot, k);
 }
 
@@ -325,8 +327,12 @@ STAGE(fragment)
 		return first_fragment(ctx, s, id);
 	}
 	f = bpf_map_lookup_elem(&fragments, &key);
-	if (!f && has_askers(k) && (ended = later_to_asker(ctx, p, id)))
-		return ended;
+	if (!f && has_askers(k)) {
+		if ((ended = later_to_asker(ctx, p, id)))
+			return ended;
+		key = fragment_key(p, id);
+		f = bpf_map_lookup_elem(&fragments, &key);
+	}
 	if (!f && !is_ours(s, k))
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 	if (k && is_standby(&p->destination, k))

@@ -226,7 +226,7 @@ static __always_inline int to_asker(struct context *ctx, struct scratch *s, cons
 {
 	struct packet *p = &s->packet;
 
-	if (p->flags & PACKET_FIRST_FRAGMENT && !client->by_nat)
+	if (p->flags & PACKET_FIRST_FRAGMENT)
 		note_fragments(p, s->fragment, client);
 	fit_mss(ctx, p, client->slot);
 	if (!readdress(ctx, p, client))
@@ -239,8 +239,9 @@ static __always_inline int to_asker(struct context *ctx, struct scratch *s, cons
 	return tail_call(ctx, STAGE_KNOWN);
 }
 
-/* later_to_asker delivers a later fragment of a direct reply. It returns 0 for any other, or the result of finish. */
-static __always_inline int later_to_asker(struct context *ctx, const struct packet *p, __u32 id)
+/* later_to_asker delivers a later fragment of a reply. It returns the result of finish, or 0 for any other fragment.
+ * With NAT it only takes the alias off, and returns 0 too. */
+static __always_inline int later_to_asker(struct context *ctx, struct packet *p, __u32 id)
 {
 	struct asker client = {};
 	__u64 unused;
@@ -249,5 +250,6 @@ static __always_inline int later_to_asker(struct context *ctx, const struct pack
 		return 0;
 	if (!replace_addr(ctx, p, false, &client.addr, &unused))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	return into_lo(ctx, OUTCOME_FORWARD_FRAGMENT);
+	p->destination = client.addr;
+	return client.by_nat ? 0 : into_lo(ctx, OUTCOME_FORWARD_FRAGMENT);
 }
