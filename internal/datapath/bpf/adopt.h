@@ -129,15 +129,48 @@ static __always_inline bool ours_is_newer(const struct conn *c, const struct ado
 	return ours < theirs;
 }
 
+#define NOT_MERGED (-1)
+
+/* merge_report applies a peer's report to the entry that has its tuple p. It returns an enum adoption, or NOT_MERGED if it
+ * has ended that entry to make way for the peer's. */
+__noinline int merge_report(const struct adopted *a, const struct packet *p, __u32 slot)
+{
+	struct dest *d = a ? dest_at(a->slot) : NULL;
+	struct conn *c = conn_at(SLOT_INDEX(slot));
+	struct control *k = control();
+	__u64 state;
+	bool same;
+
+	if (!a || !p || !d || !c || !k)
+		return ADOPTION_NO_SERVER;
+	/* This program can be preempted for longer than a pin lasts. So it checks the key again, and swaps only if the
+	 * state word is still this one. */
+	state = READ(c->state);
+	if (!belongs(p, slot))
+		return ADOPTION_OURS;
+	same = READ(c->dest) == a->slot && (c->family & FAMILY_TEMPLATE || has_binding(SLOT_INDEX(slot), state, a));
+	if (d->ecmp && same && joins_closes(c, SLOT_INDEX(slot), state, a, k))
+		return ADOPTION_DONE;
+	if (d->ecmp ? keeps_entry(c, state, a, d, k, same) : ours_is_newer(c, a, d, k))
+		return ADOPTION_OURS;
+	if (same)
+		return renew(c, SLOT_INDEX(slot), state, a, k);
+	/* The peer reports the end of an older connection; the client has opened a new one since. UDP is always inactive,
+	 * but its replies go to the peer's new port. */
+	if (!d->ecmp && a->state & STATE_FLAG_INACTIVE && !(a->lport && a->protocol == IPPROTO_UDP))
+		return ADOPTION_OURS;
+	expire_if(SLOT_INDEX(slot), state);
+	return NOT_MERGED;
+}
+
 static __always_inline int adopt(const struct adopted *a)
 {
 	struct dest *d = dest_at(a->slot);
 	struct control *k = control();
 	struct packet p = {};
 	struct conn *c;
-	__u64 state;
 	__u32 slot;
-	bool same;
+	int result;
 
 	if (!k || !d || !(d->flags & DEST_USED) || !same_addr(&d->addr, &a->server))
 		return ADOPTION_NO_SERVER;
@@ -154,24 +187,6 @@ static __always_inline int adopt(const struct adopted *a)
 	p.family = a->family;
 	hash_packet(&p);
 	c = find(&p, &slot);
-	if (!c)
-		return begin_adopted(&p, a, d, k);
-	/* This program can be preempted for longer than a pin lasts. So it checks the key again, and swaps only if the
-	 * state word is still this one. */
-	state = READ(c->state);
-	if (!belongs(&p, slot))
-		return ADOPTION_OURS;
-	same = READ(c->dest) == a->slot && (c->family & FAMILY_TEMPLATE || has_binding(SLOT_INDEX(slot), state, a));
-	if (d->ecmp && same && joins_closes(c, SLOT_INDEX(slot), state, a, k))
-		return ADOPTION_DONE;
-	if (d->ecmp ? keeps_entry(c, state, a, d, k, same) : ours_is_newer(c, a, d, k))
-		return ADOPTION_OURS;
-	if (same)
-		return renew(c, SLOT_INDEX(slot), state, a, k);
-	/* The peer reports the end of an older connection; the client has opened a new one since. UDP is always inactive,
-	 * but its replies go to the peer's new port. */
-	if (!d->ecmp && a->state & STATE_FLAG_INACTIVE && !(a->lport && a->protocol == IPPROTO_UDP))
-		return ADOPTION_OURS;
-	expire_if(SLOT_INDEX(slot), state);
-	return begin_adopted(&p, a, d, k);
+	result = c ? merge_report(a, &p, slot) : NOT_MERGED;
+	return result == NOT_MERGED ? begin_adopted(&p, a, d, k) : result;
 }
