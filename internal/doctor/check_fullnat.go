@@ -51,6 +51,12 @@ func (s *server) connectsFrom(source netip.Addr) bool {
 	return source.IsValid() && (len(local) == 0 || slices.Contains(local, source))
 }
 
+// isPeers reports whether a FULLNAT connection has another director's local address. Its replies go to that one, so it says
+// nothing about the way to this one.
+func (s *server) isPeers(c *lvs.Connection) bool {
+	return c.Local.IsValid() && len(s.localAddresses()) > 0 && !slices.Contains(s.localAddresses(), c.Local.Addr())
+}
+
 // unusableLocal returns a local address of a server that is the gateway to it, or a broadcast address. A range includes
 // those easily.
 func (f *Facts) unusableLocal(s *server) (netip.Addr, bool) {

@@ -70,3 +70,23 @@ func TestSynProxyOff(t *testing.T) {
 		}
 	}
 }
+
+func TestIsPeers(t *testing.T) {
+	ours, others := netip.MustParseAddrPort("203.0.113.211:2000"), netip.MustParseAddrPort("203.0.113.212:2000")
+	for _, test := range []struct {
+		name  string
+		own   lvs.LocalAddresses
+		local netip.AddrPort
+		want  bool
+	}{
+		{"our address", lvs.NewLocalAddresses(ours.Addr()), ours, false},
+		{"another address", lvs.NewLocalAddresses(ours.Addr()), others, true},
+		{"the director's own address", lvs.LocalAddresses{}, others, false},
+		{"no FULLNAT", lvs.NewLocalAddresses(ours.Addr()), netip.AddrPort{}, false},
+	} {
+		s := &server{path: path{to: netip.MustParseAddrPort("198.51.100.11:80")}, service: &lvs.ServiceState{Service: lvs.Service{Local: test.own}}}
+		if got := s.isPeers(&lvs.Connection{Local: test.local}); got != test.want {
+			t.Errorf("%s: %t, want %t", test.name, got, test.want)
+		}
+	}
+}

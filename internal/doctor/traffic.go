@@ -132,7 +132,7 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		if s != nil && c.Template {
 			s.persistent = c.Client.Addr()
 		}
-		if s == nil || c.Template {
+		if s == nil || c.Template || s.isPeers(&c) {
 			return left > 0
 		}
 		if f.Senders[c.Client.Addr()] {
