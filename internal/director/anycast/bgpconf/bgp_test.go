@@ -91,6 +91,7 @@ func TestBGPVIPs(t *testing.T) {
 		{"local addresses", "", from("203.0.113.1-4", "192.0.2.2"), one + two, 2, ""},
 		{"local addresses without a neighbor", "", from("203.0.113.1\n2001:db8::1", "192.0.2.2"), one + two, 2, "no neighbor gets the local address 2001:db8::1"},
 		{"a VIP as a local address", "", from("192.0.2.1", "192.0.2.2"), one + two, 2, "192.0.2.1 is a VIP"},
+		{"a neighbor as a local address", "", from("198.51.100.1", "192.0.2.2"), one + two, 2, "198.51.100.1 is a neighbor"},
 		{"local addresses of VRRP", "", from("2001:db8::1\n203.0.113.1", "192.0.2.2") + instance, one, 2, ""},
 		{"shared with VRRP", "", from("203.0.113.1", "192.0.2.2", "192.0.2.3") + instance, one + "192.0.2.3=[192.0.2.3]:tcp:80 ", 3, "203.0.113.1 moves with VI"},
 		{"listed and held", "vip 192.0.2.1\nvip 192.0.2.2", second("DR") + instance, one, 2, "belongs to vrrp_instance VI"},

@@ -38,6 +38,10 @@ func (b *builder) checkLocal(c *BGP) {
 				b.ErrorAt(c.At, "bgp", "%s is a VIP, which all directors announce: it can't be a local address too", a)
 				return
 			}
+			if slices.ContainsFunc(c.Neighbors, func(n BGPNeighbor) bool { return n.Addr.Addr() == a }) {
+				b.ErrorAt(c.At, "bgp", "%s is a neighbor: take it out of the local addresses", a)
+				return
+			}
 			if len(c.Neighbors) > 0 && !c.Carries(a) {
 				b.Warn(c.At, "bgp", "no neighbor gets the local address %s: add a neighbor or a next_hop of its address family", a)
 				return
