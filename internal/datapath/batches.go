@@ -11,10 +11,20 @@ import (
 // counters, in the map dest_conns. See CONNS_* in bpf/types.h.
 const connsOverload = 1 << 63
 
+// isOverloaded reads that bit. Counts below 0 borrow from it: see bpf/thresholds.h.
+func isOverloaded(conns uint64) bool { return (conns^conns<<1)&connsOverload != 0 }
+
+// setOverloaded sets or clears it while the programs count.
+func setOverloaded(conns *uint64, to bool) {
+	for {
+		if old := atomic.LoadUint64(conns); isOverloaded(old) == to || atomic.CompareAndSwapUint64(conns, old, old^connsOverload) {
+			return
+		}
+	}
+}
+
 // A tally has the changes to a busy server's counts that one CPU has not yet settled (bpf/tally.h).
 type tally uint64
-
-const tallyDeposit = 129 // inactive connections
 
 func (t tally) slot() uint32 { return uint32(t >> 44) }
 
@@ -25,12 +35,12 @@ func (t tally) difference(bit int) int64 { return int64(t>>bit&0xff) - 128 }
 // can make them wrong by that tally.
 func countsOf(conns, templates uint64, tallies []tally) ConnCounts {
 	active := int64(int32(conns))
-	inactive := (int64(conns&^connsOverload) - active) >> 32
+	inactive := (int64(conns) - active) << 1 >> 33
 	persistent := int64(templates)
 	for _, t := range tallies {
 		active += t.difference(0)
 		persistent += t.difference(16)
-		inactive += t.difference(32) - tallyDeposit
+		inactive += t.difference(32)
 	}
 	return ConnCounts{uint32(max(active, 0)), uint32(max(inactive, 0)), uint32(max(persistent, 0))}
 }

@@ -93,6 +93,50 @@ func TestSlowBusyShares(t *testing.T) {
 	}
 }
 
+func TestSlowBusyLargePools(t *testing.T) { tier.Slow(t); TestBusyLargePools(t) }
+
+// TestBusyLargePools: wlc keeps to the weights if servers of one weight lie together in the list.
+func TestBusyLargePools(t *testing.T) {
+	type run struct{ servers, weight int }
+	for _, test := range []struct {
+		name     string
+		runs     []run
+		slack    float64 // connections of a server
+		protocol lvs.Protocol
+		everyday bool
+	}{
+		{"blue and green", []run{{500, 0}, {500, 1}}, 8, lvs.TCP, true},
+		{"light and heavy", []run{{500, 1}, {500, 10}}, 8, lvs.TCP, false},
+		{"light and heavy by UDP", []run{{500, 1}, {500, 10}}, 8, lvs.UDP, false},
+		{"few heavy", []run{{900, 1}, {30, 100}}, 100, lvs.TCP, false},
+		{"few left", []run{{2000, 0}, {3, 1}}, 400, lvs.TCP, false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			tier.Case(t, test.everyday)
+			s := newBusyScene(t, busyCase{scheduler: "wlc", protocol: test.protocol}, 0)
+			s.tune("batch_rate", "1")
+			s.setWeights(0)
+			must.NoError(t, s.table.Begin())
+			n, sum := 0, 0
+			for _, r := range test.runs {
+				for range r.servers {
+					d := lvs.Destination{Addr: nthEndpoint(families[0].server, n, 40), Weight: int32(r.weight)}
+					must.NoError(t, s.table.AddDestination(s.service.ServiceKey, d))
+					n, sum = n+1, sum+r.weight
+				}
+			}
+			must.NoError(t, s.table.Commit())
+			s.ticks(2, 1, flagSYN)
+			s.ticks(10, 500, flagSYN)
+			for _, d := range s.servers() {
+				if want := float64(s.clients*int(d.Weight)) / float64(sum); math.Abs(float64(d.Stats.Conns)-want) > test.slack {
+					t.Fatalf("%v of weight %d has %d connections, want %.0f within %.0f", d.Addr, d.Weight, d.Stats.Conns, want, test.slack)
+				}
+			}
+		})
+	}
+}
+
 // TestBusySlowServer: wlc still avoids a server that keeps its connections.
 func TestBusySlowServer(t *testing.T) {
 	s := newBusyScene(t, busyCase{scheduler: "wlc"}, 0)
@@ -201,12 +245,39 @@ func TestCountsOf(t *testing.T) {
 		want             ConnCounts
 	}{
 		{"no tally", connsOverload | 5<<32 | 3, 2, nil, ConnCounts{3, 5, 2}},
-		{"two", (5+2*tallyDeposit)<<32 | 3, 2, []tally{open(138, 129, 127), open(127, 128, 255)}, ConnCounts{12, 131, 3}},
-		{"ends settled first", tallyDeposit<<32 - 4, math.MaxUint64, []tally{open(133, 129, 128)}, ConnCounts{1, 0, 0}},
+		{"two", 5<<32 | 3, 2, []tally{open(138, 129, 127), open(127, 128, 255)}, ConnCounts{12, 131, 3}},
+		{"ends settled first", math.MaxUint64 - 2<<32 - 3, math.MaxUint64, []tally{open(133, 129, 132)}, ConnCounts{1, 2, 0}},
 		{"being settled", 0, 0, []tally{open(0, 0, 0)}, ConnCounts{}},
 	} {
 		if got := countsOf(test.conns, test.templates, test.tallies); got != test.want {
 			t.Errorf("%s: %+v, want %+v", test.name, got, test.want)
 		}
+	}
+}
+
+func TestOverloadedBelowZero(t *testing.T) {
+	for _, counts := range []int64{0, 7<<32 + 3, -1, -2<<32 + 3} {
+		word := uint64(counts)
+		for _, want := range []bool{false, true, true, false} {
+			if setOverloaded(&word, want); isOverloaded(word) != want || (word == uint64(counts)) == want {
+				t.Errorf("%#x became %#x, want it overloaded: %t", counts, word, want)
+			}
+		}
+	}
+}
+
+// TestCountsBelowZero: one CPU settles the ends of connections whose beginnings are still in the other's tally.
+func TestCountsBelowZero(t *testing.T) {
+	for _, scheduler := range []string{"wrr", "ovf"} {
+		t.Run(scheduler, func(t *testing.T) {
+			s := newBusyScene(t, busyCase{scheduler: scheduler}, 1<<30)
+			s.tune("batch_rate", "0")
+			for _, n := range []int{1, 2, 3, 4} {
+				s.table.destConns.at(uint32(n)).Word = math.MaxUint64 - 5<<32 - 5
+			}
+			if _, served := s.connect(s.next()); !served {
+				t.Error("no server takes a connection")
+			}
+		})
 	}
 }

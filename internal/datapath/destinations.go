@@ -29,9 +29,9 @@ func (t *Table) updateOverload(slot, upper, lower uint32) {
 	total := uint64(n.Active) + uint64(n.Inactive)
 	switch {
 	case upper != 0 && total >= uint64(upper):
-		atomic.OrUint64(word, connsOverload)
+		setOverloaded(word, true)
 	case upper == 0, lower != 0 && total < uint64(lower), lower == 0 && total*4 < uint64(upper)*3:
-		atomic.AndUint64(word, ^uint64(connsOverload))
+		setOverloaded(word, false)
 	}
 }
 

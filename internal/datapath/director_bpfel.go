@@ -138,6 +138,10 @@ type directorBatches struct {
 		Count   uint32
 		Busy    uint32
 		Cursor  uint64
+		Best    uint32
+		Second  uint32
+		Phase   uint32
+		Misses  uint32
 	}
 	Services [16]struct {
 		_       structs.HostLayout

@@ -33,7 +33,7 @@ func (t *Table) explainService(e *Explanation, q Query) error {
 			break
 		}
 		d := s.Destinations[i]
-		overloaded := atomic.LoadUint64(&t.destConns.at(el.slot()).Word)&connsOverload != 0
+		overloaded := isOverloaded(atomic.LoadUint64(&t.destConns.at(el.slot()).Word))
 		e.Choices = append(e.Choices, Choice{d, overloaded, choiceReason(e, s, d, overloaded)})
 	}
 	return nil

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xe42e9387
+	directorCRC = 0x20b618f3
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x72590f83081c9d3e
+	directorSum = 0x781c2bb37da5c103
 )

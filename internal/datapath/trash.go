@@ -1,7 +1,6 @@
 package datapath
 
 import (
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -138,10 +137,7 @@ func (t *Table) freeTrashSlot(slot uint32) {
 }
 
 // isBusy reports whether a server has connections or templates.
-func (t *Table) isBusy(slot uint32) bool {
-	return atomic.LoadUint64(&t.destConns.at(slot).Word)&^connsOverload != 0 ||
-		atomic.LoadUint64(t.destPersistent.at(slot)) != 0
-}
+func (t *Table) isBusy(slot uint32) bool { return t.connCounts(slot) != ConnCounts{} }
 
 // monotonicSeconds returns CLOCK_MONOTONIC in seconds, for the timestamps of deleted servers.
 func monotonicSeconds() uint32 {

@@ -20,7 +20,12 @@ struct pace {
 	__u32 since; /* clock, ms, when this window began */
 	__u32 count; /* connections in it */
 	__u32 busy;  /* 1: the window before reached batch_rate */
-	__u64 cursor; /* busy.h */
+	__u64 cursor; /* of rr and wrr */
+
+	/* Of pick_cheaper. */
+	__u32 best, second; /* positions in the list */
+	__u32 phase;  /* a fraction of the list */
+	__u32 misses; /* servers in a row that accept no connection */
 };
 
 /* Turns that a CPU has taken from a server's port_turn. */

@@ -41,13 +41,8 @@ static __always_inline __u32 pick_own_neighbour(const struct block_head *head, _
 	return move_to(p, block, next_neighbour(head, block, own_cursor(p, head)));
 }
 
-static __always_inline __u64 at_least_0(__s64 n)
-{
-	return n & ~IF_NEGATIVE(n);
-}
-
-/* estimated returns server i of a list, with weight 0 if it is overloaded. Its cost assumes that each CPU's tally is like
- * this one's. Otherwise all CPUs would fill the same gap. */
+/* estimated returns server i of a list, or none if that accepts no connection. Its cost assumes that each CPU's tally is
+ * like this one's. Otherwise all CPUs would fill the same gap. */
 static __always_inline struct candidate estimated(const struct batches *own, const struct block_head *head, __u32 block,
 						  __u32 i)
 {
@@ -58,40 +53,54 @@ static __always_inline struct candidate estimated(const struct batches *own, con
 	if (!n)
 		return none(head);
 	conns = READ(n->word);
+	if (i >= READ(head->servers) || !ELEMENT_WEIGHT(e) || overload_in(conns))
+		return none(head);
 	tally = READ(own->tallies[slot % BATCH_ROWS]);
 	if (TALLY_SLOT(tally) != slot)
 		tally = TALLY_ZERO;
 	MERGE(tally);
-	active = at_least_0((__s32)conns + difference(tally, CONNS_ACTIVE) * cpu_count);
-	inactive = at_least_0(INACTIVE_CONNS(conns) + difference(tally, CONNS_INACTIVE) * cpu_count);
-	return (struct candidate){ cost_of(head, READ(head->rule), inactive << 32 | active), e & ~(IF_NEGATIVE(conns) << 32) };
+	active = at_least_0(active_in(conns) + difference(tally, CONNS_ACTIVE) * cpu_count);
+	inactive = at_least_0(inactive_in(conns) + difference(tally, CONNS_INACTIVE) * cpu_count);
+	return (struct candidate){ cost_of(head, READ(head->rule), inactive << 32 | active), e };
 }
 
-/* pick_cheaper is lc, wlc, sed and nq for a busy service. It compares the next server of the list with the cheapest one
- * that it remembers (Mitzenmacher, Prabhakar and Shah, "Load balancing with memory", 2002). The cursor has the position
- * of that one above the position of the next. It returns NO_SERVER if neither accepts a connection. */
+#define GOLDEN_STEP 0x9e3779b9u /* through a list, so that servers which were added together don't come together */
+#define MOST_MISSES 32
+
+static __always_inline bool is_cheaper(struct candidate a, struct candidate b)
+{
+	return less(a.cost, ELEMENT_WEIGHT(a.element), b.cost, ELEMENT_WEIGHT(b.element));
+}
+
+/* pick_cheaper is lc, wlc, sed and nq for a busy service. It compares one more server with the two cheapest that it
+ * remembers (Mitzenmacher, Prabhakar and Shah, "Load balancing with memory", 2002). It returns NO_SERVER if it finds too
+ * few servers that accept connections. */
 __noinline __u32 pick_cheaper(__u32 block, __u32 service)
 {
 	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
 	struct batches *own = own_batches();
-	struct candidate next, kept;
-	__u32 i, remembered;
+	struct candidate best, second, next;
 	struct pace *p;
+	__u32 i;
 
-	if (!head || !own || !READ(head->servers))
+	if (!head || !own)
 		return NO_SERVER;
 	p = &own->paces[service % PACE_ROWS];
-	i = (__u32)p->cursor < READ(head->servers) ? p->cursor : 0;
-	remembered = p->cursor >> 32 < READ(head->servers) ? p->cursor >> 32 : 0;
+	best = estimated(own, head, block, p->best);
+	second = estimated(own, head, block, p->second);
+	if (is_cheaper(second, best)) {
+		next = best, best = second, second = next;
+		i = p->best, p->best = p->second, p->second = i;
+	}
+	p->phase += GOLDEN_STEP;
+	i = (__u64)p->phase * READ(head->servers) >> 32;
 	next = estimated(own, head, block, i);
-	kept = estimated(own, head, block, remembered);
-	if (less(next.cost + head->active_cost, ELEMENT_WEIGHT(next.element), kept.cost, ELEMENT_WEIGHT(kept.element)) ||
-	    !ELEMENT_WEIGHT(kept.element))
-		remembered = i;
-	p->cursor = (__u64)remembered << 32 | (i + 1);
 	if (!ELEMENT_WEIGHT(next.element))
-		return ELEMENT_WEIGHT(kept.element) ? ELEMENT_SLOT(kept.element) : NO_SERVER;
-	return ELEMENT_SLOT(better(next, kept, ELEMENT_WEIGHT(kept.element)).element);
+		return ++p->misses > MOST_MISSES ? NO_SERVER : ELEMENT_SLOT(best.element);
+	p->misses = 0;
+	if (i != p->best && (p->second == p->best || !is_cheaper(second, next)))
+		p->second = i;
+	return ELEMENT_SLOT(is_cheaper(best, next) ? best.element : next.element);
 }
 
 /* pick_busy_least is pick_cheaper, except for fo and ovf: they must find the highest weight. */

@@ -134,7 +134,7 @@ static __always_inline __s64 usable_weight(__u32 block, __u32 i)
 	n = bpf_map_lookup_elem(&dest_conns, &slot);
 	if (!n)
 		return -1;
-	return ELEMENT_WEIGHT(e) & ~IF_NEGATIVE(READ(n->word));
+	return ELEMENT_WEIGHT(e) & ~overload_in(READ(n->word));
 }
 
 /* A walk through the servers that are not at their thresholds. */

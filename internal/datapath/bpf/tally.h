@@ -5,9 +5,8 @@
  * differences. The CPU settles a tally when a difference would leave its byte. The timer closes all tallies ten times a
  * second, and Go adds those that are open.
  *
- * One CPU may settle a connection's end before another has settled its beginning. So an open tally has a deposit in the
- * server's inactive count, which keeps the whole word above 0: a deleted server stays in the trash, and nothing borrows
- * from CONNS_OVERLOAD. Only the active count can be below 0; see conns_in. */
+ * One CPU may settle a connection's end before another has settled its beginning, so a count can be below 0: see
+ * thresholds.h. */
 #pragma once
 
 #include "batch.h"
@@ -19,11 +18,10 @@
 #define TALLY_ZERO 0x8000800080ull
 #define TALLY_SLOT_SHIFT 44
 #define TALLY_SLOT(tally) ((__u32)((tally) >> TALLY_SLOT_SHIFT))
-#define TALLY_DEPOSIT (129 * CONNS_INACTIVE)
 
 #define TALLY_INTERVAL 100 /* ms */
 
-/* A tally makes a total wrong by less than 400. A server with a smaller threshold than this for each CPU has none. */
+/* A tally makes a total wrong by at most 256. A server with a smaller threshold than this for each CPU has none. */
 #define TALLIED_THRESHOLD 4096
 
 static __always_inline __s64 difference(__u64 tally, __u64 unit)
@@ -41,7 +39,7 @@ static __always_inline void add_conns(__u32 slot, const struct dest *d, __u64 ch
 		return;
 	before = __sync_fetch_and_add(&n->word, change);
 	MERGE(before); /* an add whose result is used is a full barrier */
-	if (READ(d->upper) || before & CONNS_OVERLOAD)
+	if (READ(d->upper) || overload_in(before))
 		update_overload(n, d, before, before + change);
 }
 
@@ -64,11 +62,11 @@ static __always_inline void add_templates(__u32 slot, __u64 change)
 		__sync_fetch_and_add(n, change);
 }
 
-/* settle_tally adds a tally that its row no longer holds, and more, to its server's counts. */
-static __always_inline void settle_tally(__u64 tally, const struct dest *d, __u64 more)
+/* settle_tally adds a tally that its row no longer holds to its server's counts. */
+static __always_inline void settle_tally(__u64 tally, const struct dest *d)
 {
 	add_templates(TALLY_SLOT(tally), difference(tally, TALLY_TEMPLATE));
-	add_conns(TALLY_SLOT(tally), d, difference(tally, CONNS_ACTIVE) + difference(tally, CONNS_INACTIVE) * CONNS_INACTIVE + more);
+	add_conns(TALLY_SLOT(tally), d, difference(tally, CONNS_ACTIVE) + difference(tally, CONNS_INACTIVE) * CONNS_INACTIVE);
 }
 
 /* renew_tally opens this CPU's tally for a server with a first change, after settling the one before. It returns 0 if the
@@ -86,13 +84,12 @@ __noinline int renew_tally(__u32 slot, __u64 change)
 	old = READ(*row);
 	if (old && (TALLY_SLOT(old) != slot || __sync_val_compare_and_swap(row, old, 0) != old))
 		return 0;
-	settle_tally(old ?: empty, d, old ? 0 : TALLY_DEPOSIT);
+	if (old)
+		settle_tally(old, d);
 	if (old && (READ(d->upper) || (__u64)(difference(old, CONNS_ACTIVE) + 64) > 128))
 		mark_dirty(d); /* inactive connections alone can wait for the timer */
-	if (__sync_val_compare_and_swap(row, 0, empty + change)) {
-		add_conns(slot, d, -TALLY_DEPOSIT);
+	if (__sync_val_compare_and_swap(row, 0, empty + change))
 		return 0;
-	}
 	WRITE(own->tallied, 1);
 	return 1;
 }
@@ -143,7 +140,7 @@ static long close_tally(__u32 row, __u32 *cpu)
 	d = tally ? dest_at(TALLY_SLOT(tally)) : NULL;
 	if (!d)
 		return 0;
-	settle_tally(tally, d, -TALLY_DEPOSIT);
+	settle_tally(tally, d);
 	mark_dirty(d);
 	return 0;
 }

@@ -231,10 +231,10 @@ struct dest {
 #define CONNS_ACTIVE 1ull
 #define CONNS_INACTIVE (1ull << 32)
 #define CONNS_OVERLOAD (1ull << 63) /* set at the upper threshold, cleared below the lower one */
-#define ACTIVE_CONNS(word) ((__u32)(word)) /* of a word that conns_in has returned */
+#define ACTIVE_CONNS(word) ((__u32)(word))
 #define INACTIVE_CONNS(word) ((__u32)((word) >> 32) & 0x7fffffff)
 struct dest_conns {
-	__u64 word; /* CONNS_OVERLOAD | inactive << 32 | active */
+	__u64 word; /* CONNS_OVERLOAD + (inactive << 32) + active; read it with conns_in */
 };
 
 #define DEVICE_TX 0x1      /* XDP_TX reaches the wire (not so on veth) */
