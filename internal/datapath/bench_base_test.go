@@ -33,10 +33,10 @@ func oneCPU(b *bench, _ benchLoad) (*bench, benchLoad) {
 
 func asNAT(b *bench, _ benchLoad) (*bench, benchLoad) {
 	nat := *b
-	nat.forward, nat.first, nat.firstClient = byNAT, 1, 64
+	nat.forward, nat.first, nat.firstClient = byNAT, b.servers, 64
 	must.NoError(b.t, b.table.AddService(nat.service(0)))
 	for i := range b.servers {
-		must.NoError(b.t, b.table.AddDestination(nat.service(0).ServiceKey, nat.server(b.servers+i)))
+		must.NoError(b.t, b.table.AddDestination(nat.service(0).ServiceKey, nat.server(i)))
 	}
 	return &nat, nat.load()
 }
