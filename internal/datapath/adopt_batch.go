@@ -34,7 +34,8 @@ func (m *Mirror) insert(connections []lvs.SyncedConnection, done func(c *lvs.Syn
 			}
 			if code == directorAdoptionADOPTION_DONE {
 				adopted++
-			} else if code == directorAdoptionADOPTION_FULL {
+			}
+			if code == directorAdoptionADOPTION_FULL {
 				full = errTableFull
 			}
 			done(&some[i], code == directorAdoptionADOPTION_NO_SERVER)
