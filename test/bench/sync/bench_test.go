@@ -18,7 +18,6 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/bench/rounds"
 	"github.com/drover-lvs/drover/test/must"
-	"github.com/drover-lvs/drover/test/release"
 )
 
 // The load of the capacity plan.
@@ -46,7 +45,6 @@ type bench struct {
 
 // costs are what one receiver's rounds have measured. CPU time is that of a whole process, in µs for each connection of the group.
 type costs struct {
-	version        string
 	rate, receiver rounds.Values
 	sender         rounds.Values // the mean; each sends a third of the connections, and receives the others
 	entries, stale int
@@ -58,34 +56,21 @@ func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(5)
 	must.NoError(t, err)
 	b := newBench(t, options)
-	var all []costs
-	for i, name := range []string{"this version", "0.3.0"} {
-		if !options.Chosen(name) {
-			continue
-		}
-		program := os.Getenv("DROVER")
-		if i > 0 {
-			program = release.Program(t, release.V030)
-		}
-		all = append(all, b.measure(name, b.Directors[senders+i], program))
-	}
+	c := b.measure(b.Directors[senders])
 	must.NoError(t, b.Down())
 	newDR := newDRCost(t)
 	table := rounds.Table{
 		Title:   "CPU time of connection sync, for a connection's opening and closing: median (least .. most)",
 		Columns: []string{"director", "us", "times new DR", "% of a core"},
 	}
-	for i, c := range all {
-		add := func(name string, us rounds.Values) {
-			ratios := us.Map(func(us float64) float64 { return us * 1e3 / newDR.Median() })
-			table.Row(map[string]any{"director": name, "us": us, "ratio": ratios}, name, us.Text(2), ratios.Text(1), fmt.Sprintf("%.0f", us.Median()*c.rate.Median()/1e4))
-		}
-		if i == 0 {
-			add("each of 3 senders", c.sender)
-		}
-		add("receiver, "+c.version, c.receiver)
-		table.Note("%s: %s connections/s; %d entries, %d wrongly open; in step after %.0f s.", c.version, c.rate.Text(0), c.entries, c.stale, c.joined.Seconds())
+	add := func(name string, us rounds.Values) {
+		ratios := us.Map(func(us float64) float64 { return us * 1e3 / newDR.Median() })
+		table.Row(map[string]any{"director": name, "us": us, "ratio": ratios}, name, us.Text(2), ratios.Text(1), fmt.Sprintf("%.0f", us.Median()*c.rate.Median()/1e4))
 	}
+	add("each of 3 senders", c.sender)
+	add("the receiver", c.receiver)
+	table.Note("%s connections/s; %d entries; in step after %.0f s.", c.rate.Text(0), c.entries, c.joined.Seconds())
+	table.Note("The receiver lists %d connections as open that closed before the rounds.", c.stale)
 	table.Note("A new DR connection takes the data path %s ns.", newDR.Text(0))
 	must.NoError(t, table.Print(os.Stdout))
 }
@@ -109,14 +94,14 @@ func newDRCost(t *testing.T) rounds.Values {
 
 func newBench(t *testing.T, options rounds.Options) *bench {
 	f, err := fleet.Up(t.Context(), fleet.Config{
-		Lab: lab.Config{Name: leftover.Prefix() + "sync", Program: os.Getenv("DROVER"), Family: lab.V4, Directors: senders + 2}, Router: fleet.NoRouter,
+		Lab: lab.Config{Name: leftover.Prefix() + "sync", Program: os.Getenv("DROVER"), Family: lab.V4, Directors: senders + 1}, Router: fleet.NoRouter,
 		Settings: fleet.Settings{Neighbor: "hold_time 9", More: fmt.Sprintf("global_defs {\nlvs_timeouts tcpfin %.0f\n}\n", closedTime.Seconds())},
 	})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, f.Down()) })
 	b := &bench{Fleet: f, t: t, rounds: options.Rounds, batch: options.Scale(fullBatch)}
 	for _, node := range f.Directors[:senders] {
-		b.senders = append(b.senders, b.startDirector(node, os.Getenv("DROVER")))
+		b.senders = append(b.senders, b.startDirector(node))
 	}
 	for _, d := range b.senders {
 		d.awaitPeers(senders - 1)
@@ -126,11 +111,10 @@ func newBench(t *testing.T, options rounds.Options) *bench {
 }
 
 // measure runs a receiver under load, and checks that every connection of the rounds has reached it.
-func (b *bench) measure(version, node, program string) costs {
-	c := costs{version: version}
+func (b *bench) measure(node string) (c costs) {
 	stop := b.start()
-	time.Sleep(openTime + closedTime - time.Duration(b.ticks.Load())*tick)
-	receiver := b.startDirector(node, program)
+	time.Sleep(openTime + closedTime)
+	receiver := b.startDirector(node)
 	started := time.Now()
 	receiver.awaitPeers(senders)
 	c.joined = time.Since(started)
@@ -157,7 +141,6 @@ func (b *bench) measure(version, node, program string) costs {
 		}
 	}
 	c.stale = receiver.checkTable(int(max(first, b.ticks.Load()-int64(2*openTicks))))
-	must.NoError(b.t, b.CutPower(b.t.Context(), node))
 	return c
 }
 

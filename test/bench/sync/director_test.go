@@ -18,17 +18,16 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// A director is a running one. Its commands are those of its own version.
+// A director is a running one.
 type director struct {
 	*bench
-	node, program string
-	pid           int
+	node string
+	pid  int
 }
 
-func (b *bench) startDirector(node, program string) *director {
-	d := &director{bench: b, node: node, program: program}
+func (b *bench) startDirector(node string) *director {
+	d := &director{bench: b, node: node}
 	d.run("datapath", "load", "--connections", fmt.Sprint(capacity))
-	b.Config.Program = program
 	must.NoError(b.t, b.StartServer(b.t.Context(), node))
 	processes := b.Status().Processes
 	d.pid = processes[slices.IndexFunc(processes, func(p lab.ProcessStatus) bool { return p.Node == node })].PID
@@ -36,7 +35,7 @@ func (b *bench) startDirector(node, program string) *director {
 }
 
 func (d *director) run(args ...string) []byte {
-	out, err := d.Exec(d.t.Context(), d.node, append([]string{d.program}, args...)...)
+	out, err := d.Exec(d.t.Context(), d.node, append([]string{d.Config.Program}, args...)...)
 	must.NoError(d.t, err)
 	return out
 }
