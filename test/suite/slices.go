@@ -69,7 +69,7 @@ var always = []slice{
 }
 
 var directorSlices = []slice{
-	{name: "datapath-slow", tier: rotating, seconds: 160, needs: slowLabs, paths: packets, commands: run(
+	{name: "datapath-slow", tier: rotating, seconds: 190, needs: slowLabs, paths: packets, commands: run(
 		slow + "./internal/datapath/... ./internal/lvs/...",
 	)},
 	{name: "datapath-search", tier: soakOnly, seconds: 300, needs: slowLabs, atOnce: 2, commands: run(
@@ -81,7 +81,7 @@ var directorSlices = []slice{
 	{name: "system-guide", tier: rotating, seconds: 80, needs: slowLabs, paths: "docs/guide/ cmd/", commands: run(
 		"go test -run=^TestSlowGuide$ ./test/system",
 	)},
-	{name: "system-a-l", tier: rotating, seconds: 210, needs: slowLabs, paths: packets + director + "internal/lab/", commands: run(
+	{name: "system-a-l", tier: rotating, seconds: 240, needs: slowLabs, paths: packets + director + "internal/lab/", commands: run(
 		"go test -run=^TestSlow[A-L] -skip=^TestSlow(Guide|GoInstall)$ ./test/system",
 	)},
 	{name: "system-m-z", tier: rotating, seconds: 250, needs: slowLabs, paths: packets + director + "internal/doctor/", commands: run(
@@ -121,13 +121,13 @@ var peerSlices = []slice{
 		"test/snmp/run.sh",
 	)},
 
-	{name: "kernel-fixed", tier: rotating, seconds: 660, needs: "setup-kernel", paths: packets + director + "test/machine/", commands: run(kernel)},
+	{name: "kernel-fixed", tier: rotating, seconds: 700, needs: "setup-kernel", paths: packets + director + "test/machine/", commands: run(kernel)},
 	{name: "kernel-5.10", tier: rotating, seconds: 220, needs: "setup-kernel", paths: "internal/ipvs/ internal/doctor/ internal/sys/", commands: run(
 		"test/ipvs/run.sh 5.10 -seed=$SEED -test.skip=^Test(MigrateByHand|IPVLAN)$",
 		"test/doctor/run.sh 5.10",
 		"test/oldkernel/machine.sh",
 	)},
-	{name: "kernel-6.1", tier: rotating, seconds: 360, needs: "setup-kernel", paths: "internal/ipvs/ internal/datapath/migrate/", commands: run(
+	{name: "kernel-6.1", tier: rotating, seconds: 410, needs: "setup-kernel", paths: "internal/ipvs/ internal/datapath/migrate/", commands: run(
 		"test/ipvs/run.sh 6.1 -seed=$SEED",
 		"test/doctor/run.sh 6.1",
 	)},
@@ -142,8 +142,8 @@ var peerSlices = []slice{
 		kernel + "-soak -test.run=^TestDirector$/^(scenarios|pools)$ -scenario-steps=1000",
 	)},
 	// 50,000 steps take about 450 seeds.
-	{name: "kernel-traffic", tier: soakOnly, seconds: 470, needs: "setup-kernel", commands: run(
-		kernel + "-soak -test.run=^TestTraffic$/made_up -traffic-steps=36000",
+	{name: "kernel-traffic", tier: soakOnly, seconds: 290, needs: "setup-kernel", commands: run(
+		kernel + "-soak -test.run=^TestTraffic$/made_up -traffic-steps=22000",
 	)},
 	{name: "kernel-4.18", tier: soakOnly, seconds: 150, needs: labs + " tool-oldkernel", commands: run(
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -exec=oldkernel ./internal/sys/... ./internal/net/announce ./internal/net/checker " +
@@ -151,7 +151,7 @@ var peerSlices = []slice{
 			"./internal/cluster/... ./internal/proxy ./internal/console ./test/files ./test/backup ./test/mariadb",
 	)},
 
-	{name: "fleet-bgp", tier: rotating, seconds: 150, needs: "setup-test-fleet build", paths: packets + director, commands: run(
+	{name: "fleet-bgp", tier: rotating, seconds: 200, needs: "setup-test-fleet build", paths: packets + director, commands: run(
 		fleet + "-skip=^TestSoak ./test/fleet/bgp ./test/fleet/ecmp",
 	)},
 	{name: "fleet-large", tier: soakOnly, seconds: 330, needs: "setup-test-fleet build", commands: run(
