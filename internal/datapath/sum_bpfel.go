@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x20b618f3
+	directorCRC = 0xb49568da
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x781c2bb37da5c103
+	directorSum = 0x7f97def7e062ee55
 )
