@@ -46,6 +46,8 @@ func (s *scene) PeersLocal() (m map[netipx.IPRange]netip.Addr) {
 	return m
 }
 
+func (s *scene) scanCount() (n int) { s.with(func() { n = s.table.scans }); return n }
+
 func (s *scene) countOwned(ours func(netip.Addr) bool) (map[netip.Addr]int, error) {
 	var table fakeTable
 	s.with(func() { s.table.scans++; table = s.table })
@@ -132,15 +134,15 @@ func TestDrainKeepsLocalAddresses(t *testing.T) {
 		s := startFullNAT(t)
 		open := func(counts map[netip.Addr]int) func() { return func() { s.table.open = counts } }
 		s.sends(t, s.connect, "100 1 2")
-		if s.table.scans > 0 {
+		if s.scanCount() > 0 {
 			t.Error("it reads the table without need")
 		}
 		s.setDrained(t, &status.BGPDrain{})
 		time.Sleep(time.Second - 1) // clients may still come
 		s.hasSent(t, "1 2 draining")
 		s.sends(t, open(map[netip.Addr]int{localAddr(1): 2, localAddr(2): 3, localAddr(3): 9}), "1 2 draining left=5")
-		if s.table.scans > 4 {
-			t.Errorf("%d scans in 3 s", s.table.scans)
+		if n := s.scanCount(); n > 4 {
+			t.Errorf("%d scans in 3 s", n)
 		}
 		s.sends(t, open(map[netip.Addr]int{localAddr(2): 3}), "2 draining left=3")
 		s.sends(t, open(map[netip.Addr]int{{}: 1}), "draining left=1")
@@ -163,8 +165,9 @@ func TestOldCountEndsNoDrain(t *testing.T) {
 		s.setDrained(t, nil)
 		s.setDrained(t, &status.BGPDrain{})
 		s.sends(t, func() {}, "1 2 draining")
-		if s.sends(t, func() {}, "1 2 draining"); s.table.scans != 1 {
-			t.Errorf("%d scans of a large table, want 1", s.table.scans)
+		s.sends(t, func() {}, "1 2 draining")
+		if n := s.scanCount(); n != 1 {
+			t.Errorf("%d scans of a large table, want 1", n)
 		}
 	})
 }
@@ -194,9 +197,11 @@ func TestRemovedLocalAddressOutlastsItsConnections(t *testing.T) {
 		s.sends(t, func() { s.table.open = nil }, "100 3")
 		s.stop()
 		time.Sleep(time.Second - 1)
-		if s.with(func() {}); len(s.sent) != 1 || s.closed > 0 {
-			t.Errorf("while it stops it sends %v, want the local address", s.sent)
-		}
+		s.with(func() {
+			if len(s.sent) != 1 || s.closed > 0 {
+				t.Errorf("while it stops it sends %v, want the local address", s.sent)
+			}
+		})
 	})
 }
 
@@ -236,9 +241,11 @@ func TestVIPNeedsItsLocalAddresses(t *testing.T) {
 		}
 		s.sends(t, func() { s.state.IPv6 = true }, "100 6")
 		s.Set(&config.Config{})
-		if s.with(func() {}); s.table.ours != nil {
-			t.Errorf("without BGP it names %v", s.table.ours)
-		}
+		s.with(func() {
+			if s.table.ours != nil {
+				t.Errorf("without BGP it names %v", s.table.ours)
+			}
+		})
 	})
 }
 
