@@ -5,6 +5,7 @@ package datapath
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"net/netip"
 	"testing"
 	"time"
@@ -49,7 +50,11 @@ func TestBenchMirror(t *testing.T) {
 	}
 	measure("take a million", 1, func() error { _, err := m.Adopt(reported); return err })
 	n := 0
-	measure("tell of all", 3, func() error { n = 0; return m.Changes(true, func(lvs.SyncedConnection) { n++ }) })
-	measure("look for changes", 9, func() error { return m.Changes(false, func(lvs.SyncedConnection) { t.Error("a change") }) })
+	measure("tell of all", 3, func() error {
+		n = 0
+		m.page(0, math.MaxInt, func(lvs.SyncedConnection) { n++ })
+		return nil
+	})
+	measure("look for changes", 9, func() error { return m.Changes(func(lvs.SyncedConnection) { t.Error("a change") }) })
 	fmt.Printf("connection sync: %d connections\n", n)
 }

@@ -87,7 +87,7 @@ func TestSlowGrowServers(t *testing.T) {
 	g := newGrowing(t)
 	finder, lister, scanner, auditor, mirror := g.reader(), g.reader(), g.reader(), g.reader(), NewMirror()
 	defer mirror.Close()
-	must.NoError(t, mirror.Changes(true, func(lvs.SyncedConnection) {}))
+	must.NoError(t, mirror.Changes(func(lvs.SyncedConnection) {}))
 	last := finder.dests.len()/500 + 2
 	must.NoError(t, With(true, func(table *Table) error {
 		table.stop = func(string) { g.send(0); g.sent++ }

@@ -115,15 +115,29 @@ func inode(path string) (uint64, error) {
 }
 
 // Changes calls f for each connection that the peers need an update on since the last call: it is new, its state
-// changed, or it is still in use and would soon expire on the peers. If all is true, it reports every connection.
-// Without a data path it reports none.
-func (m *Mirror) Changes(all bool, f func(lvs.SyncedConnection)) error {
-	if err := m.open(); errors.Is(err, ErrNotLoaded) {
-		return m.Close()
-	} else if err != nil {
+// changed, or it is still in use and would soon expire on the peers. Without a data path it reports none.
+func (m *Mirror) Changes(f func(lvs.SyncedConnection)) error {
+	if loaded, err := m.openIfLoaded(); !loaded {
 		return err
 	}
-	return m.scan(all, f)
+	return m.scan(f)
+}
+
+// Page calls f for about pageEntries connections, changed or not, from a row of the table on. It returns the row that
+// follows them, or 0 at the end. Without a data path it reports none.
+func (m *Mirror) Page(from int, f func(lvs.SyncedConnection)) (next int, err error) {
+	if loaded, err := m.openIfLoaded(); !loaded {
+		return 0, err
+	}
+	return int(m.page(uint32(from), pageEntries, f)), nil
+}
+
+func (m *Mirror) openIfLoaded() (bool, error) {
+	err := m.open()
+	if errors.Is(err, ErrNotLoaded) {
+		return false, m.Close()
+	}
+	return err == nil, err
 }
 
 // Len returns the number of connections and templates at the last call of Changes. It is safe for concurrent use.

@@ -37,13 +37,13 @@ func newScanner(e entries) scanner {
 }
 
 // scan implements Mirror.Changes: it walks the connection table and calls f for each connection to send to the peers.
-func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
+func (m *Mirror) scan(f func(lvs.SyncedConnection)) error {
 	evicted, err := evictedConnections(m.table.maps.Rooms, m.table.cpuBatches())
 	if err != nil {
 		return err
 	}
 	turns := uint32(min(1+m.Len()/entriesPerTurn, maxTurns))
-	if all || evicted != m.evicted { // an eviction may leave the same tag in the same place
+	if evicted != m.evicted { // an eviction may leave the same tag in the same place
 		turns = 1
 	}
 	m.scans, m.evicted, m.stuck = m.scans+1, evicted, 0
@@ -55,15 +55,36 @@ func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
 		due := (row/64+m.scans)%turns == 0
 		for n := row * rowSets; n < min((row+1)*rowSets, uint32(len(sets))); n++ {
 			if word := atomic.LoadUint64(&sets[n]); due || m.words[n] == unread {
-				m.scanSet(n, word, everyEntry, all, f)
+				m.scanSet(n, word, everyEntry, false, f)
 			} else if word != m.words[n] {
-				m.scanSet(n, word, usedTags(word^m.words[n]), all, f)
+				m.scanSet(n, word, usedTags(word^m.words[n]), false, f)
 			}
 			live += int64(bits.OnesCount8(m.liveBits[n]))
 		}
 	}
 	m.live.Store(live)
 	return nil
+}
+
+// pageEntries is how many connections of the whole table go to the peers between two scans: sending them takes about 70 ms.
+const pageEntries = 16384
+
+// page implements Mirror.Page. It reads whole rows, until they have had the given number of entries.
+func (m *Mirror) page(from uint32, entries int, f func(lvs.SyncedConnection)) (next uint32) {
+	sets := m.conns.sets.elements
+	for row := from; row*rowEntries < m.conns.capacity(); row++ {
+		if !m.conns.isUsed(row) {
+			continue
+		}
+		if entries <= 0 {
+			return row
+		}
+		for n := row * rowSets; n < min((row+1)*rowSets, uint32(len(sets))); n++ {
+			m.scanSet(n, atomic.LoadUint64(&sets[n]), everyEntry, true, f)
+			entries -= bits.OnesCount8(m.liveBits[n])
+		}
+	}
+	return 0
 }
 
 const everyEntry = 1<<setEntries - 1

@@ -1,6 +1,9 @@
 package datapath
 
 import (
+	"maps"
+	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -32,5 +35,30 @@ func TestScanBetweenTurns(t *testing.T) {
 	r.expireAll()
 	if n := scan(1); n != 0 || m.Len() != 0 {
 		t.Errorf("once they have expired: %d reports, and Len is %d", n, m.Len())
+	}
+}
+
+// TestPages: the pages have each connection once, and what they have had is no change.
+func TestPages(t *testing.T) {
+	r := newScene(t)
+	m := r.mirror()
+	const connections, size = 40, 10
+	for port := range uint16(connections) {
+		in := families[0].request(lvs.UDP, routePort)
+		in.from = netip.AddrPortFrom(in.from.Addr(), 2000+port)
+		r.receive(r.front, in.frame(t))
+	}
+	seen, pages := map[netip.AddrPort]int{}, 0
+	for from := uint32(0); pages == 0 || from != 0; pages++ {
+		before := len(seen)
+		if from = m.page(from, size, func(c lvs.SyncedConnection) { seen[c.Client]++ }); from != 0 && len(seen) < before+size {
+			t.Fatalf("page %d has %d connections, want at least %d", pages, len(seen)-before, size)
+		}
+	}
+	if pages < 2 || len(seen) != connections || slices.Max(slices.Collect(maps.Values(seen))) != 1 {
+		t.Errorf("%d pages have %v, want %d connections once", pages, seen, connections)
+	}
+	if changed := m.changes(t, false); len(changed) > 0 || m.Len() != connections {
+		t.Errorf("then Len is %d, and the changes are %v", m.Len(), changed)
 	}
 }

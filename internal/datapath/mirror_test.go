@@ -24,10 +24,17 @@ func (r *rig) mirror() *Mirror {
 	return m
 }
 
-// changes returns the connections that Changes reports, sorted.
+// changes returns the connections that Changes reports, sorted. With all, it begins with the whole table.
 func (m *Mirror) changes(t *testing.T, all bool) (reported []lvs.SyncedConnection) {
 	t.Helper()
-	must.NoError(t, m.Changes(all, func(c lvs.SyncedConnection) { reported = append(reported, c) }))
+	add := func(c lvs.SyncedConnection) { reported = append(reported, c) }
+	if all {
+		next, err := m.Page(0, add)
+		if next != 0 || err != nil {
+			t.Fatalf("the first page ends at %d: %v", next, err)
+		}
+	}
+	must.NoError(t, m.Changes(add))
 	slices.SortFunc(reported, func(a, b lvs.SyncedConnection) int {
 		return a.Virtual.Compare(b.Virtual)*4 + a.Client.Compare(b.Client)*2 + int(a.Protocol) - int(b.Protocol)
 	})

@@ -49,9 +49,13 @@ func (m *Mirror) Len() int { return int(m.count.Load()) }
 // Close stops the backup daemon if the Mirror has started it.
 func (m *Mirror) Close() error { return m.inlet.close() }
 
-// Changes calls f for each connection that is new, has changed, or is in use and would soon expire on the peers. If all
-// is true, it reports every connection.
-func (m *Mirror) Changes(all bool, f func(lvs.SyncedConnection)) error {
+// Changes calls f for each connection that is new, has changed, or is in use and would soon expire on the peers.
+func (m *Mirror) Changes(f func(lvs.SyncedConnection)) error { return m.scan(false, f) }
+
+// Page calls f for every connection. The kernel's listing can't be resumed, so there is only one page.
+func (m *Mirror) Page(_ int, f func(lvs.SyncedConnection)) (int, error) { return 0, m.scan(true, f) }
+
+func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
 	k, err := m.connect()
 	if err != nil {
 		return err

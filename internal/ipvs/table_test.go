@@ -244,8 +244,13 @@ func TestMirror(t *testing.T) {
 		expect := func(when string, all bool, want ...uint16) {
 			t.Helper()
 			var got []uint16
-			if err := m.Changes(all, func(c lvs.SyncedConnection) { got = append(got, c.Client.Port()) }); err != nil || !slices.Equal(got, want) {
-				t.Errorf("%s: got %v, %v; want %v", when, got, err, want)
+			add := func(c lvs.SyncedConnection) { got = append(got, c.Client.Port()) }
+			next, err := 0, m.Changes(add)
+			if all && err == nil {
+				next, err = m.Page(0, add)
+			}
+			if err != nil || next != 0 || !slices.Equal(got, want) {
+				t.Errorf("%s: got %v, %d, %v; want %v", when, got, next, err, want)
 			}
 		}
 		adopt := func(client uint16, state lvs.State, idle time.Duration) int {

@@ -72,15 +72,15 @@ type syncedTable struct {
 	has []lvs.SyncedConnection
 }
 
-func (t *syncedTable) Changes(all bool, f func(lvs.SyncedConnection)) error {
+func (t *syncedTable) Changes(func(lvs.SyncedConnection)) error { return nil }
+
+func (t *syncedTable) Page(_ int, f func(lvs.SyncedConnection)) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, c := range t.has {
-		if all {
-			f(c)
-		}
+		f(c)
 	}
-	return nil
+	return 0, nil
 }
 
 func (t *syncedTable) Adopt(connections []lvs.SyncedConnection) (int, error) {

@@ -44,10 +44,14 @@ func (m *following) follow() Mirror {
 	return m.mirror
 }
 
-func (m *following) Changes(all bool, f func(lvs.SyncedConnection)) error {
-	err := m.follow().Changes(all, f)
+func (m *following) Changes(f func(lvs.SyncedConnection)) error {
+	err := m.follow().Changes(f)
 	m.count.Store(int64(m.mirror.Len()))
 	return err
+}
+
+func (m *following) Page(from int, f func(lvs.SyncedConnection)) (int, error) {
+	return m.follow().Page(from, f)
 }
 
 func (m *following) Adopt(connections []lvs.SyncedConnection) (int, error) {

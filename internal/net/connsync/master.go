@@ -41,10 +41,11 @@ func (m *master) run(ctx context.Context) error {
 		if err := m.conn.Check(); err != nil {
 			return err
 		}
+		send := m.sendChanges
 		if all {
-			since = time.Now()
+			send, since = m.sendTable, time.Now()
 		}
-		done := m.sendChanges(ctx, all)
+		done := send(ctx)
 		all = !done || time.Since(since) >= every
 		if all {
 			every = min(2*every, maxFullSyncInterval)
@@ -59,12 +60,37 @@ func (m *master) run(ctx context.Context) error {
 	}
 }
 
-// sendChanges sends the changed connections, or every connection if all is set. It reports whether it read and sent them
-// all.
-func (m *master) sendChanges(ctx context.Context, all bool) bool {
+// sendTable sends every connection, and between the pages the changes that are due. It reports whether it read and sent all.
+func (m *master) sendTable(ctx context.Context) bool {
+	for from, scanned := 0, time.Now(); ; {
+		p := m.packer
+		var err error
+		from, err = m.table.Page(from, p.add)
+		if ok := m.send(ctx, &p, err); !ok || from == 0 {
+			return ok
+		}
+		if sleep.For(ctx, burstPause) != nil {
+			return false
+		}
+		if time.Since(scanned) >= m.pacer.pause() {
+			if !m.sendChanges(ctx) {
+				return false
+			}
+			scanned = time.Now()
+		}
+	}
+}
+
+// sendChanges sends the changed connections. It reports whether it read and sent them all.
+func (m *master) sendChanges(ctx context.Context) bool {
 	p := m.packer
 	var err error
-	m.pacer.record(busyTime(func() { err = m.table.Changes(all, p.add) }))
+	m.pacer.record(busyTime(func() { err = m.table.Changes(p.add) }))
+	return m.send(ctx, &p, err)
+}
+
+// send sends what a read of the table has packed. err is the error of that read.
+func (m *master) send(ctx context.Context, p *packer, err error) bool {
 	if err != nil {
 		m.stats.tableFails.Add(1)
 		m.log.warn("read the connection table", err)

@@ -50,8 +50,9 @@ type node struct {
 	helloAt, sendAt, scanAt, fullTableAt time.Time
 	pacer                                scanPacer
 	adoptAt                              time.Time
-	taskRunning                          bool // the task from nextTask has not finished
-	changesLost                          bool // a scan failed, so peers need the full table
+	nextPage                             *pageCursor // of the full table, while that is being sent and no task has it
+	taskRunning                          bool        // the task from nextTask has not finished
+	changesLost                          bool        // a scan failed, so peers need the full table
 }
 
 // A resend is a peer's request that we send one of our datagrams of connections again.
@@ -203,6 +204,6 @@ func (n *node) trim() {
 	}
 	n.stream.discard(acked)
 	if !anybody {
-		n.stream.queue, n.stream.tableQueued, n.resends = nil, false, nil
+		n.stream.queue, n.stream.tableQueued, n.nextPage, n.resends = nil, false, nil, nil
 	}
 }

@@ -13,6 +13,7 @@ import (
 type fakeTable struct {
 	mu      sync.Mutex // protects what follows
 	has     map[fakeKey]fakeEntry
+	order   []fakeKey // of the pages
 	changed map[fakeKey]bool
 	refuses map[netip.Addr]bool // real servers that it doesn't have
 	waiting []lvs.SyncedConnection
@@ -40,27 +41,48 @@ type fakeKey struct {
 
 func keyOf(c lvs.SyncedConnection) fakeKey { return fakeKey{c.Protocol, c.Client, c.Virtual} }
 
-func (t *fakeTable) Changes(all bool, f func(lvs.SyncedConnection)) error {
+func (t *fakeTable) Changes(f func(lvs.SyncedConnection)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.fails != nil {
 		return t.fails
 	}
-	emit := func(e fakeEntry) {
-		e.c.Timeout = fakeTimeout - time.Since(e.at).Truncate(time.Second)
-		f(e.c)
+	for key := range t.changed {
+		t.emit(key, f)
 	}
-	if all {
-		for _, e := range t.has {
-			emit(e)
-		}
-	} else {
-		for key := range t.changed {
-			emit(t.has[key])
-		}
-	}
-	clear(t.changed)
 	return nil
+}
+
+const fakePage = 4096 // connections
+
+func (t *fakeTable) Page(from int, f func(lvs.SyncedConnection)) (int, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.fails != nil {
+		return 0, t.fails
+	}
+	next := min(from+fakePage, len(t.order))
+	for _, key := range t.order[from:next] {
+		t.emit(key, f)
+	}
+	if next == len(t.order) {
+		return 0, nil
+	}
+	return next, nil
+}
+
+func (t *fakeTable) emit(key fakeKey, f func(lvs.SyncedConnection)) {
+	e := t.has[key]
+	e.c.Timeout = fakeTimeout - time.Since(e.at).Truncate(time.Second)
+	f(e.c)
+	delete(t.changed, key)
+}
+
+func (t *fakeTable) put(e fakeEntry) { //nolint:gocritic // the map holds values
+	if _, known := t.has[keyOf(e.c)]; !known {
+		t.order = append(t.order, keyOf(e.c))
+	}
+	t.has[keyOf(e.c)] = e
 }
 
 func (t *fakeTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
@@ -81,7 +103,7 @@ func (t *fakeTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
 			}
 		}
 		c.Timeout = 0
-		t.has[keyOf(c)] = fakeEntry{c, time.Now().Add(-idle), false}
+		t.put(fakeEntry{c, time.Now().Add(-idle), false})
 		delete(t.changed, keyOf(c))
 	}
 	return n, t.fails
@@ -92,7 +114,8 @@ func (t *fakeTable) set(connections ...lvs.SyncedConnection) {
 	defer t.mu.Unlock()
 	for _, c := range connections {
 		c.Timeout = 0
-		t.has[keyOf(c)], t.changed[keyOf(c)] = fakeEntry{c, time.Now(), true}, true
+		t.put(fakeEntry{c, time.Now(), true})
+		t.changed[keyOf(c)] = true
 	}
 }
 

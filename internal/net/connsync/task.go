@@ -12,14 +12,16 @@ type task struct {
 	adopt [][]byte          // bodies of datagrams; without any, only connections that wait for their server are retried
 	upTo  map[uint64]uint64 // by peer ID: the last sequence number that adopt covers
 	scan  bool              // scan the table for changes
-	all   bool              // scan for every connection, changed or not
+	page  *pageCursor       // read this page of the whole table, and advance
 
 	// The results.
 	chunks            []chunk
-	connections       int           // the table's size, if all is set
 	took              time.Duration // CPU time of the scan
 	adoptErr, scanErr error
 }
+
+// A pageCursor is how far the whole table has been read. The zero value is its beginning.
+type pageCursor struct{ position, connections int }
 
 // shouldScan reports whether it is useful to scan the connection table for changes: some peer has answered our challenge,
 // and the changes from the previous scan have been sent.
@@ -49,13 +51,15 @@ func (n *node) nextTask(now time.Time) *task {
 		}
 	}
 	if n.shouldScan() && !now.Before(n.scanAt) {
-		t.scan, t.all = true, n.fullTableDue(now)
-		n.scanAt = now.Add(scanInterval)
-		if t.all {
-			n.fullTableAt = now.Add(fullTableInterval)
+		t.scan, n.scanAt = true, now.Add(scanInterval)
+		if n.fullTableDue(now) {
+			n.nextPage, n.fullTableAt, n.changesLost = &pageCursor{}, now.Add(fullTableInterval), false
 		}
 	}
-	if !t.scan && len(t.upTo) == 0 && now.Before(n.adoptAt) {
+	if n.shouldScan() {
+		t.page, n.nextPage = n.nextPage, nil
+	}
+	if !t.scan && t.page == nil && len(t.upTo) == 0 && now.Before(n.adoptAt) {
 		return nil
 	}
 	n.adoptAt = now.Add(adoptInterval)
@@ -66,7 +70,7 @@ func (n *node) nextTask(now time.Time) *task {
 // fullTableDue reports whether to send our whole connection table to the peers now. It is due if a failed scan for changes
 // has lost some, or if a peer still asks for the table after acknowledging the last copy that we sent.
 func (n *node) fullTableDue(now time.Time) bool {
-	if n.stream.tableQueued || now.Before(n.fullTableAt) {
+	if n.nextPage != nil || n.stream.tableQueued || now.Before(n.fullTableAt) {
 		return false
 	}
 	for _, o := range n.remotes {
@@ -81,9 +85,6 @@ func (n *node) fullTableDue(now time.Time) bool {
 // It stores the results in t, with the connections packed into datagram bodies of at most size bytes.
 func (t *task) run(a *adopter, size int) {
 	t.adoptErr = a.adoptBodies(t.adopt)
-	if !t.scan {
-		return
-	}
 	add := func(c lvs.SyncedConnection) {
 		most := recordSize6
 		if needsOwnProtocol(&c) {
@@ -95,21 +96,41 @@ func (t *task) run(a *adopter, size int) {
 		p := &t.chunks[len(t.chunks)-1]
 		p.body = appendRecord(p.body, &c)
 		p.connections++
-		t.connections++
 	}
-	t.took = busyTime(func() { t.scanErr = a.table.Changes(t.all, add) })
+	var marks mark
+	if t.page != nil {
+		marks, t.scanErr = t.page.read(a.table, add)
+	}
+	if t.scan && t.scanErr == nil {
+		t.took = busyTime(func() { t.scanErr = a.table.Changes(add) })
+	}
 	if t.scanErr != nil {
 		a.stats.tableFails.Add(1)
 		a.log.warn("read the connection table", t.scanErr)
 		return
 	}
-	if t.all {
+	if marks != 0 {
 		if len(t.chunks) == 0 {
 			t.chunks = []chunk{{}}
 		}
-		t.chunks[0].marks |= markBegin
-		t.chunks[len(t.chunks)-1].marks |= markEnd
+		t.chunks[0].marks |= marks & markBegin
+		t.chunks[len(t.chunks)-1].marks |= marks & markEnd
 	}
+}
+
+// read calls f for the connections of the next page. The marks say whether that is the table's first, and its last.
+func (p *pageCursor) read(table Table, f func(lvs.SyncedConnection)) (marks mark, err error) {
+	if p.position == 0 {
+		marks |= markBegin
+	}
+	p.position, err = table.Page(p.position, func(c lvs.SyncedConnection) {
+		p.connections++
+		f(c)
+	})
+	if p.position == 0 {
+		marks |= markEnd
+	}
+	return marks, err
 }
 
 // finishTask takes the results of a finished job on the connection table. It records which of the peers' datagrams have been
@@ -129,16 +150,21 @@ func (n *node) finishTask(now time.Time, t *task) {
 			n.helloSoon(now)
 		}
 	}
-	switch {
-	case t.scanErr != nil:
+	defer n.trim()
+	if t.scanErr != nil {
 		n.changesLost = true
-	case t.scan:
+		return
+	}
+	n.stream.add(now, t.chunks)
+	if t.scan {
 		n.pacer.record(t.took)
 		n.scanAt = now.Add(n.pacer.pause())
-		n.stream.add(now, t.chunks)
-		if t.all {
-			n.changesLost, n.lastCount = false, t.connections
-		}
 	}
-	n.trim()
+	switch {
+	case t.page == nil:
+	case t.page.position == 0:
+		n.lastCount = t.page.connections
+	default:
+		n.nextPage = t.page
+	}
 }

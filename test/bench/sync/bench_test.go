@@ -47,7 +47,7 @@ type bench struct {
 type costs struct {
 	rate, receiver rounds.Values
 	sender         rounds.Values // the mean; each sends a third of the connections, and receives the others
-	entries, stale int
+	entries        int
 	joined         time.Duration
 }
 
@@ -70,7 +70,6 @@ func TestBench(t *testing.T) {
 	add("each of 3 senders", c.sender)
 	add("the receiver", c.receiver)
 	table.Note("%s connections/s; %d entries; in step after %.0f s.", c.rate.Text(0), c.entries, c.joined.Seconds())
-	table.Note("The receiver lists %d connections as open that closed before the rounds.", c.stale)
 	table.Note("A new DR connection takes the data path %s ns.", newDR.Text(0))
 	must.NoError(t, table.Print(os.Stdout))
 }
@@ -140,7 +139,7 @@ func (b *bench) measure(node string) (c costs) {
 			b.t.Errorf("%s has not kept up: it is %.1f s behind %v", node, p.Behind.Seconds, p.Address)
 		}
 	}
-	c.stale = receiver.checkTable(int(max(first, b.ticks.Load()-int64(2*openTicks))))
+	receiver.checkTable(int(max(first, b.ticks.Load()-int64(2*openTicks))))
 	return c
 }
 

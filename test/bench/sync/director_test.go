@@ -84,9 +84,9 @@ func (d *director) awaitSteady() {
 	})
 }
 
-// checkTable fails unless the director has each connection of the batches from first on, in the right state. It returns how
-// many older ones it takes for open. Call it once the clients have stopped, and before the first of these connections expires.
-func (d *director) checkTable(first int) (stale int) {
+// checkTable fails unless the director has each connection of the batches from first on, in the right state, and takes no
+// older one for open. Call it once the clients have stopped, and before the first of these connections expires.
+func (d *director) checkTable(first int) {
 	ticks := int(d.ticks.Load())
 	var received uint64
 	d.poll("has heard all", func(s status.SyncStatus) bool {
@@ -117,8 +117,7 @@ func (d *director) checkTable(first int) (stale int) {
 			open++
 		}
 	}
-	if missing > 0 || wrong > 0 {
-		d.t.Errorf("%s lacks %d connections, and has %d in the wrong state", d.node, missing, wrong)
+	if want := openTicks * d.batch; missing > 0 || wrong > 0 || open != want {
+		d.t.Errorf("%s lacks %d connections, and has %d in the wrong state; %d are open, want %d", d.node, missing, wrong, open, want)
 	}
-	return open - openTicks*d.batch
 }

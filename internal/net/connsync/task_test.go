@@ -1,0 +1,92 @@
+package connsync
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// largeTable returns a table that takes about three scanIntervals to send.
+func largeTable() *fakeTable {
+	table := newFakeTable()
+	for n := range 18 * fakePage {
+		table.set(numbered(n))
+	}
+	clear(table.changed)
+	return table
+}
+
+func awaitFirstPage(to *fakeTable) {
+	for to.len() == 0 {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// closeOvertakesTable closes a connection of the first page. The receiver must hear that before it has the last page.
+func closeOvertakesTable(t *testing.T, from, to *fakeTable) {
+	t.Helper()
+	awaitFirstPage(to)
+	closed := change(numbered(0), func(c *lvs.SyncedConnection) { c.State = lvs.StateClose })
+	from.set(closed)
+	time.Sleep(2 * scanInterval)
+	synctest.Wait()
+	if got := to.all()[keyOf(closed)].State; got != closed.State || to.len() == from.len() {
+		t.Errorf("the state is %v with %d of %d connections, want %v before the last one", got, to.len(), from.len(), closed.State)
+	}
+}
+
+// A closed connection that expires before a scan has seen it stays open on all peers.
+func TestTableHoldsUpNoChange(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		from, to := largeTable(), newFakeTable()
+		s := newSite(t, from, to)
+		closeOvertakesTable(t, from, to)
+		if s.peers[1].Status().Synced {
+			t.Error("it is synced before the last page")
+		}
+		s.waitSynced(time.Second, "after the last page")
+		time.Sleep(2 * fullTableInterval)
+		if got := s.peers[0].Status(); got.Connections != from.len() || got.Counts.SentConnections != uint64(from.len()+1) {
+			t.Errorf("got %+v, want %d connections, each sent once, and one change", got, from.len())
+		}
+	})
+}
+
+func TestMastersTableHoldsUpNoChange(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		from, to, log := largeTable(), newFakeTable(), newRateLogger(slog.New(slog.DiscardHandler))
+		wire := &fakeSender{to: &backup{table: to, stats: &Stats{}, log: log}}
+		m := &master{table: from, conn: wire, stats: &Stats{}, log: log, packer: packer{version: 1, maxLen: 1472}}
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		go func() { _ = m.run(ctx) }()
+		closeOvertakesTable(t, from, to)
+	})
+}
+
+func TestFailedPageRestartsTheTable(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		from, to := newFakeTable(), newFakeTable()
+		for n := range 3 * fakePage {
+			from.set(numbered(n))
+		}
+		clear(from.changed)
+		s := newSite(t, from, to)
+		awaitFirstPage(to)
+		from.fail(errors.New("no table"))
+		time.Sleep(3 * fullTableInterval)
+		if s.peers[1].Status().Synced {
+			t.Errorf("it is synced with %d of %d connections", to.len(), from.len())
+		}
+		from.fail(nil)
+		s.waitSynced(2*fullTableInterval, "after a page that failed")
+	})
+}
