@@ -56,6 +56,32 @@ func TestSlowPathMTU(t *testing.T) {
 	TestPathMTU(t)
 }
 
+// TestSlowOuterFragments: a router fragments the tunnel's packets, and the server reassembles them. IPv6 in IPv4 never has
+// DF, and IPv4 has none without pmtu_disc.
+func TestSlowOuterFragments(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	c := newCluster(t, lab.Config{Mode: lab.TUN, Layout: lab.Remote, Tuned: true})
+	c.run(lab.Director, "drover datapath load")
+	c.run(lab.Director, "drover tune set pmtu_disc 0")
+	c.narrowServer(lab.V4, "rs1", 600)
+	for _, kind := range tunnels {
+		for _, f := range families {
+			before, name := c.counted("rs1"), "-t "+c.vip(f, httpPort)
+			c.ipvsadm("-C")
+			c.ipvsadm("-A " + name)
+			c.ipvsadm("-a " + name + " -r " + c.rip("rs1", lab.V4, httpPort) + " " + kind.how)
+			if _, err := c.transfer(f); err != nil {
+				t.Fatalf("%s, %s: %v", f, kind.how, err)
+			}
+			c.checkDecapsulated(before, kind.counter)
+			if held := c.counted("rs1")["hold reassembly"] - before["hold reassembly"]; held < 1000 {
+				t.Errorf("%s, %s: %d fragments were held for a megabyte", f, kind.how, held)
+			}
+		}
+	}
+}
+
 // throughNarrow limits the MTU of the last links to a server and to the client, and moves a megabyte each way.
 func (c *cluster) throughNarrow(f lab.Family, server string, mtu int) {
 	c.t.Helper()

@@ -96,7 +96,7 @@ func ownAddresses(vips []netip.Addr) ([]netip.Addr, error) {
 // whose MSS was clamped are counted separately.
 type Counter struct {
 	Name    string `json:"name"`
-	Verdict string `json:"verdict"` // decap | pass | drop
+	Verdict string `json:"verdict"` // decap | pass | hold | drop
 	Help    string `json:"help"`
 	Value   uint64 `json:"value"`
 }
@@ -112,9 +112,11 @@ var counters = []struct {
 	{serverOutcomeOUTCOME_PASS_OTHER, Counter{Name: "other", Verdict: "pass", Help: "not a tunnel packet"}},
 	{serverOutcomeOUTCOME_PASS_NOT_OURS, Counter{Name: "not_ours", Verdict: "pass", Help: "a tunnel packet for an address that is not this server's"}},
 	{serverOutcomeOUTCOME_PASS_NOT_VIP, Counter{Name: "not_vip", Verdict: "pass", Help: "the packet inside is for no VIP of this server"}},
-	{serverOutcomeOUTCOME_PASS_FRAGMENT, Counter{Name: "fragment", Verdict: "pass", Help: "a fragment of a tunnel packet: it is not reassembled"}},
+	{serverOutcomeOUTCOME_PASS_FRAGMENT, Counter{Name: "fragment", Verdict: "pass", Help: "a fragment that is not known to be for a VIP"}},
 	{serverOutcomeOUTCOME_PASS_OPTIONS, Counter{Name: "options", Verdict: "pass", Help: "GUE or GRE options that no director sends"}},
 	{serverOutcomeOUTCOME_PASS_MALFORMED, Counter{Name: "malformed", Verdict: "pass", Help: "wrong lengths: the host refuses them"}},
+	{serverOutcomeOUTCOME_HOLD_FRAGMENT, Counter{Name: "reassembly", Verdict: "hold", Help: "a fragment, kept until its tunnel packet is whole"}},
+	{serverOutcomeOUTCOME_DROP_REASSEMBLY, Counter{Name: "too_long", Verdict: "drop", Help: "the reassembled packet does not fit into the driver's buffer"}},
 	{serverOutcomeOUTCOME_DROP_SOURCE, Counter{Name: "source", Verdict: "drop", Help: "the sender of the tunnel is not in the list"}},
 	{serverOutcomeOUTCOME_DROP_CHECKSUM, Counter{Name: "checksum", Verdict: "drop", Help: "wrong checksum of UDP or GRE"}},
 	{serverOutcomeOUTCOME_DROP_ECN, Counter{Name: "ecn", Verdict: "drop", Help: "congestion was marked, but the packet inside can't carry the mark (RFC 6040)"}},
@@ -125,9 +127,15 @@ var counters = []struct {
 func readCounters(maps *serverMaps) ([]Counter, error) {
 	all := make([]Counter, 0, len(counters))
 	for _, described := range counters {
-		c := described.Counter
+		c, m, row := described.Counter, maps.Outcomes, described.outcome
+		if row > serverOutcomeOUTCOMES {
+			m, row = maps.MoreOutcomes, row-serverOutcomeOUTCOME_HOLD_FRAGMENT
+		}
+		if m == nil { // an older version is attached
+			continue
+		}
 		var err error
-		if c.Value, err = sum(maps.Outcomes, uint32(described.outcome)); err != nil {
+		if c.Value, err = sum(m, uint32(row)); err != nil {
 			return nil, err
 		}
 		all = append(all, c)

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"flag"
 	"math/rand/v2"
+	"strings"
 	"testing"
 	"time"
 )
@@ -38,10 +39,13 @@ func TestMutatedFrames(t *testing.T) {
 		in := mutate(random, corpus)
 		verdict, out := r.run(in)
 		got[judge(t, verdict, in, out)]++
+		if len(in) > 21 && (in[20]&0x3f != 0 || in[21] != 0) {
+			r.forgetFragments()
+		}
 	}
 	want := map[string]uint64{}
 	for _, c := range mustCount(t)(readCounters(&r.objects.serverMaps)) {
-		want[c.Verdict] += c.Value
+		want[strings.Replace(c.Verdict, "hold", "drop", 1)] += c.Value
 		if c.Name == "internal" && c.Value > 0 {
 			t.Errorf("%d frames found a defect", c.Value)
 		}

@@ -21,7 +21,10 @@ const (
 	xdpPass = 2
 )
 
-const guePort = 6080
+const (
+	guePort        = 6080
+	longestPayload = 2048 // of a packet that is reassembled
+)
 
 // A family holds the addresses of the VIP, the server, the director and the client.
 type family struct {
@@ -69,7 +72,7 @@ func (r *rig) set(cfg Config) {
 // run runs the XDP program on a frame, and checks that the TC program has the same result.
 func (r *rig) run(frame []byte) (verdict uint32, out []byte) {
 	r.t.Helper()
-	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+256)}
+	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+longestPayload)}
 	verdict, err := r.objects.DroverDecap.Run(&options)
 	if err != nil {
 		r.t.Fatalf("run the program: %v", err)
@@ -87,7 +90,7 @@ func (r *rig) runTC(frame []byte, gsoSize uint32) (verdict uint32, out []byte) {
 	r.t.Helper()
 	const next, shot = 1<<32 - 1, 2                                     // TC_ACT_UNSPEC, TC_ACT_SHOT
 	skb := binary.NativeEndian.AppendUint32(make([]byte, 176), gsoSize) // struct __sk_buff, up to gso_size
-	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+256), Context: skb}
+	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+longestPayload), Context: skb}
 	verdict, err := r.twin.DroverDecapTc.Run(&options)
 	if err != nil {
 		r.t.Fatalf("run the TC program: %v", err)

@@ -129,6 +129,7 @@ func pinMaps(folder string, maps *serverMaps) error {
 		{"clamped", maps.Clamped},
 		{"quieted", maps.Quieted},
 		{"quiet", maps.Quiet},
+		{"more_outcomes", maps.MoreOutcomes},
 		{readyPin, maps.Outcomes},
 	} {
 		pin := filepath.Join(folder, m.name)

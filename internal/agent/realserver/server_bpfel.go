@@ -28,20 +28,23 @@ type serverLimits struct {
 type serverOutcome uint32
 
 const (
-	serverOutcomeOUTCOME_DECAP_IPIP     serverOutcome = 0
-	serverOutcomeOUTCOME_DECAP_GUE      serverOutcome = 1
-	serverOutcomeOUTCOME_DECAP_GRE      serverOutcome = 2
-	serverOutcomeOUTCOME_PASS_OTHER     serverOutcome = 3
-	serverOutcomeOUTCOME_PASS_NOT_OURS  serverOutcome = 4
-	serverOutcomeOUTCOME_PASS_NOT_VIP   serverOutcome = 5
-	serverOutcomeOUTCOME_PASS_FRAGMENT  serverOutcome = 6
-	serverOutcomeOUTCOME_PASS_OPTIONS   serverOutcome = 7
-	serverOutcomeOUTCOME_PASS_MALFORMED serverOutcome = 8
-	serverOutcomeOUTCOME_DROP_SOURCE    serverOutcome = 9
-	serverOutcomeOUTCOME_DROP_CHECKSUM  serverOutcome = 10
-	serverOutcomeOUTCOME_DROP_ECN       serverOutcome = 11
-	serverOutcomeOUTCOME_DROP_INTERNAL  serverOutcome = 12
-	serverOutcomeOUTCOMES               serverOutcome = 13
+	serverOutcomeOUTCOME_DECAP_IPIP      serverOutcome = 0
+	serverOutcomeOUTCOME_DECAP_GUE       serverOutcome = 1
+	serverOutcomeOUTCOME_DECAP_GRE       serverOutcome = 2
+	serverOutcomeOUTCOME_PASS_OTHER      serverOutcome = 3
+	serverOutcomeOUTCOME_PASS_NOT_OURS   serverOutcome = 4
+	serverOutcomeOUTCOME_PASS_NOT_VIP    serverOutcome = 5
+	serverOutcomeOUTCOME_PASS_FRAGMENT   serverOutcome = 6
+	serverOutcomeOUTCOME_PASS_OPTIONS    serverOutcome = 7
+	serverOutcomeOUTCOME_PASS_MALFORMED  serverOutcome = 8
+	serverOutcomeOUTCOME_DROP_SOURCE     serverOutcome = 9
+	serverOutcomeOUTCOME_DROP_CHECKSUM   serverOutcome = 10
+	serverOutcomeOUTCOME_DROP_ECN        serverOutcome = 11
+	serverOutcomeOUTCOME_DROP_INTERNAL   serverOutcome = 12
+	serverOutcomeOUTCOMES                serverOutcome = 13
+	serverOutcomeOUTCOME_HOLD_FRAGMENT   serverOutcome = 14
+	serverOutcomeOUTCOME_DROP_REASSEMBLY serverOutcome = 15
+	serverOutcomeMORE_OUTCOMES           serverOutcome = 16
 )
 
 type serverPiece struct {
@@ -55,8 +58,10 @@ type serverPiece struct {
 const (
 	serverMapClamped        = "clamped"
 	serverMapGuePorts       = "gue_ports"
+	serverMapMoreOutcomes   = "more_outcomes"
 	serverMapOutcomes       = "outcomes"
 	serverMapOwn            = "own"
+	serverMapPartials       = "partials"
 	serverMapPieces         = "pieces"
 	serverMapQuiet          = "quiet"
 	serverMapQuieted        = "quieted"
@@ -122,16 +127,18 @@ type serverProgramSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type serverMapSpecs struct {
-	Clamped  *ebpf.MapSpec `ebpf:"clamped"`
-	GuePorts *ebpf.MapSpec `ebpf:"gue_ports"`
-	Outcomes *ebpf.MapSpec `ebpf:"outcomes"`
-	Own      *ebpf.MapSpec `ebpf:"own"`
-	Pieces   *ebpf.MapSpec `ebpf:"pieces"`
-	Quiet    *ebpf.MapSpec `ebpf:"quiet"`
-	Quieted  *ebpf.MapSpec `ebpf:"quieted"`
-	Settings *ebpf.MapSpec `ebpf:"settings"`
-	Sources  *ebpf.MapSpec `ebpf:"sources"`
-	Vips     *ebpf.MapSpec `ebpf:"vips"`
+	Clamped      *ebpf.MapSpec `ebpf:"clamped"`
+	GuePorts     *ebpf.MapSpec `ebpf:"gue_ports"`
+	MoreOutcomes *ebpf.MapSpec `ebpf:"more_outcomes"`
+	Outcomes     *ebpf.MapSpec `ebpf:"outcomes"`
+	Own          *ebpf.MapSpec `ebpf:"own"`
+	Partials     *ebpf.MapSpec `ebpf:"partials"`
+	Pieces       *ebpf.MapSpec `ebpf:"pieces"`
+	Quiet        *ebpf.MapSpec `ebpf:"quiet"`
+	Quieted      *ebpf.MapSpec `ebpf:"quieted"`
+	Settings     *ebpf.MapSpec `ebpf:"settings"`
+	Sources      *ebpf.MapSpec `ebpf:"sources"`
+	Vips         *ebpf.MapSpec `ebpf:"vips"`
 }
 
 // serverVariableSpecs contains global variables before they are loaded into the kernel.
@@ -161,24 +168,28 @@ func (o *serverObjects) Close() error {
 //
 // It can be passed to loadServerObjects or ebpf.CollectionSpec.LoadAndAssign.
 type serverMaps struct {
-	Clamped  *ebpf.Map `ebpf:"clamped"`
-	GuePorts *ebpf.Map `ebpf:"gue_ports"`
-	Outcomes *ebpf.Map `ebpf:"outcomes"`
-	Own      *ebpf.Map `ebpf:"own"`
-	Pieces   *ebpf.Map `ebpf:"pieces"`
-	Quiet    *ebpf.Map `ebpf:"quiet"`
-	Quieted  *ebpf.Map `ebpf:"quieted"`
-	Settings *ebpf.Map `ebpf:"settings"`
-	Sources  *ebpf.Map `ebpf:"sources"`
-	Vips     *ebpf.Map `ebpf:"vips"`
+	Clamped      *ebpf.Map `ebpf:"clamped"`
+	GuePorts     *ebpf.Map `ebpf:"gue_ports"`
+	MoreOutcomes *ebpf.Map `ebpf:"more_outcomes"`
+	Outcomes     *ebpf.Map `ebpf:"outcomes"`
+	Own          *ebpf.Map `ebpf:"own"`
+	Partials     *ebpf.Map `ebpf:"partials"`
+	Pieces       *ebpf.Map `ebpf:"pieces"`
+	Quiet        *ebpf.Map `ebpf:"quiet"`
+	Quieted      *ebpf.Map `ebpf:"quieted"`
+	Settings     *ebpf.Map `ebpf:"settings"`
+	Sources      *ebpf.Map `ebpf:"sources"`
+	Vips         *ebpf.Map `ebpf:"vips"`
 }
 
 func (m *serverMaps) Close() error {
 	return _ServerClose(
 		m.Clamped,
 		m.GuePorts,
+		m.MoreOutcomes,
 		m.Outcomes,
 		m.Own,
+		m.Partials,
 		m.Pieces,
 		m.Quiet,
 		m.Quieted,

@@ -112,6 +112,10 @@ func (s *Status) readPins(folder string) error {
 			return fmt.Errorf("open the pinned map %s: %w", name, err)
 		}
 	}
+	maps.MoreOutcomes, err = ebpf.LoadPinnedMap(filepath.Join(folder, "more_outcomes"), nil)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("open the pinned map more_outcomes: %w", err)
+	}
 	var settings serverLimits
 	if err := maps.Settings.Lookup(uint32(0), &settings); err != nil {
 		return fmt.Errorf("read the settings: %w", err)

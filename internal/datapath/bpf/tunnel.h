@@ -40,7 +40,7 @@ static __always_inline bool made_to_fit(struct context *ctx, struct scratch *s, 
 }
 
 /* too_large fragments a packet that does not fit, or answers it with an ICMP error. It fragments the inner packet, because
- * a server that unpacks with BPF can't reassemble outer ones. As in ip_vs, DF counts only with pmtu_disc, and IPv6 gets
+ * a server that unpacks with BPF reassembles only short outer ones. As in ip_vs, DF counts only with pmtu_disc, and IPv6 gets
  * the real MTU even below 1280: there is no better answer. */
 static __always_inline int too_large(struct context *ctx, const struct scratch *s, __u32 mtu)
 {

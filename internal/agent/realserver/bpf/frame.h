@@ -41,6 +41,14 @@ static __always_inline bool store(const struct frame *f, __u32 at, void *from, _
 	return !bpf_xdp_store_bytes(f->ctx, at, from, size);
 }
 
+/* resize changes the frame's length at its end. At XDP the driver's buffer limits that. */
+static __always_inline bool resize(const struct frame *f, __u32 length)
+{
+	if (f->at_tc)
+		return !bpf_skb_change_tail(f->ctx, length, 0);
+	return !bpf_xdp_adjust_tail(f->ctx, length - length_of(f));
+}
+
 /* is_gso reports whether the frame stands for many packets: GRO has verified and merged them, or a local sender has
  * not segmented them. Its checksum fields are meaningless. */
 static __always_inline bool is_gso(const struct frame *f)

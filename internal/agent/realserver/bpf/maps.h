@@ -15,7 +15,7 @@ enum outcome {
 	OUTCOME_PASS_OTHER,     /* not a tunnel packet */
 	OUTCOME_PASS_NOT_OURS,  /* a tunnel's packet for another address than this server's */
 	OUTCOME_PASS_NOT_VIP,   /* what is in the tunnel is for no VIP of this server */
-	OUTCOME_PASS_FRAGMENT,  /* of an outer packet: the host puts it together */
+	OUTCOME_PASS_FRAGMENT,  /* of an outer packet that may be the host's, or is too long for us */
 	OUTCOME_PASS_OPTIONS,   /* of GUE or GRE, that ip_vs does not send */
 	OUTCOME_PASS_MALFORMED, /* lengths that do not fit: left to the host to refuse */
 	OUTCOME_DROP_SOURCE,    /* the outer source is not one of the listed directors */
@@ -23,6 +23,10 @@ enum outcome {
 	OUTCOME_DROP_ECN,       /* congestion was marked, but the inner packet can't carry the mark (RFC 6040) */
 	OUTCOME_DROP_INTERNAL,  /* a map is missing: a defect of ours */
 	OUTCOMES,
+	/* Older versions refuse a larger outcomes map, so more_outcomes counts the rest. */
+	OUTCOME_HOLD_FRAGMENT,   /* it is kept until its packet is whole */
+	OUTCOME_DROP_REASSEMBLY, /* the whole packet does not fit into the driver's buffer */
+	MORE_OUTCOMES,
 };
 
 /* The maximum segment sizes for SYNs from a VIP, in bytes; 0: no clamping. */
@@ -71,6 +75,13 @@ struct {
 	__type(key, __u32);
 	__type(value, __u64);
 } outcomes SEC(".maps"); /* programs */
+
+struct {
+	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
+	__uint(max_entries, MORE_OUTCOMES - OUTCOME_HOLD_FRAGMENT);
+	__type(key, __u32);
+	__type(value, __u64);
+} more_outcomes SEC(".maps"); /* programs */
 
 /* SYNs whose segment size was lowered. */
 struct {

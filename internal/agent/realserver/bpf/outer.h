@@ -26,6 +26,7 @@ struct tunnel {
 	__u8 inner_protocol; /* IPPROTO_IPIP or IPPROTO_IPV6 */
 	__u8 tos;      /* the outer one */
 	__u8 outcome;  /* enum outcome, if it is decapsulated */
+	bool is_first; /* of the fragments */
 };
 
 static __always_inline bool is_tunnel(__u8 protocol)
@@ -50,6 +51,7 @@ static __always_inline enum outcome outer_v4(const struct frame *f, struct tunne
 	t->tos = ip.tos;
 	t->header = ETH_HLEN + sizeof(ip);
 	t->end = ETH_HLEN + bpf_ntohs(ip.tot_len);
+	t->is_first = !(ip.frag_off & bpf_htons(IP_OFFSET));
 	if (ip.frag_off & bpf_htons(IP_MORE_FRAGMENTS | IP_OFFSET))
 		return OUTCOME_PASS_FRAGMENT;
 	return OUTCOMES;

@@ -4,14 +4,15 @@
 #include "clamp.h"
 #include "inner.h"
 #include "quiet.h"
+#include "reassemble.h"
 #include "tunnels.h"
 
 const enum outcome *unused_outcome __attribute__((unused)); /* bpf2go takes it from here */
 
 static __always_inline void count(enum outcome o)
 {
-	__u32 row = o;
-	__u64 *n = bpf_map_lookup_elem(&outcomes, &row);
+	__u32 row = o < OUTCOMES ? o : o - OUTCOME_HOLD_FRAGMENT;
+	__u64 *n = o < OUTCOMES ? bpf_map_lookup_elem(&outcomes, &row) : bpf_map_lookup_elem(&more_outcomes, &row);
 
 	if (n)
 		++*n;
@@ -39,6 +40,29 @@ static __always_inline enum outcome strip(const struct frame *f, struct tunnel *
 	return cut(f, t->inner - ETH_HLEN, protocol) ? t->outcome : OUTCOME_DROP_INTERNAL;
 }
 
+/* admit returns OUTCOMES if the packet behind the outer header is for a VIP, and comes from a director. */
+static __always_inline enum outcome admit(const struct frame *f, struct tunnel *t)
+{
+	enum outcome o = parse_tunnel(f, t);
+
+	if (o == OUTCOMES)
+		o = parse_inner(f, t);
+	return o == OUTCOMES ? check_source(t) : o;
+}
+
+/* make_whole handles a fragment. It returns OUTCOMES once the frame and t are those of the whole packet. */
+static __always_inline enum outcome make_whole(const struct frame *f, struct tunnel *t)
+{
+	enum outcome o;
+
+	if (t->header != ETH_HLEN + sizeof(struct iphdr))
+		return OUTCOME_PASS_FRAGMENT; /* routers don't fragment IPv6 */
+	t->end = t->header + LONGEST_PAYLOAD;
+	o = reassemble(f, t->is_first && admit(f, t) == OUTCOMES);
+	*t = (struct tunnel){};
+	return o == OUTCOMES ? parse_outer(f, t) : o;
+}
+
 /* decapsulate changes and drops nothing until it knows that the inner packet is for a VIP. Everything that is not
  * ours passes to the host. */
 static __always_inline enum outcome decapsulate(const struct frame *f)
@@ -51,12 +75,10 @@ static __always_inline enum outcome decapsulate(const struct frame *f)
 		return o;
 	if (!bpf_map_lookup_elem(&own, &t.destination))
 		return OUTCOME_PASS_NOT_OURS;
+	if (o == OUTCOME_PASS_FRAGMENT)
+		o = make_whole(f, &t);
 	if (o == OUTCOMES)
-		o = parse_tunnel(f, &t);
-	if (o == OUTCOMES)
-		o = parse_inner(f, &t);
-	if (o == OUTCOMES)
-		o = check_source(&t);
+		o = admit(f, &t);
 	if (o == OUTCOMES)
 		o = verify(f, &t);
 	if (o == OUTCOMES)
