@@ -1,13 +1,17 @@
 package system
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/release"
@@ -32,6 +36,45 @@ func TestSlowReleased030(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	takeOver(t, release.Program(t, release.V030))
+}
+
+// TestSlowReleasedUnderTraffic upgrades the last release's data path. No open connection and no new one fails.
+func TestSlowReleasedUnderTraffic(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	old := release.Program(t, release.V030)
+	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN, lab.FNAT} {
+		t.Run(string(mode), func(t *testing.T) {
+			c := newCluster(t, lab.Config{Mode: mode, Family: lab.V4})
+			c.balance(lab.V4, lab.Servers...)
+			if mode == lab.FNAT {
+				c.ipvsadm("-P -t " + c.vip(lab.V4, httpPort) + " -z " + c.Topology.Addr(lab.Director, lab.V4).String())
+			}
+			saved := filepath.Join(t.TempDir(), "saved")
+			must.NoError(t, os.WriteFile(saved, []byte(c.run(lab.Director, "drover save")), 0o644))
+			c.run(lab.Director, "drover datapath unload")
+			eventually(t, limit, func() string { // the mount of the pins goes with the last data path
+				_, err := c.try(lab.Director, old+" restore "+saved)
+				if err != nil {
+					return errors.Join(err, pins.Mount()).Error()
+				}
+				return ""
+			})
+			c.answers("the release")
+			sessions := c.openAll(lab.V4, 20)
+			held, letGo := context.WithCancel(t.Context())
+			lost := make(chan error, 1)
+			go func() { lost <- hold(held, sessions) }()
+			load := c.startLoop(lab.V4, longTimeout)
+			if got := c.run(lab.Director, "drover datapath upgrade"); !strings.HasPrefix(got, "The data path is upgraded.") {
+				t.Errorf("the upgrade says %q", got)
+			}
+			wait(t, time.Second)
+			load.end().within(t, 0)
+			letGo()
+			must.NoError(t, <-lost)
+		})
+	}
 }
 
 func takeOver(t *testing.T, old string) {
