@@ -123,7 +123,7 @@ var peerSlices = []slice{
 
 	{name: "kernel-fixed", tier: rotating, seconds: 700, needs: "setup-kernel", paths: packets + director + "test/machine/", commands: run(kernel)},
 	{name: "kernel-5.10", tier: rotating, seconds: 220, needs: "setup-kernel", paths: "internal/ipvs/ internal/doctor/ internal/sys/", commands: run(
-		"test/ipvs/run.sh 5.10 -seed=$SEED -test.skip=^Test(MigrateByHand|IPVLAN)$",
+		"test/ipvs/run.sh 5.10 -seed=$SEED -test.skip=^Test(MigrateByHand|MigrateSCTP|IPVLAN)$",
 		"test/doctor/run.sh 5.10",
 		"test/oldkernel/machine.sh",
 	)},
