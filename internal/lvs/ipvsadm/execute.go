@@ -59,7 +59,9 @@ func (s *session) ipvsadm(words []string) outcome {
 	if r.command.mode() == Read {
 		return s.read(&r)
 	}
-	return s.failed(s.execute(&r))
+	err := s.execute(&r)
+	defer s.explainLimit(r.command, err)
+	return s.failed(err)
 }
 
 // read runs a listing command, -L, -S or -G. If a restore's transaction is open, read commits it first, and begins a new one

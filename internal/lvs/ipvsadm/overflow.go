@@ -37,7 +37,17 @@ func (s *session) skip(err error) outcome {
 // and servers, which ipvsadm's own error message does not name.
 func (s *session) reportOverflow() {
 	if s.overflow > 0 {
-		s.printError(fmt.Sprintf("No room for %d of the rules: the limits are %d services, %d servers in one, and %d in all",
-			s.overflow, lvs.MaxServices, lvs.MaxServers, lvs.MaxTotalServers))
+		s.printError(fmt.Sprintf("No room for %d of the rules: %s", s.overflow, limits()))
 	}
+}
+
+// explainLimit names the limits after a single command has found no room for its service or server.
+func (s *session) explainLimit(c command, err error) {
+	if s.line == 0 && (c == addService || c == addServer) && errors.Is(err, lvs.ErrMemory) {
+		s.printError("No room: " + limits())
+	}
+}
+
+func limits() string {
+	return fmt.Sprintf("the limits are %d services, %d servers in one, and %d in all", lvs.MaxServices, lvs.MaxServers, lvs.MaxTotalServers)
 }

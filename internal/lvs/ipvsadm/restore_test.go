@@ -72,6 +72,21 @@ func TestRestorePastLimit(t *testing.T) {
 	}
 }
 
+func TestAddPastLimit(t *testing.T) {
+	table := &crowdedTable{fakeTable: newFake()}
+	for _, step := range [][2]string{
+		{"-A -f 1", ""},
+		{"-A -f 1", "Service already exists\n"},
+		{"-a -f 1 -r 192.0.2.11:80", "Memory allocation problem\nNo room: " + limits() + "\n"},
+	} {
+		var stderr strings.Builder
+		env := Env{Stdout: io.Discard, Stderr: &stderr, Hosts: goldenHosts, Open: func(Mode) (Table, error) { return table, nil }}
+		if Run(env, "ipvsadm", strings.Fields(step[0])); stderr.String() != step[1] {
+			t.Errorf("%s: got %q, want %q", step[0], stderr.String(), step[1])
+		}
+	}
+}
+
 func TestRestoreKeepsTableAfterLateReadError(t *testing.T) {
 	table := &crowdedTable{fakeTable: newFake()}
 	status, stderr := table.restore("ipvsadm-restore", io.MultiReader(strings.NewReader("-A -f 1\n"), brokenStream{}))
