@@ -30,7 +30,7 @@ func TestGenerators(t *testing.T) {
 			"$ ipvsadm --start-daemon", "$ ipvsadm --stop-daemon",
 		}},
 		{"traffic", traffic, []string{"$ ipvsadm -A", "$ ipvsadm -a", "> tcp", "< tcp", "> udp", "< udp", "> sctp", "< sctp", "$ ipvsadm -e", "$ ipvsadm -d", "mark ", "tune "}},
-		{"sizes", sizes, []string{"mtu front", "mtu back", "> tcp", "< tcp", "> udp", "< udp"}},
+		{"sizes", sizes, []string{"mtu front", "mtu back", "> tcp", "< tcp", "> udp", "< udp", "> sctp", "< sctp"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			var all []string

@@ -10,7 +10,7 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// setMTU gives a link of both directors an MTU, or their routes to the clients or the servers. 0 takes it back.
+// setMTU sets the MTU of a link of both directors, or of their routes to the clients or the servers. 0 resets it.
 func (p *pair) setMTU(place string, mtu int) error {
 	p.mtus[place] = mtu
 	if err := p.both(func(*director) error { return narrow(place, mtu) }); err != nil {

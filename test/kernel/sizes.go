@@ -33,7 +33,7 @@ var sizedWays = [][]way{
 // sizes returns a case's lines.
 func sizes(seed uint64) []string {
 	c := &commander{Rand: rand.New(rand.NewPCG(seed, 3))}
-	t := &trafficker{commander: c, protocol: c.one("tcp", "udp", "udp"), v6: c.chance(35), sources: 4, nextPort: 1024 + c.IntN(60000)}
+	t := &trafficker{commander: c, protocol: c.one("tcp", "udp", "udp", "sctp"), v6: c.chance(35), sources: 4, nextPort: 1024 + c.IntN(60000)}
 	s := &sizer{trafficker: t, mtu: map[string]int{"front": linkMTU, "back": linkMTU}}
 	t.name()
 	ways := sizedWays[seed%uint64(len(sizedWays))] // a few cases have each kind
@@ -71,10 +71,14 @@ func (s *sizer) narrow() {
 // converse opens a connection and sends data on it. Of TCP it adds another one, whose segments come in disorder.
 func (s *sizer) converse(answered bool) {
 	client, flags := s.client(), "-"
-	if s.protocol == "tcp" {
+	switch s.protocol {
+	case "tcp":
 		flags = "PA"
 		s.play(client, "> S", "< SA", "> A")
-	} else {
+	case "sctp":
+		flags = "DATA"
+		s.play(client, strings.Split("> INIT,"+sctpHandshake, ",")...) // see sendChunks
+	default:
 		s.sendSized(">", client, flags, false)
 		s.play(client, "> -")
 	}
@@ -126,7 +130,7 @@ func (s *sizer) sendSized(direction, client, flags string, open bool) {
 		in, out = s.mtu["back"], s.mtu["front"]
 	}
 	around := []int{out - 1, out, out + 1, out + 8, in, out + s.overhead}
-	size, options := min(around[s.IntN(len(around))], in), ""
+	size, options := min(s.padded(around[s.IntN(len(around))]), s.padded(in+1)-s.padded(1)), ""
 	switch {
 	case s.chance(35):
 		header := ipSize(s.v6)
@@ -134,14 +138,22 @@ func (s *sizer) sendSized(direction, client, flags string, open bool) {
 			header += fragmentSize
 		}
 		each := (size - header) &^ 7
-		data := each + 1 + s.IntN(3*each)
+		data := s.padded(each + 1 + s.IntN(3*each))
 		order := s.order((data+each-1)/each, direction == "<", open && header+each <= out)
 		size, options = ipSize(s.v6)+data, fmt.Sprintf(" fragments=%d:%s", each, order)
 	case !s.v6 && s.chance(50):
 		options = " nodf"
 	}
-	payload := size - ipSize(s.v6) - map[string]int{"tcp": 20, "udp": 8}[s.protocol]
+	payload := size - ipSize(s.v6) - map[string]int{"tcp": 20, "udp": 8, "sctp": 12 + 4}[s.protocol]
 	s.add(fmt.Sprintf("%s %s %s %s %s %d%s", direction, s.protocol, client, s.vip, flags, payload, options))
+}
+
+// padded rounds a size up to one that the protocol has: SCTP's chunks have whole words.
+func (s *sizer) padded(size int) int {
+	if s.protocol == "sctp" {
+		return (size + 3) &^ 3
+	}
+	return size
 }
 
 // order returns the order in which a datagram's fragments are sent. An answer begins with its first: see notyet.go.
