@@ -47,6 +47,19 @@ func TestReceiveBatches(t *testing.T) {
 	}
 }
 
+func TestSilenceIsNoDatagram(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, incoming := (&fakeNetwork{at: map[netip.AddrPort]*fakeTransport{}}).connect(1), make(chan []inbound, 8)
+		defer c.Close()
+		go receiveLoop(c, incoming, nil) //nolint:errcheck // Close ends it
+		time.Sleep(3 * time.Second)
+		if len(incoming) > 0 {
+			t.Errorf("got %v", <-incoming)
+		}
+	})
+}
+
 func TestPending(t *testing.T) {
 	t.Parallel()
 	s, err := openSocket(nil, end("127.0.0.1:0"), nil)
