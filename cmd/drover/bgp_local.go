@@ -40,7 +40,7 @@ func drainProgress(b *status.BGP) string {
 	return fmt.Sprintf("FULLNAT connections that still need it: %d", *b.Left)
 }
 
-// localRows gives one row to the local addresses that follow each other in the same state.
+// localRows joins consecutive local addresses with the same state into one row.
 func localRows(all []status.BGPLocal) [][]cell {
 	rows := [][]cell{header("LOCAL ADDRESS", "ROUTE", "")}
 	for len(all) > 0 {

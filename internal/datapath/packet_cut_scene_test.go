@@ -64,7 +64,7 @@ type narrowing struct {
 	anyID    bool // the director draws the identification
 }
 
-// narrow gives the interface by which packets leave an MTU, and makes the other one wide.
+// narrow sets the MTU of the interface by which packets leave, and makes the other one wide.
 func (s cutScene) narrow(t *testing.T, out string, mtu int) narrowing {
 	t.Helper()
 	in := map[string]string{frontName: backName, backName: frontName}[out]

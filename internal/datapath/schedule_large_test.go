@@ -11,7 +11,7 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// farApart gives a weight to a few servers only: at the ends of groups and of the list, and where mh's share of it begins.
+// farApart sets a weight for a few servers only: at the ends of groups and of the list, and where mh's share of it begins.
 func farApart(position int) int32 {
 	return map[int]int32{127: 1, 1024: 2, 4098: 1, 4099: 3, 6015: 2, 8191: 4}[position]
 }

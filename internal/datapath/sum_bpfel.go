@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xb49568da
+	directorCRC = 0x5e43016e
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x7f97def7e062ee55
+	directorSum = 0xcff25d2d232c41a7
 )

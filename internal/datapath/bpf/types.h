@@ -2,9 +2,11 @@
 /* The values that programs and Go share through maps. bpf2go makes the Go types from these. */
 #pragma once
 
+#include "access_rule.h"
 #include "addr.h"
 #include "conn.h"
 #include "control.h"
+#include "note.h"
 
 /* A firewall-mark service has no protocol and no port. As in ip_vs, its mark takes the place of the address: the
  * first four bytes for IPv6, the last four for IPv4. */
@@ -311,92 +313,4 @@ struct mark_rule {
 	__u64 hits;     /* programs */
 	__u8 interface[INTERFACE_NAME]; /* for listings */
 	__u64 pad2;
-};
-
-/* The record of a packet's outcome, for the flight recorder and the watcher; see end.h. */
-#define NOTES 8192
-#define NOTE_REPLY 0x10000 /* in state: a server's packet */
-struct note {
-	union addr source;
-	union addr destination;
-	__be16 sport;
-	__be16 dport;
-	__u8 protocol;
-	__u8 family;
-	__u8 outcome; /* OUTCOMES: the packet as it arrived */
-	__u8 event;   /* enum tcp_event */
-	__u32 at;     /* clock, ms */
-	__u32 ifindex;
-	__u32 mark;
-	__u32 server; /* slot; 0: no connection */
-	__u32 state;  /* of the connection: the low 16 bits of its state word */
-	__u32 pad;
-};
-
-struct recorder {
-	__u64 written; /* notes written so far */
-	__u64 skipped; /* notes dropped by the rate limit */
-	__u32 held;    /* fragments ever held: the next is in place held % HELD_SLOTS */
-	__u32 pad;
-};
-
-#define EVENT_FRAME 2048 /* a power of two */
-struct event {
-	struct note note;
-	__u64 at;     /* ns of the monotonic clock: note's own is a coarse one */
-	__u32 length; /* of the frame */
-	__u32 kept;   /* bytes of frame */
-	__u8 frame[EVENT_FRAME];
-};
-
-/* What to watch for. */
-struct watch {
-	union addr addr; /* masked; of source or destination */
-	union addr mask;
-	__u64 outcomes;  /* a bit for each */
-	__u64 hidden;    /* programs: events beyond the rate, or without room */
-	__u32 ifindex;   /* 0: any */
-	__u32 snap;      /* bytes of frames to keep; 0: none */
-	__be16 port;     /* of source or destination; 0: any */
-	__u8 protocol;   /* 0: any */
-	__u8 pad[5];
-};
-
-/* Access rules; see access.h. */
-#define MAX_ACCESS_RULES 131072 /* less one: 0 is no rule */
-#define MAX_ACCESS_REASONS 4096
-#define ACCESS_KEYS 8
-#define ACCESS_LAYERS 7       /* 8 to this power exceeds the possible number of intervals */
-#define ACCESS_QUICK_TRIES 8  /* rules that are tried before bpf_loop, whose call costs more, takes over */
-#define ACCESS_TREE 0x80000000u
-struct access_node {
-	__u64 key[ACCESS_KEYS]; /* ascending; what is not used: all ones */
-};
-
-struct access_tree {
-	__u32 first[ACCESS_LAYERS]; /* node of each layer */
-	__u32 layers;
-	__u32 leaves; /* the first node of the intervals' values */
-	__u32 pad[7];
-};
-
-#define ACCESS_DENY 0x1
-#define ACCESS_VIP 0x2 /* for one VIP */
-struct access_rule {
-	union addr prefix;
-	union addr vip;
-	__u64 hits;     /* programs */
-	__u32 next;     /* the next that covers the same sources; 0: none */
-	__u32 expires;  /* seconds of CLOCK_MONOTONIC; 0: never */
-	__u32 ifindex;  /* 0: any */
-	__u16 reason;   /* row of access_reasons */
-	__be16 port;
-	__u8 protocol;  /* 0: any, and any port */
-	__u8 family;
-	__u8 bits;
-	__u8 flags;     /* ACCESS_* */
-};
-
-struct access_reason {
-	__u8 text[64];
 };

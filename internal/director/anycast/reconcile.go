@@ -93,7 +93,7 @@ func (p *Part) attributes(n *neighbor, to netip.Addr, lastResort bool) bgp.Attri
 	return a
 }
 
-// announce gives a session the routes without an obstacle, and adds the VIPs that reach the router to sent.
+// announce sends a session the routes without an obstacle, and adds the VIPs that reach the router to sent.
 func (p *Part) announce(n *neighbor, obstacles, lastResorts map[netip.Addr]string, sent map[netip.Addr]bool) {
 	if n.Routes = 0; n.session == nil {
 		return
