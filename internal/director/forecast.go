@@ -19,7 +19,7 @@ import (
 
 // The longest waits of Foretell. The packages' script allows for their sum.
 const (
-	askTimeout = 5 * time.Second // for the running director
+	askTimeout = 5 * time.Second // for the running director, which it may ask twice
 	runTimeout = time.Minute     // for scripts and health checks
 )
 
@@ -58,17 +58,14 @@ func AskRunning(ctx context.Context) Running {
 // Foretell says what would happen if a director started with c, in place of the running one. With run, it runs the tracked
 // scripts and the health checks.
 func Foretell(ctx context.Context, c *config.Config, running Running, run bool) *plan.Restart {
-	ctx, cancel := context.WithTimeout(ctx, runTimeout)
-	defer cancel()
-	now := running.Snapshot
-	bfd := func(name string) *status.NeighbourStatus { return sessionOf(c, now, name) }
-	var f status.Forecast
-	var both sync.WaitGroup
-	both.Go(func() { f.Pools = pools.Foresee(ctx, c, run, bfd) })
-	f.Routers = failover.Foresee(ctx, c, run, bfd)
-	both.Wait()
-
-	r := plan.Foretell(c, &f, now)
+	f := foresee(ctx, c, running.Snapshot, run)
+	r := plan.Foretell(c, &f, running.Snapshot)
+	if run && r.Harm == plan.Loses && running.Snapshot != nil {
+		// The checks take seconds. What the running director has lost meanwhile is no cost of a restart.
+		if later := AskRunning(ctx).Snapshot; later != nil {
+			r = plan.Foretell(c, &f, later)
+		}
+	}
 	for _, d := range discoverconf.Of(c) {
 		r.Found(d.Name, d.At, d.Refuses)
 	}
@@ -86,6 +83,17 @@ func Foretell(ctx context.Context, c *config.Config, running Running, run bool) 
 	}
 	r.Findings = append(r.Findings, c.Changes(running.Version)...)
 	return r
+}
+
+func foresee(ctx context.Context, c *config.Config, now *status.Snapshot, run bool) (f status.Forecast) {
+	ctx, cancel := context.WithTimeout(ctx, runTimeout)
+	defer cancel()
+	bfd := func(name string) *status.NeighbourStatus { return sessionOf(c, now, name) }
+	var both sync.WaitGroup
+	both.Go(func() { f.Pools = pools.Foresee(ctx, c, run, bfd) })
+	f.Routers = failover.Foresee(ctx, c, run, bfd)
+	both.Wait()
+	return f
 }
 
 // sessionOf returns the running director's BFD session that has the name and the neighbour of a bfd_instance, or nil.

@@ -1,6 +1,7 @@
 package director
 
 import (
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
@@ -18,16 +19,22 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
+// fakeDirector answers each request on the director's socket with the next text from the channel.
+func fakeDirector(t *testing.T) chan<- string {
+	answers := make(chan string, 2)
+	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, <-answers) })}
+	l := must.Get(net.Listen("unix", must.Get(RunFile(".sock"))))
+	go func() { _ = server.Serve(l) }()
+	t.Cleanup(func() { server.Close() })
+	return answers
+}
+
 func TestAskRunning(t *testing.T) {
 	t.Setenv("DROVER_RUN", t.TempDir())
 	if r := AskRunning(t.Context()); r != (Running{}) {
 		t.Errorf("without a director: %+v", r)
 	}
-	answers := make(chan string, 2)
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, <-answers) })}
-	l := must.Get(net.Listen("unix", must.Get(RunFile(".sock"))))
-	go func() { _ = server.Serve(l) }()
-	defer server.Close()
+	answers := fakeDirector(t)
 	for metrics, version := range map[string]string{
 		"# HELP\n" + `drover_build_info{version="0.2.0"} 1`: "0.2.0", `drover_build_info{version="0.3.0+7b0bdf57"} 1`: "0.3.0", "other 1": "",
 	} {
@@ -86,5 +93,31 @@ func TestForetellFoundServers(t *testing.T) {
 	found := []status.Discovery{{Name: "web", Servers: []status.FoundServer{{Address: netip.MustParseAddr("203.0.113.1")}}}}
 	if r := Foretell(t.Context(), c, Running{Snapshot: &status.Snapshot{Discoveries: found}}, false); r.Harm != plan.Loses {
 		t.Errorf("the only server is outside the block's networks: got %+v", r)
+	}
+}
+
+// A server that dies during the check is lost to the running director too, and must not block an upgrade.
+func TestForetellAsksAgain(t *testing.T) {
+	t.Setenv("DROVER_RUN", t.TempDir())
+	c, _ := configtest.Load(t, strings.ReplaceAll("bfd_instance b {;neighbor_ip 192.0.2.2;};virtual_server 192.0.2.100 80 {;protocol TCP;"+
+		"real_server 192.0.2.11 80 {;BFD_CHECK {;name b;};};}", ";", "\n"))
+	snapshot := func(weight int32) *status.Snapshot {
+		vs := &c.VirtualServers[0]
+		return &status.Snapshot{
+			BFD:            []status.NeighbourStatus{{Name: "b", Neighbour: netip.MustParseAddr("192.0.2.2")}},
+			VirtualServers: []status.VirtualStatus{{Name: vs.Name, Quorum: true, Servers: []status.ServerStatus{{Name: vs.RealServers[0].Name, Weight: weight}}}},
+		}
+	}
+	judge := func(when string, want plan.Harm) {
+		if r := Foretell(t.Context(), c, Running{Snapshot: snapshot(1)}, true); r.Harm != want {
+			t.Errorf("%s: got %+v, want harm %d", when, r, want)
+		}
+	}
+	judge("the director has gone", plan.Loses)
+	answers := fakeDirector(t)
+	for weight, want := range []plan.Harm{plan.Flawed, plan.Loses} {
+		answers <- string(must.Get(json.Marshal(snapshot(int32(weight)))))
+		answers <- ""
+		judge(fmt.Sprint("the server then has weight ", weight), want)
 	}
 }

@@ -98,9 +98,9 @@ func rpm(t *testing.T, m *machine, before string) {
 	m.run("systemctl start drover && drover datapath status && drover realserver up --vip 192.0.2.101")
 	savesRules(m)
 	pid := m.run("systemctl show -P MainPID drover")
-	m.run("rpm --upgrade --force" + options + "drover-*.rpm")
+	said := m.run("rpm --upgrade --force" + options + "drover-*.rpm")
 	if now := m.run("systemctl is-active drover; systemctl show -P MainPID drover"); now == "active\n"+pid || !strings.HasPrefix(now, "active") {
-		t.Errorf("after the upgrade the director is %s, was %s", now, pid)
+		t.Errorf("after the upgrade the director is %s, was %s\n%s", now, pid, said)
 	}
 	m.run("rpm --erase" + options + "drover drover-ipvsadm")
 	m.left(t, before)
