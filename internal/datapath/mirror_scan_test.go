@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestScanBetweenTurns: outside a set's turn, a scan reports and counts a new connection, and leaves its neighbour unread.
@@ -58,7 +59,19 @@ func TestPages(t *testing.T) {
 	if pages < 2 || len(seen) != connections || slices.Max(slices.Collect(maps.Values(seen))) != 1 {
 		t.Errorf("%d pages have %v, want %d connections once", pages, seen, connections)
 	}
+	if next := m.page(0, connections, func(lvs.SyncedConnection) {}); next != 0 {
+		t.Errorf("a page with all connections is followed by one at row %d", next)
+	}
 	if changed := m.changes(t, false); len(changed) > 0 || m.Len() != connections {
 		t.Errorf("then Len is %d, and the changes are %v", m.Len(), changed)
 	}
+}
+
+func TestMirrorWithoutDataPath(t *testing.T) {
+	t.Setenv("DROVER_RUN", t.TempDir())
+	m, none := NewMirror(), func(c lvs.SyncedConnection) { t.Errorf("got %v", c) }
+	if next, err := m.Page(7, none); next != 0 || err != nil {
+		t.Errorf("the next page is at %d: %v", next, err)
+	}
+	must.NoError(t, m.Changes(none))
 }

@@ -136,3 +136,9 @@ func TestFragmentsOfOtherSources(t *testing.T) {
 	check(t, "from a sender that is not listed", all, r.delivered(all...))
 	check(t, "counters", map[string]uint64{"hold reassembly": 1, "decap ipip": 1, "pass fragment": 2}, r.counted())
 }
+
+func TestCountersOfOlderPrograms(t *testing.T) {
+	all, err := readCounters(&serverMaps{Outcomes: newRig(t).objects.Outcomes})
+	must.NoError(t, err)
+	check(t, "counters", int(serverOutcomeOUTCOMES), len(all))
+}

@@ -90,3 +90,54 @@ func TestFailedPageRestartsTheTable(t *testing.T) {
 		s.waitSynced(2*fullTableInterval, "after a page that failed")
 	})
 }
+
+// A table that takes longer than fullTableInterval must not begin anew, or it would never end.
+func TestOneTableAtATime(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		page        *pageCursor
+		queued, due bool
+	}{"none is under way": {due: true}, "pages are left": {page: &pageCursor{}}, "its end is in the queue": {queued: true}} {
+		n := &node{nextPage: row.page, stream: stream{tableQueued: row.queued}}
+		n.remotes = map[uint64]*remote{1: {verified: true, needsOurTable: true}}
+		if got := n.fullTableDue(time.Now()); got != row.due {
+			t.Errorf("%s: a table is due: %v, want %v", name, got, row.due)
+		}
+	}
+}
+
+// Pages follow each other closely, so a scan with each would cost far more than the pacer allows.
+func TestPageAloneScansNothing(t *testing.T) {
+	t.Parallel()
+	table := newFakeTable()
+	for n := range fakePage + 1 {
+		table.set(numbered(n))
+	}
+	page := &task{page: &pageCursor{}}
+	page.run(&adopter{table: table, stats: &Stats{}}, 1400)
+	if len(table.changed) != 1 || page.chunks[0].marks != markBegin || page.chunks[len(page.chunks)-1].marks != 0 {
+		t.Errorf("%d changes are left, want 1; the first chunk has marks %v", len(table.changed), page.chunks[0].marks)
+	}
+}
+
+// unscannable is a table whose pages can be read, but not its changes.
+type unscannable struct{ *fakeTable }
+
+func (unscannable) Changes(func(lvs.SyncedConnection)) error { return errors.New("no table") }
+
+func TestMasterReportsAnUnfinishedTable(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		log := newRateLogger(slog.New(slog.DiscardHandler))
+		wire := &fakeSender{to: &backup{syncID: 1, stats: &Stats{}, log: log}} // it refuses all
+		m := &master{table: unscannable{largeTable()}, conn: wire, stats: &Stats{}, log: log, packer: packer{version: 1, syncID: 2, maxLen: 1472}}
+		if m.sendTable(t.Context()) {
+			t.Error("it is done, although a scan has failed")
+		}
+		ended, end := context.WithCancel(t.Context())
+		end()
+		if m.packer.maxLen = 1<<16 - 1; m.sendTable(ended) { // a page is one burst
+			t.Error("it is done, although it was stopped")
+		}
+	})
+}
