@@ -16,7 +16,7 @@ import (
 // nftMarks is where the kernel's mark rules are: it has none besides.
 const nftMarks = "add table inet marks\nadd chain inet marks pre { type filter hook prerouting priority mangle; }\n"
 
-// set gives both directors a mark rule, or another value of a tune or an MTU.
+// set adds a mark rule to both directors, or changes a tune or an MTU in both.
 func (p *pair) set(s *setting) error {
 	p.settings = append(p.settings, s)
 	if s.place != "" {
