@@ -41,8 +41,10 @@ func namedBy(c *model.Config) named {
 		for _, pair := range site.Certificates {
 			n.allow(privsep.Read, pair.File, pair.KeyFile)
 		}
+		n.addGuards(&site.Guards)
 		n.addActions(&site.Default)
 		for j := range site.Rules {
+			n.addGuards(&site.Rules[j].Guards)
 			n.addActions(&site.Rules[j].Actions)
 		}
 	}
@@ -67,6 +69,12 @@ func absolute(path string) string {
 		return abs
 	}
 	return path
+}
+
+func (n named) addGuards(g *model.Guards) {
+	if g.BasicAuth != nil {
+		n.allow(privsep.Read, g.BasicAuth.File)
+	}
 }
 
 func (n named) addActions(a *model.Actions) {

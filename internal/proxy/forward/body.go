@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"net"
@@ -104,6 +105,11 @@ func (b *requestBody) collect() error {
 		}
 	}
 	return nil
+}
+
+// whole returns a new reader of a body that collect has read to its end, and the body's size.
+func (b *requestBody) whole() (io.Reader, int64) {
+	return bytes.NewReader(b.collected), int64(len(b.collected))
 }
 
 func (b *requestBody) release() {

@@ -32,8 +32,10 @@ type Config struct {
 	trusted []netip.Prefix
 	pages   map[string]page // by file name
 	pools   map[string]*pool
+	auth    authConfig
 	needsID bool
 
+	buffers           model.Buffers
 	cacheSize         int64
 	maxClientRequests int
 }
@@ -60,9 +62,9 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 	}
 	ready := &Config{
 		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), cacheSize: c.CacheSize, maxClientRequests: c.MaxClientRequests,
-		pages: map[string]page{}, pools: map[string]*pool{},
+		buffers: c.Buffers, pages: map[string]page{}, pools: map[string]*pool{},
 	}
-	var bad model.FileErrors
+	bad := ready.auth.prepare(c)
 	for i := range c.Sites {
 		site := &c.Sites[i]
 		bad = append(bad, ready.readPages(site.At, &site.Default)...)

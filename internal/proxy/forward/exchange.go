@@ -25,6 +25,7 @@ type exchange struct {
 	request route.Request
 	actions *route.Actions // nil until a site is found
 	timeout time.Duration
+	next    target // where the request goes on, once the current action has returned
 
 	in      requestBody
 	out     responseWriter
@@ -100,7 +101,7 @@ func (x *exchange) serve(listener string) {
 		x.refuse(http.StatusTooManyRequests)
 	case match.MaxBody > 0 && r.ContentLength > match.MaxBody:
 		x.refuse(http.StatusRequestEntityTooLarge)
-	default:
+	case x.authorize(match.Auth...):
 		x.act(&match)
 	}
 }
@@ -146,6 +147,7 @@ func (x *exchange) act(match *route.Match) {
 		x.serveFile(match)
 	case a.Pool == "":
 		x.refuse(http.StatusNotFound)
+	case !x.findScript(match):
 	case x.cacheable():
 		x.Pool = a.Pool
 		x.serveCached()

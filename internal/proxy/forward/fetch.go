@@ -83,9 +83,12 @@ func (x *exchange) try() (err error) {
 		}
 		a.server.Release(a.outcome)
 	}()
-	if a.pool.http2 != nil {
+	switch a.pool.Protocol {
+	case model.HTTP2:
 		err = x.tryHTTP2()
-	} else {
+	case model.FCGI:
+		err = x.tryFastCGI()
+	default:
 		err = x.tryHTTP1()
 	}
 	a.outcome = outcomeOf(err)

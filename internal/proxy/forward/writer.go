@@ -18,6 +18,7 @@ type responseWriter struct {
 	own      bool   // the response is the proxy's, not a server's
 	cookie   string // Set-Cookie for persistence
 	replaced bool   // an error page was sent, and the body is dropped
+	diverted bool   // nothing was sent: the response is dropped, and the request is rerouted
 	gzip     *gzip.Writer
 	armed    bool // a write deadline is set
 	hijacked bool
@@ -33,6 +34,10 @@ func (w *responseWriter) WriteHeader(status int) {
 		return
 	}
 	x.Status = status
+	if w.diverted = x.divert(status); w.diverted {
+		w.replaced = true
+		return
+	}
 	var replacement page
 	if !w.own {
 		if replacement, w.replaced = x.errorPage(status, true); w.replaced {
@@ -114,7 +119,9 @@ func (w toClient) Write(p []byte) (written int, err error) {
 
 // Flush sends all that was written.
 func (w *responseWriter) Flush() {
-	w.WriteHeader(http.StatusOK)
+	if w.WriteHeader(http.StatusOK); w.diverted {
+		return
+	}
 	if w.gzip != nil {
 		_ = w.gzip.Flush() // the error is in w.err
 	}

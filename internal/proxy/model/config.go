@@ -20,13 +20,14 @@ type Config struct {
 	ACME           ACME
 	Peers          Peers
 	Access         []config.Access // api_user and api_group: roles on the control socket
-	CacheSize      int64           // bytes of memory for all cached responses
-	MaxConnections int             // open client connections; 0 means the default
-	MaxHeader      int             // bytes of a request's line and headers
-	HeaderTimeout  time.Duration   // for a client to send its request headers
-	IdleTimeout    time.Duration   // for a client's connection between two requests
-	Metrics        string          // HOST:PORT of the Prometheus endpoint; empty for none
-	AgentCheck     string          // HOST:PORT at which HAProxy's agent-check is answered; empty for none
+	Buffers        Buffers
+	CacheSize      int64         // bytes of memory for all cached responses
+	MaxConnections int           // open client connections; 0 means the default
+	MaxHeader      int           // bytes of a request's line and headers
+	HeaderTimeout  time.Duration // for a client to send its request headers
+	IdleTimeout    time.Duration // for a client's connection between two requests
+	Metrics        string        // HOST:PORT of the Prometheus endpoint; empty for none
+	AgentCheck     string        // HOST:PORT at which HAProxy's agent-check is answered; empty for none
 
 	MaxClientRequests int // requests that one client may have in progress; 0 means no limit
 
@@ -43,6 +44,9 @@ type Site struct {
 	// Canonical is an origin such as https://www.example.com. Requests for another scheme or host are redirected to it,
 	// with their path and query.
 	Canonical string
+	// TCP makes the site pass connections on without reading HTTP. Its Hosts match the name in a TLS ClientHello (SNI).
+	TCP  bool
+	Maps []Map
 
 	Guards  Guards  // apply to every request
 	Default Actions // apply where the first matching rule says nothing
@@ -51,7 +55,7 @@ type Site struct {
 
 // A Listener is an address on which a site is served. Sites that share an address agree on its other fields.
 type Listener struct {
-	Address     string // HOST:PORT as for net.Listen; an empty host means all addresses
+	Address     string // HOST:PORT as for net.Listen; an empty host means all addresses. Or unix:PATH
 	TLS         bool
 	AcceptProxy []netip.Prefix // peers that must send a PROXY protocol header
 }
@@ -74,10 +78,4 @@ type Peers struct {
 	Listen  netip.AddrPort
 	Nodes   []netip.AddrPort // may include this node
 	KeyFile string
-}
-
-// An AccessLog says where requests are logged.
-type AccessLog struct {
-	Path string // empty for no log, "-" for standard output
-	JSON bool   // instead of the combined format
 }

@@ -31,6 +31,36 @@ type Pool struct {
 	RetryOn        []int // statuses on which a GET or HEAD goes to another server
 	Queue          int   // requests that may wait while all servers are at MaxConn
 	QueueTimeout   time.Duration
+
+	RetryWhen []Failure // after which a request that may be repeated goes to another server; none means the default
+	Passive   *Passive  // nil for no passive health
+	Reuse     Reuse
+}
+
+// A Failure is a way in which a server fails a request.
+type Failure string
+
+// The failures.
+const (
+	FailedConnect   Failure = "connect"
+	FailedBroken    Failure = "broken" // the connection ended before the response began
+	FailedTimeout   Failure = "timeout"
+	FailedMalformed Failure = "malformed"
+)
+
+// Passive takes a server out for a while when its requests fail or hang, whatever its checks say.
+type Passive struct {
+	Failures int           // that take a server out
+	Time     time.Duration // for which it stays out
+	Statuses []int         // that count as failures
+}
+
+// Reuse says how long connections to servers are kept. A zero field means the default.
+type Reuse struct {
+	Off         bool
+	IdleTimeout time.Duration
+	MaxIdle     int // connections to one server
+	MaxRequests int // on one connection
 }
 
 // A Discover is the discover block of a pool.
@@ -44,6 +74,7 @@ type Server struct {
 	At        syntax.Position
 	Host      string // an IP address, or a DNS name: each of its addresses is a server
 	Port      uint16
+	Socket    string // the path of a Unix socket, instead of Host and Port
 	Weight    int
 	MaxConn   int  // requests at once; 0 means no limit
 	Backup    bool // serves only while no other server can
@@ -78,6 +109,7 @@ type Protocol string
 const (
 	HTTP1 Protocol = "http1"
 	HTTP2 Protocol = "http2"
+	FCGI  Protocol = "fastcgi"
 )
 
 // ServerTLS says how a server's certificate is verified.

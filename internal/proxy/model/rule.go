@@ -19,11 +19,14 @@ type Rule struct {
 // A Condition tests one property of a request. It holds if any pattern matches, or with Not if none does.
 type Condition struct {
 	On         Property
-	Name       string         // of the header or cookie
-	Patterns   []string       // globs in which * also matches a slash; none means "is present"
+	Name       string         // of the header or cookie; for Value, the template
+	Patterns   []string       // globs in which * also matches a slash; none means "is present", or for Value "is not empty"
 	Networks   []netip.Prefix // for Source, instead of Patterns
 	IgnoreCase bool
 	Not        bool
+	// Regex makes Patterns regular expressions (RE2), for Path and Value. The groups of a rule's last such condition without
+	// Not are the variables {1} to {9}.
+	Regex bool
 }
 
 // A Property is a part of a request that a Condition can test. Its value is the keyword of the block.
@@ -39,6 +42,8 @@ const (
 	Query  Property = "query"  // the raw query string
 	Source Property = "source" // the client's address
 	Scheme Property = "scheme" // http or https
+	Value  Property = "when"   // the text of a template
+	Label  Property = "label"  // that a Target has given the request; rules with this condition are tried first
 )
 
 // Guards refuse requests.
@@ -47,6 +52,11 @@ type Guards struct {
 	Deny    []netip.Prefix // these clients get 403
 	Limit   *Limit
 	MaxBody int64 // bytes; larger requests get 413. 0 means no limit of its own
+
+	BasicAuth   *BasicAuth
+	AuthRequest *AuthRequest
+	// Exclusive keeps a rule's guards away from the requests that an earlier rule matches, as in nginx's locations.
+	Exclusive bool
 }
 
 // A Limit bounds each client's request rate. Requests above it get 429.
@@ -56,13 +66,21 @@ type Limit struct {
 	Burst    int // requests that may come at once; 0 means Requests
 }
 
-// Actions say how a request is answered. A zero field takes the site's value. At most one of Pool, Redirect, Answer
-// and Files is set; a rule that sets one of them inherits none of the others.
+// Actions say how a request is answered. A zero field takes the site's value. At most one of Pool, Redirect, Answer,
+// Files and Reroute is set; a rule that sets one of them inherits none of the others.
 type Actions struct {
 	Pool     string
 	Redirect *Redirect
 	Answer   *Answer
 	Files    *Files
+	Reroute  *Target
+
+	TryFiles *TryFiles // runs before the above; a rule that sets one of them does not inherit it
+	FastCGI  *FastCGI  // for a Pool that speaks FastCGI; nil means the defaults
+	// Rewrite is the path and query that the server, TryFiles or Files gets. The rules are not looked up again.
+	Rewrite Template
+	// AccelRedirect lets a server reroute the request, by naming a path or @LABEL in X-Accel-Redirect.
+	AccelRedirect *bool
 
 	ReplacePrefix *Prefix  // in the path that the server gets; undone in its Location header
 	Locations     []Prefix // more replacements in Location headers
@@ -71,6 +89,7 @@ type Actions struct {
 	ErrorPages                      []ErrorPage
 
 	Timeout  time.Duration // the longest silence of a server, or of a client within a body
+	Transfer Transfer
 	Cache    *Cache
 	Compress *bool // gzip text responses
 }
@@ -78,12 +97,17 @@ type Actions struct {
 // A Template is text with variables, such as {client_ip}. Two opening braces stand for one.
 type Template string
 
-// Variables are the names that a Template may use. uri is the path and query as they came, path and query are its
-// parts, host has no port, and http_host is the Host header as it came. query_suffix is the query with its ?, if there is one.
-// {header.NAME} is a request header.
+// Variables are the names that a Template may use. uri is the path and query as they came, or as a Rewrite, Target or TryFiles has
+// set them; original_uri never changes. path and query are the parts of uri, and clean_path is the path as rules see it.
+// query_suffix is the query with its ?, if there is one. host has no port, and http_host is the Host header as it came.
+// user is the name in a Basic Authorization header. The last four describe the script of a FastCGI request.
+//
+// There are also {header.NAME}, {cookie.NAME}, {query.NAME}, {map.NAME}, {auth.NAME} and {1} to {9}. clean_path and the groups
+// of a Path condition are decoded, so they are escaped again in a Redirect, a Rewrite and a Target.
 var Variables = []string{
-	"client_ip", "client_port", "forwarded_for", "host", "http_host", "local_ip", "local_port",
-	"method", "path", "query", "query_suffix", "request_id", "scheme", "uri",
+	"clean_path", "client_ip", "client_port", "forwarded_for", "host", "http_host", "label", "local_ip", "local_port",
+	"method", "original_uri", "path", "protocol", "query", "query_suffix", "request_id", "scheme", "sni", "uri", "user",
+	"document_root", "real_root", "script_name", "path_info",
 }
 
 // A Redirect sends the client to another URL.
@@ -97,25 +121,8 @@ type Answer struct {
 	Status      int
 	Text, File  string
 	ContentType string // empty means by the file's extension, or text/plain
-}
-
-// Files serves a local folder.
-type Files struct {
-	Root     string
-	Index    []string // file names to try for a folder; none means index.html
-	Fallback string   // path below Root that is served in place of a missing file; empty means 404
-	// DefaultType is the media type of a file whose extension is unknown. Empty means application/octet-stream.
-	DefaultType string
-}
-
-var defaultIndex = []string{"index.html"}
-
-// IndexNames returns Index, or its default.
-func (f *Files) IndexNames() []string {
-	if len(f.Index) == 0 {
-		return defaultIndex
-	}
-	return f.Index
+	Expand      bool   // Text is a Template
+	Close       bool   // the client gets no response at all
 }
 
 // A Prefix replaces the beginning of a path or URL.
@@ -143,15 +150,20 @@ const (
 	Remove HeaderOp = "remove"
 )
 
-// An ErrorPage replaces the body of the proxy's own error responses.
+// An ErrorPage replaces the proxy's own error responses. It has one of File, Reroute and Redirect.
 type ErrorPage struct {
 	Statuses  []int
-	File      string
-	Intercept bool // also of the servers' responses
+	Intercept bool // also the servers' responses
+
+	File string
+	Raw  bool // File is a whole HTTP response with its own status, as in HAProxy's errorfile
+	// Reroute lets the site's rules answer, once for a request. With a URI, the method becomes GET, unless it is HEAD.
+	Reroute  *Target
+	Redirect Template
+
+	// Status replaces the error's. 0 keeps that, or for Redirect means 302. StatusOfTarget takes the one that Reroute leads to.
+	Status int
 }
 
-// Cache keeps responses in memory.
-type Cache struct {
-	Off bool          // overrides the site's cache
-	TTL time.Duration // for responses that state no lifetime; 0 means that those are not stored
-}
+// StatusOfTarget is a value of ErrorPage.Status.
+const StatusOfTarget = -1

@@ -11,7 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-var actionRows = slices.Concat(answerRows, keyword.Table[block]{
+var actionRows = slices.Concat(answerRows, fileRows, keyword.Table[block]{
 	{Name: "replace_prefix", Values: "FROM TO [keep_location]", Help: "Replaces the beginning of the path that the server gets, and undoes that in its Location header, unless that has FROM already or `keep_location` follows", Read: readReplacePrefix},
 	{Name: "replace_location", Values: "FROM TO", Help: "Replaces the beginning of a server's Location header", Repeats: true, Read: readReplaceLocation},
 	headerRow("header", model.Set, "Sets a response header", responseHeaders),
@@ -26,15 +26,11 @@ var actionRows = slices.Concat(answerRows, keyword.Table[block]{
 	},
 	keyword.Of("timeout", "TIME", "The longest silence of a server, or of a client within a body. Default: 60s", timeout,
 		func(b *block) *time.Duration { return &b.Actions.Timeout }),
-	{
-		Name: "cache", Values: "[TIME|off]", Read: readCache,
-		Help: "Keeps the responses that the server marks as cacheable. TIME is the lifetime of those that state none: see [the cache](#the-cache)",
-	},
 	keyword.Of("compress", "[on|off]", "Compresses text with gzip. Default: off", func(l *line) (*bool, error) {
 		on, err := l.Switch()
 		return &on, err
 	}, func(b *block) **bool { return &b.Actions.Compress }),
-})
+}, transferRows, cacheRows)
 
 func requestHeaders(a *model.Actions) *[]model.HeaderEdit  { return &a.RequestHeaders }
 func responseHeaders(a *model.Actions) *[]model.HeaderEdit { return &a.ResponseHeaders }
@@ -119,16 +115,5 @@ func readErrorPage(b *block, l *line) (err error) {
 		page.File, err = absolutePath(words[len(words)-1])
 	}
 	b.Actions.ErrorPages = append(b.Actions.ErrorPages, page)
-	return err
-}
-
-func readCache(b *block, l *line) (err error) {
-	c := &model.Cache{}
-	if on, notSwitch := l.Switch(); notSwitch == nil {
-		c.Off = !on
-	} else {
-		c.TTL, err = l.Duration()
-	}
-	b.Actions.Cache = c
 	return err
 }

@@ -23,16 +23,7 @@ var answerRows = keyword.Table[block]{
 			"Directly in a site and without a status, it redirects only the requests for another scheme or host, with 301 or 308",
 	},
 	{Name: "status", Values: "STATUS [FILE|text TEXT] [type MEDIA_TYPE]", Help: "Answers with a fixed response", Read: readAnswer},
-	keyword.OptionalBlock("files", "FOLDER [{ ... }]", "Serves a local folder", filesTable, beginFiles, nil),
 }
-
-var filesTable = strict(keyword.Table[model.Files]{
-	keyword.Texts("index", "NAME...", "The files to try for a folder. Default: index.html", func(f *model.Files) *[]string { return &f.Index }),
-	keyword.Text("fallback", "PATH", "The file below the folder that replaces a missing one. Default: none, which is 404",
-		func(f *model.Files) *string { return &f.Fallback }),
-	keyword.Of("default_type", "MEDIA_TYPE", "The type of a file whose extension is unknown. The content decides nothing. Default: application/octet-stream",
-		mediaType, func(f *model.Files) *string { return &f.DefaultType }),
-})
 
 func mediaType(l *line) (string, error) {
 	text, err := l.Text()
@@ -166,13 +157,4 @@ func readAnswer(b *block, l *line) error {
 	}
 	b.Actions.Answer = a
 	return b.claimAnswer(l)
-}
-
-func beginFiles(b *block, l *line) (*model.Files, error) {
-	root, err := l.Path()
-	if err != nil {
-		return nil, err
-	}
-	b.Actions.Files = &model.Files{Root: root}
-	return b.Actions.Files, b.claimAnswer(l)
 }

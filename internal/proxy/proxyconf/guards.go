@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
@@ -11,12 +12,12 @@ import (
 	"github.com/drover-lvs/drover/internal/text/units"
 )
 
-var guardRows = keyword.Table[block]{
+var guardRows = slices.Concat(keyword.Table[block]{
 	networksRow("allow", "Other clients get 403", func(b *block) *[]netip.Prefix { return &b.Guards.Allow }),
 	networksRow("deny", "These clients get 403, even if `allow` has them. `all` is everyone", func(b *block) *[]netip.Prefix { return &b.Guards.Deny }),
 	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429", Read: readLimit},
 	{Name: "max_body", Values: "SIZE", Help: "Larger requests get 413. A block's size replaces the site's; of several blocks, the smallest counts", Read: readMaxBody},
-}
+}, authRows)
 
 // errTwice refuses a second guard of a kind. Other keywords only warn, and the last line counts.
 var errTwice = errors.New("the block already has one: remove one of them")

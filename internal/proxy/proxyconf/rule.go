@@ -61,7 +61,7 @@ func conditionRows() (table keyword.Table[block]) {
 }
 
 func isCondition(s syntax.Statement) bool {
-	return s.HasBlock && s.Keyword() != "files"
+	return s.HasBlock && slices.ContainsFunc(conditionRows(), func(r keyword.Row[block]) bool { return r.Name == s.Keyword() })
 }
 
 func readRule(parent *block, l *line) error {

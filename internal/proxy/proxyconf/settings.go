@@ -6,6 +6,7 @@ import (
 	"net/mail"
 	"net/netip"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
@@ -22,10 +23,9 @@ func readSettings(f *file, l *line) error {
 	return nil
 }
 
-var settingsTable = strict(keyword.Table[model.Config]{
+var settingsTable = strict(slices.Concat(logRows, bufferRows, keyword.Table[model.Config]{
 	networksRow("trusted_proxies", "Peers whose X-Forwarded-For, -Proto and -Host are believed. Default: none",
 		func(c *model.Config) *[]netip.Prefix { return &c.TrustedProxies }),
-	{Name: "access_log", Values: "FILE|- [json]", Help: "Logs each request, in the combined format or as JSON. `-` is standard output. Default: no log", Read: readAccessLog},
 	keyword.Of("cache_size", "SIZE", "Memory for all cached responses. Default: 64M", (*line).Size,
 		func(c *model.Config) *int64 { return &c.CacheSize }),
 	keyword.Number("max_connections", "NUMBER", "Client connections that may be open at once. At the limit, the address with the most idle ones loses them first", 1, 1<<24,
@@ -46,7 +46,7 @@ var settingsTable = strict(keyword.Table[model.Config]{
 		func(c *model.Config, l *line) (*model.ACME, error) { return &c.ACME, noValues(l) }, nil),
 	keyword.Block("peers", "{ ... }", "The other nodes behind the same VIP, which share automatic certificates", peersTable,
 		func(c *model.Config, l *line) (*model.Peers, error) { return &c.Peers, noValues(l) }, nil),
-})
+}))
 
 var acmeTable = strict(keyword.Table[model.ACME]{
 	keyword.Of("directory", "URL", "The authority's directory. Default: Let's Encrypt", directoryURL, func(a *model.ACME) *string { return &a.Directory }),
@@ -79,22 +79,6 @@ func noValues(l *line) error {
 		return errors.New("expected no value after it")
 	}
 	return nil
-}
-
-func readAccessLog(c *model.Config, l *line) error {
-	words, err := values(l, 1, 2, "a file or -, and optionally json")
-	if err != nil {
-		return err
-	}
-	log := model.AccessLog{Path: words[0]}
-	if len(words) == 2 {
-		log.JSON, err = choice(words[1], []string{"combined", "json"}, map[string]bool{"combined": false, "json": true})
-	}
-	if err == nil && log.Path != "-" {
-		log.Path, err = absolutePath(log.Path)
-	}
-	c.AccessLog = log
-	return err
 }
 
 func headerSize(l *line) (int, error) {

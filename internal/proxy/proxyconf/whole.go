@@ -3,9 +3,7 @@ package proxyconf
 import (
 	"errors"
 	"maps"
-	"net"
 	"net/netip"
-	"reflect"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
@@ -75,39 +73,6 @@ func answers(a *model.Actions) bool {
 
 // keywordOf returns the keyword of a rule's own block.
 func keywordOf(r *model.Rule) string { return string(r.When[len(r.When)-1].On) }
-
-// checkListeners checks that the sites agree on each address, and that all addresses can be bound together.
-func (f *file) checkListeners() {
-	type use struct {
-		model.Listener
-		at          syntax.Position
-		certificate bool
-	}
-	var all []*use
-	byAddress := map[string]*use{}
-	for i := range f.Sites {
-		s := &f.Sites[i]
-		for _, l := range s.Listen {
-			first := byAddress[l.Address]
-			if first == nil {
-				first = &use{Listener: l, at: s.At}
-				byAddress[l.Address], all = first, append(all, first)
-			} else if !reflect.DeepEqual(first.Listener, l) {
-				f.errorf(s.At, "site", "listen %s: tls and accept_proxy must be as in the site at %s", l.Address, route.Place(first.at, s.At))
-			}
-			first.certificate = first.certificate || len(s.Certificates) > 0
-		}
-	}
-	for _, u := range all {
-		if u.TLS && !u.certificate {
-			f.errorf(u.at, "site", "listen %s has tls, but none of its sites has a certificate", u.Address)
-		}
-		host, port, _ := net.SplitHostPort(u.Address)
-		if wide := byAddress[":"+port]; wide != nil && host != "" && port != "0" {
-			f.errorf(u.at, "site", "listen %s: the site at %s has this port on all addresses: write both alike", u.Address, route.Place(wide.at, u.at))
-		}
-	}
-}
 
 func (f *file) warnOfGuards(at syntax.Position, word string, g *model.Guards) {
 	if deniesOnlyIPv4(g) {

@@ -109,9 +109,8 @@ func (p *printer) lineOrBlock(keyword string, values []string, fill func()) {
 func (p *printer) settings(c *model.Config) {
 	d := NewConfig()
 	p.list("trusted_proxies", route.NetworkWords(c.TrustedProxies)...)
-	if c.AccessLog.Path != "" {
-		p.line("access_log", appendIf([]string{c.AccessLog.Path}, c.AccessLog.JSON, "json")...)
-	}
+	p.accessLog(c)
+	p.buffers(&c.Buffers)
 	p.lineIf(c.CacheSize != d.CacheSize, "cache_size", FormatSize(c.CacheSize))
 	p.number("max_connections", c.MaxConnections, 0)
 	p.number("max_client_requests", c.MaxClientRequests, 0)

@@ -3,7 +3,6 @@ package proxyconf
 import (
 	"fmt"
 	"net/netip"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,14 +13,7 @@ import (
 
 func (p *printer) site(s *model.Site) {
 	p.block("site", s.Hosts, func() {
-		if !reflect.DeepEqual(s.Listen, defaultListeners(s)) {
-			for _, l := range s.Listen {
-				words := appendIf([]string{strings.TrimPrefix(l.Address, ":")}, l.TLS, "tls")
-				words = appendIf(words, !l.TLS && tlsByDefault(s, l.Address), "plain")
-				words = appendIf(words, len(l.AcceptProxy) > 0, "accept_proxy")
-				p.line("listen", append(words, networkWords(l.AcceptProxy)...)...)
-			}
-		}
+		p.listeners(s)
 		for _, c := range s.Certificates {
 			p.lineIf(c.Auto, "certificate", "auto")
 			p.lineIf(!c.Auto, "certificate", appendIf([]string{c.File}, c.KeyFile != "", c.KeyFile)...)
@@ -83,10 +75,12 @@ func (p *printer) guards(g *model.Guards) {
 		p.line("limit", appendIf([]string{fmt.Sprintf("%d/%s", l.Requests, period)}, l.Burst != 0, "burst", strconv.Itoa(l.Burst))...)
 	}
 	p.lineIf(g.MaxBody != 0, "max_body", FormatSize(g.MaxBody))
+	p.auth(g)
 }
 
 func (p *printer) actions(a *model.Actions) {
 	p.answer(a)
+	p.files(a)
 	if r := a.ReplacePrefix; r != nil {
 		p.line("replace_prefix", appendIf([]string{r.From, r.To}, r.OneWay, "keep_location")...)
 	}
@@ -99,9 +93,8 @@ func (p *printer) actions(a *model.Actions) {
 		p.line("error_page", appendIf(append(texts(page.Statuses), page.File), page.Intercept, "intercept")...)
 	}
 	p.duration("timeout", a.Timeout, 0)
-	if c := a.Cache; c != nil {
-		p.line("cache", appendIf(appendIf(nil, c.Off, "off"), !c.Off && c.TTL != 0, formatDuration(c.TTL))...)
-	}
+	p.transfer(&a.Transfer)
+	p.cache(a.Cache)
 	if a.Compress != nil {
 		p.line("compress", appendIf(nil, !*a.Compress, "off")...)
 	}
@@ -116,13 +109,6 @@ func (p *printer) answer(a *model.Actions) {
 		words := appendIf([]string{strconv.Itoa(fixed.Status)}, fixed.File != "", fixed.File)
 		words = appendIf(words, fixed.Text != "", "text", fixed.Text)
 		p.line("status", appendIf(words, fixed.ContentType != "", "type", fixed.ContentType)...)
-	}
-	if f := a.Files; f != nil {
-		p.lineOrBlock("files", []string{f.Root}, func() {
-			p.list("index", f.Index...)
-			p.list("fallback", f.Fallback)
-			p.list("default_type", f.DefaultType)
-		})
 	}
 }
 

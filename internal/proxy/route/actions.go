@@ -48,6 +48,8 @@ func Merge(site, rule model.Actions) model.Actions {
 	a.ResponseHeaders = slices.Concat(site.ResponseHeaders, rule.ResponseHeaders)
 	a.ErrorPages = slices.Concat(rule.ErrorPages, site.ErrorPages)
 	a.Timeout = cmp.Or(rule.Timeout, site.Timeout)
+	a.Transfer = rule.Transfer.Or(site.Transfer)
+	a.FastCGI = cmp.Or(rule.FastCGI, site.FastCGI)
 	a.Compress = cmp.Or(rule.Compress, site.Compress)
 	if a.Cache = cmp.Or(rule.Cache, site.Cache); a.Cache != nil && a.Cache.Off {
 		a.Cache = nil

@@ -1,15 +1,18 @@
 package route
 
+import "github.com/drover-lvs/drover/internal/proxy/model"
+
 // A Match is the result of a lookup.
 type Match struct {
 	Site    *Site    // nil if no site has the host on this listener; all other fields are zero then
 	Actions *Actions // of the first matching rule, or of the site
 	Path    string   // decoded, without dot segments or repeated slashes
 
-	BadPath   bool     // the path is malformed, and the request gets 400
-	Forbidden bool     // an allow or deny list refuses the client
-	MaxBody   int64    // bytes; 0 means no limit
-	Limits    []*Limit // all that apply; the caller must not change them
+	BadPath   bool            // the path is malformed, and the request gets 400
+	Forbidden bool            // an allow or deny list refuses the client
+	MaxBody   int64           // bytes; 0 means no limit
+	Limits    []*Limit        // all that apply; the caller must not change them
+	Auth      []*model.Guards // all that apply and have BasicAuth or AuthRequest
 }
 
 // Lookup decides how a request is answered. It allocates only for an unusual host or path, and for a second rate limit.

@@ -17,7 +17,17 @@ type Request struct {
 	Client, Local netip.AddrPort
 
 	ForwardedFor, ID string // only for the variables forwarded_for and request_id
+
+	OriginalURI string // empty until the path or query changes
+	Label       string // empty until the request is rerouted
+	Protocol    string // such as HTTP/1.1
+	SNI         string
+	AuthHeader  map[string][]string // of the answer to an AuthRequest
+	Script      Script
 }
+
+// A Script is what a FastCGI request runs, for the variables document_root, real_root, script_name and path_info.
+type Script struct{ Root, RealRoot, Name, PathInfo string }
 
 // Cookie returns the value of the first cookie with this name.
 func (r *Request) Cookie(name string) (string, bool) {

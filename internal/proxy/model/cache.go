@@ -1,0 +1,22 @@
+package model
+
+import "time"
+
+// Cache keeps responses in memory.
+type Cache struct {
+	Off bool          // overrides the site's cache
+	TTL time.Duration // for responses that state no lifetime; 0 means that those are not stored
+	// Lifetimes replace TTL for their statuses.
+	Lifetimes []Lifetime
+	Key       Template   // what requests must share besides the usual; empty for nothing
+	Bypass    []Template // the cache is not read if one of them is neither empty nor 0
+	NoStore   []Template // the response is not stored if one of them is neither empty nor 0
+	// StaleOnError is how long after its expiry a response may stand in for a server that fails.
+	StaleOnError time.Duration
+}
+
+// A Lifetime is how long responses with these statuses are kept, if they state no lifetime.
+type Lifetime struct {
+	Statuses []int // none means all
+	TTL      time.Duration
+}
