@@ -12,11 +12,13 @@ type Cache struct {
 	Bypass    []Template // the cache is not read if one of them is neither empty nor 0
 	NoStore   []Template // the response is not stored if one of them is neither empty nor 0
 	// StaleOnError is how long after its expiry a response may stand in for a server that fails.
-	StaleOnError time.Duration
+	StaleOnError  time.Duration
+	StaleStatuses []int // of a server's responses that count as failures too
+	StaleUpdating bool  // it also stands in while another request fetches its successor
 }
 
 // A Lifetime is how long responses with these statuses are kept, if they state no lifetime.
 type Lifetime struct {
-	Statuses []int // none means all
+	Statuses []int // none means all that no other Lifetime has
 	TTL      time.Duration
 }

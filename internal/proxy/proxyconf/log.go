@@ -1,21 +1,35 @@
 package proxyconf
 
 import (
+	"errors"
+	"fmt"
+	"strings"
+
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-var logRows = keyword.Table[model.Config]{
-	{Name: "access_log", Values: "FILE|- [json]", Help: "Logs each request, in the combined format or as JSON. `-` is standard output. Default: no log", Read: readAccessLog},
-}
+var logRows = keyword.Table[model.Config]{{
+	Name: "access_log", Values: "FILE|- [json] [format TEMPLATE]", Read: readAccessLog,
+	Help: "Logs each request, in the combined format or as JSON. `-` is standard output. Default: no log. " +
+		"With `json`, a template's values are escaped for JSON strings. It may also use `{response.NAME}`, a header, and `{" +
+		strings.Join(model.LogVariables, "}`, `{") + "}`",
+}}
 
-func readAccessLog(c *model.Config, l *line) error {
-	words, err := values(l, 1, 2, "a file or -, and optionally json")
-	if err != nil {
-		return err
+func readAccessLog(c *model.Config, l *line) (err error) {
+	var log model.AccessLog
+	words := l.Statement().Values()
+	if n := len(words) - 2; n > 0 && words[n] == "format" {
+		if log.Format, err = logFormat(words[n+1]); err != nil {
+			return err
+		}
+		words = words[:n]
 	}
-	log := model.AccessLog{Path: words[0]}
-	if len(words) == 2 {
+	if len(words) == 0 || len(words) > 2 || words[len(words)-1] == "format" {
+		return errors.New(`expected a file or -, and optionally json and format TEMPLATE; put " around the template`)
+	}
+	if log.Path = words[0]; len(words) == 2 {
 		log.JSON, err = choice(words[1], []string{"combined", "json"}, map[string]bool{"combined": false, "json": true})
 	}
 	if err == nil && log.Path != "-" {
@@ -25,8 +39,16 @@ func readAccessLog(c *model.Config, l *line) error {
 	return err
 }
 
+func logFormat(word string) (model.Template, error) {
+	if word == "" || strings.Contains(word, "\n") {
+		return "", fmt.Errorf("%q: expected a template of one line", word)
+	}
+	_, err := route.ParseLogFormat(model.Template(word))
+	return model.Template(word), err
+}
+
 func (p *printer) accessLog(c *model.Config) {
-	if c.AccessLog.Path != "" {
-		p.line("access_log", appendIf([]string{c.AccessLog.Path}, c.AccessLog.JSON, "json")...)
+	if log := c.AccessLog; log.Path != "" {
+		p.line("access_log", appendIf(appendIf([]string{log.Path}, log.JSON, "json"), log.Format != "", "format", string(log.Format))...)
 	}
 }
