@@ -1,8 +1,11 @@
 package proxyconf
 
 import (
+	"fmt"
 	"net"
+	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
@@ -10,26 +13,61 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
+// maxSocketPath is the room in a sockaddr_un, in bytes.
+const maxSocketPath = 107
+
+// siteAddress parses [HOST:]PORT or unix:PATH.
+func siteAddress(word string) (string, error) {
+	path, ok := strings.CutPrefix(word, "unix:")
+	if !ok || path != "" && strings.Trim(path, "0123456789") == "" { // a port of the host "unix"
+		return listenAddress(word)
+	}
+	if path = filepath.Clean(path); !filepath.IsAbs(path) || path == "/" || len(path) > maxSocketPath || strings.Contains(path, "\x00") {
+		return "", fmt.Errorf("%q: expected unix: and a file name that begins with /, of at most %d bytes", word, maxSocketPath)
+	}
+	return "unix:" + path, nil
+}
+
+// An addressUse is what the sites have said of one address.
+type addressUse struct {
+	model.Listener
+	at          syntax.Position // of the first site
+	certificate bool
+	tcp         bool // a site has mode tcp
+	https, http bool // a site without it has tls, or has none
+}
+
+// add enters a site. It returns an error if that disagrees with the earlier ones. The name in a ClientHello tells a TCP site's
+// connections from the others, so each TCP site decides for itself whether TLS ends here.
+func (u *addressUse) add(s *model.Site, l model.Listener) error {
+	u.TLS, u.certificate = u.TLS || l.TLS, u.certificate || len(s.Certificates) > 0
+	u.tcp, u.https, u.http = u.tcp || s.TCP, u.https || !s.TCP && l.TLS, u.http || !s.TCP && !l.TLS
+	switch first := route.Place(u.at, s.At); {
+	case u.http && u.https || !slices.Equal(u.AcceptProxy, l.AcceptProxy):
+		return fmt.Errorf("tls and accept_proxy must be as in the site at %s", first)
+	case u.http && u.tcp:
+		return fmt.Errorf("the site at %s has it too, and mode tcp can't share an address with HTTP, only with HTTPS", first)
+	}
+	return nil
+}
+
 // checkListeners checks that the sites agree on each address, and that all addresses can be bound together.
 func (f *file) checkListeners() {
-	type use struct {
-		model.Listener
-		at          syntax.Position
-		certificate bool
-	}
-	var all []*use
-	byAddress := map[string]*use{}
+	var all []*addressUse
+	byAddress := map[string]*addressUse{}
 	for i := range f.Sites {
 		s := &f.Sites[i]
 		for _, l := range s.Listen {
-			first := byAddress[l.Address]
-			if first == nil {
-				first = &use{Listener: l, at: s.At}
+			if byAddress[l.Address] == nil {
+				first := &addressUse{Listener: l, at: s.At}
 				byAddress[l.Address], all = first, append(all, first)
-			} else if !reflect.DeepEqual(first.Listener, l) {
-				f.errorf(s.At, "site", "listen %s: tls and accept_proxy must be as in the site at %s", l.Address, route.Place(first.at, s.At))
 			}
-			first.certificate = first.certificate || len(s.Certificates) > 0
+			u := *byAddress[l.Address] // a copy, so that one site's mistake is not blamed on the next ones too
+			if err := u.add(s, l); err != nil {
+				f.errorf(s.At, "site", "listen %s: %v", l.Address, err)
+			} else {
+				*byAddress[l.Address] = u
+			}
 		}
 	}
 	for _, u := range all {
@@ -44,7 +82,8 @@ func (f *file) checkListeners() {
 }
 
 func (p *printer) listeners(s *model.Site) {
-	if !reflect.DeepEqual(s.Listen, defaultListeners(s)) {
+	p.lineIf(s.TCP, "mode", "tcp")
+	if s.TCP || !reflect.DeepEqual(s.Listen, defaultListeners(s)) {
 		for _, l := range s.Listen {
 			words := appendIf([]string{strings.TrimPrefix(l.Address, ":")}, l.TLS, "tls")
 			words = appendIf(words, !l.TLS && tlsByDefault(s, l.Address), "plain")

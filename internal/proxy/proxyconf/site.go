@@ -30,10 +30,12 @@ func init() {
 
 var siteRows = strict(keyword.Table[block]{
 	{
-		Name: "listen", Values: "[HOST:]PORT [tls|plain] [accept_proxy NETWORK...]", Repeats: true, Read: readListen,
+		Name: "listen", Values: "[HOST:]PORT|unix:PATH [tls|plain] [accept_proxy NETWORK...]", Repeats: true, Read: readListen,
 		Help: "An address to serve the site on. Default: port 80, and with a certificate also 443, where `tls` is the default. " +
-			"Peers in the networks of `accept_proxy` must send a PROXY protocol header",
+			"Peers in the networks of `accept_proxy` must send a PROXY protocol header. " +
+			"Every user may connect to a Unix socket, unless its folder keeps them out. Its clients have the address `unix:`, which is 0.0.0.0",
 	},
+	modeRow,
 	{
 		Name: "certificate", Values: "auto|FILE [KEY_FILE]", Repeats: true, Read: readCertificate,
 		Help: "A certificate in PEM files, or one that is ordered by ACME for the site's exact names",
@@ -56,6 +58,9 @@ func readSite(f *file, l *line) error {
 	b := &block{file: f, site: s}
 	if !keyword.ReadBlock(l, siteTable, b) {
 		return nil
+	}
+	if s.TCP {
+		f.checkTCP(l, &s.Site)
 	}
 	s.Guards, s.Default = b.Guards, b.Actions
 	for _, inner := range b.blocks {
@@ -95,13 +100,13 @@ func hostPatterns(words []string) (patterns []string, err error) {
 }
 
 func readListen(b *block, l *line) error {
-	const usage = "[HOST:]PORT, then optionally tls or plain, then accept_proxy NETWORK..."
+	const usage = "[HOST:]PORT or unix:PATH, then optionally tls or plain, then accept_proxy NETWORK..."
 	words, err := values(l, 1, many, usage)
 	if err != nil {
 		return err
 	}
 	var listener model.Listener
-	if listener.Address, err = listenAddress(words[0]); err != nil {
+	if listener.Address, err = siteAddress(words[0]); err != nil {
 		return err
 	}
 	s, rest := b.site, words[1:]
