@@ -49,19 +49,21 @@ func Not(c model.Condition) model.Condition {
 }
 
 // And returns the conditions of both lists, without those that another implies. It returns false if it can prove that no
-// request meets them all.
+// request meets them all. The last regular expression stays the last, because it supplies the groups.
 func And(a []model.Condition, b ...model.Condition) ([]model.Condition, bool) {
 	all := slices.Clone(a)
 	for _, c := range b {
 		switch {
 		case always(Not(c)) || slices.ContainsFunc(all, func(have model.Condition) bool { return implies(have, Not(c)) }):
 			return nil, false
-		case !always(c) && !slices.ContainsFunc(all, func(have model.Condition) bool { return implies(have, c) }):
+		case hasGroups(c) || !always(c) && !slices.ContainsFunc(all, func(have model.Condition) bool { return implies(have, c) }):
 			all = append(slices.DeleteFunc(all, func(have model.Condition) bool { return implies(c, have) }), c)
 		}
 	}
 	return all, true
 }
+
+func hasGroups(c model.Condition) bool { return c.Regex && !c.Not }
 
 // Implies reports whether it can prove that each request that meets a also meets b.
 func Implies(a, b []model.Condition) bool {
@@ -73,12 +75,12 @@ func impliedBy(list []model.Condition, c model.Condition) bool {
 }
 
 func always(c model.Condition) bool {
-	return c.On == model.Path && !c.Not && (slices.Contains(c.Patterns, "/*") || slices.Contains(c.Patterns, "*"))
+	return c.On == model.Path && !c.Not && !c.Regex && (slices.Contains(c.Patterns, "/*") || slices.Contains(c.Patterns, "*"))
 }
 
 func implies(a, b model.Condition) bool {
 	switch {
-	case a.On != b.On || !strings.EqualFold(a.Name, b.Name) || a.On == model.Cookie && a.Name != b.Name:
+	case a.On != b.On || !strings.EqualFold(a.Name, b.Name) || a.On != model.Header && a.Name != b.Name:
 		return false
 	case a.Not && b.Not:
 		return implies(Not(b), Not(a))
@@ -86,8 +88,11 @@ func implies(a, b model.Condition) bool {
 		return false
 	case a.On == model.Source:
 		return !b.Not && slices.Equal(a.Networks, b.Networks)
-	case len(a.Patterns) == 0 || len(b.Patterns) == 0:
-		return !b.Not && len(b.Patterns) == 0
+	case len(a.Patterns) == 0 || len(b.Patterns) == 0: // a pattern may match an empty text, but no absent header or cookie
+		return !b.Not && len(b.Patterns) == 0 && (len(a.Patterns) == 0 || a.On == model.Header || a.On == model.Cookie)
+	case a.Regex || b.Regex:
+		return a.Regex == b.Regex && !b.Not && b.IgnoreCase == a.IgnoreCase &&
+			!slices.ContainsFunc(a.Patterns, func(p string) bool { return !slices.Contains(b.Patterns, p) })
 	case b.Not && (a.On == model.Cookie || a.On == model.Header && a.Name != "Host"):
 		return false // there may be several values
 	}
@@ -136,21 +141,21 @@ func disjoint(p, q string) bool {
 
 // MatchesPath reports whether all conditions are on the path, and hold for this one.
 func MatchesPath(when []model.Condition, path string) bool {
-	for _, c := range when {
-		flags := "(?s)"
-		if c.IgnoreCase {
-			flags = "(?is)"
-		}
-		found := slices.ContainsFunc(c.Patterns, func(glob string) bool {
-			if !c.IgnoreCase && !strings.HasPrefix(path, head(glob)) { // spares compiling most expressions
+	return !slices.ContainsFunc(when, func(c model.Condition) bool { return c.On != model.Path || matches(c, path) == c.Not })
+}
+
+func matches(c model.Condition, text string) bool {
+	return slices.ContainsFunc(c.Patterns, func(pattern string) bool {
+		if !c.Regex {
+			if !c.IgnoreCase && !strings.HasPrefix(text, head(pattern)) { // spares compiling most expressions
 				return false
 			}
-			ok, _ := regexp.MatchString(flags+"^"+Regexp(glob)+"$", path)
-			return ok
-		})
-		if c.On != model.Path || found == c.Not {
-			return false
+			pattern = "(?s)^" + Regexp(pattern) + "$"
 		}
-	}
-	return true
+		if c.IgnoreCase {
+			pattern = "(?i)" + pattern
+		}
+		ok, _ := regexp.MatchString(pattern, text)
+		return ok
+	})
 }

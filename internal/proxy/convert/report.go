@@ -75,8 +75,8 @@ func (r *Report) Add(at syntax.Position, keyword string) *Line {
 	return l
 }
 
-// at returns the first line at a position, or a new one.
-func (r *Report) at(at syntax.Position) *Line {
+// At returns the first line at a position, or a new one.
+func (r *Report) At(at syntax.Position) *Line {
 	if i := slices.IndexFunc(r.Lines, func(l *Line) bool { return l.At() == at }); i >= 0 {
 		return r.Lines[i]
 	}

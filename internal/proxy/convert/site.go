@@ -1,10 +1,8 @@
 package convert
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -17,48 +15,47 @@ func Forbidden(at syntax.Position, when []model.Condition) model.Rule {
 
 func forbids(r *model.Rule) bool { return slices.Equal(r.Guards.Deny, Everyone) }
 
+func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }
+
 // SetRules fills a site from rules of which only the first match counts, guards included, and which inherit nothing but the
-// site's body limit. It moves what the rules share to the site.
-func (r *Report) SetRules(s *model.Site, rules []model.Rule) {
-	for _, rule := range rules {
-		if !slices.ContainsFunc(s.Rules, func(earlier model.Rule) bool { return Implies(rule.When, earlier.When) }) {
-			s.Rules = append(s.Rules, rule)
-		}
-	}
-	if len(s.Rules) == 0 {
+// site's body limit. As in the proxy, rules for a label are tried first. It moves what the rules share to the site.
+func (*Report) SetRules(s *model.Site, rules []model.Rule) {
+	if s.Rules = reachable(rules); len(s.Rules) == 0 {
 		return
 	}
 	shareGuards(s)
-	s.Rules = r.isolateGuards(s.Rules)
-	shareActions(s)
-	last := s.Rules[len(s.Rules)-1]
-	rest := last.Actions
-	rest.Pool, rest.Redirect, rest.Answer, rest.Files = "", nil, nil, nil
-	if len(last.When) == 0 && isZero(last.Guards) && (isZero(rest) || len(s.Rules) == 1) {
-		d, a := &s.Default, last.Actions
-		d.Pool, d.Redirect, d.Answer, d.Files, d.ReplacePrefix = a.Pool, a.Redirect, a.Answer, a.Files, a.ReplacePrefix
-		d.RequestHeaders = append(d.RequestHeaders, a.RequestHeaders...)
-		d.ResponseHeaders = append(d.ResponseHeaders, a.ResponseHeaders...)
-		d.Locations, d.ErrorPages, d.Cache = append(d.Locations, a.Locations...), append(d.ErrorPages, a.ErrorPages...), a.Cache
-		s.Rules = s.Rules[:len(s.Rules)-1]
+	isolateGuards(s.Rules)
+	last := &s.Rules[len(s.Rules)-1]
+	takesAll := len(last.When) == 0
+	if takesAll && len(s.Rules) == 1 {
+		s.Default, s.Rules = last.Actions, nil
+		return
 	}
-	for i := range s.Rules {
-		if len(s.Rules[i].When) == 0 {
-			s.Rules[i].When = []model.Condition{{On: model.Path, Patterns: []string{"/*"}}}
-		}
+	shareActions(s)
+	a, rest := last.Actions, last.Actions
+	rest.Pool, rest.Redirect, rest.Answer, rest.Files, rest.Reroute = "", nil, nil, nil, nil
+	switch d := &s.Default; {
+	case !takesAll:
+	case isZero(last.Guards) && isZero(rest):
+		d.Pool, d.Redirect, d.Answer, d.Files, d.Reroute = a.Pool, a.Redirect, a.Answer, a.Files, a.Reroute
+		s.Rules = s.Rules[:len(s.Rules)-1]
+	case s.TCP:
+		last.When = []model.Condition{{On: model.Source, Networks: Everyone}}
+	default:
+		last.When = []model.Condition{{On: model.Path, Patterns: []string{"/*"}}}
 	}
 }
-
-func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }
 
 // shareGuards moves each guard that all rules have to the site.
 func shareGuards(s *model.Site) {
 	first := s.Rules[0].Guards
-	access, limit, body := true, true, true
+	access, limit, body, password, question := true, true, first.MaxBody > 0, true, true
 	for _, r := range s.Rules {
 		access = access && slices.Equal(r.Guards.Allow, first.Allow) && slices.Equal(r.Guards.Deny, first.Deny)
 		limit = limit && r.Guards.Limit == first.Limit
-		body = body && r.Guards.MaxBody == first.MaxBody && first.MaxBody > 0
+		body = body && r.Guards.MaxBody == first.MaxBody
+		password = password && reflect.DeepEqual(r.Guards.BasicAuth, first.BasicAuth)
+		question = question && reflect.DeepEqual(r.Guards.AuthRequest, first.AuthRequest)
 	}
 	for i := range s.Rules {
 		g := &s.Rules[i].Guards
@@ -71,61 +68,11 @@ func shareGuards(s *model.Site) {
 		if body {
 			s.Guards.MaxBody, g.MaxBody = first.MaxBody, 0
 		}
-	}
-}
-
-// shareActions moves to the site what all rules say, apart from those rules on which it has no effect.
-func shareActions(s *model.Site) {
-	var all, proxied []*model.Actions
-	for i := range s.Rules {
-		a := &s.Rules[i].Actions
-		if !forbids(&s.Rules[i]) {
-			all = append(all, a)
+		if password {
+			s.Guards.BasicAuth, g.BasicAuth = first.BasicAuth, nil
 		}
-		if a.Pool != "" {
-			proxied = append(proxied, a)
+		if question {
+			s.Guards.AuthRequest, g.AuthRequest = first.AuthRequest, nil
 		}
 	}
-	name := func(e model.HeaderEdit) string { return strings.ToLower(e.Name) }
-	s.Default.RequestHeaders = share(proxied, func(a *model.Actions) *[]model.HeaderEdit { return &a.RequestHeaders }, name)
-	s.Default.ResponseHeaders = share(all, func(a *model.Actions) *[]model.HeaderEdit { return &a.ResponseHeaders }, name)
-	s.Default.Locations = share(proxied, func(a *model.Actions) *[]model.Prefix { return &a.Locations }, func(model.Prefix) string { return "" })
-	s.Default.ErrorPages = share(all, func(a *model.Actions) *[]model.ErrorPage { return &a.ErrorPages }, func(p model.ErrorPage) string { return p.File })
-	if len(proxied) > 0 && !slices.ContainsFunc(proxied, func(a *model.Actions) bool { return a.Timeout == 0 }) {
-		s.Default.Timeout = proxied[len(proxied)-1].Timeout
-	}
-	if len(all) > 0 && !slices.ContainsFunc(all, func(a *model.Actions) bool { return a.Compress == nil }) {
-		s.Default.Compress = all[0].Compress
-	}
-	for _, a := range all {
-		if a.Timeout == s.Default.Timeout {
-			a.Timeout = 0
-		}
-		if s.Default.Compress != nil && *cmp.Or(a.Compress, s.Default.Compress) == *s.Default.Compress {
-			a.Compress = nil
-		}
-	}
-}
-
-// share removes and returns the items that all lists have. An item stays if a list has another with its key, because their
-// order matters.
-func share[T any](actions []*model.Actions, list func(*model.Actions) *[]T, key func(T) string) (shared []T) {
-	if len(actions) == 0 {
-		return nil
-	}
-	for _, item := range slices.Clone(*list(actions[0])) {
-		other := func(have T) bool { return key(have) != key(item) }
-		if slices.ContainsFunc(actions, func(a *model.Actions) bool {
-			return !reflect.DeepEqual(slices.DeleteFunc(slices.Clone(*list(a)), other), []T{item})
-		}) {
-			continue
-		}
-		shared = append(shared, item)
-		for _, a := range actions {
-			if *list(a) = slices.DeleteFunc(slices.Clone(*list(a)), func(have T) bool { return !other(have) }); len(*list(a)) == 0 {
-				*list(a) = nil
-			}
-		}
-	}
-	return shared
 }
