@@ -71,6 +71,8 @@ type Endpoint struct {
 	Via netip.Addr `json:",omitzero"`
 	// ProxyHeader means that the server expects a PROXY protocol header on each TCP connection.
 	ProxyHeader bool `json:",omitempty"`
+	// Socket is the path of a Unix socket, in place of all addresses. Only TCP_CHECK, HTTP_GET and SSL_GET use it.
+	Socket string `json:",omitempty"`
 }
 
 // HTTP holds the settings of HTTP_GET and SSL_GET.

@@ -1,6 +1,8 @@
 package model
 
 import (
+	"net"
+	"strconv"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
@@ -32,9 +34,10 @@ type Pool struct {
 	Queue          int   // requests that may wait while all servers are at MaxConn
 	QueueTimeout   time.Duration
 
-	RetryWhen []Failure // after which a request that may be repeated goes to another server; none means the default
-	Passive   *Passive  // nil for no passive health
-	Reuse     Reuse
+	RetryWhen    []Failure // after which a request goes to another server; none means all but FailedMalformed
+	RetryMethods Methods   // that may be repeated although a server has got them; empty means GET and HEAD
+	Passive      *Passive  // nil for no passive health
+	Reuse        Reuse
 }
 
 // A Failure is a way in which a server fails a request.
@@ -46,13 +49,24 @@ const (
 	FailedBroken    Failure = "broken" // the connection ended before the response began
 	FailedTimeout   Failure = "timeout"
 	FailedMalformed Failure = "malformed"
+	NoFailure       Failure = "never" // stands alone in RetryWhen, so that only RetryOn moves a request on
+)
+
+// Methods are a class of request methods.
+type Methods string
+
+// The classes.
+const (
+	Idempotent Methods = "idempotent" // all but POST, PATCH and LOCK
+	AllMethods Methods = "all"
 )
 
 // Passive takes a server out for a while when its requests fail or hang, whatever its checks say.
 type Passive struct {
-	Failures int           // that take a server out
+	Failures int           // in a row that take a server out
 	Time     time.Duration // for which it stays out
 	Statuses []int         // that count as failures
+	Hang     time.Duration // after which a request without a response counts as a failure; 0 for never
 }
 
 // Reuse says how long connections to servers are kept. A zero field means the default.
@@ -83,6 +97,17 @@ type Server struct {
 	SlowStart time.Duration
 	// Checks are the director's. For a DNS name, an address that is not valid in Endpoint.Addr stands for each of the name's.
 	Checks []checker.Check
+}
+
+// UnixPrefix begins the address of a Unix socket.
+const UnixPrefix = "unix:"
+
+// Address returns HOST:PORT, or unix:PATH.
+func (s *Server) Address() string {
+	if s.Socket != "" {
+		return UnixPrefix + s.Socket
+	}
+	return net.JoinHostPort(s.Host, strconv.Itoa(int(s.Port)))
 }
 
 // A Scheduler picks the server for each request.

@@ -23,6 +23,9 @@ func NewPool(name string) model.Pool {
 	}
 }
 
+// NewPassive returns a passive_check with the default settings.
+func NewPassive() *model.Passive { return &model.Passive{Failures: 3, Time: 10 * time.Second} }
+
 // NewServer returns a server with the default settings, and no checks.
 func NewServer(host string, port uint16) model.Server {
 	return model.Server{Host: host, Port: port, Weight: 1}
@@ -36,6 +39,7 @@ func NewCheck(kind checker.Kind, s model.Server) checker.Check {
 		block.Block = []syntax.Statement{{Words: []string{"url"}, HasBlock: true, Block: []syntax.Statement{{Words: []string{"path", "/"}}}}}
 	}
 	if checks, _ := config.ReadChecks(nil, []syntax.Statement{block}, checkAddress(&s)); len(checks) > 0 {
+		_ = pointAtSocket(&checks[0], s.Socket) // Load refuses the PING_CHECK of a socket
 		return checks[0]
 	}
 	return checker.Check{Kind: kind}

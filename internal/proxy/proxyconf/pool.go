@@ -74,10 +74,18 @@ func (p *pool) finish() error {
 		return fmt.Errorf("hysteresis %d is not less than quorum %d", p.Hysteresis, p.Quorum)
 	case p.Scheduler != model.ConsistentHash && p.HashOn.On != "":
 		return errors.New("hash_on needs lb_algo hash")
+	case p.Protocol == model.HTTP2 && p.Reuse.MaxRequests > 0:
+		return errors.New("max_requests does not work with protocol http2")
+	case p.TLS != nil && p.TLS.Name == "" && !p.TLS.Insecure && p.hasSocket():
+		return errors.New("expected a name in tls { ... }: a Unix socket has none to verify")
 	case p.HashOn.On == "":
 		p.HashOn = p.impliedHash
 	}
 	return nil
+}
+
+func (p *pool) hasSocket() bool {
+	return p.Sorry != nil && p.Sorry.Socket != "" || slices.ContainsFunc(p.Servers, func(s model.Server) bool { return s.Socket != "" })
 }
 
 func (a amount) of(total int) int {
@@ -88,7 +96,7 @@ func (a amount) of(total int) int {
 }
 
 var poolTable = strict(slices.Concat(keyword.Table[pool]{
-	{Name: "real_server", Values: "HOST PORT [{ ... }]", Repeats: true, Read: readServer, Help: "A server. Each address of a DNS name is a server"},
+	{Name: "real_server", Values: "HOST PORT|unix:PATH [{ ... }]", Repeats: true, Read: readServer, Help: "A server. Each address of a DNS name is a server"},
 	{
 		Name: "discover", Values: "{ ... }", Read: readDiscover,
 		Help: "Adds the servers of [a registry](../guide/registries.md). It has [the director's keywords](keywords.md#discover) but `service`, " +
@@ -102,7 +110,7 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 	{Name: "lvs_sched", Values: "SCHEDULER", Read: readScheduler, Help: "The same as `lb_algo`"},
 	{Name: "hash_on", Values: "source|path|uri|header NAME|cookie NAME", Read: readHashKey, Help: "What `hash` hashes. Default: source, the client's address"},
 	keyword.Of("persistence_cookie", "NAME", "Keeps a client on its server with this cookie", cookieName, func(p *pool) *string { return &p.Cookie }),
-	{Name: "sorry_server", Values: "HOST PORT", Help: "Serves while the pool has no quorum", Read: func(p *pool, l *line) error {
+	{Name: "sorry_server", Values: "HOST PORT|unix:PATH", Help: "Serves while the pool has no quorum", Read: func(p *pool, l *line) error {
 		s, err := serverOf(l)
 		p.Sorry = &s
 		return err
@@ -112,7 +120,7 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 		func(p *pool) *amount { return &p.quorum }),
 	keyword.Of("hysteresis", "WEIGHT|PERCENT%", "The margin around the quorum, as in a virtual_server. Default: 0", amountFrom(0),
 		func(p *pool) *amount { return &p.hysteresis }),
-	keyword.Of("protocol", "http1|http2", "What the servers speak. gRPC needs http2. Default: http1", protocol,
+	keyword.Of("protocol", "http1|http2|fastcgi", "What the servers speak. gRPC needs http2, and PHP-FPM fastcgi. Default: http1", protocol,
 		func(p *pool) *model.Protocol { return &p.Protocol }),
 	keyword.OptionalBlock("tls", "[{ ... }]", "Connects to the servers by TLS, and verifies their certificates", tlsTable,
 		func(p *pool, l *line) (*model.ServerTLS, error) {
@@ -126,20 +134,10 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 		return err
 	}},
 	{Name: "connect_timeout", Values: "TIME", Help: "How long a connection to a server may take, for requests and checks. Default: 5s", Read: readConnectTimeout},
-	keyword.Number("request_retries", "NUMBER", "How many other servers a GET or HEAD may try after one has failed it. A failed connect moves any request on without counting, unless this is 0. Default: 1", 0, 100,
-		func(p *pool) *int { return &p.Retries }),
-	{Name: "retry_on", Values: "STATUS...", Help: "Statuses on which a GET or HEAD goes to another server", Repeats: true, Read: func(p *pool, l *line) error {
-		words, err := l.Texts()
-		if err != nil {
-			return err
-		}
-		list, err := statuses(words, 400)
-		p.RetryOn = append(p.RetryOn, list...)
-		return err
-	}},
+	reuseRow,
 	keyword.Number("queue", "NUMBER", "Requests that may wait while all servers are at `max_conn`. Default: 1000", 0, 1<<24, func(p *pool) *int { return &p.Queue }),
 	keyword.Of("queue_timeout", "TIME", "How long they may wait. Default: 10s", timeout, func(p *pool) *time.Duration { return &p.QueueTimeout }),
-}, slices.DeleteFunc(serverRows(func(p *pool) *serverDefaults { return &p.serverDefaults }), func(r keyword.Row[pool]) bool {
+}, failureRows, slices.DeleteFunc(serverRows(func(p *pool) *serverDefaults { return &p.serverDefaults }), func(r keyword.Row[pool]) bool {
 	return r.Name == "connect_timeout"
 })))
 
@@ -207,7 +205,7 @@ func protocol(l *line) (model.Protocol, error) {
 	if err != nil {
 		return "", err
 	}
-	return choice(name, []string{"http1", "http2"}, map[string]model.Protocol{"http1": model.HTTP1, "http2": model.HTTP2})
+	return oneOf(name, model.HTTP1, model.HTTP2, model.FCGI)
 }
 
 func amountFrom(least int) func(*line) (amount, error) {

@@ -77,7 +77,7 @@ func readServer(p *pool, l *line) error {
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(p.servers, func(s *server) bool { return s.Host == found.Host && s.Port == found.Port }); i >= 0 {
+	if i := slices.IndexFunc(p.servers, func(s *server) bool { return s.Address() == found.Address() }); i >= 0 {
 		return fmt.Errorf("it is already defined at %s", route.Place(p.servers[i].At, found.At))
 	}
 	s := &server{Server: found}
@@ -86,9 +86,12 @@ func readServer(p *pool, l *line) error {
 	return nil
 }
 
-// serverOf parses HOST PORT or HOST:PORT.
+// serverOf parses HOST PORT, HOST:PORT or unix:PATH.
 func serverOf(l *line) (s model.Server, err error) {
 	words := l.Statement().Values()
+	if len(words) > 0 && isSocket(words[0]) {
+		return socketServer(l)
+	}
 	if len(words) == 1 {
 		if host, port, err := net.SplitHostPort(words[0]); err == nil {
 			words = []string{host, port}
@@ -126,6 +129,11 @@ func (f *file) finishServer(p *pool, s *server) {
 	s.SlowStart = *cmp.Or(s.slowStart, p.slowStart, &s.SlowStart)
 	var findings []syntax.Finding
 	s.Checks, findings = config.ReadChecks(p.checks, s.checks, checkAddress(&s.Server))
+	for i := range s.Checks {
+		if err := aimCheck(&s.Checks[i], &s.Server, p.Protocol); err != nil {
+			findings = append(findings, syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Checks[i].Keyword(), Reason: err.Error()})
+		}
+	}
 	for _, found := range findings {
 		if isError(found) {
 			found.Reason = withoutOutcome(found.Reason)

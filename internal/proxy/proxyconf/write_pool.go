@@ -25,7 +25,7 @@ func (p *printer) pool(pool *model.Pool) {
 			}
 		}
 		p.list("persistence_cookie", pool.Cookie)
-		p.lineIf(pool.Protocol == model.HTTP2, "protocol", string(pool.Protocol))
+		p.lineIf(pool.Protocol != "" && pool.Protocol != d.Protocol, "protocol", string(pool.Protocol))
 		if t := pool.TLS; t != nil {
 			p.lineOrBlock("tls", nil, func() {
 				p.list("name", t.Name)
@@ -35,14 +35,14 @@ func (p *printer) pool(pool *model.Pool) {
 		}
 		p.number("send_proxy", pool.SendProxy, 0)
 		p.duration("connect_timeout", pool.ConnectTimeout, d.ConnectTimeout)
-		p.number("request_retries", pool.Retries, d.Retries)
-		p.list("retry_on", texts(pool.RetryOn)...)
+		p.reuse(pool.Reuse)
+		p.failures(pool, &d)
 		p.number("queue", pool.Queue, d.Queue)
 		p.duration("queue_timeout", pool.QueueTimeout, d.QueueTimeout)
 		p.number("quorum", max(pool.Quorum, 1), d.Quorum)
 		p.number("hysteresis", pool.Hysteresis, 0)
 		if s := pool.Sorry; s != nil {
-			p.line("sorry_server", s.Host, fmt.Sprint(s.Port))
+			p.line("sorry_server", addressWords(s)...)
 		}
 		p.list("sorry_page", pool.SorryPage)
 		for i := range pool.Servers {
@@ -51,9 +51,16 @@ func (p *printer) pool(pool *model.Pool) {
 	})
 }
 
+func addressWords(s *model.Server) []string {
+	if s.Socket != "" {
+		return []string{s.Address()}
+	}
+	return []string{s.Host, fmt.Sprint(s.Port)}
+}
+
 // server adds a real_server. timeout is the connect_timeout that its checks inherit.
 func (p *printer) server(s *model.Server, timeout time.Duration) {
-	p.lineOrBlock("real_server", []string{s.Host, fmt.Sprint(s.Port)}, func() {
+	p.lineOrBlock("real_server", addressWords(s), func() {
 		p.number("weight", s.Weight, 1)
 		p.number("max_conn", s.MaxConn, 0)
 		p.lineIf(s.Backup, "backup")
@@ -61,7 +68,7 @@ func (p *printer) server(s *model.Server, timeout time.Duration) {
 		for i := range s.Checks {
 			c := &s.Checks[i]
 			if !slices.Contains([]checker.Kind{checker.KindTCP, checker.KindPing, checker.KindHTTP, checker.KindSSL}, c.Kind) {
-				p.err = fmt.Errorf("server %s: a %s can't be written", s.Host, c.Kind)
+				p.err = fmt.Errorf("server %s: a %s can't be written", cmp.Or(s.Host, s.Address()), c.Kind)
 				return
 			}
 			d := NewCheck(c.Kind, *s)
