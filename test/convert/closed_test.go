@@ -83,6 +83,8 @@ func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
 		t.Fatalf("the import is whole, but %v", refusal)
 	case refusal != nil:
 		return "refuses"
+	case whole:
+		checked(t, imported)
 	}
 	compareRefusals(t, imported, randomRequests(r, 40))
 	return "runs"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/proxy"
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -77,6 +78,17 @@ func load(t *testing.T, text string) *model.Config {
 	return c
 }
 
+// checked is load for a whole import, which must also pass drover proxy check.
+func checked(t *testing.T, text string) *model.Config {
+	c := load(t, text)
+	for _, f := range proxy.CheckFiles("imported.conf", c) {
+		if !f.Advice {
+			t.Fatalf("the import is whole, but the check says: %s\n%s", f, text)
+		}
+	}
+	return c
+}
+
 // compareImport compares a program with the import of its file, and that with its export.
 func compareImport(t *testing.T, program, text string, requests []request) {
 	result, err := peerFile{program: program, text: text}.read()
@@ -91,7 +103,7 @@ func compareImport(t *testing.T, program, text string, requests []request) {
 	}
 	imported, err := result.Text()
 	must.NoError(t, err)
-	got := throughDrover(t, load(t, imported), requests)
+	got := throughDrover(t, checked(t, imported), requests)
 	stop := start(t, program, text)
 	for i, r := range requests {
 		want := send(t, r)

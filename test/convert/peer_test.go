@@ -16,9 +16,6 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// ready is where a peer answers once it runs, whatever its file says.
-const ready = "127.0.0.1:7777"
-
 // A peerFile is a haproxy.cfg, or a file for the http block of nginx.
 type peerFile struct {
 	program, text, folder string
@@ -37,7 +34,8 @@ func (f peerFile) read() (*convert.Result, error) {
 	})
 }
 
-func (f peerFile) command(t *testing.T) *exec.Cmd {
+// command returns the peer, which also answers at the address ready, whatever its file says.
+func (f peerFile) command(t *testing.T, ready string) *exec.Cmd {
 	frame := filepath.Join(f.folder, "frame")
 	// -dR turns SO_REUSEPORT off. HAProxy opens the socket of a bind in a backend too, and never accepts on it.
 	cmd := exec.Command("haproxy", "-db", "-dR", "-n", "100", "-f", f.path(), "-f", frame)
@@ -61,7 +59,8 @@ func (f peerFile) command(t *testing.T) *exec.Cmd {
 
 // start runs the peer until stop is called or the test ends. If the peer refuses the file, the error has its output.
 func (f peerFile) start(t *testing.T) (stop func(), refusal error) {
-	cmd := f.command(t)
+	ready := newHost() + ":7777"
+	cmd := f.command(t, ready)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = &output, &output, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must.NoError(t, cmd.Start())

@@ -28,6 +28,9 @@ func confirm(t *testing.T, s samples.Sample, file peerFile) {
 	} else if refusal != nil || s.Verdict == samples.Doubtful {
 		return
 	}
+	if imported, whole, _ := printed(file.read()); whole {
+		checked(t, imported)
+	}
 	for path := range strings.FieldsSeq(samples.Paths) {
 		status := send(t, request{Method: "GET", Host: "one.example", URI: path}).Status
 		if want := slices.Contains(strings.Fields(s.Want), path); status >= 400 && !want || status < 400 && want && s.Verdict == samples.Whole {
