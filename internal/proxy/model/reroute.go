@@ -23,7 +23,7 @@ type TryFiles struct {
 
 // A Map is a variable of a site, {map.NAME}, whose value depends on a text of the request.
 type Map struct {
-	Name    string
+	Name    string // a map may use those before it
 	Of      Template
 	Cases   []Case // the first that matches counts
 	Default Template

@@ -24,9 +24,17 @@ type Condition struct {
 	Networks   []netip.Prefix // for Source, instead of Patterns
 	IgnoreCase bool
 	Not        bool
-	// Regex makes Patterns regular expressions (RE2), for Path and Value. The groups of a rule's last such condition without
-	// Not are the variables {1} to {9}.
+	// Regex makes Patterns regular expressions (RE2), for Path and Value. The groups of a rule's last such condition that has
+	// groups, and no Not, are the variables {1} to {9}.
 	Regex bool
+}
+
+// Keyword returns the keyword of the condition's block.
+func (c Condition) Keyword() string {
+	if c.Regex {
+		return string(c.On) + "_regex"
+	}
+	return string(c.On)
 }
 
 // A Property is a part of a request that a Condition can test. Its value is the keyword of the block.
@@ -92,6 +100,11 @@ type Actions struct {
 	Transfer Transfer
 	Cache    *Cache
 	Compress *bool // gzip text responses
+}
+
+// Answers reports whether the actions say who answers a request.
+func (a *Actions) Answers() bool {
+	return a.Pool != "" || a.Redirect != nil || a.Answer != nil || a.Files != nil || a.Reroute != nil
 }
 
 // A Template is text with variables, such as {client_ip}. Two opening braces stand for one.

@@ -11,7 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-var actionRows = slices.Concat(answerRows, fileRows, keyword.Table[block]{
+var actionRows = slices.Concat(answerRows, fileRows, rerouteRows, keyword.Table[block]{
 	{Name: "replace_prefix", Values: "FROM TO [keep_location]", Help: "Replaces the beginning of the path that the server gets, and undoes that in its Location header, unless that has FROM already or `keep_location` follows", Read: readReplacePrefix},
 	{Name: "replace_location", Values: "FROM TO", Help: "Replaces the beginning of a server's Location header", Repeats: true, Read: readReplaceLocation},
 	headerRow("header", model.Set, "Sets a response header", responseHeaders),
@@ -20,17 +20,11 @@ var actionRows = slices.Concat(answerRows, fileRows, keyword.Table[block]{
 	headerRow("request_header", model.Set, "Sets a header for the server. That may be Host", requestHeaders),
 	headerRow("add_request_header", model.Add, "Adds a value to a header for the server", requestHeaders),
 	headerRow("remove_request_header", model.Remove, "Keeps a header from the server", requestHeaders),
-	{
-		Name: "error_page", Values: "STATUS... FILE [intercept]", Repeats: true, Read: readErrorPage,
-		Help: "The body of the proxy's own errors. With `intercept`, also of the servers' responses with these statuses",
-	},
+	errorPageRow,
 	keyword.Of("timeout", "TIME", "The longest silence of a server, or of a client within a body. Default: 60s", timeout,
 		func(b *block) *time.Duration { return &b.Actions.Timeout }),
-	keyword.Of("compress", "[on|off]", "Compresses text with gzip. Default: off", func(l *line) (*bool, error) {
-		on, err := l.Switch()
-		return &on, err
-	}, func(b *block) **bool { return &b.Actions.Compress }),
-}, transferRows, cacheRows)
+	keyword.Of("compress", "[on|off]", "Compresses text with gzip. Default: off", optionalSwitch, func(b *block) **bool { return &b.Actions.Compress }),
+}, transferRows, cacheRows, mapRows)
 
 func requestHeaders(a *model.Actions) *[]model.HeaderEdit  { return &a.RequestHeaders }
 func responseHeaders(a *model.Actions) *[]model.HeaderEdit { return &a.ResponseHeaders }
@@ -100,20 +94,4 @@ func readReplaceLocation(b *block, l *line) error {
 	}
 	b.Actions.Locations = append(b.Actions.Locations, model.Prefix{From: words[0], To: words[1]})
 	return nil
-}
-
-func readErrorPage(b *block, l *line) (err error) {
-	var page model.ErrorPage
-	words := l.Statement().Values()
-	if page.Intercept = len(words) > 0 && words[len(words)-1] == "intercept"; page.Intercept {
-		words = words[:len(words)-1]
-	}
-	if len(words) < 2 {
-		return errors.New("expected statuses and a file, such as 502 504 /etc/drover/sorry.html")
-	}
-	if page.Statuses, err = statuses(words[:len(words)-1], 300); err == nil {
-		page.File, err = absolutePath(words[len(words)-1])
-	}
-	b.Actions.ErrorPages = append(b.Actions.ErrorPages, page)
-	return err
 }

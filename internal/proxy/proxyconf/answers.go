@@ -1,6 +1,7 @@
 package proxyconf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"mime"
@@ -22,7 +23,11 @@ var answerRows = keyword.Table[block]{
 		Help: "Redirects, by default with 302. A bare origin such as `https://example.com` keeps the path and query, unless `exact` follows. " +
 			"Directly in a site and without a status, it redirects only the requests for another scheme or host, with 301 or 308",
 	},
-	{Name: "status", Values: "STATUS [FILE|text TEXT] [type MEDIA_TYPE]", Help: "Answers with a fixed response", Read: readAnswer},
+	{Name: "status", Values: "STATUS [FILE|text TEXT|template TEMPLATE] [type MEDIA_TYPE]", Help: "Answers with a fixed response. In HTML and XML, the values of variables are escaped", Read: readAnswer},
+	{Name: "close", Help: "Closes the connection, or the HTTP/2 stream, without a response. The log has the status 444", Read: func(b *block, l *line) error {
+		b.Actions.Answer = &model.Answer{Close: true}
+		return cmp.Or(noValues(l), b.claimAnswer(l))
+	}},
 }
 
 func mediaType(l *line) (string, error) {
@@ -91,6 +96,8 @@ func asciiHost(text string) string {
 	return route.ASCIIHost(text)
 }
 
+var redirectStatuses = []int{301, 302, 303, 307, 308}
+
 func readRedirect(b *block, l *line) error {
 	words, err := values(l, 1, 3, "a URL, and optionally a status")
 	if err != nil {
@@ -115,7 +122,7 @@ func readRedirect(b *block, l *line) error {
 	if len(rest) > 0 {
 		r.Status, _ = number(rest[0], 301, 308, "")
 	}
-	if len(rest) > 1 || !slices.Contains([]int{301, 302, 303, 307, 308}, r.Status) {
+	if len(rest) > 1 || !slices.Contains(redirectStatuses, r.Status) {
 		return fmt.Errorf("%q: expected the status 301, 302, 303, 307 or 308", strings.Join(rest, " "))
 	}
 	b.Actions.Redirect = r
@@ -140,8 +147,8 @@ func readAnswer(b *block, l *line) error {
 	if a.Status, err = number(words[0], 200, 599, "a status"); err != nil {
 		return err
 	}
-	if len(rest) > 1 && rest[0] == "text" {
-		a.Text, rest = rest[1], rest[2:]
+	if len(rest) > 1 && (rest[0] == "text" || rest[0] == "template") {
+		a.Text, a.Expand, rest = rest[1], rest[0] == "template", rest[2:]
 	} else if len(rest) > 0 && strings.HasPrefix(rest[0], "/") {
 		a.File, _ = absolutePath(rest[0])
 		rest = rest[1:]

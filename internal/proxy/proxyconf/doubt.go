@@ -17,7 +17,7 @@ func warnOfCondition(l *line, c model.Condition) {
 		l.Warn("%s", reason)
 	}
 	switch name := strings.ToLower(c.Name); {
-	case len(reasons) > 0:
+	case len(reasons) > 0, c.Regex:
 	case c.On == model.Path:
 		warnOfPaths(l, c.Patterns)
 	case c.On == model.Host:

@@ -41,27 +41,38 @@ func (b *block) appendRules(rules []model.Rule, parent model.Rule) []model.Rule 
 	return rules
 }
 
+var conditions = []struct {
+	keyword      model.Property
+	values, help string
+}{
+	{model.Path, "PATTERN...", "Matches the decoded path, without dot segments, repeated slashes and query"},
+	{model.Host, "PATTERN...", "Matches the host name, without its port"},
+	{model.Method, "METHOD...", "Matches the method"},
+	{model.Header, "NAME [PATTERN...]", "Matches any value of a request header. Without a pattern, the header must be present"},
+	{model.Cookie, "NAME [PATTERN...]", "The same for a cookie. `NAME=PATTERN` works too"},
+	{model.Query, "[PATTERN...]", "Matches the query string as it came. Without a pattern, there must be one"},
+	{model.Source, "NETWORK...", "Matches the client's address"},
+	{model.Scheme, "http|https", "Matches the scheme"},
+	{model.Path + "_regex", "REGEX...", "Matches the path as `path` reads it"},
+	{model.Value, "TEMPLATE [PATTERN...]", "Matches the text of a template. Without a pattern, it must not be empty"},
+	{model.Value + "_regex", "TEMPLATE REGEX...", "The same with regular expressions"},
+	{model.Label, "PATTERN...", "Matches the label of a [rerouted](#reroutes) request. These blocks are tried before the others"},
+}
+
 func conditionRows() (table keyword.Table[block]) {
-	for _, c := range []struct {
-		on           model.Property
-		values, help string
-	}{
-		{model.Path, "PATTERN...", "Matches the decoded path, without dot segments, repeated slashes and query"},
-		{model.Host, "PATTERN...", "Matches the host name, without its port"},
-		{model.Method, "METHOD...", "Matches the method"},
-		{model.Header, "NAME [PATTERN...]", "Matches any value of a request header. Without a pattern, the header must be present"},
-		{model.Cookie, "NAME [PATTERN...]", "The same for a cookie. `NAME=PATTERN` works too"},
-		{model.Query, "[PATTERN...]", "Matches the query string as it came. Without a pattern, there must be one"},
-		{model.Source, "NETWORK...", "Matches the client's address"},
-		{model.Scheme, "http|https", "Matches the scheme"},
-	} {
-		table = append(table, keyword.Row[block]{Name: string(c.on), Values: c.values + " { ... }", Help: c.help, Repeats: true, Read: readRule})
+	for _, c := range conditions {
+		table = append(table, keyword.Row[block]{Name: string(c.keyword), Values: c.values + " { ... }", Help: c.help, Repeats: true, Read: readRule})
 	}
 	return table
 }
 
 func isCondition(s syntax.Statement) bool {
-	return s.HasBlock && slices.ContainsFunc(conditionRows(), func(r keyword.Row[block]) bool { return r.Name == s.Keyword() })
+	for _, c := range conditions {
+		if string(c.keyword) == s.Keyword() {
+			return s.HasBlock
+		}
+	}
+	return false
 }
 
 func readRule(parent *block, l *line) error {
@@ -69,7 +80,7 @@ func readRule(parent *block, l *line) error {
 	if !utf8.ValidString(s.Text) { // browsers send UTF-8, so the block's guards would never apply
 		return errors.New(`the line is not UTF-8: save the file as UTF-8, or write other bytes as "\xHH"`)
 	}
-	c, err := parseCondition(model.Property(s.Keyword()), s.Values())
+	c, err := parseCondition(s.Keyword(), s.Values())
 	if err != nil {
 		return err
 	}
@@ -91,7 +102,7 @@ var modifiers = []string{"not", "ignore_case", "--"}
 // A later one is an error, because as a pattern it would turn a guard around unnoticed.
 func readModifiers(c *model.Condition, words []string) (rest []string, err error) {
 	for i, word := range words {
-		afterName := len(rest) == 1 && (c.On == model.Header || c.On == model.Cookie) && !strings.Contains(rest[0], "=")
+		afterName := len(rest) == 1 && (c.On == model.Value || (c.On == model.Header || c.On == model.Cookie) && !strings.Contains(rest[0], "="))
 		switch {
 		case !slices.Contains(modifiers, word):
 			rest = append(rest, word)
@@ -106,7 +117,9 @@ func readModifiers(c *model.Condition, words []string) (rest []string, err error
 	return rest, nil
 }
 
-func parseCondition(on model.Property, words []string) (c model.Condition, err error) {
+func parseCondition(keyword string, words []string) (c model.Condition, err error) {
+	keyword, c.Regex = strings.CutSuffix(keyword, "_regex")
+	on := model.Property(keyword)
 	c.On = on
 	if words, err = readModifiers(&c, words); err != nil {
 		return c, err
@@ -121,6 +134,13 @@ func parseCondition(on model.Property, words []string) (c model.Condition, err e
 	case model.Host:
 		c.Patterns, err = hostPatterns(words)
 		return c, err
+	case model.Value:
+		c.Name, words = words[0], words[1:]
+		if _, err := template(c.Name); err != nil {
+			return c, err
+		} else if !strings.Contains(c.Name, "{") || c.Regex && len(words) == 0 {
+			return c, errors.New(`expected a template with a variable, such as "{query.page}", and then what to match`)
+		}
 	case model.Header, model.Cookie:
 		c.Name, words = words[0], words[1:]
 		if name, value, ok := strings.Cut(c.Name, "="); ok {
@@ -131,7 +151,11 @@ func parseCondition(on model.Property, words []string) (c model.Condition, err e
 		}
 	}
 	for _, word := range words {
-		if err := checkPattern(on, word); err != nil {
+		if c.Regex {
+			if _, err := route.CompileRegex(word, false); err != nil {
+				return c, err
+			}
+		} else if err := checkPattern(on, word); err != nil {
 			return c, fmt.Errorf("%q: %w", word, err)
 		}
 		c.Patterns = append(c.Patterns, word)

@@ -14,8 +14,8 @@ const mostCompared = 200
 
 // warnOfUnreachable warns of rules that no request matches, and of actions that an earlier rule always takes over.
 func (f *file) warnOfUnreachable(s *model.Site) {
-	for i := range s.Rules {
-		r := &s.Rules[i]
+	rules := route.InOrder(s.Rules)
+	for i, r := range rules {
 		if contradicts(s, r) {
 			f.warnf(r.At, keywordOf(r), "no request can match both it and the blocks around it")
 			continue
@@ -24,7 +24,7 @@ func (f *file) warnOfUnreachable(s *model.Site) {
 			continue // its guards apply in any case
 		}
 		for j := range min(i, mostCompared) {
-			if earlier := &s.Rules[j]; shadows(earlier, r) {
+			if earlier := rules[j]; shadows(earlier, r) {
 				f.warnf(r.At, keywordOf(r), "the block at %s matches all its requests first, so only its guards apply: move it up", route.Place(earlier.At, r.At))
 				break
 			}
@@ -35,7 +35,7 @@ func (f *file) warnOfUnreachable(s *model.Site) {
 // shadows reports whether earlier is sure to match each request that later matches.
 func shadows(earlier, later *model.Rule) bool {
 	return every(earlier.When, func(wide model.Condition) bool {
-		always := wide.On == model.Path && !wide.Not && (slices.Contains(wide.Patterns, "/*") || slices.Contains(wide.Patterns, "*"))
+		always := wide.On == model.Path && !wide.Not && !wide.Regex && (slices.Contains(wide.Patterns, "/*") || slices.Contains(wide.Patterns, "*"))
 		return always || slices.ContainsFunc(later.When, func(narrow model.Condition) bool { return implies(narrow, wide) })
 	})
 }
@@ -45,7 +45,7 @@ func implies(narrow, wide model.Condition) bool {
 	switch {
 	case reflect.DeepEqual(narrow, wide):
 		return true
-	case narrow.On != wide.On || narrow.Name != wide.Name || narrow.Not || wide.Not || narrow.IgnoreCase && !wide.IgnoreCase:
+	case narrow.On != wide.On || narrow.Name != wide.Name || narrow.Not || wide.Not || narrow.Regex || wide.Regex || narrow.IgnoreCase && !wide.IgnoreCase:
 		return false
 	}
 	return len(narrow.Patterns) > 0 && every(narrow.Patterns, func(n string) bool {
@@ -78,7 +78,7 @@ func contradicts(s *model.Site, r *model.Rule) bool {
 	for i, a := range all {
 		for _, b := range all[:i] {
 			single := a.On == model.Path || a.On == model.Host || a.On == model.Method || a.On == model.Scheme
-			if single && a.On == b.On && !a.Not && !b.Not && every(a.Patterns, func(x string) bool {
+			if single && a.On == b.On && !a.Not && !b.Not && !a.Regex && !b.Regex && every(a.Patterns, func(x string) bool {
 				return every(b.Patterns, func(y string) bool { return disjoint(strings.ToLower(x), strings.ToLower(y)) })
 			}) {
 				return true

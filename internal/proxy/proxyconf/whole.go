@@ -47,7 +47,7 @@ func (f *file) checkWhole() {
 		}
 		f.warnOfUnreachable(s)
 		f.warnOfSharedCookies(s, cookies)
-		if s.Canonical == "" && !answers(&s.Default) && !slices.ContainsFunc(s.Rules, func(r model.Rule) bool { return answers(&r.Actions) }) {
+		if s.Canonical == "" && !s.Default.Answers() && !slices.ContainsFunc(s.Rules, func(r model.Rule) bool { return r.Actions.Answers() }) {
 			f.warnf(s.At, "site", "all its requests get 404: add pool, redirect, status or files")
 		}
 	}
@@ -67,12 +67,8 @@ func (f *file) warnOfSharedCookies(s *model.Site, cookies map[string]string) {
 	}
 }
 
-func answers(a *model.Actions) bool {
-	return a.Pool != "" || a.Redirect != nil || a.Answer != nil || a.Files != nil
-}
-
 // keywordOf returns the keyword of a rule's own block.
-func keywordOf(r *model.Rule) string { return string(r.When[len(r.When)-1].On) }
+func keywordOf(r *model.Rule) string { return r.When[len(r.When)-1].Keyword() }
 
 func (f *file) warnOfGuards(at syntax.Position, word string, g *model.Guards) {
 	if deniesOnlyIPv4(g) {

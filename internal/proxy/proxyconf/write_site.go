@@ -19,6 +19,9 @@ func (p *printer) site(s *model.Site) {
 			p.lineIf(!c.Auto, "certificate", appendIf([]string{c.File}, c.KeyFile != "", c.KeyFile)...)
 		}
 		p.list("redirect", s.Canonical)
+		for i := range s.Maps {
+			p.valueMap(&s.Maps[i])
+		}
 		p.guards(&s.Guards)
 		p.actions(&s.Default)
 		for i := range s.Rules {
@@ -42,7 +45,7 @@ func (p *printer) rule(r *model.Rule, when []model.Condition) {
 	values := slices.Concat(appendIf(nil, c.Name != "", c.Name), c.Patterns, networkWords(c.Networks))
 	words := appendIf(appendIf(nil, c.Not, "not"), c.IgnoreCase, "ignore_case")
 	words = appendIf(words, slices.ContainsFunc(values, func(v string) bool { return slices.Contains(modifiers, v) }), "--")
-	p.block(string(c.On), append(words, values...), func() { p.rule(r, when[1:]) })
+	p.block(c.Keyword(), append(words, values...), func() { p.rule(r, when[1:]) })
 }
 
 func networkWords(list []netip.Prefix) []string {
@@ -76,11 +79,13 @@ func (p *printer) guards(g *model.Guards) {
 	}
 	p.lineIf(g.MaxBody != 0, "max_body", FormatSize(g.MaxBody))
 	p.auth(g)
+	p.lineIf(g.Exclusive, "exclusive")
 }
 
 func (p *printer) actions(a *model.Actions) {
 	p.answer(a)
 	p.files(a)
+	p.reroutes(a)
 	if r := a.ReplacePrefix; r != nil {
 		p.line("replace_prefix", appendIf([]string{r.From, r.To}, r.OneWay, "keep_location")...)
 	}
@@ -89,8 +94,8 @@ func (p *printer) actions(a *model.Actions) {
 	}
 	p.edits("request_header", a.RequestHeaders)
 	p.edits("header", a.ResponseHeaders)
-	for _, page := range a.ErrorPages {
-		p.line("error_page", appendIf(append(texts(page.Statuses), page.File), page.Intercept, "intercept")...)
+	for i := range a.ErrorPages {
+		p.errorPage(&a.ErrorPages[i])
 	}
 	p.duration("timeout", a.Timeout, 0)
 	p.transfer(&a.Transfer)
@@ -105,9 +110,12 @@ func (p *printer) answer(a *model.Actions) {
 	if r := a.Redirect; r != nil {
 		p.line("redirect", appendIf([]string{string(r.To), strconv.Itoa(r.Status)}, isOrigin(string(r.To)), "exact")...)
 	}
-	if fixed := a.Answer; fixed != nil {
+	if fixed := a.Answer; fixed != nil && fixed.Close {
+		p.line("close")
+	} else if fixed != nil {
 		words := appendIf([]string{strconv.Itoa(fixed.Status)}, fixed.File != "", fixed.File)
-		words = appendIf(words, fixed.Text != "", "text", fixed.Text)
+		words = appendIf(words, fixed.Text != "" && !fixed.Expand, "text", fixed.Text)
+		words = appendIf(words, fixed.Expand, "template", fixed.Text)
 		p.line("status", appendIf(words, fixed.ContentType != "", "type", fixed.ContentType)...)
 	}
 }

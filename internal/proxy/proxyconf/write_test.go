@@ -3,6 +3,7 @@ package proxyconf
 import (
 	"net/netip"
 	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -49,24 +50,27 @@ func markSet(v reflect.Value, set map[string]bool) {
 	}
 }
 
-// TestEveryField checks that all.conf is printed as it was read, and that it sets each field of the model.
+// TestEveryField checks that the files all*.conf are printed as they were read, and that they set each field of the model.
 func TestEveryField(t *testing.T) {
-	text, err := os.ReadFile("testdata/all.conf")
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, findings, err := Load("testdata/all.conf", syntax.Options{})
-	if err != nil || len(findings) > 0 {
-		t.Fatal(findings, err)
-	}
-	if diff := cmp.Diff(string(text), written(t, c)); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
-	}
-	if formatted, _ := syntax.Format(string(text)); string(formatted) != string(text) {
-		t.Errorf("config format changes the file:\n%s", formatted)
-	}
 	set := map[string]bool{}
-	markSet(reflect.ValueOf(c), set)
+	files, _ := filepath.Glob("testdata/all*.conf")
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, findings, err := Load(file, syntax.Options{})
+		if err != nil || len(findings) > 0 {
+			t.Fatal(findings, err)
+		}
+		if diff := cmp.Diff(string(text), written(t, c)); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", file, diff)
+		}
+		if formatted, _ := syntax.Format(string(text)); string(formatted) != string(text) {
+			t.Errorf("config format changes %s:\n%s", file, formatted)
+		}
+		markSet(reflect.ValueOf(c), set)
+	}
 	set["Pool.Retries"], set["Pool.Queue"] = true, true                                 // 0 is not their default
 	set["Pool.Discover"], set["Server.Found"], set["Server.Leaving"] = true, true, true // no import makes them, and Write refuses them
 	set["Config.Warnings"] = true

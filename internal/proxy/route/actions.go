@@ -2,8 +2,8 @@ package route
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"net/textproto"
 	"net/url"
 	"slices"
 	"strings"
@@ -21,9 +21,16 @@ type Actions struct {
 	// Key is the same for the actions of two tables if their site, conditions, pool and cache are. It is empty without a cache.
 	Key string
 
-	RedirectTo                  Template
-	RequestEdits, ResponseEdits []Edit
+	RedirectTo, RewriteTo, AnswerText Template
+	RerouteTo, TriedElse              Target
+	TriedRoot                         string   // the folder of TryFiles
+	ErrorTargets                      []Target // for each of ErrorPages: its Reroute, or its Redirect as the URI
+	RequestEdits, ResponseEdits       []Edit
+	Params                            []Template // the values of FastCGI.Params
+	CacheKey                          Template
+	CacheBypass, CacheNoStore         []Template
 
+	tried     []Template
 	foldsPath bool // the rule ignores the case of paths
 }
 
@@ -39,9 +46,14 @@ type Edit struct {
 // Merge returns a rule's actions, completed by the site's.
 func Merge(site, rule model.Actions) model.Actions {
 	a := rule
-	if a.Pool == "" && a.Redirect == nil && a.Answer == nil && a.Files == nil {
-		a.Pool, a.Redirect, a.Answer, a.Files = site.Pool, site.Redirect, site.Answer, site.Files
+	if !rule.Answers() {
+		a.Pool, a.Redirect, a.Answer, a.Files, a.Reroute = site.Pool, site.Redirect, site.Answer, site.Files, site.Reroute
+		a.TryFiles = cmp.Or(rule.TryFiles, site.TryFiles)
 	}
+	if rule.Redirect == nil && rule.Answer == nil && rule.Reroute == nil {
+		a.Rewrite = cmp.Or(rule.Rewrite, site.Rewrite)
+	}
+	a.AccelRedirect = cmp.Or(rule.AccelRedirect, site.AccelRedirect)
 	a.ReplacePrefix = cmp.Or(rule.ReplacePrefix, site.ReplacePrefix)
 	a.Locations = slices.Concat(rule.Locations, site.Locations)
 	a.RequestHeaders = slices.Concat(site.RequestHeaders, rule.RequestHeaders)
@@ -66,38 +78,12 @@ func (t *Table) compileActions(s *Site, r *model.Rule, own model.Actions) (a *Ac
 			a.Key += " " + Describe(r.When)
 		}
 	}
-	if a.Redirect != nil {
-		if a.RedirectTo, err = t.compileTemplate(a.Redirect.To); err != nil {
-			return nil, err
-		}
-		a.RedirectTo.markLocation()
+	c := templates{table: t, site: s}
+	c.compile(a)
+	if c.err == nil && a.TryFiles != nil && a.TriedRoot == "" {
+		return nil, errors.New(`try_files has no folder: add "in FOLDER", or files`)
 	}
-	if a.RequestEdits, err = t.compileEdits(a.RequestHeaders); err != nil {
-		return nil, err
-	}
-	a.ResponseEdits, err = t.compileEdits(a.ResponseHeaders)
-	return a, err
-}
-
-func (t *Table) compileEdits(list []model.HeaderEdit) (edits []Edit, err error) {
-	for _, e := range list {
-		value, err := t.compileTemplate(e.Value)
-		if err != nil {
-			return nil, err
-		}
-		edits = append(edits, Edit{Op: e.Op, Name: textproto.CanonicalMIMEHeaderKey(e.Name), Value: value, OnSuccess: e.OnSuccess})
-	}
-	return edits, nil
-}
-
-func (t *Table) compileTemplate(text model.Template) (Template, error) {
-	compiled, err := ParseTemplate(text)
-	for _, p := range compiled.parts {
-		if p.variable != "" {
-			t.variables[p.variable] = true
-		}
-	}
-	return compiled, err
+	return a, c.err
 }
 
 // canonical redirects requests to a site's one origin.

@@ -12,19 +12,20 @@ import (
 
 // A condition is a compiled model.Condition.
 type condition struct {
-	on       model.Property
-	name     string
-	not      bool
-	patterns []pattern
-	covered  []pattern // for a guard: the patterns of a path, and all that lies below them
-	networks *netipx.IPSet
-	meant    []condition // for a guard: none, or what Doubts takes it to mean
+	on         model.Property
+	name       string
+	not, regex bool
+	value      Template
+	patterns   []pattern
+	covered    []pattern // for a guard: the patterns of a path, and all that lies below them
+	networks   *netipx.IPSet
+	meant      []condition // for a guard: none, or what Doubts takes it to mean
 }
 
-func compileConditions(list []model.Condition) ([]condition, error) {
+func (t *Table) compileConditions(s *Site, list []model.Condition) ([]condition, error) {
 	compiled := make([]condition, len(list))
 	for i, from := range list {
-		c := condition{on: from.On, name: from.Name, not: from.Not}
+		c := condition{on: from.On, name: from.Name, not: from.Not, regex: from.Regex}
 		fold := from.IgnoreCase
 		switch from.On {
 		case model.Host, model.Method, model.Scheme:
@@ -33,17 +34,24 @@ func compileConditions(list []model.Condition) ([]condition, error) {
 			c.name = textproto.CanonicalMIMEHeaderKey(from.Name)
 		case model.Source:
 			c.networks = networkSet(from.Networks)
-		case model.Path, model.Cookie, model.Query:
+		case model.Value:
+			compiler := templates{table: t, site: s}
+			if c.value = compiler.text(model.Template(from.Name)); compiler.err != nil {
+				return nil, compiler.err
+			} else if c.value.Uses("group") {
+				return nil, fmt.Errorf("%q: a condition can't use the groups {1} to {9}", from.Name)
+			}
+		case model.Path, model.Cookie, model.Query, model.Label:
 		default:
 			return nil, fmt.Errorf("%q: a rule can't test this", from.On)
 		}
 		for _, text := range from.Patterns {
-			p, err := compilePattern(text, fold)
+			p, err := compileEither(text, from.Regex, fold)
 			if err != nil {
 				return nil, err
 			}
 			c.patterns = append(c.patterns, p)
-			if c.on == model.Path && !c.not {
+			if c.on == model.Path && !c.not && !c.regex {
 				c.covered = append(c.covered, coveredBy(p)...)
 			}
 		}
@@ -88,6 +96,11 @@ func (c *condition) matches(v *view) bool {
 		return c.accepts(v.Method)
 	case model.Scheme:
 		return c.accepts(v.Scheme)
+	case model.Label:
+		return v.Label != "" && c.accepts(v.Label)
+	case model.Value:
+		text := c.value.Expand(v.Request)
+		return text != "" && len(c.patterns) == 0 || matchAny(c.patterns, text)
 	case model.Source:
 		return c.networks.Contains(v.client)
 	case model.Query:
@@ -124,6 +137,8 @@ func (c *condition) mayHold(v *view, path string) bool {
 		return c.holdsFor(path)
 	case c.holds(v):
 		return true
+	case c.on == model.Value:
+		return c.value.Is("clean_path") && c.holdsFor(path) || c.value.Is("path") && !c.not && c.accepts(path)
 	case c.on == model.Query:
 		return v.Query != "" && c.mayHoldForQuery(v.Query)
 	case c.on == model.Cookie:
@@ -191,5 +206,15 @@ func (r *rule) mayHoldAt(v *view, path string) bool {
 			return false
 		}
 	}
-	return true
+	return !r.exclusive || !anyHolds(r.earlier, *v, path)
+}
+
+func anyHolds(rules []rule, v view, path string) bool {
+	v.path = path
+	for i := range rules {
+		if rules[i].holds(&v) {
+			return true
+		}
+	}
+	return false
 }

@@ -20,6 +20,9 @@ import (
 // Doubts returns the reasons to think that a condition is written in another program's syntax, and what it then means.
 // A block's guards apply under both meanings, so the mistake opens nothing.
 func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
+	if c.Regex || c.On == model.Value || c.On == model.Label {
+		return c, nil
+	}
 	meant, words := c, c.Patterns
 	if strings.EqualFold(c.Name, "not") && len(words) > 0 {
 		meant.Name, words = words[0], slices.Concat([]string{c.Name}, words[1:])

@@ -57,7 +57,7 @@ func (t *Table) Explain(r *Request) Explanation {
 
 func (s *Site) ruleSteps(v *view) (steps []RuleStep) {
 	for i := range s.rules {
-		step := RuleStep{Rule: &s.Rules[i]}
+		step := RuleStep{Rule: s.rules[i].actions.Rule}
 		for j := range s.rules[i].when {
 			if step.Failed == nil && !s.rules[i].when[j].holds(v) {
 				step.Failed = &step.Rule.When[j]
@@ -97,7 +97,7 @@ func (r *rule) guardStep(v *view, reading string) GuardStep {
 func Describe(conditions []model.Condition) string {
 	var all []string
 	for _, c := range conditions {
-		words := []string{string(c.On)}
+		words := []string{c.Keyword()}
 		if c.Not {
 			words = append(words, "not")
 		}

@@ -21,6 +21,7 @@ type guard struct {
 	allow, deny *netipx.IPSet // nil if not set
 	limits      []*Limit      // none or one
 	maxBody     int64
+	auth        *model.Guards // nil if it does not ask who the client is
 }
 
 // limitKeys counts the uses of each key, to tell equal blocks apart.
@@ -28,10 +29,14 @@ type limitKeys map[string]int
 
 // compileGuard compiles the guards of a rule, or of the site if r is nil. It returns nil if there are none.
 func compileGuard(from *model.Guards, s *Site, r *model.Rule, keys limitKeys) *guard {
-	if len(from.Allow)+len(from.Deny) == 0 && from.Limit == nil && from.MaxBody == 0 {
+	asks := from.BasicAuth != nil || from.AuthRequest != nil
+	if len(from.Allow)+len(from.Deny) == 0 && from.Limit == nil && from.MaxBody == 0 && !asks {
 		return nil
 	}
 	g := &guard{maxBody: from.MaxBody}
+	if asks {
+		g.auth = from
+	}
 	if len(from.Allow) > 0 {
 		g.allow = networkSet(from.Allow)
 	}
@@ -66,9 +71,12 @@ func (g *guard) refuses(client netip.Addr) bool {
 	return g.allow != nil && !g.allow.Contains(client) || g.deny != nil && g.deny.Contains(client)
 }
 
-// apply adds the guard's networks and rate limit to a match.
+// apply adds the guard's networks, authentication and rate limit to a match.
 func (g *guard) apply(m *Match, client netip.Addr) {
 	m.Forbidden = m.Forbidden || g.refuses(client)
+	if g.auth != nil {
+		m.Auth = append(m.Auth, g.auth)
+	}
 	if m.Limits == nil {
 		m.Limits = g.limits // it has no spare capacity, so a second limit copies it
 	} else {

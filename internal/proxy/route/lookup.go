@@ -15,13 +15,15 @@ type Match struct {
 	Auth      []*model.Guards // all that apply and have BasicAuth or AuthRequest
 }
 
-// Lookup decides how a request is answered. It allocates only for an unusual host or path, and for a second rate limit.
+// Lookup decides how a request is answered. It allocates only for an unusual host or path, a second rate limit,
+// authentication, and groups. The request keeps its site and groups, for templates.
 func (t *Table) Lookup(r *Request) Match {
 	v := newView(r)
 	site, _ := t.listeners[r.Listener].find(v.host)
 	if site == nil {
 		return Match{}
 	}
+	r.site = site
 	path, ok := CleanPath(r.Path)
 	if !ok {
 		return Match{Site: site, Actions: site.fallback, BadPath: true}
@@ -44,6 +46,7 @@ func (s *Site) choose(v *view) *Actions {
 	}
 	for i := range s.rules {
 		if s.rules[i].holds(v) {
+			s.rules[i].capture(v)
 			return s.rules[i].actions
 		}
 	}

@@ -2,6 +2,7 @@ package route
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -13,7 +14,8 @@ import (
 type pattern struct {
 	text   string
 	tokens []token
-	fold   bool // ASCII letters match in either case
+	fold   bool           // ASCII letters match in either case
+	regex  *regexp.Regexp // instead of tokens
 }
 
 // A token is a star, a literal text, or one character of a set.
@@ -90,8 +92,11 @@ func cutMember(text string) (rune, string) {
 	return c, text[size:]
 }
 
-// match reports whether the whole text matches.
+// match reports whether the whole text matches a glob, or a part of it a regular expression.
 func (p *pattern) match(text string) bool {
+	if p.regex != nil {
+		return p.regex.MatchString(text)
+	}
 	next, afterStar, retry := 0, -1, "" // retry is the text after what the last star has taken
 	for {
 		switch left := p.tokens[next:]; {

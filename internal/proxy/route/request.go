@@ -24,6 +24,9 @@ type Request struct {
 	SNI         string
 	AuthHeader  map[string][]string // of the answer to an AuthRequest
 	Script      Script
+
+	site   *Site // set by a lookup
+	groups groups
 }
 
 // A Script is what a FastCGI request runs, for the variables document_root, real_root, script_name and path_info.

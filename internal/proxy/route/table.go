@@ -28,6 +28,7 @@ type Site struct {
 	// GuardsPaths is true if a guard depends on the path, so that FileGuards may return something.
 	GuardsPaths bool
 
+	maps      map[string]*valueMap
 	guard     *guard // nil if the site has none of its own
 	rules     []rule
 	guarded   []*rule // the rules that have guards
@@ -37,9 +38,11 @@ type Site struct {
 
 // A rule is a compiled model.Rule.
 type rule struct {
-	when    []condition
-	guard   *guard
-	actions *Actions
+	when      []condition
+	guard     *guard
+	actions   *Actions
+	exclusive bool // its guards yield to the earlier rules
+	earlier   []rule
 }
 
 // An Error is a mistake in one block of a configuration.
@@ -78,6 +81,9 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 	if len(s.Hosts) > 0 {
 		s.Name = s.Hosts[0]
 	}
+	if err := t.compileMaps(s); err != nil {
+		return &Error{s.At, err}
+	}
 	s.guard = compileGuard(&s.Guards, s, nil, keys)
 	if s.fallback, err = t.compileActions(s, nil, model.Actions{}); err != nil {
 		return &Error{s.At, err}
@@ -86,9 +92,10 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 		return &Error{s.At, err}
 	}
 	s.rules = make([]rule, len(s.Rules))
-	for i := range s.Rules {
-		from, to := &s.Rules[i], &s.rules[i]
-		if to.when, err = compileConditions(from.When); err != nil {
+	for i, from := range InOrder(s.Rules) {
+		to := &s.rules[i]
+		to.exclusive, to.earlier = from.Guards.Exclusive, s.rules[:i]
+		if to.when, err = t.compileConditions(s, from.When); err != nil {
 			return &Error{from.At, err}
 		}
 		if to.actions, err = t.compileActions(s, from, from.Actions); err != nil {
@@ -97,14 +104,27 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 		if to.guard = compileGuard(&from.Guards, s, from, keys); to.guard != nil {
 			s.guarded = append(s.guarded, to)
 			for j, c := range from.When {
-				s.GuardsPaths = s.GuardsPaths || c.On == model.Path
+				s.GuardsPaths = s.GuardsPaths || c.On == model.Path || c.On == model.Value
 				if meant, reasons := Doubts(c); reasons != nil {
-					to.when[j].meant, _ = compileConditions([]model.Condition{meant}) // a guess must not refuse the file
+					to.when[j].meant, _ = t.compileConditions(s, []model.Condition{meant}) // a guess must not refuse the file
 				}
 			}
 		}
 	}
 	return nil
+}
+
+// InOrder returns rules as they are tried. Those for a label come first, so that they may stand anywhere in their site.
+func InOrder(rules []model.Rule) (ordered []*model.Rule) {
+	var others []*model.Rule
+	for i := range rules {
+		if slices.ContainsFunc(rules[i].When, func(c model.Condition) bool { return c.On == model.Label && !c.Not }) {
+			ordered = append(ordered, &rules[i])
+		} else {
+			others = append(others, &rules[i])
+		}
+	}
+	return append(ordered, others...)
 }
 
 // Actions returns all Actions that a lookup can return, in the order of their Index.

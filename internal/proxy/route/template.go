@@ -2,10 +2,8 @@ package route
 
 import (
 	"fmt"
-	"net/netip"
 	"net/textproto"
 	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
@@ -16,11 +14,12 @@ import (
 
 // A Template is a compiled model.Template. The zero value expands to "".
 type Template struct {
-	parts []part
-	local bool // it is a Location on this site
+	parts   []part
+	local   bool // it is a Location on this site
+	context context
 }
 
-// A part is a literal text, or a variable. The text of the variable "header" is the header's name.
+// A part is a literal text, or a variable. The text of a variable such as header.NAME is that name.
 type part struct{ variable, text string }
 
 // QuoteTemplate returns the template that expands to text.
@@ -29,7 +28,18 @@ func QuoteTemplate(text string) model.Template {
 }
 
 // ParseTemplate compiles a template. It returns an error for an unknown variable or an unclosed brace.
-func ParseTemplate(text model.Template) (Template, error) {
+func ParseTemplate(text model.Template) (Template, error) { return ParseTemplateWith(text, nil) }
+
+// ParseURITemplate is ParseTemplate for a URL, or a path with its query. Decoded values are escaped in it.
+func ParseURITemplate(text model.Template) (Template, error) {
+	t, err := ParseTemplate(text)
+	t.context = inPath
+	return t, err
+}
+
+// ParseTemplateWith is ParseTemplate with more variables, which the caller expands: see Parts. A name that ends in a dot
+// stands for all that begin with it.
+func ParseTemplateWith(text model.Template, extra []string) (Template, error) {
 	var t Template
 	for rest := string(text); rest != ""; {
 		literal, after, found := strings.Cut(rest, "{")
@@ -45,7 +55,7 @@ func ParseTemplate(text model.Template) (Template, error) {
 		if name, rest, found = strings.Cut(after, "}"); !found {
 			return Template{}, fmt.Errorf("%q: expected } after {; write {{ for a brace", text)
 		}
-		p, err := parseVariable(name)
+		p, err := parseVariable(name, extra)
 		if err != nil {
 			return Template{}, err
 		}
@@ -54,14 +64,21 @@ func ParseTemplate(text model.Template) (Template, error) {
 	return t, nil
 }
 
-func parseVariable(name string) (part, error) {
-	if header, ok := strings.CutPrefix(name, "header."); ok && httpguts.ValidHeaderFieldName(header) {
-		return part{"header", textproto.CanonicalMIMEHeaderKey(header)}, nil
-	}
-	if slices.Contains(model.Variables, name) {
+func parseVariable(name string, extra []string) (part, error) {
+	switch kind, own, _ := strings.Cut(name, "."); {
+	case slices.Contains(model.Variables, name), slices.Contains(extra, name) && !strings.HasSuffix(name, "."):
 		return part{variable: name}, nil
+	case len(name) == 1 && '1' <= name[0] && name[0] <= '9':
+		return part{"group", name}, nil
+	case kind == "query" && own != "":
+		return part{"parameter", own}, nil
+	case !httpguts.ValidHeaderFieldName(own):
+	case kind == "header", kind == "auth", slices.Contains(extra, kind+"."):
+		return part{kind, textproto.CanonicalMIMEHeaderKey(own)}, nil
+	case kind == "cookie", kind == "map":
+		return part{kind, own}, nil
 	}
-	if near := syntax.Nearest(name, model.Variables); near != "" {
+	if near := syntax.Nearest(name, slices.Concat(model.Variables, extra)); near != "" {
 		return part{}, fmt.Errorf("unknown variable {%s} (did you mean {%s}?)", name, near)
 	}
 	return part{}, fmt.Errorf("unknown variable {%s}; write {{ for a brace", name)
@@ -90,86 +107,39 @@ func (t Template) Uses(variable string) bool {
 	return slices.ContainsFunc(t.parts, func(p part) bool { return p.variable == variable })
 }
 
+// Parts returns a template for each literal text and each variable.
+func (t Template) Parts() (parts []Template) {
+	for i := range t.parts {
+		parts = append(parts, Template{parts: t.parts[i : i+1]})
+	}
+	return parts
+}
+
+// Variable describes one of Parts: "" and a literal text, or a variable and the name after its dot.
+func (t Template) Variable() (variable, text string) { return t.parts[0].variable, t.parts[0].text }
+
 // Is reports whether the template is the variable and nothing else.
 func (t Template) Is(variable string) bool { return len(t.parts) == 1 && t.Uses(variable) }
 
 // Expand returns the template's text for a request.
 func (t Template) Expand(r *Request) string {
-	var text string
-	if len(t.parts) == 1 {
-		text = t.parts[0].expand(r)
-	} else {
-		buffer := make([]byte, 0, 256)
-		for _, p := range t.parts {
-			buffer = append(buffer, p.expand(r)...)
-		}
-		text = string(buffer)
-	}
+	text := t.expand(r, t.context)
 	if t.local && len(text) > 1 && text[0] == '/' && (text[1] == '/' || text[1] == '\\') {
 		text = "/" + strings.TrimLeft(text, `/\`)
 	}
 	return text
 }
 
-func (p part) expand(r *Request) string {
-	switch p.variable {
-	case "client_ip":
-		return address(r.Client)
-	case "client_port":
-		return strconv.Itoa(int(r.Client.Port()))
-	case "forwarded_for":
-		return r.ForwardedFor
-	case "header":
-		return r.headerValue(p.text)
-	case "host":
-		if name := HostName(r.Host); strings.Contains(name, ":") {
-			return "[" + name + "]"
-		}
-		return HostName(r.Host)
-	case "http_host":
-		return r.Host
-	case "local_ip":
-		return address(r.Local)
-	case "local_port":
-		return strconv.Itoa(int(r.Local.Port()))
-	case "method":
-		return r.Method
-	case "path":
-		return r.Path
-	case "query":
-		return r.Query
-	case "query_suffix":
-		if r.Query == "" {
-			return ""
-		}
-		return "?" + r.Query
-	case "request_id":
-		return r.ID
-	case "scheme":
-		return r.Scheme
-	case "uri":
-		if r.Query == "" && !r.ForceQuery {
-			return r.Path
-		}
-		return r.Path + "?" + r.Query
+func (t Template) expand(r *Request, c context) string {
+	if len(t.parts) == 1 {
+		return t.parts[0].expandIn(r, c)
 	}
-	return p.text
-}
-
-// headerValue returns all values of a header as one.
-func (r *Request) headerValue(name string) string {
-	switch name {
-	case "Host":
-		return r.Host
-	case "Cookie":
-		return strings.Join(r.Header[name], "; ")
+	buffer := make([]byte, 0, 256)
+	for _, p := range t.parts {
+		text := p.expandIn(r, c)
+		if buffer = append(buffer, text...); c == inPath && strings.Contains(text, "?") {
+			c = inQuery
+		}
 	}
-	return strings.Join(r.Header[name], ", ")
-}
-
-func address(a netip.AddrPort) string {
-	if !a.IsValid() {
-		return ""
-	}
-	return a.Addr().Unmap().String()
+	return string(buffer)
 }

@@ -1,0 +1,114 @@
+package route
+
+import (
+	"cmp"
+	"fmt"
+	"net/textproto"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// templates compiles the templates of one block, and keeps the first error.
+type templates struct {
+	table *Table
+	site  *Site
+	err   error
+}
+
+func (c *templates) text(text model.Template) Template {
+	t, err := ParseTemplate(text)
+	for _, p := range t.parts {
+		if c.table.variables[p.variable] = true; p.variable == "map" && c.site.maps[p.text] == nil {
+			err = fmt.Errorf("{map.%s}: the site has no such map; a map can use only those above it", p.text)
+		}
+	}
+	c.err = cmp.Or(c.err, err)
+	return t
+}
+
+func (c *templates) texts(list []model.Template) (compiled []Template) {
+	for _, text := range list {
+		compiled = append(compiled, c.text(text))
+	}
+	return compiled
+}
+
+func (c *templates) uri(text model.Template) Template {
+	t := c.text(text)
+	t.context = inPath
+	return t
+}
+
+func (c *templates) location(text model.Template) Template {
+	t := c.uri(text)
+	t.markLocation()
+	return t
+}
+
+func (c *templates) target(t *model.Target) Target {
+	if t == nil {
+		return Target{}
+	}
+	return Target{c.uri(t.URI), cmp.Or(t.Label, model.Internal)}
+}
+
+func (c *templates) edits(list []model.HeaderEdit) (edits []Edit) {
+	for _, e := range list {
+		edits = append(edits, Edit{Op: e.Op, Name: textproto.CanonicalMIMEHeaderKey(e.Name), Value: c.text(e.Value), OnSuccess: e.OnSuccess})
+	}
+	return edits
+}
+
+// compile fills in the templates of a.
+func (c *templates) compile(a *Actions) {
+	a.RewriteTo, a.RerouteTo = c.uri(a.Rewrite), c.target(a.Reroute)
+	a.RequestEdits, a.ResponseEdits = c.edits(a.RequestHeaders), c.edits(a.ResponseHeaders)
+	if a.Redirect != nil {
+		a.RedirectTo = c.location(a.Redirect.To)
+	}
+	if a.Answer != nil && a.Answer.Expand {
+		a.AnswerText = c.text(model.Template(a.Answer.Text))
+		if media := strings.ToLower(a.Answer.ContentType); strings.Contains(media, "html") || strings.Contains(media, "xml") {
+			a.AnswerText.context = inHTML
+		}
+	}
+	for _, page := range a.ErrorPages {
+		target := c.target(page.Reroute)
+		if page.Redirect != "" {
+			target.URI = c.location(page.Redirect)
+		}
+		a.ErrorTargets = append(a.ErrorTargets, target)
+	}
+	if a.TryFiles != nil {
+		c.tryFiles(a)
+	}
+	if a.FastCGI != nil {
+		for _, p := range a.FastCGI.Params {
+			a.Params = append(a.Params, c.text(p.Value))
+		}
+	}
+	if a.Cache != nil {
+		a.CacheKey, a.CacheBypass, a.CacheNoStore = c.text(a.Cache.Key), c.texts(a.Cache.Bypass), c.texts(a.Cache.NoStore)
+	}
+}
+
+func (c *templates) tryFiles(a *Actions) {
+	a.tried, a.TriedElse, a.TriedRoot = c.texts(a.TryFiles.Names), c.target(a.TryFiles.Else), a.TryFiles.Root
+	for _, t := range a.tried {
+		for i := range t.parts {
+			if t.parts[i].variable == "path" { // a file's name has no escapes
+				t.parts[i].variable = "clean_path"
+			}
+		}
+	}
+	if a.Files != nil {
+		a.TriedRoot = cmp.Or(a.TriedRoot, a.Files.Root)
+	}
+	if a.FastCGI != nil {
+		a.TriedRoot = cmp.Or(a.TriedRoot, a.FastCGI.Root)
+	}
+	if f := a.Site.Default.Files; f != nil {
+		a.TriedRoot = cmp.Or(a.TriedRoot, f.Root)
+	}
+}

@@ -1,0 +1,82 @@
+package route
+
+import (
+	"fmt"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// A valueMap is a compiled model.Map.
+type valueMap struct {
+	of, fallback Template
+	patterns     []pattern
+	values       []Template
+	exact        map[string]int // 1 + the first case for each text without wildcards, in lower case, so that a long list is quick
+	others       []int
+}
+
+// compileMaps compiles a site's maps. Each may use only those above it, so none depends on itself.
+func (t *Table) compileMaps(s *Site) (err error) {
+	s.maps = map[string]*valueMap{}
+	for _, from := range s.Maps {
+		if s.maps[from.Name] != nil {
+			return fmt.Errorf("map %s: the site already has it", from.Name)
+		}
+		if s.maps[from.Name], err = t.compileMap(s, &from); err != nil {
+			return fmt.Errorf("map %s: %w", from.Name, err)
+		}
+	}
+	return nil
+}
+
+func (t *Table) compileMap(s *Site, from *model.Map) (*valueMap, error) {
+	c := templates{table: t, site: s}
+	m := &valueMap{of: c.text(from.Of), fallback: c.text(from.Default), exact: map[string]int{}}
+	for i, line := range from.Cases {
+		p, err := compileEither(line.Pattern, line.Regex, line.IgnoreCase)
+		if err != nil {
+			return nil, err
+		}
+		m.patterns, m.values = append(m.patterns, p), append(m.values, c.text(line.Value))
+		if line.Regex || len(p.tokens) != 1 || p.tokens[0].literal == "" {
+			m.others = append(m.others, i)
+		} else if key := lowerASCII(p.tokens[0].literal); m.exact[key] == 0 {
+			m.exact[key] = i + 1
+		} else {
+			m.others = append(m.others, i)
+		}
+	}
+	return m, c.err
+}
+
+// mapValue returns the value of {map.NAME}.
+func (s *Site) mapValue(name string, r *Request, c context) string {
+	if s == nil || s.maps[name] == nil {
+		return ""
+	}
+	m, outer := s.maps[name], r.groups
+	defer func() { r.groups = outer }()
+	text, found := m.of.Expand(r), len(m.patterns)
+	if i := m.exact[lowerASCII(text)] - 1; i >= 0 && m.patterns[i].match(text) {
+		found = i
+	}
+	for _, i := range m.others {
+		if i < found && r.capture(&m.patterns[i], text, m.of.Uses("clean_path")) {
+			found = i
+		}
+	}
+	if found == len(m.patterns) {
+		return m.fallback.expand(r, c)
+	}
+	return m.values[found].expand(r, c)
+}
+
+func lowerASCII(text string) string {
+	lower := []byte(text)
+	for i, c := range lower {
+		if isLetter(rune(c)) {
+			lower[i] |= 0x20
+		}
+	}
+	return string(lower)
+}

@@ -1,0 +1,72 @@
+package route
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"regexp/syntax"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// CompileRegex compiles a regular expression of RE2. A dot matches a line break too, or %0a would lead past a guard.
+func CompileRegex(text string, ignoreCase bool) (*regexp.Regexp, error) {
+	flags := "(?s)"
+	if ignoreCase {
+		flags = "(?si)"
+	}
+	re, err := regexp.Compile(flags + text)
+	if bad, ok := errors.AsType[*syntax.Error](err); ok {
+		if strings.Contains(text, "(?!") || strings.Contains(text, "(?=") || strings.Contains(text, "(?<!") || strings.Contains(text, "(?<=") {
+			return nil, fmt.Errorf("%q: RE2 has no lookahead or lookbehind: use a second condition", text)
+		}
+		return nil, fmt.Errorf("%q: %v: expected a regular expression of RE2", text, bad.Code)
+	}
+	return re, err
+}
+
+func compileEither(text string, regex, ignoreCase bool) (pattern, error) {
+	if !regex {
+		return compilePattern(text, ignoreCase)
+	}
+	re, err := CompileRegex(text, ignoreCase)
+	return pattern{text: text, regex: re}, err
+}
+
+// groups are the values of {1} to {9}.
+type groups struct {
+	texts   []string // the whole match comes first
+	decoded bool     // they are parts of a decoded path
+}
+
+// capture keeps the groups of a pattern that matches the text, if it has any. It reports whether the pattern matches.
+func (r *Request) capture(p *pattern, text string, decoded bool) bool {
+	if p.regex == nil || p.regex.NumSubexp() == 0 {
+		return p.match(text)
+	}
+	texts := p.regex.FindStringSubmatch(text)
+	if texts != nil {
+		r.groups = groups{texts, decoded}
+	}
+	return texts != nil
+}
+
+// capture keeps the groups of a rule that holds.
+func (r *rule) capture(v *view) {
+	for i := range r.when {
+		c := &r.when[i]
+		if !c.regex || c.not {
+			continue
+		}
+		text, decoded := v.path, true
+		if c.on == model.Value {
+			text, decoded = c.value.Expand(v.Request), c.value.Uses("clean_path")
+		}
+		for j := range c.patterns {
+			if v.capture(&c.patterns[j], text, decoded) {
+				break
+			}
+		}
+	}
+}

@@ -1,0 +1,195 @@
+package route
+
+import (
+	"encoding/base64"
+	"html"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+)
+
+// A context is the kind of text that a template makes. It decides how values are escaped.
+type context uint8
+
+const (
+	inText context = iota
+	inPath
+	inQuery
+	inHTML
+)
+
+// expandIn returns the part's text, escaped so that it means in the context what it meant in the request.
+func (p part) expandIn(r *Request, c context) string {
+	if p.variable == "map" {
+		return r.site.mapValue(p.text, r, c)
+	}
+	switch text := p.expand(r); {
+	case c == inText || p.variable == "":
+		return text
+	case c == inHTML:
+		return html.EscapeString(text)
+	case !p.isDecoded(r):
+		return text
+	case c == inQuery:
+		return strings.ReplaceAll(url.QueryEscape(text), "%2F", "/")
+	default:
+		return escapePath(text)
+	}
+}
+
+func (p part) isDecoded(r *Request) bool {
+	switch p.variable {
+	case "clean_path", "script_name", "path_info", "user":
+		return true
+	}
+	return p.variable == "group" && r.groups.decoded
+}
+
+// escapePath escapes the bytes that can't stand in a URL's path (RFC 3986, Section 3.3), and the semicolon, which Tomcat
+// would take for the start of a parameter.
+func escapePath(path string) string {
+	return escapeIf(path, func(c byte) bool { return c <= ' ' || c >= 0x7f || strings.IndexByte("\"#%;<>?[\\]^`{|}", c) >= 0 })
+}
+
+func escapeIf(text string, needs func(byte) bool) string {
+	const digits = "0123456789ABCDEF"
+	var out []byte
+	for i := range len(text) {
+		switch c := text[i]; {
+		case needs(c) && out == nil:
+			out = append([]byte(text[:i]), '%', digits[c>>4], digits[c&15])
+		case needs(c):
+			out = append(out, '%', digits[c>>4], digits[c&15])
+		case out != nil:
+			out = append(out, c)
+		}
+	}
+	if out == nil {
+		return text
+	}
+	return string(out)
+}
+
+func (p part) expand(r *Request) string {
+	switch p.variable {
+	case "auth":
+		return strings.Join(r.AuthHeader[p.text], ", ")
+	case "clean_path":
+		path, _ := CleanPath(r.Path)
+		return path
+	case "client_ip":
+		return address(r.Client)
+	case "client_port":
+		return strconv.Itoa(int(r.Client.Port()))
+	case "cookie":
+		value, _ := r.Cookie(p.text)
+		return value
+	case "document_root":
+		return r.Script.Root
+	case "forwarded_for":
+		return r.ForwardedFor
+	case "group":
+		if n := int(p.text[0] - '0'); n < len(r.groups.texts) {
+			return r.groups.texts[n]
+		}
+		return ""
+	case "header":
+		return r.headerValue(p.text)
+	case "host":
+		if name := HostName(r.Host); strings.Contains(name, ":") {
+			return "[" + name + "]"
+		}
+		return HostName(r.Host)
+	case "http_host":
+		return r.Host
+	case "label":
+		return r.Label
+	case "local_ip":
+		return address(r.Local)
+	case "local_port":
+		return strconv.Itoa(int(r.Local.Port()))
+	case "method":
+		return r.Method
+	case "original_uri":
+		return r.Original()
+	case "parameter":
+		return r.parameter(p.text)
+	case "path":
+		return r.Path
+	case "path_info":
+		return r.Script.PathInfo
+	case "protocol":
+		return r.Protocol
+	case "query":
+		return r.Query
+	case "query_suffix":
+		if r.Query == "" {
+			return ""
+		}
+		return "?" + r.Query
+	case "real_root":
+		return r.Script.RealRoot
+	case "request_id":
+		return r.ID
+	case "scheme":
+		return r.Scheme
+	case "script_name":
+		return r.Script.Name
+	case "sni":
+		return r.SNI
+	case "uri":
+		return r.uri()
+	case "user":
+		return r.user()
+	}
+	return p.text
+}
+
+// headerValue returns all values of a header as one.
+func (r *Request) headerValue(name string) string {
+	switch name {
+	case "Host":
+		return r.Host
+	case "Cookie":
+		return strings.Join(r.Header[name], "; ")
+	}
+	return strings.Join(r.Header[name], ", ")
+}
+
+func address(a netip.AddrPort) string {
+	if !a.IsValid() {
+		return ""
+	}
+	return a.Addr().Unmap().String()
+}
+
+func (r *Request) uri() string {
+	if r.Query == "" && !r.ForceQuery {
+		return r.Path
+	}
+	return r.Path + "?" + r.Query
+}
+
+// parameter returns the first value of a query's parameter, as it came. Like nginx, it ignores the case of the name.
+func (r *Request) parameter(name string) string {
+	for pair := range strings.SplitSeq(r.Query, "&") {
+		if key, value, ok := strings.Cut(pair, "="); ok && strings.EqualFold(key, name) {
+			return value
+		}
+	}
+	return ""
+}
+
+// user returns the name that the client claims. Only the guard basic_auth checks it.
+func (r *Request) user() string {
+	scheme, encoded, _ := strings.Cut(r.headerValue("Authorization"), " ")
+	if !strings.EqualFold(scheme, "Basic") {
+		return ""
+	}
+	pair, err := base64.StdEncoding.DecodeString(strings.TrimSpace(encoded))
+	if name, _, ok := strings.Cut(string(pair), ":"); ok && err == nil {
+		return name
+	}
+	return ""
+}
