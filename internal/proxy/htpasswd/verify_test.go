@@ -1,0 +1,198 @@
+package htpasswd
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+var client = netip.MustParseAddr("192.0.2.1")
+
+func write(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func listOf(t *testing.T, text string, fixed ...model.User) *List {
+	path := filepath.Join(t.TempDir(), "users")
+	write(t, path, text)
+	return NewList(&model.BasicAuth{File: path, Users: fixed}, func(error) {})
+}
+
+// expect verifies NAME:PASSWORD.
+func expect(t *testing.T, v *Verifier, l *List, login string, want error) {
+	t.Helper()
+	name, password, _ := strings.Cut(login, ":")
+	if err := v.Verify(t.Context(), l, client, name, password); !errors.Is(err, want) {
+		t.Errorf("%.20s: got %v, want %v", login, err, want)
+	}
+}
+
+func TestFormsOfFiles(t *testing.T) {
+	for name, text := range map[string]string{
+		"comments":     "# staff\n\nann:{PLAIN}a:Ann, room 2\n#bob:{PLAIN}x\nbob:{PLAIN}b",
+		"Notepad":      "\ufeffann:{PLAIN}a\r\nbob:{PLAIN}b\r\n",
+		"PowerShell":   "\xff\xfe" + strings.Join(strings.Split("ann:{PLAIN}a\r\nbob:{PLAIN}b\r\n", ""), "\x00") + "\x00",
+		"stray blanks": " ann:{PLAIN}a \nbob:{PLAIN}b\t\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			v, l := NewVerifier(), listOf(t, text)
+			for login, want := range map[string]error{"ann:a": nil, "bob:b": nil, "ann:b": ErrWrong, "Ann:a": ErrWrong, "#bob:x": ErrWrong} {
+				expect(t, v, l, login, want)
+			}
+			if problems := l.Problems(); problems != nil {
+				t.Error(problems)
+			}
+		})
+	}
+}
+
+func TestBadLinesAdmitNobodyAndSpareTheOthers(t *testing.T) {
+	long := strings.Repeat("x", longestPassword)
+	v, l := NewVerifier(), listOf(t, "secret\nann:secret\nann:{PLAIN}a\n:{PLAIN}\nbob:{PLAIN}b\ncy:{PLAIN}c\nd\ne\nf:{PLAIN}"+long+"\ng:{PLAIN}x"+long,
+		model.User{Name: "bob", Hash: "{PLAIN}fixed"})
+	var warned []string
+	l.warn = func(err error) { warned = append(warned, strings.TrimPrefix(err.Error(), l.settings.File)) }
+	for login, want := range map[string]error{
+		"ann:secret": ErrWrong, "ann:a": ErrWrong, ":": ErrWrong, "bob:b": ErrWrong, "bob:fixed": nil, "cy:c": nil, "f:" + long: nil, "g:x" + long: ErrWrong,
+	} {
+		expect(t, v, l, login, want)
+	}
+	want := []string{
+		":1: the line admits nobody: expected NAME:HASH", ":2: the line admits nobody: " + errUnsupported.Error(),
+		":3: the line admits nobody: an earlier user has the same name", ":4: the line admits nobody: expected NAME:HASH",
+		":5: the line admits nobody: an earlier user has the same name",
+	}
+	if diff := cmp.Diff(want, warned); diff != "" || len(l.Problems()) != len(want) {
+		t.Errorf("%d problems; warnings (-want +got):\n%s", len(l.Problems()), diff)
+	}
+}
+
+func TestChangesCountAtOnce(t *testing.T) {
+	v, l := NewVerifier(), listOf(t, "ann:{PLAIN}a")
+	path := l.settings.File
+	expect(t, v, l, "ann:a", nil)
+	write(t, path, "ann:{PLAIN}b") // perhaps within the same tick
+	expect(t, v, l, "ann:a", ErrWrong)
+	for deadline := time.Now().Add(time.Minute); l.current.Load().file == nil && time.Now().Before(deadline); {
+		expect(t, v, l, "ann:b", nil)
+	}
+	if !l.holds(l.current.Load()) {
+		t.Error("an unchanged file is read again")
+	}
+	write(t, path, "ann:{PLAIN}c")
+	expect(t, v, l, "ann:b", ErrWrong)
+	expect(t, v, l, "ann:c", nil)
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, v, l, "ann:c", fs.ErrNotExist)
+	if problems := l.Problems(); len(problems) != 1 || !errors.Is(problems[0], fs.ErrNotExist) {
+		t.Errorf("problems: %v", problems)
+	}
+	write(t, path, "")
+	expect(t, v, l, "ann:c", ErrWrong)
+}
+
+// slowed makes each hash of the list take a second, and counts them. Read the count only while none runs.
+func slowed(t *testing.T, l *List) (hashes map[*user]int) {
+	all, err := l.users()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var mu sync.Mutex
+	hashes = map[*user]int{}
+	for _, u := range all.all {
+		matches := u.matches
+		u.matches = func(password []byte) bool {
+			time.Sleep(time.Second)
+			mu.Lock()
+			defer mu.Unlock()
+			hashes[u]++
+			return matches(password)
+		}
+	}
+	return hashes
+}
+
+func TestWhatIsHashed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v, l := NewVerifier(), listOf(t, "ann:{PLAIN}a\nbob:{PLAIN}a\n")
+		hashes := slowed(t, l)
+		takes := func(what string, want time.Duration, times int, login string, result error) {
+			start := time.Now()
+			var all sync.WaitGroup
+			for range times {
+				all.Go(func() { expect(t, v, l, login, result) })
+			}
+			if all.Wait(); time.Since(start) != want {
+				t.Errorf("%s: took %v, want %v", what, time.Since(start), want)
+			}
+		}
+		takes("a browser's first requests", time.Second, 6, "ann:a", nil)
+		takes("another user", time.Second, 1, "bob:a", nil)
+		takes("a wrong password", 2*time.Second, 2, "ann:b", ErrWrong)
+		clear(hashes)
+		takes("an unknown name with a user's password", 5*time.Second, 5, "eve:a", ErrWrong)
+		if len(hashes) != 1 {
+			t.Errorf("one unknown name took the time of %d users", len(hashes))
+		}
+		for i := range 20 {
+			takes("other unknown names", time.Second, 1, fmt.Sprint(i, ":a"), ErrWrong)
+		}
+		if len(hashes) != 2 {
+			t.Error("all unknown names take the time of one user")
+		}
+		write(t, l.settings.File, "ann:{PLAIN}a\n")
+		takes("a proven password, after a change of the file", 0, 1, "ann:a", nil)
+	})
+}
+
+func TestFloodDelaysOthersByOneHash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := NewVerifier()
+		l := NewList(&model.BasicAuth{Users: []model.User{{Name: "ann", Hash: "{PLAIN}a"}, {Name: "bob", Hash: "{PLAIN}b"}}}, nil)
+		v.slots = make(chan struct{}, 1)
+		slowed(t, l)
+		expect(t, v, l, "ann:a", nil)
+		flooder := netip.MustParseAddr("2001:db8::")
+		for v.laneOf(flooder) == v.laneOf(client) {
+			v = &Verifier{slots: v.slots, lanes: v.lanes, seed: NewVerifier().seed}
+		}
+		results, start := make(chan error, 100), time.Now()
+		for range cap(results) {
+			flooder = flooder.Next()
+			go func(from netip.Addr) { results <- v.Verify(t.Context(), l, from, "ann", "x") }(flooder)
+		}
+		synctest.Wait()
+		if expect(t, v, l, "ann:a", nil); time.Since(start) != 0 {
+			t.Errorf("a proven password took %v", time.Since(start))
+		}
+		if expect(t, v, l, "bob:b", nil); time.Since(start) != 2*time.Second {
+			t.Errorf("a first login took %v", time.Since(start))
+		}
+		hashed := 0
+		for range cap(results) {
+			if !errors.Is(<-results, ErrBusy) {
+				hashed++
+			}
+		}
+		if hashed != 9 && hashed != 10 {
+			t.Errorf("%d of the flood's passwords were hashed within %v", hashed, longestWait)
+		}
+	})
+}
