@@ -53,7 +53,11 @@ func (c *Check) dialFrom(ctx context.Context, network string, bind netip.AddrPor
 		}
 	}
 	d.SetMultipathTCP(false)
-	conn, err := d.DialContext(ctx, network, c.Addr.String())
+	address := c.Addr.String()
+	if c.Socket != "" {
+		network, address = "unix", c.Socket
+	}
+	conn, err := d.DialContext(ctx, network, address)
 	if err != nil {
 		return nil, c.explain(err)
 	}

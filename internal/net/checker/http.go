@@ -163,7 +163,9 @@ func (c *Check) request(u *URL) string {
 		version, connection = "1.1", "Connection: keep-alive\r\n"
 	}
 	host := c.virtualHost(u)
-	if host == "" {
+	if host == "" && c.Socket != "" {
+		host = "localhost"
+	} else if host == "" {
 		host = c.Addr.Addr().WithZone("").String()
 		if c.Addr.Addr().Is6() {
 			host = "[" + host + "]"

@@ -20,7 +20,7 @@ func (c *Check) source() (netip.AddrPort, error) {
 		}
 		return netip.AddrPortFrom(c.VIPs.avoid(own, c.Via), c.Bind.Port()), nil
 	}
-	if !c.VIPs.hasFamily(c.Addr.Addr()) || c.Addr.Addr().Zone() != "" {
+	if c.Socket != "" || !c.VIPs.hasFamily(c.Addr.Addr()) || c.Addr.Addr().Zone() != "" {
 		return c.Bind, nil
 	}
 	chosen, err := c.kernelSource(c.Addr)

@@ -39,7 +39,7 @@ func (a *tcpProber) probe(ctx context.Context) (int, bool, error) {
 	if err != nil {
 		return 0, false, c.explain(err)
 	}
-	if bind.IsValid() || c.Interface != "" || c.Mark != 0 || c.Addr.Addr().Zone() != "" {
+	if bind.IsValid() || c.Interface != "" || c.Mark != 0 || c.Socket != "" || c.Addr.Addr().Zone() != "" {
 		conn, err := c.dialFrom(ctx, "tcp", bind)
 		if err != nil {
 			return 0, false, err
