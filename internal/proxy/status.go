@@ -42,7 +42,7 @@ type Status struct {
 // A ListenerStatus is an address that the proxy listens on.
 type ListenerStatus struct {
 	Address  string `json:"address"`
-	Protocol string `json:"protocol"`         // http, https, metrics, peers or agent-check
+	Protocol string `json:"protocol"`         // http, https, tcp, tcp+https, metrics, peers or agent-check
 	Absent   bool   `json:"absent,omitempty"` // the machine doesn't have the address
 }
 

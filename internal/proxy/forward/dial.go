@@ -6,11 +6,15 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"net/http"
 	"net/netip"
+	"syscall"
+	"time"
 
 	"github.com/pires/go-proxyproto"
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
+	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
 // A connectError means that the server has got no part of the request.
@@ -21,7 +25,10 @@ func (e connectError) Unwrap() error { return e.error }
 // key describes the connection that the attempt needs.
 func (x *exchange) key() http1.Key {
 	a := &x.attempt
-	key := http1.Key{Server: a.server.Addr, TLS: a.pool.tls, Owner: x.peer.owner.Load()}
+	key := http1.Key{Server: a.server.Addr, Socket: a.server.Socket, TLS: a.pool.tls, Owner: x.peer.owner.Load()}
+	if a.pool.Reuse != (model.Reuse{}) {
+		key.Reuse = (*http1.Reuse)(&a.pool.Reuse)
+	}
 	if key.TLS != nil {
 		key.Name = cmp.Or(key.TLS.ServerName, a.server.Host)
 	}
@@ -29,6 +36,19 @@ func (x *exchange) key() http1.Key {
 		key.Preface = proxyHeader(a.pool.SendProxy, x.Client, x.peer.local)
 	}
 	return key
+}
+
+// serverHost returns the attempt's server as the value of a Host header.
+func (x *exchange) serverHost() string {
+	if x.attempt.server.Socket != "" {
+		return "localhost"
+	}
+	return x.ServerName
+}
+
+// setReuse applies a pool's settings to its client for HTTP/2.
+func setReuse(t *http.Transport, r model.Reuse) {
+	t.DisableKeepAlives, t.IdleConnTimeout = r.Off, cmp.Or(r.IdleTimeout, t.IdleConnTimeout)
 }
 
 // proxyHeader returns a PROXY protocol header. Both addresses must be of one family, which those that a trusted proxy
@@ -51,7 +71,7 @@ func proxyHeader(version int, client, local netip.AddrPort) string {
 func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(h.closing, cmp.Or(p.ConnectTimeout, defaultConnectTimeout))
 	defer cancel()
-	conn, err := h.options.Dial(ctx, key.Server)
+	conn, err := h.dial(ctx, &key)
 	if err != nil {
 		return nil, connectError{err}
 	}
@@ -73,4 +93,21 @@ func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 		return nil, connectError{err}
 	}
 	return conn, nil
+}
+
+// backlogPause is the time between two connects to a Unix socket whose backlog is full.
+const backlogPause = 20 * time.Millisecond
+
+// dial connects to a key's server. A full backlog delays a connect by TCP, but fails one to a Unix socket, so dial waits.
+func (h *Handler) dial(ctx context.Context, key *http1.Key) (net.Conn, error) {
+	if key.Socket == "" {
+		return h.options.Dial(ctx, key.Server)
+	}
+	for {
+		conn, err := new(net.Dialer).DialContext(ctx, "unix", key.Socket)
+		if !errors.Is(err, syscall.EAGAIN) {
+			return conn, err
+		}
+		time.Sleep(backlogPause) // the next connect fails if ctx has ended
+	}
 }

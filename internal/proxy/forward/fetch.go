@@ -25,6 +25,7 @@ type attempt struct {
 
 	outcome  upstream.Outcome
 	received bool // the server has sent something
+	released bool // its slot is free
 
 	repeats      int // earlier attempts that reached a server
 	firstRefusal time.Time
@@ -74,14 +75,16 @@ func (x *exchange) fetch(w http.ResponseWriter, r *http.Request) {
 // try sends the request to the next server. It returns an error only if it has written no final response.
 func (x *exchange) try() (err error) {
 	a := &x.attempt
-	a.server, a.next, a.received, a.outcome = a.next, nil, false, upstream.Failed
-	x.Server = a.server.Addr
+	a.server, a.next, a.received, a.released, a.outcome = a.next, nil, false, false, upstream.Failed
+	x.ServerName, x.Server, x.ServerStatus = a.server.Address(), a.server.Addr, 0
 	defer func() {
 		failed := a.outcome == upstream.Failed || a.outcome == upstream.Lost
 		if _, bodyErr := x.in.state(); failed && (bodyErr != nil || x.out.err != nil || x.clientLeft()) {
 			a.outcome = upstream.Canceled
 		}
-		a.server.Release(a.outcome)
+		if !a.released {
+			a.server.Release(a.outcome)
+		}
 	}()
 	switch a.pool.Protocol {
 	case model.HTTP2:
@@ -95,11 +98,17 @@ func (x *exchange) try() (err error) {
 	return err
 }
 
+// release frees the server's slot once the whole response is read. The goroutine that reads ahead may call it.
+func (x *exchange) release() {
+	x.attempt.released = true
+	x.attempt.server.Release(upstream.Answered)
+}
+
 // accept decides on a server's final response, whose headers are in the attempt's writer. It reports false if another
 // server gets the request instead.
 func (x *exchange) accept(status int) bool {
 	a := &x.attempt
-	x.FirstByte = time.Since(x.Start)
+	x.FirstByte, x.ServerStatus = time.Since(x.Start), status
 	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.repeat(a.servers.Retry) {
 		return false
 	}
@@ -130,7 +139,7 @@ func (x *exchange) fail(err error) {
 		}
 	case x.clientLeft():
 		x.abort(context.Canceled)
-	case !x.Server.IsValid() || a.outcome == upstream.Refused && a.pool.SorryPage != "":
+	case a.server == nil || a.outcome == upstream.Refused && a.pool.SorryPage != "":
 		status = http.StatusServiceUnavailable
 		a.w.Header().Set("Retry-After", retryAfter)
 		if a.pool != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // StatusClientLeft is recorded when the client left before its response began. The number is nginx's.
@@ -23,10 +24,16 @@ type Record struct {
 	Rule    *model.Rule    // nil if the site's own actions applied
 	Path    string         // decoded and cleaned
 
-	Pool    string
-	Server  netip.AddrPort // the last one that was tried
-	Retries int
-	Cache   string // the cache's outcome; empty if it was not asked
+	Route  *route.Request      // as templates see it
+	Header map[string][]string // of the response
+	User   string              // whom basic_auth has admitted
+
+	Pool         string
+	ServerName   string         // IP:PORT or unix:PATH of the last server that was tried; empty if none was
+	Server       netip.AddrPort // its address; not valid for a Unix socket
+	ServerStatus int            // of the last server's response; 0 if there was none
+	Retries      int
+	Cache        string // the cache's outcome; empty if it was not asked
 
 	Status            int
 	BytesIn, BytesOut int64 // of the bodies; BytesOut is counted after gzip

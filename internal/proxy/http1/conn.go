@@ -30,9 +30,10 @@ type Conn struct {
 	in     *bufio.Reader
 	head   []byte // scratch space for a response's header
 
-	idle    *Idle
-	key     Key
-	expires time.Time // while idle
+	idle     *Idle
+	key      Key
+	expires  time.Time // while idle
+	requests int       // that it has carried
 
 	ctx       context.Context
 	unwatch   func() bool

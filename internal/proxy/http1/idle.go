@@ -2,7 +2,9 @@ package http1
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/tls"
+	"encoding/hex"
 	"net"
 	"net/netip"
 	"slices"
@@ -13,21 +15,56 @@ import (
 )
 
 const (
-	// maxIdleTime is below the 5 s after which Apache and Node.js close an idle connection. A request that crosses the
+	// usualIdleTime is below the 5 s after which Apache and Node.js close an idle connection. A request that crosses the
 	// server's FIN is lost, and a POST cannot be repeated.
-	maxIdleTime = 4 * time.Second
-	maxIdle     = 1024 // connections for one Key
-	sweepEvery  = time.Second
+	usualIdleTime = 4 * time.Second
+	maxIdleTime   = 24 * time.Hour // whatever Reuse says
+	usualIdle     = 1024           // connections for one Key
+	sweepEvery    = time.Second
 )
 
 // A Key says which requests may share a connection.
 type Key struct {
 	Server netip.AddrPort
+	Socket string      // the path of a Unix socket, in place of Server
+	Reuse  *Reuse      // nil for the defaults
 	TLS    *tls.Config // nil for plain text
 	Name   string      // that TLS has verified
 	// Preface is what was sent before the first request. A PROXY protocol header ties a connection to one client.
 	Preface string
 	Owner   uint64 // the only client that may use the connection; 0 for all
+}
+
+// Host returns a host for URLs that differs between servers.
+func (k *Key) Host() string {
+	if k.Socket != "" {
+		return hex.EncodeToString([]byte(k.Socket)) + ".localhost"
+	}
+	return k.Server.String()
+}
+
+// Reuse bounds the connections of a Key. A zero field means the default.
+type Reuse struct {
+	Off         bool
+	IdleTimeout time.Duration
+	MaxIdle     int
+	MaxRequests int // on one connection
+}
+
+// limits returns how long a connection that has carried this many requests may be idle, and how many of its Key may.
+func (k *Key) limits(requests int) (time.Duration, int) {
+	r := k.Reuse
+	switch {
+	case r == nil:
+		return usualIdleTime, usualIdle
+	case r.Off || requests == r.MaxRequests:
+		return 0, 0
+	}
+	idleTime := cmp.Or(r.IdleTimeout, usualIdleTime)
+	if k.Preface != "" || k.Owner != 0 { // each client has its own Key, so only the time bounds their connections
+		idleTime = min(idleTime, usualIdleTime)
+	}
+	return idleTime, cmp.Or(r.MaxIdle, usualIdle)
 }
 
 // Idle keeps connections between requests. The zero value is ready to use.
@@ -78,11 +115,13 @@ func (i *Idle) pop(key Key) *Conn {
 }
 
 func (i *Idle) put(c *Conn) {
-	c.expires = time.Now().Add(c.keepAlive)
+	c.requests++
+	idleTime, most := c.key.limits(c.requests)
+	c.expires = time.Now().Add(min(c.keepAlive, idleTime))
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	list := i.conns[c.key]
-	if i.closed || len(list) >= maxIdle {
+	if i.closed || len(list) >= most {
 		c.socket.Close()
 		return
 	}

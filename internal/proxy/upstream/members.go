@@ -29,25 +29,25 @@ func (s *Set) rebuild() {
 func (s *Set) members(p *Pool, states map[checker.Key]checker.State) []*Server {
 	settings := p.Config()
 	p.virtual = config.VirtualServer{Quorum: settings.Quorum, Hysteresis: settings.Hysteresis}
-	known := make(map[netip.AddrPort]*Server, len(p.servers))
+	known := make(map[string]*Server, len(p.servers))
 	for _, server := range p.servers {
-		known[server.Addr] = server
+		known[server.address] = server
 	}
 	var servers []*Server
-	seen := map[netip.AddrPort]bool{}
+	seen := map[string]bool{}
 	all := slices.Concat(settings.Servers, s.foundBlocks(p))
 	for i := range all {
 		block := &all[i]
-		for _, ip := range s.addresses(block.Host) {
-			addr := netip.AddrPortFrom(ip, block.Port)
-			if seen[addr] {
+		for _, addr := range s.endpoints(block) {
+			address := addressOf(block, addr)
+			if seen[address] {
 				continue // two names of one machine, or a found server that the file has
 			}
-			seen[addr] = true
-			server := known[addr]
+			seen[address] = true
+			server := known[address]
 			if server == nil || server.Host != block.Host {
-				server = s.newServer(p, block.Host, addr)
-				server.cookie = cookieOf(p.name, addr)
+				server = s.newServer(p, block, addr)
+				server.cookie = cookieOf(p.name, address)
 			}
 			server.settings = block
 			s.setChecks(server, states)
@@ -56,6 +56,17 @@ func (s *Set) members(p *Pool, states map[checker.Key]checker.State) []*Server {
 		}
 	}
 	return servers
+}
+
+// endpoints returns the addresses that a block stands for. A Unix socket has one, which is not valid.
+func (s *Set) endpoints(block *model.Server) (all []netip.AddrPort) {
+	if block.Socket != "" {
+		return []netip.AddrPort{{}}
+	}
+	for _, ip := range s.addresses(block.Host) {
+		all = append(all, netip.AddrPortFrom(ip, block.Port))
+	}
+	return all
 }
 
 // setChecks points a server's checks at its address. A new check of a known server starts with that server's health, so
@@ -86,13 +97,12 @@ func (s *Set) setChecks(server *Server, states map[checker.Key]checker.State) {
 // sorry returns a pool's sorry server, or nil. Of a name's addresses it takes the first.
 func (s *Set) sorry(p *Pool) *Server {
 	block := p.Config().Sorry
-	if block == nil || len(s.addresses(block.Host)) == 0 {
+	if block == nil || len(s.endpoints(block)) == 0 {
 		return nil
 	}
-	addr := netip.AddrPortFrom(s.addresses(block.Host)[0], block.Port)
-	server := p.sorry
-	if server == nil || server.Addr != addr || server.Host != block.Host {
-		server = s.newServer(p, block.Host, addr)
+	addr, server := s.endpoints(block)[0], p.sorry
+	if server == nil || server.address != addressOf(block, addr) || server.Host != block.Host {
+		server = s.newServer(p, block, addr)
 	}
 	server.settings = block
 	return server

@@ -41,7 +41,7 @@ func hostNames(pools []model.Pool) map[string]bool {
 	hosts := map[string]bool{}
 	for i := range pools {
 		for _, block := range blocks(&pools[i]) {
-			if _, err := netip.ParseAddr(block.Host); err != nil {
+			if _, err := netip.ParseAddr(block.Host); err != nil && block.Socket == "" {
 				hosts[block.Host] = true
 			}
 		}

@@ -3,22 +3,15 @@ package upstream
 import (
 	"fmt"
 	"maps"
-	"net"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// Overrides are the operator's settings, by pool and server. A server is IP:PORT, or NAME:PORT for all addresses of a name.
+// Overrides are the operator's settings, by pool and server. A server is IP:PORT, unix:PATH, or NAME:PORT for all addresses of
+// a name.
 type Overrides = map[status.ServerID]status.Override
-
-// written returns HOST:PORT as the configuration has it.
-func written(block *model.Server) string {
-	return net.JoinHostPort(block.Host, strconv.Itoa(int(block.Port)))
-}
 
 func (p *Pool) id(server string) status.ServerID {
 	return status.ServerID{VirtualServer: p.name, RealServer: server}
@@ -29,7 +22,7 @@ func (s *Set) override(server *Server) status.Override {
 	if o, ok := s.overrides[server.pool.id(server.address)]; ok || server.settings.Found {
 		return o
 	}
-	return s.overrides[server.pool.id(written(server.settings))]
+	return s.overrides[server.pool.id(server.settings.Address())]
 }
 
 // Restore replaces the overrides with stored ones.
@@ -96,14 +89,14 @@ func (p *Pool) match(text string, overrides Overrides) (ids []status.ServerID) {
 		}
 	}
 	for _, block := range p.Config().Servers {
-		name := p.id(written(&block))
-		byName := text == block.Host || text == name.RealServer
+		name := p.id(block.Address())
+		byName := text != "" && text == block.Host || text == name.RealServer
 		if byName {
 			add(name)
 		}
 		for _, server := range p.servers {
 			id := p.id(server.address)
-			if _, has := overrides[id]; written(server.settings) != name.RealServer {
+			if _, has := overrides[id]; server.settings.Address() != name.RealServer {
 				continue
 			} else if byName && has {
 				add(id)
@@ -129,7 +122,7 @@ func (p *Pool) split(name status.ServerID, overrides Overrides) {
 	}
 	delete(overrides, name)
 	for _, server := range p.servers {
-		if _, has := overrides[p.id(server.address)]; !has && written(server.settings) == name.RealServer {
+		if _, has := overrides[p.id(server.address)]; !has && server.settings.Address() == name.RealServer {
 			overrides[p.id(server.address)] = o
 		}
 	}

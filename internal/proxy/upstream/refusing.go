@@ -2,8 +2,10 @@ package upstream
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/sys/sleep"
@@ -19,7 +21,7 @@ const (
 func (s *Server) setRefusing(refused bool) (changed bool) {
 	changed = refused == s.refusing.IsZero()
 	if !refused {
-		s.refusing, s.avoidUntil = time.Time{}, time.Time{}
+		s.refusing, s.avoidUntil, s.refusal = time.Time{}, time.Time{}, ""
 		return changed
 	}
 	now := time.Now()
@@ -51,12 +53,31 @@ func (s *Set) probeRefusing(ctx context.Context) {
 }
 
 func (s *Server) probe(ctx context.Context) {
-	c, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", s.address)
+	network, address := "tcp", s.address
+	if s.Socket != "" {
+		network, address = "unix", s.Socket
+	}
+	c, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, network, address)
 	if err == nil {
 		c.Close()
+		s.Connected()
+		return
 	}
 	s.pool.mu.Lock()
-	changed := !s.refusing.IsZero() && s.setRefusing(err != nil)
+	defer s.pool.mu.Unlock()
+	if s.refusing.IsZero() {
+		return
+	}
+	s.setRefusing(true)
+	if number, ok := errors.AsType[syscall.Errno](err); ok && s.Socket != "" { // a wrong path or mode is the usual cause
+		s.refusal = number.Error()
+	}
+}
+
+// Connected records that the server has accepted a connection. Release does that too, but may come hours later.
+func (s *Server) Connected() {
+	s.pool.mu.Lock()
+	changed := s.setRefusing(false)
 	s.pool.dispatch(changed)
 	s.pool.mu.Unlock()
 	if changed {

@@ -15,8 +15,9 @@ import (
 
 // A Server is one address of a pool. It keeps its identity over reloads.
 type Server struct {
-	Addr netip.AddrPort
-	Host string // as the configuration has it: an address or a DNS name
+	Addr   netip.AddrPort // not valid for a Unix socket
+	Host   string         // as the configuration has it: an address or a DNS name
+	Socket string         // the path of a Unix socket
 
 	pool    *Pool
 	address string
@@ -41,11 +42,12 @@ type Server struct {
 	unanswered         int       // requests in a row that it has accepted and not answered
 	refusing           time.Time // since when it refuses connections; zero if it accepts them
 	avoidUntil         time.Time
+	refusal            string // the last probe's error, for a Unix socket
 	crash              crash
 }
 
-func (s *Set) newServer(p *Pool, host string, addr netip.AddrPort) *Server {
-	server := &Server{Addr: addr, Host: host, pool: p, address: addr.String(), gone: make(chan struct{})}
+func (s *Set) newServer(p *Pool, block *model.Server, addr netip.AddrPort) *Server {
+	server := &Server{Addr: addr, Host: block.Host, Socket: block.Socket, pool: p, address: addressOf(block, addr), gone: make(chan struct{})}
 	server.seed = xxhash.Sum64String(server.address)
 	if since, ok := s.options.Memory.Refusing[p.name+" "+server.address]; ok {
 		server.refusing, server.avoidUntil = since, time.Now().Add(avoidFor)
@@ -53,13 +55,21 @@ func (s *Set) newServer(p *Pool, host string, addr netip.AddrPort) *Server {
 	return server
 }
 
+// addressOf returns the name of the server at one of a block's addresses.
+func addressOf(block *model.Server, addr netip.AddrPort) string {
+	if block.Socket != "" {
+		return block.Address()
+	}
+	return addr.String()
+}
+
 // cookieOf returns the value of the persistence cookie for a server. Every node computes the same one.
-func cookieOf(pool string, addr netip.AddrPort) string {
-	sum := sha256.Sum256([]byte(pool + " " + addr.String()))
+func cookieOf(pool, address string) string {
+	sum := sha256.Sum256([]byte(pool + " " + address))
 	return base64.RawURLEncoding.EncodeToString(sum[:12])
 }
 
-// Address returns Addr as text.
+// Address returns IP:PORT or unix:PATH.
 func (s *Server) Address() string { return s.address }
 
 // Cookie returns the value of the persistence cookie that leads to this server. It is empty for a sorry server.

@@ -30,7 +30,7 @@ type PoolStatus struct {
 // A ServerStatus is the status of one server of a pool. Alive is false if a check fails or the server refuses connections.
 type ServerStatus struct {
 	status.ServerStatus
-	Host       string `json:"host"` // HOST:PORT as the configuration has it
+	Host       string `json:"host"` // HOST:PORT as the configuration has it, or unix:PATH
 	Backup     bool   `json:"backup,omitempty"`
 	Discovered bool   `json:"-"` // the pool's discover block has added it
 	Refusing   bool   `json:"refusing,omitempty"`
@@ -113,7 +113,7 @@ func (s *Set) poolStatus(p *Pool, states map[checker.Key]checker.State, shared m
 
 func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State, shared map[checker.Key]int) ServerStatus {
 	ss := ServerStatus{
-		Host: written(server.settings), Backup: server.backup, Discovered: server.settings.Found, Refusing: !server.refusing.IsZero(), SlowStart: !server.rampStart.IsZero(),
+		Host: server.settings.Address(), Backup: server.backup, Discovered: server.settings.Found, Refusing: !server.refusing.IsZero(), SlowStart: !server.rampStart.IsZero(),
 		Share: server.share, Active: server.active, Requests: server.requests, Failures: server.failures, Unanswered: server.unanswered,
 	}
 	ss.ServerStatus = status.ServerStatus{
@@ -131,6 +131,9 @@ func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State,
 		ss.Reason = cmp.Or(downReason(server, states), downReason(server, s.states))
 	case ss.Refusing:
 		ss.Alive, ss.Weight, ss.Reason, ss.Since = false, 0, refusingReason, server.refusing
+		if server.refusal != "" {
+			ss.Reason += ": " + server.refusal
+		}
 	}
 	if o := s.override(server); !o.Empty() {
 		ss.Override = &o
