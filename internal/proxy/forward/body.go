@@ -1,7 +1,6 @@
 package forward
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"net"
@@ -11,11 +10,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/spool"
 )
 
 const (
-	// maxCollected bytes of a body arrive before a server is picked, so that a slow client holds none of its workers.
-	maxCollected = 64 << 10
 	// linger is how long the rest of an unwanted body is read. Closing with unread bytes would reset the connection, and
 	// the client might lose the response.
 	linger = 2 * time.Second
@@ -31,7 +30,9 @@ type requestBody struct {
 	duplex    bool
 	collected []byte
 	pooled    *[]byte
-	streamed  bool // a server has got bytes that are not in collected
+	spooled   *spool.Buffer // has the whole body instead of collected; may be nil
+	streamed  bool          // a server has got bytes that are in neither
+	unread    bool          // the response began before the body had ended, and the connection closes after it
 	// interrupted is set if stop found the client still there. net/http cancels the request's context after any failed read.
 	interrupted atomic.Bool
 
@@ -42,12 +43,10 @@ type requestBody struct {
 	err     error
 }
 
-var collectBuffers = sync.Pool{New: func() any { return new([]byte) }}
-
 // renew restarts the client's timeout. After the body, net/http watches the connection, and a deadline would end that.
 func (b *requestBody) renew() {
 	if !b.ended {
-		b.setDeadline(time.Now().Add(b.x.timeout))
+		b.setDeadline(time.Now().Add(b.x.clientRead()))
 	}
 }
 
@@ -78,7 +77,7 @@ func (b *requestBody) Read(p []byte) (int, error) {
 		n, err = 0, errBodyTooLarge
 	}
 	// A read that times out cancels the request's context, so stop may have got the lock first.
-	timedOut := err != nil && !b.duplex && time.Since(start) >= b.x.timeout
+	timedOut := err != nil && !b.duplex && time.Since(start) >= b.x.clientRead()
 	if b.ended = err == io.EOF; !b.ended && (!b.stopped || timedOut) {
 		b.err = err
 	}
@@ -86,37 +85,6 @@ func (b *requestBody) Read(p []byte) (int, error) {
 		b.setDeadline(time.Time{}) // HTTP/2's deadline also passes while the server keeps us from reading
 	}
 	return n, err
-}
-
-// collect reads the body up to maxCollected. The buffer grows with what arrives, not with what the client announces.
-func (b *requestBody) collect() error {
-	if b.ended || b.pooled != nil {
-		return nil
-	}
-	b.pooled = collectBuffers.Get().(*[]byte)
-	b.collected = (*b.pooled)[:0]
-	for !b.ended && len(b.collected) <= maxCollected {
-		if size := len(b.collected); size == cap(b.collected) {
-			b.collected = append(make([]byte, 0, min(max(4*size, 1<<10+1), maxCollected+1)), b.collected...)
-		}
-		n, err := b.Read(b.collected[len(b.collected):cap(b.collected)])
-		if b.collected = b.collected[:len(b.collected)+n]; err != nil && err != io.EOF {
-			return err
-		}
-	}
-	return nil
-}
-
-// whole returns a new reader of a body that collect has read to its end, and the body's size.
-func (b *requestBody) whole() (io.Reader, int64) {
-	return bytes.NewReader(b.collected), int64(len(b.collected))
-}
-
-func (b *requestBody) release() {
-	if b.pooled != nil {
-		*b.pooled = b.collected
-		collectBuffers.Put(b.pooled)
-	}
 }
 
 // state reports whether the whole body was read, and why it cannot be.
@@ -136,10 +104,22 @@ func (b *requestBody) stop() {
 	}
 }
 
-// abandon prepares for a response that begins before the body has ended. The client's HTTP/1 connection then closes after
+// abandon prepares for a response that may begin before the body has ended. The client's HTTP/1 connection then closes after
 // the response, gracefully. net/http offers that only through MaxBytesReader.
 func (b *requestBody) abandon() {
-	_, _ = http.MaxBytesReader(b.x.out.client, io.NopCloser(strings.NewReader(".")), 0).Read(make([]byte, 1))
+	if ended, _ := b.state(); !ended && b.x.Request.ProtoMajor == 1 {
+		b.unread = true
+		_, _ = http.MaxBytesReader(b.x.out.client, io.NopCloser(strings.NewReader(".")), 0).Read(make([]byte, 1))
+	}
+}
+
+// drop lets the request go on without its body. No attempt may be in progress.
+func (b *requestBody) drop() {
+	b.abandon()
+	if b.spooled != nil {
+		b.spooled.Close()
+	}
+	b.collected, b.spooled, b.streamed, b.ended, b.err = b.collected[:0], nil, false, true, nil
 }
 
 // statusOfBody returns the status for an error of the client's body.
@@ -148,6 +128,8 @@ func statusOfBody(err error) int {
 	switch {
 	case errors.Is(err, errBodyTooLarge):
 		return http.StatusRequestEntityTooLarge
+	case errors.Is(err, errNoBuffer):
+		return http.StatusInsufficientStorage
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return http.StatusRequestTimeout
 	case errors.As(err, &network):

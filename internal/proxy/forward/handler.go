@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/cache"
 	"github.com/drover-lvs/drover/internal/proxy/http1"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/spool"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
@@ -35,6 +36,7 @@ type Handler struct {
 	limiter  *limiter
 	inFlight inFlight
 	cache    cache.Cache
+	buffers  spool.Store
 	tunnels  atomic.Int64
 	logged   atomic.Int64 // the second of the last logged failure
 
@@ -60,6 +62,7 @@ func New(options Options) *Handler {
 // Set makes c the configuration of new requests. Requests in progress keep theirs.
 func (h *Handler) Set(c *Config) {
 	h.cache.Resize(c.cacheSize)
+	h.buffers.SetLimits(spool.Limits(c.buffers))
 	if old := h.config.Swap(c); old != nil {
 		old.closeIdle()
 	}

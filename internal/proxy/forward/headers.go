@@ -54,7 +54,7 @@ func (x *exchange) passes(name string) bool {
 func (x *exchange) prepare(r *http.Request) {
 	q := &x.request
 	x.host, x.target, x.fields = r.Host, x.Request.RequestURI, x.fields[:0]
-	if x.actions.ReplacePrefix != nil || !strings.HasPrefix(x.target, "/") {
+	if x.actions.ReplacePrefix != nil || q.OriginalURI != "" || !strings.HasPrefix(x.target, "/") {
 		if x.target = x.actions.ServerPath(q); q.Query != "" || q.ForceQuery {
 			x.target += "?" + q.Query
 		}

@@ -29,14 +29,14 @@ func (x *exchange) tryHTTP1() error {
 func (x *exchange) roundTrip(conn *http1.Conn) error {
 	a := &x.attempt
 	x.Connect = time.Since(x.Start)
-	conn.Begin(a.r.Context(), x.timeout)
+	conn.Begin(a.r.Context(), x.serverRead(), x.serverWrite())
 	defer conn.Release()
 
 	// A write error is left to the read: a server may answer, and close, before it has the whole request.
-	chunked := x.Request.ContentLength < 0 && (!x.in.ended || len(x.Request.Trailer) > 0)
+	chunked := x.Request.ContentLength < 0 && (!x.in.ended || x.sendsTrailers())
 	x.wire = x.appendHead(x.wire[:0], chunked)
 	x.wire = x.appendBody(x.wire, x.in.collected, chunked, x.in.ended)
-	if x.in.ended {
+	if x.in.ended && x.in.spooled == nil {
 		_, _ = conn.Write(x.wire)
 	} else {
 		defer x.upload(conn, chunked)()

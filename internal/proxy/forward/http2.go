@@ -62,7 +62,7 @@ func (x *exchange) tryHTTP2() error {
 	}
 	defer response.Body.Close()
 	s.response = response
-	s.silence.Reset(s.timeout)
+	s.respond()
 	h := a.w.Header()
 	for name, values := range response.Header {
 		h[name] = values
@@ -110,13 +110,29 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 		out.Header["Te"] = []string{"trailers"}
 	}
 	if r.ContentLength != 0 {
-		s.trailer = x.trailers()
-		out.ContentLength, out.Trailer = r.ContentLength, s.trailer
-		collected := bytes.Clone(x.in.collected) // the Transport may read it after the exchange has ended
-		out.Body = streamUpload{s, bytes.NewReader(collected)}
-		if x.in.ended { // lets the Transport repeat a stream that the server has refused unread
-			out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(collected)), nil }
-		}
+		s.addBody(x, out)
 	}
 	return out.WithContext(ctx)
+}
+
+// addBody gives out the client's body. The Transport may read it after the exchange has ended, so what was collected is copied.
+func (s *stream) addBody(x *exchange, out *http.Request) {
+	if out.ContentLength = x.attempt.r.ContentLength; x.sendsTrailers() {
+		s.trailer = x.trailers()
+		out.Trailer = s.trailer
+	}
+	var arrived io.ReaderAt = bytes.NewReader(bytes.Clone(x.in.collected))
+	size, whole := x.in.size, x.in.ended
+	if x.in.spooled != nil {
+		arrived = x.in.spooled
+	}
+	body := func() (io.ReadCloser, error) {
+		return streamUpload{s, io.NewSectionReader(arrived, 0, size), whole}, nil
+	}
+	if out.Body, _ = body(); whole {
+		out.GetBody = body // lets the Transport repeat a stream that the server has refused unread
+		if x.in.buffered() && size > 0 {
+			out.ContentLength = size
+		}
+	}
 }

@@ -90,7 +90,7 @@ var splices = make(chan struct{}, 64)
 // splice lets the kernel copy the rest of a body, and frees its place in splices.
 func (x *exchange) splice(conn *http1.Conn) error {
 	defer func() { <-splices }()
-	_, err := conn.Splice(toSocket{&x.out})
+	_, err := conn.Splice(toSocket{&x.out}, x.clientWrite())
 	if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
 		x.out.err = err
 	}

@@ -23,7 +23,7 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	}
 	length := r.ContentLength
 	if length < 0 {
-		length = int64(len(x.in.collected))
+		length = x.in.size
 	}
 	switch {
 	case chunked:
@@ -65,6 +65,11 @@ func (x *exchange) appendBody(b, part []byte, chunked, last bool) []byte {
 	return append(b, "\r\n"...)
 }
 
+// sendsTrailers reports whether the request keeps its trailers. A buffered one gets a length, which leaves no place for them.
+func (x *exchange) sendsTrailers() bool {
+	return len(x.Request.Trailer) > 0 && x.in.spooled == nil && !x.in.buffered()
+}
+
 // trailers returns the client's trailers that may go on. Their values are known once the body has ended.
 func (x *exchange) trailers() (h http.Header) {
 	for name, values := range x.Request.Trailer {
@@ -81,7 +86,12 @@ func (x *exchange) trailers() (h http.Header) {
 // upload sends x.wire and the rest of a large body on another goroutine, as the server may answer at any time. The
 // returned function ends the upload and waits for it.
 func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
-	x.in.streamed = true
+	var rest io.Reader = &x.in
+	if x.in.spooled != nil {
+		rest, _ = x.in.whole()
+	} else {
+		x.in.streamed = true
+	}
 	conn.BeginUpload()
 	done := make(chan struct{})
 	go func() {
@@ -93,7 +103,7 @@ func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
 			if _, err := conn.Write(part); err != nil || last {
 				return
 			}
-			n, err := x.in.Read(buffer[:])
+			n, err := rest.Read(buffer[:])
 			if last = err == io.EOF; err != nil && !last {
 				conn.Abort() // the server must not take the body for complete
 				return

@@ -1,7 +1,6 @@
 package forward
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"io"
@@ -16,12 +15,15 @@ import (
 
 // A stream is a request to an HTTP/2 server. It times out when neither direction has moved.
 type stream struct {
-	timeout  time.Duration
+	readTimeout, writeTimeout time.Duration
+
 	duplex   bool
 	silence  *time.Timer
 	cancel   context.CancelCauseFunc
 	unwatch  func() bool
 	received atomic.Bool
+	sending  atomic.Bool // the server has yet to take a part of the body, and to answer
+	relaying atomic.Bool // the response has begun, and no Read waits for the server
 	response *http.Response
 	trailer  http.Header // of the request
 	reads    sync.WaitGroup
@@ -36,10 +38,11 @@ type stream struct {
 func newStream(x *exchange) (context.Context, *stream) {
 	client := x.attempt.r.Context()
 	ctx, cancel := context.WithCancelCause(context.Background())
-	s := &stream{x: x, timeout: x.timeout, duplex: x.in.duplex, cancel: cancel}
+	s := &stream{x: x, readTimeout: x.serverRead(), writeTimeout: x.serverWrite(), duplex: x.in.duplex, cancel: cancel}
+	s.sending.Store(x.attempt.r.ContentLength != 0 && !s.duplex)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.silence = time.AfterFunc(x.timeout+cmp.Or(x.attempt.pool.ConnectTimeout, defaultConnectTimeout), s.timeOut)
+	s.silence = time.AfterFunc(s.timeout()+cmp.Or(x.attempt.pool.ConnectTimeout, defaultConnectTimeout), s.timeOut)
 	s.unwatch = context.AfterFunc(client, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -52,15 +55,28 @@ func newStream(x *exchange) (context.Context, *stream) {
 
 // connected runs on the handler's goroutine, before the request is sent.
 func (s *stream) connected(x *exchange) {
-	s.silence.Reset(s.timeout)
+	s.silence.Reset(s.timeout())
 	x.Connect = time.Since(x.Start)
 	ended, _ := x.in.state()
 	x.in.streamed = x.in.streamed || !ended
 }
 
+func (s *stream) timeout() time.Duration {
+	if s.sending.Load() {
+		return s.writeTimeout
+	}
+	return s.readTimeout
+}
+
+// respond notes that the response has begun.
+func (s *stream) respond() {
+	s.sending.Store(false)
+	s.relaying.Store(true)
+}
+
 func (s *stream) timeOut() {
 	s.mu.Lock()
-	waitsForClient := s.reading && !s.duplex // that read has its own timeout
+	waitsForClient := s.reading && !s.duplex || s.relaying.Load() // the client has its own timeouts
 	s.mu.Unlock()
 	if !waitsForClient {
 		s.cancel(os.ErrDeadlineExceeded)
@@ -88,11 +104,19 @@ func (s *stream) end() {
 }
 
 func (s *stream) Read(p []byte) (int, error) {
-	s.silence.Reset(s.timeout)
-	n, err := s.response.Body.Read(p)
-	s.silence.Reset(s.timeout)
-	return n, err
+	s.silence.Reset(s.readTimeout)
+	s.relaying.Store(false)
+	defer s.relaying.Store(true)
+	return s.response.Body.Read(p)
 }
+
+func (s *stream) Abort() {
+	s.cancel(context.Canceled)
+	s.detach()
+}
+
+// Release has nothing to do: the Transport frees a stream that has ended.
+func (s *stream) Release() {}
 
 func (s *stream) Buffered() int { return 0 }
 
@@ -101,14 +125,28 @@ func (s *stream) Trailer() http.Header { return s.response.Trailer }
 // A streamUpload is the request's body: what was collected, and then the rest from the client.
 type streamUpload struct {
 	s         *stream
-	collected *bytes.Reader
+	collected io.Reader
+	whole     bool // there is no rest
 }
 
 func (u streamUpload) Read(p []byte) (int, error) {
-	if u.collected.Len() > 0 {
-		return u.collected.Read(p)
+	n, err := u.collected.Read(p)
+	if err == io.EOF && !u.whole {
+		return u.s.readClient(p)
 	}
-	s := u.s
+	u.s.moved(err)
+	return n, err
+}
+
+// moved restarts the timeout after a read of the request's body.
+func (s *stream) moved(err error) {
+	if err == io.EOF {
+		s.sending.Store(false)
+	}
+	s.silence.Reset(s.timeout())
+}
+
+func (s *stream) readClient(p []byte) (int, error) {
 	s.mu.Lock()
 	x := s.x
 	if x == nil {
@@ -121,7 +159,7 @@ func (u streamUpload) Read(p []byte) (int, error) {
 	defer s.reads.Done()
 
 	n, err := x.in.Read(p)
-	s.silence.Reset(s.timeout)
+	s.moved(err)
 	if err == io.EOF && s.trailer != nil {
 		maps.Copy(s.trailer, x.trailers())
 	}
@@ -132,6 +170,8 @@ func (u streamUpload) Read(p []byte) (int, error) {
 }
 
 func (u streamUpload) Close() error {
-	u.s.detach()
+	if !u.whole {
+		u.s.detach()
+	}
 	return nil
 }

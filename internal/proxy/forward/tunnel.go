@@ -2,6 +2,7 @@ package forward
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,13 +65,29 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	head.WriteString("\r\n")
 	head.Write(fromServer)
 
-	t := &tunnel{timeout: x.timeout, close: func() { conn.Abort(); client.Close() }}
+	in, out := x.carry(client, server, head.Bytes(), fromClient, func() { conn.Abort(); client.Close() })
+	x.BytesIn, x.BytesOut = int64(len(fromClient))+in, int64(len(fromServer))+out
+	return nil
+}
+
+// carry sends each side its first bytes, and then copies in both directions until the connections end. It returns the
+// bytes that it has read from the client and from the server.
+func (x *exchange) carry(client, server net.Conn, toClient, toServer []byte, closeBoth func()) (in, out int64) {
+	set := x.transfer().Tunnel
+	t := &tunnel{timeout: cmp.Or(set, max(x.timeout, minTunnelTimeout)), close: closeBoth}
+	c := side{client, cmp.Or(set, x.clientRead()), cmp.Or(set, x.clientWrite())}
+	s := side{server, cmp.Or(set, x.serverRead()), cmp.Or(set, x.serverWrite())}
 	defer context.AfterFunc(x.handler.closing, t.close)()
 	received := make(chan int64)
-	go func() { received <- t.copy(server, client, fromClient) }()
-	x.BytesOut = int64(len(fromServer)) + t.copy(client, server, head.Bytes())
-	x.BytesIn = int64(len(fromClient)) + <-received
-	return nil
+	go func() { received <- t.copy(s, c, toServer) }()
+	out = t.copy(c, s, toClient)
+	return <-received, out
+}
+
+// A side is one connection of a tunnel. Its readTimeout applies once the other side has closed its half.
+type side struct {
+	net.Conn
+	readTimeout, writeTimeout time.Duration
 }
 
 // A tunnel ends when both sides have closed, when one fails, or when both are silent.
@@ -82,8 +99,8 @@ type tunnel struct {
 }
 
 // copy writes first, and then all that it reads. It returns the number of bytes read.
-func (t *tunnel) copy(to, from net.Conn, first []byte) (total int64) {
-	err := t.write(to, first)
+func (t *tunnel) copy(to, from side, first []byte) (total int64) {
+	err := to.write(first)
 	// A quiet connection waits with a small buffer, and a busy one borrows a large one.
 	small := make([]byte, 2<<10)
 	for n := 0; err == nil; total += int64(n) {
@@ -95,26 +112,26 @@ func (t *tunnel) copy(to, from net.Conn, first []byte) (total int64) {
 		n, err = t.move(to, from, large[:])
 		copyBuffers.Put(large)
 	}
-	half, ok := to.(interface{ CloseWrite() error })
+	half, ok := to.Conn.(interface{ CloseWrite() error })
 	if err != io.EOF || !ok || half.CloseWrite() != nil {
 		t.close()
 		return total
 	}
 	t.halfClosed.Store(true)
-	_ = to.SetReadDeadline(time.Now().Add(t.timeout))
+	_ = to.SetReadDeadline(time.Now().Add(to.readTimeout))
 	return total
 }
 
-func (t *tunnel) move(to, from net.Conn, buffer []byte) (int, error) {
+func (t *tunnel) move(to, from side, buffer []byte) (int, error) {
 	timeout, moves := t.timeout, t.moves.Load()
-	if !t.halfClosed.Load() {
-		timeout = max(timeout, minTunnelTimeout)
+	if t.halfClosed.Load() {
+		timeout = from.readTimeout
 	}
 	_ = from.SetReadDeadline(time.Now().Add(timeout))
 	n, err := from.Read(buffer)
 	if n > 0 {
 		t.moves.Add(1)
-		if err := t.write(to, buffer[:n]); err != nil {
+		if err := to.write(buffer[:n]); err != nil {
 			return n, err
 		}
 	}
@@ -124,11 +141,11 @@ func (t *tunnel) move(to, from net.Conn, buffer []byte) (int, error) {
 	return n, err
 }
 
-func (t *tunnel) write(to net.Conn, p []byte) error {
+func (s side) write(p []byte) error {
 	if len(p) == 0 {
 		return nil
 	}
-	_ = to.SetWriteDeadline(time.Now().Add(t.timeout))
-	_, err := to.Write(p)
+	_ = s.SetWriteDeadline(time.Now().Add(s.writeTimeout))
+	_, err := s.Write(p)
 	return err
 }

@@ -38,6 +38,7 @@ func (w *responseWriter) WriteHeader(status int) {
 		w.replaced = true
 		return
 	}
+	status = x.Status // an error page may have another
 	var replacement page
 	if !w.own {
 		if replacement, w.replaced = x.errorPage(status, true); w.replaced {
@@ -57,10 +58,8 @@ func (w *responseWriter) WriteHeader(status int) {
 	if x.actions != nil && x.actions.Compress != nil && *x.actions.Compress && !w.replaced {
 		w.startGzip(status, h)
 	}
-	if x.Request.ContentLength != 0 && x.Request.ProtoMajor == 1 {
-		if ended, _ := x.in.state(); !ended {
-			x.in.abandon()
-		}
+	if x.Request.ContentLength != 0 {
+		x.in.abandon()
 	}
 	w.client.WriteHeader(status)
 	if w.replaced {
@@ -136,7 +135,7 @@ func (w *responseWriter) Flush() {
 
 func (w *responseWriter) arm() {
 	w.armed = true
-	_ = w.SetWriteDeadline(time.Now().Add(w.x.timeout))
+	_ = w.SetWriteDeadline(time.Now().Add(w.x.clientWrite()))
 }
 
 // disarm clears the deadline of an HTTP/2 stream, which would reset the stream even while nothing waits to be sent.
@@ -176,7 +175,7 @@ func (w *responseWriter) finish() {
 	if !w.armed {
 		w.arm()
 	}
-	if in := &w.x.in; !in.ended && w.x.Request.ProtoMajor == 1 {
+	if in := &w.x.in; in.unread {
 		in.setDeadline(time.Now().Add(linger))
 	}
 }

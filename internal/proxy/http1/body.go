@@ -99,13 +99,13 @@ type Sink interface {
 var ErrSink = errors.New("the client does not read")
 
 // Splice lets the kernel copy the rest of the body to w. It returns the number of bytes that w took.
-func (c *Conn) Splice(w Sink) (total int64, err error) {
+func (c *Conn) Splice(w Sink, writeTimeout time.Duration) (total int64, err error) {
 	piece := &io.LimitedReader{R: c.conn}
 	progress := time.Now()
 	for now := progress; c.body.left > 0; {
 		// A write that times out loses bytes, and a read does not. Both return the same error, so the deadlines differ.
-		wait := min(spliceWait, c.timeout)
-		writeBy := now.Add(wait + c.timeout)
+		wait := min(spliceWait, c.readTimeout)
+		writeBy := now.Add(wait + writeTimeout)
 		_ = c.conn.SetReadDeadline(now.Add(wait))
 		_ = w.SetWriteDeadline(writeBy)
 		piece.N = min(c.body.left, splicePiece)
@@ -122,7 +122,7 @@ func (c *Conn) Splice(w Sink) (total int64, err error) {
 			return total, err
 		case !now.Before(writeBy):
 			return total, ErrSink
-		case now.Sub(progress) >= c.timeout:
+		case now.Sub(progress) >= c.readTimeout:
 			return total, err
 		case c.ctx.Err() != nil:
 			return total, c.ctx.Err()

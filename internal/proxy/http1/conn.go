@@ -35,20 +35,21 @@ type Conn struct {
 	expires  time.Time // while idle
 	requests int       // that it has carried
 
-	ctx       context.Context
-	unwatch   func() bool
-	timeout   time.Duration
-	received  bool
-	uploading atomic.Bool
-	spoiled   atomic.Bool // must not carry another request
+	ctx                       context.Context
+	unwatch                   func() bool
+	readTimeout, writeTimeout time.Duration
+	received                  bool
+	uploading                 atomic.Bool
+	stalled                   atomic.Bool // a write has timed out
+	spoiled                   atomic.Bool // must not carry another request
 
 	body      body
 	keepAlive time.Duration // 0 if the last response forbids reuse
 }
 
-// Begin starts a request. Reads end when ctx does, and a read or write fails after timeout without progress.
-func (c *Conn) Begin(ctx context.Context, timeout time.Duration) {
-	c.ctx, c.timeout = ctx, timeout
+// Begin starts a request. Reads end when ctx does, and a read or write fails after its timeout without progress.
+func (c *Conn) Begin(ctx context.Context, readTimeout, writeTimeout time.Duration) {
+	c.ctx, c.readTimeout, c.writeTimeout = ctx, readTimeout, writeTimeout
 	c.received, c.keepAlive, c.body = false, 0, body{}
 }
 
@@ -57,10 +58,11 @@ func (c *Conn) Received() bool { return c.received }
 
 // Write sends a part of the request. After an error, the server's response may still be there to read.
 func (c *Conn) Write(p []byte) (int, error) {
-	_ = c.conn.SetWriteDeadline(time.Now().Add(c.timeout)) // fails only where Write does
+	_ = c.conn.SetWriteDeadline(time.Now().Add(c.writeTimeout)) // fails only where Write does
 	n, err := c.stream.Write(p)
 	if err != nil {
 		c.spoiled.Store(true)
+		c.stalled.Store(errors.Is(err, os.ErrDeadlineExceeded))
 	}
 	return n, err
 }
@@ -112,7 +114,7 @@ func (s source) Read(p []byte) (int, error) {
 	for {
 		// A read that saw an upload in progress counts the server's silence from the moment at which it wakes.
 		uploading := c.uploading.Load()
-		deadline := since.Add(c.timeout)
+		deadline := since.Add(c.readTimeout)
 		if soon := now.Add(watchAfter); c.unwatch == nil && soon.Before(deadline) {
 			deadline = soon
 		}
@@ -127,9 +129,12 @@ func (s source) Read(p []byte) (int, error) {
 		if n > 0 {
 			return n, nil
 		}
+		if c.stalled.Load() && !c.received {
+			return 0, err
+		}
 		if now = time.Now(); uploading {
 			since = now
-		} else if now.Sub(since) >= c.timeout {
+		} else if now.Sub(since) >= c.readTimeout {
 			return 0, err
 		}
 		if c.unwatch == nil {

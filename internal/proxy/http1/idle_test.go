@@ -19,7 +19,7 @@ func TestIdleConnectionMustBeQuiet(t *testing.T) {
 			var idle Idle
 			defer idle.Close()
 			c := idle.NewConn(Key{}, client)
-			c.Begin(t.Context(), time.Minute)
+			c.Begin(t.Context(), time.Minute, time.Minute)
 			_, _ = io.WriteString(server, "HTTP/1.1 204 No Content\r\n\r\n")
 			if _, err := c.ReadResponse("GET", http.Header{}); err != nil {
 				t.Fatal(err)

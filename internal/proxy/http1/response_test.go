@@ -34,7 +34,7 @@ type message struct {
 
 func read(in io.Reader, method string) (*Conn, message, error) {
 	c, m := new(Idle).NewConn(Key{}, script{in: in}), message{Header: http.Header{}}
-	c.Begin(context.Background(), time.Minute)
+	c.Begin(context.Background(), time.Minute, time.Minute)
 	response, err := c.ReadResponse(method, m.Header)
 	if err != nil {
 		return c, m, err

@@ -1,0 +1,23 @@
+package forward
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+var defaultTransfer model.Transfer
+
+// transfer returns the settings of the request's rule.
+func (x *exchange) transfer() *model.Transfer {
+	if x.actions == nil {
+		return &defaultTransfer
+	}
+	return &x.actions.Transfer
+}
+
+func (x *exchange) clientRead() time.Duration  { return cmp.Or(x.transfer().ClientRead, x.timeout) }
+func (x *exchange) clientWrite() time.Duration { return cmp.Or(x.transfer().ClientWrite, x.timeout) }
+func (x *exchange) serverRead() time.Duration  { return cmp.Or(x.transfer().ServerRead, x.timeout) }
+func (x *exchange) serverWrite() time.Duration { return cmp.Or(x.transfer().ServerWrite, x.timeout) }
