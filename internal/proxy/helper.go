@@ -50,7 +50,7 @@ type helperOptions struct {
 func NewHelper[S any](load func(source S) (c *model.Config, warnings []string, err error)) privsep.Helper[HelperSettings[S]] {
 	return privsep.Helper[HelperSettings[S]]{Name: "drover-helper", SetUp: func(s HelperSettings[S], calls privsep.Handlers) {
 		h := &helper{helperOptions: s.helperOptions}
-		h.files = privsep.Policy{UID: s.uid, Rights: h.rights, Serves: h.serves}
+		h.files = privsep.Policy{UID: s.uid, Rights: h.rights, Below: h.below}
 		loadConfig.Handle(calls, func(context.Context, privsep.None, []*os.File) (l loaded, err error) {
 			if l.Config, l.Warnings, err = load(s.source); err == nil {
 				h.mu.Lock()
@@ -115,8 +115,13 @@ func (h *helper) rights(path string) privsep.Rights {
 	return rights
 }
 
-func (h *helper) serves(root, name string) bool {
-	return slices.ContainsFunc(h.named(), func(n named) bool { return n.serves(root, name) })
+func (h *helper) below(root, name string) (rights privsep.Rights) {
+	for _, n := range h.named() {
+		if rights |= n.files[root] & (privsep.Look | privsep.Leave); n.serves(root, name) {
+			rights |= privsep.Read
+		}
+	}
+	return rights
 }
 
 // commit forgets the oldest configuration. Its error is that of the control socket's ACL.

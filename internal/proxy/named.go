@@ -84,8 +84,16 @@ func (n named) addActions(a *model.Actions) {
 	for _, page := range a.ErrorPages {
 		n.allow(privsep.Read, page.File)
 	}
+	if a.TryFiles != nil {
+		n.allow(privsep.Look, a.TryFiles.Root)
+	}
+	if a.FastCGI != nil {
+		n.allow(privsep.Look, a.FastCGI.Root)
+	}
 	if f := a.Files; f != nil {
-		n.allow(privsep.Look, f.Root)
+		if n.allow(privsep.Look, f.Root); f.OuterLinks {
+			n.allow(privsep.Leave, f.Root)
+		}
 		for _, name := range append([]string{"./.well-known", f.Fallback}, f.Index...) {
 			n.roots[f.Root] = append(n.roots[f.Root], strings.Split(name, "/")...)
 		}
@@ -105,7 +113,11 @@ func (n named) addPool(p *model.Pool) {
 		n.allow(privsep.Read, p.TLS.CAFile)
 	}
 	for i := range p.Servers {
+		n.allow(privsep.Connect, p.Servers[i].Socket)
 		n.addChecks(p.Servers[i].Checks)
+	}
+	if p.Sorry != nil {
+		n.allow(privsep.Connect, p.Sorry.Socket)
 	}
 	if p.Discover != nil {
 		n.addChecks(p.Discover.Server.Checks)

@@ -62,14 +62,14 @@ func TestHelperServesOnlyItsConfiguration(t *testing.T) {
 		expect(t, path, h.rights(path), want)
 	}
 	for name, want := range map[string]bool{"./a": true, "./.well-known/a": true, "./b/.index": true, "./.app/a": true, "./.git/a": false, "../a": false} {
-		expect(t, name, h.serves("/www", name), want)
+		expect(t, name, h.below("/www", name)&privsep.Read != 0, want)
 	}
-	expect(t, "another folder", h.serves("/", "a"), false)
+	expect(t, "another folder", h.below("/", "a")&privsep.Read != 0, false)
 	h.socket = t.TempDir()
 	for _, want := range []bool{true, true, false} {
 		must.Get(h.commit(t.Context(), privsep.None{}, nil))
 		h.next = named{}
-		expect(t, "after a reload", h.serves("/www", "a"), want)
+		expect(t, "after a reload", h.below("/www", "a")&privsep.Read != 0, want)
 	}
 }
 

@@ -43,7 +43,7 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 		return File{}, fs.ErrNotExist
 	}
 	// The root is opened for each request, as a deployment may replace it or the link to it.
-	root, err := privsep.OpenRoot(files.Root)
+	root, err := privsep.OpenRoot(files.Root, files.OuterLinks)
 	if err != nil {
 		return File{}, RootError{err}
 	}
@@ -71,6 +71,12 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 	return f, nil
 }
 
+// Exists reports whether a decoded path below root is a regular file, or a folder.
+func Exists(root, name string, outerLinks bool) (isFile, isFolder bool) {
+	e, _ := privsep.Find(root, name, outerLinks) // what can't be found does not exist
+	return e.Regular, e.Folder
+}
+
 // Hidden reports whether a part of the path begins with a dot, apart from .well-known (RFC 8615).
 func Hidden(name string) bool {
 	for part := range strings.SplitSeq(name, "/") {
@@ -83,7 +89,7 @@ func Hidden(name string) bool {
 
 func openRegular(root privsep.Root, name string) (File, error) {
 	name = "./" + strings.TrimLeft(name, "/")
-	file, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a FIFO would block
+	file, err := root.Open(name)
 	if err != nil {
 		return File{}, err
 	}

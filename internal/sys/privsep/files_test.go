@@ -19,7 +19,7 @@ import (
 var testHelper = Helper[map[string]Rights]{Name: "test-helper", SetUp: func(rights map[string]Rights, h Handlers) {
 	Policy{
 		UID: Nobody.UID, Rights: func(path string) Rights { return rights[path] },
-		Serves: func(root, _ string) bool { return rights[root] == Look },
+		Below: func(root, _ string) Rights { return rights[root+"/*"] },
 	}.HandleFiles(h)
 }}
 
@@ -61,7 +61,7 @@ func TestHelperOpensOnlyWhatIsNamed(t *testing.T) {
 	for i, err := range []error{
 		second(ReadFile("other")), second(ReadFile("log")), second(Stat("other")), second(EvalSymlinks("other")), second(OpenFile("key", os.O_RDWR, 0)),
 		WriteFile("key", nil), Remove("key"), Remove("own"), MkdirAll("missing"), Rename("own", "key"), Rename("key", "own"), Rename("own", "folder/own"),
-		second(must.Get(OpenRoot(".")).OpenFile("key", os.O_RDONLY, 0)),
+		second(must.Get(OpenRoot(".", false)).Open("key")),
 	} {
 		contains(t, fmt.Sprint(i, err), ErrNotNamed.Error())
 	}
@@ -70,10 +70,10 @@ func TestHelperOpensOnlyWhatIsNamed(t *testing.T) {
 func TestHelperFollowsNoLinkOfItsParent(t *testing.T) {
 	withHelper(t, `echo key >key; ln -s key log; ln -s . up; ln -s log chain; chown -h 65534 log up
 		mkdir -m 1777 tmp; ln -s ../key tmp/theirs; ln -s ../key tmp/ours; ln -s key others; chown -h 1 tmp/theirs others`,
-		map[string]Rights{"log": Append, "chain": Read, "up/key": Write | Delete, "up/a/b": Mkdir, "up": Look, "tmp/theirs": Read, "tmp/ours": Read, "others": Read})
+		map[string]Rights{"log": Append, "chain": Read, "up/key": Write | Delete, "up/a/b": Mkdir, "up/*": Read, "tmp/theirs": Read, "tmp/ours": Read, "others": Read})
 	for i, err := range []error{
 		second(OpenFile("log", os.O_WRONLY, 0)), second(ReadFile("chain")), WriteFile("up/key", nil), Remove("up/key"), MkdirAll("up/a/b"),
-		second(must.Get(OpenRoot("up")).OpenFile("key", os.O_RDONLY, 0)), second(ReadFile("tmp/theirs")),
+		second(must.Get(OpenRoot("up", false)).Open("key")), second(ReadFile("tmp/theirs")),
 	} {
 		contains(t, fmt.Sprint(i, err), "belongs to user")
 	}
@@ -95,18 +95,18 @@ func TestStateWithAndWithoutHelper(t *testing.T) {
 
 func TestHelperStaysBelowRoot(t *testing.T) {
 	withHelper(t, "chmod 755 .; mkdir www; mkdir -m 755 open; echo page | tee www/a.html open/a.html >key; ln -s ../key www/out",
-		map[string]Rights{"www": Look, "open": Look, "www/gone": Look})
+		map[string]Rights{"www/*": Read, "open/*": Read, "www/gone/*": Read})
 	open := func(folder, name string) (*os.File, error) {
-		root := must.Get(OpenRoot(folder))
+		root := must.Get(OpenRoot(folder, false))
 		defer root.Close()
-		return root.OpenFile(name, os.O_RDONLY, 0)
+		return root.Open(name)
 	}
 	for _, folder := range []string{"www", "open"} {
 		f := must.Get(open(folder, "a.html"))
 		contains(t, must.Get(f.Stat()).Name()+" "+string(must.Get(io.ReadAll(f))), "a.html page")
 		f.Close()
 	}
-	for name, want := range map[string]string{"out": "escapes", "../key": "escapes", ".": "is a directory", "b": "no such file"} {
+	for name, want := range map[string]string{"out": "escapes", "../key": "no such file", ".": "is a directory", "b": "no such file"} {
 		contains(t, second(open("www", name)), want)
 	}
 	contains(t, errors.Is(second(open("www/gone", "a.html")), unix.EIO), "true")

@@ -18,12 +18,14 @@ type Rights int
 
 // The rights.
 const (
-	Read   Rights = 1 << iota // open a regular file
-	Append                    // create a log, and append to it
-	Write                     // create, lock, replace or rename a private file
-	Mkdir                     // create a private folder
-	Delete                    // remove a file or an empty folder
-	Look                      // nothing more
+	Read    Rights = 1 << iota // open a regular file
+	Append                     // create a log, and append to it
+	Write                      // create, lock, replace or rename a private file
+	Mkdir                      // create a private folder
+	Delete                     // remove a file or an empty folder
+	Look                       // nothing more
+	Leave                      // read a file that a link out of a root leads to
+	Connect                    // connect to a Unix socket
 )
 
 // ErrNotNamed is a helper's refusal.
@@ -33,22 +35,20 @@ var ErrNotNamed = fmt.Errorf("%w: the configuration does not name it", unix.EACC
 type Policy struct {
 	UID    int // of the parent, once it has dropped root
 	Rights func(path string) Rights
-	Serves func(root, name string) bool // for Root.OpenFile
+	Below  func(root, name string) Rights // Look for Find; Read and Leave for Root.Open
+
+	trail *trail // if not nil, it judges the links
 }
 
-type (
-	below  struct{ Root, Name string }
-	change struct {
-		Op, Path, To string
-		Data         []byte
-	}
-)
+type change struct {
+	Op, Path, To string
+	Data         []byte
+}
 
 const (
 	openToRead  FileMethod[string]     = "open to read"
 	openToWrite FileMethod[string]     = "open to write"
 	openToStat  FileMethod[string]     = "open to stat"
-	openBelow   FileMethod[below]      = "open below"
 	realPath    Method[string, string] = "real path"
 	changeFile  Method[change, None]   = "change file"
 
@@ -71,6 +71,8 @@ func (p Policy) HandleFiles(h Handlers) {
 		return noFolder(p.open(path, anyRight, unix.O_PATH, 0))
 	})
 	openBelow.Handle(h, p.openBelow)
+	findBelow.Handle(h, p.findBelow)
+	connectTo.Handle(h, p.connect)
 	realPath.Handle(h, func(_ context.Context, path string, _ []*os.File) (string, error) {
 		f, err := p.open(path, anyRight, unix.O_PATH, 0)
 		if err != nil {
@@ -87,23 +89,6 @@ func (p Policy) open(path string, needs Rights, flags int, mode fs.FileMode) (*o
 		return nil, ErrNotNamed
 	}
 	return p.Open(path, flags, mode)
-}
-
-func (p Policy) openBelow(_ context.Context, b below) (f *os.File, err error) {
-	if !p.Serves(b.Root, b.Name) {
-		return nil, ErrNotNamed
-	}
-	var root *os.Root
-	err = p.inFolder(b.Root, func(folder string) (err error) {
-		root, err = os.OpenRoot(folder)
-		return err
-	})
-	if err != nil {
-		return nil, &remoteError{fmt.Sprintf("%s: %v", b.Root, withoutPath(err)), unix.EIO}
-	}
-	defer root.Close()
-	f, err = regular(root.OpenFile(b.Name, readFlags, 0))
-	return f, withoutPath(err)
 }
 
 func (p Policy) change(c change) error {

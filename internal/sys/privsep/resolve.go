@@ -32,7 +32,12 @@ func (p Policy) inFolder(path string, f func(folder string) error) error {
 // Open opens any path, but follows no link that the parent's user owns. That user may be able to write in the folder of a
 // log, and could point the log's name at /etc/passwd.
 func (p Policy) Open(path string, flags int, mode os.FileMode) (*os.File, error) {
-	at, links := unix.AT_FDCWD, 0
+	return p.openFrom(unix.AT_FDCWD, path, flags, mode)
+}
+
+// openFrom is Open for a path that begins in the folder at, which it closes.
+func (p Policy) openFrom(at int, path string, flags int, mode os.FileMode) (*os.File, error) {
+	links := 0
 	defer func() { unix.Close(at) }()
 	flags |= unix.O_CLOEXEC | unix.O_NOCTTY
 	for rest := steps(path); len(rest) > 0; {
@@ -73,6 +78,9 @@ func openAt(at int, name string, flags int, mode os.FileMode) (*os.File, error) 
 // step returns a descriptor of a folder's entry, or its target if it is a link.
 func (p Policy) step(at int, name string) (fd int, target string, err error) {
 	const flags = unix.O_PATH | unix.O_CLOEXEC
+	if p.trail != nil && name != "/" {
+		p.trail.search(at)
+	}
 	if fd, err = unix.Openat(at, cmp.Or(name, "."), flags|unix.O_NOFOLLOW, 0); err != nil {
 		return -1, "", err
 	}
@@ -87,6 +95,10 @@ func (p Policy) step(at int, name string) (fd int, target string, err error) {
 	switch err = cmp.Or(err, unix.Fstatfs(fd, &system), unix.Fstatat(at, ".", &folder, 0)); {
 	case err != nil:
 		return -1, "", err
+	case p.trail != nil && system.Type == unix.PROC_SUPER_MAGIC: // it may lead into another mount namespace
+		return -1, "", unix.EACCES
+	case p.trail != nil:
+		p.trail.owners = append(p.trail.owners, entry.Uid)
 	case system.Type == unix.PROC_SUPER_MAGIC: // only the kernel can follow /dev/stdout to a pipe
 		fd, err = unix.Openat(at, name, flags, 0)
 		return fd, "", err
