@@ -1,0 +1,70 @@
+package route
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/text/lazy"
+)
+
+// FastCGI is a compiled model.FastCGI, for actions that run scripts.
+type FastCGI struct {
+	Root  string
+	index string
+	split *regexp.Regexp // nil for the default
+}
+
+// FastCGIPools returns the names of the pools that speak FastCGI.
+func FastCGIPools(c *model.Config) map[string]bool {
+	pools := map[string]bool{}
+	for i := range c.Pools {
+		if c.Pools[i].Protocol == model.FCGI {
+			pools[c.Pools[i].Name] = true
+		}
+	}
+	return pools
+}
+
+// compileScript returns nil for actions that run no script.
+func (t *Table) compileScript(a *Actions, fastCGIPools map[string]bool) (f *FastCGI, err error) {
+	if !fastCGIPools[a.Pool] && (a.Files == nil || a.Files.PHP == "") {
+		return nil, nil
+	}
+	from, files := cmp.Or(a.FastCGI, &model.FastCGI{}), cmp.Or(a.Files, a.Site.Default.Files, &model.Files{})
+	f = &FastCGI{Root: cmp.Or(from.Root, files.Root), index: from.Index}
+	if from.Split != "" {
+		f.split, err = regexp.Compile(from.Split)
+	}
+	return f, err
+}
+
+// Split returns the script's name and PATH_INFO for a decoded path.
+func (f *FastCGI) Split(path string) (name, info string) {
+	name = path
+	if f.split == nil {
+		name, info = SplitPHP(path)
+	} else if groups := f.split.FindStringSubmatch(path); len(groups) > 2 {
+		name, info = groups[1], groups[2]
+	}
+	if strings.HasSuffix(name, "/") {
+		name += f.index
+	}
+	return name, info
+}
+
+// SplitPHP cuts a path after its first segment that ends in .php.
+func SplitPHP(path string) (name, info string) {
+	if i := strings.Index(path, ".php/"); i >= 0 {
+		return path[:i+len(".php")], path[i+len(".php"):]
+	}
+	return path, ""
+}
+
+// sourceName matches PHP's extensions, also with what editors and backups add: x.php5, x.php~, x.php.bak, x.phpold.
+var sourceName = lazy.Compile(`(?is)\.(php[^.]*$|(phps?|phtml?|pht|phar)([^a-z]|$)|inc(~|\.bak|\.old|\.orig)?$)`)
+
+// IsSource reports whether a file's name is that of a PHP script, or of a copy of one.
+func IsSource(name string) bool { return sourceName.MatchString(path.Base(name)) }
