@@ -1,6 +1,7 @@
 package nginx
 
 import (
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ func (sv *server) files(l *location, a *model.Actions) bool {
 		root.Close("expected an absolute path without variables; a relative one depends on how nginx was built")
 		return false
 	}
-	a.Files = &model.Files{Root: path.Clean(root.arg(0))}
+	a.Files = &model.Files{Root: path.Clean(root.arg(0)), OuterLinks: true}
 	if l.settings.defaultType != "application/octet-stream" {
 		a.Files.DefaultType = l.settings.defaultType
 	}
@@ -91,6 +92,10 @@ func (sv *server) errorPages(s *settings, a *model.Actions) {
 			continue
 		}
 		page.File = path.Join(root.arg(0), uri)
+		if _, err := os.Stat(page.File); err != nil {
+			d.Note("the page does not exist, so Drover sends its own")
+			continue
+		}
 		a.ErrorPages = append(a.ErrorPages, page)
 		d.Translate()
 	}

@@ -114,12 +114,13 @@ func (im *importer) http(list []*directive, parent settings) {
 
 // The reasons why a directive is ignored.
 const (
-	ownProcess = "a setting of nginx's own process"
-	ownLog     = "logs are set by access_log in Drover's proxy block"
-	tuning     = "it tunes buffers or connections"
-	ownTLS     = "Drover uses TLS 1.2 and 1.3 with Go's ciphers and sessions"
-	ownGzip    = "Drover decides which text responses are worth compressing"
-	noCache    = "it has no effect without proxy_cache"
+	ownProcess  = "a setting of nginx's own process"
+	ownLog      = "logs are set by access_log in Drover's proxy block"
+	tuning      = "it tunes buffers or connections"
+	ownTLS      = "Drover uses TLS 1.2 and 1.3 with Go's ciphers and sessions"
+	ownGzip     = "Drover decides which text responses are worth compressing"
+	ownResolver = "Drover resolves names with the system's resolver"
+	noCache     = "it has no effect without proxy_cache"
 )
 
 // ignorable lists the directives for each reason. A name that ends in _ stands for all in the grammar that begin with it.

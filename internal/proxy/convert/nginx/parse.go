@@ -34,9 +34,9 @@ func (d *directive) isTable() bool {
 	return d.valid && (d.name == "map" || d.name == "geo" || d.name == "split_clients")
 }
 
-// arg returns an argument, or "" if there are fewer.
+// arg returns an argument, or "" if there are fewer or d is nil.
 func (d *directive) arg(i int) string {
-	if i < len(d.args) {
+	if d != nil && i < len(d.args) {
 		return d.args[i]
 	}
 	return ""

@@ -7,12 +7,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // proxy translates the proxy_pass or grpc_pass of a location. It returns false if it can't.
@@ -34,9 +34,10 @@ func (sv *server) pass(l *location, a *model.Actions) (err error) {
 	url, whole := strings.CutSuffix(url, "$request_uri")
 	dynamic := strings.Contains(l.pass.arg(0), "$")
 	rewritten := a.ReplacePrefix != nil
-	key, list := s.pool, "proxy_set_header"
-	if key.grpc = l.pass.name == "grpc_pass"; key.grpc {
-		url, list = "http"+strings.TrimPrefix(url, "grpc"), "grpc_set_header"
+	module := strings.TrimSuffix(l.pass.name, "_pass")
+	list := module + "_set_header"
+	if module == "grpc" {
+		url = "http" + strings.TrimPrefix(url, "grpc")
 		if !strings.Contains(url, "://") {
 			url = "http://" + url[len("http"):]
 		}
@@ -44,24 +45,30 @@ func (sv *server) pass(l *location, a *model.Actions) (err error) {
 	scheme, rest, _ := strings.Cut(url, "://")
 	scheme = strings.ToLower(scheme)
 	target, path, hasPath := strings.Cut(rest, "/")
+	if socket, ok := strings.CutPrefix(rest, "unix:"); ok {
+		socket, path, _ = strings.Cut(socket, ":")
+		target = "unix:" + socket
+		path, hasPath = strings.CutPrefix(path, "/")
+	}
 	switch {
-	case scheme != "http" && scheme != "https" || strings.ContainsAny(url, "$?") || strings.HasPrefix(rest, "unix:"):
+	case scheme != "http" && scheme != "https" || strings.ContainsAny(url, "$?"):
 		return errors.New("expected http://HOST[:PORT][/PATH], without variables")
 	case hasPath && (dynamic || l.kind == "~") || whole && a.ReplacePrefix != nil:
 		return errors.New("the proxy can replace only a prefix of the path")
 	case hasPath && a.ReplacePrefix == nil && l.text != "/"+path:
 		a.ReplacePrefix = &model.Prefix{From: l.text, To: "/" + path, OneWay: true}
 	}
-	key.target, key.tls = target, scheme == "https"
+	key := sv.poolKey(&s, module, target, scheme == "https")
 	if a.Pool, err = sv.pool(key); err != nil {
 		return err
 	}
-	if s.read != 0 || s.send != 0 {
-		a.Timeout = max(cmp.Or(s.read, time.Minute), s.send)
-	}
+	a.Transfer = s.transfer(module)
 	host := strings.TrimSuffix(target, ":80")
 	if key.tls {
 		host = strings.TrimSuffix(target, ":443")
+	}
+	if strings.HasPrefix(target, "unix:") {
+		host = "localhost"
 	}
 	s.vars = maps.Clone(s.vars)
 	s.vars["proxy_host"] = string(route.QuoteTemplate(host))
@@ -85,7 +92,7 @@ func (sv *server) pass(l *location, a *model.Actions) (err error) {
 	// A server that never sees the upstream's name can't put it into a Location.
 	u := sv.upstreams[strings.ToLower(target)]
 	unseen := ownHost && u != nil && !slices.ContainsFunc(u.Servers, func(s model.Server) bool { return s.Host == target && s.Port == 80 })
-	if s.lists["proxy_redirect"] == nil && !dynamic && !unseen && !key.grpc {
+	if s.lists["proxy_redirect"] == nil && !dynamic && !unseen && module != "grpc" {
 		a.Locations = []model.Prefix{standard}
 	}
 	redirects(s.lists["proxy_redirect"], standard, a)
@@ -109,6 +116,9 @@ func redirects(list []*directive, standard model.Prefix, a *model.Actions) {
 // builtIn are the request headers that Drover sends without being told.
 var builtIn = map[string]model.Template{"host": "{http_host}", "x-forwarded-for": "{forwarded_for}", "x-forwarded-proto": "{scheme}"}
 
+// forwarding are the request headers that Drover takes only from a trusted proxy.
+var forwarding = lazy.Compile(`^(x-forwarded-.*|x-real-ip|forwarded)$`)
+
 // requestHeaders translates proxy_set_header lines. It reports whether they replace the default Host.
 func (s *settings) requestHeaders(list []*directive, a *model.Actions) (ownHost bool) {
 	seen := map[string]bool{}
@@ -127,7 +137,7 @@ func (s *settings) requestHeaders(list []*directive, a *model.Actions) (ownHost 
 			d.Refuse("%v", err)
 		case e.Value == "":
 			a.RequestHeaders = append(a.RequestHeaders, model.HeaderEdit{Op: model.Remove, Name: e.Name})
-		case strings.EqualFold(string(e.Value), "{header."+name+"}"):
+		case strings.EqualFold(string(e.Value), "{header."+name+"}") && !forwarding.MatchString(name):
 		case seen[name]:
 			e.Op = model.Add
 			fallthrough

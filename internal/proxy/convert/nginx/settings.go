@@ -13,20 +13,20 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // settings are what a block says or inherits.
 type settings struct {
 	// lists has the directives of which a block may have several. A block that has one inherits none of that kind.
 	lists map[string][]*directive
-	vars  map[string]string // templates of the variables with a known value
+	one   map[string]*directive // the directives that count only where a request needs them
+	vars  map[string]string     // templates of the variables with a known value
 
 	closed       bool            // a refused line may be a guard
 	guards       map[string]bool // refused guards that an inner block can switch off
 	maxBody      int64
 	limitStatus  string
-	read, send   time.Duration
-	pool         poolKey
 	realIP       realIP
 	gzip         bool
 	intercept    bool
@@ -40,7 +40,7 @@ type settings struct {
 
 func defaults() settings {
 	return settings{
-		lists: map[string][]*directive{}, vars: map[string]string{}, guards: map[string]bool{},
+		lists: map[string][]*directive{}, one: map[string]*directive{}, vars: map[string]string{}, guards: map[string]bool{},
 		maxBody: 1 << 20, limitStatus: "503",
 	}
 }
@@ -55,12 +55,15 @@ var listOf = map[string]string{
 // settings applies the directives of a block to a copy of its parent's settings.
 func (im *importer) settings(parent settings, list []*directive) settings {
 	s := parent
-	s.lists, s.vars, s.guards = maps.Clone(s.lists), maps.Clone(s.vars), maps.Clone(s.guards)
+	s.lists, s.one, s.vars, s.guards = maps.Clone(s.lists), maps.Clone(s.one), maps.Clone(s.vars), maps.Clone(s.guards)
 	s.certificates, s.keys, s.realIP.from = nil, nil, nil
 	own := map[string][]*directive{}
 	for _, d := range list {
 		if kind := listOf[d.name]; kind != "" {
 			own[kind] = append(own[kind], d)
+			d.Ignore("it applies to no request")
+		} else if d.valid && deferred.MatchString(d.name) {
+			s.one[d.name] = d
 			d.Ignore("it applies to no request")
 		} else if reason := ignored(d.name); reason != "" {
 			d.Ignore(reason)
@@ -86,6 +89,20 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 	return s
 }
 
+var deferred = lazy.Compile(`^(client_body_timeout|send_timeout|proxy_http_version|(proxy|grpc|fastcgi)_((connect|read|send)_timeout|` +
+	`next_upstream.*|(request_)?buffering|ssl_(verify|server_name|name|trusted_certificate)))$`)
+
+// use returns the directive of this name that is in force, or nil. It counts as translated.
+func (s *settings) use(name string) *directive {
+	d := s.one[name]
+	if d != nil {
+		d.Translate()
+	}
+	return d
+}
+
+func (s *settings) on(name string) bool { return s.use(name).arg(0) == "on" }
+
 var errUnknown = errors.New("the proxy has nothing like it")
 
 // set applies one directive.
@@ -100,10 +117,6 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 		s.maxBody, err = size(value)
 	case "limit_req_status":
 		s.limitStatus = value
-	case "proxy_read_timeout", "grpc_read_timeout":
-		s.read, err = duration(value)
-	case "proxy_send_timeout", "grpc_send_timeout":
-		s.send, err = duration(value)
 	case "keepalive_timeout":
 		im.Config.IdleTimeout, err = positive(value, im.Config.IdleTimeout)
 	case "client_header_timeout":
@@ -158,7 +171,7 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 			return errUnknown
 		}
 	default:
-		return im.setPool(&s.pool, d)
+		return errUnknown
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -13,177 +14,134 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 )
 
-// An upstream is an upstream block.
+// An upstream is an upstream block. Its Passive and Reuse hold only where a location lets them.
 type upstream struct{ model.Pool }
-
-// A poolKey has what nginx sets in a location and Drover in a pool. Locations with equal keys share a pool.
-type poolKey struct {
-	target          string
-	tls, grpc       bool
-	verify, sni     bool
-	tlsName, caFile string
-	connect         time.Duration
-	retryOn         string // the statuses, or "off"
-	tries           int
-}
 
 func (im *importer) readUpstream(block *directive) {
 	u := &upstream{proxyconf.NewPool(block.arg(0))}
-	u.At = block.At()
+	u.At, u.Reuse.IdleTimeout = block.At(), time.Minute
 	im.upstreams[strings.ToLower(block.arg(0))] = u
 	block.Translate()
 	for _, d := range block.block {
-		if ignored(d.name) != "" || d.name == "keepalive_timeout" {
-			d.Ignore(cmp.Or(ignored(d.name), tuning))
+		if d.name == "zone" {
+			d.Ignore(ownProcess)
 		} else if err := u.set(d); err != nil {
 			d.Refuse("%v", err)
 		} else {
 			d.Translate()
 		}
 	}
+	if len(u.Servers) < 2 || u.Passive.Failures == 0 || u.Passive.Time == 0 { // nginx never avoids a single server
+		u.Passive = nil
+	}
 }
 
-func (u *upstream) set(d *directive) error {
-	switch key := d.arg(0); {
-	case d.name == "server":
-		return u.addServer(d)
-	case d.name == "least_conn":
-		u.Scheduler = model.LeastActive
-	case d.name == "random":
-		u.Scheduler = model.Random
-	case d.name == "ip_hash" || d.name == "hash" && (key == "$remote_addr" || key == "$binary_remote_addr"):
-		u.Scheduler, u.HashOn = model.ConsistentHash, model.HashKey{On: model.Source}
-	case d.name != "hash":
-		return errUnknown
-	case key == "$request_uri":
-		u.Scheduler, u.HashOn = model.ConsistentHash, model.HashKey{On: model.Query}
-	case key == "$uri":
-		u.Scheduler, u.HashOn = model.ConsistentHash, model.HashKey{On: model.Path}
-	case variable.FindString(key) == key && strings.HasPrefix(key, "$cookie_"):
-		u.Scheduler, u.HashOn = model.ConsistentHash, model.HashKey{On: model.Cookie, Name: key[len("$cookie_"):]}
-	case variable.FindString(key) == key && strings.HasPrefix(key, "$http_"):
-		u.Scheduler, u.HashOn = model.ConsistentHash, model.HashKey{On: model.Header, Name: strings.ReplaceAll(key[len("$http_"):], "_", "-")}
-	default:
-		return fmt.Errorf("the proxy can't hash %q", key)
-	}
-	return nil
-}
-
-func newServer(address string, defaultPort uint16) (model.Server, error) {
-	host, port, err := convert.SplitAddress(address)
-	if err != nil || host == "" || host == "*" {
-		return model.Server{}, fmt.Errorf("%q: expected HOST:PORT", address)
-	}
-	return proxyconf.NewServer(host, cmp.Or(port, defaultPort)), nil
-}
-
-func (u *upstream) addServer(d *directive) error {
-	s, err := newServer(d.arg(0), 80)
-	for i := 1; i < len(d.args) && err == nil; i++ {
-		switch key, value, _ := strings.Cut(d.args[i], "="); key {
-		case "weight":
-			s.Weight, err = number(value, 1, 65535)
-		case "max_conns":
-			s.MaxConn, err = number(value, 0, 1_000_000)
-		case "backup":
-			s.Backup = true
-		case "max_fails", "fail_timeout":
-			_, err = duration(value)
-			d.Note("Drover avoids a failing server by its own timing")
-		case "resolve", "down":
-		default:
-			err = fmt.Errorf("the proxy has nothing like %q", key)
-		}
-	}
-	if err == nil && slices.ContainsFunc(u.Servers, func(have model.Server) bool { return have.Host == s.Host && have.Port == s.Port }) {
-		err = errors.New("the upstream has this server twice: add up the weights")
-	}
-	if slices.Contains(d.args, "down") {
-		s.Weight = 0
-	}
-	if err == nil {
-		u.Servers = append(u.Servers, s)
-	}
-	return err
-}
-
-// setPool applies a directive that belongs to the pool.
-func (im *importer) setPool(k *poolKey, d *directive) (err error) {
+func (u *upstream) set(d *directive) (err error) {
 	switch value := d.arg(0); d.name {
-	case "proxy_connect_timeout", "grpc_connect_timeout":
-		k.connect, err = duration(value)
-	case "proxy_next_upstream":
-		k.retryOn = ""
-		for _, arg := range d.args {
-			if status, ok := strings.CutPrefix(arg, "http_"); ok || arg == "off" {
-				k.retryOn += " " + status
-			} else if arg == "non_idempotent" {
-				d.Refuse("Drover never repeats a POST that may have arrived")
-			}
+	case "server":
+		err = u.addServer(d)
+	case "least_conn":
+		u.Scheduler = model.LeastActive
+	case "random":
+		if u.Scheduler = model.Random; value == "two" {
+			u.Scheduler = model.LeastActive
+			d.Note("Drover compares all servers, not two")
 		}
-	case "proxy_next_upstream_tries":
-		k.tries, err = number(value, 0, 100)
-	case "proxy_ssl_verify":
-		k.verify = value == "on"
-	case "proxy_ssl_server_name":
-		k.sni = value == "on"
-	case "proxy_ssl_trusted_certificate":
-		k.caFile = im.path(value)
-	case "proxy_ssl_name":
-		if k.tlsName = value; strings.Contains(value, "$") {
-			err = errors.New("expected a name without variables")
-		}
+	case "ip_hash", "hash":
+		u.Scheduler = model.ConsistentHash
+		u.HashOn, err = hashKey(cmp.Or(value, "$remote_addr"))
+		d.Note("Drover has another hash function, so clients move once")
+	case "keepalive":
+		u.Reuse.MaxIdle, err = number(value, 1, 1_000_000)
+	case "keepalive_requests":
+		u.Reuse.MaxRequests, err = number(value, 0, 1<<30)
+	case "keepalive_timeout":
+		u.Reuse.IdleTimeout = d.time()
+	case "keepalive_time":
+		d.Note("Drover keeps a busy connection for any time")
+	case "resolver", "resolver_timeout":
+		d.Note(ownResolver)
 	default:
 		err = errUnknown
 	}
 	return err
 }
 
-// pool returns the name of the pool for a key, and adds the pool at its first use.
-func (im *importer) pool(k poolKey) (string, error) {
-	k.sni = k.sni && k.tls
-	if name, ok := im.pools[k]; ok {
-		return name, nil
+func hashKey(key string) (model.HashKey, error) {
+	alone := variable.FindString(key) == key
+	switch {
+	case key == "$remote_addr" || key == "$binary_remote_addr":
+		return model.HashKey{On: model.Source}, nil
+	case key == "$request_uri":
+		return model.HashKey{On: model.Query}, nil
+	case key == "$uri":
+		return model.HashKey{On: model.Path}, nil
+	case alone && strings.HasPrefix(key, "$cookie_"):
+		return model.HashKey{On: model.Cookie, Name: key[len("$cookie_"):]}, nil
+	case alone && strings.HasPrefix(key, "$http_"):
+		return model.HashKey{On: model.Header, Name: strings.ReplaceAll(key[len("$http_"):], "_", "-")}, nil
 	}
-	p, name := proxyconf.NewPool(k.target), k.target
-	u := im.upstreams[strings.ToLower(k.target)]
-	if u != nil {
-		if p = u.Pool; len(p.Servers) == 0 {
-			return "", errors.New("the upstream has no server that Drover can use")
+	return model.HashKey{On: model.Source}, fmt.Errorf("the proxy can't hash %q", key)
+}
+
+func newServer(address string, defaultPort uint16) (model.Server, error) {
+	if socket, ok := strings.CutPrefix(address, "unix:"); ok && path.IsAbs(socket) {
+		return model.Server{Socket: path.Clean(socket), Weight: 1}, nil
+	}
+	host, port, err := convert.SplitAddress(address)
+	if port = cmp.Or(port, defaultPort); err != nil || host == "" || host == "*" || port == 0 {
+		return model.Server{}, fmt.Errorf("%q: expected HOST:PORT or unix:/PATH", address)
+	}
+	return proxyconf.NewServer(host, port), nil
+}
+
+func (u *upstream) addServer(d *directive) error {
+	s, err := newServer(d.arg(0), 80)
+	passive := model.Passive{Failures: 1, Time: 10 * time.Second}
+	for i := 1; i < len(d.args) && err == nil; i++ {
+		switch key, value, _ := strings.Cut(d.args[i], "="); key {
+		case "weight":
+			s.Weight, err = number(value, 1, 65535)
+		case "max_conns":
+			s.MaxConn, err = number(value, 0, 1_000_000)
+			d.Note("a request waits if all servers are full")
+		case "backup":
+			s.Backup = true
+		case "max_fails":
+			passive.Failures, err = number(value, 0, 1_000_000)
+		case "fail_timeout":
+			passive.Time, err = duration(value)
+		case "resolve", "down":
+		default:
+			err = fmt.Errorf("the proxy has nothing like %q", key)
 		}
-	} else {
-		port := uint16(80)
-		if k.tls {
-			port = 443
-		}
-		s, err := newServer(k.target, port)
-		if err != nil {
-			return "", err
-		}
-		p.Servers, name = []model.Server{s}, s.Host
 	}
-	if k.tls {
-		p.TLS = &model.ServerTLS{Insecure: !k.verify, Name: k.tlsName}
-		if k.verify {
-			p.TLS.Name, p.TLS.CAFile = cmp.Or(k.tlsName, name), k.caFile
-		} else if k.sni && u != nil {
-			p.TLS.Name = cmp.Or(k.tlsName, name)
-		}
+	if err != nil {
+		return err
 	}
-	if k.grpc {
-		p.Protocol = model.HTTP2
+	if u.Passive == nil {
+		u.Passive = &passive
+	} else if passive.Failures != u.Passive.Failures || passive.Time != u.Passive.Time {
+		d.Note("the first server's max_fails and fail_timeout count for all")
 	}
-	p.ConnectTimeout = cmp.Or(k.connect, p.ConnectTimeout)
-	if k.tries > 0 {
-		p.Retries = k.tries - 1
+	if slices.Contains(d.args, "down") {
+		s.Weight = 0
 	}
-	for word := range strings.FieldsSeq(k.retryOn) {
-		if status, err := number(word, 400, 599); err == nil {
-			p.RetryOn = append(p.RetryOn, status)
-		} else {
-			p.Retries = 0
-		}
+	return u.add(s)
+}
+
+// add adds a server, or its weight if the upstream has it already.
+func (u *upstream) add(s model.Server) error {
+	i := slices.IndexFunc(u.Servers, func(have model.Server) bool {
+		return have.Host == s.Host && have.Port == s.Port && have.Socket == s.Socket
+	})
+	switch {
+	case i < 0:
+		u.Servers = append(u.Servers, s)
+	case u.Servers[i].Backup != s.Backup || s.MaxConn != 0 || u.Servers[i].Weight+s.Weight > 65535:
+		return errors.New("the upstream has this server twice: remove one")
+	default:
+		u.Servers[i].Weight += s.Weight
 	}
-	im.pools[k] = im.AddPool(p)
-	return im.pools[k], nil
+	return nil
 }

@@ -87,6 +87,18 @@ func duration(text string) (total time.Duration, err error) {
 	}
 }
 
+// time returns the time that a directive sets, or 0 if d is nil.
+func (d *directive) time() time.Duration {
+	if d == nil {
+		return 0
+	}
+	t, err := duration(d.arg(0))
+	if err != nil {
+		d.Refuse("%v", err)
+	}
+	return t
+}
+
 func size(text string) (int64, error) {
 	m := sizeText.FindStringSubmatch(strings.ToLower(text))
 	if m == nil {

@@ -1,0 +1,176 @@
+package nginx
+
+import (
+	"cmp"
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
+)
+
+// longestConnect is the largest connect_timeout.
+const longestConnect = 4294 * time.Second
+
+// A poolKey has what nginx sets in a location and Drover in a pool. Locations with equal keys share a pool.
+type poolKey struct {
+	target    string
+	protocol  model.Protocol
+	tls       bool
+	serverTLS model.ServerTLS
+	sni       bool
+	connect   time.Duration
+	next      string // the words of proxy_next_upstream
+	tries     int
+	reuse     bool // the location lets the server keep a connection open
+	sendProxy int
+}
+
+var protocolOf = map[string]model.Protocol{"proxy": model.HTTP1, "grpc": model.HTTP2, "fastcgi": model.FCGI}
+
+// poolKey returns the key for a server that a module talks to: proxy, grpc or fastcgi.
+func (im *importer) poolKey(s *settings, module, target string, tls bool) poolKey {
+	k := poolKey{target: target, protocol: protocolOf[module], tls: tls, next: "error timeout", reuse: s.keepsConnections(module)}
+	if k.connect = s.use(module + "_connect_timeout").time(); k.connect > longestConnect {
+		k.connect = longestConnect
+		s.use(module + "_connect_timeout").Note("Drover waits 4294 s at most")
+	}
+	if d := s.use(module + "_next_upstream"); d != nil {
+		if k.next = strings.Join(d.args, " "); slices.Contains(d.args, "non_idempotent") {
+			d.Note("Drover never repeats a POST that may have arrived")
+		}
+	}
+	k.tries, _ = number(s.use(module+"_next_upstream_tries").arg(0), 0, 100)
+	if d := s.use(module + "_next_upstream_timeout"); d.time() > 0 {
+		d.Note("Drover bounds the number of attempts, not their time")
+	}
+	if !tls {
+		return k
+	}
+	k.sni, k.serverTLS.Insecure = s.on(module+"_ssl_server_name"), !s.on(module+"_ssl_verify")
+	if d := s.use(module + "_ssl_name"); d != nil && d.arg(0) != "$proxy_host" {
+		if k.serverTLS.Name = d.arg(0); strings.Contains(d.arg(0), "$") {
+			k.serverTLS.Name = ""
+			d.Refuse("expected a name without variables")
+		}
+	}
+	if d := s.use(module + "_ssl_trusted_certificate"); d != nil && !k.serverTLS.Insecure {
+		k.serverTLS.CAFile = im.path(d.arg(0))
+	}
+	return k
+}
+
+// keepsConnections reports whether a location's requests ask the server to keep the connection open.
+func (s *settings) keepsConnections(module string) bool {
+	if module != "proxy" {
+		return module == "grpc" || s.on("fastcgi_keep_conn")
+	}
+	version := s.use("proxy_http_version").arg(0)
+	if version == "1.0" {
+		s.use("proxy_http_version").Note("Drover speaks HTTP/1.1")
+	}
+	return slices.ContainsFunc(s.lists["proxy_set_header"], func(d *directive) bool {
+		value := strings.ToLower(d.arg(1))
+		return strings.EqualFold(d.arg(0), "Connection") && (value == "keep-alive" || version == "1.1" && value != "close")
+	})
+}
+
+// pool returns the name of the pool for a key, and adds the pool at its first use.
+func (im *importer) pool(k poolKey) (string, error) {
+	u := im.upstreams[strings.ToLower(k.target)]
+	k.reuse = k.reuse && u != nil && u.Reuse.MaxIdle > 0 && u.Reuse.IdleTimeout > 0
+	if name, ok := im.pools[k]; ok {
+		return name, nil
+	}
+	p, name := proxyconf.NewPool(k.target), k.target
+	if u != nil {
+		if p = u.Pool; len(p.Servers) == 0 {
+			return "", errors.New("the upstream has no server that Drover can use")
+		}
+	} else {
+		s, err := newServer(k.target, k.defaultPort())
+		if err != nil {
+			return "", err
+		}
+		if p.Servers, name = []model.Server{s}, s.Host; s.Socket != "" {
+			p.Name = strings.TrimSuffix(path.Base(s.Socket), ".sock")
+		}
+	}
+	if k.tls {
+		if p.TLS = new(k.serverTLS); !p.TLS.Insecure || k.sni && u != nil {
+			p.TLS.Name = cmp.Or(p.TLS.Name, name)
+		}
+	}
+	if !k.reuse {
+		p.Reuse = model.Reuse{Off: k.protocol == model.HTTP1 && k.next != "" || k.protocol == model.FCGI}
+	}
+	p.Protocol, p.SendProxy, p.ConnectTimeout = k.protocol, k.sendProxy, cmp.Or(k.connect, p.ConnectTimeout)
+	k.setRetries(&p)
+	im.pools[k] = im.AddPool(p)
+	return im.pools[k], nil
+}
+
+func (k poolKey) defaultPort() uint16 {
+	switch {
+	case k.protocol != model.HTTP1 && k.protocol != model.HTTP2:
+		return 0
+	case k.tls:
+		return 443
+	}
+	return 80
+}
+
+var failuresOf = map[string][]model.Failure{
+	"error": {model.FailedConnect, model.FailedBroken}, "timeout": {model.FailedTimeout}, "invalid_header": {model.FailedMalformed},
+}
+
+// setRetries translates proxy_next_upstream. nginx tries each server once.
+func (k poolKey) setRetries(p *model.Pool) {
+	var counted []int
+	for _, word := range slices.Compact(slices.Sorted(strings.FieldsSeq(k.next))) {
+		p.RetryWhen = append(p.RetryWhen, failuresOf[word]...)
+		if status, err := number(strings.TrimPrefix(word, "http_"), 400, 599); err == nil {
+			if p.RetryOn = append(p.RetryOn, status); status > 404 {
+				counted = append(counted, status)
+			}
+		}
+	}
+	if p.Passive != nil {
+		p.Passive = &model.Passive{Failures: p.Passive.Failures, Time: p.Passive.Time, Statuses: counted}
+	}
+	if p.Retries = min(max(len(p.Servers)-1, 1), 100); k.tries > 0 {
+		p.Retries = min(p.Retries, k.tries-1)
+	}
+	switch {
+	case strings.Contains(k.next, "off"):
+		p.Retries, p.RetryWhen, p.RetryOn = 0, nil, nil
+	case len(p.Servers) == 1:
+		p.RetryWhen = nil
+	case p.RetryWhen == nil && p.RetryOn != nil:
+		p.RetryWhen = []model.Failure{model.FailedConnect}
+	}
+}
+
+// transfer returns how a module moves the bodies of a location.
+func (s *settings) transfer(module string) model.Transfer {
+	t := model.Transfer{ServerRead: s.use(module + "_read_timeout").time(), ServerWrite: s.use(module + "_send_timeout").time()}
+	if t.Tunnel = t.ServerRead; module != "proxy" {
+		t.Tunnel = 0
+	} else if d := s.use("proxy_request_buffering"); d.arg(0) != "off" {
+		t.BufferRequests = new(true)
+	} else if s.use("proxy_http_version").arg(0) != "1.1" {
+		t.BufferRequests = new(true)
+		d.Note("Drover buffers all bodies here, because a server of HTTP/1.0 can't take chunks")
+	}
+	if d := s.use("fastcgi_request_buffering"); module == "fastcgi" && d.arg(0) == "off" {
+		d.Note("Drover buffers each body for FastCGI")
+	}
+	if s.use(module+"_buffering").arg(0) == "off" {
+		t.BufferResponses = new(false)
+	}
+	t.ClientRead, t.ClientWrite = s.use("client_body_timeout").time(), s.use("send_timeout").time()
+	return t
+}
