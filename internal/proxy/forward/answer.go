@@ -3,8 +3,8 @@ package forward
 import (
 	"cmp"
 	"io"
+	"maps"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	plainText  = "text/plain; charset=utf-8"
-	retryAfter = "5" // seconds, with a 503 from a pool that is down or full
+	plainText    = "text/plain; charset=utf-8"
+	retryAfter   = "5" // seconds, with a 503 from a pool that is down or full
+	statusClosed = 444 // is recorded for the action "close"; the number is nginx's
 )
 
 // refuse sends one of the proxy's own errors.
@@ -22,30 +23,19 @@ func (x *exchange) refuse(status int) { x.sendError(&x.out, status, "") }
 // sendError sends the page in file, or else the rule's error page, or else the status as text.
 func (x *exchange) sendError(w http.ResponseWriter, status int, file string) {
 	p, ok := x.config.pages[file]
-	if !ok {
+	if x.out.own = true; !ok {
+		x.detour.failing = true
 		p, ok = x.errorPage(status, false)
 	}
 	if !ok {
-		p = page{strconv.Itoa(status) + " " + http.StatusText(status) + "\n", plainText}
+		p = page{body: strconv.Itoa(status) + " " + http.StatusText(status) + "\n", contentType: plainText}
 	}
 	w.Header().Set("Cache-Control", "no-store")
-	x.out.own = true
 	sendPage(w, status, p)
 }
 
-// errorPage returns the page that replaces a response with this status.
-func (x *exchange) errorPage(status int, fromServer bool) (page, bool) {
-	if x.actions != nil {
-		for _, p := range x.actions.ErrorPages {
-			if (p.Intercept || !fromServer) && slices.Contains(p.Statuses, status) {
-				return x.config.pages[p.File], true
-			}
-		}
-	}
-	return page{}, false
-}
-
 func (p page) describe(h http.Header) {
+	maps.Copy(h, p.header)
 	h["Content-Type"], h["Content-Length"] = []string{p.contentType}, []string{strconv.Itoa(len(p.body))}
 }
 
@@ -64,13 +54,21 @@ func hasBody(status int) bool {
 }
 
 func (x *exchange) answer(a *model.Answer) {
+	if a.Close {
+		x.Status = statusClosed
+		panic(http.ErrAbortHandler)
+	}
 	status := cmp.Or(a.Status, http.StatusOK)
 	p, ok := x.config.pages[a.File]
 	if !ok && a.Text == "" {
+		x.detour.failing = status >= 300
 		p, ok = x.errorPage(status, false)
 	}
 	if !ok {
-		p = page{a.Text, plainText}
+		p = page{body: a.Text, contentType: plainText}
+	}
+	if a.Expand {
+		p.body = x.actions.AnswerText.Expand(&x.request)
 	}
 	p.contentType = cmp.Or(a.ContentType, p.contentType)
 	if status == http.StatusServiceUnavailable {
@@ -83,7 +81,7 @@ func (x *exchange) answer(a *model.Answer) {
 func (x *exchange) redirect(location string, status int) {
 	x.out.Header().Set("Location", location)
 	x.out.own = true
-	sendPage(&x.out, status, page{"", plainText})
+	sendPage(&x.out, status, page{contentType: plainText})
 }
 
 // safeLocation returns the expansion of a template, changed where the request's part of it would lead to another host.
@@ -110,4 +108,12 @@ func oneLeadingSlash(path string) string {
 		path = "/" + path[2:]
 	}
 	return path
+}
+
+// addCharset names the encoding of a text that names none. The types are those for which nginx does it.
+func addCharset(h http.Header, charset string) {
+	switch media := firstValue(h, "Content-Type"); strings.ToLower(media) {
+	case "text/html", "text/xml", "text/plain", "text/javascript", "application/javascript", "application/rss+xml":
+		h["Content-Type"] = []string{media + "; charset=" + charset}
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"net/netip"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -25,7 +24,8 @@ type exchange struct {
 	request route.Request
 	actions *route.Actions // nil until a site is found
 	timeout time.Duration
-	next    target // where the request goes on, once the current action has returned
+	detour  detour
+	limits  []string // the keys of the rate limits that have counted the request
 
 	in      requestBody
 	out     responseWriter
@@ -50,6 +50,7 @@ func (x *exchange) begin(h *Handler, w http.ResponseWriter, r *http.Request) {
 
 // end also runs after abort.
 func (x *exchange) end() {
+	x.Request = cmp.Or(x.detour.original, x.Request)
 	x.Total, x.BytesIn = time.Since(x.Start), x.BytesIn+x.in.size
 	if x.Err != nil && x.Status != StatusClientLeft && (x.Status >= 500 || x.out.cut) {
 		x.handler.logFailure(&x.Record)
@@ -67,50 +68,44 @@ func (x *exchange) end() {
 	if cap(wire) > 16<<10 {
 		wire = nil
 	}
-	*x = exchange{fields: fields, wire: wire}
+	*x = exchange{fields: fields, wire: wire, limits: x.limits[:0]}
 	exchanges.Put(x)
 }
 
-// serve finds the request's rule, applies the guards and runs the action.
+// serve answers a client's request.
 func (x *exchange) serve(listener string) {
-	r := x.Request
 	wellFormed := x.describe(listener)
-	match := x.config.table.Lookup(&x.request)
+	match := x.lookup()
 	if match.Site != nil {
 		x.Site, x.Path = match.Site.Site, match.Path
 	}
-	if match.Actions != nil {
-		x.actions, x.Rule = match.Actions, match.Actions.Rule
-		x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
-	}
-	x.in.limit = match.MaxBody
 	x.in.renew() // net/http reads what is left of a body, also after a refusal
 
+	refusal := 0
 	switch {
 	case !x.admit():
-		x.refuse(http.StatusTooManyRequests)
-	case r.Method == http.MethodConnect:
-		x.refuse(http.StatusMethodNotAllowed)
-	case !wellFormed || match.BadPath:
-		x.refuse(http.StatusBadRequest)
-	case match.Site == nil:
-		x.refuse(http.StatusNotFound)
-	case match.Forbidden:
-		x.refuse(http.StatusForbidden)
-	case !x.withinLimits(match.Limits):
-		x.refuse(http.StatusTooManyRequests)
-	case match.MaxBody > 0 && r.ContentLength > match.MaxBody:
-		x.refuse(http.StatusRequestEntityTooLarge)
-	case x.authorize(match.Auth...):
-		x.act(&match)
+		refusal = http.StatusTooManyRequests
+	case x.Request.Method == http.MethodConnect:
+		refusal = http.StatusMethodNotAllowed
+	case !wellFormed:
+		refusal = http.StatusBadRequest
 	}
+	if x.detour.final = refusal != 0; x.detour.final {
+		x.refuse(refusal)
+	} else {
+		x.run(&match)
+	}
+	x.follow()
 }
 
 // describe fills in x.request. It reports whether the request can be written as HTTP/1.1 without changing its meaning:
 // HTTP/2 has no request line, so net/http lets spaces through.
 func (x *exchange) describe(listener string) bool {
 	r, q := x.Request, &x.request
-	*q = route.Request{Listener: listener, Method: r.Method, Host: r.Host, Header: r.Header, Local: x.peer.local}
+	*q = route.Request{Listener: listener, Method: r.Method, Host: r.Host, Header: r.Header, Local: x.peer.local, Protocol: r.Proto}
+	if r.TLS != nil {
+		q.SNI = r.TLS.ServerName
+	}
 	var hasQuery bool
 	q.Path, q.Query, hasQuery = strings.Cut(r.RequestURI, "?")
 	q.ForceQuery = hasQuery && q.Query == ""
@@ -125,36 +120,6 @@ func (x *exchange) describe(listener string) bool {
 	// A server would end the path at a #, and so see another path than the guards.
 	return httpguts.ValidHeaderFieldName(r.Method) && httpguts.ValidHostHeader(r.Host) &&
 		!strings.Contains(r.RequestURI, " ") && !strings.Contains(q.Path, "#") && (q.Path != "*" || r.Method == http.MethodOptions)
-}
-
-func (x *exchange) withinLimits(limits []*route.Limit) bool {
-	for _, limit := range limits {
-		if wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr()); wait > 0 {
-			x.out.Header().Set("Retry-After", strconv.Itoa(int((wait+time.Second-1)/time.Second)))
-			return false
-		}
-	}
-	return true
-}
-
-func (x *exchange) act(match *route.Match) {
-	switch a := x.actions; {
-	case a.Redirect != nil:
-		x.redirect(safeLocation(a.Redirect.To, a.RedirectTo.Expand(&x.request)), cmp.Or(a.Redirect.Status, http.StatusFound))
-	case a.Answer != nil:
-		x.answer(a.Answer)
-	case a.Files != nil:
-		x.serveFile(match)
-	case a.Pool == "":
-		x.refuse(http.StatusNotFound)
-	case !x.findScript(match):
-	case x.cacheable():
-		x.Pool = a.Pool
-		x.serveCached()
-	default:
-		x.Pool = a.Pool
-		x.fetch(&x.out, x.Request)
-	}
 }
 
 func (x *exchange) clientLeft() bool {

@@ -1,10 +1,180 @@
 package forward
 
-// divert reports whether a response that is about to begin gives way to a reroute.
-func (x *exchange) divert(int) bool { return false }
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
 
-// reroute has the rules looked up again for a raw path with its query, once the current action has returned.
-func (x *exchange) reroute(uri, label string) { x.next = target{uri, label} }
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
 
-// A target is where a request goes on. The zero value means nowhere.
-type target struct{ uri, label string }
+var errLoop = errors.New("the request was rerouted 10 times: look for a loop with \"drover proxy explain\"")
+
+// A detour leads a request to another response than that of its first action.
+type detour struct {
+	// What comes once the current action has returned: a reroute, a page or a redirect.
+	pending    bool
+	uri, label string
+	asGET      bool
+	page       *page
+	location   string
+
+	status int         // replaces the next response's; 0 for none
+	kept   http.Header // of the response that gave way
+	count  int
+
+	failing  bool          // the response that begins is an error of the proxy's own
+	paged    bool          // an error page has had its turn
+	final    bool          // the request must reach no server
+	original *http.Request // if Request is a GET in its place
+}
+
+// reroute has the rules looked up again, once the current action has returned. An empty uri keeps the path and query.
+func (x *exchange) reroute(uri, label string) {
+	x.detour.pending, x.detour.uri, x.detour.label = true, uri, label
+}
+
+// divert reports whether a response that is about to begin gives way to a detour. Otherwise it may change x.Status.
+func (x *exchange) divert(status int) bool {
+	d, h := &x.detour, x.out.Header()
+	x.request.ResponseHeader = h
+	if x.config.needsServer && x.Server.IsValid() {
+		x.request.Server = x.Server.String()
+	}
+	if x.actions == nil {
+		return false
+	}
+	if x.followAccel(h) || x.followErrorPage(status, h) {
+		return true
+	}
+	if d.failing {
+		d.kept = nil
+	} else if d.status != 0 && hasBody(status) {
+		x.Status = d.status
+	}
+	for name, values := range d.kept {
+		if name == "Set-Cookie" {
+			values = slices.Concat(values, h[name])
+		}
+		h[name] = values
+	}
+	if x.actions.Charset != "" {
+		addCharset(h, x.actions.Charset)
+	}
+	return false
+}
+
+// followAccel prepares the reroute that a server asks for. The headers that stay are those that nginx keeps.
+func (x *exchange) followAccel(h http.Header) bool {
+	if a := x.actions.AccelRedirect; a == nil || !*a || x.out.own {
+		return false
+	}
+	to := firstValue(h, "X-Accel-Redirect")
+	if to == "" {
+		return false
+	}
+	if label, ok := strings.CutPrefix(to, "@"); ok && x.canResend() {
+		x.reroute("", label)
+	} else {
+		x.reroute(to, "")
+		x.detour.asGET = true
+	}
+	x.detour.keep(h, "Content-Type", "Content-Disposition", "Set-Cookie", "Cache-Control", "Expires")
+	return true
+}
+
+// followErrorPage prepares an error page that is more than another body.
+func (x *exchange) followErrorPage(status int, h http.Header) bool {
+	d := &x.detour
+	if d.paged || x.out.own && !d.failing {
+		return false
+	}
+	i := x.findErrorPage(status, !x.out.own)
+	if i < 0 || onlyBody(&x.actions.ErrorPages[i]) {
+		return false
+	}
+	p, to := &x.actions.ErrorPages[i], &x.actions.ErrorTargets[i]
+	switch {
+	case p.Redirect != "":
+		d.location, status = safeLocation(p.Redirect, to.URI.Expand(&x.request)), http.StatusFound
+	case p.Reroute == nil:
+		d.page = new(x.config.pages[pageKey(p)])
+		status = cmp.Or(d.page.status, status)
+	case d.final, p.Reroute.URI == "" && !x.canResend():
+		return false
+	default:
+		x.reroute(to.URI.Expand(&x.request), to.Label)
+		d.asGET = p.Reroute.URI != ""
+	}
+	d.pending, d.paged, d.status, d.kept = true, true, max(cmp.Or(p.Status, status), 0), nil
+	if d.status == x.Status {
+		d.keep(h, "Www-Authenticate", "Retry-After", "Allow")
+	}
+	return true
+}
+
+func (d *detour) keep(h http.Header, names ...string) {
+	for _, name := range names {
+		if values := h[name]; values != nil {
+			if d.kept == nil {
+				d.kept = http.Header{}
+			}
+			d.kept[name] = values
+		}
+	}
+}
+
+// canResend reports whether another action can still get the request's whole body.
+func (x *exchange) canResend() bool {
+	_, err := x.in.state()
+	return err == nil && !x.in.streamed
+}
+
+// follow takes the pending detours, until the request has its response.
+func (x *exchange) follow() {
+	for d := &x.detour; d.pending; {
+		next := *d
+		d.pending, d.asGET, d.page, d.location, d.failing = false, false, nil, "", false
+		clear(x.out.Header())
+		x.Status, x.out.own, x.out.replaced, x.out.diverted = 0, false, false, false
+		switch d.count++; {
+		case next.page != nil:
+			x.out.own = true
+			sendPage(&x.out, d.status, *next.page)
+		case next.location != "":
+			x.redirect(next.location, d.status)
+		case d.count > model.MaxReroutes:
+			x.Err, d.final = errLoop, true
+			x.refuse(http.StatusInternalServerError)
+		case !x.request.Reroute(next.uri, next.label):
+			x.refuse(http.StatusBadRequest)
+		default:
+			if next.asGET {
+				x.becomeGET()
+			}
+			match := x.lookup()
+			x.run(&match)
+		}
+	}
+}
+
+// becomeGET turns the request into one that fetches a page. An error page is always sent whole.
+func (x *exchange) becomeGET() {
+	if x.Request.ContentLength != 0 {
+		x.in.drop()
+	}
+	r := x.Request.Clone(x.Request.Context())
+	r.ContentLength, r.Trailer = 0, nil
+	if r.Method != http.MethodHead {
+		r.Method = http.MethodGet
+	}
+	for name := range r.Header {
+		if name == "Content-Length" || name == "Content-Type" || name == "Upgrade" || x.detour.paged && (name == "Range" || strings.HasPrefix(name, "If-")) {
+			delete(r.Header, name)
+		}
+	}
+	x.detour.original = cmp.Or(x.detour.original, x.Request)
+	x.Request, x.request.Method, x.request.Header = r, r.Method, r.Header
+}

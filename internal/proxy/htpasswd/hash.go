@@ -48,7 +48,9 @@ func parseHash(hash string) matcher {
 		if err != nil || len(raw) < sha1.Size || kind == "{SHA" && len(raw) > sha1.Size {
 			return nil
 		}
-		return func(password []byte) bool { return equal(digest(sha1.New(), password, raw[sha1.Size:]), raw[:sha1.Size]) }
+		return func(password []byte) bool {
+			return equal(digest(sha1.New(), password, raw[sha1.Size:]), raw[:sha1.Size])
+		}
 	}
 	if bcryptForm.MatchString(hash) {
 		return func(password []byte) bool { return bcrypt.CompareHashAndPassword([]byte(hash), password) == nil }

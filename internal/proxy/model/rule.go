@@ -71,7 +71,8 @@ type Guards struct {
 type Limit struct {
 	Requests int
 	Per      time.Duration
-	Burst    int // requests that may come at once; 0 means Requests
+	Burst    int    // requests that may come at once; 0 means Requests
+	Zone     string // limits with the same zone and rate count together; empty for none
 }
 
 // Actions say how a request is answered. A zero field takes the site's value. At most one of Pool, Redirect, Answer,
@@ -99,7 +100,8 @@ type Actions struct {
 	Timeout  time.Duration // the longest silence of a server, or of a client within a body
 	Transfer Transfer
 	Cache    *Cache
-	Compress *bool // gzip text responses
+	Compress *bool  // gzip text responses
+	Charset  string // is added to the type of a text that names none
 }
 
 // Answers reports whether the actions say who answers a request.
@@ -115,11 +117,12 @@ type Template string
 // query_suffix is the query with its ?, if there is one. host has no port, and http_host is the Host header as it came.
 // user is the name in a Basic Authorization header. The last four describe the script of a FastCGI request.
 //
-// There are also {header.NAME}, {cookie.NAME}, {query.NAME}, {map.NAME}, {auth.NAME} and {1} to {9}. clean_path and the groups
+// There are also {header.NAME}, {cookie.NAME}, {query.NAME}, {map.NAME}, {auth.NAME}, {response.NAME} and {1} to {9}. clean_path and the groups
 // of a Path condition are decoded, so they are escaped again in a Redirect, a Rewrite and a Target.
 var Variables = []string{
 	"clean_path", "client_ip", "client_port", "forwarded_for", "host", "http_host", "label", "local_ip", "local_port",
 	"method", "original_uri", "path", "protocol", "query", "query_suffix", "request_id", "scheme", "sni", "uri", "user",
+	"cache_status", "server",
 	"document_root", "real_root", "script_name", "path_info",
 }
 

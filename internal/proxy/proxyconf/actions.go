@@ -1,6 +1,7 @@
 package proxyconf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,8 +24,12 @@ var actionRows = slices.Concat(answerRows, fileRows, rerouteRows, keyword.Table[
 	errorPageRow,
 	keyword.Of("timeout", "TIME", "The longest silence of a server, or of a client within a body. Default: 60s", timeout,
 		func(b *block) *time.Duration { return &b.Actions.Timeout }),
+	keyword.Of("charset", "NAME", "Adds this charset to the type of HTML, XML, JavaScript and plain text that name none", func(l *line) (string, error) {
+		name, err := l.Text()
+		return name, cmp.Or(err, token(name, "charset"))
+	}, func(b *block) *string { return &b.Actions.Charset }),
 	keyword.Of("compress", "[on|off]", "Compresses text with gzip. Default: off", optionalSwitch, func(b *block) **bool { return &b.Actions.Compress }),
-}, transferRows, cacheRows, mapRows)
+}, transferRows, cacheRows, keyword.Table[block]{mapRow()})
 
 func requestHeaders(a *model.Actions) *[]model.HeaderEdit  { return &a.RequestHeaders }
 func responseHeaders(a *model.Actions) *[]model.HeaderEdit { return &a.ResponseHeaders }

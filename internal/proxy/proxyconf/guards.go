@@ -15,7 +15,7 @@ import (
 var guardRows = slices.Concat(keyword.Table[block]{
 	networksRow("allow", "Other clients get 403", func(b *block) *[]netip.Prefix { return &b.Guards.Allow }),
 	networksRow("deny", "These clients get 403, even if `allow` has them. `all` is everyone", func(b *block) *[]netip.Prefix { return &b.Guards.Deny }),
-	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429", Read: readLimit},
+	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER] [zone NAME]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429. Limits with the same zone and rate count together", Read: readLimit},
 	{Name: "max_body", Values: "SIZE", Help: "Larger requests get 413. A block's size replaces the site's; of several blocks, the smallest counts", Read: readMaxBody},
 	keyword.Of("exclusive", "[on|off]", "Keeps the block's guards away from the requests that an earlier block matches, as nginx's locations do", (*line).Switch,
 		func(b *block) *bool { return &b.Guards.Exclusive }),
@@ -26,7 +26,10 @@ var errTwice = errors.New("the block already has one: remove one of them")
 
 func readLimit(b *block, l *line) (err error) {
 	const usage = "a rate such as 5/s or 100/10min, and optionally burst NUMBER"
-	words := l.Statement().Values()
+	words, limit := l.Statement().Values(), &model.Limit{}
+	if n := len(words); n > 2 && words[n-2] == "zone" {
+		words, limit.Zone = words[:n-2], words[n-1]
+	}
 	if len(words) != 1 && (len(words) != 3 || words[1] != "burst") {
 		return errors.New("expected " + usage)
 	}
@@ -37,7 +40,6 @@ func readLimit(b *block, l *line) (err error) {
 	if period != "" && !strings.ContainsAny(period[:1], ".0123456789") {
 		period = "1" + period
 	}
-	limit := &model.Limit{}
 	limit.Per, _ = units.ParseDuration(period)
 	if limit.Requests, err = number(count, 1, 1<<30, ""); err != nil || limit.Per == 0 {
 		return fmt.Errorf("%q: expected %s", words[0], usage)

@@ -10,12 +10,12 @@ import (
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
-var mapRows = keyword.Table[block]{
-	keyword.Block("map", "NAME TEMPLATE { ... }", "Directly in a site: defines the variable `{map.NAME}`, by the first line that matches the template's text",
-		mapTable, beginMap, nil),
+func mapRow() keyword.Row[block] {
+	row := keyword.Block("map", "NAME TEMPLATE { ... }", "Directly in a site: defines the variable `{map.NAME}`, by the first line that matches the template's text",
+		mapTable, beginMap, nil)
+	row.Repeats = true
+	return row
 }
-
-func init() { mapRows[0].Repeats = true }
 
 var mapTable = strict(keyword.Table[model.Map]{
 	{Name: "match", Values: "PATTERN TEMPLATE [ignore_case]", Help: "The value for a text that matches the pattern", Repeats: true, Read: readCase},

@@ -109,6 +109,8 @@ func networks(words []string) (list []netip.Prefix, err error) {
 	for _, word := range words {
 		if word == "all" {
 			list = append(list, everyone...)
+		} else if word == "unix:" { // the address of a Unix socket's clients
+			list = append(list, netip.PrefixFrom(netip.IPv4Unspecified(), 32))
 		} else if a, err := netip.ParseAddr(word); err == nil && a.Zone() == "" {
 			list = append(list, netip.PrefixFrom(a, a.BitLen()))
 		} else if n, err := netip.ParsePrefix(word); err == nil {

@@ -47,7 +47,7 @@ func (f *file) checkWhole() {
 		}
 		f.warnOfUnreachable(s)
 		f.warnOfSharedCookies(s, cookies)
-		if s.Canonical == "" && !s.Default.Answers() && !slices.ContainsFunc(s.Rules, func(r model.Rule) bool { return r.Actions.Answers() }) {
+		if s.Canonical == "" && !s.TCP && !s.Default.Answers() && !slices.ContainsFunc(s.Rules, func(r model.Rule) bool { return r.Actions.Answers() }) {
 			f.warnf(s.At, "site", "all its requests get 404: add pool, redirect, status or files")
 		}
 	}

@@ -56,7 +56,9 @@ func networkWords(list []netip.Prefix) []string {
 }
 
 // DescribeGuards returns guards as the lines of a file.
-func DescribeGuards(g *model.Guards) []string { return lines(func(p *printer) { p.guards(g) }) }
+func DescribeGuards(g *model.Guards) []string {
+	return lines(func(p *printer) { p.guards(withoutUsers(*g)) })
+}
 
 // DescribeActions returns actions as the lines of a file.
 func DescribeActions(a *model.Actions) []string { return lines(func(p *printer) { p.actions(a) }) }
@@ -75,7 +77,8 @@ func (p *printer) guards(g *model.Guards) {
 		if period[0] == '1' && period[1] > '9' {
 			period = period[1:]
 		}
-		p.line("limit", appendIf([]string{fmt.Sprintf("%d/%s", l.Requests, period)}, l.Burst != 0, "burst", strconv.Itoa(l.Burst))...)
+		words := appendIf([]string{fmt.Sprintf("%d/%s", l.Requests, period)}, l.Burst != 0, "burst", strconv.Itoa(l.Burst))
+		p.line("limit", appendIf(words, l.Zone != "", "zone", l.Zone)...)
 	}
 	p.lineIf(g.MaxBody != 0, "max_body", FormatSize(g.MaxBody))
 	p.auth(g)
@@ -100,6 +103,7 @@ func (p *printer) actions(a *model.Actions) {
 	p.duration("timeout", a.Timeout, 0)
 	p.transfer(&a.Transfer)
 	p.cache(a.Cache)
+	p.list("charset", a.Charset)
 	if a.Compress != nil {
 		p.line("compress", appendIf(nil, !*a.Compress, "off")...)
 	}

@@ -62,6 +62,7 @@ func Merge(site, rule model.Actions) model.Actions {
 	a.Timeout = cmp.Or(rule.Timeout, site.Timeout)
 	a.Transfer = rule.Transfer.Or(site.Transfer)
 	a.FastCGI = cmp.Or(rule.FastCGI, site.FastCGI)
+	a.Charset = cmp.Or(rule.Charset, site.Charset)
 	a.Compress = cmp.Or(rule.Compress, site.Compress)
 	if a.Cache = cmp.Or(rule.Cache, site.Cache); a.Cache != nil && a.Cache.Off {
 		a.Cache = nil
@@ -74,7 +75,7 @@ func (t *Table) compileActions(s *Site, r *model.Rule, own model.Actions) (a *Ac
 	t.actions = append(t.actions, a)
 	a.foldsPath = r != nil && slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Path && c.IgnoreCase })
 	if a.Cache != nil {
-		if a.Key = fmt.Sprint(s.Name, " ", a.Pool, " ", a.Cache.TTL); r != nil {
+		if a.Key = fmt.Sprint(s.Name, " ", a.Pool, " ", *a.Cache); r != nil {
 			a.Key += " " + Describe(r.When)
 		}
 	}

@@ -112,3 +112,12 @@ func (c *templates) tryFiles(a *Actions) {
 		a.TriedRoot = cmp.Or(a.TriedRoot, f.Root)
 	}
 }
+
+// checkAuth checks the template of a guard, which package forward compiles.
+func (t *Table) checkAuth(s *Site, g *model.Guards) error {
+	c := templates{table: t, site: s}
+	if g.AuthRequest != nil {
+		c.uri(g.AuthRequest.URI)
+	}
+	return c.err
+}

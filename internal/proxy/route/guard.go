@@ -12,7 +12,7 @@ import (
 // A Limit is the rate limit of one block.
 type Limit struct {
 	model.Limit
-	// Key is unique in its table. It stays the same over a reload that leaves the block's conditions and limit alone.
+	// Key is unique in its table, unless the limit has a zone. It stays the same over a reload that leaves the block's conditions and limit alone.
 	Key string
 }
 
@@ -49,7 +49,10 @@ func compileGuard(from *model.Guards, s *Site, r *model.Rule, keys limitKeys) *g
 			key += " " + Describe(r.When)
 		}
 		keys[key]++
-		g.limits = []*Limit{{Limit: *from.Limit, Key: fmt.Sprint(key, " ", keys[key])}}
+		if key = fmt.Sprint(key, " ", keys[key]); from.Limit.Zone != "" {
+			key = fmt.Sprint("zone ", from.Limit.Zone, " ", from.Limit.Requests, "/", from.Limit.Per)
+		}
+		g.limits = []*Limit{{Limit: *from.Limit, Key: key}}
 	}
 	return g
 }

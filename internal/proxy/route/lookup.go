@@ -20,7 +20,7 @@ type Match struct {
 func (t *Table) Lookup(r *Request) Match {
 	v := newView(r)
 	site, _ := t.listeners[r.Listener].find(v.host)
-	if site == nil {
+	if site == nil || site.TCP != r.TCP {
 		return Match{}
 	}
 	r.site = site

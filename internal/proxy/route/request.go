@@ -24,6 +24,11 @@ type Request struct {
 	SNI         string
 	AuthHeader  map[string][]string // of the answer to an AuthRequest
 	Script      Script
+	TCP         bool // it is a connection for a site with TCP, and Host is its SNI
+
+	// These are known once the response begins.
+	ResponseHeader      map[string][]string
+	Server, CacheStatus string
 
 	site   *Site // set by a lookup
 	groups groups

@@ -84,6 +84,9 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 	if err := t.compileMaps(s); err != nil {
 		return &Error{s.At, err}
 	}
+	if err := t.checkAuth(s, &s.Guards); err != nil {
+		return &Error{s.At, err}
+	}
 	s.guard = compileGuard(&s.Guards, s, nil, keys)
 	if s.fallback, err = t.compileActions(s, nil, model.Actions{}); err != nil {
 		return &Error{s.At, err}
@@ -99,6 +102,9 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 			return &Error{from.At, err}
 		}
 		if to.actions, err = t.compileActions(s, from, from.Actions); err != nil {
+			return &Error{from.At, err}
+		}
+		if err := t.checkAuth(s, &from.Guards); err != nil {
 			return &Error{from.At, err}
 		}
 		if to.guard = compileGuard(&from.Guards, s, from, keys); to.guard != nil {

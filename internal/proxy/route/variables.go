@@ -75,6 +75,8 @@ func (p part) expand(r *Request) string {
 	switch p.variable {
 	case "auth":
 		return strings.Join(r.AuthHeader[p.text], ", ")
+	case "cache_status":
+		return r.CacheStatus
 	case "clean_path":
 		path, _ := CleanPath(r.Path)
 		return path
@@ -132,10 +134,14 @@ func (p part) expand(r *Request) string {
 		return r.Script.RealRoot
 	case "request_id":
 		return r.ID
+	case "response":
+		return strings.Join(r.ResponseHeader[p.text], ", ")
 	case "scheme":
 		return r.Scheme
 	case "script_name":
 		return r.Script.Name
+	case "server":
+		return r.Server
 	case "sni":
 		return r.SNI
 	case "uri":

@@ -1,0 +1,134 @@
+package forward
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
+)
+
+const maxPage = 4 << 20 // bytes of a file that is kept in memory
+
+// A page is a fixed body. One from a raw file has a status and headers too.
+type page struct {
+	body, contentType string
+	status            int
+	header            http.Header
+}
+
+// pageKey returns the key in Config.pages. File names are absolute, so the two kinds never meet.
+func pageKey(p *model.ErrorPage) string {
+	if p.Raw {
+		return "raw " + p.File
+	}
+	return p.File
+}
+
+// onlyBody reports whether an error page leaves the response's status and headers as they are.
+func onlyBody(p *model.ErrorPage) bool { return p.File != "" && !p.Raw && p.Status == 0 }
+
+// findErrorPage returns the index of the error page for a status, or -1.
+func (x *exchange) findErrorPage(status int, fromServer bool) int {
+	if x.actions == nil || x.detour.paged {
+		return -1
+	}
+	return slices.IndexFunc(x.actions.ErrorPages, func(p model.ErrorPage) bool {
+		return (p.Intercept || !fromServer) && slices.Contains(p.Statuses, status)
+	})
+}
+
+// errorPage returns the page that replaces the body of a response with this status. The other kinds are detours.
+func (x *exchange) errorPage(status int, fromServer bool) (page, bool) {
+	if i := x.findErrorPage(status, fromServer); i >= 0 && onlyBody(&x.actions.ErrorPages[i]) {
+		return x.config.pages[x.actions.ErrorPages[i].File], true
+	}
+	return page{}, false
+}
+
+// readPages reads the pages of the block at a position.
+func (c *Config) readPages(at syntax.Position, actions *model.Actions) (bad model.FileErrors) {
+	read := func(name string, raw bool) {
+		if err := c.readPage(name, raw); err != nil {
+			bad = append(bad, model.FileError{At: at, Err: err})
+		}
+	}
+	if actions.Answer != nil {
+		read(actions.Answer.File, false)
+	}
+	for _, p := range actions.ErrorPages {
+		read(p.File, p.Raw)
+	}
+	return bad
+}
+
+func (c *Config) readPage(name string, raw bool) error {
+	key := pageKey(&model.ErrorPage{File: name, Raw: raw})
+	if _, ok := c.pages[key]; ok || name == "" {
+		return nil
+	}
+	c.pages[key] = page{} // one error for each file
+	body, err := readFile(name)
+	if err != nil {
+		return fmt.Errorf("read page: %w", err)
+	}
+	p := page{body: string(body), contentType: cmp.Or(mime.TypeByExtension(filepath.Ext(name)), plainText)}
+	if raw {
+		if p, err = parseResponse(p.body); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	} else if !utf8.Valid(body) {
+		p.contentType = withoutCharset(p.contentType)
+	}
+	c.pages[key] = p
+	return nil
+}
+
+// parseResponse reads a whole response as people type it: lines may end in LF alone, and its length need not be right.
+func parseResponse(text string) (p page, err error) {
+	line, text, _ := strings.Cut(strings.TrimPrefix(text, "\ufeff"), "\n")
+	if words := strings.Fields(line); len(words) > 1 && strings.HasPrefix(words[0], "HTTP/1.") {
+		p.status, _ = strconv.Atoi(words[1])
+	}
+	if p.status < 200 || p.status > 599 {
+		return p, fmt.Errorf("line 1: %.40q: expected a status line, such as HTTP/1.1 503 Service Unavailable", line)
+	}
+	p.header = http.Header{}
+	for n := 2; ; n++ {
+		if line, text, _ = strings.Cut(text, "\n"); strings.TrimSpace(line) == "" {
+			break
+		}
+		name, value, ok := strings.Cut(line, ":")
+		if value = strings.TrimSpace(value); !ok || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
+			return p, fmt.Errorf("line %d: %.40q: expected a header, or an empty line before the body", n, line)
+		}
+		p.header.Add(name, value)
+	}
+	dropHopByHop(p.header)
+	p.body, p.contentType = text, cmp.Or(p.header.Get("Content-Type"), "text/html")
+	return p, nil
+}
+
+// readFile reads a regular file of at most maxPage bytes.
+func readFile(name string) ([]byte, error) {
+	file, err := privsep.OpenFile(name, openFlags, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() || info.Size() > maxPage {
+		return nil, fmt.Errorf("%s: expected a regular file of at most %d MiB", name, maxPage>>20)
+	}
+	return io.ReadAll(io.LimitReader(file, maxPage))
+}

@@ -1,0 +1,103 @@
+package forward
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/proxy/static"
+)
+
+// lookup finds the rule for the request's current path and label, and puts its settings in force.
+func (x *exchange) lookup() route.Match {
+	match := x.config.table.Lookup(&x.request)
+	if match.Actions != nil {
+		x.actions, x.Rule = match.Actions, match.Actions.Rule
+		x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
+	}
+	x.in.limit = match.MaxBody
+	return match
+}
+
+// run applies a rule's guards, changes the path as the rule says, and runs its action.
+func (x *exchange) run(match *route.Match) {
+	switch {
+	case match.BadPath:
+		x.refuse(http.StatusBadRequest)
+	case match.Site == nil:
+		x.refuse(http.StatusNotFound)
+	case !x.guard(match):
+	case !match.Rewrite(&x.request):
+		x.refuse(http.StatusBadRequest)
+	case x.actions.TryFiles == nil:
+		x.act(match)
+	case match.TryFiles(&x.request, static.Exists):
+		if x.guard(match) { // the file may have guards of its own
+			x.act(match)
+		}
+	case x.actions.TryFiles.Else != nil:
+		x.reroute(x.actions.TriedElse.URI.Expand(&x.request), x.actions.TriedElse.Label)
+	default:
+		x.refuse(cmp.Or(x.actions.TryFiles.Status, http.StatusNotFound))
+	}
+}
+
+// guard applies the guards of a match. If it reports false, it has answered the request.
+func (x *exchange) guard(match *route.Match) bool {
+	switch {
+	case match.Forbidden:
+		x.refuse(http.StatusForbidden)
+	case !x.withinLimits(match.Limits):
+		x.refuse(http.StatusTooManyRequests)
+	case match.MaxBody > 0 && x.Request.ContentLength > match.MaxBody:
+		x.refuse(http.StatusRequestEntityTooLarge)
+	default:
+		return x.authorize(match.Auth...)
+	}
+	return false
+}
+
+// withinLimits counts the request against rate limits, once for each however often it is rerouted.
+func (x *exchange) withinLimits(limits []*route.Limit) bool {
+	for _, limit := range limits {
+		if slices.Contains(x.limits, limit.Key) {
+			continue
+		}
+		if wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr()); wait > 0 {
+			x.out.Header().Set("Retry-After", strconv.Itoa(int((wait+time.Second-1)/time.Second)))
+			return false
+		}
+		x.limits = append(x.limits, limit.Key)
+	}
+	return true
+}
+
+func (x *exchange) act(match *route.Match) {
+	switch a := x.actions; {
+	case a.Redirect != nil:
+		x.redirect(safeLocation(a.Redirect.To, a.RedirectTo.Expand(&x.request)), cmp.Or(a.Redirect.Status, http.StatusFound))
+	case a.Answer != nil:
+		x.answer(a.Answer)
+	case a.Reroute != nil:
+		x.reroute(a.RerouteTo.URI.Expand(&x.request), a.RerouteTo.Label)
+	case a.Files != nil:
+		x.serveFile(match)
+	case a.Pool == "":
+		x.refuse(http.StatusNotFound)
+	case x.findScript(match):
+		x.usePool(a.Pool)
+	}
+}
+
+func (x *exchange) usePool(name string) {
+	var unused Record // a rerouted request may have been at another pool
+	x.Pool, x.Server, x.Retries, x.Cache = name, unused.Server, 0, ""
+	if x.cacheable() {
+		x.serveCached()
+	} else {
+		x.fetch(&x.out, x.Request)
+	}
+}
