@@ -34,7 +34,7 @@ func privileged(parents []*syntax.Statement, s *syntax.Statement) bool {
 			return privilegedInSite(parents[n-1], s)
 		}
 		// A source's server gets the token, and decides where clients are sent.
-		if s.Keyword() == "sorry_page" || n > 2 && parents[2].Keyword() == "discover" {
+		if s.Keyword() == "sorry_page" || n > 2 && parents[2].Keyword() == "discover" || reachesInside(s) {
 			return true
 		}
 	case n > 0 && (parents[0].Keyword() == "drover" || parents[0].Keyword() == "SSL"):
@@ -58,11 +58,26 @@ func privilegedInSite(parent, s *syntax.Statement) bool {
 	case "certificate":
 		return !slices.Equal(values, []string{"auto"})
 	case "listen": // an escape can spell any word
-		return slices.Contains(values, "accept_proxy") || strings.Contains(s.Text, `\`)
+		return slices.Contains(values, "accept_proxy") || strings.Contains(s.Text, `\`) || len(values) > 0 && strings.HasPrefix(values[0], "unix:")
+	case "try_files":
+		return slices.Contains(values, "in") || strings.Contains(s.Text, `\`)
+	case "basic_auth": // an escape can end the realm early
+		return len(values) > 1 || strings.Contains(s.Text, `\`)
 	case "status":
-		return len(values) > 0 && strings.Trim(values[0], "0123456789") != "" || len(values) > 1 && values[1] != "text"
+		return len(values) > 0 && strings.Trim(values[0], "0123456789") != "" || len(values) > 1 && values[1] != "text" && values[1] != "template"
 	}
-	return s.Keyword() == "files" || s.Keyword() == "error_page" || parent.Keyword() == "files"
+	return s.Keyword() == "error_page" || slices.ContainsFunc([]string{s.Keyword(), parent.Keyword()}, func(word string) bool {
+		return word == "files" || strings.HasPrefix(word, "fastcgi") // a parameter can make PHP run any code
+	})
+}
+
+// reachesInside reports whether a line of a pool names a Unix socket, which may be any local program's, or runs scripts.
+func reachesInside(s *syntax.Statement) bool {
+	switch s.Keyword() {
+	case "real_server", "sorry_server", "protocol":
+		return strings.Contains(s.Text, `\`) || slices.ContainsFunc(s.Values(), func(v string) bool { return strings.HasPrefix(v, "unix:") || v == "fastcgi" })
+	}
+	return false
 }
 
 // stockRole is the key that all claims of isStockRole share: once root has written one, others may add servers.

@@ -155,7 +155,7 @@ func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Requ
 		for i := range c.Pools {
 			for _, s := range c.Pools[i].Servers {
 				if c.Pools[i].Name == p.Pool {
-					p.Servers = append(p.Servers, net.JoinHostPort(s.Host, fmt.Sprint(s.Port)))
+					p.Servers = append(p.Servers, s.Address())
 				}
 			}
 			if d := c.Pools[i].Discover; d != nil && c.Pools[i].Name == p.Pool {

@@ -26,7 +26,7 @@ type Config struct {
 	pools   map[string]*pool
 	auth    authConfig
 
-	needsID, needsServer bool // templates use these variables
+	needsID bool
 
 	buffers           model.Buffers
 	cacheSize         int64
@@ -51,8 +51,7 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 		return nil, err
 	}
 	ready := &Config{
-		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), needsServer: table.Uses("server"),
-		cacheSize: c.CacheSize, maxClientRequests: c.MaxClientRequests,
+		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), cacheSize: c.CacheSize, maxClientRequests: c.MaxClientRequests,
 		buffers: c.Buffers, pages: map[string]page{}, pools: map[string]*pool{},
 	}
 	bad := ready.auth.prepare(c)
@@ -96,6 +95,7 @@ func (c *Config) addPool(m *model.Pool) error {
 	}
 	if m.Protocol == model.HTTP2 {
 		p.http2 = newTransport()
+		setReuse(p.http2, m.Reuse)
 	}
 	c.pools[m.Name] = p
 	return c.readPage(m.SorryPage, false)

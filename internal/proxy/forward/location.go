@@ -38,7 +38,7 @@ func (x *exchange) publicLocation(location string) string {
 		switch route.HostName(host) {
 		case route.HostName(x.Request.Host):
 			origin = scheme + "://" + host
-		case route.HostName(x.host), route.HostName(x.Server.String()):
+		case route.HostName(x.host), route.HostName(x.ServerName):
 			origin = x.request.Scheme + "://" + x.Request.Host
 		default:
 			return location

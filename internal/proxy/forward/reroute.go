@@ -39,10 +39,7 @@ func (x *exchange) reroute(uri, label string) {
 // divert reports whether a response that is about to begin gives way to a detour. Otherwise it may change x.Status.
 func (x *exchange) divert(status int) bool {
 	d, h := &x.detour, x.out.Header()
-	x.request.ResponseHeader = h
-	if x.config.needsServer && x.Server.IsValid() {
-		x.request.Server = x.Server.String()
-	}
+	x.request.ResponseHeader, x.request.Server = h, x.ServerName
 	if x.actions == nil {
 		return false
 	}

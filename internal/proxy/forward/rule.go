@@ -3,6 +3,7 @@ package forward
 import (
 	"cmp"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -60,6 +61,18 @@ func (x *exchange) guard(match *route.Match) bool {
 	return false
 }
 
+// passGuards applies the guards of the file or script that answers. If it reports false, it has answered the request.
+func (x *exchange) passGuards(steps []route.GuardStep) bool {
+	var match route.Match
+	for _, step := range steps {
+		match.Forbidden, match.Limits = match.Forbidden || step.Refuses, append(match.Limits, step.Limits...)
+		if g := step.Guards; g.BasicAuth != nil || g.AuthRequest != nil {
+			match.Auth = append(match.Auth, g)
+		}
+	}
+	return x.guard(&match)
+}
+
 // withinLimits counts the request against rate limits, once for each however often it is rerouted.
 func (x *exchange) withinLimits(limits []*route.Limit) bool {
 	for _, limit := range limits {
@@ -93,8 +106,8 @@ func (x *exchange) act(match *route.Match) {
 }
 
 func (x *exchange) usePool(name string) {
-	var unused Record // a rerouted request may have been at another pool
-	x.Pool, x.Server, x.Retries, x.Cache = name, unused.Server, 0, ""
+	x.Pool, x.ServerName, x.Retries, x.Cache = name, "", 0, "" // a rerouted request may have been at another pool
+	x.Server = netip.AddrPort{}
 	if x.cacheable() {
 		x.serveCached()
 	} else {

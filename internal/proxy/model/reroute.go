@@ -1,5 +1,7 @@
 package model
 
+import "net/netip"
+
 // A Target is where a request goes on within its site: the rules are looked up again, and their guards apply too.
 type Target struct {
 	URI   Template // the new path and query; empty keeps the request's
@@ -31,7 +33,8 @@ type Map struct {
 
 // A Case is one line of a Map.
 type Case struct {
-	Pattern    string // a glob, or with Regex a regular expression, whose groups Value may use
+	Pattern    string         // a glob, or with Regex a regular expression, whose groups Value may use
+	Networks   []netip.Prefix // instead of Pattern: the text is an address in one of them
 	Regex      bool
 	IgnoreCase bool
 	Value      Template

@@ -20,6 +20,7 @@ func mapRow() keyword.Row[block] {
 var mapTable = strict(keyword.Table[model.Map]{
 	{Name: "match", Values: "PATTERN TEMPLATE [ignore_case]", Help: "The value for a text that matches the pattern", Repeats: true, Read: readCase},
 	{Name: "regex", Values: "REGEX TEMPLATE [ignore_case]", Help: "The same with a regular expression, whose groups the value may use", Repeats: true, Read: readCase},
+	{Name: "network", Values: "NETWORK... TEMPLATE", Help: "The same for an address", Repeats: true, Read: readNetworkCase},
 	{Name: "default", Values: "TEMPLATE", Help: "The value for other texts. Default: empty", Read: func(m *model.Map, l *line) error {
 		words, err := values(l, 1, 1, "one value")
 		if err == nil {
@@ -66,12 +67,26 @@ func readCase(m *model.Map, l *line) error {
 	return err
 }
 
+func readNetworkCase(m *model.Map, l *line) error {
+	words, err := values(l, 2, many, "networks and a value")
+	if err != nil {
+		return err
+	}
+	var c model.Case
+	if c.Networks, err = networks(words[:len(words)-1]); err == nil {
+		c.Value, err = template(words[len(words)-1])
+	}
+	m.Cases = append(m.Cases, c)
+	return err
+}
+
 func (p *printer) valueMap(m *model.Map) {
 	p.block("map", []string{m.Name, string(m.Of)}, func() {
 		for _, c := range m.Cases {
 			words := appendIf([]string{c.Pattern, string(c.Value)}, c.IgnoreCase, "ignore_case")
 			p.lineIf(c.Regex, "regex", words...)
-			p.lineIf(!c.Regex, "match", words...)
+			p.lineIf(!c.Regex && c.Networks == nil, "match", words...)
+			p.lineIf(c.Networks != nil, "network", append(networkWords(c.Networks), string(c.Value))...)
 		}
 		p.list("default", string(m.Default))
 	})

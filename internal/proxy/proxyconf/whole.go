@@ -35,6 +35,7 @@ func (f *file) checkWhole() {
 		return
 	}
 	f.warnOfBypasses(table)
+	f.checkScripts(table)
 	cookies := map[string]string{}
 	for i := range f.Pools {
 		cookies[f.Pools[i].Name] = f.Pools[i].Cookie

@@ -30,15 +30,18 @@ type Actions struct {
 	CacheKey                          Template
 	CacheBypass, CacheNoStore         []Template
 
+	Script *FastCGI // nil unless the actions run scripts
+
 	tried     []Template
 	foldsPath bool // the rule ignores the case of paths
 }
 
 // An Edit is a compiled model.HeaderEdit.
 type Edit struct {
-	Op    model.HeaderOp
-	Name  string // canonical
-	Value Template
+	Op       model.HeaderOp
+	Name     string // canonical
+	Spelling string // as the file has it
+	Value    Template
 
 	OnSuccess bool
 }

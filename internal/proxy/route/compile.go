@@ -55,7 +55,7 @@ func (c *templates) target(t *model.Target) Target {
 
 func (c *templates) edits(list []model.HeaderEdit) (edits []Edit) {
 	for _, e := range list {
-		edits = append(edits, Edit{Op: e.Op, Name: textproto.CanonicalMIMEHeaderKey(e.Name), Value: c.text(e.Value), OnSuccess: e.OnSuccess})
+		edits = append(edits, Edit{Op: e.Op, Name: textproto.CanonicalMIMEHeaderKey(e.Name), Spelling: e.Name, Value: c.text(e.Value), OnSuccess: e.OnSuccess})
 	}
 	return edits
 }

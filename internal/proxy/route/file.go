@@ -59,7 +59,7 @@ func (m *Match) filePaths(v view, f Served) (final string, aliases []string) {
 }
 
 func (m *Match) isIndex(name string) bool {
-	return slices.Contains(m.Actions.Files.IndexNames(), path.Base(name))
+	return m.Actions.Files != nil && slices.Contains(m.Actions.Files.IndexNames(), path.Base(name))
 }
 
 // pathOf returns the path at which the site serves a name below the match's root, or "" if there is none.
@@ -70,9 +70,21 @@ func (m *Match) pathOf(v view, name string) string {
 	if public, ok := m.Actions.PublicPath(name); ok {
 		return public
 	}
-	v.path = name
-	if other := m.Site.choose(&v).Files; other != nil && other.Root == m.Actions.Files.Root {
+	other := *v.Request // choose keeps groups in it
+	v.Request, v.path = &other, name
+	if root := m.Site.choose(&v).root(); root != "" && root == m.Actions.root() {
 		return name
+	}
+	return ""
+}
+
+// root returns the folder whose files or scripts answer, or "".
+func (a *Actions) root() string {
+	switch {
+	case a.Files != nil:
+		return a.Files.Root
+	case a.Script != nil:
+		return a.Script.Root
 	}
 	return ""
 }

@@ -37,6 +37,9 @@ func (t *Table) compileMap(s *Site, from *model.Map) (*valueMap, error) {
 		if err != nil {
 			return nil, err
 		}
+		if line.Networks != nil {
+			p = pattern{networks: networkSet(line.Networks)}
+		}
 		m.patterns, m.values = append(m.patterns, p), append(m.values, c.text(line.Value))
 		if line.Regex || len(p.tokens) != 1 || p.tokens[0].literal == "" {
 			m.others = append(m.others, i)

@@ -2,9 +2,12 @@ package route
 
 import (
 	"fmt"
+	"net/netip"
 	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"go4.org/netipx"
 
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
@@ -12,10 +15,11 @@ import (
 // A pattern is a compiled glob whose wildcards match slashes too. Matching never returns to an earlier star, so its time
 // is linear in the length of the text.
 type pattern struct {
-	text   string
-	tokens []token
-	fold   bool           // ASCII letters match in either case
-	regex  *regexp.Regexp // instead of tokens
+	text     string
+	tokens   []token
+	fold     bool           // ASCII letters match in either case
+	regex    *regexp.Regexp // instead of tokens
+	networks *netipx.IPSet  // instead of tokens, for an address
 }
 
 // A token is a star, a literal text, or one character of a set.
@@ -96,6 +100,9 @@ func cutMember(text string) (rune, string) {
 func (p *pattern) match(text string) bool {
 	if p.regex != nil {
 		return p.regex.MatchString(text)
+	} else if p.networks != nil {
+		address, _ := netip.ParseAddr(text)
+		return p.networks.Contains(address.Unmap())
 	}
 	next, afterStar, retry := 0, -1, "" // retry is the text after what the last star has taken
 	for {

@@ -24,7 +24,7 @@ func (r *Request) Original() string {
 // Reroute gives the request a label, and unless uri is empty, another raw path and query. It reports false for a path that
 // a server could read as one with "..": a part of it may be the client's.
 func (r *Request) Reroute(uri, label string) bool {
-	r.Label = cmp.Or(label, model.Internal)
+	r.Label, r.Script = cmp.Or(label, model.Internal), Script{}
 	return uri == "" || r.moveTo(uri)
 }
 
@@ -62,6 +62,9 @@ func (m *Match) Rewrite(r *Request) bool {
 // It reports false if there is none. exists gets a decoded path below the root.
 func (m *Match) TryFiles(r *Request, exists func(root, name string, outerLinks bool) (isFile, isFolder bool)) bool {
 	a := m.Actions
+	if a.Script != nil {
+		r.Script.Name, r.Script.PathInfo = a.Script.Split(m.Path)
+	}
 	for i, template := range a.tried {
 		name, wantsFolder := template.Expand(r), strings.HasSuffix(string(a.TryFiles.Names[i]), "/")
 		if wantsFolder {

@@ -27,6 +27,7 @@ type Site struct {
 	Index int    // in Config.Sites
 	// GuardsPaths is true if a guard depends on the path, so that FileGuards may return something.
 	GuardsPaths bool
+	RunsScripts bool // so it never sends a script's source
 
 	maps      map[string]*valueMap
 	guard     *guard // nil if the site has none of its own
@@ -73,6 +74,14 @@ func Compile(c *model.Config) (*Table, error) {
 		if err := t.addHosts(s); err != nil {
 			return nil, &Error{s.At, err}
 		}
+	}
+	pools := FastCGIPools(c)
+	for _, a := range t.actions {
+		var err error
+		if a.Script, err = t.compileScript(a, pools); err != nil {
+			return nil, &Error{a.Site.At, err}
+		}
+		a.Site.RunsScripts = a.Site.RunsScripts || a.Script != nil
 	}
 	return t, nil
 }
