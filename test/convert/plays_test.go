@@ -125,7 +125,7 @@ type tunnel struct{}
 func (tunnel) run(s *scene) report {
 	s.listen(func(*visit, int) string { return "upgrade" })
 	w := s.dial()
-	fmt.Fprint(w, "GET / HTTP/1.1\r\nHost: one.example\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n")
+	fmt.Fprint(w, "GET / HTTP/1.1\r\nHost: one.example\r\nConnection: upgrade\r\nUpgrade: chat\r\n\r\n")
 	response, _ := w.response("GET")
 	later, _ := w.in.ReadString('\n')
 	return report{"response": response, "after the silence": later}

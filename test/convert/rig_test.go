@@ -4,6 +4,7 @@ package convert
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -37,17 +38,23 @@ func serve(t *testing.T, address string, s *http.Server) {
 	t.Cleanup(func() { s.Close() })
 }
 
-// echo answers with the request that it got. The last word of the path can ask for a 404 or a redirect.
+// echo answers with the request that it got. The last word of the path can ask for a 404 or a redirect, and
+// /auth admits only requests with X-B: 2.
 func echo(port int) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // a cut body shows in the comparison
-		seen := fmt.Sprint(port, " ", r.Method, " ", r.URL.Path, "?", r.URL.RawQuery, " host=", r.Host)
+		seen := fmt.Sprint(port, " ", r.Method, " ", r.RequestURI, " host=", r.Host)
 		for _, name := range []string{"X-A", "X-B", "X-Real-Ip"} {
 			seen += fmt.Sprint(" ", name, r.Header[name])
 		}
 		w.Header().Set("X-Seen", seen)
 		w.Header().Set("X-Secret", "1")
 		switch {
+		case r.URL.Path == "/auth" && r.Header.Get("X-B") == "":
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			w.WriteHeader(401)
+		case r.URL.Path == "/auth" && r.Header.Get("X-B") != "2":
+			w.WriteHeader(403)
 		case strings.HasSuffix(r.URL.Path, "missing"):
 			w.WriteHeader(404)
 		case strings.HasSuffix(r.URL.Path, "moved"):
@@ -109,12 +116,12 @@ func sendTo(address string, r request) (outcome, error) {
 	if o.Seen != "" || o.Status < 400 { // each program words its own errors
 		o.Headers = fmt.Sprint(h["X-Out"], h["X-Always"], h["X-Secret"])
 	}
-	if o.Seen == "" && o.Status == 200 && !strings.Contains(r.URI, "monitor") {
-		text, err := io.ReadAll(response.Body)
+	o.Headers += h.Get("WWW-Authenticate")
+	text, err := io.ReadAll(response.Body)
+	if o.Seen == "" && o.Status == 200 && !strings.Contains(r.URI, "monitor") || bytes.HasPrefix(text, []byte("file ")) {
 		o.Text = string(text)
-		return o, err
 	}
-	return o, nil
+	return o, err
 }
 
 // throughDrover sends the requests through the proxy's handler.

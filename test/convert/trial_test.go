@@ -141,7 +141,9 @@ func (tr trial) differences(t *testing.T, peer, drover report) (text string) {
 	maps.Copy(all, drover)
 	for _, aspect := range slices.Sorted(maps.Keys(all)) {
 		if peer[aspect] == drover[aspect] {
-			text += fmt.Sprintf("  %s: %s\n", aspect, peer[aspect])
+			if len(all) < 10 {
+				text += fmt.Sprintf("  %s: %s\n", aspect, peer[aspect])
+			}
 		} else if name := excuse(tr, aspect, peer, drover); name != "" {
 			t.Log("known difference:", name)
 		} else {
