@@ -18,8 +18,7 @@ const (
 	// usualIdleTime is below the 5 s after which Apache and Node.js close an idle connection. A request that crosses the
 	// server's FIN is lost, and a POST cannot be repeated.
 	usualIdleTime = 4 * time.Second
-	maxIdleTime   = 24 * time.Hour // whatever Reuse says
-	usualIdle     = 1024           // connections for one Key
+	usualIdle     = 1024 // connections for one Key
 	sweepEvery    = time.Second
 )
 
@@ -51,20 +50,26 @@ type Reuse struct {
 	MaxRequests int // on one connection
 }
 
-// limits returns how long a connection that has carried this many requests may be idle, and how many of its Key may.
-func (k *Key) limits(requests int) (time.Duration, int) {
-	r := k.Reuse
+// idleTime returns how long a connection may be idle.
+func (k *Key) idleTime() time.Duration {
+	switch {
+	case k.Reuse == nil || k.Reuse.IdleTimeout == 0:
+		return usualIdleTime
+	case k.Preface != "" || k.Owner != 0: // each client has its own Key, so only the time bounds their connections
+		return min(k.Reuse.IdleTimeout, usualIdleTime)
+	}
+	return k.Reuse.IdleTimeout
+}
+
+// room returns how many connections may be idle when one that has carried this many requests is to join them.
+func (r *Reuse) room(requests int) int {
 	switch {
 	case r == nil:
-		return usualIdleTime, usualIdle
+		return usualIdle
 	case r.Off || requests == r.MaxRequests:
-		return 0, 0
+		return 0
 	}
-	idleTime := cmp.Or(r.IdleTimeout, usualIdleTime)
-	if k.Preface != "" || k.Owner != 0 { // each client has its own Key, so only the time bounds their connections
-		idleTime = min(idleTime, usualIdleTime)
-	}
-	return idleTime, cmp.Or(r.MaxIdle, usualIdle)
+	return cmp.Or(r.MaxIdle, usualIdle)
 }
 
 // Idle keeps connections between requests. The zero value is ready to use.
@@ -116,12 +121,11 @@ func (i *Idle) pop(key Key) *Conn {
 
 func (i *Idle) put(c *Conn) {
 	c.requests++
-	idleTime, most := c.key.limits(c.requests)
-	c.expires = time.Now().Add(min(c.keepAlive, idleTime))
+	c.expires = time.Now().Add(c.keepAlive)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	list := i.conns[c.key]
-	if i.closed || len(list) >= most {
+	if i.closed || len(list) >= c.key.Reuse.room(c.requests) {
 		c.socket.Close()
 		return
 	}

@@ -44,7 +44,7 @@ func (c *Conn) ReadResponse(method string, h http.Header) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
-	c.keepAlive = keepAlive(h, http11)
+	c.keepAlive = keepAlive(h, http11, c.key.idleTime())
 	switch {
 	case status < 200:
 		c.keepAlive, length = 0, 0
@@ -163,7 +163,7 @@ func framing(h http.Header, http11 bool) (length int64, chunked bool, err error)
 }
 
 // keepAlive returns how long a connection may stay idle after a response with these headers.
-func keepAlive(h http.Header, http11 bool) time.Duration {
+func keepAlive(h http.Header, http11 bool, longest time.Duration) time.Duration {
 	connection := h["Connection"]
 	if httpguts.HeaderValuesContainsToken(connection, "close") ||
 		!http11 && !httpguts.HeaderValuesContainsToken(connection, "keep-alive") {
@@ -173,10 +173,10 @@ func keepAlive(h http.Header, http11 bool) time.Duration {
 		for parameter := range strings.SplitSeq(value, ",") {
 			if text, ok := strings.CutPrefix(textproto.TrimString(parameter), "timeout="); ok {
 				if seconds, err := strconv.ParseUint(text, 10, 16); err == nil {
-					return min(time.Duration(seconds)*time.Second*4/5, maxIdleTime)
+					return min(time.Duration(seconds)*time.Second*4/5, longest)
 				}
 			}
 		}
 	}
-	return maxIdleTime
+	return longest
 }
