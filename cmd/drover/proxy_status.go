@@ -161,7 +161,9 @@ func (out *screen) proxyPool(now time.Time, pool *upstream.PoolStatus) {
 
 func proxyServerRow(now time.Time, s *upstream.ServerStatus) []cell {
 	row := serverRow(&status.Snapshot{At: now}, &s.ServerStatus) // name, state, weight, since, note
-	if s.Serves() && s.Untried() {
+	if s.LeftOut != nil {
+		row[1] = cell{text: "left out", style: red}
+	} else if s.Serves() && s.Untried() {
 		row[1] = cell{text: "not asked yet", style: yellow}
 	} else if s.Serves() && s.Unanswered > 0 {
 		row[1] = cell{text: fmt.Sprintf("%d unanswered", s.Unanswered), style: yellow}
@@ -176,9 +178,19 @@ func proxyServerRow(now time.Time, s *upstream.ServerStatus) []cell {
 	if s.Backup {
 		remarks = append(remarks, "backup")
 	}
+	if s.LeftOut != nil {
+		remarks = append(remarks, trialText(s.LeftOut.NextTrial.Sub(now)))
+	}
 	if s.SlowStart {
 		remarks = append(remarks, "slow start")
 	}
 	active, requests := cell{text: fmt.Sprint(s.Active), right: true}, cell{text: countText(s.Requests), right: true}
 	return []cell{row[0], row[1], row[2], active, requests, row[3], row[4], {text: strings.Join(remarks, ", "), style: faint}}
+}
+
+func trialText(wait time.Duration) string {
+	if wait < time.Second {
+		return "trial is due"
+	}
+	return "trial in " + shortDuration(wait)
 }

@@ -29,7 +29,9 @@ var (
 	certificateEnd  = traffic.Metric("certificate_expiry_timestamp_seconds", "When the certificate expires; 0 if none is issued yet.", "name", "file")
 	poolQuorum      = traffic.Metric("pool_quorum", "1 if the pool has its quorum.", "pool")
 	poolQueued      = traffic.Metric("pool_queued_requests", "Requests that wait for a server.", "pool")
-	serverUp        = traffic.Metric("server_up", "1 if the server passes its checks and accepts connections.", "pool", "server")
+	serverUp        = traffic.Metric("server_up", "1 if the server passes its checks, accepts connections and is not left out.", "pool", "server")
+	serverLeftOut   = traffic.Metric("server_left_out", "1 while the server is left out because its requests fail.", "pool", "server")
+	serverEjections = traffic.Metric("server_ejections_total", "Times that failed requests have taken the server out.", "pool", "server")
 	serverWeight    = traffic.Metric("server_weight", "Weight in force.", "pool", "server")
 	serverActive    = traffic.Metric("server_active_requests", "Requests in progress.", "pool", "server")
 	serverRequests  = traffic.Metric("server_requests_total", "Attempts to send a request to the server.", "pool", "server")
@@ -85,6 +87,8 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 		for j := range pool.Servers {
 			server := &pool.Servers[j]
 			gauge(serverUp, oneIf(server.Alive), pool.Name, server.Name)
+			gauge(serverLeftOut, oneIf(server.LeftOut != nil), pool.Name, server.Name)
+			counter(serverEjections, server.Ejections, pool.Name, server.Name)
 			gauge(serverWeight, int(server.Weight), pool.Name, server.Name)
 			gauge(serverActive, server.Active, pool.Name, server.Name)
 			counter(serverRequests, server.Requests, pool.Name, server.Name)

@@ -115,6 +115,10 @@ func judgeServer(s *Status, pool string, server *upstream.ServerStatus) {
 	values := status.Values{"pool": pool, "server": server.Name}
 	switch o := server.Override; {
 	case o != nil && o.Disabled: // it is expected to be down
+	case server.LeftOut != nil:
+		values["reason"], values["count"] = server.Reason, strconv.Itoa(server.LeftOut.Failures)
+		s.add(problem.ProxyServerLeftOut, server.Since, values)
+		return
 	case !server.Alive && server.Discovered && !server.Refusing && !slices.ContainsFunc(server.Checks, hasFailed): // it is new
 	case !server.Alive:
 		if values["reason"] = server.Reason; server.Refusing && !slices.ContainsFunc(server.Checks, func(c status.CheckStatus) bool { return !c.Up }) {

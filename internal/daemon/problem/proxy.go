@@ -11,6 +11,7 @@ const (
 	ProxyNameUnresolved  status.Code = "proxy_name_unresolved"
 	ProxyServerDown      status.Code = "proxy_server_down"
 	ProxyServerSilent    status.Code = "proxy_server_silent"
+	ProxyServerLeftOut   status.Code = "proxy_server_left_out"
 	ProxyQuorumLost      status.Code = "proxy_quorum_lost"
 	ProxyReloadRefused   status.Code = "proxy_reload_refused"
 	ProxyUpgradeFailed   status.Code = "proxy_upgrade_failed"
@@ -57,8 +58,13 @@ var _ = extend("", []Kind{
 	},
 	{
 		ProxyServerSilent, status.Warning, Here,
-		Text{"$server of pool $pool doesn't answer", "its last $count requests broke or timed out", "read its log, and give it an HTTP_GET check"},
-		Text{"服务器池 $pool 中的 $server 没有应答", "最近 $count 个请求中断或超时", "请查看它的日志，并为它配置 HTTP_GET 检查"},
+		Text{"$server of pool $pool doesn't answer", "its last $count requests broke or timed out", "read its log, and give it an HTTP_GET check or its pool a passive_check"},
+		Text{"服务器池 $pool 中的 $server 没有应答", "最近 $count 个请求中断或超时", "请查看它的日志，并为它配置 HTTP_GET 检查，或为服务器池配置 passive_check"},
+	},
+	{
+		ProxyServerLeftOut, status.Warning, Here,
+		Text{"$server of pool $pool is left out", "$reason", "read its log; it returns when it answers a trial request"},
+		Text{"服务器池 $pool 中的 $server 已被暂时摘除", "连续 $count 个请求失败", "请查看它的日志；它应答试探请求后会自动恢复"},
 	},
 	{
 		ProxyQuorumLost, status.Warning, Here,

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/charset"
 )
 
@@ -41,6 +42,10 @@ const proxyLocal = "\r\n\r\n\x00\r\nQUIT\n" + "\x20\x00\x00\x00"
 // dialFrom connects to the check's address, within the check's timeout. It binds to the given local address, which the
 // caller gets from Check.source. If that address is not valid, the kernel chooses one.
 func (c *Check) dialFrom(ctx context.Context, network string, bind netip.AddrPort) (net.Conn, error) {
+	if c.Socket != "" {
+		conn, err := privsep.DialUnix(ctx, c.Socket) // it does not wait
+		return conn, c.explain(err)
+	}
 	if helper != nil && c.dialsAsRoot() {
 		return c.dialByHelper(ctx, network)
 	}
@@ -53,11 +58,7 @@ func (c *Check) dialFrom(ctx context.Context, network string, bind netip.AddrPor
 		}
 	}
 	d.SetMultipathTCP(false)
-	address := c.Addr.String()
-	if c.Socket != "" {
-		network, address = "unix", c.Socket
-	}
-	conn, err := d.DialContext(ctx, network, address)
+	conn, err := d.DialContext(ctx, network, c.Addr.String())
 	if err != nil {
 		return nil, c.explain(err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 // A connectError means that the server has got no part of the request.
@@ -104,7 +105,7 @@ func (h *Handler) dial(ctx context.Context, key *http1.Key) (net.Conn, error) {
 		return h.options.Dial(ctx, key.Server)
 	}
 	for {
-		conn, err := new(net.Dialer).DialContext(ctx, "unix", key.Socket)
+		conn, err := privsep.DialUnix(ctx, key.Socket)
 		if !errors.Is(err, syscall.EAGAIN) {
 			return conn, err
 		}

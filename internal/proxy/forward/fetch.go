@@ -24,8 +24,11 @@ type attempt struct {
 	next    *upstream.Server // holds a slot for the following attempt
 
 	outcome  upstream.Outcome
-	received bool // the server has sent something
-	released bool // its slot is free
+	received bool        // the server has sent something
+	released bool        // its slot is free
+	reused   bool        // the connection has carried a request before
+	judged   bool        // passive health has the result
+	hang     *time.Timer // nil without a hang time
 
 	repeats      int // earlier attempts that reached a server
 	firstRefusal time.Time
@@ -49,7 +52,7 @@ func (x *exchange) fetch(w http.ResponseWriter, r *http.Request) {
 		x.fail(err)
 		return
 	}
-	a.pick.Key = x.hashKey(a.pool)
+	a.pick.Key, a.pick.Repeatable = x.hashKey(a.pool), x.repeatable()
 	if a.pool.Cookie != "" {
 		a.pick.Cookie, _ = x.request.Cookie(a.pool.Cookie)
 	}
@@ -77,11 +80,14 @@ func (x *exchange) try() (err error) {
 	a := &x.attempt
 	a.server, a.next, a.received, a.released, a.outcome = a.next, nil, false, false, upstream.Failed
 	x.ServerName, x.Server, x.ServerStatus = a.server.Address(), a.server.Addr, 0
+	a.reused = false
+	x.watchHang()
 	defer func() {
 		failed := a.outcome == upstream.Failed || a.outcome == upstream.Lost
 		if _, bodyErr := x.in.state(); failed && (bodyErr != nil || x.out.err != nil || x.clientLeft()) {
 			a.outcome = upstream.Canceled
 		}
+		x.judgeFailure(err)
 		if !a.released {
 			a.server.Release(a.outcome)
 		}
@@ -109,6 +115,7 @@ func (x *exchange) release() {
 func (x *exchange) accept(status int) bool {
 	a := &x.attempt
 	x.FirstByte, x.ServerStatus = time.Since(x.Start), status
+	x.judgeResponse(status)
 	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.repeat(a.servers.Retry) {
 		return false
 	}

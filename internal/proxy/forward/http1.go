@@ -14,10 +14,12 @@ func (x *exchange) tryHTTP1() error {
 	x.upgrade = upgradeOf(x.Request)
 	if conn := x.handler.idle.Get(key); conn != nil {
 		// The server may close an idle connection just as the request is sent. That is no failure of the server.
+		a.reused = true
 		err := x.roundTrip(conn)
 		if err == nil || a.received || !x.repeatable() || errors.Is(err, os.ErrDeadlineExceeded) || a.r.Context().Err() != nil {
 			return err
 		}
+		a.reused = false
 	}
 	conn, err := x.handler.connect(a.pool, key)
 	if err != nil {

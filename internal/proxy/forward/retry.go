@@ -5,9 +5,11 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
@@ -24,20 +26,50 @@ func outcomeOf(err error) upstream.Outcome {
 	return upstream.Failed
 }
 
-// repeatable reports whether the request may be sent again although a server may have got it.
-func (x *exchange) repeatable() bool {
-	method := x.attempt.r.Method
-	return (method == http.MethodGet || method == http.MethodHead) && !x.in.streamed
+// failure returns how the attempt's server has failed, or "" if it has not.
+func (a *attempt) failure(err error) model.Failure {
+	switch {
+	case a.outcome == upstream.Answered || a.outcome == upstream.Canceled:
+		return ""
+	case a.outcome == upstream.Refused:
+		return model.FailedConnect
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return model.FailedTimeout
+	case a.outcome == upstream.Lost || !a.received:
+		return model.FailedBroken
+	}
+	return model.FailedMalformed
 }
 
-// retry picks the server for another attempt, if that is safe. A malformed response is not retried.
+// retriesAfter reports whether the pool tries another server after a failure.
+func (p *pool) retriesAfter(f model.Failure) bool {
+	if len(p.RetryWhen) == 0 {
+		return f != "" && f != model.FailedMalformed
+	}
+	return slices.Contains(p.RetryWhen, f)
+}
+
+// repeatable reports whether the request may be sent again although a server may have got it.
+func (x *exchange) repeatable() bool {
+	switch methods := x.attempt.pool.RetryMethods; x.attempt.r.Method {
+	case http.MethodGet, http.MethodHead:
+		return !x.in.streamed
+	case http.MethodPost, http.MethodPatch, "LOCK":
+		return !x.in.streamed && methods == model.AllMethods
+	default:
+		return !x.in.streamed && methods != ""
+	}
+}
+
+// retry picks the server for another attempt, if that is safe and the pool wants it.
 func (x *exchange) retry(err error) {
 	switch a := &x.attempt; {
 	case a.outcome == upstream.Refused && !x.in.streamed:
 		x.moveOn()
-	case a.outcome == upstream.Lost && x.repeatable():
+	case !a.pool.retriesAfter(a.failure(err)) || !x.repeatable():
+	case a.outcome == upstream.Lost:
 		x.repeat(a.server.RetryLost)
-	case a.outcome == upstream.Failed && x.repeatable() && (!a.received || errors.Is(err, os.ErrDeadlineExceeded)):
+	default:
 		x.repeat(a.servers.Retry)
 	}
 }
@@ -46,6 +78,9 @@ func (x *exchange) retry(err error) {
 // to refuse, and it gives up after the rule's timeout.
 func (x *exchange) moveOn() {
 	a := &x.attempt
+	if !a.pool.retriesAfter(model.FailedConnect) {
+		return
+	}
 	if a.firstRefusal.IsZero() {
 		a.firstRefusal = time.Now()
 	}

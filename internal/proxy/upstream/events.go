@@ -54,6 +54,22 @@ func (s *Server) emitRefusing(refuses bool) {
 	s.pool.emit(e)
 }
 
+// emitStanding emits the event for a change by passive health. The caller holds Pool.mu.
+func (s *Server) emitStanding(state, what, reason string) {
+	e := status.Event{Kind: status.KindServer, State: state, VirtualServer: s.pool.name, RealServer: s.address, Reason: reason}
+	if e.Message = fmt.Sprintf("Server %s of pool %s %s", s.address, s.pool.name, what); state == "DOWN" {
+		e.Level = slog.LevelWarn
+	}
+	s.pool.emit(e)
+}
+
+func (s *Server) failingReason() string {
+	if s.streak == 1 {
+		return "a request " + s.fault
+	}
+	return fmt.Sprintf("%d requests failed in a row; the last %s", s.streak, s.fault)
+}
+
 func (s *Set) emitName(host string, n *name) {
 	e := status.Event{Kind: KindName, State: "RESOLVED", RealServer: host, Message: fmt.Sprintf("%s has the addresses %v", host, n.addrs)}
 	if n.err != nil {

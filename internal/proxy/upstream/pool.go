@@ -25,6 +25,7 @@ type Pool struct {
 	name     string
 	settings atomic.Pointer[model.Pool]
 	emit     func(status.Event)
+	returned *atomic.Bool // the Set's
 
 	// Set.mu protects these.
 	virtual config.VirtualServer // the pool in the terms of package pool
@@ -51,6 +52,7 @@ type Request struct {
 	Tried  []*Server // these are not picked again
 	// OnlyAccepting leaves out the servers that have just refused a connection.
 	OnlyAccepting bool
+	Repeatable    bool // another server can take it over, so it suits as a trial
 }
 
 // Config returns the pool's settings. The caller must not change them.
@@ -86,24 +88,27 @@ func (p *Pool) take(r *Request, now time.Time) (*Server, error) {
 	if !s.refusing.IsZero() {
 		s.avoidUntil = now.Add(avoidFor) // one request finds out, and the others stay away
 	}
+	if s.isOut() {
+		s.tried = now // likewise
+	}
 	return s, nil
 }
 
 // choose returns the cookie's server, or else one from the first of these groups that has any: ordinary servers, backup
-// servers, the sorry server, servers that refuse connections.
+// servers, the sorry server, servers that refuse connections or are due for a trial.
 func (p *Pool) choose(r *Request, now time.Time) (*Server, error) {
 	if p.sorryServes {
 		return p.chooseSorry(r)
 	}
 	if r.Cookie != "" {
 		for _, s := range p.servers {
-			if s.cookie == r.Cookie && s.takesCookies && !s.avoided(now) && !slices.Contains(r.Tried, s) {
+			if s.cookie == r.Cookie && s.takesCookies && !s.avoided(now) && !s.keptFrom(r, now) && !slices.Contains(r.Tried, s) {
 				return s, nil
 			}
 		}
 	}
 	for _, backup := range [...]bool{false, true} {
-		s, err := p.chooseAmong(r, func(s *Server) bool { return s.backup == backup && !s.avoided(now) })
+		s, err := p.chooseAmong(r, func(s *Server) bool { return s.backup == backup && !s.avoided(now) && !s.keptFrom(r, now) })
 		if err != ErrNoServer {
 			return s, err
 		}
@@ -117,7 +122,7 @@ func (p *Pool) choose(r *Request, now time.Time) (*Server, error) {
 	if r.OnlyAccepting {
 		return nil, ErrNoServer
 	}
-	return p.chooseAmong(r, func(*Server) bool { return true })
+	return p.chooseAmong(r, func(s *Server) bool { return !s.waits(now) })
 }
 
 func (p *Pool) chooseSorry(r *Request) (*Server, error) {

@@ -22,7 +22,7 @@ func (p *Pool) wait(ctx context.Context, r Request) (*Server, error) {
 		p.lastFull = time.Now()
 		return nil, ErrFull
 	}
-	w := &waiter{request: Request{Tried: slices.Clone(r.Tried), OnlyAccepting: r.OnlyAccepting}, done: make(chan struct{})}
+	w := &waiter{request: Request{Tried: slices.Clone(r.Tried), OnlyAccepting: r.OnlyAccepting, Repeatable: r.Repeatable}, done: make(chan struct{})}
 	w.request.Key, w.request.Cookie = string([]byte(r.Key)), string([]byte(r.Cookie)) // copies, so that r stays on the caller's stack
 	element := p.queue.PushBack(w)
 	p.mu.Unlock()

@@ -2,12 +2,12 @@ package upstream
 
 import (
 	"context"
-	"errors"
 	"net"
+	"strings"
 	"sync"
-	"syscall"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -28,6 +28,8 @@ func (s *Server) setRefusing(refused bool) (changed bool) {
 	s.avoidUntil = now.Add(avoidFor)
 	if changed {
 		s.refusing = now
+		s.acquit() // the probes decide when it returns
+		s.pool.recall()
 	}
 	return changed
 }
@@ -53,11 +55,9 @@ func (s *Set) probeRefusing(ctx context.Context) {
 }
 
 func (s *Server) probe(ctx context.Context) {
-	network, address := "tcp", s.address
-	if s.Socket != "" {
-		network, address = "unix", s.Socket
-	}
-	c, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, network, address)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	c, err := s.dial(ctx)
 	if err == nil {
 		c.Close()
 		s.Connected()
@@ -69,9 +69,17 @@ func (s *Server) probe(ctx context.Context) {
 		return
 	}
 	s.setRefusing(true)
-	if number, ok := errors.AsType[syscall.Errno](err); ok && s.Socket != "" { // a wrong path or mode is the usual cause
-		s.refusal = number.Error()
+	if s.Socket != "" { // a wrong path or mode is the usual cause
+		_, s.refusal, _ = strings.Cut(err.Error(), s.Socket+": ")
+		s.refusal = strings.TrimPrefix(s.refusal, "connect: ")
 	}
+}
+
+func (s *Server) dial(ctx context.Context) (net.Conn, error) {
+	if s.Socket != "" {
+		return privsep.DialUnix(ctx, s.Socket)
+	}
+	return new(net.Dialer).DialContext(ctx, "tcp", s.address)
 }
 
 // Connected records that the server has accepted a connection. Release does that too, but may come hours later.

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"net/netip"
+	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -24,6 +25,7 @@ type Server struct {
 	cookie  string
 	seed    uint64 // for consistent hashing
 	gone    chan struct{}
+	suspect atomic.Bool // it is out, or has failed its last request
 
 	// Set.mu protects these.
 	settings  *model.Server
@@ -44,6 +46,7 @@ type Server struct {
 	avoidUntil         time.Time
 	refusal            string // the last probe's error, for a Unix socket
 	crash              crash
+	standing
 }
 
 func (s *Set) newServer(p *Pool, block *model.Server, addr netip.AddrPort) *Server {

@@ -42,6 +42,7 @@ type Set struct {
 	options  Options
 	byName   atomic.Pointer[map[string]*Pool]
 	previous atomic.Pointer[map[string]*Pool]
+	returned atomic.Bool // a server has passed its trial, so its share must begin to rise
 
 	mu        sync.Mutex // protects what follows; taken before a Pool's
 	pools     []*Pool
@@ -103,7 +104,7 @@ func (s *Set) Set(pools []model.Pool) {
 	for i := range pools {
 		p := s.current(pools[i].Name)
 		if p == nil {
-			p = &Pool{name: pools[i].Name, emit: s.options.Emit}
+			p = &Pool{name: pools[i].Name, emit: s.options.Emit, returned: &s.returned}
 		}
 		p.settings.Store(&pools[i])
 		s.pools[i], byName[p.name] = p, p
@@ -136,7 +137,7 @@ func (s *Set) Run(ctx context.Context) {
 	loops.Go(func() { s.probeRefusing(ctx) })
 	for sleep.For(ctx, tick) == nil {
 		s.mu.Lock()
-		if expired := s.expireOverrides(time.Now()); expired || s.ramping {
+		if expired := s.expireOverrides(time.Now()); s.returned.Swap(false) || expired || s.ramping {
 			s.evaluate()
 		}
 		s.mu.Unlock()

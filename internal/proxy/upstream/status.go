@@ -27,7 +27,8 @@ type PoolStatus struct {
 	SorryRefuses bool `json:"sorry_refuses,omitempty"`
 }
 
-// A ServerStatus is the status of one server of a pool. Alive is false if a check fails or the server refuses connections.
+// A ServerStatus is the status of one server of a pool. Alive is false if a check fails, the server refuses connections,
+// or it is left out.
 type ServerStatus struct {
 	status.ServerStatus
 	Host       string `json:"host"` // HOST:PORT as the configuration has it, or unix:PATH
@@ -40,6 +41,15 @@ type ServerStatus struct {
 	Requests   uint64 `json:"requests"`
 	Failures   uint64 `json:"failures"`             // requests that it has not answered
 	Unanswered int    `json:"unanswered,omitempty"` // requests in a row that it has accepted and not answered
+
+	LeftOut   *LeftOut `json:"left_out,omitempty"`  // absent unless its failed requests keep it out
+	Ejections uint64   `json:"ejections,omitempty"` // how often they have taken it out
+}
+
+// A LeftOut describes a server that gets only trial requests, because its requests fail.
+type LeftOut struct {
+	Failures  int       `json:"failures"`   // in a row
+	NextTrial time.Time `json:"next_trial"` // the first request after this tries it again
 }
 
 // Serves reports whether the server takes new clients.
@@ -113,7 +123,8 @@ func (s *Set) poolStatus(p *Pool, states map[checker.Key]checker.State, shared m
 
 func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State, shared map[checker.Key]int) ServerStatus {
 	ss := ServerStatus{
-		Host: server.settings.Address(), Backup: server.backup, Discovered: server.settings.Found, Refusing: !server.refusing.IsZero(), SlowStart: !server.rampStart.IsZero(),
+		Host: server.settings.Address(), Backup: server.backup, Discovered: server.settings.Found, Refusing: !server.refusing.IsZero(),
+		SlowStart: !server.rampStart.IsZero() || server.rising, Ejections: server.ejections,
 		Share: server.share, Active: server.active, Requests: server.requests, Failures: server.failures, Unanswered: server.unanswered,
 	}
 	ss.ServerStatus = status.ServerStatus{
@@ -134,6 +145,14 @@ func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State,
 		if server.refusal != "" {
 			ss.Reason += ": " + server.refusal
 		}
+	case server.isOut():
+		ss.Alive, ss.Weight, ss.Reason, ss.Since, ss.SlowStart = false, 0, server.failingReason(), server.out, false
+		ss.LeftOut = &LeftOut{Failures: server.streak, NextTrial: server.nextTrial()}
+		if now := time.Now(); ss.LeftOut.NextTrial.Before(now) {
+			ss.LeftOut.NextTrial = now
+		}
+	case server.back.After(ss.Since):
+		ss.Since = server.back
 	}
 	if o := s.override(server); !o.Empty() {
 		ss.Override = &o

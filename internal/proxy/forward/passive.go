@@ -1,0 +1,74 @@
+package forward
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/upstream"
+)
+
+// watchHang counts the attempt as failed if its response is late. Its timeout would do that too, but few clients wait so long.
+func (x *exchange) watchHang() {
+	a := &x.attempt
+	a.judged, a.hang = false, nil
+	if a.pool.Passive == nil || a.pool.Passive.Hang == 0 {
+		return
+	}
+	if ended, _ := x.in.state(); ended { // else the server may be waiting for the client
+		server, began, after := a.server, time.Now(), a.pool.Passive.Hang
+		a.hang = time.AfterFunc(after, func() { server.Fail(began, "hung for "+after.String()) })
+	}
+}
+
+// firstJudge reports whether the attempt has yet to be counted for or against its server. It does so once.
+func (a *attempt) firstJudge() bool {
+	first := !a.judged && (a.hang == nil || a.hang.Stop())
+	a.judged = true
+	return first
+}
+
+// judgeResponse tells the pool of a response that has begun. How it ends may be up to the client, and does not count.
+func (x *exchange) judgeResponse(status int) {
+	a, began := &x.attempt, x.Start.Add(x.Connect)
+	switch {
+	case !a.firstJudge():
+	case a.pool.Passive != nil && slices.Contains(a.pool.Passive.Statuses, status):
+		a.server.Fail(began, "got status "+strconv.Itoa(status))
+	default:
+		a.server.Succeed(began)
+		for _, earlier := range a.pick.Tried {
+			if status < 500 {
+				earlier.Blame()
+			}
+		}
+	}
+}
+
+// judgeFailure tells the pool of an attempt without a response, unless the fault may be the client's.
+func (x *exchange) judgeFailure(err error) {
+	a := &x.attempt
+	if !a.firstJudge() {
+		return
+	}
+	ended, _ := x.in.state()
+	failure, fault := a.failure(err), ""
+	switch {
+	case !ended: // the server may have given up on a slow upload
+	case a.outcome == upstream.Lost && !a.received:
+		if !a.reused { // else the server has only closed an idle connection
+			fault = "got no answer"
+		}
+	case a.pool.Passive == nil:
+	case a.outcome == upstream.Lost:
+		fault = "broke off"
+	case failure == model.FailedTimeout:
+		fault = "timed out"
+	case failure == model.FailedMalformed:
+		fault = "got a malformed answer"
+	}
+	if fault != "" {
+		a.server.Fail(x.Start.Add(x.Connect), fault)
+	}
+}
