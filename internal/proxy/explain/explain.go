@@ -4,7 +4,6 @@ package explain
 import (
 	"cmp"
 	"fmt"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -21,6 +20,8 @@ type Report struct {
 	Listener string `json:"listener"`
 	Site     *Block `json:"site,omitempty"` // its Match is the name that matched
 	Path     string `json:"path,omitempty"` // as the rules see it
+	// Reroutes are the paths and labels that the request got on its way. Path and Rules are those of the last.
+	Reroutes []string `json:"reroutes,omitempty"`
 	// Rules are the blocks that were tried. Only the last can have matched; if none has, the site's actions apply.
 	Rules   []Rule   `json:"rules"`
 	Guards  []Guard  `json:"guards"`
@@ -70,24 +71,54 @@ func Request(c *model.Config, r route.Request) (*Report, error) {
 		return nil, err
 	}
 	report := &Report{Listener: r.Listener, Rules: []Rule{}, Guards: []Guard{}, Actions: []string{}}
-	e := table.Explain(&r)
-	if e.Site == nil {
-		report.answer(http.StatusNotFound, "no site on this address has the host "+route.HostName(r.Host))
-		return report, nil
+	if site := table.Site(r.Listener, r.Host); site != nil {
+		r.TCP = site.TCP
 	}
-	report.Site, report.Path = new(block(e.Site.At, e.Host)), e.Path
-	file := findFile(&e, &r)
-	report.addSteps(&e, r.Client.IsValid())
-	switch {
-	case e.BadPath:
-		report.answer(http.StatusBadRequest, "the path is malformed, or leaves the prefix of replace_prefix")
-	case e.Forbidden && r.Client.IsValid(), slices.ContainsFunc(report.Guards, func(g Guard) bool { return g.Refuses }):
-		report.answer(http.StatusForbidden, "a guard refuses the client")
-		report.NeedsClient = false
-	default:
-		report.addActions(c, &e, &r, file)
+	for to := report.pass(c, table, &r); to != nil; to = report.pass(c, table, &r) {
+		uri := to.URI.Expand(&r)
+		report.Reroutes = append(report.Reroutes, strings.TrimSpace(uri+" @"+to.Label))
+		if len(report.Reroutes) > model.MaxReroutes {
+			report.answer(http.StatusInternalServerError, "the reroutes form a loop")
+			break
+		} else if !r.Reroute(uri, to.Label) {
+			report.answer(http.StatusBadRequest, "the new path is malformed, or has ..")
+			break
+		}
 	}
 	return report, nil
+}
+
+// pass explains one lookup. It returns where the request is rerouted, or nil if the report has its result.
+func (p *Report) pass(c *model.Config, table *route.Table, r *route.Request) *route.Target {
+	e := table.Explain(r)
+	if e.Site == nil {
+		p.answer(http.StatusNotFound, "no site on this address has the host "+route.HostName(r.Host))
+		return nil
+	}
+	p.Site, p.Path, p.Rules = new(block(e.Site.At, e.Host)), e.Path, []Rule{}
+	a := e.Actions
+	e.BadPath = e.BadPath || !e.Rewrite(r)
+	missing, file := !e.BadPath && a.TryFiles != nil && !e.TryFiles(r, static.Exists), ""
+	if !missing {
+		file = findFile(&e, r)
+	}
+	p.addSteps(&e, r.Client.IsValid())
+	switch {
+	case e.BadPath:
+		p.answer(http.StatusBadRequest, "the path is malformed, or leaves the prefix of replace_prefix")
+	case e.Forbidden && r.Client.IsValid(), slices.ContainsFunc(p.Guards, func(g Guard) bool { return g.Refuses }):
+		p.answer(http.StatusForbidden, "a guard refuses the client")
+		p.NeedsClient = false
+	case missing && a.TryFiles.Else != nil:
+		return &a.TriedElse
+	case missing:
+		p.answer(cmp.Or(a.TryFiles.Status, http.StatusNotFound), "try_files finds no file in "+a.TriedRoot)
+	case a.Reroute != nil:
+		return &a.RerouteTo
+	default:
+		p.addActions(c, &e, r, file)
+	}
+	return nil
 }
 
 // findFile returns the name of the local file that would answer, and adds its guards to e.
@@ -113,7 +144,7 @@ func (p *Report) addSteps(e *route.Explanation, hasClient bool) {
 	bySource := func(r model.Rule) bool {
 		return slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Source })
 	}
-	p.NeedsClient = !hasClient && slices.ContainsFunc(e.Site.Rules, bySource)
+	p.NeedsClient = p.NeedsClient || !hasClient && slices.ContainsFunc(e.Site.Rules, bySource)
 	for _, step := range e.Rules {
 		rule := Rule{Block: block(step.Rule.At, route.Describe(step.Rule.When)), Matches: step.Failed == nil}
 		if step.Failed != nil {
@@ -130,7 +161,9 @@ func (p *Report) addSteps(e *route.Explanation, hasClient bool) {
 			g.Refuses = slices.Contains(g.Guards, "deny all") && (step.Rule == nil || !bySource(*step.Rule))
 			p.NeedsClient = p.NeedsClient || len(step.Guards.Allow)+len(step.Guards.Deny) > 0
 		}
-		p.Guards = append(p.Guards, g)
+		if !slices.ContainsFunc(p.Guards, func(earlier Guard) bool { return earlier.Block == g.Block }) {
+			p.Guards = append(p.Guards, g)
+		}
 	}
 }
 
@@ -143,6 +176,8 @@ func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Requ
 	case a.Redirect != nil:
 		p.Location = a.RedirectTo.Expand(r)
 		p.answer(a.Redirect.Status, "to "+p.Location)
+	case a.Answer != nil && a.Answer.Close:
+		p.Result = "the connection is closed without a response"
 	case a.Answer != nil:
 		p.answer(a.Answer.Status, "a fixed response")
 	case a.Files != nil:
@@ -164,41 +199,3 @@ func (p *Report) addActions(c *model.Config, e *route.Explanation, r *route.Requ
 		}
 	}
 }
-
-// chooseListener returns the address that a request arrives at. A URL without a port may also mean another port with its
-// scheme, because a director in front may change the port.
-func chooseListener(c *model.Config, table *route.Table, r *route.Request) (string, error) {
-	_, typed, _ := net.SplitHostPort(r.Host)
-	var all []string
-	best, bestScore := "", 0
-	for i := range c.Sites {
-		for _, l := range c.Sites[i].Listen {
-			if slices.Contains(all, l.Address) {
-				continue
-			}
-			all = append(all, l.Address)
-			if r.Listener == l.Address || ":"+r.Listener == l.Address {
-				return l.Address, nil
-			}
-			host, port, _ := net.SplitHostPort(l.Address)
-			if r.Listener != "" || l.TLS != (r.Scheme == "https") || typed != "" && typed != port {
-				continue
-			}
-			score := 0
-			for _, better := range []bool{port == cmp.Or(typed, usualPorts[r.Scheme]), host == route.HostName(r.Host), table.Site(l.Address, r.Host) != nil, true} {
-				if score *= 2; better {
-					score++
-				}
-			}
-			if score > bestScore {
-				best, bestScore = l.Address, score
-			}
-		}
-	}
-	if best == "" {
-		return "", fmt.Errorf("no site listens for %s: choose with --listen from %s", cmp.Or(r.Listener, r.Scheme+"://"+r.Host), strings.Join(all, " "))
-	}
-	return best, nil
-}
-
-var usualPorts = map[string]string{"http": "80", "https": "443"}

@@ -25,6 +25,9 @@ func (p *Report) WriteText(w io.Writer) error {
 	if p.Site != nil {
 		t.add("Site", fmt.Sprintf("%s on %s (%s:%d)", p.Site.Match, p.Listener, p.Site.File, p.Site.Line))
 	}
+	for _, to := range p.Reroutes {
+		t.add("Reroute", to)
+	}
 	if p.Path != "" {
 		t.add("Path", p.Path)
 	}

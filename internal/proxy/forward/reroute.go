@@ -2,6 +2,7 @@ package forward
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -159,10 +160,14 @@ func (x *exchange) follow() {
 
 // becomeGET turns the request into one that fetches a page. An error page is always sent whole.
 func (x *exchange) becomeGET() {
+	ctx := x.Request.Context()
+	if _, err := x.in.state(); err != nil || x.in.interrupted.Load() { // net/http has cancelled it, although the client is there
+		ctx = context.WithoutCancel(ctx)
+	}
 	if x.Request.ContentLength != 0 {
 		x.in.drop()
 	}
-	r := x.Request.Clone(x.Request.Context())
+	r := x.Request.Clone(ctx)
 	r.ContentLength, r.Trailer = 0, nil
 	if r.Method != http.MethodHead {
 		r.Method = http.MethodGet
