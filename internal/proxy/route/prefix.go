@@ -6,7 +6,7 @@ import (
 )
 
 // ServerPath returns the raw path to send to the server: the request's, with ReplacePrefix applied. The rest of the path
-// keeps its escapes, unless it has dot segments or repeated slashes.
+// keeps its escapes, unless it has dot segments. Only slashes that are not escaped are merged.
 func (a *Actions) ServerPath(r *Request) string {
 	if a.ReplacePrefix == nil {
 		return r.Path
@@ -26,20 +26,32 @@ func (a *Actions) replacePrefix(raw, clean string) (string, bool) {
 		return raw, false
 	}
 	rest := raw
-	if decode(raw) != clean {
+	if decoded := decode(raw); decoded != clean && removeDots(decoded, keepDots) != clean {
 		rest = (&url.URL{Path: clean}).EscapedPath()
 	}
-	for range len(from) {
-		if rest[0] == '%' {
-			rest = rest[2:]
-		}
-		rest = rest[1:]
-	}
-	path := a.ReplacePrefix.To + rest
+	path := a.ReplacePrefix.To + cutDecoded(removeDots(rest, keepDots), from)
 	if !strings.HasPrefix(path, "/") {
 		path = "/" + path
 	}
 	return path, true
+}
+
+// cutDecoded returns what follows a decoded prefix in a raw path. Within the prefix, escaped slashes merge too.
+func cutDecoded(raw, prefix string) string {
+	for i := range len(prefix) {
+		for i > 0 && prefix[i-1] == '/' && (raw[0] == '/' || len(raw) >= 3 && equalFold(raw[:3], "%2f")) {
+			raw = cutByte(raw)
+		}
+		raw = cutByte(raw)
+	}
+	return raw
+}
+
+func cutByte(raw string) string {
+	if raw[0] == '%' {
+		return raw[3:]
+	}
+	return raw[1:]
 }
 
 // leavesPrefix reports whether a server could read the replaced path as one outside the new prefix. With /app replaced
