@@ -22,6 +22,13 @@ const (
 	idleGraceStop = 500 * time.Millisecond // if no successor would take the next connection anyway
 )
 
+// The bytes that an HTTP/2 client may send ahead. An upload whose server does not read fills its stream's window, and
+// it takes eight of those to hold up the connection's other uploads. net/http allows less than 4 MiB.
+const (
+	streamWindow     = 512 << 10
+	connectionWindow = 4<<20 - 1
+)
+
 // frontSettings are the settings that an http.Server can't change once it runs.
 type frontSettings struct {
 	tls                        bool
@@ -92,7 +99,9 @@ func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 		Handler: f, ConnContext: connContext, ConnState: f.track, Protocols: new(http.Protocols), DisableGeneralOptionsHandler: true,
 		MaxHeaderBytes: c.MaxHeader, ReadHeaderTimeout: c.HeaderTimeout, IdleTimeout: c.IdleTimeout,
 		ErrorLog: slog.NewLogLogger(serverLog{p.options.Log.Handler()}, slog.LevelError),
-		HTTP2:    &http.HTTP2Config{WriteByteTimeout: max(c.IdleTimeout, time.Minute)},
+		HTTP2: &http.HTTP2Config{
+			WriteByteTimeout: max(c.IdleTimeout, time.Minute), MaxReceiveBufferPerStream: streamWindow, MaxReceiveBufferPerConnection: connectionWindow,
+		},
 	}
 	f.server.Protocols.SetHTTP1(true)
 	f.server.Protocols.SetHTTP2(l.TLS)
