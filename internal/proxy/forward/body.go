@@ -15,8 +15,7 @@ import (
 )
 
 const (
-	// linger is how long the rest of an unwanted body is read. Closing with unread bytes would reset the connection, and
-	// the client might lose the response.
+	// linger is how long net/http may wait for the rest of an unwanted body.
 	linger = 2 * time.Second
 )
 
@@ -27,12 +26,13 @@ type requestBody struct {
 	x     *exchange
 	limit int64 // 0 for none
 	// duplex is set for gRPC, where either side may be silent while the other sends.
-	duplex    bool
-	collected []byte
-	pooled    *[]byte
-	spooled   *spool.Buffer // has the whole body instead of collected; may be nil
-	streamed  bool          // a server has got bytes that are in neither
-	unread    bool          // the response began before the body had ended, and the connection closes after it
+	duplex     bool
+	collected  []byte
+	pooled     *[]byte
+	spooled    *spool.Buffer // has the whole body instead of collected; may be nil
+	streamed   bool          // a server has got bytes that are in neither
+	unread     bool          // the response began before the body had ended, and the connection closes after it
+	stopUpload func()        // nil unless a goroutine sends the body to an HTTP/1.1 server
 	// interrupted is set if stop found the client still there. net/http cancels the request's context after any failed read.
 	interrupted atomic.Bool
 

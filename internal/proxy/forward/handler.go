@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,15 +31,17 @@ type Options struct {
 
 // A Handler serves all listeners of a proxy. Its idle connections and its clients' rates outlive reloads.
 type Handler struct {
-	options  Options
-	config   atomic.Pointer[Config]
-	idle     http1.Idle
-	limiter  *limiter
-	inFlight inFlight
-	cache    cache.Cache
-	buffers  spool.Store
-	tunnels  atomic.Int64
-	logged   atomic.Int64 // the second of the last logged failure
+	options     Options
+	config      atomic.Pointer[Config]
+	idle        http1.Idle
+	limiter     *limiter
+	inFlight    inFlight
+	cache       cache.Cache
+	buffers     spool.Store
+	feeds       sync.Pool
+	tunnels     atomic.Int64
+	logged      atomic.Int64 // the second of the last logged failure
+	loggedFault atomic.Int64 // the minute of the last logged fault of a buffer
 
 	closing context.Context
 	close   context.CancelFunc
@@ -98,8 +101,15 @@ func (h *Handler) logFailure(r *Record) {
 		return
 	}
 	attributes := []any{"status", r.Status, "host", r.Request.Host, "path", r.Path}
-	if r.Server.IsValid() {
-		attributes = append(attributes, "pool", r.Pool, "server", r.Server)
+	if r.ServerName != "" {
+		attributes = append(attributes, "pool", r.Pool, "server", r.ServerName)
 	}
 	h.options.Log.Warn("request failed", append(attributes, "error", r.Err)...)
+}
+
+// logBufferFault logs, at most once a minute, why a response can't be read ahead.
+func (h *Handler) logBufferFault(err error) {
+	if now := time.Now().Unix() / 60; h.loggedFault.Swap(now) != now {
+		h.options.Log.Warn("Responses are not read ahead of slow clients: check buffer_folder", "error", err)
+	}
 }

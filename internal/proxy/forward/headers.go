@@ -10,6 +10,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // A field is one header line.
@@ -33,21 +34,49 @@ func writtenAnew(name string) bool {
 
 // passes reports whether a client's header or trailer goes on to the server.
 func (x *exchange) passes(name string) bool {
-	// PHP and CGI read X_Forwarded_For and X.Forwarded.For as X-Forwarded-For.
 	for _, c := range []byte(name) {
-		if c != '-' && (c < '0' || c > '9') && (c|0x20 < 'a' || c|0x20 > 'z') {
-			return false
+		if !isPlainInName(rune(c)) {
+			return x.passesOdd(name)
 		}
 	}
+	return passesFrom(x.trusted, name)
+}
+
+func isPlainInName(c rune) bool {
+	return c == '-' || '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
+}
+
+// passesOdd decides on a name with other characters. PHP and CGI read X_Forwarded_For and X.Forwarded.For as
+// X-Forwarded-For, and a trusted proxy may have let those through.
+func (x *exchange) passesOdd(name string) bool {
+	if all := x.transfer().AllHeaders; all == nil || !*all {
+		return false
+	}
+	twin := textproto.CanonicalMIMEHeaderKey(cgiName(name))
+	return passesFrom(false, twin) &&
+		!slices.ContainsFunc(x.actions.RequestEdits, func(e route.Edit) bool { return strings.EqualFold(cgiName(e.Name), twin) })
+}
+
+// cgiName replaces what CGI can't tell from a hyphen.
+func cgiName(name string) string {
+	return strings.Map(func(c rune) rune {
+		if isPlainInName(c) {
+			return c
+		}
+		return '-'
+	}, name)
+}
+
+func passesFrom(trusted bool, name string) bool {
 	switch name {
 	case "Host", "X-Forwarded-For", "X-Forwarded-Proto":
 		return false
 	case "Proxy": // CGI makes it HTTP_PROXY, which many HTTP clients obey
 		return false
 	case "Forwarded", "X-Real-Ip":
-		return x.trusted
+		return trusted
 	}
-	return !hopByHop(name) && !writtenAnew(name) && (x.trusted || !strings.HasPrefix(name, "X-Forwarded-"))
+	return !hopByHop(name) && !writtenAnew(name) && (trusted || !strings.HasPrefix(name, "X-Forwarded-"))
 }
 
 // prepare sets the host, the target and the headers that the server gets.

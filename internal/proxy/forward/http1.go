@@ -32,7 +32,11 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	a := &x.attempt
 	x.Connect = time.Since(x.Start)
 	conn.Begin(a.r.Context(), x.serverRead(), x.serverWrite())
-	defer conn.Release()
+	defer func() {
+		if x.in.endUpload(); !a.released {
+			conn.Release()
+		}
+	}()
 
 	// A write error is left to the read: a server may answer, and close, before it has the whole request.
 	chunked := x.Request.ContentLength < 0 && (!x.in.ended || x.sendsTrailers())
@@ -41,7 +45,7 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	if x.in.ended && x.in.spooled == nil {
 		_, _ = conn.Write(x.wire)
 	} else {
-		defer x.upload(conn, chunked)()
+		x.in.stopUpload = x.upload(conn, chunked)
 	}
 
 	response, err := x.readResponse(conn)
@@ -55,8 +59,9 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	case !x.accept(response.Status):
 		return errRetryStatus
 	case response.Status == http.StatusSwitchingProtocols:
-		return x.tunnel(conn)
+		return x.tunnel(conn, response.Spellings)
 	}
+	x.out.spellings = response.Spellings
 	x.relay(response.Status, response.Length, conn)
 	return nil
 }

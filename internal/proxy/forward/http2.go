@@ -31,7 +31,7 @@ func newTransport() *http.Transport {
 		Protocols:              new(http.Protocols),
 		DisableCompression:     true,
 		IdleConnTimeout:        30 * time.Second,
-		MaxResponseHeaderBytes: 64 << 10,
+		MaxResponseHeaderBytes: 256 << 10,
 		HTTP2:                  &http.HTTP2Config{MaxReceiveBufferPerStream: 256 << 10},
 	}
 	t.Protocols.SetUnencryptedHTTP2(true)
@@ -93,7 +93,7 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 		GotFirstResponseByte: func() { s.received.Store(true) },
 		Got1xxResponse:       interim.pass,
 	})
-	target := &url.URL{Scheme: "http", Host: key.Server.String()}
+	target := &url.URL{Scheme: "http", Host: key.Host()}
 	target.Opaque, target.RawQuery, target.ForceQuery = strings.Cut(x.target, "?")
 	if strings.HasPrefix(target.Opaque, "//") { // which Opaque would take for a host
 		target.Path, _ = url.PathUnescape(target.Opaque)

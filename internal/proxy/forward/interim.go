@@ -7,7 +7,7 @@ import (
 )
 
 // maxInterim limits the 1xx responses to one request.
-const maxInterim = 32
+const maxInterim = 1000
 
 var errInterim = errors.New("too many 1xx responses")
 

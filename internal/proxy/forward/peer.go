@@ -7,13 +7,16 @@ import (
 	"net/http"
 	"net/netip"
 	"sync/atomic"
+
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
 // A peer is what the requests of one client connection share.
 type peer struct {
 	conn          net.Conn // nil without ConnContext
 	remote, local netip.AddrPort
-	ip            string // of remote
+	ip            string     // of remote
+	room          *tcp.Gauge // nil until it is needed
 	private
 }
 
@@ -47,14 +50,34 @@ func peerOf(r *http.Request) *peer {
 	return p
 }
 
+// socket returns the connection without TLS.
+func (p *peer) socket() net.Conn {
+	if secure, ok := p.conn.(*tls.Conn); ok {
+		return secure.NetConn()
+	}
+	return p.conn
+}
+
+// gauge returns the gauge of an HTTP/1 connection.
+func (p *peer) gauge() *tcp.Gauge {
+	if p.room == nil {
+		p.room = tcp.NewGauge(p.conn)
+	}
+	return p.room
+}
+
+// linger tells the connection that the client may still be sending when it is closed.
+func (p *peer) linger() {
+	if conn, ok := p.socket().(interface{ Linger() }); ok {
+		conn.Linger()
+	}
+}
+
 // reset closes the connection so that the client sees an error, not an end.
 func (p *peer) reset() {
-	conn := p.conn
-	if secure, ok := conn.(*tls.Conn); ok {
-		conn = secure.NetConn()
-	}
-	if tcp, ok := conn.(interface{ SetLinger(int) error }); ok {
-		_ = tcp.SetLinger(0)
+	conn := p.socket()
+	if socket, ok := conn.(interface{ SetLinger(int) error }); ok {
+		_ = socket.SetLinger(0)
 	}
 	if conn != nil {
 		conn.Close()

@@ -10,17 +10,20 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
 const copySize = 32 << 10
 
 var copyBuffers = sync.Pool{New: func() any { return new([copySize]byte) }}
 
-// A responseBody is the body of a server's response.
+// A responseBody is the body of a server's response. Its Read may move to another goroutine while relay runs.
 type responseBody interface {
 	io.Reader
 	Buffered() int // bytes that Read is known to return without waiting
 	Trailer() http.Header
+	Abort()   // ends a Read on another goroutine
+	Release() // frees the connection; relay calls it together with x.release, after io.EOF
 }
 
 // relay passes on a response whose headers are in the attempt's writer. A length of -1 is unknown. If the body breaks off,
@@ -29,18 +32,21 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	w := x.attempt.w
 	h := w.Header()
 	dropHopByHop(h)
+	f := x.newFeed(body, h)
+	defer f.close()
 	w.WriteHeader(status)
+	x.out.spellings = nil // the cache may write the header when the connection has another request
 	if x.out.replaced && x.direct() {
 		return
 	}
-	if length != 0 {
-		if err := x.copyBody(w, length, body); err != nil {
-			x.abort(err)
-		}
+	if length == 0 {
+		f.note(io.EOF)
+	} else if err := x.copyBody(w, length, f); err != nil {
+		x.abort(err)
 	}
-	if trailer := body.Trailer(); len(trailer) > 0 && !x.out.replaced {
+	if len(f.trailer) > 0 && !x.out.replaced {
 		flush(w) // or net/http would give a short body a length, and then have no place for trailers
-		for name, values := range trailer {
+		for name, values := range f.trailer {
 			if httpguts.ValidTrailerHeader(name) {
 				delete(h, name)
 				h[http.TrailerPrefix+name] = values
@@ -50,47 +56,46 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 }
 
 // copyBody sends each part as it arrives. The last part is not flushed, so a small response leaves in one packet.
-func (x *exchange) copyBody(w http.ResponseWriter, length int64, body responseBody) error {
-	if length < 0 && body.Buffered() == 0 {
-		flush(w) // an event stream's first event may be far away
+func (x *exchange) copyBody(w http.ResponseWriter, length int64, f *feed) error {
+	if length < 0 && f.body.Buffered() == 0 {
+		_ = f.send(w, nil, true) // an event stream's first event may be far away
 	}
 	buffer := copyBuffers.Get().(*[copySize]byte)
 	defer copyBuffers.Put(buffer)
-	conn, _ := body.(*http1.Conn)
+	conn, _ := f.body.(*http1.Conn)
 	for {
-		n, err := body.Read(buffer[:])
-		if n > 0 {
-			if _, err := w.Write(buffer[:n]); err != nil {
-				return err
-			}
-			length -= int64(n)
-		}
-		switch {
-		case err == io.EOF:
-			return nil
-		case err != nil:
+		n, err := f.Read(buffer[:])
+		length -= int64(n)
+		if err := f.send(w, buffer[:n], err == nil && length != 0); err != nil {
 			return err
-		case length != 0:
-			flush(w)
 		}
-		if conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice() {
-			select {
-			case splices <- struct{}{}:
-				return x.splice(conn)
-			default:
-			}
+		if err == nil && !f.ahead && conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice() {
+			err = x.splice(conn, f.watches)
+		}
+		if err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
 		}
 	}
 }
 
-// splices bounds the bodies that the kernel copies at once. Each holds a pipe, with its memory and two file descriptors,
-// for as long as the client takes.
+// splices bounds the bodies that the kernel copies at once. Each holds a pipe, with its memory and two file descriptors.
 var splices = make(chan struct{}, 64)
 
-// splice lets the kernel copy the rest of a body, and frees its place in splices.
-func (x *exchange) splice(conn *http1.Conn) error {
-	defer func() { <-splices }()
-	_, err := conn.Splice(toSocket{&x.out}, x.clientWrite())
+// splice lets the kernel copy more of a body. Nothing can read ahead meanwhile, so with wary it stops before the client blocks.
+func (x *exchange) splice(conn *http1.Conn, wary bool) error {
+	select {
+	case splices <- struct{}{}:
+		defer func() { <-splices }()
+	default:
+		return nil
+	}
+	var gauge *tcp.Gauge
+	if wary {
+		gauge = x.peer.gauge()
+	}
+	err := conn.Splice(toSocket{&x.out}, x.clientWrite(), gauge)
 	if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
 		x.out.err = err
 	}

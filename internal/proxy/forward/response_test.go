@@ -27,8 +27,8 @@ func TestBrokenResponses(t *testing.T) {
 		"cut header":        "HTTP/1.1 200 OK|Secret: 1|Content-Le",
 		"two lengths":       "HTTP/1.1 200 OK|Secret: 1|Content-Length: 1|Content-Length: 2||ab",
 		"length and chunks": "HTTP/1.1 200 OK|Content-Length: 5|Transfer-Encoding: chunked||0||",
-		"huge header":       "HTTP/1.1 200 OK|A: " + strings.Repeat("x", 70_000) + "||",
-		"endless 1xx":       strings.Repeat("HTTP/1.1 100 Continue||", 40) + "HTTP/1.1 204 No Content||",
+		"huge header":       "HTTP/1.1 200 OK|A: " + strings.Repeat("x", 256<<10) + "||",
+		"endless 1xx":       strings.Repeat("HTTP/1.1 100 Continue||", maxInterim) + "HTTP/1.1 204 No Content||",
 		"unasked upgrade":   "HTTP/1.1 101 Switching Protocols|Connection: upgrade|Upgrade: h2c||",
 	} {
 		inMemory(t, name, func(r *rig) {

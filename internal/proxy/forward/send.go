@@ -14,12 +14,12 @@ import (
 func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	r, host := x.attempt.r, x.host
 	if host == "" {
-		host = x.Server.String()
+		host = x.serverHost()
 	}
 	b = append(append(append(append(b, r.Method...), ' '), x.target...), " HTTP/1.1\r\n"...)
 	b = appendField(b, "Host", host)
 	for _, f := range x.fields {
-		b = appendField(b, f.name, f.value)
+		b = appendField(b, spelled(f.name), f.value)
 	}
 	length := r.ContentLength
 	if length < 0 {
@@ -36,6 +36,8 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	}
 	if x.upgrade != "" {
 		b = appendField(appendField(b, "Connection", "Upgrade"), "Upgrade", x.upgrade)
+	} else if x.attempt.pool.Reuse.Off {
+		b = appendField(b, "Connection", "close")
 	}
 	return append(b, "\r\n"...)
 }
@@ -122,5 +124,13 @@ func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
 			x.in.stop()
 			<-done
 		}
+	}
+}
+
+// endUpload ends the attempt's upload, if it has one.
+func (b *requestBody) endUpload() {
+	if b.stopUpload != nil {
+		b.stopUpload()
+		b.stopUpload = nil
 	}
 }

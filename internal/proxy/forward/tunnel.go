@@ -39,7 +39,7 @@ func upgradeOf(r *http.Request) string {
 }
 
 // tunnel passes on a 101 response, and then copies in both directions until the connections end.
-func (x *exchange) tunnel(conn *http1.Conn) error {
+func (x *exchange) tunnel(conn *http1.Conn, spellings []http1.Spelling) error {
 	h := x.out.Header()
 	protocol := firstValue(h, "Upgrade")
 	if x.upgrade == "" || protocol == "" || !httpguts.HeaderValuesContainsToken([]string{x.upgrade}, protocol) {
@@ -61,7 +61,9 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	delete(h, "Content-Length")
 	h["Connection"], h["Upgrade"] = []string{"Upgrade"}, []string{protocol}
 	head := bytes.NewBufferString("HTTP/1.1 101 Switching Protocols\r\n")
+	respell(h, spellings)
 	_ = h.Write(head) // a Buffer has no errors
+	unspell(h, spellings)
 	head.WriteString("\r\n")
 	head.Write(fromServer)
 

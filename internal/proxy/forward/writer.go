@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/gzip"
+
+	"github.com/drover-lvs/drover/internal/proxy/http1"
 )
 
 // A responseWriter is the way of every response to the client, whether it comes from a server, the cache or the proxy.
@@ -14,16 +16,17 @@ type responseWriter struct {
 	x      *exchange
 	client http.ResponseWriter
 
-	last     bool   // the listener has asked for "Connection: close"
-	own      bool   // the response is the proxy's, not a server's
-	cookie   string // Set-Cookie for persistence
-	replaced bool   // an error page was sent, and the body is dropped
-	diverted bool   // nothing was sent: the response is dropped, and the request is rerouted
-	gzip     *gzip.Writer
-	armed    bool // a write deadline is set
-	hijacked bool
-	cut      bool  // the server's response broke off
-	err      error // of the first write that failed
+	last      bool             // the listener has asked for "Connection: close"
+	own       bool             // the response is the proxy's, not a server's
+	cookie    string           // Set-Cookie for persistence
+	replaced  bool             // an error page was sent, and the body is dropped
+	diverted  bool             // nothing was sent: the response is dropped, and the request is rerouted
+	spellings []http1.Spelling // of the server's headers, while relay writes them
+	gzip      *gzip.Writer
+	armed     bool // a write deadline is set
+	hijacked  bool
+	cut       bool  // the server's response broke off
+	err       error // of the first write that failed
 }
 
 func (w *responseWriter) Header() http.Header { return w.client.Header() }
@@ -61,7 +64,12 @@ func (w *responseWriter) WriteHeader(status int) {
 	if x.Request.ContentLength != 0 {
 		x.in.abandon()
 	}
-	w.client.WriteHeader(status)
+	if x.Request.ProtoMajor != 1 {
+		w.spellings = nil
+	}
+	respell(h, w.spellings)
+	w.client.WriteHeader(status) // copies h
+	unspell(h, w.spellings)
 	if w.replaced {
 		_, _ = toClient{w}.Write([]byte(replacement.body))
 	}
@@ -138,10 +146,9 @@ func (w *responseWriter) arm() {
 	_ = w.SetWriteDeadline(time.Now().Add(w.x.clientWrite()))
 }
 
-// disarm clears the deadline of an HTTP/2 stream, which would reset the stream even while nothing waits to be sent.
+// disarm comes before a wait for the server. The deadline of an HTTP/2 stream would reset it even while nothing is to be sent.
 func (w *responseWriter) disarm() {
-	if w.x.Request.ProtoMajor == 2 {
-		w.armed = false
+	if w.armed = false; w.x.Request.ProtoMajor == 2 {
 		_ = w.SetWriteDeadline(time.Time{})
 	}
 }
@@ -177,5 +184,6 @@ func (w *responseWriter) finish() {
 	}
 	if in := &w.x.in; in.unread {
 		in.setDeadline(time.Now().Add(linger))
+		w.x.peer.linger()
 	}
 }

@@ -7,18 +7,22 @@ import (
 	"net/http"
 	"os"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
 const (
 	minSplice   = 16 << 10  // below this, the extra system calls cost more than the copy
 	splicePiece = 128 << 10 // a client must take this much within each timeout
 	spliceWait  = time.Second
+	slowPiece   = 10 * time.Millisecond
 )
 
 // body is the state of a response's body.
 type body struct {
-	left    int64     // -1 if the body ends with the connection
-	chunks  io.Reader // nil unless chunked
+	left    int64 // of the body or the chunk; -1 if the body ends with the connection
+	chunked bool
+	next    chunkPart
 	trailer http.Header
 	done    bool
 }
@@ -30,10 +34,8 @@ func (c *Conn) Read(p []byte) (n int, err error) {
 	switch {
 	case b.done:
 		return 0, io.EOF
-	case b.chunks != nil:
-		if n, err = b.chunks.Read(p); err == io.EOF {
-			err = c.readTrailer()
-		}
+	case b.chunked:
+		n, err = c.readChunks(p)
 	case b.left < 0:
 		n, err = c.in.Read(p)
 	default:
@@ -71,7 +73,7 @@ func (c *Conn) readTrailer() error {
 		return errors.New("trailers don't end with CRLF")
 	}
 	c.body.trailer = http.Header{}
-	if err := parseFields(text, c.body.trailer); err != nil {
+	if err := c.parseFields(text, c.body.trailer); err != nil {
 		return err
 	}
 	return io.EOF
@@ -86,7 +88,7 @@ func (c *Conn) Buffered() int { return c.in.Buffered() }
 // CanSplice reports whether the rest of the body is worth a call of Splice.
 func (c *Conn) CanSplice() bool {
 	_, plain := c.conn.(*net.TCPConn)
-	return plain && c.body.left >= minSplice && c.in.Buffered() == 0 && !c.uploading.Load()
+	return plain && !c.body.chunked && c.body.left >= minSplice && c.in.Buffered() == 0 && !c.uploading.Load()
 }
 
 // A Sink is a client's connection that can take bytes straight from a socket.
@@ -98,36 +100,47 @@ type Sink interface {
 // ErrSink is returned by Splice when the client takes nothing within the timeout.
 var ErrSink = errors.New("the client does not read")
 
-// Splice lets the kernel copy the rest of the body to w. It returns the number of bytes that w took.
-func (c *Conn) Splice(w Sink, writeTimeout time.Duration) (total int64, err error) {
-	piece := &io.LimitedReader{R: c.conn}
+// Splice lets the kernel copy the rest of the body to w. With a gauge of w's socket, it returns early once w is full or
+// slow; Read goes on from there.
+func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) error {
+	piece := &c.piece
+	piece.R = c.conn
 	progress := time.Now()
 	for now := progress; c.body.left > 0; {
+		if piece.N = min(c.body.left, splicePiece); gauge != nil {
+			room := gauge.Room()
+			if room < minSplice {
+				return nil
+			}
+			piece.N = min(piece.N, room)
+		}
 		// A write that times out loses bytes, and a read does not. Both return the same error, so the deadlines differ.
 		wait := min(spliceWait, c.readTimeout)
 		writeBy := now.Add(wait + writeTimeout)
 		_ = c.conn.SetReadDeadline(now.Add(wait))
 		_ = w.SetWriteDeadline(writeBy)
-		piece.N = min(c.body.left, splicePiece)
 		n, err := w.ReadFrom(piece)
-		total, c.body.left, now = total+n, c.body.left-n, time.Now()
+		start := now
+		c.body.left, now = c.body.left-n, time.Now()
 		if n > 0 {
 			progress = now
 		}
 		switch {
 		case err == nil && piece.N > 0:
-			return total, io.ErrUnexpectedEOF
+			return io.ErrUnexpectedEOF
+		case err == nil && gauge != nil && c.body.left > 0 && now.Sub(start) > slowPiece:
+			return nil // with tcp_notsent_lowat, a socket blocks although it has room
 		case err == nil:
 		case !errors.Is(err, os.ErrDeadlineExceeded):
-			return total, err
+			return err
 		case !now.Before(writeBy):
-			return total, ErrSink
+			return ErrSink
 		case now.Sub(progress) >= c.readTimeout:
-			return total, err
+			return err
 		case c.ctx.Err() != nil:
-			return total, c.ctx.Err()
+			return c.ctx.Err()
 		}
 	}
 	c.body.done = true
-	return total, nil
+	return nil
 }

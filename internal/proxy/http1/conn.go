@@ -23,12 +23,14 @@ const (
 // A Conn is a connection to a server. It carries one request at a time: Begin, Write, ReadResponse, Read, Release.
 // One other goroutine may write the request's body between BeginUpload and EndUpload.
 type Conn struct {
-	conn   net.Conn
-	socket net.Conn      // conn without TLS
-	stream io.ReadWriter // conn, or a cheaper way to its bytes
-	probe  probe
-	in     *bufio.Reader
-	head   []byte // scratch space for a response's header
+	conn      net.Conn
+	socket    net.Conn      // conn without TLS
+	stream    io.ReadWriter // conn, or a cheaper way to its bytes
+	probe     probe
+	in        *bufio.Reader
+	head      []byte // scratch space for a response's header
+	spellings []Spelling
+	piece     io.LimitedReader // of Splice
 
 	idle     *Idle
 	key      Key

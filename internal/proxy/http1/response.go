@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httputil"
 	"net/textproto"
 	"strconv"
 	"strings"
@@ -16,13 +15,18 @@ import (
 )
 
 // maxHead limits a response's status line and headers, and its trailers.
-const maxHead = 64 << 10
+const maxHead = 256 << 10
 
 // A Response is what the head of a response says besides its headers.
 type Response struct {
 	Status int
 	Length int64 // of the body that follows; -1 if unknown
+	// Spellings has the headers whose names did not come in canonical form. It is valid until the body is read.
+	Spellings []Spelling
 }
+
+// A Spelling is a header's name as an http.Header has it, and as the server has first sent it.
+type Spelling struct{ Canonical, Sent string }
 
 // ReadResponse reads the head of the next response, which may be an interim one, and adds its headers to the empty
 // map h. It refuses a response whose end is ambiguous (RFC 9112, Section 6.3).
@@ -36,7 +40,7 @@ func (c *Conn) ReadResponse(method string, h http.Header) (Response, error) {
 	if !ok {
 		return Response{}, fmt.Errorf("bad status line %.40q", line)
 	}
-	if err := parseFields(fields, h); err != nil {
+	if err := c.parseFields(fields, h); err != nil {
 		return Response{}, err
 	}
 	http11 := line[7] == '1'
@@ -53,13 +57,13 @@ func (c *Conn) ReadResponse(method string, h http.Header) (Response, error) {
 	case method == http.MethodHead || status == http.StatusNoContent || status == http.StatusNotModified:
 		length = 0
 	case chunked:
-		c.body = body{chunks: httputil.NewChunkedReader(c.in)}
-		return Response{status, -1}, nil
+		c.body = body{chunked: true}
+		return Response{status, -1, c.spellings}, nil
 	case length < 0:
 		c.keepAlive = 0
 	}
 	c.body = body{left: length, done: length == 0}
-	return Response{status, length}, nil
+	return Response{status, length, c.spellings}, nil
 }
 
 // readHead reads lines up to and including an empty one.
@@ -97,20 +101,21 @@ func parseStatus(line string) (int, bool) {
 	if !strings.HasPrefix(line, "HTTP/1.1 ") && !strings.HasPrefix(line, "HTTP/1.0 ") {
 		return 0, false
 	}
-	code, _, _ := strings.Cut(line[len("HTTP/1.1 "):], " ")
+	code, _, _ := strings.Cut(strings.TrimLeft(line[len("HTTP/1.1 "):], " "), " ")
 	status, err := strconv.Atoi(code)
 	return status, err == nil && len(code) == 3 && status >= 100
 }
 
 // parseFields adds header lines to h. Names and values point into text, and all values share one array.
-func parseFields(text string, h http.Header) error {
+func (c *Conn) parseFields(text string, h http.Header) error {
+	c.spellings = c.spellings[:0]
 	values := make([]string, 0, strings.Count(text, "\n"))
 	for previous := ""; ; {
 		var line string
 		if line, text = cutLine(text); line == "" {
 			return nil
 		}
-		if !httpguts.ValidHeaderFieldValue(line) {
+		if strings.IndexByte(line, 0) >= 0 || strings.IndexByte(line, '\r') >= 0 { // other control bytes may stay: RFC 9110, Section 5.5
 			return fmt.Errorf("bad header %.40q", line)
 		}
 		if previous != "" && (line[0] == ' ' || line[0] == '\t') { // a folded line: RFC 9112, Section 5.2
@@ -118,17 +123,20 @@ func parseFields(text string, h http.Header) error {
 			*last = textproto.TrimString(*last + " " + textproto.TrimString(line))
 			continue
 		}
-		name, value, ok := strings.Cut(line, ":")
-		if !ok || !httpguts.ValidHeaderFieldName(name) {
+		sent, value, ok := strings.Cut(line, ":")
+		if !ok || !httpguts.ValidHeaderFieldName(sent) {
 			return fmt.Errorf("bad header %.40q", line)
 		}
-		name, value = textproto.CanonicalMIMEHeaderKey(name), textproto.TrimString(value)
+		name, value := textproto.CanonicalMIMEHeaderKey(sent), textproto.TrimString(value)
 		if earlier, ok := h[name]; ok {
 			h[name] = append(earlier, value)
 		} else {
 			n := len(values)
 			values = append(values, value)
 			h[name] = values[n : n+1 : n+1]
+			if name != sent {
+				c.spellings = append(c.spellings, Spelling{name, sent})
+			}
 		}
 		previous = name
 	}

@@ -10,11 +10,14 @@ import (
 
 var transferRows = keyword.Table[block]{
 	keyword.Of("buffer_requests", "[on|off]", "Reads the whole body before a server is picked, and sends it with Content-Length. "+
-		"gRPC is never buffered, and FastCGI always. Default: off, which reads only the first 64K", bufferSwitch,
+		"gRPC is never buffered, and FastCGI always. Default: off, which reads only the first 64K", transferSwitch,
 		func(b *block) **bool { return &b.Actions.Transfer.BufferRequests }),
 	keyword.Of("buffer_responses", "[on|off]", "Reads a response ahead of a slow client, which frees the server. Nothing is held back. "+
-		"A server's `X-Accel-Buffering: no` turns it off for one response. Default: on", bufferSwitch,
+		"A server's `X-Accel-Buffering: no` turns it off for one response. Default: on", transferSwitch,
 		func(b *block) **bool { return &b.Actions.Transfer.BufferResponses }),
+	keyword.Of("pass_all_headers", "[on|off]", "Passes on request headers with `_` or `.` in their names, unless PHP would take one for "+
+		"a header that the proxy sets or removes. Default: off", transferSwitch,
+		func(b *block) **bool { return &b.Actions.Transfer.AllHeaders }),
 	keyword.Of("client_read_timeout", "TIME", "The longest silence of a client within its body. Default: `timeout`", timeout,
 		func(b *block) *time.Duration { return &b.Actions.Transfer.ClientRead }),
 	keyword.Of("client_write_timeout", "TIME", "The longest pause of a client in taking a response. Default: `timeout`", timeout,
@@ -36,7 +39,7 @@ var bufferRows = keyword.Table[model.Config]{
 		func(c *model.Config) *string { return &c.Buffers.Folder }),
 }
 
-func bufferSwitch(l *line) (*bool, error) {
+func transferSwitch(l *line) (*bool, error) {
 	on, err := l.Switch()
 	return &on, err
 }
@@ -50,8 +53,9 @@ func bufferSize(l *line) (int64, error) {
 }
 
 func (p *printer) transfer(t *model.Transfer) {
-	p.bufferSwitch("buffer_requests", t.BufferRequests)
-	p.bufferSwitch("buffer_responses", t.BufferResponses)
+	p.transferSwitch("buffer_requests", t.BufferRequests)
+	p.transferSwitch("buffer_responses", t.BufferResponses)
+	p.transferSwitch("pass_all_headers", t.AllHeaders)
 	p.duration("client_read_timeout", t.ClientRead, 0)
 	p.duration("client_write_timeout", t.ClientWrite, 0)
 	p.duration("server_read_timeout", t.ServerRead, 0)
@@ -59,7 +63,7 @@ func (p *printer) transfer(t *model.Transfer) {
 	p.duration("tunnel_timeout", t.Tunnel, 0)
 }
 
-func (p *printer) bufferSwitch(keyword string, on *bool) {
+func (p *printer) transferSwitch(keyword string, on *bool) {
 	if on != nil {
 		p.line(keyword, appendIf(nil, !*on, "off")...)
 	}
