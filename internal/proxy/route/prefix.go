@@ -26,7 +26,8 @@ func (a *Actions) replacePrefix(raw, clean string) (string, bool) {
 		return raw, false
 	}
 	rest := raw
-	if decoded := decode(raw); decoded != clean && removeDots(decoded, keepDots) != clean {
+	local := a.Files != nil || a.TryFiles != nil // a file has one name, for the sake of its guards
+	if decoded := decode(raw); decoded != clean && (local || removeDots(decoded, keepDots) != clean) {
 		rest = (&url.URL{Path: clean}).EscapedPath()
 	}
 	path := a.ReplacePrefix.To + cutDecoded(removeDots(rest, keepDots), from)

@@ -23,3 +23,12 @@ func TestPrefixKeepsEscapes(t *testing.T) {
 		}
 	}
 }
+
+func TestPrefixGivesAFileOneName(t *testing.T) {
+	for name, actions := range map[string]model.Actions{"files": {Files: &model.Files{Root: "/srv"}}, "try_files": {TryFiles: &model.TryFiles{}}} {
+		actions.ReplacePrefix = &model.Prefix{From: "/app/", To: "/"}
+		if got := (&Actions{Actions: actions}).ServerPath(get("/app/%2Fa/%2Fb")); got != "/a/b" {
+			t.Errorf("%s: got %s, want /a/b", name, got)
+		}
+	}
+}
