@@ -116,7 +116,7 @@ func judgeServer(s *Status, pool string, server *upstream.ServerStatus) {
 	switch o := server.Override; {
 	case o != nil && o.Disabled: // it is expected to be down
 	case server.LeftOut != nil:
-		values["reason"], values["count"] = server.Reason, strconv.Itoa(server.LeftOut.Failures)
+		values["reason"], values["reason"+problem.InChinese] = server.Reason, fmt.Sprintf("连续 %d 个请求失败", server.LeftOut.Failures)
 		s.add(problem.ProxyServerLeftOut, server.Since, values)
 		return
 	case !server.Alive && server.Discovered && !server.Refusing && !slices.ContainsFunc(server.Checks, hasFailed): // it is new

@@ -64,7 +64,7 @@ var _ = extend("", []Kind{
 	{
 		ProxyServerLeftOut, status.Warning, Here,
 		Text{"$server of pool $pool is left out", "$reason", "read its log; it returns when it answers a trial request"},
-		Text{"服务器池 $pool 中的 $server 已被暂时摘除", "连续 $count 个请求失败", "请查看它的日志；它应答试探请求后会自动恢复"},
+		Text{"服务器池 $pool 中的 $server 已被暂时摘除", "$reason", "请查看它的日志；它应答试探请求后会自动恢复"},
 	},
 	{
 		ProxyQuorumLost, status.Warning, Here,
