@@ -21,6 +21,7 @@ type Pool struct {
 
 	Sorry      *Server // serves while the pool has no quorum
 	SorryPage  string  // file that is sent with 503 when no server can take a request
+	OneBackup  bool    // only the first backup server that is up serves
 	Quorum     int     // sum of weights, at least 1
 	Hysteresis int
 
@@ -38,6 +39,8 @@ type Pool struct {
 	RetryMethods Methods   // that may be repeated although a server has got them; empty means GET and HEAD
 	Passive      *Passive  // nil for no passive health
 	Reuse        Reuse
+
+	CloseWhenDown bool // a server's tunnels and TCP connections end when its checks fail
 }
 
 // A Failure is a way in which a server fails a request.
@@ -113,12 +116,13 @@ func (s *Server) Address() string {
 // A Scheduler picks the server for each request.
 type Scheduler string
 
-// The schedulers. All respect weights.
+// The schedulers. All but First respect weights.
 const (
 	RoundRobin     Scheduler = "rr"
 	Random         Scheduler = "random"
 	LeastActive    Scheduler = "lc"
 	ConsistentHash Scheduler = "hash"
+	First          Scheduler = "first" // below its MaxConn
 )
 
 // A HashKey is the part of a request that ConsistentHash hashes.

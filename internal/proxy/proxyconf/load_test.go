@@ -88,7 +88,7 @@ func TestFindings(t *testing.T) {
 		inSite("replace_prefix /b/ /;;path /a { deny all }"):      `warning f:4: path: the site serves the same as /b/a: guard that too, or give it "allow all"`,
 		inSite("path /a/* { cache };;path /a/b { deny all }"):     "",
 		inSite("path /a/* { path *.css { cache } }"):              "",
-		inPool("lb_algo leastactve"):                              `error f:3: lb_algo: "leastactve": expected one of rr random lc hash wrr roundrobin wlc leastconn leastactive sh mh dh consistenthash (did you mean leastactive?)`,
+		inPool("lb_algo leastactve"):                              `error f:3: lb_algo: "leastactve": expected one of rr random lc hash wrr roundrobin wlc leastconn leastactive sh mh dh consistenthash first (did you mean leastactive?)`,
 		inPool("hash_on path"):                                    "error f:2: pool: hash_on needs lb_algo hash",
 		inPool("quorum 2"):                                        "error f:2: pool: quorum 2 is more than the sum of all weights, 1",
 		inPool("real_server 192.0.2.300 80"):                      `error f:3: real_server: "192.0.2.300": expected an IP address or a DNS name`,

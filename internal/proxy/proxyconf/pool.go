@@ -105,11 +105,14 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 	{
 		Name: "lb_algo", Values: "SCHEDULER", Read: readScheduler,
 		Help: "Picks the server for each request, by weight: `rr` (the default; also `wrr`, `roundrobin`), `random`, " +
-			"`lc` (also `wlc`, `leastconn`, `leastactive`) or `hash` (also `sh`, `mh`, `consistenthash`; `dh` hashes the path)",
+			"`lc` (also `wlc`, `leastconn`, `leastactive`) or `hash` (also `sh`, `mh`, `consistenthash`; `dh` hashes the path). " +
+			"`first` takes the first server that is below its `max_conn`",
 	},
 	{Name: "lvs_sched", Values: "SCHEDULER", Read: readScheduler, Help: "The same as `lb_algo`"},
 	{Name: "hash_on", Values: "source|path|uri|header NAME|cookie NAME", Read: readHashKey, Help: "What `hash` hashes. Default: source, the client's address"},
 	keyword.Of("persistence_cookie", "NAME", "Keeps a client on its server with this cookie", cookieName, func(p *pool) *string { return &p.Cookie }),
+	keyword.Switch("one_backup", "Of the `backup` servers, only the first that is up serves", func(p *pool) *bool { return &p.OneBackup }),
+	keyword.Switch("close_when_down", "Ends a server's WebSockets and plain TCP connections when its checks fail", func(p *pool) *bool { return &p.CloseWhenDown }),
 	{Name: "sorry_server", Values: "HOST PORT|unix:PATH", Help: "Serves while the pool has no quorum", Read: func(p *pool, l *line) error {
 		s, err := serverOf(l)
 		p.Sorry = &s
@@ -148,12 +151,12 @@ var tlsTable = strict(keyword.Table[model.ServerTLS]{
 })
 
 var (
-	schedulerNames = strings.Fields("rr random lc hash wrr roundrobin wlc leastconn leastactive sh mh dh consistenthash")
+	schedulerNames = strings.Fields("rr random lc hash wrr roundrobin wlc leastconn leastactive sh mh dh consistenthash first")
 	schedulers     = map[string]model.Scheduler{
 		"rr": model.RoundRobin, "wrr": model.RoundRobin, "roundrobin": model.RoundRobin, "random": model.Random,
 		"lc": model.LeastActive, "wlc": model.LeastActive, "leastconn": model.LeastActive, "leastactive": model.LeastActive,
 		"hash": model.ConsistentHash, "sh": model.ConsistentHash, "mh": model.ConsistentHash, "dh": model.ConsistentHash,
-		"consistenthash": model.ConsistentHash,
+		"consistenthash": model.ConsistentHash, "first": model.First,
 	}
 )
 

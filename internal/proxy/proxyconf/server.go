@@ -32,6 +32,7 @@ type serverDefaults struct {
 type server struct {
 	model.Server
 	serverDefaults
+	checkSendProxy bool
 }
 
 // serverRows returns the keywords that both a pool and a server have.
@@ -65,7 +66,8 @@ func checkRow[T any](name, values, help string, at func(*T) *serverDefaults) key
 
 var serverTable = func() keyword.Table[server] {
 	at := func(s *server) *serverDefaults { return &s.serverDefaults }
-	table := append(serverRows(at), keyword.Switch("backup", "Serves only while no other server can", func(s *server) *bool { return &s.Backup }))
+	table := append(serverRows(at), keyword.Switch("backup", "Serves only while no other server can", func(s *server) *bool { return &s.Backup }),
+		keyword.Switch("check_send_proxy", "Its checks, but TCP_CHECK, begin with a PROXY protocol header of version 2", func(s *server) *bool { return &s.checkSendProxy }))
 	for _, name := range checkKinds {
 		table = append(table, checkRow(name, "{ ... }", "The director's [check](keywords.md#real_server)", at))
 	}
@@ -133,6 +135,7 @@ func (f *file) finishServer(p *pool, s *server) {
 		if err := aimCheck(&s.Checks[i], &s.Server, p.Protocol); err != nil {
 			findings = append(findings, syntax.Finding{At: s.At, Severity: syntax.Error, Keyword: s.Checks[i].Keyword(), Reason: err.Error()})
 		}
+		s.Checks[i].ProxyHeader = s.checkSendProxy
 	}
 	for _, found := range findings {
 		if isError(found) {

@@ -41,6 +41,8 @@ func (p *printer) pool(pool *model.Pool) {
 		p.duration("queue_timeout", pool.QueueTimeout, d.QueueTimeout)
 		p.number("quorum", max(pool.Quorum, 1), d.Quorum)
 		p.number("hysteresis", pool.Hysteresis, 0)
+		p.lineIf(pool.OneBackup, "one_backup")
+		p.lineIf(pool.CloseWhenDown, "close_when_down")
 		if s := pool.Sorry; s != nil {
 			p.line("sorry_server", addressWords(s)...)
 		}
@@ -65,21 +67,46 @@ func (p *printer) server(s *model.Server, timeout time.Duration) {
 		p.number("max_conn", s.MaxConn, 0)
 		p.lineIf(s.Backup, "backup")
 		p.duration("slow_start", s.SlowStart, 0)
+		p.lineIf(slices.ContainsFunc(s.Checks, func(c checker.Check) bool { return c.ProxyHeader }), "check_send_proxy")
 		for i := range s.Checks {
-			c := &s.Checks[i]
-			if !slices.Contains([]checker.Kind{checker.KindTCP, checker.KindPing, checker.KindHTTP, checker.KindSSL}, c.Kind) {
-				p.err = fmt.Errorf("server %s: a %s can't be written", cmp.Or(s.Host, s.Address()), c.Kind)
-				return
-			}
-			d := NewCheck(c.Kind, *s)
-			d.Timing.Timeout = timeout
-			p.block(string(c.Kind), nil, func() {
-				p.httpCheck(c.HTTP)
-				p.endpoint(&c.Endpoint, &d.Endpoint)
-				p.timing(&c.Timing, &d.Timing)
-			})
+			p.check(&s.Checks[i], s, timeout)
 		}
 	})
+}
+
+func (p *printer) check(c *checker.Check, s *model.Server, timeout time.Duration) {
+	d := NewCheck(checker.KindTCP, *s)
+	switch {
+	case c.HTTP != nil:
+		d = NewCheck(c.Kind, *s)
+	case c.Kind == checker.KindTCP, c.Kind == checker.KindPing, c.SMTP != nil:
+	case c.Dialog == nil || c.Dialog.Role != nil:
+		p.err = fmt.Errorf("server %s: a %s can't be written", cmp.Or(s.Host, s.Address()), c.Keyword())
+		return
+	}
+	d.Timing.Timeout = timeout
+	p.block(c.Keyword(), nil, func() {
+		if c.SMTP != nil {
+			p.checkText("helo_name", c.SMTP.HELO)
+		}
+		p.dialog(c.Dialog)
+		p.httpCheck(c.HTTP)
+		p.endpoint(&c.Endpoint, &d.Endpoint)
+		p.timing(&c.Timing, &d.Timing)
+	})
+}
+
+func (p *printer) dialog(d *checker.Dialog) {
+	if d == nil {
+		return
+	}
+	p.checkText("login", d.User)
+	p.checkText("passwd", d.Password)
+	p.checkText("passwd_file", d.PasswordFile)
+	p.checkText("database", d.Database)
+	p.list("request", d.Request) // the director resolves the same escapes here
+	p.list("receive", d.Receive)
+	p.lineIf(d.TLS, "tls")
 }
 
 // checkText adds a value of a check, unless it is empty.

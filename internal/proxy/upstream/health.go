@@ -111,9 +111,7 @@ func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 		if server.share = int64(server.state.Weight) * int64(cmp.Or(ramps[i], fullShare)); !server.state.Alive || server.share == 0 {
 			server.share, server.credit = 0, 0
 		}
-		if !server.state.Alive {
-			server.acquit() // its checks decide when it returns
-		}
+		server.followChecks()
 		server.rise(now)
 		s.ramping = s.ramping || server.rising
 	}

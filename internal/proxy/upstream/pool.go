@@ -139,10 +139,14 @@ func (p *Pool) chooseAmong(r *Request, member func(*Server) bool) (*Server, erro
 	for _, s := range p.servers {
 		switch {
 		case s.share == 0 || !member(s) || slices.Contains(r.Tried, s):
+			continue
 		case s.full():
 			err = ErrFull
 		default:
 			p.candidates = append(p.candidates, s)
+		}
+		if s.backup && p.Config().OneBackup {
+			break
 		}
 	}
 	if len(p.candidates) == 0 {

@@ -12,7 +12,7 @@ import (
 // schedule picks one of the servers, which all have a share above 0.
 func (p *Pool) schedule(servers []*Server, key string) *Server {
 	switch scheduler := p.Config().Scheduler; {
-	case len(servers) == 1:
+	case len(servers) == 1 || scheduler == model.First:
 		return servers[0]
 	case scheduler == model.Random:
 		return weightedRandom(servers)

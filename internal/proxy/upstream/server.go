@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/base64"
 	"net/netip"
@@ -47,6 +48,8 @@ type Server struct {
 	refusal            string // the last probe's error, for a Unix socket
 	crash              crash
 	standing
+	up   context.Context // ends when its checks fail; nil for a sorry server
+	down context.CancelFunc
 }
 
 func (s *Set) newServer(p *Pool, block *model.Server, addr netip.AddrPort) *Server {
@@ -80,6 +83,27 @@ func (s *Server) Cookie() string { return s.cookie }
 
 // Gone returns a channel that is closed when the server has left its pool.
 func (s *Server) Gone() <-chan struct{} { return s.gone }
+
+// AfterDown calls f when the server's checks fail, if its pool has CloseWhenDown, unless stop is called first.
+func (s *Server) AfterDown(f func()) (stop func() bool) {
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+	if s.up == nil || !s.pool.Config().CloseWhenDown {
+		return func() bool { return true }
+	}
+	return context.AfterFunc(s.up, f)
+}
+
+// followChecks acts on what the server's checks say. The caller holds Pool.mu.
+func (s *Server) followChecks() {
+	if s.up == nil || s.state.Alive && s.up.Err() != nil {
+		s.up, s.down = context.WithCancel(context.Background())
+	}
+	if !s.state.Alive {
+		s.down()
+		s.acquit() // the checks decide when it returns
+	}
+}
 
 func (s *Server) full() bool { return s.maxConn > 0 && s.active >= s.maxConn }
 
