@@ -28,6 +28,9 @@ func namedBy(c *model.Config) named {
 	n := named{map[string]privsep.Rights{}, map[string][]string{}, map[string]bool{}, checker.Allowed{}, grantsOf(c)}
 	for _, s := range new(Proxy).services(c) {
 		n.ports[s.address] = true
+		if path, ok := strings.CutPrefix(s.address, model.UnixPrefix); ok {
+			n.allow(privsep.Delete, path)
+		}
 	}
 	if n.allow(privsep.Read, c.ACME.CAFile); c.AccessLog.Path != "-" {
 		n.allow(privsep.Append, c.AccessLog.Path)

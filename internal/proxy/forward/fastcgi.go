@@ -1,12 +1,108 @@
 package forward
 
 import (
-	"errors"
+	"context"
+	"net/http"
+	"net/netip"
+	"strings"
+	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/fastcgi"
+	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/proxy/static"
 )
 
-// findScript sets the request's Script, if its pool speaks FastCGI. If it reports false, it has answered the request.
-func (x *exchange) findScript(*route.Match) bool { return true }
+// stderrLimit is how many requests may write their error stream to the log.
+var stderrLimit = model.Limit{Requests: 10, Per: time.Second, Burst: 100}
 
-func (x *exchange) tryFastCGI() error { return errors.ErrUnsupported }
+// findScript sets the request's Script, if its pool speaks FastCGI. If it reports false, it has answered the request.
+func (x *exchange) findScript(match *route.Match) bool {
+	if x.actions.Script == nil {
+		return true
+	}
+	x.setScriptRoot()
+	guards, err := static.FindScript(match, &x.request)
+	if err != nil {
+		x.refuseFile(err)
+		return false
+	}
+	return x.passGuards(guards) && x.fitsFastCGI()
+}
+
+// runScript runs a script that "files" has found.
+func (x *exchange) runScript(file *static.File) {
+	x.setScriptRoot()
+	x.request.Script.Name, x.request.Script.PathInfo = file.Name, file.PathInfo
+	if x.fitsFastCGI() {
+		x.usePool(x.actions.Files.PHP)
+	}
+}
+
+func (x *exchange) setScriptRoot() {
+	s := &x.request.Script
+	s.Root, s.RealRoot = x.actions.Script.Root, x.actions.Script.Root
+	if x.config.table.Uses("real_root") {
+		s.RealRoot = static.RealRoot(s.Root)
+	}
+}
+
+// fitsFastCGI refuses a request with a header that no record holds. PHP would hang up, and seem broken.
+func (x *exchange) fitsFastCGI() bool {
+	longest := len(x.request.Original())
+	for name, values := range x.request.Header {
+		size := len(name)
+		for _, value := range values {
+			size += len(value) + len(", ")
+		}
+		longest = max(longest, size)
+	}
+	const room = 5 << 10 // for the parameter's name, and a folder's
+	if longest > fastcgi.MaxParam-room {
+		x.refuse(http.StatusRequestHeaderFieldsTooLarge)
+		return false
+	}
+	return true
+}
+
+func (x *exchange) tryFastCGI() error {
+	a := &x.attempt
+	socket, err := x.handler.connect(a.pool, x.key())
+	if err != nil {
+		return err
+	}
+	x.Connect = time.Since(x.Start)
+	conn := fastcgi.NewConn(socket, x.serverRead(), x.serverWrite())
+	defer x.endScript(conn)
+	defer context.AfterFunc(a.r.Context(), conn.Abort)()
+
+	body, size := x.in.whole()
+	if err := conn.Send(x.params(size), body, size); err != nil {
+		return err
+	}
+	response, err := conn.ReadResponse(a.r.Method, a.w.Header())
+	a.received = conn.Received()
+	switch {
+	case err != nil:
+		return err
+	case !x.accept(response.Status):
+		return errRetryStatus
+	}
+	x.relay(response.Status, response.Length, scriptBody{conn})
+	return nil
+}
+
+// endScript closes the connection, and logs the script's errors.
+func (x *exchange) endScript(conn *fastcgi.Conn) {
+	conn.Close()
+	text := strings.TrimSpace(string(conn.Stderr()))
+	if text != "" && x.handler.limiter.take("stderr", stderrLimit, netip.IPv4Unspecified()) == 0 {
+		x.handler.options.Log.Warn("script wrote to stderr", "host", x.request.Host, "path", x.Path, "server", x.ServerName, "text", text)
+	}
+}
+
+// A scriptBody is a responseBody.
+type scriptBody struct{ *fastcgi.Conn }
+
+func (scriptBody) Trailer() http.Header { return nil }
+func (b scriptBody) Release()           { b.Abort() }

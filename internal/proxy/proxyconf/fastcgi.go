@@ -97,7 +97,36 @@ func (f *file) addPHPPool(name string, s model.Server) error {
 }
 
 // checkScripts refuses a block that can't run its scripts, or that would send the source of one.
-func (f *file) checkScripts(*route.Table) {}
+func (f *file) checkScripts(table *route.Table) {
+	pools := route.FastCGIPools(f.Config)
+	for _, a := range table.Actions() {
+		at, word := a.Site.At, "site"
+		if a.Rule != nil {
+			at, word = a.Rule.At, keywordOf(a.Rule)
+		}
+		if a.Files != nil && a.Files.PHP != "" && !pools[a.Files.PHP] {
+			f.errorf(at, word, "php needs protocol fastcgi in the pool %s", a.Files.PHP)
+		}
+		if a.Script != nil && a.Script.Root == "" && a.FileParam() < 0 {
+			f.errorf(at, word, "the pool %s needs the folder of its scripts: add fastcgi FOLDER", a.Pool)
+		}
+		for _, page := range pagesOf(&a.Actions) {
+			if a.Site.RunsScripts && route.IsSource(page) {
+				f.errorf(at, word, "%s would be sent as it is, not run: name a file that is no script", page)
+			}
+		}
+	}
+}
+
+func pagesOf(a *model.Actions) (files []string) {
+	if a.Answer != nil {
+		files = append(files, a.Answer.File)
+	}
+	for i := range a.ErrorPages {
+		files = append(files, a.ErrorPages[i].File)
+	}
+	return files
+}
 
 func (p *printer) fastCGI(f *model.FastCGI) {
 	if f == nil {

@@ -41,6 +41,15 @@ func (t *Table) compileScript(a *Actions, fastCGIPools map[string]bool) (f *Fast
 	return f, err
 }
 
+// FileParam returns the index in Params of the one that names the script's file, or -1.
+func (a *Actions) FileParam() int {
+	i := len(a.Params) - 1
+	for i >= 0 && a.FastCGI.Params[i].Name != "SCRIPT_FILENAME" {
+		i--
+	}
+	return i
+}
+
 // Split returns the script's name and PATH_INFO for a decoded path.
 func (f *FastCGI) Split(path string) (name, info string) {
 	name = path

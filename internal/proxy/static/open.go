@@ -2,43 +2,54 @@
 package static
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/url"
 	"os"
-	"path"
 	"strings"
 	"syscall"
 
-	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// ErrNeedsSlash means that the path names a folder with an index file, and lacks the final slash.
-var ErrNeedsSlash = errors.New("is a folder")
+// Errors returned by Open.
+var (
+	// ErrNeedsSlash means that the path names a folder that has an answer, and lacks the final slash.
+	ErrNeedsSlash = errors.New("is a folder")
+	// ErrNoIndex means that the path names a folder for which the request goes to Files.NoIndex.
+	ErrNoIndex = errors.New("has no index file")
+)
 
 // A RootError means that the folder of "files" can't be opened.
 type RootError struct{ error }
 
 func (e RootError) Unwrap() error { return e.error }
 
-// A File is an open regular file.
+// A Kind says how a File answers.
+type Kind int
+
+// The kinds.
+const (
+	Plain   Kind = iota // its content is sent
+	Listing             // it is a folder, whose entries are sent
+	Script              // Files.PHP runs it
+	Index               // the request is rerouted to it
+)
+
+// A File answers a request.
 type File struct {
 	route.Served
-	Content *os.File
-	Info    fs.FileInfo
-	Guards  []route.GuardStep // beyond those of the request's match
+	Kind     Kind
+	Content  *os.File // only for Plain and Listing
+	Info     fs.FileInfo
+	PathInfo string            // of a Script
+	Guards   []route.GuardStep // beyond those of the request's match
 }
 
-// Open opens the file for a request whose actions have Files. It lists no folder, and follows no link out of the root.
+// Open finds the file for a request whose actions have Files. In a site that runs scripts, it never opens the source of one.
 func Open(m *route.Match, r *route.Request) (File, error) {
-	name, files := m.Path, m.Actions.Files
-	if m.Actions.ReplacePrefix != nil {
-		name, _ = url.PathUnescape(m.Actions.ServerPath(r)) // the lookup has refused bad escapes
-	}
+	name, files := localName(m, r), m.Actions.Files
 	if Hidden(name) {
 		return File{}, fs.ErrNotExist
 	}
@@ -49,26 +60,52 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 	}
 	defer root.Close()
 
-	f, err := openRegular(root, name)
+	t := tree{files, root}
+	f, err := t.named(name)
 	if errors.Is(err, syscall.EISDIR) {
-		if f, err = openIndex(root, name, files); err == nil && !strings.HasSuffix(r.Path, "/") {
-			f.Content.Close()
-			return File{}, ErrNeedsSlash
-		}
+		f, err = t.folder(name, strings.HasSuffix(r.Path, "/"))
 	}
-	if err != nil && files.Fallback != "" && !errors.Is(err, fs.ErrPermission) {
-		f, err = openRegular(root, files.Fallback)
+	if err != nil && files.Fallback != "" && isMissing(err) {
+		f, err = t.file(files.Fallback)
 		f.Fallback = true
 	}
-	if err != nil || !m.Site.GuardsPaths {
-		return f, err
+	if err == nil && f.Kind != Index {
+		err = f.guard(m, r)
 	}
-	if f.Target, err = linkTarget(files.Root, &f); err != nil {
+	if err != nil {
 		f.Content.Close()
 		return File{}, err
 	}
-	f.Guards = m.FileGuards(r, f.Served)
 	return f, nil
+}
+
+// localName returns the decoded path below the root.
+func localName(m *route.Match, r *route.Request) string {
+	if m.Actions.ReplacePrefix == nil {
+		return m.Path
+	}
+	name, _ := url.PathUnescape(m.Actions.ServerPath(r)) // the lookup has refused bad escapes
+	return name
+}
+
+func isMissing(err error) bool {
+	return !errors.Is(err, fs.ErrPermission) && !errors.Is(err, ErrNeedsSlash) && !errors.Is(err, ErrNoIndex)
+}
+
+// guard sets the file's Guards. It fails for a script's source.
+func (f *File) guard(m *route.Match, r *route.Request) error {
+	if f.Content != nil && (m.Site.GuardsPaths || m.Site.RunsScripts) {
+		e, err := f.resolve(m.Actions.Files)
+		if err != nil {
+			return err
+		}
+		if m.Site.RunsScripts && f.Kind == Plain && (route.IsSource(f.Name) || route.IsSource(e.Path)) {
+			return fs.ErrNotExist
+		}
+		f.Target = otherName(e, f.Name)
+	}
+	f.Guards = guards(m, r, f.Served, f.PathInfo)
+	return nil
 }
 
 // Exists reports whether a decoded path below root is a regular file, or a folder.
@@ -81,67 +118,6 @@ func Exists(root, name string, outerLinks bool) (isFile, isFolder bool) {
 func Hidden(name string) bool {
 	for part := range strings.SplitSeq(name, "/") {
 		if strings.HasPrefix(part, ".") && part != ".well-known" {
-			return true
-		}
-	}
-	return false
-}
-
-func openRegular(root privsep.Root, name string) (File, error) {
-	name = "./" + strings.TrimLeft(name, "/")
-	file, err := root.Open(name)
-	if err != nil {
-		return File{}, err
-	}
-	info, err := file.Stat()
-	switch {
-	case err != nil:
-	case info.Mode().IsRegular():
-		return File{Content: file, Info: info, Served: route.Served{Name: path.Clean(name[1:])}}, nil
-	case info.IsDir():
-		err = syscall.EISDIR
-	default:
-		err = fs.ErrNotExist
-	}
-	file.Close()
-	return File{}, err
-}
-
-func openIndex(root privsep.Root, folder string, files *model.Files) (f File, err error) {
-	for _, name := range files.IndexNames() {
-		if f, err = openRegular(root, path.Join(folder, name)); err == nil {
-			f.Index = name
-			break
-		}
-	}
-	return f, err
-}
-
-// linkTarget returns the name below root that symbolic links have turned the file's name into. It returns "" if there is no
-// link, or if the target is hidden, and so has no path of its own.
-func linkTarget(root string, f *File) (string, error) {
-	if !hasLink(root, f.Name) {
-		return "", nil
-	}
-	root, err := privsep.EvalSymlinks(root)
-	if err != nil {
-		return "", err
-	}
-	// The descriptor knows its path also in a folder that only the helper can enter.
-	opened, err := os.Readlink(fmt.Sprint("/proc/self/fd/", f.Content.Fd()))
-	target, below := strings.CutPrefix(strings.TrimSuffix(opened, " (deleted)"), strings.TrimSuffix(root, "/")+"/")
-	if !below { // the root has just been replaced
-		return "", cmp.Or(err, fs.ErrNotExist)
-	} else if target = "/" + target; Hidden(target) || target == f.Name {
-		return "", nil
-	}
-	return target, nil
-}
-
-// hasLink reports whether a part of name may be a symbolic link.
-func hasLink(root, name string) bool {
-	for ; name != "/"; name = path.Dir(name) {
-		if _, err := os.Readlink(root + name); !errors.Is(err, syscall.EINVAL) {
 			return true
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io/fs"
-	"mime"
 	"net/url"
 	"os"
 	"path"
@@ -106,7 +105,7 @@ func (s *survey) get(a *route.Actions, name string) {
 	for _, g := range f.Guards {
 		s.note(g.At, "path", "its guards also cover %q, which serves the same file as %q", m.Path, g.Reading)
 	}
-	if m.Actions.Files.DefaultType == "" && mime.TypeByExtension(path.Ext(f.Name)) == "" {
+	if f.Kind == Plain && Type(f.Name, m.Actions.Files) == "" {
 		s.note(a.Site.At, "files", "browsers download files with an unknown extension, such as %q: default_type changes that", f.Name)
 	}
 }

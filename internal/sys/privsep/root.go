@@ -76,6 +76,7 @@ func (r Root) Close() {
 type Entry struct {
 	Root, Path      string // without symbolic links
 	Regular, Folder bool
+	Executable      bool
 }
 
 // Name returns the entry's name below its root, which begins with a slash. It reports false for one outside.
@@ -127,7 +128,7 @@ func (b below) find() (Entry, error) {
 }
 
 func (b below) entry(root, path string, mode fs.FileMode) (Entry, error) {
-	e := Entry{root, path, mode.IsRegular(), mode.IsDir()}
+	e := Entry{root, path, mode.IsRegular(), mode.IsDir(), mode&0o111 != 0}
 	if _, inside := e.Name(); !inside && !b.OuterLinks {
 		return Entry{}, errEscapes
 	}
