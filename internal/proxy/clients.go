@@ -1,16 +1,20 @@
 package proxy
 
 import (
+	"crypto/tls"
+	"io"
 	"net"
 	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	proxyproto "github.com/pires/go-proxyproto"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
@@ -25,12 +29,21 @@ type clientListener struct {
 	once    sync.Once
 }
 
+func (p *Proxy) newClientListener(listener net.Listener, c *model.Config, l model.Listener) *clientListener {
+	return &clientListener{Listener: listener, limiter: &p.clients, senders: l.AcceptProxy, timeout: c.HeaderTimeout, closed: make(chan struct{})}
+}
+
 func (l *clientListener) Accept() (net.Conn, error) {
 	accepted, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	c := &clientConn{Conn: tcp.New(accepted.(*net.TCPConn)), limiter: l.limiter}
+	c := &clientConn{limiter: l.limiter}
+	if conn, ok := accepted.(*net.TCPConn); ok {
+		c.Conn = tcp.New(conn)
+	} else {
+		c.Conn = unixConn{accepted.(*net.UnixConn)}
+	}
 	peer := c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	c.slot.SetClient(peer)
 	l.limiter.Acquire(&c.slot, c, l.closed)
@@ -45,12 +58,40 @@ func (l *clientListener) Close() error {
 	return l.Listener.Close()
 }
 
-// A clientConn releases its slot when it is closed. It keeps the methods of a TCPConn that splice needs.
+// A halfCloser can end one direction, or reset the connection.
+type halfCloser interface {
+	net.Conn
+	CloseWrite() error
+	SetLinger(seconds int) error
+}
+
+// A Conn is a client's TCP or Unix socket, with the methods that sendfile needs.
+type Conn interface {
+	halfCloser
+	syscall.Conn
+	io.ReaderFrom
+}
+
+// A clientConn releases its slot when it is closed.
 type clientConn struct {
-	*tcp.Conn
+	Conn
 	limiter *slots.Limiter
 	slot    slots.Slot
 	streams atomic.Int32 // HTTP/2 requests whose handlers run
+}
+
+// clientOf unwraps a connection.
+func clientOf(conn net.Conn) *clientConn {
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	if replay, ok := conn.(*replayConn); ok {
+		conn = replay.halfCloser
+	}
+	if proxied, ok := conn.(proxiedConn); ok {
+		conn = proxied.tcp
+	}
+	return conn.(*clientConn)
 }
 
 // Sending implements slots.Conn.
@@ -64,7 +105,7 @@ func (c *clientConn) Sending() bool {
 
 func (c *clientConn) Close() error {
 	c.limiter.Release(&c.slot)
-	return c.TCPConn.Close()
+	return c.Conn.Close()
 }
 
 // A proxiedConn has the addresses of its PROXY protocol header, which it reads when it is first used.
@@ -91,4 +132,30 @@ func tcpOr(a, fallback net.Addr) net.Addr {
 		return a
 	}
 	return fallback
+}
+
+// awaitProxyHeader reads the header of a peer that must send one. After that, the connection counts for its client.
+func awaitProxyHeader(conn net.Conn) error {
+	if proxied, ok := conn.(proxiedConn); ok && proxied.ProxyHeader() == nil {
+		return proxyproto.ErrNoProxyProtocol
+	}
+	conn.RemoteAddr()
+	return nil
+}
+
+// A replayConn first returns the bytes that were read to find its site.
+type replayConn struct {
+	halfCloser
+	unread []byte
+}
+
+func (c *replayConn) Read(p []byte) (int, error) {
+	if len(c.unread) == 0 {
+		return c.halfCloser.Read(p)
+	}
+	n := copy(p, c.unread)
+	if c.unread = c.unread[n:]; len(c.unread) == 0 {
+		c.unread = nil // frees them
+	}
+	return n, nil
 }

@@ -52,27 +52,29 @@ func (p *Proxy) webService(c *model.Config, site *model.Site, l model.Listener) 
 	if l.TLS {
 		s.protocol = "https"
 	}
-	s.serve = func(listener net.Listener) func() {
-		f := p.newFront(c, l)
-		clients := &clientListener{Listener: listener, limiter: &p.clients, senders: l.AcceptProxy, timeout: c.HeaderTimeout, closed: make(chan struct{})}
-		f.open.Go(func() {
-			if l.TLS { // both return when the listener is closed, and retry after other errors of accept
-				_ = f.server.ServeTLS(clients, "", "")
-			} else {
-				_ = f.server.Serve(clients)
-			}
-		})
-		return func() {
-			clients.Close()
-			f.draining.Store(true)
-			grace := idleGrace
-			if p.stopping() {
-				grace = idleGraceStop
-			}
-			p.retiring.Go(func() { f.drain(p.hurry, grace, p.options.DrainTimeout) })
-		}
-	}
+	s.serve = func(listener net.Listener) func() { return p.serveWeb(c, l, p.newClientListener(listener, c, l)) }
 	return s
+}
+
+// serveWeb serves HTTP to the clients. The function that it returns closes their listener, and lets them finish.
+func (p *Proxy) serveWeb(c *model.Config, l model.Listener, clients net.Listener) (retire func()) {
+	f := p.newFront(c, l)
+	f.open.Go(func() {
+		if l.TLS { // both return when the listener is closed, and retry after other errors of accept
+			_ = f.server.ServeTLS(clients, "", "")
+		} else {
+			_ = f.server.Serve(clients)
+		}
+	})
+	return func() {
+		clients.Close()
+		f.draining.Store(true)
+		grace := idleGrace
+		if p.stopping() {
+			grace = idleGraceStop
+		}
+		p.retiring.Go(func() { f.drain(p.hurry, grace, p.options.DrainTimeout) })
+	}
 }
 
 // position returns FILE:LINE of a site, or the flag that has made it.

@@ -264,6 +264,9 @@ func (p *Proxy) finish(ctx context.Context, replaced bool) {
 // closeSockets stops accepting connections. The caller holds p.changing, or is the only user of p.
 func (p *Proxy) closeSockets(unlink bool) {
 	for address, s := range p.sockets {
+		if unlink {
+			unlinkSocket(address)
+		}
 		s.close()
 		delete(p.sockets, address)
 	}

@@ -62,14 +62,18 @@ type service struct {
 
 // services returns all that a configuration listens for.
 func (p *Proxy) services(c *model.Config) (all []service) {
-	seen := map[string]bool{}
+	var addresses []string
+	sites := map[string][]*model.Site{}
 	for i := range c.Sites {
 		for _, l := range c.Sites[i].Listen {
-			if !seen[l.Address] {
-				seen[l.Address] = true
-				all = append(all, p.webService(c, &c.Sites[i], l))
+			if sites[l.Address] == nil {
+				addresses = append(addresses, l.Address)
 			}
+			sites[l.Address] = append(sites[l.Address], &c.Sites[i])
 		}
+	}
+	for _, address := range addresses {
+		all = append(all, p.siteService(c, address, sites[address]))
 	}
 	if c.Peers.Listen.IsValid() {
 		all = append(all, p.peerService(c.Peers))
@@ -117,18 +121,27 @@ func (p *Proxy) apply(c *model.Config) error {
 	for i, s := range services {
 		if l := listeners[s.address]; l != nil {
 			sockets[s.address].serve(l, s)
-			p.options.Log.Info("Listening", "address", l.Addr().String(), "protocol", s.protocol)
+			p.options.Log.Info("Listening", "address", shownAddress(l), "protocol", s.protocol)
 		}
-		shown[i] = ListenerStatus{Address: sockets[s.address].listener.Addr().String(), Protocol: s.protocol}
+		shown[i] = ListenerStatus{Address: shownAddress(sockets[s.address].listener), Protocol: s.protocol}
 	}
 	for address, s := range p.sockets {
 		if sockets[address] == nil {
+			unlinkSocket(address)
 			s.close()
 		}
 	}
 	p.sockets = sockets
 	p.update(func(f *facts) { f.config, f.listeners = c, shown })
 	return nil
+}
+
+// shownAddress returns a listener's address, with the port that the kernel has chosen.
+func shownAddress(l net.Listener) string {
+	if a, ok := l.Addr().(*net.UnixAddr); ok {
+		return "unix:" + a.Name
+	}
+	return l.Addr().String()
 }
 
 // bind returns the socket of each service, and a listener for each that is new or has changed. After an error, all is as
@@ -166,6 +179,7 @@ func (p *Proxy) bind(services []service) (map[string]*socket, map[string]net.Lis
 		}
 		for address, socket := range sockets {
 			if p.sockets[address] == nil {
+				unlinkSocket(address)
 				socket.close()
 			}
 		}

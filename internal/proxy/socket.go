@@ -38,7 +38,7 @@ func socketOf(l net.Listener) (*socket, error) {
 	return &socket{file: os.NewFile(uintptr(copied), l.Addr().String())}, nil
 }
 
-// listen opens a TCP socket, also on an address that the machine doesn't have yet. The sockets in leaving are about to be
+// listen opens a socket, also on an address that the machine doesn't have yet. The sockets in leaving are about to be
 // closed, and may overlap with it, as :80 does with 192.0.2.1:80.
 func (p *Proxy) listen(address string, leaving []*socket) (*socket, error) {
 	open := binding.open
@@ -69,6 +69,21 @@ type binding struct {
 }
 
 func (b binding) open() (*os.File, error) {
+	l, err := b.listen()
+	if err != nil {
+		return nil, err
+	}
+	s, err := socketOf(l)
+	if err != nil {
+		return nil, err
+	}
+	return s.file, nil
+}
+
+func (b binding) listen() (net.Listener, error) {
+	if path, ok := socketPath(b.Address); ok {
+		return listenUnix(path)
+	}
 	option := unix.SO_REUSEADDR
 	if b.Shared {
 		option = unix.SO_REUSEPORT
@@ -78,14 +93,7 @@ func (b binding) open() (*os.File, error) {
 	}}
 	config.SetMultipathTCP(false) // layer 4 in front would send the subflows to different nodes
 	l, err := config.Listen(context.Background(), "tcp", b.Address)
-	if err != nil {
-		return nil, cmp.Or(errors.Unwrap(err), err) // without the address
-	}
-	s, err := socketOf(l)
-	if err != nil {
-		return nil, err
-	}
-	return s.file, nil
+	return l, cmp.Or(errors.Unwrap(err), err) // without the address
 }
 
 func setOption(raw syscall.RawConn, level, option, value int) (err error) {

@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"context"
-	"crypto/tls"
 	"net"
 	"runtime"
 
@@ -14,16 +13,6 @@ type clientKey struct{}
 // connContext lets a request find its clientConn.
 func connContext(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(forward.ConnContext(ctx, conn), clientKey{}, clientOf(conn))
-}
-
-func clientOf(conn net.Conn) *clientConn {
-	if secure, ok := conn.(*tls.Conn); ok {
-		conn = secure.NetConn()
-	}
-	if proxied, ok := conn.(proxiedConn); ok {
-		conn = proxied.tcp
-	}
-	return conn.(*clientConn)
 }
 
 // growStack grows a new goroutine's stack to what a request needs, in one step and while few frames are on it. Each

@@ -17,13 +17,23 @@ func (m *Manager) TLS(listener string) *tls.Config {
 	return &tls.Config{
 		NextProtos: []string{"h2", "http/1.1", acme.ALPNProto},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if slices.Equal(hello.SupportedProtos, []string{acme.ALPNProto}) {
+			if IsChallenge(hello.SupportedProtos) {
 				return m.challengeCertificate(route.HostName(hello.ServerName))
 			}
 			return m.config.Load().choose(listener, hello)
 		},
 	}
 }
+
+// TLSWithoutHTTP is TLS for a site with mode tcp. It ignores ALPN, since only the servers know what they speak.
+func (m *Manager) TLSWithoutHTTP(listener string) *tls.Config {
+	c := m.TLS(listener)
+	c.NextProtos = nil
+	return c
+}
+
+// IsChallenge reports whether a client that offers these protocols is an authority that validates a name (RFC 8737).
+func IsChallenge(protocols []string) bool { return slices.Equal(protocols, []string{acme.ALPNProto}) }
 
 // The merits of a certificate for one client. Each outweighs all that come before it.
 const (

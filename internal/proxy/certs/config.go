@@ -21,7 +21,7 @@ type Config struct {
 	autoNamed map[string]*auto
 	bySite    [][]*slot
 	sitesAt   map[string][]int // the sites on each TLS listener
-	plain     bool             // some listener has no TLS
+	plain     bool             // some listener has HTTP without TLS
 	index     atomic.Pointer[index]
 
 	authority *authority // nil without automatic certificates
@@ -55,7 +55,7 @@ func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, er
 			c.bySite[i] = append(c.bySite[i], &f.slot)
 		}
 		for _, l := range site.Listen {
-			if c.plain = c.plain || !l.TLS; l.TLS {
+			if c.plain = c.plain || !l.TLS && !site.TCP; l.TLS {
 				c.sitesAt[l.Address] = append(c.sitesAt[l.Address], i)
 			}
 		}

@@ -1,0 +1,123 @@
+package forward
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"net"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/proxy/upstream"
+)
+
+// A TCPClient is a connection for a site with mode tcp.
+type TCPClient struct {
+	Conn     net.Conn      // a *tls.Conn before its handshake, if TLS ends here
+	Listener string        // the address that it came to
+	Name     string        // in its ClientHello
+	Timeout  time.Duration // for the handshake
+}
+
+// Site returns the site that has a name on a listener, or nil.
+func (h *Handler) Site(listener, name string) *route.Site {
+	return h.config.Load().table.Site(listener, name)
+}
+
+// ServeTCP applies the guards to a connection, and joins it to a server of its pool. It returns when the connection has ended.
+// The Record has the method TCP, and the status that a request would have got.
+func (h *Handler) ServeTCP(c TCPClient) {
+	defer c.Conn.Close()
+	x := exchanges.Get().(*exchange)
+	defer x.end()
+	x.handler, x.config, x.Start = h, h.config.Load(), time.Now()
+	x.peer = &peer{remote: parseAddrPort(c.Conn.RemoteAddr().String()), local: parseAddrPort(c.Conn.LocalAddr().String())}
+	x.Client = x.peer.remote
+	x.Request = (&http.Request{Method: "TCP", RequestURI: cmp.Or(c.Name, "-"), Proto: "TCP", Host: c.Name}).WithContext(h.closing)
+	x.request = route.Request{TCP: true, Listener: c.Listener, Host: c.Name, SNI: c.Name, Path: "/", Client: x.Client, Local: x.peer.local}
+	if x.Status = x.guardTCP(); x.Status != http.StatusOK {
+		return
+	}
+	if x.Err = x.endTLS(c); x.Err != nil {
+		x.Status = http.StatusBadRequest
+		return
+	}
+	server, err := x.connectTCP()
+	if err != nil {
+		if x.Status, x.Err = http.StatusBadGateway, err; x.attempt.server == nil {
+			x.Status = http.StatusServiceUnavailable
+		}
+		return
+	}
+	defer server.Close()
+	x.attempt.server.Connected()
+	defer x.attempt.server.Release(upstream.Canceled) // the end of an old connection says nothing of the server's health
+	x.Connect = time.Since(x.Start)
+	x.FirstByte = x.Connect                      // or a long connection would count as a slow answer
+	x.timeout = max(x.timeout, minTunnelTimeout) // either side may also pause in reading, or after the other's half-close
+	x.BytesIn, x.BytesOut = x.carry(c.Conn, server, nil, nil, func() { server.Close(); c.Conn.Close() })
+}
+
+// guardTCP finds the connection's pool. It returns 200 if the client may use it.
+func (x *exchange) guardTCP() (status int) {
+	match := x.config.table.Lookup(&x.request)
+	if match.Site == nil {
+		return http.StatusNotFound
+	}
+	x.Site, x.actions, x.Rule = match.Site.Site, match.Actions, match.Actions.Rule
+	x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
+	switch {
+	case match.Forbidden:
+		return http.StatusForbidden
+	case !x.admit() || slices.ContainsFunc(match.Limits, func(l *route.Limit) bool {
+		return x.handler.limiter.take(l.Key, l.Limit, x.Client.Addr()) > 0
+	}):
+		return http.StatusTooManyRequests
+	case x.actions.Pool == "":
+		return http.StatusNotFound
+	}
+	x.Pool = x.actions.Pool
+	return http.StatusOK
+}
+
+// endTLS makes the handshake, if there is one. It comes after the guards because it costs much, and before a server is picked.
+func (x *exchange) endTLS(c TCPClient) error {
+	secure, ok := c.Conn.(*tls.Conn)
+	if !ok {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(x.handler.closing, c.Timeout)
+	defer cancel()
+	err := secure.HandshakeContext(ctx)
+	x.Request.TLS = new(secure.ConnectionState())
+	return err
+}
+
+// connectTCP tries the pool's servers until one accepts. The caller must release that one.
+func (x *exchange) connectTCP() (conn net.Conn, err error) {
+	a := &x.attempt
+	*a = attempt{r: x.Request, pool: x.config.pools[x.Pool], servers: x.handler.options.Pools.Pool(x.Pool)}
+	if a.servers == nil { // a reload has just removed the pool
+		return nil, upstream.ErrNoServer
+	}
+	a.pick.Key = x.Client.Addr().String()
+	for a.next, err = a.servers.Pick(x.handler.closing, a.pick); a.next != nil; x.Retries++ {
+		a.server, a.next = a.next, nil
+		x.ServerName, x.Server = a.server.Address(), a.server.Addr
+		key := x.key()
+		if key.TLS != nil {
+			key.TLS = key.TLS.Clone()
+			key.TLS.NextProtos = nil // only the client knows what it speaks
+		}
+		if conn, err = x.handler.connect(a.pool, key); err == nil {
+			break
+		}
+		a.server.Release(upstream.Refused)
+		if x.moveOn(); a.next == nil {
+			break
+		}
+	}
+	return conn, err
+}
