@@ -23,6 +23,7 @@ type Actions struct {
 
 	RedirectTo, RewriteTo, AnswerText Template
 	RerouteTo, TriedElse              Target
+	NoIndexTo                         Template
 	TriedRoot                         string   // the folder of TryFiles
 	ErrorTargets                      []Target // for each of ErrorPages: its Reroute, or its Redirect as the URI
 	RequestEdits, ResponseEdits       []Edit

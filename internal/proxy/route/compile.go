@@ -64,6 +64,9 @@ func (c *templates) edits(list []model.HeaderEdit) (edits []Edit) {
 func (c *templates) compile(a *Actions) {
 	a.RewriteTo, a.RerouteTo = c.uri(a.Rewrite), c.target(a.Reroute)
 	a.RequestEdits, a.ResponseEdits = c.edits(a.RequestHeaders), c.edits(a.ResponseHeaders)
+	if a.Files != nil {
+		a.NoIndexTo = c.uri(a.Files.NoIndex)
+	}
 	if a.Redirect != nil {
 		a.RedirectTo = c.location(a.Redirect.To)
 	}
