@@ -1,7 +1,7 @@
 // Package cache keeps responses in memory, as a shared cache (RFC 9111).
 //
 // It is stricter than the RFC where one visitor's page could reach another: see policy.go. It computes no heuristic
-// lifetimes, and never serves a stale response.
+// lifetimes, and serves a stale response only where a rule asks for that.
 package cache
 
 import (

@@ -25,6 +25,8 @@ type rig struct {
 	response string // its headers, separated by |
 	server   http.HandlerFunc
 	fetches  atomic.Int32
+	down     bool                   // errors are the proxy's own
+	status   atomic.Pointer[string] // the CacheStatus of the last request that ended
 }
 
 func run(t *testing.T, name string, test func(*rig)) {
@@ -60,18 +62,24 @@ func (r *rig) ServeHTTP(w http.ResponseWriter, q *http.Request) {
 	fmt.Fprint(w, n)
 }
 
+func (r *rig) Failed() bool { return r.down }
+
+func (r *rig) Recover() {}
+
 func (r *rig) serve(w http.ResponseWriter, url, headers string) string {
 	q, _ := route.ParseURL(url)
 	request := &Request{
 		Request: httptest.NewRequest("GET", url, nil), Route: &q, Site: &model.Site{Hosts: []string{"*.example"}},
-		Actions: &r.actions, OwnCookie: "SRV", ServerHost: q.Host, ServerTarget: q.Path + "?" + q.Query,
+		Actions: &r.actions, OwnCookie: "SRV", Origin: r, ServerHost: q.Host, ServerTarget: q.Path + "?" + q.Query,
 	}
 	request.Path, _ = route.CleanPath(q.Path)
 	addHeaders(request.Header, headers)
+	q.Header = request.Header
 	for name, values := range request.Header {
 		request.Fields = append(request.Fields, Field{name, strings.Join(values, ", ")})
 	}
-	return r.cache.Serve(w, request, r)
+	defer func() { r.status.Store(&q.CacheStatus) }()
+	return r.cache.Serve(w, request)
 }
 
 const page = "http://a.example/page"

@@ -15,8 +15,8 @@ const unset time.Duration = -1
 // directives are those of Cache-Control (RFC 9111, Section 5.2). A list of fields after private or no-cache is ignored,
 // which makes them stricter.
 type directives struct {
-	noStore, noCache, private, public, mustUnderstand bool
-	maxAge, sharedMaxAge                              time.Duration
+	noStore, noCache, private, public, mustUnderstand, mustRevalidate bool
+	maxAge, sharedMaxAge                                              time.Duration
 }
 
 func parseDirectives(lines []string) directives {
@@ -44,6 +44,8 @@ func (d *directives) set(name, value string) {
 		d.public = true
 	case "must-understand":
 		d.mustUnderstand = true
+	case "must-revalidate", "proxy-revalidate":
+		d.mustRevalidate = true
 	case "max-age":
 		d.maxAge = shorter(d.maxAge, value)
 	case "s-maxage":

@@ -14,6 +14,7 @@ type fetch struct {
 	visitor   identity
 	selecting []Field // the values that a request must have to wait for it
 	stale     *entry  // that it validates; the fetch holds its body
+	standIn   *entry  // that answers if the server fails; the fetch holds its body
 	whole     bool    // it asks for the whole response, whatever the client has
 	sent      time.Time
 
@@ -35,21 +36,28 @@ func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary []Field, 
 		f.stale, f.whole = stored, true
 		stored.body.holders++
 	}
+	if stored != nil && stored.mayStandIn(l.Request, f.sent) {
+		f.standIn = stored
+		stored.body.holders++
+	}
 	r := c.resource(f.address)
 	r.fetches = append(r.fetches, f)
 	return f
 }
 
 // run asks the server, answers the client, and returns the outcome.
-func (f *fetch) run(w http.ResponseWriter, origin http.Handler) string {
+func (f *fetch) run(w http.ResponseWriter) string {
 	fill := &fill{fetch: f, client: w}
 	defer func() { f.end(fill.body) }()
-	origin.ServeHTTP(fill, f.serverRequest())
+	f.Origin.ServeHTTP(fill, f.serverRequest())
 	fill.finish()
-	if fill.confirmed {
+	switch {
+	case fill.dropped:
+		return Stale
+	case fill.confirmed:
 		return Revalidated
 	}
-	return Miss
+	return f.outcome
 }
 
 // serverRequest returns the request with the cache's conditions in place of the client's.
@@ -119,8 +127,10 @@ func (f *fetch) end(filled *body) {
 	defer c.mu.Unlock()
 	f.wake(false)
 	c.drop(filled)
-	if f.stale != nil {
-		c.drop(f.stale.body)
+	for _, held := range [...]*entry{f.stale, f.standIn} {
+		if held != nil {
+			c.drop(held.body)
+		}
 	}
 	r := c.resources[f.address]
 	r.fetches = slices.DeleteFunc(r.fetches, func(other *fetch) bool { return other == f })

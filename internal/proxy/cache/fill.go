@@ -19,6 +19,7 @@ type fill struct {
 	length    int64  // of a body that is collected
 	collects  bool   // the client has got nothing so far
 	confirmed bool   // the response is a 304 for the stale entry
+	dropped   bool   // the response is a failure, and entry stands in
 }
 
 func (f *fill) Header() http.Header { return f.client.Header() }
@@ -28,8 +29,12 @@ func (f *fill) WriteHeader(status int) {
 		return
 	}
 	f.status = status
+	if f.givesWay(status) {
+		f.standBack()
+		return
+	}
 	if f.confirmed = status == http.StatusNotModified && f.stale != nil; f.confirmed {
-		f.collects = true
+		f.collects, f.Route.CacheStatus = true, "REVALIDATED"
 		f.refresh()
 		return
 	}
@@ -76,6 +81,9 @@ func (f *fill) refresh() {
 
 func (f *fill) Write(p []byte) (int, error) {
 	f.WriteHeader(http.StatusOK)
+	if f.dropped {
+		return len(p), nil
+	}
 	if f.collects {
 		if f.confirmed || int64(len(f.body.data)+len(p)) > f.length {
 			return 0, http.ErrContentLength
@@ -114,7 +122,7 @@ func (f *fill) finish() {
 	f.WriteHeader(http.StatusOK)
 	e := f.entry
 	switch {
-	case e == nil || f.confirmed:
+	case e == nil || f.confirmed || f.dropped:
 	case f.collects && int64(len(f.body.data)) != f.length:
 		panic(http.ErrAbortHandler)
 	case hasTrailer(f.Header()):

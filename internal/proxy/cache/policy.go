@@ -27,6 +27,8 @@ type entry struct {
 	born     time.Time // when its age was 0
 	lifetime time.Duration
 	audience identity // the most that a request may tell about its visitor, and still get it
+
+	mustRevalidate bool
 }
 
 // Memory that an entry and each of its header lines take besides their texts, in bytes.
@@ -67,15 +69,14 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 		return false
 	}
 	if lifetime == unset {
-		if e.status != http.StatusOK && e.status != http.StatusMovedPermanently || r.Actions.Cache.TTL == 0 {
+		if lifetime = r.Actions.Cache.LifetimeOf(e.status); lifetime == 0 {
 			return false
 		}
-		lifetime = r.Actions.Cache.TTL
 		if static {
 			e.audience = max(e.audience, known) // an anonymous visitor got it, and browsers send their cookies with everything
 		}
 	}
-	e.lifetime, e.selecting = lifetime, r.selecting(vary)
+	e.lifetime, e.selecting, e.mustRevalidate = lifetime, r.selecting(vary), d.mustRevalidate
 	return e.fresh(now) || e.hasValidator()
 }
 

@@ -94,7 +94,7 @@ func (c *Cache) Invalidate(r *route.Request, path string, status int, h http.Hea
 	if status >= 400 {
 		return
 	}
-	changed := []address{{route.HostName(r.Host), path, r.Query}}
+	changed := []address{addressOf(r, path)}
 	for _, location := range slices.Concat(h["Location"], h["Content-Location"]) {
 		if u, err := (&url.URL{Scheme: r.Scheme, Host: r.Host, Path: path}).Parse(location); err == nil {
 			if a, err := parseAddress(u.String()); err == nil && a.host == changed[0].host {

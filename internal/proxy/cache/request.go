@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"encoding/binary"
 	"net/http"
 	"slices"
 	"strings"
@@ -21,20 +22,55 @@ type Request struct {
 	Actions   *route.Actions // with a Cache
 	Path      string         // as in route.Match
 	OwnCookie string         // the name of the pool's persistence cookie, which identifies no visitor
+	Origin    Origin
 
 	// The request as the server gets it, after the rule's edits. These decide the response, so they decide its reuse.
 	ServerHost, ServerTarget string
 	Fields                   []Field
+	User                     string // of a FastCGI script, which gets it without a header
 }
 
-func (r *Request) address() address { return address{route.HostName(r.Host), r.Path, r.Route.Query} }
+// An Origin asks the servers.
+type Origin interface {
+	// ServeHTTP must panic if the response is cut.
+	http.Handler
+	// Failed reports whether the response that it writes is the proxy's own error.
+	Failed() bool
+	// Recover says that a stored response replaces the one that it writes.
+	Recover()
+}
+
+// addressOf returns the address that the client asked for, whatever the rules have made of it. path is its clean path.
+func addressOf(r *route.Request, path string) address {
+	query := r.Query
+	if r.OriginalURI != "" {
+		_, query, _ = strings.Cut(r.OriginalURI, "?")
+	}
+	return address{route.HostName(r.Host), path, query}
+}
+
+// anyHolds reports whether one of the texts is neither empty nor 0.
+func (r *Request) anyHolds(templates []route.Template) bool {
+	return slices.ContainsFunc(templates, func(t route.Template) bool {
+		text := t.Expand(r.Route)
+		return text != "" && text != "0"
+	})
+}
 
 // variant returns all that must be equal for two requests to share a response, apart from the response's Vary.
 func (r *Request) variant() string {
 	key := make([]byte, 0, 512)
-	add := func(text string) { key = append(append(key, text...), 0) }
-	for _, part := range [...]string{r.Actions.Key, r.Route.Listener, r.Route.Scheme, r.Host, r.ServerHost, r.ServerTarget} {
+	add := func(text string) { key = append(binary.AppendUvarint(key, uint64(len(text))), text...) }
+	for _, part := range [...]string{r.Actions.Key, r.Route.Listener, r.Route.Scheme, r.Host, r.Route.OriginalURI, r.ServerHost, r.ServerTarget, r.User} {
 		add(part)
+	}
+	if r.Actions.Cache.Key != "" {
+		add(r.Actions.CacheKey.Expand(r.Route))
+	}
+	for _, param := range r.Actions.Params {
+		if slices.ContainsFunc(personal, param.Uses) {
+			add(param.Expand(r.Route))
+		}
 	}
 	names := make([]string, 0, 8)
 	for _, f := range r.Fields {
@@ -49,6 +85,9 @@ func (r *Request) variant() string {
 	}
 	return string(key)
 }
+
+// personal are the variables by which a FastCGI parameter can tell a script more than the URL and the client's address.
+var personal = []string{"auth", "cookie", "group", "header", "label", "map", "sni", "user"}
 
 // isKeyed reports whether a header is part of the key. Those are the headers that change the URL or the method that an
 // application sees, and those that the rule sets. The client's address and a request's ID are not: each request has its own.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"maps"
 	"net/http"
-	"slices"
 	"strconv"
 	"time"
 )
@@ -15,6 +14,7 @@ const (
 	Miss        = "miss"
 	Revalidated = "revalidated" // the server has confirmed a stored response
 	Bypass      = "bypass"      // the request can't use the cache
+	Stale       = "stale"       // an expired response has stood in
 )
 
 const (
@@ -22,15 +22,19 @@ const (
 	passTime    = time.Minute     // how long requests don't wait after a response that could not be stored
 )
 
-// Serve answers a request from the cache or through origin, and returns the outcome. It calls origin at most once, on the
-// caller's goroutine. origin must panic if the response is cut.
-func (c *Cache) Serve(w http.ResponseWriter, r *Request, origin http.Handler) string {
+// Serve answers a request from the cache or through its Origin, and returns the outcome. It calls the Origin at most once, on the
+// caller's goroutine. Before it writes a header, it sets the request's CacheStatus to nginx's word for the outcome.
+func (c *Cache) Serve(w http.ResponseWriter, r *Request) string {
 	d := parseDirectives(r.Header["Cache-Control"])
 	if d.noStore || r.ContentLength != 0 {
-		origin.ServeHTTP(w, r.Request)
+		r.Route.CacheStatus = "BYPASS"
+		r.Origin.ServeHTTP(w, r.Request)
 		return Bypass
 	}
-	l := lookup{Request: r, address: r.address(), variant: r.variant(), maxAge: d.maxAge, mayWait: true}
+	l := lookup{
+		Request: r, address: addressOf(r.Route, r.Path), variant: r.variant(), maxAge: d.maxAge, mayWait: true,
+		bypass: r.anyHolds(r.Actions.CacheBypass), noStore: r.Method == http.MethodHead || r.anyHolds(r.Actions.CacheNoStore),
+	}
 	if d.noCache {
 		l.maxAge = 0
 	}
@@ -41,12 +45,12 @@ func (c *Cache) Serve(w http.ResponseWriter, r *Request, origin http.Handler) st
 		case hit != nil:
 			defer c.release(hit.body)
 			hit.send(w, r.Request)
-			return Hit
+			return l.outcome
 		case own != nil:
-			return own.run(w, origin)
+			return own.run(w)
 		case other == nil:
-			origin.ServeHTTP(w, r.Request)
-			return Miss
+			r.Origin.ServeHTTP(w, r.Request)
+			return l.outcome
 		}
 		if timeout == nil {
 			timeout = time.After(longestWait)
@@ -69,51 +73,85 @@ type lookup struct {
 	variant string
 	maxAge  time.Duration // that the client accepts, or unset
 	mayWait bool
+
+	bypass, noStore bool
+	outcome         string // unless a fetch finds another
 }
 
 // matches reports whether an entry has the request's keys.
 func (l *lookup) matches(e *entry) bool { return e.variant == l.variant && l.selects(e.selecting) }
 
 // find returns a response, whose body the caller must release, or else a fetch to wait for, or else a fetch to run. It
-// returns nothing for a HEAD that the server must answer.
+// returns nothing for a request that the server must answer, and whose response is not stored.
 func (c *Cache) find(l *lookup) (hit *entry, other, own *fetch) {
 	now, visitor := time.Now(), l.identity()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var stored *entry
-	var vary []Field // of the latest response, which predicts that of the next
-	var fetches []*fetch
-	pass := false
-	if r := c.resources[l.address]; r != nil {
-		fetches = r.fetches
-		for _, e := range r.entries {
-			switch {
-			case e.variant != l.variant:
-			case e.body == nil:
-				pass = pass || e.audience == visitor && e.fresh(now)
-			default:
-				if vary = e.selecting; visitor <= e.audience && l.selects(e.selecting) {
-					stored = e
-				}
-			}
-		}
+	r := c.resources[l.address]
+	stored, vary, pass := r.search(l, visitor, now)
+	switch {
+	case l.bypass:
+		stored, pass, l.outcome, l.Route.CacheStatus = nil, true, Bypass, "BYPASS"
+	case stored == nil:
+		l.outcome, l.Route.CacheStatus = Miss, "MISS"
+	case stored.fresh(now) && (l.maxAge == unset || stored.age(now) < l.maxAge):
+		l.outcome, l.Route.CacheStatus = Hit, "HIT"
+		return c.hold(stored), nil, nil
+	default:
+		l.outcome, l.Route.CacheStatus = Miss, "EXPIRED"
 	}
-	if stored != nil && stored.fresh(now) && (l.maxAge == unset || stored.age(now) < l.maxAge) {
-		c.recent.MoveToFront(stored.place)
-		stored.body.holders++
-		return stored, nil, nil
-	}
-	if l.Method == http.MethodHead {
+	if l.noStore {
 		return nil, nil, nil
 	}
 	// A part of a large file must not wait for the whole, and a response that always needs validation serves no waiter.
 	shared := !pass && !isPartial(l.Header) && (stored == nil || stored.lifetime > 0)
-	if i := slices.IndexFunc(fetches, func(f *fetch) bool {
-		return f.awaitable && !f.void && f.variant == l.variant && f.visitor == visitor && l.selects(f.selecting)
-	}); i >= 0 && shared && l.mayWait {
-		return nil, fetches[i], nil
+	switch other = r.awaitable(l, visitor); {
+	case other == nil || !shared || !l.mayWait:
+		return nil, nil, c.begin(l, visitor, stored, vary, shared)
+	case stored != nil && l.Actions.Cache.StaleUpdating && l.maxAge == unset && stored.mayStandIn(l.Request, now):
+		l.outcome, l.Route.CacheStatus = Stale, "UPDATING"
+		return c.hold(stored), nil, nil
 	}
-	return nil, nil, c.begin(l, visitor, stored, vary, shared)
+	return nil, other, nil
+}
+
+func (c *Cache) hold(e *entry) *entry {
+	c.recent.MoveToFront(e.place)
+	e.body.holders++
+	return e
+}
+
+// search returns the latest response that the visitor may get, fresh or not. vary is that of the latest response, which predicts
+// that of the next. pass says that the last one could not be stored. r may be nil.
+func (r *resource) search(l *lookup, visitor identity, now time.Time) (stored *entry, vary []Field, pass bool) {
+	if r == nil {
+		return nil, nil, false
+	}
+	for _, e := range r.entries {
+		switch {
+		case e.variant != l.variant:
+		case e.body == nil:
+			pass = pass || e.audience == visitor && e.fresh(now)
+		default:
+			if vary = e.selecting; visitor <= e.audience && l.selects(e.selecting) {
+				stored = e
+			}
+		}
+	}
+	return stored, vary, pass
+}
+
+// awaitable returns a fetch whose response may serve the request too, or nil. r may be nil.
+func (r *resource) awaitable(l *lookup, visitor identity) *fetch {
+	if r == nil {
+		return nil
+	}
+	for _, f := range r.fetches {
+		if f.awaitable && !f.void && f.variant == l.variant && f.visitor == visitor && l.selects(f.selecting) {
+			return f
+		}
+	}
+	return nil
 }
 
 // isPartial reports whether a request has a range, or a condition that only the server may judge.

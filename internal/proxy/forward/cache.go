@@ -25,15 +25,22 @@ func (x *exchange) serveCached() {
 	}
 	r := &cache.Request{
 		Request: x.Request, Route: &x.request, Site: x.Site, Actions: x.actions, Path: x.Path,
-		ServerHost: x.host, ServerTarget: x.target, Fields: fields,
+		ServerHost: x.host, ServerTarget: x.target, Fields: fields, Origin: (*origin)(x),
 	}
 	if p := x.config.pools[x.Pool]; p != nil {
 		r.OwnCookie = p.Cookie
 	}
-	x.Cache = x.handler.cache.Serve(&x.out, r, (*origin)(x))
+	if x.request.Script.Name != "" {
+		r.User = x.User
+	}
+	x.Cache = x.handler.cache.Serve(&x.out, r)
 }
 
 // origin is an exchange as the cache sees it.
 type origin exchange
 
 func (o *origin) ServeHTTP(w http.ResponseWriter, r *http.Request) { (*exchange)(o).fetch(w, r) }
+
+func (o *origin) Failed() bool { return o.out.own }
+
+func (o *origin) Recover() { o.out.own, o.detour.failing, o.out.cookie = false, false, "" }

@@ -1,6 +1,10 @@
 package model
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // Cache keeps responses in memory.
 type Cache struct {
@@ -19,6 +23,22 @@ type Cache struct {
 
 // A Lifetime is how long responses with these statuses are kept, if they state no lifetime.
 type Lifetime struct {
-	Statuses []int // none means all that no other Lifetime has
+	Statuses []int // none means all that neither another Lifetime nor the Cache's TTL covers
 	TTL      time.Duration
+}
+
+// LifetimeOf returns how long a response that states no lifetime is kept. 0 means not at all.
+func (c *Cache) LifetimeOf(status int) time.Duration {
+	var other time.Duration
+	for _, l := range c.Lifetimes {
+		if slices.Contains(l.Statuses, status) {
+			return l.TTL
+		} else if len(l.Statuses) == 0 {
+			other = cmp.Or(other, l.TTL)
+		}
+	}
+	if status == 200 || status == 301 {
+		return cmp.Or(c.TTL, other)
+	}
+	return other
 }
