@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -62,11 +61,10 @@ func (p *Proxy) forgetServers(s *Status) {
 	for i := range s.Pools {
 		pool := &s.Pools[i]
 		for j := range pool.Servers {
-			current[traffic.Server{Pool: pool.Name, Address: pool.Servers[j].Address}] = true
+			current[traffic.Server{Pool: pool.Name, Address: pool.Servers[j].Name}] = true
 		}
 		if pool.Sorry != nil {
-			sorry, _ := netip.ParseAddrPort(pool.Sorry.Name) // it is an address
-			current[traffic.Server{Pool: pool.Name, Address: sorry}] = true
+			current[traffic.Server{Pool: pool.Name, Address: pool.Sorry.Name}] = true
 		}
 	}
 	p.meter.KeepServers(current)

@@ -13,7 +13,7 @@ import (
 var logRows = keyword.Table[model.Config]{{
 	Name: "access_log", Values: "FILE|- [json] [format TEMPLATE]", Read: readAccessLog,
 	Help: "Logs each request, in the combined format or as JSON. `-` is standard output. Default: no log. " +
-		"With `json`, a template's values are escaped for JSON strings. It may also use `{response.NAME}`, a header, and `{" +
+		"With `json`, a template's values are escaped for JSON strings. It may also use `{" +
 		strings.Join(model.LogVariables, "}`, `{") + "}`",
 }}
 

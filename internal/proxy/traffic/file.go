@@ -7,12 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
 // A File is the open destination of an access log. If its file is moved or removed, it creates a new one.
 type File struct {
 	settings model.AccessLog
+	format   format
 	out      *os.File
 	torn     bool // the last write ended within a line
 }
@@ -22,11 +24,15 @@ func Open(settings model.AccessLog) (*File, error) {
 	if settings.Path == "" {
 		return nil, nil
 	}
+	template, err := route.ParseLogFormat(settings.Format)
+	if err != nil {
+		return nil, err
+	}
 	out, err := open(settings.Path)
 	if err != nil {
 		return nil, err
 	}
-	return &File{settings: settings, out: out}, nil
+	return &File{settings: settings, format: format{template.Parts(), settings.JSON}, out: out}, nil
 }
 
 func open(path string) (*os.File, error) {

@@ -15,10 +15,10 @@ const longestField = 2048
 
 const hexDigits = "0123456789ABCDEF"
 
-// A stamp is one second in the forms of both formats. A time takes longer to format than the rest of a line.
+// A stamp is one second in the forms of all formats. A time takes longer to format than the rest of a line.
 type stamp struct {
-	second               int64
-	combined, date, zone string
+	second                    int64
+	combined, iso, date, zone string
 }
 
 var lastStamp atomic.Pointer[stamp]
@@ -26,7 +26,8 @@ var lastStamp atomic.Pointer[stamp]
 func stampOf(t time.Time) *stamp {
 	s := lastStamp.Load()
 	if s == nil || s.second != t.Unix() {
-		s = &stamp{t.Unix(), t.Format("02/Jan/2006:15:04:05 -0700"), t.Format("2006-01-02T15:04:05"), t.Format("Z07:00")}
+		date := t.Format("2006-01-02T15:04:05")
+		s = &stamp{t.Unix(), t.Format("02/Jan/2006:15:04:05 -0700"), date + t.Format("-07:00"), date, t.Format("Z07:00")}
 		lastStamp.Store(s)
 	}
 	return s
@@ -47,9 +48,10 @@ func appendAddr(b []byte, a netip.Addr) []byte {
 }
 
 // appendCombined appends a line in the combined format, as nginx writes it: with the time at which the request ended, so that
-// the lines are in order. The user is always "-", because the proxy has not verified it.
+// the lines are in order. Unlike nginx, it names only a user whose password was right.
 func appendCombined(b []byte, r *forward.Record) []byte {
-	b = append(appendAddr(b, r.Client.Addr()), " - - ["...)
+	b = append(appendAddr(b, r.Client.Addr()), " - "...)
+	b = append(appendEscaped(b, r.User), " ["...)
 	b = append(append(b, stampOf(r.Start.Add(r.Total)).combined...), `] "`...)
 	b = append(appendEscaped(b, r.Request.Method), ' ')
 	b = append(appendEscaped(b, r.Request.RequestURI), ' ')
@@ -100,6 +102,7 @@ func appendJSON(b []byte, r *forward.Record) []byte {
 	if r.Site != nil {
 		b = appendText(b, `,"site":"`, siteName(r.Site))
 	}
+	b = appendText(b, `,"user":"`, r.User)
 	b = appendText(b, `,"host":"`, r.Request.Host)
 	b = appendText(b, `,"method":"`, r.Request.Method)
 	b = appendText(b, `,"uri":"`, r.Request.RequestURI)
@@ -109,9 +112,7 @@ func appendJSON(b []byte, r *forward.Record) []byte {
 	b = strconv.AppendInt(append(b, `,"bytes_in":`...), r.BytesIn, 10)
 	b = strconv.AppendInt(append(b, `,"bytes_out":`...), r.BytesOut, 10)
 	b = appendText(b, `,"pool":"`, r.Pool)
-	if r.Server.IsValid() {
-		b = append(r.Server.AppendTo(append(b, `,"server":"`...)), '"')
-	}
+	b = appendText(b, `,"server":"`, r.ServerName)
 	b = strconv.AppendInt(append(b, `,"retries":`...), int64(r.Retries), 10)
 	b = appendText(b, `,"cache":"`, r.Cache)
 	if r.Connect > 0 {
@@ -133,20 +134,28 @@ func appendThreeDigits(b []byte, n int) []byte {
 	return append(b, byte('0'+n/100), byte('0'+n/10%10), byte('0'+n%10))
 }
 
-func appendMilliseconds(b []byte, d time.Duration) []byte {
-	return appendThreeDigits(append(strconv.AppendInt(b, d.Milliseconds(), 10), '.'), int(d.Microseconds()%1000))
+func appendThousandths(b []byte, n int64) []byte {
+	return appendThreeDigits(append(strconv.AppendInt(b, n/1000, 10), '.'), int(n%1000))
 }
 
-// appendText appends opening, text as the rest of a JSON string, and the closing quote, unless text is empty. Control
-// characters are escaped, and bytes that are not UTF-8 become U+FFFD.
+func appendMilliseconds(b []byte, d time.Duration) []byte {
+	return appendThousandths(b, d.Microseconds())
+}
+
+// appendText appends opening, text as the rest of a JSON string, and the closing quote, unless text is empty.
 func appendText(b []byte, opening, text string) []byte {
 	if text == "" {
 		return b
 	}
-	for b, text = append(b, opening...), text[:min(len(text), longestField)]; ; {
+	return append(appendInString(append(b, opening...), text), '"')
+}
+
+// appendInString appends text to a JSON string. Control characters are escaped, and bytes that are not UTF-8 become U+FFFD.
+func appendInString(b []byte, text string) []byte {
+	for text = text[:min(len(text), longestField)]; ; {
 		n := plainPrefix(text)
 		if b = append(b, text[:n]...); n == len(text) {
-			return append(b, '"')
+			return b
 		}
 		r, size := utf8.DecodeRuneInString(text[n:])
 		if text = text[n+size:]; r < 0xa0 || r == '\u2028' || r == '\u2029' {

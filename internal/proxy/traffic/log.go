@@ -62,9 +62,12 @@ func (l *Log) Observe(r *forward.Record) {
 	for q := l.current.Load(); q != nil; q = l.current.Load() {
 		var space [1024]byte
 		var line []byte
-		if q.file.settings.JSON {
+		switch {
+		case q.file.format.parts != nil:
+			line = q.file.format.appendLine(space[:0], r)
+		case q.file.settings.JSON:
 			line = appendJSON(space[:0], r)
-		} else {
+		default:
 			line = appendCombined(space[:0], r)
 		}
 		if q.add(line) {

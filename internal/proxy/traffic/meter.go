@@ -3,7 +3,6 @@
 package traffic
 
 import (
-	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -62,12 +61,12 @@ type activity struct {
 	errorPool  string // the pool of that request
 }
 
-var cacheOutcomes = [...]string{"hit", "miss", "revalidated", "bypass"}
+var cacheOutcomes = [...]string{"hit", "miss", "revalidated", "bypass", "stale"}
 
 // A Server is a server of a pool.
 type Server struct {
 	Pool    string
-	Address netip.AddrPort
+	Address string // IP:PORT or unix:PATH
 }
 
 type serverCounts struct {
@@ -114,8 +113,8 @@ func siteName(s *model.Site) string {
 // Observe counts a finished request.
 func (m *Meter) Observe(r *forward.Record) {
 	sample := sampleOf(r, m.started)
-	if r.Server.IsValid() {
-		c := m.server(Server{r.Pool, r.Server})
+	if r.ServerName != "" {
+		c := m.server(Server{r.Pool, r.ServerName})
 		c.classes[sample.class].Add(1)
 		c.microseconds.Add(uint64(sample.latency.Microseconds()))
 	}

@@ -29,7 +29,7 @@ func record() *forward.Record {
 			"Referer": {"https://shop.example/"}, "User-Agent": {"Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"},
 		}},
 		Start: epoch, Client: netip.MustParseAddrPort("198.51.100.7:4000"), Site: &shop[0], Path: "/cart", Pool: "web",
-		Server: netip.MustParseAddrPort("192.0.2.11:80"), Status: 200, BytesOut: 1000,
+		ServerName: "192.0.2.11:80", Status: 200, BytesOut: 1000,
 		Connect: 50 * time.Microsecond, FirstByte: 8 * time.Millisecond, Total: 9 * time.Millisecond,
 	}
 }

@@ -65,7 +65,7 @@ func (m *Meter) Collect(out chan<- prometheus.Metric) {
 	servers := maps.Clone(m.servers)
 	m.mu.RUnlock()
 	for key, c := range servers {
-		address := key.Address.String()
+		address := key.Address
 		for i, class := range Classes {
 			Send(out, responsesTotal, prometheus.CounterValue, float64(c.classes[i].Load()), key.Pool, address, class)
 		}
