@@ -29,8 +29,9 @@ type List struct {
 	settings *model.BasicAuth
 	warn     func(error)
 
-	reading sync.Mutex
 	current atomic.Pointer[users]
+	reading sync.Mutex // protects missed
+	missed  bool       // the last read has failed
 }
 
 // users are one version of a List.
@@ -47,7 +48,7 @@ type user struct {
 	proven  atomic.Pointer[[sha256.Size]byte] // a quick hash of the last right password
 }
 
-// NewList reads nothing yet. warn gets the unusable lines of each version of the file.
+// NewList reads nothing yet. warn gets the Problems of each version of the file, once.
 func NewList(settings *model.BasicAuth, warn func(error)) *List {
 	return &List{settings: settings, warn: warn}
 }
@@ -56,10 +57,12 @@ func NewList(settings *model.BasicAuth, warn func(error)) *List {
 func (l *List) Problems() []error {
 	_, warnings, err := l.read(nil)
 	if err != nil {
-		return []error{fmt.Errorf("%w: all clients are refused", err)}
+		return []error{refusal(err)}
 	}
 	return warnings
 }
+
+func refusal(err error) error { return fmt.Errorf("%w: all clients are refused", err) }
 
 // users returns the users as the file has them at this moment.
 func (l *List) users() (*users, error) {
@@ -73,7 +76,10 @@ func (l *List) users() (*users, error) {
 		return old, nil
 	}
 	u, warnings, err := l.read(old)
-	if err != nil {
+	if err != nil && !l.missed {
+		l.warn(refusal(err))
+	}
+	if l.missed = err != nil; l.missed {
 		return nil, err
 	}
 	if old == nil || old.secret != u.secret {

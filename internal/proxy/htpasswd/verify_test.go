@@ -100,9 +100,12 @@ func TestChangesCountAtOnce(t *testing.T) {
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
+	problems := l.Problems()
+	l.warn = func(err error) { problems = append(problems, err) }
 	expect(t, v, l, "ann:c", fs.ErrNotExist)
-	if problems := l.Problems(); len(problems) != 1 || !errors.Is(problems[0], fs.ErrNotExist) {
-		t.Errorf("problems: %v", problems)
+	expect(t, v, l, "ann:c", fs.ErrNotExist)
+	if len(problems) != 2 || !errors.Is(problems[0], fs.ErrNotExist) || !errors.Is(problems[1], fs.ErrNotExist) {
+		t.Errorf("one problem and one warning: got %v", problems)
 	}
 	write(t, path, "")
 	expect(t, v, l, "ann:c", ErrWrong)

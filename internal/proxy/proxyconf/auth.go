@@ -9,6 +9,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/proxy/htpasswd"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -64,7 +65,7 @@ func readUser(a *model.BasicAuth, l *line) error {
 		return errors.New("the block already has a user with this name")
 	}
 	a.Users = append(a.Users, model.User{Name: words[0], Hash: words[2]})
-	return nil
+	return htpasswd.Check(words[2])
 }
 
 func readAuthRequest(b *block, l *line) error {
