@@ -47,6 +47,7 @@ func newRig(t testing.TB, sockets bool) *rig {
 	}
 	r.config.Sites = []model.Site{{Hosts: []string{"*"}, Listen: []model.Listener{{Address: ":80"}}, Default: model.Actions{Pool: "web"}}}
 	r.config.Pools = []model.Pool{{Name: "web", Scheduler: model.RoundRobin, Quorum: 1, Retries: 1}}
+	r.config.Buffers = model.Buffers{Disk: 8 << 20, Folder: os.TempDir()} // an endless server would fill the default
 	r.site, r.pool = &r.config.Sites[0], &r.config.Pools[0]
 	return r
 }

@@ -4,10 +4,12 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -44,6 +46,8 @@ func read(in io.Reader, method string) (*Conn, message, error) {
 	return c, m, err
 }
 
+const chunked = "HTTP/1.1 200 OK|Connection: close|Transfer-Encoding: chunked||"
+
 // In these rows, | stands for CRLF. A good response is shown as its status, its body and the time that it may be kept.
 var responses = []struct{ name, text, want string }{
 	{"length", "HTTP/1.1 200 OK|content-length:  2 ||abc", "200 ab 4s"},
@@ -55,6 +59,20 @@ var responses = []struct{ name, text, want string }{
 	{"bare LF and a folded line", "HTTP/1.1 404 x\nConnection: a,\n close\nContent-Length: 0\n\n", "404  0s"},
 	{"304", "HTTP/1.1 304 x|Content-Length: 5||", "304  4s"},
 	{"204 with a length", "HTTP/1.1 204 x|Content-Length: 5||", "204  0s"},
+	{"two blanks before the status", "HTTP/1.1  200 OK||", "200  0s"},
+	{"a control byte in a value", "HTTP/1.1 200 OK|Set-Cookie: a=b\x01c||", "200  0s"},
+	{"large headers", "HTTP/1.1 200 OK|A: " + strings.Repeat("x", 200<<10) + "||", "200  0s"},
+	{"blanks after a chunk's size", chunked + "1 ;a=b|a|A\t|0123456789|0||", "200 a0123456789 0s"},
+	{"long extensions", chunked + strings.Repeat("1;sig="+strings.Repeat("a", 64)+"|x|", 400) + "0||", "200 " + strings.Repeat("x", 400) + " 0s"},
+	{"NUL in a value", "HTTP/1.1 200 OK|A: \x00||", `bad header "A: \x00"`},
+	{"a signed chunk size", chunked + "+1|a|0||", `bad line in a chunked body: "+1\r\n"`},
+	{"a huge chunk size", chunked + "8000000000000000|", `bad line in a chunked body: "8000000000000000\r\n"`},
+	{"bare LF after a chunk's size", chunked + "1;\na|0||", `bad line in a chunked body: "1;\n"`},
+	{"bare CR in an extension", chunked + "1;\rb|a|0||", `bad line in a chunked body: "1;\rb\r\n"`},
+	{"a chunk above its size", chunked + "1|a0||", `bad line in a chunked body: "0\r\n"`},
+	{"an empty line for a size", chunked + "|0||", `bad line in a chunked body: "\r\n"`},
+	{"an endless extension", chunked + "1;" + strings.Repeat("a", 5000), `bad line in a chunked body: "1;` + strings.Repeat("a", 38) + `"`},
+	{"cut within a chunk", chunked + "2|a", "unexpected EOF"},
 	{"signed status", "HTTP/1.1 +20 OK||", `bad status line "HTTP/1.1 +20 OK"`},
 	{"signed length", "HTTP/1.1 200 OK|Content-Length: +1||a", `bad Content-Length "+1"`},
 	{"space before the colon", "HTTP/1.1 200 OK|Content-Length : 1||a", `bad header "Content-Length : 1"`},
@@ -83,7 +101,34 @@ func TestReadResponse(t *testing.T) {
 	}
 }
 
-// FuzzResponse checks that net/http accepts every response that we accept, reads the same in it, and ends at the same byte.
+func TestChunksAreNotHeldBack(t *testing.T) {
+	for _, row := range []struct {
+		name, arrived, want string
+		end                 error
+	}{
+		{"a part of a chunk", "5|ab", "ab", nil},
+		{"before the end of the line", "2|ab\r", "ab", nil},
+		{"before the next size", "2|ab|1|c|1", "abc", nil},
+		{"before trailers", "2|ab|0|Sum: 1", "ab", nil},
+		{"the end comes with the last bytes", "2|ab|0||", "ab", io.EOF},
+	} {
+		text := strings.NewReader(strings.ReplaceAll(chunked+row.arrived, "|", "\r\n"))
+		c := new(Idle).NewConn(Key{}, script{in: io.MultiReader(text, iotest.ErrReader(errors.New("it waits")))})
+		c.Begin(t.Context(), time.Minute, time.Minute)
+		if _, err := c.ReadResponse("GET", http.Header{}); err != nil {
+			t.Fatal(err)
+		}
+		p := make([]byte, 10)
+		if n, err := c.Read(p); string(p[:n]) != row.want || err != row.end {
+			t.Errorf("%s: got %q, %v, want %q, %v", row.name, p[:n], err, row.want, row.end)
+		}
+	}
+}
+
+// stricter matches net/http's errors for what nginx and HAProxy accept, and for announced trailers, which we pass on unread.
+var stricter = regexp.MustCompile(`bad trailer key|malformed MIME header line|invalid byte in chunk length|too much non-data|chunk length too large|line too long`)
+
+// FuzzResponse checks that net/http reads the same in a response that we accept, and ends at the same byte.
 func FuzzResponse(f *testing.F) {
 	for _, row := range responses {
 		f.Add([]byte(strings.ReplaceAll(row.text, "|", "\r\n")), false)
@@ -98,13 +143,16 @@ func FuzzResponse(f *testing.F) {
 		theirs := bufio.NewReaderSize(bytes.NewReader(text), maxHead)
 		response, err := http.ReadResponse(theirs, &http.Request{Method: method})
 		if err != nil {
-			if strings.Contains(err.Error(), "bad trailer key") { // an announcement, which we pass on unread
+			if stricter.MatchString(err.Error()) {
 				return
 			}
 			t.Fatalf("net/http: %v", err)
 		}
 		body, err := io.ReadAll(response.Body)
 		if err != nil {
+			if stricter.MatchString(err.Error()) {
+				return
+			}
 			t.Fatalf("net/http: %v", err)
 		}
 		// net/http moves, drops or adds these headers, and lists trailers that were only announced.
