@@ -1,102 +1,218 @@
 package nginx
 
 import (
+	"cmp"
+	"errors"
 	"os"
 	"path"
+	"path/filepath"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// files translates a location that serves a folder. It returns false if it can't.
-func (sv *server) files(l *location, a *model.Actions) bool {
-	root := l.settings.root
-	if root == nil { // only the welcome page of nginx is there
-		if *a = fixed(404); l.try != nil {
-			l.try.Close("the location has no root")
+// root returns the root or alias of the scope's location, as an absolute path.
+func (s *scope) root() (model.Template, error) {
+	d := s.at.settings.root
+	t, err := s.expand(cmp.Or(d.arg(0), "html"))
+	if text, _ := literal(t); err == nil && !path.IsAbs(text) {
+		if text == "" {
+			return "", errors.New("expected a folder that begins with a fixed text")
 		}
-		return l.try == nil
-	}
-	if !path.IsAbs(root.arg(0)) || strings.Contains(root.arg(0), "$") {
-		root.Close("expected an absolute path without variables; a relative one depends on how nginx was built")
-		return false
-	}
-	a.Files = &model.Files{Root: path.Clean(root.arg(0)), OuterLinks: true}
-	if l.settings.defaultType != "application/octet-stream" {
-		a.Files.DefaultType = l.settings.defaultType
-	}
-	if root.name == "alias" {
-		if l.kind == "~" || l.kind == "=" || !slices.Contains(l.block, root) {
-			root.Close("only the alias of a prefix can be translated")
-			return false
+		prefix := installedIn(s.folder, text)
+		if t = route.QuoteTemplate(prefix+"/") + t; d != nil {
+			d.Note("a relative path depends on how nginx was built; the result has it below " + prefix)
 		}
+	}
+	if d == nil || d.name == "root" {
+		t = model.Template(strings.TrimSuffix(string(t), "/"))
+	}
+	return t, err
+}
+
+// installedIn guesses the folder that a relative root starts from: that of a build from source, of nginx.org's packages, or Debian's.
+func installedIn(config, root string) string {
+	for _, prefix := range []string{filepath.Dir(config), config} {
+		if _, err := os.Stat(filepath.Join(prefix, root)); err == nil {
+			return prefix
+		}
+	}
+	return "/usr/share/nginx"
+}
+
+// onDisk returns $document_root or $request_filename.
+func (s *scope) onDisk(name string) (model.Template, error) {
+	if slices.Contains(s.open, name) {
+		return "", errors.New("the root depends on itself")
+	}
+	s.open = append(s.open, name)
+	defer func() { s.open = s.open[:len(s.open)-1] }()
+	if name == "document_root" {
+		return s.root()
+	}
+	return s.fileName()
+}
+
+// fileName returns $request_filename.
+func (s *scope) fileName() (model.Template, error) {
+	root, err := s.root()
+	switch set := &s.at.settings; {
+	case !set.hasAlias():
+		return root + cleanPath, err
+	case set.rootOf.kind == "~":
+		return root, err
+	}
+	below := pattern{text: "^" + regexp.QuoteMeta(s.at.settings.rootOf.text) + "(.*)"}
+	return root + s.add("alias", model.Map{Of: cleanPath, Cases: below.cases("{1}", "")}, nil), err
+}
+
+func (s *settings) hasAlias() bool { return s.root != nil && s.root.name == "alias" }
+
+// splitRoot cuts the name of a file into the folder that no request changes, and the path below it.
+func splitRoot(t model.Template) (root string, below model.Template, err error) {
+	text, rest := literal(t)
+	if !strings.HasPrefix(string(rest), cleanPath) && !strings.HasPrefix(string(rest), "{script_name}") {
+		name := ""
+		text, name = path.Split(text)
+		rest = route.QuoteTemplate("/"+name) + rest
+	}
+	if !path.IsAbs(text) || path.Clean(text) == "/" && rest != cleanPath && strings.Contains(string(rest), "{") {
+		return "", "", errors.New("expected a path that begins with a fixed folder")
+	}
+	return path.Clean(text), rest, nil
+}
+
+// localFolder returns the folder of the scope's location, and sets the actions that turn a request's path into one below it.
+func (s *scope) localFolder(a *model.Actions) (string, error) {
+	set := &s.at.settings
+	t, err := s.root()
+	if err != nil {
+		return "", err
+	}
+	text, rest := literal(t)
+	switch l := set.rootOf; {
+	case !set.hasAlias() && rest == "":
+		return path.Clean("/" + text), nil
+	case a.Rewrite != "" || a.ReplacePrefix != nil:
+		return "", errors.New("after a rewrite with break, expected a root without variables")
+	case set.hasAlias() && rest == "" && l.kind != "~" && l.kind != "=":
 		a.ReplacePrefix = &model.Prefix{From: l.text, To: "/"}
-		if !strings.HasSuffix(l.text, "/") {
-			root.Note("paths that only begin like the prefix stay inside the folder")
+		if info, err := os.Stat(text); err == nil && !info.IsDir() || err != nil && path.Ext(text) != "" && path.Ext(l.text) != "" {
+			a.ReplacePrefix.To += path.Base(text)
+			return path.Dir(text), nil
+		} else if !strings.HasSuffix(l.text, "/") {
+			set.root.Note("paths that only begin like the prefix stay inside the folder")
+		}
+		return path.Clean(text), nil
+	case !set.hasAlias() || l.kind != "=":
+		if t, err = s.fileName(); err != nil {
+			return "", err
 		}
 	}
-	var ok bool
-	if a.Files.Index, ok = sv.index(l); !ok {
+	root, below, err := splitRoot(t)
+	a.Rewrite = s.need(below) + "{query_suffix}"
+	return root, err
+}
+
+// files translates a location that serves a folder. It returns false if it can't.
+func (sv *server) files(l *location, s *scope, a *model.Actions) bool {
+	set := &l.settings
+	if set.root == nil && l.try == nil && !set.on("autoindex") { // only the welcome page of nginx is there
+		*a = fixed(404)
+		return true
+	}
+	moved := a.Rewrite != ""
+	root, err := s.localFolder(a)
+	if err != nil {
+		cmp.Or(set.root, l.directive).Close("%v", err)
 		return false
 	}
-	return l.try == nil || sv.tryFiles(l, a.Files)
-}
-
-func (sv *server) tryFiles(l *location, f *model.Files) bool {
-	args := l.try.args
-	ok := len(args) == 2 || len(args) == 3 && args[1] == "$uri/"
-	if ok = ok && args[0] == "$uri"; ok && args[len(args)-1] != "=404" {
-		f.Fallback = args[len(args)-1]
-		target := sv.find(f.Fallback)
-		sv.entered[target.settings.internal] = true
-		ok = path.IsAbs(f.Fallback) && !strings.ContainsAny(f.Fallback, "$?") && l.settings.root.name == "root" && l.handsOver(target)
+	f := &model.Files{Root: root, OuterLinks: set.use("disable_symlinks").arg(0) == "" || set.use("disable_symlinks").arg(0) == "off"}
+	if set.defaultType != "application/octet-stream" {
+		f.DefaultType = set.defaultType
 	}
-	if l.try.Translate(); !ok {
-		l.try.Close("expected $uri [$uri/], and then =404 or a file of the same folder")
+	if f.Listing = set.on("autoindex"); f.Listing {
+		set.use("autoindex").Note("Drover's list has another look")
 	}
-	return ok
+	if set.use("etag").arg(0) == "off" {
+		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Remove, Name: "ETag"})
+	}
+	a.Files, a.Transfer.ClientWrite = f, set.use("send_timeout").time()
+	set.types(a)
+	f.RerouteIndex = moved || a.Rewrite == "" // otherwise the path is no longer one of the site
+	if !f.RerouteIndex && slices.ContainsFunc(set.lists["index"], func(d *directive) bool { return strings.Contains(strings.Join(d.args, " "), ".php") }) &&
+		slices.ContainsFunc(sv.entries, func(e entry) bool { return e.pass != nil }) && (set.rootOf == nil || !set.hasAlias()) {
+		set.root.Close("Drover can't run an index below a root with variables")
+		return false
+	}
+	return s.index(set, f)
 }
 
-// find returns the location that nginx picks for a path.
-func (sv *server) find(path string) *location {
-	i := slices.IndexFunc(sv.entries, func(e entry) bool { return convert.MatchesPath(e.when, path) })
-	return sv.entries[i].location // the last entry has no conditions
+// shareFiles gives a site the folder of its last rule, if that takes all requests, so that no rule has to repeat it.
+func shareFiles(site *model.Site) {
+	files := site.Default.Files
+	if n := len(site.Rules); n > 0 && !site.Default.Answers() && convert.Implies(nil, site.Rules[n-1].When) {
+		files = site.Rules[n-1].Actions.Files
+	}
+	for i := range site.Rules {
+		if a := &site.Rules[i].Actions; files != nil && reflect.DeepEqual(a.Files, files) {
+			site.Default.Files, a.Files = files, nil
+		}
+	}
 }
 
-// servesFiles reports whether the location does nothing but serve the folder that root names.
-func (l *location) servesFiles(root *directive) bool {
-	own := l.settings.root
-	return l.pass == nil && !l.settings.isClosed() && own != nil && own.name == root.name && own.arg(0) == root.arg(0) &&
-		!slices.ContainsFunc(l.script, func(d *directive) bool { return d.name != "internal" })
-}
-
-// errorPages translates the error_page lines whose page is a file.
-func (sv *server) errorPages(s *settings, a *model.Actions) {
-	for _, d := range s.lists["error_page"] {
-		page, uri := model.ErrorPage{Intercept: s.intercept && a.Pool != ""}, d.arg(max(0, len(d.args)-1))
-		for _, arg := range d.args[:max(0, len(d.args)-1)] {
-			if status, err := number(arg, 400, 599); err == nil {
-				page.Statuses = append(page.Statuses, status)
-			} else {
-				uri = ""
+// index translates the index lines. The last name may be a path, to which a folder without an index file is redirected.
+func (s *scope) index(set *settings, f *model.Files) bool {
+	for _, d := range set.lists["index"] {
+		d.Translate()
+		for _, name := range d.args {
+			var err error
+			switch {
+			case f.NoIndex != "":
+			case strings.HasPrefix(name, "/"):
+				f.NoIndex, err = s.template(name)
+			case strings.ContainsAny(name, "$/"):
+				err = errors.New("expected names of files, without variables")
+			case !slices.Contains(f.Index, name):
+				f.Index = append(f.Index, name)
+			}
+			if err != nil {
+				d.Close("%v", err)
+				return false
 			}
 		}
-		target := sv.find(uri)
-		sv.entered[target.settings.internal] = true
-		root := target.settings.root
-		if !path.IsAbs(uri) || page.Statuses == nil || root == nil || root.name != "root" || !target.servesFiles(root) ||
-			!path.IsAbs(root.arg(0)) || strings.Contains(root.arg(0)+uri, "$") {
-			d.Refuse("expected statuses from 400 to 599, and a file below an absolute root")
-			continue
+	}
+	if slices.Equal(f.Index, []string{"index.html"}) {
+		f.Index = nil
+	}
+	return true
+}
+
+// types translates the types blocks. The system's table stands for mime.types.
+func (s *settings) types(a *model.Actions) {
+	standard := s.lists["types"] == nil
+	for _, d := range s.lists["types"] {
+		d.walk(func(d *directive) { d.Translate() })
+		for _, e := range d.block {
+			t := model.MediaType{Type: e.name, Extensions: strings.Fields(strings.ToLower(strings.Join(e.args, " ")))}
+			t.Extensions = slices.DeleteFunc(t.Extensions, func(text string) bool { return strings.ContainsAny(text, "./") }) // nginx never finds them
+			if standard = standard || e.name == standardTypes; len(t.Extensions) > 0 && !isMediaType(t.Type) {
+				e.Refuse("expected a media type such as text/html")
+			} else if len(t.Extensions) > 0 {
+				a.Files.Types = append(a.Files.Types, t)
+			}
 		}
-		page.File = path.Join(root.arg(0), uri)
-		if _, err := os.Stat(page.File); err != nil {
-			d.Note("the page does not exist, so Drover sends its own")
-			continue
-		}
-		a.ErrorPages = append(a.ErrorPages, page)
-		d.Translate()
+	}
+	switch {
+	case standard:
+	case a.Files.Types == nil && s.defaultType != "":
+		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Set, Name: "Content-Type", Value: route.QuoteTemplate(s.defaultType), OnSuccess: true})
+	default:
+		s.lists["types"][0].Note("other extensions have the system's types")
 	}
 }

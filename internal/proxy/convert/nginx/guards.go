@@ -1,6 +1,7 @@
 package nginx
 
 import (
+	"cmp"
 	"net/netip"
 	"strings"
 	"time"
@@ -21,7 +22,7 @@ func access(list []*directive, g *model.Guards) bool {
 	for i := len(list) - 1; i >= 0; i-- { // backwards, so that an earlier line overrides
 		d := list[i]
 		d.Translate()
-		network, ok := convert.Network(d.arg(0))
+		network, ok := convert.Network(strings.Replace(d.arg(0), "unix:", "0.0.0.0", 1)) // the address of a Unix socket's clients
 		switch {
 		case d.arg(0) == "all":
 			allowed, denied, denyRest = netipx.IPSetBuilder{}, netipx.IPSetBuilder{}, d.name == "deny"
@@ -49,65 +50,68 @@ func prefixes(b *netipx.IPSetBuilder) []netip.Prefix {
 	return append([]netip.Prefix(nil), set.Prefixes()...)
 }
 
-// A zone is a limit_req_zone.
-type zone struct {
-	*directive
-	rate  *model.Limit // nil if the zone was refused
-	users []*directive
+// except returns all addresses but some.
+func except(networks []netip.Prefix) []netip.Prefix {
+	var b netipx.IPSetBuilder
+	for _, n := range networks {
+		b.AddPrefix(n)
+	}
+	b.Complement()
+	return prefixes(&b)
 }
 
+// readZone reads a limit_req_zone or a limit_conn_zone. Its key must be the client's address.
 func (im *importer) readZone(d *directive) {
-	z := &zone{directive: d}
+	rate := model.Limit{Per: time.Second}
 	for _, arg := range d.args {
 		if rest, ok := strings.CutPrefix(arg, "zone="); ok {
-			name, _, _ := strings.Cut(rest, ":")
-			im.zones[name] = z
+			rate.Zone, _, _ = strings.Cut(rest, ":")
 		} else if rest, ok := strings.CutPrefix(arg, "rate="); ok {
 			count, unit, _ := strings.Cut(rest, "r/")
-			if n, err := number(count, 1, 1_000_000); err == nil {
-				z.rate = &model.Limit{Requests: n, Per: time.Second}
-				if unit == "m" {
-					z.rate.Per = time.Minute
-				}
+			if rate.Requests, _ = number(count, 1, 1_000_000); unit == "m" {
+				rate.Per = time.Minute
 			}
 		}
 	}
-	if key := d.arg(0); z.rate == nil || key != "$binary_remote_addr" && key != "$remote_addr" {
-		z.rate = nil
-		d.Refuse("expected the client's address as the key, and a rate such as 10r/s")
+	switch byClient := variables[variableName(d.arg(0))] == "{client_ip}"; {
+	case byClient && d.name == "limit_conn_zone":
+		im.perClient[rate.Zone] = true
+	case byClient && rate.Requests > 0:
+		im.zones[rate.Zone] = &rate
+	default:
+		d.Ignore("a zone counts only where it is used")
+		return
 	}
 	d.Translate()
 }
 
-// limit translates the limit_req lines of a block. Blocks of a server that say the same get the same pointer. It returns
-// false if Drover can't enforce them.
-func (sv *server) limit(s *settings, g *model.Guards) bool {
+// limit translates the limit_req lines of a block. Blocks that say the same get the same pointer. It returns false if Drover
+// can't enforce them.
+func (im *importer) limit(s *settings, g *model.Guards) bool {
 	for i, d := range s.lists["limit_req"] {
-		var z *zone
+		var rate *model.Limit
 		burst, delays := 0, true
 		for _, arg := range d.args {
 			switch key, value, _ := strings.Cut(arg, "="); key {
 			case "zone":
-				z = sv.zones[value]
+				rate = im.zones[value]
 			case "burst":
 				burst, _ = number(value, 0, 1_000_000)
 			case "nodelay":
 				delays = false
 			}
 		}
-		if z == nil || z.rate == nil || i > 0 {
+		if rate == nil || i > 0 {
 			d.Close("Drover has one limit in a block, by the client's address, and needs its zone in this file")
 			return false
 		}
-		limit := model.Limit{Requests: z.rate.Requests, Per: z.rate.Per, Burst: burst + 1}
-		if sv.limits[z] == nil || *sv.limits[z] != limit {
-			sv.limits[z] = &limit
+		limit := *rate
+		if limit.Burst = burst + 1; im.limits[limit] == nil {
+			im.limits[limit] = &limit
 		}
-		g.Limit, z.users = sv.limits[z], append(z.users, d)
-		sv.zoneOf[g.Limit] = z
-		if delays && burst > 0 {
+		if g.Limit = im.limits[limit]; delays && burst > 0 {
 			d.Note("Drover passes a burst at once, and answers 429 above it")
-		} else if s.limitStatus != "429" {
+		} else if s.use("limit_req_status").arg(0) != "429" {
 			d.Note("Drover answers 429 above the limit")
 		}
 		d.Translate()
@@ -115,24 +119,13 @@ func (sv *server) limit(s *settings, g *model.Guards) bool {
 	return true
 }
 
-// closeSharedLimits forbids the rules that share a zone with other rules, unless all rules do. Each block of Drover counts
-// by itself, so a client would get the rate several times.
-func (sv *server) closeSharedLimits(rules []model.Rule) {
-	uses, same := map[*zone]int{}, true
-	for _, r := range rules {
-		uses[sv.zoneOf[r.Guards.Limit]]++
-		same = same && r.Guards.Limit == rules[0].Guards.Limit
-	}
-	for i, r := range rules {
-		z := sv.zoneOf[r.Guards.Limit]
-		if z != nil && (uses[z] > 1 && !same || sv.others[z]) {
-			for _, d := range z.users {
-				d.Close("several blocks share this zone, but each limit of Drover counts by itself: write one for each")
-			}
-			rules[i] = convert.Forbidden(r.At, r.When)
-		}
-	}
-	for z := range uses {
-		sv.others[z] = true
+// otherGuard translates limit_conn as far as Drover can, and closes a block for the guards that it lacks.
+func (im *importer) otherGuard(s *settings, d *directive) {
+	most, err := number(d.arg(1), 1, 65535)
+	if d.name == "limit_conn" && err == nil && im.perClient[d.arg(0)] && !s.inLocation {
+		im.Config.MaxClientRequests = min(most, cmp.Or(im.Config.MaxClientRequests, most))
+		d.Note("the smallest such limit counts for all sites, and Drover answers 429 above it")
+	} else if s.guards[d.name] = d.arg(0) != "off" || d.name == "limit_conn"; s.guards[d.name] {
+		d.Close("Drover lacks this guard")
 	}
 }

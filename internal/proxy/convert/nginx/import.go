@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -14,8 +15,12 @@ type importer struct {
 	*convert.Result
 	folder    string
 	upstreams map[string]*upstream
-	zones     map[string]*zone
 	pools     map[poolKey]string
+	blocks    map[string]*directive   // map, geo and split_clients, by their variables
+	zones     map[string]*model.Limit // the rates of limit_req_zone
+	limits    map[model.Limit]*model.Limit
+	perClient map[string]bool          // the zones of limit_conn that count by the client's address
+	inactive  map[string]time.Duration // for which each cache keeps what nobody asks for
 }
 
 // Import translates the text of an nginx.conf, or of a file that its http block includes. It returns an error for a file
@@ -23,25 +28,26 @@ type importer struct {
 func Import(file, text string) (*convert.Result, error) {
 	im := &importer{
 		Result: convert.NewResult(), folder: configFolder(file),
-		upstreams: map[string]*upstream{}, zones: map[string]*zone{}, pools: map[poolKey]string{},
+		upstreams: map[string]*upstream{}, pools: map[poolKey]string{}, blocks: map[string]*directive{},
+		zones: map[string]*model.Limit{}, limits: map[model.Limit]*model.Limit{}, perClient: map[string]bool{}, inactive: map[string]time.Duration{},
 	}
 	top, err := (&parser{report: &im.Report, folder: im.folder}).file(file, text, 0)
 	if err != nil {
 		return nil, err
 	}
 	root, where := &directive{block: top}, inHTTP
-	if slices.ContainsFunc(top, func(d *directive) bool { return d.name == "http" || d.name == "events" }) {
+	if slices.ContainsFunc(top, func(d *directive) bool { return d.name == "http" || d.name == "events" || d.name == "stream" }) {
 		where = inMain
 	}
 	v := validator{whole: where == inMain, declared: map[string]bool{"format combined": true}}
 	if err := v.block(root, where); err != nil {
 		return nil, err
 	}
-	s := defaults()
-	if where == inMain { // a smaller file inherits a type that we don't know
-		top, s.defaultType = httpBlock(top), "text/plain"
+	if where == inMain {
+		im.main(top)
+	} else {
+		im.http(top, defaults()) // it inherits a default_type that we don't know
 	}
-	im.http(top, s)
 	im.refuseUnreadable(root)
 	for _, l := range im.Lines {
 		if l.Outcome == "" {
@@ -63,44 +69,59 @@ func configFolder(file string) string {
 	return folder
 }
 
-// httpBlock returns the content of the http block, and settles the other directives of the main context.
-func httpBlock(top []*directive) (http []*directive) {
+// main translates the directives of the main context.
+func (im *importer) main(top []*directive) {
+	var streams []*directive
 	for _, d := range top {
 		switch {
 		case d.name == "http":
+			s := defaults()
+			s.defaultType = "text/plain"
 			d.Translate()
-			http = append(http, d.block...)
+			im.http(d.block, s)
 		case d.name == "stream":
-			d.Refuse("this is layer 4: write a virtual_server for it")
-		case d.name == "events" || ignored(d.name) == ownProcess || ignored(d.name) == ownLog:
+			streams = append(streams, d)
+		case d.name == "events" || reasons()[d.name] != "":
 			d.walk(func(d *directive) { d.Ignore(ownProcess) })
 		default:
-			d.Refuse("the proxy has nothing like it")
+			d.Refuse("%v", errUnknown)
 		}
 	}
-	return http
+	for _, d := range streams {
+		im.stream(d)
+	}
 }
 
-func (im *importer) http(list []*directive, parent settings) {
-	var rest, blocks []*directive
+// definitions reads what the servers of an http or stream block refer to by name. It returns the block's settings and servers.
+func (im *importer) definitions(list []*directive) (rest, servers []*directive) {
 	for _, d := range list {
-		switch d.name {
-		case "upstream":
+		switch {
+		case !d.valid:
+			rest = append(rest, d)
+		case d.name == "upstream":
 			im.readUpstream(d)
-		case "limit_req_zone":
+		case d.name == "limit_req_zone" || d.name == "limit_conn_zone":
 			im.readZone(d)
-		case "server":
-			blocks = append(blocks, d)
-		case "map", "geo", "split_clients":
-			if isBuiltIn(d.args[len(d.args)-1]) {
-				d.Refuse("it changes a variable of nginx's own")
-				rest = append(rest, d)
-			}
+		case strings.HasSuffix(d.name, "_cache_path"):
+			im.readCachePath(d)
+		case d.name == "server":
+			servers = append(servers, d)
+		case d.isTable() && isBuiltIn(d.args[len(d.args)-1]):
+			d.Refuse("it changes a variable of nginx's own")
+			rest = append(rest, d)
+		case d.isTable():
+			im.blocks[variableName(d.args[len(d.args)-1])] = d
 			d.walk(func(d *directive) { d.Ignore("a variable counts only where it is used") })
 		default:
 			rest = append(rest, d)
 		}
 	}
+	return rest, servers
+}
+
+func (im *importer) http(list []*directive, parent settings) {
+	im.accessLog(list)
+	rest, blocks := im.definitions(list)
 	s := im.settings(parent, rest)
 	var servers []*server
 	for _, d := range blocks {
@@ -111,58 +132,6 @@ func (im *importer) http(list []*directive, parent settings) {
 	closeFallbacks(servers)
 	im.addSites(servers)
 }
-
-// The reasons why a directive is ignored.
-const (
-	ownProcess  = "a setting of nginx's own process"
-	ownLog      = "logs are set by access_log in Drover's proxy block"
-	tuning      = "it tunes buffers or connections"
-	ownTLS      = "Drover uses TLS 1.2 and 1.3 with Go's ciphers and sessions"
-	ownGzip     = "Drover decides which text responses are worth compressing"
-	ownResolver = "Drover resolves names with the system's resolver"
-	noCache     = "it has no effect without proxy_cache"
-)
-
-// ignorable lists the directives for each reason. A name that ends in _ stands for all in the grammar that begin with it.
-var ignorable = [][2]string{
-	{ownProcess, "user pid daemon master_process worker_ load_module pcre_jit timer_resolution thread_pool lock_file env"},
-	{ownLog, "access_log error_log log_format log_not_found log_subrequest rewrite_log open_log_file_cache limit_req_log_level"},
-	{tuning, `sendfile sendfile_max_chunk tcp_nopush tcp_nodelay aio directio types_hash_ server_names_hash_ variables_hash_ map_hash_
-		proxy_headers_hash_ keepalive keepalive_requests keepalive_time keepalive_disable send_timeout client_body_timeout
-		client_body_buffer_size client_header_buffer_size client_body_temp_path proxy_temp_
-		fastcgi_temp_path uwsgi_temp_path scgi_temp_path proxy_buffering proxy_buffers proxy_buffer_size proxy_busy_buffers_size
-		proxy_max_temp_file_size proxy_request_buffering proxy_socket_keepalive proxy_http_version open_file_ output_buffers
-		reset_timedout_connection lingering_ zone chunked_transfer_encoding http2 http2_ proxy_next_upstream_timeout`},
-	{ownTLS, `ssl_ciphers ssl_prefer_server_ciphers ssl_session_ ssl_dhparam ssl_ecdh_curve ssl_stapling ssl_stapling_verify
-		ssl_buffer_size ssl_trusted_certificate proxy_ssl_session_reuse proxy_ssl_protocols`},
-	{ownGzip, "gzip_ gunzip"},
-	{noCache, "proxy_cache_ proxy_no_cache"},
-	{"Drover resolves names with the system's resolver", "resolver resolver_timeout"},
-	{"Drover never sends its version", "server_tokens"},
-	{"it has no effect without the guard that uses it", "auth_basic_user_file ssl_client_certificate ssl_verify_depth limit_conn_zone limit_conn_status"},
-}
-
-// ignored returns why a directive needs no translation, or "".
-func ignored(name string) string {
-	if forms()[name] == nil {
-		return ""
-	}
-	for _, group := range ignorable {
-		for word := range strings.FieldsSeq(group[1]) {
-			if word == name || strings.HasSuffix(word, "_") && strings.HasPrefix(name, word) {
-				return group[0]
-			}
-		}
-	}
-	return ""
-}
-
-// harmless are directives that Drover lacks, and that keep no request out. Any other unknown directive may be a guard.
-const harmless = ` sub_filter sub_filter_once sub_filter_types proxy_cache proxy_cookie_path proxy_cookie_domain proxy_cookie_flags charset
-	autoindex underscores_in_headers proxy_pass_header proxy_ignore_headers proxy_ignore_client_abort types etag brotli mirror
-	absolute_redirect port_in_redirect server_name_in_redirect merge_slashes `
-
-func isHarmless(name string) bool { return slices.Contains(strings.Fields(harmless), name) }
 
 // fixed returns the actions of a fixed response without a body.
 func fixed(status int) model.Actions { return model.Actions{Answer: &model.Answer{Status: status}} }

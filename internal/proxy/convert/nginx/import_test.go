@@ -41,7 +41,6 @@ func TestOnlyAWholeFileMustDeclareItsFormats(t *testing.T) {
 		"access_log log main;":                                  "<nil>",
 		"events {} http { access_log log main; }":               "earlier log_format",
 		"events {} http { include none; access_log log main; }": "<nil>",
-		"events {} stream { server { access_log log main; } }":  "<nil>",
 	} {
 		if _, err := Import("/nowhere/conf", text); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %s", text, err, want)

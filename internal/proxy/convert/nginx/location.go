@@ -7,59 +7,74 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // A location is a location block.
 type location struct {
 	*directive
-	kind, text string // kind is "", "=", "^~" or "~"
-	path       model.Condition
-	settings   settings
-	pass, try  *directive
-	script     []*directive // if, return and rewrite
-	nested     []*location
+	kind, text        string // kind is "", "=", "^~", "~" or "@"
+	pattern           pattern
+	path              []model.Condition
+	settings          settings
+	pass, try, except *directive
+	script            []*directive
+	nested            []*location
+}
+
+func isPass(d *directive) bool {
+	return d.name == "proxy_pass" || d.name == "grpc_pass" || d.name == "fastcgi_pass"
 }
 
 func (sv *server) readLocations(list []*directive, parent settings) (locations []*location) {
 	for _, d := range list {
 		l := &location{directive: d}
-		exact, possible := l.readPath()
+		possible, err := l.readPath()
 		if !possible {
 			d.walk(func(d *directive) { d.Ignore("no request has this location's path") })
 			continue
 		}
-		var rest, nested []*directive
-		internal := parent.internal
-		for _, child := range d.block {
-			switch child.name {
-			case "proxy_pass", "grpc_pass":
-				l.pass = child
-			case "try_files":
-				l.try = child
-			case "location":
-				nested = append(nested, child)
-			case "if", "return", "rewrite":
-				l.script = append(l.script, child)
-			case "internal":
-				child.Translate()
-				internal = child
-			default:
-				rest = append(rest, child)
-			}
-		}
-		l.settings = sv.importer.settings(parent, rest)
-		if l.settings.internal = internal; internal != nil {
-			l.script = slices.Insert(l.script, 0, internal)
-		}
-		l.nested = sv.readLocations(nested, l.settings)
-		unordered := slices.ContainsFunc(l.nested, func(n *location) bool { return n.kind == "^~" || l.kind == "~" })
-		if d.Translate(); !exact || unordered {
-			d.Close("globs can't say this regular expression, or the order of the locations in it")
+		sv.readLocation(l, parent)
+		if d.Translate(); err != nil {
+			d.Close("%v", err)
 			l.settings.closed, l.nested, l.script = true, nil, nil
 		}
-		locations = append(locations, l)
+		if l.kind == "@" {
+			sv.named = append(sv.named, l)
+		} else {
+			locations = append(locations, l)
+		}
 	}
 	return locations
+}
+
+func (sv *server) readLocation(l *location, parent settings) {
+	var rest, nested []*directive
+	for _, child := range l.block {
+		switch {
+		case isPass(child):
+			l.pass = child
+		case isScript(child):
+			l.script = append(l.script, child)
+		case child.name == "try_files":
+			l.try = child
+		case child.name == "limit_except":
+			l.except = child
+		case child.name == "location":
+			nested = append(nested, child)
+		default:
+			rest = append(rest, child)
+		}
+	}
+	parent.inLocation = true
+	if l.settings = sv.importer.settings(parent, rest); l.settings.root != parent.root {
+		l.settings.rootOf = l
+	}
+	l.nested = sv.readLocations(nested, l.settings)
+	if slices.ContainsFunc(l.nested, func(n *location) bool { return n.kind == "^~" || l.kind == "~" && n.kind != "~" }) {
+		l.Close("the proxy can't try the locations in it in the same order")
+		l.settings.closed, l.nested, l.script = true, nil, nil
+	}
 }
 
 // locationPath returns the modifier of a location, and its path. nginx needs no blank between them.
@@ -75,18 +90,43 @@ func (d *directive) locationPath() (kind, text string) {
 	return "", d.arg(0)
 }
 
-// readPath parses the arguments. The condition matches more paths than nginx does if exact is false.
-func (l *location) readPath() (exact, possible bool) {
+// readPath parses the arguments. With an error, the conditions match more paths than nginx does.
+func (l *location) readPath() (possible bool, err error) {
 	kind, text := l.locationPath()
 	l.kind, l.text = strings.TrimSuffix(kind, "*"), text
-	globs, exact := []string{route.QuoteGlob(l.text)}, true
-	if l.kind == "~" {
-		globs, exact = convert.Globs(l.text)
-	} else if l.kind != "=" {
+	globs := []string{route.QuoteGlob(text)}
+	switch {
+	case kind == "" && len(text) > 1 && text[0] == '@':
+		l.kind, l.text = "@", labelOf(text)
+		return true, nil
+	case l.kind == "~":
+		if l.pattern, err = readPattern(text, kind == "~*"); err == nil {
+			l.path = l.pattern.on(cleanPath, l.pattern.usedIn(l.directive))
+			return true, nil
+		}
+		globs, _ = convert.Globs(text)
+	case l.kind != "=":
 		globs[0] += "*"
 	}
-	l.path, possible = convert.Path(kind == "~*", globs...)
-	return exact, possible
+	path, possible := convert.Path(kind == "~*", globs...)
+	l.path = []model.Condition{path}
+	return possible, err
+}
+
+var ownLabel = lazy.Compile(`^(` + model.Internal + `$|` + rewritten + `|` + tested + `-|named-)`)
+
+// labelOf returns the label of a named location.
+func labelOf(name string) string {
+	label := strings.Map(func(c rune) rune {
+		if strings.ContainsRune(`*?[]\`, c) {
+			return '_'
+		}
+		return c
+	}, name[1:])
+	if ownLabel.MatchString(label) {
+		return "named-" + label
+	}
+	return label
 }
 
 // An entry is a location with the conditions under which it is chosen, if no earlier entry is.
@@ -108,7 +148,7 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 	for _, l := range level {
 		switch l.kind {
 		case "=":
-			add(&final, l, false, l.path)
+			add(&final, l, false, l.path...)
 		case "~":
 			expressions = append(expressions, l)
 		default:
@@ -124,11 +164,11 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 	}
 	slices.SortStableFunc(prefixes, func(a, b *location) int { return len(b.text) - len(a.text) })
 	for i, l := range prefixes {
-		own := []model.Condition{l.path}
+		own := slices.Clone(l.path)
 		stops := l.kind == "^~" && len(expressions) > 0
 		for _, longer := range prefixes[:i] {
 			if (stops || l.nested != nil) && longer.text != l.text && strings.HasPrefix(longer.text, l.text) {
-				own = append(own, convert.Not(longer.path))
+				own = append(own, convert.Not(longer.path[0]))
 			}
 		}
 		inner, ok := convert.And(outer, own...)
@@ -142,88 +182,15 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 			add(&final, l, false, own...)
 		} else {
 			others = append(others, nestedOthers...)
-			add(&others, l, false, l.path)
+			add(&others, l, false, l.path...)
 		}
 	}
 	for _, l := range expressions {
-		add(&final, l, false, l.path)
+		if inner, ok := convert.And(outer, l.path...); ok {
+			nested, _ := order(l.nested, inner)
+			final = append(final, nested...)
+		}
+		add(&final, l, false, l.path...)
 	}
 	return final, others
-}
-
-// rules returns the rules of a server, of which only the first match counts.
-func (sv *server) rules() []model.Rule {
-	if len(sv.block.block) > convert.MaxRules {
-		sv.block.Close("expected at most %d directives in a server", convert.MaxRules)
-		return []model.Rule{convert.Forbidden(sv.block.At(), nil)}
-	}
-	if sv.usurps {
-		sv.block.walk(func(d *directive) { d.Ignore("no request gets this far") })
-		return []model.Rule{convert.Forbidden(sv.block.At(), nil)}
-	}
-	final, others := order(sv.top, nil)
-	rest := entry{location: &location{directive: sv.block, text: "/", settings: sv.settings}}
-	sv.entries = slices.Concat(final, others, []entry{rest})
-	rules, ended := sv.scriptRules(sv.script, nil, &sv.settings, nil)
-	for _, e := range sv.entries {
-		if ended {
-			break
-		}
-		rules, ended = append(rules, sv.entryRules(e)...), len(e.when) == 0
-	}
-	for _, e := range sv.entries { // a line that no rule has needed is behind a return
-		if e.directive != sv.block {
-			e.walk(func(d *directive) { d.Ignore("no request gets this far") })
-		}
-	}
-	sv.closeSharedLimits(rules)
-	sv.refuseAccelTargets()
-	return rules
-}
-
-// refuseAccelTargets refuses the internal locations that only a server's X-Accel-Redirect header can lead to.
-func (sv *server) refuseAccelTargets() {
-	if !slices.ContainsFunc(sv.entries, func(e entry) bool { return e.pass != nil }) {
-		return
-	}
-	for _, e := range sv.entries {
-		if d := e.settings.internal; d != nil && !sv.entered[d] {
-			d.Refuse("Drover does not follow X-Accel-Redirect: let the server send the response itself")
-		}
-	}
-}
-
-// entryRules returns the rules of one location.
-func (sv *server) entryRules(e entry) []model.Rule {
-	s := &e.settings
-	r := model.Rule{At: e.At(), When: e.when}
-	if e.addSlash && s.closesScript() {
-		return []model.Rule{convert.Forbidden(e.At(), e.when)}
-	} else if e.addSlash && s.internal == nil {
-		r.Actions.Redirect = &model.Redirect{To: "{path}/{query_suffix}", Status: 301}
-		s.responseActions(&r.Actions)
-		return []model.Rule{r}
-	}
-	rules, ended := sv.scriptRules(e.script, e.when, s, &passage{e.location, &r.Actions})
-	if ended {
-		return rules
-	}
-	if s.maxBody != sv.settings.maxBody {
-		if r.Guards.MaxBody = s.maxBody; s.maxBody == 0 {
-			r.Guards.MaxBody = noLimit
-		}
-	}
-	ok := access(s.lists["access"], &r.Guards) && sv.limit(s, &r.Guards)
-	ok = sv.knowsClient(s) && ok
-	if e.pass != nil {
-		ok = sv.proxy(e.location, &r.Actions) && ok
-	} else {
-		ok = sv.files(e.location, &r.Actions) && ok
-	}
-	s.responseActions(&r.Actions)
-	sv.errorPages(s, &r.Actions)
-	if !ok || s.isClosed() || slices.Equal(r.Guards.Deny, convert.Everyone) {
-		r = convert.Forbidden(e.At(), e.when)
-	}
-	return append(rules, r)
 }

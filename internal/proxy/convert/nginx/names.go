@@ -2,8 +2,10 @@ package nginx
 
 import (
 	"cmp"
+	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
@@ -45,6 +47,17 @@ func (n hostName) ranks() (nginx, drover []int) {
 func (n hostName) overlaps(other hostName) bool {
 	_, both := convert.And([]model.Condition{{On: model.Host, Patterns: []string{n.glob}}}, model.Condition{On: model.Host, Patterns: []string{other.glob}})
 	return both
+}
+
+// nameGroups defines the variables of a server_name's groups. A map gets them from the host.
+func (sv *server) nameGroups(expression string) {
+	p, err := readPattern(expression, true)
+	for i := 1; err == nil && i < min(len(p.groups), 10); i++ {
+		for _, name := range []string{strconv.Itoa(i), strings.ToLower(p.groups[i])} {
+			earlier := sv.given.vars[name]
+			sv.given.vars[name] = sv.given.add("group", model.Map{Of: "{host}", Cases: p.cases(model.Template(fmt.Sprintf("{%d}", i)), ""), Default: earlier}, nil)
+		}
+	}
 }
 
 // closeUsurpers closes each server that in Drover would take hosts from another, and with them bypass its guards.

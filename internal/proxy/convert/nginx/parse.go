@@ -50,9 +50,18 @@ func (d *directive) walk(f func(*directive)) {
 	}
 }
 
+const (
+	standardTypes = "system/types"
+	usualParam    = "fastcgi_param QUERY_STRING $query_string;" // it stands for all, which Drover sends anyway
+	scriptParam   = "fastcgi_param SCRIPT_FILENAME $document_root$fastcgi_script_name;"
+)
+
 // standardFiles come with nginx or certbot. Their text is used where they can't be read.
 var standardFiles = map[string]string{
-	"mime.types": "", "options-ssl-nginx.conf": "", "fastcgi_params": "", "fastcgi.conf": "", "uwsgi_params": "",
+	"mime.types": "types { " + standardTypes + "; }", "options-ssl-nginx.conf": "", "uwsgi_params": "",
+	"fastcgi_params": usualParam, "fastcgi.conf": scriptParam,
+	"fastcgi-php.conf": `fastcgi_split_path_info ^(.+?\.php)(/.*)$; try_files $fastcgi_script_name =404;
+		fastcgi_param PATH_INFO $fastcgi_path_info; fastcgi_index index.php;` + scriptParam,
 	"proxy_params": `proxy_set_header Host $http_host; proxy_set_header X-Real-IP $remote_addr;
 		proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for; proxy_set_header X-Forwarded-Proto $scheme;`,
 }

@@ -26,6 +26,7 @@ type poolKey struct {
 	next      string // the words of proxy_next_upstream
 	tries     int
 	reuse     bool // the location lets the server keep a connection open
+	stream    bool
 	sendProxy int
 }
 
@@ -39,9 +40,7 @@ func (im *importer) poolKey(s *settings, module, target string, tls bool) poolKe
 		s.use(module + "_connect_timeout").Note("Drover waits 4294 s at most")
 	}
 	if d := s.use(module + "_next_upstream"); d != nil {
-		if k.next = strings.Join(d.args, " "); slices.Contains(d.args, "non_idempotent") {
-			d.Note("Drover never repeats a POST that may have arrived")
-		}
+		k.next = strings.Join(d.args, " ")
 	}
 	k.tries, _ = number(s.use(module+"_next_upstream_tries").arg(0), 0, 100)
 	if d := s.use(module + "_next_upstream_timeout"); d.time() > 0 {
@@ -105,7 +104,10 @@ func (im *importer) pool(k poolKey) (string, error) {
 		}
 	}
 	if !k.reuse {
-		p.Reuse = model.Reuse{Off: k.protocol == model.HTTP1 && k.next != "" || k.protocol == model.FCGI}
+		p.Reuse = model.Reuse{Off: k.protocol != model.HTTP2 && !k.stream}
+	}
+	if k.protocol == model.HTTP2 {
+		p.Reuse.MaxRequests = 0
 	}
 	p.Protocol, p.SendProxy, p.ConnectTimeout = k.protocol, k.sendProxy, cmp.Or(k.connect, p.ConnectTimeout)
 	k.setRetries(&p)
@@ -115,7 +117,7 @@ func (im *importer) pool(k poolKey) (string, error) {
 
 func (k poolKey) defaultPort() uint16 {
 	switch {
-	case k.protocol != model.HTTP1 && k.protocol != model.HTTP2:
+	case k.protocol == model.FCGI || k.stream:
 		return 0
 	case k.tls:
 		return 443
@@ -147,10 +149,15 @@ func (k poolKey) setRetries(p *model.Pool) {
 	switch {
 	case strings.Contains(k.next, "off"):
 		p.Retries, p.RetryWhen, p.RetryOn = 0, nil, nil
-	case len(p.Servers) == 1:
-		p.RetryWhen = nil
-	case p.RetryWhen == nil && p.RetryOn != nil:
-		p.RetryWhen = []model.Failure{model.FailedConnect}
+	case len(p.Servers) == 1 || k.stream:
+		p.RetryWhen, p.RetryOn = nil, nil
+	default:
+		if p.RetryMethods = model.Idempotent; strings.Contains(k.next, "non_idempotent") {
+			p.RetryMethods = model.AllMethods
+		}
+		if p.RetryWhen == nil {
+			p.RetryWhen = []model.Failure{model.NoFailure}
+		}
 	}
 }
 
@@ -172,5 +179,8 @@ func (s *settings) transfer(module string) model.Transfer {
 		t.BufferResponses = new(false)
 	}
 	t.ClientRead, t.ClientWrite = s.use("client_body_timeout").time(), s.use("send_timeout").time()
+	if s.on("underscores_in_headers") || s.use("ignore_invalid_headers").arg(0) == "off" {
+		t.AllHeaders = new(true)
+	}
 	return t
 }

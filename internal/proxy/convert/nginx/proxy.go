@@ -1,169 +1,214 @@
 package nginx
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
-	"golang.org/x/net/http/httpguts"
-
+	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// proxy translates the proxy_pass or grpc_pass of a location. It returns false if it can't.
-func (sv *server) proxy(l *location, a *model.Actions) bool {
-	if err := sv.pass(l, a); err != nil {
+// module returns what the directives for the location's server begin with: proxy, grpc or fastcgi.
+func (l *location) module() string { return strings.TrimSuffix(l.pass.name, "_pass") }
+
+// pass translates a location that a server answers. It returns false if it can't.
+func (sv *server) pass(l *location, s *scope, a *model.Actions) bool {
+	set, module := &l.settings, l.module()
+	address, err := s.expand(l.pass.arg(0))
+	if err == nil && module == "fastcgi" {
+		err = sv.fastCGI(address, s, a)
+	} else if err == nil {
+		err = sv.proxy(address, s, a)
+	}
+	if l.pass.Translate(); err != nil {
 		l.pass.Close("%v", err)
 		return false
 	}
-	l.pass.Translate()
-	if l.try != nil {
-		l.try.Close("Drover can't choose between a file and a server")
+	a.Transfer = set.transfer(module)
+	if !set.ignoresHeader(module, "x-accel-redirect") {
+		a.AccelRedirect = new(true)
 	}
-	return l.try == nil
+	set.hideHeaders(module, a)
+	s.cache(module, a)
+	return true
 }
 
-func (sv *server) pass(l *location, a *model.Actions) (err error) {
-	s := l.settings
-	url := variable.ReplaceAllStringFunc(l.pass.arg(0), func(name string) string { return cmp.Or(s.vars[variableName(name)], name) })
-	url, whole := strings.CutSuffix(url, "$request_uri")
-	dynamic := strings.Contains(l.pass.arg(0), "$")
-	rewritten := a.ReplacePrefix != nil
-	module := strings.TrimSuffix(l.pass.name, "_pass")
-	list := module + "_set_header"
-	if module == "grpc" {
-		url = "http" + strings.TrimPrefix(url, "grpc")
-		if !strings.Contains(url, "://") {
-			url = "http://" + url[len("http"):]
+// splitByServer adds a rule for each value of the map that names a location's server. It reports false if no map does.
+func (sv *server) splitByServer(s scope, r model.Rule) bool {
+	head := serverVariable.FindStringSubmatch(s.at.pass.arg(0))
+	if head == nil {
+		return false
+	}
+	name := variableName(head[1])
+	t, _ := s.value(name) // pass reports the error
+	m := s.only(t)
+	if m == nil || strings.Contains(string(texts(model.Map{Cases: m.Cases, Default: m.Default})), "{1}") || len(sv.rules) > convert.MaxRules {
+		return false
+	}
+	var seen []model.Template
+	for _, value := range s.values(s.need(t)) {
+		text, rest := literal(value)
+		if rest != "" || slices.Contains(seen, value) {
+			if rest == "" {
+				continue
+			}
+			s.at.pass.Close("expected fixed addresses in the map")
+			break
+		}
+		own, rule := s, r
+		own.define(name, value)
+		rule.When = append([]model.Condition{{On: model.Value, Name: string(t), Patterns: []string{route.QuoteGlob(text)}}}, r.When...)
+		if seen = append(seen, value); text != "" {
+			sv.content(s.at, own, rule)
 		}
 	}
-	scheme, rest, _ := strings.Cut(url, "://")
-	scheme = strings.ToLower(scheme)
-	target, path, hasPath := strings.Cut(rest, "/")
-	if socket, ok := strings.CutPrefix(rest, "unix:"); ok {
+	rest := model.Rule{At: r.At, When: r.When, Actions: fixed(500)}
+	if s.at.pass.Closed {
+		rest = convert.Forbidden(r.At, r.When)
+	}
+	if s.at.pass.Translate(); s.at.pass.Closed || slices.Contains(seen, "") {
+		sv.rules = append(sv.rules, rest)
+	}
+	return true
+}
+
+// A passURL is the argument of proxy_pass or grpc_pass.
+type passURL struct {
+	tls    bool
+	target string // HOST[:PORT], unix:PATH or an upstream
+	path   model.Template
+}
+
+func readURL(address model.Template, grpc bool) (u passURL, err error) {
+	text, rest := literal(address)
+	scheme, after, ok := strings.Cut(text, "://")
+	if grpc && !ok {
+		scheme, after = "grpc", text
+	}
+	if scheme = strings.ToLower(scheme); grpc {
+		scheme = strings.Replace(scheme, "grpc", "http", 1)
+	}
+	path := ""
+	if socket, ok := strings.CutPrefix(after, model.UnixPrefix); ok {
 		socket, path, _ = strings.Cut(socket, ":")
-		target = "unix:" + socket
-		path, hasPath = strings.CutPrefix(path, "/")
+		after = model.UnixPrefix + socket
+	} else if i := strings.IndexAny(after, "/?"); i >= 0 {
+		after, path = after[:i], after[i:]
 	}
+	u = passURL{scheme == "https", after, route.QuoteTemplate(path) + rest}
+	isPath := path != "" || rest == "" || beginsPath.MatchString(string(rest))
+	if scheme != "http" && scheme != "https" || !isPath || after == "" {
+		return u, errors.New("expected http://HOST[:PORT][/PATH], whose host is fixed or comes from a map")
+	}
+	return u, nil
+}
+
+// host returns $proxy_host.
+func (u passURL) host() string {
 	switch {
-	case scheme != "http" && scheme != "https" || strings.ContainsAny(url, "$?"):
-		return errors.New("expected http://HOST[:PORT][/PATH], without variables")
-	case hasPath && (dynamic || l.kind == "~") || whole && a.ReplacePrefix != nil:
-		return errors.New("the proxy can replace only a prefix of the path")
-	case hasPath && a.ReplacePrefix == nil && l.text != "/"+path:
-		a.ReplacePrefix = &model.Prefix{From: l.text, To: "/" + path, OneWay: true}
+	case strings.HasPrefix(u.target, model.UnixPrefix):
+		return "localhost"
+	case u.tls:
+		return strings.TrimSuffix(u.target, ":443")
 	}
-	key := sv.poolKey(&s, module, target, scheme == "https")
-	if a.Pool, err = sv.pool(key); err != nil {
+	return strings.TrimSuffix(u.target, ":80")
+}
+
+func (sv *server) proxy(address model.Template, s *scope, a *model.Actions) error {
+	l, module := s.at, s.at.module()
+	u, err := readURL(address, module == "grpc")
+	if err != nil {
 		return err
 	}
-	a.Transfer = s.transfer(module)
-	host := strings.TrimSuffix(target, ":80")
-	if key.tls {
-		host = strings.TrimSuffix(target, ":443")
+	if a.Pool, err = sv.pool(sv.poolKey(&l.settings, module, u.target, u.tls)); err != nil {
+		return err
 	}
-	if strings.HasPrefix(target, "unix:") {
-		host = "localhost"
+	dynamic := strings.Contains(l.pass.arg(0), "$")
+	path, _ := literal(u.path)
+	switch {
+	case u.path == "":
+	case dynamic:
+		err = sv.replacePath(u.path, s, a)
+	case a.ReplacePrefix == nil && a.Rewrite == "" && l.text != path:
+		a.ReplacePrefix = &model.Prefix{From: l.text, To: path, OneWay: true}
 	}
-	s.vars = maps.Clone(s.vars)
-	s.vars["proxy_host"] = string(route.QuoteTemplate(host))
-	ownHost := s.requestHeaders(s.lists[list], a)
-	for _, d := range s.lists[list] {
-		if rewritten && slices.ContainsFunc(variable.FindAllString(d.arg(1), -1), func(name string) bool { return variableName(name) == "uri" }) {
-			d.Refuse("the proxy has no variable for the path after a rewrite")
-		}
-	}
-	for _, d := range s.lists["proxy_hide_header"] {
-		if d.Translate(); framing(d.arg(0)) || !httpguts.ValidHeaderFieldName(d.arg(0)) {
-			d.Refuse("%q: expected the name of a header that may be removed", d.arg(0))
-			continue
-		}
-		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Remove, Name: d.arg(0)})
-	}
-	standard := model.Prefix{From: url + "/", To: "/"}
-	if hasPath {
-		standard = model.Prefix{From: url, To: l.text}
+	s.define("proxy_host", route.QuoteTemplate(u.host()))
+	ownHost := s.requestHeaders(l.settings.lists[module+"_set_header"], a)
+	standard := model.Prefix{From: l.pass.arg(0) + "/", To: "/"}
+	if u.path != "" {
+		standard = model.Prefix{From: l.pass.arg(0), To: l.text}
 	}
 	// A server that never sees the upstream's name can't put it into a Location.
-	u := sv.upstreams[strings.ToLower(target)]
-	unseen := ownHost && u != nil && !slices.ContainsFunc(u.Servers, func(s model.Server) bool { return s.Host == target && s.Port == 80 })
-	if s.lists["proxy_redirect"] == nil && !dynamic && !unseen && module != "grpc" {
+	up := sv.upstreams[strings.ToLower(u.target)]
+	unseen := ownHost && up != nil && !slices.ContainsFunc(up.Servers, func(s model.Server) bool { return s.Host == u.target && s.Port == 80 })
+	if l.settings.lists["proxy_redirect"] == nil && !dynamic && !unseen && module == "proxy" && !strings.HasPrefix(u.target, model.UnixPrefix) {
 		a.Locations = []model.Prefix{standard}
 	}
-	redirects(s.lists["proxy_redirect"], standard, a)
+	if module == "proxy" {
+		sv.locations(s, standard, a)
+		sv.requestBody(l)
+	}
+	return err
+}
+
+// replacePath translates the path of a URL with variables, which replaces the request's path and query.
+func (sv *server) replacePath(path model.Template, s *scope, a *model.Actions) error {
+	rewritten, hasQuery := strings.CutSuffix(string(a.Rewrite), "{query_suffix}")
+	switch {
+	case a.Rewrite != "" && (s.vars["uri"] != "" || path == cleanPath+"{query_suffix}"):
+	case a.Rewrite != "" && path == cleanPath && (hasQuery || !strings.Contains(rewritten, "?")):
+		a.Rewrite = model.Template(rewritten)
+	case a.Rewrite != "" && s.moves(path):
+		return errors.New("after a rewrite with break, expected $uri or a path that does not depend on it")
+	case path != "{original_uri}" || sv.movesPaths || a.Rewrite != "":
+		a.Rewrite = asPath(s.need(path))
+	}
 	return nil
 }
 
-func redirects(list []*directive, standard model.Prefix, a *model.Actions) {
-	for _, d := range list {
+// locations translates the proxy_redirect lines.
+func (sv *server) locations(s *scope, standard model.Prefix, a *model.Actions) {
+	own := *s
+	if !slices.ContainsFunc(sv.listens, func(l *listen) bool { return l.TLS != sv.listens[0].TLS }) && len(sv.listens) > 0 {
+		own.define("scheme", map[bool]model.Template{false: "http", true: "https"}[sv.listens[0].TLS])
+	}
+	for _, d := range s.at.settings.lists["proxy_redirect"] {
+		from, err := own.expand(d.arg(0))
+		to, bad := own.expand(ownOrigin.ReplaceAllString(d.arg(1), "/"))
+		fromText, fromRest := literal(from)
+		toText, toRest := literal(to)
 		switch d.Translate(); {
-		case d.arg(0) == "off":
-		case d.arg(0) == "default":
+		case len(d.args) == 1 && d.arg(0) == "default":
 			a.Locations = append(a.Locations, standard)
-		case len(d.args) != 2 || strings.ContainsAny(d.arg(0)+d.arg(1), "$~") || slices.Contains(d.args, ""):
-			d.Refuse("expected two prefixes, without variables or regular expressions")
-		default:
-			a.Locations = append(a.Locations, model.Prefix{From: d.arg(0), To: d.arg(1)})
+		case len(d.args) == 1:
+		case errors.Join(err, bad) != nil || fromRest+toRest != "" || fromText == "" || toText == "" || fromText[0] == '~':
+			d.Refuse("expected two prefixes, without regular expressions, and with variables only for the site's own origin")
+		case fromText != toText:
+			a.Locations = append(a.Locations, model.Prefix{From: fromText, To: toText})
 		}
 	}
 }
 
-// builtIn are the request headers that Drover sends without being told.
-var builtIn = map[string]model.Template{"host": "{http_host}", "x-forwarded-for": "{forwarded_for}", "x-forwarded-proto": "{scheme}"}
-
-// forwarding are the request headers that Drover takes only from a trusted proxy.
-var forwarding = lazy.Compile(`^(x-forwarded-.*|x-real-ip|forwarded)$`)
-
-// requestHeaders translates proxy_set_header lines. It reports whether they replace the default Host.
-func (s *settings) requestHeaders(list []*directive, a *model.Actions) (ownHost bool) {
-	seen := map[string]bool{}
-	for _, d := range list {
-		name := strings.ToLower(d.arg(0))
-		e, err := s.edit(d, model.Set)
-		switch {
-		case name == "connection" || name == "upgrade":
-			d.Note("Drover passes WebSocket upgrades by itself")
-		case framing(name):
-			d.Note("Drover says itself where a message ends")
-		case err != nil && e.Name != "" && name != "host":
-			d.Refuse("%v; the header is removed", err) // or a client could supply what the server trusts
-			a.RequestHeaders = append(a.RequestHeaders, model.HeaderEdit{Op: model.Remove, Name: e.Name})
-		case err != nil:
-			d.Refuse("%v", err)
-		case e.Value == "":
-			a.RequestHeaders = append(a.RequestHeaders, model.HeaderEdit{Op: model.Remove, Name: e.Name})
-		case strings.EqualFold(string(e.Value), "{header."+name+"}") && !forwarding.MatchString(name):
-		case seen[name]:
-			e.Op = model.Add
-			fallthrough
-		case builtIn[name] != e.Value:
-			a.RequestHeaders = append(a.RequestHeaders, e)
-		}
-		d.Translate()
-		seen[name] = true
-		ownHost = ownHost || name == "host" && !strings.Contains(d.arg(1), "proxy_host")
+// requestBody translates the lines that keep a request's body from the server. Only the question of an auth_request has none.
+func (sv *server) requestBody(l *location) {
+	d := l.settings.use("proxy_pass_request_body")
+	if d.arg(0) != "off" {
+		return
 	}
-	if !seen["host"] {
-		a.RequestHeaders = append(a.RequestHeaders, model.HeaderEdit{Op: model.Set, Name: "Host", Value: model.Template(s.vars["proxy_host"])})
+	asked := false
+	sv.block.walk(func(d *directive) { asked = asked || d.name == "auth_request" && strings.HasPrefix(d.arg(0), l.text) })
+	if !asked && l.settings.internal == nil {
+		d.Refuse("the proxy sends each request with its body")
+	} else if l.settings.internal == nil {
+		d.Note("a client's own request keeps its body")
 	}
-	return ownHost
 }
 
-func framing(name string) bool {
-	return strings.EqualFold(name, "Content-Length") || strings.EqualFold(name, "Transfer-Encoding")
-}
-
-// edit translates a header and its value. With an error, the edit has a name if that is valid.
-func (s *settings) edit(d *directive, op model.HeaderOp) (e model.HeaderEdit, err error) {
-	if len(d.args) < 2 || !httpguts.ValidHeaderFieldName(d.arg(0)) {
-		return e, fmt.Errorf("%q: expected a header's name, and a value", d.arg(0))
-	}
-	e = model.HeaderEdit{Op: op, Name: d.arg(0)}
-	e.Value, err = template(d.arg(1), s.vars)
-	return e, err
-}
+var (
+	beginsPath     = lazy.Compile(`^\{(clean_path|original_uri|query_suffix|[1-9]|map\.group[^}]*)\}`)
+	serverVariable = lazy.Compile(`^(?:\w+://)?(\$\{?\w+)`)
+	ownOrigin      = lazy.Compile(`^\$scheme://\$(http_host|host(:\$server_port)?)/`)
+)

@@ -1,8 +1,10 @@
 package nginx
 
 import (
-	"net/netip"
+	"errors"
+	"fmt"
 	"slices"
+	"strings"
 
 	"go4.org/netipx"
 
@@ -41,17 +43,33 @@ func (im *importer) knowsClient(s *settings) bool {
 	} else if slices.Equal(prefixes(&own), prefixes(&all)) {
 		return true
 	}
-	guards := slices.DeleteFunc(slices.Concat(s.lists["access"], s.lists["limit_req"]), func(d *directive) bool { return d.arg(0) == "all" })
+	guards := slices.DeleteFunc(slices.Concat(s.lists["allow"], s.lists["limit_req"]), func(d *directive) bool { return d.arg(0) == "all" })
 	for _, d := range guards {
 		d.Close("%s", reason)
 	}
 	return len(guards) == 0
 }
 
-// trust adds the network of a set_real_ip_from to the trusted proxies.
-func (im *importer) trust(d *directive, network netip.Prefix) {
-	if !slices.Contains(im.Config.TrustedProxies, network) {
-		im.Config.TrustedProxies = append(im.Config.TrustedProxies, network)
+// setRealIP applies a directive of the realip module.
+func (im *importer) setRealIP(r *realIP, d *directive) error {
+	switch value := d.arg(0); d.name {
+	case "real_ip_recursive":
+		r.recursive = value == "on"
+	case "real_ip_header":
+		if r.forwardedFor = true; strings.EqualFold(value, "CF-Connecting-IP") {
+			d.Note("Drover reads X-Forwarded-For, which Cloudflare sends too")
+		} else if !strings.EqualFold(value, "X-Forwarded-For") {
+			return errors.New("the proxy reads the client's address only from X-Forwarded-For")
+		}
+	default:
+		network, ok := convert.Network(value)
+		if !ok {
+			return fmt.Errorf("%q: expected a network", value)
+		}
+		if r.from = append(r.from, d); !slices.Contains(im.Config.TrustedProxies, network) {
+			im.Config.TrustedProxies = append(im.Config.TrustedProxies, network)
+		}
+		d.Note("all sites trust the X-Forwarded-For of this network, as with real_ip_recursive")
 	}
-	d.Note("all sites trust the X-Forwarded-For of this network, as with real_ip_recursive")
+	return nil
 }

@@ -3,213 +3,196 @@ package nginx
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
-	"github.com/drover-lvs/drover/internal/proxy/route"
-	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// A passage is a location, and the actions for the requests that its script does not answer.
-type passage struct {
+// The labels that a script gives. A number after one stands for the place at which the script goes on.
+const (
+	rewritten = "rewrite" // the request may enter internal locations
+	tested    = "test"    // it may not
+)
+
+// A way is a set of requests that reach a line of a script, unless an earlier rule takes them.
+type way struct {
+	when     []model.Condition
+	changed  bool     // a rewrite has changed the path, so nginx picks a location anew
+	branches []branch // the last whose conditions hold supplies the settings
+}
+
+// A branch is an if that a request may have entered, as a location with that block's settings.
+type branch struct {
+	when []model.Condition
 	*location
-	actions *model.Actions
 }
 
-// scriptRules translates if, return and rewrite, which nginx runs before any guard. It reports whether they answer all
-// requests. next is nil for the script of a server.
-func (sv *server) scriptRules(script []*directive, when []model.Condition, s *settings, next *passage) (rules []model.Rule, ended bool) {
-	for _, d := range script {
-		if ended {
-			d.walk(func(d *directive) { d.Ignore("no request gets this far") })
-			continue
-		}
-		var more []model.Condition
-		var a model.Actions
-		var err error
-		own := *s
-		switch d.name {
-		case "internal":
-			a = fixed(404)
-		case "return":
-			a, err = s.answer(d)
-		case "if":
-			more, a, err = own.branch(d)
-		case "rewrite":
-			if next != nil && next.replacePrefix(d) {
-				d.Translate()
-				continue
+// A script translates if, set, rewrite, return and break, which nginx runs before any guard. Where a request goes on with another
+// path, or after a look at the disk, a reroute gives it a label, and the later lines get rules for that label too.
+type script struct {
+	*server
+	scope
+	top  *location // for the script of a server, its rest
+	left int       // lines that follow, without set
+}
+
+func isScript(d *directive) bool {
+	return slices.Contains([]string{"if", "set", "rewrite", "return", "break"}, d.name)
+}
+
+func (sv *server) newScript(l *location, s scope) *script {
+	s.at = l
+	sc := &script{server: sv, scope: s, top: l}
+	for _, d := range l.script {
+		d.walk(func(d *directive) {
+			if isScript(d) && d.name != "set" {
+				sc.left++
 			}
-			more, a, err = s.rewrite(d)
+		})
+	}
+	return sc
+}
+
+func (sc *script) inServer() bool { return sc.top.directive == sc.block }
+
+// run translates some lines for the requests that reach them. It returns the ways past the last.
+func (sc *script) run(lines []*directive, ways []way) []way {
+	for _, d := range lines {
+		if d.name != "set" {
+			sc.left--
 		}
-		all, possible := convert.And(when, more...)
-		if err == nil && next != nil && next.actions.ReplacePrefix != nil {
-			err = errors.New("it follows a rewrite with break")
-		}
-		switch d.Translate(); {
-		case !possible:
+		if len(ways) == 0 || len(sc.rules) > convert.MaxRules {
+			d.walk(func(d *directive) { d.Ignore(unreached) })
 			continue
-		case err != nil:
+		}
+		var err error
+		switch d.Translate(); d.name {
+		case "set":
+			err = sc.set(d)
+		case "if":
+			ways, err = sc.branch(d, ways)
+		case "rewrite":
+			ways, err = sc.rewrite(d, ways)
+		case "return":
+			ways, err = nil, sc.each(d, ways, func(l *location, r *model.Rule) error { return sc.answer(d, &l.settings, &r.Actions) })
+		case "break":
+			sc.stop(d, ways)
+			ways = nil
+		}
+		if err != nil {
 			d.walk(func(d *directive) { d.Close("%v", err) })
-			rules = append(rules, convert.Forbidden(d.At(), all))
-		case s.closesScript():
-			rules = append(rules, convert.Forbidden(d.At(), all))
-		default:
-			own.responseActions(&a)
-			sv.errorPages(&own, &a)
-			rules = append(rules, model.Rule{At: d.At(), When: all, Actions: a})
+			for _, w := range ways {
+				sc.rules = append(sc.rules, convert.Forbidden(d.At(), w.when))
+			}
+			ways = nil
 		}
-		ended = convert.Implies(when, more)
 	}
-	return rules, ended
+	return ways
 }
 
-// answer translates a return.
-func (s *settings) answer(d *directive) (model.Actions, error) {
-	code, text := d.arg(0), d.arg(1)
-	if isURL(code) {
-		code, text = "302", code
-	}
-	status, err := number(code, 200, 599)
-	switch {
-	case err != nil:
-		return model.Actions{}, err
-	case status == 444:
-		d.Note("Drover answers 403 instead of closing the connection")
-		return fixed(403), nil
-	case slices.Contains([]int{301, 302, 303, 307, 308}, status):
-		to, err := template(text, s.vars)
-		if to == "" && err == nil {
-			err = errors.New("expected a URL")
+// each adds a rule without guards for each of the ways' settings. After an error, the rules forbid their requests.
+func (sc *script) each(d *directive, ways []way, fill func(*location, *model.Rule) error) (failure error) {
+	for _, w := range ways {
+		for _, b := range w.choices() {
+			r := model.Rule{At: d.At(), When: b.when}
+			if err := fill(b.location, &r); err != nil || b.settings.closesScript() {
+				failure, r = errors.Join(err), convert.Forbidden(d.At(), b.when)
+			} else {
+				sc.responseActions(b.location, sc.scope, &r.Actions)
+			}
+			sc.rules = append(sc.rules, r)
 		}
-		return model.Actions{Redirect: &model.Redirect{To: to, Status: status}}, err
-	case variable.MatchString(text):
-		return model.Actions{}, errors.New("the text of a fixed response can't have variables")
 	}
-	a := fixed(status)
-	if a.Answer.Text = text; text != "" && s.defaultType != "text/plain" {
-		a.Answer.ContentType = s.defaultType
-	}
-	return a, nil
+	return failure
 }
 
-func isURL(text string) bool {
-	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://") || strings.HasPrefix(text, "$scheme")
+// choices returns the settings that a way's requests may have, in the order of their rules.
+func (w way) choices() (list []branch) {
+	for _, b := range slices.Backward(w.branches) {
+		if when, ok := convert.And(b.when, w.when...); ok { // the way's own groups count
+			list = append(list, branch{when, b.location})
+		}
+	}
+	return list
 }
 
-// branch translates an if that ends in a return, and applies its add_header lines to s. With an error, it returns
-// conditions that hold at least where the if does.
-func (s *settings) branch(d *directive) (when []model.Condition, a model.Actions, err error) {
-	if when, err = test(d.args); err != nil {
-		return nil, a, err
+// narrow returns the parts of ways for which conditions hold, and the ways that have other requests too.
+func narrow(ways []way, more []model.Condition) (inside, rest []way) {
+	for _, w := range ways {
+		if !convert.Implies(w.when, more) {
+			rest = append(rest, w)
+		}
+		if when, ok := convert.And(w.when, more...); ok {
+			inside = append(inside, way{when, w.changed, w.branches})
+		}
 	}
-	var headers []*directive
-	err = errors.New("only an if with return, and with add_header at most, can be translated")
-	var answer *directive
-	for _, child := range d.block {
+	return inside, rest
+}
+
+// label returns a new label, and the way of the requests that have it.
+func (sc *script) label(kind string, from way) (string, way) {
+	sc.labels++
+	name := fmt.Sprint(kind, "-", sc.labels)
+	from.when = []model.Condition{{On: model.Label, Patterns: []string{name}}}
+	return name, from
+}
+
+// reroute adds the rules that send requests to a target.
+func (sc *script) reroute(d *directive, ways []way, to model.Target) {
+	for _, w := range ways {
+		r := model.Rule{At: d.At(), When: w.when, Actions: model.Actions{Reroute: &to}}
+		if sc.responseActions(sc.top, sc.scope, &r.Actions); sc.top.settings.closesScript() {
+			r = convert.Forbidden(d.At(), w.when)
+		}
+		sc.rules = append(sc.rules, r)
+	}
+}
+
+// byOrigin calls f with each part of a way, and the kind of label that keeps its access to internal locations as it is.
+func (sc *script) byOrigin(w way, f func(w way, kind string)) {
+	if c := w.when; len(c) > 0 && c[0].On == model.Label && strings.HasPrefix(c[0].Patterns[0], tested+"-") || !sc.hasInternal {
+		f(w, tested)
+		return
+	}
+	if outside, _ := narrow([]way{w}, []model.Condition{sc.fromOutside()}); outside != nil && !w.changed {
+		f(outside[0], tested)
+	}
+	f(w, rewritten)
+}
+
+// stop ends the script for some requests. They stay in their location.
+func (sc *script) stop(d *directive, ways []way) {
+	for _, w := range ways {
 		switch {
-		case child.name == "add_header":
-			headers = append(headers, child)
-		case child.name == "return" && answer == nil:
-			answer = child
-		default:
-			return when, a, err
+		case !sc.inServer():
+			sc.serve(w, model.Actions{})
+		case sc.left > 0:
+			sc.byOrigin(w, func(w way, kind string) { sc.reroute(d, []way{w}, model.Target{Label: kind + "-0"}) })
 		}
 	}
-	if answer == nil {
-		return when, a, err
-	}
-	if headers != nil {
-		s.lists = maps.Clone(s.lists)
-		s.lists["add_header"] = headers
-	}
-	answer.Translate()
-	a, err = s.answer(answer)
-	return when, a, err
 }
 
-var tested = map[string]model.Property{
-	"$request_method": model.Method, "$host": model.Host, "$scheme": model.Scheme, "$uri": model.Path, "$args": model.Query, "$query_string": model.Query,
+// serve adds the rules that answer a way's requests in their location.
+func (sc *script) serve(w way, a model.Actions) {
+	for _, b := range w.choices() {
+		sc.content(b.location, sc.scope, model.Rule{At: b.At(), When: b.when, Actions: a})
+	}
 }
 
-// test translates the condition of an if.
-func test(args []string) ([]model.Condition, error) {
-	text := strings.TrimSuffix(strings.TrimPrefix(strings.Join(args, "\x00"), "("), ")")
-	words := strings.Split(strings.TrimSuffix(strings.TrimPrefix(text, "\x00"), "\x00"), "\x00")
-	if len(words) != 3 {
-		return nil, errors.New("expected a variable, =, !=, ~ or ~*, and a text")
+func (sc *script) set(d *directive) error {
+	name := variableName(d.arg(0))
+	value, err := sc.expand(d.arg(1))
+	if isBuiltIn(name) {
+		return errors.New("expected a variable of your own")
+	} else if err != nil {
+		return err
 	}
-	words[0] = strings.ToLower(words[0])
-	op, not := strings.CutPrefix(words[1], "!")
-	c := model.Condition{On: tested[words[0]], Not: not, Patterns: []string{route.QuoteGlob(words[2])}}
-	if name, ok := strings.CutPrefix(words[0], "$http_"); ok && name != "" {
-		c.On, c.Name = model.Header, strings.ReplaceAll(name, "_", "-")
+	if sc.define(name, value); sc.movesPaths && sc.moves(value) {
+		d.Note(staleValue)
 	}
-	exact := op == "=" && !strings.Contains(words[2], "$")
-	if op == "~" || op == "~*" {
-		c.Patterns, exact = convert.Globs(words[2])
-		c.IgnoreCase = op == "~*" && (c.On == model.Path || c.On == model.Header || c.On == model.Query)
-	}
-	if c.On == model.Path {
-		path, ok := convert.Path(c.IgnoreCase, c.Patterns...)
-		c.Patterns, exact = path.Patterns, exact && ok
-	}
-	absent := c.On == model.Header && slices.Contains(c.Patterns, "*") // nginx reads a missing header as an empty one
-	if c.On == "" || !exact || absent || op != "~*" && convert.InOtherCase(c) || slices.Contains(c.Patterns, "") {
-		return nil, fmt.Errorf("the proxy has no condition like %q", strings.Join(words, " "))
-	}
-	return []model.Condition{c}, nil
+	return nil
 }
 
-var prefixRewrite = lazy.Compile(`^\^?(/[\w/-]*?)(/\??)?\(/?\.\*\)\$?$`)
-
-// replacePrefix translates a rewrite such as "^/api/(.*)$ /$1 break" that matches all paths of a proxied location.
-func (p *passage) replacePrefix(d *directive) bool {
-	m := prefixRewrite.FindStringSubmatch(d.arg(0))
-	to, ok := strings.CutSuffix(d.arg(1), "$1")
-	if m == nil || !ok || d.arg(2) != "break" || p.pass == nil || p.kind == "~" || p.actions.ReplacePrefix != nil || strings.ContainsAny(to, "$?") {
-		return false
-	}
-	from := m[1] + strings.TrimSuffix(m[2], "?")
-	if strings.Contains(d.arg(0), "(/") {
-		from, to = from+"/", to+"/"
-	}
-	if !strings.HasPrefix(p.text, from) || !strings.HasPrefix(to, "/") {
-		return false
-	}
-	p.actions.ReplacePrefix = &model.Prefix{From: from, To: to, OneWay: true}
-	return true
-}
-
-// rewrite translates a rewrite that redirects. With an error, it returns conditions that hold at least where it matches.
-func (s *settings) rewrite(d *directive) (when []model.Condition, a model.Actions, err error) {
-	globs, exact := convert.Globs(d.arg(0))
-	if path, ok := convert.Path(false, globs...); ok {
-		when = []model.Condition{path}
-	}
-	to, status := d.arg(1), 302
-	if d.arg(2) == "permanent" {
-		status = 301
-	} else if d.arg(2) != "redirect" && !isURL(to) {
-		exact = false
-	}
-	switch strings.Trim(d.arg(0), "^$") {
-	case "(.*)":
-		to = strings.ReplaceAll(to, "$1", "${uri}")
-	case "/(.*)":
-		to = strings.ReplaceAll(to, "/$1", "${uri}")
-	}
-	to, bare := strings.CutSuffix(to, "?")
-	if !exact || when == nil || to == "" || !bare && strings.Contains(to, "?") {
-		return when, a, errors.New("only a rewrite that redirects or replaces a prefix can be translated")
-	}
-	if !bare {
-		to += "$is_args$args"
-	}
-	a.Redirect = &model.Redirect{Status: status}
-	a.Redirect.To, err = template(to, s.vars)
-	return when, a, err
-}
+const staleValue = "Drover computes the value where it is used, so a rewrite or try_files changes it"

@@ -14,21 +14,26 @@ import (
 // A server is a server block.
 type server struct {
 	*importer
-	block    *directive
-	settings settings
-	listens  []*listen
-	written  []*listen // all for TCP, the refused ones too
-	names    []hostName
-	unnamed  bool         // a name that requests can have was refused
-	usurps   bool         // Drover would give it requests of another server
-	script   []*directive // if, return and rewrite
-	top      []*location
+	block      *directive
+	settings   settings
+	listens    []*listen
+	written    []*listen // all for TCP, the refused ones too
+	names      []hostName
+	unnamed    bool // a name that requests can have was refused
+	usurps     bool // Drover would give it requests of another server
+	script     []*directive
+	top, named []*location
+	rest       *location // for the paths that no other has
+	given      scope     // the variables before the script
+
+	// What the block has somewhere: a rewrite that does not redirect, that or try_files, an internal location, and a script that
+	// needs the label tested.
+	rewrites, movesPaths, hasInternal, testsFiles bool
 
 	entries []entry
-	entered map[*directive]bool // the internal lines of locations that error_page or try_files lead to
-	limits  map[*zone]*model.Limit
-	zoneOf  map[*model.Limit]*zone
-	others  map[*zone]bool // the zones of earlier servers
+	rules   []model.Rule
+	labels  int
+	doubles bool // a rule gives the label doubled
 }
 
 // A listen is a listen directive.
@@ -39,9 +44,14 @@ type listen struct {
 	bothFamilies bool // ipv6only=off
 }
 
-func (im *importer) readServer(block *directive, parent settings) *server {
-	sv := &server{importer: im, block: block, limits: map[*zone]*model.Limit{}, zoneOf: map[*model.Limit]*zone{}, entered: map[*directive]bool{}}
+func (im *importer) newServer(block *directive) *server {
 	block.Translate()
+	return &server{importer: im, block: block, given: scope{tables: &tables{importer: im}, vars: map[string]model.Template{}}}
+}
+
+func (im *importer) readServer(block *directive, parent settings) *server {
+	sv := im.newServer(block)
+	sv.rest = &location{directive: block, text: "/"}
 	var rest, locations []*directive
 	listens, allTLS, unsure, first := false, false, false, ""
 	for _, d := range block.block {
@@ -57,11 +67,10 @@ func (im *importer) readServer(block *directive, parent settings) *server {
 			unsure = !sv.readNames(d) || unsure
 		case "location":
 			locations = append(locations, d)
-		case "if", "return", "rewrite":
+		case "if", "set", "return", "rewrite", "break":
 			sv.script = append(sv.script, d)
 		case "try_files":
-			d.Close("move it into location /")
-			unsure = true
+			sv.rest.try = d
 		default:
 			rest = append(rest, d)
 		}
@@ -75,12 +84,15 @@ func (im *importer) readServer(block *directive, parent settings) *server {
 	}
 	sv.settings = im.settings(parent, rest)
 	sv.settings.closed = sv.settings.closed || unsure
-	sv.settings.vars["server_name"] = string(route.QuoteTemplate(first))
+	sv.rest.settings, sv.given.vars["server_name"] = sv.settings, route.QuoteTemplate(strings.TrimPrefix(first, "."))
 	sv.top = sv.readLocations(locations, sv.settings)
 	return sv
 }
 
 func listenAddress(text string) (string, error) {
+	if strings.HasPrefix(text, model.UnixPrefix+"/") {
+		return text, nil
+	}
 	if strings.Trim(text, "0123456789") == "" {
 		text = ":" + text
 	}
@@ -94,7 +106,11 @@ func listenAddress(text string) (string, error) {
 func (sv *server) readListen(d *directive) {
 	address, err := listenAddress(d.arg(0))
 	l := &listen{Line: d.Line, Listener: model.Listener{Address: address}}
-	if !strings.HasPrefix(d.arg(0), "unix:") && !slices.Contains(d.args, "quic") {
+	if slices.Contains(d.args, "quic") {
+		d.Note("Drover has no HTTP/3, so clients stay with TCP")
+		return
+	}
+	if !strings.HasPrefix(d.arg(0), model.UnixPrefix) {
 		sv.written = append(sv.written, l)
 	}
 	if err != nil {
@@ -138,9 +154,10 @@ func (sv *server) readNames(d *directive) (exact bool) {
 		switch lower := strings.ToLower(name); {
 		case name == "" || name == "_":
 		case strings.HasPrefix(name, "~"):
-			globs, ok := convert.Globs(lower[1:])
+			globs, ok := convert.Globs(strings.ReplaceAll(lower[1:], "(?p<", "(?P<"))
 			add(true, globs...)
-			exact = exact && ok && lower == name
+			exact = exact && ok && lower == strings.ReplaceAll(name, "(?P<", "(?p<")
+			sv.nameGroups(name[1:])
 		case strings.ContainsAny(name, "$:/ {}[?\\"):
 			d.Refuse("%q: expected a host name", name)
 			sv.unnamed = sv.unnamed || lower == "$hostname" || name[0] == '['
@@ -210,11 +227,12 @@ func (im *importer) addSites(servers []*server) {
 			}
 		}
 	}
-	taken, zones := map[[2]string]bool{}, map[*zone]bool{}
+	taken := map[[2]string]bool{}
 	for _, sv := range servers {
-		sv.others = zones
-		base := model.Site{At: sv.block.At(), Guards: model.Guards{MaxBody: sv.settings.maxBody}}
-		im.SetRules(&base, sv.rules())
+		sv.translate()
+		base := model.Site{At: sv.block.At(), Guards: model.Guards{MaxBody: sv.settings.maxBody}, Maps: sv.given.needed()}
+		im.SetRules(&base, sv.rules)
+		shareFiles(&base)
 		first := len(im.Config.Sites)
 		for _, l := range sv.listens {
 			var hosts []string

@@ -2,7 +2,6 @@ package nginx
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"mime"
 	"path/filepath"
@@ -10,70 +9,71 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/proxy/convert"
-	"github.com/drover-lvs/drover/internal/proxy/model"
-	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // settings are what a block says or inherits.
 type settings struct {
-	// lists has the directives of which a block may have several. A block that has one inherits none of that kind.
+	// lists and one have the directives that count only where a request needs them. A block that has a list's directive
+	// inherits none of that kind.
 	lists map[string][]*directive
-	one   map[string]*directive // the directives that count only where a request needs them
-	vars  map[string]string     // templates of the variables with a known value
+	one   map[string]*directive
 
 	closed       bool            // a refused line may be a guard
 	guards       map[string]bool // refused guards that an inner block can switch off
+	inLocation   bool
 	maxBody      int64
-	limitStatus  string
 	realIP       realIP
-	gzip         bool
-	intercept    bool
-	expires      string // the value of Cache-Control
 	defaultType  string
 	internal     *directive
 	root         *directive // root or alias
+	rootOf       *location  // that has it, if one does
 	certificates []string
 	keys         []string
 }
 
 func defaults() settings {
-	return settings{
-		lists: map[string][]*directive{}, one: map[string]*directive{}, vars: map[string]string{}, guards: map[string]bool{},
-		maxBody: 1 << 20, limitStatus: "503",
-	}
+	return settings{lists: map[string][]*directive{}, one: map[string]*directive{}, guards: map[string]bool{}, maxBody: 1 << 20}
 }
 
-// listOf names the list that a directive belongs to.
-var listOf = map[string]string{
-	"allow": "access", "deny": "access", "limit_req": "limit_req", "proxy_set_header": "proxy_set_header", "grpc_set_header": "grpc_set_header",
-	"add_header": "add_header", "proxy_hide_header": "proxy_hide_header", "proxy_redirect": "proxy_redirect", "index": "index",
-	"error_page": "error_page",
-}
+var (
+	inList = lazy.Compile(`^(allow|deny|limit_req|add_header|index|error_page|types|auth_request_set|proxy_redirect|fastcgi_param|` +
+		`(proxy|grpc|fastcgi)_((set|hide|pass)_header|ignore_headers|cache_(valid|bypass|use_stale)|no_cache))$`)
+	inOne = lazy.Compile(`^(client_body_timeout|send_timeout|limit_req_status|auth_(basic|basic_user_file|request)|satisfy|gzip.*|charset|expires|` +
+		`autoindex|etag|disable_symlinks|underscores_in_headers|ignore_invalid_headers|proxy_(http_version|pass_request_body)|` +
+		`fastcgi_(index|split_path_info|keep_conn)|(proxy|grpc|fastcgi)_((connect|read|send)_timeout|next_upstream.*|(request_)?buffering|` +
+		`intercept_errors|cache.*|ssl_(verify|server_name|name|trusted_certificate)))$`)
+)
 
 // settings applies the directives of a block to a copy of its parent's settings.
 func (im *importer) settings(parent settings, list []*directive) settings {
 	s := parent
-	s.lists, s.one, s.vars, s.guards = maps.Clone(s.lists), maps.Clone(s.one), maps.Clone(s.vars), maps.Clone(s.guards)
+	s.lists, s.one, s.guards = maps.Clone(s.lists), maps.Clone(s.one), maps.Clone(s.guards)
 	s.certificates, s.keys, s.realIP.from = nil, nil, nil
 	own := map[string][]*directive{}
 	for _, d := range list {
-		if kind := listOf[d.name]; kind != "" {
-			own[kind] = append(own[kind], d)
-			d.Ignore("it applies to no request")
-		} else if d.valid && deferred.MatchString(d.name) {
-			s.one[d.name] = d
-			d.Ignore("it applies to no request")
-		} else if reason := ignored(d.name); reason != "" {
-			d.Ignore(reason)
-		} else if err := im.set(&s, d); err == nil {
-			d.Translate()
-		} else if isHarmless(d.name) {
-			d.Refuse("%v", err)
-		} else {
-			d.Close("%v", err)
+		diff, differs := differences[d.name]
+		switch {
+		case !d.valid:
+			d.Close("%v", errUnknown)
 			s.closed = true
+		case reasons()[d.name] != "":
+			d.Ignore(reasons()[d.name])
+		case differs:
+			diff.report(d)
+		case inList.MatchString(d.name):
+			kind := strings.Replace(d.name, "deny", "allow", 1)
+			own[kind] = append(own[kind], d)
+			d.walk(func(d *directive) { d.Ignore(unneeded) })
+		case inOne.MatchString(d.name):
+			s.one[d.name] = d
+			d.Ignore(unneeded)
+		default:
+			if err := im.set(&s, d); err != nil {
+				d.Close("%v", err)
+				s.closed = true
+			}
+			d.Translate()
 		}
 	}
 	maps.Copy(s.lists, own)
@@ -89,8 +89,7 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 	return s
 }
 
-var deferred = lazy.Compile(`^(client_body_timeout|send_timeout|proxy_http_version|(proxy|grpc|fastcgi)_((connect|read|send)_timeout|` +
-	`next_upstream.*|(request_)?buffering|ssl_(verify|server_name|name|trusted_certificate)))$`)
+const unneeded = "it applies to no request"
 
 // use returns the directive of this name that is in force, or nil. It counts as translated.
 func (s *settings) use(name string) *directive {
@@ -107,36 +106,28 @@ var errUnknown = errors.New("the proxy has nothing like it")
 
 // set applies one directive.
 func (im *importer) set(s *settings, d *directive) (err error) {
-	value := d.arg(0)
-	switch d.name {
-	case "auth_basic", "auth_request", "ssl_verify_client", "limit_conn":
-		if s.guards[d.name] = value != "off" || d.name == "limit_conn"; s.guards[d.name] {
-			d.Close("Drover lacks this guard")
-		}
+	switch value := d.arg(0); d.name {
+	case "ssl_verify_client", "limit_conn":
+		im.otherGuard(s, d)
 	case "client_max_body_size":
 		s.maxBody, err = size(value)
-	case "limit_req_status":
-		s.limitStatus = value
 	case "keepalive_timeout":
-		im.Config.IdleTimeout, err = positive(value, im.Config.IdleTimeout)
+		if im.Config.IdleTimeout = positive(d, im.Config.IdleTimeout); d.time() == 0 {
+			d.Note("Drover keeps a client's connection open")
+		}
 	case "client_header_timeout":
-		im.Config.HeaderTimeout, err = positive(value, im.Config.HeaderTimeout)
+		im.Config.HeaderTimeout = positive(d, im.Config.HeaderTimeout)
 	case "large_client_header_buffers":
 		count, _ := number(value, 1, 1000)
 		each, _ := size(d.arg(1))
 		im.AllowHeader(int64(count) * min(each, 1<<20))
-	case "gzip":
-		s.gzip = value == "on"
-	case "proxy_intercept_errors":
-		s.intercept = value == "on"
 	case "default_type":
-		if kind, _, err := mime.ParseMediaType(value); err != nil || !strings.Contains(kind, "/") {
+		if s.defaultType = value; !isMediaType(value) {
 			d.Note("this is no media type, so Drover sends its own default")
-			value = ""
+			s.defaultType = ""
 		}
-		s.defaultType = value
-	case "expires":
-		s.setExpires(d)
+	case "internal":
+		s.internal = d
 	case "root", "alias":
 		s.root = d
 	case "ssl_certificate":
@@ -145,63 +136,29 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 		s.keys = append(s.keys, im.path(value))
 	case "ssl_protocols":
 		if !slices.Contains(d.args, "tlsv1.2") {
-			return errors.New("the proxy always accepts TLS 1.2")
+			d.Note("Drover accepts both TLS 1.2 and 1.3")
+		} else if len(d.args) != 2 || !slices.Contains(d.args, "tlsv1.3") {
+			d.Note(ownTLS)
 		}
-		d.Note(ownTLS)
-	case "set":
-		if strings.Contains(d.arg(1), "$") || isBuiltIn(value) {
-			return errors.New("only a variable of your own with a fixed text can be translated")
-		}
-		s.vars[variableName(value)] = string(route.QuoteTemplate(d.arg(1)))
-	case "set_real_ip_from":
-		network, ok := convert.Network(value)
-		if !ok {
-			return fmt.Errorf("%q: expected a network", value)
-		}
-		s.realIP.from = append(s.realIP.from, d)
-		im.trust(d, network)
-	case "real_ip_recursive":
-		s.realIP.recursive = value == "on"
-	case "real_ip_header":
-		if s.realIP.forwardedFor = strings.EqualFold(value, "X-Forwarded-For"); !s.realIP.forwardedFor {
-			return errors.New("the proxy reads the client's address only from X-Forwarded-For")
-		}
-	case "proxy_cache", "autoindex", "underscores_in_headers":
-		if value != "off" {
-			return errUnknown
-		}
+	case "set_real_ip_from", "real_ip_recursive", "real_ip_header":
+		err = im.setRealIP(&s.realIP, d)
 	default:
-		return errUnknown
+		err = errUnknown
 	}
 	return err
 }
 
-// positive parses a time, and returns otherwise for zero.
-func positive(text string, otherwise time.Duration) (time.Duration, error) {
-	t, err := duration(text)
-	if t == 0 {
-		t = otherwise
+// positive returns the time that a directive sets, or otherwise for zero.
+func positive(d *directive, otherwise time.Duration) time.Duration {
+	if t := d.time(); t > 0 {
+		return t
 	}
-	return t, err
+	return otherwise
 }
 
-func (s *settings) setExpires(d *directive) {
-	switch value := d.arg(0); {
-	case value == "off":
-		s.expires = ""
-	case value == "epoch" || strings.HasPrefix(value, "-"):
-		s.expires = "no-cache"
-	case value == "max":
-		s.expires = "max-age=315360000"
-	default:
-		t, err := duration(value)
-		if err != nil {
-			d.Refuse("%v", err)
-			return
-		}
-		s.expires = fmt.Sprint("max-age=", int64(t.Seconds()))
-	}
-	d.Note("Drover sends Cache-Control alone, which overrides Expires")
+func isMediaType(text string) bool {
+	kind, _, err := mime.ParseMediaType(text)
+	return err == nil && strings.Contains(kind, "/") && !strings.Contains(text, "$")
 }
 
 func (im *importer) path(name string) string {
@@ -218,28 +175,3 @@ func (s *settings) isClosed() bool {
 
 // closesScript reports whether such a guard may apply even before a return or a redirect.
 func (s *settings) closesScript() bool { return s.closed || s.guards["ssl_verify_client"] }
-
-// responseActions adds what applies to every response of a block.
-func (s *settings) responseActions(a *model.Actions) {
-	if s.gzip {
-		a.Compress = new(true)
-	}
-	if s.expires != "" {
-		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Set, Name: "Cache-Control", Value: model.Template(s.expires), OnSuccess: true})
-	}
-	for _, d := range s.lists["add_header"] {
-		e, err := s.edit(d, model.Add)
-		switch {
-		case err != nil:
-			d.Refuse("%v", err)
-		case framing(e.Name):
-			d.Note("Drover says itself where a message ends")
-		case a.Answer != nil && strings.EqualFold(e.Name, "Content-Type") && !strings.Contains(d.arg(1), "$"):
-			a.Answer.ContentType = d.arg(1)
-		case e.Value != "":
-			e.OnSuccess = d.arg(2) != "always"
-			a.ResponseHeaders = append(a.ResponseHeaders, e)
-		}
-		d.Translate()
-	}
-}

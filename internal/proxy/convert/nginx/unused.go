@@ -6,23 +6,35 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
+
+var groupName = lazy.Compile(`\(\?P?<(\w+)>`)
+
+// otherVariables are common variables of nginx that Drover lacks outside its log.
+const otherVariables = `hostname msec nginx_version proxy_port request_body request_time ssl_cipher ssl_protocol status time_iso8601 time_local
+	upstream_response_time upstream_status proxy_protocol_addr realip_remote_addr`
 
 // refuseUnreadable refuses the lines that no request reaches, if their values can't be read. nginx reads them all the same.
 func (im *importer) refuseUnreadable(root *directive) {
-	s := defaults()
-	s.vars = map[string]string{"server_name": "x", "proxy_host": "x"}
+	s := scope{tables: &tables{importer: im}, at: &location{}, vars: map[string]model.Template{"server_name": "x", "proxy_host": "x"}}
 	var unused []*directive
 	root.walk(func(d *directive) {
 		switch {
-		case d.name == "set":
+		case d.name == "set" || d.name == "auth_request_set":
 			s.vars[variableName(d.arg(0))] = "x"
 		case d.isTable():
 			s.vars[variableName(d.args[len(d.args)-1])] = "x"
 		case d.valid && d.Outcome == convert.Ignored:
 			unused = append(unused, d)
 		}
+		for _, m := range groupName.FindAllStringSubmatch(d.name+" "+strings.Join(d.args, " "), -1) {
+			s.vars[strings.ToLower(m[1])] = "x"
+		}
 	})
+	for _, name := range append(strings.Split("123456789", ""), strings.Fields(otherVariables)...) {
+		s.vars[name] = "x"
+	}
 	for _, d := range unused {
 		if err := im.readValues(&s, d); err != nil {
 			d.Refuse("%v; no request needs the line, so remove it", err)
@@ -30,7 +42,7 @@ func (im *importer) refuseUnreadable(root *directive) {
 	}
 }
 
-func (im *importer) readValues(s *settings, d *directive) (err error) {
+func (im *importer) readValues(s *scope, d *directive) (err error) {
 	switch d.name {
 	case "allow", "deny":
 		if _, ok := convert.Network(d.arg(0)); !ok && d.arg(0) != "all" {
@@ -39,21 +51,19 @@ func (im *importer) readValues(s *settings, d *directive) (err error) {
 	case "add_header", "proxy_set_header", "grpc_set_header":
 		_, err = s.edit(d, model.Set)
 	case "return":
-		_, err = s.answer(d)
+		err = s.answer(d, &settings{}, &model.Actions{})
 	case "if":
-		_, err = test(d.args)
+		_, err = s.readTest(d)
 	case "location":
-		if exact, _ := (&location{directive: d}).readPath(); !exact {
-			err = errors.New("globs can't say this regular expression")
-		}
+		_, err = (&location{directive: d}).readPath()
 	case "proxy_pass":
 		scheme, rest, _ := strings.Cut(strings.ToLower(d.arg(0)), "://")
 		target, _, _ := strings.Cut(rest, "/")
 		if strings.Contains(d.arg(0), "$") {
-			_, err = template(d.arg(0), s.vars)
+			_, err = s.expand(d.arg(0))
 		} else if scheme != "http" && scheme != "https" {
 			err = errors.New("expected http:// or https://")
-		} else if im.upstreams[target] == nil {
+		} else if !strings.HasPrefix(rest, model.UnixPrefix) && im.upstreams[target] == nil {
 			_, err = newServer(target, 80)
 		}
 	}

@@ -52,7 +52,7 @@ func (u *upstream) set(d *directive) (err error) {
 		u.HashOn, err = hashKey(cmp.Or(value, "$remote_addr"))
 		d.Note("Drover has another hash function, so clients move once")
 	case "keepalive":
-		u.Reuse.MaxIdle, err = number(value, 1, 1_000_000)
+		u.Reuse.MaxIdle, err = number(value, 1, 65536)
 	case "keepalive_requests":
 		u.Reuse.MaxRequests, err = number(value, 0, 1<<30)
 	case "keepalive_timeout":
@@ -111,6 +111,7 @@ func (u *upstream) addServer(d *directive) error {
 			passive.Failures, err = number(value, 0, 1_000_000)
 		case "fail_timeout":
 			passive.Time, err = duration(value)
+			passive.Time = min(passive.Time, 24*time.Hour)
 		case "resolve", "down":
 		default:
 			err = fmt.Errorf("the proxy has nothing like %q", key)

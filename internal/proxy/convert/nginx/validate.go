@@ -15,13 +15,17 @@ type validator struct {
 	declared map[string]bool // such as "format main"
 }
 
-var inside = map[string]context{"events": inEvents, "http": inHTTP, "upstream": inUpstream, "server": inServer, "location": inLocation}
+var inside = map[string]context{
+	"events": inEvents, "http": inHTTP, "upstream": inUpstream, "server": inServer, "location": inLocation,
+	"limit_except": inLimitExcept, "stream": inStream,
+}
 
 // block returns an error for the first directive in a block that nginx refuses. It writes words such as ON in lower case.
 func (v *validator) block(parent *directive, where context) error {
 	seen := map[string]bool{}
 	for _, d := range parent.block {
-		if forms()[d.name] == nil {
+		inOtherPlace := where&toStream != 0 && !slices.ContainsFunc(forms()[d.name], func(f form) bool { return f.where&where != 0 })
+		if forms()[d.name] == nil || inOtherPlace { // the grammar has only a part of the stream modules
 			d.Refuse("%v", errUnknown)
 			v.whole = v.whole && d.name != "include"
 			continue
@@ -53,8 +57,8 @@ func (v *validator) content(d *directive, where context) error {
 		return v.block(d, inServerIf)
 	case d.name == "if":
 		return v.block(d, inLocationIf)
-	case d.name == "stream":
-		return nil
+	case d.name == "server" && where == inStream:
+		return v.block(d, inStreamServer)
 	case inside[d.name] != 0:
 		return v.block(d, inside[d.name])
 	}
@@ -122,7 +126,7 @@ func (d *directive) socket() string {
 	if err != nil {
 		address = d.arg(0)
 	}
-	return fmt.Sprint(address, slices.Contains(d.args, "quic"))
+	return fmt.Sprint(address, slices.Contains(d.args, "quic") || slices.Contains(d.args, "udp"))
 }
 
 var (

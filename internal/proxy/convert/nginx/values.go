@@ -7,63 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/net/http/httpguts"
-
-	"github.com/drover-lvs/drover/internal/proxy/model"
-	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 var (
-	variable = lazy.Compile(`\$(\{\w+\}|\d|\w+)`)
 	timePart = lazy.Compile(`^(\d{1,9})(ms|[smhdwMy]|$) *`)
 	sizeText = lazy.Compile(`^(\d{1,9})([kmg]?)$`)
 )
-
-var variables = map[string]string{
-	"remote_addr": "{client_ip}", "remote_port": "{client_port}", "proxy_add_x_forwarded_for": "{forwarded_for}",
-	"host": "{host}", "http_host": "{http_host}", "server_addr": "{local_ip}", "server_port": "{local_port}",
-	"request_method": "{method}", "uri": "{path}", "args": "{query}", "query_string": "{query}",
-	"request_id": "{request_id}", "scheme": "{scheme}", "request_uri": "{uri}",
-}
-
-// variableName returns the name in $name or ${name}. Its case does not count.
-func variableName(text string) string { return strings.ToLower(strings.Trim(text, "${}")) }
-
-// isBuiltIn reports whether the import gives a variable its usual meaning, or nginx acts on its value.
-func isBuiltIn(text string) bool {
-	name := variableName(text)
-	return variables[name] != "" || name == "limit_rate" || strings.HasPrefix(name, "http_")
-}
-
-// template translates a text with variables. The map has the templates of further variables.
-func template(text string, more map[string]string) (model.Template, error) {
-	var out model.Template
-	if !httpguts.ValidHeaderFieldValue(text) {
-		return "", fmt.Errorf("%q has a control character", text)
-	}
-	for {
-		at := variable.FindStringIndex(text)
-		if at == nil {
-			return out + route.QuoteTemplate(text), nil
-		}
-		name := variableName(text[at[0]:at[1]])
-		out, text = out+route.QuoteTemplate(text[:at[0]]), text[at[1]:]
-		value, ok := more[name]
-		switch header, isHeader := strings.CutPrefix(name, "http_"); {
-		case ok:
-		case name == "is_args" && strings.HasPrefix(text, "$args"):
-			value, text = "{query_suffix}", text[len("$args"):]
-		case variables[name] != "":
-			value = variables[name]
-		case isHeader && header != "":
-			value = "{header." + strings.ReplaceAll(header, "_", "-") + "}"
-		default:
-			return "", fmt.Errorf("the proxy has no variable like $%s", name)
-		}
-		out += model.Template(value)
-	}
-}
 
 var timeUnits = map[string]time.Duration{
 	"ms": time.Millisecond, "": time.Second, "s": time.Second, "m": time.Minute, "h": time.Hour,

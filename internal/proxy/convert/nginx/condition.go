@@ -1,0 +1,113 @@
+package nginx
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// A test is the condition of an if.
+type test struct {
+	not     bool
+	op      string // =, ~, -f, -d or -e; a variable alone is an expression
+	word    string // the variable, or the file's name
+	subject model.Template
+	text    string // for =
+	pattern pattern
+}
+
+var isFalse = pattern{text: "^0?$"}
+
+func (s *scope) readTest(d *directive) (t test, err error) {
+	text := strings.TrimSuffix(strings.TrimPrefix(strings.Join(d.args, "\x00"), "("), ")")
+	words := strings.Split(strings.TrimSuffix(strings.TrimPrefix(text, "\x00"), "\x00"), "\x00")
+	switch t.word = words[0]; len(words) {
+	case 1:
+		t.op, t.not, t.pattern = "~", true, isFalse
+	case 2:
+		t.op, t.not = strings.CutPrefix(words[0], "!")
+		t.word = words[1]
+	case 3:
+		t.op, t.not = strings.CutPrefix(words[1], "!")
+		t.text = words[2]
+	}
+	switch {
+	case len(words) == 2 && t.onFile():
+	case !strings.HasPrefix(t.word, "$") || variable.FindString(t.word) != t.word || len(words) != 1 && len(words) != 3:
+		return t, errors.New("expected a variable with =, ~ or ~* and a text, or -f, -d or -e and a file")
+	case len(words) == 3 && (t.op == "~" || t.op == "~*"):
+		if t.pattern, err = readPattern(t.text, t.op == "~*"); err == nil && t.not && t.pattern.except != "" {
+			err = errors.New("expected no lookahead after !~")
+		}
+		t.op = "~"
+	case len(words) == 3 && t.op != "=":
+		err = fmt.Errorf("%q: expected =, ~ or ~*", t.op)
+	}
+	if err != nil {
+		return t, err
+	}
+	if t.subject, err = s.expand(t.word); err == nil && t.op == "=" && variable.MatchString(t.text) {
+		err = s.compareWithVariable(&t)
+	}
+	t.subject = s.lasting(t.subject)
+	return t, err
+}
+
+// compareWithVariable replaces the text of a comparison by its value, which must be the same for all requests.
+func (s *scope) compareWithVariable(t *test) error {
+	value, err := s.expand(t.text)
+	text, rest := literal(value)
+	if t.text = text; err == nil && rest != "" {
+		err = errors.New("the proxy can't compare two variables")
+	}
+	return err
+}
+
+func (t test) onFile() bool { return t.op == "-f" || t.op == "-d" || t.op == "-e" }
+
+var properties = map[model.Template]model.Property{
+	"{method}": model.Method, "{host}": model.Host, "{scheme}": model.Scheme, cleanPath: model.Path, "{query}": model.Query,
+}
+
+// conditions returns the conditions of a test on a text.
+func (t test) conditions(groups bool) []model.Condition {
+	c := model.Condition{On: properties[t.subject], Not: t.not, Patterns: []string{route.QuoteGlob(t.text)}}
+	if t.op == "~" {
+		c.Patterns = t.pattern.globs()
+	}
+	if name, ok := strings.CutPrefix(string(t.subject), "{header."); ok && strings.HasPrefix(t.word, "$http_") {
+		c.On, c.Name = model.Header, strings.TrimSuffix(name, "}")
+	}
+	c.IgnoreCase = t.pattern.fold && (c.On == model.Header || c.On == model.Query)
+	// nginx reads a missing header as an empty one, and minds the case of all texts.
+	plain := c.On != "" && c.On != model.Path && c.Patterns != nil && !slices.Contains(c.Patterns, "") && !slices.Contains(c.Patterns, "*") &&
+		(t.pattern.fold || !convert.InOtherCase(c)) && (!groups || len(t.pattern.groups) < 2)
+	switch {
+	case plain || t.op == "=" && c.On == model.Path && strings.HasPrefix(t.text, "/"):
+		return []model.Condition{c}
+	case t.op == "~":
+		when := t.pattern.on(t.subject, groups)
+		when[0].Not = when[0].Not != t.not
+		return when
+	case t.text == "":
+		return []model.Condition{{On: model.Value, Name: string(t.subject), Not: !t.not}}
+	}
+	return []model.Condition{{On: model.Value, Name: string(t.subject), Not: t.not, Patterns: c.Patterns}}
+}
+
+// choice returns a map that has one value where the test holds, and another elsewhere.
+func (t test) choice(value, otherwise model.Template) model.Map {
+	if t.not {
+		value, otherwise = otherwise, value
+	}
+	m := model.Map{Of: t.subject, Cases: []model.Case{{Pattern: route.QuoteGlob(t.text), Value: value}}, Default: otherwise}
+	if t.op == "~" {
+		m.Cases = t.pattern.cases(value, otherwise)
+	}
+	return m
+}

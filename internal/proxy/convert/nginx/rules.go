@@ -1,0 +1,161 @@
+package nginx
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/text/lazy"
+)
+
+var fileTest = lazy.Compile(`^\( ?!?-[fde] `)
+
+const unreached = "no request gets this far"
+
+// survey notes what the rules of one location must know of the others.
+func (sv *server) survey() {
+	sv.block.walk(func(d *directive) {
+		moves := d.name == "rewrite" && !d.redirects()
+		sv.rewrites = sv.rewrites || moves
+		sv.movesPaths = sv.movesPaths || moves || d.name == "try_files"
+		sv.hasInternal = sv.hasInternal || d.name == "internal"
+		sv.testsFiles = sv.testsFiles || d.name == "break" || d.name == "if" && fileTest.MatchString(strings.Join(d.args, " "))
+	})
+}
+
+// fromOutside returns the condition for the requests that may not enter an internal location.
+func (sv *server) fromOutside() model.Condition {
+	if sv.testsFiles {
+		return model.Condition{On: model.Value, Name: "{label}", Patterns: []string{"^$|^" + tested + "-"}, Regex: true}
+	}
+	return model.Condition{On: model.Value, Name: "{label}", Not: true}
+}
+
+// translate sets the rules of a server, of which only the first match counts.
+func (sv *server) translate() {
+	if sv.usurps {
+		sv.block.walk(func(d *directive) { d.Ignore(unreached) })
+		sv.rules = []model.Rule{convert.Forbidden(sv.block.At(), nil)}
+		return
+	}
+	if len(sv.block.block) <= convert.MaxRules {
+		sv.translateLocations()
+	}
+	if len(sv.block.block) > convert.MaxRules || len(sv.rules) > convert.MaxRules {
+		sv.block.Close("expected at most %d directives in a server, and as many rules from them", convert.MaxRules)
+		sv.rules = []model.Rule{convert.Forbidden(sv.block.At(), nil)}
+	}
+	sv.block.walk(func(d *directive) { d.Ignore(unreached) })
+}
+
+func (sv *server) translateLocations() {
+	sv.survey()
+	final, others := order(sv.top, nil)
+	sv.entries = slices.Concat(final, others, []entry{{location: sv.rest}})
+	s, reached := sv.serverScript()
+	if !reached && len(sv.settings.lists["error_page"]) == 0 {
+		return
+	}
+	for _, l := range sv.named {
+		sv.enter(entry{when: []model.Condition{{On: model.Label, Patterns: []string{l.text}}}, location: l}, s)
+	}
+	for _, e := range sv.entries {
+		if sv.enter(e, s); len(e.when) == 0 {
+			break
+		}
+	}
+	for _, e := range sv.entries {
+		if sv.doubles && (e.text == "/" && e.kind != "=" || e.kind == "~" && slices.Contains(sv.top, e.location) && !strings.HasPrefix(e.text, "^/")) {
+			e.when = append([]model.Condition{{On: model.Label, Patterns: []string{doubled}}}, e.path...)
+			sv.enter(e, s)
+		}
+	}
+}
+
+// serverScript translates the script of the server. It returns its variables, and whether a request gets past it.
+func (sv *server) serverScript() (scope, bool) {
+	l := *sv.rest
+	l.script = sv.script
+	sc := sv.newScript(&l, sv.given)
+	first := way{branches: []branch{{location: &l}}}
+	if sc.left > 0 && (sv.rewrites || sv.testsFiles) { // nginx runs it again after an internal redirect, but not after a rewrite
+		first.when = []model.Condition{{On: model.Value, Name: "{label}", Patterns: []string{rewritten + "*", tested + "-*"}, Not: true}}
+	}
+	ways := sc.run(l.script, []way{first})
+	return sc.scope, len(ways) > 0 || first.when != nil
+}
+
+// enter adds the rules of one location.
+func (sv *server) enter(e entry, outer scope) {
+	sc := sv.newScript(e.location, outer)
+	ways := []way{{when: e.when, branches: []branch{{location: e.location}}}}
+	if e.kind == "~" && !e.addSlash {
+		sc.match(cleanPath, e.pattern)
+	}
+	if d := e.settings.internal; d != nil && e.kind != "@" {
+		outside, _ := narrow(ways, []model.Condition{sv.fromOutside()})
+		_ = sc.each(d, outside, func(_ *location, r *model.Rule) error { r.Actions = fixed(404); return nil }) // it can't fail
+	}
+	if e.addSlash {
+		_ = sc.each(e.directive, ways, func(_ *location, r *model.Rule) error {
+			r.Actions.Redirect = &model.Redirect{To: "{path}/{query_suffix}", Status: 301}
+			return nil
+		})
+		return
+	}
+	if d := e.except; d != nil {
+		others, _ := narrow(ways, []model.Condition{{On: model.Method, Patterns: exceptedMethods(d), Not: true}})
+		for _, w := range others { // nginx runs no script for them
+			sc.serve(way{when: w.when, branches: []branch{{location: e.inside(sv.importer, d)}}}, model.Actions{})
+		}
+	}
+	for _, w := range sc.run(e.script, ways) {
+		if w.changed {
+			sc.reroute(e.directive, []way{w}, model.Target{Label: rewritten})
+		} else {
+			sc.serve(w, model.Actions{})
+		}
+	}
+}
+
+func exceptedMethods(d *directive) []string {
+	d.Translate()
+	methods := strings.Fields(strings.ToUpper(strings.Join(d.args, " ")))
+	if slices.Contains(methods, "GET") && !slices.Contains(methods, "HEAD") {
+		methods = append(methods, "HEAD")
+	}
+	return methods
+}
+
+// content completes a rule with the guards of a location, and with what answers there.
+func (sv *server) content(l *location, s scope, r model.Rule) {
+	if s.at = l; sv.splitByServer(s, r) {
+		return
+	}
+	set, a := &l.settings, &r.Actions
+	if set.maxBody != sv.settings.maxBody {
+		if r.Guards.MaxBody = set.maxBody; set.maxBody == 0 {
+			r.Guards.MaxBody = noLimit
+		}
+	}
+	ok := sv.guards(&s, &r.Guards)
+	denied := slices.Equal(r.Guards.Deny, convert.Everyone) && !set.satisfiesAny(&r.Guards)
+	switch {
+	case denied:
+		sv.errorPages(&s, a, 403)
+		r = model.Rule{At: r.At, When: r.When, Guards: model.Guards{Deny: convert.Everyone}, Actions: model.Actions{ErrorPages: a.ErrorPages}}
+	case l.pass != nil:
+		ok = sv.pass(l, &s, a) && ok
+	default:
+		ok = sv.files(l, &s, a) && ok
+	}
+	if !denied {
+		ok = sv.tryFiles(l, &s, a) && ok
+		sv.responseActions(l, s, a)
+	}
+	if !ok || set.isClosed() {
+		r = convert.Forbidden(r.At, r.When)
+	}
+	sv.rules = append(sv.rules, set.satisfy(r)...)
+}
