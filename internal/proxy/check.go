@@ -12,7 +12,7 @@ import (
 )
 
 // CheckFiles reads the pages and certificates that a configuration names, as a start or reload does, and returns an error
-// for each that can't be used, and a warning for each doubtful chain.
+// for each that can't be used, and a warning for each doubtful chain and password file.
 // An error that belongs to no block is placed in line 1 of file. It opens no port.
 func CheckFiles(file string, c *model.Config) []syntax.Finding {
 	table, err := route.Compile(c)
@@ -21,12 +21,13 @@ func CheckFiles(file string, c *model.Config) []syntax.Finding {
 	}
 	handler := forward.New(forward.Options{})
 	defer handler.Close()
-	_, pages := handler.Prepare(c)
+	rules, pages := handler.Prepare(c)
+	findings := append(findingsOf(file, pages), rules.Warnings()...)
 	prepared, certificates := certs.New(certs.Options{Advise: func(err error) error { return err }}).Prepare(c, table)
 	if certificates == nil {
-		return append(findingsOf(file, pages), prepared.ChainWarnings(time.Now())...)
+		return append(findings, prepared.ChainWarnings(time.Now())...)
 	}
-	return append(findingsOf(file, pages), findingsOf(file, certificates)...)
+	return append(findings, findingsOf(file, certificates)...)
 }
 
 func findingsOf(file string, err error) (findings []syntax.Finding) {

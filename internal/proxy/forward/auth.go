@@ -1,11 +1,98 @@
 package forward
 
-import "github.com/drover-lvs/drover/internal/proxy/model"
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"slices"
 
-// authConfig has what the guards basic_auth and auth_request need.
-type authConfig struct{}
+	"github.com/drover-lvs/drover/internal/proxy/htpasswd"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
 
-func (*authConfig) prepare(*model.Config) model.FileErrors { return nil }
+// An authState is what a request has learned about its client. It outlives reroutes.
+type authState struct {
+	sub      bool // the request is the question of an auth_request
+	verdicts []verdict
+}
 
-// authorize applies the guards that ask who the client is. If it reports false, it has answered the request.
-func (x *exchange) authorize(...*model.Guards) bool { return true }
+// A verdict is the answer to one question: a list of users, or the URI of an auth_request.
+type verdict struct {
+	users *htpasswd.List
+	uri   string
+
+	refusal   int      // a status; 0 admits the request
+	challenge []string // WWW-Authenticate, for status 401
+}
+
+// authorize applies the guards that ask who the client is. If it reports false, it has answered the request. As in nginx,
+// passwords come first.
+func (x *exchange) authorize(guards ...*model.Guards) bool {
+	for _, g := range guards {
+		if g.BasicAuth == nil {
+			continue
+		}
+		basic := x.config.auth.basic[g.BasicAuth]
+		v := x.decide(verdict{users: basic.users}, x.checkPassword)
+		if v.challenge = basic.challenge; !x.obey(v) {
+			return false
+		}
+	}
+	for _, g := range guards {
+		if g.AuthRequest != nil && !x.obey(x.decide(verdict{uri: x.config.auth.uris[g.AuthRequest].Expand(&x.request)}, x.askServer)) {
+			return false
+		}
+	}
+	return true
+}
+
+// decide has ask complete a verdict, unless the request has had the same question.
+func (x *exchange) decide(v verdict, ask func(*verdict)) verdict {
+	i := slices.IndexFunc(x.auth.verdicts, func(had verdict) bool { return had.users == v.users && had.uri == v.uri })
+	if i < 0 {
+		i, x.auth.verdicts = len(x.auth.verdicts), append(x.auth.verdicts, v)
+		ask(&x.auth.verdicts[i])
+	}
+	return x.auth.verdicts[i]
+}
+
+// obey reports whether a verdict admits the request, and otherwise refuses it.
+func (x *exchange) obey(v verdict) bool {
+	switch {
+	case v.refusal == 0:
+		return true
+	case x.clientLeft():
+		x.abort(x.Request.Context().Err())
+	case v.refusal == http.StatusUnauthorized && v.challenge != nil:
+		x.out.Header()["Www-Authenticate"] = v.challenge
+	case v.refusal == http.StatusServiceUnavailable:
+		x.out.Header().Set("Retry-After", retryAfter)
+	}
+	x.refuse(v.refusal)
+	return false
+}
+
+// checkPassword gives nginx's statuses, also for a file that is missing or can't be read.
+func (x *exchange) checkPassword(v *verdict) {
+	name, password, ok := x.request.Credentials()
+	if !ok {
+		v.refusal = http.StatusUnauthorized
+		return
+	}
+	err := x.config.auth.verifier.Verify(x.Request.Context(), v.users, x.Client.Addr(), name, password)
+	switch {
+	case err == nil:
+		x.User = name
+		return
+	case errors.Is(err, htpasswd.ErrWrong):
+		v.refusal = http.StatusUnauthorized
+	case errors.Is(err, htpasswd.ErrBusy):
+		v.refusal = http.StatusServiceUnavailable
+	case errors.Is(err, fs.ErrNotExist):
+		v.refusal = http.StatusForbidden
+	default:
+		v.refusal = http.StatusInternalServerError
+	}
+	x.Err = fmt.Errorf("basic_auth: %w", err)
+}

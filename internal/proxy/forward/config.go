@@ -54,7 +54,7 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 		table: table, trusted: c.TrustedProxies, needsID: table.Uses("request_id"), cacheSize: c.CacheSize, maxClientRequests: c.MaxClientRequests,
 		buffers: c.Buffers, pages: map[string]page{}, pools: map[string]*pool{},
 	}
-	bad := ready.auth.prepare(c)
+	bad := ready.auth.prepare(c, h.options.Log)
 	for i := range c.Sites {
 		site := &c.Sites[i]
 		bad = append(bad, ready.readPages(site.At, &site.Default)...)

@@ -25,6 +25,7 @@ type exchange struct {
 	actions *route.Actions // nil until a site is found
 	timeout time.Duration
 	detour  detour
+	auth    authState
 	limits  []string // the keys of the rate limits that have counted the request
 
 	in      requestBody
@@ -55,7 +56,8 @@ func (x *exchange) end() {
 	if x.Err != nil && x.Status != StatusClientLeft && (x.Status >= 500 || x.out.cut) {
 		x.handler.logFailure(&x.Record)
 	}
-	if observe := x.handler.options.Observe; observe != nil {
+	if observe := x.handler.options.Observe; observe != nil && !x.auth.sub {
+		x.Route = &x.request
 		observe(&x.Record)
 	}
 	if x.counted.IsValid() {

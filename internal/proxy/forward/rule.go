@@ -16,6 +16,9 @@ import (
 func (x *exchange) lookup() route.Match {
 	match := x.config.table.Lookup(&x.request)
 	if match.Actions != nil {
+		if x.auth.sub {
+			match.Actions = forSubrequest(*match.Actions)
+		}
 		x.actions, x.Rule = match.Actions, match.Actions.Rule
 		x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
 	}
@@ -49,6 +52,8 @@ func (x *exchange) run(match *route.Match) {
 // guard applies the guards of a match. If it reports false, it has answered the request.
 func (x *exchange) guard(match *route.Match) bool {
 	switch {
+	case x.auth.sub:
+		return true
 	case match.Forbidden:
 		x.refuse(http.StatusForbidden)
 	case !x.withinLimits(match.Limits):

@@ -32,6 +32,9 @@ func (t *Table) Lookup(r *Request) Match {
 	m := Match{Site: site, Actions: site.choose(&v), Path: path}
 	m.BadPath = m.Actions.ReplacePrefix != nil && m.Actions.leavesPrefix(r.Path, path)
 	site.applyGuards(&m, &v)
+	if m.Auth != nil && site.canonical.redirect(&v) != nil {
+		m.Auth = nil // a browser must not send a password before it is at https
+	}
 	return m
 }
 

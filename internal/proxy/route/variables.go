@@ -1,7 +1,6 @@
 package route
 
 import (
-	"encoding/base64"
 	"html"
 	"net/netip"
 	"net/url"
@@ -189,13 +188,6 @@ func (r *Request) parameter(name string) string {
 
 // user returns the name that the client claims. Only the guard basic_auth checks it.
 func (r *Request) user() string {
-	scheme, encoded, _ := strings.Cut(r.headerValue("Authorization"), " ")
-	if !strings.EqualFold(scheme, "Basic") {
-		return ""
-	}
-	pair, err := base64.StdEncoding.DecodeString(strings.TrimSpace(encoded))
-	if name, _, ok := strings.Cut(string(pair), ":"); ok && err == nil {
-		return name
-	}
-	return ""
+	name, _, _ := r.Credentials()
+	return name
 }

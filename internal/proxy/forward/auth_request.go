@@ -1,0 +1,97 @@
+package forward
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// maxAuthBody bytes of an answer's body are read, so that the connection can serve again.
+const maxAuthBody = 64 << 10
+
+var errAuthBody = errors.New("the answer's body is too long to wait for")
+
+// askServer sends the question of an auth_request. Templates get the answer's headers also after a refusal, because they
+// may name the login page.
+func (x *exchange) askServer(v *verdict) {
+	answer := &authAnswer{header: http.Header{}}
+	x.subrequest(v.uri, answer)
+	if x.request.AuthHeader == nil {
+		x.request.AuthHeader = answer.header
+	} else {
+		maps.Copy(x.request.AuthHeader, answer.header)
+	}
+	switch status := answer.status; {
+	case status/100 == 2:
+	case status == http.StatusUnauthorized, status == http.StatusForbidden:
+		v.refusal, v.challenge = status, answer.header["Www-Authenticate"]
+	default:
+		v.refusal = http.StatusInternalServerError
+		x.Err = fmt.Errorf("auth_request: expected status 2xx, 401 or 403, got %d", status)
+	}
+}
+
+// subrequest has the site's rules answer a GET for uri. As in nginx, no guard applies, and templates see the client's method.
+func (x *exchange) subrequest(uri string, answer *authAnswer) {
+	sub := exchanges.Get().(*exchange)
+	defer sub.end()
+	defer x.peer.server.Store(x.peer.server.Load()) // an NTLM client keeps its own server
+	defer func() {
+		if p := recover(); p != nil && p != http.ErrAbortHandler { //nolint:errorlint // as net/http compares it
+			panic(p)
+		}
+	}()
+	sub.begin(x.handler, answer, x.question())
+	sub.auth.sub, sub.config, sub.peer, sub.trusted = true, x.config, x.peer, x.trusted
+	sub.request, sub.Client, sub.Site, sub.Path, sub.User, sub.id = x.request, x.Client, x.Site, x.Path, x.User, x.id
+	sub.reroute(uri, model.Internal)
+	sub.follow()
+	sub.out.finish()
+}
+
+// question returns the client's request as a GET without a body. It has no header that asks for another status than 2xx.
+func (x *exchange) question() *http.Request {
+	r := x.Request.WithContext(x.Request.Context())
+	r.Method, r.Body, r.ContentLength, r.TransferEncoding, r.Trailer = http.MethodGet, http.NoBody, 0, nil, nil
+	r.ProtoMajor, r.ProtoMinor = 1, 1 // an aborted answer must not reset an HTTP/1.0 client's connection
+	r.Header = maps.Clone(r.Header)
+	maps.DeleteFunc(r.Header, func(name string, _ []string) bool {
+		return name == "Content-Length" || name == "Upgrade" || name == "Range" || strings.HasPrefix(name, "If-")
+	})
+	return r
+}
+
+// forSubrequest returns actions that leave a response as it is. An error page must not turn a failure into consent.
+func forSubrequest(a route.Actions) *route.Actions {
+	a.ErrorPages, a.ResponseEdits, a.Compress, a.AccelRedirect = nil, nil, nil, nil
+	return &a
+}
+
+// An authAnswer takes the response to a subrequest, and drops its body.
+type authAnswer struct {
+	header       http.Header
+	status, size int
+}
+
+func (a *authAnswer) Header() http.Header { return a.header }
+
+func (a *authAnswer) WriteHeader(status int) {
+	if status >= 200 {
+		a.status = cmp.Or(a.status, status)
+	}
+}
+
+func (a *authAnswer) Write(p []byte) (int, error) {
+	if a.size += len(p); a.size > maxAuthBody {
+		return 0, errAuthBody
+	}
+	return len(p), nil
+}
+
+func (*authAnswer) Flush() {}

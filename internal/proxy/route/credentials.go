@@ -1,0 +1,24 @@
+package route
+
+import (
+	"encoding/base64"
+	"strings"
+)
+
+// Credentials returns the name and password of a Basic Authorization header (RFC 7617). A request with two such headers has
+// none, because a server might believe the one that was not checked.
+func (r *Request) Credentials() (name, password string, ok bool) {
+	values := r.Header["Authorization"]
+	if len(values) != 1 {
+		return "", "", false
+	}
+	scheme, encoded, _ := strings.Cut(values[0], " ")
+	if !strings.EqualFold(scheme, "Basic") {
+		return "", "", false
+	}
+	pair, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.TrimSpace(encoded), "="))
+	if name, password, ok = strings.Cut(string(pair), ":"); !ok || err != nil {
+		return "", "", false
+	}
+	return name, password, true
+}
