@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drover-lvs/drover/internal/proxy"
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
 	"github.com/drover-lvs/drover/internal/proxy/convert/nginx"
@@ -22,7 +23,8 @@ func newProxyImport(env *environment) *cobra.Command {
 		Short: "Translate a file of HAProxy or nginx",
 		Long: `Print the sites and pools that do what the file does. Each of its lines is
 translated, ignored with a reason, or refused; the report goes to standard
-error. Where a refused line may be a guard, the result answers 403.
+error. Where a refused line may be a guard, the result answers 403. A block
+is refused too if a page or certificate that it names can't be used.
 
 Exit status: 0 if no line was refused, 1 if one was, 2 for wrong usage or a file
 that can't be read, such as one whose syntax HAProxy or nginx refuses.`,
@@ -39,6 +41,9 @@ that can't be read, such as one whose syntax HAProxy or nginx refuses.`,
 				return &exitError{status: 2, err: err}
 			}
 			text, failed := result.Text()
+			if failed == nil {
+				refuseUnusable(args[1], result)
+			}
 			if err := printConversion(env, text, &result.Report, asJSON, all); err != nil || failed != nil {
 				return cmp.Or(err, failed)
 			}
@@ -59,6 +64,15 @@ func importFile(env *environment, kind, file string) (*convert.Result, error) {
 		return nginx.Import(file, text)
 	}
 	return haproxy.Import(file, text, env.lookupEnv)
+}
+
+// refuseUnusable refuses each block that names a page or certificate with which `drover proxy check` would fail.
+func refuseUnusable(file string, result *convert.Result) {
+	for _, f := range proxy.CheckFiles(file, result.Config) {
+		if !f.Advice {
+			result.At(f.At).Refuse("%s", f.Reason)
+		}
+	}
 }
 
 func refusedStatus(report *convert.Report) error {

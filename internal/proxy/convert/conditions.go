@@ -2,11 +2,11 @@ package convert
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // Everyone is all addresses.
@@ -150,12 +150,9 @@ func matches(c model.Condition, text string) bool {
 			if !c.IgnoreCase && !strings.HasPrefix(text, head(pattern)) { // spares compiling most expressions
 				return false
 			}
-			pattern = "(?s)^" + Regexp(pattern) + "$"
+			pattern = "^" + Regexp(pattern) + "$"
 		}
-		if c.IgnoreCase {
-			pattern = "(?i)" + pattern
-		}
-		ok, _ := regexp.MatchString(pattern, text)
-		return ok
+		re, err := route.CompileRegex(pattern, c.IgnoreCase)
+		return err == nil && re.MatchString(text)
 	})
 }

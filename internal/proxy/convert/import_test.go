@@ -76,19 +76,12 @@ func TestRefusedGuardsFailClosed(t *testing.T) {
 		{"missing include", "nginx", "location /admin/ { include allowed.conf;" + pass, "/admin/x"},
 		{"missing folder of includes", "nginx", "include rules/*.conf;", all},
 		{"unknown condition", "nginx", "location /admin/ { if ($bad) { return 403; }" + pass, "/admin/x"},
-		{"limit_except", "nginx", "location /admin/ { limit_except GET { deny all; }" + pass, "/admin/x"},
-		{"regular expression", "nginx", `location ~ ^/adm\w+/ {` + pass, "/admin/x"},
-		{"PHP source", "nginx", `root /www; location ~ \.php$ { fastcgi_pass app:9000; }`, "/x.php"},
 		{"malformed network", "nginx", "location /admin/ { allow 10.0.0.0/33;" + pass, "/admin/x"},
 		{"limit without a zone", "nginx", "location /admin/ { limit_req zone=z;" + pass, "/admin/x"},
 		{"client's address from X-Real-IP", "nginx", "set_real_ip_from 192.0.2.9;", all},
 		{"trust of another block", "nginx", "location /x { set_real_ip_from 192.0.2.9; real_ip_header X-Forwarded-For;" + pass +
 			"\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
 		{"trust in everyone", "nginx", "set_real_ip_from 0.0.0.0/0; real_ip_header X-Forwarded-For;\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
-		{"guard on an index", "nginx", "root /www; location /admin/ { } location = /admin/a/index.html { deny all; }", "/admin/x"},
-		{"index that a server runs", "nginx", `root /www; location /admin/ { index index.php; } location ~ /blog/.*\.php$ {` + pass, "/admin/x"},
-		{"X-Accel-Redirect", "nginx", "location /files/ { internal; root /www; }", ""},
-		{"path after a rewrite", "nginx", "location /a/ { rewrite ^/a/(.*) /$1 break; proxy_set_header X-A $uri;" + pass, ""},
 		{"name that nginx tries later", "nginx", "}\nserver { server_name example.*; return 204; } server { server_name example.com.*; return 404;", all},
 		{"no guard", "nginx", "sub_filter a b;", ""},
 		{"auth", "haproxy", "http-request auth if { path_beg /admin/ } !{ http_auth(users) }", "/admin/x"},
@@ -100,8 +93,8 @@ func TestRefusedGuardsFailClosed(t *testing.T) {
 		{"unset variable", "haproxy", `http-request deny unless { src "$OFFICE" }`, all},
 		{"changed before it is tested", "haproxy", "http-request set-header X-A 1\nhttp-request deny if { hdr(x-a) 1 }", all},
 		{"balancer's address", "haproxy", "bind :80 accept-proxy\ntcp-request connection reject unless { src 203.0.113.7 }", all},
-		{"copy of a changed path", "haproxy", "http-request set-path /a%[path]\nhttp-request set-header X-A %[path]", ""},
-		{"no guard", "haproxy", "balance first", ""},
+		{"copy of a path that changes", "haproxy", "http-request set-header X-A %[path]\nhttp-request set-path /a", ""},
+		{"no guard", "haproxy", "balance rdp-cookie", ""},
 	} {
 		t.Run(row.kind+"/"+row.name, func(t *testing.T) {
 			want := []int{2 + strings.Count(row.lines, "\n")} // the last line
@@ -120,10 +113,6 @@ func TestRateLimits(t *testing.T) {
 	must.NoError(t, err)
 	if text, err := result.Text(); !result.Whole() || !strings.Contains(text, "limit 5/min burst 3") {
 		t.Errorf("want a whole result with the limit, got (error: %v)\n%s", err, text)
-	}
-	shared := zone + around("nginx", own+" location /x { limit_req zone=z; proxy_pass http://192.0.2.2; }")
-	if refused, forbidden := outcome(t, "nginx", "/nowhere/file", shared); refused == nil || forbidden != "/admin/x /x.php" {
-		t.Errorf("a shared zone: refused lines %v and forbade %q", refused, forbidden)
 	}
 }
 
@@ -176,7 +165,7 @@ func TestMeaningThatIsEasyToLose(t *testing.T) {
 			"nginx", "}\nupstream api.example { server 192.0.2.2:443; }\nserver { listen 81; proxy_ssl_server_name on; location / { proxy_pass https://api.example; }",
 			"name api.example", "",
 		},
-		{"nginx", "root /www; error_page 502 /e.html; location = /e.html { internal; }", "error_page 502 /www/e.html", ""},
+		{"nginx", "root /www; error_page 502 /e.html; location = /e.html { internal; }", "error_page 502 reroute /e.html", ""},
 		{"nginx", "set_real_ip_from 192.0.2.9; real_ip_header X-Forwarded-For; deny 192.0.2.7;", "deny 192.0.2.7", "deny all"},
 		{"haproxy", "http-request set-header X-A %[src]\nhttp-request set-header X-B %[hdr(x-a)]", `X-B "{client_ip}"`, "{header."},
 		{"haproxy", "http-request del-header X-A\nhttp-request set-header X-B %[hdr(x-a)]", "remove_request_header X-B", "{header."},

@@ -5,6 +5,7 @@ package convert
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/text/input"
@@ -15,7 +16,7 @@ type Outcome string
 
 // The outcomes.
 const (
-	Ignored    Outcome = "ignored"    // the line does not decide how a request is answered
+	Ignored    Outcome = "ignored"    // neither clients nor servers can tell whether the line is there
 	Translated Outcome = "translated" // a Reason names a small difference
 	Refused    Outcome = "refused"    // the result lacks the line's meaning
 )
@@ -36,10 +37,14 @@ func (l *Line) At() syntax.Position { return syntax.Position{File: l.File, Line:
 // Translate records that the result has the line's meaning.
 func (l *Line) Translate() { l.Note("") }
 
-// Note is Translate with a remark on a small difference.
+// Note is Translate with a remark on a small difference. A line keeps all its remarks.
 func (l *Line) Note(remark string) {
-	if l.Outcome != Refused && (l.Outcome != Translated || l.Reason == "") {
+	switch {
+	case l.Outcome == Refused:
+	case l.Outcome != Translated || l.Reason == "":
 		l.Outcome, l.Reason = Translated, remark
+	case !strings.Contains(l.Reason, remark):
+		l.Reason += "; " + remark
 	}
 }
 

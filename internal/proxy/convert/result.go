@@ -28,6 +28,7 @@ func NewResult() *Result { return &Result{Config: proxyconf.NewConfig(), pools: 
 
 var (
 	notInName = lazy.Compile(`[^A-Za-z0-9_.-]+`)
+	dnsName   = lazy.Compile(`^([\w-]+\.)*\d*[A-Za-z][\w-]*$`)
 	hostName  = lazy.Compile(`^[A-Za-z0-9_][A-Za-z0-9_.-]*$`)
 )
 
@@ -80,11 +81,12 @@ func ListenAddress(host string, port uint16) (string, error) {
 	case "localhost":
 		host = "127.0.0.1"
 	}
-	addr, err := netip.ParseAddr(host)
-	if err != nil {
-		return "", fmt.Errorf("%q: expected an IP address to listen on", host)
+	if addr, err := netip.ParseAddr(host); err == nil {
+		return netip.AddrPortFrom(addr, port).String(), nil
+	} else if !dnsName.MatchString(host) {
+		return "", fmt.Errorf("%q: expected an IP address or a name to listen on", host)
 	}
-	return netip.AddrPortFrom(addr, port).String(), nil
+	return fmt.Sprint(strings.ToLower(host), ":", port), nil
 }
 
 // BothFamilies is the remark on a listener that was for only IPv4 or only IPv6.

@@ -40,6 +40,7 @@ func shareActions(s *model.Site) {
 	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.Transfer.BufferResponses })
 	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.AccelRedirect })
 	shareValue(d, all, all, func(a *model.Actions) **bool { return &a.Compress })
+	shareValue(d, all, all, func(a *model.Actions) *string { return &a.Charset })
 }
 
 // shareValue gives the site the value of the last rule that it affects, if all of those set one.

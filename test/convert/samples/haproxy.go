@@ -106,5 +106,5 @@ var HAProxy = []Sample{
 	{"statistics", "stats uri /a\nstats auth a:b", Whole, "/a"},
 	{"last monitor-uri", "monitor-uri /a\nmonitor-uri /b\n" + deny, Whole, "/ /a"},
 	{"monitor-uri of a backend", "default_backend app\nbackend app\nmonitor-uri /a\n" + deny, Whole, Paths},
-	{"changed path", acls + "http-request set-path /b%[path] if a\ndefault_backend app\nbackend app" + server + deny + "if { path /b/a }", Refused, "/a"},
+	{"changed path", acls + "http-request set-path /b%[path] if a\ndefault_backend app\nbackend app" + server + deny + "if { path /b/a }", Whole, "/a"},
 }

@@ -3,98 +3,192 @@ package haproxy
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/netip"
-	"regexp"
-	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
-	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// An httpCheck has the settings of option httpchk and http-check.
-type httpCheck struct {
-	on      bool
-	url     checker.URL
-	host    string
+// A check has what a backend says about the checks of its servers.
+type check struct {
+	option  string // one of checkOptions, or "" for a check that only connects
 	timeout time.Duration
+	first   probe    // as the option describes it
+	probes  []probe  // as the rules do
+	rulesOf *section // a section's rules replace those of its defaults
 }
 
-const usesGet = "Drover's check sends GET"
-
-var checkVersion = lazy.Compile(`^(?:HTTP/1\.[01](?:\r\n(?i:host): *([\w.:-]+))?)?$`)
-
-func (c *httpCheck) readOption(l *line) error {
-	c.on, c.url.Path = true, cmp.Or(l.word(3), l.word(2))
-	if l.word(2) != "GET" {
-		l.Note(usesGet)
-	}
-	m := checkVersion.FindStringSubmatch(l.word(4))
-	if m == nil || len(l.words) > 5 || c.url.Path != "" && !strings.HasPrefix(c.url.Path, "/") {
-		c.url.Path = ""
-		return errors.New("expected a method, a path, and at most a version with a Host header")
-	}
-	c.host = m[1]
-	return nil
+// A probe is one connection of a check.
+type probe struct {
+	port int
+	tls  bool
+	sni  string
+	web  checker.HTTP
+	url  checker.URL
+	talk checker.Dialog
+	helo string
 }
 
-// read applies an http-check line.
-func (c *httpCheck) read(l *line) error {
-	switch {
-	case l.word(1) == "send":
-		for i := 2; i < len(l.words); i += 2 {
-			switch value := l.word(i + 1); {
-			case l.word(i) == "uri" && strings.HasPrefix(value, "/"):
-				c.url.Path = value
-			case l.word(i) == "hdr" && strings.EqualFold(value, "Host"):
-				i++
-				c.host = l.word(i + 1)
-			case l.word(i) == "meth" && value != "GET":
-				l.Note(usesGet)
-			case !has("meth ver", l.word(i)):
-				return errors.New("the proxy's check sends only a path and a Host header")
-			}
+const checkOptions = "httpchk tcp-check ssl-hello-chk mysql-check pgsql-check redis-check smtpchk ldap-check"
+
+// choose applies one of checkOptions.
+func (c *check) choose(l *line, option string, on bool) (err error) {
+	if c.option, c.first = "", (probe{}); !on {
+		return nil
+	}
+	if c.option = option; option == "httpchk" {
+		return c.first.readRequest(l)
+	}
+	return c.first.readProtocol(l)
+}
+
+// read applies an http-check or tcp-check line.
+func (c *check) read(l *line) error {
+	if l.is("http-check+disable-on-404") {
+		l.Note("a server that answers 404 is down, also for the clients with its cookie")
+		return nil
+	}
+	if c.rulesOf != l.section {
+		c.rulesOf, c.probes = l.section, nil
+	}
+	if l.word(1) == "connect" || c.probes == nil {
+		c.probes = append(c.probes, probe{})
+	}
+	switch p := &c.probes[len(c.probes)-1]; {
+	case l.word(1) == "comment":
+		return nil
+	case l.word(1) == "connect":
+		return p.readConnect(l)
+	case l.word(0) == "http-check":
+		return p.readHTTP(l)
+	default:
+		return p.readDialog(l)
+	}
+}
+
+func (p *probe) readConnect(l *line) (err error) {
+	for i := 2; i < len(l.words) && err == nil; i++ {
+		switch option := l.word(i); option {
+		case "default", "linger":
+		case "ssl":
+			p.tls = true
+		case "port":
+			i++
+			p.port, err = number(l.word(i), 1, 65535)
+		case "sni":
+			i++
+			p.sni = l.word(i)
+		case "comment":
+			i++
+		default:
+			err = fmt.Errorf("the proxy's check has nothing like %q", option)
 		}
-	case len(l.words) > 4 && l.word(4) != "comment":
-		return errUnknown
-	case l.word(1) == "expect" && l.word(2) == "status" && c.url.Status == nil:
-		for text := range strings.SplitSeq(l.word(3), ",") {
-			first, last, _ := strings.Cut(text, "-")
-			from, err1 := number(first, 100, 599)
-			to, err2 := number(cmp.Or(last, first), from, 599)
-			if err := cmp.Or(err1, err2); err != nil {
-				return err
-			}
-			c.url.Status = append(c.url.Status, checker.StatusRange{From: from, To: to})
-		}
-	case l.word(1) == "expect" && l.word(2) == "string" && l.word(3) != "" && c.url.Regex == nil:
-		c.url.Regex = &checker.Regex{Pattern: regexp.QuoteMeta(l.word(3))}
-	case len(l.words) != 2 || l.word(1) != "connect":
-		return errUnknown
 	}
-	return nil
+	return err
 }
 
-// build returns the check of one server.
-func (c *httpCheck) build(s *server) checker.Check {
-	kind := checker.KindTCP
-	if c.on && (s.checkTLS || s.tls && s.checkPort == 0) {
-		kind = checker.KindSSL
-	} else if c.on && !s.h2 && s.sendProxy == 0 {
-		kind = checker.KindHTTP
+// probing has the options of a server line for its checks.
+type probing struct {
+	check, checkProxy      bool
+	closesWhenDown         bool
+	checkTLS               *bool // nil if it follows the server's traffic
+	checkAddr              netip.Addr
+	checkPort              int
+	checkSNI               string
+	inter, fastInter       time.Duration
+	fall, rise, errorLimit int
+	observe, onError       string
+}
+
+func (s *probing) setProbing(l *line, option, value string) (err error) {
+	switch option {
+	case "port":
+		s.checkPort, err = number(value, 1, 65535)
+	case "addr":
+		if s.checkAddr, err = netip.ParseAddr(value); err != nil {
+			err = fmt.Errorf("%q: expected an IP address", value)
+		}
+	case "check-sni":
+		s.checkSNI = value
+	case "inter":
+		s.inter, err = duration(value)
+	case "fastinter":
+		s.fastInter, err = duration(value)
+	case "downinter":
+		l.Note("a server that is down is checked as often as one that is up")
+	case "fall":
+		s.fall, err = number(value, 1, 1000)
+	case "rise":
+		if s.rise, err = number(value, 1, 1000); s.rise > 1 {
+			l.Note("a server returns after one good check")
+		}
+	case "on-marked-down":
+		s.closesWhenDown = value == "shutdown-sessions"
+	case "observe":
+		s.observe = value
+	case "on-error":
+		s.onError = value
+	case "error-limit":
+		s.errorLimit, err = number(value, 1, 1000)
+	default:
+		if !has(invisibleOptions, option) {
+			err = fmt.Errorf("the proxy has nothing like %q", option)
+		}
 	}
-	check := proxyconf.NewCheck(kind, s.Server)
-	interval := max(s.inter, 100*time.Millisecond)
-	check.Delay, check.Warmup, check.RetryDelay, check.Retry = interval, interval, interval, s.fall-1
+	return err
+}
+
+// passive returns what observe says, or nil. With on-error fastinter, only the checks take a server out.
+func (s *probing) passive(l *line, http bool) *model.Passive {
+	if !has("layer4 layer7", s.observe) || s.onError == "fastinter" {
+		return nil
+	}
+	if s.observe == "layer4" || !http {
+		l.Note("Drover avoids a server from its first failed connect")
+		return nil
+	}
+	l.Note("error-limit failures take the server out for the time of rise checks, unless it is among the last")
+	p := proxyconf.NewPassive()
+	p.Failures, p.Time, p.Statuses = s.errorLimit, min(max(s.inter*time.Duration(s.rise), time.Second), 24*time.Hour), []int{500, 502, 503, 504}
+	return p
+}
+
+// build returns the checks of one server.
+func (c *check) build(s *server) (checks []checker.Check, err error) {
+	probes := []probe{c.first}
+	if c.probes != nil && has("httpchk tcp-check", c.option) {
+		probes = c.probes
+	}
+	for _, p := range probes {
+		check := c.connect(s, &p)
+		switch {
+		case c.option == "httpchk" && s.protocol != "" && (!p.tls || s.protocol == model.FCGI) && check.Addr.Port() == s.Port:
+			err = errors.New("the proxy's HTTP check speaks neither HTTP/2 nor FastCGI, so it only connects")
+		case c.option == "httpchk":
+			p.asHTTP(&check, &c.first)
+		default:
+			p.asDialog(&check)
+		}
+		if checks = append(checks, check); check.ProxyHeader != checks[0].ProxyHeader {
+			return nil, errors.New("all checks of a server send the PROXY header, or none")
+		}
+	}
+	return checks, err
+}
+
+// connect returns a check that only connects. With an address or port of its own, a check has neither the server's TLS nor
+// its PROXY header.
+func (c *check) connect(s *server, p *probe) checker.Check {
+	check := proxyconf.NewCheck(checker.KindTCP, s.Server)
+	interval := min(max(s.inter, 100*time.Millisecond), longestConnect)
+	check.Delay, check.Warmup, check.RetryDelay, check.Retry = interval, interval, min(cmp.Or(s.fastInter, interval), longestConnect), s.fall-1
 	check.Timeout = cmp.Or(c.timeout, interval)
-	check.Addr = netip.AddrPortFrom(check.Addr.Addr(), cmp.Or(uint16(s.checkPort), s.Port))
-	if kind != checker.KindTCP {
-		url := c.url
-		if url.Path = cmp.Or(url.Path, "/"); url.Status == nil {
-			url.Status = []checker.StatusRange{{From: 200, To: 399}}
-		}
-		check.HTTP = &checker.HTTP{URLs: []checker.URL{url}, VirtualHost: c.host}
-	}
+	check.Addr = netip.AddrPortFrom(cmp.Or(s.checkAddr, check.Addr.Addr()), uint16(cmp.Or(p.port, s.checkPort, int(s.Port))))
+	own := p.port != 0 || s.checkPort != 0 || s.checkAddr.IsValid()
+	p.tls, p.sni = p.tls || *cmp.Or(s.checkTLS, new(s.tls && !own)), cmp.Or(p.sni, s.checkSNI)
+	check.ProxyHeader = s.checkProxy || s.sendProxy != 0 && !own
 	return check
 }

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
 // An operand is an ACL in a condition: a name, or the words between braces.
@@ -88,4 +91,51 @@ func (s scope) operand(o operand, in *section) (c choice, err error) {
 		return c.not()
 	}
 	return c, err
+}
+
+// A choice holds if all conditions of one of its terms hold.
+type choice [][]model.Condition
+
+var yes = choice{nil}
+
+const maxTerms = 200
+
+var errTooMany = errors.New("it takes too many rules to say this")
+
+func (c choice) and(other choice) (both choice, err error) {
+	for _, a := range c {
+		for _, b := range other {
+			if term, ok := convert.And(a, b...); ok {
+				both = append(both, term)
+			}
+		}
+		if len(both) > maxTerms {
+			return yes, errTooMany
+		}
+	}
+	return both, nil
+}
+
+func (c choice) not() (opposite choice, err error) {
+	opposite = yes
+	for _, term := range c {
+		var failing choice
+		for _, condition := range term {
+			failing = append(failing, []model.Condition{convert.Not(condition)})
+		}
+		if opposite, err = opposite.and(failing); err != nil {
+			break
+		}
+	}
+	return opposite, err
+}
+
+// always reports whether the choice has a term without conditions.
+func (c choice) always() bool {
+	return slices.ContainsFunc(c, func(term []model.Condition) bool { return len(term) == 0 })
+}
+
+// has reports whether one of the conditions passes a test.
+func (c choice) has(test func(model.Condition) bool) bool {
+	return slices.ContainsFunc(slices.Concat(c...), test)
 }

@@ -2,54 +2,83 @@ package haproxy
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
+
+	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-var headerVariable = lazy.Compile(`\{\{|\{header\.[\w-]+\}`)
-
-// resolve returns a template of the step as HAProxy reads it after the earlier actions. Drover's variables have what the
-// client sent, so a header that an earlier rule has set or removed is replaced with that rule's value.
-func (st step) resolve(t model.Template, earlier *model.Actions) (_ model.Template, err error) {
-	if earlier.ReplacePrefix != nil && strings.Contains(strings.Join(st.words, " "), "%[path") {
-		return "", errors.New("the proxy has no variable for a path that an earlier rule changes")
+func headerEdit(op model.HeaderOp, name string, value model.Template) (model.HeaderEdit, error) {
+	if !httpguts.ValidHeaderFieldName(name) || has("content-length transfer-encoding", strings.ToLower(name)) {
+		return model.HeaderEdit{}, fmt.Errorf("%q: expected the name of a header that may be changed", name)
 	}
-	text := headerVariable.ReplaceAllStringFunc(string(t), func(part string) string {
-		for _, e := range slices.Backward(earlier.RequestHeaders) {
-			if strings.EqualFold(part, "{header."+e.Name+"}") {
-				if e.Op == model.Add {
-					err = errors.New("the proxy has no variable for a header that an earlier rule adds to")
-				}
-				return string(e.Value)
-			}
-		}
-		return part
-	})
-	return model.Template(text), err
+	return model.HeaderEdit{Op: op, Name: name, Value: value}, nil
 }
 
-// requestEdits returns the step's changes of request headers, for a request that has collected the earlier actions.
-func (st step) requestEdits(earlier *model.Actions) (edits []model.HeaderEdit) {
-	for _, e := range st.actions.RequestHeaders {
-		value, err := st.resolve(e.Value, earlier)
-		if err != nil {
-			st.Refuse("%v", err)
+var editOps = map[string]model.HeaderOp{
+	"set-header": model.Set, "add-header": model.Add, "del-header": model.Remove, "replace-header": model.Set, "replace-value": model.Set,
+}
+
+// edit translates a change of a header. With an error in the value, it returns an edit that removes the header.
+func (s scope) edit(verb string, args []string) ([]model.HeaderEdit, error) {
+	e, err := headerEdit(editOps[verb], at(args, 0), "")
+	replaces, isHost := strings.HasPrefix(verb, "replace-"), strings.EqualFold(e.Name, "Host")
+	switch {
+	case editOps[verb] == "" || verb == "replace-value" && !isHost:
+		return nil, errUnknown
+	case err != nil:
+		return nil, err
+	case e.Op == model.Remove && len(args) == 1:
+	case replaces && len(args) == 3 && isHost && args[1] == ".*" && !strings.Contains(args[2], `\`):
+		e.Value, err = s.template(args[2])
+	case replaces && len(args) == 3:
+		if e.Value, err = s.sample("hdr(" + e.Name + ")"); err == nil {
+			e.Value, err = s.replace(e.Value, args[1], args[2])
 		}
-		switch empty := err != nil || value == "" && e.Value != ""; {
-		case !empty:
-			e.Value = value
-		case e.Op == model.Add || strings.EqualFold(e.Name, "Host"):
-			continue
-		default:
-			e.Op, e.Value = model.Remove, ""
-		}
-		edits = append(edits, e)
+	case e.Op == model.Remove || replaces || len(args) != 2:
+		return nil, errors.New("expected a name, and one value unless the header is removed")
+	default:
+		e.Value, err = s.template(args[1])
 	}
-	return edits
+	if err == nil && e.Value == "" && (e.Op == model.Add || isHost && e.Op == model.Set) {
+		return nil, nil
+	} else if err != nil || e.Value == "" {
+		e.Op, e.Value = model.Remove, ""
+	}
+	return []model.HeaderEdit{e}, err
+}
+
+var (
+	wholeHeader = lazy.Compile(`^\^([\w-]+):(?: ?\.\*\$?)?$`)
+	requestLine = lazy.Compile(`^\^\(\[\^ :?\]\*\) (/[\w/-]*)\(\.\*\) \\1 (/[\w/.-]*)\\2$`)
+)
+
+// oldAction translates the rules that HAProxy 2.1 removed.
+func (s scope) oldAction(st *step, keyword, first, second string) (err error) {
+	list := &st.actions.RequestHeaders
+	if s.response {
+		list = &st.actions.ResponseHeaders
+	}
+	header, prefix := wholeHeader.FindStringSubmatch(first), requestLine.FindStringSubmatch(first+" "+second)
+	switch {
+	case strings.HasSuffix(keyword, "add"):
+		name, value, _ := strings.Cut(first, ":")
+		*list, err = s.edit("add-header", []string{name, strings.ReplaceAll(strings.TrimSpace(value), "%", "%%")})
+	case header != nil && strings.HasSuffix(keyword, "del"):
+		*list, err = s.edit("del-header", header[1:2])
+	case strings.EqualFold(at(header, 1), "Host") && strings.HasPrefix(strings.ToLower(second), "host:") && !strings.Contains(second, `\`):
+		*list, err = s.edit("set-header", []string{"Host", strings.TrimSpace(second[len("host:"):])})
+	case strings.HasSuffix(keyword, "rep") && prefix != nil:
+		return s.rewrite(st, "replace-path", []string{"^" + prefix[1] + "(.*)", prefix[2] + `\1`})
+	default:
+		err = errors.New("expected ^NAME: for a whole header, or a prefix of the path")
+	}
+	return err
 }
 
 // afterResponse returns the changes of http-after-response, which unlike http-response also apply to HAProxy's own answers.
@@ -70,17 +99,41 @@ func (s scope) afterResponse(when []model.Condition) (edits []model.HeaderEdit) 
 	return edits
 }
 
-// testsPeer reports whether the step tests the address of a peer that sends a PROXY protocol header. Drover's rules
-// know only the address in that header.
-func (s scope) testsPeer(st step) bool {
-	return st.phase == connecting && st.word(1) == "connection" &&
-		slices.ContainsFunc(s.site.Listen, func(l model.Listener) bool { return l.AcceptProxy != nil }) &&
-		slices.ContainsFunc(slices.Concat(st.when...), func(c model.Condition) bool { return c.On == model.Source })
-}
-
 var lastValue = lazy.Compile(`%\[(?:req\.)?hdr\(([\w-]+)\)\]`)
 
 // copiesLastValue reports whether a log format has an hdr() of a header that may be a list.
 func copiesLastValue(format string) bool {
 	return slices.ContainsFunc(lastValue.FindAllStringSubmatch(format, -1), func(m []string) bool { return !strings.EqualFold(m[1], "Host") })
+}
+
+// setVariable lets a variable stand for the value that a rule gives it. Only this rule may set it, and for every request.
+func (s scope) setVariable(st *step, verb string, args []string) error {
+	name := at(setter.FindStringSubmatch(verb), 1)
+	value, err := s.sample(strings.Join(args, " "))
+	mayChange := func(l *line) bool {
+		return l.Line.Line < st.Line.Line && (l.word(1) == "allow" || readsHeader(value, l.word(2)) ||
+			ofPath.MatchString(string(value)) && has("set-path* set-uri set-query replace-path* replace-uri", l.word(1)))
+	}
+	if err != nil {
+		return err
+	} else if !strings.HasPrefix(name, "txn.") || s.setters[name] > 1 || !st.when.always() || s.proxy != s.own || slices.ContainsFunc(s.rules[requesting], mayChange) {
+		return errors.New("expected a txn variable that only this rule of a frontend sets, from what the client sent, and always")
+	}
+	s.variables[name] = value
+	return errDone
+}
+
+var setter = lazy.Compile(`set-var(?:-fmt)?\(([^(),]+)[,)]`)
+
+// countSetters returns how often the rules set or unset each variable.
+func countSetters(sections []*section) map[string]int {
+	counts := map[string]int{}
+	for _, s := range sections {
+		for _, l := range s.lines {
+			for _, m := range setter.FindAllStringSubmatch(strings.Join(l.words, " "), -1) {
+				counts[m[1]]++
+			}
+		}
+	}
+	return counts
 }

@@ -2,143 +2,39 @@ package haproxy
 
 import (
 	"cmp"
-	"errors"
+	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
-	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // maxWork bounds the steps that are followed for one frontend. Each conditional change of a header can double them.
 const maxWork = 100_000
 
-// proxySteps returns the steps of the scope's proxy, in the order in which they take effect.
-func (s scope) proxySteps() []step {
-	steps, ok := s.steps[s.proxy]
-	if ok {
-		return steps
-	}
-	if s.closed {
-		steps = append(steps, step{line: s.head, when: yes, deny: true})
-	}
-	// HAProxy edits only the responses of servers, so these steps come after all that may answer a request.
-	for _, phase := range []int{connecting, monitoring, requesting, rewriting, redirecting, responding, switching} {
-		if phase == rewriting && s.statsPath != nil {
-			steps = append(steps, s.statsStep())
-		}
-		for _, l := range s.rules[phase] {
-			if st, ok := s.step(l, phase, steps); ok {
-				steps = append(steps, st)
-			}
-		}
-	}
-	s.steps[s.proxy] = steps
-	return steps
+func (f *frontend) overworked() bool {
+	return f.work > maxWork || len(f.out) > convert.MaxRules || len(f.site.Maps) > convert.MaxRules
 }
 
-// statsStep keeps the path of the statistics page away from the servers.
-func (s scope) statsStep() step {
-	uri := "/haproxy?stats"
-	if s.statsPath.word(1) == "uri" {
-		uri = s.statsPath.word(2)
-	}
-	path, query, hasQuery := strings.Cut(uri, "?")
-	when := []model.Condition{{On: model.Path, Patterns: []string{"/" + route.QuoteGlob(strings.TrimPrefix(path, "/"))}}}
-	if hasQuery {
-		when = append(when, model.Condition{On: model.Query, Patterns: []string{route.QuoteGlob(query) + "*"}})
-	} else {
-		when[0].Patterns[0] += "*"
-	}
-	return step{line: s.statsPath, phase: rewriting, when: choice{when}, actions: model.Actions{Answer: &model.Answer{Status: 404}}}
-}
-
-// responseEdits are the actions that never withhold a response.
-const responseEdits = "set-* add-* del-* replace-* unset-var* sc-* track-* allow cache-store capture strict-mode wait-for-body"
-
-// step translates one rule. A rule that is refused and may be a guard becomes a step that denies.
-func (s scope) step(l *line, phase int, earlier []step) (st step, ok bool) {
-	action, _ := l.cutCondition()
-	st = step{line: l, phase: phase}
-	var unsure error
-	st.when, unsure = s.condition(l)
-	if unsure == nil && slices.ContainsFunc(earlier, st.readsChangeOf) {
-		st.when, unsure = yes, errors.New("its condition tests what an earlier rule changes")
-	}
-	if s.testsPeer(st) {
-		st.when, unsure = yes, errors.New("it tests the balancer's address: name the balancers after accept_proxy")
-	}
-	err := s.action(&st, action)
-	if err == nil && slices.ContainsFunc(action, copiesLastValue) {
-		l.Note("Drover copies all values of the header, not only the last")
-	}
-	if phase == responding && err == nil && st.readsResponse() {
-		err = errors.New("the proxy's rules and variables can't read the response")
-	}
-	if errors.Is(err, errNoEffect) {
-		l.Ignore(tuning)
-		return st, false
-	}
-	removes := len(st.actions.RequestHeaders) > 0
-	switch err = cmp.Or(unsure, err); {
-	case err == nil:
-		l.Translate()
-	case phase == responding && !has("rsp*", l.word(0)) && !has(responseEdits, l.word(1)):
-		l.Close("%v", err)
-		st = step{line: l, phase: phase, when: yes, deny: true}
-	case phase == responding || strings.HasPrefix(l.word(1), "set-var") || has("cache-use", l.word(1)):
-		l.Refuse("%v", err)
-		return st, false
-	case removes && !strings.EqualFold(st.actions.RequestHeaders[0].Name, "Host"):
-		l.Refuse("%v; the header is removed", err) // or a client could supply what the server trusts
-		st.actions.RequestHeaders = []model.HeaderEdit{{Op: model.Remove, Name: st.actions.RequestHeaders[0].Name}}
-	default:
-		l.Close("%v", err)
-		st = step{line: l, phase: phase, when: st.when, deny: true}
-	}
-	return st, true
-}
-
-// readsResponse reports whether a step of the response tests or copies more than the connection and the method.
-func (st step) readsResponse() bool {
-	for _, c := range slices.Concat(st.when...) {
-		if c.On != model.Source && c.On != model.Scheme && c.On != model.Method {
-			return true
-		}
-	}
-	return slices.ContainsFunc(st.actions.ResponseHeaders, func(e model.HeaderEdit) bool { return strings.Contains(string(e.Value), "{header.") })
-}
-
-// readsChangeOf reports whether the step's condition tests something that the other step changes.
-func (st step) readsChangeOf(other step) bool {
-	return slices.ContainsFunc(st.when, func(term []model.Condition) bool { return changes(&other.actions, term) })
-}
-
-func changes(a *model.Actions, term []model.Condition) bool {
-	return slices.ContainsFunc(term, func(c model.Condition) bool {
-		name := map[model.Property]string{model.Header: c.Name, model.Host: "Host", model.Cookie: "Cookie"}[c.On]
-		return c.On == model.Path && a.ReplacePrefix != nil ||
-			slices.ContainsFunc(a.RequestHeaders, func(e model.HeaderEdit) bool { return strings.EqualFold(e.Name, name) })
-	})
-}
-
-// follow adds first-match rules for all requests that meet r.When, and that have collected r.Actions before these steps.
-func (s scope) follow(steps []step, r model.Rule) {
+// follow adds first-match rules for all requests that meet r.When, and that have come along r to these steps.
+func (s scope) follow(steps []step, r trail) {
+	s.before = r
 	for i, st := range steps {
 		for _, term := range st.when {
-			if s.work++; s.work > maxWork || len(s.out) > convert.MaxRules {
+			if s.work++; s.overworked() {
+				return
+			}
+			if seen, ok := s.see(term); st.phase != responding && ok {
+				term = seen
+			} else if st.phase != responding {
+				s.forbid(st.line, r, "it depends on what an earlier rule changes")
 				return
 			}
 			taken := r
 			var possible bool
-			if taken.When, possible = convert.And(r.When, term...); !possible && !changes(&r.Actions, term) {
+			if taken.When, possible = convert.And(r.When, term...); !possible {
 				continue
-			}
-			if changes(&r.Actions, term) || st.actions.ReplacePrefix != nil && r.Actions.ReplacePrefix != nil {
-				st.Close("it depends on what an earlier rule changes")
-				s.out = append(s.out, convert.Forbidden(st.At(), r.When))
-				return
 			}
 			if s.take(st, steps[i+1:], taken); convert.Implies(r.When, term) {
 				return
@@ -148,56 +44,76 @@ func (s scope) follow(steps []step, r model.Rule) {
 	s.finish(r)
 }
 
+// forbid refuses a line, and the requests that have come to it.
+func (s scope) forbid(l *line, r trail, reason string) {
+	l.Close("%s", reason)
+	s.out = append(s.out, convert.Forbidden(l.At(), r.When))
+}
+
+// again translates a step anew, if its variables depend on what the earlier rules have changed.
+func (s scope) again(st step) (step, error) {
+	action, _ := st.cutCondition()
+	reads := st.rewriter != nil || st.actions.ReplacePrefix != nil || st.actions.Redirect != nil ||
+		st.phase != responding && (st.actions.RequestHeaders != nil || st.actions.Answer != nil && st.is("http-request"))
+	if !reads || st.Outcome == convert.Refused && st.actions.RequestHeaders != nil || !s.before.rewritten() && s.before.Actions.RequestHeaders == nil {
+		return st, nil
+	}
+	fresh := step{line: st.line, phase: st.phase, when: st.when}
+	err := s.action(&fresh, action)
+	if edits := fresh.actions.RequestHeaders; err != nil && edits != nil && !strings.EqualFold(edits[0].Name, "Host") {
+		st.Refuse("%v; the header is removed", err)
+		return fresh, nil
+	}
+	return fresh, err
+}
+
 // take follows the requests to which a step applies.
-func (s scope) take(st step, rest []step, r model.Rule) {
+func (s scope) take(st step, rest []step, r trail) {
 	r.At = st.At()
-	switch a := &r.Actions; {
+	st, err := s.again(st)
+	switch g := &r.Guards; {
+	case err != nil:
+		s.forbid(st.line, r, err.Error())
 	case st.deny:
-		s.out = append(s.out, convert.Forbidden(r.At, r.When))
+		r = trail{Rule: convert.Forbidden(r.At, r.When)}
+		s.end(r)
 	case st.actions.Redirect != nil || st.actions.Answer != nil:
-		if st.actions.Redirect != nil && changes(a, []model.Condition{{On: model.Path}, {On: model.Host}}) {
-			st.Refuse("Drover's redirect uses the host and path that the client sent")
-		}
-		if to := st.actions.Redirect; to != nil {
-			if resolved, _ := st.resolve(to.To, a); resolved != to.To {
-				st.Refuse("Drover's redirect uses the headers that the client sent")
-			}
-		}
-		st.actions.ResponseHeaders = s.afterResponse(r.When)
-		s.out = append(s.out, model.Rule{At: r.At, When: r.When, Actions: st.actions})
+		r.Actions = st.actions
+		r.Actions.ResponseHeaders = slices.Concat(st.actions.ResponseHeaders, s.afterResponse(r.When))
+		s.end(r)
 	case st.allow:
 		s.follow(slices.DeleteFunc(slices.Clone(rest), func(next step) bool {
-			return next.phase == st.phase && (st.phase != connecting || next.word(1) == "connection")
+			return next.phase == st.phase && (st.phase != connecting || next.word(1) == st.word(1))
 		}), r)
 	case st.backend != nil:
 		s.enter(st.backend, r)
+	case clash(g.BasicAuth, st.guards.BasicAuth) || clash(g.Limit, st.guards.Limit):
+		s.forbid(st.line, r, "an earlier rule asks these requests for another password, or limits them too")
 	default:
-		a.RequestHeaders = slices.Concat(a.RequestHeaders, st.requestEdits(a))
-		a.ReplacePrefix = cmp.Or(st.actions.ReplacePrefix, a.ReplacePrefix)
-		a.ResponseHeaders = slices.Concat(a.ResponseHeaders, st.actions.ResponseHeaders)
+		r.add(&st)
 		s.follow(rest, r)
 	}
 }
 
-// collect adds the settings of the scope's proxy to the actions.
-func (s scope) collect(a *model.Actions) {
-	if s.clientHeader != "" {
-		edits, _ := edit("set-header", []string{s.clientHeader, "%ci"})
-		if !slices.ContainsFunc(a.RequestHeaders, func(e model.HeaderEdit) bool { return slices.Contains(edits, e) }) {
-			a.RequestHeaders = slices.Concat(a.RequestHeaders, edits)
-		}
-	}
-	if s.compress {
-		a.Compress = new(true)
+func clash[T any](a, b *T) bool { return a != nil && b != nil && !reflect.DeepEqual(a, b) }
+
+// add applies a step that lets the request go on.
+func (t *trail) add(st *step) {
+	a, more := &t.Actions, &st.actions
+	a.RequestHeaders, a.ResponseHeaders = slices.Concat(a.RequestHeaders, more.RequestHeaders), slices.Concat(a.ResponseHeaders, more.ResponseHeaders)
+	a.Cache, a.Timeout, a.Transfer = cmp.Or(more.Cache, a.Cache), cmp.Or(more.Timeout, a.Timeout), more.Transfer.Or(a.Transfer)
+	t.Guards.BasicAuth, t.Guards.Limit = cmp.Or(st.guards.BasicAuth, t.Guards.BasicAuth), cmp.Or(st.guards.Limit, t.Guards.Limit)
+	if a.ReplacePrefix = cmp.Or(more.ReplacePrefix, a.ReplacePrefix); st.rewriter != nil {
+		a.ReplacePrefix, t.target = nil, st.target
 	}
 }
 
 // enter follows the requests that a frontend passes to a backend. The backend edits a response before the frontend does.
-func (s scope) enter(backend *proxy, r model.Rule) {
+func (s scope) enter(backend *proxy, r trail) {
 	s.collect(&r.Actions)
 	outer, first := r.Actions.ResponseHeaders, len(s.out)
 	r.Actions.ResponseHeaders = nil
-	inner := scope{s.importer, backend, s.frontend, true}
+	inner := scope{importer: s.importer, proxy: backend, frontend: s.frontend, entered: true}
 	backend.head.Translate()
 	if backend == s.proxy {
 		inner.finish(r)
@@ -212,23 +128,42 @@ func (s scope) enter(backend *proxy, r model.Rule) {
 }
 
 // finish adds the rule for the requests that no step has answered or passed on.
-func (s scope) finish(r model.Rule) {
+func (s scope) finish(r trail) {
 	if !s.entered && s.fallback != nil {
-		if backend := s.backends[s.fallback.word(1)]; backend != nil {
+		backend, err := s.backend(s.fallback.word(1))
+		if err == nil {
 			s.enter(backend, r)
 			return
+		} else if s.backends[s.fallback.word(1)] != nil {
+			s.forbid(s.fallback, r, err.Error())
+			return
 		}
-		s.fallback.Refuse("no backend has the name %q", s.fallback.word(1))
+		s.fallback.Refuse("%v", err)
 	}
-	s.collect(&r.Actions)
-	if r.Actions.Pool, r.Actions.Timeout = s.poolName(s.proxy, s.port), s.timeout; r.Actions.Pool == "" || s.disabled {
-		r.Actions = model.Actions{Answer: &model.Answer{Status: 503}}
+	a := &r.Actions
+	s.collect(a)
+	setTimeouts(a, s.own, s.proxy)
+	switch a.Pool, a.FastCGI = s.poolName(), s.proxy.fastCGI; {
+	case a.Pool != "" && !s.disabled:
+		r.finishRewrite()
+	case s.http:
+		*a = model.Actions{Answer: &model.Answer{Status: 503}}
+	default:
+		r.Rule = convert.Forbidden(r.At, r.When)
 	}
-	for i, e := range r.Actions.RequestHeaders { // Drover sends these by itself, so one more value would repeat them
+	for i, e := range a.RequestHeaders { // Drover sends these by itself, so one more value would repeat them
 		if e.Op == model.Add && has("x-forwarded-proto x-forwarded-host x-forwarded-for", strings.ToLower(e.Name)) {
-			r.Actions.RequestHeaders = slices.Clone(r.Actions.RequestHeaders)
-			r.Actions.RequestHeaders[i].Op = model.Set
+			a.RequestHeaders = slices.Clone(a.RequestHeaders)
+			a.RequestHeaders[i].Op = model.Set
 		}
 	}
-	s.out = append(s.out, r)
+	s.end(r)
+}
+
+// end adds a finished rule, with the error pages of its backend.
+func (s scope) end(r trail) {
+	if r.Actions.Redirect == nil {
+		r.Actions.ErrorPages = errorPages(s.pages, s.own.pages)
+	}
+	s.out = append(s.out, r.Rule)
 }

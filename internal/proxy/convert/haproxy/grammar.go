@@ -26,10 +26,10 @@ const (
 // A + stands for the blank in a keyword.
 var grammar = map[string]map[string]string{
 	"global": {
-		"": `daemon debug quiet nosplice noepoll insecure-fork-wanted set-dumpable strict-limits expose-experimental-directives
+		"": `daemon debug quiet nosplice noepoll nopoll busy-polling insecure-setuid-wanted insecure-fork-wanted set-dumpable strict-limits expose-experimental-directives
 			zero-warning tune.ssl.force-private-cache tune.disable-fast-forward tune.disable-zero-copy-forwarding`,
 		"<value>": `chroot user group pidfile node localpeer crt-base ca-base server-state-base server-state-file ssl-dh-param-file tune.
-			uid gid nbproc ulimit-n spread-checks maxpipes maxsslconn mworker-max-reloads`,
+			uid gid nbproc ulimit-n spread-checks maxpipes maxsslconn fd-hard-limit mworker-max-reloads`,
 		"<number>":        "nbthread thread-groups",
 		"<count>":         "stats+maxconn",
 		"<time>":          "hard-stop-after stats+timeout",
@@ -52,27 +52,31 @@ var grammar = map[string]map[string]string{
 			option+http-pretend-keepalive option+tcpka option+clitcpka option+srvtcpka option+splice-auto option+splice-request
 			option+splice-response option+tcp-smart-accept option+tcp-smart-connect option+abortonclose option+contstats option+nolinger
 			option+http-buffer-request option+http-use-htx option+http-no-delay option+prefer-last-server option+socket-stats
-			option+allbackups option+persist option+tcp-check`,
+			option+allbackups option+persist option+tcp-check option+ssl-hello-chk option+redis-check option+ldap-check
+			option+independent-streams option+http-ignore-probes option+accept-invalid-http-request option+accept-invalid-http-response`,
 		"<value>": `timeout+connect timeout+client timeout+server timeout+queue timeout+check timeout+http-request timeout+http-keep-alive
 			contimeout clitimeout srvtimeout retries fullconn backlog default_backend monitor-uri log-format log-format-sd error-log-format
-			dynamic-cookie-key unique-id-format`,
+			dynamic-cookie-key unique-id-format unique-id-header clitcpka-cnt clitcpka-idle clitcpka-intvl srvtcpka-cnt srvtcpka-idle srvtcpka-intvl`,
 		"<time>": "timeout+tunnel timeout+client-fin timeout+server-fin timeout+tarpit",
-		"<word>...": `cookie retry-on http-check tcp-check compression+type compression+minsize-req
+		"<word>...": `cookie errorfiles http-error retry-on http-check tcp-check compression+type compression+minsize-req
 			compression+minsize-res stats+uri stats+auth stats+realm stats+scope stats+refresh stats+admin stats+http-request
 			http-request http-response http-after-response tcp-request`,
 		anything: `balance default-server option+httpchk compression+offload stats+enable stats+hide-version stats+show-desc
 			stats+show-legends stats+show-modules stats+show-node`,
-		"[clf]":                         "option+httplog option+tcplog",
-		"[<interval>]":                  "option+redispatch",
-		"http|tcp|health|log|spop":      "mode",
-		"never|safe|aggressive|always":  "http-reuse",
-		"global|local|none":             "load-server-state-from-file",
-		"<number> <file>":               "errorfile errorloc errorloc302 errorloc303",
-		"<name> <fetch> [<pattern>]...": "acl",
-		ifOrUnless:                      "http-request+allow http-request+reject",
-		"<level>|silent " + ifOrUnless:  "http-request+set-log-level",
-		"<path> " + ifOrUnless:          "http-request+set-path",
-		"<regexp> <path> " + ifOrUnless: "http-request+replace-path",
+		"[user <value> [post-41|pre-41]]": "option+mysql-check",
+		"user <value>":                    "option+pgsql-check",
+		"[<hello> <domain>]":              "option+smtpchk",
+		"[clf]":                           "option+httplog option+tcplog",
+		"[<interval>]":                    "option+redispatch",
+		"http|tcp|health|log|spop":        "mode",
+		"never|safe|aggressive|always":    "http-reuse",
+		"global|local|none":               "load-server-state-from-file",
+		"<number> <file>":                 "errorfile errorloc errorloc302 errorloc303",
+		"<name> <fetch> [<pattern>]...":   "acl",
+		ifOrUnless:                        "http-request+allow http-request+reject http-request+disable-l7-retry",
+		"<level>|silent " + ifOrUnless:    "http-request+set-log-level http-response+set-log-level",
+		"<path> " + ifOrUnless:            "http-request+set-path http-request+set-pathq http-request+set-uri http-request+set-query",
+		"<regexp> <path> " + ifOrUnless:   "http-request+replace-path http-request+replace-pathq http-request+replace-uri",
 
 		"all|odd|even|<number>|<number>-|<number>-<number>...": "bind-process",
 		"identity|gzip|deflate|raw-deflate...":                 "compression+algo",
@@ -80,12 +84,13 @@ var grammar = map[string]map[string]string{
 		"<fetch> len <count> " + ifOrUnless + " | <fetch> id <number> " + ifOrUnless: "http-request+capture",
 
 		"map-based|consistent [sdbm|djb2|wt6|crc32|none] [avalanche]": "hash-type",
-		"[if-none] [except|header <value> [if-none]]...":              "option+forwardfor",
+		"[if-none] [except|header <value> [if-none]]...":              "option+forwardfor option+originalto",
 	},
 	inProxies: {
 		"<count>":                 "id",
-		"<word>...":               "redirect filter reqadd reqrep reqirep reqdel reqidel rspadd rspdel rspidel",
+		"<word>...":               "redirect filter stick monitor reqadd reqrep reqirep reqdel reqidel rspadd rspdel rspidel",
 		"":                        "filter+compression",
+		"<name>":                  "filter+cache filter+fcgi-app use-fcgi-app",
 		ifOrUnless:                "block",
 		"<backend> " + ifOrUnless: "use_backend",
 		"<address> [<option>]...": "bind",
@@ -94,7 +99,7 @@ var grammar = map[string]map[string]string{
 		"cookie <cookie> len <count> | request|response header <header> len <count>":        "capture",
 		"capture request|response len <number>":                                             "declare",
 	},
-	"backend listen": {"<name> <address> [<option>]...": "server"},
+	"backend listen": {"<name> <address> [<option>]...": "server", "<name> <count> <address> [<option>]...": "server-template"},
 }
 
 // otherSections has the keywords of the sections that count only where a proxy uses them.

@@ -12,28 +12,42 @@ import (
 // An importer holds what the sections of a file share.
 type importer struct {
 	*convert.Result
-	env      *environment
-	folder   string // that relative paths start from
-	crtBase  string
-	caBase   string
-	tlsGuard *line // a refused global line that restricts TLS
-	noVerify bool  // ssl-server-verify none
-	backends map[string]*proxy
-	served   []*proxy // the frontends that have become sites
+	env           *environment
+	folder        string // that relative paths start from
+	crtBase       string
+	caBase        string
+	chroot        string
+	tlsGuard      *line // a refused global line that restricts TLS
+	noVerify      bool  // ssl-server-verify none
+	backends      map[string]*proxy
+	sections      map[string]*section // by kind and name, such as "userlist staff"
+	served        []*proxy            // the frontends that have become sites
+	setters       map[string]int      // how many rules set each variable
+	responseEdits map[string]int      // how many rules change each response header
+	trusts        []trust
 }
 
 // Import translates the text of a haproxy.cfg. lookupEnv supplies its variables. It returns an error for a file that
 // HAProxy refuses.
 func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.Result, error) {
-	im := &importer{Result: convert.NewResult(), env: &environment{lookupEnv, map[string]*string{}}, backends: map[string]*proxy{}}
+	im := &importer{
+		Result: convert.NewResult(), env: &environment{lookupEnv, map[string]*string{}},
+		backends: map[string]*proxy{}, sections: map[string]*section{}, responseEdits: map[string]int{},
+	}
 	im.folder, _ = filepath.Abs(filepath.Dir(file)) // without it, relative paths are refused
 	sections, err := parse(&im.Report, file, text, im.env)
 	if err != nil {
 		return nil, err
 	}
 	var proxies []*proxy
+	im.setters = countSetters(sections)
 	for _, s := range sections {
-		if s.kind() == "global" {
+		for _, l := range s.lines {
+			if l.is("http-response http-after-response") {
+				im.responseEdits[strings.ToLower(l.word(2))]++
+			}
+		}
+		if im.sections[s.kind()+" "+s.name()] = s; s.kind() == "global" {
 			im.global(s)
 		}
 	}
@@ -43,22 +57,21 @@ func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.
 		case "defaults":
 			s.head.Translate()
 		case "frontend", "backend", "listen":
-			p := readProxy(s)
+			p := im.readProxy(s)
 			if proxies = append(proxies, p); s.kind() != "frontend" {
 				im.backends[s.name()] = p
 			}
-		case "resolvers":
-			s.settle("Drover resolves names with the system's resolver")
 		default:
 			s.settle("the section counts only where it is used")
 		}
 	}
 	for _, p := range proxies {
 		if p.kind() != "backend" {
-			im.addSite(p)
+			im.addSites(p)
 		}
 	}
 	im.limitClients()
+	im.trustProxies()
 	for _, p := range proxies {
 		im.refuseUnreadable(p)
 	}
@@ -66,6 +79,16 @@ func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.
 		s.settle("no request gets this far")
 	}
 	return im.Result, nil
+}
+
+// find returns the section with this name and one of these kinds, or nil.
+func (im *importer) find(kinds, name string) *section {
+	for kind := range strings.FieldsSeq(kinds) {
+		if s := im.sections[kind+" "+name]; s != nil {
+			return s
+		}
+	}
+	return nil
 }
 
 // settle marks the lines of a section that have no outcome as ignored, and refuses the unknown ones.
@@ -77,15 +100,6 @@ func (s *section) settle(reason string) {
 		}
 	}
 }
-
-// The reasons why a line is ignored.
-const (
-	ownProcess = "a setting of HAProxy's own process"
-	ownLog     = "logs are set by access_log in Drover's proxy block"
-	tuning     = "it tunes buffers or connections"
-	ownTLS     = "Drover uses TLS 1.2 and 1.3 with Go's ciphers and sessions"
-	ownStats   = "drover proxy status and the console replace the statistics page"
-)
 
 var errUnknown = errors.New("the proxy has nothing like it")
 
@@ -99,32 +113,24 @@ func has(list, word string) bool {
 	return false
 }
 
-const processWords = `chroot user group uid gid daemon pidfile master-worker nbproc nbthread cpu-map ulimit-n stats tune.* debug quiet node description
-	spread-checks hard-stop-after server-state-* maxpipes maxsslconn nosplice noepoll external-check insecure-fork-wanted set-dumpable
-	mworker-max-reloads strict-limits localpeer thread-groups expose-experimental-directives zero-warning`
-
 func (im *importer) global(s *section) {
 	s.head.Translate()
 	for _, l := range s.lines {
 		err := l.err
 		size, _ := number(l.word(1), 1, 1<<30)
+		if l.word(0) == "chroot" {
+			im.chroot = l.word(1)
+		}
 		switch word := l.word(0); {
 		case word == "tune.bufsize" && im.AllowHeader(int64(size)):
-		case has(processWords, word):
-			l.Ignore(ownProcess)
-			continue
-		case has("log log-*", word):
-			l.Ignore(ownLog)
-			continue
 		case word == "ssl-default-bind-options" && onlyTLS13(l.words):
 			l.Close("Drover always accepts TLS 1.2")
 			im.tlsGuard = l
-		case has("ssl-default-* ssl-dh-param-file", word):
-			l.Ignore(ownTLS)
+		case l.needsNoTranslation():
 			continue
-		case err != nil, has("setenv presetenv unsetenv resetenv", word):
+		case err != nil, has("setenv presetenv unsetenv resetenv external-check", word):
 		case word == "maxconn":
-			im.Config.MaxConnections, err = number(l.word(1), 1, maxConnections)
+			im.Config.MaxConnections, err = number(l.word(1), 0, maxConnections)
 		case word == "crt-base":
 			im.crtBase = l.word(1)
 		case word == "ca-base":

@@ -47,6 +47,16 @@ type section struct {
 func (s *section) kind() string { return s.head.word(0) }
 func (s *section) name() string { return s.head.word(1) }
 
+// last returns the last line with this keyword, inherited or not, or nil.
+func (s *section) last(keyword string) *line {
+	for _, l := range slices.Backward(s.all()) {
+		if l.is(keyword) {
+			return l
+		}
+	}
+	return nil
+}
+
 // all returns the lines of the section after those that it inherits.
 func (s *section) all() []*line {
 	if s.defaults == nil {
@@ -59,7 +69,7 @@ var sectionKinds = strings.Fields(`global defaults frontend backend listen resol
 	ring log-forward fcgi-app crt-store traces acme`)
 
 // twoWords are the keywords whose second word says what they do.
-var twoWords = strings.Fields("option timeout stats no http-request http-response http-after-response http-check tcp-request compression")
+var twoWords = strings.Fields("option timeout stats no http-request http-response http-after-response http-check tcp-check tcp-request compression")
 
 const maxLines = 20_000
 
@@ -131,14 +141,19 @@ func checkPasted(line string) error {
 	return nil
 }
 
-// duration parses a time, which is in milliseconds if it has no unit.
+// longest is the longest time that HAProxy takes.
+const longest = 25 * 24 * time.Hour
+
+var timeSyntax = lazy.Compile(`^(\d+)(?:(us|ms|[smhd]).*)?$`)
+
+// duration parses a time, which is in milliseconds if it has no unit. HAProxy ignores what follows a unit, as in 15min.
 func duration(text string) (time.Duration, error) {
-	digits := strings.TrimRight(text, "usmhd")
+	m := timeSyntax.FindStringSubmatch(text)
 	unit := map[string]time.Duration{
 		"us": time.Microsecond, "": time.Millisecond, "ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour, "d": 24 * time.Hour,
-	}[text[len(digits):]]
-	n, err := strconv.ParseUint(digits, 10, 31)
-	if err != nil || unit == 0 || float64(n)*float64(unit) > float64(25*24*time.Hour) {
+	}[at(m, 2)]
+	n, err := strconv.ParseUint(at(m, 1), 10, 31)
+	if err != nil || float64(n)*float64(unit) > float64(longest) {
 		return 0, fmt.Errorf("%q: expected a time such as 30s, of at most 24 days", text)
 	}
 	return time.Duration(n) * unit, nil

@@ -1,14 +1,10 @@
 package haproxy
 
 import (
-	"cmp"
-	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
+	"maps"
+	"net"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -16,12 +12,22 @@ import (
 
 // A frontend is a site while it is built.
 type frontend struct {
-	site  model.Site
-	own   *proxy // its section
-	port  uint16 // 0 if it has several
-	steps map[*proxy][]step
-	out   []model.Rule
-	work  int // steps that were followed
+	site      model.Site
+	own       *proxy // its section
+	port      uint16 // 0 if nothing depends on it
+	steps     map[*proxy][]step
+	variables map[string]model.Template // that set-var has set
+	tracked   map[string]tracker        // by the counter's number
+	mapNames  map[string]model.Template // by the map's content
+	out       []model.Rule
+	work      int // steps that were followed
+}
+
+func newFrontend(p *proxy) *frontend {
+	return &frontend{
+		own: p, site: model.Site{At: p.head.At(), Hosts: []string{"*"}, TCP: !p.http}, steps: map[*proxy][]step{},
+		variables: map[string]model.Template{}, tracked: map[string]tracker{}, mapNames: map[string]model.Template{},
+	}
 }
 
 // isTLS returns the condition of ssl_fc.
@@ -35,159 +41,127 @@ func (f *frontend) isTLS() choice {
 	return choice{{{On: model.Scheme, Patterns: []string{"https"}}}}
 }
 
-func (im *importer) addSite(p *proxy) {
-	onlyStats := p.statsPath != nil && p.serverAt == nil && p.fallback == nil && p.rules[switching] == nil && p.rules[redirecting] == nil &&
-		!slices.ContainsFunc(p.rules[requesting], func(l *line) bool { return has("redirect return", l.word(1)) })
+// servesOnlyStats reports whether a frontend has nothing but the statistics page and the metrics.
+func (p *proxy) servesOnlyStats() bool {
+	return p.last("stats http-request+use-service") != nil && p.serverAt == nil && p.last("default_backend use_backend monitor-uri") == nil &&
+		!slices.ContainsFunc(p.all(), func(l *line) bool {
+			return l.is("redirect http-request+redirect http-request+return") || l.is("http-request+use-service") && l.word(2) != exporterService
+		})
+}
+
+// addSites adds the site of a frontend, or one for each port if its rules or servers depend on that.
+func (im *importer) addSites(p *proxy) {
 	switch {
-	case !p.http:
-		return
 	case p.disabled:
 		p.settle("the section is disabled")
 		return
-	case onlyStats:
+	case p.binds == nil:
+		return
+	case p.servesOnlyStats():
+		p.head.Note("nothing listens here: " + ownStats)
 		p.settle(ownStats)
 		return
 	}
-	f := &frontend{own: p, site: model.Site{At: p.head.At(), Hosts: []string{"*"}}, steps: map[*proxy][]step{}}
-	s := scope{im, p, f, false}
+	s := scope{importer: im, proxy: p, frontend: newFrontend(p)}
 	for _, l := range p.binds {
 		if err := s.bind(l); err != nil {
 			l.Refuse("%v; Drover does not listen there", err)
 		}
 		l.Translate()
 	}
-	if p.head.Translate(); p.binds == nil {
-		p.head.Refuse("expected a bind line")
+	if p.head.Translate(); s.site.Listen != nil {
+		im.served = append(im.served, p)
+		s.setLog()
 	}
-	if s.follow(s.proxySteps(), model.Rule{At: p.head.At()}); f.work > maxWork || len(f.out) > convert.MaxRules {
-		p.head.Close("%v", errTooMany)
-		f.out = []model.Rule{convert.Forbidden(p.head.At(), nil)}
-	}
-	if im.SetRules(&f.site, f.out); f.site.Listen != nil {
-		im.Config.Sites, im.served = append(im.Config.Sites, f.site), append(im.served, p)
+	byPort := s.listenersByPort()
+	for _, port := range slices.Sorted(maps.Keys(byPort)) {
+		f := newFrontend(p)
+		if f.port, f.site.Listen = uint16(port), byPort[port]; f.isTLS() != nil {
+			f.site.Certificates = s.site.Certificates
+		}
+		scope{importer: im, proxy: p, frontend: f}.addSite()
 	}
 }
 
-// limitClients sets what HAProxy has for each frontend and Drover once, so that no site gets less than it had.
-func (im *importer) limitClients() {
-	var header, idle time.Duration
-	connections, limited := 0, true
-	for _, p := range im.served {
-		header, idle = max(header, p.headerTimeout), max(idle, cmp.Or(p.idleTimeout, p.clientTimeout))
-		connections, limited = connections+p.maxConn, limited && p.maxConn > 0
+// listenersByPort groups the listeners by their port, or puts them all under 0 if the port decides nothing.
+func (s scope) listenersByPort() map[int][]model.Listener {
+	testsPort := func(l *line) bool { return slices.Contains(l.words, "dst_port") }
+	matters := func(p *proxy) bool { return p != nil && (p.needsPort() || slices.ContainsFunc(p.all(), testsPort)) }
+	leadsThere := func(l *line) bool { return l.is("use_backend default_backend") && matters(s.backends[l.word(1)]) }
+	if s.site.Listen == nil || !matters(s.proxy) && !slices.ContainsFunc(s.all(), leadsThere) {
+		return map[int][]model.Listener{0: s.site.Listen}
 	}
-	c := im.Config
-	c.HeaderTimeout, c.IdleTimeout = cmp.Or(header, c.HeaderTimeout), cmp.Or(idle, c.IdleTimeout)
-	if limited {
-		c.MaxConnections = cmp.Or(c.MaxConnections, min(connections, maxConnections))
+	byPort := map[int][]model.Listener{}
+	for _, l := range s.site.Listen {
+		_, text, _ := net.SplitHostPort(l.Address)
+		port, _ := number(text, 1, 65535)
+		byPort[port] = append(byPort[port], l)
+	}
+	return byPort
+}
+
+func (s scope) addSite() {
+	start := trail{Rule: model.Rule{At: s.head.At()}}
+	if l := s.last("unique-id-header"); l != nil && s.http && s.last("unique-id-format") != nil && l.Outcome != convert.Refused {
+		start.Actions.RequestHeaders = []model.HeaderEdit{{Op: model.Add, Name: l.word(1), Value: "{request_id}"}}
+	}
+	if s.follow(s.proxySteps(), start); s.overworked() {
+		s.head.Close("%v", errTooMany)
+		s.out = []model.Rule{convert.Forbidden(s.head.At(), nil)}
+	}
+	s.dropUnusedMaps()
+	s.SetRules(&s.site, s.out)
+	s.site.Default.ErrorPages = append(s.site.Default.ErrorPages, errorPages(s.pages, nil)...)
+	if s.site.Listen != nil {
+		s.Config.Sites = append(s.Config.Sites, s.site)
 	}
 }
 
-const maxConnections = 10_000_000
-
-// bind adds the listeners of a bind line. It adds none if an option is refused, because that may be a guard.
-func (s scope) bind(l *line) error {
-	listener, certificates, err := s.bindOptions(l)
-	if err = cmp.Or(l.err, err); err != nil {
-		return err
+// dropUnusedMaps removes the maps of lines that no request reaches.
+func (f *frontend) dropUnusedMaps() {
+	if f.site.Maps == nil {
+		return
 	}
-	for address := range strings.SplitSeq(l.word(1), ",") {
-		host, port, err := s.splitAddress(address)
-		if err != nil || port == 0 {
-			return cmp.Or(err, fmt.Errorf("%q: expected [HOST]:PORT", address))
+	used := map[string]bool{}
+	mark := func(t model.Template) {
+		for _, part := range strings.Split(string(t), "{map.")[1:] {
+			name, _, _ := strings.Cut(part, "}")
+			used[name] = true
 		}
-		if listener.Address, err = convert.ListenAddress(host, port); err != nil {
-			return err
+	}
+	for _, r := range f.out {
+		for _, t := range templatesOf(&r) {
+			mark(t)
 		}
-		if both := fmt.Sprint(":", port); host == "::" || strings.HasPrefix(listener.Address, "0.0.0.0:") && s.bindsPort(both, "::", "[::]") {
-			listener.Address = both
-			if slices.Contains(l.words, "v6only") && !s.bindsPort(both, "", "*", "0.0.0.0") {
-				l.Note(convert.BothFamilies)
+	}
+	for _, m := range slices.Backward(f.site.Maps) {
+		if used[m.Name] {
+			mark(m.Of + m.Default)
+			for _, c := range m.Cases {
+				mark(c.Value)
 			}
 		}
-		same := func(have model.Listener) bool { return have.Address == listener.Address }
-		if slices.ContainsFunc(s.site.Listen, same) {
-			continue
-		}
-		if slices.ContainsFunc(s.Config.Sites, func(site model.Site) bool { return slices.ContainsFunc(site.Listen, same) }) {
-			return errors.New("another frontend has this address")
-		}
-		if err := s.Claim(listener); err != nil {
-			return err
-		}
-		if s.site.Listen != nil && s.port != port {
-			port = 0
-		}
-		s.port, s.site.Listen = port, append(s.site.Listen, listener)
 	}
-	for _, c := range certificates {
-		if !slices.Contains(s.site.Certificates, c) {
-			s.site.Certificates = append(s.site.Certificates, c)
-		}
-	}
-	return nil
+	f.site.Maps = slices.DeleteFunc(f.site.Maps, func(m model.Map) bool { return !used[m.Name] })
 }
 
-// bindsPort reports whether the frontend binds a port, given as ":80", on one of these hosts.
-func (s scope) bindsPort(port string, hosts ...string) bool {
-	return slices.ContainsFunc(s.binds, func(l *line) bool {
-		return slices.ContainsFunc(hosts, func(host string) bool { return slices.Contains(strings.Split(l.word(1), ","), host+port) })
-	})
-}
-
-func (s scope) bindOptions(l *line) (listener model.Listener, certificates []model.Certificate, err error) {
-	for i := 2; i < len(l.words) && err == nil; i++ {
-		switch option := l.word(i); {
-		case option == "ssl":
-			listener.TLS = true
-		case option == "accept-proxy":
-			listener.AcceptProxy = convert.Everyone
-		case option == "crt" || option == "crt-list":
-			i++
-			var more []model.Certificate
-			more, err = s.certificates(s.path(s.crtBase, l.word(i)), option == "crt-list")
-			certificates = append(certificates, more...)
-		case has("alpn npn name id backlog maxconn ciphers ciphersuites curves ssl-min-ver process thread", option) || option == "verify" && l.word(i+1) == "none":
-			i++
-		case !has("v4v6 v6only tfo defer-accept no-sslv3 no-tlsv10 no-tlsv11 no-tls-tickets prefer-client-ciphers", option):
-			err = fmt.Errorf("the proxy has nothing like %q", option)
+// templatesOf returns the templates in a rule's conditions, headers, rewrite, redirect and answer.
+func templatesOf(r *model.Rule) []model.Template {
+	a := &r.Actions
+	all := []model.Template{a.Rewrite}
+	for _, c := range r.When {
+		if c.On == model.Value {
+			all = append(all, model.Template(c.Name))
 		}
 	}
-	if listener.TLS && (s.tlsGuard != nil || onlyTLS13(l.words)) {
-		err = errors.New("the proxy always accepts TLS 1.2")
-	} else if listener.TLS && certificates == nil {
-		err = cmp.Or(err, errors.New("expected crt after ssl"))
-	} else if !listener.TLS {
-		certificates = nil
+	for _, e := range slices.Concat(a.RequestHeaders, a.ResponseHeaders) {
+		all = append(all, e.Value)
 	}
-	return listener, certificates, err
-}
-
-// certificates returns the certificates of a file, a folder or a list.
-func (im *importer) certificates(name string, isList bool) (list []model.Certificate, err error) {
-	files := []string{name}
-	if info, _ := os.Stat(name); isList {
-		files, err = readList(name)
-	} else if info != nil && info.IsDir() {
-		files, _ = filepath.Glob(filepath.Join(name, "[^.]*"))
-	} else if info == nil && filepath.Ext(name) == "" {
-		return nil, fmt.Errorf("%s may be a folder of certificates, but can't be read", name)
+	if a.Redirect != nil {
+		all = append(all, a.Redirect.To)
 	}
-	for _, file := range files {
-		if isList && file[0] == '#' {
-			continue
-		} else if isList && strings.Contains(file, "[") {
-			return nil, fmt.Errorf("%s has options for a certificate", name)
-		} else if isList {
-			file = im.path(im.crtBase, strings.Fields(file)[0])
-		}
-		c := model.Certificate{File: file}
-		if _, err := os.Stat(file + ".key"); err == nil {
-			c.KeyFile = file + ".key"
-		}
-		if !has(".key .ocsp .issuer .sctl", filepath.Ext(file)) {
-			list = append(list, c)
-		}
+	if a.Answer != nil && a.Answer.Expand {
+		all = append(all, model.Template(a.Answer.Text))
 	}
-	return list, err
+	return all
 }

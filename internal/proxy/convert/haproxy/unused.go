@@ -3,13 +3,17 @@ package haproxy
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 )
 
+// otherFetches are common in ACLs that no rule uses, and have no translation or not always one.
+const otherFetches = "nbsrv srv_is_up connslots queue be_conn fe_conn status dst dst_port ssl_c_used ssl_c_verify req.payload req.ssl_ver req_ssl_ver res.hdr"
+
 // refuseUnreadable refuses the lines that no request reaches, if they can't be read. HAProxy reads them all the same.
 func (im *importer) refuseUnreadable(p *proxy) {
-	s := scope{im, p, &frontend{}, false}
+	s := scope{importer: im, proxy: p, frontend: newFrontend(p)}
 	for _, l := range p.all() {
 		if l.Outcome != "" && l != p.fallback || l.err != nil {
 			continue
@@ -19,13 +23,15 @@ func (im *importer) refuseUnreadable(p *proxy) {
 		scratch.Line = &convert.Line{}
 		switch _, isStep := phaseOf[l.word(0)]; {
 		case l.word(0) == "acl":
-			_, err = s.test(l.words[2:])
-		case l.word(0) == "server":
-			_, err = im.readServer(&scratch, slices.Concat(p.template, l.words[3:]), 1)
+			if name, _, _ := strings.Cut(l.word(2), "("); !has(otherFetches, name) {
+				_, err = s.test(l.words[2:])
+			}
+		case l.is("server server-template"):
+			_, err = im.readServer(&scratch, slices.Concat(p.template, l.serverOptions()), 1)
 		case l == p.fallback && (p.kind() != "backend" || l.section == p.section) && im.backends[l.word(1)] == nil:
 			l.Refuse("no backend has the name %q", l.word(1))
 		case isStep:
-			if s.step(&scratch, requesting, nil); scratch.Outcome == convert.Refused {
+			if s.step(&scratch, phaseOf[l.word(0)], nil); scratch.Outcome == convert.Refused {
 				err = errors.New(scratch.Reason)
 			}
 		}

@@ -99,7 +99,7 @@ func (l *line) forFrontends() bool {
 }
 
 // untranslated are the ACLs that HAProxy has besides those in predefined.
-const untranslated = "HTTP_1.0 HTTP_1.1 HTTP_2.0 HTTP_3.0 HTTP_CONTENT HTTP_URL_ABS HTTP_URL_SLASH HTTP_URL_STAR RDP_COOKIE REQ_CONTENT WAIT_END"
+const untranslated = "HTTP_1.0 HTTP_1.1 HTTP_2.0 HTTP_3.0 HTTP_CONTENT HTTP_URL_ABS HTTP_URL_SLASH HTTP_URL_STAR RDP_COOKIE REQ_CONTENT"
 
 // checkNames checks the names that a line declares and uses, against those of the section's earlier lines.
 func checkNames(l *line, declared map[string]bool) error {

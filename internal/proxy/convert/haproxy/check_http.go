@@ -1,0 +1,138 @@
+package haproxy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/internal/text/lazy"
+)
+
+const usesGet = "Drover's check sends GET"
+
+var checkVersion = lazy.Compile(`^(?:HTTP/(1\.[01])(?:\r\n(?i:host): *([\w.:-]+))?(?:\r\n(?i:user-agent|connection|accept):[^\r]*)*(?:\r\n)*)?$`)
+
+// readRequest applies option httpchk.
+func (p *probe) readRequest(l *line) error {
+	if l.word(2) != "GET" {
+		l.Note(usesGet)
+	}
+	path, m := cmp.Or(l.word(3), l.word(2), "/"), checkVersion.FindStringSubmatch(l.word(4))
+	if m == nil || len(l.words) > 5 || path[0] != '/' {
+		return errors.New("expected a method, a path, and at most a version with a Host header")
+	}
+	p.url.Path, p.web.Version, p.web.VirtualHost = path, checker.Version(m[1]), m[2]
+	return nil
+}
+
+// readHTTP applies an http-check line.
+func (p *probe) readHTTP(l *line) error {
+	if l.word(1) == "expect" {
+		return p.expect(l.words[2:])
+	} else if l.word(1) != "send" {
+		return errUnknown
+	}
+	for i := 2; i < len(l.words); i += 2 {
+		switch option, value := l.word(i), l.word(i+1); {
+		case option == "uri" && strings.HasPrefix(value, "/"):
+			p.url.Path = value
+		case option == "ver" && has("HTTP/1.0 HTTP/1.1", value):
+			p.web.Version = checker.Version(value[len("HTTP/"):])
+		case option == "hdr" && strings.EqualFold(value, "Host") && !strings.Contains(l.word(i+2), "%"):
+			i++
+			p.web.VirtualHost = l.word(i + 1)
+		case option == "hdr" && has("user-agent connection accept", strings.ToLower(value)):
+			i++
+			l.Note("Drover's check sends its own headers")
+		case option == "meth" && value != "GET":
+			l.Note(usesGet)
+		case !has("meth comment", option):
+			return errors.New("the proxy's check sends only a path and a Host header")
+		}
+	}
+	return nil
+}
+
+// expect adds a test of the status or the body.
+func (p *probe) expect(words []string) error {
+	not := at(words, 0) == "!"
+	if not {
+		words = words[1:]
+	}
+	kind, pattern := at(words, 0), at(words, 1)
+	if kind == "string" {
+		pattern = regexp.QuoteMeta(pattern)
+	}
+	re, err := regexp.Compile(pattern)
+	switch {
+	case pattern == "" || err != nil || len(words) > 2 && words[2] != "comment":
+	case has("string rstring", kind) && p.url.Regex == nil:
+		p.url.Regex = &checker.Regex{Pattern: pattern, Not: not}
+		return nil
+	case kind == "rstatus":
+		return p.keepStatuses(func(status int) bool { return re.MatchString(strconv.Itoa(status)) != not })
+	case kind == "status":
+		ranges, err := numberRanges(strings.Split(pattern, ","), "-")
+		return cmp.Or(err, p.keepStatuses(func(status int) bool { return within(ranges, status) != not }))
+	}
+	return errUnknown
+}
+
+// keepStatuses removes from the good statuses those that fail a test.
+func (p *probe) keepStatuses(good func(int) bool) error {
+	var kept []checker.StatusRange
+	for status := 100; status <= 599; status++ {
+		if !good(status) || p.url.Status != nil && !within(p.url.Status, status) {
+			continue
+		}
+		if last := len(kept) - 1; last >= 0 && kept[last].To == status-1 {
+			kept[last].To = status
+		} else {
+			kept = append(kept, checker.StatusRange{From: status, To: status})
+		}
+	}
+	if p.url.Status = kept; kept == nil {
+		return errors.New("no status meets it")
+	}
+	return nil
+}
+
+// numberRanges parses numbers, and pairs of them around a separator.
+func numberRanges(words []string, separator string) (ranges []checker.StatusRange, _ error) {
+	for _, word := range words {
+		first, last, _ := strings.Cut(word, separator)
+		from, err1 := number(first, 0, 65535)
+		to, err2 := number(cmp.Or(last, first), from, 65535)
+		if err1 != nil || err2 != nil || strings.HasSuffix(word, separator) {
+			return nil, fmt.Errorf("%q: expected a number or a range", word)
+		}
+		ranges = append(ranges, checker.StatusRange{From: from, To: to})
+	}
+	return ranges, nil
+}
+
+func within(ranges []checker.StatusRange, n int) bool {
+	return slices.ContainsFunc(ranges, func(r checker.StatusRange) bool { return r.From <= n && n <= r.To })
+}
+
+// asHTTP makes a check send the probe's request. What the probe leaves out comes from the option's.
+func (p *probe) asHTTP(check *checker.Check, option *probe) {
+	url := p.url
+	switch url.Path = cmp.Or(url.Path, option.url.Path, "/"); {
+	case url.Status == nil && url.Regex == nil:
+		url.Status = []checker.StatusRange{{From: 200, To: 399}}
+	case url.Status == nil:
+		url.Status = []checker.StatusRange{{From: 100, To: 599}}
+	}
+	check.Kind, check.HTTP = checker.KindHTTP, &checker.HTTP{
+		URLs: []checker.URL{url}, Version: cmp.Or(p.web.Version, option.web.Version), VirtualHost: cmp.Or(p.web.VirtualHost, option.web.VirtualHost),
+	}
+	if p.tls {
+		check.Kind, check.HTTP.SNI, check.HTTP.SNIName = checker.KindSSL, p.sni != "", p.sni
+	}
+}

@@ -1,0 +1,83 @@
+package haproxy
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"regexp"
+
+	"github.com/drover-lvs/drover/internal/net/checker"
+)
+
+// readProtocol applies an option that names the protocol of the checks.
+func (p *probe) readProtocol(l *line) error {
+	switch l.word(1) {
+	case "ssl-hello-chk":
+		l.Note("Drover's check completes the handshake")
+		p.tls = true
+	case "mysql-check":
+		p.talk = checker.Dialog{Protocol: "mysql", User: l.after("user", "")}
+	case "pgsql-check": // PGSQL_CHECK would log in. HAProxy sends a StartupMessage, and expects a request to authenticate.
+		startup := "\x00\x03\x00\x00user\x00" + l.word(3) + "\x00\x00"
+		p.talk = checker.Dialog{Request: string(binary.BigEndian.AppendUint32(nil, uint32(4+len(startup)))) + startup, Receive: "^R"}
+	case "redis-check":
+		p.talk.Protocol = "redis"
+	case "ldap-check":
+		p.talk.Protocol = "ldap"
+	case "smtpchk":
+		if p.helo = cmp.Or(l.word(3), "localhost"); l.word(2) == "EHLO" {
+			l.Note("Drover's check says HELO")
+		}
+	}
+	return nil
+}
+
+// readDialog applies a tcp-check line. Drover's check sends once, and then looks for all expected texts in their order.
+func (p *probe) readDialog(l *line) error {
+	verb, args := l.word(1), l.words[min(2, len(l.words)):]
+	if n := len(args) - 2; at(args, n) == "comment" {
+		args = args[:n]
+	}
+	text := at(args, len(args)-1)
+	if verb == "send-binary" || at(args, 0) == "binary" {
+		data, err := hex.DecodeString(text)
+		if text = string(data); err != nil {
+			return errors.New("expected pairs of hex digits")
+		}
+	}
+	switch {
+	case has("send send-binary", verb) && len(args) == 1:
+		if p.talk.Request += text; p.talk.Receive != "" {
+			l.Note("Drover's check sends this without waiting for the earlier answers")
+		}
+		return nil
+	case verb != "expect" || len(args) != 2 || !has("string binary rstring", args[0]):
+		return errUnknown
+	case args[0] != "rstring":
+		text = regexp.QuoteMeta(text)
+	case p.talk.Receive != "" && text[0] == '^':
+		return errors.New("only the first answer can be tested from its beginning")
+	default:
+		text = "(?:" + text + ")"
+	}
+	if _, err := regexp.Compile(text); err != nil {
+		return errors.New("expected UTF-8, and a regular expression that RE2 can read")
+	}
+	if p.talk.Receive != "" {
+		p.talk.Receive += "(?s:.*)"
+	}
+	p.talk.Receive += text
+	return nil
+}
+
+// asDialog makes a check speak the probe's protocol, if it has one.
+func (p *probe) asDialog(check *checker.Check) {
+	switch talk := p.talk; {
+	case p.helo != "" && !p.tls:
+		check.Kind, check.SMTP = checker.KindSMTP, &checker.SMTP{HELO: p.helo}
+	case talk != checker.Dialog{} || p.tls:
+		talk.Protocol, talk.TLS = cmp.Or(talk.Protocol, "simple"), p.tls
+		check.Kind, check.Dialog = checker.KindDialog, &talk
+	}
+}

@@ -1,0 +1,128 @@
+package haproxy
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+)
+
+// shapes has the globs of each way of matching. listShapes has them for hdr(), which tests each item of a list, and
+// parameterShapes for url_param(), with a % for the name.
+var (
+	shapes = map[string]string{
+		"str": "%", "beg": "%*", "end": "*%", "sub": "*%*", "dir": "*/%|*/%/*", "dom": "%|%[.:]*|*[.:]%|*[.:]%[.:]*",
+	}
+	listShapes      = map[string]string{"str": "%|%,*|*,%|*, %|*,%,*|*, %,*", "beg": "%*|*,%*|*, %*", "end": "*%|*%,*", "sub": "*%*"}
+	parameterShapes = map[string]string{"str": "%|%[&;]*|*[&;]%|*[&;]%[&;]*", "beg": "%*|*[&;]%*"}
+)
+
+// match returns the choice for the patterns of a test.
+func (f *fetch) match(c model.Condition, values []string) (choice, error) {
+	text := strings.Join(values, " ")
+	if f.name == "url" && f.method == "beg" && !strings.ContainsAny(text, "?%") {
+		c.On, c.Name = model.Path, ""
+	}
+	if c.On == model.Path && strings.Contains(text, "%") {
+		return nil, errors.New("the proxy matches decoded paths: write the pattern without % escapes")
+	}
+	mindsCase := !c.IgnoreCase
+	c.IgnoreCase = c.IgnoreCase || f.lower
+	if f.method == "reg" && (f.isList(c) && strings.ContainsAny(text, "^$") || slices.ContainsFunc(values, needsRegex)) {
+		return f.matchRegex(c, values)
+	}
+	for _, value := range values {
+		if err := f.addPattern(&c, value); err != nil {
+			return nil, err
+		}
+	}
+	if mindsCase && (f.lower && text != strings.ToLower(text) || !f.lower && convert.InOtherCase(c)) {
+		return nil, errors.New("no usual request has this pattern's case: correct it, or add -i")
+	}
+	possible := true
+	switch c.On {
+	case model.Host, model.Method, model.Source:
+		c.IgnoreCase = false
+	case model.Path:
+		c, possible = convert.Path(c.IgnoreCase, c.Patterns...)
+	}
+	if !possible {
+		return nil, nil
+	}
+	return choice{{c}}, nil
+}
+
+func needsRegex(expression string) bool {
+	_, exact := convert.Globs(expression)
+	return !exact
+}
+
+// isList reports whether the fetch tests each item of a header.
+func (f *fetch) isList(c model.Condition) bool {
+	return has("hdr req.hdr", f.name) && c.On == model.Header && c.Name != "Host"
+}
+
+func (f *fetch) addPattern(c *model.Condition, value string) error {
+	shape := shapes[f.method]
+	if f.isList(*c) {
+		shape = listShapes[f.method]
+	} else if f.isParameter() {
+		shape, value = parameterShapes[f.method], f.argument+"="+value
+	}
+	switch {
+	case c.On == model.Source:
+		network, ok := convert.Network(value)
+		if c.Networks = append(c.Networks, network); !ok {
+			return fmt.Errorf("%q: expected an address or a network", value)
+		}
+		return nil
+	case f.method == "reg" && !f.isParameter():
+		globs, _ := convert.Globs(value)
+		c.Patterns = append(c.Patterns, globs...)
+		return nil
+	case f.method == "dom" && c.On == model.Host: // it has no port
+		shape, value = "%|%.*|*.%|*.%.*", strings.Trim(value, ".")
+	case shape == "" || value == "" || f.method == "dir" && c.On != model.Path || f.method == "dom" && c.Name != "Host" && c.Name != "{sni}":
+		return fmt.Errorf("the proxy can't match like -m %s here", f.method)
+	case f.method == "dir":
+		value = strings.Trim(value, "/")
+	case f.method == "dom":
+		value = strings.Trim(value, ".")
+	}
+	for one := range strings.SplitSeq(shape, "|") {
+		c.Patterns = append(c.Patterns, strings.Replace(one, "%", route.QuoteGlob(value), 1))
+	}
+	return nil
+}
+
+// matchRegex returns the choice for regular expressions that globs can't say.
+func (f *fetch) matchRegex(c model.Condition, expressions []string) (choice, error) {
+	list, term := f.isList(c), []model.Condition{}
+	for _, text := range expressions {
+		if inner := strings.TrimSuffix(strings.TrimPrefix(text, "^"), "$"); list && strings.ContainsAny(strings.ReplaceAll(inner, "[^", ""), "^$") {
+			return nil, errors.New("for a header that is a list, expected ^ and $ only at the ends")
+		} else if list {
+			text = strings.NewReplacer("[^", "[^", "^", "(?:^|, *)", `\$`, `\$`, "$", "(?: *,|$)").Replace(text)
+		}
+		re, err := route.CompileRegex(text, false)
+		if err != nil {
+			return nil, err
+		}
+		if c.Patterns = append(c.Patterns, text); c.On == model.Header && re.MatchString("") {
+			term = []model.Condition{{On: model.Header, Name: c.Name}}
+		}
+	}
+	switch c.Regex = true; {
+	case c.On == model.Header:
+		c.On, c.Name = model.Value, string(headerVariable(c.Name))
+	case c.On == model.Host && f.withoutPort, c.On == model.Method, c.On == model.Query && !f.isParameter():
+		c.On, c.Name = model.Value, "{"+string(c.On)+"}"
+	case c.On != model.Path && c.On != model.Value:
+		return nil, errors.New("globs can't say this regular expression")
+	}
+	return choice{append(term, c)}, nil
+}

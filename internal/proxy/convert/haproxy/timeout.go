@@ -1,0 +1,81 @@
+package haproxy
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/model"
+)
+
+// timeouts are those of a proxy. 0 means that it sets none.
+type timeouts struct {
+	connect, client, server, tunnel, queue, request, keepAlive time.Duration
+}
+
+const (
+	longestConnect = 4294 * time.Second // the checks count microseconds in 32 bits
+	usualTimeout   = time.Minute        // Drover's default
+)
+
+func (p *proxy) setTimeout(l *line, name, value string) error {
+	field := map[string]*time.Duration{
+		"connect": &p.connect, "client": &p.client, "server": &p.server, "tunnel": &p.tunnel, "queue": &p.queue,
+		"http-request": &p.request, "http-keep-alive": &p.keepAlive, "check": &p.check.timeout,
+	}[name]
+	t, err := duration(value)
+	most := longest
+	if has("connect check", name) {
+		most = longestConnect
+	}
+	switch {
+	case field == nil:
+		return fmt.Errorf("the proxy has no timeout like %q", name)
+	case err != nil:
+		return err
+	case t > most, t == 0 && has("connect client server", name): // for the others, 0 is the same as no line
+		l.Note(fmt.Sprintf("Drover waits %.0f seconds at most", most.Seconds()))
+		t = most
+	}
+	*field = t
+	return nil
+}
+
+// setTimeouts gives the actions the frontend's timeout for clients, and the backend's for servers, unless a rule has set that.
+func setTimeouts(a *model.Actions, frontend, backend *proxy) {
+	server, client := cmp.Or(a.Timeout, backend.server), frontend.client
+	// Without timeout tunnel, the side with the shorter timeout ends a silent tunnel.
+	a.Transfer.Tunnel = cmp.Or(a.Transfer.Tunnel, backend.tunnel, min(cmp.Or(client, server), cmp.Or(server, client)))
+	if !backend.http {
+		return
+	}
+	a.Timeout = server
+	if client = cmp.Or(client, usualTimeout); client != cmp.Or(server, usualTimeout) {
+		a.Transfer.ClientRead, a.Transfer.ClientWrite = client, client
+	}
+}
+
+// limitClients sets what HAProxy has for each frontend and Drover once, so that no site gets less than it had.
+func (im *importer) limitClients() {
+	var header, idle time.Duration
+	connections, limited := 0, true
+	for _, p := range im.served {
+		if connections, limited = connections+p.maxConn, limited && p.maxConn > 0; p.http {
+			header, idle = max(header, p.request), max(idle, cmp.Or(p.keepAlive, p.request, p.client))
+		}
+	}
+	c := im.Config
+	c.HeaderTimeout, c.IdleTimeout = cmp.Or(header, c.HeaderTimeout), cmp.Or(idle, c.IdleTimeout)
+	if limited {
+		c.MaxConnections = cmp.Or(c.MaxConnections, min(connections, maxConnections))
+	}
+	for _, p := range im.served {
+		for keyword, differs := range map[string]bool{"timeout+http-request": p.request < header, "timeout+http-keep-alive": p.keepAlive < idle} {
+			if l := p.last(keyword); l != nil && p.http && differs {
+				l.Note("Drover has one such timeout for all sites, and takes the longest")
+			}
+		}
+	}
+}
+
+const maxConnections = 10_000_000
