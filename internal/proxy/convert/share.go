@@ -38,6 +38,7 @@ func shareActions(s *model.Site) {
 	shareValue(d, proxied, all, func(a *model.Actions) *time.Duration { return &a.Transfer.Tunnel })
 	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.Transfer.BufferRequests })
 	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.Transfer.BufferResponses })
+	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.Transfer.AllHeaders })
 	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.AccelRedirect })
 	shareValue(d, all, all, func(a *model.Actions) **bool { return &a.Compress })
 	shareValue(d, all, all, func(a *model.Actions) *string { return &a.Charset })

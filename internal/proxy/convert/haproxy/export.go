@@ -21,7 +21,8 @@ type exporter struct {
 	siteBlocks map[*model.Site][]*block
 	poolBlocks map[string][]*block // by the name of the pool that they forward to
 	tables     []*model.Limit
-	tableOf    map[*model.Limit]int // the index in tables
+	tableOf    map[any]int     // the index in tables, by a limit's pointer, or with a zone by its value
+	fastCGI    map[string]bool // by the pool's name
 	reported   map[lack]bool
 	blocks     int // so far
 	lists      int // the named ACLs so far
@@ -38,15 +39,26 @@ type lack struct {
 func Export(c *model.Config) (string, *convert.Report) {
 	e := &exporter{
 		Config: c, siteBlocks: map[*model.Site][]*block{}, poolBlocks: map[string][]*block{},
-		tableOf: map[*model.Limit]int{}, reported: map[lack]bool{},
+		tableOf: map[any]int{}, fastCGI: map[string]bool{}, reported: map[lack]bool{},
 	}
 	e.preamble()
+	for i := range c.Pools {
+		e.fastCGI[c.Pools[i].Name] = c.Pools[i].Protocol == model.FCGI
+	}
 	var listeners []model.Listener
 	sitesAt := map[string][]*model.Site{}
 	for i := range c.Sites {
 		s := &c.Sites[i]
+		if s.TCP {
+			e.lacks(s.At, "mode", "the export has only HTTP sites: add a frontend in mode tcp")
+			continue
+		}
 		e.addBlocks(s)
 		for _, l := range s.Listen {
+			if strings.HasPrefix(l.Address, model.UnixPrefix) {
+				e.lacks(s.At, "listen", "in HAProxy, a client of a Unix socket has no address for the guards, so the socket is left out")
+				continue
+			}
 			if sitesAt[l.Address] == nil {
 				listeners = append(listeners, l)
 			}
@@ -113,6 +125,9 @@ func (e *exporter) preamble() {
 	e.line("timeout connect 5s")
 	e.line("timeout http-request %s", milliseconds(e.HeaderTimeout))
 	e.line("timeout http-keep-alive %s", milliseconds(e.IdleTimeout))
+	if e.AccessLog.JSON || e.AccessLog.Format != "" {
+		e.lacks(syntax.Position{}, "access_log", "HAProxy logs in its own format")
+	}
 	if e.MaxClientRequests > 0 {
 		e.lacks(syntax.Position{}, "max_client_requests", "track src in a stick table with conn_cur instead")
 	}

@@ -17,7 +17,7 @@ var (
 	templatePart = lazy.Compile(`\{\{|\{[^{}]*\}|%`)
 	formats      = map[string]string{
 		"{{": "{", "%": "%%", "{client_ip}": "%[src]", "{client_port}": "%[src_port]", "{local_ip}": "%[dst]", "{local_port}": "%[dst_port]",
-		"{method}": "%[capture.req.method]", "{path}": "%[var(txn.raw_path)]",
+		"{original_uri}": "%[var(txn.uri)]", "{sni}": "%[ssl_fc_sni]", "{method}": "%[capture.req.method]", "{path}": "%[var(txn.raw_path)]",
 	}
 	notInVariable = lazy.Compile(`[^a-z0-9_]`)
 )
@@ -36,13 +36,13 @@ func format(t model.Template) string {
 
 // keepVariables stores the values that only some templates use.
 func (e *exporter) keepVariables(blocks []*block) {
-	var parts []string
+	var parts, tested []string
 	for _, b := range blocks {
-		for _, edit := range slices.Concat(b.Actions.RequestHeaders, b.Actions.ResponseHeaders) {
-			parts = append(parts, templatePart.FindAllString(string(edit.Value), -1)...)
+		for _, t := range templatesOf(&b.Rule) {
+			parts = append(parts, templatePart.FindAllString(string(t), -1)...)
 		}
-		if r := b.Actions.Redirect; r != nil {
-			parts = append(parts, templatePart.FindAllString(string(r.To), -1)...)
+		for _, t := range templatesOf(&model.Rule{When: b.When})[1:] {
+			tested = append(tested, string(t))
 		}
 	}
 	slices.Sort(parts)
@@ -54,6 +54,10 @@ func (e *exporter) keepVariables(blocks []*block) {
 		} else if part == "{query_suffix}" {
 			e.line("http-request set-var-fmt(txn.query_suffix) ?%%[query] if { query -m len gt 0 }")
 		}
+	}
+	slices.Sort(tested)
+	for _, t := range slices.Compact(tested) {
+		e.line("http-request set-var-fmt(%s) %s", valueOf(t), quote(format(model.Template(t))))
 	}
 }
 
@@ -74,6 +78,8 @@ func (e *exporter) actions(b *block) {
 		e.forward(b)
 	case a.Redirect != nil:
 		e.line("http-request redirect location %s code %d if %s", quote(format(a.Redirect.To)), a.Redirect.Status, when)
+	case a.Answer != nil && a.Answer.Close:
+		e.line("http-request reject if %s", when)
 	case a.Answer != nil:
 		e.line("http-request return status %d%s if %s", a.Answer.Status, content(a.Answer), when)
 	case a.Files != nil:
@@ -89,6 +95,8 @@ func content(a *model.Answer) string {
 	switch {
 	case a.File != "":
 		return fmt.Sprintf(" content-type %s file %s", kind, quote(a.File))
+	case a.Text != "" && a.Expand:
+		return fmt.Sprintf(" content-type %s lf-string %s", kind, quote(format(model.Template(a.Text))))
 	case a.Text != "":
 		return fmt.Sprintf(" content-type %s string %s", kind, quote(a.Text))
 	}

@@ -85,11 +85,15 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 		case model.Source:
 			test = e.source(c.Networks)
 		case model.Path:
-			globs := c.Patterns
-			if r.covering && !c.Not {
-				globs = covered(globs)
+			if r.covering && !c.Not && !c.Regex {
+				c.Patterns = covered(c.Patterns)
 			}
-			test = match("var("+r.path+")", globs, c.IgnoreCase)
+			test = matchText("var("+r.path+")", c)
+		case model.Value:
+			if c.Patterns == nil {
+				c.Patterns = []string{"?*"}
+			}
+			test = matchText("var("+valueOf(c.Name)+")", c)
 		case model.Host, model.Scheme:
 			test = match("var(txn."+string(c.On)+")", c.Patterns, true)
 		case model.Method:
@@ -151,8 +155,29 @@ func covered(globs []string) []string {
 	return all
 }
 
+// own returns the tests of a block's guards. Exclusive ones spare the requests of earlier blocks.
+func (e *exporter) own(b *block, when []model.Condition, r reading) string {
+	if !b.Guards.Exclusive {
+		return e.tests(when, r)
+	}
+	return both(e.tests(when, r), fmt.Sprintf("{ var(%s) -m int ge %d }", ruleBy[r.path], b.id))
+}
+
+// valueOf returns the variable that has the text of a condition's template.
+func valueOf(template string) string { return "txn.when_" + cookieValue("", template) }
+
+// matchText is match for a condition that may have regular expressions.
+func matchText(fetch string, c model.Condition) string {
+	if !c.Regex {
+		return match(fetch, c.Patterns, c.IgnoreCase)
+	}
+	flags := map[bool]string{false: "(?s)", true: "(?si)"}[c.IgnoreCase]
+	return fmt.Sprintf("{ %s -m reg %s }", fetch, quote(flags+"(?:"+strings.Join(c.Patterns, ")|(?:")+")"))
+}
+
 // guarded returns the tests for the requests that a block's guards apply to, one for each reading.
-func (e *exporter) guarded(when []model.Condition) (all []string) {
+func (e *exporter) guarded(b *block) (all []string) {
+	when := b.When
 	ambiguous := slices.ContainsFunc(when, func(c model.Condition) bool {
 		return c.On == model.Query || c.On == model.Cookie || c.On == model.Header && c.Not && c.Name != "Host"
 	})
@@ -164,7 +189,7 @@ func (e *exporter) guarded(when []model.Condition) (all []string) {
 		for _, path := range []string{"txn.path", "txn.loose"} {
 			for _, parts := range []bool{false, true} {
 				r := reading{path: path, covering: true, loose: loose, parts: parts}
-				all = append(all, e.tests(when, r), e.tests(meant, r))
+				all = append(all, e.own(b, when, r), e.own(b, meant, r))
 			}
 		}
 	}

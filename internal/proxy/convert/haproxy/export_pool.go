@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"reflect"
@@ -17,6 +18,10 @@ import (
 )
 
 func (e *exporter) backend(p *model.Pool) {
+	if p.Protocol == model.FCGI {
+		e.lacks(p.At, "protocol", "add an fcgi-app, and a backend that uses it")
+		return
+	}
 	e.section("backend %s", p.Name)
 	e.balance(p)
 	e.line("timeout connect %s", milliseconds(p.ConnectTimeout))
@@ -33,6 +38,12 @@ func (e *exporter) backend(p *model.Pool) {
 	if p.Quorum > 1 || p.Hysteresis > 0 {
 		e.lacks(p.At, "quorum", "HAProxy uses a backend while it has one server")
 	}
+	if p.Passive != nil {
+		e.lacks(p.At, "passive_check", "HAProxy counts other failures, and takes the last server out too: see its observe")
+	}
+	if p.Reuse.Off {
+		e.line("option http-server-close")
+	}
 	if p.Discover != nil {
 		e.lacks(p.Discover.Settings.At, "discover", "add the servers with server-template, or by HAProxy's API")
 	}
@@ -42,7 +53,7 @@ func (e *exporter) backend(p *model.Pool) {
 	for _, s := range p.Servers {
 		backups, heaviest = backups || s.Backup, max(heaviest, s.Weight)
 	}
-	if backups {
+	if backups && !p.OneBackup {
 		e.line("option allbackups")
 	}
 	for _, s := range p.Servers {
@@ -52,13 +63,13 @@ func (e *exporter) backend(p *model.Pool) {
 	if p.Sorry != nil && backups {
 		e.lacks(p.At, "sorry_server", "HAProxy has only one level of backup servers")
 	} else if p.Sorry != nil {
-		e.server(p, &model.Server{Host: p.Sorry.Host, Port: p.Sorry.Port, Weight: 1, Backup: true}, nil, false)
+		e.server(p, &model.Server{Host: p.Sorry.Host, Port: p.Sorry.Port, Socket: p.Sorry.Socket, Weight: 1, Backup: true}, nil, false)
 	}
 }
 
 func (e *exporter) balance(p *model.Pool) {
 	if p.Scheduler != model.ConsistentHash {
-		e.line("balance %s", cmp.Or(map[model.Scheduler]string{model.Random: "random(1)", model.LeastActive: "leastconn"}[p.Scheduler], "roundrobin"))
+		e.line("balance %s", cmp.Or(map[model.Scheduler]string{model.Random: "random(1)", model.LeastActive: "leastconn", model.First: "first"}[p.Scheduler], "roundrobin"))
 		return
 	}
 	e.line("balance %s", cmp.Or(map[model.Property]string{
@@ -69,7 +80,15 @@ func (e *exporter) balance(p *model.Pool) {
 }
 
 func (e *exporter) retryOn(p *model.Pool) {
-	words := "conn-failure empty-response"
+	words, when := "", p.RetryWhen
+	if when == nil {
+		when = []model.Failure{model.FailedConnect, model.FailedBroken, model.FailedTimeout}
+	}
+	for _, word := range slices.Sorted(maps.Keys(failures)) {
+		if slices.Contains(when, failures[word]) {
+			words += " " + word
+		}
+	}
 	for _, status := range p.RetryOn {
 		if slices.Contains([]int{401, 403, 404, 408, 425, 500, 501, 502, 503, 504}, status) {
 			words += fmt.Sprint(" ", status)
@@ -77,8 +96,12 @@ func (e *exporter) retryOn(p *model.Pool) {
 			e.lacks(p.At, "retry_on", fmt.Sprintf("HAProxy can't retry on %d", status))
 		}
 	}
-	e.line("retry-on %s", words)
-	e.line("http-request disable-l7-retry unless METH_GET")
+	e.line("retry-on%s", cmp.Or(words, " none"))
+	if p.RetryMethods == model.Idempotent {
+		e.line("http-request disable-l7-retry if { method POST PATCH LOCK }")
+	} else if p.RetryMethods != model.AllMethods {
+		e.line("http-request disable-l7-retry unless METH_GET")
+	}
 }
 
 // settingsOfRules adds what Drover sets in a rule and HAProxy in a backend.
@@ -86,8 +109,11 @@ func (e *exporter) settingsOfRules(p *model.Pool) {
 	var compressed []*block
 	all := true
 	for _, b := range e.poolBlocks[p.Name] {
-		if b.Actions.Timeout != 0 {
-			e.line("http-request set-timeout server %s if %s", milliseconds(b.Actions.Timeout), b.chosen())
+		if t := cmp.Or(b.Actions.Transfer.ServerRead, b.Actions.Timeout); t != 0 {
+			e.line("http-request set-timeout server %s if %s", milliseconds(t), b.chosen())
+		}
+		if t := b.Actions.Transfer.Tunnel; t != 0 {
+			e.line("http-request set-timeout tunnel %s if %s", milliseconds(t), b.chosen())
 		}
 		if c := b.Actions.Compress; c != nil && *c {
 			compressed = append(compressed, b)
@@ -140,17 +166,25 @@ func (e *exporter) httpCheck(p *model.Pool) *checker.HTTP {
 }
 
 func (e *exporter) server(p *model.Pool, s *model.Server, shared *checker.HTTP, member bool) {
-	address := net.JoinHostPort(s.Host, fmt.Sprint(s.Port))
+	address := s.Address()
 	name := fmt.Sprintf("%s:%d", strings.ReplaceAll(s.Host, "%", "-"), s.Port)
 	words := []string{"server", name, address}
+	if s.Socket != "" {
+		words = []string{"server", "unix:" + cookieValue("", s.Socket), quote(s.Socket)}
+	}
 	add := func(condition bool, format string, args ...any) {
 		if condition {
 			words = append(words, fmt.Sprintf(format, args...))
 		}
 	}
 	_, notAnAddress := netip.ParseAddr(s.Host)
-	e.resolves = e.resolves || notAnAddress != nil
-	add(notAnAddress != nil, "resolvers system init-addr libc,none")
+	named := notAnAddress != nil && s.Socket == ""
+	e.resolves = e.resolves || named
+	add(named, "resolvers system init-addr libc,none")
+	add(p.Reuse.MaxIdle > 0, "pool-max-conn %d", p.Reuse.MaxIdle)
+	add(p.Reuse.IdleTimeout > 0, "pool-purge-delay %s", milliseconds(p.Reuse.IdleTimeout))
+	add(p.Reuse.MaxRequests > 0, "max-reuse %d", p.Reuse.MaxRequests-1)
+	add(p.CloseWhenDown, "on-marked-down shutdown-sessions")
 	add(s.Weight != 1, "weight %d", s.Weight)
 	add(s.MaxConn > 0, "maxconn %d", s.MaxConn)
 	add(s.Backup, "backup")
@@ -162,7 +196,7 @@ func (e *exporter) server(p *model.Pool, s *model.Server, shared *checker.HTTP, 
 	if t := p.TLS; t != nil {
 		add(t.Insecure, "ssl verify none")
 		add(!t.Insecure, "ssl verify required ca-file %s verifyhost %s", quote(cmp.Or(t.CAFile, "@system-ca")), quote(cmp.Or(t.Name, s.Host)))
-		add(t.Name != "" || notAnAddress != nil, "sni %s", quote("str("+cmp.Or(t.Name, s.Host)+")"))
+		add(t.Name != "" || named, "sni %s", quote("str("+cmp.Or(t.Name, s.Host)+")"))
 		add(p.Protocol == model.HTTP2, "alpn h2")
 	}
 	agent := e.AgentCheck != "" && member
@@ -177,6 +211,7 @@ func (e *exporter) server(p *model.Pool, s *model.Server, shared *checker.HTTP, 
 			e.lacks(s.At, string(c.Kind), "HAProxy has one TCP or HTTP check for a backend: set agent_check, and it asks Drover")
 		}
 		add(same, "check inter %s fall %d rise 1", milliseconds(c.Delay), c.Retry+1)
+		add(same && c.ProxyHeader, "check-send-proxy")
 		add(same && c.Addr.Port() != s.Port, "port %d", c.Addr.Port())
 		add(same && c.Addr.Addr().IsValid() && c.Addr.Addr().String() != s.Host, "addr %s", c.Addr.Addr())
 		add(same && c.Kind == checker.KindSSL && p.TLS == nil, "check-ssl verify none")

@@ -24,11 +24,17 @@ func (b *block) chosen() string { return fmt.Sprintf("{ var(txn.rule) -m int %d 
 
 func (e *exporter) addBlocks(s *model.Site) {
 	for _, r := range append(slices.Clone(s.Rules), model.Rule{At: s.At, Guards: s.Guards}) {
+		// No request of HAProxy has a label, and each keyword that gives one is reported.
+		if slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Label && !c.Not }) {
+			continue
+		}
+		r.When = slices.DeleteFunc(slices.Clone(r.When), func(c model.Condition) bool { return c.On == model.Label })
 		r.Actions = route.Merge(s.Default, r.Actions)
 		e.blocks++
 		b := &block{r, s, e.blocks}
+		e.reduce(b)
 		e.siteBlocks[s] = append(e.siteBlocks[s], b)
-		e.poolBlocks[r.Actions.Pool] = append(e.poolBlocks[r.Actions.Pool], b)
+		e.poolBlocks[b.Actions.Pool] = append(e.poolBlocks[b.Actions.Pool], b)
 	}
 }
 
@@ -58,14 +64,15 @@ func (e *exporter) frontend(l model.Listener, sites []*model.Site) {
 	e.trust()
 	e.chooseSite(sites)
 	var blocks []*block
+	for _, s := range sites {
+		blocks = append(blocks, e.siteBlocks[s]...)
+	}
+	e.keepVariables(blocks)
 	for i, s := range sites {
-		own := e.siteBlocks[s]
 		e.line("# site %s", strings.Join(s.Hosts, " "))
-		e.site(fmt.Sprintf("{ var(txn.site) -m int %d }", i+1), own)
-		blocks = append(blocks, own...)
+		e.site(fmt.Sprintf("{ var(txn.site) -m int %d }", i+1), e.siteBlocks[s])
 	}
 	e.line("# the actions of each rule")
-	e.keepVariables(blocks)
 	e.line("http-request set-header X-Forwarded-For %%[var(txn.forwarded_for)]")
 	e.line("http-request set-header X-Forwarded-Proto %%[var(txn.scheme)]")
 	e.line("http-request set-header X-Forwarded-Host %%[var(txn.http_host)] unless { req.fhdr(x-forwarded-host) -m found }")
@@ -130,11 +137,25 @@ func (e *exporter) chooseSite(sites []*model.Site) {
 	e.line("http-request return status 404 if !{ var(txn.site) -m found }")
 }
 
-// site adds the guards of all blocks, and then picks the first block that matches.
+// choose stores the first block that matches, with one reading of the path.
+func (e *exporter) choose(in string, blocks []*block, path string) {
+	for _, b := range blocks {
+		e.line("http-request set-var(%s) int(%d) if %s !{ var(%[1]s) -m found } %[4]s", ruleBy[path], b.id, in, e.tests(b.When, reading{path: path}))
+	}
+}
+
+// ruleBy has the variable for the first block that matches, by the variable of the path.
+var ruleBy = map[string]string{"txn.path": "txn.rule", "txn.loose": "txn.loose_rule"}
+
+// site picks the first block that matches, and adds the guards of all blocks.
 func (e *exporter) site(in string, blocks []*block) {
+	e.choose(in, blocks, "txn.path")
+	if slices.ContainsFunc(blocks, func(b *block) bool { return b.Guards.Exclusive }) {
+		e.choose(in, blocks, "txn.loose")
+	}
 	counters := 0
 	for _, b := range blocks {
-		for _, when := range e.guarded(b.When) {
+		for _, when := range e.guarded(b) {
 			if b.Guards.Allow != nil {
 				e.line("http-request deny if %s %s", both(in, when), "!"+e.source(b.Guards.Allow))
 			}
@@ -162,9 +183,6 @@ func (e *exporter) site(in string, blocks []*block) {
 			e.line("http-request redirect location %s code 308 if %s %s", to, in, other)
 		}
 	}
-	for _, b := range blocks {
-		e.line("http-request set-var(txn.rule) int(%d) if %s !{ var(txn.rule) -m found } %s", b.id, in, e.tests(b.When, reading{path: "txn.path"}))
-	}
 }
 
 func both(a, b string) string { return strings.TrimSpace(a + " " + b) }
@@ -176,18 +194,22 @@ func window(l *model.Limit) (int, time.Duration) {
 }
 
 func (e *exporter) limit(b *block, in string, counter int) {
-	if _, ok := e.tableOf[b.Guards.Limit]; !ok {
-		e.tableOf[b.Guards.Limit] = len(e.tables)
+	var key any = b.Guards.Limit
+	if b.Guards.Limit.Zone != "" {
+		key = *b.Guards.Limit
+	}
+	if _, ok := e.tableOf[key]; !ok {
+		e.tableOf[key] = len(e.tables)
 		e.tables = append(e.tables, b.Guards.Limit)
 	}
 	most, _ := window(b.Guards.Limit)
-	for _, when := range e.guarded(b.When) {
+	for _, when := range e.guarded(b) {
 		if counter > 2 {
 			e.lacks(b.At, "limit", "HAProxy counts three limits in a site; the requests of this one get 403")
 			e.line("http-request deny if %s", both(in, when))
 			continue
 		}
-		e.line("http-request track-sc%d src table limit:%d if %s", counter, e.tableOf[b.Guards.Limit], both(in, when))
+		e.line("http-request track-sc%d src table limit:%d if %s", counter, e.tableOf[key], both(in, when))
 		e.line("http-request deny deny_status 429 if %s { sc_http_req_rate(%d) gt %d }", both(in, when), counter, most)
 	}
 }
@@ -195,7 +217,7 @@ func (e *exporter) limit(b *block, in string, counter int) {
 // maxBody adds a body limit. That of a rule replaces the site's, which is tested last and with the test raised.
 func (e *exporter) maxBody(b *block, in, raised string) {
 	e.lacks(b.At, "max_body", "HAProxy can't count a body, so a request with a body of unknown length gets 411")
-	for _, when := range e.guarded(b.When) {
+	for _, when := range e.guarded(b) {
 		if when = both(in, when); len(b.When) == 0 {
 			when = both(when, raised)
 		}
@@ -204,6 +226,6 @@ func (e *exporter) maxBody(b *block, in, raised string) {
 		e.line("http-request return status 411 if %s { req.ver 2.0 } !METH_GET !METH_OPTIONS !{ req.hdr(content-length) -m found }", when)
 	}
 	if len(b.When) > 0 {
-		e.line("http-request set-var(txn.own_limit) int(1) if %s %s %s", in, e.tests(b.When, reading{path: "txn.path"}), e.tests(b.When, reading{path: "txn.loose"}))
+		e.line("http-request set-var(txn.own_limit) int(1) if %s %s %s", in, e.own(b, b.When, reading{path: "txn.path"}), e.own(b, b.When, reading{path: "txn.loose"}))
 	}
 }
