@@ -13,6 +13,7 @@ func TestProxyImportAndExport(t *testing.T) {
 	for name, text := range map[string]string{
 		"whole":   "listen web :8080\nmode http\nlog global\nserver s 192.0.2.1:80\n",
 		"refused": "listen web :8080\nmode http\nhttp-request auth realm secret\nserver s 192.0.2.1:80\n",
+		"keyless":  "listen web\nmode http\nbind :8443 ssl crt /nowhere/a.pem\nserver s 192.0.2.1:80\n",
 		"cut":     "server {\nlisten 80\n}",
 		"empty":   "",
 		"sites":   "drover {\nsite * {\nstatus 204\n}\n}\n",
@@ -30,6 +31,7 @@ func TestProxyImportAndExport(t *testing.T) {
 		{"import haproxy ./whole", 0, "real_server 192.0.2.1 80", "3 translated, 1 ignored, 0 refused"},
 		{"import haproxy ./refused", 1, "deny all", "./refused:3: refused: http-request auth"},
 		{"import haproxy ./refused --json", 1, `"closed": true`, ""},
+		{"import haproxy ./keyless", 1, "certificate /nowhere/a.pem", "./keyless:1: refused: listen"},
 		{"import nginx ./cut", 2, "", `./cut:2: expected ; after "listen"`},
 		{"import nginx ./empty", 1, "", "no HTTP site"},
 		{"import apache ./whole", 2, "", "expected haproxy or nginx"},

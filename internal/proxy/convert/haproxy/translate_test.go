@@ -1,0 +1,80 @@
+package haproxy
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/test/must"
+)
+
+func TestTranslations(t *testing.T) {
+	const (
+		s     = "\nserver s 192.0.2.1:80 "
+		tcp   = "mode tcp\n"
+		users = "\nuserlist u\ngroup g users b\nuser a insecure-password p\nuser b insecure-password q"
+		table = "stick-table type ip size 1k store http_req_rate(1s),conn_rate(1m)\n"
+	)
+	folder := t.TempDir()
+	must.NoError(t, os.WriteFile(folder+"/page", []byte("HTTP/1.0 200 OK\r\n\r\n"), 0o600))
+	// want has parts of the result, between bars. A ! marks one that must be absent, and REFUSED stands for a refused line.
+	for _, row := range []struct{ name, lines, want string }{
+		{"usual retries", s, "request_retries 3|retry_when connect\n|!retry_methods"},
+		{"retry-on", "retry-on response-timeout 503" + s, "retry_when timeout\n|retry_on 503|retry_methods all"},
+		{"no retries", "retry-on none" + s, "retry_when never|!retry_methods"},
+		{"each side", "timeout client 15min\ntimeout server 2s" + s, " timeout 2s|client_read_timeout 15min|tunnel_timeout 2s"},
+		{"tunnel", "timeout server 2s\ntimeout tunnel 1d" + s, "tunnel_timeout 1d|client_write_timeout 1min"},
+		{"long connect", "timeout connect 7200s" + s, "connect_timeout 4294s"},
+		{"close", "option http-server-close" + s, "reuse off"},
+		{"keep-alive again", "option httpclose\noption http-keep-alive" + s + "max-reuse 4", "max_requests 5"},
+		{"buffer", "option http-buffer-request" + s, "buffer_requests"},
+		{"observe", s + "check observe layer7 error-limit 5", "failures 5|time 4s|status 500 502 503 504"},
+		{"socket", "bind /run/a.sock\nserver s unix@/run/b.sock", "listen unix:/run/a.sock|real_server unix:/run/b.sock"},
+		{"private socket", "bind /run/a.sock mode 600" + s, "REFUSED|!unix:"},
+		{"ports", "bind :81-82\nserver s 192.0.2.1", "192.0.2.1 80|192.0.2.1 81|192.0.2.1 82"},
+		{"template", "server-template s 5 app.example:80 weight 2", "real_server app.example 80|weight 2"},
+		{"statuses", "option httpchk\nhttp-check expect ! rstatus ^5" + s + "check", "status_code 100-499\n"},
+		{"tcp", tcp + "http-request deny\noption pgsql-check user a" + s + "check", "mode tcp|SIMPLE_CHECK|!deny"},
+		{"dialog", tcp + "option tcp-check\ntcp-check send PING\ntcp-check expect string PONG" + s + "check", "request PING|receive PONG"},
+		{"name", tcp + "tcp-request content reject if { req.ssl_sni -m end .bad }" + s, "host *.bad|deny all"},
+		{"hello without a name", tcp + "tcp-request content reject if { req.ssl_hello_type 1 }" + s, "REFUSED|deny all|!host"},
+		{"path in mode tcp", tcp + "tcp-request content reject if { path /a }" + s, "REFUSED|deny all"},
+		{"HTTP behind mode tcp", tcp + "http-request deny if { path /a }\ndefault_backend b\nbackend b" + s, "!mode tcp|deny all"},
+		{"page", "errorfile 503 page" + s, "error_page 502 503 " + folder + "/page raw"},
+		{"missing page", "errorfile 503 none" + s, "REFUSED|!error_page"},
+		{"errorloc", "errorloc303 500 /oops" + s, "error_page 500 redirect /oops as 303"},
+		{"expression", `http-request deny if { path_reg ^/\d+$ }` + s, "path_regex|deny all"},
+		{"parameter", "http-request deny if { urlp(a) b }" + s, "query a=b "},
+		{"count", "http-request deny if { req.hdr_cnt(a) eq 0 }" + s, "when_header not a"},
+		{"rewrite", `http-request replace-path /a(.)b /\1` + s, `regex /a(.)b "/{1}"|rewrite "{map.path1}{query_suffix}"`},
+		{"path in a response", "http-response set-header A b if { path /a }" + s, "!header A"},
+		{"variable", "http-request set-var(txn.o) hdr(origin)\nhttp-response set-header A %[var(txn.o)]" + s, `header A "{header.origin}"`},
+		{"uncertain variable", "http-request set-var(txn.p) path if METH_GET\nhttp-request deny if { var(txn.p) /a }" + s, "REFUSED|deny all|!when"},
+		{"password", "http-request auth realm R unless { http_auth_group(u) g }" + s + users, "basic_auth R|user b |!user a "},
+		{"password that allows", "http-request allow if { http_auth(u) }\nhttp-request auth" + s + users, "REFUSED|deny all"},
+		{"rate", table + "http-request track-sc0 src\nhttp-request deny if { sc_http_req_rate(0) gt 9 }" + s, "limit 9/s|!deny"},
+		{"rate of a header", table + "http-request track-sc0 hdr(a)\nhttp-request deny if { sc_http_req_rate(0) gt 9 }" + s, "REFUSED|deny all"},
+		{"connections", tcp + table + "tcp-request connection track-sc1 src\ntcp-request connection reject if { sc1_conn_rate ge 9 }" + s, "limit 8/min"},
+		{"set-src", "http-request set-src hdr(x-forwarded-for) if { src 192.0.2.9 }" + s, "trusted_proxies 192.0.2.9"},
+		{"set-src and a guard", "http-request deny unless { src 192.0.2.9 }\nhttp-request set-src hdr(x-forwarded-for)" + s, "REFUSED|!trusted"},
+		{"cache", "http-request cache-use c\nhttp-response cache-store c" + s + "\ncache c\ntotal-max-size 99", "cache_size 99M| cache\n"},
+		{"FastCGI", "use-fcgi-app f" + s + "proto fcgi\nfcgi-app f\ndocroot /www\nindex i.php", "protocol fastcgi|fastcgi /www|index i.php"},
+		{"log", "log stdout local0\nlog-format %ci:%ST:%tsc" + s, "{client_ip}:{status}:-"},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			result, err := Import(folder+"/conf", "defaults\nmode http\nlisten web\nbind :80\n"+row.lines+"\n", lookup)
+			must.NoError(t, err)
+			text, err := result.Text()
+			must.NoError(t, err)
+			if text += fmt.Sprintln(map[bool]string{false: "REFUSED"}[result.Whole()]); !strings.Contains(row.want, "REFUSED") {
+				row.want += "|!REFUSED"
+			}
+			for part := range strings.SplitSeq(row.want, "|") {
+				if word, not := strings.CutPrefix(part, "!"); strings.Contains(text, word) == not {
+					t.Errorf("want %q of\n%s", part, text)
+				}
+			}
+		})
+	}
+}
