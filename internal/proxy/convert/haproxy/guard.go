@@ -74,7 +74,7 @@ func (s scope) authenticate(st *step, args []string) error {
 			continue
 		}
 		user := model.User{Name: l.word(1), Hash: l.word(3)}
-		if i := slices.Index(l.words[2:], "insecure-password"); i >= 0 {
+		if i := slices.Index(l.words[min(2, len(l.words)):], "insecure-password"); i >= 0 {
 			user.Hash = "{PLAIN}" + l.word(i+3)
 		} else if user.Hash = l.after("password", ""); !strings.HasPrefix(user.Hash, "$") {
 			user.Hash = "" // crypt(3) knows no {PLAIN} or {SHA}

@@ -70,6 +70,8 @@ func (im *importer) locate(l *line, clientPort uint16) (model.Server, error) {
 		if host = "127.0.0.1"; port == 0 {
 			err = errors.New("expected the server's address or port")
 		}
+	case port == 0 && clientPort == 0:
+		err = errors.New("a client of a Unix socket has no port: give the server one")
 	case host[0] == '_':
 		err = errors.New("for SRV records, write a discover block")
 	case l.is("server-template") && notAnAddress != nil:
