@@ -60,6 +60,7 @@ const deepestVariable = 64
 // secrets returns the positions of the secrets in text, sorted and without overlaps.
 func (v variables) secrets(text string) []span {
 	var all []span
+	var maps mapScanner
 	at, continued := 0, false
 	for line := range strings.Lines(input.LineEnds(text)) {
 		found, continues := v.inLine(line, continued)
@@ -67,7 +68,7 @@ func (v variables) secrets(text string) []span {
 			more, goesOn := v.inLine(plain, continued)
 			found, continues = append(found, more...), continues || goesOn
 		}
-		continued = continues
+		found, continued = append(found, maps.inLine(withSpaces(line))...), continues
 		slices.SortFunc(found, func(a, b span) int { return a.from - b.from })
 		for _, s := range found {
 			if n := len(all); n > 0 && at+s.from <= all[n-1].to {
@@ -84,7 +85,7 @@ func (v variables) secrets(text string) []span {
 // inLine returns the positions of the secrets in a line. See defined for continued and continues.
 func (v variables) inLine(line string, continued bool) (found []span, continues bool) {
 	found, continues = v.defined(line, continued)
-	found = slices.Concat(found, afterKeywords(line), inHeaders(line), inRequests(line))
+	found = slices.Concat(found, afterKeywords(line), inHeaders(line), inWhen(line), inRequests(line))
 	for _, s := range redact.Find(line) {
 		found = append(found, span{s.From, s.To})
 	}

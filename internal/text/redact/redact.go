@@ -33,6 +33,8 @@ var patterns = []struct {
 	{":", lazy.Compile(`(?i:authorization:[ \t]*(?:\w+` + gap + `)?|(?:\b|\\n)x-` + name + `:[ \t]*|(?:["']|\\n|\n)` + name + `:` + gap + `)` + bare)},
 	{":", lazy.Compile(`(?i:cookie:)` + gap + `([^"'\\\r\n]+)`)},
 	{`"`, lazy.Compile(`"` + name + `\\?"[ \t]*:[ \t]*\\?"((?:[^"\\\n]|\\[^"\n])+)`)}, // JSON
+	{"$", lazy.Compile(`(\$(?:[156y]|2[abxy]|apr1)\$[^\s"']{20,})`)},                  // a hash of crypt(3)
+	{"}", lazy.Compile(`(\{(?:S?SHA|PLAIN)\}[^\s"']+)`)},
 	{"-p", lazy.Compile(`(?:mysql|mariadb)\w*` + options + `-p` + value)},
 	{"-p", lazy.Compile(`(?:sshpass|check_mysql|check_pgsql|mongo|mongosh)` + options + `-p[ \t]*` + value)},
 	{"-a", lazy.Compile(`redis-cli` + options + `-a` + gap + value)},
