@@ -354,7 +354,7 @@ func TestProxyAcceptsACME(t *testing.T) {
 	s := newScene(site.WordPress, 3)
 	s.HTTPS, s.Domain, s.Email = acme, "www.example.com", "me@example.com"
 	text := s.file(t, "rs2", "/etc/drover/proxy.conf")
-	if c, findings, err := proxyconf.Parse("proxy.conf", text); err != nil || len(findings) > 0 || len(c.Sites) != 1 {
+	if c, findings, err := proxyconf.Parse("proxy.conf", text); err != nil || len(findings) > 0 || len(c.Sites) != 1 || c.Pools[0].Passive == nil {
 		t.Errorf("%v %v in\n%s", err, findings, text)
 	}
 }
