@@ -19,7 +19,7 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	b = append(append(append(append(b, r.Method...), ' '), x.target...), " HTTP/1.1\r\n"...)
 	b = appendField(b, "Host", host)
 	for _, f := range x.fields {
-		b = appendField(b, spelled(f.name), f.value)
+		b = appendField(b, x.spelled(f.name), f.value)
 	}
 	length := r.ContentLength
 	if length < 0 {

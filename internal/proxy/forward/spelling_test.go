@@ -30,12 +30,12 @@ func TestSpelling(t *testing.T) {
 	for _, row := range []struct{ name, request, response, want string }{
 		{
 			"a response", get, "HTTP/1.1 200 OK|ETag: 1|x-a: 1|X-A: 2|x-gone: 1|content-length: 0|content-type: a/b|date: today||",
-			"Content-Length Content-Type Date ETag x-a x-a",
+			"Content-Length Content-Type Date ETag X-XSS x-a x-a",
 		},
-		{"an upgrade", upgrade, "HTTP/1.1 101 x|connection: upgrade|upgrade: websocket|Sec-WebSocket-Accept: a||", "Connection Sec-WebSocket-Accept Upgrade"},
+		{"an upgrade", upgrade, "HTTP/1.1 101 x|connection: upgrade|upgrade: websocket|Sec-WebSocket-Accept: a||", "Connection Sec-WebSocket-Accept Upgrade X-XSS"},
 	} {
 		inMemory(t, row.name, func(r *rig) {
-			r.site.Default.ResponseHeaders = []model.HeaderEdit{{Op: model.Remove, Name: "X-Gone"}}
+			r.site.Default.ResponseHeaders = []model.HeaderEdit{{Op: model.Remove, Name: "X-Gone"}, {Op: model.Set, Name: "X-XSS", Value: "0"}}
 			r.answerWith(row.response)
 			w := r.connect()
 			w.send(row.request)
@@ -43,8 +43,9 @@ func TestSpelling(t *testing.T) {
 		})
 	}
 	inMemory(t, "a request", func(r *rig) {
+		r.site.Default.RequestHeaders = []model.HeaderEdit{{Op: model.Set, Name: "X-Real-IP", Value: "1"}}
 		const names = "Content-MD5 SOAPAction Sec-WebSocket-Extensions Sec-WebSocket-Key Sec-WebSocket-Protocol Sec-WebSocket-Version"
-		r.check("names", r.namesAtServer(strings.ReplaceAll(names, " ", ": 1|")+": 1"), names)
+		r.check("names", r.namesAtServer(strings.ReplaceAll(names, " ", ": 1|")+": 1"), names+" X-Real-IP")
 	})
 }
 

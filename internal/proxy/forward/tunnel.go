@@ -61,9 +61,9 @@ func (x *exchange) tunnel(conn *http1.Conn, spellings []http1.Spelling) error {
 	delete(h, "Content-Length")
 	h["Connection"], h["Upgrade"] = []string{"Upgrade"}, []string{protocol}
 	head := bytes.NewBufferString("HTTP/1.1 101 Switching Protocols\r\n")
-	respell(h, spellings)
+	x.respell(h, spellings, rename)
 	_ = h.Write(head) // a Buffer has no errors
-	unspell(h, spellings)
+	x.respell(h, spellings, renameBack)
 	head.WriteString("\r\n")
 	head.Write(fromServer)
 
@@ -80,6 +80,7 @@ func (x *exchange) carry(client, server net.Conn, toClient, toServer []byte, clo
 	c := side{client, cmp.Or(set, x.clientRead()), cmp.Or(set, x.clientWrite())}
 	s := side{server, cmp.Or(set, x.serverRead()), cmp.Or(set, x.serverWrite())}
 	defer context.AfterFunc(x.handler.closing, t.close)()
+	defer x.attempt.server.AfterDown(t.close)()
 	received := make(chan int64)
 	go func() { received <- t.copy(s, c, toServer) }()
 	out = t.copy(c, s, toClient)

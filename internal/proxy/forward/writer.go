@@ -64,12 +64,9 @@ func (w *responseWriter) WriteHeader(status int) {
 	if x.Request.ContentLength != 0 {
 		x.in.abandon()
 	}
-	if x.Request.ProtoMajor != 1 {
-		w.spellings = nil
-	}
-	respell(h, w.spellings)
+	x.respell(h, w.spellings, rename)
 	w.client.WriteHeader(status) // copies h
-	unspell(h, w.spellings)
+	x.respell(h, w.spellings, renameBack)
 	if w.replaced {
 		_, _ = toClient{w}.Write([]byte(replacement.body))
 	}
