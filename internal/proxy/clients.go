@@ -78,6 +78,7 @@ type clientConn struct {
 	limiter *slots.Limiter
 	slot    slots.Slot
 	streams atomic.Int32 // HTTP/2 requests whose handlers run
+	lingers atomic.Bool  // see Linger
 }
 
 // clientOf unwraps a connection.
@@ -105,7 +106,7 @@ func (c *clientConn) Sending() bool {
 
 func (c *clientConn) Close() error {
 	c.limiter.Release(&c.slot)
-	return c.Conn.Close()
+	return c.closeOrLinger()
 }
 
 // A proxiedConn has the addresses of its PROXY protocol header, which it reads when it is first used.
