@@ -54,7 +54,7 @@ func (s scope) action(st *step, words []string) (err error) {
 		if verb == "cache-store" && st.when.always() {
 			return errDone // cache-use translates it
 		}
-		st.actions.ResponseHeaders, err = s.edit(verb, args)
+		return s.editResponse(st, verb, args)
 	default:
 		return s.oldAction(st, words[0], verb, at(args, 0))
 	}

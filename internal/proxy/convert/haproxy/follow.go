@@ -101,6 +101,7 @@ func clash[T any](a, b *T) bool { return a != nil && b != nil && !reflect.DeepEq
 func (t *trail) add(st *step) {
 	a, more := &t.Actions, &st.actions
 	a.RequestHeaders, a.ResponseHeaders = slices.Concat(a.RequestHeaders, more.RequestHeaders), slices.Concat(a.ResponseHeaders, more.ResponseHeaders)
+	a.Locations = slices.Concat(a.Locations, more.Locations)
 	a.Cache, a.Timeout, a.Transfer = cmp.Or(more.Cache, a.Cache), cmp.Or(more.Timeout, a.Timeout), more.Transfer.Or(a.Transfer)
 	t.Guards.BasicAuth, t.Guards.Limit = cmp.Or(st.guards.BasicAuth, t.Guards.BasicAuth), cmp.Or(st.guards.Limit, t.Guards.Limit)
 	if a.ReplacePrefix = cmp.Or(more.ReplacePrefix, a.ReplacePrefix); st.rewriter != nil {

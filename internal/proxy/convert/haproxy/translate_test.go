@@ -49,6 +49,8 @@ func TestTranslations(t *testing.T) {
 		{"count", "http-request deny if { req.hdr_cnt(a) eq 0 }" + s, "when_header not a"},
 		{"rewrite", `http-request replace-path /a(.)b /\1` + s, `regex /a(.)b "/{1}"|rewrite "{map.path1}{query_suffix}"`},
 		{"path in a response", "http-response set-header A b if { path /a }" + s, "!header A"},
+		{"Location", `http-response replace-header Location ^http://in/(.*) /o/\1` + s, "replace_location http://in/ /o/"},
+		{"other response header", `http-response replace-header A (.*) b\1` + s, "REFUSED|!header A"},
 		{"variable", "http-request set-var(txn.o) hdr(origin)\nhttp-response set-header A %[var(txn.o)]" + s, `header A "{header.origin}"`},
 		{"uncertain variable", "http-request set-var(txn.p) path if METH_GET\nhttp-request deny if { var(txn.p) /a }" + s, "REFUSED|deny all|!when"},
 		{"password", "http-request auth realm R unless { http_auth_group(u) g }" + s + users, "basic_auth R|user b |!user a "},
