@@ -36,7 +36,7 @@ func (t *Table) compileScript(a *Actions, fastCGIPools map[string]bool) (f *Fast
 	from, files := cmp.Or(a.FastCGI, &model.FastCGI{}), cmp.Or(a.Files, a.Site.Default.Files, &model.Files{})
 	f = &FastCGI{Root: cmp.Or(from.Root, files.Root), index: from.Index}
 	if from.Split != "" {
-		f.split, err = regexp.Compile(from.Split)
+		f.split, err = CompileRegex(from.Split, false)
 	}
 	return f, err
 }
