@@ -33,8 +33,7 @@ func (x *exchange) serveFile(match *route.Match) {
 	case errors.Is(err, static.ErrNeedsSlash):
 		x.redirect(x.withQuery(strings.TrimSuffix(match.Path, "/")+"/"), http.StatusMovedPermanently)
 	case errors.Is(err, static.ErrNoIndex):
-		to, _ := route.ParseURITemplate(files.NoIndex)
-		x.reroute(to.Expand(&x.request), "")
+		x.reroute(x.actions.NoIndexTo.Expand(&x.request), "")
 	case err != nil:
 		x.refuseFile(err)
 	case file.Kind == static.Index:

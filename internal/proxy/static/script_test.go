@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os/exec"
 	"strings"
 	"testing"
@@ -36,6 +37,8 @@ site media { files ROOT { php fpm
 site closed { files ROOT { php fpm
 	fallback /index.php }
 	path /index.php { deny all } }
+site door { files ROOT { php fpm }
+	path /staff/ { deny all } }
 site mixed { files ROOT { index index.php }
 	path /spa/* { files ROOT { fallback index.php } }
 	path /run/* { pool fpm } }
@@ -60,7 +63,7 @@ func checkPaths(t *testing.T, want map[string]string, find func(*route.Match, *r
 	table := must.Get(route.Compile(c))
 	for url, want := range want {
 		r := must.Get(route.ParseURL("http://" + url))
-		r.Listener, r.Header = ":80", map[string][]string{"File": {"raw/x.php"}}
+		r.Listener, r.Client, r.Header = ":80", netip.MustParseAddrPort("192.0.2.7:1"), map[string][]string{"File": {"raw/x.php"}}
 		m := table.Lookup(&r)
 		got, guards, err := find(&m, &r)
 		switch {
@@ -96,6 +99,7 @@ func TestSourcesAndUploads(t *testing.T) {
 		"short/team/": "guarded", "short/team/index.php/x": "guarded",
 
 		"media/media/x.php": "forbidden", "media/uploads/x.php": "run /uploads/x.php", "media/outer/s.php": "missing", "media/photo.php": "forbidden",
+		"door/staff/index.php": "guarded", "door/staff/index.php/x": "guarded",
 		"closed/": "guarded", "closed/post": "guarded", "closed/a.css": "send /a.css",
 	}, func(m *route.Match, r *route.Request) (string, []route.GuardStep, error) {
 		f, err := Open(m, r)
