@@ -128,10 +128,11 @@ func (x *exchange) editResponse(h http.Header, status int) {
 		if edit.Name == "Content-Length" || edit.Name == "Transfer-Encoding" || edit.OnSuccess && status >= 400 {
 			continue
 		}
+		value := fieldValue(edit.Value.Expand(&x.request)) // before the header goes, because the value may use it
 		if edit.Op != model.Add {
 			h[edit.Name] = nil // unlike delete, this also keeps net/http from adding its own
 		}
-		if value := fieldValue(edit.Value.Expand(&x.request)); edit.Op != model.Remove && value != "" {
+		if edit.Op != model.Remove && value != "" {
 			addHeader(h, edit.Name, value)
 		}
 	}

@@ -73,6 +73,11 @@ func TestResponseHeaders(t *testing.T) {
 		r.answerWith("HTTP/1.1 200 OK|Server: x|Connection: a|A: 1|Keep-Alive: timeout=5|Set-Cookie: a=1|Set-Cookie: b=2|Content-Length: 6||<html>")
 		r.check("headers", r.get("/").header, http.Header{"Content-Length": {"6"}, "Date": {"today"}, "Set-Cookie": {"a=1", "b=2", "c=example.com"}})
 	})
+	inMemory(t, "a value that uses its own header", func(r *rig) {
+		r.site.Default.ResponseHeaders = []model.HeaderEdit{{Op: model.Set, Name: "A", Value: "{response.A}2"}}
+		r.answerWith("HTTP/1.1 200 OK|A: 1||")
+		r.check("header", r.get("/").header["A"], []string{"12"})
+	})
 	bothProtocols(t, "1xx and trailers", func(r *rig) {
 		r.addServer(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Link", "</a.css>")
