@@ -122,7 +122,7 @@ func (s *scope) localFolder(a *model.Actions) (string, error) {
 // files translates a location that serves a folder. It returns false if it can't.
 func (sv *server) files(l *location, s *scope, a *model.Actions) bool {
 	set := &l.settings
-	if set.root == nil && l.try == nil && !set.on("autoindex") { // only the welcome page of nginx is there
+	if l.status || set.root == nil && l.try == nil && !set.on("autoindex") { // without a root, only the welcome page of nginx is there
 		*a = fixed(404)
 		return true
 	}
@@ -175,7 +175,7 @@ func (s *scope) index(set *settings, f *model.Files) bool {
 			switch {
 			case f.NoIndex != "":
 			case strings.HasPrefix(name, "/"):
-				f.NoIndex, err = s.template(name)
+				f.NoIndex, err = s.template(withQuery(name, !strings.HasSuffix(name, "$request_uri")))
 			case strings.ContainsAny(name, "$/"):
 				err = errors.New("expected names of files, without variables")
 			case !slices.Contains(f.Index, name):

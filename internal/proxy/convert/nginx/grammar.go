@@ -145,7 +145,8 @@ var grammar = map[context]map[string]string{
 			proxy_cache_convert_head proxy_cache_lock proxy_cache_revalidate proxy_ignore_client_abort proxy_intercept_errors
 			proxy_request_buffering proxy_socket_keepalive proxy_ssl_server_name proxy_ssl_session_reuse proxy_ssl_verify real_ip_recursive
 			reset_timedout_connection server_name_in_redirect sub_filter_once tcp_nodelay tcp_nopush aio_write autoindex_exact_size
-			autoindex_localtime client_body_in_single_buffer recursive_error_pages proxy_pass_request_body grpc_intercept_errors
+			autoindex_localtime client_body_in_single_buffer recursive_error_pages proxy_pass_request_body proxy_pass_request_headers
+			proxy_force_ranges msie_padding grpc_intercept_errors
 			grpc_socket_keepalive grpc_ssl_server_name grpc_ssl_verify fastcgi_buffering fastcgi_cache_background_update fastcgi_cache_lock
 			fastcgi_cache_revalidate fastcgi_ignore_client_abort fastcgi_intercept_errors fastcgi_keep_conn fastcgi_request_buffering
 			fastcgi_socket_keepalive`,
@@ -212,7 +213,7 @@ var grammar = map[context]map[string]string{
 	},
 	inServer | inStreamServer: {"<address> [<option>]...": "listen", "<name>...": "server_name"},
 	inServer | inLocation:     {"[<modifier>] <path>": "location", "<text> <text>...": "try_files", "<condition>...": "if"},
-	inLocation:                {"": "internal", "<text>": "alias", "<method>...": "limit_except"},
+	inLocation:                {"": "internal", "<text>": "alias", "[on]": "stub_status", "<method>...": "limit_except"},
 	inLocation | inLocationIf: {"<text>": "grpc_pass fastcgi_pass"},
 	inLocation | inLocationIf | inLimitExcept | inStreamServer: {"<text>": "proxy_pass"},
 	inHTTP | inScript: {flag: "rewrite_log uninitialized_variable_warn"},

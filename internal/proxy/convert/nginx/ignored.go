@@ -88,6 +88,8 @@ var differences = map[string]difference{
 	"ssl_stapling":              {same: "off", remark: "Drover staples no OCSP response"},
 	"ssl_early_data":            {same: "off", remark: "Drover takes no early data"},
 
+	"proxy_force_ranges":      {same: "off", remark: "Drover leaves ranges to the server"},
+	"msie_padding":            {same: "off", remark: "Drover pads no error page"},
 	"gzip_static":             {same: "off", remark: "Drover does not look for a .gz file"},
 	"gunzip":                  {same: "off", remark: "Drover unpacks no response", refuse: true},
 	"brotli":                  {same: "off", remark: "Drover compresses only with gzip"},

@@ -20,6 +20,7 @@ type location struct {
 	pass, try, except *directive
 	script            []*directive
 	nested            []*location
+	status            bool // it has stub_status
 }
 
 func isPass(d *directive) bool {
@@ -58,6 +59,9 @@ func (sv *server) readLocation(l *location, parent settings) {
 			l.script = append(l.script, child)
 		case child.name == "try_files":
 			l.try = child
+		case child.name == "stub_status":
+			child.Note("Drover has no such page, and answers 404; its figures are in metrics")
+			l.status = true
 		case child.name == "limit_except":
 			l.except = child
 		case child.name == "location":

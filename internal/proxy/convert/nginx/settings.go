@@ -126,6 +126,10 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 			d.Note("this is no media type, so Drover sends its own default")
 			s.defaultType = ""
 		}
+	case "proxy_pass_request_headers":
+		if value != "on" {
+			err = errors.New("the proxy passes a client's headers on")
+		}
 	case "internal":
 		s.internal = d
 	case "root", "alias":
@@ -136,7 +140,7 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 		s.keys = append(s.keys, im.path(value))
 	case "ssl_protocols":
 		if !slices.Contains(d.args, "tlsv1.2") {
-			d.Note("Drover accepts both TLS 1.2 and 1.3")
+			return errors.New("the proxy always accepts TLS 1.2")
 		} else if len(d.args) != 2 || !slices.Contains(d.args, "tlsv1.3") {
 			d.Note(ownTLS)
 		}

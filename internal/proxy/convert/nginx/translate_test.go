@@ -1,0 +1,109 @@
+package nginx
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/proxy/convert"
+	"github.com/drover-lvs/drover/test/must"
+)
+
+// imported returns the result of a file on one line, and its refused lines.
+func imported(t *testing.T, text string) (result, refused string) {
+	t.Helper()
+	r, err := Import("/nowhere/conf", text)
+	must.NoError(t, err)
+	result, err = r.Text()
+	must.NoError(t, err)
+	for _, l := range r.Lines {
+		if l.Outcome == convert.Refused {
+			refused += l.Keyword + ": " + l.Reason + "\n"
+		}
+	}
+	return strings.Join(strings.Fields(result), " "), refused
+}
+
+func TestApplicationsImportWhole(t *testing.T) {
+	files, err := filepath.Glob("../../../../test/convert/testdata/apps/*.conf")
+	if err != nil || files == nil {
+		t.Fatal("no files:", err)
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		must.NoError(t, err)
+		if _, refused := imported(t, string(text)); refused != "" {
+			t.Errorf("%s: %s", file, refused)
+		}
+	}
+}
+
+func TestTranslations(t *testing.T) {
+	const pass, two = " proxy_pass http://192.0.2.1; ", "upstream u { server 192.0.2.1 max_fails=2; server 192.0.2.2; } "
+	in := func(lines string) string { return "server { root /w; location /a { " + lines + " } }" }
+	for _, row := range []struct{ name, text, want string }{
+		{"buffering", in(pass), "buffer_requests"},
+		{"no reuse", in(pass), "reuse off"},
+		{"long connect", in("proxy_connect_timeout 7200;" + pass), "connect_timeout 4294s"},
+		{"passive health", two + in("proxy_pass http://u;"), "passive_check"},
+		{"forwarding header", in("proxy_set_header X-Forwarded-Proto $http_x_forwarded_proto;" + pass), "{header.x-forwarded-proto}"},
+		{"rewrite with a query", in("rewrite ^/a/(.+) /b?c=$1 last;"), `reroute "/b?c={1}{map.and_args}" @rewrite`},
+		{"two rewrites", in("rewrite ^/ab /ac; rewrite ^/ac /d;"), "label rewrite-1 { path /ac* { reroute"},
+		{"set in an if", in(`set $v 0; if ($arg_a = 1) { set $v 2; } return 200 $v;`), `map v "{query.a}" { match 1 2 default 0 }`},
+		{"geo", "geo $g { 192.0.2.0/24 a; 192.0.2.0/25 b; }" + in("return 200 $g;"), "192.0.2.0/25 b"},
+		{"server from a map", "map $host $m { a 192.0.2.1; default 192.0.2.2; }" + in("proxy_pass http://$m;"), `when "{map.m}" 192.0.2.2`},
+		{"alias with a group", `server { location ~ ^/a/(.+) { alias /w/b/$1; } }`, `rewrite "/{1}{query_suffix}"`},
+		{"path as the last index", in("index a /b;"), `no_index "/b{query_suffix}"`},
+		{"status page", in("stub_status;"), "path /a* { status 404"},
+		{"limit_except", in("limit_except GET { deny all; }" + pass), "method not GET HEAD { deny all"},
+		{"satisfy any", in("satisfy any; allow 192.0.2.7; deny all; auth_basic a; auth_basic_user_file /u;"), "source 192.0.2.7"},
+		{"answer of auth_request", in("auth_request /b; auth_request_set $u $upstream_http_u; proxy_set_header U $u;" + pass), "{auth.u}"},
+		{"cache", in("proxy_cache c; proxy_cache_valid 1m; proxy_no_cache $arg_a;" + pass), `lifetime 1min 200 301 302 no_store "{query.a}"`},
+		{"expires from a map", "map $uri $e { /a 1m; }" + in("expires $e;"), "max-age=60"},
+		{"log format", "log_format f '$status $pid'; access_log /dev/stdout f;" + in(""), `access_log - format "{status} -"`},
+		{
+			"stream", "stream { map $ssl_preread_server_name $m { a.example 192.0.2.1:1; default 192.0.2.2:1; } " +
+				"server { listen 443; listen 444; ssl_preread on; proxy_pass $m; } }", "host a.example { pool 192.0.2.1-1",
+		},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			if got, refused := imported(t, row.text); refused != "" || !strings.Contains(got, row.want) {
+				t.Errorf("want %s in\n%s\n%s", row.want, got, refused)
+			}
+		})
+	}
+}
+
+func TestDoubtfulLinesClose(t *testing.T) {
+	for name, lines := range map[string]string{
+		"TLS 1.3 alone":          "ssl_protocols TLSv1.3;",
+		"lookbehind":             "location ~ ^/a(?<!b) { }",
+		"value before a rewrite": "set $v $uri; rewrite ^/a /b; location / { if ($v = /a) { return 403; } }",
+		"variable from a file":   "if (-f /w/a) { set $v 1; }",
+		"host from the client":   "location / { proxy_pass http://$host; }",
+	} {
+		if got, refused := imported(t, "server { root /w; "+lines+" }"); refused == "" || !strings.Contains(got, "deny all") {
+			t.Errorf("%s: want a refused line and deny all in\n%s", name, got)
+		}
+	}
+}
+
+func TestLookahead(t *testing.T) {
+	for _, row := range []struct{ expression, matching, others string }{
+		{`/\.(?!well-known).*`, "/.git /.well /. /.well-known/.git", "/a /.well-known/a"},
+		{`^/(?!index|remote)`, "/ /a/index", "/index.php /remote"},
+		{`^/((?!api).*)$`, "/a", "/api/a"},
+		{`\.php(?=/|$)`, "/a.php /a.php/b", "/a.phps"},
+	} {
+		p, err := readPattern(row.expression, false)
+		must.NoError(t, err)
+		for path := range strings.FieldsSeq(row.matching + " " + row.others) {
+			got := regexp.MustCompile(p.text).MatchString(path) && (p.except == "" || !regexp.MustCompile(p.except).MatchString(path))
+			if want := strings.Contains(" "+row.matching+" ", " "+path+" "); got != want {
+				t.Errorf("%s on %s: got %v", row.expression, path, got)
+			}
+		}
+	}
+}
