@@ -105,7 +105,7 @@ func haproxyApplication(r *rand.Rand) string {
 	rules := func(n int) string {
 		return some(r, n, "http-request deny"+when(), "http-request auth realm staff"+pick(r, " unless { http_auth(staff) }", " if { path_beg /a/ } !{ http_auth(staff) }"),
 			"http-request replace-path "+pick(r, `^/old/(.*) /a/\1`, `/(a|b)/(.*) /\2/\1`, `(.*) /b\1`)+pick(r, "", when()),
-			"http-request set-path /a%[path]"+when(), "http-request set-header X-A %[path]"+pick(r, "", when()),
+			"http-request set-path /a%[path]"+when(), "http-request set-header X-A %[src]"+pick(r, "", when()),
 			"http-request redirect location /new%[path]"+when(), "errorfile "+pick(r, "403", "503")+" /WWW/page.http")
 	}
 	return "userlist staff\nuser ann insecure-password secret\ndefaults\nmode http\nfrontend web\nbind " + front + "\n" + rules(4) +

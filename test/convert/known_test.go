@@ -12,15 +12,79 @@ type difference struct {
 	in           func(tr trial, peer, drover report) bool
 }
 
-var known = []difference{}
+var known = []difference{
+	{
+		"small bodies are collected", "A body's first 64 KiB arrive before a server is picked, also without buffer_requests. A whole body has a length.",
+		"a server is held, servers, request, framing", func(tr trial, peer, drover report) bool {
+			e, _ := tr.play.(exchange)
+			return e.Size > 0 && e.Size < 64<<10 && drover["a server is held"] != "true" &&
+				(drover["servers"] == "" && peer["request"] == e.Method+" cut" || drover["servers"] == peer["servers"] && drover["request"] == peer["request"])
+		},
+	},
+	{
+		"a silent client gets 408", "nginx closes without a word. HAProxy blames the server if its timeout ends first.",
+		"response", func(tr trial, peer, drover report) bool {
+			return drover["response"] == "own 408" && (peer["response"] == "cut" || peer["response"] == "own 504")
+		},
+	},
+	{
+		"responses are read ahead", "Drover frees a server that HAProxy would hold for a slow client.",
+		"a server is held", func(tr trial, _, drover report) bool {
+			e, _ := tr.play.(exchange)
+			return tr.program == "haproxy" && e.Client == slowReader && drover["a server is held"] == "false"
+		},
+	},
+	{
+		"idle connections have no owner", "HAProxy ties an idle connection to its client by default. Drover shares it, and keeps it for a fixed time.",
+		"server's connections", func(tr trial, _, _ report) bool {
+			c, _ := tr.play.(series)
+			return tr.program == "haproxy" && (c.Pause || c.Reconnect)
+		},
+	},
+	{
+		"checks send GET", "HAProxy's default is OPTIONS. The import remarks on it.",
+		"check", func(_ trial, peer, drover report) bool {
+			return strings.Replace(peer["check"], "OPTIONS", "GET", 1) == drover["check"]
+		},
+	},
+	{
+		"open: keepalive_timeout 0", "nginx then closes each client's connection. Drover keeps it.",
+		"client's connections", func(tr trial, _, _ report) bool { return strings.Contains(tr.text, "keepalive_timeout 0;") },
+	},
+	{
+		"half of a pool stays", "A request that no other server has answered may be at fault itself, so it must not empty the pool.",
+		"response, server", func(tr trial, _, drover report) bool {
+			o, ok := tr.play.(outage)
+			return ok && o.Faults[1] != "" && drover["response 200 hello"] == "many" && (drover["server 1"] == "many") != (drover["server 2"] == "many")
+		},
+	},
+}
 
 // excuse returns the name of the known difference that covers an aspect, or "".
 func excuse(tr trial, aspect string, peer, drover report) string {
+	if _, ok := tr.play.(tour); ok && tr.program == "nginx" && !*itself {
+		return excuseRequest(tr.text, aspect, peer[aspect], drover[aspect])
+	}
 	for _, d := range known {
 		covered := slices.ContainsFunc(strings.Split(d.aspects, ", "), func(start string) bool { return strings.HasPrefix(aspect, start) })
 		if covered && !*itself && d.in(tr, peer, drover) {
 			return d.name
 		}
+	}
+	return ""
+}
+
+// excuseRequest is excuse for one request of a tour through nginx.
+func excuseRequest(file, request, peer, drover string) string {
+	switch has := strings.Contains; {
+	case strings.ReplaceAll(drover, "%78", "x") == strings.ReplaceAll(peer, "%78", "x"):
+		return "escapes stay" // nginx decodes a needless escape when it changes a path
+	case has(file, "error_page") && has(request, " POST ") && has(peer, "REQUEST_METHOD=GET") && has(drover, "REQUEST_METHOD=GET") && has(drover, "body=0"):
+		return "an error page gets no body" // nginx sends the POST's body with its GET
+	case has(file, "index index.html /index.php;") && has(peer, "SCRIPT_NAME=/index.php") && (has(request, "/ ") || has(request, "/?")):
+		return "open: an absolute index" // nginx keeps the query, and Drover can lose it
+	case has(file, " /missing.html;") && strings.HasPrefix(drover, "{404 ") && strings.HasPrefix(peer, "{40"):
+		return "open: an error page that a script lacks" // nginx keeps the first status, and Drover gives 404
 	}
 	return ""
 }

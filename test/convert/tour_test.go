@@ -25,7 +25,6 @@ func newRoot(t *testing.T) string {
 	files := map[string]string{
 		"users":     "ann:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=\n",
 		"page.http": "HTTP/1.1 503 Closed\r\nContent-Type: text/plain\r\nContent-Length: 9\r\n\r\nfile page",
-		"long.css":  content()[:5000],
 	}
 	for _, name := range []string{"index.html", "index.php", "x.css", "x.php", "error.html", "a/index.html", "a/x", "a/x.php", "a/a b", "b/index.php", "b/x.html", "inner/x"} {
 		files[name] = "file " + name
@@ -93,7 +92,7 @@ func echoFastCGI(conn net.Conn) {
 	}
 	values, seen := pairs(streams[params]), []string{fmt.Sprint("body=", len(streams[stdin]))}
 	for name, value := range values {
-		if value != "" && !ownParams.MatchString(name) {
+		if value != "" && !(strings.HasSuffix(name, "CONTENT_LENGTH") && value == "0") && !ownParams.MatchString(name) {
 			seen = append(seen, name+"="+value)
 		}
 	}
