@@ -104,13 +104,15 @@ func haproxyApplication(r *rand.Rand) string {
 	}
 	rules := func(n int) string {
 		return some(r, n, "http-request deny"+when(), "http-request auth realm staff"+pick(r, " unless { http_auth(staff) }", " if { path_beg /a/ } !{ http_auth(staff) }"),
-			"http-request replace-path "+pick(r, `^/old/(.*) /a/\1`, `/(a|b)/(.*) /\2/\1`, `(.*) /b\1`)+pick(r, "", when()),
-			"http-request set-path /a%[path]"+when(), "http-request set-header X-A %[src]"+pick(r, "", when()),
+			"http-request set-header X-A %[src]"+pick(r, "", when()),
 			"http-request redirect location /new%[path]"+when(), "errorfile "+pick(r, "403", "503")+" /WWW/page.http")
+	}
+	rewrite := func() string { // the import refuses a rule that reads a changed path, so this one comes last
+		return some(r, 2, "http-request "+pick(r, `replace-path ^/old/(.*) /a/\1`, `replace-path /(a|b)/(.*) /\2/\1`, `replace-path (.*) /b\1`, "set-path /a%[path]")+pick(r, "", when()))
 	}
 	return "userlist staff\nuser ann insecure-password secret\ndefaults\nmode http\nfrontend web\nbind " + front + "\n" + rules(4) +
 		some(r, 2, "use_backend b2"+when(), "use_backend empty"+when()) + "default_backend b1\nbackend empty\n" +
-		"backend b1\n" + rules(8) + "server s 127.0.0.1:9001\nbackend b2\n" + rules(8) + "server s 127.0.0.1:9002\n"
+		"backend b1\n" + rules(8) + rewrite() + "server s 127.0.0.1:9001\nbackend b2\n" + rules(8) + rewrite() + "server s 127.0.0.1:9002\n"
 }
 
 func haproxyTCP(r *rand.Rand) string {

@@ -42,14 +42,24 @@ var known = []difference{
 		},
 	},
 	{
+		"a refusing server is avoided", "HAProxy gives it its share until a check fails, and answers 503. Drover moves on, or answers 502.",
+		"response own", func(tr trial, peer, drover report) bool {
+			o, ok := tr.play.(outage)
+			return ok && tr.program == "haproxy" && (o.Faults[0] == "refusing" || o.Faults[0] == "unreachable") &&
+				peer["response own 503"] != "" && drover["response 200 hello"] == "many"
+		},
+	},
+	{
 		"checks send GET", "HAProxy's default is OPTIONS. The import remarks on it.",
 		"check", func(_ trial, peer, drover report) bool {
 			return strings.Replace(peer["check"], "OPTIONS", "GET", 1) == drover["check"]
 		},
 	},
 	{
-		"open: keepalive_timeout 0", "nginx then closes each client's connection. Drover keeps it.",
-		"client's connections", func(tr trial, _, _ report) bool { return strings.Contains(tr.text, "keepalive_timeout 0;") },
+		"open: clients' connections stay", "With keepalive_timeout 0 or option httpclose, the peer closes them after each response.",
+		"client's connections", func(tr trial, _, _ report) bool {
+			return strings.Contains(tr.text, "keepalive_timeout 0;") || strings.Contains(tr.text, "option httpclose")
+		},
 	},
 	{
 		"half of a pool stays", "A request that no other server has answered may be at fault itself, so it must not empty the pool.",
@@ -81,8 +91,8 @@ func excuseRequest(file, request, peer, drover string) string {
 		return "escapes stay" // nginx decodes a needless escape when it changes a path
 	case has(file, "error_page") && has(request, " POST ") && has(peer, "REQUEST_METHOD=GET") && has(drover, "REQUEST_METHOD=GET") && has(drover, "body=0"):
 		return "an error page gets no body" // nginx sends the POST's body with its GET
-	case has(file, "index index.html /index.php;") && has(peer, "SCRIPT_NAME=/index.php") && (has(request, "/ ") || has(request, "/?")):
-		return "open: an absolute index" // nginx keeps the query, and Drover can lose it
+	case has(file, "try_files $fastcgi_script_name") && peer == strings.Replace(drover, ".php/more", ".php", 1):
+		return "open: DOCUMENT_URI after try_files" // Drover's still has the PATH_INFO
 	case has(file, " /missing.html;") && strings.HasPrefix(drover, "{404 ") && strings.HasPrefix(peer, "{40"):
 		return "open: an error page that a script lacks" // nginx keeps the first status, and Drover gives 404
 	}

@@ -31,8 +31,8 @@ var proofs = []proof{
 	{"haproxy", "sockets", haproxyWith(haproxySockets + serverLines(nil, "server s%d 127.0.0.1:900%[1]d%s", "")), transfers},
 }
 
-var haproxySockets = strings.ReplaceAll(`option tcpka, option clitcpka, option srvtcpka, option splice-auto, option splice-request, `+
-	`option splice-response, option tcp-smart-accept, option tcp-smart-connect, option http-no-delay, option contstats, option socket-stats, `+
+var haproxySockets = strings.ReplaceAll(`option splice-auto, option splice-request, `+
+	`option splice-response, option tcp-smart-accept, option tcp-smart-connect, option contstats, option socket-stats, `+
 	`id 7, description a site, backlog 10, `, ", ", "\n")
 
 // unseen has, by reason, the ignored directives that no play runs. A + stands for a blank.
