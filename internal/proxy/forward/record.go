@@ -24,9 +24,8 @@ type Record struct {
 	Rule    *model.Rule    // nil if the site's own actions applied
 	Path    string         // decoded and cleaned
 
-	Route  *route.Request      // as templates see it
-	Header map[string][]string // of the response
-	User   string              // whom basic_auth has admitted
+	Route *route.Request // as templates see it
+	User  string         // whom basic_auth has admitted
 
 	Pool         string
 	ServerName   string         // IP:PORT or unix:PATH of the last server that was tried; empty if none was
