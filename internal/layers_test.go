@@ -106,7 +106,7 @@ var layers = []layer{
 	{"proxy/static", []string{"sys/privsep", "proxy/model", "proxy/route"}},
 	{"proxy/explain", []string{"proxy/static", "proxy/model", "proxy/route", "proxy/proxyconf"}},
 	{"proxy/cache", []string{"proxy/model", "proxy/route"}},
-	{"proxy/upstream", []string{"sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
+	{"proxy/upstream", []string{"sys/privsep", "sys/sleep", "lvs", "net/checker", "config", "config/pool", "daemon/status", "proxy/model"}},
 	{"proxy/convert", []string{"text/charset", "net/checker", "proxy/model", "proxy/route", "proxy/proxyconf", "proxy/htpasswd"}},
 	{"proxy/certs", []string{"sys/privsep", "sys/sleep", "net/trust", "proxy/model", "proxy/route"}},
 	{"proxy/tcp", nil},

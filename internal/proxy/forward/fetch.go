@@ -79,7 +79,7 @@ func (x *exchange) fetch(w http.ResponseWriter, r *http.Request) {
 func (x *exchange) try() (err error) {
 	a := &x.attempt
 	a.server, a.next, a.received, a.released, a.outcome = a.next, nil, false, false, upstream.Failed
-	x.ServerName, x.Server, x.ServerStatus = a.server.Address(), a.server.Addr, 0
+	x.ServerName, x.ServerStatus = a.server.Address(), 0
 	a.reused = false
 	x.watchHang()
 	defer func() {

@@ -264,7 +264,7 @@ func TestRecord(t *testing.T) {
 		})
 		r.send("POST /x/../a HTTP/1.1|Host: a|Content-Length: 3||abc")
 		got := <-r.records
-		r.check("record", fmt.Sprintln(got.Client, got.Site == r.site, got.Rule == &r.site.Rules[0], got.Path, got.Pool, got.Server, got.Status,
+		r.check("record", fmt.Sprintln(got.Client, got.Site == r.site, got.Rule == &r.site.Rules[0], got.Path, got.Pool, got.ServerName, got.Status,
 			got.BytesIn, got.BytesOut, got.Connect, got.FirstByte, got.Total, got.Err, len(got.ID())),
 			"203.0.113.7:4000 true true /a web 198.51.100.1:80 200 3 5 0s 1s 2s <nil> 32\n")
 	})

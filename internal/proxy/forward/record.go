@@ -28,15 +28,14 @@ type Record struct {
 	User  string         // whom basic_auth has admitted
 
 	Pool         string
-	ServerName   string         // IP:PORT or unix:PATH of the last server that was tried; empty if none was
-	Server       netip.AddrPort // its address; not valid for a Unix socket
-	ServerStatus int            // of the last server's response; 0 if there was none
+	ServerName   string // IP:PORT or unix:PATH of the last server that was tried; empty if none was
+	ServerStatus int    // of the last server's response; 0 if there was none
 	Retries      int
 	Cache        string // the cache's outcome; empty if it was not asked
 
 	Status            int
 	BytesIn, BytesOut int64 // of the bodies; BytesOut is counted after gzip
-	// Connect and FirstByte run from Start until there was a connection to Server, and until its response began.
+	// Connect and FirstByte run from Start until there was a connection to the server, and until its response began.
 	Connect, FirstByte, Total time.Duration
 	Err                       error // why the request failed or its response was cut
 

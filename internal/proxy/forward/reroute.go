@@ -107,8 +107,8 @@ func (x *exchange) followErrorPage(status int, h http.Header) bool {
 		d.asGET = p.Reroute.URI != ""
 	}
 	d.pending, d.paged, d.status, d.kept = true, true, max(cmp.Or(p.Status, status), 0), nil
-	if d.status == x.Status {
-		d.keep(h, "Www-Authenticate", "Retry-After", "Allow")
+	if d.keep(h, "Www-Authenticate"); d.status == x.Status {
+		d.keep(h, "Retry-After", "Allow")
 	}
 	return true
 }

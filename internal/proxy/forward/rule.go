@@ -3,7 +3,6 @@ package forward
 import (
 	"cmp"
 	"net/http"
-	"net/netip"
 	"slices"
 	"strconv"
 	"time"
@@ -112,7 +111,6 @@ func (x *exchange) act(match *route.Match) {
 
 func (x *exchange) usePool(name string) {
 	x.Pool, x.ServerName, x.Retries, x.Cache = name, "", 0, "" // a rerouted request may have been at another pool
-	x.Server = netip.AddrPort{}
 	if x.cacheable() {
 		x.serveCached()
 	} else {

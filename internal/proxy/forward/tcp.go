@@ -105,7 +105,7 @@ func (x *exchange) connectTCP() (conn net.Conn, err error) {
 	a.pick.Key = x.Client.Addr().String()
 	for a.next, err = a.servers.Pick(x.handler.closing, a.pick); a.next != nil; x.Retries++ {
 		a.server, a.next = a.next, nil
-		x.ServerName, x.Server = a.server.Address(), a.server.Addr
+		x.ServerName = a.server.Address()
 		key := x.key()
 		if key.TLS != nil {
 			key.TLS = key.TLS.Clone()
