@@ -50,6 +50,20 @@ var known = []difference{
 		},
 	},
 	{
+		"a request ends with its client", "HAProxy lets the server finish, unless it has option abortonclose.",
+		"server's end", func(tr trial, _, drover report) bool {
+			return tr.program == "haproxy" && drover["server's end"] == "dropped"
+		},
+	},
+	{
+		"the whole body is buffered", "With option http-buffer-request, HAProxy waits only for one buffer.",
+		"a server is held, servers, request, framing, response", func(tr trial, peer, drover report) bool {
+			e, _ := tr.play.(exchange)
+			return strings.Contains(tr.text, "http-buffer-request") && (e.Client == slowSender && drover["a server is held"] == "false" ||
+				e.Client == quitter && drover["servers"] == "")
+		},
+	},
+	{
 		"checks send GET", "HAProxy's default is OPTIONS. The import remarks on it.",
 		"check", func(_ trial, peer, drover report) bool {
 			return strings.Replace(peer["check"], "OPTIONS", "GET", 1) == drover["check"]
@@ -93,6 +107,8 @@ func excuseRequest(file, request, peer, drover string) string {
 		return "an error page gets no body" // nginx sends the POST's body with its GET
 	case has(file, "try_files $fastcgi_script_name") && peer == strings.Replace(drover, ".php/more", ".php", 1):
 		return "open: DOCUMENT_URI after try_files" // Drover's still has the PATH_INFO
+	case has(file, "error_page") && has(request, ".php") && peer == "{404    }" && has(drover, "/error.html"):
+		return "open: a missing script gets the error page" // nginx passes the server's 404 on, without fastcgi_intercept_errors
 	case has(file, " /missing.html;") && strings.HasPrefix(drover, "{404 ") && strings.HasPrefix(peer, "{40"):
 		return "open: an error page that a script lacks" // nginx keeps the first status, and Drover gives 404
 	}

@@ -139,6 +139,9 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 	serve(t, beside, s)
 	for _, r := range requests {
 		o, err := sendTo(beside, r)
+		if errors.Is(err, io.ErrUnexpectedEOF) && o.Status == 0 {
+			o.Status, err = 444, nil // nginx's name for a close without a response
+		}
 		must.NoError(t, err)
 		outcomes = append(outcomes, o)
 	}

@@ -136,6 +136,9 @@ func (w *wire) perform(r *http.Request, answer []string) (body, end string) {
 	for _, step := range answer {
 		switch step {
 		case read:
+			if r.Header.Get("Expect") != "" && !strings.HasPrefix(answer[0], "HTTP/") {
+				_, _ = io.WriteString(w, "HTTP/1.1 100 Continue\r\n\r\n") // the read fails too
+			}
 			body = describe(io.ReadAll(r.Body))
 		case deaf:
 			time.Sleep(w.pause) // the stall under test: a read would end it
