@@ -85,7 +85,7 @@ func TestStalledUploadHoldsUpNoOther(t *testing.T) {
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	client, stalled := &http.Client{Transport: transport, Timeout: 30 * time.Second}, new(countedReader)
 	go func() {
-		_, _ = client.Do(must.Get(http.NewRequestWithContext(t.Context(), "POST", "http://"+f.address+"/busy", stalled)))
+		_, _ = transport.RoundTrip(must.Get(http.NewRequestWithContext(t.Context(), "POST", "http://"+f.address+"/busy", stalled))) // has no timeout
 	}()
 	<-arrived
 	for before := int64(-1); before != stalled.Load(); { // until the first upload stands still
