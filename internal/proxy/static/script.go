@@ -66,6 +66,13 @@ func FindScript(m *route.Match, r *route.Request) ([]route.GuardStep, error) {
 	}
 	root, file := scriptFile(m.Actions, r)
 	e, err := privsep.Find(root, file, true)
+	if script, rest := route.SplitPHP(file); rest != "" && errors.Is(err, syscall.ENOTDIR) { // PHP splits such a name by itself
+		if file == name {
+			name, info = script, rest
+		}
+		file = script
+		e, err = privsep.Find(root, file, true)
+	}
 	switch {
 	case errors.Is(err, syscall.ENOTDIR), err != nil && passesFile(file):
 		return nil, fs.ErrNotExist // cgi.fix_pathinfo would run a.jpg for /a.jpg/x.php

@@ -46,6 +46,7 @@ site long { pool fpm
 	fastcgi ROOT { index index.php }
 	path /staff/index.php /staff/x.phtml { deny all }
 	query phtml { fastcgi ROOT { split ^(.+\.phtml)(/.*)$ } }
+	query whole { fastcgi ROOT { split ^(.*)()$ } }
 	query cut { fastcgi ROOT { split ^/app(.+)()$ } }
 	query remote { fastcgi /remote/example.com }
 	query fixed { fastcgi ROOT { param SCRIPT_FILENAME "{document_root}/index.php" } }
@@ -115,6 +116,7 @@ func TestFindScript(t *testing.T) {
 		"long/uploads/a.jpg": "forbidden", "long/uploads/a.php.jpg": "forbidden", "long/uploads/raw/x.php": "missing",
 		"long/uploads/raw/x.php?own": "missing", "long/uploads/raw/x.php?other": "missing", "long/?named": "missing", "long/index.php?own": "/index.php",
 		"long/uploads/a.jpg?fixed": "/uploads/a.jpg", "long/a.jpg/x.php?remote": "missing", "long/plugin-1.2/x.php?remote": "/plugin-1.2/x.php",
+		"long/index.php/a?whole": "/index.php/a", "long/uploads/raw/x.php/a?whole": "missing", "long/team/index.php/x?whole": "guarded",
 		"long/staff/": "guarded", "long/team/": "guarded", "long/team/index.php/x": "guarded", "long/staff/x.phtml/x?phtml": "guarded",
 	}, func(m *route.Match, r *route.Request) (string, []route.GuardStep, error) {
 		r.Script.Root, r.Script.RealRoot = m.Actions.Script.Root, RealRoot(m.Actions.Script.Root)
