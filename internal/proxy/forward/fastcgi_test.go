@@ -219,6 +219,19 @@ func TestPHPInAFolder(t *testing.T) {
 		r.load()
 		r.expectPages(map[string]string{"GET /staff/": "403"})
 	})
+	inMemory(t, "a rule only looks for the script", func(r *rig) {
+		root := site(r)
+		r.site.Rules = []model.Rule{{When: onPath("*"), Actions: model.Actions{
+			FastCGI: &model.FastCGI{Root: root}, TryFiles: &model.TryFiles{Names: []model.Template{"{script_name}"}}, Answer: &model.Answer{Text: "found"},
+		}}}
+		r.expectPages(map[string]string{"GET /index.php/x": "found", "GET /b.php/x": "404"})
+	})
+	inMemory(t, "DOCUMENT_URI", func(r *rig) {
+		r.addPHP(echoing("DOCUMENT_URI"))
+		r.site.Default = model.Actions{Files: &model.Files{Root: r.folderWith("index.php", "a.php"), PHP: "web"}}
+		r.site.Rules = []model.Rule{{When: onPath("/a*"), Actions: model.Actions{Pool: "web", TryFiles: &model.TryFiles{Names: []model.Template{"{script_name}"}}}}}
+		r.expectPages(map[string]string{"GET /": "/index.php", "GET /a.php/x": "/a.php"})
+	})
 	inMemory(t, "the real root", func(r *rig) {
 		r.addPHP(echoing("A"))
 		root := r.folderWith("1/a.php")

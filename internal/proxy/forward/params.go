@@ -15,7 +15,7 @@ var usualParams = sync.OnceValue(func() map[string]route.Template {
 	params := map[string]route.Template{}
 	for name, text := range map[string]model.Template{
 		"SCRIPT_FILENAME": "{document_root}{script_name}", "SCRIPT_NAME": "{script_name}", "QUERY_STRING": "{query}",
-		"REQUEST_URI": "{original_uri}", "DOCUMENT_URI": "{script_name}{path_info}", "DOCUMENT_ROOT": "{document_root}",
+		"REQUEST_URI": "{original_uri}", "DOCUMENT_URI": "{clean_path}", "DOCUMENT_ROOT": "{document_root}",
 		"SERVER_PROTOCOL": "{protocol}", "REQUEST_SCHEME": "{scheme}", "GATEWAY_INTERFACE": "CGI/1.1", "SERVER_SOFTWARE": "drover",
 		"REMOTE_ADDR": "{client_ip}", "REMOTE_PORT": "{client_port}", "REMOTE_USER": "{user}",
 		"SERVER_ADDR": "{local_ip}", "SERVER_PORT": "{local_port}", "SERVER_NAME": "{host}", "REDIRECT_STATUS": "200",
@@ -42,6 +42,9 @@ func (x *exchange) params(size int64) map[string]string {
 	}
 	if name := x.actions.Site.Name; !strings.ContainsAny(name, "*?[") { // unlike Host, it is not the client's choice
 		p["SERVER_NAME"] = name
+	}
+	if x.actions.Files != nil { // an index or a fallback has left the path as it was
+		p["DOCUMENT_URI"] = q.Script.Name + q.Script.PathInfo
 	}
 	if q.Scheme == "https" {
 		p["HTTPS"] = "on"

@@ -107,7 +107,7 @@ func (f *file) checkScripts(table *route.Table) {
 		if a.Files != nil && a.Files.PHP != "" && !pools[a.Files.PHP] {
 			f.errorf(at, word, "php needs protocol fastcgi in the pool %s", a.Files.PHP)
 		}
-		if a.Script != nil && a.Script.Root == "" && a.FileParam() < 0 {
+		if pools[a.Pool] && a.Script.Root == "" && a.FileParam() < 0 {
 			f.errorf(at, word, "the pool %s needs the folder of its scripts: add fastcgi FOLDER", a.Pool)
 		}
 		for _, page := range pagesOf(&a.Actions) {

@@ -28,9 +28,10 @@ func FastCGIPools(c *model.Config) map[string]bool {
 	return pools
 }
 
-// compileScript returns nil for actions that run no script.
+// compileScript returns nil for actions that neither run a script nor look for one.
 func (t *Table) compileScript(a *Actions, fastCGIPools map[string]bool) (f *FastCGI, err error) {
-	if !fastCGIPools[a.Pool] && (a.Files == nil || a.Files.PHP == "") {
+	looksForScript := a.Pool == "" && a.FastCGI != nil && a.TryFiles != nil // by {script_name}, before it reroutes
+	if !fastCGIPools[a.Pool] && (a.Files == nil || a.Files.PHP == "") && !looksForScript {
 		return nil, nil
 	}
 	from, files := cmp.Or(a.FastCGI, &model.FastCGI{}), cmp.Or(a.Files, a.Site.Default.Files, &model.Files{})
