@@ -21,7 +21,7 @@ end TLS, read each request, and pick a web server for it.
   client ─ router ─┬─ director  VIP 192.0.2.100        layer 4
                    ├─ rs1, rs2  proxies, VIP on lo     layer 7
                    └─ rs3       static1, static2       nginx
-                                php1, php2             nginx and PHP
+                                php1, php2             PHP, by FastCGI
 `
 
 // A proxyStage holds the state of the demo of layer 7 (RunProxy).

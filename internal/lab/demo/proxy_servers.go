@@ -38,15 +38,17 @@ drover {
         real_server 192.0.2.22 80
     }
     pool php {
+        protocol fastcgi
         persistence_cookie SRV
-        real_server 192.0.2.31 80
-        real_server 192.0.2.32 80
+        real_server 192.0.2.31 9000
+        real_server 192.0.2.32 9000
     }
     site www.example.test {
         certificate /srv/site.pem
         @rs1 header X-Proxy rs1
         @rs2 header X-Proxy rs2
         pool php
+        fastcgi /srv/www
         path /images/* *.css *.js {
             pool static
         }
@@ -79,18 +81,15 @@ var staticFiles = map[string]string{
 	"/app.js":          "document.title = 'Drover'",
 }
 
-// phpScript counts visits in a session, which is a file on one server. It states its length, so that nginx sends the page in one
-// piece: no proxy can repeat a response that has begun.
+// phpScript counts visits in a session, which is a file on one server.
 const phpScript = `<?php
 session_start();
 $_SESSION['visits'] = ($_SESSION['visits'] ?? 0) + 1;
-$page = "visit $_SESSION[visits] of $_SERVER[HTTP_X_FORWARDED_FOR] by $_SERVER[HTTP_X_FORWARDED_PROTO]\n";
-session_write_close();
-header('Content-Length: ' . strlen($page));
-echo $page;
+header('` + lab.ServerHeader + `: ' . getenv('NAME'));
+echo "visit $_SESSION[visits] of $_SERVER[REMOTE_ADDR] by $_SERVER[REQUEST_SCHEME]\n";
 `
 
-// webNginx is the configuration of a web server, with placeholders for its name and address.
+// webNginx is the configuration of a static server, with placeholders for its name and address.
 const webNginx = `daemon off; master_process off; user root; pid nginx.pid;
 events {}
 http {
@@ -100,12 +99,6 @@ http {
     listen {address}:80;
     root www;
     add_header ` + lab.ServerHeader + ` {name} always;
-    location ~ \.php$ {
-      fastcgi_param REQUEST_METHOD $request_method;
-      fastcgi_param SCRIPT_FILENAME $document_root$fastcgi_script_name;
-      fastcgi_param REDIRECT_STATUS 200;
-      fastcgi_pass unix:/srv/{name}/php.sock;
-    }
   }
 }
 `
@@ -157,22 +150,29 @@ func (s *proxyStage) write(node, name, content string) error {
 }
 
 func (s *proxyStage) startWebServer(ctx context.Context, name, address string) error {
-	files, folder := staticFiles, filepath.Join(disk, name)
-	ready := fmt.Sprintf(": </dev/tcp/%s/80", address)
-	err := s.write(webNode, name+"/nginx.conf", strings.NewReplacer("{name}", name, "{address}", address).Replace(webNginx))
-	if strings.HasPrefix(name, "php") {
-		files, ready = map[string]string{"/index.php": phpScript, "/admin/index.php": phpScript}, ready+" && test -S "+folder+"/php.sock"
-		err = errors.Join(err, s.daemon(webNode, fmt.Sprintf("env PHP_FCGI_MAX_REQUESTS=0 php-cgi -n -b %s/php.sock -d session.save_path=%[1]s", folder)))
+	folder := filepath.Join(disk, name)
+	port, command := 80, "nginx -p "+folder+" -c nginx.conf -e stderr"
+	files := map[string]string{name + "/nginx.conf": strings.NewReplacer("{name}", name, "{address}", address).Replace(webNginx)}
+	for path, content := range staticFiles {
+		files[name+"/www"+path] = content
 	}
+	if strings.HasPrefix(name, "php") {
+		port, command = 9000, fmt.Sprintf("env NAME=%s PHP_FCGI_MAX_REQUESTS=0 php-cgi -n -b %s:9000 -d session.save_path=%s", name, address, folder)
+		files = map[string]string{"www/index.php": phpScript, "www/admin/index.php": phpScript}
+	}
+	err := os.MkdirAll(s.path(webNode, name), 0o755)
 	for path, content := range files {
-		err = errors.Join(err, s.write(webNode, name+"/www"+path, content))
+		err = errors.Join(err, s.write(webNode, path, content))
 	}
 	_, noAddress := s.shell(ctx, webNode, "ip address add "+address+"/24 dev eth0")
-	s.processes[name] = s.daemonCommand("nginx -p " + folder + " -c nginx.conf -e stderr")
+	s.processes[name] = s.daemonCommand(command)
 	if err := errors.Join(err, noAddress, s.start(webNode, s.processes[name])); err != nil {
 		return err
 	}
-	return until(ctx, func() error { _, err := s.shell(ctx, webNode, ready); return err })
+	return until(ctx, func() error {
+		_, err := s.shell(ctx, webNode, fmt.Sprintf(": </dev/tcp/%s/%d", address, port))
+		return err
+	})
 }
 
 func (s *proxyStage) startProxy(ctx context.Context, node string, certificate []byte) error {
