@@ -10,7 +10,7 @@ import (
 )
 
 // tcpKeywords are those that mean something without HTTP.
-var tcpKeywords = []string{"mode", "listen", "certificate", "pool", "allow", "deny", "limit", "timeout", "tunnel_timeout", "source", "host"}
+var tcpKeywords = []string{"mode", "listen", "certificate", "pool", "allow", "deny", "limit", "exclusive", "timeout", "tunnel_timeout", "source", "host"}
 
 var modeRow = keyword.Of("mode", "http|tcp",
 	"With `tcp`, whole connections go to the pool, or are closed if there is none. The site's names match the name in a TLS ClientHello, "+
