@@ -36,7 +36,7 @@ func (p *Proxy) setLimits(c *model.Config) {
 		p.options.Pacer.sites.Store(int64(len(c.Sites)))
 	}
 	if p.options.LimitMemory != nil {
-		p.options.LimitMemory(baseMemory + int64(len(c.Sites))*siteMemory + c.CacheSize*3/2 + int64(connections)*int64(connectionMemory+c.MaxHeader))
+		p.options.LimitMemory(baseMemory + int64(len(c.Sites))*siteMemory + c.CacheSize*3/2 + c.Buffers.Memory + int64(connections)*int64(connectionMemory+c.MaxHeader))
 	}
 }
 

@@ -294,9 +294,10 @@ var otherSlices = []slice{
 		"go test -tags=client -run=^Test(GeneratedClient|Slow) -skip=" + releasedTests + " ./test/api",
 	)},
 	{name: "proxy-suites", tier: rotating, seconds: 100, needs: slowLabs + " tool-judges", commands: run(
-		slow+"./internal/proxy/... ./test/proxy/... ./test/convert",
+		slow+"./internal/proxy/... ./test/proxy/cachesuite ./test/convert",
 		"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
+	{name: "proxy-apps", tier: rotating, seconds: 30, needs: "setup-proxy-apps", paths: "internal/proxy/", commands: run(slow + "./test/proxy/apps")},
 	{name: "proxy-imports", tier: soakOnly, seconds: 200, needs: "setup-test", commands: run(
 		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=150",
 		"go test -run=^TestSlowDamaged$ ./test/convert -first-seed=$SEED -damaged=2500",
