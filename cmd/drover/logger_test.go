@@ -105,3 +105,12 @@ func TestLogReaderGone(t *testing.T) {
 		t.Errorf("the daemon printed %q and ended with %v", out, err)
 	}
 }
+
+func TestClientsTextStaysOnItsLine(t *testing.T) {
+	t.Parallel()
+	var out strings.Builder
+	slog.New(&consoleHandler{printer: &printer{w: &out}}).Warn("failed", "path", "/a\nb\x1b")
+	if want := `failed path="/a\nb\x1b"` + "\n"; !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got %q, want %q at its end", out.String(), want)
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // A consoleHandler is a slog.Handler for human readers. It writes one line for each log record: the time, the message, and
@@ -69,6 +70,8 @@ func (h *consoleHandler) Handle(_ context.Context, r slog.Record) error {
 			var reason string
 			message, reason = withReason(r.Message, text)
 			reasons += reason
+		case strings.ContainsFunc(text, unicode.IsControl): // a client may have chosen it
+			fmt.Fprintf(&rest, " %s=%q", a.Key, text)
 		default:
 			fmt.Fprintf(&rest, " %s=%s", a.Key, text)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 	"github.com/drover-lvs/drover/internal/proxy/convert/haproxy"
 	"github.com/drover-lvs/drover/internal/proxy/convert/nginx"
+	"github.com/drover-lvs/drover/internal/proxy/htpasswd"
 )
 
 // newProxyImport returns `drover proxy import`.
@@ -69,7 +70,7 @@ func importFile(env *environment, kind, file string) (*convert.Result, error) {
 // refuseUnusable refuses each block that names a page or certificate with which `drover proxy check` would fail.
 func refuseUnusable(file string, result *convert.Result) {
 	for _, f := range proxy.CheckFiles(file, result.Config) {
-		if !f.Advice {
+		if !f.Advice || strings.Contains(f.Reason, htpasswd.ErrUnsupported.Error()) { // the other program may know a hash that Drover does not
 			result.At(f.At).Refuse("%s", f.Reason)
 		}
 	}

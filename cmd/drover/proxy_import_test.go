@@ -13,7 +13,7 @@ func TestProxyImportAndExport(t *testing.T) {
 	for name, text := range map[string]string{
 		"whole":   "listen web :8080\nmode http\nlog global\nserver s 192.0.2.1:80\n",
 		"refused": "listen web :8080\nmode http\nhttp-request auth realm secret\nserver s 192.0.2.1:80\n",
-		"keyless":  "listen web\nmode http\nbind :8443 ssl crt /nowhere/a.pem\nserver s 192.0.2.1:80\n",
+		"keyless": "listen web\nmode http\nbind :8443 ssl crt /nowhere/a.pem\nserver s 192.0.2.1:80\n",
 		"cut":     "server {\nlisten 80\n}",
 		"empty":   "",
 		"sites":   "drover {\nsite * {\nstatus 204\n}\n}\n",
