@@ -23,6 +23,7 @@ func CheckFiles(file string, c *model.Config) []syntax.Finding {
 	defer handler.Close()
 	rules, pages := handler.Prepare(c)
 	findings := append(findingsOf(file, pages), rules.Warnings()...)
+	findings = append(findings, findingsOf(file, forward.CheckBufferFolder(c.Buffers.Folder))...)
 	prepared, certificates := certs.New(certs.Options{Advise: func(err error) error { return err }}).Prepare(c, table)
 	if certificates == nil {
 		return append(findings, prepared.ChainWarnings(time.Now())...)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy/certs"
+	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
@@ -34,6 +35,8 @@ type Status struct {
 	Unresolved  []upstream.NameStatus `json:"unresolved,omitempty"`
 	Discoveries []status.Discovery    `json:"discover,omitempty"` // named as their pools
 	certs.Report
+
+	bufferFault, passwordFault forward.Fault
 
 	failures []traffic.Failure
 	problems []status.Problem // all, also those that the verdict has no room for
@@ -74,6 +77,7 @@ func (p *Proxy) Status() *Status {
 	s.markFound()
 	s.Report = p.certs.Report(now)
 	s.Recent, s.failures = p.meter.Recent(now)
+	s.bufferFault, s.passwordFault = p.handler.Faults()
 	s.AccessLog = p.accessLog.Status()
 	if h := p.options.helper; h != nil && h.Err() != nil {
 		f.helper.reason = h.Err().Error()

@@ -75,6 +75,12 @@ func judgeProcess(s *Status, f *facts) {
 	if s.At.Sub(s.Connections.LastFull) < recently {
 		s.add(problem.ProxyConnectionsFull, time.Time{}, status.Values{"limit": strconv.Itoa(s.Connections.Limit)})
 	}
+	if s.At.Sub(s.bufferFault.At) < recently {
+		s.add(problem.ProxyBufferFailed, time.Time{}, status.Values{"reason": s.bufferFault.Reason})
+	}
+	if s.At.Sub(s.passwordFault.At) < recently {
+		s.add(problem.ProxyPasswordsUnread, time.Time{}, status.Values{"reason": s.passwordFault.Reason})
+	}
 	for _, l := range s.Listeners {
 		if l.Absent {
 			s.add(problem.ProxyAddressAbsent, time.Time{}, status.Values{"address": l.Address})

@@ -8,6 +8,8 @@ const (
 	ProxySorryServes     status.Code = "proxy_sorry_serves"
 	ProxyPoolFull        status.Code = "proxy_pool_full"
 	ProxyConnectionsFull status.Code = "proxy_connections_full"
+	ProxyBufferFailed    status.Code = "proxy_buffer_failed"
+	ProxyPasswordsUnread status.Code = "proxy_passwords_unread"
 	ProxyNameUnresolved  status.Code = "proxy_name_unresolved"
 	ProxyServerDown      status.Code = "proxy_server_down"
 	ProxyServerSilent    status.Code = "proxy_server_silent"
@@ -45,6 +47,16 @@ var _ = extend("", []Kind{
 			"raise max_connections, or add a node; against one client's slow requests, set max_client_requests",
 		},
 		Text{"最近一分钟内有客户端在等待代理", "连接数已达上限 $limit", "请调大 max_connections，或增加节点；若是单个客户端的慢请求所致，请设置 max_client_requests"},
+	},
+	{
+		ProxyBufferFailed, status.Critical, Here,
+		Text{"The proxy had no room for an upload in the last minute", "$reason", "free space in buffer_folder or /var/tmp on $machine, or raise buffer_disk"},
+		Text{"最近一分钟内代理没有空间暂存上传的数据", "$reason", "请清理 $machine 上的 buffer_folder 或 /var/tmp，或调大 buffer_disk"},
+	},
+	{
+		ProxyPasswordsUnread, status.Critical, Here,
+		Text{"The proxy has refused logins in the last minute, because it can't read a password file", "$reason", "restore the file on $machine"},
+		Text{"最近一分钟内代理因无法读取密码文件而拒绝了登录", "$reason", "请在 $machine 上恢复该文件"},
 	},
 	{
 		ProxyNameUnresolved, status.Warning, Here,

@@ -26,13 +26,15 @@ const (
 	roleResponder = 1
 )
 
-// A Conn carries one request: Send, ReadResponse, Read, Close. It is never kept, because an idle connection holds a PHP worker.
+// A Conn carries one request: Send, ReadResponse, Read, Release, Close. It is never kept, because an idle connection holds a PHP worker.
 type Conn struct {
 	conn                      net.Conn
 	in                        *bufio.Reader
 	readTimeout, writeTimeout time.Duration
 	received                  atomic.Bool
 	upload                    sync.WaitGroup
+	sent                      atomic.Bool   // nothing reads the request's body any more
+	drained                   chan struct{} // nil unless the script has gone on after its response
 
 	stdout  int   // bytes that are left of the current record's content
 	padding int   // bytes after that content
@@ -53,19 +55,49 @@ func NewConn(conn net.Conn, readTimeout, writeTimeout time.Duration) *Conn {
 // Received reports whether any byte has arrived.
 func (c *Conn) Received() bool { return c.received.Load() }
 
-// Stderr returns the beginning of what the server has written to its error stream.
-func (c *Conn) Stderr() []byte { return c.stderr }
-
 // Abort ends any read or write. Any goroutine may call it.
 func (c *Conn) Abort() { c.conn.Close() }
 
-// Close closes the connection. After it, nothing reads the request's body.
-func (c *Conn) Close() {
+// Release frees the worker once the whole response is read. A script that is still running gets one more timeout to end, because PHP
+// would stop it at its next write to a closed connection.
+func (c *Conn) Release() {
+	if c.end != nil || !c.sent.Load() {
+		c.Abort()
+		return
+	}
+	c.drained = make(chan struct{})
+	go func() {
+		defer close(c.drained)
+		defer c.Abort()
+		defer time.AfterFunc(c.readTimeout, c.Abort).Stop()
+		for c.advance(true) {
+			_, c.end = c.in.Discard(c.stdout)
+			c.stdout = 0
+		}
+	}()
+}
+
+// Close ends the request. After it, nothing reads the request's body. report gets the beginning of the script's error stream, if
+// there is any; for a script that goes on, that is later and on another goroutine.
+func (c *Conn) Close(report func(stderr []byte)) {
+	if c.drained != nil {
+		go func() {
+			<-c.drained
+			c.close(report)
+		}()
+		return
+	}
+	c.close(report)
+}
+
+func (c *Conn) close(report func([]byte)) {
 	c.Abort()
 	c.upload.Wait()
 	c.in.Reset(nil)
 	readers.Put(c.in)
-	c.in = nil
+	if c.in = nil; len(c.stderr) > 0 {
+		report(c.stderr)
+	}
 }
 
 // source reads from the server, with the timeout.

@@ -40,16 +40,15 @@ func (canned) Close() error                    { return nil }
 // receive returns a response as one text.
 func receive(method string, from io.Reader) string {
 	c, h := NewConn(canned{Reader: from}, time.Hour, time.Hour), map[string][]string{}
-	defer c.Close()
 	r, err := c.ReadResponse(method, h)
 	var body []byte
 	if err == nil && r.Length != 0 {
 		body, err = io.ReadAll(c)
 	}
-	if err != nil {
+	if c.Close(func(stderr []byte) { body = append(body, stderr...) }); err != nil {
 		return err.Error()
 	}
-	return fmt.Sprint(r.Status, " ", h, " ", string(body), string(c.Stderr()))
+	return fmt.Sprint(r.Status, " ", h, " ", string(body))
 }
 
 func TestResponses(t *testing.T) {
@@ -57,6 +56,7 @@ func TestResponses(t *testing.T) {
 	for name, row := range map[string]struct{ method, sent, want string }{
 		"plain":              {"GET", out("content-type: a/b\r\nA: 1\r\nA:2 \r\n\r\nx") + out("y") + out("") + end, "200 map[A:[1 2] Content-Type:[a/b]] xy"},
 		"head in parts":      {"GET", out("A: 1\n") + record(7, "!") + out("B: 2\n\r") + out("\nx") + end, "200 map[A:[1] B:[2]] x!"},
+		"control byte":       {"GET", out("A: 1\x012\n\n") + end, "200 map[A:[1\x012]] "},
 		"no headers":         {"GET", out("\nx") + end, "200 map[] x"},
 		"line without colon": {"GET", out("A\n\n") + end, "200 map[] "},
 		"Status":             {"GET", out("Status: 404 Gone\n\nx") + end, "404 map[] x"},
@@ -128,7 +128,7 @@ func TestAgainstGo(t *testing.T) {
 		if got := string(must.Get(io.ReadAll(c))); got != param+param+body {
 			t.Errorf("%v: got %d bytes", row, len(got))
 		}
-		c.Close()
+		c.Close(func([]byte) {})
 	}
 }
 
@@ -170,7 +170,7 @@ func TestTimes(t *testing.T) {
 			client, server := net.Pipe()
 			go row.serve(server)
 			c, start := NewConn(client, time.Minute, 50*time.Second), time.Now()
-			defer c.Close()
+			defer c.Close(func([]byte) {})
 			err := c.Send(nil, bytes.NewReader(make([]byte, row.has)), int64(row.size))
 			if err == nil {
 				_, err = c.ReadResponse("PUT", map[string][]string{})
@@ -186,7 +186,7 @@ func TestReadWaitsOnlyForTheFirstByte(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, server := net.Pipe()
 		c, start, p := NewConn(client, time.Minute, time.Minute), time.Now(), make([]byte, 9)
-		defer c.Close()
+		defer c.Close(func([]byte) {})
 		go func() {
 			for _, part := range []string{out("\n") + out("ab") + out("c") + record(7, "e")[:8], "epad" + out("de")[:9], "epad" + end} {
 				_, _ = io.WriteString(server, part)
@@ -201,4 +201,36 @@ func TestReadWaitsOnlyForTheFirstByte(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})
+}
+
+func TestScriptGoesOnAfterItsResponse(t *testing.T) {
+	for name, row := range map[string]struct {
+		runs time.Duration
+		want string
+	}{"it ends": {50 * time.Second, "late 50s"}, "it is endless": {time.Hour, "late 1m0s"}} {
+		synctest.Test(t, func(t *testing.T) {
+			client, server := net.Pipe()
+			go func() { _, _ = io.Copy(io.Discard, server) }()
+			go func() {
+				_, err := io.WriteString(server, out("Content-Length: 1\n\nx"))
+				for spent := time.Duration(0); spent < row.runs && err == nil; spent += 25 * time.Second {
+					time.Sleep(25 * time.Second)
+					if _, err = io.WriteString(server, out("more")); spent == 0 {
+						_, err = io.WriteString(server, record(7, "late"))
+					}
+				}
+				_, _ = io.WriteString(server, end)
+			}()
+			c, start, reported := NewConn(client, time.Minute, time.Minute), time.Now(), make(chan string)
+			must.NoError(t, c.Send(nil, nil, 0))
+			must.Get(c.ReadResponse("GET", map[string][]string{}))
+			must.Get(io.ReadAll(c))
+			c.Release()
+			c.Close(func(stderr []byte) { reported <- fmt.Sprint(string(stderr), " ", time.Since(start)) })
+			if got := <-reported; got != row.want {
+				t.Errorf("%s: got %q, want %q", name, got, row.want)
+			}
+			time.Sleep(time.Minute) // until the script has noticed
+		})
+	}
 }

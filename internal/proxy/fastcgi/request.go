@@ -48,6 +48,7 @@ func (c *Conn) sendBody(b []byte, body io.Reader, size int64) error {
 		}
 		if size == 0 {
 			b = appendHeader(b, typeStdin, 0)
+			c.sent.Store(true)
 		}
 		_ = c.conn.SetWriteDeadline(time.Now().Add(c.writeTimeout)) // fails only where Write does
 		if _, err := c.conn.Write(b); errors.Is(err, os.ErrDeadlineExceeded) {

@@ -75,7 +75,7 @@ func parseFields(head string, h map[string][]string) error {
 		if !ok { // PHP lets a script send such a line, and nginx takes it
 			continue
 		}
-		if value = textproto.TrimString(value); !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
+		if value = textproto.TrimString(value); !httpguts.ValidHeaderFieldName(name) || strings.ContainsAny(value, "\x00\r") { // other control bytes may stay: RFC 9110, Section 5.5
 			return fmt.Errorf("bad header %.40q", line)
 		}
 		name = textproto.CanonicalMIMEHeaderKey(name)

@@ -91,8 +91,10 @@ func (x *exchange) checkPassword(v *verdict) {
 		v.refusal = http.StatusServiceUnavailable
 	case errors.Is(err, fs.ErrNotExist):
 		v.refusal = http.StatusForbidden
+		x.handler.passwordFault.set(err)
 	default:
 		v.refusal = http.StatusInternalServerError
+		x.handler.passwordFault.set(err)
 	}
 	x.Err = fmt.Errorf("basic_auth: %w", err)
 }

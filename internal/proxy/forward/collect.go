@@ -51,6 +51,9 @@ func (b *requestBody) collect() error {
 			b.spooled = store.Request()
 		}
 		if _, err := b.spooled.Write(b.collected); err != nil {
+			if store.CheckRequest(b.size) == nil { // else the client has sent too much
+				b.x.handler.bufferFault.set(err)
+			}
 			return b.refuse(err)
 		}
 		b.collected = b.collected[:0]

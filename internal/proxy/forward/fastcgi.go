@@ -94,15 +94,15 @@ func (x *exchange) tryFastCGI() error {
 
 // endScript closes the connection, and logs the script's errors.
 func (x *exchange) endScript(conn *fastcgi.Conn) {
-	conn.Close()
-	text := strings.TrimSpace(string(conn.Stderr()))
-	if text != "" && x.handler.limiter.take("stderr", stderrLimit, netip.IPv4Unspecified()) == 0 {
-		x.handler.options.Log.Warn("script wrote to stderr", "host", x.request.Host, "path", x.Path, "server", x.ServerName, "text", text)
-	}
+	h, host, path, server := x.handler, x.request.Host, x.Path, x.ServerName // the script may outlive x
+	conn.Close(func(stderr []byte) {
+		if text := strings.TrimSpace(string(stderr)); text != "" && h.limiter.take("stderr", stderrLimit, netip.IPv4Unspecified()) == 0 {
+			h.options.Log.Warn("script wrote to stderr", "host", host, "path", path, "server", server, "text", text)
+		}
+	})
 }
 
 // A scriptBody is a responseBody.
 type scriptBody struct{ *fastcgi.Conn }
 
 func (scriptBody) Trailer() http.Header { return nil }
-func (b scriptBody) Release()           { b.Abort() }

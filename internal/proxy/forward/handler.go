@@ -43,6 +43,8 @@ type Handler struct {
 	logged      atomic.Int64 // the second of the last logged failure
 	loggedFault atomic.Int64 // the minute of the last logged fault of a buffer
 
+	bufferFault, passwordFault lastFault
+
 	closing context.Context
 	close   context.CancelFunc
 }

@@ -134,6 +134,7 @@ func (x *exchange) editResponse(h http.Header, status int) {
 		}
 		if edit.Op != model.Remove && value != "" {
 			addHeader(h, edit.Name, value)
+			h[edit.Name] = append(h[edit.Name], edit.Value.MoreCookies(&x.request)...)
 		}
 	}
 }

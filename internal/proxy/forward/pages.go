@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
+	"github.com/drover-lvs/drover/internal/text/input"
 )
 
 const maxPage = 4 << 20 // bytes of a file that is kept in memory
@@ -95,8 +96,11 @@ func (c *Config) readPage(name string, raw bool) error {
 	return nil
 }
 
-// parseResponse reads a whole response as people type it: lines may end in LF alone, and its length need not be right.
+// parseResponse reads a whole response as people type it: lines may end in LF or CR alone, and its length need not be right.
 func parseResponse(text string) (p page, err error) {
+	if !strings.Contains(text, "\n") {
+		text = input.LineEnds(text)
+	}
 	line, text, _ := strings.Cut(strings.TrimPrefix(text, "\ufeff"), "\n")
 	if words := strings.Fields(line); len(words) > 1 && strings.HasPrefix(words[0], "HTTP/1.") {
 		p.status, _ = strconv.Atoi(words[1])

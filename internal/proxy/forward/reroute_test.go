@@ -151,10 +151,20 @@ func TestMalformedRawPage(t *testing.T) {
 		"<html>":                       `line 1: "<html>": expected a status line, such as HTTP/1.1 503 Service Unavailable`,
 		"HTTP/1.1 100 X":               `line 1: "HTTP/1.1 100 X": expected a status line, such as HTTP/1.1 503 Service Unavailable`,
 		"HTTP/1.1 503 X\nA: b\n<html>": `line 3: "<html>": expected a header, or an empty line before the body`,
+		"HTTP/1.1 503 X\rbad\r":        `line 2: "bad": expected a header, or an empty line before the body`,
 		"\ufeffHTTP/1.1 200 X\r\n\r\n": "<nil>",
 	} {
 		if _, err := parseResponse(text); fmt.Sprint(err) != want {
 			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
+}
+
+func TestCookiesOfAnAnswerStayApart(t *testing.T) {
+	inMemory(t, "", func(r *rig) {
+		r.addServer(func(w http.ResponseWriter, _ *http.Request) { w.Header()["Set-Cookie"] = []string{"a=1", "b=2"} })
+		r.useSite(`auth_request /auth; status 204; label internal { pool web }; add_header Set-Cookie "{auth.Set-Cookie}"; header X-A "<{auth.Set-Cookie}>"`)
+		h := r.get("/").header
+		r.check("headers", fmt.Sprint(h["Set-Cookie"], h["X-A"]), "[a=1 b=2] [<a=1>]")
+	})
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-var errUnsupported = errors.New(`expected a whole hash of the kind bcrypt, $apr1$, $1$, $5$, $6$, {SHA}, {SSHA} or {PLAIN}; "htpasswd -B" makes one`)
+// ErrUnsupported means that no password can match a hash.
+var ErrUnsupported = errors.New(`expected a whole hash of the kind bcrypt, $apr1$, $1$, $5$, $6$, {SHA}, {SSHA} or {PLAIN}; "htpasswd -B" makes one`)
 
 // A matcher reports whether a password has a certain hash. Its time does not tell how near a wrong password is.
 type matcher func(password []byte) bool
@@ -32,7 +33,7 @@ var (
 // Check returns an error if no password can match a hash.
 func Check(hash string) error {
 	if parseHash(hash) == nil {
-		return errUnsupported
+		return ErrUnsupported
 	}
 	return nil
 }

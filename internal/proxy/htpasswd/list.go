@@ -144,7 +144,7 @@ func (u *users) add(name, hash string, old *users) error {
 	added := &user{hash: hash, matches: parseHash(hash)}
 	if added.matches == nil {
 		u.byName[name] = nil
-		return errUnsupported
+		return ErrUnsupported
 	}
 	if old != nil && old.byName[name] != nil && old.byName[name].hash == hash {
 		added = old.byName[name]

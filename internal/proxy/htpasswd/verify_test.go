@@ -73,7 +73,7 @@ func TestBadLinesAdmitNobodyAndSpareTheOthers(t *testing.T) {
 		expect(t, v, l, login, want)
 	}
 	want := []string{
-		":1: the line admits nobody: expected NAME:HASH", ":2: the line admits nobody: " + errUnsupported.Error(),
+		":1: the line admits nobody: expected NAME:HASH", ":2: the line admits nobody: " + ErrUnsupported.Error(),
 		":3: the line admits nobody: an earlier user has the same name", ":4: the line admits nobody: expected NAME:HASH",
 		":5: the line admits nobody: an earlier user has the same name",
 	}

@@ -32,6 +32,22 @@ func warnOfCondition(l *line, c model.Condition) {
 	}
 }
 
+// warnOfPasted warns of nginx's syntax in the lines that look like nginx's.
+func warnOfPasted(l *line) {
+	s := l.Statement()
+	if !slices.Contains([]string{"rewrite", "reroute", "try_files", "auth_request", "access_log", "php", "param"}, s.Keyword()) {
+		return
+	}
+	for _, word := range s.Values() {
+		if variable := nginxVariable.FindString(word); variable != "" {
+			l.Warn(`%s stays as it is: write variables in braces, such as "{1}" or "{path}"`, variable)
+		}
+	}
+	if strings.HasSuffix(s.Text, ";") {
+		l.Warn("the ; at the end is part of the value: remove it")
+	}
+}
+
 // stricterReading warns of a list of networks in another program's syntax, and returns the reading that admits fewer clients.
 func stricterReading(l *line, list []netip.Prefix, denies bool) []netip.Prefix {
 	masked, reasons := route.Doubts(model.Condition{On: model.Source, Networks: list})
@@ -124,6 +140,7 @@ func warnOfPaths(l *line, patterns []string) {
 }
 
 var (
-	escapedByte = lazy.Compile(`%[[:xdigit:]]{2}`)
-	escapedSign = lazy.Compile(`\\[%|$,;(]`)
+	escapedByte   = lazy.Compile(`%[[:xdigit:]]{2}`)
+	nginxVariable = lazy.Compile(`\$(\d|uri|args|host|remote_addr|request\w*|document_root|fastcgi_\w+)\b`)
+	escapedSign   = lazy.Compile(`\\[%|$,;(]`)
 )

@@ -31,6 +31,7 @@ func strict[T any](table keyword.Table[T]) keyword.Table[T] {
 			if l.Statement().HasBlock {
 				return errors.New(`expected no block after it; put " around a value with braces`)
 			}
+			warnOfPasted(l)
 			return row.Read(t, l)
 		}
 	}

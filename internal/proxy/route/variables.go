@@ -73,7 +73,7 @@ func escapeIf(text string, needs func(byte) bool) string {
 func (p part) expand(r *Request) string {
 	switch p.variable {
 	case "auth":
-		return strings.Join(r.AuthHeader[p.text], ", ")
+		return joined(r.AuthHeader, p.text)
 	case "cache_status":
 		return r.CacheStatus
 	case "clean_path":
@@ -134,7 +134,7 @@ func (p part) expand(r *Request) string {
 	case "request_id":
 		return r.ID
 	case "response":
-		return strings.Join(r.ResponseHeader[p.text], ", ")
+		return joined(r.ResponseHeader, p.text)
 	case "scheme":
 		return r.Scheme
 	case "script_name":
@@ -160,6 +160,22 @@ func (r *Request) headerValue(name string) string {
 		return strings.Join(r.Header[name], "; ")
 	}
 	return strings.Join(r.Header[name], ", ")
+}
+
+// joined returns the lines of a response's header as one. Cookies can't be joined, so the first stands for them, as in nginx.
+func joined(h map[string][]string, name string) string {
+	if name == "Set-Cookie" && len(h[name]) > 0 {
+		return h[name][0]
+	}
+	return strings.Join(h[name], ", ")
+}
+
+// MoreCookies returns the cookies after the first, if the template is {auth.Set-Cookie}.
+func (t Template) MoreCookies(r *Request) []string {
+	if all := r.AuthHeader["Set-Cookie"]; len(all) > 1 && t.Is("auth") && t.parts[0].text == "Set-Cookie" {
+		return all[1:]
+	}
+	return nil
 }
 
 func address(a netip.AddrPort) string {

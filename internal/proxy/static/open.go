@@ -50,7 +50,7 @@ type File struct {
 // Open finds the file for a request whose actions have Files. In a site that runs scripts, it never opens the source of one.
 func Open(m *route.Match, r *route.Request) (File, error) {
 	name, files := localName(m, r), m.Actions.Files
-	if Hidden(name) {
+	if Hidden(name) && files.PHP == "" {
 		return File{}, fs.ErrNotExist
 	}
 	// The root is opened for each request, as a deployment may replace it or the link to it.
@@ -68,6 +68,9 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 	if err != nil && files.Fallback != "" && isMissing(err) {
 		f, err = t.file(files.Fallback)
 		f.Fallback = true
+	}
+	if err == nil && f.Kind != Script && Hidden(name) { // the fallback is a plain file
+		err = fs.ErrNotExist
 	}
 	if err == nil && f.Kind != Index {
 		err = f.guard(m, r)

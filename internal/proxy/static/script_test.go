@@ -15,8 +15,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-const phpTree = `mkdir -p www/uploads www/a/Files www/lib.php www/staff www/media shared/uploads; cd www
-touch index.php a.css x.PHP x.phtml wp-config.php.bak uploads/a.jpg uploads/raw uploads/x.php uploads/a.php.jpg a/Files/x.php lib.php/a.css lib.php/x.php \
+const phpTree = `mkdir -p www/.hidden www/uploads www/a/Files www/lib.php www/staff www/media shared/uploads; cd www
+touch .hidden/x.php index.php a.css x.PHP x.phtml wp-config.php.bak uploads/a.jpg uploads/raw uploads/x.php uploads/a.php.jpg a/Files/x.php lib.php/a.css lib.php/x.php \
 	staff/index.php staff/x.phtml media/x.php run.cgi ../shared/s.css ../shared/s.php ../shared/uploads/x.php
 chmod +x run.cgi; mkfifo fifo.php
 ln -s index.php link.txt; ln -s $PWD/index.php absolute.txt; ln -s $PWD/a.css absolute.css; ln -s uploads/a.jpg photo.php; ln -s uploads pictures
@@ -32,6 +32,8 @@ site short { files ROOT { php fpm
 	fallback /index.php
 	outer_links }
 	path /staff/* { deny all } }
+site page { files ROOT { php fpm
+	fallback /a.css } }
 site media { files ROOT { php fpm
 	uploads media } }
 site closed { files ROOT { php fpm
@@ -97,6 +99,8 @@ func TestSourcesAndUploads(t *testing.T) {
 		"short/uploads/a.jpg": "send /uploads/a.jpg", "short/uploads/a.jpg/x.php": "run /index.php",
 		"short/uploads/x.php": "forbidden", "short/uploads/x.php/y": "forbidden", "short/a/Files/x.php": "forbidden", "short/photo.php": "forbidden",
 		"short/pictures/x.php": "forbidden", "short/outer/uploads/x.php": "forbidden", "short/uploads/back.php": "forbidden",
+		"short/.git/config": "run /index.php", "short/index.php/.x": "run /index.php /.x", "short/.hidden/x.php/y": "run /index.php", "media/.hidden/x.php": "missing",
+		"page/.hidden/x.php": "missing", "page/none": "send /a.css",
 		"short/team/": "guarded", "short/team/index.php/x": "guarded",
 
 		"media/media/x.php": "forbidden", "media/uploads/x.php": "run /uploads/x.php", "media/outer/s.php": "missing", "media/photo.php": "forbidden",

@@ -24,12 +24,15 @@ type tree struct {
 // named returns the file that a request names, perhaps a script with PATH_INFO. It fails with EISDIR for a folder.
 func (t tree) named(name string) (File, error) {
 	if t.PHP != "" {
-		if script, info := route.SplitPHP(name); info != "" {
+		if script, info := route.SplitPHP(name); info != "" && !Hidden(script) {
 			if f, err := t.script(script); !errors.Is(err, syscall.EISDIR) {
 				f.PathInfo = info
 				return f, err
 			}
 		}
+	}
+	if Hidden(name) {
+		return File{}, fs.ErrNotExist
 	}
 	return t.file(name)
 }

@@ -26,6 +26,7 @@ type standing struct {
 	out       time.Time // since when it is out; zero while it serves
 	tried     time.Time // when it last got or failed a request while it was out
 	doublings int
+	early     bool      // its next trial comes because the last servers fail too
 	back      time.Time // when it last returned
 	rising    bool      // its share is not yet whole
 	ejections uint64
@@ -89,12 +90,14 @@ func (s *Server) Fail(began time.Time, fault string) {
 		s.from = now
 	}
 	switch in, out := p.othersThan(s); {
+	case s.isOut() && s.early: // the request may be one that fails everywhere
+		s.from, s.tried, s.early = now, now, false
 	case s.isOut():
 		s.from, s.tried, s.doublings = now, now, min(s.doublings+1, mostDoublings)
 	case !s.failing():
 	case !p.spares(s): // it must stay although it fails, so those that are out may be better
 		for _, other := range p.servers {
-			other.tried = time.Time{}
+			other.tried, other.early = time.Time{}, true
 		}
 	case p.Config().Passive != nil && in > out:
 		s.leave(now)
@@ -118,7 +121,7 @@ func (s *Server) leave(now time.Time) {
 	if s.doublings = min(s.doublings+1, mostDoublings); now.Sub(s.back) > s.pool.passive().Time<<mostDoublings {
 		s.doublings = 0
 	}
-	s.out, s.from, s.tried = now, now, now
+	s.out, s.from, s.tried, s.early = now, now, now, false
 	s.ejections++
 	s.emitStanding("DOWN", "is left out", s.failingReason())
 }

@@ -185,3 +185,11 @@ func TestChangesWhileServerIsOut(t *testing.T) {
 		expect(t, name, picks(p, 2, Request{}), row.want)
 	}
 }
+
+func TestRequestThatFailsEverywhereAddsNoTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, p := start(watched(2))
+		play(p, "a- a- b- b- a- b- a- b- a-")
+		expect(t, "until its trial", time.Until(p.servers[0].nextTrial()).String(), "10s")
+	})
+}

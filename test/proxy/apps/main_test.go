@@ -30,7 +30,7 @@ type machine struct {
 func newMachine(t *testing.T) machine {
 	tier.Slow(t)
 	m := machine{t, must.Get(os.MkdirTemp("", "apps"))} // a socket's name must be short
-	t.Cleanup(func() { os.RemoveAll(m.root) })
+	t.Cleanup(func() { must.NoError(t, os.RemoveAll(m.root)) })
 	must.NoError(t, binary.Install(m.root+"/drover"))
 	m.shell("chmod 755 .; mkdir -p var/www run/php; chown www-data run run/php")
 	return m
