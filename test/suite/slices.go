@@ -320,7 +320,7 @@ var otherSlices = []slice{
 // A fuzzer whose input comes from the network gets ten minutes, and one that reads files, arguments or snmpd half a minute.
 var fuzzSlices = []slice{
 	fuzz("fuzz-directors", 600, "net/vrrp:Parse doctor/examine:ParseAdvert net/connsync:Parse net/connsync:Bodies director/bfd:Parse"),
-	fuzz("fuzz-http", 600, "proxy/http1:Response proxy/cache:Directives proxy/route:Readings proxy/route:Lookup proxy/traffic:Lines"),
+	fuzz("fuzz-http", 600, "proxy/http1:Response proxy/fastcgi:Response proxy/cache:Directives proxy/route:Readings proxy/route:Lookup proxy/traffic:Lines"),
 	fuzz("fuzz-services", 600, "director/nameserver/answer:Respond console/directory:Token discovery/prometheus:Parse "+
 		"discovery/zookeeper:Record proxy/route:Patterns"),
 	fuzz("fuzz-files", 30, "config/syntax:Format config/parts:Load config/configfile:Mask datapath/rules:ReadSaved datapath/rules:ReadAccess "+

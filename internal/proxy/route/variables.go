@@ -73,7 +73,7 @@ func escapeIf(text string, needs func(byte) bool) string {
 func (p part) expand(r *Request) string {
 	switch p.variable {
 	case "auth":
-		return joined(r.AuthHeader, p.text)
+		return oneLine(r.AuthHeader, p.text)
 	case "cache_status":
 		return r.CacheStatus
 	case "clean_path":
@@ -134,7 +134,7 @@ func (p part) expand(r *Request) string {
 	case "request_id":
 		return r.ID
 	case "response":
-		return joined(r.ResponseHeader, p.text)
+		return oneLine(r.ResponseHeader, p.text)
 	case "scheme":
 		return r.Scheme
 	case "script_name":
@@ -162,8 +162,8 @@ func (r *Request) headerValue(name string) string {
 	return strings.Join(r.Header[name], ", ")
 }
 
-// joined returns the lines of a response's header as one. Cookies can't be joined, so the first stands for them, as in nginx.
-func joined(h map[string][]string, name string) string {
+// oneLine returns the lines of a response's header as one. Cookies can't be joined, so the first stands for them, as in nginx.
+func oneLine(h map[string][]string, name string) string {
 	if name == "Set-Cookie" && len(h[name]) > 0 {
 		return h[name][0]
 	}
