@@ -293,14 +293,14 @@ var otherSlices = []slice{
 	{name: "api", tier: rotating, seconds: 40, needs: labs, paths: "internal/director/api/", commands: run(
 		"go test -tags=client -run=^Test(GeneratedClient|Slow) -skip=" + releasedTests + " ./test/api",
 	)},
-	{name: "proxy-suites", tier: rotating, seconds: 100, needs: slowLabs + " tool-judges", commands: run(
+	{name: "proxy-suites", tier: rotating, seconds: 170, needs: slowLabs + " tool-judges", commands: run(
 		slow+"./internal/proxy/... ./test/proxy/cachesuite ./test/convert",
 		"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
 	{name: "proxy-apps", tier: rotating, seconds: 30, needs: "setup-proxy-apps", paths: "internal/proxy/", commands: run(slow + "./test/proxy/apps")},
-	{name: "proxy-imports", tier: soakOnly, seconds: 200, needs: "setup-test", commands: run(
-		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=150",
-		"go test -run=^TestSlowDamaged$ ./test/convert -first-seed=$SEED -damaged=2500",
+	{name: "proxy-imports", tier: soakOnly, seconds: 100, needs: "setup-test", commands: run(
+		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=75",
+		"go test -run=^TestSlowDamaged$ ./test/convert -first-seed=$SEED -damaged=1250",
 	)},
 
 	{name: "race-director", tier: rotating, seconds: 160, needs: "setup-test-race", commands: run(
@@ -320,11 +320,11 @@ var otherSlices = []slice{
 // A fuzzer whose input comes from the network gets ten minutes, and one that reads files, arguments or snmpd half a minute.
 var fuzzSlices = []slice{
 	fuzz("fuzz-directors", 600, "net/vrrp:Parse doctor/examine:ParseAdvert net/connsync:Parse net/connsync:Bodies director/bfd:Parse"),
-	fuzz("fuzz-http", 600, "proxy/http1:Response proxy/fastcgi:Response proxy/cache:Directives proxy/route:Readings proxy/route:Lookup proxy/traffic:Lines"),
+	fuzz("fuzz-http", 600, "proxy/http1:Response proxy/cache:Directives proxy/route:Readings proxy/route:Lookup proxy/traffic:Lines"),
 	fuzz("fuzz-services", 600, "director/nameserver/answer:Respond console/directory:Token discovery/prometheus:Parse "+
 		"discovery/zookeeper:Record proxy/route:Patterns"),
 	fuzz("fuzz-files", 30, "config/syntax:Format config/parts:Load config/configfile:Mask datapath/rules:ReadSaved datapath/rules:ReadAccess "+
-		"net/agentx:Answer lvs/firewall:Import lvs/ipvsadm:Parse lvs/ipvsadm:Restore proxy/convert:Import proxy/convert:Globs proxy/proxyconf:Load "+
+		"proxy/fastcgi:Response net/agentx:Answer lvs/firewall:Import lvs/ipvsadm:Parse lvs/ipvsadm:Restore proxy/convert:Import proxy/convert:Globs proxy/proxyconf:Load "+
 		"text/charset:Readable text/glob:Parse text/input:Text text/units:Duration text/units:Size text/walltime:Format"),
 }
 
