@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
@@ -177,6 +178,9 @@ func (x *exchange) hashKey(p *pool) string {
 	case model.Cookie:
 		value, _ := x.request.Cookie(p.HashOn.Name)
 		return value
+	case model.Value:
+		key, _ := route.ParseTemplate(model.Template(p.HashOn.Name)) // proxyconf has checked it
+		return key.Expand(&x.request)
 	}
 	if !x.trusted {
 		return x.peer.ip

@@ -187,7 +187,10 @@ func TestPersistenceAndHash(t *testing.T) {
 			r.check("server", got.body+got.header.Get("Set-Cookie"), first.body)
 		}
 	})
-	for _, key := range []model.HashKey{{On: model.Source}, {On: model.Path}, {On: model.Query}, {On: model.Header, Name: "x-user"}, {On: model.Cookie, Name: "user"}} {
+	for _, key := range []model.HashKey{
+		{On: model.Source}, {On: model.Path}, {On: model.Query}, {On: model.Header, Name: "x-user"}, {On: model.Cookie, Name: "user"},
+		{On: model.Value, Name: "{host}{cookie.user}"},
+	} {
 		inMemory(t, string(key.On), func(r *rig) {
 			r.pool.Scheduler, r.pool.HashOn = model.ConsistentHash, key
 			r.addServer(saying("1"))

@@ -127,8 +127,8 @@ const (
 
 // A HashKey is the part of a request that ConsistentHash hashes.
 type HashKey struct {
-	On   Property // Source, Path, Query (the path with its query), Header or Cookie
-	Name string   // of the header or cookie
+	On   Property // Source, Path, Query (the path with its query), Header, Cookie or Value
+	Name string   // of the header or cookie; for Value, the template
 }
 
 // A Protocol is the version of HTTP that a pool's servers speak.

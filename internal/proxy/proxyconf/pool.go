@@ -109,7 +109,7 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 			"`first` takes the first server that is below its `max_conn`",
 	},
 	{Name: "lvs_sched", Values: "SCHEDULER", Read: readScheduler, Help: "The same as `lb_algo`"},
-	{Name: "hash_on", Values: "source|path|uri|header NAME|cookie NAME", Read: readHashKey, Help: "What `hash` hashes. Default: source, the client's address"},
+	{Name: "hash_on", Values: "source|path|uri|header NAME|cookie NAME|template TEMPLATE", Read: readHashKey, Help: "What `hash` hashes. If that is empty, the servers take turns. Default: source, the client's address"},
 	keyword.Of("persistence_cookie", "NAME", "Keeps a client on its server with this cookie", cookieName, func(p *pool) *string { return &p.Cookie }),
 	keyword.Switch("one_backup", "Of the `backup` servers, only the first that is up serves", func(p *pool) *bool { return &p.OneBackup }),
 	keyword.Switch("close_when_down", "Ends a server's WebSockets and plain TCP connections when its checks fail", func(p *pool) *bool { return &p.CloseWhenDown }),
@@ -175,23 +175,28 @@ func readScheduler(p *pool, l *line) error {
 	return err
 }
 
-var hashKeys = map[string]model.Property{"source": model.Source, "path": model.Path, "uri": model.Query, "header": model.Header, "cookie": model.Cookie}
+var hashKeys = map[string]model.Property{
+	"source": model.Source, "path": model.Path, "uri": model.Query, "header": model.Header, "cookie": model.Cookie, "template": model.Value,
+}
 
 func readHashKey(p *pool, l *line) error {
-	const usage = "source, path, uri, header NAME or cookie NAME"
+	const usage = "source, path, uri, header NAME, cookie NAME or template TEMPLATE"
 	words, err := values(l, 1, 2, usage)
 	if err != nil {
 		return err
 	}
 	p.HashOn = model.HashKey{On: hashKeys[words[0]]}
-	named := p.HashOn.On == model.Header || p.HashOn.On == model.Cookie
+	named := p.HashOn.On == model.Header || p.HashOn.On == model.Cookie || p.HashOn.On == model.Value
 	if p.HashOn.On == "" || named != (len(words) == 2) {
 		return errors.New("expected " + usage)
 	}
 	if !named {
 		return nil
 	}
-	p.HashOn.Name = words[1]
+	if p.HashOn.Name = words[1]; p.HashOn.On == model.Value {
+		_, err = template(words[1])
+		return err
+	}
 	return token(words[1], words[0])
 }
 

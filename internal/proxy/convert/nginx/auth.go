@@ -13,7 +13,7 @@ import (
 // guards translates the guards of the scope's location. It returns false if it can't.
 func (sv *server) guards(s *scope, g *model.Guards) bool {
 	set := &s.at.settings
-	ok := access(set.lists["allow"], g) && sv.limit(set, g)
+	ok := access(set.lists["allow"], g)
 	ok = sv.knowsClient(set) && ok
 	for name, translate := range map[string]func(*scope, *directive, *model.Guards) error{"auth_basic": sv.basicAuth, "auth_request": authRequest} {
 		if d := set.use(name); d != nil && d.arg(0) != "off" {

@@ -54,7 +54,7 @@ func (sv *server) fastCGI(address model.Template, s *scope, a *model.Actions) er
 	if err := s.params(a.FastCGI); err != nil {
 		return err
 	}
-	a.Pool, err = sv.pool(sv.poolKey(&l.settings, "fastcgi", target, false))
+	a.Pool, err = s.pool(sv.poolKey(&l.settings, "fastcgi", target, false))
 	return err
 }
 

@@ -25,9 +25,8 @@ func (s *scope) root() (model.Template, error) {
 			return "", errors.New("expected a folder that begins with a fixed text")
 		}
 		prefix := installedIn(s.folder, text)
-		if t = route.QuoteTemplate(prefix+"/") + t; d != nil {
-			d.Note("a relative path depends on how nginx was built; the result has it below " + prefix)
-		}
+		t = route.QuoteTemplate(prefix+"/") + t
+		cmp.Or(d, s.at.directive).Note("a relative root depends on how nginx was built; check the guess " + path.Join(prefix, text))
 	}
 	if d == nil || d.name == "root" {
 		t = model.Template(strings.TrimSuffix(string(t), "/"))

@@ -213,7 +213,7 @@ var grammar = map[context]map[string]string{
 	},
 	inServer | inStreamServer: {"<address> [<option>]...": "listen", "<name>...": "server_name"},
 	inServer | inLocation:     {"[<modifier>] <path>": "location", "<text> <text>...": "try_files", "<condition>...": "if"},
-	inLocation:                {"": "internal", "<text>": "alias", "[on]": "stub_status", "<method>...": "limit_except"},
+	inLocation:                {"": "internal empty_gif", "<text>": "alias", "[on]": "stub_status", "<method>...": "limit_except"},
 	inLocation | inLocationIf: {"<text>": "grpc_pass fastcgi_pass"},
 	inLocation | inLocationIf | inLimitExcept | inStreamServer: {"<text>": "proxy_pass"},
 	inHTTP | inScript: {flag: "rewrite_log uninitialized_variable_warn"},

@@ -60,7 +60,7 @@ func except(networks []netip.Prefix) []netip.Prefix {
 	return prefixes(&b)
 }
 
-// readZone reads a limit_req_zone or a limit_conn_zone. Its key must be the client's address.
+// readZone reads a limit_req_zone or a limit_conn_zone.
 func (im *importer) readZone(d *directive) {
 	rate := model.Limit{Per: time.Second}
 	for _, arg := range d.args {
@@ -76,47 +76,13 @@ func (im *importer) readZone(d *directive) {
 	switch byClient := variables[variableName(d.arg(0))] == "{client_ip}"; {
 	case byClient && d.name == "limit_conn_zone":
 		im.perClient[rate.Zone] = true
-	case byClient && rate.Requests > 0:
-		im.zones[rate.Zone] = &rate
+	case rate.Requests > 0:
+		im.zones[rate.Zone] = zone{d.arg(0), rate}
 	default:
 		d.Ignore("a zone counts only where it is used")
 		return
 	}
 	d.Translate()
-}
-
-// limit translates the limit_req lines of a block. Blocks that say the same get the same pointer. It returns false if Drover
-// can't enforce them.
-func (im *importer) limit(s *settings, g *model.Guards) bool {
-	for i, d := range s.lists["limit_req"] {
-		var rate *model.Limit
-		burst, delays := 0, true
-		for _, arg := range d.args {
-			switch key, value, _ := strings.Cut(arg, "="); key {
-			case "zone":
-				rate = im.zones[value]
-			case "burst":
-				burst, _ = number(value, 0, 1_000_000)
-			case "nodelay":
-				delays = false
-			}
-		}
-		if rate == nil || i > 0 {
-			d.Close("Drover has one limit in a block, by the client's address, and needs its zone in this file")
-			return false
-		}
-		limit := *rate
-		if limit.Burst = burst + 1; im.limits[limit] == nil {
-			im.limits[limit] = &limit
-		}
-		if g.Limit = im.limits[limit]; delays && burst > 0 {
-			d.Note("Drover passes a burst at once, and answers 429 above it")
-		} else if s.use("limit_req_status").arg(0) != "429" {
-			d.Note("Drover answers 429 above the limit")
-		}
-		d.Translate()
-	}
-	return true
 }
 
 // otherGuard translates limit_conn as far as Drover can, and closes a block for the guards that it lacks.

@@ -16,9 +16,9 @@ type importer struct {
 	folder    string
 	upstreams map[string]*upstream
 	pools     map[poolKey]string
-	blocks    map[string]*directive   // map, geo and split_clients, by their variables
-	zones     map[string]*model.Limit // the rates of limit_req_zone
-	limits    map[model.Limit]*model.Limit
+	blocks    map[string]*directive // map, geo and split_clients, by their variables
+	zones     map[string]zone       // of limit_req_zone
+	rates     map[model.Limit]*model.Limit
 	perClient map[string]bool          // the zones of limit_conn that count by the client's address
 	inactive  map[string]time.Duration // for which each cache keeps what nobody asks for
 }
@@ -29,7 +29,7 @@ func Import(file, text string) (*convert.Result, error) {
 	im := &importer{
 		Result: convert.NewResult(), folder: configFolder(file),
 		upstreams: map[string]*upstream{}, pools: map[poolKey]string{}, blocks: map[string]*directive{},
-		zones: map[string]*model.Limit{}, limits: map[model.Limit]*model.Limit{}, perClient: map[string]bool{}, inactive: map[string]time.Duration{},
+		zones: map[string]zone{}, rates: map[model.Limit]*model.Limit{}, perClient: map[string]bool{}, inactive: map[string]time.Duration{},
 	}
 	top, err := (&parser{report: &im.Report, folder: im.folder}).file(file, text, 0)
 	if err != nil {

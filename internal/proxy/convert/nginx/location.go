@@ -20,7 +20,7 @@ type location struct {
 	pass, try, except *directive
 	script            []*directive
 	nested            []*location
-	status            bool // it has stub_status
+	status, gif       bool // it has stub_status, or empty_gif
 }
 
 func isPass(d *directive) bool {
@@ -60,8 +60,11 @@ func (sv *server) readLocation(l *location, parent settings) {
 		case child.name == "try_files":
 			l.try = child
 		case child.name == "stub_status":
-			child.Note("Drover has no such page, and answers 404; its figures are in metrics")
+			child.Refuse("Drover has no such page, and answers 404; its figures are in metrics")
 			l.status = true
+		case child.name == "empty_gif":
+			child.Note("Drover sends the image where nginx answers 304")
+			l.gif = true
 		case child.name == "limit_except":
 			l.except = child
 		case child.name == "location":

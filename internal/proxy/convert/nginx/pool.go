@@ -28,6 +28,7 @@ type poolKey struct {
 	reuse     bool // the location lets the server keep a connection open
 	stream    bool
 	sendProxy int
+	hash      model.Template
 }
 
 var protocolOf = map[string]model.Protocol{"proxy": model.HTTP1, "grpc": model.HTTP2, "fastcgi": model.FCGI}
@@ -97,6 +98,11 @@ func (im *importer) pool(k poolKey) (string, error) {
 		if p.Servers, name = []model.Server{s}, s.Host; s.Socket != "" {
 			p.Name = strings.TrimSuffix(path.Base(s.Socket), ".sock")
 		}
+	}
+	if k.hash != "" {
+		p.HashOn = model.HashKey{On: model.Value, Name: string(k.hash)}
+	} else if k.stream && u != nil && u.hash != nil {
+		u.hash.Refuse("in a stream, expected $remote_addr")
 	}
 	if k.tls {
 		if p.TLS = new(k.serverTLS); !p.TLS.Insecure || k.sni && u != nil {

@@ -123,7 +123,7 @@ func (sv *server) proxy(address model.Template, s *scope, a *model.Actions) erro
 	if err != nil {
 		return err
 	}
-	if a.Pool, err = sv.pool(sv.poolKey(&l.settings, module, u.target, u.tls)); err != nil {
+	if a.Pool, err = s.pool(sv.poolKey(&l.settings, module, u.target, u.tls)); err != nil {
 		return err
 	}
 	dynamic := strings.Contains(l.pass.arg(0), "$")

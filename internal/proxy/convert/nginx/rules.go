@@ -11,6 +11,9 @@ import (
 
 var fileTest = lazy.Compile(`^\( ?!?-[fde] `)
 
+// emptyGIF is one transparent pixel.
+const emptyGIF = "GIF89a\x01\x00\x01\x00\x80\x01\x00\x00\x00\x00\xff\xff\xff!\xf9\x04\x01\x00\x00\x01\x00,\x00\x00\x00\x00\x01\x00\x01\x00\x00\x02\x02L\x01\x00;"
+
 const unreached = "no request gets this far"
 
 // survey notes what the rules of one location must know of the others.
@@ -139,7 +142,8 @@ func (sv *server) content(l *location, s scope, r model.Rule) {
 			r.Guards.MaxBody = noLimit
 		}
 	}
-	ok := sv.guards(&s, &r.Guards)
+	limits, ok := sv.limits(&s)
+	ok = sv.guards(&s, &r.Guards) && ok
 	denied := slices.Equal(r.Guards.Deny, convert.Everyone) && !set.satisfiesAny(&r.Guards)
 	switch {
 	case denied:
@@ -147,6 +151,9 @@ func (sv *server) content(l *location, s scope, r model.Rule) {
 		r = model.Rule{At: r.At, When: r.When, Guards: model.Guards{Deny: convert.Everyone}, Actions: model.Actions{ErrorPages: a.ErrorPages}}
 	case l.pass != nil:
 		ok = sv.pass(l, &s, a) && ok
+	case l.gif:
+		a.Answer = &model.Answer{Status: 200, Text: emptyGIF, ContentType: "image/gif"}
+		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Set, Name: "Last-Modified", Value: "Mon, 28 Sep 1970 06:00:00 GMT", OnSuccess: true})
 	default:
 		ok = sv.files(l, &s, a) && ok
 	}
@@ -157,5 +164,19 @@ func (sv *server) content(l *location, s scope, r model.Rule) {
 	if !ok || set.isClosed() {
 		r = convert.Forbidden(r.At, r.When)
 	}
-	sv.rules = append(sv.rules, set.satisfy(r)...)
+	rules := []model.Rule{r}
+	if l.gif && r.Actions.Answer != nil {
+		others := r
+		others.When = append([]model.Condition{{On: model.Method, Patterns: []string{"GET", "HEAD"}, Not: true}}, r.When...)
+		others.Actions.Answer = fixed(405).Answer
+		rules = []model.Rule{others, r}
+	}
+	if !ok || denied || set.isClosed() {
+		limits = nil
+	}
+	for _, r := range rules {
+		for _, r := range limited(r, limits) {
+			sv.rules = append(sv.rules, set.satisfy(r)...)
+		}
+	}
 }

@@ -40,6 +40,28 @@ func TestApplicationsImportWhole(t *testing.T) {
 	}
 }
 
+const zones = `map $request_method $r { GET $remote_addr; } limit_req_zone $r zone=r:1m rate=2r/s;
+	map $request_method $w { GET ""; default $remote_addr; } limit_req_zone $w zone=w:1m rate=1r/s;
+	map $request_method $p { PUT ""; default $remote_addr; } limit_req_zone $p zone=p:1m rate=1r/s;
+	map $uri $u { /a $remote_addr; } limit_req_zone $u zone=u:1m rate=1r/s;
+	limit_req_zone $remote_addr zone=all:1m rate=1r/s; limit_req_zone $host zone=host:1m rate=1r/s;`
+
+func TestRefusals(t *testing.T) {
+	for _, row := range []struct{ name, text, want string }{
+		{"status page", "server { location / { stub_status; } }", "stub_status: "},
+		{"unknown hash key", "upstream u { hash $pid; server 192.0.2.1; } server { location / { proxy_pass http://u; } }", "hash: "},
+		{"hash in a stream", "stream { upstream u { hash $remote_port; server 192.0.2.1:1; } server { listen 1; proxy_pass u; } }", "hash: "},
+		{"limit by host", zones + "server { limit_req zone=host; }", "whose key"},
+		{"limit by a path that moves", zones + "server { limit_req zone=u; location / { rewrite ^ /a break; } }", "whose key"},
+		{"limit for all and for some", zones + "server { limit_req zone=all; limit_req zone=r; }", "count for two"},
+		{"limits with other lines", zones + "server { limit_req zone=r; limit_req zone=p; }", "count for two"},
+	} {
+		if _, refused := imported(t, row.text); !strings.Contains(refused, row.want) {
+			t.Errorf("%s: want %q in %q", row.name, row.want, refused)
+		}
+	}
+}
+
 func TestTranslations(t *testing.T) {
 	const pass, two = " proxy_pass http://192.0.2.1; ", "upstream u { server 192.0.2.1 max_fails=2; server 192.0.2.2; } "
 	in := func(lines string) string { return "server { root /w; location /a { " + lines + " } }" }
@@ -56,7 +78,13 @@ func TestTranslations(t *testing.T) {
 		{"server from a map", "map $host $m { a 192.0.2.1; default 192.0.2.2; }" + in("proxy_pass http://$m;"), `when "{map.m}" 192.0.2.2`},
 		{"alias with a group", `server { location ~ ^/a/(.+) { alias /w/b/$1; } }`, `rewrite "/{1}{query_suffix}"`},
 		{"path as the last index", in("index a /b;"), `no_index "/b{query_suffix}"`},
-		{"status page", in("stub_status;"), "path /a* { status 404"},
+		{"relative root", "server { root w; }", "/usr/share/nginx/w"},
+		{"empty_gif", in("empty_gif;"), `L\x01\x00;" type image/gif`},
+		{"empty_gif refuses POST", in("empty_gif;"), "method not GET HEAD { path /a* { status 405"},
+		{"hash of a parameter", "upstream u { hash $host$arg_a; server 192.0.2.1; }" + in("proxy_pass http://u;"), `hash_on template "{host}{query.a}"`},
+		{"hash of a map", zones + "upstream u { hash $r; server 192.0.2.1; }" + in("fastcgi_pass u;"), `map r "{method}"`},
+		{"limit for some", zones + in("limit_req zone=r;"), `when "{map.r}" { path /a* { limit 2/s burst 1 zone r`},
+		{"limits that exclude each other", zones + in("limit_req zone=r; limit_req zone=w;"), `when "{map.w}" { path /a* { limit 1/s burst 1 zone w`},
 		{"limit_except", in("limit_except GET { deny all; }" + pass), "method not GET HEAD { deny all"},
 		{"satisfy any", in("satisfy any; allow 192.0.2.7; deny all; auth_basic a; auth_basic_user_file /u;"), "source 192.0.2.7"},
 		{"answer of auth_request", in("auth_request /b; auth_request_set $u $upstream_http_u; proxy_set_header U $u;" + pass), "{auth.u}"},

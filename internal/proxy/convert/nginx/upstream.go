@@ -15,10 +15,13 @@ import (
 )
 
 // An upstream is an upstream block. Its Passive and Reuse hold only where a location lets them.
-type upstream struct{ model.Pool }
+type upstream struct {
+	model.Pool
+	hash *directive // if its key needs a template, which only a location can expand
+}
 
 func (im *importer) readUpstream(block *directive) {
-	u := &upstream{proxyconf.NewPool(block.arg(0))}
+	u := &upstream{Pool: proxyconf.NewPool(block.arg(0))}
 	u.At, u.Reuse.IdleTimeout = block.At(), time.Minute
 	im.upstreams[strings.ToLower(block.arg(0))] = u
 	block.Translate()
@@ -49,7 +52,9 @@ func (u *upstream) set(d *directive) (err error) {
 		}
 	case "ip_hash", "hash":
 		u.Scheduler = model.ConsistentHash
-		u.HashOn, err = hashKey(cmp.Or(value, "$remote_addr"))
+		if u.HashOn, u.hash = hashKey(cmp.Or(value, "$remote_addr")), nil; u.HashOn.On == "" {
+			u.HashOn.On, u.hash = model.Source, d
+		}
 		d.Note("Drover has another hash function, so clients move once")
 	case "keepalive":
 		u.Reuse.MaxIdle, err = number(value, 1, 65536)
@@ -67,21 +72,34 @@ func (u *upstream) set(d *directive) (err error) {
 	return err
 }
 
-func hashKey(key string) (model.HashKey, error) {
+// hashKey returns the zero key for one that needs a template.
+func hashKey(key string) model.HashKey {
 	alone := variable.FindString(key) == key
 	switch {
 	case key == "$remote_addr" || key == "$binary_remote_addr":
-		return model.HashKey{On: model.Source}, nil
+		return model.HashKey{On: model.Source}
 	case key == "$request_uri":
-		return model.HashKey{On: model.Query}, nil
+		return model.HashKey{On: model.Query}
 	case key == "$uri":
-		return model.HashKey{On: model.Path}, nil
+		return model.HashKey{On: model.Path}
 	case alone && strings.HasPrefix(key, "$cookie_"):
-		return model.HashKey{On: model.Cookie, Name: key[len("$cookie_"):]}, nil
+		return model.HashKey{On: model.Cookie, Name: key[len("$cookie_"):]}
 	case alone && strings.HasPrefix(key, "$http_"):
-		return model.HashKey{On: model.Header, Name: strings.ReplaceAll(key[len("$http_"):], "_", "-")}, nil
+		return model.HashKey{On: model.Header, Name: strings.ReplaceAll(key[len("$http_"):], "_", "-")}
 	}
-	return model.HashKey{On: model.Source}, fmt.Errorf("the proxy can't hash %q", key)
+	return model.HashKey{}
+}
+
+// pool is the importer's, with the upstream's hash key as the scope has it.
+func (s *scope) pool(k poolKey) (string, error) {
+	if u := s.upstreams[strings.ToLower(k.target)]; u != nil && u.hash != nil {
+		if key, err := s.template(u.hash.arg(0)); err != nil {
+			u.hash.Refuse("%v", err)
+		} else {
+			k.hash = key
+		}
+	}
+	return s.importer.pool(k)
 }
 
 func newServer(address string, defaultPort uint16) (model.Server, error) {
