@@ -17,7 +17,7 @@ func (sc *script) branch(d *directive, ways []way) ([]way, error) {
 	if err != nil {
 		return ways, err
 	} else if own && !t.onFile() && sc.rewrites && name != "uri" && !isGroup(name) && sc.moves(t.subject) {
-		return ways, errors.New(staleValue)
+		return ways, errors.New(staleValue) //nolint:staticcheck // it begins with a name
 	}
 	l := sc.top.inside(sc.server.importer, d)
 	if t.onFile() {

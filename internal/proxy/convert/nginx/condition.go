@@ -54,6 +54,11 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 	if t.subject, err = s.expand(t.word); err == nil && t.op == "=" && variable.MatchString(t.text) {
 		err = s.compareWithVariable(&t)
 	}
+	if strings.HasPrefix(t.word, "$cookie_") {
+		d.Note("Drover minds the case of a cookie's name, and nginx does not")
+	} else if strings.HasPrefix(t.word, "$http_") && t.not != (len(words) == 1) {
+		d.Note("if the header comes twice, Drover may test another value than nginx")
+	}
 	t.subject = s.lasting(t.subject)
 	return t, err
 }

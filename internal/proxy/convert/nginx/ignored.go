@@ -102,7 +102,7 @@ var differences = map[string]difference{
 	"server_name_in_redirect": {same: "off", remark: ownRedirects},
 	"recursive_error_pages":   {same: "off", remark: "Drover follows one error_page for a request"},
 
-	"merge_slashes":       {same: "on", remark: "Drover's rules see a path without repeated slashes", refuse: true},
+	"merge_slashes":       {same: "on", remark: "Drover's rules see a path without repeated slashes"},
 	"mirror":              {same: "off", remark: "the proxy sends a request to one server", refuse: true},
 	"limit_rate":          {same: "0", remark: "the proxy does not slow a response down", refuse: true},
 	"sub_filter":          {remark: "the proxy does not change a body", refuse: true},

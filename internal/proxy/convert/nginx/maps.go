@@ -176,7 +176,10 @@ func (s *scope) mapCases(d *directive, m *model.Map) (err error) {
 		case e.name == "include":
 			return errors.New("it lacks an included file")
 		case len(e.args) == 0:
-			hostnames = hostnames || e.name == "hostnames"
+			if e.name == "hostnames" {
+				hostnames = true
+				e.Note("a name with a final dot matches no line here, and does in nginx")
+			}
 			continue
 		case e.name == "default":
 			m.Default = c.Value

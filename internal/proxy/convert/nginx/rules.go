@@ -44,12 +44,31 @@ func (sv *server) translate() {
 	}
 	if len(sv.block.block) <= convert.MaxRules {
 		sv.translateLocations()
+		sv.refuseNewlines()
 	}
 	if len(sv.block.block) > convert.MaxRules || len(sv.rules) > convert.MaxRules {
 		sv.block.Close("expected at most %d directives in a server, and as many rules from them", convert.MaxRules)
 		sv.rules = []model.Rule{convert.Forbidden(sv.block.At(), nil)}
 	}
 	sv.block.walk(func(d *directive) { d.Ignore(unreached) })
+}
+
+// refuseNewlines keeps a path with a newline from expressions. In nginx, $ also matches before a last newline and a dot matches
+// none, so such a path could pass a guard here that stops it there.
+func (sv *server) refuseNewlines() {
+	found := slices.ContainsFunc(sv.given.needed(), func(m model.Map) bool {
+		return strings.Contains(string(m.Of), cleanPath) && slices.ContainsFunc(m.Cases, func(c model.Case) bool { return c.Regex })
+	})
+	sv.block.walk(func(d *directive) {
+		kind, _ := d.locationPath()
+		test := strings.Join(d.args, " ")
+		found = found || d.name == "location" && strings.HasPrefix(kind, "~") || d.name == "rewrite" && d.arg(0) != "^" ||
+			d.name == "if" && strings.Contains(test, "~") && !strings.Contains(test, "$http_")
+	})
+	if found {
+		newline := model.Condition{On: model.Path, Patterns: []string{`\n`}, Regex: true}
+		sv.rules = slices.Insert(sv.rules, 0, convert.Forbidden(sv.block.At(), []model.Condition{newline}))
+	}
 }
 
 func (sv *server) translateLocations() {
@@ -131,6 +150,13 @@ func exceptedMethods(d *directive) []string {
 	return methods
 }
 
+func (sv *server) hasPageFor403() bool {
+	is := func(d *directive) bool { return d.name == "error_page" && slices.Contains(d.args, "403") }
+	found := slices.ContainsFunc(sv.settings.lists["error_page"], is)
+	sv.block.walk(func(d *directive) { found = found || is(d) })
+	return found
+}
+
 // content completes a rule with the guards of a location, and with what answers there.
 func (sv *server) content(l *location, s scope, r model.Rule) {
 	if s.at = l; sv.splitByServer(s, r) {
@@ -144,11 +170,15 @@ func (sv *server) content(l *location, s scope, r model.Rule) {
 	}
 	limits, ok := sv.limits(&s)
 	ok = sv.guards(&s, &r.Guards) && ok
-	denied := slices.Equal(r.Guards.Deny, convert.Everyone) && !set.satisfiesAny(&r.Guards)
+	// An auth_request passes the guards, so an internal location keeps its server.
+	denied := slices.Equal(r.Guards.Deny, convert.Everyone) && set.internal == nil && !set.satisfiesAny(&r.Guards)
 	switch {
 	case denied:
 		sv.errorPages(&s, a, 403)
 		r = model.Rule{At: r.At, When: r.When, Guards: model.Guards{Deny: convert.Everyone}, Actions: model.Actions{ErrorPages: a.ErrorPages}}
+		if a.ErrorPages == nil && sv.hasPageFor403() { // a rule that only denies would take the page that the others share
+			r = model.Rule{At: r.At, When: r.When, Actions: fixed(403)}
+		}
 	case l.pass != nil:
 		ok = sv.pass(l, &s, a) && ok
 	case l.gif:

@@ -59,6 +59,9 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 			s.closed = true
 		case reasons()[d.name] != "":
 			d.Ignore(reasons()[d.name])
+		case d.name == "merge_slashes" && d.arg(0) == "off": // a guard may depend on it
+			d.Close("%s", diff.remark)
+			s.closed = true
 		case differs:
 			diff.report(d)
 		case inList.MatchString(d.name):

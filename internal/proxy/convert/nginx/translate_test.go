@@ -49,6 +49,7 @@ const zones = `map $request_method $r { GET $remote_addr; } limit_req_zone $r zo
 func TestRefusals(t *testing.T) {
 	for _, row := range []struct{ name, text, want string }{
 		{"status page", "server { location / { stub_status; } }", "stub_status: "},
+		{"HTTP/2 to a server", "server { location / { proxy_http_version 2; proxy_pass http://192.0.2.1; } }", "protocol http2"},
 		{"unknown hash key", "upstream u { hash $pid; server 192.0.2.1; } server { location / { proxy_pass http://u; } }", "hash: "},
 		{"hash in a stream", "stream { upstream u { hash $remote_port; server 192.0.2.1:1; } server { listen 1; proxy_pass u; } }", "hash: "},
 		{"limit by host", zones + "server { limit_req zone=host; }", "whose key"},
@@ -78,6 +79,14 @@ func TestTranslations(t *testing.T) {
 		{"server from a map", "map $host $m { a 192.0.2.1; default 192.0.2.2; }" + in("proxy_pass http://$m;"), `when "{map.m}" 192.0.2.2`},
 		{"alias with a group", `server { location ~ ^/a/(.+) { alias /w/b/$1; } }`, `rewrite "/{1}{query_suffix}"`},
 		{"path as the last index", in("index a /b;"), `no_index "/b{query_suffix}"`},
+		{"newline before a location's $", `server { location ~ ^/a$ { return 401; } }`, `path_regex "\\n" { deny all`},
+		{"newline before an if's $", in(`if ($uri ~ b$) { return 401; }`), `path_regex "\\n" { deny all`},
+		{"denied internal location", in("internal; deny all;" + pass), "pool 192.0.2.1"},
+		{
+			"denied location with its own pages", "server { root /w; error_page 403 = /i; location /b { error_page 404 /a; deny all; } }",
+			"path /b* { status 403 } path /* { error_page 403",
+		},
+		{"nginx 1.29", "upstream u { server 192.0.2.1; keepalive 0; } server { http2 on; location / { proxy_pass http://u; } }", "reuse off"},
 		{"relative root", "server { root w; }", "/usr/share/nginx/w"},
 		{"empty_gif", in("empty_gif;"), `L\x01\x00;" type image/gif`},
 		{"empty_gif refuses POST", in("empty_gif;"), "method not GET HEAD { path /a* { status 405"},
@@ -107,6 +116,7 @@ func TestTranslations(t *testing.T) {
 func TestDoubtfulLinesClose(t *testing.T) {
 	for name, lines := range map[string]string{
 		"TLS 1.3 alone":          "ssl_protocols TLSv1.3;",
+		"repeated slashes":       "merge_slashes off;",
 		"lookbehind":             "location ~ ^/a(?<!b) { }",
 		"value before a rewrite": "set $v $uri; rewrite ^/a /b; location / { if ($v = /a) { return 403; } }",
 		"variable from a file":   "if (-f /w/a) { set $v 1; }",

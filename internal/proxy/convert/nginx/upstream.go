@@ -57,7 +57,7 @@ func (u *upstream) set(d *directive) (err error) {
 		}
 		d.Note("Drover has another hash function, so clients move once")
 	case "keepalive":
-		u.Reuse.MaxIdle, err = number(value, 1, 65536)
+		u.Reuse.MaxIdle, err = number(value, 0, 65536)
 	case "keepalive_requests":
 		u.Reuse.MaxRequests, err = number(value, 0, 1<<30)
 	case "keepalive_timeout":
