@@ -15,6 +15,7 @@ func TestTCPAndUnixFindings(t *testing.T) {
 		"no port":             {"mode tcp", "f:2: site: mode tcp has no default port: add listen"},
 		"HTTP before mode":    {"compress;;" + tcp, "f:3: compress: mode tcp reads no HTTP: expected one of listen certificate pool"},
 		"HTTP in a block":     {tcp + ";;source 192.0.2.1 {;;path /a { deny all };;}", "f:6: path: mode tcp reads no HTTP"},
+		"exclusive guards":    {tcp + ";;source 192.0.2.1 {;;deny all;;exclusive;;}", ""},
 		"a label as the name": {"};;site db { pool web;;" + tcp, "f:4: site: it gets only TLS clients that ask for db: add the name *"},
 		"beside HTTPS":        {tcp + next + https, ""},
 		"beside TCP with tls": {tcp + next + "mode tcp;;" + https, ""},

@@ -17,9 +17,10 @@ type scope struct {
 	*importer
 	*proxy
 	*frontend
-	entered  bool  // the proxy acts as the backend
-	response bool  // the line is a rule for responses
-	before   trail // what the earlier rules have done to the request
+	entered    bool  // the proxy acts as the backend
+	response   bool  // the line is a rule for responses
+	fromServer bool  // and only for those of servers
+	before     trail // what the earlier rules have done to the request
 }
 
 var predefined = map[string]string{

@@ -53,22 +53,6 @@ func (s scope) edit(verb string, args []string) ([]model.HeaderEdit, error) {
 	return []model.HeaderEdit{e}, err
 }
 
-var locationPrefix = lazy.Compile(`^replace-(?:header|value) (?i:location) \^?((?:https?:)?/(?:[\w/:-]|\\?\.)*)\(\.\*\)\$? ([\w/:.-]+)\\1$`)
-
-// editResponse translates a change of a response header. The proxy removes a header before it expands the new value, so
-// that can't use the old one.
-func (s scope) editResponse(st *step, verb string, args []string) (err error) {
-	if m := locationPrefix.FindStringSubmatch(verb + " " + strings.Join(args, " ")); m != nil && s.responseEdits["location"] == 1 {
-		st.actions.Locations = []model.Prefix{{From: strings.ReplaceAll(m[1], `\`, ""), To: m[2]}}
-		return nil
-	}
-	if strings.HasPrefix(verb, "replace-") || strings.Contains(strings.ToLower(at(args, 1)), "hdr("+strings.ToLower(at(args, 0))+")") {
-		return errors.New("of a response's own headers, the proxy can replace only the beginning of Location")
-	}
-	st.actions.ResponseHeaders, err = s.edit(verb, args)
-	return err
-}
-
 var (
 	wholeHeader = lazy.Compile(`^\^([\w-]+):(?: ?\.\*\$?)?$`)
 	requestLine = lazy.Compile(`^\^\(\[\^ :?\]\*\) (/[\w/-]*)\(\.\*\) \\1 (/[\w/.-]*)\\2$`)

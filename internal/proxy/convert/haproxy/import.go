@@ -12,19 +12,18 @@ import (
 // An importer holds what the sections of a file share.
 type importer struct {
 	*convert.Result
-	env           *environment
-	folder        string // that relative paths start from
-	crtBase       string
-	caBase        string
-	chroot        string
-	tlsGuard      *line // a refused global line that restricts TLS
-	noVerify      bool  // ssl-server-verify none
-	backends      map[string]*proxy
-	sections      map[string]*section // by kind and name, such as "userlist staff"
-	served        []*proxy            // the frontends that have become sites
-	setters       map[string]int      // how many rules set each variable
-	responseEdits map[string]int      // how many rules change each response header
-	trusts        []trust
+	env      *environment
+	folder   string // that relative paths start from
+	crtBase  string
+	caBase   string
+	chroot   string
+	tlsGuard *line // a refused global line that restricts TLS
+	noVerify bool  // ssl-server-verify none
+	backends map[string]*proxy
+	sections map[string]*section // by kind and name, such as "userlist staff"
+	served   []*proxy            // the frontends that have become sites
+	setters  map[string]int      // how many rules set each variable
+	trusts   []trust
 }
 
 // Import translates the text of a haproxy.cfg. lookupEnv supplies its variables. It returns an error for a file that
@@ -32,7 +31,7 @@ type importer struct {
 func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.Result, error) {
 	im := &importer{
 		Result: convert.NewResult(), env: &environment{lookupEnv, map[string]*string{}},
-		backends: map[string]*proxy{}, sections: map[string]*section{}, responseEdits: map[string]int{},
+		backends: map[string]*proxy{}, sections: map[string]*section{},
 	}
 	im.folder, _ = filepath.Abs(filepath.Dir(file)) // without it, relative paths are refused
 	sections, err := parse(&im.Report, file, text, im.env)
@@ -42,11 +41,6 @@ func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.
 	var proxies []*proxy
 	im.setters = countSetters(sections)
 	for _, s := range sections {
-		for _, l := range s.lines {
-			if l.is("http-response http-after-response") {
-				im.responseEdits[strings.ToLower(l.word(2))]++
-			}
-		}
 		if im.sections[s.kind()+" "+s.name()] = s; s.kind() == "global" {
 			im.global(s)
 		}

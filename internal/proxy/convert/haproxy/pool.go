@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -154,12 +155,16 @@ func (s scope) newPool(use poolUse) model.Pool {
 	pool := s.pool
 	pool.ConnectTimeout = cmp.Or(s.connect, pool.ConnectTimeout)
 	var first *server
+	var earlier []server
 	for i, l := range s.serverAt {
 		sv, err := s.readServer(l, s.servers[i], use.port)
 		if err == nil && first != nil && sv.transport != first.transport {
 			err = errors.New("the servers of a pool share their protocol and TLS settings")
 		}
-		if err == nil {
+		if err == nil && slices.ContainsFunc(earlier, sv.repeats) {
+			l.Note("this backup is an active server too, and fails with it: Drover checks it once")
+		} else if err == nil {
+			earlier = append(earlier, *sv)
 			first, err = cmp.Or(first, sv), s.addServer(&pool, l, sv)
 		}
 		if l.Translate(); err != nil {
@@ -188,6 +193,12 @@ func (s scope) newPool(use poolUse) model.Pool {
 		pool.Reuse = first.reuse
 	}
 	return pool
+}
+
+// repeats reports whether a server is a backup that never serves, because it is up only while an active one is.
+func (s *server) repeats(other server) bool {
+	return s.Backup && !other.Backup && other.Weight > 0 && other.observe == "" && s.Address() == other.Address() &&
+		reflect.DeepEqual(s.probing, other.probing)
 }
 
 // addServer adds a server, and what its options say about the whole pool.

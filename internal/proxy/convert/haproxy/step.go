@@ -122,7 +122,7 @@ func (s scope) translate(st *step, earlier []step) (unsure error) {
 			st.when, unsure = yes, errors.New("a ClientHello without a name would get past it")
 		}
 	}
-	if slices.ContainsFunc(action, copiesLastValue) || strings.HasSuffix(st.word(1), "replace-header") && !has("host location", strings.ToLower(st.word(2))) {
+	if slices.ContainsFunc(action, copiesLastValue) || strings.HasSuffix(st.word(1), "replace-header") && !has("host "+oneLine, strings.ToLower(st.word(2))) {
 		st.Note("Drover takes all values of the header as one")
 	}
 	return cmp.Or(unsure, err)

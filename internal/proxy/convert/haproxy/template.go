@@ -24,6 +24,7 @@ var (
 	// aliases has the sample expression of each short variable of a log format.
 	aliases = map[string]string{
 		"ci": "src", "cp": "src_port", "fi": "dst", "fp": "dst_port", "HM": "method", "HU": "url", "HP": "path", "HPO": "path", "ID": "unique-id",
+		"s": "srv_name",
 	}
 	variables = map[string]model.Template{
 		"src": "{client_ip}", "src_port": "{client_port}", "dst": "{local_ip}", "dst_port": "{local_port}", "method": "{method}",
@@ -88,6 +89,8 @@ func (s scope) sample(text string) (model.Template, error) {
 		return s.variables[argument], nil
 	case header != nil && s.response && header[1] != "req.":
 		return s.responseHeader(header[2])
+	case text == "srv_name" && s.fromServer:
+		return s.serverName()
 	case s.response:
 	case header != nil && header[1] != "res.":
 		return s.before.header(header[2])
@@ -121,14 +124,6 @@ func (t *trail) header(name string) (model.Template, error) {
 		return e.Value, nil
 	}
 	return headerVariable(name), nil
-}
-
-// responseHeader returns the value of a response header.
-func (s scope) responseHeader(name string) (model.Template, error) {
-	if strings.EqualFold(name, "Set-Cookie") || s.responseEdits[strings.ToLower(name)] > 1 {
-		return "", errors.New("the proxy can't read Set-Cookie, or a header that several rules change")
-	}
-	return model.Template("{response." + name + "}"), nil
 }
 
 // newMap returns the variable of a map of the site. Its name tells whether a rewrite would change its value.

@@ -14,6 +14,9 @@ func TestTranslations(t *testing.T) {
 		s     = "\nserver s 192.0.2.1:80 "
 		tcp   = "mode tcp\n"
 		users = "\nuserlist u\ngroup g users b\nuser a insecure-password p\nuser b insecure-password q"
+		moved = "http-response replace-header Location a b"
+		named = "http-response set-header A %s"
+		twin  = "\nserver t 192.0.2.1:80 backup "
 		table = "stick-table type ip size 1k store http_req_rate(1s),conn_rate(1m)\n"
 	)
 	folder := t.TempDir()
@@ -51,6 +54,20 @@ func TestTranslations(t *testing.T) {
 		{"path in a response", "http-response set-header A b if { path /a }" + s, "!header A"},
 		{"Location", `http-response replace-header Location ^http://in/(.*) /o/\1` + s, "replace_location http://in/ /o/"},
 		{"other response header", `http-response replace-header A (.*) b\1` + s, "REFUSED|!header A"},
+		{"Location anywhere", `http-response replace-header Location http://in/(.*) /\1` + s, `regex http://in/(.*) "/{1}"|header Location "{map.text1}"`},
+		{"Location in two backends", "use_backend a if METH_GET\ndefault_backend b\nbackend a\n" + moved + s + "\nbackend b\n" + moved + s, "{response.Location}"},
+		{"Location in a frontend and its backend", moved + "\ndefault_backend b\nbackend b\n" + moved + s, "REFUSED|!header Location"},
+		{"server's name", named + s + "\nserver t [2001:db8::1]:80\nserver u app.example:81", `{server}|192.0.2.1:80 s|::1]:80" t|*:81 u|header A "{map.text1}"`},
+		{"names on one port", named + s + "\nserver t app.example:80", "REFUSED|!header A"},
+		{"two names of a server", named + s + "\nserver t 192.0.2.1:80", "REFUSED|!header A"},
+		{"names of a template", named + "\nserver-template s 2 app.example:80", "REFUSED|!header A"},
+		{"name in a frontend", named + s + "\nuse_backend b if METH_GET\nbackend b" + s, "REFUSED|!header A"},
+		{"name and a cache", named + "\nhttp-request cache-use c\nhttp-response cache-store c" + s + "\ncache c\ntotal-max-size 9", "REFUSED|!header A"},
+		{"name in own answers", "http-after-response set-header A %[srv_name]" + s, "REFUSED|!header A"},
+		{"its own backup", s + "check maxconn 5" + twin + "check", "max_conn 5|!backup"},
+		{"backup with another check", s + "check" + twin + "check port 81", "REFUSED"},
+		{"backup of a drained server", s + "weight 0" + twin, "REFUSED"},
+		{"backup of an observed server", s + "check observe layer4" + twin + "check observe layer4", "REFUSED"},
 		{"variable", "http-request set-var(txn.o) hdr(origin)\nhttp-response set-header A %[var(txn.o)]" + s, `header A "{header.origin}"`},
 		{"uncertain variable", "http-request set-var(txn.p) path if METH_GET\nhttp-request deny if { var(txn.p) /a }" + s, "REFUSED|deny all|!when"},
 		{"password", "http-request auth realm R unless { http_auth_group(u) g }" + s + users, "basic_auth R|user b |!user a "},
