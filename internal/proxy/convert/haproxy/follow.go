@@ -78,7 +78,9 @@ func (s scope) take(st step, rest []step, r trail) {
 		r = trail{Rule: convert.Forbidden(r.At, r.When)}
 		s.end(r)
 	case st.actions.Redirect != nil || st.actions.Answer != nil:
-		r.Actions = st.actions
+		if r.Actions = st.actions; st.keepsOut() {
+			s.keeper = cmp.Or(s.keeper, st.line)
+		}
 		r.Actions.ResponseHeaders = slices.Concat(st.actions.ResponseHeaders, s.afterResponse(r.When))
 		s.end(r)
 	case st.allow:

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -82,6 +83,9 @@ func (im *importer) rawPage(l *line, page model.ErrorPage, name string) (model.E
 	if file == "/dev/null" {
 		l.Note("Drover may send its own page instead of nothing")
 		return model.ErrorPage{}, nil
+	}
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() { // reading a FIFO would never end
+		return page, fmt.Errorf("%s is not a regular file", file)
 	}
 	text, err := input.ReadText(file, convert.MaxInput)
 	switch {

@@ -27,6 +27,9 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 	if f.name == "url" && f.method == "beg" && !strings.ContainsAny(text, "?%") {
 		c.On, c.Name = model.Path, ""
 	}
+	if c.On == model.Path && slices.ContainsFunc(values, f.needsRawPath) {
+		c.On, c.Name = model.Value, "{path}"
+	}
 	if c.On == model.Path && strings.Contains(text, "%") {
 		return nil, errors.New("the proxy matches decoded paths: write the pattern without % escapes")
 	}

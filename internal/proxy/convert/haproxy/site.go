@@ -20,7 +20,8 @@ type frontend struct {
 	tracked   map[string]tracker        // by the counter's number
 	mapNames  map[string]model.Template // by the map's content
 	out       []model.Rule
-	work      int // steps that were followed
+	keeper    *line // a rule that keeps requests out with an answer or a redirect
+	work      int   // steps that were followed
 }
 
 func newFrontend(p *proxy) *frontend {
@@ -109,6 +110,7 @@ func (s scope) addSite() {
 		s.head.Close("%v", errTooMany)
 		s.out = []model.Rule{convert.Forbidden(s.head.At(), nil)}
 	}
+	s.forbidDotSegments()
 	s.dropUnusedMaps()
 	s.SetRules(&s.site, s.out)
 	s.site.Default.ErrorPages = append(s.site.Default.ErrorPages, errorPages(s.pages, nil)...)

@@ -122,6 +122,9 @@ func (s scope) translate(st *step, earlier []step) (unsure error) {
 			st.when, unsure = yes, errors.New("a ClientHello without a name would get past it")
 		}
 	}
+	if (st.deny || st.allow || st.keepsOut()) && st.when.has(func(c model.Condition) bool { return c.On == model.Cookie }) {
+		st.Note("for Drover only a semicolon ends a cookie, so it does not see one after a comma")
+	}
 	if slices.ContainsFunc(action, copiesLastValue) || strings.HasSuffix(st.word(1), "replace-header") && !has("host "+oneLine, strings.ToLower(st.word(2))) {
 		st.Note("Drover takes all values of the header as one")
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/drover-lvs/drover/test/must"
@@ -21,6 +22,7 @@ func TestTranslations(t *testing.T) {
 	)
 	folder := t.TempDir()
 	must.NoError(t, os.WriteFile(folder+"/page", []byte("HTTP/1.0 200 OK\r\n\r\n"), 0o600))
+	must.NoError(t, syscall.Mkfifo(folder+"/fifo", 0o600))
 	// want has parts of the result, between bars. A ! marks one that must be absent, and REFUSED stands for a refused line.
 	for _, row := range []struct{ name, lines, want string }{
 		{"usual retries", s, "request_retries 3|retry_when connect\n|!retry_methods"},
@@ -68,6 +70,16 @@ func TestTranslations(t *testing.T) {
 		{"backup with another check", s + "check" + twin + "check port 81", "REFUSED"},
 		{"backup of a drained server", s + "weight 0" + twin, "REFUSED"},
 		{"backup of an observed server", s + "check observe layer4" + twin + "check observe layer4", "REFUSED"},
+		{"status by path", "http-request deny deny_status 404 unless { path_beg /pub/ }" + s, "%2e|deny all"},
+		{"status after allow", "http-request allow if { path_beg /pub/ }\nhttp-request return status 403" + s, "%2e|deny all"},
+		{"redirect of other paths", "redirect location /in unless { path_beg /in }" + s, "%2e|deny all"},
+		{"status by method", "http-request return status 405 if METH_PUT" + s, "!%2e"},
+		{"answer by path", "http-request return status 200 if { path /ok }" + s, "!%2e"},
+		{"repeated slashes", "http-request deny if { path_sub // }" + s, `"{path}" *//*|deny all`},
+		{"dot segment", "http-request deny if { path_end /.. }" + s, `"{path}" */..|deny all`},
+		{"hidden files", "http-request deny if { path_beg /. }" + s, "path /.*|deny all"},
+		{"cookie", "http-request deny if { cook(bad) -m found }" + s, "{header.Cookie}|[;,]|*=.|deny all"},
+		{"FIFO as a page", "errorfile 503 fifo" + s, "REFUSED|!error_page"},
 		{"variable", "http-request set-var(txn.o) hdr(origin)\nhttp-response set-header A %[var(txn.o)]" + s, `header A "{header.origin}"`},
 		{"uncertain variable", "http-request set-var(txn.p) path if METH_GET\nhttp-request deny if { var(txn.p) /a }" + s, "REFUSED|deny all|!when"},
 		{"password", "http-request auth realm R unless { http_auth_group(u) g }" + s + users, "basic_auth R|user b |!user a "},
