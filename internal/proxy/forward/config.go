@@ -39,6 +39,7 @@ func (c *Config) Table() *route.Table { return c.table }
 // A pool has what it takes to talk to a pool's servers.
 type pool struct {
 	*model.Pool
+	hashText   route.Template
 	hashHeader string          // canonical
 	tls        *tls.Config     // nil for plain text
 	http2      *http.Transport // nil for HTTP/1.1
@@ -75,6 +76,10 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 
 func (c *Config) addPool(m *model.Pool) error {
 	p := &pool{Pool: m, hashHeader: http.CanonicalHeaderKey(m.HashOn.Name)}
+	if m.HashOn.On == model.Value {
+		p.hashText, _ = route.ParseTemplate(model.Template(m.HashOn.Name)) // proxyconf has checked it
+		c.needsID = c.needsID || p.hashText.Uses("request_id")
+	}
 	if m.TLS != nil {
 		p.tls = &tls.Config{
 			ServerName: m.TLS.Name, InsecureSkipVerify: m.TLS.Insecure, NextProtos: []string{"http/1.1"},

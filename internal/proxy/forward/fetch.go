@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
-	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
@@ -179,8 +178,7 @@ func (x *exchange) hashKey(p *pool) string {
 		value, _ := x.request.Cookie(p.HashOn.Name)
 		return value
 	case model.Value:
-		key, _ := route.ParseTemplate(model.Template(p.HashOn.Name)) // proxyconf has checked it
-		return key.Expand(&x.request)
+		return p.hashText.Expand(&x.request)
 	}
 	if !x.trusted {
 		return x.peer.ip

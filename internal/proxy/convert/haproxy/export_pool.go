@@ -72,6 +72,9 @@ func (e *exporter) balance(p *model.Pool) {
 		e.line("balance %s", cmp.Or(map[model.Scheduler]string{model.Random: "random(1)", model.LeastActive: "leastconn", model.First: "first"}[p.Scheduler], "roundrobin"))
 		return
 	}
+	if p.HashOn.On == model.Value {
+		e.lacks(p.At, "hash_on", "the result hashes the client's address; write balance hash with an expression")
+	}
 	e.line("balance %s", cmp.Or(map[model.Property]string{
 		model.Path: "uri path-only", model.Query: "uri path-only whole",
 		model.Header: quote("hdr(" + p.HashOn.Name + ")"), model.Cookie: "hash " + quote("req.cook("+p.HashOn.Name+")"),
