@@ -92,7 +92,7 @@ func echoFastCGI(conn net.Conn) {
 	}
 	values, seen := pairs(streams[params]), []string{fmt.Sprint("body=", len(streams[stdin]))}
 	for name, value := range values {
-		if value != "" && !(strings.HasSuffix(name, "CONTENT_LENGTH") && value == "0") && !ownParams.MatchString(name) {
+		if value != "" && (value != "0" || !strings.HasSuffix(name, "CONTENT_LENGTH")) && !ownParams.MatchString(name) {
 			seen = append(seen, name+"="+value)
 		}
 	}

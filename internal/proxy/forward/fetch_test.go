@@ -188,7 +188,11 @@ func TestPersistenceAndHash(t *testing.T) {
 		}
 	})
 	for _, key := range []model.HashKey{
-		{On: model.Source}, {On: model.Path}, {On: model.Query}, {On: model.Header, Name: "x-user"}, {On: model.Cookie, Name: "user"},
+		{On: model.Source},
+		{On: model.Path},
+		{On: model.Query},
+		{On: model.Header, Name: "x-user"},
+		{On: model.Cookie, Name: "user"},
 		{On: model.Value, Name: "{host}{cookie.user}"},
 	} {
 		inMemory(t, string(key.On), func(r *rig) {

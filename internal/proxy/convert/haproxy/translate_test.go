@@ -27,6 +27,7 @@ func TestTranslations(t *testing.T) {
 	for _, row := range []struct{ name, lines, want string }{
 		{"usual retries", s, "request_retries 3|retry_when connect\n|!retry_methods"},
 		{"retry-on", "retry-on response-timeout 503" + s, "retry_when timeout\n|retry_on 503|retry_methods all"},
+		{"a server twice", s + "\nserver t 192.0.2.1:80 weight 2", "weight 3"},
 		{"no retries", "retry-on none" + s, "retry_when never|!retry_methods"},
 		{"each side", "timeout client 15min\ntimeout server 2s" + s, " timeout 2s|client_read_timeout 15min|tunnel_timeout 2s"},
 		{"tunnel", "timeout server 2s\ntimeout tunnel 1d" + s, "tunnel_timeout 1d|client_write_timeout 1min"},

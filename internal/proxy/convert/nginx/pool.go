@@ -69,9 +69,10 @@ func (s *settings) keepsConnections(module string) bool {
 		return module == "grpc" || s.on("fastcgi_keep_conn")
 	}
 	version := s.use("proxy_http_version").arg(0)
-	if version == "1.0" {
+	switch version {
+	case "1.0":
 		s.use("proxy_http_version").Note("Drover speaks HTTP/1.1")
-	} else if version == "2" {
+	case "2":
 		s.use("proxy_http_version").Refuse("the result speaks HTTP/1.1: give its pool protocol http2")
 	}
 	return slices.ContainsFunc(s.lists["proxy_set_header"], func(d *directive) bool {
