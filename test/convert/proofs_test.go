@@ -47,7 +47,6 @@ var unseen = map[string]map[string]string{
 		"they size a hash table, which the peer builds or refuses at its start": `types_hash_bucket_size types_hash_max_size
 			server_names_hash_bucket_size server_names_hash_max_size variables_hash_bucket_size variables_hash_max_size map_hash_bucket_size
 			map_hash_max_size proxy_headers_hash_bucket_size proxy_headers_hash_max_size`,
-		"open: with it, nginx takes a script's message for a failure, and the import does not": "fastcgi_catch_stderr",
 		"the peer ignores them too": "http2_idle_timeout http2_recv_timeout http2_max_requests http2_max_field_size http2_max_header_size",
 		"they act below the messages, in TCP, TLS, HTTP/2 or deflate": `grpc_socket_keepalive ssl_buffer_size ssl_session_cache ssl_session_ticket_key
 			ssl_session_tickets ssl_session_timeout ssl_dhparam proxy_ssl_session_reuse http2_recv_buffer_size http2_body_preread_size

@@ -18,7 +18,7 @@ const (
 var ignorable = map[string]string{
 	ownProcess: `user pid daemon master_process worker_ load_module pcre_jit timer_resolution thread_pool lock_file env working_directory
 		accept_mutex accept_mutex_delay multi_accept debug_connection use epoll_events zone`,
-	"it is about nginx's error log": `error_log log_not_found rewrite_log limit_req_log_level limit_conn_log_level fastcgi_catch_stderr
+	"it is about nginx's error log": `error_log log_not_found rewrite_log limit_req_log_level limit_conn_log_level
 		uninitialized_variable_warn`,
 	"Drover has one access log for all sites": "access_log log_format log_subrequest open_log_file_cache",
 	"it sizes a table of nginx":               "types_hash_ server_names_hash_ variables_hash_ map_hash_ proxy_headers_hash_",
@@ -102,13 +102,14 @@ var differences = map[string]difference{
 	"server_name_in_redirect": {same: "off", remark: ownRedirects},
 	"recursive_error_pages":   {same: "off", remark: "Drover follows one error_page for a request"},
 
-	"merge_slashes":       {same: "on", remark: "Drover's rules see a path without repeated slashes"},
-	"mirror":              {same: "off", remark: "the proxy sends a request to one server", refuse: true},
-	"limit_rate":          {same: "0", remark: "the proxy does not slow a response down", refuse: true},
-	"sub_filter":          {remark: "the proxy does not change a body", refuse: true},
-	"proxy_cookie_path":   {same: "off", remark: ownCookies, refuse: true},
-	"proxy_cookie_domain": {same: "off", remark: ownCookies, refuse: true},
-	"proxy_cookie_flags":  {same: "off", remark: ownCookies, refuse: true},
+	"merge_slashes":        {same: "on", remark: "Drover's rules see a path without repeated slashes"},
+	"mirror":               {same: "off", remark: "the proxy sends a request to one server", refuse: true},
+	"limit_rate":           {same: "0", remark: "the proxy does not slow a response down", refuse: true},
+	"sub_filter":           {remark: "the proxy does not change a body", refuse: true},
+	"proxy_cookie_path":    {same: "off", remark: ownCookies, refuse: true},
+	"proxy_cookie_domain":  {same: "off", remark: ownCookies, refuse: true},
+	"proxy_cookie_flags":   {same: "off", remark: ownCookies, refuse: true},
+	"fastcgi_catch_stderr": {remark: "the proxy does not take a script's message for a failure", refuse: true},
 }
 
 const (
