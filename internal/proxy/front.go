@@ -103,6 +103,7 @@ func (p *Proxy) newFront(c *model.Config, l model.Listener) *front {
 		ErrorLog: slog.NewLogLogger(serverLog{p.options.Log.Handler()}, slog.LevelError),
 		HTTP2: &http.HTTP2Config{
 			WriteByteTimeout: max(c.IdleTimeout, time.Minute), MaxReceiveBufferPerStream: streamWindow, MaxReceiveBufferPerConnection: connectionWindow,
+			MaxReadFrameSize: streamWindow, // the largest frame that we announce must fit into the window
 		},
 	}
 	f.server.Protocols.SetHTTP1(true)
