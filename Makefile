@@ -39,7 +39,7 @@ needs_bench-http := ip=iproute2 curl=curl wrk=wrk nft=nftables haproxy=haproxy n
 	/usr/lib/nginx/modules/ngx_stream_module.so=libnginx-mod-stream
 needs_bench-failure := $(needs_bench-kernel) nginx=nginx keepalived=keepalived
 needs_bench-dns := ip=iproute2 named=bind9
-needs_bench-proxy := ip=iproute2 unshare=util-linux haproxy=haproxy nginx=nginx h2load=nghttp2-client
+needs_bench-proxy := ip=iproute2 unshare=util-linux haproxy=haproxy nginx=nginx h2load=nghttp2-client php-fpm
 needs_generate := clang-$(llvm)=clang-$(llvm) llvm-strip-$(llvm)=llvm-$(llvm) \
 	/usr/include/linux/bpf.h=linux-libc-dev
 needs_kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \

@@ -30,21 +30,27 @@ type entry struct {
 func all(l load) []entry { return []entry{{nginx, l}, {haproxy, l}, {drover, l}} }
 
 var rows = []row{
-	{"plain", 2.5, all(plain)},
-	{"TLS", 2.0, all(secure)},
-	{"HTTP/2", 2.5, []entry{{nginx, http2}, {haproxy, http2}, {bare, http2}, {drover, http2}}},
-	{"100 KB", 1.3, []entry{{nginx, large}, {nginxDefault, large}, {haproxy, large}, {drover, large}}},
-	{"cache hit", 1.0, []entry{{nginx, plain}, {bare, plain}, {drover, cached}}},
+	{"plain", 1.1, []entry{{nginx, plain}, {haproxy, plain}, {droverStandard, plain}, {drover, plain}}},
+	{"TLS", 1.05, all(secure)},
+	{"HTTP/2", 1.0, []entry{{nginx, http2}, {haproxy, http2}, {droverStandard, http2}, {drover, http2}}},
+	{"100 KB", 1.0, []entry{{nginx, large}, {nginxDefault, large}, {haproxy, large}, {drover, large}}},
+	{"cache hit", 0.7, []entry{{nginx, plain}, {drover, cached}}},
+	{"access log", 1.25, []entry{{nginxLog, logged}, {droverLog, logged}}},
+	{"new TLS", 1.25, []entry{{nginxHandshake, handshake}, {drover, handshake}}},
+	{"local file", 1.25, []entry{{nginxFiles, plain}, {droverFiles, plain}}},
+	{"local file, 1 MB", 1.25, []entry{{nginxFiles, huge}, {droverFiles, huge}}},
+	{"FastCGI", 1.25, []entry{{nginxPHP, script}, {droverPHP, script}}},
 	{"10,000 sites", 1.1, []entry{{drover, plain}, {droverSites, plain}}},
 	{"all CPUs", 0, []entry{{nginx, plain}, {droverFree, plain}}},
 }
 
-// TestBench prints the CPU time per request, and the memory per idle connection. A missed target does not fail it.
+// TestBench prints the CPU time per request, the memory per idle connection, and the latency. A missed target does not
+// fail it.
 func TestBench(t *testing.T) {
 	options, err := rounds.FromEnvironment(benchRounds)
 	must.NoError(t, err)
 	b := newBench(t)
-	for _, table := range []*rounds.Table{b.cpuTable(t, options), b.memoryTable(t, options)} {
+	for _, table := range []*rounds.Table{b.cpuTable(t, options), b.memoryTable(t, options), b.latencyTable(t, options)} {
 		if table == nil {
 			continue
 		}
@@ -54,6 +60,7 @@ func TestBench(t *testing.T) {
 
 // cpuTable measures the chosen rows. It returns nil if there are none.
 func (b *bench) cpuTable(t *testing.T, options rounds.Options) (table *rounds.Table) {
+	cpu := func(p *process, l load) (float64, error) { return b.run(t.Context(), p, l, options.Scale(l.requests)) }
 	for _, r := range rows {
 		if !options.Chosen(r.name) {
 			continue
@@ -64,14 +71,16 @@ func (b *bench) cpuTable(t *testing.T, options rounds.Options) (table *rounds.Ta
 				Columns: []string{"case", "proxy", "µs", "times the first", "target"},
 			}
 		}
-		t.Run(r.name, func(t *testing.T) { r.report(t, table, b.measure(t, r, options, table)) })
+		t.Run(r.name, func(t *testing.T) { r.report(t, table, b.measure(t, r, options, table, cpu)) })
 	}
 	return table
 }
 
-// measure returns the microseconds per request of each entry, round by round. It leaves out the void rounds, and notes
-// them in the table.
-func (b *bench) measure(t *testing.T, r row, options rounds.Options, table *rounds.Table) []rounds.Values {
+// A meter runs one round, and returns its figure in microseconds.
+type meter func(*process, load) (float64, error)
+
+// measure returns the figures of each entry, round by round. It leaves out the void rounds, and notes them in the table.
+func (b *bench) measure(t *testing.T, r row, options rounds.Options, table *rounds.Table, m meter) []rounds.Values {
 	proxies := make([]*process, len(r.entries))
 	for i, e := range r.entries {
 		proxies[i] = b.start(t, e.way)
@@ -87,13 +96,18 @@ rounds:
 		for _, i := range rand.Perm(len(r.entries)) {
 			e := r.entries[i]
 			var err error
-			if micros[i], err = b.run(t.Context(), proxies[i], e.load, options.Scale(e.load.requests)); err != nil {
+			if micros[i], err = m(proxies[i], e.load); err != nil {
 				table.Note("%s: round %d is void: %s: %v", r.name, round+1, e.way.name, err)
 				continue rounds
 			}
 		}
 		for i, value := range micros {
 			values[i] = append(values[i], value)
+		}
+	}
+	for i, e := range r.entries {
+		if e.load.logged {
+			b.verifyLog(t, proxies[i])
 		}
 	}
 	return values

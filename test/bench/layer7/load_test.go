@@ -3,22 +3,15 @@
 package layer7
 
 import (
-	"bufio"
 	"context"
-	"crypto/tls"
-	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"os/exec"
 	"strconv"
 	"strings"
-	"testing"
 	"time"
 )
 
-// A load is what h2load sends in one round.
+// A load is what is sent in one round.
 type load struct {
 	path     string
 	size     int // of the response's body, in bytes
@@ -26,6 +19,8 @@ type load struct {
 	tls      bool
 	http2    bool
 	hit      bool // the proxy must answer from its cache
+	logged   bool // the proxy must write an access log
+	single   bool // each request has a connection of its own
 }
 
 var (
@@ -34,6 +29,11 @@ var (
 	http2  = load{path: plain.path, size: plain.size, requests: 16_000, tls: true, http2: true}
 	large  = load{path: "/styles/huge.css", size: 100 << 10, requests: 6_400}
 	cached = load{path: "/cached/site.css", size: plain.size, requests: 16_000, hit: true}
+
+	logged    = load{path: plain.path, size: plain.size, requests: 16_000, logged: true}
+	handshake = load{path: plain.path, size: plain.size, requests: 1_600, tls: true, single: true}
+	huge      = load{path: "/styles/vast.css", size: 1 << 20, requests: 1_600}
+	script    = load{path: "/shop/basket.php", size: plain.size, requests: 8_000}
 )
 
 // browser has the headers of a request, besides Host. With it they are 15, and the request has 920 bytes.
@@ -61,27 +61,37 @@ func (l load) request() string {
 // run sends requests, 32 at a time, and returns the proxy's CPU time for each in microseconds. It returns an error
 // unless all succeed.
 func (b *bench) run(ctx context.Context, p *process, l load, requests int) (float64, error) {
+	requests = max(requests, 32)
+	var err error
+	before := p.cpuTime()
+	switch {
+	case l.single:
+		err = b.handshakes(p, l, requests)
+	case l.http2:
+		err = b.send(ctx, p, l, requests, "-c", "8", "-m", "4")
+	default:
+		err = b.send(ctx, p, l, requests, "-c", "32", "--h1")
+	}
+	used := p.cpuTime() - before
+	return float64(used.Microseconds()) / float64(requests), err
+}
+
+// send runs h2load with these options for its clients. It returns an error unless all requests succeed.
+func (b *bench) send(ctx context.Context, p *process, l load, requests int, clients ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	requests = max(requests, 32)
 	args := []string{"-c", b.loadCPU, "h2load", "-n", strconv.Itoa(requests), "--tls13-ciphers", "TLS_AES_128_GCM_SHA256", "-H", ":authority: " + host}
 	for _, line := range browser {
 		args = append(args, "-H", line)
 	}
-	if l.http2 {
-		args = append(args, "-c", "8", "-m", "4")
-	} else {
-		args = append(args, "-c", "32", "--h1")
-	}
+	args = append(args, clients...)
 	url := "http://" + host + l.path
 	if l.tls {
 		url = "https://" + host + l.path
 	}
-	before := p.cpuTime()
 	output, err := exec.CommandContext(ctx, "taskset", append(args, "--connect-to", l.address(p), url)...).CombinedOutput()
-	used := p.cpuTime() - before
 	if err != nil {
-		return 0, fmt.Errorf("h2load: %w: %s", err, output)
+		return fmt.Errorf("h2load: %w: %s", err, output)
 	}
 	wanted := []string{fmt.Sprintf(" %d succeeded,", requests), fmt.Sprintf(" %d 2xx,", requests), fmt.Sprintf("(%d) data", requests*l.size)}
 	if l.http2 {
@@ -89,10 +99,11 @@ func (b *bench) run(ctx context.Context, p *process, l load, requests int) (floa
 	}
 	for _, want := range wanted {
 		if !strings.Contains(string(output), want) {
-			return 0, fmt.Errorf("h2load did not report %q:\n%s", want, output)
+			return fmt.Errorf("h2load did not report %q:\n%s", want, output)
 		}
 	}
-	return float64(used.Microseconds()) / float64(requests), nil
+	p.answered += requests
+	return nil
 }
 
 func (l load) address(p *process) string {
@@ -100,49 +111,4 @@ func (l load) address(p *process) string {
 		return p.address + ":443"
 	}
 	return p.address + ":80"
-}
-
-// get sends one request on a new connection, and returns that connection still open.
-func (b *bench) get(p *process, l load) (_ net.Conn, _ http.Header, err error) {
-	conn, err := net.Dial("tcp", l.address(p))
-	if err != nil {
-		return nil, nil, err
-	}
-	defer func() {
-		if err != nil {
-			conn.Close()
-		}
-	}()
-	if l.tls {
-		conn = tls.Client(conn, b.tls)
-	}
-	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // fails only where the write does
-	if _, err := io.WriteString(conn, l.request()); err != nil {
-		return nil, nil, err
-	}
-	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	if err != nil {
-		return nil, nil, err
-	}
-	if n, err := io.Copy(io.Discard, response.Body); err != nil || response.StatusCode != http.StatusOK || n != int64(l.size) || response.Close {
-		return nil, nil, errors.Join(fmt.Errorf("got %s with %d bytes", response.Status, n), err)
-	}
-	return conn, response.Header, nil
-}
-
-// verify checks that a repeated request comes from the cache exactly if the load is meant to.
-func (b *bench) verify(t *testing.T, p *process, l load) {
-	if size := len(l.request()); size != 920 {
-		t.Fatalf("the request has %d bytes, want 920", size)
-	}
-	for i := range 2 {
-		conn, header, err := b.get(p, l)
-		if err != nil {
-			t.Fatal(err)
-		}
-		conn.Close()
-		if hit := header["Age"] != nil; i == 1 && hit != l.hit {
-			t.Fatalf("cache hit: %v, want %v", hit, l.hit)
-		}
-	}
 }

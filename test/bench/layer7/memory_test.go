@@ -15,7 +15,7 @@ const (
 
 // memoryTable measures the chosen rows of idle connections. It returns nil if there are none.
 func (b *bench) memoryTable(t *testing.T, options rounds.Options) (table *rounds.Table) {
-	for _, r := range []row{{"idle, plain", 25, all(plain)}, {"idle, TLS", 40, all(secure)}} {
+	for _, r := range []row{{"idle, plain", 6, all(plain)}, {"idle, TLS", 20, all(secure)}} {
 		if !options.Chosen(r.name) {
 			continue
 		}

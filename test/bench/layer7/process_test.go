@@ -34,8 +34,9 @@ type bench struct {
 
 // A process is a running way.
 type process struct {
-	pid     int
-	address string
+	pid      int
+	address  string
+	answered int // requests of h2load
 }
 
 func newBench(t *testing.T) *bench {
@@ -60,12 +61,13 @@ func newBench(t *testing.T) *bench {
 			b.loadCPU, b.proxyCPU, found = cmp.Or(b.loadCPU, strconv.Itoa(cpu)), strconv.Itoa(cpu), found+1
 		}
 	}
-	for _, l := range []load{plain, large, cached} {
+	for _, l := range []load{plain, large, huge, cached} {
 		file := filepath.Join(b.dir, "www", l.path)
 		check(os.MkdirAll(filepath.Dir(file), 0o755))
 		check(os.WriteFile(file, bytes.Repeat([]byte("x"), l.size), 0o644))
 	}
 	b.writeCertificate()
+	b.startPHP(t)
 	b.startAt(t, server, serverAddress, b.loadCPU)
 	return b
 }
@@ -85,7 +87,7 @@ func (b *bench) start(t *testing.T, w way) *process {
 
 func (b *bench) startAt(t *testing.T, w way, address, cpu string) *process {
 	file := filepath.Join(b.dir, address+".conf")
-	expand := strings.NewReplacer("$DIR", b.dir, "$FILE", file, "$ADDRESS", address, "$DROVER", os.Getenv("DROVER"), "$SELF", must.Get(os.Executable())).Replace
+	expand := strings.NewReplacer("$DIR", b.dir, "$FILE", file, "$ADDRESS", address, "$DROVER", os.Getenv("DROVER")).Replace
 	check(os.WriteFile(file, []byte(expand(w.config)), 0o644))
 	var args []string
 	if !w.unpinned {
@@ -100,11 +102,15 @@ func (b *bench) startAt(t *testing.T, w way, address, cpu string) *process {
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), "DROVER_RUN="+b.dir), log, log
 	check(cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
+	network, listener := "tcp", address+":80"
+	if w.socket != "" {
+		network, listener = "unix", expand(w.socket)
+	}
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		conn, err := net.Dial("tcp", address+":80")
+		conn, err := net.Dial(network, listener)
 		if err == nil {
 			conn.Close()
-			return &process{cmd.Process.Pid, address}
+			return &process{pid: cmd.Process.Pid, address: address}
 		}
 		if time.Now().After(deadline) {
 			t.Fatalf("start %s: %v\n%s", w.name, err, must.Get(os.ReadFile(log.Name())))

@@ -3,28 +3,20 @@
 package layer7
 
 import (
-	"bytes"
 	"fmt"
-	"maps"
-	"net"
-	"net/http"
-	"os"
 	"strings"
-	"testing"
-	"time"
-
-	"github.com/drover-lvs/drover/test/must"
 )
 
 // A way is a program with its configuration. All proxies do the same work: they match the host, set X-Forwarded-For,
-// -Proto and -Host, keep connections to the server open, and write no access log.
+// -Proto and -Host, keep connections to the server open, and write no access log, unless the row says otherwise.
 //
 // In the command and the configuration, $DIR is the folder of files, $FILE the configuration, and $ADDRESS the proxy's.
 type way struct {
 	name     string
 	command  []string
 	config   string
-	unpinned bool // it may use all CPUs
+	unpinned bool   // it may use all CPUs
+	socket   string // the Unix socket that it listens on, instead of port 80
 }
 
 const (
@@ -86,10 +78,25 @@ backend web
 var (
 	droverCommand = []string{"$DROVER", "proxy", "-f", "$FILE", "--state", "$FILE.state"}
 
-	drover      = way{name: "Drover", command: droverCommand, config: droverConfig(1)}
-	droverSites = way{name: "Drover, 10,000", command: droverCommand, config: droverConfig(10_000)}
-	droverFree  = way{name: "Drover", command: droverCommand, config: droverConfig(1), unpinned: true}
+	drover         = way{name: "Drover", command: droverCommand, config: droverConfig(1)}
+	droverSites    = way{name: "Drover, 10,000", command: droverCommand, config: droverConfig(10_000)}
+	droverFree     = way{name: "Drover", command: droverCommand, config: droverConfig(1), unpinned: true}
+	droverStandard = way{name: "Drover, standard", command: droverCommand, config: droverWith("http_engine standard").config}
 )
+
+// with returns the way with a part of its configuration replaced.
+func (w way) with(part, replacement string) way {
+	if !strings.Contains(w.config, part) {
+		panic(w.name + " has no " + part)
+	}
+	w.config = strings.Replace(w.config, part, replacement, 1)
+	return w
+}
+
+// droverWith returns Drover with a setting of the process.
+func droverWith(setting string) way {
+	return drover.with("drover {\n", "drover {\nproxy {\n"+setting+"\n}\n")
+}
 
 // droverConfig returns a file with so many sites. The measured one is the last.
 func droverConfig(sites int) string {
@@ -101,30 +108,4 @@ func droverConfig(sites int) string {
 	}
 	b.WriteString("site " + host + " {\nlisten $ADDRESS:443 tls\ncertificate $DIR/site.pem\n" + rules + "}\n")
 	return b.String()
-}
-
-// bare shows what net/http alone costs: its handler only writes a copy of the server's response. It has Drover's
-// timeouts, and collects garbage as often.
-var bare = way{name: "bare net/http", command: []string{"env", "GOGC=400", "$SELF", "bare", "$ADDRESS", "$DIR/site.pem"}}
-
-func TestMain(m *testing.M) {
-	if len(os.Args) != 4 || os.Args[1] != "bare" {
-		os.Exit(m.Run())
-	}
-	body := bytes.Repeat([]byte("x"), plain.size)
-	date := []string{time.Now().UTC().Format(http.TimeFormat)}
-	header := http.Header{
-		"Server": {"nginx"}, "Date": date, "Content-Type": {"text/css"}, "Content-Length": {fmt.Sprint(len(body))},
-		"Last-Modified": date, "Etag": {`"6b2fa1c0-400"`}, "Expires": date, "Cache-Control": {"max-age=3600"}, "Accept-Ranges": {"bytes"},
-	}
-	handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		maps.Copy(w.Header(), header)
-		_, _ = w.Write(body) // h2load counts the failures
-	})
-	newServer := func() *http.Server {
-		return &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 75 * time.Second}
-	}
-	secure := must.Get(net.Listen("tcp", os.Args[2]+":443"))
-	go func() { check(newServer().ServeTLS(secure, os.Args[3], os.Args[3])) }()
-	check(newServer().Serve(must.Get(net.Listen("tcp", os.Args[2]+":80"))))
 }
