@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/explain"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -75,7 +76,7 @@ func (f *explainedRequest) request(url string) (route.Request, error) {
 		return r, err
 	}
 	header := http.Header{}
-	r.Method, r.Listener, r.Header = strings.ToUpper(f.method), f.listen, header
+	r.Method, r.Listener, r.Header = strings.ToUpper(f.method), f.listen, message.HeaderOf(header)
 	if !httpguts.ValidHeaderFieldName(f.method) {
 		return r, fmt.Errorf("--method %q: expected a method, such as POST", f.method)
 	}

@@ -77,8 +77,7 @@ type clientConn struct {
 	Conn
 	limiter *slots.Limiter
 	slot    slots.Slot
-	streams atomic.Int32 // HTTP/2 requests whose handlers run
-	lingers atomic.Bool  // see Linger
+	lingers atomic.Bool // see Linger
 }
 
 // clientOf unwraps a connection.

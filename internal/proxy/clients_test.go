@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -45,6 +46,9 @@ func TestFullProxyEvictsIdleConnections(t *testing.T) {
 		{"before a PROXY header", " accept_proxy all", ""},
 		{"after a PROXY header", " accept_proxy all", from("2001:db8:2::1") + plainGet},
 	} {
+		if row.name == "within a refused body" && !engine.IsStandard() {
+			continue // it has given up its slot
+		}
 		visitors, greedy := freePort(t), freePort(t)
 		f := start(t, site(visitors+" accept_proxy all\nlisten "+greedy+row.listen+"\ncertificate "+certificate, server)+
 			"proxy {\nmax_connections 4\nheader_timeout 10m\n}\n")
@@ -141,7 +145,11 @@ func TestOneClientsSlowRequestsShutNobodyOut(t *testing.T) {
 			t.Cleanup(func() { c.Close() })
 			go fmt.Fprint(c, from(fmt.Sprint("2001:db8:1::", i))+sent)
 		}
-		must.Eventually(t, name+" fill the proxy", func() bool { return slow.Load() == allowed && f.Status().Connections.Open == slots })
+		open := slots
+		if name == "uploads" && !engine.IsStandard() {
+			open = allowed // the refused ones give up their slots
+		}
+		must.Eventually(t, name+" fill the proxy", func() bool { return slow.Load() == allowed && f.Status().Connections.Open == open })
 		rows.Go(func() {
 			expect(t, name+": a visitor", once(listen, from("2001:db8:2::1")+plainGet), "a")
 			expect(t, name+": that client", once(listen, from("2001:db8:1::9")+plainGet), "429 <nil>")

@@ -26,6 +26,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
+	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -59,6 +60,9 @@ func optionsIn(folder string) Options {
 		Command: []string{os.Args[0], "proxy", folder}, DrainTimeout: time.Minute, StopTimeout: time.Minute,
 		Load: func() (*model.Config, error) {
 			c, _, err := proxyconf.Load(filepath.Join(folder, "conf"), syntax.Options{})
+			if err == nil && engine.IsStandard() {
+				c.StandardEngine = true
+			}
 			return c, err
 		},
 	}

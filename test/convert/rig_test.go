@@ -22,6 +22,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
+	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -133,10 +134,8 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 	must.NoError(t, err)
 	pools.Set(c.Pools)
 	h.Set(prepared)
-	s := &http.Server{Handler: h.Listener(model.Listener{Address: front}), ConnContext: forward.ConnContext}
-	defer s.Close()
 	const beside = "127.0.0.1:7778" // so that a peer can go on running
-	serve(t, beside, s)
+	defer engine.Serve(t, must.Get(net.Listen("tcp", beside)), h, front)()
 	for _, r := range requests {
 		o, err := sendTo(beside, r)
 		if errors.Is(err, io.ErrUnexpectedEOF) && o.Status == 0 {

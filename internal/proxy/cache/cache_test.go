@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -13,8 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/test/engine"
 )
 
 // A rig is a cache in front of a server. By default the server takes a second, and its body is the request's number.
@@ -23,7 +24,7 @@ type rig struct {
 	cache    Cache
 	actions  route.Actions
 	response string // its headers, separated by |
-	server   http.HandlerFunc
+	server   func(message.ResponseWriter, *message.Request)
 	fetches  atomic.Int32
 	down     bool                   // errors are the proxy's own
 	status   atomic.Pointer[string] // the CacheStatus of the last request that ended
@@ -43,15 +44,15 @@ func run(t *testing.T, name string, test func(*rig)) {
 	})
 }
 
-func addHeaders(h http.Header, lines string) {
+func addHeaders(h *message.Header, lines string) {
 	for line := range strings.SplitSeq(lines, "|") {
 		if name, value, ok := strings.Cut(line, ": "); ok {
-			h.Add(name, value)
+			h.Add(http.CanonicalHeaderKey(name), value)
 		}
 	}
 }
 
-func (r *rig) ServeHTTP(w http.ResponseWriter, q *http.Request) {
+func (r *rig) Fetch(w message.ResponseWriter, q *message.Request) {
 	n := r.fetches.Add(1)
 	addHeaders(w.Header(), r.response)
 	if r.server != nil {
@@ -66,18 +67,16 @@ func (r *rig) Failed() bool { return r.down }
 
 func (r *rig) Recover() {}
 
-func (r *rig) serve(w http.ResponseWriter, url, headers string) string {
+func (r *rig) serve(w message.ResponseWriter, url, headers string) string {
 	q, _ := route.ParseURL(url)
 	request := &Request{
-		Request: httptest.NewRequest("GET", url, nil), Route: &q, Site: &model.Site{Hosts: []string{"*.example"}},
+		Request: &message.Request{Method: "GET", Host: q.Host, Context: r.Context(), Text: new(message.Text)}, Route: &q, Site: &model.Site{Hosts: []string{"*.example"}},
 		Actions: &r.actions, OwnCookie: "SRV", Origin: r, ServerHost: q.Host, ServerTarget: q.Path + "?" + q.Query,
 	}
 	request.Path, _ = route.CleanPath(q.Path)
-	addHeaders(request.Header, headers)
-	q.Header = request.Header
-	for name, values := range request.Header {
-		request.Fields = append(request.Fields, Field{name, strings.Join(values, ", ")})
-	}
+	addHeaders(&request.Header, headers)
+	q.Header, request.Fields = request.Header, request.Header
+	defer request.Text.Reset()
 	defer func() { r.status.Store(&q.CacheStatus) }()
 	return r.cache.Serve(w, request)
 }
@@ -91,9 +90,9 @@ func (r *rig) fetch(url, headers string) (result string) {
 			result = "cut"
 		}
 	}()
-	w := httptest.NewRecorder()
+	w := new(engine.Recorder)
 	outcome := r.serve(w, url, headers)
-	return fmt.Sprint(outcome, " ", w.Code, " ", w.Body)
+	return fmt.Sprint(outcome, " ", w.Code, " ", &w.Body)
 }
 
 func (r *rig) expect(headers, want string) {
@@ -187,7 +186,7 @@ func TestStatuses(t *testing.T) {
 	for status, want := range map[int]string{404: "hit", 301: "hit", 400: "miss", 403: "miss", 206: "miss", 410: "miss"} {
 		run(t, fmt.Sprint(status), func(r *rig) {
 			r.actions.ErrorPages = []model.ErrorPage{{Statuses: []int{410}, Intercept: true}}
-			r.server = func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }
+			r.server = func(w message.ResponseWriter, _ *message.Request) { w.WriteHeader(status) }
 			r.fetch(page, "")
 			r.expect("", fmt.Sprint(want, " ", status, " "))
 		})
@@ -219,7 +218,7 @@ func TestWaiting(t *testing.T) {
 	})
 	run(t, "variants go side by side", func(r *rig) {
 		r.response += "|Vary: A"
-		r.server = func(w http.ResponseWriter, q *http.Request) {
+		r.server = func(w message.ResponseWriter, q *message.Request) {
 			time.Sleep(time.Second)
 			fmt.Fprint(w, q.Header.Get("A"))
 		}
@@ -227,7 +226,7 @@ func TestWaiting(t *testing.T) {
 	})
 	run(t, "a waiter takes over from a cut response", func(r *rig) {
 		r.response += "|Content-Length: 2"
-		r.server = func(w http.ResponseWriter, _ *http.Request) {
+		r.server = func(w message.ResponseWriter, _ *message.Request) {
 			fmt.Fprint(w, "o")
 			if time.Sleep(time.Second); r.fetches.Load() == 1 {
 				panic(http.ErrAbortHandler)
@@ -237,20 +236,20 @@ func TestWaiting(t *testing.T) {
 		r.equal(r.together("", "", ""), "cut, hit 200 ok, miss 200 ok in 2s")
 	})
 	run(t, "a server that hangs", func(r *rig) {
-		r.server = func(http.ResponseWriter, *http.Request) { time.Sleep(time.Minute) }
+		r.server = func(message.ResponseWriter, *message.Request) { time.Sleep(time.Minute) }
 		r.equal(r.together("", "", ""), "miss 200 , miss 200 , miss 200  in 1m5s")
 	})
 	run(t, "a slow client", func(r *rig) {
 		r.response += "|Content-Length: 1"
 		var slow sync.WaitGroup
-		slow.Go(func() { r.serve(slowClient{httptest.NewRecorder()}, page, "") })
+		slow.Go(func() { r.serve(slowClient{new(engine.Recorder)}, page, "") })
 		synctest.Wait()
 		r.equal(r.together(""), "hit 200 1 in 1s")
 		slow.Wait()
 	})
 }
 
-type slowClient struct{ http.ResponseWriter }
+type slowClient struct{ message.ResponseWriter }
 
 func (slowClient) Write(p []byte) (int, error) {
 	time.Sleep(time.Hour)
@@ -260,7 +259,7 @@ func (slowClient) Write(p []byte) (int, error) {
 func TestValidation(t *testing.T) {
 	validating := func(r *rig, update string) {
 		r.response += `|Etag: "1"`
-		r.server = func(w http.ResponseWriter, q *http.Request) {
+		r.server = func(w message.ResponseWriter, q *message.Request) {
 			if q.Header.Get("If-None-Match") == `"1"` {
 				addHeaders(w.Header(), update)
 				w.WriteHeader(http.StatusNotModified)
@@ -277,7 +276,7 @@ func TestValidation(t *testing.T) {
 		r.expect("Range: bytes=1-2", "hit 206 el")
 		r.expect(`Range: bytes=1-2|If-Range: "0"`, "hit 200 hello")
 		time.Sleep(59 * time.Second)
-		w := httptest.NewRecorder()
+		w := new(engine.Recorder)
 		r.equal(r.serve(w, page, "")+" "+w.Header().Get("Age"), "hit 59")
 		time.Sleep(time.Second)
 		r.expect(`If-None-Match: "0"`, "revalidated 200 hello")
@@ -287,7 +286,7 @@ func TestValidation(t *testing.T) {
 		validating(r, "Set-Cookie: id=1")
 		r.fetch(page, "")
 		time.Sleep(time.Minute)
-		w := httptest.NewRecorder()
+		w := new(engine.Recorder)
 		r.equal(r.serve(w, page, "")+" "+w.Header().Get("Set-Cookie"), "revalidated id=1")
 		r.expect("", "miss 200 hello")
 	})
@@ -303,7 +302,7 @@ func TestMemory(t *testing.T) {
 	for _, length := range []string{"", "|Content-Length: 100000"} {
 		run(t, "fills and slow clients count"+length, func(r *rig) {
 			r.response += length
-			r.server = func(w http.ResponseWriter, _ *http.Request) {
+			r.server = func(w message.ResponseWriter, _ *message.Request) {
 				for range 4 {
 					_, _ = w.Write(make([]byte, 25_000))
 					if used := r.cache.Usage().Bytes; used > 1<<20 {
@@ -313,7 +312,7 @@ func TestMemory(t *testing.T) {
 			}
 			var all sync.WaitGroup
 			for i := range 30 {
-				all.Go(func() { r.serve(slowClient{httptest.NewRecorder()}, fmt.Sprint(page, i), "") })
+				all.Go(func() { r.serve(slowClient{new(engine.Recorder)}, fmt.Sprint(page, i), "") })
 				synctest.Wait()
 			}
 			r.equal(r.cache.Usage().Bytes > 700_000, true)
@@ -331,7 +330,7 @@ func TestMemory(t *testing.T) {
 		r.equal(r.fetch(page+"0", "")[:4], "miss")
 	})
 	run(t, "too large", func(r *rig) {
-		r.server = func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 1<<17+1)) }
+		r.server = func(w message.ResponseWriter, _ *message.Request) { _, _ = w.Write(make([]byte, 1<<17+1)) }
 		r.fetch(page, "")
 		r.equal(r.fetch(page, "")[:4], "miss")
 	})
@@ -354,7 +353,7 @@ func TestPurge(t *testing.T) {
 		})
 	}
 	post := func(r *rig, path string, status int, location string) {
-		r.cache.Invalidate(&route.Request{Method: "POST", Scheme: "https", Host: "a.example"}, path, status, http.Header{"Location": {location}})
+		r.cache.Invalidate(&route.Request{Method: "POST", Scheme: "https", Host: "a.example"}, path, status, message.Header{{Name: "Location", Value: location}})
 	}
 	run(t, "unsafe methods", func(r *rig) {
 		r.fetch(page, "")
@@ -379,7 +378,7 @@ func TestPurge(t *testing.T) {
 func FuzzDirectives(f *testing.F) {
 	f.Add(`a="b\", max-age=1; x`)
 	f.Fuzz(func(t *testing.T, line string) {
-		d := parseDirectives([]string{line, "private"})
+		d := parseDirectives(message.Header{{Value: line}, {Value: "private"}}, "")
 		if !d.private || d.maxAge < unset || d.maxAge > longest {
 			t.Errorf("got %+v", d)
 		}

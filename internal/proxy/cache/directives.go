@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // longest caps each age and lifetime (RFC 9111, Section 1.2.2).
@@ -19,9 +21,9 @@ type directives struct {
 	maxAge, sharedMaxAge                                              time.Duration
 }
 
-func parseDirectives(lines []string) directives {
+func parseDirectives(h message.Header, header string) directives {
 	d := directives{maxAge: unset, sharedMaxAge: unset}
-	for _, line := range lines {
+	for line := range h.Values(header) {
 		for line != "" {
 			var item string
 			item, line = cutItem(line)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // A fetch is a request on its way to the server, whose response may be stored.
@@ -12,10 +14,10 @@ type fetch struct {
 	cache *Cache
 	lookup
 	visitor   identity
-	selecting []Field // the values that a request must have to wait for it
-	stale     *entry  // that it validates; the fetch holds its body
-	standIn   *entry  // that answers if the server fails; the fetch holds its body
-	whole     bool    // it asks for the whole response, whatever the client has
+	selecting message.Header // the values that a request must have to wait for it
+	stale     *entry         // that it validates; the fetch holds its body
+	standIn   *entry         // that answers if the server fails; the fetch holds its body
+	whole     bool           // it asks for the whole response, whatever the client has
 	sent      time.Time
 
 	// Protected by the cache's lock.
@@ -26,9 +28,10 @@ type fetch struct {
 }
 
 // begin registers a fetch. The caller holds the lock.
-func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary []Field, shared bool) *fetch {
+func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary message.Header, shared bool) *fetch {
 	f := &fetch{cache: c, lookup: *l, visitor: visitor, whole: shared, awaitable: shared, decided: make(chan struct{}), sent: time.Now()}
 	f.address = address{strings.Clone(l.address.host), strings.Clone(l.address.path), strings.Clone(l.address.query)}
+	f.variant = strings.Clone(l.variant)
 	for _, field := range vary {
 		f.selecting = append(f.selecting, l.selecting([]string{field.Name})...)
 	}
@@ -46,10 +49,10 @@ func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary []Field, 
 }
 
 // run asks the server, answers the client, and returns the outcome.
-func (f *fetch) run(w http.ResponseWriter) string {
+func (f *fetch) run(w message.ResponseWriter) string {
 	fill := &fill{fetch: f, client: w}
 	defer func() { f.end(fill.body) }()
-	f.Origin.ServeHTTP(fill, f.serverRequest())
+	f.Origin.Fetch(fill, f.serverRequest())
 	fill.finish()
 	switch {
 	case fill.dropped:
@@ -61,16 +64,17 @@ func (f *fetch) run(w http.ResponseWriter) string {
 }
 
 // serverRequest returns the request with the cache's conditions in place of the client's.
-func (f *fetch) serverRequest() *http.Request {
+func (f *fetch) serverRequest() *message.Request {
 	r := f.Request.Request
-	if !f.whole || f.stale == nil && r.Header["If-None-Match"] == nil && r.Header["If-Modified-Since"] == nil {
+	if !f.whole || f.stale == nil && !r.Header.Has("If-None-Match") && !r.Header.Has("If-Modified-Since") {
 		return r
 	}
-	r = r.WithContext(r.Context())
-	r.Header = r.Header.Clone()
-	for condition, validator := range map[string]string{"If-None-Match": "Etag", "If-Modified-Since": "Last-Modified"} {
-		if delete(r.Header, condition); f.stale != nil && f.stale.header[validator] != nil {
-			r.Header[condition] = f.stale.header[validator][:1:1]
+	r = new(*r)
+	r.Header = slices.Clone(r.Header)
+	for _, names := range [...][2]string{{"If-None-Match", "Etag"}, {"If-Modified-Since", "Last-Modified"}} {
+		condition, validator := names[0], names[1]
+		if r.Header.Del(condition); f.stale != nil && f.stale.header.Has(validator) {
+			r.Header.Add(condition, f.stale.header.Get(validator))
 		}
 	}
 	return r

@@ -1,28 +1,37 @@
 package cache
 
 import (
-	"maps"
 	"net/http"
+	"slices"
 	"strconv"
-	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // A fill receives the response of a fetch. It collects a storable body of known length before the client gets any of it,
 // so a slow client delays no waiter. Any other response may be a stream, and goes on to the client at once.
 type fill struct {
 	*fetch
-	client http.ResponseWriter
+	client message.ResponseWriter
 
-	status    int
-	entry     *entry // nil if the response is not kept
-	body      *body  // that is being filled
-	length    int64  // of a body that is collected
-	collects  bool   // the client has got nothing so far
-	confirmed bool   // the response is a 304 for the stale entry
-	dropped   bool   // the response is a failure, and entry stands in
+	status     int
+	entry      *entry // nil if the response is not kept
+	body       *body  // that is being filled
+	length     int64  // of a body that is collected
+	collects   bool   // the client has got nothing so far
+	confirmed  bool   // the response is a 304 for the stale entry
+	hasTrailer bool
+	dropped    bool // the response is a failure, and entry stands in
 }
 
-func (f *fill) Header() http.Header { return f.client.Header() }
+func (f *fill) Header() *message.Header { return f.client.Header() }
+
+func (f *fill) SetTrailer(h message.Header) {
+	f.hasTrailer = true
+	if !f.collects {
+		f.client.SetTrailer(h)
+	}
+}
 
 func (f *fill) WriteHeader(status int) {
 	if f.status != 0 {
@@ -39,7 +48,7 @@ func (f *fill) WriteHeader(status int) {
 		return
 	}
 	e := f.newEntry()
-	e.status, e.header = status, f.copyHeader()
+	e.status, e.header = status, f.Header().Clone()
 	length, err := strconv.ParseInt(e.header.Get("Content-Length"), 10, 64)
 	if err != nil || length < 0 || status == http.StatusNoContent {
 		length = -1
@@ -55,23 +64,17 @@ func (f *fill) WriteHeader(status int) {
 	}
 }
 
-// copyHeader returns the server's headers. Connection, if it is there, is the proxy's.
-func (f *fill) copyHeader() http.Header {
-	h := f.Header().Clone()
-	delete(h, "Connection")
-	return h
-}
-
 // refresh updates the stale entry with the headers of a 304 (RFC 9111, Section 3.2). They may forbid storing it again.
 func (f *fill) refresh() {
-	e, update := f.newEntry(), f.copyHeader()
-	e.status, e.header, e.body = f.stale.status, maps.Clone(f.stale.header), f.stale.body
+	e, update := f.newEntry(), slices.Clone(*f.Header())
+	e.status, e.header, e.body = f.stale.status, slices.Clone(f.stale.header), f.stale.body
 	for _, name := range []string{"Content-Length", "Content-Encoding", "Content-Range", "Content-Md5", "Etag"} { // the body stays as it is
-		delete(update, name)
+		update.Del(name)
 	}
-	delete(e.header, "Age")
-	delete(e.header, "Date")
-	maps.Copy(e.header, update)
+	e.header.Del("Age")
+	e.header.Del("Date")
+	e.header.Update(update)
+	e.header = e.header.Clone() // or each refresh would keep the text of an earlier one
 	if f.entry = e; e.describe(f.Request, f.sent) {
 		f.store(e)
 	} else {
@@ -109,12 +112,11 @@ func (f *fill) keep(p []byte) {
 	f.pass(f.status)
 }
 
-// Flush implements http.Flusher.
-func (f *fill) Flush() {
-	f.WriteHeader(http.StatusOK)
-	if flusher, ok := f.client.(http.Flusher); ok && !f.collects {
-		flusher.Flush()
+func (f *fill) Flush() error {
+	if f.WriteHeader(http.StatusOK); f.collects {
+		return nil
 	}
+	return f.client.Flush()
 }
 
 // finish stores a complete response, and answers a client that has got nothing so far.
@@ -125,25 +127,16 @@ func (f *fill) finish() {
 	case e == nil || f.confirmed || f.dropped:
 	case f.collects && int64(len(f.body.data)) != f.length:
 		panic(http.ErrAbortHandler)
-	case hasTrailer(f.Header()):
+	case f.hasTrailer:
 		f.pass(f.status)
 	default:
 		if e.status != http.StatusNoContent {
-			e.header["Content-Length"] = []string{strconv.Itoa(len(f.body.data))}
+			e.header.Set("Content-Length", strconv.Itoa(len(f.body.data)))
 		}
 		f.store(e)
 	}
 	if f.collects {
-		maps.DeleteFunc(f.Header(), func(name string, _ []string) bool { return name != "Connection" })
+		f.Header().Reset()
 		e.send(f.client, f.Request.Request)
 	}
-}
-
-func hasTrailer(h http.Header) bool {
-	for name := range h {
-		if strings.HasPrefix(name, http.TrailerPrefix) {
-			return true
-		}
-	}
-	return false
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -16,13 +17,13 @@ import (
 type entry struct {
 	address   address
 	variant   string
-	selecting []Field
+	selecting message.Header
 	site      []string // the names of its site
 	size      int64    // without the body
 	place     *list.Element
 
 	status   int
-	header   http.Header
+	header   message.Header
 	body     *body
 	born     time.Time // when its age was 0
 	lifetime time.Duration
@@ -42,7 +43,7 @@ func (e *entry) age(now time.Time) time.Duration { return max(0, now.Sub(e.born)
 func (e *entry) fresh(now time.Time) bool { return e.age(now) < e.lifetime }
 
 func (e *entry) hasValidator() bool {
-	return e.header["Etag"] != nil || e.header["Last-Modified"] != nil
+	return e.header.Has("Etag") || e.header.Has("Last-Modified")
 }
 
 // describe completes an entry that has its status and header, and reports whether it may be stored. sent is when its
@@ -52,12 +53,12 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 	date, err := http.ParseTime(e.header.Get("Date"))
 	if err != nil {
 		date = now
-		e.header["Date"] = []string{now.UTC().Format(http.TimeFormat)}
+		e.header.Set("Date", message.Date())
 	}
 	// The whole seconds of Date make each response seem up to a second old.
 	e.born = now.Add(-max(min(now.Sub(date), longest)-time.Second, statedAge(e.header)+now.Sub(sent)))
 
-	d := parseDirectives(e.header["Cache-Control"])
+	d := parseDirectives(e.header, "Cache-Control")
 	vary, ok := varyOf(e.header)
 	if !ok || !storable(e.status, e.header, d) || intercepts(r, e.status) {
 		return false
@@ -95,7 +96,7 @@ func audienceOf(d directives, lifetime time.Duration, static bool) identity {
 }
 
 // storable applies the rules of RFC 9111, Section 3, that do not depend on the request or the lifetime.
-func storable(status int, h http.Header, d directives) bool {
+func storable(status int, h message.Header, d directives) bool {
 	switch status {
 	case http.StatusPartialContent, http.StatusNotModified, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden,
 		http.StatusPreconditionFailed, http.StatusRequestedRangeNotSatisfiable, http.StatusTooManyRequests,
@@ -103,7 +104,7 @@ func storable(status int, h http.Header, d directives) bool {
 		return false
 	}
 	return !d.noStore && !d.private && (!d.mustUnderstand || http.StatusText(status) != "") &&
-		h["Set-Cookie"] == nil && h["Trailer"] == nil && !strings.HasPrefix(h.Get("Content-Type"), "text/event-stream")
+		!h.Has("Set-Cookie") && !h.Has("Trailer") && !strings.HasPrefix(h.Get("Content-Type"), "text/event-stream")
 }
 
 // intercepts reports whether an error page replaces the response, whose body is then not read.
@@ -112,7 +113,7 @@ func intercepts(r *Request, status int) bool {
 }
 
 // statedLifetime returns how long the server lets a response be reused, or unset (RFC 9111, Section 4.2.1).
-func statedLifetime(h http.Header, d directives, date time.Time) time.Duration {
+func statedLifetime(h message.Header, d directives, date time.Time) time.Duration {
 	switch {
 	case d.noCache:
 		return 0
@@ -120,40 +121,38 @@ func statedLifetime(h http.Header, d directives, date time.Time) time.Duration {
 		return d.sharedMaxAge
 	case d.maxAge != unset:
 		return d.maxAge
-	case h["Expires"] != nil:
+	case h.Has("Expires"):
 		expires, err := http.ParseTime(h.Get("Expires"))
-		if err != nil || len(h["Expires"]) > 1 {
+		if err != nil || h.Count("Expires") > 1 {
 			return 0
 		}
 		return max(0, min(expires.Sub(date), longest))
-	case parseDirectives(h["Pragma"]).noCache:
+	case parseDirectives(h, "Pragma").noCache:
 		return 0
 	}
 	return unset
 }
 
 // statedAge returns the Age header. A malformed one makes the response stale.
-func statedAge(h http.Header) time.Duration {
-	lines := h["Age"]
-	if lines == nil {
+func statedAge(h message.Header) time.Duration {
+	if !h.Has("Age") {
 		return 0
 	}
-	if age, ok := parseSeconds(strings.Join(lines, ",")); ok {
+	if age, ok := parseSeconds(h.Join("Age", ",")); ok {
 		return age
 	}
 	return longest
 }
 
 // varyOf returns the headers that select a response. It reports false if no other request can match.
-func varyOf(h http.Header) (names []string, ok bool) {
-	for name := range strings.SplitSeq(strings.Join(h["Vary"], ","), ",") {
-		if name = textproto.TrimString(name); strings.ContainsAny(name, "* \t;") {
+func varyOf(h message.Header) (names []string, ok bool) {
+	for name := range h.Tokens("Vary") {
+		if strings.ContainsAny(name, "* \t;") {
 			return nil, false
-		} else if name != "" {
-			names = append(names, textproto.CanonicalMIMEHeaderKey(name))
 		}
+		names = append(names, textproto.CanonicalMIMEHeaderKey(name))
 	}
-	if h["Content-Encoding"] != nil { // some servers compress without saying that it varies
+	if h.Has("Content-Encoding") { // some servers compress without saying that it varies
 		names = append(names, "Accept-Encoding")
 	}
 	slices.Sort(names)
@@ -169,13 +168,8 @@ func isStatic(contentType string) bool {
 // measure sets the entry's size.
 func (e *entry) measure() {
 	n := entryOverhead + len(e.address.host) + len(e.address.path) + len(e.address.query) + len(e.variant)
-	for _, f := range e.selecting {
-		n += lineOverhead + len(f.Name) + len(f.Value)
-	}
-	for name, values := range e.header {
-		for _, value := range values {
-			n += lineOverhead + len(name) + len(value)
-		}
+	for _, f := range slices.Concat(e.selecting, e.header) {
+		n += lineOverhead + len(f.Name) + len(f.Value) + len(f.Spelling)
 	}
 	e.size = int64(n)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
@@ -86,7 +87,7 @@ func parseAddress(text string) (address, error) {
 
 // Invalidate removes what a request may have changed, once a server has answered it with this status and header
 // (RFC 9111, Section 4.4). path is the request's clean path.
-func (c *Cache) Invalidate(r *route.Request, path string, status int, h http.Header) {
+func (c *Cache) Invalidate(r *route.Request, path string, status int, h message.Header) {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodTrace:
 		return
@@ -95,7 +96,7 @@ func (c *Cache) Invalidate(r *route.Request, path string, status int, h http.Hea
 		return
 	}
 	changed := []address{addressOf(r, path)}
-	for _, location := range slices.Concat(h["Location"], h["Content-Location"]) {
+	for _, location := range slices.AppendSeq(slices.Collect(h.Values("Location")), h.Values("Content-Location")) {
 		if u, err := (&url.URL{Scheme: r.Scheme, Host: r.Host, Path: path}).Parse(location); err == nil {
 			if a, err := parseAddress(u.String()); err == nil && a.host == changed[0].host {
 				changed = append(changed, a)

@@ -2,20 +2,17 @@ package cache
 
 import (
 	"encoding/binary"
-	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// A Field is one header line, with its canonical name.
-type Field struct{ Name, Value string }
-
 // A Request is a GET or HEAD that has passed its guards.
 type Request struct {
-	*http.Request // as the client sent it
+	*message.Request // as the client sent it
 
 	Route     *route.Request
 	Site      *model.Site
@@ -26,14 +23,14 @@ type Request struct {
 
 	// The request as the server gets it, after the rule's edits. These decide the response, so they decide its reuse.
 	ServerHost, ServerTarget string
-	Fields                   []Field
+	Fields                   message.Header
 	User                     string // of a FastCGI script, which gets it without a header
 }
 
 // An Origin asks the servers.
 type Origin interface {
-	// ServeHTTP must panic if the response is cut.
-	http.Handler
+	// Fetch must panic if the response is cut.
+	Fetch(message.ResponseWriter, *message.Request)
 	// Failed reports whether the response that it writes is the proxy's own error.
 	Failed() bool
 	// Recover says that a stored response replaces the one that it writes.
@@ -78,12 +75,12 @@ func (r *Request) variant() string {
 			names = append(names, f.Name)
 		}
 	}
-	slices.Sort(names) // the fields come in a map's order
+	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		add(name)
 		add(r.field(name))
 	}
-	return string(key)
+	return r.Text.Copy(key)
 }
 
 // personal are the variables by which a FastCGI parameter can tell a script more than the URL and the client's address.
@@ -105,36 +102,26 @@ func (r *Request) isKeyed(name string) bool {
 
 // field returns all values of a header that the server gets. The result for an absent header differs from that for an
 // empty one.
-func (r *Request) field(name string) (value string) {
-	found := false
-	for _, f := range r.Fields {
-		switch {
-		case f.Name != name:
-		case found:
-			value += ", " + f.Value
-		default:
-			value, found = f.Value, true
-		}
-	}
-	if !found {
+func (r *Request) field(name string) string {
+	if !r.Fields.Has(name) {
 		return absent
 	}
-	return value
+	return r.Fields.Join(name, ", ")
 }
 
 // absent is no valid value of a header.
 const absent = "\n"
 
 // selecting returns the request's values of the headers that a response varies on.
-func (r *Request) selecting(vary []string) (fields []Field) {
+func (r *Request) selecting(vary []string) (fields message.Header) {
 	for _, name := range vary {
-		fields = append(fields, Field{name, strings.Clone(r.field(name))})
+		fields.Add(name, strings.Clone(r.field(name)))
 	}
 	return fields
 }
 
 // selects reports whether the request has the same values (RFC 9111, Section 4.1).
-func (r *Request) selects(fields []Field) bool {
+func (r *Request) selects(fields message.Header) bool {
 	for _, f := range fields {
 		if r.field(f.Name) != f.Value {
 			return false

@@ -2,10 +2,10 @@ package cache
 
 import (
 	"bytes"
-	"maps"
 	"net/http"
-	"strconv"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // The outcomes of Serve, for logs and metrics.
@@ -24,18 +24,18 @@ const (
 
 // Serve answers a request from the cache or through its Origin, and returns the outcome. It calls the Origin at most once, on the
 // caller's goroutine. Before it writes a header, it sets the request's CacheStatus to nginx's word for the outcome.
-func (c *Cache) Serve(w http.ResponseWriter, r *Request) string {
-	d := parseDirectives(r.Header["Cache-Control"])
+func (c *Cache) Serve(w message.ResponseWriter, r *Request) string {
+	d := parseDirectives(r.Header, "Cache-Control")
 	if d.noStore || r.ContentLength != 0 {
 		r.Route.CacheStatus = "BYPASS"
-		r.Origin.ServeHTTP(w, r.Request)
+		r.Origin.Fetch(w, r.Request)
 		return Bypass
 	}
 	l := lookup{
 		Request: r, address: addressOf(r.Route, r.Path), variant: r.variant(), maxAge: d.maxAge, mayWait: true,
 		bypass: r.anyHolds(r.Actions.CacheBypass), noStore: r.Method == http.MethodHead || r.anyHolds(r.Actions.CacheNoStore),
 	}
-	if d.noCache {
+	if d.noCache || r.Header.Get("Pragma") == "no-cache" && !r.Header.Has("Cache-Control") {
 		l.maxAge = 0
 	}
 	var timeout <-chan time.Time
@@ -49,7 +49,7 @@ func (c *Cache) Serve(w http.ResponseWriter, r *Request) string {
 		case own != nil:
 			return own.run(w)
 		case other == nil:
-			r.Origin.ServeHTTP(w, r.Request)
+			r.Origin.Fetch(w, r.Request)
 			return l.outcome
 		}
 		if timeout == nil {
@@ -60,7 +60,7 @@ func (c *Cache) Serve(w http.ResponseWriter, r *Request) string {
 			l.maxAge, l.mayWait = unset, !other.unusable
 		case <-timeout:
 			l.mayWait = false
-		case <-r.Context().Done():
+		case <-r.Context.Done():
 			l.mayWait = false
 		}
 	}
@@ -123,7 +123,7 @@ func (c *Cache) hold(e *entry) *entry {
 
 // search returns the latest response that the visitor may get, fresh or not. vary is that of the latest response, which predicts
 // that of the next. pass says that the last one could not be stored. r may be nil.
-func (r *resource) search(l *lookup, visitor identity, now time.Time) (stored *entry, vary []Field, pass bool) {
+func (r *resource) search(l *lookup, visitor identity, now time.Time) (stored *entry, vary message.Header, pass bool) {
 	if r == nil {
 		return nil, nil, false
 	}
@@ -155,20 +155,19 @@ func (r *resource) awaitable(l *lookup, visitor identity) *fetch {
 }
 
 // isPartial reports whether a request has a range, or a condition that only the server may judge.
-func isPartial(h http.Header) bool {
-	return h["Range"] != nil || h["If-Match"] != nil || h["If-Unmodified-Since"] != nil
+func isPartial(h message.Header) bool {
+	return h.Has("Range") || h.Has("If-Match") || h.Has("If-Unmodified-Since")
 }
 
 // send answers a request with the entry.
-func (e *entry) send(w http.ResponseWriter, r *http.Request) {
+func (e *entry) send(w message.ResponseWriter, r *message.Request) {
 	h := w.Header()
-	maps.Copy(h, e.header) // it shares the values, which the caller must not write into
-	h["Age"] = []string{strconv.Itoa(int(e.age(time.Now()) / time.Second))}
-	if e.status == http.StatusOK && (isPartial(r.Header) || r.Header["If-None-Match"] != nil || r.Header["If-Modified-Since"] != nil) {
+	*h = append(*h, e.header...)
+	h.Set("Age", r.Text.Number(int64(e.age(time.Now())/time.Second), 10))
+	if e.status == http.StatusOK && message.IsConditional(r.Header) {
 		modified, _ := http.ParseTime(e.header.Get("Last-Modified"))
-		delete(h, "Content-Length")
-		h["Content-Type"] = e.header["Content-Type"] // even nil keeps ServeContent from guessing
-		http.ServeContent(w, r, "", modified, bytes.NewReader(e.body.data))
+		h.Del("Content-Length")
+		message.ServeContent(w, r, modified, bytes.NewReader(e.body.data))
 		return
 	}
 	w.WriteHeader(e.status)

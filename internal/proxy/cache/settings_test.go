@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/test/must"
@@ -25,7 +26,7 @@ func (r *rig) expectStatus(headers, want string) {
 }
 
 func (r *rig) answerWith(status int) {
-	r.server = func(w http.ResponseWriter, _ *http.Request) {
+	r.server = func(w message.ResponseWriter, _ *message.Request) {
 		w.WriteHeader(status)
 		fmt.Fprint(w, r.fetches.Load())
 	}
@@ -81,7 +82,7 @@ func TestTemplates(t *testing.T) {
 	run(t, "a confirmed response", func(r *rig) {
 		r.response = `Cache-Control: no-cache|Etag: "a"`
 		r.expect("", "miss 200 1")
-		r.server = func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotModified) }
+		r.server = func(w message.ResponseWriter, _ *message.Request) { w.WriteHeader(http.StatusNotModified) }
 		r.expectStatus("", "REVALIDATED revalidated 200 1")
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -62,15 +63,16 @@ func (m *Manager) challengeFor(name string) (c challenge) {
 
 // ServeChallenge answers a request for a pending challenge, and reports whether it did. Other tokens are left to the site, whose
 // servers may order certificates of their own.
-func (m *Manager) ServeChallenge(w http.ResponseWriter, r *http.Request) bool {
-	token, ok := strings.CutPrefix(r.URL.Path, challengePath)
-	if !ok || token == "" || r.Method != http.MethodGet || r.ContentLength != 0 {
+func (m *Manager) ServeChallenge(w message.ResponseWriter, r *message.Request) bool {
+	token, ok := strings.CutPrefix(r.Target, challengePath)
+	if token, _, _ = strings.Cut(token, "?"); !ok || token == "" || r.Method != http.MethodGet || r.ContentLength != 0 {
 		return false
 	}
-	c := m.challengeFor(route.HostName(r.Host))
+	c := m.challengeFor(strings.Clone(route.HostName(r.Host)))
 	if c.Token != token {
 		return false
 	}
+	w.Header().Set("Date", message.Date())
 	w.Header().Set("Content-Type", "text/plain")
 	w.Header().Set("Cache-Control", "no-store")
 	_, _ = io.WriteString(w, c.Response) // the authority reports it

@@ -84,7 +84,7 @@ func (m *Manager) authorize(ctx context.Context, c *Config, a *auto, client *acm
 			return err
 		}
 		m.setChallenge(a, answer)
-		m.broadcast(ctx, c, message{Challenges: map[string]challenge{a.name: answer}})
+		m.broadcast(ctx, c, peerMessage{Challenges: map[string]challenge{a.name: answer}})
 		if _, err := client.Accept(ctx, authorization.Challenges[i]); err != nil {
 			return err
 		}

@@ -67,7 +67,7 @@ func (m *Manager) preparePeers(settings model.Peers, served roots) (peers []*pee
 }
 
 // call sends a message to a peer, and returns its answer. The answer is empty if the peer is this node.
-func (m *Manager) call(ctx context.Context, c *Config, p *peer, question message) (answer message, err error) {
+func (m *Manager) call(ctx context.Context, c *Config, p *peer, question peerMessage) (answer peerMessage, err error) {
 	question.Node, question.Directory = m.id, c.directory()
 	began := time.Now()
 	err = p.client.Ask(ctx, peerPath, question, &answer)
@@ -76,18 +76,18 @@ func (m *Manager) call(ctx context.Context, c *Config, p *peer, question message
 	}
 	switch {
 	case errors.Is(err, trust.ErrOtherKey):
-		return message{}, fmt.Errorf("%w than %s", trust.ErrOtherKey, p.key.Path)
+		return peerMessage{}, fmt.Errorf("%w than %s", trust.ErrOtherKey, p.key.Path)
 	case err != nil:
-		return message{}, err
+		return peerMessage{}, err
 	case answer.Directory != question.Directory:
-		return message{}, fmt.Errorf("the peer uses the ACME server %s, but this node uses %s",
+		return peerMessage{}, fmt.Errorf("the peer uses the ACME server %s, but this node uses %s",
 			cmp.Or(answer.Directory, "none"), cmp.Or(question.Directory, "none"))
 	}
 	return answer, nil
 }
 
 // broadcast sends a message to all peers. One that misses it catches up with its next sync.
-func (m *Manager) broadcast(ctx context.Context, c *Config, news message) {
+func (m *Manager) broadcast(ctx context.Context, c *Config, news peerMessage) {
 	var all sync.WaitGroup
 	for _, p := range c.peers {
 		all.Go(func() { _, _ = m.call(ctx, c, p, news) })
@@ -100,7 +100,7 @@ func (m *Manager) broadcast(ctx context.Context, c *Config, news message) {
 func (m *Manager) claim(ctx context.Context, c *Config, a *auto) bool {
 	ctx, yield := context.WithCancel(ctx) // a node that yields must not hold its lock while it waits for a dead one
 	defer yield()
-	question := message{Have: map[string]time.Time{a.name: a.have(c.directory())}, Claim: a.name}
+	question := peerMessage{Have: map[string]time.Time{a.name: a.have(c.directory())}, Claim: a.name}
 	var all sync.WaitGroup
 	for _, p := range c.peers {
 		all.Go(func() {
@@ -128,7 +128,7 @@ func (p *peer) beginSync(now time.Time) bool {
 
 // sync fetches the certificates of which a peer has newer ones.
 func (m *Manager) sync(ctx context.Context, c *Config, p *peer) {
-	question := message{Have: map[string]time.Time{}}
+	question := peerMessage{Have: map[string]time.Time{}}
 	for _, a := range c.autos {
 		question.Have[a.name] = a.have(c.directory())
 	}

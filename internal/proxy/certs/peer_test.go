@@ -101,7 +101,7 @@ func TestReceivedCertificateIsChecked(t *testing.T) {
 		c.ACME.CAFile = write(t, filepath.Join(t.TempDir(), "root"), root)
 		m := manager(t, t.TempDir(), c)
 		_ = m.accept(m.config.Load().autos[0], directory, sample{label: "own", names: "a.example", issuer: issuer, age: day}.pem())
-		m.answer(message{Directory: directory, Records: map[string]record{"a.example": {Directory: directory, PEM: row.pem}, "b.example": {}}})
+		m.answer(peerMessage{Directory: directory, Records: map[string]record{"a.example": {Directory: directory, PEM: row.pem}, "b.example": {}}})
 		expect(t, row.name, m.served("a.example"), row.want)
 	}
 	forged := record{Directory: acme.LetsEncryptURL, PEM: sample{names: "a.example"}.pem()}

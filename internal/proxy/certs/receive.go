@@ -13,7 +13,7 @@ import (
 const clockSkew = 5 * time.Minute
 
 // receive takes what a peer has sent for the configured names. It returns the error of a certificate that it refuses.
-func (m *Manager) receive(c *Config, from message) (refused error) {
+func (m *Manager) receive(c *Config, from peerMessage) (refused error) {
 	for name, answer := range from.Challenges {
 		if a := c.autoNamed[name]; a != nil && (answer.Token == "" || keyAuthorization.MatchString(answer.Response)) {
 			m.setChallenge(a, answer)

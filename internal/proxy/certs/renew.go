@@ -43,7 +43,7 @@ func (m *Manager) renew(ctx context.Context, c *Config, a *auto) {
 		m.failed(c, a, err)
 	}
 	m.save(a)
-	m.broadcast(ctx, c, message{Records: map[string]record{a.name: a.shared()}})
+	m.broadcast(ctx, c, peerMessage{Records: map[string]record{a.name: a.shared()}})
 }
 
 // accept puts a certificate from the authority into use.

@@ -18,6 +18,8 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
+	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -138,8 +140,8 @@ func TestChallenge(t *testing.T) {
 	folder, response := t.TempDir(), "token."+strings.Repeat("x", 43)
 	old, successor := manager(t, folder, autoConfig("a.example b.example")), manager(t, folder, autoConfig("a.example"))
 	get := func(m *Manager, host, token string) string {
-		w := httptest.NewRecorder()
-		if !m.ServeChallenge(w, httptest.NewRequest("GET", "http://"+host+challengePath+token, nil)) {
+		w := new(engine.Recorder)
+		if !m.ServeChallenge(w, &message.Request{Method: "GET", Host: host, Target: challengePath + token}) {
 			return "the site's"
 		}
 		return w.Body.String()

@@ -17,8 +17,8 @@ const (
 	mostRecords    = 100     // in one answer
 )
 
-// A message is a question to a peer, or its answer. The maps are by host name.
-type message struct {
+// A peerMessage is a question to a peer, or its answer. The maps are by host name.
+type peerMessage struct {
 	Node       string               `json:"node"`
 	Directory  string               `json:"directory"`
 	Have       map[string]time.Time `json:"have,omitempty"`  // asks for the certificates that were issued later
@@ -32,7 +32,7 @@ type message struct {
 func (m *Manager) ServePeers(l net.Listener, settings model.Peers) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+peerPath, func(w http.ResponseWriter, r *http.Request) {
-		var question message
+		var question peerMessage
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, largestMessage)).Decode(&question); err != nil {
 			http.Error(w, "expected a message in JSON", http.StatusBadRequest)
 			return
@@ -42,9 +42,9 @@ func (m *Manager) ServePeers(l net.Listener, settings model.Peers) {
 	_ = trust.ServeTo(context.Background(), l, KeyOf(settings), trust.Proxy, mux, m.options.Log) // its error is that l is closed
 }
 
-func (m *Manager) answer(question message) message {
+func (m *Manager) answer(question peerMessage) peerMessage {
 	c := m.config.Load()
-	answer := message{Node: m.id, Directory: c.directory(), Records: map[string]record{}, Challenges: map[string]challenge{}}
+	answer := peerMessage{Node: m.id, Directory: c.directory(), Records: map[string]record{}, Challenges: map[string]challenge{}}
 	if question.Node == m.id || question.Directory != answer.Directory {
 		return answer
 	}

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -39,8 +40,8 @@ func (canned) Close() error                    { return nil }
 
 // receive returns a response as one text.
 func receive(method string, from io.Reader) string {
-	c, h := NewConn(canned{Reader: from}, time.Hour, time.Hour), map[string][]string{}
-	r, err := c.ReadResponse(method, h)
+	c, h := NewConn(canned{Reader: from}, time.Hour, time.Hour), message.Header{}
+	r, err := c.ReadResponse(method, &h, new(message.Text))
 	var body []byte
 	if err == nil && r.Length != 0 {
 		body, err = io.ReadAll(c)
@@ -48,7 +49,7 @@ func receive(method string, from io.Reader) string {
 	if c.Close(func(stderr []byte) { body = append(body, stderr...) }); err != nil {
 		return err.Error()
 	}
-	return fmt.Sprint(r.Status, " ", h, " ", string(body))
+	return fmt.Sprint(r.Status, " ", h.Map(), " ", string(body))
 }
 
 func TestResponses(t *testing.T) {
@@ -124,7 +125,7 @@ func TestAgainstGo(t *testing.T) {
 		must.NoError(t, c.Send(map[string]string{
 			"REQUEST_METHOD": "PUT", "SERVER_PROTOCOL": "HTTP/1.1", "REQUEST_URI": "/", "CONTENT_LENGTH": fmt.Sprint(row.body), "HTTP_A": param, "HTTP_B": param,
 		}, strings.NewReader(body), int64(row.body)))
-		must.Get(c.ReadResponse("PUT", map[string][]string{}))
+		must.Get(c.ReadResponse("PUT", new(message.Header), new(message.Text)))
 		if got := string(must.Get(io.ReadAll(c))); got != param+param+body {
 			t.Errorf("%v: got %d bytes", row, len(got))
 		}
@@ -173,7 +174,7 @@ func TestTimes(t *testing.T) {
 			defer c.Close(func([]byte) {})
 			err := c.Send(nil, bytes.NewReader(make([]byte, row.has)), int64(row.size))
 			if err == nil {
-				_, err = c.ReadResponse("PUT", map[string][]string{})
+				_, err = c.ReadResponse("PUT", new(message.Header), new(message.Text))
 			}
 			if !errors.Is(err, row.want) || time.Since(start) != row.after {
 				t.Errorf("%s: got %v after %v", name, err, time.Since(start))
@@ -192,7 +193,7 @@ func TestReadWaitsOnlyForTheFirstByte(t *testing.T) {
 				_, _ = io.WriteString(server, part)
 			}
 		}()
-		got := fmt.Sprint(must.Get(c.ReadResponse("GET", nil)), c.Buffered())
+		got := fmt.Sprint(must.Get(c.ReadResponse("GET", new(message.Header), new(message.Text))), c.Buffered())
 		for range 3 {
 			n, err := c.Read(p)
 			got += fmt.Sprint(" ", string(p[:n]), err)
@@ -223,7 +224,7 @@ func TestScriptGoesOnAfterItsResponse(t *testing.T) {
 			}()
 			c, start, reported := NewConn(client, time.Minute, time.Minute), time.Now(), make(chan string)
 			must.NoError(t, c.Send(nil, nil, 0))
-			must.Get(c.ReadResponse("GET", map[string][]string{}))
+			must.Get(c.ReadResponse("GET", new(message.Header), new(message.Text)))
 			must.Get(io.ReadAll(c))
 			c.Release()
 			c.Close(func(stderr []byte) { reported <- fmt.Sprint(string(stderr), " ", time.Since(start)) })

@@ -5,15 +5,17 @@ import (
 	"fmt"
 	"io"
 	"net/textproto"
-	"slices"
 	"strconv"
 	"strings"
 
-	"golang.org/x/net/http/httpguts"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
-// maxHead limits a response's headers.
-const maxHead = 64 << 10
+// The limits of a response's headers.
+const (
+	maxHead  = 64 << 10
+	maxLines = 4000
+)
 
 // A Response is what the head of a response says besides its headers.
 type Response struct {
@@ -21,19 +23,19 @@ type Response struct {
 	Length int64 // of the body that follows; -1 if unknown
 }
 
-// ReadResponse reads the head of the response, and adds its headers to the empty map h.
-func (c *Conn) ReadResponse(method string, h map[string][]string) (r Response, err error) {
-	head, err := c.readHead()
+// ReadResponse reads the head of the response, and adds its headers to the empty h.
+func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text) (r Response, err error) {
+	head, err := c.readHead(text)
 	if err != nil {
 		return r, err
 	}
-	if err := parseFields(head, h); err != nil {
+	if err := parseFields(head, h, text); err != nil {
 		return r, err
 	}
 	if r.Status, err = takeStatus(h); err != nil {
 		return r, err
 	}
-	if r.Length, err = statedLength(h); err != nil {
+	if r.Length, err = h.Length(); err != nil {
 		return r, err
 	}
 	if method == "HEAD" || r.Status == 204 || r.Status == 304 || r.Length < 0 && c.end == io.EOF {
@@ -47,7 +49,7 @@ func (c *Conn) ReadResponse(method string, h map[string][]string) (r Response, e
 }
 
 // readHead reads lines up to and including an empty one.
-func (c *Conn) readHead() (string, error) {
+func (c *Conn) readHead(text *message.Text) (string, error) {
 	head := make([]byte, 0, 512)
 	for lineEmpty := true; len(head) < maxHead; {
 		if !c.advance(true) {
@@ -62,57 +64,47 @@ func (c *Conn) readHead() (string, error) {
 		}
 		if c.stdout--; b == '\n' && lineEmpty {
 			c.advance(false)
-			return string(head), nil
+			return text.Copy(head), nil
 		}
 		head, lineEmpty = append(head, b), b == '\n' || b == '\r' && lineEmpty
 	}
 	return "", fmt.Errorf("headers longer than %d bytes", maxHead)
 }
 
-func parseFields(head string, h map[string][]string) error {
+func parseFields(head string, h *message.Header, text *message.Text) error {
 	for line := range strings.Lines(head) {
-		name, value, ok := strings.Cut(line, ":")
+		spelling, value, ok := strings.Cut(line, ":")
 		if !ok { // PHP lets a script send such a line, and nginx takes it
 			continue
 		}
-		if value = textproto.TrimString(value); !httpguts.ValidHeaderFieldName(name) || strings.ContainsAny(value, "\x00\r") { // other control bytes may stay: RFC 9110, Section 5.5
+		name, ok := text.Canonical(spelling)
+		if value = textproto.TrimString(value); !ok || strings.ContainsAny(value, "\x00\r") { // other control bytes may stay: RFC 9110, Section 5.5
 			return fmt.Errorf("bad header %.40q", line)
 		}
-		name = textproto.CanonicalMIMEHeaderKey(name)
-		h[name] = append(h[name], value)
+		if len(*h) == maxLines {
+			return fmt.Errorf("more than %d headers", maxLines)
+		}
+		h.Add(name, value)
 	}
 	return nil
 }
 
 // takeStatus removes the Status header, and returns the response's status: RFC 3875, Section 6.3.3.
-func takeStatus(h map[string][]string) (int, error) {
-	values := h["Status"]
-	delete(h, "Status")
+func takeStatus(h *message.Header) (int, error) {
+	value, stated := h.Get("Status"), h.Has("Status")
+	h.Del("Status")
 	switch {
-	case values == nil && h["Location"] != nil:
+	case !stated && h.Has("Location"):
 		return 302, nil
-	case values == nil:
+	case !stated:
 		return 200, nil
 	}
-	code, _, _ := strings.Cut(values[0], " ")
+	code, _, _ := strings.Cut(value, " ")
 	status, err := strconv.Atoi(code)
 	if err != nil || len(code) != 3 || status < 200 {
-		return 0, fmt.Errorf("bad Status %.40q", values[0])
+		return 0, fmt.Errorf("bad Status %.40q", value)
 	}
 	return status, nil
-}
-
-func statedLength(h map[string][]string) (int64, error) {
-	values := slices.Compact(h["Content-Length"])
-	if values == nil {
-		return -1, nil
-	}
-	n, err := strconv.ParseUint(values[0], 10, 63)
-	if err != nil || len(values) > 1 {
-		return 0, fmt.Errorf("bad Content-Length %.40q", strings.Join(values, ", "))
-	}
-	h["Content-Length"] = values
-	return int64(n), nil
 }
 
 // Read reads the body. It ends at the stated length, and fails with io.ErrUnexpectedEOF if the output ends before that.

@@ -3,11 +3,11 @@ package forward
 import (
 	"errors"
 	"io"
-	"net/http"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/spool"
 )
 
@@ -33,13 +33,13 @@ type feed struct {
 	buffer   *spool.Buffer
 	rest     []byte // follows the buffer's bytes, and has found no room there
 	err      error  // with which the server's body has ended
-	trailer  http.Header
+	trailer  message.Header
 	stopping bool
 	stopped  bool // the second goroutine has ended
 }
 
 // newFeed returns a feed for a response with these headers. Call close.
-func (x *exchange) newFeed(body responseBody, h http.Header) *feed {
+func (x *exchange) newFeed(body responseBody, h *message.Header) *feed {
 	f, _ := x.handler.feeds.Get().(*feed)
 	if f == nil {
 		f = new(feed)
@@ -47,7 +47,7 @@ func (x *exchange) newFeed(body responseBody, h http.Header) *feed {
 	}
 	on := x.transfer().BufferResponses
 	// gRPC's applications count on flow control.
-	f.watches = (on == nil || *on) && !x.in.duplex && !strings.EqualFold(firstValue(h, "X-Accel-Buffering"), "no")
+	f.watches = (on == nil || *on) && !x.in.duplex && !strings.EqualFold(h.Get("X-Accel-Buffering"), "no")
 	f.x, f.body = x, body
 	return f
 }
@@ -87,7 +87,7 @@ func (f *feed) note(err error) {
 }
 
 // send writes a part to the client, and begins to read ahead if that takes too long.
-func (f *feed) send(w http.ResponseWriter, part []byte, flushes bool) (err error) {
+func (f *feed) send(w message.ResponseWriter, part []byte, flushes bool) (err error) {
 	if f.watches && !f.ahead && f.err == nil {
 		defer f.unwatch(f.watch())
 	}
@@ -95,7 +95,7 @@ func (f *feed) send(w http.ResponseWriter, part []byte, flushes bool) (err error
 		_, err = w.Write(part)
 	}
 	if flushes && err == nil {
-		flush(w)
+		_ = w.Flush() // the next write fails too
 	}
 	return err
 }

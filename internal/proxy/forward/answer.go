@@ -3,11 +3,11 @@ package forward
 import (
 	"cmp"
 	"io"
-	"maps"
 	"net/http"
 	"strconv"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -21,7 +21,7 @@ const (
 func (x *exchange) refuse(status int) { x.sendError(&x.out, status, "") }
 
 // sendError sends the page in file, or else the rule's error page, or else the status as text.
-func (x *exchange) sendError(w http.ResponseWriter, status int, file string) {
+func (x *exchange) sendError(w message.ResponseWriter, status int, file string) {
 	p, ok := x.config.pages[file]
 	if x.out.own = true; !ok {
 		x.detour.failing = true
@@ -34,23 +34,20 @@ func (x *exchange) sendError(w http.ResponseWriter, status int, file string) {
 	sendPage(w, status, p)
 }
 
-func (p page) describe(h http.Header) {
-	maps.Copy(h, p.header)
-	h["Content-Type"], h["Content-Length"] = []string{p.contentType}, []string{strconv.Itoa(len(p.body))}
+func (p page) describe(h *message.Header) {
+	h.Update(p.header)
+	h.Set("Content-Type", p.contentType)
+	h.Set("Content-Length", strconv.Itoa(len(p.body)))
 }
 
-func sendPage(w http.ResponseWriter, status int, p page) {
-	if hasBody(status) {
+func sendPage(w message.ResponseWriter, status int, p page) {
+	if message.HasBody(status) {
 		p.describe(w.Header())
 	}
 	w.WriteHeader(status)
-	if hasBody(status) && p.body != "" {
+	if message.HasBody(status) && p.body != "" {
 		_, _ = io.WriteString(w, p.body) // the client has left
 	}
-}
-
-func hasBody(status int) bool {
-	return status >= 200 && status != http.StatusNoContent && status != http.StatusNotModified
 }
 
 func (x *exchange) answer(a *model.Answer) {
@@ -111,9 +108,9 @@ func oneLeadingSlash(path string) string {
 }
 
 // addCharset names the encoding of a text that names none. The types are those for which nginx does it.
-func addCharset(h http.Header, charset string) {
-	switch media := firstValue(h, "Content-Type"); strings.ToLower(media) {
+func addCharset(h *message.Header, charset string) {
+	switch media := h.Get("Content-Type"); strings.ToLower(media) {
 	case "text/html", "text/xml", "text/plain", "text/javascript", "application/javascript", "application/rss+xml":
-		h["Content-Type"] = []string{media + "; charset=" + charset}
+		h.Set("Content-Type", media+"; charset="+charset)
 	}
 }

@@ -63,9 +63,11 @@ func (x *exchange) obey(v verdict) bool {
 	case v.refusal == 0:
 		return true
 	case x.clientLeft():
-		x.abort(x.Request.Context().Err())
+		x.abort(x.Request.Context.Err())
 	case v.refusal == http.StatusUnauthorized && v.challenge != nil:
-		x.out.Header()["Www-Authenticate"] = v.challenge
+		for _, challenge := range v.challenge {
+			x.out.Header().Add("Www-Authenticate", challenge)
+		}
 	case v.refusal == http.StatusServiceUnavailable:
 		x.out.Header().Set("Retry-After", retryAfter)
 	}
@@ -80,7 +82,7 @@ func (x *exchange) checkPassword(v *verdict) {
 		v.refusal = http.StatusUnauthorized
 		return
 	}
-	err := x.config.auth.verifier.Verify(x.Request.Context(), v.users, x.Client.Addr(), name, password)
+	err := x.config.auth.verifier.Verify(x.Request.Context, v.users, x.Client.Addr(), name, password)
 	switch {
 	case err == nil:
 		x.User = name

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
+	"slices"
 	"strings"
+	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -20,17 +22,13 @@ var errAuthBody = errors.New("the answer's body is too long to wait for")
 // askServer sends the question of an auth_request. Templates get the answer's headers also after a refusal, because they
 // may name the login page.
 func (x *exchange) askServer(v *verdict) {
-	answer := &authAnswer{header: http.Header{}}
+	answer := new(authAnswer)
 	x.subrequest(v.uri, answer)
-	if x.request.AuthHeader == nil {
-		x.request.AuthHeader = answer.header
-	} else {
-		maps.Copy(x.request.AuthHeader, answer.header)
-	}
+	x.request.AuthHeader.Update(answer.header)
 	switch status := answer.status; {
 	case status/100 == 2:
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		v.refusal, v.challenge = status, answer.header["Www-Authenticate"]
+		v.refusal, v.challenge = status, slices.Collect(answer.header.Values("Www-Authenticate"))
 	default:
 		v.refusal = http.StatusInternalServerError
 		x.Err = fmt.Errorf("auth_request: expected status 2xx, 401 or 403, got %d", status)
@@ -47,8 +45,8 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 			panic(p)
 		}
 	}()
-	sub.begin(x.handler, answer, x.question())
-	sub.auth.sub, sub.config, sub.peer, sub.trusted = true, x.config, x.peer, x.trusted
+	sub.begin(x.peer, answer, x.question())
+	sub.auth.sub, sub.config, sub.trusted = true, x.config, x.trusted
 	sub.request, sub.Client, sub.Site, sub.Path, sub.User, sub.id = x.request, x.Client, x.Site, x.Path, x.User, x.id
 	sub.reroute(uri, model.Internal)
 	sub.follow()
@@ -56,12 +54,11 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 }
 
 // question returns the client's request as a GET without a body. It has no header that asks for another status than 2xx.
-func (x *exchange) question() *http.Request {
-	r := x.Request.WithContext(x.Request.Context())
-	r.Method, r.Body, r.ContentLength, r.TransferEncoding, r.Trailer = http.MethodGet, http.NoBody, 0, nil, nil
-	r.ProtoMajor, r.ProtoMinor = 1, 1 // an aborted answer must not reset an HTTP/1.0 client's connection
-	r.Header = maps.Clone(r.Header)
-	maps.DeleteFunc(r.Header, func(name string, _ []string) bool {
+func (x *exchange) question() *message.Request {
+	r := new(*x.Request)
+	r.Method, r.Header, r.Body, r.ContentLength = http.MethodGet, slices.Clone(r.Header), nil, 0
+	r.Version = message.HTTP11 // an aborted answer must not reset an HTTP/1.0 client's connection
+	r.Header.DeleteFunc(func(name string) bool {
 		return name == "Content-Length" || name == "Upgrade" || name == "Range" || strings.HasPrefix(name, "If-")
 	})
 	return r
@@ -75,11 +72,11 @@ func forSubrequest(a route.Actions) *route.Actions {
 
 // An authAnswer takes the response to a subrequest, and drops its body.
 type authAnswer struct {
-	header       http.Header
+	header       message.Header
 	status, size int
 }
 
-func (a *authAnswer) Header() http.Header { return a.header }
+func (a *authAnswer) Header() *message.Header { return &a.header }
 
 func (a *authAnswer) WriteHeader(status int) {
 	if status >= 200 {
@@ -94,4 +91,8 @@ func (a *authAnswer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (*authAnswer) Flush() {}
+func (*authAnswer) Flush() error                  { return nil }
+func (*authAnswer) SetTrailer(message.Header)     {}
+func (*authAnswer) SetReadDeadline(time.Time)     {}
+func (*authAnswer) SetWriteTimeout(time.Duration) {}
+func (*authAnswer) CloseAfter()                   {}

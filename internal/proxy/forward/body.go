@@ -6,17 +6,11 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/spool"
-)
-
-const (
-	// linger is how long net/http may wait for the rest of an unwanted body.
-	linger = 2 * time.Second
 )
 
 var errBodyTooLarge = errors.New("the request's body is above max_body")
@@ -31,7 +25,6 @@ type requestBody struct {
 	pooled     *[]byte
 	spooled    *spool.Buffer // has the whole body instead of collected; may be nil
 	streamed   bool          // a server has got bytes that are in neither
-	unread     bool          // the response began before the body had ended, and the connection closes after it
 	stopUpload func()        // nil unless a goroutine sends the body to an HTTP/1.1 server
 	// interrupted is set if stop found the client still there. net/http cancels the request's context after any failed read.
 	interrupted atomic.Bool
@@ -43,16 +36,7 @@ type requestBody struct {
 	err     error
 }
 
-// renew restarts the client's timeout. After the body, net/http watches the connection, and a deadline would end that.
-func (b *requestBody) renew() {
-	if !b.ended {
-		b.setDeadline(time.Now().Add(b.x.clientRead()))
-	}
-}
-
-func (b *requestBody) setDeadline(t time.Time) {
-	_ = http.NewResponseController(b.x.out.client).SetReadDeadline(t)
-}
+func (b *requestBody) setDeadline(t time.Time) { b.x.out.client.SetReadDeadline(t) }
 
 func (b *requestBody) Read(p []byte) (int, error) {
 	b.mu.Lock()
@@ -65,7 +49,7 @@ func (b *requestBody) Read(p []byte) (int, error) {
 	}
 	start := time.Now()
 	if !b.duplex {
-		b.renew()
+		b.setDeadline(start.Add(b.x.clientRead()))
 	}
 	b.mu.Unlock()
 
@@ -76,13 +60,10 @@ func (b *requestBody) Read(p []byte) (int, error) {
 	if b.size += int64(n); b.limit > 0 && b.size > b.limit {
 		n, err = 0, errBodyTooLarge
 	}
-	// A read that times out cancels the request's context, so stop may have got the lock first.
+	// With net/http, a read that times out cancels the request's context, so stop may have got the lock first.
 	timedOut := err != nil && !b.duplex && time.Since(start) >= b.x.clientRead()
 	if b.ended = err == io.EOF; !b.ended && (!b.stopped || timedOut) {
 		b.err = err
-	}
-	if err == nil && b.x.Request.ProtoMajor == 2 && !b.duplex {
-		b.setDeadline(time.Time{}) // HTTP/2's deadline also passes while the server keeps us from reading
 	}
 	return n, err
 }
@@ -99,23 +80,13 @@ func (b *requestBody) stop() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.stopped = true; !b.ended {
-		b.interrupted.Store(b.x.Request.Context().Err() == nil)
+		b.interrupted.Store(b.x.Request.Context.Err() == nil)
 		b.setDeadline(time.Unix(1, 0))
-	}
-}
-
-// abandon prepares for a response that may begin before the body has ended. The client's HTTP/1 connection then closes after
-// the response, gracefully. net/http offers that only through MaxBytesReader.
-func (b *requestBody) abandon() {
-	if ended, _ := b.state(); !ended && b.x.Request.ProtoMajor == 1 {
-		b.unread = true
-		_, _ = http.MaxBytesReader(b.x.out.client, io.NopCloser(strings.NewReader(".")), 0).Read(make([]byte, 1))
 	}
 }
 
 // drop lets the request go on without its body. No attempt may be in progress.
 func (b *requestBody) drop() {
-	b.abandon()
 	if b.spooled != nil {
 		b.spooled.Close()
 	}

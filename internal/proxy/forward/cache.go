@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"github.com/drover-lvs/drover/internal/proxy/cache"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // Cache returns the handler's cache, which outlives reloads.
@@ -19,13 +20,11 @@ func (x *exchange) cacheable() bool {
 // so it never stores them.
 func (x *exchange) serveCached() {
 	x.prepare(x.Request)
-	fields := make([]cache.Field, len(x.fields)) // a fetch prepares x.fields again
-	for i, f := range x.fields {
-		fields[i] = cache.Field{Name: f.name, Value: f.value}
-	}
-	r := &cache.Request{
+	x.cachedFields = append(x.cachedFields[:0], x.fields...) // a fetch prepares x.fields again
+	r := &x.cached
+	*r = cache.Request{
 		Request: x.Request, Route: &x.request, Site: x.Site, Actions: x.actions, Path: x.Path,
-		ServerHost: x.host, ServerTarget: x.target, Fields: fields, Origin: (*origin)(x),
+		ServerHost: x.host, ServerTarget: x.target, Fields: x.cachedFields, Origin: (*origin)(x),
 	}
 	if p := x.config.pools[x.Pool]; p != nil {
 		r.OwnCookie = p.Cookie
@@ -39,7 +38,7 @@ func (x *exchange) serveCached() {
 // origin is an exchange as the cache sees it.
 type origin exchange
 
-func (o *origin) ServeHTTP(w http.ResponseWriter, r *http.Request) { (*exchange)(o).fetch(w, r) }
+func (o *origin) Fetch(w message.ResponseWriter, r *message.Request) { (*exchange)(o).fetch(w, r) }
 
 func (o *origin) Failed() bool { return o.out.own }
 

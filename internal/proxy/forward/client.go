@@ -14,15 +14,13 @@ func (x *exchange) identifyClient() {
 		q.Scheme = "https"
 	}
 	if x.trusted = x.config.trusts(q.Client.Addr()); x.trusted {
-		if chain := strings.Join(header["X-Forwarded-For"], ", "); chain != "" {
-			q.Client, q.ForwardedFor = x.config.clientIn(chain, q.Client), chain+", "+x.peer.ip
+		if chain := header.Join("X-Forwarded-For", ", "); chain != "" {
+			q.Client, q.ForwardedFor = x.config.clientIn(chain, q.Client), x.Request.Text.Concat(chain, ", ", x.peer.ip)
 		}
 		// The last value is the trusted proxy's own, if it appends to what a client sent.
-		if values := header["X-Forwarded-Proto"]; len(values) > 0 {
-			_, last := cutLast(values[len(values)-1])
-			if scheme := strings.ToLower(last); scheme == "http" || scheme == "https" {
-				q.Scheme = scheme
-			}
+		_, last := cutLast(header.Join("X-Forwarded-Proto", ","))
+		if scheme := strings.ToLower(last); scheme == "http" || scheme == "https" {
+			q.Scheme = scheme
 		}
 	}
 	x.Client = q.Client

@@ -61,7 +61,7 @@ func TestReuse(t *testing.T) {
 			r.pool.Protocol, r.pool.Reuse = model.HTTP2, reuse
 			var connections sync.Map
 			r.addServer(func(_ http.ResponseWriter, q *http.Request) {
-				_, known := connections.LoadOrStore(q.Context().Value(peerKey{}), true)
+				_, known := connections.LoadOrStore(q.Context().Value(connKey{}), true)
 				r.check("reused", known, false)
 			})
 			r.get("/")

@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/drover-lvs/drover/internal/proxy/cache"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
@@ -31,21 +33,22 @@ type exchange struct {
 	in      requestBody
 	out     responseWriter
 	attempt attempt
+	cached  cache.Request
 
 	// The request as the server gets it.
-	host, target string
-	upgrade      string // the protocols that the client asks for
-	fields       []field
-	wire         []byte
+	host, target         string
+	upgrade              string // the protocols that the client asks for
+	fields, cachedFields message.Header
+	wire                 []byte
 }
 
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}
 
-func (x *exchange) begin(h *Handler, w http.ResponseWriter, r *http.Request) {
+func (x *exchange) begin(p *peer, w message.Client, r *message.Request) {
 	x.Request, x.Start = r, time.Now()
-	x.handler, x.config, x.peer, x.timeout = h, h.config.Load(), peerOf(r), defaultTimeout
-	x.peer.notice(r.Header["Authorization"])
-	x.out.x, x.out.client, x.out.last = x, w, w.Header()["Connection"] != nil
+	x.handler, x.config, x.peer, x.timeout = p.handler, p.handler.config.Load(), p, defaultTimeout
+	p.notice(r.Header)
+	x.out.x, x.out.client = x, w
 	x.in.x, x.in.ended = x, r.ContentLength == 0
 }
 
@@ -65,12 +68,13 @@ func (x *exchange) end() {
 	}
 	x.in.release()
 	x.out.releaseGzip()
-	clear(x.fields)
-	fields, wire := x.fields[:0], x.wire[:0]
+	x.fields.Reset()
+	x.cachedFields.Reset()
+	wire := x.wire[:0]
 	if cap(wire) > 16<<10 {
 		wire = nil
 	}
-	*x = exchange{fields: fields, wire: wire, limits: x.limits[:0]}
+	*x = exchange{fields: x.fields, cachedFields: x.cachedFields, wire: wire, limits: x.limits[:0]}
 	exchanges.Put(x)
 }
 
@@ -81,7 +85,6 @@ func (x *exchange) serve(listener string) {
 	if match.Site != nil {
 		x.Site, x.Path = match.Site.Site, match.Path
 	}
-	x.in.renew() // net/http reads what is left of a body, also after a refusal
 
 	refusal := 0
 	switch {
@@ -101,7 +104,7 @@ func (x *exchange) serve(listener string) {
 }
 
 // describe fills in x.request. It reports whether the request can be written as HTTP/1.1 without changing its meaning:
-// HTTP/2 has no request line, so net/http lets spaces through.
+// HTTP/2 has no request line, so a front lets spaces through.
 func (x *exchange) describe(listener string) bool {
 	r, q := x.Request, &x.request
 	*q = route.Request{Listener: listener, Method: r.Method, Host: r.Host, Header: r.Header, Local: x.peer.local, Protocol: r.Proto}
@@ -109,9 +112,9 @@ func (x *exchange) describe(listener string) bool {
 		q.SNI = r.TLS.ServerName
 	}
 	var hasQuery bool
-	q.Path, q.Query, hasQuery = strings.Cut(r.RequestURI, "?")
+	q.Path, q.Query, hasQuery = strings.Cut(r.Target, "?")
 	q.ForceQuery = hasQuery && q.Query == ""
-	if _, rest, ok := strings.Cut(q.Path, "://"); ok && r.URL.IsAbs() {
+	if _, rest, ok := strings.Cut(q.Path, "://"); ok && q.Path[0] != '/' {
 		_, path, _ := strings.Cut(rest, "/")
 		q.Path = "/" + path
 	}
@@ -121,11 +124,11 @@ func (x *exchange) describe(listener string) bool {
 	}
 	// A server would end the path at a #, and so see another path than the guards.
 	return httpguts.ValidHeaderFieldName(r.Method) && httpguts.ValidHostHeader(r.Host) &&
-		!strings.Contains(r.RequestURI, " ") && !strings.Contains(q.Path, "#") && (q.Path != "*" || r.Method == http.MethodOptions)
+		!strings.Contains(r.Target, " ") && !strings.Contains(q.Path, "#") && (q.Path != "*" || r.Method == http.MethodOptions)
 }
 
 func (x *exchange) clientLeft() bool {
-	return x.Request.Context().Err() != nil && !x.in.interrupted.Load()
+	return x.Request.Context.Err() != nil && !x.in.interrupted.Load()
 }
 
 // abort ends the response so that the client cannot take it for complete. It does not return.
@@ -138,9 +141,9 @@ func (x *exchange) abort(err error) {
 		}
 	} else if x.out.err == nil {
 		x.out.cut = !x.clientLeft()
-		x.out.Flush()
+		_ = x.out.Flush() // the client gets an error either way
 	}
-	if !x.Request.ProtoAtLeast(1, 1) { // such a body may end with the connection
+	if x.Request.Version == message.HTTP10 { // such a body may end with the connection
 		x.peer.reset()
 	}
 	panic(http.ErrAbortHandler)

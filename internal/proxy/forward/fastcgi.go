@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/fastcgi"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/proxy/static"
@@ -49,13 +50,15 @@ func (x *exchange) setScriptRoot() {
 
 // fitsFastCGI refuses a request with a header that no record holds. PHP would hang up, and seem broken.
 func (x *exchange) fitsFastCGI() bool {
-	longest := len(x.request.Original())
-	for name, values := range x.request.Header {
-		size := len(name)
-		for _, value := range values {
-			size += len(value) + len(", ")
+	// Only a large header needs the sums for each name.
+	longest, all := len(x.request.Original()), 0
+	for _, f := range x.request.Header {
+		all += len(f.Name) + len(f.Value) + len(", ")
+	}
+	if all > fastcgi.MaxParam/2 {
+		for name, values := range x.request.Header.Map() {
+			longest = max(longest, len(name)+len(strings.Join(values, ", ")))
 		}
-		longest = max(longest, size)
 	}
 	const room = 5 << 10 // for the parameter's name, and a folder's
 	if longest > fastcgi.MaxParam-room {
@@ -74,13 +77,13 @@ func (x *exchange) tryFastCGI() error {
 	x.Connect = time.Since(x.Start)
 	conn := fastcgi.NewConn(socket, x.serverRead(), x.serverWrite())
 	defer x.endScript(conn)
-	defer context.AfterFunc(a.r.Context(), conn.Abort)()
+	defer context.AfterFunc(a.r.Context, conn.Abort)()
 
 	body, size := x.in.whole()
 	if err := conn.Send(x.params(size), body, size); err != nil {
 		return err
 	}
-	response, err := conn.ReadResponse(a.r.Method, a.w.Header())
+	response, err := conn.ReadResponse(a.r.Method, a.w.Header(), a.r.Text)
 	a.received = conn.Received()
 	switch {
 	case err != nil:
@@ -94,7 +97,7 @@ func (x *exchange) tryFastCGI() error {
 
 // endScript closes the connection, and logs the script's errors.
 func (x *exchange) endScript(conn *fastcgi.Conn) {
-	h, host, path, server := x.handler, x.request.Host, x.Path, x.ServerName // the script may outlive x
+	h, host, path, server := x.handler, strings.Clone(x.request.Host), strings.Clone(x.Path), x.ServerName // the script may outlive x
 	conn.Close(func(stderr []byte) {
 		if text := strings.TrimSpace(string(stderr)); text != "" && h.limiter.take("stderr", stderrLimit, netip.IPv4Unspecified()) == 0 {
 			h.options.Log.Warn("script wrote to stderr", "host", host, "path", path, "server", server, "text", text)
@@ -105,4 +108,4 @@ func (x *exchange) endScript(conn *fastcgi.Conn) {
 // A scriptBody is a responseBody.
 type scriptBody struct{ *fastcgi.Conn }
 
-func (scriptBody) Trailer() http.Header { return nil }
+func (scriptBody) Trailer() message.Header { return nil }

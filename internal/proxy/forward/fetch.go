@@ -9,14 +9,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
 // An attempt sends the request to one server.
 type attempt struct {
-	w       http.ResponseWriter
-	r       *http.Request
+	w       message.ResponseWriter
+	r       *message.Request
 	pool    *pool
 	servers *upstream.Pool
 	pick    upstream.Request
@@ -38,7 +39,7 @@ type attempt struct {
 var errRetryStatus = errors.New("the server's status asks for a retry")
 
 // fetch sends r to the rule's pool, and writes the response to w.
-func (x *exchange) fetch(w http.ResponseWriter, r *http.Request) {
+func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 	a := &x.attempt
 	*a = attempt{w: w, r: r, pool: x.config.pools[x.Pool], servers: x.handler.options.Pools.Pool(x.Pool)}
 	if a.pool == nil || a.servers == nil { // a reload has just removed the pool
@@ -46,11 +47,11 @@ func (x *exchange) fetch(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	x.prepare(r)
-	if x.in.duplex = a.pool.http2 != nil && strings.HasPrefix(firstValue(r.Header, "Content-Type"), "application/grpc"); x.in.duplex {
-		x.in.setDeadline(time.Time{})
-	} else if err := x.in.collect(); err != nil {
-		x.fail(err)
-		return
+	if x.in.duplex = a.pool.http2 != nil && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"); !x.in.duplex {
+		if err := x.in.collect(); err != nil {
+			x.fail(err)
+			return
+		}
 	}
 	a.pick.Key, a.pick.Repeatable = x.hashKey(a.pool), x.repeatable()
 	if a.pool.Cookie != "" {
@@ -60,11 +61,11 @@ func (x *exchange) fetch(w http.ResponseWriter, r *http.Request) {
 		a.pick.Cookie = last.Cookie()
 	}
 	var err error
-	for a.next, err = a.servers.Pick(r.Context(), a.pick); a.next != nil; {
+	for a.next, err = a.servers.Pick(r.Context, a.pick); a.next != nil; {
 		if err = x.try(); err == nil {
 			return
 		}
-		clear(w.Header())
+		w.Header().Reset()
 		if a.next == nil {
 			x.retry(err)
 		}
@@ -173,7 +174,7 @@ func (x *exchange) hashKey(p *pool) string {
 		if p.hashHeader == "Host" {
 			return x.Request.Host
 		}
-		return firstValue(x.Request.Header, p.hashHeader)
+		return x.Request.Header.Get(p.hashHeader)
 	case model.Cookie:
 		value, _ := x.request.Cookie(p.HashOn.Name)
 		return value

@@ -3,20 +3,24 @@ package forward
 import (
 	"cmp"
 	"errors"
+	"io"
 	"io/fs"
 	"net/http"
 	"net/url"
 	"os"
-	"strconv"
 	"strings"
 	"syscall"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/proxy/static"
 )
 
 // openFlags keep a FIFO from blocking the open.
 const openFlags = os.O_RDONLY | syscall.O_NONBLOCK
+
+// minSendfile is the size from which a file is worth a second system call, in bytes.
+const minSendfile = 16 << 10
 
 // serveFile answers from a local folder.
 func (x *exchange) serveFile(match *route.Match) {
@@ -74,11 +78,46 @@ func (x *exchange) refuseFile(err error) {
 }
 
 func (x *exchange) sendFile(file *static.File) {
-	info := file.Info
-	x.out.Header().Set("Etag", `"`+strconv.FormatInt(info.ModTime().Unix(), 16)+"-"+strconv.FormatInt(info.Size(), 16)+`"`)
-	x.out.Header().Set("Content-Type", cmp.Or(static.Type(file.Name, x.actions.Files), "application/octet-stream"))
-	x.out.own = true
-	http.ServeContent(&x.out, x.Request, file.Name, info.ModTime(), file.Content)
+	h, r, size, modified := x.out.Header(), x.Request, file.Info.Size(), file.Info.ModTime()
+	h.Set("Content-Type", cmp.Or(static.Type(file.Name, x.actions.Files), "application/octet-stream"))
+	h.Set("Etag", r.Text.Concat(`"`, r.Text.Number(modified.Unix(), 16), "-", r.Text.Number(size, 16), `"`))
+	if x.out.own = true; message.IsConditional(r.Header) {
+		message.ServeContent(fileWriter{&x.out}, r, modified, file.Content)
+		return
+	}
+	if modified.Unix() != 0 { // which stands for unknown
+		var date [len(http.TimeFormat)]byte
+		h.Set("Last-Modified", r.Text.Copy(modified.UTC().AppendFormat(date[:0], http.TimeFormat)))
+	}
+	h.Set("Accept-Ranges", "bytes")
+	h.Set("Content-Length", r.Text.Number(size, 10))
+	if x.out.WriteHeader(http.StatusOK); r.Method != http.MethodHead {
+		_, _ = fileWriter{&x.out}.ReadFrom(&io.LimitedReader{R: file.Content, N: size}) // the front cuts a short response off
+	}
+}
+
+// A fileWriter lets the kernel send a large part of a file.
+type fileWriter struct{ *responseWriter }
+
+func (w fileWriter) ReadFrom(r io.Reader) (written int64, err error) {
+	if w.replaced {
+		return 0, nil
+	}
+	rest, ok := r.(*io.LimitedReader)
+	if !ok || rest.N < minSendfile || !w.canSplice() {
+		buffer := copyBuffers.Get().(*[copySize]byte)
+		defer copyBuffers.Put(buffer)
+		return io.CopyBuffer(w.responseWriter, r, buffer[:])
+	}
+	for size := rest.N; written < size && err == nil; {
+		var n int64
+		rest.N = min(size-written, max(mostPerWrite, w.x.peer.gauge().Room()))
+		if n, err = (toSocket{w.responseWriter}).ReadFrom(rest); err == nil && rest.N > 0 {
+			return written + n, io.ErrUnexpectedEOF
+		}
+		written, w.err = written+n, err
+	}
+	return written, err
 }
 
 func (x *exchange) sendListing(path string, folder *static.File) {

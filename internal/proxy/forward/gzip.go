@@ -7,7 +7,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/gzip"
-	"golang.org/x/net/http/httpguts"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 const minGzip = 256 // bytes; a shorter body gains nothing
@@ -22,18 +23,18 @@ var gzipWriters = sync.Pool{New: func() any {
 }}
 
 // startGzip compresses the response if it is text and the client accepts gzip.
-func (w *responseWriter) startGzip(status int, h http.Header) {
-	if !hasBody(status) || status == http.StatusPartialContent || !isText(firstValue(h, "Content-Type")) ||
-		len(h["Content-Encoding"]) > 0 || httpguts.HeaderValuesContainsToken(h["Cache-Control"], "no-transform") {
+func (w *responseWriter) startGzip(status int, h *message.Header) {
+	if !message.HasBody(status) || status == http.StatusPartialContent || !isText(h.Get("Content-Type")) ||
+		h.Has("Content-Encoding") || h.HasToken("Cache-Control", "no-transform") {
 		return
 	}
-	if length, err := strconv.Atoi(firstValue(h, "Content-Length")); err == nil && length < minGzip {
+	if length, err := strconv.Atoi(h.Get("Content-Length")); err == nil && length < minGzip {
 		return
 	}
-	if !httpguts.HeaderValuesContainsToken(h["Vary"], "Accept-Encoding") {
-		addHeader(h, "Vary", "Accept-Encoding")
+	if !h.HasToken("Vary", "Accept-Encoding") {
+		h.Add("Vary", "Accept-Encoding")
 	}
-	if r := w.x.Request; r.Method == http.MethodHead || !acceptsGzip(r.Header["Accept-Encoding"]) {
+	if r := w.x.Request; r.Method == http.MethodHead || !acceptsGzip(r.Header) {
 		return
 	}
 	select {
@@ -41,11 +42,11 @@ func (w *responseWriter) startGzip(status int, h http.Header) {
 	default:
 		return
 	}
-	delete(h, "Content-Length")
-	delete(h, "Accept-Ranges")
-	h["Content-Encoding"] = []string{"gzip"}
-	if tag := firstValue(h, "Etag"); strings.HasPrefix(tag, `"`) {
-		h["Etag"] = []string{"W/" + tag} // the bytes differ: RFC 9110, Section 8.8.1
+	h.Del("Content-Length")
+	h.Del("Accept-Ranges")
+	h.Set("Content-Encoding", "gzip")
+	if tag := h.Get("Etag"); strings.HasPrefix(tag, `"`) {
+		h.Set("Etag", "W/"+tag) // the bytes differ: RFC 9110, Section 8.8.1
 	}
 	w.gzip = gzipWriters.Get().(*gzip.Writer)
 	w.gzip.Reset(toClient{w})
@@ -77,14 +78,12 @@ func isText(contentType string) bool {
 }
 
 // acceptsGzip reads Accept-Encoding (RFC 9110, Section 12.5.3).
-func acceptsGzip(values []string) bool {
-	for _, value := range values {
-		for element := range strings.SplitSeq(value, ",") {
-			coding, parameter, _ := strings.Cut(element, ";")
-			if strings.EqualFold(strings.TrimSpace(coding), "gzip") {
-				_, weight, weighted := strings.Cut(parameter, "=")
-				return !weighted || strings.Trim(weight, "0. ") != ""
-			}
+func acceptsGzip(h message.Header) bool {
+	for element := range h.Tokens("Accept-Encoding") {
+		coding, parameter, _ := strings.Cut(element, ";")
+		if strings.EqualFold(strings.TrimSpace(coding), "gzip") {
+			_, weight, weighted := strings.Cut(parameter, "=")
+			return !weighted || strings.Trim(weight, "0. ") != ""
 		}
 	}
 	return false

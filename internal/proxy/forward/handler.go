@@ -6,15 +6,15 @@ import (
 	"context"
 	"log/slog"
 	"net"
-	"net/http"
 	"net/netip"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/cache"
 	"github.com/drover-lvs/drover/internal/proxy/http1"
-	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/spool"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
@@ -23,7 +23,7 @@ import (
 type Options struct {
 	Pools *upstream.Set
 	Log   *slog.Logger // nil for no log
-	// Observe is called on each request's goroutine when the request has ended. It must not keep the Record.
+	// Observe is called on each request's goroutine when the request has ended. It must keep neither the Record nor its strings.
 	Observe func(*Record)
 	// Dial connects to a server. Nil means by TCP.
 	Dial func(context.Context, netip.AddrPort) (net.Conn, error)
@@ -73,16 +73,19 @@ func (h *Handler) Set(c *Config) {
 	}
 }
 
-// Listener returns the http.Handler for one address. Its server should have ConnContext, and neither a ReadTimeout nor
-// a WriteTimeout. ServeHTTP returns only when an upgraded connection has ended.
-func (h *Handler) Listener(l model.Listener) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		x := exchanges.Get().(*exchange)
-		defer x.end()
-		x.begin(h, w, r)
-		x.serve(l.Address)
-		x.out.finish()
-	})
+// Open returns the handler for a client's connection to a listener's address. It answers an upgrade only when that has ended.
+func (h *Handler) Open(listener string, socket net.Conn) message.Handler {
+	p := newPeer(socket)
+	p.handler, p.listener = h, listener
+	return p
+}
+
+func (p *peer) Serve(w message.Client, r *message.Request) {
+	x := exchanges.Get().(*exchange)
+	defer x.end()
+	x.begin(p, w, r)
+	x.serve(p.listener)
+	x.out.finish()
 }
 
 // Tunnels returns the number of upgraded connections, such as WebSockets, that are open.
@@ -102,7 +105,7 @@ func (h *Handler) logFailure(r *Record) {
 	if now := time.Now().Unix(); h.logged.Swap(now) == now {
 		return
 	}
-	attributes := []any{"status", r.Status, "host", r.Request.Host, "path", r.Path}
+	attributes := []any{"status", r.Status, "host", strings.Clone(r.Request.Host), "path", strings.Clone(r.Path)}
 	if r.ServerName != "" {
 		attributes = append(attributes, "pool", r.Pool, "server", r.ServerName)
 	}

@@ -2,19 +2,14 @@ package forward
 
 import (
 	"cmp"
-	"net/http"
 	"net/textproto"
 	"slices"
 	"strings"
 
-	"golang.org/x/net/http/httpguts"
-
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
-
-// A field is one header line.
-type field struct{ name, value string }
 
 // hopByHop reports whether a header is about one connection (RFC 9110, Section 7.6.1).
 func hopByHop(name string) bool {
@@ -80,26 +75,25 @@ func passesFrom(trusted bool, name string) bool {
 }
 
 // prepare sets the host, the target and the headers that the server gets.
-func (x *exchange) prepare(r *http.Request) {
+func (x *exchange) prepare(r *message.Request) {
 	q := &x.request
-	x.host, x.target, x.fields = r.Host, x.Request.RequestURI, x.fields[:0]
+	x.host, x.target, x.fields = r.Host, x.Request.Target, x.fields[:0]
 	if x.actions.ReplacePrefix != nil || q.OriginalURI != "" || !strings.HasPrefix(x.target, "/") {
 		if x.target = x.actions.ServerPath(q); q.Query != "" || q.ForceQuery {
 			x.target += "?" + q.Query
 		}
 	}
 
-	connection := r.Header["Connection"]
-	for name, values := range r.Header {
-		if x.passes(name) && !httpguts.HeaderValuesContainsToken(connection, name) {
-			for _, value := range values {
-				x.fields = append(x.fields, field{name, value})
-			}
+	named := namedByConnection(r.Header)
+	for i := range r.Header {
+		if f := &r.Header[i]; x.passes(f.Name) && !named[f.Name] {
+			x.fields = append(x.fields, *f)
 		}
 	}
-	x.fields = append(x.fields, field{"X-Forwarded-For", q.ForwardedFor}, field{"X-Forwarded-Proto", q.Scheme})
-	if r.Host != "" && (!x.trusted || r.Header["X-Forwarded-Host"] == nil) {
-		x.fields = append(x.fields, field{"X-Forwarded-Host", r.Host})
+	x.fields.Add("X-Forwarded-For", q.ForwardedFor)
+	x.fields.Add("X-Forwarded-Proto", q.Scheme)
+	if r.Host != "" && (!x.trusted || !r.Header.Has("X-Forwarded-Host")) {
+		x.fields.Add("X-Forwarded-Host", r.Host)
 	}
 	x.editRequest()
 }
@@ -108,7 +102,7 @@ func (x *exchange) editRequest() {
 	for i := range x.actions.RequestEdits {
 		edit := &x.actions.RequestEdits[i]
 		if edit.Op != model.Add {
-			x.fields = slices.DeleteFunc(x.fields, func(f field) bool { return f.name == edit.Name })
+			x.fields.Del(edit.Name)
 		}
 		if edit.Op == model.Remove || writtenAnew(edit.Name) {
 			continue
@@ -117,12 +111,12 @@ func (x *exchange) editRequest() {
 		case edit.Name == "Host":
 			x.host = cmp.Or(value, x.host)
 		case value != "":
-			x.fields = append(x.fields, field{edit.Name, value})
+			x.fields = append(x.fields, message.Field{Name: edit.Name, Value: value, Spelling: edit.Spelling})
 		}
 	}
 }
 
-func (x *exchange) editResponse(h http.Header, status int) {
+func (x *exchange) editResponse(h *message.Header, status int) {
 	for i := range x.actions.ResponseEdits {
 		edit := &x.actions.ResponseEdits[i]
 		if edit.Name == "Content-Length" || edit.Name == "Transfer-Encoding" || edit.OnSuccess && status >= 400 {
@@ -130,21 +124,20 @@ func (x *exchange) editResponse(h http.Header, status int) {
 		}
 		value := fieldValue(edit.Value.Expand(&x.request)) // before the header goes, because the value may use it
 		if edit.Op != model.Add {
-			h[edit.Name] = nil // unlike delete, this also keeps net/http from adding its own
+			h.Del(edit.Name)
 		}
 		if edit.Op != model.Remove && value != "" {
-			addHeader(h, edit.Name, value)
-			h[edit.Name] = append(h[edit.Name], edit.Value.MoreCookies(&x.request)...)
+			*h = append(*h, message.Field{Name: edit.Name, Value: value, Spelling: edit.Spelling})
+			for _, cookie := range edit.Value.MoreCookies(&x.request) {
+				h.Add(edit.Name, cookie)
+			}
 		}
 	}
 }
 
-// addHeader never writes into the array of the earlier values, which a cache may share between responses.
-func addHeader(h http.Header, name, value string) { h[name] = append(slices.Clip(h[name]), value) }
-
 // fieldValue replaces control characters with spaces.
 func fieldValue(value string) string {
-	if httpguts.ValidHeaderFieldValue(value) {
+	if message.IsValue(value) {
 		return value
 	}
 	return strings.Map(func(r rune) rune {
@@ -156,25 +149,20 @@ func fieldValue(value string) string {
 }
 
 // dropHopByHop removes a response's headers that are about the server's connection.
-func dropHopByHop(h http.Header) {
-	for _, value := range h["Connection"] {
-		for name := range strings.SplitSeq(value, ",") {
-			if name = textproto.TrimString(name); name != "keep-alive" && name != "close" {
-				h.Del(name)
-			}
-		}
-	}
-	for name := range h {
-		if hopByHop(name) {
-			delete(h, name)
-		}
-	}
+func dropHopByHop(h *message.Header) {
+	named := namedByConnection(*h)
+	h.DeleteFunc(func(name string) bool { return hopByHop(name) || named[name] })
 }
 
-// firstValue is h.Get for a canonical name.
-func firstValue(h http.Header, name string) string {
-	if values := h[name]; len(values) > 0 {
-		return values[0]
+// namedByConnection returns the further headers that a message says are about its connection. It is nil for most.
+func namedByConnection(h message.Header) (named map[string]bool) {
+	for token := range h.Tokens("Connection") {
+		if message.IsWord(token, "keep-alive") || message.IsWord(token, "close") {
+			continue
+		} else if named == nil {
+			named = map[string]bool{}
+		}
+		named[textproto.CanonicalMIMEHeaderKey(token)] = true
 	}
-	return ""
+	return named
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 func (x *exchange) tryHTTP1() error {
@@ -16,7 +17,7 @@ func (x *exchange) tryHTTP1() error {
 		// The server may close an idle connection just as the request is sent. That is no failure of the server.
 		a.reused = true
 		err := x.roundTrip(conn)
-		if err == nil || a.received || !x.repeatable() || errors.Is(err, os.ErrDeadlineExceeded) || a.r.Context().Err() != nil {
+		if err == nil || a.received || !x.repeatable() || errors.Is(err, os.ErrDeadlineExceeded) || a.r.Context.Err() != nil {
 			return err
 		}
 		a.reused = false
@@ -31,7 +32,7 @@ func (x *exchange) tryHTTP1() error {
 func (x *exchange) roundTrip(conn *http1.Conn) error {
 	a := &x.attempt
 	x.Connect = time.Since(x.Start)
-	conn.Begin(a.r.Context(), x.serverRead(), x.serverWrite())
+	conn.Begin(a.r.Context, x.serverRead(), x.serverWrite())
 	defer func() {
 		if x.in.endUpload(); !a.released {
 			conn.Release()
@@ -59,9 +60,8 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	case !x.accept(response.Status):
 		return errRetryStatus
 	case response.Status == http.StatusSwitchingProtocols:
-		return x.tunnel(conn, response.Spellings)
+		return x.tunnel(conn)
 	}
-	x.out.spellings = response.Spellings
 	x.relay(response.Status, response.Length, conn)
 	return nil
 }
@@ -70,17 +70,17 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 func (x *exchange) readResponse(conn *http1.Conn) (http1.Response, error) {
 	a := &x.attempt
 	for range maxInterim {
-		response, err := conn.ReadResponse(a.r.Method, a.w.Header())
+		response, err := conn.ReadResponse(a.r.Method, a.w.Header(), a.r.Text)
 		if err != nil || response.Status >= 200 || response.Status == http.StatusSwitchingProtocols {
 			return response, err
 		}
 		if x.direct() {
 			x.out.interim(response.Status)
 		}
-		clear(a.w.Header())
+		a.w.Header().Reset()
 	}
 	return http1.Response{}, errInterim
 }
 
 // direct reports whether the response goes straight to the client, not through the cache.
-func (x *exchange) direct() bool { return x.attempt.w == http.ResponseWriter(&x.out) }
+func (x *exchange) direct() bool { return x.attempt.w == message.ResponseWriter(&x.out) }

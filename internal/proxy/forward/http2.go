@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -12,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/net/http/httpguts"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // dialKey is the context key of the function that connects to an attempt's server.
@@ -64,9 +65,7 @@ func (x *exchange) tryHTTP2() error {
 	s.response = response
 	s.respond()
 	h := a.w.Header()
-	for name, values := range response.Header {
-		h[name] = values
-	}
+	*h = append(*h, message.HeaderOf(response.Header)...)
 	for name := range response.Trailer {
 		h.Add("Trailer", name)
 	}
@@ -74,16 +73,16 @@ func (x *exchange) tryHTTP2() error {
 		return errRetryStatus
 	}
 	length := response.ContentLength
-	if a.r.Method == http.MethodHead || !hasBody(response.StatusCode) {
+	if a.r.Method == http.MethodHead || !message.HasBody(response.StatusCode) {
 		length = 0
-	} else if length == 0 && h["Content-Length"] != nil {
+	} else if length == 0 && h.Has("Content-Length") {
 		length = 1 // trailers may still follow, and only a read finds them
 	}
 	x.relay(response.StatusCode, length, s)
 	return nil
 }
 
-// request returns the attempt's request in the Transport's terms.
+// request returns the attempt's request in the Transport's terms. Its strings are clones, as the Transport keeps some.
 func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay) *http.Request {
 	handler, pool, key, r := x.handler, x.attempt.pool, x.key(), x.attempt.r
 	interim.x = x
@@ -94,19 +93,16 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 		Got1xxResponse:       interim.pass,
 	})
 	target := &url.URL{Scheme: "http", Host: key.Host()}
-	target.Opaque, target.RawQuery, target.ForceQuery = strings.Cut(x.target, "?")
+	target.Opaque, target.RawQuery, target.ForceQuery = strings.Cut(strings.Clone(x.target), "?")
 	if strings.HasPrefix(target.Opaque, "//") { // which Opaque would take for a host
 		target.Path, _ = url.PathUnescape(target.Opaque)
 		target.RawPath, target.Opaque = target.Opaque, ""
 	}
-	out := &http.Request{Method: r.Method, URL: target, Host: x.host, Header: make(http.Header, len(x.fields)+2)}
-	for _, f := range x.fields {
-		out.Header[f.name] = append(out.Header[f.name], f.value)
-	}
+	out := &http.Request{Method: strings.Clone(r.Method), URL: target, Host: strings.Clone(x.host), Header: x.fields.Clone().Map()}
 	if out.Header["User-Agent"] == nil {
 		out.Header["User-Agent"] = []string{""} // keeps the Transport from adding its own
 	}
-	if httpguts.HeaderValuesContainsToken(r.Header["Te"], "trailers") {
+	if r.Header.HasToken("Te", "trailers") {
 		out.Header["Te"] = []string{"trailers"}
 	}
 	if r.ContentLength != 0 {
@@ -118,7 +114,13 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 // addBody gives out the client's body. The Transport may read it after the exchange has ended, so what was collected is copied.
 func (s *stream) addBody(x *exchange, out *http.Request) {
 	if out.ContentLength = x.attempt.r.ContentLength; x.sendsTrailers() {
-		s.trailer = x.trailers()
+		s.trailer = http.Header{}
+		for _, name := range x.trailerNames() {
+			s.trailer[name] = nil
+		}
+		if x.in.ended {
+			maps.Copy(s.trailer, x.trailers().Map())
+		}
 		out.Trailer = s.trailer
 	}
 	var arrived io.ReaderAt = bytes.NewReader(bytes.Clone(x.in.collected))

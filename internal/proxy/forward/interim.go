@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net/textproto"
 	"sync"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // maxInterim limits the 1xx responses to one request.
@@ -26,11 +28,9 @@ func (r *interimRelay) pass(status int, header textproto.MIMEHeader) error {
 	}
 	if r.x != nil && r.x.direct() {
 		h := r.x.out.Header()
-		for name, values := range header {
-			h[name] = values
-		}
+		*h = append(*h, message.HeaderOf(header)...)
 		r.x.out.interim(status)
-		clear(h)
+		h.Reset()
 	}
 	return nil
 }

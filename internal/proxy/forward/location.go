@@ -1,20 +1,20 @@
 package forward
 
 import (
-	"net/http"
 	"net/url"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // rewriteLocation turns a server's redirect into the client's terms.
-func (x *exchange) rewriteLocation(h http.Header) {
+func (x *exchange) rewriteLocation(h *message.Header) {
 	if x.actions.ReplacePrefix == nil && len(x.actions.Locations) == 0 {
 		return
 	}
-	if location := firstValue(h, "Location"); location != "" {
-		h["Location"] = []string{x.publicLocation(location)}
+	if location := h.Get("Location"); location != "" {
+		h.Set("Location", x.publicLocation(location))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/input"
@@ -26,7 +27,7 @@ const maxPage = 4 << 20 // bytes of a file that is kept in memory
 type page struct {
 	body, contentType string
 	status            int
-	header            http.Header
+	header            message.Header
 }
 
 // pageKey returns the key in Config.pages. File names are absolute, so the two kinds never meet.
@@ -108,7 +109,6 @@ func parseResponse(text string) (p page, err error) {
 	if p.status < 200 || p.status > 599 {
 		return p, fmt.Errorf("line 1: %.40q: expected a status line, such as HTTP/1.1 503 Service Unavailable", line)
 	}
-	p.header = http.Header{}
 	for n := 2; ; n++ {
 		if line, text, _ = strings.Cut(text, "\n"); strings.TrimSpace(line) == "" {
 			break
@@ -117,9 +117,9 @@ func parseResponse(text string) (p page, err error) {
 		if value = strings.TrimSpace(value); !ok || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
 			return p, fmt.Errorf("line %d: %.40q: expected a header, or an empty line before the body", n, line)
 		}
-		p.header.Add(name, value)
+		p.header.Add(http.CanonicalHeaderKey(name), value)
 	}
-	dropHopByHop(p.header)
+	dropHopByHop(&p.header)
 	p.body, p.contentType = text, cmp.Or(p.header.Get("Content-Type"), "text/html")
 	return p, nil
 }

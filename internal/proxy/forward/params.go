@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -36,7 +37,7 @@ func (x *exchange) params(size int64) map[string]string {
 	}
 	p["REQUEST_METHOD"], p["CONTENT_TYPE"], p["CONTENT_LENGTH"] = x.attempt.r.Method, p["HTTP_CONTENT_TYPE"], ""
 	p["HTTP_HOST"] = cmp.Or(x.host, x.serverHost())
-	if size > 0 || q.Header["Content-Length"] != nil {
+	if size > 0 || q.Header.Has("Content-Length") {
 		length := strconv.FormatInt(size, 10)
 		p["CONTENT_LENGTH"], p["HTTP_CONTENT_LENGTH"] = length, length
 	}
@@ -62,14 +63,14 @@ func (x *exchange) params(size int64) map[string]string {
 }
 
 // addHeaderParam joins the lines of one header, since PHP keeps only the last parameter of a name.
-func addHeaderParam(p map[string]string, f field) {
-	name := "HTTP_" + strings.ToUpper(strings.ReplaceAll(f.name, "-", "_"))
+func addHeaderParam(p map[string]string, f message.Field) {
+	name := "HTTP_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
 	switch earlier, repeated := p[name]; {
 	case !repeated:
-		p[name] = f.value
+		p[name] = f.Value
 	case name == "HTTP_COOKIE":
-		p[name] = earlier + "; " + f.value
+		p[name] = earlier + "; " + f.Value
 	default:
-		p[name] = earlier + ", " + f.value
+		p[name] = earlier + ", " + f.Value
 	}
 }

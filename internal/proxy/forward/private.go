@@ -4,6 +4,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
 
@@ -16,9 +17,9 @@ type private struct {
 
 var lastOwner atomic.Uint64
 
-// notice makes the client's connection private if one of these Authorization values needs that.
-func (p *private) notice(authorization []string) {
-	for _, value := range authorization {
+// notice makes the client's connection private if a request needs that.
+func (p *private) notice(h message.Header) {
+	for value := range h.Values("Authorization") {
 		if scheme, _, _ := strings.Cut(value, " "); strings.EqualFold(scheme, "NTLM") || strings.EqualFold(scheme, "Negotiate") {
 			p.owner.CompareAndSwap(0, lastOwner.Add(1))
 		}

@@ -4,10 +4,10 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"math/rand/v2"
-	"net/http"
 	"net/netip"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -17,7 +17,7 @@ const StatusClientLeft = 499
 
 // A Record describes a finished request.
 type Record struct {
-	Request *http.Request
+	Request *message.Request
 	Start   time.Time
 	Client  netip.AddrPort // behind trusted proxies, the address that they name; its port may be 0
 	Site    *model.Site    // nil if no site has the host

@@ -3,13 +3,13 @@ package forward
 import (
 	"errors"
 	"io"
-	"net/http"
 	"sync"
 	"syscall"
 
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
@@ -21,7 +21,7 @@ var copyBuffers = sync.Pool{New: func() any { return new([copySize]byte) }}
 type responseBody interface {
 	io.Reader
 	Buffered() int // bytes that Read is known to return without waiting
-	Trailer() http.Header
+	Trailer() message.Header
 	Abort()   // ends a Read on another goroutine
 	Release() // frees the connection; relay calls it together with x.release, after io.EOF
 }
@@ -35,7 +35,6 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	f := x.newFeed(body, h)
 	defer f.close()
 	w.WriteHeader(status)
-	x.out.spellings = nil // the cache may write the header when the connection has another request
 	if x.out.replaced && x.direct() {
 		return
 	}
@@ -44,19 +43,14 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	} else if err := x.copyBody(w, length, f); err != nil {
 		x.abort(err)
 	}
+	f.trailer.DeleteFunc(func(name string) bool { return !httpguts.ValidTrailerHeader(name) })
 	if len(f.trailer) > 0 && !x.out.replaced {
-		flush(w) // or net/http would give a short body a length, and then have no place for trailers
-		for name, values := range f.trailer {
-			if httpguts.ValidTrailerHeader(name) {
-				delete(h, name)
-				h[http.TrailerPrefix+name] = values
-			}
-		}
+		w.SetTrailer(f.trailer)
 	}
 }
 
 // copyBody sends each part as it arrives. The last part is not flushed, so a small response leaves in one packet.
-func (x *exchange) copyBody(w http.ResponseWriter, length int64, f *feed) error {
+func (x *exchange) copyBody(w message.ResponseWriter, length int64, f *feed) error {
 	if length < 0 && f.body.Buffered() == 0 {
 		_ = f.send(w, nil, true) // an event stream's first event may be far away
 	}
@@ -96,14 +90,9 @@ func (x *exchange) splice(conn *http1.Conn, wary bool) error {
 		gauge = x.peer.gauge()
 	}
 	err := conn.Splice(toSocket{&x.out}, x.clientWrite(), gauge)
+	x.out.client.SetWriteTimeout(x.clientWrite())
 	if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
 		x.out.err = err
 	}
 	return err
-}
-
-func flush(w http.ResponseWriter) {
-	if flusher, ok := w.(http.Flusher); ok {
-		flusher.Flush()
-	}
 }

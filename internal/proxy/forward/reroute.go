@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -22,14 +23,14 @@ type detour struct {
 	page       *page
 	location   string
 
-	status int         // replaces the next response's; 0 for none
-	kept   http.Header // of the response that gave way
+	status int            // replaces the next response's; 0 for none
+	kept   message.Header // of the response that gave way
 	count  int
 
-	failing  bool          // the response that begins is an error of the proxy's own
-	paged    bool          // an error page has had its turn
-	final    bool          // the request must reach no server
-	original *http.Request // if Request is a GET in its place
+	failing  bool             // the response that begins is an error of the proxy's own
+	paged    bool             // an error page has had its turn
+	final    bool             // the request must reach no server
+	original *message.Request // if Request is a GET in its place
 }
 
 // reroute has the rules looked up again, once the current action has returned. An empty uri keeps the path and query.
@@ -49,14 +50,12 @@ func (x *exchange) divert(status int) bool {
 	}
 	if d.failing {
 		d.kept = nil
-	} else if d.status != 0 && hasBody(status) {
+	} else if d.status != 0 && message.HasBody(status) {
 		x.Status = d.status
 	}
-	for name, values := range d.kept {
-		if name == "Set-Cookie" {
-			values = slices.Concat(values, h[name])
-		}
-		h[name] = values
+	if d.kept != nil {
+		h.DeleteFunc(func(name string) bool { return name != "Set-Cookie" && d.kept.Has(name) })
+		*h = slices.Insert(*h, 0, d.kept...)
 	}
 	if x.actions.Charset != "" {
 		addCharset(h, x.actions.Charset)
@@ -65,11 +64,11 @@ func (x *exchange) divert(status int) bool {
 }
 
 // followAccel prepares the reroute that a server asks for. The headers that stay are those that nginx keeps.
-func (x *exchange) followAccel(h http.Header) bool {
+func (x *exchange) followAccel(h *message.Header) bool {
 	if a := x.actions.AccelRedirect; a == nil || !*a || x.out.own {
 		return false
 	}
-	to := firstValue(h, "X-Accel-Redirect")
+	to := h.Get("X-Accel-Redirect")
 	if to == "" {
 		return false
 	}
@@ -84,7 +83,7 @@ func (x *exchange) followAccel(h http.Header) bool {
 }
 
 // followErrorPage prepares an error page that is more than another body.
-func (x *exchange) followErrorPage(status int, h http.Header) bool {
+func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	d := &x.detour
 	if d.paged || x.out.own && !d.failing {
 		return false
@@ -113,15 +112,10 @@ func (x *exchange) followErrorPage(status int, h http.Header) bool {
 	return true
 }
 
-func (d *detour) keep(h http.Header, names ...string) {
-	for _, name := range names {
-		if values := h[name]; values != nil {
-			if d.kept == nil {
-				d.kept = http.Header{}
-			}
-			d.kept[name] = values
-		}
-	}
+func (d *detour) keep(h *message.Header, names ...string) {
+	kept := slices.Clone(*h)
+	kept.DeleteFunc(func(name string) bool { return !slices.Contains(names, name) })
+	d.kept.Update(kept)
 }
 
 // canResend reports whether another action can still get the request's whole body.
@@ -135,7 +129,7 @@ func (x *exchange) follow() {
 	for d := &x.detour; d.pending; {
 		next := *d
 		d.pending, d.asGET, d.page, d.location, d.failing = false, false, nil, "", false
-		clear(x.out.Header())
+		x.out.Header().Reset()
 		x.Status, x.out.own, x.out.replaced, x.out.diverted = 0, false, false, false
 		switch d.count++; {
 		case next.page != nil:
@@ -160,23 +154,21 @@ func (x *exchange) follow() {
 
 // becomeGET turns the request into one that fetches a page. An error page is always sent whole.
 func (x *exchange) becomeGET() {
-	ctx := x.Request.Context()
-	if _, err := x.in.state(); err != nil || x.in.interrupted.Load() { // net/http has cancelled it, although the client is there
+	ctx := x.Request.Context
+	if _, err := x.in.state(); err != nil || x.in.interrupted.Load() { // a failed read has cancelled it, although the client is there
 		ctx = context.WithoutCancel(ctx)
 	}
 	if x.Request.ContentLength != 0 {
 		x.in.drop()
 	}
-	r := x.Request.Clone(ctx)
-	r.ContentLength, r.Trailer = 0, nil
+	r := new(*x.Request)
+	r.Context, r.Header, r.ContentLength, r.Body = ctx, slices.Clone(r.Header), 0, nil
 	if r.Method != http.MethodHead {
 		r.Method = http.MethodGet
 	}
-	for name := range r.Header {
-		if name == "Content-Length" || name == "Content-Type" || name == "Upgrade" || x.detour.paged && (name == "Range" || strings.HasPrefix(name, "If-")) {
-			delete(r.Header, name)
-		}
-	}
+	r.Header.DeleteFunc(func(name string) bool {
+		return name == "Content-Length" || name == "Content-Type" || name == "Upgrade" || x.detour.paged && (name == "Range" || strings.HasPrefix(name, "If-"))
+	})
 	x.detour.original = cmp.Or(x.detour.original, x.Request)
 	x.Request, x.request.Method, x.request.Header = r, r.Method, r.Header
 }

@@ -94,7 +94,7 @@ func (x *exchange) moveOn() {
 // whether there is one.
 func (x *exchange) repeat(budget func() bool) bool {
 	a := &x.attempt
-	if a.repeats >= a.pool.Retries || a.r.Context().Err() != nil || !budget() {
+	if a.repeats >= a.pool.Retries || a.r.Context.Err() != nil || !budget() {
 		return false
 	}
 	a.repeats++
@@ -104,10 +104,10 @@ func (x *exchange) repeat(budget func() bool) bool {
 // pickAnother reports whether the pool has another server for the request, and takes a slot there.
 func (x *exchange) pickAnother() bool {
 	a := &x.attempt
-	if a.r.Context().Err() != nil {
+	if a.r.Context.Err() != nil {
 		return false
 	}
 	a.pick.Tried = append(a.pick.Tried, a.server)
-	a.next, _ = a.servers.Pick(a.r.Context(), a.pick)
+	a.next, _ = a.servers.Pick(a.r.Context, a.pick)
 	return a.next != nil
 }

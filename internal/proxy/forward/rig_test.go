@@ -19,8 +19,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
+	"github.com/drover-lvs/drover/test/engine"
 )
 
 // A rig is a proxy with one site and one pool, and the pool's servers. Its network is in memory, where time is
@@ -85,8 +87,14 @@ func (r *rig) addListener() net.Listener {
 	return l
 }
 
+// connKey lets a server tell its connections apart.
+type connKey struct{}
+
+func flush(w http.ResponseWriter) { w.(http.Flusher).Flush() }
+
 func (r *rig) serveHTTP(l net.Listener, h http.Handler) {
-	server := &http.Server{Handler: h, ConnContext: ConnContext, Protocols: new(http.Protocols)}
+	server := &http.Server{Handler: h, Protocols: new(http.Protocols)}
+	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
 	server.Protocols.SetHTTP1(true)
 	server.Protocols.SetUnencryptedHTTP2(true)
 	go func() { _ = server.Serve(l) }()
@@ -134,7 +142,7 @@ func (r *rig) load() {
 	if r.handler == nil {
 		options := Options{Pools: r.pools, Observe: func(record *Record) {
 			select {
-			case r.records <- *record:
+			case r.records <- lasting(record):
 			default:
 			}
 		}}
@@ -149,13 +157,20 @@ func (r *rig) load() {
 			}
 		}
 		r.handler, r.front = New(options), r.listen()
-		r.serveHTTP(r.front, r.handler.Listener(r.site.Listen[0]))
+		engine.Serve(r, r.front, r.handler, r.site.Listen[0].Address)
 		r.Cleanup(r.handler.Close)
 	}
 	config, err := r.handler.Prepare(&r.config)
 	r.must(err)
 	r.pools.Set(r.config.Pools)
 	r.handler.Set(config)
+}
+
+// lasting returns a copy of a record that outlives its request.
+func lasting(record *Record) Record {
+	r, q := *record, record.Request
+	r.Path, r.Request = strings.Clone(r.Path), &message.Request{Method: strings.Clone(q.Method), Target: strings.Clone(q.Target)}
+	return r
 }
 
 // connect opens a client's connection to the proxy.

@@ -3,11 +3,14 @@ package forward
 import (
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
+	"strings"
 
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // appendHead writes the request anew, with one length, whatever the client's framing was.
@@ -18,8 +21,8 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	}
 	b = append(append(append(append(b, r.Method...), ' '), x.target...), " HTTP/1.1\r\n"...)
 	b = appendField(b, "Host", host)
-	for _, f := range x.fields {
-		b = appendField(b, x.spelled(f.name), f.value)
+	for i := range x.fields {
+		b = appendField(b, spelled(&x.fields[i]), x.fields[i].Value)
 	}
 	length := r.ContentLength
 	if length < 0 {
@@ -28,10 +31,10 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 	switch {
 	case chunked:
 		b = appendField(b, "Transfer-Encoding", "chunked")
-		for name := range x.trailers() {
+		for _, name := range x.trailerNames() {
 			b = appendField(b, "Trailer", name)
 		}
-	case length > 0 || r.Header["Content-Length"] != nil || r.Method == http.MethodPost || r.Method == http.MethodPut || r.Method == http.MethodPatch:
+	case length > 0 || r.Header.Has("Content-Length") || r.Method == http.MethodPost || r.Method == http.MethodPut || r.Method == http.MethodPatch:
 		b = append(strconv.AppendInt(append(b, "Content-Length: "...), length, 10), "\r\n"...)
 	}
 	if x.upgrade != "" {
@@ -40,6 +43,29 @@ func (x *exchange) appendHead(b []byte, chunked bool) []byte {
 		b = appendField(b, "Connection", "close")
 	}
 	return append(b, "\r\n"...)
+}
+
+// spelled returns a header's name for an HTTP/1.1 server. HTTP/2 and net/http lose the client's spelling. Some names then get that of
+// their standard, because small servers compare it exactly.
+func spelled(f *message.Field) string {
+	if f.Spelling != "" {
+		return f.Spelling
+	}
+	switch f.Name {
+	case "Sec-Websocket-Key":
+		return "Sec-WebSocket-Key"
+	case "Sec-Websocket-Version":
+		return "Sec-WebSocket-Version"
+	case "Sec-Websocket-Protocol":
+		return "Sec-WebSocket-Protocol"
+	case "Sec-Websocket-Extensions":
+		return "Sec-WebSocket-Extensions"
+	case "Soapaction":
+		return "SOAPAction"
+	case "Content-Md5":
+		return "Content-MD5"
+	}
+	return f.Name
 }
 
 func appendField(b []byte, name, value string) []byte {
@@ -59,30 +85,41 @@ func (x *exchange) appendBody(b, part []byte, chunked, last bool) []byte {
 		return b
 	}
 	b = append(b, "0\r\n"...)
-	for name, values := range x.trailers() {
-		for _, value := range values {
-			b = appendField(b, name, value)
-		}
+	for _, f := range x.trailers() {
+		b = appendField(b, f.Spelled(), f.Value)
 	}
 	return append(b, "\r\n"...)
 }
 
 // sendsTrailers reports whether the request keeps its trailers. A buffered one gets a length, which leaves no place for them.
 func (x *exchange) sendsTrailers() bool {
-	return len(x.Request.Trailer) > 0 && x.in.spooled == nil && !x.in.buffered()
+	has := x.Request.Body != nil && (x.Request.Header.Has("Trailer") || x.in.ended && len(x.Request.Body.Trailer()) > 0)
+	return has && x.in.spooled == nil && !x.in.buffered()
 }
 
-// trailers returns the client's trailers that may go on. Their values are known once the body has ended.
-func (x *exchange) trailers() (h http.Header) {
-	for name, values := range x.Request.Trailer {
-		if x.passes(name) && httpguts.ValidTrailerHeader(name) {
-			if h == nil {
-				h = http.Header{}
-			}
-			h[name] = values
+// trailers returns the client's trailers that may go on, once the body has ended.
+func (x *exchange) trailers() message.Header {
+	h := slices.Clone(x.Request.Body.Trailer())
+	h.DeleteFunc(x.dropsTrailer)
+	return h
+}
+
+func (x *exchange) dropsTrailer(name string) bool {
+	return !x.passes(name) || !httpguts.ValidTrailerHeader(name)
+}
+
+// trailerNames returns the trailers that will go on, as far as they are known. The names outlive the request.
+func (x *exchange) trailerNames() (names []string) {
+	for name := range x.Request.Header.Tokens("Trailer") {
+		names = append(names, http.CanonicalHeaderKey(strings.Clone(name)))
+	}
+	if x.in.ended {
+		for _, f := range x.Request.Body.Trailer() {
+			names = append(names, f.Name)
 		}
 	}
-	return h
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), x.dropsTrailer)
 }
 
 // upload sends x.wire and the rest of a large body on another goroutine, as the server may answer at any time. The

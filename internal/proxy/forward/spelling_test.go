@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/test/engine"
 )
 
 // namesIn returns the sorted names in a head, without those that the proxy adds to each request.
@@ -29,7 +30,7 @@ func (r *rig) namesAtServer(headers ...string) string {
 func TestSpelling(t *testing.T) {
 	for _, row := range []struct{ name, request, response, want string }{
 		{
-			"a response", get, "HTTP/1.1 200 OK|ETag: 1|x-a: 1|X-A: 2|x-gone: 1|content-length: 0|content-type: a/b|date: today||",
+			"a response", get, "HTTP/1.1 200 OK|ETag: 1|x-a: 1|x-a: 2|x-gone: 1|content-length: 0|content-type: a/b|date: today||",
 			"Content-Length Content-Type Date ETag X-XSS x-a x-a",
 		},
 		{"an upgrade", upgrade, "HTTP/1.1 101 x|connection: upgrade|upgrade: websocket|Sec-WebSocket-Accept: a||", "Connection Sec-WebSocket-Accept Upgrade X-XSS"},
@@ -49,13 +50,29 @@ func TestSpelling(t *testing.T) {
 	})
 }
 
+func TestHeadersKeepTheirOrderAndCase(t *testing.T) {
+	if engine.IsStandard() {
+		return // net/http has them in maps
+	}
+	const fields = "|zeta: 1|ALPHA: 2|Zeta: 3|"
+	inMemory(t, "both ways", func(r *rig) {
+		r.addRawServer(func(w *wire) {
+			r.check("the request has them", strings.Contains(w.head(), fields), true)
+			w.send("HTTP/1.1 204 No Content" + fields + "|")
+		})
+		w := r.connect()
+		w.send("GET / HTTP/1.1|Host: a" + fields + "|")
+		r.check("the response has them", strings.Contains(w.head(), fields), true)
+	})
+}
+
 func TestAllHeaders(t *testing.T) {
-	for on, want := range map[bool]string{false: "", true: "A.b Api_key"} {
+	for on, want := range map[bool]string{false: "", true: "a.b api_key"} {
 		inMemory(t, want, func(r *rig) {
 			r.config.TrustedProxies = networks("203.0.113.0/24")
 			r.site.Default.Transfer.AllHeaders = &on
 			r.site.Default.RequestHeaders = []model.HeaderEdit{{Op: model.Remove, Name: "Remote-User"}, {Op: model.Remove, Name: "Own_Name"}}
-			r.check("names", r.namesAtServer("api_key: 1", "a.b: 1", "X_Forwarded_Ssl: 1", "x.real_ip: 1", "remote_user: 1", "own.name: 1", "Content_Length: 1"), want)
+			r.check("names", strings.ToLower(r.namesAtServer("api_key: 1", "a.b: 1", "X_Forwarded_Ssl: 1", "x.real_ip: 1", "remote_user: 1", "own.name: 1", "Content_Length: 1")), want)
 		})
 	}
 }

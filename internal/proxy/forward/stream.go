@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // A stream is a request to an HTTP/2 server. It times out when neither direction has moved.
@@ -36,7 +38,7 @@ type stream struct {
 
 // newStream returns a stream for the attempt, and the context of its request.
 func newStream(x *exchange) (context.Context, *stream) {
-	client := x.attempt.r.Context()
+	client := x.attempt.r.Context
 	ctx, cancel := context.WithCancelCause(context.Background())
 	s := &stream{x: x, readTimeout: x.serverRead(), writeTimeout: x.serverWrite(), duplex: x.in.duplex, cancel: cancel}
 	s.sending.Store(x.attempt.r.ContentLength != 0 && !s.duplex)
@@ -120,7 +122,7 @@ func (s *stream) Release() {}
 
 func (s *stream) Buffered() int { return 0 }
 
-func (s *stream) Trailer() http.Header { return s.response.Trailer }
+func (s *stream) Trailer() message.Header { return message.HeaderOf(s.response.Trailer) }
 
 // A streamUpload is the request's body: what was collected, and then the rest from the client.
 type streamUpload struct {
@@ -161,7 +163,7 @@ func (s *stream) readClient(p []byte) (int, error) {
 	n, err := x.in.Read(p)
 	s.moved(err)
 	if err == io.EOF && s.trailer != nil {
-		maps.Copy(s.trailer, x.trailers())
+		maps.Copy(s.trailer, x.trailers().Map())
 	}
 	s.mu.Lock()
 	s.reading = false

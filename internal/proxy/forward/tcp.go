@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
@@ -33,9 +34,9 @@ func (h *Handler) ServeTCP(c TCPClient) {
 	x := exchanges.Get().(*exchange)
 	defer x.end()
 	x.handler, x.config, x.Start = h, h.config.Load(), time.Now()
-	x.peer = &peer{remote: parseAddrPort(c.Conn.RemoteAddr().String()), local: parseAddrPort(c.Conn.LocalAddr().String())}
+	x.peer = newPeer(c.Conn)
 	x.Client = x.peer.remote
-	x.Request = (&http.Request{Method: "TCP", RequestURI: cmp.Or(c.Name, "-"), Proto: "TCP", Host: c.Name}).WithContext(h.closing)
+	x.Request = &message.Request{Method: "TCP", Target: cmp.Or(c.Name, "-"), Proto: "TCP", Host: c.Name, Context: h.closing}
 	x.request = route.Request{TCP: true, Listener: c.Listener, Host: c.Name, SNI: c.Name, Path: "/", Client: x.Client, Local: x.peer.local}
 	if x.Status = x.guardTCP(); x.Status != http.StatusOK {
 		return

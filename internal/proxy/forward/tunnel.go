@@ -1,7 +1,6 @@
 package forward
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -17,6 +16,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // minTunnelTimeout lets a WebSocket without pings stay open under the default timeout.
@@ -24,12 +24,11 @@ const minTunnelTimeout = time.Hour
 
 // upgradeOf returns the protocols that a request may switch to (RFC 9110, Section 7.8). Those that carry further HTTP
 // requests are refused, because those requests would pass no guard.
-func upgradeOf(r *http.Request) string {
-	if r.ProtoMajor != 1 || r.ProtoMinor < 1 || r.ContentLength != 0 ||
-		!httpguts.HeaderValuesContainsToken(r.Header["Connection"], "upgrade") {
+func upgradeOf(r *message.Request) string {
+	if r.Version != message.HTTP11 || r.ContentLength != 0 || !r.Header.HasToken("Connection", "upgrade") {
 		return ""
 	}
-	protocols := strings.Join(r.Header["Upgrade"], ", ")
+	protocols := r.Header.Join("Upgrade", ", ")
 	for _, word := range strings.FieldsFunc(strings.ToLower(protocols), func(r rune) bool { return !httpguts.IsTokenRune(r) }) {
 		if strings.HasPrefix(word, "h2") || word == "http" || word == "tls" {
 			return ""
@@ -39,35 +38,33 @@ func upgradeOf(r *http.Request) string {
 }
 
 // tunnel passes on a 101 response, and then copies in both directions until the connections end.
-func (x *exchange) tunnel(conn *http1.Conn, spellings []http1.Spelling) error {
+func (x *exchange) tunnel(conn *http1.Conn) error {
 	h := x.out.Header()
-	protocol := firstValue(h, "Upgrade")
+	protocol := h.Get("Upgrade")
 	if x.upgrade == "" || protocol == "" || !httpguts.HeaderValuesContainsToken([]string{x.upgrade}, protocol) {
 		return fmt.Errorf("the server switched to %.40q, which the client did not ask for", protocol)
 	}
 	x.handler.tunnels.Add(1)
 	defer x.handler.tunnels.Add(-1)
-	client, buffered, err := http.NewResponseController(x.out.client).Hijack()
+	client, fromClient, err := x.out.client.(message.Hijacker).Hijack() // as all of HTTP/1.1 are
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	x.Status, x.out.hijacked = http.StatusSwitchingProtocols, true
 	server, fromServer := conn.Hijack()
-	fromClient, _ := buffered.Peek(buffered.Reader.Buffered())
 
 	dropHopByHop(h)
 	x.out.edit(h, http.StatusSwitchingProtocols)
-	delete(h, "Content-Length")
-	h["Connection"], h["Upgrade"] = []string{"Upgrade"}, []string{protocol}
-	head := bytes.NewBufferString("HTTP/1.1 101 Switching Protocols\r\n")
-	x.respell(h, spellings, rename)
-	_ = h.Write(head) // a Buffer has no errors
-	x.respell(h, spellings, renameBack)
-	head.WriteString("\r\n")
-	head.Write(fromServer)
+	h.Del("Content-Length")
+	h.Update(message.Header{{Name: "Connection", Value: "Upgrade"}, {Name: "Upgrade", Value: protocol}})
+	head := []byte("HTTP/1.1 101 Switching Protocols\r\n")
+	for _, f := range *h {
+		head = appendField(head, f.Spelled(), f.Value)
+	}
+	head = append(append(head, "\r\n"...), fromServer...)
 
-	in, out := x.carry(client, server, head.Bytes(), fromClient, func() { conn.Abort(); client.Close() })
+	in, out := x.carry(client, server, head, fromClient, func() { conn.Abort(); client.Close() })
 	x.BytesIn, x.BytesOut = int64(len(fromClient))+in, int64(len(fromServer))+out
 	return nil
 }

@@ -1,35 +1,41 @@
 package forward
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
 
-	"github.com/drover-lvs/drover/internal/proxy/http1"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
+// mostPerWrite bytes must reach the client within its timeout.
+const mostPerWrite = 128 << 10
+
 // A responseWriter is the way of every response to the client, whether it comes from a server, the cache or the proxy.
-// It applies the rule's error pages, header edits and gzip, and renews the timeout with each write.
+// It applies the rule's error pages, header edits, gzip and timeout.
 type responseWriter struct {
 	x      *exchange
-	client http.ResponseWriter
+	client message.Client
 
-	last      bool             // the listener has asked for "Connection: close"
-	own       bool             // the response is the proxy's, not a server's
-	cookie    string           // Set-Cookie for persistence
-	replaced  bool             // an error page was sent, and the body is dropped
-	diverted  bool             // nothing was sent: the response is dropped, and the request is rerouted
-	spellings []http1.Spelling // of the server's headers, while relay writes them
-	gzip      *gzip.Writer
-	armed     bool // a write deadline is set
-	hijacked  bool
-	cut       bool  // the server's response broke off
-	err       error // of the first write that failed
+	own      bool   // the response is the proxy's, not a server's
+	cookie   string // Set-Cookie for persistence
+	replaced bool   // an error page was sent, and the body is dropped
+	diverted bool   // nothing was sent: the response is dropped, and the request is rerouted
+	gzip     *gzip.Writer
+	hijacked bool
+	cut      bool  // the server's response broke off
+	err      error // of the first write that failed
 }
 
-func (w *responseWriter) Header() http.Header { return w.client.Header() }
+func (w *responseWriter) Header() *message.Header { return w.client.Header() }
+
+func (w *responseWriter) SetTrailer(h message.Header) {
+	w.endGzip()
+	w.client.SetTrailer(h)
+}
 
 func (w *responseWriter) WriteHeader(status int) {
 	x, h := w.x, w.Header()
@@ -46,53 +52,45 @@ func (w *responseWriter) WriteHeader(status int) {
 	if !w.own {
 		if replacement, w.replaced = x.errorPage(status, true); w.replaced {
 			for _, name := range []string{"Content-Encoding", "Content-Range", "Content-Disposition", "Etag", "Last-Modified", "Trailer"} {
-				delete(h, name)
+				h.Del(name)
 			}
 			replacement.describe(h)
 		}
 	}
+	if !h.Has("Date") {
+		h.Add("Date", message.Date())
+	}
 	w.edit(h, status)
-	if w.last {
-		h.Set("Connection", "close")
-	}
-	if _, ok := h["Content-Type"]; !ok {
-		h["Content-Type"] = nil // or net/http would guess one
-	}
 	if x.actions != nil && x.actions.Compress != nil && *x.actions.Compress && !w.replaced {
 		w.startGzip(status, h)
 	}
-	if x.Request.ContentLength != 0 {
-		x.in.abandon()
-	}
-	x.respell(h, w.spellings, rename)
-	w.client.WriteHeader(status) // copies h
-	x.respell(h, w.spellings, renameBack)
+	w.client.SetWriteTimeout(x.clientWrite())
+	w.client.WriteHeader(status)
 	if w.replaced {
 		_, _ = toClient{w}.Write([]byte(replacement.body))
 	}
 }
 
-func (w *responseWriter) edit(h http.Header, status int) {
+func (w *responseWriter) edit(h *message.Header, status int) {
 	if w.x.actions == nil {
 		return
 	}
 	if !w.own {
 		w.x.rewriteLocation(h)
-		w.x.handler.cache.Invalidate(&w.x.request, w.x.Path, w.x.Status, h) // also where this rule has no cache
+		w.x.handler.cache.Invalidate(&w.x.request, w.x.Path, w.x.Status, *h) // also where this rule has no cache
 	}
 	w.x.editResponse(h, status)
 	if w.cookie != "" {
-		addHeader(h, "Set-Cookie", w.cookie)
+		h.Add("Set-Cookie", w.cookie)
 	}
 }
 
 // interim passes on a 1xx response, whose headers are in Header.
 func (w *responseWriter) interim(status int) {
-	if status != http.StatusContinue && w.x.Request.ProtoAtLeast(1, 1) {
+	if status != http.StatusContinue && w.x.Request.Version != message.HTTP10 {
 		dropHopByHop(w.Header())
-		w.arm()
+		w.client.SetWriteTimeout(w.x.clientWrite())
 		w.client.WriteHeader(status)
-		w.disarm()
 	}
 }
 
@@ -112,9 +110,8 @@ type toClient struct{ *responseWriter }
 
 func (w toClient) Write(p []byte) (written int, err error) {
 	for len(p) > 0 && w.err == nil {
-		w.arm()
 		var n int
-		n, w.err = w.client.Write(p[:min(len(p), 4*copySize)])
+		n, w.err = w.client.Write(p[:min(len(p), mostPerWrite)])
 		written, p = written+n, p[n:]
 	}
 	w.x.BytesOut += int64(written)
@@ -122,36 +119,15 @@ func (w toClient) Write(p []byte) (written int, err error) {
 }
 
 // Flush sends all that was written.
-func (w *responseWriter) Flush() {
+func (w *responseWriter) Flush() error {
 	if w.WriteHeader(http.StatusOK); w.diverted {
-		return
+		return nil
 	}
 	if w.gzip != nil {
 		_ = w.gzip.Flush() // the error is in w.err
 	}
-	if !w.armed || w.x.Request.ProtoMajor == 1 {
-		w.arm()
-	}
-	if err := http.NewResponseController(w.client).Flush(); w.err == nil {
-		w.err = err
-	}
-	w.disarm()
-}
-
-func (w *responseWriter) arm() {
-	w.armed = true
-	_ = w.SetWriteDeadline(time.Now().Add(w.x.clientWrite()))
-}
-
-// disarm comes before a wait for the server. The deadline of an HTTP/2 stream would reset it even while nothing is to be sent.
-func (w *responseWriter) disarm() {
-	if w.armed = false; w.x.Request.ProtoMajor == 2 {
-		_ = w.SetWriteDeadline(time.Time{})
-	}
-}
-
-func (w *responseWriter) SetWriteDeadline(t time.Time) error {
-	return http.NewResponseController(w.client).SetWriteDeadline(t)
+	w.err = cmp.Or(w.err, w.client.Flush())
+	return w.err
 }
 
 // canSplice reports whether the body goes unchanged to a plain TCP connection.
@@ -163,24 +139,18 @@ func (w *responseWriter) canSplice() bool {
 // toSocket is an http1.Sink.
 type toSocket struct{ *responseWriter }
 
+func (w toSocket) SetWriteTimeout(d time.Duration) { w.client.SetWriteTimeout(d) }
+
 func (w toSocket) ReadFrom(r io.Reader) (int64, error) {
 	n, err := w.client.(io.ReaderFrom).ReadFrom(r)
 	w.x.BytesOut += n
 	return n, err
 }
 
-// finish ends a complete response. net/http sends what is still buffered after the handler has returned.
+// finish ends a complete response. The front sends what is still buffered after the handler has returned.
 func (w *responseWriter) finish() {
-	if w.hijacked {
-		return
-	}
-	w.WriteHeader(http.StatusOK)
-	w.endGzip()
-	if !w.armed {
-		w.arm()
-	}
-	if in := &w.x.in; in.unread {
-		in.setDeadline(time.Now().Add(linger))
-		w.x.peer.linger()
+	if !w.hijacked {
+		w.WriteHeader(http.StatusOK)
+		w.endGzip()
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"net/http"
 	"os"
 	"time"
 
@@ -18,38 +17,6 @@ const (
 	slowPiece   = 10 * time.Millisecond
 )
 
-// body is the state of a response's body.
-type body struct {
-	left    int64 // of the body or the chunk; -1 if the body ends with the connection
-	chunked bool
-	next    chunkPart
-	trailer http.Header
-	done    bool
-}
-
-// Read reads the response's body. It returns io.EOF together with the last bytes where it can, and
-// io.ErrUnexpectedEOF if the body is cut.
-func (c *Conn) Read(p []byte) (n int, err error) {
-	b := &c.body
-	switch {
-	case b.done:
-		return 0, io.EOF
-	case b.chunked:
-		n, err = c.readChunks(p)
-	case b.left < 0:
-		n, err = c.in.Read(p)
-	default:
-		n, err = c.in.Read(p[:min(int64(len(p)), b.left)])
-		if b.left -= int64(n); b.left == 0 {
-			err = io.EOF
-		} else if err == io.EOF {
-			err = io.ErrUnexpectedEOF
-		}
-	}
-	b.done = err == io.EOF
-	return n, err
-}
-
 // AwaitBody waits for the first byte of a body whose length is known and not 0.
 func (c *Conn) AwaitBody() error {
 	_, err := c.in.Peek(1)
@@ -59,42 +26,19 @@ func (c *Conn) AwaitBody() error {
 	return err
 }
 
-// readTrailer returns io.EOF after a good trailer section.
-func (c *Conn) readTrailer() error {
-	if end, _ := c.in.Peek(2); string(end) == "\r\n" {
-		_, _ = c.in.Discard(2)
-		return io.EOF
-	}
-	text, err := c.readHead()
-	if err != nil {
-		return err
-	}
-	if len(text) < 4 || text[len(text)-4:] != "\r\n\r\n" {
-		return errors.New("trailers don't end with CRLF")
-	}
-	c.body.trailer = http.Header{}
-	if err := c.parseFields(text, c.body.trailer); err != nil {
-		return err
-	}
-	return io.EOF
-}
-
-// Trailer returns the response's trailers once Read has returned io.EOF.
-func (c *Conn) Trailer() http.Header { return c.body.trailer }
-
 // Buffered returns the number of bytes that have arrived and are not yet read.
 func (c *Conn) Buffered() int { return c.in.Buffered() }
 
 // CanSplice reports whether the rest of the body is worth a call of Splice.
 func (c *Conn) CanSplice() bool {
 	_, plain := c.conn.(*net.TCPConn)
-	return plain && !c.body.chunked && c.body.left >= minSplice && c.in.Buffered() == 0 && !c.uploading.Load()
+	return plain && !c.Chunked && c.Left >= minSplice && c.in.Buffered() == 0 && !c.uploading.Load()
 }
 
 // A Sink is a client's connection that can take bytes straight from a socket.
 type Sink interface {
 	io.ReaderFrom
-	SetWriteDeadline(time.Time) error
+	SetWriteTimeout(time.Duration)
 }
 
 // ErrSink is returned by Splice when the client takes nothing within the timeout.
@@ -106,8 +50,8 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 	piece := &c.piece
 	piece.R = c.conn
 	progress := time.Now()
-	for now := progress; c.body.left > 0; {
-		if piece.N = min(c.body.left, splicePiece); gauge != nil {
+	for now := progress; c.Left > 0; {
+		if piece.N = min(c.Left, splicePiece); gauge != nil {
 			room := gauge.Room()
 			if room < minSplice {
 				return nil
@@ -118,17 +62,17 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 		wait := min(spliceWait, c.readTimeout)
 		writeBy := now.Add(wait + writeTimeout)
 		_ = c.conn.SetReadDeadline(now.Add(wait))
-		_ = w.SetWriteDeadline(writeBy)
+		w.SetWriteTimeout(wait + writeTimeout)
 		n, err := w.ReadFrom(piece)
 		start := now
-		c.body.left, now = c.body.left-n, time.Now()
+		c.Left, now = c.Left-n, time.Now()
 		if n > 0 {
 			progress = now
 		}
 		switch {
 		case err == nil && piece.N > 0:
 			return io.ErrUnexpectedEOF
-		case err == nil && gauge != nil && c.body.left > 0 && now.Sub(start) > slowPiece:
+		case err == nil && gauge != nil && c.Left > 0 && now.Sub(start) > slowPiece:
 			return nil // with tcp_notsent_lowat, a socket blocks although it has room
 		case err == nil:
 		case !errors.Is(err, os.ErrDeadlineExceeded):
@@ -141,6 +85,5 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 			return c.ctx.Err()
 		}
 	}
-	c.body.done = true
 	return nil
 }

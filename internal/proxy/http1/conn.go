@@ -11,10 +11,12 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 const (
-	bufferSize = 4 << 10
+	bufferSize = 16 << 10
 	// watchAfter is how long a read waits before it watches the request's context. Most responses come sooner, and
 	// save the allocations of context.AfterFunc.
 	watchAfter = 200 * time.Millisecond
@@ -23,14 +25,12 @@ const (
 // A Conn is a connection to a server. It carries one request at a time: Begin, Write, ReadResponse, Read, Release.
 // One other goroutine may write the request's body between BeginUpload and EndUpload.
 type Conn struct {
-	conn      net.Conn
-	socket    net.Conn      // conn without TLS
-	stream    io.ReadWriter // conn, or a cheaper way to its bytes
-	probe     probe
-	in        *bufio.Reader
-	head      []byte // scratch space for a response's header
-	spellings []Spelling
-	piece     io.LimitedReader // of Splice
+	conn   net.Conn
+	socket net.Conn      // conn without TLS
+	stream io.ReadWriter // conn, or a cheaper way to its bytes
+	probe  probe
+	in     *bufio.Reader
+	piece  io.LimitedReader // of Splice
 
 	idle     *Idle
 	key      Key
@@ -45,14 +45,14 @@ type Conn struct {
 	stalled                   atomic.Bool // a write has timed out
 	spoiled                   atomic.Bool // must not carry another request
 
-	body      body
-	keepAlive time.Duration // 0 if the last response forbids reuse
+	message.Body               // of the response
+	keepAlive    time.Duration // 0 if the last response forbids reuse
 }
 
 // Begin starts a request. Reads end when ctx does, and a read or write fails after its timeout without progress.
 func (c *Conn) Begin(ctx context.Context, readTimeout, writeTimeout time.Duration) {
 	c.ctx, c.readTimeout, c.writeTimeout = ctx, readTimeout, writeTimeout
-	c.received, c.keepAlive, c.body = false, 0, body{}
+	c.received, c.keepAlive, c.Body = false, 0, message.Body{Left: -1}
 }
 
 // Received reports whether any byte has arrived since Begin.
@@ -88,7 +88,7 @@ func (c *Conn) Abort() {
 func (c *Conn) Release() {
 	aborted := c.unwatch != nil && !c.unwatch()
 	c.ctx, c.unwatch = nil, nil
-	if aborted || c.spoiled.Load() || !c.body.done || c.keepAlive <= 0 || c.in.Buffered() > 0 {
+	if aborted || c.spoiled.Load() || !c.Ended() || c.keepAlive <= 0 || c.in.Buffered() > 0 {
 		c.socket.Close()
 		return
 	}

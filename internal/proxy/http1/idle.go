@@ -82,7 +82,7 @@ type Idle struct {
 
 // NewConn wraps a new connection, which Release later adds to i.
 func (i *Idle) NewConn(key Key, conn net.Conn) *Conn {
-	c := &Conn{conn: conn, socket: conn, stream: conn, idle: i, key: key, head: make([]byte, 0, 512)}
+	c := &Conn{conn: conn, socket: conn, stream: conn, idle: i, key: key}
 	switch conn := conn.(type) {
 	case *tls.Conn:
 		c.socket = conn.NetConn()

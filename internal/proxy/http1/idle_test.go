@@ -3,9 +3,10 @@ package http1
 import (
 	"io"
 	"net"
-	"net/http"
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 func TestIdleConnectionMustBeQuiet(t *testing.T) {
@@ -21,7 +22,7 @@ func TestIdleConnectionMustBeQuiet(t *testing.T) {
 			c := idle.NewConn(Key{}, client)
 			c.Begin(t.Context(), time.Minute, time.Minute)
 			_, _ = io.WriteString(server, "HTTP/1.1 204 No Content\r\n\r\n")
-			if _, err := c.ReadResponse("GET", http.Header{}); err != nil {
+			if _, err := c.ReadResponse("GET", new(message.Header), new(message.Text)); err != nil {
 				t.Fatal(err)
 			}
 			if disturb != nil {

@@ -17,6 +17,7 @@ type probe struct {
 	raw   syscall.RawConn // nil if the connection is no socket
 	peek  func(fd uintptr)
 	empty bool
+	early [1]byte
 }
 
 func (p *probe) init(conn net.Conn) {
@@ -39,7 +40,7 @@ func (c *Conn) quiet() bool {
 	if _, ok := c.conn.(*tls.Conn); ok {
 		// TLS may hold records that it has already taken from the socket.
 		_ = c.conn.SetReadDeadline(time.Unix(1, 0))
-		if n, err := c.conn.Read(c.head[:1]); n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
+		if n, err := c.conn.Read(c.probe.early[:]); n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
 			return false
 		}
 	}

@@ -17,6 +17,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // A script is a connection that reads from a Reader.
@@ -28,21 +30,23 @@ type script struct {
 func (s script) Read(p []byte) (int, error)    { return s.in.Read(p) }
 func (script) SetReadDeadline(time.Time) error { return nil }
 
-type message struct {
+type received struct {
 	Status          int
 	Header, Trailer http.Header
 	Body            string
 }
 
-func read(in io.Reader, method string) (*Conn, message, error) {
-	c, m := new(Idle).NewConn(Key{}, script{in: in}), message{Header: http.Header{}}
+func read(in io.Reader, method string) (*Conn, received, error) {
+	c, m := new(Idle).NewConn(Key{}, script{in: in}), received{}
 	c.Begin(context.Background(), time.Minute, time.Minute)
-	response, err := c.ReadResponse(method, m.Header)
+	var h message.Header
+	response, err := c.ReadResponse(method, &h, new(message.Text))
+	m.Header = h.Map()
 	if err != nil {
 		return c, m, err
 	}
 	body, err := io.ReadAll(c)
-	m.Status, m.Body, m.Trailer = response.Status, string(body), c.Trailer()
+	m.Status, m.Body, m.Trailer = response.Status, string(body), c.Trailer().Map()
 	return c, m, err
 }
 
@@ -71,7 +75,7 @@ var responses = []struct{ name, text, want string }{
 	{"bare CR in an extension", chunked + "1;\rb|a|0||", `bad line in a chunked body: "1;\rb\r\n"`},
 	{"a chunk above its size", chunked + "1|a0||", `bad line in a chunked body: "0\r\n"`},
 	{"an empty line for a size", chunked + "|0||", `bad line in a chunked body: "\r\n"`},
-	{"an endless extension", chunked + "1;" + strings.Repeat("a", 5000), `bad line in a chunked body: "1;` + strings.Repeat("a", 38) + `"`},
+	{"an endless extension", chunked + "1;" + strings.Repeat("a", bufferSize), `bad line in a chunked body: "1;` + strings.Repeat("a", 38) + `"`},
 	{"cut within a chunk", chunked + "2|a", "unexpected EOF"},
 	{"signed status", "HTTP/1.1 +20 OK||", `bad status line "HTTP/1.1 +20 OK"`},
 	{"signed length", "HTTP/1.1 200 OK|Content-Length: +1||a", `bad Content-Length "+1"`},
@@ -115,7 +119,7 @@ func TestChunksAreNotHeldBack(t *testing.T) {
 		text := strings.NewReader(strings.ReplaceAll(chunked+row.arrived, "|", "\r\n"))
 		c := new(Idle).NewConn(Key{}, script{in: io.MultiReader(text, iotest.ErrReader(errors.New("it waits")))})
 		c.Begin(t.Context(), time.Minute, time.Minute)
-		if _, err := c.ReadResponse("GET", http.Header{}); err != nil {
+		if _, err := c.ReadResponse("GET", new(message.Header), new(message.Text)); err != nil {
 			t.Fatal(err)
 		}
 		p := make([]byte, 10)
@@ -162,8 +166,8 @@ func FuzzResponse(f *testing.F) {
 		trim := cmp.Comparer(func(a, b []string) bool { // and keeps the space of an empty folded line
 			return fmt.Sprint(len(a), strings.Fields(strings.Join(a, " , "))) == fmt.Sprint(len(b), strings.Fields(strings.Join(b, " , ")))
 		})
-		want := message{response.StatusCode, response.Header, response.Trailer, string(body)}
-		for _, m := range []*message{&want, &got} {
+		want := received{response.StatusCode, response.Header, response.Trailer, string(body)}
+		for _, m := range []*received{&want, &got} {
 			if m.Trailer == nil {
 				m.Trailer = http.Header{}
 			}

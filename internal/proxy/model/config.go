@@ -29,7 +29,8 @@ type Config struct {
 	Metrics        string        // HOST:PORT of the Prometheus endpoint; empty for none
 	AgentCheck     string        // HOST:PORT at which HAProxy's agent-check is answered; empty for none
 
-	MaxClientRequests int // requests that one client may have in progress; 0 means no limit
+	StandardEngine    bool // net/http faces the clients
+	MaxClientRequests int  // requests that one client may have in progress; 0 means no limit
 
 	Warnings []string // about the file, for the status of the proxy that serves it
 }

@@ -38,6 +38,8 @@ var settingsTable = strict(slices.Concat(logRows, bufferRows, keyword.Table[mode
 		func(c *model.Config) *time.Duration { return &c.HeaderTimeout }),
 	keyword.Of("idle_timeout", "TIME", "How long a client's connection stays open between requests. Default: 75s", timeout,
 		func(c *model.Config) *time.Duration { return &c.IdleTimeout }),
+	keyword.Of("http_engine", "own|standard", "What reads the clients' requests. `standard` is Go's net/http, which takes twice the CPU time: try it if a client has trouble. Default: own",
+		standardEngine, func(c *model.Config) *bool { return &c.StandardEngine }),
 	keyword.Of("metrics", "HOST:PORT", "Serves the proxy's metrics for Prometheus", hostPort,
 		func(c *model.Config) *string { return &c.Metrics }),
 	keyword.Of("agent_check", "HOST:PORT", "Answers HAProxy's agent-check with the states of the servers", hostPort,
@@ -79,6 +81,14 @@ func noValues(l *line) error {
 		return errors.New("expected no value after it")
 	}
 	return nil
+}
+
+func standardEngine(l *line) (bool, error) {
+	word, err := l.Text()
+	if err == nil && word != "own" && word != "standard" {
+		err = fmt.Errorf("%q: expected own or standard", word)
+	}
+	return word == "standard", err
 }
 
 func headerSize(l *line) (int, error) {

@@ -117,6 +117,7 @@ func (p *printer) settings(c *model.Config) {
 	p.lineIf(c.MaxHeader != 0 && c.MaxHeader != d.MaxHeader, "max_header", FormatSize(int64(c.MaxHeader)))
 	p.duration("header_timeout", c.HeaderTimeout, d.HeaderTimeout)
 	p.duration("idle_timeout", c.IdleTimeout, d.IdleTimeout)
+	p.lineIf(c.StandardEngine, "http_engine", "standard")
 	p.list("metrics", c.Metrics)
 	p.list("agent_check", c.AgentCheck)
 	p.optionalBlock("acme", func() {

@@ -106,7 +106,7 @@ func (c *condition) matches(v *view) bool {
 	case model.Query:
 		return v.Query != "" && len(c.patterns) == 0 || matchAny(c.patterns, v.Query)
 	case model.Cookie:
-		cookies := cookieScanner{lines: v.Header["Cookie"]}
+		cookies := cookieScanner{fields: v.Header}
 		for value, ok := cookies.next(c.name); ok; value, ok = cookies.next(c.name) {
 			if c.accepts(value) {
 				return true
@@ -114,10 +114,10 @@ func (c *condition) matches(v *view) bool {
 		}
 		return false
 	}
-	if c.name == "Host" { // net/http keeps it out of the map
+	if c.name == "Host" { // an absolute target or HTTP/2 may have it instead
 		return c.accepts(v.Host)
 	}
-	for _, value := range v.Header[c.name] {
+	for value := range v.Header.Values(c.name) {
 		if c.accepts(value) {
 			return true
 		}
@@ -142,7 +142,7 @@ func (c *condition) mayHold(v *view, path string) bool {
 	case c.on == model.Query:
 		return v.Query != "" && c.mayHoldForQuery(v.Query)
 	case c.on == model.Cookie:
-		cookies := cookieScanner{lines: v.Header["Cookie"]}
+		cookies := cookieScanner{fields: v.Header}
 		for value, ok := cookies.next(c.name); ok; value, ok = cookies.next(c.name) {
 			if c.holdsFor(value) || !c.not && c.holdsFor(decodeForm(value)) {
 				return true
@@ -151,7 +151,7 @@ func (c *condition) mayHold(v *view, path string) bool {
 	case c.on == model.Header && c.name == "Host":
 		return !c.not && (c.accepts(v.host) || c.accepts(strings.ToLower(v.Host)))
 	case c.on == model.Header:
-		return c.mayHoldForHeader(v.Header[c.name])
+		return c.mayHoldForHeader(v.Header)
 	}
 	return false
 }

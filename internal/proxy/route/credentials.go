@@ -8,11 +8,10 @@ import (
 // Credentials returns the name and password of a Basic Authorization header (RFC 7617). A request with two such headers has
 // none, because a server might believe the one that was not checked.
 func (r *Request) Credentials() (name, password string, ok bool) {
-	values := r.Header["Authorization"]
-	if len(values) != 1 {
+	if r.Header.Count("Authorization") != 1 {
 		return "", "", false
 	}
-	scheme, encoded, _ := strings.Cut(values[0], " ")
+	scheme, encoded, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	if !strings.EqualFold(scheme, "Basic") {
 		return "", "", false
 	}

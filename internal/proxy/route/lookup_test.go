@@ -39,13 +39,13 @@ func compile(t testing.TB, sites ...model.Site) *Table {
 // get returns a request from outside the office. headers are "Name: value".
 func get(uri string, headers ...string) *Request {
 	r := &Request{
-		Listener: ":80", Scheme: "http", Method: "GET", Host: "example.com", Header: map[string][]string{},
+		Listener: ":80", Scheme: "http", Method: "GET", Host: "example.com",
 		Client: netip.MustParseAddrPort("198.51.100.9:4000"),
 	}
 	r.Path, r.Query, _ = strings.Cut(uri, "?")
 	for _, h := range headers {
 		name, value, _ := strings.Cut(h, ": ")
-		r.Header[name] = append(r.Header[name], value)
+		r.Header.Add(name, value)
 	}
 	return r
 }

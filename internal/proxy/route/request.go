@@ -3,6 +3,8 @@ package route
 import (
 	"net/netip"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // A Request is what rules and templates can see of an HTTP request.
@@ -13,7 +15,7 @@ type Request struct {
 	Path, Query    string // as they came, without the question mark between them
 	ForceQuery     bool   // a question mark came with an empty query
 
-	Header        map[string][]string // with canonical names, as in http.Header
+	Header        message.Header
 	Client, Local netip.AddrPort
 
 	ForwardedFor, ID string // only for the variables forwarded_for and request_id
@@ -22,12 +24,12 @@ type Request struct {
 	Label       string // empty until the request is rerouted
 	Protocol    string // such as HTTP/1.1
 	SNI         string
-	AuthHeader  map[string][]string // of the answer to an AuthRequest
+	AuthHeader  message.Header // of the answer to an AuthRequest
 	Script      Script
 	TCP         bool // it is a connection for a site with TCP, and Host is its SNI
 
 	// These are known once the response begins.
-	ResponseHeader      map[string][]string
+	ResponseHeader      *message.Header
 	Server, CacheStatus string
 
 	site   *Site // set by a lookup
@@ -39,21 +41,25 @@ type Script struct{ Root, RealRoot, Name, PathInfo string }
 
 // Cookie returns the value of the first cookie with this name.
 func (r *Request) Cookie(name string) (string, bool) {
-	cookies := cookieScanner{lines: r.Header["Cookie"]}
+	cookies := cookieScanner{fields: r.Header}
 	return cookies.next(name)
 }
 
 // A cookieScanner reads Cookie headers. Unlike net/http, it keeps values with odd characters, because servers do.
 type cookieScanner struct {
-	lines []string
-	rest  string
+	fields message.Header
+	rest   string
 }
 
 // next returns the next value of a cookie, without its quotes.
 func (c *cookieScanner) next(name string) (string, bool) {
-	for c.rest != "" || len(c.lines) > 0 {
+	for c.rest != "" || len(c.fields) > 0 {
 		if c.rest == "" {
-			c.rest, c.lines = c.lines[0], c.lines[1:]
+			if c.fields[0].Name == "Cookie" {
+				c.rest = c.fields[0].Value
+			}
+			c.fields = c.fields[1:]
+			continue
 		}
 		var pair string
 		pair, c.rest, _ = strings.Cut(c.rest, ";")

@@ -3,6 +3,8 @@ package route
 import (
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // mayHoldForQuery reports whether the condition holds for a query after decoding, or for one of its parameters. With
@@ -44,8 +46,8 @@ func reversed(list []string) []string {
 
 // mayHoldForHeader reports whether the condition holds for one line of a header, or for all as one: a server takes the
 // first, the last, or all. A proxy in front may have joined the lines with commas (RFC 9110, Section 5.3).
-func (c *condition) mayHoldForHeader(lines []string) bool {
-	for _, line := range lines {
+func (c *condition) mayHoldForHeader(h message.Header) bool {
+	for line := range h.Values(c.name) {
 		if c.holdsFor(line) {
 			return true
 		}
@@ -58,5 +60,5 @@ func (c *condition) mayHoldForHeader(lines []string) bool {
 			}
 		}
 	}
-	return len(lines) > 1 && c.holdsFor(strings.Join(lines, ", "))
+	return h.Count(c.name) > 1 && c.holdsFor(h.Join(c.name, ", "))
 }

@@ -4,8 +4,11 @@ import (
 	"html"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 // A context is the kind of text that a template makes. It decides how values are escaped.
@@ -134,7 +137,10 @@ func (p part) expand(r *Request) string {
 	case "request_id":
 		return r.ID
 	case "response":
-		return oneLine(r.ResponseHeader, p.text)
+		if r.ResponseHeader == nil {
+			return ""
+		}
+		return oneLine(*r.ResponseHeader, p.text)
 	case "scheme":
 		return r.Scheme
 	case "script_name":
@@ -157,23 +163,23 @@ func (r *Request) headerValue(name string) string {
 	case "Host":
 		return r.Host
 	case "Cookie":
-		return strings.Join(r.Header[name], "; ")
+		return r.Header.Join(name, "; ")
 	}
-	return strings.Join(r.Header[name], ", ")
+	return r.Header.Join(name, ", ")
 }
 
 // oneLine returns the lines of a response's header as one. Cookies can't be joined, so the first stands for them, as in nginx.
-func oneLine(h map[string][]string, name string) string {
-	if name == "Set-Cookie" && len(h[name]) > 0 {
-		return h[name][0]
+func oneLine(h message.Header, name string) string {
+	if name == "Set-Cookie" {
+		return h.Get(name)
 	}
-	return strings.Join(h[name], ", ")
+	return h.Join(name, ", ")
 }
 
 // MoreCookies returns the cookies after the first, if the template is {auth.Set-Cookie}.
 func (t Template) MoreCookies(r *Request) []string {
-	if all := r.AuthHeader["Set-Cookie"]; len(all) > 1 && t.Is("auth") && t.parts[0].text == "Set-Cookie" {
-		return all[1:]
+	if r.AuthHeader.Count("Set-Cookie") > 1 && t.Is("auth") && t.parts[0].text == "Set-Cookie" {
+		return slices.Collect(r.AuthHeader.Values("Set-Cookie"))[1:]
 	}
 	return nil
 }

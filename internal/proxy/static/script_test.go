@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
@@ -66,7 +67,7 @@ func checkPaths(t *testing.T, want map[string]string, find func(*route.Match, *r
 	table := must.Get(route.Compile(c))
 	for url, want := range want {
 		r := must.Get(route.ParseURL("http://" + url))
-		r.Listener, r.Client, r.Header = ":80", netip.MustParseAddrPort("192.0.2.7:1"), map[string][]string{"File": {"raw/x.php"}}
+		r.Listener, r.Client, r.Header = ":80", netip.MustParseAddrPort("192.0.2.7:1"), message.Header{{Name: "File", Value: "raw/x.php"}}
 		m := table.Lookup(&r)
 		got, guards, err := find(&m, &r)
 		switch {

@@ -33,13 +33,6 @@ func stampOf(t time.Time) *stamp {
 	return s
 }
 
-func header(r *forward.Record, name string) string {
-	if values := r.Request.Header[name]; len(values) > 0 {
-		return values[0]
-	}
-	return ""
-}
-
 func appendAddr(b []byte, a netip.Addr) []byte {
 	if !a.IsValid() {
 		return append(b, '-')
@@ -54,12 +47,12 @@ func appendCombined(b []byte, r *forward.Record) []byte {
 	b = append(appendEscaped(b, r.User), " ["...)
 	b = append(append(b, stampOf(r.Start.Add(r.Total)).combined...), `] "`...)
 	b = append(appendEscaped(b, r.Request.Method), ' ')
-	b = append(appendEscaped(b, r.Request.RequestURI), ' ')
+	b = append(appendEscaped(b, r.Request.Target), ' ')
 	b = append(appendEscaped(b, r.Request.Proto), `" `...)
 	b = append(strconv.AppendInt(b, int64(r.Status), 10), ' ')
 	b = append(strconv.AppendInt(b, r.BytesOut, 10), ` "`...)
-	b = append(appendEscaped(b, header(r, "Referer")), `" "`...)
-	return append(appendEscaped(b, header(r, "User-Agent")), "\"\n"...)
+	b = append(appendEscaped(b, r.Request.Header.Get("Referer")), `" "`...)
+	return append(appendEscaped(b, r.Request.Header.Get("User-Agent")), "\"\n"...)
 }
 
 // plain holds the bytes that neither format escapes.
@@ -105,7 +98,7 @@ func appendJSON(b []byte, r *forward.Record) []byte {
 	b = appendText(b, `,"user":"`, r.User)
 	b = appendText(b, `,"host":"`, r.Request.Host)
 	b = appendText(b, `,"method":"`, r.Request.Method)
-	b = appendText(b, `,"uri":"`, r.Request.RequestURI)
+	b = appendText(b, `,"uri":"`, r.Request.Target)
 	b = appendText(b, `,"protocol":"`, r.Request.Proto)
 	b = strconv.AppendBool(append(b, `,"tls":`...), r.Request.TLS != nil)
 	b = strconv.AppendInt(append(b, `,"status":`...), int64(r.Status), 10)
@@ -122,8 +115,8 @@ func appendJSON(b []byte, r *forward.Record) []byte {
 		b = appendMilliseconds(append(b, `,"first_byte_ms":`...), r.FirstByte)
 	}
 	b = appendMilliseconds(append(b, `,"total_ms":`...), r.Total)
-	b = appendText(b, `,"referer":"`, header(r, "Referer"))
-	b = appendText(b, `,"user_agent":"`, header(r, "User-Agent"))
+	b = appendText(b, `,"referer":"`, r.Request.Header.Get("Referer"))
+	b = appendText(b, `,"user_agent":"`, r.Request.Header.Get("User-Agent"))
 	if r.Err != nil {
 		b = appendText(b, `,"error":"`, r.Err.Error())
 	}

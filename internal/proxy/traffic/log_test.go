@@ -18,7 +18,8 @@ import (
 
 func TestFormats(t *testing.T) {
 	r := record()
-	r.Request.Header["User-Agent"], r.Retries, r.Err = []string{"a\"\n\\\xff中"}, 1, errors.New("cut")
+	r.Request.Header.Set("User-Agent", "a\"\n\\\xff中")
+	r.Retries, r.Err = 1, errors.New("cut")
 	id := r.ID()
 	expect(t, "combined", string(appendCombined(nil, r)),
 		`198.51.100.7 - - [04/Mar/2026:05:06:07 +0800] "GET /cart?item=7 HTTP/1.1" 200 1000 "https://shop.example/" "a\x22\x0A\x5C\xFF\xE4\xB8\xAD"`+"\n")
@@ -39,7 +40,8 @@ func FuzzLines(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		r := record()
-		r.Request.RequestURI, r.Request.Host, r.Request.Header["Referer"] = text, text, []string{text}
+		r.Request.Target, r.Request.Host = text, text
+		r.Request.Header.Set("Referer", text)
 		if line := appendCombined(nil, r); !combined.Match(line) {
 			t.Errorf("%q", line)
 		}

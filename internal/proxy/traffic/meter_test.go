@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -25,9 +26,9 @@ var (
 
 func record() *forward.Record {
 	return &forward.Record{
-		Request: &http.Request{Method: "GET", Host: "shop.example", RequestURI: "/cart?item=7", Proto: "HTTP/1.1", Header: http.Header{
+		Request: &message.Request{Method: "GET", Host: "shop.example", Target: "/cart?item=7", Proto: "HTTP/1.1", Header: message.HeaderOf(http.Header{
 			"Referer": {"https://shop.example/"}, "User-Agent": {"Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"},
-		}},
+		})},
 		Start: epoch, Client: netip.MustParseAddrPort("198.51.100.7:4000"), Site: &shop[0], Path: "/cart", Pool: "web",
 		ServerName: "192.0.2.11:80", Status: 200, BytesOut: 1000,
 		Connect: 50 * time.Microsecond, FirstByte: 8 * time.Millisecond, Total: 9 * time.Millisecond,

@@ -40,10 +40,10 @@ func (f *format) appendVariable(b []byte, r *forward.Record, part route.Template
 	}
 	switch variable {
 	case "request_line":
-		return f.escape(append(f.escape(append(f.escape(b, r.Request.Method), ' '), r.Request.RequestURI), ' '), r.Request.Proto)
+		return f.escape(append(f.escape(append(f.escape(b, r.Request.Method), ' '), r.Request.Target), ' '), r.Request.Proto)
 	case "uri", "original_uri":
-		if r.Route.OriginalURI == "" && strings.HasPrefix(r.Request.RequestURI, "/") {
-			return f.escape(b, r.Request.RequestURI)
+		if r.Route.OriginalURI == "" && strings.HasPrefix(r.Request.Target, "/") {
+			return f.escape(b, r.Request.Target)
 		}
 	case "query_suffix":
 		if r.Route.Query != "" {

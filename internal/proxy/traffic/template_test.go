@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/proxy/forward"
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/test/must"
@@ -17,11 +18,11 @@ import (
 
 func fullRecord() *forward.Record {
 	r := record()
-	r.Request.Header["User-Agent"] = []string{"a\"\n中"}
+	r.Request.Header.Set("User-Agent", "a\"\n中")
 	r.Request.TLS = &tls.ConnectionState{Version: tls.VersionTLS13, CipherSuite: tls.TLS_AES_128_GCM_SHA256}
 	r.Client = netip.MustParseAddrPort("198.51.100.7:4000")
 	r.Route = &route.Request{Host: r.Request.Host, Path: "/cart", Query: "item=7", Header: r.Request.Header, Local: netip.MustParseAddrPort("192.0.2.1:443")}
-	r.Route.ResponseHeader = map[string][]string{"Vary": {`a, "b`}}
+	r.Route.ResponseHeader = &message.Header{{Name: "Vary", Value: `a, "b`}}
 	r.User, r.ServerStatus, r.Retries, r.BytesIn, r.Err = "ann", 404, 2, 3, errors.New("cut")
 	r.Connect = r.FirstByte / 4
 	return r

@@ -7,7 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
-	"net/http/httptest"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/forward"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
+	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -86,11 +87,9 @@ func startProxy(t *testing.T, port string) string {
 	must.NoError(t, err)
 	pools.Set(c.Pools)
 	handler.Set(prepared)
-	server := httptest.NewUnstartedServer(handler.Listener(c.Sites[0].Listen[0]))
-	server.Config.ConnContext = forward.ConnContext
-	server.Start()
-	t.Cleanup(server.Close)
-	return server.URL
+	l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
+	engine.Serve(t, l, handler, c.Sites[0].Listen[0].Address)
+	return "http://" + l.Addr().String()
 }
 
 // unpack returns a folder with the packages. It fetches each of them once.

@@ -74,7 +74,7 @@ func TestH2spec(t *testing.T) {
 	}
 	for name, section := range failed {
 		// Some cases race with the response, or with the close of the connection, so each may try again.
-		for try := 0; !knownFailures[name]; try++ {
+		for try := 0; engine != "standard" || !knownFailures[name]; try++ {
 			if try == 3 {
 				t.Errorf("%s: %s", section, name)
 				break

@@ -4,6 +4,7 @@ package judges
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -72,6 +73,9 @@ func startProxy(t *testing.T, port, server int, protocol string) {
 	config, certificate := filepath.Join(folder, "proxy.conf"), filepath.Join(folder, "site.pem")
 	must(t, os.WriteFile(certificate, selfSigned(t), 0o600))
 	must(t, os.WriteFile(config, fmt.Appendf(nil, `drover {
+    proxy {
+        http_engine %s
+    }
     pool web {
         protocol %s
         real_server 127.0.0.1 %d
@@ -83,11 +87,14 @@ func startProxy(t *testing.T, port, server int, protocol string) {
         pool web
     }
 }
-`, protocol, server, port, port+1, certificate), 0o600))
+`, engine, protocol, server, port, port+1, certificate), 0o600))
 	cmd := exec.Command(os.Getenv("DROVER"), "proxy", "-f", config, "--state", folder)
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+folder)
 	start(t, port+1, cmd)
 }
+
+// engine is the value of http_engine.
+var engine = cmp.Or(os.Getenv("DROVER_TEST_ENGINE"), "own")
 
 func selfSigned(t *testing.T) []byte {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

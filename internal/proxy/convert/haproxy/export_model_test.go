@@ -16,6 +16,7 @@ import (
 
 // needless has the fields that may leave an export as it is.
 var needless = map[string]string{
+	"StandardEngine": "it chooses a part of Drover",
 	"At Warnings Access ACME Peers Buffers CacheSize":                         "they are about Drover's own process and file",
 	"Maps FastCGI Queue HashOn Certificates Networks Name Zone Found Leaving": "they count only with another field",
 	"Default.Redirect Default.Answer Default.Files":                           "the site has a pool, and a rule has these in its turn",

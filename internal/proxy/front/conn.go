@@ -1,0 +1,146 @@
+package front
+
+import (
+	"bufio"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
+)
+
+// awake is how long a busy connection waits for more with its buffer and its grown stack. Then it sleeps without them.
+const awake = time.Second
+
+var readers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 4<<10) }}
+
+// A conn is a client's connection. One goroutine reads it at a time.
+type conn struct {
+	net.Conn          // with TLS, if the listener has that
+	socket   net.Conn // as it was accepted
+	server   *Server
+	handler  message.Handler
+	tls      *tls.ConnectionState
+	http2    atomic.Pointer[session] // nil for HTTP/1
+	idle     atomic.Bool             // no byte of the next HTTP/1 request has arrived
+
+	in       *bufio.Reader // nil while the connection sleeps
+	first    [1]byte       // that has woken it
+	hasFirst bool
+	// headTimeout is set while a request's head is read. Its deadline is set only if the head needs another read.
+	headTimeout time.Duration
+
+	since     time.Time // when the wait for the next request began
+	served    bool      // it has had a request
+	afterPOST bool
+}
+
+func (c *conn) start() {
+	c.idle.Store(true)
+	c.handler = c.server.settings.Open(c.socket)
+	if config := c.server.settings.TLS; config != nil && !c.handshake(config) {
+		c.close()
+		return
+	}
+	c.since = time.Now()
+	c.takeBuffer()
+	switch {
+	case c.tls == nil || c.tls.NegotiatedProtocol == "" || c.tls.NegotiatedProtocol == "http/1.1":
+		c.serveHTTP1()
+	case c.tls.NegotiatedProtocol == "h2":
+		c.startHTTP2(preface)
+	default: // an authority has validated a name
+		c.close()
+	}
+}
+
+func (c *conn) handshake(config *tls.Config) bool {
+	secure := tls.Server(c.socket, config)
+	_ = secure.SetDeadline(time.Now().Add(c.server.settings.HeaderTimeout)) // fails only where the handshake does
+	err := secure.Handshake()
+	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && record.Conn != nil && 'A' <= record.RecordHeader[0] && record.RecordHeader[0] <= 'Z' {
+		_, _ = io.WriteString(c.socket, "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n")
+		linger(c.socket)
+	}
+	if err != nil {
+		c.server.settings.Log.Debug("TLS handshake failed", "client", c.RemoteAddr(), "error", err)
+		return false
+	}
+	c.Conn, c.tls = secure, new(secure.ConnectionState())
+	return true
+}
+
+// source is what a conn's buffer reads.
+type source struct{ *conn }
+
+func (s source) Read(p []byte) (int, error) {
+	if s.hasFirst {
+		p[0], s.hasFirst = s.first[0], false
+		return 1, nil
+	}
+	if s.headTimeout > 0 {
+		_ = s.SetReadDeadline(time.Now().Add(s.headTimeout)) // fails only where Read does
+		s.headTimeout = 0
+	}
+	return s.Conn.Read(p)
+}
+
+func (c *conn) takeBuffer() {
+	c.in = readers.Get().(*bufio.Reader)
+	c.in.Reset(source{c})
+}
+
+func (c *conn) dropBuffer() {
+	if c.in != nil {
+		c.in.Reset(nil)
+		readers.Put(c.in)
+		c.in = nil
+	}
+}
+
+// sleep waits for a byte until the read deadline, on a new goroutine whose stack is still small. The caller must return.
+func (c *conn) sleep() {
+	c.dropBuffer()
+	go func() {
+		n, err := c.Conn.Read(c.first[:])
+		c.wake(n > 0, err)
+	}()
+}
+
+//go:noinline
+func (c *conn) wake(arrived bool, err error) {
+	c.hasFirst = arrived
+	switch h2 := c.http2.Load(); {
+	case h2 != nil && (arrived || isTimeout(err)):
+		c.takeBuffer()
+		h2.read()
+	case h2 != nil:
+		h2.end(err)
+	case arrived:
+		growStack(0)
+		c.takeBuffer()
+		c.serveHTTP1()
+	default:
+		c.close()
+	}
+}
+
+func (c *conn) close() {
+	c.dropBuffer()
+	c.Close()
+	c.server.remove(c)
+}
+
+// linger tells a connection that its client may still be sending when it is closed.
+func linger(socket net.Conn) {
+	if conn, ok := socket.(interface{ Linger() }); ok {
+		conn.Linger()
+	}
+}
+
+func isTimeout(err error) bool { return errors.Is(err, os.ErrDeadlineExceeded) }

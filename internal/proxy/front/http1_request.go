@@ -1,0 +1,159 @@
+package front
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
+)
+
+var (
+	errHTTP2   = errors.New("the client speaks HTTP/2")
+	errVersion = errors.New("expected HTTP/1.0 or HTTP/1.1")
+	errExpect  = errors.New("expected no other expectation than 100-continue")
+)
+
+// refusalOf returns the status for an error of readHead, or 0 if the client has left or is silent.
+func refusalOf(err error) int {
+	switch {
+	case errors.Is(err, message.ErrTooLarge):
+		return http.StatusRequestHeaderFieldsTooLarge
+	case errors.Is(err, message.ErrEncoding):
+		return http.StatusNotImplemented
+	case errors.Is(err, errVersion):
+		return http.StatusHTTPVersionNotSupported
+	case errors.Is(err, errExpect):
+		return http.StatusExpectationFailed
+	case errors.As(err, new(message.SyntaxError)), errors.Is(err, io.ErrUnexpectedEOF):
+		return http.StatusBadRequest
+	}
+	return 0
+}
+
+func bad(what, text string) error {
+	return message.SyntaxError(fmt.Sprintf("bad %s %.40q", what, text))
+}
+
+// readHead reads a request up to its body.
+func (x *request1) readHead() error {
+	c, r := x.conn, &x.request
+	head := message.Head{In: c.in, Text: &x.text, Bytes: c.server.settings.MaxHeader + headerSlack, Lines: maxFields}
+	line, err := head.Line()
+	if err != nil {
+		return err
+	}
+	if line == prefaceLine && !c.served && c.tls == nil {
+		return errHTTP2
+	}
+	if err := parseRequestLine(r, line); err != nil {
+		return err
+	}
+	if err := head.Fields(&r.Header); err != nil {
+		return err
+	}
+	host, hosts := r.Header.Get("Host"), r.Header.Count("Host")
+	if hosts > 1 || hosts == 0 && r.Version == message.HTTP11 && r.Method != http.MethodConnect || !httpguts.ValidHostHeader(host) {
+		return message.SyntaxError("expected one Host header with a host's name")
+	}
+	if r.Host == "" {
+		r.Host = host
+	}
+	if err := x.readFraming(); err != nil {
+		return err
+	}
+	if expect := r.Header.Get("Expect"); expect != "" {
+		if !httpguts.HeaderValuesContainsToken([]string{expect}, "100-continue") {
+			return errExpect
+		}
+		x.mayContinue = r.Version == message.HTTP11 && r.ContentLength != 0
+	}
+	x.last = x.last || r.Header.HasToken("Connection", "close") || r.Version == message.HTTP10 && !r.Header.HasToken("Connection", "keep-alive")
+	return nil
+}
+
+func parseRequestLine(r *message.Request, line string) (err error) {
+	method, rest, _ := strings.Cut(line, " ")
+	target, proto, _ := strings.Cut(rest, " ")
+	major, minor, ok := http.ParseHTTPVersion(proto)
+	switch {
+	case !ok || !httpguts.ValidHeaderFieldName(method):
+		return bad("request line", line)
+	case major != 1:
+		return errVersion
+	}
+	r.Method, r.Target, r.Proto, r.Version = method, target, proto, message.HTTP10+message.Version(min(minor, 1))
+	r.Host, err = hostOf(method, target)
+	return err
+}
+
+// hostOf checks a request's target, and returns the host of an absolute one.
+func hostOf(method, target string) (string, error) {
+	if isPath(target) {
+		return "", nil
+	}
+	absolute := target
+	if method == http.MethodConnect && !strings.HasPrefix(target, "/") {
+		absolute = "http://" + target
+	}
+	u, err := url.ParseRequestURI(absolute)
+	if err != nil {
+		return "", bad("target", target)
+	}
+	return u.Host, nil
+}
+
+// isPath reports whether a target is a path with good escapes, and perhaps a query.
+func isPath(target string) bool {
+	const hex = "0123456789abcdefABCDEF"
+	if target == "" || target[0] != '/' || !message.IsValue(target) || strings.IndexByte(target, '\t') >= 0 {
+		return false
+	}
+	path, _, _ := strings.Cut(target, "?")
+	for escaped := true; ; {
+		if _, path, escaped = strings.Cut(path, "%"); !escaped {
+			return true
+		} else if len(path) < 2 || strings.IndexByte(hex, path[0]) < 0 || strings.IndexByte(hex, path[1]) < 0 {
+			return false
+		}
+	}
+}
+
+// readFraming finds where the request ends. If a proxy in front may disagree about that, the request is its connection's last
+// (RFC 9112, Section 6.1).
+func (x *request1) readFraming() error {
+	r := &x.request
+	if r.Version == message.HTTP10 && r.Header.Has("Transfer-Encoding") {
+		r.Header.Del("Transfer-Encoding")
+		x.last, x.lingers = true, true
+	}
+	chunked, err := r.Header.Chunked()
+	if err != nil {
+		return err
+	}
+	length, err := r.Header.Length()
+	if err != nil {
+		return err
+	}
+	r.ContentLength = max(length, 0)
+	x.body = message.Body{In: x.conn.in, Left: r.ContentLength}
+	if chunked {
+		for name := range r.Header.Tokens("Trailer") {
+			if message.IsWord(name, "Content-Length") || message.IsWord(name, "Transfer-Encoding") || message.IsWord(name, "Trailer") {
+				return bad("trailer", name)
+			}
+		}
+		r.Header.Del("Content-Length")
+		x.last = x.last || length >= 0
+		r.ContentLength, x.body.Left, x.body.Chunked = -1, 0, true
+	}
+	if x.ended = r.ContentLength == 0; !x.ended {
+		r.Body = x
+	}
+	return nil
+}

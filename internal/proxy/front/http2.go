@@ -1,0 +1,208 @@
+package front
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+)
+
+const (
+	preface     = http2.ClientPreface
+	prefaceLine = "PRI * HTTP/2.0"
+
+	// The protocol's defaults, in bytes.
+	frameSize     = 16 << 10
+	tableSize     = 4 << 10
+	initialWindow = 1<<16 - 1
+	maxWindow     = 1<<31 - 1
+
+	// connectionWindow never runs out, so a stalled upload holds up no other. The streams' windows bound the memory.
+	connectionWindow = 1 << 30
+
+	lastWrite = time.Second // for the frames that are queued when a connection fails
+)
+
+// A session is an HTTP/2 connection. One goroutine reads its frames, and never waits for anything else. Each request runs as a job,
+// and queues frames. Another job writes all that are queued.
+type session struct {
+	*conn
+
+	// The reader's own.
+	framer   *frameReader // nil while the connection sleeps
+	decoder  *hpack.Decoder
+	block    headerBlock
+	greeted  bool // the client's first SETTINGS has come
+	received int  // bytes of the connection's window that are used
+
+	roomSignal, windowSignal chan struct{} // each wakes one stream that waits for the queue, or the connection's window
+	writer                   sync.WaitGroup
+
+	mu         sync.Mutex // guards the fields below, and the state of all streams
+	streams    map[uint32]*stream
+	handlers   int // that run, also for streams that were reset
+	idleSince  time.Time
+	lastID     uint32 // of the client's latest stream
+	lastReset  uint32 // the highest that we have reset or ignored; frames for it may still be on their way
+	lastServed uint32 // as GOAWAY has said
+	goingAway  bool
+	closed     bool
+
+	window       int64 // for our DATA
+	streamWindow int64 // that each stream begins with
+	grown        int   // streams with a large window for the client's DATA
+	allowance    allowance
+	output
+}
+
+// A frameReader is a Framer with its buffer, which connections share.
+type frameReader struct {
+	*http2.Framer
+	io.Reader
+}
+
+var frameReaders = sync.Pool{New: func() any {
+	r := new(frameReader)
+	r.Framer = http2.NewFramer(nil, r)
+	r.SetMaxReadFrameSize(frameSize)
+	r.SetReuseFrames()
+	return r
+}}
+
+// startHTTP2 serves a connection on which this much of the client's preface is still to come.
+func (c *conn) startHTTP2(rest string) {
+	_ = c.SetReadDeadline(c.since.Add(c.server.settings.HeaderTimeout)) // fails only where Read does
+	if got, _ := c.in.Peek(len(rest)); !bytes.Equal(got, []byte(rest)) {
+		linger(c.socket)
+		c.close()
+		return
+	}
+	_, _ = c.in.Discard(len(rest))
+	limit := c.server.settings.MaxHeader + headerSlack
+	s := &session{
+		conn: c, streams: map[uint32]*stream{}, roomSignal: make(chan struct{}, 1), windowSignal: make(chan struct{}, 1),
+		window: initialWindow, streamWindow: initialWindow, idleSince: c.since, block: headerBlock{limit: limit},
+	}
+	s.decoder = hpack.NewDecoder(tableSize, s.addField)
+	s.decoder.SetMaxStringLength(2 * limit)
+	s.encoder = hpack.NewEncoder(&s.encoded)
+	s.mu.Lock()
+	_ = s.queue().WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams}, http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: uint32(limit)})
+	_ = s.queue().WriteWindowUpdate(0, connectionWindow-initialWindow)
+	s.mu.Unlock()
+	if c.http2.Store(s); c.server.stopping.Load() {
+		s.shutdown()
+	}
+	s.read()
+}
+
+// read handles frames until the connection ends or sleeps.
+func (c *session) read() {
+	c.framer = frameReaders.Get().(*frameReader)
+	c.framer.Reader = c.in
+	settings := &c.server.settings
+	var err error
+	for err == nil {
+		if c.in.Buffered() == 0 {
+			if err = c.awaitFor(awake); err == nil {
+				_, err = c.in.Peek(1)
+			}
+		}
+		if isTimeout(err) {
+			if err = c.awaitFor(settings.IdleTimeout); err == nil {
+				c.framer.Reader = nil
+				frameReaders.Put(c.framer)
+				c.framer = nil
+				c.sleep()
+				return
+			}
+		}
+		if err == nil && !c.frameArrived() {
+			err = c.awaitFor(max(settings.IdleTimeout, time.Minute))
+		}
+		if err == nil {
+			err = c.readFrame()
+		}
+	}
+	c.end(err)
+}
+
+func (c *session) frameArrived() bool {
+	b, _ := c.in.Peek(c.in.Buffered())
+	return len(b) >= 9 && len(b)-9 >= int(binary.BigEndian.Uint32(b)>>8)
+}
+
+// awaitFor sets the read deadline. A connection without requests ends after the idle timeout, whatever else it sends.
+func (c *session) awaitFor(d time.Duration) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Now()
+	if c.handlers == 0 && !c.goingAway {
+		timeout := c.server.settings.IdleTimeout
+		if !c.greeted {
+			timeout = c.server.settings.HeaderTimeout
+		}
+		if left := timeout - now.Sub(c.idleSince); left > 0 {
+			d = min(d, left)
+		} else {
+			c.goAway(http2.ErrCodeNo)
+		}
+	}
+	if c.closed {
+		return errClosed
+	}
+	return c.SetReadDeadline(now.Add(d))
+}
+
+func (c *session) shutdown() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.goAway(http2.ErrCodeNo)
+}
+
+// goAway tells the client that no further stream is served. The caller holds the lock.
+func (c *session) goAway(code http2.ErrCode) {
+	if !c.closed && (!c.goingAway || code != http2.ErrCodeNo) {
+		if !c.goingAway {
+			c.goingAway, c.lastServed = true, c.lastID
+		}
+		_ = c.queue().WriteGoAway(c.lastServed, code, nil)
+	}
+}
+
+// settle stops the reader once a connection that goes away has nothing left to do. The caller holds the lock.
+func (c *session) settle() {
+	if c.goingAway && c.handlers == 0 && !c.writing {
+		c.closed = true
+		_ = c.SetReadDeadline(time.Unix(1, 0))
+	}
+}
+
+// end closes the connection, for the error that has stopped its reader.
+func (c *session) end(err error) {
+	c.mu.Lock()
+	code, violated := errors.AsType[http2.ConnectionError](err)
+	if errors.Is(err, http2.ErrFrameTooLarge) {
+		code, violated = http2.ConnectionError(http2.ErrCodeFrameSize), true
+	}
+	if violated {
+		c.server.settings.Log.Debug("HTTP/2 connection failed", "client", c.RemoteAddr(), "error", err)
+		c.goAway(http2.ErrCode(code))
+	}
+	if c.goingAway {
+		linger(c.socket)
+	}
+	c.closed = true
+	for _, s := range c.streams {
+		s.close(errClosed)
+	}
+	_ = c.SetWriteDeadline(time.Now().Add(lastWrite))
+	c.mu.Unlock()
+	c.writer.Wait()
+	c.close()
+}

@@ -1,0 +1,179 @@
+package front
+
+import (
+	"errors"
+	"time"
+
+	"golang.org/x/net/http2"
+)
+
+const (
+	errProtocol = http2.ConnectionError(http2.ErrCodeProtocol)
+	errFlood    = http2.ConnectionError(http2.ErrCodeEnhanceYourCalm)
+)
+
+// An allowance bounds the frames that carry no part of a request, whatever their kind: each costs one, and so does each stream that
+// ends in a reset. Time earns some, and so does each frame of a response, because clients answer those.
+type allowance struct {
+	left     int
+	refilled time.Time
+}
+
+const (
+	allowedAtOnce    = 2000
+	allowedPerSecond = 1000
+	allowedPerFrame  = 4
+)
+
+func (a *allowance) spend(n int) error {
+	if a.left -= n; a.left < 0 {
+		now := time.Now()
+		a.left += int(min(now.Sub(a.refilled).Seconds()*allowedPerSecond, allowedAtOnce))
+		if a.refilled = now; a.left < 0 {
+			return errFlood
+		}
+	}
+	return nil
+}
+
+// readFrame handles the next frame. Its errors end the connection.
+func (c *session) readFrame() error {
+	header, err := c.framer.ReadFrameHeader()
+	if err != nil {
+		return err
+	}
+	frame, err := c.framer.ReadFrameForHeader(header)
+	if !c.greeted && (header.Type != http2.FrameSettings || header.Flags.Has(http2.FlagSettingsAck)) {
+		return errProtocol
+	}
+	c.greeted = true
+	if f, ok := frame.(*http2.HeadersFrame); ok && err == nil {
+		return c.readHeaders(f)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err == nil {
+		err = c.handle(frame)
+	}
+	// HEADERS that were not decoded leave the two tables of HPACK apart.
+	if failed, ok := errors.AsType[http2.StreamError](err); ok && header.Type != http2.FrameHeaders {
+		return c.refuse(failed.StreamID, failed.Code)
+	} else if ok {
+		return errProtocol
+	}
+	return err
+}
+
+// refuse resets a stream for the client's fault. The caller holds the lock.
+func (c *session) refuse(id uint32, code http2.ErrCode) error {
+	c.reset(id, code, errReset)
+	return c.charge(2)
+}
+
+// charge counts frames against the allowance. It also stops a client that asks for more while it reads nothing.
+func (c *session) charge(n int) error {
+	if c.queued() > floodQueued {
+		return errFlood
+	}
+	return c.allowance.spend(n)
+}
+
+// isIdle reports whether the client has not opened a stream yet. We open none.
+func (c *session) isIdle(id uint32) bool { return id > c.lastID || id%2 == 0 }
+
+// handle takes any frame but HEADERS. The caller holds the lock.
+func (c *session) handle(frame http2.Frame) (err error) {
+	cost := 1
+	switch f := frame.(type) {
+	case *http2.DataFrame:
+		if c.streams[f.StreamID] != nil && (len(f.Data()) > 0 || f.StreamEnded()) {
+			cost = 0
+		}
+		err = c.handleData(f)
+	case *http2.SettingsFrame:
+		cost += f.NumSettings() / 8
+		err = c.handleSettings(f)
+	case *http2.WindowUpdateFrame:
+		err = c.handleWindowUpdate(f)
+	case *http2.RSTStreamFrame:
+		if cost = 2; c.isIdle(f.StreamID) {
+			return errProtocol
+		} else if s := c.streams[f.StreamID]; s != nil {
+			s.close(errReset)
+		}
+	case *http2.PingFrame:
+		if !f.IsAck() {
+			_ = c.queue().WritePing(true, f.Data)
+		}
+	case *http2.PriorityFrame: // otherwise ignored, as RFC 9113 allows
+		if f.StreamDep == f.StreamID {
+			return errProtocol
+		}
+	case *http2.GoAwayFrame:
+		c.goAway(http2.ErrCodeNo)
+	case *http2.PushPromiseFrame:
+		return errProtocol
+	}
+	if err != nil {
+		return err
+	}
+	return c.charge(cost)
+}
+
+func (c *session) handleData(f *http2.DataFrame) error {
+	if c.received += int(f.Length); c.received > connectionWindow/2 {
+		_ = c.queue().WriteWindowUpdate(0, uint32(c.received))
+		c.received = 0
+	}
+	switch s := c.streams[f.StreamID]; {
+	case s != nil:
+		return s.receive(f)
+	case c.isIdle(f.StreamID):
+		return errProtocol
+	case f.StreamID <= c.lastReset:
+		return nil
+	}
+	return http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeStreamClosed}
+}
+
+func (c *session) handleSettings(f *http2.SettingsFrame) error {
+	if f.IsAck() {
+		return nil
+	}
+	before := c.streamWindow
+	for i := range f.NumSettings() {
+		switch s := f.Setting(i); {
+		case s.Valid() != nil:
+			return s.Valid()
+		case s.ID == http2.SettingInitialWindowSize:
+			c.streamWindow = int64(s.Val)
+		case s.ID == http2.SettingHeaderTableSize:
+			c.encoder.SetMaxDynamicTableSize(s.Val)
+		}
+	}
+	if c.streamWindow != before {
+		for _, s := range c.streams {
+			if err := c.charge(1); err != nil {
+				return err
+			} else if !s.widen(c.streamWindow - before) {
+				return http2.ConnectionError(http2.ErrCodeFlowControl)
+			}
+		}
+	}
+	return c.queue().WriteSettingsAck()
+}
+
+func (c *session) handleWindowUpdate(f *http2.WindowUpdateFrame) error {
+	switch s := c.streams[f.StreamID]; {
+	case f.StreamID == 0:
+		if c.window += int64(f.Increment); c.window > maxWindow {
+			return http2.ConnectionError(http2.ErrCodeFlowControl)
+		}
+		c.offer()
+	case c.isIdle(f.StreamID):
+		return errProtocol
+	case s != nil && !s.widen(int64(f.Increment)):
+		return http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeFlowControl}
+	}
+	return nil
+}

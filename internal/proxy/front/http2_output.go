@@ -1,0 +1,142 @@
+package front
+
+import (
+	"bytes"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
+)
+
+// The bytes in a connection's queue at which responses wait, and at which the client has asked for too much without reading.
+const (
+	maxQueued   = 64 << 10
+	floodQueued = 512 << 10
+)
+
+// output is the sending half of a session. Writing a frame into its memory can't fail.
+type output struct {
+	frames  *frames // nil if none is queued
+	writing bool    // the job runs
+
+	encoder *hpack.Encoder
+	encoded bytes.Buffer
+	// recent has the latest response's fields, by position. The encoder keeps strings, so it gets these copies.
+	recent []hpack.HeaderField
+}
+
+// frames are a queue of frames.
+type frames struct {
+	bytes.Buffer
+	framer *http2.Framer
+}
+
+var spareFrames = sync.Pool{New: func() any {
+	f := new(frames)
+	f.framer = http2.NewFramer(&f.Buffer, nil)
+	return f
+}}
+
+func (o *output) queued() int {
+	if o.frames == nil {
+		return 0
+	}
+	return o.frames.Len()
+}
+
+// queue returns the Framer for the next frame, and has that written soon. The caller holds the lock.
+func (c *session) queue() *http2.Framer {
+	if c.frames == nil {
+		c.frames = spareFrames.Get().(*frames)
+	}
+	if !c.writing && !c.closed {
+		c.writing = true
+		c.writer.Add(1)
+		c.server.dispatch(c)
+	}
+	return c.frames.framer
+}
+
+// run writes the queue until it stays empty.
+func (c *session) run() {
+	defer c.writer.Done()
+	runtime.Gosched() // the other requests that are ready add their responses first
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for c.frames != nil {
+		batch := c.frames
+		c.frames = nil
+		c.offer()
+		for part := range slices.Chunk(batch.Bytes(), 2*frameSize) {
+			c.write(part)
+		}
+		if batch.Reset(); batch.Cap() <= 4*maxQueued {
+			spareFrames.Put(batch)
+		}
+	}
+	c.writing = false
+	c.settle()
+}
+
+// write unlocks the session meanwhile.
+func (c *session) write(p []byte) {
+	if !c.closed {
+		_ = c.SetWriteDeadline(time.Now().Add(max(c.server.settings.IdleTimeout, time.Minute))) // fails only where Write does
+	}
+	c.mu.Unlock()
+	defer c.mu.Lock()
+	if _, err := c.Write(p); err != nil {
+		c.socket.Close() // which the reader notices
+	}
+}
+
+// queueHeaders queues a response's header, or without a status its trailers. The caller holds the lock.
+func (c *session) queueHeaders(id uint32, status int, h message.Header, last bool) {
+	if status != 0 {
+		var digits [3]byte
+		c.encode(0, ":status", string(strconv.AppendInt(digits[:0], int64(status), 10)))
+	}
+	for i := range h {
+		if f := &h[i]; !isOfConnection(f.Name) && (f.Name != "Content-Length" || status >= 200 && status != 204) {
+			c.encode(i+1, f.Name, f.Value)
+		}
+	}
+	part := c.encoded.Next(frameSize)
+	_ = c.queue().WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: part, EndStream: last, EndHeaders: c.encoded.Len() == 0})
+	for c.encoded.Len() > 0 {
+		part = c.encoded.Next(frameSize)
+		_ = c.queue().WriteContinuation(id, c.encoded.Len() == 0, part)
+	}
+	if c.encoded.Reset(); c.encoded.Cap() > tableSize {
+		c.encoded = bytes.Buffer{}
+	}
+}
+
+// encode adds a field, unless its value would make the client refuse the response.
+func (o *output) encode(position int, name, value string) {
+	const mostRecent, longestRecent = 32, 512
+	f := &hpack.HeaderField{}
+	if position < mostRecent && len(name)+len(value) <= longestRecent {
+		for len(o.recent) <= position {
+			o.recent = append(o.recent, hpack.HeaderField{})
+		}
+		f = &o.recent[position]
+	}
+	if f.Value != value {
+		if !message.IsValue(value) {
+			return
+		}
+		f.Value = strings.Clone(value)
+	}
+	if !message.IsWord(f.Name, name) {
+		f.Name = strings.ToLower(strings.Clone(name))
+	}
+	_ = o.encoder.WriteField(*f)
+}

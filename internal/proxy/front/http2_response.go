@@ -1,0 +1,121 @@
+package front
+
+import (
+	"os"
+	"time"
+
+	"golang.org/x/net/http2"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
+)
+
+func (s *stream) CloseAfter() { s.session.shutdown() }
+
+// Flush has little to do: whatever is queued gets written.
+func (s *stream) Flush() error { return s.begin(false) }
+
+func (s *stream) sendInterim(status int) {
+	_ = s.sendFields(status, s.header, false) // the final response fails too
+}
+
+func (s *stream) sendHeader(last bool) error {
+	if s.header.HasToken("Connection", "close") {
+		s.CloseAfter()
+	}
+	return s.sendFields(s.status, s.header, last)
+}
+
+func (s *stream) sendTrailer() error {
+	if len(s.trailer) == 0 {
+		return s.sendBody(nil, true)
+	}
+	return s.sendFields(0, s.trailer, true)
+}
+
+func (s *stream) sendFields(status int, h message.Header, last bool) error {
+	c := s.session
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var deadline time.Time
+	if err := s.awaitRoom(false, &deadline); err != nil {
+		return err
+	}
+	s.mayContinue = s.mayContinue && status < 200
+	c.queueHeaders(s.id, status, h, last)
+	s.sent(last)
+	return nil
+}
+
+// sendBody has one timeout for all of p, so a client can't keep the stream by taking a byte now and then.
+func (s *stream) sendBody(p []byte, last bool) error {
+	c := s.session
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var deadline time.Time
+	for more := true; more; {
+		if err := s.awaitRoom(len(p) > 0, &deadline); err != nil {
+			return err
+		}
+		n := max(0, min(int64(len(p)), frameSize, s.window, c.window))
+		s.window, c.window, more = s.window-n, c.window-n, n < int64(len(p))
+		_ = c.queue().WriteData(s.id, last && !more, p[:n])
+		p = p[n:]
+		s.sent(last && !more)
+	}
+	return nil
+}
+
+// sent follows each frame of a response.
+func (s *stream) sent(last bool) {
+	c := s.session
+	c.allowance.left += allowedPerFrame
+	c.offer()
+	if last && s.ended {
+		s.close(errReset)
+	} else if last { // the rest of the request is not wanted: RFC 9113, Section 8.1
+		c.reset(s.id, http2.ErrCodeNo, errReset)
+	}
+}
+
+// awaitRoom waits until a frame may be queued. The first wait sets the deadline. The caller holds the lock.
+func (s *stream) awaitRoom(needsWindow bool, deadline *time.Time) error {
+	c := s.session
+	for s.closed == nil {
+		var shared chan struct{}
+		switch {
+		case needsWindow && s.window <= 0:
+		case needsWindow && c.window <= 0:
+			shared = c.windowSignal
+		case c.queued() >= maxQueued:
+			shared = c.roomSignal
+		default:
+			return nil
+		}
+		if deadline.IsZero() {
+			*deadline = time.Now().Add(s.timeout)
+		}
+		c.offer()
+		if !s.wait(s.writable, shared, *deadline) && s.closed == nil {
+			c.reset(s.id, http2.ErrCodeInternal, os.ErrDeadlineExceeded)
+		}
+	}
+	c.offer()
+	return s.closed
+}
+
+// widen changes the window for our DATA. It reports false if that gets too large. The caller holds the lock.
+func (s *stream) widen(n int64) bool {
+	s.window += n
+	signal(s.writable)
+	return s.window <= maxWindow
+}
+
+// offer wakes the next stream that waits for what there is. Each passes the turn on, so one byte of window doesn't wake them all.
+func (c *session) offer() {
+	if c.window > 0 {
+		signal(c.windowSignal)
+	}
+	if c.queued() < maxQueued {
+		signal(c.roomSignal)
+	}
+}

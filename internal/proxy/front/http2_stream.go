@@ -1,0 +1,226 @@
+package front
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"time"
+
+	"golang.org/x/net/http2"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
+)
+
+// A few uploads of a connection get a large window, once their handler has begun to read. The others keep the initial one.
+const (
+	largeWindow = 512 << 10
+	maxGrown    = 8
+)
+
+// Errors of a stream's reads and writes.
+var (
+	errClosed = &net.OpError{Op: "http2", Err: errors.New("the client's connection has ended")}
+	errReset  = &net.OpError{Op: "http2", Err: errors.New("the stream was reset")}
+)
+
+// A stream is one request of an HTTP/2 connection.
+type stream struct {
+	exchange
+	readable, writable chan struct{} // signals; one too many does no harm
+	streamState
+}
+
+// The session's lock guards a streamState once the handler runs.
+type streamState struct {
+	session  *session
+	id       uint32
+	tooLarge bool  // its headers are
+	window   int64 // for our DATA
+	closed   error // nil while frames may be sent
+
+	body         bytes.Buffer
+	bodyTrailer  message.Header
+	expected     int64 // bytes that are still to come; negative if the client has not said
+	used         int   // of the window for the client's DATA
+	consumed     int   // of those, the bytes that have left the buffer
+	grown        bool
+	ended        bool // the client has sent all
+	mayContinue  bool
+	readDeadline time.Time
+}
+
+func (c *session) newStream(id uint32) *stream {
+	s, _ := c.server.spareStreams.Get().(*stream)
+	if s == nil {
+		s = &stream{readable: make(chan struct{}, 1), writable: make(chan struct{}, 1)}
+		s.wire = s
+	}
+	s.session, s.id = c, id
+	s.open(c.conn)
+	return s
+}
+
+// run answers the request.
+func (s *stream) run() {
+	c, complete := s.session, true
+	if s.tooLarge {
+		s.refuse(http.StatusRequestHeaderFieldsTooLarge, message.ErrTooLarge)
+	} else {
+		complete = s.lifetime.Err() == nil && c.server.call(c.handler, s, &s.request)
+	}
+	complete = complete && s.finish() == nil
+
+	c.mu.Lock()
+	if !complete && s.closed == nil {
+		c.reset(s.id, http2.ErrCodeInternal, errReset)
+	}
+	if c.handlers--; c.handlers == 0 {
+		c.idleSince = time.Now()
+		c.settle()
+	}
+	c.mu.Unlock()
+	s.reset()
+	s.streamState = streamState{}
+	c.server.spareStreams.Put(s)
+}
+
+// reset sends RST_STREAM, and closes the stream if it is open. The caller holds the lock.
+func (c *session) reset(id uint32, code http2.ErrCode, cause error) {
+	_ = c.queue().WriteRSTStream(id, code)
+	c.lastReset = max(c.lastReset, min(id, c.lastID))
+	if s := c.streams[id]; s != nil {
+		s.close(cause)
+	}
+}
+
+// close ends the stream's reads and writes. The caller holds the lock.
+func (s *stream) close(cause error) {
+	delete(s.session.streams, s.id)
+	if s.closed, s.body = cause, (bytes.Buffer{}); s.grown {
+		s.session.grown--
+	}
+	s.lifetime.leave()
+	signal(s.readable)
+	signal(s.writable)
+}
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// wait unlocks the session until there is one of two signals. It reports false if the deadline has passed.
+func (s *stream) wait(own, shared chan struct{}, deadline time.Time) bool {
+	s.session.mu.Unlock()
+	defer s.session.mu.Lock()
+	var timeout <-chan time.Time
+	if !deadline.IsZero() {
+		timer := time.NewTimer(time.Until(deadline))
+		defer timer.Stop()
+		timeout = timer.C
+	}
+	select {
+	case <-own:
+	case <-shared:
+	case <-timeout:
+		return false
+	}
+	return true
+}
+
+func (s *stream) receiveWindow() int {
+	if s.grown {
+		return largeWindow
+	}
+	return initialWindow
+}
+
+// receive takes a part of the body. The caller holds the lock.
+func (s *stream) receive(f *http2.DataFrame) error {
+	size, code := int64(len(f.Data())), http2.ErrCodeNo
+	switch s.used += int(f.Length); {
+	case s.ended:
+		code = http2.ErrCodeStreamClosed
+	case s.used > s.receiveWindow():
+		code = http2.ErrCodeFlowControl
+	case s.expected >= 0 && (size > s.expected || f.StreamEnded() && size < s.expected):
+		code = http2.ErrCodeProtocol
+	}
+	if code != http2.ErrCodeNo {
+		return http2.StreamError{StreamID: s.id, Code: code}
+	}
+	s.body.Write(f.Data())
+	s.expected, s.ended = s.expected-size, f.StreamEnded()
+	s.consume(int(f.Length) - int(size)) // the padding
+	signal(s.readable)
+	return nil
+}
+
+// receiveTrailer ends the body with the fields of another stream. It returns the client's error. The caller holds the lock.
+func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
+	trailer := block.request.Header
+	switch {
+	case s.ended:
+		return http2.ErrCodeStreamClosed
+	case !ends || block.tooLarge || s.expected > 0 || !canonicalize(trailer, &block.text):
+		return http2.ErrCodeProtocol
+	}
+	s.bodyTrailer, s.ended = trailer, true // block is never used again
+	signal(s.readable)
+	return http2.ErrCodeNo
+}
+
+// consume lets the client send more.
+func (s *stream) consume(n int) {
+	c, before := s.session, s.receiveWindow()
+	if s.consumed += n; s.consumed < before/4 || s.ended {
+		return
+	}
+	if !s.grown && c.grown < maxGrown {
+		s.grown = true
+		c.grown++
+	}
+	_ = c.queue().WriteWindowUpdate(s.id, uint32(s.consumed+s.receiveWindow()-before))
+	s.used, s.consumed = s.used-s.consumed, 0
+}
+
+func (s *stream) Read(p []byte) (int, error) {
+	c := s.session
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s.mayContinue && s.closed == nil {
+		s.mayContinue = false
+		c.queueHeaders(s.id, http.StatusContinue, nil, false)
+	}
+	for s.closed == nil && s.body.Len() == 0 && !s.ended {
+		if deadline := s.readDeadline; !s.wait(s.readable, nil, deadline) && deadline.Equal(s.readDeadline) {
+			return 0, os.ErrDeadlineExceeded
+		}
+	}
+	if s.closed != nil {
+		return 0, s.closed
+	}
+	n, _ := s.body.Read(p)
+	if s.consume(n); s.ended && s.body.Len() == 0 {
+		return n, io.EOF
+	}
+	return n, nil
+}
+
+func (s *stream) Trailer() message.Header {
+	s.session.mu.Lock()
+	defer s.session.mu.Unlock()
+	return s.bodyTrailer
+}
+
+func (s *stream) SetReadDeadline(t time.Time) {
+	s.session.mu.Lock()
+	defer s.session.mu.Unlock()
+	s.readDeadline = t
+	signal(s.readable)
+}

@@ -1,0 +1,71 @@
+package front
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// A lifetime is a request's context. It costs nothing until Done is called.
+type lifetime struct {
+	watch func() // begins to look for the client's leaving; nil if that is always noticed
+	left  atomic.Bool
+
+	mu     sync.Mutex // guards the fields below
+	inner  context.Context
+	cancel context.CancelFunc
+}
+
+func (l *lifetime) Deadline() (time.Time, bool) { return time.Time{}, false }
+
+func (l *lifetime) Err() error {
+	if l.left.Load() {
+		return context.Canceled
+	}
+	return nil
+}
+
+func (l *lifetime) Done() <-chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.inner == nil {
+		if l.inner, l.cancel = context.WithCancel(context.Background()); l.left.Load() {
+			l.cancel()
+		} else if l.watch != nil {
+			l.watch()
+		}
+	}
+	return l.inner.Done()
+}
+
+// Value lets package context find the inner one, so that it needs no goroutine to follow it.
+func (l *lifetime) Value(key any) any {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.inner == nil {
+		return nil
+	}
+	return l.inner.Value(key)
+}
+
+// leave ends the context.
+func (l *lifetime) leave() {
+	l.left.Store(true)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.inner != nil {
+		l.cancel()
+	}
+}
+
+// reset prepares for the next request.
+func (l *lifetime) reset() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.inner != nil {
+		l.cancel()
+		l.inner, l.cancel = nil, nil
+	}
+	l.left.Store(false)
+}

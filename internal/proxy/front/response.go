@@ -1,0 +1,134 @@
+package front
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
+)
+
+const (
+	// maxHeld bytes of a body wait for its end, so that a short one gets a length, and leaves together with its header.
+	maxHeld = 4 << 10
+	// usualWriteTimeout applies until the handler sets its own.
+	usualWriteTimeout = time.Minute
+)
+
+// A wire is a protocol's way to send a response. With last, nothing follows, not even trailers.
+type wire interface {
+	sendInterim(status int)
+	sendHeader(last bool) error
+	sendBody(p []byte, last bool) error
+	sendTrailer() error
+}
+
+// An exchange is what a request and its response have in both protocols.
+type exchange struct {
+	wire     wire
+	request  message.Request
+	text     message.Text
+	lifetime lifetime
+
+	header, trailer message.Header
+	status          int
+	length          int64 // that the header states, or -1
+	written         int64
+	held            []byte
+	begun           bool // the wire has the header
+	timeout         time.Duration
+	err             error // of the first write that failed
+}
+
+// open completes a request that has just been read.
+func (x *exchange) open(c *conn) {
+	x.request.TLS, x.request.Context, x.request.Text = c.tls, &x.lifetime, &x.text
+	x.timeout = usualWriteTimeout
+}
+
+// reset wipes the request, and keeps its memory.
+func (x *exchange) reset() {
+	x.lifetime.reset()
+	x.text.Reset()
+	x.header.Reset()
+	x.request.Header.Reset()
+	x.request = message.Request{Header: x.request.Header}
+	x.trailer, x.status, x.written, x.held, x.begun, x.err = nil, 0, 0, x.held[:0], false, nil
+}
+
+func (x *exchange) Header() *message.Header         { return &x.header }
+func (x *exchange) SetTrailer(h message.Header)     { x.trailer = h }
+func (x *exchange) SetWriteTimeout(d time.Duration) { x.timeout = d }
+
+func (x *exchange) WriteHeader(status int) {
+	switch {
+	case x.status != 0:
+	case status < http.StatusOK:
+		x.wire.sendInterim(status)
+	default:
+		x.status = status
+		if x.length, _ = x.header.Length(); x.length < 0 {
+			x.header.Del("Content-Length")
+		}
+	}
+}
+
+func (x *exchange) hasBody() bool {
+	return message.HasBody(x.status) && x.request.Method != http.MethodHead
+}
+
+func (x *exchange) Write(p []byte) (int, error) {
+	if x.WriteHeader(http.StatusOK); !x.hasBody() || len(p) == 0 {
+		return len(p), nil
+	}
+	switch x.written += int64(len(p)); {
+	case x.err != nil:
+	case x.length >= 0 && x.written > x.length:
+		x.err = http.ErrContentLength
+	case !x.begun && len(x.held)+len(p) <= maxHeld:
+		x.held = append(x.held, p...)
+	case x.begin(false) == nil:
+		x.err = x.wire.sendBody(p, false)
+	}
+	if x.err != nil {
+		return 0, x.err
+	}
+	return len(p), nil
+}
+
+// begin gives the wire the header and what was held.
+func (x *exchange) begin(last bool) error {
+	if x.WriteHeader(http.StatusOK); !x.begun && x.err == nil {
+		x.begun = true
+		if x.err = x.wire.sendHeader(last && len(x.held) == 0); x.err == nil && len(x.held) > 0 {
+			x.err = x.wire.sendBody(x.held, last)
+		}
+	}
+	return x.err
+}
+
+// finish ends the response. After an error, the client must not take it for complete.
+func (x *exchange) finish() error {
+	x.WriteHeader(http.StatusOK)
+	switch whole := !x.begun && x.trailer == nil; {
+	case x.hasBody() && x.written < x.length:
+		return http.ErrContentLength
+	case whole:
+		if x.length < 0 && x.hasBody() {
+			x.length = x.written
+			x.header.Add("Content-Length", x.text.Number(x.length, 10))
+		}
+		return x.begin(true)
+	case x.begin(false) != nil:
+		return x.err
+	}
+	return x.wire.sendTrailer()
+}
+
+// refuse answers a request that the handler can't get.
+func (x *exchange) refuse(status int, reason error) {
+	x.header.Add("Date", message.Date())
+	x.header.Add("Content-Type", "text/plain; charset=utf-8")
+	x.header.Add("X-Content-Type-Options", "nosniff")
+	x.WriteHeader(status)
+	_, _ = x.Write([]byte(x.text.Number(int64(status), 10) + " " + http.StatusText(status) + ": " + reason.Error() + "\n")) // finish has the error
+}

@@ -1,0 +1,143 @@
+package front
+
+import (
+	"cmp"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
+)
+
+// unwantedBody is how long net/http may wait for the rest of a body that was not read.
+const unwantedBody = 2 * time.Second
+
+// A standardClient is a message.Client on net/http, and the request's body.
+type standardClient struct {
+	w       http.ResponseWriter
+	r       *http.Request
+	control *http.ResponseController
+	header  message.Header
+	timeout time.Duration
+	ended   atomic.Bool // the whole request was read
+
+	last, begun, unread, hijacked bool
+}
+
+func (c *standardClient) Header() *message.Header         { return &c.header }
+func (c *standardClient) SetWriteTimeout(d time.Duration) { c.timeout = d }
+func (c *standardClient) CloseAfter()                     { c.last = true }
+func (c *standardClient) Trailer() message.Header         { return message.HeaderOf(c.r.Trailer) }
+
+func (c *standardClient) Read(p []byte) (int, error) {
+	n, err := c.r.Body.Read(p)
+	if err == io.EOF {
+		c.ended.Store(true)
+	} else if err == nil && c.r.ProtoMajor == 2 {
+		c.SetReadDeadline(time.Time{}) // a stream's deadline also passes between two reads
+	}
+	return n, err
+}
+
+// SetReadDeadline does nothing after the body: net/http then watches the connection, and a deadline would end that.
+func (c *standardClient) SetReadDeadline(t time.Time) {
+	if !c.ended.Load() {
+		_ = c.control.SetReadDeadline(t) // fails only where Read does
+	}
+}
+
+func (c *standardClient) arm() { _ = c.control.SetWriteDeadline(time.Now().Add(c.timeout)) }
+
+// disarm follows a write. The deadline of a stream would reset it even while nothing is to be sent.
+func (c *standardClient) disarm() {
+	if c.r.ProtoMajor == 2 {
+		_ = c.control.SetWriteDeadline(time.Time{})
+	}
+}
+
+func (c *standardClient) WriteHeader(status int) {
+	if c.begun {
+		return
+	}
+	h := c.w.Header()
+	clear(h)
+	h["Content-Type"], h["Date"] = nil, nil        // or net/http would add its own
+	keys := make(map[string]string, len(c.header)) // one for each name, or its values would lose their order
+	for i := range c.header {
+		f := &c.header[i]
+		key := f.Name
+		if c.r.ProtoMajor == 1 {
+			key = cmp.Or(keys[f.Name], spelled(f))
+			keys[f.Name] = key
+		}
+		h[key] = append(h[key], f.Value)
+	}
+	if c.begun = status >= http.StatusOK; !c.begun {
+		c.arm()
+		defer c.disarm()
+	} else if c.last {
+		h.Set("Connection", "close") // HTTP/2 sends GOAWAY for it
+	}
+	// net/http would read the rest of the body first. Only MaxBytesReader makes it close the connection gracefully instead.
+	if c.unread = c.begun && !c.ended.Load() && c.r.ProtoMajor == 1; c.unread {
+		_, _ = http.MaxBytesReader(c.w, io.NopCloser(strings.NewReader(".")), 0).Read(make([]byte, 1))
+	}
+	c.w.WriteHeader(status)
+}
+
+func (c *standardClient) Write(p []byte) (int, error) {
+	c.WriteHeader(http.StatusOK)
+	c.arm()
+	defer c.disarm()
+	return c.w.Write(p)
+}
+
+func (c *standardClient) Flush() error {
+	c.WriteHeader(http.StatusOK)
+	c.arm()
+	defer c.disarm()
+	return c.control.Flush()
+}
+
+func (c *standardClient) SetTrailer(trailer message.Header) {
+	_ = c.Flush() // or a short body would get a length, which leaves no place for trailers
+	for name, values := range trailer.Map() {
+		delete(c.w.Header(), name)
+		c.w.Header()[http.TrailerPrefix+name] = values
+	}
+}
+
+// finish prepares for what net/http does after the handler: it sends the rest of the response, and reads that of the request.
+func (c *standardClient) finish(socket net.Conn) {
+	if c.hijacked {
+		return
+	}
+	c.WriteHeader(http.StatusOK)
+	if c.arm(); c.unread {
+		c.SetReadDeadline(time.Now().Add(unwantedBody))
+		linger(socket)
+	}
+}
+
+// A standardSocket is the client of an HTTP/1 request.
+type standardSocket struct{ *standardClient }
+
+func (c standardSocket) ReadFrom(r io.Reader) (int64, error) {
+	if err := c.Flush(); err != nil {
+		return 0, err
+	}
+	return io.Copy(c.w, r)
+}
+
+func (c standardSocket) Hijack() (net.Conn, []byte, error) {
+	conn, buffered, err := c.control.Hijack()
+	if err != nil {
+		return nil, nil, err
+	}
+	c.hijacked = true
+	early, _ := buffered.Peek(buffered.Reader.Buffered())
+	return conn, early, nil
+}

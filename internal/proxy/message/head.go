@@ -1,0 +1,132 @@
+package message
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A SyntaxError says how a message is malformed.
+type SyntaxError string
+
+func (e SyntaxError) Error() string { return string(e) }
+
+func malformed(what, text string) error { return SyntaxError(fmt.Sprintf("%s %.40q", what, text)) }
+
+// Errors that a client hears of by their own status.
+var (
+	ErrTooLarge = errors.New("the headers are too large")
+	ErrEncoding = errors.New("bad Transfer-Encoding")
+)
+
+// A Head reads the lines of a message before its body, or its trailers.
+type Head struct {
+	In           *bufio.Reader
+	Text         *Text
+	Bytes, Lines int // that may still come, not counting the first line and the empty one as lines
+	// Lenient lets a value have other control bytes than NUL and CR, as servers send them (RFC 9110, Section 5.5).
+	Lenient  bool
+	needCRLF bool
+}
+
+// Line returns the next line without its end.
+func (r *Head) Line() (string, error) {
+	line, err := r.In.ReadSlice('\n')
+	if err != nil {
+		for line = slices.Clone(line); errors.Is(err, bufio.ErrBufferFull) && len(line) <= r.Bytes; {
+			var more []byte
+			more, err = r.In.ReadSlice('\n')
+			line = append(line, more...)
+		}
+	}
+	r.Bytes -= len(line)
+	switch n := len(line); {
+	case r.Bytes < 0:
+		return "", ErrTooLarge
+	case err == io.EOF:
+		return "", io.ErrUnexpectedEOF
+	case err != nil:
+		return "", err
+	case n > 1 && line[n-2] == '\r':
+		return r.Text.Copy(line[:n-2]), nil
+	case r.needCRLF:
+		return "", SyntaxError("trailers don't end with CRLF")
+	default:
+		return r.Text.Copy(line[:n-1]), nil
+	}
+}
+
+// Fields adds lines to the empty h, up to an empty line.
+func (r *Head) Fields(h *Header) error {
+	for {
+		line, err := r.Line()
+		if err != nil || line == "" {
+			return err
+		}
+		if r.Lines--; r.Lines < 0 {
+			return ErrTooLarge
+		}
+		if !IsValue(line) && (!r.Lenient || strings.ContainsAny(line, "\x00\r")) {
+			return malformed("bad header", line)
+		}
+		if len(*h) > 0 && isBlank(line[0]) { // a folded line: RFC 9112, Section 5.2
+			last := &(*h)[len(*h)-1]
+			last.Value = Trim(last.Value + " " + Trim(line))
+			continue
+		}
+		colon := strings.IndexByte(line, ':')
+		name, ok := r.Text.Canonical(line[:max(colon, 0)])
+		if !ok {
+			return malformed("bad header", line)
+		}
+		*h = append(*h, Field{name, Trim(line[colon+1:]), line[:colon]})
+	}
+}
+
+func isBlank(c byte) bool { return c == ' ' || c == '\t' }
+
+// Trim removes the blanks around a value.
+func Trim(s string) string {
+	for s != "" && isBlank(s[0]) {
+		s = s[1:]
+	}
+	for s != "" && isBlank(s[len(s)-1]) {
+		s = s[:len(s)-1]
+	}
+	return s
+}
+
+// Length returns Content-Length, or -1 if there is none. It removes repetitions of the field, which must agree.
+func (h *Header) Length() (int64, error) {
+	i := h.index("Content-Length")
+	if i < 0 {
+		return -1, nil
+	}
+	text := (*h)[i].Value
+	n, err := strconv.ParseUint(text, 10, 63)
+	for other := range (*h)[i+1:].Values("Content-Length") {
+		if other != text {
+			err = strconv.ErrSyntax
+		}
+	}
+	if err != nil {
+		return -1, malformed("bad Content-Length", h.Join("Content-Length", ", "))
+	}
+	h.Set("Content-Length", text)
+	return int64(n), nil
+}
+
+// Chunked reports whether there is a Transfer-Encoding. Any other than chunked alone is an error.
+func (h Header) Chunked() (bool, error) {
+	if !h.Has("Transfer-Encoding") {
+		return false, nil
+	}
+	if coding := h.Join("Transfer-Encoding", ", "); !IsWord(coding, "chunked") {
+		return false, fmt.Errorf("%w %.40q", ErrEncoding, coding)
+	}
+	return true, nil
+}
