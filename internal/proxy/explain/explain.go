@@ -131,7 +131,7 @@ func findFile(e *route.Explanation, r *route.Request) string {
 		name, _ := route.CleanPath(e.Actions.ServerPath(r))
 		return name
 	}
-	file.Content.Close()
+	file.Close()
 	e.Guards = append(e.Guards, file.Guards...)
 	return file.Name
 }

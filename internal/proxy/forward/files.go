@@ -19,9 +19,6 @@ import (
 // openFlags keep a FIFO from blocking the open.
 const openFlags = os.O_RDONLY | syscall.O_NONBLOCK
 
-// minSendfile is the size from which a file is worth a second system call, in bytes.
-const minSendfile = 16 << 10
-
 // serveFile answers from a local folder.
 func (x *exchange) serveFile(match *route.Match) {
 	files, reads := x.actions.Files, x.request.Method == http.MethodGet || x.request.Method == http.MethodHead
@@ -30,9 +27,7 @@ func (x *exchange) serveFile(match *route.Match) {
 		return
 	}
 	file, err := static.Open(match, &x.request)
-	if file.Content != nil {
-		defer file.Content.Close()
-	}
+	defer file.Close()
 	switch {
 	case errors.Is(err, static.ErrNeedsSlash):
 		x.redirect(x.withQuery(strings.TrimSuffix(match.Path, "/")+"/"), http.StatusMovedPermanently)
@@ -78,7 +73,7 @@ func (x *exchange) refuseFile(err error) {
 }
 
 func (x *exchange) sendFile(file *static.File) {
-	h, r, size, modified := x.out.Header(), x.Request, file.Info.Size(), file.Info.ModTime()
+	h, r, size, modified := x.out.Header(), x.Request, file.Size, file.Modified
 	h.Set("Content-Type", cmp.Or(static.Type(file.Name, x.actions.Files), "application/octet-stream"))
 	h.Set("Etag", r.Text.Concat(`"`, r.Text.Number(modified.Unix(), 16), "-", r.Text.Number(size, 16), `"`))
 	if x.out.own = true; message.IsConditional(r.Header) {
@@ -104,7 +99,7 @@ func (w fileWriter) ReadFrom(r io.Reader) (written int64, err error) {
 		return 0, nil
 	}
 	rest, ok := r.(*io.LimitedReader)
-	if !ok || rest.N < minSendfile || !w.canSplice() {
+	if !ok || rest.N < static.Small || !w.canSplice() {
 		buffer := copyBuffers.Get().(*[copySize]byte)
 		defer copyBuffers.Put(buffer)
 		return io.CopyBuffer(w.responseWriter, r, buffer[:])

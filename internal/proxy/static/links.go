@@ -16,14 +16,14 @@ import (
 
 // resolve returns what symbolic links have turned the name of an open file into, or the zero value if there is no link.
 func (f *File) resolve(files *model.Files) (e privsep.Entry, err error) {
-	if !hasLink(files.Root, path.Clean(f.Name)) {
+	if f.opened == nil || !hasLink(files.Root, path.Clean(f.Name)) {
 		return e, nil
 	}
 	if e.Root, err = privsep.EvalSymlinks(files.Root); err != nil {
 		return e, err
 	}
 	// The descriptor knows its path also in a folder that only the helper can enter.
-	e.Path, err = os.Readlink(fmt.Sprint("/proc/self/fd/", f.Content.Fd()))
+	e.Path, err = os.Readlink(fmt.Sprint("/proc/self/fd/", f.opened.Fd()))
 	e.Path, e.Folder = strings.TrimSuffix(e.Path, " (deleted)"), f.Kind == Listing
 	if _, below := e.Name(); !below && !files.OuterLinks { // the root has just been replaced
 		return e, cmp.Or(err, fs.ErrNotExist)

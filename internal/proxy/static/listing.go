@@ -20,16 +20,19 @@ const mostListed = 10_000
 
 func (t tree) listing(name string) (File, error) {
 	name = strings.TrimSuffix(path.Clean(name), "/") + "/"
-	folder, err := t.root.Open("." + name)
+	folder, err := t.open(name)
 	if errors.Is(err, syscall.EISDIR) { // the helper hands out no folder
 		err = fs.ErrPermission
 	}
-	return File{Kind: Listing, Content: folder, Served: route.Served{Name: name}}, err
+	if err != nil {
+		return File{}, err
+	}
+	return File{Kind: Listing, Content: folder, opened: folder, Served: route.Served{Name: name}}, nil
 }
 
 // List returns a page with links to the entries of a Listing, apart from those that are never sent.
 func (f *File) List(title string, hideSources bool) (string, error) {
-	entries, err := f.Content.ReadDir(mostListed)
+	entries, err := f.opened.ReadDir(mostListed)
 	if err != nil && err != io.EOF {
 		return "", err
 	}

@@ -2,12 +2,15 @@
 package static
 
 import (
+	"cmp"
 	"errors"
+	"io"
 	"io/fs"
 	"net/url"
 	"os"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
@@ -41,10 +44,13 @@ const (
 type File struct {
 	route.Served
 	Kind     Kind
-	Content  *os.File // only for Plain and Listing
-	Info     fs.FileInfo
+	Content  io.ReadSeekCloser // only for Plain and Listing
+	Size     int64
+	Modified time.Time
 	PathInfo string            // of a Script
 	Guards   []route.GuardStep // beyond those of the request's match
+
+	opened *os.File // the content, unless its name is known to have no link
 }
 
 // Open finds the file for a request whose actions have Files. In a site that runs scripts, it never opens the source of one.
@@ -53,14 +59,7 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 	if Hidden(name) && files.PHP == "" {
 		return File{}, fs.ErrNotExist
 	}
-	// The root is opened for each request, as a deployment may replace it or the link to it.
-	root, err := privsep.OpenRoot(files.Root, files.OuterLinks)
-	if err != nil {
-		return File{}, RootError{err}
-	}
-	defer root.Close()
-
-	t := tree{files, root}
+	t := tree{files}
 	f, err := t.named(name)
 	if errors.Is(err, syscall.EISDIR) {
 		f, err = t.folder(name, strings.HasSuffix(r.Path, "/"))
@@ -76,8 +75,8 @@ func Open(m *route.Match, r *route.Request) (File, error) {
 		err = f.guard(m, r)
 	}
 	if err != nil {
-		f.Content.Close()
-		return File{}, err
+		f.Close()
+		return File{}, cmp.Or(t.checkRoot(), err)
 	}
 	return f, nil
 }

@@ -60,7 +60,7 @@ func TestOpen(t *testing.T) {
 	} {
 		r := route.Request{Listener: ":80", Host: "a.example.com", Path: path}
 		f, err := Open(new(table.Lookup(&r)), &r)
-		f.Content.Close()
+		f.Close()
 		if _, noRoot := errors.AsType[RootError](err); f.Served != want || errors.Is(err, ErrNeedsSlash) != (path == "/r") || noRoot != (path == "/gone/x") {
 			t.Errorf("%s: got %+v and %v, want %+v", path, f.Served, err, want)
 		}

@@ -109,7 +109,7 @@ func TestSourcesAndUploads(t *testing.T) {
 		"closed/": "guarded", "closed/post": "guarded", "closed/a.css": "send /a.css",
 	}, func(m *route.Match, r *route.Request) (string, []route.GuardStep, error) {
 		f, err := Open(m, r)
-		f.Content.Close()
+		f.Close()
 		return strings.TrimSpace(fmt.Sprint([]string{"send", "list", "run"}[f.Kind], " ", f.Name, " ", f.PathInfo)), f.Guards, err
 	})
 }

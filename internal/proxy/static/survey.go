@@ -101,7 +101,7 @@ func (s *survey) get(a *route.Actions, name string) {
 	if err != nil {
 		return
 	}
-	f.Content.Close()
+	f.Close()
 	for _, g := range f.Guards {
 		s.note(g.At, "path", "its guards also cover %q, which serves the same file as %q", m.Path, g.Reading)
 	}

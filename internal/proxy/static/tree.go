@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"mime"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -15,10 +16,27 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
-// A tree is the open folder of "files".
-type tree struct {
-	*model.Files
-	root privsep.Root
+// A tree is the folder of "files". That is looked up for each file, as a deployment may replace it or the link to it.
+type tree struct{ *model.Files }
+
+// open opens a name that begins with a slash, and may have links.
+func (t tree) open(name string) (*os.File, error) {
+	root, err := privsep.OpenRoot(t.Root, t.OuterLinks)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	return root.Open("." + name)
+}
+
+// checkRoot returns a RootError, or nil.
+func (t tree) checkRoot() error {
+	root, err := privsep.OpenRoot(t.Root, t.OuterLinks)
+	if err != nil {
+		return RootError{err}
+	}
+	root.Close()
+	return nil
 }
 
 // named returns the file that a request names, perhaps a script with PATH_INFO. It fails with EISDIR for a folder.
@@ -42,23 +60,23 @@ func (t tree) file(name string) (File, error) {
 	if t.PHP != "" && strings.HasSuffix(name, ".php") {
 		return t.script(name)
 	}
-	name = "./" + strings.TrimLeft(name, "/")
-	file, err := t.root.Open(name)
+	if !strings.HasPrefix(name, "/") {
+		name = "/" + name
+	}
+	f := File{Served: route.Served{Name: path.Clean(name)}}
+	fd, err := privsep.OpenDirect(t.Root, name)
+	if errors.Is(err, privsep.ErrIndirect) {
+		f.opened, err = t.open(name)
+		fd = int(f.opened.Fd())
+	}
+	if err == nil {
+		err = f.setContent(fd)
+	}
 	if err != nil {
+		f.Close()
 		return File{}, err
 	}
-	info, err := file.Stat()
-	switch {
-	case err != nil:
-	case info.Mode().IsRegular():
-		return File{Content: file, Info: info, Served: route.Served{Name: path.Clean(name[1:])}}, nil
-	case info.IsDir():
-		err = syscall.EISDIR
-	default:
-		err = fs.ErrNotExist
-	}
-	file.Close()
-	return File{}, err
+	return f, nil
 }
 
 // folder returns what answers for a folder.
@@ -76,7 +94,7 @@ func (t tree) folder(name string, hasSlash bool) (File, error) {
 		return f, err
 	}
 	if !hasSlash {
-		f.Content.Close()
+		f.Close()
 		return File{}, ErrNeedsSlash
 	}
 	return f, err

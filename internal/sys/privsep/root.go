@@ -74,7 +74,7 @@ func (r Root) Close() {
 
 // An Entry is what a name below a root leads to.
 type Entry struct {
-	Root, Path      string // without symbolic links
+	Root, Path      string // without symbolic links, if the name has one
 	Regular, Folder bool
 	Executable      bool
 }
@@ -91,6 +91,9 @@ func (e Entry) Name() (string, bool) {
 // Find follows the links in a name below a root. It needs no right to read the file.
 func Find(root, name string, outerLinks bool) (Entry, error) {
 	b := below{root, name, outerLinks}
+	if e, err := b.findDirect(); !errors.Is(err, ErrIndirect) {
+		return e, err
+	}
 	if e, err := b.find(); !needsHelper(err) {
 		return e, err
 	}
