@@ -47,6 +47,7 @@ func newBench(t *testing.T) *bench {
 		must.Run(t, "ip", strings.Fields(args)...)
 	}
 	b := &bench{dir: t.TempDir()}
+	check(os.Chmod(filepath.Dir(b.dir), 0o755)) // or Drover's helper would open the files, and its time is not counted
 	interrupt := make(chan os.Signal, 1)
 	signal.Notify(interrupt, os.Interrupt, unix.SIGTERM)
 	go func() {
