@@ -70,6 +70,7 @@ type Conn interface {
 	halfCloser
 	syscall.Conn
 	io.ReaderFrom
+	More(follows bool)
 }
 
 // A clientConn releases its slot when it is closed.

@@ -85,6 +85,7 @@ var noAddress = &net.TCPAddr{IP: net.IPv4zero}
 
 func (unixConn) RemoteAddr() net.Addr { return noAddress }
 func (unixConn) LocalAddr() net.Addr  { return noAddress }
+func (unixConn) More(bool)            {}
 func (unixConn) SetLinger(int) error  { return nil }
 
 // ReadFrom hides the method of the same name that reads a datagram.

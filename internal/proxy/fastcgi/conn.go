@@ -36,10 +36,11 @@ type Conn struct {
 	sent                      atomic.Bool   // nothing reads the request's body any more
 	drained                   chan struct{} // nil unless the script has gone on after its response
 
-	stdout  int   // bytes that are left of the current record's content
-	padding int   // bytes after that content
-	end     error // why there is no more output; io.EOF after a complete request
-	left    int64 // bytes of the body; negative if the script has stated no length
+	header  [headerSize]byte // of the current record
+	stdout  int              // bytes that are left of the current record's content
+	padding int              // bytes after that content
+	end     error            // why there is no more output; io.EOF after a complete request
+	left    int64            // bytes of the body; negative if the script has stated no length
 	stderr  []byte
 }
 

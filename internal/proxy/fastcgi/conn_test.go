@@ -122,9 +122,9 @@ func TestAgainstGo(t *testing.T) {
 	for _, row := range []struct{ param, body int }{{0, 0}, {127, 1}, {128, partSize}, {40000, partSize + 1}, {70000, 2 << 20}} {
 		c := NewConn(must.Get(net.Dial("unix", l.Addr().String())), must.Timeout, must.Timeout)
 		param, body := strings.Repeat("p", row.param), strings.Repeat("0123456", row.body)[:row.body]
-		must.NoError(t, c.Send(map[string]string{
+		must.NoError(t, c.Send(paramsOf(map[string]string{
 			"REQUEST_METHOD": "PUT", "SERVER_PROTOCOL": "HTTP/1.1", "REQUEST_URI": "/", "CONTENT_LENGTH": fmt.Sprint(row.body), "HTTP_A": param, "HTTP_B": param,
-		}, strings.NewReader(body), int64(row.body)))
+		}), strings.NewReader(body), int64(row.body)))
 		must.Get(c.ReadResponse("PUT", new(message.Header), new(message.Text)))
 		if got := string(must.Get(io.ReadAll(c))); got != param+param+body {
 			t.Errorf("%v: got %d bytes", row, len(got))
@@ -135,7 +135,7 @@ func TestAgainstGo(t *testing.T) {
 
 func TestParamsStayWithinRecords(t *testing.T) {
 	value := strings.Repeat("v", 40000)
-	b := appendParams(nil, map[string]string{"A": value, "B": value})
+	b := appendParams(nil, message.Header{{Name: "A", Value: value}, {Name: "B", Value: value}})
 	if size := 1 + 4 + 1 + len(value); len(b) != 2*size+3*headerSize || !bytes.HasPrefix(b[headerSize+size:], appendHeader(nil, typeParams, size)) {
 		t.Errorf("got %d bytes that begin with %q", len(b), b[:headerSize])
 	}
@@ -234,4 +234,11 @@ func TestScriptGoesOnAfterItsResponse(t *testing.T) {
 			time.Sleep(time.Minute) // until the script has noticed
 		})
 	}
+}
+
+func paramsOf(values map[string]string) (params message.Header) {
+	for name, value := range values {
+		params.Add(name, value)
+	}
+	return params
 }

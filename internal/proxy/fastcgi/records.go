@@ -29,7 +29,7 @@ func (c *Conn) recordArrived() bool {
 
 // nextRecord reads a record, or of output only its header. It returns io.EOF for the end of a complete request.
 func (c *Conn) nextRecord() error {
-	var h [headerSize]byte
+	h := &c.header
 	if _, err := c.in.Discard(c.padding); err != nil {
 		return cut(err)
 	}
@@ -57,7 +57,7 @@ func (c *Conn) nextRecord() error {
 		}
 		return io.EOF
 	}
-	return fmt.Errorf("expected a FastCGI record, got %q", h[:])
+	return fmt.Errorf("expected a FastCGI record, got %q", string(h[:]))
 }
 
 // cut turns the end of the connection into an error. Only a record ends a response: a worker may die.

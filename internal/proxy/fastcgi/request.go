@@ -6,7 +6,10 @@ import (
 	"io"
 	"os"
 	"slices"
+	"sync"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
 const (
@@ -16,12 +19,16 @@ const (
 	partSize = 32 << 10
 )
 
+var requestBuffers = sync.Pool{New: func() any { return new([4 << 10]byte) }}
+
 // Send sends a request with a body of size bytes. A large body goes on another goroutine, as a script may write before it reads.
 // Most errors are left to ReadResponse: a server may answer, and close, before it has the whole request.
-func (c *Conn) Send(params map[string]string, body io.Reader, size int64) error {
-	b := appendRecord(make([]byte, 0, 2<<10), typeBeginRequest, []byte{0, roleResponder, 0, 0, 0, 0, 0, 0})
+func (c *Conn) Send(params message.Header, body io.Reader, size int64) error {
+	buffer := requestBuffers.Get().(*[4 << 10]byte)
+	b := appendRecord(buffer[:0], typeBeginRequest, []byte{0, roleResponder, 0, 0, 0, 0, 0, 0})
 	b = appendParams(b, params)
 	if size <= partSize {
+		defer requestBuffers.Put(buffer)
 		return c.sendBody(b, body, size)
 	}
 	c.upload.Go(func() {
@@ -64,9 +71,10 @@ func (c *Conn) sendBody(b []byte, body io.Reader, size int64) error {
 }
 
 // appendParams appends the whole stream of parameters. Only one above MaxParam spans records.
-func appendParams(b []byte, params map[string]string) []byte {
+func appendParams(b []byte, params message.Header) []byte {
 	pairs := make([]byte, 0, 2<<10)
-	for name, value := range params {
+	for i := range params {
+		name, value := params[i].Name, params[i].Value
 		if len(pairs)+len(name)+len(value) > MaxParam {
 			b, pairs = appendRecord(b, typeParams, pairs), pairs[:0]
 		}

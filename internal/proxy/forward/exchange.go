@@ -28,7 +28,6 @@ type exchange struct {
 	timeout time.Duration
 	detour  detour
 	auth    authState
-	limits  []string // the keys of the rate limits that have counted the request
 
 	in      requestBody
 	out     responseWriter
@@ -36,10 +35,27 @@ type exchange struct {
 	cached  cache.Request
 
 	// The request as the server gets it.
-	host, target         string
-	upgrade              string // the protocols that the client asks for
-	fields, cachedFields message.Header
-	wire                 []byte
+	host, target string
+	upgrade      string // the protocols that the client asks for
+	scratch
+}
+
+// scratch is the memory that an exchange keeps for the next request.
+type scratch struct {
+	fields       message.Header // that the server gets
+	cachedFields message.Header // the same, for the cache's keys
+	scriptParams message.Header
+	wire         []byte
+	limits       []string // the keys of the rate limits that have counted the request
+}
+
+func (s *scratch) reset() {
+	s.fields.Reset()
+	s.cachedFields.Reset()
+	s.scriptParams.Reset()
+	if s.wire, s.limits = s.wire[:0], s.limits[:0]; cap(s.wire) > 16<<10 {
+		s.wire = nil
+	}
 }
 
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}
@@ -68,13 +84,8 @@ func (x *exchange) end() {
 	}
 	x.in.release()
 	x.out.releaseGzip()
-	x.fields.Reset()
-	x.cachedFields.Reset()
-	wire := x.wire[:0]
-	if cap(wire) > 16<<10 {
-		wire = nil
-	}
-	*x = exchange{fields: x.fields, cachedFields: x.cachedFields, wire: wire, limits: x.limits[:0]}
+	x.reset()
+	*x = exchange{scratch: x.scratch}
 	exchanges.Put(x)
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/fastcgi"
+	"github.com/drover-lvs/drover/internal/proxy/http1"
 	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
@@ -77,7 +78,7 @@ func (x *exchange) tryFastCGI() error {
 	x.Connect = time.Since(x.Start)
 	conn := fastcgi.NewConn(socket, x.serverRead(), x.serverWrite())
 	defer x.endScript(conn)
-	defer context.AfterFunc(a.r.Context, conn.Abort)()
+	defer afterLeaving(a.r.Context, conn.Abort)()
 
 	body, size := x.in.whole()
 	if err := conn.Send(x.params(size), body, size); err != nil {
@@ -93,6 +94,17 @@ func (x *exchange) tryFastCGI() error {
 	}
 	x.relay(response.Status, response.Length, scriptBody{conn})
 	return nil
+}
+
+// afterLeaving calls f when the client leaves, until stop is called. Most responses come before it begins to watch for that.
+func afterLeaving(ctx context.Context, f func()) (stop func()) {
+	unwatch := make(chan func() bool, 1)
+	timer := time.AfterFunc(http1.WatchAfter, func() { unwatch <- context.AfterFunc(ctx, f) })
+	return func() {
+		if !timer.Stop() {
+			(<-unwatch)()
+		}
+	}
 }
 
 // endScript closes the connection, and logs the script's errors.

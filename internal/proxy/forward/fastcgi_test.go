@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/http1"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
@@ -140,7 +141,8 @@ func TestScriptFailures(t *testing.T) {
 		client.send("GET /a.php HTTP/1.1|Host: a||")
 		synctest.Wait()
 		client.Close()
-		r.check("the script ends at once", time.Now(), <-closed)
+		left := time.Now()
+		r.check("the script ends soon", (<-closed).Sub(left), http1.WatchAfter)
 	})
 }
 

@@ -44,7 +44,7 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	x.wire = x.appendHead(x.wire[:0], chunked)
 	x.wire = x.appendBody(x.wire, x.in.collected, chunked, x.in.ended)
 	if x.in.ended && x.in.spooled == nil {
-		_, _ = conn.Write(x.wire)
+		conn.Ask(x.wire)
 	} else {
 		x.in.stopUpload = x.upload(conn, chunked)
 	}

@@ -2,7 +2,6 @@ package forward
 
 import (
 	"cmp"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -11,9 +10,13 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
+type param struct {
+	name  string
+	value route.Template
+}
+
 // usualParams are those of nginx's fastcgi.conf that a template can express.
-var usualParams = sync.OnceValue(func() map[string]route.Template {
-	params := map[string]route.Template{}
+var usualParams = sync.OnceValue(func() (params []param) {
 	for name, text := range map[string]model.Template{
 		"SCRIPT_FILENAME": "{document_root}{script_name}", "SCRIPT_NAME": "{script_name}", "QUERY_STRING": "{query}",
 		"REQUEST_URI": "{original_uri}", "DOCUMENT_URI": "{clean_path}", "DOCUMENT_ROOT": "{document_root}",
@@ -21,56 +24,70 @@ var usualParams = sync.OnceValue(func() map[string]route.Template {
 		"REMOTE_ADDR": "{client_ip}", "REMOTE_PORT": "{client_port}", "REMOTE_USER": "{user}",
 		"SERVER_ADDR": "{local_ip}", "SERVER_PORT": "{local_port}", "SERVER_NAME": "{host}", "REDIRECT_STATUS": "200",
 	} {
-		params[name], _ = route.ParseTemplate(text) // the tests expand each
+		value, _ := route.ParseTemplate(text) // the tests expand each
+		params = append(params, param{name, value})
 	}
 	return params
 })
 
 // params returns what a FastCGI server learns of a request whose body has size bytes (RFC 3875, Section 4.1).
-func (x *exchange) params(size int64) map[string]string {
-	q, p := &x.request, make(map[string]string, 32+len(x.fields))
-	for _, f := range x.fields {
-		addHeaderParam(p, f)
+func (x *exchange) params(size int64) message.Header {
+	q, text, p := &x.request, x.Request.Text, &x.scriptParams
+	p.Reset()
+	for i := range x.fields {
+		addHeaderParam(p, text, &x.fields[i])
 	}
-	for name, value := range usualParams() {
-		p[name] = value.Expand(q)
+	for _, usual := range usualParams() {
+		p.Add(usual.name, usual.value.Expand(q))
 	}
-	p["REQUEST_METHOD"], p["CONTENT_TYPE"], p["CONTENT_LENGTH"] = x.attempt.r.Method, p["HTTP_CONTENT_TYPE"], ""
-	p["HTTP_HOST"] = cmp.Or(x.host, x.serverHost())
+	p.Add("REQUEST_METHOD", x.attempt.r.Method)
+	p.Add("CONTENT_TYPE", p.Get("HTTP_CONTENT_TYPE"))
+	p.Set("HTTP_HOST", cmp.Or(x.host, x.serverHost()))
+	length := ""
 	if size > 0 || q.Header.Has("Content-Length") {
-		length := strconv.FormatInt(size, 10)
-		p["CONTENT_LENGTH"], p["HTTP_CONTENT_LENGTH"] = length, length
+		length = text.Number(size, 10)
+		p.Set("HTTP_CONTENT_LENGTH", length)
 	}
+	p.Add("CONTENT_LENGTH", length)
 	if name := x.actions.Site.Name; !strings.ContainsAny(name, "*?[") { // unlike Host, it is not the client's choice
-		p["SERVER_NAME"] = name
+		p.Set("SERVER_NAME", name)
 	}
 	if x.actions.Files != nil { // an index or a fallback has left the path as it was
-		p["DOCUMENT_URI"] = q.Script.Name + q.Script.PathInfo
+		p.Set("DOCUMENT_URI", q.Script.Name+q.Script.PathInfo)
 	}
 	if q.Scheme == "https" {
-		p["HTTPS"] = "on"
+		p.Add("HTTPS", "on")
 	}
 	if q.Script.PathInfo != "" {
-		p["PATH_INFO"] = q.Script.PathInfo
+		p.Add("PATH_INFO", q.Script.PathInfo)
 	}
-	for i, value := range x.actions.Params {
-		own := &x.actions.FastCGI.Params[i]
-		if p[own.Name] = value.Expand(q); own.NotEmpty && p[own.Name] == "" {
-			delete(p, own.Name)
+	for i, template := range x.actions.Params {
+		if own, value := &x.actions.FastCGI.Params[i], template.Expand(q); own.NotEmpty && value == "" {
+			p.Del(own.Name)
+		} else {
+			p.Set(own.Name, value)
 		}
 	}
-	return p
+	return *p
 }
 
 // addHeaderParam joins the lines of one header, since PHP keeps only the last parameter of a name.
-func addHeaderParam(p map[string]string, f message.Field) {
-	name := "HTTP_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
-	switch earlier, repeated := p[name]; {
-	case !repeated:
-		p[name] = f.Value
+func addHeaderParam(p *message.Header, text *message.Text, f *message.Field) {
+	b := append(make([]byte, 0, 64), "HTTP_"...)
+	for _, c := range []byte(f.Name) {
+		if c == '-' {
+			c = '_'
+		} else if 'a' <= c && c <= 'z' {
+			c -= 'a' - 'A'
+		}
+		b = append(b, c)
+	}
+	switch name := text.Copy(b); {
+	case !p.Has(name):
+		p.Add(name, f.Value)
 	case name == "HTTP_COOKIE":
-		p[name] = earlier + "; " + f.Value
+		p.Set(name, p.Get(name)+"; "+f.Value)
 	default:
-		p[name] = earlier + ", " + f.Value
+		p.Set(name, p.Get(name)+", "+f.Value)
 	}
 }

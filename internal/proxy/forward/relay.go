@@ -60,10 +60,11 @@ func (x *exchange) copyBody(w message.ResponseWriter, length int64, f *feed) err
 	for {
 		n, err := f.Read(buffer[:])
 		length -= int64(n)
-		if err := f.send(w, buffer[:n], err == nil && length != 0); err != nil {
+		splices := err == nil && !f.ahead && conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice()
+		if err := f.send(w, buffer[:n], err == nil && length != 0 && (!splices || !conn.MoreArrived())); err != nil {
 			return err
 		}
-		if err == nil && !f.ahead && conn != nil && conn.CanSplice() && x.direct() && x.out.canSplice() {
+		if splices && !f.ahead {
 			err = x.splice(conn, f.watches)
 		}
 		if err == io.EOF {

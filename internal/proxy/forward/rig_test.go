@@ -45,7 +45,7 @@ type rig struct {
 func newRig(t testing.TB, sockets bool) *rig {
 	r := &rig{
 		TB: t, sockets: sockets, from: "203.0.113.7:4000", pools: upstream.New(upstream.Options{}),
-		records: make(chan Record, 1000), listeners: map[netip.AddrPort]net.Listener{},
+		records: make(chan Record, 2000), listeners: map[netip.AddrPort]net.Listener{},
 	}
 	r.config.Sites = []model.Site{{Hosts: []string{"*"}, Listen: []model.Listener{{Address: ":80"}}, Default: model.Actions{Pool: "web"}}}
 	r.config.Pools = []model.Pool{{Name: "web", Scheduler: model.RoundRobin, Quorum: 1, Retries: 1}}
@@ -141,9 +141,8 @@ func (r *rig) load() {
 	r.Helper()
 	if r.handler == nil {
 		options := Options{Pools: r.pools, Observe: func(record *Record) {
-			select {
-			case r.records <- lasting(record):
-			default:
+			if len(r.records) < cap(r.records)/2 { // so that it never waits
+				r.records <- lasting(record)
 			}
 		}}
 		if !r.sockets {

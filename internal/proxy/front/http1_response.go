@@ -52,16 +52,28 @@ func (x *request1) Flush() error {
 
 // ReadFrom lets the kernel copy to a plain connection, from a socket or a file.
 func (x *request1) ReadFrom(r io.Reader) (int64, error) {
-	socket, ok := x.conn.Conn.(io.ReaderFrom)
-	if err := x.Flush(); err != nil {
-		return 0, err
-	} else if !ok || x.length < 0 || !x.hasBody() {
+	if x.WriteHeader(http.StatusOK); x.length < 0 || !x.hasBody() {
 		return io.Copy(&x.exchange, r)
 	}
+	if socket, ok := x.conn.Conn.(interface{ More(bool) }); ok { // the header shares a packet with what follows
+		socket.More(true)
+		_ = x.Flush() // the error is in x.err
+		socket.More(false)
+	}
+	if err := x.Flush(); err != nil {
+		return 0, err
+	}
 	_ = x.conn.SetWriteDeadline(time.Now().Add(x.timeout))
-	n, err := socket.ReadFrom(r)
+	n, err := x.conn.readFrom(r)
 	x.written += n
 	return n, err
+}
+
+func (c *conn) readFrom(r io.Reader) (int64, error) {
+	if socket, ok := c.Conn.(io.ReaderFrom); ok {
+		return socket.ReadFrom(r)
+	}
+	return io.Copy(c.Conn, r)
 }
 
 func (x *request1) sendInterim(status int) {

@@ -35,6 +35,9 @@ func (c *Conn) CanSplice() bool {
 	return plain && !c.Chunked && c.Left >= minSplice && c.in.Buffered() == 0 && !c.uploading.Load()
 }
 
+// MoreArrived reports whether a Splice would find bytes at once.
+func (c *Conn) MoreArrived() bool { return !c.quiet() }
+
 // A Sink is a client's connection that can take bytes straight from a socket.
 type Sink interface {
 	io.ReaderFrom

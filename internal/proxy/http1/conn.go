@@ -13,13 +13,14 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
 const (
 	bufferSize = 16 << 10
-	// watchAfter is how long a read waits before it watches the request's context. Most responses come sooner, and
-	// save the allocations of context.AfterFunc.
-	watchAfter = 200 * time.Millisecond
+	// WatchAfter is how long a read waits before it watches the request's context. Most responses come sooner, and
+	// save the front a goroutine.
+	WatchAfter = 200 * time.Millisecond
 )
 
 // A Conn is a connection to a server. It carries one request at a time: Begin, Write, ReadResponse, Read, Release.
@@ -40,6 +41,7 @@ type Conn struct {
 	ctx                       context.Context
 	unwatch                   func() bool
 	readTimeout, writeTimeout time.Duration
+	asked                     time.Time // when Ask began to wait, until the next read
 	received                  bool
 	uploading                 atomic.Bool
 	stalled                   atomic.Bool // a write has timed out
@@ -67,6 +69,19 @@ func (c *Conn) Write(p []byte) (int, error) {
 		c.stalled.Store(errors.Is(err, os.ErrDeadlineExceeded))
 	}
 	return n, err
+}
+
+// Ask is Write for a whole request.
+func (c *Conn) Ask(p []byte) {
+	if plain, ok := c.stream.(*tcp.Conn); ok && c.requests > 0 { // a new connection was not probed: its server may have spoken first
+		c.asked = time.Now()
+		_ = plain.SetReadDeadline(c.asked.Add(min(c.readTimeout, WatchAfter)))
+		if p = p[plain.Ask(p):]; len(p) == 0 {
+			return
+		}
+		c.asked = time.Time{}
+	}
+	_, _ = c.Write(p)
 }
 
 // BeginUpload suspends the timeout of reads: a server may be silent while it receives a body.
@@ -111,13 +126,16 @@ type source struct{ *Conn }
 
 func (s source) Read(p []byte) (int, error) {
 	c := s.Conn
-	now := time.Now()
+	now := c.asked
+	if c.asked = (time.Time{}); now.IsZero() {
+		now = time.Now()
+	}
 	since := now
 	for {
 		// A read that saw an upload in progress counts the server's silence from the moment at which it wakes.
 		uploading := c.uploading.Load()
 		deadline := since.Add(c.readTimeout)
-		if soon := now.Add(watchAfter); c.unwatch == nil && soon.Before(deadline) {
+		if soon := now.Add(WatchAfter); c.unwatch == nil && soon.Before(deadline) {
 			deadline = soon
 		}
 		_ = c.conn.SetReadDeadline(deadline) // fails only where Read does

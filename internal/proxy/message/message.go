@@ -60,7 +60,7 @@ type ResponseWriter interface {
 }
 
 // A Client is a front's end of one request. If it is an io.ReaderFrom, that lets the kernel copy a part of a body whose length
-// the header states.
+// the header states. Unless all before is flushed, that part must begin at once.
 type Client interface {
 	ResponseWriter
 	// SetReadDeadline bounds the reads of the request's body, also one in progress.

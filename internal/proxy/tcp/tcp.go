@@ -24,6 +24,8 @@ type Conn struct {
 	*net.TCPConn
 	raw     syscall.RawConn
 	in, out transfer
+	more    bool // see More
+	ask     func(fd uintptr) (done bool)
 }
 
 // A transfer is the Read or the Write in progress. It lives in the Conn, so that neither allocates.
@@ -40,7 +42,7 @@ type transfer struct {
 func New(conn *net.TCPConn) *Conn {
 	c := &Conn{TCPConn: conn}
 	c.raw, _ = conn.SyscallConn() // fails only for nil
-	c.in.step, c.out.step = c.receive, c.send
+	c.in.step, c.out.step, c.ask = c.receive, c.send, c.sendThenWait
 	return c
 }
 
@@ -62,6 +64,25 @@ func (c *Conn) Write(p []byte) (int, error) {
 	return c.run(&c.out, "write", p, syscall.RawConn.Write)
 }
 
+// More says whether more follows each Write at once. The kernel then keeps a packet that is not full for up to 200 ms.
+func (c *Conn) More(follows bool) { c.more = follows }
+
+// Ask sends as much of a request as the socket takes at once, and returns the count. If that is all, it waits for the answer or the
+// read deadline. A Read right after a Write would first find nothing. Go's poller forgets what came before the call, so nothing
+// may have come.
+func (c *Conn) Ask(request []byte) int {
+	if raceDetector {
+		return 0
+	}
+	n, _ := c.run(&c.out, "write", request, func(raw syscall.RawConn, _ func(uintptr) bool) error { return raw.Read(c.ask) }) // Write and Read find the error again
+	return n
+}
+
+func (c *Conn) sendThenWait(fd uintptr) bool {
+	t := &c.out
+	return t.n == len(t.data) || !c.send(fd) || t.errno != 0
+}
+
 // run repeats a transfer's step until it is done. Its errors are those of package net: net/http looks into them.
 func (c *Conn) run(t *transfer, op string, p []byte, poll func(syscall.RawConn, func(uintptr) bool) error) (int, error) {
 	t.mu.Lock()
@@ -80,9 +101,12 @@ func (c *Conn) run(t *transfer, op string, p []byte, poll func(syscall.RawConn, 
 func (c *Conn) receive(fd uintptr) bool { return c.in.call(unix.SYS_RECVFROM, fd, 0) }
 
 func (c *Conn) send(fd uintptr) bool {
-	t := &c.out
+	t, flags := &c.out, uintptr(unix.MSG_NOSIGNAL)
+	if c.more {
+		flags |= unix.MSG_MORE
+	}
 	for t.n < len(t.data) && t.errno == 0 {
-		if !t.call(unix.SYS_SENDTO, fd, unix.MSG_NOSIGNAL) {
+		if !t.call(unix.SYS_SENDTO, fd, flags) {
 			return false
 		}
 	}
