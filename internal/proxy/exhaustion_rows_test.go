@@ -78,6 +78,7 @@ var exhaustions = []exhaustion{
 	{name: "large cookies that wait", send: repeat(251, fillTable, sendHead(wholeHead, "GET", "/wait", strings.Repeat("\xbe", 8))), end: "RST REFUSED_STREAM", requests: 250, memory: 128},
 	{name: "empty fields, CVE-2019-9516", send: repeat(200, sendHead(wholeHead, "GET", "/", strings.Repeat("\x00\x00\x00", 5000))), end: "431"},
 	{name: "many small fields, CVE-2019-15226", send: repeat(200, sendHead(wholeHead, "GET", "/", strings.Repeat(literal("cookie", "a"), 600))), end: "431"},
+	{name: "long names that differ, CVE-2022-41717", send: repeat(200, newName), end: "200", requests: 200},
 	{name: "a bomb in trailers", send: repeat(200, fillTable, all(upload, sendFrame(h2.FrameHeaders, wholeHead, strings.Repeat("\xbe", 16000)))), end: "RST PROTOCOL_ERROR", requests: 200},
 	{name: "trailers without end", send: repeat(flood, upload, sendFrame(h2.FrameHeaders, headOnly, literal("a", "b"))), end: calm, requests: 1},
 
@@ -94,8 +95,12 @@ var exhaustions = []exhaustion{
 	{name: "HTTP1 tiny chunks", http1: true, send: all(repeat(flood, sendText(chunkedPost), sendText("1\r\nx\r\n")), sendText("0\r\n\r\n")), end: "200", requests: 1},
 	{name: "HTTP1 trailers without end", http1: true, send: repeat(flood, sendText(chunkedPost+"0\r\n"), sendText("a: b\r\n")), end: "400", requests: 1},
 	{name: "HTTP1 pipeline and no reads", http1: true, send: repeat(1000, sendText("GET /endless HTTP/1.1\r\nHost: x\r\n\r\n")), end: "closed", requests: 1, timeouts: true, unread: true},
-	{name: "HTTP1 folded lines", http1: true, send: costlyHeads("A: "+strings.Repeat("x", 30<<10), " x"), end: "closed", requests: 21, memory: 128},
+	{name: "HTTP1 folded lines", http1: true, send: costlyHeads("A: "+strings.Repeat("x", 30<<10), " x"), end: "closed", requests: 21},
 	{name: "HTTP1 long Connection", http1: true, send: costlyHeads("Connection: "+strings.Repeat("a,", 15<<10), "B: x"), end: "closed", requests: 21},
+}
+
+func newName(c *flooder) {
+	c.open(wholeHead, "GET", "/", literal(fmt.Sprint(c.id, strings.Repeat("x", 15<<10)), "a"))
 }
 
 // dribble takes the responses byte by byte, until the first is reset.

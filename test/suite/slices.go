@@ -18,6 +18,7 @@ const (
 	quick     = "go test " + quickOnly
 	slow      = "go test -run=^TestSlow -skip=" + releasedTests + " "
 	race      = "env CGO_ENABLED=1 go test -race " + quickOnly
+	standard  = "env DROVER_TEST_ENGINE=standard "
 	lamp      = "go test -tags=lamp ./test/lamp "
 	fleet     = "go test -p=1 -tags=fleet "
 	twin      = "go test -tags=twin ./test/twin "
@@ -293,9 +294,13 @@ var otherSlices = []slice{
 	{name: "api", tier: rotating, seconds: 40, needs: labs, paths: "internal/director/api/", commands: run(
 		"go test -tags=client -run=^Test(GeneratedClient|Slow) -skip=" + releasedTests + " ./test/api",
 	)},
-	{name: "proxy-suites", tier: rotating, seconds: 170, needs: slowLabs + " tool-judges", commands: run(
+	{name: "proxy-suites", tier: rotating, seconds: 180, needs: slowLabs + " tool-judges", commands: run(
 		slow+"./internal/proxy/... ./test/proxy/cachesuite ./test/convert",
 		"go test -C=test/proxy/judges -parallel=3 ./...",
+	)},
+	{name: "proxy-standard", tier: rotating, seconds: 45, needs: slowLabs + " tool-judges", commands: run(
+		standard+"go test -skip="+releasedTests+" ./internal/proxy ./internal/proxy/forward ./test/proxy/cachesuite",
+		standard+"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
 	{name: "proxy-apps", tier: rotating, seconds: 30, needs: "setup-proxy-apps", paths: "internal/proxy/", commands: run(slow + "./test/proxy/apps")},
 	{name: "proxy-imports", tier: soakOnly, seconds: 100, needs: "setup-test", commands: run(
@@ -320,7 +325,8 @@ var otherSlices = []slice{
 // A fuzzer whose input comes from the network gets ten minutes, and one that reads files, arguments or snmpd half a minute.
 var fuzzSlices = []slice{
 	fuzz("fuzz-directors", 600, "net/vrrp:Parse doctor/examine:ParseAdvert net/connsync:Parse net/connsync:Bodies director/bfd:Parse"),
-	fuzz("fuzz-http", 600, "proxy/http1:Response proxy/cache:Directives proxy/route:Readings proxy/route:Lookup proxy/traffic:Lines"),
+	fuzz("fuzz-http", 600, "proxy/front:HTTP1 proxy/front:HTTP2 proxy/http1:Response proxy/cache:Directives "+
+		"proxy/route:Readings proxy/route:Lookup proxy/traffic:Lines"),
 	fuzz("fuzz-services", 600, "director/nameserver/answer:Respond console/directory:Token discovery/prometheus:Parse "+
 		"discovery/zookeeper:Record proxy/route:Patterns"),
 	fuzz("fuzz-files", 30, "config/syntax:Format config/parts:Load config/configfile:Mask datapath/rules:ReadSaved datapath/rules:ReadAccess "+
@@ -328,15 +334,15 @@ var fuzzSlices = []slice{
 		"text/charset:Readable text/glob:Parse text/input:Text text/units:Duration text/units:Size text/walltime:Format"),
 }
 
-// fuzz returns a slice that runs each target for some seconds, five at a time. A target is a folder of internal and the name
+// fuzz returns a slice that runs each target for some seconds, seven at a time. A target is a folder of internal and the name
 // after "Fuzz".
 func fuzz(name string, seconds int, targets string) slice {
-	s := slice{name: name, tier: soakOnly, atOnce: 5}
+	s := slice{name: name, tier: soakOnly, atOnce: 7}
 	for i, target := range strings.Fields(targets) {
 		folder, function, _ := strings.Cut(target, ":")
 		// By default a fuzzer spends up to a minute on shrinking each new input.
 		const format = "go test -run=^$ -fuzz=^Fuzz%s$ -fuzztime=%d%s -fuzzminimizetime=100x -parallel=1 ./internal/%s"
-		s.prepare = append(s.prepare, command(fmt.Sprintf(format, function, 1, "x", folder))) // or all five compile the same libraries
+		s.prepare = append(s.prepare, command(fmt.Sprintf(format, function, 1, "x", folder))) // or they all compile the same libraries
 		s.commands = append(s.commands, command(fmt.Sprintf(format, function, seconds, "s", folder)))
 		s.seconds = (1 + i/s.atOnce) * (seconds + 15)
 	}

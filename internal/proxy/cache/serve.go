@@ -43,8 +43,7 @@ func (c *Cache) Serve(w message.ResponseWriter, r *Request) string {
 		hit, other, own := c.find(&l)
 		switch {
 		case hit != nil:
-			defer c.release(hit.body)
-			hit.send(w, r.Request)
+			c.sendHeld(hit, w, r.Request)
 			return l.outcome
 		case own != nil:
 			return own.run(w)
@@ -64,6 +63,11 @@ func (c *Cache) Serve(w message.ResponseWriter, r *Request) string {
 			l.mayWait = false
 		}
 	}
+}
+
+func (c *Cache) sendHeld(e *entry, w message.ResponseWriter, r *message.Request) {
+	defer c.release(e.body)
+	e.send(w, r)
 }
 
 // A lookup is a request with its keys.

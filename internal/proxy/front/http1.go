@@ -145,7 +145,7 @@ func (x *request1) Read(p []byte) (int, error) {
 	x.mu.Lock()
 	if x.mayContinue {
 		x.mayContinue = false
-		_, _ = toClient{x}.Write([]byte("HTTP/1.1 100 Continue\r\n\r\n")) // the read fails too
+		_, _ = x.conn.write([]byte("HTTP/1.1 100 Continue\r\n\r\n"), usualWriteTimeout) // the read fails too
 	}
 	x.mu.Unlock()
 	n, err := x.body.Read(p)

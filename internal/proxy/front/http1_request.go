@@ -68,13 +68,24 @@ func (x *request1) readHead() error {
 		return err
 	}
 	if expect := r.Header.Get("Expect"); expect != "" {
-		if !httpguts.HeaderValuesContainsToken([]string{expect}, "100-continue") {
+		if !hasWord(expect, "100-continue") {
 			return errExpect
 		}
 		x.mayContinue = r.Version == message.HTTP11 && r.ContentLength != 0
 	}
-	x.last = x.last || r.Header.HasToken("Connection", "close") || r.Version == message.HTTP10 && !r.Header.HasToken("Connection", "keep-alive")
+	keeps := r.Version == message.HTTP11 || hasWord(r.Header.Join("Connection", ","), "keep-alive")
+	x.last = x.last || !keeps || r.Header.HasToken("Connection", "close") || r.Method == http.MethodConnect // a tunnel's bytes may follow
 	return nil
+}
+
+// hasWord looks among the words between commas and blanks, as net/http does.
+func hasWord(value, word string) bool {
+	for other := range strings.FieldsFuncSeq(value, func(c rune) bool { return c == ',' || c == ' ' || c == '\t' }) {
+		if message.IsWord(other, word) {
+			return true
+		}
+	}
+	return false
 }
 
 func parseRequestLine(r *message.Request, line string) (err error) {
@@ -115,7 +126,8 @@ func isPath(target string) bool {
 		return false
 	}
 	path, _, _ := strings.Cut(target, "?")
-	for escaped := true; ; {
+	for {
+		var escaped bool
 		if _, path, escaped = strings.Cut(path, "%"); !escaped {
 			return true
 		} else if len(path) < 2 || strings.IndexByte(hex, path[0]) < 0 || strings.IndexByte(hex, path[1]) < 0 {
@@ -144,7 +156,7 @@ func (x *request1) readFraming() error {
 	x.body = message.Body{In: x.conn.in, Left: r.ContentLength}
 	if chunked {
 		for name := range r.Header.Tokens("Trailer") {
-			if message.IsWord(name, "Content-Length") || message.IsWord(name, "Transfer-Encoding") || message.IsWord(name, "Trailer") {
+			if isOfFraming(http.CanonicalHeaderKey(name)) {
 				return bad("trailer", name)
 			}
 		}
@@ -156,4 +168,8 @@ func (x *request1) readFraming() error {
 		r.Body = x
 	}
 	return nil
+}
+
+func isOfFraming(name string) bool {
+	return name == "Content-Length" || name == "Transfer-Encoding" || name == "Trailer"
 }

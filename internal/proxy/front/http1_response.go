@@ -18,13 +18,11 @@ var writers = sync.Pool{New: func() any { return bufio.NewWriterSize(nil, 16<<10
 // toClient writes to the connection, within the request's timeout.
 type toClient struct{ *request1 }
 
-func (w toClient) Write(p []byte) (int, error) {
-	_ = w.conn.SetWriteDeadline(time.Now().Add(w.timeout)) // fails only where Write does
-	n, err := w.conn.Write(p)
-	if err != nil {
-		w.lifetime.left.Store(true)
-	}
-	return n, err
+func (w toClient) Write(p []byte) (int, error) { return w.conn.write(p, w.timeout) }
+
+func (c *conn) write(p []byte, timeout time.Duration) (int, error) {
+	_ = c.SetWriteDeadline(time.Now().Add(timeout)) // fails only where Write does
+	return c.Write(p)
 }
 
 func (x *request1) writer() *bufio.Writer {
@@ -46,6 +44,9 @@ func (x *request1) Flush() error {
 	if x.begin(false) == nil && x.out != nil {
 		x.err = x.out.Flush()
 		x.dropWriter()
+	}
+	if x.err != nil {
+		x.lifetime.leave()
 	}
 	return x.err
 }

@@ -53,10 +53,11 @@ type session struct {
 	goingAway  bool
 	closed     bool
 
-	window       int64 // for our DATA
-	streamWindow int64 // that each stream begins with
-	grown        int   // streams with a large window for the client's DATA
-	allowance    allowance
+	window           int64 // for our DATA
+	streamWindow     int64 // that each stream begins with
+	grown            int   // streams with a large window for the client's DATA
+	unwanted         int   // bytes that may be on their way for streams that we have reset
+	overhead, resets allowance
 	output
 }
 

@@ -1,6 +1,7 @@
 package front
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -12,18 +13,24 @@ const (
 	errFlood    = http2.ConnectionError(http2.ErrCodeEnhanceYourCalm)
 )
 
-// An allowance bounds the frames that carry no part of a request, whatever their kind: each costs one, and so does each stream that
-// ends in a reset. Time earns some, and so does each frame of a response, because clients answer those.
+// An allowance bounds what a client does besides its requests. A connection has one for the streams that end in a reset, and one for
+// all frames that carry no part of a request, whatever their kind. Time refills both. So do responses, because clients answer each
+// frame, and cancel some downloads.
 type allowance struct {
 	left     int
 	refilled time.Time
 }
 
+// A frame costs 1.
 const (
+	resetCost        = 2
 	allowedAtOnce    = 2000
 	allowedPerSecond = 1000
-	allowedPerFrame  = 4
+	earnedPerFrame   = 4
+	mostEarned       = 1 << 16 // for the frames in a socket's buffer
 )
+
+func (a *allowance) earn(n, most int) { a.left = min(a.left+n, most) }
 
 func (a *allowance) spend(n int) error {
 	if a.left -= n; a.left < 0 {
@@ -42,6 +49,11 @@ func (c *session) readFrame() error {
 	if err != nil {
 		return err
 	}
+	if header.Type == http2.FrameHeaders && c.in.Buffered() < int(header.Length) {
+		if err := c.awaitFor(c.server.settings.HeaderTimeout); err != nil {
+			return err
+		}
+	}
 	frame, err := c.framer.ReadFrameForHeader(header)
 	if !c.greeted && (header.Type != http2.FrameSettings || header.Flags.Has(http2.FlagSettingsAck)) {
 		return errProtocol
@@ -56,7 +68,7 @@ func (c *session) readFrame() error {
 		err = c.handle(frame)
 	}
 	// HEADERS that were not decoded leave the two tables of HPACK apart.
-	if failed, ok := errors.AsType[http2.StreamError](err); ok && header.Type != http2.FrameHeaders {
+	if failed, ok := errors.AsType[http2.StreamError](err); ok && header.Type != http2.FrameHeaders && !c.isIdle(failed.StreamID) {
 		return c.refuse(failed.StreamID, failed.Code)
 	} else if ok {
 		return errProtocol
@@ -67,7 +79,7 @@ func (c *session) readFrame() error {
 // refuse resets a stream for the client's fault. The caller holds the lock.
 func (c *session) refuse(id uint32, code http2.ErrCode) error {
 	c.reset(id, code, errReset)
-	return c.charge(2)
+	return cmp.Or(c.resets.spend(resetCost), c.charge(1))
 }
 
 // charge counts frames against the allowance. It also stops a client that asks for more while it reads nothing.
@@ -75,7 +87,7 @@ func (c *session) charge(n int) error {
 	if c.queued() > floodQueued {
 		return errFlood
 	}
-	return c.allowance.spend(n)
+	return c.overhead.spend(n)
 }
 
 // isIdle reports whether the client has not opened a stream yet. We open none.
@@ -86,8 +98,10 @@ func (c *session) handle(frame http2.Frame) (err error) {
 	cost := 1
 	switch f := frame.(type) {
 	case *http2.DataFrame:
-		if c.streams[f.StreamID] != nil && (len(f.Data()) > 0 || f.StreamEnded()) {
+		if size := len(f.Data()); c.streams[f.StreamID] != nil && (size > 0 || f.StreamEnded()) {
 			cost = 0
+		} else if size > 0 && size <= c.unwanted {
+			cost, c.unwanted = 0, c.unwanted-size
 		}
 		err = c.handleData(f)
 	case *http2.SettingsFrame:
@@ -96,10 +110,11 @@ func (c *session) handle(frame http2.Frame) (err error) {
 	case *http2.WindowUpdateFrame:
 		err = c.handleWindowUpdate(f)
 	case *http2.RSTStreamFrame:
-		if cost = 2; c.isIdle(f.StreamID) {
+		if c.isIdle(f.StreamID) {
 			return errProtocol
 		} else if s := c.streams[f.StreamID]; s != nil {
 			s.close(errReset)
+			err = c.resets.spend(resetCost)
 		}
 	case *http2.PingFrame:
 		if !f.IsAck() {

@@ -75,7 +75,7 @@ func (c *session) run() {
 		c.frames = nil
 		c.offer()
 		for part := range slices.Chunk(batch.Bytes(), 2*frameSize) {
-			c.write(part)
+			c.writePart(part)
 		}
 		if batch.Reset(); batch.Cap() <= 4*maxQueued {
 			spareFrames.Put(batch)
@@ -85,8 +85,8 @@ func (c *session) run() {
 	c.settle()
 }
 
-// write unlocks the session meanwhile.
-func (c *session) write(p []byte) {
+// writePart unlocks the session meanwhile.
+func (c *session) writePart(p []byte) {
 	if !c.closed {
 		_ = c.SetWriteDeadline(time.Now().Add(max(c.server.settings.IdleTimeout, time.Minute))) // fails only where Write does
 	}

@@ -124,7 +124,7 @@ func (s *stream) describe(ended bool) bool {
 		seen |= bit
 	}
 	r.Header = append(r.Header[:0], r.Header[pseudo:]...)
-	if !canonicalize(r.Header, &s.text) {
+	if !canonicalize(r.Header, &s.text) || r.Header.Count("Te") > 1 {
 		return false
 	}
 	if r.Method == http.MethodConnect {
@@ -146,6 +146,7 @@ func (s *stream) describe(ended bool) bool {
 		r.Body = s
 	}
 	s.expected = r.ContentLength
+	trimValues(r.Header)
 	return err == nil && (!ended || r.ContentLength == 0) && !strings.Contains(r.Host, "@")
 }
 
@@ -157,9 +158,16 @@ func canonicalize(h message.Header, text *message.Text) bool {
 		if !ok || hasUpper(f.Name) || !message.IsValue(f.Value) || isOfConnection(name) || name == "Te" && f.Value != "trailers" && f.Value != "" {
 			return false
 		}
-		f.Name, f.Value = name, message.Trim(f.Value) // as a server would, behind the guards
+		f.Name = name
 	}
 	return true
+}
+
+// trimValues does what a server would, behind the guards.
+func trimValues(h message.Header) {
+	for i := range h {
+		h[i].Value = message.Trim(h[i].Value)
+	}
 }
 
 func hasUpper(name string) bool {
@@ -182,6 +190,6 @@ func (s *stream) joinCookies() {
 		parts = append(parts, "; ", value)
 	}
 	if len(parts) > 2 {
-		s.request.Header.Set("Cookie", message.Trim(s.text.Concat(parts[1:]...)))
+		s.request.Header.Set("Cookie", s.text.Concat(parts[1:]...))
 	}
 }

@@ -42,6 +42,9 @@ func (s *stream) sendFields(status int, h message.Header, last bool) error {
 	}
 	s.mayContinue = s.mayContinue && status < 200
 	c.queueHeaders(s.id, status, h, last)
+	if status >= 200 {
+		c.resets.earn(resetCost, allowedAtOnce)
+	}
 	s.sent(last)
 	return nil
 }
@@ -68,7 +71,7 @@ func (s *stream) sendBody(p []byte, last bool) error {
 // sent follows each frame of a response.
 func (s *stream) sent(last bool) {
 	c := s.session
-	c.allowance.left += allowedPerFrame
+	c.overhead.earn(earnedPerFrame, mostEarned)
 	c.offer()
 	if last && s.ended {
 		s.close(errReset)

@@ -7,8 +7,10 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
+	"golang.org/x/net/http/httpguts"
 	"golang.org/x/net/http2"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
@@ -92,6 +94,9 @@ func (c *session) reset(id uint32, code http2.ErrCode, cause error) {
 	_ = c.queue().WriteRSTStream(id, code)
 	c.lastReset = max(c.lastReset, min(id, c.lastID))
 	if s := c.streams[id]; s != nil {
+		if !s.ended {
+			c.unwanted = min(c.unwanted+s.receiveWindow(), maxGrown*largeWindow)
+		}
 		s.close(cause)
 	}
 }
@@ -156,7 +161,7 @@ func (s *stream) receive(f *http2.DataFrame) error {
 	}
 	s.body.Write(f.Data())
 	s.expected, s.ended = s.expected-size, f.StreamEnded()
-	s.consume(int(f.Length) - int(size)) // the padding
+	s.consume(int(f.Length)-int(size), false) // the padding
 	signal(s.readable)
 	return nil
 }
@@ -170,18 +175,29 @@ func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 	case !ends || block.tooLarge || s.expected > 0 || !canonicalize(trailer, &block.text):
 		return http2.ErrCodeProtocol
 	}
+	named := map[string]bool{} // only those are kept, as in net/http
+	for name := range s.request.Header.Tokens("Trailer") {
+		if name = http.CanonicalHeaderKey(name); !isOfFraming(name) {
+			named[name] = true
+		}
+	}
+	if len(named) > 0 && slices.ContainsFunc(trailer, func(f message.Field) bool { return !httpguts.ValidTrailerHeader(f.Name) }) {
+		return http2.ErrCodeProtocol
+	}
+	trailer.DeleteFunc(func(name string) bool { return !named[name] })
+	trimValues(trailer)
 	s.bodyTrailer, s.ended = trailer, true // block is never used again
 	signal(s.readable)
 	return http2.ErrCodeNo
 }
 
 // consume lets the client send more.
-func (s *stream) consume(n int) {
+func (s *stream) consume(n int, mayGrow bool) {
 	c, before := s.session, s.receiveWindow()
 	if s.consumed += n; s.consumed < before/4 || s.ended {
 		return
 	}
-	if !s.grown && c.grown < maxGrown {
+	if mayGrow && !s.grown && c.grown < maxGrown {
 		s.grown = true
 		c.grown++
 	}
@@ -206,7 +222,7 @@ func (s *stream) Read(p []byte) (int, error) {
 		return 0, s.closed
 	}
 	n, _ := s.body.Read(p)
-	if s.consume(n); s.ended && s.body.Len() == 0 {
+	if s.consume(n, true); s.ended && s.body.Len() == 0 {
 		return n, io.EOF
 	}
 	return n, nil

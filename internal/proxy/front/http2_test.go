@@ -115,7 +115,7 @@ func TestHTTP2Bounds(t *testing.T) {
 		step     func(c rig2, id uint32)
 		requests int64
 	}{
-		"rapid reset":              {cancel("/count"), allowedAtOnce / 2},
+		"rapid reset":              {cancel("/count"), allowedAtOnce/resetCost + 1},
 		"handlers that outlive it": {cancel("/sleep?1"), 2 * maxStreams},
 		"pings within the allowance": {func(c rig2, _ uint32) {
 			for range 10 {

@@ -89,6 +89,7 @@ func throughProxy(t *testing.T, standard bool, cut int, streams ...string) (got 
 	return got
 }
 
+// Malformed trailers are left out: nginx skips all trailers unread, and we pass them on.
 func TestSlowStricterOnlyWhereNginxIs(t *testing.T) {
 	tier.Slow(t)
 	send := startNginx(t)
@@ -120,7 +121,7 @@ func TestSlowStricterOnlyWhereNginxIs(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				if met := judge(t, sample, 0); met != name {
 					t.Errorf("%q meets the exception %q", sample, met)
-				} else if accepted {
+				} else if accepted && !strings.Contains(name, "trailer") {
 					t.Errorf("nginx accepts %q", sample)
 				}
 			})

@@ -23,10 +23,14 @@ type exception1 struct {
 	sample     string
 }
 
+var blankFold = regexp.MustCompile(`\n[ \t]+\r?\n`)
+
 var exceptions1 = []exception1{
 	{"half a preface", "head", regexp.MustCompile(`^PRI \* HTTP/2\.0\r?\n`), "PRI * HTTP/2.0||XX||"},
 	{"an encoding in HTTP/1.0", "next", regexp.MustCompile(`(?is)^[^\n]* HTTP/1\.0\r?\n(.*\n)?Transfer-Encoding:`), "GET / HTTP/1.0|Connection: keep-alive|Transfer-Encoding: chunked||" + get},
 	{"close beside keep-alive", "next", regexp.MustCompile(`(?is)^[^\n]* HTTP/1\.0\r?\n(.*\n)?Connection:.*close`), "GET / HTTP/1.0|Connection: keep-alive, close||" + get},
+	{"a folded line without text", "head", blankFold, post + "A: b| | c||"},
+	{"such a line in trailers", "body", blankFold, chunked + "0|A: b| ||"},
 	{"a bare LF in trailers", "body", regexp.MustCompile(`\n0+([ \t;].*)?\r\n(.+\r\n)*(.*[^\r\n])?\n`), chunked + "0|A: b\nC: d||"},
 	{"a space in a trailer's name", "body", regexp.MustCompile(`\n0+([ \t;].*)?\r\n(.+\n)*[^:\s]+ [^:\n]*:`), chunked + "0|A : b||"},
 }

@@ -110,7 +110,7 @@ func (x *exchange) begin(last bool) error {
 func (x *exchange) finish() error {
 	x.WriteHeader(http.StatusOK)
 	switch whole := !x.begun && x.trailer == nil; {
-	case x.hasBody() && x.written < x.length:
+	case x.hasBody() && x.length >= 0 && x.written != x.length:
 		return http.ErrContentLength
 	case whole:
 		if x.length < 0 && x.hasBody() {

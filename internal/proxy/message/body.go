@@ -24,6 +24,7 @@ type Body struct {
 	next     chunkPart
 	overhead int64
 	trailer  Header
+	err      error // after which no chunk can be trusted
 }
 
 // A chunkPart is what follows in a chunked body, once the data of the current chunk is read.
@@ -46,8 +47,11 @@ func (b *Body) Trailer() Header { return b.trailer }
 func (b *Body) Read(p []byte) (n int, err error) {
 	switch {
 	case b.Ended():
+	case b.err != nil:
+		err = b.err
 	case b.Chunked:
-		n, err = b.readChunks(p)
+		n, b.err = b.readChunks(p)
+		err = b.err
 	case b.Left > 0:
 		n, err = b.readData(p)
 	default:

@@ -62,6 +62,7 @@ func (r *Head) Line() (string, error) {
 
 // Fields adds lines to the empty h, up to an empty line.
 func (r *Head) Fields(h *Header) error {
+	var folded strings.Builder // the last value, if it has several lines: RFC 9112, Section 5.2
 	for {
 		line, err := r.Line()
 		if err != nil || line == "" {
@@ -73,9 +74,13 @@ func (r *Head) Fields(h *Header) error {
 		if !IsValue(line) && (!r.Lenient || strings.ContainsAny(line, "\x00\r")) {
 			return malformed("bad header", line)
 		}
-		if len(*h) > 0 && isBlank(line[0]) { // a folded line: RFC 9112, Section 5.2
+		if isBlank(line[0]) && len(*h) > 0 && (r.Lenient || Trim(line) != "") {
 			last := &(*h)[len(*h)-1]
-			last.Value = Trim(last.Value + " " + Trim(line))
+			if folded.Len() == 0 {
+				folded.WriteString(last.Value)
+			}
+			folded.WriteString(" " + Trim(line))
+			last.Value = Trim(folded.String())
 			continue
 		}
 		colon := strings.IndexByte(line, ':')
@@ -84,6 +89,7 @@ func (r *Head) Fields(h *Header) error {
 			return malformed("bad header", line)
 		}
 		*h = append(*h, Field{name, Trim(line[colon+1:]), line[:colon]})
+		folded.Reset()
 	}
 }
 
