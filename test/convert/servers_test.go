@@ -139,7 +139,9 @@ func (w *wire) perform(r *http.Request, answer []string) (body, end string) {
 			if r.Header.Get("Expect") != "" && !strings.HasPrefix(answer[0], "HTTP/") {
 				_, _ = io.WriteString(w, "HTTP/1.1 100 Continue\r\n\r\n") // the read fails too
 			}
-			body = describe(io.ReadAll(r.Body))
+			if body = describe(io.ReadAll(r.Body)); strings.HasPrefix(answer[0], "HTTP/1.1 4") {
+				body = "unwanted" // the upload races with the refusal
+			}
 		case deaf:
 			time.Sleep(w.pause) // the stall under test: a read would end it
 		case stall:
