@@ -72,7 +72,9 @@ func (c *Conn) sendBody(b []byte, body io.Reader, size int64) error {
 
 // appendParams appends the whole stream of parameters. Only one above MaxParam spans records.
 func appendParams(b []byte, params message.Header) []byte {
-	pairs := make([]byte, 0, 2<<10)
+	buffer := requestBuffers.Get().(*[4 << 10]byte)
+	defer requestBuffers.Put(buffer)
+	pairs := buffer[:0]
 	for i := range params {
 		name, value := params[i].Name, params[i].Value
 		if len(pairs)+len(name)+len(value) > MaxParam {

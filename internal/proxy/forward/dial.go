@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
 
@@ -70,6 +71,11 @@ func proxyHeader(version int, client, local netip.AddrPort) string {
 // connect opens a connection, within the pool's ConnectTimeout. It goes on when the client leaves, so that its errors
 // are always the server's.
 func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
+	if p.Protocol == model.FCGI && key.Socket != "" && key.Preface == "" && key.TLS == nil {
+		if conn, ok := tcp.DialUnix(key.Socket); ok {
+			return conn, nil
+		}
+	}
 	ctx, cancel := context.WithTimeout(h.closing, cmp.Or(p.ConnectTimeout, defaultConnectTimeout))
 	defer cancel()
 	conn, err := h.dial(ctx, &key)

@@ -38,7 +38,7 @@ func (x *exchange) passes(name string) bool {
 }
 
 func isPlainInName(c rune) bool {
-	return c == '-' || '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'z'
+	return uint32(c|0x20-'a') < 26 || c == '-' || uint32(c-'0') < 10
 }
 
 // passesOdd decides on a name with other characters. PHP and CGI read X_Forwarded_For and X.Forwarded.For as

@@ -94,7 +94,7 @@ func (c *conn) awaitRequest(busy bool) (next func(*conn)) {
 				}
 			}
 			if c.in.Buffered() == 0 {
-				_ = c.SetReadDeadline(c.since.Add(timeout))
+				_ = c.SetDeadline(c.since.Add(timeout)) // a read of TLS may have to write
 				return (*conn).sleep
 			}
 		}
@@ -118,7 +118,7 @@ func (x *request1) serve(err error) {
 	complete := false
 	if err == nil {
 		if !x.ended {
-			_ = c.SetReadDeadline(time.Time{})
+			_ = c.SetDeadline(time.Time{})
 		}
 		complete = c.server.call(c.handler, x, &x.request)
 		x.unwatch()

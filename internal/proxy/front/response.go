@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// maxHeld bytes of a body wait for its end, so that a short one gets a length, and leaves together with its header.
+	// maxHeld bytes of a body wait for its end, so that a short one gets a length, and in HTTP/2 leaves with its header.
 	maxHeld = 4 << 10
 	// usualWriteTimeout applies until the handler sets its own.
 	usualWriteTimeout = time.Minute
@@ -84,7 +84,7 @@ func (x *exchange) Write(p []byte) (int, error) {
 	case x.err != nil:
 	case x.length >= 0 && x.written > x.length:
 		x.err = http.ErrContentLength
-	case !x.begun && len(x.held)+len(p) <= maxHeld:
+	case !x.begun && len(x.held)+len(p) <= maxHeld && (x.length < 0 || x.request.Version == message.HTTP2):
 		x.held = append(x.held, p...)
 	case x.begin(false) == nil:
 		x.err = x.wire.sendBody(p, false)

@@ -126,8 +126,8 @@ type source struct{ *Conn }
 
 func (s source) Read(p []byte) (int, error) {
 	c := s.Conn
-	now := c.asked
-	if c.asked = (time.Time{}); now.IsZero() {
+	now, armed := c.asked, !c.asked.IsZero()
+	if c.asked = (time.Time{}); !armed {
 		now = time.Now()
 	}
 	since := now
@@ -138,7 +138,10 @@ func (s source) Read(p []byte) (int, error) {
 		if soon := now.Add(WatchAfter); c.unwatch == nil && soon.Before(deadline) {
 			deadline = soon
 		}
-		_ = c.conn.SetReadDeadline(deadline) // fails only where Read does
+		if !armed {
+			_ = c.conn.SetReadDeadline(deadline) // fails only where Read does
+		}
+		armed = false
 		n, err := c.stream.Read(p)
 		if n > 0 {
 			c.received = true

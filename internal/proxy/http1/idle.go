@@ -74,9 +74,9 @@ func (r *Reuse) room(requests int) int {
 
 // Idle keeps connections between requests. The zero value is ready to use.
 type Idle struct {
-	mu     sync.Mutex      // guards the fields below
-	conns  map[Key][]*Conn // the most recently used last
-	sweep  *time.Timer     // nil while conns is empty
+	mu     sync.Mutex       // guards the fields below
+	conns  map[Key]*[]*Conn // the most recently used last
+	sweep  *time.Timer      // nil while conns is empty
 	closed bool
 }
 
@@ -109,13 +109,12 @@ func (i *Idle) pop(key Key) *Conn {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	list := i.conns[key]
-	last := len(list) - 1
-	if last < 0 {
+	if list == nil || len(*list) == 0 {
 		return nil
 	}
-	c := list[last]
-	list[last] = nil
-	i.conns[key] = list[:last]
+	last := len(*list) - 1
+	c := (*list)[last]
+	*list = slices.Delete(*list, last, last+1)
 	return c
 }
 
@@ -124,16 +123,20 @@ func (i *Idle) put(c *Conn) {
 	c.expires = time.Now().Add(c.keepAlive)
 	i.mu.Lock()
 	defer i.mu.Unlock()
+	if i.sweep == nil && !i.closed {
+		i.conns = map[Key]*[]*Conn{}
+		i.sweep = time.AfterFunc(sweepEvery, i.closeExpired)
+	}
 	list := i.conns[c.key]
-	if i.closed || len(list) >= c.key.Reuse.room(c.requests) {
+	if list == nil && !i.closed {
+		list = new([]*Conn)
+		i.conns[c.key] = list
+	}
+	if i.closed || len(*list) >= c.key.Reuse.room(c.requests) {
 		c.socket.Close()
 		return
 	}
-	if i.sweep == nil {
-		i.conns = map[Key][]*Conn{}
-		i.sweep = time.AfterFunc(sweepEvery, i.closeExpired)
-	}
-	i.conns[c.key] = append(list, c)
+	*list = append(*list, c)
 }
 
 func (i *Idle) closeExpired() {
@@ -141,14 +144,14 @@ func (i *Idle) closeExpired() {
 	defer i.mu.Unlock()
 	now := time.Now()
 	for key, list := range i.conns {
-		i.conns[key] = slices.DeleteFunc(list, func(c *Conn) bool {
+		*list = slices.DeleteFunc(*list, func(c *Conn) bool {
 			if now.Before(c.expires) {
 				return false
 			}
 			c.socket.Close()
 			return true
 		})
-		if len(i.conns[key]) == 0 {
+		if len(*list) == 0 {
 			delete(i.conns, key)
 		}
 	}
@@ -164,7 +167,7 @@ func (i *Idle) Close() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	for _, list := range i.conns {
-		for _, c := range list {
+		for _, c := range *list {
 			c.socket.Close()
 		}
 	}

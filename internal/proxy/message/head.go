@@ -60,19 +60,31 @@ func (r *Head) Line() (string, error) {
 	}
 }
 
+// fieldLine is Line, and refuses control bytes. For most lines, one pass finds both that there is none, and the end.
+func (r *Head) fieldLine() (string, error) {
+	b, _ := r.In.Peek(r.In.Buffered())
+	if n := printable(b); n+2 <= min(len(b), r.Bytes) && b[n] == '\r' && b[n+1] == '\n' {
+		r.Bytes -= n + 2
+		_, _ = r.In.Discard(n + 2) // they are buffered
+		return r.Text.Copy(b[:n]), nil
+	}
+	line, err := r.Line()
+	if !IsValue(line) && (!r.Lenient || strings.ContainsAny(line, "\x00\r")) {
+		return "", malformed("bad header", line)
+	}
+	return line, err
+}
+
 // Fields adds lines to the empty h, up to an empty line.
 func (r *Head) Fields(h *Header) error {
 	var folded strings.Builder // the last value, if it has several lines: RFC 9112, Section 5.2
 	for {
-		line, err := r.Line()
+		line, err := r.fieldLine()
 		if err != nil || line == "" {
 			return err
 		}
 		if r.Lines--; r.Lines < 0 {
 			return ErrTooLarge
-		}
-		if !IsValue(line) && (!r.Lenient || strings.ContainsAny(line, "\x00\r")) {
-			return malformed("bad header", line)
 		}
 		if isBlank(line[0]) && len(*h) > 0 && (r.Lenient || Trim(line) != "") {
 			last := &(*h)[len(*h)-1]
@@ -114,15 +126,18 @@ func (h *Header) Length() (int64, error) {
 	}
 	text := (*h)[i].Value
 	n, err := strconv.ParseUint(text, 10, 63)
+	repeated := false
 	for other := range (*h)[i+1:].Values("Content-Length") {
-		if other != text {
+		if repeated = true; other != text {
 			err = strconv.ErrSyntax
 		}
 	}
 	if err != nil {
 		return -1, malformed("bad Content-Length", h.Join("Content-Length", ", "))
 	}
-	h.Set("Content-Length", text)
+	if repeated {
+		h.Set("Content-Length", text)
+	}
 	return int64(n), nil
 }
 

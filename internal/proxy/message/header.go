@@ -3,7 +3,6 @@ package message
 import (
 	"cmp"
 	"iter"
-	"net/textproto"
 	"slices"
 	"strings"
 )
@@ -102,10 +101,13 @@ func (h Header) Join(name, separator string) string {
 func (h Header) Tokens(name string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for i := range h {
-			for rest := h[i].Value; h[i].Name == name && rest != ""; {
+			if h[i].Name != name {
+				continue
+			}
+			for rest := h[i].Value; rest != ""; {
 				var token string
 				token, rest, _ = strings.Cut(rest, ",")
-				if token = textproto.TrimString(token); token != "" && !yield(token) {
+				if token = Trim(token); token != "" && !yield(token) {
 					return
 				}
 			}

@@ -1,6 +1,8 @@
 package message
 
 import (
+	"encoding/binary"
+	"math/bits"
 	"strconv"
 	"unsafe"
 
@@ -92,31 +94,41 @@ func (t *Text) Canonical(name string) (string, bool) {
 }
 
 func isCanonical(name string) bool {
-	table := &canonical[1]
+	previous := byte('-')
 	for _, c := range []byte(name) {
-		if table[c] != c || c == 0 {
-			return false
+		want := canonical[0][c]
+		if previous == '-' {
+			want = canonical[1][c]
 		}
-		if table = &canonical[0]; c == '-' {
-			table = &canonical[1]
+		if previous = c; want != c || c == 0 {
+			return false
 		}
 	}
 	return true
 }
 
-// IsValue reports whether a text may be a field's value: it has no control byte but the tab. It looks at eight bytes at a time.
+// IsValue reports whether a text may be a field's value: it has no control byte but the tab.
 func IsValue(s string) bool {
-	const ones, highs = 0x0101010101010101, 0x8080808080808080
-	for ; len(s) >= 8; s = s[8:] {
-		x := uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 | uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
-		if ((x-ones*0x20)|(x+ones)|x)&highs != 0 { // a byte is below the space, or above the tilde
-			break
-		}
-	}
-	for _, c := range []byte(s) {
+	b := unsafe.Slice(unsafe.StringData(s), len(s))
+	for _, c := range b[printable(b):] {
 		if c < ' ' && c != '\t' || c == 0x7f {
 			return false
 		}
 	}
 	return true
+}
+
+// printable returns the number of bytes before the first that is not printable ASCII. It looks at eight at a time.
+func printable(b []byte) (n int) {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	for ; n+8 <= len(b); n += 8 {
+		x := binary.LittleEndian.Uint64(b[n:])
+		if odd := ((x - ones*' ') | (x + ones) | x) & highs; odd != 0 { // a carry only reaches the bytes after an odd one
+			return n + bits.TrailingZeros64(odd)/8
+		}
+	}
+	for n < len(b) && b[n]-' ' <= '~'-' ' {
+		n++
+	}
+	return n
 }

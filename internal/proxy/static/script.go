@@ -24,7 +24,10 @@ var phpName = lazy.Compile(`(?i)\.(php\d*|phtml|phar)$`)
 func (t tree) script(name string) (File, error) {
 	name = path.Join("/", name)
 	e, err := privsep.Find(t.Root, name, t.OuterLinks)
-	target, _ := filepath.Rel(e.Root, e.Path) // both are absolute
+	target := name
+	if e.Path != e.Root+name {
+		target, _ = filepath.Rel(e.Root, e.Path) // both are absolute
+	}
 	switch {
 	case err != nil:
 		return File{}, err
@@ -32,7 +35,7 @@ func (t tree) script(name string) (File, error) {
 		return File{}, syscall.EISDIR
 	case !e.Regular:
 		return File{}, fs.ErrNotExist
-	case t.isUpload(name), t.isUpload(target), !phpName.MatchString(target):
+	case t.isUpload(name), target != name && t.isUpload(target), !strings.HasSuffix(target, ".php") && !phpName.MatchString(target):
 		return File{}, fs.ErrPermission
 	}
 	return File{Kind: Script, Served: route.Served{Name: name, Target: otherName(e, name)}}, nil
