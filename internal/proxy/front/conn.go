@@ -35,9 +35,9 @@ type conn struct {
 	// headTimeout is set while a request's head is read. Its deadline is set only if the head needs another read.
 	headTimeout time.Duration
 
-	since     time.Time // when the wait for the next request began
-	served    bool      // it has had a request
-	afterPOST bool
+	since    time.Time // when the wait for the next request began
+	served   bool      // it has had a request
+	lineEnds int       // bytes that may be skipped before the next one
 }
 
 func (c *conn) start() {

@@ -71,7 +71,9 @@ func (x *request1) serveAll() (next func(*conn)) {
 			return (*conn).close
 		}
 		busy = busy || c.served && time.Since(c.since) < awake
-		c.since, c.served, c.afterPOST = time.Now(), true, x.request.Method == http.MethodPost
+		if c.since, c.served, c.lineEnds = time.Now(), true, 0; x.request.Method == http.MethodPost {
+			c.lineEnds = 4 // old clients end its body with a line end too many: RFC 9112, Section 2.2
+		}
 	}
 }
 
@@ -82,7 +84,7 @@ func (c *conn) awaitRequest(busy bool) (next func(*conn)) {
 	if !c.served {
 		timeout = settings.HeaderTimeout
 	}
-	for skipped := 0; ; skipped++ {
+	for ; ; c.lineEnds-- {
 		if c.in.Buffered() == 0 && !c.hasFirst {
 			if c.idle.Store(true); c.server.stopping.Load() {
 				return (*conn).close
@@ -98,8 +100,7 @@ func (c *conn) awaitRequest(busy bool) (next func(*conn)) {
 				return (*conn).sleep
 			}
 		}
-		// Old clients end a POST's body with a line end too many: RFC 9112, Section 2.2.
-		if first, _ := c.in.Peek(1); !c.afterPOST || skipped == 4 || first[0] != '\r' && first[0] != '\n' {
+		if first, _ := c.in.Peek(1); c.lineEnds == 0 || first[0] != '\r' && first[0] != '\n' {
 			break
 		}
 		_, _ = c.in.Discard(1)

@@ -25,8 +25,9 @@ type step struct {
 	http2.FrameHeader
 	frame   http2.Frame // nil after an error
 	err     error
-	old     bool // HEADERS have had this stream or a later one
-	skipped bool // net/http takes the stream for idle, because it has not counted malformed HEADERS
+	old     bool          // HEADERS have had this stream or a later one
+	ours    http2.ErrCode // of our GOAWAY
+	skipped bool          // net/http takes the stream for idle, because it has not counted malformed HEADERS
 }
 
 func (s step) has(name string, match func(value string) bool) bool {
@@ -54,6 +55,12 @@ var exceptions2 = []struct {
 	{"a stream that depends on itself", frame(http2.FramePriority, 0, 1, "\x00\x00\x00\x01\x00"), func(s step) bool {
 		f, ok := s.frame.(*http2.PriorityFrame)
 		return ok && f.StreamDep == f.StreamID
+	}},
+	{"a malformed frame on an idle stream", frame(http2.FrameWindowUpdate, 0, 7, "\x00\x00\x00\x00"), func(s step) bool {
+		return s.Type != http2.FrameHeaders && s.err != nil && (!s.old || s.StreamID%2 == 0)
+	}},
+	{"bad HPACK after a bad field", frame(http2.FrameHeaders, endAll, 1, block(get2+"A=b")+"\x00\x01a\x81\xff"), func(s step) bool {
+		return s.Type == http2.FrameHeaders && s.err != nil && s.ours == http2.ErrCodeCompression
 	}},
 	{"a number that malformed HEADERS have used up", headers(3, endAll, get2+"A=b") + headers(1, endAll, get2), func(s step) bool {
 		return s.Type == http2.FrameHeaders && s.skipped
@@ -101,6 +108,7 @@ type trial2 struct {
 	credit  map[uint32]int64 // by stream: WINDOW_UPDATEs less DATA
 	initial int64
 	gone    bool // it has sent GOAWAY
+	code    http2.ErrCode
 }
 
 func start2(standard bool) *trial2 {
@@ -126,6 +134,9 @@ func (r *trial2) take(t *testing.T, s step, text string, cut int) {
 		if err != nil {
 			t.Errorf("%T wrote a bad frame: %v", r.engine, err)
 			return
+		}
+		if last, ok := f.(*http2.GoAwayFrame); ok {
+			r.code = last.ErrCode
 		}
 		h := f.Header()
 		if r.gone = r.gone || h.Type == http2.FrameGoAway; h.Type == http2.FrameData && h.Length > 0 {
@@ -182,6 +193,7 @@ func judge2(t *testing.T, frames string, cut int) (exception string) {
 		if ours.take(t, s, text, at); !parted {
 			standard.take(t, s, text, at)
 			got, want := ours.requests(), standard.requests()
+			s.ours = ours.code
 			differ := !reflect.DeepEqual(got, want) || ours.gone != standard.gone
 			stricter := ours.gone || len(got) < len(want) || len(got) == len(want) && slices.EqualFunc(got, want, func(a, b request) bool { return same(a, b) || failsAlone(a, b) })
 			for _, e := range exceptions2 {

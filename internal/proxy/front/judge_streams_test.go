@@ -38,7 +38,7 @@ var odd1 = []string{
 	post + "Expect: a 100-continue||", post + "Transfer-Encoding: chunked| ||0||", post + "Content-Length: 1| ||a",
 	post + "A: b| c|\td ||", post + "Connection: a close||",
 	"GET / HTTP/1.0|Connection: a keep-alive||", "GET / HTTP/1.0|Connection: a|Connection: keep-alive||",
-	"CONNECT a:1 HTTP/1.1||", "OPTIONS * HTTP/1.1\nHost: a\n\n", "GET  / HTTP/1.1|Host: a||", "GET / HTTP/2.0||", "|",
+	post + "|\n||", "CONNECT a:1 HTTP/1.1||", "OPTIONS * HTTP/1.1\nHost: a\n\n", "GET  / HTTP/1.1|Host: a||", "GET / HTTP/2.0||", "|",
 }
 
 // A dice makes streams from a grammar.
