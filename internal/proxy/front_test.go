@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/selfsigned"
 	"github.com/drover-lvs/drover/test/tier"
@@ -51,6 +52,22 @@ func TestProtocolsAndCertificates(t *testing.T) {
 	writeCertificate(t, filepath.Join(folder, "two.example"), "renewed")
 	f.reload(blocks)
 	expect(t, "after a reload", get("https://"+secure, "two.example", (*http.Protocols).SetHTTP2), "HTTP/2.0 a renewed")
+}
+
+func TestReloadChangesTheEngine(t *testing.T) {
+	blocks := site(freePort(t), addressOf(backend(t, "a")))
+	f := start(t, blocks+"proxy {\nhttp_engine standard\n}\n")
+	keepsAfterChunks := func() bool { // which net/http can't
+		c := must.Get(dial(f.address))
+		defer c.Close()
+		return c.send("POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n") == "a" && !c.closes
+	}
+	expect(t, "standard", keepsAfterChunks(), false)
+	l := startLoad(t, f.address)
+	l.await(50)
+	f.reload(blocks)
+	l.await(50)
+	expect(t, "own", keepsAfterChunks(), !engine.IsStandard())
 }
 
 func TestProxyProtocol(t *testing.T) {

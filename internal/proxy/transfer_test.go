@@ -3,12 +3,14 @@ package proxy
 import (
 	"bufio"
 	"bytes"
+	"crypto/rand"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -18,6 +20,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/proxy/static"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -66,6 +69,34 @@ type countedReader struct{ atomic.Int64 }
 func (r *countedReader) Read(p []byte) (int, error) {
 	r.Add(int64(len(p)))
 	return len(p), nil
+}
+
+// The sizes take the three ways: a plain read, one sendfile, and many.
+func TestFilesAndRanges(t *testing.T) {
+	folder, listen := t.TempDir(), freePort(t)
+	start(t, "site * {\nlisten "+listen+"\nfiles "+folder+"\n}\n")
+	c := must.Get(dial(listen))
+	defer c.Close()
+	for _, size := range []int{0, 10, static.Small - 1, static.Small, 5 << 20} {
+		content := make([]byte, size)
+		rand.Read(content)
+		must.NoError(t, os.WriteFile(filepath.Join(folder, "a"), content, 0o600))
+		ask := func(method, header string) (*http.Response, []byte) {
+			fmt.Fprint(c, method, " /a HTTP/1.1\r\nHost: x\r\n", header, "\r\n")
+			r := must.Get(http.ReadResponse(c.in, &http.Request{Method: method}))
+			return r, must.Get(io.ReadAll(r.Body))
+		}
+		whole, body := ask("GET", "")
+		expect(t, fmt.Sprint(size, " bytes"), bytes.Equal(body, content), true)
+		head, _ := ask("HEAD", "")
+		expect(t, "HEAD", head.ContentLength, int64(size))
+		unchanged, _ := ask("GET", "If-Modified-Since: "+whole.Header.Get("Last-Modified")+"\r\n")
+		expect(t, "a condition", unchanged.StatusCode, http.StatusNotModified)
+		if size > 0 {
+			part, body := ask("GET", "Range: bytes=3-\r\nIf-Range: "+whole.Header.Get("Etag")+"\r\n")
+			expect(t, "a range", part.StatusCode == http.StatusPartialContent && bytes.Equal(body, content[3:]), true)
+		}
+	}
 }
 
 func TestStalledUploadHoldsUpNoOther(t *testing.T) {

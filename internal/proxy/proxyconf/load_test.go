@@ -29,6 +29,7 @@ func inPool(lines string) string {
 
 func TestFindings(t *testing.T) {
 	for text, want := range map[string]string{
+		"drover {\nproxy {\nhttp_engine fast\n}\n}":                 `error f:3: http_engine: "fast": expected own or standard`,
 		"drover {\nproxy {\npeers {\nlisten 192.0.2.1:1\n}\n}\n}":   "error f:2: proxy: peers: expected both listen and node",
 		inSite("alow 192.0.2.1"):                                    "error f:3: alow: unknown keyword (did you mean allow?)",
 		inSite("path /a { listen 80 }"):                             "error f:3: listen: unknown keyword",

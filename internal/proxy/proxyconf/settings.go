@@ -38,7 +38,7 @@ var settingsTable = strict(slices.Concat(logRows, bufferRows, keyword.Table[mode
 		func(c *model.Config) *time.Duration { return &c.HeaderTimeout }),
 	keyword.Of("idle_timeout", "TIME", "How long a client's connection stays open between requests. Default: 75s", timeout,
 		func(c *model.Config) *time.Duration { return &c.IdleTimeout }),
-	keyword.Of("http_engine", "own|standard", "What reads the clients' requests. `standard` is Go's net/http, which takes twice the CPU time: try it if a client has trouble. Default: own",
+	keyword.Of("http_engine", "own|standard", "What reads the clients' requests. `standard` is Go's net/http, which takes two to three times the CPU time: try it if a client has trouble. Default: own",
 		standardEngine, func(c *model.Config) *bool { return &c.StandardEngine }),
 	keyword.Of("metrics", "HOST:PORT", "Serves the proxy's metrics for Prometheus", hostPort,
 		func(c *model.Config) *string { return &c.Metrics }),

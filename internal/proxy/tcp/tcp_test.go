@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -62,6 +63,27 @@ func TestTimeoutCountsWrittenBytes(t *testing.T) {
 	near.Close()
 	if rest, _ := io.Copy(io.Discard, far); !errors.Is(err, os.ErrDeadlineExceeded) || int64(n) != 1+rest {
 		t.Errorf("Write returned %d, %v; want %d and a timeout", n, err, 1+rest)
+	}
+}
+
+func TestAsk(t *testing.T) {
+	for name, size := range map[string]int{"at once": 10, "more than the socket takes": 8 << 20} {
+		near, far := pair(t)
+		_ = near.SetWriteBuffer(64 << 10)
+		_ = near.SetDeadline(time.Now().Add(time.Minute))
+		request := make([]byte, size)
+		rand.Read(request)
+		go func() {
+			got := make([]byte, size)
+			_, _ = io.ReadFull(far, got)
+			fmt.Fprint(far, bytes.Equal(got, request))
+			far.Close()
+		}()
+		c := New(near)
+		_, err := c.Write(request[c.Ask(request):])
+		if answer, _ := io.ReadAll(c); string(answer) != "true" || err != nil {
+			t.Errorf("%s: got %q, %v", name, answer, err)
+		}
 	}
 }
 

@@ -1,0 +1,91 @@
+package message
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"net/textproto"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"golang.org/x/net/http/httpguts"
+)
+
+// Each pair of bytes stands at each place of a word of eight.
+func TestNamesAndValuesAsNetHTTP(t *testing.T) {
+	var text Text
+	for pair := range 1 << 16 {
+		at := pair % 11
+		s := "Abc-Defghijk"[:at] + string([]byte{byte(pair >> 8), byte(pair)}) + "lmnop"[:pair%6]
+		if got := IsValue(s); got != httpguts.ValidHeaderFieldValue(s) {
+			t.Fatalf("IsValue(%q) is %v", s, got)
+		}
+		if got, ok := text.Canonical(s); ok != httpguts.ValidHeaderFieldName(s) || ok && got != textproto.CanonicalMIMEHeaderKey(s) {
+			t.Fatalf("Canonical(%q) is %q, %v", s, got, ok)
+		}
+		text.Reset()
+	}
+}
+
+func TestStringsLastUntilReset(t *testing.T) {
+	var text Text
+	var numbers []string
+	for i := range int64(20_000) {
+		numbers = append(numbers, text.Number(i, 10))
+	}
+	for i, s := range numbers {
+		if s != fmt.Sprint(i) {
+			t.Fatalf("%d has become %q", i, s)
+		}
+	}
+	h := Header{{text.Concat("A"), text.Concat("b", "c"), text.Concat("a")}}
+	clone := h.Clone()
+	text.Reset()
+	if diff := cmp.Diff(Header{{"\x00", "\x00\x00", "\x00"}, {"A", "bc", "a"}}, append(h, clone...)); diff != "" {
+		t.Errorf("the header and its clone (-want +got):\n%s", diff)
+	}
+}
+
+func TestEdits(t *testing.T) {
+	for want, edit := range map[string]func(*Header){
+		"a=9 b=2":         func(h *Header) { h.Set("A", "9") },
+		"a=1 b=2 a=3 C=9": func(h *Header) { h.Set("C", "9") },
+		"b=2":             func(h *Header) { h.Del("A") },
+		"b=2 A=8 A=9":     func(h *Header) { h.Update(Header{{Name: "A", Value: "8"}, {Name: "A", Value: "9"}}) },
+	} {
+		h := Header{{"A", "1", "a"}, {"B", "2", "b"}, {"A", "3", "a"}}
+		edit(&h)
+		var got []string
+		for _, f := range h {
+			got = append(got, f.Spelled()+"="+f.Value)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestHeadLimits(t *testing.T) {
+	const text = "A: 1\r\nB: 2\n\r\n"
+	for _, row := range []struct {
+		bytes, lines int
+		want         error
+	}{{len(text), 2, nil}, {len(text) - 1, 2, ErrTooLarge}, {len(text), 1, ErrTooLarge}} {
+		in := bufio.NewReader(strings.NewReader(text))
+		head := Head{In: in, Text: new(Text), Bytes: row.bytes, Lines: row.lines}
+		if err := head.Fields(new(Header)); !errors.Is(err, row.want) {
+			t.Errorf("with %d bytes and %d lines: got %v, want %v", row.bytes, row.lines, err, row.want)
+		}
+	}
+}
+
+func TestBadChunkIsFinal(t *testing.T) {
+	b := Body{In: bufio.NewReader(strings.NewReader("zz\r\n0\r\n\r\n")), Chunked: true}
+	for range 2 {
+		if _, err := io.ReadAll(&b); err == nil || b.Ended() {
+			t.Errorf("got %v, and ended is %v", err, b.Ended())
+		}
+	}
+}
