@@ -99,6 +99,20 @@ func TestFilesAndRanges(t *testing.T) {
 	}
 }
 
+// Go's client sends two window updates for each 4 KiB that it reads.
+func TestSmallReadsAreNoFlood(t *testing.T) {
+	folder, listen := t.TempDir(), freePort(t)
+	must.NoError(t, os.WriteFile(filepath.Join(folder, "a"), make([]byte, 30<<20), 0o600))
+	start(t, "site * {\nlisten "+listen+"\nfiles "+folder+"\n}\n")
+	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	defer transport.CloseIdleConnections()
+	r := must.Get(transport.RoundTrip(must.Get(http.NewRequest("GET", "http://"+listen+"/a", nil))))
+	defer r.Body.Close()
+	_, err := io.CopyBuffer(struct{ io.Writer }{io.Discard}, r.Body, make([]byte, 4<<10))
+	expect(t, "the download's error", err, nil)
+}
+
 func TestStalledUploadHoldsUpNoOther(t *testing.T) {
 	arrived, end := make(chan bool), make(chan bool)
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"crypto/rand"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -218,5 +219,20 @@ func TestFiles(t *testing.T) {
 		r.check("range", r.get("/a.css", "Range: bytes=2-").body, "css")
 		r.check("unchanged", r.get("/a.css", "If-None-Match: "+r.get("/a.css").header.Get("Etag")).status, 304)
 		r.check("POST", r.send(post).status, 405)
+	})
+}
+
+func TestFileThatShrinksIsCutOff(t *testing.T) {
+	inMemory(t, "with gzip", func(r *rig) {
+		noise := make([]byte, 2<<20)
+		rand.Read(noise)
+		name := r.file("a.txt", string(noise))
+		r.site.Default = model.Actions{Files: &model.Files{Root: filepath.Dir(name)}, Compress: new(true)}
+		w := r.connect()
+		w.send("GET /a.txt HTTP/1.1|Host: a|Accept-Encoding: gzip||")
+		synctest.Wait()
+		r.must(os.Truncate(name, 1<<20))
+		r.check("the client's error", fmt.Sprint(w.reply("GET").err), "unexpected EOF")
+		r.check("the record's error", fmt.Sprint((<-r.records).Err), errShortFile.Error())
 	})
 }

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"io"
@@ -18,6 +19,8 @@ import (
 
 // openFlags keep a FIFO from blocking the open.
 const openFlags = os.O_RDONLY | syscall.O_NONBLOCK
+
+var errShortFile = errors.New("the file has become shorter while it was sent")
 
 // serveFile answers from a local folder.
 func (x *exchange) serveFile(match *route.Match) {
@@ -77,7 +80,12 @@ func (x *exchange) sendFile(file *static.File) {
 	h.Set("Content-Type", cmp.Or(static.Type(file.Name, x.actions.Files), "application/octet-stream"))
 	h.Set("Etag", r.Text.Concat(`"`, r.Text.Number(modified.Unix(), 16), "-", r.Text.Number(size, 16), `"`))
 	if x.out.own = true; message.IsConditional(r.Header) {
-		message.ServeContent(fileWriter{&x.out}, r, modified, file.Content)
+		var content io.ReadSeeker = file.Content
+		if size < static.Small && r.Header.Has("Range") { // for several, a goroutine may read on when the descriptor is another file's
+			text, _ := io.ReadAll(io.LimitReader(content, size)) // a short one is noticed
+			content = io.NewSectionReader(bytes.NewReader(text), 0, size)
+		}
+		message.ServeContent(fileWriter{&x.out}, r, modified, content)
 		return
 	}
 	if modified.Unix() != 0 { // which stands for unknown
@@ -87,28 +95,41 @@ func (x *exchange) sendFile(file *static.File) {
 	h.Set("Accept-Ranges", "bytes")
 	h.Set("Content-Length", r.Text.Number(size, 10))
 	if x.out.WriteHeader(http.StatusOK); r.Method != http.MethodHead {
-		_, _ = fileWriter{&x.out}.ReadFrom(&io.LimitedReader{R: file.Content, N: size}) // the front cuts a short response off
+		_, _ = fileWriter{&x.out}.ReadFrom(&io.LimitedReader{R: file.Content, N: size}) // the error is in x.out.err
 	}
 }
 
 // A fileWriter lets the kernel send a large part of a file.
 type fileWriter struct{ *responseWriter }
 
-func (w fileWriter) ReadFrom(r io.Reader) (written int64, err error) {
+// ReadFrom cuts the response off if the file has become shorter.
+func (w fileWriter) ReadFrom(r io.Reader) (int64, error) {
 	if w.replaced {
 		return 0, nil
 	}
 	rest, ok := r.(*io.LimitedReader)
-	if !ok || rest.N < static.Small || !w.canSplice() {
+	if !ok {
+		return io.Copy(w.responseWriter, r)
+	}
+	size := rest.N
+	n, err := w.send(rest)
+	if n < size && w.err == nil {
+		w.x.abort(cmp.Or(err, errShortFile))
+	}
+	return n, err
+}
+
+func (w fileWriter) send(rest *io.LimitedReader) (written int64, err error) {
+	if rest.N < static.Small || !w.canSplice() {
 		buffer := copyBuffers.Get().(*[copySize]byte)
 		defer copyBuffers.Put(buffer)
-		return io.CopyBuffer(w.responseWriter, r, buffer[:])
+		return io.CopyBuffer(w.responseWriter, rest, buffer[:])
 	}
 	for size := rest.N; written < size && err == nil; {
 		var n int64
 		rest.N = min(size-written, max(mostPerWrite, w.x.peer.gauge().Room()))
 		if n, err = (toSocket{w.responseWriter}).ReadFrom(rest); err == nil && rest.N > 0 {
-			return written + n, io.ErrUnexpectedEOF
+			return written + n, nil
 		}
 		written, w.err = written+n, err
 	}

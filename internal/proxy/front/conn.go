@@ -29,6 +29,8 @@ type conn struct {
 	http2    atomic.Pointer[session] // nil for HTTP/1
 	idle     atomic.Bool             // no byte of the next HTTP/1 request has arrived
 
+	removed bool // guarded by the server's lock
+
 	in       *bufio.Reader // nil while the connection sleeps
 	first    [1]byte       // that has woken it
 	hasFirst bool
@@ -41,6 +43,7 @@ type conn struct {
 }
 
 func (c *conn) start() {
+	defer c.survivePanic()
 	c.idle.Store(true)
 	c.handler = c.server.settings.Open(c.socket)
 	if config := c.server.settings.TLS; config != nil && !c.handshake(config) {
@@ -72,7 +75,24 @@ func (c *conn) handshake(config *tls.Config) bool {
 		return false
 	}
 	c.Conn, c.tls = secure, new(secure.ConnectionState())
+	c.allowKeyUpdate()
 	return true
+}
+
+// allowKeyUpdate follows a write. A read of TLS may have to write too, and an old deadline would fail the connection.
+func (c *conn) allowKeyUpdate() {
+	if c.tls != nil {
+		_ = c.SetWriteDeadline(time.Time{})
+	}
+}
+
+// survivePanic keeps a fault in the reading of one connection from ending all others.
+func (c *conn) survivePanic() {
+	if p := recover(); p != nil {
+		c.server.logPanic(p)
+		c.socket.Close()
+		c.server.remove(c)
+	}
 }
 
 // source is what a conn's buffer reads.
@@ -114,6 +134,7 @@ func (c *conn) sleep() {
 
 //go:noinline
 func (c *conn) wake(arrived bool, err error) {
+	defer c.survivePanic()
 	c.hasFirst = arrived
 	switch h2 := c.http2.Load(); {
 	case h2 != nil && (arrived || isTimeout(err)):

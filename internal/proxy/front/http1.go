@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io"
 	"net"
-	"net/http"
 	"sync"
 	"time"
 
@@ -32,86 +31,6 @@ type request1 struct {
 	watching    chan struct{}
 }
 
-// serveHTTP1 answers requests until the connection ends or sleeps.
-func (c *conn) serveHTTP1() {
-	x, _ := c.server.spareRequests.Get().(*request1)
-	if x == nil {
-		x = new(request1)
-		x.wire, x.lifetime.watch = x, x.watch
-	}
-	x.conn = c
-	next := x.serveAll()
-	x.reset()
-	x.conn, x.body = nil, message.Body{}
-	c.server.spareRequests.Put(x)
-	next(c)
-}
-
-// serveAll returns what becomes of the connection.
-func (x *request1) serveAll() (next func(*conn)) {
-	c := x.conn
-	// A connection's first request tells nothing about the next. One that has woken it soon does.
-	for busy := !c.served || time.Since(c.since) < awake; ; x.reset() {
-		if next := c.awaitRequest(busy); next != nil {
-			return next
-		}
-		busy = busy && c.served
-		err := x.readHead()
-		c.headTimeout = 0
-		if errors.Is(err, errHTTP2) {
-			return func(c *conn) { c.startHTTP2(preface[len(prefaceLine)+2:]) }
-		}
-		switch x.serve(err); {
-		case x.hijacked:
-			return (*conn).dropBuffer
-		case x.last:
-			if x.lingers || c.in.Buffered() > 0 {
-				linger(c.socket)
-			}
-			return (*conn).close
-		}
-		busy = busy || c.served && time.Since(c.since) < awake
-		if c.since, c.served, c.lineEnds = time.Now(), true, 0; x.request.Method == http.MethodPost {
-			c.lineEnds = 4 // old clients end its body with a line end too many: RFC 9112, Section 2.2
-		}
-	}
-}
-
-// awaitRequest returns nil once a request has begun to arrive, or else what becomes of the connection.
-func (c *conn) awaitRequest(busy bool) (next func(*conn)) {
-	settings := &c.server.settings
-	timeout := settings.IdleTimeout
-	if !c.served {
-		timeout = settings.HeaderTimeout
-	}
-	for ; ; c.lineEnds-- {
-		if c.in.Buffered() == 0 && !c.hasFirst {
-			if c.idle.Store(true); c.server.stopping.Load() {
-				return (*conn).close
-			}
-			if busy {
-				_ = c.SetReadDeadline(c.since.Add(min(awake, timeout))) // fails only where Read does
-				if _, err := c.in.Peek(1); err != nil && !isTimeout(err) {
-					return (*conn).close
-				}
-			}
-			if c.in.Buffered() == 0 {
-				_ = c.SetDeadline(c.since.Add(timeout)) // a read of TLS may have to write
-				return (*conn).sleep
-			}
-		}
-		if first, _ := c.in.Peek(1); c.lineEnds == 0 || first[0] != '\r' && first[0] != '\n' {
-			break
-		}
-		_, _ = c.in.Discard(1)
-	}
-	c.idle.Store(false)
-	if c.headTimeout = settings.HeaderTimeout; !c.served {
-		c.headTimeout = max(c.headTimeout-time.Since(c.since), 1)
-	}
-	return nil
-}
-
 // serve answers a request whose head was read with this result.
 func (x *request1) serve(err error) {
 	c := x.conn
@@ -119,7 +38,7 @@ func (x *request1) serve(err error) {
 	complete := false
 	if err == nil {
 		if !x.ended {
-			_ = c.SetDeadline(time.Time{})
+			_ = c.SetReadDeadline(time.Time{})
 		}
 		complete = c.server.call(c.handler, x, &x.request)
 		x.unwatch()

@@ -22,6 +22,7 @@ func (w toClient) Write(p []byte) (int, error) { return w.conn.write(p, w.timeou
 
 func (c *conn) write(p []byte, timeout time.Duration) (int, error) {
 	_ = c.SetWriteDeadline(time.Now().Add(timeout)) // fails only where Write does
+	defer c.allowKeyUpdate()
 	return c.Write(p)
 }
 
@@ -137,7 +138,7 @@ func appendField(b []byte, f *message.Field) []byte {
 	if !message.IsValue(value) {
 		value = withoutLineEnds.Replace(value)
 	}
-	return append(append(append(append(b, spelled(f)...), ": "...), value...), "\r\n"...)
+	return append(append(append(append(b, spelled(f)...), ": "...), message.Trim(value)...), "\r\n"...)
 }
 
 func (x *request1) sendBody(p []byte, _ bool) error {

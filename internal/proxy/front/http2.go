@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"net"
 	"sync"
 	"time"
 
@@ -192,7 +193,7 @@ func (c *session) end(err error) {
 		code, violated = http2.ConnectionError(http2.ErrCodeFrameSize), true
 	}
 	if violated {
-		c.server.settings.Log.Debug("HTTP/2 connection failed", "client", c.RemoteAddr(), "error", err)
+		c.server.logViolation(c.RemoteAddr(), code)
 		c.goAway(http2.ErrCode(code))
 	}
 	if c.goingAway {
@@ -206,4 +207,13 @@ func (c *session) end(err error) {
 	c.mu.Unlock()
 	c.writer.Wait()
 	c.close()
+}
+
+// logViolation warns of a flood at most once a minute, since a client may only seem to be one. Anyone can cause the other lines.
+func (s *Server) logViolation(client net.Addr, code http2.ConnectionError) {
+	if minute := time.Now().Unix() / 60; code == errFlood && s.loggedFlood.Swap(minute) != minute {
+		s.settings.Log.Warn("Closed an HTTP/2 connection that sent too many resets or frames without content", "client", client)
+	} else {
+		s.settings.Log.Debug("HTTP/2 connection failed", "client", client, "error", code)
+	}
 }

@@ -15,7 +15,7 @@ const (
 
 // An allowance bounds what a client does besides its requests. A connection has one for the streams that end in a reset, and one for
 // all frames that carry no part of a request, whatever their kind. Time refills both. So do responses, because clients answer each
-// frame, and cancel some downloads.
+// frame and each small read, and cancel some downloads.
 type allowance struct {
 	left     int
 	refilled time.Time
@@ -27,6 +27,7 @@ const (
 	allowedAtOnce    = 2000
 	allowedPerSecond = 1000
 	earnedPerFrame   = 4
+	bytesPerEarned   = 256
 	mostEarned       = 1 << 16 // for the frames in a socket's buffer
 )
 
@@ -81,6 +82,9 @@ func (c *session) refuse(id uint32, code http2.ErrCode) error {
 	c.reset(id, code, errReset)
 	return cmp.Or(c.resets.spend(resetCost), c.charge(1))
 }
+
+// dropData lets the DATA of a stream that is not served arrive without cost.
+func (c *session) dropData(window int) { c.unwanted = min(c.unwanted+window, maxStreams*initialWindow) }
 
 // charge counts frames against the allowance. It also stops a client that asks for more while it reads nothing.
 func (c *session) charge(n int) error {

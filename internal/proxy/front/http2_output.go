@@ -23,8 +23,9 @@ const (
 
 // output is the sending half of a session. Writing a frame into its memory can't fail.
 type output struct {
-	frames  *frames // nil if none is queued
-	writing bool    // the job runs
+	frames         *frames       // nil if none is queued
+	longestTimeout time.Duration // that a request has had for its writes
+	writing        bool          // the job runs
 
 	encoder *hpack.Encoder
 	encoded bytes.Buffer
@@ -82,13 +83,16 @@ func (c *session) run() {
 		}
 	}
 	c.writing = false
+	if !c.closed {
+		c.allowKeyUpdate()
+	}
 	c.settle()
 }
 
 // writePart unlocks the session meanwhile.
 func (c *session) writePart(p []byte) {
 	if !c.closed {
-		_ = c.SetWriteDeadline(time.Now().Add(max(c.server.settings.IdleTimeout, time.Minute))) // fails only where Write does
+		_ = c.SetWriteDeadline(time.Now().Add(max(c.server.settings.IdleTimeout, usualWriteTimeout, c.longestTimeout))) // fails only where Write does
 	}
 	c.mu.Unlock()
 	defer c.mu.Lock()
@@ -129,7 +133,7 @@ func (o *output) encode(position int, name, value string) {
 		}
 		f = &o.recent[position]
 	}
-	if f.Value != value {
+	if value = message.Trim(value); f.Value != value {
 		if !message.IsValue(value) {
 			return
 		}

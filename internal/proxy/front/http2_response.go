@@ -40,6 +40,7 @@ func (s *stream) sendFields(status int, h message.Header, last bool) error {
 	if err := s.awaitRoom(false, &deadline); err != nil {
 		return err
 	}
+	c.longestTimeout = max(c.longestTimeout, s.timeout)
 	s.mayContinue = s.mayContinue && status < 200
 	c.queueHeaders(s.id, status, h, last)
 	if status >= 200 {
@@ -63,6 +64,7 @@ func (s *stream) sendBody(p []byte, last bool) error {
 		s.window, c.window, more = s.window-n, c.window-n, n < int64(len(p))
 		_ = c.queue().WriteData(s.id, last && !more, p[:n])
 		p = p[n:]
+		c.overhead.earn(int(n)/bytesPerEarned, mostEarned)
 		s.sent(last && !more)
 	}
 	return nil

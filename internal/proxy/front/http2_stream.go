@@ -95,7 +95,7 @@ func (c *session) reset(id uint32, code http2.ErrCode, cause error) {
 	c.lastReset = max(c.lastReset, min(id, c.lastID))
 	if s := c.streams[id]; s != nil {
 		if !s.ended {
-			c.unwanted = min(c.unwanted+s.receiveWindow(), maxGrown*largeWindow)
+			c.dropData(s.receiveWindow())
 		}
 		s.close(cause)
 	}

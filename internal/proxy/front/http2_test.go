@@ -39,8 +39,18 @@ func TestHTTP2(t *testing.T) {
 			func(c rig2) { c.get(1, "/sleep?9"); c.at(5); c.server.Shutdown(); c.get(3, "/") },
 			[]string{"5 GOAWAY 1 NO_ERROR", "9 #1 200", "9 #1 ok.", "9 end"},
 		},
-		"Close":             {func(c rig2) { c.get(1, "/wait"); c.at(5); c.server.Close() }, []string{"5 end", "6 left"}},
-		"the client leaves": {func(c rig2) { c.get(1, "/wait"); c.at(5); c.Close() }, []string{"5 end", "6 left"}},
+		"uploads that cross GOAWAY": {func(c rig2) {
+			c.get(1, "/sleep?9")
+			c.at(5)
+			c.server.Shutdown()
+			c.post(3, "/count")
+			for range 2 * allowedAtOnce {
+				_ = c.WriteData(3, false, []byte("a"))
+			}
+		}, []string{"5 GOAWAY 1 NO_ERROR", "9 #1 200", "9 #1 ok.", "9 end"}},
+		"an unfinished frame of a head": {func(c rig2) { c.at(5); fmt.Fprint(c.Conn, "\x00\x00\x09\x01\x05\x00\x00\x00\x01") }, []string{"15 end"}},
+		"Close":                         {func(c rig2) { c.get(1, "/wait"); c.at(5); c.server.Close() }, []string{"5 end", "6 left"}},
+		"the client leaves":             {func(c rig2) { c.get(1, "/wait"); c.at(5); c.Close() }, []string{"5 end", "6 left"}},
 		"the client cancels": {
 			func(c rig2) {
 				c.get(1, "/wait")

@@ -55,9 +55,10 @@ const (
 
 // A Server is an Engine that allocates nothing for a usual request.
 type Server struct {
-	settings Settings
-	open     sync.WaitGroup // the accept loop, and the connections
-	stopping atomic.Bool
+	settings    Settings
+	open        sync.WaitGroup // the accept loop, and the connections
+	stopping    atomic.Bool
+	loggedFlood atomic.Int64 // the minute
 
 	jobs        chan job
 	idleWorkers atomic.Int32
@@ -112,8 +113,10 @@ func (s *Server) add(c *conn) bool {
 func (s *Server) remove(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.conns, c)
-	s.open.Done()
+	if delete(s.conns, c); !c.removed {
+		c.removed = true
+		s.open.Done()
+	}
 }
 
 // Wait implements Engine.
@@ -128,7 +131,7 @@ func (s *Server) Shutdown() {
 		if h2 := c.http2.Load(); h2 != nil {
 			h2.shutdown()
 		} else if c.idle.Load() {
-			c.socket.Close()
+			_ = c.socket.SetReadDeadline(time.Unix(1, 0)) // its own goroutine closes it, and ends TLS properly
 		}
 	}
 }
@@ -184,9 +187,13 @@ func growStack(i int) byte {
 func (s *Server) call(h message.Handler, w message.Client, r *message.Request) (returned bool) {
 	defer func() {
 		if p := recover(); p != nil && p != http.ErrAbortHandler { //nolint:errorlint // as net/http compares it
-			s.settings.Log.Error("panic serving a request", "error", p, "stack", string(debug.Stack()))
+			s.logPanic(p)
 		}
 	}()
 	h.Serve(w, r)
 	return true
+}
+
+func (s *Server) logPanic(p any) {
+	s.settings.Log.Error("panic serving a client", "error", p, "stack", string(debug.Stack()))
 }
