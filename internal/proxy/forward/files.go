@@ -30,7 +30,9 @@ func (x *exchange) serveFile(match *route.Match) {
 		return
 	}
 	file, err := static.Open(match, &x.request)
-	defer file.Close()
+	if err == nil {
+		defer file.Close()
+	}
 	switch {
 	case errors.Is(err, static.ErrNeedsSlash):
 		x.redirect(x.withQuery(strings.TrimSuffix(match.Path, "/")+"/"), http.StatusMovedPermanently)
@@ -128,7 +130,7 @@ func (w fileWriter) send(rest *io.LimitedReader) (written int64, err error) {
 	for size := rest.N; written < size && err == nil; {
 		var n int64
 		rest.N = min(size-written, max(mostPerWrite, w.x.peer.gauge().Room()))
-		if n, err = (toSocket{w.responseWriter}).ReadFrom(rest); err == nil && rest.N > 0 {
+		if n, err = toSocket(w).ReadFrom(rest); err == nil && rest.N > 0 {
 			return written + n, nil
 		}
 		written, w.err = written+n, err

@@ -138,7 +138,7 @@ func TestSlowStricterOnlyWhereNginxIs(t *testing.T) {
 // startNginx returns a function that sends a text by HTTP/1 or 2. nginx passes requests on to itself, so it reads their bodies.
 func startNginx(t *testing.T) (send func(version, text string) io.Reader) {
 	folder := must.Get(os.MkdirTemp("", "nginx")) // a socket's path must be short
-	t.Cleanup(func() { os.RemoveAll(folder) })
+	t.Cleanup(func() { _ = os.RemoveAll(folder) })
 	text := "daemon off; master_process off; pid pid; events {} http { access_log off;"
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		text += fmt.Sprintf("%s_temp_path DIR;", kind)

@@ -60,7 +60,7 @@ func (b *bench) paced(ctx context.Context, p *process, l load, clients, requests
 // and the last tenth, in which the connections open and close.
 func (b *bench) timed(ctx context.Context, p *process, l load, requests int, clients ...string) (rate, p99 float64, err error) {
 	file := filepath.Join(b.dir, "times")
-	defer os.Remove(file) // h2load appends
+	defer func() { _ = os.Remove(file) }() // h2load appends
 	if err := b.send(ctx, p, l, requests, append(clients, "--h1", "--log-file", file)...); err != nil {
 		return 0, 0, err
 	}
