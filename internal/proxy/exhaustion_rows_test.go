@@ -55,10 +55,10 @@ var (
 )
 
 var exhaustions = []exhaustion{
-	{name: "rapid reset, CVE-2023-44487", send: repeat(flood, all(waiting, sendFrame(h2.FrameRSTStream, 0, "\x00\x00\x00\x08"))), end: calm, requests: 2000, ownOnly: true},
-	{name: "resets by a zero increment, CVE-2025-8671", send: repeat(flood, all(waiting, sendFrame(h2.FrameWindowUpdate, 0, "\x00\x00\x00\x00"))), end: calm, requests: 2000, ownOnly: true},
-	{name: "resets by DATA after the end, CVE-2025-8671", send: repeat(flood, all(waiting, sendFrame(h2.FrameData, 0, "x"))), end: calm, requests: 2000, ownOnly: true},
-	{name: "resets by bad requests, CVE-2019-9514", send: repeat(flood, sendHead(wholeHead, "GET", "", "")), end: calm},
+	{name: "rapid reset, CVE-2023-44487", send: repeat(flood, all(waiting, sendFrame(h2.FrameRSTStream, 0, "\x00\x00\x00\x08"))), end: "GOAWAY NO_ERROR", requests: 2000, ownOnly: true},
+	{name: "resets by a zero increment, CVE-2025-8671", send: repeat(flood, all(waiting, sendFrame(h2.FrameWindowUpdate, 0, "\x00\x00\x00\x00"))), end: "GOAWAY NO_ERROR", requests: 2000, ownOnly: true},
+	{name: "resets by DATA after the end, CVE-2025-8671", send: repeat(flood, all(waiting, sendFrame(h2.FrameData, 0, "x"))), end: "GOAWAY NO_ERROR", requests: 2000, ownOnly: true},
+	{name: "resets by bad requests, CVE-2019-9514", send: repeat(flood, sendHead(wholeHead, "GET", "", "")), end: "GOAWAY NO_ERROR"},
 	{name: "too many streams", send: repeat(1000, waiting), end: "RST REFUSED_STREAM", requests: 250},
 
 	{name: "PING, CVE-2019-9512", send: repeat(flood, sendFrame(h2.FramePing, 0, "12345678")), end: calm},

@@ -49,7 +49,6 @@ type session struct {
 	handlers   int // that run, also for streams that were reset
 	idleSince  time.Time
 	lastID     uint32 // of the client's latest stream
-	lastReset  uint32 // the highest that we have reset or ignored; frames for it may still be on their way
 	lastServed uint32 // as GOAWAY has said
 	goingAway  bool
 	closed     bool
@@ -57,8 +56,8 @@ type session struct {
 	window           int64 // for our DATA
 	streamWindow     int64 // that each stream begins with
 	grown            int   // streams with a large window for the client's DATA
-	unwanted         int   // bytes that may be on their way for streams that we have reset
 	overhead, resets allowance
+	unwanted
 	output
 }
 
@@ -212,7 +211,7 @@ func (c *session) end(err error) {
 // logViolation warns of a flood at most once a minute, since a client may only seem to be one. Anyone can cause the other lines.
 func (s *Server) logViolation(client net.Addr, code http2.ConnectionError) {
 	if minute := time.Now().Unix() / 60; code == errFlood && s.loggedFlood.Swap(minute) != minute {
-		s.settings.Log.Warn("Closed an HTTP/2 connection that sent too many resets or frames without content", "client", client)
+		s.settings.Log.Warn("Closed an HTTP/2 connection that sent too many frames without content", "client", client)
 	} else {
 		s.settings.Log.Debug("HTTP/2 connection failed", "client", client, "error", code)
 	}

@@ -1,7 +1,6 @@
 package front
 
 import (
-	"cmp"
 	"errors"
 	"time"
 
@@ -80,11 +79,16 @@ func (c *session) readFrame() error {
 // refuse resets a stream for the client's fault. The caller holds the lock.
 func (c *session) refuse(id uint32, code http2.ErrCode) error {
 	c.reset(id, code, errReset)
-	return cmp.Or(c.resets.spend(resetCost), c.charge(1))
+	c.countReset()
+	return c.charge(1)
 }
 
-// dropData lets the DATA of a stream that is not served arrive without cost.
-func (c *session) dropData(window int) { c.unwanted = min(c.unwanted+window, maxStreams*initialWindow) }
+// countReset sends a client with too many to a new connection. Its other streams go on: deadlines may pass in a healthy one.
+func (c *session) countReset() {
+	if c.resets.spend(resetCost) != nil {
+		c.goAway(http2.ErrCodeNo)
+	}
+}
 
 // charge counts frames against the allowance. It also stops a client that asks for more while it reads nothing.
 func (c *session) charge(n int) error {
@@ -104,8 +108,8 @@ func (c *session) handle(frame http2.Frame) (err error) {
 	case *http2.DataFrame:
 		if size := len(f.Data()); c.streams[f.StreamID] != nil && (size > 0 || f.StreamEnded()) {
 			cost = 0
-		} else if size > 0 && size <= c.unwanted {
-			cost, c.unwanted = 0, c.unwanted-size
+		} else if size > 0 && size <= c.dropping {
+			cost, c.dropping = 0, c.dropping-size
 		}
 		err = c.handleData(f)
 	case *http2.SettingsFrame:
@@ -118,8 +122,10 @@ func (c *session) handle(frame http2.Frame) (err error) {
 			return errProtocol
 		} else if s := c.streams[f.StreamID]; s != nil {
 			s.close(errReset)
-			err = c.resets.spend(resetCost)
+			c.countReset()
+			cost = 0
 		}
+		c.forget(f.StreamID)
 	case *http2.PingFrame:
 		if !f.IsAck() {
 			_ = c.queue().WritePing(true, f.Data)
@@ -150,6 +156,9 @@ func (c *session) handleData(f *http2.DataFrame) error {
 	case c.isIdle(f.StreamID):
 		return errProtocol
 	case f.StreamID <= c.lastReset:
+		if f.StreamEnded() {
+			c.forget(f.StreamID)
+		}
 		return nil
 	}
 	return http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeStreamClosed}

@@ -86,13 +86,12 @@ func (c *session) readHeaders(f *http2.HeadersFrame) error {
 	case !isNew && s.id > c.lastReset:
 		return errProtocol
 	case !isNew || c.goingAway:
-		c.lastReset = max(c.lastReset, s.id)
 		continuations += 2
-		c.dropData(initialWindow)
+		c.drop(s.id, initialWindow)
+		c.forget(s.id)
 	case !wellFormed:
 		return c.refuse(s.id, http2.ErrCodeProtocol)
 	case len(c.streams) == maxStreams || c.handlers == 2*maxStreams: // a reset does not end a handler at once
-		c.dropData(initialWindow)
 		return c.refuse(s.id, http2.ErrCodeRefusedStream)
 	default:
 		c.streams[s.id], s.window, s.ended = s, c.streamWindow, ended

@@ -77,8 +77,8 @@ func (s *stream) sent(last bool) {
 	c.offer()
 	if last && s.ended {
 		s.close(errReset)
-	} else if last { // the rest of the request is not wanted: RFC 9113, Section 8.1
-		c.reset(s.id, http2.ErrCodeNo, errReset)
+	} else if last {
+		s.resetSoon()
 	}
 }
 

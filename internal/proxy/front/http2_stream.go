@@ -89,18 +89,6 @@ func (s *stream) run() {
 	c.server.spareStreams.Put(s)
 }
 
-// reset sends RST_STREAM, and closes the stream if it is open. The caller holds the lock.
-func (c *session) reset(id uint32, code http2.ErrCode, cause error) {
-	_ = c.queue().WriteRSTStream(id, code)
-	c.lastReset = max(c.lastReset, min(id, c.lastID))
-	if s := c.streams[id]; s != nil {
-		if !s.ended {
-			c.dropData(s.receiveWindow())
-		}
-		s.close(cause)
-	}
-}
-
 // close ends the stream's reads and writes. The caller holds the lock.
 func (s *stream) close(cause error) {
 	delete(s.session.streams, s.id)

@@ -71,8 +71,19 @@ func TestHTTP2(t *testing.T) {
 			[]string{"0 #1 100", "5 #1 200", "5 #1 3.", "9 end"},
 		},
 		"an unwanted body": {
-			func(c rig2) { c.post(1, "/", "expect", "100-continue"); c.at(1); c.Close() }, []string{"0 #1 200", "0 #1 ok.", "0 #1 NO_ERROR", "1 end"},
+			func(c rig2) { c.post(1, "/", "expect", "100-continue"); c.at(1); c.Close() }, []string{"0 #1 200", "0 #1 ok.", "0.2 #1 NO_ERROR", "1 end"},
 		},
+		"an unwanted body that ends": {
+			func(c rig2) { c.post(1, "/"); synctest.Wait(); _ = c.WriteData(1, true, nil); c.at(1); c.Close() }, []string{"0 #1 200", "0 #1 ok.", "1 end"},
+		},
+		"many cancels end no other stream": {func(c rig2) {
+			c.get(1, "/sleep?9")
+			for id := uint32(3); id < allowedAtOnce+10; id += 2 {
+				c.post(id, "/count")
+				synctest.Wait()
+				_ = c.WriteRSTStream(id, http2.ErrCodeCancel)
+			}
+		}, []string{"0 GOAWAY 2003 NO_ERROR", "9 #1 200", "9 #1 ok.", "9 end"}},
 		"a line break": {inTurn("/break"), []string{"0 #1 200", "0 #1 ok.", "1 end"}},
 		"a short body": {inTurn("/length?3"), []string{"0 #1 200", "0 #1 o", "0 #1 k", "0 #1 INTERNAL_ERROR", "1 end"}},
 		"a long body":  {inTurn("/length?1"), []string{"0 #1 200", "0 #1 o", "0 #1 INTERNAL_ERROR", "1 end"}},
