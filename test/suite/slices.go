@@ -294,11 +294,11 @@ var otherSlices = []slice{
 	{name: "api", tier: rotating, seconds: 40, needs: labs, paths: "internal/director/api/", commands: run(
 		"go test -tags=client -run=^Test(GeneratedClient|Slow) -skip=" + releasedTests + " ./test/api",
 	)},
-	{name: "proxy-suites", tier: rotating, seconds: 180, needs: slowLabs + " tool-judges", commands: run(
+	{name: "proxy-suites", tier: rotating, seconds: 140, needs: slowLabs + " tool-judges", commands: run(
 		slow+"./internal/proxy/... ./test/proxy/cachesuite ./test/convert",
 		"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
-	{name: "proxy-standard", tier: rotating, seconds: 45, needs: slowLabs + " tool-judges", commands: run(
+	{name: "proxy-standard", tier: rotating, seconds: 65, needs: slowLabs + " tool-judges", commands: run(
 		standard+"go test -skip="+releasedTests+" ./internal/proxy ./internal/proxy/forward ./test/proxy/cachesuite",
 		standard+"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
