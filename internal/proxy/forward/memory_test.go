@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -64,5 +65,15 @@ func TestSlowClientsStayUnderACap(t *testing.T) {
 	each := int64(after.HeapInuse+after.StackInuse-before.HeapInuse-before.StackInuse) / clients
 	if t.Logf("%d bytes for each client", each); each > bytesEach {
 		t.Errorf("want at most %d", bytesEach)
+	}
+}
+
+// An exchange waits in a pool, where it must not keep a large request alive.
+func TestScratchForgetsItsRequest(t *testing.T) {
+	large := func() message.Header { return make(message.Header, 500) }
+	s := scratch{fields: large(), cachedFields: large(), scriptParams: large(), wire: make([]byte, 32<<10), limits: []string{"a"}}
+	s.reset()
+	if kept := cap(s.fields) + cap(s.cachedFields) + cap(s.scriptParams) + cap(s.wire) + len(s.limits); kept != 0 {
+		t.Errorf("it has kept %d elements", kept)
 	}
 }

@@ -26,6 +26,7 @@ type rig struct {
 	server   *Server
 	began    time.Time
 	requests atomic.Int64
+	room     atomic.Int64 // see measuredConn
 
 	mu     sync.Mutex
 	events []string
@@ -53,7 +54,7 @@ func withRig(t *testing.T, name string, test func(*testing.T, *rig)) {
 				Open:      func(net.Conn) message.Handler { return r },
 				MaxHeader: 32 << 10, HeaderTimeout: 10 * time.Second, IdleTimeout: 75 * time.Second, Log: slog.New(slog.DiscardHandler),
 			})
-			l <- socket
+			l <- measuredConn{socket, &r.room}
 			l.Close()
 			r.server.Start(l)
 			_ = client.SetDeadline(r.began.Add(time.Hour))
