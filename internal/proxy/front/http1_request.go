@@ -73,7 +73,7 @@ func (x *request1) readHead() error {
 		}
 		x.mayContinue = r.Version == message.HTTP11 && r.ContentLength != 0
 	}
-	keeps := r.Version == message.HTTP11 || hasWord(r.Header.Join("Connection", ","), "keep-alive")
+	keeps := r.Version == message.HTTP11 || r.Header.HasToken("Connection", "keep-alive") || hasWord(r.Header.Get("Connection"), "keep-alive")
 	x.last = x.last || !keeps || r.Header.HasToken("Connection", "close") || r.Method == http.MethodConnect // a tunnel's bytes may follow
 	return nil
 }

@@ -77,7 +77,11 @@ var exceptions2 = []struct {
 func (s step) endsStandard() bool {
 	switch f := s.frame.(type) {
 	case *http2.SettingsFrame: // which RFC 9113 allows
-		return f.IsAck() || f.HasDuplicates() || f.NumSettings() > 100
+		priorities := false // which ours does not know: RFC 9218
+		for i := range f.NumSettings() {
+			priorities = priorities || f.Setting(i).ID == http2.SettingNoRFC7540Priorities
+		}
+		return f.IsAck() || f.HasDuplicates() || f.NumSettings() > 100 || priorities
 	case *http2.MetaHeadersFrame: // trailers that cross a reset
 		return s.old
 	}

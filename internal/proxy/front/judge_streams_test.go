@@ -37,7 +37,7 @@ var odd1 = []string{
 	"GET http://b/ HTTP/1.1|Host: a||", "GET / HTTP/1.1|Host: a|Host: b||", "GET / HTTP/1.1| Host: a||", "GET /%zz HTTP/1.1|Host: a||",
 	post + "Expect: a 100-continue||", post + "Transfer-Encoding: chunked| ||0||", post + "Content-Length: 1| ||a",
 	post + "A: b| c|\td ||", post + "Connection: a close||",
-	"GET / HTTP/1.0|Connection: a keep-alive||", "GET / HTTP/1.0|Connection: a|Connection: keep-alive||",
+	"GET / HTTP/1.0|Connection: a keep-alive||", "GET / HTTP/1.0|Connection: a|Connection: keep-alive||", "GET / HTTP/1.0|Connection: a|Connection: a keep-alive||",
 	post + "|\n||", "CONNECT a:1 HTTP/1.1||", "OPTIONS * HTTP/1.1\nHost: a\n\n", "GET  / HTTP/1.1|Host: a||", "GET / HTTP/2.0||", "|",
 }
 
