@@ -13,7 +13,6 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/explain"
-	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -75,8 +74,7 @@ func (f *explainedRequest) request(url string) (route.Request, error) {
 	if err != nil {
 		return r, err
 	}
-	header := http.Header{}
-	r.Method, r.Listener, r.Header = strings.ToUpper(f.method), f.listen, message.HeaderOf(header)
+	r.Method, r.Listener = strings.ToUpper(f.method), f.listen
 	if !httpguts.ValidHeaderFieldName(f.method) {
 		return r, fmt.Errorf("--method %q: expected a method, such as POST", f.method)
 	}
@@ -87,7 +85,7 @@ func (f *explainedRequest) request(url string) (route.Request, error) {
 		} else if strings.EqualFold(name, "Host") {
 			return r, errors.New("--header: write the host in the URL, and choose the address with --listen")
 		}
-		header.Add(name, value)
+		r.Header.Add(http.CanonicalHeaderKey(name), value)
 	}
 	if f.client != "" {
 		a, err := netip.ParseAddr(f.client)
