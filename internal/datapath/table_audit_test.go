@@ -89,7 +89,7 @@ func (r *rig) auditCounts() (wrong audit) {
 	}
 	for slot := range r.table.destConns.len() {
 		counted := atomic.LoadUint64(&r.table.destConns.at(uint32(slot)).Word)
-		if counted != 0 && r.table.dests.at(uint32(slot)).Busy != 0 { // CPUs may have tallies
+		if (counted != 0 || recount[uint32(slot)] != 0) && r.table.dests.at(uint32(slot)).Busy != 0 { // CPUs may have tallies, even all of it
 			n := r.table.connCounts(uint32(slot))
 			counted = uint64(n.Inactive)<<32 | uint64(n.Active)
 		}
