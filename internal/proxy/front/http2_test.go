@@ -64,7 +64,9 @@ func TestHTTP2(t *testing.T) {
 			func(c rig2) {
 				c.post(1, "/count", "expect", "100-continue")
 				c.at(5)
-				_ = c.WriteData(1, true, []byte("abc"))
+				_ = c.WriteData(1, false, []byte("a"))
+				synctest.Wait()
+				_ = c.WriteData(1, true, []byte("bc"))
 				c.at(9)
 				c.Close()
 			},

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/textproto"
+	"slices"
 	"strings"
 	"testing"
 
@@ -87,5 +88,50 @@ func TestBadChunkIsFinal(t *testing.T) {
 		if _, err := io.ReadAll(&b); err == nil || b.Ended() {
 			t.Errorf("got %v, and ended is %v", err, b.Ended())
 		}
+	}
+}
+
+// A result is the body and its trailers, or the error's first word. In the texts, | stands for CRLF.
+func TestBodies(t *testing.T) {
+	extended := "1;" + strings.Repeat("x", 2000) + "|a|"
+	for _, row := range []struct {
+		name, text      string
+		length          int64 // 0 for chunks
+		client, lenient string
+	}{
+		{"a length", "abc", 2, "ab", "ab"},
+		{"a cut length", "a", 2, "unexpected", "unexpected"},
+		{"until the end", "abc", -1, "abc", "abc"},
+		{"chunks", "1;a=b|a|2|bc|0|A: 1||d", 0, "abc1", "abc1"},
+		{"cut chunks", "2|a", 0, "unexpected", "unexpected"},
+		{"a long chunk", "1|ab|0||", 0, "bad", "bad"},
+		{"a blank before an extension", "1 ;a|a|0||", 0, "bad", "a"},
+		{"17 digits", "00000000000000001|a|0||", 0, "bad", "a"},
+		{"a long line", "1;" + strings.Repeat("x", maxChunkLine) + "|a|0||", 0, "bad", "bad"},
+		{"some extensions", strings.Repeat(extended, 8) + "0||", 0, "aaaaaaaa", "aaaaaaaa"},
+		{"mostly extensions", strings.Repeat(extended, 9) + "0||", 0, "bad", "aaaaaaaaa"},
+		{"large trailers", "0|B: " + strings.Repeat("x", maxChunkLine) + "||", 0, "the", ""},
+		{"a bare LF in trailers", "0|A: 1\n|", 0, "trailers", "trailers"},
+	} {
+		for lenient, want := range map[bool]string{false: row.client, true: row.lenient} {
+			in := bufio.NewReaderSize(strings.NewReader(strings.ReplaceAll(row.text, "|", "\r\n")), 16<<10)
+			b := &Body{In: in, Left: row.length, Chunked: row.length == 0, Lenient: lenient}
+			body, err := io.ReadAll(b)
+			got := string(body) + b.Trailer().Get("A")
+			if err != nil {
+				got, _, _ = strings.Cut(err.Error(), " ")
+			}
+			if got != want || b.Ended() != (err == nil) {
+				t.Errorf("%s, lenient %v: got %q and ended %v, want %q", row.name, lenient, got, b.Ended(), want)
+			}
+		}
+	}
+}
+
+func TestLists(t *testing.T) {
+	h := Header{{Name: "A", Value: "b ,, Keep"}, {Name: "B", Value: "c"}, {Name: "A", Value: "d"}}
+	got := fmt.Sprint(slices.Collect(h.Tokens("A")), h.Count("A"), h.HasToken("A", "keep"), h.HasToken("A", "c"), IsWord("\u212a", "k"), " ", h.Join("A", "+"))
+	if want := "[b Keep d] 2 true false false b ,, Keep+d"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
