@@ -157,7 +157,7 @@ func (c *conn) close() {
 	c.server.remove(c)
 }
 
-// linger tells a connection that its client may still be sending when it is closed.
+// linger makes Close drain a client that may still be sending.
 func linger(socket net.Conn) {
 	if conn, ok := socket.(interface{ Linger() }); ok {
 		conn.Linger()

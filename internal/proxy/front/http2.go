@@ -166,7 +166,7 @@ func (c *session) shutdown() {
 	c.goAway(http2.ErrCodeNo)
 }
 
-// goAway tells the client that no further stream is served. The caller holds the lock.
+// goAway sends GOAWAY, after which no new stream is served. The caller holds the lock.
 func (c *session) goAway(code http2.ErrCode) {
 	if !c.closed && (!c.goingAway || code != http2.ErrCodeNo) {
 		if !c.goingAway {

@@ -151,7 +151,7 @@ func (s *stream) describe(ended bool) bool {
 	return err == nil && (!ended || r.ContentLength == 0) && !strings.Contains(r.Host, "@")
 }
 
-// canonicalize gives fields their canonical names. It reports false if one must not stand in HTTP/2.
+// canonicalize converts the names to canonical form. It reports false for a field that HTTP/2 forbids.
 func canonicalize(h message.Header, text *message.Text) bool {
 	for i := range h {
 		f := &h[i]

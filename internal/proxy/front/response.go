@@ -95,7 +95,7 @@ func (x *exchange) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// begin gives the wire the header and what was held.
+// begin sends the header and the held bytes.
 func (x *exchange) begin(last bool) error {
 	if x.WriteHeader(http.StatusOK); !x.begun && x.err == nil {
 		x.begun = true

@@ -131,7 +131,7 @@ func IsWord(text, word string) bool { return len(text) == len(word) && strings.E
 // Add appends a field.
 func (h *Header) Add(name, value string) { *h = append(*h, Field{Name: name, Value: value}) }
 
-// Set gives a name one value, in the place of its first.
+// Set replaces all values of a name with one, at the position of the first.
 func (h *Header) Set(name, value string) {
 	i := h.index(name)
 	if i < 0 {
