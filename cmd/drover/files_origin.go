@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"path/filepath"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -52,13 +53,16 @@ func (p filesPage) lateServers(all []filesync.Outcome) {
 }
 
 func (f *filesCommand) release() *cobra.Command {
-	var force bool
+	var force, stage bool
 	cmd := &cobra.Command{
 		Use:   "release TREE FOLDER",
 		Short: "Put a new version of a site live on all servers in one step",
 		Long: `Copy FOLDER to releases/NUMBER in the tree, wait until every server has it, and
 then point the link "current" at it. Let the web server serve that link.
-The tree needs the keyword releases. Run this on its origin.`,
+The tree needs the keyword releases. Run this on its origin.
+
+With --stage, the link stays until "drover files switch". Other releases that
+are newer than the current one go to the trash.`,
 		Args: exactArgs("TREE FOLDER", 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if args[1] == "" {
@@ -68,11 +72,27 @@ The tree needs the keyword releases. Run this on its origin.`,
 			if err != nil {
 				return err
 			}
-			return f.switchRelease(cmd.Context(), "release", filesync.Order{Tree: args[0], Path: disk.Text(folder), Force: force})
+			return f.switchRelease(cmd.Context(), "release", filesync.Order{Tree: args[0], Path: disk.Text(folder), Force: force, Stage: stage})
 		},
 	}
 	cmd.Flags().BoolVar(&force, "force", false, "go ahead if a server is away; it switches when it has caught up")
+	cmd.Flags().BoolVar(&stage, "stage", false, "bring it to all servers, but don't switch")
 	return cmd
+}
+
+func (f *filesCommand) switchTo() *cobra.Command {
+	return &cobra.Command{
+		Use:   "switch TREE NUMBER",
+		Short: "Make a staged or earlier release the current one",
+		Args:  exactArgs("TREE NUMBER", 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			n, err := strconv.Atoi(args[1])
+			if err != nil {
+				return usageError("expected the number of a release, not %q", args[1])
+			}
+			return f.switchRelease(cmd.Context(), "switch", filesync.Order{Tree: args[0], Release: n})
+		},
+	}
 }
 
 func (f *filesCommand) rollback() *cobra.Command {
@@ -92,7 +112,11 @@ func (f *filesCommand) switchRelease(ctx context.Context, what string, o filesyn
 		return err
 	}
 	return f.show(r, true, func(p filesPage) {
-		p.line("%s: release %d is live", o.Tree, r.Release)
+		state := "live"
+		if o.Stage {
+			state = "staged"
+		}
+		p.line("%s: release %d is %s", o.Tree, r.Release, state)
 		for _, n := range r.Removed {
 			p.line("%s: moved release %d to the trash", o.Tree, n)
 		}

@@ -96,3 +96,18 @@ func TestReleases(t *testing.T) {
 	rs2.Run("cat site/current/version; mount -o remount,size=64m "+rs2.Home, "two")
 	c.Same()
 }
+
+func TestStagedReleases(t *testing.T) {
+	c, rs1, rs2 := pair(t, "releases 2")
+	rs1.fill("build", 3)
+	c.Start()
+	const stage, state = "drover files release site build --stage", "echo $(readlink site/current) of $(ls site/releases)."
+	rs1.Run("drover files release site build; "+stage, "release 2 is staged")
+	rs2.Run(state, "releases/1 of 1 2.")
+	rs1.Run(stage, "release 3 is staged", "moved release 2 to the trash")
+	rs1.Fails("drover files switch site 2", "no release 2")
+	rs1.Run("drover files switch site 3; "+stage+"; drover files switch site 3; "+state, "releases/3 of 1 3 4.")
+	rs1.Run("drover files switch site 4", "release 4 is live", "moved release 1 to the trash")
+	c.Same()
+	rs2.Run(state, "releases/4 of 3 4.")
+}

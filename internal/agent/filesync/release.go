@@ -90,11 +90,48 @@ func (t *tree) release(ctx context.Context, o Order, meter *progress.Meter) (any
 	if err := t.stage(ctx, o, n, meter); err != nil {
 		return nil, errors.Join(fmt.Errorf("nothing was released: %w", err), t.replica.Drop(releasePath(n)))
 	}
-	// Requests may still use the release that was in force, so that one stays.
-	was := t.currentRelease()
-	surplus := max(0, len(old)+1-t.Releases)
-	old = slices.DeleteFunc(old, func(n int) bool { return strconv.Itoa(n) == was })
-	return t.switchTo(ctx, Released{Release: n, Removed: old[:surplus]}, meter)
+	if o.Stage {
+		return t.dropAbandoned(n, old)
+	}
+	return t.switchTo(ctx, Released{Release: n, Removed: surplus(append(old, n), t.Releases, n, t.currentNumber())}, meter)
+}
+
+func (t *tree) currentNumber() int {
+	n, _ := strconv.Atoi(t.currentRelease())
+	return n
+}
+
+// surplus returns the oldest releases beyond the count to keep. Requests may still use the release that was in force, so
+// that one stays.
+func surplus(all []int, keep, next, was int) []int {
+	others := slices.DeleteFunc(slices.Clone(all), func(n int) bool { return n == next || n == was })
+	return others[:min(len(others), max(0, len(all)-keep))]
+}
+
+// dropAbandoned removes the releases between the current one and the staged one. They were rolled back or never live, so
+// no later rollback must reach them.
+func (t *tree) dropAbandoned(staged int, old []int) (Released, error) {
+	r, current := Released{Release: staged, Servers: []Outcome{}}, t.currentNumber()
+	for _, n := range old {
+		if current > 0 && n > current {
+			if err := t.replica.Drop(releasePath(n)); err != nil {
+				return r, fmt.Errorf("remove release %d: %w", n, err)
+			}
+			r.Removed = append(r.Removed, n)
+		}
+	}
+	return r, nil
+}
+
+func (t *tree) switchRelease(ctx context.Context, o Order, meter *progress.Meter) (any, error) {
+	t.releasing.Lock()
+	defer t.releasing.Unlock()
+	all, err := t.releases()
+	if err != nil || !slices.Contains(all, o.Release) {
+		return nil, cmp.Or(err, fmt.Errorf("the tree %s has no release %d: it has %v", t.Name, o.Release, all))
+	}
+	all = slices.DeleteFunc(all, func(n int) bool { return n > o.Release }) // going back must not cost an older release
+	return t.switchTo(ctx, Released{Release: o.Release, Removed: surplus(all, t.Releases, o.Release, t.currentNumber())}, meter)
 }
 
 // stage copies the folder o.Path into the tree as releases/N, and waits until all servers have it. With o.Force, a server
@@ -124,8 +161,7 @@ func (t *tree) rollback(ctx context.Context, _ Order, meter *progress.Meter) (an
 	t.releasing.Lock()
 	defer t.releasing.Unlock()
 	all, err := t.releases()
-	current, _ := strconv.Atoi(t.currentRelease())
-	at, _ := slices.BinarySearch(all, current)
+	at, _ := slices.BinarySearch(all, t.currentNumber())
 	if err != nil || at == 0 {
 		return nil, cmp.Or(err, fmt.Errorf("the tree %s has no earlier release", t.Name))
 	}

@@ -18,6 +18,9 @@ type Order struct {
 	Server string    `json:"server,omitempty"` // move-origin: the new origin
 	Path   disk.Text `json:"path,omitempty"`   // release: the folder with the new files; trash: what to list
 	Force  bool      `json:"force,omitempty"`
+
+	Stage   bool `json:"stage,omitempty"`   // release: don't switch
+	Release int  `json:"release,omitempty"` // switch: its number
 }
 
 // Routes returns the part's API routes. The routes that take an Order answer with a stream (control.Stream).
@@ -38,6 +41,7 @@ func (p *part) Routes() []control.Route {
 		order(p, op("move-origin", "moveOrigin", control.Administrator, "Make another server the origin"), (*tree).moveOrigin),
 		control.Typed(op("step-down", "stepDownTrees", control.Operator, "Hand over the trees with failover auto"), p.stepDown),
 		order(p, op("release", "releaseTree", control.Root, "Publish a folder as a release"), (*tree).release),
+		order(p, op("switch", "switchRelease", control.Administrator, "Make a release the current one"), (*tree).switchRelease),
 		order(p, op("rollback", "rollBackTree", control.Administrator, "Go back to the previous release"), (*tree).rollback),
 		order(p, op("diff", "diffTree", control.Operator, "Compare the servers' copies"),
 			func(t *tree, ctx context.Context, _ Order, m *progress.Meter) ([]Outcome, error) {
