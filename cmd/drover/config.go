@@ -27,7 +27,7 @@ func newConfigCommand(env *environment) *cobra.Command {
 		Args:  noSubcommand,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newConfigCheck(env), newConfigShow(env), newConfigFormat(env), newConfigKeywords(env))
+	cmd.AddCommand(newConfigCheck(env), newConfigShow(env), newConfigFormat(env), newConfigKeywords(env), newConfigTestAlerts(env))
 	cmd.AddCommand(configEditCommands(env)...)
 	cmd.AddCommand(sharedConfigCommands(env)...)
 	return cmd
