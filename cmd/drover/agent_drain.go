@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
@@ -16,7 +17,7 @@ import (
 
 // newAgentDrain returns `drover agent drain`, which asks the directors to drain this server and waits for that.
 func newAgentDrain(env *environment) *cobra.Command {
-	var cancel bool
+	var cancel, keepRoles bool
 	cmd := &cobra.Command{
 		Use:   "drain",
 		Short: "Ask the directors to drain this server, and wait for it",
@@ -25,7 +26,8 @@ drain_timeout for the open ones to end. The drain lasts until --cancel, or until
 the agent starts again. A pool keeps a server that it can't spare.
 
 With "failover auto", the database's primary and a tree's origin first move to
-another server.
+another server. With --keep-roles they stay, as suits a restart of the web
+server. A pool that keeps this server is then named, but is no failure.
 
 Exit status: 0 if the server is drained, 1 if it is not.`,
 		Example: "  drover agent drain && systemctl restart nginx; drover agent drain --cancel",
@@ -37,6 +39,9 @@ Exit status: 0 if the server is drained, 1 if it is not.`,
 				}
 				warnIfFailed(env, markAway(cmd.Context(), "DELETE"))
 				return newPrinter(env).printf("This server no longer asks to be drained.\n")
+			}
+			if keepRoles {
+				return drainInPlace(cmd.Context(), env)
 			}
 			move, stays := stepDown(cmd.Context())
 			if move.Changed {
@@ -59,7 +64,30 @@ Exit status: 0 if the server is drained, 1 if it is not.`,
 		},
 	}
 	cmd.Flags().BoolVar(&cancel, "cancel", false, "take new connections again")
+	cmd.Flags().BoolVar(&keepRoles, "keep-roles", false, "stay the database's primary and the trees' origin")
 	return cmd
+}
+
+func drainInPlace(ctx context.Context, env *environment) error {
+	client, err := agentClient()
+	if err != nil {
+		return err
+	}
+	var s report.DrainStatus
+	if err := client.Call(ctx, "POST /v1/drain", report.DrainRequest{KeepRoles: true}, &s); err != nil {
+		return err
+	}
+	p := newPrinter(env)
+	for _, d := range s.Directors {
+		if d.Drain != nil && len(d.Drain.Kept) > 0 {
+			_ = p.paragraph(plain, d.Name+" keeps this server in "+strings.Join(d.Drain.Kept, ", ")+".", "  ")
+			d.Drain.Kept = nil
+		}
+	}
+	if err := s.Err(); err != nil {
+		return fmt.Errorf("%w; to serve again: drover agent drain --cancel", err)
+	}
+	return p.printf("The drain is in force. To serve again: drover agent drain --cancel\n")
 }
 
 func callDrain(ctx context.Context, method string) (s report.DrainStatus, err error) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/syntax"
@@ -140,20 +139,7 @@ TIME is seconds, or a number with a unit: 90s, 10min, 12h, 7d, 4w. SIZE is bytes
 		if k.Alias != "" {
 			fmt.Fprintf(out, "`%s` is another name for it.\n", k.Alias)
 		}
-		writeEntries(out, k.Name, k.Entries)
+		keyword.WriteEntries(out, k.Name, k.Entries)
 	}
 	return out.Flush()
-}
-
-func writeEntries(out io.Writer, block string, entries []keyword.Entry) {
-	fmt.Fprint(out, "\n| keyword | what it says |\n|---|---|\n")
-	for _, e := range entries {
-		fmt.Fprintf(out, "| `%s` | %s |\n", strings.ReplaceAll(strings.TrimSpace(e.Name+" "+e.Values), "|", "\\|"), e.Help)
-	}
-	for _, e := range entries {
-		if e.Inner != nil {
-			fmt.Fprintf(out, "\n### %s in %s\n", e.Name, block)
-			writeEntries(out, e.Name, e.Inner)
-		}
-	}
 }

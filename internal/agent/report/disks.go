@@ -21,29 +21,29 @@ const (
 	plenty   = 10 << 30
 )
 
-// disks watches the file systems that the site writes to.
+// disks has the result of a periodic check of file systems.
 type disks struct {
 	mu      sync.Mutex // protects what follows
 	looking bool
 	looked  time.Time
-	full    []status.Values
+	found   []status.Values
 }
 
-// read returns the nearly full disks that the last check found. It starts a new check every disksEvery, in the
-// background, because a dead NFS server never answers.
-func (d *disks) read(m *order.Machine) []status.Values {
+// read returns what the last check found. It starts a new one when that is due, in the background, because a dead NFS
+// server never answers.
+func (d *disks) read(every time.Duration, check func() []status.Values) []status.Values {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.looking && time.Since(d.looked) >= disksEvery {
+	if !d.looking && time.Since(d.looked) >= every {
 		d.looking = true
 		go func() {
-			full := fullDisks(writtenPaths(m))
+			found := check()
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			d.full, d.looking, d.looked = full, false, time.Now()
+			d.found, d.looking, d.looked = found, false, time.Now()
 		}()
 	}
-	return d.full
+	return d.found
 }
 
 // writtenPaths returns the paths that the site writes to. An entry may be empty or not a local path, such as a

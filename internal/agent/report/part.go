@@ -21,6 +21,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/daemon/usage"
 	"github.com/drover-lvs/drover/internal/doctor/request"
 	"github.com/drover-lvs/drover/internal/net/control"
@@ -29,14 +30,15 @@ import (
 )
 
 type part struct {
-	host  daemon.Host
-	id    string
-	meter usage.Meter
-	disks disks
-	drain drain
-	leaks realserver.LeakFinder
+	host             daemon.Host
+	id               string
+	meter            usage.Meter
+	full, unwritable disks
+	drain            drain
+	leaks            realserver.LeakFinder
 
-	proxies atomic.Pointer[[]*proxy.Summary]
+	keepsRoles atomic.Bool // of the last request for a drain
+	proxies    atomic.Pointer[[]*proxy.Summary]
 
 	orders     *order.Runner
 	preflights atomic.Int32
@@ -124,19 +126,22 @@ func (p *part) report(name string, q wire.Question) *wire.Report {
 	r := &draft{ID: p.id, Name: name}
 	s := p.host.Snapshot()
 	p.mu.Lock()
-	cgroups := p.settings.cgroups
+	cgroups, writable := p.settings.cgroups, p.settings.writable
 	p.mu.Unlock()
 	r.addUsage(p.meter.Read(cgroups))
 	r.addLeaks(&p.leaks, append(q.VIPs, ownVIPs(s)...))
 	r.addQuietPorts(q.Quiet, q.Loud, realserver.QuietPorts)
 	r.addAgent(time.Now(), s)
 	m := p.machine(s)
-	r.addDisks(p.disks.read(m))
+	r.addDisks(p.full.read(disksEvery, func() []status.Values { return fullDisks(writtenPaths(m)) }))
 	if summaries := p.proxies.Load(); summaries != nil {
 		r.addProxies(*summaries)
 	}
 	r.Orders = m.Offer()
 	r.Orders.Records = p.orders.Records()
-	r.DrainID = p.drain.current()
+	r.DrainID, r.KeepsRoles = p.drain.current(), p.keepsRoles.Load()
+	if len(writable) > 0 {
+		r.addUnwritable(p.unwritable.read(writableEvery, func() []status.Values { return unwritable(writable) }))
+	}
 	return (*wire.Report)(r)
 }

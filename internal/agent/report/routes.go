@@ -17,13 +17,19 @@ func (p *part) Routes() []control.Route {
 	}
 }
 
-func (p *part) beginDrain(ctx context.Context, _ control.None) (DrainStatus, error) {
+// A DrainRequest is the optional body of POST /v1/drain.
+type DrainRequest struct {
+	KeepRoles bool `json:"keep_roles,omitempty"` // the server stays the database's primary, which is then no problem
+}
+
+func (p *part) beginDrain(ctx context.Context, in DrainRequest) (DrainStatus, error) {
 	p.mu.Lock()
 	timeout := p.settings.drainTimeout
 	p.mu.Unlock()
 	if timeout == 0 {
 		return DrainStatus{}, control.Conflict("this agent does not drain: expected a block directors { } in drover.conf, without drain_timeout 0")
 	}
+	p.keepsRoles.Store(in.KeepRoles)
 	if p.drain.begin(timeout) {
 		p.host.Emit(daemon.Event{State: "DRAINING", Message: "asking the directors to drain this server, for up to " + timeout.String()})
 	}
@@ -38,6 +44,7 @@ func (p *part) beginDrain(ctx context.Context, _ control.None) (DrainStatus, err
 }
 
 func (p *part) cancelDrain(ctx context.Context, _ control.None) (DrainStatus, error) {
+	p.keepsRoles.Store(false)
 	if p.drain.cancel() {
 		control.Did(ctx, "cancelled the drain")
 	}

@@ -29,6 +29,7 @@ type settings struct {
 	drainTimeout  time.Duration
 	allowed       []wire.Kind
 	cgroups       []string
+	writable      []string
 	checked       []netip.Addr // client_check
 }
 
@@ -43,6 +44,7 @@ var keywords = keyword.Table[settings]{
 	keyword.Address("listen", "answer on this address only; default: on all", func(s *settings) *netip.Addr { return &s.address }),
 	keyword.Number("port", "PORT", "TCP; default: 8850", 1, 65535, func(s *settings) *int { return &s.port }),
 	keyword.Duration("drain_timeout", "how long to wait for connections to end, up to 75s; 0: never drain; default: 30s", func(s *settings) *time.Duration { return &s.drainTimeout }),
+	{Name: "writable", Repeats: true, Values: "PATH", Help: "ask for a drain while this folder is missing, read-only, or has less than 64 MiB and 5% free; may be repeated", Read: readWritable},
 	{Name: "allow", Repeats: true, Values: "ORDER...", Help: "what the console may tell this agent to do: switchover, failover, restore_beside, restore_over, files_heal, files_confirm; may be repeated; default: nothing", Read: readAllow},
 	{Name: "client_check", Repeats: true, Values: "VIP...", Help: "to which directors may have this agent send requests, besides this server's own VIPs; may be repeated", Read: readChecked},
 	{Name: "cgroups", Repeats: true, Values: "PATH...", Help: "whose CPU quotas count as this server's load, such as /system.slice/nginx.service; may be repeated; default: those with a program that listens on a socket", Read: readCgroups},
@@ -56,6 +58,12 @@ func readCgroups(s *settings, l *keyword.Line) error {
 		}
 		s.cgroups = append(s.cgroups, filepath.Clean(word))
 	}
+	return err
+}
+
+func readWritable(s *settings, l *keyword.Line) error {
+	path, err := l.Path()
+	s.writable = append(s.writable, path)
 	return err
 }
 

@@ -44,9 +44,10 @@ type Report struct {
 	ID   string `json:"id"` // random, new at each start: shows that two addresses are one machine
 	Name string `json:"name"`
 	status.Health
-	DrainID  string          `json:"drain_id,omitempty"` // set while it asks to be drained
-	Files    *FilesStatus    `json:"files,omitempty"`
-	Database *DatabaseStatus `json:"database,omitempty"`
-	Backups  *BackupState    `json:"backups,omitempty"`
-	Orders   *Offer          `json:"orders,omitempty"` // absent if the agent is too old to take any
+	DrainID    string          `json:"drain_id,omitempty"`    // set while it asks to be drained
+	KeepsRoles bool            `json:"keeps_roles,omitempty"` // it stays the database's primary during that drain
+	Files      *FilesStatus    `json:"files,omitempty"`
+	Database   *DatabaseStatus `json:"database,omitempty"`
+	Backups    *BackupState    `json:"backups,omitempty"`
+	Orders     *Offer          `json:"orders,omitempty"` // absent if the agent is too old to take any
 }

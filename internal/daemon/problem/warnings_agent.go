@@ -10,6 +10,11 @@ var agentWarnings = []Kind{
 		Text{"$machine 上 $path 所在的磁盘快满了", `"$command" 显示已用 $percent%`, "请清理或扩容"},
 	},
 	{
+		status.Unwritable, status.Warning, Agent,
+		Text{"$machine can't write to $path, and asks to be drained", "the folder is missing, or its disk is full or read-only", "repair that, and the server returns by itself"},
+		Text{"$machine 无法写入 $path，已请求排空", "目录不存在，或所在磁盘已满、只读", "修复后服务器会自动恢复"},
+	},
+	{
 		status.MemoryLow, status.Warning, Agent,
 		Text{"$machine is low on memory", "$percent% is in use", "find what uses it, or lower the server's weight"},
 		Text{"$machine 内存不足", "已用 $percent%", "请找出占用内存的进程，或调低它的权重"},

@@ -31,6 +31,8 @@ type Machine struct {
 	Addresses []netip.Addr `json:"addresses"` // its addresses in the configuration
 	// LeavingSince is when it asked to be drained; absent if it wants to serve.
 	LeavingSince time.Time `json:"leaving_since,omitzero"`
+	// KeepsRoles means that it does not mean to stop, so a database's pool may keep it.
+	KeepsRoles bool `json:"-"`
 	Contact
 	Health
 }

@@ -63,6 +63,7 @@ const (
 	PortQuietInVain  Code = "port_quiet_in_vain"
 	PortNotQuiet     Code = "port_not_quiet"
 	MemoryLow        Code = "memory_low"
+	Unwritable       Code = "unwritable"
 	DiskFull         Code = "disk_full"
 	AgentConfig      Code = "agent_config"
 	RetentionInDoubt Code = "retention_in_doubt"

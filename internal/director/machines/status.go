@@ -88,5 +88,5 @@ func (p *Part) machines() (list []*machine) {
 
 func (m *machine) fill(a *agent) {
 	m.Contact, m.Health, m.LeavingSince, m.report = a.Contact, a.report.Health, a.leaving, a.report
-	m.answersAt, m.unused = a.address, a.unused
+	m.answersAt, m.unused, m.KeepsRoles = a.address, a.unused, a.report.KeepsRoles
 }

@@ -119,6 +119,7 @@ func (j *judge) server(v *status.VirtualStatus, rs *status.ServerStatus) {
 		values := j.names.values(v, rs)
 		values["machine"] = m.Name
 		j.add(problem.ServerLeaving, m.LeavingSince, values)
+	case m.KeepsRoles && slices.ContainsFunc(v.Servers, func(other status.ServerStatus) bool { return other.Standby }):
 	case j.At.Sub(m.LeavingSince) > settling:
 		j.add(problem.ServerNeeded, m.LeavingSince, j.names.values(v, rs))
 	}

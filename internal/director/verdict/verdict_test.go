@@ -89,6 +89,12 @@ var cases = []struct {
 	{"both want to leave", func(s site) {
 		s.Machines[0].LeavingSince, s.Machines[1].LeavingSince, s.out(0).Leaving = lately, lately, true
 	}, "warning server_needed server_leaving", ""},
+	{"the primary keeps its roles", func(s site) {
+		s.Machines[1].LeavingSince, s.Machines[1].KeepsRoles, s.out(0).Standby = lately, true, true
+	}, "ok", ""},
+	{"the last web server keeps its roles", func(s site) {
+		s.Machines[1].LeavingSince, s.Machines[1].KeepsRoles = lately, true
+	}, "warning server_needed", ""},
 	{"two masters that hear nothing", func(s site) { s.peer.VRRP[0].State = "MASTER" }, "critical two_masters", ""},
 	{"a takeover a moment ago", func(s site) { s.peer.VRRP[0].State, s.VRRP[0].Since = "MASTER", now }, "ok", ""},
 	{"the old master is dead", func(s site) { s.peer.VRRP[0].State, s.peer.State = "MASTER", status.Silent }, "warning director_silent", ""},
