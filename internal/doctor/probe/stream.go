@@ -2,6 +2,7 @@ package probe
 
 import (
 	"encoding/binary"
+	"errors"
 	"io"
 	"slices"
 	"syscall"
@@ -106,6 +107,9 @@ func (s *stream) acknowledge() { s.send(&layers.TCP{ACK: true, Seq: s.next(), Ac
 func (s *stream) end() {
 	switch {
 	case !s.open:
+		if errors.Is(s.err, ErrLooped) { // a director ignores a reset in SYN_RECV, and the entry would hold a drain up for a minute
+			s.send(&layers.TCP{FIN: true, Seq: s.first + 1}, nil)
+		}
 		s.send(&layers.TCP{RST: true, Seq: s.first + 1}, nil)
 	case s.err == io.EOF: //nolint:errorlint // never wrapped
 		s.send(&layers.TCP{FIN: true, ACK: true, Seq: s.next(), Ack: s.expected}, nil)

@@ -3,6 +3,7 @@ package probe
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -66,5 +67,13 @@ func TestStream(t *testing.T) {
 		if diff := cmp.Diff([]string{row.sent, row.text, fmt.Sprint(row.err)}, []string{strings.Join(sent, ", "), string(s.received), fmt.Sprint(s.err)}); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
+	}
+}
+
+func TestLoopEndsWithFIN(t *testing.T) {
+	var fins []bool
+	s := &stream{err: ErrLooped, send: func(t *layers.TCP, _ []byte) { fins = append(fins, t.FIN) }}
+	if s.end(); !slices.Equal(fins, []bool{true, false}) {
+		t.Errorf("the segments have FIN: %v", fins)
 	}
 }
