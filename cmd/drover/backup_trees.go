@@ -42,7 +42,7 @@ func (f *backupFlags) trees() []backup.SyncedTree {
 func syncedTrees(s filesync.Status) (trees []backup.SyncedTree) {
 	for i := range s.Trees {
 		t := &s.Trees[i]
-		tree := backup.SyncedTree{Name: t.Name, Path: string(t.Path), Origin: t.Origin, Writers: t.Writers, Unheard: t.Unheard}
+		tree := backup.SyncedTree{Name: t.Name, Path: string(t.Path), Origin: t.Origin, Released: t.Release != "", Writers: t.Writers, Unheard: t.Unheard}
 		if onlyWriter := t.Origin == s.Name && t.Writers <= 1; t.Problem != "" && !onlyWriter {
 			tree.Writers, tree.Unheard = 1, map[string]string{t.Origin: "file sync has stopped: " + t.Problem}
 		}

@@ -89,7 +89,7 @@ func (r *run) absent(path string) bool {
 
 // checkArea marks the backup as incomplete if a folder or mount has shrunk too far below its expected size (old). It returns
 // true in that case, and also if the folder or mount contains one of the missing folders or mounts listed in absent. The
-// files of those don't count as shrinkage.
+// files of those don't count as shrinkage, and neither do the old releases of a tree that has its current one.
 func (r *run) checkArea(old catalog.Area, absent []catalog.Area) (lacking bool) {
 	path, name := resolve(string(old.Path)), fmt.Sprintf("%q", old.Path)
 	if path == "/" {
@@ -104,6 +104,7 @@ func (r *run) checkArea(old catalog.Area, absent []catalog.Area) (lacking bool) 
 		}
 	}
 	switch {
+	case slices.ContainsFunc(r.syncedTrees(), func(t SyncedTree) bool { return t.Released && resolve(t.Path) == path }) && exists(path+"/current/."):
 	case r.shrunk(int64(old.Files), int64(files), freeFiles):
 		return r.suspect(catalog.Shrunk, string(old.Path), fmt.Sprintf("%s has shrunk from %d files to %d", name, old.Files, files)) || lacking
 	case r.shrunk(old.Bytes, bytes, freeSize):

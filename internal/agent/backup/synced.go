@@ -12,6 +12,7 @@ import (
 type SyncedTree struct {
 	Name, Path string
 	Origin     string
+	Released   bool              // it has releases, which come and go as a whole
 	Writers    int               // how many servers may change it
 	Unheard    map[string]string // the writers whose changes don't arrive here, each with the reason
 }
