@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"os/signal"
 	"strings"
@@ -14,12 +15,14 @@ import (
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
 
+	"github.com/drover-lvs/drover/internal/deploy"
 	"github.com/drover-lvs/drover/internal/deploy/host"
+	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
-// deployFlags are the flags that init and apply share.
+// deployFlags are the flags that all subcommands share.
 type deployFlags struct {
 	file, sshConfig, passwordFile string
 	json                          bool
@@ -29,7 +32,7 @@ func newDeployCommand(env *environment) *cobra.Command {
 	var f deployFlags
 	cmd := &cobra.Command{
 		Use:   "deploy",
-		Short: "Set up a site on bare machines, or change it",
+		Short: "Set up a site on bare machines, and run it",
 		Long: `Set up directors, web servers, files, database, backups and console on Debian
 machines. Run it on any machine from which your ssh reaches the others, as root
 or as a user with sudo. It uses your ssh configuration, and checks host keys.`,
@@ -43,8 +46,32 @@ or as a user with sudo. It uses your ssh configuration, and checks host keys.`,
 	flags.StringVarP(&f.sshConfig, "ssh-config", "F", "", "a configuration `FILE` for ssh, in place of your own")
 	flags.StringVar(&f.passwordFile, "sudo-password-file", "", "a `FILE` with the password for sudo (default: ask, if needed)")
 	flags.BoolVar(&f.json, "json", false, "print JSON")
-	cmd.AddCommand(newDeployInit(env, &f), newDeployApply(env, &f))
+	cmd.AddCommand(newDeployInit(env, &f), newDeployApply(env, &f), newDeployRelease(env, &f), newDeployRollback(env, &f), newDeployStatus(env, &f),
+		newDeployLogs(env, &f), newDeployRun(env, &f), newDeployTestAlerts(env, &f), newDeployReboot(env, &f), newDeployRotate(env, &f), newDeployRemove(env, &f))
 	return cmd
+}
+
+func (f *deployFlags) readSite() (site.Site, error) {
+	s, err := site.Read(f.file)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w: drover deploy init writes it", err)
+	}
+	return s, err
+}
+
+// visit calls use with a login to the machines that answer.
+func (f *deployFlags) visit(cmd *cobra.Command, env *environment, use func(context.Context, *deploy.Session) error) error {
+	s, err := f.readSite()
+	if err != nil {
+		return err
+	}
+	return f.connect(cmd, newDialogue(env), func(ctx context.Context, d *host.Dialer) error {
+		v, err := deploy.Visit(ctx, d, s)
+		if err != nil {
+			return err
+		}
+		return use(ctx, v)
+	})
 }
 
 // A dialogue asks the user questions, on stderr.
@@ -122,7 +149,7 @@ func (f *deployFlags) connect(cmd *cobra.Command, ask *dialogue, use func(contex
 	}
 	defer d.Close()
 	err := use(ctx, d)
-	if err != nil && ctx.Err() != nil {
+	if _, final := errors.AsType[*exitError](err); err != nil && !final && ctx.Err() != nil {
 		return fmt.Errorf("interrupted: run %s again to continue", cmd.CommandPath())
 	}
 	return err

@@ -80,7 +80,7 @@ or with --yes, it takes the answers that it would suggest.`,
 	flags.Func("domain", "the site's `NAME` in DNS", parsedInto(&s.Domain, site.ParseDomain))
 	flags.Func("https", "serve HTTPS, with certificates of this `KIND`: acme or self-signed", parsedInto(&s.HTTPS, site.ParseHTTPS))
 	flags.Func("email", "the contact `ADDRESS` for the ACME authority", parsedInto(&s.Email, site.ParseEmail))
-	flags.Func("web-server", "the web server's `NAME`: apache or nginx (default: the one that runs, or apache)", parsedInto(&s.WebServer, site.OneOf(site.Apache, site.Nginx)))
+	flags.Func("web-server", "the web server's `NAME`: apache, nginx or drover (default: the one that runs, or apache)", parsedInto(&s.WebServer, site.ParseWebServer))
 	flags.Func("from", "with --app existing: the `ADDRESS` of the server that runs the site", parsedInto(&s.From, site.ParseAddress))
 	flags.Func("folder", "with --app existing: the `PATH` of its files there", parsedInto(&s.Folder, site.ParsePath))
 	flags.Func("server", "with --app none: the `ADDRESS` of a real server to leave alone (may be repeated)", parsedOnto(&s.Servers, site.ParseAddress))

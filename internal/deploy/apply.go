@@ -28,24 +28,31 @@ type Options struct {
 	Report   func(plan.Event)
 }
 
-// A Run is one "drover deploy apply".
+// A Run is one command that changes a site. A function named Prepare... returns it, even with an error, and changes nothing.
 type Run struct {
 	Site     site.Site // with the names of all machines
 	Facts    survey.Machines
 	Findings []survey.Finding
 	Needed   plan.Plan // what is left to do, with the checks between and the proof
+	Summary  string    // says what a successful run has done; empty for apply
+	Closing  []string  // the lines after that
+	Migrated bool      // the owner's command has begun
 
 	before            site.Site // the newest record
 	contacts, leaving []*contact
-	work, proof       plan.Plan
+	work, pages, last plan.Plan // a failure in the last undoes nothing
+	applies           bool      // it makes the machines what the file says, and records that
+	missed            error     // the machines that a removal has not reached
 	engine            *plan.Engine
 	unlocks           []func()
 }
 
-// Prepare logs in to the machines, locks and checks them, and makes the plan. It changes nothing. It returns a Run to
-// close even with an error.
+// Prepare logs in to the machines, locks and checks them, and makes the plan.
 func Prepare(ctx context.Context, d *host.Dialer, s site.Site, o Options) (r *Run, err error) {
-	r = &Run{Site: s}
+	r = &Run{Site: s, applies: true}
+	if err := r.Site.ReadSecrets(); err != nil {
+		return r, err
+	}
 	sources, err := sourcesOf(s, o.Program)
 	if err != nil {
 		return r, err
@@ -68,6 +75,12 @@ func Prepare(ctx context.Context, d *host.Dialer, s site.Site, o Options) (r *Ru
 	if err := r.makePlan(install, upgrade); err != nil {
 		return r, err
 	}
+	r.Closing = r.addresses()
+	return r, r.inspect(ctx, o)
+}
+
+// inspect finds the tasks that are needed, and runs their guards.
+func (r *Run) inspect(ctx context.Context, o Options) (err error) {
 	r.engine = &plan.Engine{Shells: map[string]plan.Shell{plan.Local: host.Local()}, State: plan.State, Locks: plan.Locks, Report: o.Report}
 	for _, c := range r.contacts {
 		r.engine.Shells[c.Name] = c.host
@@ -78,11 +91,11 @@ func Prepare(ctx context.Context, d *host.Dialer, s site.Site, o Options) (r *Ru
 		}
 	}
 	r.Needed, err = r.engine.Needed(ctx, r.work)
-	r.Needed = append(r.Needed, r.proof...)
+	r.Needed = slices.Concat(r.Needed, r.pages, r.last)
 	if err != nil {
-		return r, errors.Join(err, ErrStopped)
+		return errors.Join(err, ErrStopped)
 	}
-	return r, nil
+	return nil
 }
 
 func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error) {
@@ -129,13 +142,34 @@ func (r *Run) stopped() bool {
 	return slices.ContainsFunc(r.Findings, func(f survey.Finding) bool { return f.Stops })
 }
 
-// checkFolder checks the app's folder on this machine. A site that runs does not need it.
-func (r *Run) checkFolder() {
-	if r.Site.App != site.Folder || slices.ContainsFunc(r.contacts, func(c *contact) bool { return c.facts.Applied != nil }) {
-		return
+// applied returns the site of the last complete run, or nil.
+func (r *Run) applied() (newest *site.Site) {
+	for _, c := range r.contacts {
+		if a := c.facts.Applied; a != nil && (newest == nil || a.Serial > newest.Serial) {
+			newest = a
+		}
 	}
-	if _, err := os.ReadDir(r.Site.Folder); err != nil {
-		r.Findings = append(r.Findings, stop("", "folder", "The app's folder can't be read: %v", err))
+	return newest
+}
+
+// checkFolder checks the apps' folders on this machine. An app that runs does not need its folder.
+func (r *Run) checkFolder() {
+	var folders []string
+	applied := r.applied()
+	if r.Site.App == site.Folder && applied == nil {
+		folders = append(folders, r.Site.Folder)
+	}
+	for _, e := range r.Site.Extras {
+		if applied == nil || !slices.ContainsFunc(applied.Extras, func(old site.Extra) bool { return old.Name == e.Name }) {
+			folders = append(folders, e.Folder)
+		}
+	}
+	for _, folder := range folders {
+		if _, err := os.ReadDir(folder); err != nil {
+			r.Findings = append(r.Findings, stop("", "folder", "The app's folder can't be read: %v", err))
+		} else if err := checkPrivate(r.Site, folder); err != nil {
+			r.Findings = append(r.Findings, stop("", "folder", "%v", err))
+		}
 	}
 }
 
@@ -147,7 +181,7 @@ func (r *Run) installTasks(sources map[string]source, p Program) (install, upgra
 		case !f.Apt:
 		case err != nil:
 			r.Findings = append(r.Findings, stop(m.Name, "drover", "%v", err))
-		case needed && f.Drover.Member && f.Applied != nil:
+		case needed && f.Drover.Member && f.Applied != nil && f.Drover.Version != "" && !f.Drover.Damaged:
 			upgrade = append(upgrade, installTask(m.Name, sources[f.Arch]))
 		case needed:
 			install = append(install, installTask(m.Name, sources[f.Arch]))
@@ -170,6 +204,9 @@ func (r *Run) makePlan(install, upgrade []plan.Task) error {
 		for i, t := range phase.Tasks {
 			if t.File != nil && slices.Contains(r.Site.Keep, t.File.Path) {
 				phase.Tasks[i].Done = shell.Quote("test", "-e", t.File.Path)
+				if t.File.Absent {
+					phase.Tasks[i].Done = "true"
+				}
 			}
 		}
 	}
@@ -177,32 +214,15 @@ func (r *Run) makePlan(install, upgrade []plan.Task) error {
 		r.Findings = append(r.Findings, survey.Finding{Check: "keep", Text: path + " stays as it is. Make changes of the site in it yourself."})
 	}
 	r.Findings = append(r.Findings, r.notes()...)
-	r.proof = proof.Phases(r.Site, r.Facts)
+	r.pages, r.last = proof.Pages(r.Site, r.Facts), proof.Health(r.Site, r.Facts)
 	return nil
 }
 
-// Apply carries out the plan, and then the proof. If nothing is needed, it changes nothing on the machines.
-func (r *Run) Apply(ctx context.Context) error {
-	if len(r.Needed.Changes()) > 0 || !r.recorded() {
-		if err := r.record(ctx, "pending"); err != nil {
-			return err
-		}
-		// All tasks, because one may need to run again after another has.
-		if err := r.engine.Run(ctx, r.work); err != nil {
-			return err
-		}
-		if err := r.record(ctx, "applied"); err != nil {
-			return err
-		}
-	}
-	return r.engine.Run(ctx, r.proof)
-}
-
-// Addresses returns the lines that say where the site and its console are, and what is left to do.
-func (r *Run) Addresses() []string {
+// addresses returns the lines that say where the site and its console are, and what is left to do.
+func (r *Run) addresses() []string {
 	lines := recipe.Addresses(r.Site, r.Facts)
 	if len(r.leaving) > 0 {
-		lines = append(lines, "Secrets   a removed machine knows them; "+r.rotation())
+		lines = append(lines, "Secrets   a removed machine knows them; run: drover deploy rotate")
 	}
 	return lines
 }

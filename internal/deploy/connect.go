@@ -23,6 +23,7 @@ type contact struct {
 	site.Machine
 	host  *host.Host
 	facts survey.Facts
+	err   error // why the login or the survey has failed
 }
 
 // dial logs in to all machines.
@@ -30,7 +31,7 @@ func dial(ctx context.Context, d *host.Dialer, machines []site.Machine) ([]*cont
 	contacts := make([]*contact, len(machines))
 	return contacts, plan.Each(machines, func(i int, m site.Machine) error {
 		h, err := d.Dial(ctx, m.Destination())
-		if contacts[i] = (&contact{Machine: m, host: h}); errors.Is(err, host.ErrConnection) {
+		if contacts[i] = (&contact{Machine: m, host: h, err: err}); errors.Is(err, host.ErrConnection) {
 			command := []string{"ssh", m.Destination()}
 			if d.ConfigFile != "" {
 				command = slices.Insert(command, 1, "-F", d.ConfigFile)

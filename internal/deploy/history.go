@@ -141,14 +141,9 @@ func (r *Run) record(ctx context.Context, as string) error {
 	}
 	script += fmt.Sprintf("printf '%%s\\n' %s >record.new\nsync record.new\nmv record.new %s.json\n", shell.Quote(s.Record()), as)
 	if as == "applied" {
-		script += "rm -f pending.json\n"
+		script += "rm -rf undo pending.json\n" // with the record, so that no failure undoes what that has
 	}
-	return plan.Each(r.contacts, func(_ int, c *contact) error {
-		if err := c.host.Run(ctx, script, nil, nil); err != nil {
-			return &plan.TaskError{Machine: c.Name, Title: "store the site's record", Err: err}
-		}
-		return nil
-	})
+	return r.everywhere(ctx, "store the site's record", script)
 }
 
 // recorded reports whether every machine has the site as that of a complete run.

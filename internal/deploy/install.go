@@ -93,6 +93,8 @@ func needsInstall(f survey.Facts, sources map[string]source, p Program) (bool, e
 			f.Arch, p.Arch, withoutCommit(p.Version))
 	case slices.Compare(release(d.Version), release(src.version)) > 0:
 		return false, fmt.Errorf("it has Drover %s, and deploy does not downgrade to %s. Use the newer one here", d.Version, src.version)
+	case d.Damaged:
+		return true, nil
 	case d.Installed.Source != "":
 		return d.Installed.Source != src.sha256 || d.Installed.Program != d.SHA256 || !packaged, nil
 	}

@@ -21,7 +21,7 @@ func (r *Run) notes() (notes []survey.Finding) {
 		notes = append(notes, survey.Finding{Check: "backups", Text: text})
 	}
 	if len(r.leaving) > 0 { // also before the run, which may fail after the removal
-		notes = append(notes, survey.Finding{Check: "secrets", Text: "A removed machine still knows the shared secrets. Afterwards, " + r.rotation()})
+		notes = append(notes, survey.Finding{Check: "secrets", Text: "A removed machine still knows the shared secrets. Afterwards, run: drover deploy rotate"})
 	}
 	return notes
 }
@@ -38,8 +38,4 @@ func (r *Run) storeNote() string {
 			"Give the role backup to a machine that has no other role."
 	}
 	return ""
-}
-
-func (r *Run) rotation() string {
-	return "run on " + r.Site.With(site.Director)[0].Name + ": drover cluster rotate"
 }

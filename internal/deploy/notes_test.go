@@ -30,14 +30,14 @@ func TestNotes(t *testing.T) {
 		"another store, append-only": {moveStore(new(30)), ""},
 		"a store that serves":        {moveStore(new(30), site.Web, site.Database), "rs12 stores the backups"},
 		"append-only is off":         {moveStore(new(0), site.Web, site.Database), ""},
-		"a removal":                  {func(r *Run) { r.leaving = []*contact{{}} }, "rs11: drover cluster rotate,rs11: drover cluster rotate"},
+		"a removal":                  {func(r *Run) { r.leaving = []*contact{{}} }, "drover deploy rotate,drover deploy rotate"},
 	} {
 		r := &Run{}
 		r.Site, r.Facts = running(11, 12)
 		r.Site.Closed, r.Site.HTTPS, r.Site.Machines[0].Roles = true, "acme", []site.Role{site.Director}
 		row.edit(r)
-		text := fmt.Sprint(r.notes(), r.Addresses())
-		if got := regexp.MustCompile(`3306|other_ports closed|CDN|\w+ is not append-only|append_only 30d|\w+ stores the backups|\w+: drover cluster rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {
+		text := fmt.Sprint(r.notes(), r.addresses())
+		if got := regexp.MustCompile(`3306|other_ports closed|CDN|\w+ is not append-only|append_only 30d|\w+ stores the backups|drover deploy rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {
 			t.Errorf("%s: got %s", name, text)
 		}
 	}

@@ -76,14 +76,9 @@ func (h *Host) Run(ctx context.Context, script string, stdin io.Reader, stdout i
 	if err := os.Remove(stderr.Name()); err != nil {
 		return err
 	}
-	line := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(h.prelude + script)
-	input := io.Reader(strings.NewReader(h.password + line + "\n"))
-	if stdin != nil {
-		input = io.MultiReader(input, stdin)
-	}
 	output := &afterMarker{to: stdout}
 	cmd := exec.CommandContext(ctx, h.command[0], h.command[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = input, output, stderr
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = h.input(script, stdin), output, stderr
 	err = cmd.Run()
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
@@ -97,6 +92,42 @@ func (h *Host) Run(ctx context.Context, script string, stdin io.Reader, stdout i
 		return fmt.Errorf("%w: %s", ErrConnection, strings.TrimPrefix(tail(stderr, "the connection was lost"), "ssh: "))
 	}
 	return &ScriptError{Status: exit.ExitCode(), Output: tail(stderr, "")}
+}
+
+// input returns what the loader reads.
+func (h *Host) input(script string, stdin io.Reader) io.Reader {
+	line := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(h.prelude + script)
+	input := strings.NewReader(h.password + line + "\n")
+	if stdin == nil {
+		return input
+	}
+	return io.MultiReader(input, stdin)
+}
+
+// Stream runs a script with both of its output streams passed on, and returns its exit status. That is 255 if ssh has
+// failed. It does not wait for stdin to end.
+func (h *Host) Stream(ctx context.Context, script string, stdin io.Reader, stdout, stderr io.Writer) (int, error) {
+	cmd := exec.CommandContext(ctx, h.command[0], h.command[1:]...)
+	cmd.Stdout, cmd.Stderr = &afterMarker{to: stdout}, stderr
+	pipe, err := cmd.StdinPipe()
+	if err != nil {
+		return 0, err
+	}
+	go func() {
+		_, _ = io.Copy(pipe, h.input(script, stdin)) // the script need not read it all
+		pipe.Close()
+	}()
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Run() }()
+	select {
+	case <-ctx.Done(): // ssh's master holds the pipes until the Dialer is closed
+		return 0, ctx.Err()
+	case err = <-ended:
+	}
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.Exited() {
+		return exit.ExitCode(), nil
+	}
+	return 0, err
 }
 
 // Output runs a script, and returns its standard output. It fails if that is larger than maxOutput.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -22,7 +23,8 @@ type Engine struct {
 	State, Locks string           // folders on the machines: the constants of these names, except in tests
 	Report       func(Event)      // gets one event at a time
 
-	mu sync.Mutex // held during Report
+	lastEntry atomic.Int64 // of the journal
+	mu        sync.Mutex   // held during Report
 }
 
 // An Outcome is how far a task has come.

@@ -44,6 +44,17 @@ func (e *Engine) inspect(ctx context.Context, machine string, tasks []Task) ([]v
 	return verdicts, nil
 }
 
+// prepare decides about the tasks with Prepares, among one machine's tasks of a phase.
+func prepare(tasks []Task, verdicts []verdict) {
+	changes := false
+	for i, t := range slices.Backward(tasks) {
+		if t.Prepares {
+			verdicts[i].needed = changes
+		}
+		changes = changes || verdicts[i].needed && !t.Check
+	}
+}
+
 // Needed returns the plan without the tasks that are done, and without empty phases. It changes nothing. The error has
 // a *TaskError for each task that a guard stops, and for each file that was edited by hand.
 func (e *Engine) Needed(ctx context.Context, p Plan) (Plan, error) {
@@ -68,6 +79,9 @@ func (e *Engine) Needed(ctx context.Context, p Plan) (Plan, error) {
 	for _, phase := range p {
 		tasks := phase.Tasks
 		phase.Tasks = nil
+		for _, machine := range Machines(tasks) {
+			prepare(tasksOf(machine, tasks), verdicts[machine])
+		}
 		for _, t := range tasks {
 			v := verdicts[t.Machine][0]
 			verdicts[t.Machine] = verdicts[t.Machine][1:]

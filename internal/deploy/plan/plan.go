@@ -21,7 +21,10 @@ type Plan []Phase
 type Phase struct {
 	Title   string // such as "Replicate the database"
 	Rolling bool   // one machine at a time, in the order of their first tasks
-	Tasks   []Task
+	// Undoable has the machines note how to take the phase's changes back, for Engine.Try. A file gets its former content. A
+	// script has an Undo, or appends commands to the file $undo.
+	Undoable bool
+	Tasks    []Task
 }
 
 // A Task is a script or a file for one machine.
@@ -34,6 +37,11 @@ type Task struct {
 	// Version changes, and a file is written whenever its content differs.
 	Done    string
 	Version string
+	// Holds is a script that changes nothing, for a task without Done. It fails if the task's effect is gone, such as a
+	// link that File.Then has made. The task is then needed again.
+	Holds string
+	// Prepares marks a task that is needed only before a later change of its machine in the phase, as a drain is.
+	Prepares bool
 
 	// Guard is a script that changes nothing. If the task is needed, it runs before the first change on any machine,
 	// and again at the task's turn. If it fails, the run stops, and its output says what it found and what to do.
@@ -41,6 +49,7 @@ type Task struct {
 
 	Script string
 	File   *File  // in place of Script
+	Undo   string // takes Script back, also if that has failed
 	Manual string // what Commands shows in place of a Script that is of no use by hand
 
 	// Inputs become shell variables of Script. They are fetched at the task's turn, and only if it is needed.
@@ -55,6 +64,8 @@ type Task struct {
 	Show bool
 	// Retry is how long a failing script is tried again.
 	Retry time.Duration
+	// Reconnects has Retry cover a lost connection too.
+	Reconnects bool
 }
 
 // A File is a file whose content deploy owns. Its hash is stored on the machine, so that a later run finds an edit.
@@ -63,11 +74,16 @@ type File struct {
 	Path    string
 	Mode    fs.FileMode // 0 means 0644
 	Owner   string      // "user:group"; empty means root
-	Content string      // no secret: --print shows it
+	Content string
+	Secret  bool // --print leaves Content out
+	// Absent removes the file, if deploy has written it.
+	Absent bool
 	// Validate is a script that gets the path of the new content as $new. If it fails, the file stays as it is.
 	Validate string
 	// Then is a script that runs after a change. If a run is killed before it has succeeded, the next one repeats it.
 	Then string
+	// Gone is a script that runs after the file was removed.
+	Gone string
 	// Foreign is a script that succeeds if a file that deploy has not written may be replaced, such as one that a
 	// command has made. Without it, such a file stops the run.
 	Foreign string

@@ -49,12 +49,17 @@ func (p Plan) Commands(destination func(machine string) string) string {
 }
 
 func (f *File) commands() string {
+	if f.Absent {
+		return shell.Quote("rm", "-f", f.Path) + "\n" + f.Gone
+	}
 	end := "END"
 	for strings.Contains(f.Content, end) {
 		end += "_"
 	}
 	text := shell.Quote("mkdir", "-p", path.Dir(f.Path)) + "\n"
-	if strings.HasSuffix(f.Content, "\n") {
+	if f.Secret {
+		text += "# Write " + f.Path + " yourself: it has a secret.\n"
+	} else if strings.HasSuffix(f.Content, "\n") {
 		text += fmt.Sprintf("cat >%s <<'%s'\n%s%[2]s\n", shell.Quote(f.Path), end, f.Content)
 	} else {
 		text += fmt.Sprintf("printf %%s %s >%s\n", shell.Quote(f.Content), shell.Quote(f.Path))

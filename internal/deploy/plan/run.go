@@ -22,7 +22,7 @@ const retryEvery = 500 * time.Millisecond
 func (e *Engine) Run(ctx context.Context, p Plan) error {
 	for _, phase := range p {
 		work := func(_ int, machine string) error {
-			return e.runTasks(ctx, phase.Title, machine, tasksOf(machine, phase.Tasks))
+			return e.runTasks(ctx, phase, machine)
 		}
 		if !phase.Rolling {
 			if err := Each(Machines(phase.Tasks), work); err != nil {
@@ -40,45 +40,64 @@ func (e *Engine) Run(ctx context.Context, p Plan) error {
 }
 
 // runTasks runs one machine's tasks of a phase.
-func (e *Engine) runTasks(ctx context.Context, phase, machine string, tasks []Task) error {
-	for _, t := range tasks {
-		if !t.Check || t.Done != "" || t.Guard != "" {
-			verdicts, err := e.inspect(ctx, machine, []Task{t})
-			switch {
-			case err != nil:
+func (e *Engine) runTasks(ctx context.Context, phase Phase, machine string) error {
+	tasks := tasksOf(machine, phase.Tasks)
+	var verdicts []verdict // of tasks, until one of them runs
+	for ; len(tasks) > 0; tasks = tasks[1:] {
+		var err error
+		if t := tasks[0]; t.Check && t.Done == "" && t.Guard == "" { // the machine may be rebooting
+			verdicts = []verdict{{needed: true}}
+		} else if len(verdicts) == 0 {
+			if verdicts, err = e.inspect(ctx, machine, tasks); err != nil {
 				return err
-			case verdicts[0].stopped != nil:
-				return verdicts[0].stopped
-			case !verdicts[0].needed:
-				continue
 			}
+			prepare(tasks, verdicts)
 		}
-		event, began := Event{Phase: phase, Machine: machine, Title: t.Title, Outcome: Started}, time.Now()
-		e.report(event)
-		output, err := e.retry(ctx, t)
-		event.Took, event.Outcome = time.Since(began), Changed
 		switch {
-		case err != nil:
-			event.Outcome = Failed
-		case t.Check:
-			event.Outcome = Passed
-		}
-		if t.Show && err == nil {
-			event.Output = output
-		}
-		e.report(event)
-		if err != nil {
-			return &TaskError{machine, t.Title, err}
+		case !verdicts[0].needed:
+			verdicts = verdicts[1:]
+		case verdicts[0].stopped != nil:
+			return verdicts[0].stopped
+		default:
+			if err := e.runTask(ctx, phase, tasks[0]); err != nil {
+				return err
+			}
+			verdicts = nil
 		}
 	}
 	return nil
 }
 
+func (e *Engine) runTask(ctx context.Context, phase Phase, t Task) error {
+	event, began := Event{Phase: phase.Title, Machine: t.Machine, Title: t.Title, Outcome: Started}, time.Now()
+	e.report(event)
+	var prelude string
+	if phase.Undoable && !t.Check {
+		prelude = e.noteUndo(t)
+	}
+	output, err := e.retry(ctx, t, prelude)
+	event.Took, event.Outcome = time.Since(began), Changed
+	switch {
+	case err != nil:
+		event.Outcome = Failed
+	case t.Check:
+		event.Outcome = Passed
+	}
+	if t.Show && err == nil {
+		event.Output = output
+	}
+	if e.report(event); err != nil {
+		return &TaskError{t.Machine, t.Title, err}
+	}
+	return nil
+}
+
 // retry attempts a task until it succeeds or its Retry is over.
-func (e *Engine) retry(ctx context.Context, t Task) (output string, err error) {
+func (e *Engine) retry(ctx context.Context, t Task, prelude string) (output string, err error) {
 	for deadline := time.Now().Add(t.Retry); ; {
-		output, err = e.attempt(ctx, t)
-		if _, failed := errors.AsType[*host.ScriptError](err); !failed || !time.Now().Before(deadline) {
+		output, err = e.attempt(ctx, t, prelude)
+		_, failed := errors.AsType[*host.ScriptError](err)
+		if again := failed || t.Reconnects && errors.Is(err, host.ErrConnection); !again || !time.Now().Before(deadline) {
 			return output, err
 		}
 		if err := sleep.For(ctx, retryEvery); err != nil {
@@ -87,7 +106,7 @@ func (e *Engine) retry(ctx context.Context, t Task) (output string, err error) {
 	}
 }
 
-func (e *Engine) attempt(ctx context.Context, t Task) (output string, err error) {
+func (e *Engine) attempt(ctx context.Context, t Task, prelude string) (output string, err error) {
 	var inputs, out strings.Builder
 	for _, in := range t.Inputs {
 		var value strings.Builder
@@ -98,7 +117,7 @@ func (e *Engine) attempt(ctx context.Context, t Task) (output string, err error)
 	}
 	script := inputs.String() + t.Script
 	if !t.Check {
-		script = e.changeScript(t, inputs.String())
+		script = e.changeScript(t, prelude+inputs.String())
 	}
 	if t.Stdin == nil {
 		err = e.run(ctx, t.Machine, script, nil, &out)

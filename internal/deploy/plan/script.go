@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"path"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/text/shell"
@@ -15,6 +14,7 @@ import (
 //	files/PATH    a copy of each file as it was written
 //	pending/PATH  the same, until the file's Then has succeeded
 //	done/HASH     the last Version of a task without a Done test
+//	undo/NUMBER   a script that takes a change back, until its run has succeeded
 const State = "/var/lib/drover/deploy"
 
 // Locks is the folder of the lock files.
@@ -39,23 +39,17 @@ func (e *Engine) stampScript(t Task) string {
 	return fmt.Sprintf("mkdir -p %s\nprintf %%s %s >%s", shell.Quote(e.State+"/done"), stampText(t), e.stamp(t))
 }
 
-// variables returns the assignments that the scripts for a file use.
-func (e *Engine) variables(f *File) string {
-	return fmt.Sprintf("file=%s written=%s pending=%s content=%s\n", shell.Quote(f.Path),
-		shell.Quote(e.State+"/files"+f.Path), shell.Quote(e.State+"/pending"+f.Path), shell.Quote(f.Content))
-}
-
 // doneScript returns a script that succeeds if the task is not needed.
 func (e *Engine) doneScript(t Task) string {
 	switch {
 	case t.Done != "":
 		return t.Done
+	case t.File != nil && t.File.Absent:
+		return e.variables(t.File) + isRemoved
 	case t.File != nil:
-		return e.variables(t.File) + `[ ! -e "$pending" ]
-cmp -s "$file" "$written"
-printf %s "$content" | cmp -s - "$file"`
+		return e.isWritten(t.File) + t.Holds
 	}
-	return "printf %s " + stampText(t) + " | cmp -s - " + e.stamp(t)
+	return "printf %s " + stampText(t) + " | cmp -s - " + e.stamp(t) + "\n" + t.Holds
 }
 
 // guardScript returns a script that fails if the task would destroy something.
@@ -64,19 +58,7 @@ func (e *Engine) guardScript(t Task) string {
 	if t.File == nil {
 		return guard
 	}
-	return guard + e.variables(t.File) + `[ -e "$file" ] || exit 0
-if cmp -s "$file" "$written" || cmp -s "$file" "$pending" || printf %s "$content" | cmp -s - "$file"; then exit 0; fi
-if [ -e "$written" ]; then
-  echo "$file was edited by hand. To see how:"
-  echo "  diff $written \\"
-  echo "    $file"
-else
-` + test("foreign", cmp.Or(t.File.Foreign, "false")) + `  [ $foreign != 0 ] || exit 0
-  echo "$file exists, and deploy has not written it."
-fi
-echo "To keep it, add to the site's file: keep $file"
-echo "To have it written anew, move it away."
-exit 1`
+	return guard + e.isOurs(t.File)
 }
 
 // inspectScript returns commands that print a line with "done" or "needed", or "stopped" and the guard's output.
@@ -92,37 +74,14 @@ printf '\0'
 `
 }
 
-// writeScript returns a script that replaces a file in one step.
-func (e *Engine) writeScript(f *File) string {
-	folder, name := path.Split(f.Path)
-	return e.variables(f) + fmt.Sprintf(`new=%s
-mkdir -p "${file%%/*}" "${written%%/*}" "${pending%%/*}"
-trap 'rm -f "$new"' EXIT
-(umask 077; printf %%s "$content" >"$new")
-%s
-chmod %o "$new"
-%s
-if cmp -s "$file" "$pending"; then cp "$pending" "$written"; fi
-cp "$new" "$pending"
-sync "$new" "$pending"
-mv "$new" "$file"
-%s
-mv "$pending" "$written"`, shell.Quote(folder+"."+name+".new"), chown(f, `"$new"`), cmp.Or(f.Mode, 0o644).Perm(),
-		subshell(cmp.Or(f.Validate, ":")), subshell(cmp.Or(f.Then, ":")))
-}
-
-func chown(f *File, word string) string {
-	if f.Owner == "" {
-		return ""
-	}
-	return "chown " + shell.Quote(f.Owner) + " " + word
-}
-
 // changeScript returns the script that carries a task out. It goes on to its end if the connection is lost, because it
 // writes to files. It holds the task lock meanwhile, which the next run waits for.
-func (e *Engine) changeScript(t Task, inputs string) string {
+// prelude has the commands that come before the task's own.
+func (e *Engine) changeScript(t Task, prelude string) string {
 	body := t.Script
 	switch {
+	case t.File != nil && t.File.Absent:
+		body = e.removeScript(t.File)
 	case t.File != nil:
 		body = e.writeScript(t.File)
 	case t.Done == "":
@@ -143,10 +102,10 @@ func (e *Engine) changeScript(t Task, inputs string) string {
 		`trap 'rm -r "$log"' EXIT`,
 		`: >"$log/shown"`,
 		"set +e",
-		subshell(inputs+body) + " 9>&- >>" + shown + ` 2>>"$log/all"`,
+		subshell(prelude+body) + " 9>&- >>" + shown + ` 2>>"$log/all"`,
 		"status=$?",
 		"trap '' PIPE",
 		`cat "$log/shown"`,
-		`[ $status = 0 ] || { tail -n 15 "$log/all" >&2; exit 1; }`,
+		`[ $status = 0 ] || { cat "$log/shown" "$log/all" | tail -n 15 >&2; exit 1; }`,
 	}, "\n")
 }

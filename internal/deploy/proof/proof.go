@@ -3,8 +3,6 @@
 package proof
 
 import (
-	_ "embed"
-	"fmt"
 	"slices"
 	"time"
 
@@ -18,10 +16,7 @@ import (
 // settleTime is how long a proof is tried: directors elect a MASTER, checks pass, and agents report within that time.
 const settleTime = 90 * time.Second
 
-// pagesScript has the shell functions that fetch pages.
-//
-//go:embed pages.sh
-var pagesScript string
+const pagesTitle = "Fetch a page from each server"
 
 // consoleSetUp prints what the first visit to a console needs, and nothing once the console has a user.
 const consoleSetUp = `text=$(drover console setup)
@@ -34,13 +29,24 @@ echo 'For the same login on the other directors, then run here: drover console s
 const openPorts = `drover doctor --json | sed -n 's/^ *"why": "unless\( a firewall .*\)".*/Unless\1./p'
 `
 
-// Phases returns the proof for a site whose machines have names.
-func Phases(s site.Site, facts survey.Machines) plan.Plan {
-	pages, backup := plan.Phase{Title: "Fetch a page from each server"}, plan.Phase{Title: "Restore a backup"}
+// Pages returns the first part of the proof, which shows that visitors are served. The machines must have names.
+func Pages(s site.Site, facts survey.Machines) plan.Plan {
+	if s.App == site.None {
+		return nil
+	}
+	tasks := slices.Concat(recipe.AwaitCertificates(s), ownPages(s, facts), throughVIP(s))
+	return plan.Plan{{Title: pagesTitle, Tasks: tasks}}
+}
+
+// ThroughVIP returns the part of Pages that needs the directors.
+func ThroughVIP(s site.Site) plan.Plan { return plan.Plan{{Title: pagesTitle, Tasks: throughVIP(s)}} }
+
+// Health returns the rest of the proof.
+func Health(s site.Site, facts survey.Machines) plan.Plan {
+	backup := plan.Phase{Title: "Restore a backup"}
 	doctor := plan.Phase{Title: "Ask the doctor"}
 	directors := s.With(site.Director)
 	if s.App != site.None {
-		pages.Tasks = append(ownPages(s, facts), throughVIP(s)...)
 		backup.Tasks = []plan.Task{restore(s, facts)}
 	}
 	for _, m := range s.Machines {
@@ -55,7 +61,7 @@ func Phases(s site.Site, facts survey.Machines) plan.Plan {
 	}
 	setUp := check(directors[0], "show the console's set-up token", consoleSetUp)
 	setUp.Show = true
-	phases := plan.Plan{pages, backup, doctor, {Title: "Open the console", Tasks: []plan.Task{setUp}}}
+	phases := plan.Plan{backup, doctor, {Title: "Open the console", Tasks: []plan.Task{setUp}}}
 	return slices.DeleteFunc(phases, func(p plan.Phase) bool { return len(p.Tasks) == 0 })
 }
 
@@ -64,16 +70,6 @@ func check(m site.Machine, title, script string) plan.Task {
 }
 
 func onlyRedirects(s site.Site) bool { return s.Closed && s.HTTPS != "" }
-
-// variables returns the beginning of a script that calls the functions of pages.sh on a machine.
-func variables(s site.Site, m site.Machine) string {
-	plain := m.Address.String() // where port 80 serves pages
-	if onlyRedirects(s) {
-		plain = "127.0.0.1"
-	}
-	return fmt.Sprintf("app=%s vip=%v self=%v from= plain=%s host=%s url=%s health=%s worst=%d https=%s\n%s", s.App, s.VIP, m.Address, plain,
-		shell.Quote(recipe.Host(s)), shell.Quote(recipe.URL(s)), recipe.HealthHost, recipe.WorstStatus(s), shell.Quote(s.HTTPS), pagesScript)
-}
 
 // ownPages checks that each server, asked at its own address, answers for each site as the first server does.
 func ownPages(s site.Site, facts survey.Machines) []plan.Task {
@@ -84,14 +80,14 @@ func ownPages(s site.Site, facts survey.Machines) []plan.Task {
 	}
 	var tasks []plan.Task
 	for _, m := range servers {
-		task := check(m, "serve the site", variables(s, m)+"page \"$self\"\n")
+		task := check(m, "serve the site", recipe.PagesScript(s, m)+"each_app page \"$self\"\n")
 		if s.App == site.Existing && m.Name != model.Name {
-			task.Inputs = []plan.Input{{Name: "expected", Machine: model.Name, Script: variables(s, model) + "virtual_hosts\n"}}
+			task.Inputs = []plan.Input{{Name: "expected", Machine: model.Name, Script: recipe.PagesScript(s, model) + "virtual_hosts\n"}}
 			task.Script += "same_virtual_hosts " + shell.Quote(model.Name) + "\n"
 		}
 		tasks = append(tasks, task)
 		if onlyRedirects(s) {
-			tasks = append(tasks, check(m, "let no request bypass the proxy", variables(s, m)+"only_redirects\n"))
+			tasks = append(tasks, check(m, "let no request bypass the proxy", recipe.PagesScript(s, m)+"only_redirects\n"))
 		}
 	}
 	return tasks
@@ -114,7 +110,7 @@ func throughVIP(s site.Site) []plan.Task {
 	}
 	var tasks []plan.Task
 	for _, m := range clients {
-		task := check(m, "reach the servers through the VIP", variables(s, m)+shell.Quote(call...)+"\n")
+		task := check(m, "reach the servers through the VIP", recipe.PagesScript(s, m)+shell.Quote(call...)+"\n")
 		task.Show = true
 		tasks = append(tasks, task)
 	}

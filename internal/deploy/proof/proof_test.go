@@ -88,7 +88,7 @@ func TestProofOfPort80(t *testing.T) {
 		{Name: "rs1", Roles: []site.Role{site.Director, site.Web, site.Database}, Address: netip.MustParseAddr("192.0.2.11")},
 	}}
 	for _, s.Closed = range []bool{false, true} {
-		p := Phases(s, nil)
+		p := append(Pages(s, nil), Health(s, nil)...)
 		text := fmt.Sprint(p)
 		if strings.Contains(text, "no request bypass") != s.Closed || strings.Contains(text, "plain=127.0.0.1") != s.Closed ||
 			p[2].Tasks[len(p[2].Tasks)-1].Show == s.Closed {

@@ -49,6 +49,14 @@ func Addresses(s site.Site, facts survey.Machines) []string {
 	} else {
 		add("Site", "%s/", r.URL())
 	}
+	for _, a := range r.Apps {
+		if a.Extra {
+			add("Site", "%s/", URL(site.Site{Domain: a.Host, HTTPS: s.HTTPS}))
+		}
+		if a.Extra && r.isFresh(a) {
+			add("Database", "its address and password are in %s", a.settings)
+		}
+	}
 	add("Console", "https://%v/", netip.AddrPortFrom(r.Directors[0].Address, 8443))
 	if r.applied {
 		return lines

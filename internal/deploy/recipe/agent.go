@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -8,10 +9,12 @@ import (
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 const (
 	agentFile   = "/etc/drover/drover.conf"
+	filesState  = "/var/lib/drover-agent/files"
 	reloadAgent = "systemctl start drover-agent\ndrover agent reload\n"
 
 	// replicated marks a database server on which init has succeeded. Until then, its agent must not read the block.
@@ -23,7 +26,7 @@ const (
 
 // agents writes drover.conf. On a new site it lacks the backup block, so that no agent backs up an empty site.
 func (r *recipe) agents() plan.Plan {
-	phase := plan.Phase{Title: "Configure the agents"}
+	phase := plan.Phase{Title: "Configure the agents", Undoable: SameMachines(r.Site, r.facts)}
 	for _, m := range r.Machines {
 		if !m.Has(site.Web) && !m.Has(site.Database) {
 			continue // its drover.conf is the one that cluster join writes
@@ -82,6 +85,20 @@ func (r *recipe) sshPort(m site.Machine) uint16 {
 
 // files exchanges the keys for file sync, and waits until each server has all files.
 func (r *recipe) files() plan.Plan {
+	phase := plan.Phase{Title: "Exchange the keys for file sync"}
+	for _, m := range r.FileServers {
+		trust := r.trustKeys()
+		for _, other := range without(r.FileServers, m) {
+			line := cmp.Or(r.facts[other.Name].FilesKey, "no key") + " drover-files:" + other.Name
+			trust.Holds += shell.Quote("grep", "-qF", "--", line, "/root/.ssh/authorized_keys") + "\n"
+		}
+		trust.Holds += "[ -s " + filesState + "/known_hosts ]\n"
+		phase.Tasks = append(phase.Tasks, on(m, trust)...)
+	}
+	return plan.Plan{phase, r.syncFiles("Sync the files", "wait for the files")}
+}
+
+func (r *recipe) trustKeys() plan.Task {
 	trust := plan.Task{Title: "trust the other servers' keys", Script: "{\n"}
 	for i, m := range r.FileServers {
 		name := fmt.Sprint("key", i+1)
@@ -90,10 +107,7 @@ func (r *recipe) files() plan.Plan {
 		trust.Version += fmt.Sprintln(m.Name, m.Address, r.facts[m.Name].ID, r.facts[m.Name].HostKey)
 	}
 	trust.Script += "} | drover files trust\n"
-	return plan.Plan{
-		{Title: "Exchange the keys for file sync", Tasks: each(r.FileServers, trust)},
-		r.syncFiles("Sync the files", "wait for the files"),
-	}
+	return trust
 }
 
 // syncFiles returns a phase that waits until all servers have all files. Only the origin sends a tree that is not shared,

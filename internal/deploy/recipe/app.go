@@ -1,7 +1,6 @@
 package recipe
 
 import (
-	"io"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
@@ -10,55 +9,6 @@ import (
 
 // passwordFile has the password of WordPress's administrator, on the web server that has installed it.
 const passwordFile = "/root/wordpress-password"
-
-// A tree is a folder that the agents sync.
-type tree struct {
-	Name, Path string
-	Shared     bool
-	Exclude    []string // each is a line of patterns
-}
-
-// An app says where an application's files and data are.
-type app struct {
-	Trees    []tree
-	Root     string // the document root
-	Database string // the name of the database, and of its account
-	Grants   string
-	// password is a script that prints the account's password from the app's settings, which are in the file settings.
-	settings, password string
-}
-
-var apps = map[site.App]app{
-	site.WordPress: {
-		Trees: []tree{{Name: "blog", Path: "/var/www/blog", Shared: true, Exclude: []string{
-			"/wp-content/upgrade /wp-content/upgrade-temp-backup", "/wp-content/cache /wp-content/debug.log",
-		}}},
-		Root: "/var/www/blog", Database: "blog", Grants: "ALL",
-		settings: "/var/www/blog/wp-config.php", password: `sed -n "s/^define('DB_PASSWORD', '\(.*\)');$/\1/p"`,
-	},
-	site.Shop: {
-		Trees: []tree{{Name: "shop", Path: "/var/www/shop"}, {Name: "uploads", Path: "/var/www/uploads", Shared: true, Exclude: []string{"*.tmp"}}},
-		Root:  "/var/www/shop/public", Database: "shop", Grants: "SELECT, INSERT, UPDATE, DELETE",
-		settings: "/var/www/shop/shop.ini", password: `sed -n 's/^password = //p'`,
-	},
-	site.Folder: {
-		Trees: []tree{{Name: "site", Path: "/var/www/site", Shared: true, Exclude: []string{"*.log"}}},
-		Root:  "/var/www/site/public", Database: "site", Grants: "ALL",
-		settings: "/var/www/site/database.ini", password: `sed -n 's/^password = //p'`,
-	},
-}
-
-// Layout returns where the site's app has its files and data.
-func (r *recipe) Layout() app {
-	if r.App != site.Existing {
-		return apps[r.App]
-	}
-	exclude := []string{"*.log"}
-	for _, blog := range []string{"", "/*", "/*/*"} { // a WordPress, if there is one
-		exclude = append(exclude, blog+"/wp-content/upgrade* "+blog+"/wp-content/cache")
-	}
-	return app{Trees: []tree{{Name: "www", Path: r.Folder, Shared: true, Exclude: exclude}}}
-}
 
 // FirstOrigin returns the name in the trees' origin lines, which counts only until the servers have first connected.
 // On a running site it never names a new machine, whose trees are empty, and it stays as long as its machine does.
@@ -74,38 +24,70 @@ func (r *recipe) FirstOrigin() string {
 // Primary returns the database server that takes writes.
 func (r *recipe) Primary() site.Machine { return r.primary }
 
-// app gives a new site its files and its database. After that they are the user's, and no run touches them.
-func (r *recipe) app() plan.Plan {
-	layout, own := apps[r.App]
-	if !own || r.applied {
-		return nil
-	}
-	var tasks []plan.Task
-	if r.App == site.Folder {
-		tasks = on(r.origin, plan.Task{
-			Title: "upload the folder",
-			Stdin: &plan.Source{
-				Machine: plan.Local, Script: "tar -C " + quote(r.Folder) + " --exclude=.git -c .",
-				Open: func() (io.ReadCloser, error) { return archive(r.Folder) },
-			},
-			Script: "mkdir -p /var/www/site/app\ntar -C /var/www/site/app -x --no-same-owner --no-same-permissions\n",
-		})
-	}
-	copyFiles := plan.Task{Title: "install the site's files", Done: "[ -s " + layout.settings + " ]", Script: r.render(string(r.App)+".sh", r.origin)}
-	createDatabase := plan.Task{
-		Title:  "create the site's database",
-		Inputs: []plan.Input{{Name: "password", Machine: r.origin.Name, Script: layout.password + " " + layout.settings}},
-		Script: r.render("database.sh", r.primary),
-		// The grant comes last. After an interrupted run, another server may be the primary.
-		Done: r.Engine() + ` -NBe "SHOW GRANTS FOR ` + layout.Database + `@'` + r.Subnet() + `'" | grep -q '` + layout.Database + ".\\.\\*'",
-	}
-	tasks = slices.Concat(tasks, on(r.origin, copyFiles), on(r.primary, createDatabase))
-	phases := plan.Plan{{Title: "Install the app", Rolling: true, Tasks: tasks}}
-	if r.App == site.WordPress { // before the directors start, so that no visitor finds the installer
-		install := plan.Task{Title: "run WordPress's installer", Script: r.render("wordpress-install.sh", r.origin)}
-		phases = append(phases, plan.Phase{Title: "Install WordPress", Tasks: on(r.origin, install)})
+// isFresh reports whether no complete run has had the app.
+func (r *recipe) isFresh(a app) bool {
+	return !r.applied || a.Extra && !slices.ContainsFunc(r.former.Extras, func(e site.Extra) bool { return extraPrefix+e.Name == a.Name })
+}
+
+// installApps gives each new app its files and its database. After that they are the user's, and no run touches them.
+func (r *recipe) installApps() (phases plan.Plan) {
+	origin := site.Machine{Name: r.FirstOrigin()}
+	for _, a := range r.Apps {
+		if a.Kind == site.Existing || !r.isFresh(a) {
+			continue
+		}
+		files := []plan.Task{{Title: "install the site's files", Done: "[ -s " + a.settings + " ]", Script: r.renderFor(string(a.Kind)+".sh", a)}}
+		if a.Kind == site.Folder {
+			files = slices.Insert(files, 0, plan.Task{
+				Title: "upload the folder", Done: "[ -L " + a.Root + " ]", Stdin: upload(a.source),
+				Script: r.renderFor("upload.sh", a), Undo: r.renderFor("upload-undo.sh", a),
+			})
+		}
+		phase := plan.Phase{Title: "Install the app", Rolling: true, Undoable: r.undoable}
+		if phase.Tasks = append(on(origin, files...), on(r.primary, r.createDatabase(a, origin))...); a.Extra {
+			phase.Title = "Install " + a.Host
+			for i := range phase.Tasks {
+				phase.Tasks[i].Title += " for " + a.Host
+			}
+		}
+		if phases = append(phases, phase); a.Kind == site.WordPress { // before the directors start, so that no visitor finds the installer
+			install := plan.Task{Title: "run WordPress's installer", Script: r.render("wordpress-install.sh", origin)}
+			phases = append(phases, plan.Phase{Title: "Install WordPress", Tasks: on(origin, install)})
+		}
 	}
 	return phases
+}
+
+func (r *recipe) createDatabase(a app, origin site.Machine) plan.Task {
+	task := plan.Task{
+		Title:  "create the site's database",
+		Inputs: []plan.Input{{Name: "password", Machine: origin.Name, Script: a.password + " " + a.settings}},
+		Script: r.renderFor("database.sh", a),
+		// The grant comes last. After an interrupted run, another server may be the primary.
+		Done: r.Engine() + ` -NBe "SHOW GRANTS FOR ` + a.Database + `@'` + r.Subnet() + `'" | grep -q '` + a.Database + ".\\.\\*'",
+	}
+	if a.Extra { // an earlier block of this name may have left an account with another password
+		task.Done = "false"
+	}
+	return task
+}
+
+// wordPressAddress tells WordPress a new address. Its owner may have set another, so it is told only of a change. The mark
+// has the address that a killed run may have set.
+func (r *recipe) wordPressAddress() plan.Plan {
+	if r.App != site.WordPress || !r.applied {
+		return nil
+	}
+	const mark = plan.State + "/wordpress-address"
+	task := plan.Task{Title: "tell WordPress its address", Done: "false"}
+	if URL(r.former) == r.URL() {
+		task.Done = "[ ! -e " + mark + " ] || grep -qxF " + quote(r.URL()) + " " + mark
+	}
+	set := func(url string) string {
+		return "mark=" + mark + " url=" + quote(url) + "\n" + r.render("wordpress-address.sh", r.origin)
+	}
+	task.Script, task.Undo = set(r.URL()), set(URL(r.former))
+	return plan.Plan{{Title: "Set the site's address", Undoable: r.undoable, Tasks: on(r.origin, task)}}
 }
 
 // PasswordFile is for the templates.

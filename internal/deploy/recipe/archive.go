@@ -2,47 +2,62 @@ package recipe
 
 import (
 	"archive/tar"
+	"compress/gzip"
+	"errors"
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
+
+	"github.com/drover-lvs/drover/internal/deploy/plan"
 )
 
-// archive returns a folder's files, folders and symbolic links as a tar stream, without git's own folder.
+// upload returns a folder of the administrator's machine as a task's input, for tar -xz.
+func upload(folder string) *plan.Source {
+	return &plan.Source{
+		Machine: plan.Local, Script: "tar -C " + quote(folder) + " --exclude=.git -cz .",
+		Open: func() (io.ReadCloser, error) { return archive(folder) },
+	}
+}
+
+// archive returns a folder's files, folders and symbolic links as a tar stream, without git's own folder. It is
+// compressed, because tar would accept a plain stream that breaks off between two files.
 func archive(folder string) (io.ReadCloser, error) {
 	if _, err := os.ReadDir(folder); err != nil {
 		return nil, err
 	}
-	files := os.DirFS(folder)
 	reader, writer := io.Pipe()
 	go func() {
-		out := tar.NewWriter(writer)
-		err := fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
+		compressed, _ := gzip.NewWriterLevel(writer, gzip.BestSpeed)
+		out := tar.NewWriter(compressed)
+		err := filepath.WalkDir(folder+"/", func(path string, entry fs.DirEntry, err error) error {
+			name, _ := filepath.Rel(folder, path) // unlike an fs.FS, this takes names that are not UTF-8
 			switch {
-			case err != nil || path == ".":
+			case err != nil || name == ".":
 				return err
 			case entry.Name() == ".git" && entry.IsDir():
 				return fs.SkipDir
 			case entry.Type()&^(fs.ModeDir|fs.ModeSymlink) != 0:
 				return nil
 			}
-			return addFile(out, files, path)
+			return addFile(out, path, name)
 		})
 		if err == nil {
-			err = out.Close()
+			err = errors.Join(out.Close(), compressed.Close())
 		}
 		writer.CloseWithError(err)
 	}()
 	return reader, nil
 }
 
-func addFile(out *tar.Writer, files fs.FS, path string) error {
-	info, err := fs.Lstat(files, path)
+func addFile(out *tar.Writer, path, name string) error {
+	info, err := os.Lstat(path)
 	if err != nil {
 		return err
 	}
 	var target string
 	if info.Mode()&fs.ModeSymlink != 0 {
-		if target, err = fs.ReadLink(files, path); err != nil {
+		if target, err = os.Readlink(path); err != nil {
 			return err
 		}
 	}
@@ -50,11 +65,11 @@ func addFile(out *tar.Writer, files fs.FS, path string) error {
 	if err != nil {
 		return err
 	}
-	header.Name = path
+	header.Name, header.Format = name, tar.FormatGNU
 	if err := out.WriteHeader(header); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
-	file, err := files.Open(path)
+	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}

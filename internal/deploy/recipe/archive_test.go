@@ -2,6 +2,7 @@ package recipe
 
 import (
 	"archive/tar"
+	"compress/gzip"
 	"fmt"
 	"io"
 	"os"
@@ -21,8 +22,10 @@ func TestArchive(t *testing.T) {
 	stream, err := archive(folder)
 	must.NoError(t, err)
 	defer stream.Close()
+	plain, err := gzip.NewReader(stream)
+	must.NoError(t, err)
 	var got []string
-	for in := tar.NewReader(stream); ; {
+	for in := tar.NewReader(plain); ; {
 		header, err := in.Next()
 		if err == io.EOF {
 			break

@@ -63,7 +63,7 @@ func (r *recipe) backupStore() plan.Plan {
 		plan.Task{Title: "pin the host key of the backups' machine", File: &plan.File{Path: backupHosts, Content: host + " " + r.facts[store.Name].HostKey + "\n"}},
 		plan.Task{Title: "wait for the key for backups", Check: true, Retry: settleTime, Script: "ls " + backupKey + "\n"},
 	)
-	return plan.Plan{{Title: title, Rolling: true, Tasks: tasks}, {Title: "Hand out the key for backups", Tasks: trust}}
+	return plan.Plan{{Title: title, Rolling: true, Tasks: tasks}, {Title: "Hand out the key for backups", Undoable: SameMachines(r.Site, r.facts), Tasks: trust}}
 }
 
 // StoreOptions returns the options in authorized_keys that confine a key to the repository.
@@ -135,7 +135,10 @@ func (r *recipe) backups() plan.Plan {
 		Done:   `drover backup list --json | grep -q '"id"'`,
 		Script: "drover backup run full\n",
 	})}
-	if r.applied { // the backups may have a new place
+	if r.Recipient != "" {
+		first.Tasks[0].Done = "drover backup list --json | grep -qF " + r.Recipient
+	}
+	if r.applied { // the backups may have a new place or key
 		return plan.Plan{first}
 	}
 	configure := plan.Phase{Title: "Configure the backups"}

@@ -3,6 +3,7 @@ package recipe
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
@@ -41,10 +42,15 @@ func (c Change) Plan() (plan.Plan, error) {
 	// A site is closed only after the upgrade and the packages.
 	between.Closed = between.Closed && slices.ContainsFunc(between.Machines, func(m site.Machine) bool { return c.Facts[m.Name].Applied.Closed })
 	r := newRecipe(between, c.Facts)
+	// The directors get what is new only when the machines are ready for it.
+	r.HTTPS, r.Domain, r.Webhooks = r.former.HTTPS, r.former.Domain, r.former.Webhooks
+	if r.VIP6 != r.former.VIP6 {
+		r.VIP6 = netip.Addr{}
+	}
 	if err := r.checkLeaving(c); err != nil {
 		return nil, err
 	}
-	var phases plan.Plan
+	phases := r.repair()
 	for _, l := range c.Leaving {
 		if l.Answers {
 			phases = append(phases, r.retire(l.Machine)...)
@@ -52,8 +58,7 @@ func (c Change) Plan() (plan.Plan, error) {
 			phases = append(phases, r.removeDead(l.Machine)...)
 		}
 	}
-	phases = slices.Concat(phases, r.upgrade(c.Upgrades), build, r.revokeKeys(c))
-	return slices.DeleteFunc(phases, func(p plan.Phase) bool { return len(p.Tasks) == 0 }), nil
+	return compact(phases, r.upgrade(c.Upgrades), build, r.revokeKeys(c)), nil
 }
 
 // checkLeaving returns an error unless the machines that stay can carry the site.

@@ -22,6 +22,11 @@ id=$(echo "$machines" | awk -F '"' -v name="$name" -v address="$address:" '
     $2 == "address" && named && index($4, address) == 1 {print id}')
 `
 
+// drainToLeave accepts that no director knows the machine, as when it has failed to join.
+const drainToLeave = "rm -f " + cronFile + `
+said=$(drover agent drain 2>&1) || case $said in *'no director asks'*) ;; *) echo "$said"; exit 1 ;; esac
+`
+
 // retire takes a running machine out without a failed request. Its files and its database stay on its disk.
 func (r *recipe) retire(m site.Machine) plan.Plan {
 	self := site.Machine{Name: LeavingName(m)}
@@ -37,7 +42,7 @@ func (r *recipe) retire(m site.Machine) plan.Plan {
 		})
 	}
 	if m.Has(site.Web) || m.Has(site.Database) {
-		add(plan.Task{Title: "let its connections end", Done: "false", Retry: settleTime, Script: "drover agent drain\n"})
+		add(plan.Task{Title: "let its connections end", Done: "false", Retry: settleTime, Script: drainToLeave})
 		if r.App != site.None {
 			add(plan.Task{Title: "hand the files over to " + r.origin.Name, Done: "false", Retry: settleTime, Script: "drover files sync\n" + r.moveOrigins(m, "")})
 		}
@@ -107,7 +112,8 @@ func (r *recipe) takeOverDatabase() string {
 // moveOrigins returns the commands that move each tree whose origin is m.
 func (r *recipe) moveOrigins(m site.Machine, flags string) string {
 	var script strings.Builder
-	for _, t := range r.Layout().Trees {
+	for _, t := range r.Trees() {
+		fmt.Fprintf(&script, "tree=\n! grep -q 'tree %s {' %s || ", t.Name, agentFile) // this run may be about to add it
 		fmt.Fprintf(&script, "tree=$(drover files status %s --json)\nif echo \"$tree\" | grep -q %s; then\n    drover files move-origin %[1]s %[3]s%s\nfi\n",
 			quote(t.Name), quote(`"origin": *"`+m.Name+`"`), quote(r.origin.Name), flags)
 	}

@@ -27,13 +27,13 @@ func replaceFirst(machines int, answers bool) Change {
 	return Change{Site: s.Site, Facts: s.facts, Leaving: []Leaving{{old, answers}}}
 }
 
-// steps returns a change's tasks before Build's, and checks that a shell can parse them.
+// steps returns a change's tasks between the repairs and Build's, and checks that a shell can parse them.
 func steps(t *testing.T, c Change) (titles []string) {
 	t.Helper()
 	p, err := c.Plan()
 	must.NoError(t, err)
 	var scripts strings.Builder
-	for _, phase := range p[:slices.IndexFunc(p, func(p plan.Phase) bool { return p.Tasks[0].Title == "install packages" })] {
+	for _, phase := range p[1:slices.IndexFunc(p, func(p plan.Phase) bool { return p.Tasks[0].Title == "install packages" })] {
 		for _, machine := range plan.Machines(phase.Tasks) {
 			for _, task := range phase.Tasks {
 				if task.Machine == machine {
@@ -80,11 +80,11 @@ func TestSuccessorComesLast(t *testing.T) {
 			case task.File.Path == agentFile && !strings.Contains(task.File.Content, "origin rs2\n"):
 				t.Errorf("%s gets:\n%s", task.Machine, task.File.Content)
 			case task.File.Path == directorFile && task.Machine == "rs2":
-				inPools = append(inPools, strings.Contains(task.File.Content, "192.0.2.14"))
+				inPools = append(inPools, strings.Contains(task.File.Content, "192.0.2.14 80"))
 			}
 		}
 	}
-	if diff := cmp.Diff([]bool{false, true}, inPools); diff != "" {
+	if diff := cmp.Diff([]bool{false, false, true}, inPools); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -103,7 +103,7 @@ func TestKeptFileStopsRemoval(t *testing.T) {
 	c.Site.Keep = []string{directorFile}
 	p, err := c.Plan()
 	must.NoError(t, err)
-	if task := p[1].Tasks[0]; task.File != nil || !strings.Contains(task.Guard, "still lists 192.0.2.11") {
+	if task := p[2].Tasks[0]; task.File != nil || !strings.Contains(task.Guard, "still lists 192.0.2.11") {
 		t.Errorf("got %+v", task)
 	}
 }

@@ -14,6 +14,17 @@ case $machines in
 esac
 `
 
+const hasVRRP = "drover vrrp | grep -E '^ *site .*(MASTER|BACKUP)'\n"
+
+// mastersLast returns the machines in the order that moves the VIPs least often.
+func (r *recipe) mastersLast() []site.Machine {
+	order := only(r.Machines, func(m site.Machine) bool { return !m.Has(site.Director) })
+	for _, m := range slices.Backward(r.Directors) {
+		order = append(order, m)
+	}
+	return order
+}
+
 // handOverVIPs returns a task for a director that has a peer. The command refuses while the peer could not serve.
 func handOverVIPs() plan.Task {
 	return plan.Task{
@@ -26,13 +37,9 @@ func handOverVIPs() plan.Task {
 // web server go on. The director that holds the VIPs comes last. It takes them back when it has restarted.
 // First, while nothing has changed, the new version checks the file on each director.
 func (r *recipe) upgrade(installs []plan.Task) plan.Plan {
-	order := slices.DeleteFunc(slices.Clone(r.Machines), func(m site.Machine) bool { return m.Has(site.Director) })
-	for _, m := range slices.Backward(r.Directors) {
-		order = append(order, m)
-	}
 	checks := plan.Phase{Title: "Check the new Drover"}
 	phase := plan.Phase{Title: "Upgrade Drover", Rolling: true}
-	for _, m := range order {
+	for _, m := range r.mastersLast() {
 		i := slices.IndexFunc(installs, func(t plan.Task) bool { return t.Machine == m.Name })
 		if i < 0 {
 			continue
@@ -43,7 +50,7 @@ func (r *recipe) upgrade(installs []plan.Task) plan.Plan {
 			tasks = append(tasks, handOverVIPs())
 		}
 		if wait.Title = "wait until it is back"; m.Has(site.Director) {
-			wait.Script += "drover vrrp | grep -E '^ *site .*(MASTER|BACKUP)'\n"
+			wait.Script += hasVRRP
 		}
 		install := installs[i]
 		if m.Has(site.Director) {

@@ -18,7 +18,7 @@ func (r *recipe) check() error {
 	if r.App == site.None {
 		return nil
 	}
-	return cmp.Or(r.checkWords(), r.checkRoles(), r.checkDatabases(), r.checkExisting())
+	return cmp.Or(r.checkWords(), r.checkRoles(), r.checkDatabases(), r.checkExisting(), r.checkApps())
 }
 
 // checkWords refuses the values that would not stay one word in a configuration file.
@@ -98,6 +98,31 @@ func (r *recipe) checkExisting() error {
 	for _, m := range r.Web {
 		if release := r.facts[m.Name].Release; release != facts.Release {
 			return fmt.Errorf("%s runs Debian %s, and %s runs %s: their PHP would differ", m.Name, release, source.Name, facts.Release)
+		}
+	}
+	return nil
+}
+
+func (r *recipe) checkApps() error {
+	for _, a := range r.Apps {
+		if found := a.releases; !slices.Contains(found.Kept, found.Current) && (found.Current > 0 || len(found.Kept) > 1) {
+			return fmt.Errorf("%s/current leads to no release. Choose one of %v, and run on %s:\ndrover files switch %s NUMBER",
+				a.ReleaseTree().Path, found.Kept, found.Origin, a.ReleaseTree().Name)
+		}
+		if a.Extra {
+			if err := r.checkOwnsVirtualHost("a site block"); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkOwnsVirtualHost refuses what would have no effect, because the owner keeps its files.
+func (r *recipe) checkOwnsVirtualHost(what string) error {
+	for _, file := range []string{r.virtualHost(r.origin).File.Path, agentFile} {
+		if slices.Contains(r.Keep, file) {
+			return fmt.Errorf("%s needs deploy to write %s:\ndelete its keep line, and move the file away", what, file)
 		}
 	}
 	return nil

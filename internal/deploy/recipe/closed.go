@@ -43,28 +43,28 @@ func (r *recipe) OwnAddresses(m site.Machine) []netip.Addr {
 // redirect returns the task that leaves port 80 only the redirect to HTTPS, if the site is closed. Its virtual hosts name
 // the machine's addresses, so both web servers prefer them to all that listen on any address, whatever name a request has.
 // Those serve only the proxy, at 127.0.0.1.
-func (r *recipe) redirect(m site.Machine) []plan.Task {
+func (r *recipe) redirect(m site.Machine) plan.Task {
+	task := r.withModule("rewrite", r.siteTask("redirect all of port 80 to HTTPS", redirectSite, "redirect", m))
 	if !r.Closed || r.HTTPS == "" {
-		return nil
+		task.Title, task.File.Absent = "serve port 80 again", true
+	} else if r.HTTPS == acme && !slices.Contains(r.Keep, proxyFile) {
+		task.Guard += r.render("redirect-guard.sh", m)
 	}
-	task := plan.Task{Title: "redirect all of port 80 to HTTPS", File: r.siteFile(redirectSite, "redirect", m)}
-	if r.WebServer != site.Nginx {
-		task.File.Then = "a2enmod -q rewrite\n" + task.File.Then
-	}
-	if r.HTTPS == acme && !slices.Contains(r.Keep, "/etc/drover/proxy.conf") {
-		task.Guard = r.render("redirect-guard.sh", m)
-	}
-	return on(m, task)
+	return task
 }
 
-// endRedirect returns the task that undoes redirect, on a site that is no longer closed or has given HTTPS up.
-func (r *recipe) endRedirect(m site.Machine) []plan.Task {
-	if r.redirect(m) != nil {
-		return nil
+// PublicPorts returns where others reach port 80 of a web server.
+func (r *recipe) PublicPorts(m site.Machine) (all []netip.AddrPort) {
+	for _, a := range slices.Concat([]netip.Addr{r.VIP}, r.OwnAddresses(m), []netip.Addr{r.VIP6, r.facts[m.Name].Address6(r.VIP6).Addr()}) {
+		if a.IsValid() {
+			all = append(all, netip.AddrPortFrom(a, 80))
+		}
 	}
-	file := r.siteFile(redirectSite, "redirect", m).Path
-	return []plan.Task{{
-		Title: "serve port 80 again", Done: "[ ! -e " + file + " ]",
-		Script: "rm -f /etc/" + r.Service() + "/sites-enabled/" + redirectSite + ".conf\n" + r.reloadWeb() + "rm " + file + "\n",
-	}}
+	return all
+}
+
+// Subnets returns the networks from which the directors check a web server.
+func (r *recipe) Subnets(m site.Machine) []netip.Prefix {
+	f := r.facts[m.Name]
+	return slices.DeleteFunc([]netip.Prefix{f.Prefix.Masked(), f.Address6(r.VIP6).Masked()}, func(p netip.Prefix) bool { return !p.IsValid() })
 }

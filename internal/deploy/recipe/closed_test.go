@@ -41,12 +41,12 @@ func TestClosedDirector(t *testing.T) {
 
 // TestRedirectOrder: a server redirects only while the directors serve port 443, and a new one before it gets visitors.
 func TestRedirectOrder(t *testing.T) {
-	const none = "rs1 serve;rs2 serve;rs3 serve;rs1 write;rs2 write;"
+	const none = "rs3 serve;rs1 open;rs2 open;rs2 serve;rs1 serve;rs1 write;rs2 write;"
 	for name, row := range map[string]struct {
 		closed      bool
 		https, want string
 	}{
-		"closed": {true, "self-signed", "rs3 redirect;rs1 write;rs2 write;rs1 redirect;rs2 redirect;"},
+		"closed": {true, "self-signed", "rs3 redirect;rs1 open;rs2 open;rs2 redirect;rs1 redirect;rs1 write;rs2 write;"},
 		"open":   {false, "self-signed", none},
 		"HTTP":   {true, "", none},
 	} {
@@ -56,7 +56,7 @@ func TestRedirectOrder(t *testing.T) {
 		s.Closed, s.HTTPS = row.closed, row.https
 		got := ""
 		for _, task := range s.tasks(t) {
-			if strings.Contains(task.Title, "port 80") || task.Title == "write keepalived.conf" {
+			if strings.Contains(task.Title, "port 80") || task.File != nil && task.File.Path == directorFile {
 				got += task.Machine + " " + strings.Fields(task.Title)[0] + ";"
 			}
 		}
@@ -79,7 +79,7 @@ func TestRedirectStrandsNoName(t *testing.T) {
 		s, folder := newScene(site.Existing, 2), t.TempDir()
 		s.Closed, s.HTTPS, s.Domain, s.Keep = true, row.https, "www.example.com", []string{row.keep}
 		must.NoError(t, os.WriteFile(folder+"/sites-enabled", []byte(row.line), 0o600))
-		task := newRecipe(s.Site, s.facts).redirect(s.Machines[0])[0]
+		task := newRecipe(s.Site, s.facts).redirect(s.Machines[0])
 		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(task.Guard, "/etc/apache2", folder)).CombinedOutput()
 		if (err != nil) != row.stops || !strings.HasPrefix(task.File.Then, "a2enmod") {
 			t.Errorf("%s: %v: %s, and then %s", name, err, out, task.File.Then)
@@ -94,7 +94,7 @@ func TestRemovalDoesNotClose(t *testing.T) {
 		c.Site.Closed, c.Facts["rs2"].Applied.Closed = true, before
 		p, err := c.Plan()
 		must.NoError(t, err)
-		if text := p[1].Tasks[0].File.Content; strings.Contains(text, "allow") != before {
+		if text := p[2].Tasks[0].File.Content; strings.Contains(text, "allow") != before {
 			t.Errorf("closed before: %v, and the file is\n%s", before, text)
 		}
 	}

@@ -1,12 +1,15 @@
 package recipe
 
 import (
+	"cmp"
+	"fmt"
 	"net/netip"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // A service is a virtual_server block.
@@ -23,26 +26,39 @@ type service struct {
 	Allow       []string // its only clients; nil means all
 }
 
-// Services returns the directors' virtual services.
-func (r *recipe) Services() []service {
-	web := service{VIP: r.VIP, Scheduler: "rr", Interval: "0.5", Persistence: int(r.Persistence.Seconds()), Check: "tcp", QuickProbe: true}
-	web.Servers = append(addresses(r.Web), r.Servers...)
-	var services []service
-	if r.App == site.None {
-		for _, web.Port = range r.Ports {
+// WebPorts returns the ports for visitors.
+func (r *recipe) WebPorts() []uint16 {
+	switch {
+	case r.App == site.None:
+		return r.Ports
+	case r.HTTPS != "" || r.hasOwnHTTPS():
+		return []uint16{80, 443}
+	}
+	return []uint16{80}
+}
+
+// Services returns the directors' virtual services. In a transition, the first page may have either address, and is not checked.
+func (v view) Services() (services []service) {
+	for _, port := range v.WebPorts() {
+		web := service{VIP: v.VIP, Port: port, Scheduler: "rr", Interval: "0.5", Persistence: int(v.Persistence.Seconds()), Check: "tcp", QuickProbe: true}
+		if web.Servers = append(addresses(v.Web), v.Servers...); v.App != site.None {
+			web.Check, web.FirstPage = "http", (port == 443) == (v.HTTPS != "") && v.hasSender() && !v.Transition
+		}
+		if services = append(services, web); v.VIP6.IsValid() {
+			web.VIP, web.Servers = v.VIP6, nil
+			for _, m := range v.Web {
+				web.Servers = append(web.Servers, v.facts[m.Name].Address6(v.VIP6).Addr())
+			}
 			services = append(services, web)
 		}
+	}
+	if v.App == site.None {
 		return services
 	}
-	if r.HTTPS != "" || r.hasOwnHTTPS() { // TCP, because a proxy has no certificate until the authority has reached it
-		web.Port, web.FirstPage = 443, r.HTTPS != "" && r.hasSender()
-		services = append(services, web)
-	}
-	web.Port, web.Check, web.FirstPage = 80, "http", r.HTTPS == "" && r.hasSender()
-	return slices.Concat([]service{web}, services, []service{
-		{VIP: r.WriterVIP, Port: 3306, Scheduler: "wlc", Interval: "0.05", Check: "writer", Servers: addresses(r.Databases), Allow: r.insiders()},
-		{VIP: r.ReaderVIP, Port: 3306, Scheduler: "wlc", Interval: "0.5", Check: "reader", Servers: addresses(r.Databases), Allow: r.insiders()},
-	})
+	return append(services,
+		service{VIP: v.WriterVIP, Port: 3306, Scheduler: "wlc", Interval: "0.05", Check: "writer", Servers: addresses(v.Databases), Allow: v.insiders()},
+		service{VIP: v.ReaderVIP, Port: 3306, Scheduler: "wlc", Interval: "0.5", Check: "reader", Servers: addresses(v.Databases), Allow: v.insiders()},
+	)
 }
 
 // hasSender reports whether a request of client_check can cross the network: from a second director, or between two servers.
@@ -73,23 +89,47 @@ func (r *recipe) directors() plan.Plan {
 	if len(r.Databases) > 0 {
 		secrets += " /etc/drover/mariadb-check.secret"
 	}
-	phase := plan.Phase{Title: "Start the directors", Rolling: r.applied}
+	phase := plan.Phase{Title: "Start the directors", Rolling: r.applied, Undoable: r.undoable}
 	// A new director may take the VIPs at once, so the old ones first get their side of connection sync.
-	old := slices.DeleteFunc(slices.Clone(r.Directors), func(m site.Machine) bool { return !r.isOld(m) })
-	for _, m := range slices.Concat(old, slices.DeleteFunc(slices.Clone(r.Directors), r.isOld)) {
+	for _, m := range append(only(r.Directors, r.isOld), only(r.Directors, r.isNew)...) {
 		phase.Tasks = append(phase.Tasks, on(m,
 			plan.Task{Title: "wait for the cluster's secrets", Check: true, Retry: settleTime, Script: secrets + "\n"},
-			plan.Task{Title: "write keepalived.conf", File: &plan.File{
-				Path: "/etc/keepalived/keepalived.conf", Content: r.render("keepalived.conf", m),
-				Validate: `drover config check -f "$new"`,
-				Then:     "systemctl enable drover\nsystemctl reload-or-restart drover\n",
-			}},
+			plan.Task{Title: "write keepalived.conf", File: view{recipe: r, Self: m}.directorConfig(), Holds: "systemctl --quiet is-active drover"},
 		)...)
 	}
 	return plan.Plan{phase}
 }
 
-func (r *recipe) consoles() plan.Plan {
-	start := plan.Task{Title: "start the console", Script: "systemctl enable --now drover-console\n"}
-	return plan.Plan{{Title: "Start the consoles", Tasks: each(r.Directors, start)}}
+func (v view) directorConfig() *plan.File {
+	return &plan.File{
+		Path: directorFile, Content: v.render("keepalived.conf"), Validate: `drover config check -f "$new"`,
+		Then: "systemctl enable drover\nsystemctl reload-or-restart drover\n", Gone: "systemctl disable --now drover\n",
+	}
+}
+
+// prepareDirectors opens what the web servers need before they change or join: port 443 for the authority and the
+// redirect, and the database for new addresses. It closes nothing, and gives no new server visitors.
+func (r *recipe) prepareDirectors() plan.Plan {
+	if r.App == site.None {
+		return nil
+	}
+	early, done := *r, "[ ! -e "+plan.State+"/pending"+directorFile+" ]\n"
+	early.Web, early.HTTPS = only(r.Web, r.isOld), cmp.Or(r.HTTPS, r.former.HTTPS)
+	expect := func(format string, value any) {
+		done += shell.Quote("grep", "-qwF", fmt.Sprintf(format, value), directorFile) + "\n"
+	}
+	for _, m := range r.Databases {
+		expect("real_server %v 3306", m.Address)
+	}
+	for _, vip := range []netip.Addr{r.VIP, r.VIP6} {
+		if r.HTTPS != "" && vip.IsValid() {
+			expect("virtual_server %v 443", vip)
+		}
+	}
+	phase := plan.Phase{Title: "Prepare the directors", Rolling: true, Undoable: r.undoable}
+	for _, m := range only(r.Directors, r.isOld) {
+		file := view{recipe: &early, Self: m, Transition: true}.directorConfig()
+		phase.Tasks = append(phase.Tasks, on(m, plan.Task{Title: "open the new services", Done: done, File: file})...)
+	}
+	return plan.Plan{phase}
 }

@@ -41,16 +41,6 @@ func (r *recipe) inspectSource(m site.Machine) plan.Task {
 	}
 }
 
-// copyWebSettings gives a new web server the virtual hosts, certificates and PHP settings of an existing one.
-func (r *recipe) copyWebSettings(m site.Machine) plan.Task {
-	return plan.Task{
-		Title:  "copy the settings of the web server and PHP",
-		Guard:  r.render("stock-guard.sh", m),
-		Stdin:  &plan.Source{Machine: r.origin.Name, Script: r.render("pack-settings.sh", r.origin)},
-		Script: r.render("save-settings.sh", m) + r.render("unpack-settings.sh", m),
-	}
-}
-
 // convertTables makes an existing database safe to replicate and to fail over.
 func (r *recipe) convertTables() plan.Task {
 	return plan.Task{Title: "convert MyISAM tables to InnoDB, and keep a dump", Show: true, Script: r.adopt("convert")}
@@ -72,6 +62,6 @@ func (r *recipe) moveExisting() plan.Plan {
 	return plan.Plan{
 		{Title: "Move the site to the replicated database", Rolling: true, Tasks: tasks},
 		r.syncFiles("Sync the new settings", "wait for the new settings"),
-		{Title: "Reload the web servers", Tasks: each(r.Web, reload)},
+		{Title: "Reload the web servers", Tasks: append(each(r.Web, reload), on(r.origin, r.redirect(r.origin))...)},
 	}
 }

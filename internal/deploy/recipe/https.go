@@ -2,10 +2,12 @@ package recipe
 
 import (
 	"slices"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 const acme = "acme"
@@ -17,77 +19,112 @@ func (r *recipe) hasOwnHTTPS() bool {
 	})
 }
 
-// turnsHTTPSOn reports whether the machine serves plain HTTP, and is about to get HTTPS.
-func (r *recipe) turnsHTTPSOn(m site.Machine) bool {
-	return r.HTTPS != "" && r.isOld(m) && r.facts[m.Name].Applied.HTTPS == ""
+const proxyFile = "/etc/drover/proxy.conf"
+
+func (r *recipe) hasProxy() bool {
+	return r.App != site.None && (r.HTTPS != "" || r.WebServer == site.Drover)
 }
 
-// proxies runs drover-proxy on port 443 of each web server. The web server keeps port 80, so a running site can turn HTTPS
+// proxies runs drover-proxy on port 443 of each web server. Port 80 stays as it is, so a running site can turn HTTPS
 // on without a failed request.
 func (r *recipe) proxies() plan.Plan {
-	if r.HTTPS == "" || r.App == site.None {
+	if !r.hasProxy() {
 		return nil
 	}
-	create, files := plan.Task{Title: "make a self-signed certificate", Script: r.render("certificate.sh", r.origin)}, "site.key site.pem"
-	create.Done = "[ -s /etc/drover/site.pem ]"
+	phase := plan.Phase{Title: "Set up HTTPS", Undoable: r.undoable}
+	if r.HTTPS == "" {
+		phase.Title = "Start the proxies"
+	}
+	for _, m := range r.Web {
+		tasks := []plan.Task{proxyArguments()}
+		switch begin := r.proxyConfig(m, true); {
+		case r.isNew(m):
+			tasks = append(tasks, r.proxyConfig(m, false))
+		case r.HTTPS == acme:
+			begin.Title, begin.Done = "start the proxy, and order certificates", hasCertificates(r.Site)
+			tasks = append(tasks, begin)
+		case r.HTTPS != "":
+			begin.Title, begin.Done = "start the proxy on port 443", "systemctl --quiet is-active drover-proxy\ngrep -q 'listen 443' "+proxyFile
+			tasks = append(tasks, begin)
+		}
+		phase.Tasks = append(phase.Tasks, on(m, tasks...)...)
+	}
+	return append(r.proxyKeys(), phase)
+}
+
+// proxyKeys makes the self-signed certificate, or the key with which the proxies share theirs. It takes what a server has.
+func (r *recipe) proxyKeys() plan.Plan {
+	if r.HTTPS == "" {
+		return nil
+	}
+	files := []string{"site.key", "site.pem"}
+	create := plan.Task{Title: "make a self-signed certificate", Done: r.render("certificate-done.sh", r.origin), Script: r.render("certificate.sh", r.origin)}
 	if r.HTTPS == acme {
-		create, files = plan.Task{Title: "make the proxies' key", Script: "drover proxy key\n", Done: "[ -s /etc/drover/proxy.key ]"}, "proxy.key"
+		create, files = plan.Task{Title: "make the proxies' key", Script: "drover proxy key\n", Done: "[ -s /etc/drover/proxy.key ]"}, []string{"proxy.key"}
 	}
-	phase := plan.Phase{Title: "Set up HTTPS", Tasks: each(without(r.Web, r.origin), plan.Task{
+	holder := prefer(r.Web, r.has(files...), r.isSource, r.isOld)
+	return plan.Plan{{Title: "Make the key for HTTPS", Rolling: true, Tasks: append(on(holder, create), each(without(r.Web, holder), plan.Task{
 		Title: "copy the key for HTTPS", Done: create.Done,
-		Stdin:  &plan.Source{Machine: r.origin.Name, Script: "tar -C /etc/drover -ch " + files},
-		Script: "tar -C /etc/drover -xp\n",
-	})}
-	for _, m := range r.Web {
-		phase.Tasks = append(phase.Tasks, on(m,
-			plan.Task{Title: "trust the proxy's headers", File: r.behindProxy(m)},
-			plan.Task{Title: "name the proxy's file", File: &plan.File{Path: "/etc/default/drover-proxy", Content: "PROXY_ARGS=\"-f /etc/drover/proxy.conf\"\n"}},
-			plan.Task{Title: "write proxy.conf", File: &plan.File{
-				Path: "/etc/drover/proxy.conf", Content: r.render("proxy.conf", m), Validate: `drover proxy check -f "$new"`,
-				Then: "systemctl enable drover-proxy\nsystemctl reload-or-restart drover-proxy\n",
-			}},
-		)...)
-		if r.joins(m) { // before it enters the pools
-			phase.Tasks = append(phase.Tasks, r.redirect(m)...)
-		}
-	}
-	return plan.Plan{{Title: "Make the key for HTTPS", Tasks: on(r.origin, create)}, phase}
+		Stdin:  &plan.Source{Machine: holder.Name, Script: "tar -C /etc/drover -ch " + shell.Quote(files...)},
+		Script: "tar -C /etc/drover -xp " + shell.Quote(files...) + "\n",
+	})...)}}
 }
 
-// behindProxy returns the file that makes the web server take the client's address and scheme from the proxy.
-func (r *recipe) behindProxy(m site.Machine) *plan.File {
-	if r.WebServer == site.Nginx {
-		return &plan.File{Path: "/etc/nginx/conf.d/drover-proxy.conf", Content: r.render("proxy.nginx", m), Then: r.reloadWeb()}
-	}
-	return &plan.File{
-		Path: "/etc/apache2/conf-available/drover-proxy.conf", Content: r.render("proxy.apache2", m),
-		Then: "a2enmod -q remoteip\na2enconf -q drover-proxy\n" + r.reloadWeb(),
-	}
+func proxyArguments() plan.Task {
+	return plan.Task{Title: "name the proxy's file", File: &plan.File{Path: "/etc/default/drover-proxy", Content: "PROXY_ARGS=\"-f " + proxyFile + "\"\n"}}
 }
 
-// switchToHTTPS sends visitors to the site's address once the directors serve it, and stops the proxies that a site has given up.
-func (r *recipe) switchToHTTPS() plan.Plan {
-	if r.App == site.None {
+func (r *recipe) proxyConfig(m site.Machine, transition bool) plan.Task {
+	return plan.Task{Title: "write proxy.conf", File: &plan.File{
+		Path: proxyFile, Content: view{recipe: r, Self: m, Transition: transition}.render("proxy.conf"), Validate: `drover proxy check -f "$new"`,
+		Then: "systemctl enable drover-proxy\nsystemctl reload-or-restart drover-proxy\n", Gone: "systemctl disable --now drover-proxy\n",
+	}}
+}
+
+// hasCertificates returns a script that fails unless the proxy has a certificate from the authority for each name.
+func hasCertificates(s site.Site) string {
+	return view{recipe: &recipe{Site: s}}.render("acme-done.sh")
+}
+
+// AwaitCertificates returns the checks that each web server has its certificates by ACME, if deploy has ordered any.
+func AwaitCertificates(s site.Site) []plan.Task {
+	if s.HTTPS != acme || slices.Contains(s.Keep, proxyFile) {
 		return nil
 	}
-	phase := plan.Phase{Title: "Set the site's address"}
-	for _, m := range r.Web {
-		if r.turnsHTTPSOn(m) && r.App != site.Existing {
-			phase.Tasks = append(phase.Tasks, on(m, r.virtualHost(m))...)
-		}
-		if !r.joins(m) {
-			phase.Tasks = append(phase.Tasks, r.redirect(m)...)
-		}
-		if r.HTTPS == "" && r.isOld(m) && r.facts[m.Name].Applied.HTTPS != "" {
-			phase.Tasks = append(phase.Tasks, on(m, plan.Task{
-				Title: "stop the proxy", Done: "! systemctl --quiet is-enabled drover-proxy", Script: "systemctl disable --now drover-proxy\n",
-			})...)
-		}
+	has := hasCertificates(s)
+	return each(s.With(site.Web), plan.Task{Title: "get certificates by ACME", Check: true, Retry: 90 * time.Second, Done: has, Script: has})
+}
+
+// certificates waits for the authority before a running site sends visitors to HTTPS. The first order may have come before
+// the directors served port 443, and a reload repeats it.
+func (r *recipe) certificates() plan.Plan {
+	waits := AwaitCertificates(r.Site)
+	if !r.applied || waits == nil {
+		return nil
 	}
-	if before := r.facts[r.origin.Name].Applied; r.App == site.WordPress && before != nil && URL(*before) != r.URL() {
-		phase.Tasks = append(phase.Tasks, on(r.origin, plan.Task{
-			Title: "tell WordPress its address", Version: URL(*before) + " " + r.URL(), Script: r.render("wordpress-address.sh", r.origin),
-		})...)
+	again := plan.Task{Title: "repeat the order", Done: waits[0].Done, Script: "sleep 2\nsystemctl reload drover-proxy\n"}
+	return plan.Plan{{Title: "Get the certificates", Tasks: append(each(r.Web, again), waits...)}}
+}
+
+// behindProxy returns the task that makes the web server take the client's address and scheme from the proxy.
+func (r *recipe) behindProxy(m site.Machine) plan.Task {
+	file := &plan.File{Path: "/etc/nginx/conf.d/drover-proxy.conf", Content: r.render("proxy."+r.Service(), m), Then: r.reloadWeb(), Gone: r.reloadWeb()}
+	task := plan.Task{Title: "trust the proxy's headers", File: file}
+	if r.WebServer == site.Apache {
+		const link = "/etc/apache2/conf-enabled/drover-proxy.conf"
+		file.Path, task.Holds = "/etc/apache2/conf-available/drover-proxy.conf", "[ -e "+link+" ]\n"
+		file.Then, file.Gone = "a2enconf -q drover-proxy\n"+file.Then, "rm -f "+link+"\n"+file.Gone
 	}
-	return plan.Plan{phase}
+	return r.withModule("remoteip", task)
+}
+
+// stopProxies stops the proxies that a site has given up, once the directors no longer use them.
+func (r *recipe) stopProxies() plan.Plan {
+	if r.App == site.None || r.hasProxy() {
+		return nil
+	}
+	stop := r.proxyConfig(r.origin, false)
+	stop.Title, stop.File.Absent = "stop the proxy", true
+	return plan.Plan{{Title: "End HTTPS", Undoable: r.undoable, Tasks: each(r.Web, stop,
+		optional("the proxy's arguments", false, proxyArguments()), optional("the trust in the proxy's headers", false, r.behindProxy(r.origin)))}}
 }

@@ -19,26 +19,42 @@ func Build(s site.Site, facts survey.Machines) (plan.Plan, error) {
 	if err := r.check(); err != nil {
 		return nil, err
 	}
-	phases := slices.Concat(
+	return compact(
 		r.packages(),
+		r.clocks(),
 		r.moveMembers(),
 		r.cluster(),
-		r.webServers(),
+		r.startDatabases(),
+		r.newWebServers(),
 		r.backupStore(),
+		r.backupKeys(),
 		r.rootPassword(),
 		r.agents(),
 		r.moveDatabases(),
 		r.database(),
-		r.app(),
+		r.installApps(),
 		r.files(),
+		r.mail(),
 		r.proxies(),
+		r.prepareDirectors(),
+		r.certificates(),
+		r.changeWebServers(),
+		r.admitWebServers(),
+		r.wordPressAddress(),
 		r.directors(),
-		r.switchToHTTPS(),
+		r.stopProxies(),
 		r.moveExisting(),
 		r.backups(),
+		r.backupCopy(),
+		r.testAlerts(),
+		r.cron(),
 		r.consoles(),
-	)
-	return slices.DeleteFunc(phases, func(p plan.Phase) bool { return len(p.Tasks) == 0 }), nil
+	), nil
+}
+
+// compact joins plans, without their empty phases.
+func compact(plans ...plan.Plan) plan.Plan {
+	return slices.DeleteFunc(slices.Concat(plans...), func(p plan.Phase) bool { return len(p.Tasks) == 0 })
 }
 
 // A recipe is a site with what follows from its facts. Templates read its exported fields and methods.
@@ -52,14 +68,21 @@ type recipe struct {
 	// FileServers have the app's files: the web servers, and the database servers, which take the backups.
 	FileServers []site.Machine
 
-	applied bool         // an earlier run has completed
-	origin  site.Machine // the web server from which new machines get what they lack
-	primary site.Machine // takes writes, or is about to
+	Apps []app // the main one first
+
+	former   site.Site    // of the last complete run
+	undoable bool         // the site runs, and its former settings still fit the machines' addresses
+	applied  bool         // an earlier run has completed
+	origin   site.Machine // the web server from which new machines get what they lack
+	primary  site.Machine // takes writes, or is about to
 }
 
 func newRecipe(s site.Site, facts survey.Machines) *recipe {
 	r := &recipe{Site: s, facts: facts, Directors: s.With(site.Director), Web: s.With(site.Web), Databases: s.With(site.Database)}
 	r.applied = slices.ContainsFunc(s.Machines, r.isOld)
+	if r.applied {
+		r.former, r.undoable = *facts[prefer(s.Machines, r.isOld).Name].Applied, !slices.ContainsFunc(s.Machines, r.hasMoved)
+	}
 	if s.App == site.None {
 		r.Databases = nil
 		return r
@@ -72,6 +95,7 @@ func newRecipe(s site.Site, facts survey.Machines) *recipe {
 	r.origin = prefer(r.Web, r.isSource, r.isOld)
 	stayed := func(m site.Machine) bool { return r.isPrimary(m) && !r.hasMoved(m) } // one that has moved may have been replaced
 	r.primary = prefer(r.Databases, stayed, r.isPrimary, r.isManaged, r.isSource)
+	r.Apps = r.findApps()
 	return r
 }
 
@@ -90,6 +114,28 @@ func prefer(machines []site.Machine, tests ...func(site.Machine) bool) site.Mach
 
 // isOld reports whether a complete run has set the machine up.
 func (r *recipe) isOld(m site.Machine) bool { return r.facts[m.Name].Applied != nil }
+
+func (r *recipe) isNew(m site.Machine) bool { return !r.isOld(m) }
+
+// SameMachines reports whether the site runs, and no machine joins, leaves or moves.
+func SameMachines(s site.Site, facts survey.Machines) bool {
+	return !slices.ContainsFunc(s.Machines, func(m site.Machine) bool {
+		f := facts[m.Name]
+		return f.Applied == nil || f.MovedFrom.IsValid() || len(f.Applied.Machines) != len(s.Machines) || f.Pending != nil && len(f.Pending.Machines) != len(s.Machines)
+	})
+}
+
+// has returns a test for the machines that have all these files of survey.Facts.Files.
+func (r *recipe) has(files ...string) func(site.Machine) bool {
+	return func(m site.Machine) bool {
+		return !slices.ContainsFunc(files, func(name string) bool { return !slices.Contains(r.facts[m.Name].Files, name) })
+	}
+}
+
+// only returns the machines that pass the test.
+func only(machines []site.Machine, test func(site.Machine) bool) []site.Machine {
+	return slices.DeleteFunc(slices.Clone(machines), func(m site.Machine) bool { return !test(m) })
+}
 
 // joins reports whether the machine is new in a site that runs.
 func (r *recipe) joins(m site.Machine) bool { return r.applied && !r.isOld(m) }
@@ -126,4 +172,12 @@ func on(m site.Machine, tasks ...plan.Task) []plan.Task {
 // without returns the machines other than m.
 func without(machines []site.Machine, m site.Machine) []site.Machine {
 	return slices.DeleteFunc(slices.Clone(machines), func(other site.Machine) bool { return other.Name == m.Name })
+}
+
+// optional returns a file's task with a title. It writes the file if that is wanted, and removes it otherwise.
+func optional(what string, wanted bool, t plan.Task) plan.Task {
+	if t.Title, t.File.Absent = "write "+what, !wanted; !wanted {
+		t.Title = "remove " + what
+	}
+	return t
 }

@@ -26,6 +26,8 @@ func quote(value any) string { return shell.Quote(fmt.Sprint(value)) }
 type view struct {
 	*recipe
 	Self       site.Machine // the machine that gets the text
+	This       app          // the app that a script is about
+	Transition bool         // the file serves what it did before, and what the change needs first
 	WithBackup bool         // drover.conf has its backup block
 }
 
@@ -33,6 +35,9 @@ type view struct {
 func (r *recipe) render(name string, m site.Machine) string {
 	return view{recipe: r, Self: m}.render(name)
 }
+
+// renderFor returns the text of a template about one app.
+func (r *recipe) renderFor(name string, a app) string { return view{recipe: r, This: a}.render(name) }
 
 func (v view) render(name string) string {
 	var text strings.Builder

@@ -1,6 +1,9 @@
 package recipe
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
@@ -11,24 +14,16 @@ const HealthHost = "health.drover.invalid"
 
 const healthFolder = "/usr/local/share/drover/health"
 
-// tunePHP makes PHP see a synced file at once and accept a photo or a plugin, and gives FPM enough workers for the requests
-// that wait in a switchover.
-const tunePHP = `for version in $(phpquery -V); do
-    printf '%s\n' opcache.enable=1 opcache.revalidate_freq=0 upload_max_filesize=64M post_max_size=64M \
-        >/etc/php/$version/mods-available/drover.ini
-    if [ -d /etc/php/$version/fpm/pool.d ]; then
-        printf '[www]\npm.max_children = 40\n' >/etc/php/$version/fpm/pool.d/zz-drover.conf
-    fi
-done
-phpenmod drover
-` + reloadFPM
+// serves reports whether deploy runs a web server on the machine.
+func (r *recipe) serves(m site.Machine) bool { return m.Has(site.Web) && r.App != site.None }
 
-const reloadFPM = "systemctl try-reload-or-restart 'php*-fpm.service'\n"
-
-// Service returns the web server's unit. Its configuration is in the folder of that name in /etc.
+// Service returns the web server's unit. Apache and nginx have their configuration in the folder of that name in /etc.
 func (r *recipe) Service() string {
-	if r.WebServer == site.Nginx {
+	switch r.WebServer {
+	case site.Nginx:
 		return "nginx"
+	case site.Drover:
+		return "drover-proxy"
 	}
 	return "apache2"
 }
@@ -37,71 +32,117 @@ func (r *recipe) Service() string {
 func (*recipe) HealthHost() string   { return HealthHost }
 func (*recipe) HealthFolder() string { return healthFolder }
 
-// reloadWeb returns the commands that make the web server read its files, without a failed request.
+// reloadUnit reloads $unit. That only sends a signal, so a check right after it could reach an old worker. Those that are
+// left after the wait are busy, and take no new connection.
+const reloadUnit = `master=$(systemctl show --property MainPID --value $unit)
+workers=$([ "$master" = 0 ] || grep -lsx "PPid:.$master" /proc/[0-9]*/status || true)
+systemctl reset-failed $unit 2>/dev/null || true
+systemctl reload-or-restart $unit
+for attempt in $(seq 60); do
+    grep -qs . $workers /dev/null || break
+    sleep 0.05
+done
+`
+
+// reloadWeb returns the commands that make Apache or nginx read its files, without a failed request.
 func (r *recipe) reloadWeb() string {
 	test := "apache2ctl configtest"
 	if r.WebServer == site.Nginx {
 		test = "nginx -t"
 	}
-	return test + "\nsystemctl reload-or-restart " + r.Service() + "\n"
+	return test + "\nunit=" + r.Service() + "\n" + reloadUnit
 }
 
-func (r *recipe) webServers() plan.Plan {
-	if r.App == site.None {
-		return nil
-	}
+// newWebServers sets up the servers that have no visitors yet, and creates the trees' folders on all.
+func (r *recipe) newWebServers() plan.Plan {
 	phase := plan.Phase{Title: "Set up the web servers"}
 	for _, m := range r.FileServers {
-		if !r.isSource(m) {
-			phase.Tasks = append(phase.Tasks, on(m, plan.Task{
-				Title: "create the site's folders", Guard: r.render("folders-guard.sh", m), Script: r.render("folders.sh", m),
-			})...)
-		} else {
-			phase.Tasks = append(phase.Tasks, on(m, r.inspectSource(m))...)
+		tasks := r.folders(m)
+		if m.Has(site.Web) && r.isNew(m) {
+			tasks = slices.Concat(tasks, r.copyModel(m), r.webTasks(m))
 		}
-	}
-	for _, m := range r.Web {
-		phase.Tasks = append(phase.Tasks, on(m, r.webTasks(m)...)...)
+		phase.Tasks = append(phase.Tasks, on(m, tasks...)...)
 	}
 	return plan.Plan{phase}
 }
 
-func (r *recipe) webTasks(m site.Machine) []plan.Task {
-	tasks := r.endRedirect(m)
+func (r *recipe) folders(m site.Machine) []plan.Task {
+	own := r.Layout().Trees
+	first := plan.Task{Title: "create the site's folders", Guard: r.render("folders-guard.sh", m), Script: r.render("folders.sh", m)}
 	switch {
-	case r.App != site.Existing:
-		tasks = append(tasks, plan.Task{
-			Title: "set up PHP", Guard: r.render("stock-guard.sh", m),
-			Script: "rm -f /etc/apache2/sites-enabled/000-default.conf /etc/nginx/sites-enabled/default\n" + tunePHP,
-		})
-		if !r.turnsHTTPSOn(m) {
-			tasks = append(tasks, r.virtualHost(m))
+	case r.isSource(m):
+		first = r.inspectSource(m)
+	case r.isOld(m):
+		first.Guard = ""
+		for _, t := range own {
+			first.Done += "[ -d " + quote(t.Path) + " ]\n"
 		}
-	case m.Name != r.origin.Name && !r.isOld(m):
-		tasks = append(tasks, r.copyWebSettings(m))
 	}
-	page := &plan.File{Path: healthFolder + "/index.php", Content: r.render("health.php", m)}
-	return append(tasks,
-		plan.Task{Title: "write the page for health checks", File: page},
-		// This name sorts last, so it never becomes the default host.
-		plan.Task{Title: "serve the page for health checks", File: r.siteFile("zz-drover-health", "health", m)},
-	)
+	tasks := []plan.Task{first}
+	for _, t := range r.Trees()[len(own):] {
+		task := plan.Task{
+			Title: "create " + t.Path, Done: fmt.Sprintf("[ -d %s ]\ngrep -qx ' *path %[1]s' %s", t.Path, agentFile),
+			Guard: "folder=" + t.Path + "\n" + r.render("tree-guard.sh", m), Script: "install -d " + t.Path + "\n",
+		}
+		if t.Shared {
+			task.Script += "chown www-data: " + t.Path + "\n"
+		}
+		tasks = append(tasks, task)
+	}
+	return tasks
 }
 
+// webTasks set PHP and the web server up. Each looks at the machine, so they also repair.
+func (r *recipe) webTasks(m site.Machine) []plan.Task {
+	page := &plan.File{Path: healthFolder + "/index.php", Mode: 0o644, Content: r.render("health.php", m)}
+	tasks := append(r.php(m), plan.Task{Title: "write the page for health checks", File: page})
+	if r.WebServer == site.Drover {
+		return append(tasks, plan.Task{
+			Title: "let the proxy read the site and reach PHP", Done: "id -Gn drover-proxy | grep -qw www-data",
+			Script: "usermod -a -G www-data drover-proxy\nsystemctl try-restart drover-proxy\n",
+		})
+	}
+	if r.HTTPS != "" {
+		tasks = append(tasks, r.behindProxy(m))
+	}
+	if r.App != site.Existing {
+		tasks = append(tasks, r.virtualHost(m))
+	}
+	// This name sorts last, so it never becomes the default host.
+	tasks = append(tasks, r.siteTask("serve the page for health checks", "zz-drover-health", "health", m))
+	if !r.isSource(m) { // that one has visitors already
+		tasks = append(tasks, r.redirect(m))
+	}
+	return append(tasks, unit("start the web server", r.Service()))
+}
+
+// virtualHost returns the task that writes the file with the apps' names and document roots.
 func (r *recipe) virtualHost(m site.Machine) plan.Task {
-	file := r.siteFile("000-drover-site", "site", m)
-	if r.WebServer != site.Nginx {
-		file.Then = "a2enmod -q rewrite\n" + file.Then
+	if r.WebServer == site.Drover {
+		return r.proxyConfig(m, false)
 	}
-	return plan.Task{Title: "write the virtual host", File: file}
+	return r.withModule("rewrite", r.siteTask("write the virtual host", "000-drover-site", "site", m))
 }
 
-// siteFile returns an enabled site of the web server, from the template for that server.
-func (r *recipe) siteFile(name, template string, m site.Machine) *plan.File {
-	folder := "/etc/" + r.Service()
-	return &plan.File{
-		Path:    folder + "/sites-available/" + name + ".conf",
-		Content: r.render(template+"."+r.Service(), m),
-		Then:    "ln -sf ../sites-available/" + name + ".conf " + folder + "/sites-enabled/\n" + r.reloadWeb(),
+// withModule has a file's task enable a module, if the web server is Apache.
+func (r *recipe) withModule(name string, t plan.Task) plan.Task {
+	if r.WebServer == site.Apache {
+		t.File.Then, t.Holds = "a2enmod -q "+name+"\n"+t.File.Then, t.Holds+"[ -e /etc/apache2/mods-enabled/"+name+".load ]\n"
 	}
+	return t
+}
+
+// siteTask returns the task for an enabled site of Apache or nginx, from the template for that server.
+func (r *recipe) siteTask(title, name, template string, m site.Machine) plan.Task {
+	folder := "/etc/" + r.Service()
+	file, link := "/sites-available/"+name+".conf", folder+"/sites-enabled/"+name+".conf"
+	return plan.Task{Title: title, Holds: "[ " + link + " -ef " + folder + file + " ]\n", File: &plan.File{
+		Path: folder + file, Content: r.render(template+"."+r.Service(), m),
+		Then: "ln -sf .." + file + " " + link + "\n" + r.reloadWeb(), Gone: "rm -f " + link + "\n" + r.reloadWeb(),
+	}, Guard: fmt.Sprintf(`[ -L %s ] || [ ! -e %[1]s ] || { echo "%[1]s is no longer a link. Move it away."; exit 1; }`+"\n", link)}
+}
+
+// HasLongNames reports whether a name is too long for the buckets of nginx's default hash table.
+func (r *recipe) HasLongNames() bool {
+	return slices.ContainsFunc(r.Names(), func(name string) bool { return len(name) > 46 })
 }

@@ -31,5 +31,10 @@ func ParseRecord(text string) (*Site, error) {
 	if r.Format != recordFormat {
 		return nil, fmt.Errorf("it has format %d: use a newer Drover", r.Format)
 	}
+	for _, name := range r.Names() { // they go into the files of other machines
+		if plain, err := ParseDomain(name); err != nil || plain != name {
+			return nil, fmt.Errorf("it has the name %q, which is not valid", name)
+		}
+	}
 	return &r.Site, nil
 }

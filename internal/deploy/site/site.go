@@ -35,13 +35,15 @@ const (
 const (
 	Apache = "apache"
 	Nginx  = "nginx"
+	Drover = "drover" // its proxy, with PHP-FPM
 )
 
-// A Site is the content of site.conf. It holds no secret.
+// A Site is the content of site.conf. It holds no secret until ReadSecrets is called, and its Record never does.
 type Site struct {
 	VIP       netip.Addr // for visitors
 	WriterVIP netip.Addr // leads to the primary database; invalid if no machine has the role Database
 	ReaderVIP netip.Addr // leads to the replicas
+	VIP6      netip.Addr `json:",omitzero"` // for visitors with IPv6
 	RouterID  int        // VRRP's virtual_router_id
 
 	// Closed means that visitors reach only the published ports of the VIPs. The database's VIPs then answer only the
@@ -55,13 +57,23 @@ type Site struct {
 	Folder    string
 	From      netip.Addr // the machine that runs the app Existing
 	Domain    string     // the site's name in DNS; empty if visitors use the VIP
-	WebServer string     // Apache or Nginx
+	WebServer string     // Apache, Nginx or Drover
 	// Persistence is how long a visitor stays on one server; 0 spreads every connection.
 	Persistence time.Duration
 
+	Hosting
+	Extras  []Extra           `json:",omitempty"`
+	Install []string          `json:",omitempty"` // Debian's packages for the web servers
+	PHP     map[string]string `json:",omitempty"` // the lines of a php.ini
+
+	Mail      *Mail     `json:",omitempty"`
+	AlertMail []string  `json:",omitempty"`
+	Webhooks  []Webhook `json:",omitempty"`
+
 	// HTTPS is empty for plain HTTP, "acme" for certificates from an ACME authority, or "self-signed".
-	HTTPS string
-	Email string // the contact for the ACME authority; may be empty
+	HTTPS         string
+	Email         string // the contact for the ACME authority; may be empty
+	ACMEDirectory string `json:",omitempty"` // empty means Let's Encrypt
 
 	// Backups is a repository as drover.conf names it. If it is empty, the machine with the role Backup stores them.
 	Backups    string
@@ -69,6 +81,7 @@ type Site struct {
 	// AppendOnly is the period in days of the repository on the machine with the role Backup. 0 ends append-only, and nil
 	// leaves the repository as it is. It is no part of the record, which root on any machine can forge.
 	AppendOnly *int `json:"-"`
+	BackupPolicy
 
 	Servers []netip.Addr // with the app None: real servers that deploy never logs in to
 	Ports   []uint16     // with the app None: the TCP ports to balance

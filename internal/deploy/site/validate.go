@@ -46,6 +46,13 @@ func (s Site) Validate() error {
 		{none && len(s.With(Web))+len(s.Servers) == 0, "app none needs a line server ADDRESS, or a machine with the role web"},
 		{none && (databases > 0 || len(s.With(Backup)) > 0 || s.Backups != "" || s.HTTPS != ""), "app none has no database, backups or https"},
 		{!none && len(s.Servers)+len(s.Ports) > 0, "the lines server and port need app none"},
+		{none && len(s.Aliases)+len(s.Jobs)+len(s.Extras)+len(s.PHP)+len(s.Install) > 0, "app none has no alias, cron, site, php or install"},
+		{none && len(s.BackupLines)+len(s.BackupCopy)+len(s.KeyFile) > 0, "app none has no backups: delete the block backup"},
+		{(none || s.App == Existing) && len(s.Writable)+len(s.Migrate) > 0, "writable and migrate are for releases, which app " + string(s.App) + " does not have"},
+		{s.App == Existing && (len(s.Extras) > 0 || s.WebServer == Drover), "app existing keeps its own virtual hosts: it excludes site blocks and web_server drover"},
+		{len(s.Aliases) > 0 && s.Domain == "", "alias needs a line: domain NAME"},
+		{s.VIP6.IsValid() && len(s.Servers) > 0, "vip6 needs the servers' IPv6 addresses: write machine lines in place of the line server"},
+		{s.BackupCopy != "" && len(s.With(Backup)) == 0, "copy needs a machine with the role backup"},
 	} {
 		if rule.broken {
 			return errors.New(rule.reason)
@@ -69,6 +76,23 @@ func (s Site) validateUnique() error {
 			return fmt.Errorf("%s appears twice: each machine and each VIP needs an address of its own", a)
 		}
 		seen[a] = true
+	}
+	return s.validateNames()
+}
+
+func (s Site) validateNames() error {
+	names := s.Names()
+	for _, e := range s.Extras {
+		names = append(names, "site "+e.Name)
+	}
+	for _, job := range s.AllJobs() {
+		names = append(names, "cron "+job.Name)
+	}
+	slices.Sort(names)
+	for i := 1; i < len(names); i++ {
+		if names[i] == names[i-1] {
+			return fmt.Errorf("%s appears twice: keep one, or rename one", names[i])
+		}
 	}
 	return nil
 }

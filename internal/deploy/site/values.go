@@ -25,13 +25,22 @@ const maxPersistence = 31 * 24 * time.Hour
 // These parse the values of the file, of flags and of answers. The values end up in the files of other programs, each
 // with its own syntax, so they may have only characters that are plain in all of them.
 var (
-	ParseName        = matching(`[A-Za-z0-9][\w-]{0,62}`, `a name of letters, digits, "-" and "_"`)
-	ParseEmail       = matching(`\w[\w.+-]*@[A-Za-z0-9.-]+`, "an address such as admin@example.org")
-	ParseDestination = matching(`\w[\w.@:/\[\]-]*`, "a destination for ssh, such as admin@host")
-	parseURL         = matching(`https?://`+hostAndPort+`/?`, "a URL without the bucket, such as https://s3.example.org")
-	parseRepository  = matching(`(ssh://([\w.@-]+@)?`+hostAndPort+`)?/[\w.@:/~%+=?&-]+|s3://\w[\w.-]*(/[\w.@:/~%+=?&-]*)?`, "a folder's absolute path, or a URL such as ssh://user@host/folder")
-	ParsePath        = matching(`[^\x00-\x1f\x7f"\\]+`, "a path without control characters, double quotes and backslashes")
-	ParseHTTPS       = OneOf("acme", "self-signed")
+	ParseName         = matching(`[A-Za-z0-9][\w-]{0,62}`, `a name of letters, digits, "-" and "_"`)
+	ParseEmail        = matching(`\w[\w.+-]*@[A-Za-z0-9.-]+`, "an address such as admin@example.org")
+	ParseDestination  = matching(`\w[\w.@:/\[\]-]*`, "a destination for ssh, such as admin@host")
+	parseURL          = matching(`https?://`+hostAndPort+`/?`, "a URL without the bucket, such as https://s3.example.org")
+	parseRepository   = matching(`(ssh://([\w.@-]+@)?`+hostAndPort+`)?/[\w.@:/~%+=?&-]+|s3://\w[\w.-]*(/[\w.@:/~%+=?&-]*)?`, "a folder's absolute path, or a URL such as ssh://user@host/folder")
+	ParsePath         = matching(`[^\x00-\x1f\x7f"\\]+`, "a path without control characters, double quotes and backslashes")
+	ParseHTTPS        = OneOf("acme", "self-signed")
+	ParseWebServer    = OneOf(Apache, Nginx, Drover)
+	parseDirectory    = matching(`https://`+hostAndPort+`/[\w./-]*`, "a URL such as https://acme-staging-v02.api.letsencrypt.org/directory")
+	parseHost         = matching(`\w[\w.-]*`, "a host such as smtp.example.org, with a blank before the port")
+	parseLogin        = matching(`[^\x00-\x20\x7f"]+`, "a login without blanks and quotes")
+	parseExtraName    = matching(`[a-z][a-z0-9]{0,19}`, "a name of up to 20 small letters and digits, such as wiki")
+	parsePackage      = matching(`[a-z0-9][a-z0-9+.-]*[a-z0-9+]`, "the name of a Debian package, such as php-intl")
+	parseCommand      = matching(`[^\x00-\x1f\x7f]+`, "a command without control characters")
+	parseSetting      = matching(`[A-Za-z][\w.]*`, "the name of a setting in php.ini")
+	parseSettingValue = matching(`[^\x00-\x1f\x7f']*`, "a value without control characters and single quotes")
 )
 
 func matching(pattern, expected string) func(string) (string, error) {
@@ -67,6 +76,14 @@ func ParseAddress(text string) (netip.Addr, error) {
 	a, err := netip.ParseAddr(text)
 	if err != nil || !a.Is4() || !a.IsGlobalUnicast() {
 		return netip.Addr{}, fmt.Errorf("expected an IPv4 address such as 192.0.2.10, not %q", text)
+	}
+	return a, nil
+}
+
+func parseAddress6(text string) (netip.Addr, error) {
+	a, err := netip.ParseAddr(text)
+	if err != nil || a.Unmap().Is4() || a.Zone() != "" || !a.IsGlobalUnicast() {
+		return netip.Addr{}, fmt.Errorf("expected an IPv6 address such as 2001:db8::100, not %q", text)
 	}
 	return a, nil
 }

@@ -41,7 +41,7 @@ func (s Site) Create(name string) error {
 // Text returns the site as a commented file.
 func (s Site) Text() string {
 	var b strings.Builder
-	b.WriteString("# The site, for \"drover deploy apply\". This file holds no secret.\n\n")
+	b.WriteString("# The site, for \"drover deploy apply\". This file holds no secret.\n# All keywords: docs/reference/site-keywords.md\n\n")
 	line := func(keyword, value, comment string) {
 		text := keyword + " " + quote(value)
 		if comment != "" {
@@ -86,7 +86,7 @@ func (s Site) Text() string {
 		line("server", server.String(), "deploy never logs in here")
 	}
 	if s.App != None {
-		line("web_server", s.WebServer, "apache or nginx")
+		line("web_server", s.WebServer, "apache, nginx or drover")
 		optional("domain", s.Domain, "www.example.org", "point it to the VIP")
 		optional("https", s.HTTPS, "acme", "acme or self-signed")
 		if s.Email != "" {

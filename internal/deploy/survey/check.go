@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
@@ -30,8 +29,6 @@ const Untested = "untested"
 const (
 	// The free space for the packages, an empty database and etcd; and for a new Drover on a machine that has them.
 	needDisk, needDiskLater = 1500 << 20, 400 << 20
-	// maxClockDifference keeps logs, restores to a time and the times of shared files in order.
-	maxClockDifference = 2 * time.Second
 )
 
 // A checker collects the findings of one machine.
@@ -63,6 +60,9 @@ func Check(s site.Site, all Machines) (found []Finding) {
 			c.firewall()
 			c.disk()
 			c.clock()
+			c.zone()
+			c.ipv6()
+			c.likeness()
 		}
 		found = append(found, c.found...)
 	}
@@ -110,12 +110,15 @@ func (c *checker) ports() {
 	}
 	if c.Has(site.Web) && c.site.App != site.None {
 		allowed[80] = []string{"apache2", "drover"}
-		if c.site.WebServer == site.Nginx {
-			allowed[80] = []string{"nginx", "drover"}
+		if c.site.WebServer == site.Nginx || c.site.WebServer == site.Drover {
+			allowed[80] = []string{c.site.WebServer, "drover"}
 		}
 		if c.site.HTTPS != "" {
 			allowed[443], allowed[7443] = drover, drover
 		}
+	}
+	if c.site.Mail != nil && (c.Has(site.Web) && c.site.App != site.None || c.Has(site.Director)) {
+		allowed[25] = []string{"msmtpd"}
 	}
 	if c.Has(site.Database) {
 		allowed[3306] = []string{"mariadbd", "mysqld"}
@@ -144,21 +147,4 @@ func (c *checker) disk() {
 	if c.FreeDisk < need {
 		c.stop("disk", "/var/lib has %d MiB free, and needs %d.", c.FreeDisk>>20, need>>20)
 	}
-}
-
-// clock compares the machine's clock with the median of all, so that one wrong clock gives one finding.
-func (c *checker) clock() {
-	others := slices.SortedFunc(slices.Values(c.site.Machines), func(a, b site.Machine) int {
-		return int((c.all[a.Name].Clock - c.all[b.Name].Clock).Milliseconds())
-	})
-	median := others[len(others)/2].Name
-	ahead := c.Clock - c.all[median].Clock
-	if ahead.Abs() <= maxClockDifference+c.ClockGap+c.all[median].ClockGap {
-		return
-	}
-	direction := "ahead of"
-	if ahead < 0 {
-		direction = "behind"
-	}
-	c.stop("clock", "its clock is %v %s that of %s. Run NTP on both: timedatectl set-ntp true", ahead.Abs().Round(time.Second), direction, median)
 }

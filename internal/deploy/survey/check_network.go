@@ -8,10 +8,13 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
 
-// Wanted returns the addresses that Check needs a machine's Probe for. A machine that the site runs on needs none.
+// Wanted returns the addresses that Check needs a machine's Probe for. A machine that the site runs on needs only a new IPv6 VIP.
 func Wanted(s site.Site, f Facts) (addresses []netip.Addr) {
+	if s.VIP6.IsValid() && (f.Applied == nil || f.Applied.VIP6 != s.VIP6) {
+		addresses = append(addresses, s.VIP6)
+	}
 	if f.Applied != nil {
-		return nil
+		return addresses
 	}
 	for _, m := range s.Machines {
 		addresses = append(addresses, m.Address)
@@ -98,4 +101,24 @@ func checkVIPs(s site.Site, all Machines) (found []Finding) {
 // IsHost reports whether the address is in the subnet, and is neither its first nor its last.
 func IsHost(subnet netip.Prefix, a netip.Addr) bool {
 	return subnet.Contains(a.Prev()) && subnet.Contains(a.Next())
+}
+
+// ipv6 checks that the machine can take part in the service at the IPv6 VIP.
+func (c *checker) ipv6() {
+	vip := c.site.VIP6
+	mac := c.Neighbors[vip]
+	for _, f := range c.all {
+		if f.MAC == mac || f.Applied != nil && f.Applied.VIP6 == vip { // a director that is about to leave may have it
+			mac = ""
+		}
+	}
+	switch {
+	case !vip.IsValid():
+	case slices.ContainsFunc(c.Addresses6, func(a Address) bool { return a.Prefix.Addr() == vip && !a.Prefix.IsSingleIP() }):
+		c.stop("vip", "the VIP %s is its own address. Choose an unused one.", vip)
+	case mac != "":
+		c.stop("vip", "the VIP %s is in use: %s answers for it. Choose an unused address.", vip, mac)
+	case c.onSegment(c.Machine) && !c.Address6(vip).IsValid():
+		c.stop("segment", "%s has no IPv6 address in the subnet of %s. Give it a fixed one.", c.Interface, vip)
+	}
 }

@@ -20,11 +20,12 @@ type Facts struct {
 	ID       string // /etc/machine-id
 	HostKey  string // sshd's public Ed25519 key, as "ssh-ed25519 AAAA..."
 
-	Interface string       // has the address of the machine's line; empty if none has
-	Prefix    netip.Prefix // that address, with its prefix length
-	Addresses []Address    // of all interfaces
-	MovedFrom netip.Addr   // its address in the last complete run, if that was another
-	Listeners []Listener
+	Interface  string       // has the address of the machine's line; empty if none has
+	Prefix     netip.Prefix // that address, with its prefix length
+	Addresses  []Address    // of all interfaces
+	Addresses6 []Address    // the global ones that are not temporary
+	MovedFrom  netip.Addr   // its address in the last complete run, if that was another
+	Listeners  []Listener
 	// Neighbors has the MAC address that answers for each address that the survey asked about. An address that no
 	// machine on the segment answers for is absent.
 	Neighbors map[netip.Addr]string
@@ -32,9 +33,12 @@ type Facts struct {
 	// Blocked are the ports of other machines that give this one no answer.
 	Blocked []netip.AddrPort
 
-	FreeDisk int64         // bytes, below /var
-	Clock    time.Duration // how far the clock is ahead of the administrator's
-	ClockGap time.Duration // the uncertainty of Clock, in both directions
+	FreeDisk       int64         // bytes, below /var
+	Clock          time.Duration // how far the clock is ahead of the administrator's
+	ClockGap       time.Duration // the uncertainty of Clock, in both directions
+	Zone           string        // the offsets from UTC in January and July
+	Unsynchronized bool          // the kernel says so of the clock
+	Container      bool          // so the clock is its host's
 
 	Packages map[string]string // the versions of the installed Debian packages, by name
 	Units    []string          // the active services, without ".service"
@@ -47,12 +51,24 @@ type Facts struct {
 	Origin string
 	// BackupKeys are the public keys with which the machine logs in to the backups' store, in the form of HostKey.
 	BackupKeys []string
+	FilesKey   string   // the same for file sync
+	Files      []string // which of drover.ini and the keys for HTTPS and backups it has, without their folders
+	Profile    []string // the sorted lines of ProfileScript
+	Releases   []Releases
 
 	// Applied is the site that the last complete run has set up, or nil. Begun is true once any run has changed the machine.
 	Applied *site.Site
 	Begun   bool
 	// Pending is the site of a run that has not ended, with the machines that it was about to remove; or nil.
 	Pending *site.Site
+}
+
+// Releases describes an app's tree of releases on one machine.
+type Releases struct {
+	App     string
+	Origin  string // as the agent knows it
+	Current int    // 0 if the link is missing
+	Kept    []int  // in ascending order
 }
 
 // An Address is an IP address on an interface.
@@ -74,6 +90,7 @@ type Drover struct {
 	SHA256    string // of /usr/sbin/drover, in hex
 	Member    bool   // the machine has joined a cluster
 	Command   string // the path that root's shell finds for "drover"
+	Damaged   bool   // a unit of the package is missing or edited
 	Installed Installed
 }
 

@@ -12,7 +12,7 @@ import (
 // probeScript makes the kernel send ARP requests, with a datagram to the discard port (RFC 863). It waits until each
 // address has answered or has missed two requests. The kernel takes up to eight seconds to doubt an old entry.
 const probeScript = `for address in $addresses; do bash -c 'echo >/dev/udp/$0/9' $address 2>/dev/null || true; done
-states() { for address in $addresses; do ip -4 neighbour show to $address dev "$device"; done; }
+states() { for address in $addresses; do ip neighbour show to $address dev "$device"; done; }
 for round in $(seq 100); do
   case $(states) in
     *DELAY* | *PROBE*) ;;
@@ -23,12 +23,12 @@ for round in $(seq 100); do
 done
 states`
 
-// Probe asks by ARP which of the addresses are in use on the machine's segment, and adds the answers to Neighbors.
+// Probe asks by ARP or NDP which of the addresses are in use on the machine's segment, and adds the answers to Neighbors.
 // It skips the machine's own addresses, and those outside its subnet.
 func (f *Facts) Probe(ctx context.Context, sh Shell, addresses []netip.Addr) error {
 	var words []string
 	for _, a := range addresses {
-		if f.Prefix.Contains(a) && !f.Holds(a) {
+		if f.Prefix.Contains(a) && !f.Holds(a) || f.Address6(a).IsValid() {
 			words = append(words, a.String())
 		}
 	}

@@ -20,6 +20,11 @@ import (
 //go:embed survey.sh
 var script string
 
+// ProfileScript prints a web server's Profile.
+//
+//go:embed profile.sh
+var ProfileScript string
+
 // BackupKeysScript prints a machine's public keys for backups. It has two during a rotation.
 const BackupKeysScript = `for key in /etc/drover/backup.ssh /etc/drover/backup.ssh.next; do
     ssh-keygen -y -P '' -f $key 2>/dev/null || true
@@ -32,7 +37,7 @@ type Shell interface {
 
 // Take returns a machine's facts, apart from those that Locate and Probe add. state is the folder of deploy's records.
 func Take(ctx context.Context, sh Shell, state string) (Facts, error) {
-	text, err := sh.Output(ctx, "state="+shell.Quote(state)+"\n"+BackupKeysScript+" | sed 's/^/backupkey /'\n"+script)
+	text, err := sh.Output(ctx, "state="+shell.Quote(state)+"\n"+BackupKeysScript+" | sed 's/^/backupkey /'\n(\n"+ProfileScript+") | sed 's/^/profile /'\n"+script)
 	if err != nil {
 		return Facts{}, err
 	}
@@ -94,6 +99,10 @@ func parse(text string) (Facts, error) {
 			if prefix, err := netip.ParsePrefix(words[3]); err == nil {
 				f.Addresses = append(f.Addresses, Address{Interface: words[1], Prefix: prefix})
 			}
+		case "address6":
+			if prefix, err := netip.ParsePrefix(words[3]); err == nil {
+				f.Addresses6 = append(f.Addresses6, Address{Interface: words[1], Prefix: prefix})
+			}
 		case "mac":
 			macs[words[0]] = words[1]
 		case "listener":
@@ -126,10 +135,16 @@ func parse(text string) (Facts, error) {
 			err = json.Unmarshal([]byte(value), &f.Drover.Installed)
 		case "dbserver", "read_only", "needs_password", "database":
 			f.Database.add(key, value)
-		case "origin":
-			f.Origin = words[0]
-		case "root":
-			f.DocumentRoots = appendNew(f.DocumentRoots, strings.Trim(value, `"' `))
+		case "zone":
+			f.Zone = value
+		case "synchronized":
+			f.Unsynchronized = value == "no"
+		case "container":
+			f.Container = true
+		case "damaged":
+			f.Drover.Damaged = true
+		default:
+			f.addWeb(key, value, words)
 		}
 		if err != nil {
 			return Facts{}, fmt.Errorf("read deploy's record %s.json: %w", key, err)
@@ -139,6 +154,32 @@ func parse(text string) (Facts, error) {
 		f.Addresses[i].MAC = macs[a.Interface]
 	}
 	return f, nil
+}
+
+// addWeb stores a fact about the site that the machine serves.
+func (f *Facts) addWeb(key, value string, words []string) {
+	switch key {
+	case "origin":
+		f.Origin = words[0]
+	case "root":
+		f.DocumentRoots = appendNew(f.DocumentRoots, strings.Trim(value, `"' `))
+	case "profile":
+		f.Profile = append(f.Profile, value)
+	case "fileskey":
+		f.FilesKey = value
+	case "file":
+		f.Files = append(f.Files, value)
+	case "releases":
+		r := Releases{App: words[0], Origin: words[1]}
+		r.Current, _ = strconv.Atoi(words[2])
+		for _, word := range words[3:] {
+			if n, _ := strconv.Atoi(word); n > 0 {
+				r.Kept = append(r.Kept, n)
+			}
+		}
+		slices.Sort(r.Kept)
+		f.Releases = append(f.Releases, r)
+	}
 }
 
 func (d *Database) add(key, value string) {
@@ -180,4 +221,14 @@ func (f *Facts) Locate(address netip.Addr) {
 // Holds reports whether any interface has the address.
 func (f Facts) Holds(address netip.Addr) bool {
 	return slices.ContainsFunc(f.Addresses, func(a Address) bool { return a.Prefix.Addr() == address })
+}
+
+// Address6 returns the machine's lowest address in the subnet of an IPv6 VIP, or the zero Prefix.
+func (f Facts) Address6(vip netip.Addr) (own netip.Prefix) {
+	for _, a := range f.Addresses6 {
+		if p := a.Prefix; a.Interface == f.Interface && p.Contains(vip) && p.Addr() != vip && (!own.IsValid() || p.Addr().Less(own.Addr())) {
+			own = p
+		}
+	}
+	return own
 }

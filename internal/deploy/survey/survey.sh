@@ -13,6 +13,10 @@ command -v apt-get >/dev/null && command -v dpkg-deb >/dev/null && echo apt
 echo "id $(cat /etc/machine-id)"
 echo "hostkey $(cut -d ' ' -f 1,2 /etc/ssh/ssh_host_ed25519_key.pub)"
 ip -o -4 address show | each address
+ip -o -6 address show scope global | grep -vE 'temporary|dadfailed' | each address6
+echo "zone $(date -d 'Jan 1' +%z) $(date -d 'Jul 1' +%z)"
+echo "synchronized $(timeout 5 timedatectl show --property NTPSynchronized --value)"
+systemd-detect-virt --quiet --container && echo container
 for device in /sys/class/net/*; do echo "mac ${device##*/} $(cat "$device/address")"; done
 ss -Hltnp | each listener
 df -Pk /var/lib | sed 1d | each disk
@@ -22,6 +26,7 @@ systemctl list-units --type service --state active --no-legend --plain | each un
 if [ -x /usr/sbin/drover ]; then
   echo "drover $(/usr/sbin/drover version)"
   sha256sum /usr/sbin/drover | each sha256
+  grep /systemd/ /var/lib/dpkg/info/drover.md5sums | md5sum --check --quiet | each damaged
 fi
 command -v drover | each command
 [ -e /var/lib/drover-cluster/identity.json ] && echo member
@@ -29,6 +34,14 @@ sed -n 's/^[[:space:]]*origin[[:space:]]/origin /p' /etc/drover/drover.conf | he
 [ -d "$state" ] && echo begun
 for record in applied pending installed; do
   [ -f "$state/$record.json" ] && echo "$record $(tr -d '\n' <"$state/$record.json")"
+done
+ssh-keygen -y -P '' -f /var/lib/drover-agent/files/id_ed25519 | cut -d ' ' -f 1,2 | each fileskey
+ls /etc/drover/site.pem /etc/drover/site.key /etc/drover/proxy.key /etc/drover/backup.age /etc/php/*/mods-available/drover.ini | sed 's|.*/||' | each file
+for tree in /var/www/releases/*/; do
+  [ -d "$tree" ] || continue
+  name=$(basename "$tree") current=$(readlink "$tree/current")
+  origin=$(timeout 10 drover files status "$name-releases" --json | sed -n 's/^ *"origin": "\(.*\)",$/\1/p' | head -n 1)
+  echo releases "$name" "${origin:--}" "0${current##*/}" $(ls "$tree/releases")
 done
 
 server=$(command -v mariadbd || command -v mysqld) && echo "dbserver $("$server" --version)"

@@ -1,6 +1,10 @@
-systemctl disable --now drover-agent drover-proxy
+stop() { for unit; do if systemctl cat $unit >/dev/null 2>&1; then systemctl disable --now $unit; fi; done; }
+stop drover-agent drover-proxy drover-mail drover-backup-copy.timer
+[ ! -e /var/lib/drover/deploy/files/etc/msmtprc ] || rm -f /etc/msmtprc
+rm -f /etc/cron.d/drover-site /etc/drover/webhooks.conf /etc/drover/mail.conf /etc/systemd/system/drover-mail.service \
+    /etc/systemd/system/drover-backup-copy.*
 {{- if .Self.Has "database"}}
-systemctl disable --now {{.Engine}}
+stop {{.Engine}}
 {{- end}}
 drover agent --clear
 {{- if .Self.Has "director"}}

@@ -2,10 +2,12 @@ new={{.SavedFolder}}/settings-copied.tar
 cat >"$new"
 tar -tf "$new" >/dev/null
 # Only what is enabled there is enabled here. Outside of the two folders, no file is replaced.
-find /etc/{{.Service}}/*-enabled /etc/php -type l ! -name '*drover*' -delete
-tar -C / -xpf "$new" etc/{{.Service}} etc/php
+find {{if ne .WebServer "drover"}}/etc/{{.Service}}/*-enabled {{end}}/etc/php -type l ! -name '*drover*' -delete
+tar -C / -xpf "$new" {{.SettingsFolders}}
 tar -C / -xpf "$new" --skip-old-files
 rm "$new"
+systemctl try-restart 'php*-fpm.service'
+{{- if ne .WebServer "drover"}}
 # The sites' folders for logs.
 grep -RhiE '^\s*(ErrorLog|CustomLog|access_log|error_log)\s' /etc/{{.Service}}/sites-enabled |
     sed -E 's/^\s*\S+\s+"?([^"; ]*).*/\1/; s|\$\{APACHE_LOG_DIR\}|/var/log/apache2|' |
@@ -13,5 +15,5 @@ grep -RhiE '^\s*(ErrorLog|CustomLog|access_log|error_log)\s' /etc/{{.Service}}/s
         case $file in /*) mkdir -p "$(dirname "$file")" ;; esac
     done
 {{if eq .Service "nginx"}}nginx -t{{else}}apache2ctl configtest{{end}}
-systemctl try-restart 'php*-fpm.service'
 systemctl restart {{.Service}}
+{{- end}}

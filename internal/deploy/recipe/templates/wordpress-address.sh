@@ -1,7 +1,9 @@
-cd /var/www/blog
+echo changing >"$mark"
+{{.Layout.Enter}}
 runuser -u www-data -- php -r '
 require "wp-load.php";
 update_option("home", $argv[1]);
 update_option("siteurl", $argv[1]);
 echo get_option("home"), "\n";
-' {{q .URL}} | grep -xF {{q .URL}}
+' "$url" | grep -xF "$url"
+echo "$url" >"$mark"

@@ -8,11 +8,16 @@ fetch() {
     curl -qsS --noproxy '*' --max-time 10 ${from:+--interface "$from"} --connect-to "::$address:" $insecure "$@"
 }
 
-# page ADDRESS fails unless the site's first page is there. It sets $status.
+# page ADDRESS [OPTION...] fails unless the site's first page is there. It sets $status. An app in the list $good must have a page,
+# even if its kind may do without.
 page() {
-    answer=$(fetch "$1" "$url/" -o /dev/null -w '%{http_code} %{size_download} %{redirect_url}')
+    answer=$(fetch "$@" "$url/" -o /dev/null -w '%{http_code} %{size_download} %{redirect_url}')
     status=${answer%% *}
     [ "$status" -le "$worst" ] || { echo "$url/ at $1 answers with the status $status."; exit 1; }
+    if printf '%s\n' "${good:-}" | grep -qxF "$host" && ! is_good; then
+        echo "$url/ at $1 had a page, but answers with the status $status$([ "$status" != 200 ] || echo ' and no text')."
+        exit 1
+    fi
     case "$app $answer" in
     folder*) ;; # it may be a WordPress that its owner has yet to install
     */wp-admin/install.php*)
@@ -23,6 +28,13 @@ page() {
         echo "$url/ at $1 is an empty page. See the web server's error log, and in WordPress the theme."
         exit 1 ;;
     esac
+}
+
+is_good() { case $answer in '200 0 '* | [045]*) false ;; esac; }
+
+# list_if_good prints the app's name if this server has its first page.
+list_if_good() {
+    if answer=$(fetch "$self" "$url/" -o /dev/null -w '%{http_code} %{size_download} ' 2>/dev/null) && is_good; then echo "$host"; fi
 }
 
 # only_redirects fails unless port 80 redirects a client that claims to be the proxy, for each form of a request's target.
@@ -93,6 +105,7 @@ through_vip() {
     done
     [ -z "$missing" ] || { echo "No answer through $vip from:$missing"; exit 1; }
     for attempt in once "$@"; do page "$vip"; done
+    [ -z "$vip6" ] || (from=; page "[$vip6]")
     echo "$url/ answers through $vip, from $(echo $seen | tr ' ' '\n' | sort -u | paste -s -d , | sed 's/,/, /g')."
     [ "$status" -lt 400 ] || echo "Its status is $status. If you expect a page there, check index.php and the domain."
 }

@@ -1,0 +1,84 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/deploy"
+)
+
+func newDeployStatus(env *environment, f *deployFlags) *cobra.Command {
+	return &cobra.Command{
+		Use:   "status",
+		Short: "Show how the site is doing",
+		Long: `Show the directors' problems, the machines, releases, jobs and newest backup.
+Each web server also fetches the first page of each site.
+
+Exit status: 0 if all is well, and 1 otherwise.`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return f.visit(cmd, env, func(ctx context.Context, v *deploy.Session) (err error) {
+				s := v.Status(ctx)
+				if len(s.Problems) > 0 {
+					err = &exitError{status: 1}
+				}
+				if f.json {
+					return cmp.Or(writeJSON(env.stdout, s), err)
+				}
+				printDeployStatus(newPrinter(env), s, time.Now())
+				return err
+			})
+		},
+	}
+}
+
+func printDeployStatus(p *printer, s deploy.Status, now time.Time) {
+	if len(s.Problems) == 0 {
+		_ = p.paragraph(green, "All is well.", "")
+	}
+	for _, text := range s.Problems {
+		_ = p.paragraph(red, text, "  ")
+	}
+	for _, text := range s.Notices {
+		_ = p.paragraph(plain, text, "  ")
+	}
+	ago := func(t time.Time) string { return shortDuration(max(now.Sub(t), 0)) + " ago" }
+	row := func(texts ...string) (cells []cell) {
+		for _, text := range texts {
+			cells = append(cells, cell{text: cmp.Or(text, "-")})
+		}
+		return cells
+	}
+	machines := [][]cell{header("machine", "address", "director", "database", "drover")}
+	releases, jobs := [][]cell{header("site", "release", "kept")}, [][]cell{header("job", "last run", "on", "status")}
+	for _, m := range s.Machines {
+		if !m.Answers {
+			m.Version = "no answer"
+		}
+		machines = append(machines, row(m.Name, m.Address.String(), m.Director, m.Database, m.Version))
+	}
+	for _, r := range s.Releases {
+		releases = append(releases, row(r.Host, fmt.Sprint(r.Current), strings.Trim(fmt.Sprint(r.Kept), "[]")))
+	}
+	for _, j := range s.Jobs {
+		if j.Ended.IsZero() {
+			jobs = append(jobs, row(j.Name, "none yet", "", ""))
+		} else {
+			jobs = append(jobs, row(j.Name, ago(j.Ended), j.Machine, fmt.Sprint(j.Status)))
+		}
+	}
+	for _, rows := range [][][]cell{machines, releases, jobs} {
+		if len(rows) > 1 {
+			_ = p.printf("\n")
+			_ = p.table(rows)
+		}
+	}
+	if !s.Backup.IsZero() {
+		_ = p.printf("\nThe newest backup was taken %s.\n", ago(s.Backup))
+	}
+}

@@ -1,0 +1,30 @@
+package recipe
+
+import (
+	"github.com/drover-lvs/drover/internal/deploy/plan"
+)
+
+const (
+	cronFile   = "/etc/cron.d/drover-site"
+	cronScript = "/usr/local/share/drover/cron"
+	// JobResults is the folder in which a server notes the time and exit status of each job's last run there.
+	JobResults = plan.State + "/jobs"
+)
+
+// CronScript and JobResults are for the templates.
+func (*recipe) CronScript() string { return cronScript }
+func (*recipe) JobResults() string { return JobResults }
+
+// cron gives every web server the jobs. The one that gets a job's lock runs it. The commands are in a script, because
+// a crontab gives % a meaning, and limits the length of a line.
+func (r *recipe) cron() plan.Plan {
+	wanted := len(r.AllJobs()) > 0
+	tasks := []plan.Task{
+		optional("the jobs' script", wanted, plan.Task{File: &plan.File{Path: cronScript, Mode: 0o755, Content: r.render("cron.sh", r.origin)}}),
+		optional("the crontab", wanted, plan.Task{File: &plan.File{Path: cronFile, Mode: 0o644, Owner: "root:root", Content: r.render("crontab", r.origin)}}),
+	}
+	if wanted {
+		tasks = append(tasks, unit("start cron", "cron"))
+	}
+	return plan.Plan{{Title: "Schedule the jobs", Undoable: r.undoable, Tasks: each(only(r.Web, r.serves), tasks...)}}
+}

@@ -1,0 +1,35 @@
+package recipe
+
+import (
+	_ "embed"
+	"fmt"
+
+	"github.com/drover-lvs/drover/internal/deploy/site"
+)
+
+//go:embed pages.sh
+var pagesScript string
+
+// PagesScript returns the beginning of a script that calls the functions of pages.sh on a machine. They fetch the main
+// app's page, unless each_app calls them.
+func PagesScript(s site.Site, m site.Machine) string {
+	plain := m.Address.String() // where port 80 serves pages
+	if s.Closed && s.HTTPS != "" {
+		plain = "127.0.0.1"
+	}
+	script := fmt.Sprintf("vip=%v vip6= self=%v from= plain=%s health=%s https=%s\n", s.VIP, m.Address, plain, HealthHost, quote(s.HTTPS))
+	if s.VIP6.IsValid() {
+		script += fmt.Sprintf("vip6=%v\n", s.VIP6)
+	}
+	script += selectApp(s, s.App, Host(s)) + "\neach_app() {\n    \"$@\"\n"
+	for _, e := range s.Extras {
+		script += "    (" + selectApp(s, site.Folder, e.Domain) + "; \"$@\")\n"
+	}
+	return script + "}\n" + pagesScript
+}
+
+// selectApp returns the assignments that make pages.sh fetch the first page of an app.
+func selectApp(s site.Site, kind site.App, host string) string {
+	s.App, s.Domain = kind, host
+	return fmt.Sprintf("app=%s host=%s url=%s worst=%d", kind, quote(host), quote(URL(s)), WorstStatus(s))
+}

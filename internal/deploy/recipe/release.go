@@ -1,0 +1,195 @@
+package recipe
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
+)
+
+const (
+	keptReleases = 5
+	// trialAddress is where a server reaches a release that visitors don't get yet.
+	trialAddress = "127.0.0.2"
+)
+
+// TrialAddress is for the templates.
+func (*recipe) TrialAddress() string { return trialAddress }
+
+// ReleaseTree returns the tree of the app's releases. Each has the code in "app", and a link "public" to the document root.
+// Release 1 has only links to the shared tree.
+func (a app) ReleaseTree() tree {
+	return tree{Name: a.Name + "-releases", Path: "/var/www/releases/" + a.Name, Releases: keptReleases}
+}
+
+func (a app) folderOf(release int) string {
+	return fmt.Sprint(a.ReleaseTree().Path, "/releases/", release)
+}
+
+func (a app) rootOf(release int) string {
+	if release <= 1 {
+		return a.Root
+	}
+	return a.folderOf(release) + "/public"
+}
+
+// DocumentRoot names the release itself, and not the link "current". So a request can't mix two releases, and none of PHP's
+// caches can serve the old one.
+func (a app) DocumentRoot() string { return a.rootOf(a.releases.Current) }
+
+// VirtualHosts returns the apps, and then the release on trial.
+func (r *recipe) VirtualHosts() []app {
+	all := slices.Clone(r.Apps)
+	for _, a := range r.Apps {
+		if a.trial > 0 {
+			a.Trial, a.releases.Current = true, a.trial
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// Shared returns the writable paths, without those that lie in another.
+func (a app) Shared() []string {
+	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(a.Writable))), func(inner string) bool {
+		return slices.ContainsFunc(a.Writable, func(outer string) bool { return strings.HasPrefix(inner, outer+"/") })
+	})
+}
+
+// A Releaser makes the plans that change the code of one app.
+type Releaser struct {
+	r      *recipe
+	app    *app
+	origin site.Machine
+}
+
+// NewReleaser returns the Releaser of a site block's app, or of the main app for an empty name.
+func NewReleaser(s site.Site, facts survey.Machines, name string) (*Releaser, error) {
+	r := newRecipe(s, facts)
+	a, err := r.findApp(name)
+	if err != nil {
+		return nil, err
+	}
+	if a.Kind == site.Existing {
+		return nil, errors.New("app existing has its own virtual hosts, so deploy can't switch them:\nsee docs/guide/files.md#releases")
+	}
+	named := func(name string) func(site.Machine) bool { return func(m site.Machine) bool { return m.Name == name } }
+	origin := prefer(r.FileServers, named(a.releases.Origin), named(r.FirstOrigin()))
+	return &Releaser{r, a, origin}, cmp.Or(r.check(), r.checkOwnsVirtualHost("a release"))
+}
+
+// Current returns the number of the release that is live. It is 1 for the code in the shared tree.
+func (x *Releaser) Current() int { return max(1, x.app.releases.Current) }
+
+// Migrates reports whether a release runs a command of the owner's.
+func (x *Releaser) Migrates() bool { return x.app.Migrate != "" }
+
+// Shared returns the app's folder in the shared tree, and the paths in it that all releases share.
+func (x *Releaser) Shared() (folder string, paths []string) { return x.app.Code, x.app.Shared() }
+
+// Unshared returns a script that lists the files which the app shares today, and would not in a new release. Each name ends with NUL.
+func (x *Releaser) Unshared() plan.Source {
+	return plan.Source{Machine: x.origin.Name, Script: x.r.renderFor("release-unshared.sh", *x.app)}
+}
+
+// Stage returns the plan that brings a folder to all servers and runs the migration, and the new release's number.
+func (x *Releaser) Stage(folder string) (plan.Plan, int) {
+	r, a := x.r, x.app
+	next := slices.Max(append([]int{1}, a.releases.Kept...)) + 1
+	stage := plan.Task{
+		Title: fmt.Sprint("upload release ", next), Done: "false", Stdin: upload(folder),
+		Script: fmt.Sprintf("number=%d\n", next) + r.renderFor("release-stage.sh", *a),
+	}
+	phases := append(x.convert(),
+		// Staging removes the release that a killed run may have left the servers with.
+		x.serve("Finish an interrupted release", fmt.Sprint("return to release ", x.Current()), false),
+		plan.Phase{Title: "Bring the files to all servers", Tasks: on(x.origin, stage)})
+	if !x.Migrates() {
+		return phases, next
+	}
+	backup := plan.Task{Title: "take a backup", Done: "false", Show: true, Retry: settleTime, Script: "drover backup run incremental\n"}
+	migrate := plan.Task{
+		Title: MigrationTitle, Done: "false", Show: true,
+		Script: "cd " + a.folderOf(next) + "/app\nrunuser -u www-data -- sh -c " + quote(a.Migrate) + " </dev/null\n",
+	}
+	return append(phases,
+		plan.Phase{Title: "Migrate", Rolling: true, Tasks: append(on(r.primary, backup), on(x.origin, migrate)...)},
+		r.syncFiles("Sync the files", "wait for the files")), next
+}
+
+// MigrationTitle is the title of the task that runs the owner's command.
+const MigrationTitle = "run the migration"
+
+// convert adds the tree for releases beside the shared tree. No file moves, so none that visitors write meanwhile is lost.
+func (x *Releaser) convert() plan.Plan {
+	r, a := x.r, x.app
+	if a.releases.Current > 0 {
+		return nil
+	}
+	a.releases.App = a.Name
+	folders := plan.Phase{Title: "Create the tree for releases"}
+	for _, m := range r.FileServers {
+		folders.Tasks = append(folders.Tasks, on(m, r.folders(m)...)...)
+	}
+	agents := r.agents()[0]
+	agents.Undoable = false // the folders stay, and so the tree does
+	first := plan.Task{Title: "make the shared tree release 1", Done: "false", Retry: settleTime, Script: r.renderFor("release-first.sh", *a)}
+	return plan.Plan{folders, agents, {Title: "Keep the present code", Tasks: on(x.origin, first)}}
+}
+
+// Previous returns the release before the current one.
+func (x *Releaser) Previous() (int, error) {
+	i := slices.Index(x.app.releases.Kept, x.Current())
+	if i <= 0 {
+		return 0, errors.New("there is no earlier release")
+	}
+	return x.app.releases.Kept[i-1], nil
+}
+
+// serve returns a phase that writes the virtual hosts as they are at this point of the plan.
+func (x *Releaser) serve(title, task string, undoable bool) plan.Phase {
+	phase := plan.Phase{Title: title, Undoable: undoable}
+	for _, m := range x.r.Web {
+		t := x.r.virtualHost(m)
+		t.Title, t.Guard = task, t.Guard+`drover files --help | grep -q '^ *switch ' || { echo "Drover is too old here: apply first."; exit 1; }`
+		phase.Tasks = append(phase.Tasks, on(m, t)...)
+	}
+	return phase
+}
+
+// Switch returns the plan that tries a release on each server, and then gives it to the visitors. The link "current" moves
+// after the proof: until then, the next run returns to the old release.
+func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
+	r, a, from := x.r, x.app, x.app.releases.Current
+	a.trial = to
+	try := x.serve(fmt.Sprintf("Try release %d without visitors", to), "serve it to this machine", true)
+	a.trial, a.releases.Current = 0, to
+	live := x.serve("Switch the web servers", fmt.Sprint("serve release ", to), true)
+	a.releases.Current = from
+	prove := plan.Phase{Title: "Fetch a page from each server"}
+	for _, m := range r.Web {
+		pages := PagesScript(r.Site, m) + selectApp(r.Site, a.Kind, a.Host) + "\n"
+		check := plan.Task{Title: "fetch its first page", Check: true, Retry: trialTime, Script: pages + r.render("release-try.sh", m)}
+		try.Tasks = append(try.Tasks, on(m, check)...)
+		check.Title, check.Script = "serve the site", pages+"page \"$self\"\n"
+		prove.Tasks = append(prove.Tasks, on(m, check)...)
+	}
+	link := func(n int) string { return fmt.Sprintln("drover files switch", a.ReleaseTree().Name, n) }
+	confirm := plan.Task{Title: "move the link current", Done: "false", Script: link(to), Undo: link(x.Current())}
+	return compact(plan.Plan{try, live, prove}, proof, plan.Plan{{Title: "Confirm the release", Undoable: true, Tasks: on(x.origin, confirm)}})
+}
+
+// FreeCache returns the plan that drops old releases from PHP-FPM's cache, which would fill up. Apache's reload has done that.
+func (x *Releaser) FreeCache() plan.Plan {
+	if x.r.WebServer == site.Apache {
+		return nil
+	}
+	return x.r.inTurn("Free PHP's cache", func(site.Machine) []plan.Task {
+		return []plan.Task{{Title: "reload PHP-FPM", Done: "false", Script: reloadFPM}}
+	})
+}

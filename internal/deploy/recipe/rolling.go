@@ -1,0 +1,75 @@
+package recipe
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/deploy/site"
+)
+
+const (
+	// drained exists while deploy has the server drained, so that the run after a killed one ends the drain.
+	drained   = plan.State + "/drained"
+	isServing = "[ ! -e " + drained + " ]"
+
+	// A drain that fails holds no repair up. Its cause is a long download or a director that is down, and reloads are graceful.
+	drain   = "touch " + drained + "\ndrover agent drain --keep-roles || true\n"
+	undrain = "drover agent drain --cancel\nrm -f " + drained + "\n"
+
+	// trialTime is how long a server may take to serve after a change. More failed requests would raise the proxy's alarm.
+	trialTime = 3 * time.Second
+)
+
+// changeWebServers changes one running server at a time. It comes after the directors serve port 443 with a certificate,
+// since it redirects visitors there.
+func (r *recipe) changeWebServers() plan.Plan {
+	return r.inTurn("Change the web servers", func(m site.Machine) []plan.Task {
+		tasks := []plan.Task{aptTask("install the web server's packages", installMissing, r.webPackages(m))}
+		if len(r.Install) > 0 {
+			tasks = append(tasks, aptTask("install "+strings.Join(r.Install, ", "), tryMissing, r.Install))
+		}
+		if tasks = append(tasks, r.webTasks(m)...); r.hasProxy() {
+			tasks = append(tasks, r.proxyConfig(m, false), unit("start the proxy", "drover-proxy"))
+		}
+		return tasks
+	})
+}
+
+// inTurn returns a phase that drains each web server that needs one of the tasks. The server gets visitors again once it has
+// served every app.
+func (r *recipe) inTurn(title string, tasks func(site.Machine) []plan.Task) plan.Plan {
+	phase := plan.Phase{Title: title, Rolling: true, Undoable: r.undoable}
+	for _, m := range slices.Backward(only(only(r.Web, r.serves), r.isOld)) {
+		pages := PagesScript(r.Site, m)
+		leave := plan.Task{
+			Title: "leave the pools", Prepares: true, Done: "false", Manual: "drover agent drain --keep-roles",
+			Script: pages + "each_app list_if_good >>" + drained + "\n" + drain,
+			// The directors poll each second. They must have this server back before the next one leaves.
+			Undo: undrain + "sleep 2\n",
+		}
+		prove := plan.Task{
+			Title: "serve the site after the change", Check: true, Done: isServing, Retry: trialTime,
+			Script: pages + "good=$(cat " + drained + ")\neach_app page \"$self\"\n",
+		}
+		enter := r.awaitPools(m)
+		enter.Title, enter.Check, enter.Done, enter.Undo = "enter the pools", false, isServing, drain
+		enter.Script = "drover agent drain --cancel >/dev/null\n" + enter.Script + "rm " + drained + "\n"
+		phase.Tasks = slices.Concat(phase.Tasks, on(m, leave), on(m, tasks(m)...), on(m, prove, enter))
+	}
+	return plan.Plan{phase}
+}
+
+// awaitPools returns a check that no director has the web server as down or draining. The owner may have disabled it.
+func (r *recipe) awaitPools(m site.Machine) plan.Task {
+	task := plan.Task{Title: "wait for visitors", Check: true, Retry: settleTime / 2}
+	lines := fmt.Sprintf(`drover status --wide | grep -E '^ *\[%v\]:tcp:[0-9]+ +(down|draining)' | grep -v ':3306 ' || true`, m.Address)
+	for i, d := range only(r.Directors, r.isOld) {
+		name := fmt.Sprint("out", i+1)
+		task.Inputs = append(task.Inputs, plan.Input{Name: name, Machine: d.Name, Script: lines})
+		task.Script += fmt.Sprintf("[ -z \"$%s\" ] || { echo \"See drover status on %s:\"; echo \"$%[1]s\"; exit 1; }\n", name, d.Name)
+	}
+	return task
+}

@@ -1,0 +1,19 @@
+#!/bin/sh
+# Written by drover deploy, from site.conf. It runs the job $1, unless another server does.
+export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+if [ $# = 1 ]; then
+    # The lock outlasts a quick job, or a server whose cron is a moment late would run it again.
+    exec systemd-cat -t drover-cron drover lock -n -E 0 --min-hold 40s "cron/$1" -- "$0" "$1" locked
+fi
+case $1 in
+{{- range $app := .Apps}}{{range .Jobs}}
+'{{.Name}}')
+    {{$app.Enter}} &&
+        runuser -u www-data -- sh -c {{q .Command}} ;;
+{{- end}}{{end}}
+*) exit 1 ;;
+esac
+status=$?
+echo "$1 has ended with status $status"
+mkdir -p {{.JobResults}}
+echo "$1 $(date +%s) $status" >"{{.JobResults}}/$1"

@@ -1,0 +1,14 @@
+rm -f /etc/apache2/sites-enabled/000-default.conf /etc/nginx/sites-enabled/default
+for version in $(phpquery -V); do
+    cd /etc/php/$version
+    [ -e mods-available/drover.ini ] || printf '%s\n' "$ini" >mods-available/drover.ini
+    if [ -d fpm/pool.d ]; then
+        # Enough workers for the requests that wait in a switchover. Without the timeout, a reload cuts requests off.
+        [ -e fpm/pool.d/zz-drover.conf ] || printf '[www]\npm.max_children = 40\n' >fpm/pool.d/zz-drover.conf
+        printf '[global]\nprocess_control_timeout = 20s\n' >fpm/pool.d/00-drover.conf
+    fi
+done
+phpenmod drover {{template "extensions" .}}
+{{- if eq .WebServer "apache"}}
+ls /etc/apache2/mods-enabled | grep -qE '^(php|proxy_fcgi)' || a2enmod -q php$(phpquery -V | head -n 1)
+{{- end}}

@@ -1,0 +1,112 @@
+package site
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/config/keyword"
+)
+
+// Hosting has the lines that the main app and each Extra have in common.
+type Hosting struct {
+	Aliases []string `json:",omitempty"`
+	Jobs    []Job    `json:",omitempty"`
+
+	// Only a release reads these, so a change needs no apply.
+	Writable []string `json:"-"` // relative to the app's folder
+	Migrate  string   `json:"-"`
+}
+
+// An Extra is a "site" block: one more app on the same machines, with a folder and a database of its own.
+type Extra struct {
+	Name   string
+	Domain string
+	Folder string `json:"-"` // on the administrator's machine
+	Hosting
+}
+
+// Names returns the names in DNS of all apps.
+func (s Site) Names() []string {
+	names := append(strings.Fields(s.Domain), s.Aliases...)
+	for _, e := range s.Extras {
+		names = append(append(names, e.Domain), e.Aliases...)
+	}
+	return names
+}
+
+// AllJobs returns the jobs of all apps.
+func (s Site) AllJobs() []Job {
+	jobs := slices.Clone(s.Jobs)
+	for _, e := range s.Extras {
+		jobs = append(jobs, e.Jobs...)
+	}
+	return jobs
+}
+
+func hostingKeywords[T any](at func(*T) *Hosting) keyword.Table[T] {
+	return keyword.Table[T]{
+		list("alias", "NAME...", "more names for the same pages", ParseDomain, func(t *T) *[]string { return &at(t).Aliases }),
+		list("writable", "PATH...", "files and folders of the app that stay shared from release to release. "+
+			"WordPress always has wp-config.php, .htaccess and wp-content/uploads", parseRelative, func(t *T) *[]string { return &at(t).Writable }),
+		value("migrate", `"COMMAND"`, "runs once in each new release, as www-data, after a backup", parseCommand, func(t *T) *string { return &at(t).Migrate }),
+		{
+			Name: "cron", Values: jobSyntax, Repeats: true,
+			Help: "runs on one web server, as www-data in the app's folder. SCHEDULE is as in crontab(5). " +
+				"A run is skipped while the one before goes on, and while the cluster has no quorum",
+			Read: func(t *T, l *keyword.Line) error {
+				job, err := parseJob(l)
+				at(t).Jobs = append(at(t).Jobs, job)
+				return err
+			},
+		},
+	}
+}
+
+var extraKeyword = keyword.Repeated(keyword.Block("site", "NAME { ... }",
+	"one more site, in /var/www/sites/NAME, with the database site_NAME. Its files and database stay when you delete the block",
+	append(keyword.Table[Extra]{
+		value("domain", "NAME", "its name in DNS; required", ParseDomain, func(e *Extra) *string { return &e.Domain }),
+		value("folder", "PATH", "its first files, on your computer; required", ParsePath, func(e *Extra) *string { return &e.Folder }),
+	}, hostingKeywords(func(e *Extra) *Hosting { return &e.Hosting })...),
+	func(_ *Site, l *keyword.Line) (*Extra, error) {
+		name, err := parseExtraName(strings.Join(l.Statement().Values(), " "))
+		return &Extra{Name: name}, err
+	},
+	func(s *Site, e *Extra) error {
+		if e.Domain == "" || e.Folder == "" {
+			return errors.New("expected the lines domain and folder in it")
+		}
+		s.Extras = append(s.Extras, *e)
+		return nil
+	}))
+
+func parseRelative(text string) (string, error) {
+	clean := path.Clean(text)
+	if clean == "." || !fs.ValidPath(clean) || strings.ContainsAny(clean, "*?[") || strings.HasSuffix(clean, ",") {
+		return "", fmt.Errorf("expected a path inside the app's folder, such as storage/uploads, not %q", text)
+	}
+	return ParsePath(clean)
+}
+
+func readPHP(s *Site, l *keyword.Line) error {
+	words := l.Statement().Values()
+	if len(words) != 2 || l.Statement().HasBlock {
+		return errors.New(`expected a name and one value without "=", such as: php memory_limit 256M`)
+	}
+	name, err := parseSetting(words[0])
+	if err != nil {
+		return err
+	}
+	if _, twice := s.PHP[name]; twice {
+		return fmt.Errorf("%s is set twice: keep one line", name)
+	}
+	if s.PHP == nil {
+		s.PHP = map[string]string{}
+	}
+	s.PHP[name], err = parseSettingValue(words[1])
+	return err
+}

@@ -1,0 +1,147 @@
+package site
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"net/netip"
+	"os"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/test/must"
+)
+
+var update = flag.Bool("update", false, "rewrite the tables in docs/reference/site-keywords.md")
+
+func TestKeywordsPage(t *testing.T) {
+	const path = "../../../docs/reference/site-keywords.md"
+	page, err := os.ReadFile(path)
+	must.NoError(t, err)
+	start, _, _ := strings.Cut(string(page), "\n| keyword")
+	want := bytes.NewBufferString(start)
+	if keyword.WriteEntries(want, "site.conf", keywords.Entries()); *update {
+		must.NoError(t, os.WriteFile(path, want.Bytes(), 0o644))
+	} else if want.String() != string(page) {
+		t.Error("docs/reference/site-keywords.md is out of date: run go test ./internal/deploy/site -update")
+	}
+}
+
+const owned = `machine 192.0.2.13 roles backup
+vip6 2001:db8::100
+domain example.org
+alias WWW.example.org
+install php-intl g++
+php error_reporting "E_ALL & ~E_NOTICE"
+php memory_limit 1G
+writable ./cache/ "my files"
+migrate "php 'a b' # $HOME"
+cron tidy "*/5  0-23/2 1,31 JAN mon-fri" "date +%s"
+mail {
+    relay smtp.example.org
+    from a@example.org
+    user a
+    password_file /mail
+}
+alert_mail b@example.org
+alert_webhook feishu hook
+backup {
+    full daily 03:00
+    keep_for 30d
+    key_file key
+    copy ssh://b@host:22/srv
+}
+site wiki {
+    domain wiki.example.org
+    folder wiki
+    cron index @daily true
+}
+`
+
+func TestOwnersLines(t *testing.T) {
+	got, err := read(t, small+owned)
+	must.NoError(t, err)
+	here, _ := os.Getwd()
+	want := smallSite()
+	want.Machines, want.VIP6, want.Domain = got.Machines, netip.MustParseAddr("2001:db8::100"), "example.org"
+	want.Hosting = Hosting{[]string{"www.example.org"}, []Job{{"tidy", "*/5 0-23/2 1,31 jan mon-fri", "date +%s"}}, []string{"cache", "my files"}, "php 'a b' # $HOME"}
+	want.Install, want.PHP = []string{"php-intl", "g++"}, map[string]string{"error_reporting": "E_ALL & ~E_NOTICE", "memory_limit": "1G"}
+	want.Mail = &Mail{Host: "smtp.example.org", Port: 587, From: "a@example.org", User: "a", TLS: true, PasswordFile: "/mail"}
+	want.AlertMail, want.Webhooks = []string{"b@example.org"}, []Webhook{{Kind: "feishu", File: here + "/hook"}}
+	want.BackupPolicy = BackupPolicy{BackupLines: []string{"full daily 03:00", "keep_for 30d"}, BackupCopy: "ssh://b@host:22/srv", KeyFile: here + "/key"}
+	want.Extras = []Extra{{"wiki", "wiki.example.org", here + "/wiki", Hosting{Jobs: []Job{{"index", "@daily", "true"}}}}}
+	if diff := cmp.Diff(want, got, addresses); diff != "" {
+		t.Error(diff)
+	}
+	if diff := cmp.Diff([]string{here + "/key", "/mail", here + "/hook"}, got.SecretFiles()); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestOwnersMistakes(t *testing.T) {
+	for _, row := range []struct{ old, new, want string }{
+		{"2001:db8::100", "::ffff:192.0.2.9", "expected an IPv6 address"},
+		{"g++", "apache2-", "a Debian package"},
+		{"limit 1G", "limit = 1G", `without "="`},
+		{"error_reporting", "memory_limit", "set twice"},
+		{"./cache/", "../cache", "inside the app's folder"},
+		{"*/5 ", "60", "the minute"},
+		{"*/5 ", "*/0", "the minute"},
+		{"*/5 ", "*/90", "the minute"},
+		{"*/5 ", "5/5", "the minute"},
+		{"0-23/2", "22-2", "the hour"},
+		{"1,31", "0-3", "the day"},
+		{"JAN", "", "five fields"},
+		{"@daily true", "@daily php a.php", "SCHEDULE"},
+		{"cron index", "cron tidy", "cron tidy appears twice"},
+		{"wiki.example", "www.example", "www.example.org appears twice"},
+		{"    folder wiki\n", "", "domain and folder"},
+		{"smtp.example.org", "smtp.example.org 0", "a port"},
+		{"smtp.example.org", "a 1 2", "HOST [PORT]"},
+		{"user a", "user a\ntls off", "needs TLS"},
+		{"user a", "", "both user and password_file"},
+		{"feishu hook", "feishu https://a/s3cret", "a file that has the URL"},
+		{"b@host", "b:s3cret@host", "must not hold a password"},
+		{"30d", "6m", "keep_for"},
+		{"daily 03:00", "often", "full"},
+		{"roles backup", "roles witness", "copy needs"},
+	} {
+		_, err := read(t, small+strings.Replace(owned, row.old, row.new, 1))
+		if text := fmt.Sprint(err); !strings.Contains(text, row.want) || strings.Contains(text, "s3cret") {
+			t.Errorf("%q: got %s, want %q", row.new, text, row.want)
+		}
+	}
+}
+
+func TestSecrets(t *testing.T) {
+	key, err := age.GenerateX25519Identity()
+	must.NoError(t, err)
+	files := map[string]string{"key": "# mine\r\n" + key.String(), "hook": "https://a.example/?t=s3cret\r\nSEC1", "mail": `s3cret "#`}
+	for _, broken := range []string{"", "key", "hook", "mail"} {
+		s, err := read(t, small+strings.Replace(owned, "/mail", "mail", 1))
+		must.NoError(t, err)
+		for name, text := range files {
+			if name == broken {
+				text += "\ns3cret\""
+			}
+			must.NoError(t, os.WriteFile(name, []byte("\ufeff"+text+"\r\n"), 0o600))
+		}
+		err = s.ReadSecrets()
+		if shown := fmt.Sprint(err, s.Record()); (err != nil) != (broken != "") || strings.Contains(shown, "s3cret") || strings.Contains(shown, key.String()) {
+			t.Errorf("broken %q: %s", broken, shown)
+		}
+		if err == nil && (s.Recipient != key.Recipient().String() || s.Mail.Password != files["mail"] || s.Webhooks[0].Words[1] != "SEC1") {
+			t.Errorf("got %+v", s)
+		}
+	}
+}
+
+func TestRecordCannotForgeAName(t *testing.T) {
+	if _, err := ParseRecord(`{"Format":1,"Aliases":["a {\n"]}`); err == nil {
+		t.Error("the record is accepted")
+	}
+}

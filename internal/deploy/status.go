@@ -1,0 +1,190 @@
+package deploy
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/deploy/host"
+	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/deploy/recipe"
+	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
+)
+
+// Status is what "drover deploy status" shows.
+type Status struct {
+	Problems []string        `json:"problems"` // none means that all is well
+	Notices  []string        `json:"notices"`
+	Machines []MachineStatus `json:"machines"`
+	Releases []ReleaseStatus `json:"releases"`
+	Jobs     []JobStatus     `json:"jobs"`
+	Backup   time.Time       `json:"backup,omitzero"` // of the newest
+}
+
+// MachineStatus is one machine's part of a Status.
+type MachineStatus struct {
+	Name     string     `json:"name"`
+	Address  netip.Addr `json:"address"`
+	Answers  bool       `json:"answers"`
+	Version  string     `json:"version,omitempty"`
+	Director string     `json:"director,omitempty"` // its state in VRRP, or "stopped"
+	Database string     `json:"database,omitempty"` // primary, replica or stopped
+}
+
+// ReleaseStatus lists the releases of one app.
+type ReleaseStatus struct {
+	Host    string `json:"host"`
+	Current int    `json:"current"`
+	Kept    []int  `json:"kept"`
+}
+
+// JobStatus describes the last run of a cron job. It has only the name before the first.
+type JobStatus struct {
+	Name    string    `json:"name"`
+	Machine string    `json:"machine,omitempty"`
+	Ended   time.Time `json:"ended,omitzero"`
+	Status  int       `json:"status"`
+}
+
+const statusScript = `set +e
+cat ` + recipe.JobResults + `/* | sed 's/^/job /'
+systemctl --quiet is-failed ` + recipe.CopyUnit + ` && echo copy failed
+[ -n "$(ls ` + plan.State + `/undo)" ] && echo run unfinished
+timeout 15 drover backup list --json | sed -n 's/^    "time": "\(.*\)",$/backup \1/p'
+printf 'director %s\n' "$(timeout 15 drover status --json | tr -d '\n')"
+`
+
+// Status asks each machine that answers.
+func (v *Session) Status(ctx context.Context) Status {
+	s := Status{Problems: []string{}, Notices: []string{}, Releases: []ReleaseStatus{}, Jobs: []JobStatus{}}
+	for _, job := range v.Site.AllJobs() {
+		s.Jobs = append(s.Jobs, JobStatus{Name: job.Name})
+	}
+	answers := make([]string, len(v.contacts))
+	_ = plan.Each(v.contacts, func(i int, c *contact) error {
+		script := statusScript
+		if c.Has(site.Web) && v.Site.App != site.None && c.facts.Applied != nil { // the directors check only the main app
+			script += recipe.PagesScript(*c.facts.Applied, c.Machine) + `(set -e; each_app page "$self") 2>&1 | sed 's/^/page /'`
+		}
+		if c.err == nil {
+			answers[i], c.err = c.host.Output(ctx, script)
+		}
+		return nil
+	})
+	placeBackups(&v.Site, latest(v.contacts))
+	for i, c := range v.contacts {
+		s.add(v.Site, c, answers[i])
+	}
+	for _, job := range s.Jobs {
+		if job.Status != 0 {
+			s.problem("The job %s has failed on %s, with status %d: see drover deploy logs cron.", job.Name, job.Machine, job.Status)
+		}
+	}
+	for _, r := range recipe.Releases(v.Site, factsOf(v.contacts)) {
+		s.Releases = append(s.Releases, ReleaseStatus{r.App, r.Current, r.Kept})
+	}
+	return s
+}
+
+func addOnce(list *[]string, text string) {
+	if !slices.Contains(*list, text) {
+		*list = append(*list, text)
+	}
+}
+
+func (s *Status) problem(format string, args ...any) {
+	addOnce(&s.Problems, fmt.Sprintf(format, args...))
+}
+
+func (s *Status) add(want site.Site, c *contact, answer string) {
+	const unfinished = "A run of deploy has not ended. If none is working, run drover deploy apply."
+	m, f := MachineStatus{Name: c.Name, Address: c.Address, Answers: c.err == nil, Version: c.facts.Drover.Version}, c.facts
+	defer func() { s.Machines = append(s.Machines, m) }()
+	switch {
+	case c.err != nil:
+		s.problem("%s does not answer: %v", c.Name, c.err)
+		return
+	case f.Applied == nil || f.Applied.VIP != want.VIP:
+		s.problem("%s is not in the site: run drover deploy apply.", c.Name)
+		return
+	case f.Pending != nil:
+		s.problem(unfinished)
+	case !sameSite(*f.Applied, want):
+		addOnce(&s.Notices, "The site's file has changes that are not applied.")
+	}
+	if c.Has(site.Web) && len(s.Jobs) > 0 && !slices.Contains(f.Units, "cron") {
+		s.problem("cron does not run on %s: run drover deploy apply.", c.Name)
+	}
+	if c.Has(site.Database) {
+		m.Database = roleOf(f.Database)
+	}
+	for line := range strings.Lines(answer) {
+		switch key, value, _ := strings.Cut(strings.TrimSpace(line), " "); key {
+		case "job":
+			s.addJob(c.Name, value)
+		case "page":
+			s.problem("%s: %s", c.Name, value)
+		case "copy":
+			s.problem("%s can't copy the backups to their second place: see drover deploy logs drover.", c.Name)
+		case "run":
+			s.problem(unfinished)
+		case "backup":
+			if t, _ := time.Parse(time.RFC3339, value); t.After(s.Backup) {
+				s.Backup = t
+			}
+		case "director":
+			if c.Has(site.Director) {
+				m.Director = s.addVerdict(c.Name, value)
+			}
+		}
+	}
+}
+
+func roleOf(d survey.Database) string {
+	switch {
+	case !d.Running:
+		return "stopped"
+	case d.Writable:
+		return "primary"
+	}
+	return "replica"
+}
+
+func (s *Status) addJob(machine, line string) {
+	run, seconds := JobStatus{Machine: machine}, int64(0)
+	_, _ = fmt.Sscan(line, &run.Name, &seconds, &run.Status)
+	run.Ended = time.Unix(seconds, 0)
+	for i, job := range s.Jobs {
+		if job.Name == run.Name && run.Ended.After(job.Ended) {
+			s.Jobs[i] = run
+		}
+	}
+}
+
+// addVerdict adds a director's problems, unless another has named them, and returns its state.
+func (s *Status) addVerdict(machine, text string) string {
+	var snapshot struct {
+		Verdict status.Verdict
+		VRRP    []struct{ State string }
+	}
+	if json.Unmarshal([]byte(text), &snapshot) != nil || len(snapshot.VRRP) == 0 {
+		s.problem("The director on %s does not answer: run drover deploy apply.", machine)
+		return "stopped"
+	}
+	for _, p := range snapshot.Verdict.Problems {
+		list := &s.Problems
+		if p.Level == status.Notice {
+			list = &s.Notices
+		}
+		if !slices.ContainsFunc(*list, func(known string) bool { return strings.HasPrefix(known, p.What+": ") }) {
+			*list = append(*list, p.What+": "+strings.TrimPrefix(p.Why+"; ", "; ")+p.Advice+".")
+		}
+	}
+	return host.Printable(snapshot.VRRP[0].State)
+}

@@ -1,0 +1,81 @@
+package survey
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
+	"github.com/drover-lvs/drover/internal/deploy/site"
+)
+
+func TestParseRunningSite(t *testing.T) {
+	got, err := parse(`address6 2: eth0    inet6 2001:db8::12/64 scope global
+address6 2: eth0    inet6 2001:db8::11/64 scope global
+address6 2: eth0    inet6 2001:db8::13/64 scope global
+address6 2: eth0    inet6 2001:db8::1/128 scope global
+address6 3: eth1    inet6 2001:db8::2/64 scope global
+zone +0100 +0200
+synchronized no
+container
+damaged drover.service: FAILED
+origin rs1
+fileskey ssh-ed25519 AAAA
+file site.pem
+profile module headers
+releases blog rs2 010 10 9 lost+found
+`)
+	got.Interface = "eth0"
+	if own := got.Address6(addr("2001:db8::1")); own.String() != "2001:db8::11/64" {
+		t.Errorf("its IPv6 address is %v", own)
+	}
+	want := Facts{
+		Interface: "eth0", Packages: map[string]string{}, Addresses6: got.Addresses6, Zone: "+0100 +0200", Unsynchronized: true, Container: true,
+		Drover: Drover{Damaged: true}, Origin: "rs1", FilesKey: "ssh-ed25519 AAAA", Files: []string{"site.pem"}, Profile: []string{"module headers"},
+		Releases: []Releases{{"blog", "rs2", 10, []int{9, 10}}},
+	}
+	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{})); diff != "" || err != nil {
+		t.Errorf("%v: %s", err, diff)
+	}
+}
+
+func TestCheckRunningSite(t *testing.T) {
+	address6 := func(text string) []Address {
+		return []Address{{Interface: "eth0", Prefix: netip.MustParsePrefix(text)}}
+	}
+	for name, row := range map[string]struct {
+		change func(*site.Site, *Facts)
+		want   string // the start of the only finding, after whether it stops
+	}{
+		"alike":        {func(*site.Site, *Facts) {}, ""},
+		"more":         {func(_ *site.Site, f *Facts) { f.Profile = []string{"a=1", "extension=gmp.so", "key=s3cret"} }, "false rs2: it differs from rs1 in: gmp.so, key. "},
+		"overridden":   {func(s *site.Site, f *Facts) { f.Profile, s.PHP = []string{"a=2"}, map[string]string{"a": "3"} }, ""},
+		"a new server": {func(_ *site.Site, f *Facts) { f.Profile, f.Applied = []string{"b=1"}, nil }, ""},
+		"zone":         {func(_ *site.Site, f *Facts) { f.Zone = "+0800" }, ""},
+		"zone and job": {func(s *site.Site, f *Facts) { f.Zone, s.Jobs = "+0800", make([]site.Job, 1) }, "true rs2: its time zone"},
+		"no NTP":       {func(_ *site.Site, f *Facts) { f.Unsynchronized, f.Clock = true, 0 }, "false rs2: its clock is 1h0m0s behind"},
+		"a container":  {func(_ *site.Site, f *Facts) { f.Unsynchronized, f.Container, f.Clock = true, true, 0 }, "true rs2: its clock"},
+		"NTP in vain": {func(_ *site.Site, f *Facts) {
+			f.Unsynchronized, f.Packages, f.Units = true, map[string]string{"chrony": "4"}, []string{"chrony"}
+		}, "false rs2: chrony runs, but"},
+		"no IPv6":        {func(_ *site.Site, f *Facts) { f.Addresses6 = address6("2001:db8:1::2/64") }, "true rs2: eth0 has no IPv6 address"},
+		"its own as VIP": {func(_ *site.Site, f *Facts) { f.Addresses6 = address6("2001:db8::1/64") }, "true rs2: the VIP"},
+		"a VIP in use":   {func(_ *site.Site, f *Facts) { f.Neighbors[addr("2001:db8::1")] = "router" }, "true rs2: the VIP 2001:db8::1 is in use"},
+		"a VIP of ours":  {func(_ *site.Site, f *Facts) { f.Neighbors[addr("2001:db8::1")] = "mac1" }, ""},
+	} {
+		s, all := bare()
+		s.VIP6 = addr("2001:db8::1")
+		for machine, f := range all {
+			if f.Applied, f.Profile, f.Addresses6 = new(site.Site), []string{"a=1"}, address6("2001:db8::2/64"); machine == "rs2" {
+				row.change(&s, &f)
+			}
+			all[machine] = f
+		}
+		if got := Check(s, all); len(got) != min(1, len(row.want)) || len(got) == 1 && !strings.HasPrefix(fmt.Sprint(got[0].Stops, got[0]), row.want) {
+			t.Errorf("%s: got %v, want %q", name, got, row.want)
+		}
+	}
+}
