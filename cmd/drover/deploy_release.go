@@ -16,7 +16,7 @@ func newDeployRelease(env *environment, shared *deployFlags) *cobra.Command {
 	var want deploy.Release
 	cmd := releaseCommand(env, shared, &want)
 	cmd.Use, cmd.Short = "release FOLDER", "Put new code live on all servers"
-	cmd.Long = `Upload FOLDER without .git, and run the site's "migrate" command after a backup.
+	cmd.Long = `Upload FOLDER without .git, run "build", take a backup, and run "migrate".
 Each server then tries the first page of the new code. If that works, they all
 switch. If the proof fails, the old code comes back. Five releases are kept.
 

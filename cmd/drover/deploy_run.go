@@ -17,7 +17,8 @@ func newDeployRun(env *environment, f *deployFlags) *cobra.Command {
 		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a command on a web server",
 		Long: `Run a command on one web server, as www-data in the app's live code. It gets
-your standard input, but no terminal and no shell. Ctrl-C does not stop it.
+your standard input, but no terminal. A COMMAND without arguments goes to sh.
+Ctrl-C does not stop it.
 
 On several machines it runs in turn and without input, and each line of output
 begins with the machine's name.
@@ -43,7 +44,7 @@ Exit status: the command's, or the highest; 255 if the connection is lost.`,
 	flags := cmd.Flags()
 	flags.SetInterspersed(false)
 	flags.StringVar(&c.Site, "site", "", siteUsage)
-	flags.StringSliceVar(&c.On, "on", nil, "run on this `MACHINE` (may be repeated)")
+	flags.StringArrayVar(&c.On, "on", nil, "run on this `MACHINE` (may be repeated)")
 	flags.BoolVar(&c.All, "all", false, "run on each web server; with --root, on each machine")
 	flags.BoolVar(&c.Root, "root", false, "run as root, in /root")
 	return cmd
@@ -67,7 +68,7 @@ func newDeployLogs(env *environment, f *deployFlags) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringSliceVar(&on, "on", nil, "only this `MACHINE` (may be repeated)")
+	cmd.Flags().StringArrayVar(&on, "on", nil, "only this `MACHINE` (may be repeated)")
 	cmd.Flags().UintVarP(&lines, "lines", "n", 20, "the `NUMBER` of lines from each log")
 	cmd.Flags().BoolVar(&follow, "follow", false, "go on with new lines")
 	return cmd

@@ -38,8 +38,9 @@ func newDeployRotate(env *environment, shared *deployFlags) *cobra.Command {
 backups' store, and each app's password for the database. The site serves
 meanwhile. If a run is cut short, old values may still work: run it again.
 
-The new password replaces the old one in the app's shared files up to 256 KiB.
-Give it to other programs yourself. With app existing, that password stays.`,
+The new password replaces the old one in the app's shared files: all PHP files,
+and others up to 256 KiB. Give it to other programs yourself. With app existing,
+that password stays.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return f.execute(cmd, env, func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {

@@ -26,6 +26,8 @@ type Options struct {
 	ReadOnly bool // Apply won't be called, so the machines are not locked
 	Waiting  func(machine string)
 	Report   func(plan.Event)
+
+	releases bool // the run can take over from a killed release
 }
 
 // A Run is one command that changes a site. A function named Prepare... returns it, even with an error, and changes nothing.

@@ -76,6 +76,9 @@ func (r *Run) machinesChange() bool {
 }
 
 func (r *Run) operate(ctx context.Context) error {
+	if len(r.work) == 0 { // so a killed run's journal stays
+		return nil
+	}
 	if err := r.engine.Try(ctx, r.work); err != nil {
 		return err
 	}

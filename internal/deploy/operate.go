@@ -25,6 +25,8 @@ func open(ctx context.Context, d *host.Dialer, s site.Site, o Options) (*Run, er
 		switch {
 		case c.facts.Pending != nil:
 			return r, errors.New("the last apply has not ended: run drover deploy apply first")
+		case c.facts.Releasing && !o.releases:
+			return r, errors.New("the last release has not ended: repeat it, or go back with drover deploy apply")
 		case c.facts.Applied == nil || !sameSite(*c.facts.Applied, r.Site):
 			return r, fmt.Errorf("the site's file has changes that %s lacks:\nrun drover deploy apply first, or take them back", c.Name)
 		}

@@ -35,6 +35,7 @@ func PrepareRelease(ctx context.Context, d *host.Dialer, s site.Site, want Relea
 	if err := checkPrivate(s, want.Folder); err != nil {
 		return &Run{Site: s}, err
 	}
+	o.releases = want.Folder != ""
 	r, err := open(ctx, d, s, o)
 	if err != nil {
 		return r, err

@@ -51,6 +51,9 @@ type Command struct {
 // Run runs a command, and returns the highest exit status. On several machines it runs in turn, without input, and each
 // line of output begins with the machine's name.
 func (v *Session) Run(ctx context.Context, c Command, stdin io.Reader, stdout, stderr io.Writer) (int, error) {
+	if len(c.Words) == 1 {
+		c.Words = []string{"sh", "-c", c.Words[0]}
+	}
 	script := "cd\nexec " + shell.Quote(c.Words...)
 	if !c.Root {
 		enter, err := recipe.Enter(v.Site, c.Site)

@@ -54,6 +54,7 @@ type JobStatus struct {
 
 const statusScript = `set +e
 cat ` + recipe.JobResults + `/* | sed 's/^/job /'
+find /run/drover-cron -type f -mmin +5 -printf 'running %f, since %TF %TR\n'
 systemctl --quiet is-failed ` + recipe.CopyUnit + ` && echo copy failed
 [ -n "$(ls ` + plan.State + `/undo)" ] && echo run unfinished
 timeout 15 drover backup list --json | sed -n 's/^    "time": "\(.*\)",$/backup \1/p'
@@ -121,6 +122,9 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	if c.Has(site.Web) && len(s.Jobs) > 0 && !slices.Contains(f.Units, "cron") {
 		s.problem("cron does not run on %s: run drover deploy apply.", c.Name)
 	}
+	if f.Applied.SendsMail(c.Machine) && !slices.Contains(f.Units, "drover-mail") {
+		s.problem("%s can't send mail, because drover-mail does not run: run drover deploy apply.", c.Name)
+	}
 	if c.Has(site.Database) {
 		m.Database = roleOf(f.Database)
 	}
@@ -128,6 +132,8 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 		switch key, value, _ := strings.Cut(strings.TrimSpace(line), " "); key {
 		case "job":
 			s.addJob(c.Name, value)
+		case "running":
+			addOnce(&s.Notices, c.Name+" is still running the job "+value+". Its next runs are skipped.")
 		case "page":
 			s.problem("%s: %s", c.Name, value)
 		case "copy":

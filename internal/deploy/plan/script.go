@@ -74,6 +74,10 @@ printf '\0'
 `
 }
 
+// excerpt prints both ends of a failed task's output. A stack trace has its cause at the top.
+const excerpt = `cat "$log/shown" "$log/all" | awk 'NR <= 10 { print; next } { last[NR % 15] = $0 }
+    END { if (NR > 25) print "[" NR - 25 " more lines]"; for (i = NR > 25 ? NR - 14 : 11; i <= NR; i++) print last[i % 15] }'`
+
 // changeScript returns the script that carries a task out. It goes on to its end if the connection is lost, because it
 // writes to files. It holds the task lock meanwhile, which the next run waits for.
 // prelude has the commands that come before the task's own.
@@ -106,6 +110,6 @@ func (e *Engine) changeScript(t Task, prelude string) string {
 		"status=$?",
 		"trap '' PIPE",
 		`cat "$log/shown"`,
-		`[ $status = 0 ] || { cat "$log/shown" "$log/all" | tail -n 15 >&2; exit 1; }`,
+		`[ $status = 0 ] || { ` + excerpt + ` >&2; exit 1; }`,
 	}, "\n")
 }

@@ -120,3 +120,10 @@ func TestReconnects(t *testing.T) {
 		}
 	}
 }
+
+func TestFailureShowsBothEnds(t *testing.T) {
+	err := newBench(t).apply("t failed", Task{Title: "t", Machine: "a", Script: "seq 30; false"})
+	if got := strings.Join(strings.Fields(err), " "); !strings.Contains(got, "9 10 [5 more lines] 16 17") || !strings.HasSuffix(got, " 30") {
+		t.Error(got)
+	}
+}

@@ -14,10 +14,6 @@ const (
 	webhooksFile = "/etc/drover/webhooks.conf"
 )
 
-func (r *recipe) sendsMail(m site.Machine) bool {
-	return r.Mail != nil && (m.Has(site.Director) || r.serves(m))
-}
-
 // mail writes the secrets for mail and web hooks. msmtpd takes all mail on 127.0.0.1, because the director can't log in to a
 // relay, and PHP must not read the password.
 func (r *recipe) mail() plan.Plan {
@@ -25,9 +21,9 @@ func (r *recipe) mail() plan.Plan {
 	for _, m := range r.Machines {
 		relay := &plan.File{Path: mailFile, Mode: 0o600, Owner: "mail:mail", Secret: true, Content: r.render("mail.conf", m), Validate: r.render("mail-check.sh", m)}
 		phase.Tasks = append(phase.Tasks, on(m,
-			optional("the mail relay's settings", r.sendsMail(m), plan.Task{File: relay}),
-			optional("the mail service", r.sendsMail(m), ownUnit("drover-mail.service", r.render("mail.service", m))),
-			optional("sendmail's settings", r.sendsMail(m), plan.Task{File: &plan.File{Path: "/etc/msmtprc", Mode: 0o644, Content: r.render("msmtprc", m)}}),
+			optional("the mail relay's settings", r.SendsMail(m), plan.Task{File: relay}),
+			optional("the mail service", r.SendsMail(m), ownUnit("drover-mail.service", r.render("mail.service", m))),
+			optional("sendmail's settings", r.SendsMail(m), plan.Task{File: &plan.File{Path: "/etc/msmtprc", Mode: 0o644, Content: r.render("msmtprc", m)}}),
 		)...)
 	}
 	if len(r.Webhooks) > 0 {

@@ -15,6 +15,11 @@ const (
 func (*recipe) CronScript() string { return cronScript }
 func (*recipe) JobResults() string { return JobResults }
 
+// AsApp returns the line that runs a command of the owner's as www-data. The pipe is that user's, so it can open /dev/stderr.
+func (*recipe) AsApp(command string) string {
+	return `runuser -u www-data -- bash -o pipefail -c 'sh -c "$0" 2>&1 </dev/null | cat' ` + quote(command)
+}
+
 // cron gives every web server the jobs. The one that gets a job's lock runs it. The commands are in a script, because
 // a crontab gives % a meaning, and limits the length of a line.
 func (r *recipe) cron() plan.Plan {

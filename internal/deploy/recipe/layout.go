@@ -161,11 +161,13 @@ func Enter(s site.Site, name string) (string, error) {
 	return a.Enter(), nil
 }
 
-// Releases returns the releases of each app that has some, with its Host as their App.
+// Releases returns the releases of each app that has some, with its Host as their App. Those that have failed or
+// were rolled back don't count.
 func Releases(s site.Site, facts survey.Machines) (all []survey.Releases) {
 	for _, a := range newRecipe(s, facts).Apps {
 		if a.releases.Current > 0 {
 			a.releases.App = a.Host
+			a.releases.Kept = slices.DeleteFunc(slices.Clone(a.releases.Kept), func(n int) bool { return n > a.releases.Current })
 			all = append(all, a.releases)
 		}
 	}

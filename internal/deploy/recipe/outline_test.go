@@ -124,7 +124,7 @@ func TestOutlines(t *testing.T) {
 		}},
 		"https-ends": {site.Apache, acme, func(t *testing.T, s *scene) string { s.HTTPS = ""; return change(t, s, host) }},
 		"first-release": {site.Apache, acme, func(t *testing.T, s *scene) string {
-			s.Migrate = "true"
+			s.Migrate, s.Writable = "true", []string{"wp-content/cache", "wp-content/debug.log"}
 			return outline(t, s.releasePlan(t), host, "drover.conf")
 		}},
 		"later-release": {site.Drover, "", func(t *testing.T, s *scene) string { s.released(); return outline(t, s.releasePlan(t), "proxy.conf") }},

@@ -33,17 +33,18 @@ const prepareApt = `when_unlocked() {
     return 1
 }
 [ -z "$(dpkg --audit)" ] || when_unlocked dpkg --force-confold --configure -a
-when_unlocked apt-get -q update
+when_unlocked apt-get -q update ${strict:+--error-on=any}
 apt_get() { when_unlocked apt-get -q -y --no-install-recommends -o Dpkg::Options::=--force-confold "$@"; }
 `
 
 // installMissing names only what is missing, because apt would upgrade the others.
 const installMissing = prepareApt + "apt_get install --no-remove $missing\n"
 
-// tryMissing is installMissing with an undo, which removes exactly the packages that it has added.
+// tryMissing is installMissing with an undo, which removes exactly the packages that it has added. $reload follows both.
 const tryMissing = prepareApt + `added=$(apt-get -s --no-install-recommends install $missing | awk '$1 == "Inst" && $3 ~ /^\(/ { print $2 }')
-[ -z "$added" ] || echo apt-get -q -y -o DPkg::Lock::Timeout=300 remove $added >>"${undo:-/dev/null}"
+{ echo apt-get -q -y -o DPkg::Lock::Timeout=300 remove $added; printf %s "$reload"; } >>"${undo:-/dev/null}"
 apt_get install --no-remove $missing
+eval "$reload"
 `
 
 // aptTask returns a task that runs a script if some of the packages are missing.
@@ -52,12 +53,15 @@ func aptTask(title, script string, names []string) plan.Task {
 	return plan.Task{Title: title, Done: find + `[ -z "$missing" ]`, Script: find + script}
 }
 
-// packages only downloads what a running web server needs, because installing a module of PHP restarts it.
+// packages only downloads what a running web server needs, because installing a module may restart it.
 func (r *recipe) packages() plan.Plan {
 	phase := plan.Phase{Title: "Install Debian's packages"}
 	for _, m := range r.Machines {
 		tasks := []plan.Task{aptTask("install packages", installMissing, r.packagesOf(m))}
-		if r.sendsMail(m) {
+		if r.serves(m) && r.isNew(m) { // an earlier run may have started PHP
+			tasks[0].Script += "systemctl try-reload-or-restart 'apache[2].service' 'php*-fpm.service'\n"
+		}
+		if r.SendsMail(m) {
 			tasks[0].Guard = r.render("mail-guard.sh", m)
 		}
 		if r.serves(m) && r.WebServer == site.Drover {
@@ -76,7 +80,7 @@ func (r *recipe) packagesOf(m site.Machine) (names []string) {
 	if r.Closed && m.Has(site.Director) {
 		names = append(names, "nftables") // for no_accept
 	}
-	if r.sendsMail(m) {
+	if r.SendsMail(m) {
 		names = append(names, "msmtp-mta", "ca-certificates")
 	}
 	if len(r.Webhooks) > 0 && m.Has(site.Director) {
@@ -136,7 +140,13 @@ func (r *recipe) copiedPackages(m site.Machine) (names []string) {
 }
 
 func (r *recipe) webPackages(m site.Machine) []string {
-	names := map[string][]string{site.Apache: {"apache2", "libapache2-mod-php"}, site.Nginx: {"nginx", "php-fpm"}, site.Drover: {"php-fpm"}}[r.WebServer]
+	names := []string{"apache2", "libapache2-mod-php"}
+	switch r.WebServer {
+	case site.Nginx:
+		names = []string{"nginx", "php-fpm"}
+	case site.Drover:
+		names = []string{"php-fpm", "php"} // or wordpress would bring Apache's module
+	}
 	if r.joins(m) {
 		names = append(names, r.copiedPackages(m)...)
 	}

@@ -86,8 +86,12 @@ func (r *recipe) MaxBody() string {
 
 // ScriptTimeout returns the seconds that nginx and the proxy wait for PHP, or 0 for their default.
 func (r *recipe) ScriptTimeout() int {
-	if seconds, _ := strconv.Atoi(r.PHP["max_execution_time"]); seconds > 60 {
-		return seconds
+	const hour = 3600
+	switch seconds, err := strconv.Atoi(r.PHP["max_execution_time"]); {
+	case err == nil && seconds == 0: // no limit
+		return hour
+	case seconds > 60:
+		return min(seconds, 24*hour)
 	}
 	return 0
 }

@@ -18,7 +18,7 @@ const (
 // Reboot returns the plan that updates and reboots the machines in turn. Each waits until the site can spare it.
 func Reboot(s site.Site, facts survey.Machines, machines []site.Machine) plan.Plan {
 	r := newRecipe(s, facts)
-	const upgrade = prepareApt + "apt_get upgrade --with-new-pkgs"
+	const upgrade = "strict=yes\n" + prepareApt + "apt_get upgrade --with-new-pkgs"
 	phases := plan.Plan{
 		{Title: "Download the updates", Tasks: each(machines, plan.Task{Title: "download updates", Done: "false", Script: upgrade + " --download-only\n"})},
 		{Title: "End an interrupted run's drain", Tasks: each(s.Machines, plan.Task{Title: "enter the pools", Done: isServing, Script: undrain})},

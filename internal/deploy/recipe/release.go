@@ -108,18 +108,30 @@ func (x *Releaser) Stage(folder string) (plan.Plan, int) {
 	phases := append(x.convert(),
 		// Staging removes the release that a killed run may have left the servers with.
 		x.serve("Finish an interrupted release", fmt.Sprint("return to release ", x.Current()), false),
-		plan.Phase{Title: "Bring the files to all servers", Tasks: on(x.origin, stage)})
+		plan.Phase{Title: "Bring the files to all servers", Rolling: true, Tasks: append(on(x.origin, stage), each(r.Web, a.localFolders()...)...)})
 	if !x.Migrates() {
 		return phases, next
 	}
 	backup := plan.Task{Title: "take a backup", Done: "false", Show: true, Retry: settleTime, Script: "drover backup run incremental\n"}
 	migrate := plan.Task{
 		Title: MigrationTitle, Done: "false", Show: true,
-		Script: "cd " + a.folderOf(next) + "/app\nrunuser -u www-data -- sh -c " + quote(a.Migrate) + " </dev/null\n",
+		Script: "cd " + a.folderOf(next) + "/app\n" + r.AsApp(a.Migrate) + "\n",
 	}
 	return append(phases,
 		plan.Phase{Title: "Migrate", Rolling: true, Tasks: append(on(r.primary, backup), on(x.origin, migrate)...)},
 		r.syncFiles("Sync the files", "wait for the files")), next
+}
+
+// localFolders returns the tasks that create the writable folders which file sync leaves out, such as WordPress's cache.
+func (a app) localFolders() (tasks []plan.Task) {
+	for _, name := range a.Shared() {
+		for excluded := range strings.FieldsSeq(strings.Join(a.Trees[0].Exclude, " ")) {
+			if folder := quote(a.Code + "/" + name); strings.HasPrefix("/"+name+"/", excluded+"/") && !strings.HasSuffix(name, ".log") {
+				tasks = append(tasks, plan.Task{Title: "create " + name, Done: "[ -e " + folder + " ]", Script: "runuser -u www-data -- mkdir -p " + folder + "\n"})
+			}
+		}
+	}
+	return tasks
 }
 
 // MigrationTitle is the title of the task that runs the owner's command.

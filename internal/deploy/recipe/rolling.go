@@ -15,8 +15,6 @@ const (
 	drained   = plan.State + "/drained"
 	isServing = "[ ! -e " + drained + " ]"
 
-	// A drain that fails holds no repair up. Its cause is a long download or a director that is down, and reloads are graceful.
-	drain   = "touch " + drained + "\ndrover agent drain --keep-roles || true\n"
 	undrain = "drover agent drain --cancel\nrm -f " + drained + "\n"
 
 	// trialTime is how long a server may take to serve after a change. More failed requests would raise the proxy's alarm.
@@ -27,9 +25,10 @@ const (
 // since it redirects visitors there.
 func (r *recipe) changeWebServers() plan.Plan {
 	return r.inTurn("Change the web servers", func(m site.Machine) []plan.Task {
-		tasks := []plan.Task{aptTask("install the web server's packages", installMissing, r.webPackages(m))}
+		reload := r.reloadPHP() // not every package does that
+		tasks := []plan.Task{aptTask("install the web server's packages", installMissing+reload, r.webPackages(m))}
 		if len(r.Install) > 0 {
-			tasks = append(tasks, aptTask("install "+strings.Join(r.Install, ", "), tryMissing, r.Install))
+			tasks = append(tasks, aptTask("install "+strings.Join(r.Install, ", "), "reload="+quote(reload)+"\n"+tryMissing, r.Install))
 		}
 		if tasks = append(tasks, r.webTasks(m)...); r.hasProxy() {
 			tasks = append(tasks, r.proxyConfig(m, false), unit("start the proxy", "drover-proxy"))
@@ -43,7 +42,7 @@ func (r *recipe) changeWebServers() plan.Plan {
 func (r *recipe) inTurn(title string, tasks func(site.Machine) []plan.Task) plan.Plan {
 	phase := plan.Phase{Title: title, Rolling: true, Undoable: r.undoable}
 	for _, m := range slices.Backward(only(only(r.Web, r.serves), r.isOld)) {
-		pages := PagesScript(r.Site, m)
+		pages, drain := PagesScript(r.Site, m), "touch "+drained+"\n"+r.render("drain.sh", m)
 		leave := plan.Task{
 			Title: "leave the pools", Prepares: true, Done: "false", Manual: "drover agent drain --keep-roles",
 			Script: pages + "each_app list_if_good >>" + drained + "\n" + drain,

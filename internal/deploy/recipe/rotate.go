@@ -43,7 +43,7 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 	files := variables + "password=$(" + read + ")\n" + r.renderFor("rotate-files.sh", a)
 	title := "Replace the password of the database " + a.Database
 	phases := plan.Plan{
-		{Title: title, Tasks: on(r.primary, plan.Task{Title: "accept a second password", Done: "false", Inputs: inUse, Script: account + "accept_both\n"})},
+		{Title: title, Tasks: on(r.primary, plan.Task{Title: "accept a second password", Done: "false", Inputs: inUse, Script: account + "accept_both\n(umask 077; echo \"$password\" >$former)\n"})},
 		{Title: title, Tasks: each(r.Databases, plan.Task{Title: "log in with it", Check: true, Retry: settleTime})},
 		{Title: title, Tasks: each(r.FileServers, plan.Task{Title: "write it into the app's settings", Done: "false", Guard: files + "check\n", Script: files + "replace\n"})},
 		r.syncFiles(title, "wait for the settings"),
@@ -59,5 +59,15 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 	phases = append(phases, r.inTurn(title, func(site.Machine) []plan.Task {
 		return []plan.Task{{Title: "reload PHP", Done: "false", Script: r.reloadPHP()}}
 	})...)
-	return append(phases, plan.Phase{Title: title, Tasks: on(r.primary, plan.Task{Title: "drop the old password", Done: "false", Script: account + "accept_next\n"})})
+	// The app may have a copy that deploy has not found. The old password then comes back.
+	drop := plan.Task{
+		Title: "drop the old password", Done: "false",
+		Script: account + "printf '%s\\n' " + quote(account) + " \"password=$(cat $former)\" accept_both >>\"$undo\"\nrm $former\naccept_next\n",
+	}
+	prove := plan.Phase{Title: title}
+	for _, m := range r.Web {
+		script := PagesScript(r.Site, m) + "each_app page \"$self\"\n"
+		prove.Tasks = append(prove.Tasks, on(m, plan.Task{Title: "serve the site without it", Check: true, Retry: trialTime, Script: script})...)
+	}
+	return append(phases, plan.Phase{Title: title, Undoable: true, Tasks: on(r.primary, drop)}, prove)
 }

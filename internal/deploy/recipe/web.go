@@ -50,7 +50,8 @@ func (r *recipe) reloadWeb() string {
 	if r.WebServer == site.Nginx {
 		test = "nginx -t"
 	}
-	return test + "\nunit=" + r.Service() + "\n" + reloadUnit
+	// The link to a deleted file would fail the test before that file's turn.
+	return "find /etc/" + r.Service() + "/*-enabled -name '*drover*' -xtype l -delete\n" + test + "\nunit=" + r.Service() + "\n" + reloadUnit
 }
 
 // newWebServers sets up the servers that have no visitors yet, and creates the trees' folders on all.
@@ -88,6 +89,9 @@ func (r *recipe) folders(m site.Machine) []plan.Task {
 			task.Script += "chown www-data: " + t.Path + "\n"
 		}
 		tasks = append(tasks, task)
+	}
+	if r.joins(m) {
+		tasks = append(tasks, r.Layout().localFolders()...)
 	}
 	return tasks
 }

@@ -18,6 +18,14 @@ type Mail struct {
 	Password     string `json:"-"`
 }
 
+// Domain returns the name to greet the relay with. Some refuse "localhost".
+func (m Mail) Domain() string { return m.From[strings.LastIndex(m.From, "@")+1:] }
+
+// SendsMail reports whether the machine uses the relay.
+func (s Site) SendsMail(m Machine) bool {
+	return s.Mail != nil && (m.Has(Director) || m.Has(Web) && s.App != None)
+}
+
 // A Webhook is an "alert_webhook" line.
 type Webhook struct {
 	Kind  string
@@ -26,7 +34,7 @@ type Webhook struct {
 }
 
 var alertKeywords = keyword.Table[Site]{
-	keyword.Block("mail", "{ ... }", "a relay for PHP's mail and for alerts. Deploy installs msmtp as sendmail, which has no queue", mailKeywords,
+	keyword.Block("mail", "{ ... }", "a relay for PHP's mail and for alerts. Deploy installs msmtp as sendmail, which has no queue, and refuses addresses with ' or &", mailKeywords,
 		func(*Site, *keyword.Line) (*Mail, error) { return &Mail{TLS: true}, nil }, endMail),
 	list("alert_mail", "ADDRESS...", "who gets alerts; without a block mail, each director needs a mail server on 127.0.0.1", ParseEmail,
 		func(s *Site) *[]string { return &s.AlertMail }),

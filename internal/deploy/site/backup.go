@@ -3,6 +3,7 @@ package site
 import (
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/schedule"
@@ -67,5 +68,8 @@ func parseCopy(text string) (string, error) {
 	if withPassword.MatchString(text) {
 		return "", errPassword
 	}
-	return matching(`(ssh://(\w[\w.-]*@)?`+hostAndPort+`)?/[\w./-]+`, "/FOLDER or ssh://USER@HOST/FOLDER")(text)
+	if strings.HasPrefix(path.Clean(text)+"/", "/srv/backups/") {
+		return "", errors.New("that is where the backups are: expected another disk or machine")
+	}
+	return matching(`(ssh://(\w[\w.-]*@)?`+hostAndPort+`)?/[\w./-]+`, "/FOLDER or ssh://USER@HOST/FOLDER, without blanks")(text)
 }

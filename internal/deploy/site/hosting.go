@@ -18,6 +18,7 @@ type Hosting struct {
 
 	// Only a release reads these, so a change needs no apply.
 	Writable []string `json:"-"` // relative to the app's folder
+	Build    string   `json:"-"`
 	Migrate  string   `json:"-"`
 }
 
@@ -52,6 +53,8 @@ func hostingKeywords[T any](at func(*T) *Hosting) keyword.Table[T] {
 		list("alias", "NAME...", "more names for the same pages", ParseDomain, func(t *T) *[]string { return &at(t).Aliases }),
 		list("writable", "PATH...", "files and folders of the app that stay shared from release to release. "+
 			"WordPress always has wp-config.php, .htaccess and wp-content/uploads", parseRelative, func(t *T) *[]string { return &at(t).Writable }),
+		value("build", `"COMMAND"`, "runs in each new release before it goes to the other servers, as www-data. Only this command may write there, "+
+			"as for a framework's caches", parseCommand, func(t *T) *string { return &at(t).Build }),
 		value("migrate", `"COMMAND"`, "runs once in each new release, as www-data, after a backup", parseCommand, func(t *T) *string { return &at(t).Migrate }),
 		{
 			Name: "cron", Values: jobSyntax, Repeats: true,

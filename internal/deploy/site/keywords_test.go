@@ -39,6 +39,7 @@ install php-intl g++
 php error_reporting "E_ALL & ~E_NOTICE"
 php memory_limit 1G
 writable ./cache/ "my files"
+build make
 migrate "php 'a b' # $HOME"
 cron tidy "*/5  0-23/2 1,31 JAN mon-fri" "date +%s"
 mail {
@@ -68,7 +69,7 @@ func TestOwnersLines(t *testing.T) {
 	here, _ := os.Getwd()
 	want := smallSite()
 	want.Machines, want.VIP6, want.Domain = got.Machines, netip.MustParseAddr("2001:db8::100"), "example.org"
-	want.Hosting = Hosting{[]string{"www.example.org"}, []Job{{"tidy", "*/5 0-23/2 1,31 jan mon-fri", "date +%s"}}, []string{"cache", "my files"}, "php 'a b' # $HOME"}
+	want.Hosting = Hosting{[]string{"www.example.org"}, []Job{{"tidy", "*/5 0-23/2 1,31 jan mon-fri", "date +%s"}}, []string{"cache", "my files"}, "make", "php 'a b' # $HOME"}
 	want.Install, want.PHP = []string{"php-intl", "g++"}, map[string]string{"error_reporting": "E_ALL & ~E_NOTICE", "memory_limit": "1G"}
 	want.Mail = &Mail{Host: "smtp.example.org", Port: 587, From: "a@example.org", User: "a", TLS: true, PasswordFile: "/mail"}
 	want.AlertMail, want.Webhooks = []string{"b@example.org"}, []Webhook{{Kind: "feishu", File: here + "/hook"}}
@@ -88,6 +89,8 @@ func TestOwnersMistakes(t *testing.T) {
 		{"g++", "apache2-", "a Debian package"},
 		{"limit 1G", "limit = 1G", `without "="`},
 		{"error_reporting", "memory_limit", "set twice"},
+		{"limit 1G", "limit 1G;", "; at its end"},
+		{"ssh://b@host:22/srv", "/srv/backups/site", "another disk"},
 		{"./cache/", "../cache", "inside the app's folder"},
 		{"*/5 ", "60", "the minute"},
 		{"*/5 ", "*/0", "the minute"},

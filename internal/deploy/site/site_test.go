@@ -84,7 +84,7 @@ func TestCreateLeavesOnlyAReadableFile(t *testing.T) {
 
 func TestReadRefuses(t *testing.T) {
 	for line, want := range map[string]string{
-		"machine 192.0.2.13 name a;reboot":        `site.conf:7: machine: expected a name of letters`,
+		"machine 192.0.2.13 name a;reboot":        `site.conf:7: machine: expected a name of up to 63 letters`,
 		"machine 192.0.2.13 ssh -oProxyCommand=x": "expected a destination for ssh",
 		"machine 192.0.2.13 roles director,web":   "both of the roles web and database",
 		"machine 192.0.2.13 roles web,db":         `expected director, web, database, backup or witness, not "db"`,

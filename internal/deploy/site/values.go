@@ -25,7 +25,7 @@ const maxPersistence = 31 * 24 * time.Hour
 // These parse the values of the file, of flags and of answers. The values end up in the files of other programs, each
 // with its own syntax, so they may have only characters that are plain in all of them.
 var (
-	ParseName         = matching(`[A-Za-z0-9][\w-]{0,62}`, `a name of letters, digits, "-" and "_"`)
+	ParseName         = matching(`[A-Za-z0-9][\w-]{0,62}`, `a name of up to 63 letters, digits, "-" and "_"`)
 	ParseEmail        = matching(`\w[\w.+-]*@[A-Za-z0-9.-]+`, "an address such as admin@example.org")
 	ParseDestination  = matching(`\w[\w.@:/\[\]-]*`, "a destination for ssh, such as admin@host")
 	parseURL          = matching(`https?://`+hostAndPort+`/?`, "a URL without the bucket, such as https://s3.example.org")
@@ -40,7 +40,7 @@ var (
 	parsePackage      = matching(`[a-z0-9][a-z0-9+.-]*[a-z0-9+]`, "the name of a Debian package, such as php-intl")
 	parseCommand      = matching(`[^\x00-\x1f\x7f]+`, "a command without control characters")
 	parseSetting      = matching(`[A-Za-z][\w.]*`, "the name of a setting in php.ini")
-	parseSettingValue = matching(`[^\x00-\x1f\x7f']*`, "a value without control characters and single quotes")
+	parseSettingValue = matching(`;?|[^\x00-\x1f\x7f']*[^\x00-\x1f\x7f';]`, "a value without single quotes, control characters, or a ; at its end")
 )
 
 func matching(pattern, expected string) func(string) (string, error) {

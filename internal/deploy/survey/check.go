@@ -117,7 +117,7 @@ func (c *checker) ports() {
 			allowed[443], allowed[7443] = drover, drover
 		}
 	}
-	if c.site.Mail != nil && (c.Has(site.Web) && c.site.App != site.None || c.Has(site.Director)) {
+	if c.site.SendsMail(c.Machine) {
 		allowed[25] = []string{"msmtpd"}
 	}
 	if c.Has(site.Database) {

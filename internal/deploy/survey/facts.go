@@ -55,6 +55,7 @@ type Facts struct {
 	Files      []string // which of drover.ini and the keys for HTTPS and backups it has, without their folders
 	Profile    []string // the sorted lines of ProfileScript
 	Releases   []Releases
+	Releasing  bool // a release has changed its virtual host, and has not ended
 
 	// Applied is the site that the last complete run has set up, or nil. Begun is true once any run has changed the machine.
 	Applied *site.Site

@@ -3,6 +3,9 @@ package survey
 import (
 	"fmt"
 	"net/netip"
+	"os"
+	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -10,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestParseRunningSite(t *testing.T) {
@@ -77,5 +81,16 @@ func TestCheckRunningSite(t *testing.T) {
 		if got := Check(s, all); len(got) != min(1, len(row.want)) || len(got) == 1 && !strings.HasPrefix(fmt.Sprint(got[0].Stops, got[0]), row.want) {
 			t.Errorf("%s: got %v, want %q", name, got, row.want)
 		}
+	}
+}
+
+// The shell's echo would resolve a backslash in the record.
+func TestRecordIsReadAsWritten(t *testing.T) {
+	state, s := t.TempDir(), site.Site{PHP: map[string]string{"a": `\%\n`}}
+	must.NoError(t, os.WriteFile(state+"/applied.json", []byte(s.Record()), 0o644))
+	loop := regexp.MustCompile(`(?s)for record in.*?done`).FindString(script)
+	out, _ := exec.Command("sh", "-c", "state=$0\n"+loop, state).Output()
+	if f, err := parse(string(out)); err != nil || f.Applied.Record() != s.Record() {
+		t.Errorf("got %s, %v", out, err)
 	}
 }

@@ -163,6 +163,8 @@ func (f *Facts) addWeb(key, value string, words []string) {
 		f.Origin = words[0]
 	case "root":
 		f.DocumentRoots = appendNew(f.DocumentRoots, strings.Trim(value, `"' `))
+	case "releasing":
+		f.Releasing = true
 	case "profile":
 		f.Profile = append(f.Profile, value)
 	case "fileskey":

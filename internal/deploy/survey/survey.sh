@@ -25,15 +25,16 @@ systemctl list-units --type service --state active --no-legend --plain | each un
 
 if [ -x /usr/sbin/drover ]; then
   echo "drover $(/usr/sbin/drover version)"
-  sha256sum /usr/sbin/drover | each sha256
+  { openssl sha256 -r /usr/sbin/drover || sha256sum /usr/sbin/drover; } | each sha256 # the first is quicker
   grep /systemd/ /var/lib/dpkg/info/drover.md5sums | md5sum --check --quiet | each damaged
 fi
 command -v drover | each command
 [ -e /var/lib/drover-cluster/identity.json ] && echo member
 sed -n 's/^[[:space:]]*origin[[:space:]]/origin /p' /etc/drover/drover.conf | head -n 1
 [ -d "$state" ] && echo begun
+grep -qs '^# serve ' "$state"/undo/*[0-9] && echo releasing
 for record in applied pending installed; do
-  [ -f "$state/$record.json" ] && echo "$record $(tr -d '\n' <"$state/$record.json")"
+  [ -f "$state/$record.json" ] && printf '%s\n' "$record $(tr -d '\n' <"$state/$record.json")"
 done
 ssh-keygen -y -P '' -f /var/lib/drover-agent/files/id_ed25519 | cut -d ' ' -f 1,2 | each fileskey
 ls /etc/drover/site.pem /etc/drover/site.key /etc/drover/proxy.key /etc/drover/backup.age /etc/php/*/mods-available/drover.ini | sed 's|.*/||' | each file

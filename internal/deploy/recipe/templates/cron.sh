@@ -5,11 +5,14 @@ if [ $# = 1 ]; then
     # The lock outlasts a quick job, or a server whose cron is a moment late would run it again.
     exec systemd-cat -t drover-cron drover lock -n -E 0 --min-hold 40s "cron/$1" -- "$0" "$1" locked
 fi
+install -D /dev/null "/run/drover-cron/$1"
+trap 'rm -f "/run/drover-cron/$1"' EXIT
+trap : TERM # the lock is lost: the job gets that signal too, and its status counts
 case $1 in
 {{- range $app := .Apps}}{{range .Jobs}}
 '{{.Name}}')
     {{$app.Enter}} &&
-        runuser -u www-data -- sh -c {{q .Command}} ;;
+        {{$.AsApp .Command}} ;;
 {{- end}}{{end}}
 *) exit 1 ;;
 esac

@@ -1,3 +1,5 @@
+# First, so that apt takes it for the package php, in place of Apache's module.
+apt_get install --no-remove php-fpm
 # Packages such as wordpress would bring Apache, unless another package provides a web server.
 cd "$(mktemp -d)"
 mkdir -p root/DEBIAN

@@ -1,4 +1,5 @@
-rm -f /etc/apache2/sites-enabled/000-default.conf /etc/nginx/sites-enabled/default
+{{template "stock-links" -}}
+rm -f $stock
 for version in $(phpquery -V); do
     cd /etc/php/$version
     [ -e mods-available/drover.ini ] || printf '%s\n' "$ini" >mods-available/drover.ini

@@ -1,4 +1,5 @@
 account="{{.This.Database}}@'{{.Subnet}}'"
+former=/run/drover-deploy.password
 sql() { echo "ALTER USER $account $1" | {{.Engine}}; }
 accept_both() {
     case $password in '' | *[!A-Za-z0-9+/=]*) echo "$settings has no password that deploy has made."; exit 1 ;; esac

@@ -3,9 +3,9 @@ export password next
 scan() {
     user=$1 action=$2
     shift 2
-    find -H "$@" -type f -size -257k ! -name '*.log' -print0 | runuser -u "$user" -- php -n -r '
+    find -H "$@" -type f \( -size -257k -o -name '*.php' \) ! -name '*.log' -print0 | runuser -u "$user" -- php -n -d memory_limit=-1 -r '
     [, $action, $settings] = $argv;
-    $found = [];
+    $found = $ready = [];
     while (($file = stream_get_line(STDIN, 8192, "\0")) !== false) {
         $text = (string) @file_get_contents($file);
         if (str_contains($text, getenv("password"))) $found[$file] = $text;
@@ -16,9 +16,12 @@ scan() {
         if ($action == "check" && $fixed) echo "$file\n";
         if ($action == "check") continue;
         $new = tempnam(dirname($file), ".drover-");
+        @chown($new, fileowner($file));
         @chgrp($new, filegroup($file));
-        file_put_contents($new, str_replace(getenv("password"), getenv("next"), $text)) && chmod($new, fileperms($file)) && rename($new, $file) or exit(1);
-    }' "$action" $settings
+        file_put_contents($new, str_replace(getenv("password"), getenv("next"), $text)) && chmod($new, fileperms($file)) or exit(1);
+        $ready[$new] = $file;
+    }
+    foreach ($ready as $new => $file) rename($new, $file) or exit(1);' "$action" $settings
 }
 owner=$(stat -Lc %U {{.This.Home}})
 check() {
