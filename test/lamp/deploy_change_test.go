@@ -87,7 +87,7 @@ func changeDeployed(t *testing.T, s lamp.Site) {
 	run(t, s, "rs4", "! command -v drover")
 	run(t, s, "rs2", "grep -q mine /etc/keepalived/keepalived.conf; sed -i /mine/d /etc/keepalived/keepalived.conf")
 
-	expectText(t, whileVisited(t, s, "rs4", "drover deploy apply"), "drover cluster rotate")
+	expectText(t, whileVisited(t, s, "rs4", "drover deploy apply"), "drover deploy rotate")
 	expectClosed(t, s, "100:tcp:80")
 	expectMachines(t, s, "rs2", "rs3", "rs4")
 	expectRetired(t, s, "rs1")

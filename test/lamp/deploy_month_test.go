@@ -1,0 +1,110 @@
+//go:build lamp
+
+package lamp
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/internal/lab/debian"
+	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/must"
+)
+
+// secretsState prints what rotate must replace, each on a line.
+const secretsState = `sha256sum /etc/drover/{sync.key,mariadb.secret,backup.ssh} /var/lib/drover-agent/files/id_ed25519 /var/www/blog/wp-config.php /var/www/sites/wiki/database.ini
+grep drover-files .ssh/authorized_keys`
+
+// TestSoakDeployFirstMonth types the guide's page while visitors post, and looks at what each block has done.
+func TestSoakDeployFirstMonth(t *testing.T) {
+	page, err := os.ReadFile("../../docs/guide/first-month.md")
+	must.NoError(t, err)
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	keygen, err := exec.LookPath("age-keygen")
+	must.NoError(t, err)
+	s := bareMachines(t, "month", 3, debian.Bookworm, true)
+	defer logsOnFailure(t, s)
+	copyFolder(t, s, lab.Client, keygen)
+	deploy(t, s, twoCommands("--app wordpress", 3))
+	in := startReceivers(t, s)
+	in.serveTLS(t, s, "blog", "your password")
+	visitors := startPosting(t, s)
+	next := func(pattern string) {
+		t.Helper()
+		block := blocks[0][1]
+		blocks = blocks[1:]
+		expectText(t, deploy(t, s, block), pattern)
+		visitors.expectNoFailure(block)
+	}
+
+	next(`(?s)All is well.*rs3: .*"[A-Z]+ /.*PHP 8.*rs3: .*load average`)
+	next("mail to you@example.org: accepted")
+	deploy(t, s, `drover deploy test-alerts; drover deploy run --on rs3 -- php -r 'exit(mail("a@example.org", "From PHP", "") ? 0 : 1);'`)
+	for _, pattern := range []string{`Subject: \[rs1\] This is a test`, `hook {"director":"rs2".*This is a test`, "Subject: From PHP"} {
+		expectText(t, in.text(), pattern)
+	}
+	next("restore proven")
+	run(t, s, "rs3", "ls /mnt/rs3-*/*-full-*/files.tar.zst.age")
+	run(t, s, "rs1", `[ -z "$(runuser -u www-data -- grep -rlsE 'your password|example.org/hook|AGE-SECRET' /etc/drover /etc/keepalived /etc/msmtprc /var/lib/drover)" ]`)
+	next("The site is up")
+	expectText(t, deploy(t, s, `drover deploy run --all -- php -r 'echo bcadd(1, 2), ini_get("memory_limit");'`), `^(rs.: 3256M\n){3}$`)
+	next(`(?s)take a backup.*migrated\n.*Release 2 is live`)
+	onAllServers(t, s, vipURL+"/migrate.php", http.StatusOK, "")
+	next(`Release 1 is live.*\nOnly the code`)
+	onAllServers(t, s, vipURL+"/migrate.php", http.StatusNotFound, "")
+	next("Release 2 is live")
+	onAllServers(t, s, "http://wiki.example.org/", http.StatusOK, "Our wiki")
+	expectFullDiskDrains(t, s, in)
+	visitors.takeFailures() // the primary database needs /tmp too
+
+	before := run(t, s, "rs1", secretsState+"\ncp /var/www/sites/wiki/database.ini old.ini")
+	run(t, s, lab.Client, "drover deploy run --all --root -- touch /run/old")
+	next(`(?s)Nothing to change.*updated and rebooted.*keys are new`)
+	run(t, s, lab.Client, "drover deploy run --all --root -- test ! -e /run/old")
+	for line := range strings.Lines(run(t, s, "rs1", secretsState)) {
+		if strings.Contains(before, strings.TrimSpace(line)) {
+			t.Errorf("rotate has left: %s", line)
+		}
+	}
+	expectText(t, run(t, s, "rs1", `mariadb -h 192.0.2.101 -u site_wiki -p$(sed -n 's/^password = //p' old.ini) || true`), "Access denied")
+	minutes := strings.Fields(run(t, s, lab.Client, `drover deploy logs cron -n 999 | sed -n 's/^.*T\(..:..\):.*ended with status 0/\1/p' | sort`))
+	if len(minutes) == 0 || len(slices.Compact(slices.Clone(minutes))) < len(minutes) {
+		t.Errorf("the job has run at %v, want once a minute", minutes)
+	}
+	visitors.stop()
+	visitors.expectNothingLost(lab.Servers...)
+
+	next(`(?s)This stays:.*/var/www/blog.*/var/lib/mysql.*/srv/backups/site on rs3`)
+	for _, node := range lab.Servers {
+		awaitSuccess(t, s, node, "! pgrep -x drover") // a job ends when it has lost its lock
+		expectRetired(t, s, node)
+		run(t, s, node, `[ -z "$(grep drover .ssh/authorized_keys; ls -d /etc/cron.d/drover* /etc/msmtprc /var/lib/drover-cluster 2>/dev/null)" ]`)
+	}
+	if len(blocks) > 0 {
+		t.Errorf("not typed: %s", blocks)
+	}
+}
+
+// expectFullDiskDrains fills /tmp on one server, and then on all. The last one stays in the pool.
+func expectFullDiskDrains(t *testing.T, s lamp.Site, in *inbox) {
+	serving := func(n int) {
+		awaitSuccess(t, s, "rs1", fmt.Sprintf("[ $(drover ipvsadm -Ln -t 192.0.2.100:80 | grep -c 'Route *1 ') = %d ]", n))
+	}
+	for i, node := range lab.Servers {
+		run(t, s, node, "mount -o remount,size=16m /tmp; head -c 20M /dev/zero >/tmp/ballast || true")
+		awaitSuccess(t, s, "rs1", `drover status | grep "`+node+` can't write to /tmp"`)
+		serving(max(1, 2-i))
+	}
+	for _, node := range lab.Servers {
+		run(t, s, node, "rm /tmp/ballast; mount -o remount,size=1g /tmp")
+	}
+	serving(3)
+	expectText(t, in.text(), "hook .*can't write to /tmp")
+}
