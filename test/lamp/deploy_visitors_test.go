@@ -37,6 +37,7 @@ usleep(200000);
 $whole = $version == (require $_SERVER['DOCUMENT_ROOT'] . '/version.php') && $version == (require 'version.php');
 echo $stored && $whole ? 'posted' : "stored: $stored, one release: $whole";
 END
+echo '<?php http_response_code(500); echo gethostname(), ": ", mysqli_connect_error();' >wp-content/db-error.php
 mkdir -p wp-content/uploads
 chown www-data: version.php post.php wp-content/uploads
 drover files sync`

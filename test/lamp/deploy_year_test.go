@@ -165,7 +165,7 @@ func (y *year) expectAsTheFileSays() {
 		iff(has("backup", "keep_full 2"), "grep 'keep_full 2' /etc/drover/drover.conf")
 		if i < 2 {
 			iff(has("alert", "hook"), "drover config show | grep /hook")
-			iff(has("ports", "closed"), "drover config show | grep 'allow 192'")
+			iff(has("ports", "closed"), "drover config show | grep 'allow *192'")
 			for port, wanted := range map[int]bool{80: true, 443: has("https", "https")} {
 				iff(wanted, fmt.Sprintf("[ $(drover ipvsadm -Ln -t 192.0.2.100:%d | grep -c 'Route *1 ') = %d ]", port, len(y.servers())))
 			}

@@ -44,7 +44,7 @@ func (e *Engine) inspect(ctx context.Context, machine string, tasks []Task) ([]v
 	return verdicts, nil
 }
 
-// prepare decides about the tasks with Prepares, among one machine's tasks of a phase.
+// prepare decides about the tasks with Prepares and Concludes, among one machine's tasks of a phase.
 func prepare(tasks []Task, verdicts []verdict) {
 	changes := false
 	for i, t := range slices.Backward(tasks) {
@@ -52,6 +52,11 @@ func prepare(tasks []Task, verdicts []verdict) {
 			verdicts[i].needed = changes
 		}
 		changes = changes || verdicts[i].needed && !t.Check
+	}
+	if first := slices.IndexFunc(tasks, func(t Task) bool { return t.Prepares }); first >= 0 && verdicts[first].needed {
+		for i, t := range tasks {
+			verdicts[i].needed = verdicts[i].needed || t.Concludes
+		}
 	}
 }
 

@@ -41,7 +41,8 @@ type Task struct {
 	// link that File.Then has made. The task is then needed again.
 	Holds string
 	// Prepares marks a task that is needed only before a later change of its machine in the phase, as a drain is.
-	Prepares bool
+	// Concludes marks a task that is needed after that one, as the drain's end is. Its Done covers a killed run.
+	Prepares, Concludes bool
 
 	// Guard is a script that changes nothing. If the task is needed, it runs before the first change on any machine,
 	// and again at the task's turn. If it fails, the run stops, and its output says what it found and what to do.

@@ -88,6 +88,10 @@ func TestPreparesOnlyForAChange(t *testing.T) {
 		{Title: "change", Machine: "a", Script: "touch both"},
 		{Title: "done by that", Machine: "a", Done: "[ -e both ]"},
 		{Title: "proof", Machine: "a", Check: true},
+		{Title: "undrain", Machine: "a", Concludes: true, Done: "true"},
+	}
+	if needed, err := b.Needed(t.Context(), Plan{{Tasks: tasks}}); err != nil || len(needed[0].Tasks) != 5 {
+		t.Errorf("the plan is %v, %v", needed, err)
 	}
 	b.apply("drain changed, change changed, proof passed", tasks...)
 	b.apply("proof passed", tasks...)

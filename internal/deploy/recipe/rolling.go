@@ -41,11 +41,13 @@ func (r *recipe) changeWebServers() plan.Plan {
 // served every app.
 func (r *recipe) inTurn(title string, tasks func(site.Machine) []plan.Task) plan.Plan {
 	phase := plan.Phase{Title: title, Rolling: true, Undoable: r.undoable}
+	running := r.Site // the name of a new site still leads to the main app
+	running.Extras = slices.DeleteFunc(slices.Clone(r.Extras), func(e site.Extra) bool { return !slices.Contains(r.former.Names(), e.Domain) })
 	for _, m := range slices.Backward(only(only(r.Web, r.serves), r.isOld)) {
 		pages, drain := PagesScript(r.Site, m), "touch "+drained+"\n"+r.render("drain.sh", m)
 		leave := plan.Task{
 			Title: "leave the pools", Prepares: true, Done: "false", Manual: "drover agent drain --keep-roles",
-			Script: pages + "each_app list_if_good >>" + drained + "\n" + drain,
+			Script: PagesScript(running, m) + "each_app list_if_good >>" + drained + "\n" + drain,
 			// The directors poll each second. They must have this server back before the next one leaves.
 			Undo: undrain + "sleep 2\n",
 		}
@@ -55,6 +57,7 @@ func (r *recipe) inTurn(title string, tasks func(site.Machine) []plan.Task) plan
 		}
 		enter := r.awaitPools(m)
 		enter.Title, enter.Check, enter.Done, enter.Undo = "enter the pools", false, isServing, drain
+		enter.Concludes, enter.Manual = true, "drover agent drain --cancel"
 		enter.Script = "drover agent drain --cancel >/dev/null\n" + enter.Script + "rm " + drained + "\n"
 		phase.Tasks = slices.Concat(phase.Tasks, on(m, leave), on(m, tasks(m)...), on(m, prove, enter))
 	}

@@ -60,9 +60,10 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 		return []plan.Task{{Title: "reload PHP", Done: "false", Script: r.reloadPHP()}}
 	})...)
 	// The app may have a copy that deploy has not found. The old password then comes back.
+	const stillInUse = "echo $next | grep -qFf - $settings || exit 0\n" // a later rotation may have replaced both
 	drop := plan.Task{
 		Title: "drop the old password", Done: "false",
-		Script: account + "printf '%s\\n' " + quote(account) + " \"password=$(cat $former)\" accept_both >>\"$undo\"\nrm $former\naccept_next\n",
+		Script: account + "printf '%s\\n' " + quote(account+stillInUse) + " \"password=$(cat $former)\" accept_both >>\"$undo\"\nrm $former\naccept_next\n",
 	}
 	prove := plan.Phase{Title: title}
 	for _, m := range r.Web {
