@@ -11,8 +11,11 @@ shift
 rm -rf "$out"
 mkdir -p "$out"
 go run -trimpath ./cmd/drover pages "$PAGES"
-# These packages are on no packet's or request's path. Without inlining, the program is 1.4 MB smaller.
-without_inlining=(-gcflags={github.com/{osrg/gobgp,minio/minio-go}/...,./internal/{deploy,lab,doctor,proxy/convert}/...,./cmd/drover}=-l)
+# These packages are on no packet's or request's path. Without inlining, the program is 2 MB smaller.
+without_inlining=(
+  -gcflags={github.com/{osrg/gobgp,minio/minio-go,jcmturner,go-ldap},go.etcd.io/etcd/{server,etcdutl}}/...=-l
+  -gcflags={./internal/{deploy,lab,doctor,proxy/convert,console,cluster,agent/{backup,mariadb,member,order}}/...,./cmd/drover}=-l
+)
 
 for ARCH in "$@"; do
   files=$out/$ARCH
