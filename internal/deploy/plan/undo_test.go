@@ -3,6 +3,7 @@ package plan
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -13,16 +14,19 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// try runs tasks on one machine with a new engine, as a new command does, and checks which have run.
-func (b *bench) try(want string, tasks ...Task) *UndoError {
+// try runs tasks on one machine with a new engine, as a new command does, and checks which have run. It returns how many changes
+// were undone, and the error.
+func (b *bench) try(want string, tasks ...Task) string {
 	b.Helper()
 	b.ran, b.Engine = nil, &Engine{Shells: map[string]Shell{"a": host.Local(), Local: nil}, State: b.State, Locks: b.Locks, Report: b.Report}
 	err := b.Try(b.Context(), Plan{{Undoable: true, Tasks: tasks}})
 	if got := strings.Join(b.ran, ", "); got != want {
 		b.Fatalf("ran %q, want %q; error: %v", got, want, err)
 	}
-	failure, _ := errors.AsType[*UndoError](err)
-	return failure
+	if failure, ok := errors.AsType[*UndoError](err); ok {
+		return fmt.Sprint(failure.Undone, " undone: ", err)
+	}
+	return fmt.Sprint(err)
 }
 
 var failing = Task{Title: "proof", Machine: "a", Check: true, Script: "false"}
@@ -46,7 +50,7 @@ func TestUndoOfAFile(t *testing.T) {
 	must.NoError(t, os.Remove(path))
 	b.try("file changed, proof failed", with("2"), failing) // a repair stays
 	b.write(path, "mine")
-	if err := b.try("", with("")); !strings.Contains(err.Error(), "edited by hand") {
+	if err := b.try("", with("")); !strings.Contains(err, "edited by hand") {
 		t.Errorf("the removal of an edited file: %v", err)
 	}
 }
@@ -60,10 +64,10 @@ func TestUndoCoversAKilledRun(t *testing.T) {
 	own := step("4", "")
 	own.Script = `echo true >>"$undo"; false`
 	err := b.try("3 changed, 4 failed, undo: 4 changed, undo: 2 failed, undo: 1 changed", step("3", ""), own)
-	if err.Undone != 2 || !strings.Contains(err.Error(), "Not all changes could be undone:\na: undo: 2") {
-		t.Errorf("%d undone: %v", err.Undone, err)
+	if !strings.HasPrefix(err, "2 undone") || !strings.Contains(err, "Not all changes could be undone:\na: undo: 2") {
+		t.Error(err)
 	}
-	if err := b.try("proof failed", failing); strings.Contains(err.Error(), "Not all") {
+	if err := b.try("proof failed", failing); strings.Contains(err, "Not all") {
 		t.Error(err)
 	}
 }
