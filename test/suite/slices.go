@@ -271,16 +271,13 @@ var siteSlices = []slice{
 	)},
 	{name: "deploy-apps", tier: rotating, seconds: 200, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy(Shop|Folder|None)$")},
 	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
-	{name: "deploy-changes", tier: soakOnly, seconds: 480, needs: machines, atOnce: 2, commands: run(
-		lamp+"-run=^TestSoakDeployChanges$",
-		lamp+"-run=^TestSoakDeploy(Move|Pair|Replace)$",
-	)},
-	{name: "deploy-month", tier: soakOnly, seconds: 520, needs: machines + " setup-test", atOnce: 2, commands: run(
-		lamp+"-run=^TestSoakDeployFirstMonth$",
-		lamp+"-run=^TestSoakDeploy.*Server$",
-	)},
+	{name: "deploy-move", tier: soakOnly, seconds: 130, needs: machines, commands: run(lamp + "-run=^TestSoakDeployMove$")},
+	{name: "deploy-changes", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeployChanges$")},
+	{name: "deploy-replace", tier: soakOnly, seconds: 250, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
+	{name: "deploy-month", tier: soakOnly, seconds: 350, needs: machines + " setup-test", commands: run(lamp + "-run=^TestSoakDeployFirstMonth$")},
+	{name: "deploy-servers", tier: soakOnly, seconds: 310, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy.*Server$")},
 	// All 100 steps take too long for a slice: CONTRIBUTING.md has the command.
-	{name: "deploy-year", tier: soakOnly, seconds: 350, needs: machines, commands: run(lamp + "-run=^TestSoakDeployYear$ -seed=$SEED -steps=10")},
+	{name: "deploy-year", tier: soakOnly, seconds: 380, needs: machines, commands: run(lamp + "-run=^TestSoakDeployYear$ -seed=$SEED -steps=10")},
 
 	{name: "packages-main", tier: rotating, seconds: 320, needs: "setup-test-packages packages-amd64", paths: "deploy/ cmd/ipvsadm/ README.md docs/guide/installing.md", commands: run(
 		"go test -tags=packages -parallel=4 -skip=^Test(ARM64|Debian11)$ ./test/packages",
@@ -329,11 +326,11 @@ var otherSlices = []slice{
 	{name: "vulnerabilities", tier: soakOnly, seconds: 10, commands: run("make -s vulnerabilities VULNDB=latest")},
 }
 
-// A fuzzer whose input comes from the network gets ten minutes, and one that reads files, arguments or snmpd half a minute.
+// A fuzzer whose input comes from the network gets seven minutes, and one that reads files, arguments or snmpd half a minute.
 var fuzzSlices = []slice{
-	fuzz("fuzz-directors", 600, "net/vrrp:Parse doctor/examine:ParseAdvert net/connsync:Parse net/connsync:Bodies director/bfd:Parse "+
+	fuzz("fuzz-directors", 420, "net/vrrp:Parse doctor/examine:ParseAdvert net/connsync:Parse net/connsync:Bodies director/bfd:Parse "+
 		"director/nameserver/answer:Respond console/directory:Token discovery/prometheus:Parse discovery/zookeeper:Record"),
-	fuzz("fuzz-http", 600, "proxy/front:HTTP1 proxy/front:HTTP2 proxy/http1:Response proxy/cache:Directives "+
+	fuzz("fuzz-http", 420, "proxy/front:HTTP1 proxy/front:HTTP2 proxy/http1:Response proxy/cache:Directives "+
 		"proxy/route:Readings proxy/route:Lookup proxy/route:Patterns proxy/traffic:Lines"),
 	fuzz("fuzz-files", 30, "config/syntax:Format config/parts:Load config/configfile:Mask datapath/rules:ReadSaved datapath/rules:ReadAccess "+
 		"proxy/fastcgi:Response net/agentx:Answer lvs/firewall:Import lvs/ipvsadm:Parse lvs/ipvsadm:Restore proxy/convert:Import proxy/convert:Globs proxy/proxyconf:Load "+

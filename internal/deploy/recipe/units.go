@@ -8,7 +8,7 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
 
-// unit returns a task that keeps a unit running and enabled. name may be a word for the shell.
+// unit returns a task that keeps a unit running and enabled. The shell expands name.
 func unit(title, name string) plan.Task {
 	set := "unit=" + name + "\n"
 	return plan.Task{
