@@ -26,6 +26,7 @@ type dataPath struct {
 	load    func(active.Choice) error
 	chooser *chooser
 	allow   *allow.Part
+	standby startStandby
 
 	problems atomic.Pointer[[]string] // the last that logRepairs saw
 
@@ -73,7 +74,11 @@ func (p *dataPath) openOrLoad() (pools.Table, error) {
 			return nil, err
 		}
 		p.allow.Restore() // before the first service
-		t, err = p.open()
+		if t, err = p.open(); err == nil {
+			if vips := p.standby.take(); vips != nil {
+				_ = t.SetVIPs(vips) // the virtual routers repeat this, and report a failure
+			}
+		}
 	}
 	if err != nil {
 		return nil, err

@@ -26,6 +26,7 @@ func (p *dataPath) forRouters(vrrpOnly bool) failover.DataPath {
 // VIPs that it found in the wrong state. It does nothing if no data path is loaded. A write also makes the data path rescan
 // the VMACs. It implements failover.DataPath.Balance.
 func (p *dataPath) balance(vips []failover.VIP, changed bool) (mismatched []netip.Addr, err error) {
+	p.standby.take() // this call is newer
 	all := make([]datapath.VIP, len(vips))
 	for i, v := range vips {
 		all[i] = datapath.VIP(v)

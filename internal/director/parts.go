@@ -51,6 +51,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	daemon.AddVital(d, urgency.New(o.Log))
 	path.chooser = daemon.AddVital(d, newChooser(o.Log, o.DataPath, state))
 	path.allow = daemon.AddVital(d, &allow.Part{Log: o.Log, With: path.withAccess})
+	daemon.AddVital(d, &path.standby)
 
 	daemon.AddVital(d, notify.New(host.Log))
 	p.pools = daemon.AddVital(d, pools.New(host, path.forPools(ctx, state)))

@@ -99,3 +99,14 @@ func (r *Manager) logDataPath(mismatched []netip.Addr, err error) {
 		log.Warn("the data path had a wrong state for VIPs, and was corrected", "vips", joinAddrs(mismatched))
 	}
 }
+
+// VIPsAtStart returns the VIPs of a configuration's virtual routers, all on standby, as they are until one becomes MASTER.
+func VIPsAtStart(c *config.Config) (vips []VIP) {
+	_, resources := routersOf(c, nil)
+	for i := range resources {
+		for _, a := range resources[i].Addresses {
+			vips = append(vips, VIP{Addr: a.Prefix.Addr(), Standby: true})
+		}
+	}
+	return vips
+}
