@@ -22,11 +22,6 @@ id=$(echo "$machines" | awk -F '"' -v name="$name" -v address="$address:" '
     $2 == "address" && named && index($4, address) == 1 {print id}')
 `
 
-// drainToLeave accepts that no director knows the machine, as when it has failed to join.
-const drainToLeave = "rm -f " + cronFile + `
-said=$(drover agent drain 2>&1) || case $said in *'no director asks'*) ;; *) echo "$said"; exit 1 ;; esac
-`
-
 // retire takes a running machine out without a failed request. Its files and its database stay on its disk.
 func (r *recipe) retire(m site.Machine) plan.Plan {
 	self := site.Machine{Name: LeavingName(m)}
@@ -42,7 +37,7 @@ func (r *recipe) retire(m site.Machine) plan.Plan {
 		})
 	}
 	if m.Has(site.Web) || m.Has(site.Database) {
-		add(plan.Task{Title: "let its connections end", Done: "false", Retry: settleTime, Script: drainToLeave})
+		add(plan.Task{Title: "let its connections end", Done: "false", Retry: settleTime, Script: "rm -f " + cronFile + "\n" + r.render("drain-to-leave.sh", m)})
 		if r.App != site.None {
 			add(plan.Task{Title: "hand the files over to " + r.origin.Name, Done: "false", Retry: settleTime, Script: "drover files sync\n" + r.moveOrigins(m, "")})
 		}
