@@ -75,7 +75,7 @@ func TestStatus(t *testing.T) {
 		`{"level": "warning", "what": "A"}, {"level": "notice", "what": "D", "advice": "e"}]}}`
 	v, got := session(), Status{Jobs: []JobStatus{{Name: "a"}}}
 	v.contacts[2].facts.Database = survey.Database{Running: true, Writable: true}
-	for i, answer := range []string{director, "", "job a 9 1\njob b 99 0\nbackup 2026-01-02T00:00:00Z\ndirector", "job a 8 0\nbackup 2026-01-01T00:00:00Z\npage 500"} {
+	for i, answer := range []string{director, "", "job a 9 1\njob b 99 0\nbackup 2026-01-02T00:00:00Z\ndirector", "job a 8 0\nbackup 2026-01-01T00:00:00Z\nproblem 500"} {
 		got.add(v.Site, v.contacts[i], answer)
 	}
 	want := Status{
@@ -91,7 +91,7 @@ func TestStatus(t *testing.T) {
 	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Addr{})); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	for _, answer := range []string{"director", "director {}", "copy failed", "run unfinished"} {
+	for _, answer := range []string{"director", "director {}", "problem no copy", "run unfinished"} {
 		var s Status
 		if s.add(v.Site, v.contacts[0], answer); len(s.Problems) != 1 {
 			t.Errorf("%s gives the problems %q", answer, s.Problems)

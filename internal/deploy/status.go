@@ -55,7 +55,6 @@ type JobStatus struct {
 const statusScript = `set +e
 cat ` + recipe.JobResults + `/* | sed 's/^/job /'
 find /run/drover-cron -type f -mmin +5 -printf 'running %f, since %TF %TR\n'
-systemctl --quiet is-failed ` + recipe.CopyUnit + ` && echo copy failed
 [ -n "$(ls ` + plan.State + `/undo)" ] && echo run unfinished
 timeout 15 drover backup list --json | sed -n 's/^    "time": "\(.*\)",$/backup \1/p'
 printf 'director %s\n' "$(timeout 15 drover status --json | tr -d '\n')"
@@ -67,11 +66,12 @@ func (v *Session) Status(ctx context.Context) Status {
 	for _, job := range v.Site.AllJobs() {
 		s.Jobs = append(s.Jobs, JobStatus{Name: job.Name})
 	}
-	answers := make([]string, len(v.contacts))
+	answers, facts := make([]string, len(v.contacts)), factsOf(v.contacts)
 	_ = plan.Each(v.contacts, func(i int, c *contact) error {
 		script := statusScript
-		if c.Has(site.Web) && v.Site.App != site.None && c.facts.Applied != nil { // the directors check only the main app
-			script += recipe.PagesScript(*c.facts.Applied, c.Machine) + `(set -e; each_app page "$self") 2>&1 | sed 's/^/page /'`
+		if applied := c.facts.Applied; applied != nil {
+			m, _ := applied.At(c.Address) // with the roles that it has, and not those in the file
+			script += "(\n" + recipe.ProblemsScript(*applied, facts, m) + ") 2>&1 | sed 's/^/problem /'"
 		}
 		if c.err == nil {
 			answers[i], c.err = c.host.Output(ctx, script)
@@ -87,7 +87,7 @@ func (v *Session) Status(ctx context.Context) Status {
 			s.problem("The job %s has failed on %s, with status %d: see drover deploy logs cron.", job.Name, job.Machine, job.Status)
 		}
 	}
-	for _, r := range recipe.Releases(v.Site, factsOf(v.contacts)) {
+	for _, r := range recipe.Releases(v.Site, facts) {
 		s.Releases = append(s.Releases, ReleaseStatus{r.App, r.Current, r.Kept})
 	}
 	return s
@@ -134,10 +134,8 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 			s.addJob(c.Name, value)
 		case "running":
 			addOnce(&s.Notices, c.Name+" is still running the job "+value+". Its next runs are skipped.")
-		case "page":
+		case "problem":
 			s.problem("%s: %s", c.Name, value)
-		case "copy":
-			s.problem("%s can't copy the backups to their second place: see drover deploy logs drover.", c.Name)
 		case "run":
 			s.problem(unfinished)
 		case "backup":

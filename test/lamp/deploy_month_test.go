@@ -61,6 +61,11 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	onAllServers(t, s, vipURL+"/migrate.php", http.StatusNotFound, "")
 	next("Release 2 is live")
 	onAllServers(t, s, "http://wiki.example.org/", http.StatusOK, "Our wiki")
+	run(t, s, "rs1", "drover files rollback site_wiki-releases")
+	run(t, s, "rs3", "systemctl stop drover-backup-copy.timer")
+	expectText(t, deploy(t, s, "! drover deploy status"), `(?s)rs1: release 1 of wiki.example.org is current, but.*rs3: the timer`)
+	expectText(t, deploy(t, s, "drover deploy apply; drover deploy status"), "All is well")
+	visitors.expectNoFailure("the repair")
 	expectFullDiskDrains(t, s, in)
 	visitors.takeFailures() // the primary database needs /tmp too
 

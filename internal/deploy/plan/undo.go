@@ -118,6 +118,9 @@ func (e *Engine) Try(ctx context.Context, p Plan) error {
 			failure.Undone++
 		}
 	}
+	if failure.Failed == nil { // entries without commands are left
+		failure.Failed = e.Commit(ctx)
+	}
 	return failure
 }
 

@@ -70,6 +70,9 @@ func TestUndoCoversAKilledRun(t *testing.T) {
 	if err := b.try("proof failed", failing); strings.Contains(err, "Not all") {
 		t.Error(err)
 	}
+	if left, _ := os.ReadDir(b.State + "/undo"); len(left) > 0 {
+		t.Errorf("the journal still has %v", left)
+	}
 }
 
 func TestDriftIsRepaired(t *testing.T) {

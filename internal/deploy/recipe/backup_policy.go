@@ -26,7 +26,7 @@ func (r *recipe) IdentityFile() string {
 	return identityFile
 }
 
-// backupKeys gives each database server the secret keys. It only adds, because older backups need the older keys.
+// backupKeys stores the secret keys on each database server. It only adds, because older backups need the older keys.
 func (r *recipe) backupKeys() plan.Plan {
 	if r.IdentityFile() == "" {
 		return nil
@@ -57,12 +57,17 @@ func (r *recipe) CopyTarget(m site.Machine) string {
 	return fmt.Sprintf("%s:%s --rsh %q", place.Hostname(), path.Join(place.Path, folder), ssh)
 }
 
+// CopyStamp returns the file that has the time of the last complete copy.
+func (*recipe) CopyStamp() string { return plan.State + "/backups-copied" }
+
+func (r *recipe) copiesBackups(m site.Machine) bool { return r.BackupCopy != "" && m.Has(site.Backup) }
+
 // backupCopy makes the first copy at once, so a place that does not work fails the run.
 func (r *recipe) backupCopy() plan.Plan {
 	const file, reload = "/etc/systemd/system/" + CopyUnit, "systemctl daemon-reload\n"
 	phase := plan.Phase{Title: "Copy the backups", Undoable: r.undoable}
 	for _, m := range r.Machines {
-		wanted := r.BackupCopy != "" && m.Has(site.Backup)
+		wanted := r.copiesBackups(m)
 		phase.Tasks = append(phase.Tasks, on(m, optional("the copy's service", wanted, plan.Task{File: &plan.File{
 			Path: file + ".service", Content: r.render("copy.service", m), Gone: reload + "systemctl reset-failed " + CopyUnit + " || true\n",
 			Then: reload + "systemctl start " + CopyUnit + " || { journalctl -n 8 -o cat -u " + CopyUnit + "; exit 1; }\n",

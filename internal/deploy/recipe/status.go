@@ -1,0 +1,33 @@
+package recipe
+
+import (
+	"fmt"
+
+	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
+)
+
+// ProblemsScript returns a script that prints a line for each problem of a machine that the directors can't see. It runs
+// without set -e.
+func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine) string {
+	r, script := newRecipe(s, facts), ":\n"
+	expect := func(test, format string, args ...any) {
+		script += test + " || echo " + quote(fmt.Sprintf(format, args...)) + "\n"
+	}
+	if r.copiesBackups(m) {
+		expect("systemctl --quiet is-active "+CopyUnit+".timer", "the timer that copies the backups is stopped: run drover deploy apply.")
+		// A unit whose mount is missing does not count as failed.
+		expect("! systemctl --quiet is-failed "+CopyUnit+" && find "+r.CopyStamp()+" -mmin -180 2>/dev/null | grep -q .",
+			"the backups don't reach %s: see drover deploy logs drover.", r.BackupCopy)
+	}
+	if !m.Has(site.Web) || r.App == site.None {
+		return script
+	}
+	for _, a := range r.Apps {
+		if a.releases.Current > 0 {
+			expect("grep -qswF "+a.DocumentRoot()+" "+r.virtualHost(m).File.Path,
+				"release %d of %s is current, but visitors get another: run drover deploy apply.", a.releases.Current, a.Host)
+		}
+	}
+	return script + PagesScript(s, m) + `(set -e; each_app page "$self")` + "\n"
+}
