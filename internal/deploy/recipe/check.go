@@ -18,7 +18,7 @@ func (r *recipe) check() error {
 	if r.App == site.None {
 		return nil
 	}
-	return cmp.Or(r.checkWords(), r.checkRoles(), r.checkDatabases(), r.checkExisting(), r.checkApps())
+	return cmp.Or(r.checkWords(), r.checkRoles(), r.checkDatabases(), r.checkExisting(), r.checkApps(), r.checkBackupPolicy())
 }
 
 // checkWords refuses the values that would not stay one word in a configuration file.
@@ -118,9 +118,20 @@ func (r *recipe) checkApps() error {
 	return nil
 }
 
-// checkOwnsVirtualHost refuses what would have no effect, because the owner keeps its files.
+func (r *recipe) checkBackupPolicy() error {
+	if r.KeyFile == "" && len(r.BackupLines) == 0 {
+		return nil
+	}
+	return r.checkOwns("the backup block", agentFile)
+}
+
 func (r *recipe) checkOwnsVirtualHost(what string) error {
-	for _, file := range []string{r.virtualHost(r.origin).File.Path, agentFile} {
+	return r.checkOwns(what, r.virtualHost(r.origin).File.Path, agentFile)
+}
+
+// checkOwns refuses what would have no effect, because the owner keeps one of its files.
+func (r *recipe) checkOwns(what string, files ...string) error {
+	for _, file := range files {
 		if slices.Contains(r.Keep, file) {
 			return fmt.Errorf("%s needs deploy to write %s:\ndelete its keep line, and move the file away", what, file)
 		}

@@ -53,10 +53,9 @@ func (r *recipe) handOver(m site.Machine) (tasks []plan.Task) {
 		})
 	}
 	if m.Has(site.Web) {
-		// A WebSocket or a download may never end, and a pool may have only this server.
 		tasks = append(tasks, plan.Task{
 			Title: "let its connections end", Done: "false", Show: true, Undo: undrain,
-			Script: "touch " + drained + "\nsaid=$(drover agent drain 2>&1) || echo \"${said%%; the request stands*}\"\n",
+			Script: "touch " + drained + "\n" + r.render("drain-to-reboot.sh", m),
 		})
 	}
 	if m.Has(site.Director) && len(r.Directors) > 1 {

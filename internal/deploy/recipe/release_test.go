@@ -99,6 +99,26 @@ func TestNewServerIsLikeTheOthers(t *testing.T) {
 	}
 }
 
+func TestBackupBlockNeedsItsFile(t *testing.T) {
+	s := newScene(site.Shop, 2)
+	s.Keep = []string{agentFile}
+	for _, s.BackupPolicy = range []site.BackupPolicy{{BackupCopy: "/mnt"}, {KeyFile: "key"}, {BackupLines: []string{"keep_full 2"}}} {
+		if _, err := Build(s.Site, s.facts); (err == nil) != (s.BackupCopy != "") {
+			t.Errorf("%+v: %v", s.BackupPolicy, err)
+		}
+	}
+}
+
+func TestRebootNeedsAConfirmedDrain(t *testing.T) {
+	s := newScene(site.Shop, 2)
+	script := `drover() { echo "$0"; false; }; ` + newRecipe(s.Site, s.facts).render("drain-to-reboot.sh", s.Machines[0])
+	for said, goesOn := range map[string]bool{"a still has open connections": true, "a can't spare this server": true, "a has not confirmed the drain": false} {
+		if out, err := exec.Command("sh", "-euc", script, said).Output(); (err == nil) != goesOn || string(out) != said+"\n" {
+			t.Errorf("%s: %q, %v", said, out, err)
+		}
+	}
+}
+
 func TestCopyTarget(t *testing.T) {
 	s := newScene(site.Shop, 2)
 	for place, want := range map[string]string{
