@@ -16,9 +16,10 @@ func newDeployRelease(env *environment, shared *deployFlags) *cobra.Command {
 	var want deploy.Release
 	cmd := releaseCommand(env, shared, &want)
 	cmd.Use, cmd.Short = "release FOLDER", "Put new code live on all servers"
-	cmd.Long = `Upload FOLDER without .git, run "build", take a backup, and run "migrate".
-Each server then tries the first page of the new code. If that works, they all
-switch. If the proof fails, the old code comes back. Five releases are kept.
+	cmd.Long = `Upload FOLDER without .git, and run "build". If there is a line "migrate", take
+a backup and run it. Each server then tries the first page of the new code. If
+that works, they all switch. If the proof fails, the old code comes back. Five
+releases are kept.
 
 PHP can't change a release. The paths in "writable" lines stay shared between
 releases and servers. The command refuses if other shared files would be lost;

@@ -63,7 +63,7 @@ func (in *inbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// trustName gives the servers an address for names below example.org, and has them trust a certificate for those. It
+// trustName makes the servers resolve names below example.org to an address, and trust a certificate for those. It
 // returns that with its key, in PEM.
 func trustName(t *testing.T, s lamp.Site, address, names string) string {
 	pem := run(t, s, "rs1", "openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=test -addext 'subjectAltName=DNS:*.example.org' -keyout - 2>/dev/null")

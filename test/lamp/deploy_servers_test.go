@@ -15,8 +15,8 @@ import (
 const pebble = `apt-get update -qq; apt-get install -qq pebble
 echo '192.0.2.100 blog.example.test www.example.test wiki.example.test' >>/etc/hosts
 echo '{"pebble": {"listenAddress": ":14000", "managementListenAddress": ":15000", "httpPort": 80, "tlsPort": 443,
-    "certificate": "/root/own.pem", "privateKey": "/root/own.pem"}}' >pebble.json
-systemd-run -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 pebble -config /root/pebble.json`
+    "certificate": "own.pem", "privateKey": "own.pem"}}' >pebble.json
+systemd-run --same-dir -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 pebble -config pebble.json`
 
 const moreSites = `mkdir blog wiki
 drover deploy run -- tar -c --exclude=uploads . | tar -x -C blog

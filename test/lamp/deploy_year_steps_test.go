@@ -198,7 +198,7 @@ func (y *year) cutPower() {
 	node, off := pick(y, y.servers()...), time.Duration(y.random.IntN(20))*time.Second
 	y.Logf("%s is off for %v", node, off)
 	must.NoError(y.T, y.site.StopServer(y.Context(), node))
-	time.Sleep(off)
+	time.Sleep(off) // the length of the fault
 	must.NoError(y.T, y.site.StartServer(y.Context(), node))
 	must.NoError(y.T, y.site.AwaitBoot(y.Context(), node))
 }

@@ -90,7 +90,7 @@ func (r *recipe) files() plan.Plan {
 		trust := r.trustKeys()
 		for _, other := range without(r.FileServers, m) {
 			line := cmp.Or(r.facts[other.Name].FilesKey, "no key") + " drover-files:" + other.Name
-			trust.Holds += shell.Quote("grep", "-qF", "--", line, "/root/.ssh/authorized_keys") + "\n"
+			trust.Holds += shell.Quote("grep", "-qF", "--", line) + " ~/.ssh/authorized_keys\n"
 		}
 		trust.Holds += "[ -s " + filesState + "/known_hosts ]\n"
 		phase.Tasks = append(phase.Tasks, on(m, trust)...)

@@ -29,7 +29,7 @@ func (r *recipe) isFresh(a app) bool {
 	return !r.applied || a.Extra && !slices.ContainsFunc(r.former.Extras, func(e site.Extra) bool { return extraPrefix+e.Name == a.Name })
 }
 
-// installApps gives each new app its files and its database. After that they are the user's, and no run touches them.
+// installApps creates the files and the database of each new app. After that they are the user's, and no run touches them.
 func (r *recipe) installApps() (phases plan.Plan) {
 	origin := site.Machine{Name: r.FirstOrigin()}
 	for _, a := range r.Apps {
@@ -72,7 +72,7 @@ func (r *recipe) createDatabase(a app, origin site.Machine) plan.Task {
 	return task
 }
 
-// wordPressAddress tells WordPress a new address. Its owner may have set another, so it is told only of a change. The mark
+// wordPressAddress sets WordPress's URL only if the site's has changed, because its owner may have set another. The mark
 // has the address that a killed run may have set.
 func (r *recipe) wordPressAddress() plan.Plan {
 	if r.App != site.WordPress || !r.applied {

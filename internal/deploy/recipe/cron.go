@@ -20,8 +20,8 @@ func (*recipe) AsApp(command string) string {
 	return `runuser -u www-data -- bash -o pipefail -c 'sh -c "$0" 2>&1 </dev/null | cat' ` + quote(command)
 }
 
-// cron gives every web server the jobs. The one that gets a job's lock runs it. The commands are in a script, because
-// a crontab gives % a meaning, and limits the length of a line.
+// cron installs the jobs on every web server. The one that gets a job's lock runs it. The commands are in a script, because
+// a crontab treats % as a newline, and limits the length of a line.
 func (r *recipe) cron() plan.Plan {
 	wanted := len(r.AllJobs()) > 0
 	tasks := []plan.Task{

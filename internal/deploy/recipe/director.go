@@ -108,7 +108,7 @@ func (v view) directorConfig() *plan.File {
 }
 
 // prepareDirectors opens what the web servers need before they change or join: port 443 for the authority and the
-// redirect, and the database for new addresses. It closes nothing, and gives no new server visitors.
+// redirect, and the database for new addresses. It closes nothing, and adds no new server to a pool.
 func (r *recipe) prepareDirectors() plan.Plan {
 	if r.App == site.None {
 		return nil

@@ -22,7 +22,7 @@ func (r *recipe) SettingsFolders() string {
 	return "etc/" + r.Service() + " etc/php"
 }
 
-// copyModel gives a new web server the modules, virtual hosts, certificates and PHP settings of the model. The files of
+// copyModel copies the model's modules, virtual hosts, certificates and PHP settings to a new web server. The files of
 // another release of Debian would not fit.
 func (r *recipe) copyModel(m site.Machine) []plan.Task {
 	model := r.model()

@@ -27,14 +27,14 @@ type app struct {
 	Extra  bool
 	source string // with the kind Folder: its first files, on the administrator's machine
 
-	Trees    []tree
-	Code     string // the folder that a release replaces
-	releases survey.Releases
-	trial    int    // a release that the machine itself reaches beside the current one
-	Trial    bool   // only the machine itself reaches it, at trialAddress
-	Root     string // the document root
-	Database string // the name of the database, and of its account
-	Grants   string
+	Trees     []tree
+	Code      string // the folder that a release replaces
+	releases  survey.Releases
+	candidate int    // a release that the machine itself reaches beside the current one
+	Trial     bool   // only the machine itself reaches it, at trialAddress
+	Root      string // the document root
+	Database  string // the name of the database, and of its account
+	Grants    string
 	// password is a script that prints the account's password from the app's settings, which are in the file settings.
 	settings, password string
 }

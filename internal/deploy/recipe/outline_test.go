@@ -22,7 +22,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the files in testdata")
 
-// outline returns a plan's order and wiring, and the files in /etc that it gives rs1.
+// outline returns a plan's order and wiring, and the files in /etc that it writes on rs1.
 func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 	var text, scripts strings.Builder
 	mark := func(set bool, word string) string { return map[bool]string{true: " +" + word}[set] }
@@ -81,7 +81,7 @@ func (s *scene) withAllLines() {
 	}
 }
 
-// released gives WordPress releases whose origin is rs2. The copy on rs1 has missed a rollback.
+// released adds releases of WordPress whose origin is rs2. The copy on rs1 has missed a rollback.
 func (s *scene) released() {
 	for name, current := range map[string]int{"rs1": 5, "rs2": 4} {
 		s.edit(name, func(f *survey.Facts) {

@@ -28,8 +28,8 @@ func (v view) ProxySites() (all []proxySite) {
 	}
 	for _, a := range v.Apps {
 		s := proxySite{App: a, Names: a.Names(), Certificates: fromFile}
-		if a.trial > 0 {
-			s.TrialRoot = a.rootOf(a.trial)
+		if a.candidate > 0 {
+			s.TrialRoot = a.rootOf(a.candidate)
 		}
 		if shown.HTTPS != "" {
 			if s.Redirect = a.Host; !a.Extra {

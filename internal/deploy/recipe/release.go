@@ -46,8 +46,8 @@ func (a app) DocumentRoot() string { return a.rootOf(a.releases.Current) }
 func (r *recipe) VirtualHosts() []app {
 	all := slices.Clone(r.Apps)
 	for _, a := range r.Apps {
-		if a.trial > 0 {
-			a.Trial, a.releases.Current = true, a.trial
+		if a.candidate > 0 {
+			a.Trial, a.releases.Current = true, a.candidate
 			all = append(all, a)
 		}
 	}
@@ -86,9 +86,6 @@ func NewReleaser(s site.Site, facts survey.Machines, name string) (*Releaser, er
 // Current returns the number of the release that is live. It is 1 for the code in the shared tree.
 func (x *Releaser) Current() int { return max(1, x.app.releases.Current) }
 
-// Migrates reports whether a release runs a command of the owner's.
-func (x *Releaser) Migrates() bool { return x.app.Migrate != "" }
-
 // Shared returns the app's folder in the shared tree, and the paths in it that all releases share.
 func (x *Releaser) Shared() (folder string, paths []string) { return x.app.Code, x.app.Shared() }
 
@@ -109,7 +106,7 @@ func (x *Releaser) Stage(folder string) (plan.Plan, int) {
 		// Staging removes the release that a killed run may have left the servers with.
 		x.serve("Finish an interrupted release", fmt.Sprint("return to release ", x.Current()), false),
 		plan.Phase{Title: "Bring the files to all servers", Rolling: true, Tasks: append(on(x.origin, stage), each(r.Web, a.localFolders()...)...)})
-	if !x.Migrates() {
+	if a.Migrate == "" {
 		return phases, next
 	}
 	backup := plan.Task{Title: "take a backup", Done: "false", Show: true, Retry: settleTime, Script: "drover backup run incremental\n"}
@@ -174,13 +171,13 @@ func (x *Releaser) serve(title, task string, undoable bool) plan.Phase {
 	return phase
 }
 
-// Switch returns the plan that tries a release on each server, and then gives it to the visitors. The link "current" moves
+// Switch returns the plan that tries a release on each server, and then serves it to the visitors. The link "current" moves
 // after the proof: until then, the next run returns to the old release.
 func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
 	r, a, from := x.r, x.app, x.app.releases.Current
-	a.trial = to
+	a.candidate = to
 	try := x.serve(fmt.Sprintf("Try release %d without visitors", to), "serve it to this machine", true)
-	a.trial, a.releases.Current = 0, to
+	a.candidate, a.releases.Current = 0, to
 	live := x.serve("Switch the web servers", fmt.Sprint("serve release ", to), true)
 	a.releases.Current = from
 	prove := plan.Phase{Title: "Fetch a page from each server"}

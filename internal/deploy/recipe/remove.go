@@ -13,14 +13,14 @@ import (
 // records go last, so the next run finds a machine that is half done.
 func Remove(s site.Site, facts survey.Machines, machines []site.Machine) (plan.Plan, []string) {
 	r := newRecipe(s, facts)
-	stop, clear := plan.Phase{Title: "Stop serving"}, plan.Phase{Title: "Remove the site"}
+	stop, remove := plan.Phase{Title: "Stop serving"}, plan.Phase{Title: "Remove the site"}
 	for _, m := range machines {
 		stop.Tasks = append(stop.Tasks, on(m, plan.Task{Title: "stop Drover and the jobs", Done: "false", Script: r.render("stop.sh", m)})...)
-		clear.Tasks = append(clear.Tasks, on(m, plan.Task{
+		remove.Tasks = append(remove.Tasks, on(m, plan.Task{
 			Title: "remove VIPs, settings and keys, and keep the data", Done: "false", Script: r.render("remove.sh", m) + r.render("retire.sh", m),
 		})...)
 	}
-	return compact(plan.Plan{stop, clear}), r.remains()
+	return compact(plan.Plan{stop, remove}), r.remains()
 }
 
 func (r *recipe) remains() (lines []string) {

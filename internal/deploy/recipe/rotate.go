@@ -33,7 +33,7 @@ func Rotate(s site.Site, facts survey.Machines, keepAppPasswords bool) plan.Plan
 	return compact(phases)
 }
 
-// rotatePassword gives an app's account a second password, moves the app to it, and then drops the first. The settings say
+// rotatePassword adds a second password to an app's account, moves the app to it, and then drops the first. The settings say
 // which password is in use, so a run after a killed one begins anew.
 func (r *recipe) rotatePassword(a app) plan.Plan {
 	read := a.password + " " + a.settings

@@ -67,7 +67,7 @@ func (r *recipe) consoles() plan.Plan {
 	return plan.Plan{{Title: "Start the consoles", Tasks: each(r.Directors, start)}}
 }
 
-// clocks gives each machine a time service, unless something else sets its clock, such as a container's host.
+// clocks starts a time service on each machine, unless something else sets its clock, such as a container's host.
 // The survey has accepted a wrong clock without such a service, so the run waits for it.
 func (r *recipe) clocks() plan.Plan {
 	start, wait := plan.Phase{Title: "Synchronize the clocks"}, plan.Phase{Title: "Compare the clocks"}
