@@ -94,3 +94,12 @@ func TestRecordIsReadAsWritten(t *testing.T) {
 		t.Errorf("got %s, %v", out, err)
 	}
 }
+
+func TestApacheIsInTheWayOfOtherServers(t *testing.T) {
+	s, all := bare() // Apache listens on each machine
+	for _, s.WebServer = range []string{site.Nginx, site.Drover} {
+		if got := fmt.Sprint(Check(s, all)); !strings.Contains(got, `"apache2" listens on TCP port 80, which the site needs for `+s.WebServer) {
+			t.Errorf("%s: %s", s.WebServer, got)
+		}
+	}
+}
