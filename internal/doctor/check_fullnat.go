@@ -42,8 +42,13 @@ func checkFullNAT(f *Facts) (problems []status.Problem) {
 	return problems
 }
 
-// localAddresses returns the addresses from which FULLNAT connects to a server that is in a service.
-func (s *server) localAddresses() []netip.Addr { return s.service.Local.Of(lvs.FamilyOf(s.to.Addr())) }
+// localAddresses returns the addresses from which FULLNAT connects to a server. One that is out of its service has none.
+func (s *server) localAddresses() []netip.Addr {
+	if s.service == nil {
+		return nil
+	}
+	return s.service.Local.Of(lvs.FamilyOf(s.to.Addr()))
+}
 
 // connectsFrom reports whether FULLNAT reaches a server from source, the address from which the host itself does.
 func (s *server) connectsFrom(source netip.Addr) bool {

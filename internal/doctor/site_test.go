@@ -109,6 +109,8 @@ func (s *site) connect(client netip.Addr, forged bool) {
 	works := m.works() && (nat || !s.host.Holds(client)) && (!nat || !s.host.networkOf(m.addr).Prefix.Contains(client))
 	if d.Forwarding == lvs.FullNAT {
 		nat, works = true, !m.off && !m.ignoresLocal
+		local := append(s.Services[0].Local.Of(lvs.IPv4), s.host.routes[m.addr].source)[0]
+		c.Local = netip.AddrPortFrom(local, c.Client.Port())
 	}
 	if d.Stats.Conns++; works && nat {
 		d.Stats.OutPkts, d.Stats.Rate.OutBPS = d.Stats.OutPkts+1, 1
