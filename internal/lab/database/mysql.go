@@ -35,10 +35,11 @@ func UseMySQL() error {
 	return os.Setenv("PATH", links+":"+os.Getenv("PATH"))
 }
 
-// SmallMySQL holds the mysqld options that keep a server's files and memory small.
+// SmallMySQL holds the mysqld options that keep a server's files and memory small. The doublewrite buffer stays on,
+// because SIGKILL can tear a page.
 var SmallMySQL = []string{
 	"--innodb-buffer-pool-size=16M", "--innodb-redo-log-capacity=8M", "--innodb-log-buffer-size=2M", "--innodb-use-native-aio=0",
-	"--innodb-doublewrite=OFF", "--innodb-log-writer-threads=OFF", "--key-buffer-size=1M", "--mysqlx=OFF",
+	"--innodb-doublewrite-pages=4", "--innodb-log-writer-threads=OFF", "--key-buffer-size=1M", "--mysqlx=OFF",
 	"--performance-schema-digests-size=0", "--performance-schema-error-size=0", "--performance-schema-events-statements-history-long-size=0",
 }
 
